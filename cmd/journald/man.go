@@ -1,0 +1,24 @@
+package main
+
+import (
+	"fmt"
+
+	"github.com/spf13/cobra"
+
+	"github.com/leadership-journal/journald/cmd/journald/internal/manpage"
+)
+
+func newMan() *cobra.Command {
+	return &cobra.Command{
+		Use:     "man DIRECTORY",
+		Short:   "Write a manual page for each command",
+		Example: "  journald man ~/.local/share/man/man1",
+		Args:    cobra.ExactArgs(1),
+		RunE: func(c *cobra.Command, args []string) error {
+			if err := manpage.WriteTree(c.Root(), args[0]); err != nil {
+				return usageError(fmt.Errorf("write the manual pages: %w", err))
+			}
+			return nil
+		},
+	}
+}
