@@ -11,8 +11,8 @@ import (
 
 // decodeCanonical decodes an event in the exact form that [Event.Encode]
 // writes, in half the time of the general decoder. The envelope must have its
-// members in our order, no escapes, no text beyond ASCII and no unknown
-// members. There must be no newer version of the kind than 1.
+// members in our order, no escapes, no text beyond ASCII and no extension but
+// the principal. There must be no newer version of the kind than 1.
 //
 // It returns false for any other text, valid or not. If it returns true, the
 // fields of d.checker say which checks of the event can be skipped.
@@ -39,11 +39,11 @@ func (d *Decoder) decodeCanonical(e *Event, text []byte, steps upcasts) bool {
 		}
 	}
 	s.expect(`,"data":`)
-	data, closed := bytes.CutSuffix(text[s.position:], []byte("}"))
+	data, extensions, closed := cutPrincipal(text[s.position:])
 	if !s.ok || !closed || len(data) == 0 || data[0] != '{' {
 		return false
 	}
-	s.text = text[:len(text)-1]
+	s.text, e.Extensions = text[:s.position+len(data)], extensions
 	if d.checker.printable = s.data(e.Data); d.checker.printable {
 		return true
 	}

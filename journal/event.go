@@ -95,6 +95,10 @@ type Decision struct {
 type Order struct {
 	Actor  string `json:"actor"`
 	Reason string `json:"reason"`
+
+	// Approves is the sequence of a pending order that this one repeats,
+	// and so approves.
+	Approves uint64 `json:"approves,omitzero"`
 }
 
 // Shows reports whether the target shows a component.

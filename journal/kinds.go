@@ -5,15 +5,15 @@ import "github.com/leadership-journal/journald/policy"
 // Kinds returns the names of all kinds of event, in the order of
 // docs/events.md.
 func Kinds() []string {
-	return append(PublicKinds(), "takeover", "push", "yield", "hold", "stale", "alert", "clear", "checkpoint")
+	return append(PublicKinds(), "takeover", "push", "yield", "hold", "stale", "alert", "clear", "checkpoint", "refusal")
 }
 
 // PublicKinds returns the kinds that services, observers and operators publish.
-// Only the projector publishes the others.
+// Only journald publishes the others.
 func PublicKinds() []string {
 	return []string{
 		"join", "leave", "grant", "revoke", "confirm", "ready", "release", "withdraw", "retry", "health", "watch",
-		"transfer", "exclude", "include", "pause", "resume", "policy",
+		"transfer", "exclude", "include", "pause", "resume", "policy", "reject",
 	}
 }
 
@@ -60,6 +60,8 @@ func newOrder(kind string) Data {
 		return &Resume{}
 	case "policy":
 		return &Policy{Policy: policy.Default()} // for omitted members
+	case "reject":
+		return &Reject{}
 	}
 	return newDecision(kind)
 }
@@ -82,6 +84,8 @@ func newDecision(kind string) Data {
 		return &Clear{}
 	case "checkpoint":
 		return &Checkpoint{}
+	case "refusal":
+		return &Refusal{}
 	}
 	return nil
 }

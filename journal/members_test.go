@@ -38,6 +38,8 @@ func kindMembers() map[string]members {
 		"pause":      {"actor reason", "until"},
 		"resume":     {"actor reason projector", "basis cause"},
 		"policy":     {"policy actor reason projector", "targets basis cause"},
+		"reject":     {"sequence actor reason", ""},
+		"refusal":    {"order actor reason", ""},
 		"takeover":   {"instance", "rules"},
 		"push":       {"target intent attempt outcome projector", "revision error permanent retryAfter basis cause"},
 		"yield":      {"session reason projector", "to basis cause"},

@@ -25,6 +25,8 @@ func (*Include) Kind() string    { return "include" }
 func (*Pause) Kind() string      { return "pause" }
 func (*Resume) Kind() string     { return "resume" }
 func (*Policy) Kind() string     { return "policy" }
+func (*Reject) Kind() string     { return "reject" }
+func (*Refusal) Kind() string    { return "refusal" }
 func (*Takeover) Kind() string   { return "takeover" }
 func (*Push) Kind() string       { return "push" }
 func (*Yield) Kind() string      { return "yield" }
@@ -56,6 +58,8 @@ func (*Include) subjectScope() subjectScope    { return groupScope }
 func (*Pause) subjectScope() subjectScope      { return groupScope }
 func (*Resume) subjectScope() subjectScope     { return groupScope }
 func (*Policy) subjectScope() subjectScope     { return groupScope }
+func (*Reject) subjectScope() subjectScope     { return eitherScope }
+func (*Refusal) subjectScope() subjectScope    { return eitherScope }
 func (*Takeover) subjectScope() subjectScope   { return allScope }
 func (*Push) subjectScope() subjectScope       { return componentScope }
 func (*Yield) subjectScope() subjectScope      { return componentScope }
@@ -199,6 +203,20 @@ func (d *Policy) validate(c *checker) {
 	}
 }
 
+func (d *Reject) validate(c *checker) {
+	c.positive("sequence", d.Sequence)
+	c.operatorOrder(d.Order)
+	if d.Approves != 0 {
+		c.fail("approves", "is not a member of a reject")
+	}
+}
+
+func (d *Refusal) validate(c *checker) {
+	c.name("order", d.Order, printable)
+	c.singleLine("actor", d.Actor, 1, maxTextLength)
+	c.reason(d.Reason, true)
+}
+
 func (c *checker) targets(all []Target) {
 	c.listLength("targets", len(all))
 	seen := make(map[string]bool, len(all))
@@ -310,6 +328,7 @@ func (t *Target) validate(c *checker) {
 func (c *checker) operatorOrder(o Order) {
 	c.singleLine("actor", o.Actor, 1, maxNameLength)
 	c.reason(o.Reason, true)
+	c.safeInteger("approves", o.Approves)
 }
 
 func (c *checker) components(all []string) {

@@ -1,15 +1,15 @@
 package journal
 
 // embeddedOrder returns the fields that the events of operators have in common.
-// [SourceOf] uses it to find out whether an event is one of them.
+// [OrderOf] uses it to find out whether an event is one of them.
 func (o *Order) embeddedOrder() *Order { return o }
 
 // SourceOf returns the default source for data: candidate/<candidate> or
 // operator/<actor>, escaped as a URI reference, or "" if the data names
 // neither.
 func SourceOf(data Data) string {
-	if o, ok := data.(interface{ embeddedOrder() *Order }); ok {
-		return sourceOfRole("operator/", o.embeddedOrder().Actor)
+	if o := OrderOf(data); o != nil {
+		return sourceOfRole("operator/", o.Actor)
 	}
 	switch d := data.(type) {
 	case *Join:

@@ -141,10 +141,15 @@ type (
 		policy.Lease
 		unknownMembers
 	}
+	approvalsMember struct {
+		policy.Approvals
+		unknownMembers
+	}
 	policyMember struct {
 		policy.Policy
-		Health healthMember `json:"health"`
-		Lease  leaseMember  `json:"lease"`
+		Health    healthMember    `json:"health"`
+		Lease     leaseMember     `json:"lease"`
+		Approvals approvalsMember `json:"approvals,omitzero"`
 		unknownMembers
 	}
 	targetMember struct {
@@ -158,10 +163,14 @@ type (
 	}
 )
 
+// IsZero reports whether the member can be omitted.
+func (m approvalsMember) IsZero() bool { return m.Approvals.IsZero() && m.Unknown == nil }
+
 // policyUnknown keeps the unknown members inside a policy event's policy and
 // targets.
 type policyUnknown struct {
 	policy, health, lease unknownMembers
+	approvals             unknownMembers
 	targets               []unknownMembers // one element for each target; nil: no target has unknown members
 }
 
@@ -173,6 +182,7 @@ func (d *Policy) wireData() *policyData {
 		Policy:         d.Policy,
 		Health:         healthMember{d.Policy.Health, d.nestedUnknown.health},
 		Lease:          leaseMember{d.Policy.Lease, d.nestedUnknown.lease},
+		Approvals:      approvalsMember{d.Policy.Approvals, d.nestedUnknown.approvals},
 		unknownMembers: d.nestedUnknown.policy,
 	}
 	if d.Targets == nil {
@@ -208,6 +218,7 @@ func (d *Policy) UnmarshalJSONFrom(dec *jsontext.Decoder) error {
 	d.Policy = p.Policy
 	d.nestedUnknown = policyUnknown{policy: p.unknownMembers, health: p.Health.unknownMembers, lease: p.Lease.unknownMembers}
 	d.Policy.Health, d.Policy.Lease = p.Health.Health, p.Lease.Lease
+	d.Policy.Approvals, d.nestedUnknown.approvals = p.Approvals.Approvals, p.Approvals.unknownMembers
 	if d.Targets = nil; w.Targets != nil {
 		d.setTargets(*w.Targets)
 	}

@@ -67,6 +67,9 @@ type Policy struct {
 	// Handover is the way in which a leader that must yield loses its term.
 	// Empty means Order.
 	Handover string `json:"handover,omitzero"`
+
+	// Approvals names the orders that need a second identity.
+	Approvals Approvals `json:"approvals,omitzero"`
 }
 
 // Health sets when a candidate is considered unhealthy, and how often a
@@ -130,6 +133,7 @@ func (p *Policy) Validate() error {
 		p.Lease.validate(),
 		p.OnErase.validate(),
 		p.validateHandover(),
+		p.Approvals.validate(),
 	)
 }
 

@@ -39,12 +39,12 @@ func (l *verdictLog) get(sequence uint64) (verdict view.Verdict, reason string, 
 	return allVerdicts()[l.codes[sequence-l.first]], reason, true
 }
 
-const verdictCount = 7
+const verdictCount = 8
 
 // allVerdicts returns the verdicts in the order of their codes.
 func allVerdicts() [verdictCount]view.Verdict {
 	return [...]view.Verdict{
-		view.Applied, view.Duplicate, view.Stale, view.UnknownSession, view.Superseded, view.Void, view.Invalid,
+		view.Applied, view.Duplicate, view.Stale, view.UnknownSession, view.Superseded, view.Void, view.PendingApproval, view.Invalid,
 	}
 }
 

@@ -21,6 +21,13 @@ type Entry struct {
 	Time   time.Time `json:"time"`
 	Source string    `json:"source,omitzero"`
 
+	// Sender is the sender of the record, as [journal.Event.Sender] has it.
+	// It is set if it is verified, and for orders.
+	Sender string `json:"sender,omitzero"`
+
+	// Answers is the pending order that this one approves or rejects.
+	Answers uint64 `json:"answers,omitzero"`
+
 	Group     string `json:"group,omitzero"`
 	Component string `json:"component,omitzero"` // empty if the entry concerns the group
 	Candidate string `json:"candidate,omitzero"`
@@ -48,7 +55,7 @@ type Entry struct {
 	Lasted policy.Duration `json:"lasted,omitzero"` // duration from Since to Time
 	Open   bool            `json:"open,omitzero"`   // the period has not ended at the end of the range
 
-	Verdict view.Verdict `json:"verdict,omitzero"` // verdict of an ignored record
+	Verdict view.Verdict `json:"verdict,omitzero"` // verdict of an ignored record or a pending order
 	Reason  string       `json:"reason,omitzero"`
 	Causes  []Cause      `json:"causes,omitempty"` // of a decision
 	Says    string       `json:"says"`             // the entry in words, as a sentence
@@ -79,6 +86,7 @@ const (
 const (
 	kindTakeover     = "takeover"
 	kindOrder        = "order"
+	kindRefused      = "refused"
 	kindJoined       = "joined"
 	kindLeft         = "left"
 	kindHealthRun    = "health"
@@ -113,6 +121,6 @@ func EntryKinds() []string {
 		kindRetry, kindReady, kindReleased, kindWithdrawn,
 		kindPublished, kindPushFailed, kindRepaired, kindDrift, kindUnpublished, kindAnomaly, kindObserverGap,
 		kindJoined, kindLeft, kindHealthRun, kindSilent, kindYield, kindHold, kindAlert, kindAlertCleared,
-		kindOrder, kindTakeover, kindIgnored,
+		kindOrder, kindRefused, kindTakeover, kindIgnored,
 	}
 }

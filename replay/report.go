@@ -17,6 +17,13 @@ func (t *Timeline) reportRecord(r *journal.Record, result view.Result) {
 			t.sharedFields.Group = ""
 			t.emitEntry(kindTakeover, Entry{Name: d.Instance})
 		}
+		if d, ok := r.Event.Data.(*journal.Refusal); ok {
+			t.emitEntry(kindRefused, Entry{Name: d.Order, Reason: d.Reason})
+		}
+		return
+	}
+	if result.Verdict == view.PendingApproval {
+		t.reportOrder(r.Event.Data, view.PendingApproval)
 		return
 	}
 	state := t.stateOf(r.Event.Group, r.Event.Component)
@@ -374,12 +381,23 @@ func (t *Timeline) reportDecision(r *journal.Record, state *componentState) {
 		t.emitEntry(kindAlert, Entry{Name: d.Name, Reason: d.Reason, Causes: t.stateBefore.causes})
 	case *journal.Clear:
 		t.emitEntry(kindAlertCleared, Entry{Name: d.Name, Reason: d.Reason, Causes: t.stateBefore.causes})
-	case *journal.Transfer:
-		t.emitEntry(kindOrder, Entry{Name: d.Kind(), To: d.To, Reason: d.Reason})
-	case *journal.Exclude, *journal.Include, *journal.Pause, *journal.Resume, *journal.Policy:
-		candidate, _ := candidateAndSession(d)
-		t.emitEntry(kindOrder, Entry{Name: d.Kind(), Reason: reasonOf(d), Candidate: candidate})
+	case *journal.Transfer, *journal.Exclude, *journal.Include, *journal.Pause, *journal.Resume, *journal.Policy, *journal.Reject:
+		t.reportOrder(d, "")
 	}
+}
+
+// reportOrder reports an order. The verdict is empty if it was applied.
+func (t *Timeline) reportOrder(data journal.Data, verdict view.Verdict) {
+	o := journal.OrderOf(data)
+	e := Entry{Name: data.Kind(), Reason: o.Reason, Answers: o.Approves, Verdict: verdict}
+	e.Candidate, _ = candidateAndSession(data)
+	switch d := data.(type) {
+	case *journal.Transfer:
+		e.To = d.To
+	case *journal.Reject:
+		e.Answers = d.Sequence
+	}
+	t.emitEntry(kindOrder, e)
 }
 
 // addToTotal increments a total if the record is in the range.

@@ -24,6 +24,8 @@ func (e *Entry) sentence() string {
 		return e.Name + " acts as the projector from here on"
 	case kindOrder:
 		return e.orderSentence()
+	case kindRefused:
+		return "the order " + e.Name + " was refused: " + e.Reason
 	case kindJoined:
 		return e.Candidate + " joined"
 	case kindLeft:
@@ -165,6 +167,18 @@ func (e *Entry) driftSentence(shown string) string {
 }
 
 func (e *Entry) orderSentence() string {
+	switch {
+	case e.Name == "reject":
+		return fmt.Sprintf("%s rejected the order of record %d: %s", e.Source, e.Answers, e.Reason)
+	case e.Answers != 0:
+		return fmt.Sprintf("%s approved the %s of record %d: %s", e.Source, e.Name, e.Answers, e.Reason)
+	case e.Verdict == view.PendingApproval:
+		return "pending until it is approved: " + e.orderText()
+	}
+	return e.orderText()
+}
+
+func (e *Entry) orderText() string {
 	switch e.Name {
 	case "transfer":
 		return fmt.Sprintf("%s ordered the lead to be handed to %s", e.Source, cmp.Or(e.To, "the best one")) + reasonSuffix(e.Reason)

@@ -161,6 +161,9 @@ func (t *Timeline) Add(r *journal.Record) error {
 		Group:     r.Event.Group,
 		Component: r.Event.Component,
 	}
+	if t.needsEntries() && (r.Event.Principal() != "" || journal.OrderOf(r.Event.Data) != nil) {
+		t.sharedFields.Sender = r.Event.Sender()
+	}
 	t.captureBefore(r)
 	result := t.view.Apply(r)
 	t.group = result.Group
@@ -295,6 +298,9 @@ func (t *Timeline) emitEntry(kind string, details Entry) {
 	e.Sequence = t.sharedFields.Sequence
 	e.Time = t.sharedFields.Time
 	e.Source = t.sharedFields.Source
+	if kind != Gap && kind != Unconfirmed { // no sender has stated these
+		e.Sender = t.sharedFields.Sender
+	}
 	e.Group = t.sharedFields.Group
 	e.Component = t.sharedFields.Component
 	e.Open = t.sharedFields.Open

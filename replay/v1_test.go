@@ -35,9 +35,9 @@ func TestJournalsOfV1(t *testing.T) {
 			require.Equal(t, string(want), outcomeOf(t, r.EachFast, kinds))
 		})
 	}
-	// Package journal has a sample of a checkpoint.
+	// Package journal has samples of the other kinds.
 	for _, kind := range journal.Kinds() {
-		require.True(t, kinds[kind] || kind == "checkpoint", "no journal of v1 has a %s", kind)
+		require.True(t, kinds[kind] || slices.Contains([]string{"checkpoint", "reject", "refusal"}, kind), "no journal of v1 has a %s", kind)
 	}
 }
 

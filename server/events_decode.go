@@ -264,6 +264,8 @@ func checkReserved(e *journal.Event) *problemError {
 	case *journal.Takeover, *journal.Push, *journal.Yield, *journal.Hold, *journal.Stale, *journal.Alert, *journal.Clear, *journal.Checkpoint:
 		return newProblem(http.StatusForbidden, "projector-only",
 			"a "+d.Kind()+" can only come from the projector, which derives it from other events")
+	case *journal.Refusal:
+		return newProblem(http.StatusForbidden, "projector-only", "a refusal can only come from journald")
 	}
 	if strings.HasPrefix(e.Source, "projector/") {
 		return newProblem(http.StatusForbidden, "projector-only", "the source "+e.Source+" is the projector's; "+

@@ -14,7 +14,8 @@ import (
 )
 
 // DryRun is the expected effect of an event. It ends with the decisions that
-// follow directly. It does not include the leader's reaction to a yield.
+// follow directly. It does not include the leader's reaction to a yield. For a
+// pending order it is the effect after the approval.
 type DryRun struct {
 	Verdict   Verdict
 	Reason    string
@@ -51,7 +52,11 @@ func (v *View) DryRun(e *journal.Event, now time.Time, live Liveness) (*DryRun, 
 		return nil, fmt.Errorf("dry run of a %s: %w", e.Data.Kind(), err)
 	}
 	holders := sandbox.holders(e.Group)
-	result := sandbox.Apply(&journal.Record{Sequence: v.sequence + 1, Time: now, Event: *e})
+	record := &journal.Record{Sequence: v.sequence + 1, Time: now, Event: *e}
+	result := sandbox.Apply(record)
+	if result.Verdict == PendingApproval {
+		sandbox.assumeApproval(record)
+	}
 	decided := sandbox.decideAll(now, live)
 	return &DryRun{
 		Verdict: result.Verdict, Reason: result.Reason, Decided: decided,

@@ -213,7 +213,8 @@ func (c *FromFile) Matches(d *journal.Policy) bool {
 
 // samePolicy compares two policies. An empty map and a missing map are equal.
 func samePolicy(a, b policy.Policy) bool {
-	same := maps.Equal(a.OnErase.Patterns, b.OnErase.Patterns)
+	same := maps.Equal(a.OnErase.Patterns, b.OnErase.Patterns) && a.Approvals.Equal(b.Approvals)
+	a.Approvals = b.Approvals
 	a.OnErase.Patterns, b.OnErase.Patterns = nil, nil
 	return same && reflect.DeepEqual(a, b)
 }

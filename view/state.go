@@ -39,6 +39,10 @@ type Group struct {
 	// Unobserved has the observers that can't observe their elections now.
 	Unobserved []Interruption `json:"unobserved,omitempty"`
 
+	// Pending has the orders that wait for their approval. Some may have
+	// expired.
+	Pending []PendingOrder `json:"pending,omitempty"`
+
 	// Recent has the ids of the last events, to detect repeated ones (rule
 	// RepeatedEvent).
 	Recent []string `json:"recent,omitempty"`

@@ -27,13 +27,14 @@ type Verdict string
 
 // The verdicts.
 const (
-	Applied        Verdict = "applied"
-	Duplicate      Verdict = "duplicate"
-	Stale          Verdict = "stale"
-	UnknownSession Verdict = "unknown-session"
-	Superseded     Verdict = "superseded"
-	Void           Verdict = "void"
-	Invalid        Verdict = "invalid"
+	Applied         Verdict = "applied"
+	Duplicate       Verdict = "duplicate"
+	Stale           Verdict = "stale"
+	UnknownSession  Verdict = "unknown-session"
+	Superseded      Verdict = "superseded"
+	Void            Verdict = "void"
+	Invalid         Verdict = "invalid"
+	PendingApproval Verdict = "pending"
 )
 
 // Result is the result of applying a record.
@@ -115,6 +116,8 @@ func (v *View) Apply(r *journal.Record) Result {
 		return Result{Verdict: Applied}
 	case *journal.Checkpoint:
 		v.noteActing(r)
+		return Result{Verdict: Applied}
+	case *journal.Refusal: // it must not create the group that it names
 		return Result{Verdict: Applied}
 	}
 	f := v.newFold(r)
@@ -218,6 +221,9 @@ func (v *View) dispatch(f *fold) Result {
 		return f.observe(d)
 	case *journal.Push:
 		return f.push(d)
+	}
+	if o := journal.OrderOf(f.record.Event.Data); o != nil {
+		return f.order(o)
 	}
 	return f.dispatchOrder()
 }

@@ -1,12 +1,13 @@
 // Package verify checks a journal that is read back: whether it was changed
 // since it was written, and whether the rules allowed its decisions.
 //
-// It checks three things:
+// It checks four things:
 //
 //   - No record is missing, moved or changed. It compares the sequences, and
 //     each root and view hash in a checkpoint record, a snapshot or an
 //     auditor's checkpoint.
 //   - The projector's records come from the instance that took over.
+//   - Each signed event matches its author's signature.
 //   - The rules allow each effective decision, on the view before it and at the
 //     time that it states.
 //
@@ -59,6 +60,8 @@ const (
 	Root     = "root"     // the Merkle root equals the one that a checkpoint or another claim states
 	Hash     = "view"     // the hash of the view equals the one that a checkpoint or another claim states
 	End      = "end"      // the journal reaches the last record that a claim covers
+	// The signature of an event is valid, and made with a trusted key.
+	Signature = "signature"
 )
 
 // Claim is a Merkle root or a view hash of the journal up to a record, as a
@@ -78,6 +81,10 @@ type Options struct {
 	// Claims are compared with the journal, in addition to its own
 	// checkpoint records.
 	Claims []Claim
+
+	// Authors are the public keys with which events may be signed. Empty:
+	// any key.
+	Authors []string
 
 	// Report is called with each violation, never concurrently.
 	Report func(Violation)
@@ -115,6 +122,9 @@ type Summary struct {
 
 	Redacted uint64 `json:"redacted"`
 
+	// Signed counts the events with a valid signature of their author.
+	Signed uint64 `json:"signed,omitzero"`
+
 	// Backwards counts the times that the log's clock went back. This may
 	// happen when another server of the log becomes its leader.
 	Backwards uint64 `json:"backwards"`
@@ -127,6 +137,7 @@ type Summary struct {
 func Run(ctx context.Context, source replay.Source, o Options) (Summary, error) {
 	out := &reporter{onViolation: o.Report}
 	v := newVerifier(out)
+	v.authors = o.Authors
 	w := newClaimChecker(out, o, v.view, v.checkRecord)
 	err := readAll(ctx, source, w)
 	if err == nil {
@@ -195,6 +206,7 @@ func (r *reporter) report(v Violation) {
 type verifier struct {
 	reporter     *reporter
 	view         *view.View
+	authors      []string
 	nextSequence uint64
 	newestTime   time.Time // time of the newest record
 	recentIDs    *recentIDs
@@ -238,6 +250,7 @@ func (v *verifier) checkRecord(r *journal.Record) {
 	} else {
 		v.countRepeated(r)
 		v.checkAuthor(r)
+		v.checkSignature(r)
 	}
 	for _, missing := range v.decisions.missingFollower(r) {
 		v.reporter.report(missing)

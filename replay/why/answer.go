@@ -34,6 +34,7 @@ type Link struct {
 	Sequence uint64    `json:"sequence"`
 	Time     time.Time `json:"time"` // time of the record in the view, which never decreases
 	Source   string    `json:"source"`
+	Sender   string    `json:"sender,omitzero"` // verified or claimed; empty for a decision
 	Kind     string    `json:"kind"`
 	Subject  string    `json:"subject"` // GROUP or GROUP/COMPONENT
 	Says     string    `json:"says"`    // content of the record, as a sentence

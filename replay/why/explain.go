@@ -120,9 +120,22 @@ func (r *answerBuilder) addPoint(about string, cited []citation, format string, 
 			r.links[c.sequence] = c.effect
 		}
 		records = append(records, c.sequence)
+		r.linkApproved(c.sequence)
 	}
 	slices.Sort(records)
 	r.Points = append(r.Points, Point{About: about, Says: fmt.Sprintf(format, args...), Records: slices.Compact(records)})
+}
+
+// linkApproved adds the order that a record approves to the chain, so that it
+// names both senders.
+func (r *answerBuilder) linkApproved(approval uint64) {
+	o := journal.OrderOf(r.inquiry.events[approval].event.Data)
+	if o == nil {
+		return
+	}
+	if _, ok := r.inquiry.event(o.Approves); ok {
+		r.links[o.Approves] = fmt.Sprintf("pending until record %d approved it", approval)
+	}
 }
 
 // recordName returns the name of a record for use in a sentence.
@@ -165,7 +178,7 @@ func (r *answerBuilder) finishAnswer() *Answer {
 		}
 		r.Chain = append(r.Chain, Link{
 			Sequence: sequence, Time: n.time, Source: n.event.Source, Kind: n.event.Data.Kind(), Subject: subject,
-			Says: describeEvent(&n.event), Matters: r.links[sequence],
+			Sender: n.event.Sender(), Says: describeEvent(&n.event), Matters: r.links[sequence],
 		})
 	}
 	return r.Answer

@@ -65,6 +65,9 @@ func (f *Fold) keepWithCauses(into map[uint64]knownEvent, sequence uint64, depth
 		return
 	}
 	into[sequence] = n
+	if o := journal.OrderOf(n.event.Data); o != nil && o.Approves < sequence {
+		f.keepWithCauses(into, o.Approves, 0)
+	}
 	if depth == 0 {
 		return
 	}
@@ -80,6 +83,9 @@ func (f *Fold) referencedRecords() []uint64 {
 		return nil
 	}
 	all := append(alertRecords(g.Alerts), g.Configured, g.PausedBy)
+	for _, p := range g.Pending {
+		all = append(all, p.Sequence)
+	}
 	for _, k := range g.Candidates {
 		all = append(all, k.Joined, k.JoinedAnew, k.Expired, k.ExcludedBy, k.Left)
 		if k.Silent != nil {

@@ -1,0 +1,48 @@
+package policy
+
+import (
+	"cmp"
+	"errors"
+	"slices"
+	"time"
+)
+
+// ForcedTransfer stands in [Approvals.Orders] for transfers with force only.
+const ForcedTransfer = "forced-transfer"
+
+const defaultApprovalTime = 15 * time.Minute
+
+// Approvals names the orders that have no effect until a second identity has
+// approved them.
+type Approvals struct {
+	// Orders has kinds of orders, or [ForcedTransfer].
+	Orders []string `json:"orders,omitempty"`
+	// Within is the time limit for the approval. 0 means 15 minutes.
+	Within Duration `json:"within,omitzero"`
+}
+
+// IsZero reports whether nothing is set. The JSON of the policy then omits the
+// approvals, so the hashes of older journals stay the same.
+func (a Approvals) IsZero() bool { return a.Equal(Approvals{}) }
+
+// Equal reports whether both have the same settings.
+func (a Approvals) Equal(b Approvals) bool {
+	return a.Within == b.Within && slices.Equal(a.Orders, b.Orders)
+}
+
+// TimeLimit returns the time after which a pending order expires.
+func (a Approvals) TimeLimit() time.Duration {
+	return cmp.Or(time.Duration(a.Within), defaultApprovalTime)
+}
+
+func (a Approvals) validate() error {
+	var errs []error
+	for _, kind := range a.Orders {
+		errs = append(errs, validateValue("approvals.orders", kind,
+			"transfer", ForcedTransfer, "exclude", "include", "pause", "resume", "policy"))
+	}
+	if a.Within != 0 {
+		errs = append(errs, validatePositive("approvals.within", a.Within))
+	}
+	return errors.Join(errs...)
+}

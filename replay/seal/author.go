@@ -1,0 +1,101 @@
+package seal
+
+import (
+	"encoding/base64"
+	"errors"
+	"fmt"
+	"io"
+
+	"github.com/go-json-experiment/json"
+	"github.com/go-json-experiment/json/jsontext"
+	"golang.org/x/mod/sumdb/note"
+
+	"github.com/leadership-journal/journald/journal"
+)
+
+// The CloudEvents extensions of a signed event.
+const (
+	AuthorKeyAttribute       = "authorkey" // as [Key.Verifier] returns it
+	AuthorSignatureAttribute = "authorsig" // in base64
+)
+
+// eventContext precedes the signed text, so that the signature of an event is
+// never that of a checkpoint.
+const eventContext = "journald event v1\n"
+
+// NewAuthorKey creates the key with which an identity, such as token:alice,
+// signs its events. The bytes of random must come from crypto/rand.
+func NewAuthorKey(random io.Reader, identity string) (*Key, error) {
+	secret, _, err := note.GenerateKey(random, keyName(identity))
+	if err != nil {
+		return nil, fmt.Errorf("make a signing key: %w", err)
+	}
+	return ParseKey(secret)
+}
+
+// SignEvent adds the public key and a signature to an event. The signature
+// covers all of it but the principal, which journald adds later.
+func (k *Key) SignEvent(e *journal.Event) error {
+	if err := e.SetAttribute(AuthorKeyAttribute, k.verifier); err != nil {
+		return err
+	}
+	encoded, err := e.Encode()
+	if err != nil {
+		return err
+	}
+	text, err := signedText(encoded)
+	if err != nil {
+		return err
+	}
+	signature, err := k.signer.Sign(text)
+	if err != nil {
+		return fmt.Errorf("sign the event: %w", err)
+	}
+	return e.SetAttribute(AuthorSignatureAttribute, base64.StdEncoding.EncodeToString(signature))
+}
+
+// IsSigned reports whether an event claims to have its author's signature.
+func IsSigned(e *journal.Event) bool {
+	return e.Attribute(AuthorSignatureAttribute) != "" || e.Attribute(AuthorKeyAttribute) != ""
+}
+
+// VerifyEvent checks the signature of an event against its encoded form, and
+// returns the public key. The caller decides whether it trusts that key.
+func VerifyEvent(e *journal.Event, encoded []byte) (publicKey string, err error) {
+	publicKey = e.Attribute(AuthorKeyAttribute)
+	verifier, err := note.NewVerifier(publicKey)
+	if err != nil {
+		return "", errors.New(AuthorKeyAttribute + " is no public key of the form name+hash+base64")
+	}
+	text, err := signedText(encoded)
+	if err != nil {
+		return "", err
+	}
+	signature, err := base64.StdEncoding.DecodeString(e.Attribute(AuthorSignatureAttribute))
+	if err != nil || !verifier.Verify(text, signature) {
+		return "", fmt.Errorf("the signature of %.128q does not match the event", verifier.Name())
+	}
+	if sender := e.Principal(); sender != "" && keyName(sender) != verifier.Name() {
+		return "", fmt.Errorf("the key is that of %.128q, but the sender is %s", verifier.Name(), sender)
+	}
+	return publicKey, nil
+}
+
+// signedText returns the canonical form of an event (RFC 8785). Integers keep
+// their digits, since revisions may exceed 2^53.
+func signedText(encoded []byte) ([]byte, error) {
+	var members map[string]jsontext.Value
+	if err := json.Unmarshal(encoded, &members); err != nil {
+		return nil, fmt.Errorf("read the signed event: %w", err)
+	}
+	delete(members, journal.PrincipalAttribute)
+	delete(members, AuthorSignatureAttribute)
+	text, err := json.Marshal(members)
+	if err == nil {
+		err = (*jsontext.Value)(&text).Canonicalize(jsontext.CanonicalizeRawInts(false))
+	}
+	if err != nil {
+		return nil, fmt.Errorf("canonicalize the signed event: %w", err)
+	}
+	return append([]byte(eventContext), text...), nil
+}
