@@ -92,12 +92,15 @@ func (c *checker) access() {
 			c.fail(fmt.Sprintf("auth.rules[%d]", i), "%s", err)
 		}
 	}
+	c.oneOf("auth.kubernetes.verify", a.Kubernetes.Verify, VerifyByReview, VerifyByKeys)
+	c.oidc()
+	c.limits()
 	if !c.e.HasIdentities() {
 		return
 	}
 	c.require("auth.rules", len(a.Rules) > 0, "is empty, so nobody could do anything; give somebody the role admin")
-	c.require("auth.tokens", a.Tokens != "" || a.Kubernetes.Audience != "" || t.ClientCA != "",
-		"is missing, as are auth.kubernetes and tls.clientCA: nobody could identify itself")
+	c.require("auth.tokens", c.e.hasAuthenticator(),
+		"is missing, as are auth.kubernetes, auth.oidc and tls.clientCA: nobody could identify itself")
 	c.require("nats.listen", c.e.NATS.Listen == "" || c.e.Insecure,
 		"lets NATS clients write without authentication, which makes auth useless; remove it, "+
 			"or set insecure: true if the network restricts access")

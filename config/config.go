@@ -106,6 +106,8 @@ type Auth struct {
 	Tokens     string         `json:"tokens"`
 	Kubernetes KubernetesAuth `json:"kubernetes"`
 	Rules      []access.Rule  `json:"rules"`
+	OIDC       OIDCAuth       `json:"oidc"`
+	Limits     []access.Limit `json:"limits"`
 }
 
 // KubernetesAuth accepts the tokens of service accounts.
@@ -113,12 +115,14 @@ type KubernetesAuth struct {
 	// Audience must be in the token. If it is empty, journald accepts no
 	// such tokens.
 	Audience string `json:"audience"`
+	// Verify is VerifyByReview or VerifyByKeys.
+	Verify string `json:"verify"`
 }
 
 // HasIdentities reports whether clients can, and therefore must, identify
 // themselves.
 func (c *Config) HasIdentities() bool {
-	return c.Auth.Tokens != "" || c.Auth.Kubernetes.Audience != "" || c.TLS.ClientCA != "" || len(c.Auth.Rules) > 0
+	return c.hasAuthenticator() || len(c.Auth.Rules) > 0
 }
 
 // Kubernetes selects the API server. If both fields are empty, journald uses
@@ -187,6 +191,7 @@ func Default() Config {
 	return Config{
 		Listen: "127.0.0.1:8086",
 		Data:   "./data",
+		Auth:   defaultAuth(),
 		Log:    Log{Level: "info", Format: "text"},
 		NATS:   NATS{Embedded: true, Replicas: 1},
 		ZooKeeper: ZooKeeper{

@@ -16,7 +16,18 @@
 # of their service account, which needs this audience. Then each request needs a rule that allows it. docs/security.md has the roles.
 # auth:
 #   tokens: ""                  # file with names and the hashes of their tokens
-#   kubernetes: {audience: ""}
+#   kubernetes: {audience: "", verify: review}  # or keys: check the signature, without a call for each token
+#   oidc:                       # people, by OpenID Connect
+#     issuer: ""
+#     audience: ""              # journald's client ID
+#     nameClaim: email
+#     groupsClaim: groups
+#     ca: ""
+#     redirect: ""              # https://HOST/auth/callback lets the page sign in
+#     clientSecretFile: ""
+#     scopes: [email, profile]
+#   limits: []                  # for each identity; the first entry that names it counts
+#   # - {to: ["*"], requests: 200, events: 1000, newComponents: 20, watchers: 100}
 #   rules: []
 #   # - {role: admin, to: ["token:alice"]}
 #   # - {role: candidate, to: ["kubernetes:flink/*"], groups: [flink-prod], components: ["*"]}
@@ -123,6 +134,7 @@ groups:
       # graceAfterErase: 5s     # no leader in the target for longer: alert LeaderUnpublished. reelect follows after confirmWithin, if that is longer
       # health: {period: 30s, failureThreshold: 3, successThreshold: 1, staleAfter: 90s, holdDown: 60s, maxYields: 3, window: 10m, silentLeader: hold}
       # lease: {duration: 15s, renewEvery: 5s, releaseWithin: 15s}   # only with election: managed
+      # approvals: {orders: [], within: 0s}  # orders that wait for a second identity, such as forced-transfer, policy, pause; 0s: for 15m
       # handover: order         # a leader that must yield is only told. Or lock, for leaders without a client of journald: journald takes
       #                         # their Kubernetes lock (a target with kind k8s/election). Nobody leads for the duration of its lease
     targets:

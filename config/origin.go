@@ -59,7 +59,7 @@ func (e *Effective) RestartKeys(inForce *Effective) []string {
 	var keys []string
 	for _, v := range e.Values() {
 		live := strings.HasPrefix(v.Key, "groups[") || strings.HasPrefix(v.Key, "defaults.") || v.Key == "log.level" ||
-			strings.HasPrefix(v.Key, "auth.rules")
+			strings.HasPrefix(v.Key, "auth.rules") || strings.HasPrefix(v.Key, "auth.limits")
 		if !live && old[v.Key] != v.Value {
 			keys = append(keys, v.Key)
 		}

@@ -13,6 +13,10 @@ func (Certificates) Authenticate(r *http.Request) (*Identity, error) {
 		return nil, nil
 	}
 	leaf := r.TLS.VerifiedChains[0][0]
+	// A connection may outlast its certificate.
+	if err := checkExpiry("certificate", leaf.NotAfter); err != nil {
+		return nil, err
+	}
 	var names []string
 	for _, uri := range leaf.URIs {
 		names = append(names, uri.String())
@@ -24,7 +28,7 @@ func (Certificates) Authenticate(r *http.Request) (*Identity, error) {
 	if len(names) == 0 {
 		return nil, nil
 	}
-	id := &Identity{Name: "certificate:" + names[0], Candidates: names}
+	id := &Identity{Name: "certificate:" + names[0], Candidates: names, Expires: leaf.NotAfter}
 	for _, name := range names[1:] {
 		id.Aliases = append(id.Aliases, "certificate:"+name)
 	}

@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"slices"
 	"strings"
+	"time"
 )
 
 // Identity is the verified sender of a request.
@@ -14,11 +15,18 @@ type Identity struct {
 	Name string
 
 	// Aliases are further names of the same identity, such as the groups of
-	// a service account. Rules can name them too.
+	// a person. Rules can name them too.
 	Aliases []string
 
 	// Candidates are the names under which it may take part in elections.
 	Candidates []string
+
+	// Expires is the end of the credentials. Zero: they have none.
+	Expires time.Time
+
+	// Session is set if the credentials are in a cookie, which a browser
+	// adds by itself.
+	Session bool
 }
 
 // Authenticator verifies one kind of credentials.

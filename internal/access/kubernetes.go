@@ -2,11 +2,13 @@ package access
 
 import (
 	"bytes"
+	"cmp"
 	"context"
-	"crypto/sha256"
+	"errors"
 	"fmt"
 	"io"
 	"net/http"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -25,56 +27,45 @@ type ServiceAccounts struct {
 
 	Audience string
 
-	mu      sync.Mutex
-	reviews map[[sha256.Size]byte]review
+	cache  tokenCache
+	create sync.Once
+	slots  chan struct{}
 }
 
-// review is the result of a TokenReview.
-type review struct {
-	identity *Identity // nil: the token is invalid
-	until    time.Time
-}
-
-const (
-	// reviewTime is the time for which a result is valid. A token that was
-	// deleted is accepted for that long.
-	reviewTime    = time.Minute
-	reviewTimeout = 5 * time.Second
-	maxReviews    = 10_000 // results that are stored
-	maxReviewSize = 1 << 20
-)
+// maxReviews limits the concurrent calls, since anybody can cause one.
+const maxReviews = 32
 
 // Authenticate implements [Authenticator].
 func (k *ServiceAccounts) Authenticate(r *http.Request) (*Identity, error) {
 	token := bearerToken(r)
-	if strings.Count(token, ".") != 2 { // it is no JSON Web Token
+	if !isJWT(token) {
 		return nil, nil
 	}
-	key := sha256.Sum256([]byte(token))
-	k.mu.Lock()
-	known, ok := k.reviews[key]
-	k.mu.Unlock()
-	if !ok || time.Now().After(known.until) {
-		id, err := k.review(r.Context(), token)
-		if err != nil {
-			return nil, fmt.Errorf("verify a token of a service account: %w", err)
-		}
-		known = review{id, time.Now().Add(reviewTime)}
-		k.remember(key, known)
-	}
-	if known.identity == nil {
-		return nil, fmt.Errorf("%w: Kubernetes does not accept the token for the audience %s", ErrRefused, k.Audience)
-	}
-	return known.identity, nil
+	return k.cache.get(r.Context(), token, k.verify)
 }
 
-func (k *ServiceAccounts) remember(key [sha256.Size]byte, result review) {
-	k.mu.Lock()
-	defer k.mu.Unlock()
-	if k.reviews == nil || len(k.reviews) >= maxReviews {
-		k.reviews = map[[sha256.Size]byte]review{}
+func (k *ServiceAccounts) verify(ctx context.Context, token string) (*Identity, error) {
+	claims, err := unverifiedClaims(token)
+	if err == nil && claims.Expiry != nil {
+		err = checkExpiry("token", claims.Expiry.Time())
 	}
-	k.reviews[key] = result
+	if err != nil {
+		return nil, err
+	}
+	answer, err := k.review(ctx, token)
+	if errors.Is(err, context.DeadlineExceeded) {
+		return nil, fmt.Errorf("the API server has not answered a TokenReview within %s", callTimeout)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("verify a token of a service account: %w", err)
+	}
+	// An authenticator of the API server that ignores audiences lists none.
+	status := &answer.Status
+	if !status.Authenticated || !slices.Contains(status.Audiences, k.Audience) {
+		return nil, refused("Kubernetes does not accept the token for the audience %s", k.Audience)
+	}
+	pod := cmp.Or(status.User.Extra["authentication.kubernetes.io/pod-name"]...)
+	return accountIdentity(status.User.Username, pod, claims.Expiry.Time())
 }
 
 // tokenReview is an object of the API authentication.k8s.io/v1.
@@ -86,7 +77,8 @@ type tokenReview struct {
 		Audiences []string `json:"audiences"`
 	} `json:"spec"`
 	Status struct {
-		Authenticated bool `json:"authenticated"`
+		Authenticated bool     `json:"authenticated"`
+		Audiences     []string `json:"audiences"`
 		User          struct {
 			Username string              `json:"username"`
 			Extra    map[string][]string `json:"extra"`
@@ -94,11 +86,17 @@ type tokenReview struct {
 	} `json:"status,omitzero"`
 }
 
-// review asks the API server for the owner of a token. It returns nil if the
-// token is invalid.
-func (k *ServiceAccounts) review(ctx context.Context, token string) (*Identity, error) {
-	ctx, cancel := context.WithTimeout(ctx, reviewTimeout)
+// review asks the API server for the owner of a token.
+func (k *ServiceAccounts) review(ctx context.Context, token string) (*tokenReview, error) {
+	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
+	k.create.Do(func() { k.slots = make(chan struct{}, maxReviews) })
+	select {
+	case k.slots <- struct{}{}:
+		defer func() { <-k.slots }()
+	case <-ctx.Done():
+		return nil, ctx.Err()
+	}
 	question := tokenReview{APIVersion: "authentication.k8s.io/v1", Kind: "TokenReview"}
 	question.Spec.Token, question.Spec.Audiences = token, []string{k.Audience}
 	body, err := json.Marshal(&question)
@@ -120,24 +118,23 @@ func (k *ServiceAccounts) review(ctx context.Context, token string) (*Identity, 
 		return nil, fmt.Errorf("the API server answered %s; journald needs the right to create tokenreviews", response.Status)
 	}
 	var answer tokenReview
-	if err := json.UnmarshalRead(io.LimitReader(response.Body, maxReviewSize), &answer); err != nil {
+	if err := json.UnmarshalRead(io.LimitReader(response.Body, maxResponseSize), &answer); err != nil {
 		return nil, fmt.Errorf("read the answer of the API server: %w", err)
 	}
-	return answer.identity(), nil
+	return &answer, nil
 }
 
-// identity returns the owner of the token, or nil if it is invalid.
-func (t *tokenReview) identity() *Identity {
-	const account = "system:serviceaccount:"
-	user := t.Status.User
-	name, ok := strings.CutPrefix(user.Username, account)
-	if !t.Status.Authenticated || !ok {
-		return nil
+// accountIdentity returns the identity for a user name of Kubernetes. A token
+// that is bound to a pod can also speak for a candidate with the pod's name.
+func accountIdentity(user, pod string, expires time.Time) (*Identity, error) {
+	name, ok := strings.CutPrefix(user, "system:serviceaccount:")
+	if !ok {
+		return nil, refused("the token is not that of a service account")
 	}
-	namespace, short, _ := strings.Cut(name, ":")
-	id := &Identity{Name: "kubernetes:" + namespace + "/" + short, Candidates: []string{short}}
-	// A token that is bound to a pod can speak for a candidate with the
-	// pod's name.
-	id.Candidates = append(id.Candidates, user.Extra["authentication.kubernetes.io/pod-name"]...)
-	return id
+	namespace, account, _ := strings.Cut(name, ":")
+	id := &Identity{Name: "kubernetes:" + namespace + "/" + account, Candidates: []string{account}, Expires: expires}
+	if pod != "" {
+		id.Candidates = append(id.Candidates, pod)
+	}
+	return id, nil
 }

@@ -39,20 +39,22 @@ func VerbNames() string {
 // Role is a set of verbs.
 type Role string
 
-// verbsOf has the verbs of each role.
-func verbsOf() map[Role][]Verb {
-	return map[Role][]Verb{
-		"observer":  {Read},
-		"candidate": {Read, Speak},
-		"publisher": {Read, Publish},
-		"operator":  {Read, Order},
-		"auditor":   {Read, Audit},
-		"admin":     Verbs(),
-	}
-}
-
 // Allows reports whether the role includes a verb.
-func (r Role) Allows(v Verb) bool { return slices.Contains(verbsOf()[r], v) }
+func (r Role) Allows(v Verb) bool {
+	switch r {
+	case "observer":
+		return v == Read
+	case "candidate":
+		return v == Read || v == Speak
+	case "publisher":
+		return v == Read || v == Publish
+	case "operator":
+		return v == Read || v == Order
+	case "auditor":
+		return v == Read || v == Audit
+	}
+	return r == "admin" && IsVerb(v)
+}
 
 // Roles returns the names of all roles, sorted by their rights.
 func Roles() []string {
@@ -75,19 +77,35 @@ type Rule struct {
 
 // Validate returns an error that describes the first fault of the rule, or nil.
 func (r *Rule) Validate() error {
-	if _, ok := verbsOf()[r.Role]; !ok {
+	if !slices.Contains(Roles(), string(r.Role)) {
 		return fmt.Errorf("role %q is none of %s", r.Role, strings.Join(Roles(), ", "))
 	}
-	if len(r.To) == 0 {
+	return cmp.Or(validateIdentities(r.To), validatePatterns(slices.Concat(r.To, r.Groups, r.Components)))
+}
+
+func validateIdentities(names []string) error {
+	if len(names) == 0 {
 		return errors.New("to is missing; it lists identities, such as token:alice, certificate:node-1 or kubernetes:NAMESPACE/ACCOUNT")
 	}
-	for _, name := range r.To {
-		kind, rest, ok := strings.Cut(name, ":")
-		if name != "*" && (!ok || rest == "" || !slices.Contains([]string{"token", "certificate", "kubernetes"}, kind)) {
-			return fmt.Errorf("to has %q, which is not token:NAME, certificate:NAME or kubernetes:NAMESPACE/ACCOUNT", name)
+	for _, name := range names {
+		if name != All && !IsName(name) {
+			return fmt.Errorf("to has %q, which is not %s", name, NameForms)
 		}
 	}
-	for _, pattern := range slices.Concat(r.To, r.Groups, r.Components) {
+	return nil
+}
+
+// NameForms lists the forms of an identity's name, for messages.
+const NameForms = "token:NAME, certificate:NAME, kubernetes:NAMESPACE/ACCOUNT, oidc:NAME or oidc-group:NAME"
+
+// IsName reports whether a name has one of the [NameForms].
+func IsName(name string) bool {
+	kind, rest, _ := strings.Cut(name, ":")
+	return rest != "" && slices.Contains([]string{"token", "certificate", "kubernetes", "oidc", "oidc-group"}, kind)
+}
+
+func validatePatterns(patterns []string) error {
+	for _, pattern := range patterns {
 		if strings.Contains(strings.TrimSuffix(pattern, "*"), "*") {
 			return fmt.Errorf("%q has a * that is not at its end", pattern)
 		}

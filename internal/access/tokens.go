@@ -33,10 +33,13 @@ type Tokens struct {
 	logger *slog.Logger
 
 	mu      sync.Mutex
-	names   map[string]string // by hash
-	version string            // time and size of the file when it was read
+	names   tokenOwners
+	version string // time and size of the file when it was read
 	checked time.Time
 }
+
+// tokenOwners has the identities by the hashes of their tokens.
+type tokenOwners map[[sha256.Size]byte]*Identity
 
 // OpenTokens reads a file with tokens.
 func OpenTokens(path string, logger *slog.Logger) (*Tokens, error) {
@@ -80,22 +83,22 @@ func (t *Tokens) Authenticate(r *http.Request) (*Identity, error) {
 			t.logger.ErrorContext(r.Context(), "tokens not read again; those from before stay valid", "error", err)
 		}
 	}
-	name, ok := t.names[hashToken(token)]
+	id, ok := t.names[sha256.Sum256([]byte(token))]
 	if !ok {
 		return nil, fmt.Errorf("%w: the token is unknown, or was removed", ErrRefused)
 	}
-	return &Identity{Name: "token:" + name, Candidates: []string{name}}, nil
+	return id, nil
 }
 
 // reload reads the file if it has changed. After an error the tokens from before
 // stay valid, so that a typing error locks nobody out.
 func (t *Tokens) reload() error {
+	t.checked = time.Now()
 	info, err := os.Stat(t.path)
 	if err != nil {
 		return fmt.Errorf("read the tokens: %w", err)
 	}
 	version := fmt.Sprint(info.ModTime().UnixNano(), info.Size())
-	t.checked = time.Now()
 	if version == t.version {
 		return nil
 	}
@@ -114,8 +117,8 @@ func (t *Tokens) reload() error {
 	return nil
 }
 
-func parseTokens(text []byte) (map[string]string, error) {
-	names := map[string]string{}
+func parseTokens(text []byte) (tokenOwners, error) {
+	names := tokenOwners{}
 	lines := bufio.NewScanner(bytes.NewReader(text))
 	for number := 1; lines.Scan(); number++ {
 		line, _, _ := strings.Cut(lines.Text(), "#")
@@ -128,10 +131,11 @@ func parseTokens(text []byte) (map[string]string, error) {
 		}
 		hash := strings.ToLower(fields[1])
 		digest, ok := strings.CutPrefix(hash, hashPrefix)
-		if sum, err := hex.DecodeString(digest); !ok || err != nil || len(sum) != sha256.Size {
+		sum, err := hex.DecodeString(digest)
+		if !ok || err != nil || len(sum) != sha256.Size {
 			return nil, fmt.Errorf("line %d: the hash of %s is not sha256: and 64 hexadecimal digits", number, fields[0])
 		}
-		names[hash] = fields[0]
+		names[[sha256.Size]byte(sum)] = &Identity{Name: "token:" + fields[0], Candidates: fields[:1]}
 	}
 	return names, errors.Join(lines.Err())
 }

@@ -1,0 +1,63 @@
+package access
+
+import (
+	"context"
+	"log/slog"
+	"net/http"
+	"strings"
+)
+
+// ClusterKeys verifies the tokens of service accounts with the cluster's public
+// keys. Unlike [ServiceAccounts] it works while the API server is down, but it
+// accepts the token of a deleted pod until that token expires.
+type ClusterKeys struct {
+	audience string
+	issuer   issuer
+	cache    tokenCache
+}
+
+// NewClusterKeys returns the authenticator for the API server at a URL. The
+// client sends journald's own credentials.
+func NewClusterKeys(server string, client *http.Client, audience string, logger *slog.Logger) *ClusterKeys {
+	read := func(ctx context.Context) (*issuerInfo, error) {
+		info, err := discover(ctx, client, server)
+		if err != nil {
+			return nil, err
+		}
+		// The URL in the metadata may name another host, which must not
+		// get journald's credentials.
+		return info, info.readKeys(ctx, client, strings.TrimRight(server, "/")+"/openid/v1/jwks")
+	}
+	return &ClusterKeys{audience: audience, issuer: issuer{read: read, logger: logger}}
+}
+
+// Authenticate implements [Authenticator].
+func (k *ClusterKeys) Authenticate(r *http.Request) (*Identity, error) {
+	token := bearerToken(r)
+	if !isJWT(token) {
+		return nil, nil
+	}
+	return k.cache.get(r.Context(), token, k.verify)
+}
+
+func (k *ClusterKeys) verify(ctx context.Context, token string) (*Identity, error) {
+	claims, err := unverifiedClaims(token)
+	if err != nil {
+		return nil, err
+	}
+	verified, err := k.issuer.verify(ctx, token, claims, k.audience)
+	if err != nil {
+		return nil, err
+	}
+	var bound struct {
+		Kubernetes struct {
+			Pod struct {
+				Name string `json:"name"`
+			} `json:"pod"`
+		} `json:"kubernetes.io"`
+	}
+	if verified.Claims(&bound) != nil {
+		return nil, refused("the claims of the token can't be read")
+	}
+	return accountIdentity(verified.Subject, bound.Kubernetes.Pod.Name, verified.Expiry)
+}

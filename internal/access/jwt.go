@@ -1,0 +1,64 @@
+package access
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/go-jose/go-jose/v4"
+	"github.com/go-jose/go-jose/v4/jwt"
+)
+
+// maxClockSkew is the time by which the clock of an issuer may be ahead.
+const maxClockSkew = time.Minute
+
+// isJWT reports whether a token has the shape of a JSON Web Token.
+func isJWT(token string) bool { return strings.Count(token, ".") == 2 }
+
+// algorithms returns the accepted signature algorithms. All are asymmetric.
+func algorithms[T ~string]() []T {
+	return []T{"RS256", "RS384", "RS512", "PS256", "PS384", "PS512", "ES256", "ES384", "ES512", "EdDSA"}
+}
+
+// refused returns an error that wraps [ErrRefused]. Its text goes to the client
+// and to the log, so it must have no part of a token.
+func refused(format string, args ...any) error {
+	return fmt.Errorf("%w: %s", ErrRefused, fmt.Sprintf(format, args...))
+}
+
+// unverifiedClaims returns the claims that a token states.
+func unverifiedClaims(token string) (*jwt.Claims, error) {
+	var claims jwt.Claims
+	parsed, err := jwt.ParseSigned(token, algorithms[jose.SignatureAlgorithm]())
+	if err != nil || parsed.UnsafeClaimsWithoutVerification(&claims) != nil {
+		return nil, refused("the token is incomplete, or no JSON Web Token with an asymmetric signature")
+	}
+	return &claims, nil
+}
+
+// checkClaims refuses a token for another audience or another time.
+func checkClaims(c *jwt.Claims, audience string) error {
+	if !c.Audience.Contains(audience) {
+		return refused("the token is not for the audience %s", audience)
+	}
+	if c.Expiry == nil {
+		return refused("the token has no expiry")
+	}
+	now := time.Now()
+	if from := cmp.Or(c.NotBefore, c.IssuedAt).Time(); from.After(now.Add(maxClockSkew)) {
+		return refused("the token is valid from %s, and journald's clock shows %s; check both clocks",
+			formatTime(from), formatTime(now))
+	}
+	return checkExpiry("token", c.Expiry.Time())
+}
+
+func checkExpiry(credential string, expiry time.Time) error {
+	if now := time.Now(); !now.Before(expiry) {
+		return refused("the %s expired at %s, and journald's clock shows %s",
+			credential, formatTime(expiry), formatTime(now))
+	}
+	return nil
+}
+
+func formatTime(t time.Time) string { return t.UTC().Format(time.RFC3339) }

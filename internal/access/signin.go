@@ -1,0 +1,186 @@
+package access
+
+import (
+	"context"
+	"crypto/rand"
+	"crypto/subtle"
+	"errors"
+	"fmt"
+	"net/http"
+	"net/url"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+	"unicode"
+
+	"github.com/coreos/go-oidc/v3/oidc"
+	"golang.org/x/oauth2"
+)
+
+// A browser's session is its ID token in cookies. So all instances accept it
+// without shared state, and it ends when the token expires.
+const (
+	sessionCookie = "journald-session-" // and the number of the part
+	maxParts      = 4
+	partSize      = 3800 // browsers keep 4,096 bytes of a cookie
+
+	attemptCookie = "journald-sign-in"
+	attemptTime   = 10 * time.Minute
+	maxNextLength = 1000
+)
+
+// BeginSignIn starts the authorization code flow with PKCE, and returns the URL
+// of the provider's page. The browser returns to the path next in the end.
+func (o *OIDC) BeginSignIn(w http.ResponseWriter, r *http.Request, next string) (string, error) {
+	config, err := o.clientConfig(r.Context())
+	if err != nil {
+		return "", err
+	}
+	state, nonce, verifier := rand.Text(), rand.Text(), oauth2.GenerateVerifier()
+	attempt := url.Values{"state": {state}, "nonce": {nonce}, "verifier": {verifier}, "next": {localPath(next)}}
+	o.setCookie(w, attemptCookie, attempt.Encode(), attemptTime)
+	return config.AuthCodeURL(state, oidc.Nonce(nonce), oauth2.S256ChallengeOption(verifier)), nil
+}
+
+// FinishSignIn handles the provider's callback. It sets the session, and returns
+// the path for the browser. The errors are those of [Authenticator].
+func (o *OIDC) FinishSignIn(w http.ResponseWriter, r *http.Request) (next string, err error) {
+	query := r.URL.Query()
+	attempt, err := url.ParseQuery(o.cookie(r, attemptCookie))
+	state := attempt.Get("state")
+	if err != nil || state == "" || subtle.ConstantTimeCompare([]byte(state), []byte(query.Get("state"))) != 1 {
+		return "", refused("this browser has not begun this sign-in on this host within %s; sign in again", attemptTime)
+	}
+	o.setCookie(w, attemptCookie, "", 0)
+	if query.Has("error") {
+		return "", refused("the provider answered %.64q", query.Get("error"))
+	}
+	token, err := o.exchange(r.Context(), query.Get("code"), attempt.Get("verifier"))
+	if err != nil {
+		return "", err
+	}
+	claims, err := unverifiedClaims(token)
+	if err != nil {
+		return "", err
+	}
+	verified, err := o.issuer.verify(r.Context(), token, claims, o.opts.Audience)
+	if err != nil {
+		return "", err
+	}
+	if verified.Nonce != attempt.Get("nonce") {
+		return "", refused("the token belongs to another sign-in")
+	}
+	if _, err := o.identity(verified); err != nil {
+		return "", err
+	}
+	if len(token) > maxParts*partSize {
+		return "", refused("the token has %d bytes, and a session holds %d; have the provider send fewer groups",
+			len(token), maxParts*partSize)
+	}
+	o.setSession(w, token, time.Until(verified.Expiry))
+	return localPath(attempt.Get("next")), nil
+}
+
+// SignOut removes the session from the browser.
+func (o *OIDC) SignOut(w http.ResponseWriter) { o.setSession(w, "", 0) }
+
+// exchange returns the ID token for an authorization code.
+func (o *OIDC) exchange(ctx context.Context, code, verifier string) (string, error) {
+	config, err := o.clientConfig(ctx)
+	if err != nil {
+		return "", err
+	}
+	ctx, cancel := context.WithTimeout(oidc.ClientContext(ctx, o.opts.Client), callTimeout)
+	defer cancel()
+	tokens, err := config.Exchange(ctx, code, oauth2.VerifierOption(verifier))
+	if answer, ok := errors.AsType[*oauth2.RetrieveError](err); ok {
+		// The rest of the answer may repeat the code or the secret.
+		return "", refused("the provider answered the code with %d %.64q", answer.Response.StatusCode, answer.ErrorCode)
+	}
+	if err != nil {
+		return "", fmt.Errorf("redeem the code at the provider: %w", err)
+	}
+	token, ok := tokens.Extra("id_token").(string)
+	if !ok {
+		return "", refused("the provider has sent no ID token")
+	}
+	return token, nil
+}
+
+func (o *OIDC) clientConfig(ctx context.Context) (*oauth2.Config, error) {
+	info, err := o.issuer.current(ctx)
+	if err != nil {
+		return nil, err
+	}
+	config := &oauth2.Config{
+		ClientID:     o.opts.Audience,
+		ClientSecret: o.opts.ClientSecret,
+		Endpoint:     oauth2.Endpoint{AuthURL: info.AuthURL, TokenURL: info.TokenURL},
+		RedirectURL:  o.opts.Redirect,
+		Scopes:       o.opts.Scopes,
+	}
+	if !slices.Contains(config.Scopes, oidc.ScopeOpenID) {
+		config.Scopes = append([]string{oidc.ScopeOpenID}, config.Scopes...)
+	}
+	if config.ClientSecret == "" {
+		config.Endpoint.AuthStyle = oauth2.AuthStyleInParams
+	}
+	return config, nil
+}
+
+// localPath returns next if it is a path on this server, and otherwise /.
+// Browsers read a backslash as a slash, and skip tabs.
+func localPath(next string) string {
+	isLocal := strings.HasPrefix(next, "/") && !strings.HasPrefix(next, "//")
+	if !isLocal || len(next) > maxNextLength || strings.Contains(next, `\`) || strings.ContainsFunc(next, unicode.IsControl) {
+		return "/"
+	}
+	return next
+}
+
+func (o *OIDC) setSession(w http.ResponseWriter, token string, lifetime time.Duration) {
+	for i := range maxParts {
+		n := min(len(token), partSize)
+		o.setCookie(w, sessionCookie+strconv.Itoa(i), token[:n], lifetime)
+		token = token[n:]
+	}
+}
+
+func (o *OIDC) sessionToken(r *http.Request) (token string) {
+	for i := 0; i < maxParts && len(token) == i*partSize; i++ {
+		token += o.cookie(r, sessionCookie+strconv.Itoa(i))
+	}
+	return token
+}
+
+// setCookie sets a cookie, or removes it if the value is empty.
+func (o *OIDC) setCookie(w http.ResponseWriter, name, value string, lifetime time.Duration) {
+	c := &http.Cookie{
+		Name: o.cookieName(name), Value: value, Path: "/", MaxAge: max(int(lifetime.Seconds()), 1),
+		HttpOnly: true, Secure: o.isHTTPS(), SameSite: http.SameSiteLaxMode,
+	}
+	if value == "" {
+		c.MaxAge = -1
+	}
+	http.SetCookie(w, c)
+}
+
+func (o *OIDC) cookie(r *http.Request, name string) string {
+	c, err := r.Cookie(o.cookieName(name))
+	if err != nil {
+		return ""
+	}
+	return c.Value
+}
+
+// cookieName adds the prefix that keeps other hosts of the same domain from
+// setting the cookie.
+func (o *OIDC) cookieName(name string) string {
+	if o.isHTTPS() {
+		return "__Host-" + name
+	}
+	return name
+}
+
+func (o *OIDC) isHTTPS() bool { return strings.HasPrefix(o.opts.Redirect, "https:") }
