@@ -124,7 +124,7 @@ func (p *process) newRoot(parsed *bool) *cobra.Command {
 		newProof(remote), newExport(remote),
 		p.newImport())
 	addCommands("operate", newTransfer(remote), newExclude(remote), newInclude(remote), newPause(remote), newResume(remote))
-	addCommands("other", p.newConfig(), p.newObserve(), p.newToken(), p.newAuth(), p.newVersion())
+	addCommands("other", p.newConfig(), p.newObserve(), p.newToken(), p.newAuth(), newMan(), p.newVersion())
 	root.SetHelpCommandGroupID("other")
 	root.SetCompletionCommandGroupID("other")
 	explainArguments(root)
