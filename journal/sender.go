@@ -35,6 +35,10 @@ func (e *Event) Attribute(name string) string {
 
 // SetAttribute sets a CloudEvents extension, and keeps the others.
 func (e *Event) SetAttribute(name, text string) error {
+	if len(e.Extensions) == 0 && name == PrincipalAttribute && jsonscan.PlainLength([]byte(text)) == len(text) {
+		e.Extensions = jsontext.Value("{" + principalMember + text + `"}`)
+		return nil
+	}
 	all := map[string]jsontext.Value{}
 	var err error
 	if len(e.Extensions) > 0 {
@@ -66,6 +70,23 @@ func (e *Event) Sender() string {
 		return "claimed by " + o.Actor
 	}
 	return "claimed by " + e.Source
+}
+
+// SetActor replaces the actor of an order, also in a source that is derived from
+// it. Other events stay as they are.
+func (e *Event) SetActor(name string) {
+	var actor *string
+	if o := OrderOf(e.Data); o != nil {
+		actor = &o.Actor
+	} else if d, ok := e.Data.(*Withdraw); ok && d.Actor != "" {
+		actor = &d.Actor
+	} else {
+		return
+	}
+	isDerived := e.Source == SourceOf(e.Data)
+	if *actor = name; isDerived {
+		e.Source = SourceOf(e.Data)
+	}
 }
 
 const principalMember = `"` + PrincipalAttribute + `":"`

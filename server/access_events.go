@@ -3,78 +3,105 @@ package server
 import (
 	"context"
 	"fmt"
+	"slices"
 
 	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
 
 	"github.com/leadership-journal/journald/internal/access"
 	"github.com/leadership-journal/journald/journal"
+	"github.com/leadership-journal/journald/replay/seal"
 	"github.com/leadership-journal/journald/view"
 )
-
-// principal is the name of the CloudEvents extension with the verified sender.
-// Only journald sets it.
-const principal = "principal"
 
 // attestEvents checks the rights of the sender for each event, and adds its
 // name to them. The actor of an order becomes the verified sender.
 func (s *Server) attestEvents(ctx context.Context, events []journal.Event) error {
 	control, id := s.opts.Access(), access.FromContext(ctx)
+	if control != nil && id != nil {
+		if err := s.authorizeEvents(ctx, control.Rules, id, events); err != nil {
+			return err
+		}
+	}
 	for i := range events {
-		e := &events[i]
-		if id == nil && len(e.Extensions) == 0 {
-			continue
-		}
-		extensions := map[string]jsontext.Value{}
-		if len(e.Extensions) > 0 {
-			if err := json.Unmarshal(e.Extensions, &extensions); err != nil {
-				return invalidEvents(indexedError{i, err})
-			}
-		}
-		if _, claimed := extensions[principal]; claimed {
-			return invalidEvents(indexedError{i, &journal.FieldError{
-				Field: principal, Problem: "is set by journald only, after it has verified the sender",
-			}})
-		}
-		if control == nil || id == nil {
-			continue
-		}
-		if verb := s.missingRight(control.Rules, id, e); verb != "" {
-			return s.forbidden(ctx, id, verb, fmt.Sprintf("the %s of %s", e.Data.Kind(), aboutEvent(e)))
-		}
-		setActor(e.Data, id.Name)
-		name, err := json.Marshal(id.Name)
-		if err != nil {
-			return err
-		}
-		extensions[principal] = name
-		if e.Extensions, err = json.Marshal(extensions, json.Deterministic(true)); err != nil {
-			return err
+		if err := attest(&events[i], id); err != nil {
+			return invalidEvents(indexedError{i, err})
 		}
 	}
 	return nil
 }
 
-// setActor replaces the actor that an order claims by the verified sender.
-func setActor(data journal.Data, name string) {
-	switch d := data.(type) {
-	case *journal.Transfer:
-		d.Actor = name
-	case *journal.Exclude:
-		d.Actor = name
-	case *journal.Include:
-		d.Actor = name
-	case *journal.Pause:
-		d.Actor = name
-	case *journal.Resume:
-		d.Actor = name
-	case *journal.Policy:
-		d.Actor = name
-	case *journal.Withdraw:
-		if d.Actor != "" {
-			d.Actor = name
+// attest adds the sender, which may be nil, and checks the author's signature.
+func attest(e *journal.Event, id *access.Identity) error {
+	if len(e.Extensions) > 0 {
+		var extensions map[string]jsontext.Value
+		if err := json.Unmarshal(e.Extensions, &extensions); err != nil {
+			return err
+		}
+		if _, claimed := extensions[journal.PrincipalAttribute]; claimed {
+			return &journal.FieldError{
+				Field: journal.PrincipalAttribute, Problem: "is set by journald only, after it has verified the sender",
+			}
 		}
 	}
+	isSigned := seal.IsSigned(e)
+	if id != nil {
+		if err := e.SetAttribute(journal.PrincipalAttribute, id.Name); err != nil {
+			return err
+		}
+	}
+	if id != nil && isOrder(e.Data) {
+		e.SetActor(id.Name)
+		if err := e.Validate(); err != nil { // the name may be too long
+			return err
+		}
+	}
+	if !isSigned {
+		return nil
+	}
+	encoded, err := e.Encode()
+	if err != nil {
+		return err
+	}
+	if _, err := seal.VerifyEvent(e, encoded); err != nil {
+		return &journal.FieldError{
+			Field:   seal.AuthorSignatureAttribute,
+			Problem: err.Error() + "; sign the event as journald stores it, with the key of your identity",
+		}
+	}
+	return nil
+}
+
+func isOrder(data journal.Data) bool {
+	verb := rightForEvent(data)
+	return verb == access.Order || verb == access.Admin
+}
+
+// authorizeEvents returns an error if the sender lacks the right for an event.
+func (s *Server) authorizeEvents(ctx context.Context, rules access.Rules, id *access.Identity, events []journal.Event) error {
+	holders := sessionHolders{server: s}
+	for i := range events {
+		e := &events[i]
+		verb := rightForEvent(e.Data)
+		if rules.Allow(id, verb, e.Group, e.Component) != nil {
+			continue
+		}
+		if verb == access.Publish && rules.AllowSome(id, access.Speak, e.Group) != nil {
+			candidate, err := holders.speakerOf(ctx, e, events[:i])
+			if err != nil {
+				return err
+			}
+			if candidate != "" && id.MayBe(candidate) && maySpeakOn(rules, id, e) {
+				continue
+			}
+		}
+		p := forbidden(id, verb, fmt.Sprintf("the %s of %s", e.Data.Kind(), aboutEvent(e)))
+		if isOrder(e.Data) {
+			p.order = refusedEvent(e)
+		}
+		return p
+	}
+	return nil
 }
 
 func aboutEvent(e *journal.Event) string {
@@ -82,21 +109,6 @@ func aboutEvent(e *journal.Event) string {
 		return "the group " + e.Group
 	}
 	return e.Group + "/" + e.Component
-}
-
-// missingRight returns the right that the sender lacks for an event, or "".
-func (s *Server) missingRight(rules access.Rules, id *access.Identity, e *journal.Event) access.Verb {
-	need := rightForEvent(e.Data)
-	if need != access.Publish {
-		if need != journaldOnly && rules.Allow(id, need, e.Group, e.Component) != nil {
-			return ""
-		}
-		return need
-	}
-	if rules.Allow(id, access.Publish, e.Group, e.Component) != nil || s.speaksForItself(rules, id, e) {
-		return ""
-	}
-	return access.Publish
 }
 
 // journaldOnly is the right for journald's own decisions. Nobody has it.
@@ -119,7 +131,7 @@ func rightForEvent(data journal.Data) access.Verb {
 			return access.Order
 		}
 	case *journal.Confirm, *journal.Ready, *journal.Release, *journal.Retry, *journal.Join, *journal.Leave, *journal.Health, *journal.Watch:
-	case *journal.Transfer, *journal.Exclude, *journal.Pause:
+	case *journal.Transfer, *journal.Exclude, *journal.Pause, *journal.Reject:
 		return access.Order
 	case *journal.Include:
 		if d.Decision == nil {
@@ -142,57 +154,83 @@ func rightForEvent(data journal.Data) access.Verb {
 	return access.Publish
 }
 
-// speaksForItself reports whether a candidate sends an event about itself, and
-// may do so for the components that the event names.
-func (s *Server) speaksForItself(rules access.Rules, id *access.Identity, e *journal.Event) bool {
-	components, candidate := []string{e.Component}, ""
-	switch d := e.Data.(type) {
-	case *journal.Join:
-		components, candidate = d.Components, d.Candidate
-	case *journal.Leave:
-		return id.MayBe(d.Candidate) && rules.AllowSome(id, access.Speak, e.Group) != nil
-	case *journal.Health:
-		return id.MayBe(d.Candidate) && rules.AllowSome(id, access.Speak, e.Group) != nil
-	case *journal.Grant:
-		candidate = d.Candidate
-	case *journal.Confirm:
-		candidate = d.Candidate
-	case *journal.Revoke:
-		candidate = s.holderOf(e, d.Session)
-	case *journal.Ready:
-		candidate = s.holderOf(e, d.Session)
-	case *journal.Release:
-		candidate = s.holderOf(e, d.Session)
-	case *journal.Retry:
-		candidate = s.holderOf(e, d.Session)
-	case *journal.Withdraw:
-		candidate = s.holderOf(e, d.Session)
+// maySpeakOn reports whether a candidate may speak for all components that its
+// event names.
+func maySpeakOn(rules access.Rules, id *access.Identity, e *journal.Event) bool {
+	isDenied := func(component string) bool { return rules.Allow(id, access.Speak, e.Group, component) == nil }
+	if join, ok := e.Data.(*journal.Join); ok {
+		return !slices.ContainsFunc(join.Components, isDenied)
 	}
-	if candidate == "" || !id.MayBe(candidate) {
-		return false
-	}
-	for _, component := range components {
-		if rules.Allow(id, access.Speak, e.Group, component) == nil {
-			return false
-		}
-	}
-	return true
+	return e.Component == "" || !isDenied(e.Component)
 }
 
-// holderOf returns the candidate of a session, or "" if the session is not that
-// of the open term or of the leader info.
-func (s *Server) holderOf(e *journal.Event, session string) (candidate string) {
-	s.opts.Projector.Read(func(v *view.View) {
+// sessionHolders finds the candidates of the sessions in one request.
+type sessionHolders struct {
+	server   *Server
+	caughtUp bool // the view has all records from before the request
+}
+
+// speakerOf returns the candidate that an event is about, or "". The earlier
+// events are those before it in the request.
+func (h *sessionHolders) speakerOf(ctx context.Context, e *journal.Event, earlier []journal.Event) (string, error) {
+	var session string
+	switch d := e.Data.(type) {
+	case *journal.Join:
+		return d.Candidate, nil
+	case *journal.Leave:
+		return d.Candidate, nil
+	case *journal.Health:
+		return d.Candidate, nil
+	case *journal.Grant:
+		return d.Candidate, nil
+	case *journal.Confirm:
+		return d.Candidate, nil
+	case *journal.Revoke:
+		session = d.Session
+	case *journal.Ready:
+		session = d.Session
+	case *journal.Release:
+		session = d.Session
+	case *journal.Retry:
+		session = d.Session
+	case *journal.Withdraw:
+		session = d.Session
+	}
+	if session == "" {
+		return "", nil
+	}
+	holder := h.inView(e, session)
+	if holder == "" && !h.caughtUp { // the grant may be stored, and not applied yet
+		if err := h.server.awaitJournalEnd(ctx); err != nil {
+			return "", err
+		}
+		holder, h.caughtUp = h.inView(e, session), true
+	}
+	// The view comes first: a grant with the session of another candidate
+	// must not make the sender its holder.
+	for i := 0; holder == "" && i < len(earlier); i++ {
+		grant, ok := earlier[i].Data.(*journal.Grant)
+		if ok && grant.Session == session && earlier[i].Group == e.Group && earlier[i].Component == e.Component {
+			holder = grant.Candidate
+		}
+	}
+	return holder, nil
+}
+
+// inView returns the candidate of an open or ended session, or "".
+func (h *sessionHolders) inView(e *journal.Event, session string) (candidate string) {
+	h.server.opts.Projector.Read(func(v *view.View) {
 		g := v.Group(e.Group)
 		if g == nil || g.Components[e.Component] == nil {
 			return
 		}
 		c := g.Components[e.Component]
-		if l := c.Leader(); l != nil && l.Session == session {
-			candidate = l.Candidate
-		}
 		if c.Term != nil && c.Term.Session == session {
 			candidate = c.Term.Candidate
+		} else if l := c.Leader(); l != nil && l.Session == session {
+			candidate = l.Candidate
+		} else if i := slices.IndexFunc(c.Sessions, func(s view.Session) bool { return s.ID == session }); i >= 0 {
+			candidate = c.Sessions[i].Candidate
 		}
 	})
 	return candidate

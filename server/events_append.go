@@ -45,6 +45,9 @@ func (s *Server) postEvents(w http.ResponseWriter, r *http.Request) error {
 		writeJSON(w, http.StatusCreated, []api.Ack{})
 		return nil
 	}
+	if err := s.attestEvents(r.Context(), in.events); err != nil {
+		return err
+	}
 	acks, err := s.appendEvents(r.Context(), in)
 	if err != nil {
 		return err
@@ -116,8 +119,9 @@ func notAppliedError(events []journal.Event, acks []api.Ack) error {
 	return nil
 }
 
+// appendEvents stores events that attestEvents has accepted.
 func (s *Server) appendEvents(ctx context.Context, in *eventBatch) ([]api.Ack, error) {
-	if err := s.attestEvents(ctx, in.events); err != nil {
+	if err := s.admitEvents(ctx, in.events); err != nil {
 		return nil, err
 	}
 	if err := s.sampler.admit(ctx, in); err != nil {

@@ -12,6 +12,7 @@ import (
 
 	"github.com/go-json-experiment/json/jsontext"
 
+	"github.com/leadership-journal/journald/internal/shortform"
 	"github.com/leadership-journal/journald/internal/utf8text"
 	"github.com/leadership-journal/journald/journal"
 )
@@ -152,7 +153,7 @@ func splitArray(body []byte) ([][]byte, error) {
 	for d.PeekKind() != ']' {
 		value, err := d.ReadValue()
 		if err != nil {
-			return nil, invalidEvents(indexedError{len(texts), &journal.FieldError{Field: "event", Problem: notJSONText(err)}})
+			return nil, invalidEvents(indexedError{len(texts), &journal.FieldError{Field: "event", Problem: shortform.NotJSONText(err)}})
 		}
 		if len(texts) == maxEventsPerRequest {
 			return nil, tooManyEvents()
@@ -160,16 +161,12 @@ func splitArray(body []byte) ([][]byte, error) {
 		texts = append(texts, bytes.Clone(value))
 	}
 	if _, err := d.ReadToken(); err != nil {
-		return nil, invalidEvents(indexedError{-1, &journal.FieldError{Field: "body", Problem: notJSONText(err)}})
+		return nil, invalidEvents(indexedError{-1, &journal.FieldError{Field: "body", Problem: shortform.NotJSONText(err)}})
 	}
 	if len(bytes.TrimSpace(body[d.InputOffset():])) > 0 {
 		return nil, invalidEvents(indexedError{-1, &journal.FieldError{Field: "body", Problem: "has more text after the array"}})
 	}
 	return texts, nil
-}
-
-func notJSONText(err error) string {
-	return "is not JSON: " + strings.TrimPrefix(err.Error(), "jsontext: ")
 }
 
 func splitLines(body []byte) ([][]byte, error) {
@@ -221,7 +218,7 @@ func decodeEvents(texts [][]byte, isList bool, format int, now time.Time) (*even
 // decodeEvent decodes a CloudEvent or the short form.
 func decodeEvent(text []byte, envelope bool, now time.Time) (journal.Event, error) {
 	if !envelope && !bytes.Contains(text, []byte(`"specversion"`)) {
-		return decodeShortEvent(text, now)
+		return shortform.Decode(text, now)
 	}
 	if bytes.Contains(text, []byte(`"data_base64"`)) {
 		var err error
@@ -230,32 +227,10 @@ func decodeEvent(text []byte, envelope bool, now time.Time) (journal.Event, erro
 		}
 	}
 	event, err := journal.Decode(text)
-	if err != nil && !envelope && !hasMember(text, "specversion") {
-		return decodeShortEvent(text, now)
+	if err != nil && !envelope && !shortform.IsCloudEvent(text) {
+		return shortform.Decode(text, now)
 	}
 	return event, err
-}
-
-// hasMember reports whether a JSON object has a member with this name at its
-// top level.
-func hasMember(text []byte, name string) bool {
-	d := jsontext.NewDecoder(bytes.NewReader(text))
-	if token, err := d.ReadToken(); err != nil || token.Kind() != '{' {
-		return false
-	}
-	for d.PeekKind() == '"' {
-		token, err := d.ReadToken()
-		if err != nil {
-			return false
-		}
-		if token.String() == name {
-			return true
-		}
-		if d.SkipValue() != nil {
-			return false
-		}
-	}
-	return false
 }
 
 // checkReserved returns an error if only the projector may report this event.

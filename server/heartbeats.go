@@ -16,6 +16,7 @@ import (
 	"github.com/leadership-journal/journald/alive"
 	"github.com/leadership-journal/journald/internal/api"
 	"github.com/leadership-journal/journald/internal/nearest"
+	"github.com/leadership-journal/journald/internal/shortform"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/policy"
 )
@@ -90,7 +91,7 @@ func readHeartbeat(w http.ResponseWriter, r *http.Request) (*api.Heartbeat, erro
 func decodingError(err error) *journal.FieldError {
 	semantic, ok := errors.AsType[*json.SemanticError](err)
 	if !ok {
-		return &journal.FieldError{Field: "body", Problem: notJSONText(err)}
+		return &journal.FieldError{Field: "body", Problem: shortform.NotJSONText(err)}
 	}
 	member, kind := strings.TrimPrefix(string(semantic.JSONPointer), "/"), semantic.JSONKind
 	switch {

@@ -1,6 +1,7 @@
 package server
 
 import (
+	"cmp"
 	"context"
 	"net/http"
 	"strconv"
@@ -114,6 +115,8 @@ func (s *Server) describeTerms(ctx context.Context, terms []view.Session) ([]api
 			Epoch: t.Epoch, Candidate: t.Candidate, Session: t.ID, Since: timeOf(t.Epoch), ConfirmedAt: timeOf(t.Confirmed),
 			Address: publishedAddress(found[t.Intent].Event.Data), Ended: timeOf(t.Ended), EndSequence: t.Ended,
 		}
+		grant, confirm := found[t.Epoch].Event, found[t.Confirmed].Event
+		all[i].Sender = cmp.Or(grant.Sender(), confirm.Sender())
 		if t.Ended != 0 {
 			all[i].Reason = endReason(found[t.Ended].Event.Data)
 		}

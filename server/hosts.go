@@ -18,8 +18,8 @@ func (s *Server) checkHost(h http.Handler) http.Handler {
 			host = name
 		}
 		if isOnLoopback(r) && !isLocalName(host) && !slices.Contains(s.opts.Hosts, strings.ToLower(host)) {
-			newProblem(http.StatusMisdirectedRequest, "foreign-host",
-				"this address is for requests to localhost; add the name that you use to the list hosts of the configuration").write(w)
+			s.refuse(w, r, newProblem(http.StatusMisdirectedRequest, "foreign-host",
+				"this address is for requests to localhost; add the name that you use to the list hosts of the configuration"))
 			return
 		}
 		h.ServeHTTP(w, r)

@@ -40,12 +40,14 @@ type Metrics struct {
 	pushDuration   *prometheus.HistogramVec
 	publishLag     *prometheus.HistogramVec
 	terms          *prometheus.CounterVec
+	refusals       *prometheus.CounterVec
 	build          *prometheus.GaugeVec
 	requests       *requestMetrics
 
 	mu           sync.Mutex
 	sealed       uint64                           // number of records that the newest checkpoint covers
 	targets      map[string]struct{}              // values for the label target
+	identities   []string                         // values for the label identity
 	groupTargets map[targetKey]struct{}           // targets with their own time series
 	components   map[componentKey]*componentStats // components with their own time series
 	intents      map[uint64]time.Time             // times of the newest changes of leader info, by sequence
@@ -92,13 +94,14 @@ func NewMetrics(registerer prometheus.Registerer, opts MetricsOptions) (*Metrics
 		publishLag:   histogram("publish_lag_seconds", "Time from storing a new leader in the journal until the target showed it.", seconds),
 		requests:     newRequestMetrics(seconds),
 		terms:        counter("terms_total", "Terms that have ended, by reason.", "group", "component", "reason"),
+		refusals:     counter("refusals_total", "Requests refused for their credentials, rights or limits.", "identity", "route", "reason"),
 		build: prometheus.NewGaugeVec(prometheus.GaugeOpts{
 			Name: "journald_build_info", Help: "Always 1; the labels have the version."}, []string{"version", "revision"}),
 	}
 	m.build.WithLabelValues(opts.Version, opts.Revision).Set(1)
 	all := []prometheus.Collector{
 		m.appendedTotal, m.appendDuration, m.verdicts, m.pushes, m.pushDuration, m.publishLag, m.terms, m.build, newStateCollector(m),
-		m.requests.total, m.requests.duration,
+		m.requests.total, m.requests.duration, m.refusals,
 	}
 	var errs []error
 	for _, c := range all {

@@ -2,7 +2,9 @@ package server
 
 import (
 	"bytes"
+	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"net/http"
 	"strconv"
@@ -11,8 +13,11 @@ import (
 	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
 
+	"github.com/leadership-journal/journald/internal/access"
 	"github.com/leadership-journal/journald/internal/api"
+	"github.com/leadership-journal/journald/internal/shortform"
 	"github.com/leadership-journal/journald/journal"
+	"github.com/leadership-journal/journald/replay/seal"
 	"github.com/leadership-journal/journald/view"
 )
 
@@ -41,22 +46,33 @@ func (s *Server) orderHandler(kind string) func(http.ResponseWriter, *http.Reque
 		if err != nil {
 			return err
 		}
-		extendWriteDeadline(w, p.timeout+appendTimeout+writeTimeout)
-		rehearsal, err := s.dryRun(r.Context(), &in.events[0])
-		if err != nil {
-			return err
-		}
-		if p.dryRun {
-			writeJSON(w, http.StatusOK, rehearsal)
-			return nil
-		}
-		stored, err := s.storeOrder(r.Context(), in, rehearsal, p)
-		if err != nil {
-			return err
-		}
-		writeJSON(w, http.StatusCreated, stored)
+		return s.giveOrder(w, r, in, p)
+	}
+}
+
+func (s *Server) giveOrder(w http.ResponseWriter, r *http.Request, in *eventBatch, p orderParameters) error {
+	extendWriteDeadline(w, p.timeout+appendTimeout+writeTimeout)
+	if err := s.attestEvents(r.Context(), in.events); err != nil {
+		return err
+	}
+	rehearsal, err := s.dryRun(r.Context(), &in.events[0])
+	if err != nil {
+		return err
+	}
+	if p.dryRun {
+		writeJSON(w, http.StatusOK, rehearsal)
 		return nil
 	}
+	stored, err := s.storeOrder(r.Context(), in, rehearsal, p)
+	if err != nil {
+		return err
+	}
+	status := http.StatusCreated
+	if stored.Verdict == view.PendingApproval {
+		status = http.StatusAccepted
+	}
+	writeJSON(w, status, stored)
+	return nil
 }
 
 // orderParameters are the query parameters of an order.
@@ -85,59 +101,72 @@ func parseOrderParameters(raw string) (p orderParameters, err error) {
 	return p, err
 }
 
-// readOrder reads the body: the members of the event's data, and an optional
-// id.
-func readOrder(w http.ResponseWriter, r *http.Request, kind string, now time.Time) (*eventBatch, error) {
+// readOrderBody reads the JSON object of a request.
+func readOrderBody(w http.ResponseWriter, r *http.Request) ([]byte, error) {
 	if form, err := bodyFormat(r.Header.Get("Content-Type")); err != nil {
 		return nil, err
 	} else if form != formatAuto {
 		return nil, newProblem(http.StatusUnsupportedMediaType, "media-type", "an order is one JSON object; send it as application/json")
 	}
 	body, err := readBody(w, r)
-	if err != nil {
-		return nil, err
+	if len(bytes.TrimSpace(body)) == 0 {
+		body = []byte("{}") // validation then names the missing members
 	}
-	event, err := decodeOrder(body, kind, now)
-	if err != nil {
-		return nil, err
-	}
-	event.Group, event.Component = r.PathValue("group"), r.PathValue("component")
-	if err := toShortFormFields(event.Validate()); err != nil {
-		return nil, invalidEvents(indexedError{-1, err})
-	}
-	return &eventBatch{events: []journal.Event{event}, size: len(body)}, nil
+	return body, err
 }
 
 // orderBody is the request body of an order.
 type orderBody struct {
-	ID   string         `json:"id"`
+	ID string `json:"id"`
+	api.Signature
 	Data jsontext.Value `json:",embed"`
 }
 
-func decodeOrder(body []byte, kind string, now time.Time) (journal.Event, error) {
-	if len(bytes.TrimSpace(body)) == 0 {
-		body = []byte("{}") // validation then names the missing members
+// readOrder reads the body: the members of the event's data, and an optional
+// id and signature.
+func readOrder(w http.ResponseWriter, r *http.Request, kind string, now time.Time) (*eventBatch, error) {
+	body, err := readOrderBody(w, r)
+	if err != nil {
+		return nil, err
 	}
 	var order orderBody
 	if err := json.Unmarshal(body, &order); err != nil {
-		return journal.Event{}, invalidEvents(indexedError{-1, shortFormError(err)})
+		return nil, invalidEvents(indexedError{-1, shortform.MemberError(err)})
 	}
 	if len(order.Data) == 0 {
 		order.Data = jsontext.Value("{}")
 	}
 	data, err := journal.DecodeData(kind, order.Data, json.RejectUnknownMembers(true))
 	if err != nil {
-		return journal.Event{}, invalidEvents(indexedError{-1, toShortFormFields(err)})
+		return nil, invalidEvents(indexedError{-1, shortform.RenameFields(err)})
 	}
-	if until := endOfOrder(data); !until.IsZero() && !until.After(now) {
-		return journal.Event{}, invalidEvents(indexedError{-1, &journal.FieldError{
+	event := journal.Event{ID: order.ID, Group: r.PathValue("group"), Component: r.PathValue("component"), Data: data}
+	if err := completeOrder(r.Context(), &event, order.Signature, now); err != nil {
+		return nil, err
+	}
+	return &eventBatch{events: []journal.Event{event}, size: len(body)}, nil
+}
+
+// completeOrder adds the sender and the envelope to an order, and validates it.
+func completeOrder(ctx context.Context, e *journal.Event, signed api.Signature, now time.Time) (err error) {
+	if until := endOfOrder(e.Data); !until.IsZero() && !until.After(now) {
+		return invalidEvents(indexedError{-1, &journal.FieldError{
 			Field: "until", Problem: fmt.Sprintf("has passed already: it is %s", now.UTC().Format(time.RFC3339))}})
 	}
-	event := journal.Event{ID: order.ID, Source: journal.SourceOf(data), Time: now.UTC(), Data: data}
-	if event.Source == "" {
-		event.Source = "operator/unnamed" // validation reports the missing actor
+	if id := access.FromContext(ctx); id != nil {
+		e.SetActor(id.Name)
 	}
-	return event, setDefaults(&event)
+	// Validation reports a missing actor.
+	e.Source, e.Time = cmp.Or(journal.SourceOf(e.Data), "operator/unnamed"), now.UTC()
+	if signed.AuthorKey != "" || signed.AuthorSig != "" {
+		e.Time = signed.Time.UTC()
+		err = errors.Join(
+			e.SetAttribute(seal.AuthorKeyAttribute, signed.AuthorKey),
+			e.SetAttribute(seal.AuthorSignatureAttribute, signed.AuthorSig))
+	} else if !signed.Time.IsZero() {
+		err = &journal.FieldError{Field: "time", Problem: "is only for a signed order"}
+	}
+	return cmp.Or(err, shortform.SetDefaults(e), shortform.RenameFields(e.Validate()))
 }
 
 func endOfOrder(data journal.Data) time.Time {
@@ -172,7 +201,7 @@ func (s *Server) dryRun(ctx context.Context, e *journal.Event) (*api.DryRun, err
 		Kind:            e.Data.Kind(),
 		Group:           e.Group,
 		Component:       e.Component,
-		Actor:           actorOf(e.Data),
+		Actor:           journal.OrderOf(e.Data).Actor,
 		AsOf:            asOf,
 		Verdict:         rehearsed.Verdict,
 		Refusal:         api.Refusal{Reason: rehearsed.Reason},
@@ -215,22 +244,6 @@ func checkSubject(v *view.View, e *journal.Event) error {
 	return nil
 }
 
-func actorOf(data journal.Data) string {
-	switch d := data.(type) {
-	case *journal.Transfer:
-		return d.Actor
-	case *journal.Exclude:
-		return d.Actor
-	case *journal.Include:
-		return d.Actor
-	case *journal.Pause:
-		return d.Actor
-	case *journal.Resume:
-		return d.Actor
-	}
-	return ""
-}
-
 // decisionsOf converts the records that the projector would write for the API.
 func decisionsOf(p *view.Proposal, prospects []view.Outcome) (all []api.Decision) {
 	holder := ""
@@ -270,6 +283,11 @@ func decisionsOf(p *view.Proposal, prospects []view.Outcome) (all []api.Decision
 
 // storeOrder stores an order, and waits until it is carried out.
 func (s *Server) storeOrder(ctx context.Context, in *eventBatch, rehearsal *api.DryRun, p orderParameters) (*api.Order, error) {
+	if e := &in.events[0]; rehearsal.Verdict == view.Invalid && journal.OrderOf(e.Data).Approves != 0 {
+		refusal := orderRefused("not approved: ", rehearsal)
+		refusal.order = refusedEvent(e)
+		return nil, refusal
+	}
 	if rehearsal.Verdict == view.Invalid {
 		return nil, orderRefused("nothing was stored: ", rehearsal)
 	}
@@ -295,7 +313,7 @@ func (s *Server) storeOrder(ctx context.Context, in *eventBatch, rehearsal *api.
 		return nil, r
 	}
 	order := &api.Order{Kind: rehearsal.Kind, Group: rehearsal.Group, Component: rehearsal.Component, Actor: rehearsal.Actor, Ack: acks[0]}
-	if _, transfers := in.events[0].Data.(*journal.Transfer); transfers {
+	if _, transfers := in.events[0].Data.(*journal.Transfer); transfers && order.Verdict != view.PendingApproval {
 		return order, s.awaitTransfer(ctx, in, rehearsal, p, order)
 	}
 	s.opts.Projector.Read(func(v *view.View) { order.AsOf = v.Sequence() })

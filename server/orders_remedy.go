@@ -23,18 +23,20 @@ func (s *Server) advise(e *journal.Event, r *api.DryRun) {
 		g := v.Group(e.Group)
 		switch d := e.Data.(type) {
 		case *journal.Transfer:
-			noEffect := r.Verdict == view.Applied && len(r.Decisions) == 0
+			noEffect := (r.Verdict == view.Applied || r.Verdict == view.PendingApproval) && len(r.Decisions) == 0
 			if noEffect {
 				r.Verdict, r.Reason = view.Invalid, "the transfer would fail: no possible successor sends heartbeats"
 			}
-			if r.Verdict == view.Invalid {
+			if r.Verdict == view.Invalid && d.Approves == 0 { // an approval can't change the order
 				r.Remedy, r.Advice = transferAdvice(g, g.Components[e.Component], d.To, r.PossibleLeaders)
 			}
 			if noEffect {
 				r.Remedy = "" // an order with force would be refused too
 			}
 		case *journal.Exclude:
-			rejectUnknownCandidate(g, d.Candidate, r)
+			if d.Approves == 0 {
+				rejectUnknownCandidate(g, d.Candidate, r)
+			}
 		case *journal.Include:
 			rejectUnknownCandidate(g, d.Candidate, r)
 		}

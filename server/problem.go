@@ -23,6 +23,7 @@ type problemError struct {
 	code       string
 	retryAfter time.Duration
 	cause      error
+	order      *refusedOrder // see traceRefusal
 }
 
 func (r *problemError) Error() string { return r.code + ": " + r.Detail }

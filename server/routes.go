@@ -16,6 +16,10 @@ type route struct {
 	right        right
 }
 
+func (rt *route) isStream() bool { return strings.HasSuffix(rt.path, "/watch") }
+
+func (rt *route) isHeartbeat() bool { return strings.HasSuffix(rt.path, "/alive") }
+
 func (s *Server) routes() []route {
 	const component = "/v1/groups/{group}/components/{component}"
 	return []route{
@@ -40,6 +44,13 @@ func (s *Server) routes() []route {
 		{"POST", "/v1/groups/{group}/include", s.orderHandler("include"), right{access.Order, named}},
 		{"POST", "/v1/groups/{group}/pause", s.orderHandler("pause"), right{access.Order, named}},
 		{"POST", "/v1/groups/{group}/resume", s.orderHandler("resume"), right{access.Order, named}},
+		{"GET", "/v1/approvals", s.getApprovals, right{access.Read, eachEvent}},
+		{"POST", "/v1/approvals/{sequence}/approve", s.answerHandler("approve"), right{access.Order, eachEvent}},
+		{"POST", "/v1/approvals/{sequence}/reject", s.answerHandler("reject"), right{access.Order, eachEvent}},
+		{"GET", "/v1/identity", s.getIdentity, right{}},
+		{"GET", "/auth/login", s.withProvider(beginSignIn), right{}},
+		{"GET", "/auth/callback", s.withProvider(finishSignIn), right{}},
+		{"POST", "/auth/logout", s.withProvider(signOut), right{}},
 		{"GET", "/v1/snapshots", s.getSnapshots, right{access.Audit, wholeJournal}},
 		{"GET", "/v1/snapshots/{sequence}", s.getSnapshot, right{access.Audit, wholeJournal}},
 		{"GET", "/v1/diff", s.getDiff, right{access.Read, named}},

@@ -103,7 +103,9 @@ type Server struct {
 	feed           *recordFeed
 	targetTallies  *targetTallies
 	componentNames *sortedNames
-	refusals       refusalLog
+	limiter        access.Limiter
+	refusalLogs    traceBudget
+	refusalRecords traceBudget
 	appendOutage   atomic.Pointer[appendOutage] // see currentAppendOutage
 
 	// Shorter in tests.
@@ -111,6 +113,7 @@ type Server struct {
 	streamWriteTimeout time.Duration
 	appendTimeout      time.Duration
 	catchUpTimeout     time.Duration
+	recheckInterval    time.Duration
 
 	streamsCtx context.Context // ends when the server stops
 	endStreams context.CancelFunc
@@ -161,6 +164,7 @@ func New(ctx context.Context, opts Options) (*Server, error) {
 		streamWriteTimeout: streamWriteTimeout,
 		appendTimeout:      appendTimeout,
 		catchUpTimeout:     catchUpTimeout,
+		recheckInterval:    recheckInterval,
 
 		recordStreams:    make(chan struct{}, maxRecordStreams),
 		candidateStreams: make(chan struct{}, maxCandidateStreams),
@@ -229,8 +233,8 @@ func (s *Server) Serve(ctx context.Context, listener net.Listener) error {
 // cross-origin requests.
 func (s *Server) withMiddleware(h http.Handler) http.Handler {
 	origin := http.NewCrossOriginProtection()
-	origin.SetDenyHandler(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
-		newProblem(http.StatusForbidden, "cross-origin", "a browser sent this request for another site").write(w)
+	origin.SetDenyHandler(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		s.refuse(w, r, newProblem(http.StatusForbidden, "cross-origin", "a browser sent this request for another site"))
 	}))
 	return s.opts.Metrics.requests.measure(s.recoverPanic(s.checkHost(origin.Handler(h))))
 }

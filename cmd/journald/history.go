@@ -3,7 +3,9 @@ package main
 import (
 	"context"
 	"net/url"
+	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -52,7 +54,12 @@ func (g *getCommand) listTerms(ctx context.Context, group, component string) (*l
 			all = append(all, componentTerm{About: name, Group: r.Group, Component: name, State: state, Term: t})
 		}
 	}
-	l := newListing(all, termColumns(g.at.now()), func(t *componentTerm) string { return t.About + "@" + epochText(t.Epoch) })
+	// Without identities all senders are claims, and only -o wide has them.
+	hasVerified := slices.ContainsFunc(all, func(t componentTerm) bool { return strings.HasSuffix(t.Sender, " (verified)") })
+	columns := append(termColumns(g.at.now()), column[componentTerm]{
+		header: "SENDER", wide: !hasVerified, cell: func(t *componentTerm) string { return orDash(t.Sender) },
+	})
+	l := newListing(all, columns, func(t *componentTerm) string { return t.About + "@" + epochText(t.Epoch) })
 	l.emptyText = "The journal has no terms. `journald get events --kind watch` lists the leaders that targets showed."
 	return l, nil
 }

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -19,10 +20,12 @@ import (
 
 	"github.com/leadership-journal/journald/internal/api"
 	"github.com/leadership-journal/journald/internal/when"
+	"github.com/leadership-journal/journald/journal"
+	"github.com/leadership-journal/journald/view"
 )
 
 // operatorCommand has the options of an operator's order: transfer, exclude,
-// include, pause or resume.
+// include, pause or resume, and of the answer to one: approve or reject.
 type operatorCommand struct {
 	*remote
 	kind   string
@@ -105,6 +108,7 @@ func (o *operatorCommand) newCommand(n int, use, short, long, example string) *c
 	c.Flags().StringVar(&o.actor, "actor", "", "the person who gives the order (default user@host)")
 	c.Flags().StringVar(&o.id, "id", "", "id of the order; with the same id it can be repeated safely (default a new id)")
 	c.Flags().BoolVar(&o.dryRun, "dry-run", false, "print the effect and store nothing")
+	o.addSigningFlag(c)
 	addOutputFlag(c, &o.format)
 	completeFlag(c, "reason", cobra.NoFileCompletions)
 	return c
@@ -127,10 +131,27 @@ func (o *operatorCommand) run(ctx context.Context, args []string) error {
 	if err != nil {
 		return err
 	}
+	return o.give(ctx, path, args[0], func(body []byte) (journal.Event, error) {
+		return orderEvent(o.kind, args[0], body)
+	})
+}
+
+// give sends the order to a route, and prints the result.
+func (o *operatorCommand) give(ctx context.Context, path, about string, eventOf eventFunc) error {
 	if _, err := newPrinter(o.out, o.format); err != nil {
 		return err
 	}
+	author, err := o.loadAuthor(ctx)
+	if err != nil {
+		return err
+	}
+	if author != nil {
+		o.actor = cmp.Or(author.identity, o.actor)
+	}
 	body, err := o.body()
+	if err == nil && author != nil {
+		body, err = author.signOrder(body, eventOf)
+	}
 	if err != nil {
 		return err
 	}
@@ -138,7 +159,7 @@ func (o *operatorCommand) run(ctx context.Context, args []string) error {
 	case o.dryRun:
 		return o.preview(ctx, path, body)
 	case o.wait:
-		return o.transferAndWait(ctx, args[0], path, body)
+		return o.transferAndWait(ctx, about, path, body)
 	}
 	done, err := o.send(ctx, path, body, "applied")
 	if err != nil {
@@ -253,7 +274,7 @@ func wasNotStored(err error) bool {
 // refusalText returns the reason for which an order was refused, and the
 // command that may help.
 func (o *operatorCommand) refusalText(p *problem) string {
-	if p.Refusal == nil {
+	if p.Refusal == nil || o.kind == "approve" {
 		return p.Detail
 	}
 	text := "nothing was stored: "
@@ -325,6 +346,11 @@ func (o *operatorCommand) report(done *api.Order) error {
 	}
 	if done.Reason != "" {
 		fmt.Fprintf(o.err, "%s: %s\n", done.Verdict, done.Reason)
+	}
+	if done.Verdict == view.PendingApproval {
+		fmt.Fprintf(o.err, "to approve it: journald approve %d\n", done.Sequence)
+		// A script must not go on as if the order had taken effect.
+		return &exitError{exitConflict, errReported}
 	}
 	return nil
 }

@@ -104,6 +104,10 @@ func (p *process) newRoot(parsed *bool) *cobra.Command {
 		"file with a token for the server (JOURNALD_TOKEN_FILE); default: that of the pod, if any")
 	root.PersistentFlags().StringVar(&remote.caFile, "ca-file", p.env("JOURNALD_CA_FILE"),
 		"PEM file with the CA of the server (JOURNALD_CA_FILE); default: those of the system")
+	root.PersistentFlags().StringVar(&remote.certFile, "cert-file", p.env("JOURNALD_CERT_FILE"),
+		"PEM file with a client certificate (JOURNALD_CERT_FILE)")
+	root.PersistentFlags().StringVar(&remote.keyFile, "key-file", p.env("JOURNALD_KEY_FILE"),
+		"PEM file with the key of --cert-file (JOURNALD_KEY_FILE)")
 	addDurationFlag(root.PersistentFlags(), &remote.timeout, "timeout", defaultTimeout, "maximum time for an answer")
 	root.AddGroup(
 		&cobra.Group{ID: "run", Title: "Run:"},
@@ -123,8 +127,9 @@ func (p *process) newRoot(parsed *bool) *cobra.Command {
 	addCommands("audit", newReplay(remote), newVerify(remote), newWhatif(remote), newCheckpoint(remote),
 		newProof(remote), newExport(remote),
 		p.newImport())
-	addCommands("operate", newTransfer(remote), newExclude(remote), newInclude(remote), newPause(remote), newResume(remote))
-	addCommands("other", p.newConfig(), p.newObserve(), p.newToken(), p.newAuth(), newMan(), p.newVersion())
+	addCommands("operate", newTransfer(remote), newExclude(remote), newInclude(remote), newPause(remote), newResume(remote),
+		newApprove(remote), newReject(remote))
+	addCommands("other", p.newConfig(), p.newObserve(), p.newToken(), newAuth(remote), newMan(), p.newVersion())
 	root.SetHelpCommandGroupID("other")
 	root.SetCompletionCommandGroupID("other")
 	explainArguments(root)

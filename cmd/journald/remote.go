@@ -29,10 +29,13 @@ const (
 // remote is the server to which a command sends its requests.
 type remote struct {
 	*process
-	server    string
-	timeout   time.Duration
-	tokenFile string // "": the one of the pod, if there is one
-	caFile    string // "": the CAs of the system
+	server     string
+	timeout    time.Duration
+	tokenFile  string // "": the one of the pod, if there is one
+	caFile     string // "": the CAs of the system
+	certFile   string // "": no client certificate
+	keyFile    string
+	signingKey string // "": events are not signed
 
 	connecting sync.Once
 	client     *http.Client
@@ -43,12 +46,13 @@ type remote struct {
 func (r *remote) httpClient() (*http.Client, error) {
 	r.connecting.Do(func() {
 		r.client = http.DefaultClient
-		if r.caFile == "" {
+		files := tlsfile.Files{CA: r.caFile, Certificate: r.certFile, Key: r.keyFile}
+		if files == (tlsfile.Files{}) {
 			return
 		}
-		config, err := tlsfile.Files{CA: r.caFile}.Load()
+		config, err := files.Load()
 		if err != nil {
-			r.clientErr = usageError(fmt.Errorf("--ca-file: %w", err))
+			r.clientErr = usageError(fmt.Errorf("--ca-file, --cert-file or --key-file: %w", err))
 			return
 		}
 		transport := http.DefaultTransport.(*http.Transport).Clone()

@@ -88,6 +88,9 @@ func (t *timelinePrinter) printRow(e *replay.Entry) error {
 		fmt.Fprintf(t.command.out, entryFormat, "SEQUENCE", "TIME", "WHAT HAPPENED")
 	}
 	text := e.Says + causeText(e.Causes)
+	if e.Sender != "" {
+		text += " (" + e.Sender + ")"
+	}
 	// With a single component its name is not repeated.
 	if t.options.Group == "" || t.options.Component == "" {
 		if about := strings.Trim(e.Group+"/"+e.Component, "/"); about != "" {

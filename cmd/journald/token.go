@@ -11,6 +11,7 @@ import (
 
 	"github.com/leadership-journal/journald/config"
 	"github.com/leadership-journal/journald/internal/access"
+	"github.com/leadership-journal/journald/internal/api"
 )
 
 func (p *process) newToken() *cobra.Command {
@@ -73,14 +74,39 @@ func addTokenLine(path, name, line string) (err error) {
 	return nil
 }
 
-func (p *process) newAuth() *cobra.Command {
-	c := &cobra.Command{Use: "auth", Short: "Explain the rights of clients", Args: rejectUnknownCommand, RunE: showHelp}
-	c.AddCommand(p.newCanI())
+func newAuth(r *remote) *cobra.Command {
+	c := &cobra.Command{Use: "auth", Short: "Explain identities and rights, create keys", Args: rejectUnknownCommand, RunE: showHelp}
+	c.AddCommand(r.newCanI(), newWhoami(r), r.newKeygen())
 	return c
+}
+
+func newWhoami(r *remote) *cobra.Command {
+	return &cobra.Command{
+		Use:     "whoami",
+		Short:   "Print your identity at the server, then its further names",
+		Example: "  journald auth whoami --token-file alice.token",
+		Args:    cobra.NoArgs,
+		RunE: func(c *cobra.Command, _ []string) error {
+			var id api.Identity
+			switch err := r.get(c.Context(), "/v1/identity", &id); {
+			case err != nil:
+				return err
+			case !id.Authentication:
+				return negativeAnswer(errors.New("the server has no identities: everybody may do everything"))
+			case id.Name == "":
+				return negativeAnswer(errors.New("no credentials were sent; set --token-file or --cert-file"))
+			}
+			for _, name := range append([]string{id.Name}, id.Aliases...) {
+				fmt.Fprintln(r.out, printable(name))
+			}
+			return nil
+		},
+	}
 }
 
 func (p *process) newCanI() *cobra.Command {
 	var file, name string
+	var groups []string
 	c := &cobra.Command{
 		Use:   "can-i VERB [GROUP[/COMPONENT]]",
 		Short: "Tell whether the rules of a configuration allow something",
@@ -93,16 +119,24 @@ func (p *process) newCanI() *cobra.Command {
 			if err != nil {
 				return fmt.Errorf("invalid configuration: %w", err)
 			}
-			return p.answerCanI(effective.Auth.Rules, name, args)
+			id := &access.Identity{Name: name}
+			if !strings.Contains(name, ":") {
+				id.Name = "token:" + name
+			}
+			for _, group := range groups {
+				id.Aliases = append(id.Aliases, "oidc-group:"+group)
+			}
+			return p.answerCanI(effective, id, args)
 		},
 	}
 	addConfigFlags(c, &file)
-	c.Flags().StringVar(&name, "as", "", "identity, such as token:alice or kubernetes:NAMESPACE/ACCOUNT")
+	c.Flags().StringVar(&name, "as", "", "identity, such as kubernetes:NAMESPACE/ACCOUNT; NAME means token:NAME")
+	c.Flags().StringArrayVar(&groups, "as-group", nil, "group of the identity at the OIDC provider; repeatable")
 	_ = c.MarkFlagRequired("as") // fails only for an unknown flag
 	return c
 }
 
-func (p *process) answerCanI(rules access.Rules, name string, args []string) error {
+func (p *process) answerCanI(c *config.Effective, id *access.Identity, args []string) error {
 	verb := access.Verb(args[0])
 	if !access.IsVerb(verb) {
 		return usageError(fmt.Errorf("%q is no verb; known are %s", verb, access.VerbNames()))
@@ -111,8 +145,11 @@ func (p *process) answerCanI(rules access.Rules, name string, args []string) err
 	if len(args) > 1 {
 		group, component, _ = strings.Cut(args[1], "/")
 	}
-	rule := rules.Allow(&access.Identity{Name: name}, verb, group, component)
+	rule := access.Rules(c.Auth.Rules).Allow(id, verb, group, component)
 	if rule == nil {
+		if !c.HasIdentities() {
+			fmt.Fprintln(p.err, "This configuration has no identities, so its server asks no rules; --config names another.")
+		}
 		fmt.Fprintln(p.out, "no: no rule allows it")
 		return negativeAnswer(errReported)
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/leadership-journal/journald/internal/api"
+	"github.com/leadership-journal/journald/internal/keyfile"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/replay"
 	"github.com/leadership-journal/journald/replay/export"
@@ -30,6 +31,8 @@ type verifyCommand struct {
 	source      *source
 	format      string
 	checkpoint  string
+	authorsFile string
+	authors     []string          // trusted public keys of authors
 	checkpoints *checkpointReader // trusted keys
 	// Public key of the newest checkpoint, as the server or the file states
 	// it. It is empty if there is no checkpoint.
@@ -46,6 +49,7 @@ func newVerify(r *remote) *cobra.Command {
 			"  records      sequences, ids, Merkle roots and hashes of the view\n" +
 			"  checkpoint   the journal still has all records of --checkpoint\n" +
 			"  decisions    the rules allowed each decision\n" +
+			"  signatures   each signed event is unchanged, and its key is in --authors\n" +
 			"With a server also its newest checkpoint and its snapshots, and that each target shows\n" +
 			"the leader of the view. Without --key the public key of the server is trusted.\n\n" +
 			"Each violation is a line with the sequence of its record. For a single record use\n" +
@@ -63,6 +67,7 @@ func newVerify(r *remote) *cobra.Command {
 	c.Flags().StringVar(&v.checkpoint, "checkpoint", "",
 		"check that the journal has all records of the signed checkpoint in `FILE`")
 	v.checkpoints.addKeyFlag(c)
+	c.Flags().StringVar(&v.authorsFile, "authors", "", "trust only the public keys in `FILE` for signed events")
 	c.Flags().StringVarP(&v.format, "output", "o", "table", "table, json, jsonl")
 	completeFlag(c, "output", cobra.FixedCompletions(streamFormats(), noFileCompletion))
 	return c
@@ -74,6 +79,12 @@ func (v *verifyCommand) run(ctx context.Context) error {
 	}
 	if err := seal.CheckVerifiers(v.checkpoints.keys...); err != nil {
 		return usageError(err)
+	}
+	if v.authorsFile != "" {
+		var err error
+		if v.authors, err = keyfile.ReadPublicKeys(v.authorsFile); err != nil {
+			return usageError(fmt.Errorf("--authors: %w", err))
+		}
 	}
 	v.violations = &violationPrinter{out: v.out, format: v.format}
 	claims, err := v.checkpointFlagClaims(ctx)
@@ -97,6 +108,9 @@ func (v *verifyCommand) run(ctx context.Context) error {
 		return err
 	}
 	v.printKeyHint()
+	if sum.Signed > 0 && v.authors == nil {
+		fmt.Fprintln(v.err, "The keys of the authors are those in the events; --authors names trusted ones.")
+	}
 	return v.violations.printSummary(v.err, sum, counts)
 }
 
@@ -106,7 +120,7 @@ func (v *verifyCommand) readJournal(ctx context.Context, claims []verify.Claim) 
 	progress := v.newProgress("verify", reader.Last)
 	defer progress.clear()
 	sum, err := verify.Run(ctx, progressSource{reader, progress}, verify.Options{
-		Claims: claims, Report: v.violations.add, Once: v.source.file == "-",
+		Claims: claims, Authors: v.authors, Report: v.violations.add, Once: v.source.file == "-",
 		End: func() []verify.Claim { return v.endClaims(reader.End()) },
 	})
 	progress.clear()

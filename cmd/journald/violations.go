@@ -123,6 +123,9 @@ func verifySummary(sum *verify.Summary, counts comparisonCounts) string {
 	if counts.Unread > 0 {
 		text += "; " + plural(counts.Unread, "target") + " can't be read"
 	}
+	if sum.Signed > 0 {
+		text += "; " + plural(sum.Signed, "record") + " signed by the author"
+	}
 	if sum.Invalid > 0 {
 		text += "; " + plural(sum.Invalid, "record") + " can't be read as events"
 	}

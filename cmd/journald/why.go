@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -140,7 +141,7 @@ func (a *whyCommand) print(got *why.Answer) error {
 	fmt.Fprintf(a.out, entryFormat, "RECORD", "TIME", "EFFECT")
 	for _, l := range got.Chain {
 		fmt.Fprint(a.out, formatEntry(l.Sequence, l.Time, l.Matters))
-		fmt.Fprintln(a.out, chainIndent+wrapIndented(len(chainIndent), printable(oneLine(l.Says)+" ("+l.Source+")")))
+		fmt.Fprintln(a.out, chainIndent+wrapIndented(len(chainIndent), printable(oneLine(l.Says)+" ("+cmp.Or(l.Sender, l.Source)+")")))
 	}
 	return nil
 }

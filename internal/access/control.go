@@ -40,3 +40,9 @@ func (c *Control) Identify(r *http.Request) (*Identity, error) {
 	}
 	return nil, nil
 }
+
+// Allows reports whether a sender, which may be nil, has a right. A nil Control
+// allows everything.
+func (c *Control) Allows(id *Identity, v Verb, group, component string) bool {
+	return c == nil || id != nil && c.Rules.Allow(id, v, group, component) != nil
+}

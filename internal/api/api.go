@@ -274,6 +274,10 @@ type Term struct {
 	Ended       time.Time `json:"ended,omitzero"`   // missing if the term has not ended
 	EndSequence uint64    `json:"endedBy,omitzero"` // sequence of the record that ended it
 	Reason      string    `json:"reason,omitzero"`  // reason in the revoke, or "superseded"
+
+	// Sender is the verified or claimed sender of the grant. If journald has
+	// granted the term, it is that of the confirmation.
+	Sender string `json:"sender,omitzero"`
 }
 
 // History has the terms of a component, the newest first.

@@ -1,6 +1,8 @@
-package server
+// Package shortform decodes events that are written without an envelope.
+package shortform
 
 import (
+	"bytes"
 	"cmp"
 	"errors"
 	"fmt"
@@ -15,29 +17,30 @@ import (
 	"github.com/leadership-journal/journald/journal"
 )
 
-// shortEvent is an event in the short form. The members of its data stand
+// Event is an event in the short form. The members of its data stand
 // beside kind, group and component. A client sets id and source to make a
 // repeated request recognizable; otherwise the server generates them.
-type shortEvent struct {
+type Event struct {
 	Kind      string         `json:"kind"`
 	Group     string         `json:"group"`
 	Component string         `json:"component"`
-	ID        string         `json:"id"`
-	Source    string         `json:"source"`
+	ID        string         `json:"id,omitzero"`
+	Source    string         `json:"source,omitzero"`
 	Data      jsontext.Value `json:",embed"`
 }
 
-func decodeShortEvent(text []byte, now time.Time) (journal.Event, error) {
-	var s shortEvent
+// Decode parses and validates an event in the short form.
+func Decode(text []byte, now time.Time) (journal.Event, error) {
+	var s Event
 	if len(text) > journal.MaxSize {
 		return journal.Event{}, &journal.FieldError{
 			Field: "event", Problem: fmt.Sprintf("has %d bytes; at most %d are allowed", len(text), journal.MaxSize)}
 	}
 	if err := json.Unmarshal(text, &s); err != nil {
-		return journal.Event{}, shortFormError(err)
+		return journal.Event{}, MemberError(err)
 	}
 	if s.Kind == "" {
-		return journal.Event{}, &journal.FieldError{Field: "kind", Problem: "is missing; it is one of " + joinWords(journal.Kinds()) +
+		return journal.Event{}, &journal.FieldError{Field: "kind", Problem: "is missing; it is one of " + strings.Join(journal.Kinds(), ", ") +
 			" (or send a CloudEvent, which has a specversion)"}
 	}
 	if len(s.Data) == 0 {
@@ -45,17 +48,17 @@ func decodeShortEvent(text []byte, now time.Time) (journal.Event, error) {
 	}
 	data, err := journal.DecodeData(s.Kind, s.Data, json.RejectUnknownMembers(true))
 	if err != nil {
-		return journal.Event{}, toShortFormFields(err)
+		return journal.Event{}, RenameFields(err)
 	}
 	event := journal.Event{ID: s.ID, Source: s.Source, Group: s.Group, Component: s.Component, Time: now.UTC(), Data: data}
-	if err := setDefaults(&event); err != nil {
+	if err := SetDefaults(&event); err != nil {
 		return event, err
 	}
-	return event, toShortFormFields(event.Validate())
+	return event, RenameFields(event.Validate())
 }
 
-// shortFormError converts a decoding error into one that names the member.
-func shortFormError(err error) error {
+// MemberError converts a decoding error into one that names the member.
+func MemberError(err error) error {
 	var semantic *json.SemanticError
 	if errors.As(err, &semantic) && semantic.JSONPointer != "" {
 		return &journal.FieldError{Field: strings.TrimPrefix(string(semantic.JSONPointer), "/"),
@@ -64,12 +67,12 @@ func shortFormError(err error) error {
 	if errors.As(err, &semantic) {
 		return &journal.FieldError{Field: "event", Problem: fmt.Sprintf("is a JSON %s where an object is wanted", semantic.JSONKind)}
 	}
-	return &journal.FieldError{Field: "event", Problem: notJSONText(err)}
+	return &journal.FieldError{Field: "event", Problem: NotJSONText(err)}
 }
 
-// toShortFormFields renames the fields in validation errors as the short form
+// RenameFields renames the fields in validation errors as the short form
 // has them: data.session becomes session.
-func toShortFormFields(err error) error {
+func RenameFields(err error) error {
 	if err == nil {
 		return nil
 	}
@@ -96,8 +99,8 @@ func toShortFormFields(err error) error {
 	return errors.Join(all...)
 }
 
-// setDefaults sets the id and the source of an event that has none.
-func setDefaults(e *journal.Event) error {
+// SetDefaults sets the id and the source of an event that has none.
+func SetDefaults(e *journal.Event) error {
 	if e.Source == "" {
 		e.Source = defaultSource(e.Data)
 	}
@@ -118,4 +121,30 @@ func defaultSource(data journal.Data) string {
 		return "observer/http"
 	}
 	return cmp.Or(journal.SourceOf(data), "service/http")
+}
+
+// NotJSONText describes a syntax error.
+func NotJSONText(err error) string {
+	return "is not JSON: " + strings.TrimPrefix(err.Error(), "jsontext: ")
+}
+
+// IsCloudEvent reports whether a JSON object has the member specversion.
+func IsCloudEvent(text []byte) bool {
+	d := jsontext.NewDecoder(bytes.NewReader(text))
+	if token, err := d.ReadToken(); err != nil || token.Kind() != '{' {
+		return false
+	}
+	for d.PeekKind() == '"' {
+		token, err := d.ReadToken()
+		if err != nil {
+			return false
+		}
+		if token.String() == "specversion" {
+			return true
+		}
+		if d.SkipValue() != nil {
+			return false
+		}
+	}
+	return false
 }

@@ -1,0 +1,112 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/go-json-experiment/json"
+	"github.com/go-json-experiment/json/jsontext"
+	"github.com/spf13/cobra"
+
+	"github.com/leadership-journal/journald/internal/api"
+	"github.com/leadership-journal/journald/journal"
+)
+
+func newApprove(r *remote) *cobra.Command {
+	o := &operatorCommand{remote: r, kind: "approve"}
+	c := o.newCommand(1, "approve [SEQUENCE]", "Approve a pending order, or list them",
+		"Approve an order that policy.approvals holds. It takes effect at once. You need the right\n"+
+			"to give that order, and must not be its sender. Without SEQUENCE, list the pending orders.",
+		"  journald approve\n  journald approve 1204 --dry-run\n  journald approve 1204")
+	c.Args, c.ValidArgsFunction = cobra.MaximumNArgs(1), cobra.NoFileCompletions
+	c.RunE = func(c *cobra.Command, args []string) error {
+		if len(args) == 0 {
+			return o.listPending(c.Context())
+		}
+		return o.answer(c.Context(), args[0])
+	}
+	return c
+}
+
+func newReject(r *remote) *cobra.Command {
+	o := &operatorCommand{remote: r, kind: "reject"}
+	c := o.newCommand(1, "reject SEQUENCE", "Reject a pending order",
+		"Reject an order that policy.approvals holds, or take back your own.",
+		"  journald reject 1204 --reason \"not during the sale\"")
+	c.ValidArgsFunction = cobra.NoFileCompletions
+	c.RunE = func(c *cobra.Command, args []string) error { return o.answer(c.Context(), args[0]) }
+	return c
+}
+
+// answer approves or rejects an order.
+func (o *operatorCommand) answer(ctx context.Context, argument string) error {
+	sequence, err := strconv.ParseUint(strings.TrimPrefix(argument, "seq:"), 10, 64)
+	if err != nil || sequence == 0 {
+		return usageError(fmt.Errorf("%q is no sequence; `journald approve` lists the pending orders", argument))
+	}
+	return o.give(ctx, fmt.Sprintf("/v1/approvals/%d/%s", sequence, o.kind), "", func([]byte) (journal.Event, error) {
+		return o.answerEvent(ctx, sequence)
+	})
+}
+
+// answerEvent returns the event that the server makes of the answer.
+func (o *operatorCommand) answerEvent(ctx context.Context, sequence uint64) (journal.Event, error) {
+	var pending api.Approvals
+	if err := o.get(ctx, "/v1/approvals", &pending); err != nil {
+		return journal.Event{}, err
+	}
+	i := slices.IndexFunc(pending.Approvals, func(p api.PendingOrder) bool { return p.Sequence == sequence })
+	if i < 0 {
+		return journal.Event{}, negativeAnswer(fmt.Errorf("record %d is not pending; `journald approve` lists the orders that are", sequence))
+	}
+	order, err := journal.Decode(pending.Approvals[i].Event)
+	if err != nil || journal.OrderOf(order.Data) == nil {
+		return order, unreachableError(errors.Join(fmt.Errorf("record %d is no valid order", sequence), err))
+	}
+	answer := api.Answer{ID: o.id, Actor: o.actor, Reason: o.reason}
+	return answer.Event(sequence, &order, o.kind == "approve"), nil
+}
+
+func (o *operatorCommand) listPending(ctx context.Context) error {
+	out, err := newPrinter(o.out, o.format)
+	if err != nil {
+		return err
+	}
+	var pending api.Approvals
+	if err := o.get(ctx, "/v1/approvals", &pending); err != nil {
+		return err
+	}
+	sequence := func(p *api.PendingOrder) string { return strconv.FormatUint(p.Sequence, 10) }
+	l := newListing(pending.Approvals, []column[api.PendingOrder]{
+		{header: "SEQUENCE", cell: sequence},
+		{header: "ORDER", cell: func(p *api.PendingOrder) string { return p.Kind }},
+		{header: "ABOUT", cell: func(p *api.PendingOrder) string { return strings.TrimSuffix(p.Group+"/"+p.Component, "/") }},
+		{header: "ACTOR", cell: func(p *api.PendingOrder) string { return p.Actor }},
+		{header: "UNTIL", cell: func(p *api.PendingOrder) string { return p.Until.UTC().Format(time.RFC3339) }},
+		{header: "DETAILS", cell: orderDetails},
+	}, sequence)
+	l.emptyText = "No order is pending."
+	return out.print(l)
+}
+
+// orderDetails lists the members of an order as key=value.
+func orderDetails(p *api.PendingOrder) string {
+	var event struct {
+		Data map[string]jsontext.Value `json:"data"`
+	}
+	if json.Unmarshal(p.Event, &event) != nil {
+		return string(p.Event)
+	}
+	delete(event.Data, "actor")
+	var pairs []string
+	for _, name := range slices.Sorted(maps.Keys(event.Data)) {
+		pairs = append(pairs, name+"="+string(event.Data[name]))
+	}
+	return strings.Join(pairs, " ")
+}

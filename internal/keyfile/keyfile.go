@@ -1,0 +1,68 @@
+// Package keyfile reads keys and other secrets from files.
+package keyfile
+
+import (
+	"fmt"
+	"os"
+	"strings"
+
+	"github.com/leadership-journal/journald/internal/utf8text"
+	"github.com/leadership-journal/journald/replay/seal"
+)
+
+// ReadKey reads a signing key. Its errors contain no part of the key.
+func ReadKey(path string) (*seal.Key, error) {
+	text, err := ReadText(path)
+	if err != nil {
+		return nil, err
+	}
+	key, err := seal.ParseKey(text)
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", path, err)
+	}
+	return key, nil
+}
+
+// ReadPublicKeys reads a file with a public key on each line. It skips blank
+// lines and those that begin with #.
+func ReadPublicKeys(path string) ([]string, error) {
+	text, err := read(path)
+	if err != nil {
+		return nil, err
+	}
+	var keys []string
+	for i, line := range strings.Split(text, "\n") {
+		if line = strings.TrimSpace(line); line == "" || line[0] == '#' {
+			continue
+		}
+		// The error would quote the line, which may be a secret key.
+		if seal.CheckVerifiers(line) != nil {
+			return nil, fmt.Errorf("%s:%d is no public key of the form name+hash+base64", path, i+1)
+		}
+		keys = append(keys, line)
+	}
+	if len(keys) == 0 {
+		return nil, fmt.Errorf("%s has no public key", path)
+	}
+	return keys, nil
+}
+
+// ReadText returns the secret in a file, without the white space around it.
+func ReadText(path string) (string, error) {
+	text, err := read(path)
+	if text = strings.TrimSpace(text); err == nil && text == "" {
+		err = fmt.Errorf("%s is empty", path)
+	}
+	return text, err
+}
+
+func read(path string) (string, error) {
+	text, err := os.ReadFile(path)
+	if err != nil {
+		return "", err
+	}
+	if text, err = utf8text.Clean(text); err != nil {
+		return "", fmt.Errorf("%s %w", path, err)
+	}
+	return string(text), nil
+}

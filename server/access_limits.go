@@ -1,0 +1,69 @@
+package server
+
+import (
+	"context"
+	"errors"
+	"net/http"
+	"time"
+
+	"github.com/leadership-journal/journald/internal/access"
+	"github.com/leadership-journal/journald/journal"
+	"github.com/leadership-journal/journald/view"
+)
+
+// limitProblem converts an [access.LimitError] into the response.
+func limitProblem(err error) error {
+	limit, ok := errors.AsType[*access.LimitError](err)
+	if !ok {
+		return err
+	}
+	p := newProblem(http.StatusTooManyRequests, "rate-limited", limit.Error()+"; nothing was stored")
+	p.retryAfter = max(limit.RetryAfter, time.Second)
+	return p
+}
+
+// admitRequest counts a request against the limit of its sender. Heartbeats
+// have their own bucket, so that a service does not lose its lease by reading.
+func (s *Server) admitRequest(control *access.Control, id *access.Identity, rt *route) error {
+	demand := access.Demand{Resource: "requests", Amount: 1, PerSecond: control.Limits.For(id).Requests}
+	if rt.isHeartbeat() {
+		demand.Resource = "heartbeats"
+	}
+	return limitProblem(s.limiter.Take(id, demand))
+}
+
+// admitEvents counts events against the limits of their sender.
+func (s *Server) admitEvents(ctx context.Context, events []journal.Event) error {
+	control, id := s.opts.Access(), access.FromContext(ctx)
+	if control == nil || id == nil {
+		return nil
+	}
+	limit := control.Limits.For(id)
+	created := access.Demand{Resource: "new components", PerSecond: limit.NewComponents}
+	if created.PerSecond > 0 {
+		created.Amount = s.countNewComponents(events)
+	}
+	sent := access.Demand{Resource: "events", Amount: len(events), PerSecond: limit.Events}
+	return limitProblem(s.limiter.Take(id, sent, created))
+}
+
+// countNewComponents returns the number of components that the events name and
+// the view lacks.
+func (s *Server) countNewComponents(events []journal.Event) int {
+	unknown := map[componentKey]bool{}
+	s.opts.Projector.Read(func(v *view.View) {
+		for i := range events {
+			e := &events[i]
+			g, names := v.Group(e.Group), []string{e.Component}
+			if join, ok := e.Data.(*journal.Join); ok {
+				names = join.Components
+			}
+			for _, name := range names {
+				if name != "" && (g == nil || g.Components[name] == nil) {
+					unknown[componentKey{e.Group, name}] = true
+				}
+			}
+		}
+	})
+	return len(unknown)
+}

@@ -1,0 +1,98 @@
+package server
+
+import (
+	"net/http"
+
+	"github.com/leadership-journal/journald/internal/access"
+	"github.com/leadership-journal/journald/internal/api"
+)
+
+const signInPath = "/auth/login"
+
+// getIdentity serves GET /v1/identity. It needs no credentials, so that the page
+// can find out how to sign in.
+func (s *Server) getIdentity(w http.ResponseWriter, r *http.Request) error {
+	query, err := parseQuery(r.URL.RawQuery, "group", "component")
+	if err != nil {
+		return err
+	}
+	control := s.opts.Access()
+	answer := api.Identity{Authentication: control != nil}
+	var id *access.Identity
+	if control != nil {
+		if id, err = control.Identify(r); err != nil {
+			return credentialsProblem(w, control, err)
+		}
+	}
+	if id != nil {
+		answer.Name, answer.Aliases, answer.Session = id.Name, id.Aliases, id.Session
+	}
+	if control.SignIn() != nil {
+		answer.SignIn = signInPath
+	}
+	for _, verb := range access.Verbs() {
+		if control.Allows(id, verb, query.Get("group"), query.Get("component")) {
+			answer.Rights = append(answer.Rights, string(verb))
+		}
+	}
+	writeJSON(w, http.StatusOK, &answer)
+	return nil
+}
+
+// withProvider returns the handler for a step of the sign-in.
+func (s *Server) withProvider(
+	step func(*access.OIDC, http.ResponseWriter, *http.Request) error,
+) func(http.ResponseWriter, *http.Request) error {
+	return func(w http.ResponseWriter, r *http.Request) error {
+		control := s.opts.Access()
+		if control.SignIn() == nil {
+			return newProblem(http.StatusNotFound, "no-route", "the sign-in needs auth.oidc.redirect in the configuration")
+		}
+		if err := step(control.SignIn(), w, r); err != nil {
+			return credentialsProblem(w, control, err)
+		}
+		return nil
+	}
+}
+
+// beginSignIn serves GET /auth/login.
+func beginSignIn(provider *access.OIDC, w http.ResponseWriter, r *http.Request) error {
+	location, err := provider.BeginSignIn(w, r, r.URL.Query().Get("next"))
+	if err == nil {
+		redirect(w, location)
+	}
+	return err
+}
+
+// finishSignIn serves GET /auth/callback.
+func finishSignIn(provider *access.OIDC, w http.ResponseWriter, r *http.Request) error {
+	next, err := provider.FinishSignIn(w, r)
+	if err == nil {
+		redirect(w, next)
+	}
+	return err
+}
+
+// signOut serves POST /auth/logout.
+func signOut(provider *access.OIDC, w http.ResponseWriter, _ *http.Request) error {
+	provider.SignOut(w)
+	w.WriteHeader(http.StatusNoContent)
+	return nil
+}
+
+func redirect(w http.ResponseWriter, location string) {
+	w.Header().Set("Cache-Control", "no-store")
+	w.Header().Set("Location", location)
+	w.WriteHeader(http.StatusSeeOther)
+}
+
+// checkSession refuses a change that a form on another site could have sent
+// with the cookie. No other site can add a header, since journald answers no
+// CORS preflight. This also holds if a proxy drops Origin and Sec-Fetch-Site.
+func checkSession(id *access.Identity, r *http.Request) error {
+	isSafe := r.Method == http.MethodGet || r.Method == http.MethodHead || r.Method == http.MethodOptions
+	if !id.Session || isSafe || r.Header.Get("X-Requested-With") != "" {
+		return nil
+	}
+	return newProblem(http.StatusForbidden, "cross-origin", "a change with a session cookie needs the header X-Requested-With")
+}
