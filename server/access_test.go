@@ -1,6 +1,9 @@
 package server_test
 
 import (
+	"context"
+	"fmt"
+	"io"
 	"log/slog"
 	"maps"
 	"net/http"
@@ -9,12 +12,15 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
+	"time"
 
 	"github.com/go-json-experiment/json"
 	"github.com/stretchr/testify/require"
 
 	"github.com/leadership-journal/journald/internal/access"
+	"github.com/leadership-journal/journald/server"
 )
 
 // newControl returns an access control with the given rules, and the tokens of
@@ -195,16 +201,47 @@ func TestForeignHost(t *testing.T) {
 	}
 }
 
-// BenchmarkVerifiedRequest compares requests with and without identities.
-func BenchmarkVerifiedRequest(b *testing.B) {
-	control, tokens := newControl(b, access.Rule{Role: "observer", To: []string{"token:alice"}})
-	for name, c := range map[string]*access.Control{"open": nil, "token": control} {
-		h := start(b, options{access: c})
-		b.Run(name, func(b *testing.B) {
-			for b.Loop() {
-				a := h.do("GET", "/v1/groups?group=_", "", "", "Authorization", "Bearer "+tokens["alice"])
-				require.Equal(b, http.StatusNotFound, a.status)
-			}
-		})
+func TestCandidateSpeaksForItsSessions(t *testing.T) {
+	m := startTeam(t, options{})
+	const events = "POST /v1/events"
+	const grant = `{"kind":"grant","group":"shop","component":"web","candidate":%q,"session":%q}` + "\n"
+	const release = `{"kind":"release","group":"shop","component":"web","session":%q,"reason":"x"}`
+	m.expect(201, "web-1", events, fmt.Sprintf(grant+release, "web-1", "S1", "S1"))
+	m.expect(403, "web-2", events, fmt.Sprintf(grant+release, "web-2", "S1", "S1"))
+	m.expect(201, "web-2", events+"?wait=applied", fmt.Sprintf(grant, "web-2", "S2"))
+	m.expect(201, "web-1", events, fmt.Sprintf(release, "S1"))
+	m.expect(403, "web-2", events, fmt.Sprintf(release, "S1"))
+	m.expect(403, "web-1", events, fmt.Sprintf(release, "S2"))
+}
+
+// authenticatorFunc is an [access.Authenticator].
+type authenticatorFunc func() (*access.Identity, error)
+
+func (f authenticatorFunc) Authenticate(*http.Request) (*access.Identity, error) { return f() }
+
+func TestStreamEndsWithItsRight(t *testing.T) {
+	control, tokens := newControl(t, access.Rule{Role: "observer", To: []string{"token:alice"}})
+	var current atomic.Pointer[access.Control]
+	h := start(t, options{setUp: func(s *server.Server) {
+		s.SetAccess(current.Load)
+		s.SetRecheckInterval(time.Millisecond)
+	}})
+	var checks atomic.Int64
+	outage := &access.Control{Authenticators: []access.Authenticator{authenticatorFunc(func() (*access.Identity, error) {
+		checks.Add(1)
+		return nil, context.DeadlineExceeded
+	})}}
+	for _, next := range []*access.Control{{Rules: control.Rules}, {Authenticators: control.Authenticators}} {
+		current.Store(control)
+		stream := h.openWatch(tokens["alice"])
+		checks.Store(0)
+		current.Store(outage)
+		require.Equal(t, http.StatusServiceUnavailable, h.status("GET", "/v1/groups", tokens["alice"]))
+		h.until(func() bool { return checks.Load() > 3 }) // an outage ends no stream
+		current.Store(next)
+		giveUp := time.AfterFunc(time.Minute, func() { stream.Close() })
+		_, err := io.Copy(io.Discard, stream)
+		giveUp.Stop()
+		require.NoError(t, err)
 	}
 }

@@ -1,6 +1,10 @@
 package server
 
-import "time"
+import (
+	"time"
+
+	"github.com/leadership-journal/journald/internal/access"
+)
 
 // SetWriteTimeout shortens the time to write an answer.
 func (s *Server) SetWriteTimeout(d time.Duration) { s.writeTimeout = d }
@@ -14,3 +18,9 @@ func (s *Server) SetAppendTimeout(d time.Duration) { s.appendTimeout = d }
 // SetCatchUpTimeout shortens the wait for a sequence that the journal doesn't
 // have.
 func (s *Server) SetCatchUpTimeout(d time.Duration) { s.catchUpTimeout = d }
+
+// SetRecheckInterval shortens the time between two checks of a stream's sender.
+func (s *Server) SetRecheckInterval(d time.Duration) { s.recheckInterval = d }
+
+// SetAccess replaces Options.Access.
+func (s *Server) SetAccess(control func() *access.Control) { s.opts.Access = control }

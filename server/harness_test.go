@@ -53,6 +53,7 @@ type options struct {
 	initialView        func(*harness) *view.View // initial view of the projector; nil: empty
 	reload             func(context.Context) error
 	access             *access.Control
+	setUp              func(*server.Server) // called before it serves; may be nil
 	alive              server.Alive
 	writeTimeout       time.Duration // see SetWriteTimeout
 	streamWriteTimeout time.Duration // see SetStreamWriteTimeout
@@ -173,6 +174,9 @@ func start(tb testing.TB, o options) *harness {
 		Size:   o.size, Reload: o.reload, Logger: logger, Durability: func() (bool, string) { return true, "test" },
 	})
 	require.NoError(tb, err)
+	if o.setUp != nil {
+		o.setUp(s)
+	}
 	if o.writeTimeout > 0 {
 		s.SetWriteTimeout(o.writeTimeout)
 	}

@@ -1,0 +1,33 @@
+package config_test
+
+import (
+	"os"
+	"path/filepath"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/leadership-journal/journald/config"
+)
+
+func TestAuthProblems(t *testing.T) {
+	const rules = `auth: {rules: [{role: admin, to: ["oidc-group:sre"]}], `
+	for text, want := range map[string]string{
+		rules + `oidc: {issuer: "https://idp.invalid"}}`:                                             "auth.oidc.audience: is missing",
+		rules + `oidc: {audience: j}}`:                                                               "auth.oidc.issuer: is missing",
+		rules + `oidc: {issuer: "http://idp.invalid", audience: j}}`:                                 "must begin with https://",
+		rules + `oidc: {issuer: "https://a:hunter2@idp.invalid", audience: j}}`:                      "is no URL",
+		rules + `oidc: {issuer: "https://idp.invalid", audience: j, redirect: "https://j.invalid"}}`: "does not end with /auth/callback",
+		rules + `kubernetes: {audience: j, verify: jwks}}`:                                           "is none of review, keys",
+		rules + `tokens: t, limits: [{to: ["*"], events: -1}]}`:                                      "negative",
+		rules + `tokens: t, limits: [{events: 1}]}`:                                                  "to is missing",
+		`auth: {limits: [{to: ["*"], events: 1}]}`:                                                   "needs identities",
+		`defaults: {policy: {approvals: {orders: [force]}}}`:                                         `approvals.orders: "force" is none of`,
+	} {
+		file := filepath.Join(t.TempDir(), "journald.yaml")
+		require.NoError(t, os.WriteFile(file, []byte(text), 0o600))
+		_, err := config.Load(config.Sources{File: file})
+		require.ErrorContains(t, err, want)
+		require.NotContains(t, err.Error(), "hunter2")
+	}
+}

@@ -1,0 +1,149 @@
+// Package idp is an OpenID Connect provider for tests. It signs in one person
+// without a question, and checks the client's secret, redirect URL and PKCE.
+package idp
+
+import (
+	"crypto/ecdsa"
+	"crypto/elliptic"
+	"crypto/rand"
+	"maps"
+	"net/http"
+	"net/http/httptest"
+	"net/url"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/go-jose/go-jose/v4"
+	"github.com/go-jose/go-jose/v4/jwt"
+	"github.com/go-json-experiment/json"
+	"github.com/stretchr/testify/require"
+	"golang.org/x/oauth2"
+)
+
+// The client and the person that the provider knows.
+const (
+	ClientID     = "journald"
+	ClientSecret = "secret-of-the-client"
+	Email        = "alice@example.org"
+)
+
+// Claims are those of a token. A nil value removes a default claim.
+type Claims map[string]any
+
+// Provider is an [http.Handler]. It is also an [http.RoundTripper], for tests
+// without a network.
+type Provider struct {
+	URL      string
+	KeyReads atomic.Int64 // requests for the keys
+	Hangs    atomic.Bool  // RoundTrip gets no answer
+
+	tb     testing.TB
+	key    atomic.Pointer[ecdsa.PrivateKey]
+	person atomic.Pointer[Claims]
+	codes  sync.Map // the queries of authorization requests, by code
+}
+
+// New returns a provider without a listener.
+func New(tb testing.TB) *Provider {
+	p := &Provider{URL: "https://idp.invalid", tb: tb}
+	p.RotateKey()
+	p.SignInAs(nil)
+	return p
+}
+
+// Start returns a provider that listens on loopback until the test ends.
+func Start(tb testing.TB) *Provider {
+	p := New(tb)
+	server := httptest.NewUnstartedServer(p)
+	p.URL = "http://" + server.Listener.Addr().String()
+	server.Start()
+	tb.Cleanup(server.Close)
+	return p
+}
+
+// RotateKey replaces the signing key, and withdraws the old one.
+func (p *Provider) RotateKey() {
+	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
+	require.NoError(p.tb, err)
+	p.key.Store(key)
+}
+
+// SignInAs sets the claims of the next sign-ins.
+func (p *Provider) SignInAs(c Claims) { p.person.Store(&c) }
+
+// Token returns an ID token for an hour, with some claims replaced.
+func (p *Provider) Token(changes ...Claims) string {
+	now := time.Now()
+	claims := map[string]any{
+		"iss": p.URL, "aud": ClientID, "sub": "1", "email": Email, "email_verified": true,
+		"groups": []string{"sre"}, "iat": now.Unix(), "exp": now.Add(time.Hour).Unix(),
+	}
+	for _, c := range changes {
+		maps.Copy(claims, c)
+	}
+	maps.DeleteFunc(claims, func(_ string, v any) bool { return v == nil })
+	signer, err := jose.NewSigner(jose.SigningKey{Algorithm: jose.ES256, Key: p.key.Load()}, nil)
+	require.NoError(p.tb, err)
+	token, err := jwt.Signed(signer).Claims(claims).Serialize()
+	require.NoError(p.tb, err)
+	return token
+}
+
+// RoundTrip implements [http.RoundTripper].
+func (p *Provider) RoundTrip(r *http.Request) (*http.Response, error) {
+	if p.Hangs.Load() {
+		<-r.Context().Done()
+		return nil, r.Context().Err()
+	}
+	w := httptest.NewRecorder()
+	p.ServeHTTP(w, r)
+	return w.Result(), nil
+}
+
+func (p *Provider) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	switch r.URL.Path {
+	case "/.well-known/openid-configuration":
+		reply(w, http.StatusOK, Claims{
+			"issuer": p.URL, "jwks_uri": p.URL + "/keys",
+			"authorization_endpoint": p.URL + "/authorize", "token_endpoint": p.URL + "/token",
+		})
+	case "/keys":
+		p.KeyReads.Add(1)
+		reply(w, http.StatusOK, Claims{"keys": []any{Claims{"kty": "unknown"}, jose.JSONWebKey{Key: p.key.Load().Public()}}})
+	case "/authorize":
+		query, code := r.URL.Query(), rand.Text()
+		p.codes.Store(code, query)
+		back := url.Values{"code": {code}, "state": {query.Get("state")}}
+		http.Redirect(w, r, query.Get("redirect_uri")+"?"+back.Encode(), http.StatusFound)
+	case "/token":
+		p.redeem(w, r)
+	default:
+		http.NotFound(w, r)
+	}
+}
+
+func (p *Provider) redeem(w http.ResponseWriter, r *http.Request) {
+	stored, _ := p.codes.LoadAndDelete(r.FormValue("code"))
+	query, _ := stored.(url.Values)
+	client, secret, _ := r.BasicAuth()
+	if client != ClientID || secret != ClientSecret ||
+		!slices.Contains(strings.Fields(query.Get("scope")), "openid") ||
+		query.Get("redirect_uri") != r.FormValue("redirect_uri") ||
+		query.Get("code_challenge") != oauth2.S256ChallengeFromVerifier(r.FormValue("code_verifier")) {
+		// It repeats the secrets, so that tests see if they are passed on.
+		reply(w, http.StatusBadRequest, Claims{"error": "invalid_grant", "error_description": secret + r.Form.Encode()})
+		return
+	}
+	token := p.Token(Claims{"nonce": query.Get("nonce")}, *p.person.Load())
+	reply(w, http.StatusOK, Claims{"access_token": "unused", "token_type": "Bearer", "id_token": token})
+}
+
+func reply(w http.ResponseWriter, status int, body any) {
+	w.Header().Set("Content-Type", "application/json")
+	w.WriteHeader(status)
+	_ = json.MarshalWrite(w, body) // the client reports an incomplete answer
+}
