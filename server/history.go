@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/leadership-journal/journald/internal/api"
+	"github.com/leadership-journal/journald/internal/timeline"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/replay"
 	"github.com/leadership-journal/journald/view"
@@ -118,7 +119,7 @@ func (s *Server) describeTerms(ctx context.Context, terms []view.Session) ([]api
 		grant, confirm := found[t.Epoch].Event, found[t.Confirmed].Event
 		all[i].Sender = cmp.Or(grant.Sender(), confirm.Sender())
 		if t.Ended != 0 {
-			all[i].Reason = endReason(found[t.Ended].Event.Data)
+			all[i].Reason = timeline.EndReason(found[t.Ended].Event.Data)
 		}
 	}
 	return all, nil
@@ -134,12 +135,4 @@ func publishedAddress(data journal.Data) string {
 		return d.Entry.Address
 	}
 	return ""
-}
-
-// endReason returns the reason for which a term ended.
-func endReason(data journal.Data) string {
-	if d, ok := data.(*journal.Revoke); ok {
-		return d.Reason
-	}
-	return "superseded"
 }

@@ -98,6 +98,7 @@ type Server struct {
 	viewClock      *viewClock
 	groupLimiter   *groupLimiter
 	historicViews  *historicViews
+	timelines      *timelineIndexes
 	subscriptions  *candidateSubscriptions
 	leaderTopics   *leaderTopics
 	feed           *recordFeed
@@ -182,6 +183,7 @@ func New(ctx context.Context, opts Options) (*Server, error) {
 	opts.Projector.Read(func(v *view.View) { s.targetTallies, s.feed = newTargetTallies(v), newRecordFeed(v) })
 	opts.Projector.Tap(s.targetTallies.recordApplied)
 	opts.Projector.Tap(s.feed.recordApplied)
+	s.timelines = newTimelineIndexes(opts.Projector, s.historicViews)
 	opts.Metrics.attach(opts.Projector, s.sampler, s.targetTallies)
 	return s, nil
 }
@@ -214,6 +216,7 @@ func (s *Server) Serve(ctx context.Context, listener net.Listener) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	background.Go(func() { s.sampler.run(ctx) })
+	background.Go(func() { s.timelines.warmUp(ctx) })
 	failed := make(chan error, 1)
 	background.Go(func() { failed <- httpServer.Serve(listener) })
 	select {

@@ -1,6 +1,7 @@
 package server
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"net/http"
@@ -31,7 +32,17 @@ func (s *Server) getWhy(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	inquiry := why.New(leader.Group, leader.Component)
+	a, err := s.explain(r.Context(), m, componentKey{leader.Group, leader.Component}, candidate)
+	if err != nil {
+		return err
+	}
+	writeJSON(w, http.StatusOK, a)
+	return nil
+}
+
+// explain explains a component's leader, or why a candidate is not the leader.
+func (s *Server) explain(ctx context.Context, m *viewReader, of componentKey, candidate string) (*why.Answer, error) {
+	inquiry := why.New(of.group, of.component)
 	explain := func() (a *why.Answer, err error) {
 		m.read(func(v *view.View, now time.Time, _ view.Liveness) {
 			if candidate == "" {
@@ -42,13 +53,9 @@ func (s *Server) getWhy(w http.ResponseWriter, r *http.Request) error {
 		})
 		return a, err
 	}
-	a, err := inquiry.Ask(explain, func(wanted []uint64) (map[uint64]journal.Record, error) { return s.readMany(r.Context(), wanted) })
+	a, err := inquiry.Ask(explain, func(wanted []uint64) (map[uint64]journal.Record, error) { return s.readMany(ctx, wanted) })
 	if errors.Is(err, why.ErrUnknown) {
-		return newProblem(http.StatusNotFound, "unknown", err.Error())
+		return nil, newProblem(http.StatusNotFound, "unknown", err.Error())
 	}
-	if err != nil {
-		return err
-	}
-	writeJSON(w, http.StatusOK, a)
-	return nil
+	return a, err
 }

@@ -291,61 +291,6 @@ type History struct {
 	AsOf     time.Time `json:"asOf,omitzero"`     // time of that record
 }
 
-// Timeline has the terms of many components in a range of time.
-type Timeline struct {
-	Sequence   uint64       `json:"sequence"`      // newest record in the view
-	AsOf       time.Time    `json:"asOf,omitzero"` // end of the range, if it is in the past
-	Lanes      []Lane       `json:"lanes"`         // ordered by group and component
-	Marks      []Mark       `json:"marks"`         // yields and alerts of these lanes, the oldest first
-	MarksUntil time.Time    `json:"marksUntil,omitzero"`
-	Unobserved []Unobserved `json:"unobserved,omitempty"`
-	Next       string       `json:"next,omitzero"`
-}
-
-// Lane has the terms of a component, the newest first.
-type Lane struct {
-	Group     string     `json:"group"`
-	Component string     `json:"component"`
-	Terms     []LaneTerm `json:"terms"`
-	// HasOlder reports whether there may be older terms in the range. The
-	// timeline with an earlier end has them.
-	HasOlder bool `json:"hasOlder,omitzero"`
-	// Observed reports whether the leaders are only known from an observer.
-	Observed        bool      `json:"observed,omitzero"`
-	UnobservedSince time.Time `json:"unobservedSince,omitzero"` // the election can't be observed since then
-}
-
-// LaneTerm is a term in the timeline.
-type LaneTerm struct {
-	Epoch       uint64    `json:"epoch"`
-	Candidate   string    `json:"candidate"`
-	Since       time.Time `json:"since"`
-	Confirmed   bool      `json:"confirmed,omitzero"`
-	ConfirmedAt time.Time `json:"confirmedAt,omitzero"` // missing if it was before the range
-	Ended       time.Time `json:"ended,omitzero"`       // missing if the term has not ended
-	EndSequence uint64    `json:"endedBy,omitzero"`     // sequence of the record that ended it
-	Reason      string    `json:"reason,omitzero"`      // reason in the revoke, or "superseded"
-}
-
-// Mark is a yield or an alert.
-type Mark struct {
-	Sequence  uint64    `json:"sequence"`
-	Time      time.Time `json:"time"`
-	Group     string    `json:"group"`
-	Component string    `json:"component,omitzero"` // empty: the whole group
-	Kind      string    `json:"kind"`               // yield or alert
-	Name      string    `json:"name,omitzero"`      // name of the alert
-	Reason    string    `json:"reason,omitzero"`
-}
-
-// Unobserved is a time in which the observed elections of a group could not be
-// observed.
-type Unobserved struct {
-	Group string    `json:"group"`
-	Since time.Time `json:"since"`
-	Until time.Time `json:"until"`
-}
-
 // Diff compares the content of the targets with the view.
 type Diff struct {
 	Sequence uint64    `json:"sequence"` // newest record in the view

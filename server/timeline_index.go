@@ -1,0 +1,127 @@
+package server
+
+import (
+	"context"
+	"sync/atomic"
+	"time"
+
+	"github.com/leadership-journal/journald/internal/sleep"
+	"github.com/leadership-journal/journald/internal/timeline"
+	"github.com/leadership-journal/journald/journal"
+	"github.com/leadership-journal/journald/projector"
+	"github.com/leadership-journal/journald/replay"
+	"github.com/leadership-journal/journald/view"
+)
+
+const (
+	// maxIndexEntries limits an index. An entry has 32 to 64 bytes.
+	maxIndexEntries = 1_000_000
+
+	// After a start from a snapshot, the index lacks the older records. Those
+	// of warmUpRange are added when the takeover is likely to be done.
+	warmUpDelay = 30 * time.Second
+	warmUpRange = 8 * 24 * time.Hour
+
+	// indexingTime is the time after which a request stops extending an
+	// index, and answers with a part of its range.
+	indexingTime = time.Second
+)
+
+// timelineIndexes has the indexes from which the timeline is answered.
+type timelineIndexes struct {
+	views     *historicViews
+	live      *timeline.Index                // ends with the current view
+	past      atomic.Pointer[timeline.Index] // of the last range before live
+	extending chan struct{}                  // a lock for extend
+}
+
+func newTimelineIndexes(p *projector.Projector, views *historicViews) *timelineIndexes {
+	t := &timelineIndexes{views: views, extending: make(chan struct{}, 1)}
+	p.Read(func(v *view.View) { t.live = timeline.New(v, maxIndexEntries) })
+	p.Tap(t.live.Add)
+	return t
+}
+
+// warmUp extends the live index, so that the first request need not.
+func (t *timelineIndexes) warmUp(ctx context.Context) {
+	from := replay.Position{Time: time.Now().Add(-warmUpRange)}
+	for pause := warmUpDelay; needsExtension(t.live.Extent(), from) && sleep.For(ctx, pause); {
+		began := time.Now()
+		if err := t.extend(ctx, t.live, from); err != nil && ctx.Err() == nil {
+			t.views.logger.WarnContext(ctx, "can't index older records, the timeline will read them on demand", "error", err)
+			return
+		}
+		pause = time.Since(began) // leaves half of the time to elections
+	}
+}
+
+func needsExtension(e timeline.Extent, from replay.Position) bool {
+	return !e.IsFull && !e.Reaches(from)
+}
+
+// forRange returns an index with the end of a range, and with as much of the
+// rest as can be read in indexingTime.
+func (t *timelineIndexes) forRange(ctx context.Context, r timeline.Range, now time.Time) (*timeline.Index, error) {
+	index, err := t.containing(ctx, r.To, now)
+	for began := time.Now(); err == nil && needsExtension(index.Extent(), r.From) && time.Since(began) < indexingTime; {
+		err = t.extend(ctx, index, r.From)
+	}
+	return index, err
+}
+
+// containing returns an index with a position. One that is older than the live
+// index gets its own, so that the records in between need not be read.
+func (t *timelineIndexes) containing(ctx context.Context, p replay.Position, now time.Time) (*timeline.Index, error) {
+	if p == (replay.Position{}) || t.live.Extent().Reaches(p) {
+		return t.live, nil
+	}
+	hv, err := t.views.at(ctx, p, now)
+	if err != nil {
+		return nil, err
+	}
+	index := t.past.Load()
+	if index != nil {
+		if e := index.Extent(); e.Start < hv.sequence && hv.sequence <= e.End {
+			return index, nil
+		}
+	}
+	hv.reader(hv.time).read(func(v *view.View, _ time.Time, _ view.Liveness) {
+		index = timeline.New(v, maxIndexEntries)
+	})
+	t.past.Store(index)
+	return index, nil
+}
+
+// extend adds the records between the start of an index and the snapshot before
+// it, unless the index reaches from.
+func (t *timelineIndexes) extend(ctx context.Context, index *timeline.Index, from replay.Position) error {
+	select {
+	case t.extending <- struct{}{}:
+		defer func() { <-t.extending }()
+	case <-ctx.Done():
+		return context.Cause(ctx)
+	}
+	extent := index.Extent()
+	if !needsExtension(extent, from) {
+		return nil
+	}
+	end := extent.Start
+	v, err := t.views.nearestSnapshot(ctx, replay.Position{Sequence: end}, end-1)
+	if err != nil {
+		return err
+	}
+	older := timeline.New(v, maxIndexEntries)
+	err = t.views.replay(ctx, v, end, func(batch []journal.Record) error {
+		for i := range batch {
+			older.Add(&batch[i], v.Apply(&batch[i]))
+			if batch[i].Sequence >= end {
+				return errStopReading
+			}
+		}
+		return nil
+	})
+	if err == nil {
+		index.Prepend(older)
+	}
+	return err
+}
