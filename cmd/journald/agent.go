@@ -78,6 +78,10 @@ func (r *remote) runAgent(ctx context.Context, settings *agent.LoadedConfig) (er
 	if err := settings.StopPreviousRun(ctx, logger); err != nil {
 		return context.Cause(ctx)
 	}
+	if r.certFile != "" && settings.TLS.Cert == "" {
+		t := &settings.TLS
+		t.CA, t.Cert, t.Key = cmp.Or(t.CA, r.caFile), r.certFile, r.keyFile
+	}
 	journal, err := client.Open(ctx, client.Options{
 		Server:      settings.Server,
 		Group:       settings.Group,
