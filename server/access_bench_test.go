@@ -1,6 +1,9 @@
 package server_test
 
 import (
+	"io"
+	"net/http"
+	"net/http/httptest"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -15,8 +18,8 @@ import (
 )
 
 // BenchmarkVerifiedRequest compares requests with and without identities, on one
-// server and one connection. They alternate, so that other load hits both
-// alike. The baseline sends no credentials.
+// server and one connection. The baseline sends no credentials. The figure
+// header/open is the cost of a token that the server ignores.
 func BenchmarkVerifiedRequest(b *testing.B) {
 	provider := idp.New(b)
 	control, tokens := newControl(b, access.Rule{Role: "admin", To: []string{"token:alice", "oidc-group:sre"}})
@@ -25,34 +28,62 @@ func BenchmarkVerifiedRequest(b *testing.B) {
 	var current atomic.Pointer[access.Control]
 	h := start(b, options{setUp: func(s *server.Server) { s.SetAccess(current.Load) }})
 	h.appendAll(grantS1, confirmS1)
+	secure := httptest.NewUnstartedServer(h.handler)
+	secure.EnableHTTP2 = true
+	secure.StartTLS()
+	defer secure.Close()
+	long := provider.Token(idp.Claims{"padding": strings.Repeat("x", 500)}) // 1 kB
 	for _, r := range []struct{ name, method, path, body string }{
 		{"read", "GET", "/v1/groups/flink/components/rest/leader", ""},
 		{"append", "POST", "/v1/events?wait=applied", confirmS1},
 	} {
-		for _, c := range []struct{ name, token string }{
-			{"token", tokens["alice"]},
-			{"jwt", provider.Token(idp.Claims{"padding": strings.Repeat("x", 500)})}, // 1 kB
+		for _, c := range []struct{ name, url, token string }{
+			{"https/token", secure.URL, tokens["alice"]}, {"https/jwt", secure.URL, long},
+			{"http/token", h.url, tokens["alice"]}, {"http/jwt", h.url, long},
 		} {
 			b.Run(r.name+"/"+c.name, func(b *testing.B) {
-				measure := func(control *access.Control, headers ...string) time.Duration {
+				// Short series take turns, so that other load hits all alike.
+				series := func(control *access.Control, header http.Header) float64 {
 					current.Store(control)
-					began := time.Now()
-					a := h.do(r.method, r.path, "", r.body, headers...)
-					took := time.Since(began)
-					require.Less(b, a.status, 300, a.body)
-					return took
+					var times [21]float64
+					for i := range times {
+						request, err := http.NewRequest(r.method, c.url+r.path, strings.NewReader(r.body))
+						require.NoError(b, err)
+						request.Header = header
+						times[i] = timeRequest(b, secure.Client(), request)
+					}
+					return medianOf(times[:])
 				}
-				var open, ignored, verified []time.Duration
+				bearer := http.Header{"Authorization": {"Bearer " + c.token}}
+				var open, ignored, verified []float64
 				for b.Loop() {
-					open = append(open, measure(nil))
-					ignored = append(ignored, measure(nil, "Authorization", "Bearer "+c.token))
-					verified = append(verified, measure(control, "Authorization", "Bearer "+c.token))
+					base := series(nil, http.Header{})
+					open = append(open, base)
+					verified = append(verified, series(control, bearer)/base)
+					ignored = append(ignored, series(nil, bearer)/base)
 				}
-				median := func(all []time.Duration) float64 { slices.Sort(all); return float64(all[len(all)/2]) }
-				b.ReportMetric(median(open), "ns/op")
-				b.ReportMetric(median(ignored)/median(open), "header/open")
-				b.ReportMetric(median(verified)/median(open), "verified/open")
+				b.ReportMetric(medianOf(open), "ns/op")
+				b.ReportMetric(medianOf(ignored), "header/open")
+				b.ReportMetric(medianOf(verified), "verified/open")
 			})
 		}
 	}
+}
+
+func timeRequest(b *testing.B, client *http.Client, request *http.Request) (nanoseconds float64) {
+	began := time.Now()
+	response, err := client.Do(request)
+	if err == nil {
+		_, err = io.Copy(io.Discard, response.Body)
+		response.Body.Close()
+	}
+	took := time.Since(began)
+	require.NoError(b, err)
+	require.Less(b, response.StatusCode, 300)
+	return float64(took)
+}
+
+func medianOf(all []float64) float64 {
+	slices.Sort(all)
+	return all[len(all)/2]
 }

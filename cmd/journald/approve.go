@@ -91,7 +91,9 @@ func (o *operatorCommand) listPending(ctx context.Context) error {
 		{header: "UNTIL", cell: func(p *api.PendingOrder) string { return p.Until.UTC().Format(time.RFC3339) }},
 		{header: "DETAILS", cell: orderDetails},
 	}, sequence)
-	l.emptyText = "No order is pending."
+	if len(l.rows) == 0 {
+		fmt.Fprintln(o.err, "No order is pending.")
+	}
 	return out.print(l)
 }
 

@@ -211,7 +211,7 @@ func TestWhyWithFile(t *testing.T) {
 	require.Equal(t, 0, now.code, now.err)
 	require.True(t, strings.HasPrefix(now.out, "jm-1 leads since record 9: the session of jm-1 ended (7): lost.\n"), now.out)
 	require.Contains(t, now.out, "EFFECT\n")
-	require.Regexp(t, `(?m)^9         2026-01-01T00:10:40Z  it opened the term\n {10}candidate/jm-1 granted leadership to jm-1, session S2 \(candidate/jm-1\)$`, now.out)
+	require.Regexp(t, `(?m)^9         2026-01-01T00:10:40Z  it opened the term\n {10}candidate/jm-1 granted leadership to jm-1, session S2 \(claimed by\s+candidate/jm-1\)$`, now.out)
 	for line := range strings.Lines(now.out) {
 		require.LessOrEqual(t, len(line), helpWidth+1)
 	}

@@ -1,6 +1,7 @@
 package access
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"net/http"
@@ -44,14 +45,12 @@ var ErrRefused = errors.New("the credentials are invalid")
 // bearerToken returns the token of a request, or "". Browsers send it as the
 // password of HTTP's basic authentication, with any user name.
 func bearerToken(r *http.Request) string {
-	if _, password, ok := r.BasicAuth(); ok {
-		return password
+	scheme, token, _ := strings.Cut(cmp.Or(r.Header["Authorization"]...), " ")
+	if strings.EqualFold(scheme, "Bearer") {
+		return strings.TrimSpace(token)
 	}
-	scheme, token, _ := strings.Cut(r.Header.Get("Authorization"), " ")
-	if !strings.EqualFold(scheme, "Bearer") {
-		return ""
-	}
-	return strings.TrimSpace(token)
+	_, password, _ := r.BasicAuth()
+	return password
 }
 
 type identityKey struct{}

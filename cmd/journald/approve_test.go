@@ -1,0 +1,118 @@
+package main
+
+import (
+	"fmt"
+	"io"
+	"net/http"
+	"net/http/cookiejar"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/leadership-journal/journald/internal/testenv/idp"
+)
+
+// TestTwoPeople follows a signed order from a token's holder to its approval by
+// a person of the OIDC provider, and then into the audit.
+func TestTwoPeople(t *testing.T) {
+	provider := idp.Start(t)
+	secret := filepath.Join(t.TempDir(), "secret")
+	require.NoError(t, os.WriteFile(secret, []byte(idp.ClientSecret+"\r\n"), 0o600))
+	a := newAccessTest(t, fmt.Sprintf(`  oidc: {issuer: %q, audience: journald, redirect: "https://localhost/auth/callback", clientSecretFile: %q}
+  rules: [{role: admin, to: ["token:root"]}, {role: operator, to: ["oidc-group:sre"]}]
+log: {level: debug}
+groups: [{name: shop, policy: {approvals: {orders: [pause], within: 1h}}}]`, provider.URL, secret))
+	a.write(t, "alice.token", provider.Token())
+	a.write(t, "guest.token", provider.Token(idp.Claims{"email": "guest@example.org", "groups": nil}))
+	a.write(t, "late.token", provider.Token(idp.Claims{"exp": 1}))
+	var shown strings.Builder
+	run := func(code int, name string, args ...string) string {
+		t.Helper()
+		r := a.as(name+".token", args...)
+		require.Equal(t, code, r.code, "%v: %s%s", args, r.out, r.err)
+		shown.WriteString(r.out + r.err)
+		return oneLine(r.out + r.err)
+	}
+	rootKey, aliceKey := filepath.Join(a.dir, "root.key"), filepath.Join(a.dir, "alice.key")
+	rootPublic := run(0, "root", "auth", "keygen", "token:root", "--file", rootKey)
+	alicePublic := run(0, "alice", "auth", "keygen", "oidc:"+idp.Email, "--file", aliceKey)
+	require.Contains(t, run(exitUsage, "root", "auth", "keygen", "token:root", "--file", rootKey), "exists")
+	require.Equal(t, "oidc:alice@example.org oidc-group:sre", run(0, "alice", "auth", "whoami"))
+	run(0, "root", "auth", "can-i", "order", "shop", "--config", a.config, "--as", "oidc:x", "--as-group", "sre")
+	run(0, "root", "auth", "can-i", "admin", "--config", a.config, "--as", "root")
+	require.Contains(t, run(exitUsage, "late", "get", "leaders"), "the token expired at")
+	require.Eventually(t, func() bool { return strings.Contains(a.as("root.token", "get", "groups").out, "shop") }, time.Minute, 10*time.Millisecond)
+	run(0, "root", "publish", "grant", "shop/web", "candidate=web-1", "session=S1")
+
+	pause := func() string {
+		words := strings.Fields(run(exitConflict, "root", "pause", "shop", "--reason", "cables", "--for", "2h", "--signing-key", rootKey))
+		return words[len(words)-1] // of "journald approve SEQUENCE"
+	}
+	run(exitUsage, "guest", "pause", "shop", "--reason", "x")
+	run(0, "alice", "reject", pause(), "--reason", "not yet")
+	order := pause()
+	require.Regexp(t, "DETAILS "+order+` pause shop token:root \S+ reason="cables" until=`, run(0, "alice", "approve"))
+	require.Contains(t, run(exitNegative, "root", "approve", order), "a second identity must approve it")
+	require.Contains(t, run(exitUsage, "alice", "approve", order, "--signing-key", rootKey), "but the sender is oidc:alice")
+	run(0, "alice", "approve", order, "--dry-run")
+	run(0, "alice", "approve", order, "--signing-key", aliceKey)
+	require.Equal(t, "No order is pending.", run(0, "alice", "approve"))
+
+	exported := a.as("root.token", "export").out
+	file := a.write(t, "journal.jsonl", exported)
+	require.Contains(t, run(0, "alice", "history", "shop/web"), "token:root (verified)")
+	for _, source := range [][]string{nil, {"--file", file}} {
+		require.Regexp(t, `approved it .*token:root \(verified\).*oidc:alice@example.org \(verified\)`,
+			run(0, "root", append([]string{"why", "shop/web"}, source...)...))
+		require.Regexp(t, `was refused.*guest@example.org \(verified\).*pending until.*token:root \(verified\).*rejected the order`+
+			`.*approved the pause of record `+order+`: cables \(oidc:alice@example.org \(verified\)\)`,
+			run(0, "root", append([]string{"replay"}, source...)...))
+	}
+	verify := func(code int, authors string) string {
+		return run(code, "root", "verify", "--file", file, "--authors", a.write(t, "authors", authors))
+	}
+	require.Contains(t, verify(0, "\uFEFF# team\r\n"+rootPublic+"\r\n\r\n"+alicePublic), "3 records signed")
+	require.Contains(t, verify(exitNegative, rootPublic), "not trusted: oidc:alice")
+	require.Contains(t, verify(exitUsage, "\n"), "has no public key")
+	require.Contains(t, run(exitUsage, "root", "verify", "--authors", rootKey), "root.key:1 is no public key")
+
+	run(0, "root", "config", "show", "--config", a.config)
+	metrics := a.signInAndGet(t, "/metrics")
+	require.Contains(t, metrics, `journald_refusals_total{identity="oidc:guest@example.org"`)
+	require.Regexp(t, `request refused.*identity=oidc:guest@example.org.*lacks the right order`, a.log.String())
+	for _, secret := range []string{idp.ClientSecret, "ljt_", "eyJhbGci", "PRIVATE"} {
+		require.NotContains(t, shown.String()+exported+metrics+a.log.String(), secret)
+	}
+}
+
+// signInAndGet signs in as a browser does, and returns the page at a path.
+func (a *accessTest) signInAndGet(t *testing.T, path string) string {
+	t.Helper()
+	jar, err := cookiejar.New(nil)
+	require.NoError(t, err)
+	browser := &http.Client{Transport: anyServer.Transport, Jar: jar, CheckRedirect: func(r *http.Request, _ []*http.Request) error {
+		if r.URL.Path == "/auth/callback" { // the configuration was written before the port was known
+			r.URL.Host = strings.TrimPrefix(a.url, "https://")
+		}
+		return nil
+	}}
+	response, err := browser.Get(a.url + "/auth/login?next=" + path)
+	require.NoError(t, err)
+	defer response.Body.Close()
+	text, err := io.ReadAll(response.Body)
+	require.NoError(t, err)
+	return string(text)
+}
+
+func TestClaimedSenders(t *testing.T) {
+	s := serve(t)
+	require.Zero(t, s.run("publish", "grant", "shop/web", "candidate=web-1", "session=S1").code)
+	require.Zero(t, s.run("pause", "shop", "--reason", "x", "--actor", "bob").code)
+	require.Contains(t, s.run("history", "shop/web", "-o", "wide").out, "claimed by candidate/web-1")
+	require.Contains(t, oneLine(s.run("why", "shop/web").out), "(claimed by bob)")
+	require.Contains(t, oneLine(s.run("replay").out), "(claimed by bob)")
+}
