@@ -2,6 +2,7 @@ package server_test
 
 import (
 	"io"
+	"math/rand/v2"
 	"net/http"
 	"net/http/httptest"
 	"slices"
@@ -42,29 +43,23 @@ func BenchmarkVerifiedRequest(b *testing.B) {
 			{"http/token", h.url, tokens["alice"]}, {"http/jwt", h.url, long},
 		} {
 			b.Run(r.name+"/"+c.name, func(b *testing.B) {
-				// Short series take turns, so that other load hits all alike.
-				series := func(control *access.Control, header http.Header) float64 {
-					current.Store(control)
-					var times [21]float64
-					for i := range times {
+				bearer := http.Header{"Authorization": {"Bearer " + c.token}}
+				headers, controls := []http.Header{{}, bearer, bearer}, []*access.Control{nil, nil, control}
+				var times [3][]float64
+				for b.Loop() {
+					// In a random order, so that other load hits all alike.
+					for _, i := range rand.Perm(len(times)) {
+						current.Store(controls[i])
 						request, err := http.NewRequest(r.method, c.url+r.path, strings.NewReader(r.body))
 						require.NoError(b, err)
-						request.Header = header
-						times[i] = timeRequest(b, secure.Client(), request)
+						request.Header = headers[i]
+						times[i] = append(times[i], timeRequest(b, secure.Client(), request))
 					}
-					return medianOf(times[:])
 				}
-				bearer := http.Header{"Authorization": {"Bearer " + c.token}}
-				var open, ignored, verified []float64
-				for b.Loop() {
-					base := series(nil, http.Header{})
-					open = append(open, base)
-					verified = append(verified, series(control, bearer)/base)
-					ignored = append(ignored, series(nil, bearer)/base)
-				}
-				b.ReportMetric(medianOf(open), "ns/op")
-				b.ReportMetric(medianOf(ignored), "header/open")
-				b.ReportMetric(medianOf(verified), "verified/open")
+				open := medianOf(times[0])
+				b.ReportMetric(open, "ns/op")
+				b.ReportMetric(medianOf(times[1])/open, "header/open")
+				b.ReportMetric(medianOf(times[2])/open, "verified/open")
 			})
 		}
 	}

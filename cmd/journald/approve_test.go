@@ -46,7 +46,10 @@ groups: [{name: shop, policy: {approvals: {orders: [pause], within: 1h}}}]`, pro
 	run(0, "root", "auth", "can-i", "admin", "--config", a.config, "--as", "root")
 	require.Contains(t, run(exitUsage, "late", "get", "leaders"), "the token expired at")
 	require.Eventually(t, func() bool { return strings.Contains(a.as("root.token", "get", "groups").out, "shop") }, time.Minute, 10*time.Millisecond)
-	run(0, "root", "publish", "grant", "shop/web", "candidate=web-1", "session=S1")
+	run(0, "root", "publish", "grant", "shop/web", "candidate=web-1", "session=S1", "--signing-key", rootKey)
+	run(0, "root", "publish", "--signing-key", rootKey, "-f", a.write(t, "events.jsonl",
+		`{"kind":"policy","group":"bank","policy":{},"actor":"somebody","reason":"x"}
+{"specversion":"1.0","id":"1","source":"a","type":"leadership.grant.v1","subject":"bank/db","data":{"candidate":"a","session":"S"}}`))
 
 	pause := func() string {
 		words := strings.Fields(run(exitConflict, "root", "pause", "shop", "--reason", "cables", "--for", "2h", "--signing-key", rootKey))
@@ -75,7 +78,7 @@ groups: [{name: shop, policy: {approvals: {orders: [pause], within: 1h}}}]`, pro
 	verify := func(code int, authors string) string {
 		return run(code, "root", "verify", "--file", file, "--authors", a.write(t, "authors", authors))
 	}
-	require.Contains(t, verify(0, "\uFEFF# team\r\n"+rootPublic+"\r\n\r\n"+alicePublic), "3 records signed")
+	require.Contains(t, verify(0, "\uFEFF# team\r\n"+rootPublic+"\r\n\r\n"+alicePublic), "6 records signed")
 	require.Contains(t, verify(exitNegative, rootPublic), "not trusted: oidc:alice")
 	require.Contains(t, verify(exitUsage, "\n"), "has no public key")
 	require.Contains(t, run(exitUsage, "root", "verify", "--authors", rootKey), "root.key:1 is no public key")

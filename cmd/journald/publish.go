@@ -45,7 +45,7 @@ func newPublish(r *remote) *cobra.Command {
 		DisableFlagsInUseLine: true,
 		Short:                 "Store events in the journal",
 		Long: "Store events in the journal and print their sequences. The command returns when\n" +
-			"their verdicts are known. The exit code is 5 if an event came too late or names an unknown session, and 1 if\n" +
+			"their verdicts are known. The exit code is 5 if an event came too late, is pending or names an unknown session, and 1 if\n" +
 			"it is rejected: it is stored, and had no effect.\n\n" +
 			"key=value sets a member of the event: a number, true or false, a list (a,b,c) or text, as its type requires.\n" +
 			"key.sub=value sets a member of an object, and key:=JSON any value. With --file each line is an event: a\n" +
@@ -79,6 +79,7 @@ func newPublish(r *remote) *cobra.Command {
 		"stored: until it is on disk")
 	c.Flags().StringVar(&p.id, "id", "", "id of the event; with the same id it can be repeated safely (default a new id)")
 	c.Flags().StringVar(&p.source, "source", "", "source of the event (default from the candidate or the actor)")
+	p.addSigningFlag(c)
 	addOutputFlag(c, &p.format)
 	return c
 }
@@ -140,7 +141,7 @@ func (p *publishCommand) addDefaults(kind string, event map[string]any) {
 		event[name] = time.Now().UnixMilli()
 	}
 	switch kind {
-	case "transfer", "exclude", "include", "pause", "resume", "policy":
+	case "transfer", "exclude", "include", "pause", "resume", "policy", "reject":
 		if event["actor"] == nil {
 			event["actor"] = p.currentUser()
 		}
@@ -209,6 +210,10 @@ func isNumeric(key string) bool {
 
 // post sends events, and reads the response.
 func (p *publishCommand) post(ctx context.Context, contentType string, body []byte, into any) error {
+	body, err := p.signEvents(ctx, body)
+	if err != nil {
+		return err
+	}
 	ctx, cancel := context.WithTimeout(ctx, p.timeout+2*time.Second)
 	defer cancel()
 	path := "/v1/events"
@@ -260,7 +265,7 @@ func ackVerdict(a *api.Ack) string {
 func verdictError(acks []api.Ack) error {
 	for _, a := range acks {
 		switch a.Verdict {
-		case view.Stale, view.UnknownSession, view.Superseded, view.Void:
+		case view.Stale, view.UnknownSession, view.Superseded, view.Void, view.PendingApproval:
 			return &exitError{exitConflict, errReported}
 		case view.Invalid:
 			return negativeAnswer(errReported)

@@ -4,9 +4,11 @@ import (
 	"bytes"
 	"cmp"
 	"context"
+	"crypto/x509"
 	"errors"
 	"fmt"
 	"io"
+	"net"
 	"net/http"
 	"net/url"
 	"strings"
@@ -37,9 +39,10 @@ type remote struct {
 	keyFile    string
 	signingKey string // "": events are not signed
 
-	connecting sync.Once
-	client     *http.Client
-	clientErr  error
+	connecting  sync.Once
+	client      *http.Client
+	clientErr   error
+	certificate *x509.Certificate // of certFile; may be nil
 }
 
 // httpClient returns the client for all requests.
@@ -54,6 +57,9 @@ func (r *remote) httpClient() (*http.Client, error) {
 		if err != nil {
 			r.clientErr = usageError(fmt.Errorf("--ca-file, --cert-file or --key-file: %w", err))
 			return
+		}
+		if len(config.Certificates) > 0 {
+			r.certificate = config.Certificates[0].Leaf
 		}
 		transport := http.DefaultTransport.(*http.Transport).Clone()
 		transport.TLSClientConfig = config
@@ -146,6 +152,13 @@ func (r *remote) requestError(ctx context.Context, err error) error {
 	}
 	if failed, ok := errors.AsType[*url.Error](err); ok {
 		err = failed.Err
+	}
+	if op, ok := errors.AsType[*net.OpError](err); r.certificate != nil && (!ok || op.Op != "dial") {
+		// A refused certificate often looks like a lost connection.
+		c := r.certificate
+		return unreachableError(fmt.Errorf("no answer from journald at %s: %w\n"+
+			"the certificate of --cert-file is valid from %s to %s, and issued by %q; check the clocks, tls.clientCA and --ca-file",
+			r.server, err, c.NotBefore.Format(time.RFC3339), c.NotAfter.Format(time.RFC3339), c.Issuer))
 	}
 	return unreachableError(fmt.Errorf("can't reach journald at %s: %w\nstart a server with `journald serve`, or set its URL with --server",
 		r.server, err))

@@ -15,6 +15,7 @@ func nonDefaultPolicy(p policy.Policy) map[string]any {
 
 // policyTree returns a policy as nested maps.
 func policyTree(p policy.Policy) map[string]any {
+	p.Approvals = policy.Approvals{} // see omitUnapproved
 	all := map[string]any{}
 	text, err := json.Marshal(p)
 	if err == nil {

@@ -289,6 +289,9 @@ func (t *translator) addEvent(r *journal.Record) {
 		t.add("redeliver", len(t.eventIDs)-n, r.Sequence)
 		return
 	}
+	if t.omitUnapproved(r) {
+		return
+	}
 	value, ok := t.eventValue(r)
 	if !ok {
 		return
