@@ -15,7 +15,7 @@ import (
 )
 
 // approvalStory is a group with a leader, in which some orders need an approval
-// within a minute.
+// within a minute (rule Approval).
 type approvalStory struct {
 	t    *testing.T
 	view *view.View

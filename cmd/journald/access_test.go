@@ -1,6 +1,7 @@
 package main
 
 import (
+	"crypto/sha256"
 	"fmt"
 	"net"
 	"os"
@@ -141,4 +142,10 @@ func TestServeWithServiceAccounts(t *testing.T) {
 			require.Contains(t, confirm("shop/web", "web-1").err, "the credentials are invalid")
 		})
 	}
+}
+
+func TestTokenWithoutFile(t *testing.T) {
+	r := call(t.Context(), "", nil, "token", "create", "alice")
+	require.Zero(t, r.code, r.err)
+	require.Contains(t, r.err, fmt.Sprintf("\nalice sha256:%x\n", sha256.Sum256([]byte(strings.TrimSpace(r.out)))))
 }

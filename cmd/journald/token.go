@@ -36,15 +36,16 @@ func (p *process) newTokenCreate() *cobra.Command {
 			if err != nil {
 				return usageError(err)
 			}
-			if err := addTokenLine(file, args[0], line); err != nil {
+			if file == "" {
+				fmt.Fprint(p.err, "Add this line to the file of auth.tokens:\n"+line)
+			} else if err := addTokenLine(file, args[0], line); err != nil {
 				return err
 			}
 			_, err = fmt.Fprintln(p.out, token)
 			return err
 		},
 	}
-	c.Flags().StringVar(&file, "file", "", "file of auth.tokens; it is created if it does not exist")
-	_ = c.MarkFlagRequired("file") // fails only for an unknown flag
+	c.Flags().StringVar(&file, "file", "", "file of auth.tokens; created if missing (default: print the line for it)")
 	return c
 }
 
