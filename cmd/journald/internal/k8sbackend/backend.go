@@ -7,6 +7,7 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
+	"net/http"
 	"strconv"
 	"strings"
 	"time"
@@ -15,7 +16,6 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	v1 "k8s.io/client-go/kubernetes/typed/core/v1"
 	"k8s.io/client-go/rest"
 
 	"github.com/leadership-journal/journald/adapters/k8s"
@@ -37,30 +37,23 @@ const (
 type Backend struct {
 	config    *rest.Config
 	namespace string
-	maps      v1.ConfigMapInterface
+	client    *rest.RESTClient
 	logger    *slog.Logger
 }
 
 // New returns a backend for an existing namespace. It returns an error if
 // ConfigMaps can't be created there.
 func New(ctx context.Context, config *rest.Config, namespace string, logger *slog.Logger) (*Backend, error) {
-	client, err := v1.NewForConfig(withoutRateLimit(config))
+	client, err := newClient(config)
 	if err != nil {
 		return nil, fmt.Errorf("create a client for %s: %w", config.Host, err)
 	}
-	maps := client.ConfigMaps(namespace)
+	b := &Backend{config: config, namespace: namespace, client: client, logger: logger}
 	probe := &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{GenerateName: "scenario-"}}
-	if _, err := maps.Create(ctx, probe, metav1.CreateOptions{DryRun: []string{metav1.DryRunAll}}); err != nil {
+	if err := b.request(http.MethodPost).Param("dryRun", metav1.DryRunAll).Body(probe).Do(ctx).Error(); err != nil {
 		return nil, fmt.Errorf("can't create a ConfigMap in namespace %s of %s: %w", namespace, config.Host, err)
 	}
-	return &Backend{config: config, namespace: namespace, maps: maps, logger: logger}, nil
-}
-
-// withoutRateLimit returns a copy of config without a rate limit.
-func withoutRateLimit(config *rest.Config) *rest.Config {
-	config = rest.CopyConfig(config)
-	config.QPS = -1
-	return config
+	return b, nil
 }
 
 // Check implements [scenario.Backend]. A ConfigMap supports all scenarios
@@ -113,7 +106,8 @@ func (o *object) Target() (projector.Target, error) {
 // Show implements [scenario.Object].
 func (o *object) Show(ctx context.Context, _ string) (scenario.State, error) {
 	state := scenario.State{Entries: map[string]*journal.LeaderInfo{}, Holder: o.holder}
-	cm, err := o.maps.Get(ctx, o.spec.Object, metav1.GetOptions{})
+	cm := &corev1.ConfigMap{}
+	err := o.request(http.MethodGet).Name(o.spec.Object).Do(ctx).Into(cm)
 	if apierrors.IsNotFound(err) {
 		state.Revision, err = o.newest(ctx)
 		return state, err
@@ -147,7 +141,8 @@ func (o *object) Show(ctx context.Context, _ string) (scenario.State, error) {
 
 // newest returns the present revision of the API server.
 func (o *object) newest(ctx context.Context) (uint64, error) {
-	list, err := o.maps.List(ctx, metav1.ListOptions{FieldSelector: "metadata.name=" + o.spec.Object})
+	list := &corev1.ConfigMapList{}
+	err := o.request(http.MethodGet).Param("fieldSelector", "metadata.name="+o.spec.Object).Do(ctx).Into(list)
 	if err != nil {
 		return 0, fmt.Errorf("list %s: %w", o.spec.Object, err)
 	}
@@ -156,7 +151,8 @@ func (o *object) newest(ctx context.Context) (uint64, error) {
 
 // Write implements [scenario.Object].
 func (o *object) Write(ctx context.Context, c scenario.Change) error {
-	cm, err := o.maps.Get(ctx, o.spec.Object, metav1.GetOptions{})
+	cm := &corev1.ConfigMap{}
+	err := o.request(http.MethodGet).Name(o.spec.Object).Do(ctx).Into(cm)
 	missing := apierrors.IsNotFound(err)
 	if missing {
 		cm = &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Name: o.spec.Object}}
@@ -165,9 +161,9 @@ func (o *object) Write(ctx context.Context, c scenario.Change) error {
 	}
 	o.change(cm, c)
 	if missing {
-		_, err = o.maps.Create(ctx, cm, metav1.CreateOptions{})
+		err = o.request(http.MethodPost).Body(cm).Do(ctx).Error()
 	} else {
-		_, err = o.maps.Update(ctx, cm, metav1.UpdateOptions{})
+		err = o.request(http.MethodPut).Name(cm.Name).Body(cm).Do(ctx).Error()
 	}
 	if err != nil {
 		return fmt.Errorf("change %s: %w", o.spec.Object, err)
@@ -204,7 +200,7 @@ func (o *object) change(cm *corev1.ConfigMap, c scenario.Change) {
 // Drop implements [scenario.Object].
 func (o *object) Drop(ctx context.Context) error {
 	o.holder = ""
-	err := o.maps.Delete(ctx, o.spec.Object, metav1.DeleteOptions{})
+	err := o.request(http.MethodDelete).Name(o.spec.Object).Do(ctx).Error()
 	if err != nil && !apierrors.IsNotFound(err) {
 		return fmt.Errorf("delete %s: %w", o.spec.Object, err)
 	}
