@@ -3,8 +3,10 @@ package main
 import (
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"maps"
+	"os"
 	"slices"
 	"time"
 
@@ -13,20 +15,24 @@ import (
 	"github.com/leadership-journal/journald/cmd/journald/internal/demo"
 )
 
-const demoTimeout = 30 * time.Second
+// demoTimeout ends a demo that hangs. Each takes a few seconds.
+const demoTimeout = 2 * time.Minute
 
 func (p *process) newDemo() *cobra.Command {
-	incidents := map[string]func(context.Context, io.Writer) error{"druid": demo.Druid, "flink": demo.Flink}
-	return &cobra.Command{
-		Use:   "demo druid|flink",
-		Short: "Simulate an incident, with and without journald's plug-in",
-		Long: "Simulate a leadership incident step by step: the system alone, and with journald's\n" +
-			"plug-in.\n\n" +
-			"  druid   An Overlord with a full disk stays the leader (druid #20838)\n" +
-			"  flink   A JobManager erases the address of its own leader (FLINK-40114)\n\n" +
-			"The electors are models. The journal is a real one, in a temporary directory. The\n" +
-			"demo takes seconds and needs no set-up.",
-		Example:   "  journald demo flink\n  journald demo druid",
+	incidents := map[string]func(context.Context, io.Writer) error{
+		"failover": demoFailover, "druid": demo.Druid, "flink": demo.Flink,
+	}
+	c := &cobra.Command{
+		Use:   "demo failover|druid|flink",
+		Short: "Show a failover or an incident, and explain it",
+		Long: "Show a change of leader step by step, and explain it from the journal.\n\n" +
+			"  failover  The leader of three processes is killed\n" +
+			"  druid     An Overlord with a full disk stays the leader (druid #20838)\n" +
+			"  flink     A JobManager erases the address of its own leader (FLINK-40114)\n\n" +
+			"The electors of Druid and Flink are models, shown with and without journald's\n" +
+			"plug-in. The journal is a real one, in a temporary directory. A demo takes\n" +
+			"seconds and needs no set-up.",
+		Example:   "  journald demo failover\n  journald demo flink",
 		Args:      cobra.MatchAll(cobra.ExactArgs(1), cobra.OnlyValidArgs),
 		ValidArgs: slices.Sorted(maps.Keys(incidents)),
 		RunE: func(c *cobra.Command, args []string) error {
@@ -37,6 +43,28 @@ func (p *process) newDemo() *cobra.Command {
 				return negativeAnswer(err)
 			}
 			return err
+		},
+	}
+	c.AddCommand(p.newDemoWorker())
+	return c
+}
+
+func demoFailover(ctx context.Context, out io.Writer) error {
+	self, err := os.Executable()
+	if err != nil {
+		return fmt.Errorf("find this program: %w", err)
+	}
+	return demo.Failover(ctx, out, []string{self, "demo", "worker"})
+}
+
+func (p *process) newDemoWorker() *cobra.Command {
+	return &cobra.Command{
+		Use:    "worker SERVER NAME",
+		Short:  "Run one candidate of the failover demo",
+		Hidden: true,
+		Args:   cobra.ExactArgs(2),
+		RunE: func(c *cobra.Command, args []string) error {
+			return demo.Work(c.Context(), args[0], args[1], p.in, p.out)
 		},
 	}
 }

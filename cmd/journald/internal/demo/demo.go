@@ -1,6 +1,7 @@
-// Package demo simulates two leadership incidents. It prints side by side the
-// leader of the system alone, and that of the system with journald's plug-in.
-// The elections are simulated, but the journal is a real one.
+// Package demo shows a failover between real processes, and simulates two
+// leadership incidents. For an incident it prints side by side the leader of
+// the system alone, and that of the system with journald's plug-in. The journal
+// is always a real one.
 package demo
 
 import (

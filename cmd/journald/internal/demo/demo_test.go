@@ -5,6 +5,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/leadership-journal/journald/policy"
 )
 
 func TestFlink(t *testing.T) {
@@ -32,7 +34,7 @@ func requireNarrow(t *testing.T, text string) {
 
 // A demo whose plug-in does nothing must not claim success.
 func TestOutcomeIsChecked(t *testing.T) {
-	r, err := startJournal(t.Context())
+	r, err := startJournal(t.Context(), policy.Default())
 	require.NoError(t, err)
 	defer func() { require.NoError(t, r.close(t.Context())) }()
 	f := &flinkIncident{stepPrinter{out: t.Output()}, r, newFlinkDriver(false), newFlinkDriver(false)}

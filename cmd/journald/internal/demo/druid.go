@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/leadership-journal/journald/journal"
+	"github.com/leadership-journal/journald/policy"
 	"github.com/leadership-journal/journald/view"
 )
 
@@ -51,7 +52,7 @@ type druidIncident struct {
 // Druid simulates Druid's issue #20838: an Overlord with a full disk stays the
 // leader, although another one is healthy.
 func Druid(ctx context.Context, out io.Writer) (err error) {
-	r, err := startJournal(ctx)
+	r, err := startJournal(ctx, policy.Default())
 	if err != nil {
 		return err
 	}

@@ -7,6 +7,7 @@ import (
 	"io"
 
 	"github.com/leadership-journal/journald/journal"
+	"github.com/leadership-journal/journald/policy"
 )
 
 const (
@@ -70,7 +71,7 @@ type flinkIncident struct {
 // Flink simulates FLINK-40114: a JobManager that loses its lock and wins it
 // again erases the address of a component, and never publishes it again.
 func Flink(ctx context.Context, out io.Writer) (err error) {
-	r, err := startJournal(ctx)
+	r, err := startJournal(ctx, policy.Default())
 	if err != nil {
 		return err
 	}

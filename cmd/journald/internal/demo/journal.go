@@ -8,6 +8,7 @@ import (
 	"os"
 	"time"
 
+	"github.com/leadership-journal/journald/alive"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/journal/stream"
 	"github.com/leadership-journal/journald/policy"
@@ -35,27 +36,36 @@ type localJournal struct {
 	eventCount int
 }
 
-// startJournal returns a journal with an active projector.
-func startJournal(ctx context.Context) (*localJournal, error) {
+// startJournal returns a journal with an active projector. For a managed
+// election it accepts candidates on a loopback port.
+func startJournal(ctx context.Context, rules policy.Policy) (*localJournal, error) {
 	r := &localJournal{}
-	if err := r.start(ctx); err != nil {
+	if err := r.start(ctx, rules); err != nil {
 		return nil, errors.Join(err, r.close(ctx))
 	}
 	return r, nil
 }
 
-func (r *localJournal) start(ctx context.Context) (err error) {
+func (r *localJournal) start(ctx context.Context, rules policy.Policy) (err error) {
 	if r.dir, err = os.MkdirTemp("", "journald-demo-"); err != nil {
 		return fmt.Errorf("make a directory for the demo: %w", err)
 	}
 	quiet := slog.New(slog.DiscardHandler)
+	embedded := &stream.Embedded{Dir: r.dir, MaxStore: 64 << 20}
+	if rules.Election == policy.Managed {
+		embedded.Listen = "127.0.0.1:0"
+	}
 	r.log, err = stream.Open(ctx, stream.Options{
-		Embedded: &stream.Embedded{Dir: r.dir, MaxStore: 64 << 20},
+		Embedded: embedded,
 		Instance: "demo",
 		Logger:   quiet,
 	})
 	if err != nil {
 		return fmt.Errorf("open the demo's journal: %w", err)
+	}
+	heartbeats, err := alive.Open(ctx, r.log.JetStream(), alive.Options{Replicas: 1, Logger: quiet})
+	if err != nil {
+		return fmt.Errorf("open the demo's heartbeats: %w", err)
 	}
 	r.projector, err = projector.New(projector.Config{
 		Instance: "demo",
@@ -63,7 +73,8 @@ func (r *localJournal) start(ctx context.Context) (err error) {
 		Lease:    r.log.NewLease(leaseTime),
 		Logger:   quiet,
 		Connect:  refuseTarget,
-		Settings: projector.Settings{Defaults: policy.Default()},
+		Alive:    heartbeats,
+		Settings: projector.Settings{Defaults: rules},
 	})
 	if err != nil {
 		return err

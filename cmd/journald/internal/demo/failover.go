@@ -1,0 +1,151 @@
+package demo
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os/exec"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/leadership-journal/journald/policy"
+)
+
+const (
+	webComponent = "web"
+	workerLease  = 3 * time.Second
+)
+
+// Failover starts three processes, kills their leader, and explains the next
+// one. The command must call [Work] with two further arguments: the server and
+// the name.
+func Failover(ctx context.Context, out io.Writer, command []string) (err error) {
+	managed := policy.Default()
+	managed.Election = policy.Managed
+	managed.Lease.Duration = policy.Duration(workerLease)
+	managed.Lease.RenewEvery = policy.Duration(workerLease / 6)
+	r, err := startJournal(ctx, managed)
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, r.close(ctx)) }()
+
+	f := &failover{stepPrinter: stepPrinter{out: out}, journal: r, reports: make(chan report)}
+	defer f.running.Wait()
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	return f.run(ctx, command)
+}
+
+type failover struct {
+	stepPrinter
+	journal *localJournal
+	workers []*worker
+	reports chan report
+	running sync.WaitGroup
+}
+
+type worker struct {
+	name   string
+	cmd    *exec.Cmd
+	killed bool
+}
+
+// report is the start of a worker's term or, with an error, the worker's end.
+type report struct {
+	worker *worker
+	epoch  uint64
+	err    error
+}
+
+func (f *failover) run(ctx context.Context, command []string) error {
+	f.printText("A failover between three real processes, with a lease of %s.", workerLease)
+	f.printStep("Three processes start as candidates for %s/%s.", group, webComponent)
+	for _, name := range []string{"web-1", "web-2", "web-3"} {
+		if err := f.start(ctx, command, name); err != nil {
+			return fmt.Errorf("start %s: %w", name, err)
+		}
+	}
+	first, err := f.awaitTerm(ctx, 0)
+	if err != nil {
+		return err
+	}
+	f.printStep("journald elects %s.", first.worker.name)
+	f.printWorkers(first)
+
+	f.printStep("%s is killed. Its lease must expire before another one may lead.", first.worker.name)
+	if err := first.worker.cmd.Process.Kill(); err != nil {
+		return fmt.Errorf("kill %s: %w", first.worker.name, err)
+	}
+	first.worker.killed = true
+	killedAt := time.Now()
+	next, err := f.awaitTerm(ctx, first.epoch)
+	if err != nil {
+		return err
+	}
+	f.printStep("%s leads %.1fs later, with a higher epoch.", next.worker.name, time.Since(killedAt).Seconds())
+	f.printWorkers(next)
+	return f.printExplanation(ctx, f.journal, webComponent)
+}
+
+// start starts a worker, which is killed when ctx ends.
+func (f *failover) start(ctx context.Context, command []string, name string) error {
+	args := slices.Concat(command[1:], []string{f.journal.log.ClientURL(), name})
+	w := &worker{name: name, cmd: exec.CommandContext(ctx, command[0], args...)}
+	var stderr strings.Builder
+	w.cmd.Stderr = &stderr
+	if _, err := w.cmd.StdinPipe(); err != nil { // open until this process ends
+		return err
+	}
+	stdout, err := w.cmd.StdoutPipe()
+	if err != nil {
+		return err
+	}
+	if err := w.cmd.Start(); err != nil {
+		return err
+	}
+	f.workers = append(f.workers, w)
+	f.running.Go(func() {
+		for r := (report{worker: w}); r.err == nil; {
+			if _, err := fmt.Fscanln(stdout, &r.epoch); err != nil {
+				err = cmp.Or(w.cmd.Wait(), err)
+				r.err = fmt.Errorf("%s has ended: %w: %s", name, err, strings.TrimSpace(stderr.String()))
+			}
+			select {
+			case f.reports <- r:
+			case <-ctx.Done():
+			}
+		}
+	})
+	return nil
+}
+
+// awaitTerm waits until a living worker starts a term after an epoch.
+func (f *failover) awaitTerm(ctx context.Context, after uint64) (report, error) {
+	for {
+		select {
+		case r := <-f.reports:
+			if !r.worker.killed && (r.err != nil || r.epoch > after) {
+				return r, cmp.Or(ctx.Err(), r.err)
+			}
+		case <-ctx.Done():
+			return report{}, fmt.Errorf("wait for a leader: %w", ctx.Err())
+		}
+	}
+}
+
+func (f *failover) printWorkers(term report) {
+	for _, w := range f.workers {
+		state := "stands by"
+		if w.killed {
+			state = "killed"
+		} else if w == term.worker {
+			state = fmt.Sprintf("leads, epoch %d", term.epoch)
+		}
+		f.printRow(w.name, fmt.Sprintf("process %d", w.cmd.Process.Pid), state)
+	}
+}
