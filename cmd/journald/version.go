@@ -7,6 +7,10 @@ import (
 	"github.com/spf13/cobra"
 )
 
+// releaseVersion is set by the linker, since a release is built before its tag
+// exists.
+var releaseVersion string //nolint:gochecknoglobals // -X needs a variable
+
 // versions returns the version and the revision of this program.
 func versions() (version, revision string) {
 	version, revision = "unknown", "unknown"
@@ -14,7 +18,7 @@ func versions() (version, revision string) {
 	if !ok {
 		return version, revision
 	}
-	version = firstNonEmpty(info.Main.Version, version)
+	version = firstNonEmpty(releaseVersion, info.Main.Version, version)
 	for _, s := range info.Settings {
 		if s.Key == "vcs.revision" {
 			revision = s.Value
