@@ -1,0 +1,38 @@
+{{/* A StatefulSet's name has at most 52 characters. */}}
+{{- define "journald.name" -}}
+{{- $name := ternary .Release.Name (printf "%s-journald" .Release.Name) (contains "journald" .Release.Name) -}}
+{{- $name | trunc 52 | trimSuffix "-" -}}
+{{- end }}
+
+{{- define "journald.labels" -}}
+app.kubernetes.io/name: {{ .Chart.Name }}
+app.kubernetes.io/instance: {{ .Release.Name | quote }}
+{{- end }}
+
+{{/* Ends with the labels, so that a caller can add some. */}}
+{{- define "journald.scope" -}}
+namespace: {{ .Release.Namespace | quote }}
+labels:
+  {{- include "journald.labels" . | nindent 2 }}
+{{- end }}
+
+{{- define "journald.scheme" -}}
+{{- if or .Values.tls.secretName (dig "tls" "cert" "" .Values.config) }}https{{ else }}http{{ end -}}
+{{- end }}
+
+{{- define "journald.config" -}}
+{{- $name := include "journald.name" . -}}
+{{- $fixed := dict "listen" ":8086" "data" "/data" -}}
+{{- if .Values.tls.secretName -}}
+  {{- $_ := set $fixed "tls" (dict "cert" "/etc/leader-journald/tls/tls.crt" "key" "/etc/leader-journald/tls/tls.key") -}}
+{{- end -}}
+{{- if and (gt (int .Values.replicas) 1) (not (dig "nats" "url" "" .Values.config)) -}}
+  {{- $routes := list -}}
+  {{- range until (int .Values.replicas) -}}
+    {{- $routes = append $routes (printf "nats://%s-%d.%s-peers:6222" $name . $name) -}}
+  {{- end -}}
+  {{- $cluster := dict "name" $name "listen" "0.0.0.0:6222" "routes" $routes -}}
+  {{- $_ := set $fixed "nats" (dict "replicas" (int .Values.replicas) "cluster" $cluster) -}}
+{{- end -}}
+{{- mergeOverwrite (deepCopy .Values.config) $fixed | toYaml -}}
+{{- end }}

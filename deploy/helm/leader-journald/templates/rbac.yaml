@@ -1,0 +1,32 @@
+{{- if .Values.rbac.create }}
+{{- $config := .Values.config }}
+
+{{- $observe := $config.observe | default dict }}
+{{- if or (has "kubernetes" ($observe.sources | default list)) (hasKey $observe "kubernetes") }}
+  {{- $rules := include "journald.observerRules" . }}
+  {{- range ($observe.kubernetes).namespaces | default (list "") | uniq }}
+    {{- include "journald.role" (dict "root" $ "purpose" "observer" "namespace" . "rules" $rules) }}
+  {{- end }}
+{{- end }}
+
+{{- $accounts := dig "auth" "kubernetes" dict $config }}
+{{- if and $accounts.audience (ne (toString $accounts.verify) "keys") }}
+  {{- $rules := "- {apiGroups: [authentication.k8s.io], resources: [tokenreviews], verbs: [create]}" }}
+  {{- include "journald.role" (dict "root" $ "purpose" "tokens" "rules" $rules) }}
+{{- end }}
+
+{{- $byNamespace := dict }}
+{{- range $group := $config.groups }}
+  {{- $policy := mergeOverwrite (dig "defaults" "policy" dict $config | deepCopy) (.policy | default dict) }}
+  {{- range .targets }}
+    {{- if hasPrefix "k8s/" .kind }}
+      {{- $namespace := required (printf "target %s needs a namespace" .name) .namespace }}
+      {{- $rules := include "journald.targetRules" (dict "target" . "group" $group.name "policy" $policy) }}
+      {{- $_ := set $byNamespace $namespace (printf "%s\n%s" (get $byNamespace $namespace) $rules) }}
+    {{- end }}
+  {{- end }}
+{{- end }}
+{{- range $namespace, $rules := $byNamespace }}
+  {{- include "journald.role" (dict "root" $ "purpose" "targets" "namespace" $namespace "rules" $rules) }}
+{{- end }}
+{{- end }}

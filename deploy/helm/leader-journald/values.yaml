@@ -1,0 +1,52 @@
+# 1, or 3 for a journal that survives the loss of a node. It is fixed at the
+# first installation.
+replicas: 1
+
+image:
+  repository: leader-journald
+  tag: "" # default: the chart's appVersion
+  pullPolicy: IfNotPresent
+imagePullSecrets: []
+
+# journald's configuration file. The chart sets listen, data, nats.replicas and
+# nats.cluster, and derives the RBAC rules from the rest.
+config:
+  # Without tls and auth, only the NetworkPolicy protects the API.
+  insecure: true
+  log: {format: json}
+  observe:
+    sources: [kubernetes]
+
+tls:
+  secretName: "" # a Secret with tls.crt and tls.key, for the API
+
+# Secrets to mount at /etc/leader-journald/secrets/NAME, as for auth.tokens.
+secrets: []
+
+storage:
+  size: 10Gi
+  className: "" # default: that of the cluster
+
+rbac:
+  create: true
+
+networkPolicy:
+  enabled: true
+  clients: # may reach the API
+    - namespaceSelector:
+        matchLabels: {leadership-journal.io/client: "true"}
+
+# A ServiceMonitor and alert rules for the Prometheus operator, and a dashboard
+# for Grafana's sidecar.
+monitoring:
+  enabled: false
+  labels: {} # for the selectors of Prometheus
+  endpoint: {} # further fields of the endpoint, such as tlsConfig
+
+resources:
+  requests: {cpu: 100m, memory: 256Mi}
+podAnnotations: {}
+priorityClassName: ""
+nodeSelector: {}
+tolerations: []
+affinity: {} # default: each replica on a node of its own

@@ -1,0 +1,192 @@
+# Generated from deploy/helm/leader-journald by `make generate`. Do not edit.
+---
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: leader-journald-dashboard
+  namespace: "leader-journald"
+  labels:
+    app.kubernetes.io/name: leader-journald
+    app.kubernetes.io/instance: "leader-journald"
+    grafana_dashboard: "1"
+data:
+  leader-journald.json: |
+    {"annotations":{"list":[]},"editable":true,"panels":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"fieldConfig":{"defaults":{"noValue":"0","thresholds":{"mode":"absolute","steps":[{"color":"green","value":null},{"color":"red","value":1}]}},"overrides":[]},"gridPos":{"h":4,"w":4,"x":0,"y":0},"id":1,"options":{"colorMode":"background","reduceOptions":{"calcs":["lastNotNull"]}},"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"count(max by (name, group, component) (journald_alerts_active{group=~\"$group\"}))","legendFormat":"alerts","refId":"A"}],"title":"Active alerts","type":"stat"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"fieldConfig":{"defaults":{"noValue":"0"},"overrides":[]},"gridPos":{"h":4,"w":4,"x":4,"y":0},"id":2,"options":{"colorMode":"background","reduceOptions":{"calcs":["lastNotNull"]}},"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"count(max by (group, component) (journald_leader_info{group=~\"$group\"}))","legendFormat":"led","refId":"A"}],"title":"Components with a leader","type":"stat"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"One instance decides and writes the targets; the others stand by.","fieldConfig":{"defaults":{"thresholds":{"mode":"absolute","steps":[{"color":"red","value":null},{"color":"green","value":1}]}},"overrides":[]},"gridPos":{"h":4,"w":4,"x":8,"y":0},"id":3,"options":{"colorMode":"background","reduceOptions":{"calcs":["lastNotNull"]}},"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"sum(journald_projector_active)","legendFormat":"acting","refId":"A"}],"title":"Acting instances","type":"stat"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"fieldConfig":{"defaults":{"unit":"s"},"overrides":[]},"gridPos":{"h":4,"w":4,"x":12,"y":0},"id":4,"options":{"colorMode":"background","reduceOptions":{"calcs":["lastNotNull"]}},"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"max(journald_projector_lag_seconds)","legendFormat":"lag","refId":"A"}],"title":"Lag behind the journal","type":"stat"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"fieldConfig":{"defaults":{"max":1,"min":0,"thresholds":{"mode":"absolute","steps":[{"color":"green","value":null},{"color":"orange","value":0.8},{"color":"red","value":0.95}]},"unit":"percentunit"},"overrides":[]},"gridPos":{"h":4,"w":4,"x":16,"y":0},"id":5,"options":{"reduceOptions":{"calcs":["lastNotNull"]}},"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"max(journald_log_bytes) / max(journald_log_max_bytes > 0)","legendFormat":"used","refId":"A"}],"title":"Journal used","type":"gauge"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"fieldConfig":{"defaults":{},"overrides":[]},"gridPos":{"h":4,"w":4,"x":20,"y":0},"id":6,"options":{"reduceOptions":{"calcs":["lastNotNull"]},"textMode":"name"},"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"count by (version, revision) (journald_build_info)","legendFormat":"{{version}} {{revision}}","refId":"A"}],"title":"Version","type":"stat"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"fieldConfig":{"defaults":{},"overrides":[]},"gridPos":{"h":8,"w":12,"x":0,"y":4},"id":7,"options":{},"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"max by (group, component, candidate) (journald_leader_info{group=~\"$group\"})","format":"table","instant":true,"legendFormat":"","refId":"A"}],"title":"Leader of each component","transformations":[{"id":"organize","options":{"excludeByName":{"Time":true,"Value":true,"__name__":true,"instance":true,"job":true}}}],"type":"table"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"fieldConfig":{"defaults":{},"overrides":[]},"gridPos":{"h":8,"w":12,"x":12,"y":4},"id":8,"options":{},"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"max by (name, group, component) (journald_alerts_active{group=~\"$group\"})","format":"table","instant":true,"legendFormat":"","refId":"A"}],"title":"Alerts by component","transformations":[{"id":"organize","options":{"excludeByName":{"Time":true,"Value":true,"__name__":true,"instance":true,"job":true}}}],"type":"table"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"fieldConfig":{"defaults":{"mappings":[{"options":{"-1":{"color":"orange","text":"unknown"},"0":{"color":"red","text":"fail"},"1":{"color":"green","text":"pass"}},"type":"value"}]},"overrides":[]},"gridPos":{"h":8,"w":12,"x":0,"y":12},"id":9,"options":{"mergeValues":true,"showValue":"never"},"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"max by (group, candidate) (journald_candidate_health{group=~\"$group\"})","legendFormat":"{{group}}/{{candidate}}","refId":"A"}],"title":"Candidates' health","type":"state-timeline"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"Epoch of the newest term. It rises with each new leader.","fieldConfig":{"defaults":{},"overrides":[]},"gridPos":{"h":8,"w":12,"x":12,"y":12},"id":10,"options":{"mergeValues":true,"showValue":"always"},"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"max by (group, component) (journald_leader_epoch{group=~\"$group\"})","legendFormat":"{{group}}/{{component}}","refId":"A"}],"title":"Leaders","type":"state-timeline"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"fieldConfig":{"defaults":{},"overrides":[]},"gridPos":{"h":8,"w":12,"x":0,"y":20},"id":11,"options":{},"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"max by (group, component, reason) (increase(journald_terms_total{group=~\"$group\"}[$__rate_interval]))","legendFormat":"{{group}}/{{component}} {{reason}}","refId":"A"}],"title":"Ended terms by reason","type":"timeseries"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"fieldConfig":{"defaults":{"unit":"s"},"overrides":[]},"gridPos":{"h":8,"w":12,"x":12,"y":20},"id":12,"options":{},"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"max by (group, component) (increase(journald_leaderless_seconds_total{group=~\"$group\"}[$__rate_interval]))","legendFormat":"{{group}}/{{component}}","refId":"A"}],"title":"Time without a leader","type":"timeseries"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"fieldConfig":{"defaults":{"unit":"s"},"overrides":[]},"gridPos":{"h":8,"w":8,"x":0,"y":28},"id":13,"options":{},"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"histogram_quantile(0.5, sum by (le, target) (rate(journald_publish_lag_seconds_bucket[$__rate_interval])))","legendFormat":"p50 {{target}}","refId":"A"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"histogram_quantile(0.99, sum by (le, target) (rate(journald_publish_lag_seconds_bucket[$__rate_interval])))","legendFormat":"p99 {{target}}","refId":"B"}],"title":"Delay from an intent to the target","type":"timeseries"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"fieldConfig":{"defaults":{"unit":"ops"},"overrides":[]},"gridPos":{"h":8,"w":8,"x":8,"y":28},"id":14,"options":{},"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"sum by (target, outcome) (rate(journald_pushes_total[$__rate_interval]))","legendFormat":"{{target}} {{outcome}}","refId":"A"}],"title":"Pushes","type":"timeseries"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"fieldConfig":{"defaults":{"unit":"s"},"overrides":[]},"gridPos":{"h":8,"w":8,"x":16,"y":28},"id":15,"options":{},"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"histogram_quantile(0.99, sum by (le, target) (rate(journald_push_duration_seconds_bucket[$__rate_interval])))","legendFormat":"{{target}}","refId":"A"}],"title":"Duration of a write to a target, p99","type":"timeseries"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"fieldConfig":{"defaults":{"unit":"s"},"overrides":[]},"gridPos":{"h":8,"w":8,"x":0,"y":36},"id":16,"options":{},"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"max by (group, target) (journald_target_out_of_sync_seconds{group=~\"$group\"})","legendFormat":"{{group}}/{{target}}","refId":"A"}],"title":"Targets out of sync: longest duration","type":"timeseries"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"fieldConfig":{"defaults":{},"overrides":[]},"gridPos":{"h":8,"w":8,"x":8,"y":36},"id":17,"options":{},"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"max by (group, target, state) (journald_target_state{group=~\"$group\"})","legendFormat":"{{group}}/{{target}} {{state}}","refId":"A"}],"title":"Targets by state","type":"timeseries"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"fieldConfig":{"defaults":{},"overrides":[]},"gridPos":{"h":8,"w":8,"x":16,"y":36},"id":18,"options":{},"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"max by (group, target) (increase(journald_target_drift_total{group=~\"$group\"}[$__rate_interval]))","legendFormat":"{{group}}/{{target}}","refId":"A"}],"title":"Drift: changes by others","type":"timeseries"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"fieldConfig":{"defaults":{"unit":"ops"},"overrides":[]},"gridPos":{"h":8,"w":8,"x":0,"y":44},"id":19,"options":{},"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"max by (kind) (rate(journald_events_appended_total[$__rate_interval]))","legendFormat":"{{kind}}","refId":"A"}],"title":"Events stored","type":"timeseries"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"fieldConfig":{"defaults":{"unit":"ops"},"overrides":[]},"gridPos":{"h":8,"w":8,"x":8,"y":44},"id":20,"options":{},"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"max by (kind, verdict) (rate(journald_verdicts_total{verdict!=\"applied\"}[$__rate_interval]))","legendFormat":"{{kind}} {{verdict}}","refId":"A"}],"title":"Events without effect","type":"timeseries"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"fieldConfig":{"defaults":{"unit":"s"},"overrides":[]},"gridPos":{"h":8,"w":8,"x":16,"y":44},"id":21,"options":{},"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"histogram_quantile(0.5, sum by (le) (rate(journald_append_duration_seconds_bucket[$__rate_interval])))","legendFormat":"p50","refId":"A"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"histogram_quantile(0.99, sum by (le) (rate(journald_append_duration_seconds_bucket[$__rate_interval])))","legendFormat":"p99","refId":"B"}],"title":"Duration of an append to disk","type":"timeseries"}],"refresh":"30s","schemaVersion":39,"tags":["journald","leader-election"],"templating":{"list":[{"current":{},"label":"Data source","name":"datasource","query":"prometheus","type":"datasource"},{"allValue":".*","current":{},"datasource":{"type":"prometheus","uid":"${datasource}"},"includeAll":true,"label":"Group","multi":true,"name":"group","query":{"query":"label_values(journald_leader_epoch, group)","refId":"group"},"refresh":2,"sort":1,"type":"query"}]},"time":{"from":"now-6h","to":"now"},"timezone":"browser","title":"journald","uid":"leadership-journald","version":1}
+---
+apiVersion: monitoring.coreos.com/v1
+kind: PrometheusRule
+metadata:
+  name: leader-journald
+  namespace: "leader-journald"
+  labels:
+    app.kubernetes.io/name: leader-journald
+    app.kubernetes.io/instance: "leader-journald"
+spec:
+  # Alert rules for Prometheus. journald_alerts_active is 1 once a condition has lasted as long as the policy allows, so these
+  # rules need no `for`. All instances export the same alerts.
+  groups:
+    - name: journald
+      rules:
+        - alert: NoLeader
+          expr: 'max by (group, component) (journald_alerts_active{name="NoLeader"}) > 0'
+          labels: {severity: critical}
+          annotations:
+            summary: "{{ $labels.group }}/{{ $labels.component }} has no leader"
+            description: >-
+              A candidate has joined, or the targets show an address, but no candidate holds the term. `journald describe
+              {{ $labels.group }}/{{ $labels.component }}` lists the reason for each candidate.
+        - alert: GrantedUnconfirmed
+          expr: 'max by (group, component) (journald_alerts_active{name="GrantedUnconfirmed"}) > 0'
+          labels: {severity: warning}
+          annotations:
+            summary: "The leader of {{ $labels.group }}/{{ $labels.component }} has not confirmed its address"
+            description: >-
+              It was granted the term, but the targets still show the previous leader. Check the holder's log. `journald
+              transfer {{ $labels.group }}/{{ $labels.component }} --reason ...` moves leadership to another candidate.
+        - alert: OverlappingTerms
+          expr: 'max by (group, component) (journald_alerts_active{name="OverlappingTerms"}) > 0'
+          labels: {severity: warning}
+          annotations:
+            summary: "{{ $labels.group }}/{{ $labels.component }} may have two leaders"
+            description: >-
+              A grant superseded a term whose end was never reported. `journald history {{ $labels.group }}/{{
+              $labels.component }}` names both holders. Make sure that the older one has stopped.
+        - alert: LeaderFlapping
+          expr: 'max by (group, component) (journald_alerts_active{name="LeaderFlapping"}) > 0'
+          labels: {severity: warning}
+          annotations:
+            summary: "{{ $labels.group }}/{{ $labels.component }} changes its leader too often"
+            description: >-
+              More terms than the policy allows began within its window. `journald history {{ $labels.group }}/{{
+              $labels.component }}` shows why each ended. `journald pause {{ $labels.group }} --reason ...` suspends
+              elections and yields by journald.
+        - alert: PublishedDrift
+          expr: 'max by (group, component) (journald_alerts_active{name="PublishedDrift"}) > 0'
+          labels: {severity: warning}
+          annotations:
+            summary: "A target does not show the leader of {{ $labels.group }}/{{ $labels.component }}"
+            description: >-
+              The target has been out of sync for a minute, or others keep changing it. `journald diff {{ $labels.group
+              }}` compares its content with the journal.
+        - alert: LeaderUnpublished
+          expr: 'max by (group, component) (journald_alerts_active{name="LeaderUnpublished"}) > 0'
+          labels: {severity: critical}
+          annotations:
+            summary: "Flink publishes no leader of {{ $labels.group }}/{{ $labels.component }}"
+            description: >-
+              A JobManager holds the lock and renews it, but has not confirmed this component (FLINK-40114). Clients find
+              no leader, and Flink erases entries written by others. Add the plug-in journald-flink to Flink's lib folder,
+              set onErase: reelect, or restart the JobManager. `journald describe {{ $labels.group }}/{{ $labels.component
+              }}` shows the holder of the lock, and since when there is no leader.
+        - alert: YieldIgnored
+          expr: 'max by (group, component) (journald_alerts_active{name="YieldIgnored"}) > 0'
+          labels: {severity: warning}
+          annotations:
+            summary: "The leader of {{ $labels.group }}/{{ $labels.component }} was ordered to yield and still leads"
+            description: >-
+              The agent's onYield hook fails or has no effect. The agent's log has the error. Restart the process, or
+              replace the order with `journald transfer {{ $labels.group }}/{{ $labels.component }} --reason ...`.
+        - alert: JournalHole
+          expr: (journald_applied_sequence offset 1m) > journald_log_last_sequence or resets(journald_log_last_sequence[15m]) > 0
+          for: 1m
+          labels: {severity: critical}
+          annotations:
+            summary: "The journal has lost records"
+            description: >-
+              {{ $labels.instance }} has applied records that are no longer in the journal, or the journal's newest
+              sequence fell: the storage lost acknowledged writes, or was reset to an older state. Stop relying on the
+              elections of this journal, and restore it. If a record is missing in the middle, or differs from its seal,
+              the process ends, and its log names the sequence. `journald verify` lists all other faults.
+        - alert: SealingStalled
+          expr: delta(journald_checkpoint_sequence[15m]) == 0 and delta(journald_log_last_sequence[15m]) > 0
+          for: 5m
+          labels: {severity: warning}
+          annotations:
+            summary: "The journal grows and is not sealed"
+            description: >-
+              The newest checkpoint that {{ $labels.instance }} has seen is older than 15 minutes. Normally one follows
+              within a minute of a new record. Until then a change of the new records would not be detected. The log of
+              the acting instance has the reason.
+        - alert: RecordParked
+          expr: 'max by (instance) (delta(journald_parked_records[1d])) > 0'
+          labels: {severity: warning}
+          annotations:
+            summary: "The journal contains a record that can't be read"
+            description: >-
+              The record is kept and has no effect, so the leaders shown may differ from its writer's intention.
+              /readyz?verbose on {{ $labels.instance }} names the newest such record. If a newer journald wrote it,
+              upgrade this one. Otherwise it was published directly on NATS; the API would have refused it.
+        - alert: ProjectorStale
+          expr: max(journald_projector_lag_seconds) > 30 or absent(journald_projector_active == 1)
+          for: 1m
+          labels: {severity: critical}
+          annotations:
+            summary: "The targets fall behind the journal"
+            description: >-
+              An instance has applied no record for 30 s although there are new ones, or no instance acts.
+              `/readyz?verbose` of each instance has the reason.
+        - alert: YieldBlocked
+          expr: 'max by (group, component) (journald_alerts_active{name="YieldBlocked"}) > 0'
+          labels: {severity: critical}
+          annotations:
+            summary: "The leader of {{ $labels.group }}/{{ $labels.component }} fails its checks and can't be replaced"
+            description: >-
+              No other candidate is fit, or the component has reached maxYields. `journald transfer {{ $labels.group }}/{{
+              $labels.component }} --dry-run --reason ...` lists the reason for each candidate.
+        - alert: ObserversSilent
+          expr: 'max by (group, component) (journald_alerts_active{name="ObserversSilent"}) > 0'
+          labels: {severity: critical}
+          annotations:
+            summary: "All agents of {{ $labels.group }} are silent"
+            description: >-
+              All stopped reporting within one staleAfter, which points to a common cause such as the network or the
+              connection to the journal. journald moves no leader for it.
+        - alert: LeaderSilent
+          expr: 'max by (group, component) (journald_alerts_active{name="LeaderSilent"}) > 0'
+          labels: {severity: warning}
+          annotations:
+            summary: "The agent of {{ $labels.group }}/{{ $labels.component }}'s leader is silent"
+            description: >-
+              The health of the leader is unknown. Check the process and its agent.
+        - alert: TargetFailing
+          expr: 'max by (group, component) (journald_alerts_active{name="TargetFailing"}) > 0'
+          labels: {severity: critical}
+          annotations:
+            summary: "A target refuses to show the leader of {{ $labels.group }}/{{ $labels.component }}"
+            description: >-
+              The error is permanent, such as a missing permission. `journald describe {{ $labels.group }}/{{
+              $labels.component }}` has its text.
+        - alert: SoleUnhealthy
+          expr: 'max by (group, component) (journald_alerts_active{name="SoleUnhealthy"}) > 0'
+          labels: {severity: critical}
+          annotations:
+            summary: "The leader of {{ $labels.group }}/{{ $labels.component }} fails its checks"
+            description: >-
+              It was elected because no healthy candidate was available. `journald get candidates {{ $labels.group }} -o
+              wide` lists the candidates.
+        - alert: JournalFilling
+          expr: max(journald_log_bytes) > 0.8 * max(journald_log_max_bytes > 0)
+          for: 5m
+          labels: {severity: warning}
+          annotations:
+            summary: "The journal is 80 % full"
+            description: >-
+              From 95 % on the API accepts no health reports, from 99 % on no new leader can be elected. Raise nats.maxBytes,
+              and restart.
+---
+apiVersion: monitoring.coreos.com/v1
+kind: ServiceMonitor
+metadata:
+  name: leader-journald
+  namespace: "leader-journald"
+  labels:
+    app.kubernetes.io/name: leader-journald
+    app.kubernetes.io/instance: "leader-journald"
+spec:
+  selector:
+    matchLabels:
+      app.kubernetes.io/name: leader-journald
+      app.kubernetes.io/instance: "leader-journald"
+  endpoints:
+    - port: http
+      scheme: http
