@@ -1,0 +1,22 @@
+# `make image` builds such an image without a Docker engine.
+FROM --platform=$BUILDPLATFORM golang:1.26 AS build
+ARG TARGETARCH
+ARG VERSION=0.0.0-dev
+WORKDIR /src
+COPY go.mod go.sum ./
+RUN go mod download
+COPY . .
+RUN CGO_ENABLED=0 GOARCH=$TARGETARCH go build -trimpath \
+      -ldflags "-s -w -X main.releaseVersion=v$VERSION" \
+      -o /rootfs/usr/bin/journald ./cmd/journald && \
+    install -d -o 65532 -g 65532 /rootfs/data && \
+    install -d -m 1777 /rootfs/tmp && \
+    install -D -m 644 -t /rootfs/etc/ssl/certs /etc/ssl/certs/ca-certificates.crt
+
+FROM scratch
+COPY --from=build /rootfs /
+USER 65532:65532
+VOLUME /data
+EXPOSE 8086
+ENTRYPOINT ["/usr/bin/journald"]
+CMD ["serve"]

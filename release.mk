@@ -1,0 +1,26 @@
+# Targets for releases and generated files. docs/releasing.md describes them.
+
+DIST ?= dist
+IMAGE ?= leader-journald
+PLATFORMS ?= linux/amd64 linux/arm64 darwin/amd64 darwin/arm64 windows/amd64 windows/arm64
+# Empty: archives packages image kubernetes jars.
+ARTIFACTS ?=
+
+.PHONY: release
+release: ## build archives, packages, image, chart and jars of VERSION into DIST (default dist)
+	CGO_ENABLED=0 go -C tools/release run . -source '$(CURDIR)' -out '$(abspath $(DIST))' \
+		-version '$(VERSION)' -image '$(IMAGE)' -platforms '$(PLATFORMS)' $(ARTIFACTS)
+
+.PHONY: image
+image: ARTIFACTS = image kubernetes
+image: release ## build only the image, the manifests and the chart of VERSION, named IMAGE
+
+.PHONY: test-release
+test-release: ## build a release for this machine, and install it in a container (Debian, as root)
+	@test/release/install-tools
+	CGO_ENABLED=0 go test -tags release -vet=off -count=1 -timeout 60m $(TESTFLAGS) ./test/release
+
+.PHONY: generate
+generate: build ## write docs/reference from the code, and deploy/kubernetes from the chart
+	JOURNALD_PROGRAM='$(abspath bin/journald)' JOURNALD_GENERATE=1 CGO_ENABLED=0 \
+		go test -vet=off -count=1 -run '^TestGenerated' ./test/docs ./test/deploy

@@ -1,0 +1,137 @@
+package main
+
+import (
+	"context"
+	"log"
+	"maps"
+	"os"
+	"path/filepath"
+	"runtime"
+)
+
+func (p platform) programName() string {
+	if p.os == "windows" {
+		return "journald.exe"
+	}
+	return "journald"
+}
+
+// compile returns the path of a platform's program, which it builds once.
+func (r *release) compile(ctx context.Context, p platform) (string, error) {
+	if program, ok := r.programs[p]; ok {
+		return program, nil
+	}
+	log.Printf("compiling for %s/%s", p.os, p.arch)
+	program := filepath.Join(r.temp, p.os, p.arch, p.programName())
+	env := []string{"CGO_ENABLED=0", "GOWORK=off", "GOOS=" + p.os, "GOARCH=" + p.arch}
+	_, err := output(ctx, env, "go", "build", "-trimpath", "-buildvcs=auto",
+		"-ldflags", "-s -w -X main.releaseVersion=v"+r.version,
+		"-o", program, "./cmd/journald")
+	if err != nil {
+		return "", err
+	}
+	r.programs[p] = program
+	return program, nil
+}
+
+// programFiles returns a platform's program with its licenses.
+func (r *release) programFiles(ctx context.Context, p platform) (tree, error) {
+	program, err := r.compile(ctx, p)
+	if err != nil {
+		return nil, err
+	}
+	data, err := os.ReadFile(program)
+	if err != nil {
+		return nil, err
+	}
+	licenses, err := thirdPartyLicenses(ctx, program)
+	if err != nil {
+		return nil, err
+	}
+	files := tree{p.programName(): {data: data, mode: 0o755}}
+	files.add("THIRD_PARTY_LICENSES", licenses)
+	return files, files.read("LICENSE", "LICENSE")
+}
+
+// sharedFiles returns the files that are the same on all platforms.
+func (r *release) sharedFiles(ctx context.Context) (tree, error) {
+	if r.shared != nil {
+		return r.shared, nil
+	}
+	program, err := r.compile(ctx, platform{runtime.GOOS, runtime.GOARCH})
+	if err != nil {
+		return nil, err
+	}
+	files, err := manualPages(ctx, program, filepath.Join(r.temp, "man"))
+	if err != nil {
+		return nil, err
+	}
+	extensions := map[string]string{"bash": "bash", "fish": "fish", "zsh": "zsh", "powershell": "ps1"}
+	for shell, extension := range extensions {
+		script, err := output(ctx, nil, program, "completion", shell)
+		if err != nil {
+			return nil, err
+		}
+		files.add("completions/journald."+extension, script)
+	}
+	for _, name := range []string{"README.md", "CHANGELOG.md"} {
+		if err := files.read(name, name); err != nil {
+			return nil, err
+		}
+	}
+	r.shared = files
+	return files, nil
+}
+
+func manualPages(ctx context.Context, program, dir string) (tree, error) {
+	if _, err := output(ctx, nil, program, "man", dir); err != nil {
+		return nil, err
+	}
+	plain, compressed := tree{}, tree{}
+	if err := plain.read("man", dir); err != nil {
+		return nil, err
+	}
+	for name, page := range plain {
+		data, err := compress(page.data)
+		if err != nil {
+			return nil, err
+		}
+		compressed.add(name+".gz", data)
+	}
+	return compressed, nil
+}
+
+func (r *release) archiveFiles(ctx context.Context, p platform) (tree, error) {
+	files, err := r.programFiles(ctx, p)
+	if err != nil {
+		return nil, err
+	}
+	shared, err := r.sharedFiles(ctx)
+	maps.Copy(files, shared)
+	return files, err
+}
+
+// buildArchives adds an archive and an SBOM for each platform.
+func (r *release) buildArchives(ctx context.Context) error {
+	for _, p := range r.platforms {
+		files, err := r.archiveFiles(ctx, p)
+		if err != nil {
+			return err
+		}
+		pack, extension := files.tarGzip, ".tar.gz"
+		if p.os == "windows" {
+			pack, extension = files.zip, ".zip"
+		}
+		archive, err := pack(r.date)
+		if err != nil {
+			return err
+		}
+		bom, err := r.sbom(files[p.programName()].data)
+		if err != nil {
+			return err
+		}
+		r.files.add(r.fileName(p.os, p.arch)+extension, archive)
+		r.files.add(r.fileName(p.os, p.arch)+".cdx.json", bom)
+	}
+	return nil
+}

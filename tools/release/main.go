@@ -1,0 +1,40 @@
+// Command release builds the files of a release from a checkout. It publishes
+// nothing. See docs/releasing.md.
+package main
+
+import (
+	"context"
+	"flag"
+	"log"
+	"os"
+	"os/signal"
+	"strings"
+	"syscall"
+)
+
+func main() {
+	log.SetFlags(0)
+	log.SetPrefix("release: ")
+	if err := run(); err != nil {
+		log.Fatal(err)
+	}
+}
+
+func run() error {
+	r := &release{}
+	source := flag.String("source", ".", "directory of the checkout")
+	platforms := flag.String("platforms", "", "list of OS/ARCH, separated by spaces")
+	flag.StringVar(&r.out, "out", "dist", "directory for the release")
+	flag.StringVar(&r.version, "version", "", "version, such as 0.1.0")
+	flag.StringVar(&r.image, "image", project, "name of the image, without a tag")
+	flag.Parse()
+	if err := r.configure(strings.Fields(*platforms), flag.Args()); err != nil {
+		return err
+	}
+	if err := os.Chdir(*source); err != nil {
+		return err
+	}
+	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM) //nolint:forbidigo // the root
+	defer stop()
+	return r.build(ctx)
+}

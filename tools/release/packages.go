@@ -1,0 +1,62 @@
+package main
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"os"
+	"path/filepath"
+
+	"github.com/goreleaser/nfpm/v2"
+	"github.com/goreleaser/nfpm/v2/deb"
+	"github.com/goreleaser/nfpm/v2/files"
+	"github.com/goreleaser/nfpm/v2/rpm"
+)
+
+// buildPackages adds a deb and an rpm for each architecture of Linux.
+func (r *release) buildPackages(ctx context.Context) error {
+	packagers := map[string]nfpm.Packager{"deb": deb.Default, "rpm": rpm.DefaultRPM}
+	for _, p := range r.linux() {
+		content, err := r.archiveFiles(ctx, p)
+		if err != nil {
+			return err
+		}
+		stage := filepath.Join(r.temp, "stage", p.arch)
+		if err := content.write(stage); err != nil {
+			return err
+		}
+		for format, packager := range packagers {
+			info, err := r.packageInfo(format, p.arch, stage)
+			if err != nil {
+				return err
+			}
+			var out bytes.Buffer
+			if err := packager.Package(info, &out); err != nil {
+				return fmt.Errorf("%s for %s: %w", format, p.arch, err)
+			}
+			r.files.add(r.fileName(p.os, p.arch)+"."+format, out.Bytes())
+		}
+	}
+	return nil
+}
+
+func (r *release) packageInfo(format, arch, stage string) (*nfpm.Info, error) {
+	variables := map[string]string{"VERSION": r.version, "ARCH": arch, "STAGE": stage}
+	lookup := func(name string) string { return variables[name] }
+	config, err := nfpm.ParseFileWithEnvMapping("deploy/linux/nfpm.yaml", lookup)
+	if err != nil {
+		return nil, err
+	}
+	info, err := config.Get(format)
+	if err != nil {
+		return nil, err
+	}
+	info.MTime = r.date
+	for _, content := range info.Contents {
+		content.Source = os.Expand(content.Source, lookup)
+		if content.FileInfo == nil { // the mode would depend on the umask
+			content.FileInfo = &files.ContentFileInfo{Mode: 0o644}
+		}
+	}
+	return nfpm.WithDefaults(info), nil
+}

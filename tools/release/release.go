@@ -1,0 +1,137 @@
+package main
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"log"
+	"maps"
+	"os"
+	"os/exec"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/google/go-containerregistry/pkg/name"
+	"golang.org/x/mod/semver"
+)
+
+// project names packages, image and chart apart from systemd-journald.
+const project = "leader-journald"
+
+type platform struct{ os, arch string }
+
+// release builds from the checkout in the working directory.
+type release struct {
+	version   string // without a leading v
+	image     string
+	out       string
+	platforms []platform
+	artifacts []string
+
+	date     time.Time // of all files, so that builds are reproducible
+	temp     string
+	programs map[platform]string // paths of the programs built so far
+	shared   tree                // cached result of sharedFiles
+	files    tree                // the release so far
+}
+
+func (r *release) builders() map[string]func(context.Context) error {
+	return map[string]func(context.Context) error{
+		"archives":   r.buildArchives,
+		"image":      r.buildImage,
+		"jars":       r.buildJars,
+		"kubernetes": r.buildKubernetes,
+		"packages":   r.buildPackages,
+	}
+}
+
+// configure checks all arguments before the first slow step.
+func (r *release) configure(platforms, artifacts []string) error {
+	r.version = strings.TrimPrefix(r.version, "v")
+	if tag := "v" + r.version; semver.Canonical(tag) != tag {
+		return fmt.Errorf("VERSION is %q; set it to a version such as 0.1.0 or 0.2.0-rc.1", r.version)
+	}
+	if _, err := name.NewRepository(r.image); err != nil {
+		return fmt.Errorf("IMAGE must be a name without a tag: %w", err)
+	}
+	if len(platforms) == 0 {
+		return errors.New("PLATFORMS is empty")
+	}
+	for _, text := range slices.Compact(slices.Sorted(slices.Values(platforms))) {
+		system, arch, _ := strings.Cut(text, "/")
+		if system == "" || arch == "" {
+			return fmt.Errorf("PLATFORMS has %q, which is not OS/ARCH", text)
+		}
+		r.platforms = append(r.platforms, platform{system, arch})
+	}
+	known := slices.Sorted(maps.Keys(r.builders()))
+	for _, artifact := range artifacts {
+		if !slices.Contains(known, artifact) {
+			return fmt.Errorf("ARTIFACTS has %q; known are %s", artifact, strings.Join(known, ", "))
+		}
+		if (artifact == "image" || artifact == "packages") && len(r.linux()) == 0 {
+			return fmt.Errorf("PLATFORMS needs linux for the %s", artifact)
+		}
+	}
+	if r.artifacts = artifacts; len(artifacts) == 0 {
+		r.artifacts = known
+	}
+	return nil
+}
+
+func (r *release) linux() []platform {
+	return slices.DeleteFunc(slices.Clone(r.platforms), func(p platform) bool { return p.os != "linux" })
+}
+
+// build changes the output directory only after all files are built.
+func (r *release) build(ctx context.Context) (err error) {
+	if r.date, err = sourceDate(ctx); err != nil {
+		return fmt.Errorf("find the date of the source (or set SOURCE_DATE_EPOCH): %w", err)
+	}
+	if r.temp, err = os.MkdirTemp("", "journald-release-"); err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, os.RemoveAll(r.temp)) }()
+	r.programs, r.files = map[platform]string{}, tree{}
+	for _, artifact := range r.artifacts {
+		log.Printf("building %s", artifact)
+		if err := r.builders()[artifact](ctx); err != nil {
+			return fmt.Errorf("build %s: %w", artifact, err)
+		}
+	}
+	r.files.add("checksums.txt", r.files.checksums())
+	log.Printf("writing %d files to %s", len(r.files), r.out)
+	return r.files.write(r.out)
+}
+
+func (r *release) fileName(parts ...string) string {
+	return project + "_" + r.version + "_" + strings.Join(parts, "_")
+}
+
+func sourceDate(ctx context.Context) (time.Time, error) {
+	text := os.Getenv("SOURCE_DATE_EPOCH")
+	if text == "" {
+		out, err := output(ctx, nil, "git", "log", "-1", "--no-show-signature", "--format=%ct")
+		if err != nil {
+			return time.Time{}, err
+		}
+		text = string(bytes.TrimSpace(out))
+	}
+	seconds, err := strconv.ParseInt(text, 10, 64)
+	return time.Unix(seconds, 0).UTC(), err
+}
+
+// output runs a program with further variables, and returns its output.
+func output(ctx context.Context, env []string, program string, args ...string) ([]byte, error) {
+	cmd := exec.CommandContext(ctx, program, args...)
+	cmd.Env = append(cmd.Environ(), env...)
+	cmd.Stderr = os.Stderr
+	out, err := cmd.Output()
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w\n%s", cmd, err, out)
+	}
+	return out, nil
+}
