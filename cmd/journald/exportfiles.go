@@ -52,7 +52,7 @@ func (e *exportCommand) runFromData(ctx context.Context) error {
 	if lost == 0 {
 		return nil
 	}
-	return negativeAnswer(fmt.Errorf("%s of %d can't be read, and the export has a note in place of each; see docs/operations.md",
+	return negativeAnswer(fmt.Errorf("%s of %d can't be read, and the export has a note in place of each; see docs/backup.md",
 		plural(lost, "record"), files.Last()))
 }
 

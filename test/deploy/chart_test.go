@@ -1,0 +1,94 @@
+package deploy_test
+
+import (
+	"fmt"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+	rbacv1 "k8s.io/api/rbac/v1"
+	"sigs.k8s.io/yaml"
+
+	"github.com/leadership-journal/journald/internal/testenv/docpage"
+)
+
+const template = "helm template leader-journald " + chart + " -n leader-journald --kube-version 1.25.0 "
+
+func TestGeneratedManifests(t *testing.T) {
+	const header = "# Generated from " + chart + " by `make generate`. Do not edit.\n"
+	const namespace = `apiVersion: v1
+kind: Namespace
+metadata:
+  name: leader-journald
+  labels:
+    pod-security.kubernetes.io/enforce: restricted
+`
+	s := newShell(t)
+	noise := regexp.MustCompile(`(?m)^(# Source: .*)?\n`) // differs between versions of Helm
+	for base, text := range map[string]string{
+		"single":     namespace + s.Run(template),
+		"cluster":    namespace + s.Run(template+"--set replicas=3"),
+		"monitoring": s.Run(template + "--set monitoring.enabled=true -s templates/monitoring.yaml"),
+	} {
+		docpage.Generated(t, root+"deploy/kubernetes/"+base+"/journald.yaml", header+noise.ReplaceAllString(text, ""))
+	}
+}
+
+func TestValues(t *testing.T) {
+	s := newShell(t)
+	s.Run("helm lint --strict " + chart)
+	for value, name := range map[string]string{"replicas=2": "replicas", "storage.sise=1Gi": "sise"} {
+		_, err := s.Try(template + "--set " + value)
+		require.ErrorContains(t, err, "schema")
+		require.Greater(t, strings.Count(err.Error(), name), 1, "the error names the value")
+	}
+	policy := s.Run(template + "--set-json 'networkPolicy.clients=[]' -s templates/networkpolicy.yaml")
+	require.NotContains(t, policy, "8086", "a rule without peers would admit all")
+}
+
+// rules returns the rules of all roles in a manifest.
+func rules(t *testing.T, manifest string) (all []string) {
+	for document := range strings.SplitSeq(manifest, "---\n") {
+		var role rbacv1.Role
+		require.NoError(t, yaml.Unmarshal([]byte(document), &role))
+		for _, r := range role.Rules {
+			all = append(all, fmt.Sprint(role.Namespace, r.Resources, r.ResourceNames, r.Verbs))
+		}
+	}
+	return all
+}
+
+func TestRulesFollowTheConfiguration(t *testing.T) {
+	s := newShell(t)
+	require.Equal(t, rules(t, s.Run("journald observe rights")), rules(t, s.Run(template)))
+
+	s.Write("values.yaml", `config:
+  observe: {sources: []}
+  auth: {kubernetes: {audience: journald, verify: keys}}
+  defaults: {policy: {handover: lock}}
+  groups:
+    - name: My_Shop
+      targets:
+        - {name: named, kind: k8s/lease, namespace: a, components: [Job/1]}
+        - {name: any, kind: k8s/configmap, namespace: b, object: "x-{component}"}
+        - {name: taken, kind: k8s/election, namespace: c, object: lock, observe: true}
+        - {name: guarded, kind: k8s/configmap, namespace: c, object: flink, guarded: true}
+        - {name: zk, kind: zk, path: /leaders}
+    - name: other
+      policy: {handover: order, onErase: {"rest*": reelect}}
+      targets:
+        - {name: observed, kind: k8s/election, layout: configmap, namespace: d, object: lock, observe: true}
+        - {name: reelected, kind: k8s/configmap, namespace: d, object: flink, guarded: true}
+`)
+	require.Equal(t, []string{
+		"a[leases] [my-shop-job-1] [get list watch update]",
+		"a[leases] [] [create]",
+		"b[configmaps] [] [get list watch update]",
+		"b[configmaps] [] [create]",
+		"c[leases] [lock] [get list watch update]",
+		"c[configmaps] [flink] [get list watch]",
+		"d[configmaps] [lock] [get list watch]",
+		"d[configmaps] [flink] [get list watch update]",
+	}, rules(t, s.Run(template+"-f values.yaml")))
+}

@@ -1,0 +1,89 @@
+package deploy_test
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/leadership-journal/journald/internal/testenv/docpage"
+)
+
+const guide = root + "docs/kubernetes.md"
+
+func TestReadme(t *testing.T) {
+	c := newCluster(t)
+	c.apply("kube-system", "scheduler.yaml")
+	c.Follow(docpage.Read(t, root+"README.md", "See every election of a Kubernetes cluster"))
+	c.Await("journald why kube-system/leases/kube-scheduler", "node-1 leads …")
+}
+
+func (c *cluster) defineMonitoring() {
+	c.apply("default", "monitoring.yaml")
+	c.Await("kubectl get servicemonitors,prometheusrules", "")
+}
+
+func TestManifestAndKustomize(t *testing.T) {
+	const name = "leader-journald"
+	c := newCluster(t)
+	c.apply("kube-system", "scheduler.yaml")
+	c.defineMonitoring()
+	c.Run("mkdir dist && cp deploy/kubernetes/single/journald.yaml dist/leader-journald.yaml")
+	c.StandIns["kubectl -n "+name+" rollout status statefulset/"+name] = func(string) { c.rollOut(name, name) }
+	c.StandIns["kubectl -n "+name+" port-forward service/"+name+" 8086"] = func(string) {}
+	c.Follow(docpage.Read(t, guide, "One manifest", "Kustomize"))
+
+	require.Contains(t, c.statefulSet(name, name).Spec.Template.Spec.Containers[0].Image, "YOUR-IMAGE:")
+	objects := c.Run("kubectl get -o yaml -n " + name + " pdb,networkpolicy,servicemonitor,prometheusrule " + name)
+	require.Contains(t, objects, "alert: NoLeader")
+	require.Contains(t, c.Run("kubectl get configmap -o yaml -l grafana_dashboard -n "+name), `"panels"`)
+
+	c.Run("kubectl apply -k deploy/kubernetes/cluster")
+	require.EqualValues(t, 3, *c.statefulSet(name, name).Spec.Replicas)
+}
+
+func TestHelm(t *testing.T) {
+	c := newCluster(t)
+	c.defineMonitoring()
+	c.Follow(docpage.Read(t, guide, "Helm"))
+	c.rollOut("journald", "journald")
+	c.Replace = []string{"[reports]", "[billing]"}
+	c.Follow(docpage.Read(t, root+"docs/service.md", "Agent"))
+	c.Await("kubectl get lease shop-billing", "shop-billing host-1 …")
+	c.Await("journald get leaders shop --server http://127.0.0.1:8088", "shop/billing confirmed host-1 …")
+
+	_, err := c.Try("helm upgrade journald -n journald --set replicas=1 " + chart)
+	require.ErrorContains(t, err, "replicas can't change")
+}
+
+func TestHelmWithIdentities(t *testing.T) {
+	c := newCluster(t)
+	c.Write("tls.crt", string(c.config.CertData)) // self-signed, for loopback
+	c.Write("tls.key", string(c.config.KeyData))
+	c.Write("ca.crt", string(c.config.CertData))
+	c.Follow(docpage.Read(t, guide, "TLS and identities"))
+	c.rollOut("leaders", "journald")
+
+	c.Run("kubectl create serviceaccount billing")
+	c.Write("pod.token", c.token("default", "billing", "leader-journald"))
+	const client = "journald --server https://127.0.0.1:8086 --ca-file ca.crt "
+	c.Await(client+"--token-file pod.token publish join shop candidate=billing incarnation=1 components=billing --wait stored", "")
+	c.Await(client+"--token-file admin.token get candidates shop", "…billing…")
+	c.Await("curl -s --cacert ca.crt https://127.0.0.1:8086/v1/groups", `…"status":401…`)
+}
+
+// The tests of a release build and copy the jars.
+func TestPluginGuides(t *testing.T) {
+	c := newCluster(t)
+	c.apply("default", "druid.yaml")
+	c.Run("mkdir -p java/druid/target && touch journald-flink.jar java/druid/target/journald-druid-0.1.0-SNAPSHOT.jar")
+	for _, page := range []string{"flink", "druid"} {
+		for _, step := range docpage.Read(t, root+"docs/"+page+".md", "Install") {
+			if strings.HasPrefix(step.Command, "kubectl") {
+				c.Run(step.Command)
+			}
+		}
+	}
+	volume := c.statefulSet("default", "druid-overlord").Spec.Template.Spec.Volumes[0]
+	c.Run("kubectl get configmap journald-flink " + volume.ConfigMap.Name)
+}

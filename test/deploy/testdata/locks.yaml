@@ -1,0 +1,31 @@
+# A lock of each kind that lapses after a second, and the pod of their holder.
+apiVersion: v1
+kind: Pod
+metadata: {name: holder}
+spec: {containers: [{name: main, image: none}]}
+---
+apiVersion: coordination.k8s.io/v1
+kind: Lease
+metadata: {name: held}
+spec: {holderIdentity: holder, leaseDurationSeconds: 3600, acquireTime: "NOW", renewTime: "NOW"}
+---
+apiVersion: coordination.k8s.io/v1
+kind: Lease
+metadata: {name: lapsing}
+spec: {holderIdentity: holder, leaseDurationSeconds: 1, acquireTime: "NOW", renewTime: "NOW"}
+---
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: lapsing
+  annotations:
+    control-plane.alpha.kubernetes.io/leader: >-
+      {"holderIdentity": "holder", "leaseDurationSeconds": 1, "acquireTime": "NOW", "renewTime": "NOW"}
+---
+apiVersion: v1
+kind: Endpoints
+metadata:
+  name: lapsing
+  annotations:
+    control-plane.alpha.kubernetes.io/leader: >-
+      {"holderIdentity": "holder", "leaseDurationSeconds": 1, "acquireTime": "NOW", "renewTime": "NOW"}

@@ -1,0 +1,170 @@
+// Package docs_test follows the guides, and generates docs/reference. Commands
+// that need Kubernetes run in test/deploy, and builds in test/release.
+package docs_test
+
+import (
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"os"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/leadership-journal/journald/internal/testenv"
+	"github.com/leadership-journal/journald/internal/testenv/docpage"
+	"github.com/leadership-journal/journald/internal/testenv/journald"
+)
+
+const root = "../../"
+
+var program journald.Program
+
+// longLease keeps a leader of getting-started.md in place on a busy machine.
+var longLease = []string{"duration: 6s", "duration: 2m"}
+
+func TestMain(m *testing.M) { os.Exit(program.Run(m)) }
+
+func newShell(t *testing.T) *docpage.Shell {
+	t.Parallel()
+	return docpage.NewShell(t, program.Command(t.Context()).Path)
+}
+
+func page(t *testing.T, name string, headings ...string) []docpage.Step {
+	return docpage.Read(t, root+"docs/"+name+".md", headings...)
+}
+
+func follow(s *docpage.Shell, commands ...string) {
+	for _, command := range commands {
+		s.Follow([]docpage.Step{{Command: command}})
+	}
+}
+
+// serve starts a server with the leader web-1 of demo/web. Nothing expires
+// during a test.
+func serve(s *docpage.Shell) {
+	for _, key := range []string{"HEALTH_HOLD_DOWN", "HEALTH_STALE_AFTER", "CONFIRM_WITHIN"} {
+		s.Env = append(s.Env, "JOURNALD_DEFAULTS_POLICY_"+key+"=1h")
+	}
+	follow(s, "journald serve &", "journald check",
+		"journald publish grant demo/web candidate=web-1 session=S1",
+		"journald publish confirm demo/web candidate=web-1 session=S1 address=http://web-1:8080")
+}
+
+// fill appends thousands of records.
+func fill(s *docpage.Shell, thousands int) {
+	s.Write("events", strings.Repeat(`{"kind":"join","group":"other","candidate":"a","incarnation":"1","components":["a"]}`+"\n", 1000))
+	for range thousands {
+		s.Run(`curl -fsS --data-binary @events "$JOURNALD_SERVER/v1/events?wait=applied&timeout=3m"`)
+	}
+}
+
+func TestReadme(t *testing.T) {
+	newShell(t).Follow(docpage.Read(t, root+"README.md", "See a failover"))
+}
+
+func TestGettingStarted(t *testing.T) { newShell(t).Follow(page(t, "getting-started")) }
+
+func TestCluster(t *testing.T) { newShell(t).Follow(page(t, "cluster")) }
+
+func TestService(t *testing.T) { newShell(t).Follow(page(t, "service", "Server", "HTTP", "Agent")) }
+
+func TestOperations(t *testing.T) {
+	s := newShell(t)
+	s.Replace = longLease
+	s.Follow(page(t, "getting-started", "Start the server", "Start two candidates"))
+	s.Follow(page(t, "operations"))
+	s.Await("journald history demo/web", "… web-2 …")
+}
+
+func TestBackup(t *testing.T) {
+	s := newShell(t)
+	serve(s)
+	s.Follow(page(t, "backup", "Back up"))
+	follow(s, "kill %1")
+	s.Follow(page(t, "backup", "Restore a backup"))
+	follow(s, "kill %2")
+	s.Follow(page(t, "backup", "Damaged files"))
+}
+
+func TestAudit(t *testing.T) {
+	s := newShell(t)
+	serve(s)
+	fill(s, 2)
+	follow(s, "kill %1", "journald serve &") // a stop makes a checkpoint
+	s.Follow(page(t, "audit"))
+}
+
+func TestHistory(t *testing.T) {
+	s := newShell(t)
+	serve(s)
+	now := func() string { return time.Now().UTC().Format(time.RFC3339Nano) }
+	began := now()
+	s.Run(`for name in jm-1 jm-2; do
+		journald publish join flink-prod candidate=$name incarnation=1 components=restserver
+	done
+	journald publish grant flink-prod/restserver candidate=jm-1 session=S1
+	for run in 1 2 3; do
+		journald publish health flink-prod candidate=jm-2 incarnation=1 check=disk run=$run status=pass
+		journald publish health flink-prod candidate=jm-1 incarnation=1 check=disk run=$run status=fail reason=full
+	done`)
+	s.Await("journald get events --kind yield", "… yield …")
+	s.Run(`journald publish revoke flink-prod/restserver session=S1 reason=yield
+	journald publish grant flink-prod/restserver candidate=jm-2 session=S2
+	journald publish confirm flink-prod/restserver candidate=jm-2 session=S2 address=http://jm-2
+	journald export | gzip > journal.jsonl.gz`)
+	s.Replace = []string{"2026-08-01T03:00:00Z", began, "2026-08-01T03:12:00Z", now(), "2026-08-01T04:00:00Z", now()}
+	steps := page(t, "history")
+	for i := range steps {
+		if start, _, found := strings.Cut(steps[i].Text, " since "); found {
+			steps[i].Text = start + " …" // the sequences are examples
+		}
+	}
+	s.Follow(steps)
+}
+
+func TestPatroni(t *testing.T) {
+	s, etcd := newShell(t), testenv.Etcd(t)
+	put := func(key, value string, lease int) {
+		body, err := json.Marshal(map[string]any{"key": []byte("/service/pg-main/" + key), "value": []byte(value), "lease": lease})
+		require.NoError(t, err)
+		etcd.Send(http.MethodPost, "/v3/kv/put", string(body))
+	}
+	promote := func(member string) {
+		etcd.Send(http.MethodPost, "/v3/lease/grant", `{"ID": 1, "TTL": 3600}`)
+		put("members/"+member, fmt.Sprintf(`{"conn_url":"postgres://%s:5432/postgres","state":"running","role":"primary"}`, member), 1)
+		put("leader", member, 1)
+	}
+	s.Link(root + "replay/foreign/testdata/patroni-history.json")
+	s.Replace = []string{"http://etcd-1:2379", etcd.URL(), "history.json", "patroni-history.json"}
+	put("initialize", "1", 0)
+	promote("pg-1")
+	s.Follow(page(t, "patroni", "Observe the clusters"))
+	etcd.Send(http.MethodPost, "/v3/lease/revoke", `{"ID": 1}`)
+	promote("pg-2")
+	s.Follow(page(t, "patroni", "After a failover", "Earlier failovers"))
+}
+
+// Agents stand in for the JobManagers, which test/flinkha runs.
+func TestFlink(t *testing.T) {
+	s := newShell(t)
+	s.Replace = []string{"demo/web", "my-flink/restserver", "demo", "my-flink", "[web]", "[restserver]", "web-", "jobmanager-"}
+	s.Replace = append(s.Replace, longLease...)
+	steps := page(t, "getting-started", "Start the server", "Start two candidates")
+	for i := range steps {
+		steps[i].File = s.Expand(steps[i].File)
+	}
+	s.Follow(steps)
+	s.Follow(page(t, "flink", "Reports to journald"))
+}
+
+func TestDruid(t *testing.T) {
+	s := newShell(t)
+	s.Link(root + "deploy")
+	s.Replace = []string{"/var/lib/", "./"}
+	s.StandIns["journald serve"] = func(command string) { s.Start(command) }
+	s.Follow(page(t, "druid", "With journald"))
+	s.Await("journald get groups", "druid …")
+}

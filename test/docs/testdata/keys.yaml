@@ -1,0 +1,47 @@
+# Descriptions of the keys without a comment that can be read apart from the code.
+ServerTLS.Cert: PEM file with the certificate. It is read again when it changes.
+ServerTLS.Key: PEM file with its key.
+TLS.CA: PEM file with the authorities for the servers' certificates.
+TLS.Cert: PEM file with a client certificate.
+TLS.Key: PEM file with its key.
+Rule.Role: One of the [roles](../security.md#roles).
+Rule.Groups: "Groups of the rule. A name may end with `*`. Default: all."
+Rule.Components: Components of the rule, in the same form.
+Log.Format: "`text` or `json`."
+NATS.Embedded: Run a NATS server in this process. With `nats.url` the default is false.
+NATS.URL: URLs of your own NATS servers, separated by commas.
+NATS.Credentials: Credentials file of a user of these servers.
+Cluster.Name: Name of the cluster, the same on all instances.
+Kubernetes.Kubeconfig: "Default: the pod's service account, or else the usual kubeconfig."
+Kubernetes.Context: "Context of the kubeconfig. Default: the current one."
+ZooKeeper.ACL: "Everybody may change new znodes (`open`), or journald's user only (`digest`)."
+ZooKeeper.Credentials: File with user:password, for `digest`.
+ObserveKubernetes.Namespaces: "Namespaces to observe. Default: all."
+ObserveKubernetes.Exclude: Names to leave out, such as `test-*`.
+ObserveStore.Prefix: The elections are the keys below it.
+ObserveStore.Group: "Group of the elections. Default: the name of the store."
+ObserveZooKeeper.Path: The elections are the latches below it.
+ObserveZooKeeper.Group: "Group of the elections. Default: `zookeeper`."
+ObservePatroni.Store: "`etcd`, `consul` or `zookeeper`."
+ObservePatroni.Servers: URLs of etcd or Consul.
+ObservePatroni.Credentials: File with user:password for etcd, or with the token for Consul.
+ObservePatroni.Group: "One group for all clusters. Default: a group for each."
+Policy.Election: Another system elects (`external`), or journald does (`managed`).
+Policy.Authority: Targets follow the `journal`, or the journal follows the `backend`.
+Policy.OnRevoke: "`retain` or `clear` the address at a revoke."
+Policy.Flapping: More terms within `health.window` raise LeaderFlapping.
+Policy.OnErase: "`alert` or `reelect` if a guarded system erases its leader, or a map of them by component. `restore` means `alert`."
+Policy.Handover: A leader that must yield gets an `order` (default), or also loses its Kubernetes `lock`.
+Health.MaxYields: Limit of a component's yields for health reasons within `window`.
+Health.Window: The time in which yields and terms are counted.
+Health.SilentLeader: A silent leader may `hold` its term, or must `yield`.
+Lease.RenewEvery: Time between two heartbeats.
+Group.Name: Name of the group.
+Target.Kind: One of the [kinds](../backends.md), such as `k8s/lease`.
+Target.Layout: Format of the entries, such as `json`, if the kind has several.
+Target.Namespace: Namespace in Kubernetes.
+Target.Object: Name in Kubernetes. It may contain `{component}`.
+Target.Path: Path in ZooKeeper. It may contain `{component}`.
+KubernetesAuth.Verify: By a TokenReview (`review`), or with the cluster's public `keys`.
+Limit.To: Names of identities, as in a rule.
+Approvals.Orders: Kinds of orders that need an [approval](../security.md#approvals), or `forced-transfer`.

@@ -1,0 +1,48 @@
+# Examples of the operations that need more than their path. They run in the order
+# of their paths. `before` is a command that prepares one, and is not shown.
+GET /assets/{name}: {path: /assets/icon.svg}
+GET /: {options: -o page.html}
+GET /auth/callback: {query: "?code=CODE&state=STATE", status: "404", note: This server has no `auth.oidc`.}
+GET /auth/login: {query: "?next=/", status: "404", note: This server has no `auth.oidc`.}
+POST /auth/logout: {status: "404", note: This server has no `auth.oidc`.}
+POST /v1/approvals/{sequence}/approve:
+  before: |
+    order=$(curl -s "$JOURNALD_SERVER/v1/groups/shop/pause" -d '{"actor": "operator", "reason": "maintenance"}')
+    [[ $order =~ \"sequence\":([0-9]+) ]] && SEQUENCE=${BASH_REMATCH[1]}
+  path: /v1/approvals/$SEQUENCE/approve
+  body: '{"actor": "second-operator", "reason": "as planned"}'
+POST /v1/approvals/{sequence}/reject:
+  before: |
+    order=$(curl -s "$JOURNALD_SERVER/v1/groups/shop/resume" -d '{"actor": "operator", "reason": "maintenance"}')
+    [[ $order =~ \"sequence\":([0-9]+) ]] && SEQUENCE=${BASH_REMATCH[1]}
+  path: /v1/approvals/$SEQUENCE/reject
+  body: '{"actor": "second-operator", "reason": "not yet"}'
+GET /v1/events: {query: "?group=demo&kind=grant"}
+POST /v1/events:
+  query: "?wait=applied"
+  body: '{"kind": "ready", "group": "demo", "component": "web", "session": "S1", "ready": true}'
+GET /v1/export: {query: "?to=seq:3"}
+PUT /v1/groups/{group}/candidates/{candidate}/alive:
+  body: '{"incarnation": "1", "revision": 0}'
+GET /v1/groups/{group}/candidates/{candidate}/watch: {options: -N}
+GET /v1/groups/{group}/components/{component}/leader/watch: {options: -N}
+POST /v1/groups/{group}/components/{component}/transfer:
+  before: journald publish health demo candidate=web-2 incarnation=1 check=disk run=1 status=pass >&2
+  body: '{"to": "web-2", "actor": "operator", "reason": "node drain"}'
+POST /v1/groups/{group}/exclude:
+  body: '{"candidate": "web-1", "actor": "operator", "reason": "kernel update"}'
+POST /v1/groups/{group}/include:
+  body: '{"candidate": "web-1", "actor": "operator", "reason": "kernel updated"}'
+POST /v1/groups/{group}/pause:
+  body: '{"actor": "operator", "reason": "maintenance"}'
+POST /v1/groups/{group}/resume:
+  body: '{"actor": "operator", "reason": "maintenance is over"}'
+GET /v1/snapshots/{sequence}:
+  before: |
+    list=$(curl -s "$JOURNALD_SERVER/v1/snapshots")
+    [[ $list =~ \"sequence\":([0-9]+) ]] && SEQUENCE=${BASH_REMATCH[1]}
+    [[ $list =~ \"viewHash\":\"([^\"]+) ]] && HASH=${BASH_REMATCH[1]}
+  path: /v1/snapshots/$SEQUENCE
+  query: "?viewHash=$HASH"
+  options: -o snapshot
+GET /v1/watch: {options: -N, query: "?group=demo&from=seq:1"}

@@ -1,0 +1,93 @@
+//go:build release
+
+package release_test
+
+import (
+	"debug/elf"
+	"encoding/json"
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/leadership-journal/journald/internal/testenv"
+	"github.com/leadership-journal/journald/internal/testenv/docpage"
+)
+
+func testArchive(t *testing.T, s *docpage.Shell) {
+	s.Follow(docpage.Read(t, install, "Archive"))
+	program, err := elf.Open(s.Dir + "/journald")
+	require.NoError(t, err)
+	require.Nil(t, program.Section(".interp"), "the program is static")
+	require.NoError(t, program.Close())
+
+	require.Empty(t, s.Run("for page in unpacked/man/*; do zcat $page | groff -man -Tutf8 -ww -z 2>&1; done"))
+	require.Contains(t, s.Run("zcat unpacked/man/journald-serve.1.gz | groff -man -Tascii -P-cbou"), "--observe")
+	s.Run(". unpacked/completions/journald.bash && complete -p journald")
+
+	bom, licenses := s.Run("cat "+prefix+".cdx.json"), s.Run("cat unpacked/THIRD_PARTY_LICENSES")
+	require.Contains(t, bom, strings.Fields(s.Run("sha256sum journald"))[0])
+	for line := range strings.Lines(s.Run("go version -m journald | grep -w dep")) {
+		module := strings.Fields(line)[1]
+		require.Contains(t, bom, "pkg:golang/"+module+"@v")
+		require.Contains(t, licenses, "==== "+module+"\n")
+	}
+}
+
+// The scripts are those of the deb, and don't run here.
+func testRPM(t *testing.T, s *docpage.Shell) {
+	dir := t.TempDir()
+	s.Replace = append(s.Replace, "rpm --upgrade", "rpm --upgrade --nodeps --noscripts --root "+dir)
+	s.Follow(docpage.Read(t, install, "Fedora and RHEL"))
+	require.Contains(t, s.Run(dir+"/usr/bin/journald version"), "v0.1.0")
+	require.FileExists(t, dir+"/usr/lib/systemd/system/leader-journald.service")
+	require.Contains(t, s.Run("rpm -qp --scripts "+prefix+".rpm"), "useradd")
+	require.Equal(t, "/etc/leader-journald/config.yaml\n", s.Run("rpm -qp --configfiles "+prefix+".rpm"))
+}
+
+func testJars(t *testing.T, s *docpage.Shell) {
+	s.Run("mkdir -p opt/flink/lib")
+	s.Replace = append(s.Replace, " /opt/", " opt/")
+	s.StandIns["kubectl"] = func(string) {} // test/deploy runs it
+	for _, system := range []string{"flink", "druid"} {
+		s.Follow(docpage.Read(t, root+"docs/"+system+".md", "Install"))
+		installed := s.Run("jar tf $(find opt/" + system + " -name '*.jar') | grep class$ | sort")
+		require.Equal(t, installed, s.Run("jar tf dist/journald-"+system+"-0.1.0.jar | grep class$ | sort"))
+	}
+	require.Contains(t, s.Run("jar tf dist/journald-client-0.1.0.jar"), "Reporter.class")
+}
+
+func testImage(t *testing.T, s *docpage.Shell) {
+	s.Replace = append(s.Replace, "docker://$IMAGE", "oci:registry") // a directory
+	s.Follow(docpage.Read(t, install, "Image"))
+	s.Run("skopeo copy oci:registry:0.1.0 oci:pulled:image && umoci unpack --image pulled:image bundle")
+	var bundle struct {
+		Process struct {
+			User struct{ UID, GID int }
+			Args []string
+		}
+	}
+	require.NoError(t, json.Unmarshal([]byte(s.Run("cat bundle/config.json")), &bundle))
+	user := bundle.Process.User
+	require.NotZero(t, user.UID)
+	require.Equal(t, "usr/bin/journald\n", s.Run(`find bundle/rootfs -type f -perm /111 -printf '%P\n'`))
+
+	s.Write("container.sh", fmt.Sprintf(`cp -a bundle/rootfs/data volume
+		mount --bind -o ro bundle/rootfs bundle/rootfs
+		mount --bind volume bundle/rootfs/data
+		exec chroot --userspec %d:%d bundle/rootfs %s`, user.UID, user.GID, strings.Join(bundle.Process.Args, " ")))
+	s.Start("unshare --mount sh -e container.sh")
+	s.Await("unpacked/journald publish grant demo/web candidate=a session=1", "")
+	require.FileExists(t, s.Dir+"/volume/seal.key")
+	s.Run(`chroot bundle/rootfs /usr/bin/journald pause demo --reason zones --until "2100-01-01 02:00 Europe/Berlin"`)
+}
+
+func testChart(t *testing.T, s *docpage.Shell) {
+	s.Run("make release VERSION=0.2.0-rc.1 ARTIFACTS=kubernetes DIST=next")
+	rendered := s.Run(testenv.Helm(t) + " template next/leader-journald-0.2.0-rc.1.tgz --kube-version 1.25.0 --set monitoring.enabled=true")
+	require.Contains(t, rendered, "alert: NoLeader")
+	for _, text := range []string{rendered, s.Run("cat next/leader-journald.yaml"), s.Run("cat next/leader-journald-cluster.yaml")} {
+		require.Contains(t, text, " image: team/journald:0.2.0-rc.1\n")
+	}
+}

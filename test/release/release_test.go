@@ -1,0 +1,116 @@
+//go:build release
+
+// Package release_test builds a release for this machine from a copy of the
+// checkout, and installs it as the documentation says. `make test-release` runs
+// it.
+package release_test
+
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"runtime"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/leadership-journal/journald/internal/testenv/docpage"
+)
+
+const (
+	root    = "../../"
+	install = root + "docs/install.md"
+	prefix  = "dist/leader-journald_0.1.0_linux_" + runtime.GOARCH
+)
+
+// newShell returns a shell with a home of its own, and with this user's caches
+// and proxies.
+func newShell(t *testing.T, programs ...string) *docpage.Shell {
+	s := docpage.NewShell(t, programs...)
+	s.Env = append(os.Environ(), s.Env...)
+	for _, name := range []string{"GOCACHE", "GOMODCACHE", "GOPROXY", "GOSUMDB"} {
+		value, err := exec.Command("go", "env", name).Output()
+		require.NoError(t, err)
+		s.Env = append(s.Env, name+"="+strings.TrimSpace(string(value)))
+	}
+	settings := t.TempDir()
+	s.Env = append(s.Env,
+		"GOENV="+settings+"/go", "GIT_CONFIG_GLOBAL="+settings+"/git", "GOBIN="+s.Dir+"/bin",
+		"GOFLAGS=-trimpath -modcacherw", // so that all builds share their packages
+		"MAKEFLAGS=", "PLATFORMS=linux/"+runtime.GOARCH, "IMAGE=team/journald")
+	s.Replace = []string{"amd64", runtime.GOARCH}
+	return s
+}
+
+func TestRelease(t *testing.T) {
+	source, err := filepath.Abs(root)
+	require.NoError(t, err)
+	s := newShell(t)
+	s.Env = append(s.Env, "SOURCE="+source)
+	s.Run(`(cd "$SOURCE" && git -c safe.directory="$SOURCE" ls-files -z --cached --others --exclude-standard |
+			tar -c --null --ignore-failed-read -T -) | tar -x --no-same-owner
+		git init -q && git add . && git -c user.name=test -c user.email=test@localhost commit -qm copy`)
+	s.Follow(docpage.Read(t, root+"docs/releasing.md", "Build"))
+	require.Empty(t, s.Run("git status --porcelain"))
+	s.Run("git tag v0.1.0 && mkdir unpacked && tar -C unpacked -xf " + prefix + ".tar.gz")
+	checkout := s.Dir
+
+	for _, test := range []struct {
+		name string
+		run  func(*testing.T, *docpage.Shell)
+	}{
+		{"archive", testArchive}, {"deb", testDeb}, {"rpm", testRPM}, {"jars", testJars},
+		{"reproducible", testReproducible}, {"image", testImage}, {"chart", testChart},
+		{"arguments", testArguments}, {"readme", testReadme},
+	} {
+		t.Run(test.name, func(t *testing.T) {
+			s := newShell(t)
+			s.Dir = checkout
+			test.run(t, s)
+		})
+	}
+	t.Run("git URL", func(t *testing.T) { testGitURL(t, checkout) })
+}
+
+func testReproducible(t *testing.T, s *docpage.Shell) {
+	s.Run("umask 077 && git clone -q --no-tags . again && " +
+		"make -C again release VERSION=0.1.0 ARTIFACTS='archives packages image kubernetes'")
+	require.Equal(t, s.Run("grep -v jar$ dist/checksums.txt"), s.Run("cat again/dist/checksums.txt"))
+}
+
+func testArguments(t *testing.T, s *docpage.Shell) {
+	for arguments, message := range map[string]string{
+		"VERSION=":                               "set it to a version",
+		"VERSION=1.0":                            "set it to a version",
+		"IMAGE=journald:1":                       "without a tag",
+		"PLATFORMS=linux":                        "not OS/ARCH",
+		"ARTIFACTS=deb":                          "known are archives",
+		"ARTIFACTS=image PLATFORMS=darwin/arm64": "needs linux",
+	} {
+		_, err := s.Try("make release VERSION=0.1.0 " + arguments)
+		require.ErrorContains(t, err, message)
+	}
+}
+
+func testReadme(t *testing.T, s *docpage.Shell) {
+	s.StandIns["make test"] = func(string) {} // CI runs it
+	s.StandIns["make run"] = func(command string) {
+		s.Run("set -m; " + command + ` &
+			until curl -fs "$JOURNALD_SERVER/readyz"; do kill -0 $!; sleep 0.5; done
+			kill -INT -$!; wait`)
+	}
+	s.Follow(docpage.Read(t, root+"README.md", "Install"))
+	s.Await(`"$GOBIN/journald" demo failover`, "web-… leads since record …")
+}
+
+func testGitURL(t *testing.T, checkout string) {
+	s := newShell(t, checkout+"/unpacked/journald")
+	// This v0.1.0 must not stay in the user's module cache.
+	s.Env = append(s.Env,
+		"GOPROXY="+s.Run(`printf file://%s/cache/download,%s "$GOMODCACHE" "$GOPROXY"`),
+		"GOMODCACHE="+t.TempDir(), "GOPRIVATE=", "REPOSITORY=file://"+checkout)
+	s.Follow(docpage.Read(t, install, "From a git URL"))
+	require.Contains(t, s.Run("bin/journald version"), "journald v0.1.0 ")
+	s.Follow(docpage.Read(t, root+"docs/service.md", "Server", "Go"))
+}

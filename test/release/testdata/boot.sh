@@ -1,0 +1,29 @@
+#!/usr/bin/env bash
+# Runs service.sh in a new container, with the working directory at /mnt. Call it
+# in a mount namespace of its own: all mounts then end with it.
+set -euo pipefail
+
+mkdir machine
+mount -t tmpfs -o mode=755 tmpfs machine
+. /etc/os-release
+mmdebstrap --quiet --variant=essential --include=systemd,passwd "$VERSION_CODENAME" machine
+
+cat >machine/etc/systemd/system/test.service <<UNIT
+[Unit]
+SuccessAction=exit
+FailureAction=exit
+
+[Service]
+Type=oneshot
+TimeoutStartSec=20min
+WorkingDirectory=/mnt
+ExecStart=/bin/bash test/release/testdata/service.sh
+StandardOutput=file:/test.log
+UNIT
+
+mount -t tmpfs tmpfs /run # for the state of systemd-nspawn
+systemd-nspawn --quiet --directory=machine --register=no --keep-unit --link-journal=no \
+  --private-network --console=read-only --bind-ro="$PWD:/mnt" \
+  --boot -- --unit=test.service --show-status=error || echo "the container ended with $?"
+cat machine/test.log
+test -e machine/passed

@@ -1,0 +1,45 @@
+#!/usr/bin/env bash
+# The life of the deb, under systemd.
+set -euxo pipefail
+unit=leader-journald
+config=/etc/$unit/config.yaml
+trap 'journalctl --unit $unit' ERR
+property() { systemctl show --value --property "$1" $unit; }
+fails() { ! "$@"; }
+
+. ./install.sh
+test "$(property Type)" = notify
+test "$(stat -c %U "/proc/$(property MainPID)")" = $unit
+test -e /usr/share/man/man1/journald-serve.1.gz
+test -e /usr/share/bash-completion/completions/journald
+systemd-analyze security --offline=true --threshold=20 /usr/lib/systemd/system/$unit.service | tail -1
+journald publish grant demo/web candidate=web-1 session=S1
+
+# An invalid file fails the reload, and the server goes on.
+echo 'unknown: key' >>$config
+fails systemctl reload $unit
+sed -i 's/unknown: key/instance: edited/' $config
+
+# The server resets the watchdog.
+started=$(property WatchdogTimestampMonotonic)
+while [[ $(property WatchdogTimestampMonotonic) == "$started" ]]; do sleep 1; done
+test "$(property ActiveState) $(property NRestarts)" = 'active 0'
+
+# A crash is followed by a restart.
+kill -KILL "$(property MainPID)"
+until [[ "$(property NRestarts) $(property ActiveState)" == '1 active' ]]; do sleep 1; done
+
+# An upgrade restarts the server, and keeps configuration and journal.
+before=$(property MainPID)
+dpkg --install dist/*.deb
+test "$(property MainPID)" != "$before"
+systemctl is-enabled $unit
+grep edited $config
+until journald get leaders | grep web-1; do sleep 1; done
+
+dpkg --purge $unit
+test "$(property ActiveState)" = inactive
+fails test -e $config
+fails test -L /etc/systemd/system/multi-user.target.wants/$unit.service
+test -e /var/lib/$unit/seal.key
+touch /passed
