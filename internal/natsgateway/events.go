@@ -1,0 +1,66 @@
+package natsgateway
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"net/http"
+	"strings"
+	"time"
+
+	"github.com/go-json-experiment/json"
+	"github.com/nats-io/nats.go/jetstream"
+
+	"github.com/leadership-journal/journald/internal/api"
+	"github.com/leadership-journal/journald/internal/natsapi"
+	"github.com/leadership-journal/journald/journal"
+	"github.com/leadership-journal/journald/journal/natslog"
+)
+
+// serveEvent appends the event of a message, and acknowledges it as JetStream
+// does.
+func (g *Gateway) serveEvent(ctx context.Context, r *request) *api.Problem {
+	for name := range r.Header {
+		// To ignore these would break the guarantee that they ask for.
+		if strings.HasPrefix(name, "Nats-Expected-Last-") || strings.HasPrefix(name, "Nats-Batch-") {
+			return badRequest("the header " + name + " is not supported with identities; " +
+				"send batches to " + natsapi.Subject)
+		}
+	}
+	if err := journal.NewRecord(0, time.Time{}, r.Subject, r.Data).Err; err != nil {
+		return badRequest(err.Error())
+	}
+	post, err := newHTTPRequest(ctx, "POST /v1/events", r.Data)
+	if err != nil {
+		return badRequest(err.Error())
+	}
+	post.Header.Set("Content-Type", "application/cloudevents+json")
+	w := newRecorder()
+	g.opts.API.Handler().ServeHTTP(w, post)
+	if w.status >= http.StatusBadRequest {
+		var refusal api.Problem
+		if err := json.Unmarshal(w.Bytes(), &refusal); err != nil {
+			return unavailable(fmt.Errorf("read the refusal: %w", err))
+		}
+		return &refusal
+	}
+	var ack api.Ack
+	if err := json.Unmarshal(w.Bytes(), &ack); err != nil {
+		return unavailable(fmt.Errorf("read the acknowledgement: %w", err))
+	}
+	g.replyJSON(r, nil, jetstream.PubAck{Stream: natslog.Name, Sequence: ack.Sequence, Duplicate: ack.Duplicate})
+	return nil
+}
+
+// recorder is an [http.ResponseWriter] that buffers the response.
+type recorder struct {
+	bytes.Buffer
+	header http.Header
+	status int
+}
+
+func newRecorder() *recorder { return &recorder{header: http.Header{}, status: http.StatusOK} }
+
+func (w *recorder) Header() http.Header { return w.header }
+
+func (w *recorder) WriteHeader(status int) { w.status = status }
