@@ -137,7 +137,7 @@ func (l *loader) checkServer() {
 		l.require("server", valid, "is none of http://, https://, nats:// and tls:// with host and port, such as http://127.0.0.1:8086")
 		nats = nats && valid && (u.Scheme == "nats" || u.Scheme == "tls")
 	}
-	l.require("tokenFile", l.TokenFile == "" || !nats, "is for journald servers only")
+	l.require("tokenFile", l.TokenFile == "" || l.Credentials == "", "is set, and so is credentials: set only one of them")
 	l.require("credentials", l.Credentials == "" || nats, "is for NATS servers only")
 	l.require("tls.key", (l.TLS.Key == "") == (l.TLS.Cert == ""), "goes together with tls.cert")
 }

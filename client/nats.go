@@ -5,10 +5,14 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
+	"os"
+	"strings"
 
 	"github.com/nats-io/nats.go"
 
 	"github.com/leadership-journal/journald/alive"
+	"github.com/leadership-journal/journald/internal/tokenfile"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/journal/natslog"
 )
@@ -28,12 +32,16 @@ func openNATS(ctx context.Context, opts Options, servers serverList) (Client, er
 		URL:         opts.Server,
 		Existing:    true,
 		Credentials: opts.Credentials,
+		TokenFile:   opts.TokenFile,
 		TLS:         servers.tls,
 		Instance:    opts.Instance,
 		Logger:      opts.Logger,
 	})
 	if err != nil {
 		return nil, fmt.Errorf("open a client of the journal: %w", err)
+	}
+	if log.HasGateway() {
+		return newGatewayClient(ctx, opts, servers.urls[0], log), nil
 	}
 	heartbeats, err := alive.Open(ctx, log.JetStream(), alive.Options{Existing: true, Logger: opts.Logger})
 	if err != nil {
@@ -57,12 +65,27 @@ func openNATS(ctx context.Context, opts Options, servers serverList) (Client, er
 func openLog(ctx context.Context, opts natslog.Options) (*natslog.Log, error) {
 	for failures := 1; ; failures++ {
 		log, err := natslog.Open(ctx, opts)
-		if err == nil || ctx.Err() != nil || !errors.Is(err, nats.ErrNoServers) && !errors.Is(err, nats.ErrTimeout) {
+		if errors.Is(err, nats.ErrAuthorization) {
+			// Only a server that asks for credentials gets the pod's.
+			if pod := tokenfile.Default(); pod != "" && opts.TokenFile == "" && opts.Credentials == "" && !strings.Contains(opts.URL, "@") {
+				opts.TokenFile = string(pod)
+				continue
+			}
+			return nil, fmt.Errorf("%w; the credentials are missing or invalid, or have no role: see the server's log", err)
+		}
+		if err == nil || ctx.Err() != nil || !isUnreachable(err) {
 			return log, err
 		}
 		opts.Logger.Log(ctx, failureLevel(failures), "no NATS server can be reached yet", "error", err)
 		backoff(ctx, failures)
 	}
+}
+
+// isUnreachable reports whether no server has completed the connection. A server
+// closes it if it can't verify the credentials now.
+func isUnreachable(err error) bool {
+	return errors.Is(err, nats.ErrNoServers) || errors.Is(err, nats.ErrTimeout) ||
+		errors.Is(err, io.EOF) || errors.Is(err, os.ErrDeadlineExceeded)
 }
 
 func closeLog(ctx context.Context, log *natslog.Log) error {

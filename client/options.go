@@ -28,7 +28,8 @@ type Options struct {
 
 	// TokenFile is a file with a token for journald. It is read for each
 	// request, since Kubernetes replaces tokens. Empty: the token that a pod
-	// has for journald, if there is one. It is only for HTTP.
+	// has for journald, if there is one. Over NATS it is read for each
+	// connection.
 	TokenFile string
 
 	Credentials      string // credentials file (.creds) of a NATS user; only for NATS
@@ -98,8 +99,8 @@ func (o *Options) checkScheme(servers serverList, files tlsfile.Files) error {
 	switch {
 	case o.Credentials != "" && !servers.nats:
 		return errors.New("a credentials file is for NATS; for a journald over HTTP set a client certificate")
-	case o.TokenFile != "" && servers.nats:
-		return errors.New("a token is for a journald over HTTP; for NATS set a credentials file")
+	case o.TokenFile != "" && o.Credentials != "":
+		return errors.New("a token and a credentials file are both set; NATS takes only one of them")
 	case files != (tlsfile.Files{}) && scheme == "http":
 		return errors.New("http:// is not encrypted, and a CA or certificate is for TLS: use https://, or leave them out")
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"log/slog"
 	"net"
+	"net/http"
 	"strings"
 	"testing"
 	"time"
@@ -14,6 +15,9 @@ import (
 
 	"github.com/leadership-journal/journald/alive"
 	"github.com/leadership-journal/journald/client"
+	"github.com/leadership-journal/journald/internal/access"
+	"github.com/leadership-journal/journald/internal/natsgateway"
+	"github.com/leadership-journal/journald/internal/natsserver"
 	"github.com/leadership-journal/journald/internal/records"
 	"github.com/leadership-journal/journald/internal/testenv"
 	"github.com/leadership-journal/journald/journal"
@@ -35,6 +39,7 @@ type testServer struct {
 	t          testing.TB
 	dir        string
 	http, nats string // addresses
+	identities bool   // NATS clients have identities
 	*running
 }
 
@@ -57,6 +62,13 @@ func newStoppedServer(tb testing.TB) *testServer {
 	return &testServer{t: tb, dir: tb.TempDir(), http: addresses[0], nats: addresses[1]}
 }
 
+// everybody gives all clients the same identity.
+type everybody struct{}
+
+func (everybody) Authenticate(*http.Request) (*access.Identity, error) {
+	return &access.Identity{Name: "token:ada"}, nil
+}
+
 func logger(tb testing.TB) *slog.Logger {
 	return slog.New(slog.NewTextHandler(tb.Output(), &slog.HandlerOptions{Level: slog.LevelWarn}))
 }
@@ -68,9 +80,19 @@ func (srv *testServer) start() {
 	r := &running{}
 	openCtx, cancelOpen := context.WithTimeout(ctx, time.Minute)
 	defer cancelOpen()
+	var control *access.Control
+	getControl := func() *access.Control { return control }
+	embedded := &stream.Embedded{Dir: srv.dir, MaxStore: 512 << 20, Listen: srv.nats}
+	if srv.identities {
+		control = &access.Control{
+			Authenticators: []access.Authenticator{everybody{}},
+			Rules:          access.Rules{{Role: "admin", To: []string{"token:ada"}}},
+		}
+		embedded.Clients = natsserver.NewClients(getControl, logger(t))
+	}
 	var err error
 	r.log, err = stream.Open(openCtx, stream.Options{
-		Embedded: &stream.Embedded{Dir: srv.dir, MaxStore: 512 << 20, Listen: srv.nats}, Instance: "journald-0", Logger: logger(t),
+		Embedded: embedded, Instance: "journald-0", Logger: logger(t),
 	})
 	require.NoError(t, err)
 	keys, err := alive.Open(openCtx, r.log.JetStream(), alive.Options{Logger: logger(t)})
@@ -85,7 +107,7 @@ func (srv *testServer) start() {
 	})
 	require.NoError(t, err)
 	api, err := server.New(ctx, server.Options{
-		Log: r.log, Reader: records.New(r.log), Projector: r.projector, Alive: keys, Metrics: metrics,
+		Log: r.log, Reader: records.New(r.log), Projector: r.projector, Alive: keys, Metrics: metrics, Access: getControl,
 		Gatherer: registry, Logger: logger(t), Durability: func() (bool, string) { return true, "test" },
 		Size: func(ctx context.Context) (server.Size, error) {
 			info, err := r.log.Info(ctx)
@@ -93,6 +115,14 @@ func (srv *testServer) start() {
 		},
 	})
 	require.NoError(t, err)
+	stopGateway := func() {}
+	if srv.identities {
+		gateway, err := natsgateway.Start(ctx, natsgateway.Options{
+			Conn: r.log.JetStream().Conn(), Senders: embedded.Clients, API: api, Access: getControl, Logger: logger(t),
+		})
+		require.NoError(t, err)
+		stopGateway = gateway.Close
+	}
 	listener, err := new(net.ListenConfig).Listen(ctx, "tcp", srv.http)
 	require.NoError(t, err)
 	serverEnded, projectorEnded := make(chan error, 1), make(chan error, 1)
@@ -102,6 +132,7 @@ func (srv *testServer) start() {
 	r.stop = func() {
 		stopServing()
 		require.NoError(t, <-serverEnded)
+		stopGateway()
 		cancel()
 		require.NoError(t, <-projectorEnded)
 		closeCtx, cancelClose := context.WithTimeout(context.WithoutCancel(ctx), testTimeout)
@@ -166,13 +197,20 @@ func protocols() []protocol {
 	}
 }
 
-// forEachProtocol runs a test over HTTP and over NATS, each with its own
-// server.
+// forEachProtocol runs a test over HTTP, over NATS, and over NATS with
+// identities, each with its own server.
 func forEachProtocol(t *testing.T, test func(t *testing.T, srv *testServer, p protocol)) {
 	t.Helper()
 	for _, p := range protocols() {
 		t.Run(p.name, func(t *testing.T) { test(t, newTestServer(t), p) })
 	}
+	t.Run("gateway", func(t *testing.T) {
+		srv, via := newStoppedServer(t), protocols()[1]
+		srv.identities, via.name = true, "gateway"
+		srv.start()
+		t.Cleanup(func() { srv.stop() })
+		test(t, srv, via)
+	})
 }
 
 // open returns a client, which is closed at the end of the test.

@@ -75,10 +75,13 @@ func (c *checker) listen(key, address string, optional bool) {
 		c.fail(key, "%q is not host:port, such as 127.0.0.1:8086", address)
 		return
 	}
-	secured := key == "listen" && c.e.HasIdentities() && c.e.TLS.Cert != ""
+	secured, remedy := c.e.HasIdentities() && c.e.TLS.Cert != "", "tls and auth"
+	if key == "nats.cluster.listen" {
+		secured, remedy = c.e.NATS.Cluster.CA != "", "tls and nats.cluster.ca"
+	}
 	if !c.e.Insecure && !loopback(host) && !secured {
 		c.fail(key, "%s can be reached from other machines, without authentication; "+
-			"listen on 127.0.0.1, configure tls and auth, or set insecure: true if the network restricts access", address)
+			"listen on 127.0.0.1, configure %s, or set insecure: true if the network restricts access", address, remedy)
 	}
 }
 
@@ -101,8 +104,8 @@ func (c *checker) access() {
 	c.require("auth.rules", len(a.Rules) > 0, "is empty, so nobody could do anything; give somebody the role admin")
 	c.require("auth.tokens", c.e.hasAuthenticator(),
 		"is missing, as are auth.kubernetes, auth.oidc and tls.clientCA: nobody could identify itself")
-	c.require("nats.listen", c.e.NATS.Listen == "" || c.e.Insecure,
-		"lets NATS clients write without authentication, which makes auth useless; remove it, "+
+	c.require("nats.cluster.ca", c.e.NATS.Cluster.Listen == "" || c.e.NATS.Cluster.CA != "" || c.e.Insecure,
+		"is missing, so whoever reaches nats.cluster.listen has all rights; set it, "+
 			"or set insecure: true if the network restricts access")
 }
 
@@ -117,6 +120,7 @@ func loopback(host string) bool {
 func (c *checker) nats() {
 	n := &c.e.NATS
 	c.require("nats.replicas", 1 <= n.Replicas && n.Replicas <= 5, "is not between 1 and 5")
+	c.require("nats.identities", !n.Identities || c.e.HasIdentities(), "needs auth.rules, which give the identities their roles")
 	if n.Embedded {
 		c.embedded(n)
 		return
@@ -157,10 +161,13 @@ func (c *checker) embedded(n *NATS) {
 	}
 	c.require("nats.cluster.name", n.Cluster.Name != "", "is missing")
 	c.require("nats.cluster.routes", len(n.Cluster.Routes) > 0, "is missing; it lists the other servers as nats://host:port")
+	c.require("nats.cluster.ca", n.Cluster.CA == "" || c.e.TLS.Cert != "", "needs tls.cert, which the servers show each other")
 	c.listen("nats.cluster.listen", n.Cluster.Listen, false)
 }
 
-func (c *Cluster) empty() bool { return c.Name == "" && c.Listen == "" && len(c.Routes) == 0 }
+func (c *Cluster) empty() bool {
+	return c.Name == "" && c.Listen == "" && len(c.Routes) == 0 && c.CA == ""
+}
 
 func (c *checker) zookeeper() {
 	z := &c.e.ZooKeeper

@@ -49,7 +49,7 @@ type Log struct {
 
 // NATS configures the server that stores the journal. Either it is embedded in
 // this process, and the fields up to Cluster apply. Or it is an external one,
-// and the fields from URL to TLS apply.
+// and the fields from URL to Identities apply.
 type NATS struct {
 	Embedded bool `json:"embedded"`
 	// Listen is the address for network clients (host:port). If it is
@@ -67,6 +67,9 @@ type NATS struct {
 	// write to disk.
 	SystemCredentials string `json:"systemCredentials"`
 	TLS               TLS    `json:"tls"`
+	// Identities means that the servers have the accounts that `journald
+	// nats permissions` prints, and that journald serves their clients.
+	Identities bool `json:"identities"`
 
 	Replicas int `json:"replicas"` // number of copies of the journal
 	// MaxBytes is the maximum size of the journal. It is required for an
@@ -80,6 +83,9 @@ type Cluster struct {
 	Name   string   `json:"name"`
 	Listen string   `json:"listen"` // address for the other servers (host:port)
 	Routes []string `json:"routes"` // URLs of the other servers (nats://host:port)
+	// CA is the path of the PEM file that verifies the other servers. If it
+	// is set, the servers use mutual TLS, with the certificate of the API.
+	CA string `json:"ca"`
 }
 
 // TLS has the paths of PEM files.

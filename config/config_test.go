@@ -153,7 +153,7 @@ func TestProblems(t *testing.T) {
 		"identities": {"auth:\n  tokens: t\n  rules:\n  - {role: root, to: [\"token:a\"]}\n  - {role: admin, to: [alice]}\nnats: {listen: \"127.0.0.1:4222\"}\n" +
 			"tls: {cert: c}\n", []string{
 			`journald.yaml:4: auth.rules[0]: role "root" is none of observer, candidate`, `journald.yaml:5: auth.rules[1]: to has "alice", which is not token:NAME`,
-			"journald.yaml:6: nats.listen: lets NATS clients write without authentication", "tls.key: goes together with tls.cert",
+			"tls.key: goes together with tls.cert",
 		}},
 		"nobody may do anything": {"auth: {tokens: t}\n", []string{"auth.rules: is empty, so nobody could do anything"}},
 		"ZooKeeper": {"zookeeper:\n  servers: [nowhere]\n  sessionTimeout: 1ms\n  acl: closed\n  credentials: f\n", []string{

@@ -47,18 +47,19 @@
 
 nats:
   embedded: true                # a NATS server in this process, which syncs each write to disk
-  # listen: 127.0.0.1:4222      # for network clients; by default only this process can connect
+  # listen: 127.0.0.1:4222      # for network clients, with tls and auth as for HTTP; by default only this process can connect
   # maxStore: 0                 # limit for all streams, e.g. 20GiB; 0: half of the free disk space at the first start, at most 64GiB. It can only be raised
   # maxBytes: 0                 # limit for the journal; 0: 70 % of maxStore. A full journal accepts no events until you raise it
   # replicas: 1                 # copies of the journal. On a cluster use 3 from the first start, or only one server has the journal
   #
   # Connect the embedded servers of three new instances to a cluster. An existing journal can be moved there by export and
-  # import. The servers don't authenticate each other, so addresses beyond loopback need insecure: true. Start them together:
+  # import. Addresses beyond loopback need ca, or insecure: true. Start them together:
   # each waits a minute for the others.
   # cluster:
   #   name: journal
   #   listen: 10.0.0.1:6222
   #   routes: ["nats://10.0.0.2:6222", "nats://10.0.0.3:6222"]
+  #   ca: ""                    # mutual TLS: each server shows tls.cert, which this CA has signed for its host in routes
   #
   # Or use external NATS servers (2.12 or newer, with memory storage allowed): set embedded: false, and maxBytes, which has no
   # default then.
@@ -66,6 +67,7 @@ nats:
   # credentials: /etc/leader-journald/journald.creds
   # systemCredentials: ""       # needed only to verify that the servers sync each write to disk
   # tls: {ca: "", cert: "", key: ""}
+  # identities: false           # serve the clients in the accounts of `journald nats permissions`
 
 # The Kubernetes API server. If both are empty: the in-cluster configuration, or else the usual kubeconfig.
 # kubernetes: {kubeconfig: "", context: ""}

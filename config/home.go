@@ -11,7 +11,7 @@ import (
 func (c *Config) expandHome() error {
 	paths := []*string{
 		&c.Data, &c.NATS.Credentials, &c.NATS.SystemCredentials, &c.Kubernetes.Kubeconfig, &c.ZooKeeper.Credentials,
-		&c.Observe.Etcd.Credentials, &c.Observe.Consul.Credentials, &c.Observe.Patroni.Credentials,
+		&c.Observe.Etcd.Credentials, &c.Observe.Consul.Credentials, &c.Observe.Patroni.Credentials, &c.NATS.Cluster.CA,
 		&c.TLS.Cert, &c.TLS.Key, &c.TLS.ClientCA, &c.Auth.Tokens, &c.Auth.OIDC.CA, &c.Auth.OIDC.ClientSecretFile,
 	}
 	for _, t := range []*TLS{&c.NATS.TLS, &c.Observe.Etcd.TLS, &c.Observe.Consul.TLS, &c.Observe.Patroni.TLS} {

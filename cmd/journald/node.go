@@ -22,6 +22,8 @@ import (
 	"github.com/leadership-journal/journald/archive/ledger"
 	"github.com/leadership-journal/journald/config"
 	"github.com/leadership-journal/journald/internal/access"
+	"github.com/leadership-journal/journald/internal/natsgateway"
+	"github.com/leadership-journal/journald/internal/natsserver"
 	"github.com/leadership-journal/journald/internal/observer"
 	"github.com/leadership-journal/journald/internal/records"
 	"github.com/leadership-journal/journald/internal/tlsfile"
@@ -54,6 +56,9 @@ type node struct {
 	projector  *projector.Projector
 	keeper     *archive.Keeper
 	server     *server.Server
+
+	natsClients *natsserver.Clients  // nil unless the embedded server asks for identities
+	gateway     *natsgateway.Gateway // nil unless NATS clients have identities
 }
 
 const (
@@ -116,7 +121,10 @@ func (n *node) open(ctx context.Context) error {
 	if err := n.projector.CheckLog(opening); err != nil {
 		return unreachableError(err)
 	}
-	return n.newServer(ctx, registry, metrics)
+	if err := n.newServer(ctx, registry, metrics); err != nil {
+		return err
+	}
+	return n.startGateway(ctx, registry)
 }
 
 // newProjector creates the projector, its targets and the keeper of snapshots.
@@ -197,6 +205,7 @@ func (n *node) run(ctx context.Context) error {
 		return errors.New("see its error")
 	})
 	err := serving.wait()
+	n.stopGateway()
 	if failed := errors.Join(projecting.stop(), archiving.stop()); failed != nil {
 		return unreachableError(failed)
 	}
@@ -207,6 +216,7 @@ func (n *node) run(ctx context.Context) error {
 func (n *node) close(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), stopTimeout)
 	defer cancel()
+	n.stopGateway()
 	var errs []error
 	if n.startup != nil {
 		if err := n.startup.Close(ctx); err != nil {
@@ -315,7 +325,7 @@ func (n *node) streamOptions() (stream.Options, error) {
 	if c.Cluster.Name != "" {
 		o.Embedded.Cluster = &stream.Cluster{Name: c.Cluster.Name, Listen: c.Cluster.Listen, Routes: c.Cluster.Routes}
 	}
-	return o, nil
+	return o, n.secureEmbedded(o.Embedded)
 }
 
 // clientTLS returns the TLS configuration for NATS, or nil without files.

@@ -129,7 +129,7 @@ func (p *process) newRoot(parsed *bool) *cobra.Command {
 		p.newImport())
 	addCommands("operate", newTransfer(remote), newExclude(remote), newInclude(remote), newPause(remote), newResume(remote),
 		newApprove(remote), newReject(remote))
-	addCommands("other", p.newConfig(), p.newObserve(), p.newToken(), newAuth(remote), newMan(), p.newVersion())
+	addCommands("other", p.newConfig(), p.newObserve(), p.newToken(), newAuth(remote), p.newNATS(), newMan(), p.newVersion())
 	root.SetHelpCommandGroupID("other")
 	root.SetCompletionCommandGroupID("other")
 	explainArguments(root)

@@ -52,6 +52,7 @@ func (s *Server) Obstacle() error {
 func (s *Server) noteFailure(text string) {
 	now := time.Now()
 	switch {
+	case strings.Contains(text, " - cid:"): // about a client, and may quote it
 	case strings.Contains(text, syscall.ENOSPC.Error()):
 		s.fullAt.Store(&now)
 	case strings.Contains(text, syscall.EMFILE.Error()), strings.Contains(text, syscall.ENFILE.Error()):

@@ -8,6 +8,7 @@ package natsserver
 
 import (
 	"context"
+	"crypto/tls"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -42,6 +43,9 @@ type Options struct {
 	Deny    []string // subjects that network clients may not publish to
 	Logger  *slog.Logger
 
+	TLS     *tls.Config // for network clients; nil: no encryption
+	Clients *Clients    // nil: network clients need no identity, and Deny applies
+
 	// Check is called before the server reads the data directory, which is
 	// locked by then. If it returns an error, the server does not start. It
 	// is optional.
@@ -52,19 +56,30 @@ type Options struct {
 // cluster.
 type Cluster struct {
 	Name   string
-	Listen string   // address for the other servers (host:port)
-	Routes []string // URLs of the other servers (nats://host:port)
+	Listen string      // address for the other servers (host:port)
+	Routes []string    // URLs of the other servers (nats://host:port)
+	TLS    *tls.Config // for both ends of a route; nil: no encryption
 }
 
 // maxMemory is the maximum size of all buckets in memory. They contain the
 // lease and the heartbeats, with some 200 bytes each.
 const maxMemory = 1 << 30
 
+const (
+	// handshakeTimeout limits the TLS handshake, and the wait for
+	// credentials. After a restart all clients connect at once.
+	handshakeTimeout = 10 * time.Second
+
+	// maxControlLine leaves room for an OIDC token with many groups.
+	maxControlLine = 32 << 10
+)
+
 // Server is a NATS server inside this process.
 type Server struct {
 	opts      Options
 	users     users
-	unlock    func() error // unlocks the data directory; nil: it is not locked
+	auth      *authenticator // nil without Options.Clients
+	unlock    func() error   // unlocks the data directory; nil: it is not locked
 	server    *server.Server
 	maxStore  int64
 	fullAt    atomic.Pointer[time.Time] // time of the last write that failed for lack of space
@@ -157,13 +172,22 @@ func (s *Server) Start(ctx context.Context) error {
 	if s.users, err = newUsers(); err != nil {
 		return err
 	}
+	if s.opts.Clients != nil {
+		s.auth = newAuthenticator(ctx, &s.opts)
+	}
 	srv, err := server.NewServer(s.serverOptions())
 	if err != nil {
 		return fmt.Errorf("configure the embedded server: %w", err)
 	}
 	fatal := make(chan string, 1)
-	srv.SetLogger(&serverLogger{logger: s.opts.Logger, fatal: fatal, failed: s.noteFailure}, false, false)
+	srv.SetLogger(&serverLogger{logger: s.opts.Logger, fatal: fatal, failed: s.noteFailure, clients: s.opts.Clients}, false, false)
 	s.server = srv
+	if s.auth != nil {
+		s.auth.server = srv
+		if err := exportGateway(srv); err != nil {
+			return fmt.Errorf("configure the embedded server: %w", err)
+		}
+	}
 	srv.Start()
 	return awaitReady(ctx, srv, fatal)
 }
@@ -202,8 +226,16 @@ func (s *Server) serverOptions() *server.Options {
 	default:
 		opts.DontListen = true
 	}
+	opts.TLSConfig, opts.TLSTimeout = s.opts.TLS, handshakeTimeout.Seconds()
+	if s.auth != nil {
+		opts.Nkeys, opts.NoAuthUser = nil, ""
+		opts.CustomClientAuthentication = s.auth
+		opts.AuthTimeout = handshakeTimeout.Seconds()
+		opts.MaxControlLine = maxControlLine
+	}
 	if c := s.opts.Cluster; c != nil {
 		opts.Cluster.Name = c.Name
+		opts.Cluster.TLSConfig, opts.Cluster.TLSTimeout = c.TLS, handshakeTimeout.Seconds()
 		opts.Cluster.Host, opts.Cluster.Port, _ = hostPort(c.Listen) // validated
 		opts.Routes, _ = c.routes()                                  // validated
 	}
@@ -221,6 +253,9 @@ func (s *Server) Shutdown(ctx context.Context) error {
 }
 
 func (s *Server) stop(ctx context.Context) error {
+	if s.auth != nil {
+		s.auth.stop()
+	}
 	if s.server == nil {
 		return nil
 	}
@@ -246,7 +281,12 @@ func (s *Server) InProcessConn() (net.Conn, error) { return s.server.InProcessCo
 
 // User returns the credentials that this process uses. They have all
 // permissions.
-func (s *Server) User() nats.Option { return nats.Nkey(s.users.owner, s.users.sign) }
+func (s *Server) User() nats.Option {
+	if s.auth != nil {
+		return nats.Token(s.auth.ownerToken)
+	}
+	return nats.Nkey(s.users.owner, s.users.sign)
+}
 
 // ClientURL returns the URL for network clients, or "" if Options.Listen is
 // empty.
@@ -258,9 +298,9 @@ func (s *Server) ClientURL() string {
 }
 
 // LoopbackURL returns a URL by which programs on this host can reach the
-// server, or "" if the server has no port.
+// server, or "" if the server has no port without TLS.
 func (s *Server) LoopbackURL() (string, error) {
-	if s.server.Addr() == nil {
+	if s.server.Addr() == nil || s.opts.TLS != nil {
 		return "", nil
 	}
 	u, err := url.Parse(s.server.ClientURL())

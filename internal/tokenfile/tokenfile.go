@@ -30,14 +30,23 @@ func (f File) AddTo(request *http.Request) error {
 	if f == "" {
 		return nil
 	}
-	text, err := os.ReadFile(string(f))
+	token, err := f.Read()
 	if err != nil {
-		return fmt.Errorf("read the token: %w", err)
-	}
-	token := strings.TrimSpace(strings.TrimPrefix(string(text), "\uFEFF"))
-	if token == "" || strings.ContainsAny(token, " \t\r\n") {
-		return errors.New("read the token: " + string(f) + " is empty, or has more than a token")
+		return err
 	}
 	request.Header.Set("Authorization", "Bearer "+token)
 	return nil
+}
+
+// Read returns the token.
+func (f File) Read() (string, error) {
+	text, err := os.ReadFile(string(f))
+	if err != nil {
+		return "", fmt.Errorf("read the token: %w", err)
+	}
+	token := strings.TrimSpace(strings.TrimPrefix(string(text), "\uFEFF"))
+	if token == "" || strings.ContainsAny(token, " \t\r\n") {
+		return "", errors.New("read the token: " + string(f) + " is empty, or has more than a token")
+	}
+	return token, nil
 }

@@ -14,8 +14,10 @@ import (
 	"github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"
 
+	"github.com/leadership-journal/journald/internal/natsapi"
 	"github.com/leadership-journal/journald/internal/redact"
 	"github.com/leadership-journal/journald/internal/storesize"
+	"github.com/leadership-journal/journald/internal/tokenfile"
 	"github.com/leadership-journal/journald/journal"
 )
 
@@ -32,6 +34,7 @@ type Options struct {
 
 	TLS         *tls.Config // for URL
 	Credentials string      // for URL: file with the user's JWT and key
+	TokenFile   string      // for URL: file with a token, read for each connection
 
 	// SystemCredentials is the credentials file of the system account, for
 	// URL. It is optional. With it, Open checks that the servers sync every
@@ -86,6 +89,7 @@ type Log struct {
 	logger     *slog.Logger
 	durability Durability
 	url        string // URL for network clients, or ""
+	hasGateway bool
 
 	nc     *nats.Conn // connection for appends, and for reads that must have the newest records
 	js     jetstream.JetStream
@@ -162,6 +166,10 @@ func (l *Log) start(ctx context.Context) error {
 	if err := l.openStream(ctx); err != nil {
 		return err
 	}
+	l.hasGateway = l.stream.CachedInfo().Config.Metadata[natsapi.GatewayMetadata] != ""
+	if l.hasGateway && !l.opts.Existing {
+		return errors.New("the NATS user is a client of another journald; it must be in the journal's own account")
+	}
 	if l.opts.Server == nil && !l.opts.Existing {
 		var err error
 		if l.durability, err = l.externalDurability(ctx); err != nil {
@@ -223,6 +231,18 @@ func (l *Log) connectURL(ctx context.Context) error {
 	}
 	if l.opts.TLS != nil {
 		opts = append(opts, nats.Secure(l.opts.TLS))
+	}
+	if file := tokenfile.File(l.opts.TokenFile); file != "" {
+		if _, err := file.Read(); err != nil {
+			return err
+		}
+		opts = append(opts, nats.TokenHandler(func() string {
+			token, err := file.Read()
+			if err != nil {
+				l.logger.Warn("connecting to nats without a token", "error", err)
+			}
+			return token
+		}))
 	}
 	l.url = l.opts.URL
 	var err error
@@ -325,6 +345,10 @@ func (l *Log) Obstacle() error {
 // JetStream returns a JetStream context for the buckets that are on the same
 // servers as the journal.
 func (l *Log) JetStream() jetstream.JetStream { return l.js }
+
+// HasGateway reports whether journald answers in place of JetStream, as it does
+// for clients with identities. Such clients must use package client.
+func (l *Log) HasGateway() bool { return l.hasGateway }
 
 // ClientURL returns the URL for network clients, or "" if the server does not
 // listen.

@@ -56,13 +56,21 @@ type Embedded struct {
 	ServerName string
 
 	Cluster *Cluster // nil: a single server
+
+	// TLS encrypts the connections of network clients, if it is set.
+	TLS *tls.Config
+
+	// Clients verifies the identities of network clients. If it is nil,
+	// everybody may connect.
+	Clients *natsserver.Clients
 }
 
 // Cluster joins embedded servers of several processes to one.
 type Cluster struct {
 	Name   string
-	Listen string   // host:port for the other servers
-	Routes []string // the other servers: nats://host:port
+	Listen string      // host:port for the other servers
+	Routes []string    // the other servers: nats://host:port
+	TLS    *tls.Config // for both ends of a route; nil: no encryption
 }
 
 // Open starts the embedded server, if there is one, and opens the journal as
@@ -78,7 +86,7 @@ func Open(ctx context.Context, opts Options) (*Log, error) {
 		srv, err := natsserver.New(natsserver.Options{
 			Name: cmp.Or(e.ServerName, opts.Instance, "journald"),
 			Dir:  e.Dir, Listen: e.Listen, MaxStore: e.MaxStore, Cluster: (*natsserver.Cluster)(e.Cluster),
-			Deny: deniedSubjects(), Logger: opts.Logger,
+			Deny: deniedSubjects(), TLS: e.TLS, Clients: e.Clients, Logger: opts.Logger,
 			Check: func(ctx context.Context) error { return journalfiles.Check(ctx, e.Dir, logger) },
 		})
 		if err != nil {

@@ -1,0 +1,68 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/leadership-journal/journald/config"
+	"github.com/leadership-journal/journald/internal/natsgateway"
+)
+
+func (p *process) newNATS() *cobra.Command {
+	c := &cobra.Command{Use: "nats", Short: "Set up NATS servers of your own", Args: rejectUnknownCommand, RunE: showHelp}
+	c.AddCommand(p.newNATSPermissions())
+	return c
+}
+
+func (p *process) newNATSPermissions() *cobra.Command {
+	var file, account string
+	c := &cobra.Command{
+		Use:   "permissions [IDENTITY...]",
+		Short: "Print the accounts and permissions for nats-server",
+		Long: "Print the accounts and permissions for the configuration file of nats-server: one account\n" +
+			"for the journal, and one for each identity, with the subjects of its roles. By default\n" +
+			"the identities are those that auth.rules names in full.",
+		Example: "  journald nats permissions --config journald.yaml > accounts.conf\n" +
+			"  journald nats permissions token:web-1 token:web-2 --config journald.yaml",
+		Args: cobra.ArbitraryArgs,
+		RunE: func(c *cobra.Command, identities []string) error {
+			effective, err := config.Load(p.configSources(c, file))
+			if err != nil {
+				return fmt.Errorf("invalid configuration: %w", err)
+			}
+			return p.printNATSPermissions(&effective.Config, account, identities)
+		},
+	}
+	addConfigFlags(c, &file)
+	c.Flags().StringVar(&account, "account", "JOURNALD", "NATS account that has the journal")
+	return c
+}
+
+func (p *process) printNATSPermissions(c *config.Config, account string, identities []string) error {
+	if len(c.Auth.Rules) == 0 {
+		return usageError(errors.New("the configuration has no auth.rules; name its file with --config"))
+	}
+	if account == "" || strings.ContainsAny(account, " \t\r\n.*>$") {
+		return usageError(fmt.Errorf("--account %q is empty, or has a blank or one of . * > $", account))
+	}
+	if len(identities) == 0 {
+		for _, rule := range c.Auth.Rules {
+			for _, name := range rule.To {
+				if strings.HasSuffix(name, "*") || strings.HasPrefix(name, "oidc-group:") {
+					fmt.Fprintf(p.err, "%s gets no account; name the identities as arguments.\n", name)
+					continue
+				}
+				identities = append(identities, name)
+			}
+		}
+	}
+	slices.Sort(identities)
+	if err := natsgateway.WriteAccounts(p.out, account, c.Auth.Rules, slices.Compact(identities)); err != nil {
+		return usageError(err)
+	}
+	return nil
+}

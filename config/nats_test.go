@@ -1,0 +1,40 @@
+package config_test
+
+import (
+	"os"
+	"path/filepath"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/leadership-journal/journald/config"
+)
+
+func TestNATSPortsNeedProtection(t *testing.T) {
+	const (
+		tls     = "tls: {cert: c, key: k}\n"
+		auth    = "auth: {tokens: t, rules: [{role: admin, to: ['token:a']}]}\n"
+		clients = "nats: {listen: '0.0.0.0:4222'}"
+		cluster = "nats: {cluster: {name: c, routes: ['nats://b:6222'], "
+	)
+	for _, c := range []struct{ text, problem string }{
+		{tls + auth + clients, ""},
+		{tls + clients, "configure tls and auth"},
+		{auth + clients, "configure tls and auth"},
+		{tls + auth + cluster + "listen: '0.0.0.0:6222', ca: ca}}", ""},
+		{tls + cluster + "listen: '0.0.0.0:6222'}}", "configure tls and nats.cluster.ca"},
+		{auth + cluster + "listen: '127.0.0.1:6222'}}", "nats.cluster.ca: is missing"},
+		{auth + cluster + "listen: '0.0.0.0:6222'}}\ninsecure: true", ""},
+		{cluster + "listen: '0.0.0.0:6222', ca: ca}}", "nats.cluster.ca: needs tls.cert"},
+		{"nats: {identities: true}", "needs auth.rules"},
+	} {
+		file := filepath.Join(t.TempDir(), "journald.yaml")
+		require.NoError(t, os.WriteFile(file, []byte(c.text), 0o600))
+		_, err := config.Load(config.Sources{File: file})
+		if c.problem == "" {
+			require.NoError(t, err, c.text)
+		} else {
+			require.ErrorContains(t, err, c.problem, c.text)
+		}
+	}
+}

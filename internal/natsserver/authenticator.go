@@ -1,0 +1,189 @@
+package natsserver
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"crypto/subtle"
+	"crypto/tls"
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"log/slog"
+	"net/http"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/nats-io/nats-server/v2/server"
+
+	"github.com/leadership-journal/journald/internal/access"
+	"github.com/leadership-journal/journald/internal/natsgateway"
+	"github.com/leadership-journal/journald/internal/sleep"
+	"github.com/leadership-journal/journald/internal/tlsfile"
+)
+
+// recheckInterval is the time between two checks of a connection's credentials.
+const recheckInterval = time.Second
+
+// Clients are the network clients of a server that requires identities. They
+// reach the journal only through a [natsgateway.Gateway].
+type Clients struct {
+	*accounts
+	*refusals
+	access func() *access.Control
+}
+
+// NewClients returns the clients for one server. While control returns nil, no
+// client can connect.
+func NewClients(control func() *access.Control, logger *slog.Logger) *Clients {
+	return &Clients{accounts: newAccounts(rand.Text()), refusals: newRefusals(logger), access: control}
+}
+
+// authenticator implements [server.Authentication].
+type authenticator struct {
+	*Clients
+	ctx        context.Context // ends when the server stops
+	stop       context.CancelFunc
+	server     *server.Server
+	tls        *tls.Config
+	ownerToken string   // of this process, which has all permissions
+	connected  sync.Map // ids of the supervised connections
+}
+
+func newAuthenticator(ctx context.Context, opts *Options) *authenticator {
+	ctx, stop := context.WithCancel(context.WithoutCancel(ctx))
+	return &authenticator{Clients: opts.Clients, ctx: ctx, stop: stop, tls: opts.TLS, ownerToken: rand.Text()}
+}
+
+// connection is the state of a client's connection at its last check.
+type connection struct {
+	id          uint64
+	credentials *http.Request
+	clientCAs   *x509.CertPool
+	control     *access.Control
+	identity    *access.Identity
+	permissions *natsgateway.Permissions
+}
+
+var (
+	errNoCredentials = fmt.Errorf("%w: send a token or a client certificate", access.ErrRefused)
+	errNoRole        = errors.New("no rule of auth.rules gives it a role")
+	errChanged       = errors.New("the rights have changed")
+)
+
+func isRefusal(err error) bool { return errors.Is(err, access.ErrRefused) || errors.Is(err, errNoRole) }
+
+// Check reports whether a client may connect, and assigns its account.
+func (a *authenticator) Check(client server.ClientAuthentication) bool {
+	if _, ok := a.connected.Load(client.GetID()); ok {
+		return false // a connection keeps its first identity
+	}
+	token := cmp.Or(client.GetOpts().Token, client.GetOpts().Password)
+	if subtle.ConstantTimeCompare([]byte(token), []byte(a.ownerToken)) == 1 {
+		client.RegisterUser(&server.User{Username: "journald", Account: a.server.GlobalAccount()})
+		return true
+	}
+	credentials := &http.Request{Header: http.Header{}, TLS: client.GetTLSConnectionState()}
+	if token != "" {
+		credentials.Header.Set("Authorization", "Bearer "+token)
+	}
+	c := &connection{id: client.GetID(), credentials: credentials.WithContext(a.ctx)}
+	if address := client.RemoteAddress(); address != nil {
+		c.credentials.RemoteAddr = address.String()
+	}
+	var acc *account
+	err := a.verify(c)
+	if err == nil {
+		acc, err = a.acquire(a.server, c.identity, time.Now())
+	}
+	if err != nil {
+		a.noteConnection(c.credentials.RemoteAddr, err)
+		if !isRefusal(err) {
+			a.disconnect(c) // clients give up after an authorization error
+		}
+		return false
+	}
+	client.RegisterUser(&server.User{
+		Username: c.identity.Name,
+		Account:  acc.Account,
+		Permissions: &server.Permissions{
+			Publish:   &server.SubjectPermission{Allow: c.permissions.Publish},
+			Subscribe: &server.SubjectPermission{Allow: c.permissions.Subscribe},
+		},
+	})
+	a.connected.Store(c.id, nil)
+	go a.supervise(c, acc)
+	return true
+}
+
+// verify checks the credentials, and sets the identity and its permissions. It
+// returns errChanged if they differ from those of an earlier call.
+func (a *authenticator) verify(c *connection) error {
+	control := a.access()
+	if control == nil {
+		return errors.New("this process serves no clients")
+	}
+	if err := a.verifyCertificate(c); err != nil {
+		return fmt.Errorf("%w: %w", access.ErrRefused, err)
+	}
+	id, err := control.Identify(c.credentials)
+	switch {
+	case err != nil:
+		return err
+	case id == nil:
+		return errNoCredentials
+	case c.identity != nil && !isSameIdentity(c.identity, id):
+		return errChanged
+	case control == c.control:
+		return nil
+	}
+	permissions := natsgateway.PermissionsOf(control.Rules, id)
+	if permissions == nil {
+		return fmt.Errorf("%s: %w", id.Name, errNoRole)
+	}
+	if c.permissions != nil && !slices.Equal(c.permissions.Publish, permissions.Publish) {
+		return errChanged
+	}
+	c.control, c.identity, c.permissions = control, id, permissions
+	return nil
+}
+
+// verifyCertificate repeats the check of the handshake if the certificate has
+// expired, or the CAs have changed.
+func (a *authenticator) verifyCertificate(c *connection) error {
+	state := c.credentials.TLS
+	if state == nil || len(state.VerifiedChains) == 0 {
+		return nil
+	}
+	config, err := tlsfile.Current(a.tls)
+	if err != nil {
+		return err
+	}
+	if config.ClientCAs == c.clientCAs && time.Now().Before(state.PeerCertificates[0].NotAfter) {
+		return nil
+	}
+	c.clientCAs = config.ClientCAs
+	return tlsfile.VerifyChain(state.PeerCertificates, config.ClientCAs, x509.ExtKeyUsageClientAuth)
+}
+
+// supervise closes a connection when its credentials become invalid, or its
+// permissions change. Credentials that can't be verified keep their connection:
+// an outage of Kubernetes must not end the leases of all candidates.
+func (a *authenticator) supervise(c *connection, acc *account) {
+	for sleep.For(a.ctx, recheckInterval) && a.server.GetClient(c.id) != nil {
+		switch err := a.verify(c); {
+		case isRefusal(err):
+			a.noteConnection(c.credentials.RemoteAddr, fmt.Errorf("disconnect %s: %w", c.identity.Name, err))
+			a.disconnect(c)
+		case errors.Is(err, errChanged):
+			a.disconnect(c)
+		}
+	}
+	a.connected.Delete(c.id)
+	a.release(acc, time.Now())
+}
+
+func (a *authenticator) disconnect(c *connection) {
+	_ = a.server.DisconnectClientByID(c.id) // fails only if the client is gone
+}
