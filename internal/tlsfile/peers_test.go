@@ -60,3 +60,24 @@ func TestPeers(t *testing.T) {
 		return shakeHands(t, member, stranger) == nil && shakeHands(t, stranger, member) == nil
 	}, time.Minute, 100*time.Millisecond, "the files are read again")
 }
+
+func TestClientReadsItsRenewedCertificate(t *testing.T) {
+	ca := testenv.NewAuthority(t)
+	files := tlsfile.ServerFiles{ClientCA: ca.File}
+	files.Certificate, files.Key = ca.Issue("server", testenv.ForLoopback)
+	server, err := files.Load(slog.New(slog.DiscardHandler))
+	require.NoError(t, err)
+	certificate, key := ca.Issue("a", func(c *x509.Certificate) { c.NotAfter = time.Now().Add(-time.Minute) })
+	client, err := tlsfile.Files{CA: ca.File, Certificate: certificate, Key: key}.Load()
+	require.NoError(t, err)
+	client.ServerName = "127.0.0.1"
+	require.ErrorContains(t, shakeHands(t, client, server), "expired")
+
+	newCertificate, newKey := ca.Issue("a")
+	require.NoError(t, os.Rename(newCertificate, certificate))
+	require.ErrorContains(t, shakeHands(t, client, server), "does not match")
+	require.NoError(t, os.Rename(newKey, key))
+	require.NoError(t, shakeHands(t, client, server))
+	require.NoError(t, os.Remove(key))
+	require.NoError(t, shakeHands(t, client, server), "the previous certificate stays in use")
+}

@@ -5,6 +5,8 @@ import (
 	"crypto/tls"
 	"errors"
 	"fmt"
+	"sync/atomic"
+	"time"
 )
 
 // Files has the paths of PEM files. Without a CA file, the CAs of the system
@@ -15,7 +17,8 @@ type Files struct {
 	Key         string
 }
 
-// Load returns the TLS configuration, or nil if no path is set.
+// Load returns the TLS configuration, or nil if no path is set. The certificate
+// is read for each handshake, since a client may outlive it.
 func (f Files) Load() (*tls.Config, error) {
 	if f == (Files{}) {
 		return nil, nil
@@ -36,6 +39,28 @@ func (f Files) Load() (*tls.Config, error) {
 			return nil, fmt.Errorf("read the certificate and its key: %w", err)
 		}
 		config.Certificates = []tls.Certificate{pair}
+		config.GetClientCertificate = f.reloadCertificate(&pair)
 	}
 	return config, nil
+}
+
+// reloadCertificate returns a function that reads the certificate again. While
+// the files are being replaced, the previous one stays in use until it expires.
+func (f Files) reloadCertificate(first *tls.Certificate) func(*tls.CertificateRequestInfo) (*tls.Certificate, error) {
+	var latest atomic.Pointer[tls.Certificate]
+	latest.Store(first)
+	return func(request *tls.CertificateRequestInfo) (*tls.Certificate, error) {
+		pair, err := tls.LoadX509KeyPair(f.Certificate, f.Key)
+		if err == nil {
+			latest.Store(&pair)
+		}
+		current := latest.Load()
+		if err != nil && (current.Leaf == nil || time.Now().After(current.Leaf.NotAfter)) {
+			return nil, fmt.Errorf("read the certificate and its key: %w", err)
+		}
+		if request.SupportsCertificate(current) != nil {
+			current = &tls.Certificate{} // send none, as crypto/tls does
+		}
+		return current, nil
+	}
 }
