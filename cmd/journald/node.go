@@ -194,6 +194,7 @@ func (n *node) run(ctx context.Context) error {
 	serving := newTaskGroup(ctx)
 	serving.start("the HTTP API failed", func(ctx context.Context) error { return n.server.Serve(ctx, n.listener) })
 	serving.start("reloading failed", n.reloadOnHangup)
+	serving.start("notifying systemd failed", n.notifySystemd)
 	serving.start("journald needs a restart", n.awaitDiskSpace)
 	serving.start("another part has stopped", func(ctx context.Context) error {
 		select {
