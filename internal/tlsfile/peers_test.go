@@ -27,6 +27,7 @@ func shakeHands(t *testing.T, client, server *tls.Config) error {
 	accepted := make(chan error)
 	go func() { accepted <- tls.Server(in, server).Handshake() }()
 	err = tls.Client(out, client).Handshake()
+	_ = out.(*net.TCPConn).CloseWrite() // a client may fail without an alert
 	return errors.Join(err, <-accepted, in.Close(), out.Close(), listener.Close())
 }
 
