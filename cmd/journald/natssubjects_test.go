@@ -80,10 +80,10 @@ func ownEvent(subject, role string) *nats.Msg {
 		"ready":    `"session":"s","ready":true`,
 		"release":  `"session":"s","reason":"resigned"`,
 		"retry":    `"session":"s","attempt":2,"error":"x","after":"1s"`,
-		"withdraw": `"session":"s"`,
+		"withdraw": `"session":"s","reason":"test"`,
 		"join":     `"candidate":"ROLE","incarnation":"1","components":["web"]`,
 		"leave":    `"candidate":"ROLE","incarnation":"1","reason":"shutdown"`,
-		"health":   `"candidate":"ROLE","incarnation":"1","check":"disk","status":"fail","reason":"full"`,
+		"health":   `"candidate":"ROLE","incarnation":"1","check":"disk","status":"fail","reason":"full","run":1`,
 		"watch":    `"target":"t","revision":1`,
 		"transfer": order,
 		"reject":   `"sequence":1,` + order,
@@ -94,7 +94,7 @@ func ownEvent(subject, role string) *nats.Msg {
 		"policy":   `"policy":{},` + order,
 	}[kind]
 	if kind == "withdraw" && role == "operator" {
-		data += "," + order
+		data = `"session":"s",` + order
 	}
 	source := "candidate/" + role
 	if strings.Contains(data, order) {
