@@ -14,8 +14,8 @@ import (
 )
 
 func joinFor(candidate string, components ...string) string {
-	return fmt.Sprintf(`{"kind":"join","group":"shop","candidate":%q,"incarnation":"1","components":["%s"]}`,
-		candidate, strings.Join(components, `","`))
+	return fmt.Sprintf(`{"kind":"join","group":"shop","candidate":%q,"incarnation":"1","components":[%s]}`,
+		candidate, `"`+strings.Join(components, `","`)+`"`)
 }
 
 // openWatch opens a stream of records until the test ends.
