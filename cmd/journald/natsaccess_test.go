@@ -176,6 +176,10 @@ func TestNATSReadsRecords(t *testing.T) {
 			require.NoError(t, err)
 			require.Contains(t, string(m.Data), fmt.Sprintf(`"c%d"`, i), "the order is kept")
 		}
+		unnamed, err := js.Conn().RequestWithContext(ctx, "$JS.API.CONSUMER.CREATE.LEADERSHIP", []byte( // as nats.py does
+			`{"config":{"ack_policy":"none","filter_subject":"leadership.shop.>","deliver_subject":"journald.inbox.token:team.x"}}`))
+		require.NoError(t, err)
+		require.Contains(t, string(unnamed.Data), `"num_pending"`)
 		name := consumer.CachedInfo().Name
 		require.ErrorIs(t, n.connect("root").DeleteConsumer(ctx, "LEADERSHIP", name), jetstream.ErrConsumerNotFound)
 

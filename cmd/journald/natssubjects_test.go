@@ -84,7 +84,7 @@ func ownEvent(subject, role string) *nats.Msg {
 		"join":     `"candidate":"ROLE","incarnation":"1","components":["web"]`,
 		"leave":    `"candidate":"ROLE","incarnation":"1","reason":"shutdown"`,
 		"health":   `"candidate":"ROLE","incarnation":"1","check":"disk","status":"fail","reason":"full","run":1`,
-		"watch":    `"target":"t","revision":1`,
+		"watch":    `"target":"t","revision":1,"entry":null`,
 		"transfer": order,
 		"reject":   `"sequence":1,` + order,
 		"exclude":  `"candidate":"x",` + order,

@@ -2,6 +2,7 @@ package natsgateway
 
 import (
 	"context"
+	"crypto/rand"
 	"encoding/json"
 	"fmt"
 	"slices"
@@ -38,7 +39,9 @@ func (g *Gateway) serveJetStream(ctx context.Context, r *request) *api.Problem {
 		switch {
 		case verb == streamInfoPrefix && len(rest) == 0:
 			return g.streamInfo(ctx, r)
-		case verb == createConsumerPrefix && len(rest) > 0:
+		case verb == createConsumerPrefix && len(rest) == 0:
+			return g.createConsumer(ctx, r, stream, consumerName(r.sender, rand.Text()))
+		case verb == createConsumerPrefix:
 			return g.createConsumer(ctx, r, stream, consumerName(r.sender, rest[0]))
 		case (verb == consumerInfoPrefix || verb == deleteConsumerPrefix) && len(rest) == 1:
 			return g.manageConsumer(ctx, r, verb, stream+"."+consumerName(r.sender, rest[0]))

@@ -74,6 +74,7 @@ func PermissionsOf(rules access.Rules, id *access.Identity) *Permissions {
 	for _, stream := range readableStreams() {
 		publish = append(publish,
 			streamInfoPrefix+stream,
+			createConsumerPrefix+stream,
 			createConsumerPrefix+stream+".>",
 			consumerInfoPrefix+stream+".*",
 			deleteConsumerPrefix+stream+".*")
