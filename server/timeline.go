@@ -2,7 +2,6 @@ package server
 
 import (
 	"cmp"
-	"context"
 	"maps"
 	"net/http"
 	"net/url"
@@ -25,21 +24,13 @@ func (s *Server) getTimeline(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	page, err := s.readTimeline(r.Context(), query)
+	ctx := r.Context()
+	q, err := s.parseTimelineQuery(query)
 	if err != nil {
 		return err
 	}
-	writeJSON(w, http.StatusOK, page)
-	return nil
-}
-
-func (s *Server) readTimeline(ctx context.Context, query url.Values) (*api.Timeline, error) {
-	q, err := s.parseTimelineQuery(query)
-	if err != nil {
-		return nil, err
-	}
 	if err := s.awaitCurrentView(ctx); err != nil {
-		return nil, err
+		return err
 	}
 	page := &api.Timeline{}
 	s.opts.Projector.Read(func(v *view.View) {
@@ -47,17 +38,18 @@ func (s *Server) readTimeline(ctx context.Context, query url.Values) (*api.Timel
 		page.Lanes, err = s.emptyLanes(v, q)
 	})
 	if err != nil {
-		return nil, err
+		return err
 	}
 	index, err := s.timelines.forRange(ctx, q.Range, s.now())
 	if err != nil {
-		return nil, err
+		return err
 	}
 	if extent := index.Extent(); !extent.Reaches(q.From) {
 		page.CompleteFrom, page.Indexing = extent.StartTime, !extent.IsFull
 	}
 	q.fill(page, index)
-	return page, nil
+	writeJSON(w, http.StatusOK, page)
+	return nil
 }
 
 // timelineQuery selects a part of the timeline.
