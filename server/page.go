@@ -3,75 +3,69 @@ package server
 import (
 	"bytes"
 	"embed"
-	"errors"
 	"fmt"
 	"html/template"
+	"io/fs"
+	"maps"
 	"net/http"
 	"path"
-
-	"github.com/leadership-journal/journald/internal/api"
+	"regexp"
+	"strconv"
+	"strings"
+	"time"
 )
 
 //go:embed assets
 var assets embed.FS
 
-// page is the web page at /. Without scripts it is a table of the leaders.
-// page.js replaces that table by pages that are made in the browser, and
-// refreshes them when the journal has new records.
-type page struct{ template *template.Template }
-
-func newPage() (*page, error) {
-	t, err := template.ParseFS(assets, "assets/page.html")
-	if err != nil {
-		return nil, fmt.Errorf("parse the template of the web page: %w", err)
-	}
-	return &page{t}, nil
+// page is the web page at /. Its scripts make the views in the browser, and
+// follow the journal. Without scripts it has the views as tables.
+type page struct {
+	template *template.Template
+	scripts  []string // preloaded, to save a round trip for each level of imports
 }
 
-// maxPageGroups limits the groups on the web page.
-const maxPageGroups = 200
-
-// pageData is the input of the template.
-type pageData struct {
-	Stale      string // reason for which the page may be out of date, or empty
-	Sequence   uint64
-	At         string         // requested time, if it is in the past
-	Groups     []api.GroupRow // those with remarks
-	Rows       []api.Row
-	Candidates []api.CandidateRow
-	Next       string // cursor of the next page; empty: this is the last one
+func newPage() (*page, error) {
+	// These would break a line, hide, or reverse other text.
+	controls := regexp.MustCompile(`[\p{Cc}\x{2028}-\x{202e}\x{2066}-\x{2069}]`)
+	escape := func(c string) string { return strings.Trim(strconv.QuoteToASCII(c), `"`) }
+	t, err := template.New("page.html").Funcs(template.FuncMap{
+		"text": func(s string) string { return controls.ReplaceAllStringFunc(s, escape) },
+		"time": func(t time.Time) string { return t.UTC().Format("2006-01-02 15:04:05Z") },
+	}).ParseFS(assets, "assets/*.html")
+	if err != nil {
+		return nil, fmt.Errorf("parse the templates of the web page: %w", err)
+	}
+	scripts, err := fs.Glob(assets, "assets/*.js")
+	if err != nil {
+		return nil, fmt.Errorf("list the scripts of the web page: %w", err)
+	}
+	return &page{t, scripts}, nil
 }
 
 // contentPolicy lets the page load only the server's own script, style and
 // image.
 const contentPolicy = "default-src 'none'; script-src 'self'; style-src 'self'; connect-src 'self'; img-src 'self'; " +
-	"base-uri 'none'; form-action 'none'; frame-ancestors 'none'"
+	"base-uri 'none'; form-action 'self'; frame-ancestors 'none'"
 
-// index serves GET /, the web page. It takes the cursor of an earlier page, and
-// the parameters of page.js, of which the table respects only at.
+// index serves GET /, the web page. A problem with the tables is a part of the
+// page, so that its scripts load and can wait for the end of an outage.
 func (s *Server) index(w http.ResponseWriter, r *http.Request) error {
 	query := r.URL.Query()
+	maps.DeleteFunc(query, func(_ string, values []string) bool { return values[0] == "" }) // from forms
 	after, err := parseGroupsPlace(query)
 	if err != nil {
 		return err
 	}
-	data := pageData{At: query.Get("at")}
+	data := pageData{Query: query, Scripts: s.page.scripts, Title: "Leaders"}
 	m, err := s.requestedView(r.Context(), query)
 	if err != nil {
-		problem, ok := errors.AsType[*problemError](err)
-		if !ok {
-			return err
-		}
-		data.Stale, data.At, m = problem.Detail, "", s.currentView()
+		data.Stale, m = toProblem(r.Context(), s.log, err).Detail, s.currentView()
+		query.Del("at")
 	}
-	groups, _ := s.listGroups(m, groupsScope{after: after, limit: maxPageGroups})
-	data.Sequence, data.Next = groups.Sequence, groups.Next
-	for _, g := range groups.Groups {
-		data.Rows = append(data.Rows, g.Components...)
-		data.Candidates = append(data.Candidates, g.Candidates...)
-		if len(g.Remarks()) > 0 {
-			data.Groups = append(data.Groups, g)
-		}
+	scope := groupsScope{group: query.Get("group"), component: query.Get("component"), after: after, limit: maxPageGroups}
+	if err := s.fillTables(r, m, scope, &data); err != nil {
+		data.Problem = toProblem(r.Context(), s.log, err).Detail
 	}
 	var b bytes.Buffer
 	if err := s.page.template.Execute(&b, &data); err != nil {

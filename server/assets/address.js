@@ -32,7 +32,25 @@ export function link(to) {
  * @param {string} group
  * @param {string} component
  */
-export const componentLink = (group, component) => link({ group, component, at: place().at });
+export const componentLink = (group, component) => {
+  const { at, from, to } = place();
+  return link({ group, component, at, from, to });
+};
 
 /** @param {number} record */
 export const recordLink = (record) => link({ record: String(record), at: place().at });
+
+/**
+ * Returns the address of this view at another moment, or now.
+ * @param {string} [at]
+ */
+export const momentLink = (at) => link({ ...place(), record: undefined, at });
+
+/**
+ * Shows another address without loading the page again.
+ * @param {string} address
+ */
+export function go(address) {
+  if (address !== location.pathname + location.search) history.pushState(null, "", address);
+  dispatchEvent(new PopStateEvent("popstate"));
+}

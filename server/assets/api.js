@@ -46,6 +46,7 @@
  * @property {number} epoch
  * @property {string} candidate
  * @property {string} session
+ * @property {string} [sender]
  * @property {string} [address]
  * @property {string} since
  * @property {string} [confirmedAt]
@@ -55,6 +56,7 @@
  */
 /** @typedef {{terms: Term[], next?: string}} History */
 /** @typedef {{name: string, detail?: string, until?: string}} Obstacle */
+/** @typedef {{candidate: string, obstacles?: Obstacle[]}} Chance */
 /**
  * @typedef {object} Component
  * @property {number} sequence
@@ -65,13 +67,17 @@
  * @property {boolean} [paused]
  * @property {Alert[]} [alerts]
  * @property {Alert[]} [groupAlerts]
- * @property {{candidate: string, obstacles?: Obstacle[]}[]} [chances]
+ * @property {Chance[]} [chances]
+ * @property {Candidate[]} [candidates]
+ * @property {Record<string, {entry?: {address: string}}>} [targets]
+ * @property {{name: string, kind: string, namespace?: string, object?: string, path?: string}[]} [targetSpecs]
  */
 /**
  * @typedef {object} Why
  * @property {{says: string, records?: number[]}[]} points
  * @property {{sequence: number, time: string, source: string, kind: string, says: string, matters: string}[]} chain
  */
+/** @typedef {{id?: string, source?: string, principal?: string, authorkey?: string, data?: Record<string, any>}} CloudEvent */
 /**
  * @typedef {object} JournalRecord
  * @property {number} sequence
@@ -80,7 +86,7 @@
  * @property {string} [kind]
  * @property {string} [verdict]
  * @property {string} [reason]
- * @property {Record<string, unknown>} [event]
+ * @property {CloudEvent} [event]
  * @property {string} [text]
  */
 /**
@@ -89,7 +95,8 @@
  * @property {string} candidate
  * @property {string} since
  * @property {boolean} [confirmed]
- * @property {string} [confirmedAt] missing if it was before the range
+ * @property {string} [confirmedAt] may be missing if it was before the range
+ * @property {number} [endedBy]
  * @property {string} [ended]
  * @property {string} [reason]
  */
@@ -98,17 +105,32 @@
  * @property {string} group
  * @property {string} component
  * @property {LaneTerm[]} terms
+ * @property {{name: string, spans: Span[], hasOlder?: boolean}[]} [targets]
+ * @property {boolean} [ledBefore]
  * @property {boolean} [hasOlder]
  * @property {boolean} [observed]
  * @property {string} [unobservedSince]
  */
-/** @typedef {{sequence: number, time: string, group: string, component?: string, kind: string, name?: string, reason?: string}} Mark */
+/** @typedef {{since: string, ended?: string, state: string, candidate?: string, address?: string}} Span */
+/**
+ * @typedef {object} Mark
+ * @property {string} time
+ * @property {string} group
+ * @property {string} [component]
+ * @property {string} kind
+ * @property {string} [name]
+ * @property {string} [candidate]
+ * @property {string} [reason]
+ * @property {number} [repeats]
+ */
 /** @typedef {{group: string, since: string, until: string}} Unobserved */
 /**
  * @typedef {object} Timeline
  * @property {Lane[]} lanes
  * @property {Mark[]} marks
- * @property {string} [marksUntil]
+ * @property {number} sequence
+ * @property {string} [completeFrom]
+ * @property {boolean} [indexing]
  * @property {Unobserved[]} [unobserved]
  * @property {string} [next]
  */
@@ -155,17 +177,39 @@ export async function get(path, parameters = {}, signal) {
 }
 
 /**
+ * Returns the answer to POST.
+ * @param {string} path
+ * @param {object} body
+ * @returns {Promise<any>}
+ */
+export async function post(path, body) {
+  const headers = { "Content-Type": "application/json", "X-Requested-With": "journald" };
+  const response = await fetch(path, { method: "POST", headers, body: JSON.stringify(body) });
+  if (!response.ok) throw await refusalOf(response);
+  return response.status === 204 ? undefined : response.json();
+}
+
+/**
+ * Returns the reason for which a request failed.
+ * @param {unknown} err
+ */
+export const reasonOf = (err) => (err instanceof Refusal ? err.message : "the server can't be reached");
+
+/** @param {string} group */
+export const groupPath = (group) => "/v1/groups/" + encodeURIComponent(group);
+
+/**
  * Returns the path of a component.
  * @param {string} group
  * @param {string} component
  */
 export const componentPath = (group, component) =>
-  `/v1/groups/${encodeURIComponent(group)}/components/${encodeURIComponent(component)}`;
+  `${groupPath(group)}/components/${encodeURIComponent(component)}`;
 
 /**
  * Reads all groups, or one. A group that continues on the next page of the
  * answer is one group here.
- * @param {{at?: string, group?: string}} scope
+ * @param {{at?: string, group?: string, component?: string}} scope
  * @param {AbortSignal} signal
  * @param {(groups: Map<string, Group>) => void} [onPage] gets what is read so far, after each page but the last
  */

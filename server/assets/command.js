@@ -1,16 +1,19 @@
 // @ts-check
 // Commands that show the same as the page.
-import { place } from "./address.js";
 import { h } from "./dom.js";
 
 /**
- * Returns the command with a button to copy it.
- * @param {...string} words
+ * Returns a command with a button to copy it.
+ * @param {string[]} words the command and its arguments
+ * @param {Record<string, string | boolean | undefined>} [flags]
  */
-export function command(...words) {
-  const { at, record } = place();
-  const text = ["journald", ...words, ...(at && !record ? ["--at", at] : [])].map(quote).join(" ");
-  return h("p", { class: "command" }, h("code", {}, text), " ", h("button", { type: "button", "data-copy": text }, "Copy as command"));
+export function command([verb, ...operands], flags = {}) {
+  const server = location.origin !== "http://127.0.0.1:8086" && location.origin;
+  const options = Object.entries(/** @type {typeof flags} */ ({ ...flags, server }))
+    .flatMap(([flag, value]) => (!value ? [] : value === true ? ["--" + flag] : ["--" + flag, value]));
+  const rest = operands.some((word) => word.startsWith("-")) ? [...options, "--", ...operands] : [...operands, ...options];
+  const text = ["journald", verb, ...rest].map(quote).join(" ");
+  return h("p", { class: "command" }, h("code", {}, text), h("button", { type: "button", "data-copy": text }, "Copy as command"));
 }
 
 /**

@@ -1,118 +1,212 @@
 // @ts-check
 // The page of a component: its leader, the possible successors, and the reasons.
+import { link, momentLink, place, recordLink } from "./address.js";
 import { componentPath, get } from "./api.js";
-import { link, place, recordLink } from "./address.js";
-import { h, name } from "./dom.js";
-import { findingsOf, observedTarget, stateOf } from "./findings.js";
-import { age, duration, exact, moment } from "./time.js";
-import { stateWord } from "./overview.js";
+import { approvalsCard, readApprovals } from "./approvals.js";
 import { command } from "./command.js";
-import { timelineSection } from "./timeline.js";
+import { card, fact, h, name, table, update } from "./dom.js";
+import { eventsTable, timeLink } from "./events.js";
+import { badge, findingItem, findingsOf, groupFindings, observedTarget, obstacleText, stateOf } from "./findings.js";
+import { mayOrder } from "./identity.js";
+import { isPassedRun, isRoutineRun, subjectOf } from "./live.js";
+import { candidateOrders, orderButton, pauseButton } from "./order-dialog.js";
+import { age, duration, exact } from "./time.js";
+import { Timeline, timelineSlot } from "./timeline.js";
 
 /** @typedef {import("./api.js").Component} Component */
 /** @typedef {import("./api.js").Row} Row */
 /** @typedef {import("./api.js").Why} Why */
 /** @typedef {import("./api.js").History} History */
+/** @typedef {import("./api.js").JournalRecord} JournalRecord */
 
-const historyLength = 50;
+const historyLength = 20;
+const eventsLength = 30;
 
-/**
- * Reads what the page shows.
- * @param {string} group
- * @param {string} component
- * @param {string | undefined} at
- * @param {AbortSignal} signal
- */
-export async function readComponent(group, component, at, signal) {
-  const path = componentPath(group, component);
-  const [list, details, why, history] = await Promise.all([
-    get("/v1/groups", { group, component, at }, signal),
-    get(path, { at }, signal),
-    get(path + "/why", { at }, signal),
-    get(path + "/history", { at, limit: historyLength }, signal),
-  ]);
-  return {
-    row: /** @type {Row} */ (list.groups[0].components[0]), details: /** @type {Component} */ (details),
-    why: /** @type {Why} */ (why), history: /** @type {History} */ (history),
-    sequence: /** @type {number} */ (list.sequence), asOf: /** @type {string | undefined} */ (list.asOf),
-  };
+export class ComponentView {
+  /** @type {JournalRecord[]} the newest first */
+  events = [];
+  eventsNote = "";
+  /** @type {string | undefined} */
+  at;
+  /** @type {import("./api.js").Candidate[] | undefined} */
+  candidates;
+  mayTransfer = false;
+  mayOrderGroup = false;
+
+  /**
+   * @param {import("./page.js").Host} host
+   * @param {string} group
+   * @param {string} component
+   */
+  constructor(host, group, component) {
+    this.host = host;
+    this.scope = { group, component };
+    this.title = `${group}/${component}`;
+    this.timeline = new Timeline(host, this.scope);
+  }
+
+  /** @param {JournalRecord} record */
+  note(record) {
+    const { group, component } = subjectOf(record);
+    if (group !== this.scope.group || (component && component !== this.scope.component)) return false;
+    if (isRoutineRun(record, this.candidates)) return false;
+    if (!this.at && !isPassedRun(record)) this.addEvents([record]);
+    return this.timeline.note(record) || !this.at;
+  }
+
+  /** @param {JournalRecord[]} records */
+  addEvents(records) {
+    const all = new Map([...this.events, ...records].map((r) => [r.sequence, r]));
+    this.events = [...all.values()].sort((a, b) => b.sequence - a.sequence).slice(0, eventsLength);
+  }
+
+  /** @param {boolean} all */
+  async read(all) {
+    const { signal } = this.host;
+    const { group, component } = this.scope;
+    const { at } = place();
+    if (at !== this.at) this.events = [];
+    all ||= at !== this.at;
+    this.at = at;
+    const path = componentPath(group, component);
+    // The first request restores a past view, and the others find it cached.
+    const details = await get(path, { at }, signal);
+    const [list, why, history, approvals] = await Promise.all([
+      get("/v1/groups", { group, component, at }, signal),
+      get(path + "/why", { at }, signal),
+      get(path + "/history", { at, limit: historyLength }, signal),
+      readApprovals(group, signal),
+      all && this.readRights(),
+    ]);
+    this.candidates = details.candidates;
+    const render = () => this.render(list.groups[0], details, why, history, approvals);
+    render();
+    await Promise.all([this.timeline.read(all), all && this.readEvents(history)]);
+    if (all || at) render();
+    return details.sequence;
+  }
+
+  async readRights() {
+    [this.mayTransfer, this.mayOrderGroup] = await Promise.all(
+      [this.scope, { group: this.scope.group }].map((scope) => !this.at && mayOrder(scope, this.host.signal)));
+  }
+
+  /**
+   * Reads the events of the last two terms. The API lists events forward only.
+   * @param {History} history
+   */
+  async readEvents({ terms }) {
+    const from = "seq:" + (terms[1]?.epoch ?? 1);
+    const page = await get("/v1/events", { ...this.scope, from, to: this.at, limit: 1000 }, this.host.signal);
+    this.addEvents(page.records);
+    this.eventsNote = page.next ? `Stored events after record ${page.records.at(-1).sequence} are left out. The command lists all.` : "";
+  }
+
+  /**
+   * @param {import("./api.js").Group} group
+   * @param {Component} details
+   * @param {Why} why
+   * @param {History} history
+   * @param {import("./approvals.js").Approval[]} approvals
+   */
+  render(group, details, why, history, approvals) {
+    const { at, title } = this;
+    const [row] = group.components;
+    const findings = [...findingsOf(row), ...groupFindings({ ...group, alerts: details.groupAlerts })];
+    update(this.host.root,
+      h("p", { class: "crumbs" }, h("a", { href: link({ at }) }, "All groups"), " › ", h("a", { href: link({ group: row.group, at }) }, row.group)),
+      h("div", { class: "title" }, h("h1", {}, row.component),
+        this.mayTransfer && orderButton({ kind: "transfer", ...this.scope, chances: details.chances?.filter((c) => c.candidate !== row.candidate) }),
+        this.mayOrderGroup && pauseButton(row.group, group.paused)),
+      facts(row, history),
+      findings.length > 0 && h("ul", { class: "findings", "data-key": "findings" }, findings.map((f) => findingItem(f))),
+      approvalsCard(approvals.filter((one) => (one.component ?? row.component) === row.component)),
+      timelineSlot(),
+      h("div", { class: "columns", "data-key": "columns" },
+        card("Why", explanation(why), at && nextChange(this.timeline.termsOf(title), details.sequence), command(["why", title], { at })),
+        h("div", {},
+          card("Who could take over", this.successors(details), command(["describe", title], { at })),
+          card("Where it is shown", targetsTable(row, details)),
+          card("History", historyTable(history), command(["history", title], { at })))),
+      card("Events", this.events.length > 0 && eventsTable(this.events), this.eventsNote && h("p", { class: "wait" }, this.eventsNote),
+        command(["get", "events", title], { to: at, watch: !at })));
+    this.timeline.mount();
+  }
+
+  /** @param {Component} details */
+  successors({ chances, candidates }) {
+    if (!chances?.length) return h("p", { class: "faint" }, "No candidate has joined.");
+    return table(["Candidate", "Obstacles", ...(this.mayOrderGroup ? ["Orders"] : [])], chances.map(({ candidate, obstacles }) => {
+      const known = candidates?.find((k) => k.name === candidate);
+      return [candidate, name(candidate),
+        obstacles?.length ? obstacles.map((o) => h("div", {}, name(obstacleText(o)))) : h("span", { class: "good" }, "✓ none: it can take over"),
+        known && candidateOrders(known)];
+    }));
+  }
 }
 
-/** @param {Awaited<ReturnType<typeof readComponent>>} data */
-export function renderComponent({ row, details, why, history }) {
-  const { at } = place();
-  const full = `${row.group}/${row.component}`;
-  const observed = observedTarget(row);
-  const leader = row.candidate || observed?.leader?.candidate || observed?.leader?.address;
-  const findings = findingsOf(row);
-  return [
-    h("p", {}, h("a", { href: link({ at }) }, "All groups"), " › ", h("a", { href: link({ group: row.group, at }) }, name(row.group))),
-    h("h2", { class: "title" }, name(row.component)),
-    h("dl", { class: "facts" },
-      fact("State", stateWord(stateOf(row))),
-      fact("Leader", leader ? name(leader) : "none"),
-      fact("Since", row.since ? h("span", {}, exact(Date.parse(row.since)), " (", age(row.since), ")") : "–"),
-      fact("Clients are shown", row.leader?.address ? name(row.leader.address) : "nothing"),
-      fact("Epoch", row.epoch ? h("a", { href: recordLink(row.epoch) }, row.epoch) : "–"),
-      fact("Targets", row.targets?.length ? h("ul", {}, row.targets.map((t) => h("li", {}, name(t.name), ": ", t.state, t.error && h("small", {}, " ", name(t.error))))) : "none besides journald's own")),
-    findings.length > 0 && h("ul", { class: "findings" }, findings.map((f) => h("li", { class: f.bad ? "bad" : "wait" },
-      h("span", { class: "sign", "aria-hidden": true }, f.bad ? "✕" : "!"),
-      h("div", {}, h("b", {}, f.what), f.since && h("small", {}, " for ", age(f.since)), f.detail && h("p", {}, name(f.detail)))))),
-    h("h3", {}, "Why"),
-    h("ul", { class: "points" }, why.points.map((point) => h("li", {}, name(point.says)))),
-    why.chain.length > 0 && h("table", {},
-      head("Record", "Time", "What happened", "What it changed"),
-      h("tbody", {}, why.chain.map((one) => h("tr", {},
-        h("th", { scope: "row" }, h("a", { href: recordLink(one.sequence) }, one.sequence)),
-        h("td", { "data-label": "Time" }, momentLink(one.time)),
-        h("td", { "data-label": "What happened" }, name(one.says)),
-        h("td", { "data-label": "What it changed" }, name(one.matters)))))),
-    command("why", full),
-    timelineSection(row.group, row.component),
-    h("h3", {}, "Who could take over"),
-    details.chances?.length
-      ? h("table", {}, head("Candidate", "What keeps it from leading"), h("tbody", {}, details.chances.map((one) => h("tr", { "data-key": one.candidate },
-        h("th", { scope: "row" }, name(one.candidate)),
-        h("td", { "data-label": "What keeps it from leading" }, one.obstacles?.length
-          ? h("ul", {}, one.obstacles.map((o) => h("li", {}, obstacle(o))))
-          : h("span", { class: "good" }, "✓ nothing: it can take over"))))))
-      : h("p", {}, "No candidate has joined."),
-    h("h3", {}, "History"),
-    historyTable(history),
-    command("history", full),
-  ];
+/**
+ * @param {Row} row
+ * @param {History} history
+ */
+function facts(row, { terms }) {
+  const observed = observedTarget(row)?.leader;
+  const previous = terms.find((term) => term.ended);
+  const since = row.since ?? previous?.ended;
+  return h("dl", { class: "facts card" },
+    fact("Leader", h("b", {}, name(row.candidate || observed?.candidate || observed?.address || "none")), " ", badge(stateOf(row)),
+      row.epoch && h("small", {}, "epoch ", h("a", { href: recordLink(row.epoch) }, row.epoch))),
+    since && fact("For", age(since), h("small", {}, "since ", exact(Date.parse(since)))),
+    previous && fact("Before", name(previous.candidate), h("small", { class: "clipped" }, "ended: ", name(previous.reason ?? ""))),
+    fact("Clients are shown", name(row.leader?.address ?? observed?.address ?? "nothing")));
+}
+
+/** @param {Why} why */
+const explanation = ({ points, chain }) => [
+  ...points.map((point) => h("p", {}, name(point.says))),
+  h("ol", { class: "chain" }, chain.map((one) => h("li", { "data-key": one.sequence },
+    h("small", {}, timeLink(one.time, one.sequence), " · ", h("a", { href: recordLink(one.sequence) }, "record ", one.sequence), " · ", name(one.matters)),
+    h("div", {}, name(one.says))))),
+];
+
+/**
+ * Returns the first change of the leader after a record, with a link to it.
+ * @param {import("./api.js").LaneTerm[]} terms the oldest first
+ * @param {number} sequence
+ */
+function nextChange(terms, sequence) {
+  const current = terms.find((t) => t.epoch <= sequence && (t.endedBy ?? 0) > sequence);
+  const next = terms.find((t) => t.epoch > sequence && (current || t !== terms[0]));
+  return (current || next) && h("p", { class: "later" }, h("b", {}, "Later: "),
+    current?.ended && [`this term ended on ${exact(Date.parse(current.ended))} (`, name(current.reason ?? ""), "). "],
+    next && [name(next.candidate), " took over. "],
+    h("a", { href: momentLink("seq:" + (next?.epoch ?? current?.endedBy)) }, "Show why"));
+}
+
+/**
+ * @param {Row} row
+ * @param {Component} details
+ */
+function targetsTable(row, { targetSpecs, targets }) {
+  if (!targetSpecs?.length) return h("p", { class: "faint" }, "Only in journald's API and its key-value bucket.");
+  return table(["Target", "State", "Shows"], targetSpecs.map((spec) => {
+    const known = row.targets?.find((t) => t.name === spec.name);
+    const object = [spec.namespace, spec.object, spec.path].filter(Boolean).join("/");
+    return [spec.name, [name(spec.name), h("small", { class: "line" }, name(`${spec.kind} ${object}`))], badge(known?.state ?? "unknown"),
+      [name(targets?.[spec.name]?.entry?.address ?? "nothing"), known?.error && h("small", { class: "line" }, name(known.error))]];
+  }));
 }
 
 /** @param {History} history */
 function historyTable({ terms, next }) {
-  if (!terms.length) return h("p", {}, "There was no leader yet.");
-  return h("div", {},
-    h("table", {}, head("Leader", "From", "Led for", "End", "Address"), h("tbody", {}, terms.map((term) => h("tr", { "data-key": String(term.epoch) },
-      h("th", { scope: "row" }, name(term.candidate)),
-      h("td", { "data-label": "From" }, momentLink(term.since), h("small", {}, " record ", h("a", { href: recordLink(term.epoch) }, term.epoch))),
-      h("td", { "data-label": "Led for" }, duration((term.ended ? Date.parse(term.ended) : moment()) - Date.parse(term.since))),
-      h("td", { "data-label": "End" }, term.ended ? [name(term.reason ?? ""), term.endedBy ? h("small", {}, " record ", h("a", { href: recordLink(term.endedBy) }, term.endedBy)) : null] : "still leads"),
-      h("td", { "data-label": "Address" }, term.address ? name(term.address) : "not confirmed"))))),
-    next && h("p", {}, `The newest ${terms.length} terms. The command shows all.`));
+  if (!terms.length) return h("p", { class: "faint" }, "There was no leader yet.");
+  return [
+    table(["Leader", "From", "For", "End"], terms.map((term) => [
+      term.epoch, [name(term.candidate), h("small", { class: "line" }, name(term.address ?? "not confirmed"))],
+      [timeLink(term.since, term.epoch), term.sender && h("small", { class: "line" }, name(term.sender))],
+      term.ended ? duration(Date.parse(term.ended) - Date.parse(term.since)) : age(term.since),
+      term.endedBy ? h("a", { href: recordLink(term.endedBy) }, name(term.reason || "ended")) : "still leads",
+    ])),
+    next && h("p", {}, h("a", { href: momentLink("seq:" + (terms[terms.length - 1].epoch - 1)) }, "Go back to older terms")),
+  ];
 }
-
-/** @param {import("./api.js").Obstacle} o */
-function obstacle(o) {
-  const until = o.until ? " until " + exact(Date.parse(o.until)) : "";
-  return h("span", {}, h("b", {}, o.name.replaceAll("-", " ")), until, o.detail && ": ", o.detail && name(o.detail));
-}
-
-/**
- * Returns a link to the whole page at a time.
- * @param {string} time
- */
-const momentLink = (time) => h("a", { href: link({ ...place(), at: time }), title: "Show everything at " + time }, exact(Date.parse(time)));
-
-/** @param {...string} names */
-const head = (...names) => h("thead", {}, h("tr", {}, names.map((text) => h("th", { scope: "col" }, text))));
-
-/**
- * @param {string} title
- * @param {import("./dom.js").Child} value
- */
-const fact = (title, value) => h("div", {}, h("dt", {}, title), h("dd", {}, value));

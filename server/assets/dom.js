@@ -37,7 +37,57 @@ export function h(tag, attributes = {}, ...children) {
  * not change the text around it.
  * @param {string} text
  */
-export const name = (text) => h("bdi", {}, text);
+export const name = (text) => h("bdi", {}, printable(text));
+
+/**
+ * Escapes the characters that would break a line, hide, or reverse other text.
+ * @param {string} text
+ */
+export const printable = (text) => text.replace(/[\p{Cc}\u2028-\u202e\u2066-\u2069]/gu,
+  (c) => ({ "\n": "\\n", "\r": "\\r", "\t": "\\t" })[c] ?? "\\u" + c.charCodeAt(0).toString(16).padStart(4, "0"));
+
+/** @param {string} id */
+export const byId = (id) => /** @type {HTMLElement} */ (document.getElementById(id));
+
+/** @param {string[]} columns */
+export const tableHead = (columns) => h("thead", {}, h("tr", {}, columns.map((text) => h("th", { scope: "col" }, text))));
+
+/**
+ * Returns a row whose first cell is its header. The others carry the name of
+ * their column, for narrow screens.
+ * @param {string[]} columns
+ * @param {string | number} key
+ * @param {(Child | Child[])[]} cells
+ */
+export const tableRow = (columns, key, [first, ...others]) => h("tr", { "data-key": key },
+  h("th", { scope: "row" }, first), columns.slice(1).map((label, i) => h("td", { "data-label": label }, others[i])));
+
+/**
+ * @param {string[]} columns
+ * @param {[key: string | number, ...cells: (Child | Child[])[]][]} rows
+ */
+export const table = (columns, rows) =>
+  h("table", {}, tableHead(columns), h("tbody", {}, rows.map(([key, ...cells]) => tableRow(columns, key, cells))));
+
+/**
+ * @param {string} title
+ * @param {...(Child | Child[])} content
+ */
+export const card = (title, ...content) =>
+  h("section", { class: "card", "data-key": title, "aria-label": title }, h("h2", {}, title), ...content);
+
+/**
+ * Returns an item of a description list.
+ * @param {string} title
+ * @param {...(Child | Child[])} value
+ */
+export const fact = (title, ...value) => h("div", {}, h("dt", {}, title), h("dd", {}, ...value));
+
+/**
+ * @param {number} n
+ * @param {string} noun
+ */
+export const plural = (n, noun) => `${n.toLocaleString("en")} ${noun}${n === 1 ? "" : "s"}`;
 
 /**
  * Gives an element new children. Those that stay are changed in place, so that
@@ -98,11 +148,12 @@ function change(node, want) {
     if (node.nodeValue !== want.nodeValue) node.nodeValue = want.nodeValue;
     return;
   }
+  if (node.hasAttribute("data-own")) return; // a script draws its content
   for (const { name } of [...node.attributes]) {
     if (!want.hasAttribute(name)) node.removeAttribute(name);
   }
   for (const { name, value } of want.attributes) {
     if (node.getAttribute(name) !== value) node.setAttribute(name, value);
   }
-  if (!node.hasAttribute("data-own")) changeChildren(node, want); // else a script draws its content
+  changeChildren(node, want);
 }

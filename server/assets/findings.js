@@ -1,5 +1,7 @@
 // @ts-check
 // States, and the facts that need a look.
+import { h, name } from "./dom.js";
+import { age, exact } from "./time.js";
 
 /** @typedef {import("./api.js").Row} Row */
 /** @typedef {import("./api.js").Group} Group */
@@ -27,6 +29,13 @@ export function stateOf(row) {
 export const states = {
   confirmed: { sign: "●", tone: "good" },
   observed: { sign: "●", tone: "good" },
+  "in-sync": { sign: "✓", tone: "good" },
+  pass: { sign: "✓", tone: "good" },
+  applied: { sign: "✓", tone: "good" },
+  fail: { sign: "✕", tone: "bad" },
+  failing: { sign: "✕", tone: "bad" },
+  drifted: { sign: "✕", tone: "bad" },
+  invalid: { sign: "✕", tone: "bad" },
   granted: { sign: "◐", tone: "wait" },
   withdrawn: { sign: "◐", tone: "wait" },
   unknown: { sign: "?", tone: "wait" },
@@ -88,7 +97,7 @@ export function groupFindings(group) {
   /** @type {Finding[]} */
   const all = (group.alerts ?? []).map((a) => ({ bad: true, what: a.name, detail: a.reason, since: a.since }));
   if (group.paused) {
-    const until = group.pausedTill ? "until " + group.pausedTill : "until somebody resumes it";
+    const until = group.pausedTill ? "until " + exact(Date.parse(group.pausedTill)) : "until somebody resumes it";
     all.push({ bad: false, what: "Paused", detail: `no elections and yields ${until}` });
   }
   return all;
@@ -99,14 +108,36 @@ export function groupFindings(group) {
  * @param {Candidate} k
  */
 export function candidateRemarks(k) {
-  const until = (/** @type {string | undefined} */ at) => (at ? " until " + at : "");
+  const until = (/** @type {string | undefined} */ at) => (at ? " until " + exact(Date.parse(at)) : "");
   return [
     !k.joined && "not joined",
     k.excluded && "excluded" + until(k.excludedUntil),
     k.heldDown && "held down" + until(k.heldDownUntil),
-    k.silentSince && "silent since " + k.silentSince,
+    k.silentSince && "silent since " + exact(Date.parse(k.silentSince)),
     k.yields?.length && "told to yield " + k.yields.join(", "),
     k.stopping?.length && "has not reported that it stopped " + k.stopping.join(", "),
     k.failures && `${k.check} failed ${k.failures}×: ${k.reason}`,
   ].filter((text) => typeof text === "string");
+}
+
+/** @param {string} state of a component, a target, a candidate or a record */
+export function badge(state) {
+  const { sign, tone } = states[state] ?? { sign: "◐", tone: "wait" };
+  return h("span", { class: "badge " + tone }, h("span", { "aria-hidden": true }, sign + " "), state);
+}
+
+/**
+ * @param {Finding} finding
+ * @param {HTMLElement} [subject] a link to its component or group
+ */
+export const findingItem = (finding, subject) =>
+  h("li", { "data-key": `${subject?.textContent} ${finding.what}`, class: finding.bad ? "bad" : "wait" },
+    h("span", { class: "sign", "aria-hidden": true }, finding.bad ? "✕" : "!"),
+    h("div", {}, h("b", {}, finding.what), " ", subject, finding.since && h("small", {}, " for ", age(finding.since)),
+      finding.detail && h("p", {}, name(finding.detail))));
+
+/** @param {import("./api.js").Obstacle} o */
+export function obstacleText(o) {
+  const title = { fail: "unhealthy", unknown: "health unknown", leads: "leads already" }[o.name] ?? o.name.replaceAll("-", " ");
+  return title + (o.until ? " until " + exact(Date.parse(o.until)) : "") + (o.detail ? ": " + o.detail : "");
 }

@@ -1,63 +1,88 @@
 // @ts-check
 // Follows the journal, and knows since when it can't.
-import { Refusal, refusalOf } from "./api.js";
+import { reasonOf, Refusal, refusalOf } from "./api.js";
 
 /** @typedef {import("./api.js").JournalRecord} JournalRecord */
 /**
- * An outage is a time in which the page can't be up to date. The server answers
- * during it if isBehind is set: it has lost the journal.
- * @typedef {{since: Date, why: string, isBehind: boolean}} Outage
+ * An outage is a time in which the page can't be up to date.
+ * @typedef {{since: number, title: string, why: string}} Outage
  */
 
 const firstPause = 300;
 const longestPause = 3000;
 const silenceLimit = 40_000; // the server sends something every 15 s
+const probeTimeout = 5000;
+
+/** @param {number} length milliseconds */
+export const sleep = (length) => new Promise((resolve) => setTimeout(resolve, length));
 
 /**
- * Passes each new record to onRecord, as long as the page is open. onState gets
- * the outage when one begins or has another reason, and null once the journal
- * can be followed again.
+ * Returns the outage that a failed request shows.
+ * @param {unknown} err
+ * @returns {Outage}
+ */
+export function outageOf(err, since = Date.now()) {
+  const status = err instanceof Refusal && err.code ? err.status : 0; // a proxy sends no code
+  const title = { 0: "No connection", 401: "Signed out", 503: "Behind" }[status] ?? "No updates";
+  return { since, title, why: reasonOf(err) };
+}
+
+/**
+ * Passes each new record to onRecord until signal ends, and reconnects. onState
+ * gets each failure, and null with each new connection.
+ * @param {Record<string, string>} query of /v1/watch
+ * @param {AbortSignal} signal
  * @param {(record: JournalRecord) => void} onRecord
+ * @param {(outage: Outage | null) => void} [onState]
+ */
+export async function follow(query, signal, onRecord, onState) {
+  for (let pause = firstPause; !signal.aborted; pause = Math.min(2 * pause, longestPause)) {
+    const err = await watch(query, signal, onRecord, () => {
+      pause = firstPause;
+      onState?.(null);
+    }).catch((reason) => reason);
+    if (!signal.aborted) onState?.(outageOf(err));
+    await sleep(pause);
+  }
+}
+
+/**
+ * Asks the instance regularly whether it is ready. The stream of an instance
+ * that hangs or lags looks like that of a quiet journal.
+ * @param {AbortSignal} signal
  * @param {(outage: Outage | null) => void} onState
  */
-export async function follow(onRecord, onState) {
-  let heardAt = new Date();
-  let pause = firstPause;
-  for (;;) {
-    let why = "the connection has ended";
-    let isBehind = false;
+export async function probe(signal, onState) {
+  while (!signal.aborted) {
+    const since = Date.now();
     try {
-      await watch(onRecord, () => {
-        heardAt = new Date();
-        pause = firstPause;
-        onState(null);
-      });
+      const response = await fetch("/readyz", { signal: AbortSignal.timeout(probeTimeout), cache: "no-store" });
+      const isBehind = (await response.text()).startsWith("not ready");
+      onState(isBehind ? { since, title: "Behind", why: "this instance is not ready, and may lack records" } : null);
     } catch (err) {
-      if (err instanceof Refusal) {
-        why = err.message;
-        isBehind = err.code !== "";
-      } else {
-        why = "the server can't be reached";
-      }
+      onState(outageOf(err, since));
     }
-    onState({ since: heardAt, why, isBehind });
-    await new Promise((resolve) => setTimeout(resolve, pause));
-    pause = Math.min(2 * pause, longestPause);
+    await sleep(longestPause);
   }
 }
 
 /**
  * Reads one stream until it ends or is silent.
+ * @param {Record<string, string>} query
+ * @param {AbortSignal} signal
  * @param {(record: JournalRecord) => void} onRecord
- * @param {() => void} onHeard
+ * @param {() => void} onOpen
  */
-async function watch(onRecord, onHeard) {
+async function watch(query, signal, onRecord, onOpen) {
   const silence = new AbortController();
-  const giveUp = () => silence.abort(new Error("the server has been silent"));
+  const giveUp = () => silence.abort();
   let timer = setTimeout(giveUp, silenceLimit);
   try {
-    const response = await fetch("/v1/watch", { signal: silence.signal });
+    const response = await fetch("/v1/watch?" + new URLSearchParams(query), {
+      signal: AbortSignal.any([signal, silence.signal]), cache: "no-store",
+    });
     if (!response.ok || !response.body) throw await refusalOf(response);
+    onOpen();
     const reader = response.body.pipeThrough(new TextDecoderStream()).getReader();
     let rest = "";
     for (;;) {
@@ -68,11 +93,10 @@ async function watch(onRecord, onHeard) {
       const events = (rest + value).split("\n\n");
       rest = events.pop() ?? "";
       for (const event of events) readEvent(event, onRecord);
-      onHeard();
     }
   } finally {
     clearTimeout(timer);
-    silence.abort();
+    giveUp();
   }
 }
 
@@ -92,10 +116,50 @@ function readEvent(event, onRecord) {
 }
 
 /**
- * Returns the group of a record, or "" if it is about journald itself.
+ * Returns the group and the component of a record. Missing ones are empty.
  * @param {JournalRecord} record
  */
-export function groupOf(record) {
-  const group = record.subject.split(".")[1] ?? "_";
-  return group === "_" ? "" : decodeURIComponent(group);
+export function subjectOf(record) {
+  const [, group = "", component = ""] = record.subject.split(".") // any text, in an invalid record
+    .map((token) => (token === "_" ? "" : token.replace(/%[0-7][0-9A-F]/g, decodeURIComponent)));
+  return { group, component };
+}
+
+/** @param {JournalRecord} record */
+export const isPassedRun = (record) => record.kind === "health" && record.event?.data?.status === "pass";
+
+/**
+ * Reports whether a record is a passed run of a candidate that was healthy.
+ * @param {JournalRecord} record
+ * @param {import("./api.js").Candidate[]} [candidates]
+ */
+export const isRoutineRun = (record, candidates = []) => isPassedRun(record) &&
+  candidates.some((k) => k.name === record.event?.data?.candidate && k.health === "pass" && !k.failures);
+
+const manyChanges = 10; // beyond that, one request for all is faster
+
+/** The parts of the state that must be read again. */
+export class Changes {
+  /** @type {Map<string, {group: string, component?: string}> | undefined} undefined: all */
+  #scopes;
+
+  /**
+   * @param {string} group
+   * @param {string} [component]
+   */
+  add(group, component = "") {
+    this.#scopes?.set(`${group}/${component}`, { group, component });
+    if (this.#scopes && this.#scopes.size > manyChanges) this.addAll();
+  }
+
+  addAll() {
+    this.#scopes = undefined;
+  }
+
+  /** Returns the changed parts and forgets them. Undefined means all. */
+  take() {
+    const taken = this.#scopes && [...this.#scopes.values()];
+    this.#scopes = new Map();
+    return taken;
+  }
 }

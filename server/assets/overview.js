@@ -1,135 +1,203 @@
 // @ts-check
 // The overview: what needs a look, then the groups.
-import { componentLink, link, place } from "./address.js";
-import { h, name } from "./dom.js";
-import { candidateRemarks, findingsOf, groupFindings, isLeaderless, observedTarget, stateOf, states } from "./findings.js";
-import { age } from "./time.js";
+import { link, place } from "./address.js";
+import { readGroups, Refusal } from "./api.js";
+import { approvalsCard, readApprovals } from "./approvals.js";
+import { Blocks } from "./blocks.js";
 import { command } from "./command.js";
+import { h, name, plural, table, tableHead, tableRow, update } from "./dom.js";
+import { badge, candidateRemarks, findingItem, findingsOf, groupFindings, isLeaderless, observedTarget, stateOf } from "./findings.js";
+import { mayOrder } from "./identity.js";
+import { Changes, isRoutineRun, subjectOf } from "./live.js";
+import { candidateOrders, pauseButton } from "./order-dialog.js";
+import { matcher } from "./search.js";
+import { age } from "./time.js";
 
 /** @typedef {import("./api.js").Group} Group */
 /** @typedef {import("./api.js").Row} Row */
-/** @typedef {import("./findings.js").Finding} Finding */
+/** @typedef {{group: Group, rows: Row[], candidates: import("./api.js").Candidate[]}} Match */
 
-const firstRows = 100; // of a group; the others follow on demand
-const manyRows = 60; // a page with more begins with closed groups
+const manyRows = 10_000; // a page with more begins with closed groups
+const largeGroup = 200; // its changed components are read one by one
+const columns = ["Component", "State", "Leader", "For", "Clients are shown"];
 
-/** State of the overview that is not in the address. */
+/** @type {Record<string, (row: Row) => boolean>} */
+const filters = {
+  look: (row) => findingsOf(row).length > 0,
+  leaderless: isLeaderless,
+  unknown: (row) => Boolean(row.unobservedSince),
+};
+
 export class Overview {
-  /** @type {Map<string, boolean>} groups that somebody has opened or closed */
+  only = place().group;
+  title = this.only ?? "Leaders";
+  /** @type {Map<string, Group> | undefined} */
+  groups;
+  /** @type {import("./approvals.js").Approval[]} */
+  approvals = [];
+  /** @type {Map<string, boolean>} sections that the user has opened or closed */
   opened = new Map();
-  /** @type {Map<string, boolean>} groups that are open on the page */
-  isOpen = new Map();
-  /** @type {Map<string, number>} number of rows by list */
+  /** @type {Map<string, number>} number of items by list */
   limits = new Map();
+  changes = new Changes();
+  blocks = new Blocks();
+  isComplete = false;
+  mayOrder = false;
 
-  /**
-   * Reports whether somebody has opened or closed a group.
-   * @param {string} group
-   * @param {boolean} open
-   */
-  toggled(group, open) {
-    if (this.isOpen.get(group) === open) return false;
-    this.opened.set(group, open);
+  /** @param {import("./page.js").Host} host */
+  constructor(host) {
+    this.host = host;
+    host.root.addEventListener("click", (e) => {
+      const control = /** @type {Element} */ (e.target).closest("summary, [data-more]");
+      if (!(control instanceof HTMLElement)) return;
+      e.preventDefault();
+      const { more, limit, section = "" } = control.dataset;
+      if (more) this.limits.set(more, 5 * Number(limit));
+      else this.opened.set(section, !control.closest("details")?.open);
+      this.render();
+    }, { signal: host.signal });
+  }
+
+  /** @param {import("./api.js").JournalRecord} record */
+  note(record) {
+    const { group, component } = subjectOf(record);
+    if (!group || place().at || (this.only ?? group) !== group) return false;
+    const known = this.groups?.get(group);
+    if (isRoutineRun(record, known?.candidates)) return false;
+    if (known) this.changes.add(group, known.components.length > largeGroup ? component : "");
+    else this.changes.addAll();
     return true;
   }
 
-  /** @param {string} list */
-  showMore(list) {
-    this.limits.set(list, 5 * (this.limits.get(list) ?? firstRows));
+  /** @param {boolean} all */
+  async read(all) {
+    const scopes = this.changes.take();
+    const { signal } = this.host;
+    const [sequence, approvals, may] = await Promise.all([
+      all || !scopes ? this.readAll() : this.readChanged(scopes),
+      readApprovals(this.only, signal),
+      all ? !place().at && mayOrder({ group: this.only }, signal) : this.mayOrder,
+    ]);
+    this.approvals = approvals;
+    this.mayOrder = may;
+    this.render();
+    return sequence;
   }
 
-  /**
-   * @param {Map<string, Group>} groups
-   * @param {boolean} isComplete
-   */
-  render(groups, isComplete) {
-    const { q = "", state = "", group: only, at } = place();
-    const matches = matcher(q);
-    let total = 0;
-    let led = 0;
-    /** @type {{key: string, group: string, component?: string, finding: Finding}[]} */
-    const findings = [];
-    /** @type {{group: Group, rows: Row[], candidates: import("./api.js").Candidate[]}[]} */
-    const shown = [];
-    for (const group of groups.values()) {
-      if (only && group.name !== only) continue;
-      total += group.components.length;
-      if (!state || state === "look") {
-        for (const finding of matches(group.name) ? groupFindings(group) : []) {
-          findings.push({ key: `${group.name}\n${finding.what}`, group: group.name, finding });
+  async readAll() {
+    const { groups, sequence } = await readGroups({ at: place().at, group: this.only }, this.host.signal, (begun) => {
+      if (this.groups) return;
+      this.groups = begun;
+      this.render();
+    });
+    this.groups = groups;
+    this.isComplete = true;
+    return sequence;
+  }
+
+  /** @param {{group: string, component?: string}[]} scopes */
+  async readChanged(scopes) {
+    const sequences = await Promise.all(scopes.map(async (scope) => {
+      try {
+        const { groups, sequence } = await readGroups(scope, this.host.signal);
+        for (const group of groups.values()) {
+          if (scope.component) replaceRow(this.groups?.get(group.name)?.components ?? [], group.components[0]);
+          else this.groups?.set(group.name, group);
         }
+        return sequence;
+      } catch (err) {
+        if (err instanceof Refusal && err.status === 404) return 0; // the record had no effect
+        throw err;
       }
-      const rows = group.components.filter((row) => {
-        if (!isLeaderless(row) && !row.unobservedSince) led++;
-        const own = findingsOf(row);
-        const words = [group.name + "/" + row.component, row.candidate, row.leader?.address, observedTarget(row)?.leader?.address];
-        if (!matches(...words) || !hasState(row, state, own)) return false;
-        for (const finding of own) {
-          findings.push({ key: `${group.name}\n${row.component}\n${finding.what}`, group: group.name, component: row.component, finding });
-        }
-        return true;
-      });
-      const candidates = state ? [] : group.candidates.filter((k) => matches(group.name + "/" + k.name, k.address));
-      if (rows.length || candidates.length || (!q && !state)) shown.push({ group, rows, candidates });
-    }
-    findings.sort((a, b) => Number(b.finding.bad) - Number(a.finding.bad) || Date.parse(b.finding.since ?? "") - Date.parse(a.finding.since ?? "") || 0);
-    const rowCount = shown.reduce((sum, { rows }) => sum + rows.length, 0);
-    return [
-      h("p", { class: "summary" }, `${led} of ${plural(total, "component")} led`, !isComplete && ", more are being read",
-        only ? h("span", {}, " in the group ", name(only), ". ", h("a", { href: link({ at, q, state }) }, "Show all groups")) : ` in ${plural(groups.size, "group")}`),
-      this.findings(findings, q || state || only ? "Nothing needs a look here." : "Nothing needs a look."),
-      h("h2", {}, "Groups"),
-      shown.length
-        ? h("div", { class: "groups" }, shown.map((one) => this.group(one, rowCount <= manyRows || shown.length === 1)))
-        : noGroups(groups),
-      command("get", "leaders", ...(only ? [only] : [])),
-    ];
+    }));
+    return Math.max(0, ...sequences);
+  }
+
+  filter() {
+    this.render();
+  }
+
+  render() {
+    if (!this.groups) return;
+    const { q = "", state = "", at } = place();
+    const groups = [...this.groups.values()];
+    const shown = select(groups, q, state);
+    const isOpen = shown.length === 1 || shown.reduce((sum, { rows }) => sum + rows.length, 0) <= manyRows;
+    const [first, more] = this.limited("groups", shown, 500);
+    update(this.host.root,
+      this.only && h("p", { class: "crumbs" }, h("a", { href: link({ at, q, state }) }, "All groups")),
+      h("div", { class: "title" }, h("h1", {}, name(this.title)), !this.isComplete && h("small", {}, "Reading more groups…"),
+        this.only && this.mayOrder && pauseButton(this.only, groups[0].paused)),
+      tiles(groups),
+      approvalsCard(this.approvals),
+      this.findings(shown, q || state || !this.isComplete ? "Nothing needs a look here." : "Nothing needs a look."),
+      h("h2", {}, this.only ? "Components" : "Groups"),
+      shown.length ? h("div", { class: "groups", "data-key": "groups" }, first.map((one) => this.group(one, isOpen))) : noGroups(groups),
+      more,
+      command(["get", "leaders", ...(this.only ? [this.only] : [])], { at }));
+    this.blocks.fill(this.host.root);
   }
 
   /**
-   * @param {{key: string, group: string, component?: string, finding: Finding}[]} all
+   * Returns the first items of a list, and a button for more.
+   * @template T
+   * @param {string} list
+   * @param {T[]} items
+   * @param {number} atFirst
+   * @returns {[T[], HTMLElement | false]}
+   */
+  limited(list, items, atFirst) {
+    const limit = this.limits.get(list) ?? atFirst;
+    return [items.slice(0, limit), items.length > limit &&
+      h("button", { type: "button", class: "more", "data-more": list, "data-limit": limit }, `Show more (${items.length - limit} left)`)];
+  }
+
+  /**
+   * @param {Match[]} shown
    * @param {string} nothing
    */
-  findings(all, nothing) {
-    const limit = this.limits.get("findings") ?? firstRows;
-    return h("section", { "aria-labelledby": "look" },
-      h("h2", { id: "look" }, "Needs a look", all.length > 0 && h("span", { class: "count" }, all.length)),
+  findings(shown, nothing) {
+    const { at } = place();
+    const all = shown.flatMap(({ group, rows }) => [
+      ...groupFindings(group).map((finding) => ({ ...finding, group: group.name, component: "" })),
+      ...rows.flatMap((row) => findingsOf(row).map((finding) => ({ ...finding, group: group.name, component: row.component }))),
+    ]);
+    const rank = (/** @type {typeof all[0]} */ f) => Number(f.bad) + Number(f.what === "No leader");
+    const since = (/** @type {typeof all[0]} */ f) => (f.since ? Date.parse(f.since) : 0);
+    const [first, more] = this.limited("findings", all.sort((a, b) => rank(b) - rank(a) || since(b) - since(a)), 12);
+    return h("section", { "aria-label": "Needs a look", "data-key": "findings" },
+      h("h2", {}, "Needs a look", all.length > 0 && h("span", { class: "count" }, all.length)),
       all.length
-        ? h("ul", { class: "findings" }, all.slice(0, limit).map(({ key, group, component, finding }) =>
-          h("li", { "data-key": key, class: finding.bad ? "bad" : "wait" },
-            h("span", { class: "sign", "aria-hidden": true }, finding.bad ? "✕" : "!"),
-            h("div", {},
-              h("b", {}, finding.what), " ",
-              component ? h("a", { href: componentLink(group, component) }, name(`${group}/${component}`)) : h("a", { href: link({ group, at: place().at }) }, name(group)),
-              finding.since && h("small", {}, " for ", age(finding.since)),
-              finding.detail && h("p", {}, name(finding.detail))))))
+        ? h("ul", { class: "findings" }, first.map(({ group, component, ...finding }) =>
+          findingItem(finding, h("a", { href: link({ group, component, at }) }, name(component ? `${group}/${component}` : group)))))
         : h("p", { class: "good" }, h("span", { "aria-hidden": true }, "✓ "), nothing),
-      more("findings", all.length - limit));
+      more);
   }
 
   /**
-   * @param {{group: Group, rows: Row[], candidates: import("./api.js").Candidate[]}} one
+   * @param {Match} match
    * @param {boolean} isOpen
    */
   group({ group, rows, candidates }, isOpen) {
+    const { at } = place();
     const open = this.opened.get(group.name) ?? isOpen;
-    this.isOpen.set(group.name, open);
     const leaderless = rows.filter(isLeaderless).length;
-    const unknown = rows.filter((row) => row.unobservedSince).length;
-    const limit = this.limits.get("components " + group.name) ?? firstRows;
-    return h("details", { "data-key": group.name, "data-open": group.name, open },
-      h("summary", {},
+    const unknown = rows.filter(filters.unknown).length;
+    const [first, more] = this.limited("components " + group.name, rows, manyRows);
+    return h("details", { class: "group", "data-key": group.name, open },
+      h("summary", { "data-section": group.name },
         h("h3", {}, name(group.name)),
         h("span", { class: "counts" },
-          h("span", { class: "good" }, `${rows.length - leaderless - unknown} led`),
+          h("span", {}, `${rows.length - leaderless - unknown} led`),
           leaderless > 0 && h("span", { class: "bad" }, `✕ ${leaderless} without leader`),
           unknown > 0 && h("span", { class: "wait" }, `? ${unknown} unknown`),
           group.paused && h("span", { class: "wait" }, "paused"))),
-      open && rows.length > 0 && h("table", {},
-        h("thead", {}, h("tr", {}, ["Component", "State", "Leader", "For", "Clients are shown"].map((text) => h("th", { scope: "col" }, text)))),
-        h("tbody", {}, rows.slice(0, limit).map(componentRow))),
-      open && more("components " + group.name, rows.length - limit),
-      open && candidates.length > 0 && this.candidates(group.name, candidates));
+      open && [
+        rows.length > 0 && h("table", { class: "components" }, tableHead(columns),
+          this.blocks.bodies(`${group.name} ${at}`, first, (row) => componentRow(row, at))),
+        more,
+        candidates.length > 0 && this.candidates(group.name, candidates),
+      ]);
   }
 
   /**
@@ -138,84 +206,87 @@ export class Overview {
    */
   candidates(group, all) {
     const key = "candidates " + group;
-    const limit = this.limits.get(key) ?? firstRows;
-    const open = this.opened.get(key) ?? false;
-    this.isOpen.set(key, open);
+    const open = this.opened.get(key) ?? Boolean(this.only);
+    const [first, more] = this.limited(key, all, 100);
     const troubled = all.filter((k) => k.health === "fail" || candidateRemarks(k).length).length;
-    return h("details", { "data-key": key, "data-open": key, class: "inner", open },
-      h("summary", {}, plural(all.length, "candidate"), troubled > 0 && h("span", { class: "counts" }, h("span", { class: "wait" }, `${troubled} with remarks`))),
-      open && h("table", {},
-        h("thead", {}, h("tr", {}, ["Candidate", "Health", "Leads", "Remarks"].map((text) => h("th", { scope: "col" }, text)))),
-        h("tbody", {}, all.slice(0, limit).map((k) => h("tr", { "data-key": k.name },
-          h("th", { scope: "row" }, name(k.name)),
-          h("td", { "data-label": "Health" }, h("span", { class: "word " + k.health }, k.health)),
-          h("td", { "data-label": "Leads" }, k.leads?.length ? name(k.leads.join(", ")) : "nothing"),
-          h("td", { "data-label": "Remarks" }, name(candidateRemarks(k).join(" · "))))))),
-      open && more(key, all.length - limit));
+    return h("details", { "data-key": key, class: "inner", open },
+      h("summary", { "data-section": key }, plural(all.length, "candidate"),
+        troubled > 0 && h("span", { class: "counts wait" }, `${troubled} with remarks`)),
+      open && [table(["Candidate", "Health", "Leads", "Remarks", ...(this.mayOrder ? ["Orders"] : [])], first.map((k) => [
+        k.name, name(k.name), badge(k.health),
+        !k.leads?.length ? "nothing" : k.leads.length > 5 ? plural(k.leads.length, "component") : name(k.leads.join(", ")),
+        name(candidateRemarks(k).join(" · ") || "none"), candidateOrders(k),
+      ])), more]);
   }
+}
+
+/**
+ * Returns the parts of the groups that match the search and the filter.
+ * @param {Group[]} groups
+ * @param {string} q
+ * @param {string} state
+ * @returns {Match[]}
+ */
+function select(groups, q, state) {
+  const matches = matcher(q);
+  const hasState = Object.hasOwn(filters, state) ? filters[state] : () => true;
+  return groups.flatMap((group) => {
+    const rows = group.components.filter((row) => hasState(row) && matches(`${group.name}/${row.component}`, leaderOf(row), addressOf(row)));
+    const candidates = state ? [] : group.candidates.filter((k) => matches(`${group.name}/${k.name}`, k.address));
+    const isMatch = matches(group.name) && (!state || (state === "look" && groupFindings(group).length > 0));
+    return rows.length || candidates.length || isMatch ? [{ group, rows, candidates }] : [];
+  });
+}
+
+/**
+ * @param {Row[]} rows ordered by name
+ * @param {Row} row
+ */
+function replaceRow(rows, row) {
+  const i = rows.findIndex((other) => other.component >= row.component);
+  if (i < 0) rows.push(row);
+  else rows.splice(i, Number(rows[i].component === row.component), row);
+}
+
+/** @param {Group[]} groups */
+function tiles(groups) {
+  const rows = groups.flatMap((group) => group.components);
+  const here = place();
+  return h("nav", { class: "tiles", "aria-label": "Components by state" }, [
+    ["", `in ${plural(groups.length, "group")}`, ""], ["leaderless", "without leader", "bad"],
+    ["look", "to look at", "wait"], ["unknown", "not observed", "wait"],
+  ].map(([state, text, tone]) => {
+    const count = state ? rows.filter(filters[state]).length : rows.length;
+    return h("a", { href: link({ ...here, state }), "aria-current": here.state === state && "true" },
+      h("b", { class: count > 0 && tone }, count.toLocaleString("en")), " ", !state && (count === 1 ? "component " : "components "), text);
+  }));
 }
 
 /** @param {Row} row */
-function componentRow(row) {
-  const state = stateOf(row);
-  const observed = observedTarget(row);
-  const findings = findingsOf(row).filter((f) => f.what !== "No leader" && f.what !== "Not observed");
-  const address = row.leader?.address ?? observed?.leader?.address;
-  return h("tr", { "data-key": row.component },
-    h("th", { scope: "row" }, h("a", { href: componentLink(row.group, row.component) }, name(row.component)),
-      findings.length > 0 && h("small", { class: "remark" }, findings.map((f) => f.what).join(" · "))),
-    h("td", { "data-label": "State" }, stateWord(state)),
-    h("td", { "data-label": "Leader" }, name(row.candidate || observed?.leader?.candidate || "none"), observed && h("small", {}, " according to ", name(observed.name))),
-    h("td", { "data-label": "For" }, age(row.since) ?? "–"),
-    h("td", { "data-label": "Clients are shown" }, address ? name(address) : "nothing"));
-}
+const leaderOf = (row) => row.candidate || observedTarget(row)?.leader?.candidate;
 
-/** @param {string} state */
-export function stateWord(state) {
-  const { sign, tone } = states[state] ?? { sign: "●", tone: "wait" };
-  return h("span", { class: "word " + tone }, h("span", { "aria-hidden": true }, sign + " "), state);
-}
-
-/**
- * @param {string} list
- * @param {number} rest
- */
-const more = (list, rest) => rest > 0 && h("button", { type: "button", class: "more", "data-more": list }, `Show more (${rest} left)`);
-
-/**
- * @param {number} n
- * @param {string} noun
- */
-export const plural = (n, noun) => `${n.toLocaleString("en")} ${noun}${n === 1 ? "" : "s"}`;
-
-/**
- * Returns a function that reports whether one of its texts has each word.
- * @param {string} text
- */
-export function matcher(text) {
-  const words = text.toLowerCase().split(/\s+/).filter(Boolean);
-  return (/** @type {(string | undefined)[]} */ ...texts) => {
-    if (!words.length) return true;
-    const all = texts.filter(Boolean).join("\n").toLowerCase();
-    return words.every((word) => all.includes(word));
-  };
-}
+/** @param {Row} row */
+const addressOf = (row) => row.leader?.address ?? observedTarget(row)?.leader?.address;
 
 /**
  * @param {Row} row
- * @param {string} state
- * @param {Finding[]} findings
+ * @param {string | undefined} at
  */
-function hasState(row, state, findings) {
-  switch (state) {
-    case "look": return findings.length > 0;
-    case "leaderless": return isLeaderless(row);
-    case "unknown": return Boolean(row.unobservedSince);
-  }
-  return true;
+function componentRow(row, at) {
+  const { group, component } = row;
+  const observed = observedTarget(row);
+  const findings = findingsOf(row).filter((f) => f.what !== "No leader" && f.what !== "Not observed");
+  return tableRow(columns, component, [
+    [h("a", { href: link({ group, component, at }) }, component),
+      findings.length > 0 && h("small", { class: "remark" }, findings.map((f) => f.what).join(" · "))],
+    badge(stateOf(row)),
+    [name(leaderOf(row) ?? "none"), observed && h("small", {}, " according to ", name(observed.name))],
+    age(row.since) ?? "–",
+    name(addressOf(row) ?? "nothing"),
+  ]);
 }
 
-/** @param {Map<string, Group>} groups */
-const noGroups = (groups) => groups.size
+/** @param {Group[]} groups */
+const noGroups = (groups) => groups.length
   ? h("p", {}, "Nothing matches the search.")
   : h("p", {}, "The journal has no components yet. Try: ", h("code", {}, "journald publish grant demo/web candidate=web-1 session=S1"));

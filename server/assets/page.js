@@ -1,300 +1,239 @@
 // @ts-check
-// The web page. The address says what it shows, and the journal when to read
-// anew. Without this script, the page has the tables of the server.
-import { link, place } from "./address.js";
-import { readGroups, Refusal } from "./api.js";
+// The web page. The address selects a view, and new records refresh it.
+import { go, link, place } from "./address.js";
+import { get, Refusal } from "./api.js";
+import { announce, showOutage, showPast } from "./banners.js";
 import { copy } from "./command.js";
-import { readComponent, renderComponent } from "./component.js";
-import { h, update } from "./dom.js";
-import { follow, groupOf } from "./live.js";
+import { ComponentView } from "./component.js";
+import { byId, h, name, update } from "./dom.js";
+import { readIdentity, showSignIn, signOut } from "./identity.js";
+import { follow, outageOf, probe, sleep } from "./live.js";
+import { openOrder } from "./order-dialog.js";
 import { Overview } from "./overview.js";
-import { readRecord, renderRecord } from "./record.js";
-import { duration, exact, formatTime, localInput, parseTime, renewAges, showMoment } from "./time.js";
-import { Timeline, timelineSection } from "./timeline.js";
-
-/** @typedef {import("./live.js").Outage} Outage */
-
-const refreshPause = 200;
-const retryPause = 2000;
-const wholePause = 30_000; // leases also expire without a record
-const manyGroups = 10; // if more have changed, all are read
+import { RecordView } from "./record.js";
+import { formatTime, parseMoment, parseTime, renewAges } from "./time.js";
+import { TimelineView } from "./timeline.js";
 
 /**
- * @template {HTMLElement} T
- * @param {string} id
- * @returns {T}
+ * @typedef {object} View
+ * @property {string} title
+ * @property {(all: boolean) => Promise<number | undefined>} read reads and shows the changes or all; returns the sequence
+ * @property {(record: import("./api.js").JournalRecord) => boolean} note reports whether a new record changes the view
+ * @property {() => void} [filter] shows a changed search
  */
-const byId = (id) => /** @type {T} */ (document.getElementById(id));
-const main = /** @type {HTMLElement} */ (document.querySelector("main"));
-const connection = byId("connection");
-const past = byId("past");
+/**
+ * @typedef {object} Host
+ * @property {HTMLElement} root
+ * @property {AbortSignal} signal ends when the view is left
+ * @property {() => void} refresh calls read soon
+ */
+
+const refreshPause = 100;
+const retryPause = 2000;
+const wholePause = 30_000; // leases also expire without a record
+
+const main = byId("main");
 const search = /** @type {HTMLInputElement} */ (byId("q"));
 const filter = /** @type {HTMLSelectElement} */ (byId("state"));
 const momentInput = /** @type {HTMLInputElement} */ (byId("at"));
 
-const overview = new Overview();
-/** @type {Map<string, import("./api.js").Group>} */
-let groups = new Map();
-let groupsAt = ""; // the moment of these groups; empty: the present
-let isComplete = false;
-let isStale = true; // all groups must be read again
-/** @type {Timeline | undefined} */
-let timeline;
-let reading = new AbortController();
-/** @type {Set<string>} groups with new records */
-const changed = new Set();
-let hasNewTerms = false;
-let refreshTimer = 0;
+/** Keeps one view up to date. Its reads never overlap or cancel each other. */
+class Visit {
+  left = new AbortController();
+  key = viewKey();
+  #isReading = false;
+  #isDue = false;
+  #needsAll = true;
 
-/** Reads and shows what the address says. */
-async function show() {
-  reading.abort();
-  reading = new AbortController();
-  const { signal } = reading;
-  clearTimeout(refreshTimer);
-  refreshTimer = 0;
-  const here = place();
-  if (here.at?.startsWith("-")) { // a link must show the same later
-    here.at = formatTime(Math.round(parseTime(here.at) / 1000) * 1000);
-    history.replaceState(null, "", link(here));
+  constructor() {
+    const { record, group, component, view } = place();
+    const host = { root: main, signal: this.left.signal, refresh: () => this.refresh() };
+    /** @type {View} */
+    this.view = record ? new RecordView(host, record)
+      : group && component ? new ComponentView(host, group, component)
+        : view === "timeline" ? new TimelineView(host) : new Overview(host);
+    document.title = this.view.title + " · journald";
   }
-  showControls();
-  try {
-    if (here.record) {
-      const record = await readRecord(here.record, signal);
-      showMoment(0);
-      render(renderRecord(record), `Record ${record.sequence}`);
-    } else if (here.component && here.group) {
-      const data = await readComponent(here.group, here.component, here.at, signal);
-      setMoment(data.asOf, data.sequence);
-      render(renderComponent(data), `${here.group}/${here.component}`);
-    } else if (here.view === "timeline") {
-      setMoment(here.at?.startsWith("seq:") ? await timeOf(here.at.slice(4), signal) : here.at, 0);
-      render([timelineSection(here.group)], "Timeline");
-    } else {
-      await showOverview(here, signal);
+
+  refresh(all = false) {
+    this.#isDue = true;
+    this.#needsAll ||= all;
+    if (!this.#isReading) void this.#run();
+  }
+
+  async #run() {
+    const { signal } = this.left;
+    this.#isReading = true;
+    while (this.#isDue && !signal.aborted) {
+      const all = this.#needsAll;
+      this.#isDue = this.#needsAll = false;
+      try {
+        await this.#read(all);
+        await sleep(refreshPause);
+      } catch (err) {
+        if (signal.aborted) return;
+        this.#needsAll = true;
+        if (!showFailure(err)) continue;
+        this.#isDue = true;
+        await sleep(retryPause);
+      }
     }
-    setOutage("reading", null);
-  } catch (err) {
-    if (!signal.aborted) failed(err);
+    this.#isReading = false;
+  }
+
+  /** @param {boolean} all */
+  async #read(all) {
+    const { signal } = this.left;
+    const { at } = place();
+    if (all) showPast(await timeOf(at, signal));
+    const [sequence] = await Promise.all([this.view.read(all), all && readIdentity({}, signal)]);
+    if (sequence) byId("sequence").textContent = String(sequence);
+    byId("as-of").hidden = Boolean(at) && !sequence;
+    if (at === place().at) main.removeAttribute("aria-busy");
+    showOutage("reading", null);
   }
 }
 
+function viewKey() {
+  const { view, group, component, record } = place();
+  return link({ view, group, component, record });
+}
+
 /**
- * @param {string} sequence
+ * Returns the time of a position, or 0 for the present.
+ * @param {string | undefined} at
  * @param {AbortSignal} signal
  */
-const timeOf = async (sequence, signal) => (await readRecord(sequence, signal)).time;
-
-/**
- * @param {import("./address.js").Place} here
- * @param {AbortSignal} signal
- */
-async function showOverview(here, signal) {
-  const at = here.at ?? "";
-  const some = [...changed];
-  changed.clear();
-  if (!isStale && groupsAt === at && !at && some.length > 0 && some.length <= manyGroups) {
-    for (const group of some) {
-      const read = await readGroups({ group }, signal);
-      for (const [name, one] of read.groups) groups.set(name, one);
-      groups = new Map([...groups].sort(([a], [b]) => (a < b ? -1 : 1)));
-      showSequence(read.sequence);
-    }
-  } else {
-    const isFirst = groups.size === 0 || groupsAt !== at;
-    const read = await readGroups({ at: here.at }, signal, (begun) => {
-      if (isFirst) render(overview.render(begun, false), "Leaders");
-    });
-    ({ groups } = read);
-    groupsAt = at;
-    isComplete = true;
-    isStale = false;
-    setMoment(read.asOf, read.sequence);
-  }
-  renderOverview();
-}
-
-function renderOverview() {
-  render(overview.render(groups, isComplete), "Leaders");
+async function timeOf(at, signal) {
+  if (!at) return 0;
+  if (/^seq:\d+$/.test(at)) return Date.parse((await get("/v1/events/" + at.slice(4), {}, signal)).time);
+  return (/^\d{4}-/.test(at) && Date.parse(at)) || Date.parse((await get("/v1/groups", { at, limit: 1 }, signal)).asOf);
 }
 
 /**
- * @param {import("./dom.js").Child[]} children
- * @param {string} title
- */
-function render(children, title) {
-  document.title = title + " · journald";
-  update(main, ...children);
-  const root = document.getElementById("timeline");
-  if (timeline && timeline.root !== root) {
-    timeline.close();
-    timeline = undefined;
-  }
-  if (root && !timeline) timeline = new Timeline(root);
-  else timeline?.draw();
-}
-
-/**
- * Shows an error in place of the content, unless an outage explains it.
+ * Shows why a read has failed, and reports whether to try again.
  * @param {unknown} err
  */
-function failed(err) {
-  if (err instanceof Refusal && err.status < 500) {
-    render([h("h2", {}, "This can't be shown"), h("p", { class: "bad" }, err.message), h("p", {}, h("a", { href: "/" }, "Show the present"))], "Error");
-    return;
+function showFailure(err) {
+  if (!(err instanceof Refusal)) console.error(err);
+  else if (err.status === 401) showSignIn();
+  else if (err.status < 500 && err.status !== 429) {
+    update(main, h("h1", {}, "This can't be shown"), h("p", { class: "bad" }, name(err.message)),
+      h("p", {}, h("a", { href: "/" }, "Show the present")));
+    main.removeAttribute("aria-busy");
+    showOutage("reading", null);
+    return false;
   }
-  const isBehind = err instanceof Refusal && err.code !== "";
-  setOutage("reading", { since: new Date(), why: err instanceof Refusal ? err.message : "the server can't be reached", isBehind });
-  refreshTimer ||= setTimeout(show, retryPause);
+  showOutage("reading", outageOf(err));
+  return true;
 }
 
-/**
- * Shows the moment of the content.
- * @param {string | undefined} asOf
- * @param {number} sequence
- */
-function setMoment(asOf, sequence) {
-  const at = place().at && asOf ? Date.parse(asOf) : 0;
-  showMoment(at);
-  past.hidden = !at;
-  document.documentElement.classList.toggle("is-past", at > 0);
-  if (at) {
-    const step = (/** @type {number} */ by, /** @type {string} */ text) => h("a", { href: link({ ...place(), at: formatTime(at + by) }) }, text);
-    update(past, h("b", {}, "This is the past: ", exact(at)), h("span", {}, ` (${duration(Date.now() - at)} ago)`), step(-60_000, "‹ 1 min"),
-      at + 60_000 < Date.now() && step(60_000, "1 min ›"), h("a", { href: link({ ...place(), at: undefined, from: undefined, to: undefined }), class: "button" }, "Back to now"));
-    momentInput.value = localInput(at);
+let visit = new Visit();
+let connection = new AbortController();
+
+/** Shows the view in the address. */
+function show() {
+  const here = place();
+  if (here.at?.startsWith("-") && parseTime(here.at) > 0) { // a link must show the same later
+    history.replaceState(null, "", link({ ...here, at: formatTime(parseTime(here.at)) }));
   }
-  if (sequence) showSequence(sequence);
+  if (visit.key !== viewKey() || visit.left.signal.aborted) {
+    visit.left.abort();
+    main.replaceChildren();
+    visit = new Visit();
+    main.focus({ preventScroll: true });
+    scrollTo(0, 0);
+  }
+  main.setAttribute("aria-busy", "true");
+  search.value = here.q ?? "";
+  momentInput.value = "";
+  showControls();
+  visit.refresh(true);
 }
 
-/** @param {number} sequence */
-function showSequence(sequence) {
-  byId("sequence").textContent = String(sequence);
-}
-
-/** Shows the address in the controls. */
 function showControls() {
   const here = place();
-  const isList = !here.record && !here.component;
-  byId("controls").hidden = false;
-  byId("requested").textContent = "";
-  byId("filter").hidden = !isList;
-  filter.hidden = here.view === "timeline";
-  if (document.activeElement !== search) search.value = here.q ?? "";
+  const isList = Boolean(visit.view.filter);
+  filter.hidden = !isList || here.view === "timeline";
   filter.value = here.state ?? "";
-  if (!here.at) {
-    momentInput.value = "";
-    past.hidden = true;
-  }
   for (const [id, view] of /** @type {const} */ ([["overview-link", undefined], ["timeline-link", "timeline"]])) {
-    const a = byId(id);
-    a.setAttribute("href", link({ view, at: here.at, q: here.q, group: here.component ? undefined : here.group, from: here.from, to: here.to }));
-    if (isList && here.view === view) a.setAttribute("aria-current", "page");
-    else a.removeAttribute("aria-current");
+    byId(id).setAttribute("href", link({ view, at: here.at, q: here.q, group: isList ? here.group : undefined, from: here.from, to: here.to }));
+    byId(id).ariaCurrent = isList && here.view === view ? "page" : null;
   }
 }
 
-/** @type {{stream: Outage | null, reading: Outage | null}} */
-const outages = { stream: null, reading: null };
-
-/**
- * Shows since when the page may be out of date.
- * @param {keyof typeof outages} of
- * @param {Outage | null} outage
- */
-function setOutage(of, outage) {
-  const before = outages[of];
-  outages[of] = outage && before ? { ...outage, since: before.since } : outage;
-  const shown = outages.stream ?? outages.reading;
-  const text = !shown ? "" : shown.isBehind
-    ? `Behind since ${exact(shown.since.getTime())}: ${shown.why}. The page may be out of date.`
-    : `No connection since ${exact(shown.since.getTime())}: ${shown.why}. The page may be out of date. Reconnecting.`;
-  if (connection.textContent !== text) connection.textContent = text;
-  document.documentElement.classList.toggle("is-stale", shown !== null);
-  if (of === "stream" && before && !outage) { // records are missing
-    isStale = hasNewTerms = true;
-    refresh();
+function changeFilter() {
+  if (!visit.view.filter) {
+    go(link({ q: search.value, at: place().at }));
+    search.focus();
+    return;
   }
+  history.replaceState(null, "", link({ ...place(), q: search.value, state: filter.value }));
+  showControls();
+  visit.view.filter();
 }
 
-/** Reads anew soon. More changes until then cost nothing. */
-function refresh() {
-  if (refreshTimer || place().at || place().record) return;
-  refreshTimer = setTimeout(() => {
-    refreshTimer = 0;
-    if (hasNewTerms) void timeline?.refresh();
-    hasNewTerms = false;
-    if (place().view !== "timeline") void show();
-  }, refreshPause);
+function goToMoment() {
+  const isNow = /^\s*(now)?\s*$/i.test(momentInput.value);
+  const at = parseMoment(momentInput.value);
+  momentInput.setCustomValidity(!at && !isNow ? "Write 03:12, yesterday 22:00, 2026-08-01 10:00, 15m or seq:120."
+    : at && !at.startsWith("seq:") && Date.parse(at) > Date.now() ? "This time is in the future." : "");
+  if (momentInput.reportValidity()) go(link({ ...place(), record: undefined, at, from: undefined, to: undefined }));
 }
 
-/** @param {string} address */
-function go(address) {
-  if (address !== location.pathname + location.search) history.pushState(null, "", address);
-  void show();
+/** Follows the journal while the tab is visible: all tabs share six connections. */
+function connect() {
+  connection.abort();
+  if (document.hidden || visit.left.signal.aborted) return;
+  connection = new AbortController();
+  void probe(connection.signal, (outage) => showOutage("probe", outage));
+  void follow({}, connection.signal, (record) => {
+    announce(record);
+    if (visit.view.note(record)) visit.refresh();
+  }, (outage) => {
+    showOutage("stream", outage);
+    if (!outage) visit.refresh(true); // records may be missing
+  });
+}
+
+async function leave() {
+  if (!await signOut()) return;
+  visit.left.abort();
+  connection.abort();
+  for (const id of ["controls", "banners", "status"]) byId(id).hidden = true;
+  update(main, h("h1", {}, "You have signed out"));
 }
 
 document.addEventListener("click", (e) => {
   if (!(e.target instanceof Element) || e.button !== 0 || e.ctrlKey || e.metaKey || e.shiftKey) return;
-  const address = e.target.closest("a")?.getAttribute("href");
+  const address = e.target.closest("a:not([target])")?.getAttribute("href");
   if (address === "/" || address?.startsWith("/?")) {
     e.preventDefault();
     go(address);
-    scrollTo(0, 0);
   }
   const button = e.target.closest("button");
   if (button?.dataset.copy) void copy(button);
-  if (button?.dataset.more) {
-    overview.showMore(button.dataset.more);
-    renderOverview();
-  }
+  if (button?.dataset.order) openOrder(JSON.parse(button.dataset.order));
+  if (button?.id === "sign-out") void leave();
 });
-
-document.addEventListener("navigate", (e) => go(/** @type {CustomEvent<string>} */ (e).detail));
-
-main.addEventListener("toggle", (e) => {
-  const details = /** @type {HTMLDetailsElement} */ (e.target);
-  if (details.dataset.open !== undefined && overview.toggled(details.dataset.open, details.open)) renderOverview();
-}, true);
-
-function changeFilter() {
-  history.replaceState(null, "", link({ ...place(), q: search.value, state: filter.value }));
-  showControls();
-  if (timeline) void timeline.load();
-  else if (isComplete) renderOverview();
-}
 search.addEventListener("input", changeFilter);
 filter.addEventListener("change", changeFilter);
-byId("filter").addEventListener("submit", (e) => e.preventDefault());
-byId("moment").addEventListener("submit", (e) => {
-  e.preventDefault();
-  const at = momentInput.value ? formatTime(new Date(momentInput.value).getTime()) : undefined;
-  go(link({ ...place(), record: undefined, at, from: undefined, to: undefined }));
-});
-addEventListener("popstate", () => void show());
+momentInput.addEventListener("input", () => momentInput.setCustomValidity(""));
+document.addEventListener("submit", (e) => e.preventDefault());
+byId("moment").addEventListener("submit", goToMoment);
+document.addEventListener("visibilitychange", connect);
+addEventListener("popstate", show);
 addEventListener("keydown", (e) => {
-  if (e.key !== "/" || e.target instanceof HTMLInputElement || byId("filter").hidden) return;
+  if (e.key !== "/" || e.target instanceof HTMLInputElement) return;
   e.preventDefault();
   search.focus();
 });
-setInterval(() => {
-  renewAges();
-  if (timeline?.range.isLive) timeline.draw();
-}, 2000);
-setInterval(() => {
-  if (document.hidden) return;
-  isStale = true;
-  refresh();
-}, wholePause);
+new ResizeObserver(([{ contentRect }]) => {
+  document.documentElement.style.setProperty("--banners", contentRect.height + "px");
+}).observe(byId("banners"));
+setInterval(renewAges, 1000);
+setInterval(() => document.hidden || place().at || visit.refresh(true), wholePause);
 
-void show();
-void follow((record) => {
-  const group = groupOf(record);
-  const here = place();
-  if (!here.at) showSequence(record.sequence);
-  if (!group) return;
-  changed.add(group);
-  hasNewTerms ||= record.kind !== "health";
-  if (!here.component || here.group === group) refresh();
-}, (outage) => setOutage("stream", outage));
+momentInput.placeholder = "e.g. 03:12 or 15m";
+show();
+connect();

@@ -1,40 +1,90 @@
 // @ts-check
-// The page of a record.
-import { componentLink, link, place } from "./address.js";
-import { get } from "./api.js";
-import { h, name } from "./dom.js";
-import { exact } from "./time.js";
+// The page of a record: the event, its verdict, its sender and its proof.
+import { componentLink, link, place, recordLink } from "./address.js";
+import { get, Refusal } from "./api.js";
 import { command } from "./command.js";
+import { card, fact, h, name, plural, printable, update } from "./dom.js";
+import { describe, senderOf, verdictOf } from "./events.js";
+import { subjectOf } from "./live.js";
+import { isIncluded } from "./proof.js";
+import { exact } from "./time.js";
+
+/** @typedef {import("./api.js").JournalRecord} JournalRecord */
+
+export class RecordView {
+  /**
+   * @param {import("./page.js").Host} host
+   * @param {string} sequence
+   */
+  constructor(host, sequence) {
+    this.host = host;
+    this.sequence = sequence;
+    this.title = "Record " + sequence;
+  }
+
+  /** @param {JournalRecord} record */
+  note(record) {
+    return record.kind === "checkpoint" || String(record.sequence) === this.sequence;
+  }
+
+  async read() {
+    const { root, signal } = this.host;
+    const record = await get("/v1/events/" + encodeURIComponent(this.sequence), {}, signal);
+    const proof = await proofOf(record, signal);
+    signal.throwIfAborted();
+    update(root, ...render(record, proof));
+    return undefined;
+  }
+}
 
 /**
- * @param {string} sequence
+ * @param {JournalRecord} record
  * @param {AbortSignal} signal
- * @returns {Promise<import("./api.js").JournalRecord>}
  */
-export const readRecord = (sequence, signal) => get("/v1/events/" + encodeURIComponent(sequence), {}, signal);
-
-/** @param {import("./api.js").JournalRecord} record */
-export function renderRecord(record) {
-  const [, group = "", component = ""] = record.subject.split(".").map(decodeURIComponent);
-  const event = record.event ?? {};
-  const text = (/** @type {string} */ member) => (typeof event[member] === "string" ? String(event[member]) : "");
-  const fact = (/** @type {string} */ title, /** @type {import("./dom.js").Child} */ value) =>
-    value && h("div", {}, h("dt", {}, title), h("dd", {}, value));
-  const hasComponent = component !== "" && component !== "_";
+async function proofOf(record, signal) {
+  /** @type {import("./proof.js").Proof} */
+  let proof;
+  try {
+    proof = await get(`/v1/events/${record.sequence}/proof`, {}, signal);
+  } catch (err) {
+    if (!(err instanceof Refusal) || !err.code) throw err;
+    return [h("p", { class: err.status < 500 ? "wait" : "bad" }, "No proof: ", name(err.message))];
+  }
+  const checkpoint = `the checkpoint of ${plural(proof.size, "record")}`;
+  const [tone, text] = !isSecureContext ? ["wait", `The server sent a proof for ${checkpoint}. A browser can check it over HTTPS only.`]
+    : await isIncluded(record, proof) ? ["good", `✓ Included in ${checkpoint}. This browser has computed the root hash from the record.`]
+      : ["bad", `✕ The record does not match ${checkpoint}. Run journald verify.`];
   return [
-    h("p", {}, h("a", { href: link({ at: place().at }) }, "All groups"), " › ",
-      hasComponent ? h("a", { href: componentLink(group, component) }, name(`${group}/${component}`)) : h("a", { href: link({ group, at: place().at }) }, name(group))),
-    h("h2", { class: "title" }, `Record ${record.sequence}`, record.kind && `: ${record.kind}`),
-    h("dl", { class: "facts" },
+    h("p", { class: tone }, text), h("pre", {}, proof.note),
+    h("p", { class: "faint" }, "The signature is not checked here. The command does that, with --key and a key that you trust."),
+  ];
+}
+
+/**
+ * @param {JournalRecord} record
+ * @param {HTMLElement[]} proof
+ */
+function render(record, proof) {
+  const { sequence, event } = record;
+  const { group, component } = subjectOf(record);
+  const causes = event?.data?.cause;
+  const lines = event ? JSON.stringify(event, null, 2).split("\n") : [record.text ?? ""];
+  return [
+    h("p", { class: "crumbs" }, h("a", { href: link({ at: place().at }) }, "All groups"),
+      group && [" › ", h("a", { href: componentLink(group, component) }, name(component ? `${group}/${component}` : group))]),
+    h("div", { class: "title" }, h("h1", {}, `Record ${sequence}`, record.kind && `: ${record.kind}`),
+      sequence > 1 && h("a", { class: "button", href: recordLink(sequence - 1) }, "‹ Previous"),
+      h("a", { class: "button", href: recordLink(sequence + 1) }, "Next ›"),
+      h("a", { class: "button", href: link({ at: "seq:" + sequence }) }, "Show everything at this record")),
+    h("p", {}, name(describe(record))),
+    h("dl", { class: "facts card" },
       fact("Stored", exact(Date.parse(record.time))),
-      fact("Verdict", record.verdict && name(record.verdict + (record.reason ? ": " + record.reason : ""))),
-      fact("Source, as it says", text("source") && name(text("source"))),
-      fact("Verified sender", text("principal") ? name(text("principal")) : "none")),
-    h("p", { class: "steps" },
-      record.sequence > 1 && h("a", { href: link({ record: String(record.sequence - 1), at: place().at }) }, "‹ Record before"), " ",
-      h("a", { href: link({ record: String(record.sequence + 1), at: place().at }) }, "Next record ›"), " ",
-      h("a", { href: link({ at: "seq:" + record.sequence }) }, "Show everything as of this record")),
-    h("pre", { tabindex: 0, "aria-label": "The event" }, record.event ? JSON.stringify(record.event, null, 2) : record.text),
-    command("proof", String(record.sequence)),
+      fact("Verdict", verdictOf(record)),
+      fact("Sender", name(senderOf(record))),
+      event?.authorkey && fact("Names the author's key", name(String(event.authorkey))),
+      Array.isArray(causes) && fact("Caused by", causes.flatMap((one) => [h("a", { href: recordLink(one) }, one), " "]))),
+    h("div", { class: "columns" },
+      card("Event", h("pre", {}, lines.map(printable).join("\n"))),
+      card("Proof", proof, command(["proof", String(sequence)]))),
   ];
 }

@@ -65,11 +65,12 @@ export function age(time) {
 }
 
 /** @param {number} at */
-const ageText = (at) => duration(moment() - at);
+const ageText = (at) => (moment() - at < second ? "0 s" : duration(moment() - at));
 
 /** Renews the ages on the page. */
 export function renewAges() {
   for (const element of document.querySelectorAll("time")) {
+    if (element.checkVisibility?.({ contentVisibilityAuto: true }) === false) continue;
     const text = ageText(Date.parse(element.dateTime));
     if (element.textContent !== text) element.textContent = text;
   }
@@ -92,11 +93,35 @@ export function parseTime(text) {
  */
 export const formatTime = (at) => new Date(at).toISOString().replace(".000Z", "Z");
 
+const shortFormat = new Intl.DateTimeFormat("en-GB", { day: "numeric", month: "short", hour: "2-digit", minute: "2-digit", second: "2-digit" });
+
 /**
- * Returns a time as the value of an input of type datetime-local.
+ * Returns a time without weekday, year and zone, for tables.
  * @param {number} at
  */
-export function localInput(at) {
-  const shifted = new Date(at - new Date(at).getTimezoneOffset() * minute);
-  return shifted.toISOString().slice(0, 19);
+export const short = (at) => shortFormat.format(at);
+
+/**
+ * Converts a typed moment to a position of the API, or returns undefined. A
+ * time without a zone is local, and one without a date is the last such time.
+ * @param {string} typed
+ */
+export function parseMoment(typed) {
+  const text = typed.trim().toLowerCase();
+  if (/^seq:\d+$/.test(text)) return text;
+  const ago = /^-?(\d{1,5}) ?(s|m|min|h|d|w)( ago)?$/.exec(text);
+  if (ago) return formatTime(parseTime(`-${ago[1]}${ago[2][0]}`));
+  const found = /^(?:(yesterday|\d{4}-\d\d-\d\d)[ t])?(\d\d?)(:\d\d(?::\d\d(?:\.\d+)?)?) ?(z|utc|[+-]\d\d:\d\d)?$/.exec(text);
+  if (!found) return undefined;
+  const [, date, hours, rest, zone = ""] = found;
+  const on = (/** @type {string} */ d) => Date.parse(`${d}T${hours.padStart(2, "0")}${rest}${zone.replace(/z|utc/, "Z")}`);
+  const at = date ? on(date === "yesterday" ? localDate(-1) : date) : [1, 0, -1, -2].map(localDate).map(on).find((t) => t <= Date.now());
+  const isDay = !date || date === "yesterday" || new Date(date).toJSON()?.startsWith(date); // not 30 February
+  return at && isDay ? formatTime(at) : undefined;
+}
+
+/** @param {number} days from today */
+function localDate(days) {
+  const now = new Date();
+  return formatTime(Date.UTC(now.getFullYear(), now.getMonth(), now.getDate() + days)).slice(0, 10);
 }

@@ -1,219 +1,241 @@
 // @ts-check
 // The timeline: a lane for each component, which can be moved and zoomed.
-import { componentLink, link, place } from "./address.js";
-import { get } from "./api.js";
-import { h, name } from "./dom.js";
-import { drawAxis, drawLane, rangeText, Theme } from "./lane.js";
-import { matcher } from "./overview.js";
-import { duration, exact, formatTime, moment, parseTime } from "./time.js";
+import { componentLink, go, link, place } from "./address.js";
+import { Refusal } from "./api.js";
+import { knownUntil } from "./banners.js";
+import { command } from "./command.js";
+import { byId, h, name, plural, update } from "./dom.js";
+import { drawAxis, drawLane, heightOf, Theme } from "./draw.js";
+import { listen } from "./gestures.js";
+import { describeMoment, help, legend } from "./hint.js";
+import { leaderAt, readLanes } from "./lanes.js";
+import { Changes, isPassedRun, subjectOf } from "./live.js";
+import { matcher } from "./search.js";
+import { exact, formatTime, moment, parseTime, short } from "./time.js";
 
-/** @typedef {import("./api.js").Timeline} Answer */
-/** @typedef {import("./lane.js").Bar} Bar */
-/**
- * @typedef {object} Lane
- * @property {import("./api.js").Lane} data
- * @property {Map<number, Bar>} terms by epoch
- * @property {Bar[]} bars the oldest first
- * @property {Map<number, import("./api.js").Mark>} marks by sequence
- * @property {HTMLElement} element
- * @property {HTMLCanvasElement} canvas
- * @property {boolean} isReadingOlder
- */
+/** @typedef {import("./lanes.js").Lane} Lane */
+/** @typedef {import("./page.js").Host} Host */
+/** @typedef {import("./api.js").JournalRecord} JournalRecord */
 
 const hour = 3_600_000;
-const shortest = 10_000;
+const shortest = 100;
 const longest = 400 * 24 * hour;
-const pageSize = 100;
-const presets = /** @type {const} */ ([["-1h", "Last hour"], ["-1d", "Last day"], ["-1w", "Last week"]]);
+const firstLanes = 500;
+const markReach = 7; // pixels
+const presets = [["-1h", "Last hour"], ["-1d", "Last day"], ["-1w", "Last week"]];
+
+/** Returns the place for a timeline in a view, see Timeline.mount. */
+export const timelineSlot = () => h("section", { id: "timeline", class: "card", "data-key": "timeline", "data-own": true, "aria-label": "Timeline" });
+
+/** The view with the timeline of many components. */
+export class TimelineView {
+  title = "Timeline";
+
+  /** @param {Host} host */
+  constructor(host) {
+    this.host = host;
+    this.timeline = new Timeline(host, { group: place().group });
+  }
+
+  /** @param {JournalRecord} record */
+  note(record) {
+    return this.timeline.note(record);
+  }
+
+  filter() {
+    this.timeline.reload();
+  }
+
+  /** @param {boolean} all */
+  async read(all) {
+    const { group, at } = place();
+    update(this.host.root,
+      group && h("p", { class: "crumbs" }, h("a", { href: link({ ...place(), group: undefined }) }, "All groups"), " › ", name(group)),
+      h("div", { class: "title" }, h("h1", {}, "Timeline")), timelineSlot(), command(["get", "terms", ...(group ? [group] : [])], { at }));
+    this.timeline.mount();
+    await this.timeline.read(all);
+    return at ? undefined : this.timeline.sequence;
+  }
+}
 
 /**
- * Returns the element for a timeline, which [Timeline] fills.
- * @param {string} [group] only this group
- * @param {string} [component] only this component
+ * Returns the range in the address. Without an end it follows the present. The
+ * default is an hour, or less if the lanes are younger.
+ * @param {number} [oldest] start of the lanes
  */
-export const timelineSection = (group = "", component = "") => h("section", {
-  id: "timeline", "data-key": `timeline ${group}\n${component}`, "data-own": true, "data-group": group, "data-component": component, "aria-label": "Timeline",
-});
+function rangeInAddress(oldest = 0) {
+  const { from, to, at } = place();
+  const now = Date.now();
+  const start = parseTime(from ?? "");
+  const end = to ? parseTime(to) : now + (now - start) / 50; // room for the marks of now
+  if (start < end) return { from: Math.max(start, end - longest), to: end, isLive: !to };
+  const length = at ? hour : Math.min(Math.max(1.1 * (now - oldest), 10_000), hour);
+  const last = Math.min(moment() + length / 2, now + length / 50);
+  return { from: last - length * 1.02, to: last, isLive: !at };
+}
 
 /**
- * Returns the range in the address. It follows the present if there is no end.
- * @returns {{from: number, to: number, isLive: boolean}}
+ * @param {string} text
+ * @param {string} label
+ * @param {() => void} act
  */
-function rangeInAddress() {
-  const { from = "-1h", to, at } = place();
-  const end = to ? parseTime(to) : Date.now();
-  const start = parseTime(from);
-  const margin = to ? 0 : (end - start) / 50; // room for the marks of now
-  if (start < end) return { from: start, to: end + margin, isLive: !to };
-  const middle = at ? moment() : Date.now();
-  return { from: middle - hour, to: middle, isLive: !at };
+function button(text, label, act) {
+  const b = h("button", { type: "button", "aria-label": label, title: label }, text);
+  b.addEventListener("click", act);
+  return b;
 }
 
 export class Timeline {
-  /** @param {HTMLElement} root */
-  constructor(root) {
-    this.root = root;
-    this.range = rangeInAddress();
-    /** @type {Map<string, Lane>} */
-    this.lanes = new Map();
-    /** @type {Map<string, Map<string, {from: number, to: number}>>} times without observation by group */
-    this.unobserved = new Map();
-    /** @type {Map<string, string[]>} holders by group; the position gives the color */
-    this.holders = new Map();
-    this.loadedFrom = Infinity;
-    this.loadedAt = 0;
-    this.next = "";
-    this.stopped = new AbortController();
-    this.theme = new Theme();
-    this.width = 0;
-    this.frame = 0;
-    this.reload = 0;
-    this.text = h("p", { class: "range" });
-    this.axis = /** @type {HTMLCanvasElement} */ (h("canvas", { class: "axis", "aria-hidden": true }));
-    this.list = h("ol", { class: "lanes" });
-    this.more = h("button", { type: "button", class: "more", hidden: true }, "Show more components");
-    this.note = h("p", { class: "note" });
-    this.hint = h("div", { class: "hint", hidden: true });
-    this.resize = new ResizeObserver(() => {
-      this.width = this.axis.clientWidth;
-      this.draw();
-    });
-    /** @type {Set<Element>} */
-    this.visible = new Set();
-    this.visibility = new IntersectionObserver((changes) => {
-      for (const { target, isIntersecting } of changes) {
-        if (isIntersecting) this.visible.add(target);
-        else this.visible.delete(target);
-      }
-      this.draw();
-    }, { rootMargin: "200px" });
-    this.presets = presets.map(([from, text]) => {
-      const b = this.button(text, text, () => this.follow(from));
-      b.dataset.from = from;
-      return b;
-    });
-    this.remember = 0;
-    this.build();
-    void this.load();
-  }
-
-  /** Ends the requests and the drawing. */
-  close() {
-    this.stopped.abort();
-    this.resize.disconnect();
-    this.visibility.disconnect();
-    cancelAnimationFrame(this.frame);
-    clearTimeout(this.reload);
-  }
+  range = rangeInAddress();
+  loaded = { from: 0, to: 0, length: 0 }; // the range of the lanes, and the shown length then
+  /** @type {Map<string, Lane>} */
+  lanes = new Map();
+  /** @type {Set<HTMLElement>} the items of the lanes near the screen */
+  visible = new Set();
+  changes = new Changes();
+  theme = new Theme();
+  limit = firstLanes;
+  oldest = 0;
+  sequence = 0;
+  width = 0;
+  frame = 0;
+  settling = 0; // timer for the end of a movement
+  text = h("p", { class: "range" });
+  axis = /** @type {HTMLCanvasElement} */ (h("canvas", { class: "track", "aria-hidden": true }));
+  heading = h("small");
+  list = h("ol", { class: "lanes" });
+  remark = h("p", { class: "note" });
+  hint = h("div", { class: "hint", hidden: true });
+  presets = presets.map(([from, text]) => button(text, text, () => go(link({ ...place(), from, to: undefined }))));
+  more = button("Show more components", "Show more components", () => {
+    this.limit *= 4;
+    this.reload();
+  });
+  visibility = new IntersectionObserver((changes) => {
+    for (const { target, isIntersecting } of changes) {
+      const item = /** @type {HTMLElement} */ (target);
+      if (isIntersecting) this.visible.add(item);
+      else if (this.visible.delete(item)) canvasOf(item).width = 0; // frees its memory
+    }
+    this.draw();
+  }, { rootMargin: "60px" });
 
   /**
-   * @param {string} text
-   * @param {string} label
-   * @param {() => void} act
+   * @param {Host} host
+   * @param {{group?: string, component?: string}} scope
    */
-  button(text, label, act) {
-    const b = h("button", { type: "button", "aria-label": label, title: label }, text);
-    b.addEventListener("click", act);
-    return b;
-  }
-
-  build() {
-    this.more.addEventListener("click", () => void this.loadPage());
-    const { group, component } = this.root.dataset;
-    this.root.replaceChildren(
-      h(component ? "h3" : "h2", {}, "Timeline"),
-      group && !component ? h("p", {}, "Only the group ", name(group), ". ", h("a", { href: link({ ...place(), group: undefined }) }, "Show all groups")) : "",
+  constructor(host, scope) {
+    this.host = host;
+    this.scope = scope;
+    this.more.hidden = true;
+    this.root = h("div", {},
       h("div", { class: "tools" },
         h("div", { role: "group", "aria-label": "Range" }, this.presets),
         h("div", { role: "group", "aria-label": "Move and zoom" },
-          this.button("‹", "Earlier", () => this.shift(-0.5)), this.button("›", "Later", () => this.shift(0.5)),
-          this.button("+", "Zoom in", () => this.zoom(0.5)), this.button("−", "Zoom out", () => this.zoom(2)))),
-      this.text,
-      h("ul", { class: "legend" }, [["bar", "leader"], ["half", "not confirmed yet"], ["leaderless", "no leader"], ["unobserved", "not observed"], ["yield", "told to yield"], ["alert", "alert"]]
-        .map(([kind, text]) => h("li", {}, h("span", { class: "key " + kind, "aria-hidden": true }, kind === "yield" ? "▼" : kind === "alert" ? "◆" : ""), text))),
-      h("div", { class: "lane axis-row" }, h("span", {}), this.axis),
-      this.list, this.more, this.note, this.hint,
-    );
-    this.resize.observe(this.axis);
+          button("‹", "Earlier", () => this.pan(-this.width / 2)), button("−", "Zoom out", () => this.zoom(2)),
+          button("+", "Zoom in", () => this.zoom(0.5)), button("›", "Later", () => this.pan(this.width / 2))),
+        this.text),
+      legend(), this.remark,
+      h("div", { class: "lane axis" }, h("div", { class: "label" }, h("small", {}, "Component"), this.heading), this.axis),
+      this.list, this.more, this.hint, help());
     this.listen();
   }
 
   listen() {
-    const { signal } = this.stopped;
+    const { signal } = this.host;
+    listen(this.root, {
+      pan: (pixels) => this.pan(pixels),
+      zoom: (factor, x) => this.zoom(factor, this.timeAt(x)),
+      click: (e) => this.choose(this.timeAt(e.clientX)),
+      hover: (e) => this.showHint(e),
+    });
+    this.root.addEventListener("keydown", (e) => this.press(e));
     matchMedia("(prefers-color-scheme: dark)").addEventListener("change", () => {
       this.theme = new Theme();
       this.draw();
     }, { signal });
-    let start = NaN; // position of the pointer when it was pressed
-    let last = NaN;
-    let hasMoved = false;
-    this.list.addEventListener("pointerdown", (e) => {
-      if (!(e.target instanceof HTMLCanvasElement) || e.button !== 0) return;
-      start = last = e.clientX;
-      hasMoved = false;
-      e.target.setPointerCapture(e.pointerId);
-    }, { signal });
-    this.list.addEventListener("pointermove", (e) => {
-      if (Number.isNaN(start)) return this.showHint(e);
-      hasMoved ||= Math.abs(e.clientX - start) > 4;
-      if (!hasMoved) return;
-      this.hint.hidden = true;
-      this.move(((last - e.clientX) / this.width) * (this.range.to - this.range.from));
-      last = e.clientX;
-    }, { signal });
-    this.list.addEventListener("pointerup", (e) => {
-      if (!Number.isNaN(start) && !hasMoved) this.choose(this.timeAt(e));
-      start = NaN;
-    }, { signal });
-    this.list.addEventListener("pointercancel", () => { start = NaN; }, { signal });
-    this.list.addEventListener("pointerleave", () => { this.hint.hidden = true; }, { signal });
-    this.list.addEventListener("wheel", (e) => {
-      if (!e.ctrlKey && !e.metaKey && !e.shiftKey) return;
-      e.preventDefault();
-      this.zoom((e.deltaY || e.deltaX) > 0 ? 1.25 : 0.8, this.timeAt(e));
-    }, { signal, passive: false });
-    this.root.addEventListener("keydown", (e) => {
-      const act = { ArrowLeft: () => this.shift(-0.2), ArrowRight: () => this.shift(0.2), "+": () => this.zoom(0.5), "-": () => this.zoom(2) }[e.key];
-      if (!act || e.ctrlKey || e.metaKey || e.altKey) return;
-      e.preventDefault();
-      act();
-    }, { signal });
+    addEventListener("popstate", () => this.stopSettling(), { signal });
+    const resize = new ResizeObserver(() => {
+      this.width = this.axis.clientWidth;
+      this.draw();
+    });
+    resize.observe(this.axis);
+    const clock = setInterval(() => this.loaded.to === Infinity && this.draw(), 1000);
+    signal.addEventListener("abort", () => {
+      resize.disconnect();
+      this.visibility.disconnect();
+      clearInterval(clock);
+      this.stopSettling();
+    });
   }
 
-  /** @param {number} part of the range */
-  shift(part) {
-    this.move((this.range.to - this.range.from) * part);
+  /** Puts the timeline into the slot of the view. */
+  mount() {
+    if (!this.root.isConnected) byId("timeline").append(this.root);
   }
 
-  /** @param {MouseEvent} e */
-  timeAt(e) {
-    const box = this.axis.getBoundingClientRect();
-    return this.range.from + ((e.clientX - box.left) / box.width) * (this.range.to - this.range.from);
+  /** @param {string} key */
+  termsOf(key) {
+    return this.lanes.get(key)?.bars ?? [];
+  }
+
+  /** @param {Event} e */
+  laneOf(e) {
+    return this.lanes.get(/** @type {Element} */ (e.target).closest("li")?.dataset.key ?? "");
+  }
+
+  /** @param {KeyboardEvent} e */
+  press(e) {
+    const act = {
+      ArrowLeft: () => this.pan(-this.width / 5), ArrowRight: () => this.pan(this.width / 5),
+      "+": () => this.zoom(0.5), "=": () => this.zoom(0.5), "-": () => this.zoom(2),
+      ",": () => this.step(this.laneOf(e), -1), ".": () => this.step(this.laneOf(e), 1), Escape: () => this.showHint(),
+    }[e.key];
+    if (!act || e.ctrlKey || e.metaKey || e.altKey) return;
+    e.preventDefault();
+    act();
   }
 
   /**
-   * Moves the whole page to a moment.
-   * @param {number} at
+   * Goes to the previous or next change of a lane, and reads it out.
+   * @param {Lane | undefined} lane
+   * @param {-1 | 1} direction
    */
-  choose(at) {
-    if (at >= Date.now()) return;
+  step(lane, direction) {
+    if (!lane) return;
+    const changes = [...lane.bars.flatMap((b) => [b.start, b.end]), ...lane.marks.map((m) => m.at)];
+    const [at] = changes.map((t) => t + 1) // records have fractions of a millisecond
+      .filter((t) => t < Infinity && direction * (t - moment()) > 0).sort((a, b) => direction * (a - b));
+    update(byId("news"), ...(at ? describeMoment(lane, at, 1) : ["No further change in this range."]));
+    if (!at) return;
     const { from, to } = this.range;
-    const address = link({ ...place(), at: formatTime(Math.round(at)), from: formatTime(from), to: formatTime(to) });
-    this.root.dispatchEvent(new CustomEvent("navigate", { bubbles: true, detail: address }));
+    if (at < from || at > to) this.setRange(at - (to - from) / 2, to - from);
+    this.choose(at);
   }
 
-  /** @param {string} from */
-  follow(from) {
-    history.replaceState(null, "", link({ ...place(), from, to: undefined }));
-    this.range = rangeInAddress();
-    this.changed();
+  /** @param {number} clientX */
+  timeAt(clientX) {
+    const box = this.axis.getBoundingClientRect();
+    return this.range.from + ((clientX - box.left) / box.width) * this.length;
   }
 
-  /** @param {number} by milliseconds */
-  move(by) {
-    const length = this.range.to - this.range.from;
-    const to = Math.min(this.range.to + by, Date.now() + length / 10);
-    this.setRange(to - length, to);
+  get length() {
+    return this.range.to - this.range.from;
+  }
+
+  /** @param {string | undefined} at */
+  address(at) {
+    return link({ ...place(), at, from: formatTime(this.range.from), to: formatTime(this.range.to) });
+  }
+
+  /** @param {number} at the moment to which the whole page moves */
+  choose(at) {
+    if (at < Date.now()) go(this.address(formatTime(at)));
+  }
+
+  /** @param {number} pixels */
+  pan(pixels) {
+    this.setRange(this.range.from + (pixels / this.width) * this.length, this.length);
   }
 
   /**
@@ -221,216 +243,174 @@ export class Timeline {
    * @param {number} [around] this time stays in its place
    */
   zoom(factor, around) {
-    const { from, to, isLive } = this.range;
-    const wanted = Math.min(Math.max((to - from) * factor, shortest), longest);
-    const middle = around ?? (isLive ? to : (from + to) / 2);
-    const start = middle - (middle - from) * (wanted / (to - from));
-    this.setRange(start, start + wanted);
+    const { from, to } = this.range;
+    const length = Math.min(Math.max(this.length * factor, shortest), longest);
+    around ??= from < moment() && moment() < to ? moment() : (from + to) / 2;
+    this.setRange(around - (around - from) * (length / this.length), length);
   }
 
   /**
    * @param {number} from
-   * @param {number} to
+   * @param {number} length
    */
-  setRange(from, to) {
-    this.range = { from, to, isLive: false };
-    const whole = (/** @type {number} */ at) => formatTime(Math.round(at / 1000) * 1000);
-    clearTimeout(this.remember);
-    this.remember = setTimeout(() => { // browsers limit the changes of the address
-      if (!this.stopped.signal.aborted) history.replaceState(null, "", link({ ...place(), from: whole(from), to: whole(to) }));
-    }, 200);
-    this.changed();
-  }
-
-  changed() {
+  setRange(from, length) {
+    const to = Math.min(from + length, Date.now() + length / 10);
+    this.range = { from: to - length, to, isLive: false };
     this.draw();
-    clearTimeout(this.reload);
-    if (this.range.from < this.loadedFrom) this.reload = setTimeout(() => void this.load(), 150);
+    this.stopSettling();
+    this.settling = setTimeout(() => { // browsers limit the changes of the address
+      this.settling = 0;
+      history.replaceState(null, "", this.address(place().at));
+      // A much shorter range has details that the server left out before.
+      if (to - length < this.loaded.from || to > this.loaded.to || length < this.loaded.length / 3) this.reload();
+      else this.showLanes();
+    }, 150);
   }
 
-  /** Reads the lanes anew, for a range that is longer than the shown one. */
-  async load() {
-    const from = this.range.from - (this.range.to - this.range.from);
-    const count = Math.max(this.lanes.size, 1);
-    this.next = "";
-    let read = 0;
-    do read += await this.loadPage(from); while (this.next && (read < count || place().q));
+  stopSettling() {
+    clearTimeout(this.settling);
+    this.settling = 0;
   }
 
-  /** Reads what is new since the last time. */
-  async refresh() {
-    if (!this.loadedAt) return this.load();
-    const { next } = this;
-    const from = this.loadedAt - 10_000;
-    this.loadedAt = Date.now();
-    let read = 0;
-    const known = this.lanes.size;
-    let cursor = "";
-    do {
-      const page = await this.read({ from: formatTime(from), limit: 1000, cursor });
-      if (!page) return;
-      read += page.lanes.length;
-      cursor = page.next ?? "";
-    } while (cursor && read < known);
-    this.next = next;
-    this.draw();
+  reload() {
+    this.changes.addAll();
+    this.host.refresh();
+  }
+
+  /** @param {JournalRecord} record */
+  note(record) {
+    const { group, component } = subjectOf(record);
+    if (!group || (this.scope.group ?? group) !== group || isPassedRun(record) || this.loaded.to < Infinity) return false;
+    this.changes.add(group, this.scope.component ?? component);
+    return true;
+  }
+
+  /** @param {boolean} all */
+  async read(all) {
+    const scopes = this.changes.take();
+    if (!this.settling) this.range = rangeInAddress(this.oldest);
+    await (all || !scopes ? this.readAll() : Promise.all(scopes.map((scope) => this.readChanged(scope))));
+    this.showLanes();
   }
 
   /**
-   * Reads the next page of lanes, and returns their number.
-   * @param {number} [from]
+   * Yields the pages of the loaded range, with the lanes that match the search.
+   * @param {typeof this.scope} scope
    */
-  async loadPage(from = this.loadedFrom) {
-    const page = await this.read({ from: formatTime(from), limit: place().q ? 1000 : pageSize, cursor: this.next });
-    if (!page) {
-      this.next = "";
-      return 0;
+  async* pages(scope) {
+    const matches = matcher(this.scope.component ? "" : place().q ?? "");
+    for await (const page of readLanes(scope, this.loaded, Boolean(this.scope.component), this.host.signal)) {
+      this.sequence = page.sequence;
+      yield { ...page, lanes: page.lanes.filter((lane) => matches(lane.key, ...lane.bars.map((b) => b.candidate))) };
     }
-    this.loadedFrom = from;
-    this.loadedAt ||= Date.now();
-    this.next = page.next ?? "";
-    this.more.hidden = !this.next;
-    this.note.textContent = this.lanes.size ? "" : "There were no components yet.";
-    if (page.marksUntil) this.note.textContent = "There are too many yields and alerts: those after " + exact(Date.parse(page.marksUntil)) + " are missing.";
-    this.draw();
-    return page.lanes.length;
   }
 
-  /**
-   * Adds a part of the timeline to the lanes.
-   * @param {Record<string, string | number>} parameters
-   * @returns {Promise<Answer | undefined>}
-   */
-  async read(parameters) {
-    const { group, component } = this.root.dataset;
-    /** @type {Answer} */
-    let page;
+  /** Reads the range, with a margin for dragging. */
+  async readAll() {
+    const range = this.range.isLive ? rangeInAddress() : this.range;
+    const length = range.to - range.from;
+    const end = range.to + length / 2;
+    this.loaded = { from: range.from - length / 2, to: end < Date.now() ? end : Infinity, length };
+    /** @type {Map<string, Lane>} */
+    const lanes = new Map();
+    let remark = "";
+    let hasMore = false;
+    for await (const page of this.pages(this.scope)) {
+      const room = this.limit - lanes.size;
+      for (const lane of page.lanes.slice(0, room)) lanes.set(lane.key, lane);
+      if (page.lanes.some((lane) => lane.hasOlder)) remark ||= "Lanes with more than 5,000 changes show the newest ones. Zoom in for older ones.";
+      if (page.completeFrom) {
+        const start = exact(Date.parse(page.completeFrom));
+        remark = page.indexing ? `Reading the journal before ${start}…` : `Incomplete before ${start}. Choose a range well before that time to see it.`;
+      }
+      if (page.indexing) this.reload();
+      if (!this.lanes.size) this.showLanes(lanes);
+      hasMore = page.lanes.length > room;
+      if (hasMore) break;
+    }
+    this.lanes = lanes;
+    this.more.hidden = !hasMore;
+    this.remark.textContent = lanes.size ? remark : place().q ? "Nothing matches the search." : "The journal has no components yet.";
+  }
+
+  /** @param {typeof this.scope} scope */
+  async readChanged(scope) {
     try {
-      page = await get("/v1/timeline", { group, component, ...parameters }, this.stopped.signal);
+      for await (const page of this.pages(scope)) {
+        for (const lane of page.lanes) {
+          if (this.lanes.has(lane.key)) this.lanes.set(lane.key, lane);
+          else if (this.more.hidden) this.reload(); // a new component
+        }
+      }
     } catch (err) {
-      if (!this.stopped.signal.aborted) this.note.textContent = "The timeline can't be read: " + (err instanceof Error ? err.message : err);
-      return undefined;
+      if (!(err instanceof Refusal && err.status === 404)) throw err; // else the record had no effect
     }
-    for (const lane of page.lanes) this.add(lane);
-    for (const mark of page.marks) {
-      for (const lane of mark.component ? [this.lanes.get(mark.group + "\n" + mark.component)] : this.lanes.values()) {
-        if (lane?.data.group === mark.group) lane.marks.set(mark.sequence, mark);
-      }
-    }
-    for (const { group, since, until } of page.unobserved ?? []) {
-      const known = this.unobserved.get(group) ?? new Map();
-      this.unobserved.set(group, known.set(since, { from: Date.parse(since), to: Date.parse(until) }));
-    }
-    return page;
   }
 
-  /** @param {import("./api.js").Lane} data */
-  add(data) {
-    const key = data.group + "\n" + data.component;
-    let lane = this.lanes.get(key);
-    if (!lane) {
-      const canvas = /** @type {HTMLCanvasElement} */ (h("canvas", { role: "img" }));
-      const title = data.group + "/" + data.component;
-      const element = h("li", { class: "lane" }, h("a", { href: componentLink(data.group, data.component), title }, name(title)), canvas);
-      lane = { data, terms: new Map(), bars: [], marks: new Map(), element, canvas, isReadingOlder: false };
-      this.lanes.set(key, lane);
-      this.list.append(element);
-      this.visibility.observe(element);
+  showLanes(lanes = this.lanes) {
+    this.lanes = lanes;
+    const starts = [...lanes.values()].flatMap((lane) => [lane.bars[0], lane.vacancies[0]]).filter(Boolean);
+    this.oldest = starts.reduce((first, { start }) => Math.min(first, start), Date.now());
+    const at = place().at ? moment() : Number.MAX_VALUE; // the server's clock may be ahead
+    const isLoaded = this.loaded.from <= at && at <= this.loaded.to;
+    this.heading.textContent = !isLoaded ? "" : place().at ? "Leader then" : "Leader now";
+    update(this.list, ...[...lanes.values()].map((lane) => laneItem(lane, isLoaded ? leaderAt(lane, at) : "")));
+    for (const item of /** @type {HTMLCollectionOf<HTMLElement>} */ (this.list.children)) {
+      canvasOf(item).style.height = heightOf(/** @type {Lane} */ (lanes.get(item.dataset.key ?? ""))) + "px";
+      this.visibility.observe(item);
     }
-    // A later answer for a shorter range does not know if there are older terms.
-    lane.data = { ...data, hasOlder: data.hasOlder || (lane.data.hasOlder && lane.bars.length > 0) };
-    for (const term of data.terms) {
-      term.confirmedAt ??= lane.terms.get(term.epoch)?.confirmedAt; // a shorter range lacks it
-      lane.terms.set(term.epoch, { ...term, start: Date.parse(term.since), end: term.ended ? Date.parse(term.ended) : Infinity });
-    }
-    this.arrange(lane);
-  }
-
-  /** @param {Lane} lane */
-  arrange(lane) {
-    lane.bars = [...lane.terms.values()].sort((a, b) => a.epoch - b.epoch);
-    const holders = this.holders.get(lane.data.group) ?? [];
-    this.holders.set(lane.data.group, holders);
-    for (const { candidate } of lane.bars) if (!holders.includes(candidate)) holders.push(candidate);
-    const last = lane.bars.at(-1);
-    const leads = !last ? "no leader yet" : last.end === Infinity ? `${last.candidate} leads since ${exact(last.start)}` : `no leader since ${exact(last.end)}`;
-    lane.canvas.setAttribute("aria-label", `${leads}; ${lane.bars.length} terms`);
-  }
-
-  /**
-   * Reads the terms that the view of today has forgotten.
-   * @param {Lane} lane
-   */
-  async readOlder(lane) {
-    const oldest = lane.bars[0];
-    if (lane.isReadingOlder || !lane.data.hasOlder || !oldest || oldest.start <= this.range.from) return;
-    lane.isReadingOlder = true;
-    lane.data.hasOlder = false;
-    const { group, component } = lane.data;
-    try {
-      /** @type {Answer} */
-      const page = await get("/v1/timeline", { group, component, from: formatTime(this.range.from), to: "seq:" + (oldest.epoch - 1) }, this.stopped.signal);
-      for (const older of page.lanes) {
-        const newest = older.terms[0];
-        if (newest && !newest.ended) newest.ended = oldest.since;
-        this.add({ ...older, unobservedSince: lane.data.unobservedSince });
-      }
-      this.draw();
-    } catch {
-      lane.data.hasOlder = true; // the next change of the range tries again
-    }
-    lane.isReadingOlder = false;
+    this.draw();
   }
 
   /** Draws the visible lanes with the next frame. */
   draw() {
-    cancelAnimationFrame(this.frame);
-    this.frame = requestAnimationFrame(() => this.drawNow());
+    this.frame ||= requestAnimationFrame(() => {
+      this.frame = 0;
+      if (this.width) this.drawNow();
+    });
   }
 
   drawNow() {
-    if (!this.width) return;
-    const { q = "", at, from = "-1h" } = place();
-    if (this.range.isLive) this.range = rangeInAddress();
-    this.text.textContent = rangeText({ from: this.range.from, to: Math.min(this.range.to, Date.now()) });
-    for (const b of this.presets) b.setAttribute("aria-pressed", String(this.range.isLive && b.dataset.from === from));
-    drawAxis(this.axis, this.width, this.range, this.theme);
-    const matches = matcher(this.root.dataset.component ? "" : q);
-    for (const lane of this.lanes.values()) {
-      const { group, component } = lane.data;
-      const isHidden = !matches(group + "/" + component, ...lane.bars.map((b) => b.candidate));
-      if (lane.element.hidden !== isHidden) lane.element.hidden = isHidden;
-      if (isHidden || !this.visible.has(lane.element)) continue;
-      const holders = this.holders.get(group) ?? [];
-      const unobserved = lane.data.observed ? [...(this.unobserved.get(group)?.values() ?? [])] : [];
-      if (lane.data.unobservedSince) unobserved.push({ from: Date.parse(lane.data.unobservedSince), to: Date.now() });
-      drawLane(lane.canvas, this.width, this.range, {
-        bars: lane.bars, marks: [...lane.marks.values()], unobserved, colorOf: (holder) => holders.indexOf(holder),
-      }, this.theme, at ? moment() : 0);
-      void this.readOlder(lane);
+    const { at, from = "-1h" } = place();
+    if (this.range.isLive) this.range = rangeInAddress(this.oldest);
+    const { range, width, theme } = this;
+    update(this.text, `${short(range.from)} to ${exact(Math.min(range.to, Date.now()))}`);
+    this.presets.forEach((b, i) => { b.ariaPressed = String(range.isLive && presets[i][0] === from && this.length > hour); });
+    const frame = { range, width, theme, now: knownUntil(), moment: at ? moment() : 0 };
+    drawAxis(this.axis, frame);
+    for (const item of this.visible) {
+      const lane = this.lanes.get(item.dataset.key ?? "");
+      if (lane) drawLane(canvasOf(item), lane, frame);
     }
   }
 
-  /**
-   * Shows the term and the marks under the pointer.
-   * @param {PointerEvent} e
-   */
+  /** @param {PointerEvent} [e] */
   showHint(e) {
-    const lane = [...this.lanes.values()].find((l) => l.canvas === e.target);
+    const lane = e && this.laneOf(e);
     this.hint.hidden = !lane;
     if (!lane) return;
-    const at = this.timeAt(e);
-    const near = (6 / this.width) * (this.range.to - this.range.from);
-    const bar = lane.bars.findLast((b) => b.start <= at && at < b.end);
-    const marks = [...lane.marks.values()].filter((m) => Math.abs(Date.parse(m.time) - at) < near);
-    const hasBegun = lane.bars.length > 0 && lane.bars[0].start <= at;
-    this.hint.replaceChildren(
-      h("b", {}, bar ? name(bar.candidate) : at > Date.now() ? "The future" : hasBegun ? "No leader" : "No leader is known"),
-      bar ? h("p", {}, `led ${duration(Math.min(bar.end, Date.now()) - bar.start)} from ${exact(bar.start)}`, bar.end < Infinity && ` to ${exact(bar.end)}: `, bar.reason && name(bar.reason)) : "",
-      ...marks.map((m) => h("p", {}, m.kind === "yield" ? "▼ told to yield: " : `◆ ${m.name}: `, name(m.reason ?? ""))),
-      h("p", { class: "faint" }, `Click: show everything at ${exact(at)}`));
-    const left = Math.min(e.clientX + 14, innerWidth - this.hint.offsetWidth - 8);
-    this.hint.style.left = Math.max(left, 8) + "px";
-    this.hint.style.top = Math.min(e.clientY + 18, innerHeight - this.hint.offsetHeight - 8) + "px";
+    update(this.hint, ...describeMoment(lane, Math.min(this.timeAt(e.clientX), knownUntil()), (markReach / this.width) * this.length));
+    const { offsetWidth, offsetHeight, style } = this.hint;
+    style.left = Math.max(Math.min(e.clientX + 14, innerWidth - offsetWidth - 24), 8) + "px";
+    style.top = (e.clientY + offsetHeight + 30 < innerHeight ? e.clientY + 22 : Math.max(e.clientY - offsetHeight - 22, 0)) + "px";
   }
+}
+
+/** @param {HTMLElement} item */
+const canvasOf = (item) => /** @type {HTMLCanvasElement} */ (item.querySelector("canvas"));
+
+/**
+ * @param {Lane} lane
+ * @param {string} leader
+ */
+function laneItem(lane, leader) {
+  const last = lane.bars.at(-1);
+  const summary = !last ? "no term in this range"
+    : `${last.candidate} ${last.ended ? "led until " + short(last.end) : "leads since " + short(last.start)}; ${plural(lane.bars.length, "term")}`;
+  return h("li", { class: "lane", "data-key": lane.key },
+    h("div", { class: "label" },
+      h("a", { href: componentLink(lane.group, lane.component), title: lane.key }, h("span", {}, lane.group), h("b", {}, "/", lane.component)),
+      h("span", { class: leader === "no leader" && "bad", title: leader }, leader),
+      lane.targets.map((target) => h("small", { class: "target" }, "↳ ", name(target.name)))),
+    h("div", { class: "track", role: "img", "aria-label": `${lane.key}: ${summary}` }, h("canvas", { width: 0, "data-own": true })));
 }

@@ -1,153 +1,313 @@
-// Uses the web page in Chromium as people do in an incident. The first argument
-// is the URL of a journald with an empty journal.
+// Uses the web page as people do in an incident. The arguments are the URL of
+// a journald, the start of its day with incidents (history_test.go), and the
+// path of the program.
 import assert from "node:assert/strict";
-import { readFileSync } from "node:fs";
-import http from "node:http";
-import { createRequire } from "node:module";
-import { chromium } from "playwright-core";
+import { execFile } from "node:child_process";
+import { promisify } from "node:util";
+import { browser, check, newPage, Proxy, publish, server, step } from "./browser.mjs";
 
-const server = process.argv[2];
-const axe = readFileSync(createRequire(import.meta.url).resolve("axe-core/axe.min.js"), "utf8");
-
-/** A proxy that can refuse connections, or answer 502, in place of the server. */
-class Proxy {
-  isBroken = false;
-  #server = http.createServer((request, response) => {
-    if (this.isBroken) {
-      response.writeHead(502).end();
-      return;
-    }
-    const forward = http.request(server + request.url, { method: request.method, headers: { ...request.headers, host: new URL(server).host } }, (answer) => {
-      response.writeHead(answer.statusCode, answer.headers);
-      response.flushHeaders();
-      answer.pipe(response);
-    });
-    forward.on("error", () => response.destroy());
-    response.on("close", () => forward.destroy());
-    request.pipe(forward);
-  });
-
-  async start(port = 0) {
-    await new Promise((done) => this.#server.listen(port, "127.0.0.1", done));
-    this.port = this.#server.address().port;
-  }
-
-  async stop() {
-    const closed = new Promise((done) => this.#server.close(done));
-    this.#server.closeAllConnections();
-    await closed;
-  }
-
-  disconnect() {
-    this.#server.closeAllConnections();
-  }
-}
-
-/** Publishes events, and returns the sequence of the first one. */
-async function publish(...events) {
-  const response = await fetch(server + "/v1/events?require=applied", {
-    method: "POST", headers: { "Content-Type": "application/json" }, body: JSON.stringify(events),
-  });
-  const answer = await response.json();
-  assert.equal(response.status, 201, JSON.stringify(answer));
-  return answer[0].sequence;
-}
-
-const grant = (component, candidate, session) => ({ kind: "grant", group: "shop", component, candidate, session });
-const confirm = (component, candidate, session) => ({ ...grant(component, candidate, session), kind: "confirm", attempt: 1, address: `http://${candidate}:80` });
-
-const hostile = "<img src=x onerror=document.title='broken'>";
-const first = await publish(grant("web", "web-1", "1"), confirm("web", "web-1", "1"));
-await publish({ kind: "revoke", group: "shop", component: "web", session: "1", reason: "lost" }, grant("web", "web-2", "2"), confirm("web", "web-2", "2"),
-  grant("mail", hostile, "3"), grant("ledger", "ledger-1", "4"),
-  { kind: "revoke", group: "shop", component: "ledger", session: "4", reason: "فشل القرص <b>" },
-  { kind: "join", group: "shop", candidate: "web-3", incarnation: "1", components: ["web"] });
-
+const hour = (n) => new Date(Date.parse(process.argv[3]) + n * 3_600_000).toISOString();
 const proxy = new Proxy();
 await proxy.start();
-const browser = await chromium.launch({ executablePath: process.env.CHROMIUM ?? "/usr/bin/chromium", args: ["--no-sandbox"] });
-const page = await browser.newPage({ baseURL: `http://127.0.0.1:${proxy.port}`, viewport: { width: 1280, height: 900 } });
-page.setDefaultTimeout(60_000);
-const errors = [];
-page.on("pageerror", (err) => errors.push(err.stack));
+const page = await newPage({ baseURL: `http://127.0.0.1:${proxy.port}`, permissions: ["clipboard-read", "clipboard-write"] });
 
-/** Fails if the page has an accessibility problem, or is wider than the window. */
-async function check(what) {
-  const found = await page.evaluate(`${axe}; axe.run().then((r) => r.violations.map((v) => v.id + ": " + v.nodes.map((n) => n.html + " " + n.failureSummary).join("\\n")))`);
-  assert.deepEqual(found, [], what);
-  const [width, room] = await page.evaluate(() => [document.documentElement.scrollWidth, innerWidth]);
-  assert.ok(width <= room, `${what} is ${width} px wide, in a window of ${room}`);
-  assert.deepEqual(errors, [], what);
+const has = (text, within = page) => within.getByText(text).first().waitFor();
+const link = (name) => page.getByRole("link", { name, exact: true });
+const button = (name) => page.getByRole("button", { name, exact: true });
+const region = (name) => page.getByRole("region", { name });
+const lane = (key) => page.locator(`.lane[data-key="${key}"]`);
+const parameter = (name) => new URL(page.url()).searchParams.get(name);
+const range = () => [Date.parse(parameter("from")), Date.parse(parameter("to"))];
+const read = async (path) => (await fetch(server + path)).json();
+const dialog = page.getByRole("dialog");
+const hint = page.locator(".hint");
+
+async function type(text) {
+  await page.keyboard.insertText(text);
+  await page.keyboard.press("Enter");
 }
 
-const has = (text) => page.getByText(text).first().waitFor();
-const cell = (text) => page.locator("td").getByText(text, { exact: true }).first().waitFor();
+/** Opens a view without loading the scripts again. */
+const open = (address) => page.evaluate(async (to) => (await import("/assets/address.js")).go(to), address);
 
-// The overview has the problems first, and text stays text.
-await page.goto("/");
-await page.getByRole("listitem").filter({ hasText: "No leader shop/ledger" }).waitFor();
-await cell(hostile);
-await check("the overview");
+/** Runs the commands that the page offers, in a shell. */
+async function runCommands() {
+  const commands = await page.locator(".command code").allTextContents();
+  return (await promisify(execFile)("sh", ["-ec", ['journald() { "$0" "$@"; }', ...commands].join("\n"), process.argv[4]])).stdout;
+}
 
-// The search is in the address.
-await page.keyboard.press("/");
-await page.keyboard.type("web-2");
-await page.getByRole("link", { name: "mail", exact: true }).waitFor({ state: "detached" });
-assert.equal(new URL(page.url()).search, "?q=web-2");
-await page.reload();
-await cell("web-2");
-assert.equal(await page.getByRole("link", { name: "mail", exact: true }).count(), 0);
+/** Points at a time in a lane. */
+async function pointAt(key, time) {
+  const track = lane(key).getByRole("img");
+  const [from, to] = range();
+  const x = ((await track.boundingBox()).width * (Date.parse(time) - from)) / (to - from);
+  await track.hover({ position: { x, y: 16 } });
+  return x;
+}
 
-// A component says who could take over, and why it has its leader.
-await page.getByRole("link", { name: "web", exact: true }).click();
-await has("it has reported no health check");
-await has("Clients are shown http://web-2:80");
-await page.getByRole("img", { name: /^web-2 leads since .*; 2 terms$/ }).waitFor();
-await check("a component");
+/** Waits until a lane has a color near a point. */
+const hasColor = (key, x, y, color) => page.waitForFunction(([key, x, y, color]) => {
+  const { data } = document.querySelector(`.lane[data-key="${key}"] canvas`).getContext("2d").getImageData(x - 8, y, 16, 1);
+  return data.some((_, i) => i % 4 === 0 && color.every((c, n) => Math.abs(data[i + n] - c) < 30));
+}, [key, x, y, color]);
+const [red, amber, ink] = [[176, 35, 24], [122, 82, 0], [26, 32, 39]];
 
-// A click on the timeline shows that moment.
-await page.getByRole("link", { name: "Timeline" }).click();
-await page.getByRole("button", { name: "Last day" }).click();
-await page.getByRole("img", { name: /^no leader since / }).waitFor();
-assert.equal(new URL(page.url()).searchParams.get("from"), "-1d");
-await check("the timeline");
-const { time } = await (await fetch(`${server}/v1/events/${first}`)).json();
-const near = (seconds) => new Date(Date.parse(time) + 1000 * seconds).toISOString();
-await page.goto(`/?view=timeline&from=${near(-10)}&to=${near(10)}`);
-await page.getByRole("img", { name: /^web-2 leads since / }).click();
-await has("This is the past");
-assert.ok(Math.abs(new Date(new URL(page.url()).searchParams.get("at")) - new Date(time)) < 1000);
-await page.goto(`/?at=seq:${first + 1}`);
-await has("This is the past");
-await cell("web-1");
-await check("the past");
-await page.getByRole("link", { name: "Back to now" }).click();
-await cell("web-2");
-assert.equal(new URL(page.url()).search, "");
+await step(page, "problems come first", async () => {
+  await page.goto("/");
+  await has(/No leader payments\/ledger for [12] h/, region("Needs a look").getByRole("listitem").first());
+  await has("druid/overlord", region("Needs a look"));
+  assert.match(await page.locator("time").first().getAttribute("title"), /\d\d:\d\d:\d\d UTC/);
+  await has("2 led", page.locator('.group[data-key="shop"]'));
+  await check(page, "overview");
+  await link("1 without leader").click();
+  await link("shard-1").waitFor({ state: "detached" });
+  assert.equal(parameter("state"), "leaderless");
+  await page.goBack();
+});
 
-// A phone has room for all of it.
-await page.setViewportSize({ width: 390, height: 800 });
-await page.emulateMedia({ colorScheme: "dark" });
-await check("a small dark overview");
+await step(page, "who led the scheduler then, and why did it change: keyboard only", async () => {
+  await page.keyboard.press("/");
+  await page.keyboard.insertText("sched");
+  await page.reload();
+  await link("scheduler").waitFor();
+  assert.equal(await link("ledger").count(), 0);
+  for (const key of ["/", "Tab", "Tab"]) await page.keyboard.press(key);
+  await type("teatime");
+  assert.match(await page.evaluate(() => document.activeElement.validationMessage), /^Write 03:12/);
+  await page.keyboard.press("Control+a");
+  await type(hour(10).slice(11, 16));
+  await has("This is the past");
+  await has("node-1", page.getByRole("row", { name: "scheduler" }));
+  await link("scheduler").press("Enter");
+  await has(/this term ended on .*yielded.* node-2 took over/);
+  await link("Show why").press("Enter");
+  await has("no space left on device", region("Why"));
+  assert.equal(await page.locator("[data-order]").count(), 0, "the past takes no orders");
+  await has("claimed by candidate/node-2", region("Events"));
+  await page.evaluate(() => scrollTo(0, 0));
+  await check(page, "component", [1280, "dark"]);
+  await region("Why").getByRole("button").press("Enter");
+  await has("Copied");
+  assert.match(await page.evaluate(() => navigator.clipboard.readText()), /^journald why batch\/scheduler --at seq:\d+ --server http/);
+  assert.match(await runCommands(), /no space left on device/);
+  await link("Back to now").press("Enter");
+  await has("none: it can take over", page.getByRole("row", { name: /^node-3/ }));
+  await has("unhealthy", region("Who could take over"));
+  await has("zk /batch/", region("Where it is shown"));
+});
 
-// The server dies and comes back, as does the proxy before it.
-await proxy.stop();
-await has(/^No connection since .* can't be reached/);
-await publish(grant("web", "web-3", "5"));
-await proxy.start(proxy.port);
-await cell("web-3");
-await page.waitForFunction(() => document.getElementById("connection").textContent === "");
-proxy.isBroken = true;
-proxy.disconnect();
-await has(/^No connection since .* 502 /);
-proxy.isBroken = false;
-await page.waitForFunction(() => document.getElementById("connection").textContent === "");
+await step(page, "typed moments", async () => {
+  const parse = (...texts) => page.evaluate(async (all) => all.map((await import("/assets/time.js")).parseMoment), texts);
+  assert.deepEqual(await parse(" 2026-08-01 3:12 ", "2026-08-01T05:12:00+02:00", "2026-08-01 03:12 UTC"), Array(3).fill("2026-08-01T03:12:00Z"));
+  assert.deepEqual(await parse("25:00", "2026-02-30 10:00", "2026-13-01 10:00", "seq:", "9999999999w"), Array(5).fill(undefined));
+});
 
-// New records appear by themselves.
-await publish(grant("web", "web-4", "6"));
-await cell("web-4");
-assert.deepEqual(errors, []);
-assert.notEqual(await page.title(), "broken");
+await step(page, "the timeline has targets and marks", async () => {
+  await link("Timeline").click();
+  await button("Last day").click();
+  await lane("flink-prod/restserver").getByRole("img", { name: /3 terms/ }).waitFor();
+  assert.equal(parameter("from"), "-1d");
+  await check(page, "timeline", [2560, "light"]);
+  await page.goto(`/?view=timeline&from=${hour(7)}&to=${hour(16)}`);
+  await page.locator("#connection").evaluate((e) => { e.hidden = true; }); // on a slow machine it would move the lanes
+  for (const [key, at, text, y, color] of [
+    ["flink-prod/restserver", 7.02, "alert NoLeader", 28, red],
+    ["flink-prod/restserver", 7.4, "no leader", 16, red],
+    ["flink-prod/restserver", 7.73, "confirmed after", 27, ink],
+    ["flink-prod/restserver", 14, "drift zookeeper", 38, amber],
+    ["flink-prod/restserver", 15, "zookeeper shows nothing (drifted)", 32, red],
+    ["batch/scheduler", 10.05, "failed health run disk of node-1: no space", 3, red],
+    ["batch/scheduler", 10.15, "told to yield", 3, ink],
+  ]) {
+    await hasColor(key, await pointAt(key, hour(at)), y, color);
+    await has(text, hint);
+  }
+});
+
+await step(page, "zoom, drag and time travel are in the address", async () => {
+  async function changeRange(act) {
+    const before = page.url();
+    await act();
+    await page.waitForURL((url) => url.href !== before);
+    return range();
+  }
+  assert.deepEqual(await changeRange(() => button("Zoom in").click()), [hour(9.25), hour(13.75)].map(Date.parse));
+  await pointAt("batch/scheduler", hour(10));
+  const [from, to] = await changeRange(async () => {
+    await page.mouse.down();
+    await page.mouse.move(900, 300);
+    await page.mouse.up();
+  });
+  assert.ok(from < Date.parse(hour(8.5)) && !parameter("at"));
+  await pointAt("batch/scheduler", hour(9.5));
+  await page.keyboard.down("Control");
+  const zoomed = await changeRange(() => page.mouse.wheel(0, -100));
+  await page.keyboard.up("Control");
+  assert.ok(zoomed[0] > from && zoomed[1] < to);
+  await page.mouse.down();
+  await page.mouse.up();
+  await has("node-1", lane("batch/scheduler"));
+  assert.ok(Math.abs(Date.parse(parameter("at")) - Date.parse(hour(9.5))) < 60_000);
+  await lane("batch/scheduler").getByRole("link").press(".");
+  await has("failed health run", page.locator("#news"));
+  assert.match(await runCommands(), /node-1/);
+  await link("Back to now").click();
+  await page.getByRole("button", { name: "Last hour", pressed: true }).waitFor();
+});
+
+async function dryRun(order) {
+  await button(order).click();
+  await dialog.getByLabel("Reason").fill("kernel update");
+  await dialog.getByLabel("Your name").fill("on-call");
+  await button("Dry run").click();
+  await has("Dry run: nothing is stored yet");
+}
+
+async function carryOut(verb, outcome) {
+  await button(verb + " now").click();
+  await has(outcome, dialog.getByRole("status"));
+}
+
+const holderOf = async (component) => (await read(`/v1/groups/shop/components/${component}/leader`)).candidate;
+
+await step(page, "a transfer: reason, dry run, steps", async () => {
+  await open("/?group=shop&component=web");
+  await page.getByText("none: it can take over").nth(1).waitFor();
+  const holder = await holderOf("web");
+  const next = holder === "web-2" ? "web-3" : "web-2";
+  await dryRun("Transfer shop/web");
+  await dialog.getByLabel("Next leader").selectOption(next);
+  await button("Dry run").click(); // again, for the new input
+  await has(`web: ${holder} → ${next}`, dialog);
+  assert.deepEqual((await read("/v1/events?kind=transfer")).records, []);
+  await check(page, "order", [390, "light"]);
+  await page.route(/wait=done/, async (route) => { // stored, but the answer is lost
+    await route.fetch({ timeout: 0 });
+    await route.fulfill({ status: 502 });
+  }, { times: 1 });
+  await carryOut("Transfer", "The order may be stored");
+  await button("Try again").click();
+  await has(`Done: ${next} leads`, dialog);
+  for (const text of ["kernel update", "told to yield", "has stopped its work", `${next} is granted`, `${next} confirms`]) {
+    await has(text, dialog.getByRole("list", { name: "Steps" }));
+  }
+  await check(page, "steps");
+  await page.keyboard.press("Escape");
+  await has(next, page.locator(".facts b"));
+  await has("claimed by on-call", region("Events"));
+  assert.equal((await read("/v1/events?kind=transfer")).records.filter((r) => r.verdict === "applied").length, 1);
+});
+
+await step(page, "drain, include, exclude, pause and resume", async () => {
+  const holder = await holderOf("web");
+  await dryRun("Drain " + holder);
+  await has("Transfer shop/web would be applied");
+  await carryOut("Drain", `Done: ${holder} is excluded and leads nothing`);
+  await page.keyboard.press("Escape");
+  assert.ok(![await holderOf("web"), await holderOf("cart")].includes(holder));
+  for (const order of ["Include " + holder, "Exclude " + holder, "Pause group shop", "Resume group shop"]) {
+    await dryRun(order); // each button appears with the effect of the order before
+    await carryOut(order.split(" ")[0], "Done");
+    await page.keyboard.press("Escape");
+  }
+  await open("/?group=druid&component=coordinator");
+  await dryRun("Transfer druid/coordinator");
+  await has("would be refused", dialog);
+  assert.equal(await button("Transfer now").count(), 0);
+  await page.keyboard.press("Escape");
+});
+
+const markup = "<img src=x onerror=alert(1)>\"'" + "W".repeat(90);
+const odd = { group: "odd", component: "a/%2F:" + "W".repeat(120) };
+const reason = "فشل القرص </noscript><b>\u202eevil\u2028\u009b31m" + "W".repeat(300);
+const escaped = String.raw`فشل القرص </noscript><b>\u202eevil\u2028\u009b31mWWW`;
+
+await step(page, "hostile text stays text", async () => {
+  const record = await publish([
+    { kind: "join", group: "odd", candidate: markup, incarnation: "1", components: [odd.component] },
+    { kind: "health", group: "odd", candidate: markup, incarnation: "1", check: markup, status: "fail", run: 1, reason: "one\ntwo" },
+    { kind: "grant", ...odd, candidate: markup, session: "1" },
+    { kind: "revoke", ...odd, session: "1", reason },
+    { kind: "grant", ...odd, candidate: markup, session: "2" },
+  ]) - 1;
+  await page.goto("/?" + new URLSearchParams(odd));
+  for (const [what, query, text] of [
+    ["component", odd, escaped], ["record", { record }, escaped],
+    ["overview", { group: "odd" }, markup + " failed 1×: one\\ntwo"], ["timeline", { group: "odd", view: "timeline" }, markup],
+  ]) {
+    await open("/?" + new URLSearchParams(query));
+    await has(text, page.locator("main"));
+    assert.equal(await page.locator("main img").count(), 0);
+    assert.doesNotMatch(await page.locator("main").textContent(), /[\u202e\u2028\u009b]/);
+    await check(page, "hostile-" + what, [390, "dark"]);
+  }
+});
+
+await step(page, "screen readers get one sentence for many records", async () => {
+  await publish(Array.from({ length: 6 }, (_, i) => ({ kind: "grant", group: "odd", component: "c" + i, candidate: "new", session: "1" })));
+  await has("new", lane("odd/c5"));
+  await has(/^The leaders of \d+ components have changed.$/, page.locator("#news"));
+});
+
+await step(page, "outages are shown, and end by themselves", async () => {
+  await open("/?group=odd");
+  await link("c0").waitFor();
+  const stale = { type: "urn:journald:problem:stale", detail: "this instance can't reach the journal" };
+  for (const [i, [text, fault]] of [
+    [/^No connection since .* can't be reached/],
+    [/^No connection since .* 502 /, (r) => r.writeHead(502).end("<h1>Bad Gateway</h1>")],
+    [/^No connection since .* 503 /, (r) => r.writeHead(503).end()],
+    [/^Behind since .* can't reach the journal/, (r) => r.writeHead(503, { "Content-Type": "application/problem+json" }).end(JSON.stringify(stale))],
+  ].entries()) {
+    proxy.fault = fault;
+    await (fault ? proxy.disconnect() : proxy.stop());
+    await has(text);
+    if (!fault) await check(page, "outage");
+    await publish([{ kind: "grant", group: "odd", component: "c0", candidate: "missed-" + i, session: "m" + i }]);
+    proxy.fault = undefined;
+    if (!fault) await proxy.start(proxy.port);
+    await has("missed-" + i, page.getByRole("table"));
+    await has("● Live");
+  }
+  proxy.fault = () => {}; // the server hangs, and the stream stays open
+  await has(/^No connection since /);
+  proxy.fault = undefined;
+  proxy.disconnect();
+  await has("● Live");
+});
+
+await step(page, "the browser checks the proof of a record", async () => {
+  await open("/?record=30");
+  await has("✓ Included in the checkpoint");
+  await check(page, "record");
+  await runCommands();
+  await open("/?record=" + (await read("/v1/checkpoint")).size);
+  await has("✓ Included in the checkpoint");
+  await page.route("**/v1/events/30", async (route) => route.fulfill({ json: { ...await read("/v1/events/30"), time: hour(1) } }));
+  await open("/?record=30");
+  await has("✕ The record does not match");
+});
+await page.close();
+
+const plain = await newPage({ javaScriptEnabled: false });
+await step(plain, "tables without JavaScript", async () => {
+  const shows = async (text) => assert.ok((await plain.locator("main").innerText()).includes(text), text);
+  const follow = (act) => Promise.all([plain.waitForEvent("load"), act]);
+  await plain.goto("/");
+  assert.match(await plain.locator("tbody tr").first().innerText(), /payments\/ledger/);
+  for (const [field, text] of [["#q", "sched"], ["#at", hour(11)]]) {
+    await plain.fill(field, text);
+    await follow(plain.press(field, "Enter"));
+  }
+  await follow(plain.locator("tbody a").click());
+  for (const text of ["This is the past", "no space left on device", "yielded"]) await shows(text);
+  await follow(plain.locator('a[href^="/?record="]').first().click());
+  await shows("applied");
+  await plain.goto("/?view=timeline");
+  await shows(escaped);
+  await follow(plain.locator('a[href*="cursor="]').click());
+  await shows("Terms of payments/ledger");
+});
 
 await browser.close();
 await proxy.stop();

@@ -3,13 +3,22 @@ package browser_test
 
 import (
 	"context"
+	"fmt"
+	"log/slog"
 	"os"
 	"os/exec"
+	"path/filepath"
+	"strings"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/leadership-journal/journald/candidate"
+	"github.com/leadership-journal/journald/client"
+	"github.com/leadership-journal/journald/health"
+	"github.com/leadership-journal/journald/internal/testenv"
+	"github.com/leadership-journal/journald/internal/testenv/idp"
 	"github.com/leadership-journal/journald/internal/testenv/journald"
 )
 
@@ -17,13 +26,80 @@ var program journald.Program
 
 func TestMain(m *testing.M) { os.Exit(program.Run(m)) }
 
-// TestPage runs page.mjs: a search, the timeline, a look at the past, and a
-// server that dies and comes back.
+// TestPage runs page.mjs on a day with incidents, and on a managed group with
+// real candidates. If JOURNALD_SCREENSHOTS names a directory, it checks and
+// photographs each view at three widths and in both color schemes.
 func TestPage(t *testing.T) {
-	server := program.Start(t, "--data", t.TempDir())
-	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Minute)
+	start := time.Now().Add(-24 * time.Hour).UTC().Truncate(time.Minute)
+	config := writeFile(t, `
+zookeeper: {servers: [%q]}
+groups:
+  - name: shop
+    policy:
+      election: managed
+      flapping: 100
+      confirmWithin: 10m
+      lease: {duration: 10m, renewEvery: 10s, releaseWithin: 10m}
+      health: {staleAfter: 1h, successThreshold: 1}
+`, testenv.ZooKeeper(t).Addr(0))
+	server := program.Start(t, "--data", dayWithIncidents(t, start).imported(), "--config", config)
+	for _, name := range []string{"web-1", "web-2", "web-3"} {
+		runCandidate(t, server.URL(), name)
+	}
+	runScript(t, "page.mjs", server.URL(), start.Format(time.RFC3339), program.Command(t.Context()).Path)
+}
+
+// TestPageWithIdentities runs identities.mjs: an operator signs in and asks for
+// a pause, an observer can give no orders, and an admin approves.
+func TestPageWithIdentities(t *testing.T) {
+	provider, address := idp.Start(t), testenv.FreeAddresses(t, 1)[0]
+	config := writeFile(t, `
+auth:
+  oidc: {issuer: %q, audience: %q, redirect: "http://%s/auth/callback", clientSecretFile: %q}
+  rules:
+    - {role: observer, to: ["oidc-group:sre", "oidc-group:guests"]}
+    - {role: operator, to: ["oidc-group:sre"], groups: [shop]}
+    - {role: admin, to: ["oidc-group:admins"]}
+groups:
+  - {name: shop, policy: {approvals: {orders: [pause], within: 1h}}}
+`, provider.URL, idp.ClientID, address, writeFile(t, "%s", idp.ClientSecret))
+	server := program.Start(t, "--data", t.TempDir(), "--config", config, "--listen", address)
+	token := func(group string) string {
+		return provider.Token(idp.Claims{"sub": group, "email": group + "@example.org", "groups": []string{group}})
+	}
+	runScript(t, "identities.mjs", server.URL(), token("admins"), token("guests"))
+}
+
+func writeFile(t *testing.T, format string, args ...any) string {
+	name := filepath.Join(t.TempDir(), "file")
+	require.NoError(t, os.WriteFile(name, fmt.Appendf(nil, format, args...), 0o600))
+	return name
+}
+
+func runCandidate(t *testing.T, url, name string) {
+	logger := slog.New(slog.DiscardHandler)
+	c, err := client.Open(t.Context(), client.Options{Server: url, Group: "shop", Logger: logger})
+	require.NoError(t, err)
+	check := health.Check{Name: "disk", Period: time.Minute, Deadline: 50 * time.Second, Probe: func(context.Context) error { return nil }}
+	ended := make(chan error, 1)
+	go func() {
+		ended <- candidate.Run(t.Context(), candidate.Config{
+			Client: c, Name: name, Components: []string{"cart", "web"}, Address: "http://" + name + ":8080",
+			Checks: []health.Check{check}, Logger: logger,
+		}, candidate.Callbacks{OnGranted: func(ctx context.Context, _ *candidate.Term) error {
+			<-ctx.Done()
+			return nil
+		}})
+	}()
+	t.Cleanup(func() { t.Logf("%s has ended: %v, %v", name, <-ended, c.Close()) })
+}
+
+func runScript(tb testing.TB, args ...string) string {
+	ctx, cancel := context.WithTimeout(tb.Context(), 15*time.Minute)
 	defer cancel()
-	browser := exec.CommandContext(ctx, "node", "page.mjs", server.URL())
-	output, err := browser.CombinedOutput()
-	require.NoError(t, err, "`make testenv` installs Chromium and the packages\n%s", output)
+	var output strings.Builder
+	node := exec.CommandContext(ctx, "node", args...)
+	node.Stdout, node.Stderr = &output, tb.Output()
+	require.NoError(tb, node.Run(), "`make testenv` installs Chromium and the packages")
+	return output.String()
 }

@@ -1,0 +1,117 @@
+// @ts-check
+// Reads the lanes of the timeline, and keeps them in the form for drawing.
+import { get } from "./api.js";
+import { formatTime } from "./time.js";
+
+/** @typedef {{start: number, end: number}} Interval end is Infinity while it lasts */
+/** @typedef {import("./api.js").LaneTerm & Interval & {confirmation: number, color: number}} Bar */
+/** @typedef {import("./api.js").Span & Interval & {color: number}} Span color is -1 for an unknown holder */
+/** @typedef {import("./api.js").Mark & {at: number}} Mark */
+/**
+ * @typedef {object} Lane All lists have the oldest item first.
+ * @property {string} key group and component
+ * @property {string} group
+ * @property {string} component
+ * @property {Bar[]} bars
+ * @property {{name: string, spans: Span[]}[]} targets
+ * @property {Mark[]} marks
+ * @property {Interval[]} vacancies
+ * @property {Interval[]} unobserved
+ * @property {boolean} hasOlder
+ */
+
+/** @type {Map<string, Map<string, number>>} colors by group and holder */
+const colors = new Map();
+
+/**
+ * Returns the color of a holder. It stays while the page is open.
+ * @param {string} group
+ * @param {string} holder
+ */
+function colorOf(group, holder) {
+  const known = colors.get(group) ?? new Map();
+  if (!known.has(holder)) colors.set(group, known.set(holder, known.size));
+  return known.get(holder);
+}
+
+/**
+ * @param {string} since
+ * @param {string} [ended]
+ */
+const interval = (since, ended) => ({ start: Date.parse(since), end: ended ? Date.parse(ended) : Infinity });
+
+/**
+ * Returns the item that lasts at a time.
+ * @template {Interval} T
+ * @param {T[]} items
+ * @param {number} at
+ */
+export const itemAt = (items, at) => items.findLast((one) => one.start <= at && at < one.end);
+
+/**
+ * Yields the pages of a timeline.
+ * @param {{group?: string, component?: string}} scope
+ * @param {{from: number, to: number}} range to is Infinity for an open end
+ * @param {boolean} allRuns whether to mark the failed runs of all candidates, or of the holder only
+ * @param {AbortSignal} signal
+ */
+export async function* readLanes(scope, { from, to }, allRuns, signal) {
+  const query = { ...scope, from: formatTime(Math.max(from, 0)), to: to < Infinity ? formatTime(to) : undefined };
+  let cursor = "";
+  do {
+    /** @type {import("./api.js").Timeline} */
+    const page = await get("/v1/timeline", { ...query, cursor, limit: cursor ? 1000 : 50 }, signal); // the first screen first
+    const marks = Map.groupBy(page.marks.map((m) => ({ ...m, at: Date.parse(m.time) })), (m) => `${m.group}/${m.component ?? ""}`);
+    const start = page.completeFrom ? Date.parse(page.completeFrom) : from;
+    yield { ...page, lanes: page.lanes.map((data) => {
+      const lane = toLane(data, start, to, page.unobserved ?? []);
+      const shared = marks.get(data.group + "/")?.filter((m) => allRuns || !m.candidate || itemAt(lane.bars, m.at)?.candidate === m.candidate);
+      lane.marks = [...shared ?? [], ...marks.get(lane.key) ?? []];
+      return lane;
+    }) };
+    cursor = page.next ?? "";
+  } while (cursor);
+}
+
+/**
+ * @param {import("./api.js").Lane} data
+ * @param {number} from
+ * @param {number} to
+ * @param {import("./api.js").Unobserved[]} gaps
+ * @returns {Lane}
+ */
+function toLane(data, from, to, gaps) {
+  const { group, component } = data;
+  const bars = data.terms.toReversed().map((term) => Object.assign(term, interval(term.since, term.ended), {
+    confirmation: term.confirmedAt ? Date.parse(term.confirmedAt) : term.confirmed ? -Infinity : Infinity,
+    color: colorOf(group, term.candidate),
+  }));
+  const targets = (data.targets ?? []).map(({ name, spans }) => ({
+    name,
+    spans: spans.toReversed().map((span) => {
+      const time = interval(span.since, span.ended);
+      const holder = span.candidate ?? (span.state === "in-sync" ? bars.findLast((b) => b.confirmation <= time.start)?.candidate : undefined);
+      return Object.assign(span, time, { color: holder ? colorOf(group, holder) : -1 });
+    }),
+  }));
+  const vacancies = [];
+  let last = data.ledBefore && !data.hasOlder ? from : Infinity;
+  for (const bar of [...bars, { start: to, end: to }]) {
+    if (last < bar.start) vacancies.push({ start: last, end: bar.start });
+    last = bar.end;
+  }
+  const unobserved = data.observed ? gaps.filter((gap) => gap.group === group).map((gap) => interval(gap.since, gap.until)) : [];
+  if (data.unobservedSince) unobserved.push(interval(data.unobservedSince));
+  const hasOlder = Boolean(data.hasOlder || data.targets?.some((t) => t.hasOlder));
+  return { key: `${group}/${component}`, group, component, bars, targets, marks: [], vacancies, unobserved, hasOlder };
+}
+
+/**
+ * Returns the leader at a time, or the reason for which there is none.
+ * @param {Lane} lane
+ * @param {number} at
+ */
+export function leaderAt(lane, at) {
+  if (itemAt(lane.unobserved, at)) return "not observed";
+  return itemAt(lane.bars, at)?.candidate ?? (itemAt(lane.vacancies, at) ? "no leader" : "");
+}

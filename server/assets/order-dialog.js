@@ -1,0 +1,230 @@
+// @ts-check
+// The dialog of an order: the reason, the dry run, then each step as it happens.
+import { recordLink } from "./address.js";
+import { reasonOf, Refusal } from "./api.js";
+import { command } from "./command.js";
+import { h, name, printable, update } from "./dom.js";
+import { describe } from "./events.js";
+import { obstacleText } from "./findings.js";
+import { userName } from "./identity.js";
+import { follow, subjectOf } from "./live.js";
+import { carryOut, newStep, plan } from "./orders.js";
+import { formatTime, short } from "./time.js";
+
+/** @typedef {import("./orders.js").Subject} Subject */
+/** @typedef {import("./orders.js").Step} Step */
+
+const effects = {
+  transfer: "The holder stops its work, and another candidate takes over.",
+  drain: "The candidate is excluded, and its components are transferred one by one. Keep this dialog open until the last one has moved.",
+  exclude: "The candidate is not elected any more. It keeps the terms that it has.",
+  include: "The candidate can be elected again.",
+  pause: "The group has no elections and yields. Alerts and writes to targets continue.",
+  resume: "Elections and yields continue.",
+  approve: "This order takes effect at once:",
+  reject: "This order is dropped:",
+};
+const durations = [["", "Until it is ended"], ["15", "15 minutes"], ["60", "1 hour"], ["240", "4 hours"], ["1440", "1 day"]];
+
+/** The name in the last order, for a server without identities. */
+let lastActor = "";
+
+/** @param {Subject} subject */
+const verbOf = ({ kind }) => kind[0].toUpperCase() + kind.slice(1);
+
+/** @param {Subject} s */
+const titleOf = (s) => `${verbOf(s)} ${s.sequence ? "record " + s.sequence : s.candidate ?? (s.component ? `${s.group}/${s.component}` : "group " + s.group)}`;
+
+/** @param {Subject} subject */
+export const orderButton = (subject, text = verbOf(subject)) => h("button", {
+  type: "button", class: subject.kind === "transfer" && "primary", "data-order": JSON.stringify(subject), "aria-label": titleOf(subject),
+}, text, "…");
+
+/**
+ * @param {string} group
+ * @param {boolean | undefined} isPaused
+ */
+export const pauseButton = (group, isPaused) => orderButton({ kind: isPaused ? "resume" : "pause", group }, isPaused ? "Resume group" : "Pause group");
+
+/** @param {import("./api.js").Candidate} candidate */
+export const candidateOrders = ({ group, name: candidate, excluded, leads }) => [
+  orderButton({ kind: excluded ? "include" : "exclude", group, candidate }),
+  Boolean(leads?.length) && orderButton({ kind: "drain", group, candidate }),
+];
+
+/** @param {Subject} subject */
+export const openOrder = (subject) => new OrderDialog(subject).open();
+
+class OrderDialog {
+  closed = new AbortController();
+  /** @type {Step[] | undefined} the plan that the user has seen */
+  steps;
+  shownRecord = 0;
+  lastRecord = Infinity;
+  isBusy = false;
+  isSent = false;
+  preview = h("div", { "aria-live": "polite" });
+  progress = h("ol", { class: "chain", "aria-label": "Steps" });
+  outcome = h("p", { role: "status" });
+  submit = h("button", { type: "submit", class: "primary" });
+  cancel = h("button", { type: "button" }, "Cancel");
+
+  /** @param {Subject} subject */
+  constructor(subject) {
+    this.subject = subject;
+    this.fields = /** @type {HTMLFieldSetElement} */ (h("fieldset", {}, fieldsOf(subject)));
+    this.form = /** @type {HTMLFormElement} */ (h("form", {},
+      h("h2", { id: "order-title" }, titleOf(subject)),
+      h("p", { class: "faint" }, effects[subject.kind]), subject.summary && h("p", {}, name(subject.summary)),
+      this.fields, this.preview, this.progress, this.outcome, h("div", { class: "actions" }, this.cancel, this.submit)));
+  }
+
+  open() {
+    const dialog = /** @type {HTMLDialogElement} */ (h("dialog", { "aria-labelledby": "order-title" }, this.form));
+    dialog.addEventListener("close", () => {
+      this.closed.abort();
+      dialog.remove();
+    });
+    this.cancel.addEventListener("click", () => dialog.close());
+    this.form.addEventListener("input", () => this.reset());
+    this.form.addEventListener("submit", () => void this.advance());
+    // A double click or a held key must not skip the dry run.
+    this.submit.addEventListener("click", (e) => e.detail > 1 && e.preventDefault());
+    this.form.addEventListener("keydown", (e) => e.repeat && e.key === "Enter" && e.preventDefault());
+    this.reset();
+    document.body.append(dialog);
+    dialog.showModal();
+  }
+
+  /** Discards the dry run, which was for other input. */
+  reset() {
+    this.steps = undefined;
+    this.submit.textContent = this.subject.sequence ? verbOf(this.subject) : "Dry run";
+    update(this.preview);
+    update(this.outcome);
+  }
+
+  /** @returns {import("./orders.js").Input} */
+  input() {
+    const data = new FormData(this.form);
+    const text = (/** @type {string} */ field) => String(data.get(field) ?? "") || undefined;
+    lastActor = text("actor") ?? "";
+    const minutes = Number(text("minutes"));
+    return {
+      reason: text("reason") ?? "", actor: text("actor"), to: text("to"), force: data.has("force") || undefined,
+      until: minutes ? formatTime(Date.now() + minutes * 60_000) : undefined,
+    };
+  }
+
+  async advance() {
+    if (this.isBusy) return;
+    const input = this.steps?.[0].input ?? this.input();
+    if (this.subject.sequence) this.steps ??= [newStep(this.subject, input)];
+    this.submit.focus();
+    this.setBusy(true);
+    try {
+      await (this.steps ? this.send(this.steps) : this.dryRun(input));
+    } catch (err) {
+      const isUnclear = this.isSent && !(err instanceof Refusal && err.code);
+      this.report("bad", `✕ Not done: ${reasonOf(err)}.${isUnclear ? " The order may be stored. Trying again has no second effect." : ""}`);
+      if (this.isSent) this.submit.textContent = "Try again";
+    }
+    this.setBusy(false);
+  }
+
+  /** @param {boolean} isBusy */
+  setBusy(isBusy) {
+    this.isBusy = isBusy;
+    this.submit.ariaDisabled = String(isBusy);
+    this.fields.disabled = isBusy || this.isSent;
+  }
+
+  /**
+   * @param {string} tone
+   * @param {string} text
+   */
+  report(tone, text) {
+    update(this.outcome, h("b", { class: tone }, name(text)));
+    this.outcome.scrollIntoView({ block: "nearest" });
+  }
+
+  /** @param {import("./orders.js").Input} input */
+  async dryRun(input) {
+    const steps = await plan(this.subject, input, this.closed.signal);
+    update(this.outcome);
+    update(this.preview, h("h3", {}, "Dry run: nothing is stored yet"), ...steps.map(previewOf));
+    if (steps.some((step) => step.dryRun?.verdict === "invalid")) return;
+    this.steps = steps;
+    this.submit.textContent = steps[0].dryRun?.verdict === "pending" ? "Ask for approval" : verbOf(this.subject) + " now";
+  }
+
+  /** @param {Step[]} steps */
+  async send(steps) {
+    if (!this.isSent) this.followSteps(steps);
+    this.isSent = true;
+    this.cancel.textContent = "Close";
+    update(this.preview);
+    this.report("wait", "In progress…");
+    const { isDone, text, asOf } = await carryOut(this.subject, steps, this.closed.signal);
+    this.lastRecord = asOf;
+    this.report(isDone ? "good" : "wait", isDone ? "✓ Done: " + text : text);
+    this.cancel.focus();
+    this.submit.remove();
+  }
+
+  /**
+   * Shows the records about the order's components, from the order itself on.
+   * @param {Step[]} steps
+   */
+  followSteps(steps) {
+    const { group, dryRun, id } = steps[0];
+    if (!dryRun) return;
+    const components = new Set(steps.flatMap((step) => [step.component, ...step.dryRun?.decided.map((d) => d.component) ?? []]));
+    let first = Infinity;
+    void follow({ group, from: `seq:${dryRun.asOf + 1}` }, this.closed.signal, (record) => {
+      const { sequence, time } = record;
+      const { component } = subjectOf(record);
+      if (record.event?.id === id) first = Math.min(first, sequence);
+      else if (sequence < first || sequence > this.lastRecord || !components.has(component)) return;
+      if (record.verdict === "void" || sequence <= this.shownRecord) return;
+      this.shownRecord = sequence;
+      this.progress.append(h("li", {},
+        h("small", {}, short(Date.parse(time)), " · ", h("a", { href: recordLink(sequence), target: "_blank" }, "record ", sequence),
+          component && ` · ${component}`, record.verdict !== "applied" && ` · ${record.verdict}`),
+        h("div", {}, name(describe(record)))));
+    });
+  }
+}
+
+/** @param {Subject} subject */
+function fieldsOf({ kind, chances = [] }) {
+  const required = { required: true, pattern: ".*\\S.*", autocomplete: "off" };
+  return [
+    kind === "transfer" && h("label", {}, "Next leader", h("select", { name: "to" }, h("option", { value: "" }, "The best candidate"),
+      chances.map(({ candidate, obstacles }) =>
+        h("option", { value: candidate }, candidate, obstacles?.[0] && printable(` (${obstacleText(obstacles[0])})`))))),
+    kind === "transfer" && h("label", { class: "check" }, h("input", { type: "checkbox", name: "force" }), "Force, even if that candidate is not fit"),
+    ["drain", "exclude", "pause"].includes(kind) &&
+      h("label", {}, "Duration", h("select", { name: "minutes" }, durations.map(([value, text]) => h("option", { value }, text)))),
+    h("label", {}, "Reason", h("input", { name: "reason", autofocus: true, placeholder: "The journal keeps it", ...required })),
+    !userName() && h("label", {}, "Your name", h("input", { name: "actor", value: lastActor, ...required })),
+  ];
+}
+
+/** @param {Step} step */
+function previewOf(step) {
+  const { kind, group, component, candidate, input } = step;
+  const { verdict, reason, remedy, advice, decided, prospects } = /** @type {import("./orders.js").DryRun} */ (step.dryRun);
+  const isRefused = verdict === "invalid";
+  const moves = isRefused ? [] : prospects.filter((p) => p.holder !== p.next);
+  const lines = [
+    reason, advice, remedy === "force" && "A transfer with Force and a named next leader overrides this.",
+    ...decided.map((data) => describe({ kind: data.kind, event: { data } })),
+    ...moves.map((p) => `${p.component}: ${p.holder ?? "no leader"} → ${p.next ?? "no leader"}`),
+    !isRefused && !moves.length && "No leader changes.",
+  ];
+  return h("div", { class: "preview" },
+    h("b", { class: isRefused ? "bad" : "good" }, `${isRefused ? "✕" : "✓"} ${titleOf(step)} would be ${isRefused ? "refused" : verdict}`),
+    h("ul", {}, lines.map((line) => line && h("li", {}, name(line)))),
+    !isRefused && command([kind, component ? `${group}/${component}` : group, ...(candidate ? [candidate] : [])], input));
+}

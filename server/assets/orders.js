@@ -1,0 +1,106 @@
+// @ts-check
+// Plans and sends the requests of an order. A drain is an exclusion, and then a
+// transfer of each component that the candidate leads.
+import { componentPath, get, groupPath, post, readGroups } from "./api.js";
+
+/**
+ * @typedef {object} Subject
+ * @property {"transfer" | "drain" | "exclude" | "include" | "pause" | "resume" | "approve" | "reject"} kind
+ * @property {string} group
+ * @property {string} [component]
+ * @property {string} [candidate]
+ * @property {import("./api.js").Chance[]} [chances] the choices of a transfer
+ * @property {number} [sequence] of the order to approve or reject
+ * @property {string} [summary] of that order
+ */
+/** @typedef {{reason: string, actor?: string, to?: string, force?: boolean, until?: string}} Input */
+/**
+ * @typedef {object} DryRun
+ * @property {number} asOf
+ * @property {string} verdict
+ * @property {string} [reason]
+ * @property {string} [remedy]
+ * @property {string} [advice]
+ * @property {{kind: string, component?: string}[]} decided
+ * @property {{component: string, holder?: string, next?: string}[]} prospects
+ */
+/** @typedef {Subject & {input: Input, id: string, dryRun?: DryRun, isDone?: boolean}} Step */
+
+/**
+ * Returns a step. Its id lets it be repeated without a second effect.
+ * @param {Subject} subject
+ * @param {Input} input
+ * @returns {Step}
+ */
+export const newStep = (subject, input) => ({ ...subject, input, id: crypto.getRandomValues(new Uint32Array(4)).join("-") });
+
+/**
+ * @param {Step} step
+ * @param {string} query
+ */
+function send({ kind, group, component, candidate, sequence, input, id }, query) {
+  if (sequence) return post(`/v1/approvals/${sequence}/${kind}`, { ...input, id });
+  return post(`${component ? componentPath(group, component) : groupPath(group)}/${kind}?${query}`, { ...input, candidate, id });
+}
+
+/**
+ * Returns the components that the candidate of a drain leads.
+ * @param {Subject} subject
+ * @param {AbortSignal} signal
+ */
+async function ledBy({ group, candidate }, signal) {
+  const rows = (await readGroups({ group }, signal)).groups.get(group)?.components ?? [];
+  return rows.filter((row) => row.candidate === candidate).map((row) => row.component);
+}
+
+/**
+ * Returns the steps of an order, each with its dry run. It stores nothing.
+ * @param {Subject} subject
+ * @param {Input} input
+ * @param {AbortSignal} signal
+ */
+export async function plan(subject, input, signal) {
+  const isDrain = subject.kind === "drain";
+  const steps = [newStep(isDrain ? { ...subject, kind: "exclude" } : subject, input)];
+  for (const component of isDrain ? await ledBy(subject, signal) : []) {
+    steps.push(newStep({ kind: "transfer", group: subject.group, component }, { ...input, until: undefined }));
+  }
+  for (const step of steps) {
+    signal.throwIfAborted();
+    step.dryRun = await send(step, "dryRun=true");
+  }
+  return steps;
+}
+
+/**
+ * Sends the steps that are not done yet, and waits for each. It returns the
+ * outcome, and the last record that belongs to it.
+ * @param {Subject} subject
+ * @param {Step[]} steps
+ * @param {AbortSignal} signal
+ * @returns {Promise<{isDone: boolean, text: string, asOf: number}>}
+ */
+export async function carryOut(subject, steps, signal) {
+  const isDrain = subject.kind === "drain";
+  let answer;
+  for (const step of steps.filter((one) => !one.isDone)) {
+    if (isDrain && step.component) { // it may have moved along with another one
+      const { term } = await get(componentPath(step.group, step.component), {}, signal);
+      if (term?.candidate !== subject.candidate) continue;
+    }
+    answer = await send(step, "wait=done&timeout=50s"); // proxies often wait 60 s
+    if (answer.verdict === "pending") {
+      const rest = isDrain ? " Drain again after the approval." : "";
+      return { isDone: false, text: `Record ${answer.sequence} ${answer.reason}.${rest}`, asOf: answer.sequence };
+    }
+    step.isDone = true;
+  }
+  const asOf = answer?.asOf ?? Infinity;
+  if (isDrain) {
+    const left = await ledBy(subject, signal);
+    const text = left.length ? `still leads ${left.join(", ")}. Drain it again.` : "is excluded and leads nothing.";
+    return { isDone: !left.length, text: `${subject.candidate} ${text}`, asOf };
+  }
+  const text = subject.kind === "transfer" ? `${answer.leader.candidate} leads, and all targets show it.` : `record ${answer.sequence} is ${answer.verdict}.`;
+  return { isDone: true, text, asOf };
+}
