@@ -84,8 +84,12 @@ EXHAUSTIVE := '^Test(WriterIsInterruptedAtAnyByte|ViewHashesAreReproducible|Inva
 # Scenarios on real servers. They run after ARCHIVES.
 BACKENDS := ./cmd/journald/internal/...
 
-# These have benchmarks only.
-BENCHMARKS := ./test/handover ./test/heartbeats
+# These have only benchmarks, or tests for make interop.
+BENCHMARKS := ./test/handover ./test/heartbeats ./test/observe
+
+# Tests of cmd/journald that store many thousand records. The race detector would slow
+# the server down until its own timeouts end them.
+BULK := '^TestStartFromSnapshot$$'
 
 # All others run with the race detector, one by one. test/managed waits the longest.
 OTHERS = ./test/managed $$(go list ./... | \
@@ -149,7 +153,8 @@ test-sequential:
 .PHONY: test-concurrent
 test-concurrent:
 	@failed=0; \
-	nice $(GOTEST) -p 1 $(RACE) $(OTHERS) || failed=1; \
+	nice -n 4 $(GOTEST) -p 1 $(RACE) -skip $(BULK) $(OTHERS) || failed=1; \
+	CGO_ENABLED=0 $(GOTEST) -run $(BULK) ./cmd/journald || failed=1; \
 	nice $(GOTEST) $(RACE) -run $(CONCURRENT) || failed=1; \
 	exit $$failed
 
@@ -214,11 +219,12 @@ crash: testenv ## kill journald under load KILLS times (default 200) and replace
 soak: testenv ## test CHECKS new cases of each property (default 5,000), SCHEDULES fault schedules (20,000) and FAULTS real faults (200)
 	RAPID_CHECKS='$(CHECKS)' go test -count 1 -p 1 -timeout 5h $(TESTFLAGS) ./journal ./policy ./scenario ./view
 	JOURNALD_SCHEDULES='$(SCHEDULES)' go test -count 1 -timeout 5h -run '^TestRandomFaults$$' $(TESTFLAGS) ./candidate
+	JOURNALD_LOCKS=500 go test -count 1 -timeout 1h -v -run '^TestRandomHour$$' $(TESTFLAGS) ./internal/observer/kubernetes
 	JOURNALD_FAULTS='$(FAULTS)' go test -count 1 -timeout 2h -v -run '^TestKillsAndFreezes' $(TESTFLAGS) ./test/managed
 
 .PHONY: interop
-interop: testenv ## run every case with Curator, Flink, Druid and client-go, in two hours; make test has a short one of each
-	JOURNALD_INTEROP=1 go test -count 1 -p 1 -timeout 3h -v $(TESTFLAGS) ./test/interop ./test/flinkha ./test/druidha ./internal/observer/kubernetes
+interop: testenv ## run every case with Curator, Flink, Druid and Patroni, in two hours; make test has a short one of each
+	JOURNALD_INTEROP=1 go test -count 1 -p 1 -timeout 3h -v $(TESTFLAGS) ./test/interop ./test/flinkha ./test/druidha ./test/observe
 
 .PHONY: clean
 clean: ## remove bin; the journal in DATA stays

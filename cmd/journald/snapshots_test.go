@@ -70,7 +70,7 @@ func TestStartFromSnapshot(t *testing.T) {
 	s := serve(t, "--data", data)
 	require.NotContains(t, s.log.String(), "starting from a snapshot")
 	r := call(t.Context(), manyEvents(10_500), s.environ, "publish", "--wait", "stored", "-f", "-")
-	require.Zero(t, r.code, r.err)
+	require.Zero(t, r.code, "%s%s", r.err, s.log)
 	s.must("publish", "grant", "g/c0", "candidate=last", "session=last", "--wait", "applied")
 	before := s.must("get", "leaders", "--at", "seq:10400", "-o", "json")
 	s.await("/v1/checkpoint?from=10000") // the snapshot is made after the checkpoint
