@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/leadership-journal/journald/journal"
+	"github.com/leadership-journal/journald/policy"
 	"github.com/leadership-journal/journald/view"
 )
 
@@ -104,7 +105,7 @@ func (t *Timeline) reportTermEnded(r *journal.Record, state *componentState) {
 		Reason:    reason,
 		Causes:    t.stateBefore.causes,
 		Since:     term.Since,
-		Lasted:    t.lastedSince(term.Since),
+		Lasted:    policy.Duration(max(t.occurredAt.Sub(term.Since), 0)),
 	})
 }
 
@@ -132,13 +133,15 @@ func (t *Timeline) reportConfirmed(state *componentState, c *view.Component) {
 		Address:   c.Leader().Address,
 	}
 	if t.stateBefore.term == nil || t.stateBefore.term.Epoch != term.Epoch || !t.stateBefore.termConfirmed {
-		t.reportUnconfirmed(state, term)
+		if !c.FromObserver { // an observer backdates both grant and confirmation
+			t.reportUnconfirmed(state, term)
+			confirmed.Lasted = t.lastedSince(term.Since)
+		}
 		if t.inRange {
 			state.Confirmed++
 		}
 		confirmed.Attempts = max(state.attempts, 1)
 		confirmed.Since = term.Since
-		confirmed.Lasted = t.lastedSince(term.Since)
 	}
 	t.emitEntry(kindConfirmed, confirmed)
 	state.attempts = 0
@@ -222,11 +225,10 @@ func (t *Timeline) endGap(state *componentState, c *view.Component) {
 	ending, ended := "nobody is there to lead any more", t.sharedFields.Time
 	if c.Term != nil {
 		ending, ended = c.Term.Candidate+" leads", t.startOf(c.Term)
+	} else if c.FromObserver {
+		ended = t.occurredAt // the election was deleted
 	}
-	component := t.sharedFields.Component
-	t.sharedFields.Component = state.Component
 	t.reportGap(state, ended, ending)
-	t.sharedFields.Component = component
 }
 
 // startOf returns the time at which a term began, if that was with the current

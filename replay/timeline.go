@@ -49,12 +49,14 @@ var ErrRangeEnded = errors.New("the range is over")
 // totals for each component, and does not grow with the journal. It is not safe
 // for concurrent use.
 type Timeline struct {
-	options    Options
-	view       *view.View
-	clock      monotoneClock
-	components map[componentKey]*componentState
-	unobserved map[unobservedKey]time.Time // start of the periods without observations that have not ended
-	emitErr    error                       // first error that Emit returned
+	options     Options
+	view        *view.View
+	clock       monotoneClock
+	components  map[componentKey]*componentState
+	unobserved  map[unobservedKey]time.Time // start of the periods without observations that have not ended
+	pendingGaps map[string][]pendingGap     // by group
+	lookahead   lookahead
+	emitErr     error // first error that Emit returned
 
 	inRange    bool // there was a record in the range
 	rangeStart time.Time
@@ -65,6 +67,7 @@ type Timeline struct {
 	adjustedRecord journal.Record // the record, with a time that is not before that of the previous one
 	group          *view.Group    // the record's group in the view; nil if the view doesn't have it yet
 	sharedFields   Entry          // values of the fields that are the same in all entries of the record
+	occurredAt     time.Time      // time of the change, which an observer may record late
 	stateBefore    stateBefore
 }
 
@@ -130,6 +133,7 @@ func NewTimeline(o Options) *Timeline {
 	}
 	return &Timeline{
 		options: o, view: view.New(), components: map[componentKey]*componentState{}, unobserved: map[unobservedKey]time.Time{},
+		pendingGaps: map[string][]pendingGap{},
 	}
 }
 
@@ -137,12 +141,12 @@ func NewTimeline(o Options) *Timeline {
 // is valid until the next Add.
 func (t *Timeline) View() *view.View { return t.view }
 
-// Add applies the next record. If the range ended before the record, it returns
-// ErrRangeEnded and doesn't apply it. Other errors are those of Emit.
+// Add applies the next record, unless the range ended before it. It returns
+// ErrRangeEnded when it needs no more records. Other errors are those of Emit.
 func (t *Timeline) Add(r *journal.Record) error {
 	at := t.clock.timeOf(r)
-	if t.options.To.After(r.Sequence, at) {
-		return ErrRangeEnded
+	if t.options.To.After(r.Sequence, at) || t.lookahead.hasBegun() {
+		return t.lookAhead(r, at)
 	}
 	t.clock.now = at
 	t.countRecord(r.Sequence, at)
@@ -166,7 +170,11 @@ func (t *Timeline) Add(r *journal.Record) error {
 	}
 	t.captureBefore(r)
 	result := t.view.Apply(r)
-	t.group = result.Group
+	t.group, t.occurredAt = result.Group, at
+	if result.Component != nil && result.Component.FromObserver {
+		t.occurredAt = view.OccurredAt(r)
+	}
+	t.lookahead.isNeeded = t.lookahead.isNeeded || isObservedGrant(r)
 	t.reportRecord(r, result)
 	return t.emitErr
 }
@@ -326,6 +334,10 @@ func (t *Timeline) clampToRange(at time.Time) time.Time {
 // or at the time of the newest record if that is later. End emits an entry for
 // each gap and each term that has not ended.
 func (t *Timeline) End(at time.Time) (*Summary, error) {
+	if t.lookahead.hasBegun() {
+		at = t.options.To.Time
+	}
+	defer t.view.AssumeInterrupted(t.openInterruptions())()
 	if at.Before(t.clock.now) {
 		at = t.clock.now
 	}
@@ -339,6 +351,7 @@ func (t *Timeline) End(at time.Time) (*Summary, error) {
 	for _, key := range t.sortedKeys() {
 		state := t.components[key]
 		t.sharedFields = Entry{Sequence: t.view.Sequence(), Time: at, Group: key.group, Component: key.component, Open: true}
+		t.reportPendingGaps(key.group)
 		t.reportOpen(state, at)
 		t.reportOpenUnobserved(state, at)
 		if (t.isSelected(key.component) || state.Unobserved > 0) && !state.isEmpty() {
@@ -385,22 +398,50 @@ func (t *Timeline) sortedKeys() []componentKey {
 	return keys
 }
 
-// reportGap reports a gap. It leaves out a gap without duration, unless the gap
-// has not ended yet.
+// reportGap reports the component's current gap. During an interruption it
+// waits for the end, which tells whether terms are missing.
 func (t *Timeline) reportGap(state *componentState, ended time.Time, ending string) {
-	since := t.clampToRange(state.gapSince)
-	lasted := ended.Sub(since)
-	open := t.sharedFields.Open && state.gapEndSequence == 0
-	if !t.inRange || lasted < 0 || lasted == 0 && !open || lasted <= t.options.LongerThan && t.options.LongerThan > 0 {
+	if !t.inRange {
 		return
 	}
-	state.addGap(since, lasted)
-	t.emitEntry(Gap, Entry{
-		Since:  since,
-		Lasted: policy.Duration(lasted),
-		Reason: state.gapCause,
-		Name:   ending,
-	})
+	gap := pendingGap{
+		state:  state,
+		period: view.Period{Since: t.clampToRange(state.gapSince), Until: ended},
+		cause:  state.gapCause,
+		ending: ending,
+		isOpen: t.sharedFields.Open,
+	}
+	g := t.view.Group(state.Group)
+	if c := g.Components[state.Component]; c != nil && !gap.isOpen && !g.UnobservedSince(c).IsZero() {
+		t.pendingGaps[g.Name] = append(t.pendingGaps[g.Name], gap)
+		return
+	}
+	t.emitGap(&gap)
+}
+
+// emitGap reports the known parts of a gap. It leaves out a gap without
+// duration, unless the gap has not ended yet.
+func (t *Timeline) emitGap(gap *pendingGap) {
+	parts := []view.Period{gap.period}
+	if g := t.view.Group(gap.state.Group); g.Components[gap.state.Component] != nil {
+		parts = g.KnownParts(g.Components[gap.state.Component], gap.period)
+	}
+	component, open := t.sharedFields.Component, t.sharedFields.Open
+	for _, part := range parts {
+		lasted := part.Until.Sub(part.Since)
+		isEmpty := lasted < 0 || lasted == 0 && (!gap.isOpen || gap.state.gapEndSequence != 0)
+		if isEmpty || t.options.LongerThan > 0 && lasted <= t.options.LongerThan {
+			continue
+		}
+		e := Entry{Since: part.Since, Lasted: policy.Duration(lasted), Reason: gap.cause, Name: gap.ending}
+		t.sharedFields.Component, t.sharedFields.Open = gap.state.Component, gap.isOpen
+		if part.Until.Before(gap.period.Until) {
+			e.Name, t.sharedFields.Open = "the observation was interrupted", false
+		}
+		gap.state.addGap(part.Since, lasted)
+		t.emitEntry(Gap, e)
+	}
+	t.sharedFields.Component, t.sharedFields.Open = component, open
 }
 
 // reportUnconfirmed reports a period in which the holder of a term had not

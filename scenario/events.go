@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
@@ -21,6 +22,8 @@ func (w *world) appendStep(s step) error {
 		return errors.New("its value is not a map of fields")
 	}
 	component := takeField(fields, "component")
+	observed, isObserved := fields["observed"]
+	delete(fields, "observed")
 	if err := w.fillDefaults(s.verb, component, fields); err != nil {
 		return err
 	}
@@ -32,8 +35,15 @@ func (w *world) appendStep(s step) error {
 	if err != nil {
 		return err
 	}
+	event := w.event(sourceOf(data), component, data)
+	if isObserved {
+		event.Source = "observer/test"
+		if event.Time, err = w.timeAgo(observed); err != nil {
+			return fmt.Errorf("observed: %w", err)
+		}
+	}
 	w.noteFileEvent()
-	if _, err := w.appendEvent(w.event(sourceOf(data), component, data)); err != nil {
+	if _, err := w.appendEvent(event); err != nil {
 		return err
 	}
 	w.noteJoin(data, w.verdicts[w.lastFileEvent].Verdict)
@@ -67,6 +77,14 @@ func (w *world) fillDefaults(verb, component string, f map[string]jsontext.Value
 	case "revoke", "release", "withdraw":
 		setDefault(f, "reason", quote("test"))
 	case "watch":
+		if _, ok := f["since"]; ok {
+			return w.fillInterruption(f)
+		}
+		if observer := takeField(f, "observer"); observer != "" {
+			f["target"] = quote(observer)
+			setDefault(f, "entry", jsontext.Value("null"))
+			return nil
+		}
 		if component == "" {
 			return nil // a gap has no entry
 		}
@@ -83,6 +101,28 @@ func (w *world) fillDefaults(verb, component string, f map[string]jsontext.Value
 		}
 	}
 	return nil
+}
+
+// fillInterruption converts the ages in an interruption to times.
+func (w *world) fillInterruption(f map[string]jsontext.Value) error {
+	setDefault(f, "target", quote(takeField(f, "observer")))
+	setDefault(f, "gap", mustJSON(true))
+	for _, field := range []string{"since", "until"} {
+		if age, ok := f[field]; ok {
+			at, err := w.timeAgo(age)
+			if err != nil {
+				return fmt.Errorf("%s: %w", field, err)
+			}
+			f[field] = mustJSON(at)
+		}
+	}
+	return nil
+}
+
+// timeAgo returns the time that lies a duration before the current step.
+func (w *world) timeAgo(age jsontext.Value) (time.Time, error) {
+	d, err := duration(age)
+	return w.now.Add(-d), err
 }
 
 // fillWatch sets the revision and the sequence of an observation that the file

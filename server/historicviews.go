@@ -121,7 +121,22 @@ func (s *Server) requestedView(ctx context.Context, query url.Values) (*viewRead
 	if place.Time.IsZero() {
 		return hv.reader(hv.time), nil
 	}
-	return hv.reader(place.Time.UTC()), nil
+	return s.withInterruptions(hv.reader(place.Time.UTC())), nil
+}
+
+// withInterruptions adds the interruptions to a view of the past that were
+// recorded after its time.
+func (s *Server) withInterruptions(m *viewReader) *viewReader {
+	var open map[string][]view.Interruption
+	s.opts.Projector.Read(func(v *view.View) { open = v.InterruptionsAt(m.asOf) })
+	readRecorded := m.read
+	m.read = func(read func(*view.View, time.Time, view.Liveness)) {
+		readRecorded(func(v *view.View, now time.Time, live view.Liveness) {
+			defer v.AssumeInterrupted(open)()
+			read(v, now, live)
+		})
+	}
+	return m
 }
 
 // reader returns a reader of the view at a time in the past.

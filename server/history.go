@@ -43,6 +43,11 @@ func (s *Server) getHistory(w http.ResponseWriter, r *http.Request) error {
 		return err
 	}
 	page := &api.History{Sequence: m.newestRecord, AsOf: m.asOf, Group: leader.Group, Component: leader.Component}
+	m.read(func(v *view.View, _ time.Time, _ view.Liveness) {
+		if g, c, err := findComponent(v, r); err == nil {
+			page.Unknown = g.UnknownPeriods(c)
+		}
+	})
 	terms, hasMore, err := s.termsBefore(r.Context(), m, leader, before)
 	if err != nil {
 		return err

@@ -71,11 +71,14 @@ func (m *viewReader) leader(r *http.Request) (leader *api.Leader, err error) {
 }
 
 // currentLeader returns the leader of a component. Its state is lapsed if the
-// holder's lease has expired.
+// holder's lease has expired, and unknown if the election is not observed.
 func currentLeader(g *view.Group, c *view.Component, live view.Liveness) *api.Leader {
 	leader := leaderOf(g, c)
 	if leader.State == "confirmed" && leaseExpired(g, c, live) {
 		leader.State = "lapsed"
+	}
+	if c.FromObserver && !g.UnobservedSince(c).IsZero() {
+		leader.State = "unknown"
 	}
 	return leader
 }

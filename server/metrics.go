@@ -232,7 +232,7 @@ func (m *Metrics) countTerms(r *journal.Record, result view.Result) {
 	if t == nil {
 		return
 	}
-	t.setLeaderlessSince(c.LeaderlessSince, r.Time)
+	t.updateLeaderless(result.Group, c, r.Time)
 	now := uint64(0)
 	if c.Term != nil {
 		now = c.Term.Epoch
@@ -256,16 +256,16 @@ func endLabel(r *journal.Record) string {
 	return otherLabel
 }
 
-// setLeaderlessSince updates the total time without a leader. The parameter
-// since is the time at which the component lost its leader, or zero if it has
-// one.
-func (t *componentStats) setLeaderlessSince(since, now time.Time) {
+// updateLeaderless adds a gap that has ended to the total time without a
+// leader. Time without observations does not count.
+func (t *componentStats) updateLeaderless(g *view.Group, c *view.Component, now time.Time) {
+	since := c.LeaderlessSince
 	if !t.leaderlessSince.IsZero() && !t.leaderlessSince.Equal(since) {
-		end := now
+		end := c.GapEnd(now)
 		if !since.IsZero() {
 			end = since
 		}
-		t.leaderlessTotal += max(end.Sub(t.leaderlessSince), 0)
+		t.leaderlessTotal += g.KnownDuration(c, view.Period{Since: t.leaderlessSince, Until: end})
 	}
 	t.leaderlessSince = since
 }

@@ -5,6 +5,8 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/leadership-journal/journald/view"
 )
 
 // The record that ends a gap may be older than the last scrape. Prometheus takes
@@ -13,10 +15,10 @@ func TestLeaderlessTimeNeverFalls(t *testing.T) {
 	start := time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
 	at := func(seconds int) time.Time { return start.Add(time.Duration(seconds) * time.Second) }
 	var c componentStats
-	c.setLeaderlessSince(start, start)
-	require.Equal(t, 10*time.Second, c.leaderlessAt(start, at(10)))
-	c.setLeaderlessSince(time.Time{}, at(9)) // the grant
-	require.Equal(t, 10*time.Second, c.leaderlessAt(time.Time{}, at(11)))
-	c.setLeaderlessSince(at(20), at(20))
-	require.Equal(t, 14*time.Second, c.leaderlessAt(at(20), at(25)))
+	c.updateLeaderless(&view.Group{}, &view.Component{LeaderlessSince: start}, start)
+	require.Equal(t, 10*time.Second, c.leaderlessAt(&view.Group{}, &view.Component{LeaderlessSince: start}, at(10)))
+	c.updateLeaderless(&view.Group{}, &view.Component{}, at(9)) // the grant
+	require.Equal(t, 10*time.Second, c.leaderlessAt(&view.Group{}, &view.Component{}, at(11)))
+	c.updateLeaderless(&view.Group{}, &view.Component{LeaderlessSince: at(20)}, at(20))
+	require.Equal(t, 14*time.Second, c.leaderlessAt(&view.Group{}, &view.Component{LeaderlessSince: at(20)}, at(25)))
 }

@@ -62,6 +62,8 @@ func stateMetrics() []stateMetric {
 			func(s *scrape, send sendFunc) { send(projectorLag(s.view, s.size.Last)) }},
 		{newDesc("leader_info", "1 for each open term; the label candidate has its holder.", "group", "component", "candidate"), gauge,
 			collectLeaders},
+		{newDesc("observer_interrupted", "1 for each observer that can't observe the elections of a group.", "group", "observer"), gauge,
+			collectInterruptions},
 		{newDesc("leader_epoch", "Epoch of the newest term.", "group", "component"), gauge,
 			func(s *scrape, send sendFunc) {
 				for _, c := range s.components {
@@ -71,7 +73,7 @@ func stateMetrics() []stateMetric {
 		{newDesc("leaderless_seconds_total", "Time without a leader although a candidate was available.", "group", "component"), counter,
 			func(s *scrape, send sendFunc) {
 				for _, c := range s.components {
-					send(c.stats.leaderlessAt(c.LeaderlessSince, time.Now()).Seconds(), c.group, c.Name)
+					send(c.stats.leaderlessAt(s.view.Group(c.group), c.Component, time.Now()).Seconds(), c.group, c.Name)
 				}
 			}},
 		{newDesc("candidate_health", "Health of a joined candidate: 1 if its checks pass, 0 if they fail, -1 if unknown.",
@@ -179,8 +181,16 @@ func projectorLag(v *view.View, last uint64) float64 {
 
 func collectLeaders(s *scrape, send sendFunc) {
 	for _, c := range s.components {
-		if c.Term != nil && s.isCurrent {
+		if c.Term != nil && s.isCurrent && s.view.Group(c.group).UnobservedSince(c.Component).IsZero() {
 			send(1, c.group, c.Name, c.Term.Candidate)
+		}
+	}
+}
+
+func collectInterruptions(s *scrape, send sendFunc) {
+	for _, g := range s.view.Groups() {
+		for _, i := range g.Unobserved {
+			send(1, g.Name, i.Observer)
 		}
 	}
 }
@@ -230,13 +240,12 @@ func collectAlerts(s *scrape, send sendFunc) {
 	}
 }
 
-// leaderlessAt returns the component's time without a leader until now. since
-// is the start of the current gap, or zero.
-func (t *componentStats) leaderlessAt(since, now time.Time) time.Duration {
-	t.setLeaderlessSince(since, now)
+// leaderlessAt returns the component's time without a leader until now.
+func (t *componentStats) leaderlessAt(g *view.Group, c *view.Component, now time.Time) time.Duration {
+	t.updateLeaderless(g, c, now)
 	total := t.leaderlessTotal
 	if !t.leaderlessSince.IsZero() {
-		total += max(now.Sub(t.leaderlessSince), 0)
+		total += g.KnownDuration(c, view.Period{Since: t.leaderlessSince, Until: now})
 	}
 	// The end of a gap is the time of a record, which may be before the
 	// last scrape. But a counter must never decrease.

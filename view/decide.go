@@ -218,6 +218,9 @@ func (d *decider) noLeader() {
 	if !d.group.UnobservedSince(d.component).IsZero() {
 		return // somebody may lead
 	}
+	if !since.IsZero() {
+		since = maxTime(since, d.group.lastUnknown(d.component))
+	}
 	if !since.IsZero() && d.hasPassed(since.Add(time.Duration(d.group.Policy.LeaderlessAfter))) {
 		d.raiseAlert(alertNoLeader, d.component.leadershipLostBy(), func() string { return "nobody has led since " + formatTime(since) })
 		return
@@ -241,7 +244,8 @@ func (d *decider) noLeader() {
 // managed group, rule ConfirmTimeout may replace the holder in addition.
 func (d *decider) grantedUnconfirmed() {
 	t := d.component.Term
-	if t == nil || t.Confirmed {
+	// An observer confirms in the batch of its grant, which may be backdated.
+	if t == nil || t.Confirmed || d.component.FromObserver {
 		d.clearAlert(alertGrantedUnconfirmed, "the term is confirmed, or over", 0)
 	} else if d.hasPassed(t.Since.Add(time.Duration(d.group.Policy.ConfirmWithin))) {
 		d.raiseAlert(alertGrantedUnconfirmed, t.Epoch, func() string {
@@ -285,7 +289,12 @@ const driftTimeout = time.Minute
 // for a minute, or was changed by others three times within the policy's
 // window. It clears the alert when the target has been right for a minute.
 func (d *decider) publishedDrift() {
-	allInSync, drifted := true, ""
+	lockDrift, lockDiffers := d.lockDrift()
+	if lockDrift != "" {
+		d.raiseAlert(alertPublishedDrift, d.component.ObservedLock.Sequence, func() string { return lockDrift })
+		return
+	}
+	allInSync, drifted := !lockDiffers, ""
 	for i := range d.group.Targets {
 		name := d.group.Targets[i].Name
 		t := d.component.Targets[name]

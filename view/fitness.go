@@ -309,5 +309,8 @@ func (g *Group) HolderLeft(t *Term) uint64 {
 }
 
 // needsLeader reports whether a component needs a leader: a candidate has
-// joined for it, or clients still see its last leader.
-func (c *Component) needsLeader() bool { return c.Leader() != nil || len(c.candidates) > 0 }
+// joined for it, or clients still see its last leader. An observed election
+// that was deleted needs none.
+func (c *Component) needsLeader() bool {
+	return c.Leader() != nil || len(c.candidates) > 0 && !c.FromObserver
+}

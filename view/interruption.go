@@ -8,24 +8,49 @@ import (
 	"github.com/leadership-journal/journald/policy"
 )
 
-// Interruption is a time in which an observer can't observe its elections.
+// Interruption is a period in which an observer can't observe its elections.
 type Interruption struct {
 	Observer string    `json:"observer"`
 	Since    time.Time `json:"since"`
+	Until    time.Time `json:"until,omitzero"` // zero: it has not ended
+
+	// Recovered is set if the observer has recorded all changes of the
+	// period afterwards.
+	Recovered bool `json:"recovered,omitzero"`
 }
+
+// maxInterruptions is the number of ended interruptions that a group keeps.
+const maxInterruptions = 64
+
+// Period is the time from Since up to Until.
+type Period struct{ Since, Until time.Time }
 
 // interruption handles the start or the end of an interruption (rule
 // Interruption).
 func (f *fold) interruption(d *journal.Watch) {
 	g := f.group
-	i := slices.IndexFunc(g.Unobserved, func(i Interruption) bool { return i.Observer == d.Target })
-	switch {
-	case d.Until.IsZero() && i < 0:
-		g.Unobserved = keepNewest(append(g.Unobserved, Interruption{d.Target, d.Since.UTC()}), maxShortList)
-	case !d.Until.IsZero() && i >= 0:
-		g.Unobserved = slices.Delete(g.Unobserved, i, i+1)
+	f.queueAll = f.component == nil
+	if f.component != nil { // the observer continues imported terms
+		f.component.FromObserver = true
 	}
-	f.queueAll = true
+	current := Interruption{Observer: d.Target, Since: d.Since.UTC()}
+	isSame := func(i Interruption) bool { return i.Observer == d.Target }
+	if d.Until.IsZero() {
+		if !slices.ContainsFunc(g.Unobserved, isSame) {
+			g.Unobserved = keepNewest(append(g.Unobserved, current), maxShortList)
+		}
+		return
+	}
+	isRepeated := func(i Interruption) bool { return isSame(i) && i.Since.Equal(current.Since) }
+	if !slices.ContainsFunc(g.Unobserved, isSame) && slices.ContainsFunc(g.Interruptions, isRepeated) {
+		return
+	}
+	current.Until = d.Until.UTC()
+	if !d.Until.After(d.Since) {
+		current.Until, current.Recovered = f.view.time, true
+	}
+	g.Unobserved = slices.DeleteFunc(g.Unobserved, isSame)
+	g.Interruptions = keepNewest(append(g.Interruptions, current), maxInterruptions)
 }
 
 // UnobservedSince returns the time since which the leader of a component is not
@@ -44,8 +69,94 @@ func (g *Group) UnobservedSince(c *Component) (since time.Time) {
 }
 
 // IsOnlyObserved reports whether an observer is the only source of a
-// component's leaders: journald does not elect them, and no candidate reports
+// component's leaders: journald does not elect them, and no service reports
 // them.
 func (g *Group) IsOnlyObserved(c *Component) bool {
-	return g.Policy.Election != policy.Managed && len(c.candidates) == 0
+	return g.Policy.Election != policy.Managed && (c.FromObserver || len(c.candidates) == 0 && c.ObservedLock == nil)
+}
+
+// UnknownPeriods returns the newest interruptions during which terms of a
+// component may be missing.
+func (g *Group) UnknownPeriods(c *Component) []Interruption {
+	if !g.IsOnlyObserved(c) {
+		return nil
+	}
+	return slices.DeleteFunc(slices.Concat(g.Interruptions, g.Unobserved), func(i Interruption) bool { return i.Recovered })
+}
+
+// KnownParts returns the parts of a period for which the journal has all terms
+// of a component, oldest first.
+func (g *Group) KnownParts(c *Component, p Period) []Period {
+	parts := []Period{p}
+	for _, i := range g.UnknownPeriods(c) {
+		if i.overlaps(p) {
+			parts = i.cutFrom(parts)
+		}
+	}
+	return parts
+}
+
+// KnownDuration returns the total length of [Group.KnownParts].
+func (g *Group) KnownDuration(c *Component, p Period) (total time.Duration) {
+	for _, part := range g.KnownParts(c, p) {
+		total += max(part.Until.Sub(part.Since), 0)
+	}
+	return total
+}
+
+func (i *Interruption) overlaps(p Period) bool {
+	return i.Since.Before(p.Until) && (i.Until.IsZero() || i.Until.After(p.Since))
+}
+
+// cutFrom returns the periods without the time of the interruption.
+func (i *Interruption) cutFrom(periods []Period) (rest []Period) {
+	for _, p := range periods {
+		if p.Since.Before(i.Since) {
+			rest = append(rest, Period{p.Since, minTime(p.Until, i.Since)})
+		}
+		if !i.Until.IsZero() && i.Until.Before(p.Until) {
+			rest = append(rest, Period{maxTime(p.Since, i.Until), p.Until})
+		}
+	}
+	return rest
+}
+
+// lastUnknown returns the end of the newest period for which terms of a
+// component may be missing, or the zero time.
+func (g *Group) lastUnknown(c *Component) (until time.Time) {
+	for _, i := range g.UnknownPeriods(c) {
+		until = maxTime(until, i.Until)
+	}
+	return until
+}
+
+// InterruptionsAt returns the interruptions that were open at a time, by group.
+// The view of that time may lack them: journald records its own downtime only
+// afterwards.
+func (v *View) InterruptionsAt(at time.Time) map[string][]Interruption {
+	open := map[string][]Interruption{}
+	for name, g := range v.groups {
+		for _, i := range slices.Concat(g.Interruptions, g.Unobserved) {
+			if i.overlaps(Period{at, at}) {
+				open[name] = append(open[name], Interruption{Observer: i.Observer, Since: i.Since})
+			}
+		}
+	}
+	return open
+}
+
+// AssumeInterrupted makes a view of the past show the result of
+// [View.InterruptionsAt]. Call undo before the next Apply or Hash.
+func (v *View) AssumeInterrupted(open map[string][]Interruption) (undo func()) {
+	recorded := map[*Group][]Interruption{}
+	for name, interruptions := range open {
+		if g := v.groups[name]; g != nil {
+			recorded[g], g.Unobserved = g.Unobserved, interruptions
+		}
+	}
+	return func() {
+		for g, interruptions := range recorded {
+			g.Unobserved = interruptions
+		}
+	}
 }

@@ -18,6 +18,9 @@ func (f *fold) observe(d *journal.Watch) Result {
 		f.observeGap(d.Target)
 		return f.appliedWithoutVersion()
 	}
+	if f.isLockObservation(d) {
+		return f.observeLock(d)
+	}
 	spec, t := f.group.target(f.component, d.Target)
 	if t == nil {
 		return f.appliedWithoutVersion() // this target does not show this component

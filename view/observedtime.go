@@ -14,7 +14,7 @@ import (
 // change of the component and the record (rule ObservedTime). For all other
 // events the time of the record counts.
 func (f *fold) observedTime(previousChange time.Time) time.Time {
-	if f.group.rulesVersion < 2 {
+	if _, isAdoption := f.record.Event.Data.(*journal.Watch); isAdoption || f.group.rulesVersion < 2 {
 		return f.view.time
 	}
 	return minTime(maxTime(OccurredAt(f.record), previousChange), f.view.time)
@@ -30,3 +30,12 @@ func OccurredAt(r *journal.Record) time.Time {
 }
 
 func isFromObserver(source string) bool { return strings.HasPrefix(source, "observer/") }
+
+// GapEnd returns the end of a time without a leader that a record at the time
+// now has ended. An observer may have recorded the next term late.
+func (c *Component) GapEnd(now time.Time) time.Time {
+	if c.FromObserver && c.Term != nil {
+		return c.Term.Since
+	}
+	return now
+}

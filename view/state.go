@@ -38,6 +38,8 @@ type Group struct {
 
 	// Unobserved has the observers that can't observe their elections now.
 	Unobserved []Interruption `json:"unobserved,omitempty"`
+	// Interruptions has the newest ones that have ended.
+	Interruptions []Interruption `json:"interruptions,omitempty"`
 
 	// Pending has the orders that wait for their approval. Some may have
 	// expired.
@@ -91,6 +93,12 @@ type Component struct {
 	Handover  *Handover `json:"handover,omitzero"`
 	Alerts    []Alert   `json:"alerts,omitempty"`
 	Anomalies []Anomaly `json:"anomalies,omitempty"`
+
+	// ObservedLock is nil unless a service publishes the terms of an
+	// observed election.
+	ObservedLock *ObservedLock `json:"observedLock,omitzero"`
+	// FromObserver is set if an observer records the terms.
+	FromObserver bool `json:"fromObserver,omitzero"`
 
 	// The fields below are derived from those above, and from those of the
 	// group.
@@ -447,7 +455,8 @@ func (c *Component) target(spec *journal.Target) *Target {
 // isEmpty reports whether the component has no state, so that it can be
 // removed.
 func (c *Component) isEmpty() bool {
-	return c.Epoch == 0 && c.Intent == nil && len(c.Sessions)+len(c.Locks)+len(c.Targets)+len(c.Alerts)+len(c.Anomalies) == 0
+	return c.Epoch == 0 && c.Intent == nil && c.ObservedLock == nil &&
+		len(c.Sessions)+len(c.Locks)+len(c.Targets)+len(c.Alerts)+len(c.Anomalies) == 0
 }
 
 // addAnomaly records an anomaly that the current record has shown.

@@ -47,6 +47,7 @@ func (f *fold) grant(d *journal.Grant) Result {
 	}
 	f.supersede(d.Candidate, false)
 	f.openTerm(d.Candidate, d.Session)
+	c.FromObserver = f.group.rulesVersion > 1 && isFromObserver(f.record.Event.Source)
 	if d.Decision != nil {
 		f.markElected()
 	}
@@ -87,7 +88,7 @@ func (f *fold) markElected() {
 func (f *fold) countTerm() {
 	c := f.component
 	before := c.isFlapping(f.group, f.view.time)
-	c.Terms = keepNewest(append(c.Terms, timestampOf(f.view.time)), historyLimit(f.group.Policy.Flapping+1))
+	c.Terms = keepNewest(append(c.Terms, timestampOf(c.Term.Since)), historyLimit(f.group.Policy.Flapping+1))
 	if !before && c.isFlapping(f.group, f.view.time) {
 		f.addAnomaly(&c.Anomalies, "flapping", fmt.Sprintf("more than %d terms within %s",
 			f.group.Policy.Flapping, f.group.Policy.Health.Window))

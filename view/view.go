@@ -108,6 +108,7 @@ func (v *View) Apply(r *journal.Record) Result {
 	switch d := r.Event.Data.(type) {
 	case *journal.Takeover:
 		v.projector, v.instance = r.Sequence, d.Instance
+		v.forgetObservedLocks()
 		v.setRulesVersion(d.Rules)
 		if v.rulesVersion > 1 {
 			v.postponeTransfers(v.newestActing)

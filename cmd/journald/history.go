@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"fmt"
 	"net/url"
 	"slices"
 	"strconv"
@@ -124,9 +125,21 @@ func (g *getCommand) readTerms(ctx context.Context, group, component string) ([]
 		if err := g.get(ctx, g.at.addTo(path), &page); err != nil {
 			return nil, err
 		}
+		if next == "" {
+			g.printUnknown(&page)
+		}
 		all = append(all, page.Terms...)
 		if next = page.Next; next == "" || g.limit > 0 && len(all) >= g.limit {
 			return all, nil
 		}
 	}
+}
+
+// printUnknown warns that terms of a history may be missing.
+func (g *getCommand) printUnknown(h *api.History) {
+	if len(h.Unknown) == 0 {
+		return
+	}
+	fmt.Fprintf(g.err, "%s: terms are unknown for %s, the last from %s; `journald replay --gaps` lists them.\n",
+		printable(h.Group+"/"+h.Component), plural(len(h.Unknown), "period"), h.Unknown[len(h.Unknown)-1].Since.Format(time.RFC3339))
 }

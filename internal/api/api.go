@@ -287,6 +287,9 @@ type History struct {
 	Terms     []Term `json:"terms"`
 	Next      string `json:"next,omitzero"`
 
+	// Unknown has the newest periods for which terms may be missing.
+	Unknown []view.Interruption `json:"unknown,omitempty"`
+
 	Sequence uint64    `json:"sequence,omitzero"` // newest record in the view, if the request asked for a past state
 	AsOf     time.Time `json:"asOf,omitzero"`     // time of that record
 }

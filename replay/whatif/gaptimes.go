@@ -68,16 +68,21 @@ func (l *gapTimes) updateComponent(g *view.Group, c *view.Component, now time.Ti
 		}
 		l.openSince[name] = since
 	case !hasGap && hadGap:
-		l.totalGap[name] += now.Sub(start)
-		l.lastEnd[name] = now
+		l.lastEnd[name] = c.GapEnd(now)
+		l.totalGap[name] += g.KnownDuration(c, view.Period{Since: start, Until: l.lastEnd[name]})
 		delete(l.openSince, name)
 	}
 }
 
 // finish adds the gaps that have not ended, up to the end of the journal.
-func (l *gapTimes) finish(now time.Time) {
-	for name, since := range l.openSince {
-		l.totalGap[name] += now.Sub(since)
+func (l *gapTimes) finish(v *view.View, now time.Time) {
+	for _, g := range v.Groups() {
+		for _, c := range g.Components {
+			name := g.Name + "/" + c.Name
+			if since, isOpen := l.openSince[name]; isOpen {
+				l.totalGap[name] += g.KnownDuration(c, view.Period{Since: since, Until: now})
+			}
+		}
 	}
 	clear(l.openSince)
 }

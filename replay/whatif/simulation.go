@@ -435,7 +435,7 @@ func (p *simulation) carryOut(proposal *view.Proposal) {
 }
 
 // finish adds the gaps that have not ended.
-func (p *simulation) finish() { p.gapTimes.finish(p.now) }
+func (p *simulation) finish() { p.gapTimes.finish(p.view, p.now) }
 
 // yieldIgnored is the name of an alert that is not compared. It depends on the
 // holder's reaction to a yield, which is unknown if only the simulation ordered

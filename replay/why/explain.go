@@ -83,6 +83,7 @@ func (q *Inquiry) Explain(v *view.View) (*Answer, error) {
 	if err != nil {
 		return nil, err
 	}
+	r.addInterruption()
 	r.addLeader()
 	r.addPublishedLeader()
 	r.addYield()

@@ -15,6 +15,10 @@ import (
 func (t *translator) addWatch(i int, d *journal.Watch) (more int) {
 	r := &t.records[i]
 	x := t.targetStates[d.Target]
+	if !d.Since.IsZero() || x == nil && r.Event.Source == "observer/"+d.Target {
+		t.addObserverEvent(r, d)
+		return 0
+	}
 	if x == nil {
 		t.omit("what is seen of target %s, which the scenario does not have", d.Target)
 		return 0
@@ -52,6 +56,28 @@ func (t *translator) addWatch(i int, d *journal.Watch) (more int) {
 		return 0
 	}
 	return t.addForeignWrite(i, d, x, before)
+}
+
+// addObserverEvent converts an interruption, or the state of an observed lock.
+func (t *translator) addObserverEvent(r *journal.Record, d *journal.Watch) {
+	o := object{}.addIfSet("component", r.Event.Component).append("observer", d.Target)
+	if !d.Since.IsZero() {
+		o = o.append("since", ageText(r, d.Since))
+	}
+	if !d.Until.IsZero() {
+		o = o.append("until", ageText(r, d.Until))
+	}
+	if e := d.Entry; e != nil {
+		o = o.append("entry", object{{"session", e.Session}, {"candidate", e.Candidate}, {"address", e.Address}})
+	}
+	t.moveTo(r.Time)
+	t.add("watch", o, r.Sequence)
+	t.eventIDs = append(t.eventIDs, r.Event.MessageID())
+}
+
+// ageText returns the time between a change and its record.
+func ageText(r *journal.Record, at time.Time) string {
+	return max(r.Time.Sub(at), 0).Round(time.Millisecond).String()
 }
 
 // addObserverGap converts a gap in the observations. If the observations after

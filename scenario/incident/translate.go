@@ -296,6 +296,9 @@ func (t *translator) addEvent(r *journal.Record) {
 	if !ok {
 		return
 	}
+	if kind := r.Event.Data.Kind(); (kind == "grant" || kind == "revoke") && strings.HasPrefix(r.Event.Source, "observer/") {
+		value = value.append("observed", ageText(r, r.Event.Time))
+	}
 	t.add(r.Event.Data.Kind(), value, r.Sequence)
 	t.eventIDs = append(t.eventIDs, r.Event.MessageID())
 }
