@@ -100,8 +100,6 @@ func (p *Projector) observe(ctx context.Context, group string, spec journal.Targ
 	var terms *observedTerms
 	if spec.Observe {
 		terms = p.newObservedTerms(group, spec.Name)
-	}
-	if terms != nil {
 		p.spawn(func() { terms.savePositions(ctx) })
 	}
 	report := func(o Observation) error {
@@ -190,10 +188,9 @@ func (p *Projector) runObservers(ctx context.Context) {
 	for _, o := range p.cfg.Observers {
 		recorder := observer.NewRecorder(o.Name(), journal, p.cfg.Positions, o.Earlier()...)
 		p.spawn(func() {
-			for ctx.Err() == nil {
+			for wait := range retry.Backoff(ctx, time.Second, time.Minute) {
 				if err := o.Observe(ctx, recorder); ctx.Err() == nil {
-					p.cfg.Logger.Error("failed to observe elections", "observer", o.Name(), "error", err)
-					sleep.For(ctx, permanentRetryWait)
+					p.cfg.Logger.Error("failed to observe elections", "observer", o.Name(), "error", err, "retryIn", wait)
 				}
 			}
 		})

@@ -25,26 +25,24 @@ type observedTerms struct {
 	logger   *slog.Logger
 	started  bool
 
+	// written has the targets that journald writes. Their components get no
+	// terms here, since an observed leader must not be written anywhere.
+	written []journal.Target
+
 	mu       sync.Mutex
 	observed bool      // there was an observation since the last gap
 	lostAt   time.Time // time since which observations may be missing; zero: not known
 }
 
-// newObservedTerms returns nil if the group has targets that journald writes.
-// They must show the leaders that services publish, and no observed one.
 func (p *Projector) newObservedTerms(group, target string) *observedTerms {
-	writes := false
-	p.Read(func(v *view.View) {
-		g := v.Group(group)
-		writes = g != nil && slices.ContainsFunc(g.Targets, func(spec journal.Target) bool { return !spec.Observe })
-	})
-	if writes {
-		return nil
-	}
 	access := &observer.Journal{Log: p.cfg.Log, Read: p.Read}
-	return &observedTerms{
-		group: group, recorder: observer.NewRecorder(group+"/"+target, access, p.cfg.Positions), logger: p.cfg.Logger,
-	}
+	t := &observedTerms{group: group, recorder: observer.NewRecorder(group+"/"+target, access, p.cfg.Positions), logger: p.cfg.Logger}
+	p.Read(func(v *view.View) {
+		if g := v.Group(group); g != nil {
+			t.written = slices.DeleteFunc(slices.Clone(g.Targets), func(spec journal.Target) bool { return spec.Observe })
+		}
+	})
+	return t
 }
 
 // savePositions regularly saves the time of the last observation, until ctx
@@ -67,6 +65,9 @@ func (t *observedTerms) savePositions(ctx context.Context) {
 func (t *observedTerms) record(ctx context.Context, o Observation) error {
 	if o.Gap {
 		return t.interrupt(ctx)
+	}
+	if slices.ContainsFunc(t.written, func(spec journal.Target) bool { return spec.Shows(o.Component) }) {
+		return t.resume(ctx)
 	}
 	e := observer.Election{Key: observer.Key{Group: t.group, Component: o.Component}, Leader: leaderIn(&o), Since: o.Since}
 	if o.Holder == Reelection {
@@ -100,7 +101,7 @@ func leaderIn(o *Observation) *journal.LeaderInfo {
 func (t *observedTerms) interrupt(ctx context.Context) error {
 	if !t.started {
 		t.started = true
-		last, err := t.recorder.Position(ctx)
+		last, err := t.recorder.Resume(ctx)
 		t.lostAt = last.At
 		return err
 	}

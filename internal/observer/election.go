@@ -36,6 +36,14 @@ type Election struct {
 	Replayed bool
 	Ended    string
 
+	// Regained is set if the holder has renewed its lock after the expiry,
+	// so that the same session leads again.
+	Regained bool
+
+	// Preempted is set if the leader has taken a lock that was still valid.
+	// Its former holder may continue to work, so the terms overlap.
+	Preempted bool
+
 	// Describe adds the address and the properties of the leader. It may
 	// take some time, and is only called for a new leader. It may be nil.
 	Describe func(context.Context, *journal.LeaderInfo)

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"time"
 
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/view"
@@ -18,10 +19,24 @@ type Journal struct {
 	Read func(func(*view.View))
 }
 
+// recordReader is a log that reads single records faster than Follow does.
+type recordReader interface {
+	Read(ctx context.Context, from uint64, limit int) ([]journal.Record, error)
+}
+
 var errFound = errors.New("the record was found")
 
 // publisher returns the source of the event with this sequence.
 func (j *Journal) publisher(ctx context.Context, sequence uint64) (source string, err error) {
+	if log, ok := j.Log.(recordReader); ok {
+		records, err := log.Read(ctx, sequence, 1)
+		if err != nil {
+			return "", fmt.Errorf("read record %d: %w", sequence, err)
+		}
+		if len(records) == 1 {
+			return records[0].Event.Source, nil
+		}
+	}
 	err = j.Log.Follow(ctx, sequence, func(records []journal.Record) error {
 		source = records[0].Event.Source
 		return errFound
@@ -30,4 +45,22 @@ func (j *Journal) publisher(ctx context.Context, sequence uint64) (source string
 		return source, nil
 	}
 	return "", fmt.Errorf("read record %d: %w", sequence, err)
+}
+
+// importEnd returns the time of the last record before the first takeover.
+// These records come from the log of another system.
+func (j *Journal) importEnd(ctx context.Context) (end time.Time, err error) {
+	err = j.Log.Follow(ctx, 1, func(records []journal.Record) error {
+		for i := range records {
+			if _, ok := records[i].Event.Data.(*journal.Takeover); ok {
+				return errFound
+			}
+			end = records[i].Time
+		}
+		return nil
+	})
+	if errors.Is(err, errFound) {
+		return end, nil
+	}
+	return end, fmt.Errorf("find the end of the imported log: %w", err)
 }

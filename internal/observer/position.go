@@ -47,6 +47,9 @@ func NewPositions(js jetstream.JetStream, replicas int) *Positions {
 	return &Positions{js: js, replicas: replicas}
 }
 
+// PositionsIn returns a store that uses an open bucket.
+func PositionsIn(bucket jetstream.KeyValue) *Positions { return &Positions{bucket: bucket} }
+
 func (p *Positions) open(ctx context.Context) (jetstream.KeyValue, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

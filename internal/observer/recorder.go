@@ -32,6 +32,7 @@ type Recorder struct {
 
 	mu    sync.Mutex
 	known map[Key]*known
+	locks map[Key]string // last recorded session of each lock whose terms another source publishes
 }
 
 // known is the state of an election in the journal.
@@ -40,7 +41,9 @@ type known struct {
 	published bool      // another source has published that term
 	session   string    // session of the open term; "": there is none
 	candidate string    // holder of the open term
-	since     time.Time // start of the open term
+	since     time.Time // start of the open term, or end of the last one
+	imported  bool      // the term comes from a log, and no observer has continued it
+	shown     string    // session that clients see; "": none
 	ended     string    // session of the last term that this recorder has ended
 
 	// observed is the session of the source's last observation. It differs
@@ -54,22 +57,28 @@ type known struct {
 // The recorder continues the terms of the sources in earlier, such as those
 // that were imported from a log.
 func NewRecorder(source string, j *Journal, p *Positions, earlier ...string) *Recorder {
-	return &Recorder{source: source, earlier: earlier, journal: j, positions: p, known: map[Key]*known{}}
+	return &Recorder{source: source, earlier: earlier, journal: j, positions: p, known: map[Key]*known{}, locks: map[Key]string{}}
 }
 
 // Record records the state of an election, if the journal has another one.
 func (r *Recorder) Record(ctx context.Context, e Election) error {
 	last, err := r.lastKnown(ctx, e.Key)
-	if err != nil || last.published || last.shows(&e) || e.Replayed && r.isRecorded(&e, last) {
+	switch {
+	case err != nil:
 		return err
+	case last.published:
+		return r.recordLock(ctx, &e)
+	case last.shows(&e), e.Replayed && r.isRecorded(&e, last):
+		return nil
 	}
 	at := e.Since
-	if at.IsZero() {
+	// The lock of a session that leads again has the time of its first term.
+	if at.IsZero() || at.Before(last.since) && e.Leader != nil && r.hasEnded(e.Key, last, e.Leader.Session) {
 		at = time.Now()
 	}
-	next := &known{epoch: last.epoch, since: at, ended: last.session}
+	next := &known{epoch: last.epoch, since: at, shown: last.shown, ended: last.session}
 	var data []journal.Data
-	if last.session != "" {
+	if last.session != "" && !e.Preempted {
 		reason := cmp.Or(e.Reason, reasonReleased)
 		if e.Leader != nil {
 			reason = reasonReplaced
@@ -90,6 +99,7 @@ func (r *Recorder) Record(ctx context.Context, e Election) error {
 			Session: l.Session, Candidate: l.Candidate, Address: cmp.Or(l.Address, l.Candidate), Properties: l.Properties, Attempt: 1,
 		})
 		next.session, next.candidate = l.Session, l.Candidate
+		next.shown = l.Session
 	}
 	acks, err := r.append(ctx, e.Key, at, data...)
 	if err != nil {
@@ -99,6 +109,32 @@ func (r *Recorder) Record(ctx context.Context, e Election) error {
 		next.epoch = acks[len(acks)-2].Sequence
 	}
 	r.remember(e.Key, next)
+	return nil
+}
+
+// recordLock records the holder of a lock whose terms another source publishes
+// (rule LockComparison).
+func (r *Recorder) recordLock(ctx context.Context, e *Election) error {
+	lock, session := &journal.Watch{Target: r.source}, ""
+	if e.Leader != nil {
+		holder := *e.Leader
+		lock.Entry, session = &holder, holder.Session
+	}
+	r.mu.Lock()
+	recorded, ok := r.locks[e.Key]
+	r.mu.Unlock()
+	if ok && recorded == session {
+		return nil
+	}
+	if lock.Entry != nil && e.Describe != nil {
+		e.Describe(ctx, lock.Entry)
+	}
+	if _, err := r.append(ctx, e.Key, time.Now(), lock); err != nil {
+		return err
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.locks[e.Key] = session
 	return nil
 }
 
@@ -134,8 +170,13 @@ func sourceSession(session string) string {
 // isRecorded reports whether the journal has a replayed change, and maybe later
 // ones.
 func (r *Recorder) isRecorded(e *Election, last *known) bool {
-	if e.Leader != nil {
+	switch {
+	case e.Regained:
+		return !e.Since.After(last.since)
+	case e.Leader != nil:
 		return r.hasEnded(e.Key, last, e.Leader.Session)
+	case strings.Contains(last.session, repeatMark) && !e.Since.IsZero() && e.Since.Before(last.since):
+		return true // the end of an earlier term of the same session
 	}
 	return last.observed != "" && last.observed != e.Ended
 }
@@ -148,36 +189,25 @@ func (r *Recorder) Remove(ctx context.Context, key Key, at time.Time) error {
 	if err := r.Record(ctx, Election{Key: key, Since: at, Reason: reason}); err != nil {
 		return err
 	}
-	session := ""
-	r.journal.Read(func(v *view.View) {
-		if g := v.Group(key.Group); g != nil && g.Components[key.Component] != nil && g.Components[key.Component].Leader() != nil {
-			session = g.Components[key.Component].Leader().Session
-		}
-	})
-	if last, err := r.lastKnown(ctx, key); err != nil || last.published || session == "" {
+	last, err := r.lastKnown(ctx, key)
+	if err != nil || last.published || last.shown == "" {
 		return err
 	}
-	_, err := r.append(ctx, key, cmp.Or(at, time.Now()), &journal.Withdraw{Session: session, Reason: reason})
-	return err
-}
-
-// Replace records a complete list of the source's elections. Those that the
-// journal has from this source, and that are not in the list, are removed.
-func (r *Recorder) Replace(ctx context.Context, all []Election) error {
-	listed := make(map[Key]bool, len(all))
-	for i := range all {
-		listed[all[i].Key] = true
-		if err := r.Record(ctx, all[i]); err != nil {
-			return err
-		}
+	if _, err := r.append(ctx, key, cmp.Or(at, time.Now()), &journal.Withdraw{Session: last.shown, Reason: reason}); err != nil {
+		return err
 	}
-	return r.Prune(ctx, listed)
+	last.shown = ""
+	return nil
 }
 
 // Prune removes the elections that the journal has from this source, except
 // those that still exist.
 func (r *Recorder) Prune(ctx context.Context, existing map[Key]bool) error {
-	for _, key := range r.openTerms() {
+	recorded, err := r.Recorded(ctx)
+	if err != nil {
+		return err
+	}
+	for _, key := range recorded {
 		if existing[key] {
 			continue
 		}
@@ -219,13 +249,21 @@ func (r *Recorder) Interrupted(ctx context.Context, since, until time.Time) erro
 	return nil
 }
 
-// groups returns the groups with elections of this source, sorted.
+// groups returns the groups with elections or an open interruption of this
+// source, sorted.
 func (r *Recorder) groups() []string {
+	all := map[string]bool{}
+	r.journal.Read(func(v *view.View) {
+		for name, g := range v.Groups() {
+			if slices.ContainsFunc(g.Unobserved, func(i view.Interruption) bool { return i.Observer == r.source }) {
+				all[name] = true
+			}
+		}
+	})
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	all := map[string]bool{}
 	for key, k := range r.known {
-		if !k.published {
+		if _, isCompared := r.locks[key]; isCompared || !k.published {
 			all[key.Group] = true
 		}
 	}
@@ -244,7 +282,10 @@ func (r *Recorder) lastKnown(ctx context.Context, key Key) (*known, error) {
 			return
 		}
 		c := g.Components[key.Component]
-		now.epoch = c.Epoch
+		now = known{epoch: c.Epoch, since: c.LeaderlessSince, imported: c.Epoch != 0 && !c.FromObserver}
+		if c.Leader() != nil {
+			now.shown = c.Leader().Session
+		}
 		if t := c.Term; t != nil {
 			now.session, now.candidate, now.since = t.Session, t.Candidate, t.Since
 		}
@@ -259,6 +300,7 @@ func (r *Recorder) lastKnown(ctx context.Context, key Key) (*known, error) {
 		}
 		name, isObserver := strings.CutPrefix(publisher, sourcePrefix)
 		now.published = !isObserver || name != r.source && !slices.Contains(r.earlier, name)
+		now.imported = now.imported && !now.published
 		if name == r.source {
 			now.observed = sourceSession(now.session)
 		}

@@ -73,7 +73,8 @@ func TestServicePublishesItsTerms(t *testing.T) {
 	})
 	record(t, r, heldBy("b", "2", time.Time{}), free("", time.Time{}))
 	record(t, j.Recorder("kubernetes"), free("", time.Time{}))
-	require.Equal(t, []string{"grant a", "confirm a", "grant b"}, j.Events())
+	require.Equal(t, []string{"grant a", "confirm a", "grant b", "lock held by b", "lock free", "lock free"}, j.Events())
+	require.Equal(t, "b", j.Leader(lock.Group, lock.Component))
 }
 
 // TestImportedTermContinues observes a lock whose holder has acquired it before
@@ -92,17 +93,17 @@ func TestImportedTermContinues(t *testing.T) {
 	require.Equal(t, []string{"grant a", "revoke a: another holder has acquired the lock", "grant a", "confirm a"}, j.Events())
 }
 
-func TestReplaceRemovesDeletedElections(t *testing.T) {
+func TestPruneRemovesDeletedElections(t *testing.T) {
 	j := observertest.New(t)
 	other := observer.Election{
 		Key: observer.Key{Group: "apps", Component: "leases/x"}, Leader: &journal.LeaderInfo{Session: "1", Candidate: "x", Address: "http://x"},
 	}
 	record(t, j.Recorder("kubernetes"), heldBy("a", "1", time.Time{}), other)
 	r := j.Recorder("kubernetes")
-	require.NoError(t, r.Replace(t.Context(), []observer.Election{other}))
+	require.NoError(t, r.Prune(t.Context(), map[observer.Key]bool{other.Key: true}))
 	want := []string{"grant a", "confirm a", "grant x", "confirm http://x", "revoke a: the election was deleted", "withdraw"}
 	require.Equal(t, want, j.Events())
-	require.NoError(t, r.Replace(t.Context(), []observer.Election{other}))
+	require.NoError(t, r.Prune(t.Context(), map[observer.Key]bool{other.Key: true}))
 	require.Equal(t, want, j.Events())
 }
 

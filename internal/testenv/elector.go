@@ -3,6 +3,7 @@ package testenv
 import (
 	"os"
 	"os/exec"
+	"path/filepath"
 	"sync"
 	"testing"
 
@@ -14,9 +15,14 @@ import (
 // detector would take a minute to compile all of client-go.
 func StartElector(tb testing.TB, config *rest.Config, namespace, lease, identity string) (stop func()) {
 	tb.Helper()
-	command := exec.Command("go", "run", "github.com/leadership-journal/journald/internal/testenv/cmd/elector",
-		Kubeconfig(tb, config), namespace, lease, identity)
-	command.Env, command.Stderr = append(os.Environ(), "CGO_ENABLED=0"), tb.Output()
+	program := filepath.Join(tb.TempDir(), "elector")
+	build := exec.Command("go", "build", "-ldflags=-s", "-o", program, "github.com/leadership-journal/journald/internal/testenv/cmd/elector")
+	build.Env = append(os.Environ(), "CGO_ENABLED=0")
+	if output, err := build.CombinedOutput(); err != nil {
+		tb.Fatalf("building an elector: %v\n%s", err, output)
+	}
+	command := exec.Command(program, Kubeconfig(tb, config), namespace, lease, identity)
+	command.Stderr = tb.Output()
 	input, err := command.StdinPipe()
 	if err == nil {
 		err = command.Start()

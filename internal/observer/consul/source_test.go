@@ -73,6 +73,15 @@ func TestLocks(t *testing.T) {
 	j.Run(source(t, s.Addr()))
 	j.AwaitLeader("consul", "scheduler/leader", "b again")
 	require.Equal(t, []string{"grant a", "grant consul", "revoke a", "revoke consul", "grant b", "revoke b", "grant b again"}, j.Terms())
+
+	// As Patroni does: the key is new, and the session has led before.
+	d := s.session("delete")
+	for range 2 {
+		s.acquire("apps/primary", d, "d")
+		j.AwaitLeader("consul", "primary", "d")
+		s.Send(http.MethodDelete, "/v1/kv/apps/primary", "")
+		j.AwaitLeader("consul", "primary", "")
+	}
 }
 
 func TestInvalidServer(t *testing.T) {

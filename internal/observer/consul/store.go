@@ -48,10 +48,11 @@ func NewStore(opts Options, prefix string) (*Store, error) {
 
 // keyValue is a key in Consul's JSON.
 type keyValue struct {
-	Key       string
-	Value     []byte
-	Session   string
-	LockIndex uint64 // number of acquisitions
+	Key         string
+	Value       []byte
+	Session     string
+	CreateIndex uint64
+	LockIndex   uint64 // number of acquisitions since the creation
 }
 
 // Watch implements [keys.Store]. Consul has no changes of the past. Each report
@@ -82,7 +83,9 @@ func (s *Store) key(ctx context.Context, k *keyValue) *keys.Key {
 	if len(value) == 0 && k.Session != "" {
 		value = []byte(s.node(ctx, k.Session))
 	}
-	return &keys.Key{Value: value, Owner: k.Session, Acquired: k.LockIndex}
+	// Patroni deletes its key and keeps its session, so LockIndex repeats.
+	// The sum rises with each acquisition.
+	return &keys.Key{Value: value, Owner: k.Session, Acquired: k.CreateIndex + k.LockIndex}
 }
 
 // node returns the node of a session. If it is not known, the result is empty.

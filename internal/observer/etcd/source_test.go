@@ -5,7 +5,6 @@ import (
 	"log/slog"
 	"net/http"
 	"strconv"
-	"strings"
 	"testing"
 	"time"
 
@@ -180,8 +179,7 @@ func TestRestartAfterMinute(t *testing.T) {
 			if test.unobserved {
 				j.AwaitEvent("not observed for 1m")
 			} else {
-				savedAfter(last.At)
-				require.NotContains(t, strings.Join(j.Events(), " "), "not observed")
+				j.AwaitEvent("not observed for 0s") // nothing was missed
 			}
 			require.Equal(t, test.want, j.Terms())
 		})

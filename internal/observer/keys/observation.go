@@ -56,6 +56,14 @@ func (o *observation) handle(ctx context.Context, a arrival) error {
 	// have been changes since.
 	resumed := a.Complete && a.Revision == o.revision
 	late := !o.seen.IsZero() && a.at.Sub(o.seen) > maxDelay
+	if late && !o.outage && (a.Complete || len(a.Changed) > 0) {
+		// The interruption must precede the changes, or they would end
+		// gaps that look known.
+		o.outage = true
+		if err := o.to.Interrupted(ctx, o.seen, time.Time{}); err != nil {
+			return err
+		}
+	}
 	changed := false
 	for _, election := range o.elections.apply(a.Report) {
 		state := o.elections.state(election)
@@ -87,7 +95,7 @@ func (o *observation) handle(ctx context.Context, a arrival) error {
 			return err
 		}
 	}
-	o.missed = o.missed || late && (changed || a.Complete && o.revision != "")
+	o.missed = o.missed || late && (changed || a.Complete)
 	o.revision = a.Revision
 	if a.Complete || len(a.Changed) == 0 {
 		if err := o.upToDate(ctx, a.at); err != nil {

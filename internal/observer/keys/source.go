@@ -82,7 +82,7 @@ func (s *Source) Observe(ctx context.Context, to *observer.Recorder) error {
 // resume continues at the position of the last observation.
 func (s *Source) resume(ctx context.Context, to *observer.Recorder) (*observation, error) {
 	for wait := range retry.Backoff(ctx, minWait, maxWait) {
-		last, err := to.Position(ctx)
+		last, err := to.Resume(ctx)
 		if err != nil {
 			s.Logger.Warn("failed to read the last position of an observer", "observer", s.Title, "retryIn", wait, "error", err)
 			continue
@@ -96,7 +96,7 @@ func (s *Source) resume(ctx context.Context, to *observer.Recorder) (*observatio
 		} else {
 			o.rescoped = last.Revision != ""
 		}
-		o.outage = to.IsInterrupted()
+		o.outage = !last.At.IsZero()
 		o.recorded, err = to.Recorded(ctx)
 		return o, err
 	}

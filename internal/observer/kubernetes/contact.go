@@ -42,7 +42,7 @@ func (c *contact) open(at time.Time) {
 func (c *contact) load(revision uint64) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.revision = revision
+	c.revision, c.lastEvent = revision, time.Now()
 }
 
 func (c *contact) event(revision uint64) {
@@ -65,7 +65,7 @@ func (c *contact) miss() {
 	if c.lostAt.IsZero() && !c.openedAt.IsZero() {
 		c.lostAt = c.lastEvent
 	}
-	c.missed = true
+	c.missed, c.caughtUp = true, false
 }
 
 // lose records the end of a watch. It reports whether there was one. A dead
@@ -123,8 +123,8 @@ func (c *contact) interruption() (since time.Time, missed bool) {
 	return c.lostAt, c.missed
 }
 
-// settle ends the interruption, after it was recorded.
-func (c *contact) settle() {
+// restore ends the interruption, after it was recorded.
+func (c *contact) restore() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if !c.openedAt.IsZero() {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
+	"sync"
 	"time"
 
 	"github.com/go-json-experiment/json"
@@ -19,14 +20,11 @@ type position struct {
 	// Clusters has the namespace of each observed Flink cluster.
 	Clusters map[string]string `json:"clusters,omitempty"`
 
-	// Interrupted is set if the journal has an interruption without an end.
-	Interrupted bool `json:"interrupted,omitempty"`
-
 	at time.Time
 }
 
 func loadPosition(ctx context.Context, from *observer.Recorder, logger *slog.Logger) (p position, err error) {
-	saved, err := from.Position(ctx)
+	saved, err := from.Resume(ctx)
 	if err != nil {
 		return p, err
 	}
@@ -47,9 +45,11 @@ type coverage struct {
 	recorder *observer.Recorder
 	tracker  *tracker
 	feeds    []*feed
-	reported bool // the journal has an interruption without an end
 	savedAt  time.Time
-	began    time.Time // start of the source, which needs a moment to connect
+	pruned   bool // the elections that were deleted before the start are removed
+
+	mu    sync.Mutex
+	since time.Time // start of the open interruption in the journal; zero: none
 }
 
 // complete reports whether all objects are being observed.
@@ -62,40 +62,73 @@ func (c *coverage) complete() bool {
 	return true
 }
 
-// update records the start or the end of an interruption, and saves the position
-// if it is time. All changes before must be recorded.
-func (c *coverage) update(ctx context.Context, saved position) error {
-	since, missed := c.interruption()
-	switch {
-	case !c.complete():
-		if !since.IsZero() && !c.reported && min(time.Since(since), time.Since(c.began)) > c.source.reportAfter {
-			c.reported = true
-			saved.Interrupted = true
-			if err := c.recorder.Interrupted(ctx, since, time.Time{}); err != nil {
-				return err
-			}
-			return c.save(ctx, saved, since)
-		}
+// miss records that a feed lacks changes. The feed must call it before it reports
+// the present state, so that no gap across the interruption counts as known.
+func (c *coverage) miss(ctx context.Context, f *feed) error {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	f.contact.miss()
+	return c.beginInterruption(ctx, 0)
+}
+
+// beginInterruption records an interruption that has lasted for a minimum time.
+// The caller must hold mu.
+func (c *coverage) beginInterruption(ctx context.Context, minimum time.Duration) error {
+	since, _ := c.interruption()
+	if since.IsZero() || !c.since.IsZero() || time.Since(since) < minimum {
 		return nil
-	case missed && !since.IsZero():
-		c.source.logger.WarnContext(ctx, "elections are observed again; changes since the interruption may be missing", "since", since)
-		if err := c.recorder.Interrupted(ctx, since, time.Now()); err != nil {
-			return err
-		}
-	case c.reported:
-		c.source.logger.InfoContext(ctx, "elections are observed again; no change was missed", "since", since)
-		if err := c.recorder.Interrupted(ctx, since, since); err != nil {
-			return err
-		}
 	}
-	c.reported = false
-	for _, f := range c.feeds {
-		f.contact.settle()
+	c.since = since
+	return c.recorder.Interrupted(ctx, since, time.Time{})
+}
+
+// update records the start or the end of an interruption, and saves the position
+// if it is time.
+func (c *coverage) update(ctx context.Context) error {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if !c.complete() {
+		return c.beginInterruption(ctx, c.source.reportAfter)
+	}
+	position := c.position()
+	if !c.tracker.queue.idle() {
+		return nil // the journal lacks changes up to this position
+	}
+	if !c.pruned {
+		if err := c.recorder.Prune(ctx, c.tracker.keys()); err != nil {
+			return err
+		}
+		c.pruned = true
+	}
+	if err := c.endInterruption(ctx); err != nil {
+		return err
 	}
 	if time.Since(c.savedAt) < c.source.saveInterval {
 		return nil
 	}
-	return c.save(ctx, saved, time.Now())
+	if err := c.save(ctx, position); err != nil && ctx.Err() == nil {
+		c.source.logger.WarnContext(ctx, "failed to save the position of an observer", "observer", Name, "error", err)
+	}
+	return nil
+}
+
+// endInterruption ends the interruption, if there is one. The caller must hold
+// mu.
+func (c *coverage) endInterruption(ctx context.Context) error {
+	_, missed := c.interruption()
+	for _, f := range c.feeds {
+		f.contact.restore()
+	}
+	since, until := c.since, c.since
+	if since.IsZero() {
+		return nil
+	}
+	if missed {
+		until = time.Now()
+	}
+	c.source.logger.InfoContext(ctx, "elections are observed again", "since", since, "changesMissed", missed)
+	c.since, c.savedAt = time.Time{}, time.Time{}
+	return c.recorder.Interrupted(ctx, since, until)
 }
 
 // interruption returns the start of the interruption of any feed.
@@ -110,13 +143,13 @@ func (c *coverage) interruption() (since time.Time, missed bool) {
 	return since, missed
 }
 
-func (c *coverage) save(ctx context.Context, p position, at time.Time) error {
+func (c *coverage) save(ctx context.Context, p position) error {
 	text, err := json.Marshal(p, json.Deterministic(true))
 	if err != nil {
 		return fmt.Errorf("encode a position: %w", err)
 	}
 	c.savedAt = time.Now()
-	return c.recorder.SavePosition(ctx, observer.Position{Revision: string(text), At: at.UTC()})
+	return c.recorder.SavePosition(ctx, observer.Position{Revision: string(text), At: c.savedAt.UTC()})
 }
 
 // position returns the position up to which changes were passed on.

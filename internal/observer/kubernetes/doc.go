@@ -9,5 +9,6 @@
 //
 // A lock is lost when it was not renewed for its duration. That is measured from
 // the arrival of the last renewal. Before a lock is reported as expired, it is
-// read again. The times in the object count for changes that were observed late.
+// read again. A change has the time in its object, unless that shows a wrong
+// clock.
 package kubernetes

@@ -34,10 +34,11 @@ var errEndedAtOnce = errors.New("the API server ended the watch at once")
 
 // feed reads and watches the objects of a query.
 type feed struct {
-	source  *Source
-	query   query
-	tracker *tracker
-	contact contact
+	source   *Source
+	query    query
+	tracker  *tracker
+	coverage *coverage
+	contact  contact
 
 	revision  uint64 // revision of the last event; 0: the objects must be listed
 	loaded    bool   // the tracker has the objects
@@ -49,6 +50,10 @@ type feed struct {
 	// arrived yet, each with the revision to wait for; 0: its deletion.
 	replayUntil uint64
 	unmet       map[objectID]uint64
+
+	// newestWrite is the time of the last list, or the newest plausible time
+	// in a lock since. Events arrive in order, so later ones are not older.
+	newestWrite time.Time
 
 	loggedAt time.Time
 }
@@ -121,11 +126,13 @@ func (f *feed) load(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	f.contact.miss()
+	if err := f.coverage.miss(ctx, f); err != nil {
+		return err
+	}
 	f.tracker.load(f, objects, listed)
 	f.contact.load(revision)
 	f.loaded, f.listed, f.revision, f.lateUntil, f.replayUntil, f.unmet = true, true, revision, 0, 0, nil
-	f.contact.catchUp(true)
+	f.catchUp(nil)
 	return nil
 }
 

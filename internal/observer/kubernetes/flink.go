@@ -3,9 +3,11 @@ package kubernetes
 import (
 	"context"
 	"maps"
+	"path"
 	"strings"
 
 	"github.com/leadership-journal/journald/internal/kubewire"
+	"github.com/leadership-journal/journald/internal/observer"
 )
 
 // Labels and names of the ConfigMap with the leaders of a Flink cluster.
@@ -35,6 +37,7 @@ func (t *tracker) claimCluster(l *lock, o *kubewire.Object) bool {
 	}
 	t.clusters[name] = l.id.namespace
 	l.cluster = name
+	l.imported = t.imported[observer.Key{Group: l.id.namespace, Component: l.component()}]
 	return true
 }
 
@@ -54,4 +57,16 @@ func (t *tracker) clusterNames() map[string]string {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	return maps.Clone(t.clusters)
+}
+
+// importedClusters returns the locks of the Flink clusters that an audit log has
+// brought into the journal. Their components are configmaps/<name>/<component>.
+func importedClusters(recorded []observer.Key) map[observer.Key]bool {
+	locks := map[observer.Key]bool{}
+	for _, key := range recorded {
+		if lock := path.Dir(key.Component); strings.HasSuffix(lock, flinkObjectSuffix) {
+			locks[observer.Key{Group: key.Group, Component: lock}] = true
+		}
+	}
+	return locks
 }

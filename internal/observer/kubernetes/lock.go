@@ -1,7 +1,6 @@
 package kubernetes
 
 import (
-	"math"
 	"strings"
 	"time"
 
@@ -34,8 +33,9 @@ type lock struct {
 	// next renewal, or before the duration of the lock has passed.
 	doubtful bool
 
-	cluster string           // name of the Flink cluster; empty: the lock is the election
-	entries map[string]entry // leaders of the Flink cluster, by component
+	cluster  string           // name of the Flink cluster; empty: the lock is the election
+	imported bool             // the cluster keeps the names that it has from an audit log
+	entries  map[string]entry // leaders of the Flink cluster, by component
 
 	reported map[observer.Key]string // session of each election as it was reported; empty: nobody leads
 }
@@ -48,39 +48,6 @@ type entry struct {
 
 // isHeld reports whether the lock has a holder that renews it.
 func (l *lock) isHeld() bool { return l.record.Holder != "" && !l.lapsed && !l.doubtful }
-
-// expiresAt returns the time at which the lock expires without a further
-// renewal. It is zero if the lock has no holder, or no duration.
-func (l *lock) expiresAt() time.Time {
-	if l.record.Holder == "" || l.lapsed || l.record.Duration <= 0 {
-		return time.Time{}
-	}
-	return l.renewedAt.Add(l.record.Duration)
-}
-
-// hadLapsed reports whether the lock had expired before it was written again. The
-// arrival of events can be late, as on a busy machine, so the holder's own times
-// must show it too.
-func (l *lock) hadLapsed(next *lockrecord.Record, written time.Time, how mode) bool {
-	if !l.isHeld() || l.record.Duration <= 0 || written.Sub(l.renewedAt) <= l.record.Duration {
-		return false
-	}
-	if how == late || how == replayed || next.Holder != l.record.Holder {
-		return true
-	}
-	return l.pause(next) > l.record.Duration
-}
-
-// pause returns the time between two renewals according to their records. If
-// these have no times, it is the longest possible one.
-func (l *lock) pause(next *lockrecord.Record) time.Duration {
-	before, known := lockrecord.ParseTime(l.record.Renewed)
-	now, ok := lockrecord.ParseTime(next.Renewed)
-	if !known || !ok {
-		return math.MaxInt64
-	}
-	return now.Sub(before)
-}
 
 // isSameTerm reports whether nobody has acquired the lock between two records.
 func isSameTerm(a, b *lockrecord.Record) bool {
@@ -131,6 +98,9 @@ func (l *lock) leaders() map[observer.Key]*journal.LeaderInfo {
 	}
 	for component, e := range l.entries {
 		key := observer.Key{Group: l.cluster, Component: validname.Shorten(component, "-")}
+		if l.imported {
+			key = observer.Key{Group: l.id.namespace, Component: validname.Shorten(l.component()+"/"+component, "-")}
+		}
 		all[key] = nil
 		if leader := lockrecord.ParseFlinkLeader(e.value); leader != nil && holder != nil && e.holder == l.record.Holder {
 			leader.Candidate = holder.Candidate

@@ -107,10 +107,11 @@ func TestAPIServerRestart(t *testing.T) {
 	awaitPosition(t, j, time.Time{})
 	stopped := time.Now()
 	proxy.Cut() // or the API server would wait for the end of the watches
+	c.lease("changes", "", time.Second)
 	require.NoError(t, own.StopAPIServer())
 	require.NoError(t, own.StartAPIServer())
-	proxy.Resume()
 	c.lease("changes", "b", time.Hour)
+	proxy.Resume()
 	j.AwaitLeader(c.namespace, "leases/changes", "b")
 	awaitPosition(t, j, time.Now())
 	all := interruptions(j, c.namespace)

@@ -104,33 +104,31 @@ func (s *Source) Observe(ctx context.Context, to *observer.Recorder) error {
 	if err != nil {
 		return err
 	}
+	recorded, err := to.Recorded(ctx)
+	if err != nil {
+		return err
+	}
 	ctx, cancel := context.WithCancel(ctx)
 	q := newQueue(ctx, to, s.logger)
 	defer q.running.Wait()
 	defer cancel()
 	t := newTracker(s, q, &saved)
-	c := &coverage{source: s, recorder: to, tracker: t, reported: saved.Interrupted, began: time.Now()}
+	t.imported = importedClusters(recorded)
+	c := &coverage{source: s, recorder: to, tracker: t, since: saved.at}
 	for _, query := range s.queries() {
-		f := &feed{source: s, query: query, tracker: t, revision: saved.Revisions[query.name()], contact: contact{lostAt: saved.at}}
+		f := &feed{source: s, query: query, tracker: t, coverage: c, revision: saved.Revisions[query.name()], contact: contact{lostAt: saved.at}}
 		c.feeds = append(c.feeds, f)
 	}
 	for _, f := range c.feeds {
 		q.running.Go(func() { f.run(ctx) })
 	}
-	pruned := false
+	q.running.Go(func() { // its reads can hang, which must not delay an interruption
+		for sleep.For(ctx, tickInterval) {
+			t.reportExpired(ctx)
+		}
+	})
 	for sleep.For(ctx, tickInterval) {
-		t.reportExpired(ctx)
-		position := c.position()
-		if !q.idle() {
-			continue
-		}
-		if !pruned && c.complete() {
-			if err := to.Prune(ctx, t.keys()); err != nil {
-				return err
-			}
-			pruned = true
-		}
-		if err := c.update(ctx, position); err != nil {
+		if err := c.update(ctx); err != nil {
 			return err
 		}
 	}

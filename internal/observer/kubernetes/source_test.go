@@ -1,7 +1,6 @@
 package kubernetes_test
 
 import (
-	"encoding/json"
 	"fmt"
 	"log/slog"
 	"net/http"
@@ -22,7 +21,6 @@ import (
 	"github.com/leadership-journal/journald/internal/observer/observertest"
 	"github.com/leadership-journal/journald/internal/testenv"
 	"github.com/leadership-journal/journald/journal"
-	"github.com/leadership-journal/journald/replay/foreign"
 	"github.com/leadership-journal/journald/view"
 )
 
@@ -273,31 +271,43 @@ func TestChangesDuringRestart(t *testing.T) {
 }
 
 // TestAuditLogContinues imports the log of an API server, and then observes the
-// same lock.
+// same Lease and the same Flink cluster.
 func TestAuditLogContinues(t *testing.T) {
 	t.Parallel()
-	c, j := newCluster(t, kube.Config(t)), observertest.New(t)
-	l := c.leaseAt("scheduler", "a_1", time.Hour, time.Now().Add(-time.Minute))
-	object, err := json.Marshal(l)
+	c, acquired := newCluster(t, kube.Config(t)), time.Now().Add(-time.Minute)
+	lease := c.leaseAt("scheduler", "a", time.Hour, acquired)
+	flink, err := c.clients.CoreV1().ConfigMaps(c.namespace).Create(t.Context(), &corev1.ConfigMap{
+		ObjectMeta: metav1.ObjectMeta{
+			Name: "words-cluster-config-map", Annotations: lockAnnotation("jm-1", acquired),
+			Labels: map[string]string{"app": "words", "type": "flink-native-kubernetes", "configmap-type": "high-availability"},
+		},
+		Data: map[string]string{lockrecord.FlinkPrefix + "restserver": "01234567-89ab-cdef-fedc-ba9876543210,http://jm-1:8081"},
+	}, metav1.CreateOptions{})
 	require.NoError(t, err)
-	line := fmt.Sprintf(`{"kind":"Event","apiVersion":"audit.k8s.io/v1","level":"RequestResponse","stage":"ResponseComplete","verb":"create",`+
-		`"user":{"username":"a"},"objectRef":{"resource":"leases","namespace":%q,"name":"scheduler"},"responseStatus":{"code":201},`+
-		`"responseObject":%s,"stageTimestamp":%q}`, c.namespace, object, l.Spec.AcquireTime.UTC().Format(time.RFC3339Nano))
-	log, err := foreign.Audit(strings.NewReader(line))
-	require.NoError(t, err)
-	require.NoError(t, log.Each(t.Context(), 1, func(records []journal.Record) error {
-		for i := range records {
-			j.Append(records[i].Event)
-		}
-		return nil
-	}))
-	imported := describe(j, "leases/scheduler")
-	require.Equal(t, []string{"grant a_1", "confirm a_1"}, imported)
+	j := importAudit(t, auditLine("leases", lease, acquired), auditLine("configmaps", flink, acquired))
 
 	j.Run(c.source())
 	awaitPosition(t, j, time.Time{})
-	require.Equal(t, imported, describe(j, "leases/scheduler"))
+	c.lease("scheduler", "", time.Second)
 	c.lease("scheduler", "b", time.Hour)
 	j.AwaitLeader(c.namespace, "leases/scheduler", "b")
-	require.Equal(t, append(imported, "revoke a_1: another holder has acquired the lock", "grant b", "confirm b"), describe(j, "leases/scheduler"))
+	require.Equal(t, []string{"grant jm-1", "grant a", "revoke a", "grant b"}, j.Terms())
+}
+
+// TestClientGoElectors observes real electors of client-go.
+func TestClientGoElectors(t *testing.T) {
+	t.Parallel()
+	c, j := newCluster(t, kube.Config(t)), observertest.New(t)
+	stopFirst := testenv.StartElector(t, c.config, c.namespace, "operator", "first")
+	require.Eventually(t, func() bool {
+		l, err := c.clients.CoordinationV1().Leases(c.namespace).Get(t.Context(), "operator", metav1.GetOptions{})
+		return err == nil && l.Spec.RenewTime.After(l.Spec.AcquireTime.Time) // it knows that it leads
+	}, time.Minute, 10*time.Millisecond)
+	testenv.StartElector(t, c.config, c.namespace, "operator", "second")
+	j.Run(c.source())
+	j.AwaitLeader(c.namespace, "leases/operator", "first")
+	stopFirst()
+	j.AwaitLeader(c.namespace, "leases/operator", "second")
+	require.Equal(t, "grant first, confirm first, revoke first: released, grant second, confirm second",
+		strings.Join(describe(j, "leases/operator"), ", "))
 }

@@ -9,8 +9,6 @@ import (
 	"sync"
 	"time"
 
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
-
 	"github.com/leadership-journal/journald/internal/kubewire"
 	"github.com/leadership-journal/journald/internal/lockrecord"
 	"github.com/leadership-journal/journald/internal/observer"
@@ -30,10 +28,10 @@ const (
 
 // tracker has the state of all locks, and reports the changes of their elections.
 type tracker struct {
-	source  *Source
-	queue   *queue
-	pods    *podFinder
-	savedAt time.Time // time of the saved position
+	source   *Source
+	queue    *queue
+	pods     *podFinder
+	imported map[observer.Key]bool // see importedClusters
 
 	mu       sync.Mutex
 	locks    map[objectID]*lock
@@ -43,7 +41,7 @@ type tracker struct {
 
 func newTracker(s *Source, q *queue, saved *position) *tracker {
 	t := &tracker{
-		source: s, queue: q, pods: &podFinder{source: s}, savedAt: saved.at,
+		source: s, queue: q, pods: &podFinder{source: s},
 		locks: map[objectID]*lock{}, clusters: map[string]string{}, refused: map[objectID]bool{},
 	}
 	maps.Copy(t.clusters, saved.Clusters)
@@ -52,6 +50,10 @@ func newTracker(s *Source, q *queue, saved *position) *tracker {
 
 // load stores a complete list of the objects of a feed.
 func (t *tracker) load(f *feed, objects []kubewire.Object, how mode) {
+	if how == listed {
+		t.expireBeforeInterruption(f)
+	}
+	f.newestWrite = time.Now()
 	found := map[objectID]bool{}
 	for i := range objects {
 		found[f.id(&objects[i])] = true
@@ -90,79 +92,110 @@ func (t *tracker) isSelected(id objectID, o *kubewire.Object) bool {
 	})
 }
 
-// update stores a new version of an object, and reports what has changed.
+// update handles a new version of an object.
 func (t *tracker) update(f *feed, o *kubewire.Object, how mode) {
-	arrived, revision := time.Now(), revisionOf(o)
-	record, ok := o.Lock(f.query.wire)
-	id := f.id(o)
+	arrived, id := time.Now(), f.id(o)
+	record, hasLock := o.Lock(f.query.wire)
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	l := t.locks[id]
-	if !ok {
-		if l != nil {
-			t.remove(l, arrived, how)
-		}
+	switch {
+	case !hasLock && l != nil:
+		t.remove(l, arrived, how)
 		return
-	}
-	if l != nil && revision <= l.revision {
-		return // it was read again after this event
-	}
-	if l == nil {
-		if !t.isSelected(id, o) {
-			return
-		}
+	case !hasLock, l == nil && !t.isSelected(id, o):
+		return
+	case l == nil:
 		l = &lock{id: id, feed: f, reported: map[observer.Key]string{}}
 		if f.query.flink && !t.claimCluster(l, o) {
 			return
 		}
 		t.locks[id] = l
+	case revisionOf(o) == l.revision:
+		return // a list has repeated it
 	}
-	written := l.writtenAt(&record, arrived, how)
-	if how != listed && l.hadLapsed(&record, written, how) {
-		end := l.expiresAt()
-		l.lapsed = true
-		t.report(l, end, "expired", how)
+	t.apply(l, o, &record, how)
+}
+
+// change describes a change of a lock's holder.
+type change struct {
+	at     time.Time
+	reason string // for a lock that is free now
+	how    mode
+
+	regained, preempted bool // see [observer.Election]
+}
+
+// apply stores a new version of a lock, and reports what has changed. The caller
+// must hold mu.
+func (t *tracker) apply(l *lock, o *kubewire.Object, next *lockrecord.Record, how mode) {
+	arrived := time.Now()
+	l.revision = revisionOf(o)
+	if l.record == *next && next.Renewed != "" {
+		// Another part of the object has changed, which is no renewal.
+		if l.cluster != "" {
+			l.updateEntries(o)
+			t.report(l, change{at: l.changedAt(how), reason: reasonReleased, how: how})
+		}
+		return
 	}
-	since := l.acquiredAt(&record, written, how)
-	isRenewal := l.isHeld() && isSameTerm(&l.record, &record)
-	l.revision, l.record, l.seenAt, l.renewedAt, l.lapsed, l.doubtful = revision, record, arrived, written, false, false
+	written := l.writtenAt(next, arrived, how)
+	if how != listed && l.hadLapsed(next, written) {
+		t.expire(l, how)
+	}
+	sameTerm := isSameTerm(&l.record, next)
+	isRenewal := sameTerm && l.isHeld()
+	c := change{
+		at:        l.acquiredAt(next, written, how),
+		reason:    reasonReleased,
+		how:       how,
+		regained:  sameTerm && l.lapsed,
+		preempted: how != listed && l.isPreemptedBy(next, written, arrived),
+	}
+	l.record = *next
+	l.seenAt, l.renewedAt = arrived, written
+	l.lapsed, l.doubtful = false, false
 	if l.cluster != "" {
 		l.updateEntries(o)
-	} else if isRenewal {
-		return
 	}
-	reference := arrived
-	if how == resumed {
-		reference = t.savedAt
-	}
-	if expires := l.expiresAt(); (how == listed || how == resumed) && !expires.IsZero() && expires.Before(reference) {
-		l.doubtful = true
-		return
-	}
-	if how != resumed { // the journal has the state at the saved position
-		t.report(l, since, "released", how)
-		return
-	}
-	for key, leader := range l.leaders() {
-		if leader != nil {
-			l.reported[key] = leader.Session
+	switch {
+	case how == resumed: // the journal has the state at the saved position
+		for key, leader := range l.leaders() {
+			if leader != nil {
+				l.reported[key] = leader.Session
+			}
 		}
+	case how == listed && l.hasExpired(arrived):
+		l.doubtful = true
+	case !isRenewal || l.cluster != "":
+		t.report(l, c)
 	}
 }
+
+// Reasons for the end of a term.
+const (
+	reasonReleased = "released"
+	reasonExpired  = "expired"
+)
 
 // reconcile reports the state of all locks of a feed. After a restart, the
 // journal may lack the newest one.
 func (t *tracker) reconcile(f *feed) {
+	lostAt, missed := f.contact.interruption()
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	for _, l := range t.locks {
 		if l.feed != f {
 			continue
 		}
-		if expires := l.expiresAt(); !expires.IsZero() && expires.Before(time.Now()) {
-			l.doubtful = true
-		}
-		if l.doubtful {
+		if l.hasExpired(time.Now()) {
+			// An expiry among the missed changes is plausible. Any
+			// other can come from a slow clock.
+			l.doubtful = !missed || lostAt.IsZero() || l.hasExpired(lostAt.Add(-l.record.Duration))
+			if !l.doubtful {
+				clear(l.reported)
+				t.expire(l, live)
+			}
 			continue
 		}
 		clear(l.reported)
@@ -170,52 +203,19 @@ func (t *tracker) reconcile(f *feed) {
 		if l.isHeld() {
 			since = clamp(l.record.Acquired, time.Time{}, l.renewedAt)
 		}
-		t.report(l, since, "released", live)
+		t.report(l, change{at: since, reason: reasonReleased, how: live})
 	}
-}
-
-// writtenAt returns the time at which a version was written. For a version that
-// was observed late, that is the time in the record. It is between the previous
-// version and now.
-func (l *lock) writtenAt(next *lockrecord.Record, arrived time.Time, how mode) time.Time {
-	if how == live {
-		return arrived
-	}
-	return clamp(next.Renewed, l.renewedAt, arrived)
-}
-
-// acquiredAt returns the start of the holder's term, or the time at which the
-// lock was released.
-func (l *lock) acquiredAt(next *lockrecord.Record, written time.Time, how mode) time.Time {
-	sameTerm := isSameTerm(&l.record, next)
-	switch {
-	case next.Holder == "", how == live && !l.doubtful, sameTerm && (l.lapsed || l.doubtful && l.pause(next) > l.record.Duration):
-		return written
-	case sameTerm:
-		return clamp(next.Acquired, time.Time{}, written)
-	}
-	return clamp(next.Acquired, l.renewedAt, written)
-}
-
-// clamp returns the time in a text, or the nearest one between two others. If
-// the text has no time, it returns the last one.
-func clamp(text string, first, last time.Time) time.Time {
-	at, ok := lockrecord.ParseTime(text)
-	switch {
-	case !ok || at.After(last):
-		return last
-	case at.Before(first):
-		return first
-	}
-	return at
 }
 
 // report records the elections that have changed. The caller must hold mu.
-func (t *tracker) report(l *lock, at time.Time, reason string, how mode) {
+func (t *tracker) report(l *lock, c change) {
+	if l.doubtful {
+		return
+	}
 	leaders := l.leaders()
 	for key := range l.reported {
 		if _, exists := leaders[key]; !exists {
-			t.removeElection(l, key, at, how)
+			t.removeElection(l, key, c.at, c.how)
 		}
 	}
 	for key, leader := range leaders {
@@ -229,7 +229,9 @@ func (t *tracker) report(l *lock, at time.Time, reason string, how mode) {
 		before := l.reported[key]
 		l.reported[key] = session
 		e := observer.Election{
-			Key: key, Leader: leader, Since: at, Reason: reason, Complete: how != listed, Replayed: how == replayed, Ended: before,
+			Key: key, Leader: leader, Since: c.at, Reason: c.reason, Ended: before,
+			Complete: c.how != listed, Replayed: c.how == replayed,
+			Regained: c.regained && leader != nil, Preempted: c.preempted && leader != nil,
 		}
 		switch {
 		case leader != nil || !l.isHeld():
@@ -269,11 +271,7 @@ func (t *tracker) delete(f *feed, o *kubewire.Object, how mode) {
 	if l == nil {
 		return
 	}
-	at := time.Now()
-	if how != live {
-		at = l.renewedAt
-	}
-	t.remove(l, at, how)
+	t.remove(l, l.changedAt(how), how)
 }
 
 // remove ends the elections of a lock. The caller must hold mu.
@@ -295,54 +293,6 @@ func (t *tracker) keys() map[observer.Key]bool {
 	for _, l := range t.locks {
 		for key := range l.leaders() {
 			all[key] = true
-		}
-	}
-	return all
-}
-
-// reportExpired reports the locks that were not renewed for their duration.
-// Each is read again before, since a renewal may be on its way.
-func (t *tracker) reportExpired(ctx context.Context) {
-	for l, suspected := range t.suspects() {
-		o, err := t.source.read(ctx, l)
-		if err != nil {
-			if !apierrors.IsNotFound(err) { // the watch will report the deletion
-				t.source.logger.DebugContext(ctx, "reading a lock failed", "object", l.id.name, "error", err)
-			}
-			continue
-		}
-		t.mu.Lock()
-		unchanged := revisionOf(o) == suspected
-		if unchanged && l.revision == suspected && t.locks[l.id] == l {
-			end := l.expiresAt()
-			l.lapsed, l.doubtful = true, false
-			t.report(l, end, "expired", live)
-		}
-		t.mu.Unlock()
-		if !unchanged {
-			t.update(l.feed, o, live)
-		}
-	}
-}
-
-// suspects returns the locks whose last renewal is older than their duration,
-// while their renewals were observed. The values are their revisions.
-func (t *tracker) suspects() map[*lock]uint64 {
-	now, all := time.Now(), map[*lock]uint64{}
-	observing := map[*feed]time.Time{}
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	for _, l := range t.locks {
-		if l.expiresAt().IsZero() || now.Sub(l.seenAt) <= l.record.Duration {
-			continue
-		}
-		since, known := observing[l.feed]
-		if !known {
-			since = l.feed.contact.observing()
-			observing[l.feed] = since
-		}
-		if !since.IsZero() && now.Sub(since) > l.record.Duration {
-			all[l] = l.revision
 		}
 	}
 	return all

@@ -30,6 +30,12 @@ func describe(e *journal.Event) string {
 	case *journal.Revoke:
 		return text + " " + d.Candidate + ": " + d.Reason
 	case *journal.Watch:
+		if d.Entry != nil {
+			return "lock held by " + d.Entry.Candidate
+		}
+		if !d.Gap {
+			return "lock free"
+		}
 		if d.Until.IsZero() {
 			return fmt.Sprintf("%s %s of %s: not observed", text, d.Target, e.Group)
 		}

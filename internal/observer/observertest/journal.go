@@ -24,12 +24,17 @@ const (
 // Journal is a journal with its view, in a temporary directory.
 type Journal struct {
 	tb        testing.TB
-	log       *stream.Log
+	log       readableLog
 	positions *observer.Positions
 
 	mu      sync.Mutex
 	view    *view.View
 	records []journal.Record
+}
+
+type readableLog interface {
+	journal.Log
+	Read(ctx context.Context, from uint64, limit int) ([]journal.Record, error)
 }
 
 // New returns an empty journal. It is closed at the end of the test.
@@ -40,7 +45,12 @@ func New(tb testing.TB) *Journal {
 	})
 	require.NoError(tb, err)
 	tb.Cleanup(func() { require.NoError(tb, log.Close(context.WithoutCancel(tb.Context()))) })
-	j := &Journal{tb: tb, log: log, positions: observer.NewPositions(log.JetStream(), 1), view: view.New()}
+	return newJournal(tb, log, observer.NewPositions(log.JetStream(), 1))
+}
+
+func newJournal(tb testing.TB, log readableLog, positions *observer.Positions) *Journal {
+	tb.Helper()
+	j := &Journal{tb: tb, log: log, positions: positions, view: view.New()}
 	j.Append(journal.Event{ID: "takeover", Source: "projector/test", Group: "_", Data: &journal.Takeover{Instance: "test", Rules: view.Rules}})
 	return j
 }

@@ -1,0 +1,162 @@
+package kubernetes_test
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"io"
+	"maps"
+	"net/http"
+	"path"
+	"slices"
+	"strconv"
+	"sync"
+
+	coordinationv1 "k8s.io/api/coordination/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+)
+
+// virtualServer is an API server with Leases for a virtual clock. It is the
+// transport of its clients. test/observe runs the same elections on a real one.
+type virtualServer struct {
+	mu       sync.Mutex
+	changed  *sync.Cond
+	versions []version      // the revision of each is its index + 2
+	newest   map[string]int // index in versions
+	oldest   int            // a watch can't begin before this revision
+	network  networkState
+	cuts     int // each cut ends all watches
+}
+
+type version struct {
+	name string
+	text json.RawMessage
+}
+
+type networkState int
+
+const (
+	connected networkState = iota
+	frozen                 // data waits
+	cut                    // connections fail
+)
+
+var errCut = errors.New("connection refused")
+
+func newVirtualServer() *virtualServer {
+	s := &virtualServer{newest: map[string]int{}}
+	s.changed = sync.NewCond(&s.mu)
+	return s
+}
+
+func (s *virtualServer) change(do func()) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	do()
+	s.changed.Broadcast()
+}
+
+func (s *virtualServer) revision() int { return len(s.versions) + 1 }
+
+func (s *virtualServer) write(name string, spec *coordinationv1.LeaseSpec) {
+	s.change(func() {
+		meta := metav1.ObjectMeta{Name: name, Namespace: "default", ResourceVersion: strconv.Itoa(s.revision() + 1)}
+		s.newest[name] = len(s.versions)
+		s.versions = append(s.versions, version{name, mustJSON(&coordinationv1.Lease{ObjectMeta: meta, Spec: *spec})})
+	})
+}
+
+func (s *virtualServer) setNetwork(state networkState) {
+	s.change(func() {
+		if s.network = state; state == cut {
+			s.cuts++
+		}
+	})
+}
+
+// dropWatchCache has the effect of a restart. Lists of the past still work.
+func (s *virtualServer) dropWatchCache() { s.change(func() { s.oldest = s.revision() }) }
+
+// await waits for a condition while the network is connected. The caller must
+// hold mu.
+func (s *virtualServer) await(ctx context.Context, cuts int, isReady func() bool) error {
+	for ctx.Err() == nil {
+		if s.network == cut || s.cuts != cuts {
+			return errCut
+		}
+		if s.network == connected && isReady() {
+			return nil
+		}
+		s.changed.Wait()
+	}
+	return ctx.Err()
+}
+
+func (s *virtualServer) RoundTrip(r *http.Request) (*http.Response, error) {
+	context.AfterFunc(r.Context(), func() { s.change(func() {}) })
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if err := s.await(r.Context(), s.cuts, func() bool { return true }); err != nil {
+		return nil, err
+	}
+	name := path.Base(r.URL.Path)
+	revision, err := strconv.Atoi(r.URL.Query().Get("resourceVersion"))
+	if err != nil {
+		revision = s.revision()
+	}
+	status, body := http.StatusOK, io.Reader(http.NoBody)
+	switch index, isLease := s.newest[name]; {
+	case r.URL.Query().Has("watch") && revision < s.oldest:
+		body = bytes.NewBufferString(`{"type":"ERROR","object":{"kind":"Status","status":"Failure","reason":"Expired","code":410}}`)
+	case r.URL.Query().Has("watch"):
+		body = &virtualWatch{server: s, request: r, revision: revision, cuts: s.cuts, hasLeases: name == "leases"}
+	case r.URL.Query().Has("limit"):
+		body = bytes.NewReader(s.list(name, revision))
+	case isLease:
+		body = bytes.NewReader(s.versions[index].text)
+	default:
+		status = http.StatusNotFound
+	}
+	return &http.Response{StatusCode: status, Header: http.Header{"Content-Type": {"application/json"}}, Body: io.NopCloser(body)}, nil
+}
+
+func (s *virtualServer) list(resource string, revision int) []byte {
+	items := map[string]json.RawMessage{}
+	for i := revision - 2; resource == "leases" && i >= 0 && len(items) < len(s.newest); i-- {
+		if v := s.versions[i]; items[v.name] == nil {
+			items[v.name] = v.text
+		}
+	}
+	return mustJSON(map[string]any{"metadata": metav1.ListMeta{ResourceVersion: strconv.Itoa(revision)}, "items": slices.Collect(maps.Values(items))})
+}
+
+// virtualWatch is the response to a watch.
+type virtualWatch struct {
+	server         *virtualServer
+	request        *http.Request
+	revision, cuts int
+	hasLeases      bool
+	pending        bytes.Buffer
+}
+
+func (w *virtualWatch) Read(p []byte) (int, error) {
+	if s := w.server; w.pending.Len() == 0 {
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		if err := s.await(w.request.Context(), w.cuts, func() bool { return w.hasLeases && w.revision < s.revision() }); err != nil {
+			return 0, err
+		}
+		w.pending.WriteString(`{"type":"MODIFIED","object":` + string(s.versions[w.revision-1].text) + "}\n")
+		w.revision++
+	}
+	return w.pending.Read(p)
+}
+
+func mustJSON(value any) []byte {
+	text, err := json.Marshal(value)
+	if err != nil {
+		panic(err)
+	}
+	return text
+}
