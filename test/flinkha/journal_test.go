@@ -31,11 +31,15 @@ type journal struct {
 const staleAfter = 10 * time.Second
 
 func newJournal(c *cluster) *journal {
+	c.t.Helper()
+	return startJournal(c, fmt.Sprintf("groups: [{name: %s, policy: {election: external, health: {staleAfter: %s, period: 3s}}}]\n", c.id, staleAfter))
+}
+
+func startJournal(c *cluster, config string) *journal {
 	t, group := c.t, c.id
 	t.Helper()
 	dir := t.TempDir()
 	file := filepath.Join(dir, "journald.yaml")
-	config := fmt.Sprintf("groups: [{name: %s, policy: {election: external, health: {staleAfter: %s, period: 3s}}}]\n", group, staleAfter)
 	require.NoError(t, os.WriteFile(file, []byte(config), 0o600))
 	address := testenv.FreeAddresses(t, 1)[0]
 	j := &journal{

@@ -42,6 +42,7 @@ func table() []row {
 		{"kill -9", func(t *testing.T) { both(t, "flink-2", kill9) }},
 		{"rolling restart", func(t *testing.T) { t.Parallel(); rollingRestart(t) }},
 		{"transfer", func(t *testing.T) { t.Parallel(); transfer(t) }},
+		{"lock handover", lockHandover},
 		{"ZooKeeper", func(t *testing.T) { each(t, zooKeeper) }},
 		{"journald away", func(t *testing.T) { t.Parallel(); journalAway(t) }},
 	}
@@ -334,7 +335,7 @@ func rollingRestart(t *testing.T) {
 			p.join()
 		}
 	}
-	requireOneLeader(t, all)
+	requireOneLeader(t, all, 5)
 }
 
 // reign is a time in which a process held itself to be the leader.
@@ -364,14 +365,14 @@ func reigns(p *process) (found []reign) {
 	return found
 }
 
-func requireOneLeader(t *testing.T, all []*process) {
+func requireOneLeader(t *testing.T, all []*process, terms int) {
 	t.Helper()
 	var found []reign
 	for _, p := range all {
 		found = append(found, reigns(p)...)
 	}
 	slices.SortFunc(found, func(a, b reign) int { return a.from.Compare(b.from) })
-	require.GreaterOrEqual(t, len(found), 5)
+	require.GreaterOrEqual(t, len(found), terms)
 	for i := range found[1:] {
 		require.False(t, found[i+1].from.Before(found[i].to), "%s and %s led at the same time: %v", found[i].name, found[i+1].name, found)
 	}

@@ -1,0 +1,64 @@
+package observe_test
+
+import (
+	"bufio"
+	"context"
+	"fmt"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/leadership-journal/journald/internal/testenv"
+	"github.com/leadership-journal/journald/internal/testenv/javabuild"
+)
+
+// TestTransferOfDruidsElector takes the lock of the official Java client (rule
+// LockHandover). The holder must stop before the next term, which it may win.
+func TestTransferOfDruidsElector(t *testing.T) {
+	jars, err := javabuild.Classpath(t.Context(), "pom.xml", "druid")
+	require.NoError(t, err)
+	classes, err := javabuild.Compile(t.Context(), "java", jars, "DruidElector")
+	require.NoError(t, err)
+	config := testenv.NewKubernetes(t).Config
+	kubeconfig, namespace := testenv.Kubeconfig(t, testenv.NewHTTPFaults(t, config).Config()), testenv.Namespace(t, config)
+	server := program.Start(t, "--data", t.TempDir(), "--kubeconfig", kubeconfig, "--config", writeFile(t, t.TempDir(), "journald.yaml", fmt.Sprintf(`
+groups:
+- name: druid
+  policy: {handover: lock}
+  targets: [{name: lock, kind: k8s/election, layout: configmap, namespace: %s, object: overlord, components: [overlord], observe: true}]
+`, namespace)))
+
+	ctx, cancel := context.WithTimeout(t.Context(), timeout)
+	defer cancel()
+	java := exec.CommandContext(ctx, "java", "-cp", classes+string(filepath.ListSeparator)+jars, "DruidElector", kubeconfig, namespace)
+	java.Stderr = t.Output()
+	input, err := java.StdinPipe()
+	require.NoError(t, err)
+	output, err := java.StdoutPipe()
+	require.NoError(t, err)
+	require.NoError(t, java.Start())
+	lines := bufio.NewScanner(output)
+	next := func(change string) (candidate string) {
+		require.True(t, lines.Scan(), "the electors have ended")
+		candidate, ok := strings.CutPrefix(lines.Text(), change+" ")
+		require.True(t, ok, "want %s, got %s", change, lines.Text())
+		t.Log(lines.Text())
+		return candidate
+	}
+	awaitLeader := func() string {
+		leader := next("started")
+		require.Eventually(t, func() bool { return strings.Contains(run(t, server, "get", "leaders"), "confirmed  "+leader) }, timeout, pollInterval)
+		return leader
+	}
+
+	first := awaitLeader()
+	run(t, server, "transfer", "druid/overlord", "--reason", "test")
+	require.Equal(t, first, next("stopped"))
+	awaitLeader()
+	require.Contains(t, run(t, server, "history", "druid/overlord"), "journald took its lock")
+	require.NoError(t, input.Close())
+	require.NoError(t, java.Wait())
+}
