@@ -3,6 +3,7 @@
 version: "2"
 
 run:
+  build-tags: [release]
   allow-serial-runners: true # one waits for the other
 
 linters:

@@ -56,7 +56,7 @@ testenv: ## install ZooKeeper, HAProxy, Chromium and Java (as root), kube-apiser
 
 # Tests of the journald process, the longest first. They mostly wait for leases,
 # elections and outages.
-PROCESSES := ./test/outage ./test/interop ./test/browser ./test/crash ./test/flink ./test/audit ./test/latency
+PROCESSES := ./test/outage ./test/interop ./test/browser ./test/crash ./test/flink ./test/docs ./test/deploy ./test/audit ./test/latency
 
 # These mostly wait for their servers. They run after PROCESSES.
 SERVERS := ./journal/natslog ./journal/stream ./adapters/zk
@@ -192,6 +192,7 @@ types: $(NODE_PACKAGES) ## check the types of the web page's scripts
 lint: compat types ## check style, types, layers and formatting, and that go.mod is tidy
 	$(LINTER) run ./...
 	go mod tidy -diff
+	go -C tools/release mod tidy -diff
 	bash -n .ci/run
 	bash -n .ci/install
 
@@ -229,3 +230,5 @@ interop: testenv ## run every case with Curator, Flink, Druid and Patroni, in tw
 .PHONY: clean
 clean: ## remove bin; the journal in DATA stays
 	rm -rf bin
+
+include release.mk
