@@ -133,7 +133,7 @@ func (t *Timeline) reportConfirmed(state *componentState, c *view.Component) {
 		Address:   c.Leader().Address,
 	}
 	if t.stateBefore.term == nil || t.stateBefore.term.Epoch != term.Epoch || !t.stateBefore.termConfirmed {
-		if !c.FromObserver { // an observer backdates both grant and confirmation
+		if !c.FromObserver() { // an observer backdates both grant and confirmation
 			t.reportUnconfirmed(state, term)
 			confirmed.Lasted = t.lastedSince(term.Since)
 		}
@@ -225,7 +225,7 @@ func (t *Timeline) endGap(state *componentState, c *view.Component) {
 	ending, ended := "nobody is there to lead any more", t.sharedFields.Time
 	if c.Term != nil {
 		ending, ended = c.Term.Candidate+" leads", t.startOf(c.Term)
-	} else if c.FromObserver {
+	} else if c.FromObserver() {
 		ended = t.occurredAt // the election was deleted
 	}
 	t.reportGap(state, ended, ending)

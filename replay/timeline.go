@@ -171,7 +171,7 @@ func (t *Timeline) Add(r *journal.Record) error {
 	t.captureBefore(r)
 	result := t.view.Apply(r)
 	t.group, t.occurredAt = result.Group, at
-	if result.Component != nil && result.Component.FromObserver {
+	if result.Component != nil && result.Component.FromObserver() {
 		t.occurredAt = view.OccurredAt(r)
 	}
 	t.lookahead.isNeeded = t.lookahead.isNeeded || isObservedGrant(r)

@@ -1,6 +1,7 @@
 package scenario
 
 import (
+	"bytes"
 	"crypto/sha256"
 	"encoding/binary"
 	"errors"
@@ -79,7 +80,8 @@ func TestScenariosFollowTheRules(t *testing.T) {
 func isModeled(s *Scenario) bool {
 	observes := slices.ContainsFunc(s.targets(), func(t journal.Target) bool { return t.Observe || t.Guarded })
 	return !observes && !slices.ContainsFunc(s.steps, func(step step) bool {
-		return step.verb == "redeliver" || step.verb == "projector" && scalar(step.value) == "stall"
+		isObserved := bytes.Contains(step.value, []byte(`"observer":`)) || bytes.Contains(step.value, []byte(`"observed":`))
+		return isObserved || step.verb == "redeliver" || step.verb == "projector" && scalar(step.value) == "stall"
 	})
 }
 

@@ -77,7 +77,7 @@ func currentLeader(g *view.Group, c *view.Component, live view.Liveness) *api.Le
 	if leader.State == "confirmed" && leaseExpired(g, c, live) {
 		leader.State = "lapsed"
 	}
-	if c.FromObserver && !g.UnobservedSince(c).IsZero() {
+	if c.FromObserver() && !g.UnobservedSince(c).IsZero() {
 		leader.State = "unknown"
 	}
 	return leader

@@ -245,7 +245,7 @@ func (d *decider) noLeader() {
 func (d *decider) grantedUnconfirmed() {
 	t := d.component.Term
 	// An observer confirms in the batch of its grant, which may be backdated.
-	if t == nil || t.Confirmed || d.component.FromObserver {
+	if t == nil || t.Confirmed || d.component.FromObserver() {
 		d.clearAlert(alertGrantedUnconfirmed, "the term is confirmed, or over", 0)
 	} else if d.hasPassed(t.Since.Add(time.Duration(d.group.Policy.ConfirmWithin))) {
 		d.raiseAlert(alertGrantedUnconfirmed, t.Epoch, func() string {
@@ -291,7 +291,7 @@ const driftTimeout = time.Minute
 func (d *decider) publishedDrift() {
 	lockDrift, lockDiffers := d.lockDrift()
 	if lockDrift != "" {
-		d.raiseAlert(alertPublishedDrift, d.component.ObservedLock.Sequence, func() string { return lockDrift })
+		d.raiseAlert(alertPublishedDrift, d.component.observedLock().Sequence, func() string { return lockDrift })
 		return
 	}
 	allInSync, drifted := !lockDiffers, ""

@@ -312,5 +312,5 @@ func (g *Group) HolderLeft(t *Term) uint64 {
 // joined for it, or clients still see its last leader. An observed election
 // that was deleted needs none.
 func (c *Component) needsLeader() bool {
-	return c.Leader() != nil || len(c.candidates) > 0 && !c.FromObserver
+	return c.Leader() != nil || len(c.candidates) > 0 && !c.FromObserver()
 }

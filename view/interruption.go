@@ -31,7 +31,7 @@ func (f *fold) interruption(d *journal.Watch) {
 	g := f.group
 	f.queueAll = f.component == nil
 	if f.component != nil { // the observer continues imported terms
-		f.component.FromObserver = true
+		f.component.mutableHandover().FromObserver = true
 	}
 	current := Interruption{Observer: d.Target, Since: d.Since.UTC()}
 	isSame := func(i Interruption) bool { return i.Observer == d.Target }
@@ -72,7 +72,7 @@ func (g *Group) UnobservedSince(c *Component) (since time.Time) {
 // component's leaders: journald does not elect them, and no service reports
 // them.
 func (g *Group) IsOnlyObserved(c *Component) bool {
-	return g.Policy.Election != policy.Managed && (c.FromObserver || len(c.candidates) == 0 && c.ObservedLock == nil)
+	return g.Policy.Election != policy.Managed && (c.FromObserver() || len(c.candidates) == 0 && c.observedLock() == nil)
 }
 
 // UnknownPeriods returns the newest interruptions during which terms of a

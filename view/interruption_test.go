@@ -40,5 +40,7 @@ func TestNoLeaderWhileUnobserved(t *testing.T) {
 
 	add("g", "", &journal.Watch{Target: "kubernetes", Gap: true, Since: lost, Until: now})
 	require.Zero(t, g.UnobservedSince(g.Components["scheduler"]))
+	require.Empty(t, decide(), "there may have been a leader until now")
+	now = now.Add(time.Minute)
 	require.Equal(t, []string{"alert"}, decide())
 }

@@ -19,6 +19,13 @@ type ObservedLock struct {
 	Sequence uint64              `json:"sequence"`
 }
 
+func (c *Component) observedLock() *ObservedLock {
+	if c.Handover == nil {
+		return nil
+	}
+	return c.Handover.ObservedLock
+}
+
 // isLockObservation reports whether a watch is about the lock of an election
 // instead of a target.
 func (f *fold) isLockObservation(d *journal.Watch) bool {
@@ -27,10 +34,10 @@ func (f *fold) isLockObservation(d *journal.Watch) bool {
 }
 
 func (f *fold) observeLock(d *journal.Watch) Result {
-	if l := f.component.ObservedLock; l != nil && l.Observer == d.Target && l.Holder.Equal(d.Entry) {
+	if l := f.component.observedLock(); l != nil && l.Observer == d.Target && l.Holder.Equal(d.Entry) {
 		return f.result(Duplicate, "")
 	}
-	f.component.ObservedLock = &ObservedLock{Observer: d.Target, Holder: d.Entry, Since: f.view.time, Sequence: f.record.Sequence}
+	f.component.mutableHandover().ObservedLock = &ObservedLock{Observer: d.Target, Holder: d.Entry, Since: f.view.time, Sequence: f.record.Sequence}
 	return f.appliedResult()
 }
 
@@ -40,8 +47,8 @@ func (v *View) forgetObservedLocks() {
 	for _, g := range v.groups {
 		changed := false
 		for _, c := range g.Components {
-			if c.ObservedLock != nil {
-				c.ObservedLock, c.hashValid = nil, false
+			if c.observedLock() != nil {
+				c.mutableHandover().ObservedLock, c.hashValid = nil, false
 				changed = true
 			}
 		}
@@ -68,7 +75,7 @@ func (l *ObservedLock) agreesWith(c *Component) bool {
 // lockDrift describes the difference between a component's term and its
 // observed lock. The text is empty until it has lasted for driftTimeout.
 func (d *decider) lockDrift() (text string, differs bool) {
-	c, l := d.component, d.component.ObservedLock
+	c, l := d.component, d.component.observedLock()
 	if l == nil || l.agreesWith(c) {
 		return "", false
 	}

@@ -34,8 +34,11 @@ func isFromObserver(source string) bool { return strings.HasPrefix(source, "obse
 // GapEnd returns the end of a time without a leader that a record at the time
 // now has ended. An observer may have recorded the next term late.
 func (c *Component) GapEnd(now time.Time) time.Time {
-	if c.FromObserver && c.Term != nil {
+	if c.FromObserver() && c.Term != nil {
 		return c.Term.Since
 	}
 	return now
 }
+
+// FromObserver reports whether an observer records the component's terms.
+func (c *Component) FromObserver() bool { return c.Handover != nil && c.Handover.FromObserver }

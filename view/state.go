@@ -94,12 +94,6 @@ type Component struct {
 	Alerts    []Alert   `json:"alerts,omitempty"`
 	Anomalies []Anomaly `json:"anomalies,omitempty"`
 
-	// ObservedLock is nil unless a service publishes the terms of an
-	// observed election.
-	ObservedLock *ObservedLock `json:"observedLock,omitzero"`
-	// FromObserver is set if an observer records the terms.
-	FromObserver bool `json:"fromObserver,omitzero"`
-
 	// The fields below are derived from those above, and from those of the
 	// group.
 
@@ -114,7 +108,8 @@ type Component struct {
 }
 
 // Handover has the state of the change from one leader to the next: open
-// orders, and former leaders that may still be working.
+// orders, former leaders that may still be working, and the observation of the
+// election. Most components have none, which saves memory.
 type Handover struct {
 	// Yields has the times of the last yields for health reasons. The
 	// policy's maxYields limits their number.
@@ -136,6 +131,12 @@ type Handover struct {
 	// last ended term; 0: none.
 	Told     uint64 `json:"told,omitzero"`
 	Released uint64 `json:"released,omitzero"`
+
+	// ObservedLock is nil unless a service publishes the terms of an
+	// observed election.
+	ObservedLock *ObservedLock `json:"observedLock,omitzero"`
+	// FromObserver is set if an observer records the terms.
+	FromObserver bool `json:"fromObserver,omitzero"`
 }
 
 // Term is the open term of a component: the time since a grant, without a
@@ -455,7 +456,7 @@ func (c *Component) target(spec *journal.Target) *Target {
 // isEmpty reports whether the component has no state, so that it can be
 // removed.
 func (c *Component) isEmpty() bool {
-	return c.Epoch == 0 && c.Intent == nil && c.ObservedLock == nil &&
+	return c.Epoch == 0 && c.Intent == nil && c.observedLock() == nil &&
 		len(c.Sessions)+len(c.Locks)+len(c.Targets)+len(c.Alerts)+len(c.Anomalies) == 0
 }
 

@@ -47,7 +47,9 @@ func (f *fold) grant(d *journal.Grant) Result {
 	}
 	f.supersede(d.Candidate, false)
 	f.openTerm(d.Candidate, d.Session)
-	c.FromObserver = f.group.rulesVersion > 1 && isFromObserver(f.record.Event.Source)
+	if observed := f.group.rulesVersion > 1 && isFromObserver(f.record.Event.Source); observed != c.FromObserver() {
+		c.mutableHandover().FromObserver = observed
+	}
 	if d.Decision != nil {
 		f.markElected()
 	}

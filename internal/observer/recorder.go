@@ -32,7 +32,7 @@ type Recorder struct {
 
 	mu    sync.Mutex
 	known map[Key]*known
-	locks map[Key]string // last recorded session of each lock whose terms another source publishes
+	locks map[Key]string // last recorded session of each lock, see recordLock
 }
 
 // known is the state of an election in the journal.
@@ -112,8 +112,8 @@ func (r *Recorder) Record(ctx context.Context, e Election) error {
 	return nil
 }
 
-// recordLock records the holder of a lock whose terms another source publishes
-// (rule LockComparison).
+// recordLock records the holder of a lock, if another source publishes the
+// terms (rule LockComparison).
 func (r *Recorder) recordLock(ctx context.Context, e *Election) error {
 	lock, session := &journal.Watch{Target: r.source}, ""
 	if e.Leader != nil {
@@ -282,7 +282,7 @@ func (r *Recorder) lastKnown(ctx context.Context, key Key) (*known, error) {
 			return
 		}
 		c := g.Components[key.Component]
-		now = known{epoch: c.Epoch, since: c.LeaderlessSince, imported: c.Epoch != 0 && !c.FromObserver}
+		now = known{epoch: c.Epoch, since: c.LeaderlessSince, imported: c.Epoch != 0 && !c.FromObserver()}
 		if c.Leader() != nil {
 			now.shown = c.Leader().Session
 		}

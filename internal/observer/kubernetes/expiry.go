@@ -49,7 +49,7 @@ func (t *tracker) expire(l *lock, how mode) {
 	t.report(l, change{at: end, reason: reasonExpired, how: how})
 }
 
-// expireBeforeInterruption reports the locks whose expiry was still being
+// expireBeforeInterruption reports the expiries that were still being
 // verified when a feed was interrupted. A list would hide it. A much older expiry
 // is in the journal already, or comes from a slow clock.
 func (t *tracker) expireBeforeInterruption(f *feed) {

@@ -126,7 +126,7 @@ type change struct {
 	regained, preempted bool // see [observer.Election]
 }
 
-// apply stores a new version of a lock, and reports what has changed. The caller
+// apply stores a new version of a lock, and reports the changes. The caller
 // must hold mu.
 func (t *tracker) apply(l *lock, o *kubewire.Object, next *lockrecord.Record, how mode) {
 	arrived := time.Now()
