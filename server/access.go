@@ -1,7 +1,6 @@
 package server
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -59,6 +58,11 @@ func (s *Server) guard(rt route) func(http.ResponseWriter, *http.Request) error 
 		if err := s.authorize(control, id, &rt, r); err != nil {
 			return err
 		}
+		if rt.method == http.MethodGet && rt.right.scope != eachEvent && !rt.isStream() {
+			// Such a read is the same for all senders, which saves a copy
+			// of the request.
+			return rt.handle(w, r)
+		}
 		ctx := access.WithIdentity(r.Context(), id)
 		if !rt.isStream() {
 			return rt.handle(w, r.WithContext(ctx))
@@ -76,7 +80,10 @@ func (s *Server) guard(rt route) func(http.ResponseWriter, *http.Request) error 
 }
 
 func (s *Server) authorize(control *access.Control, id *access.Identity, rt *route, r *http.Request) error {
-	if err := cmp.Or(checkSession(id, r), s.admitRequest(control, id, rt)); err != nil {
+	if err := checkSession(id, r); err != nil {
+		return err
+	}
+	if err := s.admitRequest(control, id, rt); err != nil {
 		return err
 	}
 	if rt.right.allows(control.Rules, id, r) {

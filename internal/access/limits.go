@@ -3,13 +3,11 @@ package access
 import (
 	"cmp"
 	"errors"
+	"maps"
 	"slices"
 	"strconv"
 	"sync"
 	"time"
-
-	lru "github.com/hashicorp/golang-lru/v2"
-	"golang.org/x/time/rate"
 )
 
 // Limit bounds the load of identities. Each identity has the whole amount for
@@ -52,6 +50,15 @@ type Demand struct {
 	PerSecond int // 0: no limit
 }
 
+func (d Demand) isLimited() bool { return d.PerSecond > 0 && d.Amount > 0 }
+
+// cost returns the time in which the rate yields the amount.
+func (d Demand) cost() time.Duration {
+	return time.Duration(d.Amount) * time.Second / time.Duration(d.PerSecond)
+}
+
+func (d Demand) key(id *Identity) bucketKey { return bucketKey{id.Name, d.Resource, d.PerSecond} }
+
 // LimitError means that an identity has reached a limit.
 type LimitError struct {
 	Identity   string
@@ -65,8 +72,11 @@ func (e *LimitError) Error() string {
 
 // Limiter counts the load of each identity. The zero value is ready for use.
 type Limiter struct {
-	mu       sync.Mutex
-	buckets  *lru.Cache[bucketKey, *rate.Limiter]
+	mu sync.Mutex
+	// fullAt has the time at which each bucket is full again (generic cell
+	// rate algorithm). A full one needs no entry.
+	fullAt   map[bucketKey]time.Time
+	sweptAt  time.Time
 	watchers map[string]int
 }
 
@@ -82,39 +92,43 @@ type bucketKey struct {
 // batch, which the identity then has to wait off. Otherwise such a batch could
 // never be sent.
 func (l *Limiter) Take(id *Identity, demands ...Demand) error {
-	demands = slices.DeleteFunc(demands, func(d Demand) bool { return d.PerSecond == 0 || d.Amount == 0 })
-	if len(demands) == 0 {
+	if !slices.ContainsFunc(demands, Demand.isLimited) {
 		return nil
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	now := time.Now()
-	buckets := make([]*rate.Limiter, len(demands))
-	for i, d := range demands {
-		buckets[i] = l.bucket(bucketKey{id.Name, d.Resource, d.PerSecond})
-		if lack := float64(min(d.Amount, d.PerSecond)) - buckets[i].TokensAt(now); lack > 0 {
-			wait := time.Duration(lack / float64(d.PerSecond) * float64(time.Second))
+	l.sweep(now)
+	for _, d := range demands {
+		if !d.isLimited() {
+			continue
+		}
+		if wait := l.refillTime(id, d, now) + min(d.cost(), time.Second) - time.Second; wait > 0 {
 			return &LimitError{id.Name, strconv.Itoa(d.PerSecond) + " " + d.Resource + " a second", wait}
 		}
 	}
-	for i, d := range demands {
-		for rest := d.Amount; rest > 0; rest -= d.PerSecond {
-			buckets[i].ReserveN(now, min(rest, d.PerSecond))
+	for _, d := range demands {
+		if d.isLimited() {
+			l.fullAt[d.key(id)] = now.Add(l.refillTime(id, d, now) + d.cost())
 		}
 	}
 	return nil
 }
 
-func (l *Limiter) bucket(key bucketKey) *rate.Limiter {
-	if l.buckets == nil {
-		l.buckets = newLRU[bucketKey, *rate.Limiter]()
+// refillTime returns the time until the bucket of a demand is full.
+func (l *Limiter) refillTime(id *Identity, d Demand, now time.Time) time.Duration {
+	return max(l.fullAt[d.key(id)].Sub(now), 0)
+}
+
+// sweep forgets the full buckets, once a minute.
+func (l *Limiter) sweep(now time.Time) {
+	if l.fullAt == nil {
+		l.fullAt = map[bucketKey]time.Time{}
 	}
-	b, ok := l.buckets.Get(key)
-	if !ok {
-		b = rate.NewLimiter(rate.Limit(key.perSecond), key.perSecond)
-		l.buckets.Add(key, b)
+	if now.Sub(l.sweptAt) >= time.Minute {
+		l.sweptAt = now
+		maps.DeleteFunc(l.fullAt, func(_ bucketKey, at time.Time) bool { return at.Before(now) })
 	}
-	return b
 }
 
 // Watch counts a watcher until release is called, or returns a [*LimitError].
