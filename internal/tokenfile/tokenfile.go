@@ -7,6 +7,8 @@ import (
 	"net/http"
 	"os"
 	"strings"
+
+	"github.com/leadership-journal/journald/internal/utf8text"
 )
 
 // File is the path of a file with a token; empty: requests have none.
@@ -41,12 +43,24 @@ func (f File) AddTo(request *http.Request) error {
 // Read returns the token.
 func (f File) Read() (string, error) {
 	text, err := os.ReadFile(string(f))
+	if err != nil && f.looksLikeToken() {
+		return "", errors.New("read the token: the path is itself a token; save it in a file, and name that")
+	}
+	if err == nil {
+		text, err = utf8text.Clean(text)
+	}
 	if err != nil {
 		return "", fmt.Errorf("read the token: %w", err)
 	}
-	token := strings.TrimSpace(strings.TrimPrefix(string(text), "\uFEFF"))
+	token := strings.TrimSpace(string(text))
 	if token == "" || strings.ContainsAny(token, " \t\r\n") {
 		return "", errors.New("read the token: " + string(f) + " is empty, or has more than a token")
 	}
 	return token, nil
+}
+
+// looksLikeToken reports whether the path begins like a token of journald or a
+// JSON Web Token. Such a path must not appear in an error.
+func (f File) looksLikeToken() bool {
+	return strings.HasPrefix(string(f), "ljt_") || strings.HasPrefix(string(f), "eyJ")
 }
