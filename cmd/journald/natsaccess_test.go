@@ -290,10 +290,13 @@ func TestNATSFollowsItsFiles(t *testing.T) {
 	for _, conn := range []*nats.Conn{removed, demoted, certified} {
 		require.Eventually(t, conn.IsClosed, time.Minute, 10*time.Millisecond)
 	}
+	renewed := nats.ClientCert(ca.Issue("a"))
+	require.Eventually(t, func() bool {
+		_, err := n.dial(renewed)
+		return err == nil
+	}, time.Minute, 50*time.Millisecond)
 	require.NoError(t, kept.FlushTimeout(time.Minute))
 	require.False(t, isPermitted(t, n.connect("publisher").Conn(), "publish", "leadership.shop.web.grant"))
-	_, err = n.dial(nats.ClientCert(ca.Issue("a")))
-	require.NoError(t, err)
 }
 
 func TestNATSClusterWithTLS(t *testing.T) {
