@@ -3,6 +3,7 @@ package config_test
 import (
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -29,5 +30,21 @@ func TestAuthProblems(t *testing.T) {
 		_, err := config.Load(config.Sources{File: file})
 		require.ErrorContains(t, err, want)
 		require.NotContains(t, err.Error(), "hunter2")
+	}
+}
+
+func TestNamesWithoutQuotes(t *testing.T) {
+	load := func(names string) (*config.Effective, error) {
+		file := filepath.Join(t.TempDir(), "journald.yaml")
+		require.NoError(t, os.WriteFile(file, []byte("auth: {tokens: t, rules: [{role: admin, to: ["+names+"]}]}"), 0o600))
+		return config.Load(config.Sources{File: file})
+	}
+	names := []string{"token:root", "token:007", "oidc:a@example.org", "kubernetes:shop/*", "certificate:spiffe://shop/web"}
+	c, err := load(strings.Join(names, ", "))
+	require.NoError(t, err)
+	require.Equal(t, names, c.Auth.Rules[0].To)
+	for _, text := range []string{"token: root", "{token: root}", "token:", "token:*"} {
+		_, err = load(text)
+		require.Error(t, err, text)
 	}
 }

@@ -167,6 +167,10 @@ func (d *decoder) stringMap(n ast.Node, key string, v reflect.Value) {
 }
 
 func (d *decoder) scalar(n ast.Node, key string, v reflect.Value) {
+	if word, ok := wordWithColon(n); ok && v.Kind() == reflect.String {
+		v.SetString(word)
+		return
+	}
 	switch x := n.(type) {
 	case *ast.StringNode:
 		if v.Kind() == reflect.String {
@@ -200,6 +204,20 @@ func (d *decoder) scalar(n ast.Node, key string, v reflect.Value) {
 		}
 	}
 	d.fail(n, key, "is %s where %s is wanted", actualType(n), expectedType(v))
+}
+
+// wordWithColon returns a word such as token:alice. Within braces the parser
+// takes it for a map, although in YAML a blank must follow the colon of a key.
+func wordWithColon(n ast.Node) (string, bool) {
+	entries, _ := mapping(n)
+	if len(entries) != 1 || n.GetToken().Value == "{" {
+		return "", false
+	}
+	e := entries[0]
+	_, isScalar := e.Value.(ast.ScalarNode)
+	key, value := e.Key.GetToken(), e.Value.GetToken()
+	isPlain := strings.TrimSpace(key.Origin) == key.Value && strings.TrimRight(value.Origin, " \r\n") == value.Value
+	return key.Value + ":" + value.Value, isScalar && isPlain
 }
 
 func integer(n *ast.IntegerNode) (int64, bool) {
