@@ -168,6 +168,9 @@ func (r *remote) requestError(ctx context.Context, err error) error {
 func responseError(answer *http.Response) error {
 	defer answer.Body.Close()
 	text, err := io.ReadAll(io.LimitReader(answer.Body, 1<<20))
+	if bytes.HasPrefix(text, []byte("Client sent an HTTP request to an HTTPS server")) {
+		return unreachableError(fmt.Errorf("this server has TLS; use --server https://%s", answer.Request.URL.Host))
+	}
 	p := &problem{}
 	if err != nil || json.Unmarshal(text, &p.Problem) != nil || p.Status == 0 {
 		return unreachableError(fmt.Errorf("%s answered %s, which is not an answer of journald; check --server",

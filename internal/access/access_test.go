@@ -7,6 +7,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -96,4 +98,25 @@ func TestTokenNames(t *testing.T) {
 		_, _, err := access.NewToken(name)
 		require.Error(t, err, name)
 	}
+}
+
+func TestTokenFileChanges(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		token, line, err := access.NewToken("alice")
+		require.NoError(t, err)
+		path := filepath.Join(t.TempDir(), "tokens")
+		require.NoError(t, os.WriteFile(path, []byte(line), 0o600))
+		var log strings.Builder
+		file, err := access.OpenTokens(path, slog.New(slog.NewTextHandler(&log, nil)))
+		require.NoError(t, err)
+		require.NoError(t, os.WriteFile(path, []byte("broken"), 0o600))
+		for range 3 {
+			advance(2 * time.Second)
+			require.NoError(t, errorOf(file, token))
+		}
+		require.Equal(t, 1, strings.Count(log.String(), "tokens not read again"))
+		require.NoError(t, os.Truncate(path, 0))
+		advance(2 * time.Second)
+		require.ErrorIs(t, errorOf(file, token), access.ErrRefused)
+	})
 }

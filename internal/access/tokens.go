@@ -36,6 +36,7 @@ type Tokens struct {
 	names   tokenOwners
 	version string // time and size of the file when it was read
 	checked time.Time
+	failure string // last error in the log, which is not repeated
 }
 
 // tokenOwners has the identities by the hashes of their tokens.
@@ -79,7 +80,10 @@ func (t *Tokens) Authenticate(r *http.Request) (*Identity, error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if time.Since(t.checked) > checkInterval {
-		if err := t.reload(); err != nil {
+		if err := t.reload(); err == nil {
+			t.failure = ""
+		} else if err.Error() != t.failure {
+			t.failure = err.Error()
 			t.logger.ErrorContext(r.Context(), "tokens not read again; those from before stay valid", "error", err)
 		}
 	}
