@@ -34,8 +34,8 @@ const (
 	managedByJournald = "app.kubernetes.io/managed-by=journald"
 
 	// flinkLabel is on the ConfigMaps of Flink clusters. They are read by a
-	// query of their own.
-	flinkLabel = "configmap-type=high-availability"
+	// query of their own. Flink 2 has dropped the label configmap-type.
+	flinkLabel = flinkTypeLabel + "=" + flinkType
 )
 
 // queries returns the watches for all selected objects.

@@ -147,7 +147,7 @@ func TestFindsElections(t *testing.T) {
 	now := time.Now()
 	for name, labels := range map[string]map[string]string{
 		"druid-leaderelection-overlord": nil,
-		"wordcount-cluster-config-map":  {"app": "wordcount", "type": "flink-native-kubernetes", "configmap-type": "high-availability"},
+		"wordcount-cluster-config-map":  {"app": "wordcount", "type": "flink-native-kubernetes"},
 	} {
 		_, err = c.clients.CoreV1().ConfigMaps(c.namespace).Create(t.Context(), &corev1.ConfigMap{
 			ObjectMeta: metav1.ObjectMeta{Name: name, Labels: labels, Annotations: lockAnnotation("jm-1", now)},
