@@ -38,6 +38,7 @@ func newShell(t *testing.T, programs ...string) *docpage.Shell {
 	s.Env = append(s.Env,
 		"GOENV="+settings+"/go", "GIT_CONFIG_GLOBAL="+settings+"/git", "GOBIN="+s.Dir+"/bin",
 		"GOFLAGS=-trimpath -modcacherw", // so that all builds share their packages
+		"MAVEN_OPTS=-XX:TieredStopAtLevel=1 -XX:+UseSerialGC "+os.Getenv("MAVEN_OPTS"),
 		"MAKEFLAGS=", "PLATFORMS=linux/"+runtime.GOARCH, "IMAGE=team/journald")
 	s.Replace = []string{"amd64", runtime.GOARCH}
 	return s

@@ -18,7 +18,9 @@ config:
     sources: [kubernetes]
 
 tls:
-  secretName: "" # a Secret with tls.crt and tls.key, for the API
+  # A Secret with tls.crt and tls.key. Three replicas also need ca.crt, and a
+  # certificate with their names: NAME-0.NAME-peers and so on.
+  secretName: ""
 
 # Secrets to mount at /etc/leader-journald/secrets/NAME, as for auth.tokens.
 secrets: []

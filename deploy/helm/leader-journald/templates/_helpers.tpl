@@ -32,6 +32,9 @@ labels:
     {{- $routes = append $routes (printf "nats://%s-%d.%s-peers:6222" $name . $name) -}}
   {{- end -}}
   {{- $cluster := dict "name" $name "listen" "0.0.0.0:6222" "routes" $routes -}}
+  {{- if and .Values.tls.secretName (not (dig "nats" "cluster" "ca" "" .Values.config)) -}}
+    {{- $_ := set $cluster "ca" "/etc/leader-journald/tls/ca.crt" -}}
+  {{- end -}}
   {{- $_ := set $fixed "nats" (dict "replicas" (int .Values.replicas) "cluster" $cluster) -}}
 {{- end -}}
 {{- mergeOverwrite (deepCopy .Values.config) $fixed | toYaml -}}
