@@ -14,7 +14,7 @@ import (
 )
 
 var (
-	fencedCode  = regexp.MustCompile("(?ms)^ *```.*?^ *```")
+	fencedCode  = regexp.MustCompile("(?ms)^ *```.*?\n *```")
 	inlineCode  = regexp.MustCompile("`[^`]*`")
 	link        = regexp.MustCompile(`\]\(([^):\s]+)\)`) // without a scheme
 	heading     = regexp.MustCompile(`(?m)^#+ (.*)`)

@@ -89,7 +89,7 @@ func (r *keyReference) rows(prefix string, parent reflect.Value, field reflect.S
 	}
 	names := map[string]string{"Duration": "duration", "Bytes": "size", "slice": "list", "float64": "number", "struct": "string or map"}
 	kind := cmp.Or(names[value.Type().Name()], names[value.Kind().String()], value.Kind().String())
-	return fmt.Sprintf("| `%s` | %s | %s | %s |\n", key, kind, byDefault, r.describe(parent.Type(), field.Name))
+	return fmt.Sprintf("| %#q | %s | %s | %s |\n", key, kind, byDefault, r.describe(parent.Type(), field.Name))
 }
 
 // describe returns the comment of a field, without the field's name in Go.

@@ -23,7 +23,7 @@ type Step struct {
 }
 
 var (
-	codeBlock = regexp.MustCompile("(?ms)^```(\\w*)\n(.*?)^```")
+	codeBlock = regexp.MustCompile("(?ms)^```(\\w*)\n(.*?\n)```")
 	fileName  = regexp.MustCompile(`^(?:#|//) ([\w-]+\.\w+)\n`)
 )
 
