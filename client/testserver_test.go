@@ -66,7 +66,7 @@ func newStoppedServer(tb testing.TB) *testServer {
 type everybody struct{}
 
 func (everybody) Authenticate(*http.Request) (*access.Identity, error) {
-	return &access.Identity{Name: "token:ada"}, nil
+	return &access.Identity{Name: "token:jm-1", Candidates: []string{"jm-1"}}, nil
 }
 
 func logger(tb testing.TB) *slog.Logger {
@@ -86,7 +86,7 @@ func (srv *testServer) start() {
 	if srv.identities {
 		control = &access.Control{
 			Authenticators: []access.Authenticator{everybody{}},
-			Rules:          access.Rules{{Role: "admin", To: []string{"token:ada"}}},
+			Rules:          access.Rules{{Role: "admin", To: []string{"token:jm-1"}}},
 		}
 		embedded.Clients = natsserver.NewClients(getControl, logger(t))
 	}
