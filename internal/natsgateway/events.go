@@ -14,7 +14,6 @@ import (
 	"github.com/leadership-journal/journald/internal/api"
 	"github.com/leadership-journal/journald/internal/natsapi"
 	"github.com/leadership-journal/journald/journal"
-	"github.com/leadership-journal/journald/journal/natslog"
 )
 
 // serveEvent appends the event of a message, and acknowledges it as JetStream
@@ -48,7 +47,7 @@ func (g *Gateway) serveEvent(ctx context.Context, r *request) *api.Problem {
 	if err := json.Unmarshal(w.Bytes(), &ack); err != nil {
 		return unavailable(fmt.Errorf("read the acknowledgement: %w", err))
 	}
-	g.replyJSON(r, nil, jetstream.PubAck{Stream: natslog.Name, Sequence: ack.Sequence, Duplicate: ack.Duplicate})
+	g.replyJSON(r, nil, jetstream.PubAck{Stream: journalStream, Sequence: ack.Sequence, Duplicate: ack.Duplicate})
 	return nil
 }
 

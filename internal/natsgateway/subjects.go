@@ -8,7 +8,6 @@ import (
 	"github.com/leadership-journal/journald/internal/access"
 	"github.com/leadership-journal/journald/internal/natsapi"
 	"github.com/leadership-journal/journald/journal"
-	"github.com/leadership-journal/journald/journal/natslog"
 )
 
 // Exports of the journal's account.
@@ -22,6 +21,7 @@ const (
 	inboxPrefix   = "journald.inbox."
 	eventPrefix   = "leadership."
 	flowPrefix    = "$JS.FC."
+	journalStream = "LEADERSHIP" // the tests of natslog import this package
 	leadersStream = "KV_leaders"
 	leadersPrefix = "$KV.leaders."
 
@@ -33,7 +33,7 @@ const (
 )
 
 // readableStreams returns the streams that clients can read.
-func readableStreams() []string { return []string{natslog.Name, leadersStream} }
+func readableStreams() []string { return []string{journalStream, leadersStream} }
 
 // sharedServices returns the subjects that any instance can serve.
 func sharedServices() []string {

@@ -8,7 +8,6 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/leadership-journal/journald/journal"
-	"github.com/leadership-journal/journald/journal/natslog"
 )
 
 // A filter matches nothing outside the scope for which the right is checked.
@@ -22,7 +21,7 @@ func FuzzScopeOf(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, filter, group, component string) {
 		for stream, subject := range map[string]string{
-			natslog.Name:  journal.Subject(group, component, "grant"),
+			journalStream: journal.Subject(group, component, "grant"),
 			leadersStream: leadersPrefix + journal.Key(group, component),
 		} {
 			g, c := scopeOf(stream, filter)
