@@ -14,7 +14,7 @@ import (
 )
 
 func TestWithSigningKey(t *testing.T) {
-	key, err := seal.NewAuthorKey(rand.Reader, "jm-1")
+	key, err := seal.NewAuthorKey(rand.Reader, "token:jm-1")
 	require.NoError(t, err)
 	file := filepath.Join(t.TempDir(), "key")
 	require.NoError(t, os.WriteFile(file, []byte("\uFEFF"+strings.ReplaceAll(key.Secret(), "\n", "\r\n")), 0o600))
