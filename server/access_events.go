@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
@@ -86,7 +87,7 @@ func (s *Server) authorizeEvents(ctx context.Context, rules access.Rules, id *ac
 		if rules.Allow(id, verb, e.Group, e.Component) != nil {
 			continue
 		}
-		if verb == access.Publish && rules.AllowSome(id, access.Speak, e.Group) != nil {
+		if verb == access.Publish && !hasPrivilegedSource(e) && rules.AllowSome(id, access.Speak, e.Group) != nil {
 			candidate, err := holders.speakerOf(ctx, e, events[:i])
 			if err != nil {
 				return err
@@ -127,7 +128,7 @@ func rightForEvent(data journal.Data) access.Verb {
 			return journaldOnly
 		}
 	case *journal.Withdraw:
-		if d.Actor != "" {
+		if d.Actor != "" || d.Session == "" {
 			return access.Order
 		}
 	case *journal.Confirm, *journal.Ready, *journal.Release, *journal.Retry, *journal.Join, *journal.Leave, *journal.Health, *journal.Watch:
@@ -152,6 +153,12 @@ func rightForEvent(data journal.Data) access.Verb {
 		return journaldOnly
 	}
 	return access.Publish
+}
+
+// hasPrivilegedSource reports whether the view would trust an event more than
+// that of a candidate. An observer, for example, dates its terms itself.
+func hasPrivilegedSource(e *journal.Event) bool {
+	return strings.HasPrefix(e.Source, "observer/") || strings.HasPrefix(e.Source, "operator/")
 }
 
 // maySpeakOn reports whether a candidate may speak for all components that its

@@ -19,8 +19,8 @@ func joinFor(candidate string, components ...string) string {
 }
 
 // openWatch opens a stream of records until the test ends.
-func (h *harness) openWatch(token string) io.ReadCloser {
-	request, err := http.NewRequestWithContext(h.tb.Context(), http.MethodGet, h.url+"/v1/watch", http.NoBody)
+func (h *harness) openWatch(token, query string) io.ReadCloser {
+	request, err := http.NewRequestWithContext(h.tb.Context(), http.MethodGet, h.url+"/v1/watch"+query, http.NoBody)
 	require.NoError(h.tb, err)
 	request.Header.Set("Authorization", "Bearer "+token)
 	response, err := http.DefaultClient.Do(request)
@@ -53,7 +53,7 @@ func TestLimitsByIdentity(t *testing.T) {
 	limited(m.as("root", events, joinFor("y", "another")), "new components")
 	m.expect(201, "root", events, joinFor("y", "web"))
 
-	stream := m.openWatch(m.tokens["alice"])
+	stream := m.openWatch(m.tokens["alice"], "")
 	require.Equal(t, http.StatusTooManyRequests, m.status("GET", "/v1/watch", m.tokens["alice"]))
 	require.Equal(t, http.StatusOK, m.status("GET", "/v1/watch", m.tokens["viewer"]))
 	require.NoError(t, stream.Close())

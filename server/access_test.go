@@ -1,6 +1,7 @@
 package server_test
 
 import (
+	"bufio"
 	"context"
 	"fmt"
 	"io"
@@ -105,6 +106,7 @@ func TestRightsForEvents(t *testing.T) {
 		access.Rule{Role: "candidate", To: []string{"token:web-1"}, Groups: []string{"shop"}, Components: []string{"web*"}},
 		access.Rule{Role: "candidate", To: []string{"token:web-2"}, Groups: []string{"shop"}, Components: []string{"web*"}},
 		access.Rule{Role: "operator", To: []string{"token:alice"}},
+		access.Rule{Role: "publisher", To: []string{"token:feed"}},
 		access.Rule{Role: "admin", To: []string{"token:root"}})
 	h := start(t, options{access: control})
 	post := func(name, event string) answer {
@@ -123,6 +125,10 @@ func TestRightsForEvents(t *testing.T) {
 		{"web-2", `{"kind":"revoke","group":"shop","component":"web","session":"S1","reason":"mine"}`, 403},
 		{"web-1", `{"kind":"confirm","group":"shop","component":"db","candidate":"web-1","session":"S1","address":"x","attempt":1}`, 403},
 		{"web-1", `{"kind":"grant","group":"bank","component":"web","candidate":"web-1","session":"S1"}`, 403},
+		{"web-1", `{"kind":"grant","group":"shop","component":"web","candidate":"web-1","session":"S2","source":"observer/x"}`, 403},
+		{"web-1", `{"kind":"withdraw","group":"shop","component":"web","session":"S1","reason":"x","source":"operator/x"}`, 403},
+		{"feed", `{"kind":"withdraw","group":"shop","component":"web","reason":"x","source":"operator/x"}`, 403},
+		{"alice", `{"kind":"withdraw","group":"shop","component":"web","reason":"x","source":"operator/x"}`, 201},
 		{"web-1", `{"kind":"pause","group":"shop","actor":"web-1","reason":"x"}`, 403},
 		{"alice", `{"kind":"pause","group":"shop","actor":"alice","reason":"x"}`, 201},
 		{"alice", `{"kind":"policy","group":"shop","policy":{},"actor":"alice","reason":"x"}`, 403},
@@ -233,7 +239,7 @@ func TestStreamEndsWithItsRight(t *testing.T) {
 	})}}
 	for _, next := range []*access.Control{{Rules: control.Rules}, {Authenticators: control.Authenticators}} {
 		current.Store(control)
-		stream := h.openWatch(tokens["alice"])
+		stream := h.openWatch(tokens["alice"], "")
 		checks.Store(0)
 		current.Store(outage)
 		require.Equal(t, http.StatusServiceUnavailable, h.status("GET", "/v1/groups", tokens["alice"]))
@@ -243,5 +249,36 @@ func TestStreamEndsWithItsRight(t *testing.T) {
 		_, err := io.Copy(io.Discard, stream)
 		giveUp.Stop()
 		require.NoError(t, err)
+	}
+}
+
+// TestReadsStayInScope requires that the query which gives the right also
+// limits the answer.
+func TestReadsStayInScope(t *testing.T) {
+	control, tokens := newControl(t,
+		access.Rule{Role: "admin", To: []string{"token:root"}},
+		access.Rule{Role: "observer", To: []string{"token:web"}, Groups: []string{"shop"}, Components: []string{"web"}})
+	m := &team{start(t, options{access: control}), tokens}
+	const term = `{"kind":"grant","group":%[1]q,"component":%[2]q,"candidate":%[3]q,"session":"S"}
+{"kind":"confirm","group":%[1]q,"component":%[2]q,"candidate":%[3]q,"session":"S","address":%[3]q,"attempt":1}`
+	for _, names := range [][]any{{"hidden", "web", "hidden"}, {"shop", "web-hidden", "hidden"}, {"shop", "web", "visible"}} {
+		m.expect(201, "root", "POST /v1/events?wait=published&timeout=5m", fmt.Sprintf(term, names...))
+	}
+	const scope = "?group=shop&component=web"
+	for _, path := range []string{"/v1/events", "/v1/groups", "/v1/diff", "/v1/timeline", "/v1/watch"} {
+		m.expect(403, "web", "GET "+path+"?group=shop", "")
+		m.expect(400, "web", "GET "+path+scope+"&group=hidden", "")
+		if path != "/v1/watch" {
+			body := m.expect(200, "web", "GET "+path+scope, "")
+			require.Contains(t, body, "visible", path)
+			require.NotContains(t, body, "hidden", path)
+		}
+	}
+	m.expect(403, "web", "GET /v1/groups/shop"+scope, "")
+	stream := m.openWatch(tokens["web"], scope+"&from=seq:1")
+	defer stream.Close()
+	for lines := bufio.NewScanner(stream); !strings.Contains(lines.Text(), "visible"); {
+		require.True(t, lines.Scan())
+		require.NotContains(t, lines.Text(), "hidden")
 	}
 }
