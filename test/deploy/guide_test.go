@@ -31,6 +31,9 @@ func TestManifestAndKustomize(t *testing.T) {
 	c.Run("mkdir dist && cp deploy/kubernetes/single/journald.yaml dist/leader-journald.yaml")
 	c.StandIns["kubectl -n "+name+" rollout status statefulset/"+name] = func(string) { c.rollOut(name, name) }
 	c.StandIns["kubectl -n "+name+" port-forward service/"+name+" 8086"] = func(string) {}
+	if strings.Contains(c.Run("kubectl version --client"), "v1.20.") { // that of Debian 12
+		c.Replace = []string{"resources:\n  - deploy", "bases:\n  - deploy"}
+	}
 	c.Follow(docpage.Read(t, guide, "One manifest", "Kustomize"))
 
 	require.Contains(t, c.statefulSet(name, name).Spec.Template.Spec.Containers[0].Image, "YOUR-IMAGE:")

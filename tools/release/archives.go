@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"runtime"
+	"strings"
 )
 
 func (p platform) programName() string {
@@ -84,7 +85,14 @@ func (r *release) sharedFiles(ctx context.Context) (tree, error) {
 }
 
 func manualPages(ctx context.Context, program, dir string) (tree, error) {
-	if _, err := output(ctx, nil, program, "man", dir); err != nil {
+	// The defaults of flags would show the settings of the build machine.
+	var unset []string
+	for _, variable := range os.Environ() {
+		if name, _, _ := strings.Cut(variable, "="); strings.HasPrefix(name, "JOURNALD_") {
+			unset = append(unset, name+"=")
+		}
+	}
+	if _, err := output(ctx, unset, program, "man", dir); err != nil {
 		return nil, err
 	}
 	plain, compressed := tree{}, tree{}
