@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/leadership-journal/journald/internal/api"
+	"github.com/leadership-journal/journald/internal/timeline"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/replay/why"
 	"github.com/leadership-journal/journald/view"
@@ -214,11 +215,36 @@ func (s *Server) fillTimeline(ctx context.Context, m *viewReader, sc groupsScope
 	return nil
 }
 
-func (s *Server) addTerms(ctx context.Context, m *viewReader, of componentKey, limit int, d *pageData) error {
+func (s *Server) addTerms(ctx context.Context, m *viewReader, of componentKey, limit int, d *pageData) (err error) {
 	all, hasOlder := m.rememberedTerms(&api.Leader{Group: of.group, Component: of.component}, 0)
-	terms, err := s.describeTerms(ctx, all[:min(len(all), limit)])
-	d.Lanes = append(d.Lanes, termsTable{of.group, of.component, terms, hasOlder || len(all) > limit})
+	table := termsTable{Group: of.group, Component: of.component, HasOlder: hasOlder || len(all) > limit}
+	shown := all[:min(len(all), limit)]
+	if table.Terms = s.indexedTerms(of, shown); table.Terms == nil {
+		table.Terms, err = s.describeTerms(ctx, shown)
+	}
+	d.Lanes = append(d.Lanes, table)
 	return err
+}
+
+// indexedTerms describes consecutive terms without reading records. It returns
+// nil if the index lacks one.
+func (s *Server) indexedTerms(of componentKey, terms []view.Session) (out []api.Term) {
+	if len(terms) == 0 {
+		return nil
+	}
+	var r timeline.Range
+	r.From.Sequence, r.To.Sequence = terms[len(terms)-1].Epoch, terms[0].Epoch
+	lane := api.Lane{Group: of.group, Component: of.component}
+	if s.timelines.live.FillLane(&lane, r); len(lane.Terms) < len(terms) {
+		return nil
+	}
+	for i, t := range lane.Terms[:len(terms)] {
+		out = append(out, api.Term{Epoch: t.Epoch, Candidate: t.Candidate, Since: t.Since})
+		if terms[i].Ended != 0 { // at the requested moment
+			out[i].Ended, out[i].EndSequence, out[i].Reason = t.Ended, t.EndSequence, t.Reason
+		}
+	}
+	return out
 }
 
 func (s *Server) fillRecord(r *http.Request, d *pageData) error {

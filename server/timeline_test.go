@@ -107,3 +107,17 @@ func TestTimelineBeforeTheSnapshot(t *testing.T) {
 		require.Equal(t, want, got, r)
 	}
 }
+
+// The tables of the page are the same from the records and from the index.
+func TestTimelineTables(t *testing.T) {
+	h := restarted(t)
+	const path = "/?view=timeline&at=seq:300"
+	fromRecords := h.do("GET", path, "", "").body
+	require.Contains(t, fromRecords, "still leads")
+	for isIndexing := true; isIndexing; {
+		var page api.Timeline
+		h.get("/v1/timeline", &page)
+		isIndexing = page.Indexing
+	}
+	require.Equal(t, fromRecords, h.do("GET", path, "", "").body)
+}

@@ -150,7 +150,7 @@ function change(node, want) {
   }
   if (node.hasAttribute("data-own")) return; // a script draws its content
   for (const { name } of [...node.attributes]) {
-    if (!want.hasAttribute(name)) node.removeAttribute(name);
+    if (name !== "style" && !want.hasAttribute(name)) node.removeAttribute(name);
   }
   for (const { name, value } of want.attributes) {
     if (node.getAttribute(name) !== value) node.setAttribute(name, value);

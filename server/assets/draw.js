@@ -68,7 +68,7 @@ function hatch(color, isFalling) {
  */
 function prepare(canvas, { width, theme }, height) {
   const scale = devicePixelRatio;
-  const ctx = /** @type {CanvasRenderingContext2D} */ (canvas.getContext("2d"));
+  const ctx = /** @type {CanvasRenderingContext2D} */ (canvas.getContext("2d", { alpha: false }));
   const [w, h] = [Math.round(width * scale), Math.round(height * scale)];
   if (canvas.width !== w || canvas.height !== h) [canvas.width, canvas.height] = [w, h];
   ctx.setTransform(scale, 0, 0, scale, 0, 0);
@@ -106,13 +106,33 @@ function eachVisible(frame, items, paint) {
 }
 
 /**
+ * Moves a canvas behind some lanes, and draws them. A canvas for each lane
+ * would be slower.
  * @param {HTMLCanvasElement} canvas
+ * @param {{lane: Lane, top: number}[]} rows
+ * @param {Frame} frame
+ */
+export function drawLanes(canvas, rows, frame) {
+  if (!rows.length) return;
+  const start = Math.min(...rows.map(({ top }) => top));
+  const height = Math.max(...rows.map(({ lane, top }) => top + heightOf(lane))) - start;
+  Object.assign(canvas.style, { top: start + "px", width: frame.width + "px", height: height + "px" });
+  const ctx = prepare(canvas, frame, height);
+  for (const { lane, top } of rows) {
+    ctx.save();
+    ctx.translate(0, top - start);
+    drawLane(ctx, lane, frame);
+    ctx.restore();
+  }
+}
+
+/**
+ * @param {Context} ctx
  * @param {Lane} lane
  * @param {Frame} frame
  */
-export function drawLane(canvas, lane, frame) {
+function drawLane(ctx, lane, frame) {
   const { theme } = frame;
-  const ctx = prepare(canvas, frame, heightOf(lane));
   eachVisible(frame, lane.bars, (left, width, bar) => drawBar(ctx, frame, left, width, bar));
   // In a crowded lane, a pixel for each handover would look like an outage.
   const negligible = lane.bars.length > frame.width / 8 ? (frame.range.to - frame.range.from) / frame.width / 2 : 0;
@@ -149,6 +169,7 @@ function drawBar(ctx, frame, left, width, bar) {
     ctx.fillStyle = "#ffffffb0";
     ctx.fillRect(left, barTop, unconfirmed, barHeight - 3);
   }
+  if (width < 16) return;
   ctx.fillStyle = inkOnColor;
   write(ctx, bar.candidate, left + 6, barTop + barHeight / 2 + 1, width - 9);
   if (width > 24 && confirmation >= 0 && confirmation <= frame.width) stamp(ctx, frame.theme, "confirm", confirmation, barTop + barHeight);

@@ -37,6 +37,11 @@ const search = /** @type {HTMLInputElement} */ (byId("q"));
 const filter = /** @type {HTMLSelectElement} */ (byId("state"));
 const momentInput = /** @type {HTMLInputElement} */ (byId("at"));
 
+// A read before the stream is open would have to be repeated.
+/** @type {PromiseWithResolvers<void>} */
+const firstConnection = Promise.withResolvers();
+setTimeout(firstConnection.resolve, 500);
+
 /** Keeps one view up to date. Its reads never overlap or cancel each other. */
 class Visit {
   left = new AbortController();
@@ -64,6 +69,7 @@ class Visit {
   async #run() {
     const { signal } = this.left;
     this.#isReading = true;
+    await firstConnection.promise;
     while (this.#isDue && !signal.aborted) {
       const all = this.#needsAll;
       this.#isDue = this.#needsAll = false;
@@ -192,6 +198,7 @@ function connect() {
     if (visit.view.note(record)) visit.refresh();
   }, (outage) => {
     showOutage("stream", outage);
+    firstConnection.resolve();
     if (!outage) visit.refresh(true); // records may be missing
   });
 }

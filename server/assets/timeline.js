@@ -5,7 +5,7 @@ import { Refusal } from "./api.js";
 import { knownUntil } from "./banners.js";
 import { command } from "./command.js";
 import { byId, h, name, plural, update } from "./dom.js";
-import { drawAxis, drawLane, heightOf, Theme } from "./draw.js";
+import { drawAxis, drawLanes, heightOf, Theme } from "./draw.js";
 import { listen } from "./gestures.js";
 import { describeMoment, help, legend } from "./hint.js";
 import { leaderAt, readLanes } from "./lanes.js";
@@ -102,6 +102,7 @@ export class Timeline {
   settling = 0; // timer for the end of a movement
   text = h("p", { class: "range" });
   axis = /** @type {HTMLCanvasElement} */ (h("canvas", { class: "track", "aria-hidden": true }));
+  canvas = /** @type {HTMLCanvasElement} */ (h("canvas", { width: 0, "aria-hidden": true }));
   heading = h("small");
   list = h("ol", { class: "lanes" });
   remark = h("p", { class: "note" });
@@ -115,7 +116,7 @@ export class Timeline {
     for (const { target, isIntersecting } of changes) {
       const item = /** @type {HTMLElement} */ (target);
       if (isIntersecting) this.visible.add(item);
-      else if (this.visible.delete(item)) canvasOf(item).width = 0; // frees its memory
+      else this.visible.delete(item);
     }
     this.draw();
   }, { rootMargin: "60px" });
@@ -137,7 +138,7 @@ export class Timeline {
         this.text),
       legend(), this.remark,
       h("div", { class: "lane axis" }, h("div", { class: "label" }, h("small", {}, "Component"), this.heading), this.axis),
-      this.list, this.more, this.hint, help());
+      h("div", { class: "plot" }, this.canvas, this.list), this.more, this.hint, help());
     this.listen();
   }
 
@@ -160,6 +161,7 @@ export class Timeline {
       this.draw();
     });
     resize.observe(this.axis);
+    resize.observe(this.list);
     const clock = setInterval(() => this.loaded.to === Infinity && this.draw(), 1000);
     signal.addEventListener("abort", () => {
       resize.disconnect();
@@ -324,7 +326,7 @@ export class Timeline {
         remark = page.indexing ? `Reading the journal before ${start}…` : `Incomplete before ${start}. Choose a range well before that time to see it.`;
       }
       if (page.indexing) this.reload();
-      if (!this.lanes.size) this.showLanes(lanes);
+      if (!this.lanes.size) await this.showFirst(lanes);
       hasMore = page.lanes.length > room;
       if (hasMore) break;
     }
@@ -347,6 +349,20 @@ export class Timeline {
     }
   }
 
+  /**
+   * Draws the first page at once, and lets the browser show it before the next
+   * one is read. The observers would report some frames later.
+   * @param {Map<string, Lane>} lanes
+   */
+  async showFirst(lanes) {
+    this.showLanes(lanes);
+    this.width = this.axis.clientWidth;
+    for (const item of this.list.querySelectorAll("li")) {
+      if (item.offsetTop < innerHeight) this.visible.add(item);
+    }
+    await new Promise(requestAnimationFrame);
+  }
+
   showLanes(lanes = this.lanes) {
     this.lanes = lanes;
     const starts = [...lanes.values()].flatMap((lane) => [lane.bars[0], lane.vacancies[0]]).filter(Boolean);
@@ -356,7 +372,7 @@ export class Timeline {
     this.heading.textContent = !isLoaded ? "" : place().at ? "Leader then" : "Leader now";
     update(this.list, ...[...lanes.values()].map((lane) => laneItem(lane, isLoaded ? leaderAt(lane, at) : "")));
     for (const item of /** @type {HTMLCollectionOf<HTMLElement>} */ (this.list.children)) {
-      canvasOf(item).style.height = heightOf(/** @type {Lane} */ (lanes.get(item.dataset.key ?? ""))) + "px";
+      item.style.setProperty("--height", heightOf(/** @type {Lane} */ (lanes.get(item.dataset.key ?? ""))) + "px");
       this.visibility.observe(item);
     }
     this.draw();
@@ -374,14 +390,15 @@ export class Timeline {
     const { at, from = "-1h" } = place();
     if (this.range.isLive) this.range = rangeInAddress(this.oldest);
     const { range, width, theme } = this;
+    const rows = [...this.visible].flatMap((item) => {
+      const lane = item.isConnected && this.lanes.get(item.dataset.key ?? "");
+      return lane ? [{ lane, top: item.offsetTop + item.clientHeight - heightOf(lane) }] : [];
+    });
     update(this.text, `${short(range.from)} to ${exact(Math.min(range.to, Date.now()))}`);
     this.presets.forEach((b, i) => { b.ariaPressed = String(range.isLive && presets[i][0] === from && this.length > hour); });
     const frame = { range, width, theme, now: knownUntil(), moment: at ? moment() : 0 };
     drawAxis(this.axis, frame);
-    for (const item of this.visible) {
-      const lane = this.lanes.get(item.dataset.key ?? "");
-      if (lane) drawLane(canvasOf(item), lane, frame);
-    }
+    drawLanes(this.canvas, rows, frame);
   }
 
   /** @param {PointerEvent} [e] */
@@ -396,9 +413,6 @@ export class Timeline {
   }
 }
 
-/** @param {HTMLElement} item */
-const canvasOf = (item) => /** @type {HTMLCanvasElement} */ (item.querySelector("canvas"));
-
 /**
  * @param {Lane} lane
  * @param {string} leader
@@ -412,5 +426,5 @@ function laneItem(lane, leader) {
       h("a", { href: componentLink(lane.group, lane.component), title: lane.key }, h("span", {}, lane.group), h("b", {}, "/", lane.component)),
       h("span", { class: leader === "no leader" && "bad", title: leader }, leader),
       lane.targets.map((target) => h("small", { class: "target" }, "↳ ", name(target.name)))),
-    h("div", { class: "track", role: "img", "aria-label": `${lane.key}: ${summary}` }, h("canvas", { width: 0, "data-own": true })));
+    h("div", { class: "track", role: "img", "aria-label": `${lane.key}: ${summary}` }));
 }

@@ -29,7 +29,7 @@ const frameRate = (page, movement) => page.evaluate(async (movement) => {
 async function measure(run) {
   await page.goto("/livez");
   await page.goto(isTimeline ? "/?view=timeline&from=-1d" : "/", { waitUntil: "commit" });
-  const first = await timeUntil(page, () => document.querySelector(".lanes canvas")?.width || document.querySelector(".components td"));
+  const first = await timeUntil(page, () => document.querySelector(".plot canvas")?.width || document.querySelector(".components td"));
   const all = await timeUntil(page, (n) => document.querySelectorAll(".lanes li, .components tbody tr").length === n, isTimeline ? 200 : 5000);
   await page.waitForTimeout(1000);
   const idle = await frameRate(page);

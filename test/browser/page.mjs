@@ -47,7 +47,9 @@ async function pointAt(key, time) {
 
 /** Waits until a lane has a color near a point. */
 const hasColor = (key, x, y, color) => page.waitForFunction(([key, x, y, color]) => {
-  const { data } = document.querySelector(`.lane[data-key="${key}"] canvas`).getContext("2d").getImageData(x - 8, y, 16, 1);
+  const canvas = document.querySelector(".plot canvas");
+  const top = document.querySelector(`.lane[data-key="${key}"] .track`).getBoundingClientRect().top - canvas.getBoundingClientRect().top;
+  const { data } = canvas.getContext("2d").getImageData(x - 8, Math.round(top) + y, 16, 1);
   return data.some((_, i) => i % 4 === 0 && color.every((c, n) => Math.abs(data[i + n] - c) < 30));
 }, [key, x, y, color]);
 const [red, amber, ink] = [[176, 35, 24], [122, 82, 0], [26, 32, 39]];
