@@ -1,12 +1,16 @@
 package server
 
 import (
+	"bufio"
 	"cmp"
 	"maps"
 	"net/http"
 	"net/url"
 	"slices"
 	"strings"
+
+	"github.com/go-json-experiment/json"
+	"github.com/go-json-experiment/json/jsontext"
 
 	"github.com/leadership-journal/journald/internal/api"
 	"github.com/leadership-journal/journald/internal/timeline"
@@ -48,8 +52,19 @@ func (s *Server) getTimeline(w http.ResponseWriter, r *http.Request) error {
 		page.CompleteFrom, page.Indexing = extent.StartTime, !extent.IsFull
 	}
 	q.fill(page, index)
-	writeJSON(w, http.StatusOK, page)
+	streamJSON(w, page)
 	return nil
+}
+
+// streamJSON is like writeJSON for an answer of megabytes: the client receives
+// it while it is encoded.
+func streamJSON(w http.ResponseWriter, body any) {
+	w.Header().Set("Content-Type", "application/json")
+	w.Header().Set("Cache-Control", "no-store")
+	out := bufio.NewWriterSize(w, 128<<10)
+	if json.MarshalWrite(out, body, jsontext.AllowInvalidUTF8(true)) != nil || out.Flush() != nil {
+		panic(http.ErrAbortHandler) // the status is sent, so close the connection
+	}
 }
 
 // timelineQuery selects a part of the timeline.
@@ -138,5 +153,5 @@ func (q *timelineQuery) fill(page *api.Timeline, index *timeline.Index) {
 		page.Marks = append(page.Marks, index.Marks(lane.Group, lane.Component, q.Range)...)
 		count += index.FillLane(lane, q.Range)
 	}
-	slices.SortStableFunc(page.Marks, func(a, b api.Mark) int { return cmp.Compare(a.Sequence, b.Sequence) })
+	slices.SortFunc(page.Marks, func(a, b api.Mark) int { return cmp.Compare(a.Sequence, b.Sequence) })
 }

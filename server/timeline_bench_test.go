@@ -1,9 +1,9 @@
 package server_test
 
 import (
+	"bytes"
 	"cmp"
 	"context"
-	"io"
 	"log/slog"
 	"net/http"
 	"net/http/httptest"
@@ -50,7 +50,6 @@ func BenchmarkTimelineOfADay(b *testing.B) {
 	cold := readDay(b, address)
 	var took []time.Duration
 	for b.Loop() {
-		runtime.GC() // of the decoded answers
 		warm := readDay(b, address)
 		require.Equal(b, cold.terms, warm.terms)
 		took = append(took, warm.took)
@@ -70,11 +69,15 @@ type dayRead struct {
 }
 
 func readDay(b *testing.B, address string) (day dayRead) {
+	buffer := bytes.NewBuffer(make([]byte, 16<<20))
 	for cursor := ""; ; {
+		buffer.Reset()
+		runtime.GC() // of the decoded answers, which a server does not have
 		began := time.Now()
 		response, err := http.Get(address + "&cursor=" + cursor)
 		require.NoError(b, err)
-		body, err := io.ReadAll(response.Body)
+		_, err = buffer.ReadFrom(response.Body)
+		body := buffer.Bytes()
 		response.Body.Close()
 		day.took += time.Since(began)
 		require.NoError(b, err)
@@ -115,13 +118,13 @@ func generatedJournal(b *testing.B, size uint64) *stream.Log {
 	return l
 }
 
-// serveFromSnapshot starts an instance from the newest snapshot, and returns
+// serveFromSnapshot starts an instance from a recent snapshot, and returns
 // its URL. It can't append, so the journal stays the same for the next run.
 func serveFromSnapshot(b *testing.B, l *stream.Log) string {
 	ctx, logger, registry := b.Context(), slog.New(slog.DiscardHandler), prometheus.NewRegistry()
 	store, err := archive.New(l.JetStream(), archive.Options{Records: l, MaxBytes: 100 << 20, Logger: logger})
 	require.NoError(b, err)
-	newest, err := store.View(ctx, func(archive.Snapshot) bool { return true })
+	newest, err := store.View(ctx, func(s archive.Snapshot) bool { return s.Sequence < l.Imported() })
 	require.NoError(b, err)
 	p, err := projector.New(projector.Config{
 		Instance: "test", Log: &laggingLog{Log: l, full: true}, Lease: l.NewLease(time.Minute), Logger: logger,
@@ -145,5 +148,6 @@ func serveFromSnapshot(b *testing.B, l *stream.Log) string {
 	go func() { ended <- p.Run(ctx) }()
 	go func() { ended <- s.Serve(ctx, listener) }()
 	b.Cleanup(func() { require.NoError(b, cmp.Or(<-ended, <-ended)) })
+	require.NoError(b, p.Wait(ctx, l.Imported()))
 	return "http://" + listener.Addr().String()
 }

@@ -152,3 +152,26 @@ func TestDenseLaneIsLimited(t *testing.T) {
 	require.Equal(t, strings.Repeat("€", 85)+"…", marks[0].Reason)
 	require.Len(t, x.Marks("g", "", Range{To: replay.Position{Sequence: 20}}), 10)
 }
+
+func TestOnlyRoutineWritesAreLeftOut(t *testing.T) {
+	x, one := New(view.New(), noLimit), &target{}
+	x.end = point{1, 1}
+	add := func(state string, lasts time.Duration) {
+		x.addSpan(one, state, nil)
+		x.end = point{x.end.sequence + 1, x.end.nanos + int64(lasts)}
+	}
+	for range manySpans {
+		add(view.InSync, time.Minute)
+		add(view.Pending, time.Millisecond)
+	}
+	add(view.Drifted, time.Millisecond)
+	add(view.Pending, time.Minute)
+	add(view.InSync, time.Minute)
+	add(view.Pending, 0)
+	spans := one.describe(Range{}).Spans
+	require.Len(t, spans, manySpans+4)
+	for i := range spans[1:] {
+		require.Equal(t, spans[i].Since, spans[i+1].Ended)
+	}
+	require.Len(t, one.describe(Range{To: replay.Position{Sequence: 10}}).Spans, 10)
+}

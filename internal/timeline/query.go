@@ -4,10 +4,12 @@ import (
 	"cmp"
 	"slices"
 	"sort"
+	"time"
 	"unique"
 
 	"github.com/leadership-journal/journald/internal/api"
 	"github.com/leadership-journal/journald/replay"
+	"github.com/leadership-journal/journald/view"
 )
 
 const (
@@ -16,6 +18,9 @@ const (
 	// markSlots is the number of marks of a lane above which repetitions are
 	// combined, and the number of time slots into which they are combined.
 	markSlots = 500
+	// manySpans is the number of spans above which routine writes are left
+	// out. They are half of the spans, and too short to be drawn.
+	manySpans = 200
 )
 
 // Range is a part of the journal, with both ends. A zero position is open.
@@ -73,20 +78,35 @@ func (t *term) describe() api.LaneTerm {
 
 func (t *target) describe(r Range) api.TargetLane {
 	out := api.TargetLane{Name: t.name}
-	for i, s := range slices.Backward(t.spans) {
-		if s.state.Value() == removed || !r.overlaps(s.since, t.spanEnd(i)) {
+	first := sort.Search(len(t.spans), func(i int) bool { return !r.startsAfter(t.spanEnd(i)) })
+	end := sort.Search(len(t.spans), func(i int) bool { return !r.overlaps(t.spans[i].since, point{}) })
+	if end-first > maxLaneEntries {
+		first, out.HasOlder = end-maxLaneEntries, true
+	}
+	out.Spans = make([]api.Span, 0, max(end-first, 0))
+	for i := end - 1; i >= first; i-- {
+		until := t.spanEnd(i)
+		if end-first > manySpans && i > first && t.isRoutineWrite(i) {
+			i-- // the span before takes its time
+		}
+		s := &t.spans[i]
+		if s.state.Value() == removed {
 			continue
 		}
-		if len(out.Spans) == maxLaneEntries {
-			out.HasOlder = true
-			break
-		}
 		out.Spans = append(out.Spans, api.Span{
-			Since: s.since.time(), Ended: t.spanEnd(i).time(),
+			Since: s.since.time(), Ended: until.time(),
 			State: s.state.Value(), Candidate: s.candidate.Value(), Address: s.address.Value(),
 		})
 	}
 	return out
+}
+
+// isRoutineWrite reports whether a span is a wait of less than a second for a
+// write, in which the target kept its address.
+func (t *target) isRoutineWrite(i int) bool {
+	s, until := &t.spans[i], t.spanEnd(i)
+	return s.state.Value() == view.Pending && s.address == t.spans[i-1].address &&
+		until.sequence != 0 && time.Duration(until.nanos-s.since.nanos) < time.Second
 }
 
 // Marks returns the marks of a component in a range, the oldest first. With an
@@ -97,7 +117,7 @@ func (x *Index) Marks(group, component string, r Range) []api.Mark {
 	if len(marks) > markSlots {
 		slot = (marks[len(marks)-1].at.nanos-marks[0].at.nanos)/markSlots + 1
 	}
-	var out []api.Mark
+	out := make([]api.Mark, 0, min(len(marks), markSlots))
 	newest := map[unique.Handle[label]]int{} // positions in out
 	for _, m := range marks {
 		if i, ok := newest[m.label]; ok && m.at.nanos-out[i].Time.UnixNano() < slot {
