@@ -5,9 +5,9 @@ import (
 	"github.com/leadership-journal/journald/view"
 )
 
-// omitUnapproved omits a pending order or a failed approval, and reports whether
-// it did. A scenario has no identities, so it gives the order once, at the time
-// of its approval.
+// omitUnapproved omits a pending order or a failed approval, and reports
+// whether it did. A scenario has no identities, so it gives the order once, at
+// the time of its approval.
 func (t *translator) omitUnapproved(r *journal.Record) bool {
 	o, g := journal.OrderOf(r.Event.Data), t.view.Group(t.group)
 	if o == nil || o.Approves == 0 && (g == nil || len(g.Policy.Approvals.Orders) == 0) {

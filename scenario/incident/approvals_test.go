@@ -22,8 +22,14 @@ func TestApprovedOrder(t *testing.T) {
 		&journal.Pause{Order: journal.Order{Actor: "bob", Reason: "agreed", Approves: 2}},
 	} {
 		records = append(records, journal.Record{
-			Sequence: uint64(i + 1), Time: time.Date(2026, 1, 1, 0, 0, i, 0, time.UTC),
-			Event: journal.Event{ID: strconv.Itoa(i), Source: journal.SourceOf(data), Group: "g", Data: data},
+			Sequence: uint64(i + 1),
+			Time:     time.Date(2026, 1, 1, 0, 0, i, 0, time.UTC),
+			Event: journal.Event{
+				ID:     strconv.Itoa(i),
+				Source: journal.SourceOf(data),
+				Group:  "g",
+				Data:   data,
+			},
 		})
 	}
 	f, err := Write(t.Context(), records, Options{Group: "g", Name: "approved"})

@@ -10,56 +10,61 @@ import (
 	"github.com/leadership-journal/journald/view"
 )
 
-// eventValue converts an event to a step. If a scenario can't express the
-// event, it returns false, and remembers the omission for the file.
+// eventValue returns the arguments of the step that sends r's event. If a
+// scenario can't express the event, it notes the omission and returns false.
 func (t *translator) eventValue(r *journal.Record) (value object, ok bool) {
-	c := r.Event.Component
-	o := object{}.addIfSet("component", c)
+	component := r.Event.Component
+	o := object{}.addIfSet("component", component)
 	id, hasSession := sessionOf(r.Event.Data)
 	name := id
 	if hasSession {
-		if name, ok = t.sessionName(c, id); !ok {
-			t.omit("record %d (%s): its session is none that a scenario can name there", r.Sequence, r.Event.Data.Kind())
+		if name, ok = t.sessionName(component, id); !ok {
+			t.omit("record %d (%s): its session is none that a scenario can name there",
+				r.Sequence, r.Event.Data.Kind())
 			return nil, false
 		}
 	}
 	switch d := r.Event.Data.(type) {
 	case *journal.Join:
-		o = append(object{{"candidate", d.Candidate}}.addIfSet("incarnation", incarnationValue(d.Incarnation)), field{"components", d.Components})
-		o = o.addIfSet("address", d.Address).addIfSet("priority", d.Priority)
-		if len(d.Labels) > 0 {
-			o = append(o, field{"labels", anyMap(d.Labels)})
-		}
-		return o, true
+		return joinValue(d), true
 	case *journal.Leave:
-		return object{{"candidate", d.Candidate}}.addIfSet("incarnation", incarnationValue(d.Incarnation)).addIfSet("reason", d.Reason), true
+		return candidateValue(d.Candidate, d.Incarnation).addIfSet("reason", d.Reason), true
 	case *journal.Grant:
 		o = append(o, field{"candidate", d.Candidate}, field{"session", name})
 		if d.Lock != nil {
-			o = append(o, field{"lock", object{{"kind", d.Lock.Kind}, {"revision", d.Lock.Revision}}})
+			o = o.append("lock", object{{"kind", d.Lock.Kind}, {"revision", d.Lock.Revision}})
 		}
 		return o, true
 	case *journal.Confirm:
-		return t.confirm(o, name, c, d), true
+		return t.confirmValue(o, name, component, d), true
 	case *journal.Health:
-		return t.health(d), true
+		return t.healthValue(d), true
 	}
 	return t.otherEventValue(r, o, name)
 }
 
+// otherEventValue continues eventValue for the remaining events of a term and
+// for orders. It appends their arguments to o.
 func (t *translator) otherEventValue(r *journal.Record, o object, session string) (object, bool) {
 	switch d := r.Event.Data.(type) {
 	case *journal.Revoke:
-		return append(o, field{"session", session}).addIfSet("candidate", d.Candidate).addIfSet("reason", d.Reason), true
+		return append(o, field{"session", session}).
+			addIfSet("candidate", d.Candidate).
+			addIfSet("reason", d.Reason), true
 	case *journal.Ready:
-		return append(o, field{"session", session}, field{"ready", d.Ready}).addIfSet("reason", d.Reason), true
+		return append(o, field{"session", session}, field{"ready", d.Ready}).
+			addIfSet("reason", d.Reason), true
 	case *journal.Release:
 		return append(o, field{"session", session}).addIfSet("reason", d.Reason), true
 	case *journal.Withdraw:
 		return o.addIfSet("session", session).addIfSet("reason", d.Reason), true
 	case *journal.Retry:
-		o = append(o, field{"session", session}, field{"attempt", d.Attempt}, field{"error", d.Error}, field{"after", d.After.String()})
-		return o, true
+		return append(o,
+			field{"session", session},
+			field{"attempt", d.Attempt},
+			field{"error", d.Error},
+			field{"after", d.After.String()},
+		), true
 	case *journal.Transfer:
 		o = o.addIfSet("to", d.To)
 		if d.Force {
@@ -81,21 +86,24 @@ func (t *translator) otherEventValue(r *journal.Record, o object, session string
 	return nil, false
 }
 
-// policyValue returns a policy with its targets. If the scenario doesn't have
-// all of the targets, it leaves them out.
+// policyValue returns the arguments of a policy step. A scenario declares its
+// targets up front, so a target list that adds one is omitted.
 func (t *translator) policyValue(r *journal.Record, d *journal.Policy) object {
 	o := object{{"policy", policyTree(d.Policy)}}
+	undeclared := func(spec journal.Target) bool { return t.targetStates[spec.Name] == nil }
 	switch {
 	case d.Targets == nil:
-	case slices.ContainsFunc(*d.Targets, func(spec journal.Target) bool { return t.targetStates[spec.Name] == nil }):
-		t.omit("the targets that record %d sets: a scenario has no others than at its beginning", r.Sequence)
+	case slices.ContainsFunc(*d.Targets, undeclared):
+		t.omit("the targets that record %d sets: a scenario has no others than at its beginning",
+			r.Sequence)
 	default:
 		o = o.append("targets", *d.Targets)
 	}
 	return o
 }
 
-// withUntil adds the duration of an operator's order, from its step on.
+// withUntil adds the expiry of an order, if any. Scenarios have no absolute
+// times, so it is written relative to r.
 func withUntil(o object, at time.Time, r *journal.Record) object {
 	if at.IsZero() {
 		return o
@@ -103,21 +111,38 @@ func withUntil(o object, at time.Time, r *journal.Record) object {
 	return append(o, field{"until", durationText(at.Sub(r.Time).Round(time.Millisecond))})
 }
 
-// incarnationValue returns the value for an incarnation in a step. For the
-// default incarnation it is empty.
-func incarnationValue(s string) string {
-	if s == "1" {
-		return ""
+// candidateValue returns the arguments that identify a candidate's process.
+// Scenarios default to incarnation "1", so that value is left out.
+func candidateValue(candidate, incarnation string) object {
+	o := object{{"candidate", candidate}}
+	if incarnation == "1" {
+		return o
 	}
-	return s
+	return o.addIfSet("incarnation", incarnation)
 }
 
-func (t *translator) confirm(o object, session, component string, d *journal.Confirm) object {
-	o = append(o, field{"session", session}, field{"candidate", d.Candidate}, field{"address", d.Address})
+// joinValue returns the arguments of a join step.
+func joinValue(d *journal.Join) object {
+	o := candidateValue(d.Candidate, d.Incarnation).
+		append("components", d.Components).
+		addIfSet("address", d.Address).
+		addIfSet("priority", d.Priority)
+	if len(d.Labels) > 0 {
+		o = o.append("labels", anyMap(d.Labels))
+	}
+	return o
+}
+
+// confirmValue appends the arguments of a confirm step to o. A run numbers the
+// attempts itself, so only a number that is out of order is written.
+func (t *translator) confirmValue(o object, session, component string, d *journal.Confirm) object {
+	o = o.append("session", session).
+		append("candidate", d.Candidate).
+		append("address", d.Address)
 	if len(d.Properties) > 0 {
 		o = append(o, field{"properties", anyMap(d.Properties)})
 	}
-	key := component + "\x00" + d.Session
+	key := sessionKey{component, d.Session}
 	if d.Attempt != t.attempts[key]+1 {
 		o = append(o, field{"attempt", d.Attempt})
 	}
@@ -125,17 +150,19 @@ func (t *translator) confirm(o object, session, component string, d *journal.Con
 	return o
 }
 
-func (t *translator) health(d *journal.Health) object {
-	o := object{{"candidate", d.Candidate}}.addIfSet("incarnation", incarnationValue(d.Incarnation))
+// healthValue returns the arguments of a health step, without the values that a
+// scenario defaults to: the check "disk" and the next run number.
+func (t *translator) healthValue(d *journal.Health) object {
+	o := candidateValue(d.Candidate, d.Incarnation)
 	if d.Check != "disk" {
 		o = append(o, field{"check", d.Check})
 	}
 	o = append(o, field{"status", d.Status}).addIfSet("reason", d.Reason)
-	key := d.Candidate + "\x00" + d.Incarnation + "\x00" + d.Check
-	if d.Run != t.runs[key]+1 {
+	key := checkKey{d.Candidate, d.Incarnation, d.Check}
+	if d.Run != t.healthRuns[key]+1 {
 		o = append(o, field{"run", d.Run})
 	}
-	t.runs[key] = max(t.runs[key], d.Run)
+	t.healthRuns[key] = max(t.healthRuns[key], d.Run)
 	return o
 }
 
@@ -178,9 +205,9 @@ func (t *translator) sessionName(component, id string) (string, bool) {
 	if !managed {
 		return id, true
 	}
-	key := component + "\x00" + id
-	if t.names[key] != "" {
-		return t.names[key], true
+	key := sessionKey{component, id}
+	if t.sessionNames[key] != "" {
+		return t.sessionNames[key], true
 	}
 	var term *view.Term
 	if g != nil && g.Components[component] != nil {
@@ -192,6 +219,6 @@ func (t *translator) sessionName(component, id string) (string, bool) {
 	case term.Session != id:
 		return "", false
 	}
-	t.names[key] = "term-" + strconv.Itoa(len(t.names)+1)
-	return t.names[key], true
+	t.sessionNames[key] = "term-" + strconv.Itoa(len(t.sessionNames)+1)
+	return t.sessionNames[key], true
 }

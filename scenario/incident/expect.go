@@ -14,8 +14,9 @@ import (
 // the journal, because the waits between attempts are random.
 const retryTolerance = time.Minute
 
-// flush adds an expectation for the changes since the last one. It is at the
-// time of the last change, but before the next step.
+// flush adds an expectation for the pending changes, if there are any. It first
+// advances the clock to the last of them, so that the run has made them too.
+// next, the time of the next step, limits the wait for a retried push.
 func (t *translator) flush(next time.Time) {
 	if len(t.decided) == 0 && t.verdict == "" && len(t.written) == 0 {
 		return
@@ -45,7 +46,13 @@ func (t *translator) expect() {
 	if t.hasAlerts {
 		e = append(e, field{"alerts", t.activeAlerts()})
 	}
-	t.steps = append(t.steps, step{verb: "expect", expect: e, sequence: t.lastSequence, decisions: t.decided, at: t.clock})
+	t.steps = append(t.steps, step{
+		verb:      "expect",
+		expect:    e,
+		sequence:  t.lastSequence,
+		decisions: t.decided,
+		at:        t.clock,
+	})
 	t.verdict = ""
 	t.decided = nil
 	t.hasAlerts = false
@@ -54,7 +61,8 @@ func (t *translator) expect() {
 	clear(t.written)
 }
 
-func (t *translator) expectView(e object, components []string, all bool) object {
+// expectView appends the expected state of the components to e.
+func (t *translator) expectView(e object, components []string, final bool) object {
 	g := t.view.Group(t.group)
 	if g == nil || len(components) == 0 {
 		return e
@@ -62,7 +70,7 @@ func (t *translator) expectView(e object, components []string, all bool) object 
 	var views object
 	for _, name := range components {
 		if c := g.Components[name]; c != nil {
-			views = append(views, field{name, t.stateOf(g, c, all)})
+			views = append(views, field{name, t.stateOf(g, c, final)})
 		}
 	}
 	if len(views) == 0 {
@@ -71,7 +79,9 @@ func (t *translator) expectView(e object, components []string, all bool) object 
 	return append(e, field{"view", views})
 }
 
-func (t *translator) stateOf(g *view.Group, c *view.Component, all bool) object {
+// stateOf returns the expected state of c. To keep the file short, only the
+// final expectation includes the intent and the anomalies.
+func (t *translator) stateOf(g *view.Group, c *view.Component, final bool) object {
 	o := object{{"phase", c.Phase()}}
 	if c.Term != nil {
 		o = append(o, field{"candidate", c.Term.Candidate})
@@ -79,7 +89,7 @@ func (t *translator) stateOf(g *view.Group, c *view.Component, all bool) object 
 			o = append(o, field{"yield", object{{"to", y.To}}})
 		}
 	}
-	if !all {
+	if !final {
 		return o
 	}
 	if l := c.Leader(); l == nil {
@@ -94,12 +104,7 @@ func (t *translator) stateOf(g *view.Group, c *view.Component, all bool) object 
 	if t.startsLater {
 		return o // a run has no anomalies from before the range
 	}
-	slices.Sort(names)
-	anomalies := list{}
-	for _, name := range slices.Compact(names) {
-		anomalies = append(anomalies, name)
-	}
-	return append(o, field{"anomalies", anomalies})
+	return append(o, field{"anomalies", sortedSet(names)})
 }
 
 // expectEntry returns those values of a leader info that are the same in every
@@ -108,7 +113,7 @@ func (t *translator) expectEntry(g *view.Group, c *view.Component, l *journal.Le
 	o := object{{"address", l.Address}}
 	session := l.Session
 	if g.Policy.Election == policy.Managed {
-		session = t.names[c.Name+"\x00"+l.Session]
+		session = t.sessionNames[sessionKey{c.Name, l.Session}]
 	}
 	if session != "" {
 		o = append(object{{"session", session}}, o...)
@@ -116,6 +121,8 @@ func (t *translator) expectEntry(g *view.Group, c *view.Component, l *journal.Le
 	return o
 }
 
+// expectTargets appends to e the entries that were pushed since the last
+// expectation.
 func (t *translator) expectTargets(e object) object {
 	g := t.view.Group(t.group)
 	if len(t.written) == 0 || g == nil {
@@ -137,11 +144,12 @@ func (t *translator) expectTargets(e object) object {
 	return append(e, field{"target", targets})
 }
 
+// activeAlerts returns the names of the alerts that are raised for the group or
+// any of its components.
 func (t *translator) activeAlerts() list {
-	all := list{}
 	g := t.view.Group(t.group)
 	if g == nil {
-		return all
+		return list{}
 	}
 	var names []string
 	for _, a := range g.Alerts {
@@ -152,14 +160,21 @@ func (t *translator) activeAlerts() list {
 			names = append(names, a.Name)
 		}
 	}
-	slices.Sort(names)
-	for _, name := range slices.Compact(names) {
-		all = append(all, name)
-	}
-	return all
+	return sortedSet(names)
 }
 
-// finish adds the expectation at the end of the scenario.
+// sortedSet sorts names in place and returns them without duplicates.
+func sortedSet(names []string) list {
+	slices.Sort(names)
+	set := list{}
+	for _, name := range slices.Compact(names) {
+		set = append(set, name)
+	}
+	return set
+}
+
+// finish adds the final expectation, which covers the full state of the group
+// rather than the latest changes.
 func (t *translator) finish() {
 	t.moveTo(t.records[len(t.records)-1].Time)
 	g := t.view.Group(t.group)
@@ -167,16 +182,21 @@ func (t *translator) finish() {
 		return
 	}
 	for _, spec := range t.targets {
-		for name := range g.Components {
-			if g.Components[name].Intent != nil && spec.Shows(name) && t.isKnown(spec.Name, name) {
-				t.written[spec.Name] = withKey(t.written[spec.Name], name)
+		for name, c := range g.Components {
+			if c.Intent != nil && spec.Shows(name) && t.isKnown(spec.Name, name) {
+				t.markWritten(spec.Name, name)
 			}
 		}
 	}
 	e := object{{"decisions", list{}}}
 	e = t.expectView(e, slices.Sorted(maps.Keys(g.Components)), true)
 	e = append(t.expectTargets(e), field{"alerts", t.activeAlerts()})
-	t.steps = append(t.steps, step{verb: "expect", expect: e, sequence: t.lastSequence, at: t.clock})
+	t.steps = append(t.steps, step{
+		verb:     "expect",
+		expect:   e,
+		sequence: t.lastSequence,
+		at:       t.clock,
+	})
 }
 
 // isKnown reports whether the records so far show the current content of a
@@ -192,7 +212,7 @@ func (t *translator) isKnown(target, component string) bool {
 func (t *translator) decisionValue(r *journal.Record) object {
 	session, _ := sessionOf(r.Event.Data)
 	if t.view.Group(t.group).Policy.Election == policy.Managed {
-		session = t.names[r.Event.Component+"\x00"+session]
+		session = t.sessionNames[sessionKey{r.Event.Component, session}]
 	}
 	o := decisionFields(r.Event.Data, session)
 	if !t.hasSeveralComponents || len(o) > 0 && o[0].key == "session" {
@@ -223,10 +243,11 @@ func decisionFields(data journal.Data, session string) object {
 	return object{}
 }
 
-// signatureOf returns a text by which the same decision is found in the journal
-// and in a run.
+// signatureOf returns the key that pairs a decision in the journal with one in
+// a run. It excludes the session, which a run may generate anew.
 func signatureOf(r *journal.Record) string {
-	return r.Event.Data.Kind() + " " + r.Event.Component + formatFlow(decisionFields(r.Event.Data, ""))
+	fields := decisionFields(r.Event.Data, "")
+	return r.Event.Data.Kind() + " " + r.Event.Component + formatFlow(fields)
 }
 
 // decisionList returns the expected values of several decisions.

@@ -18,8 +18,11 @@ var ErrInexpressible = errors.New("it can't be told as a scenario")
 
 // Options select the records, and describe the scenario.
 type Options struct {
+	// Group is the group to convert.
 	Group string
-	Name  string // name of the scenario; must be the name of the file
+	// Name is the name of the scenario. It must match the name of its file.
+	Name string
+	// About describes the scenario. The default names the group and the range.
 	About string
 
 	// From and To are the first and the last record of the range. The first
@@ -32,23 +35,26 @@ type Options struct {
 	Came func(sequence uint64)
 }
 
-// File is a scenario that passes, as text.
+// File is a generated scenario.
 type File struct {
+	// Text is the scenario in YAML.
 	Text []byte
-	// Records and details that are missing in the scenario. The file lists
-	// them too.
+	// Omitted describes the records and details that the scenario can't
+	// express. Text lists them too.
 	Omitted []string
-	// Number of expectations that were removed or reduced, because a run
-	// does not meet them.
-	Weakened     int
-	Expectations int // all expectations
+	// Weakened counts the expectations that were reduced or removed because
+	// this version of journald does not meet them.
+	Weakened int
+	// Expectations counts all expectations, including the weakened ones.
+	Expectations int
 }
 
-// maxRecords is the maximum number of records for a scenario. The invariants
-// are checked at each step, and this needs a copy of the view.
+// maxRecords limits the length of a scenario. Long ones are slow, because
+// checking the invariants copies the view at every step.
 const maxRecords = 2000
 
-// maxRuns is the maximum number of runs to find the best conversion.
+// maxRuns is the number of runs after which the search settles for the best
+// plan so far.
 const maxRuns = 60
 
 // Write converts the records of a group to a scenario.
@@ -58,20 +64,27 @@ const maxRuns = 60
 // runs the scenarios, and selects the best one. Then it removes the
 // expectations that still fail. If no scenario passes, the error wraps
 // [ErrInexpressible].
-func Write(ctx context.Context, records []journal.Record, o Options) (*File, error) {
-	own := recordsOf(records, o.Group)
-	if len(own) == 0 {
-		return nil, fmt.Errorf("%w: the journal has no record of group %q", ErrInexpressible, o.Group)
+func Write(ctx context.Context, records []journal.Record, opts Options) (*File, error) {
+	selected := recordsOf(records, opts.Group)
+	if len(selected) == 0 {
+		return nil, fmt.Errorf("%w: the journal has no record of group %q",
+			ErrInexpressible, opts.Group)
 	}
-	earlier, own, err := splitRange(own, &o)
+	earlier, selected, err := splitRange(selected, &opts)
 	switch {
 	case err != nil:
 		return nil, err
-	case len(own) > maxRecords:
-		return nil, fmt.Errorf("%w: there are %d records of group %s, and a scenario takes %d; select a shorter range", ErrInexpressible,
-			len(own), o.Group, maxRecords)
+	case len(selected) > maxRecords:
+		return nil, fmt.Errorf(
+			"%w: there are %d records of group %s, and a scenario takes %d; select a shorter range",
+			ErrInexpressible, len(selected), opts.Group, maxRecords)
 	}
-	w := &scenarioWriter{opts: o, earlierRecords: earlier, records: own, variant: newVariant()}
+	w := &scenarioWriter{
+		opts:           opts,
+		earlierRecords: earlier,
+		records:        selected,
+		variant:        newVariant(),
+	}
 	best, err := w.search(ctx)
 	if err != nil {
 		return nil, err
@@ -85,27 +98,31 @@ func Write(ctx context.Context, records []journal.Record, o Options) (*File, err
 	return w.file(best.plan), nil
 }
 
-// recordsOf returns the records of a group, beginning with the last takeover
-// before them.
+// recordsOf returns the records of a group, and the takeovers, which affect all
+// groups. Of the takeovers before the group's first record it keeps only the
+// last. It returns nil if the group has no record.
 func recordsOf(records []journal.Record, group string) []journal.Record {
-	var own []journal.Record
+	var selected []journal.Record
 	for i := range records {
 		r := &records[i]
-		_, takeover := r.Event.Data.(*journal.Takeover)
+		started := len(selected) > 1 || len(selected) == 1 && !isTakeover(&selected[0])
+		// A parked record can't be decoded, but its subject names its group.
+		parked := r.Err != nil && strings.HasPrefix(r.Subject, groupPrefix(group))
 		switch {
-		case r.Err == nil && takeover && (len(own) == 0 || len(own) == 1 && isTakeover(&own[0])):
-			own = []journal.Record{*r}
-		case r.Err == nil && takeover, r.Event.Group == group, r.Err != nil && strings.HasPrefix(r.Subject, groupPrefix(group)):
-			own = append(own, *r)
+		case isTakeover(r) && !started:
+			selected = []journal.Record{*r}
+		case isTakeover(r), r.Event.Group == group, parked:
+			selected = append(selected, *r)
 		}
 	}
-	if len(own) == 1 && isTakeover(&own[0]) {
+	if len(selected) == 1 && isTakeover(&selected[0]) {
 		return nil
 	}
-	if len(own) > 1 && isTakeover(&own[0]) {
-		own[0].Time = own[1].Time // the scenario starts with the first record of the group
+	if len(selected) > 1 && isTakeover(&selected[0]) {
+		// the scenario starts with the first record of the group
+		selected[0].Time = selected[1].Time
 	}
-	return own
+	return selected
 }
 
 func isTakeover(r *journal.Record) bool {
@@ -117,40 +134,43 @@ func groupPrefix(group string) string {
 	return strings.TrimSuffix(journal.Subjects(group), ">")
 }
 
-// scenarioWriter tries several ways to convert the records, and selects the
-// scenario that matches the journal best.
+// scenarioWriter holds the state of the search for the scenario that matches
+// the journal best.
 type scenarioWriter struct {
 	opts           Options
-	earlierRecords []journal.Record
-	records        []journal.Record
-	variant        variant
-	runs           int
+	earlierRecords []journal.Record // before the range
+	records        []journal.Record // in the range
+	variant        variant          // the interpretation being tried
+	runs           int              // counts toward maxRuns
 }
 
+// translate builds the plan for the current variant. It also returns the number
+// of interpretations of each ambiguous record, by sequence.
 func (w *scenarioWriter) translate() (*plan, map[uint64]int) {
 	about := w.opts.About
 	if about == "" {
-		about = fmt.Sprintf("What the journal says of group %s, records %d to %d.", w.opts.Group, w.records[0].Sequence,
-			w.records[len(w.records)-1].Sequence)
+		first, last := w.records[0].Sequence, w.records[len(w.records)-1].Sequence
+		about = fmt.Sprintf("What the journal says of group %s, records %d to %d.",
+			w.opts.Group, first, last)
 	}
 	p := &plan{name: w.opts.Name, about: about}
 	t := translate(p, w.opts.Group, w.earlierRecords, w.records, w.variant)
 	return p, t.alternatives
 }
 
-// attempt is one way to convert the records, with the result of its run.
+// attempt is a plan together with the result of running it.
 type attempt struct {
 	plan  *plan
 	trial *trial
-	// alternatives is the number of ways in which each record can be
-	// converted, by sequence.
+	// alternatives counts the interpretations of each ambiguous record, by
+	// sequence.
 	alternatives  map[uint64]int
 	failedRecords []uint64 // records with a failed expectation
 }
 
-// isBetterThan reports whether this attempt matches the journal better than
-// another one: its first failure comes later, or at the same record, and it has
-// fewer failures.
+// isBetterThan reports whether a follows the journal further than other. The
+// number of failures only breaks ties, because one divergence tends to cause
+// many later ones.
 func (a *attempt) isBetterThan(other *attempt) bool {
 	if len(a.failedRecords) == 0 || len(other.failedRecords) == 0 {
 		return len(a.failedRecords) < len(other.failedRecords)
@@ -161,40 +181,47 @@ func (a *attempt) isBetterThan(other *attempt) bool {
 	return len(a.failedRecords) < len(other.failedRecords)
 }
 
-// maxMatchings is the number of times that the expectations are adjusted to a
-// run.
+// maxMatchings limits the runs of one attempt. Moving an expectation changes
+// the next run, so matching may take several rounds.
 const maxMatchings = 4
 
-// attempt converts the records in the current way, runs the scenario, and
-// adjusts the expectations to the run.
+// attempt translates, runs and matches the current variant until the
+// expectations stop moving.
 func (w *scenarioWriter) attempt(ctx context.Context) (*attempt, error) {
 	for n := 1; ; n++ {
 		p, alternatives := w.translate()
 		w.runs++
-		x, err := w.run(ctx, p)
+		result, err := w.run(ctx, p)
 		if err != nil {
 			return nil, err
 		}
-		if more := p.matchDecisions(x, &w.variant); !more || n == maxMatchings {
-			return &attempt{p, x, alternatives, p.failedRecords(x)}, nil
+		if rerun := p.matchDecisions(result, &w.variant); !rerun || n == maxMatchings {
+			return &attempt{
+				plan:          p,
+				trial:         result,
+				alternatives:  alternatives,
+				failedRecords: p.failedRecords(result),
+			}, nil
 		}
 	}
 }
 
-// search tries other ways to convert single records, as long as the result
-// becomes better.
+// search returns the best attempt that it finds. Trying every combination would
+// take exponential time, so it is greedy: it reinterprets one ambiguous record
+// at a time, and keeps the change only if the result improves.
 func (w *scenarioWriter) search(ctx context.Context) (*attempt, error) {
 	best, err := w.attempt(ctx)
 	if err != nil {
 		return nil, err
 	}
-	for tried := map[uint64]bool{}; w.runs < maxRuns; {
+	tried := map[uint64]bool{}
+	for w.runs < maxRuns {
 		sequence := best.nextAlternative(tried)
 		if sequence == 0 {
 			break
 		}
 		tried[sequence] = true
-		previousVariant := w.variant.clone()
+		saved := w.variant.clone()
 		w.variant.choices[sequence] = 1
 		other, err := w.attempt(ctx)
 		if err != nil {
@@ -203,37 +230,37 @@ func (w *scenarioWriter) search(ctx context.Context) (*attempt, error) {
 		if other.isBetterThan(best) {
 			best = other
 		} else {
-			w.variant = previousVariant
+			w.variant = saved
 		}
 	}
 	return best, nil
 }
 
-// strengthen adds an expectation after each failed health run, if all of them
-// hold. Without these, a policy that tolerates fewer failures gives the same
-// decisions, only earlier.
+// strengthen adds an expectation after each failed health run, provided that
+// the scenario still passes. This pins the failure threshold: a lower one leads
+// to the same decisions, only earlier, and would otherwise go unnoticed.
 func (w *scenarioWriter) strengthen(ctx context.Context, best *attempt) (*attempt, error) {
-	previousVariant := w.variant.clone()
+	saved := w.variant.clone()
 	for i := range w.records {
 		if d, ok := w.records[i].Event.Data.(*journal.Health); ok && d.Status == "fail" {
 			w.variant.expectAfter[w.records[i].Sequence] = true
 		}
 	}
-	if len(best.failedRecords) > 0 || len(w.variant.expectAfter) == len(previousVariant.expectAfter) {
-		w.variant = previousVariant
+	if len(best.failedRecords) > 0 || len(w.variant.expectAfter) == len(saved.expectAfter) {
+		w.variant = saved
 		return best, nil
 	}
 	stronger, err := w.attempt(ctx)
 	if err != nil || len(stronger.failedRecords) == 0 {
 		return stronger, err
 	}
-	w.variant = previousVariant
+	w.variant = saved
 	return best, nil
 }
 
-// nextAlternative returns a record that can be converted in another way, or 0.
-// It looks for the newest such record before a failure, beginning with the
-// first failure.
+// nextAlternative returns the sequence of the next ambiguous record to
+// reinterpret, or 0 if none is left. It works backward from each failure in
+// turn, since the nearest record is the likeliest cause.
 func (a *attempt) nextAlternative(tried map[uint64]bool) uint64 {
 	alternatives := slices.Sorted(maps.Keys(a.alternatives))
 	for _, failed := range a.failedRecords {
@@ -251,14 +278,15 @@ func (a *attempt) nextAlternative(tried map[uint64]bool) uint64 {
 func (w *scenarioWriter) weaken(ctx context.Context, a *attempt) error {
 	for len(a.failedRecords) > 0 {
 		if a.trial.failedStep >= 0 {
-			return fmt.Errorf("%w: at record %d: %w", ErrInexpressible, a.plan.steps[a.trial.failedStep].sequence, a.trial.err)
+			return fmt.Errorf("%w: at record %d: %w",
+				ErrInexpressible, a.plan.steps[a.trial.failedStep].sequence, a.trial.err)
 		}
 		a.plan.weaken(a.trial)
-		x, err := w.run(ctx, a.plan)
+		result, err := w.run(ctx, a.plan)
 		if err != nil {
 			return err
 		}
-		a.trial, a.failedRecords = x, a.plan.failedRecords(x)
+		a.trial, a.failedRecords = result, a.plan.failedRecords(result)
 	}
 	return w.verify(ctx, a.plan)
 }

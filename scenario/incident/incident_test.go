@@ -47,7 +47,9 @@ func selectFiles(all map[string]string) map[string]string {
 	if len(all) < 100 {
 		return all
 	}
-	maps.DeleteFunc(all, func(name, _ string) bool { return crc32.ChecksumIEEE([]byte(name))%3 != 0 })
+	maps.DeleteFunc(all, func(name, _ string) bool {
+		return crc32.ChecksumIEEE([]byte(name))%3 != 0
+	})
 	return all
 }
 
@@ -68,7 +70,8 @@ func describeDecisions(records []journal.Record) []string {
 	v := view.New()
 	for i := range records {
 		r := &records[i]
-		if v.Apply(r).Verdict != view.Applied || r.Err != nil || !isFromProjector(r) || !isExpectedKind(r.Event.Data) {
+		if v.Apply(r).Verdict != view.Applied || r.Err != nil || !isFromProjector(r) ||
+			!isExpectedKind(r.Event.Data) {
 			continue
 		}
 		about := ""
@@ -84,7 +87,8 @@ func describeDecisions(records []journal.Record) []string {
 		case *journal.Clear:
 			about = d.Name
 		}
-		all = append(all, fmt.Sprintf("%s %s %s %s", r.Time.Sub(records[0].Time), r.Event.Data.Kind(), r.Event.Component, about))
+		all = append(all, fmt.Sprintf("%s %s %s %s",
+			r.Time.Sub(records[0].Time), r.Event.Data.Kind(), r.Event.Component, about))
 	}
 	return all
 }
@@ -117,7 +121,8 @@ func TestScenarioRoundTrip(t *testing.T) {
 			require.Empty(t, f.Omitted, "%s", f.Text)
 			written, err := scenario.Parse(f.Text)
 			require.NoError(t, err)
-			require.Equal(t, describeDecisions(records), describeDecisions(runScenario(t, written)), "%s", f.Text)
+			require.Equal(t, describeDecisions(records),
+				describeDecisions(runScenario(t, written)), "%s", f.Text)
 		})
 	}
 }
@@ -152,7 +157,11 @@ func TestRangeOfJournal(t *testing.T) {
 		s, err := scenario.LoadFile(file)
 		require.NoError(t, err)
 		records := runScenario(t, s)
-		half := Options{Group: "g", Name: name, From: replay.Position{Sequence: records[len(records)/2].Sequence}}
+		half := Options{
+			Group: "g",
+			Name:  name,
+			From:  replay.Position{Sequence: records[len(records)/2].Sequence},
+		}
 		f, err := Write(t.Context(), records, half)
 		require.NoError(t, err, name)
 		if f.Weakened > 0 {
@@ -194,14 +203,17 @@ steps:
 `))
 	require.NoError(t, err)
 	records := runScenario(t, s)
-	i := slices.IndexFunc(records, func(r journal.Record) bool { return r.Event.Data.Kind() == "alert" })
+	i := slices.IndexFunc(records, func(r journal.Record) bool {
+		return r.Event.Data.Kind() == "alert"
+	})
 	require.Positive(t, i, "GrantedUnconfirmed")
 	records[i].Event.Data.(*journal.Alert).Name = "Invented"
 	f, err := Write(t.Context(), records, Options{Group: "g", Name: "a"})
 	require.NoError(t, err)
 	require.Equal(t, 2, f.Weakened)
 	require.Contains(t, string(f.Text), "# 2 of 2 expectations say less than the journal")
-	require.Contains(t, string(f.Text), `# The journal has otherwise than this version: alerts: [Invented]`)
+	require.Contains(t, string(f.Text),
+		`# The journal has otherwise than this version: alerts: [Invented]`)
 	written, err := scenario.Parse(f.Text)
 	require.NoError(t, err)
 	require.NoError(t, scenario.Run(t.Context(), written, scenario.Options{}))
@@ -223,7 +235,9 @@ steps:
 `))
 	require.NoError(t, err)
 	records := runScenario(t, s)
-	i := slices.IndexFunc(records, func(r journal.Record) bool { return r.Event.Data.Kind() == "stale" })
+	i := slices.IndexFunc(records, func(r journal.Record) bool {
+		return r.Event.Data.Kind() == "stale"
+	})
 	require.Positive(t, i)
 	for j := i; j < len(records); j++ {
 		records[j].Time = records[j].Time.Add(2 * time.Second)
@@ -242,11 +256,15 @@ func checkComplete(t *testing.T, records []journal.Record) {
 	require.Zero(t, f.Weakened, "%s", f.Text)
 	written, err := scenario.Parse(f.Text)
 	require.NoError(t, err)
-	require.Equal(t, describeDecisions(records), describeDecisions(runScenario(t, written)), "%s", f.Text)
+	require.Equal(t, describeDecisions(records), describeDecisions(runScenario(t, written)),
+		"%s", f.Text)
 }
 
 func TestQuotingInYAML(t *testing.T) {
-	for _, word := range []string{"yes", "null", "1", "1e3", "a: b", "#", "", "~", "- x", "\"quoted\"", "back\\slash", "new\nline", "ümlaut", "0x1f", "12:30", "a#b", "on"} {
+	for _, word := range []string{
+		"yes", "null", "1", "1e3", "a: b", "#", "", "~", "- x", "\"quoted\"", "back\\slash",
+		"new\nline", "ümlaut", "0x1f", "12:30", "a#b", "on",
+	} {
 		s := step{verb: "leave", value: object{{"candidate", "k"}, {"reason", word}}}
 		var b strings.Builder
 		s.write(&b)
@@ -259,19 +277,27 @@ func TestQuotingInYAML(t *testing.T) {
 // Addresses and properties may have control characters and direction marks.
 func TestControlCharacters(t *testing.T) {
 	const marks = "\x1b[31m\u009b\u202e\x7f\U000e0001\n\u2028"
-	s, err := scenario.Parse(fmt.Appendf(nil, "name: marks\nsteps:\n  - grant: {component: c, candidate: k, session: S1}\n"+
-		"  - confirm: {component: c, session: S1, address: %q, properties: {%[1]q: %[1]q}}\n", marks))
+	s, err := scenario.Parse(fmt.Appendf(nil,
+		"name: marks\nsteps:\n  - grant: {component: c, candidate: k, session: S1}\n"+
+			"  - confirm: {component: c, session: S1, address: %q, properties: {%[1]q: %[1]q}}\n",
+		marks))
 	require.NoError(t, err)
-	f, err := Write(t.Context(), runScenario(t, s), Options{Group: "g", Name: "marks", About: marks})
+	f, err := Write(t.Context(), runScenario(t, s),
+		Options{Group: "g", Name: "marks", About: marks})
 	require.NoError(t, err)
 	require.Zero(t, f.Weakened, "%s", f.Text)
-	require.False(t, bytes.ContainsFunc(f.Text, func(r rune) bool { return r != '\n' && !strconv.IsPrint(r) }), "%q", f.Text)
+	require.False(t, bytes.ContainsFunc(f.Text, func(r rune) bool {
+		return r != '\n' && !strconv.IsPrint(r)
+	}), "%q", f.Text)
 	written, err := scenario.Parse(f.Text)
 	require.NoError(t, err)
 	require.Equal(t, marks, written.About)
 	records := runScenario(t, written)
-	i := slices.IndexFunc(records, func(r journal.Record) bool { return r.Event.Data.Kind() == "confirm" })
-	require.Equal(t, map[string]string{marks: marks}, records[i].Event.Data.(*journal.Confirm).Properties)
+	i := slices.IndexFunc(records, func(r journal.Record) bool {
+		return r.Event.Data.Kind() == "confirm"
+	})
+	require.Equal(t, map[string]string{marks: marks},
+		records[i].Event.Data.(*journal.Confirm).Properties)
 }
 
 // recordedJournal returns a journal of a real server, with events of agents
@@ -311,7 +337,8 @@ func expectedDecisionsIn(t *testing.T, file []byte) []string {
 	for _, step := range s.Steps {
 		for _, d := range step.Expect.Decisions {
 			for kind, f := range d {
-				all = append(all, strings.Join(strings.Fields(kind+" "+f["component"]+" "+f["candidate"]+f["to"]+f["name"]+f["reason"]), " "))
+				all = append(all,
+					strings.Join(strings.Fields(kind+" "+f["component"]+" "+f["candidate"]+f["to"]+f["name"]+f["reason"]), " "))
 			}
 		}
 	}
@@ -327,7 +354,8 @@ func TestDecisionsAmongOtherEvents(t *testing.T) {
 	all := expectedDecisionsIn(t, f.Text)
 	require.Len(t, all, len(describeDecisions(records)), "%s", f.Text)
 	for _, d := range []string{
-		"grant c3 node-1", "yield node-2", "revoke yielded", "revoke expired", "stale node-2", "yield node-3", "grant c1 node-3", "alert c2 NoLeader",
+		"grant c3 node-1", "yield node-2", "revoke yielded", "revoke expired", "stale node-2",
+		"yield node-3", "grant c1 node-3", "alert c2 NoLeader",
 	} {
 		require.Contains(t, all, d, "%s", f.Text)
 	}
@@ -348,7 +376,8 @@ func TestDecisionsOfRunOnlyAreIsolated(t *testing.T) {
   - expect:
       without: [yield, hold, stale, alert, clear]
 `)
-	require.Contains(t, string(f.Text), "      view: {c2: {candidate: node-1}, c3: {candidate: node-1}}\n      alerts: [NoLeader]\n")
+	require.Contains(t, string(f.Text),
+		"      view: {c2: {candidate: node-1}, c3: {candidate: node-1}}\n      alerts: [NoLeader]\n")
 }
 
 // A scenario of a group's first records fails under another policy, as one of a
@@ -361,16 +390,24 @@ func TestOtherPolicyFails(t *testing.T) {
 	require.NoError(t, err)
 	records := runScenario(t, s)
 	for _, from := range []uint64{0, 6} {
-		f, err := Write(t.Context(), records, Options{Group: "g", Name: "new", From: replay.Position{Sequence: from}})
+		f, err := Write(t.Context(), records, Options{
+			Group: "g",
+			Name:  "new",
+			From:  replay.Position{Sequence: from},
+		})
 		require.NoError(t, err)
 		require.Zero(t, f.Weakened, "%s", f.Text)
 		for policy, passes := range map[string]bool{
-			"{election: managed, health: {failureThreshold: 2}}": true, "{election: managed, health: {failureThreshold: 1}}": false,
-			"{election: managed, health: {failureThreshold: 3}}": false, "{election: external, health: {failureThreshold: 2}}": false,
+			"{election: managed, health: {failureThreshold: 2}}":  true,
+			"{election: managed, health: {failureThreshold: 1}}":  false,
+			"{election: managed, health: {failureThreshold: 3}}":  false,
+			"{election: external, health: {failureThreshold: 2}}": false,
 		} {
 			other, err := scenario.Parse(regexp.MustCompile("(?m)^policy: .*").ReplaceAll(f.Text, []byte("policy: "+policy)))
 			require.NoError(t, err)
-			require.Equal(t, passes, scenario.Run(t.Context(), other, scenario.Options{}) == nil, "%s:\n%s", policy, f.Text)
+			require.Equal(t, passes,
+				scenario.Run(t.Context(), other, scenario.Options{}) == nil, "%s:\n%s", policy,
+				f.Text)
 		}
 	}
 }
@@ -420,7 +457,11 @@ steps:
 // yet.
 func TestRangeStartsDuringIncident(t *testing.T) {
 	for name, from := range map[string]uint64{"c3 is released": 30, "node-2 is silent": 45} {
-		f, err := Write(t.Context(), recordedJournal(t), Options{Group: "man", Name: "a", From: replay.Position{Sequence: from}})
+		f, err := Write(t.Context(), recordedJournal(t), Options{
+			Group: "man",
+			Name:  "a",
+			From:  replay.Position{Sequence: from},
+		})
 		require.NoError(t, err, name)
 		require.Equal(t, 3, f.Weakened, "%s: %s", name, f.Text)
 	}

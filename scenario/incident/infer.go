@@ -17,21 +17,25 @@ const reactionTime = time.Second
 // writeTimeout is the timeout of a write in a run.
 const writeTimeout = 10 * time.Second
 
-// inference finds steps for events that have no record of their own, such as
-// the outage of a target.
+// inference deduces the faults that leave no record, target outages and missed
+// heartbeats, from their effects. A fault precedes its effect, so this is a
+// separate pass ahead of the translation.
 type inference struct {
-	translator   *translator
-	inserts      map[int][]insertedStep
-	outages      map[string]*outage // current outages, by target
-	takeoverTime time.Time          // time of the last takeover
-	silent       map[string]bool
+	group        string
+	records      []journal.Record
+	targetStates map[string]*targetState
+
+	inserts      map[int][]insertedStep // the result, by record index
+	outages      map[string]*outage     // ongoing outages, by target
+	takeoverTime time.Time              // time of the last takeover
+	silent       map[string]bool        // candidates that send no heartbeats
 }
 
 // outage is a series of failed writes to a target.
 type outage struct {
 	errorName string
 	hangs     bool      // the writes time out
-	fail      object    // step that contains the number of failures
+	fail      object    // arguments of the "fail" step, updated as failures are counted
 	times     int       // number of failures
 	at        time.Time // time of the last attempt
 	retryAt   time.Time // time of the next attempt
@@ -40,7 +44,14 @@ type outage struct {
 // infer returns the inferred steps, each with the index of the record that
 // follows it.
 func infer(t *translator, before []journal.Record) map[int][]insertedStep {
-	f := &inference{translator: t, inserts: map[int][]insertedStep{}, outages: map[string]*outage{}, silent: map[string]bool{}}
+	inf := &inference{
+		group:        t.group,
+		records:      t.records,
+		targetStates: t.targetStates,
+		inserts:      map[int][]insertedStep{},
+		outages:      map[string]*outage{},
+		silent:       map[string]bool{},
+	}
 	v := view.New()
 	for i := range before {
 		v.Apply(&before[i])
@@ -48,96 +59,107 @@ func infer(t *translator, before []journal.Record) map[int][]insertedStep {
 	for i := range t.records {
 		r := &t.records[i]
 		if r.Err == nil {
-			f.record(i, r, v)
+			inf.inspect(i, r, v)
 		}
 		v.Apply(r)
 	}
-	return f.inserts
+	return inf.inserts
 }
 
-func (f *inference) record(i int, r *journal.Record, v *view.View) {
-	g := v.Group(f.translator.group)
+// inspect looks for evidence of a fault in r, the record at index i. v is the
+// view before r.
+func (inf *inference) inspect(i int, r *journal.Record, v *view.View) {
+	g := v.Group(inf.group)
 	switch d := r.Event.Data.(type) {
 	case *journal.Takeover:
-		f.takeoverTime = r.Time
+		inf.takeoverTime = r.Time
 	case *journal.Push:
-		if epoch, _ := v.Projector(); d.Projector == epoch && f.translator.targetStates[d.Target] != nil {
-			f.push(i, r, d, g)
+		if epoch, _ := v.Projector(); d.Projector == epoch && inf.targetStates[d.Target] != nil {
+			inf.inferOutage(i, r, d, g)
 		}
 	case *journal.Watch:
 		if holder := expiredLock(g, r.Event.Component, d); holder != "" {
-			f.addMissedRenewal(i, holder, r.Time.Add(-lockDuration))
+			inf.addMissedRenewal(i, holder, r.Time.Add(-lockDuration))
 		}
 	case *journal.Alert:
 		if g != nil && d.Name == "NoLeader" {
-			f.leaderless(i, r, g)
+			inf.inferFromNoLeader(i, r, g)
 		}
 	case *journal.Stale:
-		f.addSilence(i, d.Candidate, later(d.Since, f.lastReport(i, d.Candidate)))
+		inf.addSilence(i, d.Candidate, later(d.Since, inf.lastReport(i, d.Candidate)))
 	case *journal.Revoke:
 		if g != nil && d.Decision != nil && d.Reason == "expired" {
-			f.expiredLease(i, r, g)
+			inf.inferFromExpiry(i, r, g)
 		}
 	case *journal.Grant:
 		if d.Decision != nil {
-			f.endSilence(f.cause(i), d.Candidate)
+			inf.endSilence(inf.cause(i), d.Candidate)
 		}
 	case *journal.Health:
-		f.endSilence(i, d.Candidate)
+		inf.endSilence(i, d.Candidate)
 	case *journal.Join:
-		if g != nil && g.Candidates[d.Candidate] != nil && g.Candidates[d.Candidate].Incarnation != d.Incarnation {
-			delete(f.silent, d.Candidate) // another process
+		if g != nil && g.Candidates[d.Candidate] != nil &&
+			g.Candidates[d.Candidate].Incarnation != d.Incarnation {
+			delete(inf.silent, d.Candidate) // the candidate has restarted
 		}
-		f.endSilence(i, d.Candidate)
+		inf.endSilence(i, d.Candidate)
 	}
 }
 
-// insert adds a step before a record, at this time.
-func (f *inference) insert(i int, at time.Time, verb string, word any) {
-	f.inserts[i] = append(f.inserts[i], insertedStep{at, verb, word})
+// insert schedules a step before record i, at the given time.
+func (inf *inference) insert(i int, at time.Time, verb string, value any) {
+	inf.inserts[i] = append(inf.inserts[i], insertedStep{at, verb, value})
 }
 
 // cause returns the index of the event that made the projector write a record.
 // If a timeout was the reason, it returns i, the index of the record itself.
-func (f *inference) cause(i int) int {
-	for j := i - 1; j >= 0 && f.translator.records[i].Time.Sub(f.translator.records[j].Time) < reactionTime; j-- {
-		if !isFromProjector(&f.translator.records[j]) {
-			return j
+func (inf *inference) cause(i int) int {
+	for j := i - 1; j >= 0; j-- {
+		r := &inf.records[j]
+		if inf.records[i].Time.Sub(r.Time) >= reactionTime {
+			break
 		}
-		if _, ok := f.translator.records[j].Event.Data.(*journal.Takeover); ok {
+		if !isFromProjector(r) || isTakeover(r) {
 			return j
 		}
 	}
 	return i
 }
 
-// push infers outages of a target from writes that have failed or came late.
-func (f *inference) push(i int, r *journal.Record, d *journal.Push, g *view.Group) {
+// inferOutage infers outages of a target from writes that have failed or came
+// late.
+func (inf *inference) inferOutage(i int, r *journal.Record, d *journal.Push, g *view.Group) {
 	if g == nil || g.Components[r.Event.Component] == nil {
 		return
 	}
-	o := f.outages[d.Target]
-	dueSince := f.dueSince(g.Components[r.Event.Component].Targets[d.Target], r.Time)
+	o := inf.outages[d.Target]
+	dueSince := inf.dueSince(g.Components[r.Event.Component].Targets[d.Target], r.Time)
 	lag := r.Time.Sub(dueSince)
 	switch {
 	case d.Outcome == journal.OK || d.Outcome == journal.Superseded:
+		// A slow first attempt means that the backend stalled and recovered.
 		if o == nil && lag >= reactionTime && d.Attempt == 1 {
-			f.insertHold(dueSince, d)
-			f.insert(i, r.Time, "let", d.Target)
+			inf.insertHold(dueSince, d)
+			inf.insert(i, r.Time, "let", d.Target)
 		}
-		f.endOutage(i, r, d, o)
+		inf.endOutage(i, r, d, o)
 	case d.Outcome == journal.Unknown && o == nil && lag >= writeTimeout:
-		f.insertHold(dueSince, d)
-		f.outages[d.Target] = &outage{hangs: true, at: r.Time, retryAt: r.Time.Add(time.Duration(d.RetryAfter))}
+		inf.insertHold(dueSince, d)
+		inf.outages[d.Target] = &outage{
+			hangs:   true,
+			at:      r.Time,
+			retryAt: r.Time.Add(time.Duration(d.RetryAfter)),
+		}
 	default:
-		f.countFailure(i, r, d, o)
+		inf.countFailure(i, r, d, o)
 	}
 }
 
 // dueSince returns the time since which a target had to be written, or now if
 // that is not known.
-func (f *inference) dueSince(t *view.Target, now time.Time) time.Time {
-	if t == nil || !t.Due || t.OutSince.IsZero() || t.OutSince.Before(f.takeoverTime) || !t.ErasedAt.IsZero() {
+func (inf *inference) dueSince(t *view.Target, now time.Time) time.Time {
+	if t == nil || !t.Due || t.OutSince.IsZero() || t.OutSince.Before(inf.takeoverTime) ||
+		!t.ErasedAt.IsZero() {
 		return now
 	}
 	return t.OutSince
@@ -145,20 +167,20 @@ func (f *inference) dueSince(t *view.Target, now time.Time) time.Time {
 
 // endOutage ends the outage of a target after a successful write. Writes that
 // were hanging are let through.
-func (f *inference) endOutage(i int, r *journal.Record, d *journal.Push, o *outage) {
+func (inf *inference) endOutage(i int, r *journal.Record, d *journal.Push, o *outage) {
 	if o != nil && o.hangs {
 		at := r.Time
 		if !o.retryAt.Before(r.Time.Add(-reactionTime)) {
 			at = o.at // the first new attempt has succeeded
 		}
-		f.insert(i, at, "let", d.Target)
+		inf.insert(i, at, "let", d.Target)
 	}
-	delete(f.outages, d.Target)
+	delete(inf.outages, d.Target)
 }
 
 // countFailure adds a failed write to the current outage of a target. If there
 // is none, or the error is another one, it starts an outage.
-func (f *inference) countFailure(i int, r *journal.Record, d *journal.Push, o *outage) {
+func (inf *inference) countFailure(i int, r *journal.Record, d *journal.Push, o *outage) {
 	errorName := errorNameOf(d)
 	switch {
 	case o != nil && o.hangs:
@@ -166,37 +188,44 @@ func (f *inference) countFailure(i int, r *journal.Record, d *journal.Push, o *o
 	case o != nil && o.errorName == errorName:
 		if r.Time.After(o.at) {
 			o.times, o.at = o.times+1, r.Time
-			o.fail[2].value = o.times
+			o.fail.set("times", o.times)
 		}
 	default:
-		first := &outage{errorName: errorName, times: 1, at: r.Time, fail: object{{"target", d.Target}, {"error", errorName}, {"times", 1}}}
-		f.outages[d.Target] = first
-		before, at := f.failureStart(i, o)
-		f.inserts[before] = append(f.inserts[before], insertedStep{at, "fail", first.fail})
+		first := &outage{
+			errorName: errorName,
+			times:     1,
+			at:        r.Time,
+			fail:      object{{"target", d.Target}, {"error", errorName}, {"times", 1}},
+		}
+		inf.outages[d.Target] = first
+		before, at := inf.failureStart(i, o)
+		inf.insert(before, at, "fail", first.fail)
 	}
 }
 
 // failureStart returns the record before which an outage begins, as an index,
 // and the time. This is before the event that caused the first failed write, or
 // after the last failure with another error.
-func (f *inference) failureStart(i int, before *outage) (record int, at time.Time) {
-	if before != nil {
-		return i, before.at
+func (inf *inference) failureStart(i int, previous *outage) (record int, at time.Time) {
+	if previous != nil {
+		return i, previous.at
 	}
-	cause := f.cause(i)
+	cause := inf.cause(i)
 	if cause == i && i > 0 {
-		return i, f.translator.records[i-1].Time
+		return i, inf.records[i-1].Time
 	}
-	return cause, f.translator.records[cause].Time
+	return cause, inf.records[cause].Time
 }
 
-// insertHold lets the writes to a target hang, from the record on that caused
-// them.
-func (f *inference) insertHold(since time.Time, d *journal.Push) {
-	for i := range f.translator.records {
-		r := &f.translator.records[i]
-		if r.Sequence == d.Intent || !isFromProjector(r) && r.Sequence > d.Intent && !r.Time.Before(since) {
-			f.inserts[i] = slices.Insert(f.inserts[i], 0, insertedStep{r.Time, "hold", d.Target})
+// insertHold makes the writes to a target hang, starting at the record that
+// triggered the push d.
+func (inf *inference) insertHold(since time.Time, d *journal.Push) {
+	for i := range inf.records {
+		r := &inf.records[i]
+		if r.Sequence == d.Intent ||
+			!isFromProjector(r) && r.Sequence > d.Intent && !r.Time.Before(since) {
+			inf.inserts[i] = slices.Insert(inf.inserts[i], 0,
+				insertedStep{r.Time, "hold", d.Target})
 			return
 		}
 	}
@@ -225,24 +254,28 @@ func errorNameOf(d *journal.Push) string {
 	return "unavailable"
 }
 
-// addSilence makes a candidate's agent silent, after a last heartbeat at this
-// time.
-func (f *inference) addSilence(decided int, candidate string, since time.Time) {
-	if f.silent[candidate] {
+// addSilence stops a candidate's heartbeats after a last one at since. evidence
+// is the index of the record that reveals the silence.
+func (inf *inference) addSilence(evidence int, candidate string, since time.Time) {
+	if inf.silent[candidate] {
 		return
 	}
-	f.silent[candidate] = true
-	before := decided
-	for i := decided - 1; i >= 0; i-- {
-		r := &f.translator.records[i]
-		if !r.Time.After(since) {
-			break
-		}
-		before = i
+	inf.silent[candidate] = true
+	before := inf.rewind(evidence, since)
+	// Simulated agents have their own heartbeat schedule. Stopping and resuming
+	// the agent forces a heartbeat at exactly this time.
+	inf.insert(before, since, "silent", candidate)
+	inf.insert(before, since, "alive", candidate)
+	inf.insert(before, since, "silent", candidate)
+}
+
+// rewind walks back from record i and returns the index at which a step with
+// the given time belongs.
+func (inf *inference) rewind(i int, at time.Time) int {
+	for i > 0 && inf.records[i-1].Time.After(at) {
+		i--
 	}
-	f.insert(before, since, "silent", candidate)
-	f.insert(before, since, "alive", candidate)
-	f.insert(before, since, "silent", candidate)
+	return i
 }
 
 // lockDuration is the time without a renewal after which a lock expires in a
@@ -263,65 +296,61 @@ func expiredLock(g *view.Group, component string, d *journal.Watch) string {
 }
 
 // addMissedRenewal makes the holder of a lock silent from this time on.
-func (f *inference) addMissedRenewal(seen int, holder string, since time.Time) {
-	if f.silent[holder] {
+func (inf *inference) addMissedRenewal(evidence int, holder string, since time.Time) {
+	if inf.silent[holder] {
 		return
 	}
-	f.silent[holder] = true
-	before := seen
-	for before > 0 && f.translator.records[before-1].Time.After(since) {
-		before--
-	}
-	f.insert(before, since, "silent", holder)
+	inf.silent[holder] = true
+	inf.insert(inf.rewind(evidence, since), since, "silent", holder)
 }
 
 // lastReport returns the time of a candidate's last report before a record. A
 // report shows that the candidate is not silent, but doesn't renew its lease.
-func (f *inference) lastReport(before int, candidate string) (at time.Time) {
+func (inf *inference) lastReport(before int, candidate string) (at time.Time) {
 	for i := before - 1; i >= 0; i-- {
-		if candidateOf(&f.translator.records[i]) == candidate {
-			return f.translator.records[i].Time
+		if candidateOf(&inf.records[i]) == candidate {
+			return inf.records[i].Time
 		}
 	}
 	return at
 }
 
-// endSilence lets a silent agent continue.
-func (f *inference) endSilence(i int, candidate string) {
-	if f.silent[candidate] {
-		delete(f.silent, candidate)
-		f.insert(i, f.translator.records[i].Time, "alive", candidate)
+// endSilence resumes a candidate's heartbeats before record i.
+func (inf *inference) endSilence(i int, candidate string) {
+	if inf.silent[candidate] {
+		delete(inf.silent, candidate)
+		inf.insert(i, inf.records[i].Time, "alive", candidate)
 	}
 }
 
-// leaderless handles an alert that a component has no leader. In a managed
-// election this means that the lease has expired, so the holder must have been
-// silent.
-func (f *inference) leaderless(i int, r *journal.Record, g *view.Group) {
+// inferFromNoLeader handles an alert that a component has no leader. In a
+// managed election this means that the lease has expired, so the holder must
+// have been silent.
+func (inf *inference) inferFromNoLeader(i int, r *journal.Record, g *view.Group) {
 	c := g.Components[r.Event.Component]
-	if c != nil && c.Term != nil && c.LeaderlessSince.IsZero() && g.Policy.Election == policy.Managed {
+	if c != nil && c.Term != nil && c.LeaderlessSince.IsZero() &&
+		g.Policy.Election == policy.Managed {
 		wait := time.Duration(g.Policy.LeaderlessAfter) + time.Duration(g.Policy.Lease.Duration)
-		f.addSilence(i, c.Term.Candidate, r.Time.Add(-wait))
+		inf.addSilence(i, c.Term.Candidate, r.Time.Add(-wait))
 	}
 }
 
-// expiredLease makes the holder of a revoked term silent before the revoke, by
-// the duration of a lease. This is not necessary if it was told to yield and
-// has not released its term in time, because then that is the cause of the
-// revoke.
-func (f *inference) expiredLease(i int, r *journal.Record, g *view.Group) {
+// inferFromExpiry stops the holder's heartbeats one lease duration before the
+// revoke r, unless a missed release deadline or a restart already explains it.
+func (inf *inference) inferFromExpiry(i int, r *journal.Record, g *view.Group) {
 	c := g.Components[r.Event.Component]
 	if c == nil || c.Term == nil || g.Policy.Election != policy.Managed {
 		return
 	}
 	lease := time.Duration(g.Policy.Lease.Duration)
-	if y := c.Term.Yield; y != nil && !r.Time.Before(y.Since.Add(time.Duration(g.Policy.Lease.ReleaseWithin)+lease)) {
+	releaseWithin := time.Duration(g.Policy.Lease.ReleaseWithin)
+	if y := c.Term.Yield; y != nil && !r.Time.Before(y.Since.Add(releaseWithin+lease)) {
 		return
 	}
 	if k := g.Candidates[c.Term.Candidate]; k == nil || k.Incarnation != c.Term.Incarnation {
 		return // another process with the same name has replaced it
 	}
-	f.addSilence(i, c.Term.Candidate, r.Time.Add(-lease))
+	inf.addSilence(i, c.Term.Candidate, r.Time.Add(-lease))
 }
 
 // candidateOf returns the candidate that must have been alive when the event

@@ -16,12 +16,14 @@ type matching struct {
 	trial   *trial
 	journal []journalDecision
 
-	// decisions of the run since the previous expectation, as indexes, by
-	// expectation
+	// runDecisions maps an expect step to the decisions that the run has made
+	// since the previous one, as indexes into trial.decisions.
 	runDecisions map[int][]int
 
-	journalIndex map[int]int  // for each decision of the run, the index of the same one in journal
-	expected     map[int]bool // decisions of the run that an expectation already includes
+	// journalIndex maps a decision of the run to its match in journal.
+	journalIndex map[int]int
+	// expected holds the decisions of the run that an expectation covers.
+	expected map[int]bool
 }
 
 // journalDecision is a decision in the journal, with the expectation that
@@ -32,79 +34,89 @@ type journalDecision struct {
 	match int // index of the same decision in the run, or -1
 }
 
-// matchDecisions adjusts the expectations to the decisions of a run. If this
-// has changed something, it returns true, and another run may match better.
-func (p *plan) matchDecisions(x *trial, v *variant) (more bool) {
-	f := &matching{plan: p, trial: x, runDecisions: map[int][]int{}, journalIndex: map[int]int{}, expected: map[int]bool{}}
-	f.collect()
-	f.match()
+// matchDecisions repairs the expectations that failed only because of the
+// timing or order of decisions. Some repairs change v rather than p; rerun
+// reports that the plan must be translated and run again for them to take
+// effect.
+func (p *plan) matchDecisions(result *trial, v *variant) (rerun bool) {
+	m := &matching{
+		plan:         p,
+		trial:        result,
+		runDecisions: map[int][]int{},
+		journalIndex: map[int]int{},
+		expected:     map[int]bool{},
+	}
+	m.collect()
+	m.match()
 	for i := range p.steps {
-		if !x.failedParts[part{i, " decisions"}] {
+		if !result.decisionsFailed(i) {
 			continue
 		}
-		more = f.delay(i, v) || more
-		if list, all := f.expectedDecisions(i); all {
-			p.steps[i].expect.set("decisions", list)
-			delete(x.failedParts, part{i, " decisions"})
-			for _, n := range f.runDecisions[i] {
-				f.expected[n] = true
+		rerun = m.delay(i, v) || rerun
+		if decisions, ok := m.expectedDecisions(i); ok {
+			p.steps[i].expect.set("decisions", decisions)
+			delete(result.failedParts, part{i, decisionsPath})
+			for _, n := range m.runDecisions[i] {
+				m.expected[n] = true
 			}
 			continue
 		}
-		more = f.isolate(i, v) || more
+		rerun = m.isolate(i, v) || rerun
 	}
-	f.noteLostDecisions()
-	return more
+	m.noteLostDecisions()
+	return rerun
 }
 
 // noteLostDecisions remembers decisions in the journal that no expectation
 // includes any more, although the expectation at their step passes. The run has
 // made them together with other decisions, or after the last step.
-func (f *matching) noteLostDecisions() {
-	for _, h := range f.journal {
-		if !f.expected[h.match] && !f.trial.failedParts[part{h.step, " decisions"}] {
-			s := &f.plan.steps[h.step]
-			s.lostDecisions = append(s.lostDecisions, h.value)
+func (m *matching) noteLostDecisions() {
+	for _, recorded := range m.journal {
+		if !m.expected[recorded.match] && !m.trial.decisionsFailed(recorded.step) {
+			s := &m.plan.steps[recorded.step]
+			s.lostDecisions = append(s.lostDecisions, recorded.value)
 		}
 	}
 }
 
-// collect collects the decisions for the failed expectations, from the journal
-// and from the run.
-func (f *matching) collect() {
+// collect groups the decisions of the run by expect step, and gathers the
+// journal's decisions for the steps that failed.
+func (m *matching) collect() {
 	next := 0
-	for i, s := range f.plan.steps {
+	for i, s := range m.plan.steps {
 		if s.verb != "expect" {
 			continue
 		}
-		for ; next < len(f.trial.decisions) && f.trial.decisions[next].step < i; next++ {
-			f.runDecisions[i] = append(f.runDecisions[i], next)
+		for ; next < len(m.trial.decisions) && m.trial.decisions[next].step < i; next++ {
+			m.runDecisions[i] = append(m.runDecisions[i], next)
 		}
-		if f.trial.failedParts[part{i, " decisions"}] {
+		if m.trial.decisionsFailed(i) {
 			for _, d := range s.decisions {
-				f.journal = append(f.journal, journalDecision{d, i, -1})
+				m.journal = append(m.journal, journalDecision{d, i, -1})
 			}
 		}
 	}
-	for ; next < len(f.trial.decisions); next++ {
-		f.runDecisions[len(f.plan.steps)] = append(f.runDecisions[len(f.plan.steps)], next)
+	for ; next < len(m.trial.decisions); next++ {
+		m.runDecisions[len(m.plan.steps)] = append(m.runDecisions[len(m.plan.steps)], next)
 	}
 }
 
-// match finds the same decision in the journal for each decision of the run:
-// the first equal one between the same events, or at about the same time.
-func (f *matching) match() {
-	for i := 0; i <= len(f.plan.steps); i++ {
-		if i < len(f.plan.steps) && !f.trial.failedParts[part{i, " decisions"}] {
+// match pairs each decision of the run with the first unpaired one in the
+// journal that has the same signature, and the same step or about the same
+// time.
+func (m *matching) match() {
+	for i := 0; i <= len(m.plan.steps); i++ {
+		if i < len(m.plan.steps) && !m.trial.decisionsFailed(i) {
 			continue
 		}
-		for _, n := range f.runDecisions[i] {
-			m := f.trial.decisions[n]
-			j := slices.IndexFunc(f.journal, func(h journalDecision) bool {
-				return h.match < 0 && h.signature == m.signature && (h.step == i || (h.at-m.at).Abs() <= reactionTime)
+		for _, n := range m.runDecisions[i] {
+			actual := m.trial.decisions[n]
+			j := slices.IndexFunc(m.journal, func(recorded journalDecision) bool {
+				return recorded.match < 0 && recorded.signature == actual.signature &&
+					(recorded.step == i || (recorded.at-actual.at).Abs() <= reactionTime)
 			})
 			if j >= 0 {
-				f.journal[j].match, f.journalIndex[n] = n, j
+				m.journal[j].match, m.journalIndex[n] = n, j
 			}
 		}
 	}
@@ -113,32 +125,36 @@ func (f *matching) match() {
 // expectedDecisions returns the decisions that a run has made for an
 // expectation, in the form in which the journal has them. If the run has made
 // other ones than the journal, it returns false.
-func (f *matching) expectedDecisions(i int) (all list, same bool) {
-	all = list{}
-	for _, n := range f.runDecisions[i] {
-		j, ok := f.journalIndex[n]
+func (m *matching) expectedDecisions(i int) (decisions list, same bool) {
+	decisions = list{}
+	for _, n := range m.runDecisions[i] {
+		j, ok := m.journalIndex[n]
 		if !ok {
 			return nil, false
 		}
-		all = append(all, f.journal[j].value)
+		decisions = append(decisions, m.journal[j].value)
 	}
-	return all, !slices.ContainsFunc(f.journal, func(h journalDecision) bool { return h.step == i && h.match < 0 })
+	missing := slices.ContainsFunc(m.journal, func(recorded journalDecision) bool {
+		return recorded.step == i && recorded.match < 0
+	})
+	return decisions, !missing
 }
 
 // delay moves an expectation to a later time, if a run makes a decision a
 // little later than the journal has it, but before the next event.
-func (f *matching) delay(i int, v *variant) (more bool) {
-	s, next := &f.plan.steps[i], i+1
-	for next < len(f.plan.steps) && f.plan.steps[next].verb == "expect" {
+func (m *matching) delay(i int, v *variant) (rerun bool) {
+	s, next := &m.plan.steps[i], i+1
+	for next < len(m.plan.steps) && m.plan.steps[next].verb == "expect" {
 		next++
 	}
-	if next < len(f.plan.steps) && f.plan.steps[next].verb != "advance" {
+	if next < len(m.plan.steps) && m.plan.steps[next].verb != "advance" {
 		return false
 	}
 	var delay time.Duration
-	for _, h := range f.journal {
-		if h.step == i && h.match >= 0 && f.trial.decisions[h.match].step == next {
-			delay = max(delay, f.trial.decisions[h.match].at-s.at)
+	for _, recorded := range m.journal {
+		if recorded.step == i && recorded.match >= 0 &&
+			m.trial.decisions[recorded.match].step == next {
+			delay = max(delay, m.trial.decisions[recorded.match].at-s.at)
 		}
 	}
 	if delay > 0 {
@@ -147,23 +163,24 @@ func (f *matching) delay(i int, v *variant) (more bool) {
 	return delay > 0
 }
 
-// isolate adds an expectation that separates the decisions that are also in the
-// journal from those that only the run has made. So the former can still be
-// compared.
-func (f *matching) isolate(i int, v *variant) (more bool) {
-	for k := 1; k < len(f.runDecisions[i]); k++ {
-		before, after := f.runDecisions[i][k-1], f.runDecisions[i][k]
-		_, one := f.journalIndex[before]
-		_, other := f.journalIndex[after]
-		if one == other {
+// isolate splits the expectation at step i wherever matched and unmatched
+// decisions meet. Otherwise one extra decision in the run would cause the
+// matched ones to be weakened along with it.
+func (m *matching) isolate(i int, v *variant) (rerun bool) {
+	for k := 1; k < len(m.runDecisions[i]); k++ {
+		before, after := m.runDecisions[i][k-1], m.runDecisions[i][k]
+		_, beforeMatched := m.journalIndex[before]
+		_, afterMatched := m.journalIndex[after]
+		if beforeMatched == afterMatched {
 			continue
 		}
-		sequence := f.plan.lastEventBetween(f.trial.decisions[before].step, f.trial.decisions[after].step)
+		sequence := m.plan.lastEventBetween(m.trial.decisions[before].step,
+			m.trial.decisions[after].step)
 		if sequence != 0 && !v.expectAfter[sequence] {
-			v.expectAfter[sequence], more = true, true
+			v.expectAfter[sequence], rerun = true, true
 		}
 	}
-	return more
+	return rerun
 }
 
 // lastEventBetween returns the record of the last event between two steps, or

@@ -9,27 +9,31 @@ import (
 
 // addWatch converts an observation.
 //
-// A change by somebody else becomes a write. An observation that shows nothing
-// new becomes a watch. An observation of journald's own write is left out. The
-// result is the number of following records that belong to the same change.
-func (t *translator) addWatch(i int, d *journal.Watch) (more int) {
+// The step depends on the cause of the observation. A change by a third party
+// becomes a write, and an unchanged entry becomes a watch. journald's own
+// writes need no step, because the run repeats them.
+//
+// One change may span several records; consumed counts those after record i.
+func (t *translator) addWatch(i int, d *journal.Watch) (consumed int) {
 	r := &t.records[i]
-	x := t.targetStates[d.Target]
-	if !d.Since.IsZero() || x == nil && r.Event.Source == "observer/"+d.Target {
+	state := t.targetStates[d.Target]
+	if !d.Since.IsZero() || state == nil && r.Event.Source == "observer/"+d.Target {
 		t.addObserverEvent(r, d)
 		return 0
 	}
-	if x == nil {
+	if state == nil {
 		t.omit("what is seen of target %s, which the scenario does not have", d.Target)
 		return 0
 	}
 	if d.Gap && r.Event.Component == "" {
-		return t.addObserverGap(i, d.Target, x)
+		return t.addObserverGap(i, d.Target, state)
 	}
 	if d.Gap {
 		t.moveTo(r.Time)
-		t.add("watch", object{}.addIfSet("component", r.Event.Component).append("target", d.Target).append("gap", true), r.Sequence)
-		t.eventIDs = append(t.eventIDs, r.Event.MessageID())
+		o := object{}.addIfSet("component", r.Event.Component).
+			append("target", d.Target).
+			append("gap", true)
+		t.addEventStep("watch", o, r)
 		return 0
 	}
 	if d.Renewed || expiredLock(t.view.Group(t.group), r.Event.Component, d) != "" {
@@ -40,22 +44,24 @@ func (t *translator) addWatch(i int, d *journal.Watch) (more int) {
 		t.addObservation(r, d, "new")
 		return 0
 	}
-	switch entry := x.entries[r.Event.Component]; {
+	switch entry := state.entries[r.Event.Component]; {
 	case before.Revision >= d.Revision && before.Revision != 0:
+		// The observation arrived late, so it must not change the target.
 		if !entry.Equal(d.Entry) {
 			t.addObservation(r, d, "old")
 		}
 		return 0
 	case t.isOwnWrite(r, d, before):
-		x.entries[r.Event.Component], x.revision = d.Entry, d.Revision
-		x.fence = max(x.fence, d.Sequence)
+		state.entries[r.Event.Component], state.revision = d.Entry, d.Revision
+		state.fence = max(state.fence, d.Sequence)
 		return 0
-	case entry.Equal(d.Entry) && (d.Sequence == x.fence || d.Sequence == 0 && d.Entry == nil && x.fence == 0):
+	case entry.Equal(d.Entry) &&
+		(d.Sequence == state.fence || d.Sequence == 0 && d.Entry == nil && state.fence == 0):
 		t.addObservation(r, d, t.revision(before, d))
-		x.revision = d.Revision
+		state.revision = d.Revision
 		return 0
 	}
-	return t.addForeignWrite(i, d, x, before)
+	return t.addForeignWrite(i, d, state, before)
 }
 
 // addObserverEvent converts an interruption, or the state of an observed lock.
@@ -68,11 +74,14 @@ func (t *translator) addObserverEvent(r *journal.Record, d *journal.Watch) {
 		o = o.append("until", ageText(r, d.Until))
 	}
 	if e := d.Entry; e != nil {
-		o = o.append("entry", object{{"session", e.Session}, {"candidate", e.Candidate}, {"address", e.Address}})
+		o = o.append("entry", object{
+			{"session", e.Session},
+			{"candidate", e.Candidate},
+			{"address", e.Address},
+		})
 	}
 	t.moveTo(r.Time)
-	t.add("watch", o, r.Sequence)
-	t.eventIDs = append(t.eventIDs, r.Event.MessageID())
+	t.addEventStep("watch", o, r)
 }
 
 // ageText returns the time between a change and its record.
@@ -82,29 +91,24 @@ func ageText(r *journal.Record, at time.Time) string {
 
 // addObserverGap converts a gap in the observations. If the observations after
 // it show other entries, these have changed during the gap.
-func (t *translator) addObserverGap(i int, target string, x *targetState) (more int) {
+func (t *translator) addObserverGap(i int, target string, state *targetState) (consumed int) {
 	t.moveTo(t.records[i].Time)
 	t.add("deaf", target, t.records[i].Sequence)
 	for j := i + 1; j < len(t.records); j++ {
 		r := &t.records[j]
 		d, ok := r.Event.Data.(*journal.Watch)
-		if !ok || r.Err != nil || d.Target != target || d.Gap || r.Time.Sub(t.records[i].Time) > reactionTime {
+		if !ok || r.Err != nil || d.Target != target || d.Gap ||
+			r.Time.Sub(t.records[i].Time) > reactionTime {
 			break
 		}
-		more = j - i
-		if entry := x.entries[r.Event.Component]; !entry.Equal(d.Entry) {
-			o := object{{"target", target}, {"component", r.Event.Component}, {"entry", d.Entry}, {"by", "somebody"}}.addIfSet("holder", d.Holder)
-			if d.Sequence != 0 && d.Sequence != x.fence {
-				o = o.append("sequence", d.Sequence)
-				x.fence = d.Sequence
-			}
-			t.add("write", o, r.Sequence)
-			x.entries[r.Event.Component] = d.Entry
+		consumed = j - i
+		if entry := state.entries[r.Event.Component]; !entry.Equal(d.Entry) {
+			t.addWrite(r, d, state)
 		}
-		x.revision = d.Revision
+		state.revision = d.Revision
 	}
-	t.add("hear", target, t.records[i+more].Sequence)
-	return more
+	t.add("hear", target, t.records[i+consumed].Sequence)
+	return consumed
 }
 
 // revision returns the revision for an observation in the scenario: the current
@@ -147,14 +151,15 @@ func (t *translator) addObservation(r *journal.Record, d *journal.Watch, revisio
 	if d.Sequence != 0 && d.Sequence != t.targetStates[d.Target].fence {
 		o = o.append("sequence", d.Sequence)
 	}
-	t.add("watch", o, r.Sequence)
-	t.eventIDs = append(t.eventIDs, r.Event.MessageID())
+	t.addEventStep("watch", o, r)
 }
 
-// addForeignWrite adds a change of the target by somebody else. The other way
-// to convert the record is an observation without a change, because the
-// observer may be wrong.
-func (t *translator) addForeignWrite(i int, d *journal.Watch, x *targetState, before view.Target) (more int) {
+// addForeignWrite converts a change of the target by a third party. The record
+// is ambiguous: the observer may have been wrong, so the alternative is an
+// observation that leaves the target unchanged.
+func (t *translator) addForeignWrite(
+	i int, d *journal.Watch, state *targetState, before view.Target,
+) (consumed int) {
 	r := &t.records[i]
 	t.alternatives[r.Sequence] = 2
 	if t.choices[r.Sequence] == 1 {
@@ -162,42 +167,59 @@ func (t *translator) addForeignWrite(i int, d *journal.Watch, x *targetState, be
 		return 0
 	}
 	t.moveTo(r.Time)
-	if d.Entry == nil && d.Sequence == 0 && x.fence != 0 {
-		if n, all := t.isTargetRemoved(i, d.Target); all {
+	if d.Entry == nil && d.Sequence == 0 && state.fence != 0 {
+		if n, gone := t.isTargetRemoved(i, d.Target); gone {
 			t.add("drop", d.Target, r.Sequence)
-			t.targetStates[d.Target] = &targetState{entries: map[string]*journal.LeaderInfo{}, revision: d.Revision}
+			t.targetStates[d.Target] = &targetState{
+				entries:  map[string]*journal.LeaderInfo{},
+				revision: d.Revision,
+			}
 			return n
 		}
 	}
-	o := object{{"target", d.Target}, {"component", r.Event.Component}, {"entry", d.Entry}, {"by", "somebody"}}.addIfSet("holder", d.Holder)
-	if d.Sequence != 0 && d.Sequence != x.fence {
-		o = o.append("sequence", d.Sequence)
-		x.fence = d.Sequence
+	if d.Sequence == 0 && state.fence != 0 && d.Entry != nil {
+		t.omit("that the fence of %s was gone with record %d: a scenario can take it away only with the whole target",
+			d.Target, r.Sequence)
 	}
-	if d.Sequence == 0 && x.fence != 0 && d.Entry != nil {
-		t.omit("that the fence of %s was gone with record %d: a scenario can take it away only with the whole target", d.Target, r.Sequence)
-	}
-	t.add("write", o, r.Sequence)
-	x.entries[r.Event.Component], x.revision = d.Entry, d.Revision
+	t.addWrite(r, d, state)
+	state.revision = d.Revision
 	return 0
 }
 
-// isTargetRemoved reports whether the records from here on show that somebody
-// has deleted the whole target. It returns the number of further records that
-// belong to this.
-func (t *translator) isTargetRemoved(i int, target string) (more int, all bool) {
+// addWrite adds the step in which a third party writes the observed entry, and
+// updates state to match.
+func (t *translator) addWrite(r *journal.Record, d *journal.Watch, state *targetState) {
+	o := object{
+		{"target", d.Target},
+		{"component", r.Event.Component},
+		{"entry", d.Entry},
+		{"by", "somebody"},
+	}.addIfSet("holder", d.Holder)
+	if d.Sequence != 0 && d.Sequence != state.fence {
+		o = o.append("sequence", d.Sequence)
+		state.fence = d.Sequence
+	}
+	t.add("write", o, r.Sequence)
+	state.entries[r.Event.Component] = d.Entry
+}
+
+// isTargetRemoved reports whether the records from i on show every entry of the
+// target disappearing at once, which means that its object was deleted.
+// consumed counts those records after the first.
+func (t *translator) isTargetRemoved(i int, target string) (consumed int, gone bool) {
 	removed := map[string]bool{}
 	for j := i; j < len(t.records); j++ {
 		d, ok := t.records[j].Event.Data.(*journal.Watch)
-		if !ok || d.Target != target || d.Entry != nil || d.Sequence != 0 || t.records[j].Time.Sub(t.records[i].Time) > time.Second {
+		if !ok || d.Target != target || d.Entry != nil || d.Sequence != 0 ||
+			t.records[j].Time.Sub(t.records[i].Time) > time.Second {
 			break
 		}
-		removed[t.records[j].Event.Component], more = true, j-i
+		removed[t.records[j].Event.Component], consumed = true, j-i
 	}
 	for name, entry := range t.targetStates[target].entries {
 		if entry != nil && !removed[name] {
 			return 0, false
 		}
 	}
-	return more, true
+	return consumed, true
 }

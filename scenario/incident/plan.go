@@ -40,7 +40,7 @@ type step struct {
 	expect   object   // expected values of an expect step, instead of value
 	weak     bool     // some expected values were removed
 
-	// Decisions in the journal since the previous expectation.
+	// decisions are the journal's decisions since the previous expectation.
 	decisions []decision
 	// lostDecisions has those of these decisions that the run makes at
 	// another step, where no expectation includes them. The file mentions
@@ -49,7 +49,8 @@ type step struct {
 	at            time.Duration // time of an expectation, from the start of the scenario
 }
 
-// plan is a scenario that is being created.
+// plan is a scenario under construction. Unlike a parsed scenario, it links
+// each step to its record, so that a failure can be traced to the journal.
 type plan struct {
 	name, about string
 	policy      policy.Policy
@@ -64,9 +65,10 @@ func (p *plan) text() []byte {
 	for _, line := range p.omitted {
 		fmt.Fprintf(&b, "# Left out: %s\n", oneLine(line))
 	}
-	if weak, all := p.expectations(); weak > 0 {
-		fmt.Fprintf(&b, "# %d of %d expectations say less than the journal, since this version does not bring the rest about; each says what.\n",
-			weak, all)
+	if weak, total := p.expectations(); weak > 0 {
+		fmt.Fprintf(&b, "# %d of %d expectations say less than the journal, "+
+			"since this version does not bring the rest about; each says what.\n",
+			weak, total)
 	}
 	fmt.Fprintf(&b, "name: %s\n", quoteIfNeeded(p.name))
 	fmt.Fprintf(&b, "about: %s\n", quoteIfNeeded(p.about))
@@ -74,11 +76,11 @@ func (p *plan) text() []byte {
 		fmt.Fprintf(&b, "policy: %s\n", formatFlow(rules))
 	}
 	if len(p.targets) > 0 {
-		var all object
+		var targets object
 		for _, t := range p.targets {
-			all = append(all, field{t.Name, targetOptions(&t)})
+			targets = append(targets, field{t.Name, targetOptions(&t)})
 		}
-		fmt.Fprintf(&b, "targets: %s\n", formatFlow(all))
+		fmt.Fprintf(&b, "targets: %s\n", formatFlow(targets))
 	}
 	b.WriteString("steps:\n")
 	for i := range p.steps {
@@ -87,6 +89,7 @@ func (p *plan) text() []byte {
 	return []byte(b.String())
 }
 
+// targetOptions returns the declaration of t in the header of the file.
 func targetOptions(t *journal.Target) object {
 	o := object{}.addIfSet("components", t.Components)
 	if t.Observe && t.Kind == "k8s/election" {
@@ -97,20 +100,20 @@ func targetOptions(t *journal.Target) object {
 	return o
 }
 
-// expectations returns the number of expectations that were reduced, and the
-// number of all.
-func (p *plan) expectations() (weak, all int) {
+// expectations counts the weakened expectations and the total.
+func (p *plan) expectations() (weak, total int) {
 	for i := range p.steps {
 		if p.steps[i].verb == "expect" {
-			all++
+			total++
 		}
 		if p.steps[i].weak {
 			weak++
 		}
 	}
-	return weak, all
+	return weak, total
 }
 
+// write appends the step to b as an item of a YAML list.
 func (s *step) write(b *strings.Builder) {
 	for _, r := range s.remarks {
 		fmt.Fprintf(b, "  # %s\n", oneLine(r))
@@ -128,7 +131,8 @@ func (s *step) write(b *strings.Builder) {
 	}
 }
 
-// oneLine returns a text for a comment, where YAML has no escapes.
+// oneLine makes s safe for a YAML comment. Comments have no escapes, so a line
+// break in a user's text would otherwise end the comment.
 func oneLine(s string) string {
 	s = strings.Join(strings.Fields(s), " ")
 	return strings.Map(func(r rune) rune {
@@ -142,26 +146,26 @@ func oneLine(s string) string {
 // writtenSteps returns the indexes of the steps that the file contains. Empty
 // expectations are left out.
 func (p *plan) writtenSteps() []int {
-	var all []int
+	var indexes []int
 	for i := range p.steps {
 		if p.steps[i].verb != "expect" || len(p.steps[i].expect) > 0 {
-			all = append(all, i)
+			indexes = append(indexes, i)
 		}
 	}
-	return all
+	return indexes
 }
 
 // weaken removes the expected values that a run does not meet, and adds a
 // comment for each. It replaces failed decisions by "without"; see the example
 // above.
-func (p *plan) weaken(x *trial) {
+func (p *plan) weaken(result *trial) {
 	previous := 0 // step of the previous expectation
 	for i := range p.steps {
 		s := &p.steps[i]
 		if s.verb != "expect" {
 			continue
 		}
-		held, failed := x.split(part{step: i}, s.expect)
+		passed, failed := result.split(part{step: i}, s.expect)
 		if len(s.lostDecisions) > 0 {
 			s.noteDifference(field{"decisions", s.lostDecisions})
 			s.lostDecisions = nil
@@ -169,45 +173,49 @@ func (p *plan) weaken(x *trial) {
 		for _, f := range failed {
 			s.noteDifference(f)
 			if f.key == "decisions" {
-				held = held.addIfSet("without", kindsExcept(append(s.kinds(), x.kindsBetween(previous, i)...)))
+				seen := append(s.kinds(), result.kindsBetween(previous, i)...)
+				passed = passed.addIfSet("without", kindsExcept(seen))
 			}
 		}
-		s.expect = held
+		s.expect = passed
 		previous = i
 	}
 }
 
-// kindsBetween returns the kinds of the decisions that a run has made from one
-// step until before another one.
-func (x *trial) kindsBetween(from, before int) []string {
-	var all []string
-	for _, d := range x.decisions {
+// kindsBetween returns the kinds of the decisions made in steps [from, before).
+func (tr *trial) kindsBetween(from, before int) []string {
+	var kinds []string
+	for _, d := range tr.decisions {
 		if from <= d.step && d.step < before {
-			all = append(all, d.kind)
+			kinds = append(kinds, d.kind)
 		}
 	}
-	return all
+	return kinds
 }
 
 // noteDifference adds a comment with a value from the journal that the run does
 // not have.
 func (s *step) noteDifference(f field) {
 	s.weak = true
-	s.remarks = append(s.remarks, fmt.Sprintf("The journal has otherwise than this version: %s: %s", f.key, formatFlow(f.value)))
+	remark := fmt.Sprintf("The journal has otherwise than this version: %s: %s",
+		f.key, formatFlow(f.value))
+	s.remarks = append(s.remarks, remark)
 }
 
 // kinds returns the kinds of the decisions in the journal.
 func (s *step) kinds() []string {
-	var all []string
+	var kinds []string
 	for _, d := range s.decisions {
-		all = append(all, d.kind)
+		kinds = append(kinds, d.kind)
 	}
-	return all
+	return kinds
 }
 
 // kindsExcept returns the kinds of decisions that are not in a list.
 func kindsExcept(kinds []string) []string {
-	return slices.DeleteFunc(decisionKinds(), func(kind string) bool { return slices.Contains(kinds, kind) })
+	return slices.DeleteFunc(decisionKinds(), func(kind string) bool {
+		return slices.Contains(kinds, kind)
+	})
 }
 
 // omit remembers that something is missing in the scenario, for the comment in

@@ -16,26 +16,26 @@ func nonDefaultPolicy(p policy.Policy) map[string]any {
 // policyTree returns a policy as nested maps.
 func policyTree(p policy.Policy) map[string]any {
 	p.Approvals = policy.Approvals{} // see omitUnapproved
-	all := map[string]any{}
+	tree := map[string]any{}
 	text, err := json.Marshal(p)
 	if err == nil {
-		err = json.Unmarshal(text, &all)
+		err = json.Unmarshal(text, &tree)
 	}
 	if err != nil {
 		return map[string]any{}
 	}
-	return all
+	return tree
 }
 
 // difference returns the values in a that are missing or different in b.
 func difference(a, b map[string]any) map[string]any {
 	out := map[string]any{}
 	for key, value := range a {
-		inner, nested := value.(map[string]any)
-		usual, also := b[key].(map[string]any)
+		mapA, isMapA := value.(map[string]any)
+		mapB, isMapB := b[key].(map[string]any)
 		switch {
-		case nested && also:
-			if d := difference(inner, usual); len(d) > 0 {
+		case isMapA && isMapB:
+			if d := difference(mapA, mapB); len(d) > 0 {
 				out[key] = d
 			}
 		case !reflect.DeepEqual(value, b[key]):

@@ -20,20 +20,27 @@ func (t *translator) addInitialState() {
 		return
 	}
 	t.hasProjector = true
-	t.omit("how it came to what the first steps set up, from before record %d", t.records[0].Sequence)
-	joined := slices.SortedFunc(maps.Values(g.Candidates), func(a, b *view.Candidate) int { return cmp.Compare(a.Joined, b.Joined) })
-	joined = slices.DeleteFunc(joined, func(k *view.Candidate) bool { return k.Joined == 0 })
+	t.omit("how it came to what the first steps set up, from before record %d",
+		t.records[0].Sequence)
+	joined := slices.SortedFunc(maps.Values(g.Candidates), func(a, b *view.Candidate) int {
+		return cmp.Compare(a.Joined, b.Joined)
+	})
+	joined = slices.DeleteFunc(joined, func(candidate *view.Candidate) bool {
+		return candidate.Joined == 0
+	})
 	components := slices.Sorted(maps.Keys(g.Components))
 	if g.Policy.Election == policy.Managed {
 		t.addElectedHolders(g, components)
 	}
-	for _, k := range joined {
-		t.addJoin(k, k.Components)
-		t.addHealthOf(g, k)
+	for _, candidate := range joined {
+		t.addJoin(candidate, candidate.Components)
+		t.addHealthOf(g, candidate)
 	}
-	for _, k := range joined {
-		if k.Excluded {
-			t.add("exclude", t.orderOptions(object{{"candidate", k.Name}}, withUntil(nil, k.ExcludedUntil, &t.records[0])), 0)
+	for _, candidate := range joined {
+		if candidate.Excluded {
+			o := withUntil(object{{"candidate", candidate.Name}}, candidate.ExcludedUntil,
+				&t.records[0])
+			t.addInitialOrder("exclude", o)
 		}
 	}
 	for _, name := range components {
@@ -43,10 +50,14 @@ func (t *translator) addInitialState() {
 		t.addConfirms(g.Components[name])
 	}
 	if g.Paused {
-		t.add("pause", t.orderOptions(object{}, withUntil(nil, g.PausedTill, &t.records[0])), 0)
+		t.addInitialOrder("pause", withUntil(object{}, g.PausedTill, &t.records[0]))
 	}
 	if e := t.expectView(object{}, components, false); len(e) > 0 {
-		t.steps = append(t.steps, step{verb: "expect", expect: e, remarks: []string{"So far for what stood before."}})
+		t.steps = append(t.steps, step{
+			verb:    "expect",
+			expect:  e,
+			remarks: []string{"So far for what stood before."},
+		})
 	}
 	for _, name := range components {
 		t.addRelease(g.Components[name])
@@ -64,42 +75,49 @@ func (t *translator) addRelease(c *view.Component) {
 	}
 }
 
-// orderOptions returns the actor and the reason for an operator's order in
-// these first steps.
-func (t *translator) orderOptions(o, more object) object {
-	return withOrder(append(o, more...), journal.Order{Actor: "journald", Reason: "so it stood before"})
+// addInitialOrder adds an order that was in force before the range. Orders need
+// an actor and a reason, so it supplies placeholders.
+func (t *translator) addInitialOrder(verb string, o object) {
+	order := journal.Order{Actor: "journald", Reason: "so it stood before"}
+	t.add(verb, withOrder(o, order), 0)
 }
 
-func (t *translator) addJoin(k *view.Candidate, components []string) {
-	o := append(object{{"candidate", k.Name}}.addIfSet("incarnation", incarnationValue(k.Incarnation)), field{"components", components})
-	o = o.addIfSet("address", k.Address).addIfSet("priority", k.Priority)
-	if len(k.Labels) > 0 {
-		o = append(o, field{"labels", anyMap(k.Labels)})
-	}
-	t.add("join", o, 0)
+// addJoin makes a candidate join for the given components.
+func (t *translator) addJoin(candidate *view.Candidate, components []string) {
+	t.add("join", joinValue(&journal.Join{
+		Candidate:   candidate.Name,
+		Incarnation: candidate.Incarnation,
+		Components:  components,
+		Address:     candidate.Address,
+		Priority:    candidate.Priority,
+		Labels:      candidate.Labels,
+	}), 0)
 }
 
-// addHealthOf adds health runs that give a candidate its health.
-func (t *translator) addHealthOf(g *view.Group, k *view.Candidate) {
-	for _, name := range slices.Sorted(maps.Keys(k.Checks)) {
-		check := k.Checks[name]
-		failed := min(check.Fails, g.Policy.Health.FailureThreshold)
-		if k.Rank != "fail" && failed > 0 { // the check has passed before
-			t.add("health", t.health(&journal.Health{
-				Candidate: k.Name, Incarnation: k.Incarnation, Check: name, Status: "pass",
-				Run: max(check.Run, uint64(failed)+1) - uint64(failed),
+// addHealthOf adds the health runs that reproduce a candidate's state. Failures
+// beyond the threshold change nothing, so they are left out.
+func (t *translator) addHealthOf(g *view.Group, candidate *view.Candidate) {
+	for _, name := range slices.Sorted(maps.Keys(candidate.Checks)) {
+		check := candidate.Checks[name]
+		addRun := func(status, reason string, run uint64) {
+			t.add("health", t.healthValue(&journal.Health{
+				Candidate:   candidate.Name,
+				Incarnation: candidate.Incarnation,
+				Check:       name,
+				Status:      status,
+				Reason:      reason,
+				Run:         run,
 			}), 0)
+		}
+		failed := min(check.Fails, g.Policy.Health.FailureThreshold)
+		if candidate.Rank != "fail" && failed > 0 { // the check has passed before
+			addRun("pass", "", max(check.Run, uint64(failed)+1)-uint64(failed))
 		}
 		for n := failed; n > 0; n-- {
-			t.add("health", t.health(&journal.Health{
-				Candidate: k.Name, Incarnation: k.Incarnation, Check: name, Status: "fail", Reason: check.Reason,
-				Run: max(check.Run, uint64(n)) - uint64(n) + 1,
-			}), 0)
+			addRun("fail", check.Reason, max(check.Run, uint64(n))-uint64(n)+1)
 		}
 		if failed == 0 && check.Status == "pass" {
-			t.add("health", t.health(&journal.Health{
-				Candidate: k.Name, Incarnation: k.Incarnation, Check: name, Status: "pass", Run: check.Run,
-			}), 0)
+			addRun("pass", "", check.Run)
 		}
 	}
 }
@@ -114,8 +132,8 @@ func (t *translator) addElectedHolders(g *view.Group, components []string) {
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(leads)) {
-		if k := g.Candidates[name]; k != nil && k.Joined != 0 {
-			t.addJoin(k, leads[name])
+		if candidate := g.Candidates[name]; candidate != nil && candidate.Joined != 0 {
+			t.addJoin(candidate, leads[name])
 		}
 	}
 }
@@ -123,45 +141,58 @@ func (t *translator) addElectedHolders(g *view.Group, components []string) {
 // addGrants adds grants for the current leaders, as the elector of an external
 // election would send them.
 func (t *translator) addGrants(c *view.Component) {
-	term, l := c.Term, c.Leader()
-	if l != nil && (term == nil || term.Session != l.Session) {
+	term, leader := c.Term, c.Leader()
+	if leader != nil && (term == nil || term.Session != leader.Session) {
+		// The intent has outlived its term. Replay that term to publish it.
 		o := object{{"component", c.Name}}
-		t.add("grant", o.append("candidate", l.Candidate).append("session", l.Session), 0)
-		t.add("confirm", o.append("session", l.Session).append("candidate", l.Candidate).append("address", l.Address), 0)
-		t.add("revoke", o.append("session", l.Session).append("reason", "lost"), 0)
+		t.add("grant", o.append("candidate", leader.Candidate).append("session", leader.Session), 0)
+		t.add("confirm", o.append("session", leader.Session).
+			append("candidate", leader.Candidate).
+			append("address", leader.Address), 0)
+		t.add("revoke", o.append("session", leader.Session).append("reason", "lost"), 0)
 	}
 	if term != nil {
-		t.add("grant", object{{"component", c.Name}, {"candidate", term.Candidate}, {"session", term.Session}}, 0)
+		t.add("grant", object{
+			{"component", c.Name},
+			{"candidate", term.Candidate},
+			{"session", term.Session},
+		}, 0)
 	}
 }
 
 // addConfirms adds the confirmation of a leader, and the order to yield if
 // there is one.
 func (t *translator) addConfirms(c *view.Component) {
-	term, l := c.Term, c.Leader()
+	term, leader := c.Term, c.Leader()
 	if term == nil {
 		return
 	}
+	key := sessionKey{c.Name, term.Session}
 	for _, a := range term.Attempts {
-		t.attempts[c.Name+"\x00"+term.Session] = max(t.attempts[c.Name+"\x00"+term.Session], a.Attempt)
+		t.attempts[key] = max(t.attempts[key], a.Attempt)
 	}
-	if l != nil && l.Session == term.Session {
+	if leader != nil && leader.Session == term.Session {
 		name, ok := t.sessionName(c.Name, term.Session)
 		if !ok {
 			return
 		}
-		o := object{{"component", c.Name}, {"session", name}, {"candidate", l.Candidate}, {"address", l.Address}}
-		if len(l.Properties) > 0 {
-			o = o.append("properties", anyMap(l.Properties))
+		o := object{
+			{"component", c.Name},
+			{"session", name},
+			{"candidate", leader.Candidate},
+			{"address", leader.Address},
 		}
-		t.add("confirm", o.append("attempt", max(t.attempts[c.Name+"\x00"+term.Session], 1)), 0)
+		if len(leader.Properties) > 0 {
+			o = o.append("properties", anyMap(leader.Properties))
+		}
+		t.add("confirm", o.append("attempt", max(t.attempts[key], 1)), 0)
 	}
 	if y := term.Yield; y != nil && y.Ordered {
 		o := object{{"component", c.Name}, {"to", y.To}}
 		if y.Forced {
 			o = o.append("force", true)
 		}
-		t.add("transfer", t.orderOptions(o, nil), 0)
+		t.addInitialOrder("transfer", o)
 	}
 }
 
@@ -169,10 +200,10 @@ func (t *translator) addConfirms(c *view.Component) {
 func (t *translator) copyTargetStates(g *view.Group) {
 	for name, c := range g.Components {
 		for target, known := range c.Targets {
-			if x := t.targetStates[target]; x != nil {
-				x.entries[name] = known.Entry
-				x.fence = max(x.fence, known.Fence)
-				x.revision = max(x.revision, known.Revision)
+			if state := t.targetStates[target]; state != nil {
+				state.entries[name] = known.Entry
+				state.fence = max(state.fence, known.Fence)
+				state.revision = max(state.revision, known.Revision)
 			}
 		}
 	}
@@ -180,16 +211,18 @@ func (t *translator) copyTargetStates(g *view.Group) {
 
 // splitRange returns the records before the range, and those in it.
 func splitRange(records []journal.Record, o *Options) (before, within []journal.Record, err error) {
-	first := slices.IndexFunc(records, func(r journal.Record) bool { return !o.From.Before(r.Sequence, r.Time) })
-	if first < 0 {
-		return nil, nil, fmt.Errorf("%w: the range has no record of group %s", ErrInexpressible, o.Group)
-	}
-	last := slices.IndexFunc(records, func(r journal.Record) bool { return o.To.After(r.Sequence, r.Time) })
+	first := slices.IndexFunc(records, func(r journal.Record) bool {
+		return !o.From.Before(r.Sequence, r.Time)
+	})
+	last := slices.IndexFunc(records, func(r journal.Record) bool {
+		return o.To.After(r.Sequence, r.Time)
+	})
 	if last < 0 {
 		last = len(records)
 	}
-	if last <= first {
-		return nil, nil, fmt.Errorf("%w: the range has no record of group %s", ErrInexpressible, o.Group)
+	if first < 0 || last <= first {
+		return nil, nil, fmt.Errorf("%w: the range has no record of group %s",
+			ErrInexpressible, o.Group)
 	}
 	if isOpening(records[:first]) {
 		first = 0
@@ -197,10 +230,11 @@ func splitRange(records []journal.Record, o *Options) (before, within []journal.
 	return records[:first], records[first:last], nil
 }
 
-// isOpening reports whether there are only records with which every scenario
-// starts.
+// isOpening reports whether records holds only the projector's takeovers and
+// policies. Every run begins with those, so they need no prologue.
 func isOpening(records []journal.Record) bool {
 	return !slices.ContainsFunc(records, func(r journal.Record) bool {
-		return !isFromProjector(&r) || !slices.Contains([]string{"takeover", "policy"}, r.Event.Data.Kind())
+		return !isFromProjector(&r) ||
+			!slices.Contains([]string{"takeover", "policy"}, r.Event.Data.Kind())
 	})
 }

@@ -13,27 +13,27 @@ import (
 	"github.com/leadership-journal/journald/view"
 )
 
-// translator converts records to steps and expectations, one after the other.
+// translator builds a plan in one pass over the records. An input of the
+// projector becomes a step immediately. Its outputs accumulate until the next
+// input, and are then flushed as a single expectation.
 type translator struct {
 	*plan
 	group   string
 	records []journal.Record
 	variant
-	// alternatives is the number of ways in which each record can be
-	// converted, by sequence.
+	// alternatives counts the interpretations of each ambiguous record, by
+	// sequence.
 	alternatives map[uint64]int
 
-	view    *view.View
-	start   time.Time // time in the journal at which the scenario starts
-	clock   time.Duration
-	inserts map[int][]insertedStep // inferred steps, by the index of the record that follows them
+	view    *view.View             // state after the records converted so far
+	start   time.Time              // journal time at which the scenario starts
+	clock   time.Duration          // scenario time after the last step
+	inserts map[int][]insertedStep // inferred steps, by index of the next record
 
-	eventIDs []string // ids of the events so far
-	attempts map[string]uint64
-	runs     map[string]uint64
-	// names has the names of the sessions in a managed election, by
-	// component and session.
-	names        map[string]string
+	eventIDs     []string              // events sent so far, to detect redelivery
+	attempts     map[sessionKey]uint64 // highest confirm attempt
+	healthRuns   map[checkKey]uint64   // highest run number
+	sessionNames map[sessionKey]string // see sessionName
 	targetStates map[string]*targetState
 	hasProjector bool // a takeover was already converted
 	startsLater  bool // the range starts after the first record of the group
@@ -42,7 +42,7 @@ type translator struct {
 	// component.
 	hasSeveralComponents bool
 
-	// The fields below have the changes since the last expectation.
+	// Pending changes, which the next expectation will cover.
 
 	verdict      view.Verdict // verdict on the last event, if it had no effect
 	decided      []decision
@@ -52,30 +52,44 @@ type translator struct {
 	lastChange   time.Duration
 	wasRetried   bool          // a push has succeeded after a failure
 	lastSequence uint64        // sequence of the last record that was converted
-	lastAdvance  time.Duration // step that only moves the clock, if it is the last one
+	lastAdvance  time.Duration // length of the last "advance" step
 }
 
-// variant selects one of the possible ways to convert the records.
+// sessionKey identifies a session within the group.
+type sessionKey struct{ component, session string }
+
+// checkKey identifies a health check of one process.
+type checkKey struct{ candidate, incarnation, check string }
+
+// variant holds the parameters that the search varies. The records and a
+// variant together determine a plan. All maps are keyed by record sequence.
 type variant struct {
-	// choices has the selected way for each record, by sequence; 0: the
-	// first one.
+	// choices selects the interpretation of an ambiguous record: 0 for the
+	// default, 1 for the alternative.
 	choices map[uint64]int
 
-	// delays has the time by which a run makes the expected decisions later
-	// than the journal, by the sequence of the expectation.
+	// delays postpones an expectation, where the run decides later than the
+	// real projector did.
 	delays map[uint64]time.Duration
 
-	// expectAfter has the records after which there must be an expectation,
-	// by sequence.
+	// expectAfter forces an expectation after a record.
 	expectAfter map[uint64]bool
 }
 
 func newVariant() variant {
-	return variant{choices: map[uint64]int{}, delays: map[uint64]time.Duration{}, expectAfter: map[uint64]bool{}}
+	return variant{
+		choices:     map[uint64]int{},
+		delays:      map[uint64]time.Duration{},
+		expectAfter: map[uint64]bool{},
+	}
 }
 
-func (w variant) clone() variant {
-	return variant{choices: maps.Clone(w.choices), delays: maps.Clone(w.delays), expectAfter: maps.Clone(w.expectAfter)}
+func (v variant) clone() variant {
+	return variant{
+		choices:     maps.Clone(v.choices),
+		delays:      maps.Clone(v.delays),
+		expectAfter: maps.Clone(v.expectAfter),
+	}
 }
 
 // targetState is the content of a target, according to the records so far.
@@ -92,11 +106,22 @@ type insertedStep struct {
 	value any
 }
 
+// translate fills p with the steps for records. The records before the range
+// only contribute the initial state.
 func translate(p *plan, group string, before, records []journal.Record, v variant) *translator {
 	t := &translator{
-		plan: p, group: group, records: records, variant: v, alternatives: map[uint64]int{}, view: view.New(),
-		attempts: map[string]uint64{}, runs: map[string]uint64{}, names: map[string]string{}, targetStates: map[string]*targetState{},
-		changed: map[string]bool{}, written: map[string]map[string]bool{},
+		plan:         p,
+		group:        group,
+		records:      records,
+		variant:      v,
+		alternatives: map[uint64]int{},
+		view:         view.New(),
+		attempts:     map[sessionKey]uint64{},
+		healthRuns:   map[checkKey]uint64{},
+		sessionNames: map[sessionKey]string{},
+		targetStates: map[string]*targetState{},
+		changed:      map[string]bool{},
+		written:      map[string]map[string]bool{},
 	}
 	for i := range before {
 		t.view.Apply(&before[i])
@@ -155,6 +180,7 @@ func (t *translator) setInitialPolicy(before []journal.Record) {
 		t.useConfiguredPolicy()
 	}
 	if len(t.targets) == 0 {
+		// A scenario that declares no target gets one named "cm".
 		t.targetStates["cm"] = &targetState{entries: map[string]*journal.LeaderInfo{}}
 	}
 }
@@ -179,19 +205,19 @@ func (t *translator) useConfiguredPolicy() {
 // backend all of them are guarded, otherwise none is.
 func (t *translator) addTargets(all []journal.Target) {
 	for _, spec := range all {
-		switch {
-		case !spec.Observe && spec.Guarded != (t.policy.Authority == policy.Backend):
-			t.omit("target %s: in a scenario all targets of a group that are not observed are guarded, or none", spec.Name)
-		default:
-			t.targets = append(t.targets, spec)
-			t.targetStates[spec.Name] = &targetState{entries: map[string]*journal.LeaderInfo{}}
+		if !spec.Observe && spec.Guarded != (t.policy.Authority == policy.Backend) {
+			t.omit("target %s: in a scenario all targets of a group "+
+				"that are not observed are guarded, or none", spec.Name)
+			continue
 		}
+		t.targets = append(t.targets, spec)
+		t.targetStates[spec.Name] = &targetState{entries: map[string]*journal.LeaderInfo{}}
 	}
 }
 
-// translateRecord converts a record. The result is the number of following
-// records that it has converted together with this one.
-func (t *translator) translateRecord(i int) (more int) {
+// translateRecord adds the inferred steps that precede record i, then converts
+// the record. consumed counts the following records that it converted as well.
+func (t *translator) translateRecord(i int) (consumed int) {
 	r := &t.records[i]
 	inserts := t.inserts[i]
 	slices.SortStableFunc(inserts, func(a, b insertedStep) int { return a.at.Compare(b.at) })
@@ -204,15 +230,16 @@ func (t *translator) translateRecord(i int) (more int) {
 		t.noteDecision(r)
 		return 0
 	}
-	before := len(t.steps)
+	stepsBefore := len(t.steps)
 	if w, ok := r.Event.Data.(*journal.Watch); ok && r.Err == nil {
-		more = t.addWatch(i, w)
+		consumed = t.addWatch(i, w)
 	} else {
 		t.addEvent(r)
 	}
-	for j := i; j <= i+more; j++ {
+	for j := i; j <= i+consumed; j++ {
 		result := t.view.Apply(&t.records[j])
-		if len(t.steps) > before && result.Verdict != view.Applied && isEvent(t.steps[len(t.steps)-1].verb) {
+		if len(t.steps) > stepsBefore && result.Verdict != view.Applied &&
+			isEvent(t.steps[len(t.steps)-1].verb) {
 			t.verdict = result.Verdict
 		}
 		t.lastSequence = t.records[j].Sequence
@@ -220,7 +247,7 @@ func (t *translator) translateRecord(i int) (more int) {
 	if t.expectAfter[t.lastSequence] {
 		t.expect()
 	}
-	return more
+	return consumed
 }
 
 // isEvent reports whether a step is an event, so that it has a verdict.
@@ -249,6 +276,13 @@ func (t *translator) add(verb string, value any, sequence uint64) {
 	t.steps = append(t.steps, step{verb: verb, value: value, sequence: sequence})
 }
 
+// addEventStep adds a step that sends r's event. It remembers the event,
+// because a "redeliver" step refers to one by counting back.
+func (t *translator) addEventStep(verb string, value object, r *journal.Record) {
+	t.add(verb, value, r.Sequence)
+	t.eventIDs = append(t.eventIDs, r.Event.MessageID())
+}
+
 // advance moves the scenario's clock to a time in the journal. It rounds up to
 // whole milliseconds, so that timeouts that had passed in the journal have also
 // passed here.
@@ -260,6 +294,7 @@ func (t *translator) advance(at time.Time) {
 	t.advanceTo(to)
 }
 
+// advanceTo moves the clock forward, merging consecutive "advance" steps.
 func (t *translator) advanceTo(to time.Duration) {
 	if to <= t.clock {
 		return
@@ -296,11 +331,11 @@ func (t *translator) addEvent(r *journal.Record) {
 	if !ok {
 		return
 	}
-	if kind := r.Event.Data.Kind(); (kind == "grant" || kind == "revoke") && strings.HasPrefix(r.Event.Source, "observer/") {
+	kind := r.Event.Data.Kind()
+	if (kind == "grant" || kind == "revoke") && strings.HasPrefix(r.Event.Source, "observer/") {
 		value = value.append("observed", ageText(r, r.Event.Time))
 	}
-	t.add(r.Event.Data.Kind(), value, r.Sequence)
-	t.eventIDs = append(t.eventIDs, r.Event.MessageID())
+	t.addEventStep(kind, value, r)
 }
 
 // noteDecision stores a record by the projector for the next expectation.
@@ -310,7 +345,8 @@ func (t *translator) noteDecision(r *journal.Record) {
 		t.view.Apply(r)
 		return
 	}
-	if d, ok := r.Event.Data.(*journal.Policy); ok && t.view.Group(t.group) != nil && t.view.Group(t.group).FromFile != nil {
+	g := t.view.Group(t.group)
+	if d, ok := r.Event.Data.(*journal.Policy); ok && g != nil && g.FromFile != nil {
 		t.addPolicy(r, d)
 		return
 	}
@@ -323,7 +359,12 @@ func (t *translator) noteDecision(r *journal.Record) {
 		return
 	}
 	kind, at := r.Event.Data.Kind(), r.Time.Sub(t.start)
-	t.decided = append(t.decided, decision{kind, object{{kind, t.decisionValue(r)}}, signatureOf(r), at})
+	t.decided = append(t.decided, decision{
+		kind:      kind,
+		value:     object{{kind, t.decisionValue(r)}},
+		signature: signatureOf(r),
+		at:        at,
+	})
 	t.lastChange = max(t.lastChange, at)
 	if r.Event.Component != "" {
 		t.changed[r.Event.Component] = true
@@ -350,12 +391,16 @@ func (t *translator) addPolicy(r *journal.Record, d *journal.Policy) {
 		return
 	}
 	t.moveTo(r.Time)
-	t.add("policy", object{{"policy", policyTree(d.Policy)}, {"actor", "journald"}, {"reason", d.Reason}}, r.Sequence)
-	t.eventIDs = append(t.eventIDs, r.Event.MessageID())
+	t.addEventStep("policy", object{
+		{"policy", policyTree(d.Policy)},
+		{"actor", "journald"},
+		{"reason", d.Reason},
+	}, r)
 }
 
-// addTakeover adds a takeover by another instance. Other ways to convert the
-// record are a restart, and a second active instance.
+// addTakeover converts a takeover. The first needs no step, because every run
+// starts a projector. A later one is ambiguous: it is a restart by default, and
+// alternatively a second active instance.
 func (t *translator) addTakeover(r *journal.Record) {
 	if !t.hasProjector {
 		t.hasProjector = true
@@ -363,34 +408,37 @@ func (t *translator) addTakeover(r *journal.Record) {
 	}
 	t.alternatives[r.Sequence] = 2
 	t.moveTo(r.Time)
-	word := "restart"
+	action := "restart"
 	if t.choices[r.Sequence] == 1 {
-		word = "second"
+		action = "second"
 	}
-	t.add("projector", word, r.Sequence)
+	t.add("projector", action, r.Sequence)
 }
 
 // notePush stores the content of a target after a push.
 func (t *translator) notePush(r *journal.Record, d *journal.Push, result view.Result) {
-	x := t.targetStates[d.Target]
+	state := t.targetStates[d.Target]
 	c := result.Component
-	if x == nil || d.Outcome != journal.OK || c == nil || c.Intent == nil || result.Verdict == view.Void || d.Intent != c.Intent.Sequence {
+	if state == nil || d.Outcome != journal.OK || result.Verdict == view.Void {
 		return
 	}
-	x.entries[c.Name] = c.Intent.Leader
-	x.fence = max(x.fence, d.Intent)
-	x.revision = d.Revision
-	t.written[d.Target] = withKey(t.written[d.Target], c.Name)
+	if c == nil || c.Intent == nil || d.Intent != c.Intent.Sequence {
+		return
+	}
+	state.entries[c.Name] = c.Intent.Leader
+	state.fence = max(state.fence, d.Intent)
+	state.revision = d.Revision
+	t.markWritten(d.Target, c.Name)
 	t.lastChange = max(t.lastChange, r.Time.Sub(t.start))
 	t.wasRetried = t.wasRetried || d.Attempt > 1
 }
 
-func withKey(m map[string]bool, key string) map[string]bool {
-	if m == nil {
-		m = map[string]bool{}
+// markWritten includes an entry of a target in the next expectation.
+func (t *translator) markWritten(target, component string) {
+	if t.written[target] == nil {
+		t.written[target] = map[string]bool{}
 	}
-	m[key] = true
-	return m
+	t.written[target][component] = true
 }
 
 // moveTo adds the expectations that are due, and moves the clock to the time of

@@ -14,11 +14,9 @@ import (
 
 // decision is a decision by a projector, in the journal or in a run.
 type decision struct {
-	kind  string
-	value object // the decision in the form of an expectation
-	// Text by which the same decision is found in the journal and in a run.
-	// It doesn't contain the session.
-	signature string
+	kind      string
+	value     object        // the decision in the form of an expectation
+	signature string        // see signatureOf
 	at        time.Duration // since the start
 }
 
@@ -35,6 +33,12 @@ type part struct {
 	path string // keys of the nested values, each after a space
 }
 
+// Paths of the two parts of an expectation that check decisions.
+const (
+	decisionsPath = " decisions"
+	withoutPath   = " without"
+)
+
 // trial is the result of a run.
 type trial struct {
 	decisions   []runDecision // decisions with an effect, in their order
@@ -43,49 +47,60 @@ type trial struct {
 	err         error         // error of that step
 }
 
+// decisionsFailed reports whether an expect step saw unexpected decisions.
+func (tr *trial) decisionsFailed(step int) bool {
+	return tr.failedParts[part{step, decisionsPath}]
+}
+
 // run runs a scenario once. It continues after failed expectations, and for a
 // short time after the last step, in which late decisions may follow.
 func (w *scenarioWriter) run(ctx context.Context, p *plan) (*trial, error) {
 	split, parts := p.splitExpectations()
 	s, err := scenario.Parse(split.text())
 	if err != nil {
-		return nil, fmt.Errorf("%w: the file that was written can't be read: %w", ErrInexpressible, err)
+		return nil, fmt.Errorf("%w: the file that was written can't be read: %w",
+			ErrInexpressible, err)
 	}
-	x := &trial{failedParts: map[part]bool{}, failedStep: -1}
+	result := &trial{failedParts: map[part]bool{}, failedStep: -1}
 	v := view.New()
 	var start time.Time
 	assigned := 0 // number of decisions for which the step is known
-	x.err = scenario.Run(ctx, s, scenario.Options{
+	result.err = scenario.Run(ctx, s, scenario.Options{
 		Quick: true,
 		Record: func(r *journal.Record) {
 			if start.IsZero() {
 				start = r.Time
 			}
-			if v.Apply(r).Verdict != view.Void && isFromProjector(r) && isExpectedKind(r.Event.Data) {
-				d := decision{kind: r.Event.Data.Kind(), signature: signatureOf(r), at: r.Time.Sub(start)}
-				x.decisions = append(x.decisions, runDecision{decision: d})
+			if v.Apply(r).Verdict != view.Void && isFromProjector(r) &&
+				isExpectedKind(r.Event.Data) {
+				d := decision{
+					kind:      r.Event.Data.Kind(),
+					signature: signatureOf(r),
+					at:        r.Time.Sub(start),
+				}
+				result.decisions = append(result.decisions, runDecision{decision: d})
 			}
 		},
 		Done: func(step int, err error) {
-			for ; assigned < len(x.decisions); assigned++ {
-				x.decisions[assigned].step = parts[step-1].step
+			for ; assigned < len(result.decisions); assigned++ {
+				result.decisions[assigned].step = parts[step-1].step
 			}
 			if err != nil {
-				x.failedParts[parts[step-1]] = true
+				result.failedParts[parts[step-1]] = true
 			}
 			w.reportProgress(p, parts[step-1].step)
 		},
 	})
-	var at *scenario.StepError
+	var stepErr *scenario.StepError
 	switch {
 	case ctx.Err() != nil:
 		return nil, context.Cause(ctx)
-	case errors.As(x.err, &at):
-		x.failedStep = min(parts[at.Step-1].step, len(p.steps)-1)
-	case x.err != nil:
-		x.failedStep = len(p.steps) - 1
+	case errors.As(result.err, &stepErr):
+		result.failedStep = min(parts[stepErr.Step-1].step, len(p.steps)-1)
+	case result.err != nil:
+		result.failedStep = len(p.steps) - 1
 	}
-	return x, nil
+	return result, nil
 }
 
 // verify runs the final scenario, and checks all invariants.
@@ -94,16 +109,16 @@ func (w *scenarioWriter) verify(ctx context.Context, p *plan) error {
 	if err != nil {
 		return fmt.Errorf("%w: the file that was written can't be read: %w", ErrInexpressible, err)
 	}
-	var wrong error
+	var unmet error
 	writtenSteps := p.writtenSteps()
 	err = scenario.Run(ctx, s, scenario.Options{Done: func(step int, err error) {
-		wrong = errors.Join(wrong, err)
+		unmet = errors.Join(unmet, err)
 		w.reportProgress(p, writtenSteps[step-1])
 	}})
 	if ctx.Err() != nil {
 		return context.Cause(ctx)
 	}
-	if err = cmp.Or(wrong, err); err != nil {
+	if err = cmp.Or(unmet, err); err != nil {
 		return fmt.Errorf("%w: %w", ErrInexpressible, err)
 	}
 	return nil
@@ -116,14 +131,15 @@ func (w *scenarioWriter) reportProgress(p *plan, step int) {
 	}
 }
 
-// splitExpectations divides each expectation into several steps with a single
-// value each. It also returns which value each step has. Decisions come first,
-// because an expectation includes the decisions since the previous one.
+// splitExpectations returns a copy of p with one step for each expected value,
+// so that a single run finds every value that fails. The parts map the new
+// steps back to p. Decisions come first, because any expect step consumes the
+// decisions made since the previous one.
 func (p *plan) splitExpectations() (*plan, []part) {
 	split, parts := *p, []part{}
 	split.steps = nil
-	add := func(s step, of part) {
-		split.steps, parts = append(split.steps, s), append(parts, of)
+	add := func(s step, origin part) {
+		split.steps, parts = append(split.steps, s), append(parts, origin)
 	}
 	for i, s := range p.steps {
 		if s.verb != "expect" {
@@ -133,7 +149,7 @@ func (p *plan) splitExpectations() (*plan, []part) {
 		paths, values := s.expect.singleValues("")
 		for _, first := range []bool{true, false} {
 			for n, path := range paths {
-				if first == (path == " decisions" || path == " without") {
+				if first == (path == decisionsPath || path == withoutPath) {
 					add(step{verb: "expect", expect: values[n]}, part{i, path})
 				}
 			}
@@ -145,15 +161,16 @@ func (p *plan) splitExpectations() (*plan, []part) {
 
 // failedRecords returns the records with a failed expectation. If a step has
 // ended the run, all expectations after it have failed.
-func (p *plan) failedRecords(x *trial) (all []uint64) {
+func (p *plan) failedRecords(result *trial) (sequences []uint64) {
 	for i := range p.steps {
 		s := &p.steps[i]
-		_, failed := x.split(part{step: i}, s.expect)
-		if len(failed) > 0 || len(s.lostDecisions) > 0 || i == x.failedStep || x.failedStep >= 0 && i > x.failedStep && s.verb == "expect" {
-			all = append(all, s.sequence)
+		_, failed := result.split(part{step: i}, s.expect)
+		unreached := result.failedStep >= 0 && i > result.failedStep && s.verb == "expect"
+		if len(failed) > 0 || len(s.lostDecisions) > 0 || i == result.failedStep || unreached {
+			sequences = append(sequences, s.sequence)
 		}
 	}
-	return all
+	return sequences
 }
 
 // singleValues divides an expectation into its single values.
@@ -176,24 +193,24 @@ func (o object) singleValues(prefix string) (paths []string, values []object) {
 
 // split divides an expectation into the values that were met, and those that
 // were not.
-func (x *trial) split(prefix part, o object) (held, failed object) {
+func (tr *trial) split(prefix part, o object) (passed, failed object) {
 	for _, f := range o {
-		of := part{prefix.step, prefix.path + " " + f.key}
+		child := part{prefix.step, prefix.path + " " + f.key}
 		inner, ok := f.value.(object)
 		switch {
 		case ok:
-			innerHeld, innerFailed := x.split(of, inner)
-			if len(innerHeld) > 0 {
-				held = append(held, field{f.key, innerHeld})
+			innerPassed, innerFailed := tr.split(child, inner)
+			if len(innerPassed) > 0 {
+				passed = append(passed, field{f.key, innerPassed})
 			}
 			if len(innerFailed) > 0 {
 				failed = append(failed, field{f.key, innerFailed})
 			}
-		case x.failedParts[of]:
+		case tr.failedParts[child]:
 			failed = append(failed, f)
 		default:
-			held = append(held, f)
+			passed = append(passed, f)
 		}
 	}
-	return held, failed
+	return passed, failed
 }

@@ -16,8 +16,8 @@ type field struct {
 	value any
 }
 
-// object is an object in YAML, written on one line. Its members keep their
-// order.
+// object is a YAML mapping in flow style. It is a slice rather than a map so
+// that the keys appear in a fixed, readable order.
 type object []field
 
 // append adds a member.
@@ -69,18 +69,18 @@ func formatFlow(value any) string {
 		return "{" + strings.Join(parts, ", ") + "}"
 	case list:
 		parts := make([]string, 0, len(v))
-		for _, one := range v {
-			parts = append(parts, formatFlow(one))
+		for _, item := range v {
+			parts = append(parts, formatFlow(item))
 		}
 		return "[" + strings.Join(parts, ", ") + "]"
 	case []string:
 		var parts list
-		for _, one := range v {
-			parts = append(parts, one)
+		for _, item := range v {
+			parts = append(parts, item)
 		}
 		return formatFlow(parts)
 	case map[string]any:
-		return formatFlow(sorted(v))
+		return formatFlow(sortedObject(v))
 	case []any:
 		return formatFlow(list(v))
 	case string:
@@ -98,13 +98,13 @@ func formatFlow(value any) string {
 	return string(text)
 }
 
-func sorted(m map[string]any) object {
-	var all object
+func sortedObject(m map[string]any) object {
+	var o object
 	for key, value := range m {
-		all = append(all, field{key, value})
+		o = append(o, field{key, value})
 	}
-	slices.SortFunc(all, func(a, b field) int { return strings.Compare(a.key, b.key) })
-	return all
+	slices.SortFunc(o, func(a, b field) int { return strings.Compare(a.key, b.key) })
+	return o
 }
 
 // quoteIfNeeded returns a string for YAML. It adds quotes if YAML would read
@@ -121,6 +121,7 @@ func quoteIfNeeded(s string) string {
 	return strconv.Quote(s) // YAML has the same escapes
 }
 
+// entryValue returns a leader info in the notation of scenarios.
 func entryValue(l *journal.LeaderInfo) object {
 	o := object{{"session", l.Session}}.addIfSet("candidate", l.Candidate)
 	o = append(o, field{"address", l.Address})
@@ -130,10 +131,11 @@ func entryValue(l *journal.LeaderInfo) object {
 	return o
 }
 
+// anyMap converts m to the map type that formatFlow supports.
 func anyMap(m map[string]string) map[string]any {
-	all := make(map[string]any, len(m))
+	converted := make(map[string]any, len(m))
 	for key, value := range m {
-		all[key] = value
+		converted[key] = value
 	}
-	return all
+	return converted
 }
