@@ -11,21 +11,24 @@ import (
 
 const install = "apt-get install -y --no-install-recommends default-jdk-headless maven"
 
-// distribution is what one version of Flink runs with.
+// distribution is a Flink installation, with or without the plug-in.
 type distribution struct {
 	version   string
 	classpath string // Flink's jars, and the programs of java/
 	plugin    string // the plug-in's jar; empty: none is in lib/
 }
 
-// flink returns a version of Flink as it is released.
+// flink returns an unmodified Flink release.
 func flink(t *testing.T, version string) distribution {
 	t.Helper()
 	jars, err := javabuild.Classpath(t.Context(), "pom.xml", version)
 	require.NoError(t, err)
 	programs, err := javabuild.Compile(t.Context(), "java", jars, "Contenders", "Job")
 	require.NoError(t, err)
-	return distribution{version: version, classpath: jars + string(filepath.ListSeparator) + programs}
+	return distribution{
+		version:   version,
+		classpath: jars + string(filepath.ListSeparator) + programs,
+	}
 }
 
 // withPlugin returns the same Flink with the plug-in's jar in lib/, which comes

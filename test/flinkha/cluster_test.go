@@ -28,7 +28,7 @@ const (
 	lockAnnotation = "control-plane.alpha.kubernetes.io/leader"
 )
 
-// components are what every JobManager has.
+// components returns the components that every JobManager runs.
 func components() []string { return []string{"dispatcher", "resourcemanager", "restserver"} }
 
 // cluster is a Flink cluster with Kubernetes HA in a namespace of its own. The
@@ -39,25 +39,25 @@ type cluster struct {
 	options options
 	maps    v1.ConfigMapInterface
 
-	failures chan string // of its processes, with the reasons
+	failures chan string // receives the reason when a process fails
 
-	noted sync.Mutex // held while a version is made of the one before
+	updateMu sync.Mutex // serializes the read-modify-write in recordEntry
 
 	mu       sync.Mutex
 	versions []version
-	events   int           // versions, and renewals of the lock
+	events   int           // watch events, including lock renewals
 	revision string        // of the newest event
 	changed  chan struct{} // closed at the next event
 }
 
-// version is the ConfigMap from a moment on.
+// version is a state of the ConfigMap and the time at which it was first seen.
 type version struct {
 	at      time.Time
 	holder  string            // of the lock; empty: released
 	entries map[string]string // session and address, by component
 }
 
-// sessions are the different ones of the entries.
+// sessions returns the distinct sessions of the entries.
 func (v version) sessions() []string {
 	var all []string
 	for _, entry := range v.entries {
@@ -68,8 +68,8 @@ func (v version) sessions() []string {
 	return slices.Compact(all)
 }
 
-// whole says whether all components have confirmed one session.
-func (v version) whole() bool {
+// fullyConfirmed reports whether all components show the same session.
+func (v version) fullyConfirmed() bool {
 	for _, c := range components() {
 		if v.entries[c] == "" {
 			return false
@@ -79,7 +79,12 @@ func (v version) whole() bool {
 }
 
 func emptyCluster(t *testing.T) *cluster {
-	return &cluster{t: t, id: "flink-" + uuid.NewString()[:8], changed: make(chan struct{}), failures: make(chan string, 100)}
+	return &cluster{
+		t:        t,
+		id:       "flink-" + uuid.NewString()[:8],
+		changed:  make(chan struct{}),
+		failures: make(chan string, 100),
+	}
 }
 
 func newCluster(t *testing.T) *cluster {
@@ -103,21 +108,21 @@ func newCluster(t *testing.T) *cluster {
 	return c
 }
 
-// follow notes every version. A watch begins with the object as it is.
+// follow records every version. Each new watch starts with the current state.
 func (c *cluster) follow(ctx context.Context) {
 	name := fields.OneTermEqualSelector("metadata.name", c.id+"-cluster-config-map").String()
 	for ctx.Err() == nil {
 		w, err := c.maps.Watch(ctx, metav1.ListOptions{FieldSelector: name})
 		if err != nil {
-			continue // the context ends, or client-go has waited
+			continue // ctx is done, or client-go has already backed off
 		}
 		for e := range w.ResultChan() {
-			c.note(e)
+			c.record(e)
 		}
 	}
 }
 
-func (c *cluster) note(e watch.Event) {
+func (c *cluster) record(e watch.Event) {
 	object, ok := e.Object.(*corev1.ConfigMap)
 	if !ok {
 		return
@@ -126,7 +131,8 @@ func (c *cluster) note(e watch.Event) {
 	var lock struct {
 		HolderIdentity string `json:"holderIdentity"`
 	}
-	_ = json.Unmarshal([]byte(object.Annotations[lockAnnotation]), &lock) // none yet: nobody holds it
+	// a missing annotation means that there is no holder
+	_ = json.Unmarshal([]byte(object.Annotations[lockAnnotation]), &lock)
 	v.holder = lock.HolderIdentity
 	for key, value := range object.Data {
 		if component, ok := strings.CutPrefix(key, keyPrefix); ok && e.Type != watch.Deleted {
@@ -143,7 +149,8 @@ func (c *cluster) add(v version, revision string) {
 	c.revision = revision
 	close(c.changed)
 	c.changed = make(chan struct{})
-	if n := len(c.versions); n == 0 || c.versions[n-1].holder != v.holder || !maps.Equal(c.versions[n-1].entries, v.entries) {
+	if n := len(c.versions); n == 0 || c.versions[n-1].holder != v.holder ||
+		!maps.Equal(c.versions[n-1].entries, v.entries) {
 		c.versions = append(c.versions, v)
 	}
 }
@@ -154,22 +161,22 @@ func (c *cluster) seen() (all []version, changed <-chan struct{}) {
 	return slices.Clone(c.versions), c.changed
 }
 
-// mark is a number for await: of what is seen from now on, the state of this
-// moment included.
+// mark returns the index of the current version, for use with await.
 func (c *cluster) mark() int {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return max(len(c.versions)-1, 0)
 }
 
-// await returns the first version from that number on that is as wanted.
-func (c *cluster) await(what string, from int, wanted func(version) bool) version {
+// await waits for the first version at or after index from that satisfies the
+// condition.
+func (c *cluster) await(description string, from int, condition func(version) bool) version {
 	c.t.Helper()
-	timeout := time.NewTimer(patience)
+	timeout := time.NewTimer(stepTimeout)
 	defer timeout.Stop()
 	for {
 		all, changed := c.seen()
-		if i := slices.IndexFunc(all[min(from, len(all)):], wanted); i >= 0 {
+		if i := slices.IndexFunc(all[min(from, len(all)):], condition); i >= 0 {
 			return all[from+i]
 		}
 		select {
@@ -177,7 +184,8 @@ func (c *cluster) await(what string, from int, wanted func(version) bool) versio
 		case reason := <-c.failures:
 			require.FailNow(c.t, reason)
 		case <-timeout.C:
-			require.FailNow(c.t, "it took too long: "+what, "the last versions: %+v", all[max(0, len(all)-6):])
+			require.FailNow(c.t, "timed out waiting for: "+description,
+				"the last versions: %+v", all[max(0, len(all)-6):])
 		}
 	}
 }
@@ -198,40 +206,41 @@ func (c *cluster) awaitEvents(n int) version {
 	return all[len(all)-1]
 }
 
-// now returns the ConfigMap as it is when nothing is under way any more that
-// was written before.
+// now returns the current version. It writes a marker and waits for the watch
+// to deliver it, so that all earlier writes have been seen.
 func (c *cluster) now() version {
 	c.t.Helper()
 	mark := `{"metadata":{"annotations":{"test":"` + uuid.NewString() + `"}}}`
-	written, err := c.maps.Patch(c.t.Context(), c.id+"-cluster-config-map", types.MergePatchType, []byte(mark), metav1.PatchOptions{})
+	written, err := c.maps.Patch(c.t.Context(),
+		c.id+"-cluster-config-map", types.MergePatchType, []byte(mark), metav1.PatchOptions{})
 	require.NoError(c.t, err)
 	c.await("the test's own write is seen", c.mark(), func(version) bool {
 		c.mu.Lock()
 		defer c.mu.Unlock()
-		return c.revision >= written.ResourceVersion && len(c.revision) >= len(written.ResourceVersion)
+		return c.revision >= written.ResourceVersion &&
+			len(c.revision) >= len(written.ResourceVersion)
 	})
 	all, _ := c.seen()
 	return all[len(all)-1]
 }
 
-// awaitWhole returns the first version in which all components have confirmed a
-// session that is not this one.
-func (c *cluster) awaitWhole(last string) (v version, session string) {
+// awaitNewSession waits until all components have confirmed the same session,
+// other than last.
+func (c *cluster) awaitNewSession(last string) (v version, session string) {
 	c.t.Helper()
 	v = c.await("all have confirmed a session after "+last, c.mark(), func(v version) bool {
-		return v.whole() && v.sessions()[0] != last
+		return v.fullyConfirmed() && v.sessions()[0] != last
 	})
 	return v, v.sessions()[0]
 }
 
-// absence is a time in which clients were shown no leader of a component that
-// had one before.
+// absence is an interval in which a component's leader entry was missing.
 type absence struct {
 	component string
-	lasted    time.Duration
+	duration  time.Duration
 }
 
-// absences are those that began from a moment on, up to another.
+// absences returns the absences that began between from and to.
 func (c *cluster) absences(from, to time.Time) (found []absence) {
 	all, _ := c.seen()
 	for _, component := range components() {
@@ -258,8 +267,8 @@ func (c *cluster) absences(from, to time.Time) (found []absence) {
 	return found
 }
 
-// access is how one process reaches the API server: through a proxy that fails
-// as told.
+// access connects one process to the API server through a fault-injecting
+// proxy.
 type access struct {
 	faults  *testenv.HTTPFaults
 	options options
@@ -268,26 +277,31 @@ type access struct {
 func (c *cluster) access() access {
 	c.t.Helper()
 	faults := testenv.NewHTTPFaults(c.t, kube.Config(c.t))
-	return access{faults, c.options.with(options{"kubernetes.config.file": testenv.Kubeconfig(c.t, faults.Config())})}
+	return access{
+		faults,
+		c.options.with(options{"kubernetes.config.file": testenv.Kubeconfig(c.t, faults.Config())}),
+	}
 }
 
-// refuse has every request refused, as when rights are lost for a while.
-// Flink's client does not repeat those.
+// refuse answers every request with 403, which Flink's client does not retry.
 func (a access) refuse() { a.faults.Set(testenv.Fault{Status: http.StatusForbidden}) }
 
-// refuseLock refuses the writes of the lock alone, so that it is lost and
-// everything else goes on.
+// refuseLock refuses only writes of the lock, so that the process loses it but
+// otherwise keeps working.
 func (a access) refuseLock() {
-	a.faults.Set(testenv.Fault{Status: http.StatusForbidden, Match: func(r *http.Request) bool { return r.Method == http.MethodPatch }})
+	a.faults.Set(testenv.Fault{Status: http.StatusForbidden, Match: func(r *http.Request) bool {
+		return r.Method == http.MethodPatch
+	}})
 }
 
-// refuseConfirmations refuses the first read of the ConfigMap after each write.
-// Flink repeats what it reads in order to write, 15 times and at once, which
-// gets through here. It does not repeat the read by which a component confirms.
+// refuseConfirmations refuses the first ten reads of the ConfigMap after each
+// write. Flink retries a read-modify-write 15 times, so that still succeeds. It
+// does not retry the read with which a component confirms.
 func (a access) refuseConfirmations() {
 	const repeated = 10
-	refused := repeated                                                                          // until the lock has been taken
-	a.faults.Set(testenv.Fault{Status: http.StatusForbidden, Match: func(r *http.Request) bool { // one at a time
+	refused := repeated // refuse nothing until the lock has been taken
+	// Calls of Match are serialized.
+	a.faults.Set(testenv.Fault{Status: http.StatusForbidden, Match: func(r *http.Request) bool {
 		switch {
 		case !strings.HasSuffix(r.URL.Path, "-cluster-config-map"):
 			return false

@@ -12,8 +12,8 @@ import (
 
 const deploy = "../../deploy/flink/"
 
-// TestDeploymentFiles reads the files as those do that they are for. Pod
-// templates may have no unknown field.
+// TestDeploymentFiles parses each file as its consumer would. Pod templates
+// must have no unknown fields.
 func TestDeploymentFiles(t *testing.T) {
 	t.Parallel()
 	var pod corev1.Pod
@@ -29,10 +29,12 @@ func TestDeploymentFiles(t *testing.T) {
 		} `json:"spec"`
 	}
 	require.NoError(t, yaml.Unmarshal(read(t, "flinkdeployment.yaml"), &flink))
-	require.Equal(t, "kubernetes", flink.Spec.FlinkConfiguration["high-availability.type"], "the operator looks for this value")
+	require.Equal(t, "kubernetes", flink.Spec.FlinkConfiguration["high-availability.type"],
+		"the operator looks for this value")
 	requireJar(t, flink.Spec.JobManager.PodTemplate.Spec)
 
-	output, err := shipped.Command(t.Context(), "config", "validate", "--config", deploy+"journald.yaml").CombinedOutput()
+	output, err := bin.Command(t.Context(), "config", "validate",
+		"--config", deploy+"journald.yaml").CombinedOutput()
 	require.NoError(t, err, "%s", output)
 }
 

@@ -6,9 +6,9 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// hasty are leases that are lost after 2 s. What is tested with them does not
-// depend on how long a lease lasts.
-func hasty() options {
+// shortLeases makes a leader lose its lock after 2 s, to speed up tests that do
+// not depend on the lease duration.
+func shortLeases() options {
 	return options{
 		"high-availability.kubernetes.leader-election.lease-duration": "3 s",
 		"high-availability.kubernetes.leader-election.renew-deadline": "2 s",
@@ -25,32 +25,36 @@ func TestLockLostAndWonAgain(t *testing.T) {
 		t.Parallel()
 		c := newCluster(t)
 		a := c.access()
-		p := flink(t, "flink-2").contenders(c, "jm", a.options.with(hasty()))
-		c.awaitWhole("")
+		p := flink(t, "flink-2").contenders(c, "jm", a.options.with(shortLeases()))
+		c.awaitNewSession("")
 		a.loseAndWin(p, "failed restserver")
-		c.await("the entry is erased", c.mark(), func(v version) bool { return v.entries["restserver"] == "" })
-		require.Empty(t, c.awaitEvents(10).entries["restserver"], "it is back, although nobody has confirmed")
+		c.await("the entry is erased", c.mark(), func(v version) bool {
+			return v.entries["restserver"] == ""
+		})
+		require.Empty(t, c.awaitEvents(10).entries["restserver"],
+			"the entry returned without a confirmation")
 		require.True(t, p.alive())
 	})
 	t.Run("plugin", func(t *testing.T) {
 		t.Parallel()
 		c := newCluster(t)
 		a := c.access()
-		p := flink(t, "flink-2").withPlugin(t).contenders(c, "jm", a.options.with(hasty()))
-		before, session := c.awaitWhole("")
+		p := flink(t, "flink-2").withPlugin(t).contenders(c, "jm", a.options.with(shortLeases()))
+		before, session := c.awaitNewSession("")
 		a.loseAndWin(p, "The lock can't be read")
-		after, _ := c.awaitWhole(session)
+		after, _ := c.awaitNewSession(session)
 		require.Empty(t, c.absences(before.at, after.at))
 	})
 }
 
-// TestJobManager starts a real one with the jar in lib/, and nothing
-// configured. It leads, and leaves nothing behind.
+// TestJobManager starts a real JobManager with the plug-in in its default
+// configuration. It must lead, and remove its lock and entries on shutdown.
 func TestJobManager(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t)
-	p := flink(t, "flink-2").withPlugin(t).jobManager(c, "jm", c.access().options.with(hasty()).with(anyPort()))
-	c.awaitWhole("")
+	p := flink(t, "flink-2").withPlugin(t).jobManager(c, "jm",
+		c.access().options.with(shortLeases()).with(anyPort()))
+	c.awaitNewSession("")
 	p.await("journald guards the leader entries of "+c.id, 0)
 	p.terminate()
 	left := c.now()
@@ -58,14 +62,14 @@ func TestJobManager(t *testing.T) {
 	require.Empty(t, left.entries)
 }
 
-// loseAndWin has a process lose the lock, and refuses reads from the moment in
-// which it has won it again until it says that it met that.
-func (a access) loseAndWin(p *process, met string) {
+// loseAndWin makes p lose the lock and reacquire it. It then refuses the
+// confirmation reads until p logs wantLog.
+func (a access) loseAndWin(p *process, wantLog string) {
 	p.t.Helper()
 	a.refuse()
 	p.awaitNext("revoked restserver")
 	mark := p.mark()
 	a.refuseConfirmations()
-	p.await(met, mark)
+	p.await(wantLog, mark)
 	a.faults.Set()
 }

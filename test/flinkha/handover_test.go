@@ -12,8 +12,9 @@ import (
 )
 
 // lockHandover takes the lock of fabric8's elector in JobManagers without the
-// plug-in (rule LockHandover). The holder must stop before the next term, which it
-// may win. An observer finds the cluster by its label, and follows the change.
+// plug-in (rule LockHandover). The holder must stop before the next term, which
+// it may win. An observer finds the cluster by its label, and follows the
+// change.
 func lockHandover(t *testing.T) {
 	t.Parallel()
 	d := flink(t, "flink-2")
@@ -29,12 +30,14 @@ groups:
   targets: [{name: lock, kind: k8s/election, layout: configmap, namespace: %[2]s, object: %[3]s-cluster-config-map, components: [lock], observe: true}]
 `, testenv.Kubeconfig(t, kube.Config(t)), p.options["kubernetes.namespace"], p.id))
 	j.awaitLeader(p.now().holder)
-	j.await("the lock has a term", func(g api.Group) bool { return g.Components["lock"] != nil && g.Components["lock"].Term != nil })
+	j.await("the lock has a term", func(g api.Group) bool {
+		return g.Components["lock"] != nil && g.Components["lock"].Term != nil
+	})
 
-	asked := time.Now()
+	requested := time.Now()
 	j.order("transfer", p.id+"/lock", "--reason", "test")
-	next, _ := p.awaitWhole(p.session)
-	t.Logf("FIGURE %s: the next leader was shown after %s", t.Name(), next.at.Sub(asked))
+	next, _ := p.awaitNewSession(p.session)
+	t.Logf("FIGURE %s: the next leader was shown after %s", t.Name(), next.at.Sub(requested))
 	j.awaitLeader(next.holder)
 	j.requireNoOverlap()
 	requireOneLeader(t, []*process{p.leader, p.standby}, 2)

@@ -26,13 +26,15 @@ type journal struct {
 	client   *journald.Client
 }
 
-// staleAfter is how long a JobManager that has yielded waits for a journald
-// that is away.
+// staleAfter is how long a JobManager that has yielded waits for an unreachable
+// journald.
 const staleAfter = 10 * time.Second
 
 func newJournal(c *cluster) *journal {
 	c.t.Helper()
-	return startJournal(c, fmt.Sprintf("groups: [{name: %s, policy: {election: external, health: {staleAfter: %s, period: 3s}}}]\n", c.id, staleAfter))
+	return startJournal(c,
+		fmt.Sprintf("groups: [{name: %s, policy: {election: external, health: {staleAfter: %s, period: 3s}}}]\n",
+			c.id, staleAfter))
 }
 
 func startJournal(c *cluster, config string) *journal {
@@ -43,21 +45,24 @@ func startJournal(c *cluster, config string) *journal {
 	require.NoError(t, os.WriteFile(file, []byte(config), 0o600))
 	address := testenv.FreeAddresses(t, 1)[0]
 	j := &journal{
-		t: t, failures: c.failures, group: group, url: "http://" + address, client: journald.NewClient(),
-		args: []string{"--listen", address, "--data", filepath.Join(dir, "data"), "--config", file},
+		t:        t,
+		failures: c.failures,
+		group:    group,
+		url:      "http://" + address,
+		client:   journald.NewClient(),
+		args:     []string{"--listen", address, "--data", filepath.Join(dir, "data"), "--config", file},
 	}
 	j.start()
 	return j
 }
 
-// start starts journald, also again, at the same address and with the same
-// data.
+// start starts or restarts journald, with the same address and data.
 func (j *journal) start() {
 	j.t.Helper()
-	j.server = shipped.Start(j.t, j.args...)
+	j.server = bin.Start(j.t, j.args...)
 }
 
-// reporting has a JobManager report to the journal.
+// reporting returns the options that make a JobManager report to j.
 func (j *journal) reporting(candidate string) options {
 	return options{"journald.server": j.url, "journald.candidate": candidate}
 }
@@ -67,14 +72,14 @@ func (j *journal) view() (g api.Group, err error) {
 	return g, err
 }
 
-// await returns the group as soon as it is as wanted.
-func (j *journal) await(what string, wanted func(api.Group) bool) api.Group {
+// await waits until the group satisfies the condition, and returns it.
+func (j *journal) await(description string, condition func(api.Group) bool) api.Group {
 	j.t.Helper()
 	poll := time.NewTicker(50 * time.Millisecond)
 	defer poll.Stop()
-	for deadline := time.After(patience); ; {
+	for deadline := time.After(stepTimeout); ; {
 		g, err := j.view()
-		if err == nil && wanted(g) {
+		if err == nil && condition(g) {
 			return g
 		}
 		select {
@@ -82,19 +87,20 @@ func (j *journal) await(what string, wanted func(api.Group) bool) api.Group {
 		case reason := <-j.failures:
 			require.FailNow(j.t, reason)
 		case <-deadline:
-			require.FailNow(j.t, "it took too long: "+what, "error: %v, seen last: %+v", err, g)
+			require.FailNow(j.t, "timed out waiting for: "+description,
+				"error: %v, seen last: %+v", err, g)
 		}
 	}
 }
 
-// awaitLeader returns when the journal has a candidate lead all components,
-// with an address.
+// awaitLeader waits until candidate is the confirmed leader of all components.
 func (j *journal) awaitLeader(candidate string) {
 	j.t.Helper()
 	for _, component := range components() {
 		j.await(candidate+" leads "+component, func(api.Group) bool {
 			var l api.Leader
-			err := j.client.Get(j.t.Context(), j.url+"/v1/groups/"+j.group+"/components/"+component+"/leader", &l)
+			err := j.client.Get(j.t.Context(),
+				j.url+"/v1/groups/"+j.group+"/components/"+component+"/leader", &l)
 			return err == nil && l.Candidate == candidate && l.State == "confirmed"
 		})
 	}
@@ -109,8 +115,7 @@ func (j *journal) awaitFit(candidate string) {
 	})
 }
 
-// requireNoOverlap looks for two leaders at a time in all that the journal has
-// ever seen.
+// requireNoOverlap fails the test if the journal has seen overlapping terms.
 func (j *journal) requireNoOverlap() {
 	j.t.Helper()
 	g, err := j.view()
@@ -125,13 +130,12 @@ func (j *journal) requireNoOverlap() {
 	}
 }
 
-// order gives an order of an operator by the command line, and returns when it
-// has been followed.
+// order runs a journald command against the server and requires success.
 func (j *journal) order(args ...string) {
 	j.t.Helper()
-	ctx, cancel := context.WithTimeout(j.t.Context(), patience)
+	ctx, cancel := context.WithTimeout(j.t.Context(), stepTimeout)
 	defer cancel()
-	output, err := shipped.Command(ctx, append(args, "--server", j.url)...).CombinedOutput()
+	output, err := bin.Command(ctx, append(args, "--server", j.url)...).CombinedOutput()
 	require.NoError(j.t, err, "%s", output)
 	j.t.Logf("%s", output)
 }

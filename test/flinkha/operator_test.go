@@ -24,9 +24,9 @@ import (
 	"github.com/leadership-journal/journald/internal/testenv/javabuild"
 )
 
-// operator has Flink's Kubernetes operator deploy the example FlinkDeployment.
-// The JobManagers get the jar of the plug-in in lib/ and the example's
-// configuration.
+// operator makes Flink's Kubernetes operator deploy the example
+// FlinkDeployment. The JobManagers get the jar of the plug-in in lib/ and the
+// example's configuration.
 func operator(t *testing.T) {
 	config := kube.Config(t)
 	jars, err := javabuild.Classpath(t.Context(), "operator/pom.xml", "")
@@ -43,7 +43,9 @@ func operator(t *testing.T) {
 	// knows Flink up to 1.18.
 	require.NoError(t, unstructured.SetNestedField(example.Object, "v1_18", "spec", "flinkVersion"))
 	deployments := resources.Resource(operatorResource("flinkdeployments")).Namespace(namespace)
-	_, err = deployments.Create(t.Context(), example, metav1.CreateOptions{FieldValidation: metav1.FieldValidationStrict})
+	_, err = deployments.Create(t.Context(), example, metav1.CreateOptions{
+		FieldValidation: metav1.FieldValidationStrict,
+	})
 	require.NoError(t, err)
 
 	c := emptyCluster(t)
@@ -59,13 +61,14 @@ func operator(t *testing.T) {
 		jobManagers = event.Object.(*appsv1.Deployment)
 	case reason := <-c.failures:
 		require.FailNow(t, reason)
-	case <-time.After(patience):
-		require.FailNow(t, "the operator makes no Deployment")
+	case <-time.After(stepTimeout):
+		require.FailNow(t, "the operator created no Deployment")
 	}
 	pod := jobManagers.Spec.Template.Spec
 	require.EqualValues(t, 2, *jobManagers.Spec.Replicas)
 	require.True(t, slices.ContainsFunc(pod.Containers[0].VolumeMounts, func(m corev1.VolumeMount) bool {
-		return m.MountPath == "/opt/flink/lib/journald-flink.jar" && m.SubPath == "journald-flink.jar"
+		return m.MountPath == "/opt/flink/lib/journald-flink.jar" &&
+			m.SubPath == "journald-flink.jar"
 	}), "%v", pod.Containers[0].VolumeMounts)
 }
 
@@ -73,18 +76,23 @@ func operator(t *testing.T) {
 func startOperator(c *cluster, jars, namespace string) {
 	t := c.t
 	t.Helper()
-	// The operator's client can't read the key of the test's administrator,
-	// which the proxy needs instead.
+	// The operator's client can't parse the test administrator's key, so it
+	// connects through a proxy that holds the key.
 	t.Setenv("KUBECONFIG", testenv.Kubeconfig(t, testenv.NewHTTPFaults(t, kube.Config(t)).Config()))
 	t.Setenv("FLINK_CONF_DIR", emptyConfiguration(t))
 	t.Setenv("FLINK_PLUGINS_DIR", t.TempDir())
 	t.Setenv("OPERATOR_NAMESPACE", namespace)
 	t.Setenv("WATCH_NAMESPACES", namespace)
-	distribution{classpath: jars}.start(c, "operator", "300m", "org.apache.flink.kubernetes.operator.FlinkOperator")
+	distribution{classpath: jars}.start(c, "operator", "300m",
+		"org.apache.flink.kubernetes.operator.FlinkOperator")
 }
 
 func operatorResource(name string) schema.GroupVersionResource {
-	return schema.GroupVersionResource{Group: "flink.apache.org", Version: "v1beta1", Resource: name}
+	return schema.GroupVersionResource{
+		Group:    "flink.apache.org",
+		Version:  "v1beta1",
+		Resource: name,
+	}
 }
 
 // installCRDs installs the resource definitions that are in the operator's jar,
@@ -110,8 +118,9 @@ func installCRDs(t *testing.T, resources dynamic.Interface, jars string) {
 		_, err = definitions.Create(t.Context(), definition, metav1.CreateOptions{})
 		require.NoError(t, err)
 		require.Eventually(t, func() bool {
-			_, err := resources.Resource(operatorResource(name)).List(t.Context(), metav1.ListOptions{})
+			_, err := resources.Resource(operatorResource(name)).List(t.Context(),
+				metav1.ListOptions{})
 			return err == nil
-		}, patience, 10*time.Millisecond)
+		}, stepTimeout, 10*time.Millisecond)
 	}
 }

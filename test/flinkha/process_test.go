@@ -19,14 +19,14 @@ import (
 )
 
 const (
-	patience = 2 * time.Minute // for a machine that does other things beside
+	stepTimeout = 2 * time.Minute // allows for a busy machine
 
 	// Pekko's default, 10 s, is not enough on a busy machine. Flink's option
 	// pekko.startup-timeout has no effect on it.
 	startupTimeout = "-Dpekko.remote.classic.startup-timeout=120s"
 )
 
-// process is one Java program of Flink's or of java/.
+// process is a running Java program, from Flink or from java/.
 type process struct {
 	t        *testing.T
 	c        *cluster
@@ -34,9 +34,9 @@ type process struct {
 	cmd      *exec.Cmd
 	stdin    io.Closer
 	log      javalog.Log
-	ended    chan struct{} // closed when it has, and its log is complete
-	stopping atomic.Bool   // the test ends it
-	next     int           // line from which awaitNext goes on
+	ended    chan struct{} // closed after exit, when the log is complete
+	stopping atomic.Bool   // the exit is expected
+	next     int           // line at which awaitNext resumes
 }
 
 // options are Flink's configuration.
@@ -52,7 +52,7 @@ func (o options) with(more options) options {
 	return all
 }
 
-// list has the options as arguments, each after a prefix.
+// list formats the options as arguments, each preceded by prefix.
 func (o options) list(prefix ...string) []string {
 	var args []string
 	for k, v := range o {
@@ -66,19 +66,23 @@ func (d distribution) start(c *cluster, name string, heap string, program string
 	t := c.t
 	t.Helper()
 	flags := []string{
-		"-Xmx" + heap, "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-XX:MaxDirectMemorySize=200m", "-Duser.timezone=UTC",
+		"-Xmx" + heap, "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1",
+		"-XX:MaxDirectMemorySize=200m", "-Duser.timezone=UTC",
 		"-Djava.io.tmpdir=" + t.TempDir(),
-		"--add-opens=java.base/java.util=ALL-UNNAMED", "--add-opens=java.base/java.lang=ALL-UNNAMED",
+		"--add-opens=java.base/java.util=ALL-UNNAMED",
+		"--add-opens=java.base/java.lang=ALL-UNNAMED",
 		"--add-opens=java.base/java.util.concurrent=ALL-UNNAMED",
 		startupTimeout,
-		"-Dorg.slf4j.simpleLogger.showDateTime=true", "-Dorg.slf4j.simpleLogger.dateTimeFormat=HH:mm:ss.SSS",
+		"-Dorg.slf4j.simpleLogger.showDateTime=true",
+		"-Dorg.slf4j.simpleLogger.dateTimeFormat=HH:mm:ss.SSS",
 		"-Dorg.slf4j.simpleLogger.showShortLogName=true",
 		"-Dorg.slf4j.simpleLogger.log.org.apache.flink.runtime.leaderelection=debug",
 		"-cp", d.path(), program,
 	}
 	p := &process{t: t, c: c, name: name, ended: make(chan struct{})}
-	// Not the test's context, which ends before its clean-up.
-	p.cmd = exec.CommandContext(context.WithoutCancel(t.Context()), "java", append(flags, args...)...)
+	// The test's context is canceled before cleanup, which is too early.
+	p.cmd = exec.CommandContext(context.WithoutCancel(t.Context()), "java",
+		append(flags, args...)...)
 	p.cmd.Env = append(os.Environ(), "HOSTNAME="+name)
 	testenv.Leash(p.cmd)
 	var err error
@@ -92,20 +96,27 @@ func (d distribution) start(c *cluster, name string, heap string, program string
 	return p
 }
 
-// anyPort has a JobManager listen on free ports of the loopback interface.
+// anyPort makes a JobManager listen on free loopback ports.
 func anyPort() options {
 	return options{
-		"jobmanager.rpc.address": "127.0.0.1", "jobmanager.bind-host": "127.0.0.1", "high-availability.jobmanager.port": "0",
-		"jobmanager.rpc.port": "0", "rest.address": "127.0.0.1", "rest.bind-address": "127.0.0.1", "rest.bind-port": "0",
-		"blob.server.port": "0", "jobmanager.memory.process.size": "1g",
-		"pekko.ask.timeout": "60 s", // for a machine that does other things beside
+		"jobmanager.rpc.address":            "127.0.0.1",
+		"jobmanager.bind-host":              "127.0.0.1",
+		"high-availability.jobmanager.port": "0",
+		"jobmanager.rpc.port":               "0",
+		"rest.address":                      "127.0.0.1",
+		"rest.bind-address":                 "127.0.0.1",
+		"rest.bind-port":                    "0",
+		"blob.server.port":                  "0",
+		"jobmanager.memory.process.size":    "1g",
+		"pekko.ask.timeout":                 "60 s", // allows for a busy machine
 	}
 }
 
 // jobManager starts a JobManager of a session cluster.
 func (d distribution) jobManager(c *cluster, name string, o options) *process {
 	c.t.Helper()
-	return d.start(c, name, "400m", "org.apache.flink.runtime.entrypoint.StandaloneSessionClusterEntrypoint",
+	return d.start(c, name, "400m",
+		"org.apache.flink.runtime.entrypoint.StandaloneSessionClusterEntrypoint",
 		append([]string{"--configDir", emptyConfiguration(c.t)}, o.list("-D")...)...)
 }
 
@@ -113,19 +124,27 @@ func (d distribution) jobManager(c *cluster, name string, o options) *process {
 func (d distribution) taskManager(c *cluster, name string, o options) *process {
 	c.t.Helper()
 	o = o.with(options{
-		"taskmanager.resource-id": name, "taskmanager.host": "127.0.0.1", "taskmanager.bind-host": "127.0.0.1",
-		"taskmanager.numberOfTaskSlots": "1", "taskmanager.cpu.cores": "1",
-		"taskmanager.memory.task.heap.size": "64m", "taskmanager.memory.managed.size": "32m",
-		"taskmanager.memory.task.off-heap.size": "0", "taskmanager.memory.network.min": "32m", "taskmanager.memory.network.max": "32m",
-		"taskmanager.memory.framework.heap.size": "64m", "taskmanager.memory.framework.off-heap.size": "64m",
-		"taskmanager.memory.jvm-metaspace.size": "96m",
-		"taskmanager.memory.jvm-overhead.min":   "64m", "taskmanager.memory.jvm-overhead.max": "64m",
+		"taskmanager.resource-id":                    name,
+		"taskmanager.host":                           "127.0.0.1",
+		"taskmanager.bind-host":                      "127.0.0.1",
+		"taskmanager.numberOfTaskSlots":              "1",
+		"taskmanager.cpu.cores":                      "1",
+		"taskmanager.memory.task.heap.size":          "64m",
+		"taskmanager.memory.managed.size":            "32m",
+		"taskmanager.memory.task.off-heap.size":      "0",
+		"taskmanager.memory.network.min":             "32m",
+		"taskmanager.memory.network.max":             "32m",
+		"taskmanager.memory.framework.heap.size":     "64m",
+		"taskmanager.memory.framework.off-heap.size": "64m",
+		"taskmanager.memory.jvm-metaspace.size":      "96m",
+		"taskmanager.memory.jvm-overhead.min":        "64m",
+		"taskmanager.memory.jvm-overhead.max":        "64m",
 	})
 	return d.start(c, name, "300m", "org.apache.flink.runtime.taskexecutor.TaskManagerRunner",
 		append([]string{"--configDir", emptyConfiguration(c.t)}, o.list("-D")...)...)
 }
 
-// contenders starts the components of a JobManager without the work.
+// contenders starts a program that runs only the elections of a JobManager.
 func (d distribution) contenders(c *cluster, name string, o options) *process {
 	c.t.Helper()
 	p := d.start(c, name, "200m", "Contenders", append([]string{name}, o.list()...)...)
@@ -133,8 +152,8 @@ func (d distribution) contenders(c *cluster, name string, o options) *process {
 	return p
 }
 
-// emptyConfiguration is a directory with the configuration file of either
-// version.
+// emptyConfiguration returns a directory with an empty configuration file for
+// each version of Flink.
 func emptyConfiguration(t *testing.T) string {
 	t.Helper()
 	dir := t.TempDir()
@@ -155,22 +174,22 @@ func (p *process) watch() {
 		lines, more := p.log.From(from)
 		from += len(lines)
 		if reason := p.reason(); reason != "" {
-			p.c.failures <- p.name + " fails:\n" + reason
+			p.c.failures <- p.name + " failed:\n" + reason
 			return
 		}
 		select {
 		case <-more:
 		case <-p.ended:
 			if reason := p.reason(); reason != "" {
-				p.c.failures <- p.name + " has ended:\n" + reason
+				p.c.failures <- p.name + " exited:\n" + reason
 			}
 			return
 		}
 	}
 }
 
-// reason is why a process fails. It is empty for one that goes on, has done its
-// work, or is ended by the test.
+// reason returns the cause of the process's failure, or "" if it is healthy,
+// exited successfully, or was stopped by the test.
 func (p *process) reason() string {
 	ended := !p.alive()
 	if p.stopping.Load() || ended && p.cmd.ProcessState.Success() {
@@ -183,7 +202,7 @@ func (p *process) reason() string {
 // the number of the next one.
 func (p *process) await(text string, from int) (found javalog.Line, next int) {
 	p.t.Helper()
-	timeout := time.NewTimer(patience)
+	timeout := time.NewTimer(stepTimeout)
 	defer timeout.Stop()
 	for {
 		lines, more := p.log.From(from)
@@ -199,22 +218,23 @@ func (p *process) await(text string, from int) (found javalog.Line, next int) {
 			require.FailNow(p.t, reason)
 		case <-p.ended:
 			if from == p.log.Len() {
-				require.FailNow(p.t, p.name+" ended before it said: "+text, p.log.Reason(0, true))
+				require.FailNow(p.t, p.name+" exited before logging: "+text, p.log.Reason(0, true))
 			}
 		case <-timeout.C:
-			require.FailNow(p.t, p.name+" does not say: "+text, p.log.Tail())
+			require.FailNow(p.t, p.name+" did not log: "+text, p.log.Tail())
 		}
 	}
 }
 
-// awaitNext returns as soon as a text was said that no earlier call has seen. On
-// a slow machine a lock may be lost before the test takes it away.
+// awaitNext waits for text in the log, resuming after the previous match. It
+// does not skip to the end, because on a slow machine the lock may be lost
+// before the test takes it away.
 func (p *process) awaitNext(text string) {
 	p.t.Helper()
 	_, p.next = p.await(text, p.next)
 }
 
-// mark is the number of the next line.
+// mark returns the index of the next log line, for use with await.
 func (p *process) mark() int { return p.log.Len() }
 
 func (p *process) alive() bool {
@@ -226,13 +246,12 @@ func (p *process) alive() bool {
 	}
 }
 
-// terminate ends the process as an orchestrator does, and returns when it is
-// gone.
+// terminate sends SIGTERM and waits for the process to exit.
 func (p *process) terminate() {
 	p.t.Helper()
 	p.stopping.Store(true)
 	require.NoError(p.t, p.cmd.Process.Signal(syscall.SIGTERM))
-	p.awaitEnd()
+	p.awaitExit()
 }
 
 func (p *process) kill() {
@@ -241,38 +260,38 @@ func (p *process) kill() {
 	<-p.ended
 }
 
-func (p *process) awaitEnd() {
+func (p *process) awaitExit() {
 	p.t.Helper()
 	select {
 	case <-p.ended:
-	case <-time.After(patience):
-		require.FailNow(p.t, p.name+" does not end", p.log.Tail())
+	case <-time.After(stepTimeout):
+		require.FailNow(p.t, p.name+" did not exit", p.log.Tail())
 	}
 }
 
 func (p *process) cleanUp() {
 	p.kill()
 	if dir := os.Getenv("JOURNALD_FLINK_LOGS"); dir != "" {
-		p.keepLog(dir)
+		p.saveLog(dir)
 	}
 	if p.t.Failed() {
-		p.t.Logf("%s said last:\n%s", p.name, p.log.Tail())
+		p.t.Logf("last output of %s:\n%s", p.name, p.log.Tail())
 	}
 }
 
-// keepLog writes all that the process said to a directory, for whoever looks
-// into a run.
-func (p *process) keepLog(dir string) {
+// saveLog writes the process's output to a file in dir, for debugging.
+func (p *process) saveLog(dir string) {
 	lines, _ := p.log.From(0)
 	var b strings.Builder
 	for _, l := range lines {
 		b.WriteString(l.At.UTC().Format("15:04:05.000 ") + l.Text + "\n")
 	}
-	name := strings.ReplaceAll(p.t.Name(), "/", "_") + "_" + p.name + "_" + l0(lines) + ".log"
+	name := strings.ReplaceAll(p.t.Name(), "/", "_") + "_" +
+		p.name + "_" + startStamp(lines) + ".log"
 	require.NoError(p.t, os.WriteFile(filepath.Join(dir, name), []byte(b.String()), 0o600))
 }
 
-func l0(lines []javalog.Line) string {
+func startStamp(lines []javalog.Line) string {
 	if len(lines) == 0 {
 		return "silent"
 	}

@@ -14,11 +14,11 @@ import (
 	"github.com/leadership-journal/journald/internal/testenv/journald"
 )
 
-// rounds is how often a row repeats what it does.
+// rounds is the number of times that a row repeats its fault.
 const rounds = 20
 
-// TestTable is the table of docs/flink.md, with the figures in its log. Its
-// rows run with JOURNALD_INTEROP=1.
+// TestTable reproduces the table in docs/flink.md and logs its figures. It
+// needs JOURNALD_INTEROP=1.
 func TestTable(t *testing.T) {
 	for _, row := range table() {
 		t.Run(row.name, row.run)
@@ -36,27 +36,28 @@ func table() []row {
 	}
 	return []row{
 		{"operator", operator},
-		{"lost and won", func(t *testing.T) { each(t, lostAndWon) }},
-		{"refused reads", func(t *testing.T) { each(t, refusedReads) }},
-		{"SIGTERM", func(t *testing.T) { both(t, "flink-2", sigterm) }},
-		{"kill -9", func(t *testing.T) { both(t, "flink-2", kill9) }},
+		{"lost and won", func(t *testing.T) { forEachVersion(t, lostAndWon) }},
+		{"refused reads", func(t *testing.T) { forEachVersion(t, refusedReads) }},
+		{"SIGTERM", func(t *testing.T) { withAndWithoutPlugin(t, "flink-2", sigterm) }},
+		{"kill -9", func(t *testing.T) { withAndWithoutPlugin(t, "flink-2", kill9) }},
 		{"rolling restart", func(t *testing.T) { t.Parallel(); rollingRestart(t) }},
 		{"transfer", func(t *testing.T) { t.Parallel(); transfer(t) }},
 		{"lock handover", lockHandover},
-		{"ZooKeeper", func(t *testing.T) { each(t, zooKeeper) }},
-		{"journald away", func(t *testing.T) { t.Parallel(); journalAway(t) }},
+		{"ZooKeeper", func(t *testing.T) { forEachVersion(t, zooKeeper) }},
+		{"journald away", func(t *testing.T) { t.Parallel(); journaldOutage(t) }},
 	}
 }
 
-// each runs a row with each version of Flink, with the plug-in and without.
-func each(t *testing.T, run func(t *testing.T, d distribution)) {
+// forEachVersion runs a row with each version of Flink, with the plug-in and
+// without.
+func forEachVersion(t *testing.T, run func(t *testing.T, d distribution)) {
 	t.Helper()
 	for _, version := range []string{"flink-1.20", "flink-2"} {
-		both(t, version, run)
+		withAndWithoutPlugin(t, version, run)
 	}
 }
 
-func both(t *testing.T, version string, run func(t *testing.T, d distribution)) {
+func withAndWithoutPlugin(t *testing.T, version string, run func(t *testing.T, d distribution)) {
 	t.Helper()
 	stock := flink(t, version)
 	for _, d := range []distribution{stock, stock.withPlugin(t)} {
@@ -67,19 +68,19 @@ func both(t *testing.T, version string, run func(t *testing.T, d distribution)) 
 	}
 }
 
-// lostAndWon has a JobManager lose its lock and win it again.
+// lostAndWon makes a JobManager lose and reacquire its lock repeatedly.
 func lostAndWon(t *testing.T, d distribution) {
 	c := newCluster(t)
 	a := c.access()
-	p := d.jobManager(c, "jm", a.options.with(hasty()).with(anyPort()))
-	before, session := c.awaitWhole("")
+	p := d.jobManager(c, "jm", a.options.with(shortLeases()).with(anyPort()))
+	before, session := c.awaitNewSession("")
 	for range rounds {
 		a.refuseLock()
 		p.awaitNext("'Leader Revocation' event processing triggered")
 		a.faults.Set()
-		_, session = c.awaitWhole(session)
+		_, session = c.awaitNewSession(session)
 	}
-	c.judge(d, before.at)
+	c.checkAbsences(d, before.at)
 	require.True(t, p.alive())
 }
 
@@ -87,31 +88,32 @@ func lostAndWon(t *testing.T, d distribution) {
 func refusedReads(t *testing.T, d distribution) {
 	c := newCluster(t)
 	a := c.access()
-	p := d.contenders(c, "jm", a.options.with(hasty()))
-	before, _ := c.awaitWhole("")
-	met := "failed restserver"
+	p := d.contenders(c, "jm", a.options.with(shortLeases()))
+	before, _ := c.awaitNewSession("")
+	wantLog := "failed restserver"
 	if d.plugin != "" {
-		met = "The lock can't be read"
+		wantLog = "The lock can't be read"
 	}
 	for range rounds {
-		a.loseAndWin(p, met)
+		a.loseAndWin(p, wantLog)
 		c.awaitEvents(10)
 	}
-	c.judge(d, before.at)
+	c.checkAbsences(d, before.at)
 }
 
-// judge tells how long clients were shown no leader since a moment. With the
-// plug-in they always are shown one.
-func (c *cluster) judge(d distribution, since time.Time) {
+// checkAbsences requires that entries went missing with stock Flink, and never
+// with the plug-in. It logs the longest absences.
+func (c *cluster) checkAbsences(d distribution, since time.Time) {
 	c.t.Helper()
 	found := c.absences(since, time.Now())
 	longest := map[string]time.Duration{}
 	for _, a := range found {
-		longest[a.component] = max(longest[a.component], a.lasted.Round(time.Millisecond))
+		longest[a.component] = max(longest[a.component], a.duration.Round(time.Millisecond))
 	}
-	c.t.Logf("FIGURE %s: %d rounds, entries were away %d times, at most for %v", c.t.Name(), rounds, len(found), longest)
+	c.t.Logf("FIGURE %s: %d rounds, entries were missing %d times, at most for %v",
+		c.t.Name(), rounds, len(found), longest)
 	if d.plugin == "" {
-		require.NotEmpty(c.t, found, "the fault of Flink's that this is about does not happen")
+		require.NotEmpty(c.t, found, "the bug did not reproduce with stock Flink")
 	} else {
 		require.Empty(c.t, found)
 	}
@@ -135,7 +137,7 @@ func newPair(t *testing.T, start func(c *cluster, name string) *process) *pair {
 		return start(c, fmt.Sprint("jm-", p.started))
 	}
 	p.leader = p.start("")
-	_, p.session = c.awaitWhole("")
+	_, p.session = c.awaitNewSession("")
 	p.join()
 	return p
 }
@@ -147,9 +149,10 @@ func (p *pair) join() {
 	p.standby.await("component 'dispatcher'", 0)
 }
 
-// follow returns how long after a moment the standby was shown to lead.
-func (p *pair) follow(since time.Time) time.Duration {
-	v, session := p.awaitWhole(p.session)
+// awaitFailover waits until the standby is shown as the leader, and returns the
+// delay after since.
+func (p *pair) awaitFailover(since time.Time) time.Duration {
+	v, session := p.awaitNewSession(p.session)
 	p.leader, p.standby, p.session = p.standby, nil, session
 	return v.at.Sub(since)
 }
@@ -164,13 +167,13 @@ func sigterm(t *testing.T, d distribution) {
 	for range rounds {
 		from := p.mark()
 		old, last := p.awaitEvents(0).holder, p.session
-		asked := time.Now()
+		requested := time.Now()
 		p.leader.terminate()
-		total = append(total, p.follow(asked))
+		total = append(total, p.awaitFailover(requested))
 		all, _ := p.seen()
 		all = all[from:]
 		released := slices.IndexFunc(all, func(v version) bool { return v.holder != old })
-		free = append(free, asked.Add(total[len(total)-1]).Sub(all[released].at))
+		free = append(free, requested.Add(total[len(total)-1]).Sub(all[released].at))
 		if slices.ContainsFunc(all[released:], func(v version) bool { return v.holder == old }) {
 			retaken++
 		}
@@ -178,25 +181,27 @@ func sigterm(t *testing.T, d distribution) {
 		p.join()
 		all, _ = p.seen()
 		for _, v := range all[from+shown:] {
-			require.NotContains(t, v.sessions(), last, "an entry of the process that has ended is back")
+			require.NotContains(t, v.sessions(), last,
+				"an entry of the terminated process reappeared")
 		}
 	}
 	t.Logf("FIGURE %s: %d rounds, the successor was shown after %s, %s after the lock was released; the dying process took it again %d times",
-		t.Name(), rounds, spread(total), spread(free), retaken)
+		t.Name(), rounds, summarize(total), summarize(free), retaken)
 	if d.plugin != "" {
 		require.Zero(t, retaken)
 		require.Less(t, slices.Max(free), 6*time.Second, "Flink's retry period and a second")
 	}
 }
 
-// spread is the median and the maximum.
-func spread(all []time.Duration) string {
+// summarize formats the median and the maximum.
+func summarize(all []time.Duration) string {
 	sorted := slices.Sorted(slices.Values(all))
-	return fmt.Sprintf("%.1f s (at most %.1f s)", sorted[len(sorted)/2].Seconds(), sorted[len(sorted)-1].Seconds())
+	return fmt.Sprintf("%.1f s (at most %.1f s)",
+		sorted[len(sorted)/2].Seconds(), sorted[len(sorted)-1].Seconds())
 }
 
-// kill9 kills the leader. Nobody tells the journal of its end but the one that
-// follows.
+// kill9 kills the leader, so that only its successor can report the end of its
+// term to the journal.
 func kill9(t *testing.T, d distribution) {
 	var j *journal
 	p := newPair(t, func(c *cluster, name string) *process {
@@ -213,14 +218,14 @@ func kill9(t *testing.T, d distribution) {
 	for range 3 {
 		killed := time.Now()
 		p.leader.kill()
-		took = append(took, p.follow(killed))
+		took = append(took, p.awaitFailover(killed))
 		if j != nil {
 			j.awaitLeader(p.leader.name)
 			j.requireNoOverlap()
 		}
 		p.join()
 	}
-	t.Logf("FIGURE %s: the successor was shown after %s", t.Name(), spread(took))
+	t.Logf("FIGURE %s: the successor was shown after %s", t.Name(), summarize(took))
 	require.Less(t, slices.Max(took), (15+11+6)*time.Second, "lease, retry and some time to start")
 }
 
@@ -237,34 +242,36 @@ func transfer(t *testing.T) {
 	j.awaitLeader(p.leader.name)
 	j.awaitFit(p.standby.name)
 	old := p.leader
-	asked := time.Now()
+	requested := time.Now()
 	j.order("transfer", p.id+"/restserver", "--to", p.standby.name, "--reason", "test", "--wait")
-	took := p.follow(asked)
-	t.Logf("FIGURE %s: the standby was shown after %s; absences: %v", t.Name(), took, p.absences(asked, time.Now()))
+	took := p.awaitFailover(requested)
+	t.Logf("FIGURE %s: the standby was shown after %s; absences: %v",
+		t.Name(), took, p.absences(requested, time.Now()))
 	require.Less(t, took, 6*time.Second)
 	j.awaitLeader(p.leader.name)
 	require.True(t, old.alive())
 	require.True(t, p.leader.alive())
 
-	// The first one contends again when nobody can say any more whether it may.
+	// The former leader must contend again once journald is unreachable.
 	j.server.Kill()
 	killed := time.Now()
 	p.leader.kill()
 	p.standby = old
-	t.Logf("FIGURE %s: without journald the first one leads again %s after the second was killed", t.Name(), p.follow(killed))
+	t.Logf("FIGURE %s: without journald the first one leads again %s after the second was killed",
+		t.Name(), p.awaitFailover(killed))
 	require.True(t, old.alive())
 }
 
-// journalAway stops journald for a minute, and then for good. A job runs all
-// the time.
-func journalAway(t *testing.T) {
+// journaldOutage stops journald for a minute, and then permanently. A running
+// job must not be affected.
+func journaldOutage(t *testing.T) {
 	const minute = 12 // renewals of the lock
 	d := flink(t, "flink-2").withPlugin(t)
 	c := newCluster(t)
 	j := newJournal(c)
 	o := c.access().options.with(anyPort()).with(j.reporting("jm"))
 	d.jobManager(c, "jm", o)
-	leads, session := c.awaitWhole("")
+	leads, session := c.awaitNewSession("")
 	d.taskManager(c, "tm", o)
 	_, address, _ := strings.Cut(leads.entries["restserver"], ",")
 	host, port, err := net.SplitHostPort(strings.TrimPrefix(address, "http://"))
@@ -281,10 +288,11 @@ func journalAway(t *testing.T) {
 	j.server.Kill()
 	require.Equal(t, []string{session}, c.awaitEvents(minute).sessions())
 	require.Equal(t, job, c.awaitJob(job.url))
-	t.Logf("FIGURE %s: the session and the job are the same after %s", t.Name(), time.Since(leads.at).Round(time.Second))
+	t.Logf("FIGURE %s: the session and the job are the same after %s",
+		t.Name(), time.Since(leads.at).Round(time.Second))
 }
 
-// job is what Flink says of a job that runs.
+// job is the status of a job in Flink's REST API.
 type job struct {
 	url   string
 	Since struct {
@@ -300,7 +308,7 @@ func (c *cluster) awaitJob(url string) job {
 	client := journald.NewClient()
 	poll := time.NewTicker(200 * time.Millisecond)
 	defer poll.Stop()
-	for deadline := time.After(patience); ; {
+	for deadline := time.After(stepTimeout); ; {
 		found := job{url: url}
 		err := client.Get(c.t.Context(), url, &found)
 		if err == nil && found.State == "RUNNING" {
@@ -316,8 +324,8 @@ func (c *cluster) awaitJob(url string) job {
 	}
 }
 
-// rollingRestart replaces the JobManagers of a cluster one by one, by such with
-// the plug-in and by such without it.
+// rollingRestart replaces the JobManagers one by one, first to install the
+// plug-in and then to remove it.
 func rollingRestart(t *testing.T) {
 	stock := flink(t, "flink-2")
 	d := stock
@@ -331,50 +339,55 @@ func rollingRestart(t *testing.T) {
 		d = next
 		for range 2 { // the standby was started before the change
 			p.leader.terminate()
-			p.follow(time.Now())
+			p.awaitFailover(time.Now())
 			p.join()
 		}
 	}
 	requireOneLeader(t, all, 5)
 }
 
-// reign is a time in which a process held itself to be the leader.
-type reign struct {
+// term is an interval in which a process considered itself the leader.
+type term struct {
 	name     string
 	from, to time.Time
 }
 
-func reigns(p *process) (found []reign) {
+// termsOf extracts the terms of p from its log.
+func termsOf(p *process) (found []term) {
 	lines, _ := p.log.From(0)
-	var now *reign
+	var current *term
 	for _, l := range lines {
 		switch {
-		case now == nil && strings.Contains(l.Text, "Granting leadership to the contender registered under component 'dispatcher'"):
-			now = &reign{name: p.name, from: l.At}
-		case now != nil && (strings.Contains(l.Text, "'Leader Revocation' event processing triggered") ||
-			strings.Contains(l.Text, "Deregistering contender with component 'dispatcher'")):
-			now.to = l.At
-			found = append(found, *now)
-			now = nil
+		case current == nil &&
+			strings.Contains(l.Text,
+				"Granting leadership to the contender registered under component 'dispatcher'"):
+			current = &term{name: p.name, from: l.At}
+		case current != nil &&
+			(strings.Contains(l.Text, "'Leader Revocation' event processing triggered") ||
+				strings.Contains(l.Text, "Deregistering contender with component 'dispatcher'")):
+			current.to = l.At
+			found = append(found, *current)
+			current = nil
 		}
 	}
-	if now != nil {
-		now.to = time.Now()
-		found = append(found, *now)
+	if current != nil {
+		current.to = time.Now()
+		found = append(found, *current)
 	}
 	return found
 }
 
-func requireOneLeader(t *testing.T, all []*process, terms int) {
+func requireOneLeader(t *testing.T, all []*process, minTerms int) {
 	t.Helper()
-	var found []reign
+	var found []term
 	for _, p := range all {
-		found = append(found, reigns(p)...)
+		found = append(found, termsOf(p)...)
 	}
-	slices.SortFunc(found, func(a, b reign) int { return a.from.Compare(b.from) })
-	require.GreaterOrEqual(t, len(found), terms)
+	slices.SortFunc(found, func(a, b term) int { return a.from.Compare(b.from) })
+	require.GreaterOrEqual(t, len(found), minTerms)
 	for i := range found[1:] {
-		require.False(t, found[i+1].from.Before(found[i].to), "%s and %s led at the same time: %v", found[i].name, found[i+1].name, found)
+		require.False(t, found[i+1].from.Before(found[i].to),
+			"%s and %s led at the same time: %v", found[i].name, found[i+1].name, found)
 	}
 	t.Logf("FIGURE %s: %d leaders one after the other", t.Name(), len(found))
 }

@@ -37,7 +37,9 @@ func newZooKeeperCluster(t *testing.T) (*cluster, *testenv.TCPProxy) {
 	var watches sync.WaitGroup
 	t.Cleanup(func() { cancel(); conn.Close(); watches.Wait() })
 	for component, znode := range map[string]string{
-		"dispatcher": "dispatcher", "resourcemanager": "resource_manager", "restserver": "rest_server",
+		"dispatcher":      "dispatcher",
+		"resourcemanager": "resource_manager",
+		"restserver":      "rest_server",
 	} {
 		path := fmt.Sprintf("/flink/%s/leader/%s/connection_info", c.id, znode)
 		watches.Go(func() { c.watchZnode(ctx, conn, component, path) })
@@ -45,18 +47,18 @@ func newZooKeeperCluster(t *testing.T) (*cluster, *testenv.TCPProxy) {
 	return c, proxy
 }
 
-// watchZnode notes every change of an entry that ZooKeeper tells of.
+// watchZnode records the changes of a component's entry.
 func (c *cluster) watchZnode(ctx context.Context, conn *gozk.Conn, component, path string) {
 	for ctx.Err() == nil {
-		there, _, changed, err := conn.ExistsW(path)
+		exists, _, changed, err := conn.ExistsW(path)
 		if err != nil {
 			continue // the connection is lost; the client waits for the next one
 		}
 		var data []byte
-		if there {
-			data, _, _ = conn.Get(path) // gone meanwhile: nothing is shown
+		if exists {
+			data, _, _ = conn.Get(path) // a znode deleted meanwhile counts as absent
 		}
-		c.noteEntry(component, decode(data))
+		c.recordEntry(component, decode(data))
 		select {
 		case <-changed:
 		case <-ctx.Done():
@@ -64,9 +66,9 @@ func (c *cluster) watchZnode(ctx context.Context, conn *gozk.Conn, component, pa
 	}
 }
 
-func (c *cluster) noteEntry(component, entry string) {
-	c.noted.Lock()
-	defer c.noted.Unlock()
+func (c *cluster) recordEntry(component, entry string) {
+	c.updateMu.Lock()
+	defer c.updateMu.Unlock()
 	v := version{at: time.Now(), entries: map[string]string{}}
 	if all, _ := c.seen(); len(all) > 0 {
 		maps.Copy(v.entries, all[len(all)-1].entries)
@@ -78,8 +80,8 @@ func (c *cluster) noteEntry(component, entry string) {
 	c.add(v, "")
 }
 
-// decode reads what Flink serializes: a short address, and a UUID with its
-// lower half first.
+// decode parses Flink's serialized leader info: a short address, and a UUID
+// with its lower half first.
 func decode(data []byte) string {
 	const header, id = 8, 16
 	if len(data) < header+id {
@@ -94,12 +96,11 @@ func decode(data []byte) string {
 	return session.String() + "," + string(address)
 }
 
-// betweenCuts lets Flink read what it watches. A JobManager ends if one read
-// meets a lost connection four times, which are 5 s and more apart.
+// betweenCuts gives Flink time to finish its reads. A JobManager exits if one
+// read hits a lost connection on four attempts, at least 5 s apart.
 const betweenCuts = 6 * time.Second
 
-// zooKeeper has JobManagers with ZooKeeper HA lose their connection, hand over
-// and report.
+// zooKeeper tests connection loss, handover and reporting with ZooKeeper HA.
 func zooKeeper(t *testing.T, d distribution) {
 	c, proxy := newZooKeeperCluster(t)
 	var j *journal
@@ -114,15 +115,16 @@ func zooKeeper(t *testing.T, d distribution) {
 		return d.jobManager(c, name, o)
 	}
 	one := start("jm-1")
-	first, session := c.awaitWhole("")
+	first, session := c.awaitNewSession("")
 	for range rounds {
 		proxy.Cut()
 		proxy.Resume()
-		_, session = c.awaitWhole(session)
+		_, session = c.awaitNewSession(session)
 		<-time.After(betweenCuts)
 	}
 	found := c.absences(first.at, time.Now())
-	t.Logf("FIGURE %s: %d rounds, entries were away %d times: %v", t.Name(), rounds, len(found), found)
+	t.Logf("FIGURE %s: %d rounds, entries were missing %d times: %v",
+		t.Name(), rounds, len(found), found)
 	if d.plugin == "" {
 		return
 	}
@@ -131,14 +133,14 @@ func zooKeeper(t *testing.T, d distribution) {
 	j.awaitLeader("jm-1")
 	two := start("jm-2")
 	j.awaitFit("jm-2")
-	asked := time.Now()
+	requested := time.Now()
 	j.order("transfer", c.id+"/restserver", "--to", "jm-2", "--reason", "test", "--wait")
-	v, session := c.awaitWhole(session)
-	t.Logf("FIGURE %s: the standby was shown after %s", t.Name(), v.at.Sub(asked))
+	v, session := c.awaitNewSession(session)
+	t.Logf("FIGURE %s: the standby was shown after %s", t.Name(), v.at.Sub(requested))
 	j.awaitLeader("jm-2")
 	require.True(t, one.alive())
 	two.kill()
-	c.awaitWhole(session)
+	c.awaitNewSession(session)
 	j.awaitLeader("jm-1")
 	j.requireNoOverlap()
 }
