@@ -26,24 +26,26 @@ func curatorProgram(t *testing.T, main string) program {
 	t.Helper()
 	var jars []string
 	for _, name := range []string{
-		"curator-recipes", "curator-framework", "curator-client", "zookeeper", "zookeeper-jute", "guava", "slf4j-api", "slf4j-simple",
+		"curator-recipes", "curator-framework", "curator-client", "zookeeper",
+		"zookeeper-jute", "guava", "slf4j-api", "slf4j-simple",
 	} {
 		jar := filepath.Join(debianJars, name+".jar")
 		require.FileExists(t, jar, "install it with `%s`", install)
 		jars = append(jars, jar)
 	}
-	return compiled(t, main, strings.Join(jars, string(filepath.ListSeparator)))
+	return compile(t, main, strings.Join(jars, string(filepath.ListSeparator)))
 }
 
-// flinkProgram compiles a program that uses Flink, in the version that a profile of pom.xml says.
+// flinkProgram compiles a program against the Flink version of a pom.xml
+// profile.
 func flinkProgram(t *testing.T, main, profile string) program {
 	t.Helper()
 	jars, err := javabuild.Classpath(t.Context(), "pom.xml", profile)
 	require.NoError(t, err)
-	return compiled(t, main, jars)
+	return compile(t, main, jars)
 }
 
-func compiled(t *testing.T, main, jars string) program {
+func compile(t *testing.T, main, jars string) program {
 	t.Helper()
 	classes, err := javabuild.Compile(t.Context(), "java", jars, main)
 	require.NoError(t, err)

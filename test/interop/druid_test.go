@@ -22,28 +22,32 @@ import (
 )
 
 const (
-	overlord  = "overlord"
-	period    = 500 * time.Millisecond // of every check; a sound disk may take as long for a write where others write too
-	threshold = 3
-	within    = threshold*period + 20*time.Second // hours without journald; the slack is the machine's
-	lease     = 4 * time.Second
+	overlord      = "overlord"
+	period        = 500 * time.Millisecond // of health checks; allows for a busy disk
+	threshold     = 3
+	failoverLimit = threshold*period + 20*time.Second // allows for a busy machine
+	lease         = 4 * time.Second
 )
 
-// TestDruidsIncident is apache/druid#20838: the leader's disk takes no writes any more while everything else about it is
-// well, and healthy nodes stand by. In the incident it led for hours.
+// TestDruidsIncident reproduces apache/druid#20838: the disk of an otherwise
+// healthy leader rejects writes while healthy nodes stand by. In the incident,
+// that node kept leading for hours.
 //
-// Where nobody else is left the node with the broken disk leads again, with an alert, and only until a fit one joins.
+// If no other node is left, the broken one leads again, with an alert, until a
+// fit node joins.
 func TestDruidsIncident(t *testing.T) {
-	type fault struct{ breaks, mends func(*loopdisk.Disk) }
+	type fault struct{ inject, repair func(*loopdisk.Disk) }
 	faults := map[string]fault{
-		"full":        {(*loopdisk.Disk).Fill, (*loopdisk.Disk).Empty},
-		"writes hang": {func(d *loopdisk.Disk) { d.Freeze(2 * time.Minute) }, (*loopdisk.Disk).Thaw},
+		"full": {(*loopdisk.Disk).Fill, (*loopdisk.Disk).Empty},
+		"writes hang": {func(d *loopdisk.Disk) {
+			d.Freeze(2 * time.Minute)
+		}, (*loopdisk.Disk).Thaw},
 	}
 	if os.Getenv("JOURNALD_INTEROP") != "" { // package health has short tests of these
 		faults["no inodes"] = fault{(*loopdisk.Disk).TakeInodes, (*loopdisk.Disk).Empty}
 		faults["read-only"] = fault{(*loopdisk.Disk).ReadOnly, (*loopdisk.Disk).Writable}
 	}
-	for name, way := range faults {
+	for name, diskFault := range faults {
 		t.Run(name, func(t *testing.T) {
 			c := newCluster(t)
 			disk := loopdisk.New(t, 8, 64)
@@ -52,67 +56,70 @@ func TestDruidsIncident(t *testing.T) {
 			b, other := c.node("b", t.TempDir()), c.node("c", t.TempDir())
 			c.awaitFit("a", "b", "c")
 
-			require.Equal(t, "a", c.awaitLeader("a", "b", "c"), "nothing is wrong with it")
-			way.breaks(disk)
-			defer disk.Thaw() // lest a failure waits for whoever hangs
+			require.Equal(t, "a", c.awaitLeader("a", "b", "c"), "a healthy leader must stay")
+			diskFault.inject(disk)
+			defer disk.Thaw() // or cleanup hangs after a failure
 			broken := time.Now()
 			next := c.awaitLeader("b", "c")
 			took := time.Since(broken)
 			t.Logf("Curator read %s after %s", next, took)
-			require.LessOrEqual(t, took, within)
+			require.LessOrEqual(t, took, failoverLimit)
 			require.Equal(t, "yielded", c.lastTerm("a").Reason)
 
-			b.Terminate(patience)
-			other.Terminate(patience)
-			c.leadsAlone()
+			b.Terminate(stepTimeout)
+			other.Terminate(stepTimeout)
+			c.awaitSoleLeader()
 
-			terms := c.led("a")
+			terms := c.termCount("a")
 			c.node("b", t.TempDir())
 			c.awaitFit("b")
 			fit := time.Now()
 			c.awaitLeader("b")
 			took = time.Since(fit)
 			t.Logf("Curator read b again after %s", took)
-			require.LessOrEqual(t, took, within)
-			require.Equal(t, terms, c.led("a"))
-			c.await("no alert", func(g *api.Group) bool { return !c.alert(g, "SoleUnhealthy") && !c.alert(g, "NoLeader") })
-			way.mends(disk)
+			require.LessOrEqual(t, took, failoverLimit)
+			require.Equal(t, terms, c.termCount("a"))
+			c.await("no alert", func(g *api.Group) bool {
+				return !c.hasAlert(g, "SoleUnhealthy") && !c.hasAlert(g, "NoLeader")
+			})
+			diskFault.repair(disk)
 			c.awaitFit("a", "b")
-			require.Equal(t, "b", c.awaitLeader("a", "b"), "nobody asked it to give that up")
+			require.Equal(t, "b", c.awaitLeader("a", "b"),
+				"recovery alone must not move leadership back")
 		})
 	}
 }
 
-// served is a group that a journald of its own serves.
-type served struct {
+// servedGroup is a group with a dedicated journald.
+type servedGroup struct {
 	t      *testing.T
 	name   string
 	server *journald.Process
 	client *journald.Client
 }
 
-// cluster is a group of nodes for which journald elects, shown in a latch and read by Curator.
+// cluster is a managed group with a latch as its target, read by Curator.
 type cluster struct {
-	served
+	servedGroup
 	reader *reader
-	nodes  *httptest.Server // what each agent's process is asked for
+	nodes  *httptest.Server // receives the agents' hooks
 
 	mu      sync.Mutex
 	leading map[string]bool
-	terms   map[string]int // in which each was made to lead
+	terms   map[string]int // number of onGranted calls, by node
 }
 
 func newCluster(t *testing.T) *cluster {
 	t.Helper()
 	c := &cluster{
-		served:  served{t: t, name: uuid.NewString(), client: journald.NewClient()},
-		leading: map[string]bool{}, terms: map[string]int{},
+		servedGroup: servedGroup{t: t, name: uuid.NewString(), client: journald.NewClient()},
+		leading:     map[string]bool{}, terms: map[string]int{},
 	}
 	c.nodes = httptest.NewServer(http.HandlerFunc(c.hook))
 	t.Cleanup(c.nodes.Close)
 	latch := "/" + c.name + "/druid/overlord/_OVERLORD"
 	servers := strings.Join(zookeeper.Servers(t), ",")
-	c.server = shipped.Start(t, "--data", t.TempDir(), "--zookeeper", servers, "--config", c.file("journald.yaml", fmt.Sprintf(`
+	c.server = bin.Start(t, "--data", t.TempDir(), "--zookeeper", servers, "--config", c.file("journald.yaml", fmt.Sprintf(`
 groups:
 - name: %s
   policy:
@@ -126,7 +133,7 @@ groups:
 	return c
 }
 
-func (s *served) file(name, text string) string {
+func (s *servedGroup) file(name, text string) string {
 	path := filepath.Join(s.t.TempDir(), name)
 	require.NoError(s.t, os.WriteFile(path, []byte(text), 0o600))
 	return path
@@ -135,7 +142,7 @@ func (s *served) file(name, text string) string {
 // node starts the agent of a node that writes to a directory.
 func (c *cluster) node(name, dir string) *journald.Process {
 	c.t.Helper()
-	return shipped.Agent(c.t, "--server", c.server.URL(), "--config", c.file(name+".yaml", fmt.Sprintf(`
+	return bin.Agent(c.t, "--server", c.server.URL(), "--config", c.file(name+".yaml", fmt.Sprintf(`
 group: %s
 candidate: %s
 components: [overlord]
@@ -146,7 +153,7 @@ hooks: {onGranted: {http: {url: %[6]s}}, onRevoked: {http: {url: %[6]s}}}
 `, c.name, name, name, period, dir, c.nodes.URL)))
 }
 
-// hook does what agents ask of their processes. There is never more than one that leads.
+// hook handles the agents' hooks, and fails the test if two nodes lead at once.
 func (c *cluster) hook(w http.ResponseWriter, r *http.Request) {
 	var n agent.Notice
 	if err := json.UnmarshalRead(r.Body, &n); err != nil {
@@ -158,42 +165,44 @@ func (c *cluster) hook(w http.ResponseWriter, r *http.Request) {
 	delete(c.leading, n.Candidate)
 	if n.Hook == "onGranted" {
 		if len(c.leading) > 0 {
-			c.t.Errorf("%s is to lead, and so does %v", n.Candidate, c.leading)
+			c.t.Errorf("%s was granted leadership while %v still leads", n.Candidate, c.leading)
 		}
 		c.leading[n.Candidate] = true
 		c.terms[n.Candidate]++
 	}
 }
 
-// led is in how many terms the process of a node was made to lead.
-func (c *cluster) led(name string) int {
+// termCount returns the number of terms granted to a node.
+func (c *cluster) termCount(name string) int {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.terms[name]
 }
 
-// leads says whether the process of a node was made to lead and not to stop since.
+// leads reports whether the node's last hook was onGranted.
 func (c *cluster) leads(name string) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.leading[name]
 }
 
-// leadsAlone returns when a leads since nobody better is there, and has for longer than a lease lasts that is not renewed.
-func (c *cluster) leadsAlone() {
+// awaitSoleLeader waits until the unhealthy node a has led alone for longer
+// than a lease, which proves that it renews the lease.
+func (c *cluster) awaitSoleLeader() {
 	c.t.Helper()
 	c.awaitLeader("a")
-	c.await("an alert, and its process leads on", func(g *api.Group) bool {
-		return c.alert(g, "SoleUnhealthy") && c.leads("a") && time.Since(g.Components[overlord].Term.Since) > lease
+	c.await("a keeps leading, with an alert", func(g *api.Group) bool {
+		return c.hasAlert(g, "SoleUnhealthy") && c.leads("a") &&
+			time.Since(g.Components[overlord].Term.Since) > lease
 	})
-	require.Equal(c.t, 2, c.led("a"), "it led while a fit one was there, or not all the time since")
+	require.Equal(c.t, 2, c.termCount("a"), "a led despite a fit node, or its term was interrupted")
 }
 
-// awaitLeader returns which of the nodes Curator finds to lead.
+// awaitLeader waits until Curator reads one of the names, and returns it.
 func (c *cluster) awaitLeader(names ...string) (found string) {
 	c.t.Helper()
-	c.reader.await("Curator reads one of "+strings.Join(names, ", "), func(said []line) bool {
-		newest := said[len(said)-1].Address
+	c.reader.await("Curator reads one of "+strings.Join(names, ", "), func(lines []line) bool {
+		newest := lines[len(lines)-1].Address
 		for _, name := range names {
 			if newest != nil && *newest == "http://"+name+":8090" {
 				found = name
@@ -205,11 +214,12 @@ func (c *cluster) awaitLeader(names ...string) (found string) {
 }
 
 // awaitFit returns when all checks of these nodes pass.
-func (s *served) awaitFit(names ...string) {
+func (s *servedGroup) awaitFit(names ...string) {
 	s.t.Helper()
 	s.await("all pass: "+strings.Join(names, ", "), func(g *api.Group) bool {
 		for _, name := range names {
-			if k := g.Candidates[name]; k == nil || k.Rank != "pass" || k.Checks["disk"].Status != "pass" {
+			if k := g.Candidates[name]; k == nil || k.Rank != "pass" ||
+				k.Checks["disk"].Status != "pass" {
 				return false
 			}
 		}
@@ -217,27 +227,28 @@ func (s *served) awaitFit(names ...string) {
 	})
 }
 
-// await returns when the journal's view of the group is as it is wanted.
-func (s *served) await(what string, holds func(*api.Group) bool) {
+// await polls the group until it satisfies the condition.
+func (s *servedGroup) await(description string, condition func(*api.Group) bool) {
 	s.t.Helper()
 	poll := time.NewTicker(10 * time.Millisecond)
 	defer poll.Stop()
-	for deadline := time.After(patience); ; {
+	for deadline := time.After(stepTimeout); ; {
 		var g api.Group
 		err := s.client.Get(s.t.Context(), s.server.URL()+"/v1/groups/"+s.name, &g)
-		if err == nil && holds(&g) {
+		if err == nil && condition(&g) {
 			return
 		}
 		select {
 		case <-poll.C:
 		case <-deadline:
 			seen, _ := json.Marshal(&g)
-			require.FailNow(s.t, "it took too long: "+what, "seen last: %s, error: %v", seen, err)
+			require.FailNow(s.t, "timed out waiting for: "+description,
+				"seen last: %s, error: %v", seen, err)
 		}
 	}
 }
 
-func (c *cluster) alert(g *api.Group, name string) bool {
+func (c *cluster) hasAlert(g *api.Group, name string) bool {
 	for _, a := range g.Components[overlord].Alerts {
 		if a.Name == name {
 			return true
@@ -246,13 +257,14 @@ func (c *cluster) alert(g *api.Group, name string) bool {
 	return false
 }
 
-// lastTerm is the newest term that a node held.
+// lastTerm returns a node's most recent term.
 func (c *cluster) lastTerm(name string) (found api.Term) {
 	c.t.Helper()
 	var history struct {
 		Terms []api.Term `json:"terms"`
 	}
-	require.NoError(c.t, c.client.Get(c.t.Context(), c.server.URL()+"/v1/groups/"+c.name+"/components/overlord/history", &history))
+	require.NoError(c.t, c.client.Get(c.t.Context(),
+		c.server.URL()+"/v1/groups/"+c.name+"/components/overlord/history", &history))
 	for _, term := range history.Terms {
 		if term.Candidate == name {
 			return term

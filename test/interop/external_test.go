@@ -22,19 +22,21 @@ import (
 	"github.com/leadership-journal/journald/journal"
 )
 
-// TestDruidsOwnElection is Druid's incident where the nodes elect by themselves, with a latch of Curator's. The agent beside
-// the leader has it yield, and contend again only when its disk has room.
+// TestDruidsOwnElection reproduces Druid's incident with an external election
+// on a Curator latch. The leader's agent makes it yield, and lets it contend
+// again only when its disk has space.
 //
-// The journal is killed twice, and starts again on its data. While all is well nothing is asked of any node. Where the
-// leader's disk fills meanwhile, the leader yields once the journal is back.
+// The journal is killed and restarted twice. With healthy nodes, that must
+// trigger no hook. If the leader's disk fills during the outage, the leader
+// must yield once the journal is back.
 func TestDruidsOwnElection(t *testing.T) {
-	for name, keep := range map[string]func(*election){
-		"journald is killed": (*election).byItself,
-		"NATS is killed":     (*election).onNATS,
+	for name, setup := range map[string]func(*election){
+		"journald is killed": (*election).useEmbeddedNATS,
+		"NATS is killed":     (*election).useExternalNATS,
 	} {
 		t.Run(name, func(t *testing.T) {
 			e := newElection(t)
-			keep(e)
+			setup(e)
 			for _, n := range e.nodes {
 				e.start(n)
 			}
@@ -46,50 +48,59 @@ func TestDruidsOwnElection(t *testing.T) {
 			e.restart()
 			e.awaitReports(killed)
 			require.Same(t, first, e.leader())
-			require.Empty(t, e.asked(), "nothing is wrong with anybody")
+			require.Empty(t, e.hookCalls(), "no hook may run while all nodes are healthy")
 
 			first.disk.Fill()
 			full := time.Now()
 			second := e.awaitLeader(first)
 			took := time.Since(full)
 			t.Logf("%s leads after %s", second.name, took)
-			require.LessOrEqual(t, took, within)
-			e.await("it goes on failing", func(g *api.Group) bool { return g.Candidates[first.name].Checks["disk"].Fails > 3*threshold })
-			require.Equal(t, []string{"onYield " + first.name}, e.asked())
+			require.LessOrEqual(t, took, failoverLimit)
+			e.await("the disk check keeps failing", func(g *api.Group) bool {
+				return g.Candidates[first.name].Checks["disk"].Fails > 3*threshold
+			})
+			require.Equal(t, []string{"onYield " + first.name}, e.hookCalls())
 			first.disk.Empty()
-			e.await("it may contend again", func(*api.Group) bool { return len(e.asked()) > 1 })
+			e.await("the former leader may contend again", func(*api.Group) bool {
+				return len(e.hookCalls()) > 1
+			})
 			e.contend(first)
 
 			e.kill()
 			second.disk.Fill()
-			require.Eventually(t, func() bool { return strings.Contains(second.agent.Output(), "health check failed") }, patience, time.Millisecond)
+			require.Eventually(t, func() bool {
+				return strings.Contains(second.agent.Output(), "health check failed")
+			}, stepTimeout, time.Millisecond)
 			e.restart()
 			back := time.Now()
 			third := e.awaitLeader(second)
 			t.Logf("%s leads %s after the journal is back", third.name, time.Since(back))
 			e.awaitLatch(third.name, first.name)
-			e.await("nobody overlaps", func(g *api.Group) bool {
+			e.await("the new term has no overlap", func(g *api.Group) bool {
 				c := g.Components[overlord]
 				return c.Term.Candidate == third.name && len(c.Handover.Overlaps) == 0
 			})
-			require.Equal(t, []string{"onYield " + first.name, "onFit " + first.name, "onYield " + second.name}, e.asked())
+			require.Equal(t,
+				[]string{"onYield " + first.name, "onFit " + first.name,
+					"onYield " + second.name}, e.hookCalls())
 		})
 	}
 }
 
-// election is a group of nodes that contend for a latch. Its journal can be killed, and starts again where it was.
+// election is a group of nodes that contend for a latch, with a journal that
+// can be killed and restarted.
 type election struct {
-	served
+	servedGroup
 	args          []string // of journald
-	journal       string   // where agents find it
+	journal       string   // URL for the agents
 	kill, restart func()
 	contender     program
 	latch         string
-	hooks         *httptest.Server // what each agent's process is asked for
+	hooks         *httptest.Server // receives the agents' hooks
 
 	nodes []*node
 	mu    sync.Mutex
-	said  []string // by agents to their processes
+	calls []string // hook calls, as "hook candidate"
 }
 
 // node is a process that may lead, with its disk and its agent.
@@ -103,14 +114,16 @@ type node struct {
 func newElection(t *testing.T) *election {
 	t.Helper()
 	e := &election{
-		served:    served{t: t, name: uuid.NewString(), client: journald.NewClient()},
-		contender: curatorProgram(t, "LatchContender"), nodes: []*node{{name: "a"}, {name: "b"}, {name: "c"}},
+		servedGroup: servedGroup{t: t, name: uuid.NewString(), client: journald.NewClient()},
+		contender:   curatorProgram(t, "LatchContender"),
+		nodes:       []*node{{name: "a"}, {name: "b"}, {name: "c"}},
 	}
 	e.latch = "/" + e.name + "/druid/overlord/_OVERLORD"
 	e.hooks = httptest.NewServer(http.HandlerFunc(e.hook))
 	t.Cleanup(e.hooks.Close)
-	e.args = []string{"--data", t.TempDir(), "--zookeeper", strings.Join(zookeeper.Servers(t), ","), "--config", e.file("journald.yaml",
-		fmt.Sprintf(`
+	e.args = []string{"--data", t.TempDir(),
+		"--zookeeper", strings.Join(zookeeper.Servers(t), ","), "--config", e.file("journald.yaml",
+			fmt.Sprintf(`
 nats: {maxBytes: 64MiB}
 groups:
 - name: %s
@@ -120,30 +133,30 @@ groups:
 	return e
 }
 
-// byItself has journald keep the journal, and agents speak HTTP.
-func (e *election) byItself() {
+// useEmbeddedNATS stores the journal in journald. Agents connect over HTTP.
+func (e *election) useEmbeddedNATS() {
 	e.args = append(e.args, "--listen", testenv.FreeAddresses(e.t, 1)[0])
-	e.server = shipped.Start(e.t, e.args...)
+	e.server = bin.Start(e.t, e.args...)
 	e.journal = e.server.URL()
 	e.kill = func() { e.server.Kill() }
-	e.restart = func() { e.server = shipped.Start(e.t, e.args...) }
+	e.restart = func() { e.server = bin.Start(e.t, e.args...) }
 }
 
-// onNATS has a NATS server keep the journal, to which agents speak too.
-func (e *election) onNATS() {
+// useExternalNATS stores the journal in a NATS server, which agents connect to.
+func (e *election) useExternalNATS() {
 	nats := testenv.NewNATSProcesses(e.t, 1)
 	e.journal = nats.URL()
-	e.server = shipped.Start(e.t, append(e.args, "--nats-url", e.journal)...)
+	e.server = bin.Start(e.t, append(e.args, "--nats-url", e.journal)...)
 	e.kill = func() { nats.Kill("n1") }
 	e.restart = func() { nats.Start("n1") }
 }
 
-// start has a node contend, with an agent beside it.
+// start starts a node's contender and its agent.
 func (e *election) start(n *node) {
 	e.t.Helper()
 	n.disk = loopdisk.New(e.t, 8, 64)
 	e.contend(n)
-	n.agent = shipped.Agent(e.t, "--server", e.journal, "--config", e.file("agent.yaml", fmt.Sprintf(`
+	n.agent = bin.Agent(e.t, "--server", e.journal, "--config", e.file("agent.yaml", fmt.Sprintf(`
 group: %s
 candidate: %s
 components: [overlord]
@@ -161,43 +174,47 @@ func (e *election) contend(n *node) {
 	n.latch = latch
 }
 
-// hook does what agents ask of their processes. One that is to yield has closed its latch when that is answered.
+// hook handles the agents' hooks. For onYield, it closes the node's latch
+// before responding.
 func (e *election) hook(w http.ResponseWriter, r *http.Request) {
 	var n agent.Notice
 	if err := json.UnmarshalRead(r.Body, &n); err != nil {
 		http.Error(w, err.Error(), http.StatusBadRequest)
 		return
 	}
-	if latch := e.hear(&n); latch != nil {
+	if latch := e.recordHook(&n); latch != nil {
 		_ = latch.stdin.Close()
 		<-latch.ended
 	}
 }
 
-// hear takes note of what a node is asked for, and returns the latch that it is to close, if any. One that contends has nothing
-// to do when it may.
-func (e *election) hear(n *agent.Notice) (latch *reader) {
+// recordHook records a call and returns the latch to close, if any. It ignores
+// onFit for a node that already contends.
+func (e *election) recordHook(n *agent.Notice) (latch *reader) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	node := e.nodes[slices.IndexFunc(e.nodes, func(node *node) bool { return node.name == n.Candidate })]
+	node := e.nodes[slices.IndexFunc(e.nodes, func(node *node) bool {
+		return node.name == n.Candidate
+	})]
 	if n.Hook == "onFit" && node.latch != nil {
 		return nil
 	}
-	e.said = append(e.said, n.Hook+" "+n.Candidate)
+	e.calls = append(e.calls, n.Hook+" "+n.Candidate)
 	if n.Hook == "onYield" {
 		latch, node.latch = node.latch, nil
 	}
 	return latch
 }
 
-// asked is what nodes were asked for so far.
-func (e *election) asked() []string {
+// hookCalls returns the calls recorded so far.
+func (e *election) hookCalls() []string {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	return slices.Clone(e.said)
+	return slices.Clone(e.calls)
 }
 
-// leader is the node whose latch says that it leads, nil where none does. There are never two.
+// leader returns the node that holds the latch, or nil. It fails the test if
+// two nodes do.
 func (e *election) leader() (leader *node) {
 	e.t.Helper()
 	e.mu.Lock()
@@ -207,41 +224,49 @@ func (e *election) leader() (leader *node) {
 			continue
 		}
 		if leader != nil {
-			e.t.Errorf("%s leads, and so does %s", n.name, leader.name)
+			e.t.Errorf("both %s and %s lead", n.name, leader.name)
 		}
 		leader = n
 	}
 	return leader
 }
 
-// leads says whether the newest word of a contender's latch is that it leads.
+// leads reports whether the contender last reported holding the latch.
 func (r *reader) leads() (leads bool) {
-	said, _ := r.soFar()
-	for _, l := range said {
-		if l.Of != "" {
+	lines, _ := r.snapshot()
+	for _, l := range lines {
+		if l.Component != "" {
 			leads = l.Address != nil
 		}
 	}
 	return leads
 }
 
-// awaitReports returns when the journal has heard of every node's disk since a moment.
+// awaitReports waits until every node has reported its health after since.
 func (e *election) awaitReports(since time.Time) {
 	e.t.Helper()
-	e.await("all are heard again", func(g *api.Group) bool {
-		return !slices.ContainsFunc(e.nodes, func(n *node) bool { return !g.Candidates[n.name].Reported.After(since) })
+	e.await("all nodes report again", func(g *api.Group) bool {
+		return !slices.ContainsFunc(e.nodes, func(n *node) bool {
+			return !g.Candidates[n.name].Reported.After(since)
+		})
 	})
 }
 
-// awaitLeader returns when another node leads than this one. That tells the journal, as its process has to.
-func (e *election) awaitLeader(but *node) (leader *node) {
+// awaitLeader waits for a leader other than previous, and publishes the grant
+// and the confirmation on its behalf.
+func (e *election) awaitLeader(previous *node) (leader *node) {
 	e.t.Helper()
 	e.await("another node leads", func(*api.Group) bool {
 		leader = e.leader()
-		return leader != nil && leader != but
+		return leader != nil && leader != previous
 	})
 	session := uuid.NewString()
-	e.tell(&journal.Grant{Candidate: leader.name, Session: session},
-		&journal.Confirm{Candidate: leader.name, Session: session, Address: "http://" + leader.name + ":8290", Attempt: 1})
+	e.publish(&journal.Grant{Candidate: leader.name, Session: session},
+		&journal.Confirm{
+			Candidate: leader.name,
+			Session:   session,
+			Address:   "http://" + leader.name + ":8290",
+			Attempt:   1,
+		})
 	return leader
 }

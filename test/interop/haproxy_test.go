@@ -25,18 +25,28 @@ import (
 // TestHAProxyFindsTheLeader runs HAProxy with its default health check, which
 // sends OPTIONS. Only the server that leads is up, also after a new election.
 func TestHAProxyFindsTheLeader(t *testing.T) {
-	server := shipped.Start(t, "--data", t.TempDir())
+	server := bin.Start(t, "--data", t.TempDir())
 	client := journald.NewClient()
 	elect := func(candidate string) {
 		session := uuid.NewString()
 		var events []journal.Event
 		for _, data := range []journal.Data{
 			&journal.Grant{Candidate: candidate, Session: session},
-			&journal.Confirm{Candidate: candidate, Session: session, Address: "http://" + candidate, Attempt: 1},
+			&journal.Confirm{
+				Candidate: candidate,
+				Session:   session,
+				Address:   "http://" + candidate,
+				Attempt:   1,
+			},
 			&journal.Ready{Session: session, Ready: true},
 		} {
 			events = append(events, journal.Event{
-				ID: uuid.NewString(), Source: "candidate/" + candidate, Group: "demo", Component: "api", Time: time.Now().UTC(), Data: data,
+				ID:        uuid.NewString(),
+				Source:    "candidate/" + candidate,
+				Group:     "demo",
+				Component: "api",
+				Time:      time.Now().UTC(),
+				Data:      data,
 			})
 		}
 		_, err := client.Publish(t.Context(), server.URL(), "?wait=applied", events...)
@@ -83,7 +93,8 @@ backend api
 	process := exec.CommandContext(context.WithoutCancel(t.Context()), "haproxy", "-db", "-f", file)
 	process.Stdout, process.Stderr = t.Output(), t.Output()
 	testenv.Leash(process)
-	require.NoError(t, process.Start(), "install it with `apt-get install -y --no-install-recommends haproxy`")
+	require.NoError(t, process.Start(),
+		"install it with `apt-get install -y --no-install-recommends haproxy`")
 	t.Cleanup(func() {
 		_ = process.Process.Kill()
 		_ = process.Wait()
@@ -91,7 +102,9 @@ backend api
 	dial := func(ctx context.Context, _, _ string) (net.Conn, error) {
 		return new(net.Dialer).DialContext(ctx, "unix", socket)
 	}
-	return &haproxy{t, http.Client{Transport: &http.Transport{DialContext: dial, DisableKeepAlives: true}}}
+	return &haproxy{
+		t, http.Client{Transport: &http.Transport{DialContext: dial, DisableKeepAlives: true}},
+	}
 }
 
 // await waits until the servers have these states.
@@ -107,11 +120,12 @@ func (h *haproxy) await(want string) {
 
 // states returns the servers with their states, such as "api-1 UP, api-2 DOWN".
 func (h *haproxy) states() string {
-	request, err := http.NewRequestWithContext(h.t.Context(), http.MethodGet, "http://haproxy/;csv", http.NoBody)
+	request, err := http.NewRequestWithContext(h.t.Context(), http.MethodGet,
+		"http://haproxy/;csv", http.NoBody)
 	require.NoError(h.t, err)
 	response, err := h.stats.Do(request)
 	if err != nil {
-		return err.Error() // it starts
+		return err.Error() // HAProxy is still starting
 	}
 	defer response.Body.Close()
 	rows, err := csv.NewReader(response.Body).ReadAll()

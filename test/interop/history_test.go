@@ -14,7 +14,7 @@ import (
 	"github.com/leadership-journal/journald/projector"
 )
 
-// state is what a component shows. Its zero value says that nobody leads.
+// state is the published leader of a component. The zero value means none.
 type state struct{ address, session string }
 
 func (s state) String() string {
@@ -35,16 +35,16 @@ func (l line) state() state {
 	return state{*l.Address, l.Session}
 }
 
-func show(said []line) string {
+func show(lines []line) string {
 	var all []string
-	for _, l := range said {
-		all = append(all, l.Of+": "+l.state().String())
+	for _, l := range lines {
+		all = append(all, l.Component+": "+l.state().String())
 	}
 	return strings.Join(all, "; ")
 }
 
-// follow says which of the states a reader is at who read this, and that it went wrong where it did: a reader may miss
-// some, but it reads them in their order.
+// follow returns the index in states that a reader has reached. The reader may
+// skip states; reading one out of order or one never written is an error.
 func follow(states, read []state) (at int, err error) {
 	for i, s := range read {
 		ahead := slices.Index(states[at:], s)
@@ -52,9 +52,11 @@ func follow(states, read []state) (at int, err error) {
 		case ahead >= 0:
 			at += ahead
 		case slices.Contains(states, s):
-			return at, fmt.Errorf("reading %d went back to %s, when %s had been read", i+1, s, states[at])
+			return at, fmt.Errorf("reading %d went back to %s, when %s had been read",
+				i+1, s, states[at])
 		default:
-			return at, fmt.Errorf("reading %d, after %s, is %s: that was never written", i+1, states[at], s)
+			return at, fmt.Errorf("reading %d, after %s, is %s: that was never written",
+				i+1, states[at], s)
 		}
 	}
 	return at, nil
@@ -65,61 +67,84 @@ func TestFollow(t *testing.T) {
 	for name, test := range map[string]struct {
 		written, read []state
 		at            int
-		wrong         string
+		wantErr       string
 	}{
 		"everything":             {[]state{nobody, a, b, c}, []state{a, b, c}, 3, ""},
 		"some are missed":        {[]state{nobody, a, b, c}, []state{a, c}, 3, ""},
 		"some are still to come": {[]state{nobody, a, b, c}, []state{a, b}, 2, ""},
-		"each is read twice":     {[]state{nobody, a, b}, []state{nobody, nobody, a, a, b, b}, 2, ""},
-		"a withdrawal":           {[]state{nobody, a, nobody, b}, []state{a, nobody, b}, 3, ""},
-		"nothing":                {[]state{nobody, a}, nil, 0, ""},
-		"back":                   {[]state{nobody, a, b, c}, []state{a, c, b, c}, 3, `went back to "b" 2`},
-		"a gap":                  {[]state{nobody, a, b}, []state{a, nobody, b}, 1, "went back to nobody"},
-		"half of this, of that":  {[]state{nobody, a, b}, []state{a, {"b", "1"}, b}, 1, `is "b" 1: that was never written`},
-		"a leader without an id": {[]state{nobody, a, b}, []state{{"", "1"}, b}, 0, "that was never written"},
+		"each is read twice": {
+			[]state{nobody, a, b}, []state{nobody, nobody, a, a, b, b}, 2, "",
+		},
+		"a withdrawal": {[]state{nobody, a, nobody, b}, []state{a, nobody, b}, 3, ""},
+		"nothing":      {[]state{nobody, a}, nil, 0, ""},
+		"back": {
+			[]state{nobody, a, b, c}, []state{a, c, b, c}, 3, `went back to "b" 2`,
+		},
+		"a gap": {
+			[]state{nobody, a, b}, []state{a, nobody, b}, 1, "went back to nobody",
+		},
+		"half of this, of that": {
+			[]state{nobody, a, b}, []state{a, {"b", "1"}, b}, 1, `is "b" 1: that was never written`,
+		},
+		"a leader without an id": {
+			[]state{nobody, a, b}, []state{{"", "1"}, b}, 0, "that was never written",
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			at, err := follow(test.written, test.read)
 			require.Equal(t, test.at, at)
-			if test.wrong == "" {
+			if test.wantErr == "" {
 				require.NoError(t, err)
 			} else {
-				require.ErrorContains(t, err, test.wrong)
+				require.ErrorContains(t, err, test.wantErr)
 			}
 		})
 	}
 }
 
-// writer shows leaders in a target, and keeps what each component showed.
+// writer pushes leaders to a target and records each component's history.
 type writer struct {
-	t       *testing.T
-	target  projector.Target
-	entries map[string]projector.Entry
-	shown   map[string][]state
-	head    uint64 // of the journal that is told of
-	drops   func(state) state
+	t         *testing.T
+	target    projector.Target
+	entries   map[string]projector.Entry
+	shown     map[string][]state
+	head      uint64 // last sequence of the simulated journal
+	normalize func(state) state
 }
 
 const group = "interop"
 
-// newWriter is one whose components have shown nothing so far. What drops takes away is what the layout can't hold.
-func newWriter(t *testing.T, target projector.Target, drops func(state) state, components ...string) *writer {
-	w := &writer{t: t, target: target, entries: map[string]projector.Entry{}, shown: map[string][]state{}, drops: drops}
+// newWriter returns a writer with no leaders. normalize clears the fields that
+// the target's layout can't store.
+func newWriter(
+	t *testing.T, target projector.Target, normalize func(state) state, components ...string,
+) *writer {
+	w := &writer{
+		t:         t,
+		target:    target,
+		entries:   map[string]projector.Entry{},
+		shown:     map[string][]state{},
+		normalize: normalize,
+	}
 	for _, c := range components {
 		w.shown[c] = []state{{}}
 	}
 	return w
 }
 
-// leads has an address lead a component, in a new session.
-func (w *writer) leads(component, address string) {
+// setLeader publishes a leader with a new session.
+func (w *writer) setLeader(component, address string) {
 	w.t.Helper()
 	session := uuid.NewSHA1(uuid.NameSpaceURL, fmt.Appendf(nil, "%d %s", w.head, address)).String()
-	w.show(component, &journal.LeaderInfo{Session: session, Candidate: "jobmanager-1", Address: address})
+	w.show(component, &journal.LeaderInfo{
+		Session:   session,
+		Candidate: "jobmanager-1",
+		Address:   address,
+	})
 }
 
-// nobodyLeads withdraws whoever leads a component.
-func (w *writer) nobodyLeads(component string) {
+// withdraw removes a component's leader.
+func (w *writer) withdraw(component string) {
 	w.t.Helper()
 	w.show(component, nil)
 }
@@ -142,26 +167,28 @@ func (w *writer) show(component string, leader *journal.LeaderInfo) {
 	require.Equal(w.t, []string{component}, receipt.Changed)
 	var s state
 	if leader != nil {
-		s = w.drops(state{leader.Address, leader.Session})
+		s = w.normalize(state{leader.Address, leader.Session})
 	}
 	w.shown[component] = append(w.shown[component], s)
 }
 
-// awaitRead waits until a reader has read what every component shows, and checks all that it read before.
+// awaitRead waits until r has read the current state of every component, and
+// checks its earlier reads.
 func (w *writer) awaitRead(r *reader) {
 	w.t.Helper()
-	r.await("it has read what is shown now", w.wasRead)
+	r.await("the current state is read", w.wasRead)
 }
 
-// wasRead says whether what every component shows was read, and fails where anything else was read than what was shown,
-// in the order in which it was. Of what nothing was read, nobody leads.
-func (w *writer) wasRead(said []line) bool {
+// wasRead reports whether lines include the current state of every component.
+// It fails the test on a state that is unknown or out of order. A component
+// without any line counts as leaderless.
+func (w *writer) wasRead(lines []line) bool {
 	w.t.Helper()
 	all := true
 	for _, component := range slices.Sorted(maps.Keys(w.shown)) {
 		var read []state
-		for _, l := range said {
-			if l.Of == component {
+		for _, l := range lines {
+			if l.Component == component {
 				read = append(read, l.state())
 			}
 		}

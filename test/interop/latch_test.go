@@ -16,21 +16,26 @@ import (
 	"github.com/leadership-journal/journald/journal"
 )
 
-// TestRealLatchIsObserved has processes contend for a latch of Curator's own. journald says who leads and who takes part,
-// after the leader has closed its latch and after its process was killed, and changes nothing there, whatever services tell
-// it.
+// TestRealLatchIsObserved checks that journald tracks the leader and the
+// participants of a real Curator latch, after both a clean close and a kill. It
+// must never write to the latch, even if services report another leader.
 func TestRealLatchIsObserved(t *testing.T) {
 	name := uuid.NewString()
 	latch := "/" + name + "/druid/overlord/_OVERLORD"
 	servers := strings.Join(zookeeper.Servers(t), ",")
-	g := &served{t: t, name: name, client: journald.NewClient()}
-	g.server = shipped.Start(t, "--data", t.TempDir(), "--zookeeper", servers, "--config", g.file("journald.yaml", fmt.Sprintf(`
+	g := &servedGroup{t: t, name: name, client: journald.NewClient()}
+	g.server = bin.Start(t, "--data", t.TempDir(), "--zookeeper", servers, "--config", g.file("journald.yaml", fmt.Sprintf(`
 groups:
 - name: %s
   targets: [{name: druid, kind: zk, layout: latch, path: %s, components: [overlord], observe: true}]
 `, name, latch)))
-	g.tell(&journal.Grant{Candidate: "elsewhere", Session: "s"},
-		&journal.Confirm{Candidate: "elsewhere", Session: "s", Address: "http://elsewhere:8290", Attempt: 1})
+	g.publish(&journal.Grant{Candidate: "elsewhere", Session: "s"},
+		&journal.Confirm{
+			Candidate: "elsewhere",
+			Session:   "s",
+			Address:   "http://elsewhere:8290",
+			Attempt:   1,
+		})
 
 	contender := curatorProgram(t, "LatchContender")
 	ids := []string{"http://a:8290", "https://b:8290", "c"}
@@ -46,28 +51,33 @@ groups:
 	nodes[1].stop()
 	g.awaitLatch(ids[2])
 	nodes[2].awaitLead(ids[2])
-	isUntouched(t, latch, name, len(ids)+2) // as many have joined, and two have left
+	requireUntouched(t, latch, name, len(ids)+2) // one change per join, and two departures
 	nodes[2].end()
 	g.awaitLatch()
 }
 
-// tell publishes what happened to the overlord.
-func (s *served) tell(all ...journal.Data) {
+// publish sends events for the overlord component.
+func (s *servedGroup) publish(all ...journal.Data) {
 	s.t.Helper()
 	events := make([]journal.Event, len(all))
 	for i, data := range all {
 		events[i] = journal.Event{
-			ID: uuid.NewString(), Source: "candidate/test", Group: s.name, Component: overlord, Time: time.Now().UTC(), Data: data,
+			ID:        uuid.NewString(),
+			Source:    "candidate/test",
+			Group:     s.name,
+			Component: overlord,
+			Time:      time.Now().UTC(),
+			Data:      data,
 		}
 	}
 	_, err := s.client.Publish(s.t.Context(), s.server.URL(), "", events...)
 	require.NoError(s.t, err)
 }
 
-// awaitLatch returns when journald has seen that these take part, of whom the first leads.
-func (s *served) awaitLatch(ids ...string) {
+// awaitLatch waits until journald sees these participants, led by the first.
+func (s *servedGroup) awaitLatch(ids ...string) {
 	s.t.Helper()
-	s.await(fmt.Sprintf("%q take part", ids), func(group *api.Group) bool {
+	s.await(fmt.Sprintf("the participants are %q", ids), func(group *api.Group) bool {
 		c := group.Components[overlord]
 		if c == nil || c.Targets["druid"] == nil || c.Targets["druid"].Revision == 0 {
 			return false
@@ -76,23 +86,28 @@ func (s *served) awaitLatch(ids ...string) {
 		if len(ids) == 0 {
 			return seen.Entry == nil && len(seen.Participants) == 0
 		}
-		return seen.Entry != nil && seen.Entry.Candidate == ids[0] && slices.Equal(seen.Participants, ids)
+		return seen.Entry != nil && seen.Entry.Candidate == ids[0] &&
+			slices.Equal(seen.Participants, ids)
 	})
 }
 
-// awaitLead returns when a contender's own latch says that it leads.
+// awaitLead waits until the contender reports that it holds the latch.
 func (r *reader) awaitLead(id string) {
 	r.t.Helper()
-	r.await(id+" leads", func(said []line) bool {
-		return slices.ContainsFunc(said, func(l line) bool { return l.Address != nil && *l.Address == id })
+	r.await(id+" leads", func(lines []line) bool {
+		return slices.ContainsFunc(lines, func(l line) bool {
+			return l.Address != nil && *l.Address == id
+		})
 	})
 }
 
-// isUntouched says that nobody but its participants ever wrote to a latch: its children have come and gone so often, and none
-// has other data or rights than it was made with. journald keeps no fence for it either.
-func isUntouched(t *testing.T, latch, group string, changes int) {
+// requireUntouched checks that only the participants wrote to a latch: its
+// children changed the expected number of times, no data or ACL was modified,
+// and journald created no fence.
+func requireUntouched(t *testing.T, latch, group string, changes int) {
 	t.Helper()
-	conn, events, err := gozk.Connect(zookeeper.Servers(t), 10*time.Second, gozk.WithLogger(silence{}))
+	conn, events, err := gozk.Connect(zookeeper.Servers(t), 10*time.Second,
+		gozk.WithLogger(discardLogger{}))
 	require.NoError(t, err)
 	defer conn.Close()
 	for e := range events {
@@ -115,6 +130,6 @@ func isUntouched(t *testing.T, latch, group string, changes int) {
 	require.False(t, fenced)
 }
 
-type silence struct{}
+type discardLogger struct{}
 
-func (silence) Printf(string, ...any) {}
+func (discardLogger) Printf(string, ...any) {}

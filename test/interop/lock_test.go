@@ -30,8 +30,8 @@ type controllers struct {
 	history []string
 }
 
-// start starts a process. Like most programs it ends when it loses its lock, and
-// is started again.
+// start starts a process. Like most programs it ends when it loses its lock,
+// and is started again.
 func (c *controllers) start(name string) {
 	ctx, cancel := context.WithCancel(klog.NewContext(c.t.Context(), logr.Discard()))
 	ended := make(chan struct{})
@@ -53,13 +53,17 @@ func (c *controllers) start(name string) {
 }
 
 func (c *controllers) elector(name string) (*leaderelection.LeaderElector, error) {
-	lock, err := resourcelock.New(resourcelock.LeasesResourceLock, c.namespace, "scheduler", c.clientset.CoreV1(),
+	lock, err := resourcelock.New(resourcelock.LeasesResourceLock, c.namespace, "scheduler",
+		c.clientset.CoreV1(),
 		c.clientset.CoordinationV1(), resourcelock.ResourceLockConfig{Identity: name})
 	if err != nil {
 		return nil, err
 	}
 	return leaderelection.NewLeaderElector(leaderelection.LeaderElectionConfig{
-		Lock: lock, LeaseDuration: 8 * time.Second, RenewDeadline: 4 * time.Second, RetryPeriod: 200 * time.Millisecond,
+		Lock:          lock,
+		LeaseDuration: 8 * time.Second,
+		RenewDeadline: 4 * time.Second,
+		RetryPeriod:   200 * time.Millisecond,
 		Callbacks: leaderelection.LeaderCallbacks{
 			OnStartedLeading: func(context.Context) { c.record(name + " leads") },
 			OnStoppedLeading: func() { c.record(name + " has stopped") },
@@ -67,10 +71,10 @@ func (c *controllers) elector(name string) (*leaderelection.LeaderElector, error
 	})
 }
 
-func (c *controllers) record(what string) {
+func (c *controllers) record(description string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.history = append(c.history, what)
+	c.history = append(c.history, description)
 }
 
 func (c *controllers) recorded() []string {
@@ -88,8 +92,8 @@ func TestTransferOfAnUnmodifiedElector(t *testing.T) {
 	clientset, err := kubernetes.NewForConfig(config)
 	require.NoError(t, err)
 	all := &controllers{t: t, clientset: clientset, namespace: testenv.Namespace(t, config)}
-	s := &served{t: t, name: "kube", client: journald.NewClient()}
-	s.server = shipped.Start(t, "--data", t.TempDir(), "--config", s.file("journald.yaml", fmt.Sprintf(`
+	s := &servedGroup{t: t, name: "kube", client: journald.NewClient()}
+	s.server = bin.Start(t, "--data", t.TempDir(), "--config", s.file("journald.yaml", fmt.Sprintf(`
 nats: {maxBytes: 64MiB}
 kubernetes: {kubeconfig: %s}
 groups:
@@ -105,21 +109,26 @@ groups:
 	all.start("b")
 
 	transfer := func(args ...string) (string, error) {
-		args = append([]string{"transfer", "kube/scheduler", "--server", s.server.URL(), "--reason", "test"}, args...)
-		text, err := shipped.Command(t.Context(), args...).CombinedOutput()
+		args = append([]string{
+			"transfer", "kube/scheduler", "--server", s.server.URL(), "--reason", "test",
+		}, args...)
+		text, err := bin.Command(t.Context(), args...).CombinedOutput()
 		return string(text), err
 	}
 	text, err := transfer("--to", "b")
 	require.Error(t, err)
 	require.Contains(t, text, "the next leader can't be chosen; leave the candidate out")
 
-	text, err = transfer("--wait", "--timeout", patience.String())
+	text, err = transfer("--wait", "--timeout", stepTimeout.String())
 	require.NoError(t, err, text)
 	want := []string{"a leads", "a has stopped", "b leads"}
-	require.Eventually(t, func() bool { return len(all.recorded()) >= len(want) }, patience, 10*time.Millisecond)
+	require.Eventually(t, func() bool {
+		return len(all.recorded()) >= len(want)
+	}, stepTimeout, 10*time.Millisecond)
 	require.Equal(t, want, all.recorded())
 	s.await("b leads", func(g *api.Group) bool {
 		c := g.Components["scheduler"]
-		return c.Term != nil && c.Term.Candidate == "b" && c.Leader() != nil && c.Leader().Candidate == "b" && len(c.Alerts) == 0
+		return c.Term != nil && c.Term.Candidate == "b" && c.Leader() != nil &&
+			c.Leader().Candidate == "b" && len(c.Alerts) == 0
 	})
 }

@@ -17,31 +17,34 @@ import (
 var (
 	kube      testenv.SharedKubernetes
 	zookeeper testenv.SharedZooKeeper
-	shipped   journald.Program
+	bin       journald.Program
 )
 
 func TestMain(m *testing.M) {
 	if testenv.IsNATSNode() {
 		os.Exit(testenv.BeNATSNode())
 	}
-	os.Exit(shipped.Run(with{zookeeper.Run, with{kube.Run, m}}))
+	os.Exit(bin.Run(fixture{zookeeper.Run, fixture{kube.Run, m}}))
 }
 
 type tests interface{ Run() int }
 
-// with runs tests that something is there for.
-type with struct {
+// fixture wraps tests in the setup and teardown of a shared server.
+type fixture struct {
 	run   func(interface{ Run() int }) int
 	tests tests
 }
 
-func (w with) Run() int { return w.run(w.tests) }
+func (f fixture) Run() int { return f.run(f.tests) }
 
 func logger(t *testing.T) *slog.Logger { return slog.New(slog.NewTextHandler(t.Output(), nil)) }
 
 func zookeeperTarget(t *testing.T, spec journal.Target) (target projector.Target, disconnect func()) {
 	t.Helper()
-	client, err := zk.NewClient(t.Context(), zk.Options{Servers: zookeeper.Servers(t), Logger: logger(t)})
+	client, err := zk.NewClient(t.Context(), zk.Options{
+		Servers: zookeeper.Servers(t),
+		Logger:  logger(t),
+	})
 	require.NoError(t, err)
 	t.Cleanup(client.Close)
 	target, err = client.Connect(group, spec)

@@ -15,41 +15,42 @@ import (
 )
 
 const (
-	patience    = time.Minute // a machine that does other things beside
-	longestLine = 1 << 20
+	stepTimeout = time.Minute // allows for a busy machine
+	maxLineSize = 1 << 20
 )
 
-// line is what a reader says.
+// line is one line of a reader's JSON output.
 type line struct {
-	Ready   bool    `json:"ready"`   // it reads from now on
-	Of      string  `json:"of"`      // a component
-	Address *string `json:"address"` // nil: nobody leads
-	Session string  `json:"session"`
-	Error   string  `json:"error"`
-	Reads   int     `json:"reads"` // at the end, where it counts them
+	Ready     bool    `json:"ready"` // the program has started reading
+	Component string  `json:"of"`
+	Address   *string `json:"address"` // nil if there is no leader
+	Session   string  `json:"session"`
+	Error     string  `json:"error"`
+	Reads     int     `json:"reads"` // total, printed on exit by some programs
 }
 
-// reader is a Java program that runs, and what it said so far.
+// reader is a running Java program and its output so far.
 type reader struct {
 	t       *testing.T
 	stdin   io.Closer
-	ended   chan struct{} // when it said the last
+	ended   chan struct{} // closed at the end of the output
 	process *exec.Cmd
 
-	mu    sync.Mutex
-	lines []line
-	said  chan struct{} // closed at the next line
+	mu      sync.Mutex
+	lines   []line
+	changed chan struct{} // closed at the next line
 }
 
-// start runs a program until the test ends, and returns when it reads. It lives no longer than its standard input, thus
-// no longer than the test's process.
+// start runs the program and waits until it is ready. The program exits when
+// its stdin closes, so it can't outlive the test process.
 func (p program) start(t *testing.T, args ...string) *reader {
 	t.Helper()
 	java := []string{
-		"-Xmx256m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-Dorg.slf4j.simpleLogger.defaultLogLevel=error",
+		"-Xmx256m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1",
+		"-Dorg.slf4j.simpleLogger.defaultLogLevel=error",
 		"-cp", p.classpath, p.main,
 	}
-	// Not the test's context, which ends before its clean-up.
+	// The test's context is canceled before cleanup, which is too early.
 	cmd := exec.CommandContext(context.WithoutCancel(t.Context()), "java", append(java, args...)...)
 	cmd.Stderr = t.Output()
 	stdin, err := cmd.StdinPipe()
@@ -57,92 +58,102 @@ func (p program) start(t *testing.T, args ...string) *reader {
 	stdout, err := cmd.StdoutPipe()
 	require.NoError(t, err)
 	require.NoErrorf(t, cmd.Start(), "java is needed; install it with `%s`", install)
-	r := &reader{t: t, process: cmd, stdin: stdin, ended: make(chan struct{}), said: make(chan struct{})}
+	r := &reader{
+		t:       t,
+		process: cmd,
+		stdin:   stdin,
+		ended:   make(chan struct{}),
+		changed: make(chan struct{}),
+	}
 	go r.listen(stdout)
 	t.Cleanup(r.stop)
-	r.await("it reads", func(said []line) bool { return slices.ContainsFunc(said, func(l line) bool { return l.Ready }) })
+	r.await("the program is ready", func(lines []line) bool {
+		return slices.ContainsFunc(lines, func(l line) bool { return l.Ready })
+	})
 	return r
 }
 
 func (r *reader) listen(stdout io.Reader) {
 	defer close(r.ended)
 	scanner := bufio.NewScanner(stdout)
-	scanner.Buffer(nil, longestLine)
+	scanner.Buffer(nil, maxLineSize)
 	for scanner.Scan() {
 		var l line
 		if err := json.Unmarshal(scanner.Bytes(), &l); err != nil {
 			l.Error = "not a line of JSON: " + scanner.Text()
 		}
-		r.hear(l)
+		r.addLine(l)
 	}
 	if err := scanner.Err(); err != nil {
-		r.hear(line{Error: "it can't be heard: " + err.Error()})
+		r.addLine(line{Error: "read output: " + err.Error()})
 	}
 }
 
-func (r *reader) hear(l line) {
+func (r *reader) addLine(l line) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.lines = append(r.lines, l)
-	close(r.said)
-	r.said = make(chan struct{})
+	close(r.changed)
+	r.changed = make(chan struct{})
 }
 
-// soFar is what the reader said, and a channel that is closed when it says more.
-func (r *reader) soFar() (said []line, more <-chan struct{}) {
+// snapshot returns the output so far, and a channel that the next line closes.
+func (r *reader) snapshot() (lines []line, more <-chan struct{}) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	return slices.Clone(r.lines), r.said
+	return slices.Clone(r.lines), r.changed
 }
 
-// await waits until what the reader said is enough. It fails where the reader ends before, or met an error.
-func (r *reader) await(what string, enough func(said []line) bool) {
+// await waits until the output satisfies the condition. It fails the test if
+// the reader exits first or reports an error.
+func (r *reader) await(description string, condition func(lines []line) bool) {
 	r.t.Helper()
-	timeout := time.NewTimer(patience)
+	timeout := time.NewTimer(stepTimeout)
 	defer timeout.Stop()
 	for {
-		said, more := r.soFar()
-		r.wellSaid(said)
-		if enough(said) {
+		lines, more := r.snapshot()
+		r.requireNoErrors(lines)
+		if condition(lines) {
 			return
 		}
 		select {
 		case <-more:
 		case <-r.ended:
-			said, _ = r.soFar()
-			r.wellSaid(said)
-			require.True(r.t, enough(said), "the reader ended before %s", what)
+			lines, _ = r.snapshot()
+			r.requireNoErrors(lines)
+			require.True(r.t, condition(lines), "the reader ended before %s", description)
 		case <-timeout.C:
-			require.FailNow(r.t, "it took too long until "+what, "the last that was read: %s", show(said[max(0, len(said)-8):]))
+			require.FailNow(r.t, "timed out waiting until "+description,
+				"last reads: %s", show(lines[max(0, len(lines)-8):]))
 		}
 	}
 }
 
-func (r *reader) wellSaid(said []line) {
+func (r *reader) requireNoErrors(lines []line) {
 	r.t.Helper()
-	for _, l := range said {
-		require.Empty(r.t, l.Error, "the reader met an error, of %s", l.Of)
+	for _, l := range lines {
+		require.Empty(r.t, l.Error, "the reader reported an error for %s", l.Component)
 	}
 }
 
-// end has the program end, and returns all that it said.
+// end shuts the program down gracefully and returns its complete output.
 func (r *reader) end() []line {
 	r.t.Helper()
 	require.NoError(r.t, r.stdin.Close())
-	timeout := time.NewTimer(patience)
+	timeout := time.NewTimer(stepTimeout)
 	defer timeout.Stop()
 	select {
 	case <-r.ended:
 	case <-timeout.C:
-		require.FailNow(r.t, "the reader does not end")
+		require.FailNow(r.t, "the reader did not exit")
 	}
-	require.NoError(r.t, r.process.Wait(), "the reader did not end well")
-	said, _ := r.soFar()
-	r.wellSaid(said)
-	return said
+	require.NoError(r.t, r.process.Wait(), "the reader exited with an error")
+	lines, _ := r.snapshot()
+	r.requireNoErrors(lines)
+	return lines
 }
 
-// stop ends what is still running.
+// stop kills the program if it is still running.
 func (r *reader) stop() {
 	_ = r.stdin.Close()
 	_ = r.process.Process.Kill()

@@ -24,10 +24,11 @@ import (
 
 const leaderKey = "org.apache.flink.k8s.leader."
 
-// TestFlinkElectsAnew has Flink's own services lose a confirmation (FLINK-40114), so
-// that the restserver has no leader as long as the process leads. With onErase:
-// reelect journald ends that term by the lock alone: every key comes back with the
-// live session, and the process goes on. Then it shuts down, and nothing returns.
+// TestFlinkElectsAnew makes Flink's own services lose a confirmation
+// (FLINK-40114), which leaves the restserver without a leader for the rest of
+// the term. With "onErase: reelect", journald ends that term through the lock
+// alone: all keys return with the live session, and the process keeps running.
+// After it shuts down, no key may be restored.
 func TestFlinkElectsAnew(t *testing.T) {
 	f := newFlinkCluster(t)
 	f.awaitKeys(1)
@@ -37,20 +38,21 @@ func TestFlinkElectsAnew(t *testing.T) {
 	f.await("the restserver has no leader", func(keys map[string]string) bool {
 		return keys["restserver"] == "" && strings.HasSuffix(keys["dispatcher"], "/2")
 	})
-	began := time.Now()
+	start := time.Now()
 	f.awaitGroup(server, "the alert names the restserver", func(all map[string]*view.Component) bool {
 		alerts := all["restserver"].Alerts
 		return len(alerts) == 1 && alerts[0].Name == "LeaderUnpublished"
 	})
 	f.awaitKeys(3)
-	t.Logf("every key was back after %s", time.Since(began))
+	t.Logf("every key was back after %s", time.Since(start))
 
 	grants := map[string]int{}
 	for _, l := range f.contender.end() {
-		grants[l.Of]++
+		grants[l.Component]++
 	}
 	for _, component := range components()[:3] {
-		require.Equal(t, 3, grants[component], "%s was granted once for each time that the lock was lost", component)
+		require.Equal(t, 3, grants[component],
+			"%s was granted once for each time that the lock was lost", component)
 	}
 
 	f.awaitGroup(server, "every term has ended", func(all map[string]*view.Component) bool {
@@ -83,8 +85,10 @@ func newFlinkCluster(t *testing.T) *flinkCluster {
 	f.maps = client.ConfigMaps(f.namespace)
 	f.target, _ = kubernetesTarget(t, config, f.spec())
 	f.contender = flinkProgram(t, "FlinkContender", "flink-2").start(t,
-		"2", "high-availability.type=kubernetes", "high-availability.storageDir=file://"+t.TempDir(),
-		"kubernetes.config.file="+f.config, "kubernetes.namespace="+f.namespace, "kubernetes.cluster-id="+clusterID,
+		"2", "high-availability.type=kubernetes",
+		"high-availability.storageDir=file://"+t.TempDir(),
+		"kubernetes.config.file="+f.config, "kubernetes.namespace="+f.namespace,
+		"kubernetes.cluster-id="+clusterID,
 		"high-availability.kubernetes.leader-election.lease-duration=9 s",
 		"high-availability.kubernetes.leader-election.renew-deadline=9 s",
 		"high-availability.kubernetes.leader-election.retry-period=1 s",
@@ -94,11 +98,17 @@ func newFlinkCluster(t *testing.T) *flinkCluster {
 
 func (f *flinkCluster) spec() journal.Target {
 	return journal.Target{
-		Name: "cm", Kind: k8s.ConfigMap, Layout: k8s.Flink, Namespace: f.namespace, Object: clusterID + "-cluster-config-map", Guarded: true,
+		Name:      "cm",
+		Kind:      k8s.ConfigMap,
+		Layout:    k8s.Flink,
+		Namespace: f.namespace,
+		Object:    clusterID + "-cluster-config-map",
+		Guarded:   true,
 	}
 }
 
-// guard starts a journald that guards the cluster, and returns once it knows the leaders.
+// guard starts a journald that guards the cluster, and returns once it knows
+// the leaders.
 func (f *flinkCluster) guard() *journald.Process {
 	f.t.Helper()
 	file := filepath.Join(f.t.TempDir(), "journald.yaml")
@@ -110,22 +120,24 @@ groups:
   policy: {authority: backend, onErase: reelect, graceAfterErase: 1s, confirmWithin: 4s}
   targets: [{name: cm, kind: k8s/configmap, layout: flink, namespace: %s, object: %s, guarded: true}]
 `, f.config, f.namespace, f.spec().Object)), 0o600))
-	server := shipped.Start(f.t, "--data", f.t.TempDir(), "--config", file)
+	server := bin.Start(f.t, "--data", f.t.TempDir(), "--config", file)
 	f.awaitGroup(server, "its leaders are known", func(all map[string]*view.Component) bool {
 		return len(all) == 3 && all["restserver"].Term != nil
 	})
 	return server
 }
 
-// awaitGroup waits until journald says of the cluster's components what it has to.
-func (f *flinkCluster) awaitGroup(server *journald.Process, what string, holds func(map[string]*view.Component) bool) {
+// awaitGroup waits until journald's components satisfy the condition.
+func (f *flinkCluster) awaitGroup(
+	server *journald.Process, description string, condition func(map[string]*view.Component) bool,
+) {
 	f.t.Helper()
 	client := journald.NewClient()
 	require.Eventually(f.t, func() bool {
 		var g api.Group
 		err := client.Get(f.t.Context(), server.URL()+"/v1/groups/prod", &g)
-		return err == nil && holds(g.Components)
-	}, patience, 10*time.Millisecond, what)
+		return err == nil && condition(g.Components)
+	}, stepTimeout, 10*time.Millisecond, description)
 }
 
 // takeLock ends the contender's term as journald does.
@@ -135,23 +147,27 @@ func (f *flinkCluster) takeLock() {
 	require.NoError(f.t, err)
 	record, err := lockrecord.Parse([]byte(cm.Annotations[lock]))
 	require.NoError(f.t, err)
-	require.Eventually(f.t, func() bool { // a renewal may come between
+	require.Eventually(f.t, func() bool { // may conflict with a renewal
 		receipt, err := f.target.Push(f.t.Context(), &projector.Document{
-			Guarded: true, Reelect: record.Holder, Entries: map[string]projector.Entry{"nobody": {}},
+			Guarded: true,
+			Reelect: record.Holder,
+			Entries: map[string]projector.Entry{"nobody": {}},
 		})
 		return err == nil && receipt.Wrote
-	}, patience, time.Millisecond)
+	}, stepTimeout, time.Millisecond)
 }
 
-// awaitKeys waits until every component is shown with the session of its n-th grant.
+// awaitKeys waits until every component is shown with the session of its n-th
+// grant.
 func (f *flinkCluster) awaitKeys(n int) {
 	f.t.Helper()
 	f.await(fmt.Sprintf("grant %d of each component is shown", n), func(keys map[string]string) bool {
-		said, _ := f.contender.soFar()
-		f.contender.wellSaid(said)
+		lines, _ := f.contender.snapshot()
+		f.contender.requireNoErrors(lines)
 		shown := 0
-		for _, l := range said {
-			if l.Address != nil && strings.HasSuffix(*l.Address, fmt.Sprint("/", n)) && keys[l.Of] == l.Session+","+*l.Address {
+		for _, l := range lines {
+			if l.Address != nil && strings.HasSuffix(*l.Address, fmt.Sprint("/", n)) &&
+				keys[l.Component] == l.Session+","+*l.Address {
 				shown++
 			}
 		}
@@ -159,8 +175,8 @@ func (f *flinkCluster) awaitKeys(n int) {
 	})
 }
 
-// await waits until the leader keys of the ConfigMap are as they have to be.
-func (f *flinkCluster) await(what string, holds func(keys map[string]string) bool) {
+// await waits until the ConfigMap's leader keys satisfy the condition.
+func (f *flinkCluster) await(description string, condition func(keys map[string]string) bool) {
 	f.t.Helper()
 	var keys map[string]string
 	require.Eventually(f.t, func() bool {
@@ -174,6 +190,6 @@ func (f *flinkCluster) await(what string, holds func(keys map[string]string) boo
 				keys[component] = value
 			}
 		}
-		return holds(keys)
-	}, patience, 10*time.Millisecond, what)
+		return condition(keys)
+	}, stepTimeout, 10*time.Millisecond, description)
 }
