@@ -8,9 +8,9 @@ import (
 
 const install = "apt-get install -y --no-install-recommends default-jdk-headless maven"
 
-// jars are what the nodes run.
+// jars locates the Java code that the nodes run.
 type jars struct {
-	druid     string // class path of Druid as it was released
+	druid     string // class path of the unmodified Druid release
 	extension string // the jar of the extension
 }
 

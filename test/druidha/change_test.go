@@ -9,8 +9,8 @@ import (
 	"github.com/leadership-journal/journald/internal/testenv/loopdisk"
 )
 
-// testAlone has an unfit node lead where nobody else is, make room for a fit
-// one, and lead again when that one has gone.
+// testAlone checks that an unfit node leads while it is alone, yields to a fit
+// node, and leads again once that node stops.
 func testAlone(t *testing.T) {
 	c := newCluster(t)
 	disk := loopdisk.New(t, 32, 1024)
@@ -18,22 +18,25 @@ func testAlone(t *testing.T) {
 	disk.Fill()
 	a.start(settings{"druid.journald.diskPaths": `["` + disk.Path() + `"]`})
 	c.awaitLeader(a)
-	c.await("an alert", func() bool { return len(a.log.Containing("leads on though it can't work")) > 0 })
+	c.await("an alert", func() bool {
+		return len(a.log.Containing("leads on though it can't work")) > 0
+	})
 	b.start(settings{})
 	b.awaitFit()
-	b.awaitServing() // nobody makes room for a node that can't be reached
+	b.awaitServing() // a leader does not yield to an unreachable node
 	fit := time.Now()
-	took := c.awaitLeader(b).heard.Sub(fit)
+	took := c.awaitLeader(b).firstReply.Sub(fit)
 	t.Logf("the healthy node leads %s after it is fit", took.Round(time.Millisecond))
 	require.LessOrEqual(t, took, moveLimit)
 
 	disk.Empty()
 	a.awaitFit()
-	require.Len(t, a.list(), 1, "nobody asked b to give that up")
+	require.Len(t, a.list(), 1, "recovery alone must not move leadership back")
 	stopped := time.Now()
 	b.stop()
-	t.Logf("the other one leads %s after b was told to stop", c.awaitLeader(a).heard.Sub(stopped).Round(time.Millisecond))
-	c.neverTwo()
+	t.Logf("the other one leads %s after b was told to stop",
+		c.awaitLeader(a).firstReply.Sub(stopped).Round(time.Millisecond))
+	c.requireNoOverlap()
 }
 
 // testRollingRestart restarts one node after the other, with the extension and
@@ -55,5 +58,5 @@ func testRollingRestart(t *testing.T, role string) {
 		n.awaitServing()
 	}
 	c.leader()
-	c.neverTwo()
+	c.requireNoOverlap()
 }

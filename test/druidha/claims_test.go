@@ -8,20 +8,21 @@ import (
 	"time"
 )
 
-const askTimeout = 2 * time.Second
+const requestTimeout = 2 * time.Second
 
-// claim is a time in which a node said, whenever it was asked, that it leads.
-// The node did lead from heard to asked, and perhaps a little longer.
+// claim is an interval in which a node answered every poll as the leader. It
+// certainly led from firstReply to lastRequest, and perhaps a little longer.
 type claim struct {
-	firstAsked time.Time // the question whose answer was the first yes
-	heard      time.Time // that answer
-	asked      time.Time // the question whose answer was the newest yes
-	lastHeard  time.Time
-	open       bool // no other answer has come since
+	firstRequest time.Time
+	firstReply   time.Time
+	lastRequest  time.Time
+	lastReply    time.Time
+	open         bool // the node has not denied leadership since
 }
 
-// claims are the answers of one node, by its own API. A node that does not
-// answer leads for all that is known: only a no, or its end, ends a claim.
+// claims records the leadership that one node reports through its API. A node
+// that does not respond may still lead, so only a denial or the exit of its
+// process ends a claim.
 type claims struct {
 	client http.Client
 	url    string
@@ -30,10 +31,10 @@ type claims struct {
 	all []claim
 }
 
-// follow asks until ctx ends.
-func (c *claims) follow(ctx context.Context, every time.Duration) {
-	c.client.Timeout = askTimeout
-	ticker := time.NewTicker(every)
+// follow polls the node until ctx is done.
+func (c *claims) follow(ctx context.Context, interval time.Duration) {
+	c.client.Timeout = requestTimeout
+	ticker := time.NewTicker(interval)
 	defer ticker.Stop()
 	for {
 		select {
@@ -41,15 +42,15 @@ func (c *claims) follow(ctx context.Context, every time.Duration) {
 		case <-ctx.Done():
 			return
 		}
-		asked := time.Now()
-		leads, err := c.ask(ctx)
+		sent := time.Now()
+		leads, err := c.queryIsLeader(ctx)
 		if err == nil {
-			c.add(asked, time.Now(), leads)
+			c.add(sent, time.Now(), leads)
 		}
 	}
 }
 
-func (c *claims) ask(ctx context.Context) (leads bool, err error) {
+func (c *claims) queryIsLeader(ctx context.Context) (leads bool, err error) {
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, c.url, nil)
 	if err != nil {
 		return false, err
@@ -63,21 +64,27 @@ func (c *claims) ask(ctx context.Context) (leads bool, err error) {
 	return response.StatusCode == http.StatusOK, err
 }
 
-func (c *claims) add(asked, heard time.Time, leads bool) {
+func (c *claims) add(sent, received time.Time, leads bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	last := len(c.all) - 1
 	switch open := last >= 0 && c.all[last].open; {
 	case open && leads:
-		c.all[last].asked, c.all[last].lastHeard = asked, heard
+		c.all[last].lastRequest, c.all[last].lastReply = sent, received
 	case open:
 		c.all[last].open = false
 	case leads:
-		c.all = append(c.all, claim{firstAsked: asked, heard: heard, asked: asked, lastHeard: heard, open: true})
+		c.all = append(c.all, claim{
+			firstRequest: sent,
+			firstReply:   received,
+			lastRequest:  sent,
+			lastReply:    received,
+			open:         true,
+		})
 	}
 }
 
-// end says that the node's process is gone.
+// end closes the open claim after the node's process has exited.
 func (c *claims) end() {
 	now := time.Now()
 	c.add(now, now, false)
@@ -89,7 +96,7 @@ func (c *claims) list() []claim {
 	return append([]claim(nil), c.all...)
 }
 
-// leads returns the claim that the node makes now.
+// leads returns the node's open claim, if any.
 func (c *claims) leads() (claim, bool) {
 	all := c.list()
 	if len(all) == 0 || !all[len(all)-1].open {
@@ -98,16 +105,16 @@ func (c *claims) leads() (claim, bool) {
 	return all[len(all)-1], true
 }
 
-// overlap is for how long two nodes led at once, for certain.
+// overlap returns the longest time for which both nodes certainly led.
 func overlap(a, b []claim) (longest time.Duration) {
 	for _, x := range a {
 		for _, y := range b {
-			from, to := x.heard, x.asked
-			if y.heard.After(from) {
-				from = y.heard
+			from, to := x.firstReply, x.lastRequest
+			if y.firstReply.After(from) {
+				from = y.firstReply
 			}
-			if y.asked.Before(to) {
-				to = y.asked
+			if y.lastRequest.Before(to) {
+				to = y.lastRequest
 			}
 			longest = max(longest, to.Sub(from))
 		}

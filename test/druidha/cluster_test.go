@@ -17,34 +17,42 @@ import (
 	"github.com/leadership-journal/journald/internal/testenv/javalog"
 )
 
-const sample = 10 * time.Millisecond // between two questions to a node whether it leads
+const pollInterval = 10 * time.Millisecond // between isLeader requests
 
-// cluster is what nodes of one Druid share.
+// cluster is a set of Druid nodes and the servers that they share.
 type cluster struct {
-	t          *testing.T
-	zookeeper  *testenv.ZooKeeperNodes
-	proxy      *testenv.TCPProxy // of the nodes to ZooKeeper
-	store      string            // JDBC URL of a server, where each node has metadata of its own
-	base       string            // in ZooKeeper
-	extensions string            // directory
-	sample     time.Duration
-	nodes      []*node
-	client     *zk.Conn // of the test; nil before it is used
+	t            *testing.T
+	zookeeper    *testenv.ZooKeeperNodes
+	proxy        *testenv.TCPProxy // between the nodes and ZooKeeper
+	store        string            // JDBC URL; each node has its own database
+	base         string            // base path in ZooKeeper
+	extensions   string            // directory
+	pollInterval time.Duration
+	nodes        []*node
+	client       *zk.Conn // created lazily by connect
 }
 
 func newCluster(t *testing.T) *cluster {
 	t.Helper()
 	zookeeper := testenv.ZooKeeper(t)
 	proxy := testenv.NewTCPProxy(t, zookeeper.Addr(0))
-	c := &cluster{t: t, zookeeper: zookeeper, proxy: proxy, store: startDerby(t), base: "/druid", extensions: t.TempDir(), sample: sample}
+	c := &cluster{
+		t:            t,
+		zookeeper:    zookeeper,
+		proxy:        proxy,
+		store:        startDerby(t),
+		base:         "/druid",
+		extensions:   t.TempDir(),
+		pollInterval: pollInterval,
+	}
 	dir := filepath.Join(c.extensions, "journald-druid")
 	require.NoError(t, os.Mkdir(dir, 0o700))
 	require.NoError(t, os.Symlink(installed.extension, filepath.Join(dir, "journald-druid.jar")))
 	return c
 }
 
-// beside returns a cluster of its own on the same servers.
-func (c *cluster) beside(base string) *cluster {
+// withBasePath returns a separate, empty cluster on the same servers.
+func (c *cluster) withBasePath(base string) *cluster {
 	other := *c
 	other.base, other.nodes = base, nil
 	return &other
@@ -58,7 +66,8 @@ func startDerby(t *testing.T) string {
 	require.NoError(t, err)
 	dir := t.TempDir()
 	derby := startJava(t, "Derby", dir, &javalog.Log{}, "-Xmx96m", "-cp", installed.druid,
-		"org.apache.derby.drda.NetworkServerControl", "start", "-h", host, "-p", port, "-noSecurityManager")
+		"org.apache.derby.drda.NetworkServerControl", "start", "-h", host, "-p", port,
+		"-noSecurityManager")
 	awaitTrue(t, "Derby listens", func() bool {
 		derby.requireHealthy(t)
 		conn, err := net.Dial("tcp", address)
@@ -67,7 +76,7 @@ func startDerby(t *testing.T) string {
 	return "jdbc:derby://" + address
 }
 
-// freeAddress returns a host:port that servers may leave and take again.
+// freeAddress returns a host:port that a server can reuse after a restart.
 func freeAddress(t *testing.T) string {
 	t.Helper()
 	_, port, err := net.SplitHostPort(testenv.FreeAddresses(t, 1)[0])
@@ -75,34 +84,34 @@ func freeAddress(t *testing.T) string {
 	return net.JoinHostPort(host, port)
 }
 
-func (c *cluster) await(what string, holds func() bool) {
+func (c *cluster) await(description string, condition func() bool) {
 	c.t.Helper()
-	awaitTrue(c.t, what, func() bool {
+	awaitTrue(c.t, description, func() bool {
 		for _, n := range c.nodes {
 			if n.process != nil {
 				n.process.requireHealthy(c.t)
 			}
 		}
-		return holds()
+		return condition()
 	})
 }
 
-// awaitTrue polls. It takes the time that the machine needs: tests hold the
-// times that they promise to what was measured.
-func awaitTrue(t *testing.T, what string, holds func() bool) {
+// awaitTrue polls until the condition holds. Its timeout is generous, because
+// tests check their time limits separately.
+func awaitTrue(t *testing.T, description string, condition func() bool) {
 	t.Helper()
 	ticker := time.NewTicker(poll)
 	defer ticker.Stop()
-	for deadline := time.After(patience); !holds(); {
+	for deadline := time.After(stepTimeout); !condition(); {
 		select {
 		case <-ticker.C:
 		case <-deadline:
-			require.FailNow(t, "it took too long: "+what)
+			require.FailNow(t, "timed out waiting for: "+description)
 		}
 	}
 }
 
-// awaitLeader returns the claim of the node when it leads, by its own word.
+// awaitLeader waits until n reports that it leads, and returns its claim.
 func (c *cluster) awaitLeader(n *node) (found claim) {
 	c.t.Helper()
 	c.await(n.name+" leads", func() (leads bool) {
@@ -112,13 +121,14 @@ func (c *cluster) awaitLeader(n *node) (found claim) {
 	return found
 }
 
-// neverTwo fails where two nodes of a role led at the same time.
-func (c *cluster) neverTwo() {
+// requireNoOverlap fails the test if two nodes of a role led at the same time.
+func (c *cluster) requireNoOverlap() {
 	c.t.Helper()
 	for i, a := range c.nodes {
 		for _, b := range c.nodes[:i] {
 			if a.role == b.role {
-				require.LessOrEqual(c.t, overlap(a.list(), b.list()), time.Duration(0), "%s and %s led at once", a.name, b.name)
+				require.LessOrEqual(c.t, overlap(a.list(), b.list()), time.Duration(0),
+					"%s and %s led at once", a.name, b.name)
 			}
 		}
 	}
@@ -129,7 +139,7 @@ func request(t *testing.T, method, url, body string) (status int, answer string)
 	r, err := http.NewRequestWithContext(t.Context(), method, url, strings.NewReader(body))
 	require.NoError(t, err)
 	r.Header.Set("Content-Type", "application/json")
-	client := http.Client{Timeout: askTimeout}
+	client := http.Client{Timeout: requestTimeout}
 	response, err := client.Do(r)
 	if err != nil {
 		return 0, err.Error()

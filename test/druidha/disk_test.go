@@ -11,25 +11,27 @@ import (
 )
 
 const (
-	moveLimit  = 10 * time.Second // from the fault to the new leader, with checks every 5 s
-	gapLimit   = 2 * time.Second  // without a leader; 0.03 s where the machine is free
-	frozenMost = 2 * time.Minute
-	task       = `{"type": "noop", "runTime": 1}`
+	moveLimit = 10 * time.Second // from the fault to the new leader, with checks every 5 s
+	gapLimit  = 2 * time.Second  // without a leader; 0.03 s on an idle machine
+	maxFreeze = 2 * time.Minute
+	task      = `{"type": "noop", "runTime": 1}`
 )
 
-// fault is what happens to a disk, and how it ends.
+// fault is a disk failure that can be injected and repaired.
 type fault struct {
-	name         string
-	breaks, ends func(*loopdisk.Disk)
+	name           string
+	inject, repair func(*loopdisk.Disk)
 }
 
 var (
 	full     = fault{"full", (*loopdisk.Disk).Fill, (*loopdisk.Disk).Empty}
 	readOnly = fault{"read-only", (*loopdisk.Disk).ReadOnly, (*loopdisk.Disk).Writable}
-	hanging  = fault{"hanging", func(d *loopdisk.Disk) { d.Freeze(frozenMost) }, (*loopdisk.Disk).Thaw}
+	hanging  = fault{"hanging", func(d *loopdisk.Disk) {
+		d.Freeze(maxFreeze)
+	}, (*loopdisk.Disk).Thaw}
 )
 
-// testDisk is druid #20838: the leader's disk takes no writes any more, and a
+// testDisk reproduces druid #20838: the leader's disk rejects writes while a
 // healthy node stands by.
 func testDisk(t *testing.T, role string, faults ...fault) {
 	c := newCluster(t)
@@ -46,13 +48,14 @@ func testDisk(t *testing.T, role string, faults ...fault) {
 			n.awaitFit()
 		}
 		leader, other := c.leader()
-		f.breaks(disks[leader])
+		f.inject(disks[leader])
 		broken := time.Now()
 		next := c.awaitLeader(other)
-		f.ends(disks[leader])
-		took, gap := other.last(begins[role]).Sub(broken), other.last(begins[role]).Sub(leader.last(ends))
+		f.repair(disks[leader])
+		took, gap := other.last(becameLeaderLog[role]).Sub(broken), other.last(becameLeaderLog[role]).Sub(leader.last(lostLeaderLog))
 		t.Logf("%s, disk %s: the healthy node leads after %s, %s of them without a leader; it serves as leader %s later",
-			role, f.name, took.Round(time.Millisecond), gap, next.heard.Sub(broken.Add(took)).Round(time.Millisecond))
+			role, f.name, took.Round(time.Millisecond), gap,
+			next.firstReply.Sub(broken.Add(took)).Round(time.Millisecond))
 		require.LessOrEqual(t, took, moveLimit)
 		require.LessOrEqual(t, gap, gapLimit)
 		if role == overlord {
@@ -60,14 +63,14 @@ func testDisk(t *testing.T, role string, faults ...fault) {
 			require.Equal(t, http.StatusOK, status, answer)
 		}
 	}
-	c.neverTwo()
+	c.requireNoOverlap()
 	for _, n := range c.nodes {
 		require.True(t, n.process.running(), "%s has ended", n.name)
 	}
 }
 
-// testStockDisk is the fault without the extension: the leader stays, for as
-// long as a test can wait.
+// testStockDisk shows that without the extension, a node with a broken disk
+// remains the leader.
 func testStockDisk(t *testing.T, role string, faults ...fault) {
 	c := newCluster(t)
 	disks := map[*node]*loopdisk.Disk{}
@@ -82,22 +85,22 @@ func testStockDisk(t *testing.T, role string, faults ...fault) {
 	}
 	leader, other := c.leader()
 	for _, f := range faults {
-		f.breaks(disks[leader])
+		f.inject(disks[leader])
 		broken := time.Now()
 		<-time.After(6 * moveLimit)
 		now, _ := c.leader()
 		watched := time.Since(broken)
-		f.ends(disks[leader])
+		f.repair(disks[leader])
 		require.Equal(t, leader.name, now.name)
-		require.Empty(t, other.list(), "it led meanwhile")
-		t.Logf("%s, disk %s: leads on for %s", role, f.name, watched.Round(time.Second))
+		require.Empty(t, other.list(), "the standby became leader")
+		t.Logf("%s, disk %s: still the leader after %s", role, f.name, watched.Round(time.Second))
 	}
 }
 
 // leader returns the node that leads, and the other one of two.
 func (c *cluster) leader() (leader, other *node) {
 	c.t.Helper()
-	c.await("somebody leads", func() bool {
+	c.await("a node leads", func() bool {
 		for i, n := range c.nodes {
 			if _, leads := n.leads(); leads {
 				leader, other = n, c.nodes[1-i]

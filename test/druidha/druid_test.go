@@ -5,24 +5,30 @@ import (
 	"testing"
 )
 
-// interopVariable has all cases run, which takes most of an hour. Without it
-// there is one, of a minute.
+// interopVariable enables all cases, which take most of an hour. By default a
+// single one-minute case runs.
 const interopVariable = "JOURNALD_INTEROP"
 
-// TestDruid runs Druid as it was released, with the extension and, where a name
-// says so, without.
+// TestDruid runs an unmodified Druid release with the extension. The "stock"
+// cases run without it.
 func TestDruid(t *testing.T) {
 	t.Run("disk", func(t *testing.T) { testDisk(t, overlord, full) })
 	if os.Getenv(interopVariable) == "" {
 		return
 	}
 	t.Run("stock disk", func(t *testing.T) { testStockDisk(t, overlord, full, readOnly, hanging) })
-	t.Run("disks of Overlords", func(t *testing.T) { testDisk(t, overlord, readOnly, hanging, full, readOnly, hanging, full) })
-	t.Run("disks of Coordinators", func(t *testing.T) { testDisk(t, coordinator, full, readOnly, hanging) })
+	t.Run("disks of Overlords", func(t *testing.T) {
+		testDisk(t, overlord, readOnly, hanging, full, readOnly, hanging, full)
+	})
+	t.Run("disks of Coordinators", func(t *testing.T) {
+		testDisk(t, coordinator, full, readOnly, hanging)
+	})
 	t.Run("alone", testAlone)
 	t.Run("stock start blocks", testStockStart)
 	t.Run("stock start throws", testStockStartThrows)
-	t.Run("start blocks", func(t *testing.T) { testStart(t, "PT5M", "becomeLeader has been running") })
+	t.Run("start blocks", func(t *testing.T) {
+		testStart(t, "PT5M", "becomeLeader has been running")
+	})
 	t.Run("start throws", func(t *testing.T) { testStart(t, "PT0.1S", "becomeLeader failed") })
 	t.Run("duties", testDuties)
 	t.Run("router", testRouter)
@@ -30,5 +36,7 @@ func TestDruid(t *testing.T) {
 	t.Run("restart Overlords", func(t *testing.T) { testRollingRestart(t, overlord) })
 	t.Run("restart Coordinators", func(t *testing.T) { testRollingRestart(t, coordinator) })
 	t.Run("stock outage", func(t *testing.T) { testStockOutage(t, overlord, coordinator) })
-	t.Run("outage", func(t *testing.T) { testOutage(t, 5, overlord, overlord, overlord, coordinator) })
+	t.Run("outage", func(t *testing.T) {
+		testOutage(t, 5, overlord, overlord, overlord, coordinator)
+	})
 }

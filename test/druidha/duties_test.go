@@ -9,8 +9,8 @@ import (
 
 const dutyTimeout = 20 * time.Second // druid.journald.dutyTimeout of the test
 
-// testDuties has a Coordinator lead and assign no segments (druid #17807): its
-// duties are due long after the limit that the extension has.
+// testDuties simulates a leading Coordinator that assigns no segments (druid
+// #17807), by delaying its duties far beyond the extension's timeout.
 func testDuties(t *testing.T) {
 	c := newCluster(t)
 	a, b := c.node("a", coordinator, t.TempDir()), c.node("b", coordinator, t.TempDir())
@@ -19,13 +19,13 @@ func testDuties(t *testing.T) {
 	b.start(settings{})
 	b.awaitFit()
 	b.awaitServing()
-	due := a.last(begins[coordinator]).Add(dutyTimeout)
+	due := a.last(becameLeaderLog[coordinator]).Add(dutyTimeout)
 	if now := time.Now(); now.After(due) {
 		due = now
 	}
-	took := c.awaitLeader(b).heard.Sub(due)
+	took := c.awaitLeader(b).firstReply.Sub(due)
 	t.Logf("the other Coordinator leads %s after dutyTimeout", took.Round(time.Millisecond))
 	require.NotEmpty(t, a.log.Containing("leads no more: duties"))
 	require.LessOrEqual(t, took, moveLimit)
-	c.neverTwo()
+	c.requireNoOverlap()
 }

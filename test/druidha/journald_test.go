@@ -15,15 +15,15 @@ import (
 )
 
 const (
-	configuration = "../../deploy/druid/journald.yaml"
-	transferLimit = 6 * time.Second
-	without       = 30 * time.Second // journald
+	configuration    = "../../deploy/druid/journald.yaml"
+	transferLimit    = 6 * time.Second
+	journaldDowntime = 30 * time.Second
 )
 
-// testJournald has journald follow an election, order a move, and go away for
-// good, which changes nothing.
+// testJournald checks that journald follows an election and can order a
+// transfer, and that failover still works after journald is killed.
 func testJournald(t *testing.T) {
-	server := shipped.Start(t, "--data", t.TempDir(), "--config", configuration)
+	server := bin.Start(t, "--data", t.TempDir(), "--config", configuration)
 	c := newCluster(t)
 	disks := map[*node]*loopdisk.Disk{}
 	for _, name := range []string{"a", "b"} {
@@ -42,9 +42,10 @@ func testJournald(t *testing.T) {
 	awaitTerm(t, server, a)
 
 	ordered := time.Now()
-	out, err := shipped.Command(t.Context(), "transfer", "druid/overlord", "--server", server.URL(), "--reason", "a drill").CombinedOutput()
+	out, err := bin.Command(t.Context(), "transfer",
+		"druid/overlord", "--server", server.URL(), "--reason", "a drill").CombinedOutput()
 	require.NoError(t, err, "%s", out)
-	took := c.awaitLeader(b).heard.Sub(ordered)
+	took := c.awaitLeader(b).firstReply.Sub(ordered)
 	t.Logf("%s leads %s after the order", b.name, took.Round(time.Millisecond))
 	require.LessOrEqual(t, took, transferLimit)
 	awaitTerm(t, server, b)
@@ -57,12 +58,12 @@ func testJournald(t *testing.T) {
 
 	server.Kill()
 	terms := len(a.list())
-	<-time.After(without)
+	<-time.After(journaldDowntime)
 	require.Len(t, a.list(), terms)
 	c.awaitLeader(a)
 	disks[a].Fill()
 	c.awaitLeader(b)
-	c.neverTwo()
+	c.requireNoOverlap()
 }
 
 // awaitTerm returns when the journal has the node as the leader.
@@ -74,12 +75,13 @@ func awaitTerm(t *testing.T, server *journald.Process, n *node) {
 		group = api.Group{}
 		err := client.Get(t.Context(), server.URL()+"/v1/groups/druid", &group)
 		component := group.Components[overlord]
-		return err == nil && component != nil && component.Term != nil && component.Term.Candidate == n.id() &&
+		return err == nil && component != nil && component.Term != nil &&
+			component.Term.Candidate == n.id() &&
 			strings.HasPrefix(component.Term.Session, "0x")
 	})
 }
 
-// TestConfiguration holds the file in deploy to what journald accepts.
+// TestConfiguration checks that journald accepts the file in deploy.
 func TestConfiguration(t *testing.T) {
 	_, err := config.Load(config.Sources{
 		File:      configuration,

@@ -11,7 +11,7 @@ import (
 
 var (
 	installed jars
-	shipped   journald.Program // of the long run only
+	bin       journald.Program // built only if interopVariable is set
 )
 
 func TestMain(m *testing.M) {
@@ -21,7 +21,7 @@ func TestMain(m *testing.M) {
 		os.Exit(1)
 	}
 	if os.Getenv(interopVariable) != "" {
-		os.Exit(shipped.Run(m))
+		os.Exit(bin.Run(m))
 	}
 	os.Exit(m.Run())
 }

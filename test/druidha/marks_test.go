@@ -8,10 +8,13 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// latches are where Druid elects, below the base of the cluster.
-var latches = map[string]string{overlord: "/overlord/_OVERLORD", coordinator: "/coordinator/_COORDINATOR"}
+// latches maps a role to its election path, relative to the base path.
+var latches = map[string]string{
+	overlord:    "/overlord/_OVERLORD",
+	coordinator: "/coordinator/_COORDINATOR",
+}
 
-// awaitFit returns when the node has said in ZooKeeper that it is fit.
+// awaitFit waits until the node has marked itself fit in ZooKeeper.
 func (n *node) awaitFit() {
 	n.t.Helper()
 	mark := n.c.base + latches[n.role] + ".fit/" + url.QueryEscape(n.id())
@@ -28,7 +31,8 @@ func (c *cluster) exists(path string) bool {
 func (c *cluster) connect() *zk.Conn {
 	c.t.Helper()
 	if c.client == nil {
-		client, _, err := zk.Connect(c.zookeeper.Servers(), 10*time.Second, zk.WithLogger(silent{}))
+		client, _, err := zk.Connect(c.zookeeper.Servers(), 10*time.Second,
+			zk.WithLogger(discardLogger{}))
 		require.NoError(c.t, err)
 		c.t.Cleanup(client.Close)
 		c.client = client
@@ -36,7 +40,7 @@ func (c *cluster) connect() *zk.Conn {
 	return c.client
 }
 
-// silent drops what the library says while ZooKeeper is away.
-type silent struct{}
+// discardLogger suppresses the client's log output during outages.
+type discardLogger struct{}
 
-func (silent) Printf(string, ...any) {}
+func (discardLogger) Printf(string, ...any) {}

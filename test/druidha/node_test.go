@@ -23,13 +23,13 @@ const (
 	coordinator = "coordinator"
 	router      = "router"
 
-	host     = "127.20.42.1"
-	patience = 5 * time.Minute // for what takes seconds on a machine that does nothing else
-	poll     = 10 * time.Millisecond
+	host        = "127.20.42.1"
+	stepTimeout = 5 * time.Minute // an idle machine needs seconds
+	poll        = 10 * time.Millisecond
 )
 
-// opened is what Druid asks of a JVM of its own.
-var opened = []string{
+// jvmModuleFlags opens the JDK internals that Druid needs.
+var jvmModuleFlags = []string{
 	"--add-exports=java.base/jdk.internal.misc=ALL-UNNAMED",
 	"--add-exports=java.base/jdk.internal.ref=ALL-UNNAMED",
 	"--add-opens=java.base/java.nio=ALL-UNNAMED",
@@ -45,17 +45,19 @@ const logging = `<Configuration status="WARN">
 <Loggers><Logger name="org.apache.zookeeper" level="warn"/><Root level="info"><AppenderRef ref="out"/></Root></Loggers>
 </Configuration>`
 
-// What Druid logs when it is made leader, and when it is made to stop.
+// Druid's log messages on gaining and losing leadership.
 var (
-	begins = map[string]string{overlord: "By the power of Grayskull", coordinator: "I am the leader of the coordinators"}
-	ends   = "I am no longer the leader"
+	becameLeaderLog = map[string]string{
+		overlord:    "By the power of Grayskull",
+		coordinator: "I am the leader of the coordinators",
+	}
+	lostLeaderLog = "I am no longer the leader"
 )
 
 // settings are properties of Druid.
 type settings map[string]string
 
-// node is one Druid process: its address, disk and log, which stay, and the
-// process, which comes and goes.
+// node is a Druid server. Its address, disk and log survive restarts.
 type node struct {
 	*claims
 	t       *testing.T
@@ -72,13 +74,21 @@ type node struct {
 // node prepares a node that writes to a directory. It does not start it.
 func (c *cluster) node(name, role, disk string) *node {
 	c.t.Helper()
-	n := &node{t: c.t, c: c, role: role, name: name, address: freeAddress(c.t), dir: c.t.TempDir(), disk: disk}
+	n := &node{
+		t:       c.t,
+		c:       c,
+		role:    role,
+		name:    name,
+		address: freeAddress(c.t),
+		dir:     c.t.TempDir(),
+		disk:    disk,
+	}
 	n.claims = &claims{url: n.api("isLeader")}
 	ctx, cancel := context.WithCancel(context.WithoutCancel(c.t.Context()))
 	following := make(chan struct{})
 	go func() {
 		defer close(following)
-		n.follow(ctx, c.sample)
+		n.follow(ctx, c.pollInterval)
 	}()
 	c.t.Cleanup(func() {
 		cancel()
@@ -88,15 +98,19 @@ func (c *cluster) node(name, role, disk string) *node {
 	return n
 }
 
-// id is what the node writes into the latch.
+// id returns the node's participant ID in the latch.
 func (n *node) id() string { return "http://" + n.address }
 
 func (n *node) api(path string) string {
-	prefix := map[string]string{overlord: "/druid/indexer/v1/", coordinator: "/druid/coordinator/v1/", router: "/"}
+	prefix := map[string]string{
+		overlord:    "/druid/indexer/v1/",
+		coordinator: "/druid/coordinator/v1/",
+		router:      "/",
+	}
 	return n.id() + prefix[n.role] + path
 }
 
-// start starts the process, without the extension where extra is nil.
+// start starts the process. If extra is nil, the extension is not loaded.
 func (n *node) start(extra settings) {
 	n.t.Helper()
 	_, port, err := net.SplitHostPort(n.address)
@@ -134,15 +148,17 @@ func (n *node) start(extra settings) {
 	for _, key := range slices.Sorted(maps.Keys(all)) {
 		fmt.Fprintf(&text, "%s=%s\n", key, all[key])
 	}
-	require.NoError(n.t, os.WriteFile(filepath.Join(n.dir, "runtime.properties"), []byte(text.String()), 0o600))
+	require.NoError(n.t, os.WriteFile(filepath.Join(n.dir, "runtime.properties"),
+		[]byte(text.String()), 0o600))
 	require.NoError(n.t, os.WriteFile(filepath.Join(n.dir, "log4j2.xml"), []byte(logging), 0o600))
-	args := append(slices.Clone(opened), "-Xms128m", "-Xmx192m", "-XX:MaxDirectMemorySize=64m",
+	args := append(slices.Clone(jvmModuleFlags),
+		"-Xms128m", "-Xmx192m", "-XX:MaxDirectMemorySize=64m",
 		"-Djava.io.tmpdir="+n.disk, "-cp", n.dir+string(filepath.ListSeparator)+installed.druid,
 		"org.apache.druid.cli.Main", "server", n.role)
 	n.process = startJava(n.t, n.name, n.dir, &n.log, args...)
 }
 
-// stop ends the process in good order.
+// stop shuts the process down gracefully.
 func (n *node) stop() {
 	n.t.Helper()
 	n.process.stop(n.t)
@@ -158,7 +174,7 @@ func (n *node) awaitServing() {
 	})
 }
 
-// last is when the node last logged a text.
+// last returns the time of the last log line that contains text.
 func (n *node) last(text string) time.Time {
 	n.t.Helper()
 	lines := n.log.Containing(text)

@@ -12,7 +12,7 @@ import (
 
 const (
 	outage      = 45 * time.Second // longer than a session, which lasts 30 s
-	aftermath   = 40 * time.Second // until ended sessions have been removed, and what follows has
+	settleTime  = 40 * time.Second // for expired sessions to be removed and take effect
 	returnLimit = 3 * time.Second  // from ZooKeeper's return to a leader
 )
 
@@ -25,9 +25,9 @@ type pair struct {
 func startPairs(t *testing.T, extra settings, roles ...string) (pairs []pair) {
 	t.Helper()
 	c := newCluster(t)
-	c.sample = 100 * time.Millisecond
+	c.pollInterval = 100 * time.Millisecond
 	for i, role := range roles {
-		p := pair{cluster: c.beside(fmt.Sprintf("/druid-%d", i)), unfit: i%2 == 1}
+		p := pair{cluster: c.withBasePath(fmt.Sprintf("/druid-%d", i)), unfit: i%2 == 1}
 		for j, disk := range []string{t.TempDir(), t.TempDir()} {
 			if p.unfit && j == 1 {
 				full := loopdisk.New(t, 32, 1024)
@@ -51,9 +51,9 @@ func startPairs(t *testing.T, extra settings, roles ...string) (pairs []pair) {
 	return pairs
 }
 
-// testOutage has ZooKeeper away for longer than its sessions last. The limits
-// count from when both nodes of a pair have reached it again, which is up to
-// their clients.
+// testOutage stops ZooKeeper for longer than the session timeout. The limits
+// count from the moment both nodes of a pair have reconnected, because that
+// delay depends on their ZooKeeper clients.
 func testOutage(t *testing.T, rounds int, roles ...string) {
 	pairs := startPairs(t, settings{}, roles...)
 	for _, p := range pairs {
@@ -67,23 +67,25 @@ func testOutage(t *testing.T, rounds int, roles ...string) {
 				return !p.unfit || leader == p.nodes[0]
 			})
 		}
-		<-time.After(time.Until(returned.Add(aftermath)))
+		<-time.After(time.Until(returned.Add(settleTime)))
 		for _, p := range pairs {
 			leader, _ := p.leader()
 			claim, _ := leader.leads()
 			first, connected := p.firstLeader(returned), p.connected()
-			t.Logf("round %d: both are connected %s after ZooKeeper's return, somebody leads after %s, %s after %s", round+1,
-				since(returned, connected), since(returned, first), leader.name, since(returned, claim.heard))
+			t.Logf("round %d: both are connected %s after ZooKeeper's return, somebody leads after %s, %s after %s",
+				round+1,
+				since(returned, connected), since(returned, first), leader.name,
+				since(returned, claim.firstReply))
 			require.LessOrEqual(t, first.Sub(connected), returnLimit)
-			require.LessOrEqual(t, claim.heard.Sub(connected), moveLimit)
-			p.neverTwo()
+			require.LessOrEqual(t, claim.firstReply.Sub(connected), moveLimit)
+			p.requireNoOverlap()
 		}
 	}
 }
 
 func since(from, to time.Time) time.Duration { return to.Sub(from).Round(time.Millisecond) }
 
-// connected is when the last one of the nodes has reached ZooKeeper again.
+// connected returns the time at which the last node reconnected to ZooKeeper.
 func (c *cluster) connected() (last time.Time) {
 	c.t.Helper()
 	for _, n := range c.nodes {
@@ -94,9 +96,9 @@ func (c *cluster) connected() (last time.Time) {
 	return last
 }
 
-// interrupt has ZooKeeper away for a while, and returns when it is back. Nobody
-// reaches it before it serves: ZooKeeper 3.8 may leave a client that connects
-// while it starts without an answer, for half a minute.
+// interrupt stops ZooKeeper, restarts it after the outage, and returns the time
+// of recovery. The proxy stays cut until then, because ZooKeeper 3.8 may stall
+// a client that connects during startup for half a minute.
 func (c *cluster) interrupt() (returned time.Time) {
 	c.t.Helper()
 	c.proxy.Cut()
@@ -108,17 +110,17 @@ func (c *cluster) interrupt() (returned time.Time) {
 	return time.Now()
 }
 
-// firstLeader is when a node first said that it leads, since then.
+// firstLeader returns the start of the earliest claim after since.
 func (c *cluster) firstLeader(since time.Time) (first time.Time) {
 	c.t.Helper()
 	for _, n := range c.nodes {
 		for _, claim := range n.list() {
-			if claim.heard.After(since) && (first.IsZero() || claim.heard.Before(first)) {
-				first = claim.heard
+			if claim.firstReply.After(since) && (first.IsZero() || claim.firstReply.Before(first)) {
+				first = claim.firstReply
 			}
 		}
 	}
-	require.False(c.t, first.IsZero(), "nobody began to lead")
+	require.False(c.t, first.IsZero(), "no node became leader")
 	return first
 }
 
@@ -129,7 +131,10 @@ func testStockOutage(t *testing.T, roles ...string) {
 	returned := pairs[0].interrupt()
 	for _, p := range pairs {
 		a, b := p.nodes[0], p.nodes[1]
-		p.await("two nodes lead at once", func() bool { return overlap(a.list(), b.list()) > time.Second })
-		t.Logf("%s and %s both lead %s after ZooKeeper's return", a.name, b.name, time.Since(returned).Round(time.Second))
+		p.await("two nodes lead at once", func() bool {
+			return overlap(a.list(), b.list()) > time.Second
+		})
+		t.Logf("%s and %s both lead %s after ZooKeeper's return",
+			a.name, b.name, time.Since(returned).Round(time.Second))
 	}
 }

@@ -23,7 +23,7 @@ type process struct {
 	log      *javalog.Log
 	first    int // its first line in the log
 	ended    chan struct{}
-	stopping atomic.Bool // the test ends it
+	stopping atomic.Bool // the exit is expected
 }
 
 // startJava runs a program until the end of the test, at the latest. The
@@ -46,13 +46,13 @@ func startJava(t *testing.T, name, dir string, log *javalog.Log, args ...string)
 	t.Cleanup(func() {
 		p.kill()
 		if t.Failed() {
-			t.Logf("%s said last:\n%s", name, log.Tail())
+			t.Logf("last output of %s:\n%s", name, log.Tail())
 		}
 	})
 	return p
 }
 
-// stop ends the process in good order.
+// stop shuts the process down gracefully.
 func (p *process) stop(t *testing.T) {
 	t.Helper()
 	p.stopping.Store(true)
@@ -64,7 +64,7 @@ func (p *process) stop(t *testing.T) {
 	}
 }
 
-// kill ends the process, if it runs, as a power cut would.
+// kill sends SIGKILL and waits for the process to exit.
 func (p *process) kill() {
 	p.stopping.Store(true)
 	_ = p.cmd.Process.Kill() // it may have ended
@@ -80,12 +80,11 @@ func (p *process) running() bool {
 	}
 }
 
-// requireHealthy ends the test if the process has ended by itself, or is about
-// to.
+// requireHealthy fails the test if the process has crashed or is about to.
 func (p *process) requireHealthy(t *testing.T) {
 	t.Helper()
 	ended := !p.running()
 	if reason := p.log.Reason(p.first, ended); reason != "" && !p.stopping.Load() {
-		require.FailNow(t, p.name+" fails", reason)
+		require.FailNow(t, p.name+" failed", reason)
 	}
 }

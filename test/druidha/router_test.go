@@ -10,9 +10,9 @@ import (
 	"github.com/leadership-journal/journald/internal/testenv/loopdisk"
 )
 
-// testRouter has a Router pass requests on to the leading Overlord, before and
-// after the lead has moved. The Router loads the extension too, as it does where
-// all roles share their properties.
+// testRouter checks that a Router forwards requests to the leading Overlord
+// before and after a failover. The Router loads the extension too, as it does
+// when all roles share one configuration.
 func testRouter(t *testing.T) {
 	c := newCluster(t)
 	disk := loopdisk.New(t, 32, 1024)
@@ -22,21 +22,22 @@ func testRouter(t *testing.T) {
 	b.start(settings{})
 	r := c.node("r", router, t.TempDir())
 	r.start(settings{"druid.router.managementProxy.enabled": "true"})
-	passesOn := func(to *node) func() bool {
+	routesTo := func(to *node) func() bool {
 		return func() bool {
 			status, leader := r.get("/druid/indexer/v1/leader")
 			return status == http.StatusOK && leader == to.id()
 		}
 	}
-	c.await("the Router finds the leader", passesOn(a))
+	c.await("the Router finds the leader", routesTo(a))
 	b.awaitFit()
 	b.awaitServing()
 
 	disk.Fill()
-	moved := c.awaitLeader(b).heard
-	c.await("the Router finds the next leader", passesOn(b))
-	t.Logf("the Router passes requests on to the next leader %s after it leads", time.Since(moved).Round(time.Millisecond))
+	moved := c.awaitLeader(b).firstReply
+	c.await("the Router finds the next leader", routesTo(b))
+	t.Logf("the Router passes requests on to the next leader %s after it leads",
+		time.Since(moved).Round(time.Millisecond))
 	status, answer := request(t, http.MethodPost, r.id()+"/druid/indexer/v1/task", task)
 	require.Equal(t, http.StatusOK, status, answer)
-	c.neverTwo()
+	c.requireNoOverlap()
 }

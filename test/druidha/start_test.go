@@ -16,10 +16,11 @@ const (
 	startGrace = 2 * time.Second  // from then to the new leader
 )
 
-// muteWorker announces a MiddleManager that accepts connections and never
-// answers. Overlords with the runner httpRemote wait for it when they become
-// leader: three times druid.indexer.runner.syncRequestTimeout (druid #20339).
-func (c *cluster) muteWorker() (remove func()) {
+// addUnresponsiveWorker announces a MiddleManager that accepts connections and
+// never answers. Overlords with the runner httpRemote wait for it when they
+// become leader: three times druid.indexer.runner.syncRequestTimeout (druid
+// #20339).
+func (c *cluster) addUnresponsiveWorker() (remove func()) {
 	c.t.Helper()
 	listener, err := net.Listen("tcp", net.JoinHostPort(host, "0"))
 	require.NoError(c.t, err)
@@ -30,7 +31,10 @@ func (c *cluster) muteWorker() (remove func()) {
 		"services": {"workerNodeService": {"type": "workerNodeService", "ip": %q, "capacity": 1, "version": "0", "category": "_default_worker_category"}}}`,
 		host, port, host)
 	path := c.base
-	for _, name := range []string{"", "/internal-discovery", "/MIDDLE_MANAGER", "/" + net.JoinHostPort(host, strconv.Itoa(port))} {
+	for _, name := range []string{
+		"", "/internal-discovery",
+		"/MIDDLE_MANAGER", "/" + net.JoinHostPort(host, strconv.Itoa(port)),
+	} {
 		path += name
 		data := ""
 		if name != "" && name[1:] == net.JoinHostPort(host, strconv.Itoa(port)) {
@@ -47,24 +51,30 @@ func (c *cluster) muteWorker() (remove func()) {
 // for a worker, a healthy one stands by.
 func testStockStart(t *testing.T) {
 	c := newCluster(t)
-	c.muteWorker()
+	c.addUnresponsiveWorker()
 	a, b := c.node("a", overlord, t.TempDir()), c.node("b", overlord, t.TempDir())
 	a.start(nil)
-	c.await("a is made leader", func() bool { return len(a.log.Containing(begins[overlord])) > 0 })
+	c.await("a is made leader", func() bool {
+		return len(a.log.Containing(becameLeaderLog[overlord])) > 0
+	})
 	b.start(settings{"druid.extensions.loadList": "[]", "druid.indexer.runner.type": "remote"})
 	b.awaitServing()
 	<-time.After(3 * startLimit)
-	require.Empty(t, append(a.list(), b.list()...), "somebody leads")
-	t.Logf("nobody led for %s and more", time.Since(a.last(begins[overlord])).Round(time.Second))
+	require.Empty(t, append(a.list(), b.list()...), "a node became leader")
+	t.Logf("no leader for at least %s",
+		time.Since(a.last(becameLeaderLog[overlord])).Round(time.Second))
 }
 
-// testStockStartThrows has becomeLeader throw on one node without the extension.
-// Druid's own selector then leaves the latch for some seconds.
+// testStockStartThrows makes becomeLeader throw on a node without the
+// extension. Druid's own selector then leaves the latch for a few seconds.
 func testStockStartThrows(t *testing.T) {
 	c := newCluster(t)
-	c.muteWorker()
+	c.addUnresponsiveWorker()
 	a, b := c.node("a", overlord, t.TempDir()), c.node("b", overlord, t.TempDir())
-	stock := settings{"druid.extensions.loadList": "[]", "druid.indexer.runner.syncRequestTimeout": "PT0.1S"}
+	stock := settings{
+		"druid.extensions.loadList":               "[]",
+		"druid.indexer.runner.syncRequestTimeout": "PT0.1S",
+	}
 	a.start(stock)
 	const failed = "Unable to become leader"
 	c.await("becomeLeader has thrown", func() bool { return len(a.log.Containing(failed)) > 0 })
@@ -72,38 +82,43 @@ func testStockStartThrows(t *testing.T) {
 	b.awaitServing()
 	serves := time.Now()
 	c.awaitLeader(b)
-	t.Logf("the healthy node leads %s after it serves; a has tried %d times", since(serves, b.last(begins[overlord])), len(a.log.Containing(begins[overlord])))
+	t.Logf("the healthy node leads %s after it serves; a has tried %d times",
+		since(serves, b.last(becameLeaderLog[overlord])),
+		len(a.log.Containing(becameLeaderLog[overlord])))
 }
 
-// testStart has becomeLeader block on one node, or throw after three times what
-// Druid waits for an answer. The other node leads at once, and the first one can
-// lead later.
-func testStart(t *testing.T, request, fails string) {
+// testStart makes becomeLeader on one node block, or throw after three request
+// timeouts. The other node must take over promptly, and the first must be able
+// to lead later.
+func testStart(t *testing.T, syncTimeout, failureLog string) {
 	c := newCluster(t)
-	remove := c.muteWorker()
+	remove := c.addUnresponsiveWorker()
 	a, b := c.node("a", overlord, t.TempDir()), c.node("b", overlord, t.TempDir())
 	a.start(settings{
 		"druid.journald.becomeLeaderTimeout":      "PT" + strconv.Itoa(int(startLimit/time.Second)) + "S",
-		"druid.indexer.runner.syncRequestTimeout": request,
+		"druid.indexer.runner.syncRequestTimeout": syncTimeout,
 	})
-	c.await("a is made leader", func() bool { return len(a.log.Containing(begins[overlord])) > 0 })
+	c.await("a is made leader", func() bool {
+		return len(a.log.Containing(becameLeaderLog[overlord])) > 0
+	})
 	b.start(settings{"druid.indexer.runner.type": "remote"})
 	b.awaitFit()
 	b.awaitServing()
 	ready := time.Now()
 	c.awaitLeader(b)
-	began, failed := a.last(begins[overlord]), a.last(fails)
+	began, failed := a.last(becameLeaderLog[overlord]), a.last(failureLog)
 	if limit := began.Add(startLimit); failed.After(limit) {
-		failed = limit // it had to be noticed then
+		failed = limit // the timeout should have fired by then
 	}
 	if failed.After(ready) {
 		ready = failed
 	}
-	took := b.last(begins[overlord]).Sub(ready)
-	t.Logf("becomeLeader failed after %s; the healthy node leads %s after that and its own start", since(began, failed), took.Round(time.Millisecond))
+	took := b.last(becameLeaderLog[overlord]).Sub(ready)
+	t.Logf("becomeLeader failed after %s; the healthy node leads %s after that and its own start",
+		since(began, failed), took.Round(time.Millisecond))
 	require.LessOrEqual(t, took, startGrace)
 	remove()
 	b.stop()
 	c.awaitLeader(a)
-	c.neverTwo()
+	c.requireNoOverlap()
 }
