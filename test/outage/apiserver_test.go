@@ -28,7 +28,7 @@ type apiServer struct {
 	namespace  string
 	client     *coordination.CoordinationV1Client
 	config     *rest.Config // for journald
-	line       *testenv.TCPProxy
+	proxy      *testenv.TCPProxy
 }
 
 func newAPIServer(t *testing.T) *apiServer {
@@ -39,26 +39,30 @@ func newAPIServer(t *testing.T) *apiServer {
 	at, _, err := rest.DefaultServerUrlFor(kubernetes.Config)
 	require.NoError(t, err)
 	a := &apiServer{
-		t: t, kubernetes: kubernetes, namespace: testenv.Namespace(t, kubernetes.Config), client: client,
-		config: rest.CopyConfig(kubernetes.Config), line: testenv.NewTCPProxy(t, at.Host),
+		t:          t,
+		kubernetes: kubernetes,
+		namespace:  testenv.Namespace(t, kubernetes.Config),
+		client:     client,
+		config:     rest.CopyConfig(kubernetes.Config),
+		proxy:      testenv.NewTCPProxy(t, at.Host),
 	}
-	a.config.Host = "https://" + a.line.Addr()
+	a.config.Host = "https://" + a.proxy.Addr()
 	return a
 }
 
 // stop implements [backend].
-func (a *apiServer) stop() { a.unseen(a.kubernetes.StopAPIServer) }
+func (a *apiServer) stop() { a.whileDisconnected(a.kubernetes.StopAPIServer) }
 
 // start implements [backend].
-func (a *apiServer) start() { a.unseen(a.kubernetes.StartAPIServer) }
+func (a *apiServer) start() { a.whileDisconnected(a.kubernetes.StartAPIServer) }
 
-// unseen runs an action on the API server while journald is disconnected.
-// Otherwise the server would wait for journald's watches before it stops, and
-// could get writes before the test knows that it serves.
-func (a *apiServer) unseen(do func() error) {
+// whileDisconnected runs an action on the API server while journald is
+// disconnected. Otherwise the server would wait for journald's watches before
+// it stops, and could get writes before the test knows that it serves.
+func (a *apiServer) whileDisconnected(do func() error) {
 	a.t.Helper()
-	a.line.Cut()
-	defer a.line.Resume()
+	a.proxy.Cut()
+	defer a.proxy.Resume()
 	require.NoError(a.t, do())
 }
 
@@ -77,7 +81,10 @@ func (a *apiServer) shown() map[string]journal.LeaderInfo {
 }
 
 func shownBy(l *coordinationv1.Lease) journal.LeaderInfo {
-	leader := journal.LeaderInfo{Session: l.Annotations[k8s.SessionAnnotation], Address: l.Annotations[k8s.AddressAnnotation]}
+	leader := journal.LeaderInfo{
+		Session: l.Annotations[k8s.SessionAnnotation],
+		Address: l.Annotations[k8s.AddressAnnotation],
+	}
 	if l.Spec.HolderIdentity != nil {
 		leader.Candidate = *l.Spec.HolderIdentity
 	}

@@ -15,11 +15,13 @@ import (
 )
 
 const (
-	size          = 100             // components of the group
-	busy          = size / 2        // components that change leaders all the time; the others do once, at the start of the outage
-	period        = time.Second     // between two leaders of a component; each needs two events
-	answerTimeout = 5 * time.Second // after which a service counts a response as lost
-	again         = 100 * time.Millisecond
+	size = 100 // components of the group
+	// components that change leaders all the time; the others do once, at the
+	// start of the outage
+	busy            = size / 2
+	period          = time.Second     // between two leaders of a component; each needs two events
+	responseTimeout = 5 * time.Second // after which a service counts a response as lost
+	retryDelay      = 100 * time.Millisecond
 )
 
 // componentNames returns the components of the group, busy ones first.
@@ -34,7 +36,9 @@ func componentNames() []string {
 // leaderOf returns the n-th leader of a component.
 func leaderOf(name string, n int) journal.LeaderInfo {
 	return journal.LeaderInfo{
-		Session: fmt.Sprintf("%s-%d", name, n), Candidate: name, Address: fmt.Sprintf("http://%s:8081/%d", name, n),
+		Session:   fmt.Sprintf("%s-%d", name, n),
+		Candidate: name,
+		Address:   fmt.Sprintf("http://%s:8081/%d", name, n),
 	}
 }
 
@@ -72,7 +76,9 @@ func (l *load) begin(t *testing.T) {
 		first := began.Add(period * time.Duration(n%busy) / busy)
 		l.ended.Go(func() {
 			if err := l.run(t.Context(), name, first, n < busy); err != nil {
-				l.note(func() { l.failed = errors.Join(l.failed, fmt.Errorf("%s: %w", name, err)) })
+				l.withLock(func() {
+					l.failed = errors.Join(l.failed, fmt.Errorf("%s: %w", name, err))
+				})
 			}
 		})
 	}
@@ -86,14 +92,14 @@ func (l *load) finish() {
 }
 
 // run keeps to the schedule: after a slow response it catches up.
-func (l *load) run(ctx context.Context, name string, next time.Time, goesOn bool) error {
+func (l *load) run(ctx context.Context, name string, next time.Time, repeat bool) error {
 	for {
 		select {
 		case <-time.After(time.Until(next)):
 		case <-l.stop:
 			return nil
 		}
-		if err := l.change(ctx, name); err != nil || !goesOn {
+		if err := l.change(ctx, name); err != nil || !repeat {
 			return err
 		}
 		next = next.Add(period)
@@ -103,35 +109,35 @@ func (l *load) run(ctx context.Context, name string, next time.Time, goesOn bool
 // change gives a component its next leader. Calls for one component must not
 // overlap.
 func (l *load) change(ctx context.Context, name string) error {
-	n := l.must()[name] + 1
+	n := l.wantLeaders()[name] + 1
 	events := l.events(name, n)
 	began := time.Now()
 	for {
 		err := l.send(ctx, name, n, events)
 		if err == nil {
 			took := time.Since(began)
-			l.note(func() { l.longest = max(l.longest, took) })
+			l.withLock(func() { l.longest = max(l.longest, took) })
 			return nil
 		}
 		if ctx.Err() != nil || journald.Final(err) {
 			return err
 		}
-		l.note(func() { l.lost++ })
+		l.withLock(func() { l.lost++ })
 		select {
-		case <-time.After(again):
+		case <-time.After(retryDelay):
 		case <-ctx.Done():
 		}
 	}
 }
 
 func (l *load) send(ctx context.Context, name string, n int, events []journal.Event) error {
-	ctx, cancel := context.WithTimeout(ctx, answerTimeout)
+	ctx, cancel := context.WithTimeout(ctx, responseTimeout)
 	defer cancel()
 	acks, err := l.client.Publish(ctx, l.url, "", events...)
 	if err != nil {
 		return err
 	}
-	l.note(func() {
+	l.withLock(func() {
 		l.newest[name] = n
 		for i := range events {
 			l.acked[events[i].ID] = acks[i].Sequence
@@ -145,7 +151,14 @@ func (l *load) events(name string, n int) []journal.Event {
 	leader := leaderOf(name, n)
 	all := []journal.Event{
 		{Data: &journal.Grant{Candidate: leader.Candidate, Session: leader.Session}},
-		{Data: &journal.Confirm{Candidate: leader.Candidate, Session: leader.Session, Address: leader.Address, Attempt: 1}},
+		{
+			Data: &journal.Confirm{
+				Candidate: leader.Candidate,
+				Session:   leader.Session,
+				Address:   leader.Address,
+				Attempt:   1,
+			},
+		},
 	}
 	for i := range all {
 		e := &all[i]
@@ -155,15 +168,15 @@ func (l *load) events(name string, n int) []journal.Event {
 	return all
 }
 
-func (l *load) note(f func()) {
+func (l *load) withLock(f func()) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	f()
 }
 
-// must returns the number of the leader that targets have to show by now, by
-// component. A later leader is correct, too.
-func (l *load) must() map[string]int {
+// wantLeaders returns the number of the leader that targets have to show by
+// now, by component. A later leader is correct, too.
+func (l *load) wantLeaders() map[string]int {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return maps.Clone(l.newest)
@@ -171,16 +184,16 @@ func (l *load) must() map[string]int {
 
 // changes returns the number of acknowledged leaders.
 func (l *load) changes() (all int) {
-	for _, n := range l.must() {
+	for _, n := range l.wantLeaders() {
 		all += n
 	}
 	return all
 }
 
-// lacking returns the components that show an older leader than required,
+// outdated returns the components that show an older leader than required,
 // sorted.
-func lacking(must map[string]int, shown map[string]journal.LeaderInfo) (names []string) {
-	for name, n := range must {
+func outdated(wantLeaders map[string]int, shown map[string]journal.LeaderInfo) (names []string) {
+	for name, n := range wantLeaders {
 		if numberOf(name, shown[name]) < n {
 			names = append(names, name)
 		}
@@ -195,7 +208,8 @@ func numberOf(name string, leader journal.LeaderInfo) (n int) {
 	if _, err := fmt.Sscanf(leader.Session, name+"-%d", &n); err != nil {
 		return 0
 	}
-	if was := leaderOf(name, n); leader.Session != was.Session || leader.Candidate != was.Candidate || leader.Address != was.Address {
+	if want := leaderOf(name, n); leader.Session != want.Session ||
+		leader.Candidate != want.Candidate || leader.Address != want.Address {
 		return 0
 	}
 	return n

@@ -24,12 +24,12 @@ var program journald.Program
 
 func TestMain(m *testing.M) { os.Exit(program.Run(m)) }
 
-// duration returns the value of an environment variable, or the default.
-func duration(t *testing.T, variable string, usual time.Duration) time.Duration {
+// envDuration returns the value of an environment variable, or the default.
+func envDuration(t *testing.T, variable string, fallback time.Duration) time.Duration {
 	t.Helper()
 	text := os.Getenv(variable)
 	if text == "" {
-		return usual
+		return fallback
 	}
 	d, err := time.ParseDuration(text)
 	require.NoError(t, err, variable)
@@ -43,17 +43,17 @@ const (
 )
 
 // await returns when the condition holds, and fails the test after the timeout.
-func await(t *testing.T, within time.Duration, what string, holds func() bool) {
+func await(t *testing.T, timeout time.Duration, description string, condition func() bool) {
 	t.Helper()
-	deadline := time.NewTimer(within)
+	deadline := time.NewTimer(timeout)
 	defer deadline.Stop()
 	ticker := time.NewTicker(poll)
 	defer ticker.Stop()
-	for !holds() {
+	for !condition() {
 		select {
 		case <-ticker.C:
 		case <-deadline.C:
-			require.FailNow(t, what+": not within "+within.String())
+			require.FailNow(t, description+": not within "+timeout.String())
 		}
 	}
 }

@@ -14,11 +14,11 @@ import (
 // minutes, to detect duplicates, and the record's position in the store for
 // good. A leak would exceed them: a record has a KiB, a push more than that.
 const (
-	inOutage = 2 << 10 // bytes
-	forGood  = 600     // bytes
+	outageBytesPerRecord   = 2 << 10 // bytes
+	retainedBytesPerRecord = 600     // bytes
 
-	moreGoroutines = 200
-	forgets        = 2*time.Minute + slack // after the last record
+	maxExtraGoroutines = 200
+	releaseTimeout     = 2*time.Minute + slack // after the last record
 )
 
 // sample is one measurement of journald's memory.
@@ -30,39 +30,44 @@ type sample struct {
 
 // String formats the sample for logs.
 func (s sample) String() string {
-	return fmt.Sprintf("%.1f MiB live and %d goroutines after %d records", float64(s.live)/(1<<20), s.goroutines, s.records)
+	return fmt.Sprintf("%.1f MiB live and %d goroutines after %d records",
+		float64(s.live)/(1<<20), s.goroutines, s.records)
 }
 
 // measure takes a sample. Go collects garbage when the heap has doubled since
 // the last collection.
-func (w *world) measure() sample {
-	w.t.Helper()
-	metrics := w.get("/metrics")
+func (h *harness) measure() sample {
+	h.t.Helper()
+	metrics := h.get("/metrics")
 	value := func(name string) int {
 		found := regexp.MustCompile(`(?m)^` + name + ` (\S+)$`).FindSubmatch(metrics)
-		require.NotNil(w.t, found, name)
+		require.NotNil(h.t, found, name)
 		n, err := strconv.ParseFloat(string(found[1]), 64)
-		require.NoError(w.t, err)
+		require.NoError(h.t, err)
 		return int(n)
 	}
-	return sample{value("go_memstats_next_gc_bytes") / 2, value("go_goroutines"), value("journald_applied_sequence")}
+	return sample{
+		value("go_memstats_next_gc_bytes") / 2, value("go_goroutines"),
+		value("journald_applied_sequence"),
+	}
 }
 
 // exceeds reports whether memory has grown since an earlier sample by more than
 // the limit for the new records.
-func (s sample) exceeds(before sample, each int) bool {
-	return s.live-before.live > each*(s.records-before.records) || s.goroutines-before.goroutines > moreGoroutines
+func (s sample) exceeds(before sample, bytesPerRecord int) bool {
+	return s.live-before.live > bytesPerRecord*(s.records-before.records) ||
+		s.goroutines-before.goroutines > maxExtraGoroutines
 }
 
-// staysSmall checks that memory did not grow during the outage beyond the limit
-// for each record, and that journald frees most of it afterwards.
-func (w *world) staysSmall(t *testing.T) {
-	t.Logf("%s; at the end of the outage %s", w.before, w.late)
-	require.False(t, w.late.exceeds(w.before, inOutage))
+// checkMemory checks that memory did not grow during the outage beyond the
+// limit for each record, and that journald frees most of it afterwards.
+func (h *harness) checkMemory(t *testing.T) {
+	t.Logf("%s; at the end of the outage %s", h.before, h.late)
+	require.False(t, h.late.exceeds(h.before, outageBytesPerRecord))
 	var now sample
 	defer func() { t.Logf("in the end %s", now) }()
-	await(t, forgets, "what the outage took is given back", func() bool {
-		now = w.measure()
-		return !now.exceeds(w.before, forGood)
+	await(t, releaseTimeout, "the memory used during the outage is freed", func() bool {
+		now = h.measure()
+		return !now.exceeds(h.before, retainedBytesPerRecord)
 	})
 }

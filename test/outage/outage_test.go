@@ -8,103 +8,111 @@ import (
 )
 
 const (
-	defaultOutage = 2 * time.Minute  // duration of the outage of both backends
-	singleOutage  = 20 * time.Second // duration of the outage of one backend, before and after that
-	driftPatience = time.Minute      // after which PublishedDrift is raised, and cleared
-	slack         = 45 * time.Second // for a hundred alerts, decided one by one in a group that changes all the time
-	look          = 2 * time.Second  // interval of the samples during the outage
+	defaultOutage   = 2 * time.Minute  // duration of the outage of both backends
+	singleOutage    = 20 * time.Second // duration of the outage of one backend, before and after that
+	driftAlertDelay = time.Minute      // after which PublishedDrift is raised, and cleared
+	// for a hundred alerts, decided one by one in a group that changes all the
+	// time
+	slack          = 45 * time.Second
+	sampleInterval = 2 * time.Second // interval of the samples during the outage
 )
 
 // TestOutage stops the API server, then the ensemble's quorum, and restores
 // them in this order, while leaders change all the time.
 func TestOutage(t *testing.T) {
-	lasting := duration(t, "JOURNALD_OUTAGE", defaultOutage)
-	w := newWorld(t)
-	w.settle()
-	kubernetes, zookeeper := w.places[kubernetesTarget], w.places[zooKeeperTarget]
-	kubernetes.lose()
-	w.load.begin(t)
-	w.awaitStanding(degraded)
-	w.endure(singleOutage)
-	zookeeper.lose()
-	w.endure(lasting)
-	kubernetes.recover()
-	w.endure(singleOutage)
-	zookeeper.recover()
-	w.load.finish()
-	require.NoError(t, w.load.failed)
-	w.keepUp()
-	w.calm()
+	length := envDuration(t, "JOURNALD_OUTAGE", defaultOutage)
+	h := newHarness(t)
+	h.electFirstLeaders()
+	kubernetes, zookeeper := h.backends[kubernetesTarget], h.backends[zooKeeperTarget]
+	kubernetes.beginOutage()
+	h.load.begin(t)
+	h.awaitReadiness(degraded)
+	h.monitor(singleOutage)
+	zookeeper.beginOutage()
+	h.monitor(length)
+	kubernetes.endOutage()
+	h.monitor(singleOutage)
+	zookeeper.endOutage()
+	h.load.finish()
+	require.NoError(t, h.load.failed)
+	h.awaitTargets()
+	h.awaitAlertsCleared()
 
-	t.Run("the journal has all events", func(t *testing.T) { w.holdsEvents(t, singleOutage+lasting+singleOutage) })
-	t.Run("the view is right", w.holdsView)
-	for _, p := range w.places {
-		t.Run(p.name+" keeps up while it is there", p.keptUp)
-		t.Run(p.name+" shows the newest soon when it is back", p.convergedSoon)
-		t.Run(p.name+" is written little", p.writes.isLow)
+	t.Run("the journal has all events", func(t *testing.T) {
+		h.checkEvents(t, singleOutage+length+singleOutage)
+	})
+	t.Run("the view is right", h.checkView)
+	for _, b := range h.backends {
+		t.Run(b.name+" keeps up while available", b.checkDelays)
+		t.Run(b.name+" catches up soon after recovery", b.checkRecoveryTime)
+		t.Run(b.name+" needs few writes", b.writes.check)
 	}
-	t.Run("alerts come and go", func(t *testing.T) { w.alerted(t, lasting) })
-	t.Run("memory is bounded", w.staysSmall)
+	t.Run("alerts are raised and cleared", func(t *testing.T) { h.checkAlerts(t, length) })
+	t.Run("memory is bounded", h.checkMemory)
 }
 
-// endure takes samples for the given time.
-func (w *world) endure(lasting time.Duration) {
-	w.t.Helper()
-	ticker := time.NewTicker(look)
+// monitor takes samples for the given time.
+func (h *harness) monitor(length time.Duration) {
+	h.t.Helper()
+	ticker := time.NewTicker(sampleInterval)
 	defer ticker.Stop()
-	for began := time.Now(); time.Since(began) < lasting; {
+	for began := time.Now(); time.Since(began) < length; {
 		<-ticker.C
-		require.Equal(w.t, degraded, w.readiness())
-		w.late = w.measure()
-		w.keepUp()
+		require.Equal(h.t, degraded, h.readiness())
+		h.late = h.measure()
+		h.awaitTargets()
 	}
 }
 
-// calm waits until all targets are in sync and the alerts of the outage are
-// cleared.
-func (w *world) calm() {
-	w.t.Helper()
-	w.awaitStanding(ready)
-	await(w.t, driftPatience+slack, "the alerts are cleared", func() bool { return !w.alarmed(publishedDrift) })
+// awaitAlertsCleared waits until all targets are in sync and the alerts of the
+// outage are cleared.
+func (h *harness) awaitAlertsCleared() {
+	h.t.Helper()
+	h.awaitReadiness(ready)
+	await(h.t, driftAlertDelay+slack, "the alerts are cleared", func() bool {
+		return !h.hasAlert(publishedDrift)
+	})
 }
 
-// lose stops a backend.
-func (p *place) lose() {
-	p.world.t.Helper()
-	p.had, p.stopped, p.lost = p.shown(), true, time.Now()
-	p.stop()
+// beginOutage stops a backend.
+func (b *monitoredBackend) beginOutage() {
+	b.harness.t.Helper()
+	b.shownAtStop, b.stopped, b.lost = b.shown(), true, time.Now()
+	b.stop()
 }
 
-// recover starts a backend under load. It waits until the backend shows all
+// endOutage starts a backend under load. It waits until the backend shows all
 // leaders acknowledged before, and stores the time and the number of writes
 // that this took.
-func (p *place) recover() {
-	w := p.world
-	w.t.Helper()
-	p.starting = time.Now()
-	p.start()
-	p.recovered, p.stopped = time.Now(), false
-	w.t.Logf("%s was away for %s", p.name, p.recovered.Sub(p.lost).Round(time.Millisecond))
-	must, changes := w.load.must(), w.load.changes()
-	missed := len(lacking(must, p.had))
-	await(w.t, stepTimeout, p.name+" shows what it has missed", func() bool {
-		shown := p.shown()
-		p.converged = time.Since(p.recovered)
-		return len(lacking(must, shown)) == 0
+func (b *monitoredBackend) endOutage() {
+	h := b.harness
+	h.t.Helper()
+	b.starting = time.Now()
+	b.start()
+	b.recovered, b.stopped = time.Now(), false
+	h.t.Logf("%s was down for %s", b.name, b.recovered.Sub(b.lost).Round(time.Millisecond))
+	wantLeaders, changes := h.load.wantLeaders(), h.load.changes()
+	missed := len(outdated(wantLeaders, b.shownAtStop))
+	await(h.t, stepTimeout, b.name+" catches up", func() bool {
+		shown := b.shown()
+		b.converged = time.Since(b.recovered)
+		return len(outdated(wantLeaders, shown)) == 0
 	})
-	p.writes = ratio{writes: p.written(), changes: missed + w.load.changes() - changes}
+	b.writes = ratio{writes: b.written(), changes: missed + h.load.changes() - changes}
 }
 
-// keepUp waits until the available targets show all leaders acknowledged by
-// now, and stores the time that took.
-func (w *world) keepUp() {
-	w.t.Helper()
-	for _, p := range w.places {
-		if p.stopped {
+// awaitTargets waits until the available targets show all leaders acknowledged
+// by now, and stores the time that took.
+func (h *harness) awaitTargets() {
+	h.t.Helper()
+	for _, b := range h.backends {
+		if b.stopped {
 			continue
 		}
-		must, began := w.load.must(), time.Now()
-		await(w.t, stepTimeout, p.name+" keeps up", func() bool { return len(lacking(must, p.shown())) == 0 })
-		p.delays = append(p.delays, time.Since(began))
+		wantLeaders, began := h.load.wantLeaders(), time.Now()
+		await(h.t, stepTimeout, b.name+" keeps up", func() bool {
+			return len(outdated(wantLeaders, b.shown())) == 0
+		})
+		b.delays = append(b.delays, time.Since(began))
 	}
 }

@@ -24,7 +24,8 @@ nats:
   replicas: 3
   cluster: {name: demo, listen: %q, routes: ["nats://%s", "nats://%s"]}
 `, addresses[1], addresses[2], addresses[3]), 0o600))
-	program.Launch(t, "--config", config, "--data", filepath.Join(dir, "data"), "--listen", addresses[0], "--instance", "a")
+	program.Launch(t, "--config", config, "--data", filepath.Join(dir, "data"),
+		"--listen", addresses[0], "--instance", "a")
 	probe := func(path string) (int, string) {
 		response, err := http.Get("http://" + addresses[0] + path)
 		if err != nil {
@@ -35,8 +36,11 @@ nats:
 		require.NoError(t, err)
 		return response.StatusCode, string(text)
 	}
-	await(t, stepTimeout, "it is alive", func() bool { status, _ := probe("/livez"); return status == http.StatusOK })
-	await(t, stepTimeout, "it says what it waits for", func() bool {
+	await(t, stepTimeout, "livez succeeds", func() bool {
+		status, _ := probe("/livez")
+		return status == http.StatusOK
+	})
+	await(t, stepTimeout, "readyz reports the missing majority", func() bool {
 		status, text := probe("/readyz")
 		return status == http.StatusServiceUnavailable &&
 			text == "not ready: waiting for a majority of the servers of the NATS cluster demo\n"

@@ -15,29 +15,29 @@ import (
 
 const zooKeeperSession = 10 * time.Second
 
-type silence struct{}
+type discardLogger struct{}
 
-func (silence) Printf(string, ...any) {}
+func (discardLogger) Printf(string, ...any) {}
 
 // zooKeeper is an ensemble of three servers. The test connects directly,
 // journald through proxies that can be cut.
 type zooKeeper struct {
-	t      *testing.T
-	nodes  *testenv.ZooKeeperNodes
-	lines  []*testenv.TCPProxy
-	conn   *zk.Conn
-	dead   []int
-	before int // writes before the last stop
+	t       *testing.T
+	nodes   *testenv.ZooKeeperNodes
+	proxies []*testenv.TCPProxy
+	conn    *zk.Conn
+	dead    []int
+	before  int // writes before the last stop
 }
 
-// shownAt begins the path of every node. The component's name follows.
-const shownAt = "/outage/"
+// znodePrefix begins the path of every node. The component's name follows.
+const znodePrefix = "/outage/"
 
 func newZooKeeper(t *testing.T) *zooKeeper {
 	t.Helper()
 	z := &zooKeeper{t: t, nodes: testenv.ZooKeeperEnsemble(t, 3)}
 	for _, server := range z.nodes.Servers() {
-		z.lines = append(z.lines, testenv.NewTCPProxy(t, server))
+		z.proxies = append(z.proxies, testenv.NewTCPProxy(t, server))
 	}
 	z.connect()
 	t.Cleanup(func() { z.conn.Close() })
@@ -57,8 +57,8 @@ func (z *zooKeeper) stop() {
 
 // servers returns the addresses for journald.
 func (z *zooKeeper) servers() (all []string) {
-	for _, line := range z.lines {
-		all = append(all, line.Addr())
+	for _, proxy := range z.proxies {
+		all = append(all, proxy.Addr())
 	}
 	return all
 }
@@ -68,9 +68,9 @@ func (z *zooKeeper) servers() (all []string) {
 // none of its writes is missed.
 func (z *zooKeeper) start() {
 	z.t.Helper()
-	for _, line := range z.lines {
-		line.Cut()
-		defer line.Resume()
+	for _, proxy := range z.proxies {
+		proxy.Cut()
+		defer proxy.Resume()
 	}
 	require.NoError(z.t, z.nodes.Start(z.dead[0]))
 	require.NoError(z.t, z.nodes.AwaitQuorum(z.t.Context()))
@@ -84,9 +84,10 @@ func (z *zooKeeper) connect() {
 		z.conn.Close()
 	}
 	leader := z.nodes.Leader(z.t.Context())
-	require.GreaterOrEqual(z.t, leader, 0, "a server leads")
+	require.GreaterOrEqual(z.t, leader, 0, "the ensemble has no leader")
 	var err error
-	z.conn, _, err = zk.Connect([]string{z.nodes.Addr(leader)}, zooKeeperSession, zk.WithLogger(silence{}))
+	z.conn, _, err = zk.Connect([]string{z.nodes.Addr(leader)}, zooKeeperSession,
+		zk.WithLogger(discardLogger{}))
 	require.NoError(z.t, err)
 }
 
@@ -95,7 +96,7 @@ func (z *zooKeeper) shown() map[string]journal.LeaderInfo {
 	z.t.Helper()
 	all := map[string]journal.LeaderInfo{}
 	for _, name := range componentNames() {
-		data, _, err := z.conn.Get(shownAt + name)
+		data, _, err := z.conn.Get(znodePrefix + name)
 		if errors.Is(err, zk.ErrNoNode) {
 			continue
 		}
