@@ -30,7 +30,9 @@ func openBucket(t *testing.T, url string) *bucket {
 
 // leader returns the shown leader of a component. found is false if there never
 // was one.
-func (b *bucket) leader(ctx context.Context, group, component string) (leader *journal.LeaderInfo, found bool, err error) {
+func (b *bucket) leader(
+	ctx context.Context, group, component string,
+) (leader *journal.LeaderInfo, found bool, err error) {
 	entry, err := b.kv.Get(ctx, group+"."+component)
 	if errors.Is(err, jetstream.ErrKeyNotFound) {
 		return nil, false, nil
@@ -51,14 +53,14 @@ func (b *bucket) shows(t *testing.T, l *load) bool {
 	for _, p := range l.publishers {
 		leader, found, err := b.leader(t.Context(), p.group, p.component)
 		require.NoError(t, err)
-		if !found && p.events > 0 || !same(leader, p.shown) {
+		if !found && p.events > 0 || !sameLeader(leader, p.shown) {
 			return false
 		}
 	}
 	return true
 }
 
-func same(a, b *journal.LeaderInfo) bool {
+func sameLeader(a, b *journal.LeaderInfo) bool {
 	if a == nil || b == nil {
 		return a == b
 	}

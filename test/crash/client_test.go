@@ -12,8 +12,8 @@ import (
 	"github.com/leadership-journal/journald/internal/testenv/journald"
 )
 
-// answerTimeout is the time after which a service counts a response as lost.
-const answerTimeout = 2 * time.Second
+// responseTimeout is the time after which a service counts a response as lost.
+const responseTimeout = 2 * time.Second
 
 // client sends HTTP requests to journald as services do.
 type client struct{ *journald.Client }
@@ -23,7 +23,7 @@ func newClient() *client { return &client{journald.NewClient()} }
 // instanceStatus is the status of an instance, from its readyz endpoint.
 type instanceStatus struct {
 	ready    bool
-	acts     bool
+	active   bool
 	epoch    uint64
 	sequence uint64 // of the view
 	hash     string // of the view at that sequence
@@ -36,11 +36,12 @@ var (
 )
 
 func (c *client) status(ctx context.Context, i *journald.Process) (instanceStatus, error) {
-	ctx, cancel := context.WithTimeout(ctx, answerTimeout)
+	ctx, cancel := context.WithTimeout(ctx, responseTimeout)
 	defer cancel()
 	text, err := c.Do(ctx, http.MethodGet, i.URL()+"/readyz?verbose", nil)
 	s := instanceStatus{ready: err == nil, text: string(text)}
-	if r, ok := errors.AsType[*journald.Refusal](err); ok && r.Status == http.StatusServiceUnavailable {
+	if r, ok := errors.AsType[*journald.Refusal](err); ok &&
+		r.Status == http.StatusServiceUnavailable {
 		s.text, err = r.Text, nil
 	}
 	if err != nil {
@@ -48,9 +49,9 @@ func (c *client) status(ctx context.Context, i *journald.Process) (instanceStatu
 	}
 	role, view := roleLine.FindStringSubmatch(s.text), viewLine.FindStringSubmatch(s.text)
 	if role == nil || view == nil {
-		return s, fmt.Errorf("readyz does not say who acts and how the view stands: %s", s.text)
+		return s, fmt.Errorf("readyz lacks the projector role or the view hash: %s", s.text)
 	}
-	s.acts, s.hash = role[1] == "this instance acts", view[2]
+	s.active, s.hash = role[1] == "this instance acts", view[2]
 	var err1, err2 error
 	s.epoch, err1 = strconv.ParseUint(role[2], 10, 64)
 	s.sequence, err2 = strconv.ParseUint(view[1], 10, 64)

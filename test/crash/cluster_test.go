@@ -43,17 +43,22 @@ func newCluster(t *testing.T) *cluster {
 	c.namespace = testenv.Namespace(t, c.config)
 	client, err := typed.NewForConfig(c.config)
 	require.NoError(t, err)
-	w, err := client.ConfigMaps(c.namespace).Watch(t.Context(), metav1.ListOptions{FieldSelector: "metadata.name=" + object})
+	w, err := client.ConfigMaps(c.namespace).Watch(t.Context(),
+		metav1.ListOptions{FieldSelector: "metadata.name=" + object})
 	require.NoError(t, err)
-	c.witness = &witness{present: map[string]int{}, steady: map[string]bool{}, changed: make(chan struct{})}
+	c.witness = &witness{
+		present:        map[string]int{},
+		neverWithdraws: map[string]bool{},
+		changed:        make(chan struct{}),
+	}
 	t.Cleanup(w.Stop)
 	go c.witness.follow(w.ResultChan())
 	return c
 }
 
-// settings writes a configuration with the ConfigMap as the target of one
+// configFlag writes a configuration with the ConfigMap as the target of one
 // group, and returns the flag for it. config is that of the API server.
-func (c *cluster) settings(config *rest.Config, more string) string {
+func (c *cluster) configFlag(config *rest.Config, more string) string {
 	c.t.Helper()
 	text := fmt.Sprintf("kubernetes: {kubeconfig: %q}\ngroups:\n  - name: %s\n    targets:\n"+
 		"      - {name: cm, kind: k8s/configmap, layout: json, namespace: %s, object: %s}\n%s",
@@ -65,14 +70,14 @@ func (c *cluster) settings(config *rest.Config, more string) string {
 
 // witness watches the ConfigMap and records forbidden changes.
 type witness struct {
-	mu      sync.Mutex
-	latest  *corev1.ConfigMap
-	fence   uint64
-	present map[string]int  // highest address number seen of each component
-	steady  map[string]bool // components that are never withdrawn
-	updates int
-	faults  []string
-	changed chan struct{}
+	mu             sync.Mutex
+	latest         *corev1.ConfigMap
+	fence          uint64
+	present        map[string]int  // highest address number seen of each component
+	neverWithdraws map[string]bool // components that are never withdrawn
+	updates        int
+	violations     []string
+	changed        chan struct{}
 }
 
 // expect names the components that must not disappear once they were seen.
@@ -80,7 +85,8 @@ func (w *witness) expect(l *load) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	for _, p := range l.publishers {
-		w.steady[p.component] = w.steady[p.component] || p.group == shown && p.steady
+		w.neverWithdraws[p.component] = w.neverWithdraws[p.component] ||
+			p.group == shown && p.neverWithdraws
 	}
 }
 
@@ -90,11 +96,12 @@ func (w *witness) follow(events <-chan watch.Event) {
 		w.mu.Lock()
 		switch {
 		case !ok:
-			w.faults = append(w.faults, fmt.Sprintf("the watch says %s: %+v", e.Type, e.Object))
+			w.violations = append(w.violations,
+				fmt.Sprintf("unexpected watch event %s: %+v", e.Type, e.Object))
 		case e.Type == watch.Deleted:
-			w.faults = append(w.faults, "the object was deleted")
+			w.violations = append(w.violations, "the object was deleted")
 		default:
-			w.see(cm)
+			w.checkUpdate(cm)
 		}
 		close(w.changed)
 		w.changed = make(chan struct{})
@@ -102,28 +109,33 @@ func (w *witness) follow(events <-chan watch.Event) {
 	}
 }
 
-func (w *witness) see(cm *corev1.ConfigMap) {
+func (w *witness) checkUpdate(cm *corev1.ConfigMap) {
 	w.latest = cm
 	w.updates++
 	fence, err := fenceOf(cm)
 	if err != nil || fence < w.fence {
-		w.faults = append(w.faults, fmt.Sprintf("at %s the fence is %d after %d: %v", cm.ResourceVersion, fence, w.fence, err))
+		w.violations = append(w.violations,
+			fmt.Sprintf("at %s the fence is %d after %d: %v",
+				cm.ResourceVersion, fence, w.fence, err))
 	}
 	w.fence = max(w.fence, fence)
 	entries, err := entriesOf(cm)
 	if err != nil {
-		w.faults = append(w.faults, err.Error())
+		w.violations = append(w.violations, err.Error())
 	}
 	for component, leader := range entries {
 		n := numberOf(leader.Address)
 		if n < w.present[component] {
-			w.faults = append(w.faults, fmt.Sprintf("at %s %s went back from %d to %s", cm.ResourceVersion, component, w.present[component], leader.Address))
+			w.violations = append(w.violations,
+				fmt.Sprintf("at %s %s went back from %d to %s",
+					cm.ResourceVersion, component, w.present[component], leader.Address))
 		}
 		w.present[component] = max(n, w.present[component])
 	}
 	for component := range w.present {
-		if _, there := entries[component]; !there && w.steady[component] {
-			w.faults = append(w.faults, fmt.Sprintf("at %s %s is absent", cm.ResourceVersion, component))
+		if _, ok := entries[component]; !ok && w.neverWithdraws[component] {
+			w.violations = append(w.violations,
+				fmt.Sprintf("at %s %s is absent", cm.ResourceVersion, component))
 		}
 	}
 }
@@ -154,12 +166,13 @@ func numberOf(address string) int {
 	return n
 }
 
-// faultless fails the test if the witness has seen a forbidden change.
-func (w *witness) faultless(t *testing.T) {
+// requireNoViolations fails the test if the witness has seen a forbidden
+// change.
+func (w *witness) requireNoViolations(t *testing.T) {
 	t.Helper()
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	require.Empty(t, slices.Clone(w.faults))
+	require.Empty(t, slices.Clone(w.violations))
 }
 
 // state returns the current entries of the object and its fence.

@@ -50,8 +50,9 @@ func digest(t *testing.T, dir, pattern string) map[string]string {
 	return sums
 }
 
-// one publishes events of one component and waits for their acknowledgement.
-func one(t *testing.T, i *journald.Process, ids ...string) (acks []api.Ack) {
+// publishGrants publishes events of one component and waits for their
+// acknowledgement.
+func publishGrants(t *testing.T, i *journald.Process, ids ...string) (acks []api.Ack) {
 	t.Helper()
 	acks, err := newClient().Publish(t.Context(), i.URL(), "?wait=applied", grants(ids...)...)
 	require.NoError(t, err)
@@ -62,8 +63,12 @@ func one(t *testing.T, i *journald.Process, ids ...string) (acks []api.Ack) {
 func grants(ids ...string) (events []journal.Event) {
 	for _, id := range ids {
 		events = append(events, journal.Event{
-			ID: id, Source: "candidate/web-1", Group: plain, Component: "web", Time: time.Now().UTC(),
-			Data: &journal.Grant{Candidate: "web-1", Session: id},
+			ID:        id,
+			Source:    "candidate/web-1",
+			Group:     plain,
+			Component: "web",
+			Time:      time.Now().UTC(),
+			Data:      &journal.Grant{Candidate: "web-1", Session: id},
 		})
 	}
 	return events
@@ -74,7 +79,7 @@ func grants(ids ...string) (events []journal.Event) {
 func TestDataInUse(t *testing.T) {
 	data := t.TempDir()
 	owner := bin.Start(t, "--data", data)
-	one(t, owner, "s1")
+	publishGrants(t, owner, "s1")
 	owner.Freeze() // so that only the second process could change a file
 	before := digest(t, data, "*")
 	second := bin.Launch(t, "--data", data)
@@ -83,7 +88,7 @@ func TestDataInUse(t *testing.T) {
 	require.Contains(t, second.Output(), "in use by another process")
 	require.Equal(t, before, digest(t, data, "*"))
 	owner.Thaw()
-	one(t, owner, "s2")
+	publishGrants(t, owner, "s2")
 	owner.Terminate(stepTimeout)
 }
 
@@ -93,7 +98,7 @@ func TestOlderLog(t *testing.T) {
 	data, older := t.TempDir(), t.TempDir()
 	run := func(session string) {
 		p := bin.Start(t, "--data", data)
-		one(t, p, session)
+		publishGrants(t, p, session)
 		p.Terminate(stepTimeout)
 	}
 	run("s1")
@@ -122,22 +127,24 @@ func TestFullDisk(t *testing.T) {
 	disk := loopdisk.New(t, 64, 4096)
 	data := filepath.Join(disk.Path(), "data")
 	p := bin.Start(t, "--data", data)
-	first := one(t, p, "s1")[0].Sequence
+	first := publishGrants(t, p, "s1")[0].Sequence
 	disk.Fill()
 	text, err := newClient().Do(t.Context(), http.MethodGet, p.URL()+"/readyz?verbose", nil)
 	require.NoError(t, err)
-	require.Contains(t, string(text), "[!] appends: nothing can be stored: the journal's disk is full")
+	require.Contains(t, string(text),
+		"[!] appends: nothing can be stored: the journal's disk is full")
 	var refused error
 	for n := 0; refused == nil; n++ { // the last blocks have some space left
-		_, refused = newClient().Publish(t.Context(), p.URL(), "", grants(fmt.Sprint("more-", n))...)
+		_, refused = newClient().Publish(t.Context(), p.URL(), "",
+			grants(fmt.Sprint("more-", n))...)
 	}
 	require.ErrorContains(t, refused, "the journal's disk is full: make room")
 	disk.Empty()
 	require.Equal(t, exitUnreachable, p.Exit(stepTimeout), p.Output())
 	require.Contains(t, p.Output(), "the journal's disk is full no more")
 	p = bin.Start(t, "--data", data)
-	acks := one(t, p, "s2", "s1")
-	require.Equal(t, first, acks[1].Sequence, "it was stored before")
+	acks := publishGrants(t, p, "s2", "s1")
+	require.Equal(t, first, acks[1].Sequence, "a duplicate must keep its original sequence")
 	p.Terminate(stepTimeout)
 }
 
@@ -146,30 +153,31 @@ func TestFullDisk(t *testing.T) {
 func TestDamagedData(t *testing.T) {
 	const blocks = "*.blk"
 	for _, c := range []struct {
-		name   string
-		damage func(t *testing.T, data string)
-		says   []string
+		name       string
+		damage     func(t *testing.T, data string)
+		wantOutput []string
 	}{
 		{"a record is flipped", func(t *testing.T, data string) {
-			flip(t, data, func(text []byte) int { return bytes.Index(text, []byte(`"s3"`)) })
+			flipByte(t, data, func(text []byte) int { return bytes.Index(text, []byte(`"s3"`)) })
 		}, []string{"hole", "missing", "restore a backup"}},
 		{"the size can't be read", func(t *testing.T, data string) {
-			require.NoError(t, os.WriteFile(filepath.Join(data, "max-store"), []byte("much\n"), 0o600))
+			require.NoError(t,
+				os.WriteFile(filepath.Join(data, "max-store"), []byte("much\n"), 0o600))
 		}, []string{"max-store", "much", "not a number"}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			data := t.TempDir()
 			i := bin.Start(t, "--data", data)
 			for _, id := range []string{"s1", "s2", "s3", "s4", "s5", "s6"} {
-				one(t, i, id)
+				publishGrants(t, i, id)
 			}
 			i.Terminate(stepTimeout)
 			c.damage(t, data)
 			before := digest(t, data, blocks)
-			again := bin.Launch(t, "--data", data)
-			require.Equal(t, exitUnreachable, again.Exit(stepTimeout), again.Output())
-			for _, word := range c.says {
-				require.Contains(t, again.Output(), word)
+			restarted := bin.Launch(t, "--data", data)
+			require.Equal(t, exitUnreachable, restarted.Exit(stepTimeout), restarted.Output())
+			for _, word := range c.wantOutput {
+				require.Contains(t, restarted.Output(), word)
 			}
 			after := digest(t, data, blocks)
 			maps.DeleteFunc(after, func(file, _ string) bool { // copies of damaged blocks
@@ -196,24 +204,37 @@ func TestDamagedData(t *testing.T) {
 func TestLostEnd(t *testing.T) {
 	data := t.TempDir()
 	i, c := bin.Start(t, "--data", data), newClient()
-	await(t, stepTimeout, "it acts", func() bool { s, err := c.status(t.Context(), i); return err == nil && s.acts })
+	await(t, stepTimeout, "the instance is active", func() bool {
+		s, err := c.status(t.Context(), i)
+		return err == nil && s.active
+	})
 	_, err := c.Publish(t.Context(), i.URL(), "?wait=applied", journal.Event{
-		ID: "h1", Source: "agent/web-1", Group: plain, Time: time.Now().UTC(),
-		Data: &journal.Health{Candidate: "web-1", Incarnation: "a", Check: "disk", Status: "pass", Run: 1},
+		ID:     "h1",
+		Source: "agent/web-1",
+		Group:  plain,
+		Time:   time.Now().UTC(),
+		Data: &journal.Health{
+			Candidate:   "web-1",
+			Incarnation: "a",
+			Check:       "disk",
+			Status:      "pass",
+			Run:         1,
+		},
 	})
 	require.NoError(t, err)
 	i.Terminate(stepTimeout)
-	flip(t, data, func(text []byte) int {
-		const ahead = 4 + 8 + 8 + 2 // bytes before it: length, sequence, time, length of the subject
+	flipByte(t, data, func(text []byte) int {
+		// bytes before it: length, sequence, time, length of the subject
+		const ahead = 4 + 8 + 8 + 2
 		return bytes.Index(text, []byte(journal.Subject(plain, "", "health"))) - ahead
 	})
-	again := bin.Launch(t, "--data", data)
-	require.Equal(t, exitUnreachable, again.Exit(stepTimeout), again.Output())
-	require.Contains(t, again.Output(), "JournalHole")
+	restarted := bin.Launch(t, "--data", data)
+	require.Equal(t, exitUnreachable, restarted.Exit(stepTimeout), restarted.Output())
+	require.Contains(t, restarted.Output(), "JournalHole")
 }
 
-// flip changes a byte of the journal's first block.
-func flip(t *testing.T, data string, place func(text []byte) int) {
+// flipByte changes a byte of the journal's first block.
+func flipByte(t *testing.T, data string, place func(text []byte) int) {
 	t.Helper()
 	block := glob(t, data, "jetstream", "*", "streams", stream.Name, "msgs", "1.blk")
 	text, err := os.ReadFile(block)
@@ -241,19 +262,21 @@ func TestDescriptionLost(t *testing.T) {
 		"cut off": func(file string) error { return os.Truncate(file, 20) },
 	} {
 		t.Run(name, func(t *testing.T) {
-			data, seats := t.TempDir(), newSeats()
-			load := newLoad(t, seats, envSeed(t), 2, plain)
+			data, pool := t.TempDir(), newInstancePool()
+			load := newLoad(t, pool, envSeed(t), 2, plain)
 			i := bin.Start(t, "--data", data)
-			seats.add(i)
+			pool.add(i)
 			load.begin()
-			load.more(20)
+			load.awaitAcks(20)
 			load.finishWithoutRefusals()
 			i.Terminate(stepTimeout)
-			require.NoError(t, damage(glob(t, data, "jetstream", "*", "streams", stream.Name, "meta.inf")))
-			again := bin.Start(t, "--data", data)
-			one(t, again, "s1")
-			again.Terminate(stepTimeout)
-			load.checkRecords(readAll(t, openLog(t, stream.Options{Embedded: &stream.Embedded{Dir: data}})))
+			require.NoError(t,
+				damage(glob(t, data, "jetstream", "*", "streams", stream.Name, "meta.inf")))
+			restarted := bin.Start(t, "--data", data)
+			publishGrants(t, restarted, "s1")
+			restarted.Terminate(stepTimeout)
+			load.checkRecords(readAll(t,
+				openLog(t, stream.Options{Embedded: &stream.Embedded{Dir: data}})))
 		})
 	}
 }
@@ -261,27 +284,29 @@ func TestDescriptionLost(t *testing.T) {
 // TestTermination sends SIGTERM to journald repeatedly, under load. It must end
 // soon, with exit code 0, and lose no event.
 func TestTermination(t *testing.T) {
-	const soon = 15 * time.Second
+	const limit = 15 * time.Second
 	seed := envSeed(t)
-	cluster, seats := newCluster(t), newSeats()
-	load := newLoad(t, seats, seed, 5, shown, plain)
+	cluster, pool := newCluster(t), newInstancePool()
+	load := newLoad(t, pool, seed, 5, shown, plain)
 	cluster.witness.expect(load)
 	data := t.TempDir()
-	args := []string{"--data", data, "--instance", "journald-0", cluster.settings(cluster.config, "")}
+	args := []string{
+		"--data", data, "--instance", "journald-0", cluster.configFlag(cluster.config, ""),
+	}
 	load.begin()
 	var took []time.Duration
 	for range envRounds(t) {
 		i := bin.Start(t, args...)
-		seats.add(i)
-		load.more(20)
-		took = append(took, i.Terminate(soon))
+		pool.add(i)
+		load.awaitAcks(20)
+		took = append(took, i.Terminate(limit))
 	}
 	last := bin.Start(t, append(args, "--nats-listen", "127.0.0.1:0")...)
-	seats.add(last)
+	pool.add(last)
 	load.finishWithoutRefusals()
-	load.converges(cluster, last.NATS())
-	last.Terminate(soon)
-	cluster.witness.faultless(t)
+	load.awaitConvergence(cluster, last.NATS())
+	last.Terminate(limit)
+	cluster.witness.requireNoViolations(t)
 	_, lost, refused := load.counts()
 	t.Logf("SIGTERM under load took %s; %d answers lost, refused %v", summary(took), lost, refused)
 

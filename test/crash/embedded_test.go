@@ -27,7 +27,8 @@ nats:
   replicas: 3
   cluster: {name: journal, listen: %s, routes: ["nats://%s", "nats://%s"]}
 `, i, server, servers[(i+1)%3], servers[(i+2)%3]), 0o600))
-		started = append(started, bin.Launch(t, "--config", file, "--data", filepath.Join(dir, "data")))
+		started = append(started,
+			bin.Launch(t, "--config", file, "--data", filepath.Join(dir, "data")))
 	}
 	for _, p := range started {
 		p.AwaitListening()

@@ -24,7 +24,7 @@ type gate struct {
 	proxy  *httputil.ReverseProxy
 
 	mu       sync.Mutex
-	shut     bool
+	blocking bool
 	held     int
 	opened   chan struct{} // closed when the held writes are delivered
 	statuses []int         // statuses of the responses to held writes
@@ -40,8 +40,11 @@ func newGate(t *testing.T, config *rest.Config) *gate {
 	require.NoError(t, err)
 	g := &gate{opened: make(chan struct{})}
 	g.proxy = &httputil.ReverseProxy{
-		Rewrite: func(r *httputil.ProxyRequest) { r.SetURL(upstream) }, Transport: transport, FlushInterval: -1,
-		ModifyResponse: g.answered, ErrorLog: log.New(io.Discard, "", 0),
+		Rewrite:        func(r *httputil.ProxyRequest) { r.SetURL(upstream) },
+		Transport:      transport,
+		FlushInterval:  -1,
+		ModifyResponse: g.recordStatus,
+		ErrorLog:       log.New(io.Discard, "", 0),
 	}
 	server := httptest.NewServer(g)
 	t.Cleanup(func() {
@@ -57,15 +60,15 @@ func newGate(t *testing.T, config *rest.Config) *gate {
 func (g *gate) close() {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	g.shut = true
+	g.blocking = true
 }
 
 // open delivers the held writes and lets all others pass.
 func (g *gate) open() {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	if g.shut {
-		g.shut = false
+	if g.blocking {
+		g.blocking = false
 		close(g.opened)
 		g.opened = make(chan struct{})
 	}
@@ -73,7 +76,7 @@ func (g *gate) open() {
 
 func (g *gate) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	g.mu.Lock()
-	hold, opened := g.shut && testenv.Writes(r), g.opened
+	hold, opened := g.blocking && testenv.Writes(r), g.opened
 	g.mu.Unlock()
 	if !hold {
 		g.proxy.ServeHTTP(w, r)
@@ -92,7 +95,7 @@ func (g *gate) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	g.proxy.ServeHTTP(w, r)
 }
 
-func (g *gate) answered(r *http.Response) error {
+func (g *gate) recordStatus(r *http.Response) error {
 	if r.Request.Context().Value(heldKey{}) != nil {
 		g.mu.Lock()
 		defer g.mu.Unlock()
@@ -101,8 +104,8 @@ func (g *gate) answered(r *http.Response) error {
 	return nil
 }
 
-// holding returns the number of writes held back so far.
-func (g *gate) holding() int {
+// heldWrites returns the number of writes held back so far.
+func (g *gate) heldWrites() int {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	return g.held

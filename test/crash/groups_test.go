@@ -25,11 +25,11 @@ func TestManyGroups(t *testing.T) {
 	const (
 		groups     = 10_000
 		publishers = 32
-		mostRSS    = 512 << 20
-		soon       = 5 * time.Second // the load lasts for up to a minute
+		maxRSS     = 512 << 20
+		limit      = 5 * time.Second // the load lasts for up to a minute
 	)
 	cluster := newCluster(t)
-	i := bin.Start(t, "--data", t.TempDir(), cluster.settings(cluster.config, ""))
+	i := bin.Start(t, "--data", t.TempDir(), cluster.configFlag(cluster.config, ""))
 	client := newClient()
 	confirm := confirmer(t, client, i)
 	confirm(0)
@@ -40,11 +40,11 @@ func TestManyGroups(t *testing.T) {
 	answers := map[int]int{}
 	var failed error
 	var flood sync.WaitGroup
-	began := time.Now()
+	start := time.Now()
 	for range publishers {
 		flood.Go(func() {
 			for n := next.Add(1); n <= groups; n = next.Add(1) {
-				status, err := speakOf(t, client, i, n)
+				status, err := publishToNewGroup(t, client, i, n)
 				mu.Lock()
 				answers[status]++
 				failed = errors.Join(failed, err)
@@ -52,38 +52,44 @@ func TestManyGroups(t *testing.T) {
 			}
 		})
 	}
-	over := make(chan struct{})
-	go func() { flood.Wait(); close(over) }()
+	done := make(chan struct{})
+	go func() { flood.Wait(); close(done) }()
 	var took []time.Duration
-	for n := 1; n == 1 || !closed(over); n++ {
+	for n := 1; n == 1 || !closed(done); n++ {
 		took = append(took, confirm(n))
 	}
-	<-over
-	flooded := time.Since(began)
+	<-done
+	flooded := time.Since(start)
 	require.NoError(t, failed)
-	require.Equal(t, groups, answers[http.StatusCreated]+answers[http.StatusTooManyRequests], "each is answered: %v", answers)
+	require.Equal(t, groups, answers[http.StatusCreated]+answers[http.StatusTooManyRequests],
+		"every request must get a response: %v", answers)
 	require.NotZero(t, answers[http.StatusCreated])
 	require.Less(t, flooded, time.Minute)
 	took = append(took, confirm(len(took)+1))
-	require.Less(t, slices.Max(took), soon, "a confirmation of another group is shown soon")
+	require.Less(t, slices.Max(took), limit, "the load delayed a confirmation in another group")
 	after := i.Resident()
-	require.Less(t, after, uint64(mostRSS))
-	t.Logf("%d groups in %s: %v; meanwhile a confirmation was shown in %s; memory %d MiB before, %d MiB after", groups,
+	require.Less(t, after, uint64(maxRSS))
+	t.Logf("%d groups in %s: %v; meanwhile a confirmation was shown in %s; memory %d MiB before, %d MiB after",
+		groups,
 		flooded.Round(time.Millisecond), answers, summary(took), before>>20, after>>20)
-	await(t, stepTimeout, "the projector goes on", func() bool {
+	await(t, stepTimeout, "the projector is still active", func() bool {
 		s, err := client.status(t.Context(), i)
-		return err == nil && s.ready && s.acts
+		return err == nil && s.ready && s.active
 	})
 	i.Terminate(stepTimeout)
 }
 
-// speakOf publishes an event of a new group and returns the status of the
-// response.
-func speakOf(t *testing.T, client *client, i *journald.Process, n int64) (int, error) {
+// publishToNewGroup publishes an event of a new group and returns the status of
+// the response.
+func publishToNewGroup(t *testing.T, client *client, i *journald.Process, n int64) (int, error) {
 	t.Helper()
 	_, err := client.Publish(t.Context(), i.URL(), "", journal.Event{
-		ID: fmt.Sprintf("flood-%d", n), Source: "candidate/x", Group: fmt.Sprintf("made-up-%d", n), Component: "web", Time: time.Now().UTC(),
-		Data: &journal.Grant{Candidate: "x", Session: "s1"},
+		ID:        fmt.Sprintf("flood-%d", n),
+		Source:    "candidate/x",
+		Group:     fmt.Sprintf("made-up-%d", n),
+		Component: "web",
+		Time:      time.Now().UTC(),
+		Data:      &journal.Grant{Candidate: "x", Session: "s1"},
 	})
 	if r, ok := errors.AsType[*journald.Refusal](err); ok {
 		return r.Status, nil
@@ -97,20 +103,28 @@ func confirmer(t *testing.T, client *client, i *journald.Process) func(n int) ti
 	t.Helper()
 	publish := func(data journal.Data, n int) api.Ack {
 		acks, err := client.Publish(t.Context(), i.URL(), "?wait=published&timeout=20s", journal.Event{
-			ID: fmt.Sprintf("%s-%d", data.Kind(), n), Source: "candidate/web-1", Group: shown, Component: "web", Time: time.Now().UTC(), Data: data,
+			ID:        fmt.Sprintf("%s-%d", data.Kind(), n),
+			Source:    "candidate/web-1",
+			Group:     shown,
+			Component: "web",
+			Time:      time.Now().UTC(),
+			Data:      data,
 		})
 		require.NoError(t, err)
 		return acks[0]
 	}
 	publish(&journal.Grant{Candidate: "web-1", Session: "s1"}, 0)
 	return func(n int) time.Duration {
-		began := time.Now()
+		start := time.Now()
 		ack := publish(&journal.Confirm{
-			Session: "s1", Candidate: "web-1", Address: fmt.Sprintf("http://web-1:8080/%d", n), Attempt: uint64(n + 1),
+			Session:   "s1",
+			Candidate: "web-1",
+			Address:   fmt.Sprintf("http://web-1:8080/%d", n),
+			Attempt:   uint64(n + 1),
 		}, n)
 		require.Equal(t, view.Applied, ack.Verdict)
 		require.True(t, ack.Published)
-		return time.Since(began)
+		return time.Since(start)
 	}
 }
 

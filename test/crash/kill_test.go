@@ -17,42 +17,47 @@ import (
 // end.
 func TestKill(t *testing.T) {
 	kills, seed := envNumber(t, "JOURNALD_KILLS", 40), envSeed(t)
-	cluster, seats := newCluster(t), newSeats()
-	load := newLoad(t, seats, seed, 10, shown, plain)
+	cluster, pool := newCluster(t), newInstancePool()
+	load := newLoad(t, pool, seed, 10, shown, plain)
 	cluster.witness.expect(load)
 	data := t.TempDir()
-	args := []string{"--data", data, "--instance", "journald-0", cluster.settings(cluster.config, "")}
+	args := []string{
+		"--data", data, "--instance", "journald-0", cluster.configFlag(cluster.config, ""),
+	}
 
 	load.begin()
-	began := time.Now()
+	start := time.Now()
 	rng := rand.New(rand.NewPCG(seed, 0))
 	for range kills {
-		killOnce(t, seats, rng, args)
+		killOnce(t, pool, rng, args)
 	}
 	acked, lost, refused := load.counts()
-	t.Logf("%d kills took %s: %d events acknowledged, %d answers lost, refused %v", kills, time.Since(began).Round(time.Millisecond),
+	t.Logf("%d kills took %s: %d events acknowledged, %d answers lost, refused %v",
+		kills, time.Since(start).Round(time.Millisecond),
 		acked, lost, refused)
 
 	last := bin.Start(t, append(args, "--nats-listen", "127.0.0.1:0")...)
-	seats.add(last)
+	pool.add(last)
 	load.finishWithoutRefusals()
-	require.Greater(t, load.lost, int(kills/4), "the kills came in the middle of requests")
-	require.Greater(t, load.total(), int(kills*5), "there was a load")
-	load.converges(cluster, last.NATS())
-	load.ask(t.Context(), last)
-	cluster.witness.faultless(t)
-	t.Logf("the ConfigMap was written %d times, SIGTERM took %s", cluster.witness.updates, last.Terminate(stepTimeout))
+	require.Greater(t, load.lost, int(kills/4), "too few kills interrupted a request")
+	require.Greater(t, load.total(), int(kills*5), "too few events were acknowledged")
+	load.awaitConvergence(cluster, last.NATS())
+	load.recordViewHash(t.Context(), last)
+	cluster.witness.requireNoViolations(t)
+	t.Logf("the ConfigMap was written %d times, SIGTERM took %s",
+		cluster.witness.updates, last.Terminate(stepTimeout))
 
 	records := readAll(t, openLog(t, stream.Options{Embedded: &stream.Embedded{Dir: data}}))
 	load.checkRecords(records)
 	found := load.replay(records, seed)
 	load.checkView(found.view)
-	t.Logf("%d records, %d views compared, %d records of a replaced projector", len(records), len(load.hashes), found.void)
+	t.Logf("%d records, %d views compared, %d records of a replaced projector",
+		len(records), len(load.hashes), found.void)
 }
 
 // killOnce starts a journald and kills it at a random moment: in one of four
 // cases during its start, otherwise under load.
-func killOnce(t *testing.T, seats *seats, rng *rand.Rand, args []string) {
+func killOnce(t *testing.T, pool *instancePool, rng *rand.Rand, args []string) {
 	t.Helper()
 	i := bin.Launch(t, args...)
 	early, moment := rng.IntN(4) == 0, time.Duration(rng.Int64N(int64(400*time.Millisecond)))
@@ -62,7 +67,7 @@ func killOnce(t *testing.T, seats *seats, rng *rand.Rand, args []string) {
 	go func() {
 		select {
 		case <-i.Listening():
-			seats.add(i)
+			pool.add(i)
 		case <-i.Ended():
 		}
 	}()
@@ -77,14 +82,17 @@ func killOnce(t *testing.T, seats *seats, rng *rand.Rand, args []string) {
 	i.Kill()
 }
 
-// converges waits until the ConfigMap and the bucket show the newest leaders.
-func (l *load) converges(c *cluster, nats string) {
+// awaitConvergence waits until the ConfigMap and the bucket show the newest
+// leaders.
+func (l *load) awaitConvergence(c *cluster, nats string) {
 	l.t.Helper()
-	fence, must := l.fence(shown), l.must(shown)
-	await(l.t, stepTimeout, "the ConfigMap shows the newest", func() bool {
+	fence, wantLeaders := l.fence(shown), l.wantLeaders(shown)
+	await(l.t, stepTimeout, "the ConfigMap shows the newest leaders", func() bool {
 		at, entries := c.witness.state()
-		return at == fence && reflect.DeepEqual(entries, must)
+		return at == fence && reflect.DeepEqual(entries, wantLeaders)
 	})
 	b := openBucket(l.t, nats)
-	await(l.t, stepTimeout, "the bucket shows the newest", func() bool { return b.shows(l.t, l) })
+	await(l.t, stepTimeout, "the bucket shows the newest leaders", func() bool {
+		return b.shows(l.t, l)
+	})
 }

@@ -23,7 +23,7 @@ import (
 type load struct {
 	t          *testing.T
 	client     *client
-	seats      *seats
+	pool       *instancePool
 	publishers []*publisher
 
 	mu      sync.Mutex
@@ -33,16 +33,16 @@ type load struct {
 	hashes  map[uint64]string // view hashes reported by instances, by sequence
 	failed  error
 
-	stop   chan struct{} // closed: no new requests; those in progress are completed
-	ending sync.Once
-	ended  sync.WaitGroup
+	stop     chan struct{} // closed: no new requests; those in progress are completed
+	stopOnce sync.Once
+	ended    sync.WaitGroup
 }
 
 // publisher is the service that leads one component. No other service publishes
 // events of the component, so it knows the expected leader.
 type publisher struct {
 	group, component string
-	steady           bool // never withdraws
+	neverWithdraws   bool // never withdraws
 	rng              *rand.Rand
 
 	events    int    // sent so far
@@ -54,17 +54,23 @@ type publisher struct {
 	changed   uint64              // sequence of the event that set shown
 }
 
-// The groups and their components. Every second component never withdraws.
-func newLoad(t *testing.T, s *seats, seed uint64, components int, groups ...string) *load {
+// newLoad creates a publisher for each component of each group. Every second
+// publisher never withdraws.
+func newLoad(t *testing.T, s *instancePool, seed uint64, components int, groups ...string) *load {
 	t.Helper()
 	l := &load{
-		t: t, client: newClient(), seats: s, acked: map[string]uint64{}, refused: map[int]int{}, hashes: map[uint64]string{},
-		stop: make(chan struct{}),
+		t:       t,
+		client:  newClient(),
+		pool:    s,
+		acked:   map[string]uint64{},
+		refused: map[int]int{},
+		hashes:  map[uint64]string{},
+		stop:    make(chan struct{}),
 	}
 	for _, group := range groups {
 		for n := range components {
 			l.publishers = append(l.publishers, &publisher{
-				group: group, component: fmt.Sprintf("c-%d", n), steady: n%2 == 0,
+				group: group, component: fmt.Sprintf("c-%d", n), neverWithdraws: n%2 == 0,
 				rng: rand.New(rand.NewPCG(seed, uint64(len(l.publishers)))),
 			})
 		}
@@ -88,7 +94,7 @@ func (l *load) begin() {
 // finish stops the publishers and returns when all their events are
 // acknowledged.
 func (l *load) finish() {
-	l.ending.Do(func() { close(l.stop) })
+	l.stopOnce.Do(func() { close(l.stop) })
 	l.ended.Wait()
 }
 
@@ -120,8 +126,8 @@ func (l *load) total() int {
 	return acked
 }
 
-// more waits for this number of further acknowledged events.
-func (l *load) more(n int) {
+// awaitAcks waits for this number of further acknowledged events.
+func (l *load) awaitAcks(n int) {
 	l.t.Helper()
 	want := l.total() + n
 	await(l.t, stepTimeout, "events are acknowledged", func() bool { return l.total() >= want })
@@ -140,7 +146,7 @@ func (l *load) run(ctx context.Context, p *publisher) error {
 			return err
 		}
 		for i := range events {
-			p.learn(&events[i], acks[i].Sequence)
+			p.applyAck(&events[i], acks[i].Sequence)
 		}
 	}
 }
@@ -149,18 +155,18 @@ func (l *load) run(ctx context.Context, p *publisher) error {
 func (l *load) send(ctx context.Context, events []journal.Event) ([]api.Ack, error) {
 	var last *journald.Process
 	for {
-		i, err := l.seats.pick(ctx, last)
+		i, err := l.pool.pick(ctx, last)
 		if err != nil {
 			return nil, err
 		}
 		acks, err := l.sendOnce(ctx, i, events)
 		if err == nil {
-			return acks, l.note(events, acks)
+			return acks, l.recordAcks(events, acks)
 		}
 		if ctx.Err() != nil || journald.Final(err) {
 			return nil, err
 		}
-		l.lose(err)
+		l.countFailure(err)
 		last = i
 		select {
 		case <-i.Ended():
@@ -173,17 +179,18 @@ func (l *load) send(ctx context.Context, events []journal.Event) ([]api.Ack, err
 // sendOnce sends a request once. Now and then it also reads the hash of the
 // same instance's view.
 func (l *load) sendOnce(ctx context.Context, i *journald.Process, events []journal.Event) ([]api.Ack, error) {
-	ctx, cancel := context.WithTimeout(ctx, answerTimeout)
+	ctx, cancel := context.WithTimeout(ctx, responseTimeout)
 	defer cancel()
 	acks, err := l.client.Publish(ctx, i.URL(), "", events...)
 	if err == nil && acks[0].Sequence%50 == 0 {
-		l.ask(ctx, i)
+		l.recordViewHash(ctx, i)
 	}
 	return acks, err
 }
 
-// ask stores the hash of an instance's view, if the instance responds.
-func (l *load) ask(ctx context.Context, i *journald.Process) {
+// recordViewHash stores the hash of an instance's view, if the instance
+// responds.
+func (l *load) recordViewHash(ctx context.Context, i *journald.Process) {
 	s, err := l.client.status(ctx, i)
 	if err != nil {
 		return
@@ -191,12 +198,13 @@ func (l *load) ask(ctx context.Context, i *journald.Process) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if other, ok := l.hashes[s.sequence]; ok && other != s.hash {
-		l.failed = errors.Join(l.failed, fmt.Errorf("two views at %d: %s and %s", s.sequence, other, s.hash))
+		l.failed = errors.Join(l.failed,
+			fmt.Errorf("two views at %d: %s and %s", s.sequence, other, s.hash))
 	}
 	l.hashes[s.sequence] = s.hash
 }
 
-func (l *load) lose(err error) {
+func (l *load) countFailure(err error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if r, ok := errors.AsType[*journald.Refusal](err); ok {
@@ -206,14 +214,15 @@ func (l *load) lose(err error) {
 	l.lost++
 }
 
-// note stores the acknowledgements. Events of one request must have consecutive
-// sequences.
-func (l *load) note(events []journal.Event, acks []api.Ack) error {
+// recordAcks stores the acknowledgements. Events of one request must have
+// consecutive sequences.
+func (l *load) recordAcks(events []journal.Event, acks []api.Ack) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for i := range events {
 		if acks[i].ID != events[i].ID || acks[i].Sequence != acks[0].Sequence+uint64(i) {
-			return fmt.Errorf("event %d of %d, %s, is acknowledged as %+v after %d", i, len(events), events[i].ID, acks[i], acks[0].Sequence)
+			return fmt.Errorf("event %d of %d, %s, is acknowledged as %+v after %d",
+				i, len(events), events[i].ID, acks[i], acks[0].Sequence)
 		}
 		l.acked[events[i].MessageID()] = acks[i].Sequence
 	}
@@ -234,8 +243,10 @@ func (p *publisher) next() []journal.Event {
 		return []journal.Event{p.confirm(p.session)}
 	case chance < 75:
 		return []journal.Event{p.event(&journal.Revoke{Session: p.session, Reason: "lost"})}
-	case chance < 90 && !p.steady && p.shown != nil:
-		return []journal.Event{p.event(&journal.Withdraw{Session: p.session, Reason: "maintenance"})}
+	case chance < 90 && !p.neverWithdraws && p.shown != nil:
+		return []journal.Event{
+			p.event(&journal.Withdraw{Session: p.session, Reason: "maintenance"}),
+		}
 	}
 	return []journal.Event{p.grant()}
 }
@@ -253,7 +264,10 @@ func (p *publisher) confirm(session string) journal.Event {
 	p.attempt++
 	p.number++
 	return p.event(&journal.Confirm{
-		Session: session, Candidate: p.candidate(), Address: fmt.Sprintf("http://%s:8081/%d", p.candidate(), p.number), Attempt: p.attempt,
+		Session:   session,
+		Candidate: p.candidate(),
+		Address:   fmt.Sprintf("http://%s:8081/%d", p.candidate(), p.number),
+		Attempt:   p.attempt,
 	})
 }
 
@@ -267,13 +281,17 @@ func (p *publisher) event(data journal.Data) journal.Event {
 	}
 }
 
-// learn updates the expected leader after an acknowledgement.
-func (p *publisher) learn(e *journal.Event, sequence uint64) {
+// applyAck updates the expected leader after an acknowledgement.
+func (p *publisher) applyAck(e *journal.Event, sequence uint64) {
 	switch d := e.Data.(type) {
 	case *journal.Grant:
 		p.session, p.confirmed = d.Session, false
 	case *journal.Confirm:
-		p.shown = &journal.LeaderInfo{Session: d.Session, Candidate: d.Candidate, Address: d.Address}
+		p.shown = &journal.LeaderInfo{
+			Session:   d.Session,
+			Candidate: d.Candidate,
+			Address:   d.Address,
+		}
 		p.changed, p.confirmed = sequence, true
 	case *journal.Revoke:
 		p.session, p.confirmed = "", false
@@ -293,9 +311,9 @@ func (l *load) fence(group string) (highest uint64) {
 	return highest
 }
 
-// must returns the expected content of a group's targets after the load, by
-// component.
-func (l *load) must(group string) map[string]journal.LeaderInfo {
+// wantLeaders returns the expected content of a group's targets after the load,
+// by component.
+func (l *load) wantLeaders(group string) map[string]journal.LeaderInfo {
 	all := map[string]journal.LeaderInfo{}
 	for _, p := range l.publishers {
 		if p.group == group && p.shown != nil {

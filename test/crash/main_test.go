@@ -35,11 +35,11 @@ type withKubernetes struct{ *testing.M }
 func (w withKubernetes) Run() int { return kube.Run(w.M) }
 
 // envNumber returns the value of an environment variable, or the default.
-func envNumber(t *testing.T, variable string, usual uint64) uint64 {
+func envNumber(t *testing.T, variable string, fallback uint64) uint64 {
 	t.Helper()
 	text := os.Getenv(variable)
 	if text == "" {
-		return usual
+		return fallback
 	}
 	n, err := strconv.ParseUint(text, 10, 64)
 	require.NoError(t, err, variable)

@@ -24,39 +24,44 @@ func TestNATSOutage(t *testing.T) {
 	nats := newNATS(t)
 	url := nats.server.ClientURL()
 	cluster := newCluster(t)
-	i := bin.Start(t, "--nats-url", url, "--instance=a", "--data", t.TempDir(), cluster.settings(cluster.config, natsSize))
-	load := newLoad(t, newSeats(i), seed, 5, shown, plain)
+	i := bin.Start(t, "--nats-url", url, "--instance=a", "--data", t.TempDir(),
+		cluster.configFlag(cluster.config, natsSize))
+	load := newLoad(t, newInstancePool(i), seed, 5, shown, plain)
 	cluster.witness.expect(load)
 	load.begin()
-	load.more(100)
+	load.awaitAcks(100)
 
 	nats.stop()
 	client := newClient()
-	began := time.Now()
+	start := time.Now()
 	_, err := client.Publish(t.Context(), i.URL(), "", journal.Event{
-		ID: "away", Source: "candidate/web-1", Group: "away", Component: "web", Time: time.Now().UTC(),
-		Data: &journal.Grant{Candidate: "web-1", Session: "s1"},
+		ID:        "away",
+		Source:    "candidate/web-1",
+		Group:     "away",
+		Component: "web",
+		Time:      time.Now().UTC(),
+		Data:      &journal.Grant{Candidate: "web-1", Session: "s1"},
 	})
 	refused, ok := errors.AsType[*journald.Refusal](err)
 	require.True(t, ok, "%v", err)
 	require.Equal(t, http.StatusServiceUnavailable, refused.Status, refused.Text)
 	require.Contains(t, refused.Text, "with the same ids")
-	t.Logf("without NATS an event was refused after %s", time.Since(began).Round(time.Millisecond))
-	await(t, stepTimeout, "it is not ready", func() bool {
+	t.Logf("without NATS an event was refused after %s", time.Since(start).Round(time.Millisecond))
+	await(t, stepTimeout, "the instance is not ready", func() bool {
 		s, err := client.status(t.Context(), i)
 		return err == nil && !s.ready
 	})
 
 	nats.start()
-	load.more(100)
-	await(t, stepTimeout, "it is ready", func() bool {
+	load.awaitAcks(100)
+	await(t, stepTimeout, "the instance is ready", func() bool {
 		s, err := client.status(t.Context(), i)
-		return err == nil && s.ready && s.acts
+		return err == nil && s.ready && s.active
 	})
 	load.finishWithoutRefusals()
-	load.converges(cluster, url)
-	load.ask(t.Context(), i)
-	cluster.witness.faultless(t)
+	load.awaitConvergence(cluster, url)
+	load.recordViewHash(t.Context(), i)
+	cluster.witness.requireNoViolations(t)
 	i.Terminate(stepTimeout)
 
 	records := readAll(t, openLog(t, stream.Options{URL: url, MaxBytes: journalSize}))
@@ -75,8 +80,16 @@ type natsServer struct {
 func newNATS(t *testing.T) *natsServer {
 	t.Helper()
 	n := &natsServer{t: t, options: &server.Options{
-		ServerName: "n1", Host: "127.0.0.1", Port: server.RANDOM_PORT, JetStream: true, StoreDir: t.TempDir(), SyncAlways: true,
-		JetStreamMaxStore: 4 * journalSize, JetStreamMaxMemory: 64 << 20, NoLog: true, NoSigs: true,
+		ServerName:         "n1",
+		Host:               "127.0.0.1",
+		Port:               server.RANDOM_PORT,
+		JetStream:          true,
+		StoreDir:           t.TempDir(),
+		SyncAlways:         true,
+		JetStreamMaxStore:  4 * journalSize,
+		JetStreamMaxMemory: 64 << 20,
+		NoLog:              true,
+		NoSigs:             true,
 	}}
 	n.start()
 	n.options.Port = n.server.Addr().(*net.TCPAddr).Port

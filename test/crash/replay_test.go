@@ -22,7 +22,8 @@ func openLog(t *testing.T, opts stream.Options) *stream.Log {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
-	opts.Instance, opts.Logger = "replay", slog.New(slog.NewTextHandler(t.Output(), &slog.HandlerOptions{Level: slog.LevelWarn}))
+	opts.Instance, opts.Logger = "replay", slog.New(slog.NewTextHandler(t.Output(),
+		&slog.HandlerOptions{Level: slog.LevelWarn}))
 	log, err := stream.Open(ctx, opts)
 	require.NoError(t, err)
 	t.Cleanup(func() {
@@ -41,15 +42,15 @@ func readAll(t *testing.T, log journal.Log) (records []journal.Record) {
 	last, err := log.Last(ctx)
 	require.NoError(t, err)
 	require.NotZero(t, last)
-	enough := errors.New("enough")
+	errDone := errors.New("enough")
 	err = log.Follow(ctx, 1, func(batch []journal.Record) error {
 		records = append(records, batch...)
 		if batch[len(batch)-1].Sequence >= last {
-			return enough
+			return errDone
 		}
 		return nil
 	})
-	require.ErrorIs(t, err, enough)
+	require.ErrorIs(t, err, errDone)
 	return records
 }
 
@@ -84,27 +85,30 @@ type replayed struct {
 func (l *load) replay(records []journal.Record, seed uint64) replayed {
 	l.t.Helper()
 	rng := rand.New(rand.NewPCG(seed, 1))
-	straight, broken := replayed{view: view.New()}, view.New()
+	continuous, restored := replayed{view: view.New()}, view.New()
 	compared := 0
 	compare := func(sequence uint64) {
 		if hash, ok := l.hashes[sequence]; ok {
 			compared++
-			require.Equal(l.t, hash, straight.view.Hash(), "at %d a running instance had another view", sequence)
-			require.Equal(l.t, hash, broken.Hash(), "at %d the view differs that was restored from snapshots", sequence)
+			require.Equal(l.t, hash, continuous.view.Hash(),
+				"at %d a running instance had another view", sequence)
+			require.Equal(l.t, hash, restored.Hash(),
+				"the view restored from snapshots differs at %d", sequence)
 		}
 	}
 	compare(0)
 	for i := range records {
-		straight.apply(l.t, &records[i])
-		broken.Apply(&records[i])
+		continuous.apply(l.t, &records[i])
+		restored.Apply(&records[i])
 		if rng.IntN(len(records)/20+1) == 0 {
-			broken = restart(l.t, broken)
+			restored = restart(l.t, restored)
 		}
 		compare(records[i].Sequence)
 	}
-	require.Len(l.t, l.hashes, compared, "every view that was reported is one of the journal")
-	require.Equal(l.t, straight.view.Hash(), broken.Hash())
-	return straight
+	require.Len(l.t, l.hashes, compared,
+		"an instance reported a sequence that is not in the journal")
+	require.Equal(l.t, continuous.view.Hash(), restored.Hash())
+	return continuous
 }
 
 // apply applies one record. Records of a projector after its replacement are
@@ -115,7 +119,8 @@ func (f *replayed) apply(t *testing.T, r *journal.Record) {
 	result := f.view.Apply(r)
 	if by := projectorOf(t, r); by != 0 && by < epoch {
 		f.void++
-		require.Equal(t, view.Void, result.Verdict, "record %d is one of projector %d, %d had taken over", r.Sequence, by, epoch)
+		require.Equal(t, view.Void, result.Verdict,
+			"record %d was written by projector %d after the takeover by %d", r.Sequence, by, epoch)
 	}
 }
 

@@ -21,9 +21,10 @@ import (
 )
 
 const (
-	succession  = 8 * time.Second // from the end of the acting instance to the takeover, after a lease of 2 s
-	journalSize = 256 << 20
-	natsSize    = "nats: {maxBytes: 256MiB}\n"
+	// from the end of the acting instance to the takeover, after a lease of 2 s
+	maxTakeoverTime = 8 * time.Second
+	journalSize     = 256 << 20
+	natsSize        = "nats: {maxBytes: 256MiB}\n"
 )
 
 // pair is two journalds with the same external NATS servers.
@@ -33,8 +34,8 @@ type pair struct {
 	client    *client
 	url       string // of NATS
 	log       *stream.Log
-	seats     *seats
-	acts      *journald.Process // the acting instance, as far as the test has seen
+	pool      *instancePool
+	active    *journald.Process // the acting instance, as far as the test has seen
 	other     *journald.Process
 	arguments map[*journald.Process][]string // arguments of each process
 }
@@ -42,16 +43,23 @@ type pair struct {
 func newPair(t *testing.T) *pair {
 	t.Helper()
 	_, url := testenv.NATS(t)
-	return &pair{t: t, cluster: newCluster(t), client: newClient(), url: url, seats: newSeats(), arguments: map[*journald.Process][]string{}}
+	return &pair{
+		t:         t,
+		cluster:   newCluster(t),
+		client:    newClient(),
+		url:       url,
+		pool:      newInstancePool(),
+		arguments: map[*journald.Process][]string{},
+	}
 }
 
 // start starts both instances; the first one acts. Each has its own connection
 // to the API server.
 func (p *pair) start(first, second *rest.Config) {
 	p.t.Helper()
-	p.acts = p.launch("--instance=a", p.cluster.settings(first, natsSize))
-	p.awaitActing(p.acts)
-	p.other = p.launch("--instance=b", p.cluster.settings(second, natsSize))
+	p.active = p.launch("--instance=a", p.cluster.configFlag(first, natsSize))
+	p.awaitActing(p.active)
+	p.other = p.launch("--instance=b", p.cluster.configFlag(second, natsSize))
 	p.awaitStandby(p.other)
 	p.log = openLog(p.t, stream.Options{URL: p.url, MaxBytes: journalSize})
 }
@@ -60,7 +68,7 @@ func (p *pair) launch(args ...string) *journald.Process {
 	p.t.Helper()
 	i := bin.Start(p.t, append([]string{"--nats-url", p.url, "--data", p.t.TempDir()}, args...)...)
 	p.arguments[i] = args
-	p.seats.add(i)
+	p.pool.add(i)
 	return i
 }
 
@@ -70,7 +78,7 @@ func (p *pair) restart(i *journald.Process) *journald.Process {
 	return p.launch(p.arguments[i]...)
 }
 
-func (p *pair) swap() { p.acts, p.other = p.other, p.acts }
+func (p *pair) swap() { p.active, p.other = p.other, p.active }
 
 func (p *pair) status(i *journald.Process) instanceStatus {
 	s, err := p.client.status(p.t.Context(), i)
@@ -82,25 +90,31 @@ func (p *pair) status(i *journald.Process) instanceStatus {
 
 func (p *pair) awaitActing(i *journald.Process) {
 	p.t.Helper()
-	await(p.t, stepTimeout, "it acts", func() bool { s := p.status(i); return s.ready && s.acts })
+	await(p.t, stepTimeout, "the instance is active", func() bool {
+		s := p.status(i)
+		return s.ready && s.active
+	})
 }
 
 func (p *pair) awaitStandby(i *journald.Process) {
 	p.t.Helper()
-	await(p.t, stepTimeout, "it stands by", func() bool { s := p.status(i); return s.ready && !s.acts && s.epoch > 0 })
+	await(p.t, stepTimeout, "the instance stands by", func() bool {
+		s := p.status(i)
+		return s.ready && !s.active && s.epoch > 0
+	})
 }
 
-// agree waits until both instances have applied all records, with the same
-// view.
-func (p *pair) agree() {
+// awaitSameView waits until both instances have applied all records, with the
+// same view.
+func (p *pair) awaitSameView() {
 	p.t.Helper()
 	var a, b instanceStatus
 	await(p.t, stepTimeout, "both have the same view", func() bool {
-		a, b = p.status(p.acts), p.status(p.other)
+		a, b = p.status(p.active), p.status(p.other)
 		return a.ready && b.ready && a.sequence == b.sequence
 	})
 	require.Equal(p.t, a.hash, b.hash)
-	require.True(p.t, a.acts && !b.acts, "exactly one acts")
+	require.True(p.t, a.active && !b.active, "exactly one instance must be active")
 }
 
 // TestTakeover kills the acting instance repeatedly, under load. The other one
@@ -109,39 +123,40 @@ func (p *pair) agree() {
 func TestTakeover(t *testing.T) {
 	seed := envSeed(t)
 	p := newPair(t)
-	load := newLoad(t, p.seats, seed, 3, shown, plain)
+	load := newLoad(t, p.pool, seed, 3, shown, plain)
 	p.cluster.witness.expect(load)
 	p.start(p.cluster.config, p.cluster.config)
 	load.begin()
 	var killed []time.Time
 	var took []time.Duration
 	for range envRounds(t) {
-		load.more(20)
-		dead := p.acts
-		began := time.Now()
+		load.awaitAcks(20)
+		dead := p.active
+		start := time.Now()
 		dead.Kill()
 		p.awaitActing(p.other)
-		killed, took = append(killed, began), append(took, time.Since(began))
+		killed, took = append(killed, start), append(took, time.Since(start))
 		p.swap()
 		p.other = p.restart(dead)
 		p.awaitStandby(p.other)
 	}
 	load.finishWithoutRefusals()
-	load.converges(p.cluster, p.url)
-	p.agree()
-	p.cluster.witness.faultless(t)
+	load.awaitConvergence(p.cluster, p.url)
+	p.awaitSameView()
+	p.cluster.witness.requireNoViolations(t)
 
 	records := readAll(t, p.log)
 	load.checkRecords(records)
 	load.checkView(load.replay(records, seed).view)
-	recorded := successions(t, records, killed)
-	t.Logf("from the kill to the takeover record: %s; to acting, as readyz says it: %s", summary(recorded), summary(took))
-	require.Less(t, slices.Max(recorded), succession)
-	require.Less(t, slices.Max(took), succession)
+	recorded := takeoverTimes(t, records, killed)
+	t.Logf("from the kill to the takeover record: %s; until readyz reports it: %s",
+		summary(recorded), summary(took))
+	require.Less(t, slices.Max(recorded), maxTakeoverTime)
+	require.Less(t, slices.Max(took), maxTakeoverTime)
 }
 
-// successions returns the time from each kill to the next takeover record.
-func successions(t *testing.T, records []journal.Record, killed []time.Time) (took []time.Duration) {
+// takeoverTimes returns the time from each kill to the next takeover record.
+func takeoverTimes(t *testing.T, records []journal.Record, killed []time.Time) (took []time.Duration) {
 	t.Helper()
 	for _, at := range killed {
 		i := slices.IndexFunc(records, func(r journal.Record) bool {
@@ -156,7 +171,9 @@ func successions(t *testing.T, records []journal.Record, killed []time.Time) (to
 
 func summary(took []time.Duration) string {
 	sorted := slices.Sorted(slices.Values(took))
-	return fmt.Sprintf("median %s, max %s of %d", sorted[len(sorted)/2].Round(time.Millisecond), sorted[len(sorted)-1].Round(time.Millisecond), len(sorted))
+	return fmt.Sprintf("median %s, max %s of %d",
+		sorted[len(sorted)/2].Round(time.Millisecond),
+		sorted[len(sorted)-1].Round(time.Millisecond), len(sorted))
 }
 
 // TestFrozen freezes the acting instance, under load, until the other one has
@@ -165,32 +182,32 @@ func summary(took []time.Duration) string {
 func TestFrozen(t *testing.T) {
 	seed := envSeed(t)
 	p := newPair(t)
-	load := newLoad(t, p.seats, seed, 3, shown, plain)
+	load := newLoad(t, p.pool, seed, 3, shown, plain)
 	p.cluster.witness.expect(load)
 	p.start(p.cluster.config, p.cluster.config)
 	load.begin()
 	for range envRounds(t) {
-		load.more(20)
-		p.acts.Freeze()
+		load.awaitAcks(20)
+		p.active.Freeze()
 		p.awaitActing(p.other)
 		epoch := p.status(p.other).epoch
-		await(t, stepTimeout, "the new one publishes what came after it took over", func() bool {
+		await(t, stepTimeout, "the new instance publishes an event from after its takeover", func() bool {
 			fence, _ := p.cluster.witness.state()
 			return fence > epoch
 		})
-		p.acts.Thaw()
-		p.awaitStandby(p.acts)
+		p.active.Thaw()
+		p.awaitStandby(p.active)
 		p.swap()
 	}
-	p.acts.Kill()
+	p.active.Kill()
 	p.awaitActing(p.other)
 	p.swap()
 	p.other = p.restart(p.other)
 	load.finishWithoutRefusals()
-	load.converges(p.cluster, p.url)
+	load.awaitConvergence(p.cluster, p.url)
 	p.awaitStandby(p.other)
-	p.agree()
-	p.cluster.witness.faultless(t)
+	p.awaitSameView()
+	p.cluster.witness.requireNoViolations(t)
 
 	records := readAll(t, p.log)
 	load.checkRecords(records)
@@ -207,7 +224,7 @@ func TestFrozenInAPush(t *testing.T) {
 		p := newPair(t)
 		faults := testenv.NewHTTPFaults(t, p.cluster.config)
 		p.start(faults.Config(), p.cluster.config)
-		p.publish(p.acts, 1, "?wait=published&timeout=20s")
+		p.publish(p.active, 1, "?wait=published&timeout=20s")
 		faults.Set(testenv.Fault{Match: testenv.Writes, Hang: true})
 		p.frozenInPush(func() bool { return faults.Count() > 0 })
 		faults.Set()
@@ -217,15 +234,17 @@ func TestFrozenInAPush(t *testing.T) {
 		p := newPair(t)
 		gate := newGate(t, p.cluster.config)
 		p.start(gate.config, p.cluster.config)
-		p.publish(p.acts, 1, "?wait=published&timeout=20s")
+		p.publish(p.active, 1, "?wait=published&timeout=20s")
 		gate.close()
-		p.frozenInPush(func() bool { return gate.holding() > 0 })
+		p.frozenInPush(func() bool { return gate.heldWrites() > 0 })
 		gate.open()
-		await(t, stepTimeout, "the API server answers the late write", func() bool { return len(gate.answers()) == gate.holding() })
+		await(t, stepTimeout, "the API server answers the late write", func() bool {
+			return len(gate.answers()) == gate.heldWrites()
+		})
 		for _, status := range gate.answers() {
 			require.Equal(t, http.StatusConflict, status, "the late write is refused")
 		}
-		p.shows(3)
+		p.awaitAddress(3)
 		p.resume()
 	})
 }
@@ -234,28 +253,28 @@ func TestFrozenInAPush(t *testing.T) {
 // write, and waits until the other one has published a newer address.
 func (p *pair) frozenInPush(hangs func() bool) {
 	p.t.Helper()
-	p.publish(p.acts, 2, "")
+	p.publish(p.active, 2, "")
 	await(p.t, stepTimeout, "the write is under way", hangs)
-	p.acts.Freeze()
+	p.active.Freeze()
 	p.awaitActing(p.other)
 	p.publish(p.other, 3, "?wait=published&timeout=20s")
-	p.shows(3)
+	p.awaitAddress(3)
 }
 
 // resume thaws the frozen instance. Its late records must be void. It acts
 // again after the end of the other one.
 func (p *pair) resume() {
 	p.t.Helper()
-	p.void()
-	p.acts.Thaw()
-	p.awaitStandby(p.acts)
+	p.checkLateRecordIsVoid()
+	p.active.Thaw()
+	p.awaitStandby(p.active)
 	p.swap()
-	p.agree()
-	p.acts.Kill()
+	p.awaitSameView()
+	p.active.Kill()
 	p.awaitActing(p.other)
 	p.publish(p.other, 4, "?wait=published&timeout=20s")
-	p.shows(4)
-	p.cluster.witness.faultless(p.t)
+	p.awaitAddress(4)
+	p.cluster.witness.requireNoViolations(p.t)
 }
 
 // publish confirms a new address of the component's leader, always in the same
@@ -264,12 +283,22 @@ func (p *pair) publish(i *journald.Process, number int, query string) {
 	p.t.Helper()
 	data := []journal.Data{
 		&journal.Grant{Candidate: "web-1", Session: "s1"},
-		&journal.Confirm{Session: "s1", Candidate: "web-1", Address: fmt.Sprintf("http://web-1:8080/%d", number), Attempt: uint64(number)},
+		&journal.Confirm{
+			Session:   "s1",
+			Candidate: "web-1",
+			Address:   fmt.Sprintf("http://web-1:8080/%d", number),
+			Attempt:   uint64(number),
+		},
 	}
 	var events []journal.Event
 	for _, d := range data {
 		events = append(events, journal.Event{
-			ID: fmt.Sprintf("%s-%d", d.Kind(), number), Source: "candidate/web-1", Group: shown, Component: "web", Time: time.Now().UTC(), Data: d,
+			ID:        fmt.Sprintf("%s-%d", d.Kind(), number),
+			Source:    "candidate/web-1",
+			Group:     shown,
+			Component: "web",
+			Time:      time.Now().UTC(),
+			Data:      d,
 		})
 	}
 	acks, err := p.client.Publish(p.t.Context(), i.URL(), query, events...)
@@ -280,28 +309,38 @@ func (p *pair) publish(i *journald.Process, number int, query string) {
 	}
 }
 
-// shows waits until the ConfigMap shows the address with this number, and its
-// fence.
-func (p *pair) shows(number int) {
+// awaitAddress waits until the ConfigMap shows the address with this number,
+// and its fence.
+func (p *pair) awaitAddress(number int) {
 	p.t.Helper()
-	must := map[string]journal.LeaderInfo{"web": {Session: "s1", Candidate: "web-1", Address: fmt.Sprintf("http://web-1:8080/%d", number)}}
-	await(p.t, stepTimeout, "the ConfigMap shows it", func() bool {
+	wantLeaders := map[string]journal.LeaderInfo{
+		"web": {
+			Session:   "s1",
+			Candidate: "web-1",
+			Address:   fmt.Sprintf("http://web-1:8080/%d", number),
+		},
+	}
+	await(p.t, stepTimeout, "the ConfigMap shows the address", func() bool {
 		_, entries := p.cluster.witness.state()
-		return reflect.DeepEqual(entries, must)
+		return reflect.DeepEqual(entries, wantLeaders)
 	})
 }
 
-// void appends a record that the frozen instance could have written before it
-// learned of the takeover. The other instance and a replay must both treat it
-// as void.
-func (p *pair) void() {
+// checkLateRecordIsVoid appends a record that the frozen instance could have
+// written before it learned of the takeover. The other instance and a replay
+// must both treat it as void.
+func (p *pair) checkLateRecordIsVoid() {
 	p.t.Helper()
 	records := readAll(p.t, p.log)
 	epochs := takeovers(records)
 	require.GreaterOrEqual(p.t, len(epochs), 2)
 	acks, err := p.log.Append(p.t.Context(), journal.Event{
 		ID: "late", Source: "projector/a", Group: shown, Component: "web", Time: time.Now().UTC(), Data: &journal.Push{
-			Target: "cm", Intent: records[len(records)-1].Sequence, Attempt: 1, Outcome: journal.Failed, Error: "late",
+			Target:   "cm",
+			Intent:   records[len(records)-1].Sequence,
+			Attempt:  1,
+			Outcome:  journal.Failed,
+			Error:    "late",
 			Decision: journal.Decision{Projector: epochs[len(epochs)-2], Basis: 1},
 		},
 	})
@@ -309,7 +348,8 @@ func (p *pair) void() {
 	late := acks[0].Sequence
 	var record api.Record
 	await(p.t, stepTimeout, "the late record is folded", func() bool {
-		text, err := p.client.Do(p.t.Context(), http.MethodGet, fmt.Sprintf("%s/v1/events/%d", p.other.URL(), late), nil)
+		text, err := p.client.Do(p.t.Context(), http.MethodGet,
+			fmt.Sprintf("%s/v1/events/%d", p.other.URL(), late), nil)
 		require.NoError(p.t, err)
 		require.NoError(p.t, json.Unmarshal(text, &record))
 		return record.Verdict != ""
