@@ -31,18 +31,26 @@ type cluster struct {
 	members   map[string]*process
 }
 
-// The same test with two journalds on a cluster of NATS servers, which are
-// killed and frozen, too.
+// TestKillsAndFreezesOnACluster repeats TestKillsAndFreezes with two journalds
+// on a NATS cluster, and also kills and freezes the NATS servers.
 func TestKillsAndFreezesOnACluster(t *testing.T) {
 	t.Parallel()
 	c := &cluster{
-		T: t, random: random(t), history: newHistory(), nodes: testenv.NewNATSProcesses(t, 3), client: journald.NewClient(),
+		T:       t,
+		random:  random(t),
+		history: newHistory(),
+		nodes:   testenv.NewNATSProcesses(t, 3),
+		client:  journald.NewClient(),
 		members: map[string]*process{},
 	}
-	file := configure(t, clusterLease, fmt.Sprintf("nats: {embedded: false, url: %q, replicas: 3, maxBytes: 64MiB}\n", c.nodes.URL()))
+	file := configure(t, clusterLease,
+		fmt.Sprintf("nats: {embedded: false, url: %q, replicas: 3, maxBytes: 64MiB}\n",
+			c.nodes.URL()))
 	data := t.TempDir() // with the key that both instances sign with
 	for i := range 2 {
-		c.args = append(c.args, []string{"--config", file, "--data", data, "--instance", fmt.Sprintf("journald-%d", i)})
+		c.args = append(c.args, []string{
+			"--config", file, "--data", data, "--instance", fmt.Sprintf("journald-%d", i),
+		})
 		c.instances = append(c.instances, bin.Start(t, c.args[i]...))
 	}
 	for _, name := range []string{"a", "b", "c"} {
@@ -50,20 +58,23 @@ func TestKillsAndFreezesOnACluster(t *testing.T) {
 	}
 	c.history.await(t, 0, "the start")
 	c.history.injectFaults(t, c.random, []func() string{
-		c.leaderKilled, c.leaderFrozen, c.journaldsKilled, c.journaldFrozen, c.serverKilled, c.serverFrozen, c.serversRestarted,
+		c.killLeader, c.freezeLeader, c.killJournalds, c.freezeJournald, c.killServer,
+		c.freezeServer, c.restartServers,
 	}, 7)
 }
 
-func (c *cluster) launch(name string) { c.members[name] = launch(c.T, c.history, c.nodes.URL(), name) }
+func (c *cluster) launch(name string) {
+	c.members[name] = launch(c.T, c.history, c.nodes.URL(), name)
+}
 
-func (c *cluster) leaderKilled() string {
+func (c *cluster) killLeader() string {
 	l := c.history.anyLeader(c.random)
 	l.kill()
 	c.launch(l.name)
 	return "the leader was killed"
 }
 
-func (c *cluster) leaderFrozen() string {
+func (c *cluster) freezeLeader() string {
 	l := c.history.anyLeader(c.random)
 	l.freeze(c.T)
 	<-time.After(clusterLease + clusterLease/4)
@@ -71,7 +82,7 @@ func (c *cluster) leaderFrozen() string {
 	return "the leader was frozen"
 }
 
-func (c *cluster) journaldsKilled() string {
+func (c *cluster) killJournalds() string {
 	for i := range c.instances {
 		c.instances[i].Kill()
 		c.instances[i] = bin.Start(c.T, c.args[i]...)
@@ -79,14 +90,14 @@ func (c *cluster) journaldsKilled() string {
 	return "both journalds were killed, one after the other"
 }
 
-// journaldFrozen freezes the acting instance. The other one elects in its
+// freezeJournald freezes the acting instance. The other one elects in its
 // place. After the thaw the first one still considers itself the acting one for
 // a moment.
-func (c *cluster) journaldFrozen() string {
+func (c *cluster) freezeJournald() string {
 	active := c.active()
 	active.Freeze()
 	<-time.After(clusterLease + clusterLease/4)
-	c.leaderKilled()
+	c.killLeader()
 	c.history.await(c.T, now(), "the active journald is frozen, and the leader was killed")
 	active.Thaw()
 	return "the active journald was frozen"
@@ -107,36 +118,39 @@ func (c *cluster) active() (active *journald.Process) {
 	return active
 }
 
-// serverKilled kills the server that leads the journal's stream. Writes fail
+// killServer kills the server that leads the journal's stream. Writes fail
 // for seconds, until the others have elected a new leader. Then it starts again
 // with its data.
-func (c *cluster) serverKilled() string {
+func (c *cluster) killServer() string {
 	name := c.nodes.Leader(stream.Name)
 	c.nodes.Kill(name)
-	c.history.await(c.T, now()+int64(clusterLease), "a NATS server was killed") // under leases that began without it
+	// Wait for leases that were renewed without this server.
+	c.history.await(c.T, now()+int64(clusterLease), "a NATS server was killed")
 	c.nodes.Start(name)
 	return "the NATS server that leads the journal was killed"
 }
 
-// serverFrozen freezes a random server. If it led the stream of the journal or
+// freezeServer freezes a random server. If it led the stream of the journal or
 // of the heartbeat keys, it still considers itself the leader after the thaw.
 // If it led none, the others go on and elect, while its clients are cut off and
 // do not notice at once.
-func (c *cluster) serverFrozen() string {
+func (c *cluster) freezeServer() string {
 	name := []string{"n1", "n2", "n3"}[c.random.IntN(3)]
-	c.Logf("%s leads the journal, %s the heartbeat keys, %s is to be frozen", c.nodes.Leader(stream.Name), c.nodes.Leader("KV_alive"), name)
+	c.Logf("%s leads the journal, %s the heartbeat keys, %s is to be frozen",
+		c.nodes.Leader(stream.Name), c.nodes.Leader("KV_alive"), name)
 	c.nodes.Freeze(name)
 	<-time.After(clusterLease + clusterLease/4)
-	c.history.await(c.T, now(), "a NATS server is frozen") // under leases that began without it
+	// Wait for leases that were renewed without this server.
+	c.history.await(c.T, now(), "a NATS server is frozen")
 	c.nodes.Thaw(name)
 	return "a NATS server was frozen"
 }
 
-func (c *cluster) serversRestarted() string {
+func (c *cluster) restartServers() string {
 	for _, name := range []string{"n1", "n2", "n3"} {
 		c.nodes.Stop(name)
 		<-time.After(time.Second)
 		c.nodes.Start(name)
 	}
-	return "every NATS server was restarted in good order, one after the other"
+	return "every NATS server was restarted gracefully, one after the other"
 }

@@ -33,12 +33,12 @@ func configure(t *testing.T, lease time.Duration, more string) string {
 // embedded is a journald with its own NATS server, and three candidates.
 type embedded struct {
 	*testing.T
-	random  *rand.Rand
-	history *history
-	args    []string
-	server  string
-	owner   *journald.Process
-	members map[string]*process
+	random   *rand.Rand
+	history  *history
+	args     []string
+	server   string
+	instance *journald.Process
+	members  map[string]*process
 }
 
 const lease = 2 * time.Second
@@ -50,23 +50,28 @@ func TestKillsAndFreezes(t *testing.T) {
 	e := &embedded{T: t, random: random(t), history: newHistory(), members: map[string]*process{}}
 	address := testenv.FreeAddresses(t, 1)[0]
 	e.server = "http://" + address
-	e.args = []string{"--config", configure(t, lease, ""), "--data", t.TempDir(), "--instance", "journald-0", "--listen", address}
-	e.owner = bin.Start(t, e.args...)
+	e.args = []string{
+		"--config", configure(t, lease, ""), "--data", t.TempDir(), "--instance", "journald-0",
+		"--listen", address,
+	}
+	e.instance = bin.Start(t, e.args...)
 	for _, name := range []string{"a", "b", "c"} {
 		e.members[name] = launch(t, e.history, e.server, name)
 	}
 	e.history.await(t, 0, "the start")
-	e.history.injectFaults(t, e.random, []func() string{e.leaderKilled, e.leaderFrozen, e.leaderEnded, e.journaldKilled, e.journaldFrozen}, 15)
+	e.history.injectFaults(t, e.random, []func() string{
+		e.killLeader, e.freezeLeader, e.terminateLeader, e.killJournald, e.freezeJournald,
+	}, 15)
 }
 
-func (e *embedded) leaderKilled() string {
+func (e *embedded) killLeader() string {
 	l := e.history.anyLeader(e.random)
 	l.kill()
 	e.members[l.name] = launch(e.T, e.history, e.server, l.name)
 	return "the leader was killed"
 }
 
-func (e *embedded) leaderFrozen() string {
+func (e *embedded) freezeLeader() string {
 	l := e.history.anyLeader(e.random)
 	l.freeze(e.T)
 	<-time.After(lease/2 + time.Duration(e.random.Int64N(int64(2*lease))))
@@ -74,22 +79,22 @@ func (e *embedded) leaderFrozen() string {
 	return "the leader was frozen"
 }
 
-func (e *embedded) leaderEnded() string {
+func (e *embedded) terminateLeader() string {
 	l := e.history.anyLeader(e.random)
 	l.terminate(e.T)
 	e.members[l.name] = launch(e.T, e.history, e.server, l.name)
-	return "the leader was ended"
+	return "the leader was terminated"
 }
 
-func (e *embedded) journaldKilled() string {
-	e.owner.Kill()
-	e.owner = bin.Start(e.T, e.args...)
+func (e *embedded) killJournald() string {
+	e.instance.Kill()
+	e.instance = bin.Start(e.T, e.args...)
 	return "journald was killed"
 }
 
-func (e *embedded) journaldFrozen() string {
-	e.owner.Freeze()
+func (e *embedded) freezeJournald() string {
+	e.instance.Freeze()
 	<-time.After(time.Duration(e.random.Int64N(int64(2 * lease))))
-	e.owner.Thaw()
+	e.instance.Thaw()
 	return "journald was frozen"
 }

@@ -20,7 +20,11 @@ type history struct {
 }
 
 func newHistory() *history {
-	return &history{newest: map[string]*process{}, last: map[string]use{}, changed: make(chan struct{})}
+	return &history{
+		newest:  map[string]*process{},
+		last:    map[string]use{},
+		changed: make(chan struct{}),
+	}
 }
 
 func (h *history) add(p *process, u use) {
@@ -49,23 +53,26 @@ func (h *history) anyLeader(random *rand.Rand) *process {
 // injectFaults injects faults: each kind once before any is repeated, and a
 // default number in total unless the environment sets one. After each fault it
 // waits until every component has a leader. At the end it checks the history.
-func (h *history) injectFaults(t *testing.T, random *rand.Rand, faults []func() string, usual uint64) {
+func (h *history) injectFaults(t *testing.T, random *rand.Rand, faults []func() string, fallback uint64) {
 	t.Helper()
-	for i := range int(number(t, faultsVariable, usual)) {
+	for i := range int(envNumber(t, faultsVariable, fallback)) {
 		if i %= len(faults); i == 0 {
-			random.Shuffle(len(faults), func(i, j int) { faults[i], faults[j] = faults[j], faults[i] })
+			random.Shuffle(len(faults), func(i, j int) {
+				faults[i], faults[j] = faults[j], faults[i]
+			})
 		}
 		<-time.After(time.Duration(random.Int64N(int64(time.Second))))
-		began := now()
-		what := faults[i]()
-		t.Logf("%s: all are led after %s", what, h.await(t, began, what).Round(time.Millisecond))
+		start := now()
+		fault := faults[i]()
+		t.Logf("%s: every component has a leader after %s",
+			fault, h.await(t, start, fault).Round(time.Millisecond))
 	}
 	h.check(t)
 }
 
 // await waits until every component has been used after the given time, and
 // returns how long that took.
-func (h *history) await(t *testing.T, after int64, what string) time.Duration {
+func (h *history) await(t *testing.T, after int64, fault string) time.Duration {
 	t.Helper()
 	limit := time.After(stepTimeout)
 	for {
@@ -81,7 +88,7 @@ func (h *history) await(t *testing.T, after int64, what string) time.Duration {
 		select {
 		case <-changed:
 		case <-limit:
-			require.FailNow(t, "nobody leads", "after %s", what)
+			require.FailNow(t, "a component has no leader", "after %s", fault)
 		}
 	}
 }
@@ -98,12 +105,17 @@ func (h *history) check(t *testing.T) {
 		for _, u := range h.uses {
 			if u.Component == c {
 				epochs[u.Epoch] = true
-				operations = append(operations, porcupine.Operation{Input: u.Epoch, Call: u.Before, Return: u.After})
+				operations = append(operations, porcupine.Operation{
+					Input:  u.Epoch,
+					Call:   u.Before,
+					Return: u.After,
+				})
 			}
 		}
 		t.Logf("%s was used %d times, in %d terms", c, len(operations), len(epochs))
 		require.Greater(t, len(epochs), 1, c)
-		require.True(t, porcupine.CheckOperations(fencing(), operations), "%s was used by an older term after a newer one", c)
+		require.True(t, porcupine.CheckOperations(fencing(), operations),
+			"%s was used by an older term after a newer one", c)
 	}
 }
 

@@ -1,6 +1,6 @@
-// Package managed_test kills and freezes the candidates of a managed group,
-// which are real processes with package candidate, and the processes that elect
-// them. It checks which candidates believed to lead, and when.
+// Package managed_test checks that no two candidates of a managed group ever
+// lead at once. The candidates are real processes that use package candidate.
+// The tests kill and freeze them, journald and the NATS servers.
 package managed_test
 
 import (
@@ -25,7 +25,7 @@ func TestMain(m *testing.M) {
 		os.Exit(testenv.BeNATSNode())
 	}
 	if text := os.Getenv(candidateVariable); text != "" {
-		os.Exit(beCandidate(text))
+		os.Exit(candidateMain(text))
 	}
 	os.Exit(bin.Run(m))
 }
@@ -36,11 +36,11 @@ const (
 	stepTimeout    = 90 * time.Second  // an idle machine needs seconds
 )
 
-func number(t *testing.T, variable string, usual uint64) uint64 {
+func envNumber(t *testing.T, variable string, fallback uint64) uint64 {
 	t.Helper()
 	text := os.Getenv(variable)
 	if text == "" {
-		return usual
+		return fallback
 	}
 	n, err := strconv.ParseUint(text, 10, 64)
 	require.NoError(t, err, variable)
@@ -49,7 +49,7 @@ func number(t *testing.T, variable string, usual uint64) uint64 {
 
 func random(t *testing.T) *rand.Rand {
 	t.Helper()
-	seed := number(t, seedVariable, rand.Uint64())
+	seed := envNumber(t, seedVariable, rand.Uint64())
 	t.Logf("%s=%d repeats the choice of faults", seedVariable, seed)
 	return rand.New(rand.NewPCG(seed, 0))
 }

@@ -27,7 +27,7 @@ import (
 const (
 	candidateVariable = "JOURNALD_TEST_CANDIDATE"
 	group             = "demo"
-	useEvery          = 20 * time.Millisecond
+	useInterval       = 20 * time.Millisecond
 )
 
 var components = []string{"db", "web"}
@@ -43,24 +43,29 @@ type use struct {
 	Before, After int64
 }
 
-// beCandidate is the main function of a candidate's process.
-func beCandidate(text string) int {
+// candidateMain is the main function of a candidate's process.
+func candidateMain(text string) int {
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM)
 	defer stop()
 	logger := slog.New(slog.NewTextHandler(os.Stderr, nil))
-	if err := takePart(ctx, text, logger); err != nil {
+	if err := runCandidate(ctx, text, logger); err != nil {
 		logger.Error("the candidate ended", "error", err)
 		return 1
 	}
 	return 0
 }
 
-func takePart(ctx context.Context, text string, logger *slog.Logger) (err error) {
+func runCandidate(ctx context.Context, text string, logger *slog.Logger) (err error) {
 	var s settings
 	if err := json.Unmarshal([]byte(text), &s); err != nil {
 		return err
 	}
-	c, err := client.Open(ctx, client.Options{Server: s.Server, Group: group, Instance: s.Name, Logger: logger})
+	c, err := client.Open(ctx, client.Options{
+		Server:   s.Server,
+		Group:    group,
+		Instance: s.Name,
+		Logger:   logger,
+	})
 	if err != nil {
 		return err
 	}
@@ -68,13 +73,17 @@ func takePart(ctx context.Context, text string, logger *slog.Logger) (err error)
 	out := json.NewEncoder(os.Stdout)
 	var mu sync.Mutex
 	return candidate.Run(ctx, candidate.Config{
-		Client: c, Name: s.Name, Components: components, Address: "http://" + s.Name, Logger: logger,
+		Client:     c,
+		Name:       s.Name,
+		Components: components,
+		Address:    "http://" + s.Name,
+		Logger:     logger,
 	}, candidate.Callbacks{OnGranted: func(ctx context.Context, t *candidate.Term) error {
 		epoch, err := t.Epoch(ctx)
 		if err != nil {
 			return err
 		}
-		tick := time.NewTicker(useEvery)
+		tick := time.NewTicker(useInterval)
 		defer tick.Stop()
 		for ctx.Err() == nil {
 			u := use{Component: t.Component, Epoch: epoch, Before: now()}
@@ -129,7 +138,8 @@ func launch(t *testing.T, h *history, server, name string) *process {
 		lines := bufio.NewScanner(out)
 		for lines.Scan() {
 			var u use
-			if json.Unmarshal(lines.Bytes(), &u) == nil { // the last line of a killed process may be incomplete
+			// the last line of a killed process may be incomplete
+			if json.Unmarshal(lines.Bytes(), &u) == nil {
 				h.add(p, u)
 			}
 		}
@@ -138,7 +148,7 @@ func launch(t *testing.T, h *history, server, name string) *process {
 	t.Cleanup(func() {
 		p.kill()
 		if t.Failed() {
-			t.Logf("%s said:\n%s", name, p.output)
+			t.Logf("output of %s:\n%s", name, p.output)
 		}
 	})
 	return p
@@ -166,7 +176,7 @@ func (p *process) terminate(t *testing.T) {
 	select {
 	case <-p.ended:
 	case <-time.After(stepTimeout):
-		require.FailNow(t, "the candidate did not end", p.name)
+		require.FailNow(t, "the candidate did not exit", p.name)
 	}
 	require.Zero(t, p.cmd.ProcessState.ExitCode(), p.output)
 }
