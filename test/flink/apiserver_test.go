@@ -32,7 +32,8 @@ const (
 	lockAnnotation = "control-plane.alpha.kubernetes.io/leader"
 )
 
-// cluster is a namespace of a real API server, seen directly by the test, and by journald through a proxy that fails.
+// cluster is a namespace of a real API server. The test connects directly,
+// journald through a fault-injecting proxy.
 type cluster struct {
 	t         *testing.T
 	namespace string
@@ -44,7 +45,11 @@ type cluster struct {
 func newCluster(t *testing.T, unfenced bool) *cluster {
 	t.Helper()
 	config := kube.Config(t)
-	c := &cluster{t: t, namespace: testenv.Namespace(t, config), faults: testenv.NewHTTPFaults(t, config)}
+	c := &cluster{
+		t:         t,
+		namespace: testenv.Namespace(t, config),
+		faults:    testenv.NewHTTPFaults(t, config),
+	}
 	client, err := v1.NewForConfig(config)
 	require.NoError(t, err)
 	c.maps = client.ConfigMaps(c.namespace)
@@ -57,29 +62,30 @@ func newCluster(t *testing.T, unfenced bool) *cluster {
 	return c
 }
 
-// lateWrites is a proxy that can keep a write back, and let it land when nobody waits for it any more. Unfenced, it
-// takes away what makes such a write harmless: the version that it is conditional on, and the fence.
+// lateWrites is a proxy that can hold a write and deliver it after its sender
+// has timed out. If unfenced is set, it strips the two safeguards against such
+// a write: the resourceVersion precondition and the fence.
 type lateWrites struct {
 	proxy    *httputil.ReverseProxy
 	server   *httptest.Server
 	unfenced bool
 
 	mu   sync.Mutex
-	hold chan struct{} // closed when writes may go on; nil: they are not kept back
-	kept chan struct{} // one token for each that is
+	hold chan struct{} // closed to deliver held writes; nil if not holding
+	held chan struct{} // receives a value for each held write
 	sent sync.WaitGroup
 }
 
-// keep has every write kept back from here on; the channel says when one is.
-func (l *lateWrites) keep() <-chan struct{} {
+// holdWrites holds all further writes, and signals each on the channel.
+func (l *lateWrites) holdWrites() <-chan struct{} {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.hold, l.kept = make(chan struct{}), make(chan struct{}, 100)
-	return l.kept
+	l.hold, l.held = make(chan struct{}), make(chan struct{}, 100)
+	return l.held
 }
 
-// pass has new writes pass again; those that are kept back stay so.
-func (l *lateWrites) pass() (land func()) {
+// stopHolding lets new writes through. Held writes wait for deliver.
+func (l *lateWrites) stopHolding() (deliver func()) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	hold := l.hold
@@ -120,9 +126,9 @@ func (l *lateWrites) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if hold != nil {
 		l.sent.Add(1)
 		defer l.sent.Done()
-		l.kept <- struct{}{}
+		l.held <- struct{}{}
 		<-hold
-		ctx, cancel := context.WithCancel(context.WithoutCancel(r.Context())) // its sender is gone, it lands all the same
+		ctx, cancel := context.WithCancel(context.WithoutCancel(r.Context())) // outlive the sender
 		defer cancel()
 		r = r.WithContext(ctx)
 	}
@@ -156,25 +162,27 @@ func encode(v any) jsontext.Value {
 	return text
 }
 
-// follow watches the ConfigMap itself and notes every value that a component's key was ever seen to have.
+// follow watches the ConfigMap and records every value of a component's key.
 func (c *cluster) follow(component string) *history {
 	c.t.Helper()
 	ctx, cancel := context.WithCancel(c.t.Context())
-	w, err := c.maps.Watch(ctx, metav1.ListOptions{FieldSelector: fields.OneTermEqualSelector("metadata.name", "leaders").String()})
+	w, err := c.maps.Watch(ctx, metav1.ListOptions{
+		FieldSelector: fields.OneTermEqualSelector("metadata.name", "leaders").String(),
+	})
 	require.NoError(c.t, err)
 	h := &history{changed: make(chan struct{}, 1)}
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
 		for e := range w.ResultChan() {
-			h.note(e, component)
+			h.record(e, component)
 		}
 	}()
 	c.t.Cleanup(func() { cancel(); w.Stop(); <-done })
 	return h
 }
 
-// history is what a key was seen to have, one element for each change; "" where it was absent.
+// history holds the successive values of a key, with "" for an absent key.
 type history struct {
 	mu       sync.Mutex
 	values   []string
@@ -182,7 +190,7 @@ type history struct {
 	changed  chan struct{}
 }
 
-func (h *history) note(e watch.Event, component string) {
+func (h *history) record(e watch.Event, component string) {
 	cm, ok := e.Object.(*corev1.ConfigMap)
 	if !ok {
 		return
@@ -194,7 +202,8 @@ func (h *history) note(e watch.Event, component string) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.revision = revision(cm)
-	if len(h.values) > 0 && h.values[len(h.values)-1] != value || len(h.values) == 0 && value != "" {
+	if len(h.values) > 0 && h.values[len(h.values)-1] != value ||
+		len(h.values) == 0 && value != "" {
 		h.values = append(h.values, value)
 	}
 	select {
@@ -217,25 +226,25 @@ func revision(cm *corev1.ConfigMap) uint64 {
 	return n
 }
 
-// upTo waits until everything up to a revision has been seen.
-func (h *history) upTo(n uint64) bool {
-	return h.until(limit, func() bool { return h.revision >= n })
+// awaitRevision waits until everything up to a revision has been seen.
+func (h *history) awaitRevision(n uint64) bool {
+	return h.until(stepTimeout, func() bool { return h.revision >= n })
 }
 
-// await waits until the key has a session's value; it is false where it never does.
-func (h *history) await(session string, within time.Duration) bool {
-	return h.until(within, func() bool {
+// await reports whether the key shows the session within the timeout.
+func (h *history) await(session string, timeout time.Duration) bool {
+	return h.until(timeout, func() bool {
 		return len(h.values) > 0 && strings.HasPrefix(h.values[len(h.values)-1], session+",")
 	})
 }
 
-func (h *history) until(within time.Duration, ok func() bool) bool {
-	deadline := time.After(within)
+func (h *history) until(timeout time.Duration, ok func() bool) bool {
+	deadline := time.After(timeout)
 	for {
 		h.mu.Lock()
-		is := ok()
+		done := ok()
 		h.mu.Unlock()
-		if is {
+		if done {
 			return true
 		}
 		select {

@@ -18,44 +18,48 @@ import (
 	"github.com/leadership-journal/journald/internal/testenv"
 )
 
-// sessions are the ids that the elector issues, in order.
+// session returns the n-th session ID. The IDs sort in order of n.
 func session(n int) string { return fmt.Sprintf("00000000-0000-4000-8000-%012d", n) }
 
 const address = "http://10.0.0.1:8081"
 
-// incident is FLINK-40114 in all its forms, told to a running journald.
+// incident replays the variants of FLINK-40114 against a running journald.
 type incident struct {
-	*teller
+	*publisher
 	*cluster
 	keys *history
 }
 
 func (i *incident) grant(n int) {
-	i.say("grant", "restserver", map[string]any{"candidate": "jm-1", "session": session(n)})
+	i.publish("grant", "restserver", map[string]any{"candidate": "jm-1", "session": session(n)})
 }
 
 func (i *incident) revoke(n int) {
-	i.say("revoke", "restserver", map[string]any{"session": session(n), "reason": "lost"})
+	i.publish("revoke", "restserver", map[string]any{"session": session(n), "reason": "lost"})
 }
 
 func (i *incident) confirm(n int) api.Ack {
-	return i.say("confirm", "restserver", map[string]any{
+	return i.publish("confirm", "restserver", map[string]any{
 		"candidate": "jm-1", "session": session(n), "address": address, "attempt": n,
 	})
 }
 
-// stale reports the entry of an earlier session, as a change event that was handled late does.
+// stale reports the entry of an earlier session, as a change event that was
+// handled late does.
 func (i *incident) stale(n int) {
-	cm, err := i.maps.Get(i.teller.t.Context(), "leaders", metav1.GetOptions{})
-	require.NoError(i.teller.t, err)
-	i.say("watch", "restserver", map[string]any{
-		"target": "cm", "revision": revision(cm), "entry": map[string]any{"session": session(n), "address": address},
+	cm, err := i.maps.Get(i.publisher.t.Context(), "leaders", metav1.GetOptions{})
+	require.NoError(i.publisher.t, err)
+	i.publish("watch", "restserver", map[string]any{
+		"target":   "cm",
+		"revision": revision(cm),
+		"entry":    map[string]any{"session": session(n), "address": address},
 	})
 }
 
-// renewLock has Flink's elector touch the object, which makes everybody see all of its keys once more.
+// renewLock updates the lock as Flink's elector does, so that watchers receive
+// all keys of the object again.
 func (i *incident) renewLock() {
-	t := i.teller.t
+	t := i.publisher.t
 	require.NoError(t, retry.RetryOnConflict(retry.DefaultBackoff, func() error {
 		cm, err := i.maps.Get(t.Context(), "leaders", metav1.GetOptions{})
 		if err != nil {
@@ -67,11 +71,12 @@ func (i *incident) renewLock() {
 	}))
 }
 
-// play tells the incident and says what clients were shown that they must never see.
+// play runs all variants. It returns an error if clients could have seen a
+// missing or outdated leader.
 func (i *incident) play() error {
 	i.grant(1)
 	i.confirm(1)
-	if !i.keys.await(session(1), limit) {
+	if !i.keys.await(session(1), stepTimeout) {
 		return errors.New("the first session is never shown")
 	}
 	steps := []func() error{i.confirmPending, i.grantPending, i.churn, i.failing, i.lateWrite}
@@ -80,38 +85,41 @@ func (i *incident) play() error {
 			return err
 		}
 	}
-	return i.judge()
+	return i.checkHistory()
 }
 
-// confirmPending: a stale event is handled while the re-granted session has not confirmed.
+// confirmPending delivers a stale event before the new session has confirmed.
 func (i *incident) confirmPending() error {
 	i.revoke(1)
 	i.grant(2)
 	i.stale(1)
-	i.neighbour(1)
+	i.electDispatcher(1)
 	i.confirm(2)
-	return i.shown(2)
+	return i.awaitSession(2)
 }
 
-// neighbour has another component's confirmation write the same object.
-func (i *incident) neighbour(n int) {
-	i.say("grant", "dispatcher", map[string]any{"candidate": "jm-1", "session": session(n)})
-	i.say("confirm", "dispatcher", map[string]any{
-		"candidate": "jm-1", "session": session(n), "address": fmt.Sprint("akka://jm-1/", n), "attempt": n,
+// electDispatcher causes a write to the same object for another component.
+func (i *incident) electDispatcher(n int) {
+	i.publish("grant", "dispatcher", map[string]any{"candidate": "jm-1", "session": session(n)})
+	i.publish("confirm", "dispatcher", map[string]any{
+		"candidate": "jm-1",
+		"session":   session(n),
+		"address":   fmt.Sprint("akka://jm-1/", n),
+		"attempt":   n,
 	})
 }
 
-// grantPending: the lock was won again, which everybody sees, and the grant is still on its way.
+// grantPending reacquires the lock before the grant reaches the journal.
 func (i *incident) grantPending() error {
 	i.revoke(2)
 	i.renewLock()
 	i.stale(2)
 	i.grant(3)
 	i.confirm(3)
-	return i.shown(3)
+	return i.awaitSession(3)
 }
 
-// churn: a session comes and goes before anybody confirms, and its confirmation arrives late.
+// churn revokes a session before its confirmation arrives.
 func (i *incident) churn() error {
 	i.revoke(3)
 	i.grant(4)
@@ -122,10 +130,10 @@ func (i *incident) churn() error {
 		return fmt.Errorf("the late confirmation is %s, not stale", late.Verdict)
 	}
 	i.confirm(5)
-	return i.shown(5)
+	return i.awaitSession(5)
 }
 
-// failing: every call to the API server fails for a while, with 503, 429 and 500 in turn.
+// failing makes the API server return 503, 429 and 500 in turn.
 func (i *incident) failing() error {
 	i.revoke(5)
 	i.grant(6)
@@ -136,11 +144,16 @@ func (i *incident) failing() error {
 	} {
 		i.faults.Set(fault)
 		before := i.faults.Count()
-		i.say("retry", "restserver", map[string]any{"session": session(6), "attempt": n + 1, "error": "the API server fails", "after": "1s"})
+		i.publish("retry", "restserver", map[string]any{
+			"session": session(6),
+			"attempt": n + 1,
+			"error":   "the API server fails",
+			"after":   "1s",
+		})
 		if n == 0 {
 			i.confirm(6)
 		}
-		if err := i.failed(before + 1); err != nil {
+		if err := i.awaitFailures(before + 1); err != nil {
 			return err
 		}
 	}
@@ -148,62 +161,64 @@ func (i *incident) failing() error {
 		return errors.New("the new session is shown although every call failed")
 	}
 	i.faults.Set()
-	return i.shown(6)
+	return i.awaitSession(6)
 }
 
-// failed waits until the API server has refused so many requests.
-func (i *incident) failed(n int) error {
-	deadline := time.After(limit)
+// awaitFailures waits until the API server has refused n requests.
+func (i *incident) awaitFailures(n int) error {
+	deadline := time.After(stepTimeout)
 	tick := time.NewTicker(10 * time.Millisecond)
 	defer tick.Stop()
 	for i.faults.Count() < n {
 		select {
 		case <-tick.C:
 		case <-deadline:
-			return errors.New("journald does not try again")
+			return errors.New("journald did not retry")
 		}
 	}
 	return nil
 }
 
-// lateWrite: a write hangs until its sender has given up, and lands after a newer one.
+// lateWrite holds a write until it times out, and delivers it after a newer
+// one.
 func (i *incident) lateWrite() error {
-	kept := i.late.keep()
+	held := i.late.holdWrites()
 	i.revoke(6)
 	i.grant(7)
 	i.confirm(7)
 	select {
-	case <-kept:
-	case <-time.After(limit):
+	case <-held:
+	case <-time.After(stepTimeout):
 		return errors.New("no write for session 7")
 	}
 	i.revoke(7)
 	i.grant(8)
 	i.confirm(8)
-	land := i.late.pass()
-	if err := i.shown(8); err != nil {
+	deliver := i.late.stopHolding()
+	if err := i.awaitSession(8); err != nil {
 		return err
 	}
-	land()
-	cm, err := i.maps.Get(i.teller.t.Context(), "leaders", metav1.GetOptions{})
+	deliver()
+	cm, err := i.maps.Get(i.publisher.t.Context(), "leaders", metav1.GetOptions{})
 	if err != nil {
 		return err
 	}
-	if !i.keys.upTo(revision(cm)) {
-		return errors.New("the watch does not follow")
+	if !i.keys.awaitRevision(revision(cm)) {
+		return errors.New("the watch did not catch up")
 	}
-	return i.shown(8)
+	return i.awaitSession(8)
 }
 
-func (i *incident) shown(n int) error {
-	if !i.keys.await(session(n), limit) {
+func (i *incident) awaitSession(n int) error {
+	if !i.keys.await(session(n), stepTimeout) {
 		return fmt.Errorf("session %d is never shown; seen: %q", n, i.keys.seen())
 	}
 	return nil
 }
 
-// judge says what a client could have seen that it must not: no leader at all, or an older one after a newer.
-func (i *incident) judge() error {
+// checkHistory returns an error if the key was ever absent or reverted to an
+// older session.
+func (i *incident) checkHistory() error {
 	values := i.keys.seen()
 	if n := slices.Index(values, ""); n >= 0 {
 		return fmt.Errorf("the key was absent after %q", values[n-1])
@@ -219,7 +234,9 @@ func newIncident(t *testing.T, policy string, unfenced bool) *incident {
 	c := newCluster(t, unfenced)
 	_, err := c.maps.Create(t.Context(), &corev1.ConfigMap{
 		ObjectMeta: metav1.ObjectMeta{
-			Name: "leaders", Labels: map[string]string{"app": "flink"}, Annotations: map[string]string{lockAnnotation: `{"holderIdentity":"jm-1"}`},
+			Name:        "leaders",
+			Labels:      map[string]string{"app": "flink"},
+			Annotations: map[string]string{lockAnnotation: `{"holderIdentity":"jm-1"}`},
 		},
 		Data: map[string]string{"jobGraph-1": "kept"},
 	}, metav1.CreateOptions{})
@@ -231,7 +248,7 @@ func TestFLINK40114(t *testing.T) {
 	t.Parallel()
 	i := newIncident(t, "", false)
 	require.NoError(t, i.play(), i.Output())
-	require.Contains(t, i.records("push"), `"outcome":"failed"`, "every attempt leaves its record")
+	require.Contains(t, i.records("push"), `"outcome":"failed"`, "every attempt must be recorded")
 	require.Contains(t, i.records("retry"), "the API server fails")
 
 	cm, err := i.maps.Get(t.Context(), "leaders", metav1.GetOptions{})
@@ -242,15 +259,15 @@ func TestFLINK40114(t *testing.T) {
 	require.True(t, strings.HasPrefix(cm.Data[keyPrefix+"dispatcher"], session(1)))
 }
 
-// TestWithoutTheRetainedIntentTheKeyGoesAbsent is the proof that the incident above can fail: an intent that a revoke
-// takes down leaves clients without a leader.
+// TestWithoutTheRetainedIntentTheKeyGoesAbsent is a negative control: if a
+// revoke clears the intent, clients are left without a leader.
 func TestWithoutTheRetainedIntentTheKeyGoesAbsent(t *testing.T) {
 	t.Parallel()
 	require.ErrorContains(t, newIncident(t, "onRevoke: clear", false).play(), "the key was absent")
 }
 
-// TestWithoutTheFenceAnOlderSessionComesBack is the other proof: a late write that is not conditional on what it read,
-// and meets no fence, brings an older leader back.
+// TestWithoutTheFenceAnOlderSessionComesBack is a negative control: a late
+// write without a precondition or a fence restores an older leader.
 func TestWithoutTheFenceAnOlderSessionComesBack(t *testing.T) {
 	t.Parallel()
 	err := newIncident(t, "", true).play()

@@ -1,5 +1,6 @@
-// Package flink plays FLINK-40114 against a real API server, through journald's binary and its HTTP API, and shows that
-// the same incident breaks what clients read where the retained intent or the fence is taken out.
+// Package flink replays FLINK-40114 against the journald binary and a real API
+// server. It also shows that both safeguards, the retained intent and the
+// fence, are needed to protect clients.
 package flink
 
 import (
@@ -20,7 +21,7 @@ import (
 	"github.com/leadership-journal/journald/internal/testenv/journald"
 )
 
-const limit = 60 * time.Second
+const stepTimeout = 60 * time.Second
 
 var (
 	kube    testenv.SharedKubernetes
@@ -33,15 +34,16 @@ type withKubernetes struct{ *testing.M }
 
 func (w withKubernetes) Run() int { return kube.Run(w.M) }
 
-// teller is who tells a running journald what happens.
-type teller struct {
+// publisher sends events to a running journald.
+type publisher struct {
 	t *testing.T
 	*journald.Process
 	client *journald.Client
 }
 
-// start runs journald with one group, flink, whose leaders are shown in one ConfigMap behind an API server's URL.
-func start(t *testing.T, api, namespace, policy string) *teller {
+// start runs journald with one group, flink, and one ConfigMap as its target.
+// api is the URL of the API server.
+func start(t *testing.T, api, namespace, policy string) *publisher {
 	t.Helper()
 	dir := t.TempDir()
 	config := filepath.Join(dir, "journald.yaml")
@@ -54,27 +56,30 @@ groups:
     targets: [{name: cm, kind: k8s/configmap, layout: flink, namespace: %s, object: leaders}]
 `, filepath.Join(dir, "data"), testenv.Kubeconfig(t, &rest.Config{Host: api}), policy, namespace), 0o600))
 	p := program.Start(t, "--config", config)
-	t.Cleanup(func() { p.Terminate(limit) })
-	return &teller{t, p, journald.NewClient()}
+	t.Cleanup(func() { p.Terminate(stepTimeout) })
+	return &publisher{t, p, journald.NewClient()}
 }
 
-// say publishes one event about a component in the short form, and waits until it is folded.
-func (j *teller) say(kind, component string, data map[string]any) (answer api.Ack) {
+// publish publishes one event about a component in the short form, and waits
+// until it is folded.
+func (j *publisher) publish(kind, component string, data map[string]any) (ack api.Ack) {
 	j.t.Helper()
 	event := map[string]any{"kind": kind, "group": "flink", "component": component}
 	maps.Copy(event, data)
 	body, err := json.Marshal(event)
 	require.NoError(j.t, err)
-	text, err := j.client.Do(j.t.Context(), http.MethodPost, j.URL()+"/v1/events?wait=applied", body)
+	text, err := j.client.Do(j.t.Context(), http.MethodPost, j.URL()+"/v1/events?wait=applied",
+		body)
 	require.NoError(j.t, err)
-	require.NoError(j.t, json.Unmarshal(text, &answer))
-	return answer
+	require.NoError(j.t, json.Unmarshal(text, &ack))
+	return ack
 }
 
-// records are the events of a kind so far.
-func (j *teller) records(kind string) string {
+// records returns the journal's records of one kind as JSON.
+func (j *publisher) records(kind string) string {
 	j.t.Helper()
-	text, err := j.client.Do(j.t.Context(), http.MethodGet, j.URL()+"/v1/events?limit=1000&kind="+kind, nil)
+	text, err := j.client.Do(j.t.Context(), http.MethodGet,
+		j.URL()+"/v1/events?limit=1000&kind="+kind, nil)
 	require.NoError(j.t, err)
 	return string(text)
 }
