@@ -42,8 +42,9 @@ func runExamples(t *testing.T, page string) {
 	for _, block := range blocks(t, page, "console") {
 		command, ok := strings.CutPrefix(block, "$ ")
 		require.True(t, ok, block)
-		end := regexp.MustCompile(`\n[^ ]`).FindStringIndex(command) // continuation lines are indented
-		require.NotNil(t, end, "this has no output: %s", command)
+		// continuation lines are indented
+		end := regexp.MustCompile(`\n[^ ]`).FindStringIndex(command)
+		require.NotNil(t, end, "the example shows no output: %s", command)
 		command, want := command[:end[0]], command[end[0]:]
 		run := exec.CommandContext(t.Context(), "bash", "-c", command)
 		run.Env = append(os.Environ(), "JOURNALD="+j.URL())
@@ -65,6 +66,7 @@ interface Elector { void release(String component); void contend(String componen
 class Example { static void run(Elector elector, String session) {
 ` + strings.Join(blocks(t, clientsPage, "java"), "\n") + "}}\n"
 	require.NoError(t, os.WriteFile(file, []byte(source), 0o600))
-	said, err := exec.CommandContext(t.Context(), "javac", "-Xlint:all", "-Werror", "-cp", classes, "-d", dir, file).CombinedOutput()
-	require.NoError(t, err, string(said))
+	output, err := exec.CommandContext(t.Context(), "javac", "-Xlint:all",
+		"-Werror", "-cp", classes, "-d", dir, file).CombinedOutput()
+	require.NoError(t, err, string(output))
 }

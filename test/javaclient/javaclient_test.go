@@ -17,11 +17,11 @@ import (
 	"github.com/leadership-journal/journald/internal/testenv/journald"
 )
 
-// atOnce is longer than a call that does not wait for journald takes on a busy
-// machine.
-const atOnce = 5 * time.Second
+// nonBlockingLimit bounds a call that must not wait for journald, with a margin
+// for a busy machine.
+const nonBlockingLimit = 5 * time.Second
 
-func at(address string) func(*api.Leader) bool {
+func confirmedAt(address string) func(*api.Leader) bool {
 	return func(l *api.Leader) bool { return l.State == "confirmed" && l.Leader.Address == address }
 }
 
@@ -34,92 +34,94 @@ func TestWhatTheHostReports(t *testing.T) {
 	h.call("granted", "rest", "S1")
 	h.call("retrying", "rest", "S1", "HTTP 403\x01")
 	h.call("confirmed", "rest", "S1", "http://jm-1:8081")
-	h.call("confirmed", "rest", "S1", "http://jm-1:8081") // Flink says it twice
+	h.call("confirmed", "rest", "S1", "http://jm-1:8081") // Flink confirms twice
 	h.call("ready", "rest", "S1", "true")
-	h.call("confirmed", "job-1", "S1", "akka://job-1") // it was not there when the candidate joined
-	leads(t, j.URL(), "job-1", at("akka://job-1"))
+	h.call("confirmed", "job-1", "S1", "akka://job-1") // not a component of the join
+	awaitLeader(t, j.URL(), "job-1", confirmedAt("akka://job-1"))
 	h.call("ended", "job-1", "S1", "finished")
 	h.call("confirmed", "rest", "S1", "http://jm-1:9999")
-	leads(t, j.URL(), "rest", at("http://jm-1:9999"))
-	require.Equal(t, "vacant", leads(t, j.URL(), "job-1", vacant).State)
+	awaitLeader(t, j.URL(), "rest", confirmedAt("http://jm-1:9999"))
+	require.Equal(t, "vacant", awaitLeader(t, j.URL(), "job-1", vacant).State)
 	h.call("revoked", "rest", "S1", "lost")
-	leads(t, j.URL(), "rest", vacant)
+	awaitLeader(t, j.URL(), "rest", vacant)
 	h.call("close")
 	require.Equal(t, []string{
-		"join _ applied", "grant rest applied", "retry rest applied", "confirm rest applied", "ready rest applied",
-		"grant job-1 applied", "confirm job-1 applied", "withdraw job-1 applied", "revoke job-1 applied",
+		"join _ applied", "grant rest applied", "retry rest applied", "confirm rest applied",
+		"ready rest applied",
+		"grant job-1 applied", "confirm job-1 applied", "withdraw job-1 applied",
+		"revoke job-1 applied",
 		"confirm rest applied", "revoke rest applied", "leave _ applied",
 	}, events(t, j.URL()))
-	h.quiet()
+	h.requireNoLogs()
 }
 
-// journald is not there when the host starts, is killed later, and comes back.
-// The host never waits, hears of each change once, and journald knows it all.
+// journald is down when the host starts, and restarts several times. The host
+// must never block, must log each change once, and must lose no event.
 func TestJournaldComesAndGoes(t *testing.T) {
 	t.Parallel()
 	data := t.TempDir()
 	j := program.Start(t, "--data", data)
-	again := func() *journald.Process {
+	restart := func() *journald.Process {
 		return program.Start(t, "--data", data, "--listen", strings.TrimPrefix(j.URL(), "http://"))
 	}
 	j.Kill()
 	h := start(t, j.URL(), "jm-1", "components=rest", "heartbeat=100")
-	require.Less(t, h.call("confirmed", "rest", "S1", "http://1"), atOnce)
+	require.Less(t, h.call("confirmed", "rest", "S1", "http://1"), nonBlockingLimit)
 	require.Contains(t, h.await("warn"), "journald is unreachable")
-	j2 := again()
-	leads(t, j.URL(), "rest", at("http://1"))
+	j2 := restart()
+	awaitLeader(t, j.URL(), "rest", confirmedAt("http://1"))
 	require.Contains(t, h.await("info"), "journald is reachable again")
 	for _, session := range []string{"S2", "S3", "S4"} {
 		j2.Kill()
-		require.Less(t, h.call("revoked", "rest", "S1", "lost"), atOnce)
-		require.Less(t, h.call("confirmed", "rest", session, "http://"+session), atOnce)
+		require.Less(t, h.call("revoked", "rest", "S1", "lost"), nonBlockingLimit)
+		require.Less(t, h.call("confirmed", "rest", session, "http://"+session), nonBlockingLimit)
 		h.await("warn")
-		j2 = again()
-		leads(t, j.URL(), "rest", at("http://"+session))
+		j2 = restart()
+		awaitLeader(t, j.URL(), "rest", confirmedAt("http://"+session))
 		h.await("info")
 	}
-	h.quiet()
+	h.requireNoLogs()
 }
 
-// A journald that is frozen answers nobody, and closes nothing.
+// A frozen journald neither responds nor closes its connections.
 func TestJournaldHangs(t *testing.T) {
 	t.Parallel()
 	j := program.Start(t, "--data", t.TempDir())
 	h := start(t, j.URL(), "jm-1", "components=rest", "heartbeat=500")
 	h.call("confirmed", "rest", "S1", "http://1")
-	leads(t, j.URL(), "rest", at("http://1"))
+	awaitLeader(t, j.URL(), "rest", confirmedAt("http://1"))
 	j.Freeze()
-	require.Less(t, h.call("confirmed", "rest", "S1", "http://2"), atOnce)
+	require.Less(t, h.call("confirmed", "rest", "S1", "http://2"), nonBlockingLimit)
 	require.Contains(t, h.await("warn"), "journald is unreachable")
 	j.Thaw()
-	leads(t, j.URL(), "rest", at("http://2"))
+	awaitLeader(t, j.URL(), "rest", confirmedAt("http://2"))
 	h.await("info")
 	j.Freeze()
-	require.Less(t, h.call("close"), 2*time.Second+atOnce)
+	require.Less(t, h.call("close"), 2*time.Second+nonBlockingLimit)
 	j.Thaw()
 }
 
-// One server hangs, or refuses, and the other one is told.
+// The client fails over when one of two servers hangs or refuses connections.
 func TestOneServerIsEnough(t *testing.T) {
 	t.Parallel()
 	j := program.Start(t, "--data", t.TempDir())
 	upstream := strings.TrimPrefix(j.URL(), "http://")
 	one, other := testenv.NewTCPProxy(t, upstream), testenv.NewTCPProxy(t, upstream)
-	h := start(t, "http://"+one.Addr()+", http://"+other.Addr(), "jm-1", "components=rest", "heartbeat=500")
+	h := start(t, "http://"+one.Addr()+", http://"+other.Addr(), "jm-1",
+		"components=rest", "heartbeat=500")
 	h.call("confirmed", "rest", "S1", "http://1")
-	leads(t, j.URL(), "rest", at("http://1"))
+	awaitLeader(t, j.URL(), "rest", confirmedAt("http://1"))
 	one.Freeze()
 	h.call("confirmed", "rest", "S1", "http://2")
-	leads(t, j.URL(), "rest", at("http://2"))
+	awaitLeader(t, j.URL(), "rest", confirmedAt("http://2"))
 	one.Thaw()
 	other.Cut()
 	h.call("confirmed", "rest", "S1", "http://3")
-	leads(t, j.URL(), "rest", at("http://3"))
-	h.quiet()
+	awaitLeader(t, j.URL(), "rest", confirmedAt("http://3"))
+	h.requireNoLogs()
 }
 
-// A server that takes its time holds up nobody, and one that can't store events is
-// asked again.
+// A slow server must not block the host, and refused events must be retried.
 func TestJournaldIsSlowAndRefuses(t *testing.T) {
 	t.Parallel()
 	j := program.Start(t, "--data", t.TempDir())
@@ -138,17 +140,17 @@ func TestJournaldIsSlowAndRefuses(t *testing.T) {
 	slow := testenv.NewTCPProxy(t, strings.TrimPrefix(refusing.URL, "http://"))
 	slow.Delay(300*time.Millisecond, 300*time.Millisecond)
 	h := start(t, "http://"+slow.Addr(), "jm-1", "components=rest")
-	require.Less(t, h.call("confirmed", "rest", "S1", "http://1"), atOnce)
-	leads(t, j.URL(), "rest", at("http://1"))
+	require.Less(t, h.call("confirmed", "rest", "S1", "http://1"), nonBlockingLimit)
+	awaitLeader(t, j.URL(), "rest", confirmedAt("http://1"))
 	require.Contains(t, h.await("warn"), "HTTP 507")
 	h.await("info")
-	require.Less(t, h.call("close"), 2*time.Second+atOnce)
-	leads(t, j.URL(), "rest", vacant)
-	h.quiet()
+	require.Less(t, h.call("close"), 2*time.Second+nonBlockingLimit)
+	awaitLeader(t, j.URL(), "rest", vacant)
+	h.requireNoLogs()
 }
 
-// A journald from before heartbeats had a standing refuses the parameter that asks
-// for it.
+// An older journald rejects the "standing" parameter of a heartbeat. The client
+// must still get its heartbeats accepted.
 func TestAnOlderJournald(t *testing.T) {
 	t.Parallel()
 	j := program.Start(t, "--data", t.TempDir())
@@ -175,14 +177,14 @@ func TestAnOlderJournald(t *testing.T) {
 	h := start(t, older.URL, "jm-1", "components=rest")
 	select {
 	case <-renewed:
-	case <-time.After(limit):
-		require.Fail(t, "no heartbeat was taken")
+	case <-time.After(stepTimeout):
+		require.Fail(t, "no heartbeat was accepted")
 	}
-	h.quiet()
+	h.requireNoLogs()
 }
 
-// Of more than fit into the queue the oldest are dropped. journald learns what
-// holds in the end.
+// A full queue drops its oldest events. journald must still reach the final
+// state.
 func TestTheQueueIsFull(t *testing.T) {
 	t.Parallel()
 	j := program.Start(t, "--data", t.TempDir())
@@ -190,92 +192,94 @@ func TestTheQueueIsFull(t *testing.T) {
 	proxy.Cut()
 	h := start(t, "http://"+proxy.Addr(), "jm-1", "components=rest,web", "queue=250")
 	h.call("confirmed", "web", "S1", "http://web")
-	require.Less(t, h.call("terms", "rest", "1000"), 1000*atOnce/100)
+	require.Less(t, h.call("terms", "rest", "1000"), 1000*nonBlockingLimit/100)
 	proxy.Resume()
-	leads(t, j.URL(), "rest", at("http://host/999"))
-	leads(t, j.URL(), "web", at("http://web"))
+	awaitLeader(t, j.URL(), "rest", confirmedAt("http://host/999"))
+	awaitLeader(t, j.URL(), "web", confirmedAt("http://web"))
 	require.Regexp(t, `^warn\t1[78]\d\d events for journald were dropped`, h.await("warn\t1"))
 	h.call("dropped")
 	require.Regexp(t, `^dropped\t1[78]\d\d$`, h.await("dropped"))
 }
 
-// The journal still has the terms of a process that was killed. The next one of
-// that name ends them.
+// A killed process leaves its terms open. The next process with the same name
+// must end them.
 func TestTermsOfAKilledHost(t *testing.T) {
 	t.Parallel()
 	j := program.Start(t, "--data", t.TempDir())
 	h := start(t, j.URL(), "jm-1", "components=rest")
 	h.call("confirmed", "rest", "S1", "http://1")
-	leads(t, j.URL(), "rest", at("http://1"))
+	awaitLeader(t, j.URL(), "rest", confirmedAt("http://1"))
 	h.kill()
 	start(t, j.URL(), "jm-1", "components=rest")
-	leads(t, j.URL(), "rest", vacant)
+	awaitLeader(t, j.URL(), "rest", vacant)
 }
 
-// Two processes report as one candidate, as where a name is set for all of them.
+// Two processes that are configured with the same name cause a warning.
 func TestTwoHostsOfOneName(t *testing.T) {
 	t.Parallel()
 	j := program.Start(t, "--data", t.TempDir())
 	h := start(t, j.URL(), "jm-1", "components=rest", "heartbeat=100")
 	h.call("confirmed", "rest", "S1", "http://1")
-	leads(t, j.URL(), "rest", at("http://1"))
+	awaitLeader(t, j.URL(), "rest", confirmedAt("http://1"))
 	start(t, j.URL(), "jm-1", "components=rest", "heartbeat=100")
-	require.Contains(t, h.await("warn"), "another process reports to journald as jm-1 in group flink")
+	require.Contains(t, h.await("warn"),
+		"another process reports to journald as jm-1 in group flink")
 }
 
-// An operator has a leader yield to another one, component by component. The
-// leader stands back until its hold-down is over, or nobody else is left.
+// After a transfer, the former leader does not contend for the component until
+// its hold-down ends or no other candidate is left.
 func TestALeaderYields(t *testing.T) {
 	t.Parallel()
 	j := program.Start(t, "--data", t.TempDir())
 	a := start(t, j.URL(), "a", "components=rest")
 	a.call("confirmed", "rest", "S1", "http://a")
-	leads(t, j.URL(), "rest", at("http://a"))
+	awaitLeader(t, j.URL(), "rest", confirmedAt("http://a"))
 	b := start(t, j.URL(), "b", "components=rest")
 	b.call("health", "disk", "pass", "")
-	order(t, j.URL(), "rest", "b")
+	orderTransfer(t, j.URL(), "rest", "b")
 	require.Equal(t, "yield\trest\tS1\tb", a.await("yield"))
 	a.call("revoked", "rest", "S1", "yielded")
 	b.call("confirmed", "rest", "S2", "http://b")
-	leads(t, j.URL(), "rest", at("http://b"))
+	awaitLeader(t, j.URL(), "rest", confirmedAt("http://b"))
 	b.call("close")
 	a.await("contend\trest")
-	a.quiet()
+	a.requireNoLogs()
 }
 
-// One elector decides all components, also a job that nobody has joined for. An
-// order to yield for it reaches its leader.
+// One elector covers all components, including a job that no candidate has
+// joined for. A yield for that job must still reach its leader.
 func TestALeaderYieldsAJob(t *testing.T) {
 	t.Parallel()
 	j := program.Start(t, "--data", t.TempDir())
 	a := start(t, j.URL(), "a", "components=rest")
 	a.call("confirmed", "rest", "S1", "http://a")
 	a.call("confirmed", "job-1", "S1", "akka://a/job-1")
-	leads(t, j.URL(), "job-1", at("akka://a/job-1"))
+	awaitLeader(t, j.URL(), "job-1", confirmedAt("akka://a/job-1"))
 	b := start(t, j.URL(), "b", "components=rest")
 	b.call("health", "disk", "pass", "")
-	order(t, j.URL(), "job-1", "b")
+	orderTransfer(t, j.URL(), "job-1", "b")
 	require.Equal(t, "yield\tjob-1\tS1\tb", a.await("yield"))
 	a.call("revoked", "job-1", "S1", "yielded")
 	a.call("revoked", "rest", "S1", "yielded")
-	leads(t, j.URL(), "rest", vacant)
+	awaitLeader(t, j.URL(), "rest", vacant)
 	_, early := a.find("contend")
 	require.False(t, early)
 	b.call("close")
 	a.await("contend\tjob-1")
 }
 
-// order has leadership handed to a candidate, as soon as that is fit.
-func order(t *testing.T, url, component, to string) {
+// orderTransfer transfers leadership to a candidate as soon as it is fit.
+func orderTransfer(t *testing.T, url, component, to string) {
 	t.Helper()
 	client, body := journald.NewClient(), []byte(`{"to":"`+to+`","actor":"alice","reason":"maintenance"}`)
 	require.Eventually(t, func() bool {
 		var g api.Group
 		err := client.Get(t.Context(), url+"/v1/groups/flink", &g)
 		return err == nil && g.Candidates[to] != nil && g.Candidates[to].Rank == "pass"
-	}, limit, 50*time.Millisecond, "%s never was fit", to)
+	}, stepTimeout, 50*time.Millisecond, "%s never became fit", to)
 	require.Eventually(t, func() bool {
-		_, err := client.Do(t.Context(), "POST", url+"/v1/groups/flink/components/"+component+"/transfer", body)
+		_, err := client.Do(t.Context(), "POST",
+			url+"/v1/groups/flink/components/"+component+"/transfer", body)
 		return err == nil
-	}, limit, 50*time.Millisecond, "%s never was fit for %s", to, component)
+	}, stepTimeout, 50*time.Millisecond, "%s never became fit for %s", to, component)
 }

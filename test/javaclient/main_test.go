@@ -1,5 +1,5 @@
-// Package javaclient_test has a Java program report to a real journald through
-// the client in java/client, while journald and the network do what they do.
+// Package javaclient_test tests the client in java/client against a real
+// journald, under server and network faults.
 package javaclient_test
 
 import (
@@ -23,14 +23,14 @@ import (
 )
 
 const (
-	install = "apt-get install -y --no-install-recommends default-jdk-headless"
-	sources = "../../java/client/src/main/java"
-	limit   = 60 * time.Second // for what takes a second on a machine that has nothing else to do
+	install     = "apt-get install -y --no-install-recommends default-jdk-headless"
+	sources     = "../../java/client/src/main/java"
+	stepTimeout = 60 * time.Second // an idle machine needs a second
 )
 
 var (
 	program journald.Program
-	classes string // where the host program was compiled to
+	classes string // directory of the compiled host program
 )
 
 func TestMain(m *testing.M) { os.Exit(run(m)) }
@@ -48,7 +48,7 @@ func run(m *testing.M) int {
 	return program.Run(m)
 }
 
-// compile makes classes of the client and of the program that uses it.
+// compile compiles the client and the host program into dir.
 func compile(dir string) error {
 	args := []string{"--release", "8", "-Xlint:-options", "-d", dir, "java/Host.java"}
 	err := filepath.WalkDir(sources, func(path string, _ fs.DirEntry, err error) error {
@@ -60,30 +60,31 @@ func compile(dir string) error {
 	if err != nil {
 		return err
 	}
-	said, err := exec.CommandContext(context.Background(), "javac", args...).CombinedOutput()
+	output, err := exec.CommandContext(context.Background(), "javac", args...).CombinedOutput()
 	if errors.Is(err, exec.ErrNotFound) {
 		return fmt.Errorf("there is no javac; install it with `%s`", install)
 	}
 	if err != nil {
-		return fmt.Errorf("compiling the client: %w\n%s", err, said)
+		return fmt.Errorf("compiling the client: %w\n%s", err, output)
 	}
 	return nil
 }
 
-// host is a Java program that leads by an election of its own.
+// host is a Java program that embeds the client, driven through its stdin.
 type host struct {
-	t     *testing.T
-	cmd   *exec.Cmd
-	in    io.WriteCloser
-	lines chan string // closed when it has ended
-	said  []string    // that nobody has looked for yet
+	t      *testing.T
+	cmd    *exec.Cmd
+	in     io.WriteCloser
+	lines  chan string // closed when the program exits
+	unread []string    // lines received but not yet matched
 }
 
 // start runs a host as a candidate of the group flink. Options follow as
 // name=value.
 func start(t *testing.T, servers, candidate string, options ...string) *host {
 	t.Helper()
-	args := append([]string{"-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-cp", classes, "Host", servers, "flink", candidate}, options...)
+	args := append([]string{"-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-cp", classes,
+		"Host", servers, "flink", candidate}, options...)
 	h := &host{t: t, lines: make(chan string, 10_000)}
 	h.cmd = exec.CommandContext(context.WithoutCancel(t.Context()), "java", args...)
 	h.cmd.Stderr = os.Stderr
@@ -104,15 +105,15 @@ func start(t *testing.T, servers, candidate string, options ...string) *host {
 	return h
 }
 
-// kill ends the program without a word.
+// kill sends SIGKILL and waits for the program to exit.
 func (h *host) kill() {
 	_ = h.cmd.Process.Kill() // it may be gone
-	for range h.lines {      // it has ended when this has
+	for range h.lines {      // drain until exit
 	}
 	_ = h.cmd.Wait()
 }
 
-// call has the program call the client, and returns how long that took.
+// call invokes a method of the client, and returns how long it took.
 func (h *host) call(words ...string) time.Duration {
 	h.t.Helper()
 	_, err := fmt.Fprintln(h.in, strings.Join(words, "\t"))
@@ -123,39 +124,39 @@ func (h *host) call(words ...string) time.Duration {
 	return took
 }
 
-// await returns the next line that begins so. Those before it stay for others.
-func (h *host) await(begin string) string {
+// await consumes the next line with the prefix. Other lines remain unread.
+func (h *host) await(prefix string) string {
 	h.t.Helper()
-	if line, ok := h.find(begin); ok {
+	if line, ok := h.find(prefix); ok {
 		return line
 	}
-	for timeout := time.After(limit); ; {
+	for timeout := time.After(stepTimeout); ; {
 		select {
 		case line, ok := <-h.lines:
-			require.True(h.t, ok, "the program has ended before it said %q", begin)
-			h.said = append(h.said, line)
-			if strings.HasPrefix(line, begin) {
-				h.said = h.said[:len(h.said)-1]
+			require.True(h.t, ok, "the program exited before printing %q", prefix)
+			h.unread = append(h.unread, line)
+			if strings.HasPrefix(line, prefix) {
+				h.unread = h.unread[:len(h.unread)-1]
 				return line
 			}
 		case <-timeout:
-			require.Fail(h.t, "the program never said "+begin, "it said %q", h.said)
+			require.Fail(h.t, "the program never printed "+prefix, "unread output: %q", h.unread)
 		}
 	}
 }
 
-func (h *host) find(begin string) (line string, ok bool) {
-	for i, line := range h.said {
-		if strings.HasPrefix(line, begin) {
-			h.said = append(h.said[:i:i], h.said[i+1:]...)
+func (h *host) find(prefix string) (line string, ok bool) {
+	for i, line := range h.unread {
+		if strings.HasPrefix(line, prefix) {
+			h.unread = append(h.unread[:i:i], h.unread[i+1:]...)
 			return line, true
 		}
 	}
 	return "", false
 }
 
-// quiet holds that the program has logged nothing that nobody looked for.
-func (h *host) quiet() {
+// requireNoLogs fails the test if there is an unread log message.
+func (h *host) requireNoLogs() {
 	h.t.Helper()
 	for _, level := range []string{"info", "warn"} {
 		line, ok := h.find(level)
@@ -163,8 +164,7 @@ func (h *host) quiet() {
 	}
 }
 
-// events are the records of the group's candidates so far, as kind component
-// session verdict.
+// events returns the candidates' records, each as "kind component verdict".
 func events(t *testing.T, url string) (all []string) {
 	t.Helper()
 	client := journald.NewClient()
@@ -174,7 +174,8 @@ func events(t *testing.T, url string) (all []string) {
 		for i := range page.Records {
 			r := &page.Records[i]
 			if strings.Contains(string(r.Event), `"source":"candidate/`) {
-				all = append(all, fmt.Sprintf("%s %s %s", r.Kind, strings.Split(r.Subject, ".")[2], r.Verdict))
+				all = append(all,
+					fmt.Sprintf("%s %s %s", r.Kind, strings.Split(r.Subject, ".")[2], r.Verdict))
 			}
 		}
 		if page.Next == "" {
@@ -184,14 +185,14 @@ func events(t *testing.T, url string) (all []string) {
 	}
 }
 
-// leads waits until a component's leader is as it should be.
-func leads(t *testing.T, url, component string, as func(*api.Leader) bool) (leader api.Leader) {
+// awaitLeader waits until a component's leader satisfies the condition.
+func awaitLeader(t *testing.T, url, component string, condition func(*api.Leader) bool) (leader api.Leader) {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), limit)
+	ctx, cancel := context.WithTimeout(t.Context(), stepTimeout)
 	defer cancel()
 	err := watch(ctx, url+"/v1/groups/flink/components/"+component+"/leader/watch", func(l api.Leader) bool {
 		leader = l
-		return as(&l)
+		return condition(&l)
 	})
 	require.NoError(t, err, "the leader of %s stays %+v", component, leader)
 	return leader

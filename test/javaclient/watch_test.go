@@ -13,8 +13,8 @@ import (
 	"github.com/leadership-journal/journald/internal/api"
 )
 
-// watch hands over who leads until that is enough.
-func watch(ctx context.Context, url string, enough func(api.Leader) bool) error {
+// watch calls done for each leader in the stream until it returns true.
+func watch(ctx context.Context, url string, done func(api.Leader) bool) error {
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, url, nil)
 	if err != nil {
 		return err
@@ -36,7 +36,7 @@ func watch(ctx context.Context, url string, enough func(api.Leader) bool) error 
 		if err := json.Unmarshal([]byte(data), &leader); err != nil {
 			return err
 		}
-		if enough(leader) {
+		if done(leader) {
 			return nil
 		}
 	}
