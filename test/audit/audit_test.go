@@ -20,29 +20,29 @@ import (
 	"github.com/leadership-journal/journald/replay/export"
 )
 
-// mostMemory is what reading a journal back may take, in bytes, whatever its length.
-const mostMemory = 300 << 20
+// maxMemory is the memory limit in bytes for reading a journal of any length.
+const maxMemory = 300 << 20
 
-// command reads a whole journal.
+// command is a journald command that reads an entire journal.
 type command struct {
-	args []string
-	ends int // its exit code: that somebody was without a leader is an answer
+	args     []string
+	exitCode int // expected; replay --gaps exits with 1 if it finds a gap
 }
 
 func commands(tb testing.TB) map[string]command {
 	tb.Helper()
-	same := filepath.Join(tb.TempDir(), "policy.yaml")
-	require.NoError(tb, os.WriteFile(same, []byte("health: {failureThreshold: 3}\n"), 0o600))
+	policyFile := filepath.Join(tb.TempDir(), "policy.yaml")
+	require.NoError(tb, os.WriteFile(policyFile, []byte("health: {failureThreshold: 3}\n"), 0o600))
 	return map[string]command{
 		"replay": {args: []string{"replay", "--summary"}},
-		"gaps":   {args: []string{"replay", "--gaps"}, ends: 1},
+		"gaps":   {args: []string{"replay", "--gaps"}, exitCode: 1},
 		"verify": {args: []string{"verify"}},
-		"whatif": {args: []string{"whatif", "--policy", same}},
+		"whatif": {args: []string{"whatif", "--policy", policyFile}},
 	}
 }
 
-// journalOf is a file with a journal that was made up.
-func journalOf(tb testing.TB, records uint64) string {
+// generateJournal exports a synthetic journal and returns the file's path.
+func generateJournal(tb testing.TB, records uint64) string {
 	tb.Helper()
 	name := filepath.Join(tb.TempDir(), "journal.jsonl")
 	f, err := os.Create(name)
@@ -52,89 +52,99 @@ func journalOf(tb testing.TB, records uint64) string {
 	require.NoError(tb, generate.Source{Seed: 1, Records: records}.Each(tb.Context(), 1, w.Write))
 	require.NoError(tb, w.Close())
 	require.NoError(tb, out.Flush())
-	require.NoError(tb, f.Sync()) // or it is written out while it is read back
+	require.NoError(tb, f.Sync()) // keep writeback out of the measurement
 	require.NoError(tb, f.Close())
 	return name
 }
 
-// read runs a command on a file, and says how long it took and the most memory that it had.
-func read(tb testing.TB, file string, c command) (took time.Duration, memory int64) {
+// measure runs c on a file and returns its duration and peak memory.
+func measure(tb testing.TB, file string, c command) (took time.Duration, memory int64) {
 	tb.Helper()
 	cmd := program.Command(tb.Context(), append(c.args, "--file", file)...)
-	var said strings.Builder
-	cmd.Stderr = &said
-	began := time.Now()
+	var stderr strings.Builder
+	cmd.Stderr = &stderr
+	start := time.Now()
 	err := cmd.Run()
-	took = time.Since(began)
-	if _, ended := errors.AsType[*exec.ExitError](err); !ended {
+	took = time.Since(start)
+	if _, exited := errors.AsType[*exec.ExitError](err); !exited {
 		require.NoError(tb, err)
 	}
-	require.Equal(tb, c.ends, cmd.ProcessState.ExitCode(), "%v: %s", c.args, &said)
+	require.Equal(tb, c.exitCode, cmd.ProcessState.ExitCode(), "%v: %s", c.args, &stderr)
 	usage, ok := cmd.ProcessState.SysUsage().(*syscall.Rusage)
 	require.True(tb, ok)
-	return took, usage.Maxrss * unitOfMaxrss()
+	return took, usage.Maxrss * maxrssUnit()
 }
 
-// unitOfMaxrss is kilobytes everywhere but on a Mac.
-func unitOfMaxrss() int64 {
+// maxrssUnit returns the unit of Rusage.Maxrss in bytes.
+func maxrssUnit() int64 {
 	if runtime.GOOS == "darwin" {
 		return 1
 	}
 	return 1 << 10
 }
 
-// A journal that was kept whole would take more than that.
+// The journal is long enough that holding it in memory would exceed the limit.
 func TestMemoryDoesNotGrowWithTheJournal(t *testing.T) {
-	file := journalOf(t, 150_000)
+	file := generateJournal(t, 150_000)
 	for name, c := range commands(t) {
-		_, memory := read(t, file, c)
-		require.Less(t, memory, int64(mostMemory), name)
+		_, memory := measure(t, file, c)
+		require.Less(t, memory, int64(maxMemory), name)
 		t.Logf("%s: %d MiB", name, memory>>20)
 	}
 }
 
-// BenchmarkCommands reads a journal of a million records with each command, on all processors. It fails where a command is slower than
-// it has to be. The baseline, how many events of 300 bytes encoding/json decodes on one processor, tells a slow machine from slow
-// code. The best of each counts, since others use the machine too, and slow everything down by half for minutes: what is too slow is
-// measured again, up to four times as often.
+// BenchmarkCommands runs each command on a million records, using all
+// processors, and fails below the required rate. The baseline, encoding/json
+// decoding 300-byte events on one processor, distinguishes a slow machine from
+// slow code.
+//
+// A shared machine can run at half speed for minutes. So the best round counts,
+// and a command that is too slow gets up to four times as many rounds.
 func BenchmarkCommands(b *testing.B) {
-	const records, turns = 1_000_000, 5
-	held := map[string]float64{"replay": 700_000, "verify": 200_000}
-	file := journalOf(b, records)
+	const records, rounds = 1_000_000, 5
+	minRate := map[string]float64{"replay": 700_000, "verify": 200_000}
+	file := generateJournal(b, records)
 	for name, c := range commands(b) {
 		b.Run(name, func(b *testing.B) {
 			var rate, baseline float64
-			var most int64
+			var peakMemory int64
 			for b.Loop() {
-				for turn := 0; turn < turns || rate < held[name] && turn < 4*turns; turn++ {
-					took, memory := read(b, file, c)
-					rate, most = max(rate, records/took.Seconds()), max(most, memory)
-					baseline = max(baseline, decoded(b))
+				for round := 0; round < rounds ||
+					rate < minRate[name] && round < 4*rounds; round++ {
+					took, memory := measure(b, file, c)
+					rate, peakMemory = max(rate, records/took.Seconds()), max(peakMemory, memory)
+					baseline = max(baseline, jsonDecodeRate(b))
 				}
 			}
 			b.ReportMetric(rate, "records/s")
 			b.ReportMetric(baseline, "baseline/s")
 			b.ReportMetric(rate/baseline, "ratio")
-			b.ReportMetric(float64(most>>20), "MiB")
-			require.GreaterOrEqual(b, rate, held[name])
-			require.Less(b, most, int64(mostMemory))
+			b.ReportMetric(float64(peakMemory>>20), "MiB")
+			require.GreaterOrEqual(b, rate, minRate[name])
+			require.Less(b, peakMemory, int64(maxMemory))
 		})
 	}
 }
 
-// decoded is how many events encoding/json decodes in a second.
-func decoded(b *testing.B) float64 {
+// jsonDecodeRate returns the events per second that encoding/json decodes.
+func jsonDecodeRate(b *testing.B) float64 {
 	b.Helper()
 	const events = 100_000
 	e := journal.Event{
-		ID: "01978d60-0d1c-7a52-9f0e-0d3c5a3d5b11", Source: "candidate/jm-1", Group: "flink-1", Component: "restserver",
-		Time: time.Date(2026, 8, 1, 10, 0, 0, 0, time.UTC), Data: &journal.Confirm{
-			Session: "9f0e0d3c-5a3d-4b11-8d60-0d1c7a529f0e", Candidate: "jm-1", Address: "http://10.0.0.1:8081", Attempt: 1,
+		ID:        "01978d60-0d1c-7a52-9f0e-0d3c5a3d5b11",
+		Source:    "candidate/jm-1",
+		Group:     "flink-1",
+		Component: "restserver",
+		Time:      time.Date(2026, 8, 1, 10, 0, 0, 0, time.UTC), Data: &journal.Confirm{
+			Session:   "9f0e0d3c-5a3d-4b11-8d60-0d1c7a529f0e",
+			Candidate: "jm-1",
+			Address:   "http://10.0.0.1:8081",
+			Attempt:   1,
 		},
 	}
 	text, err := e.Encode()
 	require.NoError(b, err)
-	began := time.Now()
+	start := time.Now()
 	for range events {
 		var event struct {
 			SpecVersion string    `json:"specversion"`
@@ -152,5 +162,5 @@ func decoded(b *testing.B) float64 {
 		}
 		require.NoError(b, json.Unmarshal(text, &event))
 	}
-	return events / time.Since(began).Seconds()
+	return events / time.Since(start).Seconds()
 }

@@ -1,5 +1,5 @@
-// Package audit_test has the journald that is shipped read long journals from files, and says how fast it is and how much
-// memory it takes.
+// Package audit_test measures the speed and memory use of the journald binary
+// when it reads long exported journals.
 package audit_test
 
 import (
