@@ -1,5 +1,6 @@
-// Package latency measures how long a confirmation takes from being sent to being seen by a watcher of the ConfigMap,
-// against the bare steps that nobody can do without: publish, deliver, update.
+// Package latency measures the time from sending a confirmation until a watcher
+// sees it in the ConfigMap. The baseline is the unavoidable minimum: append,
+// deliver, update.
 package latency
 
 import (
@@ -29,29 +30,36 @@ import (
 )
 
 const (
-	session = "01234567-89ab-4def-8edc-ba9876543210"
-	key     = "org.apache.flink.k8s.leader.rest"
-	limit   = 30 * time.Second
+	session     = "01234567-89ab-4def-8edc-ba9876543210"
+	key         = "org.apache.flink.k8s.leader.rest"
+	stepTimeout = 30 * time.Second
 )
 
 var kube testenv.SharedKubernetes
 
 func TestMain(m *testing.M) { os.Exit(kube.Run(m)) }
 
-// place is a ConfigMap, and what a watcher of it sees.
-type place struct {
+// watchedMap is a ConfigMap with a watch on its leader key.
+type watchedMap struct {
 	maps      v1.ConfigMapInterface
 	namespace string
 	name      string
 	seen      chan string
 }
 
-func newPlace(b *testing.B, config *rest.Config, namespace, name string) *place {
+func newWatchedMap(b *testing.B, config *rest.Config, namespace, name string) *watchedMap {
 	b.Helper()
 	client, err := v1.NewForConfig(config)
 	require.NoError(b, err)
-	p := &place{maps: client.ConfigMaps(namespace), namespace: namespace, name: name, seen: make(chan string, 1024)}
-	w, err := p.maps.Watch(b.Context(), metav1.ListOptions{FieldSelector: fields.OneTermEqualSelector("metadata.name", name).String()})
+	p := &watchedMap{
+		maps:      client.ConfigMaps(namespace),
+		namespace: namespace,
+		name:      name,
+		seen:      make(chan string, 1024),
+	}
+	w, err := p.maps.Watch(b.Context(), metav1.ListOptions{
+		FieldSelector: fields.OneTermEqualSelector("metadata.name", name).String(),
+	})
 	require.NoError(b, err)
 	done := make(chan struct{})
 	go func() {
@@ -67,8 +75,8 @@ func newPlace(b *testing.B, config *rest.Config, namespace, name string) *place 
 }
 
 // await waits until the watcher sees a value.
-func (p *place) await(b *testing.B, value string) {
-	timer := time.NewTimer(limit)
+func (p *watchedMap) await(b *testing.B, value string) {
+	timer := time.NewTimer(stepTimeout)
 	defer timer.Stop()
 	for {
 		select {
@@ -77,7 +85,7 @@ func (p *place) await(b *testing.B, value string) {
 				return
 			}
 		case <-timer.C:
-			require.Fail(b, "never seen", value)
+			require.Fail(b, "timed out waiting for the value", value)
 		}
 	}
 }
@@ -93,7 +101,7 @@ func openLog(b *testing.B) *stream.Log {
 	})
 	require.NoError(b, err)
 	b.Cleanup(func() {
-		ctx, cancel := context.WithTimeout(context.WithoutCancel(b.Context()), limit)
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(b.Context()), stepTimeout)
 		defer cancel()
 		require.NoError(b, l.Close(ctx))
 	})
@@ -105,24 +113,37 @@ func event(data journal.Data) journal.Event {
 	if err != nil {
 		panic(err)
 	}
-	return journal.Event{ID: id.String(), Source: "candidate/jm-1", Group: "g", Component: "rest", Time: time.Now().UTC(), Data: data}
+	return journal.Event{
+		ID:        id.String(),
+		Source:    "candidate/jm-1",
+		Group:     "g",
+		Component: "rest",
+		Time:      time.Now().UTC(),
+		Data:      data,
+	}
 }
 
 func confirm(n int) journal.Event {
-	return event(&journal.Confirm{Session: session, Candidate: "jm-1", Address: address(n), Attempt: uint64(n) + 1})
+	return event(&journal.Confirm{
+		Session:   session,
+		Candidate: "jm-1",
+		Address:   address(n),
+		Attempt:   uint64(n) + 1,
+	})
 }
 
-// bare publishes, has the record delivered, and updates the ConfigMap on condition of the version that it made last.
-type bare struct {
-	*place
+// barePipeline is the baseline. It appends a record, waits for its delivery,
+// and makes one conditional update of the ConfigMap.
+type barePipeline struct {
+	*watchedMap
 	log       *stream.Log
 	delivered chan struct{}
 	cm        *corev1.ConfigMap
 }
 
-func newBare(b *testing.B, p *place) *bare {
+func newBarePipeline(b *testing.B, p *watchedMap) *barePipeline {
 	b.Helper()
-	x := &bare{place: p, log: openLog(b), delivered: make(chan struct{}, 1024)}
+	x := &barePipeline{watchedMap: p, log: openLog(b), delivered: make(chan struct{}, 1024)}
 	ctx, cancel := context.WithCancel(b.Context())
 	done := make(chan struct{})
 	go func() {
@@ -136,12 +157,13 @@ func newBare(b *testing.B, p *place) *bare {
 	}()
 	b.Cleanup(func() { cancel(); <-done })
 	var err error
-	x.cm, err = p.maps.Create(b.Context(), &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Name: p.name}}, metav1.CreateOptions{})
+	x.cm, err = p.maps.Create(b.Context(),
+		&corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Name: p.name}}, metav1.CreateOptions{})
 	require.NoError(b, err)
 	return x
 }
 
-func (x *bare) once(b *testing.B, n int) {
+func (x *barePipeline) publishAndWait(b *testing.B, n int) {
 	_, err := x.log.Append(b.Context(), confirm(n))
 	require.NoError(b, err)
 	<-x.delivered
@@ -158,21 +180,31 @@ func (x *bare) once(b *testing.B, n int) {
 	require.NoError(b, <-updated)
 }
 
-// ours has journald do it.
-type ours struct {
-	*place
+// journaldPipeline publishes through the projector and the Kubernetes adapter.
+type journaldPipeline struct {
+	*watchedMap
 	log *stream.Log
 }
 
-func newOurs(b *testing.B, config *rest.Config, p *place) *ours {
+func newJournaldPipeline(b *testing.B, config *rest.Config, p *watchedMap) *journaldPipeline {
 	b.Helper()
-	x := &ours{place: p, log: openLog(b)}
+	x := &journaldPipeline{watchedMap: p, log: openLog(b)}
 	logger := slog.New(slog.DiscardHandler)
 	client, err := k8s.NewClient(config, k8s.Options{Now: time.Now, Logger: logger})
 	require.NoError(b, err)
-	target := journal.Target{Name: "cm", Kind: k8s.ConfigMap, Layout: k8s.Flink, Namespace: p.namespace, Object: p.name}
+	target := journal.Target{
+		Name:      "cm",
+		Kind:      k8s.ConfigMap,
+		Layout:    k8s.Flink,
+		Namespace: p.namespace,
+		Object:    p.name,
+	}
 	run, err := projector.New(projector.Config{
-		Instance: "bench", Log: x.log, Lease: x.log.NewLease(2 * time.Second), Connect: client.Connect, Logger: logger,
+		Instance: "bench",
+		Log:      x.log,
+		Lease:    x.log.NewLease(2 * time.Second),
+		Connect:  client.Connect,
+		Logger:   logger,
 		Settings: projector.Settings{Defaults: policy.Default(), Groups: map[string]projector.Group{
 			"g": {Policy: policy.Default(), Targets: []journal.Target{target}},
 		}},
@@ -187,28 +219,28 @@ func newOurs(b *testing.B, config *rest.Config, p *place) *ours {
 	return x
 }
 
-func (x *ours) once(b *testing.B, n int) {
+func (x *journaldPipeline) publishAndWait(b *testing.B, n int) {
 	_, err := x.log.Append(b.Context(), confirm(n))
 	require.NoError(b, err)
 	x.await(b, value(n))
 }
 
-// BenchmarkPublishLag measures both ways in turn, so that both meet the same machine. x-of-bare is the ratio of the
-// medians; the project holds it at 1.3 or less.
+// BenchmarkPublishLag alternates between the pipelines, so that both see the
+// same load. x-of-bare is the ratio of the medians; the target is 1.3 or less.
 func BenchmarkPublishLag(b *testing.B) {
 	config := kube.Config(b)
 	namespace := testenv.Namespace(b, config)
-	baseline := newBare(b, newPlace(b, config, namespace, "bare"))
-	journald := newOurs(b, config, newPlace(b, config, namespace, "ours"))
-	for n := range 20 { // connections, caches
-		baseline.once(b, n)
-		journald.once(b, n)
+	baseline := newBarePipeline(b, newWatchedMap(b, config, namespace, "bare"))
+	journald := newJournaldPipeline(b, config, newWatchedMap(b, config, namespace, "ours"))
+	for n := range 20 { // warm up connections and caches
+		baseline.publishAndWait(b, n)
+		journald.publishAndWait(b, n)
 	}
 	var bareTimes, ourTimes []time.Duration
 	n := 20
 	for b.Loop() {
-		bareTimes = append(bareTimes, timed(func() { baseline.once(b, n) }))
-		ourTimes = append(ourTimes, timed(func() { journald.once(b, n) }))
+		bareTimes = append(bareTimes, timed(func() { baseline.publishAndWait(b, n) }))
+		ourTimes = append(ourTimes, timed(func() { journald.publishAndWait(b, n) }))
 		n++
 	}
 	bareP50, oursP50 := percentile(bareTimes, 0.5), percentile(ourTimes, 0.5)
@@ -219,9 +251,9 @@ func BenchmarkPublishLag(b *testing.B) {
 }
 
 func timed(f func()) time.Duration {
-	began := time.Now()
+	start := time.Now()
 	f()
-	return time.Since(began)
+	return time.Since(start)
 }
 
 func percentile(all []time.Duration, p float64) time.Duration {
@@ -229,7 +261,7 @@ func percentile(all []time.Duration, p float64) time.Duration {
 	return sorted[int(p*float64(len(sorted)-1))]
 }
 
-// TestPublishedValue holds what the benchmark waits for against what the adapter writes.
+// TestPublishedValue pins the format of the value that the benchmark waits for.
 func TestPublishedValue(t *testing.T) {
 	require.Equal(t, fmt.Sprintf("%s,http://10.0.0.1:7", session), value(7))
 }
