@@ -24,35 +24,41 @@ import (
 	"github.com/leadership-journal/journald/journal"
 )
 
-// contests is how many leases each election has contended for at one time. More would mostly measure how long one waits for
-// a turn on the processor: 80 of client-go's electors that ask every 300 ms take half of two cores.
-const contests = 10
+// numLeases is the number of leases in each election. More would mostly measure
+// CPU contention: 80 client-go electors that poll every 300 ms use half of two
+// cores.
+const numLeases = 10
 
-// Each contest has so many rounds, with a crash, a release and some yields and transfers in each.
+// Each round has one crash, one release, and several yields and transfers.
 const (
 	rounds = 4
 	orders = 3
 )
 
-// heldDown is longer than who was told to go is kept from leading.
-const heldDown = 2 * time.Second
+// holdDownWait exceeds the hold-down of a leader that has yielded.
+const holdDownWait = 2 * time.Second
 
-// BenchmarkHandover measures from a leader's crash, its release, an operator's transfer and the record that a health yield
-// is decided on until a watcher of the API server sees the next leader. It fails where that takes longer than it may.
+// BenchmarkHandover measures the time until a watcher of the API server sees
+// the next leader after a crash, a release, a transfer, or the health record
+// that causes a yield. It fails if a limit is exceeded.
 //
-// Both elections are at work all the while, side by side on the same machine and API server.
+// The journald and client-go elections run side by side throughout, so that
+// both see the same load.
 func BenchmarkHandover(b *testing.B) {
-	for _, t := range []timing{{15 * time.Second, 10 * time.Second, 2 * time.Second}, {3 * time.Second, 2 * time.Second, 300 * time.Millisecond}} {
+	for _, t := range []timing{
+		{15 * time.Second, 10 * time.Second, 2 * time.Second},
+		{3 * time.Second, 2 * time.Second, 300 * time.Millisecond},
+	} {
 		b.Run(fmt.Sprintf("lease=%s", t.duration), func(b *testing.B) {
 			for range b.N {
-				newArena(b, t).measure()
+				newHarness(b, t).measure()
 			}
 		})
 	}
 }
 
-// arena is where rivals contend for some leases, two for each.
-type arena struct {
+// harness holds the servers and settings that both elections share.
+type harness struct {
 	*testing.B
 	timing timing
 	random *rand.Rand
@@ -61,96 +67,106 @@ type arena struct {
 	server string // journald
 }
 
-// election is one way to find the next leader.
+// election is one implementation under test, with two contenders per lease.
 type election struct {
-	*arena
-	shown  *shown
-	join   func(contest int, name string) rival
-	rivals []map[string]rival // by contest
+	*harness
+	leaseWatcher *leaseWatcher
+	join         func(index int, name string) contender
+	contenders   []map[string]contender // by lease index and name
 }
 
-func newArena(b *testing.B, t timing) *arena {
+func newHarness(b *testing.B, t timing) *harness {
 	config := kube.Config(b)
 	config.QPS, config.Burst = 1000, 1000
-	return &arena{
-		B: b, timing: t, random: rand.New(rand.NewPCG(1, 1)), config: config, client: kubernetes.NewForConfigOrDie(config),
+	return &harness{
+		B:      b,
+		timing: t,
+		random: rand.New(rand.NewPCG(1, 1)),
+		config: config,
+		client: kubernetes.NewForConfigOrDie(config),
 	}
 }
 
-// measure has each kind of hand-over of journald's, and then the same of client-go's.
-func (a *arena) measure() {
-	namespace, others := testenv.Namespace(a, a.config), testenv.Namespace(a, a.config)
-	a.server = a.serve(namespace)
-	ours := a.begin(namespace, func(n int, name string) rival { return a.byJournald(groupName(n), name) })
-	theirs := a.begin(others, func(n int, name string) rival { return a.byClientGo(others, groupName(n), name) })
+// measure times each kind of handover, with client-go as the baseline.
+func (h *harness) measure() {
+	namespace, baselineNamespace := testenv.Namespace(h, h.config), testenv.Namespace(h, h.config)
+	h.server = h.serve(namespace)
+	ours := h.startElection(namespace, func(n int, name string) contender {
+		return h.startCandidate(groupName(n), name)
+	})
+	baseline := h.startElection(baselineNamespace, func(n int, name string) contender {
+		return h.startElector(baselineNamespace, groupName(n), name)
+	})
 	times := map[string][]time.Duration{}
-	add := func(what string, more []time.Duration) { times[what] = append(times[what], more...) }
+	add := func(name string, more []time.Duration) { times[name] = append(times[name], more...) }
 	for range rounds {
 		for range orders {
-			add("yield", ours.each(ours.yield))
-			<-time.After(heldDown)
-			add("transfer", ours.each(ours.transfer))
-			<-time.After(heldDown)
+			add("yield", ours.sequentially(ours.yield))
+			<-time.After(holdDownWait)
+			add("transfer", ours.sequentially(ours.transfer))
+			<-time.After(holdDownWait)
 		}
 		add("release", ours.releases())
-		add("client-go-release", theirs.releases())
-		a.refill(ours, theirs)
+		add("client-go-release", baseline.releases())
+		h.refill(ours, baseline)
 		add("crash", ours.crashes())
-		add("client-go-crash", theirs.crashes())
-		a.refill(ours, theirs)
+		add("client-go-crash", baseline.crashes())
+		h.refill(ours, baseline)
 	}
-	a.report("yield", times["yield"], 0.99, byHealth)
-	a.report("transfer", times["transfer"], 0.5, inOrder)
-	a.report("release", times["release"], 0.5, inOrder)
-	a.report("crash", times["crash"], 0.99, a.timing.duration+afterLease)
-	a.metrics("client-go-release", times["client-go-release"])
-	a.metrics("client-go-crash", times["client-go-crash"])
+	h.report("yield", times["yield"], 0.99, yieldLimit)
+	h.report("transfer", times["transfer"], 0.5, gracefulLimit)
+	h.report("release", times["release"], 0.5, gracefulLimit)
+	h.report("crash", times["crash"], 0.99, h.timing.duration+crashMargin)
+	h.metrics("client-go-release", times["client-go-release"])
+	h.metrics("client-go-crash", times["client-go-crash"])
 }
 
-// begin has two rivals contend for each lease, and waits until all have a leader.
-func (a *arena) begin(namespace string, join func(int, string) rival) *election {
-	e := &election{arena: a, shown: watchLeases(a.B, a.client, namespace), join: join}
-	for n := range contests {
-		e.rivals = append(e.rivals, map[string]rival{})
-		e.enter(n)
-		e.enter(n)
+// startElection starts two contenders per lease and waits for the leaders.
+func (h *harness) startElection(namespace string, join func(int, string) contender) *election {
+	e := &election{harness: h, leaseWatcher: watchLeases(h.B, h.client, namespace), join: join}
+	for n := range numLeases {
+		e.contenders = append(e.contenders, map[string]contender{})
+		e.addContender(n)
+		e.addContender(n)
 	}
-	for n := range contests {
+	for n := range numLeases {
 		e.leader(n)
 	}
 	return e
 }
 
-// serve starts a journald for which every contest is a group of its own.
-func (a *arena) serve(namespace string) string {
+// serve starts a journald with one group per lease, and returns its URL.
+func (h *harness) serve(namespace string) string {
 	var text strings.Builder
-	fmt.Fprintf(&text, "kubernetes: {kubeconfig: %q}\ngroups:\n", testenv.Kubeconfig(a, a.config))
-	for n := range contests {
-		fmt.Fprintf(&text, "  - name: %[1]s\n    policy: {election: managed, lease: {duration: %[2]s, renewEvery: %[3]s, releaseWithin: %[2]s}, "+
-			"health: {holdDown: 1s, maxYields: 100}, flapping: 100}\n"+
-			"    targets: [{name: lease, kind: k8s/lease, namespace: %[4]s, object: %[1]s, components: [leader]}]\n",
-			groupName(n), a.timing.duration, a.timing.retry, namespace)
+	fmt.Fprintf(&text, "kubernetes: {kubeconfig: %q}\ngroups:\n", testenv.Kubeconfig(h, h.config))
+	for n := range numLeases {
+		fmt.Fprintf(&text,
+			"  - name: %[1]s\n    policy: {election: managed, lease: {duration: %[2]s, renewEvery: %[3]s, releaseWithin: %[2]s}, "+
+				"health: {holdDown: 1s, maxYields: 100}, flapping: 100}\n"+
+				"    targets: [{name: lease, kind: k8s/lease, namespace: %[4]s, object: %[1]s, components: [leader]}]\n",
+			groupName(n), h.timing.duration, h.timing.retry, namespace)
 	}
-	file := filepath.Join(a.TempDir(), "journald.yaml")
-	require.NoError(a, os.WriteFile(file, []byte(text.String()), 0o600))
-	return bin.Start(a, "--config", file, "--data", a.TempDir()).URL()
+	file := filepath.Join(h.TempDir(), "journald.yaml")
+	require.NoError(h, os.WriteFile(file, []byte(text.String()), 0o600))
+	return bin.Start(h, "--config", file, "--data", h.TempDir()).URL()
 }
 
-// each does something for one contest after the other, and collects how long each took.
-func (a *arena) each(f func(n int) time.Duration) (times []time.Duration) {
-	for n := range contests {
-		<-time.After(time.Duration(a.random.Int64N(int64(a.timing.retry / 4)))) // at any moment between two renewals
+// sequentially calls f for each lease in turn and collects the results.
+func (h *harness) sequentially(f func(n int) time.Duration) (times []time.Duration) {
+	for n := range numLeases {
+		// vary the phase relative to the renewals
+		<-time.After(time.Duration(h.random.Int64N(int64(h.timing.retry / 4))))
 		times = append(times, f(n))
 	}
 	return times
 }
 
-// together does something for all contests, at moments that are spread over some renewals.
-func (a *arena) together(f func(n int) time.Duration) []time.Duration {
-	times := make([]time.Duration, contests)
+// concurrently calls f for all leases, staggered over two renewal periods.
+func (h *harness) concurrently(f func(n int) time.Duration) []time.Duration {
+	times := make([]time.Duration, numLeases)
 	var all sync.WaitGroup
-	for n := range contests {
-		phase := time.Duration(a.random.Int64N(int64(2 * a.timing.retry)))
+	for n := range numLeases {
+		phase := time.Duration(h.random.Int64N(int64(2 * h.timing.retry)))
 		all.Go(func() {
 			<-time.After(phase)
 			times[n] = f(n)
@@ -160,125 +176,134 @@ func (a *arena) together(f func(n int) time.Duration) []time.Duration {
 	return times
 }
 
-// What journald's hand-overs may take.
+// Limits for journald's handovers.
 const (
-	afterLease = 300 * time.Millisecond // of a crash: from the end of the lease on, 99 times of 100
-	inOrder    = 25 * time.Millisecond  // of a release and a transfer, in the median
-	byHealth   = 50 * time.Millisecond  // of a yield, 99 times of 100; the holder stops at once
+	crashMargin   = 300 * time.Millisecond // p99 of a crash, beyond the lease duration
+	gracefulLimit = 25 * time.Millisecond  // median of a release or a transfer
+	yieldLimit    = 50 * time.Millisecond  // p99 of a yield; the holder stops at once
 )
 
-// report says how long something took, and complains where a part of the times are not within a limit.
-func (a *arena) report(what string, times []time.Duration, part float64, limit time.Duration) {
-	a.metrics(what, times)
-	if took := quantile(times, part); took > limit {
-		a.Errorf("%s: %s, where %s are allowed", what, took, limit) // the others are of interest all the same
+// report reports the times, and fails if their q-quantile exceeds the limit.
+func (h *harness) report(name string, times []time.Duration, q float64, limit time.Duration) {
+	h.metrics(name, times)
+	if took := quantile(times, q); took > limit {
+		h.Errorf("%s took %s, want at most %s", name, took, limit) // go on to report the rest
 	}
 }
 
-func (a *arena) metrics(what string, times []time.Duration) {
-	a.ReportMetric(float64(quantile(times, 0.5).Microseconds())/1000, what+"-p50-ms")
-	a.ReportMetric(float64(quantile(times, 0.99).Microseconds())/1000, what+"-p99-ms")
+func (h *harness) metrics(name string, times []time.Duration) {
+	h.ReportMetric(float64(quantile(times, 0.5).Microseconds())/1000, name+"-p50-ms")
+	h.ReportMetric(float64(quantile(times, 0.99).Microseconds())/1000, name+"-p99-ms")
 }
 
 func (e *election) leader(n int) string {
-	leader, _ := e.shown.other(e.Context(), e.B, groupName(n), "")
+	leader, _ := e.leaseWatcher.awaitNewHolder(e.Context(), e.B, groupName(n), "")
 	return leader
 }
 
-// follows is how long it takes from something that ends a leader's term until another one is seen.
-func (e *election) follows(n int, end func(leader string)) time.Duration {
+// timeHandover calls end and returns the time until a new leader is seen.
+func (e *election) timeHandover(n int, end func(leader string)) time.Duration {
 	leader := e.leader(n)
 	ctx, cancel := context.WithTimeout(e.Context(), 2*time.Minute)
 	defer cancel()
-	began := time.Now()
+	start := time.Now()
 	end(leader)
-	_, since := e.shown.other(ctx, e.B, groupName(n), leader)
-	return since.Sub(began)
+	_, since := e.leaseWatcher.awaitNewHolder(ctx, e.B, groupName(n), leader)
+	return since.Sub(start)
 }
 
 func (e *election) releases() []time.Duration {
-	return e.each(func(n int) time.Duration {
-		return e.follows(n, func(leader string) { e.rivals[n][leader].release() })
+	return e.sequentially(func(n int) time.Duration {
+		return e.timeHandover(n, func(leader string) { e.contenders[n][leader].release() })
 	})
 }
 
 func (e *election) crashes() []time.Duration {
-	return e.together(func(n int) time.Duration {
-		return e.follows(n, func(leader string) { e.rivals[n][leader].crash() })
+	return e.concurrently(func(n int) time.Duration {
+		return e.timeHandover(n, func(leader string) { e.contenders[n][leader].crash() })
 	})
 }
 
-// transfer has an operator order one.
+// transfer times a transfer ordered by an operator.
 func (e *election) transfer(n int) time.Duration {
-	return e.follows(n, func(string) {
+	return e.timeHandover(n, func(string) {
 		e.publish(journal.Event{
-			ID: uuid.NewString(), Source: "operator/alice", Group: groupName(n), Component: "leader", Time: time.Now().UTC(),
-			Data: &journal.Transfer{Order: journal.Order{Actor: "alice", Reason: "benchmark"}},
+			ID:        uuid.NewString(),
+			Source:    "operator/alice",
+			Group:     groupName(n),
+			Component: "leader",
+			Time:      time.Now().UTC(),
+			Data:      &journal.Transfer{Order: journal.Order{Actor: "alice", Reason: "benchmark"}},
 		})
 	})
 }
 
-// yield has a leader fall ill, and measures from the record that the yield was decided on.
+// yield fails the leader's health check, and times the handover from the record
+// that caused the yield.
 func (e *election) yield(n int) time.Duration {
 	leader := e.leader(n)
-	m := e.rivals[n][leader].(*member)
-	m.ill.Store(true)
-	defer m.ill.Store(false)
+	m := e.contenders[n][leader].(*member)
+	m.unhealthy.Store(true)
+	defer m.unhealthy.Store(false)
 	ctx, cancel := context.WithTimeout(e.Context(), time.Minute)
 	defer cancel()
-	_, since := e.shown.other(ctx, e.B, groupName(n), leader)
-	return since.Sub(e.decided(n))
+	_, since := e.leaseWatcher.awaitNewHolder(ctx, e.B, groupName(n), leader)
+	return since.Sub(e.yieldCauseTime(n))
 }
 
-// decided is when the last record was stored that the newest yield of a contest names as its cause.
-func (a *arena) decided(n int) (at time.Time) {
+// yieldCauseTime returns the time of the last record that the latest yield of
+// lease n names as its cause.
+func (h *harness) yieldCauseTime(n int) (at time.Time) {
 	var yields, cause api.Records
-	a.get("/v1/events?kind=yield&group="+groupName(n), &yields)
-	require.NotEmpty(a, yields.Records)
+	h.get("/v1/events?kind=yield&group="+groupName(n), &yields)
+	require.NotEmpty(h, yields.Records)
 	event, err := journal.Decode(yields.Records[len(yields.Records)-1].Event)
-	require.NoError(a, err)
+	require.NoError(h, err)
 	causes := event.Data.(*journal.Yield).Cause
 	last := causes[len(causes)-1]
-	a.get(fmt.Sprintf("/v1/events?group=%s&from=seq:%d&to=seq:%d", groupName(n), last, last), &cause)
-	require.Len(a, cause.Records, 1)
-	require.Equal(a, "health", cause.Records[0].Kind)
+	h.get(fmt.Sprintf("/v1/events?group=%s&from=seq:%d&to=seq:%d", groupName(n), last, last),
+		&cause)
+	require.Len(h, cause.Records, 1)
+	require.Equal(h, "health", cause.Records[0].Kind)
 	return cause.Records[0].Time
 }
 
-// refill has a second rival again for each lease, and waits until all have joined and what that takes is over.
-func (a *arena) refill(elections ...*election) {
+// refill replaces the lost contender of each lease, and waits for the load of
+// the joins to subside.
+func (h *harness) refill(elections ...*election) {
 	for _, e := range elections {
-		for n := range contests {
-			e.enter(n)
+		for n := range numLeases {
+			e.addContender(n)
 		}
 	}
-	<-time.After(5*time.Second + 2*a.timing.retry)
+	<-time.After(5*time.Second + 2*h.timing.retry)
 }
 
-// enter has one more rival contend.
-func (e *election) enter(n int) {
-	name := fmt.Sprintf("%s-%d", groupName(n), len(e.rivals[n]))
-	e.rivals[n][name] = e.join(n, name)
+// addContender starts another contender for lease n.
+func (e *election) addContender(n int) {
+	name := fmt.Sprintf("%s-%d", groupName(n), len(e.contenders[n]))
+	e.contenders[n][name] = e.join(n, name)
 }
 
-func (a *arena) get(path string, into any) {
-	request, err := http.NewRequestWithContext(a.Context(), http.MethodGet, a.server+path, nil)
-	require.NoError(a, err)
-	answer, err := http.DefaultClient.Do(request)
-	require.NoError(a, err)
-	defer answer.Body.Close()
-	require.Equal(a, http.StatusOK, answer.StatusCode)
-	require.NoError(a, json.NewDecoder(answer.Body).Decode(into))
+func (h *harness) get(path string, into any) {
+	request, err := http.NewRequestWithContext(h.Context(), http.MethodGet, h.server+path, nil)
+	require.NoError(h, err)
+	response, err := http.DefaultClient.Do(request)
+	require.NoError(h, err)
+	defer response.Body.Close()
+	require.Equal(h, http.StatusOK, response.StatusCode)
+	require.NoError(h, json.NewDecoder(response.Body).Decode(into))
 }
 
-func (a *arena) publish(e journal.Event) {
+func (h *harness) publish(e journal.Event) {
 	text, err := e.Encode()
-	require.NoError(a, err)
-	request, err := http.NewRequestWithContext(a.Context(), http.MethodPost, a.server+"/v1/events", bytes.NewReader(text))
-	require.NoError(a, err)
+	require.NoError(h, err)
+	request, err := http.NewRequestWithContext(h.Context(), http.MethodPost,
+		h.server+"/v1/events", bytes.NewReader(text))
+	require.NoError(h, err)
 	request.Header.Set("Content-Type", "application/cloudevents+json")
-	answer, err := http.DefaultClient.Do(request)
-	require.NoError(a, err)
-	defer answer.Body.Close()
-	require.Equal(a, http.StatusCreated, answer.StatusCode)
+	response, err := http.DefaultClient.Do(request)
+	require.NoError(h, err)
+	defer response.Body.Close()
+	require.Equal(h, http.StatusCreated, response.StatusCode)
 }

@@ -1,5 +1,6 @@
-// Package handover_test measures how long it takes until Kubernetes shows the next leader: with journald's managed election,
-// and beside it in the same run with client-go's leader election, at equal lease settings.
+// Package handover_test compares the handover latency of journald's managed
+// election with that of client-go's leader election, in the same run and with
+// equal lease settings.
 package handover_test
 
 import (
@@ -15,7 +16,7 @@ var (
 	kube testenv.SharedKubernetes
 )
 
-// program has the API server run while the program's tests do.
+// program nests bin.Run inside kube.Run.
 type program struct{ tests interface{ Run() int } }
 
 func (p program) Run() int { return bin.Run(p.tests) }
