@@ -1,4 +1,5 @@
-// Package heartbeats_test measures the cost of heartbeats for a journald process.
+// Package heartbeats_test measures the cost of heartbeats for a journald
+// process.
 package heartbeats_test
 
 import (
@@ -31,13 +32,13 @@ import (
 )
 
 const (
-	candidates  = 10_000
-	components  = 100
-	every       = 5 * time.Second
-	warm        = 2 * every // until everybody has a key, and is known
-	measured    = 4 * every
-	mostCores   = 0.5
-	connections = 500 // over NATS, each of which some candidates share; over HTTP each has its own
+	candidates    = 10_000
+	components    = 100
+	renewInterval = 5 * time.Second
+	warmup        = 2 * renewInterval // until journald has seen every key
+	measured      = 4 * renewInterval
+	maxCores      = 0.5
+	connections   = 500 // shared, for NATS; HTTP uses one per candidate
 )
 
 var bin journald.Program
@@ -66,58 +67,64 @@ func measure(b *testing.B, connect func(*testing.B, *journald.Process) func(i in
 	dir := b.TempDir()
 	file := filepath.Join(dir, "journald.yaml")
 	require.NoError(b, os.WriteFile(file, []byte(configuration), 0o600))
-	p := bin.Start(b, "--config", file, "--data", filepath.Join(dir, "data"), "--nats-listen", "127.0.0.1:0")
+	p := bin.Start(b, "--config", file, "--data", filepath.Join(dir, "data"),
+		"--nats-listen", "127.0.0.1:0")
 	join(b, p)
 	renewals := connect(b, p)
-	var all lives
+	var all renewers
 	ctx, cancel := context.WithCancel(b.Context())
 	began := time.Now()
 	for i := range candidates {
-		all.ended.Go(func() { all.live(ctx, began.Add(every*time.Duration(i)/candidates), renewals(i)) })
+		all.ended.Go(func() {
+			all.run(ctx, began.Add(renewInterval*time.Duration(i)/candidates), renewals(i))
+		})
 	}
-	await(ctx, began.Add(warm))
-	all.took()
-	records, cpu, start := last(b, p), p.CPU(), time.Now()
-	await(ctx, began.Add(warm+measured))
-	took, share := all.took(), (p.CPU()-cpu).Seconds()/time.Since(start).Seconds()
-	require.Equal(b, records, last(b, p), "heartbeats leave no records")
+	sleepUntil(ctx, began.Add(warmup))
+	all.takeLatencies()
+	records, cpu, start := lastSequence(b, p), p.CPU(), time.Now()
+	sleepUntil(ctx, began.Add(warmup+measured))
+	took, cores := all.takeLatencies(), (p.CPU()-cpu).Seconds()/time.Since(start).Seconds()
+	require.Equal(b, records, lastSequence(b, p), "heartbeats must not add records")
 	cancel()
 	all.ended.Wait()
 	require.NoError(b, errors.Join(all.errs...))
-	require.InDelta(b, candidates*int(measured/every), len(took), candidates/10, "renewals")
+	require.InDelta(b, candidates*int(measured/renewInterval), len(took), candidates/10, "renewals")
 	slices.Sort(took)
-	b.ReportMetric(share, "cores")
+	b.ReportMetric(cores, "cores")
 	b.ReportMetric(float64(len(took))/measured.Seconds(), "renewals/s")
 	b.ReportMetric(took[len(took)/2].Seconds()*1000, "p50-ms")
 	b.ReportMetric(took[len(took)*99/100].Seconds()*1000, "p99-ms")
 	b.ReportMetric(float64(p.Resident()>>20), "MiB")
-	if share > mostCores {
-		b.Errorf("journald took %.2f cores, and may take %v", share, mostCores)
+	if cores > maxCores {
+		b.Errorf("journald used %.2f cores, want at most %v", cores, maxCores)
 	}
 }
 
-// join has everybody join, a hundred for each component, and waits until each component has a leader.
+// join adds a hundred candidates per component and waits for the leaders.
 func join(b *testing.B, p *journald.Process) {
 	b.Helper()
 	client := journald.NewClient()
 	for first := 0; first < candidates; first += 1000 {
 		var events []string
 		for i := range 1000 {
-			events = append(events, fmt.Sprintf(`{"kind":"join","group":"g","candidate":"k%d","incarnation":"1","components":["c%d"]}`,
-				first+i, i%components))
+			events = append(events,
+				fmt.Sprintf(`{"kind":"join","group":"g","candidate":"k%d","incarnation":"1","components":["c%d"]}`,
+					first+i, i%components))
 		}
-		_, err := client.Do(b.Context(), http.MethodPost, p.URL()+"/v1/events?wait=applied", []byte("["+strings.Join(events, ",")+"]"))
+		_, err := client.Do(b.Context(), http.MethodPost, p.URL()+"/v1/events?wait=applied",
+			[]byte("["+strings.Join(events, ",")+"]"))
 		require.NoError(b, err)
 	}
 	for i := range components {
 		for leader(b, client, p, i) == "" {
-			await(b.Context(), time.Now().Add(50*time.Millisecond))
+			sleepUntil(b.Context(), time.Now().Add(50*time.Millisecond))
 		}
 	}
 }
 
 func leader(b *testing.B, client *journald.Client, p *journald.Process, component int) string {
-	text, err := client.Do(b.Context(), http.MethodGet, fmt.Sprintf("%s/v1/groups/g/components/c%d", p.URL(), component), nil)
+	text, err := client.Do(b.Context(), http.MethodGet,
+		fmt.Sprintf("%s/v1/groups/g/components/c%d", p.URL(), component), nil)
 	require.NoError(b, err)
 	var c api.Component
 	require.NoError(b, json.Unmarshal(text, &c))
@@ -127,8 +134,8 @@ func leader(b *testing.B, client *journald.Client, p *journald.Process, componen
 	return c.Term.Candidate
 }
 
-// last is the newest record's sequence.
-func last(b *testing.B, p *journald.Process) uint64 {
+// lastSequence returns the sequence of the newest record.
+func lastSequence(b *testing.B, p *journald.Process) uint64 {
 	b.Helper()
 	text, err := journald.NewClient().Do(b.Context(), http.MethodGet, p.URL()+"/v1/groups/g", nil)
 	require.NoError(b, err)
@@ -137,7 +144,8 @@ func last(b *testing.B, p *journald.Process) uint64 {
 	return g.Sequence
 }
 
-func await(ctx context.Context, at time.Time) bool {
+// sleepUntil waits until at. It returns false if ctx is done first.
+func sleepUntil(ctx context.Context, at time.Time) bool {
 	timer := time.NewTimer(time.Until(at))
 	defer timer.Stop()
 	select {
@@ -148,26 +156,26 @@ func await(ctx context.Context, at time.Time) bool {
 	}
 }
 
-// lives renews the heartbeats of the candidates and measures the latencies.
-type lives struct {
+// renewers renews the heartbeats of the candidates and measures the latencies.
+type renewers struct {
 	ended sync.WaitGroup
 
-	mu   sync.Mutex
-	each []time.Duration
-	errs []error
+	mu        sync.Mutex
+	latencies []time.Duration
+	errs      []error
 }
 
-// live renews a key from then on, until ctx ends.
-func (l *lives) live(ctx context.Context, at time.Time, renew renew) {
+// run renews one key periodically, starting at the given time.
+func (l *renewers) run(ctx context.Context, at time.Time, renew renew) {
 	revision := uint64(0)
-	for ; await(ctx, at); at = at.Add(every) {
+	for ; sleepUntil(ctx, at); at = at.Add(renewInterval) {
 		sent := time.Now()
 		newer, err := renew(ctx, revision)
 		if ctx.Err() != nil {
 			return
 		}
 		l.mu.Lock()
-		l.each = append(l.each, time.Since(sent))
+		l.latencies = append(l.latencies, time.Since(sent))
 		l.mu.Unlock()
 		if err != nil {
 			l.mu.Lock()
@@ -179,18 +187,18 @@ func (l *lives) live(ctx context.Context, at time.Time, renew renew) {
 	}
 }
 
-// took returns the latencies of the renewals since its last call.
-func (l *lives) took() []time.Duration {
+// takeLatencies returns the latencies of the renewals since its last call.
+func (l *renewers) takeLatencies() []time.Duration {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	taken := l.each
-	l.each = nil
+	taken := l.latencies
+	l.latencies = nil
 	return taken
 }
 
-// overHTTP gives every candidate a connection, which is kept.
+// overHTTP gives every candidate its own persistent connection.
 func overHTTP(b *testing.B, p *journald.Process) func(int) renew {
-	where := strings.TrimPrefix(p.URL(), "http://")
+	address := strings.TrimPrefix(p.URL(), "http://")
 	return func(i int) renew {
 		var conn net.Conn
 		var in *bufio.Reader
@@ -202,25 +210,26 @@ func overHTTP(b *testing.B, p *journald.Process) func(int) renew {
 		return func(ctx context.Context, revision uint64) (uint64, error) {
 			if conn == nil {
 				var err error
-				if conn, err = new(net.Dialer).DialContext(ctx, "tcp", where); err != nil {
+				if conn, err = new(net.Dialer).DialContext(ctx, "tcp", address); err != nil {
 					return 0, err
 				}
 				in = bufio.NewReaderSize(conn, 1024)
 			}
 			var out bytes.Buffer
 			body := fmt.Sprintf(`{"incarnation":"1","revision":%d,"lease":"15s","run":7}`, revision)
-			fmt.Fprintf(&out, "PUT /v1/groups/g/candidates/k%d/alive HTTP/1.1\r\nHost: %s\r\nContent-Type: application/json\r\nContent-Length: %d\r\n\r\n%s",
-				i, where, len(body), body)
+			fmt.Fprintf(&out,
+				"PUT /v1/groups/g/candidates/k%d/alive HTTP/1.1\r\nHost: %s\r\nContent-Type: application/json\r\nContent-Length: %d\r\n\r\n%s",
+				i, address, len(body), body)
 			if _, err := conn.Write(out.Bytes()); err != nil {
 				return 0, err
 			}
-			return answered(in)
+			return readRevision(in)
 		}
 	}
 }
 
-// answered reads the new revision.
-func answered(in *bufio.Reader) (uint64, error) {
+// readRevision reads the new revision.
+func readRevision(in *bufio.Reader) (uint64, error) {
 	response, err := http.ReadResponse(in, nil)
 	if err != nil {
 		return 0, err
@@ -244,7 +253,8 @@ func overNATS(b *testing.B, p *journald.Process) func(int) renew {
 		b.Cleanup(conn.Close)
 		js, err := jetstream.New(conn)
 		require.NoError(b, err)
-		bucket, err := alive.Open(b.Context(), js, alive.Options{Logger: slog.New(slog.DiscardHandler)})
+		bucket, err := alive.Open(b.Context(), js,
+			alive.Options{Logger: slog.New(slog.DiscardHandler)})
 		require.NoError(b, err)
 		buckets = append(buckets, bucket)
 	}
