@@ -1,15 +1,15 @@
-# What review would say otherwise. A finding is mended or, where the rule is wrong in one place, silenced there
-# with `//nolint:NAME // why`; where it is wrong everywhere, it is changed here.
+# Fix a finding, or suppress a false positive with `//nolint:NAME // reason`.
+# If a rule is wrong everywhere, change it here.
 version: "2"
 
 run:
   build-tags: [release]
-  allow-serial-runners: true # one waits for the other
+  allow-serial-runners: true # wait for a concurrent run instead of failing
 
 linters:
   default: none
   enable:
-    # mistakes
+    # bugs
     - bodyclose
     - copyloopvar
     - durationcheck
@@ -27,13 +27,13 @@ linters:
     - unparam
     - unused
     - wastedassign
-    # what this project does not do
+    # project conventions
     - depguard
     - forbidigo
     - gochecknoglobals
     - gochecknoinits
     - nolintlint
-    # shape
+    # style and complexity
     - funlen
     - gocritic
     - intrange
@@ -52,8 +52,8 @@ linters:
   settings:
     depguard:
       rules:
-        # journal <- view <- projector <- adapters, server <- cmd. What is not named is allowed, so that the lists stay
-        # short: each says what would turn an arrow round.
+        # Layers: journal <- view <- projector <- adapters, server <- cmd.
+        # Each rule denies only the imports that would reverse a dependency.
         pure:
           files: &pure
             - "**/journal/*.go"
@@ -62,14 +62,14 @@ linters:
             - "**/replay/seal/*.go"
             - "!$test"
           deny:
-            - {pkg: os, desc: no I/O here}
-            - {pkg: io/fs, desc: no I/O here}
-            - {pkg: net, desc: no I/O here}
+            - {pkg: os, desc: the pure core does no I/O}
+            - {pkg: io/fs, desc: the pure core does no I/O}
+            - {pkg: net, desc: the pure core does no I/O}
             - {pkg: log, desc: no logs in the pure core}
-            - {pkg: math/rand, desc: the same records give the same view}
-            - {pkg: crypto/rand, desc: the same records give the same view}
-            - {pkg: github.com/nats-io, desc: where events are stored is the business of a Log}
-            - {pkg: k8s.io, desc: backends are the adapters' business}
+            - {pkg: math/rand, desc: the view must be deterministic}
+            - {pkg: crypto/rand, desc: the view must be deterministic}
+            - {pkg: github.com/nats-io, desc: storage belongs behind journal.Log}
+            - {pkg: k8s.io, desc: backend clients belong in adapters}
         events:
           files: ["**/journal/*.go", "**/policy/*.go", "!$test"]
           deny:
@@ -89,26 +89,26 @@ linters:
         projector:
           files: ["**/projector/*.go", "!$test"]
           deny:
-            - {pkg: github.com/leadership-journal/journald/adapters, desc: the projector does not know which backends exist}
-            - {pkg: github.com/leadership-journal/journald/server, desc: the projector does not know who asks}
-            - {pkg: github.com/leadership-journal/journald/journal/natslog, desc: the projector has a journal.Log}
-            - {pkg: github.com/leadership-journal/journald/journal/stream, desc: the projector has a journal.Log}
-            - {pkg: github.com/nats-io, desc: the projector has a journal.Log}
-            - {pkg: k8s.io, desc: backends are the adapters' business}
+            - {pkg: github.com/leadership-journal/journald/adapters, desc: the projector does not depend on adapters}
+            - {pkg: github.com/leadership-journal/journald/server, desc: the projector does not depend on the server}
+            - {pkg: github.com/leadership-journal/journald/journal/natslog, desc: the projector must use the journal.Log interface}
+            - {pkg: github.com/leadership-journal/journald/journal/stream, desc: the projector must use the journal.Log interface}
+            - {pkg: github.com/nats-io, desc: the projector must use the journal.Log interface}
+            - {pkg: k8s.io, desc: backend clients belong in adapters}
         adapters:
           files: ["**/adapters/**/*.go", "!$test"]
           deny:
-            - {pkg: github.com/leadership-journal/journald/adapters, desc: adapters do not know each other}
-            - {pkg: github.com/leadership-journal/journald/view, desc: adapters are given documents}
-            - {pkg: github.com/leadership-journal/journald/server, desc: adapters do not know who asks}
+            - {pkg: github.com/leadership-journal/journald/adapters, desc: adapters do not depend on each other}
+            - {pkg: github.com/leadership-journal/journald/view, desc: adapters receive documents and do not read the view}
+            - {pkg: github.com/leadership-journal/journald/server, desc: adapters do not depend on the server}
             - {pkg: github.com/leadership-journal/journald/journal/natslog, desc: adapters do not read the journal}
             - {pkg: github.com/leadership-journal/journald/journal/stream, desc: adapters do not read the journal}
         server:
           files: ["**/server/*.go", "!$test"]
           deny:
-            - {pkg: github.com/leadership-journal/journald/adapters, desc: the server does not know which backends exist}
-            - {pkg: github.com/nats-io, desc: the server has a journal.Log}
-            - {pkg: k8s.io, desc: backends are the adapters' business}
+            - {pkg: github.com/leadership-journal/journald/adapters, desc: the server does not depend on adapters}
+            - {pkg: github.com/nats-io, desc: the server must use the journal.Log interface}
+            - {pkg: k8s.io, desc: backend clients belong in adapters}
         simulation:
           files: ["**/scenario/*.go", "!$test"]
           deny:
@@ -117,20 +117,20 @@ linters:
         production:
           files: ["$all", "!$test", "!**/internal/testenv/**", "!**/conformance/**", "!**/observertest/**"]
           deny:
-            - {pkg: github.com/leadership-journal/journald/internal/testenv, desc: real systems are for tests}
-            - {pkg: testing, desc: for tests}
-            - {pkg: github.com/stretchr/testify, desc: for tests}
+            - {pkg: github.com/leadership-journal/journald/internal/testenv, desc: allowed only in tests}
+            - {pkg: testing, desc: allowed only in tests}
+            - {pkg: github.com/stretchr/testify, desc: allowed only in tests}
         everywhere:
           files: ["$all"]
           deny:
-            - {pkg: github.com/stretchr/testify/assert, desc: "a test that goes on after it has failed tells lies: require"}
-            - {pkg: github.com/stretchr/testify/mock, desc: "real things, or a small fake"}
-            - {pkg: github.com/stretchr/testify/suite, desc: plain functions}
-            - {pkg: github.com/pkg/errors, desc: fmt.Errorf with %w}
-            - {pkg: gopkg.in/yaml, desc: "sigs.k8s.io/yaml, which refuses unknown keys"}
-            - {pkg: math/rand$, desc: math/rand/v2}
+            - {pkg: github.com/stretchr/testify/assert, desc: use require to stop at the first failure}
+            - {pkg: github.com/stretchr/testify/mock, desc: use the real dependency or a small fake}
+            - {pkg: github.com/stretchr/testify/suite, desc: use plain test functions}
+            - {pkg: github.com/pkg/errors, desc: use fmt.Errorf with %w}
+            - {pkg: gopkg.in/yaml, desc: "use sigs.k8s.io/yaml, which refuses unknown keys"}
+            - {pkg: math/rand$, desc: use math/rand/v2}
     errcheck:
-      exclude-functions: # where there is nobody to tell, and nothing that depends on it
+      exclude-functions: # the caller can't act on these errors
         - fmt.Fprint
         - fmt.Fprintf
         - fmt.Fprintln
@@ -138,13 +138,13 @@ linters:
     forbidigo:
       analyze-types: true
       forbid:
-        - {pattern: '^time\.(Now|Since|Until)$', msg: "a pure package: time comes with the record"}
-        - {pattern: '^time\.Sleep$', msg: "wait for what is waited for: a channel, a condition, synctest, a timer with a context"}
-        - {pattern: '^context\.(Background|TODO)$', msg: a context comes from the caller}
+        - {pattern: '^time\.(Now|Since|Until)$', msg: "pure packages read no clock: use the time of the record"}
+        - {pattern: '^time\.Sleep$', msg: "do not sleep in tests: use a channel, a condition, synctest or a timer with a context"}
+        - {pattern: '^context\.(Background|TODO)$', msg: take the context from the caller}
         - {pattern: '^(fmt\.Print(|f|ln)|print|println)$', msg: a library does not write to standard output}
-        - {pattern: '^slog\.(Default|SetDefault|Debug|Info|Warn|Error)(Context)?$', msg: the logger is handed in}
-        - {pattern: '^os\.Exit$', msg: only main ends the process}
-        - {pattern: '^(testing|testing\.[A-Za-z]+|t|b|f|tb)\.(Skip|Skipf|SkipNow|Short)$', msg: what is missing fails with the command that installs it}
+        - {pattern: '^slog\.(Default|SetDefault|Debug|Info|Warn|Error)(Context)?$', msg: use the injected logger}
+        - {pattern: '^os\.Exit$', msg: only main may exit}
+        - {pattern: '^(testing|testing\.[A-Za-z]+|t|b|f|tb)\.(Skip|Skipf|SkipNow|Short)$', msg: do not skip; fail with the command that installs the missing dependency}
     funlen:
       lines: 80
       statements: -1
@@ -192,10 +192,10 @@ linters:
       static-msg: true
       key-naming-case: camel
     staticcheck:
-      checks: [all, -ST1000, -ST1003, -QF1001, -QF1008] # package comments are revive's
+      checks: [all, -ST1000, -ST1003, -QF1001, -QF1008] # revive checks package comments
     testifylint:
       enable-all: true
-      disable: [encoded-compare, require-error, suite-thelper] # what is written is compared byte by byte
+      disable: [encoded-compare, require-error, suite-thelper] # encoded output is compared byte by byte
     thelper:
       test: {first: false, name: false, begin: false}
       fuzz: {first: false, name: false, begin: false}
@@ -210,18 +210,18 @@ linters:
 
   exclusions:
     rules:
-      # Each pattern of forbidigo holds in its own places.
-      - {linters: [forbidigo], text: "time comes with the record", path-except: '^(journal|policy|view)/[^/]+\.go$'}
-      - {linters: [forbidigo], text: "time comes with the record", path: '_test\.go$'}
-      - {linters: [forbidigo], text: "wait for what is waited for", path-except: '_test\.go$'}
-      - {linters: [forbidigo], text: "a context comes from the caller", path: '(^|/)cmd/|^internal/testenv/|_test\.go$'}
+      # Limit the scope of each forbidigo pattern. The text must match its msg.
+      - {linters: [forbidigo], text: "use the time of the record", path-except: '^(journal|policy|view)/[^/]+\.go$'}
+      - {linters: [forbidigo], text: "use the time of the record", path: '_test\.go$'}
+      - {linters: [forbidigo], text: "do not sleep in tests", path-except: '_test\.go$'}
+      - {linters: [forbidigo], text: "take the context from the caller", path: '(^|/)cmd/|^internal/testenv/|_test\.go$'}
       - {linters: [forbidigo], text: "does not write to standard output", path: '(^|/)cmd/'}
-      - {linters: [forbidigo], text: "only main ends the process", path: '(^|/)cmd/|_test\.go$'}
-      # A command's exported names are nobody's.
+      - {linters: [forbidigo], text: "only main may exit", path: '(^|/)cmd/|_test\.go$'}
+      # Commands have no public API.
       - {linters: [revive], text: "^exported:", path: '(^|/)cmd/'}
-      # One line for each kind of event: the interface says what it is.
+      # Kind is documented once, on the interface.
       - {linters: [revive], text: 'method \w+\.Kind should have comment', path: ^journal/rules\.go$}
-      # Tables and fixtures are as long as they are, and misspell on purpose; helpers take what reads best.
+      # Tests have long tables, shared fixtures and deliberate misspellings.
       - {linters: [funlen, gochecknoglobals, lll, misspell, noctx, unparam], path: '_test\.go$'}
       - {linters: [noctx], path: ^internal/testenv/}
 
