@@ -15,7 +15,7 @@ func explainArguments(c *cobra.Command) {
 		explainArguments(sub)
 	}
 	check := c.Args
-	if check == nil || c.HasSubCommands() || strings.Contains(c.Use, " | ") { // the command has its own error message
+	if check == nil || c.HasAvailableSubCommands() || strings.Contains(c.Use, " | ") { // the command has its own error message
 		return
 	}
 	required, maxCount := parseArguments(c.Use)

@@ -59,10 +59,11 @@ func demoFailover(ctx context.Context, out io.Writer) error {
 
 func (p *process) newDemoWorker() *cobra.Command {
 	return &cobra.Command{
-		Use:    "worker SERVER NAME",
-		Short:  "Run one candidate of the failover demo",
-		Hidden: true,
-		Args:   cobra.ExactArgs(2),
+		Use:     "worker SERVER NAME",
+		Short:   "Run one candidate of the failover demo",
+		Example: "  journald demo worker nats://127.0.0.1:4222 web-1",
+		Hidden:  true,
+		Args:    cobra.ExactArgs(2),
 		RunE: func(c *cobra.Command, args []string) error {
 			return demo.Work(c.Context(), args[0], args[1], p.in, p.out)
 		},
