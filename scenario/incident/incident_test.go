@@ -166,7 +166,7 @@ func TestRangeOfJournal(t *testing.T) {
 		require.NoError(t, err, name)
 		if f.Weakened > 0 {
 			weakened = append(weakened, name)
-			require.Contains(t, string(f.Text), "  # The journal has otherwise than this version: ")
+			require.Contains(t, string(f.Text), "  # This version differs from the journal, which has: ")
 		}
 	}
 	require.Less(t, 2*len(weakened), len(all), "weakened: %v", weakened)
@@ -213,7 +213,7 @@ steps:
 	require.Equal(t, 2, f.Weakened)
 	require.Contains(t, string(f.Text), "# 2 of 2 expectations say less than the journal")
 	require.Contains(t, string(f.Text),
-		`# The journal has otherwise than this version: alerts: [Invented]`)
+		`# This version differs from the journal, which has: alerts: [Invented]`)
 	written, err := scenario.Parse(f.Text)
 	require.NoError(t, err)
 	require.NoError(t, scenario.Run(t.Context(), written, scenario.Options{}))
@@ -372,7 +372,7 @@ func TestDecisionsOfRunOnlyAreIsolated(t *testing.T) {
 	require.NoError(t, err)
 	require.Equal(t, 3, f.Weakened, "%s", f.Text)
 	require.Contains(t, string(f.Text), `
-  # The journal has otherwise than this version: decisions: []
+  # This version differs from the journal, which has: decisions: []
   - expect:
       without: [yield, hold, stale, alert, clear]
 `)

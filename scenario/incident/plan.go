@@ -21,8 +21,8 @@ import (
 //	steps:
 //	  - grant: {component: c, candidate: k, session: S1}
 //	  - advance: "1m"
-//	  # The journal has otherwise than this version: decisions: [{alert: {name: Invented}}]
-//	  # The journal has otherwise than this version: alerts: [Invented]
+//	  # This version differs from the journal, which has: decisions: [{alert: {name: Invented}}]
+//	  # This version differs from the journal, which has: alerts: [Invented]
 //	  - expect:
 //	      view: {c: {phase: granted, candidate: k}}
 //	      without: [yield, hold, grant, revoke, stale, clear]
@@ -197,7 +197,7 @@ func (tr *trial) kindsBetween(from, before int) []string {
 // not have.
 func (s *step) noteDifference(f field) {
 	s.weak = true
-	remark := fmt.Sprintf("The journal has otherwise than this version: %s: %s",
+	remark := fmt.Sprintf("This version differs from the journal, which has: %s: %s",
 		f.key, formatFlow(f.value))
 	s.remarks = append(s.remarks, remark)
 }

@@ -78,7 +78,7 @@ func (t *translator) addRelease(c *view.Component) {
 // addInitialOrder adds an order that was in force before the range. Orders need
 // an actor and a reason, so it supplies placeholders.
 func (t *translator) addInitialOrder(verb string, o object) {
-	order := journal.Order{Actor: "journald", Reason: "so it stood before"}
+	order := journal.Order{Actor: "journald", Reason: "the state before the range"}
 	t.add(verb, withOrder(o, order), 0)
 }
 

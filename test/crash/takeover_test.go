@@ -118,7 +118,7 @@ func (p *pair) awaitSameView() {
 }
 
 // TestTakeover kills the acting instance repeatedly, under load. The other one
-// must take over in less than three seconds. No event may be lost, and no
+// must take over within a few leases. No event may be lost, and no
 // target may return to an older state.
 func TestTakeover(t *testing.T) {
 	seed := envSeed(t)
