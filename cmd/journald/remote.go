@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"context"
+	"crypto/tls"
 	"crypto/x509"
 	"errors"
 	"fmt"
@@ -152,6 +153,10 @@ func (r *remote) requestError(ctx context.Context, err error) error {
 	}
 	if failed, ok := errors.AsType[*url.Error](err); ok {
 		err = failed.Err
+	}
+	if _, ok := errors.AsType[*tls.CertificateVerificationError](err); ok {
+		return unreachableError(fmt.Errorf("can't verify journald at %s: %w\nset its CA with --ca-file, and use a name of its certificate",
+			r.server, err))
 	}
 	if op, ok := errors.AsType[*net.OpError](err); r.certificate != nil && (!ok || op.Op != "dial") {
 		// A refused certificate often looks like a lost connection.

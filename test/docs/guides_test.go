@@ -168,3 +168,10 @@ func TestDruid(t *testing.T) {
 	s.Follow(page(t, "druid", "With journald"))
 	s.Await("journald get groups", "druid …")
 }
+
+func TestSecurityStart(t *testing.T) {
+	s := newShell(t)
+	s.Follow(page(t, "security", "Start"))
+	_, err := s.Try("journald get leaders --server https://127.0.0.1:8086")
+	require.ErrorContains(t, err, "set its CA with --ca-file")
+}
