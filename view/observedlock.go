@@ -37,7 +37,9 @@ func (f *fold) observeLock(d *journal.Watch) Result {
 	if l := f.component.observedLock(); l != nil && l.Observer == d.Target && l.Holder.Equal(d.Entry) {
 		return f.result(Duplicate, "")
 	}
-	f.component.mutableHandover().ObservedLock = &ObservedLock{Observer: d.Target, Holder: d.Entry, Since: f.view.time, Sequence: f.record.Sequence}
+	f.component.mutableHandover().ObservedLock = &ObservedLock{
+		Observer: d.Target, Holder: d.Entry, Since: f.view.time, Sequence: f.record.Sequence,
+	}
 	return f.appliedResult()
 }
 

@@ -137,16 +137,16 @@ func newReport(tb testing.TB, records []journal.Record) *report {
 
 // isUnknown reports whether the journal states that it knows nothing of a time.
 func (r *report) isUnknown(at time.Time) bool {
-	return slices.ContainsFunc(r.unknown, func(p view.Period) bool { return contains(p, at, tolerance) })
+	return slices.ContainsFunc(r.unknown, func(p view.Period) bool { return contains(p, at) })
 }
 
 // hasTerm reports whether one of the terms has this holder at a time.
 func hasTerm(terms []term, holder string, at time.Time) bool {
-	return slices.ContainsFunc(terms, func(t term) bool { return t.holder == holder && contains(t.Period, at, tolerance) })
+	return slices.ContainsFunc(terms, func(t term) bool { return t.holder == holder && contains(t.Period, at) })
 }
 
-func contains(p view.Period, at time.Time, margin time.Duration) bool {
-	return !at.Before(p.Since.Add(-margin)) && !at.After(p.Until.Add(margin))
+func contains(p view.Period, at time.Time) bool {
+	return !at.Before(p.Since.Add(-tolerance)) && !at.After(p.Until.Add(tolerance))
 }
 
 // requireCovered requires that each known moment of some terms is in one of the
@@ -176,7 +176,7 @@ func (r *report) requireGaps(tb testing.TB, component string, terms []term) {
 		}
 		want := view.Period{Since: t.Until, Until: terms[i+1].Since}
 		touches := func(p view.Period) bool {
-			return contains(p, want.Since, tolerance) || contains(want, p.Since, tolerance)
+			return contains(p, want.Since) || contains(want, p.Since)
 		}
 		matches := func(p view.Period) bool {
 			return p.Since.Sub(want.Since).Abs()+p.Until.Sub(want.Until).Abs() <= tolerance
