@@ -22,3 +22,11 @@ func TestLeaderlessTimeNeverFalls(t *testing.T) {
 	c.updateLeaderless(&view.Group{}, &view.Component{LeaderlessSince: at(20)}, at(20))
 	require.Equal(t, 14*time.Second, c.leaderlessAt(&view.Group{}, &view.Component{LeaderlessSince: at(20)}, at(25)))
 }
+
+func TestUnobservedTimeIsNotLeaderless(t *testing.T) {
+	start := time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
+	g := &view.Group{Unobserved: []view.Interruption{{Observer: "kubernetes", Since: start.Add(time.Second)}}}
+	var c componentStats
+	require.Equal(t, time.Second, c.leaderlessAt(g, &view.Component{LeaderlessSince: start}, start.Add(time.Hour)))
+	require.Equal(t, time.Second, c.leaderlessAt(g, &view.Component{}, start.Add(2*time.Hour)))
+}

@@ -412,3 +412,18 @@ func TestSamePolicyHasNoDifferences(t *testing.T) {
 		require.Positive(t, r.Same)
 	}
 }
+
+func TestUnobservedTimeIsNoGap(t *testing.T) {
+	report := simulate(t, runScenario(t, `
+steps:
+  - grant: {component: c, candidate: a, session: S1, observed: 0s}
+  - confirm: {component: c, session: S1, address: a}
+  - revoke: {component: c, session: S1, observed: 0s}
+  - advance: 10s
+  - watch: {observer: kubernetes, since: 0s}
+  - advance: 1h
+  - grant: {component: c, candidate: b, session: S2, observed: 1m}
+`), func(p *policy.Policy) { p.LeaderlessAfter = policy.Duration(time.Second) })
+	require.Len(t, report.Components, 1)
+	require.EqualValues(t, 10*time.Second, report.Components[0].Leaderless.Would)
+}

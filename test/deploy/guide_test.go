@@ -90,3 +90,10 @@ func TestPluginGuides(t *testing.T) {
 	volume := c.statefulSet("default", "druid-overlord").Spec.Template.Spec.Volumes[0]
 	c.Run("kubectl get configmap journald-flink " + volume.ConfigMap.Name)
 }
+
+func TestObserveGuide(t *testing.T) {
+	c := newCluster(t)
+	c.apply("kube-system", "scheduler.yaml")
+	c.Follow(docpage.Read(t, root+"docs/observe.md"))
+	c.Await("kubectl auth can-i watch leases --as system:serviceaccount:monitoring:journald", "yes")
+}

@@ -276,14 +276,7 @@ func TestAuditLogContinues(t *testing.T) {
 	t.Parallel()
 	c, acquired := newCluster(t, kube.Config(t)), time.Now().Add(-time.Minute)
 	lease := c.leaseAt("scheduler", "a", time.Hour, acquired)
-	flink, err := c.clients.CoreV1().ConfigMaps(c.namespace).Create(t.Context(), &corev1.ConfigMap{
-		ObjectMeta: metav1.ObjectMeta{
-			Name: "words-cluster-config-map", Annotations: lockAnnotation("jm-1", acquired),
-			Labels: map[string]string{"app": "words", "type": "flink-native-kubernetes", "configmap-type": "high-availability"},
-		},
-		Data: map[string]string{lockrecord.FlinkPrefix + "restserver": "01234567-89ab-cdef-fedc-ba9876543210,http://jm-1:8081"},
-	}, metav1.CreateOptions{})
-	require.NoError(t, err)
+	flink := c.flink("words", "jm-1", acquired)
 	j := importAudit(t, auditLine("leases", lease, acquired), auditLine("configmaps", flink, acquired))
 
 	j.Run(c.source())

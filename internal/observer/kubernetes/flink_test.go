@@ -1,0 +1,52 @@
+package kubernetes_test
+
+import (
+	"fmt"
+	"log/slog"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/leadership-journal/journald/internal/lockrecord"
+	"github.com/leadership-journal/journald/internal/observer/kubernetes"
+	"github.com/leadership-journal/journald/internal/observer/observertest"
+)
+
+// flink creates the ConfigMap of a Flink cluster with a leader.
+func (c *cluster) flink(name, holder string, acquired time.Time) *corev1.ConfigMap {
+	c.Helper()
+	object, err := c.clients.CoreV1().ConfigMaps(c.namespace).Create(c.Context(), &corev1.ConfigMap{
+		ObjectMeta: metav1.ObjectMeta{
+			Name: name + "-cluster-config-map", Annotations: lockAnnotation(holder, acquired),
+			Labels: map[string]string{"app": name, "type": "flink-native-kubernetes"},
+		},
+		Data: map[string]string{lockrecord.FlinkPrefix + "restserver": "01234567-89ab-cdef-fedc-ba9876543210,http://" + holder},
+	}, metav1.CreateOptions{})
+	require.NoError(c, err)
+	return object
+}
+
+func TestEachFlinkClusterIsAGroup(t *testing.T) {
+	t.Parallel()
+	const clusters = 50
+	c, other := newCluster(t, kube.Config(t)), newCluster(t, kube.Config(t))
+	c.lease("not-selected", "a", time.Hour)
+	for n := range clusters {
+		c.flink(fmt.Sprint("flink-", n), fmt.Sprint("jm-", n), time.Now())
+	}
+	selection := kubernetes.Selection{Namespaces: []string{c.namespace, other.namespace}, Selector: "type=flink-native-kubernetes"}
+	j, log := observertest.InMemory(t), &logText{}
+	source, err := kubernetes.New(c.config, selection, slog.New(slog.NewTextHandler(log, nil)))
+	require.NoError(t, err)
+	j.Run(source)
+	for n := range clusters {
+		j.AwaitLeader(fmt.Sprint("flink-", n), "restserver", fmt.Sprint("jm-", n))
+	}
+
+	other.flink("flink-7", "namesake", time.Now())
+	require.Eventually(t, func() bool { return log.contains("another one has the same name", "flink-7") }, time.Minute, 10*time.Millisecond)
+	require.Len(t, j.Terms(), clusters)
+}
