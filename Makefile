@@ -87,9 +87,9 @@ BACKENDS := ./cmd/journald/internal/...
 # These have only benchmarks, or tests for make interop.
 BENCHMARKS := ./test/handover ./test/heartbeats ./test/observe
 
-# Tests of cmd/journald that store many thousand records. The race detector would slow
+# Tests of cmd/journald that store thousands of records. The race detector would slow
 # the server down until its own timeouts end them.
-BULK := '^TestStartFromSnapshot$$'
+BULK := '^Test(StartFromSnapshot|PublishFile)$$'
 
 # All others run with the race detector, one by one. test/managed waits the longest.
 OTHERS = ./test/managed $$(go list ./... | \
