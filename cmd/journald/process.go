@@ -147,8 +147,8 @@ func rejectUnknownCommand(parent *cobra.Command, args []string) error {
 		names = append(names, c.Name())
 	}
 	similar := nearest.Word(args[0], names)
-	if similar == "" && !parent.HasParent() {
-		similar = commandFor(args[0])
+	if !parent.HasParent() {
+		similar = firstNonEmpty(commandFor(args[0]), similar)
 	}
 	return fmt.Errorf("unknown command %q%s", args[0], nearest.Question(similar))
 }
