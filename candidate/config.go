@@ -23,8 +23,11 @@ type Config struct {
 	Components []string          // components that the candidate may lead
 	Address    string            // address at which clients reach the leader
 	Properties map[string]string // published together with the address
-	Priority   int               // of several fit candidates, the one with the highest priority is elected
-	Labels     map[string]string // informational
+
+	// Priority decides between candidates that are fit to lead: the one with
+	// the highest priority is elected.
+	Priority int
+	Labels   map[string]string // informational
 
 	// Incarnation identifies this run of the process. By default it is a
 	// new UUID. If two processes have the same Name, the one that joined
@@ -66,8 +69,10 @@ type Config struct {
 
 	Logger *slog.Logger
 
+	// clock measures leases and delays. wallClock only provides the timestamps
+	// of events; no decision depends on it. Tests replace both.
 	clock     clock
-	wallClock func() time.Time // time of the events; no decision depends on it
+	wallClock func() time.Time
 }
 
 // Callbacks are functions of the service, which [Run] calls. OnGranted is
@@ -118,6 +123,7 @@ func (c *Config) complete(cb *Callbacks) error {
 	return nil
 }
 
+// checkSettings reports missing settings, and those that exclude each other.
 func (c *Config) checkSettings(cb *Callbacks) error {
 	var errs []error
 	require := func(ok bool, problem string) {
@@ -125,30 +131,36 @@ func (c *Config) checkSettings(cb *Callbacks) error {
 			errs = append(errs, errors.New(problem))
 		}
 	}
+
 	require(c.Client != nil, "Client is missing; client.Open returns one")
 	require(c.Logger != nil, "Logger is missing; slog.Default() will do")
 	require(c.StopWithin >= 0, "StopWithin is negative; leave it out for "+defaultStopWithin.String())
 	require(!c.OtherProcess || c.Elector == nil,
 		"OtherProcess and Elector exclude each other: the election takes place either in another process or in this one")
-	require(!c.OtherProcess || cb.OnYield != nil, "OnYield is missing: the other process could not be made to yield")
-	require(c.OtherProcess || cb.OnGranted != nil, "OnGranted is missing: there would be no leader work")
+	require(!c.OtherProcess || cb.OnYield != nil,
+		"OnYield is missing: the other process could not be made to yield")
+	require(c.OtherProcess || cb.OnGranted != nil,
+		"OnGranted is missing: there would be no leader work")
 	require(len(c.Components) > 0 && !slices.Contains(c.Components, ""),
 		"Components must name the components that the candidate may lead")
+
 	_, err := health.New(c.Checks...)
 	return errors.Join(append(errs, err)...)
 }
 
-// checkEvents checks the names and the address with the events that will
-// contain them. So they are found to be invalid at the start, and not only in
-// the first term.
+// checkEvents validates the names and the address by building the events that
+// will carry them. An invalid value is thus reported at startup, instead of
+// when the candidate first wins an election.
 func (c *Config) checkEvents() error {
 	if c.Client == nil {
-		return nil // it has the name of the group
+		return nil // events need the client's group; checkSettings reports this
 	}
+
 	err := c.newEvent(c.joinData()).Validate()
 	if c.OtherProcess || len(c.Components) == 0 {
 		return err
 	}
+
 	confirm := c.newEvent(&journal.Confirm{
 		Session:    "s",
 		Candidate:  c.Name,
@@ -176,6 +188,7 @@ func (c *Config) setDefaults() {
 	}
 }
 
+// joinData returns the payload of the event that announces the candidate.
 func (c *Config) joinData() *journal.Join {
 	return &journal.Join{
 		Candidate:   c.Name,
@@ -187,7 +200,7 @@ func (c *Config) joinData() *journal.Join {
 	}
 }
 
-// newEvent returns an event of the candidate for the whole group.
+// newEvent returns an event from this candidate, with no component set.
 func (c *Config) newEvent(data journal.Data) *journal.Event {
 	return &journal.Event{
 		ID:     newID(),

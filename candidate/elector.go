@@ -50,17 +50,19 @@ type Leadership struct {
 // minElectionWait is the minimum time between two calls of an Elector.
 const minElectionWait = time.Second
 
-// Limits of the time until a rejected or closed term is reported again. A former
-// leader notices the loss of its leadership within the minimum. Clients may not
-// see the current leader for the maximum.
+// Bounds of the backoff before a term is reported again after the journal has
+// rejected or closed it. The minimum gives a deposed leader time to notice that
+// it has lost the election. The maximum limits the time for which a real leader
+// stays invisible to clients.
 const (
 	minReportWait = 15 * time.Second
 	maxReportWait = 5 * time.Minute
 )
 
-// runElector calls the Elector again and again until ctx ends, but not during a
-// hold-down. If the leader's work returns by itself, it waits longer after each
-// time.
+// runElector contends for a component by calling the Elector in a loop until
+// ctx ends. After the candidate was told to yield, it stays out of the election
+// for a while (see [holdDown]). If the leader's work keeps returning without
+// being asked to, it backs off.
 func (c *candidate) runElector(ctx context.Context, component string) {
 	var restartDelay time.Duration
 	for c.holdDown.wait(ctx, component) {
@@ -68,6 +70,7 @@ func (c *candidate) runElector(ctx context.Context, component string) {
 			restartDelay, err = c.runElected(ctx, component, won, restartDelay)
 			return err
 		})
+
 		wait := max(restartDelay, minElectionWait)
 		if err != nil && ctx.Err() == nil {
 			c.logger.Error("election failed", "component", component, "error", err, "retryIn", wait)
@@ -88,18 +91,22 @@ func (c *candidate) runElected(
 	if won.Session == "" {
 		won.Session = uuid.NewString()
 	}
+
 	t := c.newTermRun(ctx, component, won.Session, 0)
 	defer t.closeTerm(nil)
 	c.post(func(c *candidate) { c.terms[won.Session] = t })
 	c.tasks.Go(func() { t.reportTerm(won.Lock) })
+
 	err = t.work()
-	endedByItself := t.term.ctx.Err() == nil
+	endedByItself := t.term.ctx.Err() == nil // nobody has asked the work to stop
 	if endedByItself {
 		t.waitForReport()
 	}
+
 	t.revokeReason = releaseReason(err)
 	t.stopWork(nil)
 	close(t.workDone)
+
 	if !endedByItself {
 		return 0, nil
 	}
@@ -116,13 +123,17 @@ func (t *termRun) waitForReport() {
 	_ = t.term.waitForGrant(ctx) // the result doesn't matter: the term ends anyway
 }
 
-// reportTerm reports a term of an external election to the journal: first its
-// grant, and its revoke when it has ended.
+// reportTerm mirrors a term of an external election in the journal: it reports
+// a grant when the term begins, and a revoke when it has ended.
 //
-// If the journal rejects the grant, or closes the term while the elector still
-// leads, it reports the grant again with a new session. It sends the revoke
-// even if no grant was acknowledged. Then a grant that arrives late has no
-// effect, and can't replace the next leader.
+// The elector alone decides about leadership, so the journal may disagree with
+// it: it may reject the grant, or close the term while the elector still leads.
+// The work then continues, and reportTerm reports the grant again under a new
+// session.
+//
+// The revoke is sent even if no grant was acknowledged, because the grant may
+// still be in flight. The journal ignores the grant of a revoked session, so a
+// late one can't displace the next leader.
 func (t *termRun) reportTerm(lock *journal.Lock) {
 	c, session := t.candidate, t.term.Session
 	wait := minReportWait
@@ -137,11 +148,16 @@ func (t *termRun) reportTerm(lock *journal.Lock) {
 		wait = min(2*wait, maxReportWait)
 		session = t.newSession(session)
 	}
+
+	// The revoke states that the work has stopped, so it has to wait for that.
 	<-t.workDone
-	_, err := c.publish(c.ctx, t.term.Component, &journal.Revoke{Session: session, Candidate: c.cfg.Name, Reason: t.revokeReason})
+	revoke := &journal.Revoke{Session: session, Candidate: c.cfg.Name, Reason: t.revokeReason}
+	_, err := c.publish(c.ctx, t.term.Component, revoke)
 	if err != nil {
-		c.logger.Warn("the end of a term could not be reported to the journal", "component", t.term.Component, "session", session, "error", err)
+		c.logger.Warn("the end of a term could not be reported to the journal",
+			"component", t.term.Component, "session", session, "error", err)
 	}
+
 	c.post(func(c *candidate) {
 		delete(c.terms, session)
 		c.finishTerm(t, ErrTermOver, true)
@@ -163,6 +179,9 @@ func (t *termRun) waitUntilClosed(session string) {
 // closed session again.
 func (t *termRun) newSession(previous string) string {
 	session := uuid.NewString()
+
+	// c.terms belongs to the event loop. Wait until the loop knows the term by
+	// its new session, before the journal can mention that session.
 	replaced := make(chan struct{})
 	t.candidate.post(func(c *candidate) {
 		defer close(replaced)
@@ -174,6 +193,7 @@ func (t *termRun) newSession(previous string) string {
 		default:
 		}
 	})
+
 	select {
 	case <-replaced:
 	case <-t.candidate.ctx.Done():
@@ -197,6 +217,7 @@ func (t *termRun) reportGrant(session string, lock *journal.Lock) bool {
 	for _, data := range t.term.grantEvents(session, lock) {
 		events = append(events, c.newEvent(t.term.Component, data))
 	}
+
 	acks, err := c.append(t.term.ctx, func() []journal.Event { return events })
 	if t.term.ctx.Err() != nil {
 		return false
@@ -210,6 +231,7 @@ func (t *termRun) reportGrant(session string, lock *journal.Lock) bool {
 		t.term.epoch.set(0)
 		return false
 	}
+
 	t.term.epoch.set(acks[0].Sequence)
 	c.post(func(*candidate) { t.grantSequence = acks[0].Sequence })
 	return true

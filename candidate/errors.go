@@ -40,9 +40,10 @@ type Yielded struct{ client.Yield }
 // Error returns the reason for the yield, and the name of the next leader if it
 // is known.
 func (y *Yielded) Error() string {
-	to := ""
+	successor := ""
 	if y.To != "" {
-		to = " to " + y.To
+		successor = " to " + y.To
 	}
-	return fmt.Sprintf("told to yield%s (%s): stop leading at once; the candidate takes part again by itself", to, y.Reason)
+	return fmt.Sprintf("told to yield%s (%s): stop leading at once; the candidate takes part again by itself",
+		successor, y.Reason)
 }

@@ -14,44 +14,49 @@ import (
 // unreachable journal. After that, each new one replaces the oldest.
 const maxPendingReports = 500
 
-// healthReporter runs the candidate's health checks, and reports their results
-// to the journal. A check that hangs, or an unreachable journal, delays nothing
-// else.
+// healthReporter runs the candidate's health checks and reports their results
+// to the journal, where journald uses them to move leadership away from an
+// unhealthy leader. Results pass through a queue, so that the checks never wait
+// for the journal:
 //
-// It sends all pending reports together, and the journal stores them as one
-// batch. After an outage, failures and later passing runs arrive together. So
-// no leader has to yield because of a failure that is already over: a decision
-// that was made between two records of a batch has no effect.
+//	runner -> handleResult -> filter -> pending -> sendLoop -> journal
+//
+// All pending reports are sent as one batch. After an outage, an old failure
+// thus arrives together with the passing runs that followed it. A decision that
+// journald makes between two records of a batch has no effect, so a leader is
+// not told to yield for a failure that is already over.
 type healthReporter struct {
 	candidate *candidate
 	runner    *health.Runner
-	wakeSend  chan struct{} // has an element if there may be pending reports
+	wakeSend  chan struct{} // signals sendLoop that reports may be pending
 
-	mu      sync.Mutex
-	failing map[string]bool // by check
+	mu      sync.Mutex      // guards the fields below
+	failing map[string]bool // whether the last run failed, by check name
 	pending []journal.Event // reports that are not acknowledged yet, the oldest first
 	filter  reportFilter
 }
 
-// reportFilter selects the runs to report. A reset makes it select the next
-// passing runs again, because the journal may have lost the earlier reports.
-// The transitions are:
+// reportFilter decides which check results are worth a record in the journal.
+// The embedded Filter lets every failure through, but suppresses passing runs
+// once enough of them were reported. That is only right while the journal still
+// counts the earlier reports, so reportFilter resets the Filter whenever this
+// is in doubt:
 //
-//	outage, no report pending           -> reset
-//	outage, reports pending             -> resetAfterSending
-//	reports sent and stored             -> lastReport, or reset if resetAfterSending
-//	reports sent and rejected           -> reset
-//	health unknown despite lastReport   -> reset
-//
-// While reports are pending, an outage needs no further ones: the pending ones
-// are sent after it.
+//   - after an outage, as soon as no reports are pending;
+//   - when the journal has rejected reports;
+//   - when the journal shows the candidate's health as unknown although it has
+//     the last report.
 type reportFilter struct {
 	*health.Filter
+
 	// lastReport is the sequence of the newest report in the journal, or 0
 	// if there is none since the last reset.
-	lastReport        uint64
+	lastReport uint64
+	// resetAfterSending is set if there was an outage while reports were
+	// pending. The reset then waits until they are stored.
 	resetAfterSending bool
-	reconnects        uint64 // value of the client's Reconnects at the newest run
+	// reconnects is the client's reconnect count at the newest run.
+	reconnects uint64
 }
 
 // Reset makes the filter select the next passing runs again. It also resets the
@@ -151,6 +156,7 @@ func (r *healthReporter) handleResult(result health.Result) {
 	if result.Pass {
 		c.lease.setPassingRun(result.Run)
 	}
+
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.logChange(result)
@@ -158,6 +164,7 @@ func (r *healthReporter) handleResult(result health.Result) {
 	if !r.filter.ShouldReport(result) {
 		return
 	}
+
 	status := "pass"
 	if !result.Pass {
 		status = "fail"
@@ -170,7 +177,10 @@ func (r *healthReporter) handleResult(result health.Result) {
 		Reason:      result.Reason,
 		Run:         result.Run,
 	}))
-	r.pending = r.pending[max(len(r.pending)-maxPendingReports, 0):]
+	if excess := len(r.pending) - maxPendingReports; excess > 0 {
+		r.pending = r.pending[excess:]
+	}
+
 	select {
 	case r.wakeSend <- struct{}{}:
 	default:
@@ -178,7 +188,7 @@ func (r *healthReporter) handleResult(result health.Result) {
 }
 
 // logChange logs the first failed run of a check, and the first one that passes
-// after it.
+// after it. The caller must hold r.mu.
 func (r *healthReporter) logChange(result health.Result) {
 	switch wasFailing := r.failing[result.Check]; {
 	case !result.Pass && !wasFailing:
@@ -197,13 +207,15 @@ func (r *healthReporter) sendLoop(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		}
+
 		var sent []journal.Event
 		acks, err := r.candidate.append(ctx, func() []journal.Event {
 			sent = r.pendingReports()
 			return sent
 		})
 		if err != nil && ctx.Err() == nil {
-			r.candidate.logger.Error("the journal rejected health reports", "runs", len(sent), "error", err)
+			r.candidate.logger.Error("the journal rejected health reports",
+				"runs", len(sent), "error", err)
 		}
 		r.removeSent(sent, acks)
 	}
@@ -224,9 +236,14 @@ func (r *healthReporter) removeSent(sent []journal.Event, acks []client.Ack) {
 	if len(sent) == 0 {
 		return
 	}
+
+	// A full queue may have dropped its oldest reports during the request, so
+	// look for the last sent one by id. If it was dropped too, last is -1 and
+	// nothing is removed.
 	lastID := sent[len(sent)-1].ID
 	last := slices.IndexFunc(r.pending, func(e journal.Event) bool { return e.ID == lastID })
 	r.pending = r.pending[last+1:]
+
 	if len(acks) == 0 {
 		r.filter.Reset()
 		return

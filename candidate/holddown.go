@@ -9,24 +9,34 @@ import (
 	"github.com/leadership-journal/journald/client"
 )
 
-// holdDown prevents a candidate from taking part in an external election again
-// too soon after a yield. In a managed group journald does this.
+// holdDown keeps a candidate out of an external election for a while after it
+// was told to yield. Otherwise an unhealthy leader could release its lock and
+// win it right back. In a managed group journald enforces this itself.
 //
-// The hold-down of a component lasts for the policy's health.holdDown, and
-// until all checks pass. It ends early if no other candidate can take over the
-// component, or if the journal has been unreachable for health.staleAfter: an
-// unhealthy leader is better than none.
+// A component's hold-down lasts until the policy's health.holdDown has elapsed
+// and all health checks pass. Since an unhealthy leader is better than none, it
+// ends early if no other candidate can take over, or if the journal has been
+// unreachable for health.staleAfter.
+//
+// holdDown is safe for concurrent use. Points in time are readings of clock.
 type holdDown struct {
 	clock clock
 
-	mu                    sync.Mutex
-	duration              time.Duration            // health.holdDown
-	staleAfter            time.Duration            // health.staleAfter
-	lastContact           time.Duration            // time of the journal's last response
-	replaceableComponents []string                 // components for which another candidate can take over
-	checksFail            bool                     // the last run of a check failed
-	changed               chan struct{}            // closed and replaced when a field changes
-	startedAt             map[string]time.Duration // by component
+	mu sync.Mutex // guards the fields below
+
+	// duration and staleAfter are copied from the group's health policy.
+	duration   time.Duration
+	staleAfter time.Duration
+	// lastContact is the time of the journal's last response.
+	lastContact time.Duration
+	// replaceableComponents are those that another candidate can take over.
+	replaceableComponents []string
+	// checksFail is set while not all health checks pass.
+	checksFail bool
+	// changed is closed and replaced to wake the callers of wait.
+	changed chan struct{}
+	// startedAt holds the start of each running hold-down, by component.
+	startedAt map[string]time.Duration
 }
 
 func newHoldDown(c clock) *holdDown {
@@ -42,6 +52,8 @@ func (h *holdDown) update(change func()) {
 	h.changed = make(chan struct{})
 }
 
+// setStanding takes the policy and the replaceable components from the
+// journal's newest report on this candidate.
 func (h *holdDown) setStanding(s *client.Standing) {
 	h.update(func() {
 		h.duration = time.Duration(s.Policy.Health.HoldDown)
@@ -76,6 +88,7 @@ func (h *holdDown) wait(ctx context.Context, component string) bool {
 		if remaining <= 0 {
 			return true
 		}
+
 		timer := time.NewTimer(remaining)
 		select {
 		case <-timer.C:
@@ -87,18 +100,22 @@ func (h *holdDown) wait(ctx context.Context, component string) bool {
 	return false
 }
 
-// remaining returns the remaining time of a component's hold-down if nothing
-// changes. At 0 or less it is over.
+// remaining returns how long a component's hold-down will last unless the state
+// changes, and a channel that is closed if it does. A result of 0 or less means
+// that the hold-down is over, and it is then forgotten.
 func (h *holdDown) remaining(component string) (remaining time.Duration, changed <-chan struct{}) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
+
 	startedAt, isHeldDown := h.startedAt[component]
 	if isHeldDown && slices.Contains(h.replaceableComponents, component) {
+		// While checks fail, only losing contact with the journal sets a limit.
 		remaining = h.lastContact + h.staleAfter - h.clock()
 		if !h.checksFail {
 			remaining = min(remaining, startedAt+h.duration-h.clock())
 		}
 	}
+
 	if remaining <= 0 {
 		delete(h.startedAt, component)
 	}

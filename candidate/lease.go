@@ -12,13 +12,25 @@ import (
 	"github.com/leadership-journal/journald/policy"
 )
 
-// lease is the candidate's lease. The method renewLoop renews it with
-// heartbeats. The work of a managed term starts only after the term has
-// acquired the lease. If the lease expires, the contexts of all terms that have
-// acquired it end at once.
+// lease makes sure that a leader stops before journald elects the next one,
+// even if it is cut off from journald. A candidate has one lease for all its
+// terms, and renewLoop extends it by rewriting a heartbeat key:
 //
-// All times are readings of the field clock. They are never compared with the
-// clock of another machine.
+//	renewal sent                 workDeadline        expiry
+//	     |------- work may run -------|-- work stops --|
+//	     0                           2/3               1 lease
+//
+// journald counts the same duration, but from when it sees the renewal, so the
+// lease always expires here first. Points in time are readings of clock, and
+// are never compared with the clock of another machine.
+//
+// A term that journald has granted calls addTerm and acquire before its work
+// starts, and removeTerm afterwards. If workDeadline passes, the work of all
+// terms is canceled. Terms are ordered by their epoch, which is the journal
+// sequence of their grant.
+//
+// In an external election the heartbeats only show that the candidate is alive,
+// and no term depends on them.
 type lease struct {
 	client      client.Client
 	key         alive.Key
@@ -32,7 +44,7 @@ type lease struct {
 	// requestRejoin tells the candidate to join the group again.
 	requestRejoin func()
 
-	mu            sync.Mutex
+	mu            sync.Mutex      // guards the fields down to noSuccessor
 	heartbeat     alive.Heartbeat // the heartbeat that the next renewal sends
 	renewInterval time.Duration
 	terms         map[*Term]*termLease
@@ -42,21 +54,23 @@ type lease struct {
 	// is no valid lease.
 	workDeadline time.Duration
 	expiry       time.Duration
-	// leaseStart is the time at which the first lease starts.
+	// leaseStart is the time from which the first lease counts: that of the
+	// first join, or of the last heartbeat that asked for no lease.
 	leaseStart time.Duration
 	// endedEpoch is the epoch up to which all terms have ended.
 	endedEpoch uint64
 	// isNewest is set when the journal shows that no newer process has the
 	// candidate's name.
 	isNewest bool
-	// keyLosses is the number of times that checkKeyLoss has ended all
-	// terms.
+	// keyLosses counts the times that the heartbeat key may have been lost
+	// along with journald's notice that the lease had ended. Each time, the
+	// candidate gives up all terms and joins again. See checkKeyLoss.
 	keyLosses uint64
 
 	// renewed is closed and replaced when terms that wait for the lease may
 	// try again.
 	renewed chan struct{}
-	// settingsChanged has an element if the heartbeat or the renewal
+	// settingsChanged signals renewLoop that the heartbeat or the renewal
 	// interval has changed.
 	settingsChanged chan struct{}
 	// noSuccessor is closed while no other candidate can take over.
@@ -64,9 +78,9 @@ type lease struct {
 
 	// The fields below are used only by renewLoop and the renewal in
 	// progress.
-	revision          uint64 // revision of the key in the bucket; 0: no key
-	ownsKey           bool   // the key has a heartbeat of this incarnation
-	lastRenewalFailed bool   // the last renewal failed
+	revision          uint64 // revision of the heartbeat key, or 0 if there is none
+	ownsKey           bool   // the key holds a heartbeat of this process
+	lastRenewalFailed bool   // suppresses repeated warnings
 	probe             probe
 }
 
@@ -112,8 +126,8 @@ func errExpired() error {
 // run. The rest is reserved for stopping the work.
 func workDuration(lease time.Duration) time.Duration { return lease / 3 * 2 }
 
-// Limits for the lease in a group's policy. The HTTP API accepts no longer
-// lease. More frequent renewals would be a burden for the servers.
+// Bounds on the lease settings of a group's policy. The HTTP API rejects leases
+// above maxLease, and minRenewInterval limits the load on the servers.
 const (
 	maxLease         = 24 * time.Hour
 	minRenewInterval = 50 * time.Millisecond
@@ -130,6 +144,7 @@ func (l *lease) setPolicy(p *policy.Policy) {
 		interval = min(interval, time.Duration(heartbeat.Lease)/3)
 	}
 	interval = max(interval, minRenewInterval)
+
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	heartbeat.Run = l.heartbeat.Run
@@ -138,11 +153,13 @@ func (l *lease) setPolicy(p *policy.Policy) {
 	}
 	l.heartbeat = heartbeat
 	l.renewInterval = interval
+
 	if l.expiry == 0 && heartbeat.Lease > 0 {
 		// journald may grant a term before the first renewal. It then
 		// waits for the duration of a lease before it ends that term.
 		l.expiry = l.leaseStart + time.Duration(heartbeat.Lease)
 	}
+
 	select {
 	case l.settingsChanged <- struct{}{}:
 	default:
@@ -157,7 +174,8 @@ func (l *lease) setPassingRun(run uint64) {
 	l.heartbeat.Run = max(l.heartbeat.Run, run)
 }
 
-// allEpochs is the value of endedEpoch while the candidate has to join again.
+// allEpochs is at least as high as any epoch. As the value of endedEpoch it
+// keeps every term from acquiring the lease until the candidate has rejoined.
 const allEpochs = ^uint64(0)
 
 // keyLossCount returns the value of keyLosses. Read it before a join is sent,
@@ -184,11 +202,15 @@ func (l *lease) startJoin() {
 func (l *lease) joinStored(keyLosses, sequence uint64) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if keyLosses == l.keyLosses && l.endedEpoch == allEpochs {
+
+	if keyLosses != l.keyLosses {
+		return false
+	}
+	if l.endedEpoch == allEpochs {
 		l.endedEpoch = sequence
 		l.wakeTerms()
 	}
-	return keyLosses == l.keyLosses
+	return true
 }
 
 // confirmIncarnation is called when the journal shows that this process is the
@@ -199,7 +221,8 @@ func (l *lease) confirmIncarnation() {
 	l.isNewest = true
 }
 
-// wakeTerms makes the terms that wait for the lease try again.
+// wakeTerms makes the terms that wait for the lease try again. The caller must
+// hold l.mu.
 func (l *lease) wakeTerms() {
 	close(l.renewed)
 	l.renewed = make(chan struct{})
@@ -231,16 +254,18 @@ func (l *lease) expireIfDue() time.Duration {
 	if remaining := l.workDeadline - l.clock(); remaining > 0 {
 		return min(remaining, heldCheckInterval)
 	}
+
 	l.workDeadline = 0
 	l.stopTerms(allEpochs, errExpired())
 	return unheldCheckInterval // the next renewal shortens the wait
 }
 
-// stopTerms stops the work of all terms up to an epoch.
+// stopTerms cancels the work of all terms up to and including an epoch. The
+// caller must hold l.mu.
 func (l *lease) stopTerms(epoch uint64, cause error) {
-	for t, held := range l.terms {
+	for t, entry := range l.terms {
 		if t.epoch.get() <= epoch {
-			held.stopWork(cause)
+			entry.stopWork(cause)
 		}
 	}
 }
@@ -266,8 +291,11 @@ func (l *lease) removeTerm(t *Term) (lost bool) {
 func (l *lease) isHeld(t *Term) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	held := l.terms[t]
-	return held != nil && held.state == leaseHeld && t.epoch.get() > l.endedEpoch && l.clock() < l.expiry
+	entry := l.terms[t]
+	if entry == nil || entry.state != leaseHeld {
+		return false
+	}
+	return t.epoch.get() > l.endedEpoch && l.clock() < l.expiry
 }
 
 // isWaiting reports whether a term still waits for the lease, so that its work
@@ -275,8 +303,8 @@ func (l *lease) isHeld(t *Term) bool {
 func (l *lease) isWaiting(t *Term) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	held := l.terms[t]
-	return held != nil && held.state == leaseWaiting
+	entry := l.terms[t]
+	return entry != nil && entry.state == leaseWaiting
 }
 
 // acquire waits until the lease is valid for a term. After that, the work of
@@ -295,11 +323,13 @@ func (l *lease) acquire(ctx context.Context, t *Term) error {
 	}
 }
 
-// tryAcquire acquires the lease for a term if it is valid. Otherwise it returns
-// a channel that is closed when the term may try again.
+// tryAcquire acquires the lease for a term, or returns an error if the term has
+// already ended. If the term has to wait for a renewal or a join first, it
+// returns a channel that is closed when it is worth trying again.
 func (l *lease) tryAcquire(t *Term) (renewed <-chan struct{}, err error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
+
 	switch {
 	case l.endedEpoch == allEpochs, l.clock() >= l.workDeadline:
 		return l.renewed, nil

@@ -9,8 +9,14 @@ import (
 	"github.com/leadership-journal/journald/journal"
 )
 
-// The functions in this file are for elections in which another process takes
-// part: see [Config.OtherProcess].
+// With [Config.OtherProcess] the candidate is a sidecar: another process runs
+// its own election and reports its terms to the journal. The sidecar can't
+// cancel that process's work, so it steers it through two callbacks:
+//
+//	journal orders a yield -> OnYield -> hold-down -> OnFit
+//
+// OnYield takes the process out of the election. The hold-down keeps it from
+// winning again right away, and OnFit lets it back in.
 
 // yieldOtherProcess makes the other process give up a term. It calls OnYield
 // until that succeeds or the term has ended, and reports the end of the term.
@@ -24,23 +30,27 @@ func (t *termRun) yieldOtherProcess(order client.Yield) {
 	yielded := false
 	for wait := range retry.Backoff(t.term.ctx, minRetryWait, maxRetryWait) {
 		err := c.callbacks.OnYield(c.ctx, t.term, order)
-		if yielded = err == nil; yielded {
+		if err == nil {
+			yielded = true
 			break
 		}
 		if t.term.ctx.Err() == nil {
-			c.logger.Error("OnYield failed, and the process still leads", "component", t.term.Component, "session", t.term.Session,
+			c.logger.Error("OnYield failed, and the process still leads",
+				"component", t.term.Component, "session", t.term.Session,
 				"error", err, "retryIn", wait)
 		}
 	}
+
 	closedByJournal := t.openCtx.Err() != nil && c.ctx.Err() == nil
 	switch {
 	case yielded:
-		// The process may take part in elections again, even if the
-		// journal can't be reached.
+		// Report in the background: an unreachable journal must not keep the
+		// process out of the election.
 		c.tasks.Go(t.reportRevoke)
 	case !closedByJournal:
 		return // the candidate stops, and the process keeps its leadership
 	}
+
 	c.holdDown.start(t.term.Component)
 	c.notifyFit(t.term.Component)
 }
@@ -52,7 +62,8 @@ func (t *termRun) reportRevoke() {
 	c := t.candidate
 	revoke := &journal.Revoke{Session: t.term.Session, Candidate: c.cfg.Name, Reason: "yielded"}
 	if _, err := c.publish(c.ctx, t.term.Component, revoke); err != nil && c.ctx.Err() == nil {
-		c.logger.Error("the journal rejected the revoke", "component", t.term.Component, "session", t.term.Session, "error", err)
+		c.logger.Error("the journal rejected the revoke",
+			"component", t.term.Component, "session", t.term.Session, "error", err)
 	}
 	c.post(func(c *candidate) { c.finishTerm(t, ErrTermOver, true) })
 }
@@ -65,21 +76,29 @@ func (c *candidate) notifyFitAfterJoin(s *client.Standing) {
 		return
 	}
 	c.fitNotified = true
+
 	for _, component := range c.cfg.Components {
-		if !slices.ContainsFunc(s.Terms, func(t client.Term) bool { return t.Component == component }) {
+		leads := slices.ContainsFunc(s.Terms, func(t client.Term) bool {
+			return t.Component == component
+		})
+		if !leads {
 			c.holdDown.start(component)
 			c.tasks.Go(func() { c.notifyFit(component) })
 		}
 	}
 }
 
-// notifyFit calls OnFit when the hold-down of a component is over, until the
-// call succeeds.
+// maxFitRetryWait is the longest wait between two attempts to call OnFit.
+const maxFitRetryWait = 10 * time.Second
+
+// notifyFit waits until the hold-down of a component is over, and then calls
+// OnFit until it succeeds.
 func (c *candidate) notifyFit(component string) {
 	if c.callbacks.OnFit == nil {
 		return
 	}
-	for wait := range retry.Backoff(c.ctx, minRetryWait, 10*time.Second) {
+
+	for wait := range retry.Backoff(c.ctx, minRetryWait, maxFitRetryWait) {
 		if !c.holdDown.wait(c.ctx, component) {
 			return
 		}
@@ -87,6 +106,7 @@ func (c *candidate) notifyFit(component string) {
 		if err == nil {
 			return
 		}
-		c.logger.Error("OnFit failed, and the process may not contend again", "component", component, "error", err, "retryIn", wait)
+		c.logger.Error("OnFit failed, and the process may not contend again",
+			"component", component, "error", err, "retryIn", wait)
 	}
 }

@@ -9,24 +9,40 @@ import (
 	"github.com/leadership-journal/journald/client"
 )
 
-// probe calls [Config.Probe] before each renewal. If a call hangs, the next one
-// starts only when it has returned.
+// probe ties the lease to the leader's ability to work. A process with a hung
+// disk can still send heartbeats, and would keep its leadership forever. So
+// [Config.Probe] is called before each renewal, and if it fails or hangs, the
+// renewal is skipped and the lease runs out.
+//
+// This only helps if there is a successor, that is, another candidate that can
+// take over. Without one, the lease is renewed regardless of the result.
+//
+// At most one call runs at a time, so hung calls don't pile up. Only the
+// renewal in progress uses the probe, so it needs no lock.
 type probe struct {
-	call           func(context.Context) error // the function to call; nil: there is no probe
-	result         chan error                  // receives the result of the current call; nil: there is none
-	failureIgnored bool                        // the last failure was ignored, because there is no successor
+	// call is Config.Probe. If nil, every renewal is allowed.
+	call func(context.Context) error
+	// result receives the result of the outstanding call. It is nil if there is
+	// none.
+	result chan error
+	// failureIgnored is set once an ignored failure has been logged, until the
+	// probe succeeds again.
+	failureIgnored bool
 }
 
 var errProbeHangs = errors.New("it hangs")
 
 // start starts a call, unless the previous one is still running.
 func (p *probe) start(ctx context.Context, timeout time.Duration) (started bool) {
-	if len(p.result) > 0 { // the previous call has returned after its renewal
+	if len(p.result) > 0 {
+		// The previous call returned after its renewal had given up on it.
+		// Discard the stale result.
 		p.result = nil
 	}
 	if p.result != nil {
 		return false
 	}
+
 	result := make(chan error, 1)
 	p.result = result
 	go func() {
@@ -47,21 +63,24 @@ func (l *lease) runProbe(ctx context.Context, interval time.Duration) error {
 	if p.call == nil {
 		return nil
 	}
-	// If an earlier call still hangs, the timer fires at once.
-	successorTimer := time.NewTimer(0)
-	defer successorTimer.Stop()
+
+	// A new call gets half of the interval before the lack of a successor can
+	// end the wait. A call that still hangs from an earlier renewal gets none.
+	graceTimer := time.NewTimer(0)
+	defer graceTimer.Stop()
 	if p.start(ctx, interval) {
-		successorTimer.Reset(interval / 2)
+		graceTimer.Reset(interval / 2)
 	}
+
 	ctx, cancel := context.WithTimeoutCause(ctx, interval, errProbeHangs)
 	defer cancel()
-	var noSuccessor <-chan struct{} // nil until successorTimer fires
+	var noSuccessor <-chan struct{} // nil, and so blocking, until graceTimer fires
 	for {
 		select {
 		case err := <-p.result:
 			p.result = nil
 			return l.ignoreWithoutSuccessor(err)
-		case <-successorTimer.C:
+		case <-graceTimer.C:
 			noSuccessor = l.noSuccessorChannel()
 		case <-noSuccessor:
 			return l.ignoreWithoutSuccessor(errProbeHangs)
@@ -78,11 +97,10 @@ func (l *lease) ignoreWithoutSuccessor(err error) error {
 		l.probe.failureIgnored = false
 		return nil
 	}
-	select {
-	case <-l.noSuccessorChannel():
-	default:
+	if !isClosed(l.noSuccessorChannel()) {
 		return err
 	}
+
 	if !l.probe.failureIgnored {
 		l.logger.Warn("the probe failed, but the lease is renewed, since no other candidate can take over",
 			"candidate", l.key.Candidate, "group", l.key.Group, "error", err)
@@ -106,17 +124,26 @@ func (l *lease) noSuccessorChannel() <-chan struct{} {
 // lease of its holder has ended, and journald ends the lease of a leader that
 // does not yield.
 func (l *lease) setSuccessors(terms []client.Term) {
-	hasNone := len(terms) > 0 && !slices.ContainsFunc(terms, func(t client.Term) bool { return !t.Alone })
+	hasSuccessor := func(t client.Term) bool { return !t.Alone }
+	alone := len(terms) > 0 && !slices.ContainsFunc(terms, hasSuccessor)
+
 	l.mu.Lock()
 	defer l.mu.Unlock()
+	wasAlone := isClosed(l.noSuccessor)
+	switch {
+	case alone && !wasAlone:
+		close(l.noSuccessor)
+	case !alone && wasAlone:
+		l.noSuccessor = make(chan struct{})
+	}
+}
+
+// isClosed reports whether a channel that is never sent to has been closed.
+func isClosed(signal <-chan struct{}) bool {
 	select {
-	case <-l.noSuccessor:
-		if !hasNone {
-			l.noSuccessor = make(chan struct{})
-		}
+	case <-signal:
+		return true
 	default:
-		if hasNone {
-			close(l.noSuccessor)
-		}
+		return false
 	}
 }

@@ -11,14 +11,19 @@ import (
 )
 
 const (
-	minRetryWait  = 50 * time.Millisecond
-	maxRetryWait  = 2 * time.Second
-	appendTimeout = 15 * time.Second // of one attempt
+	// minRetryWait and maxRetryWait bound the backoff between attempts.
+	minRetryWait = 50 * time.Millisecond
+	maxRetryWait = 2 * time.Second
+
+	// appendTimeout limits a single attempt to append events.
+	appendTimeout = 15 * time.Second
 )
 
 // publish appends an event to the journal, as [candidate.append] does. An empty
 // component means that the event concerns the whole group.
-func (c *candidate) publish(ctx context.Context, component string, data journal.Data) (client.Ack, error) {
+func (c *candidate) publish(
+	ctx context.Context, component string, data journal.Data,
+) (client.Ack, error) {
 	events := []journal.Event{c.newEvent(component, data)}
 	acks, err := c.append(ctx, func() []journal.Event { return events })
 	if err != nil {
@@ -33,10 +38,13 @@ func (c *candidate) newEvent(component string, data journal.Data) journal.Event 
 	return *e
 }
 
-// append appends events to the journal. It tries again until they are
-// acknowledged, ctx ends, or the error is permanent. Before each attempt it
-// calls the function pending, which returns the events of the previous attempt
-// and any new ones.
+// append appends events to the journal, and retries until they are
+// acknowledged, ctx ends, or the error is permanent. An attempt without an
+// answer may have succeeded. Repeating it is safe because the events keep their
+// ids, by which the journal detects duplicates.
+//
+// pending is called before each attempt and returns the events to send. This
+// lets a caller add events that have come up during an outage.
 func (c *candidate) append(ctx context.Context, pending func() []journal.Event) ([]client.Ack, error) {
 	for wait := range retry.Backoff(ctx, minRetryWait, maxRetryWait) {
 		acks, err := c.appendOnce(ctx, pending())
@@ -49,6 +57,7 @@ func (c *candidate) append(ctx context.Context, pending func() []journal.Event) 
 		case client.IsPermanent(err):
 			return nil, err
 		}
+
 		c.noteContact(false)
 		c.logger.Debug("the journal did not acknowledge events", "error", err, "retryIn", wait)
 	}

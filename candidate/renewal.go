@@ -9,36 +9,47 @@ import (
 	"github.com/leadership-journal/journald/alive"
 )
 
-// renewal is a request to renew the lease.
+// renewal is one request to renew the lease: a compare-and-swap of the
+// candidate's heartbeat key in a NATS key-value bucket.
+//
+// Two others may write that key. journald ends an expired lease by replacing
+// the heartbeat with a tombstone, and another process with the same candidate
+// name (another incarnation) writes its own heartbeat. Either changes the key's
+// revision, so the next renewal fails with a conflict and learns of it. The
+// bucket is kept in memory, so the key may also vanish at any time.
 type renewal struct {
 	heartbeat alive.Heartbeat
 	interval  time.Duration // time until the next renewal
-	revision  uint64
-	isNewKey  bool // the key does not have a heartbeat of this incarnation yet
+	revision  uint64        // expected revision of the key, or 0 if it must not exist
+	isNewKey  bool          // the key does not have a heartbeat of this incarnation yet
 }
 
 // renewalResult is the result of a renewal.
 type renewalResult struct {
-	sentAt   time.Duration
-	lease    time.Duration
-	isNewKey bool
-	revision uint64
+	sentAt   time.Duration // clock reading just before the request was sent
+	lease    time.Duration // requested duration; 0 in an external election
+	isNewKey bool          // copied from the renewal
+	revision uint64        // new revision of the key, if err is nil
 	err      error
 }
 
 // renewLoop renews the lease until ctx ends. It returns [ErrReplaced] if
 // another process with the same name has taken the key. Only one renewal is in
-// progress at a time.
+// progress at a time. It runs on its own goroutine, so that the loop can stop
+// the leader's work on time even if the request hangs.
 func (l *lease) renewLoop(ctx context.Context) error {
 	select {
 	case <-l.settingsChanged: // wait for the first policy
 	case <-ctx.Done():
 		return nil
 	}
+
 	results := make(chan renewalResult, 1)
-	renewTimer, expiryTimer := time.NewTimer(0), time.NewTimer(unheldCheckInterval)
+	renewTimer := time.NewTimer(0)
 	defer renewTimer.Stop()
+	expiryTimer := time.NewTimer(unheldCheckInterval)
 	defer expiryTimer.Stop()
+
 	inProgress := false
 	renewAgain := false // renew at once: the settings changed during the last renewal
 	for {
@@ -48,6 +59,7 @@ func (l *lease) renewLoop(ctx context.Context) error {
 			next := l.nextRenewal()
 			expiryTimer.Reset(l.nextExpiryCheck())
 			go func() { results <- l.renew(ctx, next) }()
+
 		case result := <-results:
 			inProgress = false
 			keyLosses := l.keyLossCount()
@@ -64,14 +76,17 @@ func (l *lease) renewLoop(ctx context.Context) error {
 			}
 			renewTimer.Reset(wait)
 			expiryTimer.Reset(l.nextExpiryCheck())
+
 		case <-expiryTimer.C:
 			expiryTimer.Reset(l.expireIfDue())
+
 		case <-l.settingsChanged:
 			if inProgress {
 				renewAgain = true
 			} else {
 				renewTimer.Reset(0)
 			}
+
 		case <-ctx.Done():
 			return nil
 		}
@@ -84,6 +99,7 @@ func (l *lease) renewLoop(ctx context.Context) error {
 func (l *lease) nextRenewal() renewal {
 	l.mu.Lock()
 	defer l.mu.Unlock()
+
 	if duration := time.Duration(l.heartbeat.Lease); duration > 0 {
 		l.workDeadline = min(l.workDeadline, l.clock()+workDuration(duration))
 		l.expiry = min(l.expiry, l.clock()+duration)
@@ -104,16 +120,24 @@ func (l *lease) renew(ctx context.Context, r renewal) renewalResult {
 	if err := l.runProbe(ctx, r.interval); err != nil {
 		return renewalResult{err: fmt.Errorf("the probe before the renewal: %w", err)}
 	}
+
 	// A request may hang if the server's machine has died. The timeout is
 	// short enough for another attempt before the leader's work has to
 	// stop.
 	ctx, cancel := context.WithTimeout(ctx, max(r.interval/2, minRenewTimeout))
 	defer cancel()
-	result := renewalResult{sentAt: l.clock(), lease: time.Duration(r.heartbeat.Lease), isNewKey: r.isNewKey}
+	result := renewalResult{
+		sentAt:   l.clock(),
+		lease:    time.Duration(r.heartbeat.Lease),
+		isNewKey: r.isNewKey,
+	}
 	result.revision, result.err = l.client.Renew(ctx, l.key, r.heartbeat, r.revision)
-	conflict, ok := errors.AsType[*alive.Conflict](result.err)
-	// Without a key the bucket was lost. Treat this as an outage.
-	l.noteContact(result.err == nil || ok && conflict.Found != nil)
+
+	// A conflict is a response too. But if the key is gone, the bucket was
+	// lost, and that counts as an outage.
+	conflict, isConflict := errors.AsType[*alive.Conflict](result.err)
+	foundKey := isConflict && conflict.Found != nil
+	l.noteContact(result.err == nil || foundKey)
 	return result
 }
 
@@ -122,6 +146,7 @@ func (l *lease) renew(ctx context.Context, r renewal) renewalResult {
 func (l *lease) handleResult(result renewalResult) (time.Duration, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
+
 	conflict, isConflict := errors.AsType[*alive.Conflict](result.err)
 	switch {
 	case result.err == nil:
@@ -143,8 +168,9 @@ func (l *lease) retryInterval() time.Duration {
 	return max(min(l.renewInterval/4, time.Second), minRenewInterval)
 }
 
-// resolveConflict is called if the key has another revision than expected. It
-// returns the time until the next attempt, which expects the current revision.
+// resolveConflict handles a renewal that found the key at an unexpected
+// revision, or missing if found is nil. It returns the time until the next
+// attempt. The caller must hold l.mu.
 func (l *lease) resolveConflict(found *alive.Entry, result renewalResult) (time.Duration, error) {
 	switch {
 	case found == nil:
@@ -161,13 +187,15 @@ func (l *lease) resolveConflict(found *alive.Entry, result renewalResult) (time.
 				found.Until, ErrLeaseLost))
 		}
 	case l.ownsKey:
+		// Another process has overwritten our heartbeat.
 		return 0, fmt.Errorf("the heartbeat now has incarnation %s: %w", found.Incarnation, ErrReplaced)
 	case !l.isNewest:
 		// The key may belong to a newer process with the same name.
 		// That one must keep it.
 		return l.retryInterval(), nil
 	default:
-		l.revision = found.Revision // the key belonged to an earlier process with the same name
+		// The key was left by an earlier process. Take it over.
+		l.revision = found.Revision
 	}
 	return 0, nil
 }
@@ -181,19 +209,22 @@ func (l *lease) resolveConflict(found *alive.Entry, result renewalResult) (time.
 // happen after the lease has expired.
 //
 // So if the lease had expired when the key was created or renewed, the
-// candidate gives up every term that is granted before it has joined again.
+// candidate gives up every term that is granted before it has joined again. The
+// caller must hold l.mu.
 func (l *lease) checkKeyLoss(result renewalResult) {
-	// For a key of this incarnation, the conflict would have shown a
-	// tombstone.
+	// If the renewal ran into a key that this process already owned, nothing
+	// was overwritten, and resolveConflict sees any tombstone in it.
 	foundOwnKey := result.err != nil && !result.isNewKey
 	if foundOwnKey || result.lease == 0 || l.clock() < l.expiry {
 		return
 	}
+
 	l.keyLosses++
 	l.endedEpoch = allEpochs
 	for _, t := range l.terms {
 		if t.state != leaseWaiting {
-			t.stopWork(fmt.Errorf("the heartbeat was lost, and with it whether journald had ended the lease: %w", ErrLeaseLost))
+			t.stopWork(fmt.Errorf("the heartbeat was lost, and with it whether journald had ended the lease: %w",
+				ErrLeaseLost))
 		}
 	}
 }
@@ -201,9 +232,12 @@ func (l *lease) checkKeyLoss(result renewalResult) {
 // extend extends the lease after a renewal. The lease counts from before the
 // request was sent, while journald counts it from after the request has
 // arrived. So the candidate's lease always ends first. If the lease had expired
-// before the renewal, all terms end, even if journald has not ended them.
+// before the renewal, all terms end, even if journald has not ended them. The
+// caller must hold l.mu.
 func (l *lease) extend(result renewalResult) {
 	if result.lease == 0 {
+		// There is no lease in an external election. If the group becomes
+		// managed, the first one counts from this heartbeat.
 		l.leaseStart = result.sentAt
 		return
 	}
@@ -215,6 +249,7 @@ func (l *lease) extend(result renewalResult) {
 			}
 		}
 	}
+
 	l.workDeadline = max(l.workDeadline, result.sentAt+workDuration(result.lease))
 	l.expiry = max(l.expiry, result.sentAt+result.lease)
 	l.wakeTerms()
@@ -223,7 +258,8 @@ func (l *lease) extend(result renewalResult) {
 // logFailure logs a failed renewal, if the previous one had succeeded.
 func (l *lease) logFailure(err error) {
 	if !l.lastRenewalFailed {
-		l.logger.Warn("the lease can't be renewed", "candidate", l.key.Candidate, "group", l.key.Group, "error", err)
+		l.logger.Warn("the lease can't be renewed",
+			"candidate", l.key.Candidate, "group", l.key.Group, "error", err)
 	}
 	l.lastRenewalFailed = true
 }

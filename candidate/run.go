@@ -30,7 +30,7 @@ func Run(ctx context.Context, cfg Config, callbacks Callbacks) error {
 		return err
 	}
 	if ctx.Err() != nil {
-		return nil //nolint:nilerr // the end of ctx is no error
+		return nil //nolint:nilerr // the end of ctx is not an error
 	}
 	c, err := newCandidate(ctx, cfg, callbacks)
 	if err != nil {
@@ -39,11 +39,14 @@ func Run(ctx context.Context, cfg Config, callbacks Callbacks) error {
 	return c.run(ctx)
 }
 
-// candidate is the state of one call of Run.
+// candidate is the state of one call of Run. It announces itself to the journal
+// with a join event, follows its standing there (its open terms, its health and
+// the group's policy), and starts or stops the leader's work to match.
 //
-// Its event loop runs on the goroutine of Run, and calls the functions in the
-// mailbox one by one. Other goroutines change the state only by posting such a
-// function.
+// An event loop on the goroutine of Run owns the mutable state. Everything that
+// may block runs in a background task: following the journal, renewing the
+// lease, checking health, and each term. Tasks change the state only by posting
+// a function to the mailbox, which the loop calls in order.
 type candidate struct {
 	cfg       Config
 	callbacks Callbacks
@@ -52,23 +55,24 @@ type candidate struct {
 	health    *healthReporter
 	holdDown  *holdDown
 
-	// ctx lasts longer than the context of Run: it ends when all work has
-	// stopped.
+	// ctx is the context of the tasks. It outlives the context of Run, so that
+	// the lease is still renewed while the work shuts down. A fatal error
+	// cancels it, with the error as the cause.
 	ctx     context.Context
 	cancel  context.CancelCauseFunc
 	tasks   sync.WaitGroup
 	mailbox chan func(*candidate)
 
 	// The fields below are used only by the event loop.
-	standing       client.Standing // newest state of the candidate in the journal; Sequence 0: none yet
-	joinSequence   uint64          // sequence of the newest join; 0: none yet
-	joinInProgress bool
+	standing       client.Standing     // newest report of the journal; zero before the first
+	joinSequence   uint64              // journal sequence of the newest stored join, or 0
+	joinInProgress bool                // a join was sent and is not acknowledged yet
 	rejoinNeeded   bool                // join again as soon as no work is running
 	terms          map[string]*termRun // by session
-	stopping       bool                // start no term and no join any more
+	stopping       bool                // shutting down: no new terms or joins
 
-	// lastWorkDone has the channel workDone of each component's newest
-	// term.
+	// lastWorkDone holds the workDone channel of each component's newest term.
+	// The next term waits for it, so that their work never overlaps.
 	lastWorkDone map[string]<-chan struct{}
 	// restartDelays has the time that the next work of each component waits
 	// before it starts.
@@ -94,6 +98,7 @@ func newCandidate(ctx context.Context, cfg Config, callbacks Callbacks) (c *cand
 	if c.health, err = newHealthReporter(c, cfg.Checks); err != nil {
 		return nil, fmt.Errorf("candidate: %w", err)
 	}
+
 	c.lease = newLease(&cfg, c.noteContact)
 	c.lease.requestRejoin = func() {
 		c.post(func(c *candidate) {
@@ -101,6 +106,7 @@ func newCandidate(ctx context.Context, cfg Config, callbacks Callbacks) (c *cand
 			c.rejoinIfIdle()
 		})
 	}
+
 	c.ctx, c.cancel = context.WithCancelCause(context.WithoutCancel(ctx))
 	return c, nil
 }
@@ -115,11 +121,16 @@ func (c *candidate) noteContact(responded bool) {
 	}
 }
 
+// run starts the background tasks, runs the event loop until ctx ends or a task
+// fails, and then shuts the candidate down.
 func (c *candidate) run(ctx context.Context) error {
 	c.startTask(func() error { return c.lease.renewLoop(c.ctx) })
 	c.startTask(c.followStanding)
 	c.tasks.Go(func() { c.health.run(c.ctx) })
 	c.join()
+
+	// The electors stop as soon as either context ends, and pass the cause on
+	// to the leader's work.
 	electorCtx, stopElector := context.WithCancelCause(context.WithoutCancel(ctx))
 	defer stopElector(nil)
 	defer context.AfterFunc(ctx, func() { stopElector(shutdownCause(ctx)) })()
@@ -129,7 +140,9 @@ func (c *candidate) run(ctx context.Context) error {
 			c.tasks.Go(func() { c.runElector(electorCtx, component) })
 		}
 	}
+
 	c.loop(ctx)
+
 	cause := context.Cause(c.ctx)
 	if cause == nil {
 		cause = shutdownCause(ctx)
@@ -148,22 +161,24 @@ func (c *candidate) startTask(task func() error) {
 	})
 }
 
-// retryRejected calls a function and returns its error. If the service has its
-// own elector, it calls the function again until it succeeds, because the
-// journal can't end a leadership that it has not granted. It doesn't try again
-// if the journal has lost records ([journal.ErrHole]).
+// retryRejected makes a request that the journal may reject for good. Normally
+// such an error is returned, and stops the candidate. But a service with its
+// own elector must keep leading regardless of the journal, so for it the
+// request is retried, unless the journal has lost records ([journal.ErrHole]).
 func (c *candidate) retryRejected(call func() error) error {
 	for wait := range retry.Backoff(c.ctx, time.Second, time.Minute) {
 		err := call()
 		if err == nil || c.cfg.Elector == nil || c.ctx.Err() != nil || errors.Is(err, journal.ErrHole) {
 			return err
 		}
-		c.logger.Error("the journal rejected the candidate, which still leads whenever its elector says so", "error", err, "retryIn", wait)
+		c.logger.Error("the journal rejected the candidate, which still leads whenever its elector says so",
+			"error", err, "retryIn", wait)
 	}
 	return nil
 }
 
-// post queues a function, which the loop calls.
+// post queues f to be called by the event loop. Once c.ctx has ended, f may be
+// dropped.
 func (c *candidate) post(f func(*candidate)) {
 	select {
 	case c.mailbox <- f:
@@ -191,6 +206,7 @@ func (c *candidate) join() {
 	c.rejoinNeeded = false
 	c.lease.startJoin()
 	keyLosses := c.lease.keyLossCount()
+
 	c.startTask(func() error {
 		var ack client.Ack
 		err := c.retryRejected(func() (err error) {
@@ -200,10 +216,14 @@ func (c *candidate) join() {
 		if err != nil || ack.Sequence == 0 {
 			return err
 		}
+
 		c.post(func(c *candidate) {
 			c.joinInProgress = false
 			c.joinSequence = ack.Sequence
-			c.rejoinNeeded = c.rejoinNeeded || !c.lease.joinStored(keyLosses, ack.Sequence)
+			if !c.rejoinNeeded {
+				stillValid := c.lease.joinStored(keyLosses, ack.Sequence)
+				c.rejoinNeeded = !stillValid
+			}
 			// The candidate's state after the join may have arrived
 			// before the acknowledgement.
 			c.applyStanding(c.standing)
@@ -212,17 +232,19 @@ func (c *candidate) join() {
 	})
 }
 
-// finishTerm removes a term that has ended. The parameter cause is the reason
-// for which the work has stopped, or nil if it has returned by itself.
+// finishTerm marks a term as ended. cause is the reason why its work was
+// stopped, or nil if the work returned by itself. In that case the component's
+// next work is delayed, to avoid a crash loop.
 //
 // If released is false, the journal doesn't know yet that the work has stopped.
-// Then the candidate joins again, which tells the journal that it can be
+// The candidate then joins again, which tells the journal that it can be
 // elected.
 func (c *candidate) finishTerm(t *termRun, cause error, released bool) {
 	t.state = termEnded
 	if !released || errors.Is(cause, ErrLeaseLost) {
 		c.rejoinNeeded = true
 	}
+
 	var delay time.Duration
 	if cause == nil {
 		delay = nextRestartDelay(c.restartDelays[t.term.Component], t.workDuration)
@@ -234,7 +256,9 @@ func (c *candidate) finishTerm(t *termRun, cause error, released bool) {
 // rejoinIfIdle joins again if this is necessary and no work is running. The
 // join tells the journal that all earlier work has stopped.
 func (c *candidate) rejoinIfIdle() {
-	working := slices.ContainsFunc(c.activeTerms(), func(t *termRun) bool { return !c.lease.isWaiting(t.term) })
+	working := slices.ContainsFunc(c.activeTerms(), func(t *termRun) bool {
+		return !c.lease.isWaiting(t.term)
+	})
 	if c.rejoinNeeded && !c.joinInProgress && !c.stopping && !working {
 		c.join()
 	}
@@ -275,15 +299,19 @@ func (c *candidate) stop(ctx context.Context, cause error) error {
 	for _, t := range c.terms {
 		t.stopWork(cause)
 	}
-	running := "leader work"
+
+	// If the shutdown times out, the error names the part that has held it up.
+	straggler := "leader work"
 	if c.waitForWork(stopCtx) {
-		running = "the service's own election"
+		straggler = "the service's own election"
 	}
 	c.leave(stopCtx)
+
 	err := context.Cause(c.ctx)
 	c.cancel(nil)
 	if !c.waitForTasks(stopCtx) {
-		err = errors.Join(err, fmt.Errorf("%s has not stopped within %s; end the process before its lease does", running, c.cfg.StopWithin))
+		err = errors.Join(err, fmt.Errorf("%s has not stopped within %s; end the process before its lease does",
+			straggler, c.cfg.StopWithin))
 	}
 	if err != nil {
 		return fmt.Errorf("candidate %s in %s: %w", c.cfg.Name, c.cfg.Client.Group(), err)
@@ -291,8 +319,9 @@ func (c *candidate) stop(ctx context.Context, cause error) error {
 	return nil
 }
 
-// waitForWork waits until no leader's work is running. It returns false if ctx
-// ends before.
+// waitForWork waits until the work of all terms has returned, and reports false
+// if ctx ends first. The event loop has exited by now, so it serves the mailbox
+// itself.
 func (c *candidate) waitForWork(ctx context.Context) bool {
 	for _, t := range c.activeTerms() {
 		for done := false; !done; {
@@ -315,6 +344,7 @@ func (c *candidate) waitForWork(ctx context.Context) bool {
 func (c *candidate) leave(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, c.cfg.StopWithin/2)
 	defer cancel()
+
 	// A join that is stored after the leave would make the candidate
 	// eligible again.
 	for c.activeTerms() != nil || c.joinInProgress {
@@ -328,9 +358,12 @@ func (c *candidate) leave(ctx context.Context) {
 			return
 		}
 	}
-	_, err := c.publish(ctx, "", &journal.Leave{Candidate: c.cfg.Name, Incarnation: c.cfg.Incarnation, Reason: "shutdown"})
+
+	leave := &journal.Leave{Candidate: c.cfg.Name, Incarnation: c.cfg.Incarnation, Reason: "shutdown"}
+	_, err := c.publish(ctx, "", leave)
 	if err != nil {
-		c.logger.Warn("the candidate could not leave the group; it counts as silent after a while", "error", err)
+		c.logger.Warn("the candidate could not leave the group; it counts as silent after a while",
+			"error", err)
 	}
 }
 
@@ -342,6 +375,7 @@ const minTaskTimeout = 2 * time.Second
 func (c *candidate) waitForTasks(ctx context.Context) bool {
 	done := make(chan struct{})
 	go func() { c.tasks.Wait(); close(done) }()
+
 	deadline, _ := ctx.Deadline()
 	timer := time.NewTimer(max(time.Until(deadline), minTaskTimeout))
 	defer timer.Stop()

@@ -8,8 +8,13 @@ import (
 	"github.com/leadership-journal/journald/policy"
 )
 
-// followStanding passes each new state of the candidate in the journal to the
-// event loop.
+// followStanding watches the candidate's standing, and passes each update to
+// the event loop. A standing is the journal's complete view of this candidate
+// at one sequence: the process (incarnation) that last joined under its name,
+// its open terms, any orders to yield them, and the group's policy.
+//
+// The other functions in this file run on the event loop, and reconcile the
+// local state with the standing.
 func (c *candidate) followStanding() error {
 	return c.retryRejected(func() error {
 		return c.cfg.Client.Follow(c.ctx, c.cfg.Name, func(s client.Standing) error {
@@ -19,31 +24,36 @@ func (c *candidate) followStanding() error {
 	})
 }
 
-// applyStanding handles a new state of this candidate in the journal. It starts
-// and ends terms, and joins again if necessary.
+// applyStanding starts and ends terms to match a standing, and joins again if
+// necessary. It may be applied to the same standing more than once.
 func (c *candidate) applyStanding(s client.Standing) {
 	c.standing = s
 	if s.Sequence == 0 {
-		return
+		return // nothing has arrived from the journal yet
 	}
+
 	c.lease.setPolicy(&s.Policy)
 	c.lease.setSuccessors(s.Terms)
 	c.holdDown.setStanding(&s)
-	hasJoin := c.joinSequence != 0 && !c.joinInProgress && s.Sequence >= c.joinSequence
-	c.health.setStanding(&s, hasJoin)
-	if hasJoin && s.Incarnation != c.cfg.Incarnation {
+
+	// A standing from before our own join may describe an earlier process with
+	// the same name. Only a later one shows whether we were replaced.
+	includesOurJoin := c.joinSequence != 0 && !c.joinInProgress && s.Sequence >= c.joinSequence
+	c.health.setStanding(&s, includesOurJoin)
+	if includesOurJoin && s.Incarnation != c.cfg.Incarnation {
 		c.cancel(fmt.Errorf("incarnation %s has joined since: %w", s.Incarnation, ErrReplaced))
 		return
 	}
-	if hasJoin {
+	if includesOurJoin {
 		c.lease.confirmIncarnation()
 		c.checkElection(&s.Policy)
 		c.notifyFitAfterJoin(&s)
 	}
-	if hasJoin && !s.Joined && !c.stopping && !c.rejoinNeeded {
+	if includesOurJoin && !s.Joined && !c.stopping && !c.rejoinNeeded {
 		c.logger.Warn("the journal has a leave of the candidate that it did not send; joining again")
 		c.rejoinNeeded = true
 	}
+
 	c.reconcileTerms(&s)
 	c.rejoinIfIdle()
 }
@@ -54,7 +64,8 @@ func (c *candidate) checkElection(p *policy.Policy) {
 	managed := c.cfg.Elector == nil && !c.cfg.OtherProcess
 	mismatch := managed != (p.Election == policy.Managed)
 	if mismatch && !c.electionMismatch {
-		c.logger.Warn("the candidate can't lead: its configuration and the group's policy have different elections", "election", p.Election,
+		c.logger.Warn("the candidate can't lead: its configuration and the group's policy have different elections",
+			"election", p.Election,
 			"advice", "for a managed group set no Elector, or in an agent's file election: managed")
 	}
 	c.electionMismatch = mismatch
@@ -63,25 +74,33 @@ func (c *candidate) checkElection(p *policy.Policy) {
 // reconcileTerms starts the terms that are new in the journal, and ends those
 // that the journal has closed.
 func (c *candidate) reconcileTerms(s *client.Standing) {
-	openSessions, heldComponents := map[string]bool{}, map[string]bool{}
+	openSessions := map[string]bool{}
+	heldComponents := map[string]bool{}
 	for i := range s.Terms {
 		t := &s.Terms[i]
 		openSessions[t.Session] = !t.Released
 		heldComponents[t.Component] = true
 		c.applyTerm(t, &s.Policy)
 	}
+
 	for session, t := range c.terms {
 		isNewerThanStanding := t.grantSequence == 0 || s.Sequence < t.grantSequence
 		switch {
 		case openSessions[session] || isNewerThanStanding:
+			// The term is open, or the standing is too old to include it.
 		case c.cfg.Elector != nil:
+			// The journal can't end an external leadership. Have the term
+			// reported again, unless the journal still shows us as the holder.
 			if !heldComponents[t.term.Component] {
 				t.notifyClosed()
 			}
 		case t.state == termEnded, c.cfg.OtherProcess:
+			// No work is running in this process, so forget the term.
 			t.closeTerm(ErrTermOver)
 			delete(c.terms, session)
 		default:
+			// Stop the work. A later standing removes the term once it has
+			// ended.
 			t.closeTerm(ErrTermOver)
 		}
 	}
@@ -89,21 +108,24 @@ func (c *candidate) reconcileTerms(s *client.Standing) {
 
 // applyTerm starts a term if it is new in the journal. If the journal has an
 // order to yield, it yields the term.
-func (c *candidate) applyTerm(standing *client.Term, p *policy.Policy) {
-	t := c.terms[standing.Session]
+func (c *candidate) applyTerm(granted *client.Term, p *policy.Policy) {
+	t := c.terms[granted.Session]
 	if t == nil {
-		if t = c.startTerm(standing, p); t == nil {
+		t = c.startTerm(granted, p)
+		if t == nil {
 			return
 		}
 	}
 	if t.term.managed && p.Election != policy.Managed {
 		t.stopWork(fmt.Errorf("the group's election is now %s: %w", p.Election, ErrTermOver))
 	}
-	if standing.Yield == nil || t.state != termOpen {
+
+	if granted.Yield == nil || t.state != termOpen {
 		return
 	}
 	t.state = termYielding
-	order, within := *standing.Yield, time.Duration(p.Lease.ReleaseWithin)
+	order := *granted.Yield
+	within := time.Duration(p.Lease.ReleaseWithin)
 	if c.cfg.OtherProcess {
 		c.tasks.Go(func() { t.yieldOtherProcess(order) })
 	} else {
@@ -111,27 +133,35 @@ func (c *candidate) applyTerm(standing *client.Term, p *policy.Policy) {
 	}
 }
 
-// startTerm starts a term that is new in the journal. It returns nil if it must
-// not start the term: in an external election the elector does, and a managed
-// term of an earlier process ends with the lease of that process.
-func (c *candidate) startTerm(standing *client.Term, p *policy.Policy) *termRun {
+// startTerm begins to track a term that is new in the journal, and in a managed
+// group starts its work. It returns nil if the term is not to be started here.
+func (c *candidate) startTerm(granted *client.Term, p *policy.Policy) *termRun {
 	managed := p.Election == policy.Managed
 	switch {
-	case c.stopping, standing.Released, c.cfg.Elector != nil, managed == c.cfg.OtherProcess:
+	case c.stopping, granted.Released:
 		return nil
-	case managed && standing.Incarnation != c.cfg.Incarnation:
+	case c.cfg.Elector != nil:
+		// The elector starts its terms itself.
+		return nil
+	case managed && c.cfg.OtherProcess, !managed && !c.cfg.OtherProcess:
+		// The candidate is configured for the other kind of election.
+		return nil
+	case managed && granted.Incarnation != c.cfg.Incarnation:
+		// The term belongs to an earlier process, and ends with its lease.
 		return nil
 	}
-	t := c.newTermRun(c.ctx, standing.Component, standing.Session, standing.Epoch)
-	c.terms[standing.Session] = t
+
+	t := c.newTermRun(c.ctx, granted.Component, granted.Session, granted.Epoch)
+	c.terms[granted.Session] = t
 	if c.cfg.OtherProcess {
 		return t
 	}
+
 	t.term.managed = true
-	t.term.attempt.Store(standing.Attempt)
-	t.previousWork = c.lastWorkDone[standing.Component]
-	t.startDelay = c.restartDelays[standing.Component]
-	c.lastWorkDone[standing.Component] = t.workDone
+	t.term.attempt.Store(granted.Attempt)
+	t.previousWork = c.lastWorkDone[granted.Component]
+	t.startDelay = c.restartDelays[granted.Component]
+	c.lastWorkDone[granted.Component] = t.workDone
 	c.tasks.Go(t.runManaged)
 	return t
 }

@@ -11,22 +11,34 @@ import (
 	"github.com/leadership-journal/journald/view"
 )
 
-// Term is a period in which the candidate leads a component. It begins with a
-// grant. Its methods may be called concurrently.
+// Term is a period in which the candidate leads a component. The leader's work
+// receives it in [Callbacks.OnGranted], and uses it to fence its writes
+// ([Term.Epoch], [Term.Held]) and to tell clients where and whether it serves
+// ([Term.Confirm], [Term.Ready]).
+//
+// In a managed group a term begins with journald's grant in the journal. In an
+// external election it begins when the [Elector] wins, and the grant is
+// recorded afterwards, so methods that need the grant may have to wait for it.
+//
+// A Term is safe for concurrent use.
 type Term struct {
 	Component string
 	Session   string // id of the grant; see [Leadership.Session] for external elections
 
 	candidate *candidate
 	ctx       context.Context // context of the leader's work
-	managed   bool
+	managed   bool            // journald has granted the term, and it depends on the lease
 	epoch     *epoch
 	attempt   atomic.Uint64 // number of the last confirmation
 
-	mu        sync.Mutex
-	session   string           // current session in the journal; see termRun.newSession
-	confirmed *journal.Confirm // the last one
-	ready     *journal.Ready   // the last one
+	mu sync.Mutex // guards the fields below
+	// session is the id under which the journal currently knows the term. It
+	// differs from Session once an external term had to be reported again.
+	session string
+	// confirmed and ready are the last address and readiness that were
+	// published, or nil. They are repeated under a new session.
+	confirmed *journal.Confirm
+	ready     *journal.Ready
 }
 
 // epoch is the fencing token of a term. In an external election it is unknown
@@ -34,7 +46,7 @@ type Term struct {
 type epoch struct {
 	once    sync.Once
 	isKnown chan struct{} // closed when the journal has accepted or rejected the grant
-	value   atomic.Uint64 // 0: the journal has rejected the grant
+	value   atomic.Uint64 // 0 while unknown, or if the grant was rejected
 }
 
 func newEpoch(value uint64) *epoch {
@@ -72,18 +84,20 @@ func (t *Term) Epoch(ctx context.Context) (uint64, error) {
 // waitForGrant waits until the journal has accepted or rejected the term's
 // grant.
 func (t *Term) waitForGrant(ctx context.Context) error {
-	select {
-	case <-t.epoch.isKnown:
+	// A known result takes precedence over contexts that have ended.
+	if isClosed(t.epoch.isKnown) {
 		return nil
-	default:
 	}
+
 	select {
 	case <-t.epoch.isKnown:
 		return nil
 	case <-t.ctx.Done():
-		return fmt.Errorf("the term of %s ended before the journal had its grant: %w", t.Component, context.Cause(t.ctx))
+		return fmt.Errorf("the term of %s ended before the journal had its grant: %w",
+			t.Component, context.Cause(t.ctx))
 	case <-ctx.Done():
-		return fmt.Errorf("the journal does not have the grant of %s yet; try again later: %w", t.Component, context.Cause(ctx))
+		return fmt.Errorf("the journal does not have the grant of %s yet; try again later: %w",
+			t.Component, context.Cause(ctx))
 	}
 }
 
@@ -124,8 +138,8 @@ func (t *Term) Confirm(ctx context.Context, address string, properties map[strin
 	return checkVerdict(ack)
 }
 
-// newConfirm returns the next confirmation event. The caller must hold the
-// lock.
+// newConfirm returns the next confirmation event, and remembers it. The caller
+// must hold t.mu.
 func (t *Term) newConfirm(address string, properties map[string]string) *journal.Confirm {
 	t.confirmed = &journal.Confirm{
 		Session:    t.session,
@@ -142,11 +156,13 @@ func (t *Term) newConfirm(address string, properties map[string]string) *journal
 func (t *Term) grantEvents(session string, lock *journal.Lock) []journal.Data {
 	t.mu.Lock()
 	defer t.mu.Unlock()
+
 	cfg := &t.candidate.cfg
 	address, properties := cfg.Address, cfg.Properties
 	if t.confirmed != nil {
 		address, properties = t.confirmed.Address, t.confirmed.Properties
 	}
+
 	t.session = session
 	events := []journal.Data{
 		&journal.Grant{Candidate: cfg.Name, Session: session, Lock: lock},
@@ -166,7 +182,8 @@ func checkVerdict(ack client.Ack) error {
 	case view.Applied, view.Duplicate:
 		return nil
 	case view.Invalid:
-		return fmt.Errorf("the journal rejects it: %s; change the candidate's configuration, or the group's policy", ack.Reason)
+		return fmt.Errorf("the journal rejects it: %s; change the candidate's configuration, or the group's policy",
+			ack.Reason)
 	}
 	return fmt.Errorf("the journal did not apply it, since it is %s: %s; it is reported again by itself, and if the revisions of the "+
 		"elector's lock have started anew, set another kind for the lock", ack.Verdict, ack.Reason)
@@ -179,9 +196,12 @@ func (t *Term) publish(ctx context.Context, newData func() journal.Data) (client
 	if err := t.waitForGrant(ctx); err != nil {
 		return client.Ack{}, err
 	}
+
 	t.mu.Lock()
 	data := newData()
 	t.mu.Unlock()
+
+	// Give up when either the caller's context or the term ends.
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	defer context.AfterFunc(t.ctx, func() { cancel(context.Cause(t.ctx)) })()

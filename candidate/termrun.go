@@ -30,14 +30,23 @@ const (
 	termEnded
 )
 
-// termRun runs the leader's work of one term, and reports the term to the
-// journal.
+// termRun drives one term of leadership in this process. [Term] is the part of
+// it that the service sees. A term that journald has granted takes these steps
+// (see runManaged):
+//
+//	wait for the previous work -> acquire the lease -> confirm the address
+//	-> run OnGranted (the "work") -> release the term
+//
+// The release lets journald elect the next leader at once, so it is only sent
+// after the work has returned. In an external election the work starts right
+// away, and the journal is informed on the side (see runElected).
 type termRun struct {
 	candidate *candidate
 	term      *Term
 
-	// openCtx ends when the journal has closed the term. The context of the
-	// work is derived from it. The function stopWork ends only the latter.
+	// openCtx lasts while the term is open, and closeTerm cancels it. The
+	// context of the work is its child. stopWork cancels only the child, so the
+	// term stays open until it is released.
 	openCtx   context.Context
 	closeTerm context.CancelCauseFunc
 	stopWork  context.CancelCauseFunc
@@ -51,8 +60,8 @@ type termRun struct {
 	workDone     chan struct{} // closed when the work of this term has ended
 	workDuration time.Duration
 
-	// closedByJournal has an element if the journal has closed the term
-	// although the elector still leads.
+	// closedByJournal signals that the journal has closed the term although the
+	// elector still leads.
 	closedByJournal chan struct{}
 	// revokeReason is the reason in the revoke. It is used in external
 	// elections, and set before workDone is closed.
@@ -60,7 +69,7 @@ type termRun struct {
 
 	// The fields below are used only by the event loop.
 	state         termState
-	grantSequence uint64 // sequence of the grant; 0: not acknowledged yet
+	grantSequence uint64 // journal sequence of the grant, or 0 until it is acknowledged
 }
 
 func (c *candidate) newTermRun(ctx context.Context, component, session string, epoch uint64) *termRun {
@@ -71,7 +80,13 @@ func (c *candidate) newTermRun(ctx context.Context, component, session string, e
 		grantSequence:   epoch,
 	}
 	t.openCtx, t.closeTerm = context.WithCancelCause(ctx)
-	t.term = &Term{Component: component, Session: session, session: session, candidate: c, epoch: newEpoch(epoch)}
+	t.term = &Term{
+		Component: component,
+		Session:   session,
+		session:   session,
+		candidate: c,
+		epoch:     newEpoch(epoch),
+	}
 	t.term.ctx, t.stopWork = context.WithCancelCause(t.openCtx)
 	return t
 }
@@ -83,10 +98,18 @@ func (t *termRun) runManaged() {
 	lease.addTerm(t.term, t.stopWork)
 	err := t.confirmAndWork()
 	leaseLost := lease.removeTerm(t.term)
+
+	// Read the cause before canceling: nil means that the work has returned by
+	// itself.
 	cause := context.Cause(t.term.ctx)
 	t.stopWork(nil)
 	close(t.workDone)
-	released := t.candidate.isLastTerm(t) || t.release(releaseReason(err))
+
+	// At shutdown, the candidate's leave event closes its last term.
+	released := t.candidate.isLastTerm(t)
+	if !released {
+		released = t.release(releaseReason(err))
+	}
 	t.closeTerm(nil)
 	t.candidate.post(func(c *candidate) { c.finishTerm(t, cause, released && !leaseLost) })
 }
@@ -102,6 +125,7 @@ func (t *termRun) confirmAndWork() error {
 	if !sleep.For(ctx, t.startDelay) {
 		return context.Cause(ctx)
 	}
+
 	if err := t.candidate.lease.acquire(ctx, t.term); err != nil {
 		t.stopWork(err) // finishTerm needs the cause
 		return err
@@ -109,6 +133,8 @@ func (t *termRun) confirmAndWork() error {
 	if err := t.term.Confirm(ctx, t.candidate.cfg.Address, t.candidate.cfg.Properties); err != nil {
 		return err
 	}
+
+	// The lease may have expired while the confirmation was in flight.
 	if !t.term.Held() {
 		return cmp.Or(context.Cause(ctx), ErrLeaseLost)
 	}
@@ -119,11 +145,14 @@ func (t *termRun) confirmAndWork() error {
 // returns the reason for which the work has ended, or nil if it has returned by
 // itself without an error.
 func (t *termRun) work() error {
-	ctx, logger := t.term.ctx, t.candidate.logger.With("component", t.term.Component, "session", t.term.Session)
+	ctx := t.term.ctx
+	logger := t.candidate.logger.With("component", t.term.Component, "session", t.term.Session)
 	logger.Info("started leading")
+
 	start := t.candidate.cfg.clock()
 	err := t.callOnGranted(ctx)
 	t.workDuration = t.candidate.cfg.clock() - start
+
 	cause := context.Cause(ctx)
 	logger.Info("stopped leading", "cause", cause, "error", err)
 	return cmp.Or(cause, err)
@@ -162,7 +191,8 @@ func nextRestartDelay(previous, workDuration time.Duration) time.Duration {
 // Only the verdict on the release shows this. openCtx doesn't, because it may
 // end before the acknowledgement of this release arrives.
 func (t *termRun) release(reason string) bool {
-	ack, err := t.candidate.publish(t.candidate.ctx, t.term.Component, &journal.Release{Session: t.term.Session, Reason: reason})
+	release := &journal.Release{Session: t.term.Session, Reason: reason}
+	ack, err := t.candidate.publish(t.candidate.ctx, t.term.Component, release)
 	switch {
 	case err == nil:
 		return ack.Verdict == view.Applied || ack.Verdict == view.Duplicate
@@ -175,16 +205,18 @@ func (t *termRun) release(reason string) bool {
 	return false
 }
 
-// yield calls OnYield. It ends the context of the work when OnYield has
-// returned, or when its time is over.
+// yield carries out an order to give up the term. It lets OnYield prepare for
+// up to two thirds of releaseWithin, and then cancels the work.
 func (t *termRun) yield(order client.Yield, releaseWithin time.Duration) {
 	defer t.stopWork(&Yielded{order})
-	// The work may end before OnYield returns. Then the elector must not
-	// take part in the next election yet.
+
+	// Start the hold-down first. The work may return before OnYield does, and
+	// the elector must not contend again at that point.
 	t.candidate.holdDown.start(t.term.Component)
 	if t.candidate.callbacks.OnYield == nil {
 		return
 	}
+
 	ctx, cancel := context.WithTimeout(t.term.ctx, workDuration(releaseWithin))
 	defer cancel()
 	result := make(chan error, 1)
@@ -192,7 +224,8 @@ func (t *termRun) yield(order client.Yield, releaseWithin time.Duration) {
 	select {
 	case err := <-result:
 		if err != nil {
-			t.candidate.logger.Error("the service's OnYield failed; the term ends all the same", "component", t.term.Component, "error", err)
+			t.candidate.logger.Error("the service's OnYield failed; the term ends all the same",
+				"component", t.term.Component, "error", err)
 		}
 	case <-ctx.Done():
 	}
@@ -209,7 +242,8 @@ func releaseReason(err error) string {
 		return "resigned"
 	case errors.Is(err, ErrLeaseLost):
 		return "lost"
-	case errors.Is(err, errShutdown), errors.Is(err, context.Canceled), errors.Is(err, ErrTermOver), errors.Is(err, ErrReplaced):
+	case errors.Is(err, errShutdown), errors.Is(err, context.Canceled),
+		errors.Is(err, ErrTermOver), errors.Is(err, ErrReplaced):
 		return "shutdown"
 	}
 	return "failed: " + errtext.Reason(err)
