@@ -31,7 +31,8 @@ type Key struct{ Group, Candidate string }
 // Heartbeat is the value of a key. A candidate writes it to renew its lease. If
 // Until is set, it is a tombstone, with which journald has ended the lease.
 type Heartbeat struct {
-	Incarnation string `json:"incarnation"` // of the candidate
+	// Incarnation identifies one run of the candidate's process.
+	Incarnation string `json:"incarnation"`
 
 	// Lease is the time for which the candidate may lead after this
 	// renewal, or 0 if it holds no lease. If a candidate sends a renewal
@@ -66,11 +67,11 @@ type Entry struct {
 // or may still succeed. Read the key to find out.
 var ErrUnknownOutcome = errors.New("outcome unknown")
 
-// Conflict is the error of a write if the key has another revision than
-// expected. Nothing was written.
+// Conflict is the error of a write that found the key at a different revision
+// than expected. Nothing was written.
 type Conflict struct {
 	Key
-	Found *Entry // the current entry of the key; nil: the key does not exist
+	Found *Entry // the current entry, or nil if the key does not exist
 }
 
 // Error describes the current entry.
@@ -78,6 +79,6 @@ func (c *Conflict) Error() string {
 	if c.Found == nil {
 		return fmt.Sprintf("the heartbeat key of %s in %s is gone", c.Candidate, c.Group)
 	}
-	return fmt.Sprintf("the heartbeat key of %s in %s has revision %d by now, of incarnation %s", c.Candidate, c.Group, c.Found.Revision,
-		c.Found.Incarnation)
+	return fmt.Sprintf("the heartbeat key of %s in %s has revision %d by now, of incarnation %s",
+		c.Candidate, c.Group, c.Found.Revision, c.Found.Incarnation)
 }

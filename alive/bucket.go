@@ -14,6 +14,8 @@ import (
 )
 
 const (
+	// NATS implements a key-value bucket as a stream with one subject per key.
+	// A key's revision is the stream sequence of its last message.
 	streamName    = "KV_" + Name
 	subjectPrefix = "$KV." + Name + "."
 
@@ -23,8 +25,8 @@ const (
 
 // Options configure [Open]. Logger is required.
 type Options struct {
-	// Replicas is the number of replicas of the bucket. It should be the
-	// same as for the journal; 0: one.
+	// Replicas is the number of replicas of the bucket. It should be the same
+	// as for the journal. The default is 1.
 	Replicas int
 
 	// Existing is for clients that only renew heartbeats. They use the
@@ -34,8 +36,15 @@ type Options struct {
 	Logger *slog.Logger
 }
 
-// Bucket stores heartbeats in NATS. It is safe for concurrent use, and needs no
-// Close.
+// Bucket stores the newest heartbeat of each candidate in NATS. Candidates
+// write theirs with [Bucket.Renew]. journald watches all of them with
+// [Bucket.Follow], and ends expired leases with [Bucket.Expire].
+//
+// The bucket is kept in memory, so it disappears if its servers restart. Any
+// operation that finds it missing creates it again, unless [Options.Existing]
+// is set.
+//
+// A Bucket is safe for concurrent use, and does not need to be closed.
 type Bucket struct {
 	js       jetstream.JetStream
 	opts     Options
@@ -59,6 +68,7 @@ func Open(ctx context.Context, js jetstream.JetStream, opts Options) (*Bucket, e
 	if opts.Logger == nil {
 		return nil, errors.New("alive: a logger is needed")
 	}
+
 	requests := newRequestBatcher(js.Conn())
 	b := &Bucket{
 		js:         js,
@@ -71,6 +81,7 @@ func Open(ctx context.Context, js jetstream.JetStream, opts Options) (*Bucket, e
 	if opts.Existing {
 		return b, nil
 	}
+
 	err := natsconn.Retry(ctx, func(ctx context.Context) error {
 		_, err := b.ensureStream(ctx)
 		return err
@@ -81,12 +92,12 @@ func Open(ctx context.Context, js jetstream.JetStream, opts Options) (*Bucket, e
 	return b, nil
 }
 
-// config returns the configuration of the bucket. It is that of a NATS
-// key-value bucket, with two differences.
+// config returns the configuration of the bucket's stream. Leases depend on two
+// differences from an ordinary NATS key-value bucket:
 //
-// Only the leader answers reads, because a replica may lack new values.
-// Revisions start at a number that comes from the clock. So after the bucket
-// was lost and created again, it has only new revisions.
+//   - Only the stream's leader answers reads, because a replica may be behind.
+//   - The first revision is taken from the clock. A bucket that is created
+//     again thus doesn't reuse revisions that a writer may still expect.
 func (b *Bucket) config() jetstream.StreamConfig {
 	config := natsconn.BucketConfig(Name, "heartbeats of candidates", b.opts.Replicas)
 	config.Storage = jetstream.MemoryStorage
@@ -105,17 +116,21 @@ func (b *Bucket) ensureStream(ctx context.Context) (jetstream.Stream, error) {
 	case <-ctx.Done():
 		return nil, fmt.Errorf("make the key-value bucket %s: %w", Name, context.Cause(ctx))
 	}
+
 	if b.opts.Existing {
 		stream, err := b.js.Stream(ctx, streamName)
 		if err != nil {
-			return nil, fmt.Errorf("find the key-value bucket %s, which a journald makes: %w", Name, err)
+			return nil, fmt.Errorf("find the key-value bucket %s, which a journald makes: %w",
+				Name, err)
 		}
 		return stream, nil
 	}
+
 	stream, created, err := natsconn.OpenStream(ctx, b.js, b.config())
 	if created {
 		b.restartWatch()
-		b.opts.Logger.InfoContext(ctx, "heartbeat bucket created", "replicas", stream.CachedInfo().Config.Replicas)
+		b.opts.Logger.InfoContext(ctx, "heartbeat bucket created",
+			"replicas", stream.CachedInfo().Config.Replicas)
 	}
 	if err == nil {
 		stream, err = b.correctConfig(ctx, stream)
@@ -133,12 +148,17 @@ func (b *Bucket) correctConfig(ctx context.Context, stream jetstream.Stream) (je
 	have := stream.CachedInfo().Config
 	want := have
 	want.Replicas = max(have.Replicas, b.opts.Replicas)
-	want.MaxMsgsPerSubject, want.AllowDirect = 1, false
+	want.MaxMsgsPerSubject = 1
+	want.AllowDirect = false
 	if have.MaxAge != 0 {
 		want.MaxAge = max(have.MaxAge, maxKeyAge)
 	}
-	if want.Replicas == have.Replicas && want.MaxMsgsPerSubject == have.MaxMsgsPerSubject &&
-		want.AllowDirect == have.AllowDirect && want.MaxAge == have.MaxAge {
+
+	unchanged := want.Replicas == have.Replicas &&
+		want.MaxMsgsPerSubject == have.MaxMsgsPerSubject &&
+		want.AllowDirect == have.AllowDirect &&
+		want.MaxAge == have.MaxAge
+	if unchanged {
 		return stream, nil
 	}
 	return b.js.UpdateStream(ctx, want)

@@ -22,15 +22,17 @@ const (
 	// there are no changes.
 	idleInterval = 500 * time.Millisecond
 
-	// checkInterval is the interval at which a checker checks the consumer.
+	// checkInterval is the interval at which a watch verifies that it is still
+	// receiving all changes.
 	checkInterval = 2 * time.Second
 
 	// deliveryInterval is the minimum time between two reports to the
 	// listener. Changes in between are reported together.
 	deliveryInterval = 50 * time.Millisecond
 
-	// maxRestartWait is the maximum time between two attempts to start a
-	// watch.
+	// minRestartWait and maxRestartWait bound the backoff between attempts to
+	// start a watch, before jitter is applied.
+	minRestartWait = 50 * time.Millisecond
 	maxRestartWait = 2 * time.Second
 )
 
@@ -42,8 +44,13 @@ type Change struct {
 	Received time.Time // time of the arrival, by the monotonic clock of this process
 }
 
-// Listener receives the heartbeats of all candidates. Its methods are never
-// called concurrently.
+// Listener receives the heartbeats of all candidates. It has to tell a silent
+// candidate from a broken watch, or a network fault on its own side would look
+// as if every lease had expired. So the changes of each watch are bracketed:
+//
+//	Began, Changed, Changed, ..., Lost, Began, Changed, ...
+//
+// The methods are never called concurrently.
 type Listener interface {
 	// Began starts a new watch. After that, Changed reports the current
 	// value of every key, and then the changes. The listener must forget
@@ -66,15 +73,16 @@ type Listener interface {
 // It starts a new watch if the connection breaks, the server sends nothing, or
 // the consumer has missed changes. If the bucket was lost, Follow creates it
 // again. It doesn't report deleted keys.
-func (b *Bucket) Follow(ctx context.Context, to Listener) error {
+func (b *Bucket) Follow(ctx context.Context, listener Listener) error {
 	for attempt := 0; ; attempt++ {
 		start := time.Now()
-		err := b.watch(ctx, to)
+		err := b.watch(ctx, listener)
 		if ctx.Err() != nil {
 			return context.Cause(ctx)
 		}
+
 		if time.Since(start) > maxRestartWait {
-			attempt = 0
+			attempt = 0 // the watch has lasted for a while, so reset the backoff
 		}
 		b.opts.Logger.WarnContext(ctx, "heartbeat watch restarts", "error", err)
 		waitToRestart(ctx, attempt)
@@ -84,7 +92,8 @@ func (b *Bucket) Follow(ctx context.Context, to Listener) error {
 // waitToRestart waits before the next attempt to start a watch. The wait grows
 // with each attempt, and is partly random.
 func waitToRestart(ctx context.Context, attempt int) {
-	wait := min(50*time.Millisecond<<min(attempt, 10), maxRestartWait)
+	const maxDoublings = 10 // keeps the shift from overflowing
+	wait := min(minRestartWait<<min(attempt, maxDoublings), maxRestartWait)
 	sleep.For(ctx, wait/2+rand.N(wait/2)) //nolint:gosec // spreads load, nothing else
 }
 
@@ -95,17 +104,20 @@ var (
 
 // watch reports the heartbeats that one consumer receives. It returns the error
 // that ended the watch.
-func (b *Bucket) watch(ctx context.Context, to Listener) error {
+func (b *Bucket) watch(ctx context.Context, listener Listener) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	defer natsconn.CancelOnDisconnect(b.js.Conn(), cancel)()
 	if !b.js.Conn().IsConnected() {
 		return errDisconnected
 	}
+
 	stream, err := b.ensureStreamWithin(ctx, requestTimeout)
 	if err != nil {
 		return err
 	}
+
+	// Subscribe first, so that the consumer's first messages have a receiver.
 	r := newReader(cancel)
 	inbox, unsubscribe, err := r.subscribe(b.js.Conn())
 	if err != nil {
@@ -117,12 +129,15 @@ func (b *Bucket) watch(ctx context.Context, to Listener) error {
 		return err
 	}
 	defer b.deleteConsumer(ctx, name)
-	to.Began()
-	defer to.Lost()
-	return b.deliver(ctx, to, r, stream)
+
+	listener.Began()
+	defer listener.Lost()
+	return b.deliver(ctx, listener, r, stream)
 }
 
-func (b *Bucket) ensureStreamWithin(ctx context.Context, timeout time.Duration) (jetstream.Stream, error) {
+func (b *Bucket) ensureStreamWithin(
+	ctx context.Context, timeout time.Duration,
+) (jetstream.Stream, error) {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	return b.ensureStream(ctx)
@@ -133,10 +148,17 @@ func (b *Bucket) ensureStreamWithin(ctx context.Context, timeout time.Duration) 
 func (b *Bucket) createConsumer(ctx context.Context, inbox string) (name string, err error) {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
+
 	c, err := b.js.CreatePushConsumer(ctx, streamName, jetstream.ConsumerConfig{
-		DeliverPolicy: jetstream.DeliverLastPerSubjectPolicy, FilterSubject: subjectPrefix + ">", AckPolicy: jetstream.AckNonePolicy,
-		DeliverSubject: inbox, FlowControl: true, IdleHeartbeat: idleInterval,
-		MemoryStorage: true, Replicas: 1, InactiveThreshold: consumerTimeout,
+		DeliverPolicy:     jetstream.DeliverLastPerSubjectPolicy,
+		FilterSubject:     subjectPrefix + ">",
+		AckPolicy:         jetstream.AckNonePolicy,
+		DeliverSubject:    inbox,
+		FlowControl:       true,
+		IdleHeartbeat:     idleInterval,
+		MemoryStorage:     true,
+		Replicas:          1,
+		InactiveThreshold: consumerTimeout,
 	})
 	if err != nil {
 		return "", fmt.Errorf("watch the key-value bucket %s: %w", Name, err)
@@ -159,21 +181,24 @@ func (b *Bucket) deleteConsumer(ctx context.Context, name string) {
 
 // deliver passes changes to the listener, until the consumer has missed some or
 // the connection is lost.
-func (b *Bucket) deliver(ctx context.Context, to Listener, r *reader, stream jetstream.Stream) error {
+func (b *Bucket) deliver(
+	ctx context.Context, listener Listener, r *reader, stream jetstream.Stream,
+) error {
 	select {
 	case <-b.restart: // remove a request to restart that is older than this watch
 	default:
 	}
+
 	ticker := time.NewTicker(checkInterval)
 	defer ticker.Stop()
-	c := consumerChecker{reader: r, stream: stream}
+	checker := consumerChecker{reader: r, stream: stream}
 	for {
 		select {
 		case <-r.changesAvailable:
-			to.Changed(r.take())
+			listener.Changed(r.take())
 			sleep.For(ctx, deliveryInterval)
 		case <-ticker.C:
-			if err := c.check(ctx); err != nil {
+			if err := checker.check(ctx); err != nil {
 				return err
 			}
 		case <-b.restart:
@@ -191,7 +216,7 @@ type consumerChecker struct {
 	stream   jetstream.Stream
 	messages uint64 // number of messages at the last check
 	revision uint64 // newest revision that had arrived at the last check
-	expected uint64 // newest revision that the bucket's leader had at the last check; 0: unknown
+	expected uint64 // newest revision at the bucket's leader at the last check, or 0
 }
 
 // check returns an error if the consumer has missed a change, or if no message
@@ -202,8 +227,10 @@ type consumerChecker struct {
 // arrived by then.
 func (c *consumerChecker) check(ctx context.Context) error {
 	messages, revision := c.reader.progress()
-	idle, silent := revision == c.revision, messages == c.messages
-	c.messages, c.revision = messages, revision
+	silent := messages == c.messages // not even an idle message has arrived
+	idle := revision == c.revision   // no change has arrived
+	c.messages = messages
+	c.revision = revision
 	switch {
 	case silent:
 		return errSilent
@@ -213,6 +240,9 @@ func (c *consumerChecker) check(ctx context.Context) error {
 	case revision < c.expected:
 		return fmt.Errorf("revision %d of the bucket's leader has not arrived", c.expected)
 	}
+
+	// Either nobody is writing, or the consumer has fallen behind. Only the
+	// leader can tell.
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 	m, err := c.stream.GetLastMsgForSubject(ctx, subjectPrefix+">")

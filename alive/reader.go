@@ -12,20 +12,29 @@ import (
 	"github.com/leadership-journal/journald/journal"
 )
 
-// reader receives the messages that the server sends to one consumer, and
-// collects the changes in them.
+// statusControl is the Status header of idle messages and flow control
+// requests.
+const statusControl = "100"
+
+// reader is the receiving end of one watch on the heartbeat bucket. The NATS
+// client calls handle for each message of a push consumer, and reader buffers
+// the decoded changes until the watch collects them with take.
+//
+// Messages are not acknowledged, so a lost one is never sent again, and a live
+// candidate could appear silent. reader therefore checks that the consumer's
+// sequence numbers have no gaps, and ends the watch if they do.
 type reader struct {
 	conn *nats.Conn
 	fail context.CancelCauseFunc // ends the watch
 
-	// changesAvailable has an element if there are pending changes.
+	// changesAvailable signals that changes were added to pending.
 	changesAvailable chan struct{}
 
-	mu               sync.Mutex
-	pending          []Change
-	messages         uint64 // number of received messages, also those without a change
-	consumerSequence uint64 // number that the consumer has given the newest change
-	revision         uint64 // revision of the newest change
+	mu               sync.Mutex // guards the fields below
+	pending          []Change   // received but not taken yet, oldest first
+	messages         uint64     // count of all messages, including control messages
+	consumerSequence uint64     // consumer sequence of the newest change
+	revision         uint64     // revision of the newest change
 }
 
 func newReader(fail context.CancelCauseFunc) *reader {
@@ -41,6 +50,7 @@ func (r *reader) subscribe(conn *nats.Conn) (inbox string, unsubscribe func(), e
 	if err != nil {
 		return "", nil, fmt.Errorf("subscribe: %w", err)
 	}
+
 	closed := make(chan struct{})
 	sub.SetClosedHandler(func(string) { close(closed) })
 	return inbox, func() {
@@ -50,42 +60,54 @@ func (r *reader) subscribe(conn *nats.Conn) (inbox string, unsubscribe func(), e
 	}, nil
 }
 
+// handle processes one message, on the goroutine of the subscription.
 func (r *reader) handle(m *nats.Msg) {
 	received := time.Now()
-	if len(m.Data) == 0 && m.Header.Get("Status") == "100" {
+	if len(m.Data) == 0 && m.Header.Get("Status") == statusControl {
 		r.handleControl(m)
 		return
 	}
+
 	meta, err := m.Metadata()
 	if err != nil {
-		r.fail(fmt.Errorf("a message that is none of the bucket's: %w", err))
+		r.fail(fmt.Errorf("a message does not come from the bucket: %w", err))
 		return
 	}
-	group, candidate, ok := journal.ParseKey(strings.TrimPrefix(m.Subject, subjectPrefix))
-	ok = ok && !isDeletion(m.Header)
-	c := Change{Key{group, candidate}, Entry{decode(m.Data), meta.Sequence.Stream}, received}
-	if err := r.add(c, ok, meta.Sequence.Consumer); err != nil {
+
+	group, candidate, validKey := journal.ParseKey(strings.TrimPrefix(m.Subject, subjectPrefix))
+	isHeartbeat := validKey && !isDeletion(m.Header)
+	change := Change{
+		Key:      Key{Group: group, Candidate: candidate},
+		Entry:    Entry{Heartbeat: decode(m.Data), Revision: meta.Sequence.Stream},
+		Received: received,
+	}
+	if err := r.add(change, isHeartbeat, meta.Sequence.Consumer); err != nil {
 		r.fail(err)
 	}
 }
 
-// add adds a change to the pending ones. If isHeartbeat is false, it only
-// checks the numbers. It returns an error if a change before this one was
-// missed, or if the revisions have started again.
+// add buffers a change. It returns an error if an earlier change was missed, or
+// if the revisions have started over. Deletions and malformed keys use up
+// sequence numbers too, so they are passed in with isHeartbeat false, and are
+// counted without being buffered.
 func (r *reader) add(c Change, isHeartbeat bool, consumerSequence uint64) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
+
 	if consumerSequence != r.consumerSequence+1 {
 		return fmt.Errorf("change %d came after %d", consumerSequence, r.consumerSequence)
 	}
 	if c.Revision <= r.revision {
 		return fmt.Errorf("revision %d came after %d: the bucket was lost", c.Revision, r.revision)
 	}
+
 	r.messages++
-	r.consumerSequence, r.revision = consumerSequence, c.Revision
+	r.consumerSequence = consumerSequence
+	r.revision = c.Revision
 	if !isHeartbeat {
 		return nil
 	}
+
 	r.pending = append(r.pending, c)
 	select {
 	case r.changesAvailable <- struct{}{}:
@@ -118,6 +140,7 @@ func (r *reader) handleControl(m *nats.Msg) {
 	r.mu.Lock()
 	r.messages++
 	r.mu.Unlock()
+
 	reply := m.Reply
 	if reply == "" {
 		// An idle message has this header if the server waits for a

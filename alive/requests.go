@@ -15,20 +15,25 @@ import (
 // batchInterval is the minimum time between two batches.
 const batchInterval = 5 * time.Millisecond
 
-// requestBatcher sends concurrent requests together, in batches. This saves CPU
-// time: ten messages that arrive together take hardly more than one, because
-// most of the time is spent on waking up the receiver.
+// statusNoResponders is the Status header with which the server answers a
+// request that has no subscriber.
+const statusNoResponders = "503"
+
+// requestBatcher reduces the CPU cost of many small, concurrent NATS requests,
+// such as the heartbeats of thousands of candidates. Most of that cost lies in
+// waking up the receiver, so ten messages that arrive together take hardly more
+// than one. Each request remains a message of its own, with its own reply.
 //
-// The goroutine with the first request of a batch sends the batch, after
-// batchInterval has passed since the previous one. If there was no batch for a
-// while, it sends it at once, so a single client does not wait.
+// There is no background goroutine. The caller that adds the first request to a
+// batch sends the whole batch, once batchInterval has passed since the previous
+// one. An occasional request is therefore not delayed.
 type requestBatcher struct {
 	conn *nats.Conn
 
-	mu         sync.Mutex
-	inbox      string                 // prefix of the subjects to which the server sends replies
-	lastNumber uint64                 // number of the newest request
-	replies    map[string]chan answer // a channel for each request without an answer, by reply subject
+	mu         sync.Mutex             // guards the fields below
+	inbox      string                 // prefix of the reply subjects
+	lastNumber uint64                 // counter that makes each reply subject unique
+	replies    map[string]chan answer // unanswered requests, by reply subject
 	batch      []*nats.Msg            // requests for the next batch
 	lastSent   time.Time              // time of the last batch
 }
@@ -51,6 +56,7 @@ func (b *requestBatcher) request(ctx context.Context, m *nats.Msg) (*nats.Msg, e
 		return nil, err
 	}
 	defer b.forget(m)
+
 	if first {
 		b.send(ctx)
 	}
@@ -67,6 +73,8 @@ func (b *requestBatcher) request(ctx context.Context, m *nats.Msg) (*nats.Msg, e
 func (b *requestBatcher) add(m *nats.Msg) (reply <-chan answer, first bool, err error) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
+
+	// The first request creates the subscription that receives all replies.
 	if b.inbox == "" {
 		inbox := b.conn.NewInbox() + "."
 		sub, err := b.conn.Subscribe(inbox+"*", b.handleReply)
@@ -76,14 +84,16 @@ func (b *requestBatcher) add(m *nats.Msg) (reply <-chan answer, first bool, err 
 		sub.SetClosedHandler(b.handleClosed)
 		b.inbox = inbox
 	}
+
 	b.lastNumber++
 	m.Reply = b.inbox + strconv.FormatUint(b.lastNumber, 36)
-	answers := make(chan answer, 1)
+	answers := make(chan answer, 1) // buffered, so that deliver never blocks
 	b.replies[m.Reply] = answers
 	b.batch = append(b.batch, m)
 	return answers, len(b.batch) == 1, nil
 }
 
+// forget stops waiting for the reply to m. A late reply is dropped.
 func (b *requestBatcher) forget(m *nats.Msg) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -97,10 +107,13 @@ func (b *requestBatcher) send(ctx context.Context) {
 	wait := time.Until(b.lastSent.Add(batchInterval))
 	b.mu.Unlock()
 	sleep.For(ctx, wait)
+
 	b.mu.Lock()
 	batch := b.batch
-	b.batch, b.lastSent = nil, time.Now()
+	b.batch = nil
+	b.lastSent = time.Now()
 	b.mu.Unlock()
+
 	for _, m := range batch {
 		if err := b.conn.PublishMsg(m); err != nil {
 			b.deliver(m.Reply, answer{err: err})
@@ -120,7 +133,7 @@ func (b *requestBatcher) deliver(reply string, a answer) {
 }
 
 func (b *requestBatcher) handleReply(m *nats.Msg) {
-	if len(m.Data) == 0 && m.Header.Get("Status") == "503" {
+	if len(m.Data) == 0 && m.Header.Get("Status") == statusNoResponders {
 		b.deliver(m.Subject, answer{err: nats.ErrNoResponders})
 		return
 	}

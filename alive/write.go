@@ -37,23 +37,29 @@ func (b *Bucket) Renew(ctx context.Context, key Key, beat Heartbeat, revision ui
 	return newRevision, nil
 }
 
-// Expire writes a tombstone, on condition that the key has the given revision.
+// Expire ends a candidate's lease by replacing its heartbeat with a tombstone.
+// The write is conditional on the revision of the last heartbeat that the
+// caller has seen, so a candidate that has renewed since keeps its lease.
 // Revision 0 means that the key must not exist.
 //
-// It returns true if the key has this tombstone, also if an earlier call has
-// written it without getting an answer. It returns false if the key has another
-// revision. After an error, the tombstone may or may not have been written.
-func (b *Bucket) Expire(ctx context.Context, key Key, tombstone Heartbeat, revision uint64) (bool, error) {
+// Expire returns true if the key now holds this tombstone, even if it was
+// written by an earlier call that got no answer. It returns false if the key
+// has changed otherwise. After an error, the outcome may be unknown.
+func (b *Bucket) Expire(
+	ctx context.Context, key Key, tombstone Heartbeat, revision uint64,
+) (bool, error) {
 	_, err := b.write(ctx, key, tombstone, revision)
-	if c, ok := errors.AsType[*Conflict](err); ok {
-		if c.Found == nil {
+	if conflict, ok := errors.AsType[*Conflict](err); ok {
+		if conflict.Found == nil {
+			// The caller has seen a key that is gone, so its watch is outdated.
 			b.restartWatch()
 			return false, nil
 		}
-		return c.Found.Heartbeat == tombstone, nil
+		return conflict.Found.Heartbeat == tombstone, nil
 	}
 	if err != nil {
-		return false, fmt.Errorf("put a tombstone into the heartbeat key of %s in %s: %w", key.Candidate, key.Group, err)
+		return false, fmt.Errorf("put a tombstone into the heartbeat key of %s in %s: %w",
+			key.Candidate, key.Group, err)
 	}
 	return true, nil
 }
@@ -63,6 +69,7 @@ func (b *Bucket) Expire(ctx context.Context, key Key, tombstone Heartbeat, revis
 func (b *Bucket) Get(ctx context.Context, key Key) (*Entry, error) {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
+
 	var entry *Entry
 	var isDeleted bool
 	err := b.withStream(ctx, func() (err error) {
@@ -81,6 +88,7 @@ func (b *Bucket) read(ctx context.Context, key Key) (entry *Entry, isDeleted boo
 	if !b.js.Conn().IsConnected() {
 		return nil, false, errDisconnected
 	}
+
 	stream, err := b.js.Stream(ctx, streamName)
 	var m *jetstream.RawStreamMsg
 	if err == nil {
@@ -90,9 +98,12 @@ func (b *Bucket) read(ctx context.Context, key Key) (entry *Entry, isDeleted boo
 		return nil, false, nil
 	}
 	if err != nil {
-		return nil, false, fmt.Errorf("read the heartbeat key of %s in %s: %w", key.Candidate, key.Group, err)
+		return nil, false, fmt.Errorf("read the heartbeat key of %s in %s: %w",
+			key.Candidate, key.Group, err)
 	}
-	return &Entry{decode(m.Data), m.Sequence}, isDeletion(m.Header), nil
+
+	entry = &Entry{Heartbeat: decode(m.Data), Revision: m.Sequence}
+	return entry, isDeletion(m.Header), nil
 }
 
 // decode decodes a heartbeat. The result for invalid data is a heartbeat
@@ -108,7 +119,8 @@ func decode(text []byte) (beat Heartbeat) {
 // server mark it in different ways.
 func isDeletion(h nats.Header) bool {
 	operation := h.Get("KV-Operation")
-	return operation != "" && !strings.EqualFold(operation, "PUT") || h.Get("Nats-Marker-Reason") != ""
+	deletedByClient := operation != "" && !strings.EqualFold(operation, "PUT")
+	return deletedByClient || h.Get("Nats-Marker-Reason") != ""
 }
 
 // streamRetryInterval is the time between two requests if the bucket exists but
@@ -120,46 +132,54 @@ const streamRetryInterval = 10 * time.Millisecond
 // ends. If the bucket doesn't exist, it creates it.
 func (b *Bucket) withStream(ctx context.Context, request func() error) error {
 	err := request()
-	for wait := time.Duration(0); isStreamMissing(err) && sleep.For(ctx, wait); wait = streamRetryInterval {
+	var wait time.Duration // the first retry is immediate
+	for isStreamMissing(err) && sleep.For(ctx, wait) {
 		if _, err := b.ensureStream(ctx); err != nil {
 			return err
 		}
 		err = request()
+		wait = streamRetryInterval
 	}
 	return err
 }
 
 // write writes a value, on condition that its key has the expected revision.
 func (b *Bucket) write(ctx context.Context, key Key, beat Heartbeat, revision uint64) (uint64, error) {
-	text, err := json.Marshal(&beat)
+	value, err := json.Marshal(&beat)
 	if err != nil {
 		return 0, fmt.Errorf("write it as JSON: %w", err)
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 	var newRevision uint64
 	err = b.withStream(ctx, func() (err error) {
-		newRevision, err = b.writeOnce(ctx, key, text, revision)
+		newRevision, err = b.writeOnce(ctx, key, value, revision)
 		return err
 	})
 	if errors.Is(err, errWrongRevision) {
-		return b.resolveConflict(ctx, key, text, revision)
+		return b.resolveConflict(ctx, key, value, revision)
 	}
 	return newRevision, err
 }
 
 // writeOnce sends a single write request.
-func (b *Bucket) writeOnce(ctx context.Context, key Key, text []byte, revision uint64) (uint64, error) {
+func (b *Bucket) writeOnce(
+	ctx context.Context, key Key, value []byte, revision uint64,
+) (uint64, error) {
 	if !b.js.Conn().IsConnected() {
 		return 0, errDisconnected
 	}
+
 	m, err := b.request(ctx, &nats.Msg{
-		Subject: subjectPrefix + journal.Key(key.Group, key.Candidate), Data: text,
-		Header: nats.Header{jetstream.ExpectedLastSubjSeqHeader: {strconv.FormatUint(revision, 10)}},
+		Subject: subjectPrefix + journal.Key(key.Group, key.Candidate),
+		Data:    value,
+		Header:  nats.Header{jetstream.ExpectedLastSubjSeqHeader: {strconv.FormatUint(revision, 10)}},
 	})
 	if err != nil {
 		return 0, wrapUnknownOutcome(err)
 	}
+
 	newRevision, err := parseAck(m.Data)
 	if err != nil {
 		return 0, wrapUnknownOutcome(err)
@@ -177,33 +197,45 @@ func parseAck(answer []byte) (uint64, error) {
 	if err := json.Unmarshal(answer, &ack); err != nil {
 		return 0, fmt.Errorf("read the server's answer: %w", err)
 	}
+
 	if ack.Error != nil {
 		return 0, ack.Error
 	}
 	if ack.Stream == "" {
-		return 0, errors.New("the answer is none of a stream's")
+		return 0, errors.New("the answer does not come from a stream")
 	}
 	return ack.Sequence, nil
 }
 
-// resolveConflict reads the key after the server has refused a write, and
-// returns the [Conflict]. A key that is marked as deleted counts as missing,
-// since a write with revision 0 replaces it.
-func (b *Bucket) resolveConflict(ctx context.Context, key Key, text []byte, revision uint64) (uint64, error) {
+// resolveConflict finds out why the server has refused the revision of a write.
+// It reads the key, and usually returns a [Conflict] with the current entry.
+func (b *Bucket) resolveConflict(
+	ctx context.Context, key Key, value []byte, revision uint64,
+) (uint64, error) {
 	found, isDeleted, err := b.read(ctx, key)
 	switch {
 	case err != nil:
 		return 0, fmt.Errorf("%w; what it has is not known: %w", errWrongRevision, err)
 	case isDeleted && revision == 0:
-		if newRevision, err := b.writeOnce(ctx, key, text, found.Revision); !errors.Is(err, errWrongRevision) {
+		// The caller rightly expects no key, but the deletion has left a marker
+		// with a revision of its own. Write over the marker.
+		newRevision, err := b.writeOnce(ctx, key, value, found.Revision)
+		if !errors.Is(err, errWrongRevision) {
 			return newRevision, err
 		}
 		return 0, errWriteUnderway
 	case isDeleted:
 		found = nil
 	}
-	if found == nil && revision == 0 || found != nil && found.Revision == revision {
-		return 0, errWriteUnderway // the key has the expected revision after all: write again
+
+	var currentRevision uint64 // 0 for a missing key
+	if found != nil {
+		currentRevision = found.Revision
+	}
+	if currentRevision == revision {
+		// The revision is the expected one after all. The server also refuses a
+		// write while another write of the key is in progress.
+		return 0, errWriteUnderway
 	}
 	return 0, &Conflict{Key: key, Found: found}
 }
@@ -243,5 +275,7 @@ func wrapUnknownOutcome(err error) error {
 // isStreamMissing reports whether an error means that no server answers for the
 // bucket: it does not exist, or has no leader.
 func isStreamMissing(err error) bool {
-	return errors.Is(err, nats.ErrNoResponders) || errors.Is(err, jetstream.ErrNoStreamResponse) || errors.Is(err, jetstream.ErrStreamNotFound)
+	return errors.Is(err, nats.ErrNoResponders) ||
+		errors.Is(err, jetstream.ErrNoStreamResponse) ||
+		errors.Is(err, jetstream.ErrStreamNotFound)
 }
