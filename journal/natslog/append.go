@@ -13,19 +13,21 @@ import (
 )
 
 const (
-	maxBatch       = 1000     // messages, JetStream's limit
+	maxBatch       = 1000     // JetStream's limit on the messages in an atomic batch
 	maxRequestSize = 16 << 20 // maximum bytes of one caller's events
 	maxCommitSize  = 4 << 20  // maximum bytes of a commit with several callers' events
 )
 
 var errClosed = errors.New("the journal is closed")
 
-// Append implements [journal.Log]. A single call is sent at once. Calls that
-// arrive during a commit share the next one. A call may have 1000 events and 16
-// MiB; the error for more wraps [journal.ErrInvalid].
+// Append implements [journal.Log]. It stores the events atomically, and returns
+// an acknowledgement for each. Syncing to disk is the expensive part, so calls
+// that arrive during a commit share the next one (group commit). A call to an
+// idle log is sent at once.
 //
-// If some events of a call are stored already, they are acknowledged as
-// duplicates, and all or none of the others are stored.
+// Events that are already stored are acknowledged as duplicates, and all or
+// none of the others are stored. A call is limited to 1000 events and 16 MiB;
+// beyond that the error wraps [journal.ErrInvalid].
 //
 // If ctx ends, the events may still be stored later. The error names the cause
 // of the delay if an embedded server knows it. It wraps [journal.ErrNoSpace] if
@@ -34,6 +36,7 @@ func (l *Log) Append(ctx context.Context, events ...journal.Event) ([]journal.Ac
 	if len(events) == 0 {
 		return nil, nil
 	}
+
 	acks, err := l.append(ctx, events)
 	if err != nil && ctx.Err() != nil {
 		if obstacle := l.Obstacle(); obstacle != nil {
@@ -43,6 +46,7 @@ func (l *Log) Append(ctx context.Context, events ...journal.Event) ([]journal.Ac
 	return acks, err
 }
 
+// append queues the events for the next commit, and waits for the result.
 func (l *Log) append(ctx context.Context, events []journal.Event) ([]journal.Ack, error) {
 	r, err := newRequest(ctx, events)
 	if err == nil {
@@ -51,14 +55,17 @@ func (l *Log) append(ctx context.Context, events []journal.Event) ([]journal.Ack
 	if err != nil {
 		return nil, fmt.Errorf("append to the journal: %w", err)
 	}
+
 	select {
 	case <-r.done:
 	case <-ctx.Done():
+		// A request can be withdrawn only until it becomes part of a commit.
 		if l.queue.remove(r) {
 			return nil, fmt.Errorf("append to the journal, nothing was sent: %w", context.Cause(ctx))
 		}
 		return nil, fmt.Errorf("append to the journal, outcome unknown: %w", context.Cause(ctx))
 	}
+
 	if r.err != nil {
 		return nil, fmt.Errorf("append to the journal: %w", r.err)
 	}
@@ -72,22 +79,33 @@ type item struct {
 	ack journal.Ack // its sequence is 0 until the event is stored
 }
 
-// request has the events of one call of Append. From queue.next to
-// queue.finish, only the sending goroutine may use it.
+// request is one call of Append on its way through the queue. From
+// queue.nextCommit until done is closed it belongs to the sending goroutine,
+// and the caller must not read the results.
 type request struct {
-	ctx            context.Context // the caller's context; after its end nobody reads the result
-	items          []*item
-	events         []eventItem // the item of each event, in the caller's order
-	size           int         // bytes
-	newestBefore   uint64      // sequence of the newest record before the first attempt
-	outcomeUnknown bool        // an attempt may have stored the events: its outcome is unknown
-	err            error
-	done           chan struct{} // closed when the result is final
+	// ctx is the caller's context. Once it ends, nobody waits for the result.
+	ctx context.Context
+	// items has one message for each distinct event id.
+	items []*item
+	// events maps the caller's events, in their order, to items.
+	events []eventItem
+	// size is the total size of the items in bytes.
+	size int
+
+	// newestBefore is the newest sequence known before the first attempt. Any
+	// record that an attempt has stored comes after it.
+	newestBefore uint64
+	// outcomeUnknown is set once an attempt may or may not have stored the
+	// events, as after a timeout.
+	outcomeUnknown bool
+
+	err  error
+	done chan struct{} // closed when the result is final
 }
 
 // eventItem refers to the item of an event.
 type eventItem struct {
-	item     int
+	item     int  // index in request.items
 	repeated bool // the item belongs to an earlier event of the same call, with the same id
 }
 
@@ -95,8 +113,10 @@ type eventItem struct {
 // they are stored once.
 func newRequest(ctx context.Context, events []journal.Event) (*request, error) {
 	if len(events) > maxBatch {
-		return nil, fmt.Errorf("%w: %d events at once; at most %d are stored together", journal.ErrInvalid, len(events), maxBatch)
+		return nil, fmt.Errorf("%w: %d events at once; at most %d are stored together",
+			journal.ErrInvalid, len(events), maxBatch)
 	}
+
 	r := &request{ctx: ctx, items: make([]*item, 0, len(events)), done: make(chan struct{})}
 	byID := make(map[string]int, len(events))
 	for i := range events {
@@ -113,8 +133,10 @@ func newRequest(ctx context.Context, events []journal.Event) (*request, error) {
 		}
 		r.events = append(r.events, eventItem{item: index, repeated: repeated})
 	}
+
 	if r.size > maxRequestSize {
-		return nil, fmt.Errorf("%w: %d bytes at once; at most %d are stored together", journal.ErrInvalid, r.size, maxRequestSize)
+		return nil, fmt.Errorf("%w: %d bytes at once; at most %d are stored together",
+			journal.ErrInvalid, r.size, maxRequestSize)
 	}
 	return r, nil
 }
@@ -125,10 +147,18 @@ func newItem(e *journal.Event) (*item, error) {
 		return nil, err
 	}
 	if len(data) > journal.MaxSize {
-		return nil, &journal.FieldError{Field: "event", Problem: fmt.Sprintf("has %d bytes; at most %d are allowed", len(data), journal.MaxSize)}
+		return nil, &journal.FieldError{
+			Field:   "event",
+			Problem: fmt.Sprintf("has %d bytes; at most %d are allowed", len(data), journal.MaxSize),
+		}
 	}
+
 	id := escapeHeader(e.MessageID())
-	msg := &nats.Msg{Subject: e.Subject(), Data: data, Header: nats.Header{jetstream.MsgIDHeader: {id}}}
+	msg := &nats.Msg{
+		Subject: e.Subject(),
+		Data:    data,
+		Header:  nats.Header{jetstream.MsgIDHeader: {id}},
+	}
 	return &item{id: id, msg: msg}, nil
 }
 
@@ -140,6 +170,8 @@ func escapeHeader(id string) string {
 		if !isUnsafe(id[i]) {
 			continue
 		}
+
+		// Most ids need no escaping, so a copy is only built from here on.
 		var b strings.Builder
 		for j := range len(id) {
 			if isUnsafe(id[j]) {
@@ -165,12 +197,14 @@ func (r *request) acks() []journal.Ack {
 
 // pendingItems returns the messages that may not be stored yet.
 func (r *request) pendingItems() []*item {
+	// Avoid an allocation in the common case of a single event.
 	if len(r.items) == 1 {
 		if r.items[0].ack.Sequence != 0 {
 			return nil
 		}
 		return r.items
 	}
+
 	var items []*item
 	for _, it := range r.items {
 		if it.ack.Sequence == 0 {

@@ -19,27 +19,38 @@ import (
 	"github.com/leadership-journal/journald/journal"
 )
 
-// commit stores the requests in one commit. When it returns, each request is
-// stored or refused, or its caller has given up.
+// commit stores the events of several Append calls, if possible as one atomic
+// JetStream batch. It retries until each request is stored, refused for good,
+// or abandoned, and leaves the results in the requests. Only the queue's
+// sending goroutine calls it.
 //
-// After an attempt with an unknown outcome, readBack first looks for the events
-// in the stream, so that they are not stored twice.
+// The hard case is an attempt that gets no answer: the events may be stored,
+// and sending them again could store them twice. The server detects repeated
+// message ids, but only for duplicateWindow, and an outage can last longer. So
+// after such an attempt:
+//
+//   - readBack searches the stream, and only the missing events are resent;
+//   - confirmAcks checks later acknowledgements against the stored records.
 func (l *Log) commit(batch []*request) {
-	for floor, i := l.newestStored.Load(), 0; i < len(batch); i++ {
-		batch[i].newestBefore = floor
+	newest := l.newestStored.Load()
+	for _, r := range batch {
+		r.newestBefore = newest
 	}
 	var err error
 	for attempt := 0; ; attempt++ {
 		if attempt > 0 {
 			l.backOff(attempt, len(batch), err)
-			if batch = l.unfinishedRequests(batch); len(batch) == 0 {
+			batch = l.unfinishedRequests(batch)
+			if len(batch) == 0 {
 				return
 			}
 			if err = l.readBack(batch); err != nil {
 				continue
 			}
 		}
-		if batch = l.unfinishedRequests(batch); len(batch) == 0 {
+
+		batch = l.unfinishedRequests(batch)
+		if len(batch) == 0 {
 			return
 		}
 		if err = l.attemptCommit(batch); err == nil {
@@ -50,27 +61,35 @@ func (l *Log) commit(batch []*request) {
 
 // backOff waits before the next attempt. It logs attempts 1, 2, 4, 8 and so on.
 func (l *Log) backOff(attempt, requests int, err error) {
-	if bits.OnesCount(uint(attempt)) == 1 {
+	isPowerOfTwo := bits.OnesCount(uint(attempt)) == 1
+	if isPowerOfTwo {
 		if obstacle := l.Obstacle(); obstacle != nil {
 			err = fmt.Errorf("%w: %w", obstacle, err)
 		}
-		l.logger.Warn("append failed, retrying", "attempt", attempt+1, "requests", requests, "error", err)
+		l.logger.Warn("append failed, retrying",
+			"attempt", attempt+1, "requests", requests, "error", err)
 	}
-	// pause returns early if the log is closed. Then the method unfinished
-	// fails the requests.
+
+	// The wait ends early if the log is closed. unfinishedRequests then fails
+	// the requests.
 	_ = waitToRetry(l.lifetime, attempt)
 }
 
-// unfinishedRequests returns the requests that must be sent again.
+// unfinishedRequests returns the requests that still have to be sent. It first
+// fails those that the caller has abandoned, or all of them if the log is
+// closed.
 func (l *Log) unfinishedRequests(batch []*request) []*request {
 	var rest []*request
 	for _, r := range batch {
-		if !r.isDone() {
-			if r.err = context.Cause(r.ctx); r.err == nil && l.lifetime.Err() != nil {
-				r.err = errClosed
-			}
+		if r.isDone() {
+			continue
 		}
-		if !r.isDone() {
+		switch cause := context.Cause(r.ctx); {
+		case cause != nil:
+			r.err = cause
+		case l.lifetime.Err() != nil:
+			r.err = errClosed
+		default:
 			rest = append(rest, r)
 		}
 	}
@@ -89,7 +108,8 @@ const maxSeparate = 8
 // is faster for a few requests on a single server. If one of them needs an
 // atomic batch anyway, the others are sent with it.
 func fasterSeparately(batch []*request) bool {
-	return len(batch) <= maxSeparate && !slices.ContainsFunc(batch, func(r *request) bool { return len(r.pendingItems()) > 1 })
+	needsAtomicBatch := func(r *request) bool { return len(r.pendingItems()) > 1 }
+	return len(batch) <= maxSeparate && !slices.ContainsFunc(batch, needsAtomicBatch)
 }
 
 // attemptCommit sends the requests once, in one commit if possible. If the
@@ -97,23 +117,29 @@ func fasterSeparately(batch []*request) bool {
 // concern only one of them. If they are too many at once, it sends them in
 // halves. It returns an error if some must be sent again.
 func (l *Log) attemptCommit(batch []*request) error {
-	if len(batch) == 1 || l.stream.CachedInfo().Config.Replicas == 1 && fasterSeparately(batch) {
+	if len(batch) == 1 {
 		return l.commitSeparately(batch)
 	}
+	unreplicated := l.stream.CachedInfo().Config.Replicas == 1
+	if unreplicated && fasterSeparately(batch) {
+		return l.commitSeparately(batch)
+	}
+
 	var items []*item
 	for _, r := range batch {
 		items = append(items, r.pendingItems()...)
 	}
+
 	err := l.publish(items)
 	switch outcomeOf(err) {
-	case stored:
+	case outcomeStored:
 		return l.confirmAcks(batch)
-	case unknown:
+	case outcomeUnknown:
 		for _, r := range batch {
 			r.outcomeUnknown = true
 		}
 		return err
-	case tooMany:
+	case outcomeTooMany:
 		l.queue.lowerLimit(len(items) / 2)
 		half := len(batch) / 2
 		if err := l.attemptCommit(batch[:half]); err != nil {
@@ -135,27 +161,29 @@ func (l *Log) commitSeparately(batch []*request) error {
 	return nil
 }
 
-// commitRequest sends one request, whose events are stored all together or not
-// at all. If the server refuses them for good, the request has failed. A
-// returned error means that the request must be sent again.
+// commitRequest sends the events of one request atomically. A permanent refusal
+// is recorded in r.err. A returned error means that the request must be sent
+// again.
 func (l *Log) commitRequest(r *request) error {
 	err := l.publish(r.pendingItems())
 	switch outcomeOf(err) {
-	case stored:
+	case outcomeStored:
 		return l.confirmAcks([]*request{r})
-	case refused:
+	case outcomeRefused:
 		r.err = err
 		return nil
-	case tooMany:
+	case outcomeTooMany:
 		r.err = fmt.Errorf("%w: %d events at once are more than limits.batch.max_msgs of the NATS server allows: %w",
 			journal.ErrInvalid, len(r.events), err)
 		return nil
-	case full:
+	case outcomeFull:
 		r.err = fmt.Errorf("%w: %w", journal.ErrFull, err)
 		return nil
-	case duplicate:
+	case outcomeDuplicate:
+		// One known id makes the server refuse the whole batch. Find the stored
+		// events, so that the next attempt sends only the others.
 		return errors.Join(err, l.acknowledgeStored(r))
-	case unknown:
+	case outcomeUnknown:
 		r.outcomeUnknown = true
 	}
 	return err
@@ -171,12 +199,15 @@ func (l *Log) publish(items []*item) error {
 	for _, it := range items {
 		size += it.msg.Size()
 	}
-	ctx, cancel := context.WithTimeout(l.lifetime, attemptTimeout+time.Duration(size)*time.Second/minRate)
+	timeout := attemptTimeout + time.Duration(size)*time.Second/minRate
+	ctx, cancel := context.WithTimeout(l.lifetime, timeout)
 	defer cancel()
+
 	start := time.Now()
 	if len(items) == 1 {
 		return l.explainTimeout(start, items, l.publishOne(ctx, items[0]))
 	}
+
 	messages := make([]*nats.Msg, len(items))
 	for i, it := range items {
 		messages[i] = it.msg
@@ -185,6 +216,8 @@ func (l *Log) publish(items []*item) error {
 	if err != nil {
 		return l.explainTimeout(start, items, err)
 	}
+
+	// A batch gets consecutive sequences, and the server reports the last one.
 	for i, it := range items {
 		it.ack = journal.Ack{Sequence: ack.Sequence - uint64(len(items)-1-i)}
 	}
@@ -202,22 +235,25 @@ type permissionDenial struct {
 // explainTimeout returns the server's permission error instead of a timeout, if
 // the server has reported one for these subjects since start.
 func (l *Log) explainTimeout(start time.Time, items []*item, err error) error {
-	d := l.lastDenial.Load()
-	if err == nil || d == nil || d.at.Before(start) {
+	denial := l.lastDenial.Load()
+	if err == nil || denial == nil || denial.at.Before(start) {
 		return err
 	}
 	for _, it := range items {
-		if strings.Contains(d.err.Error(), strconv.Quote(it.msg.Subject)) {
-			return fmt.Errorf("the NATS user may not do this: %w", d.err)
+		if strings.Contains(denial.err.Error(), strconv.Quote(it.msg.Subject)) {
+			return fmt.Errorf("the NATS user may not do this: %w", denial.err)
 		}
 	}
 	return err
 }
 
+// publishOne sends an item as a plain message, outside of a batch.
 func (l *Log) publishOne(ctx context.Context, it *item) error {
-	for _, h := range []string{jetstreamext.BatchIDHeader, jetstreamext.BatchSeqHeader, jetstreamext.BatchCommitHeader} {
-		it.msg.Header.Del(h) // an earlier attempt has sent the message in a batch
-	}
+	// An earlier attempt may have sent the message as part of a batch.
+	it.msg.Header.Del(jetstreamext.BatchIDHeader)
+	it.msg.Header.Del(jetstreamext.BatchSeqHeader)
+	it.msg.Header.Del(jetstreamext.BatchCommitHeader)
+
 	ack, err := l.js.PublishMsg(ctx, it.msg, jetstream.WithRetryAttempts(0))
 	if err != nil {
 		return err
@@ -226,9 +262,9 @@ func (l *Log) publishOne(ctx context.Context, it *item) error {
 	return nil
 }
 
-// confirmAcks takes over the acknowledgements of a commit. If the outcome of an
-// earlier attempt is unknown, an acknowledgement doesn't prove which record is
-// stored. Then confirm reads the record.
+// confirmAcks accepts the acknowledgements of a commit. After an attempt with
+// an unknown outcome, an acknowledgement doesn't prove that the event is stored
+// at that sequence, so the record is read and compared.
 func (l *Log) confirmAcks(batch []*request) error {
 	for _, r := range batch {
 		for _, it := range r.items {
@@ -243,8 +279,9 @@ func (l *Log) confirmAcks(batch []*request) error {
 	return nil
 }
 
-// confirmAck removes the acknowledgement of an item if the stream's leader has
-// no record at its sequence, or another one.
+// confirmAck keeps the acknowledgement of an item only if the stream's leader
+// has the item's message at that sequence. Otherwise the item becomes pending
+// again, and confirmAck returns an error.
 func (l *Log) confirmAck(it *item) error {
 	ctx, cancel := context.WithTimeout(l.lifetime, attemptTimeout)
 	defer cancel()
@@ -257,24 +294,25 @@ func (l *Log) confirmAck(it *item) error {
 	if got := m.Header.Get(jetstream.MsgIDHeader); got != it.id {
 		return fmt.Errorf("record %d was acknowledged for %s, and is %s", sequence, it.id, got)
 	}
+
 	// The server may call it a duplicate, but an earlier attempt of the
 	// same append has stored it.
 	it.ack = journal.Ack{Sequence: sequence}
 	return nil
 }
 
-// readBack finds out which events of an attempt with an unknown outcome are
-// stored, and acknowledges them. It reads from the stream's leader. It starts
-// at the newest record before the first attempt, so it finds also events whose
-// ids the server has forgotten.
+// readBack finds out which events an attempt with an unknown outcome has
+// stored, and acknowledges them. It asks the stream's leader for the records
+// since the first attempt, so it doesn't depend on the server remembering the
+// message ids.
 func (l *Log) readBack(batch []*request) error {
 	missing := map[string]map[string]*item{} // items by subject and message id
-	floor := uint64(math.MaxUint64)
+	after := uint64(math.MaxUint64)
 	for _, r := range batch {
 		if !r.outcomeUnknown {
 			continue
 		}
-		floor = min(floor, r.newestBefore)
+		after = min(after, r.newestBefore)
 		for _, it := range r.pendingItems() {
 			if missing[it.msg.Subject] == nil {
 				missing[it.msg.Subject] = map[string]*item{}
@@ -282,26 +320,28 @@ func (l *Log) readBack(batch []*request) error {
 			missing[it.msg.Subject][it.id] = it
 		}
 	}
+
 	for subject, items := range missing {
-		if err := l.findOnSubject(subject, floor, items); err != nil {
+		if err := l.findOnSubject(subject, after, items); err != nil {
 			return fmt.Errorf("read back what was stored: %w", err)
 		}
 	}
 	return nil
 }
 
-// findOnSubject reads the records of a subject after the sequence floor, until
-// it has found all items or has read all records.
-func (l *Log) findOnSubject(subject string, floor uint64, items map[string]*item) error {
+// findOnSubject scans the records of a subject after the given sequence. It
+// acknowledges each item that it finds, and removes it from items.
+func (l *Log) findOnSubject(subject string, after uint64, items map[string]*item) error {
 	for len(items) > 0 {
-		m, err := l.nextOnSubject(subject, floor+1)
+		m, err := l.nextOnSubject(subject, after+1)
 		if errors.Is(err, jetstream.ErrMsgNotFound) {
 			return nil
 		}
 		if err != nil {
 			return err
 		}
-		floor = m.Sequence
+
+		after = m.Sequence
 		id := m.Header.Get(jetstream.MsgIDHeader)
 		if it := items[id]; it != nil {
 			it.ack.Sequence = m.Sequence
@@ -324,41 +364,46 @@ func (l *Log) nextOnSubject(subject string, from uint64) (*jetstream.RawStreamMs
 type outcome int
 
 const (
-	stored    outcome = iota
-	refused           // not stored; another attempt would be refused too
-	tooMany           // not stored: more messages than the server takes at once
-	full              // not stored: the journal or the disk is full
-	duplicate         // not stored: the server already has an event with one of the ids
-	later             // not stored: the server is busy, or elects a leader
-	unknown           // unknown: read the stream before another attempt
+	outcomeStored    outcome = iota
+	outcomeRefused           // not stored; another attempt would be refused too
+	outcomeTooMany           // not stored: more messages than the server takes at once
+	outcomeFull              // not stored: the journal or the disk is full
+	outcomeDuplicate         // not stored: the server already has an event with one of the ids
+	outcomeBusy              // not stored: the server is busy, or elects a leader
+	outcomeUnknown           // unknown: read the stream before another attempt
 )
 
+// outcomeOf classifies the error of a publish. Without an answer from JetStream
+// the outcome is unknown, unless the message can't have reached the stream.
 func outcomeOf(err error) outcome {
 	if err == nil {
-		return stored
+		return outcomeStored
 	}
+
 	code, ok := natsconn.Code(err)
 	if !ok {
-		if errors.Is(err, nats.ErrBadSubject) || errors.Is(err, nats.ErrMaxPayload) || errors.Is(err, nats.ErrBadHeaderMsg) ||
-			errors.Is(err, nats.ErrPermissionViolation) {
-			return refused
+		if errors.Is(err, nats.ErrBadSubject) || errors.Is(err, nats.ErrMaxPayload) ||
+			errors.Is(err, nats.ErrBadHeaderMsg) || errors.Is(err, nats.ErrPermissionViolation) {
+			return outcomeRefused
 		}
-		return unknown
+		return outcomeUnknown
 	}
+
 	switch code {
 	case codeDuplicate:
-		return duplicate
+		return outcomeDuplicate
 	case codeTooLargeBatch:
-		return tooMany
+		return outcomeTooMany
 	case codeAccountFull, codeServerFull, codeStorageFull:
-		return full
+		return outcomeFull
 	case codeStoreFailed:
 		if strings.Contains(err.Error(), "maximum bytes exceeded") {
-			return full
+			return outcomeFull
 		}
-		return unknown
-	case codeIDInProcess, codeTooManyRequests, codeTooManyBatches, codeIncomplete, codeNotAvailable, codeNotLeader:
-		return later
+		return outcomeUnknown
+	case codeIDInProcess, codeTooManyRequests, codeTooManyBatches,
+		codeIncomplete, codeNotAvailable, codeNotLeader:
+		return outcomeBusy
 	}
-	return refused
+	return outcomeRefused
 }

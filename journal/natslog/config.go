@@ -15,43 +15,70 @@ import (
 )
 
 const (
-	subjects        = "leadership.>"
-	duplicateWindow = 2 * time.Minute         // the time in which JetStream detects repeated message ids
-	maxMessage      = journal.MaxSize + 4<<10 // maximum size of a message: an event and its headers
-	unlimited       = -1
+	// subjects matches the subject of every event.
+	subjects = "leadership.>"
+	// duplicateWindow is how long JetStream remembers a message id.
+	duplicateWindow = 2 * time.Minute
+	// maxMessage is the size of the largest event, plus room for headers.
+	maxMessage = journal.MaxSize + 4<<10
+	// unlimited turns off a limit of a stream.
+	unlimited = -1
 )
 
+// streamConfig returns the configuration for a new journal: an append-only
+// stream on disk that never drops a record, and refuses new ones when it is
+// full.
 func (o *Options) streamConfig() jetstream.StreamConfig {
 	return jetstream.StreamConfig{
-		Name: Name, Description: "the leadership journal", Subjects: []string{subjects},
-		Storage: jetstream.FileStorage, Retention: jetstream.LimitsPolicy, Replicas: o.Replicas,
-		Discard: jetstream.DiscardNew, MaxBytes: o.MaxBytes, MaxMsgs: unlimited, MaxMsgsPerSubject: unlimited,
-		MaxConsumers: unlimited, MaxMsgSize: maxMessage,
-		DenyDelete: true, DenyPurge: true, AllowAtomicPublish: true, Duplicates: duplicateWindow,
+		Name:               Name,
+		Description:        "the leadership journal",
+		Subjects:           []string{subjects},
+		Storage:            jetstream.FileStorage,
+		Retention:          jetstream.LimitsPolicy,
+		Replicas:           o.Replicas,
+		Discard:            jetstream.DiscardNew,
+		MaxBytes:           o.MaxBytes,
+		MaxMsgs:            unlimited,
+		MaxMsgsPerSubject:  unlimited,
+		MaxConsumers:       unlimited,
+		MaxMsgSize:         maxMessage,
+		DenyDelete:         true,
+		DenyPurge:          true,
+		AllowAtomicPublish: true,
+		Duplicates:         duplicateWindow,
 	}
 }
 
-// openStream creates the stream. If it exists, openStream checks its
-// configuration and enlarges it to the configured size.
+// openStream creates the journal's stream, or opens the existing one.
+//
+// An operator may have created or edited that stream, and many JetStream
+// settings would silently lose or alter records. openStream refuses such a
+// stream, with an error that explains how to repair it. The only setting that
+// it changes itself is the size, and only upwards.
 func (l *Log) openStream(ctx context.Context) error {
 	want := l.opts.streamConfig()
 	if l.opts.Existing {
 		return l.findStream(ctx)
 	}
+
 	return l.retry(ctx, "open the stream", func(ctx context.Context) error {
 		var err error
-		if l.stream, err = l.js.Stream(ctx, Name); errors.Is(err, jetstream.ErrStreamNotFound) {
+		l.stream, err = l.js.Stream(ctx, Name)
+		if errors.Is(err, jetstream.ErrStreamNotFound) {
 			l.stream, err = l.js.CreateStream(ctx, want)
 		}
 		if err != nil {
 			return err
 		}
+
 		have := l.stream.CachedInfo().Config
 		if unmet := unmetRequirements(&have, &want); len(unmet) > 0 {
-			return &unmetError{unmet}
+			return &unmetError{unmet: unmet}
 		}
+
 		if have.MaxBytes > want.MaxBytes {
-			l.logger.Info("the journal stays as large as it is", "maxBytes", have.MaxBytes, "configured", want.MaxBytes)
+			l.logger.Info("the journal stays as large as it is",
+				"maxBytes", have.MaxBytes, "configured", want.MaxBytes)
 		}
 		if have.MaxBytes >= want.MaxBytes {
 			return nil
@@ -76,10 +103,11 @@ func (l *Log) findStream(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+
 	have := l.stream.CachedInfo().Config
 	want := l.opts.streamConfig()
 	if unmet := unmetRequirements(&have, &want); len(unmet) > 0 {
-		return &unmetError{unmet}
+		return &unmetError{unmet: unmet}
 	}
 	return nil
 }
@@ -90,18 +118,19 @@ type unmetError struct{ unmet []requirement }
 // Error lists all unmet requirements. It contains a single command that changes
 // all settings that can be changed, because some are valid only together.
 func (e *unmetError) Error() string {
-	var text, flags, fixed strings.Builder
+	var text, flags, immutable strings.Builder
 	text.WriteString("stream " + Name + " is weaker than the journal needs:")
 	for _, r := range e.unmet {
 		fmt.Fprintf(&text, "\n  %s is %v, must be %v: %s", r.field, r.have, r.want, r.consequence)
 		if r.flag == "" {
-			fixed.WriteString(" " + r.field)
+			immutable.WriteString(" " + r.field)
 		} else {
 			flags.WriteString(" " + r.flag)
 		}
 	}
-	if fixed.Len() > 0 {
-		return text.String() + "\nNo edit changes" + fixed.String() + ": remove the stream, and journald makes a new one. " +
+
+	if immutable.Len() > 0 {
+		return text.String() + "\nNo edit changes" + immutable.String() + ": remove the stream, and journald makes a new one. " +
 			"If it has records that you need, take another account for the journal."
 	}
 	return text.String() + "\nRun: nats stream edit " + Name + flags.String()
@@ -116,76 +145,248 @@ func unmetRequirements(have, want *jetstream.StreamConfig) []requirement {
 type requirement struct {
 	field       string // name of the field in the stream's JSON configuration
 	isMet       bool
-	have        any
-	want        any
-	consequence string // of have
-	flag        string // option of `nats stream edit` that repairs it; empty: only a new stream can have the property
+	have        any    // the stream's value, for the error message
+	want        any    // the required value
+	consequence string // why the stream's value is not acceptable
+
+	// flag is the option of `nats stream edit` that repairs the setting. It is
+	// empty if the setting can't be changed on an existing stream.
+	flag string
 }
 
 // minConsumers is the number of consumers for three instances and their
 // readers.
 const minConsumers = 10
 
+// requirements compares a stream's configuration with the needs of the journal.
 func requirements(have, want *jetstream.StreamConfig) []requirement {
-	// appendRequirements are the requirements of Append.
-	return slices.Concat(retentionRequirements(have, want), appendRequirements(have, want), contentRequirements(have))
+	return slices.Concat(
+		retentionRequirements(have, want),
+		deletionRequirements(have),
+		appendRequirements(have, want),
+		contentRequirements(have),
+	)
 }
 
-// retentionRequirements are the fields that keep events for ever.
-func retentionRequirements(h, w *jetstream.StreamConfig) []requirement {
-	retention := "--retention=limits"
-	if h.Retention == jetstream.WorkQueuePolicy {
-		retention = ""
+// retentionRequirements make sure that the server keeps every event.
+func retentionRequirements(have, want *jetstream.StreamConfig) []requirement {
+	retentionFlag := "--retention=limits"
+	if have.Retention == jetstream.WorkQueuePolicy {
+		retentionFlag = "" // a work queue can't be converted
 	}
 	return []requirement{
-		{"storage", h.Storage == jetstream.FileStorage, h.Storage, jetstream.FileStorage, "memory is lost with the server", ""},
-		{"retention", h.Retention == jetstream.LimitsPolicy, h.Retention, jetstream.LimitsPolicy, "others drop what was read", retention},
-		{"num_replicas", h.Replicas >= w.Replicas, h.Replicas, w.Replicas, "the configuration asks for them",
-			fmt.Sprintf("--replicas=%d", w.Replicas)},
-		{"max_age", h.MaxAge == 0, h.MaxAge, 0, "old events would be dropped", "--max-age=0s"},
-		{"max_msgs", h.MaxMsgs <= 0, h.MaxMsgs, unlimited, "the size is bounded by max_bytes alone", "--max-msgs=-1"},
-		{"max_msgs_per_subject", h.MaxMsgsPerSubject <= 0, h.MaxMsgsPerSubject, unlimited,
-			"old events of a component would be dropped", "--max-msgs-per-subject=-1"},
-		{"max_bytes", h.MaxBytes > 0, h.MaxBytes, w.MaxBytes, "a full disk can damage the stream",
-			fmt.Sprintf("--max-bytes=%d", w.MaxBytes)},
-		{"discard", h.Discard == jetstream.DiscardNew, h.Discard, jetstream.DiscardNew,
-			"a full journal would drop its oldest events", "--discard=new"},
-		{"deny_delete", h.DenyDelete, h.DenyDelete, true, "events could be deleted", "--deny-delete"},
-		{"deny_purge", h.DenyPurge, h.DenyPurge, true, "events could be purged", "--deny-purge"},
-		{"allow_rollup_hdrs", !h.AllowRollup, h.AllowRollup, false, "a message could replace all before it", "--no-allow-rollup"},
-		{"allow_msg_ttl", !h.AllowMsgTTL, h.AllowMsgTTL, false, "events could expire", ""},
-		{"allow_msg_schedules", !h.AllowMsgSchedules, h.AllowMsgSchedules, false, "schedules turn deny_purge off", ""},
-		{"persist_mode", h.PersistMode == jetstream.DefaultPersistMode, h.PersistMode, jetstream.DefaultPersistMode,
-			"async acknowledges what is not on disk", ""},
+		{
+			field:       "storage",
+			isMet:       have.Storage == jetstream.FileStorage,
+			have:        have.Storage,
+			want:        jetstream.FileStorage,
+			consequence: "memory is lost with the server",
+		}, {
+			field:       "retention",
+			isMet:       have.Retention == jetstream.LimitsPolicy,
+			have:        have.Retention,
+			want:        jetstream.LimitsPolicy,
+			consequence: "others drop what was read",
+			flag:        retentionFlag,
+		}, {
+			field:       "num_replicas",
+			isMet:       have.Replicas >= want.Replicas,
+			have:        have.Replicas,
+			want:        want.Replicas,
+			consequence: "the configuration asks for them",
+			flag:        fmt.Sprintf("--replicas=%d", want.Replicas),
+		}, {
+			field:       "max_age",
+			isMet:       have.MaxAge == 0,
+			have:        have.MaxAge,
+			want:        0,
+			consequence: "old events would be dropped",
+			flag:        "--max-age=0s",
+		}, {
+			field:       "max_msgs",
+			isMet:       have.MaxMsgs <= 0,
+			have:        have.MaxMsgs,
+			want:        unlimited,
+			consequence: "the size is bounded by max_bytes alone",
+			flag:        "--max-msgs=-1",
+		}, {
+			field:       "max_msgs_per_subject",
+			isMet:       have.MaxMsgsPerSubject <= 0,
+			have:        have.MaxMsgsPerSubject,
+			want:        unlimited,
+			consequence: "old events of a component would be dropped",
+			flag:        "--max-msgs-per-subject=-1",
+		}, {
+			field:       "max_bytes",
+			isMet:       have.MaxBytes > 0,
+			have:        have.MaxBytes,
+			want:        want.MaxBytes,
+			consequence: "a full disk can damage the stream",
+			flag:        fmt.Sprintf("--max-bytes=%d", want.MaxBytes),
+		}, {
+			field:       "discard",
+			isMet:       have.Discard == jetstream.DiscardNew,
+			have:        have.Discard,
+			want:        jetstream.DiscardNew,
+			consequence: "a full journal would drop its oldest events",
+			flag:        "--discard=new",
+		},
+	}
+}
+
+// deletionRequirements make sure that no client can remove an event, and that a
+// crash doesn't lose an acknowledged one.
+func deletionRequirements(have *jetstream.StreamConfig) []requirement {
+	return []requirement{
+		{
+			field:       "deny_delete",
+			isMet:       have.DenyDelete,
+			have:        have.DenyDelete,
+			want:        true,
+			consequence: "events could be deleted",
+			flag:        "--deny-delete",
+		}, {
+			field:       "deny_purge",
+			isMet:       have.DenyPurge,
+			have:        have.DenyPurge,
+			want:        true,
+			consequence: "events could be purged",
+			flag:        "--deny-purge",
+		}, {
+			field:       "allow_rollup_hdrs",
+			isMet:       !have.AllowRollup,
+			have:        have.AllowRollup,
+			want:        false,
+			consequence: "a message could replace all before it",
+			flag:        "--no-allow-rollup",
+		}, {
+			field:       "allow_msg_ttl",
+			isMet:       !have.AllowMsgTTL,
+			have:        have.AllowMsgTTL,
+			want:        false,
+			consequence: "events could expire",
+		}, {
+			field:       "allow_msg_schedules",
+			isMet:       !have.AllowMsgSchedules,
+			have:        have.AllowMsgSchedules,
+			want:        false,
+			consequence: "schedules turn deny_purge off",
+		}, {
+			field:       "persist_mode",
+			isMet:       have.PersistMode == jetstream.DefaultPersistMode,
+			have:        have.PersistMode,
+			want:        jetstream.DefaultPersistMode,
+			consequence: "async acknowledges what is not on disk",
+		},
 	}
 }
 
 // appendRequirements are the fields that Append and readers rely on.
-func appendRequirements(h, w *jetstream.StreamConfig) []requirement {
+func appendRequirements(have, want *jetstream.StreamConfig) []requirement {
 	return []requirement{
-		{"subjects", slices.Equal(h.Subjects, w.Subjects), h.Subjects, w.Subjects, "events would be missing, or be others'",
-			"--subjects='" + subjects + "'"},
-		{"allow_atomic", h.AllowAtomicPublish, h.AllowAtomicPublish, true, "batches are all or nothing", "--allow-batch"},
-		{"duplicate_window", h.Duplicates >= w.Duplicates, h.Duplicates, w.Duplicates, "a repeated event would be stored twice",
-			"--dupe-window=" + w.Duplicates.String()},
-		{"max_msg_size", h.MaxMsgSize <= 0 || h.MaxMsgSize >= w.MaxMsgSize, h.MaxMsgSize, w.MaxMsgSize,
-			"valid events would be refused", fmt.Sprintf("--max-msg-size=%d", w.MaxMsgSize)},
-		{"max_consumers", h.MaxConsumers <= 0 || h.MaxConsumers >= minConsumers, h.MaxConsumers, unlimited,
-			"readers would be refused", "--max-consumers=0"},
-		{"no_ack", !h.NoAck, h.NoAck, false, "appends must be acknowledged", "--ack"},
-		{"sealed", !h.Sealed, h.Sealed, false, "a sealed stream takes no event", ""},
-		{"allow_direct", !h.AllowDirect, h.AllowDirect, false, "reads that decide must be answered by the leader", "--no-allow-direct"},
+		{
+			field:       "subjects",
+			isMet:       slices.Equal(have.Subjects, want.Subjects),
+			have:        have.Subjects,
+			want:        want.Subjects,
+			consequence: "events would be missing, or be others'",
+			flag:        "--subjects='" + subjects + "'",
+		}, {
+			field:       "allow_atomic",
+			isMet:       have.AllowAtomicPublish,
+			have:        have.AllowAtomicPublish,
+			want:        true,
+			consequence: "batches are all or nothing",
+			flag:        "--allow-batch",
+		}, {
+			field:       "duplicate_window",
+			isMet:       have.Duplicates >= want.Duplicates,
+			have:        have.Duplicates,
+			want:        want.Duplicates,
+			consequence: "a repeated event would be stored twice",
+			flag:        "--dupe-window=" + want.Duplicates.String(),
+		}, {
+			field:       "max_msg_size",
+			isMet:       have.MaxMsgSize <= 0 || have.MaxMsgSize >= want.MaxMsgSize,
+			have:        have.MaxMsgSize,
+			want:        want.MaxMsgSize,
+			consequence: "valid events would be refused",
+			flag:        fmt.Sprintf("--max-msg-size=%d", want.MaxMsgSize),
+		}, {
+			field:       "max_consumers",
+			isMet:       have.MaxConsumers <= 0 || have.MaxConsumers >= minConsumers,
+			have:        have.MaxConsumers,
+			want:        unlimited,
+			consequence: "readers would be refused",
+			flag:        "--max-consumers=0",
+		}, {
+			field:       "no_ack",
+			isMet:       !have.NoAck,
+			have:        have.NoAck,
+			want:        false,
+			consequence: "appends must be acknowledged",
+			flag:        "--ack",
+		}, {
+			field:       "sealed",
+			isMet:       !have.Sealed,
+			have:        have.Sealed,
+			want:        false,
+			consequence: "a sealed stream takes no event",
+		}, {
+			field:       "allow_direct",
+			isMet:       !have.AllowDirect,
+			have:        have.AllowDirect,
+			want:        false,
+			consequence: "reads that decide must be answered by the leader",
+			flag:        "--no-allow-direct",
+		},
 	}
 }
 
-// contentRequirements are the fields that store events unchanged.
-func contentRequirements(h *jetstream.StreamConfig) []requirement {
+// contentRequirements make sure that the stream holds exactly the appended
+// events, unchanged.
+func contentRequirements(have *jetstream.StreamConfig) []requirement {
 	return []requirement{
-		{"mirror", h.Mirror == nil, "set", "unset", "a mirror takes no event", "--no-mirror"},
-		{"sources", len(h.Sources) == 0, "set", "unset", "events would come in past the checks", "--interactive"},
-		{"subject_transform", h.SubjectTransform == nil, "set", "unset", "events would be stored elsewhere than they say", "--no-transform"},
-		{"republish", h.RePublish == nil, "set", "unset", "events could be seen before they are decided on", "--no-republish"},
-		{"allow_msg_counter", !h.AllowMsgCounter, h.AllowMsgCounter, false, "counters rewrite what is sent", ""},
-		{"first_seq", h.FirstSeq <= 1, h.FirstSeq, 1, "replay after a crash ignores it", ""},
+		{
+			field:       "mirror",
+			isMet:       have.Mirror == nil,
+			have:        "set",
+			want:        "unset",
+			consequence: "a mirror takes no event",
+			flag:        "--no-mirror",
+		}, {
+			field:       "sources",
+			isMet:       len(have.Sources) == 0,
+			have:        "set",
+			want:        "unset",
+			consequence: "events would come in past the checks",
+			flag:        "--interactive",
+		}, {
+			field:       "subject_transform",
+			isMet:       have.SubjectTransform == nil,
+			have:        "set",
+			want:        "unset",
+			consequence: "events would be stored elsewhere than they say",
+			flag:        "--no-transform",
+		}, {
+			field:       "republish",
+			isMet:       have.RePublish == nil,
+			have:        "set",
+			want:        "unset",
+			consequence: "events could be seen before they are decided on",
+			flag:        "--no-republish",
+		}, {
+			field:       "allow_msg_counter",
+			isMet:       !have.AllowMsgCounter,
+			have:        have.AllowMsgCounter,
+			want:        false,
+			consequence: "counters rewrite what is sent",
+		}, {
+			field:       "first_seq",
+			isMet:       have.FirstSeq <= 1,
+			have:        have.FirstSeq,
+			want:        1,
+			consequence: "replay after a crash ignores it",
+		},
 	}
 }

@@ -13,13 +13,20 @@ import (
 )
 
 // Durability tells whether an acknowledged event is known to be on disk.
+//
+// By default a NATS server acknowledges a write before it syncs it, so a power
+// failure can lose acknowledged events. The journal needs sync_interval set to
+// always on every server that stores its stream. Open fails if a server is
+// known to lack that setting. If it can't find out, it continues, and Verified
+// is false.
 type Durability struct {
 	Verified bool
 	Detail   string // the reason for this result
 }
 
-// Durability returns what Open has found out. An embedded server syncs every
-// write. Other servers tell their sync setting only to the system account.
+// Durability returns the result of the check in Open. An embedded server always
+// syncs. External servers reveal their setting only to the system account, so
+// they are checked only if [Options.SystemCredentials] is set.
 func (l *Log) Durability() Durability { return l.durability }
 
 // externalDurability asks the servers of the stream for their sync setting. It
@@ -27,8 +34,11 @@ func (l *Log) Durability() Durability { return l.durability }
 func (l *Log) externalDurability(ctx context.Context) (Durability, error) {
 	if l.opts.SystemCredentials == "" {
 		l.logger.Warn("durability is not verified", "missing", "nats.systemCredentials")
-		return Durability{Detail: "not verified: the server tells its sync setting only to the system account (nats.systemCredentials)"}, nil
+		return Durability{
+			Detail: "not verified: the server tells its sync setting only to the system account (nats.systemCredentials)",
+		}, nil
 	}
+
 	opts := []nats.Option{nats.UserCredentials(l.opts.SystemCredentials)}
 	if l.opts.TLS != nil {
 		opts = append(opts, nats.Secure(l.opts.TLS))
@@ -41,6 +51,7 @@ func (l *Log) externalDurability(ctx context.Context) (Durability, error) {
 	if err != nil {
 		return Durability{}, fmt.Errorf("ask how the servers sync: %w", err)
 	}
+
 	answers, err := askSync(ctx, nc, peers)
 	if err != nil {
 		return Durability{}, fmt.Errorf("ask how the servers sync: %w", err)
@@ -61,6 +72,7 @@ func (l *Log) peers(ctx context.Context) (names []string, err error) {
 		case info.Cluster.Leader == "":
 			return errLeaderless
 		}
+
 		names = []string{info.Cluster.Leader}
 		for _, replica := range info.Cluster.Replicas {
 			names = append(names, replica.Name)
@@ -70,7 +82,8 @@ func (l *Log) peers(ctx context.Context) (names []string, err error) {
 	return names, err
 }
 
-// serverSync is a server's answer to a JSZ request.
+// serverSync is the relevant part of a server's answer to JSZ, the monitoring
+// request for JetStream.
 type serverSync struct {
 	Server struct {
 		Name string `json:"name"`
@@ -86,9 +99,10 @@ type serverSync struct {
 // remaining servers are considered silent.
 const answerTimeout = 2 * time.Second
 
-// askSync returns by name whether a server syncs every write. Servers without
-// an answer are left out. Others than the peers answer too, such as those of
-// other clusters.
+// askSync asks all servers whether they sync every write, and returns the
+// answers by server name. It stops when all peers have answered, or after
+// answerTimeout without an answer. The request is a broadcast, so the result
+// may include other servers too.
 func askSync(ctx context.Context, nc *nats.Conn, peers []string) (map[string]bool, error) {
 	inbox := nc.NewRespInbox()
 	sub, err := nc.SubscribeSync(inbox)
@@ -98,38 +112,53 @@ func askSync(ctx context.Context, nc *nats.Conn, peers []string) (map[string]boo
 	if err := nc.PublishRequest("$SYS.REQ.SERVER.PING.JSZ", inbox, nil); err != nil {
 		return nil, errors.Join(err, sub.Unsubscribe())
 	}
-	always := map[string]bool{}
-	for slices.ContainsFunc(peers, func(name string) bool { _, ok := always[name]; return !ok }) {
-		once, cancel := context.WithTimeout(ctx, answerTimeout)
-		m, err := sub.NextMsgWithContext(once)
+
+	syncsAlways := map[string]bool{}
+	isUnanswered := func(name string) bool {
+		_, answered := syncsAlways[name]
+		return !answered
+	}
+	for slices.ContainsFunc(peers, isUnanswered) {
+		answerCtx, cancel := context.WithTimeout(ctx, answerTimeout)
+		m, err := sub.NextMsgWithContext(answerCtx)
 		cancel()
 		if errors.Is(err, context.DeadlineExceeded) && ctx.Err() == nil {
 			break
 		}
-		var s serverSync
+
+		var answer serverSync
 		if err == nil {
-			err = json.Unmarshal(m.Data, &s)
+			err = json.Unmarshal(m.Data, &answer)
 		}
 		if err != nil {
 			return nil, errors.Join(err, sub.Unsubscribe())
 		}
-		always[s.Server.Name] = s.Data.Config.SyncAlways
+		syncsAlways[answer.Server.Name] = answer.Data.Config.SyncAlways
 	}
-	return always, sub.Unsubscribe()
+	return syncsAlways, sub.Unsubscribe()
 }
 
-func evaluateSync(peers []string, always map[string]bool) (Durability, error) {
+// evaluateSync returns an error if a peer does not sync every write. Otherwise
+// durability is verified if all peers have answered.
+func evaluateSync(peers []string, syncsAlways map[string]bool) (Durability, error) {
 	var silent []string
 	for _, name := range peers {
-		switch syncs, answered := always[name]; {
+		switch syncs, answered := syncsAlways[name]; {
 		case !answered:
 			silent = append(silent, name)
 		case !syncs:
-			return Durability{}, fmt.Errorf("server %s acknowledges what is not on disk yet: set jetstream.sync_interval to always", name)
+			return Durability{}, fmt.Errorf("server %s acknowledges what is not on disk yet: set jetstream.sync_interval to always",
+				name)
 		}
 	}
+
 	if len(silent) > 0 {
-		return Durability{Detail: "not verified: no answer to the system account from " + strings.Join(silent, ", ")}, nil
+		return Durability{
+			Detail: "not verified: no answer to the system account from " + strings.Join(silent, ", "),
+		}, nil
 	}
-	return Durability{Verified: true, Detail: fmt.Sprintf("the stream's servers sync every write: %s", strings.Join(peers, ", "))}, nil
+	return Durability{
+		Verified: true,
+		Detail:   fmt.Sprintf("the stream's servers sync every write: %s", strings.Join(peers, ", ")),
+	}, nil
 }

@@ -26,14 +26,21 @@ const (
 	// has not missed a record.
 	idleCheckInterval = 2 * time.Second
 
-	// maxSkips is the number of sessions in which a replica may leave out a
-	// record that the leader has. After that, Follow fails.
+	// maxSkips is the number of consumers in a row that may skip a record that
+	// the stream's leader has, before Follow fails.
 	maxSkips = 3
 )
 
-// Follow implements [journal.Log]. A start of 0 means the first record, as 1
-// does. If the server can't be reached, Follow waits. It then continues after
-// the last record that it has passed to fn.
+// Follow implements [journal.Log]. It passes every record from a sequence on to
+// fn, in order and exactly once. A start of 0 means the first record, as 1
+// does.
+//
+// JetStream alone doesn't guarantee this: it skips damaged records silently,
+// messages get lost in transit, and a replica may be behind. So Follow checks
+// that sequences are consecutive, and asks the stream's leader about a missing
+// record. If the leader lacks it too, the error wraps [journal.ErrHole].
+// Otherwise, and after an outage, Follow resumes after the last record that it
+// has passed to fn.
 func (l *Log) Follow(ctx context.Context, from uint64, fn func([]journal.Record) error) error {
 	next, err := l.checkStart(ctx, from)
 	if err != nil {
@@ -43,10 +50,13 @@ func (l *Log) Follow(ctx context.Context, from uint64, fn func([]journal.Record)
 	return l.runSessions(ctx, func() uint64 { return f.nextSequence }, f.readSession)
 }
 
-// runSessions repeats sessions until ctx ends or a session returns a
-// finalError. The function position returns the next sequence, for log messages
-// and to detect progress.
-func (l *Log) runSessions(ctx context.Context, position func() uint64, session func(context.Context) error) error {
+// runSessions calls session with backoff until ctx ends or it returns a
+// finalError. A session reads through one JetStream consumer until something
+// goes wrong. position returns the reader's place in the journal; a session
+// that has advanced it resets the backoff.
+func (l *Log) runSessions(
+	ctx context.Context, position func() uint64, session func(context.Context) error,
+) error {
 	for attempt := 0; ; attempt++ {
 		start := position()
 		err := session(ctx)
@@ -59,6 +69,7 @@ func (l *Log) runSessions(ctx context.Context, position func() uint64, session f
 		if l.lifetime.Err() != nil {
 			return fmt.Errorf("follow the journal: %w", errClosed)
 		}
+
 		if position() != start {
 			attempt = 0
 		}
@@ -69,8 +80,8 @@ func (l *Log) runSessions(ctx context.Context, position func() uint64, session f
 	}
 }
 
-// contextError returns the cause of the end of ctx, if ctx has ended. The error
-// err is only a consequence of that.
+// contextError returns ctx.Err() if ctx has ended, since err is then only a
+// consequence. Otherwise it returns err.
 func contextError(ctx context.Context, err error) error {
 	if ctx.Err() != nil {
 		return ctx.Err()
@@ -83,6 +94,9 @@ func contextError(ctx context.Context, err error) error {
 // caller has already seen.
 func (l *Log) checkStart(ctx context.Context, from uint64) (uint64, error) {
 	from = max(from, 1)
+
+	// A newly elected leader may briefly lack the newest records, so a journal
+	// that seems too short gets some time to catch up.
 	deadline := time.Now().Add(catchUpTimeout)
 	for range retry.Backoff(ctx, minRetryWait, maxRetryWait) {
 		info, err := l.Info(ctx)
@@ -103,7 +117,8 @@ func (l *Log) checkStart(ctx context.Context, from uint64) (uint64, error) {
 }
 
 func streamGoneError(err error) error {
-	return fmt.Errorf("%w: stream %s is gone as a whole; restore a backup: %w", journal.ErrHole, Name, err)
+	return fmt.Errorf("%w: stream %s is gone as a whole; restore a backup: %w",
+		journal.ErrHole, Name, err)
 }
 
 // follower is the state of one call of Follow. Only the goroutine of that call
@@ -130,16 +145,20 @@ func (e *finalError) Error() string { return e.err.Error() }
 func (f *follower) readSession(ctx context.Context) error {
 	r := &reader{}
 	selection := fromSequence(f.nextSequence)
-	return f.log.readWith(ctx, r, heartbeatInterval, selection, func(ctx context.Context, _ *jetstream.ConsumerInfo) error {
+	deliver := func(ctx context.Context, _ *jetstream.ConsumerInfo) error {
 		return f.deliver(ctx, r)
-	})
+	}
+	return f.log.readWith(ctx, r, heartbeatInterval, selection, deliver)
 }
 
 // fromSequence selects the records from a sequence on. Without filters it
 // selects those on all subjects.
 func fromSequence(sequence uint64, filters ...string) jetstream.ConsumerConfig {
 	return jetstream.ConsumerConfig{
-		DeliverPolicy: jetstream.DeliverByStartSequencePolicy, OptStartSeq: sequence, FilterSubjects: filters, AckPolicy: jetstream.AckNonePolicy,
+		DeliverPolicy:  jetstream.DeliverByStartSequencePolicy,
+		OptStartSeq:    sequence,
+		FilterSubjects: filters,
+		AckPolicy:      jetstream.AckNonePolicy,
 	}
 }
 
@@ -157,31 +176,44 @@ func (l *Log) readWith(
 	defer cancel(nil)
 	stop := context.AfterFunc(l.lifetime, func() { cancel(errClosed) })
 	defer stop()
-	r.ctx, r.fail, r.batches, r.imported = ctx, cancel, make(chan []journal.Record, 2), l.Imported()
+
+	r.ctx = ctx
+	r.fail = cancel
+	r.batches = make(chan []journal.Record, 2)
+	r.imported = l.Imported()
 	inbox, unsubscribe, err := r.subscribe(l.bulkJS.Conn())
 	if err != nil {
 		return fmt.Errorf("read the journal: %w", err)
 	}
 	defer unsubscribe()
-	defer cancel(nil) // before unsubscribe
-	selection.DeliverSubject, selection.IdleHeartbeat = inbox, heartbeat
+	defer cancel(nil) // runs first, and unblocks the handler that unsubscribe waits for
+
+	selection.DeliverSubject = inbox
+	selection.IdleHeartbeat = heartbeat
 	info, err := l.createConsumer(ctx, selection)
 	if err != nil {
 		return err
 	}
 	defer l.deleteConsumer(ctx, info.Name)
+
 	return deliver(ctx, info)
 }
 
 // createConsumer creates a push consumer, which exists until it has no
 // subscriber for consumerTimeout.
-func (l *Log) createConsumer(ctx context.Context, config jetstream.ConsumerConfig) (*jetstream.ConsumerInfo, error) {
+func (l *Log) createConsumer(
+	ctx context.Context, config jetstream.ConsumerConfig,
+) (*jetstream.ConsumerInfo, error) {
 	config.FlowControl = true
-	config.MemoryStorage, config.Replicas, config.InactiveThreshold = true, 1, consumerTimeout
+	config.MemoryStorage = true
+	config.Replicas = 1
+	config.InactiveThreshold = consumerTimeout
+
 	requestCtx, cancel := context.WithTimeout(ctx, attemptTimeout)
 	defer cancel()
 	consumer, err := l.bulkJS.CreatePushConsumer(requestCtx, Name, config)
 	if errors.Is(err, jetstream.ErrStreamNotFound) {
+		// This may be temporary. Info waits a while for the stream to appear.
 		if _, err := l.Info(ctx); errors.Is(err, jetstream.ErrStreamNotFound) {
 			return nil, &finalError{streamGoneError(err)}
 		}
@@ -209,7 +241,9 @@ func (l *Log) deleteConsumer(ctx context.Context, name string) {
 func (f *follower) deliver(ctx context.Context, r *reader) error {
 	check := time.NewTicker(idleCheckInterval)
 	defer check.Stop()
-	next, received := f.nextSequence, r.received.Load() // sequence of the next record at the last check
+
+	sequenceAtCheck := f.nextSequence
+	receivedAtCheck := r.received.Load()
 	for {
 		select {
 		case batch := <-r.batches:
@@ -217,12 +251,15 @@ func (f *follower) deliver(ctx context.Context, r *reader) error {
 				return err
 			}
 		case <-check.C:
-			if len(r.batches) == 0 && f.nextSequence == next {
-				if err := f.checkIdle(ctx, r.received.Load() != received); err != nil {
+			idle := len(r.batches) == 0 && f.nextSequence == sequenceAtCheck
+			if idle {
+				gotHeartbeat := r.received.Load() != receivedAtCheck
+				if err := f.checkIdle(ctx, gotHeartbeat); err != nil {
 					return err
 				}
 			}
-			next, received = f.nextSequence, r.received.Load()
+			sequenceAtCheck = f.nextSequence
+			receivedAtCheck = r.received.Load()
 		case <-ctx.Done():
 			return context.Cause(ctx)
 		}
@@ -234,18 +271,21 @@ func (f *follower) passBatch(ctx context.Context, batch []journal.Record) error 
 	for len(batch) > 0 && batch[0].Sequence < f.nextSequence {
 		batch = batch[1:] // records that an earlier session has already passed to fn
 	}
-	n := 0
-	for n < len(batch) && batch[n].Sequence == f.nextSequence+uint64(n) {
-		n++
+
+	// Pass on the records up to the first gap, if there is one.
+	consecutive := 0
+	for consecutive < len(batch) && batch[consecutive].Sequence == f.nextSequence+uint64(consecutive) {
+		consecutive++
 	}
-	if n > 0 {
-		if err := f.fn(batch[:n]); err != nil {
+	if consecutive > 0 {
+		if err := f.fn(batch[:consecutive]); err != nil {
 			return &finalError{err}
 		}
-		f.nextSequence, f.skippedSessions = f.nextSequence+uint64(n), 0
+		f.nextSequence += uint64(consecutive)
+		f.skippedSessions = 0
 	}
-	if n < len(batch) && ctx.Err() == nil {
-		return f.gapError(ctx, batch[n].Sequence)
+	if consecutive < len(batch) && ctx.Err() == nil {
+		return f.gapError(ctx, batch[consecutive].Sequence)
 	}
 	return nil
 }
@@ -261,7 +301,10 @@ func (f *follower) gapError(ctx context.Context, got uint64) error {
 	if err := f.checkNext(ctx, got-1, info.Last); err != nil {
 		return err
 	}
-	if f.skippedSessions++; f.skippedSessions >= maxSkips {
+
+	// The leader has the record, so a new consumer may deliver it.
+	f.skippedSessions++
+	if f.skippedSessions >= maxSkips {
 		return &finalError{fmt.Errorf("a replica leaves out records that the leader, %s, has: %w",
 			info.Leader, holeError(f.nextSequence, got-1, info.Last))}
 	}
@@ -287,10 +330,11 @@ var (
 // error if no heartbeat has arrived either, or if a record is overdue: the
 // stream's leader had it at the previous call already. A newer record may be on
 // its way.
-func (f *follower) checkIdle(ctx context.Context, heartbeats bool) error {
-	if !heartbeats {
+func (f *follower) checkIdle(ctx context.Context, gotHeartbeat bool) error {
+	if !gotHeartbeat {
 		return errSilent
 	}
+
 	info, err := f.log.Info(ctx)
 	if err != nil || info.Last < f.nextSequence {
 		return err
@@ -298,6 +342,7 @@ func (f *follower) checkIdle(ctx context.Context, heartbeats bool) error {
 	if err := f.checkNext(ctx, info.Last, info.Last); err != nil {
 		return err
 	}
+
 	if f.overdueSequence != f.nextSequence {
 		f.overdueSequence = f.nextSequence
 		return nil

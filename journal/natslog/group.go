@@ -16,11 +16,16 @@ import (
 	"github.com/leadership-journal/journald/journal"
 )
 
-// Many processes may follow a group, so the intervals are long.
+// Intervals for detecting a stalled consumer. They are longer than those of
+// Follow, because many processes may follow a group.
 const (
-	groupHeartbeatInterval = time.Second             // interval of the server's heartbeats when it has no records
-	groupCheckInterval     = 2500 * time.Millisecond // for heartbeats
-	groupLeaderInterval    = 20 * time.Second        // interval of the requests to the stream's leader when there are no records
+	// groupHeartbeatInterval is how often an idle server sends a heartbeat.
+	groupHeartbeatInterval = time.Second
+	// groupCheckInterval is how often a follower checks that messages arrive.
+	groupCheckInterval = 2500 * time.Millisecond
+	// groupLeaderInterval is how often an idle follower asks the stream's
+	// leader whether it has missed a record.
+	groupLeaderInterval = 20 * time.Second
 )
 
 // FollowGroup calls fn with the records that determine a group's state: those
@@ -35,13 +40,25 @@ const (
 //
 // FollowGroup detects records that are lost on the way from the server. Only
 // [Log.Follow] detects records that the server itself has lost.
-func (l *Log) FollowGroup(ctx context.Context, group string, fn func(records []journal.Record, current bool) error) error {
-	f := &groupFollower{log: l, fn: fn, subjects: []string{journal.Subjects(group), journal.Subject("_", "", "takeover")}}
+func (l *Log) FollowGroup(
+	ctx context.Context, group string, fn func(records []journal.Record, current bool) error,
+) error {
+	f := &groupFollower{
+		log:      l,
+		fn:       fn,
+		subjects: []string{journal.Subjects(group), journal.Subject("_", "", "takeover")},
+	}
 	return l.runSessions(ctx, func() uint64 { return f.lastSequence }, f.readSession)
 }
 
 // groupFollower is the state of one call of FollowGroup. Only the goroutine of
 // that call uses it.
+//
+// It reads in sessions, each with a JetStream consumer that filters by subject.
+// When a session fails, the next one resumes after lastSequence. Because of the
+// filter, gaps in the sequences are normal, and so are long times without a
+// record. The follower therefore asks the stream's leader for the newest
+// matching record to learn whether it has caught up, or is stalled.
 type groupFollower struct {
 	log          *Log
 	fn           func([]journal.Record, bool) error
@@ -55,18 +72,22 @@ func (f *groupFollower) readSession(ctx context.Context) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	if conn := f.log.bulkJS.Conn(); conn.IsClosed() {
-		return &finalError{fmt.Errorf("the connection to NATS is closed for good: %w", cmp.Or(conn.LastError(), nats.ErrConnectionClosed))}
+		cause := cmp.Or(conn.LastError(), nats.ErrConnectionClosed)
+		return &finalError{fmt.Errorf("the connection to NATS is closed for good: %w", cause)}
 	}
 	defer natsconn.CancelOnDisconnect(f.log.bulkJS.Conn(), cancel)()
+
 	newest, err := f.checkNewest(ctx)
 	if err != nil {
 		return err
 	}
+
 	r := &reader{filtered: true}
 	selection := fromSequence(f.lastSequence+1, f.subjects...)
-	return f.log.readWith(ctx, r, groupHeartbeatInterval, selection, func(ctx context.Context, _ *jetstream.ConsumerInfo) error {
+	deliver := func(ctx context.Context, _ *jetstream.ConsumerInfo) error {
 		return f.deliver(ctx, r, newest)
-	})
+	}
+	return f.log.readWith(ctx, r, groupHeartbeatInterval, selection, deliver)
 }
 
 // checkNewest returns the sequence of the newest record. It returns an error
@@ -87,7 +108,7 @@ func (f *groupFollower) checkNewest(ctx context.Context) (uint64, error) {
 }
 
 // askNewest asks the stream's leader for the newest record on the group's
-// subjects, and returns its sequence. 0: there is none.
+// subjects. It returns its sequence, or 0 if there is none.
 func (f *groupFollower) askNewest(ctx context.Context) (newest uint64, err error) {
 	for _, subject := range f.subjects {
 		err := f.log.retry(ctx, "ask the stream's leader", func(ctx context.Context) error {
@@ -119,6 +140,7 @@ func (f *groupFollower) deliver(ctx context.Context, r *reader, newest uint64) e
 			return err
 		}
 	}
+
 	ticker := time.NewTicker(groupCheckInterval)
 	defer ticker.Stop()
 	last := &groupCheck{askedAt: time.Now()}
@@ -126,7 +148,8 @@ func (f *groupFollower) deliver(ctx context.Context, r *reader, newest uint64) e
 		select {
 		case batch := <-r.batches:
 			if ctx.Err() != nil {
-				return context.Cause(ctx) // the server may have dropped the previous batch
+				// A canceled reader drops batches, so this one may follow a gap.
+				return context.Cause(ctx)
 			}
 			if err := f.passBatch(batch, newest); err != nil {
 				return err
@@ -141,6 +164,8 @@ func (f *groupFollower) deliver(ctx context.Context, r *reader, newest uint64) e
 	}
 }
 
+// passBatch passes records to fn. An empty batch is passed only to tell fn for
+// the first time that it is up to date.
 func (f *groupFollower) passBatch(batch []journal.Record, newest uint64) error {
 	if len(batch) > 0 {
 		f.lastSequence = batch[len(batch)-1].Sequence
@@ -150,6 +175,7 @@ func (f *groupFollower) passBatch(batch []journal.Record, newest uint64) error {
 	if len(batch) == 0 && wasCurrent {
 		return nil
 	}
+
 	if err := f.fn(batch, f.isCurrent); err != nil {
 		return &finalError{err}
 	}
@@ -158,10 +184,10 @@ func (f *groupFollower) passBatch(batch []journal.Record, newest uint64) error {
 
 // groupCheck is the state of a session when it was last checked.
 type groupCheck struct {
-	received         uint64 // messages
-	lastSequence     uint64 // record
-	expectedSequence uint64 // sequence that must arrive before the next check; 0: none
-	askedAt          time.Time
+	received         uint64    // count of received messages, including heartbeats
+	lastSequence     uint64    // sequence of the last record passed to fn
+	expectedSequence uint64    // sequence that must arrive before the next check, or 0
+	askedAt          time.Time // when the leader was last asked, or progress was last seen
 }
 
 // check returns an error if the session has missed records or messages.
@@ -171,16 +197,22 @@ type groupCheck struct {
 // for the newest one.
 func (f *groupFollower) check(ctx context.Context, last *groupCheck, r *reader) (err error) {
 	received := r.received.Load()
-	silent, idle := received == last.received, f.lastSequence == last.lastSequence
-	last.received, last.lastSequence = received, f.lastSequence
+	silent := received == last.received         // not even a heartbeat has arrived
+	idle := f.lastSequence == last.lastSequence // no record was passed to fn
+	last.received = received
+	last.lastSequence = f.lastSequence
+
+	jitter := rand.N(groupLeaderInterval / 4) //nolint:gosec // spreads load, nothing else
 	switch {
 	case len(r.batches) > 0 || !idle:
-		last.expectedSequence, last.askedAt = 0, time.Now()
+		last.expectedSequence = 0
+		last.askedAt = time.Now()
 	case silent:
 		return errSilent
 	case last.expectedSequence > f.lastSequence:
-		return fmt.Errorf("record %d does not come, which the stream's leader has", last.expectedSequence)
-	case time.Since(last.askedAt) > groupLeaderInterval+rand.N(groupLeaderInterval/4): //nolint:gosec // spreads load, nothing else
+		return fmt.Errorf("record %d does not come, which the stream's leader has",
+			last.expectedSequence)
+	case time.Since(last.askedAt) > groupLeaderInterval+jitter:
 		last.askedAt = time.Now()
 		last.expectedSequence, err = f.askNewest(ctx)
 	}

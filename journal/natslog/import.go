@@ -35,14 +35,28 @@ type Records interface {
 // running projector, and [journal.ErrFull] if it is too small. Until all
 // records are stored, [Open] only opens the journal with [Options.Importing].
 // Several processes may import the same records at once.
-func (l *Log) Import(ctx context.Context, records Records, last uint64, progress func(stored bool, sequence uint64)) error {
+func (l *Log) Import(
+	ctx context.Context, records Records, last uint64, progress func(stored bool, sequence uint64),
+) error {
 	if err := l.importAll(ctx, records, last, progress); err != nil {
 		return fmt.Errorf("import into the journal: %w", err)
 	}
 	return nil
 }
 
-func (l *Log) importAll(ctx context.Context, records Records, last uint64, progress func(bool, uint64)) error {
+const (
+	// maxImportPercent is the share of the free space that an import may fill.
+	maxImportPercent = 95
+	// advisedFillPercent is how full the journal would be at the size that is
+	// recommended when an import doesn't fit.
+	advisedFillPercent = 90
+)
+
+// importAll makes two passes over the records. The first only validates them,
+// because a record can't be removed once it is stored. The second stores them.
+func (l *Log) importAll(
+	ctx context.Context, records Records, last uint64, progress func(bool, uint64),
+) error {
 	if err := l.checkNoProjector(ctx); err != nil {
 		return err
 	}
@@ -51,23 +65,31 @@ func (l *Log) importAll(ctx context.Context, records Records, last uint64, progr
 		return err
 	}
 	if info.Last > last {
-		return fmt.Errorf("%w: it has %d records, more than the %d that are to be imported", journal.ErrOccupied, info.Last, last)
+		return fmt.Errorf("%w: it has %d records, more than the %d that are to be imported",
+			journal.ErrOccupied, info.Last, last)
 	}
-	need, err := l.checkRecords(ctx, records, info.Last, func(sequence uint64) { progress(false, sequence) })
+
+	reportChecked := func(sequence uint64) { progress(false, sequence) }
+	need, err := l.checkRecords(ctx, records, info.Last, reportChecked)
 	if err != nil {
 		return err
 	}
-	if room := info.MaxBytes - min(info.Bytes, info.MaxBytes); need > room/100*95 {
+	room := info.MaxBytes - min(info.Bytes, info.MaxBytes)
+	if need > room/100*maxImportPercent {
+		advisedSize := (info.Bytes + need) / advisedFillPercent * 100
 		return fmt.Errorf("%w: the records take up to %d bytes, and of its %d bytes %d are free; raise nats.maxBytes, "+
-			"or nats.maxStore of an embedded server, to %d or more", journal.ErrFull, need, info.MaxBytes, room, (info.Bytes+need)/90*100)
+			"or nats.maxStore of an embedded server, to %d or more",
+			journal.ErrFull, need, info.MaxBytes, room, advisedSize)
 	}
-	// The check of the records may have taken long.
+
+	// The first pass may have taken long enough for a journald to start.
 	if err := l.checkNoProjector(ctx); err != nil {
 		return err
 	}
 	if err := l.setImported(ctx, last); err != nil {
 		return err
 	}
+
 	im := &importer{log: l, ctx: ctx, next: info.Last + 1, limit: maxBatch}
 	err = im.storeAll(records, progress)
 	if errors.Is(err, journal.ErrOccupied) && im.next == 1 {
@@ -79,7 +101,8 @@ func (l *Log) importAll(ctx context.Context, records Records, last uint64, progr
 	return err
 }
 
-// checkNoProjector returns an error if a running projector holds the lease.
+// checkNoProjector returns an error if a journald is acting on this journal.
+// Its own records would take sequences that the import needs.
 func (l *Log) checkNoProjector(ctx context.Context) error {
 	holder, err := l.leaseHolder(ctx)
 	if err == nil && holder != "" {
@@ -108,29 +131,33 @@ func (l *Log) leaseHolder(ctx context.Context) (holder string, err error) {
 	return holder, err
 }
 
-// checkRecords reads all records once. The records up to the sequence have are
-// stored already, and must be equal to the stored ones. The stream must accept
-// the others. The result need is the maximum number of bytes that these others
-// take.
-func (l *Log) checkRecords(ctx context.Context, records Records, have uint64, progress func(uint64)) (need uint64, err error) {
-	next, stop := iter.Pull2(l.storedRecords(ctx, have))
+// checkRecords is the first pass of an import. Records up to lastStored must
+// equal those already in the stream, and the others must be acceptable to it.
+// It returns an upper bound of the bytes that the others need.
+func (l *Log) checkRecords(
+	ctx context.Context, records Records, lastStored uint64, progress func(uint64),
+) (need uint64, err error) {
+	nextStored, stop := iter.Pull2(l.storedRecords(ctx, lastStored))
 	defer stop()
+
 	err = records.Each(ctx, 1, func(batch []journal.Record) error {
 		for i := range batch {
 			r := &batch[i]
-			if r.Sequence > have {
+			if r.Sequence > lastStored {
 				if err := l.checkStorable(r); err != nil {
 					return err
 				}
 				need += storedSize(r)
 				continue
 			}
-			stored, err, ok := next()
+
+			stored, err, ok := nextStored()
 			if err != nil {
 				return err
 			}
 			if !ok || !sameRecord(stored, r) {
-				return fmt.Errorf("%w: its record %d is not the one that is to be imported", journal.ErrOccupied, r.Sequence)
+				return fmt.Errorf("%w: its record %d is not the one that is to be imported",
+					journal.ErrOccupied, r.Sequence)
 			}
 		}
 		progress(batch[len(batch)-1].Sequence)
@@ -164,15 +191,20 @@ func (l *Log) storedRecords(ctx context.Context, last uint64) iter.Seq2[*journal
 }
 
 func sameRecord(a, b *journal.Record) bool {
-	return a.Sequence == b.Sequence && a.Time.Equal(b.Time) && a.Subject == b.Subject && string(a.Raw) == string(b.Raw)
+	return a.Sequence == b.Sequence && a.Time.Equal(b.Time) &&
+		a.Subject == b.Subject && string(a.Raw) == string(b.Raw)
 }
 
 // checkStorable returns an error if the stream would refuse a record.
 func (l *Log) checkStorable(r *journal.Record) error {
-	if !strings.HasPrefix(r.Subject, strings.TrimSuffix(subjects, ">")) || strings.ContainsAny(r.Subject, " \t\r\n*>") {
-		return fmt.Errorf("record %d has the subject %.200q, which is none of a journal", r.Sequence, r.Subject)
+	inJournal := strings.HasPrefix(r.Subject, strings.TrimSuffix(subjects, ">"))
+	if !inJournal || strings.ContainsAny(r.Subject, " \t\r\n*>") {
+		return fmt.Errorf("record %d has the subject %.200q, which does not belong to a journal",
+			r.Sequence, r.Subject)
 	}
-	size, limit := len(r.Raw)+maxImportHeaders, int64(l.stream.CachedInfo().Config.MaxMsgSize)
+
+	size := len(r.Raw) + maxImportHeaders
+	limit := int64(l.stream.CachedInfo().Config.MaxMsgSize)
 	if limit > 0 && int64(size) > limit {
 		return fmt.Errorf("record %d has %d bytes, and max_msg_size of the stream is %d; run: nats stream edit %s --max-msg-size=%d",
 			r.Sequence, size, limit, Name, size)
@@ -181,8 +213,11 @@ func (l *Log) checkStorable(r *journal.Record) error {
 }
 
 const (
-	maxImportHeaders = 200 // maximum size of the headers: time, batch, number in the batch, expected sequence
-	messageOverhead  = 34  // size of a stored message without its subject and content
+	// maxImportHeaders bounds the size of an imported message's headers: time,
+	// batch id, number in the batch, and expected sequence.
+	maxImportHeaders = 200
+	// messageOverhead is the stored size of a message without subject and data.
+	messageOverhead = 34
 )
 
 func storedSize(r *journal.Record) uint64 {
@@ -201,6 +236,7 @@ func (l *Log) setImported(ctx context.Context, last uint64) error {
 		if err != nil {
 			return err
 		}
+
 		config := info.Config
 		config.Metadata = maps.Clone(config.Metadata)
 		if config.Metadata == nil {
@@ -210,6 +246,7 @@ func (l *Log) setImported(ctx context.Context, last uint64) error {
 		if last == 0 {
 			delete(config.Metadata, ImportedMetadata)
 		}
+
 		s, err := l.js.UpdateStream(ctx, config)
 		if err == nil {
 			l.stream = s
@@ -219,15 +256,17 @@ func (l *Log) setImported(ctx context.Context, last uint64) error {
 	})
 }
 
-// importer stores records in batches. Each batch gets the same sequences as in
-// the original journal, or is not stored.
+// importer is the second pass of an import. It stores records in atomic
+// batches, each on condition that the stream ends just before the batch's first
+// sequence. A record therefore gets its original sequence or is not stored at
+// all, which makes retries and concurrent imports safe.
 type importer struct {
 	log   *Log
 	ctx   context.Context
-	next  uint64 // sequence of the next record to store
-	batch []journal.Record
-	size  int
-	limit int // records in one message batch
+	next  uint64           // sequence of the next record to store
+	batch []journal.Record // buffered records; the first one has the sequence next
+	size  int              // bytes buffered since the batch was last empty
+	limit int              // most records to send at once; lowered if the server refuses
 }
 
 // storeAll stores all records from the sequence next on.
@@ -244,12 +283,14 @@ func (im *importer) storeAll(records Records, progress func(stored bool, sequenc
 	return err
 }
 
+// add buffers records, and flushes whenever the batch is full.
 func (im *importer) add(records []journal.Record) error {
 	for i := range records {
 		if records[i].Sequence < im.next {
 			continue // another process has stored it
 		}
-		im.batch, im.size = append(im.batch, records[i]), im.size+len(records[i].Raw)+maxImportHeaders
+		im.batch = append(im.batch, records[i])
+		im.size += len(records[i].Raw) + maxImportHeaders
 		if len(im.batch) == maxBatch || im.size >= maxCommitSize {
 			if err := im.flush(); err != nil {
 				return err
@@ -266,24 +307,29 @@ func (im *importer) flush() error {
 		if im.ctx.Err() != nil {
 			return context.Cause(im.ctx)
 		}
+
 		n := min(len(im.batch), im.limit)
 		err := im.send(im.batch[:n])
 		switch outcome := outcomeOf(err); {
-		case outcome == stored:
+		case outcome == outcomeStored:
 			im.removeStored(n)
 			failures = 0
 			continue
-		case outcome == tooMany:
+		case outcome == outcomeTooMany:
 			im.limit = max(n/2, 1)
 			failures = 0
 			continue
-		case outcome == full:
+		case outcome == outcomeFull:
 			return fmt.Errorf("record %d: %w: %w", im.next, journal.ErrFull, err)
-		case outcome == refused && !isWrongLastSequence(err):
+		case outcome == outcomeRefused && !isWrongLastSequence(err):
 			return fmt.Errorf("store record %d and those after it: %w", im.next, err)
 		}
+
+		// The server was busy, its answer was lost, or another process wrote
+		// first. Some of the records may be in the stream by now.
 		failures++
-		im.log.logger.Warn("import failed, retrying", "attempt", failures, "record", im.next, "error", err)
+		im.log.logger.Warn("import failed, retrying",
+			"attempt", failures, "record", im.next, "error", err)
 		if err := waitToRetry(im.ctx, failures); err != nil {
 			return err
 		}
@@ -319,6 +365,7 @@ func (im *importer) send(records []journal.Record) error {
 		}
 		items[i] = &item{msg: &nats.Msg{Subject: r.Subject, Data: r.Raw, Header: header}}
 	}
+
 	if err := im.log.publish(items); err != nil {
 		return err
 	}
@@ -333,12 +380,15 @@ func (im *importer) skipStored() error {
 	if err != nil || last < im.next {
 		return err
 	}
+
 	err = im.log.Follow(im.ctx, im.next, func(found []journal.Record) error {
 		for i := range found {
 			if !sameRecord(&found[i], &im.batch[0]) {
-				return fmt.Errorf("%w: somebody else has stored another record %d", journal.ErrOccupied, im.next)
+				return fmt.Errorf("%w: somebody else has stored another record %d",
+					journal.ErrOccupied, im.next)
 			}
-			if im.removeStored(1); len(im.batch) == 0 || im.next > last {
+			im.removeStored(1)
+			if len(im.batch) == 0 || im.next > last {
 				return errStop
 			}
 		}

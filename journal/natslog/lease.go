@@ -28,21 +28,34 @@ const (
 // because the lease was lost.
 var ErrLeaseLost = errors.New("lease lost")
 
-// Lease elects the instance that may become the projector. It ensures progress,
-// not mutual exclusion: an instance that was suspended may believe for a moment
-// that it still holds the lease. Epochs and fences protect everything that must
-// not happen twice.
+// Lease elects the one journald instance that acts on the journal (the
+// projector), while the others stand by.
 //
-// A Lease is for one goroutine at a time.
+// The lease is a single key in a bucket with a TTL. An instance acquires it by
+// creating the key, and keeps it by rewriting the key with compare-and-swap. If
+// the holder dies, the key expires. Its value is unique to each acquisition, so
+// an instance can recognize its own write after a lost answer.
+//
+// A Lease ensures progress, not mutual exclusion: an instance that was
+// suspended may believe for a moment that it still holds the lease. Everything
+// that must not happen twice is protected by fencing tokens.
+//
+// A Lease is not safe for concurrent use.
 type Lease struct {
 	js       jetstream.JetStream
 	holder   string
 	ttl      time.Duration
 	replicas int
 
-	bucket  jetstream.KeyValue
-	current *heldLease // nil: not acquired
+	bucket  jetstream.KeyValue // nil until tryAcquire has opened it
+	current *heldLease         // nil unless the lease is acquired
 }
+
+// renewInterval is the time between renewals, and the timeout of each.
+func (l *Lease) renewInterval() time.Duration { return l.ttl / 4 }
+
+// retryInterval is the wait after a failed attempt to acquire or renew.
+func (l *Lease) retryInterval() time.Duration { return l.ttl / 20 }
 
 // heldLease is a lease that this instance holds, from Acquire to Release. Until
 // the renewing goroutine has ended, only that one may use the field revision.
@@ -69,22 +82,28 @@ func (l *Lease) Acquire(ctx context.Context) (context.Context, error) {
 		return nil, errors.New("acquire the lease: it was not released")
 	}
 	if l.ttl < minLeaseTTL {
-		return nil, fmt.Errorf("acquire the lease: a ttl of %s is too short to be renewed in; at least %s", l.ttl, minLeaseTTL)
+		return nil, fmt.Errorf("acquire the lease: a ttl of %s is too short to be renewed in; at least %s",
+			l.ttl, minLeaseTTL)
 	}
+
 	token := l.holder + " " + rand.Text()
 	for {
-		sent := time.Now()
+		// Count the TTL from before the request, so that the lease expires here
+		// no later than on the server.
+		sentAt := time.Now()
 		revision, err := l.tryAcquire(ctx, token)
 		if err == nil {
-			return l.startRenewing(ctx, &heldLease{token: token, revision: revision}, sent.Add(l.ttl)), nil
+			held := &heldLease{token: token, revision: revision}
+			return l.startRenewing(ctx, held, sentAt.Add(l.ttl)), nil
 		}
+
 		if ctx.Err() != nil {
 			return nil, fmt.Errorf("acquire the lease: %w", context.Cause(ctx))
 		}
 		if !errors.Is(err, jetstream.ErrKeyExists) && !isTemporary(err) {
 			return nil, fmt.Errorf("acquire the lease: %w", err)
 		}
-		if !sleep.For(ctx, l.ttl/20) {
+		if !sleep.For(ctx, l.retryInterval()) {
 			return nil, fmt.Errorf("acquire the lease: %w", context.Cause(ctx))
 		}
 	}
@@ -98,8 +117,13 @@ func (l *Lease) tryAcquire(ctx context.Context, token string) (uint64, error) {
 	if l.bucket == nil {
 		err := natsconn.WithRequiredSize(leaseSize, func(maxBytes int64) (err error) {
 			l.bucket, err = l.js.CreateOrUpdateKeyValue(ctx, jetstream.KeyValueConfig{
-				Bucket: LeaseBucket, Description: "which journald is the projector", MaxBytes: maxBytes,
-				TTL: l.ttl, History: 1, Storage: jetstream.MemoryStorage, Replicas: l.replicas,
+				Bucket:      LeaseBucket,
+				Description: "which journald is the projector",
+				MaxBytes:    maxBytes,
+				TTL:         l.ttl,
+				History:     1,
+				Storage:     jetstream.MemoryStorage,
+				Replicas:    l.replicas,
 			})
 			return err
 		})
@@ -108,6 +132,7 @@ func (l *Lease) tryAcquire(ctx context.Context, token string) (uint64, error) {
 			return 0, fmt.Errorf("make bucket %s: %w", LeaseBucket, err)
 		}
 	}
+
 	revision, err := l.bucket.Create(ctx, leaseKey, []byte(token))
 	if !errors.Is(err, jetstream.ErrKeyExists) {
 		if err != nil {
@@ -115,7 +140,9 @@ func (l *Lease) tryAcquire(ctx context.Context, token string) (uint64, error) {
 		}
 		return revision, err
 	}
-	if entry, getErr := l.bucket.Get(ctx, leaseKey); getErr == nil && string(entry.Value()) == token {
+
+	entry, getErr := l.bucket.Get(ctx, leaseKey)
+	if getErr == nil && string(entry.Value()) == token {
 		// The lease may be about to expire, so renew it.
 		return l.bucket.Update(ctx, leaseKey, []byte(token), entry.Revision())
 	}
@@ -133,36 +160,39 @@ func (l *Lease) startRenewing(ctx context.Context, h *heldLease, expires time.Ti
 
 // renew renews the lease until it is lost or released, and returns the reason.
 func (l *Lease) renew(ctx context.Context, h *heldLease, expires time.Time) error {
-	wait := l.ttl / 4
+	wait := l.renewInterval()
 	for {
 		if !sleep.For(ctx, wait) {
 			return context.Cause(ctx)
 		}
-		sent := time.Now()
+
+		sentAt := time.Now()
 		err := l.renewOnce(ctx, h, expires)
 		switch {
 		case ctx.Err() != nil:
 			return context.Cause(ctx)
 		case err == nil:
-			expires, wait = sent.Add(l.ttl), l.ttl/4
+			expires = sentAt.Add(l.ttl)
+			wait = l.renewInterval()
 		case errors.Is(err, errTaken) || !time.Now().Before(expires):
 			return fmt.Errorf("%w: %w", ErrLeaseLost, err)
 		default:
-			wait = min(l.ttl/20, time.Until(expires))
+			wait = min(l.retryInterval(), time.Until(expires))
 		}
 	}
 }
 
 var (
 	errTaken           = errors.New("another instance holds it, or may")
-	errRevisionChanged = errors.New("its revision has changed") // an earlier write of this instance, with an unknown outcome
+	errRevisionChanged = errors.New("its revision has changed") // see readRevision
 	errReleased        = errors.New("lease released")
 )
 
 // renewOnce renews the lease, if the key still has the expected revision.
 func (l *Lease) renewOnce(ctx context.Context, h *heldLease, expires time.Time) error {
-	ctx, cancel := context.WithTimeout(ctx, min(l.ttl/4, time.Until(expires)))
+	ctx, cancel := context.WithTimeout(ctx, min(l.renewInterval(), time.Until(expires)))
 	defer cancel()
+
 	revision, err := l.bucket.Update(ctx, leaseKey, []byte(h.token), h.revision)
 	if err == nil {
 		h.revision = revision
@@ -199,15 +229,20 @@ func (l *Lease) Release(ctx context.Context) error {
 	if h == nil {
 		return nil
 	}
+
 	l.current = nil
 	h.cancel(errReleased)
 	h.renewing.Wait()
 	if errors.Is(context.Cause(h.ctx), ErrLeaseLost) {
 		return nil
 	}
+
+	// The delete is conditional, so that it never removes a successor's key.
 	err := l.bucket.Delete(ctx, leaseKey, jetstream.LastRevision(h.revision))
 	if isWrongLastSequence(err) {
-		if err = l.readRevision(ctx, h); errors.Is(err, errRevisionChanged) {
+		// The renewal that was just canceled may have changed the revision.
+		err = l.readRevision(ctx, h)
+		if errors.Is(err, errRevisionChanged) {
 			err = l.bucket.Delete(ctx, leaseKey, jetstream.LastRevision(h.revision))
 		}
 	}

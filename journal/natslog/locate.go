@@ -9,29 +9,40 @@ import (
 	"github.com/leadership-journal/journald/journal"
 )
 
-const clockSkew = 30 * time.Second // tolerated difference between the clocks of successive leaders of the stream
+// clockSkew is the tolerated difference between the clocks of successive
+// leaders of the stream, which set the timestamps of its records.
+const clockSkew = 30 * time.Second
 
 // acknowledgeStored finds the events of a request that are already stored, and
-// acknowledges them. It is called after the server has refused the request
-// because of their ids. The other events can then be stored, all together or
-// not at all.
+// acknowledges them as duplicates.
 //
-// It reads the records of the time for which the server remembers ids. Any
-// replica may answer. If the replica lacks a record, the server refuses the
-// request again.
+// JetStream refuses a whole atomic batch if it knows one of the message ids,
+// and doesn't tell where that message is. Messages can't be looked up by id
+// either. So this scans the headers of all records that are recent enough for
+// the server to remember. The next attempt then sends only the other events.
+//
+// Any replica may serve the scan. If it is behind and lacks a record, the
+// server refuses the request again, and the scan is repeated.
 func (l *Log) acknowledgeStored(r *request) error {
 	missing := map[string]*item{} // by id
 	for _, it := range r.pendingItems() {
 		missing[it.id] = it
 	}
+
 	info, err := l.Info(l.lifetime)
 	if err != nil {
 		return err
 	}
 	start := info.LastTime.Add(-duplicateWindow - clockSkew)
-	recent := jetstream.ConsumerConfig{DeliverPolicy: jetstream.DeliverByStartTimePolicy, OptStartTime: &start, HeadersOnly: true}
+	recent := jetstream.ConsumerConfig{
+		DeliverPolicy: jetstream.DeliverByStartTimePolicy,
+		OptStartTime:  &start,
+		HeadersOnly:   true,
+	}
+
 	err = l.selectRecords(l.lifetime, recent, func(record *journal.Record) bool {
-		if it := missing[string(record.Raw)]; it != nil {
+		id := record.Raw // with HeadersOnly, Raw holds the message id
+		if it := missing[string(id)]; it != nil {
 			it.ack = journal.Ack{Sequence: record.Sequence, Duplicate: true}
 			delete(missing, it.id)
 		}

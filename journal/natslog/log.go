@@ -27,10 +27,13 @@ const Name = "LEADERSHIP"
 // closeTimeout bounds the cleanup after a failed Open.
 const closeTimeout = 10 * time.Second
 
+// maxReplicas is JetStream's limit on the replicas of a stream.
+const maxReplicas = 5
+
 // Options configure a log. Exactly one of Server and URL is set.
 type Options struct {
 	Server Server // an embedded server; Open starts it, and Close shuts it down
-	URL    string // servers elsewhere: nats://a:4222,nats://b:4222
+	URL    string // external servers: nats://a:4222,nats://b:4222
 
 	TLS         *tls.Config // for URL
 	Credentials string      // for URL: file with the user's JWT and key
@@ -69,8 +72,8 @@ type Server interface {
 
 	InProcessConn() (net.Conn, error) // see [nats.InProcessConnProvider]
 	User() nats.Option                // credentials with all permissions
-	ClientURL() string                // URL for network clients; "": the server has no port
-	LoopbackURL() (string, error)     // TCP address for clients on this host; "": the server has no port
+	ClientURL() string                // URL for network clients, or "" if there is none
+	LoopbackURL() (string, error)     // URL for clients on this host, or "" if there is none
 	MaxStore() int64                  // bytes that all streams together may use
 
 	// Obstacle returns the reason why the server can't store events now, or
@@ -83,7 +86,15 @@ type Server interface {
 	AwaitRoom(ctx context.Context) error
 }
 
-// Log is a [journal.Log] on JetStream. It is safe for concurrent use.
+// Log is a [journal.Log] that keeps each record as one message of a JetStream
+// stream, so that a record's sequence is its stream sequence. The stream is on
+// a server embedded in this process, or on external servers.
+//
+// A Log owns its connections, and the embedded server if there is one. Open
+// acquires them step by step and registers a cleanup for each, so Close can
+// also undo an Open that has failed halfway.
+//
+// A Log is safe for concurrent use.
 type Log struct {
 	opts       Options
 	logger     *slog.Logger
@@ -91,15 +102,17 @@ type Log struct {
 	url        string // URL for network clients, or ""
 	hasGateway bool
 
-	nc     *nats.Conn // connection for appends, and for reads that must have the newest records
-	js     jetstream.JetStream
-	bulkJS jetstream.JetStream // connection for reading many records; over TCP if possible
+	// nc and js serve appends, and reads that must see the newest records.
+	nc *nats.Conn
+	js jetstream.JetStream
+	// bulkJS serves consumers. It may be the same as js; see connectServer.
+	bulkJS jetstream.JetStream
 	stream jetstream.Stream
 
 	lifetime     context.Context // context of background work; Close ends it
-	queue        queue
-	newestStored atomic.Uint64 // highest sequence that is known to be stored
-	imported     atomic.Uint64 // sequence of the last imported record, or 0
+	queue        queue           // appends that wait for the next commit
+	newestStored atomic.Uint64   // highest sequence that is known to be stored
+	imported     atomic.Uint64   // sequence of the last imported record, or 0
 	lastDenial   atomic.Pointer[permissionDenial]
 
 	cleanup   []func(context.Context) error // functions that Close calls, the last one first
@@ -118,9 +131,11 @@ func Open(ctx context.Context, opts Options) (*Log, error) {
 	if err != nil {
 		return nil, fmt.Errorf("open the journal: %w", err)
 	}
+
 	lifetime, end := context.WithCancel(context.WithoutCancel(ctx))
 	l := &Log{opts: opts, logger: opts.Logger, lifetime: lifetime, queue: newQueue()}
 	l.onClose(func(context.Context) error { end(); return nil })
+
 	if err := l.start(ctx); err != nil {
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), closeTimeout)
 		defer cancel()
@@ -141,9 +156,10 @@ func (o Options) complete() (Options, error) {
 	if o.URL != "" && o.MaxBytes <= 0 && !o.Existing {
 		errs = append(errs, errors.New("nats.maxBytes is needed for a server elsewhere: the size that the journal may grow to"))
 	}
-	if o.Replicas < 0 || o.Replicas > 5 {
+	if o.Replicas < 0 || o.Replicas > maxReplicas {
 		errs = append(errs, fmt.Errorf("%d replicas: 1, 3 or 5 are possible", o.Replicas))
 	}
+
 	o.Replicas = max(o.Replicas, 1)
 	if o.Instance == "" {
 		o.Instance = "journald"
@@ -154,6 +170,8 @@ func (o Options) complete() (Options, error) {
 	return o, errors.Join(errs...)
 }
 
+// start connects to the servers, opens the stream, and checks that both are fit
+// to hold the journal.
 func (l *Log) start(ctx context.Context) error {
 	connect := l.connectURL
 	if l.opts.Server != nil {
@@ -163,6 +181,7 @@ func (l *Log) start(ctx context.Context) error {
 		return err
 	}
 	l.onClose(l.queue.close)
+
 	if err := l.openStream(ctx); err != nil {
 		return err
 	}
@@ -170,35 +189,39 @@ func (l *Log) start(ctx context.Context) error {
 	if l.hasGateway && !l.opts.Existing {
 		return errors.New("the NATS user is a client of another journald; it must be in the journal's own account")
 	}
+
 	if l.opts.Server == nil && !l.opts.Existing {
 		var err error
 		if l.durability, err = l.externalDurability(ctx); err != nil {
 			return err
 		}
 	}
+
 	l.noteStored(l.stream.CachedInfo().State.LastSeq)
 	return l.loadImported()
 }
 
 func (l *Log) onClose(cleanup func(context.Context) error) { l.cleanup = append(l.cleanup, cleanup) }
 
-// connectServer starts the embedded server and opens two connections to it. The
-// one without a network is the fastest for appends. The one over TCP is some 40
-// % faster for reading many records; it is used if the server has a port.
+// connectServer starts the embedded server and opens up to two connections to
+// it. An in-process connection is the fastest for appends. TCP is about 40%
+// faster for bulk reads, and is used for them if the server has a port.
 func (l *Log) connectServer(ctx context.Context) error {
 	srv := l.opts.Server
 	l.onClose(srv.Shutdown)
 	if err := srv.Start(ctx); err != nil {
 		return err
 	}
+
 	if largest := storesize.MaxJournal(srv.MaxStore()); l.opts.MaxBytes > largest {
 		return fmt.Errorf("nats.maxBytes of %d does not fit into nats.maxStore of %d beside the snapshots: "+
 			"set nats.maxBytes to at most %d, or nats.maxStore to at least %d",
 			l.opts.MaxBytes, srv.MaxStore(), largest, storesize.MinStore(l.opts.MaxBytes))
 	}
 	if l.opts.MaxBytes == 0 {
-		l.opts.MaxBytes = srv.MaxStore() / 10 * 7
+		l.opts.MaxBytes = srv.MaxStore() / 10 * 7 // 70%, which leaves room for snapshots
 	}
+
 	l.durability = Durability{Verified: true, Detail: "the embedded server syncs every write"}
 	l.url = srv.ClientURL()
 	var err error
@@ -208,6 +231,7 @@ func (l *Log) connectServer(ctx context.Context) error {
 	if l.js, err = jetstream.New(l.nc); err != nil {
 		return fmt.Errorf("use JetStream: %w", err)
 	}
+
 	l.bulkJS = l.js
 	loopback, err := srv.LoopbackURL()
 	if err != nil || loopback == "" {
@@ -244,13 +268,15 @@ func (l *Log) connectURL(ctx context.Context) error {
 			return token
 		}))
 	}
+
 	l.url = l.opts.URL
 	var err error
 	if l.nc, err = l.connect(ctx, l.opts.URL, opts...); err != nil {
 		return err
 	}
 	if have, want := l.nc.MaxPayload(), int64(maxMessage); have < want {
-		return fmt.Errorf("max_payload of %s is %d bytes; events need %d", redact.Servers(l.nc.ConnectedUrl()), have, want)
+		return fmt.Errorf("max_payload of %s is %d bytes; events need %d",
+			redact.Servers(l.nc.ConnectedUrl()), have, want)
 	}
 	if l.js, err = jetstream.New(l.nc); err != nil {
 		return fmt.Errorf("use JetStream: %w", err)
@@ -263,31 +289,38 @@ func (l *Log) connectURL(ctx context.Context) error {
 // messages while it is disconnected: they fail at once. Otherwise an event
 // could be stored long after its caller has given up.
 func (l *Log) connect(ctx context.Context, url string, more ...nats.Option) (*nats.Conn, error) {
-	var refused atomic.Bool
+	// Reconnects are frequent, so refused credentials are logged only once for
+	// each outage.
+	var authErrorLogged atomic.Bool
 	opts := append([]nats.Option{
 		nats.Name("journald " + l.opts.Instance),
-		nats.IgnoreAuthErrorAbort(), nats.MaxReconnects(-1),
-		nats.ReconnectWait(100 * time.Millisecond), nats.ReconnectJitter(50*time.Millisecond, 50*time.Millisecond),
-		nats.ReconnectBufSize(-1), nats.PingInterval(5 * time.Second), nats.Timeout(timeLeft(ctx, 5*time.Second)),
+		nats.IgnoreAuthErrorAbort(),
+		nats.MaxReconnects(-1),
+		nats.ReconnectWait(100 * time.Millisecond),
+		nats.ReconnectJitter(50*time.Millisecond, 50*time.Millisecond),
+		nats.ReconnectBufSize(-1),
+		nats.PingInterval(5 * time.Second),
+		nats.Timeout(timeLeft(ctx, 5*time.Second)),
 		nats.DisconnectErrHandler(func(_ *nats.Conn, err error) {
 			if err != nil {
 				l.logger.Warn("nats connection lost", "error", err)
 			}
 		}),
 		nats.ReconnectHandler(func(c *nats.Conn) {
-			refused.Store(false)
+			authErrorLogged.Store(false)
 			l.logger.Info("nats connection restored", "url", redact.Servers(c.ConnectedUrl()))
 		}),
 		nats.ErrorHandler(func(_ *nats.Conn, _ *nats.Subscription, err error) {
 			if errors.Is(err, nats.ErrPermissionViolation) {
 				l.lastDenial.Store(&permissionDenial{at: time.Now(), err: err})
 			}
-			if errors.Is(err, nats.ErrAuthorization) && refused.Swap(true) {
+			if errors.Is(err, nats.ErrAuthorization) && authErrorLogged.Swap(true) {
 				return // the first refused attempt was logged
 			}
 			l.logger.Warn("nats reported an error", "error", err)
 		}),
 	}, more...)
+
 	nc, err := nats.Connect(url, opts...)
 	if err != nil {
 		return nil, fmt.Errorf("connect to NATS at %s: %w", redact.Servers(url), redact.Error(err))
@@ -354,7 +387,7 @@ func (l *Log) HasGateway() bool { return l.hasGateway }
 // listen.
 func (l *Log) ClientURL() string { return l.url }
 
-// noteStored remembers that a record with this sequence is stored.
+// noteStored raises newestStored to sequence, unless it is already higher.
 func (l *Log) noteStored(sequence uint64) {
 	for {
 		old := l.newestStored.Load()

@@ -314,20 +314,20 @@ func TestOutcomeOf(t *testing.T) {
 		err  error
 		want outcome
 	}{
-		{nil, stored},
-		{api(codeDuplicate, ""), duplicate},
-		{api(codeStoreFailed, "maximum bytes exceeded"), full},
-		{api(codeStoreFailed, "disk on fire"), unknown},
-		{api(codeServerFull, ""), full},
-		{api(codeIncomplete, ""), later},
-		{api(codeIDInProcess, ""), later},
-		{api(jetstream.JSErrCodeStreamMessageExceedsMaximum, ""), refused},
-		{nats.ErrBadSubject, refused},
-		{nats.ErrTimeout, unknown},
-		{nats.ErrNoResponders, unknown},
-		{jetstream.ErrNoStreamResponse, unknown},
-		{context.DeadlineExceeded, unknown},
-		{&json.SyntaxError{}, unknown},
+		{nil, outcomeStored},
+		{api(codeDuplicate, ""), outcomeDuplicate},
+		{api(codeStoreFailed, "maximum bytes exceeded"), outcomeFull},
+		{api(codeStoreFailed, "disk on fire"), outcomeUnknown},
+		{api(codeServerFull, ""), outcomeFull},
+		{api(codeIncomplete, ""), outcomeBusy},
+		{api(codeIDInProcess, ""), outcomeBusy},
+		{api(jetstream.JSErrCodeStreamMessageExceedsMaximum, ""), outcomeRefused},
+		{nats.ErrBadSubject, outcomeRefused},
+		{nats.ErrTimeout, outcomeUnknown},
+		{nats.ErrNoResponders, outcomeUnknown},
+		{jetstream.ErrNoStreamResponse, outcomeUnknown},
+		{context.DeadlineExceeded, outcomeUnknown},
+		{&json.SyntaxError{}, outcomeUnknown},
 	} {
 		require.Equal(t, c.want, outcomeOf(c.err), "%v", c.err)
 	}

@@ -10,18 +10,26 @@ import (
 	"github.com/leadership-journal/journald/journal"
 )
 
-// queue holds the requests that wait for the running commit. There is one
-// commit at a time. The requests that arrive while it runs go into the next one
-// together. Two commits at once were measured to be slower, because the server
-// syncs them one by one and each one is smaller.
+// queue implements group commit. Each commit costs a disk sync, so the Append
+// calls (requests) that arrive while one commit runs are collected, and share
+// the next one:
+//
+//	add -> waiting -> nextCommit -> commit -> completeRequests
+//
+// A single goroutine sends the commits. It is started on demand, and exits when
+// the queue is empty. Two commits at once were measured to be slower, because
+// the server syncs them one by one and each is smaller.
+//
+// The server refuses a whole commit if it repeats a message id, so the queue
+// also keeps duplicates out of commits.
 type queue struct {
-	mu        sync.Mutex
-	waiting   []*request
-	commitIDs map[string]struct{} // message ids of the commit that next prepares
-	recent    recentIDs
-	limit     int  // maximum number of messages in a commit
-	isSending bool // the goroutine that sends commits is running
-	closed    bool
+	mu        sync.Mutex          // guards all fields except sender
+	waiting   []*request          // not yet in a commit, oldest first
+	commitIDs map[string]struct{} // message ids of the commit that nextCommit assembles
+	recent    recentIDs           // message ids that earlier commits have stored
+	limit     int                 // maximum number of messages in a commit
+	isSending bool                // the sending goroutine is running
+	closed    bool                // new requests are refused
 	sender    sync.WaitGroup
 }
 
@@ -44,6 +52,7 @@ func (q *queue) add(r *request, commit func([]*request)) error {
 	if q.closed {
 		return errClosed
 	}
+
 	q.waiting = append(q.waiting, r)
 	if !q.isSending {
 		q.isSending = true
@@ -77,30 +86,38 @@ func (q *queue) send(commit func([]*request)) {
 	}
 }
 
-// nextCommit removes the requests for the next commit from the queue. It
-// answers requests whose events are all stored. If two requests have an event
-// with the same id, the second one stays in the queue.
+// nextCommit removes the requests for the next commit from the queue. A request
+// stays behind if it doesn't fit, or shares a message id with one that was
+// taken. If the result is empty, the sending goroutine must exit.
 func (q *queue) nextCommit() []*request {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	q.recent.expire()
 	clear(q.commitIDs)
+
 	batch := make([]*request, 0, min(len(q.waiting), maxBatch))
-	rest := q.waiting[:0]
+	rest := q.waiting[:0] // filters in place
 	size := 0
 	for _, r := range q.waiting {
-		switch {
-		case q.completeEarly(r):
-		case len(batch) > 0 && (len(q.commitIDs)+len(r.items) > q.limit || size+r.size > maxCommitSize), q.repeatsID(r):
-			rest = append(rest, r)
-		default:
-			for _, it := range r.items {
-				q.commitIDs[it.id] = struct{}{}
-			}
-			size += r.size
-			batch = append(batch, r)
+		if q.completeEarly(r) {
+			continue
 		}
+
+		// The first request is taken even if it exceeds the limits on its own,
+		// or it would wait forever.
+		overLimit := len(q.commitIDs)+len(r.items) > q.limit || size+r.size > maxCommitSize
+		if (overLimit && len(batch) > 0) || q.repeatsID(r) {
+			rest = append(rest, r)
+			continue
+		}
+
+		for _, it := range r.items {
+			q.commitIDs[it.id] = struct{}{}
+		}
+		size += r.size
+		batch = append(batch, r)
 	}
+
 	clear(q.waiting[len(rest):])
 	q.waiting = rest
 	q.isSending = len(batch) > 0
@@ -108,15 +125,18 @@ func (q *queue) nextCommit() []*request {
 }
 
 // completeEarly completes a request that needs no commit: the caller has given
-// up, or all of its events are stored already.
+// up, or all of its events are stored already. It reports whether it did. The
+// caller must hold q.mu.
 func (q *queue) completeEarly(r *request) bool {
-	if r.err = context.Cause(r.ctx); r.err == nil {
+	r.err = context.Cause(r.ctx)
+	if r.err == nil {
 		for _, it := range r.items {
 			if sequence, ok := q.recent.find(it.id); ok {
 				it.ack = journal.Ack{Sequence: sequence, Duplicate: true}
 			}
 		}
 	}
+
 	if !r.isDone() {
 		return false
 	}
@@ -125,7 +145,7 @@ func (q *queue) completeEarly(r *request) bool {
 }
 
 // repeatsID reports whether an earlier request of the commit has one of this
-// request's message ids.
+// request's message ids. The caller must hold q.mu.
 func (q *queue) repeatsID(r *request) bool {
 	for _, it := range r.items {
 		if _, ok := q.commitIDs[it.id]; ok {
@@ -147,6 +167,7 @@ func (q *queue) completeRequests(batch []*request) {
 		}
 	}
 	q.mu.Unlock()
+
 	for _, r := range batch {
 		close(r.done)
 	}
@@ -157,6 +178,7 @@ func (q *queue) close(ctx context.Context) error {
 	q.mu.Lock()
 	q.closed = true
 	q.mu.Unlock()
+
 	idle := make(chan struct{})
 	go func() { q.sender.Wait(); close(idle) }()
 	select {

@@ -15,13 +15,14 @@ import (
 	"github.com/leadership-journal/journald/journal"
 )
 
-// Info is the state of the journal at its leader.
+// Info describes the journal's stream as its leader sees it. In a NATS cluster
+// the leader is the replica that accepts writes; the others may be behind.
 type Info struct {
-	First    uint64 // oldest sequence, if there are records
-	Last     uint64 // newest sequence; 0: the journal has never had a record
-	Messages uint64 // number of records; less than Last-First+1 if the storage has lost some
-	Bytes    uint64 // used of MaxBytes
-	MaxBytes uint64
+	First    uint64    // oldest sequence, if there are records
+	Last     uint64    // newest sequence, or 0 if there has never been a record
+	Messages uint64    // number of records; less than Last-First+1 if the storage has lost some
+	Bytes    uint64    // size of the stored records
+	MaxBytes uint64    // size at which the journal is full
 	LastTime time.Time // time of the newest record
 	Leader   string    // name of the stream's leader; empty on a single server
 }
@@ -43,9 +44,14 @@ func (l *Log) Info(ctx context.Context) (Info, error) {
 		if s.Cluster != nil && s.Cluster.Leader == "" {
 			return errLeaderless
 		}
+
 		info = Info{
-			First: s.State.FirstSeq, Last: s.State.LastSeq, Messages: s.State.Msgs,
-			Bytes: s.State.Bytes, MaxBytes: uint64(max(s.Config.MaxBytes, 0)), LastTime: s.State.LastTime,
+			First:    s.State.FirstSeq,
+			Last:     s.State.LastSeq,
+			Messages: s.State.Msgs,
+			Bytes:    s.State.Bytes,
+			MaxBytes: uint64(max(s.Config.MaxBytes, 0)),
+			LastTime: s.State.LastTime,
 		}
 		if s.Cluster != nil {
 			info.Leader = s.Cluster.Leader
@@ -80,6 +86,7 @@ func (l *Log) Read(ctx context.Context, from uint64, limit int) ([]journal.Recor
 	if limit <= 0 || from > info.Last {
 		return nil, nil
 	}
+
 	records := make([]journal.Record, 0, min(uint64(limit), info.Last-from+1))
 	for sequence := from; sequence <= info.Last && len(records) < limit; sequence++ {
 		m, err := l.getMessage(ctx, sequence)
@@ -89,7 +96,8 @@ func (l *Log) Read(ctx context.Context, from uint64, limit int) ([]journal.Recor
 		if err != nil {
 			return records, fmt.Errorf("read record %d: %w", sequence, err)
 		}
-		records = append(records, Record(l.Imported(), m.Sequence, m.Time, &nats.Msg{Subject: m.Subject, Header: m.Header, Data: m.Data}))
+		msg := &nats.Msg{Subject: m.Subject, Header: m.Header, Data: m.Data}
+		records = append(records, Record(l.Imported(), m.Sequence, m.Time, msg))
 	}
 	return records, nil
 }
@@ -97,7 +105,8 @@ func (l *Log) Read(ctx context.Context, from uint64, limit int) ([]journal.Recor
 // holeError returns the error for missing sequences, first to last, with the
 // remedy.
 func holeError(first, last, newest uint64) error {
-	return fmt.Errorf("%w: %d to %d are missing, the newest is %d; %s", journal.ErrHole, first, last, newest, Remedy)
+	return fmt.Errorf("%w: %d to %d are missing, the newest is %d; %s",
+		journal.ErrHole, first, last, newest, Remedy)
 }
 
 // Remedy tells operators how to repair a journal with missing or altered
@@ -142,8 +151,12 @@ func (l *Log) retry(ctx context.Context, action string, request func(context.Con
 		if err == nil {
 			return nil
 		}
+
+		// A server that is catching up may not know the stream yet, so "not
+		// found" is only believed after catchUpTimeout.
 		mayAppear := errors.Is(err, jetstream.ErrStreamNotFound) && time.Since(start) < catchUpTimeout
-		if !isTemporary(err) && !mayAppear || ctx.Err() != nil {
+		retryable := isTemporary(err) || mayAppear
+		if !retryable || ctx.Err() != nil {
 			return fmt.Errorf("%s: %w", action, err)
 		}
 	}
@@ -157,7 +170,9 @@ func isTemporary(err error) bool { return natsconn.IsTemporary(err) || errors.Is
 // waitToRetry waits before the next attempt. It is for loops that start
 // counting attempts again after a success; others use package retry.
 func waitToRetry(ctx context.Context, attempt int) error {
-	if !sleep.For(ctx, min(minRetryWait<<min(attempt, 10), maxRetryWait)) {
+	const maxDoublings = 10 // keeps the shift from overflowing
+	wait := min(minRetryWait<<min(attempt, maxDoublings), maxRetryWait)
+	if !sleep.For(ctx, wait) {
 		return context.Cause(ctx)
 	}
 	return nil
@@ -185,5 +200,6 @@ const (
 // revision. JetStream has two codes for it.
 func isWrongLastSequence(err error) bool {
 	code, _ := natsconn.Code(err)
-	return code == jetstream.JSErrCodeStreamWrongLastSequence || code == jetstream.JSErrCodeStreamWrongLastSequenceConstant
+	return code == jetstream.JSErrCodeStreamWrongLastSequence ||
+		code == jetstream.JSErrCodeStreamWrongLastSequenceConstant
 }

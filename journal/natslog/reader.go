@@ -3,6 +3,7 @@ package natslog
 import (
 	"context"
 	"fmt"
+	"math"
 	"strings"
 	"sync/atomic"
 	"time"
@@ -16,15 +17,27 @@ import (
 // maxReadBatch is the maximum number of records in a batch.
 const maxReadBatch = 512
 
-// reader decodes the messages of one subscription to batches of records. It
-// runs on the goroutine of the subscription. One goroutine reads from the
-// network before it, and another takes the batches after it.
+// statusControl is the Status header of heartbeats and flow control requests.
+const statusControl = "100"
+
+// reader turns the messages of a JetStream push consumer into batches of
+// records. It is the middle stage of a pipeline of three goroutines, so that
+// receiving, decoding and processing overlap:
+//
+//	NATS connection -> reader.handle -> batches -> caller
+//
+// A batch is passed on when it is full or no further message is waiting.
+// Batches are thus large while catching up, and a single new record is not
+// delayed.
+//
+// Each message has two numbers: its sequence in the stream, and a consumer
+// sequence that counts the messages sent to this reader.
 type reader struct {
-	ctx      context.Context // when it has ended, messages are dropped
-	fail     context.CancelCauseFunc
+	ctx      context.Context         // when it has ended, messages are dropped
+	fail     context.CancelCauseFunc // cancels ctx with an error
 	batches  chan []journal.Record
-	imported uint64        // see Log.Imported
-	received atomic.Uint64 // messages, with heartbeats
+	imported uint64        // sequence of the last imported record; see Log.Imported
+	received atomic.Uint64 // count of all messages, including heartbeats
 
 	conn *nats.Conn
 	sub  *nats.Subscription
@@ -59,6 +72,7 @@ func (r *reader) subscribe(conn *nats.Conn) (inbox string, stop func(), err erro
 	if err != nil {
 		return "", nil, fmt.Errorf("subscribe: %w", err)
 	}
+
 	r.sub.SetClosedHandler(func(string) { close(closed) })
 	close(ready)
 	return inbox, func() {
@@ -73,21 +87,16 @@ func (r *reader) subscribe(conn *nats.Conn) (inbox string, stop func(), err erro
 func (r *reader) handle(m *nats.Msg) {
 	r.received.Add(1)
 	waiting := r.waitingMessages()
-	if len(m.Data) == 0 && m.Header.Get("Status") == "100" {
+
+	if len(m.Data) == 0 && m.Header.Get("Status") == statusControl {
 		r.answerFlowControl(m)
 		r.checkHeartbeat(m.Header.Get("Nats-Last-Consumer"))
-	} else if sequence, count, at, ok := parseReply(m.Reply); ok && r.checkMessageNumber(count) {
-		if r.batch == nil {
-			r.batch = make([]journal.Record, 0, min(waiting+1, maxReadBatch))
-		}
-		r.batch = append(r.batch, journal.Record{Sequence: sequence, Time: recordTime(r.imported, sequence, at, m), Raw: m.Data})
-		if record := &r.batch[len(r.batch)-1]; r.idsOnly {
-			record.Raw = []byte(m.Header.Get(jetstream.MsgIDHeader))
-		} else {
-			r.decoder.Read(record, []byte(m.Subject)) // as Record, faster
-		}
+	} else {
+		r.addRecord(m, waiting)
 	}
-	if len(r.batch) == 0 || len(r.batch) < maxReadBatch && waiting > 0 {
+
+	canGrow := len(r.batch) < maxReadBatch && waiting > 0
+	if len(r.batch) == 0 || canGrow {
 		return
 	}
 	select {
@@ -97,25 +106,52 @@ func (r *reader) handle(m *nats.Msg) {
 	r.batch = nil
 }
 
-// checkMessageNumber ends the reader if a message before this one was lost. The
-// parameter count is the number that the consumer has given this message.
-func (r *reader) checkMessageNumber(count uint64) bool {
+// addRecord decodes a message into the current batch. waiting is the number of
+// messages behind it, and determines the capacity of a new batch.
+func (r *reader) addRecord(m *nats.Msg, waiting int) {
+	sequence, consumerSeq, at, ok := parseReply(m.Reply)
+	if !ok || !r.checkMessageNumber(consumerSeq) {
+		return
+	}
+
+	if r.batch == nil {
+		r.batch = make([]journal.Record, 0, min(waiting+1, maxReadBatch))
+	}
+	r.batch = append(r.batch, journal.Record{
+		Sequence: sequence,
+		Time:     recordTime(r.imported, sequence, at, m),
+		Raw:      m.Data,
+	})
+
+	record := &r.batch[len(r.batch)-1]
+	if r.idsOnly {
+		record.Raw = []byte(m.Header.Get(jetstream.MsgIDHeader))
+	} else {
+		r.decoder.Read(record, []byte(m.Subject)) // same result as Record, but faster
+	}
+}
+
+// checkMessageNumber reports whether a message is the next one that the
+// consumer has sent, and fails the reader if not. Without a filter there is
+// nothing to check, because the caller sees a loss in the stream sequences.
+func (r *reader) checkMessageNumber(consumerSeq uint64) bool {
 	if !r.filtered {
 		return true
 	}
-	if count != r.messageCount+1 {
-		r.fail(fmt.Errorf("message %d of the consumer came after %d", count, r.messageCount))
+	if consumerSeq != r.messageCount+1 {
+		r.fail(fmt.Errorf("message %d of the consumer came after %d", consumerSeq, r.messageCount))
 		return false
 	}
-	r.messageCount = count
+	r.messageCount = consumerSeq
 	return true
 }
 
 // checkHeartbeat ends the reader if the last message before a heartbeat was
 // lost. The parameter last is the number of that message, or empty.
 func (r *reader) checkHeartbeat(last string) {
-	if count, _, ok := parseNumber(last); ok && r.filtered && count > r.messageCount {
-		r.fail(fmt.Errorf("message %d of the consumer did not come, %d did", count, r.messageCount))
+	if consumerSeq, _, ok := parseNumber(last); ok && r.filtered && consumerSeq > r.messageCount {
+		r.fail(fmt.Errorf("message %d of the consumer did not come, %d did",
+			consumerSeq, r.messageCount))
 	}
 }
 
@@ -126,14 +162,16 @@ func (r *reader) waitingMessages() int {
 	if err != nil {
 		return 0 // the subscription is closed
 	}
-	return n - 1
+	return n - 1 // Pending includes the message that is being handled
 }
 
 // answerFlowControl tells the server that the messages so far have arrived. The
 // server then sends more.
 func (r *reader) answerFlowControl(m *nats.Msg) {
 	reply := m.Reply
-	if reply == "" { // if the server waits for such an answer, the heartbeat has its reply subject in this header
+	if reply == "" {
+		// A server that is still waiting for an answer repeats the reply
+		// subject in its heartbeats.
 		reply = m.Header.Get("Nats-Consumer-Stalled")
 	}
 	if reply == "" {
@@ -151,43 +189,47 @@ func (r *reader) answerFlowControl(m *nats.Msg) {
 //
 // Newer servers have domain and account before the stream, and a token at the
 // end (NATS ADR-15).
-func parseReply(reply string) (sequence, count uint64, at time.Time, ok bool) {
+func parseReply(reply string) (sequence, consumerSeq uint64, at time.Time, ok bool) {
 	rest, ok := strings.CutPrefix(reply, "$JS.ACK.")
 	if !ok {
 		return 0, 0, time.Time{}, false
 	}
-	skip := 3
-	if strings.Count(rest, ".") > 6 {
-		skip += 2
+
+	const oldFormatDots = 6
+	skip := 3 // stream, consumer, delivered
+	if strings.Count(rest, ".") > oldFormatDots {
+		skip += 2 // domain, account
 	}
 	for range skip {
 		if _, rest, ok = strings.Cut(rest, "."); !ok {
 			return 0, 0, time.Time{}, false
 		}
 	}
+
 	sequence, rest, ok = parseNumber(rest)
 	if !ok || sequence == 0 {
 		return 0, 0, time.Time{}, false
 	}
-	if count, rest, ok = parseNumber(rest); !ok {
+	if consumerSeq, rest, ok = parseNumber(rest); !ok {
 		return 0, 0, time.Time{}, false
 	}
 	ns, _, ok := parseNumber(rest)
-	if !ok || ns > 1<<63-1 {
+	if !ok || ns > math.MaxInt64 {
 		return 0, 0, time.Time{}, false
 	}
-	return sequence, count, time.Unix(0, int64(ns)).UTC(), true //nolint:gosec // bounded above
+	return sequence, consumerSeq, time.Unix(0, int64(ns)).UTC(), true //nolint:gosec // bounded above
 }
 
-// parseNumber reads the digits before the first full stop, and returns the text
-// after it.
+// parseNumber parses the decimal number before the first dot, and returns the
+// text after the dot.
 func parseNumber(text string) (n uint64, rest string, ok bool) {
+	const maxDigits = 20 // of a uint64
 	for i := range len(text) {
 		c := text[i]
 		switch {
 		case c == '.':
 			return n, text[i+1:], i > 0
-		case c < '0' || c > '9' || i > 19:
+		case c < '0' || c > '9' || i >= maxDigits:
 			return 0, "", false
 		}
 		n = n*10 + uint64(c-'0')

@@ -7,18 +7,25 @@ import "time"
 // them, and then its requests are sent one by one.
 const maxRecent = 1 << 17
 
-// recentIDs maps the message ids of the last two minutes to the sequences of
-// their events.
+// recentIDs remembers the sequences of recently stored events by message id.
+// When a client repeats an event, it can then be acknowledged without asking
+// the server, which would refuse the whole commit that contains the duplicate.
+//
+// It is only a cache. Ids leave in the order in which they came, after
+// duplicateWindow or when there are maxRecent of them. order[head:] always
+// holds exactly the keys of sequences.
+//
+// recentIDs is not safe for concurrent use; the queue's mutex guards it.
 type recentIDs struct {
-	sequences map[string]uint64
-	order     []recentID // oldest at head
-	head      int
+	sequences map[string]uint64 // by message id
+	order     []recentID        // oldest first
+	head      int               // number of dropped entries at the start of order
 	now       func() time.Time
 }
 
 type recentID struct {
-	id string
-	at time.Time
+	id      string
+	addedAt time.Time
 }
 
 func newRecent() recentIDs { return recentIDs{sequences: map[string]uint64{}, now: time.Now} }
@@ -37,13 +44,14 @@ func (r *recentIDs) add(id string, sequence uint64) {
 		r.dropOldest()
 	}
 	r.sequences[id] = sequence
-	r.order = append(r.order, recentID{id, r.now()})
+	r.order = append(r.order, recentID{id: id, addedAt: r.now()})
 }
 
-// expire removes the ids that are older than two minutes. The server has
+// expire removes the ids that are older than duplicateWindow. The server has
 // forgotten them too.
 func (r *recentIDs) expire() {
-	for deadline := r.now().Add(-duplicateWindow); r.head < len(r.order) && r.order[r.head].at.Before(deadline); {
+	cutoff := r.now().Add(-duplicateWindow)
+	for r.head < len(r.order) && r.order[r.head].addedAt.Before(cutoff) {
 		r.dropOldest()
 	}
 }
@@ -54,8 +62,10 @@ func (r *recentIDs) dropOldest() {
 	delete(r.sequences, r.order[r.head].id)
 	r.order[r.head] = recentID{}
 	r.head++
+
 	if r.head > len(r.order)/2 {
-		r.order = r.order[:copy(r.order, r.order[r.head:])]
+		remaining := copy(r.order, r.order[r.head:])
+		r.order = r.order[:remaining]
 		r.head = 0
 	}
 }

@@ -1,7 +1,6 @@
 package natslog
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -13,12 +12,20 @@ import (
 	"github.com/leadership-journal/journald/journal"
 )
 
-// Selection selects records. Empty fields select all.
+// Selection describes the records that [Log.Select] reads. The zero value
+// selects all of them.
 type Selection struct {
-	From     uint64    // first sequence
-	Since    time.Time // replaces From by the time at which the server stored it
-	Subjects []string  // with * for any token; they must not overlap
-	Page     int       // expected number of records; up to 1000 are sent at once
+	// From is the first sequence to read.
+	From uint64
+	// Since, if set, overrides From: reading starts with the first record that
+	// the server has stored at or after this time.
+	Since time.Time
+	// Subjects filters the records. A * matches any one token. The filters must
+	// not overlap.
+	Subjects []string
+	// Page is the number of records to fetch at once, ideally as many as the
+	// caller expects to need. The default and maximum is 1000.
+	Page int
 }
 
 // maxPage is the largest page. It is also JetStream's default for messages
@@ -34,87 +41,116 @@ const maxPage = 1000
 func (l *Log) Select(ctx context.Context, selection Selection, fn func(*journal.Record) bool) error {
 	config := fromSequence(max(selection.From, 1), selection.Subjects...)
 	if !selection.Since.IsZero() {
-		config.DeliverPolicy, config.OptStartSeq, config.OptStartTime = jetstream.DeliverByStartTimePolicy, 0, &selection.Since
+		config.DeliverPolicy = jetstream.DeliverByStartTimePolicy
+		config.OptStartSeq = 0
+		config.OptStartTime = &selection.Since
 	}
-	config.MaxAckPending = min(cmp.Or(max(selection.Page, 0), maxPage), maxPage)
+
+	config.MaxAckPending = maxPage
+	if selection.Page > 0 {
+		config.MaxAckPending = min(selection.Page, maxPage)
+	}
 	return l.selectRecords(ctx, config, fn)
 }
 
-// selectRecords reads page after page, each through its own consumer. A
-// consumer sends the messages of one page, since none is acknowledged.
-func (l *Log) selectRecords(ctx context.Context, config jetstream.ConsumerConfig, fn func(*journal.Record) bool) error {
+// selectRecords reads records in pages, so that the server doesn't push the
+// rest of the journal to a caller that wants only a few records.
+//
+// A push consumer has no page size, but it pauses after MaxAckPending
+// unacknowledged messages. So each page gets a consumer of its own, which is
+// never acknowledged, and starts after the last record of the previous page.
+func (l *Log) selectRecords(
+	ctx context.Context, config jetstream.ConsumerConfig, fn func(*journal.Record) bool,
+) error {
 	config.AckPolicy = jetstream.AckAllPolicy
 	s := &selector{log: l, fn: fn}
-	for silent := 0; ; {
-		before := s.last
+	emptyAttempts := 0 // failures in a row that have delivered no record
+	for {
+		before := s.lastSequence
 		err := s.readPage(ctx, config)
 		code, _ := natsconn.Code(err)
 		switch {
 		case code == codeTooManyPending && config.MaxAckPending > 0:
-			config.MaxAckPending = 0 // as many as the server allows
+			// The page exceeds the server's limit. Let the server choose.
+			config.MaxAckPending = 0
 			continue
 		case s.done:
 			return nil
-		case s.last != before:
-			silent = 0
+		case s.lastSequence != before:
+			emptyAttempts = 0
 		case err != nil:
-			silent++
+			emptyAttempts++
 		}
+
 		if final, ok := errors.AsType[*finalError](err); ok {
 			return final.err
 		}
-		if ctx.Err() != nil || silent == maxSilentPages {
+		if ctx.Err() != nil || emptyAttempts == maxEmptyAttempts {
 			return contextError(ctx, err)
 		}
-		if s.last > 0 {
-			config.DeliverPolicy, config.OptStartSeq, config.OptStartTime = jetstream.DeliverByStartSequencePolicy, s.last+1, nil
+
+		if s.lastSequence > 0 {
+			config.DeliverPolicy = jetstream.DeliverByStartSequencePolicy
+			config.OptStartSeq = s.lastSequence + 1
+			config.OptStartTime = nil
 		}
 	}
 }
 
-// maxSilentPages is the number of successive attempts without a record after
+// maxEmptyAttempts is the number of successive attempts without a record after
 // which Select fails.
-const maxSilentPages = 2
+const maxEmptyAttempts = 2
 
 // selector is one call of Select. Only that call's goroutine uses it.
 type selector struct {
-	log  *Log
-	fn   func(*journal.Record) bool
-	last uint64 // sequence of the last record that fn has received
-	done bool   // fn has received all records, or wants no more
+	log          *Log
+	fn           func(*journal.Record) bool
+	lastSequence uint64 // sequence of the last record that fn has received
+	done         bool   // fn has received all records, or wants no more
 }
 
+// readPage passes one page of records to fn, and sets s.done if it was the
+// last.
 func (s *selector) readPage(ctx context.Context, config jetstream.ConsumerConfig) error {
 	r := &reader{filtered: true, idsOnly: config.HeadersOnly}
-	return s.log.readWith(ctx, r, heartbeatInterval, config, func(ctx context.Context, info *jetstream.ConsumerInfo) error {
-		all := info.Delivered.Consumer + info.NumPending
-		page := min(all, uint64(max(info.Config.MaxAckPending, 1))) //nolint:gosec // positive
-		err := s.deliver(ctx, r, page)
-		s.done = s.done || err == nil && page == all
-		return err
-	})
+	deliver := func(ctx context.Context, info *jetstream.ConsumerInfo) error {
+		// The consumer may have begun to send before it reported its state.
+		matching := info.Delivered.Consumer + info.NumPending
+		pageSize := min(matching, uint64(max(info.Config.MaxAckPending, 1))) //nolint:gosec // positive
+		if err := s.deliver(ctx, r, pageSize); err != nil {
+			return err
+		}
+		if pageSize == matching {
+			s.done = true
+		}
+		return nil
+	}
+	return s.log.readWith(ctx, r, heartbeatInterval, config, deliver)
 }
 
-// deliver passes n records to fn.
-func (s *selector) deliver(ctx context.Context, r *reader, n uint64) error {
+// deliver passes the remaining records of a page to fn. It fails if none
+// arrives for a whole idleCheckInterval.
+func (s *selector) deliver(ctx context.Context, r *reader, remaining uint64) error {
 	ticker := time.NewTicker(idleCheckInterval)
 	defer ticker.Stop()
 	idle := false
-	for n > 0 && !s.done {
+	for remaining > 0 && !s.done {
 		select {
 		case batch := <-r.batches:
 			if ctx.Err() != nil {
-				return context.Cause(ctx) // the previous batch may have been dropped
+				// A canceled reader drops batches, so this one may follow a gap.
+				return context.Cause(ctx)
 			}
 			for i := 0; i < len(batch) && !s.done; i++ {
-				s.last = batch[i].Sequence
+				s.lastSequence = batch[i].Sequence
 				s.done = !s.fn(&batch[i])
 			}
-			n -= min(n, uint64(len(batch)))
+			remaining -= min(remaining, uint64(len(batch)))
 			idle = false
 		case <-ticker.C:
 			if idle && len(r.batches) == 0 {
-				return fmt.Errorf("read the journal: the server does not send %d records after %d", n, s.last)
+				return fmt.Errorf("read the journal: the server does not send %d records after %d",
+					remaining, s.lastSequence)
 			}
 			idle = true
 		case <-ctx.Done():

@@ -11,6 +11,10 @@ import (
 	"github.com/leadership-journal/journald/journal"
 )
 
+// A record's time is normally the timestamp that the server gave its message.
+// An imported record must keep its original time, but a client can't set that
+// timestamp, so the time travels in a header. The header only counts within the
+// imported range; a later publisher can't use it to backdate a record.
 const (
 	// timeHeader is the message header of an imported record. It has the
 	// record's time in the original journal, in nanoseconds since 1970.
@@ -23,22 +27,21 @@ const (
 )
 
 // Record converts a message in the stream to a record. All readers of the
-// stream must use it.
+// stream must use it, so that they agree on the times of imported records.
 //
-// The parameter at is the server's time of the message, and imported the
-// sequence of the last imported record (see [Log.Imported]). An imported record
-// keeps the time that it had in its original journal.
-func Record(imported, sequence uint64, at time.Time, m *nats.Msg) journal.Record {
-	return journal.NewRecord(sequence, recordTime(imported, sequence, at, m), m.Subject, m.Data)
+// lastImported is the result of [Log.Imported], and storedAt is the server's
+// timestamp of the message.
+func Record(lastImported, sequence uint64, storedAt time.Time, m *nats.Msg) journal.Record {
+	return journal.NewRecord(sequence, recordTime(lastImported, sequence, storedAt, m), m.Subject, m.Data)
 }
 
-func recordTime(imported, sequence uint64, at time.Time, m *nats.Msg) time.Time {
-	if sequence <= imported {
+func recordTime(lastImported, sequence uint64, storedAt time.Time, m *nats.Msg) time.Time {
+	if sequence <= lastImported {
 		if ns, err := strconv.ParseInt(m.Header.Get(timeHeader), 10, 64); err == nil {
-			at = time.Unix(0, ns)
+			return time.Unix(0, ns).UTC()
 		}
 	}
-	return at.UTC()
+	return storedAt.UTC()
 }
 
 // Imported returns the sequence of the last imported record, or 0 if the
@@ -55,7 +58,8 @@ func readImportedMetadata(config *jetstream.StreamConfig) (uint64, error) {
 	}
 	n, err := strconv.ParseUint(text, 10, 64)
 	if err != nil {
-		return 0, fmt.Errorf("metadata %s of stream %s is %q, not a sequence: %w", ImportedMetadata, Name, text, err)
+		return 0, fmt.Errorf("metadata %s of stream %s is %q, not a sequence: %w",
+			ImportedMetadata, Name, text, err)
 	}
 	return n, nil
 }
@@ -70,6 +74,7 @@ func (l *Log) loadImported() error {
 		return err
 	}
 	l.imported.Store(imported)
+
 	if imported > info.State.LastSeq && !l.opts.Importing {
 		return fmt.Errorf("an import has stored %d of %d records; finish it first: the same `journald import` command goes on where it stopped",
 			info.State.LastSeq, imported)
