@@ -9,6 +9,8 @@ import (
 	"github.com/leadership-journal/journald/journal/natslog"
 )
 
+// The log itself is implemented in package natslog, which doesn't link the NATS
+// server. These aliases let callers of Open use it without a second import.
 // Log is [natslog.Log].
 type Log = natslog.Log
 

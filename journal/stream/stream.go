@@ -21,7 +21,7 @@ import (
 // Options configure the journal. Exactly one of Embedded and URL is set.
 type Options struct {
 	Embedded *Embedded // a server in this process
-	URL      string    // servers elsewhere, comma-separated: nats://a:4222,nats://b:4222
+	URL      string    // external servers, comma-separated: nats://a:4222,nats://b:4222
 
 	// The remaining fields are those of [natslog.Options].
 
@@ -55,7 +55,8 @@ type Embedded struct {
 	// Default: the instance's name.
 	ServerName string
 
-	Cluster *Cluster // nil: a single server
+	// Cluster connects the server to others. If nil, it runs on its own.
+	Cluster *Cluster
 
 	// TLS encrypts the connections of network clients, if it is set.
 	TLS *tls.Config
@@ -65,47 +66,66 @@ type Embedded struct {
 	Clients *natsserver.Clients
 }
 
-// Cluster joins embedded servers of several processes to one.
+// Cluster connects the embedded servers of several processes to one NATS
+// cluster.
 type Cluster struct {
 	Name   string
 	Listen string      // host:port for the other servers
 	Routes []string    // the other servers: nats://host:port
-	TLS    *tls.Config // for both ends of a route; nil: no encryption
+	TLS    *tls.Config // for both ends of a route; if nil, routes are not encrypted
 }
 
 // Open starts the embedded server, if there is one, and opens the journal as
 // [natslog.Open] does. Closing the log also shuts down the server.
 func Open(ctx context.Context, opts Options) (*Log, error) {
-	o := natslog.Options{
-		URL: opts.URL, Credentials: opts.Credentials, SystemCredentials: opts.SystemCredentials, TLS: opts.TLS,
-		Existing: opts.Existing, Importing: opts.Importing, Replicas: opts.Replicas, MaxBytes: opts.MaxBytes,
-		Instance: opts.Instance, Logger: opts.Logger,
+	logOpts := natslog.Options{
+		URL:               opts.URL,
+		Credentials:       opts.Credentials,
+		SystemCredentials: opts.SystemCredentials,
+		TLS:               opts.TLS,
+		Existing:          opts.Existing,
+		Importing:         opts.Importing,
+		Replicas:          opts.Replicas,
+		MaxBytes:          opts.MaxBytes,
+		Instance:          opts.Instance,
+		Logger:            opts.Logger,
 	}
-	if e := opts.Embedded; e != nil {
+
+	if embedded := opts.Embedded; embedded != nil {
 		logger := cmp.Or(opts.Logger, slog.New(slog.DiscardHandler))
 		srv, err := natsserver.New(natsserver.Options{
-			Name: cmp.Or(e.ServerName, opts.Instance, "journald"),
-			Dir:  e.Dir, Listen: e.Listen, MaxStore: e.MaxStore, Cluster: (*natsserver.Cluster)(e.Cluster),
-			Deny: deniedSubjects(), TLS: e.TLS, Clients: e.Clients, Logger: opts.Logger,
-			Check: func(ctx context.Context) error { return journalfiles.Check(ctx, e.Dir, logger) },
+			Name:     cmp.Or(embedded.ServerName, opts.Instance, "journald"),
+			Dir:      embedded.Dir,
+			Listen:   embedded.Listen,
+			MaxStore: embedded.MaxStore,
+			Cluster:  (*natsserver.Cluster)(embedded.Cluster),
+			Deny:     deniedSubjects(),
+			TLS:      embedded.TLS,
+			Clients:  embedded.Clients,
+			Logger:   opts.Logger,
+			Check:    func(ctx context.Context) error { return journalfiles.Check(ctx, embedded.Dir, logger) },
 		})
 		if err != nil {
 			return nil, fmt.Errorf("open the journal: %w", err)
 		}
-		o.Server = srv
+		logOpts.Server = srv
 	}
-	return natslog.Open(ctx, o)
+
+	return natslog.Open(ctx, logOpts)
 }
 
-// deniedSubjects are the requests that network clients may not make, since no
-// flag of the stream forbids them: to delete or change the journal, and to
-// remove the buckets beside it. Another journald may be such a client, and
-// writes to these buckets.
+// deniedSubjects returns the JetStream API subjects that network clients may
+// not publish to. No setting of a stream protects it from being deleted or
+// reconfigured, so permissions have to.
+//
+// The buckets beside the journal are only protected from deletion and purging,
+// because the client may be another journald, which has to write to them.
 func deniedSubjects() []string {
 	var denied []string
 	for _, verb := range []string{"DELETE", "PURGE", "UPDATE", "RESTORE", "MSG.DELETE"} {
 		denied = append(denied, "$JS.API.STREAM."+verb+"."+Name)
 	}
+
 	for _, bucket := range []string{"KV_leaders", "KV_alive", "KV_seals", "OBJ_snapshots", "KV_" + LeaseBucket} {
 		denied = append(denied, "$JS.API.STREAM.DELETE."+bucket, "$JS.API.STREAM.PURGE."+bucket)
 	}
