@@ -56,7 +56,15 @@ type Options struct {
 // was killed during the call. So the process must accept repeated notices.
 type Hook func(ctx context.Context, n Notice) error
 
-// Agent takes part in elections on behalf of another process.
+// Agent takes part in elections on behalf of another process. It runs a
+// candidate (see [candidate.Run]), and turns its callbacks into calls of hooks.
+// The hooks depend on the kind of election:
+//
+//   - In a managed group journald elects. OnGranted starts the process's work
+//     as leader, and OnRevoked stops it. The term is released only after
+//     OnRevoked has succeeded.
+//   - In an external election (OtherProcess) the process has its own elector.
+//     OnYield takes it out of the election, and OnFit lets it back in.
 type Agent struct {
 	opts          Options
 	group         string
@@ -80,6 +88,8 @@ func New(opts Options) (*Agent, error) {
 	return a, nil
 }
 
+// validate checks that the hooks fit the kind of election. If they do, it
+// returns any problems of the candidate's configuration.
 func (a *Agent) validate() error {
 	var errs []error
 	require := func(condition bool, problem string) {
@@ -87,18 +97,22 @@ func (a *Agent) validate() error {
 			errs = append(errs, errors.New(problem))
 		}
 	}
+
 	o := &a.opts
 	require(o.Elector == nil, "Elector is for candidates that lead by themselves; set OtherProcess")
 	if o.OtherProcess {
-		require(o.OnGranted == nil && o.OnRevoked == nil, "OnGranted and OnRevoked have no use with OtherProcess")
+		require(o.OnGranted == nil && o.OnRevoked == nil,
+			"OnGranted and OnRevoked have no use with OtherProcess")
 		require(o.OnYield != nil, "OnYield is missing: the process could not be made to yield")
 	} else {
 		require(o.OnFit == nil, "OnFit has no use without OtherProcess")
 		require(o.OnGranted != nil && o.OnRevoked != nil,
 			"OnGranted and OnRevoked are needed: the process could not be made to lead, or to stop")
-		require((o.Probe == nil) == o.NoProbe, "Probe or NoProbe is needed, and not both: set Probe to a write to the disk that the leader's "+
-			"work needs, such as a probe of health.Disk, so that the lease expires if the disk hangs; or set NoProbe if it needs none")
+		require((o.Probe == nil) == o.NoProbe,
+			"Probe or NoProbe is needed, and not both: set Probe to a write to the disk that the leader's "+
+				"work needs, such as a probe of health.Disk, so that the lease expires if the disk hangs; or set NoProbe if it needs none")
 	}
+
 	if err := o.Config.Validate(a.callbacks()); err != nil && len(errs) == 0 {
 		return err
 	}
@@ -118,9 +132,11 @@ func (a *Agent) Run(ctx context.Context) error {
 	runCtx, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	defer cancel()
 	a.runCtx = runCtx
+
 	if !a.opts.Stopped && a.stopPreviousRun(ctx) != nil {
-		return nil // ctx has ended before Run could do anything
+		return nil // ctx has ended before the candidate could join
 	}
+
 	cfg := a.opts.Config
 	cfg.Client = &policyListener{Client: cfg.Client, agent: a}
 	cfg.Probe = a.probeBeforeRenewal()
@@ -155,6 +171,7 @@ func (a *Agent) stopPreviousRun(ctx context.Context) error {
 	if a.opts.OtherProcess {
 		return nil
 	}
+
 	var components sync.WaitGroup
 	for _, component := range a.opts.Components {
 		components.Go(func() {
@@ -166,21 +183,24 @@ func (a *Agent) stopPreviousRun(ctx context.Context) error {
 	return context.Cause(ctx)
 }
 
-// policyListener receives the group's policy, and tells the agent how long a
-// lease lasts.
+// policyListener wraps the candidate's client to learn the lease duration from
+// the group's policy as it passes by. stopTerm derives its deadline from it.
 type policyListener struct {
 	client.Client
 	agent *Agent
 }
 
 // Follow implements [client.Client].
-func (l *policyListener) Follow(ctx context.Context, name string, notify func(client.Standing) error) error {
+func (l *policyListener) Follow(
+	ctx context.Context, name string, notify func(client.Standing) error,
+) error {
 	return l.Client.Follow(ctx, name, func(s client.Standing) error {
 		l.agent.leaseDuration.Store(int64(s.Policy.Lease.Duration))
 		return notify(s)
 	})
 }
 
+// callbacks adapts the configured hooks to the callbacks of a candidate.
 func (a *Agent) callbacks() candidate.Callbacks {
 	var c candidate.Callbacks
 	if a.opts.OnYield != nil {
@@ -202,7 +222,13 @@ func (a *Agent) callbacks() candidate.Callbacks {
 }
 
 func (a *Agent) newNotice(hook, component, reason string) Notice {
-	return Notice{Hook: hook, Group: a.group, Candidate: a.opts.Name, Component: component, Reason: reason}
+	return Notice{
+		Hook:      hook,
+		Group:     a.group,
+		Candidate: a.opts.Name,
+		Component: component,
+		Reason:    reason,
+	}
 }
 
 func (a *Agent) newNoticeOfTerm(hook string, t *candidate.Term, reason string) Notice {
@@ -226,44 +252,58 @@ const (
 // until ctx ends, and then makes it stop. If the process doesn't start to lead,
 // lead ends the term.
 func (a *Agent) lead(ctx context.Context, t *candidate.Term) error {
+	// Readiness is reported in the background, so that an unreachable journal
+	// doesn't delay the hooks.
 	var reports sync.WaitGroup
 	defer reports.Wait()
 	reportReady := func(ready bool, reason string) {
 		reports.Go(func() {
 			if err := t.Ready(ctx, ready, reason); err != nil && ctx.Err() == nil {
-				a.logger.Error("the leader's readiness could not be reported to the journal", "component", t.Component, "error", err)
+				a.logger.Error("the leader's readiness could not be reported to the journal",
+					"component", t.Component, "error", err)
 			}
 		})
 	}
+
 	err := a.startLeading(ctx, t, reportReady)
 	if err == nil {
 		reportReady(true, "")
 		<-ctx.Done()
 		err = context.Cause(ctx)
 	}
+
+	// Stop the process even if OnGranted has failed: it may have started to
+	// lead nevertheless.
 	n := a.newNoticeOfTerm("onRevoked", t, errtext.Reason(err))
-	return errors.Join(err, a.stopTerm(n, errors.Is(err, candidate.ErrLeaseLost)))
+	leaseLost := errors.Is(err, candidate.ErrLeaseLost)
+	return errors.Join(err, a.stopTerm(n, leaseLost))
 }
 
-// stopTerm makes the process stop leading after a term.
+// stopTerm calls OnRevoked until the process has stopped leading.
 //
-// The last third of the lease is reserved for this. If it takes longer,
-// stopTerm logs an error: if the agent has no connection to the journal, the
-// process now leads at the same time as the next leader. If the lease was lost,
-// it also cancels the hook at that time, and calls it again.
+// An agent that is cut off from the journal has only the last third of its
+// lease for this, before another leader may start. stopTerm logs an error
+// whenever the process takes longer, even if the lease is still being renewed,
+// so that operators learn of the problem before an outage.
 func (a *Agent) stopTerm(n Notice, leaseLost bool) error {
 	lease := time.Duration(a.leaseDuration.Load())
-	remaining := lease / 3
+	stopBudget := lease / 3
 	logSlowStop := func() {
-		a.logger.Error("the process stops leading too slowly for the lease", "component", n.Component, "lease", lease,
-			"left", remaining, "leaseLost", leaseLost, "advice", "if it is disconnected from the journal, it leads beside the next leader: "+
+		a.logger.Error("the process stops leading too slowly for the lease",
+			"component", n.Component, "lease", lease, "left", stopBudget, "leaseLost", leaseLost,
+			"advice", "if it is disconnected from the journal, it leads beside the next leader: "+
 				"make the group's lease.duration at least three times as long as the process needs to stop")
 	}
+
 	if !leaseLost {
-		defer time.AfterFunc(remaining, logSlowStop).Stop()
+		slowStop := time.AfterFunc(stopBudget, logSlowStop)
+		defer slowStop.Stop()
 		return a.stopLeading(a.runCtx, n)
 	}
-	ctx, cancel := context.WithTimeoutCause(a.runCtx, remaining, errors.New("the lease has expired"))
+
+	// The lease is running out. If the hook is still busy when it expires,
+	// cancel the call and start over.
+	ctx, cancel := context.WithTimeoutCause(a.runCtx, stopBudget, errors.New("the lease has expired"))
 	defer cancel()
 	if a.stopLeading(ctx, n) == nil {
 		return nil
@@ -274,16 +314,20 @@ func (a *Agent) stopTerm(n Notice, leaseLost bool) error {
 
 // startLeading calls OnGranted until it succeeds, at most three times. After a
 // failure the journal shows that the leader is not ready.
-func (a *Agent) startLeading(ctx context.Context, t *candidate.Term, reportReady func(ready bool, reason string)) error {
+func (a *Agent) startLeading(
+	ctx context.Context, t *candidate.Term, reportReady func(ready bool, reason string),
+) error {
 	n := a.newNoticeOfTerm("onGranted", t, "")
 	attempt := 0
 	for range retry.Backoff(ctx, minRetryWait, maxRetryWait) {
 		attempt++
 		err := a.opts.OnGranted(ctx, n)
 		if err == nil || ctx.Err() != nil {
-			return context.Cause(ctx)
+			return context.Cause(ctx) // nil unless the term has ended
 		}
-		a.logger.Error("onGranted failed, and the process does not lead", "component", t.Component, "attempt", attempt, "error", err)
+
+		a.logger.Error("onGranted failed, and the process does not lead",
+			"component", t.Component, "attempt", attempt, "error", err)
 		if attempt == maxStartAttempts {
 			return err
 		}
@@ -299,7 +343,8 @@ func (a *Agent) stopLeading(ctx context.Context, n Notice) (err error) {
 		if err = a.opts.OnRevoked(ctx, n); err == nil {
 			return nil
 		}
-		a.logger.Error("onRevoked failed, and the process may still lead", "component", n.Component, "error", err, "retryIn", wait)
+		a.logger.Error("onRevoked failed, and the process may still lead",
+			"component", n.Component, "error", err, "retryIn", wait)
 	}
 	return fmt.Errorf("%w: %w", context.Cause(ctx), err)
 }

@@ -23,22 +23,29 @@ func settingsByKind() map[string][]string {
 	}
 }
 
-// addCheck validates the settings of a health check, sets their defaults, and
-// adds the check to the configuration.
+// addCheck turns entry i of the file's checks into a runnable [health.Check],
+// and appends it to l.checks. It records each problem under its key in the file
+// and carries on where it can, so that the user sees all of them at once.
 func (l *loader) addCheck(i int) {
-	c, key := &l.Checks[i], fmt.Sprintf("checks[%d]", i)
+	c := &l.Checks[i]
+	key := fmt.Sprintf("checks[%d]", i)
 	l.setCheckDefaults(c, key)
 	if _, ok := settingsByKind()[c.Kind]; !ok {
 		l.requireOneOf(key+".kind", c.Kind, slices.Sorted(maps.Keys(settingsByKind()))...)
 		return
 	}
+
+	// All kinds share one Settings struct, so the parser accepts settings that
+	// belong to another kind. Reject them here instead of ignoring them.
 	for kind, settings := range settingsByKind() {
 		for _, name := range settings {
-			if settingKey := key + ".settings." + name; kind != c.Kind && l.IsSet(settingKey) {
+			settingKey := key + ".settings." + name
+			if kind != c.Kind && l.IsSet(settingKey) {
 				l.Fail(settingKey, "is for checks of kind %s, and this one is of kind %s", kind, c.Kind)
 			}
 		}
 	}
+
 	probe, err := c.newProbe(l.OmitOutput)
 	if err != nil {
 		// The problems are reported below. Validate would report a missing
@@ -48,7 +55,13 @@ func (l *loader) addCheck(i int) {
 	for _, err := range errtext.Split(err) {
 		l.Fail(key+".settings", "%s", err)
 	}
-	check := health.Check{Name: c.Name, Period: time.Duration(c.Period), Deadline: time.Duration(c.Deadline), Probe: probe}
+
+	check := health.Check{
+		Name:     c.Name,
+		Period:   time.Duration(c.Period),
+		Deadline: time.Duration(c.Deadline),
+		Probe:    probe,
+	}
 	for _, err := range errtext.Split(check.Validate()) {
 		l.Fail(key, "%s", err)
 	}
@@ -58,12 +71,15 @@ func (l *loader) addCheck(i int) {
 	l.checks = append(l.checks, check)
 }
 
+// setCheckDefaults fills in the settings that the file omits. It goes by the
+// presence of a key, because 0 and false may have been set on purpose.
 func (l *loader) setCheckDefaults(c *Check, key string) {
 	setDefault := func(name string, set func()) {
 		if !l.IsSet(key + "." + name) {
 			set()
 		}
 	}
+
 	setDefault("period", func() { c.Period = defaultPeriod })
 	setDefault("deadline", func() { c.Deadline = min(defaultDeadline, c.Period) })
 	if c.Kind == "disk" {
@@ -100,10 +116,22 @@ func (c *Check) newProbe(omitOutput bool) (health.Probe, error) {
 	case "tcp":
 		return health.TCP{Address: s.Address}.Probe()
 	case "exec":
-		return health.Exec{Command: s.Command, Dir: s.Dir, Env: environment(s.Env), OmitOutput: omitOutput}.Probe()
+		return health.Exec{
+			Command:    s.Command,
+			Dir:        s.Dir,
+			Env:        environment(s.Env),
+			OmitOutput: omitOutput,
+		}.Probe()
+	default:
+		return s.newProgressProbe()
 	}
+}
+
+// newProgressProbe returns the probe for a check of the kind progress, which
+// watches either a number in a file or the writes to a file.
+func (s *Settings) newProgressProbe() (health.Probe, error) {
 	switch {
-	case (s.Number == "") == (s.File == ""):
+	case (s.Number == "") == (s.File == ""): // neither or both
 		return nil, errors.New("set either number, a file with a number that has to change, or file, one that has to be written to")
 	case s.Number != "":
 		return health.Progress(health.Number(s.Number), s.Within)

@@ -118,13 +118,13 @@ type Hooks struct {
 type Action struct {
 	HTTP    Request         `json:"http"`
 	Command []string        `json:"command"`
-	Timeout policy.Duration `json:"timeout"` // 0: 10 s
+	Timeout policy.Duration `json:"timeout"` // defaults to 10 s
 }
 
 // Request is an HTTP request with a [Notice] as its body.
 type Request struct {
 	URL    string `json:"url"`
-	Method string `json:"method"` // empty: POST
+	Method string `json:"method"` // defaults to POST
 }
 
 // Default returns the defaults of a configuration file.

@@ -19,18 +19,21 @@ import (
 	"github.com/leadership-journal/journald/internal/redact"
 )
 
-// Notice is the argument of a hook. The body of an HTTP request has it as JSON.
-// A program reads the same JSON from its standard input, and finds each field
-// in an environment variable: JOURNALD_HOOK, JOURNALD_GROUP and so on.
+// Notice tells the process behind an agent about a change of its leadership. It
+// is the argument of every hook.
+//
+// An HTTP hook receives it as a JSON body. A program reads the same JSON from
+// its standard input, and also finds each field in an environment variable:
+// JOURNALD_HOOK, JOURNALD_GROUP and so on.
 type Notice struct {
 	Hook      string `json:"hook"` // name of the hook: onYield, onFit, onGranted or onRevoked
 	Group     string `json:"group"`
 	Candidate string `json:"candidate"`
 	Component string `json:"component"`
-	Session   string `json:"session,omitzero"` // of the term
-	Epoch     uint64 `json:"epoch,omitzero"`   // the fencing token
-	Reason    string `json:"reason,omitzero"`
-	To        string `json:"to,omitzero"` // the next leader
+	Session   string `json:"session,omitzero"` // id of the term, if the notice concerns one
+	Epoch     uint64 `json:"epoch,omitzero"`   // fencing token of that term
+	Reason    string `json:"reason,omitzero"`  // why the process must yield or stop
+	To        string `json:"to,omitzero"`      // the next leader after a yield, if known
 }
 
 func (n *Notice) environment() []string {
@@ -54,17 +57,25 @@ func (a Action) Do(ctx context.Context, n Notice) error { return a.do(ctx, n, fa
 // program or the server.
 func (a *Action) do(ctx context.Context, n Notice, omitOutput bool) error {
 	timeout := cmp.Or(a.Timeout, defaultHookTimeout)
-	ctx, cancel := context.WithTimeoutCause(ctx, time.Duration(timeout), fmt.Errorf("it was not done within %s", timeout))
+	errTimeout := fmt.Errorf("it was not done within %s", timeout)
+	ctx, cancel := context.WithTimeoutCause(ctx, time.Duration(timeout), errTimeout)
 	defer cancel()
-	text, err := json.Marshal(&n)
+
+	payload, err := json.Marshal(&n)
 	if err != nil {
 		return fmt.Errorf("hook %s: %w", n.Hook, err)
 	}
 	if a.HTTP.URL != "" {
-		err = a.HTTP.send(ctx, text, omitOutput)
+		err = a.HTTP.send(ctx, payload, omitOutput)
 	} else {
-		err = program.Program{Command: a.Command, Env: n.environment(), Input: text, OmitOutput: omitOutput}.Run(ctx)
+		err = program.Program{
+			Command:    a.Command,
+			Env:        n.environment(),
+			Input:      payload,
+			OmitOutput: omitOutput,
+		}.Run(ctx)
 	}
+
 	switch {
 	case err == nil:
 		return nil
@@ -81,11 +92,13 @@ const maxResponse = 4 << 10
 // send sends the request. Any status other than 2xx is an error. Redirects are
 // not followed, and count as errors too. It uses no proxy.
 func (r *Request) send(ctx context.Context, body []byte, omitOutput bool) error {
-	request, err := http.NewRequestWithContext(ctx, cmp.Or(r.Method, http.MethodPost), r.URL, bytes.NewReader(body))
+	method := cmp.Or(r.Method, http.MethodPost)
+	request, err := http.NewRequestWithContext(ctx, method, r.URL, bytes.NewReader(body))
 	if err != nil {
 		return err
 	}
 	request.Header.Set("Content-Type", "application/json")
+
 	client := &http.Client{
 		Transport:     &http.Transport{DisableKeepAlives: true, DialContext: new(net.Dialer).DialContext},
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
@@ -95,6 +108,7 @@ func (r *Request) send(ctx context.Context, body []byte, omitOutput bool) error 
 		return redact.Request(err)
 	}
 	defer response.Body.Close()
+
 	text, err := io.ReadAll(io.LimitReader(response.Body, maxResponse))
 	if err != nil {
 		return fmt.Errorf("read the answer of %s: %w", redact.Secrets(r.URL), err)

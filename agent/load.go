@@ -23,7 +23,8 @@ import (
 	"github.com/leadership-journal/journald/policy"
 )
 
-// LoadedConfig is a valid configuration file. [Load] returns it.
+// LoadedConfig is an agent's configuration file after [Load] has validated it,
+// filled in the defaults, and built the health checks that it describes.
 type LoadedConfig struct {
 	Config
 	checks []health.Check
@@ -96,6 +97,7 @@ func Load(file, server string) (*LoadedConfig, error) {
 	if server != "" {
 		l.Server = server
 	}
+
 	l.checkServer()
 	l.checkCandidate()
 	for i := range l.Checks {
@@ -103,16 +105,20 @@ func Load(file, server string) (*LoadedConfig, error) {
 	}
 	l.checkHooks()
 	l.setProbe()
-	l.require("stopWithin", l.StopWithin > 0, "%s is not a positive duration; write it like 15s", l.StopWithin)
+	l.require("stopWithin", l.StopWithin > 0,
+		"%s is not a positive duration; write it like 15s", l.StopWithin)
 	l.requireOneOf("log.level", l.Log.Level, "debug", "info", "warn", "error")
 	l.requireOneOf("log.format", l.Log.Format, "text", "json")
+
 	if err := l.Err(); err != nil {
 		return nil, err
 	}
 	return &l.LoadedConfig, nil
 }
 
-// loader validates a configuration file, and collects the problems.
+// loader builds a LoadedConfig. Its methods don't return errors. They record
+// each problem in the embedded File, under the key that it concerns, so that
+// the user can correct all of them in one go.
 type loader struct {
 	*config.File
 	LoadedConfig
@@ -126,19 +132,25 @@ func (l *loader) require(key string, condition bool, format string, args ...any)
 }
 
 func (l *loader) requireOneOf(key, value string, allowed ...string) {
-	l.require(key, slices.Contains(allowed, value), "%q is none of %s%s", value, strings.Join(allowed, ", "), nearest.Hint(value, allowed))
+	l.require(key, slices.Contains(allowed, value),
+		"%q is none of %s%s", value, strings.Join(allowed, ", "), nearest.Hint(value, allowed))
 }
 
+// checkServer validates the server URLs and the credentials that go with them.
 func (l *loader) checkServer() {
-	nats := true
+	allNATS := true
 	for text := range strings.SplitSeq(l.Server, ",") {
 		u, err := url.Parse(strings.TrimSpace(text))
-		valid := err == nil && u.Host != "" && slices.Contains([]string{"http", "https", "nats", "tls"}, u.Scheme)
-		l.require("server", valid, "is none of http://, https://, nats:// and tls:// with host and port, such as http://127.0.0.1:8086")
-		nats = nats && valid && (u.Scheme == "nats" || u.Scheme == "tls")
+		valid := err == nil && u.Host != "" &&
+			slices.Contains([]string{"http", "https", "nats", "tls"}, u.Scheme)
+		l.require("server", valid,
+			"is none of http://, https://, nats:// and tls:// with host and port, such as http://127.0.0.1:8086")
+		allNATS = allNATS && valid && (u.Scheme == "nats" || u.Scheme == "tls")
 	}
-	l.require("tokenFile", l.TokenFile == "" || l.Credentials == "", "is set, and so is credentials: set only one of them")
-	l.require("credentials", l.Credentials == "" || nats, "is for NATS servers only")
+
+	l.require("tokenFile", l.TokenFile == "" || l.Credentials == "",
+		"is set, and so is credentials: set only one of them")
+	l.require("credentials", l.Credentials == "" || allNATS, "is for NATS servers only")
 	l.require("tls.key", (l.TLS.Key == "") == (l.TLS.Cert == ""), "goes together with tls.cert")
 }
 
@@ -147,7 +159,11 @@ func (l *loader) checkServer() {
 func (l *loader) checkCandidate() {
 	l.requireOneOf("election", l.Election, policy.External, policy.Managed)
 	l.require("components", len(l.Components) > 0, "is missing; it lists what the candidate may lead")
-	l.require("address", l.Address != "" || l.Election != policy.Managed, "is missing; it is where clients find the leader")
+	l.require("address", l.Address != "" || l.Election != policy.Managed,
+		"is missing; it is where clients find the leader")
+
+	// The journal has the rules for names and labels. Apply them by validating
+	// a sample join event, and map its fields back to the keys of the file.
 	join := journal.Event{
 		ID:     "agent",
 		Source: "candidate/agent",
@@ -170,26 +186,29 @@ func (l *loader) checkCandidate() {
 		case field.Field == "subject":
 			l.Fail("group", "%s", field.Problem)
 		case field.Field == "data.components" && len(l.Components) == 0:
-			// the kind of the election is already reported as a
-			// problem
+			// The missing components were reported above.
 		default:
 			l.Fail(strings.TrimPrefix(field.Field, "data."), "%s", field.Problem)
 		}
 	}
 }
 
+// checkHooks checks that the file has the hooks that its kind of election
+// needs, and none that would never be called.
 func (l *loader) checkHooks() {
 	managed := l.Election == policy.Managed
-	for _, h := range []struct {
+	hooks := []struct {
 		name              string
 		action            *Action
 		required, allowed bool
 	}{
-		{"onYield", &l.Hooks.OnYield, !managed, true},
-		{"onFit", &l.Hooks.OnFit, false, !managed},
-		{"onGranted", &l.Hooks.OnGranted, managed, managed},
-		{"onRevoked", &l.Hooks.OnRevoked, managed, managed},
-	} {
+		{name: "onYield", action: &l.Hooks.OnYield, required: !managed, allowed: true},
+		{name: "onFit", action: &l.Hooks.OnFit, required: false, allowed: !managed},
+		{name: "onGranted", action: &l.Hooks.OnGranted, required: managed, allowed: managed},
+		{name: "onRevoked", action: &l.Hooks.OnRevoked, required: managed, allowed: managed},
+	}
+
+	for _, h := range hooks {
 		key := "hooks." + h.name
 		switch isSet := h.action.isSet(); {
 		case !isSet && h.required:
@@ -209,15 +228,19 @@ func (l *loader) checkAction(key string, a *Action) {
 	if !l.IsSet(key + ".timeout") {
 		a.Timeout = defaultHookTimeout
 	}
-	l.require(key+".timeout", 0 < a.Timeout && a.Timeout <= policy.Duration(time.Hour), "%s is not between 0s and 1h", a.Timeout)
+	l.require(key+".timeout", 0 < a.Timeout && a.Timeout <= policy.Duration(time.Hour),
+		"%s is not between 0s and 1h", a.Timeout)
+
 	if a.HTTP.URL == "" {
 		err := program.Find(a.Command)
 		l.require(key+".command", err == nil, "%v", err)
 		return
 	}
+
 	l.require(key, len(a.Command) == 0, "has http and command; set only one of them")
 	u, err := url.Parse(a.HTTP.URL)
-	l.require(key+".http.url", err == nil && u.Host != "" && (u.Scheme == "http" || u.Scheme == "https"),
+	isHTTP := err == nil && u.Host != "" && (u.Scheme == "http" || u.Scheme == "https")
+	l.require(key+".http.url", isHTTP,
 		"%q is no URL such as http://127.0.0.1:8090/yield", redact.Secrets(redact.Servers(a.HTTP.URL)))
 	if a.HTTP.Method == "" {
 		a.HTTP.Method = "POST"
@@ -233,6 +256,7 @@ func (l *loader) setProbe() {
 		l.require("probe.paths", len(paths) == 0, "is set, and off is true")
 		return
 	}
+
 	for _, c := range l.Checks {
 		if c.Kind == "disk" && c.Settings.WriteProbe && !l.IsSet("probe.paths") {
 			paths = append(paths, c.Settings.Paths...)
@@ -243,6 +267,7 @@ func (l *loader) setProbe() {
 			"so that the lease expires if they hang; or set probe: {off: true}")
 		return
 	}
+
 	slices.Sort(paths)
 	probe, err := health.Disk{Paths: slices.Compact(paths)}.Probe()
 	l.require("probe.paths", err == nil, "%v", err)
