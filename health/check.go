@@ -16,14 +16,16 @@ type Probe func(ctx context.Context) error
 
 // Check is a health check: a probe that a [Runner] calls periodically.
 type Check struct {
-	Name string // unique among the checks of a runner; 1 to 128 printable ASCII characters
+	// Name identifies the check in results and in the journal. It must be
+	// unique within a runner, and have 1 to 128 printable ASCII characters.
+	Name string
 
 	// Period is the time from the start of a run to that of the next: 10 ms
 	// to 24 h.
 	Period time.Duration
 
-	// Deadline is the time after which a run has failed: at least 1 ms, and
-	// at most the period.
+	// Deadline is how long the probe may take before the run counts as failed.
+	// It must be at least 1 ms, and at most Period.
 	Deadline time.Duration
 
 	Probe Probe
@@ -41,23 +43,29 @@ const (
 func (c *Check) Validate() error {
 	return errors.Join(
 		c.validateName(),
-		errorUnless(minPeriod <= c.Period && c.Period <= maxPeriod, "its period %s is not between %s and %s", c.Period, minPeriod, maxPeriod),
-		errorUnless(c.Deadline >= minDeadline, "its deadline %s is less than %s", c.Deadline, minDeadline),
-		errorUnless(c.Deadline <= c.Period, "its deadline %s is longer than its period %s; a run has to end before the next begins",
+		errorUnless(minPeriod <= c.Period && c.Period <= maxPeriod,
+			"its period %s is not between %s and %s", c.Period, minPeriod, maxPeriod),
+		errorUnless(c.Deadline >= minDeadline,
+			"its deadline %s is less than %s", c.Deadline, minDeadline),
+		errorUnless(c.Deadline <= c.Period,
+			"its deadline %s is longer than its period %s; a run has to end before the next begins",
 			c.Deadline, c.Period),
 		errorUnless(c.Probe != nil, "it has no probe"),
 	)
 }
 
+// validateName rejects names that the journal would not accept in a report.
 func (c *Check) validateName() error {
 	switch {
 	case c.Name == "":
 		return errors.New("it has no name")
 	case len(c.Name) > maxNameLength:
-		return fmt.Errorf("its name has %d characters; at most %d are allowed", len(c.Name), maxNameLength)
+		return fmt.Errorf("its name has %d characters; at most %d are allowed",
+			len(c.Name), maxNameLength)
 	case c.Name == "." || c.Name == ".." || c.Name == "_":
 		return fmt.Errorf("%q alone is not a name", c.Name)
 	}
+
 	for i := range len(c.Name) {
 		if b := c.Name[i]; b < ' ' || b > '~' {
 			return fmt.Errorf("its name %.40q has a character that is not printable ASCII", c.Name)
@@ -76,7 +84,9 @@ func errorUnless(condition bool, format string, args ...any) error {
 
 // validateChecks returns an error with all problems of the checks, or nil.
 func validateChecks(checks []Check) error {
-	errs := []error{errorUnless(len(checks) <= maxChecks, "there are %d checks; at most %d are allowed", len(checks), maxChecks)}
+	errs := []error{errorUnless(len(checks) <= maxChecks,
+		"there are %d checks; at most %d are allowed", len(checks), maxChecks)}
+
 	names := map[string]bool{}
 	for i := range checks {
 		c := &checks[i]
@@ -84,6 +94,7 @@ func validateChecks(checks []Check) error {
 		if c.Name != "" {
 			label = fmt.Sprintf("check %.40q", c.Name)
 		}
+
 		for _, err := range errtext.Split(c.Validate()) {
 			errs = append(errs, fmt.Errorf("%s: %w", label, err))
 		}

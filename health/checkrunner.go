@@ -11,7 +11,15 @@ import (
 // it stops.
 const stopTimeout = time.Second
 
-// checkRunner runs one check periodically.
+// checkRunner runs one check periodically, and produces a result in every
+// period even if the probe never returns.
+//
+// A probe that is blocked in the kernel, as on a dead disk, can't be canceled.
+// So each call gets its own goroutine, which is left behind at the deadline. No
+// new call starts until it has returned, so a check never holds more than one
+// such goroutine.
+//
+// Only the goroutine of loop uses a checkRunner.
 type checkRunner struct {
 	Check
 	runner      *Runner
@@ -35,7 +43,9 @@ func (c *checkRunner) loop(ctx context.Context, offset time.Duration) {
 	case <-ctx.Done():
 		return
 	}
-	ticker := time.NewTicker(c.Period) // a tick during a run is lost, so no runs accumulate
+
+	// A ticker drops ticks for a slow receiver, so missed runs don't pile up.
+	ticker := time.NewTicker(c.Period)
 	defer ticker.Stop()
 	for {
 		c.runOnce(ctx)
@@ -52,9 +62,11 @@ func (c *checkRunner) loop(ctx context.Context, offset time.Duration) {
 // fails.
 func (c *checkRunner) runOnce(ctx context.Context) {
 	if c.isHanging() {
-		c.runner.finishRun(c.index, fmt.Errorf("still hangs since %s", c.hangingCall.start.UTC().Format(time.RFC3339)))
+		since := c.hangingCall.start.UTC().Format(time.RFC3339)
+		c.runner.finishRun(c.index, fmt.Errorf("still hangs since %s", since))
 		return
 	}
+
 	probeCtx, cancel := context.WithTimeout(ctx, c.Deadline)
 	defer cancel()
 	call := startCall(probeCtx, c.Probe)
@@ -63,6 +75,7 @@ func (c *checkRunner) runOnce(ctx context.Context) {
 		c.reportResult(ctx, probeCtx, call.err)
 	case <-probeCtx.Done():
 		if ctx.Err() != nil {
+			// The runner is stopping. Give the probe a moment to clean up.
 			call.waitForEnd()
 			return
 		}
@@ -85,7 +98,8 @@ func (c *checkRunner) reportResult(ctx, probeCtx context.Context, err error) {
 	c.runner.finishRun(c.index, err)
 }
 
-// isHanging reports whether a call is still running after its deadline.
+// isHanging reports whether a call is still running after its deadline. Once
+// the call has returned, it is forgotten along with its late result.
 func (c *checkRunner) isHanging() bool {
 	if c.hangingCall == nil {
 		return false
@@ -102,6 +116,9 @@ func (c *checkRunner) isHanging() bool {
 // errGoexit is the result of a probe that has called runtime.Goexit.
 var errGoexit = errors.New("ended without an answer")
 
+// startCall calls a probe on a new goroutine. A panic becomes the call's error.
+// The error starts out as errGoexit, which remains only if the probe neither
+// returns nor panics.
 func startCall(ctx context.Context, probe Probe) *probeCall {
 	call := &probeCall{start: time.Now(), done: make(chan struct{}), err: errGoexit}
 	go func() {

@@ -7,8 +7,10 @@ import (
 	"os"
 )
 
-// Disk checks directories: each must exist, have free space and inodes, and
-// accept a write.
+// Disk detects storage on which a process can no longer work, because it is
+// full, read-only or hung. Each directory must exist, have enough free space
+// and inodes, and accept a write. The write is needed because a frozen or
+// read-only file system still reports its free space.
 type Disk struct {
 	Paths []string // directories; at least one
 
@@ -27,8 +29,8 @@ type Disk struct {
 	SkipWrite bool
 }
 
-// Probe returns a probe of the directories. Its error lists the problems of all
-// directories. Probe returns an error if the settings are invalid.
+// Probe returns a probe that checks every directory and reports all of their
+// problems together. It returns an error if the settings are invalid.
 func (d Disk) Probe() (Probe, error) {
 	errs := []error{
 		errorUnless(len(d.Paths) > 0, "there are no paths to look at"),
@@ -41,8 +43,10 @@ func (d Disk) Probe() (Probe, error) {
 	if err := errors.Join(errs...); err != nil {
 		return nil, err
 	}
+
 	dirs := make([]*directory, len(d.Paths))
 	for i, path := range d.Paths {
+		// An earlier process may have been killed during a write test.
 		dirs[i] = &directory{Disk: d, path: path, hasLeftovers: true}
 	}
 	return func(ctx context.Context) error {
@@ -55,10 +59,12 @@ func (d Disk) Probe() (Probe, error) {
 }
 
 func validatePercent(setting string, percent float64) error {
-	return errorUnless(0 <= percent && percent < 100, "%s of at least %v percent is not between 0 and less than 100", setting, percent)
+	return errorUnless(0 <= percent && percent < 100,
+		"%s of at least %v percent is not between 0 and less than 100", setting, percent)
 }
 
-// directory is one directory of a [Disk].
+// directory is one path of a [Disk], with the state that is kept between runs.
+// It needs no lock, because calls of a probe never overlap.
 type directory struct {
 	Disk
 	path         string
@@ -69,6 +75,7 @@ func (d *directory) check(ctx context.Context) error {
 	if err := ctx.Err(); err != nil {
 		return fmt.Errorf("%s was not looked at: %w", d.path, context.Cause(ctx))
 	}
+
 	switch info, err := os.Stat(d.path); {
 	case errors.Is(err, os.ErrNotExist):
 		return fmt.Errorf("%s does not exist", d.path)
@@ -77,6 +84,7 @@ func (d *directory) check(ctx context.Context) error {
 	case !info.IsDir():
 		return fmt.Errorf("%s is not a directory", d.path)
 	}
+
 	errs := []error{d.checkSpace()}
 	if !d.SkipWrite {
 		errs = append(errs, d.probeWrite(ctx))
@@ -88,14 +96,17 @@ func (d *directory) checkSpace() error {
 	if d.FreePercent == 0 && d.FreeInodesPercent == 0 {
 		return nil
 	}
+
 	free, err := readFreeSpace(d.path)
 	if err != nil {
 		return fmt.Errorf("ask for the free space of %s: %w", d.path, err)
 	}
 	return errors.Join(
-		errorUnless(free.space >= d.FreePercent, "%s has %.1f %% of its space free, less than %v %%", d.path, free.space, d.FreePercent),
-		errorUnless(free.inodes >= d.FreeInodesPercent, "%s has %.1f %% of its inodes free, less than %v %%", d.path, free.inodes,
-			d.FreeInodesPercent),
+		errorUnless(free.space >= d.FreePercent,
+			"%s has %.1f %% of its space free, less than %v %%", d.path, free.space, d.FreePercent),
+		errorUnless(free.inodes >= d.FreeInodesPercent,
+			"%s has %.1f %% of its inodes free, less than %v %%",
+			d.path, free.inodes, d.FreeInodesPercent),
 	)
 }
 

@@ -11,7 +11,9 @@ func readFreeSpace(path string) (freeSpace, error) {
 	if err := unix.Statfs(path, &s); err != nil {
 		return freeSpace{}, err
 	}
-	// The types of these fields differ between systems.
+
+	// As in df, blocks that are reserved for root count as neither used nor
+	// available. The types of these fields differ between systems.
 	available := uint64(max(s.Bavail, 0))                 //nolint:unconvert // see above
 	used := uint64(s.Blocks) - uint64(s.Bfree)            //nolint:unconvert // see above
 	inodes := percentOf(uint64(s.Ffree), uint64(s.Files)) //nolint:unconvert // see above

@@ -7,7 +7,7 @@ import "github.com/leadership-journal/journald/internal/program"
 // program has started in its process group.
 type Exec struct {
 	Command []string // the program, followed by its arguments
-	Dir     string   // working directory; empty: that of this process
+	Dir     string   // working directory; defaults to that of this process
 	Env     []string // NAME=value, added to this process's environment
 
 	// OmitOutput leaves the output of the program out of the probe's error.

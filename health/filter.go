@@ -1,22 +1,26 @@
 package health
 
-// Filter selects the runs that a candidate reports to the journal: every failed
-// run, and only as many passing runs as the journal needs.
+// Filter keeps a healthy candidate from filling the journal with identical
+// results. It selects every failed run of a check, but only the first
+// successThreshold passing runs in a row, which the journal needs to consider
+// the check healthy. With a threshold of 2:
 //
-// After a failed run, the journal considers a check as passing again after
-// successThreshold passing runs. It needs as many if it doesn't have earlier
-// runs: for a new incarnation, after a reconnect, and after the candidate was
-// silent for too long. Call [Filter.Reset] in these cases.
+//	result    pass pass pass fail fail pass pass pass
+//	reported  yes  yes  no   yes  yes  yes  yes  no
 //
-// A Filter must not be used concurrently.
+// Call [Filter.Reset] whenever the journal may no longer count the earlier
+// reports: after a reconnect, or after the candidate was silent for too long.
+//
+// A Filter is not safe for concurrent use.
 type Filter struct {
 	threshold int
-	// number of reported passing runs since the last failed run, by check
+	// reportedPasses counts the passing runs that were reported since the last
+	// failure or reset, by check name.
 	reportedPasses map[string]int
 }
 
-// NewFilter returns the filter of a new incarnation. A successThreshold below 1
-// counts as 1.
+// NewFilter returns a filter that has reported nothing yet. A successThreshold
+// below 1 counts as 1.
 func NewFilter(successThreshold int) *Filter {
 	f := &Filter{reportedPasses: map[string]int{}}
 	f.SetThreshold(successThreshold)

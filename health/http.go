@@ -23,10 +23,10 @@ import (
 // the expected one.
 type HTTP struct {
 	URL      string // http:// or https://
-	Method   string // GET or HEAD; empty: GET
-	Status   int    // the expected status, 100 to 599; 0: 200 to 299
+	Method   string // GET (the default) or HEAD
+	Status   int    // expected status, 100 to 599; by default any 2xx passes
 	Contains string // text that the first 64 KiB of the body must contain
-	CA       string // PEM file with trusted CAs, read once; empty: the CAs of the system
+	CA       string // PEM file with trusted CAs, read once; defaults to the system's
 
 	// OmitBody leaves the response body out of the probe's error. By
 	// default the error has the first line of the body. The error is stored
@@ -34,6 +34,7 @@ type HTTP struct {
 	OmitBody bool
 }
 
+// maxBody is the number of bytes of a response body that are read.
 const maxBody = 64 << 10
 
 // Probe returns a probe of the server. It returns an error if the settings are
@@ -43,6 +44,7 @@ func (h HTTP) Probe() (Probe, error) {
 	if err := errors.Join(err, h.validate()); err != nil {
 		return nil, err
 	}
+
 	client := &http.Client{
 		Transport:     transport,
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
@@ -53,12 +55,17 @@ func (h HTTP) Probe() (Probe, error) {
 func (h HTTP) validate() error {
 	u, err := url.Parse(h.URL)
 	isURL := err == nil && u.Host != "" && (u.Scheme == "http" || u.Scheme == "https")
+	validMethod := h.Method == "" || h.Method == http.MethodGet || h.Method == http.MethodHead
+	validStatus := h.Status == 0 || (100 <= h.Status && h.Status < 600)
+
 	return errors.Join(
-		errorUnless(isURL, "%q is no URL such as http://127.0.0.1:8080/health", redact.Secrets(redact.Servers(h.URL))),
+		errorUnless(isURL,
+			"%q is no URL such as http://127.0.0.1:8080/health", redact.Secrets(redact.Servers(h.URL))),
 		errorUnless(h.CA == "" || !isURL || u.Scheme == "https", "a CA is for https:// only"),
-		errorUnless(h.Method == "" || h.Method == http.MethodGet || h.Method == http.MethodHead, "method %q is neither GET nor HEAD", h.Method),
-		errorUnless(h.Status == 0 || 100 <= h.Status && h.Status < 600, "status %d is not between 100 and 599", h.Status),
-		errorUnless(h.Contains == "" || h.Method != http.MethodHead, "an answer to HEAD has no body that could contain anything"),
+		errorUnless(validMethod, "method %q is neither GET nor HEAD", h.Method),
+		errorUnless(validStatus, "status %d is not between 100 and 599", h.Status),
+		errorUnless(h.Contains == "" || h.Method != http.MethodHead,
+			"an answer to HEAD has no body that could contain anything"),
 	)
 }
 
@@ -67,6 +74,7 @@ func (h HTTP) newTransport() (*http.Transport, error) {
 	if h.CA == "" {
 		return t, nil
 	}
+
 	text, err := os.ReadFile(h.CA)
 	if err != nil {
 		return nil, fmt.Errorf("read the CA: %w", err)
@@ -81,7 +89,7 @@ func (h HTTP) newTransport() (*http.Transport, error) {
 
 // check sends a request, and compares the response with the settings.
 func (h HTTP) check(ctx context.Context, client *http.Client) error {
-	address := redact.Secrets(h.URL)
+	redactedURL := redact.Secrets(h.URL)
 	method := h.Method
 	if method == "" {
 		method = http.MethodGet
@@ -90,6 +98,7 @@ func (h HTTP) check(ctx context.Context, client *http.Client) error {
 	if err != nil {
 		return err
 	}
+
 	response, err := client.Do(request)
 	if err != nil {
 		return redact.Request(err)
@@ -97,15 +106,17 @@ func (h HTTP) check(ctx context.Context, client *http.Client) error {
 	defer response.Body.Close()
 	body, err := io.ReadAll(io.LimitReader(response.Body, maxBody))
 	if err != nil {
-		return fmt.Errorf("read the answer of %s: %w", address, err)
+		return fmt.Errorf("read the answer of %s: %w", redactedURL, err)
 	}
+
 	if !h.hasExpectedStatus(response.StatusCode) {
 		if h.OmitBody {
-			return fmt.Errorf("%s answers %s", address, response.Status)
+			return fmt.Errorf("%s answers %s", redactedURL, response.Status)
 		}
-		return fmt.Errorf("%s answers %s: %s", address, response.Status, firstLine(string(body)))
+		return fmt.Errorf("%s answers %s: %s", redactedURL, response.Status, firstLine(string(body)))
 	}
-	return errorUnless(strings.Contains(string(body), h.Contains), "the answer of %s does not contain %q", address, h.Contains)
+	return errorUnless(strings.Contains(string(body), h.Contains),
+		"the answer of %s does not contain %q", redactedURL, h.Contains)
 }
 
 func (h HTTP) hasExpectedStatus(status int) bool {
@@ -115,7 +126,10 @@ func (h HTTP) hasExpectedStatus(status int) bool {
 	return status == h.Status
 }
 
+// firstLine returns the start of a response body in a form that can be stored
+// in the journal: short, valid UTF-8, and with recognized secrets removed.
 func firstLine(text string) string {
+	const maxLength = 200
 	line, _, _ := strings.Cut(strings.TrimSpace(text), "\n")
-	return errtext.Shorten(redact.Secrets(strings.ToValidUTF8(line, "?")), 200)
+	return errtext.Shorten(redact.Secrets(strings.ToValidUTF8(line, "?")), maxLength)
 }

@@ -24,20 +24,27 @@ func Progress[T comparable](read func(context.Context) (T, error), maxRuns int) 
 	); err != nil {
 		return nil, err
 	}
-	var last T
-	unchangedRuns := -1 // -1: no value has been read yet
+
+	var (
+		last          T
+		hasLast       bool // a value has been read
+		unchangedRuns int  // runs in a row that have read last again
+	)
 	return func(ctx context.Context) error {
 		value, err := read(ctx)
 		if err != nil {
 			return err
 		}
-		if unchangedRuns < 0 || value != last {
+		if !hasLast || value != last {
 			last = value
+			hasLast = true
 			unchangedRuns = 0
 			return nil
 		}
+
 		unchangedRuns++
-		return errorUnless(unchangedRuns < maxRuns, "no progress: it has been %v for %d runs", last, unchangedRuns)
+		return errorUnless(unchangedRuns < maxRuns,
+			"no progress: it has been %v for %d runs", last, unchangedRuns)
 	}, nil
 }
 
@@ -65,7 +72,8 @@ type FileState struct {
 
 // String returns the size and the time, in words.
 func (s FileState) String() string {
-	return fmt.Sprintf("%d bytes of %s", s.Size, time.Unix(0, s.Modified).UTC().Format(time.RFC3339Nano))
+	return fmt.Sprintf("%d bytes of %s",
+		s.Size, time.Unix(0, s.Modified).UTC().Format(time.RFC3339Nano))
 }
 
 // FileChanges returns a function for [Progress] that reads the size and

@@ -22,16 +22,23 @@ type CheckStatus struct {
 	Since  time.Time // start of the unbroken series of runs with the same result
 }
 
-// Runner runs health checks.
+// Runner runs health checks, each on its own goroutine, so that a slow check
+// doesn't delay the others. It merges their results into one numbered series
+// for the callback of [Runner.Run], and keeps the newest result of each check.
+// [Runner.Status] and [Runner.Passing] may be called at any time, even from
+// that callback.
 type Runner struct {
 	checks []*checkRunner
 
-	reportMu sync.Mutex // held during a report, so that reports arrive in the order of their runs
+	// reportMu is held while a result is numbered and reported, so that reports
+	// arrive in the order of their numbers. It is acquired before mu.
+	reportMu sync.Mutex
 	report   func(Result)
 
+	// mu guards the fields below. It is not held during a probe or a report.
 	mu       sync.Mutex
-	lastRun  uint64
-	statuses []CheckStatus
+	lastRun  uint64        // number of the newest run of any check
+	statuses []CheckStatus // in the order of checks
 }
 
 // New returns a runner for the checks. Its error has all problems of their
@@ -40,6 +47,7 @@ func New(checks ...Check) (*Runner, error) {
 	if err := validateChecks(checks); err != nil {
 		return nil, err
 	}
+
 	r := &Runner{statuses: make([]CheckStatus, len(checks))}
 	for i, c := range checks {
 		r.statuses[i].Check = c.Name
@@ -102,12 +110,14 @@ func (r *Runner) finishRun(index int, err error) {
 func (r *Runner) updateStatus(index int, err error) Result {
 	r.mu.Lock()
 	defer r.mu.Unlock()
+
 	r.lastRun++
 	status := &r.statuses[index]
 	result := Result{Check: status.Check, Run: r.lastRun, Pass: err == nil}
 	if err != nil {
 		result.Reason = errtext.Reason(err)
 	}
+
 	if status.Run == 0 || status.Pass != result.Pass {
 		status.Since = time.Now()
 	}

@@ -22,6 +22,7 @@ func (t TCP) Probe() (Probe, error) {
 	if err != nil || host == "" || port == "0" {
 		return nil, fmt.Errorf("%q is not host:port, such as 127.0.0.1:8080", t.Address)
 	}
+
 	return func(ctx context.Context) error {
 		conn, err := new(net.Dialer).DialContext(ctx, "tcp", t.Address)
 		if err != nil {

@@ -14,14 +14,22 @@ import (
 )
 
 const (
-	probePrefix   = ".journald-probe-" // random text follows
-	probeSize     = 4096               // large enough that a file system does not store it in the inode
+	// probePrefix starts the name of every test file. Random text follows.
+	probePrefix = ".journald-probe-"
+	// probeSize is large enough that a file system does not store the data in
+	// the inode.
+	probeSize = 4096
+	// readdirLength is the number of directory entries that are read at once.
 	readdirLength = 1024
 )
 
-// probeWrite writes a file to the directory, reads it back and deletes it.
-// Several processes can do this in one directory. They may delete each other's
-// files, which is not an error.
+// probeWrite tests that the device behind the directory still stores data: it
+// writes a file synchronously, reads it back and deletes it. Files that a crash
+// or a failed delete has left behind are removed first.
+//
+// Several processes may probe the same directory, and one may delete another's
+// file as a leftover. That is harmless, because the file is read back through
+// its open descriptor.
 func (d *directory) probeWrite(ctx context.Context) (err error) {
 	if d.hasLeftovers {
 		if err := d.deleteLeftovers(ctx); err != nil {
@@ -29,6 +37,7 @@ func (d *directory) probeWrite(ctx context.Context) (err error) {
 		}
 		d.hasLeftovers = false
 	}
+
 	path := filepath.Join(d.path, probePrefix+rand.Text())
 	f, err := createSyncFile(path)
 	if err != nil {
@@ -37,10 +46,12 @@ func (d *directory) probeWrite(ctx context.Context) (err error) {
 	defer func() {
 		removeErr := ignoreNotExist(os.Remove(path))
 		d.hasLeftovers = removeErr != nil
-		if err = errors.Join(err, f.Close(), removeErr); err != nil {
+		err = errors.Join(err, f.Close(), removeErr)
+		if err != nil {
 			err = fmt.Errorf("write probe: %w", err)
 		}
 	}()
+
 	return writeAndCompare(f)
 }
 
@@ -67,11 +78,12 @@ func compareFile(f *os.File, written []byte) error {
 	if err := dropCache(f); err != nil {
 		return fmt.Errorf("have %s read from the device: %w", f.Name(), err)
 	}
+
 	read := make([]byte, len(written))
 	if _, err := f.ReadAt(read, 0); err != nil {
 		return fmt.Errorf("read %s back: %w", f.Name(), err)
 	}
-	return errorUnless(bytes.Equal(read, written), "%s reads otherwise than it was written", f.Name())
+	return errorUnless(bytes.Equal(read, written), "%s differs from the written data", f.Name())
 }
 
 // deleteLeftovers deletes the files that earlier write tests have left. It
@@ -82,6 +94,7 @@ func (d *directory) deleteLeftovers(ctx context.Context) error {
 		return err
 	}
 	defer dir.Close() //nolint:errcheck // it was only read
+
 	for ctx.Err() == nil {
 		names, err := dir.Readdirnames(readdirLength)
 		if errors.Is(err, io.EOF) {
@@ -90,6 +103,7 @@ func (d *directory) deleteLeftovers(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
+
 		for _, name := range names {
 			if !strings.HasPrefix(name, probePrefix) {
 				continue

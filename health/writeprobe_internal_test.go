@@ -29,5 +29,5 @@ func TestWriteProbeDetectsWrongData(t *testing.T) {
 	f, err := os.OpenFile(path, os.O_RDWR|os.O_APPEND, 0)
 	require.NoError(t, err)
 	defer f.Close() //nolint:errcheck // its content is not used
-	require.EqualError(t, writeAndCompare(f), path+" reads otherwise than it was written")
+	require.EqualError(t, writeAndCompare(f), path+" differs from the written data")
 }
