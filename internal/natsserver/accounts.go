@@ -17,28 +17,35 @@ import (
 const (
 	accountPrefix = "journald-client-"
 
-	// reuseDelay is the time in which the gateway has read the last message
-	// of an account without connections.
+	// reuseDelay is how long an account must be without connections before it
+	// passes to another identity. By then the gateway has read its last
+	// message, which would otherwise be attributed to the new identity.
 	reuseDelay = time.Minute
 )
 
-// accounts are the NATS accounts of clients, one for each identity.
+// accounts gives each client identity a NATS account of its own, so that the
+// gateway to the journal can tell the sender of a message. An account imports
+// the gateway's subjects under a prefix that contains the account's key. The
+// server adds this prefix, so a client can't forge it, and the gateway maps the
+// key back with Identity.
 //
-// nats-server can't remove an account, and each pod of a service account is
-// another identity. So unused accounts pass to identities with the same name.
+// nats-server can't remove an account, and every pod of a Kubernetes service
+// account is a new identity with the same name. To keep accounts from piling
+// up, an unused one is passed on to another identity of that name.
 type accounts struct {
-	realm string
+	realm string // distinguishes these accounts from those of other servers
 
-	mu     sync.Mutex
-	byKey  map[string]*account
-	byName map[string][]*account
+	mu     sync.Mutex            // guards the maps and the accounts in them
+	byKey  map[string]*account   // never shrinks, so its size is the next free key
+	byName map[string][]*account // by the name of the identity
 }
 
+// account is a NATS account and the identity that currently uses it.
 type account struct {
 	*server.Account
 	identity    *access.Identity
-	connections int
-	releasedAt  time.Time
+	connections int       // number of open connections
+	releasedAt  time.Time // when a connection was last closed
 }
 
 func newAccounts(realm string) *accounts {
@@ -58,10 +65,12 @@ func (all *accounts) Identity(key string) *access.Identity {
 	return nil
 }
 
-// acquire returns the account for a new connection.
+// acquire returns the account for a new connection, and creates one if
+// necessary. Call release when the connection has closed.
 func (all *accounts) acquire(srv *server.Server, id *access.Identity, now time.Time) (*account, error) {
 	all.mu.Lock()
 	defer all.mu.Unlock()
+
 	a := all.find(id, now)
 	if a == nil {
 		key := strconv.Itoa(len(all.byKey))
@@ -73,13 +82,16 @@ func (all *accounts) acquire(srv *server.Server, id *access.Identity, now time.T
 		}
 		all.byName[id.Name] = append(all.byName[id.Name], a)
 	}
-	// The account outlives the credentials of any one connection.
+
+	// Copy only the lasting parts of the identity: the account outlives the
+	// credentials of any one connection.
 	a.identity = &access.Identity{Name: id.Name, Aliases: id.Aliases, Candidates: id.Candidates}
 	a.connections++
 	return a, nil
 }
 
-// find returns the account of an identity, or an unused one, or nil.
+// find returns the account of an identity, or else one that it may reuse, or
+// nil. The caller must hold all.mu.
 func (all *accounts) find(id *access.Identity, now time.Time) (unused *account) {
 	for _, a := range all.byName[id.Name] {
 		if isSameIdentity(a.identity, id) {
@@ -99,16 +111,19 @@ func (all *accounts) release(a *account, now time.Time) {
 	a.releasedAt = now
 }
 
+// register creates an account on the server. Its only links to the journal's
+// account are the identity's inbox and the gateway's services.
 func (all *accounts) register(srv *server.Server, key, identity string) (*server.Account, error) {
 	a, err := srv.RegisterAccount(accountPrefix + all.realm + "-" + key)
 	if err != nil {
 		return nil, err
 	}
+
 	journal := srv.GlobalAccount()
 	err = a.AddStreamImport(journal, natsgateway.Inbox(identity)+".>", "")
 	for _, subject := range natsgateway.Services() {
-		to := natsgateway.ServiceSubject(all.realm, key, subject)
-		err = errors.Join(err, a.AddServiceImport(journal, subject, to))
+		prefixed := natsgateway.ServiceSubject(all.realm, key, subject)
+		err = errors.Join(err, a.AddServiceImport(journal, subject, prefixed))
 	}
 	return a, err
 }
@@ -122,5 +137,7 @@ func exportGateway(srv *server.Server) error {
 }
 
 func isSameIdentity(a, b *access.Identity) bool {
-	return a.Name == b.Name && slices.Equal(a.Aliases, b.Aliases) && slices.Equal(a.Candidates, b.Candidates)
+	return a.Name == b.Name &&
+		slices.Equal(a.Aliases, b.Aliases) &&
+		slices.Equal(a.Candidates, b.Candidates)
 }

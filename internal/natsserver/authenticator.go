@@ -37,23 +37,40 @@ type Clients struct {
 // NewClients returns the clients for one server. While control returns nil, no
 // client can connect.
 func NewClients(control func() *access.Control, logger *slog.Logger) *Clients {
-	return &Clients{accounts: newAccounts(rand.Text()), refusals: newRefusals(logger), access: control}
+	return &Clients{
+		accounts: newAccounts(rand.Text()),
+		refusals: newRefusals(logger),
+		access:   control,
+	}
 }
 
-// authenticator implements [server.Authentication].
+// authenticator implements [server.Authentication] with the identities and
+// rules of the HTTP API.
+//
+// A NATS connection presents its credentials once and may then stay open for
+// days, during which tokens expire and rules change. So every accepted
+// connection gets a goroutine that repeats the check (see supervise), and
+// closes the connection if the result differs. The client can then reconnect
+// with its current credentials and permissions.
 type authenticator struct {
 	*Clients
 	ctx        context.Context // ends when the server stops
 	stop       context.CancelFunc
 	server     *server.Server
 	tls        *tls.Config
-	ownerToken string   // of this process, which has all permissions
+	ownerToken string   // token of this process's own connections; grants everything
 	connected  sync.Map // ids of the supervised connections
 }
 
 func newAuthenticator(ctx context.Context, opts *Options) *authenticator {
 	ctx, stop := context.WithCancel(context.WithoutCancel(ctx))
-	return &authenticator{Clients: opts.Clients, ctx: ctx, stop: stop, tls: opts.TLS, ownerToken: rand.Text()}
+	return &authenticator{
+		Clients:    opts.Clients,
+		ctx:        ctx,
+		stop:       stop,
+		tls:        opts.TLS,
+		ownerToken: rand.Text(),
+	}
 }
 
 // connection is the state of a client's connection at its last check.
@@ -72,6 +89,8 @@ var (
 	errChanged       = errors.New("the rights have changed")
 )
 
+// isRefusal reports whether a client was definitely rejected, as opposed to a
+// failure to verify its credentials.
 func isRefusal(err error) bool { return errors.Is(err, access.ErrRefused) || errors.Is(err, errNoRole) }
 
 // Check reports whether a client may connect, and assigns its account.
@@ -79,11 +98,15 @@ func (a *authenticator) Check(client server.ClientAuthentication) bool {
 	if _, ok := a.connected.Load(client.GetID()); ok {
 		return false // a connection keeps its first identity
 	}
+
 	token := cmp.Or(client.GetOpts().Token, client.GetOpts().Password)
 	if subtle.ConstantTimeCompare([]byte(token), []byte(a.ownerToken)) == 1 {
 		client.RegisterUser(&server.User{Username: "journald", Account: a.server.GlobalAccount()})
 		return true
 	}
+
+	// Package access identifies HTTP requests, so present the credentials as
+	// one.
 	credentials := &http.Request{Header: http.Header{}, TLS: client.GetTLSConnectionState()}
 	if token != "" {
 		credentials.Header.Set("Authorization", "Bearer "+token)
@@ -92,6 +115,7 @@ func (a *authenticator) Check(client server.ClientAuthentication) bool {
 	if address := client.RemoteAddress(); address != nil {
 		c.credentials.RemoteAddr = address.String()
 	}
+
 	var acc *account
 	err := a.verify(c)
 	if err == nil {
@@ -100,10 +124,13 @@ func (a *authenticator) Check(client server.ClientAuthentication) bool {
 	if err != nil {
 		a.noteConnection(c.credentials.RemoteAddr, err)
 		if !isRefusal(err) {
-			a.disconnect(c) // clients give up after an authorization error
+			// The failure may be temporary, but clients give up after an
+			// authorization error. Hang up before the server can send one.
+			a.disconnect(c)
 		}
 		return false
 	}
+
 	client.RegisterUser(&server.User{
 		Username: c.identity.Name,
 		Account:  acc.Account,
@@ -127,6 +154,7 @@ func (a *authenticator) verify(c *connection) error {
 	if err := a.verifyCertificate(c); err != nil {
 		return fmt.Errorf("%w: %w", access.ErrRefused, err)
 	}
+
 	id, err := control.Identify(c.credentials)
 	switch {
 	case err != nil:
@@ -136,8 +164,9 @@ func (a *authenticator) verify(c *connection) error {
 	case c.identity != nil && !isSameIdentity(c.identity, id):
 		return errChanged
 	case control == c.control:
-		return nil
+		return nil // same identity and same rules, so the same permissions
 	}
+
 	permissions := natsgateway.PermissionsOf(control.Rules, id)
 	if permissions == nil {
 		return fmt.Errorf("%s: %w", id.Name, errNoRole)
@@ -145,7 +174,10 @@ func (a *authenticator) verify(c *connection) error {
 	if c.permissions != nil && !slices.Equal(c.permissions.Publish, permissions.Publish) {
 		return errChanged
 	}
-	c.control, c.identity, c.permissions = control, id, permissions
+
+	c.control = control
+	c.identity = id
+	c.permissions = permissions
 	return nil
 }
 
@@ -156,6 +188,7 @@ func (a *authenticator) verifyCertificate(c *connection) error {
 	if state == nil || len(state.VerifiedChains) == 0 {
 		return nil
 	}
+
 	config, err := tlsfile.Current(a.tls)
 	if err != nil {
 		return err
@@ -174,12 +207,14 @@ func (a *authenticator) supervise(c *connection, acc *account) {
 	for sleep.For(a.ctx, recheckInterval) && a.server.GetClient(c.id) != nil {
 		switch err := a.verify(c); {
 		case isRefusal(err):
-			a.noteConnection(c.credentials.RemoteAddr, fmt.Errorf("disconnect %s: %w", c.identity.Name, err))
+			a.noteConnection(c.credentials.RemoteAddr, fmt.Errorf("disconnect %s: %w",
+				c.identity.Name, err))
 			a.disconnect(c)
 		case errors.Is(err, errChanged):
 			a.disconnect(c)
 		}
 	}
+
 	a.connected.Delete(c.id)
 	a.release(acc, time.Now())
 }

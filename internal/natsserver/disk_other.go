@@ -10,7 +10,8 @@ import (
 // lockDir always returns an error. On this system there is no lock that ends
 // with the process, and without one two servers could write the same files.
 func lockDir(dir string) (func() error, error) {
-	return nil, fmt.Errorf("lock %s: an embedded server needs a Unix system; use one elsewhere by URL: %w", dir, errors.ErrUnsupported)
+	return nil, fmt.Errorf("lock %s: an embedded server needs a Unix system; use one elsewhere by URL: %w",
+		dir, errors.ErrUnsupported)
 }
 
 func freeDisk(dir string) (int64, error) {

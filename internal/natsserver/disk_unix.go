@@ -14,14 +14,17 @@ import (
 )
 
 // lockDir locks a data directory for this process. The system removes the lock
-// when the process ends, even if it is killed.
+// when the process ends, even if it is killed. Without the lock, two servers
+// could write the same files. If another process holds it, the error wraps
+// [journal.ErrOccupied].
 func lockDir(dir string) (unlock func() error, err error) {
 	f, err := os.OpenFile(filepath.Join(dir, "lock"), os.O_CREATE|os.O_RDWR, 0o640)
 	if err != nil {
 		return nil, fmt.Errorf("lock the data directory: %w", err)
 	}
 	if err := unix.Flock(int(f.Fd()), unix.LOCK_EX|unix.LOCK_NB); err != nil {
-		err = fmt.Errorf("%w: data directory %s is in use by another process, which has to end first (%w)", journal.ErrOccupied, dir, err)
+		err = fmt.Errorf("%w: data directory %s is in use by another process, which has to end first (%w)",
+			journal.ErrOccupied, dir, err)
 		return nil, errors.Join(err, f.Close())
 	}
 	return f.Close, nil

@@ -6,15 +6,19 @@ import (
 	"strings"
 )
 
-// serverLogger writes the log messages of nats-server to this process's log.
-// Notices become debug messages.
+// serverLogger adapts the logger interface of nats-server to slog. Notices are
+// demoted to debug messages.
+//
+// nats-server reports some failures only in its log, such as a failed start or
+// a full disk. So serverLogger also passes such messages on to the Server.
 type serverLogger struct {
-	logger  *slog.Logger
-	fatal   chan<- string     // receives the first fatal message
-	failed  func(text string) // receives warnings and errors
-	clients *Clients          // may be nil
+	logger    *slog.Logger
+	fatal     chan<- string     // receives the first fatal message
+	onFailure func(text string) // receives warnings and errors
+	clients   *Clients          // logs refused clients itself; nil without identities
 }
 
+// logMessage is the constant slog message. The server's text is an attribute.
 const logMessage = "nats server"
 
 // Messages of nats-server that are no cause for concern here.
@@ -35,16 +39,17 @@ func (l *serverLogger) Warnf(format string, v ...any) {
 	if strings.Contains(text, unverifiedRoutes) {
 		return
 	}
-	l.failed(text)
+	l.onFailure(text)
 	l.logger.Warn(logMessage, "text", text)
 }
 
 func (l *serverLogger) Errorf(format string, v ...any) {
 	text := fmt.Sprintf(format, v...)
-	if l.clients != nil && l.clients.filterLog(text) || strings.Contains(text, unknownAccount) {
+	handled := l.clients != nil && l.clients.filterLog(text)
+	if handled || strings.Contains(text, unknownAccount) {
 		return
 	}
-	l.failed(text)
+	l.onFailure(text)
 	l.logger.Error(logMessage, "text", text)
 }
 

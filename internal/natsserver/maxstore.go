@@ -11,44 +11,56 @@ import (
 )
 
 const (
-	gib             = 1 << 30
-	minMaxStore     = 1 * gib
-	maxMaxStore     = 64 * gib
+	gib = 1 << 30
+
+	// Bounds of the default size. A configured size may lie outside of them.
+	minDefaultStore = 1 * gib
+	maxDefaultStore = 64 * gib
+
+	// maxStoreFile, in the data directory, has one line: the size in bytes, a
+	// space, and maxStoreComment.
 	maxStoreFile    = "max-store"
 	maxStoreComment = "bytes that the embedded server may store; raise it by configuration, never lower it"
 )
 
-// resolveMaxStore returns the maximum size of the server's store.
+// resolveMaxStore returns the limit on the total size of the server's streams.
 //
-// The first start determines it, and stores it beside the data. Later starts
-// can only raise it, because a server refuses streams that are larger than its
-// store. A configured size of 0 means the stored one.
-func resolveMaxStore(dir string, asked int64) (int64, error) {
-	kept, err := readMaxStore(dir)
+// The limit must never shrink, because the server refuses streams that are
+// larger than its store. But the default depends on the free disk space, which
+// does shrink as the journal grows. So the limit is saved in the data
+// directory, and later starts can only raise it.
+//
+// If requested is 0, the saved limit is used, or the default at the first
+// start.
+func resolveMaxStore(dir string, requested int64) (int64, error) {
+	saved, err := readMaxStore(dir)
 	if err != nil {
 		return 0, err
 	}
+
 	switch {
-	case kept > 0 && (asked == 0 || asked == kept):
-		return kept, nil
-	case asked > 0 && asked < kept:
-		return 0, fmt.Errorf("MaxStore of %s is %d bytes and can't be lowered to %d: streams there may be larger", dir, kept, asked)
-	case asked == 0:
+	case saved > 0 && (requested == 0 || requested == saved):
+		return saved, nil
+	case requested > 0 && requested < saved:
+		return 0, fmt.Errorf("MaxStore of %s is %d bytes and can't be lowered to %d: streams there may be larger",
+			dir, saved, requested)
+	case requested == 0:
 		free, err := freeDisk(dir)
 		if err != nil {
 			return 0, err
 		}
-		asked = defaultMaxStore(free)
+		requested = defaultMaxStore(free)
 	}
-	return asked, writeMaxStore(dir, asked)
+	return requested, writeMaxStore(dir, requested)
 }
 
 // defaultMaxStore returns half of the free disk space, in whole GiB, from 1 to
 // 64.
 func defaultMaxStore(free int64) int64 {
-	return min(max(free/2/gib*gib, minMaxStore), maxMaxStore)
+	return min(max(free/2/gib*gib, minDefaultStore), maxDefaultStore)
 }
 
+// readMaxStore returns the saved limit, or 0 if there is none yet.
 func readMaxStore(dir string) (int64, error) {
 	text, err := os.ReadFile(filepath.Join(dir, maxStoreFile)) //nolint:gosec // our own directory
 	if errors.Is(err, fs.ErrNotExist) {
@@ -57,10 +69,12 @@ func readMaxStore(dir string) (int64, error) {
 	if err != nil {
 		return 0, fmt.Errorf("read MaxStore: %w", err)
 	}
+
 	number, _, _ := strings.Cut(string(text), " ")
 	n, err := strconv.ParseInt(number, 10, 64)
 	if err != nil || n <= 0 {
-		return 0, fmt.Errorf("read MaxStore: %s holds %q, not a number of bytes", filepath.Join(dir, maxStoreFile), number)
+		return 0, fmt.Errorf("read MaxStore: %s holds %q, not a number of bytes",
+			filepath.Join(dir, maxStoreFile), number)
 	}
 	return n, nil
 }
@@ -72,6 +86,7 @@ func writeMaxStore(dir string, n int64) error {
 	if err != nil {
 		return fmt.Errorf("keep MaxStore: %w", err)
 	}
+
 	_, err = fmt.Fprintf(f, "%d %s\n", n, maxStoreComment)
 	err = errors.Join(err, f.Sync(), f.Close())
 	if err == nil {
@@ -81,18 +96,19 @@ func writeMaxStore(dir string, n int64) error {
 		err = syncDir(dir)
 	}
 	if err != nil {
-		return fmt.Errorf("keep MaxStore: %w", errors.Join(err, removeIfThere(f.Name())))
+		return fmt.Errorf("keep MaxStore: %w", errors.Join(err, removeIfExists(f.Name())))
 	}
 	return nil
 }
 
-func removeIfThere(name string) error {
+func removeIfExists(name string) error {
 	if err := os.Remove(name); !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
 	return nil
 }
 
+// syncDir makes a rename within dir durable.
 func syncDir(dir string) error {
 	d, err := os.Open(dir) //nolint:gosec // our own directory
 	if err != nil {

@@ -13,26 +13,40 @@ import (
 )
 
 const (
-	minFree     = 1 << 20     // bytes; with less the disk counts as full
-	recoverFree = 16 << 20    // bytes; a full disk has room again from here on
-	recheckRoom = time.Second // interval between looks at a full disk
+	// minFree is the number of free bytes below which the disk counts as full.
+	minFree = 1 << 20
+	// recoverFree is the number of free bytes at which a full disk counts as
+	// usable again.
+	recoverFree = 16 << 20
+	// diskPollInterval is how often AwaitRoom checks a full disk.
+	diskPollInterval = time.Second
 
-	// noFilesFor is the time for which a lack of file descriptors counts as
-	// an obstacle. It comes and goes with the connections.
-	noFilesFor = time.Minute
+	// fileShortageWindow is how long a lack of file descriptors is reported
+	// after it was last seen. It comes and goes with the connections, so a
+	// single check could miss it.
+	fileShortageWindow = time.Minute
 )
 
 var errNoFiles = errors.New("no file descriptor is free: raise the limit of the process, ulimit -n or LimitNOFILE of systemd")
 
-// Obstacle returns the reason why the server can't store events now, or nil. It
-// wraps [journal.ErrNoSpace] if the disk is full. nats-server only logs such
-// errors, and not for atomic batches: clients get no answer. After a write to a
-// full disk it writes nothing more until it is restarted, even if there is
-// room.
+// Obstacle returns the reason why the server can't store events now, or nil if
+// none is known. It wraps [journal.ErrNoSpace] if the disk is full.
+//
+// When nats-server runs out of disk space or file descriptors, its clients just
+// get no answer. Obstacle lets them explain the timeout. It draws on the
+// server's log (see noteFailure), and also checks the system itself, because
+// the server doesn't log such errors for atomic batches.
 func (s *Server) Obstacle() error {
-	if free, err := freeDisk(s.opts.Dir); s.fullAt.Load() != nil || err == nil && free < minFree {
+	// After one write to a full disk the server writes nothing more until it is
+	// restarted, even if there is room again.
+	free, err := freeDisk(s.opts.Dir)
+	fullNow := err == nil && free < minFree
+	wasFull := s.fullAt.Load() != nil
+	if fullNow || wasFull {
 		return journal.ErrNoSpace
 	}
+
+	// Open a file to find out whether a descriptor is available.
 	dir, err := os.Open(s.opts.Dir)
 	if err == nil {
 		err = dir.Close()
@@ -41,7 +55,7 @@ func (s *Server) Obstacle() error {
 	if errors.Is(err, syscall.EMFILE) || errors.Is(err, syscall.ENFILE) {
 		s.noFilesAt.Store(&now)
 	}
-	if at := s.noFilesAt.Load(); at != nil && now.Sub(*at) < noFilesFor {
+	if at := s.noFilesAt.Load(); at != nil && now.Sub(*at) < fileShortageWindow {
 		return errNoFiles
 	}
 	return nil
@@ -52,10 +66,13 @@ func (s *Server) Obstacle() error {
 func (s *Server) noteFailure(text string) {
 	now := time.Now()
 	switch {
-	case strings.Contains(text, " - cid:"): // about a client, and may quote it
+	case strings.Contains(text, " - cid:"):
+		// A message about a connection may quote the client, which must not be
+		// able to fake a full disk.
 	case strings.Contains(text, syscall.ENOSPC.Error()):
 		s.fullAt.Store(&now)
-	case strings.Contains(text, syscall.EMFILE.Error()), strings.Contains(text, syscall.ENFILE.Error()):
+	case strings.Contains(text, syscall.EMFILE.Error()),
+		strings.Contains(text, syscall.ENFILE.Error()):
 		s.noFilesAt.Store(&now)
 	}
 }
@@ -64,7 +81,7 @@ func (s *Server) noteFailure(text string) {
 // has room again. The error wraps [journal.ErrNoSpace]. It is nil if ctx ends
 // first.
 func (s *Server) AwaitRoom(ctx context.Context) error {
-	ticker := time.NewTicker(recheckRoom)
+	ticker := time.NewTicker(diskPollInterval)
 	defer ticker.Stop()
 	for {
 		select {
@@ -72,11 +89,13 @@ func (s *Server) AwaitRoom(ctx context.Context) error {
 			return nil
 		case <-ticker.C:
 		}
+
 		if s.fullAt.Load() == nil {
 			continue
 		}
 		if free, err := freeDisk(s.opts.Dir); err == nil && free >= recoverFree {
-			return fmt.Errorf("%w no more, but the embedded NATS server writes again only once it is started anew", journal.ErrNoSpace)
+			return fmt.Errorf("%w no more, but the embedded NATS server writes again only once it is started anew",
+				journal.ErrNoSpace)
 		}
 	}
 }

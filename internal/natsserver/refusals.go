@@ -10,26 +10,31 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 )
 
-// Values of the label reason.
+// Values of the metric's reason label.
 const (
-	reasonCredentials = "credentials"
-	reasonUnverified  = "unverified"
-	reasonSubject     = "subject"
-	reasonTLS         = "tls"
+	reasonCredentials = "credentials" // missing or invalid credentials, or no role
+	reasonUnverified  = "unverified"  // the credentials could not be checked
+	reasonSubject     = "subject"     // the client may not use a subject
+	reasonTLS         = "tls"         // the TLS handshake failed
 )
 
 // maxLogged is the number of refusals that are logged in a minute.
 const maxLogged = 100
 
-// refusals counts and logs the refusals of the NATS server. Those of the
-// gateway are counted by the HTTP API.
+// refusals shows operators the connections and subjects that the NATS server
+// has refused. Requests that get past the server and are refused later are
+// counted by the HTTP API.
+//
+// A misconfigured client may retry many times a second. So every refusal is
+// counted in a metric, but each distinct text is logged only once a minute, and
+// at most maxLogged of them.
 type refusals struct {
 	logger *slog.Logger
 	total  *prometheus.CounterVec
 
-	mu     sync.Mutex
-	since  time.Time
-	logged map[string]bool // texts of the current minute
+	mu          sync.Mutex      // guards the fields below
+	windowStart time.Time       // start of the current minute
+	logged      map[string]bool // texts that were logged since windowStart
 }
 
 func newRefusals(logger *slog.Logger) *refusals {
@@ -37,6 +42,8 @@ func newRefusals(logger *slog.Logger) *refusals {
 		Name: "journald_nats_refusals_total",
 		Help: "Connections and subjects that the embedded NATS server has refused.",
 	}, []string{"reason"})
+
+	// Export every series from the start, with a value of 0.
 	for _, reason := range []string{reasonCredentials, reasonUnverified, reasonSubject, reasonTLS} {
 		total.WithLabelValues(reason)
 	}
@@ -46,6 +53,8 @@ func newRefusals(logger *slog.Logger) *refusals {
 // Metrics returns the counter of refusals.
 func (r *refusals) Metrics() prometheus.Collector { return r.total }
 
+// noteConnection records that a connection was refused or closed because of
+// err.
 func (r *refusals) noteConnection(address string, err error) {
 	reason := reasonUnverified
 	if isRefusal(err) {
@@ -54,8 +63,11 @@ func (r *refusals) noteConnection(address string, err error) {
 	r.note(reason, address, err.Error())
 }
 
-// filterLog reports whether an error of nats-server is dealt with, and must not
-// be logged.
+// filterLog picks refusals out of the error log of nats-server. It returns true
+// if the message has been dealt with, and the caller must not log it. Messages
+// about a client have the form
+//
+//	ADDRESS - cid:NUMBER - DETAIL
 func (r *refusals) filterLog(text string) bool {
 	address, rest, _ := strings.Cut(text, " - ")
 	connection, detail, _ := strings.Cut(rest, " - ")
@@ -67,19 +79,23 @@ func (r *refusals) filterLog(text string) bool {
 	case strings.Contains(detail, "TLS handshake error"):
 		r.note(reasonTLS, address, detail)
 	default:
-		// Check has logged the cause. This text has the user's name, in
-		// which a client may have sent its token by mistake.
+		// Drop authentication errors. authenticator.Check has logged the cause,
+		// and this text includes the user name, in which a client may have sent
+		// its token by mistake.
 		return strings.Contains(detail, server.ErrAuthentication.Error())
 	}
 	return true
 }
 
+// note counts a refusal, and logs it unless that would exceed the rate limit.
 func (r *refusals) note(reason, address, detail string) {
 	r.total.WithLabelValues(reason).Inc()
+
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if time.Since(r.since) > time.Minute {
-		r.since, r.logged = time.Now(), map[string]bool{}
+	if time.Since(r.windowStart) > time.Minute {
+		r.windowStart = time.Now()
+		r.logged = map[string]bool{}
 	}
 	if !r.logged[detail] && len(r.logged) < maxLogged {
 		r.logged[detail] = true

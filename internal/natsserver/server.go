@@ -39,12 +39,15 @@ type Options struct {
 	// half of the free disk space.
 	MaxStore int64
 
-	Cluster *Cluster // nil: the server is not in a cluster
+	Cluster *Cluster // if nil, the server runs on its own
 	Deny    []string // subjects that network clients may not publish to
 	Logger  *slog.Logger
 
-	TLS     *tls.Config // for network clients; nil: no encryption
-	Clients *Clients    // nil: network clients need no identity, and Deny applies
+	// TLS encrypts the connections of network clients, if it is set.
+	TLS *tls.Config
+	// Clients authenticates network clients. If it is nil, anybody may connect,
+	// and is restricted only by Deny.
+	Clients *Clients
 
 	// Check is called before the server reads the data directory, which is
 	// locked by then. If it returns an error, the server does not start. It
@@ -58,7 +61,7 @@ type Cluster struct {
 	Name   string
 	Listen string      // address for the other servers (host:port)
 	Routes []string    // URLs of the other servers (nats://host:port)
-	TLS    *tls.Config // for both ends of a route; nil: no encryption
+	TLS    *tls.Config // for both ends of a route; if nil, routes are not encrypted
 }
 
 // maxMemory is the maximum size of all buckets in memory. They contain the
@@ -75,11 +78,17 @@ const (
 )
 
 // Server is a NATS server inside this process.
+//
+// It has two kinds of clients. This process connects with the credentials from
+// [Server.User], which are generated at each start and permit everything.
+// Network clients are restricted by [Options.Clients] or [Options.Deny].
+//
+// Call Start before any other method, and Shutdown at the end.
 type Server struct {
 	opts      Options
 	users     users
 	auth      *authenticator // nil without Options.Clients
-	unlock    func() error   // unlocks the data directory; nil: it is not locked
+	unlock    func() error   // unlocks the data directory; nil until it is locked
 	server    *server.Server
 	maxStore  int64
 	fullAt    atomic.Pointer[time.Time] // time of the last write that failed for lack of space
@@ -166,6 +175,7 @@ func (s *Server) Start(ctx context.Context) error {
 			return err
 		}
 	}
+
 	if s.maxStore, err = resolveMaxStore(s.opts.Dir, s.opts.MaxStore); err != nil {
 		return err
 	}
@@ -175,12 +185,19 @@ func (s *Server) Start(ctx context.Context) error {
 	if s.opts.Clients != nil {
 		s.auth = newAuthenticator(ctx, &s.opts)
 	}
+
 	srv, err := server.NewServer(s.serverOptions())
 	if err != nil {
 		return fmt.Errorf("configure the embedded server: %w", err)
 	}
 	fatal := make(chan string, 1)
-	srv.SetLogger(&serverLogger{logger: s.opts.Logger, fatal: fatal, failed: s.noteFailure, clients: s.opts.Clients}, false, false)
+	logger := &serverLogger{
+		logger:    s.opts.Logger,
+		fatal:     fatal,
+		onFailure: s.noteFailure,
+		clients:   s.opts.Clients,
+	}
+	srv.SetLogger(logger, false, false) // neither debug nor trace messages
 	s.server = srv
 	if s.auth != nil {
 		s.auth.server = srv
@@ -188,10 +205,13 @@ func (s *Server) Start(ctx context.Context) error {
 			return fmt.Errorf("configure the embedded server: %w", err)
 		}
 	}
+
 	srv.Start()
 	return awaitReady(ctx, srv, fatal)
 }
 
+// awaitReady waits until the server accepts connections and JetStream is up.
+// nats-server reports a failed start only as a fatal log message.
 func awaitReady(ctx context.Context, srv *server.Server, fatal <-chan string) error {
 	for {
 		select {
@@ -207,16 +227,28 @@ func awaitReady(ctx context.Context, srv *server.Server, fatal <-chan string) er
 	}
 }
 
+// serverOptions translates the options for nats-server. New has validated the
+// addresses, so parsing them can't fail here.
 func (s *Server) serverOptions() *server.Options {
 	opts := &server.Options{
-		ServerName: s.opts.Name, NoSigs: true, NoLog: true,
-		JetStream: true, StoreDir: s.opts.Dir, JetStreamMaxStore: s.maxStore, JetStreamMaxMemory: maxMemory,
-		SyncAlways: true, SyncInterval: 2 * time.Minute,
+		ServerName:         s.opts.Name,
+		NoSigs:             true,
+		NoLog:              true,
+		JetStream:          true,
+		StoreDir:           s.opts.Dir,
+		JetStreamMaxStore:  s.maxStore,
+		JetStreamMaxMemory: maxMemory,
+		SyncAlways:         true,
+		SyncInterval:       2 * time.Minute,
 		Nkeys: []*server.NkeyUser{
 			{Nkey: s.users.owner},
-			{Nkey: s.users.network, Permissions: &server.Permissions{Publish: &server.SubjectPermission{Deny: s.opts.Deny}}},
+			{
+				Nkey:        s.users.network,
+				Permissions: &server.Permissions{Publish: &server.SubjectPermission{Deny: s.opts.Deny}},
+			},
 		},
 	}
+
 	switch {
 	case s.opts.Listen != "":
 		opts.NoAuthUser = s.users.network
@@ -226,16 +258,22 @@ func (s *Server) serverOptions() *server.Options {
 	default:
 		opts.DontListen = true
 	}
-	opts.TLSConfig, opts.TLSTimeout = s.opts.TLS, handshakeTimeout.Seconds()
+
+	opts.TLSConfig = s.opts.TLS
+	opts.TLSTimeout = handshakeTimeout.Seconds()
 	if s.auth != nil {
-		opts.Nkeys, opts.NoAuthUser = nil, ""
+		// The authenticator replaces the two built-in users.
+		opts.Nkeys = nil
+		opts.NoAuthUser = ""
 		opts.CustomClientAuthentication = s.auth
 		opts.AuthTimeout = handshakeTimeout.Seconds()
 		opts.MaxControlLine = maxControlLine
 	}
+
 	if c := s.opts.Cluster; c != nil {
 		opts.Cluster.Name = c.Name
-		opts.Cluster.TLSConfig, opts.Cluster.TLSTimeout = c.TLS, handshakeTimeout.Seconds()
+		opts.Cluster.TLSConfig = c.TLS
+		opts.Cluster.TLSTimeout = handshakeTimeout.Seconds()
 		opts.Cluster.Host, opts.Cluster.Port, _ = hostPort(c.Listen) // validated
 		opts.Routes, _ = c.routes()                                  // validated
 	}
@@ -259,6 +297,7 @@ func (s *Server) stop(ctx context.Context) error {
 	if s.server == nil {
 		return nil
 	}
+
 	stopped := make(chan struct{})
 	go func() {
 		s.server.Shutdown()
@@ -303,6 +342,7 @@ func (s *Server) LoopbackURL() (string, error) {
 	if s.server.Addr() == nil || s.opts.TLS != nil {
 		return "", nil
 	}
+
 	u, err := url.Parse(s.server.ClientURL())
 	if err != nil {
 		return "", fmt.Errorf("parse the server's own URL: %w", err)

@@ -6,11 +6,18 @@ import (
 	"github.com/nats-io/nkeys"
 )
 
-// users are the two users of the server. They get new keys at every start.
+// users are the two NATS users of a server that doesn't authenticate its
+// clients. NATS attaches permissions to users, so it takes two to restrict
+// network clients without restricting this process. Their keys are generated at
+// every start and never stored.
 type users struct {
-	owner   string // public key of this process's own user, which has all permissions
-	sign    func(nonce []byte) ([]byte, error)
-	network string // public key of the user for network clients without credentials
+	// owner is the public key of this process's user, which may do everything.
+	owner string
+	// sign answers the server's challenge with the owner's private key.
+	sign func(nonce []byte) ([]byte, error)
+	// network is the public key of the user that the server assigns to clients
+	// without credentials. Its private key is not needed.
+	network string
 }
 
 func newUsers() (users, error) {
@@ -22,6 +29,7 @@ func newUsers() (users, error) {
 	if err != nil {
 		return users{}, fmt.Errorf("make a key for network clients: %w", err)
 	}
+
 	u := users{sign: owner.Sign}
 	u.owner, err = owner.PublicKey()
 	if err == nil {
