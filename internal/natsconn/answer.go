@@ -18,7 +18,8 @@ const (
 	codeTooManyRequests jetstream.ErrorCode = 10167
 )
 
-// Code returns the code of an error that JetStream has sent.
+// Code returns the JetStream error code in err. ok is false if there is none,
+// as after a timeout or a lost connection.
 func Code(err error) (code jetstream.ErrorCode, ok bool) {
 	if e, ok := errors.AsType[*jetstream.APIError](err); ok {
 		return e.ErrorCode, true
@@ -29,18 +30,27 @@ func Code(err error) (code jetstream.ErrorCode, ok bool) {
 	return 0, false
 }
 
-// IsTemporary reports whether an error comes from a server or cluster that
-// starts, elects a leader, or can't be reached.
+// IsTemporary reports whether a failed request is worth repeating, because the
+// server or cluster is starting, electing a leader, overloaded or unreachable.
+// It does not imply that the request had no effect.
 func IsTemporary(err error) bool {
 	if code, ok := Code(err); ok {
 		switch code {
-		case codeNotAvailable, codeNotLeader, codeNoPeers, codeNotAssigned, codeTooManyRequests, jetstream.JSErrCodeStreamNameInUse:
+		case codeNotAvailable, codeNotLeader, codeNoPeers, codeNotAssigned, codeTooManyRequests:
+			return true
+		case jetstream.JSErrCodeStreamNameInUse:
+			// Another process is creating the stream, and a retry will find it.
 			return true
 		}
 		return false
 	}
-	return errors.Is(err, nats.ErrNoResponders) || errors.Is(err, nats.ErrTimeout) || errors.Is(err, context.DeadlineExceeded) ||
-		errors.Is(err, nats.ErrDisconnected) || errors.Is(err, nats.ErrReconnectBufExceeded) ||
-		errors.Is(err, nats.ErrConnectionReconnecting) || errors.Is(err, jetstream.ErrNoStreamResponse) ||
+
+	return errors.Is(err, nats.ErrNoResponders) ||
+		errors.Is(err, nats.ErrTimeout) ||
+		errors.Is(err, context.DeadlineExceeded) ||
+		errors.Is(err, nats.ErrDisconnected) ||
+		errors.Is(err, nats.ErrReconnectBufExceeded) ||
+		errors.Is(err, nats.ErrConnectionReconnecting) ||
+		errors.Is(err, jetstream.ErrNoStreamResponse) ||
 		errors.Is(err, jetstream.ErrJetStreamNotEnabled)
 }

@@ -10,9 +10,13 @@ import (
 	"github.com/leadership-journal/journald/internal/sleep"
 )
 
-// BucketConfig returns the configuration of a stream that is a key-value bucket
-// on disk. It is the same that nats.go uses: one value for each key, and
-// messages can't be deleted.
+// unlimited turns off a limit of a stream.
+const unlimited = -1
+
+// BucketConfig returns the configuration of the stream behind a key-value
+// bucket on disk. It follows the layout of nats.go, with one subject and one
+// value for each key, so that ordinary clients can use the bucket. Callers can
+// adjust settings that the key-value API does not expose.
 func BucketConfig(name, description string, replicas int) jetstream.StreamConfig {
 	return jetstream.StreamConfig{
 		Name:              "KV_" + name,
@@ -21,10 +25,10 @@ func BucketConfig(name, description string, replicas int) jetstream.StreamConfig
 		Storage:           jetstream.FileStorage,
 		Replicas:          max(replicas, 1),
 		MaxMsgsPerSubject: 1,
-		MaxMsgs:           -1,
-		MaxBytes:          -1,
-		MaxMsgSize:        -1,
-		MaxConsumers:      -1,
+		MaxMsgs:           unlimited,
+		MaxBytes:          unlimited,
+		MaxMsgSize:        unlimited,
+		MaxConsumers:      unlimited,
 		Discard:           jetstream.DiscardNew,
 		Duplicates:        2 * time.Minute,
 		AllowRollup:       true,
@@ -32,8 +36,8 @@ func BucketConfig(name, description string, replicas int) jetstream.StreamConfig
 	}
 }
 
-// pollInterval is the time between looks at a stream that another process
-// creates, and between requests to a cluster that is not ready.
+// pollInterval is the wait between requests to a cluster that is not ready, or
+// for a stream that another process is still creating.
 const pollInterval = 50 * time.Millisecond
 
 // requiredSize is the size of a bucket in an account that requires one. The
@@ -41,10 +45,11 @@ const pollInterval = 50 * time.Millisecond
 // records. `nats stream edit` can change it.
 const requiredSize = 64 << 20
 
-// WithRequiredSize calls create with the maximum size of a stream: unlimited,
-// or size if the account requires a limit (max_bytes_required).
+// WithRequiredSize creates a stream without a size limit if possible. Some NATS
+// accounts forbid that (max_bytes_required); create is then called a second
+// time, with size as the limit.
 func WithRequiredSize(size int64, create func(maxBytes int64) error) error {
-	err := create(-1)
+	err := create(unlimited)
 	if code, _ := Code(err); code == codeMaxBytesNeeded {
 		err = create(size)
 	}
@@ -53,11 +58,14 @@ func WithRequiredSize(size int64, create func(maxBytes int64) error) error {
 
 // OpenStream returns a stream. If the stream doesn't exist, OpenStream creates
 // it. It does not change an existing stream.
-func OpenStream(ctx context.Context, js jetstream.JetStream, config jetstream.StreamConfig) (s jetstream.Stream, created bool, err error) {
+func OpenStream(
+	ctx context.Context, js jetstream.JetStream, config jetstream.StreamConfig,
+) (s jetstream.Stream, created bool, err error) {
 	s, err = js.Stream(ctx, config.Name)
 	if !errors.Is(err, jetstream.ErrStreamNotFound) {
 		return s, false, err
 	}
+
 	err = WithRequiredSize(requiredSize, func(maxBytes int64) (err error) {
 		config.MaxBytes = maxBytes
 		s, err = js.CreateStream(ctx, config)
@@ -66,6 +74,7 @@ func OpenStream(ctx context.Context, js jetstream.JetStream, config jetstream.St
 	if !errors.Is(err, jetstream.ErrStreamNameAlreadyInUse) {
 		return s, err == nil, err
 	}
+
 	// Another process is creating the stream. Until that is done, a cluster
 	// refuses the name, and does not find the stream either.
 	for {

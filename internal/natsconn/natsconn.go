@@ -16,9 +16,11 @@ import (
 // canceled.
 var ErrDisconnected = errors.New("the connection to NATS broke")
 
-// CancelOnDisconnect calls cancel when the connection breaks or is closed.
-// Check that the connection exists after this call, not before. At the end call
-// stop, which waits for the goroutine that CancelOnDisconnect has started.
+// CancelOnDisconnect calls cancel with [ErrDisconnected] when the connection
+// breaks or is closed. It only sees future changes, so check that the
+// connection is up after this call; a check before it could miss a disconnect.
+//
+// The caller must call stop, which ends the watch and waits for its goroutine.
 func CancelOnDisconnect(conn *nats.Conn, cancel context.CancelCauseFunc) (stop func()) {
 	status := conn.StatusChanged(nats.RECONNECTING, nats.CLOSED)
 	stopped := make(chan struct{})
@@ -28,6 +30,7 @@ func CancelOnDisconnect(conn *nats.Conn, cancel context.CancelCauseFunc) (stop f
 			cancel(ErrDisconnected)
 		}
 	}()
+
 	return func() {
 		conn.RemoveStatusListener(status) // closes the channel
 		<-stopped

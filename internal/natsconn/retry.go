@@ -10,25 +10,32 @@ import (
 // firstTimeout is the timeout of the first attempt in Retry.
 const firstTimeout = time.Second
 
-// Retry sends a request again and again until it is answered, or ctx ends. Each
-// attempt has twice the timeout of the previous one. The request must be
-// idempotent. An error that the server has sent is an answer, unless it is
-// temporary, as while a cluster elects. Retry returns the error of the last
-// attempt.
+// Retry repeats a request until it succeeds, fails permanently, or ctx ends,
+// and returns the error of the last attempt. The request must be idempotent.
+//
+// A server that is starting or electing a leader may drop a request, which
+// looks the same as a slow answer. So the timeout starts short, and doubles
+// after each attempt that runs into it. After a temporary error (see
+// [IsTemporary]) Retry pauses briefly, and keeps the timeout.
 func Retry(ctx context.Context, request func(context.Context) error) error {
-	for timeout := firstTimeout; ; timeout *= 2 {
-		attempt, cancel := context.WithTimeout(ctx, timeout)
-		err := request(attempt)
-		timedOut := attempt.Err() != nil // err need not wrap DeadlineExceeded, so check the context
+	timeout := firstTimeout
+	for {
+		attemptCtx, cancel := context.WithTimeout(ctx, timeout)
+		err := request(attemptCtx)
+		timedOut := attemptCtx.Err() != nil // err need not wrap DeadlineExceeded
 		cancel()
-		if err == nil || ctx.Err() != nil || !timedOut && !IsTemporary(err) {
+
+		switch {
+		case err == nil || ctx.Err() != nil:
 			return err
-		}
-		if !timedOut {
-			timeout /= 2 // keep it: there was an answer
+		case timedOut:
+			timeout *= 2
+		case IsTemporary(err):
 			if !sleep.For(ctx, pollInterval) {
 				return err
 			}
+		default:
+			return err
 		}
 	}
 }
