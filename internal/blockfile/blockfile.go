@@ -1,11 +1,23 @@
-// Package blockfile reads the blocks in which a NATS server stores the messages
-// of a JetStream stream. Unlike the server it finds the intact messages behind
-// damage, and never writes.
+// Package blockfile reads the files ("blocks") in which a NATS server stores
+// the messages of a JetStream stream. When the server recovers a damaged block,
+// it truncates the file at the first fault, and so loses the intact messages
+// after it. This package finds those messages, and never writes.
 //
-// A message is intact if its checksum is correct. The format is that of
-// nats-server 2.15, filestore.go (writeMsgRecordLocked):
+// A block is a series of entries in the format of nats-server 2.15
+// (writeMsgRecordLocked in filestore.go). Numbers are little-endian:
 //
-//	length(4) sequence(8) time(8) subject length(2) subject [header length(4) header] data checksum(8)
+//	field           bytes  in the checksum
+//	length          4      no
+//	sequence        8      yes
+//	time            8      yes
+//	subject length  2      no
+//	subject         any    yes
+//	header length   4      no   (only with headerFlag)
+//	header          any    yes  (only with headerFlag)
+//	data            any    yes
+//	checksum        8
+//
+// An entry is intact if its checksum is correct.
 package blockfile
 
 import (
@@ -18,14 +30,20 @@ import (
 )
 
 const (
-	fixedSize    = 22 // size of the fields length, sequence, time and subject length
-	checksumSize = 8
-	minSize      = fixedSize + checksumSize
-	maxSize      = 32 << 20 // maximum size of a message that the server accepts
+	sequenceOffset      = 4
+	timeOffset          = 12
+	subjectLengthOffset = 20
+	fixedSize           = 22 // total size of the fields before the subject
+
+	headerLengthSize = 4
+	checksumSize     = 8
+	minSize          = fixedSize + checksumSize
+	maxSize          = 32 << 20 // maximum size of a message that the server accepts
 
 	headerFlag    = 1 << 31 // bit in the length: the message has a header
 	erasedFlag    = 1 << 63 // bit in the sequence: this message was deleted
 	tombstoneFlag = 1 << 62 // bit in the sequence: a message in another place was deleted
+
 	// maxSequence is higher than any real sequence. A higher number shows,
 	// without the cost of a checksum, that no message begins here.
 	maxSequence = 1 << 48
@@ -48,15 +66,15 @@ type Entry struct {
 	Sequence uint64
 	Time     int64 // nanoseconds since 1970
 	Subject  []byte
-	Header   []byte // headers in the format of the NATS protocol; nil: none
+	Header   []byte // headers in the format of the NATS protocol, if any
 	Data     []byte
 }
 
 // Fault is a damaged part of a block.
 type Fault struct {
-	Start, End int // offsets of the part in the block
-	AtEnd      bool
-	Cause      string
+	Start, End int    // offsets of the part in the block
+	AtEnd      bool   // the part extends to the end of the block
+	Cause      string // why there is no intact entry at Start
 
 	// Unfinished is set if the part looks like a write that a crash has
 	// interrupted: the block ends in the middle of an entry, or pages of
@@ -80,25 +98,36 @@ func NewParser(stream string, number int) *Parser {
 	if err != nil {
 		panic(err) // no error is possible: the key has the right size
 	}
-	return &Parser{h}
+	return &Parser{hash: h}
 }
 
-// Parse reads a block from beginning to end. It passes the intact entries to
-// the function entry, and the damaged parts between them to fault.
-func (p *Parser) Parse(block []byte, entry func(*Entry), fault func(Fault)) {
+// Parse reads a block from beginning to end. It calls onEntry for each intact
+// entry, and onFault for each damaged part between them. The Entry is reused,
+// so onEntry must not retain the pointer.
+func (p *Parser) Parse(block []byte, onEntry func(*Entry), onFault func(Fault)) {
 	var e Entry
-	for at := 0; at < len(block); {
-		size, cause := p.read(block[at:], &e)
+	for offset := 0; offset < len(block); {
+		size, cause := p.read(block[offset:], &e)
 		if cause == "" {
-			entry(&e)
-			at += size
+			onEntry(&e)
+			offset += size
 			continue
 		}
-		end := p.findNext(block, at+1)
-		f := Fault{Start: at, End: end, AtEnd: end == len(block), Cause: cause, Corrected: p.correct(block[at:end])}
-		f.Unfinished = f.Corrected == nil && isUnfinished(block[at:end], f.AtEnd)
-		fault(f)
-		at = end
+
+		// The length field may itself be damaged, and no marker
+		// separates the entries, so search for the next one byte by
+		// byte.
+		end := p.findNext(block, offset+1)
+		f := Fault{
+			Start:     offset,
+			End:       end,
+			AtEnd:     end == len(block),
+			Cause:     cause,
+			Corrected: p.correct(block[offset:end]),
+		}
+		f.Unfinished = f.Corrected == nil && isUnfinished(block[offset:end], f.AtEnd)
+		onFault(f)
+		offset = end
 	}
 }
 
@@ -106,21 +135,22 @@ func (p *Parser) Parse(block []byte, entry func(*Entry), fault func(Fault)) {
 // block if there is none.
 func (p *Parser) findNext(block []byte, from int) int {
 	var e Entry
-	for at := from; at+minSize <= len(block); at++ {
-		if _, cause := p.read(block[at:], &e); cause == "" {
-			return at
+	for offset := from; offset+minSize <= len(block); offset++ {
+		if _, cause := p.read(block[offset:], &e); cause == "" {
+			return offset
 		}
 	}
 	return len(block)
 }
 
-// correct tries to repair damaged text by changing a single bit. It returns the
-// repaired entry, or nil.
+// correct repairs an entry with a single flipped bit, by flipping each bit in
+// turn until the checksum matches. It returns nil if none does.
 func (p *Parser) correct(text []byte) *Entry {
 	const maxCorrected = 16 << 10 // limit the size, because the time grows with its square
 	if len(text) < minSize || len(text) > maxCorrected {
 		return nil
 	}
+
 	text = bytes.Clone(text)
 	for bit := range 8 * len(text) {
 		text[bit/8] ^= 1 << (bit % 8)
@@ -133,43 +163,47 @@ func (p *Parser) correct(text []byte) *Entry {
 	return nil
 }
 
-// read reads the entry at the beginning of the text. The result cause is empty
-// for an intact entry; otherwise it is the reason for which there is none.
+// read decodes the entry at the start of text into e, and returns its size. If
+// there is no intact entry, cause says why. The cheap checks come before the
+// checksum, because findNext calls read at every offset of a damaged part.
 func (p *Parser) read(text []byte, e *Entry) (size int, cause string) {
 	if len(text) < minSize {
 		return 0, "it is incomplete"
 	}
+
 	length := binary.LittleEndian.Uint32(text)
-	sequence := binary.LittleEndian.Uint64(text[4:])
-	subjectEnd := fixedSize + int(binary.LittleEndian.Uint16(text[20:]))
+	sequence := binary.LittleEndian.Uint64(text[sequenceOffset:])
+	subjectEnd := fixedSize + int(binary.LittleEndian.Uint16(text[subjectLengthOffset:]))
 	hasHeader := length&headerFlag != 0
 	size = int(length &^ headerFlag)
-	rest := subjectEnd // offset of the header and the data
+	payloadStart := subjectEnd // offset of the header and the data
 	if hasHeader {
-		rest += 4
+		payloadStart += headerLengthSize
 	}
 	switch {
-	case size < rest+checksumSize || size > maxSize:
+	case size < payloadStart+checksumSize || size > maxSize:
 		return 0, "its length is wrong"
 	case size > len(text):
 		return 0, "it is longer than the file"
 	case sequence&^(erasedFlag|tombstoneFlag) >= maxSequence:
 		return 0, "its sequence is wrong"
 	}
+
 	end := size - checksumSize
 	p.hash.Reset()
-	_, _ = p.hash.Write(text[4:20])
+	_, _ = p.hash.Write(text[sequenceOffset:subjectLengthOffset])
 	_, _ = p.hash.Write(text[fixedSize:subjectEnd])
-	_, _ = p.hash.Write(text[rest:end])
+	_, _ = p.hash.Write(text[payloadStart:end])
 	var sum [checksumSize]byte
 	if !bytes.Equal(p.hash.Sum(sum[:0]), text[end:size]) {
 		return 0, "its checksum is wrong"
 	}
+
 	*e = Entry{
 		Sequence: sequence &^ (erasedFlag | tombstoneFlag),
-		Time:     int64(binary.LittleEndian.Uint64(text[12:])), //nolint:gosec // stored as unsigned
+		Time:     int64(binary.LittleEndian.Uint64(text[timeOffset:])), //nolint:gosec // stored as unsigned
 		Subject:  text[fixedSize:subjectEnd],
-		Data:     text[rest:end],
+		Data:     text[payloadStart:end],
 	}
 	switch {
 	case sequence&tombstoneFlag != 0:
@@ -196,13 +230,18 @@ func (e *Entry) splitHeader(length uint32) (cause string) {
 	return ""
 }
 
-// isUnfinished reports whether a damaged part looks like an interrupted write.
-// Such a part has long runs of zeros, and entries have none.
+// isUnfinished reports whether a damaged part looks like a write that a crash
+// interrupted, as opposed to data that was corrupted later.
 func isUnfinished(text []byte, atEnd bool) bool {
-	const unwritten = 64
-	if bytes.Contains(text, make([]byte, unwritten)) {
+	// Pages that never reached the disk read as long runs of zeros, which
+	// entries don't contain.
+	const minZeroRun = 64
+	if bytes.Contains(text, make([]byte, minZeroRun)) {
 		return true
 	}
+
+	// Otherwise it must be the last entry, and its end must be either
+	// missing or zeroed.
 	if !atEnd {
 		return false
 	}
