@@ -16,12 +16,15 @@ const maxReason = 1000
 // single line of valid UTF-8 without control characters and passwords. It has
 // at most 1,000 bytes.
 func Reason(err error) string {
-	text := strings.Map(func(r rune) rune {
+	text := redact.Secrets(strings.ToValidUTF8(err.Error(), "?"))
+	text = strings.ReplaceAll(strings.TrimSpace(text), "\n", "; ")
+	text = strings.Map(func(r rune) rune {
 		if r < ' ' || r == 0x7f {
 			return ' '
 		}
 		return r
-	}, strings.ReplaceAll(strings.TrimSpace(redact.Secrets(strings.ToValidUTF8(err.Error(), "?"))), "\n", "; "))
+	}, text)
+
 	if text == "" {
 		return "failed, and did not say why"
 	}
@@ -32,16 +35,20 @@ func Reason(err error) string {
 // beginning of an error names the operation, and the end has the cause. A
 // maxBytes below 16 counts as 16.
 func Shorten(text string, maxBytes int) string {
-	const gap, minBytes = " … ", 16
-	if maxBytes = max(maxBytes, minBytes); len(text) <= maxBytes {
+	const ellipsis, minBytes = " … ", 16
+	maxBytes = max(maxBytes, minBytes)
+	if len(text) <= maxBytes {
 		return text
 	}
-	head, tail := maxBytes/2, len(text)-(maxBytes-maxBytes/2-len(gap))
+
+	// Keep text[:head] and text[tail:], without splitting a character.
+	head := maxBytes / 2
+	tail := len(text) - (maxBytes - head - len(ellipsis))
 	for !utf8.RuneStart(text[head]) {
 		head--
 	}
 	for !utf8.RuneStart(text[tail]) {
 		tail++
 	}
-	return text[:head] + gap + text[tail:]
+	return text[:head] + ellipsis + text[tail:]
 }

@@ -1,8 +1,8 @@
 package errtext
 
-// Split returns the single errors that [errors.Join] has combined, also if it
-// was called several times. For nil it returns nil. Any other error is the only
-// element.
+// Split undoes [errors.Join]: it returns the individual errors in err, and
+// flattens nested joins. An error that is not a join is returned as the only
+// element. Split(nil) is nil.
 func Split(err error) []error {
 	if err == nil {
 		return nil
@@ -11,9 +11,10 @@ func Split(err error) []error {
 	if !ok {
 		return []error{err}
 	}
-	var all []error
-	for _, one := range joined.Unwrap() {
-		all = append(all, Split(one)...)
+
+	var leaves []error
+	for _, inner := range joined.Unwrap() {
+		leaves = append(leaves, Split(inner)...)
 	}
-	return all
+	return leaves
 }
