@@ -1,10 +1,15 @@
-// Package gather reads network connections at fixed intervals, to save CPU
-// time.
+// Package gather trades latency for CPU time by batching network reads.
 //
-// If a server receives thousands of heartbeats, it spends most of the time on
-// waking a goroutine for each message. This package reads the messages of all
-// connections together. They arrive up to [Every] later, except while a caller
-// waits for an answer.
+// A process that receives thousands of heartbeats spends most of its time
+// waking a goroutine for each message. A connection that is wrapped with [Conn]
+// lets the messages collect in the kernel's buffer instead, and reads them on a
+// tick that all connections share. A message is thus up to [Every] late.
+//
+// Code that waits for a response can suspend the batching:
+//
+//	callers.Add()
+//	defer callers.Done()
+//	// Send the request and read the response.
 package gather
 
 import (
@@ -14,8 +19,8 @@ import (
 	"time"
 )
 
-// Every is the interval between two reads. It is the same moment for all
-// connections.
+// Every is the interval between ticks. Ticks are aligned to the wall clock, so
+// all connections wake together without coordination.
 const Every = 50 * time.Millisecond
 
 const bufferSize = 16 << 10 // size of the buffer for a read
@@ -33,7 +38,8 @@ type Callers struct {
 func (c *Callers) Add() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.n++; c.n == 1 {
+	c.n++
+	if c.n == 1 {
 		close(c.waitingChan())
 	}
 }
@@ -42,13 +48,14 @@ func (c *Callers) Add() {
 func (c *Callers) Done() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.n--; c.n == 0 {
+	c.n--
+	if c.n == 0 {
 		c.waiting = nil
 	}
 }
 
 // waitingChan returns a channel that is closed while there are callers. The
-// caller must hold mu.
+// caller must hold c.mu.
 func (c *Callers) waitingChan() chan struct{} {
 	if c.waiting == nil {
 		c.waiting = make(chan struct{})
@@ -56,23 +63,25 @@ func (c *Callers) waitingChan() chan struct{} {
 	return c.waiting
 }
 
-// wait waits for the next common read. It returns at once if there is a caller.
+// wait blocks until the next tick, or until there is a caller.
 func (c *Callers) wait() {
 	c.mu.Lock()
-	come := c.waitingChan()
+	hasCallers := c.waitingChan()
 	c.mu.Unlock()
+
 	now := time.Now()
-	next := time.NewTimer(now.Truncate(Every).Add(Every).Sub(now))
-	defer next.Stop()
+	tick := time.NewTimer(now.Truncate(Every).Add(Every).Sub(now))
+	defer tick.Stop()
 	select {
-	case <-next.C:
-	case <-come:
+	case <-tick.C:
+	case <-hasCallers:
 	}
 }
 
-// Conn returns a connection that delays each read until the next common moment.
-// It does not delay a read while there are callers, or if the previous read has
-// filled the buffer. It never delays writes. Do not call Read concurrently.
+// Conn wraps c so that each read waits for the next tick. A read does not wait
+// while there are callers, or if the previous one filled the buffer, so
+// throughput is not limited. Writes are never delayed. Read must not be called
+// concurrently.
 func Conn(c net.Conn, callers *Callers) net.Conn {
 	return &conn{Conn: c, callers: callers, chunk: make([]byte, bufferSize)}
 }
@@ -81,7 +90,7 @@ type conn struct {
 	net.Conn
 	callers     *Callers
 	chunk       []byte
-	unread      bytes.Reader // not yet returned
+	unread      bytes.Reader // the part of chunk that Read has not returned yet
 	mayHaveMore bool         // the previous read has filled the buffer
 }
 
@@ -91,10 +100,14 @@ func (c *conn) Read(p []byte) (int, error) {
 			c.callers.wait()
 		}
 		n, err := c.Conn.Read(c.chunk)
-		if c.mayHaveMore = n == len(c.chunk); n == 0 {
+		c.mayHaveMore = n == len(c.chunk)
+		if n == 0 {
 			return 0, err
 		}
-		c.unread.Reset(c.chunk[:n]) // the next read will return the same error
+
+		// An error that came with the data can be dropped, because the
+		// next read of c.Conn returns it again.
+		c.unread.Reset(c.chunk[:n])
 	}
 	return c.unread.Read(p)
 }
