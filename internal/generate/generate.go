@@ -15,13 +15,14 @@ import (
 // replay.Source. It keeps only the view in memory.
 type Source struct {
 	Seed         uint64
-	Records      uint64
-	Groups       int // default 20
-	Components   int // number of components in each group; default 8
-	InvalidEvery int // distance between invalid records; 0: there are none
+	Records      uint64 // length of the journal
+	Groups       int    // default 20
+	Components   int    // number of components in each group; default 8
+	InvalidEvery int    // mean number of steps per invalid record; if 0, all are valid
 }
 
-// Each generates the records, and passes those from a sequence on to fn.
+// Each calls fn with batches of records, starting at the sequence from. Every
+// call runs the simulation from the beginning, and yields the same records.
 func (s Source) Each(ctx context.Context, from uint64, fn func([]journal.Record) error) error {
 	w := newWorld(s)
 	for w.sequence < s.Records {
@@ -32,7 +33,10 @@ func (s Source) Each(ctx context.Context, from uint64, fn func([]journal.Record)
 		if err != nil {
 			return err
 		}
-		records = slices.DeleteFunc(records, func(r journal.Record) bool { return r.Sequence < from || r.Sequence > s.Records })
+
+		records = slices.DeleteFunc(records, func(r journal.Record) bool {
+			return r.Sequence < from || r.Sequence > s.Records
+		})
 		if len(records) == 0 {
 			continue
 		}

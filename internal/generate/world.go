@@ -21,13 +21,19 @@ const (
 	instance   = "journald-0"
 )
 
-// world is the state of all simulated services, backends and the projector.
+// world simulates everything around a real projector: the services that report
+// events, the journal that stores them, and the backends to which the projector
+// publishes leaders. It alternates between a random event and the projector's
+// response to it.
+//
+// It runs on one goroutine, with a virtual clock and seeded random numbers, so
+// its records depend only on the [Source].
 type world struct {
 	random       *rand.Rand
 	invalidEvery int
 	now          time.Time
-	sequence     uint64 // sequence of the newest record
-	records      []journal.Record
+	sequence     uint64           // sequence of the newest record
+	records      []journal.Record // the batch that nextRecords is building
 	core         *projector.Core
 	groups       []*group
 	revisions    map[projector.Object]uint64 // revisions of the objects in the backends
@@ -37,15 +43,17 @@ type world struct {
 type group struct {
 	name       string
 	components []*component
-	runs       [candidates]uint64 // number of health runs of each candidate; 0: it has not joined
+	runs       [candidates]uint64 // latest health run of each candidate; 1 after it joins
 }
+
+func (g *group) hasJoined() bool { return g.runs != [candidates]uint64{} }
 
 // component is a component's state as its services know it.
 type component struct {
 	name    string
-	session string // empty: no leader
+	session string // empty while there is no leader
 	holder  string
-	attempt uint64
+	attempt uint64 // number of confirms in this session
 }
 
 func newWorld(s Source) *world {
@@ -55,6 +63,7 @@ func newWorld(s Source) *world {
 		now:          time.Date(2026, 8, 1, 0, 0, 0, 0, time.UTC),
 		revisions:    map[projector.Object]uint64{},
 	}
+
 	settings := projector.Settings{Defaults: policy.Default(), Groups: map[string]projector.Group{}}
 	for i := range cmp.Or(s.Groups, 20) {
 		g := &group{name: "cluster-" + strconv.Itoa(i)}
@@ -64,6 +73,7 @@ func newWorld(s Source) *world {
 		w.groups = append(w.groups, g)
 		settings.Groups[g.name] = projector.Group{Policy: policy.Default(), Targets: targets()}
 	}
+
 	w.core = projector.NewCore(projector.Options{
 		Instance:     instance,
 		Settings:     settings,
@@ -97,18 +107,20 @@ func (w *world) nextRecords() ([]journal.Record, error) {
 
 // runProjector carries out the projector's work until there is none.
 func (w *world) runProjector() error {
-	for range 1000 {
-		monotonic := w.now.Sub(time.Unix(0, 0)) // no clock is set in this world
+	const maxRounds = 1000 // guards against an endless loop
+	for range maxRounds {
+		monotonic := w.now.Sub(time.Unix(0, 0)) // the virtual clock is never reset
 		work := w.core.Poll(w.now, monotonic)
 		if len(work.Batches)+len(work.Pushes) == 0 && !work.Barrier {
 			return nil
 		}
+
 		for _, b := range work.Batches {
 			if err := w.appendBatch(b); err != nil {
 				return err
 			}
 		}
-		if work.Barrier { // it needs the end of the journal before it goes on
+		if work.Barrier { // the projector asks for the journal's last sequence
 			w.core.Last(w.sequence)
 		}
 		for _, p := range work.Pushes {
@@ -131,14 +143,16 @@ func (w *world) appendBatch(b projector.Batch) error {
 
 var errRefused = errors.New("connection refused")
 
-// push simulates a write to a backend. Sometimes it fails.
+// push simulates a write to a backend. One in 50 fails.
 func (w *world) push(p projector.Push) (projector.Receipt, error) {
+	// Let each object start at a different revision.
 	if w.revisions[p.Object] == 0 {
 		w.revisions[p.Object] = uint64(len(w.revisions)+1) * 1000
 	}
 	if w.random.IntN(50) == 0 {
 		return projector.Receipt{}, errRefused
 	}
+
 	w.revisions[p.Object]++
 	return projector.Receipt{
 		Revision: w.revisions[p.Object],
