@@ -6,7 +6,10 @@ import "container/heap"
 
 // Position must be embedded in the elements of a [Heap]. An element can be in
 // only one heap.
-type Position int // index in the heap, plus 1; 0: in no heap
+//
+// Its value is the element's index plus one, so that the zero value means that
+// the element is not in a heap.
+type Position int
 
 // HeapPosition returns the element's position, for use by the heap.
 func (p *Position) HeapPosition() *Position { return p }
@@ -18,14 +21,17 @@ type Element[T any] interface {
 	HeapPosition() *Position
 }
 
-// Heap is a heap: its first element is the smallest by their order. The zero
-// value is empty.
+// Heap is a min-heap, ordered by [Element.Before]. After a change that affects
+// an element's order, the caller must call Update. Update and Remove take O(log
+// n) time.
+//
+// The zero value is an empty heap. It is not safe for concurrent use.
 type Heap[T Element[T]] struct{ elements elements[T] }
 
 // Len returns the number of elements.
 func (h *Heap[T]) Len() int { return len(h.elements) }
 
-// First returns the first element. The heap must not be empty.
+// First returns the smallest element. The heap must not be empty.
 func (h *Heap[T]) First() T { return h.elements[0] }
 
 // Update adds an element to the heap. If it is there already, Update moves it
@@ -45,7 +51,7 @@ func (h *Heap[T]) Remove(element T) {
 	}
 }
 
-// elements implements [heap.Interface].
+// elements implements [heap.Interface], and keeps each Position up to date.
 type elements[T Element[T]] []T
 
 func (e elements[T]) Len() int           { return len(e) }
@@ -53,7 +59,8 @@ func (e elements[T]) Less(i, j int) bool { return e[i].Before(e[j]) }
 
 func (e elements[T]) Swap(i, j int) {
 	e[i], e[j] = e[j], e[i]
-	*e[i].HeapPosition(), *e[j].HeapPosition() = Position(i+1), Position(j+1)
+	*e[i].HeapPosition() = Position(i + 1)
+	*e[j].HeapPosition() = Position(j + 1)
 }
 
 func (e *elements[T]) Push(x any) {
@@ -64,7 +71,7 @@ func (e *elements[T]) Push(x any) {
 func (e *elements[T]) Pop() any {
 	last := len(*e) - 1
 	x := (*e)[last]
-	clear((*e)[last:])
+	clear((*e)[last:]) // drop the reference, for the garbage collector
 	*e = (*e)[:last]
 	*x.HeapPosition() = 0
 	return x
