@@ -36,8 +36,8 @@ const maxAlwaysRead = 1 << 30
 // blocks to the directory "damaged" in the data directory. It also copies a
 // write that a crash has interrupted. The server may cut that off, because the
 // write was never acknowledged.
-func Check(ctx context.Context, data string, logger *slog.Logger) error {
-	f, err := find(data)
+func Check(ctx context.Context, dataDir string, logger *slog.Logger) error {
+	f, err := find(dataDir)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
@@ -50,82 +50,95 @@ func Check(ctx context.Context, data string, logger *slog.Logger) error {
 	if err != nil {
 		return fmt.Errorf("check the journal's files: %w", err)
 	}
-	lost := slices.Clone(f.corrected)
-	for _, g := range f.gaps {
-		if !g.unfinished {
-			lost = append(lost, g)
-		}
-	}
-	slices.SortFunc(lost, func(a, b Gap) int { return cmp.Compare(a.First, b.First) })
+
+	lost := f.lostRecords()
 	var copies []string
 	for _, b := range f.blocks {
-		if len(b.faults) == 0 && b.tail == nil {
+		if len(b.faults) == 0 && b.tornWrite == nil {
 			continue
 		}
-		file, err := b.copyTo(filepath.Join(data, copiesDir))
+		file, err := b.copyTo(filepath.Join(dataDir, copiesDir))
 		if err != nil {
 			return fmt.Errorf("copy a damaged block of the journal: %w", err)
 		}
 		copies = append(copies, file)
-		if b.tail != nil && len(lost) == 0 {
+		if b.tornWrite != nil && len(lost) == 0 {
 			logger.Warn("the journal ends with an interrupted write, which was not acknowledged",
-				"block", b.path, "offset", b.tail.Start, "copy", file)
+				"block", b.path, "offset", b.tornWrite.Start, "copy", file)
 		}
 	}
-	return f.damageError(data, lost, copies)
+	return f.damageError(dataDir, lost, copies)
+}
+
+// lostRecords returns the records that the server would lack, in order. They
+// include those with a flipped bit, which only this package can correct.
+func (f *Files) lostRecords() []Gap {
+	lost := slices.Clone(f.corrected)
+	for _, g := range f.gaps {
+		if !g.onOtherReplica {
+			lost = append(lost, g)
+		}
+	}
+	slices.SortFunc(lost, func(a, b Gap) int { return cmp.Compare(a.First, b.First) })
+	return lost
 }
 
 // isLargeAndClosed reports whether the journal has more than limit bytes, and
-// the server has recorded the end of the blocks when it stopped. In this case
-// the server does not read the blocks at its next start, and cuts off nothing.
+// the server shut down cleanly. That is the case if the server's index has the
+// checksum with which the last block ends. The server then trusts the index at
+// its next start, so it neither reads nor truncates the blocks.
 func (f *Files) isLargeAndClosed(limit int64) bool {
-	var size int64
-	var end []byte
+	var total int64
+	var lastSum []byte
 	for _, b := range f.blocks {
-		var err error
-		if end, err = b.end(&size); err != nil {
+		size, sum, err := b.sizeAndLastChecksum()
+		if err != nil {
 			return false
 		}
+		total += size
+		lastSum = sum
 	}
-	return size > limit && len(end) > 0 && bytes.Equal(end, f.streamInfo.lastSum)
+	return total > limit && len(lastSum) > 0 && bytes.Equal(lastSum, f.streamInfo.lastSum)
 }
 
-// end returns the last checksum in the block, and adds the size of the block to
-// size.
-func (b *block) end(size *int64) (sum []byte, err error) {
+// sizeAndLastChecksum returns the size of the block's file, and the checksum of
+// its last entry, without reading the rest.
+func (b *block) sizeAndLastChecksum() (size int64, sum []byte, err error) {
 	file, err := os.Open(b.path)
 	if err != nil {
-		return nil, err
+		return 0, nil, err
 	}
 	defer func() { err = errors.Join(err, file.Close()) }()
-	s, err := file.Stat()
+
+	info, err := file.Stat()
 	if err != nil {
-		return nil, err
+		return 0, nil, err
 	}
-	*size += s.Size()
-	sum = make([]byte, 8)
-	_, err = file.ReadAt(sum, s.Size()-int64(len(sum)))
-	return sum, err
+	sum = make([]byte, checksumSize)
+	_, err = file.ReadAt(sum, info.Size()-checksumSize)
+	return info.Size(), sum, err
 }
 
 // damageError returns an error that describes the lost records and damaged
 // blocks, or nil if there are none.
-func (f *Files) damageError(data string, lost []Gap, copies []string) error {
+func (f *Files) damageError(dataDir string, lost []Gap, copies []string) error {
 	var text strings.Builder
 	switch {
 	case len(lost) > 0:
-		fmt.Fprintf(&text, "%d to %d are missing, the newest is %d; %s", lost[0].First, lost[0].Last, f.last, natslog.Remedy)
+		fmt.Fprintf(&text, "%d to %d are missing, the newest is %d; %s",
+			lost[0].First, lost[0].Last, f.last, natslog.Remedy)
 		fmt.Fprintf(&text, "\n  %s", describe(lost))
 	case f.hasFaults():
 		fmt.Fprintf(&text, "a part of its files is damaged, and no record; %s", natslog.Remedy)
 	default:
 		return nil
 	}
+
 	if len(copies) > 0 {
 		fmt.Fprintf(&text, "\ndamaged files were copied to %s", strings.Join(copies, ", "))
 	}
 	fmt.Fprintf(&text, "\nwithout a backup, `journald export --data %s -f FILE` saves the readable records; "+
-		"docs/operations.md has the next steps", data)
+		"docs/operations.md has the next steps", dataDir)
 	return fmt.Errorf("%w: %s", journal.ErrHole, text.String())
 }
 
@@ -146,11 +159,13 @@ func (b *block) copyTo(dir string) (string, error) {
 	if err != nil {
 		return "", err
 	}
+
 	sum := crc32.Checksum(text, crc32.MakeTable(crc32.Castagnoli))
 	file := filepath.Join(dir, fmt.Sprintf("%s-%d-%08x.blk", natslog.Name, b.number, sum))
 	if s, err := os.Stat(file); err == nil && s.Size() == int64(len(text)) {
 		return file, nil
 	}
+
 	if err := os.MkdirAll(dir, 0o750); err != nil {
 		return "", err
 	}

@@ -1,6 +1,16 @@
 // Package journalfiles reads the journal directly from the files of an embedded
 // NATS server, while that server is stopped. It finds missing and damaged
 // records, and reads the intact records after them.
+//
+// The server keeps the journal's stream in these files:
+//
+//	DATA/jetstream/ACCOUNT/streams/STREAM/
+//		meta.inf       the stream's configuration
+//		msgs/index.db  the stream's state when the server last saved it
+//		msgs/N.blk     the records, in numbered files called blocks
+//
+// The journal is read in two passes, one block at a time. [Open] finds the
+// sequences that are unreadable, and [Files.Each] then delivers the records.
 package journalfiles
 
 import (
@@ -23,24 +33,29 @@ import (
 	"github.com/leadership-journal/journald/journal/natslog"
 )
 
+// checksumSize is the size of the checksum that ends each entry of a block.
+const checksumSize = 8
+
 // Files are the files of a journal. Nobody may change them while they are read.
 type Files struct {
-	dir        string // of the stream
+	dir        string // the stream's directory
 	streamInfo streamInfo
 	blocks     []*block
-	last       uint64
-	gaps       []Gap
-	deleted    map[uint64]bool // sequences of deleted records that are still in a block
+
+	// The remaining fields are set by scan.
+	last    uint64
+	gaps    []Gap
+	deleted map[uint64]bool // sequences of deleted records that are still in a block
 
 	corrected []Gap // sequences of damaged records that were repaired
 }
 
 // block is one file of the journal.
 type block struct {
-	number int
-	path   string
-	faults []blockfile.Fault // without unfinished writes
-	tail   *blockfile.Fault  // interrupted write at the end of the journal; nil: none
+	number    int
+	path      string
+	faults    []blockfile.Fault // damaged parts, other than tornWrite
+	tornWrite *blockfile.Fault  // interrupted write at the end of the journal, if any
 }
 
 // Gap is a range of records that can't be read.
@@ -48,7 +63,10 @@ type Gap struct {
 	First, Last uint64
 	Cause       string
 
-	unfinished bool // the stream is replicated, so the records come from another server
+	// onOtherReplica is set if a crash interrupted the write of these
+	// records to a replicated stream. They are not lost: the server fetches
+	// them from another replica.
+	onOtherReplica bool
 }
 
 // String describes the range and the cause.
@@ -62,8 +80,8 @@ func (g Gap) String() string {
 // Open reads all records in a data directory once, to find the gaps. If there
 // is no journal, the error wraps [fs.ErrNotExist]. This package does not write
 // to the files.
-func Open(ctx context.Context, data string) (*Files, error) {
-	f, err := find(data)
+func Open(ctx context.Context, dataDir string) (*Files, error) {
+	f, err := find(dataDir)
 	if err == nil {
 		err = f.scan(ctx)
 	}
@@ -73,9 +91,9 @@ func Open(ctx context.Context, data string) (*Files, error) {
 	return f, nil
 }
 
-// find finds the files of a journal. It does not read the records.
-func find(data string) (*Files, error) {
-	dir, err := findStream(data)
+// find locates the files of a journal, without reading the records.
+func find(dataDir string) (*Files, error) {
+	dir, err := findStream(dataDir)
 	if err != nil {
 		return nil, err
 	}
@@ -84,28 +102,30 @@ func find(data string) (*Files, error) {
 }
 
 // findStream returns the directory with the files of the journal's stream.
-func findStream(data string) (string, error) {
-	accounts, err := os.ReadDir(filepath.Join(data, "jetstream"))
+func findStream(dataDir string) (string, error) {
+	accounts, err := os.ReadDir(filepath.Join(dataDir, "jetstream"))
 	if err != nil {
-		return "", fmt.Errorf("%s has no journal: %w", data, err)
+		return "", fmt.Errorf("%s has no journal: %w", dataDir, err)
 	}
+
 	var found []string
-	for _, a := range accounts {
-		dir := filepath.Join(data, "jetstream", a.Name(), "streams", natslog.Name)
+	for _, account := range accounts {
+		dir := filepath.Join(dataDir, "jetstream", account.Name(), "streams", natslog.Name)
 		if _, err := os.Stat(dir); err == nil {
 			found = append(found, dir)
 		}
 	}
+
 	switch len(found) {
 	case 0:
-		return "", fmt.Errorf("%s has no journal: %w", data, fs.ErrNotExist)
+		return "", fmt.Errorf("%s has no journal: %w", dataDir, fs.ErrNotExist)
 	case 1:
 		if _, err := os.Stat(filepath.Join(found[0], "meta.key")); err == nil {
 			return "", fmt.Errorf("%s is encrypted: only its NATS server can read it", found[0])
 		}
 		return found[0], nil
 	}
-	return "", fmt.Errorf("%s has journals of several NATS accounts: %s", data, strings.Join(found, ", "))
+	return "", fmt.Errorf("%s has journals of several NATS accounts: %s", dataDir, strings.Join(found, ", "))
 }
 
 // findBlocks lists the block files in their order.
@@ -114,10 +134,12 @@ func (f *Files) findBlocks() error {
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return fmt.Errorf("list the blocks: %w", err)
 	}
+
 	for _, e := range entries {
 		name, isBlock := strings.CutSuffix(e.Name(), ".blk")
 		if number, err := strconv.Atoi(name); isBlock && err == nil {
-			f.blocks = append(f.blocks, &block{number: number, path: filepath.Join(f.dir, "msgs", e.Name())})
+			path := filepath.Join(f.dir, "msgs", e.Name())
+			f.blocks = append(f.blocks, &block{number: number, path: path})
 		}
 	}
 	slices.SortFunc(f.blocks, func(a, b *block) int { return a.number - b.number })
@@ -136,8 +158,7 @@ func (f *Files) Gaps() []Gap { return f.gaps }
 // original content.
 func (f *Files) Corrected() []Gap { return f.corrected }
 
-// read reads the block, and passes its content to the functions entry and
-// fault.
+// read parses the block's file, as described at [blockfile.Parser.Parse].
 func (b *block) read(ctx context.Context, entry func(*blockfile.Entry), fault func(blockfile.Fault)) error {
 	if err := ctx.Err(); err != nil {
 		return err
@@ -153,8 +174,10 @@ func (b *block) read(ctx context.Context, entry func(*blockfile.Entry), fault fu
 // decompress returns the content of a block. If the block is damaged, it
 // returns the readable beginning. journald's own streams are not compressed,
 // but the journal may come from another NATS server.
+//
+// A compressed block consists of a header, the original size as a varint, the
+// content in S2 format, and the last checksum, which is not compressed.
 func decompress(text []byte) []byte {
-	const checksumSize = 8 // the rest of the block is not compressed
 	header := []byte("cmp\x01")
 	if !bytes.HasPrefix(text, header) || len(text) < len(header)+checksumSize {
 		return text
@@ -163,8 +186,11 @@ func decompress(text []byte) []byte {
 	if n <= 0 {
 		return text
 	}
+
+	start := len(header) + n
 	end := len(text) - checksumSize
-	content, err := io.ReadAll(s2.NewReader(bytes.NewReader(text[len(header)+n : max(end, len(header)+n)])))
+	compressed := text[start:max(end, start)]
+	content, err := io.ReadAll(s2.NewReader(bytes.NewReader(compressed)))
 	if err != nil {
 		return content
 	}

@@ -14,16 +14,20 @@ import (
 	"github.com/leadership-journal/journald/journal/natslog"
 )
 
-// streamInfo has facts about the stream from files other than the blocks.
+// streamInfo is the metadata that a NATS server keeps beside a stream's
+// records: in meta.inf (the configuration) and index.db (the state when it was
+// last saved). The index reveals records that are missing from the end of the
+// journal, which the remaining records can't.
 type streamInfo struct {
 	replicated bool
 	imported   uint64 // see [natslog.Log.Imported]
-	last       uint64 // newest sequence according to the server's last note; 0: unknown
-	lastSum    []byte // checksum of that record; nil: unknown
+	last       uint64 // newest sequence according to the index, or 0 if unknown
+	lastSum    []byte // checksum of that record, or nil if unknown
 }
 
-// readStreamInfo reads the files beside the blocks. They may be damaged or
-// missing, since the server can create them again.
+// readStreamInfo reads the metadata in a stream's directory. A damaged or
+// missing file is not an error, since the server can create it again. The
+// fields that depend on it stay zero.
 func readStreamInfo(dir string) (info streamInfo) {
 	var config struct {
 		Replicas int               `json:"num_replicas"`
@@ -35,36 +39,49 @@ func readStreamInfo(dir string) (info streamInfo) {
 	}
 	info.replicated = config.Replicas > 1
 	info.imported, _ = strconv.ParseUint(config.Metadata[natslog.ImportedMetadata], 10, 64)
+
 	if state, err := os.ReadFile(filepath.Join(dir, "msgs", "index.db")); err == nil {
 		info.last, info.lastSum = readState(state)
 	}
 	if info.replicated {
-		info.last = 0 // the server's note may be newer than the blocks
+		info.last = 0 // the index may be newer than the blocks
 	}
 	return info
 }
 
-// readState reads the server's note about the stream: the newest sequence, and
-// the checksum of its record. If the note is damaged, it returns 0 and nil.
+// readState parses index.db, and returns the newest sequence and the checksum
+// of its record. If the file is damaged, it returns 0 and nil.
 //
 // The format is that of nats-server 2.15, filestore.go (writeFullState): magic,
 // version, number of messages, their bytes, first sequence, its time, last
 // sequence, and more fields. At the end are the checksum of the newest entry,
-// and a checksum of the note.
+// and a checksum of the file.
 func readState(state []byte) (last uint64, lastSum []byte) {
-	const magic, maxVersion = 11, 4
+	const (
+		magic             = 11
+		maxVersion        = 4
+		headerSize        = 2 // magic and version
+		lastSequenceField = 5 // position among the varints after the header
+	)
+
 	end := len(state) - highwayhash.Size64
+	if end < headerSize+highwayhash.Size64 || state[0] != magic || state[1] > maxVersion {
+		return 0, nil
+	}
+
 	key := sha256.Sum256([]byte(natslog.Name))
 	hash, err := highwayhash.NewDigest64(key[:])
-	if err != nil || end < 2+highwayhash.Size64 || state[0] != magic || state[1] > maxVersion {
+	if err != nil {
 		return 0, nil
 	}
 	_, _ = hash.Write(state[:end])
 	if !bytes.Equal(hash.Sum(nil), state[end:]) {
 		return 0, nil
 	}
-	rest := state[2:end]
-	for range 5 { // signed and unsigned numbers have the same length
+
+	// The time is a signed varint, but Uvarint skips it just as well.
+	rest := state[headerSize:end]
+	for range lastSequenceField {
 		value, n := binary.Uvarint(rest)
 		if n <= 0 {
 			return 0, nil

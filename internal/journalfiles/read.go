@@ -18,11 +18,13 @@ import (
 // unreadable one.
 const damagedKind = "damaged"
 
-// Each passes all records from a sequence on to fn, in order.
+// Each calls fn with batches of records, in order, starting at the sequence
+// from.
 //
-// It replaces each record that can't be read by one that states the cause. So
-// the records after it keep their sequences, which services use as epochs. The
-// replacement is not a valid event, and changes nothing in a view.
+// A record that can't be read is replaced by a placeholder that states the
+// cause. Leaving it out would renumber the later records in an import, and
+// services use those sequences as fencing tokens. A placeholder is not a valid
+// event, so it has no effect on the view.
 func (f *Files) Each(ctx context.Context, from uint64, fn func([]journal.Record) error) error {
 	r := &reader{files: f, nextSequence: 1, gaps: f.gaps}
 	for _, b := range f.blocks {
@@ -32,45 +34,54 @@ func (f *Files) Each(ctx context.Context, from uint64, fn func([]journal.Record)
 			}
 		})
 		if err == nil {
-			err = r.pass(from, fn)
+			err = r.flush(from, fn)
 		}
 		if err != nil {
 			return err
 		}
 	}
-	r.fill(f.last+1, r.time)
-	return r.pass(from, fn)
+
+	// The newest records may be unreadable too.
+	r.fillUpTo(f.last+1, r.lastTime)
+	return r.flush(from, fn)
 }
 
-// reader converts the entries of blocks to records, and fills the gaps.
+// reader turns the entries of blocks into records with consecutive sequences.
+// Every sequence below nextSequence has been added to a batch, as a record or
+// as a placeholder.
 type reader struct {
 	files        *Files
 	nextSequence uint64
-	time         time.Time // time of the newest record; zero: there is none yet
-	gaps         []Gap     // gaps that end at the sequence next or later
+	lastTime     time.Time // time of the newest record, or zero before the first
+	gaps         []Gap     // unreadable ranges that fillUpTo has not passed yet
 	batch        []journal.Record
 }
 
+// add appends an entry's record to the batch, after placeholders for any
+// sequences that were skipped. It ignores deleted and repeated records.
 func (r *reader) add(e *blockfile.Entry) {
 	if e.Kind != blockfile.Message || e.Sequence < r.nextSequence || r.files.deleted[e.Sequence] {
 		return
 	}
+
 	m := &nats.Msg{Subject: string(e.Subject), Data: e.Data}
 	if e.Header != nil {
 		m.Header, _ = nats.DecodeHeadersMsg(e.Header) // no error is possible: the checksum was correct
 	}
 	record := natslog.Record(r.files.streamInfo.imported, e.Sequence, time.Unix(0, e.Time), m)
-	if r.time.IsZero() {
-		r.time = record.Time // the records before the first readable one get its time
+
+	if r.lastTime.IsZero() {
+		r.lastTime = record.Time // the records before the first readable one get its time
 	}
-	r.fill(e.Sequence, r.time)
+	r.fillUpTo(e.Sequence, r.lastTime)
 	r.batch = append(r.batch, record)
-	r.nextSequence, r.time = e.Sequence+1, record.Time
+	r.nextSequence = e.Sequence + 1
+	r.lastTime = record.Time
 }
 
-// fill adds replacements for the unreadable records before a sequence, with the
-// given time.
-func (r *reader) fill(sequence uint64, at time.Time) {
+// fillUpTo appends placeholders with the given time, up to but not including
+// sequence.
+func (r *reader) fillUpTo(sequence uint64, at time.Time) {
 	for ; r.nextSequence < sequence; r.nextSequence++ {
 		for len(r.gaps) > 0 && r.gaps[0].Last < r.nextSequence {
 			r.gaps = r.gaps[1:]
@@ -79,16 +90,18 @@ func (r *reader) fill(sequence uint64, at time.Time) {
 		if len(r.gaps) > 0 {
 			cause = r.gaps[0].Cause
 		}
+
 		raw, err := json.Marshal(map[string]string{damagedKind: cause})
 		if err != nil {
-			panic(err) // no error is possible for a text
+			panic(err) // a map of strings always encodes
 		}
-		r.batch = append(r.batch, journal.NewRecord(r.nextSequence, at, journal.Subject("", "", damagedKind), raw))
+		subject := journal.Subject("", "", damagedKind)
+		r.batch = append(r.batch, journal.NewRecord(r.nextSequence, at, subject, raw))
 	}
 }
 
-// pass passes the collected records to fn.
-func (r *reader) pass(from uint64, fn func([]journal.Record) error) error {
+// flush empties the batch, and calls fn with its records at or after from.
+func (r *reader) flush(from uint64, fn func([]journal.Record) error) error {
 	batch := r.batch
 	r.batch = nil
 	for len(batch) > 0 && batch[0].Sequence < from {
@@ -100,7 +113,7 @@ func (r *reader) pass(from uint64, fn func([]journal.Record) error) error {
 	return fn(batch)
 }
 
-// describe describes the first gaps.
+// describe lists the first few gaps, one per line, for an error message.
 func describe(gaps []Gap) string {
 	const limit = 10
 	var lines []string
