@@ -10,19 +10,23 @@ const MaxDepth = 64
 // TooDeep reports whether a text nests deeper than [MaxDepth]. The text need
 // not be valid JSON.
 func TooDeep(text []byte) bool {
+	// Fast path: most texts have too few brackets to nest that deep.
 	if bytes.Count(text, []byte{'['})+bytes.Count(text, []byte{'{'}) <= MaxDepth {
 		return false
 	}
-	depth, quoted := 0, false
+
+	depth, inString := 0, false
 	for i := 0; i < len(text); i++ {
 		switch c := text[i]; {
-		case quoted && c == '\\':
-			i++
+		case inString && c == '\\':
+			i++ // skip the escaped character, which may be a quote
 		case c == '"':
-			quoted = !quoted
-		case quoted:
+			inString = !inString
+		case inString:
+			// Brackets in a string don't count.
 		case c == '[' || c == '{':
-			if depth++; depth > MaxDepth {
+			depth++
+			if depth > MaxDepth {
 				return true
 			}
 		case c == ']' || c == '}':

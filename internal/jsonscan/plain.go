@@ -16,6 +16,7 @@ const (
 // JSON string can contain without escapes: printable ASCII characters except
 // quotes and backslashes.
 func PlainLength(text []byte) int {
+	// Test eight bytes at a time, and then the remainder one by one.
 	n := 0
 	for ; len(text)-n >= 8; n += 8 {
 		if found := notPlain(binary.LittleEndian.Uint64(text[n:])); found != 0 {
@@ -35,8 +36,14 @@ func isPlain(c byte) bool { return ' ' <= c && c <= '~' && c != '"' && c != '\\'
 // later bytes may be wrong, because each subtraction borrows from the next
 // byte.
 func notPlain(word uint64) uint64 {
-	// The expression x-ones sets the highest bit of each byte in x that is
-	// 0. The expression word^c*ones has a 0 in place of each character c.
-	found := (word - ' '*ones) | ((word ^ '"'*ones) - ones) | ((word ^ '\\'*ones) - ones) | ((word ^ 0x7f*ones) - ones)
-	return (found | word) & highs
+	// Subtracting n from an ASCII byte sets its highest bit if the byte is
+	// less than n. To test for equality with a character, XOR first turns
+	// that character into 0, the only value less than 1.
+	control := word - ' '*ones
+	quote := (word ^ '"'*ones) - ones
+	backslash := (word ^ '\\'*ones) - ones
+	del := (word ^ 0x7f*ones) - ones
+
+	// Bytes outside of ASCII have their highest bit set in word itself.
+	return (control | quote | backslash | del | word) & highs
 }
