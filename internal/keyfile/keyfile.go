@@ -30,17 +30,22 @@ func ReadPublicKeys(path string) ([]string, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	var keys []string
 	for i, line := range strings.Split(text, "\n") {
-		if line = strings.TrimSpace(line); line == "" || line[0] == '#' {
+		line = strings.TrimSpace(line)
+		if line == "" || line[0] == '#' {
 			continue
 		}
-		// The error would quote the line, which may be a secret key.
+
+		// Don't wrap the parser's error. It quotes the line, which may
+		// be a secret key that was put here by mistake.
 		if seal.CheckVerifiers(line) != nil {
 			return nil, fmt.Errorf("%s:%d is no public key of the form name+hash+base64", path, i+1)
 		}
 		keys = append(keys, line)
 	}
+
 	if len(keys) == 0 {
 		return nil, fmt.Errorf("%s has no public key", path)
 	}
@@ -50,12 +55,17 @@ func ReadPublicKeys(path string) ([]string, error) {
 // ReadText returns the secret in a file, without the white space around it.
 func ReadText(path string) (string, error) {
 	text, err := read(path)
-	if text = strings.TrimSpace(text); err == nil && text == "" {
-		err = fmt.Errorf("%s is empty", path)
+	if err != nil {
+		return "", err
 	}
-	return text, err
+	text = strings.TrimSpace(text)
+	if text == "" {
+		return "", fmt.Errorf("%s is empty", path)
+	}
+	return text, nil
 }
 
+// read returns the content of a UTF-8 file, without a byte order mark.
 func read(path string) (string, error) {
 	text, err := os.ReadFile(path)
 	if err != nil {
