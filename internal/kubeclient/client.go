@@ -21,30 +21,39 @@ import (
 // TCP would take 15 minutes, and client-go 45 s. The pings need HTTP/2, which
 // API servers support.
 type Timeouts struct {
-	PingAfter   time.Duration // time without data after which a ping is sent
-	PingTimeout time.Duration // time without an answer to a ping after which all requests on the connection fail
-	Response    time.Duration // timeout of a list request, and of the start of a watch
+	// PingAfter is how long a connection may be silent before it is pinged.
+	PingAfter time.Duration
+	// PingTimeout is how long to wait for the reply to a ping. After that,
+	// all requests on the connection fail.
+	PingTimeout time.Duration
+	// Response limits a list request, and the wait for a watch to start.
+	Response time.Duration
 }
 
 // DefaultTimeouts returns the timeouts outside of tests.
 func DefaultTimeouts() Timeouts {
-	return Timeouts{PingAfter: 10 * time.Second, PingTimeout: 5 * time.Second, Response: 10 * time.Second}
+	return Timeouts{
+		PingAfter:   10 * time.Second,
+		PingTimeout: 5 * time.Second,
+		Response:    10 * time.Second,
+	}
 }
 
 const dialTimeout = 10 * time.Second
 
-// Configure returns a copy of a configuration, with these timeouts. It ignores
-// the rate limits and the timeout in the configuration. It does not change a
-// transport that comes from the caller.
+// Configure returns a copy of config that pings idle connections, uses JSON,
+// and has neither a rate limit nor an overall timeout. If config has a custom
+// Transport, that is left as it is, without pings.
 func (t Timeouts) Configure(config *rest.Config) *rest.Config {
 	config = rest.CopyConfig(config)
-	config.Timeout = 0
-	config.QPS = -1
+	config.Timeout = 0 // a timeout would also end healthy watches
+	config.QPS = -1    // disables client-go's default rate limit
 	config.RateLimiter = nil
 	config.WarningHandler = rest.NoWarnings{}
 	config.WarningHandlerWithContext = nil
 	config.ContentType = runtime.ContentTypeJSON
 	config.AcceptContentTypes = runtime.ContentTypeJSON
+
 	if config.Transport != nil {
 		return config
 	}
@@ -76,11 +85,12 @@ func (t Timeouts) enablePings(wrapped http.RoundTripper) http.RoundTripper {
 // New returns a client for each API group, in the same order. They share their
 // connections.
 func New(config *rest.Config, groups ...schema.GroupVersion) ([]*rest.RESTClient, error) {
-	shared, err := rest.HTTPClientFor(config)
+	httpClient, err := rest.HTTPClientFor(config)
 	if err != nil {
 		return nil, fmt.Errorf("prepare connections to %s: %w", config.Host, err)
 	}
-	all := make([]*rest.RESTClient, len(groups))
+
+	clients := make([]*rest.RESTClient, len(groups))
 	for i, version := range groups {
 		group := rest.CopyConfig(config)
 		group.GroupVersion = &version
@@ -88,12 +98,13 @@ func New(config *rest.Config, groups ...schema.GroupVersion) ([]*rest.RESTClient
 		if version.Group == "" {
 			group.APIPath = "/api"
 		}
+
 		scheme := runtime.NewScheme()
 		metav1.AddToGroupVersion(scheme, version)
 		group.NegotiatedSerializer = serializer.NewCodecFactory(scheme).WithoutConversion()
-		if all[i], err = rest.RESTClientForConfigAndClient(group, shared); err != nil {
+		if clients[i], err = rest.RESTClientForConfigAndClient(group, httpClient); err != nil {
 			return nil, fmt.Errorf("prepare a client of %s: %w", config.Host, err)
 		}
 	}
-	return all, nil
+	return clients, nil
 }

@@ -25,12 +25,18 @@ const (
 	watchTimeoutGrace = 30 * time.Second
 )
 
-// OpenWatch opens a watch of the changes after a revision, with bookmarks. The
-// request has the objects and the wanted format. Closing the result ends the
-// watch.
+// OpenWatch starts a watch of the changes after a revision, with bookmarks, and
+// returns the stream of events. The request selects the objects and the format.
+// The caller must close the stream.
+//
+// The server ends the stream after five to ten minutes, so the caller must be
+// prepared to open it again.
 func (t Timeouts) OpenWatch(ctx context.Context, request *rest.Request, revision uint64) (io.ReadCloser, error) {
 	timeout := minWatchTimeout + rand.N(minWatchTimeout)
 	ctx, cancel := context.WithTimeout(ctx, timeout+watchTimeoutGrace)
+
+	// t.Response limits only the wait for the response to begin. A deadline
+	// on ctx would also end the stream, so use a timer that can be stopped.
 	responseTimer := time.AfterFunc(t.Response, cancel)
 	body, err := request.
 		Param("watch", "true").
@@ -43,12 +49,14 @@ func (t Timeouts) OpenWatch(ctx context.Context, request *rest.Request, revision
 		return nil, err
 	}
 	if !responseTimer.Stop() {
+		// The timer fired just as the response arrived, and cancels the
+		// stream.
 		return nil, errors.Join(context.Canceled, body.Close())
 	}
 	return &watchBody{ReadCloser: body, cancel: cancel}, nil
 }
 
-// watchBody is the response to a watch request.
+// watchBody is a response body that releases its context when it is closed.
 type watchBody struct {
 	io.ReadCloser
 	cancel context.CancelFunc
