@@ -25,25 +25,27 @@ const Accept = runtime.ContentTypeProtobuf + "," + runtime.ContentTypeJSON
 // Field numbers from the generated.proto files of Kubernetes. They never
 // change.
 const (
-	eventType            protowire.Number = 1  // in WatchEvent
-	eventObject          protowire.Number = 2  // field of WatchEvent: a RawExtension
-	extensionRaw         protowire.Number = 1  // field of RawExtension: a prefix and an Unknown
-	unknownRaw           protowire.Number = 2  // field of Unknown: the object, or a Status
-	objectMetadata       protowire.Number = 1  // field of each object: an ObjectMeta
-	metaName             protowire.Number = 1  // in ObjectMeta
-	metaNamespace        protowire.Number = 3  // in ObjectMeta
-	metaResourceVersion  protowire.Number = 6  // in ObjectMeta
-	metaLabels           protowire.Number = 11 // field of ObjectMeta: a map
-	metaAnnotations      protowire.Number = 12 // field of ObjectMeta: a map
-	metaOwnerReferences  protowire.Number = 13 // field of ObjectMeta: a list of OwnerReference
-	ownerKind            protowire.Number = 1  // in OwnerReference
-	configMapData        protowire.Number = 2  // field of ConfigMap: a map
-	leaseSpec            protowire.Number = 2  // field of Lease: a LeaseSpec
-	specHolderIdentity   protowire.Number = 1  // in LeaseSpec
-	specLeaseDuration    protowire.Number = 2  // in LeaseSpec
-	specAcquireTime      protowire.Number = 3  // field of LeaseSpec: a MicroTime
-	specRenewTime        protowire.Number = 4  // field of LeaseSpec: a MicroTime
-	specLeaseTransitions protowire.Number = 5  // in LeaseSpec
+	eventType    protowire.Number = 1 // in WatchEvent
+	eventObject  protowire.Number = 2 // field of WatchEvent: a RawExtension
+	extensionRaw protowire.Number = 1 // field of RawExtension: a prefix and an Unknown
+	unknownRaw   protowire.Number = 2 // field of Unknown: the object, or a Status
+
+	objectMetadata      protowire.Number = 1  // field of each object: an ObjectMeta
+	metaName            protowire.Number = 1  // in ObjectMeta
+	metaNamespace       protowire.Number = 3  // in ObjectMeta
+	metaResourceVersion protowire.Number = 6  // in ObjectMeta
+	metaLabels          protowire.Number = 11 // field of ObjectMeta: a map
+	metaAnnotations     protowire.Number = 12 // field of ObjectMeta: a map
+	metaOwnerReferences protowire.Number = 13 // field of ObjectMeta: a list of OwnerReference
+	ownerKind           protowire.Number = 1  // in OwnerReference
+
+	configMapData        protowire.Number = 2 // field of ConfigMap: a map
+	leaseSpec            protowire.Number = 2 // field of Lease: a LeaseSpec
+	specHolderIdentity   protowire.Number = 1 // in LeaseSpec
+	specLeaseDuration    protowire.Number = 2 // in LeaseSpec
+	specAcquireTime      protowire.Number = 3 // field of LeaseSpec: a MicroTime
+	specRenewTime        protowire.Number = 4 // field of LeaseSpec: a MicroTime
+	specLeaseTransitions protowire.Number = 5 // in LeaseSpec
 )
 
 const (
@@ -67,12 +69,24 @@ func (b *Buffers) get() *[]byte {
 // or the spec of an object only if these bytes differ from those in the
 // previous event. Most events are renewals of a lock, which change only an
 // annotation.
+//
+// In protobuf, each event is preceded by its length, and wraps the object in
+// several layers:
+//
+//	WatchEvent
+//	  type
+//	  object: RawExtension
+//	    raw: "k8s\x00", then Unknown
+//	      raw: the object (metadata, then data or spec), or a Status
+//
+// Events may share the memory of their Data, so the caller must not modify it.
+// A Decoder is not safe for concurrent use.
 type Decoder struct {
 	kind    Kind
 	body    io.Reader
 	buffers *Buffers
-	length  [eventLengthSize]byte
-	json    *jsontext.Decoder // decoder for a response in JSON; nil: the response is in protobuf
+	length  [eventLengthSize]byte // length prefix of the current event
+	json    *jsontext.Decoder     // nil unless the response has turned out to be JSON
 
 	lastObject  Object
 	lastContent []byte // fields of lastObject after the metadata, as protobuf
@@ -89,14 +103,18 @@ func (d *Decoder) Next(e *Event) error {
 	if d.json != nil {
 		return json.UnmarshalDecode(d.json, e)
 	}
+
 	if _, err := io.ReadFull(d.body, d.length[:]); err != nil {
 		return err
 	}
 	if d.length[0] == '{' {
+		// The server chose JSON: as a length, these bytes would far
+		// exceed maxEventSize. Put them back in front of the stream.
 		whole := io.MultiReader(bytes.NewReader(d.length[:]), d.body)
 		d.json = jsontext.NewDecoder(whole, FromAPIServer())
 		return json.UnmarshalDecode(d.json, e)
 	}
+
 	buffer := d.buffers.get()
 	defer d.buffers.pool.Put(buffer)
 	if err := d.readMessage(buffer); err != nil {
@@ -114,13 +132,13 @@ func (d *Decoder) readMessage(buffer *[]byte) error {
 	*buffer = slices.Grow((*buffer)[:0], int(size))[:size]
 	_, err := io.ReadFull(d.body, *buffer)
 	if errors.Is(err, io.EOF) {
-		return io.ErrUnexpectedEOF
+		return io.ErrUnexpectedEOF // the length promised a message
 	}
 	return err
 }
 
 func (d *Decoder) decodeEvent(message []byte, e *Event) error {
-	kind, err := bytesField(message, eventType)
+	typeName, err := bytesField(message, eventType)
 	if err != nil {
 		return err
 	}
@@ -128,7 +146,8 @@ func (d *Decoder) decodeEvent(message []byte, e *Event) error {
 	if err != nil {
 		return err
 	}
-	e.Type = string(kind)
+
+	e.Type = string(typeName)
 	if e.Type == string(watch.Error) {
 		return e.Object.Status.unmarshal(object)
 	}
@@ -175,14 +194,20 @@ func (d *Decoder) decodeObject(message []byte, o *Object) error {
 	if err != nil {
 		return err
 	}
-	if err := o.Metadata.decode(metadata); err != nil || d.kind == Metadata {
+	if err := o.Metadata.decode(metadata); err != nil {
 		return err
 	}
+	if d.kind == Metadata {
+		return nil
+	}
+
+	// If only the metadata has changed, reuse the decoded content.
 	if bytes.Equal(content, d.lastContent) {
 		o.Data = d.lastObject.Data
 		o.Spec = d.lastObject.Spec
 		return nil
 	}
+
 	d.lastContent = append(d.lastContent[:0], content...)
 	if d.kind == Lease {
 		return o.Spec.decode(content)
@@ -245,6 +270,7 @@ func (s *LeaseSpec) decode(content []byte) error {
 	if err != nil {
 		return err
 	}
+
 	s.HolderIdentity = string(holder)
 	s.LeaseDurationSeconds = int64(varintField(spec, specLeaseDuration))
 	s.LeaseTransitions = int64(varintField(spec, specLeaseTransitions))

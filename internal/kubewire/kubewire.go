@@ -31,7 +31,7 @@ const (
 
 // Event is one event of a watch.
 type Event struct {
-	Type   string `json:"type"` // of k8s.io/apimachinery/pkg/watch
+	Type   string `json:"type"` // a watch.EventType, such as MODIFIED
 	Object Object `json:"object"`
 }
 
@@ -40,7 +40,7 @@ type Event struct {
 type Object struct {
 	Metadata ObjectMeta     `json:"metadata"`
 	Data     jsontext.Value `json:"data"` // data of a ConfigMap, as JSON
-	Spec     LeaseSpec      `json:"spec"` // of a Lease
+	Spec     LeaseSpec      `json:"spec"` // spec of a Lease
 	Status
 }
 
@@ -84,7 +84,11 @@ func FromAPIServer() jsontext.Options { return jsontext.AllowDuplicateNames(true
 // Err returns the status as an error of the API server.
 func (s *Status) Err() error {
 	return &apierrors.StatusError{ErrStatus: metav1.Status{
-		Status: metav1.StatusFailure, Code: s.Code, Reason: s.Reason, Message: s.Message, Details: s.Details,
+		Status:  metav1.StatusFailure,
+		Code:    s.Code,
+		Reason:  s.Reason,
+		Message: s.Message,
+		Details: s.Details,
 	}}
 }
 
@@ -92,7 +96,7 @@ func (s *Status) Err() error {
 type List struct {
 	Metadata struct {
 		ResourceVersion string `json:"resourceVersion"`
-		Continue        string `json:"continue"` // token for the next page; empty: this is the last one
+		Continue        string `json:"continue"` // token for the next page, or empty on the last
 	} `json:"metadata"`
 	Items []Object `json:"items"`
 }

@@ -7,16 +7,24 @@ import (
 	"github.com/leadership-journal/journald/internal/lockrecord"
 )
 
-// Lock returns the record of an object's lock: the spec of a Lease, or the
-// annotation of another object. It returns false if there is none, or an invalid
-// one.
+// Lock returns the state of the leader election that uses this object as its
+// lock. Clients keep that state in one of three places:
+//   - in the spec, if the object is a Lease;
+//   - as JSON in the annotation [lockrecord.Annotation];
+//   - in one annotation per field, as Patroni does.
+//
+// It returns false if the object has no such state, or if that is invalid.
 func (o *Object) Lock(k Kind) (lockrecord.Record, bool) {
 	if k == Lease {
 		return lockrecord.Record{
-			Holder: o.Spec.HolderIdentity, Acquired: o.Spec.AcquireTime, Renewed: o.Spec.RenewTime,
-			Transitions: o.Spec.LeaseTransitions, Duration: time.Duration(o.Spec.LeaseDurationSeconds) * time.Second,
+			Holder:      o.Spec.HolderIdentity,
+			Acquired:    o.Spec.AcquireTime,
+			Renewed:     o.Spec.RenewTime,
+			Transitions: o.Spec.LeaseTransitions,
+			Duration:    time.Duration(o.Spec.LeaseDurationSeconds) * time.Second,
 		}, true
 	}
+
 	text := o.Metadata.Annotations[lockrecord.Annotation]
 	if text == "" {
 		return patroniLock(o.Metadata.Annotations)
@@ -32,9 +40,13 @@ func patroniLock(annotations map[string]string) (lockrecord.Record, bool) {
 	if err != nil || annotations["renewTime"] == "" {
 		return lockrecord.Record{}, false
 	}
+
 	transitions, err := strconv.ParseInt(annotations["transitions"], 10, 64)
 	return lockrecord.Record{
-		Holder: annotations["leader"], Acquired: annotations["acquireTime"], Renewed: annotations["renewTime"],
-		Transitions: transitions, Duration: time.Duration(seconds) * time.Second,
+		Holder:      annotations["leader"],
+		Acquired:    annotations["acquireTime"],
+		Renewed:     annotations["renewTime"],
+		Transitions: transitions,
+		Duration:    time.Duration(seconds) * time.Second,
 	}, err == nil
 }

@@ -6,9 +6,14 @@ import (
 	"github.com/go-json-experiment/json"
 )
 
-// LockHolder returns the holder (holderIdentity) in an election record, or ""
-// if there is none or the record can't be parsed. It is called for each renewal
-// of a lock, so it does not parse the other fields.
+// LockHolder returns the holderIdentity in the JSON record of a Kubernetes
+// leader election, or "" if there is none or the record is invalid:
+//
+//	{"holderIdentity":"web-0","leaseDurationSeconds":15,...}
+//
+// It runs for every renewal of every lock, so it tries a minimal scanner first,
+// and falls back to a JSON decoder for records that the scanner does not
+// support.
 func LockHolder(record string) string {
 	if record == "" {
 		return ""
@@ -55,8 +60,9 @@ func scanLockHolder(record string) (holder string, ok bool) {
 	return holder, !s.failed && s.rest == ""
 }
 
-// recordScanner reads the JSON values that [scanLockHolder] supports. After any
-// other input failed is true, and the results are meaningless.
+// recordScanner consumes the subset of JSON that [scanLockHolder] supports. Any
+// other input sets failed, which stays set, so the caller need not check each
+// step. The results are meaningless from then on.
 type recordScanner struct {
 	rest   string
 	failed bool
@@ -72,7 +78,7 @@ func (s *recordScanner) skip(token string) {
 func (s *recordScanner) readString() string {
 	s.skip(`"`)
 	n := 0
-	for n < len(s.rest) && s.rest[n] >= ' ' && s.rest[n] <= '~' && s.rest[n] != '"' && s.rest[n] != '\\' {
+	for n < len(s.rest) && isPlain(s.rest[n]) {
 		n++
 	}
 	text := s.rest[:n]
@@ -81,10 +87,13 @@ func (s *recordScanner) readString() string {
 	return text
 }
 
+func isPlain(c byte) bool { return c >= ' ' && c <= '~' && c != '"' && c != '\\' }
+
 // skipNumber skips a whole number without a leading zero.
 func (s *recordScanner) skipNumber() {
 	rest := strings.TrimLeft(s.rest, "0123456789")
 	digits := len(s.rest) - len(rest)
-	s.failed = s.failed || digits == 0 || digits > 1 && s.rest[0] == '0'
+	hasLeadingZero := digits > 1 && s.rest[0] == '0'
+	s.failed = s.failed || digits == 0 || hasLeadingZero
 	s.rest = rest
 }

@@ -17,6 +17,11 @@ var errNotProtobuf = errors.New("not an event in Kubernetes' protobuf format")
 
 // bytesField returns the value of a field that is a string, bytes or a message.
 // It returns nil if the message doesn't have the field.
+//
+// An encoded message is a series of fields, each with a tag (its number and
+// wire type) and a value. One field can therefore be read without a schema, and
+// without decoding the others. The result shares the memory of message. If the
+// field occurs more than once, the last value wins.
 func bytesField(message []byte, wanted protowire.Number) (value []byte, err error) {
 	err = forEachBytesField(message, func(number protowire.Number, v []byte) error {
 		if number == wanted {
@@ -29,18 +34,20 @@ func bytesField(message []byte, wanted protowire.Number) (value []byte, err erro
 
 // stringMapField returns the value of a field that is a map from string to
 // string. It returns nil if the message doesn't have the field.
-func stringMapField(message []byte, wanted protowire.Number) (all map[string]string, err error) {
+func stringMapField(message []byte, wanted protowire.Number) (entries map[string]string, err error) {
 	err = forEachBytesField(message, func(number protowire.Number, entry []byte) error {
 		if number != wanted {
 			return nil
 		}
-		return addMapEntry(&all, entry)
+		return addMapEntry(&entries, entry)
 	})
-	return all, err
+	return entries, err
 }
 
-// addMapEntry adds an entry of a map from string to string.
-func addMapEntry(all *map[string]string, entry []byte) error {
+// addMapEntry decodes one entry of a string map into *entries, and allocates
+// the map if it is nil. Protobuf encodes a map as a repeated message with a key
+// and a value.
+func addMapEntry(entries *map[string]string, entry []byte) error {
 	key, err := bytesField(entry, mapKey)
 	if err != nil {
 		return err
@@ -49,10 +56,11 @@ func addMapEntry(all *map[string]string, entry []byte) error {
 	if err != nil {
 		return err
 	}
-	if *all == nil {
-		*all = map[string]string{}
+
+	if *entries == nil {
+		*entries = map[string]string{}
 	}
-	(*all)[string(key)] = string(value)
+	(*entries)[string(key)] = string(value)
 	return nil
 }
 
@@ -60,12 +68,12 @@ func addMapEntry(all *map[string]string, entry []byte) error {
 // message or an entry of a map.
 func forEachBytesField(message []byte, visit func(number protowire.Number, value []byte) error) error {
 	for len(message) > 0 {
-		number, kind, value, size := consumeField(message)
+		number, wireType, value, size := consumeField(message)
 		if size < 0 {
 			return fmt.Errorf("%w: %w", errNotProtobuf, protowire.ParseError(size))
 		}
 		message = message[size:]
-		if kind != protowire.BytesType {
+		if wireType != protowire.BytesType {
 			continue
 		}
 		if err := visit(number, value); err != nil {
@@ -80,29 +88,31 @@ func forEachBytesField(message []byte, visit func(number protowire.Number, value
 // first.
 func varintField(message []byte, wanted protowire.Number) (value uint64) {
 	for len(message) > 0 {
-		number, kind, tagSize := protowire.ConsumeTag(message)
-		if number == wanted && kind == protowire.VarintType {
+		number, wireType, tagSize := protowire.ConsumeTag(message)
+		if number == wanted && wireType == protowire.VarintType {
 			value, _ = protowire.ConsumeVarint(message[tagSize:])
 		}
-		message = message[tagSize+protowire.ConsumeFieldValue(number, kind, message[tagSize:]):]
+		valueSize := protowire.ConsumeFieldValue(number, wireType, message[tagSize:])
+		message = message[tagSize+valueSize:]
 	}
 	return value
 }
 
-// consumeField returns the first field, and its size with the tag. If the size
-// is negative, it is an error code for [protowire.ParseError].
-func consumeField(message []byte) (number protowire.Number, kind protowire.Type, value []byte, size int) {
-	number, kind, tagSize := protowire.ConsumeTag(message)
+// consumeField parses the first field of a message. The value is set only for
+// the wire type bytes. The size includes the tag; if it is negative, it is an
+// error code for [protowire.ParseError].
+func consumeField(message []byte) (number protowire.Number, wireType protowire.Type, value []byte, size int) {
+	number, wireType, tagSize := protowire.ConsumeTag(message)
 	switch {
 	case tagSize < 0:
 		return 0, 0, nil, tagSize
-	case kind == protowire.BytesType:
+	case wireType == protowire.BytesType:
 		value, size = protowire.ConsumeBytes(message[tagSize:])
 	default:
-		size = protowire.ConsumeFieldValue(number, kind, message[tagSize:])
+		size = protowire.ConsumeFieldValue(number, wireType, message[tagSize:])
 	}
 	if size < 0 {
 		return 0, 0, nil, size
 	}
-	return number, kind, value, tagSize + size
+	return number, wireType, value, tagSize + size
 }
