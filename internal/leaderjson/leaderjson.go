@@ -1,4 +1,5 @@
-// Package leaderjson decodes the leader infos that targets show as JSON.
+// Package leaderjson decodes the JSON description of a leader that journald
+// publishes in a backend, such as Kubernetes or ZooKeeper.
 package leaderjson
 
 import (
@@ -8,9 +9,12 @@ import (
 	"github.com/leadership-journal/journald/journal"
 )
 
-// Decode returns the leader info in a JSON object, or nil if it has neither a
-// session nor an address. Somebody may have edited it: like its readers, Decode
-// ignores members that it does not know, and those of a wrong type.
+// Decode returns the leader info in a JSON object. It returns nil if the text
+// is not JSON, or has neither a session nor an address.
+//
+// The object may have been edited since journald wrote it. Decode is as lenient
+// as the clients that read it: it ignores unknown members, and members of the
+// wrong type.
 func Decode(text []byte) *journal.LeaderInfo {
 	leader := &journal.LeaderInfo{}
 	var wrongType *json.UnmarshalTypeError
