@@ -18,24 +18,26 @@ import (
 // other than Leases.
 const Annotation = "control-plane.alpha.kubernetes.io/leader"
 
-// Record is the state of a lock.
+// Record is the state of a lock. Its times are kept as the library wrote them;
+// use [ParseTime] to interpret them.
 type Record struct {
 	Holder      string        // identity of the holder; "" if the lock is free
-	Acquired    string        // time at which the holder acquired the lock, in the library's format; renewals don't change it
-	Renewed     string        // time of the last renewal, in the same format
+	Acquired    string        // when the holder acquired the lock; unchanged by renewals
+	Renewed     string        // when the holder last renewed the lock
 	Transitions int64         // number of times that the holder has changed
-	Duration    time.Duration // duration of the lease after a renewal; 0 if the record doesn't have it
+	Duration    time.Duration // how long a renewal is valid, or 0 if not stated
 }
 
-// anyFormat has the fields of all formats.
+// anyFormat is the union of the libraries' formats, so that a record can be
+// decoded without knowing which library wrote it.
 type anyFormat struct {
 	Holder               string         `json:"holderIdentity"`
 	Acquired             string         `json:"acquireTime"`
 	Renewed              string         `json:"renewTime"`
 	LeaderTransitions    int64          `json:"leaderTransitions"`    // in annotations
 	LeaseTransitions     int64          `json:"leaseTransitions"`     // in Leases
-	LeaseDurationSeconds jsontext.Value `json:"leaseDurationSeconds"` // used by all formats except that of fabric8
-	LeaseDuration        jsontext.Value `json:"leaseDuration"`        // of fabric8
+	LeaseDurationSeconds jsontext.Value `json:"leaseDurationSeconds"` // all but fabric8
+	LeaseDuration        jsontext.Value `json:"leaseDuration"`        // only fabric8
 }
 
 // Parse parses a record. If it returns an error, the libraries ignore the
@@ -43,12 +45,13 @@ type anyFormat struct {
 func Parse(record []byte) (Record, error) {
 	var r anyFormat
 	if err := json.Unmarshal(record, &r); err != nil {
-		return Record{}, fmt.Errorf("it is no record of a lock: %w", err)
+		return Record{}, fmt.Errorf("it is not a lock record: %w", err)
 	}
 	duration, err := parseDuration(cmp.Or(string(r.LeaseDurationSeconds), string(r.LeaseDuration)))
 	if err != nil {
 		return Record{}, fmt.Errorf("how long it lasts: %w", err)
 	}
+
 	return Record{
 		Holder:      r.Holder,
 		Acquired:    r.Acquired,
@@ -77,6 +80,7 @@ func parseDuration(value string) (time.Duration, error) {
 		return 0, nil
 	}
 	if iso, ok := strings.CutPrefix(strings.Trim(value, `"`), "PT"); ok {
+		// PT1M30S becomes 1m30s.
 		return time.ParseDuration(strings.ToLower(iso))
 	}
 	return time.ParseDuration(value + "s")

@@ -54,8 +54,8 @@ func TestParse(t *testing.T) {
 
 func TestParseInvalidRecord(t *testing.T) {
 	for text, want := range map[string]string{
-		``:                              "no record of a lock",
-		`[]`:                            "no record of a lock",
+		``:                              "not a lock record",
+		`[]`:                            "not a lock record",
 		`{"holderIdentity":7}`:          "holderIdentity",
 		`{"leaseDuration":"P1D"}`:       "how long it lasts",
 		`{"leaseDuration":"15"}`:        "how long it lasts",
