@@ -24,21 +24,29 @@ func Question(word string) string {
 }
 
 // Word returns the most similar known word, or "" if none is similar.
+//
+// A word is similar if it takes at most three edits to reach it, and no more
+// than half the length of the mistyped word. Swapping two adjacent letters
+// counts as one edit, if that is the only difference. The first word wins a
+// tie.
 func Word(word string, known []string) string {
-	best, distance := "", min(len(word)/2, maxDistance)+1
+	best := ""
+	bestDistance := min(len(word)/2, maxDistance) + 1 // just too far to be suggested
 	for _, k := range known {
-		if max(len(word), len(k))-min(len(word), len(k)) >= distance {
+		lengthDifference := max(len(word), len(k)) - min(len(word), len(k))
+		if lengthDifference >= bestDistance {
 			// Skip words of a very different length. Their distance
 			// is at least that difference, and the comparison with
 			// a huge word from a client would take long.
 			continue
 		}
+
 		d := levenshtein(word, k)
 		if isSwapped(word, k) {
 			d = 1
 		}
-		if d < distance {
-			best, distance = k, d
+		if d < bestDistance {
+			best, bestDistance = k, d
 		}
 	}
 	return best
@@ -68,9 +76,9 @@ func Choice(word string, known []string) string {
 
 // Members returns the JSON names of a struct's fields, including those of
 // embedded structs.
-func Members(of reflect.Type) (names []string) {
-	for i := range of.NumField() {
-		f := of.Field(i)
+func Members(structType reflect.Type) (names []string) {
+	for i := range structType.NumField() {
+		f := structType.Field(i)
 		if name, _, _ := strings.Cut(f.Tag.Get("json"), ","); name != "" {
 			names = append(names, name)
 			continue
@@ -88,10 +96,13 @@ func Members(of reflect.Type) (names []string) {
 // levenshtein returns the edit distance: the number of insertions, deletions
 // and substitutions that change one word to the other.
 func levenshtein(a, b string) int {
+	// This is the Wagner-Fischer algorithm with a single row. After i
+	// rounds, row[j] is the distance between a[:i] and b[:j].
 	row := make([]int, len(b)+1)
 	for j := range row {
 		row[j] = j
 	}
+
 	for i := range len(a) {
 		diagonal := row[0]
 		row[0] = i + 1
