@@ -20,8 +20,8 @@ import (
 // Program describes a program to run.
 type Program struct {
 	Command []string // the program, followed by its arguments
-	Dir     string   // working directory; empty: that of this process
-	Env     []string // variables as NAME=value, in addition to the environment of this process
+	Dir     string   // working directory; if empty, that of this process
+	Env     []string // NAME=value pairs, added to the environment of this process
 	Input   []byte   // standard input
 
 	// OmitOutput keeps the program's output out of errors.
@@ -72,6 +72,7 @@ func (p Program) Run(ctx context.Context) error {
 		cmd.Env = append(cmd.Environ(), p.Env...)
 	}
 	useProcessGroup(cmd)
+
 	// The program is killed when the thread that has started it ends; see
 	// killWithParent. So keep this goroutine on its thread.
 	runtime.LockOSThread()
@@ -80,11 +81,15 @@ func (p Program) Run(ctx context.Context) error {
 	if errors.Is(err, exec.ErrWaitDelay) {
 		err = fmt.Errorf("it ended, and what it left behind holds its output: %w", err)
 	}
-	if err != nil && cmd.Process != nil { // kill the processes that it may have left behind
+
+	// Kill any children that the program left behind. useProcessGroup has
+	// made Cancel signal the whole group.
+	if err != nil && cmd.Process != nil {
 		if killErr := cmd.Cancel(); killErr != nil && !errors.Is(killErr, os.ErrProcessDone) {
 			err = fmt.Errorf("%w; killing what it left behind: %w", err, killErr)
 		}
 	}
+
 	switch {
 	case err == nil:
 		return nil
@@ -94,7 +99,9 @@ func (p Program) Run(ctx context.Context) error {
 	return fmt.Errorf("%s: %w: %s", p.Command[0], err, output)
 }
 
-// tailBuffer keeps only the end of the data that is written to it.
+// tailBuffer keeps the last size bytes that were written to it. It keeps more
+// than String shows, because a secret is recognized by the text before it, such
+// as "password=".
 type tailBuffer struct {
 	size  int
 	data  []byte
@@ -115,6 +122,7 @@ func (b *tailBuffer) String() string {
 	if len(b.data) == 0 {
 		return "it printed nothing"
 	}
+
 	text := string(b.data)
 	if b.isCut { // drop the first line, which may begin inside a secret
 		_, text, _ = strings.Cut(text, "\n")
