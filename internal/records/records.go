@@ -16,9 +16,9 @@ import (
 
 // Query selects records.
 type Query struct {
-	From     uint64    // sequence of the first record; 0: the oldest one
+	From     uint64    // sequence of the first record, or 0 for the oldest
 	Since    time.Time // time of the first record; it takes precedence over From
-	Subjects []string  // subjects of the records, with * as a wildcard for one token; empty: all
+	Subjects []string  // filters in which * matches one token; if empty, all match
 	Page     int       // number of records that the caller expects to read
 }
 
@@ -26,7 +26,7 @@ type Query struct {
 type Reader struct{ log *stream.Log }
 
 // New returns a reader of the journal.
-func New(log *stream.Log) *Reader { return &Reader{log} }
+func New(log *stream.Log) *Reader { return &Reader{log: log} }
 
 // Subject returns the subject that selects records. An empty group, component
 // or kind selects all.
@@ -34,7 +34,7 @@ func Subject(group, component, kind string) string {
 	tokens := strings.Split(journal.Subject(group, component, kind), ".")
 	for i, name := range []string{group, component, kind} {
 		if name == "" {
-			tokens[i+1] = "*"
+			tokens[i+1] = "*" // tokens[0] is the journal's prefix
 		}
 	}
 	return strings.Join(tokens, ".")
@@ -57,34 +57,43 @@ func (r *Reader) Each(ctx context.Context, q Query, yield func(*journal.Record) 
 	if err != nil {
 		return fmt.Errorf("read the journal: %w", err)
 	}
-	mustFollow, expected := len(q.Subjects) == 0, q.From
-	var hole error
+
+	wantConsecutive := len(q.Subjects) == 0
+	expected := q.From // 0 until the first record, if the query has no start
+	var holeErr error
 	selection := stream.Selection{From: q.From, Since: q.Since, Subjects: q.Subjects, Page: q.Page}
 	err = r.log.Select(ctx, selection, func(record *journal.Record) bool {
-		if mustFollow && expected != 0 && record.Sequence != expected {
-			if _, hole = r.log.Read(ctx, expected, 1); hole != nil {
+		skipped := wantConsecutive && expected != 0 && record.Sequence != expected
+		if skipped {
+			// Unlike Select, Read asks the stream's leader.
+			_, holeErr = r.log.Read(ctx, expected, 1)
+			if holeErr != nil {
 				return false
 			}
 		}
 		expected = record.Sequence + 1
 		return yield(record)
 	})
-	if err = cmp.Or(hole, err); err != nil {
+	if err = cmp.Or(holeErr, err); err != nil {
 		return fmt.Errorf("read the journal: %w", err)
 	}
 	return nil
 }
 
-// resolveTime converts the start time to a sequence if it is among imported
-// records, because the server only knows when it has stored them. It searches
-// for the time in the records. The result may be wrong near a change of the
-// original server's clock.
+// resolveTime replaces q.Since by a sequence, if that time falls among the
+// records that were imported from another journal. The server can't seek to
+// those by time: it knows when they were imported, not when they were first
+// written.
 func (r *Reader) resolveTime(ctx context.Context, q Query) (Query, error) {
-	imported := r.log.Imported()
-	if q.Since.IsZero() || imported == 0 {
+	lastImported := r.log.Imported()
+	if q.Since.IsZero() || lastImported == 0 {
 		return q, nil
 	}
-	low, high := uint64(1), imported+1
+
+	// Binary search for the first imported record at or after q.Since. This
+	// assumes rising times, so the result may be off near a point at which
+	// the original server's clock was changed.
+	low, high := uint64(1), lastImported+1
 	for low < high {
 		middle := low + (high-low)/2
 		found, err := r.log.Read(ctx, middle, 1)
@@ -97,7 +106,8 @@ func (r *Reader) resolveTime(ctx context.Context, q Query) (Query, error) {
 			high = middle
 		}
 	}
-	if low <= imported {
+
+	if low <= lastImported {
 		q.From, q.Since = low, time.Time{}
 	}
 	return q, nil
