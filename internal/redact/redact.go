@@ -1,5 +1,13 @@
 // Package redact hides passwords and other secrets in texts. Logs, error
 // messages and the reasons of records pass through it.
+//
+// It matches patterns instead of parsing, because a malformed URL is especially
+// likely to be quoted in an error. [URLs] hides only credentials, and [Secrets]
+// anything that looks like a secret:
+//
+//	URLs:    nats://bob:pw@host     ->  nats://***@host
+//	Secrets: https://host/?sig=abc  ->  https://host/?sig=***
+//	Secrets: password=abc           ->  password=***
 package redact
 
 import (
@@ -33,16 +41,18 @@ var (
 // URLs hides the credentials in all URLs of a text.
 func URLs(text string) string { return hideURLs(text, false) }
 
-func hideURLs(text string, queries bool) string {
+func hideURLs(text string, hideQueries bool) string {
 	if !strings.Contains(text, "://") {
 		return text
 	}
 	return urlPattern.ReplaceAllStringFunc(text, func(match string) string {
-		list, colon := strings.CutSuffix(match, ":") // a colon after the URL, as in "connect to nats://a: refused"
-		if colon {
-			return hideServers(list, queries) + ":"
+		// A trailing colon is punctuation, as in "connect to nats://a:
+		// refused".
+		list, hasColon := strings.CutSuffix(match, ":")
+		if hasColon {
+			return hideServers(list, hideQueries) + ":"
 		}
-		return hideServers(list, queries)
+		return hideServers(list, hideQueries)
 	})
 }
 
@@ -51,22 +61,26 @@ func hideURLs(text string, queries bool) string {
 // ones.
 func Servers(list string) string { return hideServers(list, false) }
 
-func hideServers(list string, queries bool) string {
+// hideServers hides the credentials in a comma-separated list of URLs and, if
+// hideQueries is set, the values in their queries. A secret may itself contain
+// a comma, so an entry of the list may be only a fragment of a URL.
+func hideServers(list string, hideQueries bool) string {
 	var hidden []string
 	inQuery := false
 	for entry := range strings.SplitSeq(list, ",") {
 		if inQuery && !strings.Contains(entry, "://") {
-			continue // the rest of a password that contains a comma
+			continue // the rest of a query value that contains a comma
 		}
-		scheme, rest, ok := strings.Cut(entry, "://")
-		if !ok {
+
+		scheme, rest, hasScheme := strings.Cut(entry, "://")
+		if !hasScheme {
 			scheme, rest = "", entry
 		}
 		rest = hideUser(scheme, rest, strings.Contains(list, "@"))
-		if queries {
+		if hideQueries {
 			rest, inQuery = hideQuery(rest)
 		}
-		if ok {
+		if hasScheme {
 			rest = scheme + "://" + rest
 		}
 		hidden = append(hidden, rest)
@@ -74,32 +88,46 @@ func hideServers(list string, queries bool) string {
 	return strings.Join(hidden, ",")
 }
 
-// hideUser hides the credentials before the @ in a URL.
-//
-// A user without a password is a secret token in the URL of a NATS server, but
-// only a name in a URL such as pekko.tcp://flink@host:6123. The parameter
-// inList is set if another URL of the list has an @.
-func hideUser(scheme, rest string, inList bool) string {
+// hideUser hides the credentials in rest, the part of a URL after the scheme.
+// listHasUser tells whether there is an @ anywhere in the list that the URL
+// comes from.
+func hideUser(scheme, rest string, listHasUser bool) string {
+	// A password may contain an @, so the credentials end at the last one.
+	// But in http://host/a@b, that one belongs to the path.
 	at := strings.LastIndexByte(rest, '@')
-	if end := strings.IndexAny(rest, "/?#"); strings.HasPrefix(scheme, "http") && 0 <= end && end < at && isAddress(rest[:end]) {
-		at = strings.LastIndexByte(rest[:end], '@') // the last @ belongs to the path or the query
+	pathStart := strings.IndexAny(rest, "/?#")
+	mayBeInPath := strings.HasPrefix(scheme, "http") && 0 <= pathStart && pathStart < at
+	if mayBeInPath && isAddress(rest[:pathStart]) {
+		at = strings.LastIndexByte(rest[:pathStart], '@')
 	}
+
+	if at < 0 {
+		// Splitting "bob:pass,word@host" at the comma leaves
+		// "bob:pass", which has no @ and must still be hidden.
+		if listHasUser && !isAddress(rest) {
+			return mask
+		}
+		return rest
+	}
+
+	// A user without a password is a secret token in the URL of a NATS
+	// server, but only a name in a URL such as pekko.tcp://flink@host:6123.
 	mayBeToken := slices.Contains([]string{"", "http", "https", "nats", "tls", "ws", "wss"}, scheme)
-	if at < 0 && inList && !isAddress(rest) {
-		return mask // the beginning of a password that contains a comma
-	}
-	if at < 0 || !mayBeToken && !strings.Contains(rest[:at], ":") {
+	hasPassword := strings.Contains(rest[:at], ":")
+	if !mayBeToken && !hasPassword {
 		return rest
 	}
 	return mask + rest[at:]
 }
 
-// isAddress reports whether the text before the first slash is a complete host.
-// If not, the slash belongs to a password.
+// isAddress reports whether authority ends with a host and an optional numeric
+// port. If not, it is probably "user:password", cut short at a slash or a comma
+// in the password.
 func isAddress(authority string) bool {
 	host := authority[strings.LastIndexByte(authority, '@')+1:]
 	port := host[strings.LastIndexByte(host, ':')+1:]
-	return port == host || strings.HasSuffix(host, "]") || strings.Trim(port, "0123456789") == ""
+	hasNoPort := port == host || strings.HasSuffix(host, "]") // as in [::1]
+	return hasNoPort || strings.Trim(port, "0123456789") == ""
 }
 
 // hideQuery hides the values in the query of a URL. It returns false if there
@@ -136,7 +164,7 @@ func Error(err error) error {
 	if err == nil {
 		return nil
 	}
-	return &redacted{err}
+	return &redacted{err: err}
 }
 
 // Request returns the error of an HTTP request with the secrets in its URL
