@@ -31,7 +31,11 @@ import (
 // case, so that its error can be returned.
 func Backoff(ctx context.Context, minWait, maxWait time.Duration) iter.Seq[time.Duration] {
 	return func(attempt func(time.Duration) bool) {
-		waits := backoff.ExponentialBackOff{InitialInterval: minWait, Multiplier: 2, MaxInterval: maxWait}
+		waits := backoff.ExponentialBackOff{
+			InitialInterval: minWait,
+			Multiplier:      2,
+			MaxInterval:     maxWait,
+		}
 		for {
 			wait := waits.NextBackOff()
 			if !attempt(wait) || !sleep.For(ctx, wait) {
