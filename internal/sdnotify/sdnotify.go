@@ -16,14 +16,19 @@ import (
 const (
 	sendTimeout = 5 * time.Second
 
-	// checksPerTimeout leaves room for checks that see no progress.
+	// checksPerTimeout is how often progress is checked within one watchdog
+	// timeout. With several checks, a single one that sees no progress does
+	// not get the service killed.
 	checksPerTimeout = 4
 )
 
-// Notifier sends notifications. Outside of systemd it does nothing.
+// Notifier tells systemd when the service is ready and when it stops. If the
+// unit sets WatchdogSec, systemd also expects regular keep-alive messages, and
+// kills the service when they stop. Outside of systemd, a Notifier does
+// nothing.
 type Notifier struct {
-	socket   string
-	watchdog time.Duration // 0: disabled
+	socket   string        // empty outside of systemd
+	watchdog time.Duration // the unit's WatchdogSec, or 0 if it has none
 	logger   *slog.Logger
 }
 
@@ -31,9 +36,11 @@ type Notifier struct {
 func FromEnvironment(getenv func(string) string, logger *slog.Logger) *Notifier {
 	n := &Notifier{socket: getenv("NOTIFY_SOCKET"), logger: logger}
 	timeout, pid := getenv("WATCHDOG_USEC"), getenv("WATCHDOG_PID")
-	if timeout == "" || pid != "" && pid != strconv.Itoa(os.Getpid()) {
+	forOtherProcess := pid != "" && pid != strconv.Itoa(os.Getpid())
+	if timeout == "" || forOtherProcess {
 		return n
 	}
+
 	var err error
 	if n.watchdog, err = time.ParseDuration(timeout + "us"); err != nil {
 		logger.Warn("ignoring an invalid WATCHDOG_USEC", "error", err)
@@ -46,7 +53,8 @@ func FromEnvironment(getenv func(string) string, logger *slog.Logger) *Notifier 
 // systemd restarts a service that hangs.
 func (n *Notifier) Run(ctx context.Context, lastProgress func() time.Time) {
 	n.notify(ctx, "READY=1")
-	checks := time.Tick(n.watchdog / checksPerTimeout) // nil if disabled
+
+	checks := time.Tick(n.watchdog / checksPerTimeout) // never fires without a watchdog
 	var reported time.Time
 	for {
 		select {
@@ -62,7 +70,8 @@ func (n *Notifier) Run(ctx context.Context, lastProgress func() time.Time) {
 	}
 }
 
-// notify only logs an error: the socket may be inherited from another service.
+// notify sends a state to systemd. A failure is only logged, because the
+// process may have inherited NOTIFY_SOCKET from another service.
 func (n *Notifier) notify(ctx context.Context, state string) {
 	if n.socket == "" {
 		return
