@@ -1,4 +1,12 @@
-// Package shortform decodes events that are written without an envelope.
+// Package shortform decodes events that are written as one flat JSON object.
+// The journal stores CloudEvents, but their envelope is tedious to write by
+// hand, so a client may send this instead:
+//
+//	{"kind": "grant", "group": "shop", "component": "web",
+//	 "candidate": "web-0", "session": "s1"}
+//
+// The package fills in the envelope. Its errors name the fields as the client
+// wrote them, not as they appear in the CloudEvent.
 package shortform
 
 import (
@@ -26,31 +34,46 @@ type Event struct {
 	Component string         `json:"component"`
 	ID        string         `json:"id,omitzero"`
 	Source    string         `json:"source,omitzero"`
-	Data      jsontext.Value `json:",embed"`
+	Data      jsontext.Value `json:",embed"` // all other members
 }
 
 // Decode parses and validates an event in the short form.
 func Decode(text []byte, now time.Time) (journal.Event, error) {
-	var s Event
 	if len(text) > journal.MaxSize {
 		return journal.Event{}, &journal.FieldError{
-			Field: "event", Problem: fmt.Sprintf("has %d bytes; at most %d are allowed", len(text), journal.MaxSize)}
+			Field:   "event",
+			Problem: fmt.Sprintf("has %d bytes; at most %d are allowed", len(text), journal.MaxSize),
+		}
 	}
-	if err := json.Unmarshal(text, &s); err != nil {
+
+	var short Event
+	if err := json.Unmarshal(text, &short); err != nil {
 		return journal.Event{}, MemberError(err)
 	}
-	if s.Kind == "" {
-		return journal.Event{}, &journal.FieldError{Field: "kind", Problem: "is missing; it is one of " + strings.Join(journal.Kinds(), ", ") +
-			" (or send a CloudEvent, which has a specversion)"}
+	if short.Kind == "" {
+		return journal.Event{}, &journal.FieldError{
+			Field: "kind",
+			Problem: "is missing; it is one of " + strings.Join(journal.Kinds(), ", ") +
+				" (or send a CloudEvent, which has a specversion)",
+		}
 	}
-	if len(s.Data) == 0 {
-		s.Data = jsontext.Value("{}")
+
+	if len(short.Data) == 0 {
+		short.Data = jsontext.Value("{}")
 	}
-	data, err := journal.DecodeData(s.Kind, s.Data, json.RejectUnknownMembers(true))
+	data, err := journal.DecodeData(short.Kind, short.Data, json.RejectUnknownMembers(true))
 	if err != nil {
 		return journal.Event{}, RenameFields(err)
 	}
-	event := journal.Event{ID: s.ID, Source: s.Source, Group: s.Group, Component: s.Component, Time: now.UTC(), Data: data}
+
+	event := journal.Event{
+		ID:        short.ID,
+		Source:    short.Source,
+		Group:     short.Group,
+		Component: short.Component,
+		Time:      now.UTC(),
+		Data:      data,
+	}
 	if err := SetDefaults(&event); err != nil {
 		return event, err
 	}
@@ -61,11 +84,16 @@ func Decode(text []byte, now time.Time) (journal.Event, error) {
 func MemberError(err error) error {
 	var semantic *json.SemanticError
 	if errors.As(err, &semantic) && semantic.JSONPointer != "" {
-		return &journal.FieldError{Field: strings.TrimPrefix(string(semantic.JSONPointer), "/"),
-			Problem: fmt.Sprintf("is a JSON %s where a text is wanted", semantic.JSONKind)}
+		return &journal.FieldError{
+			Field:   strings.TrimPrefix(string(semantic.JSONPointer), "/"),
+			Problem: fmt.Sprintf("is a JSON %s where a text is wanted", semantic.JSONKind),
+		}
 	}
 	if errors.As(err, &semantic) {
-		return &journal.FieldError{Field: "event", Problem: fmt.Sprintf("is a JSON %s where an object is wanted", semantic.JSONKind)}
+		return &journal.FieldError{
+			Field:   "event",
+			Problem: fmt.Sprintf("is a JSON %s where an object is wanted", semantic.JSONKind),
+		}
 	}
 	return &journal.FieldError{Field: "event", Problem: NotJSONText(err)}
 }
@@ -76,13 +104,15 @@ func RenameFields(err error) error {
 	if err == nil {
 		return nil
 	}
-	var all []error
-	for _, one := range errtext.Split(err) {
-		field, ok := errors.AsType[*journal.FieldError](one)
+
+	var renamed []error
+	for _, cause := range errtext.Split(err) {
+		field, ok := errors.AsType[*journal.FieldError](cause)
 		if !ok {
-			all = append(all, one)
+			renamed = append(renamed, cause)
 			continue
 		}
+
 		f := *field
 		switch name, inData := strings.CutPrefix(f.Field, "data."); {
 		case inData:
@@ -90,13 +120,16 @@ func RenameFields(err error) error {
 		case f.Field == "type":
 			f.Field = "kind"
 		case f.Field == "subject" && strings.Contains(f.Problem, "component"):
+			// A CloudEvent's subject holds both the group and the
+			// component. Only the message tells which of them is
+			// wrong.
 			f.Field = "component"
 		case f.Field == "subject":
 			f.Field = "group"
 		}
-		all = append(all, &f)
+		renamed = append(renamed, &f)
 	}
-	return errors.Join(all...)
+	return errors.Join(renamed...)
 }
 
 // SetDefaults sets the id and the source of an event that has none.
@@ -107,6 +140,7 @@ func SetDefaults(e *journal.Event) error {
 	if e.ID != "" {
 		return nil
 	}
+
 	id, err := uuid.NewV7()
 	if err != nil {
 		return fmt.Errorf("make an id: %w", err)
@@ -128,12 +162,14 @@ func NotJSONText(err error) string {
 	return "is not JSON: " + strings.TrimPrefix(err.Error(), "jsontext: ")
 }
 
-// IsCloudEvent reports whether a JSON object has the member specversion.
+// IsCloudEvent tells the two forms apart: it reports whether text is a JSON
+// object with the member specversion. It does not validate the event.
 func IsCloudEvent(text []byte) bool {
 	d := jsontext.NewDecoder(bytes.NewReader(text))
 	if token, err := d.ReadToken(); err != nil || token.Kind() != '{' {
 		return false
 	}
+
 	for d.PeekKind() == '"' {
 		token, err := d.ReadToken()
 		if err != nil {
