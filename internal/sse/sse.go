@@ -1,6 +1,14 @@
 // Package sse reads streams of server-sent events, as specified in the HTML
 // Living Standard, section 9.2.6. It ignores the retry field: the caller
 // decides when to reconnect.
+//
+// An event is a series of "field: value" lines that ends with a blank line. A
+// line that begins with a colon is a comment:
+//
+//	: keep-alive
+//	id: 42
+//	data: first line
+//	data: second line
 package sse
 
 import (
@@ -29,8 +37,9 @@ type Reader struct {
 	onLine func()
 }
 
-// NewReader returns a reader. It calls onLine for every line, including
-// comments, with which servers show that the connection works.
+// NewReader returns a reader of the stream r. It calls onLine for every line,
+// including the comments that servers send as keep-alives, so that the caller
+// can tell an idle connection from a dead one.
 func NewReader(r io.Reader, onLine func()) *Reader {
 	lines := bufio.NewScanner(r)
 	lines.Buffer(nil, MaxLine)
@@ -47,13 +56,14 @@ func (r *Reader) Next() (Event, error) {
 		switch line := r.lines.Text(); {
 		case line != "":
 			e.parseLine(line, &data)
-		case data != nil:
+		case data != nil: // a blank line ends the event
 			e.Data = strings.Join(data, "\n")
 			return e, nil
-		default:
+		default: // an event without data is discarded
 			e = Event{}
 		}
 	}
+
 	if err := r.lines.Err(); err != nil {
 		return Event{}, err
 	}
