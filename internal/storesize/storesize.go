@@ -2,8 +2,8 @@
 // divided between the journal and the snapshots.
 package storesize
 
-// SnapshotShare is the size of the journal, divided by the maximum size of all
-// snapshots.
+// SnapshotShare is the ratio of the journal's space to that of all snapshots. A
+// store of 8 GiB has 7 GiB for the journal and 1 GiB for snapshots.
 const SnapshotShare = 7
 
 // MaxJournal returns the size of the largest journal that fits into a store
