@@ -10,33 +10,42 @@ import (
 	"strings"
 )
 
-// LoadPeer returns the configuration for both ends of the connections in a
-// cluster. A peer needs a server certificate from ClientCA for one of the
-// hosts, since the same CA may sign the certificates of clients. The files are
-// read again when they change.
+// LoadPeer returns a mutual TLS configuration for the connections between the
+// members of a cluster. It serves both to dial and to accept, and reloads the
+// files when they change.
+//
+// A certificate from ClientCA does not prove membership, because the same CA
+// may sign the certificates of ordinary clients. So a peer must present a
+// server certificate that is valid for one of hosts, even if it is the one that
+// dials.
 func (f ServerFiles) LoadPeer(hosts []string, logger *slog.Logger) (*tls.Config, error) {
-	files, err := f.Load(logger)
+	reloading, err := f.Load(logger)
 	if err != nil {
 		return nil, err
 	}
 	certificate := func() (*tls.Certificate, error) {
-		config, err := Current(files)
+		config, err := Current(reloading)
 		if err != nil {
 			return nil, err
 		}
 		return &config.Certificates[0], nil
 	}
+
 	return &tls.Config{
-		MinVersion:           tls.VersionTLS13,
-		GetCertificate:       func(*tls.ClientHelloInfo) (*tls.Certificate, error) { return certificate() },
-		GetClientCertificate: func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return certificate() },
+		MinVersion: tls.VersionTLS13,
+		GetCertificate: func(*tls.ClientHelloInfo) (*tls.Certificate, error) {
+			return certificate()
+		},
+		GetClientCertificate: func(*tls.CertificateRequestInfo) (*tls.Certificate, error) {
+			return certificate()
+		},
 
 		// VerifyConnection replaces the standard checks, because
 		// RootCAs can't be reloaded.
 		ClientAuth:         tls.RequireAnyClientCert,
 		InsecureSkipVerify: true,
 		VerifyConnection: func(state tls.ConnectionState) error {
-			config, err := Current(files)
+			config, err := Current(reloading)
 			if err != nil {
 				return err
 			}
@@ -49,19 +58,28 @@ func verifyPeer(chain []*x509.Certificate, roots *x509.CertPool, hosts []string)
 	if err := VerifyChain(chain, roots, x509.ExtKeyUsageServerAuth); err != nil {
 		return err
 	}
-	if !slices.ContainsFunc(hosts, func(host string) bool { return chain[0].VerifyHostname(host) == nil }) {
+
+	isValidFor := func(host string) bool { return chain[0].VerifyHostname(host) == nil }
+	if !slices.ContainsFunc(hosts, isValidFor) {
 		return fmt.Errorf("the certificate of %q is for none of the cluster's hosts: %s",
 			chain[0].Subject, strings.Join(hosts, ", "))
 	}
 	return nil
 }
 
-// VerifyChain verifies the certificates that the other end has sent.
+// VerifyChain checks that chain, which has the leaf first, leads to one of
+// roots and permits usage. It does not check the host name. Nil roots are an
+// error; they do not stand for the system's CAs.
 func VerifyChain(chain []*x509.Certificate, roots *x509.CertPool, usage x509.ExtKeyUsage) error {
 	if len(chain) == 0 || roots == nil {
 		return errors.New("the certificate or its CA is missing")
 	}
-	opts := x509.VerifyOptions{Roots: roots, Intermediates: x509.NewCertPool(), KeyUsages: []x509.ExtKeyUsage{usage}}
+
+	opts := x509.VerifyOptions{
+		Roots:         roots,
+		Intermediates: x509.NewCertPool(),
+		KeyUsages:     []x509.ExtKeyUsage{usage},
+	}
 	for _, c := range chain[1:] {
 		opts.Intermediates.AddCert(c)
 	}

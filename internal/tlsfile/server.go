@@ -14,7 +14,7 @@ import (
 // clients may send a certificate, which must then be valid.
 type ServerFiles struct {
 	Certificate, Key string
-	ClientCA         string // empty: client certificates are not requested
+	ClientCA         string // if empty, client certificates are not requested
 }
 
 // Load returns the TLS configuration of the server. It reads the files again
@@ -25,7 +25,10 @@ func (f ServerFiles) Load(logger *slog.Logger) (*tls.Config, error) {
 	if err != nil {
 		return nil, err
 	}
-	s.current, s.version, s.checked = current, f.version(), time.Now()
+	s.current = current
+	s.version = f.version()
+	s.checked = time.Now()
+
 	return &tls.Config{
 		MinVersion:         tls.VersionTLS12,
 		NextProtos:         []string{"h2", "http/1.1"},
@@ -33,23 +36,26 @@ func (f ServerFiles) Load(logger *slog.Logger) (*tls.Config, error) {
 	}, nil
 }
 
-// serverConfig is a TLS configuration that follows its files.
+// serverConfig lets certificates be rotated without a restart. It needs no
+// goroutine: each handshake calls get, which reloads the files if they have
+// changed.
 type serverConfig struct {
 	files  ServerFiles
 	logger *slog.Logger
 
-	mu      sync.Mutex
-	current *tls.Config
-	version string
-	checked time.Time
+	mu      sync.Mutex  // guards the fields below
+	current *tls.Config // the last configuration that loaded successfully
+	version string      // version of the files that current was loaded from
+	checked time.Time   // when the files were last checked for changes
 }
 
-// checkInterval is the time between two looks at the files.
+// checkInterval is the minimum time between two checks for changed files.
 const checkInterval = time.Second
 
 func (s *serverConfig) get() *tls.Config {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	if time.Since(s.checked) < checkInterval {
 		return s.current
 	}
@@ -58,8 +64,11 @@ func (s *serverConfig) get() *tls.Config {
 	if version == s.version {
 		return s.current
 	}
+
 	next, err := s.read()
 	if err != nil {
+		// A rotation may have replaced the certificate but not yet the
+		// key. s.version is unchanged, so the next check tries again.
 		s.logger.Error("TLS files not read again; those from before stay in use", "error", err)
 		return s.current
 	}
@@ -68,7 +77,7 @@ func (s *serverConfig) get() *tls.Config {
 	return next
 }
 
-// version changes when one of the files does.
+// version returns a fingerprint of the files' modification times and sizes.
 func (f ServerFiles) version() (version string) {
 	for _, path := range []string{f.Certificate, f.Key, f.ClientCA} {
 		if info, err := os.Stat(path); err == nil {
@@ -83,7 +92,12 @@ func (s *serverConfig) read() (*tls.Config, error) {
 	if err != nil {
 		return nil, fmt.Errorf("read the certificate and its key: %w", err)
 	}
-	config := &tls.Config{MinVersion: tls.VersionTLS12, NextProtos: []string{"h2", "http/1.1"}, Certificates: []tls.Certificate{pair}}
+
+	config := &tls.Config{
+		MinVersion:   tls.VersionTLS12,
+		NextProtos:   []string{"h2", "http/1.1"},
+		Certificates: []tls.Certificate{pair},
+	}
 	if s.files.ClientCA == "" {
 		return config, nil
 	}

@@ -9,12 +9,11 @@ import (
 	"time"
 )
 
-// Files has the paths of PEM files. Without a CA file, the CAs of the system
-// are trusted. Without a certificate file, the client sends no certificate.
+// Files has the paths of a client's PEM files. All are optional.
 type Files struct {
-	CA          string // verifies the server
-	Certificate string // of the client
-	Key         string
+	CA          string // verifies the server; if empty, the system's CAs do
+	Certificate string // if empty, the client presents no certificate
+	Key         string // private key of Certificate
 }
 
 // Load returns the TLS configuration, or nil if no path is set. The certificate
@@ -26,6 +25,7 @@ func (f Files) Load() (*tls.Config, error) {
 	if (f.Certificate == "") != (f.Key == "") {
 		return nil, errors.New("a certificate and its key go together: name both files, or none")
 	}
+
 	config := &tls.Config{MinVersion: tls.VersionTLS12}
 	if f.CA != "" {
 		var err error
@@ -44,23 +44,31 @@ func (f Files) Load() (*tls.Config, error) {
 	return config, nil
 }
 
-// reloadCertificate returns a function that reads the certificate again. While
-// the files are being replaced, the previous one stays in use until it expires.
+// reloadCertificate returns a GetClientCertificate callback that reads the
+// files at each handshake. That can fail during a rotation, when only one of
+// the two files has been replaced. The callback then uses the last good
+// certificate, unless it has expired.
 func (f Files) reloadCertificate(first *tls.Certificate) func(*tls.CertificateRequestInfo) (*tls.Certificate, error) {
-	var latest atomic.Pointer[tls.Certificate]
-	latest.Store(first)
+	var lastGood atomic.Pointer[tls.Certificate]
+	lastGood.Store(first)
+
 	return func(request *tls.CertificateRequestInfo) (*tls.Certificate, error) {
 		pair, err := tls.LoadX509KeyPair(f.Certificate, f.Key)
 		if err == nil {
-			latest.Store(&pair)
+			lastGood.Store(&pair)
 		}
-		current := latest.Load()
-		if err != nil && (current.Leaf == nil || time.Now().After(current.Leaf.NotAfter)) {
+		current := lastGood.Load()
+		if err != nil && mayHaveExpired(current) {
 			return nil, fmt.Errorf("read the certificate and its key: %w", err)
 		}
+
 		if request.SupportsCertificate(current) != nil {
 			current = &tls.Certificate{} // send none, as crypto/tls does
 		}
 		return current, nil
 	}
+}
+
+func mayHaveExpired(c *tls.Certificate) bool {
+	return c.Leaf == nil || time.Now().After(c.Leaf.NotAfter)
 }
