@@ -1,4 +1,5 @@
-// Package tokenfile adds a token from a file to requests.
+// Package tokenfile authenticates HTTP requests with a bearer token from a
+// file.
 package tokenfile
 
 import (
@@ -11,7 +12,8 @@ import (
 	"github.com/leadership-journal/journald/internal/utf8text"
 )
 
-// File is the path of a file with a token; empty: requests have none.
+// File is the path of a file that contains a token. If it is empty, requests
+// are sent without one.
 type File string
 
 // InPod is the path of the token that a pod gets for journald, if its service
@@ -44,6 +46,8 @@ func (f File) AddTo(request *http.Request) error {
 func (f File) Read() (string, error) {
 	text, err := os.ReadFile(string(f))
 	if err != nil && f.looksLikeToken() {
+		// The user passed the token in place of its path. err quotes
+		// the path, so wrapping it would leak the token.
 		return "", errors.New("read the token: the path is itself a token; save it in a file, and name that")
 	}
 	if err == nil {
@@ -52,6 +56,7 @@ func (f File) Read() (string, error) {
 	if err != nil {
 		return "", fmt.Errorf("read the token: %w", err)
 	}
+
 	token := strings.TrimSpace(string(text))
 	if token == "" || strings.ContainsAny(token, " \t\r\n") {
 		return "", errors.New("read the token: " + string(f) + " is empty, or has more than a token")
