@@ -1,5 +1,7 @@
-// Package utc parses times in UTC (RFC 3339). It is several times faster than
-// package time, because journals have very many times.
+// Package utc parses RFC 3339 timestamps in UTC, such as
+// 2026-08-01T02:00:00.5Z. Reading a journal means parsing a timestamp for every
+// record. By supporting this one layout only, the package is several times
+// faster than package time.
 package utc
 
 import "time"
@@ -14,18 +16,27 @@ const (
 // for times in another zone, and for fractions of a second with more than nine
 // digits.
 func Parse(text []byte) (t time.Time, ok bool) {
-	if len(text) <= secondsLength || text[len(text)-1] != 'Z' ||
-		text[4] != '-' || text[7] != '-' || text[10] != 'T' || text[13] != ':' || text[16] != ':' {
+	if len(text) <= secondsLength || text[len(text)-1] != 'Z' {
 		return t, false
 	}
+	if text[4] != '-' || text[7] != '-' || text[10] != 'T' || text[13] != ':' || text[16] != ':' {
+		return t, false
+	}
+
 	year := 100*twoDigits(text) + twoDigits(text[2:])
 	month, day := twoDigits(text[5:]), twoDigits(text[8:])
 	hour, minute := twoDigits(text[11:]), twoDigits(text[14:])
 	second := twoDigits(text[17:])
 	nanoseconds := fraction(text[secondsLength : len(text)-1])
-	if min(year, month-1, day-1, hour, minute, second, nanoseconds) < 0 || month > 12 || hour > 23 || minute > 59 || second > 59 {
+
+	// A field that is not a number is negative, and so counts as too low.
+	tooLow := min(year, month-1, day-1, hour, minute, second, nanoseconds) < 0
+	if tooLow || month > 12 || hour > 23 || minute > 59 || second > 59 {
 		return t, false
 	}
+
+	// time.Date turns February 30 into a day in March, which reveals that
+	// the date is invalid. Days that every month has need no such check.
 	t = time.Date(year, time.Month(month), day, hour, minute, second, nanoseconds, time.UTC)
 	return t, day <= minMonthDays || t.Day() == day
 }
@@ -39,11 +50,15 @@ type Parser struct {
 
 // Parse returns the same as the function [Parse].
 func (p *Parser) Parse(text []byte) (t time.Time, ok bool) {
-	if !p.second.IsZero() && len(text) > secondsLength && string(text[:secondsLength]) == string(p.text[:]) && text[len(text)-1] == 'Z' {
+	sameSecond := !p.second.IsZero() && len(text) > secondsLength &&
+		string(text[:secondsLength]) == string(p.text[:])
+	if sameSecond && text[len(text)-1] == 'Z' {
 		nanoseconds := fraction(text[secondsLength : len(text)-1])
 		return p.second.Add(time.Duration(nanoseconds)), nanoseconds >= 0
 	}
-	if t, ok = Parse(text); ok {
+
+	t, ok = Parse(text)
+	if ok {
 		copy(p.text[:], text)
 		p.second = t.Add(-time.Duration(t.Nanosecond()))
 	}
@@ -56,7 +71,7 @@ const invalid = -1 << 20
 
 // twoDigits returns the value of the first two digits.
 func twoDigits(text []byte) int {
-	high, low := text[0]-'0', text[1]-'0'
+	high, low := text[0]-'0', text[1]-'0' // bytes below '0' wrap around
 	if high > 9 || low > 9 {
 		return invalid
 	}
@@ -72,12 +87,16 @@ func fraction(text []byte) (nanoseconds int) {
 	if text[0] != '.' || len(text) == 1 || len(text) > 1+maxFractionDigits {
 		return invalid
 	}
+
 	for _, c := range text[1:] {
-		if c -= '0'; c > 9 {
+		digit := c - '0'
+		if digit > 9 {
 			return invalid
 		}
-		nanoseconds = 10*nanoseconds + int(c)
+		nanoseconds = 10*nanoseconds + int(digit)
 	}
+
+	// Pad with zeros to nine digits.
 	for range 1 + maxFractionDigits - len(text) {
 		nanoseconds *= 10
 	}
