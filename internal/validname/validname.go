@@ -1,5 +1,6 @@
-// Package validname converts the names of other systems to names that are valid
-// in an event. Different names stay different.
+// Package validname converts names from other systems, such as the holder of a
+// Kubernetes lock, to names that are valid in an event: printable ASCII of
+// limited length.
 package validname
 
 import (
@@ -12,11 +13,14 @@ import (
 // maxLength is the maximum length of a name in an event.
 const maxLength = 128
 
-// Of returns the name in printable ASCII, and shortened if it is too long.
+// Of returns a valid name for text. It percent-encodes the bytes outside of
+// printable ASCII, so "né" becomes "n%C3%A9", and shortens the result if
+// necessary. A valid name is returned unchanged.
 func Of(text string) string {
 	if isPrintable(text) {
 		return Shorten(text, "~")
 	}
+
 	var b strings.Builder
 	for _, c := range []byte(text) {
 		if c < ' ' || c > '~' {
@@ -37,13 +41,16 @@ func isPrintable(text string) bool {
 	return true
 }
 
-// Shorten cuts a name that is too long, and appends a mark and a digest of the
-// whole name.
-func Shorten(name, mark string) string {
+// Shorten truncates a name that is too long for an event. The result ends with
+// the separator and a digest of the whole name, so that long names with a
+// common prefix stay distinct.
+func Shorten(name, separator string) string {
 	if len(name) <= maxLength {
 		return name
 	}
-	const digest = 12
+
+	const digestLength = 12
 	sum := sha256.Sum256([]byte(name))
-	return name[:maxLength-digest-len(mark)] + mark + hex.EncodeToString(sum[:])[:digest]
+	suffix := hex.EncodeToString(sum[:])[:digestLength]
+	return name[:maxLength-digestLength-len(separator)] + separator + suffix
 }
