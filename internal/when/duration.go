@@ -15,6 +15,8 @@ func ParseDuration(text string) (time.Duration, error) {
 	if d, err := time.ParseDuration(text); err == nil {
 		return d, nil
 	}
+
+	// systemd's form is a series of numbers with units, which are added up.
 	var sum time.Duration
 	for rest := strings.TrimSpace(text); ; {
 		part := durationPart.FindStringSubmatch(rest)
@@ -28,7 +30,9 @@ func ParseDuration(text string) (time.Duration, error) {
 		case sum > math.MaxInt64-d:
 			return 0, tooLong(text)
 		}
-		sum, rest = sum+d, rest[len(part[0]):]
+
+		sum += d
+		rest = rest[len(part[0]):]
 		if rest == "" {
 			return sum, nil
 		}
@@ -38,35 +42,40 @@ func ParseDuration(text string) (time.Duration, error) {
 // durationPart matches a number and its unit.
 var durationPart = regexp.MustCompile(`^(\d{1,18}(?:\.\d{1,18})?)\s*(\pL*)\s*`)
 
-// parsePart parses a number with its unit.
+// parsePart parses a number with one of systemd's units, by translating the
+// unit to one of [time.ParseDuration]. Go has no days or weeks, so those are
+// parsed as hours and then multiplied.
 func parsePart(number, unit string) (time.Duration, error) {
-	name, factor := unit, int64(1)
+	goUnit, factor := unit, int64(1)
 	switch unit {
 	case "ns", "us", "µs", "μs", "ms", "s", "m", "h":
+		// Go knows these units.
 	case "w", "week", "weeks":
-		name, factor = "h", 7*24
+		goUnit, factor = "h", 7*24
 	case "d", "day", "days":
-		name, factor = "h", 24
+		goUnit, factor = "h", 24
 	case "hr", "hour", "hours":
-		name = "h"
+		goUnit = "h"
 	case "min", "minute", "minutes":
-		name = "m"
+		goUnit = "m"
 	case "sec", "second", "seconds":
-		name = "s"
+		goUnit = "s"
 	case "msec":
-		name = "ms"
+		goUnit = "ms"
 	case "usec":
-		name = "us"
+		goUnit = "us"
 	case "nsec":
-		name = "ns"
+		goUnit = "ns"
 	case "M", "month", "months", "y", "year", "years":
-		return 0, fmt.Errorf("%s%s can't be used, since months and years differ in length; write days, such as 30d", number, unit)
+		return 0, fmt.Errorf("%s%s can't be used, since months and years differ in length; "+
+			"write days, such as 30d", number, unit)
 	case "":
 		return 0, fmt.Errorf("%s has no unit; write %[1]ss, %[1]smin, %[1]sh or %[1]sd", number)
 	default:
-		return 0, fmt.Errorf("%q is no unit; known are s, min, h, d and w", unit)
+		return 0, fmt.Errorf("%q is not a unit; the units are s, min, h, d and w", unit)
 	}
-	d, err := time.ParseDuration(number + name)
+
+	d, err := time.ParseDuration(number + goUnit)
 	if err != nil || int64(d) > math.MaxInt64/factor {
 		return 0, tooLong(number + unit)
 	}

@@ -1,5 +1,13 @@
 // Package when parses times and durations on the command line. It accepts the
-// forms of journalctl, and refuses those with two meanings.
+// forms of journalctl:
+//
+//	2026-08-01T02:00:00Z                    RFC 3339
+//	@1785549600                             seconds since 1970
+//	2026-08-01 02:00 CEST, 02:00, today     a date, a time of day, or both
+//	now, -15m, 2 hours ago, +1d             relative to now
+//
+// It refuses ambiguous input instead of guessing, such as a time of day that
+// occurs twice when daylight saving time ends.
 package when
 
 import (
@@ -12,8 +20,9 @@ import (
 	"time"
 )
 
-// Direction is the side of now on which the time of a flag lies. It completes
-// forms such as 5h and 02:00.
+// Direction tells whether the caller expects a time in the past or in the
+// future. It decides whether "5h" means five hours ago or in five hours. A bare
+// time of day, such as 02:00, must lie in that direction.
 type Direction int
 
 // The directions.
@@ -25,8 +34,9 @@ const (
 // Moment is a parsed time.
 type Moment struct {
 	Time time.Time
-	// Ago is the duration before now, if the text is one. Time follows from
-	// it.
+
+	// Ago is how long before now Time is, if Relative is set. It is
+	// negative for a time in the future.
 	Ago      time.Duration
 	Relative bool // the text is a duration
 	Local    bool // the text has no zone, and that of now was used
@@ -48,28 +58,29 @@ func Parse(text string, now time.Time, direction Direction) (Moment, error) {
 		}
 		return Moment{}, fmt.Errorf("%q is no time; @ is for seconds since 1970", text)
 	}
-	if words := calendar.FindStringSubmatch(text); words != nil {
-		return parseCalendar(words, now, direction)
+	if match := calendar.FindStringSubmatch(text); match != nil {
+		return parseCalendar(match, now, direction)
 	}
 	return parseRelative(text, now, direction)
 }
 
 // parseRelative parses a duration before or after now.
 func parseRelative(text string, now time.Time, direction Direction) (Moment, error) {
-	span, before := text, direction == Past
+	duration, before := text, direction == Past
 	if rest, ok := strings.CutSuffix(text, " ago"); ok {
-		span, before = rest, true
+		duration, before = rest, true
 	} else if rest, ok := strings.CutSuffix(text, " left"); ok {
-		span, before = rest, false
+		duration, before = rest, false
 	} else if rest, ok := strings.CutPrefix(text, "-"); ok {
-		span, before = rest, true
+		duration, before = rest, true
 	} else if rest, ok := strings.CutPrefix(text, "+"); ok {
-		span, before = rest, false
+		duration, before = rest, false
 	}
-	if span == "" || span[0] < '0' || span[0] > '9' {
+
+	if duration == "" || duration[0] < '0' || duration[0] > '9' {
 		return Moment{}, fmt.Errorf("%q is no time; %s", text, Forms)
 	}
-	d, err := ParseDuration(span)
+	d, err := ParseDuration(duration)
 	if err != nil {
 		return Moment{}, err
 	}
@@ -92,48 +103,64 @@ var calendar = regexp.MustCompile(`(?i)^(?:(mon|tue|wed|thu|fri|sat|sun)[a-z]*,?
 // The years of calendar dates. A journal has no others.
 const minYear, maxYear = 1970, 2261
 
-// parseCalendar parses the groups of [calendar].
-func parseCalendar(words []string, now time.Time, direction Direction) (Moment, error) {
-	text, weekday, date, clock, zone := words[0], words[1], words[2], words[3], words[4]+words[5]
+// parseCalendar interprets a match of [calendar]. It first computes the reading
+// of the wall clock, held as a time in UTC so that daylight saving time can't
+// shift it. It then finds the instant at which the zone's clocks show that
+// reading.
+func parseCalendar(match []string, now time.Time, direction Direction) (Moment, error) {
+	text, weekday := match[0], match[1]
+	date, clock := match[2], match[3]
+	zone := match[4] + match[5] // an offset or a name; at most one is set
 	if date == "" && clock == "" {
 		return Moment{}, fmt.Errorf("%q is no time; %s", text, Forms)
 	}
-	in, abbreviation, err := parseZone(zone, now)
+
+	location, abbreviation, err := parseZone(zone, now)
 	if err != nil {
 		return Moment{}, err
 	}
-	day, err := parseDate(date, now.In(in))
+	day, err := parseDate(date, now.In(location))
 	if err != nil {
 		return Moment{}, err
 	}
 	if weekday != "" && !strings.EqualFold(weekday, day.Weekday().String()[:3]) {
-		return Moment{}, fmt.Errorf("%q contradicts itself: %s is a %s", text, day.Format(time.DateOnly), day.Weekday())
+		return Moment{}, fmt.Errorf("%q contradicts itself: %s is a %s",
+			text, day.Format(time.DateOnly), day.Weekday())
 	}
+
 	wall := day
 	if clock != "" {
 		if wall, err = addClock(day, clock); err != nil {
 			return Moment{}, err
 		}
 	}
-	found := instants(wall, in)
+
+	// Around a change of the clocks there may be no such instant, or two.
+	// An abbreviation, such as CET or CEST, selects one of the two.
+	found := instants(wall, location)
 	if abbreviation != "" {
-		found = slices.DeleteFunc(found, func(at time.Time) bool { name, _ := at.Zone(); return name != abbreviation })
+		found = slices.DeleteFunc(found, func(at time.Time) bool {
+			name, _ := at.Zone()
+			return name != abbreviation
+		})
 	}
 	switch {
 	case len(found) > 0 && clock == "":
 		found = found[:1] // the day begins with the first midnight
 	case len(found) == 0 && clock == "" && abbreviation == "":
 		// The clocks skipped midnight. The day began with that change.
-		start, _ := wall.Add(12 * time.Hour).In(in).ZoneBounds()
+		start, _ := wall.Add(12 * time.Hour).In(location).ZoneBounds()
 		found = []time.Time{start}
 	case len(found) == 0 && abbreviation != "":
-		return Moment{}, fmt.Errorf("%q: the zone is not %s at that time; write the offset, such as +01:00", text, abbreviation)
+		return Moment{}, fmt.Errorf("%q: the zone is not %s at that time; write the offset, such as +01:00",
+			text, abbreviation)
 	case len(found) == 0:
 		return Moment{}, fmt.Errorf("%q did not exist: the clocks were put forward", text)
 	case len(found) > 1:
 		return Moment{}, fmt.Errorf("%q was twice, since the clocks were put back; write %s or %s", text,
 			found[0].Format(time.RFC3339), found[1].Format(time.RFC3339))
 	}
+
 	at := found[0]
 	if date == "" {
 		if err := checkToday(at, now, direction, clock); err != nil {
@@ -155,9 +182,11 @@ func checkToday(at, now time.Time, direction Direction, clock string) error {
 	return nil
 }
 
-// parseZone returns the location of a zone. That of an abbreviation, such as
-// CET, is the location of now.
-func parseZone(name string, now time.Time) (in *time.Location, abbreviation string, err error) {
+// parseZone resolves an offset, an IANA name or an abbreviation. An
+// abbreviation, such as CET, does not identify a location. For one of those,
+// parseZone returns the location of now, and the abbreviation for the caller to
+// check.
+func parseZone(name string, now time.Time) (location *time.Location, abbreviation string, err error) {
 	switch {
 	case name == "":
 		return now.Location(), "", nil
@@ -166,17 +195,18 @@ func parseZone(name string, now time.Time) (in *time.Location, abbreviation stri
 	case name[0] == '+' || name[0] == '-':
 		at, err := time.Parse("-07:00", name)
 		if err != nil {
-			return nil, "", fmt.Errorf("%q is no offset of a zone, such as +01:00", name)
+			return nil, "", fmt.Errorf("%q is not a zone offset, such as +01:00", name)
 		}
 		return at.Location(), "", nil
 	case !strings.Contains(name, "/"):
 		return now.Location(), name, nil
 	}
-	in, err = time.LoadLocation(name)
+
+	location, err = time.LoadLocation(name)
 	if err != nil {
 		return nil, "", fmt.Errorf("the zone %q is unknown; write the offset, such as +01:00", name)
 	}
-	return in, "", nil
+	return location, "", nil
 }
 
 // parseDate returns the beginning of a day, in UTC. Without a date that is the
@@ -191,6 +221,7 @@ func parseDate(text string, now time.Time) (time.Time, error) {
 	case "tomorrow":
 		return today.AddDate(0, 0, 1), nil
 	}
+
 	if strings.IndexByte(text, '-') != len("2006") {
 		return today, fmt.Errorf("%q may have its year first or last; write it like 2026-08-01", text)
 	}
@@ -210,7 +241,8 @@ func addClock(day time.Time, text string) (time.Time, error) {
 	for _, layout := range []string{"15:04", "15:04:05"} {
 		if clock, err := time.Parse(layout, text); err == nil {
 			year, month, date := day.Date()
-			return time.Date(year, month, date, clock.Hour(), clock.Minute(), clock.Second(), clock.Nanosecond(), time.UTC), nil
+			return time.Date(year, month, date,
+				clock.Hour(), clock.Minute(), clock.Second(), clock.Nanosecond(), time.UTC), nil
 		}
 	}
 	return day, errors.New(text + " is no time of day; the last one is 23:59:59")
@@ -219,10 +251,12 @@ func addClock(day time.Time, text string) (time.Time, error) {
 // instants returns the times at which the clocks of a location show the same as
 // wall does in UTC, the first one first. There are none when clocks are put
 // forward, and two when they are put back.
-func instants(wall time.Time, in *time.Location) (found []time.Time) {
+func instants(wall time.Time, location *time.Location) (found []time.Time) {
+	// Try the offsets of the day before and the day after. An offset fits
+	// if it is in effect at the instant that it yields.
 	for _, near := range []time.Time{wall.AddDate(0, 0, -1), wall.AddDate(0, 0, 1)} {
-		_, offset := near.In(in).Zone()
-		at := wall.Add(-time.Duration(offset) * time.Second).In(in)
+		_, offset := near.In(location).Zone()
+		at := wall.Add(-time.Duration(offset) * time.Second).In(location)
 		if _, actual := at.Zone(); actual == offset && !slices.ContainsFunc(found, at.Equal) {
 			found = append(found, at)
 		}

@@ -128,7 +128,7 @@ func TestParseDuration(t *testing.T) {
 		require.Equal(t, want, got, text)
 	}
 	for text, why := range map[string]string{
-		"": "is no duration", " ": "is no duration", "90": "90 has no unit", "1h30": "30 has no unit", "2 years": "differ in length", "1x": `"x" is no unit`,
+		"": "is no duration", " ": "is no duration", "90": "90 has no unit", "1h30": "30 has no unit", "2 years": "differ in length", "1x": `"x" is not a unit`,
 		"1d-1h": "is no duration", "9999999999999999h": "longer than 292 years", "200000d": "longer than 292 years", "100000d 100000d": "longer than 292 years",
 	} {
 		_, err := when.ParseDuration(text)
