@@ -8,18 +8,19 @@ type Node struct {
 	Data         []byte
 	Session      int64     // session that owns an ephemeral node; 0 for other nodes
 	Container    bool      // ZooKeeper deletes the node when it has become empty
-	Created      uint64    // zxid of the creation
+	Created      uint64    // ID of the transaction (zxid) that created the node
 	CreatedAt    time.Time // time of the creation
 	ChildChanges int32     // number of creations and deletions of children
 }
 
-// Change has the changes of a tree since the previous one. Without any, it tells
-// that all changes up to now were reported.
+// Change is an update from the watch of a tree of nodes, relative to the
+// previous update. An empty Change confirms that the receiver is up to date.
 type Change struct {
-	// Nodes has the new states of nodes, by path below the root of the tree.
-	// It is nil for a deleted node.
+	// Nodes maps the path of each changed node, relative to the root of the
+	// tree, to its new state. The value is nil if the node was deleted.
 	Nodes map[string]*Node
 
-	// Complete is set if there are no other nodes than those in Nodes.
+	// Complete is set if Nodes is a snapshot of the whole tree, so that a
+	// node that is absent from it does not exist.
 	Complete bool
 }
