@@ -28,25 +28,38 @@ type Authority struct {
 // NewAuthority returns an authority with a new key.
 func NewAuthority(tb testing.TB) *Authority {
 	a := &Authority{tb: tb}
-	a.File, _ = a.Issue("authority", func(c *x509.Certificate) { c.IsCA, c.BasicConstraintsValid = true, true })
+	a.File, _ = a.Issue("authority", func(c *x509.Certificate) {
+		c.IsCA = true
+		c.BasicConstraintsValid = true
+	})
 	return a
 }
 
 // ForLoopback makes a certificate valid for a server at 127.0.0.1.
 func ForLoopback(c *x509.Certificate) { c.IPAddresses = []net.IP{net.IPv4(127, 0, 0, 1)} }
 
-// Issue returns the paths of a new certificate and its key.
+// Issue signs a certificate with the common name name, valid for a day, and
+// returns the paths of its PEM file and its key. The changes, such as
+// [ForLoopback], edit the certificate before it is signed.
 func (a *Authority) Issue(name string, changes ...func(*x509.Certificate)) (certificate, key string) {
 	a.tb.Helper()
 	private, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	require.NoError(a.tb, err)
-	template := &x509.Certificate{Subject: pkix.Name{CommonName: name}, NotAfter: time.Now().Add(24 * time.Hour)}
+
+	template := &x509.Certificate{
+		Subject:  pkix.Name{CommonName: name},
+		NotAfter: time.Now().Add(24 * time.Hour),
+	}
 	for _, change := range changes {
 		change(template)
 	}
+
+	// The first certificate, which NewAuthority requests, is the
+	// authority's own, and is self-signed.
 	if a.key == nil {
 		a.certificate, a.key = template, private
 	}
+
 	der, err := x509.CreateCertificate(rand.Reader, template, a.certificate, private.Public(), a.key)
 	require.NoError(a.tb, err)
 	pkcs8, err := x509.MarshalPKCS8PrivateKey(private)
@@ -56,6 +69,7 @@ func (a *Authority) Issue(name string, changes ...func(*x509.Certificate)) (cert
 
 func (a *Authority) write(kind string, der []byte) (path string) {
 	path = filepath.Join(a.tb.TempDir(), "file.pem")
-	require.NoError(a.tb, os.WriteFile(path, pem.EncodeToMemory(&pem.Block{Type: kind, Bytes: der}), 0o600))
+	text := pem.EncodeToMemory(&pem.Block{Type: kind, Bytes: der})
+	require.NoError(a.tb, os.WriteFile(path, text, 0o600))
 	return path
 }

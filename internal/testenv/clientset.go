@@ -8,8 +8,9 @@ import (
 	"k8s.io/client-go/rest"
 )
 
-// Clientset has the clients of client-go that most tests need. The race detector
-// would take a minute to compile client-go's own clientset.
+// Clientset is a subset of client-go's kubernetes.Clientset, with the two API
+// groups that most tests need. The full one imports every API group, and takes
+// a minute to compile with the race detector.
 type Clientset struct {
 	core         *core.CoreV1Client
 	coordination *coordination.CoordinationV1Client
@@ -18,15 +19,15 @@ type Clientset struct {
 // NewClientset returns clients for the API server of config.
 func NewClientset(tb testing.TB, config *rest.Config) *Clientset {
 	tb.Helper()
-	c, err := core.NewForConfig(config)
+	coreClient, err := core.NewForConfig(config)
 	if err != nil {
 		tb.Fatalf("making a client: %v", err)
 	}
-	l, err := coordination.NewForConfig(config)
+	coordinationClient, err := coordination.NewForConfig(config)
 	if err != nil {
 		tb.Fatalf("making a client: %v", err)
 	}
-	return &Clientset{core: c, coordination: l}
+	return &Clientset{core: coreClient, coordination: coordinationClient}
 }
 
 // CoreV1 returns the client for ConfigMaps, Pods and the like.

@@ -21,14 +21,20 @@ func Consul(tb testing.TB) *HTTPServer {
 	if err != nil {
 		tb.Fatalf("installing Consul (or install it yourself): %v", err)
 	}
+
 	addresses := FreeAddresses(tb, 3)
 	ports := make([]string, len(addresses))
 	for i, address := range addresses {
 		ports[i] = address[strings.LastIndexByte(address, ':')+1:]
 	}
+
 	return startHTTPServer(tb, &HTTPServer{
-		// Sessions need a node that is registered.
-		member: member{name: "consul"}, address: addresses[0], program: program, health: "/v1/health/node/consul",
+		member:  member{name: "consul"},
+		address: addresses[0],
+		program: program,
+
+		// Consul can't create sessions until its node is registered, so wait for that.
+		health: "/v1/health/node/consul",
 		args: []string{
 			"agent", "-dev", "-node=consul", "-log-level=warn", "-bind=" + loopback, "-client=" + loopback,
 			"-http-port=" + ports[0], "-server-port=" + ports[1], "-serf-lan-port=" + ports[2],
@@ -37,22 +43,25 @@ func Consul(tb testing.TB) *HTTPServer {
 	})
 }
 
+// consulProgram returns the path of consul, and installs it if necessary.
 func consulProgram(ctx context.Context) (string, error) {
 	if program, err := exec.LookPath("consul"); err == nil {
 		return program, nil
 	}
+
 	root, err := CacheRoot()
 	if err != nil {
 		return "", err
 	}
-	source := kubeSource{
+	source := toolSource{
 		name: "installing from conda-forge",
 		key:  "consul-" + consulVersion,
 		install: func(ctx context.Context, temp, out string, _ io.Writer) error {
 			return condaInstall(ctx, temp, out, []string{"consul=" + consulVersion}, "consul")
 		},
 	}
-	if _, err := (kubeCache{root: root, progress: io.Discard}).get(ctx, source); err != nil {
+	cache := toolCache{root: root, progress: io.Discard}
+	if _, err := cache.get(ctx, source); err != nil {
 		return "", fmt.Errorf("consul %s: %w", consulVersion, err)
 	}
 	return filepath.Join(root, source.key, "consul"), nil

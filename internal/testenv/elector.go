@@ -10,17 +10,23 @@ import (
 	"k8s.io/client-go/rest"
 )
 
-// StartElector starts client-go's elector on a Lease. The returned function ends
-// it, and it releases the lock. It is a process of its own, since the race
-// detector would take a minute to compile all of client-go.
+// StartElector runs client-go's leader election for a Lease, as a real
+// controller would. The elector releases the Lease and exits when stop is
+// called, or at the end of the test.
+//
+// It is a separate program, built without the race detector, because its
+// package imports all of client-go, which would take a minute to compile with
+// it.
 func StartElector(tb testing.TB, config *rest.Config, namespace, lease, identity string) (stop func()) {
 	tb.Helper()
 	program := filepath.Join(tb.TempDir(), "elector")
-	build := exec.Command("go", "build", "-ldflags=-s", "-o", program, "github.com/leadership-journal/journald/internal/testenv/cmd/elector")
+	build := exec.Command("go", "build", "-ldflags=-s", "-o", program,
+		"github.com/leadership-journal/journald/internal/testenv/cmd/elector")
 	build.Env = append(os.Environ(), "CGO_ENABLED=0")
 	if output, err := build.CombinedOutput(); err != nil {
 		tb.Fatalf("building an elector: %v\n%s", err, output)
 	}
+
 	command := exec.Command(program, Kubeconfig(tb, config), namespace, lease, identity)
 	command.Stderr = tb.Output()
 	input, err := command.StdinPipe()
@@ -30,6 +36,8 @@ func StartElector(tb testing.TB, config *rest.Config, namespace, lease, identity
 	if err != nil {
 		tb.Fatalf("starting an elector: %v", err)
 	}
+
+	// The elector exits when its standard input is closed.
 	stop = sync.OnceFunc(func() {
 		if err := input.Close(); err != nil {
 			tb.Errorf("stopping an elector: %v", err)

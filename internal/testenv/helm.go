@@ -13,8 +13,9 @@ const (
 	helmModule  = "helm.sh/helm/v4/cmd/helm@v4.3.2"
 )
 
-// Helm returns the path of helm: that on the PATH, else conda-forge's, else a
-// build from source, which takes minutes.
+// Helm returns the path of the helm program. If there is none on the PATH, it
+// installs one into the cache at [CacheRoot]: from conda-forge or, if that
+// fails, from source, which takes minutes.
 func Helm(tb testing.TB) string {
 	tb.Helper()
 	if program, err := exec.LookPath("helm"); err == nil {
@@ -24,21 +25,24 @@ func Helm(tb testing.TB) string {
 	if err != nil {
 		tb.Fatalf("installing helm: %v", err)
 	}
-	prebuilt := kubeSource{
+
+	prebuilt := toolSource{
 		name: "installing from conda-forge",
 		key:  helmPackage,
 		install: func(ctx context.Context, temp, out string, _ io.Writer) error {
 			return condaInstall(ctx, temp, out, []string{helmPackage}, "helm")
 		},
 	}
-	built := kubeSource{
+	built := toolSource{
 		name: "building from source",
 		key:  filepath.Base(helmModule),
 		install: func(ctx context.Context, _, out string, _ io.Writer) error {
 			return run(ctx, "env", "GOBIN="+out, "CGO_ENABLED=0", "go", "install", helmModule)
 		},
 	}
-	source, err := kubeCache{root: root, progress: io.Discard}.get(tb.Context(), prebuilt, built)
+
+	cache := toolCache{root: root, progress: io.Discard}
+	source, err := cache.get(tb.Context(), prebuilt, built)
 	if err != nil {
 		tb.Fatalf("installing helm (or install it yourself): %v", err)
 	}

@@ -24,8 +24,8 @@ import (
 // Fault selects requests and says how they fail: with a Status, with a broken
 // connection (Status 0), or without an answer (Hang).
 type Fault struct {
-	// Match selects requests, nil all of them, watches included. It must
-	// not read the body.
+	// Match selects requests, and must not read their body. If nil, all
+	// requests are selected, watches included.
 	Match func(*http.Request) bool
 	// Every makes only each nth selected request fail. 0 and 1 mean all.
 	Every int
@@ -49,8 +49,15 @@ func Writes(r *http.Request) bool {
 	return r.Method != http.MethodGet && r.Method != http.MethodHead && r.Method != http.MethodOptions
 }
 
-// HTTPFaults is a proxy in front of an API server. It forwards all requests,
-// watches included, except those that a fault selects. Its methods are safe for
+// HTTPFaults is a proxy that injects failures in front of a Kubernetes API
+// server. A client that sees a write fail can't know whether it took effect,
+// and must cope with both cases. The proxy lets a test choose:
+//
+//	proxy := testenv.NewHTTPFaults(t, config)
+//	// Apply every write, but answer it with an error.
+//	proxy.Set(testenv.Fault{Match: testenv.Writes, Applied: true, Status: 500})
+//
+// All other requests are forwarded, watches included. Its methods are safe for
 // concurrent use.
 type HTTPFaults struct {
 	config *rest.Config
@@ -59,16 +66,18 @@ type HTTPFaults struct {
 	served sync.WaitGroup
 	stop   context.CancelFunc
 
-	mu     sync.Mutex
-	rules  []*rule
-	faults int
+	mu       sync.Mutex // guards the fields below, and the rules' counters
+	rules    []*rule
+	injected int // number of requests that were made to fail
 }
 
+// rule is an active Fault.
 type rule struct {
 	Fault
-	seen int
+	matched int // number of requests selected so far, for Fault.Every
 }
 
+// faultKey is the context key for the Fault of a forwarded request.
 type faultKey struct{}
 
 var (
@@ -102,15 +111,17 @@ func startHTTPFaults(ctx context.Context, config *rest.Config) (*HTTPFaults, err
 	if err != nil {
 		return nil, err
 	}
+
 	f := &HTTPFaults{config: plainConfig(config, listener.Addr())}
 	silent := log.New(io.Discard, "", 0)
 	f.proxy = &httputil.ReverseProxy{
 		Rewrite:        func(r *httputil.ProxyRequest) { r.SetURL(upstream) },
 		Transport:      transport,
-		ModifyResponse: discard,
-		ErrorHandler:   f.fail,
+		ModifyResponse: discardResponse,
+		ErrorHandler:   f.handleProxyError,
 		ErrorLog:       silent,
 	}
+
 	ctx, f.stop = context.WithCancel(ctx)
 	f.server = &http.Server{
 		Handler:     http.HandlerFunc(f.serve),
@@ -168,7 +179,7 @@ func (f *HTTPFaults) Set(faults ...Fault) {
 func (f *HTTPFaults) Count() int {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	return f.faults
+	return f.injected
 }
 
 // Close ends all requests and watches and stops the proxy. It may be called
@@ -191,12 +202,17 @@ func (f *HTTPFaults) serve(w http.ResponseWriter, r *http.Request) {
 	case fault == nil:
 		f.proxy.ServeHTTP(w, r)
 	case fault.Applied:
+		// Forward the request, tagged with its fault. discardResponse
+		// sees the tag and returns an error, which makes the proxy call
+		// handleProxyError, and that injects the fault.
 		f.proxy.ServeHTTP(w, r.WithContext(context.WithValue(r.Context(), faultKey{}, fault)))
 	default:
-		f.answer(w, r, fault)
+		f.inject(w, r, fault)
 	}
 }
 
+// choose returns the fault to inject for a request, or nil to let it pass. Only
+// the first matching rule counts, even if Every spares this request.
 func (f *HTTPFaults) choose(r *http.Request) *Fault {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -204,8 +220,8 @@ func (f *HTTPFaults) choose(r *http.Request) *Fault {
 		if rule.Match != nil && !rule.Match(r) {
 			continue
 		}
-		rule.seen++
-		if rule.seen%max(rule.Every, 1) == 0 {
+		rule.matched++
+		if rule.matched%max(rule.Every, 1) == 0 {
 			return &rule.Fault
 		}
 		return nil
@@ -213,30 +229,33 @@ func (f *HTTPFaults) choose(r *http.Request) *Fault {
 	return nil
 }
 
-// discard rejects the response to a request that has to fail. The API server
-// has applied the request by then, since it responds after its write to etcd.
-func discard(response *http.Response) error {
+// discardResponse rejects the response to a request that has to fail. The API
+// server has applied the request by then, since it responds after its write to
+// etcd.
+func discardResponse(response *http.Response) error {
 	if response.Request.Context().Value(faultKey{}) == nil {
 		return nil
 	}
 	return errDiscarded
 }
 
-// fail handles a request without a response to forward. If the API server is
-// down, it breaks the connection, as the client would see without a proxy.
-func (f *HTTPFaults) fail(w http.ResponseWriter, r *http.Request, err error) {
+// handleProxyError handles a request that has no response to forward. Either
+// the response was discarded, or the API server is down. In the latter case it
+// breaks the connection, as the client would see without a proxy.
+func (f *HTTPFaults) handleProxyError(w http.ResponseWriter, r *http.Request, err error) {
 	fault, _ := r.Context().Value(faultKey{}).(*Fault)
 	if fault == nil || !errors.Is(err, errDiscarded) {
 		panic(http.ErrAbortHandler)
 	}
-	f.answer(w, r, fault)
+	f.inject(w, r, fault)
 }
 
-// answer sends the response of a fault, in the API server's format.
-func (f *HTTPFaults) answer(w http.ResponseWriter, r *http.Request, fault *Fault) {
+// inject sends the response of a fault, in the API server's format.
+func (f *HTTPFaults) inject(w http.ResponseWriter, r *http.Request, fault *Fault) {
 	f.mu.Lock()
-	f.faults++
+	f.injected++
 	f.mu.Unlock()
+
 	// net/http notices a closed connection only after reading the body.
 	_, _ = io.Copy(io.Discard, r.Body)
 	if fault.Hang {
@@ -245,14 +264,16 @@ func (f *HTTPFaults) answer(w http.ResponseWriter, r *http.Request, fault *Fault
 	if fault.Hang || fault.Status == 0 {
 		panic(http.ErrAbortHandler) // net/http breaks the connection
 	}
+
 	seconds := int((fault.RetryAfter + time.Second - 1) / time.Second)
 	if seconds > 0 {
 		w.Header().Set("Retry-After", strconv.Itoa(seconds))
 	}
 	w.Header().Set("Content-Type", "application/json")
 	w.WriteHeader(fault.Status)
-	status := apierrors.NewGenericServerResponse(fault.Status, strings.ToLower(r.Method), schema.GroupResource{}, "",
-		"injected fault", seconds, true).ErrStatus
+
+	status := apierrors.NewGenericServerResponse(fault.Status, strings.ToLower(r.Method),
+		schema.GroupResource{}, "", "injected fault", seconds, true).ErrStatus
 	status.Kind, status.APIVersion = "Status", "v1"
 	_ = json.NewEncoder(w).Encode(status) // the client may have gone
 }

@@ -11,8 +11,9 @@ import (
 	"time"
 )
 
-// HTTPServer is a single server with an HTTP API, such as etcd. Its address and
-// data outlive its process.
+// HTTPServer runs a server with an HTTP API, such as etcd or Consul, as a child
+// process. A test can Kill and Start it to simulate a crash: it comes back with
+// the same address and files. Its methods fail the test on an error.
 type HTTPServer struct {
 	member
 	tb     testing.TB
@@ -31,18 +32,28 @@ func Etcd(tb testing.TB) *HTTPServer {
 	if err != nil {
 		tb.Fatal(err)
 	}
+
 	addresses := FreeAddresses(tb, 2)
 	client, peer := "http://"+addresses[0], "http://"+addresses[1]
 	return startHTTPServer(tb, &HTTPServer{
-		member: member{name: "etcd"}, address: addresses[0], program: binaries.Etcd, health: "/health",
+		member:  member{name: "etcd"},
+		address: addresses[0],
+		program: binaries.Etcd,
+		health:  "/health",
 		args: []string{
-			"--data-dir=etcd", "--listen-client-urls=" + client, "--advertise-client-urls=" + client,
-			"--listen-peer-urls=" + peer, "--initial-advertise-peer-urls=" + peer, "--initial-cluster=default=" + peer,
+			"--data-dir=etcd",
+			"--listen-client-urls=" + client,
+			"--advertise-client-urls=" + client,
+			"--listen-peer-urls=" + peer,
+			"--initial-advertise-peer-urls=" + peer,
+			"--initial-cluster=default=" + peer,
 			"--heartbeat-interval=20", "--election-timeout=200", // starts sooner
 		},
 	})
 }
 
+// startHTTPServer starts s, and stops it at the end of the test. If the test
+// has failed, it logs the server's output.
 func startHTTPServer(tb testing.TB, s *HTTPServer) *HTTPServer {
 	tb.Helper()
 	r, err := startReaper()
@@ -50,6 +61,7 @@ func startHTTPServer(tb testing.TB, s *HTTPServer) *HTTPServer {
 		tb.Fatal(err)
 	}
 	s.tb, s.reaper = tb, r
+
 	tb.Cleanup(func() {
 		if tb.Failed() {
 			tb.Log(&s.output)
@@ -76,6 +88,7 @@ func (s *HTTPServer) Start() {
 	if s.process, err = s.reaper.start(s.name, &s.output, s.program, s.args...); err != nil {
 		s.tb.Fatal(err)
 	}
+
 	deadline := time.Now().Add(startTimeout)
 	for !s.ready() {
 		if err := s.failure(); err != nil {
@@ -101,7 +114,10 @@ func (s *HTTPServer) ready() bool {
 	}
 	defer func() { _ = response.Body.Close() }()
 	text, err := io.ReadAll(response.Body)
-	return err == nil && response.StatusCode == http.StatusOK && strings.TrimSpace(string(text)) != "[]"
+
+	// Consul answers 200 with an empty list until its node is registered.
+	isEmptyList := strings.TrimSpace(string(text)) == "[]"
+	return err == nil && response.StatusCode == http.StatusOK && !isEmptyList
 }
 
 // Kill kills the server and waits for its end. Its data remains.
@@ -112,8 +128,8 @@ func (s *HTTPServer) Kill() {
 	}
 }
 
-// Send sends a request and returns the body of the response. Another status
-// than 200 fails the test. The header has names and values in turn.
+// Send sends a request and returns the body of the response. Any status other
+// than 200 fails the test. header alternates between names and values.
 func (s *HTTPServer) Send(method, path, body string, header ...string) []byte {
 	s.tb.Helper()
 	request, err := http.NewRequestWithContext(s.tb.Context(), method, s.URL()+path, strings.NewReader(body))

@@ -19,7 +19,7 @@ const (
 	// the variable of controller-runtime's envtest, which setup-envtest
 	// prints.
 	assetsVariable = "KUBEBUILDER_ASSETS"
-	// cacheVariable moves the cache.
+	// cacheVariable overrides the directory of the cache.
 	cacheVariable = "JOURNALD_TESTENV"
 )
 
@@ -33,9 +33,13 @@ type Binaries struct {
 	Version string
 }
 
-// KubeBinaries returns kube-apiserver and etcd: those in $KUBEBUILDER_ASSETS,
-// else those in the cache, else conda-forge's, which takes micromamba, else a
-// build from source, which takes minutes.
+// KubeBinaries returns kube-apiserver and etcd from the first of these that is
+// available:
+//
+//  1. the directory $KUBEBUILDER_ASSETS;
+//  2. the cache;
+//  3. conda-forge, which requires micromamba;
+//  4. a build from source, which takes minutes.
 //
 // The cache is $JOURNALD_TESTENV, or journald-testenv in the user's cache
 // directory. An entry is whole or absent, and concurrent processes install it
@@ -44,11 +48,12 @@ func KubeBinaries(ctx context.Context, progress io.Writer) (Binaries, error) {
 	if dir := os.Getenv(assetsVariable); dir != "" {
 		return assets(dir)
 	}
+
 	root, err := CacheRoot()
 	if err != nil {
 		return Binaries{}, fmt.Errorf("finding the cache of test binaries (set %s): %w", cacheVariable, err)
 	}
-	cache := kubeCache{root: root, progress: progress}
+	cache := toolCache{root: root, progress: progress}
 	binaries, err := cache.binaries(ctx, fromCondaForge(), fromSource())
 	if err != nil {
 		return Binaries{}, fmt.Errorf("installing kube-apiserver and etcd (try `%s`): %w", BuildCommand, err)
@@ -91,33 +96,37 @@ func CacheRoot() (string, error) {
 	return filepath.Join(dir, "journald-testenv"), nil
 }
 
-// kubeSource is one way to get the binaries.
-type kubeSource struct {
+// toolSource is one way to obtain programs, such as a download or a build.
+type toolSource struct {
 	name    string // for messages
 	key     string // directory in the cache, different for each version and build
-	version string // of Kubernetes
+	version string // version of Kubernetes; empty for other programs
 
-	// install puts kube-apiserver and etcd into out. It may leave anything
-	// in temp.
+	// install puts the programs into the directory out. It may use temp as
+	// scratch space, and need not clean it up.
 	install func(ctx context.Context, temp, out string, progress io.Writer) error
 }
 
 // platformKey names a cache entry: versions for the reader, and a hash of all
 // else that determines its content.
 func platformKey(kubernetes, etcd, hash string) string {
-	return fmt.Sprintf("kubernetes-%s-etcd-%s-%s-%s-%s", kubernetes, etcd, runtime.GOOS, runtime.GOARCH, hash)
+	return fmt.Sprintf("kubernetes-%s-etcd-%s-%s-%s-%s",
+		kubernetes, etcd, runtime.GOOS, runtime.GOARCH, hash)
 }
 
-// kubeCache holds one directory for each key. A directory appears by one
-// rename, so it is whole or absent.
-type kubeCache struct {
+// toolCache keeps installed programs on disk, in one directory for each key.
+//
+// "go test" runs packages as parallel processes, which share the cache. A file
+// lock lets only one of them install at a time. Readers need no lock, because a
+// directory appears by a single rename, and so is either complete or absent.
+type toolCache struct {
 	root     string
 	progress io.Writer
 }
 
 // binaries returns the cached binaries of the first source that has an entry.
 // If none has one, it installs from the first source that succeeds.
-func (c kubeCache) binaries(ctx context.Context, sources ...kubeSource) (Binaries, error) {
+func (c toolCache) binaries(ctx context.Context, sources ...toolSource) (Binaries, error) {
 	source, err := c.get(ctx, sources...)
 	if err != nil {
 		return Binaries{}, err
@@ -125,11 +134,13 @@ func (c kubeCache) binaries(ctx context.Context, sources ...kubeSource) (Binarie
 	return binariesIn(filepath.Join(c.root, source.key), source.version), nil
 }
 
-// get returns the source whose programs are in the cache.
-func (c kubeCache) get(ctx context.Context, sources ...kubeSource) (installed kubeSource, err error) {
+// get returns the first source that is cached. If none is, it tries to install
+// them in order, and returns the first that succeeds.
+func (c toolCache) get(ctx context.Context, sources ...toolSource) (installed toolSource, err error) {
 	if found, ok := c.cached(sources); ok {
 		return found, nil
 	}
+
 	if err := os.MkdirAll(c.root, 0o755); err != nil {
 		return installed, err
 	}
@@ -138,10 +149,13 @@ func (c kubeCache) get(ctx context.Context, sources ...kubeSource) (installed ku
 		return installed, fmt.Errorf("waiting for the lock of %s: %w", c.root, err)
 	}
 	defer unlock()
+
+	// Another process may have installed it while this one was waiting.
 	if found, ok := c.cached(sources); ok {
 		return found, nil
 	}
-	var failed error
+
+	var errs error
 	for _, source := range sources {
 		err := c.install(ctx, source)
 		if err == nil {
@@ -149,36 +163,38 @@ func (c kubeCache) get(ctx context.Context, sources ...kubeSource) (installed ku
 		}
 		err = fmt.Errorf("%s: %w", source.name, err)
 		fmt.Fprintln(c.progress, err)
-		failed = errors.Join(failed, err)
+		errs = errors.Join(errs, err)
 		if ctx.Err() != nil {
 			break
 		}
 	}
-	return installed, failed
+	return installed, errs
 }
 
-func (c kubeCache) cached(sources []kubeSource) (kubeSource, bool) {
+func (c toolCache) cached(sources []toolSource) (toolSource, bool) {
 	for _, source := range sources {
 		if info, err := os.Stat(filepath.Join(c.root, source.key)); err == nil && info.IsDir() {
 			return source, true
 		}
 	}
-	return kubeSource{}, false
+	return toolSource{}, false
 }
 
-// install installs into a temporary directory and renames it. The caller holds
-// the lock, so temporary directories that are there already belong to processes
-// that died.
-func (c kubeCache) install(ctx context.Context, source kubeSource) error {
-	dead, err := filepath.Glob(filepath.Join(c.root, "build-*"))
+// install installs into a temporary directory and renames it. The caller must
+// hold the file lock.
+func (c toolCache) install(ctx context.Context, source toolSource) error {
+	// Since the lock is held, any temporary directory was left behind by a
+	// process that died.
+	abandoned, err := filepath.Glob(filepath.Join(c.root, "build-*"))
 	if err != nil {
 		return err
 	}
-	for _, old := range dead {
+	for _, old := range abandoned {
 		if err := os.RemoveAll(old); err != nil {
 			return fmt.Errorf("removing a dead build: %w", err)
 		}
 	}
+
 	temp, err := os.MkdirTemp(c.root, "build-")
 	if err != nil {
 		return err

@@ -22,8 +22,8 @@ type fakeSource struct {
 	err  error
 }
 
-func (f *fakeSource) source() kubeSource {
-	return kubeSource{name: f.name, key: "kubernetes-" + f.name, version: f.name, install: f.install}
+func (f *fakeSource) source() toolSource {
+	return toolSource{name: f.name, key: "kubernetes-" + f.name, version: f.name, install: f.install}
 }
 
 func (f *fakeSource) install(_ context.Context, _, out string, _ io.Writer) error {
@@ -36,7 +36,7 @@ func (f *fakeSource) install(_ context.Context, _, out string, _ io.Writer) erro
 	return f.err
 }
 
-func cacheIn(root string) kubeCache { return kubeCache{root: root, progress: io.Discard} }
+func cacheIn(root string) toolCache { return toolCache{root: root, progress: io.Discard} }
 
 func TestCacheInstallsOnceForConcurrentCallers(t *testing.T) {
 	root := t.TempDir()
@@ -79,7 +79,7 @@ func TestCacheFallsBackToTheNextSource(t *testing.T) {
 	built := fakeSource{name: "built"}
 	root := t.TempDir()
 	var progress bytes.Buffer
-	cache := kubeCache{root: root, progress: &progress}
+	cache := toolCache{root: root, progress: &progress}
 	for range 2 {
 		binaries, err := cache.binaries(t.Context(), prebuilt.source(), built.source())
 		require.NoError(t, err)

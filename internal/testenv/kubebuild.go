@@ -21,20 +21,27 @@ const (
 	EtcdVersion       = "v3.7.3"
 )
 
+// lockPoll is the interval between attempts to lock the cache.
 const lockPoll = 200 * time.Millisecond
 
+// kubeMod and kubeSum are the go.mod and go.sum of the module in which the
+// servers are built. It keeps their dependencies out of journald's own module.
+//
 //go:embed kube/kube.mod
 var kubeMod []byte
 
 //go:embed kube/kube.sum
 var kubeSum []byte
 
-func fromSource() kubeSource {
+// fromSource returns the source that compiles kube-apiserver and etcd, for
+// machines that can't install prebuilt ones. Its cache key covers the module
+// files and the linker flags, so a change to those causes a new build.
+func fromSource() toolSource {
 	sum := sha256.New()
 	for _, part := range []string{string(kubeMod), string(kubeSum), ldflags()} {
 		fmt.Fprintf(sum, "%d %s", len(part), part)
 	}
-	return kubeSource{
+	return toolSource{
 		name:    "building from source",
 		key:     platformKey(KubernetesVersion, EtcdVersion, hex.EncodeToString(sum.Sum(nil))[:12]),
 		version: KubernetesVersion,
@@ -46,11 +53,13 @@ func fromSource() kubeSource {
 // server reports v0.0.0-master.
 func ldflags() string {
 	parts := strings.Split(strings.TrimPrefix(KubernetesVersion, "v"), ".")
+	major, minor := parts[0], parts[1]
+
 	var flags strings.Builder
 	flags.WriteString("-s -w")
 	for _, pkg := range []string{"k8s.io/component-base/version", "k8s.io/client-go/pkg/version"} {
 		fmt.Fprintf(&flags, " -X %s.gitVersion=%s -X %[1]s.gitMajor=%[3]s -X %[1]s.gitMinor=%[4]s",
-			pkg, KubernetesVersion, parts[0], parts[1])
+			pkg, KubernetesVersion, major, minor)
 	}
 	return flags.String()
 }
@@ -67,9 +76,10 @@ func goBuild(ctx context.Context, temp, out string, progress io.Writer) error {
 			return err
 		}
 	}
+
 	programs := []struct{ name, pkg string }{
-		{"etcd", "go.etcd.io/etcd/server/v3"},
-		{"kube-apiserver", "k8s.io/kubernetes/cmd/kube-apiserver"},
+		{name: "etcd", pkg: "go.etcd.io/etcd/server/v3"},
+		{name: "kube-apiserver", pkg: "k8s.io/kubernetes/cmd/kube-apiserver"},
 	}
 	for _, program := range programs {
 		fmt.Fprintf(progress, "building %s (once; minutes)\n", program.name)
@@ -78,7 +88,8 @@ func goBuild(ctx context.Context, temp, out string, progress io.Writer) error {
 			"-ldflags", ldflags(), "-o", filepath.Join(out, program.name), program.pkg)
 		cmd.Dir = module
 		cmd.Env = append(os.Environ(), "GOWORK=off", "GOFLAGS=", "CGO_ENABLED=0")
-		cmd.Stdout, cmd.Stderr = &output, io.MultiWriter(&output, progress)
+		cmd.Stdout = &output
+		cmd.Stderr = io.MultiWriter(&output, progress)
 		if err := cmd.Run(); err != nil {
 			return fmt.Errorf("go build %s: %w\n%s", program.pkg, err, output.Bytes())
 		}

@@ -19,20 +19,24 @@ import (
 	"k8s.io/client-go/rest"
 )
 
-// kubeIdentity is a key with a self-signed certificate. The API server serves
-// with it, signs the tokens of service accounts with it, and accepts it as that
-// of an administrator.
+// kubeIdentity is one key with a self-signed certificate, which stands in for
+// the whole PKI of a cluster. It serves as:
+//   - the certificate authority;
+//   - the API server's TLS certificate;
+//   - the key that signs the tokens of service accounts;
+//   - the client certificate of an administrator (group system:masters).
 type kubeIdentity struct {
 	cert, key         []byte // PEM
 	certFile, keyFile string
 }
 
-// newKubeIdentity writes its files into dir.
+// newKubeIdentity generates an identity, and writes its files into dir.
 func newKubeIdentity(dir string) (*kubeIdentity, error) {
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
 		return nil, fmt.Errorf("making a key: %w", err)
 	}
+
 	now := time.Now()
 	template := &x509.Certificate{
 		SerialNumber:          big.NewInt(1),
@@ -54,6 +58,7 @@ func newKubeIdentity(dir string) (*kubeIdentity, error) {
 	if err != nil {
 		return nil, fmt.Errorf("encoding a key: %w", err)
 	}
+
 	i := &kubeIdentity{
 		cert:     pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: cert}),
 		key:      pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: der}),
@@ -68,6 +73,6 @@ func (i *kubeIdentity) config(port int) *rest.Config {
 	return &rest.Config{
 		Host:            "https://" + net.JoinHostPort(loopback, strconv.Itoa(port)),
 		TLSClientConfig: rest.TLSClientConfig{CAData: i.cert, CertData: i.cert, KeyData: i.key},
-		QPS:             -1,
+		QPS:             -1, // no client-side rate limit
 	}
 }

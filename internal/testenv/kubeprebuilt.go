@@ -27,9 +27,11 @@ func condaPackages() []string {
 	}
 }
 
-func fromCondaForge() kubeSource {
+// fromCondaForge returns the source that downloads prebuilt binaries of
+// kube-apiserver and etcd, which is much faster than compiling them.
+func fromCondaForge() toolSource {
 	sum := sha256.Sum256(fmt.Append(nil, condaPackages()))
-	return kubeSource{
+	return toolSource{
 		name:    "installing from conda-forge",
 		key:     platformKey(PrebuiltKubernetesVersion, PrebuiltEtcdVersion, hex.EncodeToString(sum[:])[:12]),
 		version: PrebuiltKubernetesVersion,
@@ -40,25 +42,30 @@ func fromCondaForge() kubeSource {
 	}
 }
 
-// condaInstall installs programs from conda-forge. It writes only to temp and
-// out.
+// condaInstall installs packages into a throwaway conda environment in temp,
+// and moves the named programs from there to out. The programs must not depend
+// on other files of the environment.
 func condaInstall(ctx context.Context, temp, out string, packages []string, programs ...string) error {
 	if _, err := exec.LookPath("micromamba"); err != nil {
 		return err
 	}
+
 	env := filepath.Join(temp, "env")
-	in := []string{"--yes", "--quiet", "--root-prefix", filepath.Join(temp, "root"), "--prefix", env}
-	create := append([]string{"create", "--no-deps", "--override-channels", "--channel", "conda-forge"}, in...)
+	envFlags := []string{"--yes", "--quiet", "--root-prefix", filepath.Join(temp, "root"), "--prefix", env}
+	create := append([]string{"create", "--no-deps", "--override-channels", "--channel", "conda-forge"}, envFlags...)
 	if err := run(ctx, "micromamba", append(create, packages...)...); err != nil {
 		return err
 	}
+
 	for _, program := range programs {
 		if err := os.Rename(filepath.Join(env, "bin", program), filepath.Join(out, program)); err != nil {
 			return err
 		}
 	}
-	// Remove the entry in the user's list of environments, too.
-	return run(ctx, "micromamba", append([]string{"env", "remove"}, in...)...)
+
+	// Deleting temp would leave the environment registered in the user's
+	// list of environments, so have micromamba remove it.
+	return run(ctx, "micromamba", append([]string{"env", "remove"}, envFlags...)...)
 }
 
 func run(ctx context.Context, program string, args ...string) error {

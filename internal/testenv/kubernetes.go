@@ -17,13 +17,13 @@ import (
 
 // Kubernetes is a kube-apiserver with its own etcd. There is no controller and
 // no kubelet, so nothing but the test changes or deletes objects. Its methods
-// are for one goroutine at a time.
+// must not be called concurrently.
 type Kubernetes struct {
 	// Config has an administrator's credentials and no client-side rate
 	// limit. It stays valid when the API server is restarted.
 	Config *rest.Config
 
-	reaper          *reaper
+	reaper          *reaper // cleans up even if the test process is killed
 	etcd, apiServer *kubeServer
 }
 
@@ -50,7 +50,11 @@ func startKubernetes(binaries Binaries, ports func(n int) ([]int, error)) (k *Ku
 		if p, err = ports(3); err != nil {
 			return nil, err
 		}
-		if k, err = startKubernetesOn(p, binaries); err == nil || !strings.Contains(err.Error(), syscall.EADDRINUSE.Error()) {
+		k, err = startKubernetesOn(p, binaries)
+
+		// The error quotes the output of the server that has failed.
+		isPortTaken := err != nil && strings.Contains(err.Error(), syscall.EADDRINUSE.Error())
+		if !isPortTaken {
 			return k, err
 		}
 	}
@@ -74,11 +78,16 @@ func (k *Kubernetes) start(ports []int, binaries Binaries) error {
 	if err != nil {
 		return err
 	}
-	k.Config = identity.config(ports[0])
-	k.etcd = newEtcd(binaries, ports[1], ports[2], k.dataDir())
-	if k.apiServer, err = newAPIServer(binaries, k.Config, ports[0], identity, k.etcd); err != nil {
+
+	apiPort := ports[0]
+	etcdPort, etcdPeerPort := ports[1], ports[2]
+	k.Config = identity.config(apiPort)
+	k.etcd = newEtcd(binaries, etcdPort, etcdPeerPort, k.dataDir())
+	k.apiServer, err = newAPIServer(binaries, k.Config, apiPort, identity, k.etcd)
+	if err != nil {
 		return err
 	}
+
 	if err := k.etcd.start(k.reaper); err != nil {
 		return err
 	}
@@ -147,7 +156,8 @@ func (s *SharedKubernetes) Run(tests interface{ Run() int }) int { return s.shar
 func Namespace(tb testing.TB, config *rest.Config) string {
 	tb.Helper()
 	template := &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{GenerateName: "test-"}}
-	namespace, err := NewClientset(tb, config).CoreV1().Namespaces().Create(tb.Context(), template, metav1.CreateOptions{})
+	namespaces := NewClientset(tb, config).CoreV1().Namespaces()
+	namespace, err := namespaces.Create(tb.Context(), template, metav1.CreateOptions{})
 	if err != nil {
 		tb.Fatalf("creating a namespace: %v", err)
 	}

@@ -18,21 +18,26 @@ const (
 	kubeAttempts     = 5
 )
 
-// kubeServer is etcd or kube-apiserver. Its address and data outlive its
-// process.
+// kubeServer describes how to run etcd or kube-apiserver, and how to tell that
+// it is ready. The arguments are fixed, so a server that is stopped and started
+// again has the same address and data.
 type kubeServer struct {
 	member
-	program string
-	args    []string
-	url     string
-	client  *http.Client
-	ready   []string // paths that respond with 200 once it serves
+	program    string
+	args       []string
+	url        string
+	client     *http.Client
+	readyPaths []string // paths that respond with 200 once it serves
 }
 
 func newEtcd(binaries Binaries, port, peerPort int, data string) *kubeServer {
 	url := "http://" + net.JoinHostPort(loopback, strconv.Itoa(port))
 	return &kubeServer{
-		member: member{name: "etcd"}, program: binaries.Etcd, url: url, client: http.DefaultClient, ready: []string{"/health"},
+		member:     member{name: "etcd"},
+		program:    binaries.Etcd,
+		url:        url,
+		client:     http.DefaultClient,
+		readyPaths: []string{"/health"},
 		args: []string{
 			"--data-dir=" + data,
 			"--listen-client-urls=" + url,
@@ -44,14 +49,20 @@ func newEtcd(binaries Binaries, port, peerPort int, data string) *kubeServer {
 
 // newAPIServer returns an API server with the address and certificate authority
 // of config.
-func newAPIServer(binaries Binaries, config *rest.Config, port int, identity *kubeIdentity, etcd *kubeServer) (*kubeServer, error) {
+func newAPIServer(
+	binaries Binaries, config *rest.Config, port int, identity *kubeIdentity, etcd *kubeServer,
+) (*kubeServer, error) {
 	client, err := rest.HTTPClientFor(config)
 	if err != nil {
 		return nil, err
 	}
+
 	s := &kubeServer{
-		member: member{name: "kube-apiserver"}, program: binaries.APIServer, url: config.Host, client: client,
-		ready: []string{"/readyz", "/api/v1/namespaces/default"},
+		member:     member{name: "kube-apiserver"},
+		program:    binaries.APIServer,
+		url:        config.Host,
+		client:     client,
+		readyPaths: []string{"/readyz", "/api/v1/namespaces/default"},
 		args: []string{
 			"--etcd-servers=" + etcd.url,
 			"--bind-address=" + loopback,
@@ -65,8 +76,9 @@ func newAPIServer(binaries Binaries, config *rest.Config, port int, identity *ku
 			"--service-cluster-ip-range=10.0.0.0/24",
 			"--authorization-mode=RBAC",
 			"--allow-privileged",
-			// No controller creates the service accounts that it
-			// requires.
+
+			// This plug-in rejects pods without a service account,
+			// and there is no controller to create one.
 			"--disable-admission-plugins=ServiceAccount",
 		},
 	}
@@ -78,18 +90,22 @@ func newAPIServer(binaries Binaries, config *rest.Config, port int, identity *ku
 	return s, nil
 }
 
-// start returns when the server is ready.
+// start starts the process, and waits until the server is ready.
 func (s *kubeServer) start(r *reaper) (err error) {
 	if s.process, err = r.start(s.name, &s.output, s.program, s.args...); err != nil {
 		return err
 	}
-	ctx, cancel := context.WithTimeoutCause(context.Background(), startTimeout, fmt.Errorf("%s passed", startTimeout))
+
+	// Stop waiting after the timeout, or as soon as the process exits.
+	ctx, cancel := context.WithTimeoutCause(context.Background(), startTimeout,
+		fmt.Errorf("%s passed", startTimeout))
 	defer cancel()
 	go func(p *process) {
 		<-p.exited
 		cancel()
 	}(s.process)
-	for _, path := range s.ready {
+
+	for _, path := range s.readyPaths {
 		if err := s.await(ctx, s.url+path); err != nil {
 			return err
 		}
@@ -97,7 +113,8 @@ func (s *kubeServer) start(r *reaper) (err error) {
 	return nil
 }
 
-// await returns when a request succeeds.
+// await polls url until it responds with 200, or ctx ends. The error includes
+// the server's output.
 func (s *kubeServer) await(ctx context.Context, url string) error {
 	poll := time.NewTicker(kubePollInterval)
 	defer poll.Stop()
@@ -109,8 +126,8 @@ func (s *kubeServer) await(ctx context.Context, url string) error {
 		select {
 		case <-poll.C:
 		case <-ctx.Done():
-			if ended := s.failure(); ended != nil {
-				return ended
+			if exitErr := s.failure(); exitErr != nil {
+				return exitErr
 			}
 			return fmt.Errorf("waiting for %s: %w: %w\n%s", s.name, context.Cause(ctx), err, &s.output)
 		}

@@ -17,6 +17,8 @@ func lockFile(ctx context.Context, path string) (unlock func(), err error) {
 	if err != nil {
 		return nil, err
 	}
+
+	// A blocking flock can't be canceled, so poll with a non-blocking one.
 	poll := time.NewTicker(lockPoll)
 	defer poll.Stop()
 	for {

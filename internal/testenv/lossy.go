@@ -11,11 +11,13 @@ import (
 	"github.com/nats-io/nats.go/jetstream"
 )
 
-// Lossy is a JetStream client that loses one chosen request: the request never
-// reaches the server, and gets no answer.
+// Lossy is a JetStream client that drops one chosen API request, to test how
+// code copes with a request that is never answered. The request is removed from
+// the bytes that the client writes, so the server never sees it, and the
+// connection stays up.
 type Lossy struct {
 	jetstream.JetStream
-	remaining *atomic.Int64 // requests until the lost one
+	remaining *atomic.Int64 // counts down; the request that reaches 0 is dropped
 }
 
 // NewLossy connects to a NATS server until the end of the test. It loses
@@ -31,7 +33,10 @@ func NewLossy(tb testing.TB, url string) *Lossy {
 	if l.JetStream, err = jetstream.New(nc); err != nil {
 		tb.Fatal(err)
 	}
-	if _, err := l.AccountInfo(tb.Context()); err != nil { // subscribes to replies
+
+	// The client subscribes to replies with its first request. Get that
+	// done before anything is dropped.
+	if _, err := l.AccountInfo(tb.Context()); err != nil {
 		tb.Fatal(err)
 	}
 	return l
@@ -49,7 +54,7 @@ func (l *Lossy) Dial(network, address string) (net.Conn, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &lossyConn{conn, l.remaining}, nil
+	return &lossyConn{Conn: conn, remaining: l.remaining}, nil
 }
 
 type lossyConn struct {
@@ -60,14 +65,19 @@ type lossyConn struct {
 // Write implements [net.Conn]. The client may write a subscription and the
 // request together. Only the request is lost.
 func (c *lossyConn) Write(p []byte) (int, error) {
-	request := bytes.Index(p, []byte("PUB $JS.API."))
-	if request < 0 || c.remaining.Add(-1) != 0 {
+	requestStart := bytes.Index(p, []byte("PUB $JS.API."))
+	if requestStart < 0 {
 		return c.Conn.Write(p)
 	}
-	if request > 0 && p[request-1] == 'H' {
-		request--
+	if remaining := c.remaining.Add(-1); remaining != 0 {
+		return c.Conn.Write(p)
 	}
-	if _, err := c.Conn.Write(p[:request]); err != nil {
+
+	// Write only the bytes before the request, but report success for all.
+	if requestStart > 0 && p[requestStart-1] == 'H' {
+		requestStart-- // a request with headers begins with HPUB
+	}
+	if _, err := c.Conn.Write(p[:requestStart]); err != nil {
 		return 0, err
 	}
 	return len(p), nil

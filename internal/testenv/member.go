@@ -8,11 +8,19 @@ import (
 	"github.com/leadership-journal/journald/internal/testenv/suspend"
 )
 
-// member is one server of a cluster. Its name is the same for all its
-// processes.
+// member is a server that a test can stop, kill, freeze and start again. It
+// keeps its name and output across restarts, each of which is a new process.
+//
+//	state    process  frozen
+//	stopped  nil      false
+//	running  set      false
+//	frozen   set      true    suspended by SIGSTOP; connections stay open
+//
+// A process that crashes leaves the state unchanged; failure detects that. A
+// member is not safe for concurrent use.
 type member struct {
 	name   string
-	output tail
+	output tail // the end of stdout and stderr, for error messages
 
 	process *process // nil while stopped
 	frozen  bool
@@ -30,11 +38,13 @@ func (m *member) failure() error {
 	return fmt.Errorf("%s ended by itself: %w\n%s", m.name, m.process.err, &m.output)
 }
 
-// stop stops the member's process, if it runs, and lets it shut down.
+// stop shuts the process down gracefully, and kills it after the timeout.
 func (m *member) stop(timeout time.Duration) error {
 	if m.process == nil {
 		return nil
 	}
+
+	// A frozen process can't handle SIGTERM, so thaw it first.
 	err := errors.Join(m.thaw(), m.process.stop(timeout))
 	m.process = nil
 	return err

@@ -47,7 +47,7 @@ func NATS(tb testing.TB, configure ...func(*server.Options)) (*server.Server, st
 type NATSNodes struct {
 	tb      testing.TB
 	options []*server.Options
-	nodes   []*server.Server // nil while stopped
+	nodes   []*server.Server // parallel to options; nil for a stopped node
 }
 
 // NATSCluster starts size servers (three, for streams of three replicas). It
@@ -55,7 +55,7 @@ type NATSNodes struct {
 func NATSCluster(tb testing.TB, size int) *NATSNodes {
 	tb.Helper()
 	dir := tb.TempDir()
-	var failed error
+	var errs error
 	for attempt := range natsAttempts { // another program may have taken a free port
 		c := &NATSNodes{tb: tb, nodes: make([]*server.Server, size)}
 		err := c.start(filepath.Join(dir, strconv.Itoa(attempt)))
@@ -64,9 +64,9 @@ func NATSCluster(tb testing.TB, size int) *NATSNodes {
 			return c
 		}
 		c.stopAll()
-		failed = errors.Join(failed, err)
+		errs = errors.Join(errs, err)
 	}
-	tb.Fatalf("starting a NATS cluster: %v", failed)
+	tb.Fatalf("starting a NATS cluster: %v", errs)
 	return nil
 }
 
@@ -84,13 +84,16 @@ func (c *NATSNodes) start(dir string) error {
 	return c.awaitMeta()
 }
 
-// awaitMeta waits until all running nodes follow one leader of JetStream's meta
-// group, and the leader can place replicas on each.
+// awaitMeta waits until the cluster can create streams, which is later than it
+// accepts connections. Streams are assigned to servers by the leader of a Raft
+// group, JetStream's meta group. All running nodes must follow that leader, and
+// it must know them all.
 func (c *NATSNodes) awaitMeta() error {
 	deadline := time.NewTimer(natsReadyTimeout)
 	defer deadline.Stop()
 	poll := time.NewTicker(natsPollInterval)
 	defer poll.Stop()
+
 	for !c.metaReady() {
 		select {
 		case <-poll.C:
@@ -105,6 +108,7 @@ func (c *NATSNodes) metaReady() bool {
 	if len(c.nodes) == 1 {
 		return true // a single server has no meta group
 	}
+
 	running, placeable := 0, 0
 	for _, node := range c.nodes {
 		if node == nil {
@@ -191,20 +195,23 @@ func nodeOptions(name, dir string) *server.Options {
 	}
 }
 
-// clusterOptions returns the options of nodes n1, n2 and so on. Each has a
-// store below dir and two of the ports. A single node is no cluster.
+// clusterOptions returns the options of nodes n1, n2 and so on, each with a
+// store below dir. The first half of ports is for the routes between the nodes,
+// and the second half for clients. A single node runs without clustering.
 func clusterOptions(dir string, ports []int) (all []*server.Options) {
 	size := len(ports) / 2
 	routes := make([]*url.URL, size)
 	for i := range routes {
 		routes[i] = &url.URL{Scheme: "nats", Host: net.JoinHostPort(loopback, strconv.Itoa(ports[i]))}
 	}
+
 	for i := range size {
 		name := fmt.Sprintf("n%d", i+1)
 		options := nodeOptions(name, filepath.Join(dir, name))
 		options.Port = ports[size+i]
 		if size > 1 {
-			options.Cluster, options.Routes = server.ClusterOpts{Name: "testenv", Host: loopback, Port: ports[i]}, routes
+			options.Cluster = server.ClusterOpts{Name: "testenv", Host: loopback, Port: ports[i]}
+			options.Routes = routes
 		}
 		all = append(all, options)
 	}
@@ -228,13 +235,14 @@ func startNode(options *server.Options) (*server.Server, error) {
 	node.Start()
 	if !node.ReadyForConnections(natsReadyTimeout) {
 		stopNode(node)
-		return nil, fmt.Errorf("NATS server %s took no connections within %s", options.ServerName, natsReadyTimeout)
+		return nil, fmt.Errorf("NATS server %s took no connections within %s",
+			options.ServerName, natsReadyTimeout)
 	}
 	return node, nil
 }
 
-// stopNode returns after the store was closed, so that its directory can be
-// removed. A nil node has been stopped before.
+// stopNode shuts a node down and waits until its store is closed, so that the
+// directory can be removed. It does nothing if node is nil.
 func stopNode(node *server.Server) {
 	if node == nil {
 		return

@@ -18,13 +18,16 @@ import (
 )
 
 const (
-	// First argument of a test binary that runs a node; then: the cluster's
-	// directory, the node's index, all ports.
-	natsArgument       = "testenv-nats-node"
+	// natsArgument makes a test binary run a node instead of its tests:
+	//
+	//	BINARY testenv-nats-node DIR INDEX PORT...
+	natsArgument = "testenv-nats-node"
+
 	natsTimeout        = time.Minute // an election after a kill takes seconds
 	natsStopTimeout    = 10 * time.Second
 	natsRequestTimeout = 2 * time.Second
-	// Created to check that streams can be placed.
+
+	// natsTestStream is created to check that the cluster is ready.
 	natsTestStream = "testenv-trial"
 )
 
@@ -51,15 +54,19 @@ func BeNATSNode() int {
 	return 0
 }
 
+// serveNATS runs a node until ctx ends. args are those after natsArgument.
 func serveNATS(ctx context.Context, args []string) error {
-	dir, numbers := args[0], make([]int, len(args)-1)
+	dir := args[0]
+	numbers := make([]int, len(args)-1)
 	for i := range numbers {
 		var err error
 		if numbers[i], err = strconv.Atoi(args[i+1]); err != nil {
 			return fmt.Errorf("reading the arguments of a NATS node: %w", err)
 		}
 	}
-	node, err := startNode(clusterOptions(dir, numbers[1:])[numbers[0]])
+	index, ports := numbers[0], numbers[1:]
+
+	node, err := startNode(clusterOptions(dir, ports)[index])
 	if err != nil {
 		return err
 	}
@@ -71,6 +78,9 @@ func serveNATS(ctx context.Context, args []string) error {
 // NATSProcesses is a cluster like that of NATSCluster, except that each server
 // is a process of its own, which can be killed and frozen. Its methods must be
 // called by the test's goroutine, and fail the test on an error.
+//
+// It needs no nats-server program. The test binary already links the server, so
+// it runs itself once for each node; see [IsNATSNode].
 type NATSProcesses struct {
 	tb      testing.TB
 	reaper  *reaper
@@ -84,7 +94,7 @@ type NATSProcesses struct {
 // can be placed on all of them. The package's TestMain has to call IsNATSNode.
 func NewNATSProcesses(tb testing.TB, size int) *NATSProcesses {
 	tb.Helper()
-	var failed error
+	var errs error
 	for range natsAttempts { // another program may have taken a free port
 		c, err := startNATSProcesses(tb, size)
 		if err == nil {
@@ -95,9 +105,9 @@ func NewNATSProcesses(tb testing.TB, size int) *NATSProcesses {
 			})
 			return c
 		}
-		failed = errors.Join(failed, err)
+		errs = errors.Join(errs, err)
 	}
-	tb.Fatalf("starting NATS servers: %v", failed)
+	tb.Fatalf("starting NATS servers: %v", errs)
 	return nil
 }
 
@@ -110,6 +120,7 @@ func startNATSProcesses(tb testing.TB, size int) (*NATSProcesses, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	c := &NATSProcesses{tb: tb, reaper: r, ports: ports, options: clusterOptions(r.dir, ports)}
 	for _, o := range c.options {
 		c.nodes = append(c.nodes, &member{name: o.ServerName})
@@ -139,43 +150,59 @@ func (c *NATSProcesses) start(nodes ...*member) error {
 	return c.await(nodes)
 }
 
+// await waits until a stream can be created through each of the nodes, and then
+// until the replicas of all streams are current.
 func (c *NATSProcesses) await(nodes []*member) error {
 	for _, n := range nodes {
 		err := retryUntilTimeout(func(ctx context.Context) error {
-			if ended := n.failure(); ended != nil {
-				return &permanentError{ended}
+			if exitErr := n.failure(); exitErr != nil {
+				return &permanentError{error: exitErr}
 			}
-			return withJetStream(clientURLs(c.options[c.index(n.name)]), func(js jetstream.JetStream) error { return c.place(ctx, js) })
+			url := clientURLs(c.options[c.index(n.name)])
+			return withJetStream(url, func(js jetstream.JetStream) error {
+				return c.checkPlacement(ctx, js)
+			})
 		})
 		if err != nil {
 			return fmt.Errorf("waiting for %s: %w\n%s", n.name, err, &n.output)
 		}
 	}
+
 	return retryUntilTimeout(func(ctx context.Context) error {
-		return withJetStream(c.URL(), func(js jetstream.JetStream) error { return c.catchUp(ctx, js) })
+		return withJetStream(c.URL(), func(js jetstream.JetStream) error {
+			return c.checkCaughtUp(ctx, js)
+		})
 	})
 }
 
-// place creates a stream with a replica on each running node, and deletes it.
-func (c *NATSProcesses) place(ctx context.Context, js jetstream.JetStream) error {
+// checkPlacement creates a stream with a replica on each running node, and
+// deletes it again.
+func (c *NATSProcesses) checkPlacement(ctx context.Context, js jetstream.JetStream) error {
 	replicas := 0
 	for _, n := range c.nodes {
 		if n.serves() {
 			replicas++
 		}
 	}
-	trial := jetstream.StreamConfig{Name: natsTestStream, Storage: jetstream.MemoryStorage, Replicas: replicas}
+
+	trial := jetstream.StreamConfig{
+		Name:     natsTestStream,
+		Storage:  jetstream.MemoryStorage,
+		Replicas: replicas,
+	}
 	if _, err := js.CreateStream(ctx, trial); err != nil {
 		return fmt.Errorf("making a stream to see whether that can be done: %w", err)
 	}
 	return js.DeleteStream(ctx, natsTestStream)
 }
 
-// catchUp returns an error unless all replicas on running nodes are current. A
-// restarted node has lost its streams in memory. Until it has them again, no
-// leader can be elected without the other nodes, because nats-server does not
-// accept votes from an empty log.
-func (c *NATSProcesses) catchUp(ctx context.Context, js jetstream.JetStream) error {
+// checkCaughtUp returns an error unless all replicas on running nodes are
+// current.
+//
+// A restarted node has lost its in-memory streams, and nats-server does not
+// accept votes from an empty log. If a test stopped another node before this
+// one has caught up, those streams could not elect a leader.
+func (c *NATSProcesses) checkCaughtUp(ctx context.Context, js jetstream.JetStream) error {
 	names := js.StreamNames(ctx)
 	for name := range names.Name() {
 		s, err := js.Stream(ctx, name)
@@ -195,26 +222,29 @@ func (c *NATSProcesses) catchUp(ctx context.Context, js jetstream.JetStream) err
 	return names.Err()
 }
 
-// permanentError ends the retries.
+// permanentError makes retryUntilTimeout give up at once.
 type permanentError struct{ error }
 
 // retryUntilTimeout calls try until it succeeds, for up to a minute. Each call
 // has a timeout of two seconds.
 func retryUntilTimeout(try func(context.Context) error) error {
-	ctx, cancel := context.WithTimeoutCause(context.Background(), natsTimeout, fmt.Errorf("%s passed", natsTimeout))
+	ctx, cancel := context.WithTimeoutCause(context.Background(), natsTimeout,
+		fmt.Errorf("%s passed", natsTimeout))
 	defer cancel()
 	poll := time.NewTicker(natsPollInterval)
 	defer poll.Stop()
+
 	for {
-		trying, end := context.WithTimeout(ctx, natsRequestTimeout)
-		err := try(trying)
-		end()
-		if h, ok := errors.AsType[*permanentError](err); ok {
-			return h.error
+		attemptCtx, cancelAttempt := context.WithTimeout(ctx, natsRequestTimeout)
+		err := try(attemptCtx)
+		cancelAttempt()
+		if permanent, ok := errors.AsType[*permanentError](err); ok {
+			return permanent.error
 		}
 		if err == nil {
 			return nil
 		}
+
 		select {
 		case <-poll.C:
 		case <-ctx.Done():
@@ -249,7 +279,8 @@ func (c *NATSProcesses) Leader(stream string) (name string) {
 			if err != nil {
 				return err
 			}
-			if name = s.CachedInfo().Cluster.Leader; name == "" {
+			name = s.CachedInfo().Cluster.Leader
+			if name == "" {
 				return errors.New("it is being elected")
 			}
 			return nil
@@ -262,7 +293,10 @@ func (c *NATSProcesses) Leader(stream string) (name string) {
 }
 
 // Kill kills a running or frozen node and waits for its end. Its data remains.
-func (c *NATSProcesses) Kill(name string) { c.tb.Helper(); c.change("killing", name, (*member).kill) }
+func (c *NATSProcesses) Kill(name string) {
+	c.tb.Helper()
+	c.change("killing", name, (*member).kill)
+}
 
 // Stop shuts a node down and waits for that. The node hands its leaderships
 // over first. Its data remains.
@@ -292,16 +326,21 @@ func (c *NATSProcesses) Freeze(name string) {
 }
 
 // Thaw continues a frozen node.
-func (c *NATSProcesses) Thaw(name string) { c.tb.Helper(); c.change("thawing", name, (*member).thaw) }
+func (c *NATSProcesses) Thaw(name string) {
+	c.tb.Helper()
+	c.change("thawing", name, (*member).thaw)
+}
 
-func (c *NATSProcesses) change(doing, name string, change func(*member) error) {
+// change applies an operation to the named node, and fails the test on an
+// error. verb describes the operation in that message.
+func (c *NATSProcesses) change(verb, name string, change func(*member) error) {
 	c.tb.Helper()
 	i := c.index(name)
 	if i < 0 {
-		c.tb.Fatalf("%s NATS node %s: no node has this name", doing, name)
+		c.tb.Fatalf("%s NATS node %s: no node has this name", verb, name)
 	}
 	if err := change(c.nodes[i]); err != nil {
-		c.tb.Fatalf("%s NATS node %s: %v", doing, name, err)
+		c.tb.Fatalf("%s NATS node %s: %v", verb, name, err)
 	}
 }
 

@@ -32,15 +32,18 @@ func FreeAddresses(tb testing.TB, n int) []string {
 	return addresses
 }
 
+// freePorts finds n free ports by listening on them briefly. The ports are not
+// reserved, so another process may take one before the caller does. Probing in
+// random order makes that unlikely among tests that run in parallel.
 func freePorts(n int) (ports []int, err error) {
-	var taken error
+	var listenErr error
 	for _, i := range rand.Perm(portCount) { //nolint:gosec // no secret
 		if len(ports) == n {
 			return ports, nil
 		}
 		listener, err := net.Listen("tcp", net.JoinHostPort(loopback, strconv.Itoa(firstPort+i)))
 		if err != nil {
-			taken = err
+			listenErr = err
 			continue
 		}
 		if err := listener.Close(); err != nil {
@@ -48,5 +51,5 @@ func freePorts(n int) (ports []int, err error) {
 		}
 		ports = append(ports, firstPort+i)
 	}
-	return nil, errors.Join(errors.New("too few ports are free"), taken)
+	return nil, errors.Join(errors.New("too few ports are free"), listenErr)
 }

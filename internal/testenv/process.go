@@ -11,11 +11,14 @@ import (
 	"time"
 )
 
-// registerScript writes its process id to the file $0 and then becomes the
-// program. So the reaper can kill the program from its first moment on.
+// registerScript writes its process ID to the file $0, and then execs the
+// program, which keeps that ID. If the test process wrote the file instead, it
+// could die between the start and the write, and leak the program.
 const registerScript = `echo $$ > "$0" && exec "$@"`
 
-// process is a program that is killed when this process ends.
+// process is a child process that does not outlive the test process. While it
+// runs, it has a PID file in the directory of a [reaper], which kills all such
+// processes when the test process ends.
 type process struct {
 	cmd     *exec.Cmd
 	pidFile string
@@ -33,18 +36,19 @@ func (r *reaper) start(name string, output io.Writer, program string, args ...st
 	if err := cmd.Start(); err != nil {
 		return nil, fmt.Errorf("starting %s: %w", name, err)
 	}
+
 	p := &process{cmd: cmd, pidFile: pidFile, exited: make(chan struct{})}
 	go p.wait()
 	return p, nil
 }
 
-// wait returns when the process has ended. The system may then reuse its
-// process id.
+// wait waits for the process to exit, and removes its PID file. The system may
+// reuse the ID, and the reaper must not kill an unrelated process.
 func (p *process) wait() {
 	err := p.cmd.Wait()
 	// There is no file if the process was killed before it wrote it.
-	if removal := os.Remove(p.pidFile); !errors.Is(removal, os.ErrNotExist) {
-		err = errors.Join(err, removal)
+	if removeErr := os.Remove(p.pidFile); !errors.Is(removeErr, os.ErrNotExist) {
+		err = errors.Join(err, removeErr)
 	}
 	p.err = err
 	close(p.exited)
@@ -60,7 +64,7 @@ func (p *process) running() bool {
 	}
 }
 
-// signal returns an error if the process has ended.
+// signal sends a signal. It returns an error if the process has ended.
 func (p *process) signal(s os.Signal) error {
 	if err := p.cmd.Process.Signal(s); err != nil {
 		return fmt.Errorf("sending %s to process %d: %w", s, p.cmd.Process.Pid, err)
@@ -68,7 +72,8 @@ func (p *process) signal(s os.Signal) error {
 	return nil
 }
 
-// kill returns when the process has ended. It is no error if it had before.
+// kill sends SIGKILL and waits for the process to exit. It is not an error if
+// the process has already exited.
 func (p *process) kill() error {
 	err := p.cmd.Process.Kill()
 	if errors.Is(err, os.ErrProcessDone) {
@@ -89,12 +94,14 @@ func (p *process) stop(timeout time.Duration) error {
 	if err := p.signal(syscall.SIGTERM); err != nil && !errors.Is(err, os.ErrProcessDone) {
 		return errors.Join(err, p.kill())
 	}
+
 	timer := time.NewTimer(timeout)
 	defer timer.Stop()
 	select {
 	case <-p.exited:
 		return nil
 	case <-timer.C:
-		return errors.Join(fmt.Errorf("process %d did not end within %s", p.cmd.Process.Pid, timeout), p.kill())
+		err := fmt.Errorf("process %d did not end within %s", p.cmd.Process.Pid, timeout)
+		return errors.Join(err, p.kill())
 	}
 }

@@ -8,29 +8,33 @@ import (
 	"testing"
 )
 
-// shared is a system that all tests of a package use. The first get starts it.
+// shared holds a server that all tests of a package use, because it is too slow
+// to start for each. It is started on first use, so a run of tests that don't
+// need it does not pay for it. The zero value is ready to use.
 type shared[T interface{ Stop() error }] struct {
 	mu          sync.Mutex
 	startCalled bool
-	started     T
-	err         error
+	server      T     // valid if startCalled is set and err is nil
+	err         error // result of the start
 }
 
+// get returns the server, and starts it on the first call. A failed start is
+// not retried: it fails every test that calls get.
 func (s *shared[T]) get(tb testing.TB, start func(context.Context) (T, error)) T {
 	tb.Helper()
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if !s.startCalled {
 		s.startCalled = true
-		s.started, s.err = start(tb.Context())
+		s.server, s.err = start(tb.Context())
 	}
 	if s.err != nil {
 		tb.Fatal(s.err)
 	}
-	return s.started
+	return s.server
 }
 
-// run runs the tests, stops the system if it was started, and returns the exit
+// run runs the tests, stops the server if it was started, and returns the exit
 // code for TestMain.
 func (s *shared[T]) run(tests interface{ Run() int }) int {
 	code := tests.Run()
@@ -39,7 +43,7 @@ func (s *shared[T]) run(tests interface{ Run() int }) int {
 	if !s.startCalled || s.err != nil {
 		return code
 	}
-	if err := s.started.Stop(); err != nil {
+	if err := s.server.Stop(); err != nil {
 		fmt.Fprintln(os.Stderr, err)
 		return max(code, 1)
 	}

@@ -11,8 +11,9 @@ import (
 	"testing"
 )
 
-// Backup replaces the backup by a copy of etcd's data. It restarts both
-// servers.
+// Backup saves a copy of etcd's data for [Kubernetes.Restore], in place of any
+// earlier one. It stops etcd and the API server meanwhile, so that the copy is
+// consistent.
 func (k *Kubernetes) Backup() error {
 	if err := k.whileStopped(func() error { return replace(k.backupDir(), k.dataDir()) }); err != nil {
 		return fmt.Errorf("backing up etcd: %w", err)
@@ -34,6 +35,8 @@ func (k *Kubernetes) dataDir() string { return filepath.Join(k.reaper.dir, "data
 
 func (k *Kubernetes) backupDir() string { return filepath.Join(k.reaper.dir, "backup") }
 
+// whileStopped stops the API server and etcd, runs action, and starts them
+// again, even if action fails.
 func (k *Kubernetes) whileStopped(action func() error) error {
 	if err := k.StopAPIServer(); err != nil {
 		return err
@@ -41,6 +44,7 @@ func (k *Kubernetes) whileStopped(action func() error) error {
 	if err := k.etcd.stop(stopTimeout); err != nil {
 		return fmt.Errorf("stopping etcd: %w", err)
 	}
+
 	actionErr := action()
 	if err := k.etcd.start(k.reaper); err != nil {
 		return errors.Join(actionErr, fmt.Errorf("starting etcd again: %w", err))
@@ -56,8 +60,9 @@ func replace(directory, source string) error {
 	return os.CopyFS(directory, os.DirFS(source))
 }
 
-// FillEtcd makes etcd refuse writes until the end of the test, as with a full
-// database.
+// FillEtcd makes etcd refuse writes until the end of the test. It writes no
+// data, but raises the alarm that etcd raises when its database is full. This
+// affects all tests that are using the shared server.
 func (s *SharedKubernetes) FillEtcd(tb testing.TB) {
 	tb.Helper()
 	k := s.shared.get(tb, StartKubernetes)
@@ -79,6 +84,7 @@ func (k *Kubernetes) setAlarm(ctx context.Context, action string) error {
 	if err != nil {
 		return fmt.Errorf("changing an alarm of etcd: %w", err)
 	}
+
 	response, err := http.DefaultClient.Do(request)
 	if err != nil {
 		return fmt.Errorf("changing an alarm of etcd: %w", err)

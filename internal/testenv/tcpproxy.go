@@ -16,22 +16,30 @@ import (
 // network faults: resets, latency and silence. It never reorders or changes
 // bytes, and loses none of a connection that stays open. All methods are safe
 // for concurrent use and affect open connections too.
+//
+// Each direction of a connection has two goroutines with a queue between them:
+//
+//	src -> read -> queue of chunks -> write -> dst
+//
+// read stamps each chunk with the time at which it is due. write holds it back
+// until then, and for as long as the proxy is frozen.
 type TCPProxy struct {
-	upstream string
-	listener net.Listener
-	stop     context.CancelFunc
-	accepted sync.WaitGroup
-	newLinks func() *links
+	upstream  string
+	listener  net.Listener
+	stop      context.CancelFunc
+	accepting sync.WaitGroup // waits for the accept loop
+	newGroup  func() *connGroup
 
-	mu        sync.Mutex
-	links     *links        // nil while cut
+	mu        sync.Mutex    // guards the fields below
+	conns     *connGroup    // nil while cut
 	thawed    chan struct{} // closed unless frozen
 	upDelay   time.Duration
 	downDelay time.Duration
 }
 
-// links are the connections accepted between two cuts.
-type links struct {
+// connGroup is the set of connections that were accepted since the start or the
+// last Resume. Cut cancels ctx to reset them all, and waits on wg.
+type connGroup struct {
 	ctx    context.Context
 	cancel context.CancelFunc
 	wg     sync.WaitGroup
@@ -40,8 +48,8 @@ type links struct {
 // chunk is the result of one read.
 type chunk struct {
 	data []byte
-	end  bool
-	due  time.Time
+	eof  bool      // the sender has closed its side
+	due  time.Time // when to forward the chunk
 }
 
 const (
@@ -56,17 +64,24 @@ func StartTCPProxy(ctx context.Context, upstream string) (*TCPProxy, error) {
 	if err != nil {
 		return nil, fmt.Errorf("starting a TCP proxy to %s: %w", upstream, err)
 	}
+
 	ctx, stop := context.WithCancel(ctx)
-	p := &TCPProxy{upstream: upstream, listener: listener, stop: stop, thawed: make(chan struct{})}
-	p.newLinks = func() *links {
-		l := &links{}
-		l.ctx, l.cancel = context.WithCancel(ctx)
-		return l
+	p := &TCPProxy{
+		upstream: upstream,
+		listener: listener,
+		stop:     stop,
+		thawed:   make(chan struct{}),
 	}
-	p.links = p.newLinks()
+	p.newGroup = func() *connGroup {
+		group := &connGroup{}
+		group.ctx, group.cancel = context.WithCancel(ctx)
+		return group
+	}
+	p.conns = p.newGroup()
 	close(p.thawed)
+
 	context.AfterFunc(ctx, func() { _ = listener.Close() })
-	p.accepted.Go(p.accept)
+	p.accepting.Go(p.accept)
 	return p, nil
 }
 
@@ -88,8 +103,8 @@ func (p *TCPProxy) Addr() string { return p.listener.Addr().String() }
 // is forwarded after Cut has returned.
 func (p *TCPProxy) Cut() {
 	p.mu.Lock()
-	old := p.links
-	p.links = nil
+	old := p.conns
+	p.conns = nil
 	p.mu.Unlock()
 	if old != nil {
 		old.cancel()
@@ -101,8 +116,8 @@ func (p *TCPProxy) Cut() {
 func (p *TCPProxy) Resume() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.links == nil {
-		p.links = p.newLinks()
+	if p.conns == nil {
+		p.conns = p.newGroup()
 	}
 }
 
@@ -124,7 +139,7 @@ func (p *TCPProxy) Freeze() {
 	select {
 	case <-p.thawed:
 		p.thawed = make(chan struct{})
-	default:
+	default: // already frozen
 	}
 }
 
@@ -133,7 +148,7 @@ func (p *TCPProxy) Thaw() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	select {
-	case <-p.thawed:
+	case <-p.thawed: // not frozen
 	default:
 		close(p.thawed)
 	}
@@ -144,7 +159,7 @@ func (p *TCPProxy) Thaw() {
 func (p *TCPProxy) Close() {
 	p.stop()
 	p.Cut()
-	p.accepted.Wait()
+	p.accepting.Wait()
 }
 
 func (p *TCPProxy) accept() {
@@ -153,10 +168,13 @@ func (p *TCPProxy) accept() {
 		if err != nil {
 			return // only Close ends a loopback listener
 		}
+
+		// Join the group under the lock, so that a concurrent Cut can't
+		// miss this connection.
 		client := conn.(*net.TCPConn)
 		p.mu.Lock()
-		if l := p.links; l != nil {
-			l.wg.Go(func() { p.forward(l.ctx, client) })
+		if group := p.conns; group != nil {
+			group.wg.Go(func() { p.forward(group.ctx, client) })
 		} else {
 			reset(client)
 		}
@@ -181,24 +199,30 @@ func (p *TCPProxy) forward(ctx context.Context, client *net.TCPConn) {
 		return
 	}
 	server := conn.(*net.TCPConn)
+
+	// A Cut, or an error in any of the four goroutines, resets both
+	// connections. That also unblocks the other goroutines.
 	ctx, fail := context.WithCancel(ctx)
 	defer fail()
-	unhook := context.AfterFunc(ctx, func() { reset(client, server) })
+	cancelReset := context.AfterFunc(ctx, func() { reset(client, server) })
+
 	var wg sync.WaitGroup
 	for _, d := range []direction{
 		{src: client, dst: server, delay: &p.upDelay, chunks: make(chan chunk, chunksAhead)},
 		{src: server, dst: client, delay: &p.downDelay, chunks: make(chan chunk, chunksAhead)},
 	} {
-		for _, half := range []func(context.Context, direction) error{p.read, p.write} {
+		for _, pump := range []func(context.Context, direction) error{p.read, p.write} {
 			wg.Go(func() {
-				if half(ctx, d) != nil {
+				if pump(ctx, d) != nil {
 					fail() // both peers see a reset
 				}
 			})
 		}
 	}
 	wg.Wait()
-	if unhook() {
+
+	// If there was no reset, both peers have closed in an orderly way.
+	if cancelReset() {
 		_ = client.Close()
 		_ = server.Close()
 	}
@@ -212,14 +236,18 @@ func (p *TCPProxy) read(ctx context.Context, d direction) error {
 			return err
 		}
 		p.mu.Lock()
-		next := chunk{data: bytes.Clone(buffer[:n]), end: err != nil, due: time.Now().Add(*d.delay)}
+		next := chunk{
+			data: bytes.Clone(buffer[:n]),
+			eof:  err != nil,
+			due:  time.Now().Add(*d.delay),
+		}
 		p.mu.Unlock()
 		select {
 		case d.chunks <- next:
 		case <-ctx.Done():
 			return ctx.Err()
 		}
-		if next.end {
+		if next.eof {
 			return nil
 		}
 	}
@@ -239,7 +267,7 @@ func (p *TCPProxy) write(ctx context.Context, d direction) error {
 		if _, err := d.dst.Write(next.data); err != nil {
 			return err
 		}
-		if next.end {
+		if next.eof {
 			return d.dst.CloseWrite()
 		}
 	}

@@ -15,6 +15,7 @@ const (
 	zooKeeperTimeout      = time.Minute // other tests may run beside this one
 	zooKeeperPollInterval = 10 * time.Millisecond
 	zooKeeperAttempts     = 5
+	zooKeeperPortsPerNode = 3 // for clients, replication and leader election
 
 	portTaken = "Address already in use" // Linux' error text, in the JVM's exception
 )
@@ -23,9 +24,9 @@ var errPortTaken = errors.New("another program has taken the port")
 
 // ZooKeeperNodes is a single ZooKeeper server or an ensemble. Each server is a
 // process of its own, which can be killed, frozen and restarted. Nodes are
-// numbered from 0. Methods are for one goroutine at a time.
+// numbered from 0. Its methods must not be called concurrently.
 type ZooKeeperNodes struct {
-	java   string
+	java   string  // path of the java program
 	reaper *reaper // nil after Stop
 	nodes  []*zooKeeperNode
 }
@@ -50,12 +51,14 @@ func startZooKeeper(
 	if err != nil {
 		return nil, err
 	}
+
 	for range zooKeeperAttempts {
 		var p []int
-		if p, err = ports(3 * size); err != nil {
+		if p, err = ports(zooKeeperPortsPerNode * size); err != nil {
 			return nil, err
 		}
-		if z, err = startOnPorts(ctx, java, p, settings...); !errors.Is(err, errPortTaken) {
+		z, err = startOnPorts(ctx, java, p, settings...)
+		if !errors.Is(err, errPortTaken) {
 			return z, err
 		}
 	}
@@ -68,6 +71,7 @@ func startOnPorts(ctx context.Context, java string, ports []int, settings ...str
 	if err != nil {
 		return nil, err
 	}
+
 	z := &ZooKeeperNodes{java: java, reaper: reaper}
 	if err = z.start(ctx, ports, settings...); err == nil {
 		return z, nil
@@ -78,20 +82,30 @@ func startOnPorts(ctx context.Context, java string, ports []int, settings ...str
 	return nil, errors.Join(err, z.Stop())
 }
 
+// start configures and starts the nodes, and waits for a quorum.
 func (z *ZooKeeperNodes) start(ctx context.Context, ports []int, settings ...string) error {
-	var members strings.Builder
-	for i := range len(ports) / 3 {
+	var sharedConfig strings.Builder
+	for i := range len(ports) / zooKeeperPortsPerNode {
+		nodePorts := ports[i*zooKeeperPortsPerNode:]
+		clientPort := nodePorts[0]
+		quorumPort, electionPort := nodePorts[1], nodePorts[2]
+
 		name := fmt.Sprintf("zookeeper-%d", i)
-		n := &zooKeeperNode{member: member{name: name}, dir: filepath.Join(z.reaper.dir, name), port: ports[3*i]}
+		n := &zooKeeperNode{
+			member: member{name: name},
+			dir:    filepath.Join(z.reaper.dir, name),
+			port:   clientPort,
+		}
 		z.nodes = append(z.nodes, n)
-		fmt.Fprintf(&members, "server.%d=%s:%d:%d\n", i+1, loopback, ports[3*i+1], ports[3*i+2])
+		fmt.Fprintf(&sharedConfig, "server.%d=%s:%d:%d\n", i+1, loopback, quorumPort, electionPort)
 	}
 	if len(z.nodes) == 1 {
-		members.Reset() // a single server has no list of members
+		sharedConfig.Reset() // a single server has no list of members
 	}
-	members.WriteString(strings.Join(settings, "\n"))
+	sharedConfig.WriteString(strings.Join(settings, "\n"))
+
 	for i, n := range z.nodes {
-		if err := n.configure(i+1, members.String()); err != nil {
+		if err := n.configure(i+1, sharedConfig.String()); err != nil {
 			return fmt.Errorf("configuring %s: %w", n.name, err)
 		}
 		if err := n.start(z.reaper, z.java); err != nil {
@@ -157,10 +171,12 @@ func (z *ZooKeeperNodes) Leader(ctx context.Context) int {
 // minute, or as soon as a node has ended by itself. The error contains the
 // nodes' output.
 func (z *ZooKeeperNodes) AwaitQuorum(ctx context.Context) error {
-	ctx, cancel := context.WithTimeoutCause(ctx, zooKeeperTimeout, fmt.Errorf("%s passed", zooKeeperTimeout))
+	ctx, cancel := context.WithTimeoutCause(ctx, zooKeeperTimeout,
+		fmt.Errorf("%s passed", zooKeeperTimeout))
 	defer cancel()
 	poll := time.NewTicker(zooKeeperPollInterval)
 	defer poll.Stop()
+
 	for !z.quorum(ctx) {
 		for _, n := range z.nodes {
 			if err := n.failure(); err != nil {
@@ -176,6 +192,7 @@ func (z *ZooKeeperNodes) AwaitQuorum(ctx context.Context) error {
 	return nil
 }
 
+// quorum checks the condition of AwaitQuorum once.
 func (z *ZooKeeperNodes) quorum(ctx context.Context) bool {
 	leaders, serving := 0, 0
 	for _, n := range z.nodes {
@@ -184,7 +201,7 @@ func (z *ZooKeeperNodes) quorum(ctx context.Context) bool {
 		}
 		mode := n.mode(ctx)
 		if mode == "" {
-			return false
+			return false // still starting, or in an election
 		}
 		if leads(mode) {
 			leaders++
@@ -223,12 +240,13 @@ func (z *ZooKeeperNodes) Freeze(i int) error { return z.change(i, "freezing", (*
 // Thaw continues a frozen node.
 func (z *ZooKeeperNodes) Thaw(i int) error { return z.change(i, "thawing", (*member).thaw) }
 
-func (z *ZooKeeperNodes) change(i int, doing string, change func(*member) error) error {
+// change applies an operation to node i. verb describes it in errors.
+func (z *ZooKeeperNodes) change(i int, verb string, change func(*member) error) error {
 	if i < 0 || i >= len(z.nodes) {
-		return fmt.Errorf("%s ZooKeeper node %d: there are nodes 0 to %d", doing, i, len(z.nodes)-1)
+		return fmt.Errorf("%s ZooKeeper node %d: there are nodes 0 to %d", verb, i, len(z.nodes)-1)
 	}
 	if err := change(&z.nodes[i].member); err != nil {
-		return fmt.Errorf("%s %s: %w", doing, z.nodes[i].name, err)
+		return fmt.Errorf("%s %s: %w", verb, z.nodes[i].name, err)
 	}
 	return nil
 }
@@ -239,12 +257,14 @@ func (z *ZooKeeperNodes) Stop() error {
 	if z.reaper == nil {
 		return nil
 	}
+
 	var stopping sync.WaitGroup
 	failures := make([]error, len(z.nodes)+1)
 	for i, n := range z.nodes {
 		stopping.Go(func() { failures[i] = n.stop(zooKeeperStopTimeout) })
 	}
 	stopping.Wait()
+
 	failures[len(z.nodes)] = z.reaper.reap()
 	z.reaper = nil
 	if err := errors.Join(failures...); err != nil {
@@ -274,7 +294,9 @@ func (s *SharedZooKeeper) ExpireSession(tb testing.TB, id int64) {
 
 func (s *SharedZooKeeper) get(tb testing.TB) *ZooKeeperNodes {
 	tb.Helper()
-	return s.shared.get(tb, func(ctx context.Context) (*ZooKeeperNodes, error) { return StartZooKeeper(ctx, 1) })
+	return s.shared.get(tb, func(ctx context.Context) (*ZooKeeperNodes, error) {
+		return StartZooKeeper(ctx, 1)
+	})
 }
 
 // Run runs the tests, a *testing.M, and then stops the server. It returns the

@@ -16,7 +16,8 @@ import (
 )
 
 const (
-	// Its manifest names its dependencies, except a logger.
+	// The manifest of zooKeeperJar puts its dependencies on the class path,
+	// except for a logger.
 	zooKeeperJar            = "/usr/share/java/zookeeper.jar"
 	zooKeeperLoggerJar      = "/usr/share/java/slf4j-simple.jar"
 	zooKeeperMain           = "org.apache.zookeeper.server.quorum.QuorumPeerMain"
@@ -25,6 +26,8 @@ const (
 	zooKeeperInstall        = "apt-get install -y --no-install-recommends zookeeper default-jre-headless"
 )
 
+// zooKeeperConfig is the template of zoo.cfg.
+//
 // Short ticks let a test see sessions expire within 200 ms, and hanging nodes
 // dropped after two seconds (syncLimit, in ticks). Nodes have ten seconds to
 // follow a leader (initLimit), since the machine may be busy. Clients may
@@ -64,8 +67,8 @@ type zooKeeperNode struct {
 func zooKeeperProgram() (string, error) {
 	java, err := exec.LookPath("java")
 	for _, jar := range []string{zooKeeperJar, zooKeeperLoggerJar} {
-		_, missing := os.Stat(jar)
-		err = errors.Join(err, missing)
+		_, statErr := os.Stat(jar)
+		err = errors.Join(err, statErr)
 	}
 	if err != nil {
 		return "", fmt.Errorf("finding ZooKeeper (install it with `%s`): %w", zooKeeperInstall, err)
@@ -75,13 +78,13 @@ func zooKeeperProgram() (string, error) {
 
 func (n *zooKeeperNode) addr() string { return net.JoinHostPort(loopback, strconv.Itoa(n.port)) }
 
-// configure writes the node's files. more has further lines of zoo.cfg, such as
-// the servers of an ensemble.
-func (n *zooKeeperNode) configure(id int, more string) error {
+// configure writes the node's zoo.cfg and myid. extraConfig is appended to
+// zoo.cfg, for example to list the servers of an ensemble.
+func (n *zooKeeperNode) configure(id int, extraConfig string) error {
 	if err := os.Mkdir(n.dir, 0o700); err != nil {
 		return err
 	}
-	config := fmt.Sprintf(zooKeeperConfig, n.port, n.dir) + more
+	config := fmt.Sprintf(zooKeeperConfig, n.port, n.dir) + extraConfig
 	return errors.Join(
 		os.WriteFile(filepath.Join(n.dir, "zoo.cfg"), []byte(config), 0o600),
 		os.WriteFile(filepath.Join(n.dir, "myid"), []byte(strconv.Itoa(id)), 0o600))
@@ -90,8 +93,8 @@ func (n *zooKeeperNode) configure(id int, more string) error {
 // leads reports whether a node in this mode processes writes.
 func leads(mode string) bool { return mode == "leader" || mode == "standalone" }
 
-// start does not wait until the node serves. The JVM's options give a fast
-// start, a small heap, and no files that remain after a kill.
+// start launches the JVM, and does not wait until the node serves. The options
+// give a fast start, a small heap, and no files that remain after a kill.
 func (n *zooKeeperNode) start(r *reaper, java string) (err error) {
 	n.process, err = r.start(n.name, &n.output, java,
 		"-Xmx128m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-XX:-UsePerfData",
@@ -101,12 +104,13 @@ func (n *zooKeeperNode) start(r *reaper, java string) (err error) {
 	return err
 }
 
-// mode returns the node's mode: standalone, leader or follower, or "" if it
-// does not serve.
+// mode asks the node for its role, with ZooKeeper's "srvr" command. It returns
+// standalone, leader or follower, or "" if the node does not serve.
 func (n *zooKeeperNode) mode(ctx context.Context) string {
 	if !n.serves() {
 		return ""
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, zooKeeperRequestTimeout)
 	defer cancel()
 	conn, err := (&net.Dialer{}).DialContext(ctx, "tcp", n.addr())
@@ -114,15 +118,20 @@ func (n *zooKeeperNode) mode(ctx context.Context) string {
 		return ""
 	}
 	defer func() { _ = conn.Close() }()
-	defer context.AfterFunc(ctx, func() { _ = conn.SetDeadline(time.Unix(1, 0)) })()
+
+	// A deadline in the past interrupts blocked I/O when ctx ends.
+	stop := context.AfterFunc(ctx, func() { _ = conn.SetDeadline(time.Unix(1, 0)) })
+	defer stop()
+
 	if _, err := conn.Write([]byte("srvr")); err != nil {
 		return ""
 	}
 	return readMode(conn)
 }
 
-// readMode does not wait for the end of the response: ZooKeeper 3.8 does not
-// close the connection of a request that it gets during its start.
+// readMode extracts the mode from the response to "srvr". It does not wait for
+// EOF, because ZooKeeper 3.8 does not close the connection of a request that
+// arrives during its start.
 func readMode(answer io.Reader) string {
 	lines := bufio.NewScanner(answer)
 	for lines.Scan() {

@@ -21,21 +21,29 @@ var errNoSession = errors.New("ZooKeeper does not know the session")
 // ZooKeeper has no request for this. A client may move its session to a new
 // connection, though, if it has the session's password, and close it there.
 func (z *ZooKeeperNodes) ExpireSession(ctx context.Context, id int64) error {
-	ctx, cancel := context.WithTimeoutCause(ctx, zooKeeperTimeout, fmt.Errorf("%s passed", zooKeeperTimeout))
+	ctx, cancel := context.WithTimeoutCause(ctx, zooKeeperTimeout,
+		fmt.Errorf("%s passed", zooKeeperTimeout))
 	defer cancel()
 	poll := time.NewTicker(zooKeeperPollInterval)
 	defer poll.Stop()
-	moved := false
+
+	existed := false // an earlier attempt has found the session
 	for {
 		known, err := z.closeSession(ctx, id)
-		if err == nil || moved && errors.Is(err, errNoSession) { // a response was lost
+		switch {
+		case err == nil:
 			return nil
-		}
-		if errors.Is(err, errNoSession) {
+		case errors.Is(err, errNoSession) && existed:
+			// That attempt closed it, but the response was lost.
+			return nil
+		case errors.Is(err, errNoSession):
 			return fmt.Errorf("expiring session %#x: %w", id, err)
 		}
-		moved = moved || known
-		select { // the client may have moved the session back
+		existed = existed || known
+
+		// There may be no leader yet, or the client may have
+		// reconnected and taken its session back. Try again.
+		select {
 		case <-poll.C:
 		case <-ctx.Done():
 			return fmt.Errorf("expiring session %#x: %w", id, errors.Join(context.Cause(ctx), err))
@@ -43,8 +51,8 @@ func (z *ZooKeeperNodes) ExpireSession(ctx context.Context, id int64) error {
 	}
 }
 
-// closeSession tries once. known reports whether the session existed, also if
-// closing it failed.
+// closeSession makes one attempt to take over a session and close it. known
+// reports whether the session existed, even if closing it failed.
 func (z *ZooKeeperNodes) closeSession(ctx context.Context, id int64) (known bool, err error) {
 	leader := z.Leader(ctx)
 	if leader < 0 {
@@ -55,13 +63,18 @@ func (z *ZooKeeperNodes) closeSession(ctx context.Context, id int64) (known bool
 		return false, err
 	}
 	defer func() { _ = conn.Close() }()
-	defer context.AfterFunc(ctx, func() { _ = conn.SetDeadline(time.Unix(1, 0)) })()
-	// Both in one write, so that the client can't move the session back
-	// between them.
+
+	// A deadline in the past interrupts blocked I/O when ctx ends.
+	stop := context.AfterFunc(ctx, func() { _ = conn.SetDeadline(time.Unix(1, 0)) })
+	defer stop()
+
+	// Send both requests in one write, so that the client can't move the
+	// session back between them.
 	if _, err := conn.Write(append(moveRequest(id), closeRequest()...)); err != nil {
 		return false, err
 	}
-	var moved struct {
+
+	var moved struct { // the beginning of a ConnectResponse
 		Protocol, Timeout int32
 		Session           int64
 	}
@@ -71,7 +84,8 @@ func (z *ZooKeeperNodes) closeSession(ctx context.Context, id int64) (known bool
 	if moved.Session != id {
 		return false, errNoSession
 	}
-	var closed struct {
+
+	var closed struct { // a ReplyHeader
 		Request  int32
 		Revision int64
 		Failure  int32
@@ -101,7 +115,8 @@ func moveRequest(id int64) []byte {
 
 // closeRequest returns a RequestHeader of type closeSession.
 func closeRequest() []byte {
-	return frame(struct{ Request, Type int32 }{Request: 1, Type: -11})
+	const opCloseSession = -11
+	return frame(struct{ Request, Type int32 }{Request: 1, Type: opCloseSession})
 }
 
 // frame puts the length before a message, as ZooKeeper's protocol requires.
@@ -119,6 +134,7 @@ func readReply(r io.Reader, reply any) error {
 	if err := binary.Read(r, binary.BigEndian, &size); err != nil {
 		return fmt.Errorf("reading ZooKeeper's answer: %w", err)
 	}
+
 	rest := &io.LimitedReader{R: r, N: int64(size)}
 	err := binary.Read(rest, binary.BigEndian, reply)
 	if err == nil {

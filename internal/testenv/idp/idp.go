@@ -1,5 +1,7 @@
-// Package idp is an OpenID Connect provider for tests. It signs in one person
-// without a question, and checks the client's secret, redirect URL and PKCE.
+// Package idp is a fake OpenID Connect provider for tests. It implements the
+// authorization code flow without a login page: /authorize redirects straight
+// back with a code. /token is strict, though, and checks the client's secret,
+// the redirect URL and the PKCE verifier.
 package idp
 
 import (
@@ -38,13 +40,13 @@ type Claims map[string]any
 // without a network.
 type Provider struct {
 	URL      string
-	KeyReads atomic.Int64 // requests for the keys
-	Hangs    atomic.Bool  // RoundTrip gets no answer
+	KeyReads atomic.Int64 // number of requests for the signing keys
+	Hangs    atomic.Bool  // if set, RoundTrip blocks until the request is canceled
 
 	tb     testing.TB
 	key    atomic.Pointer[ecdsa.PrivateKey]
-	person atomic.Pointer[Claims]
-	codes  sync.Map // the queries of authorization requests, by code
+	person atomic.Pointer[Claims] // set by SignInAs
+	codes  sync.Map               // the queries of authorization requests, by code
 }
 
 // New returns a provider without a listener.
@@ -75,17 +77,25 @@ func (p *Provider) RotateKey() {
 // SignInAs sets the claims of the next sign-ins.
 func (p *Provider) SignInAs(c Claims) { p.person.Store(&c) }
 
-// Token returns an ID token for an hour, with some claims replaced.
+// Token returns a signed ID token that is valid for an hour. The changes
+// override its default claims.
 func (p *Provider) Token(changes ...Claims) string {
 	now := time.Now()
 	claims := map[string]any{
-		"iss": p.URL, "aud": ClientID, "sub": "1", "email": Email, "email_verified": true,
-		"groups": []string{"sre"}, "iat": now.Unix(), "exp": now.Add(time.Hour).Unix(),
+		"iss":            p.URL,
+		"aud":            ClientID,
+		"sub":            "1",
+		"email":          Email,
+		"email_verified": true,
+		"groups":         []string{"sre"},
+		"iat":            now.Unix(),
+		"exp":            now.Add(time.Hour).Unix(),
 	}
 	for _, c := range changes {
 		maps.Copy(claims, c)
 	}
 	maps.DeleteFunc(claims, func(_ string, v any) bool { return v == nil })
+
 	signer, err := jose.NewSigner(jose.SigningKey{Algorithm: jose.ES256, Key: p.key.Load()}, nil)
 	require.NoError(p.tb, err)
 	token, err := jwt.Signed(signer).Claims(claims).Serialize()
@@ -108,12 +118,17 @@ func (p *Provider) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	switch r.URL.Path {
 	case "/.well-known/openid-configuration":
 		reply(w, http.StatusOK, Claims{
-			"issuer": p.URL, "jwks_uri": p.URL + "/keys",
-			"authorization_endpoint": p.URL + "/authorize", "token_endpoint": p.URL + "/token",
+			"issuer":                 p.URL,
+			"jwks_uri":               p.URL + "/keys",
+			"authorization_endpoint": p.URL + "/authorize",
+			"token_endpoint":         p.URL + "/token",
 		})
 	case "/keys":
 		p.KeyReads.Add(1)
-		reply(w, http.StatusOK, Claims{"keys": []any{Claims{"kty": "unknown"}, jose.JSONWebKey{Key: p.key.Load().Public()}}})
+		reply(w, http.StatusOK, Claims{"keys": []any{
+			Claims{"kty": "unknown"}, // clients must skip keys that they don't support
+			jose.JSONWebKey{Key: p.key.Load().Public()},
+		}})
 	case "/authorize":
 		query, code := r.URL.Query(), rand.Text()
 		p.codes.Store(code, query)
@@ -126,20 +141,34 @@ func (p *Provider) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
+// redeem exchanges an authorization code for an ID token. A code works once. An
+// unknown code yields an empty query, which fails the checks.
 func (p *Provider) redeem(w http.ResponseWriter, r *http.Request) {
 	stored, _ := p.codes.LoadAndDelete(r.FormValue("code"))
 	query, _ := stored.(url.Values)
 	client, secret, _ := r.BasicAuth()
-	if client != ClientID || secret != ClientSecret ||
-		!slices.Contains(strings.Fields(query.Get("scope")), "openid") ||
-		query.Get("redirect_uri") != r.FormValue("redirect_uri") ||
-		query.Get("code_challenge") != oauth2.S256ChallengeFromVerifier(r.FormValue("code_verifier")) {
-		// It repeats the secrets, so that tests see if they are passed on.
-		reply(w, http.StatusBadRequest, Claims{"error": "invalid_grant", "error_description": secret + r.Form.Encode()})
+	challenge := oauth2.S256ChallengeFromVerifier(r.FormValue("code_verifier"))
+
+	isKnownClient := client == ClientID && secret == ClientSecret
+	hasScope := slices.Contains(strings.Fields(query.Get("scope")), "openid")
+	matchesAuthorization := query.Get("redirect_uri") == r.FormValue("redirect_uri") &&
+		query.Get("code_challenge") == challenge
+	if !isKnownClient || !hasScope || !matchesAuthorization {
+		// Echo the secrets, so that a test notices if the client leaks
+		// the text of this error.
+		reply(w, http.StatusBadRequest, Claims{
+			"error":             "invalid_grant",
+			"error_description": secret + r.Form.Encode(),
+		})
 		return
 	}
+
 	token := p.Token(Claims{"nonce": query.Get("nonce")}, *p.person.Load())
-	reply(w, http.StatusOK, Claims{"access_token": "unused", "token_type": "Bearer", "id_token": token})
+	reply(w, http.StatusOK, Claims{
+		"access_token": "unused",
+		"token_type":   "Bearer",
+		"id_token":     token,
+	})
 }
 
 func reply(w http.ResponseWriter, status int, body any) {

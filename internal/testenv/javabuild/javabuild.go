@@ -20,10 +20,10 @@ import (
 )
 
 const (
-	install = "apt-get install -y --no-install-recommends default-jdk-headless maven"
+	installCommand = "apt-get install -y --no-install-recommends default-jdk-headless maven"
 
-	// pluginsVariable names the directory of a finished Maven build of the
-	// current sources. Its jars are tested. Empty: build them.
+	// pluginsVariable may name the directory of a finished Maven build of
+	// the current sources. If it is set, Plugin uses the jars there.
 	pluginsVariable = "JOURNALD_PLUGINS"
 )
 
@@ -31,7 +31,11 @@ const (
 // profile selects the versions of a project that has several; it may be empty.
 func Classpath(ctx context.Context, pom, profile string) (string, error) {
 	dir, err := cached(ctx, "classpath-"+profile, []string{pom}, func(ctx context.Context, dir string) error {
-		args := []string{"-f", pom, "dependency:build-classpath", "-Dmdep.outputFile=" + filepath.Join(dir, "classpath")}
+		args := []string{
+			"-f", pom,
+			"dependency:build-classpath",
+			"-Dmdep.outputFile=" + filepath.Join(dir, "classpath"),
+		}
 		if profile != "" {
 			args = append(args, "-P", profile)
 		}
@@ -40,10 +44,14 @@ func Classpath(ctx context.Context, pom, profile string) (string, error) {
 	if err != nil {
 		return "", fmt.Errorf("resolving the dependencies of %s: %w", pom, err)
 	}
+
 	text, err := os.ReadFile(filepath.Join(dir, "classpath"))
 	if err != nil {
 		return "", err
 	}
+
+	// The jars are in Maven's local repository, which may have been cleaned
+	// since the class path was cached.
 	classpath := strings.TrimSpace(string(text))
 	for _, jar := range filepath.SplitList(classpath) {
 		if _, err := os.Stat(jar); err != nil {
@@ -77,6 +85,7 @@ func Plugin(ctx context.Context, java, module string) (string, error) {
 	if built := os.Getenv(pluginsVariable); built != "" {
 		return builtJar(built, module)
 	}
+
 	dir, err := cached(ctx, module, []string{java}, func(ctx context.Context, dir string) error {
 		sources := filepath.Join(dir, "java")
 		err := eachFile(java, func(name string, text []byte) error {
@@ -86,7 +95,9 @@ func Plugin(ctx context.Context, java, module string) (string, error) {
 		if err != nil {
 			return err
 		}
-		err = maven(ctx, "-f", sources, "-pl", module, "-am", "-Dmaven.test.skip", "-Dspotless.check.skip", "package")
+
+		err = maven(ctx, "-f", sources, "-pl", module, "-am",
+			"-Dmaven.test.skip", "-Dspotless.check.skip", "package")
 		if err != nil {
 			return err
 		}
@@ -117,8 +128,9 @@ func builtJar(java, module string) (string, error) {
 
 func jarName(module string) string { return "journald-" + module + ".jar" }
 
-// cached returns the directory for these inputs, which are files and
-// directories. If it does not exist, fill creates its content.
+// cached returns the cache directory for a name and the current content of
+// inputs, which are paths of files and directories. On a cache miss, it calls
+// fill to produce the directory's content.
 func cached(
 	ctx context.Context, name string, inputs []string, fill func(ctx context.Context, dir string) error,
 ) (string, error) {
@@ -126,17 +138,19 @@ func cached(
 	if err != nil {
 		return "", err
 	}
-	var all []byte
+
+	var content []byte
 	for _, input := range inputs {
 		err := eachFile(input, func(name string, text []byte) error {
-			all = fmt.Appendf(all, "%q%q", name, text)
+			content = fmt.Appendf(content, "%q%q", name, text)
 			return nil
 		})
 		if err != nil {
 			return "", err
 		}
 	}
-	dir := filepath.Join(root, "java", name+"-"+digestOf(all))
+
+	dir := filepath.Join(root, "java", name+"-"+digestOf(content))
 	if _, err := os.Stat(dir); err == nil {
 		return dir, nil
 	}
@@ -156,7 +170,10 @@ func build(ctx context.Context, dir string, fill func(ctx context.Context, dir s
 	if err := fill(ctx, temp); err != nil {
 		return err
 	}
-	if err := os.Rename(temp, dir); !errors.Is(err, fs.ErrExist) { // another process has built it meanwhile
+
+	// If dir exists by now, another process has built it from the same
+	// inputs, and its result is as good as this one.
+	if err := os.Rename(temp, dir); !errors.Is(err, fs.ErrExist) {
 		return err
 	}
 	return nil
@@ -180,6 +197,7 @@ func eachFile(root string, visit func(name string, text []byte) error) error {
 			}
 			return nil
 		}
+
 		name, err := filepath.Rel(root, path)
 		if err != nil {
 			return err
@@ -200,7 +218,7 @@ func run(ctx context.Context, program string, args ...string) error {
 	output, err := exec.CommandContext(ctx, program, args...).CombinedOutput()
 	switch {
 	case errors.Is(err, exec.ErrNotFound):
-		return fmt.Errorf("%w; install it with `%s`", err, install)
+		return fmt.Errorf("%w; install it with `%s`", err, installCommand)
 	case err != nil:
 		return fmt.Errorf("%s: %w\n%s", program, err, output)
 	}

@@ -1,5 +1,9 @@
-// Package javalog stores the output of Java programs for tests, and finds the
-// record that explains a program's end.
+// Package javalog collects the output of Java programs in tests. When Flink or
+// Druid dies, the cause is buried in a long log. This package extracts it for
+// the test's failure message.
+//
+// A record is one log message: a line that begins with a timestamp, and the
+// lines up to the next such line, such as a stack trace.
 package javalog
 
 import (
@@ -17,23 +21,24 @@ type Line struct {
 	Text string
 }
 
-// Log is the output of programs that run one after the other. The zero value
-// is ready to use.
+// Log is the output of programs that run one after the other. Lines are
+// numbered from 0. The zero value is ready to use, and safe for concurrent use.
 type Log struct {
 	mu      sync.Mutex
 	lines   []Line
-	partial []byte        // the last line, before its end
+	partial []byte        // output after the last newline
 	fatal   []int         // numbers of the lines that match fatalLine
-	more    chan struct{} // closed at the next line; nil: nothing waits for it
+	more    chan struct{} // closed at the next line; nil if nobody is waiting
 }
 
 var (
-	// fatalLine matches the first line of a record before Flink, Druid or
-	// the Java runtime ends.
+	// fatalLine matches the first line of a record with which Flink, Druid
+	// or the JVM reports a fatal error.
 	fatalLine = regexp.MustCompile(`FATAL|with application status FAILED|Error when starting up|` +
 		`^(Exception in thread "main"|Error: |Error occurred during initialization|# A fatal error|OpenJDK .* failed)`)
 
-	newRecord = regexp.MustCompile(`^(\d\d:\d\d:\d\d|\d{4}-\d\d-\d\dT)`)
+	// recordStart matches the timestamp at the beginning of a record.
+	recordStart = regexp.MustCompile(`^(\d\d:\d\d:\d\d|\d{4}-\d\d-\d\dT)`)
 )
 
 // Write implements [io.Writer].
@@ -51,11 +56,12 @@ func (l *Log) Write(text []byte) (int, error) {
 	}
 }
 
+// add appends a line and wakes the waiters. The caller must hold l.mu.
 func (l *Log) add(line string) {
 	if fatalLine.MatchString(line) {
 		l.fatal = append(l.fatal, len(l.lines))
 	}
-	l.lines = append(l.lines, Line{time.Now(), line})
+	l.lines = append(l.lines, Line{At: time.Now(), Text: line})
 	if l.more != nil {
 		close(l.more)
 		l.more = nil
@@ -92,10 +98,12 @@ func (l *Log) Containing(text string) (found []string) {
 	return found
 }
 
-// Reason returns the reason for the end of the program that began at this line:
-// its first fatal record, with the exception and its causes. If there is none,
-// it is the last lines of the program. It is empty while the program is
-// running, and while the record is incomplete.
+// Reason explains why a program has failed. first is the number of its first
+// line, and ended tells whether it has exited.
+//
+// The result is the program's first fatal record, as soon as that is complete.
+// If the program has exited without one, it is the last lines of the output.
+// Otherwise it is empty.
 func (l *Log) Reason(first int, ended bool) string {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -112,17 +120,17 @@ func (l *Log) Reason(first int, ended bool) string {
 	return ""
 }
 
-// shownFrames are the stack frames of each exception in a failure of a test.
+// shownFrames is the number of stack frames to keep of each exception.
 const shownFrames = 4
 
-// record returns the first record of the lines, and whether another one
-// follows.
+// record returns the first record of the lines, with shortened stack traces.
+// The record is known to be whole only if another one follows it.
 func record(lines []Line) (text string, whole bool) {
 	var b strings.Builder
 	frames := 0
 	for i, line := range lines {
 		switch {
-		case i > 0 && newRecord.MatchString(line.Text):
+		case i > 0 && recordStart.MatchString(line.Text):
 			return b.String(), true
 		case strings.HasPrefix(line.Text, "\t"):
 			frames++
@@ -146,15 +154,17 @@ func (l *Log) Tail() string {
 const tailLines = 60
 
 func tail(lines []Line) string {
-	var shown []string
-	for i, dump := 0, false; i < len(lines); i++ {
-		text := lines[i].Text
-		if newRecord.MatchString(text) {
-			dump = strings.Contains(text, "Thread dump")
+	var kept []string
+	inThreadDump := false
+	for _, line := range lines {
+		text := line.Text
+		if recordStart.MatchString(text) {
+			inThreadDump = strings.Contains(text, "Thread dump")
 		}
-		if !dump && text != "" && !strings.HasPrefix(text, "\t") {
-			shown = append(shown, text)
+		isStackFrame := strings.HasPrefix(text, "\t")
+		if !inThreadDump && !isStackFrame && text != "" {
+			kept = append(kept, text)
 		}
 	}
-	return strings.Join(shown[max(0, len(shown)-tailLines):], "\n")
+	return strings.Join(kept[max(0, len(kept)-tailLines):], "\n")
 }

@@ -26,10 +26,13 @@ type Client struct{ http http.Client }
 
 // NewClient makes a client that keeps up to 256 idle connections.
 func NewClient() *Client {
-	return &Client{http.Client{Timeout: requestTimeout, Transport: &http.Transport{MaxIdleConnsPerHost: maxIdleConnections}}}
+	return &Client{http: http.Client{
+		Timeout:   requestTimeout,
+		Transport: &http.Transport{MaxIdleConnsPerHost: maxIdleConnections},
+	}}
 }
 
-// Refusal is the error for a response whose status is not 2xx.
+// Refusal is the error for a response with a status other than 2xx.
 type Refusal struct {
 	Status int
 	Text   string // the body
@@ -53,17 +56,19 @@ func (c *Client) Do(ctx context.Context, method, url string, body []byte) ([]byt
 	if body != nil {
 		request.Header.Set("Content-Type", "application/json")
 	}
+
 	response, err := c.http.Do(request)
 	if err != nil {
 		return nil, err
 	}
 	defer response.Body.Close()
+
 	text, err := io.ReadAll(response.Body)
 	if err != nil {
 		return nil, err
 	}
 	if response.StatusCode/100 != 2 {
-		return nil, &Refusal{response.StatusCode, string(text)}
+		return nil, &Refusal{Status: response.StatusCode, Text: string(text)}
 	}
 	return text, nil
 }
@@ -95,10 +100,12 @@ func (c *Client) Publish(ctx context.Context, url, query string, events ...journ
 		}
 		body = append(body, text...)
 	}
+
 	text, err := c.Do(ctx, http.MethodPost, url+"/v1/events"+query, append(body, ']'))
 	if err != nil {
 		return nil, err
 	}
+
 	var acks []api.Ack
 	if err := json.Unmarshal(text, &acks); err != nil {
 		return nil, fmt.Errorf("read the acknowledgements: %w", err)

@@ -22,21 +22,26 @@ import (
 
 const (
 	startTimeout  = 30 * time.Second // an idle machine needs a second
-	maxLines      = 400              // lines
+	maxLines      = 400              // number of log lines that are kept
 	maxLineLength = 1 << 20
 )
 
-// Process is one run of journald. Its methods are safe for concurrent use.
+// Process is one run of journald as a child process. Its methods are safe for
+// concurrent use.
+//
+// journald listens on a port that the system chooses, and prints the address. A
+// goroutine reads the log to learn that address, keeps the newest lines for
+// failure messages, and finally collects the exit code.
 type Process struct {
 	tb        testing.TB
 	cmd       *exec.Cmd
 	listening chan struct{} // closed once url and nats are set
 	ended     chan struct{} // closed once code is set
 	url, nats string
-	code      int
+	code      int // exit code, or -1 if a signal ended the process
 
 	mu    sync.Mutex
-	lines []string
+	lines []string // the newest lines of the log; guarded by mu
 }
 
 // Launch starts `journald serve` with these arguments and does not wait for it
@@ -61,37 +66,42 @@ func (p *Program) Command(ctx context.Context, args ...string) *exec.Cmd {
 
 func (p *Program) launch(tb testing.TB, args []string) *Process {
 	tb.Helper()
-	r := &Process{tb: tb, listening: make(chan struct{}), ended: make(chan struct{})}
-	r.cmd = exec.CommandContext(context.WithoutCancel(tb.Context()), p.path, args...)
-	r.cmd.Env = []string{"HOME=/nonexistent", "TZ=UTC"}
-	testenv.Leash(r.cmd)
-	stderr, err := r.cmd.StderrPipe()
+	process := &Process{tb: tb, listening: make(chan struct{}), ended: make(chan struct{})}
+	process.cmd = exec.CommandContext(context.WithoutCancel(tb.Context()), p.path, args...)
+	process.cmd.Env = []string{"HOME=/nonexistent", "TZ=UTC"}
+	testenv.Leash(process.cmd)
+
+	stderr, err := process.cmd.StderrPipe()
 	if err == nil {
-		err = r.cmd.Start()
+		err = process.cmd.Start()
 	}
 	if err != nil {
 		tb.Fatalf("starting journald: %v", err)
 	}
-	go r.readOutput(stderr)
-	tb.Cleanup(r.cleanUp)
-	return r
+
+	go process.readOutput(stderr)
+	tb.Cleanup(process.cleanUp)
+	return process
 }
 
 // Start calls Launch and waits until journald listens.
 func (p *Program) Start(tb testing.TB, args ...string) *Process {
 	tb.Helper()
-	r := p.Launch(tb, args...)
-	r.AwaitListening()
-	return r
+	process := p.Launch(tb, args...)
+	process.AwaitListening()
+	return process
 }
 
+// cleanUp kills the process, and fails the test if it has reported a data race.
+// If the test has failed, it prints the log, unless the test itself had killed
+// the process.
 func (p *Process) cleanUp() {
-	killed := p.HasEnded() && p.code < 0 // by the test
+	killedByTest := p.HasEnded() && p.code < 0
 	p.Kill()
 	output := p.Output()
 	if strings.Contains(output, "DATA RACE") {
 		p.tb.Errorf("journald found a race:\n%s", output)
-	} else if p.tb.Failed() && !killed {
+	} else if p.tb.Failed() && !killedByTest {
 		p.tb.Logf("journald %s said:\n%s", strings.Join(p.cmd.Args[1:], " "), output)
 	}
 }
@@ -104,6 +114,7 @@ func (p *Process) readOutput(stderr io.Reader) {
 		p.addLine(lines.Text())
 	}
 	_, _ = io.Copy(io.Discard, stderr) // an overlong line must not block the process
+
 	err := p.cmd.Wait()
 	p.code = p.cmd.ProcessState.ExitCode()
 	if _, ok := errors.AsType[*exec.ExitError](err); err != nil && !ok {
@@ -112,7 +123,8 @@ func (p *Process) readOutput(stderr io.Reader) {
 	close(p.ended)
 }
 
-// addLine stores a line of the log. It takes the addresses from the first ones.
+// addLine stores a line of the log. During startup it also looks for the lines
+// with the addresses, and closes p.listening once it has them all.
 func (p *Process) addLine(line string) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -121,6 +133,7 @@ func (p *Process) addLine(line string) {
 	if p.hasAddresses() {
 		return
 	}
+
 	if rest, ok := strings.CutPrefix(line, "journald listens on "); ok {
 		p.url, _, _ = strings.Cut(rest, ",")
 	}
@@ -243,6 +256,7 @@ func (p *Process) Resident() uint64 {
 	if errors.Is(err, os.ErrNotExist) {
 		return 0
 	}
+
 	var kib uint64
 	if err == nil {
 		_, rest, _ := strings.Cut(string(text), "VmRSS:")
@@ -262,9 +276,14 @@ func (p *Process) CPU() time.Duration {
 	if errors.Is(err, os.ErrNotExist) {
 		return 0
 	}
+
 	var user, system uint64
 	if err == nil {
-		fields := strings.Fields(string(text[bytes.LastIndexByte(text, ')')+1:])) // from field 3 of proc(5)
+		// utime and stime are fields 14 and 15 in proc(5). Field 2 is
+		// the name in parentheses, which may contain spaces, so count
+		// from field 3.
+		afterName := text[bytes.LastIndexByte(text, ')')+1:]
+		fields := strings.Fields(string(afterName))
 		_, err = fmt.Sscan(strings.Join(fields[11:13], " "), &user, &system)
 	}
 	if err != nil {

@@ -11,9 +11,9 @@ import (
 )
 
 const (
-	source       = "github.com/leadership-journal/journald/cmd/journald"
-	raceVariable = "JOURNALD_RACE"    // set: build the program with the race detector
-	pathVariable = "JOURNALD_PROGRAM" // absolute path of a program to test; empty: build one
+	mainPackage  = "github.com/leadership-journal/journald/cmd/journald"
+	raceVariable = "JOURNALD_RACE"    // if set, build the program with the race detector
+	pathVariable = "JOURNALD_PROGRAM" // absolute path of a prebuilt program to test
 	buildTimeout = 10 * time.Minute
 )
 
@@ -35,15 +35,19 @@ func (p *Program) Run(tests interface{ Run() int }) int {
 }
 
 func (p *Program) run(tests interface{ Run() int }) (code int, err error) {
+	// A prebuilt program may lack the race detector, so a request for that
+	// takes precedence.
 	if path := os.Getenv(pathVariable); path != "" && os.Getenv(raceVariable) == "" {
 		p.path = path
 		return tests.Run(), nil
 	}
+
 	dir, err := os.MkdirTemp("", "journald-program-")
 	if err != nil {
 		return 0, fmt.Errorf("building journald: %w", err)
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
+
 	p.path = filepath.Join(dir, "journald")
 	if err := p.build(); err != nil {
 		return 0, err
@@ -54,11 +58,12 @@ func (p *Program) run(tests interface{ Run() int }) (code int, err error) {
 func (p *Program) build() error {
 	ctx, cancel := context.WithTimeout(context.Background(), buildTimeout)
 	defer cancel()
+
 	args := []string{"build", "-o", p.path}
 	if os.Getenv(raceVariable) != "" {
 		args = append(args, "-race")
 	}
-	if out, err := exec.CommandContext(ctx, "go", append(args, source)...).CombinedOutput(); err != nil {
+	if out, err := exec.CommandContext(ctx, "go", append(args, mainPackage)...).CombinedOutput(); err != nil {
 		return fmt.Errorf("building journald: %w\n%s", err, out)
 	}
 	return nil

@@ -23,9 +23,8 @@ import (
 	"time"
 )
 
-// keepScript mounts the image in the directory $1 and prints "done". At the end
-// of its input it unmounts the image and removes the directory. The input ends
-// when its owner ends.
+// keepScript mounts the image in the directory $1 and prints "done". When its
+// standard input is closed, it unmounts the image and removes the directory.
 const keepScript = `trap "" HUP INT TERM
 mount -o loop "$1/image" "$1/disk" && echo done && cat > /dev/null
 fsfreeze --unfreeze "$1/disk" 2> /dev/null
@@ -38,12 +37,12 @@ const freezeScript = `trap "" HUP INT TERM
 fsfreeze --freeze "$1" && echo done && timeout -s KILL "$2" cat > /dev/null
 fsfreeze --unfreeze "$1"`
 
-// Disk is a mounted file system. Its methods are for one goroutine at a time.
+// Disk is a mounted file system. Its methods must not be called concurrently.
 type Disk struct {
 	tb     testing.TB
 	dir    string
-	keeper *helper
-	frozen *helper // nil unless frozen
+	keeper *helper // runs keepScript
+	frozen *helper // runs freezeScript; nil unless the disk is frozen
 }
 
 // New makes an empty file system of this size and number of inodes. No space is
@@ -55,13 +54,15 @@ func New(tb testing.TB, mebibytes, inodes int) *Disk {
 			tb.Fatalf("loopdisk needs %s: apt-get install -y e2fsprogs mount util-linux coreutils", program)
 		}
 	}
+
 	dir, err := os.MkdirTemp("", "journald-loopdisk-") //nolint:usetesting // its helper process removes it
 	if err != nil {
 		tb.Fatalf("making a disk: %v", err)
 	}
 	d := &Disk{tb: tb, dir: dir}
 	if err := d.mount(mebibytes, inodes); err != nil {
-		tb.Fatalf("making a disk: %v (it needs root, and a kernel with loop devices and ext4)", errors.Join(err, os.RemoveAll(dir)))
+		tb.Fatalf("making a disk: %v (it needs root, and a kernel with loop devices and ext4)",
+			errors.Join(err, os.RemoveAll(dir)))
 	}
 	tb.Cleanup(d.remove)
 	return d
@@ -98,6 +99,7 @@ func (d *Disk) remove() {
 // Path returns the mount point.
 func (d *Disk) Path() string { return filepath.Join(d.dir, "disk") }
 
+// filler returns the path of Fill's file, or of TakeInodes' directory.
 func (d *Disk) filler() string { return filepath.Join(d.Path(), "filler") }
 
 // Fill writes a file until the disk has no space left, and none is freed for
@@ -129,7 +131,8 @@ func grow(f *os.File) (err error) {
 // for 100 ms.
 func (d *Disk) TakeInodes() {
 	d.tb.Helper()
-	err, n := os.MkdirAll(d.filler(), 0o700), 0
+	n := 0
+	err := os.MkdirAll(d.filler(), 0o700)
 	if err == nil {
 		err = exhaust(func() error {
 			n++
@@ -144,18 +147,18 @@ func (d *Disk) TakeInodes() {
 const (
 	retryInterval  = 10 * time.Millisecond
 	maxFailures    = 10
-	remountTimeout = 20 * time.Second // of a remount
+	remountTimeout = 20 * time.Second
 )
 
 // exhaust repeats take until it has failed for lack of space several times in a
 // row. Temporary files of other writers free some space in between.
 func exhaust(take func() error) error {
-	for left := maxFailures; left > 0; {
+	for triesLeft := maxFailures; triesLeft > 0; {
 		switch err := take(); {
 		case err == nil:
-			left = maxFailures
+			triesLeft = maxFailures
 		case errors.Is(err, syscall.ENOSPC):
-			left--
+			triesLeft--
 			<-time.After(retryInterval)
 		default:
 			return err
@@ -223,19 +226,22 @@ func run(program string, args ...string) error {
 	return nil
 }
 
-// helper is a running script that has done its work, prints "done", and undoes
-// the work at the end of its input.
+// helper is a shell script that changes the system, prints "done", and undoes
+// the change when its standard input is closed. The kernel closes that pipe
+// when the test process dies, so the change is undone even if no cleanup runs.
 type helper struct {
 	cmd    *exec.Cmd
 	input  io.Closer
-	stderr bytes.Buffer // standard error
+	stderr bytes.Buffer
 }
 
-// start returns after the script has printed "done".
+// start runs a helper script, and waits until it has printed "done".
 func start(script string, args ...string) (*helper, error) {
-	h := &helper{cmd: exec.CommandContext(context.Background(), "/bin/sh", append([]string{"-c", script, "loopdisk"}, args...)...)}
+	shellArgs := append([]string{"-c", script, "loopdisk"}, args...)
+	h := &helper{cmd: exec.CommandContext(context.Background(), "/bin/sh", shellArgs...)}
 	h.cmd.Stderr = &h.stderr
 	h.cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true} // it outlives the tests
+
 	output, err := h.cmd.StdoutPipe()
 	if err == nil {
 		h.input, err = h.cmd.StdinPipe()
@@ -246,6 +252,7 @@ func start(script string, args ...string) (*helper, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	if _, err := io.ReadFull(output, make([]byte, len("done\n"))); err != nil {
 		return nil, fmt.Errorf("%w: %s", errors.Join(h.end()), h.stderr.Bytes())
 	}
@@ -254,8 +261,8 @@ func start(script string, args ...string) (*helper, error) {
 
 // end makes the script undo its work.
 func (h *helper) end() error {
-	closed := h.input.Close()
-	if err := errors.Join(closed, h.cmd.Wait()); err != nil {
+	closeErr := h.input.Close()
+	if err := errors.Join(closeErr, h.cmd.Wait()); err != nil {
 		return fmt.Errorf("%w: %s", err, h.stderr.Bytes())
 	}
 	return nil

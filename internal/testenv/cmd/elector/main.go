@@ -23,11 +23,15 @@ func main() {
 		fmt.Fprintln(os.Stderr, "usage: elector KUBECONFIG NAMESPACE LEASE IDENTITY")
 		os.Exit(2)
 	}
+
+	// Standard input is a pipe from the test, so it also ends if the test
+	// process dies.
 	ctx, stop := context.WithCancel(context.Background())
 	go func() {
 		_, _ = io.Copy(io.Discard, os.Stdin)
 		stop()
 	}()
+
 	if err := contend(ctx, os.Args[1], os.Args[2], os.Args[3], os.Args[4]); err != nil {
 		fmt.Fprintln(os.Stderr, "elector:", err)
 		os.Exit(1)
@@ -43,13 +47,24 @@ func contend(ctx context.Context, kubeconfig, namespace, lease, identity string)
 	if err != nil {
 		return err
 	}
+
 	elector, err := leaderelection.NewLeaderElector(leaderelection.LeaderElectionConfig{
 		Lock: &resourcelock.LeaseLock{
-			LeaseMeta: metav1.ObjectMeta{Namespace: namespace, Name: lease}, Client: client,
+			LeaseMeta:  metav1.ObjectMeta{Namespace: namespace, Name: lease},
+			Client:     client,
 			LockConfig: resourcelock.ResourceLockConfig{Identity: identity},
 		},
-		LeaseDuration: time.Minute, RenewDeadline: 50 * time.Second, RetryPeriod: 50 * time.Millisecond, ReleaseOnCancel: true,
-		Callbacks: leaderelection.LeaderCallbacks{OnStartedLeading: func(context.Context) {}, OnStoppedLeading: func() {}},
+
+		// The lease is long, so that it does not expire during a test. Retries are
+		// frequent, so that a released one is taken quickly.
+		LeaseDuration:   time.Minute,
+		RenewDeadline:   50 * time.Second,
+		RetryPeriod:     50 * time.Millisecond,
+		ReleaseOnCancel: true,
+		Callbacks: leaderelection.LeaderCallbacks{
+			OnStartedLeading: func(context.Context) {},
+			OnStoppedLeading: func() {},
+		},
 	})
 	if err != nil {
 		return err
