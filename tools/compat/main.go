@@ -37,6 +37,7 @@ func run(oldDir, newDir, acceptedFile string) error {
 		return err
 	}
 	accepted := strings.Split(string(text), "\n")
+
 	before, err := load(oldDir)
 	if err != nil {
 		return err
@@ -45,15 +46,23 @@ func run(oldDir, newDir, acceptedFile string) error {
 	if err != nil {
 		return err
 	}
+
+	// apidiff reports a type that has moved to another package as changed,
+	// even if an alias keeps its users compiling. Drop those reports, and
+	// compare the old type with the moved one instead.
 	changes := incompatible(apidiff.ModuleChanges(before, after))
 	changes = slices.DeleteFunc(changes, isMove)
 	changes = append(changes, changesOfMovedTypes(before, after)...)
-	changes = slices.DeleteFunc(changes, func(change string) bool { return slices.Contains(accepted, change) })
+	changes = slices.DeleteFunc(changes, func(change string) bool {
+		return slices.Contains(accepted, change)
+	})
+
 	for _, change := range changes {
 		fmt.Fprintln(os.Stderr, change)
 	}
 	if len(changes) > 0 {
-		return errors.New("these changes of the exported API are incompatible: keep the old name in a file deprecated.go, " +
+		return errors.New("these changes of the exported API are incompatible: " +
+			"keep the old name in a file deprecated.go, " +
 			"or add the line to " + acceptedFile + " with the reason")
 	}
 	return nil
@@ -69,25 +78,33 @@ func incompatible(report apidiff.Report) (messages []string) {
 }
 
 var (
-	changed     = regexp.MustCompile(`: changed from (.*) to (.*)$`)
-	packagePath = regexp.MustCompile(`[\w./-]+/\w+\.`)
+	changedFromTo = regexp.MustCompile(`: changed from (.*) to (.*)$`)
+	packagePath   = regexp.MustCompile(`[\w./-]+/\w+\.`)
 )
 
 // isMove reports whether a change is only that a type is now an alias of a type
 // with the same name in another package. For users it is the same type.
 func isMove(change string) bool {
-	types := changed.FindStringSubmatch(change)
-	return types != nil && packagePath.ReplaceAllString(types[1], "") == packagePath.ReplaceAllString(types[2], "")
+	match := changedFromTo.FindStringSubmatch(change)
+	if match == nil {
+		return false
+	}
+	oldType := packagePath.ReplaceAllString(match[1], "")
+	newType := packagePath.ReplaceAllString(match[2], "")
+	return oldType == newType
 }
 
 // changesOfMovedTypes compares the fields and methods of types that have moved
 // to another package behind an alias, which apidiff does not.
 func changesOfMovedTypes(before, after *apidiff.Module) (messages []string) {
 	for _, p := range after.Packages {
-		i := slices.IndexFunc(before.Packages, func(old *types.Package) bool { return old.Path() == p.Path() })
+		i := slices.IndexFunc(before.Packages, func(old *types.Package) bool {
+			return old.Path() == p.Path()
+		})
 		if i < 0 {
 			continue
 		}
+
 		for _, name := range p.Scope().Names() {
 			alias, ok := p.Scope().Lookup(name).(*types.TypeName)
 			if !ok || !alias.Exported() || !alias.IsAlias() {
@@ -97,9 +114,13 @@ func changesOfMovedTypes(before, after *apidiff.Module) (messages []string) {
 			if !ok || target.Obj().Pkg() == p || target.Obj().Name() != name {
 				continue
 			}
-			about := regexp.MustCompile(`^\(?\*?` + name + `\b`)
+
+			// Compare the type's old package with its new one, and
+			// keep the messages about this type. They begin with T
+			// or (*T).
+			aboutType := regexp.MustCompile(`^\(?\*?` + name + `\b`)
 			for _, change := range incompatible(apidiff.Changes(before.Packages[i], target.Obj().Pkg())) {
-				if about.MatchString(change) && !isMove(change) {
+				if aboutType.MatchString(change) && !isMove(change) {
 					messages = append(messages, "./"+strings.TrimPrefix(p.Path(), after.Path+"/")+"."+change)
 				}
 			}
@@ -110,13 +131,17 @@ func changesOfMovedTypes(before, after *apidiff.Module) (messages []string) {
 
 // load returns the packages of the module in a directory that others can import.
 func load(dir string) (*apidiff.Module, error) {
-	config := &packages.Config{Dir: dir, Mode: packages.NeedName | packages.NeedFiles | packages.NeedTypes | packages.NeedModule}
-	all, err := packages.Load(config, "./...")
+	config := &packages.Config{
+		Dir:  dir,
+		Mode: packages.NeedName | packages.NeedFiles | packages.NeedTypes | packages.NeedModule,
+	}
+	loaded, err := packages.Load(config, "./...")
 	if err != nil {
 		return nil, fmt.Errorf("load %s: %w", dir, err)
 	}
+
 	module := &apidiff.Module{}
-	for _, p := range all {
+	for _, p := range loaded {
 		if p.Name == "main" || len(p.GoFiles) == 0 || strings.Contains(p.PkgPath+"/", "/internal/") {
 			continue
 		}
