@@ -17,11 +17,14 @@ func (p platform) programName() string {
 	return "journald"
 }
 
-// compile returns the path of a platform's program, which it builds once.
+// compile cross-compiles journald for a platform, and returns the path of the
+// binary. The result is cached, because the archives, the Linux packages and
+// the image all contain the same binary.
 func (r *release) compile(ctx context.Context, p platform) (string, error) {
 	if program, ok := r.programs[p]; ok {
 		return program, nil
 	}
+
 	log.Printf("compiling for %s/%s", p.os, p.arch)
 	program := filepath.Join(r.temp, p.os, p.arch, p.programName())
 	env := []string{"CGO_ENABLED=0", "GOWORK=off", "GOOS=" + p.os, "GOARCH=" + p.arch}
@@ -49,17 +52,23 @@ func (r *release) programFiles(ctx context.Context, p platform) (tree, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	files := tree{p.programName(): {data: data, mode: 0o755}}
 	files.add("THIRD_PARTY_LICENSES", licenses)
 	return files, files.read("LICENSE", "LICENSE")
 }
 
-// sharedFiles returns the files that are the same on all platforms.
+// sharedFiles returns the files that are the same on all platforms: manual
+// pages, shell completions, README and changelog. The result is cached, and the
+// caller must not modify it.
 func (r *release) sharedFiles(ctx context.Context) (tree, error) {
 	if r.shared != nil {
 		return r.shared, nil
 	}
-	program, err := r.compile(ctx, platform{runtime.GOOS, runtime.GOARCH})
+
+	// journald generates its own manual and completions, so this takes a
+	// binary that runs on the build machine.
+	program, err := r.compile(ctx, platform{os: runtime.GOOS, arch: runtime.GOARCH})
 	if err != nil {
 		return nil, err
 	}
@@ -67,6 +76,7 @@ func (r *release) sharedFiles(ctx context.Context) (tree, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	extensions := map[string]string{"bash": "bash", "fish": "fish", "zsh": "zsh", "powershell": "ps1"}
 	for shell, extension := range extensions {
 		script, err := output(ctx, nil, program, "completion", shell)
@@ -75,6 +85,7 @@ func (r *release) sharedFiles(ctx context.Context) (tree, error) {
 		}
 		files.add("completions/journald."+extension, script)
 	}
+
 	for _, name := range []string{"README.md", "CHANGELOG.md"} {
 		if err := files.read(name, name); err != nil {
 			return nil, err
@@ -84,8 +95,11 @@ func (r *release) sharedFiles(ctx context.Context) (tree, error) {
 	return files, nil
 }
 
+// manualPages has the program write its manual to dir, and returns the pages
+// gzipped, under man/.
 func manualPages(ctx context.Context, program, dir string) (tree, error) {
-	// The defaults of flags would show the settings of the build machine.
+	// JOURNALD_* variables change the defaults of flags. Clear them, or the
+	// manual would show the settings of the build machine.
 	var unset []string
 	for _, variable := range os.Environ() {
 		if name, _, _ := strings.Cut(variable, "="); strings.HasPrefix(name, "JOURNALD_") {
@@ -95,6 +109,7 @@ func manualPages(ctx context.Context, program, dir string) (tree, error) {
 	if _, err := output(ctx, unset, program, "man", dir); err != nil {
 		return nil, err
 	}
+
 	plain, compressed := tree{}, tree{}
 	if err := plain.read("man", dir); err != nil {
 		return nil, err
@@ -109,6 +124,7 @@ func manualPages(ctx context.Context, program, dir string) (tree, error) {
 	return compressed, nil
 }
 
+// archiveFiles returns the content of a platform's archive.
 func (r *release) archiveFiles(ctx context.Context, p platform) (tree, error) {
 	files, err := r.programFiles(ctx, p)
 	if err != nil {
@@ -119,13 +135,16 @@ func (r *release) archiveFiles(ctx context.Context, p platform) (tree, error) {
 	return files, err
 }
 
-// buildArchives adds an archive and an SBOM for each platform.
+// buildArchives adds two files for each platform to the release: an archive to
+// download (zip for Windows, otherwise tar.gz), and a software bill of
+// materials for the binary in it.
 func (r *release) buildArchives(ctx context.Context) error {
 	for _, p := range r.platforms {
 		files, err := r.archiveFiles(ctx, p)
 		if err != nil {
 			return err
 		}
+
 		pack, extension := files.tarGzip, ".tar.gz"
 		if p.os == "windows" {
 			pack, extension = files.zip, ".zip"
@@ -138,6 +157,7 @@ func (r *release) buildArchives(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
+
 		r.files.add(r.fileName(p.os, p.arch)+extension, archive)
 		r.files.add(r.fileName(p.os, p.arch)+".cdx.json", bom)
 	}

@@ -17,22 +17,27 @@ import (
 	cdx "github.com/CycloneDX/cyclonedx-go"
 )
 
-// sbom lists the modules that are linked into a program, as CycloneDX.
+// sbom returns the software bill of materials of a Go binary, as CycloneDX
+// JSON. It takes the modules from the binary's build information instead of
+// go.mod, so it lists only those that are linked in.
 func (r *release) sbom(program []byte) ([]byte, error) {
 	info, err := buildinfo.Read(bytes.NewReader(program))
 	if err != nil {
 		return nil, err
 	}
+
 	application := component(info.Main.Path, "v"+r.version)
 	application.Type = cdx.ComponentTypeApplication
 	application.Hashes = &[]cdx.Hash{
 		{Algorithm: cdx.HashAlgoSHA256, Value: fmt.Sprintf("%x", sha256.Sum256(program))},
 	}
+
 	libraries := []cdx.Component{component("stdlib", strings.TrimPrefix(info.GoVersion, "go"))}
 	for _, module := range info.Deps {
 		module = cmp.Or(module.Replace, module)
 		libraries = append(libraries, component(module.Path, module.Version))
 	}
+
 	bom := cdx.NewBOM()
 	bom.Metadata = &cdx.Metadata{Timestamp: r.date.Format(time.RFC3339), Component: &application}
 	bom.Components = &libraries
@@ -41,23 +46,30 @@ func (r *release) sbom(program []byte) ([]byte, error) {
 	return out.Bytes(), err
 }
 
+// component describes a Go module as a library, identified by its package URL.
 func component(module, version string) cdx.Component {
 	purl := "pkg:golang/" + module + "@" + url.QueryEscape(version)
 	return cdx.Component{
-		BOMRef: purl, PackageURL: purl,
-		Type: cdx.ComponentTypeLibrary, Name: module, Version: version,
+		BOMRef:     purl,
+		PackageURL: purl,
+		Type:       cdx.ComponentTypeLibrary,
+		Name:       module,
+		Version:    version,
 	}
 }
 
 var licenseName = regexp.MustCompile(`(?i)^(licen[sc]e|copying|notice)(\.md|\.txt)?$`)
 
-// thirdPartyLicenses returns the licenses and notices of a program's modules.
-// Most of them must accompany each copy.
+// thirdPartyLicenses concatenates the licenses and notices of the modules that
+// are linked into the binary at the path program. Most licenses require that
+// their text is distributed with each copy.
 func thirdPartyLicenses(ctx context.Context, program string) (text []byte, err error) {
 	info, err := buildinfo.ReadFile(program)
 	if err != nil {
 		return nil, err
 	}
+
+	// Ask the go command for the directory with each module's source.
 	args := []string{"list", "-m", "-f", "{{.Path}} {{.Dir}}"}
 	for _, module := range info.Deps {
 		args = append(args, module.Path)
@@ -66,6 +78,7 @@ func thirdPartyLicenses(ctx context.Context, program string) (text []byte, err e
 	if err != nil {
 		return nil, err
 	}
+
 	for line := range strings.Lines(string(list)) {
 		module, dir, _ := strings.Cut(strings.TrimSpace(line), " ")
 		licenses, err := readLicenses(dir)
@@ -77,11 +90,14 @@ func thirdPartyLicenses(ctx context.Context, program string) (text []byte, err e
 	return text, nil
 }
 
+// readLicenses concatenates the license files at the root of a module. A module
+// without one is an error, and so stops the release.
 func readLicenses(dir string) (text []byte, err error) {
 	entries, err := os.ReadDir(dir)
 	if err != nil {
 		return nil, err
 	}
+
 	for _, entry := range entries {
 		if entry.IsDir() || !licenseName.MatchString(entry.Name()) {
 			continue
@@ -92,6 +108,7 @@ func readLicenses(dir string) (text []byte, err error) {
 		}
 		text = fmt.Appendf(text, "%s\n", license)
 	}
+
 	if text == nil {
 		return nil, fmt.Errorf("%s has no license", dir)
 	}

@@ -21,11 +21,14 @@ import (
 // imageUser is the id of "nonroot" in distroless images.
 const imageUser = 65532
 
-// buildImage adds an OCI archive with an image for each architecture of Linux.
+// buildImage adds a multi-architecture container image to the release, as a tar
+// file in the OCI image layout. The image is assembled in this process, so the
+// build needs no container runtime, base image or registry.
 func (r *release) buildImage(ctx context.Context) error {
 	if len(r.linux()) == 0 {
 		return nil
 	}
+
 	var index v1.ImageIndex = empty.Index
 	for _, p := range r.linux() {
 		image, err := r.platformImage(ctx, p)
@@ -37,6 +40,9 @@ func (r *release) buildImage(ctx context.Context) error {
 			Descriptor: v1.Descriptor{Platform: &v1.Platform{OS: p.os, Architecture: p.arch}},
 		})
 	}
+
+	// Package layout writes only to a directory, so write the image there
+	// and read it back.
 	dir, err := layout.Write(filepath.Join(r.temp, "image"), empty.Index)
 	if err != nil {
 		return err
@@ -51,11 +57,14 @@ func (r *release) buildImage(ctx context.Context) error {
 	if err := files.read(".", string(dir)); err != nil {
 		return err
 	}
+
 	archive, err := files.tar(r.date)
 	r.files.add(r.fileName("image.tar"), archive)
 	return err
 }
 
+// platformImage returns the image for one platform. It has a single layer, and
+// runs "journald serve" as an unprivileged user.
 func (r *release) platformImage(ctx context.Context, p platform) (v1.Image, error) {
 	program, err := r.programFiles(ctx, p)
 	if err != nil {
@@ -70,7 +79,9 @@ func (r *release) platformImage(ctx context.Context, p platform) (v1.Image, erro
 	if err != nil {
 		return nil, err
 	}
-	scratch := mutate.ConfigMediaType(mutate.MediaType(empty.Image, types.OCIManifestSchema1), types.OCIConfigJSON)
+
+	scratch := mutate.MediaType(empty.Image, types.OCIManifestSchema1)
+	scratch = mutate.ConfigMediaType(scratch, types.OCIConfigJSON)
 	image, err := mutate.ConfigFile(scratch, &v1.ConfigFile{
 		OS:           p.os,
 		Architecture: p.arch,
@@ -97,6 +108,8 @@ func (r *release) platformImage(ctx context.Context, p platform) (v1.Image, erro
 	return mutate.AppendLayers(image, layer)
 }
 
+// rootFiles returns the whole file system of the image, given the result of
+// programFiles. The binary is static, so it needs no libraries.
 func rootFiles(program tree) tree {
 	root := tree{
 		"usr/bin/journald":              program["journald"],
@@ -104,18 +117,22 @@ func rootFiles(program tree) tree {
 		"licenses/THIRD_PARTY_LICENSES": program["THIRD_PARTY_LICENSES"],
 	}
 	root.add("etc/ssl/certs/ca-certificates.crt", rootCertificates())
+
+	// Give each parent directory an entry with an explicit mode.
 	for _, name := range root.names() {
 		for dir := path.Dir(name); dir != "."; dir = path.Dir(dir) {
 			root[dir+"/"] = file{mode: 0o755}
 		}
 	}
+
+	// These are the only directories that imageUser can write to.
 	root["data/"] = file{mode: 0o700, owner: imageUser}
 	root["tmp/"] = file{mode: 0o1777}
 	return root
 }
 
-// rootCertificates returns Mozilla's authorities. Those of the build machine
-// may include private ones.
+// rootCertificates returns Mozilla's root CAs as PEM. The build machine's own
+// bundle is not used, because it may include private CAs.
 func rootCertificates() (all []byte) {
 	for root := range bundle.Roots() {
 		if root.Constraint == nil { // PEM can't express a constraint

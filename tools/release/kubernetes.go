@@ -5,16 +5,20 @@ import (
 	"errors"
 )
 
-// buildKubernetes adds the manifests and the chart, with the release's image.
+// buildKubernetes adds the Helm chart and two plain manifests to the release:
+// one for a single instance and one for a cluster. They are copies of the files
+// in deploy/, rewritten to refer to the release's image and version.
 func (r *release) buildKubernetes(context.Context) error {
 	const single, cluster = project + ".yaml", project + "-cluster.yaml"
 	image := " image: " + r.image + ":" + r.version
 	chart := tree{}
+
 	err := errors.Join(
 		r.files.read(single, "deploy/kubernetes/single/journald.yaml"),
 		r.files.read(cluster, "deploy/kubernetes/cluster/journald.yaml"),
 		r.files.replace(single, ` image: .+`, image),
 		r.files.replace(cluster, ` image: .+`, image),
+
 		chart.read(project, "deploy/helm/"+project),
 		chart.replace(project+"/Chart.yaml", `^(version|appVersion): .+`, "${1}: "+r.version),
 		chart.replace(project+"/values.yaml", ` repository: .+`, " repository: "+r.image),
@@ -22,6 +26,8 @@ func (r *release) buildKubernetes(context.Context) error {
 	if err != nil {
 		return err
 	}
+
+	// A packaged chart is a gzipped tar file, so Helm is not needed.
 	archive, err := chart.tarGzip(r.date)
 	r.files.add(project+"-"+r.version+".tgz", archive)
 	return err

@@ -1,5 +1,10 @@
 // Command release builds the files of a release from a checkout. It publishes
 // nothing. See docs/releasing.md.
+//
+//	release -version 0.1.0 -platforms "linux/amd64 darwin/arm64" [ARTIFACT...]
+//
+// The artifacts are archives, image, jars, kubernetes and packages. By default,
+// all are built.
 package main
 
 import (
@@ -28,12 +33,14 @@ func run() error {
 	flag.StringVar(&r.version, "version", "", "version, such as 0.1.0")
 	flag.StringVar(&r.image, "image", project, "name of the image, without a tag")
 	flag.Parse()
+
 	if err := r.configure(strings.Fields(*platforms), flag.Args()); err != nil {
 		return err
 	}
 	if err := os.Chdir(*source); err != nil {
 		return err
 	}
+
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM) //nolint:forbidigo // the root
 	defer stop()
 	return r.build(ctx)

@@ -13,7 +13,9 @@ import (
 	"github.com/goreleaser/nfpm/v2/rpm"
 )
 
-// buildPackages adds a deb and an rpm for each architecture of Linux.
+// buildPackages adds a deb and an rpm for each Linux architecture to the
+// release. They are built with the nFPM library, so neither dpkg nor rpmbuild
+// is needed.
 func (r *release) buildPackages(ctx context.Context) error {
 	packagers := map[string]nfpm.Packager{"deb": deb.Default, "rpm": rpm.DefaultRPM}
 	for _, p := range r.linux() {
@@ -21,10 +23,13 @@ func (r *release) buildPackages(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
+
+		// nFPM reads the content of a package from disk.
 		stage := filepath.Join(r.temp, "stage", p.arch)
 		if err := content.write(stage); err != nil {
 			return err
 		}
+
 		for format, packager := range packagers {
 			info, err := r.packageInfo(format, p.arch, stage)
 			if err != nil {
@@ -40,6 +45,8 @@ func (r *release) buildPackages(ctx context.Context) error {
 	return nil
 }
 
+// packageInfo loads the package's description from nfpm.yaml, for one format
+// and architecture. stage is the directory with the files that were built.
 func (r *release) packageInfo(format, arch, stage string) (*nfpm.Info, error) {
 	variables := map[string]string{"VERSION": r.version, "ARCH": arch, "STAGE": stage}
 	lookup := func(name string) string { return variables[name] }
@@ -51,6 +58,8 @@ func (r *release) packageInfo(format, arch, stage string) (*nfpm.Info, error) {
 	if err != nil {
 		return nil, err
 	}
+
+	// Fix the times and modes, so that the package is reproducible.
 	info.MTime = r.date
 	for _, content := range info.Contents {
 		content.Source = os.Expand(content.Source, lookup)

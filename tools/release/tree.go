@@ -19,24 +19,30 @@ import (
 	"time"
 )
 
-// tree is a set of files by their paths. A directory's path ends with a slash.
-// Its archives depend on no clock, user or umask.
+// tree is a file system in memory, keyed by slash-separated paths. Directories
+// need no entry; if one has an entry, its path ends with a slash.
+//
+// A release must be reproducible, but an archive of files on disk would depend
+// on the build machine's clock, user and umask. A tree holds explicit modes and
+// owners, and is archived in sorted order with a given date, so equal trees
+// give equal bytes.
 type tree map[string]file
 
 type file struct {
 	data  []byte
 	mode  int64
-	owner int
+	owner int // both the user ID and the group ID
 }
 
 func (t tree) names() []string { return slices.Sorted(maps.Keys(t)) }
 
 func (t tree) add(name string, data []byte) { t[name] = file{data: data, mode: 0o644} }
 
-// read adds a file, or the files of a directory, under a name. It follows links
-// to files, and leaves out Maven's output.
+// read copies the file or directory at source from disk into the tree, under
+// name. It follows symbolic links to files, and skips Maven's "target"
+// directories.
 func (t tree) read(name, source string) error {
-	return filepath.WalkDir(source, func(found string, entry fs.DirEntry, err error) error {
+	return filepath.WalkDir(source, func(diskPath string, entry fs.DirEntry, err error) error {
 		switch {
 		case err != nil:
 			return err
@@ -45,13 +51,15 @@ func (t tree) read(name, source string) error {
 		case entry.IsDir():
 			return nil
 		}
-		data, err := os.ReadFile(found)
-		t.add(path.Join(name, filepath.ToSlash(found[len(source):])), data)
+		data, err := os.ReadFile(diskPath)
+		t.add(path.Join(name, filepath.ToSlash(diskPath[len(source):])), data)
 		return err
 	})
 }
 
-// replace replaces all matches in a file. It is an error if there is none.
+// replace replaces all matches of a regular expression in a file; ^ and $ match
+// at each line. It fails if nothing matches, so that a change to the file can't
+// silently disable the replacement.
 func (t tree) replace(name, pattern, replacement string) error {
 	re := regexp.MustCompile("(?m)" + pattern)
 	if !re.Match(t[name].data) {
@@ -88,8 +96,12 @@ func (t tree) tar(date time.Time) ([]byte, error) {
 	for _, name := range t.names() {
 		f := t[name]
 		header := &tar.Header{
-			Name: name, Size: int64(len(f.data)), ModTime: date,
-			Mode: f.mode, Uid: f.owner, Gid: f.owner,
+			Name:    name,
+			Size:    int64(len(f.data)),
+			ModTime: date,
+			Mode:    f.mode,
+			Uid:     f.owner,
+			Gid:     f.owner,
 		}
 		if strings.HasSuffix(name, "/") {
 			header.Typeflag = tar.TypeDir
