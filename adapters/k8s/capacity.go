@@ -14,21 +14,25 @@ import (
 // stores it without them.
 const (
 	maxValuesSize = 1 << 20
-	maxObjectSize = 3<<19 - 16<<10 // etcd's default, less a rest for metadata and encryption
+	maxObjectSize = (1536 - 16) << 10 // etcd's default of 1.5 MiB, less metadata and encryption
 
-	// New entries leave this part of both limits free, so that the others
-	// can get longer values.
-	reservedPart = 16
+	// New entries must leave 1/16 of both limits free, so that existing entries
+	// have room for a leader with a longer name or address.
+	headroomDivisor = 16
 
-	entryOverhead = 11 // of a key and a value, in protobuf
+	entryOverhead = 11 // bytes of protobuf framing for a key and its value
 )
 
-// errFull is in the push records of journals.
+// errFull is the reason for rejecting a component. Its text is stored in
+// journals.
 var errFull = errors.New("the ConfigMap is full (1 MiB of values, or 1.5 MiB in all): " +
 	"put {component} in the target's object, or divide its components among several targets")
 
-// size is the size of a ConfigMap as its limits count it.
-type size struct{ values, object int }
+// size measures a ConfigMap against its two limits, in bytes.
+type size struct {
+	values int // the values alone, limited by maxValuesSize
+	object int // also keys, labels and annotations, limited by maxObjectSize
+}
 
 func (s *size) add(other size) {
 	s.values += other.values
@@ -40,8 +44,8 @@ func (s *size) add(other size) {
 func (s size) fits(adding bool) bool {
 	maxValues, maxObject := maxValuesSize, maxObjectSize
 	if adding {
-		maxValues -= maxValues / reservedPart
-		maxObject -= maxObject / reservedPart
+		maxValues -= maxValues / headroomDivisor
+		maxObject -= maxObject / headroomDivisor
 	}
 	return s.values <= maxValues && s.object <= maxObject
 }
@@ -56,15 +60,19 @@ func sizeOf(o *unstructured.Unstructured) size {
 	if o == nil {
 		return total
 	}
+
 	for key, value := range dataOf(o) {
 		text, _ := value.(string)
 		total.add(entrySize(key, text))
 	}
+
+	// Binary values are base64 in JSON, but count with their decoded length.
 	binary, _ := o.Object["binaryData"].(map[string]any)
 	for key, value := range binary {
 		text, _ := value.(string)
 		total.add(entrySize(key, text[:base64.StdEncoding.DecodedLen(len(text))]))
 	}
+
 	for _, texts := range []map[string]string{o.GetLabels(), o.GetAnnotations()} {
 		for key, value := range texts {
 			total.object += entrySize(key, value).object
@@ -76,27 +84,32 @@ func sizeOf(o *unstructured.Unstructured) size {
 // change is the change of one entry of a ConfigMap.
 type change struct {
 	component string
-	sequence  uint64 // of the intent
+	sequence  uint64 // journal sequence of the leader to write
 	adds      bool   // there is no entry yet
-	growth    size
+	growth    size   // negative if the entry shrinks or is removed
 }
 
-// rejectExcess rejects the changes for which a ConfigMap has no room. Entries
-// that are shown come before new ones, and older intents before newer ones. So
-// the same components stay shown, and their next leaders too.
+// rejectExcess removes the changes that don't fit into the ConfigMap from the
+// plan. The API server refuses an oversized object as a whole, so one component
+// too many would otherwise block the updates of all others.
+//
+// Existing entries get room first, and then new ones from oldest to newest. A
+// component that is in the ConfigMap is thus never displaced by a newcomer.
 func (p *plan) rejectExcess(l configMap) {
 	changes := p.changes(l)
 	slices.SortStableFunc(changes, func(a, b change) int {
 		switch {
-		case a.adds != b.adds && a.adds:
-			return 1
-		case a.adds != b.adds:
-			return -1
-		case a.adds:
+		case a.adds && b.adds:
 			return cmp.Compare(a.sequence, b.sequence)
+		case a.adds:
+			return 1
+		case b.adds:
+			return -1
 		}
-		return cmp.Compare(a.growth.values, b.growth.values) // what shrinks makes room
+		// Shrinking entries go first, to make room for growing ones.
+		return cmp.Compare(a.growth.values, b.growth.values)
 	})
+
 	total := sizeOf(p.base.whole)
 	for _, c := range changes {
 		next := total
@@ -107,26 +120,31 @@ func (p *plan) rejectExcess(l configMap) {
 		}
 		total = next
 	}
-	p.changed = slices.DeleteFunc(p.changed, func(component string) bool { return p.rejected[component] != nil })
+
+	p.changed = slices.DeleteFunc(p.changed, func(component string) bool {
+		return p.rejected[component] != nil
+	})
 }
 
+// changes returns the effect of each planned change on the ConfigMap's size.
 func (p *plan) changes(l configMap) []change {
 	data := map[string]any{}
 	if p.base.whole != nil {
 		data = dataOf(p.base.whole)
 	}
+
 	all := make([]change, 0, len(p.changed))
 	for _, component := range p.changed {
 		e := p.doc.Entries[component]
 		key := l.key(component)
-		shown, exists := data[key].(string)
+		oldValue, exists := data[key].(string)
 		c := change{component: component, sequence: e.Sequence, adds: !exists}
 		if e.Leader != nil {
 			value, _ := l.encode(e.Leader) // check has returned its error
 			c.growth = entrySize(key, value)
 		}
 		if exists {
-			before := entrySize(key, shown)
+			before := entrySize(key, oldValue)
 			c.growth.values -= before.values
 			c.growth.object -= before.object
 		}

@@ -44,8 +44,12 @@ type Options struct {
 	Logger *slog.Logger     // log for the failures of watches
 }
 
-// Client creates targets in a Kubernetes cluster. All of them share its
-// connections and watches.
+// Client connects journald to one Kubernetes cluster. It creates targets: sets
+// of ConfigMaps or Leases in which the leaders of a group are published, or
+// from which another system's election is read.
+//
+// All targets share the client's connections, and targets with the same object
+// share one watch. A Client is safe for concurrent use.
 type Client struct {
 	opts        Options
 	timeouts    kubeclient.Timeouts
@@ -54,10 +58,12 @@ type Client struct {
 	informers   informerSet
 	recovery    recoveryProbe
 
-	// Clients for the watches of guarded and observed objects. They have
-	// separate connections, which are read every 50 ms, to save CPU time.
-	// While a watch is being opened, they are read at once.
-	observers      map[string]*rest.RESTClient // by kind
+	// observers are the clients, by kind, for watching objects of other
+	// systems. These change with every renewal of a lock, so to save CPU time
+	// their connections are read only every 50 ms, unless openingWatches has a
+	// caller that is waiting for a response.
+	observers map[string]*rest.RESTClient
+
 	openingWatches gather.Callers
 	eventBuffers   kubewire.Buffers
 
@@ -80,6 +86,7 @@ func newClient(config *rest.Config, opts Options, t kubeclient.Timeouts) (*Clien
 	if config == nil || opts.Now == nil || opts.Logger == nil {
 		return nil, errors.New("k8s: a configuration, a clock and a logger are needed")
 	}
+
 	c := &Client{
 		opts:        opts,
 		timeouts:    t,
@@ -87,12 +94,15 @@ func newClient(config *rest.Config, opts Options, t kubeclient.Timeouts) (*Clien
 		informers:   informerSet{byObject: map[resource]*informer{}},
 		watchSlots:  make(chan struct{}, maxOpeningWatches),
 	}
+
 	config = t.Configure(config)
 	var err error
 	if c.rest, err = newRESTClients(config); err != nil {
 		return nil, err
 	}
-	if config.Transport != nil { // other connections can't be wrapped
+
+	// The connections of a custom transport can't be wrapped to delay reads.
+	if config.Transport != nil {
 		c.observers = c.rest
 		return c, nil
 	}
@@ -114,6 +124,7 @@ func newRESTClients(config *rest.Config) (map[string]*rest.RESTClient, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	all := map[string]*rest.RESTClient{}
 	for i, k := range kinds() {
 		all[k.name] = clients[i]
@@ -121,21 +132,29 @@ func newRESTClients(config *rest.Config) (map[string]*rest.RESTClient, error) {
 	return all, nil
 }
 
-// Connect returns the target for a description. It implements
-// [projector.Connect]. It sends no request. If the description is invalid, the
-// error is that of [Validate].
+// Connect returns the target that spec describes, or the error of [Validate].
+// It sends no request. It implements [projector.Connect].
 func (c *Client) Connect(group string, spec journal.Target) (projector.Target, error) {
 	if err := Validate(group, spec); err != nil {
 		return nil, err
 	}
-	t := &target{client: c, group: group, spec: spec, objects: map[string]*object{}, added: make(chan struct{})}
-	if !t.PerComponent() {
-		t.object("")
+
+	t := &target{
+		client:  c,
+		group:   group,
+		spec:    spec,
+		objects: map[string]*object{},
+		added:   make(chan struct{}),
 	}
-	for _, component := range spec.Components {
-		if t.PerComponent() {
+
+	// Register the objects that are known now, so that they are watched even
+	// before the first push.
+	if t.PerComponent() {
+		for _, component := range spec.Components {
 			t.object(component)
 		}
+	} else {
+		t.object("")
 	}
 	return t, nil
 }
@@ -160,9 +179,9 @@ func (c *Client) acquireWatchSlot(ctx context.Context) (release func(), err erro
 type kind struct {
 	name       string // ConfigMap or Lease
 	version    schema.GroupVersion
-	resource   string        // in URLs
-	objectKind string        // in objects
-	wire       kubewire.Kind // kind of object for the package that decodes the events of a watch
+	resource   string        // plural name in URLs, such as "leases"
+	objectKind string        // value of an object's field kind, such as "Lease"
+	wire       kubewire.Kind // selects the decoder for watch events
 }
 
 func kinds() []kind {

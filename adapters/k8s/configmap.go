@@ -18,14 +18,22 @@ import (
 	"github.com/leadership-journal/journald/projector"
 )
 
-// configMap is a layout for ConfigMaps. It has a key in the data for each
-// component.
+// configMap is the [layout] that stores the leader of each component under its
+// own key in the data of a ConfigMap. Other keys are left alone. There are two
+// formats:
+//
+//	flink  org.apache.flink.k8s.leader.restserver: <session>,<address>
+//	json   overlord: {"session":"s1","candidate":"node-a",...}
 type configMap struct{ keyFormat }
 
-// keyFormat is the format of these keys and their values.
+// keyFormat converts between components and keys, and between leaders and
+// values.
 type keyFormat interface {
 	key(component string) string
+
+	// component is the inverse of key. It returns false for an unrelated key.
 	component(key string) (string, bool)
+
 	encode(leader *journal.LeaderInfo) (string, error)
 
 	// decode returns the leader in a value, or nil if the value is invalid.
@@ -33,6 +41,7 @@ type keyFormat interface {
 	decode(value string) *journal.LeaderInfo
 }
 
+// dataOf returns the data of a ConfigMap without copying it, or nil.
 func dataOf(o *unstructured.Unstructured) map[string]any {
 	data, _ := o.Object["data"].(map[string]any)
 	return data
@@ -44,6 +53,7 @@ func (l configMap) entries(o *kubewire.Object) map[string]*journal.LeaderInfo {
 	if len(o.Data) == 0 || json.Unmarshal(o.Data, &data, kubewire.FromAPIServer()) != nil {
 		return all
 	}
+
 	for key, value := range data {
 		component, ok := l.component(key)
 		if !ok {
@@ -57,17 +67,17 @@ func (l configMap) entries(o *kubewire.Object) map[string]*journal.LeaderInfo {
 }
 
 func (l configMap) shows(o *unstructured.Unstructured, component string, e *projector.Entry) bool {
-	shown, ok := dataOf(o)[l.key(component)].(string)
+	value, ok := dataOf(o)[l.key(component)].(string)
 	if e.Leader == nil {
 		return !ok
 	}
 	want, err := l.encode(e.Leader)
-	return err == nil && ok && shown == want
+	return err == nil && ok && value == want
 }
 
 func (l configMap) check(component string, e *projector.Entry) error {
 	if e.Leader == nil {
-		return nil // a component whose name is not a valid key can't have one
+		return nil // nothing is written, so even an invalid key is fine
 	}
 	if problems := validation.IsConfigMapKey(l.key(component)); len(problems) > 0 {
 		return fmt.Errorf("a ConfigMap can't have the key %q: %s", l.key(component), problems[0])
@@ -82,6 +92,7 @@ func (l configMap) set(o *unstructured.Unstructured, component string, e *projec
 		delete(data, l.key(component))
 		return
 	}
+
 	if data == nil {
 		data = map[string]any{}
 		o.Object["data"] = data
@@ -131,4 +142,6 @@ func (jsonFormat) encode(leader *journal.LeaderInfo) (string, error) {
 	return string(text), nil
 }
 
-func (jsonFormat) decode(value string) *journal.LeaderInfo { return leaderjson.Decode([]byte(value)) }
+func (jsonFormat) decode(value string) *journal.LeaderInfo {
+	return leaderjson.Decode([]byte(value))
+}

@@ -5,9 +5,12 @@ import (
 	"github.com/leadership-journal/journald/journal"
 )
 
-// election reads the leader of a component from the lock of another system's
-// election. It does not know whether the lock has expired, see [lockState]. A lock
-// that journald has taken shows nobody.
+// election is the [entryReader] for the lock of another system's election: the
+// holder of the lock is the leader of the component. If journald has taken the
+// lock to force an election, there is no leader.
+//
+// An expired lock still names its last holder. Expiry depends on time, not on
+// the object, and is left to [lockState].
 type election struct {
 	component string
 	kind      kubewire.Kind // kind of object that has the lock

@@ -10,12 +10,14 @@ import (
 	"github.com/leadership-journal/journald/projector"
 )
 
-// eventHandler reports the leaders that an object shows, for one target. The
-// informer of the object calls it for each list and each event.
+// eventHandler turns the versions of one Kubernetes object into observations
+// for the journal: which leader the object names for each component. This is
+// how journald notices that somebody else has changed or erased a leader.
 //
-// It compares each version of the object with the previous one, including
-// versions that journald itself has written. So it reports a change by somebody
-// else even if journald has already overwritten it.
+// The object's informer calls it for each list and each watch event. Each
+// version is compared with the previous one, including those that journald
+// wrote. So a change by somebody else is reported even if journald has already
+// overwritten it.
 type eventHandler struct {
 	object *object
 	report func(projector.Observation)
@@ -25,8 +27,8 @@ type eventHandler struct {
 	// later.
 	cachedBeforeList *objectVersion
 
-	mu   sync.Mutex // held during reports
-	last leadership
+	mu   sync.Mutex // guards the fields below, and is held during reports
+	last leadership // state in the last version that was handled
 	lock lockState
 }
 
@@ -42,22 +44,25 @@ func (o *object) watch(ctx context.Context, report func(projector.Observation)) 
 	o.client.informers.run(ctx, h)
 }
 
-// handleList reports a gap, and then what the object shows for all components.
+// handleList reports a gap, because changes before a list may have been missed,
+// and then the state of all components.
 //
-// After a gap, the journal accepts an observation of any revision. So
-// handleList must not report an older version than one that journald has
-// written before the gap.
+// After a gap, the journal accepts an observation of any revision. If a write
+// by journald has overtaken the list, the written version is therefore reported
+// instead. The listed one would look as if somebody had undone the write.
 func (h *eventHandler) handleList(listed *objectVersion) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.reportGap()
+
 	before := h.last
-	now := h.object.leadershipIn(h.object.resetCache(listed, h.cachedBeforeList))
-	h.lock.update(before, &now)
-	h.lock.setListedTimes(before, &now)
-	h.last = now
-	for _, component := range h.components(before, now) {
-		h.reportComponent(component, now)
+	current := h.object.leadershipIn(h.object.resetCache(listed, h.cachedBeforeList))
+	h.lock.update(before, &current)
+	h.lock.setListedTimes(before, &current)
+	h.last = current
+
+	for _, component := range h.components(before, current) {
+		h.reportComponent(component, current)
 	}
 }
 
@@ -69,34 +74,42 @@ func (h *eventHandler) handleEvent(v *objectVersion) {
 	if v.revision <= h.last.revision {
 		return
 	}
-	now := h.object.leadershipAfter(h.last, v)
-	h.expireBefore(&now)
+
+	current := h.object.leadershipAfter(h.last, v)
+	h.expireBefore(&current)
 	before := h.last
-	renewed := h.lock.update(before, &now)
-	h.last = now
+	renewed := h.lock.update(before, &current)
+	h.last = current
 	if renewed {
-		h.reportStillErased(now)
+		h.reportStillErased(current)
 	}
-	if ours := h.object.cacheWatched(v, now); ours || now.equal(before) {
+
+	isOwnWrite := h.object.cacheWatched(v, current)
+	if isOwnWrite || current.equal(before) {
 		return
 	}
-	all := before.holder != now.holder || now.sequence < before.sequence
-	for _, component := range h.components(before, now) {
-		if all || !before.entries[component].Equal(now.entries[component]) {
-			h.reportComponent(component, now)
+
+	// A new lock holder concerns all components. So does a lower sequence,
+	// which means that the object was deleted or set back.
+	affectsAll := before.holder != current.holder || current.sequence < before.sequence
+	for _, component := range h.components(before, current) {
+		if affectsAll || !before.entries[component].Equal(current.entries[component]) {
+			h.reportComponent(component, current)
 		}
 	}
 }
 
-// components returns the components that have an entry in one of the two
-// versions, or are expected to have one. They are sorted.
-func (h *eventHandler) components(before, now leadership) []string {
+// components returns the sorted components that have an entry in either
+// version, or are expected to have one. For an object that another system
+// publishes (a guarded one), it also adds them to the expected components.
+func (h *eventHandler) components(before, current leadership) []string {
 	all := map[string]bool{}
-	for _, l := range []leadership{before, now} {
+	for _, l := range []leadership{before, current} {
 		for component := range l.entries {
 			all[component] = true
 		}
 	}
+
 	h.object.mu.Lock()
 	defer h.object.mu.Unlock()
 	if h.object.target.spec.Guarded {
@@ -112,10 +125,12 @@ func (h *eventHandler) components(before, now leadership) []string {
 	return slices.Sorted(maps.Keys(all))
 }
 
+// reportGap tells the journal that changes of the object may have been missed.
 func (h *eventHandler) reportGap() {
 	h.report(projector.Observation{Component: h.object.component, Gap: true})
 }
 
+// reportComponent reports one component's state. The caller must hold h.mu.
 func (h *eventHandler) reportComponent(component string, l leadership) {
 	if h.object.target.spec.Guarded {
 		h.lock.recordReport(component, l, h.object.hasRecordedLeader(component))

@@ -15,16 +15,17 @@ import (
 )
 
 const (
-	// Waits after failures. The jitter adds up to a half. With this
-	// maximum, restored permissions are noticed soon.
+	// Bounds of the backoff after a failure, before a jitter of up to 50%. The
+	// maximum is low so that restored permissions are noticed soon.
 	minWatchBackoff = 200 * time.Millisecond
+
 	maxWatchBackoff = 5 * time.Second
 
 	// maxRetryAfter is the maximum wait that the API server can ask for.
 	maxRetryAfter = 30 * time.Second
 
-	// healthyWatch is the duration of a watch after which the next wait is
-	// short again.
+	// healthyWatch is how long a watch must last to count as a success, which
+	// resets the backoff.
 	healthyWatch = 5 * time.Second
 )
 
@@ -46,11 +47,11 @@ var errEndedAtOnce = errors.New("the API server ended the watch at once")
 // missed.
 type informer struct {
 	resource
-	references int // handlers for the events of the object; protected by informerSet.mu
+	references int // number of users; guarded by informerSet.mu
 	stop       context.CancelFunc
 	stopped    chan struct{}
 
-	watchingSince time.Time // start of the current watch; zero until it has followed a list
+	watchingSince time.Time // when the watch after the last list was opened, or zero
 
 	mu       sync.Mutex // held while the handlers are called
 	handlers []*eventHandler
@@ -58,7 +59,8 @@ type informer struct {
 	outage   outage
 }
 
-// informerSet has the running informers of a client.
+// informerSet shares one informer among all handlers of an object. An informer
+// starts with its first handler and stops with its last.
 type informerSet struct {
 	mu       sync.Mutex
 	byObject map[resource]*informer
@@ -80,6 +82,7 @@ func (s *informerSet) acquire(ctx context.Context, r resource) *informer {
 	defer s.mu.Unlock()
 	i := s.byObject[r]
 	if i == nil {
+		// The informer may outlive the caller that happens to start it.
 		ctx, stop := context.WithCancel(context.WithoutCancel(ctx))
 		i = &informer{resource: r, stop: stop, stopped: make(chan struct{})}
 		s.byObject[r] = i
@@ -101,6 +104,7 @@ func (s *informerSet) release(i *informer) {
 		delete(s.byObject, i.resource)
 	}
 	s.mu.Unlock()
+
 	if last {
 		i.stop()
 		<-i.stopped
@@ -136,6 +140,7 @@ func (i *informer) run(ctx context.Context) {
 		if ctx.Err() != nil {
 			return
 		}
+
 		if !i.watchingSince.IsZero() && time.Since(i.watchingSince) > healthyWatch {
 			delays.Reset()
 			i.resetOutage()
@@ -154,12 +159,18 @@ func (i *informer) waitToRetry(ctx context.Context, failure error, delay time.Du
 		responded, waited := i.client.recovery.wait(bounded, i.client.probe)
 		cancel()
 		if responded && waited {
+			// The server is back. Don't let all informers reconnect at once.
 			sleep.For(ctx, rand.N(recoveryJitter))
 			return
 		}
 		if responded {
+			// The first probe was answered, so waiting for the server has
+			// caused no delay. Back off as usual.
 			break
 		}
+
+		// The wait is bounded so that a long outage is still logged and
+		// reported.
 		i.recordFailure(failure, delay)
 	}
 	sleep.For(ctx, delay)
@@ -192,16 +203,23 @@ func (i *informer) resetOutage() {
 	i.outage = outage{}
 }
 
-// recordFailure logs a failure, if the last message is old enough. If the
-// outage has lasted long enough, it reports a gap.
+// recordFailure logs a failure, at a limited rate. Once the outage has lasted
+// for gapAfter, it reports a gap, so that the journal stops treating the last
+// known state as current.
 func (i *informer) recordFailure(err error, delay time.Duration) {
 	i.mu.Lock()
 	defer i.mu.Unlock()
 	i.latest = nil
-	if i.outage.recordFailure(time.Now(), statusCode(err)) {
-		i.client.opts.Logger.Warn("watch of a Kubernetes object failed", "object", i.resource.String(),
-			"for", time.Since(i.outage.since).Round(time.Millisecond), "retryIn", delay, "error", err)
+
+	shouldLog := i.outage.recordFailure(time.Now(), statusCode(err))
+	if shouldLog {
+		i.client.opts.Logger.Warn("watch of a Kubernetes object failed",
+			"object", i.resource.String(),
+			"for", time.Since(i.outage.since).Round(time.Millisecond),
+			"retryIn", delay,
+			"error", err)
 	}
+
 	if i.outage.gapDue(time.Now()) {
 		for _, h := range i.handlers {
 			h.reportGap()
@@ -217,6 +235,7 @@ func (i *informer) listAndWatch(ctx context.Context) error {
 		return err
 	}
 	i.handleList(listed)
+
 	for {
 		if err := i.handleEvents(w); err != nil {
 			return err
@@ -238,11 +257,13 @@ func (i *informer) listAndOpenWatch(ctx context.Context) (*watchStream, *objectV
 		return nil, nil, err
 	}
 	defer release()
+
 	i.noteCachedVersions()
 	listed, revision, err := i.list(ctx)
 	if err != nil {
 		return nil, nil, err
 	}
+
 	w, err := i.openWatch(ctx, revision)
 	if err != nil {
 		return nil, nil, err
@@ -251,9 +272,9 @@ func (i *informer) listAndOpenWatch(ctx context.Context) (*watchStream, *objectV
 	return w, listed, nil
 }
 
-// noteCachedVersions is called before a list request. If the cache of an object
-// has changed after that, a push may have written a newer version than the list
-// has.
+// noteCachedVersions remembers each handler's cached version before a list
+// request. This lets object.resetCache tell whether a write raced with the
+// list.
 func (i *informer) noteCachedVersions() {
 	i.mu.Lock()
 	defer i.mu.Unlock()
@@ -265,10 +286,12 @@ func (i *informer) noteCachedVersions() {
 func (i *informer) handleList(listed *objectVersion) {
 	i.mu.Lock()
 	defer i.mu.Unlock()
-	if i.outage.end() {
+	wasReported := i.outage.end()
+	if wasReported {
 		i.client.opts.Logger.Info("watch of a Kubernetes object restored",
 			"object", i.resource.String(), "after", time.Since(i.outage.since).Round(time.Millisecond))
 	}
+
 	i.latest = listed
 	for _, h := range i.handlers {
 		h.handleList(listed.clone())

@@ -14,8 +14,9 @@ import (
 
 // Annotations of objects that journald writes.
 const (
-	// SequenceAnnotation has the fence: the sequence of the newest leader
-	// info that the object shows, as a decimal number.
+	// SequenceAnnotation holds the fence: the journal sequence of the newest
+	// leader info in the object, in decimal. journald never replaces it by a
+	// lower one, so a late write of a stale instance changes nothing.
 	SequenceAnnotation = "leadership-journal.io/sequence"
 
 	// ProjectorAnnotation has the epoch of the projector that has written
@@ -39,7 +40,12 @@ type entryReader interface {
 	entries(o *kubewire.Object) map[string]*journal.LeaderInfo
 }
 
-// layout can read and write the entries of an object.
+// layout is a format for storing leaders in a Kubernetes object. The leader of
+// one component is called an entry: a key of a ConfigMap, or the holder of a
+// Lease.
+//
+// Reads use the few decoded fields of a kubewire.Object. Writes edit the whole
+// object, so that the content of others is preserved.
 type layout interface {
 	entryReader
 
@@ -50,17 +56,20 @@ type layout interface {
 	// check returns an error if the layout can't store this entry.
 	check(component string, e *projector.Entry) error
 
-	// set writes the entry of a component. It changes nothing else.
+	// set writes or removes the entry of a component, and changes nothing else.
+	// The entry must have passed check.
 	set(o *unstructured.Unstructured, component string, e *projector.Entry, now time.Time)
 }
 
+// newEntryReader returns the format of a target. The result is also a [layout],
+// except for an election, which has no entries that journald writes.
 func newEntryReader(spec journal.Target, component string) entryReader {
 	switch {
 	case spec.Kind == Election:
 		k, _ := kindByName(objectKind(spec))
-		return election{component, k.wire}
+		return election{component: component, kind: k.wire}
 	case spec.Kind == Lease:
-		return lease{component}
+		return lease{component: component}
 	case spec.Layout == Flink:
 		return configMap{flinkFormat{}}
 	}
@@ -81,7 +90,8 @@ func (v *objectVersion) fence() uint64 {
 	return n
 }
 
-// setFence sets the annotations that journald has on its own objects.
+// setFence stamps an object with the sequence of doc, its writer and its
+// subject.
 func setFence(o *unstructured.Unstructured, doc *projector.Document, subject string) {
 	setAnnotations(o, map[string]string{
 		SequenceAnnotation:  strconv.FormatUint(doc.Sequence, 10),

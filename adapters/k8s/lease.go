@@ -29,8 +29,12 @@ const (
 
 var errNoCandidate = errors.New("a lease shows who leads, and the leader has no candidate")
 
-// lease is a layout for Leases, which show one component each. It does not set
-// leaseDurationSeconds, because nobody should use the Lease as a lock.
+// lease is the [layout] that publishes the leader of one component as a Lease,
+// so that it appears in `kubectl get lease`. The candidate is the
+// holderIdentity, and the other values are annotations.
+//
+// The Lease only displays the result of an election and is not a lock, so it
+// has no leaseDurationSeconds.
 type lease struct{ component string }
 
 func (l lease) entries(o *kubewire.Object) map[string]*journal.LeaderInfo {
@@ -64,7 +68,8 @@ func isElectionLock(o *unstructured.Unstructured) bool {
 func (l lease) shows(o *unstructured.Unstructured, _ string, e *projector.Entry) bool {
 	annotations := o.GetAnnotations()
 	if e.Leader == nil {
-		return leaseHolder(o) == "" && annotations[SessionAnnotation] == "" && annotations[AddressAnnotation] == ""
+		return leaseHolder(o) == "" &&
+			annotations[SessionAnnotation] == "" && annotations[AddressAnnotation] == ""
 	}
 	return leaseHolder(o) == e.Leader.Candidate &&
 		annotations[SessionAnnotation] == e.Leader.Session &&
@@ -87,28 +92,37 @@ func (l lease) set(o *unstructured.Unstructured, _ string, e *projector.Entry, n
 		spec = map[string]any{}
 		o.Object["spec"] = spec
 	}
+
+	// Begin with a Lease without a leader. The epoch annotation stays in that
+	// case, so that the same term is not counted again if it returns.
 	spec["renewTime"] = now.UTC().Format(metav1.RFC3339Micro)
 	spec["holderIdentity"] = ""
 	annotations := map[string]string{SessionAnnotation: "", AddressAnnotation: ""}
-	transitions, exists := spec["leaseTransitions"].(int64)
+	transitions, hasTransitions := spec["leaseTransitions"].(int64)
+
 	if e.Leader != nil {
 		spec["holderIdentity"] = e.Leader.Candidate
 		epoch := strconv.FormatUint(e.Epoch, 10)
 		isNewTerm := o.GetAnnotations()[EpochAnnotation] != epoch
-		if exists && isNewTerm {
+		if hasTransitions && isNewTerm {
 			transitions = min(transitions+1, math.MaxInt32)
 		}
+
+		// If the time of the grant is unknown, don't keep that of an older
+		// term.
 		if !e.Granted.IsZero() {
 			spec["acquireTime"] = e.Granted.UTC().Format(metav1.RFC3339Micro)
 		} else if isNewTerm {
 			delete(spec, "acquireTime")
 		}
+
 		annotations = map[string]string{
 			SessionAnnotation: e.Leader.Session,
 			AddressAnnotation: e.Leader.Address,
 			EpochAnnotation:   epoch,
 		}
 	}
+
 	spec["leaseTransitions"] = transitions
 	setAnnotations(o, annotations)
 }

@@ -10,8 +10,12 @@ import (
 	"github.com/leadership-journal/journald/internal/sleep"
 )
 
-// lockState watches the lock of a guarded object, or that of an observed
-// election. Normal renewals are not reported. There are two exceptions:
+// lockState follows the lock of another system's election, such as Flink's. The
+// lock is a record in a Kubernetes object, which its holder rewrites every few
+// seconds. Flink's holder also publishes an entry for each component in the
+// same object.
+//
+// Renewals would flood the journal, so only two things about them are reported:
 //
 //   - The first renewal after an entry was removed. It shows that the holder is
 //     alive and does not publish its leader. Flink also removes its entries
@@ -22,6 +26,8 @@ import (
 //
 // The lease is measured with the local clock, from the time at which a renewal
 // was seen.
+//
+// It is guarded by eventHandler.mu.
 type lockState struct {
 	renewedAt     time.Time // time at which the record has last changed
 	expiredRecord string    // record of a lock that has expired; "" if it has not
@@ -35,27 +41,31 @@ type lockState struct {
 	erased map[string]bool
 }
 
-// update stores the lock of a new version, and reports whether the holder has
-// renewed it. An expired lock is free until the next renewal.
-func (s *lockState) update(before leadership, now *leadership) (renewed bool) {
-	if now.lockRecord == "" || now.lockRecord != before.lockRecord || s.renewedAt.IsZero() {
+// update notes the lock of a new version, and reports whether the same holder
+// has renewed it. If the record is still the one that has expired, update marks
+// the lock in current as free.
+func (s *lockState) update(before leadership, current *leadership) (renewed bool) {
+	if current.lockRecord == "" || current.lockRecord != before.lockRecord || s.renewedAt.IsZero() {
 		s.renewedAt = time.Now()
 	}
-	if now.lockRecord != "" && now.lockRecord == s.expiredRecord {
-		now.expire(before.since)
+
+	if current.lockRecord != "" && current.lockRecord == s.expiredRecord {
+		current.expire(before.since)
 		return false
 	}
 	s.expiredRecord = ""
-	return now.lockRecord != before.lockRecord && now.holder != "" && now.holder == before.holder
+	return current.lockRecord != before.lockRecord && current.holder != "" && current.holder == before.holder
 }
 
-// recordReport stores that a component is being reported. The parameter
-// hasRecordedLeader tells whether the journal has a leader for it.
+// recordReport updates published and erased for a component that is being
+// reported. hasRecordedLeader is set if the journal had a leader for it, which
+// covers an entry that was erased before the watch began.
 func (s *lockState) recordReport(component string, l leadership, hasRecordedLeader bool) {
 	if s.published == nil {
 		s.published = map[string]bool{}
 		s.erased = map[string]bool{}
 	}
+
 	hasEntry := l.entries[component] != nil
 	s.published[component] = s.published[component] || hasRecordedLeader || hasEntry
 	if l.holder != "" && !hasEntry && s.published[component] {
@@ -65,15 +75,15 @@ func (s *lockState) recordReport(component string, l leadership, hasRecordedLead
 	}
 }
 
-// reportStillErased reports the components that had no entry when the lock was
-// renewed, and still have none.
-func (h *eventHandler) reportStillErased(now leadership) {
+// reportStillErased is called after a renewal. It reports the erased components
+// that still have no entry. The caller must hold h.mu.
+func (h *eventHandler) reportStillErased(current leadership) {
 	if !h.object.target.spec.Guarded {
 		return
 	}
 	for _, component := range slices.Sorted(maps.Keys(h.lock.erased)) {
-		if now.entries[component] == nil {
-			o := now.observation(component)
+		if current.entries[component] == nil {
+			o := current.observation(component)
 			o.Renewed = true
 			h.report(o)
 		}
@@ -89,12 +99,14 @@ const (
 // reportExpiry reports the lock as free if it is not renewed in time. It runs
 // until ctx ends.
 func (h *eventHandler) reportExpiry(ctx context.Context) {
-	for wait := time.Duration(0); sleep.For(ctx, wait); {
+	var wait time.Duration
+	for sleep.For(ctx, wait) {
 		record, remaining := h.heldLock()
 		if record == "" || remaining > 0 {
 			wait = max(remaining, time.Millisecond)
 			continue
 		}
+
 		// The watch may be late. Read the lock again to be sure that it
 		// was not renewed.
 		v, err := h.object.get(ctx)
@@ -135,7 +147,8 @@ func (h *eventHandler) expireLock(record string) {
 	}
 }
 
-// expire reports the lock as free since the end of its lease.
+// expire reports the lock as free since the end of its lease. The caller must
+// hold h.mu.
 func (h *eventHandler) expire() {
 	h.lock.expiredRecord = h.last.lockRecord
 	components := h.components(h.last, h.last)
@@ -145,13 +158,19 @@ func (h *eventHandler) expire() {
 	}
 }
 
-// expireBefore reports the lock of an election as free if it had expired before
-// somebody else acquired it.
+// expireBefore reports an expiry that next would otherwise hide. A successor
+// can acquire an expired lock before reportExpiry has noticed, and the time
+// without a leader would then be missing. The caller must hold h.mu.
 func (h *eventHandler) expireBefore(next *leadership) {
+	if !h.last.isElection || !h.last.isHeld() {
+		return
+	}
+
 	lease := leaseOf(h.last.lockRecord)
-	component := h.object.component
-	if h.last.isElection && h.last.isHeld() && lease > 0 && time.Since(h.lock.renewedAt) > lease &&
-		next.entries[component] != nil && next.entries[component].Candidate != h.last.entries[component].Candidate {
+	isOverdue := lease > 0 && time.Since(h.lock.renewedAt) > lease
+	previous := h.last.entries[h.object.component]
+	successor := next.entries[h.object.component]
+	if isOverdue && successor != nil && successor.Candidate != previous.Candidate {
 		h.expire()
 	}
 }
@@ -159,21 +178,26 @@ func (h *eventHandler) expireBefore(next *leadership) {
 // setListedTimes sets the time at which the holder of a listed election has
 // acquired the lock. If the lock had expired before the first list, nobody
 // leads.
-func (s *lockState) setListedTimes(before leadership, now *leadership) {
-	if !now.isElection || !now.isHeld() {
+func (s *lockState) setListedTimes(before leadership, current *leadership) {
+	if !current.isElection || !current.isHeld() {
 		return
 	}
-	record, err := lockrecord.Parse([]byte(now.lockRecord))
+	record, err := lockrecord.Parse([]byte(current.lockRecord))
 	if err != nil {
 		return
 	}
 	if at, ok := lockrecord.ParseTime(record.Acquired); ok {
-		now.since = at
+		current.since = at
 	}
+
+	// No renewal of a newly found lock was seen locally, so the time in its
+	// record is the only evidence.
 	renewed, ok := lockrecord.ParseTime(record.Renewed)
-	if end := renewed.Add(record.Duration); ok && before.lockRecord == "" && record.Duration > 0 && end.Before(time.Now()) {
-		s.expiredRecord = now.lockRecord
-		now.expire(end)
+	end := renewed.Add(record.Duration)
+	isNewLock := before.lockRecord == ""
+	if ok && isNewLock && record.Duration > 0 && end.Before(time.Now()) {
+		s.expiredRecord = current.lockRecord
+		current.expire(end)
 	}
 }
 

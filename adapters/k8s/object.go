@@ -16,7 +16,16 @@ import (
 	"github.com/leadership-journal/journald/projector"
 )
 
-// object is one object of a target, with a cache of its newest known version.
+// object is one ConfigMap or Lease of a target. It holds the state that the
+// writer and the watch of that object share, for two purposes:
+//
+//   - It caches the newest known version, so that a write usually needs no
+//     read. A write that is based on a stale version fails with a conflict.
+//   - It remembers journald's own writes, so that the watch does not report
+//     them as changes by somebody else.
+//
+// There is at most one write at a time, but it runs concurrently with the
+// watch. mu guards the fields below it, and is not held during requests.
 type object struct {
 	resource
 	target    *target
@@ -26,7 +35,7 @@ type object struct {
 	subject   string // its SubjectAnnotation
 
 	mu           sync.Mutex
-	cached       *objectVersion  // newest known version, from the watch, a read or a write; nil if unknown
+	cached       *objectVersion  // newest known version; nil if unknown
 	expected     map[string]bool // components to report even if they have no entry
 	withLeader   map[string]bool // components that have a leader in the journal
 	pendingWrite *leadership     // the running write; nil if there is none
@@ -53,12 +62,12 @@ func newObject(t *target, component string) *object {
 		subject:   t.group,
 		expected:  map[string]bool{},
 	}
+
 	o.layout, _ = o.reader.(layout)
-	switch {
-	case component != "":
+	if component != "" {
 		o.subject += "/" + component
 		o.expected[component] = true
-	default:
+	} else {
 		for _, name := range t.spec.Components {
 			o.expected[name] = true
 		}
@@ -107,10 +116,12 @@ func (o *object) latest(ctx context.Context, fresh bool) (*objectVersion, error)
 	if cached != nil && !cached.partial && !fresh {
 		return cached, cached.decodeWhole(o.kind)
 	}
+
 	v, err := o.get(ctx)
 	if err != nil {
 		return nil, err
 	}
+
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	if o.cached == cached { // otherwise the watch has already cached a version
@@ -120,11 +131,16 @@ func (o *object) latest(ctx context.Context, fresh bool) (*objectVersion, error)
 }
 
 // replace writes the version next, if the object still has the version base.
-func (o *object) replace(ctx context.Context, base *objectVersion, next *unstructured.Unstructured) (*objectVersion, error) {
+func (o *object) replace(
+	ctx context.Context, base *objectVersion, next *unstructured.Unstructured,
+) (*objectVersion, error) {
 	text, err := next.MarshalJSON()
 	if err != nil {
 		return nil, fmt.Errorf("encode %s: %w", &o.resource, err)
 	}
+
+	// Announce the write first, because its watch event may arrive before the
+	// response does.
 	pending := &objectVersion{}
 	if err := json.Unmarshal(text, &pending.Object); err != nil {
 		return nil, fmt.Errorf("encode %s: %w", &o.resource, err)
@@ -133,7 +149,9 @@ func (o *object) replace(ctx context.Context, base *objectVersion, next *unstruc
 	o.mu.Lock()
 	o.pendingWrite = &l
 	o.mu.Unlock()
-	written, err := o.write(ctx, text, base.whole == nil)
+
+	creating := base.whole == nil
+	written, err := o.write(ctx, text, creating)
 
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -144,6 +162,7 @@ func (o *object) replace(ctx context.Context, base *objectVersion, next *unstruc
 		}
 		return nil, err
 	}
+
 	if len(o.ownRevisions) == maxOwnRevisions {
 		o.ownRevisions = slices.Delete(o.ownRevisions, 0, 1)
 	}
@@ -153,7 +172,7 @@ func (o *object) replace(ctx context.Context, base *objectVersion, next *unstruc
 }
 
 // cacheIfNewer stores a version in the cache if it is newer. The caller must
-// hold mu.
+// hold o.mu.
 func (o *object) cacheIfNewer(v *objectVersion) {
 	if o.cached == nil || v.revision >= o.cached.revision {
 		o.cached = v
@@ -167,7 +186,10 @@ func (o *object) cacheWatched(v *objectVersion, l leadership) (ours bool) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	o.cacheIfNewer(v)
-	return slices.Contains(o.ownRevisions, v.revision) || o.pendingWrite != nil && o.pendingWrite.equal(l)
+	if slices.Contains(o.ownRevisions, v.revision) {
+		return true
+	}
+	return o.pendingWrite != nil && o.pendingWrite.equal(l)
 }
 
 // resetCache replaces the cache by a listed version, and returns the new
@@ -189,16 +211,20 @@ func (o *object) resetCache(listed, cachedBeforeList *objectVersion) *objectVers
 	return o.cached
 }
 
-// leadership has those parts of a version that are compared and reported.
+// leadership is the part of an object's version that concerns leaders.
 type leadership struct {
-	revision   uint64
-	sequence   uint64                         // the fence
-	holder     string                         // holder of the lock; "" if the lock is free or has expired
-	lockRecord string                         // the lock's record
-	isElection bool                           // the lock is the entry, and there is no holder beside it
-	since      time.Time                      // time of a change that was observed later, see projector.Observation
-	entries    map[string]*journal.LeaderInfo // leaders by component; must not be changed
-	data       jsontext.Value                 // data of a ConfigMap, which contains the entries
+	revision   uint64 // resourceVersion
+	sequence   uint64 // see SequenceAnnotation
+	holder     string // holder of the lock; "" if the lock is free or has expired
+	lockRecord string // the lock as JSON, which changes with each renewal
+
+	// isElection is set if the object is only a lock. Its holder is then in
+	// entries, and holder is empty unless journald has taken the lock.
+	isElection bool
+
+	since   time.Time                      // see projector.Observation.Since
+	entries map[string]*journal.LeaderInfo // leaders by component; must not be changed
+	data    jsontext.Value                 // raw data of a ConfigMap
 }
 
 func (o *object) leadershipIn(v *objectVersion) leadership {
@@ -209,9 +235,13 @@ func (o *object) leadershipIn(v *objectVersion) leadership {
 // changed since the previous version, it reuses the entries. This is so after
 // each renewal of a lock.
 func (o *object) leadershipAfter(before leadership, v *objectVersion) leadership {
-	l := leadership{revision: v.revision, sequence: v.fence()}
-	l.lockRecord = o.lockRecord(v)
-	if l.isElection = o.target.spec.Kind == Election; l.isElection {
+	l := leadership{
+		revision:   v.revision,
+		sequence:   v.fence(),
+		lockRecord: o.lockRecord(v),
+		isElection: o.target.spec.Kind == Election,
+	}
+	if l.isElection {
 		if lock, _ := v.Lock(o.kind.wire); lock.Holder == projector.Reelection {
 			l.holder = projector.Reelection
 		}
@@ -219,6 +249,7 @@ func (o *object) leadershipAfter(before leadership, v *objectVersion) leadership
 		l.holder = v.lockHolder()
 		l.data = v.Data
 	}
+
 	if len(l.data) > 0 && bytes.Equal(before.data, l.data) {
 		l.entries = before.entries
 		return l
@@ -248,7 +279,9 @@ func (o *object) lockRecord(v *objectVersion) string {
 }
 
 // isHeld reports whether the lock has a holder that renews it.
-func (l *leadership) isHeld() bool { return l.holder != "" || l.isElection && len(l.entries) > 0 }
+func (l *leadership) isHeld() bool {
+	return l.holder != "" || (l.isElection && len(l.entries) > 0)
+}
 
 // expire changes the state to that of a lock which has expired at this time.
 func (l *leadership) expire(at time.Time) {

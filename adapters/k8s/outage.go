@@ -7,12 +7,18 @@ const (
 	outageLogInterval = time.Minute
 )
 
-// outage is a period in which an object has no working watch. It may concern
-// thousands of objects at once, so each of them logs little.
+// outage tracks a period in which an object has no working watch, and decides
+// when to tell anybody about it.
+//
+// An unavailable API server fails thousands of watches at once, so log messages
+// are rate limited. The journal is told only once, after gapAfter, by a gap: a
+// record which says that the last known state may be out of date.
+//
+// The zero value means no outage. It is guarded by informer.mu.
 type outage struct {
 	since       time.Time // time of the first failure; zero if there is no outage
 	loggedAt    time.Time
-	statusCode  int // status code in the last message; 0: no response
+	statusCode  int // HTTP status of the last logged failure; 0 without a response
 	gapReported bool
 }
 
@@ -38,8 +44,9 @@ func (o *outage) gapDue(now time.Time) bool {
 	return true
 }
 
-// end ends the outage. It reports whether to log this, because a gap was
-// reported.
+// end is called when a watch is open again, and reports whether the outage had
+// caused a gap. It keeps the other fields, so that a watch that fails again at
+// once continues the same outage.
 func (o *outage) end() bool {
 	reported := o.gapReported
 	o.gapReported = false

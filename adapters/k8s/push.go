@@ -20,20 +20,28 @@ var (
 	errElectionLock = errors.New("a live election is under way there, which only may be observed: have kind: k8s/election, or another object")
 )
 
-// push compares an object with a document, and writes the object if they
-// differ.
+// push makes the object show the leaders in doc, with at most one write.
+//
+// It compares doc with the newest known version, and writes only if they
+// differ, on condition that this version is still current. After a conflict the
+// caller retries. A component that can't be stored is listed in the receipt as
+// rejected, and does not hold up the others.
 func (o *object) push(ctx context.Context, doc *projector.Document) (projector.Receipt, error) {
 	if doc.Guarded || o.target.spec.Guarded {
+		// The entries belong to another system. Only its lock may be taken.
 		return o.reelect(ctx, doc)
 	}
+
 	o.expect(slices.Collect(maps.Keys(doc.Entries))...)
 	base, err := o.latest(ctx, doc.Fresh)
 	if err != nil {
 		return projector.Receipt{}, err
 	}
 	if base.whole != nil {
+		// Once journald has removed an entry, others are free to use it.
 		doc = doc.WithoutSettled(base.fence())
 	}
+
 	p := plan{object: o, doc: doc, base: base}
 	if err := p.compare(); err != nil {
 		return projector.Receipt{Revision: base.revision}, fmt.Errorf("%s: %w", &o.resource, err)
@@ -41,19 +49,25 @@ func (o *object) push(ctx context.Context, doc *projector.Document) (projector.R
 	if !p.needsWrite {
 		return projector.Receipt{Revision: base.revision, Rejected: p.rejected}, nil
 	}
+
 	written, err := o.replace(ctx, base, p.nextObject())
 	if err != nil {
 		return projector.Receipt{}, err
 	}
-	return projector.Receipt{Revision: written.revision, Changed: p.changed, Wrote: true, Rejected: p.rejected}, nil
+	return projector.Receipt{
+		Revision: written.revision,
+		Changed:  p.changed,
+		Wrote:    true,
+		Rejected: p.rejected,
+	}, nil
 }
 
 // plan describes the changes that make an object show a document.
 type plan struct {
 	object     *object
 	doc        *projector.Document
-	base       *objectVersion
-	changed    []string         // components whose entries will change, sorted
+	base       *objectVersion   // version to update; base.whole is nil if the object is missing
+	changed    []string         // components with entries that will change, sorted
 	rejected   map[string]error // components that the layout can't store, with the reasons
 	needsWrite bool
 }
@@ -65,6 +79,7 @@ func (p *plan) compare() error {
 	if err := p.checkWritable(); err != nil {
 		return err
 	}
+
 	for _, component := range slices.Sorted(maps.Keys(p.doc.Entries)) {
 		e := p.doc.Entries[component]
 		if err := p.object.layout.check(component, &e); err != nil {
@@ -76,6 +91,9 @@ func (p *plan) compare() error {
 	if l, ok := p.object.layout.(configMap); ok && len(p.changed) > 0 {
 		p.rejectExcess(l)
 	}
+
+	// Even if no entry changes, a new sequence must be written: it is the fence
+	// that stops late writes with an older one.
 	differs := len(p.changed) > 0 || p.base.whole == nil || p.base.fence() != p.doc.Sequence
 	p.needsWrite = differs && len(p.accepted()) > 0
 	return nil
@@ -91,18 +109,22 @@ func (p *plan) checkWritable() error {
 		}
 		return nil
 	}
+
 	if isElectionLock(p.base.whole) {
 		return fmt.Errorf("%w: %w", projector.ErrPermanent, errElectionLock)
 	}
-	if shown := p.base.fence(); shown > p.doc.Sequence {
-		return fmt.Errorf("%w: %d, not %d", projector.ErrSuperseded, shown, p.doc.Sequence)
+	if fence := p.base.fence(); fence > p.doc.Sequence {
+		return fmt.Errorf("%w: %d, not %d", projector.ErrSuperseded, fence, p.doc.Sequence)
 	}
-	if subject := p.base.Metadata.Annotations[SubjectAnnotation]; subject != "" && subject != o.subject {
-		return fmt.Errorf("%w: it shows %s already, and can't show %s too", projector.ErrPermanent, subject, o.subject)
+	subject := p.base.Metadata.Annotations[SubjectAnnotation]
+	if subject != "" && subject != o.subject {
+		return fmt.Errorf("%w: it shows %s already, and can't show %s too",
+			projector.ErrPermanent, subject, o.subject)
 	}
 	return nil
 }
 
+// isShown reports whether the object already has this entry.
 func (p *plan) isShown(component string, e *projector.Entry) bool {
 	if p.base.whole == nil {
 		return e.Leader == nil
@@ -121,10 +143,12 @@ func (p *plan) reject(component string, err error) {
 // also sets entries that have not changed, because a Lease has the times of its
 // last write.
 func (p *plan) nextObject() *unstructured.Unstructured {
-	o, next := p.object, p.object.newManagedObject()
+	o := p.object
+	next := o.newManagedObject()
 	if p.base.whole != nil {
 		next = p.base.whole.DeepCopy()
 	}
+
 	for _, component := range p.accepted() {
 		e := p.doc.Entries[component]
 		o.layout.set(next, component, &e, o.client.opts.Now())

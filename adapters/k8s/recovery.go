@@ -11,14 +11,18 @@ import (
 )
 
 const (
-	maxProbeInterval = time.Second // maximum interval between two requests; the actual one is random, but at least half of it
+	maxProbeInterval = time.Second // the actual interval is random, from half of this
 	probeTimeout     = 2 * time.Second
-	recoveryJitter   = 500 * time.Millisecond // period over which the restarts of the watches are spread
+	recoveryJitter   = 500 * time.Millisecond // spreads the restarts of the watches
 )
 
 // recoveryProbe finds out when an unavailable API server responds again.
-// Thousands of informers may wait for this, so one of them sends the requests
-// for all.
+//
+// Thousands of informers may be waiting for this, and would flood a starting
+// server if each of them polled. So the first caller of wait polls, and the
+// others wait for its result. If its context ends, one of them takes over.
+//
+// The zero value is ready for use.
 type recoveryProbe struct {
 	mu      sync.Mutex
 	current *probeRun // the current run; nil if no informer sends requests
@@ -39,14 +43,17 @@ func isUnavailable(statusCode int) bool {
 
 // wait waits until the API server responds or ctx ends. The result waited is
 // false if the first request was answered.
-func (p *recoveryProbe) wait(ctx context.Context, probe func(context.Context) bool) (responded, waited bool) {
+func (p *recoveryProbe) wait(
+	ctx context.Context, probe func(context.Context) bool,
+) (responded, waited bool) {
 	for {
-		run, ours := p.join()
-		if ours {
+		run, isProber := p.join()
+		if isProber {
 			run.responded, waited = probeUntilResponse(ctx, probe)
 			p.finish(run)
 			return run.responded, waited
 		}
+
 		select {
 		case <-run.done:
 			if run.responded {
@@ -60,14 +67,14 @@ func (p *recoveryProbe) wait(ctx context.Context, probe func(context.Context) bo
 
 // join returns the current run. If there is none, it starts one, and the caller
 // must send the requests.
-func (p *recoveryProbe) join() (run *probeRun, ours bool) {
+func (p *recoveryProbe) join() (run *probeRun, isProber bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.current == nil {
 		p.current = &probeRun{done: make(chan struct{})}
-		ours = true
+		isProber = true
 	}
-	return p.current, ours
+	return p.current, isProber
 }
 
 func (p *recoveryProbe) finish(run *probeRun) {
@@ -77,7 +84,9 @@ func (p *recoveryProbe) finish(run *probeRun) {
 	close(run.done)
 }
 
-func probeUntilResponse(ctx context.Context, probe func(context.Context) bool) (responded, waited bool) {
+func probeUntilResponse(
+	ctx context.Context, probe func(context.Context) bool,
+) (responded, waited bool) {
 	for ctx.Err() == nil {
 		if probe(ctx) {
 			return true, waited
@@ -88,7 +97,8 @@ func probeUntilResponse(ctx context.Context, probe func(context.Context) bool) (
 	return false, true
 }
 
-// probe asks the API server for its version. This needs no permission.
+// probe reports whether the API server is up, by asking for its version. A
+// refusal, such as 403, counts as a response too.
 func (c *Client) probe(ctx context.Context) bool {
 	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()

@@ -32,10 +32,15 @@ var (
 //
 // journald never writes the lock a second time. It expires like that of a
 // holder that has crashed, also if journald ends in the meantime.
+//
+// There are two uses. For a guarded object, such as Flink's ConfigMap, the
+// holder has stopped publishing its leaders. For an observed election,
+// leadership is to move away from the holder.
 func (o *object) reelect(ctx context.Context, doc *projector.Document) (projector.Receipt, error) {
 	if doc.Reelect == "" {
 		return projector.Receipt{}, fmt.Errorf("%w: %s: %w", projector.ErrPermanent, &o.resource, errGuarded)
 	}
+
 	read := o.get
 	if !o.target.spec.Guarded {
 		read = o.awaitRenewal
@@ -44,10 +49,15 @@ func (o *object) reelect(ctx context.Context, doc *projector.Document) (projecto
 	if err != nil {
 		return projector.Receipt{}, err
 	}
+
 	receipt := projector.Receipt{Revision: base.revision}
-	if !o.holds(base, doc.Reelect) || o.target.spec.Guarded && !o.lacksEntry(base, doc) {
+	if !o.isHeldBy(base, doc.Reelect) {
 		return receipt, nil
 	}
+	if o.target.spec.Guarded && !o.lacksEntry(base, doc) {
+		return receipt, nil
+	}
+
 	if err := base.decodeWhole(o.kind); err != nil {
 		return receipt, err
 	}
@@ -59,8 +69,8 @@ func (o *object) reelect(ctx context.Context, doc *projector.Document) (projecto
 	if err != nil {
 		return receipt, fmt.Errorf("encode %s: %w", &o.resource, err)
 	}
-	// Don't treat this as journald's own write, so that the watch reports
-	// it.
+
+	// Bypass o.replace, which would hide the write from the watch's reports.
 	written, err := o.write(ctx, text, false)
 	if err != nil {
 		return projector.Receipt{}, fmt.Errorf("take the lock for a new election: %w", err)
@@ -79,15 +89,16 @@ func (o *object) lacksEntry(v *objectVersion, doc *projector.Document) bool {
 	return false
 }
 
-// holds reports whether the lock of the object has this holder.
-func (o *object) holds(v *objectVersion, holder string) bool {
+// isHeldBy reports whether the lock of the object has this holder.
+func (o *object) isHeldBy(v *objectVersion, holder string) bool {
 	lock, _ := v.Lock(o.kind.wire)
 	leader := lock.Leader()
 	return leader != nil && leader.Candidate == validname.Of(holder)
 }
 
-// Limits for the time between two reads of a lock.
+// awaitRenewal polls readsPerLease times in a lease, within these intervals.
 const (
+	readsPerLease   = 30
 	minLockInterval = 20 * time.Millisecond
 	maxLockInterval = time.Second
 )
@@ -96,7 +107,7 @@ const (
 // ends. So the returned version is that of a holder which has just renewed its
 // lock.
 //
-// Without a renewal the lock is about to expire. To take it would prolong the
+// Without a renewal the lock is about to expire. Taking it would prolong the
 // time without a leader.
 func (o *object) awaitRenewal(ctx context.Context) (*objectVersion, error) {
 	first, err := o.get(ctx)
@@ -107,7 +118,8 @@ func (o *object) awaitRenewal(ctx context.Context) (*objectVersion, error) {
 	if lock.Leader() == nil {
 		return first, nil
 	}
-	interval := min(max(lock.Duration/30, minLockInterval), maxLockInterval)
+
+	interval := min(max(lock.Duration/readsPerLease, minLockInterval), maxLockInterval)
 	for sleep.For(ctx, interval) {
 		v, err := o.get(ctx)
 		if ctx.Err() != nil {
@@ -143,6 +155,7 @@ func (o *object) takeLock(next *unstructured.Unstructured) error {
 		}
 		return unstructured.SetNestedField(next.Object, projector.Reelection, "spec", "holderIdentity")
 	}
+
 	text := next.GetAnnotations()[lockAnnotation]
 	old, err := lockrecord.Parse([]byte(text))
 	if err != nil {
@@ -151,13 +164,18 @@ func (o *object) takeLock(next *unstructured.Unstructured) error {
 	if old.Duration <= 0 {
 		return errNoDuration
 	}
+
 	changes := map[string]any{"holderIdentity": projector.Reelection}
 	if o.target.spec.Guarded {
 		now := o.client.opts.Now().UTC()
 		changes["acquireTime"] = now.Format(metav1.RFC3339Micro)
-		changes["renewTime"] = now.Add(old.Duration*8/15 - old.Duration).Format(metav1.RFC3339Micro)
+
+		// Backdate the renewal, so that only a part of the lease remains.
+		remaining := old.Duration * 8 / 15
+		changes["renewTime"] = now.Add(remaining - old.Duration).Format(metav1.RFC3339Micro)
 		changes["leaderTransitions"] = old.Transitions + 1
 	}
+
 	if text, err = replaceMembers(text, changes); err != nil {
 		return err
 	}
@@ -172,6 +190,7 @@ func replaceMembers(object string, changes map[string]any) (string, error) {
 	if err := json.Unmarshal([]byte(object), &members); err != nil {
 		return "", fmt.Errorf("the lock: %w", err)
 	}
+
 	for name, value := range changes {
 		text, err := json.Marshal(value)
 		if err != nil {
@@ -179,6 +198,7 @@ func replaceMembers(object string, changes map[string]any) (string, error) {
 		}
 		members[name] = text
 	}
+
 	text, err := json.Marshal(members, json.Deterministic(true))
 	if err != nil {
 		return "", fmt.Errorf("encode the lock: %w", err)

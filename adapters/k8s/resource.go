@@ -18,7 +18,11 @@ import (
 // fieldManager is journald's name in the managedFields of an object.
 const fieldManager = "journald"
 
-// resource is the location of an object in the API.
+// resource addresses one ConfigMap or Lease, and sends the REST requests for
+// it. It holds no state, and is used as a map key to share watches.
+//
+// It passes raw JSON rather than typed objects, so that a write preserves
+// fields that this version of the API does not know.
 type resource struct {
 	client      *Client
 	kind        kind
@@ -38,8 +42,8 @@ func (r *resource) requestBy(clients map[string]*rest.RESTClient, verb string) *
 	return clients[r.kind.name].Verb(verb).Namespace(r.namespace).Resource(r.kind.resource).MaxRetries(0)
 }
 
-// sendRequest sends a request. If the API server returns an error, it is a
-// Status.
+// sendRequest returns the body of the response. A refusal by the API server is
+// returned as an error that package apierrors can inspect.
 func (r *resource) sendRequest(ctx context.Context, request *rest.Request) ([]byte, error) {
 	result := request.Do(r.client.withLogger(ctx))
 	if err := result.Error(); err != nil {
@@ -67,7 +71,9 @@ func (r *resource) get(ctx context.Context) (*objectVersion, error) {
 func (r *resource) list(ctx context.Context) (v *objectVersion, revision uint64, err error) {
 	ctx, cancel := context.WithTimeout(ctx, r.client.timeouts.Response)
 	defer cancel()
-	body, err := r.sendRequest(ctx, r.request(http.MethodGet).Param("fieldSelector", r.fieldSelector()))
+
+	request := r.request(http.MethodGet).Param("fieldSelector", r.fieldSelector())
+	body, err := r.sendRequest(ctx, request)
 	if err != nil {
 		return nil, 0, fmt.Errorf("list %s: %w", r, err)
 	}
@@ -77,6 +83,8 @@ func (r *resource) list(ctx context.Context) (v *objectVersion, revision uint64,
 	return v, revision, nil
 }
 
+// decodeList decodes a list that is selected by name, and so has at most one
+// item.
 func decodeList(body []byte) (v *objectVersion, revision uint64, err error) {
 	var list struct {
 		Metadata struct {
@@ -90,6 +98,7 @@ func decodeList(body []byte) (v *objectVersion, revision uint64, err error) {
 	if revision, err = parseRevision(list.Metadata.ResourceVersion); err != nil {
 		return nil, 0, err
 	}
+
 	if len(list.Items) == 0 {
 		return &objectVersion{revision: revision}, revision, nil
 	}
@@ -108,17 +117,25 @@ func (r *resource) write(ctx context.Context, body []byte, creating bool) (*obje
 	if creating {
 		request, verb = r.request(http.MethodPost), "create"
 	}
+
+	// A request that never got a connection has certainly written nothing.
+	// After that point, a failure may leave the outcome unknown.
 	var sent atomic.Bool
 	ctx = httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{
 		GotConn: func(httptrace.GotConnInfo) { sent.Store(true) },
 	})
-	request.Param("fieldManager", fieldManager).SetHeader("Content-Type", runtime.ContentTypeJSON).Body(body)
+
+	request.Param("fieldManager", fieldManager).
+		SetHeader("Content-Type", runtime.ContentTypeJSON).
+		Body(body)
 	response, err := r.sendRequest(ctx, request)
 	if err != nil {
 		return nil, classifyWrite(fmt.Errorf("%s %s: %w", verb, r, err), sent.Load(), creating)
 	}
+
 	v, err := newObjectVersion(response)
 	if err != nil {
+		// The request was sent, but its response is unreadable.
 		return nil, classifyWrite(fmt.Errorf("%s %s: %w", verb, r, err), true, false)
 	}
 	return v, nil

@@ -11,6 +11,8 @@ import (
 )
 
 const (
+	// componentPattern in an object's name is replaced by the name of the
+	// component, which gives each component an object of its own.
 	componentPattern = "{component}"
 
 	// flinkObjectSuffix is the end of the name of the ConfigMap that Flink
@@ -18,8 +20,8 @@ const (
 	flinkObjectSuffix = "-cluster-config-map"
 )
 
-// Validate returns an error that names the first invalid field of a target's
-// description, or nil.
+// Validate checks the configuration of a Kubernetes target without contacting
+// the cluster. The error names the first invalid field.
 func Validate(group string, spec journal.Target) error {
 	if err := validate(group, spec); err != nil {
 		return fmt.Errorf("target %s: %w", spec.Name, err)
@@ -37,6 +39,7 @@ func validate(group string, spec journal.Target) error {
 	if err := validateLayout(spec); err != nil {
 		return err
 	}
+
 	if spec.Namespace == "" {
 		return errors.New("namespace is missing")
 	}
@@ -72,16 +75,24 @@ func validateElection(spec journal.Target) error {
 	return nil
 }
 
+// validateObject checks that the object of each component can be named. A
+// ConfigMap can hold many leaders, but a Lease or a lock only one. An observed
+// target gets no pushes from which to learn its components, so it must list
+// them if each has its own object.
 func validateObject(group string, spec journal.Target) error {
 	kind, _ := kindByName(objectKind(spec))
+	hasFixedName := spec.Object != "" && !strings.Contains(spec.Object, componentPattern)
 	switch {
 	case spec.Object == "" && spec.Kind != Lease:
 		return fmt.Errorf("object is missing; it is the %s's name", kind.objectKind)
-	case spec.Object != "" && spec.Kind != ConfigMap && !strings.Contains(spec.Object, componentPattern) && len(spec.Components) != 1:
-		return fmt.Errorf("object %q: it shows one component; put %s in it, or list one component", spec.Object, componentPattern)
+	case hasFixedName && spec.Kind != ConfigMap && len(spec.Components) != 1:
+		return fmt.Errorf("object %q: it shows one component; put %s in it, or list one component",
+			spec.Object, componentPattern)
 	case perComponent(spec) && spec.Observe && len(spec.Components) == 0:
 		return errors.New("components is missing: an observed target has to list them")
 	}
+
+	// Components may not be known yet, so check the name with a placeholder.
 	name := objectName(group, spec, "x")
 	if problems := validation.IsDNS1123Subdomain(name); len(problems) > 0 {
 		return fmt.Errorf("object %q: %s", name, problems[0])
@@ -108,7 +119,10 @@ func Writes(spec journal.Target) []string {
 	if !known || spec.Observe || spec.Guarded || spec.Object == "" {
 		return nil
 	}
-	address := func(object string) string { return kind.resource + " " + spec.Namespace + "/" + object }
+
+	address := func(object string) string {
+		return kind.resource + " " + spec.Namespace + "/" + object
+	}
 	if !perComponent(spec) {
 		return []string{address(spec.Object)}
 	}

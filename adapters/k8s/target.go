@@ -11,15 +11,19 @@ import (
 	"github.com/leadership-journal/journald/projector"
 )
 
-// target shows the leaders of a group in one ConfigMap, or in a separate object
-// for each component.
+// target implements [projector.Target] for Kubernetes. It publishes the leaders
+// of a group in one ConfigMap, or in a separate object for each component.
+//
+// It only routes each call to the right [object]. Components need not be
+// configured in advance: the first push for one adds its object, and a running
+// Watch picks that up. Objects are never removed.
 type target struct {
 	client *Client
 	group  string
 	spec   journal.Target
 
 	mu      sync.Mutex
-	objects map[string]*object // objects by component; the key is "" if one object shows all components
+	objects map[string]*object // by component, or under "" if one object has all
 	added   chan struct{}      // closed and replaced when an object is added
 }
 
@@ -67,12 +71,17 @@ func (t *target) allObjects() ([]*object, <-chan struct{}) {
 
 // Push implements [projector.Target].
 func (t *target) Push(ctx context.Context, doc *projector.Document) (projector.Receipt, error) {
-	if t.spec.Observe && (t.spec.Kind != Election || doc.Reelect == "") {
-		return projector.Receipt{}, fmt.Errorf("%w: target %s is only observed", projector.ErrPermanent, t.spec.Name)
+	// The only write to an observed target is taking the lock of an election.
+	takesLock := t.spec.Kind == Election && doc.Reelect != ""
+	if t.spec.Observe && !takesLock {
+		return projector.Receipt{}, fmt.Errorf("%w: target %s is only observed",
+			projector.ErrPermanent, t.spec.Name)
 	}
+
 	o := t.object(doc.Component)
 	if problems := validation.IsDNS1123Subdomain(o.name); len(problems) > 0 {
-		return doc.RejectAll(fmt.Errorf("a %s can't have the name %q: %s", o.kind.objectKind, o.name, problems[0])), nil
+		err := fmt.Errorf("a %s can't have the name %q: %s", o.kind.objectKind, o.name, problems[0])
+		return doc.RejectAll(err), nil
 	}
 	return o.push(ctx, doc)
 }
@@ -84,19 +93,22 @@ func (t *target) Watch(ctx context.Context, report func(projector.Observation) e
 	var watches sync.WaitGroup
 	defer watches.Wait()
 	defer cancel(nil)
-	reportOne := oneAtATime(ctx, cancel, report)
+
+	serialReport := serializeReports(ctx, cancel, report)
 	watched := map[*object]bool{}
 	for ctx.Err() == nil {
 		objects, added := t.allObjects()
 		if len(objects) == 0 {
-			reportOne(projector.Observation{Gap: true}) // each watch begins with one
+			// A watch must begin with a gap, which normally the objects report.
+			serialReport(projector.Observation{Gap: true})
 		}
 		for _, o := range objects {
 			if !watched[o] {
 				watched[o] = true
-				watches.Go(func() { o.watch(ctx, reportOne) })
+				watches.Go(func() { o.watch(ctx, serialReport) })
 			}
 		}
+
 		select {
 		case <-added:
 		case <-ctx.Done():
@@ -105,9 +117,9 @@ func (t *target) Watch(ctx context.Context, report func(projector.Observation) e
 	return context.Cause(ctx)
 }
 
-// oneAtATime makes report safe for concurrent watches. After an error of report
-// it ends them with this error as the cause.
-func oneAtATime(
+// serializeReports wraps report so that concurrent watches can call it. The
+// first error of report cancels ctx, and later observations are dropped.
+func serializeReports(
 	ctx context.Context, cancel context.CancelCauseFunc, report func(projector.Observation) error,
 ) func(projector.Observation) {
 	var mu sync.Mutex

@@ -21,9 +21,17 @@ import (
 type objectVersion struct {
 	kubewire.Object
 	revision uint64
-	partial  bool                       // there is no raw text, so no write can be based on this version
-	raw      jsontext.Value             // JSON of the whole object; nil if the object is missing
-	whole    *unstructured.Unstructured // the decoded object, set by decodeWhole; must not be changed
+
+	// partial is set if the watch kept only the embedded fields. No write can
+	// be based on such a version.
+	partial bool
+
+	// raw is the JSON of the whole object. It is nil if the object does not
+	// exist, or if partial is set.
+	raw jsontext.Value
+
+	// whole is raw after decodeWhole. It is shared, and must not be changed.
+	whole *unstructured.Unstructured
 }
 
 // newObjectVersion decodes an object from the API server's JSON.
@@ -54,6 +62,7 @@ func (v *objectVersion) decodeWhole(k kind) error {
 	if v.raw == nil || v.whole != nil {
 		return nil
 	}
+
 	o := &unstructured.Unstructured{}
 	if err := kubejson.Unmarshal(v.raw, &o.Object); err != nil {
 		return fmt.Errorf("decode an object: %w", err)

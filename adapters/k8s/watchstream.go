@@ -16,7 +16,10 @@ import (
 	"github.com/leadership-journal/journald/internal/kubewire"
 )
 
-// watchStream is an open watch of an object.
+// watchStream reads the response of one watch request as a series of versions
+// of an object. It keeps track of the revision, so that the next watch can
+// resume where this one ends. It does not reconnect, and is not safe for
+// concurrent use.
 type watchStream struct {
 	resource *resource
 	body     io.ReadCloser
@@ -29,16 +32,27 @@ type watchStream struct {
 func (r *resource) openWatch(ctx context.Context, revision uint64) (*watchStream, error) {
 	clients := r.client.rest
 	if r.observeOnly {
+		// These connections are read only periodically to save CPU time. Have
+		// them read without delay until the watch is open.
 		clients = r.client.observers
 		r.client.openingWatches.Add()
 		defer r.client.openingWatches.Done()
 	}
-	request := r.requestBy(clients, http.MethodGet).SetHeader("Accept", r.acceptHeader()).Param("fieldSelector", r.fieldSelector())
+
+	request := r.requestBy(clients, http.MethodGet).
+		SetHeader("Accept", r.acceptHeader()).
+		Param("fieldSelector", r.fieldSelector())
 	body, err := r.client.timeouts.OpenWatch(r.client.withLogger(ctx), request, revision)
 	if err != nil {
 		return nil, fmt.Errorf("watch %s: %w", r, err)
 	}
-	return &watchStream{resource: r, body: body, events: r.newEventDecoder(body), openedAt: time.Now(), revision: revision}, nil
+	return &watchStream{
+		resource: r,
+		body:     body,
+		events:   r.newEventDecoder(body),
+		openedAt: time.Now(),
+		revision: revision,
+	}, nil
 }
 
 // acceptHeader returns the format for the response. If journald may write the
@@ -53,6 +67,8 @@ func (r *resource) acceptHeader() string {
 
 // next waits for the next version of the object. It returns nil when the API
 // server ends the watch normally.
+//
+// A deletion yields an empty version. A bookmark only advances the revision.
 func (w *watchStream) next() (*objectVersion, error) {
 	for {
 		var e watchEvent
@@ -66,6 +82,7 @@ func (w *watchStream) next() (*objectVersion, error) {
 		if err != nil {
 			return nil, fmt.Errorf("watch %s: %w", w.resource, err)
 		}
+
 		switch watch.EventType(e.Type) {
 		case watch.Added, watch.Modified:
 			return &e.Object, nil
@@ -81,6 +98,7 @@ func (w *watchStream) setRevision(e *watchEvent) error {
 	if e.Type == string(watch.Error) {
 		return e.Object.Err()
 	}
+
 	revision, err := parseRevision(e.Object.Metadata.ResourceVersion)
 	if err != nil {
 		return err
@@ -88,6 +106,7 @@ func (w *watchStream) setRevision(e *watchEvent) error {
 	if revision < w.revision {
 		return fmt.Errorf("the revision fell from %d to %d", w.revision, revision)
 	}
+
 	w.revision = revision
 	e.Object.revision = revision
 	return nil
@@ -120,7 +139,7 @@ type wholeDecoder struct{ json *jsontext.Decoder }
 
 func (d wholeDecoder) next(e *watchEvent) error { return json.UnmarshalDecode(d.json, e) }
 
-// partialDecoder decodes only what the election needs.
+// partialDecoder decodes only the fields that concern leaders and locks.
 type partialDecoder struct{ wire *kubewire.Decoder }
 
 func (d partialDecoder) next(e *watchEvent) error {
