@@ -40,8 +40,8 @@ const (
 
 var errClosed = errors.New("the bucket is closed")
 
-// pendingWrite is a write that has not ended. From takeBatch until done is
-// closed, only the sender may use it.
+// pendingWrite is a write that is queued or being committed. From takeBatch
+// until done is closed, only the sender may use it.
 type pendingWrite struct {
 	ctx      context.Context // the caller's context; after its end nobody reads the result
 	msg      *nats.Msg
@@ -50,8 +50,15 @@ type pendingWrite struct {
 	done     chan struct{} // closed when the write has ended
 }
 
-// batchWriter stores writes that arrive at about the same time in a single
-// commit.
+// batchWriter implements group commit for the bucket.
+//
+// The server syncs its disk once for each message, or once for an atomic batch.
+// So a write to an idle writer is sent at once, and the writes that arrive
+// during its commit are queued and form the next batch.
+//
+// A sender goroutine drains the queue, and exits when it is empty. If its
+// commit hangs, the waiting callers start a second sender, so that one lost
+// response does not block all keys. mu guards queue, senders and closed.
 type batchWriter struct {
 	js        jetstream.JetStream
 	useAtomic bool // the stream supports atomic batches
@@ -64,10 +71,14 @@ type batchWriter struct {
 	running sync.WaitGroup // senders
 }
 
-// sender is a goroutine that commits batches.
+// sender is the state of a slot for a goroutine that commits batches.
 type sender struct {
 	running         bool
 	commitStartedAt time.Time // start of the current commit; zero between two commits
+}
+
+func (s *sender) isHung() bool {
+	return !s.commitStartedAt.IsZero() && time.Since(s.commitStartedAt) >= hungAfter
 }
 
 func newBatchWriter(js jetstream.JetStream, useAtomic bool, logger *slog.Logger) *batchWriter {
@@ -82,6 +93,7 @@ func (b *batchWriter) write(ctx context.Context, msg *nats.Msg) (uint64, error) 
 	if err := b.enqueue(w); err != nil {
 		return 0, err
 	}
+
 	hung := time.NewTimer(hungAfter)
 	defer hung.Stop()
 	for {
@@ -92,6 +104,7 @@ func (b *batchWriter) write(ctx context.Context, msg *nats.Msg) (uint64, error) 
 			b.startSenderIfQueued()
 			hung.Reset(hungAfter)
 		case <-ctx.Done():
+			// A write that a sender has taken may still be stored.
 			if b.dequeue(w) {
 				return 0, fmt.Errorf("nothing was sent: %w", context.Cause(ctx))
 			}
@@ -122,20 +135,21 @@ func (b *batchWriter) startSenderIfQueued() {
 }
 
 // startSender starts a sender, unless one is running that does not hang. The
-// caller must hold mu.
+// caller must hold b.mu.
 func (b *batchWriter) startSender() {
-	idle := -1
+	freeSlot := -1
 	for i := range b.senders {
-		switch s := &b.senders[i]; {
-		case !s.running:
-			idle = i
-		case s.commitStartedAt.IsZero() || time.Since(s.commitStartedAt) < hungAfter:
+		s := &b.senders[i]
+		if !s.running {
+			freeSlot = i
+		} else if !s.isHung() {
 			return
 		}
 	}
-	if idle >= 0 {
-		b.senders[idle] = sender{running: true}
-		b.running.Go(func() { b.sendQueue(idle) })
+
+	if freeSlot >= 0 {
+		b.senders[freeSlot] = sender{running: true}
+		b.running.Go(func() { b.sendQueue(freeSlot) })
 	}
 }
 
@@ -158,12 +172,15 @@ func (b *batchWriter) sendQueue(senderIndex int) {
 		if batch == nil {
 			return
 		}
+
 		startedAt := time.Now()
 		b.send(batch)
 		b.endCommit(senderIndex)
 		for _, w := range batch {
 			close(w.done)
 		}
+
+		// Under load, leave the disk to the journal for a while.
 		if len(batch) > 1 {
 			time.Sleep(min(pauseFactor*time.Since(startedAt), maxPause))
 		}
@@ -181,6 +198,8 @@ func (b *batchWriter) endCommit(senderIndex int) {
 func (b *batchWriter) takeBatch(senderIndex int) []*pendingWrite {
 	b.mu.Lock()
 	defer b.mu.Unlock()
+
+	// The first write is always taken, even if it exceeds maxBatchBytes.
 	n, size := 0, 0
 	for n < min(len(b.queue), maxBatch) && (n == 0 || size+b.queue[n].msg.Size() <= maxBatchBytes) {
 		size += b.queue[n].msg.Size()
@@ -190,6 +209,7 @@ func (b *batchWriter) takeBatch(senderIndex int) []*pendingWrite {
 		b.senders[senderIndex] = sender{}
 		return nil
 	}
+
 	b.senders[senderIndex].commitStartedAt = time.Now()
 	batch := slices.Clone(b.queue[:n])
 	b.queue = slices.Delete(b.queue, 0, n)
@@ -208,8 +228,10 @@ func (b *batchWriter) send(batch []*pendingWrite) {
 			}
 			return
 		}
-		b.logger.Debug("key-value batch refused, sending its writes one by one", "writes", len(batch), "error", err)
+		b.logger.Debug("key-value batch refused, sending its writes one by one",
+			"writes", len(batch), "error", err)
 	}
+
 	for _, w := range batch {
 		w.revision, w.err = b.publishOne(w)
 	}
@@ -222,6 +244,7 @@ func (b *batchWriter) publishBatch(batch []*pendingWrite) error {
 		return err
 	}
 	defer done()
+
 	messages := make([]*nats.Msg, len(batch))
 	for i, w := range batch {
 		messages[i] = w.msg
@@ -230,6 +253,8 @@ func (b *batchWriter) publishBatch(batch []*pendingWrite) error {
 	if err != nil {
 		return classify(withCause(ctx, err))
 	}
+
+	// A batch has consecutive sequences, and the ack carries the last one.
 	for i, w := range batch {
 		w.revision = ack.Sequence - uint64(len(batch)-1-i)
 	}
@@ -242,12 +267,13 @@ func (b *batchWriter) publishOne(w *pendingWrite) (uint64, error) {
 		return 0, err
 	}
 	defer done()
-	// Remove what a refused batch has left in the message: its headers and
-	// its reply subject.
-	for _, h := range []string{jetstreamext.BatchIDHeader, jetstreamext.BatchSeqHeader, jetstreamext.BatchCommitHeader} {
-		w.msg.Header.Del(h)
-	}
+
+	// A refused batch leaves its headers and reply subject in the message.
+	w.msg.Header.Del(jetstreamext.BatchIDHeader)
+	w.msg.Header.Del(jetstreamext.BatchSeqHeader)
+	w.msg.Header.Del(jetstreamext.BatchCommitHeader)
 	w.msg.Reply = ""
+
 	ack, err := b.js.PublishMsg(ctx, w.msg, jetstream.WithRetryAttempts(0))
 	if err != nil {
 		return 0, classify(withCause(ctx, err))
@@ -266,8 +292,12 @@ func (b *batchWriter) close(ctx context.Context) error {
 	b.mu.Lock()
 	b.closed = true
 	b.mu.Unlock()
+
 	idle := make(chan struct{})
-	go func() { b.running.Wait(); close(idle) }()
+	go func() {
+		b.running.Wait()
+		close(idle)
+	}()
 	select {
 	case <-idle:
 		return nil

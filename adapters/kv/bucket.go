@@ -20,10 +20,13 @@ import (
 // Name is the name of the key-value bucket in NATS.
 const Name = "leaders"
 
-const subjectPrefix = "$KV." + Name + "."
+const (
+	subjectPrefix = "$KV." + Name + "."
+	anyKey        = ">" // NATS wildcard that matches all keys
+)
 
-// electionRetryInterval is the wait before a read is repeated because the bucket
-// has no leader.
+// electionRetryInterval is the wait between reads while the NATS cluster elects
+// a leader for the bucket's stream.
 const electionRetryInterval = 100 * time.Millisecond
 
 // Options configure a [Bucket].
@@ -32,8 +35,15 @@ type Options struct {
 	Logger   *slog.Logger // required
 }
 
-// Bucket is the key-value bucket with the leaders of all groups. It has one key
-// for each component.
+// Bucket publishes the leaders of all groups in a NATS key-value bucket, with
+// one key for each component.
+//
+// Each value includes the journal sequence that it reflects. This acts as a
+// fence: a stale instance of journald can't replace it by a lower one. Keys
+// must therefore never be lost or deleted.
+//
+// Bucket works on the underlying stream rather than the key-value API, so that
+// it can commit many keys in one atomic batch. It is safe for concurrent use.
 type Bucket struct {
 	js     jetstream.JetStream
 	stream jetstream.Stream
@@ -51,6 +61,7 @@ func Open(ctx context.Context, js jetstream.JetStream, opts Options) (*Bucket, e
 	if opts.Logger == nil {
 		return nil, errors.New("kv: a logger is needed")
 	}
+
 	var stream jetstream.Stream
 	err := natsconn.Retry(ctx, func(ctx context.Context) (err error) {
 		stream, err = openStream(ctx, js, streamConfig(opts))
@@ -59,6 +70,7 @@ func Open(ctx context.Context, js jetstream.JetStream, opts Options) (*Bucket, e
 	if err != nil {
 		return nil, fmt.Errorf("open the key-value bucket %s: %w", Name, err)
 	}
+
 	b := &Bucket{js: js, stream: stream, keys: map[string]entry{}}
 	b.writer = newBatchWriter(js, stream.CachedInfo().Config.AllowAtomicPublish, opts.Logger)
 	return b, nil
@@ -78,15 +90,19 @@ func streamConfig(opts Options) jetstream.StreamConfig {
 
 // openStream opens or creates the stream of the bucket. In an existing stream
 // it enables atomic batches, if the server allows it.
-func openStream(ctx context.Context, js jetstream.JetStream, want jetstream.StreamConfig) (jetstream.Stream, error) {
+func openStream(
+	ctx context.Context, js jetstream.JetStream, want jetstream.StreamConfig,
+) (jetstream.Stream, error) {
 	stream, created, err := natsconn.OpenStream(ctx, js, want)
 	if err != nil || created {
 		return stream, err
 	}
+
 	existing := stream.CachedInfo().Config
 	if err := checkDurable(existing); err != nil || existing.AllowAtomicPublish {
 		return stream, err
 	}
+
 	existing.AllowAtomicPublish = true
 	if _, err := js.UpdateStream(ctx, existing); err != nil {
 		if ctx.Err() != nil {
@@ -116,8 +132,8 @@ func checkDurable(config jetstream.StreamConfig) error {
 // PerComponent implements [projector.Target].
 func (b *Bucket) PerComponent() bool { return true }
 
-// Watch reports nothing. It returns when ctx ends. The journal has no records
-// about what this bucket shows.
+// Watch implements [projector.Target]. It only waits for ctx to end, because
+// the journal does not record observations of this bucket.
 func (b *Bucket) Watch(ctx context.Context, _ func(projector.Observation) error) error {
 	<-ctx.Done()
 	return context.Cause(ctx)
@@ -142,6 +158,7 @@ func (b *Bucket) read(ctx context.Context, key string) (entry, error) {
 		return entry{}, fmt.Errorf("read %s in the bucket %s: %w", key, Name, err)
 	}
 	defer done()
+
 	m, err := b.stream.GetLastMsgForSubject(ctx, subjectPrefix+key)
 	if errors.Is(err, jetstream.ErrMsgNotFound) {
 		return entry{}, nil
@@ -149,8 +166,12 @@ func (b *Bucket) read(ctx context.Context, key string) (entry, error) {
 	if err != nil {
 		return entry{}, fmt.Errorf("read %s in the bucket %s: %w", key, Name, withCause(ctx, err))
 	}
+
+	// A deleted or purged key leaves a marker, which has a revision but no
+	// value.
 	e := entry{revision: m.Sequence}
-	if operation := m.Header.Get("KV-Operation"); operation == "" || strings.EqualFold(operation, "PUT") {
+	operation := m.Header.Get("KV-Operation")
+	if operation == "" || strings.EqualFold(operation, "PUT") {
 		e.leader, e.valid = decode(m.Data)
 	}
 	return e, nil
@@ -161,9 +182,9 @@ func (b *Bucket) read(ctx context.Context, key string) (entry, error) {
 //
 // While a cluster elects a leader for the bucket, it tries again until ctx ends.
 func (b *Bucket) Newest(ctx context.Context) (uint64, error) {
-	e, err := b.read(ctx, ">")
+	e, err := b.read(ctx, anyKey)
 	for natsconn.IsTemporary(err) && sleep.For(ctx, electionRetryInterval) {
-		e, err = b.read(ctx, ">")
+		e, err = b.read(ctx, anyKey)
 	}
 	if err != nil || !e.valid {
 		return 0, err

@@ -16,14 +16,17 @@ const requestTimeout = 5 * time.Second
 
 var errNotConnected = errors.New("there is no connection, nothing was sent")
 
-// requestContext returns the context for a request. Call the returned function
-// done after the request.
+// requestContext returns the context for one request. The caller must call done
+// afterwards. It works around two habits of the NATS client:
 //
-// The context ends when the connection breaks, because the answer can't arrive
-// any more, and the NATS client would still wait for it. If there is no
-// connection, requestContext returns an error, because the client would send
-// the request later.
-func requestContext(ctx context.Context, conn *nats.Conn) (_ context.Context, done func(), err error) {
+//   - After a disconnect, the client keeps waiting for a response that can't
+//     arrive. The context is canceled in that case.
+//   - While disconnected, the client buffers requests and sends them later,
+//     when the caller may have given up. requestContext returns errNotConnected
+//     instead.
+func requestContext(
+	ctx context.Context, conn *nats.Conn,
+) (_ context.Context, done func(), err error) {
 	ctx, cancelCause := context.WithCancelCause(ctx)
 	stopListening := natsconn.CancelOnDisconnect(conn, cancelCause)
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
@@ -32,6 +35,8 @@ func requestContext(ctx context.Context, conn *nats.Conn) (_ context.Context, do
 		cancel()
 		cancelCause(nil)
 	}
+
+	// Check only now that the listener is in place, so no disconnect is missed.
 	if !conn.IsConnected() {
 		done()
 		return nil, nil, errNotConnected
@@ -39,7 +44,8 @@ func requestContext(ctx context.Context, conn *nats.Conn) (_ context.Context, do
 	return ctx, done, nil
 }
 
-// withCause adds the cause of ctx's end to the error of a request.
+// withCause adds the reason why ctx ended, such as a disconnect, to an error
+// that would otherwise only say "context canceled".
 func withCause(ctx context.Context, err error) error {
 	if cause := context.Cause(ctx); err != nil && cause != nil && !errors.Is(err, cause) {
 		return fmt.Errorf("%w: %w", err, cause)

@@ -18,23 +18,29 @@ const (
 	codeMessageTooLarge           = 10054
 )
 
-// classify wraps the error of a write in one of the projector's errors. Nothing
-// was stored if the server has refused the message for another reason than a
-// storage failure, or if the client could not send it. After any other error
-// the outcome is unknown.
+// classify wraps the error of a write so that the projector, which retries
+// failed writes, knows how to go on:
+//
+//   - ErrConflict: the key has changed since it was read.
+//   - ErrPermanent: this message will never be accepted.
+//   - ErrUnknownOutcome: the message may have been stored, as after a timeout.
+//   - Not wrapped: nothing was stored, and a retry may succeed.
 func classify(err error) error {
 	var refusal *jetstream.APIError
 	switch {
 	case errors.As(err, &refusal):
 		return classifyRefusal(int(refusal.ErrorCode), err)
-	case errors.Is(err, nats.ErrMaxPayload), errors.Is(err, nats.ErrBadSubject), errors.Is(err, nats.ErrBadHeaderMsg):
+	case errors.Is(err, nats.ErrMaxPayload), errors.Is(err, nats.ErrBadSubject),
+		errors.Is(err, nats.ErrBadHeaderMsg):
 		return fmt.Errorf("%w: %w", projector.ErrPermanent, err)
 	case errors.Is(err, nats.ErrNoResponders), errors.Is(err, jetstream.ErrNoStreamResponse):
-		return err
+		return err // no stream has received the message
 	}
 	return fmt.Errorf("%w: %w", projector.ErrUnknownOutcome, err)
 }
 
+// classifyRefusal classifies an error response of the server. Only a storage
+// failure leaves it open whether the message was stored.
 func classifyRefusal(code int, err error) error {
 	switch code {
 	case codeWrongLastSequence, codeWrongLastSequenceConstant:

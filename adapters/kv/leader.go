@@ -8,13 +8,17 @@ import (
 	"github.com/leadership-journal/journald/journal"
 )
 
-// Leader is the value of a key: the leader of a component.
+// Leader is the JSON value that clients read from a component's key:
+//
+//	{"sequence":120,"epoch":118,"phase":"confirmed","leader":{...}}
 type Leader struct {
-	// Sequence is the sequence of the record that has last changed one of
-	// the other fields.
+	// Sequence is the position of the journal record that last changed one of
+	// the other fields. A value is never replaced by one with a lower sequence.
 	Sequence uint64 `json:"sequence"`
 
-	Epoch  uint64              `json:"epoch"`
+	// Epoch identifies the term of leadership, and rises with each new one.
+	Epoch uint64 `json:"epoch"`
+
 	Phase  string              `json:"phase"`  // state of the term: vacant, granted or confirmed
 	Leader *journal.LeaderInfo `json:"leader"` // leader info; null if there is no leader
 }
@@ -43,5 +47,8 @@ func decode(text []byte) (l Leader, valid bool) {
 }
 
 func (l Leader) equal(other Leader) bool {
-	return l.Sequence == other.Sequence && l.Epoch == other.Epoch && l.Phase == other.Phase && l.Leader.Equal(other.Leader)
+	return l.Sequence == other.Sequence &&
+		l.Epoch == other.Epoch &&
+		l.Phase == other.Phase &&
+		l.Leader.Equal(other.Leader)
 }

@@ -8,8 +8,10 @@ import (
 )
 
 // Target returns the target that shows the leaders of a group in this bucket.
-func (b *Bucket) Target(group string) projector.Target { return &target{b, group} }
+func (b *Bucket) Target(group string) projector.Target { return &target{Bucket: b, group: group} }
 
+// target binds the shared bucket to one group. Only Read needs this, because a
+// pushed document names its group itself.
 type target struct {
 	*Bucket
 	group string
