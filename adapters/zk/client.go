@@ -44,9 +44,8 @@ type Options struct {
 	// Dial opens a network connection. The default is TCP.
 	Dial func(ctx context.Context, server string) (net.Conn, error)
 
-	// Wrap is for tests that let writes fail or delay them. If it is set,
-	// each write calls it with the context of the push. It must call the
-	// function write.
+	// Wrap lets tests fail or delay writes. If set, it is called for each
+	// transaction with the context of the push, and must call write.
 	Wrap func(ctx context.Context, write func(ctx context.Context) error) error
 }
 
@@ -55,8 +54,12 @@ const (
 	defaultResync         = 5 * time.Minute
 )
 
-// Client is a connection to a ZooKeeper ensemble. It is safe for concurrent
-// use, and must be closed.
+// Client publishes and watches leaders in a ZooKeeper ensemble. All its targets
+// share one session, which a background goroutine replaces whenever the
+// connection is lost. journald creates no ephemeral nodes, so no data is lost
+// with a session.
+//
+// A Client is safe for concurrent use, and must be closed.
 type Client struct {
 	opts    Options
 	servers []string
@@ -66,9 +69,29 @@ type Client struct {
 	cancel context.CancelFunc
 	closed chan struct{} // closed when the last connection has ended
 
-	mu         sync.Mutex
+	mu         sync.Mutex // guards the fields below, and nodeWatch.armed
 	connection *connection
-	watches    map[string]map[*nodeWatch]struct{} // by path
+	watches    map[string]map[*nodeWatch]struct{} // receivers of events, by path
+}
+
+// setDefaults fills in the optional fields that are not set.
+func (opts *Options) setDefaults() {
+	if opts.SessionTimeout == 0 {
+		opts.SessionTimeout = defaultSessionTimeout
+	}
+	if opts.Resync == 0 {
+		opts.Resync = defaultResync
+	}
+	if opts.Dial == nil {
+		opts.Dial = func(ctx context.Context, server string) (net.Conn, error) {
+			return (&net.Dialer{}).DialContext(ctx, "tcp", server)
+		}
+	}
+	if opts.Wrap == nil {
+		opts.Wrap = func(ctx context.Context, write func(context.Context) error) error {
+			return write(ctx)
+		}
+	}
 }
 
 // NewClient returns a client, which connects in the background. Requests fail
@@ -82,20 +105,8 @@ func NewClient(ctx context.Context, opts Options) (*Client, error) {
 	if err != nil {
 		return nil, err
 	}
-	if opts.SessionTimeout == 0 {
-		opts.SessionTimeout = defaultSessionTimeout
-	}
-	if opts.Resync == 0 {
-		opts.Resync = defaultResync
-	}
-	if opts.Dial == nil {
-		opts.Dial = func(ctx context.Context, server string) (net.Conn, error) {
-			return (&net.Dialer{}).DialContext(ctx, "tcp", server)
-		}
-	}
-	if opts.Wrap == nil {
-		opts.Wrap = func(ctx context.Context, write func(context.Context) error) error { return write(ctx) }
-	}
+	opts.setDefaults()
+
 	ctx, cancel := context.WithCancel(ctx)
 	c := &Client{
 		opts:       opts,
@@ -115,19 +126,26 @@ func NewClient(ctx context.Context, opts Options) (*Client, error) {
 }
 
 // Close closes the connection and ends all requests. If the server does not
-// respond, this takes some seconds. More calls have no effect.
+// respond, this takes some seconds. Further calls have no effect.
 func (c *Client) Close() {
 	c.cancel()
 	<-c.closed
 }
 
-// Connect returns the target for a description. It implements
-// [projector.Connect].
+// Connect returns the target that spec describes, without sending a request. It
+// implements [projector.Connect].
 func (c *Client) Connect(group string, spec journal.Target) (projector.Target, error) {
 	if err := Validate(group, spec); err != nil {
 		return nil, err
 	}
-	t := &target{client: c, group: group, spec: spec, objects: map[string]*object{}, added: make(chan struct{})}
+
+	t := &target{
+		client:  c,
+		group:   group,
+		spec:    spec,
+		objects: map[string]*object{},
+		added:   make(chan struct{}),
+	}
 	for _, component := range spec.Components {
 		if _, err := t.object(component); err != nil {
 			return nil, fmt.Errorf("target %s: %w", spec.Name, err)

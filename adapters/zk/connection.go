@@ -26,11 +26,18 @@ var (
 	errClosed = errors.New("the client is closed")
 )
 
-// connection is the state of a client's connection. It never changes. A new
-// state replaces it.
+// connection is an immutable snapshot of a client's connection state:
+//
+//	session  err  state
+//	nil      nil  connecting, at the start or just after a loss
+//	set      nil  connected
+//	nil      set  the last attempt has failed, or the client is closed
+//
+// Only keepConnected replaces it. To wait for a change, a goroutine takes the
+// current snapshot and waits for its channel replaced.
 type connection struct {
-	session  *session      // the current session; nil if there is no connection
-	err      error         // error of the last attempt to connect, if there is no connection
+	session  *session
+	err      error
 	replaced chan struct{} // closed when a new state replaces this one
 }
 
@@ -67,7 +74,8 @@ func (c *Client) session(ctx context.Context) (*session, error) {
 	}
 }
 
-// waitForSession waits until the client is connected.
+// waitForSession waits until the client is connected. Unlike session, it keeps
+// waiting after failed attempts.
 func (c *Client) waitForSession(ctx context.Context) (*session, error) {
 	for {
 		current := c.currentConnection()
@@ -85,7 +93,8 @@ func (c *Client) waitForSession(ctx context.Context) (*session, error) {
 }
 
 // waitForSyncedSession waits until the client is connected to a server that has
-// all recent changes.
+// caught up with the ensemble's leader. A new session may be on a lagging
+// server, which would show older data than the previous one did.
 func (c *Client) waitForSyncedSession(ctx context.Context) (*session, error) {
 	for ctx.Err() == nil {
 		s, err := c.waitForSession(ctx)
@@ -104,6 +113,7 @@ func (c *Client) waitForSyncedSession(ctx context.Context) (*session, error) {
 // connection. It returns when ctx ends.
 func (c *Client) keepConnected(ctx context.Context) {
 	defer func() { c.setConnection(nil, fmt.Errorf("%w: %w", errUnreachable, errClosed)) }()
+
 	delays := &backoff.ExponentialBackOff{
 		InitialInterval:     minReconnectBackoff,
 		RandomizationFactor: backoff.DefaultRandomizationFactor,
@@ -111,7 +121,8 @@ func (c *Client) keepConnected(ctx context.Context) {
 		MaxInterval:         maxReconnectBackoff,
 	}
 	delays.Reset()
-	failureLogged := false
+
+	failureLogged := false // log only the first failure of an outage
 	for ctx.Err() == nil {
 		s, err := c.connectToAny(ctx)
 		if err != nil {
@@ -123,6 +134,7 @@ func (c *Client) keepConnected(ctx context.Context) {
 			sleep.For(ctx, delays.NextBackOff())
 			continue
 		}
+
 		failureLogged = false
 		delays.Reset()
 		c.opts.Logger.Info("connected to ZooKeeper", "server", s.server)
@@ -135,7 +147,8 @@ func (c *Client) useSession(ctx context.Context, s *session) {
 	c.setConnection(s, nil)
 	select {
 	case <-s.ctx.Done():
-		c.opts.Logger.Warn("connection to ZooKeeper lost", "server", s.server, "error", context.Cause(s.ctx))
+		c.opts.Logger.Warn("connection to ZooKeeper lost",
+			"server", s.server, "error", context.Cause(s.ctx))
 	case <-ctx.Done():
 	}
 	c.setConnection(nil, nil)

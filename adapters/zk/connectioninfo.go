@@ -16,14 +16,23 @@ import (
 // with writeUTF into blocks of data, and the session, a java.util.UUID written
 // with writeObject. The format is defined in chapter 6 of the Java Object
 // Serialization Specification.
+//
+//	streamHeader
+//	blocks with: length of the address (2 bytes), address in modified UTF-8
+//	class description of java.util.UUID
+//	the two halves of the UUID (8 bytes each), in the order of that description
 const (
 	streamHeader = "\xac\xed\x00\x05"
 
-	blockData     = 0x77 // a block follows, with its length in one byte
-	blockDataLong = 0x7a // a block follows, with its length in four bytes
-	maxBlock      = 1024 // size of the blocks that Java writes
-	reset         = "\x79"
+	blockData     = 0x77   // a block follows, with its length in one byte
+	blockDataLong = 0x7a   // a block follows, with its length in four bytes
+	maxBlock      = 1024   // size of the blocks that Java writes
+	reset         = "\x79" // TC_RESET, which may precede a block or an object
 
+	lengthSize = 2 // bytes of the length that precedes the address
+
+	// The class description: the name, serialVersionUID, flags and number of
+	// fields, and then the two fields of type long.
 	uuidClass  = "\x73\x72\x00\x0ejava.util.UUID\xbc\x99\x03\xf7\x98\x6d\x85\x2f\x02\x00\x02"
 	leastField = "J\x00\x0cleastSigBits"
 	mostField  = "J\x00\x0bmostSigBits"
@@ -46,8 +55,9 @@ func encodeConnectionInfo(address string, session uuid.UUID) ([]byte, error) {
 	if !utf8.ValidString(address) {
 		return nil, fmt.Errorf("the address %.64q is not UTF-8", address)
 	}
-	text := appendModifiedUTF8(make([]byte, 2, 2+len(address)), address)
-	size := len(text) - 2
+
+	text := appendModifiedUTF8(make([]byte, lengthSize, lengthSize+len(address)), address)
+	size := len(text) - lengthSize
 	if size > math.MaxUint16 {
 		return nil, fmt.Errorf("the address takes %d bytes in Java's UTF-8, and Flink's leader record holds %d: use a shorter one",
 			size, math.MaxUint16)
@@ -60,6 +70,7 @@ func encodeConnectionInfo(address string, session uuid.UUID) ([]byte, error) {
 	return append(record, session[:8]...), nil
 }
 
+// appendBlocks splits payload into blocks, and appends each with its header.
 func appendBlocks(stream, payload []byte) []byte {
 	for block := range slices.Chunk(payload, maxBlock) {
 		if len(block) <= math.MaxUint8 {
@@ -91,6 +102,7 @@ func decodeConnectionInfo(data []byte) (address string, session uuid.UUID, err e
 	if !ok {
 		return "", uuid.Nil, errors.New("not a Java object stream: it does not begin with AC ED 00 05")
 	}
+
 	text, object, err := cutAddress(stream)
 	if err != nil {
 		return "", uuid.Nil, fmt.Errorf("read the address: %w", err)
@@ -119,18 +131,19 @@ func cutAddress(stream []byte) (address, rest []byte, err error) {
 	if extra := len(payload) - payloadSize(payload); extra > 0 {
 		return nil, nil, fmt.Errorf("its last block has %d more bytes", extra)
 	}
-	return payload[2:], stream, nil
+	return payload[lengthSize:], stream, nil
 }
 
 // payloadSize returns the size of the address with its length prefix. If the
 // prefix is incomplete, it returns the size of the prefix.
 func payloadSize(payload []byte) int {
-	if len(payload) < 2 {
-		return 2
+	if len(payload) < lengthSize {
+		return lengthSize
 	}
-	return 2 + int(binary.BigEndian.Uint16(payload))
+	return lengthSize + int(binary.BigEndian.Uint16(payload))
 }
 
+// cutBlock returns the content of the first block, and the stream after it.
 func cutBlock(stream []byte) (block, rest []byte, err error) {
 	stream = bytes.TrimLeft(stream, reset)
 	var size uint32
@@ -142,12 +155,14 @@ func cutBlock(stream []byte) (block, rest []byte, err error) {
 	default:
 		return nil, nil, errors.New("it is incomplete, and no block of data follows")
 	}
+
 	if uint64(size) > uint64(len(rest)) {
 		return nil, nil, fmt.Errorf("a block of %d bytes has only %d", size, len(rest))
 	}
 	return rest[:size], rest[size:], nil
 }
 
+// decodeSession decodes a serialized java.util.UUID.
 func decodeSession(object []byte) (session uuid.UUID, err error) {
 	object = bytes.TrimLeft(object, reset)
 	if halves, ok := bytes.CutPrefix(object, []byte(leastFirst)); ok && len(halves) >= len(session) {

@@ -19,9 +19,9 @@ func wrapReadError(path string, err error) error {
 	return fmt.Errorf("read %s: %w", path, err)
 }
 
-// classifyRead wraps an error in one of the projector's errors. It is for
-// reads, and for the creation of parent nodes. In both cases nothing of the
-// document was written.
+// classifyRead marks an error as permanent if a retry can't help. It is for the
+// steps before a transaction, reading and creating parent nodes, which can't
+// have changed a leader.
 func classifyRead(err error) error {
 	if isAny(err, permanentErrors()) {
 		return fmt.Errorf("%w: %w", projector.ErrPermanent, err)
@@ -29,9 +29,13 @@ func classifyRead(err error) error {
 	return err
 }
 
-// classifyWrite wraps the error of a transaction in one of the projector's
-// errors. Only if the server has refused the transaction, nothing was written.
-// After a lost connection or an unexpected response the outcome is unknown.
+// classifyWrite wraps the error of a transaction so that the projector, which
+// retries failed writes, knows how to go on:
+//
+//   - Not wrapped: the transaction was not executed, and a retry may succeed.
+//   - ErrConflict: a node has changed since it was read.
+//   - ErrPermanent: an operator must intervene.
+//   - ErrUnknownOutcome: it may have been applied, as after a lost connection.
 func classifyWrite(err error) error {
 	switch {
 	case isAny(err, []error{errUnreachable, errThrottled, gozk.ErrNoServer, gozk.ErrSessionMoved}):
@@ -52,7 +56,9 @@ var (
 	errThrottled     = errors.New("ZooKeeper is overloaded, and did not execute the request")
 )
 
-// nameRefusal replaces the library's error for a code that it does not know.
+// nameRefusal translates the error codes that the library does not know. It
+// exposes them only as text, so the text is compared. Other errors pass
+// through.
 func nameRefusal(err error) error {
 	if err == nil {
 		return nil
@@ -71,15 +77,26 @@ func nameRefusal(err error) error {
 // conflictErrors returns the errors for a transaction that is based on an old
 // version.
 func conflictErrors() []error {
-	return []error{gozk.ErrBadVersion, gozk.ErrNoNode, gozk.ErrNodeExists, gozk.ErrNotEmpty}
+	return []error{
+		gozk.ErrBadVersion,
+		gozk.ErrNoNode,
+		gozk.ErrNodeExists,
+		gozk.ErrNotEmpty,
+	}
 }
 
 // permanentErrors returns the errors that will come again until an operator
 // does something.
 func permanentErrors() []error {
 	return []error{
-		gozk.ErrNoAuth, gozk.ErrInvalidACL, gozk.ErrAuthFailed, gozk.ErrBadArguments, gozk.ErrInvalidPath,
-		gozk.ErrNoChildrenForEphemerals, errQuotaExceeded, errAuthRequired,
+		gozk.ErrNoAuth,
+		gozk.ErrInvalidACL,
+		gozk.ErrAuthFailed,
+		gozk.ErrBadArguments,
+		gozk.ErrInvalidPath,
+		gozk.ErrNoChildrenForEphemerals,
+		errQuotaExceeded,
+		errAuthRequired,
 	}
 }
 

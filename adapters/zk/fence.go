@@ -7,16 +7,21 @@ import (
 	"github.com/leadership-journal/journald/journal"
 )
 
-// fence is the data of the node that stores a component's sequence.
+// fence keeps a stale instance of journald from overwriting a newer leader.
+//
+// The formats of Flink and Curator have no room for a journal sequence, so it
+// is stored in a second znode, which is written in the same transaction as the
+// leader. A write with a lower sequence is refused. This type is that znode's
+// data.
 //
 // If a node is deleted and created again, its version starts at 0. A write that
 // expects a version of the old node could then change the new one. To prevent
 // this, each fence node has a child with a unique name, the generation, and
 // each write checks that this child exists.
 type fence struct {
-	Sequence   uint64 `json:"sequence"`
-	Projector  uint64 `json:"projector"`
-	Generation string `json:"life,omitempty"`
+	Sequence   uint64 `json:"sequence"`       // journal sequence of the published leader
+	Projector  uint64 `json:"projector"`      // epoch of the instance that wrote it
+	Generation string `json:"life,omitempty"` // name of the child
 
 	// Leader is set only in the layout latch, because a latch node can
 	// store only the address.

@@ -18,6 +18,10 @@ import (
 // limits a whole request to a little less than 1 MiB (jute.maxbuffer).
 const maxNodeSize = 1_000_000
 
+// canonicalUUIDLength is the length of the form 8-4-4-4-12. uuid.Parse also
+// accepts other forms.
+const canonicalUUIDLength = 36
+
 // Push records in journals contain these texts, so they must not change.
 var (
 	errNoAddress = errors.New("the leader has no address, and a reader of this layout needs one")
@@ -30,10 +34,12 @@ type nodeContent struct {
 	noNode bool // the node must be missing
 }
 
-// layout is the format in which a node stores a leader.
+// layout is the format in which a znode stores the leader of a component. The
+// layouts flink and latch imitate Flink and Curator, so that their unmodified
+// clients can find a leader that journald publishes.
 type layout interface {
-	// encode returns the content for an entry. For an entry without a
-	// leader, a missing node is right too, so no node is created.
+	// encode returns the content for an entry, or an error if the layout can't
+	// represent its leader.
 	encode(sequence uint64, e *projector.Entry) (nodeContent, error)
 
 	// decode returns the leader that readers see in a node, or nil. The
@@ -59,8 +65,9 @@ func (flinkLayout) encode(_ uint64, e *projector.Entry) (nodeContent, error) {
 	if e.Leader == nil {
 		return nodeContent{}, nil
 	}
+
 	session, err := uuid.Parse(e.Leader.Session)
-	if err != nil || len(e.Leader.Session) != 36 {
+	if err != nil || len(e.Leader.Session) != canonicalUUIDLength {
 		return nodeContent{}, fmt.Errorf("session %q is not a UUID, which Flink needs", e.Leader.Session)
 	}
 	if e.Leader.Address == "" {
@@ -106,6 +113,7 @@ func (latchLayout) decode(n *node, f *fence) *journal.LeaderInfo {
 	if f != nil && f.Leader != nil && f.Leader.Address == id {
 		return f.Leader
 	}
+
 	leader := &journal.LeaderInfo{Session: fmt.Sprintf("0x%x", n.createdZxid), Candidate: id}
 	if u, err := url.Parse(id); err == nil && u.Scheme != "" && u.Host != "" {
 		leader.Address = id
@@ -127,9 +135,9 @@ type jsonEntryWithoutLeader struct {
 }
 
 func (jsonLayout) encode(sequence uint64, e *projector.Entry) (nodeContent, error) {
-	var entry any = jsonEntryWithoutLeader{sequence}
+	var entry any = jsonEntryWithoutLeader{Sequence: sequence}
 	if e.Leader != nil {
-		entry = jsonEntry{sequence, *e.Leader}
+		entry = jsonEntry{Sequence: sequence, LeaderInfo: *e.Leader}
 	}
 	data, err := json.Marshal(entry)
 	if err == nil && len(data) > maxNodeSize {
@@ -138,9 +146,13 @@ func (jsonLayout) encode(sequence uint64, e *projector.Entry) (nodeContent, erro
 	return nodeContent{data: data}, err
 }
 
-func (jsonLayout) decode(n *node, _ *fence) *journal.LeaderInfo { return leaderjson.Decode(n.data) }
+func (jsonLayout) decode(n *node, _ *fence) *journal.LeaderInfo {
+	return leaderjson.Decode(n.data)
+}
 
-// matches reports whether a node has the right content. A missing node is nil.
+// matches reports whether n, which is nil for a missing node, needs no write. A
+// missing node is always right if there is no leader, so none is created just
+// to say so.
 func (c *nodeContent) matches(n *node, leader *journal.LeaderInfo) bool {
 	switch {
 	case n == nil:

@@ -27,6 +27,8 @@ func appendModifiedUTF8(b []byte, text string) []byte {
 	return b
 }
 
+// appendSurrogate appends the three-byte form of a surrogate, which
+// utf8.AppendRune would replace by U+FFFD.
 func appendSurrogate(b []byte, s rune) []byte {
 	return append(b, 0xE0|byte(s>>12), 0x80|byte(s>>6)&0x3F, 0x80|byte(s)&0x3F)
 }
@@ -67,10 +69,13 @@ func modifiedRune(b []byte) (r rune, size int) {
 func codeUnit(b []byte) (unit rune, size int) {
 	switch {
 	case len(b) >= 1 && b[0] < 0x80:
+		// 0xxxxxxx
 		return rune(b[0]), 1
 	case len(b) >= 2 && b[0]&0xE0 == 0xC0 && isContinuation(b[1]):
+		// 110xxxxx 10xxxxxx
 		return rune(b[0]&0x1F)<<6 | rune(b[1]&0x3F), 2
 	case len(b) >= 3 && b[0]&0xF0 == 0xE0 && isContinuation(b[1]) && isContinuation(b[2]):
+		// 1110xxxx 10xxxxxx 10xxxxxx
 		return rune(b[0]&0x0F)<<12 | rune(b[1]&0x3F)<<6 | rune(b[2]&0x3F), 3
 	}
 	return 0, 0

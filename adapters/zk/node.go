@@ -10,10 +10,14 @@ import (
 	gozk "github.com/go-zookeeper/zk"
 )
 
-// node is the content of a znode.
+// node is the data of a znode, with the parts of its Stat that journald uses. A
+// missing znode is represented by a nil *node, not by an error.
+//
+// A zxid is the id of a ZooKeeper transaction. Zxids order all changes of an
+// ensemble, so they serve as revisions.
 type node struct {
 	data        []byte
-	version     int32
+	version     int32  // number of writes since the creation
 	zxid        uint64 // zxid of the last change of the data
 	createdZxid uint64
 	createdAt   time.Time
@@ -54,6 +58,9 @@ func (s *session) getWatched(ctx context.Context, path string) (*node, error) {
 			if !errors.Is(err, gozk.ErrNoNode) {
 				return nil, err
 			}
+
+			// GetW sets no watch on a missing node, but ExistsW does. If the
+			// node was created between the two calls, read it again.
 			exists, _, _, err := conn.ExistsW(path)
 			if err != nil || !exists {
 				return nil, err
@@ -99,6 +106,8 @@ func (s *session) listWatched(ctx context.Context, path string) (*childList, err
 			if !errors.Is(err, gozk.ErrNoNode) {
 				return nil, err
 			}
+
+			// Watch for the creation, as in getWatched.
 			exists, _, _, err := conn.ExistsW(path)
 			if err != nil || !exists {
 				return nil, err
@@ -122,11 +131,12 @@ func (s *session) syncWithLeader(ctx context.Context) error {
 	return nil
 }
 
-// absentSince returns a revision for a missing node. It is not older than the
-// deletion of the node, if the node was already missing before the call.
+// absentSince returns a revision for a node that was found missing, so that its
+// absence can be ordered after its last version.
 //
-// The revision is the zxid of the last creation or deletion of a child of the
-// nearest parent that exists.
+// ZooKeeper keeps no zxid for a deleted node. The nearest existing ancestor has
+// that of the last creation or deletion of a child, which is at least as new as
+// the deletion.
 func (s *session) absentSince(ctx context.Context, name string) (uint64, error) {
 	for {
 		name = path.Dir(name)
@@ -143,9 +153,9 @@ func (s *session) absentSince(ctx context.Context, name string) (uint64, error) 
 	}
 }
 
-// createParents creates the missing parents of a node. They are persistent
-// nodes. The server would delete empty container nodes, and the sequence
-// numbers of their children would start at 0 again.
+// createParents creates the missing ancestors of a node. They are persistent
+// rather than containers: the server deletes an empty container, and the
+// sequence numbers of its children would then start at 0 again.
 func (s *session) createParents(ctx context.Context, name string, acl []gozk.ACL) error {
 	parent := path.Dir(name)
 	exists, err := call(ctx, s, func(conn *gozk.Conn) (bool, error) {
@@ -155,18 +165,21 @@ func (s *session) createParents(ctx context.Context, name string, acl []gozk.ACL
 	if err != nil || exists || parent == "/" {
 		return wrapReadError(parent, err)
 	}
+
 	if err := s.createParents(ctx, parent, acl); err != nil {
 		return err
 	}
-	_, err = call(ctx, s, func(conn *gozk.Conn) (string, error) { return conn.Create(parent, nil, gozk.FlagPersistent, acl) })
+	_, err = call(ctx, s, func(conn *gozk.Conn) (string, error) {
+		return conn.Create(parent, nil, gozk.FlagPersistent, acl)
+	})
 	if err != nil && !errors.Is(err, gozk.ErrNodeExists) {
 		return fmt.Errorf("make %s: %w", parent, err)
 	}
 	return nil
 }
 
-// transact executes all operations or none of them. It returns the state of the
-// last node.
+// transact executes the operations atomically, and returns the Stat from the
+// last one, which must be a SetDataRequest.
 func (s *session) transact(ctx context.Context, operations []any) (*gozk.Stat, error) {
 	return call(ctx, s, func(conn *gozk.Conn) (*gozk.Stat, error) {
 		results, err := conn.Multi(operations...)

@@ -7,20 +7,22 @@ import (
 	gozk "github.com/go-zookeeper/zk"
 )
 
-// nodeWatch watches a node, or the list of its children, and caches its
-// content.
+// nodeWatch caches the data of a znode, or the list of its children.
 //
-// The cache is valid until the watch reports a change, because a client gets
-// the event before it can read the change. So if no watch of an object has
-// reported a change, the caches together are a consistent version of the
-// object.
+// A ZooKeeper watch fires only once and carries no data, so the owner of a
+// nodeWatch goes through a cycle: it arms the watch, reads the node, and waits
+// for fired. An event disarms the watch, which marks the cache as stale.
+//
+// A client gets an event before it can read the change behind it. So as long as
+// several watches are all armed, their caches form a consistent snapshot.
 type nodeWatch struct {
 	path       string
 	ofChildren bool
-	fired      chan<- struct{} // receives a value when the node has changed; one value is enough for several changes
+	fired      chan<- struct{} // signaled after a change; signals may be merged
 
-	armed bool // guarded by Client.mu
+	armed bool // no event since the last read began; guarded by Client.mu
 
+	// The result of the last read. Only the owner's goroutine uses it.
 	node        *node
 	childList   *childList
 	absentSince uint64 // for a missing node, see session.absentSince; otherwise 0
@@ -46,7 +48,8 @@ func (c *Client) removeWatch(w *nodeWatch) {
 	}
 }
 
-// notifyWatches tells the watches that an event concerns about a change.
+// notifyWatches disarms the watches that an event concerns, and wakes up their
+// owners. It does not wait for them.
 func (c *Client) notifyWatches(e gozk.Event) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -83,6 +86,7 @@ func (c *Client) arm(w *nodeWatch) (needsRead bool) {
 	return needsRead
 }
 
+// disarm marks the cache of a watch as stale after a failed read.
 func (c *Client) disarm(w *nodeWatch) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -94,6 +98,7 @@ func (w *nodeWatch) read(ctx context.Context, s *session) (err error) {
 	w.node = nil
 	w.childList = nil
 	w.absentSince = 0
+
 	if w.ofChildren {
 		w.childList, err = s.listWatched(ctx, w.path)
 	} else {
@@ -105,7 +110,9 @@ func (w *nodeWatch) read(ctx context.Context, s *session) (err error) {
 	return err
 }
 
-// objectWatch watches all nodes of an object.
+// objectWatch watches all znodes of one component: the fence with the journal
+// sequence, and either the node with the leader or the directory of a Curator
+// latch with a node for each participant.
 type objectWatch struct {
 	client    *Client
 	object    *object
@@ -167,9 +174,11 @@ func (w *objectWatch) read(ctx context.Context, s *session) (*version, error) {
 	for again := true; again; {
 		again = false
 		for _, n := range w.all() {
-			if !w.client.arm(n) {
+			needsRead := w.client.arm(n)
+			if !needsRead {
 				continue
 			}
+
 			again = true
 			if err := n.read(ctx, s); err != nil {
 				w.client.disarm(n)
@@ -183,8 +192,7 @@ func (w *objectWatch) read(ctx context.Context, s *session) (*version, error) {
 	return w.cachedVersion(), nil
 }
 
-// watchLatches starts to watch new latch nodes, and stops to watch deleted
-// ones.
+// watchLatches makes w.latches match the children of the directory.
 func (w *objectWatch) watchLatches(l *childList) {
 	deleted := maps.Clone(w.latches)
 	if l != nil {
@@ -195,12 +203,14 @@ func (w *objectWatch) watchLatches(l *childList) {
 			}
 		}
 	}
+
 	for name, n := range deleted {
 		w.client.removeWatch(n)
 		delete(w.latches, name)
 	}
 }
 
+// cachedVersion assembles a version from the caches, without a request.
 func (w *objectWatch) cachedVersion() *version {
 	var entry, fence *node
 	var directory latchDirectory
@@ -208,18 +218,20 @@ func (w *objectWatch) cachedVersion() *version {
 	for _, n := range w.all() {
 		absentSince = max(absentSince, n.absentSince)
 	}
+
 	if w.entry != nil {
 		entry = w.entry.node
 	}
 	if w.fence != nil {
 		fence = w.fence.node
 	}
+
 	if w.directory != nil && w.directory.childList != nil {
 		absentSince = max(absentSince, w.directory.childList.zxid)
 		directory.changes = w.directory.childList.changes
 		for name, n := range w.latches {
 			if n.node != nil {
-				directory.latches = append(directory.latches, latchNode{name, n.node})
+				directory.latches = append(directory.latches, latchNode{name: name, node: n.node})
 			}
 		}
 	}

@@ -6,18 +6,26 @@ import (
 	"sync"
 )
 
-// object is the part of a target that shows one component. It has a cache of
-// the newest known version.
+// object is the set of znodes that publish the leader of one component. It
+// holds the state that their writer and their watch share, for two purposes:
+//
+//   - It caches the newest known version, so that a write usually needs no
+//     read. A write that is based on a stale version fails with a conflict.
+//   - It remembers journald's own writes until the watch has seen them, so that
+//     they are not reported as changes by somebody else.
+//
+// There is at most one write at a time, but it runs concurrently with the
+// watch. mu guards the fields below it, and is not held during requests.
 type object struct {
 	target    *target
 	component string
 	layout    layout
-	path      string // path of the entry; in the layout latch, path of the directory
-	fencePath string
-	claimPath string
+	path      string // node with the leader, or the directory of a latch
+	fencePath string // node with the journal sequence, see fence
+	claimPath string // node that reserves path for this component
 
 	mu             sync.Mutex
-	cached         *version   // newest known version, from the watch, a read or a write; nil if unknown
+	cached         *version   // newest known version; nil if unknown
 	pendingWrite   *ownWrite  // the running write; nil if there is none
 	unseenWrites   []ownWrite // writes that have ended, and that the watch has not seen yet
 	finishedWrites int        // number of writes that have ended, including failed ones
@@ -58,6 +66,7 @@ func (o *object) latest(ctx context.Context, s *session, fresh bool) (*version, 
 	if cached != nil && !fresh {
 		return cached, nil
 	}
+
 	if err := s.syncWithLeader(ctx); err != nil {
 		return nil, err
 	}
@@ -65,6 +74,7 @@ func (o *object) latest(ctx context.Context, s *session, fresh bool) (*version, 
 	if err != nil {
 		return nil, err
 	}
+
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	if o.cached == cached { // otherwise the watch has already cached a version
@@ -90,43 +100,52 @@ func (o *object) endWrite(base, written *version) {
 	w := o.pendingWrite
 	o.pendingWrite = nil
 	o.finishedWrites++
+
 	if written == nil {
 		if o.cached == base {
 			o.cached = nil // the cached version may not be the newest one
 		}
 		return
 	}
+
 	if len(o.unseenWrites) == maxUnseenWrites {
 		o.unseenWrites = slices.Delete(o.unseenWrites, 0, 1)
 	}
-	o.unseenWrites = append(o.unseenWrites, ownWrite{before: w.before, after: o.leadershipIn(written)})
+	o.unseenWrites = append(o.unseenWrites, ownWrite{
+		before: w.before,
+		after:  o.leadershipIn(written),
+	})
 	o.cacheIfNewer(written)
 }
 
 // cacheIfNewer stores a version in the cache if it is newer. The caller must
-// hold mu.
+// hold o.mu.
 func (o *object) cacheIfNewer(v *version) {
 	if o.cached == nil || v.revision >= o.cached.revision {
 		o.cached = v
 	}
 }
 
-// cacheWatched stores a version from the watch in the cache. It returns the
-// writes by journald since the last call, in their order.
+// cacheWatched caches a version from the watch, which has the state l. It
+// returns, oldest first, journald's own writes that v includes and that the
+// watch had not seen before.
 func (o *object) cacheWatched(v *version, l *leadership) []ownWrite {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	o.cacheIfNewer(v)
+
 	n := 0
 	for n < len(o.unseenWrites) && o.unseenWrites[n].after.revision <= v.revision {
 		n++
 	}
-	seen := o.unseenWrites[:n:n]
+	included := o.unseenWrites[:n:n]
 	o.unseenWrites = slices.Clone(o.unseenWrites[n:])
+
+	// A write without a response has no revision yet, so match it by content.
 	if o.pendingWrite != nil && o.pendingWrite.after.equal(l) {
-		seen = append(seen, ownWrite{before: o.pendingWrite.before, after: *l})
+		included = append(included, ownWrite{before: o.pendingWrite.before, after: *l})
 	}
-	return seen
+	return included
 }
 
 func (o *object) finishedWriteCount() int {

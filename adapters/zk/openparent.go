@@ -11,19 +11,23 @@ import (
 	gozk "github.com/go-zookeeper/zk"
 )
 
-// parentCheck looks for a parent that lets everybody delete the znodes of a
-// target. The right to delete a znode is one of its parent's, which the ACL of
-// the znode can't take away. A parent that journald creates gives it to
-// journald alone. One that was there before may not.
+// parentCheck warns if anybody can delete the znodes of a target despite their
+// ACL.
 //
-// It logs the first open parent of a target.
+// In ZooKeeper, the right to delete a znode comes from the ACL of its parent.
+// The parents that journald creates are protected, but one that already existed
+// may be open to everybody.
+//
+// Each parent is checked once, and each target warns at most once. The zero
+// value is ready for use.
 type parentCheck struct {
 	mu      sync.Mutex
 	checked map[string]bool // by path
 	warned  bool
 }
 
-// begin reports whether a parent has to be checked.
+// begin marks a parent as checked, and reports whether the caller must check
+// it.
 func (p *parentCheck) begin(parent string) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -37,7 +41,7 @@ func (p *parentCheck) begin(parent string) bool {
 	return true
 }
 
-// forget makes the next connection check a parent again.
+// forget undoes begin after a failed check, so that the check is repeated.
 func (p *parentCheck) forget(parent string) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -53,30 +57,39 @@ func (p *parentCheck) beginWarning() bool {
 	return first
 }
 
-// checkParent checks the parent of the znode that shows an object. Only targets
-// with a digest promise that nobody else changes their znodes.
+// checkParent logs a warning if everybody can delete the znode with the leader
+// of o. It applies only if journald writes that znode and protects it by a
+// digest.
 func (o *object) checkParent(ctx context.Context, s *session) error {
-	client, parents := o.target.client, &o.target.parents
-	parent := path.Dir(o.entryPath())
-	if client.opts.Digest == "" || o.target.spec.Observe || !parents.begin(parent) {
+	client := o.target.client
+	if client.opts.Digest == "" || o.target.spec.Observe {
 		return nil
 	}
-	open, err := s.everybodyDeletesIn(ctx, parent)
+
+	parents := &o.target.parents
+	parent := path.Dir(o.entryPath())
+	needsCheck := parents.begin(parent)
+	if !needsCheck {
+		return nil
+	}
+
+	open, err := s.allowsAnonymousDelete(ctx, parent)
 	if err != nil {
 		parents.forget(parent)
 		return err
 	}
 	if open && parents.beginWarning() {
-		client.opts.Logger.Warn("everybody can delete znodes of a target, because their parent allows it: change its ACL",
+		client.opts.Logger.Warn(
+			"everybody can delete znodes of a target, because their parent allows it: change its ACL",
 			"group", o.target.group, "target", o.target.spec.Name, "parent", parent)
 	}
 	return nil
 }
 
-// everybodyDeletesIn reports whether clients without authentication can delete
-// the children of a node. It returns false for a missing node, and for one
-// whose ACL journald may not read.
-func (s *session) everybodyDeletesIn(ctx context.Context, parent string) (bool, error) {
+// allowsAnonymousDelete reports whether clients without authentication can
+// delete the children of a node. It returns false if the node is missing, or if
+// journald may not read its ACL.
+func (s *session) allowsAnonymousDelete(ctx context.Context, parent string) (bool, error) {
 	acl, err := call(ctx, s, func(conn *gozk.Conn) ([]gozk.ACL, error) {
 		acl, _, err := conn.GetACL(parent)
 		return acl, err
@@ -87,6 +100,7 @@ func (s *session) everybodyDeletesIn(ctx context.Context, parent string) (bool, 
 	if err != nil {
 		return false, fmt.Errorf("read the ACL of %s: %w", parent, err)
 	}
+
 	return slices.ContainsFunc(acl, func(a gozk.ACL) bool {
 		return a.Scheme == "world" && a.Perms&gozk.PermDelete != 0
 	}), nil

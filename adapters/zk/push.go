@@ -22,19 +22,32 @@ var (
 	errClaimed   = errors.New("another component is shown there: have another path, or remove the claim if it is not any more")
 )
 
-// push compares an object with a document, and writes the object if they
-// differ.
+// push publishes the leader in doc, unless ZooKeeper already has it. One
+// transaction covers up to four znodes:
+//
+//   - The entry holds the leader, in the format that readers expect.
+//   - The fence holds the journal sequence. A lower one is never written, so a
+//     stale instance of journald can't bring back an old leader.
+//   - The generation, a child of the fence, proves that the fence was not
+//     deleted and created again.
+//   - The claim reserves the entry's path for this component.
+//
+// The transaction is conditional on the versions that were compared. After a
+// conflict the caller retries.
 func (o *object) push(ctx context.Context, doc *projector.Document) (projector.Receipt, error) {
 	s, err := o.target.client.session(ctx)
 	if err != nil {
 		return projector.Receipt{}, classifyRead(err)
 	}
 	defer s.readImmediately()()
+
 	base, err := o.latest(ctx, s, doc.Fresh)
 	if err != nil {
 		return projector.Receipt{}, classifyRead(err)
 	}
 	if base.entry != nil {
+		// Once journald has withdrawn a leader, others are free to use the
+		// node.
 		doc = doc.WithoutSettled(base.fence.Sequence)
 	}
 	unchanged := projector.Receipt{Revision: base.revision}
@@ -42,13 +55,19 @@ func (o *object) push(ctx context.Context, doc *projector.Document) (projector.R
 	if !ok {
 		return unchanged, nil
 	}
+
 	content, err := o.layout.encode(doc.Sequence, &e)
 	if err != nil {
-		return projector.Receipt{Revision: base.revision, Rejected: map[string]error{o.component: err}}, nil
+		return projector.Receipt{
+			Revision: base.revision,
+			Rejected: map[string]error{o.component: err},
+		}, nil
 	}
 	if base.fence.Sequence > doc.Sequence {
-		return unchanged, fmt.Errorf("%w: %d, not %d", projector.ErrSuperseded, base.fence.Sequence, doc.Sequence)
+		return unchanged, fmt.Errorf("%w: %d, not %d",
+			projector.ErrSuperseded, base.fence.Sequence, doc.Sequence)
 	}
+
 	p := o.newPlan(base, doc, &e, content)
 	if !p.needsWrite {
 		return unchanged, nil
@@ -59,6 +78,7 @@ func (o *object) push(ctx context.Context, doc *projector.Document) (projector.R
 	if p.hasClaim, err = o.checkClaim(ctx, s, base); err != nil {
 		return projector.Receipt{}, err
 	}
+
 	written, err := o.write(ctx, s, p)
 	if err != nil {
 		return projector.Receipt{}, err
@@ -77,38 +97,50 @@ type plan struct {
 	hasClaim   bool // the component has already claimed the path
 }
 
-func (o *object) newPlan(base *version, doc *projector.Document, e *projector.Entry, c nodeContent) *plan {
+// createsEntry reports whether the node with the leader must be created.
+func (p *plan) createsEntry() bool { return p.base.entry == nil && !p.keepEntry }
+
+func (o *object) newPlan(
+	base *version, doc *projector.Document, e *projector.Entry, c nodeContent,
+) *plan {
 	p := &plan{
 		base:      base,
 		content:   c,
 		keepEntry: c.matches(base.entry, e.Leader),
-		fence:     &fence{Sequence: doc.Sequence, Projector: doc.Projector, Generation: base.fence.Generation},
+		fence: &fence{
+			Sequence:   doc.Sequence,
+			Projector:  doc.Projector,
+			Generation: base.fence.Generation,
+		},
 	}
 	if o.isLatch() {
 		p.fence.Leader = e.Leader
 	}
-	var shown *journal.LeaderInfo
+
+	var current *journal.LeaderInfo
 	if base.entry != nil {
-		shown = o.layout.decode(base.entry, base.fence)
+		current = o.layout.decode(base.entry, base.fence)
 	}
-	if !o.isSameForReaders(shown, e.Leader) {
+	if !o.isSameForReaders(current, e.Leader) {
 		p.changed = []string{o.component}
 	} else if o.target.spec.Layout == Flink && e.Leader != nil {
-		// Other versions of Java split the same record into other
-		// blocks.
+		// The bytes may differ although the leader is the same, because
+		// versions of Java split the record into blocks differently.
 		p.keepEntry = true
 	}
-	p.needsWrite = !p.keepEntry || len(p.changed) > 0 || base.fenceNode == nil || base.fence.Sequence != doc.Sequence
+
+	fenceDiffers := base.fenceNode == nil || base.fence.Sequence != doc.Sequence
+	p.needsWrite = !p.keepEntry || len(p.changed) > 0 || fenceDiffers
 	return p
 }
 
 // isSameForReaders compares two leaders, but only the fields that the layout
 // can store.
-func (o *object) isSameForReaders(shown, leader *journal.LeaderInfo) bool {
-	if shown == nil || leader == nil || o.target.spec.Layout != Flink {
-		return shown.Equal(leader)
+func (o *object) isSameForReaders(current, leader *journal.LeaderInfo) bool {
+	if current == nil || leader == nil || o.target.spec.Layout != Flink {
+		return current.Equal(leader)
 	}
-	return shown.Session == leader.Session && shown.Address == leader.Address
+	return current.Session == leader.Session && current.Address == leader.Address
 }
 
 // checkWritable returns an error if another system uses the object for its
@@ -117,6 +149,7 @@ func (o *object) checkWritable(ctx context.Context, s *session, base *version) e
 	if base.entry != nil && base.entry.owner != 0 {
 		return permanent(errEphemeral)
 	}
+
 	switch o.target.spec.Layout {
 	case Latch:
 		return checkLatchDirectory(base)
@@ -157,16 +190,19 @@ func permanent(err error) error { return fmt.Errorf("%w: %w", projector.ErrPerma
 // overwrite each other for ever.
 //
 // The first write to a path creates the claim, which is never deleted.
-func (o *object) checkClaim(ctx context.Context, s *session, base *version) (hasClaim bool, err error) {
+func (o *object) checkClaim(
+	ctx context.Context, s *session, base *version,
+) (hasClaim bool, err error) {
 	if base.fenceNode != nil {
-		return true, nil
+		return true, nil // the claim was settled when the fence was created
 	}
 	claim, err := s.get(ctx, o.claimPath)
 	switch {
 	case err != nil:
 		return false, classifyRead(err)
 	case claim != nil && string(claim.data) != o.claimant():
-		return false, fmt.Errorf("%w: %w (%s says %q)", projector.ErrPermanent, errClaimed, o.claimPath, claim.data)
+		return false, fmt.Errorf("%w: %w (%s says %q)",
+			projector.ErrPermanent, errClaimed, o.claimPath, claim.data)
 	}
 	return claim != nil, nil
 }
@@ -174,11 +210,12 @@ func (o *object) checkClaim(ctx context.Context, s *session, base *version) (has
 // write carries out a plan, if the object has not changed since the plan was
 // made.
 func (o *object) write(ctx context.Context, s *session, p *plan) (*version, error) {
-	if p.base.entry == nil && !p.keepEntry || p.base.fenceNode == nil {
+	if p.createsEntry() || p.base.fenceNode == nil {
 		if err := o.createParents(ctx, s, p); err != nil {
 			return nil, classifyRead(err)
 		}
 	}
+
 	if p.fence.Generation == "" {
 		p.fence.Generation = uuid.NewString()
 	}
@@ -186,6 +223,9 @@ func (o *object) write(ctx context.Context, s *session, p *plan) (*version, erro
 	if err != nil {
 		return nil, err
 	}
+
+	// Announce the write first, because the watch may see it before the
+	// response arrives.
 	o.beginWrite(p.base, o.versionAfter(p, fenceData, &gozk.Stat{}))
 	var stat *gozk.Stat
 	err = o.target.client.opts.Wrap(ctx, func(ctx context.Context) error {
@@ -197,6 +237,7 @@ func (o *object) write(ctx context.Context, s *session, p *plan) (*version, erro
 		o.endWrite(p.base, nil)
 		return nil, classifyWrite(nameRefusal(err)) // Wrap may return the library's errors
 	}
+
 	written := o.versionAfter(p, fenceData, stat)
 	o.endWrite(p.base, written)
 	return written, nil
@@ -204,7 +245,7 @@ func (o *object) write(ctx context.Context, s *session, p *plan) (*version, erro
 
 func (o *object) createParents(ctx context.Context, s *session, p *plan) error {
 	acl := o.target.client.acl
-	if p.base.entry == nil && !p.keepEntry {
+	if p.createsEntry() {
 		if err := s.createParents(ctx, o.entryPath(), acl); err != nil {
 			return err
 		}
@@ -232,40 +273,46 @@ func (o *object) entryPath() string {
 // just created that node. The response to it has the zxid of the write, by
 // which the watch recognizes the write later.
 func (o *object) operations(p *plan, fenceData []byte) []any {
-	var all []any
+	var ops []any
 	entryPath, acl := o.entryPath(), o.target.client.acl
+
 	switch entry := p.base.entry; {
 	case entry == nil && p.keepEntry:
+		// There is no leader, and no node to change.
 	case entry == nil:
-		all = append(all, &gozk.CreateRequest{Path: entryPath, Data: p.content.data, Acl: acl})
+		ops = append(ops, &gozk.CreateRequest{Path: entryPath, Data: p.content.data, Acl: acl})
 	case p.keepEntry:
-		all = append(all, &gozk.CheckVersionRequest{Path: entryPath, Version: entry.version})
+		ops = append(ops, &gozk.CheckVersionRequest{Path: entryPath, Version: entry.version})
 	case p.content.noNode:
-		all = append(all, &gozk.DeleteRequest{Path: entryPath, Version: entry.version})
+		ops = append(ops, &gozk.DeleteRequest{Path: entryPath, Version: entry.version})
 	default:
-		all = append(all, &gozk.SetDataRequest{Path: entryPath, Data: p.content.data, Version: entry.version})
+		ops = append(ops, &gozk.SetDataRequest{Path: entryPath, Data: p.content.data, Version: entry.version})
 	}
+
 	if !p.hasClaim {
-		all = append(all, &gozk.CreateRequest{Path: o.claimPath, Data: []byte(o.claimant()), Acl: acl})
+		ops = append(ops, &gozk.CreateRequest{Path: o.claimPath, Data: []byte(o.claimant()), Acl: acl})
 	}
+
 	fenceVersion := int32(0)
 	if p.base.fenceNode == nil {
-		all = append(all, &gozk.CreateRequest{Path: o.fencePath, Acl: acl})
+		ops = append(ops, &gozk.CreateRequest{Path: o.fencePath, Acl: acl})
 	} else {
 		fenceVersion = p.base.fenceNode.version
 	}
+
 	generationPath := o.fencePath + "/" + p.fence.Generation
 	if p.base.fence.Generation == "" {
-		all = append(all, &gozk.CreateRequest{Path: generationPath, Acl: acl})
+		ops = append(ops, &gozk.CreateRequest{Path: generationPath, Acl: acl})
 	} else {
-		all = append(all, &gozk.CheckVersionRequest{Path: generationPath, Version: 0})
+		ops = append(ops, &gozk.CheckVersionRequest{Path: generationPath, Version: 0})
 	}
-	return append(all, &gozk.SetDataRequest{Path: o.fencePath, Data: fenceData, Version: fenceVersion})
+
+	return append(ops, &gozk.SetDataRequest{Path: o.fencePath, Data: fenceData, Version: fenceVersion})
 }
 
-// versionAfter returns the version of the object after a plan is carried out.
-// The parameter stat is the state of the fence node. Before the write it is
-// empty.
+// versionAfter computes the version that results from a plan, which saves
+// reading it back. stat is that of the fence node after the write, or empty for
+// a prediction before it.
 func (o *object) versionAfter(p *plan, fenceData []byte, stat *gozk.Stat) *version {
 	fenceNode := newNode(fenceData, stat)
 	entry := p.base.entry
@@ -286,6 +333,9 @@ func (o *object) versionAfter(p *plan, fenceData []byte, stat *gozk.Stat) *versi
 	if !o.isLatch() {
 		return o.newVersion(entry, fenceNode, latchDirectory{}, 0)
 	}
+
+	// In a latch, only journald's own node changes. The other participants
+	// stay.
 	directory := latchDirectory{changes: p.base.changes}
 	for _, l := range p.base.latches {
 		if l.name != ownLatchName {
@@ -293,7 +343,7 @@ func (o *object) versionAfter(p *plan, fenceData []byte, stat *gozk.Stat) *versi
 		}
 	}
 	if entry != nil {
-		directory.latches = append(directory.latches, latchNode{ownLatchName, entry})
+		directory.latches = append(directory.latches, latchNode{name: ownLatchName, node: entry})
 	}
 	if len(directory.latches) != len(p.base.latches) {
 		directory.changes++

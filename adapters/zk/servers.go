@@ -12,18 +12,21 @@ import (
 
 const defaultPort = "2181"
 
-// ValidateServers returns an error if the text is not a valid value for
-// [Options.Servers].
+// ValidateServers checks a value for [Options.Servers] without connecting.
 func ValidateServers(servers []string) error {
 	_, _, err := parseServers(servers)
 	return err
 }
 
-// parseServers adds the default port, and separates the chroot.
+// parseServers returns the servers as host:port, and the chroot: a prefix for
+// all paths, which follows the last server as in ZooKeeper's connect strings.
+//
+//	["zk-1", "zk-2:2182/prod"] -> ["zk-1:2181", "zk-2:2182"], "/prod"
 func parseServers(configured []string) (servers []string, chroot string, err error) {
 	if len(configured) == 0 {
 		return nil, "", errors.New("no ZooKeeper server is configured; use host:port, such as 127.0.0.1:2181")
 	}
+
 	for i, text := range configured {
 		server, path, hasChroot := strings.Cut(text, "/")
 		if hasChroot && i < len(configured)-1 {
@@ -35,6 +38,7 @@ func parseServers(configured []string) (servers []string, chroot string, err err
 				return nil, "", fmt.Errorf("server %q: chroot %w", text, err)
 			}
 		}
+
 		if server, err = withPort(server); err != nil {
 			return nil, "", fmt.Errorf("server %q: %w", text, err)
 		}
@@ -43,6 +47,7 @@ func parseServers(configured []string) (servers []string, chroot string, err err
 	return servers, chroot, nil
 }
 
+// withPort validates an address, and adds the default port if it has none.
 func withPort(server string) (string, error) {
 	host, port, err := net.SplitHostPort(server)
 	if err != nil {
@@ -57,15 +62,18 @@ func withPort(server string) (string, error) {
 	return net.JoinHostPort(host, port), nil
 }
 
-// newACL returns the permissions of new nodes. Everybody may read them, because
-// readers would fail otherwise.
+// newACL returns the ACL for new nodes. With a digest (user:password), only
+// that user may change them. Everybody may still read them, so that clients can
+// find the leader without credentials.
 func newACL(digest string) ([]gozk.ACL, error) {
 	if digest == "" {
 		return gozk.WorldACL(gozk.PermAll), nil
 	}
+
 	user, password, ok := strings.Cut(digest, ":")
 	if !ok || user == "" || password == "" {
 		return nil, errors.New("the digest is not user:password")
 	}
-	return append(gozk.DigestACL(gozk.PermAll, user, password), gozk.WorldACL(gozk.PermRead)...), nil
+	owner := gozk.DigestACL(gozk.PermAll, user, password)
+	return append(owner, gozk.WorldACL(gozk.PermRead)...), nil
 }

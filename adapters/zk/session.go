@@ -19,12 +19,13 @@ const closeTimeout = time.Second
 
 var errConnectionLost = errors.New("the connection was lost")
 
-// session is a connection to one server, with its own ZooKeeper session.
+// session is one TCP connection to one server, with its own ZooKeeper session.
 //
-// The library could continue a session on another connection, but this is
-// prevented. So there is only one case after an expired session, a frozen
-// server, a restart or a lost connection: all watches are lost at once, and all
-// nodes are read again.
+// The library would normally reconnect by itself and carry the session over.
+// singleHost and newDialer prevent that, so that an expired session, a frozen
+// server, a restart and a lost connection all look the same: ctx ends, all
+// watches are gone, and the client opens a new session and reads its nodes
+// again.
 type session struct {
 	server  string
 	conn    *gozk.Conn
@@ -36,7 +37,7 @@ type session struct {
 
 	immediateReaders gather.Callers // see readImmediately
 
-	mu      sync.Mutex
+	mu      sync.Mutex // ensures that no request is added once closing is set
 	closing bool
 	calls   sync.WaitGroup // requests in progress
 }
@@ -47,10 +48,12 @@ func (c *Client) openSession(ctx context.Context, server string) (*session, erro
 	if err != nil {
 		return nil, err
 	}
+
 	s := &session{server: server}
 	s.netConn = gather.Conn(netConn, &s.immediateReaders)
 	defer s.readImmediately()()
 	s.ctx, s.end = context.WithCancelCause(context.WithoutCancel(ctx))
+
 	established := make(chan struct{})
 	s.conn, s.events, err = gozk.Connect([]string{server}, c.opts.SessionTimeout,
 		gozk.WithHostProvider(&singleHost{server: server}),
@@ -62,6 +65,7 @@ func (c *Client) openSession(ctx context.Context, server string) (*session, erro
 		s.end(err)
 		return nil, errors.Join(fmt.Errorf("begin a session: %w", err), netConn.Close())
 	}
+
 	if err := s.handshake(ctx, established, c.opts.Digest); err != nil {
 		s.close()
 		return nil, err
@@ -79,6 +83,7 @@ func (s *session) handshake(ctx context.Context, established <-chan struct{}, di
 	case <-ctx.Done():
 		return fmt.Errorf("begin a session: %w", context.Cause(ctx))
 	}
+
 	if digest != "" {
 		_, err := call(ctx, s, func(conn *gozk.Conn) (struct{}, error) {
 			return struct{}{}, conn.AddAuth("digest", []byte(digest))
@@ -87,6 +92,7 @@ func (s *session) handshake(ctx context.Context, established <-chan struct{}, di
 			return fmt.Errorf("authenticate by digest: %w", err)
 		}
 	}
+
 	// A server that requires authentication grants the session, and closes
 	// it at the first request.
 	_, err := call(ctx, s, func(conn *gozk.Conn) (bool, error) {
@@ -134,8 +140,9 @@ func (c *Client) handleEvent(s *session, established chan struct{}, e gozk.Event
 	}
 }
 
-// call calls a method of the library that has no context. When ctx ends, call
-// returns. The request itself may continue until the connection is closed.
+// call runs a request in a goroutine, because the library's methods take no
+// context. If ctx ends first, call returns, but the request may still take
+// effect until the connection is closed.
 func call[T any](ctx context.Context, s *session, request func(*gozk.Conn) (T, error)) (T, error) {
 	type result struct {
 		value T
@@ -145,12 +152,14 @@ func call[T any](ctx context.Context, s *session, request func(*gozk.Conn) (T, e
 	if !s.beginCall() {
 		return zero, fmt.Errorf("%w: %w", errUnreachable, errConnectionLost)
 	}
+
 	results := make(chan result, 1)
 	go func() {
 		defer s.calls.Done()
 		value, err := request(s.conn)
-		results <- result{value, nameRefusal(err)}
+		results <- result{value: value, err: nameRefusal(err)}
 	}()
+
 	select {
 	case r := <-results:
 		return r.value, r.err
@@ -182,12 +191,16 @@ func (s *session) close() {
 	s.mu.Lock()
 	s.closing = true
 	s.mu.Unlock()
+
 	closeConn := time.AfterFunc(closeTimeout, func() { _ = s.netConn.Close() })
 	s.calls.Wait()
 	closeConn.Stop()
+
 	s.conn.Close()
 	s.end(errClosed)
-	_ = s.netConn.Close() // the channel is closed now, unless the library hangs
+	_ = s.netConn.Close()
+
+	// The library closes this channel when its goroutines have ended.
 	for range s.events {
 	}
 }

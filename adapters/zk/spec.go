@@ -12,7 +12,7 @@ import (
 	"github.com/leadership-journal/journald/journal"
 )
 
-// The layouts.
+// Layouts are the formats in which a leader can be stored at a target's path.
 const (
 	Flink = "flink" // node <path>/connection_info, as Flink's readers expect it
 	Latch = "latch" // <path>/_c_<uuid>-latch-0000000000, for Curator
@@ -20,15 +20,15 @@ const (
 )
 
 const (
-	componentPattern = "{component}"
+	componentPattern = "{component}"         // replaced in a path by the component's name
 	fenceRoot        = "/leadership-journal" // directory for the nodes with fences and claims
 	connectionInfo   = "connection_info"     // name of the node that Flink reads
 )
 
 func layouts() []string { return []string{Flink, Latch, JSON} }
 
-// Validate returns an error that names the first invalid field of a target's
-// description, or nil.
+// Validate checks the configuration of a ZooKeeper target without connecting.
+// The error names the first invalid field.
 func Validate(group string, spec journal.Target) error {
 	if err := validate(spec); err != nil {
 		return fmt.Errorf("target %s: %w", spec.Name, err)
@@ -55,17 +55,22 @@ func validate(spec journal.Target) error {
 	return validateTargetPath(spec)
 }
 
+// validateTargetPath checks that each component gets a valid path of its own.
 func validateTargetPath(spec journal.Target) error {
 	if spec.Path == "" {
 		return errors.New("path is missing")
 	}
+
 	hasPattern := strings.Contains(spec.Path, componentPattern)
 	switch {
 	case !hasPattern && len(spec.Components) != 1:
-		return fmt.Errorf("path %q: a znode shows one component; put %s in it, or list one component", spec.Path, componentPattern)
+		return fmt.Errorf("path %q: a znode shows one component; put %s in it, or list one component",
+			spec.Path, componentPattern)
 	case hasPattern && spec.Observe && len(spec.Components) == 0:
 		return fmt.Errorf("components is missing: an observed target, such as %s, has to list them", spec.Path)
 	}
+
+	// Components may not be known yet, so check the path with a placeholder.
 	example := strings.ReplaceAll(spec.Path, componentPattern, "x")
 	if err := validatePath(example); err != nil {
 		return fmt.Errorf("path %w", err)
@@ -94,7 +99,10 @@ func validatePath(p string) error {
 }
 
 func isForbiddenRune(r rune) bool {
-	return r <= 0x1f || r >= 0x7f && r <= 0x9f || r >= 0xd800 && r <= 0xf8ff || r >= 0xfff0 && r <= 0xffff
+	isControl := r <= 0x1f || (r >= 0x7f && r <= 0x9f)
+	isSurrogateOrPrivate := r >= 0xd800 && r <= 0xf8ff
+	isSpecial := r >= 0xfff0 && r <= 0xffff
+	return isControl || isSurrogateOrPrivate || isSpecial
 }
 
 // nodePath returns the path of a component's entry. In the layout latch, this
@@ -119,8 +127,9 @@ func flinkComponentID(component string) string {
 	return component
 }
 
-// fencePath returns the path of a component's fence node. It is not in a
-// directory that readers list.
+// fencePath returns the path of the node with a component's journal sequence,
+// see [fence]. It is kept outside the target's path, so that readers that list
+// a directory don't mistake it for a participant.
 func fencePath(group string, spec journal.Target, component string) string {
 	p := fenceRoot + "/" + group + "/" + spec.Name
 	if strings.Contains(spec.Path, componentPattern) {

@@ -9,7 +9,12 @@ import (
 	"github.com/leadership-journal/journald/projector"
 )
 
-// target shows the leaders of a group, each in its own znode.
+// target implements [projector.Target] for ZooKeeper. It publishes the leader
+// of each component of a group in its own znode.
+//
+// It routes each call to the [object] of the component. Components need not be
+// configured in advance: the first use of one adds its object, and a running
+// Watch picks that up. Objects are never removed.
 type target struct {
 	client *Client
 	group  string
@@ -56,11 +61,14 @@ func (t *target) allObjects() ([]*object, <-chan struct{}) {
 	return objects, t.added
 }
 
-// Push implements [projector.Target].
+// Push implements [projector.Target]. Each component has its own object, so a
+// document has only one entry.
 func (t *target) Push(ctx context.Context, doc *projector.Document) (projector.Receipt, error) {
 	if t.spec.Observe {
-		return projector.Receipt{}, fmt.Errorf("%w: target %s is only observed", projector.ErrPermanent, t.spec.Name)
+		return projector.Receipt{}, fmt.Errorf("%w: target %s is only observed",
+			projector.ErrPermanent, t.spec.Name)
 	}
+
 	receipt := projector.Receipt{}
 	for component := range doc.Entries {
 		o, err := t.object(component)
@@ -84,6 +92,7 @@ func (t *target) Read(ctx context.Context, components []string) ([]projector.Obs
 	if err := s.syncWithLeader(ctx); err != nil {
 		return nil, err
 	}
+
 	observations := make([]projector.Observation, 0, len(components))
 	for _, component := range components {
 		o, err := t.object(component)
@@ -111,14 +120,19 @@ func (l *leadership) observation(component string) projector.Observation {
 	}
 }
 
-// Watch implements [projector.Target]. After each new connection it reports a
-// single gap for all objects. So after the restart of a server, the journal has
-// only one record more than there are objects.
+// Watch implements [projector.Target].
+//
+// Changes may be missed between two sessions, so each session begins by
+// reporting a gap, followed by the current state. One gap covers all objects,
+// which keeps the number of journal records after a reconnect low.
 func (t *target) Watch(ctx context.Context, report func(projector.Observation) error) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
+
+	// The objects are watched concurrently. Serialize their reports, and stop
+	// all watches at the first error.
 	var reporting sync.Mutex
-	reportOne := func(o projector.Observation) {
+	serialReport := func(o projector.Observation) {
 		reporting.Lock()
 		defer reporting.Unlock()
 		if ctx.Err() != nil {
@@ -128,47 +142,57 @@ func (t *target) Watch(ctx context.Context, report func(projector.Observation) e
 			cancel(err)
 		}
 	}
+
 	for {
-		s, err := t.waitForSession(ctx, reportOne)
+		s, err := t.waitForSession(ctx, serialReport)
 		if err != nil {
 			return err
 		}
-		t.watchSession(ctx, s, reportOne)
+		t.watchSession(ctx, s, serialReport)
 	}
 }
 
 // waitForSession waits for a connection. If this takes long, it reports a gap,
 // because the last known state may be wrong.
-func (t *target) waitForSession(ctx context.Context, report func(projector.Observation)) (*session, error) {
+func (t *target) waitForSession(
+	ctx context.Context, report func(projector.Observation),
+) (*session, error) {
 	bounded, cancel := context.WithTimeout(ctx, gapAfter)
 	defer cancel()
 	s, err := t.client.waitForSyncedSession(bounded)
-	if bounded.Err() == nil || ctx.Err() != nil {
+	timedOut := bounded.Err() != nil && ctx.Err() == nil
+	if !timedOut {
 		return s, err
 	}
+
 	report(projector.Observation{Gap: true})
 	return t.client.waitForSyncedSession(ctx)
 }
 
-// watchSession reports a gap, then what all objects show, and then all changes
+// watchSession reports a gap, the state of all objects, and then all changes
 // until the connection is lost. It also watches objects that are added later,
 // by the first push for a component.
 func (t *target) watchSession(ctx context.Context, s *session, report func(projector.Observation)) {
 	report(projector.Observation{Gap: true})
+
+	// The watchers stop when either the session or ctx ends.
 	sessionCtx, cancel := context.WithCancel(s.ctx)
 	defer context.AfterFunc(ctx, cancel)()
 	var watchers sync.WaitGroup
 	defer watchers.Wait()
 	defer cancel()
+
 	watched := map[*object]bool{}
 	for {
 		objects, added := t.allObjects()
 		for _, o := range objects {
 			if !watched[o] {
 				watched[o] = true
-				watchers.Go(func() { (&watcher{object: o, session: s, report: report}).run(sessionCtx) })
+				w := &watcher{object: o, session: s, report: report}
+				watchers.Go(func() { w.run(sessionCtx) })
 			}
 		}
+
 		select {
 		case <-added:
 		case <-sessionCtx.Done():

@@ -13,28 +13,40 @@ import (
 	"github.com/leadership-journal/journald/internal/znode"
 )
 
-// containerOwner is the owner that ZooKeeper states for a container. It deletes
-// containers that have become empty.
+// containerOwner is the ephemeralOwner that marks a container: a node that
+// ZooKeeper deletes when its last child is gone.
 const containerOwner = -1 << 63
 
-// WatchTree reports all nodes below a root, and then their changes. A change of
-// the same node soon after another one may be reported together with it.
-// WatchTree returns an error if ctx ends, the connection is lost or the function
-// report returns one. It skips nodes that the client may not read.
+// WatchTree reports all nodes below root, and then their changes. Changes of a
+// node in quick succession may be merged. Nodes that the client may not read
+// are skipped.
 //
-// It also calls report at the interval, after the server has confirmed that the
-// nodes are still the same.
-func (c *Client) WatchTree(ctx context.Context, root string, interval time.Duration, report func(*znode.Change) error) error {
+// So that the caller can tell a quiet tree from a dead connection, report is
+// also called once in each interval, after a round trip to the server.
+//
+// WatchTree returns when ctx ends, the connection is lost or report fails.
+func (c *Client) WatchTree(
+	ctx context.Context, root string, interval time.Duration, report func(*znode.Change) error,
+) error {
 	s, err := c.waitForSyncedSession(ctx)
 	if err != nil {
 		return err
 	}
+
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	defer context.AfterFunc(s.ctx, func() { cancel(context.Cause(s.ctx)) })()
-	w := &treeWatch{client: c, session: s, root: path.Join("/", c.chroot, root), fired: make(chan struct{}, 1), nodes: map[string]*treeNode{}}
+
+	w := &treeWatch{
+		client:  c,
+		session: s,
+		root:    path.Join("/", c.chroot, root),
+		fired:   make(chan struct{}, 1),
+		nodes:   map[string]*treeNode{},
+	}
 	defer w.close()
 	w.add(w.root)
+
 	confirm := time.NewTicker(interval)
 	defer confirm.Stop()
 	for complete := true; ; complete = false {
@@ -45,6 +57,7 @@ func (c *Client) WatchTree(ctx context.Context, root string, interval time.Durat
 		if err := report(&znode.Change{Nodes: nodes, Complete: complete}); err != nil {
 			return err
 		}
+
 		select {
 		case <-w.fired:
 		case <-confirm.C:
@@ -57,12 +70,14 @@ func (c *Client) WatchTree(ctx context.Context, root string, interval time.Durat
 	}
 }
 
-// treeWatch watches a node and all nodes below it.
+// treeWatch watches a subtree with two one-shot watches for each node, one for
+// its data and one for its children. It follows the lists of children to find
+// new nodes. It belongs to a single goroutine.
 type treeWatch struct {
 	client  *Client
 	session *session
 	root    string
-	fired   chan struct{}
+	fired   chan struct{}        // signaled when any of the watches fires
 	nodes   map[string]*treeNode // by path
 }
 
@@ -71,17 +86,21 @@ type treeNode struct {
 	children *nodeWatch // nil for an ephemeral node, which has no children
 }
 
-// confirm waits for a response of the leader. The server sends all events before
-// that.
+// confirm makes a round trip to the ensemble's leader. The server sends pending
+// events before the response, so afterwards the watches are up to date.
 func (w *treeWatch) confirm(ctx context.Context, interval time.Duration) error {
 	timeout := 5*interval + w.client.opts.SessionTimeout
-	ctx, cancel := context.WithTimeoutCause(ctx, timeout, fmt.Errorf("ZooKeeper did not respond within %s", timeout))
+	ctx, cancel := context.WithTimeoutCause(ctx, timeout,
+		fmt.Errorf("ZooKeeper did not respond within %s", timeout))
 	defer cancel()
 	return w.session.syncWithLeader(ctx)
 }
 
 func (w *treeWatch) add(name string) {
-	n := &treeNode{data: &nodeWatch{path: name, fired: w.fired}, children: &nodeWatch{path: name, ofChildren: true, fired: w.fired}}
+	n := &treeNode{
+		data:     &nodeWatch{path: name, fired: w.fired},
+		children: &nodeWatch{path: name, ofChildren: true, fired: w.fired},
+	}
 	w.client.addWatch(n.data)
 	w.client.addWatch(n.children)
 	w.nodes[name] = n
@@ -102,19 +121,22 @@ func (w *treeWatch) close() {
 	}
 }
 
-// read reads the nodes that have changed, until no other one has changed in the
-// meantime. It returns their states by path below the root.
+// read reads the changed nodes, and repeats until a pass finds no more. It
+// returns their states by relative path, with nil for a deleted node.
 func (w *treeWatch) read(ctx context.Context) (map[string]*znode.Node, error) {
 	defer w.session.readImmediately()()
 	changed := map[string]*znode.Node{}
 	for again := true; again; {
 		again = false
-		for name, n := range w.nodes { // may add nodes, which the next round reads at the latest
-			read, err := w.readNode(ctx, n)
+
+		// update may add nodes. If this pass skips them, the next one reads
+		// them.
+		for name, n := range w.nodes {
+			wasStale, err := w.readNode(ctx, n)
 			if err != nil {
 				return nil, err
 			}
-			if !read {
+			if !wasStale {
 				continue
 			}
 			again = true
@@ -124,16 +146,18 @@ func (w *treeWatch) read(ctx context.Context) (map[string]*znode.Node, error) {
 	return changed, nil
 }
 
-// readNode reads a node if it has changed.
-func (w *treeWatch) readNode(ctx context.Context, n *treeNode) (read bool, err error) {
+// readNode rereads the data and the children of a node if their watches have
+// fired, and reports whether either had.
+func (w *treeWatch) readNode(ctx context.Context, n *treeNode) (wasStale bool, err error) {
 	for _, watch := range []*nodeWatch{n.data, n.children} {
 		if watch == nil || !w.client.arm(watch) {
 			continue
 		}
-		read = true
+		wasStale = true
 		err := watch.read(ctx, w.session)
 		if errors.Is(err, gozk.ErrNoAuth) {
-			w.client.opts.Logger.Warn("a znode is not observed, because journald may not read it", "path", watch.path)
+			w.client.opts.Logger.Warn("a znode is not observed, because journald may not read it",
+				"path", watch.path)
 			continue
 		}
 		if err != nil {
@@ -141,38 +165,45 @@ func (w *treeWatch) readNode(ctx context.Context, n *treeNode) (read bool, err e
 			return false, err
 		}
 	}
-	return read, nil
+	return wasStale, nil
 }
 
 // update adds the state of a node to changed, and watches its children.
 func (w *treeWatch) update(name string, n *treeNode, changed map[string]*znode.Node) {
-	below := strings.TrimPrefix(strings.TrimPrefix(name, w.root), "/")
+	relativePath := strings.TrimPrefix(strings.TrimPrefix(name, w.root), "/")
 	if n.data.node == nil {
 		if name != w.root { // the root may be created again
 			w.remove(name)
 		}
-		changed[below] = nil
+		changed[relativePath] = nil
 		return
 	}
-	next := &znode.Node{Data: n.data.node.data, Created: n.data.node.createdZxid, CreatedAt: n.data.node.createdAt}
+
+	next := &znode.Node{
+		Data:      n.data.node.data,
+		Created:   n.data.node.createdZxid,
+		CreatedAt: n.data.node.createdAt,
+	}
 	switch owner := n.data.node.owner; owner {
-	case 0:
+	case 0: // persistent
 	case containerOwner:
 		next.Container = true
-	default:
+	default: // ephemeral, so it can't have children
 		next.Session = owner
 		if n.children != nil {
 			w.client.removeWatch(n.children)
 			n.children = nil
 		}
 	}
+
 	if n.children != nil && n.children.childList != nil {
 		next.ChildChanges = n.children.childList.changes
 		for _, child := range n.children.childList.names {
-			if child = path.Join(name, child); w.nodes[child] == nil && child != "/zookeeper" {
+			child = path.Join(name, child)
+			if w.nodes[child] == nil && child != "/zookeeper" {
 				w.add(child)
 			}
 		}
 	}
-	changed[below] = next
+	changed[relativePath] = next
 }

@@ -8,13 +8,18 @@ import (
 	"github.com/leadership-journal/journald/journal"
 )
 
-// version is the state of an object at one moment.
+// version is a snapshot of the znodes of one component: the entry, which names
+// the leader, and the fence, which holds the journal sequence.
+//
+// In the layout latch, the leader is instead the first node in a directory, as
+// in Curator's LeaderLatch. The entry is then journald's own node in that
+// directory, which need not be the first.
 type version struct {
-	entry     *node // node with the entry; in the layout latch, journald's own node; nil if there is none
-	fenceNode *node // node with the fence; nil if there is none
-	fence     *fence
+	entry     *node  // nil if missing
+	fenceNode *node  // nil if missing
+	fence     *fence // decoded fenceNode; never nil
 	latchDirectory
-	revision uint64 // zxid of the last change
+	revision uint64 // highest zxid of any of the nodes, or of their deletion
 }
 
 // latchDirectory is the content of the directory of a latch.
@@ -50,6 +55,7 @@ func (o *object) newVersion(entry, fenceNode *node, d latchDirectory, absentSinc
 	slices.SortStableFunc(v.latches, func(a, b latchNode) int {
 		return strings.Compare(latchNumber(a.name), latchNumber(b.name))
 	})
+
 	for _, l := range v.latches {
 		if l.name == ownLatchName {
 			v.entry = l.node
@@ -85,6 +91,7 @@ func (o *object) read(ctx context.Context, s *session) (*version, error) {
 			return nil, err
 		}
 	}
+
 	if o.isLatch() {
 		directory, absentSince, err = o.readDirectory(ctx, s)
 	} else {
@@ -93,6 +100,7 @@ func (o *object) read(ctx context.Context, s *session) (*version, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	v := o.newVersion(entry, fenceNode, directory, max(absentSince, fenceAbsentSince))
 	if v.fence.Generation != "" {
 		generation, err := s.get(ctx, o.fencePath+"/"+v.fence.Generation)
@@ -100,7 +108,9 @@ func (o *object) read(ctx context.Context, s *session) (*version, error) {
 			return nil, err
 		}
 		if generation == nil {
-			v.fence.Generation = "" // there is no node of journald, and the next write creates one
+			// Somebody has deleted the fence's child. The next write creates a
+			// new one.
+			v.fence.Generation = ""
 		}
 	}
 	return v, nil
@@ -119,7 +129,9 @@ func (s *session) getOrAbsentSince(ctx context.Context, path string) (*node, uin
 
 // readDirectory reads the nodes in the directory of a latch. If one of them is
 // deleted in the meantime, it starts again.
-func (o *object) readDirectory(ctx context.Context, s *session) (d latchDirectory, absentSince uint64, err error) {
+func (o *object) readDirectory(
+	ctx context.Context, s *session,
+) (d latchDirectory, absentSince uint64, err error) {
 	for {
 		l, err := s.list(ctx, o.path)
 		if err != nil {
@@ -129,6 +141,7 @@ func (o *object) readDirectory(ctx context.Context, s *session) (d latchDirector
 			zxid, err := s.absentSince(ctx, o.path)
 			return latchDirectory{}, zxid, err
 		}
+
 		latches := make([]latchNode, 0, len(l.names))
 		for _, name := range l.names {
 			n, err := s.get(ctx, o.path+"/"+name)
@@ -136,11 +149,11 @@ func (o *object) readDirectory(ctx context.Context, s *session) (d latchDirector
 				return latchDirectory{}, 0, err
 			}
 			if n != nil {
-				latches = append(latches, latchNode{name, n})
+				latches = append(latches, latchNode{name: name, node: n})
 			}
 		}
 		if len(latches) == len(l.names) {
-			return latchDirectory{latches, l.changes}, l.zxid, nil
+			return latchDirectory{latches: latches, changes: l.changes}, l.zxid, nil
 		}
 	}
 }
@@ -148,12 +161,13 @@ func (o *object) readDirectory(ctx context.Context, s *session) (d latchDirector
 // leadership has those parts of a version that are compared and reported.
 type leadership struct {
 	revision     uint64
-	sequence     uint64 // the fence
+	sequence     uint64 // journal sequence in the fence
 	entry        *journal.LeaderInfo
 	participants []string // participants of another system's election
 
-	// Counters of changes, from the server. If others may rewrite the entry
-	// without a change, they are 0.
+	// The server's counters, from which changesUntil detects missed changes.
+	// Those of the entry are 0 for an observed target, because its owner may
+	// rewrite the entry without changing the leader.
 	entryCreatedZxid uint64 // zxid at which the entry was created; 0 if there is no entry
 	entryVersion     int32  // number of writes to the entry since then
 	directoryChanges int32  // see latchDirectory
@@ -165,16 +179,17 @@ func (o *object) leadershipIn(v *version) leadership {
 		l.entryCreatedZxid = v.entry.createdZxid
 		l.entryVersion = v.entry.version
 	}
-	shown := v.entry
+
+	leaderNode := v.entry
 	if o.isLatch() {
-		shown = nil
+		leaderNode = nil
 		if len(v.latches) > 0 {
-			shown = v.latches[0].node
+			leaderNode = v.latches[0].node
 		}
 		l.participants = participantIDs(v.latches)
 	}
-	if shown != nil {
-		l.entry = o.layout.decode(shown, v.fence)
+	if leaderNode != nil {
+		l.entry = o.layout.decode(leaderNode, v.fence)
 	}
 	return l
 }
@@ -194,13 +209,18 @@ func participantIDs(latches []latchNode) []string {
 
 // equal compares two states. It ignores the revision and the counters.
 func (l *leadership) equal(other *leadership) bool {
-	return l.sequence == other.sequence && l.entry.Equal(other.entry) && slices.Equal(l.participants, other.participants)
+	return l.sequence == other.sequence &&
+		l.entry.Equal(other.entry) &&
+		slices.Equal(l.participants, other.participants)
 }
 
-// needsReport reports whether a change must be reported. If only the sequence
-// has risen, the leader is the same, and it need not.
+// needsReport reports whether the journal must hear of a change. A sequence
+// that merely rises is harmless, but one that falls means that the fence was
+// deleted or set back.
 func (l *leadership) needsReport(next *leadership) bool {
-	return next.sequence < l.sequence || !l.entry.Equal(next.entry) || !slices.Equal(l.participants, next.participants)
+	return next.sequence < l.sequence ||
+		!l.entry.Equal(next.entry) ||
+		!slices.Equal(l.participants, next.participants)
 }
 
 // changesUntil returns the number of changes between two versions, according to
@@ -213,6 +233,7 @@ func (l *leadership) changesUntil(next *leadership) uint32 {
 	if l.entryCreatedZxid == next.entryCreatedZxid {
 		return inDirectory + uint32(next.entryVersion-l.entryVersion)
 	}
+
 	// The entry was created or deleted. The counter of the directory
 	// already includes this.
 	replaced := uint32(0)

@@ -12,26 +12,29 @@ import (
 )
 
 const (
-	// Waits after failures. The jitter adds up to a half. With this
-	// maximum, restored permissions are noticed soon.
+	// Bounds of the backoff after a failure, before a jitter of up to 50%. The
+	// maximum is low so that restored permissions are noticed soon.
 	minWatchBackoff = 200 * time.Millisecond
+
 	maxWatchBackoff = 5 * time.Second
 
 	gapAfter = 5 * time.Second // duration of an outage after which a gap is reported
 )
 
-// watcher reports the leaders that an object shows, as long as a connection
-// lasts. The target reports a gap before the watcher starts.
+// watcher tells the journal when somebody else changes the znodes of one
+// component. It lasts as long as one session.
 //
-// The watcher compares each version of the object with the previous one,
-// including versions that journald itself has written. So it reports a change
-// by somebody else even if journald has already overwritten it.
+// A ZooKeeper watch only says that a node has changed, and by the time of the
+// read it may have changed again. The watcher therefore counts the changes by
+// the nodes' versions, and subtracts journald's own writes. If it can't account
+// for all of them, it reports a gap, which means that changes were missed,
+// followed by the current state.
 type watcher struct {
 	object   *object
 	session  *session
 	report   func(projector.Observation)
-	last     leadership
-	upToDate bool // there was no gap since the version in last was reported
+	last     leadership // newest state that is accounted for
+	upToDate bool       // a state was reported since the last gap
 }
 
 // run reads and watches the object until ctx ends. After a failure it waits,
@@ -44,33 +47,37 @@ func (w *watcher) run(ctx context.Context) {
 		MaxInterval:         maxWatchBackoff,
 	}
 	delays.Reset()
+
 	for {
 		err := w.readAndWatch(ctx, delays.Reset)
 		if ctx.Err() != nil {
 			return
 		}
+
 		if w.upToDate {
 			w.upToDate = false
 			w.reportGap()
 		}
 		delay := delays.NextBackOff()
-		w.object.target.client.opts.Logger.Warn("watch of a znode failed", "path", w.object.path, "retryIn", delay, "error", err)
+		w.object.target.client.opts.Logger.Warn("watch of a znode failed",
+			"path", w.object.path, "retryIn", delay, "error", err)
 		sleep.For(ctx, delay)
 	}
 }
 
-// readAndWatch reports what the object shows, and then each change. It returns
-// the first error. It calls the function started after the first read.
+// readAndWatch reports the current state, calls started, and then reports each
+// change. It returns the first error.
 func (w *watcher) readAndWatch(ctx context.Context, started func()) error {
 	watch := newObjectWatch(w.object)
 	defer watch.close()
-	if err := w.reportAll(ctx, watch); err != nil {
+	if err := w.reportCurrent(ctx, watch); err != nil {
 		return err
 	}
 	if err := w.object.checkParent(ctx, w.session); err != nil {
 		return err
 	}
 	started()
+
 	resync := time.NewTicker(w.object.target.client.opts.Resync)
 	defer resync.Stop()
 	for {
@@ -89,12 +96,12 @@ func (w *watcher) readAndWatch(ctx context.Context, started func()) error {
 	}
 }
 
-// reportAll reports what the object shows.
+// reportCurrent reports the current state after a gap.
 //
-// After a gap, the journal accepts an observation of any revision. So reportAll
-// must not report an older version than one that journald has written before
-// the gap.
-func (w *watcher) reportAll(ctx context.Context, watch *objectWatch) error {
+// After a gap, the journal accepts an observation of any revision, so a stale
+// one would look as if somebody had undone journald's last write. The read is
+// therefore repeated if a write has ended in the meantime.
+func (w *watcher) reportCurrent(ctx context.Context, watch *objectWatch) error {
 	defer w.session.readImmediately()()
 	for {
 		finishedWrites := w.object.finishedWriteCount()
@@ -102,7 +109,9 @@ func (w *watcher) reportAll(ctx context.Context, watch *objectWatch) error {
 		if err != nil {
 			return err
 		}
-		if w.object.resetCache(v, finishedWrites) {
+
+		isCurrent := w.object.resetCache(v, finishedWrites)
+		if isCurrent {
 			w.last = w.object.leadershipIn(v)
 			w.upToDate = true
 			w.report(w.last.observation(w.object.component))
@@ -112,16 +121,19 @@ func (w *watcher) reportAll(ctx context.Context, watch *objectWatch) error {
 }
 
 // handleEvent reports a change by somebody else. If a change was missed, it
-// reports a gap, and then what the object shows now.
+// reports a gap, and then the current state.
 func (w *watcher) handleEvent(ctx context.Context, watch *objectWatch) error {
 	v, err := watch.read(ctx, w.session)
 	if err != nil {
 		return err
 	}
+
 	next := w.object.leadershipIn(v)
-	if !w.reportChanges(&next, w.object.cacheWatched(v, &next)) {
+	ownWrites := w.object.cacheWatched(v, &next)
+	complete := w.reportChanges(&next, ownWrites)
+	if !complete {
 		w.reportGap()
-		return w.reportAll(ctx, watch)
+		return w.reportCurrent(ctx, watch)
 	}
 	return nil
 }
@@ -131,11 +143,17 @@ func (w *watcher) handleEvent(ctx context.Context, watch *objectWatch) error {
 // was missed, it returns false.
 func (w *watcher) reportChanges(next *leadership, ownWrites []ownWrite) bool {
 	for i := range ownWrites {
-		if before := &ownWrites[i].before; before.revision > w.last.revision && !w.reportOneChange(before) {
-			return false
+		write := &ownWrites[i]
+
+		// If the write was based on a version that the watch has not seen,
+		// journald has overwritten somebody else's change. Report it anyway.
+		if write.before.revision > w.last.revision {
+			if ok := w.reportOneChange(&write.before); !ok {
+				return false
+			}
 		}
-		if after := &ownWrites[i].after; after.revision > w.last.revision {
-			w.last = *after
+		if write.after.revision > w.last.revision {
+			w.last = write.after
 		}
 	}
 	return w.reportOneChange(next)
