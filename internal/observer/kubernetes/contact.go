@@ -11,72 +11,92 @@ import (
 	"github.com/leadership-journal/journald/internal/kubeclient"
 )
 
-// acceptedAfter is the time after which an open watch counts as accepted, if it
-// has no event. The API server reports at once if it can't continue at the
-// revision.
+// acceptedAfter is how long a new watch without events must stay open before it
+// is trusted. If the API server can't resume at the requested revision, it
+// still opens the watch, but sends an error right away.
 const acceptedAfter = time.Second
 
-// contact is the state of a feed's connection to the API server.
+// contact tracks whether one watch of the API server is working and, if not,
+// since when. Without it, a broken watch would look like a cluster in which no
+// leader changes and no lock is renewed.
+//
+// An interruption goes through these calls:
+//
+//	watchFailed        the interruption begins
+//	markMissed         only if the watch can't resume, and the objects are listed
+//	watchOpened        events can arrive again
+//	clearInterruption  the journal has caught up
+//
+// The goroutine of the watch updates it while others read it. mu guards all
+// fields.
 type contact struct {
 	mu        sync.Mutex
-	openedAt  time.Time // time since which there is a watch; zero: there is none
-	accepted  bool      // the watch has an event
-	lastEvent time.Time
-	revision  uint64    // of the last event
-	lostAt    time.Time // start of the interruption; zero: there is none
-	missed    bool      // changes since lostAt are missing
+	openedAt  time.Time // when the watch was opened; zero while there is none
+	accepted  bool      // the watch has delivered an event
+	lastEvent time.Time // arrival of the last event or list
+	revision  uint64    // resourceVersion of that event or list
+	lostAt    time.Time // start of the interruption; zero if there is none
+	missed    bool      // changes since lostAt can't be recovered
 	caughtUp  bool      // all changes during a restart of journald have arrived
 }
 
-// open records that a watch was opened. If the last one has ended normally, it
-// continues that one.
-func (c *contact) open(at time.Time) {
+// watchOpened notes that a watch was opened. The API server ends watches
+// routinely, so the successor of one that ended normally counts as the same.
+func (c *contact) watchOpened(at time.Time) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.openedAt.IsZero() || c.missed {
-		c.openedAt, c.accepted = at, false
+		c.openedAt = at
+		c.accepted = false
 	}
 }
 
-// load records that all objects were read.
-func (c *contact) load(revision uint64) {
+// listReceived records that all objects were read.
+func (c *contact) listReceived(revision uint64) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.revision, c.lastEvent = revision, time.Now()
+	c.revision = revision
+	c.lastEvent = time.Now()
 }
 
-func (c *contact) event(revision uint64) {
+func (c *contact) eventReceived(revision uint64) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.accepted, c.lastEvent, c.revision = true, time.Now(), revision
+	c.accepted = true
+	c.lastEvent = time.Now()
+	c.revision = revision
 }
 
-// catchUp records whether all changes during a restart of journald have arrived.
-func (c *contact) catchUp(done bool) {
+// setCaughtUp notes whether the backlog from a restart of journald has arrived.
+func (c *contact) setCaughtUp(done bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.caughtUp = done
 }
 
-// miss records that changes since the start of the interruption are missing.
-func (c *contact) miss() {
+// markMissed notes that changes were lost. If the watch seemed to be working,
+// the interruption is dated back to its last event.
+func (c *contact) markMissed() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.lostAt.IsZero() && !c.openedAt.IsZero() {
 		c.lostAt = c.lastEvent
 	}
-	c.missed, c.caughtUp = true, false
+	c.missed = true
+	c.caughtUp = false
 }
 
-// lose records the end of a watch. It reports whether there was one. A dead
-// connection is noticed late, so the interruption has begun with the last event.
-func (c *contact) lose(err error, t kubeclient.Timeouts) (wasOpen bool) {
+// watchFailed notes a failure, and reports whether a watch was open until then.
+func (c *contact) watchFailed(err error, t kubeclient.Timeouts) (wasOpen bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+
 	wasOpen = !c.openedAt.IsZero()
 	if wasOpen && c.lostAt.IsZero() {
 		c.lostAt = time.Now()
 		if isSilent(err) {
+			// A dead connection is noticed only when a ping times out. Date the
+			// interruption back by that long, but not past the last event.
 			c.lostAt = c.lostAt.Add(-t.PingAfter - t.PingTimeout)
 			if c.lastEvent.After(c.lostAt) {
 				c.lostAt = c.lastEvent
@@ -90,11 +110,16 @@ func (c *contact) lose(err error, t kubeclient.Timeouts) (wasOpen bool) {
 // isSilent reports whether a connection failed because nothing arrived.
 func isSilent(err error) bool {
 	var timeout net.Error
-	return errors.As(err, &timeout) && timeout.Timeout() || errors.Is(err, context.Canceled) ||
-		strings.Contains(err.Error(), "client connection lost") // net/http has no exported error for it
+	if errors.As(err, &timeout) && timeout.Timeout() {
+		return true
+	}
+
+	// net/http has no exported error for a failed HTTP/2 ping.
+	return errors.Is(err, context.Canceled) ||
+		strings.Contains(err.Error(), "client connection lost")
 }
 
-// lostFor returns the time since the start of the interruption.
+// lostFor returns the duration of the interruption so far, or 0 without one.
 func (c *contact) lostFor() time.Duration {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -104,15 +129,14 @@ func (c *contact) lostFor() time.Duration {
 	return time.Since(c.lostAt)
 }
 
-// observing returns the time since which the objects are being observed. It is
-// zero if they are not.
-func (c *contact) observing() time.Time {
+// isObserving reports whether the watch is open, accepted and caught up.
+func (c *contact) isObserving() bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if !c.caughtUp || !c.accepted && time.Since(c.openedAt) < acceptedAfter {
-		return time.Time{}
+	if !c.caughtUp || c.openedAt.IsZero() {
+		return false
 	}
-	return c.openedAt
+	return c.accepted || time.Since(c.openedAt) >= acceptedAfter
 }
 
 // interruption returns the start of the interruption, and whether changes since
@@ -123,11 +147,13 @@ func (c *contact) interruption() (since time.Time, missed bool) {
 	return c.lostAt, c.missed
 }
 
-// restore ends the interruption, after it was recorded.
-func (c *contact) restore() {
+// clearInterruption forgets the interruption, unless the watch has failed
+// again.
+func (c *contact) clearInterruption() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if !c.openedAt.IsZero() {
-		c.lostAt, c.missed = time.Time{}, false
+		c.lostAt = time.Time{}
+		c.missed = false
 	}
 }

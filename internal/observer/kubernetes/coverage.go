@@ -12,7 +12,8 @@ import (
 	"github.com/leadership-journal/journald/internal/observer"
 )
 
-// position is the saved state of the source.
+// position is the state that the source saves in order to resume its watches
+// after a restart. It is stored as JSON in [observer.Position.Revision].
 type position struct {
 	// Revisions has the last revision of each query.
 	Revisions map[string]uint64 `json:"revisions"`
@@ -20,11 +21,15 @@ type position struct {
 	// Clusters has the namespace of each observed Flink cluster.
 	Clusters map[string]string `json:"clusters,omitempty"`
 
-	at time.Time
+	at time.Time // when the cluster was last observed; zero on the first start
 }
 
-func loadPosition(ctx context.Context, from *observer.Recorder, logger *slog.Logger) (p position, err error) {
-	saved, err := from.Resume(ctx)
+// loadPosition returns the saved position, and opens an interruption in the
+// journal for the time since then.
+func loadPosition(
+	ctx context.Context, recorder *observer.Recorder, logger *slog.Logger,
+) (p position, err error) {
+	saved, err := recorder.Resume(ctx)
 	if err != nil {
 		return p, err
 	}
@@ -33,52 +38,61 @@ func loadPosition(ctx context.Context, from *observer.Recorder, logger *slog.Log
 		return p, nil
 	}
 	if err := json.Unmarshal([]byte(saved.Revision), &p); err != nil {
-		logger.WarnContext(ctx, "the position of an observer can't be read, so it begins again", "observer", Name, "error", err)
+		logger.WarnContext(ctx, "the position of an observer can't be read, so it begins again",
+			"observer", Name, "error", err)
 	}
 	return p, nil
 }
 
-// coverage records the times in which the elections were not observed, and saves
-// the position.
+// coverage tells the journal when its picture of the cluster can't be trusted.
+//
+// Each feed watches one kind of object, and can fail on its own. coverage
+// merges their failures into one interruption, which begins with the earliest
+// failure and ends when all feeds work again and their changes are recorded. A
+// short failure after which the watch resumes is not recorded at all.
+//
+// It also saves the position, but only outside interruptions, so that a restart
+// never skips a change that the journal lacks.
 type coverage struct {
 	source   *Source
 	recorder *observer.Recorder
 	tracker  *tracker
 	feeds    []*feed
 	savedAt  time.Time
-	pruned   bool // the elections that were deleted before the start are removed
+	pruned   bool // elections deleted before this run were removed from the journal
 
-	mu    sync.Mutex
-	since time.Time // start of the open interruption in the journal; zero: none
+	mu            sync.Mutex
+	interruptedAt time.Time // start of the journal's open interruption, or zero
 }
 
-// complete reports whether all objects are being observed.
-func (c *coverage) complete() bool {
+// allObserving reports whether all objects are being observed.
+func (c *coverage) allObserving() bool {
 	for _, f := range c.feeds {
-		if f.contact.observing().IsZero() {
+		if !f.contact.isObserving() {
 			return false
 		}
 	}
 	return true
 }
 
-// miss records that a feed lacks changes. The feed must call it before it reports
-// the present state, so that no gap across the interruption counts as known.
-func (c *coverage) miss(ctx context.Context, f *feed) error {
+// markMissed opens an interruption at once, because a feed has lost changes.
+// The feed must call it before it reports the current state. Otherwise a new
+// leader would make it look certain that nobody led during the lost period.
+func (c *coverage) markMissed(ctx context.Context, f *feed) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	f.contact.miss()
+	f.contact.markMissed()
 	return c.beginInterruption(ctx, 0)
 }
 
-// beginInterruption records an interruption that has lasted for a minimum time.
-// The caller must hold mu.
+// beginInterruption opens an interruption in the journal if a feed has been
+// down for at least minimum, and none is open yet. The caller must hold c.mu.
 func (c *coverage) beginInterruption(ctx context.Context, minimum time.Duration) error {
 	since, _ := c.interruption()
-	if since.IsZero() || !c.since.IsZero() || time.Since(since) < minimum {
+	if since.IsZero() || !c.interruptedAt.IsZero() || time.Since(since) < minimum {
 		return nil
 	}
-	c.since = since
+	c.interruptedAt = since
 	return c.recorder.Interrupted(ctx, since, time.Time{})
 }
 
@@ -87,13 +101,17 @@ func (c *coverage) beginInterruption(ctx context.Context, minimum time.Duration)
 func (c *coverage) update(ctx context.Context) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if !c.complete() {
+	if !c.allObserving() {
 		return c.beginInterruption(ctx, c.source.reportAfter)
 	}
+
+	// Take the position first. If the queue is idle afterwards, every change up
+	// to that position is in the journal.
 	position := c.position()
 	if !c.tracker.queue.idle() {
-		return nil // the journal lacks changes up to this position
+		return nil
 	}
+
 	if !c.pruned {
 		if err := c.recorder.Prune(ctx, c.tracker.keys()); err != nil {
 			return err
@@ -103,41 +121,49 @@ func (c *coverage) update(ctx context.Context) error {
 	if err := c.endInterruption(ctx); err != nil {
 		return err
 	}
+
 	if time.Since(c.savedAt) < c.source.saveInterval {
 		return nil
 	}
 	if err := c.save(ctx, position); err != nil && ctx.Err() == nil {
-		c.source.logger.WarnContext(ctx, "failed to save the position of an observer", "observer", Name, "error", err)
+		c.source.logger.WarnContext(ctx, "failed to save the position of an observer",
+			"observer", Name, "error", err)
 	}
 	return nil
 }
 
-// endInterruption ends the interruption, if there is one. The caller must hold
-// mu.
+// endInterruption closes the open interruption, if there is one. The caller
+// must hold c.mu.
 func (c *coverage) endInterruption(ctx context.Context) error {
 	_, missed := c.interruption()
 	for _, f := range c.feeds {
-		f.contact.restore()
+		f.contact.clearInterruption()
 	}
-	since, until := c.since, c.since
+
+	// If the watches have recovered all changes, no period remains unknown, and
+	// the interruption is closed with a length of zero.
+	since, until := c.interruptedAt, c.interruptedAt
 	if since.IsZero() {
 		return nil
 	}
 	if missed {
 		until = time.Now()
 	}
-	c.source.logger.InfoContext(ctx, "elections are observed again", "since", since, "changesMissed", missed)
-	c.since, c.savedAt = time.Time{}, time.Time{}
+	c.source.logger.InfoContext(ctx, "elections are observed again",
+		"since", since, "changesMissed", missed)
+	c.interruptedAt = time.Time{}
+	c.savedAt = time.Time{} // save the position right away
 	return c.recorder.Interrupted(ctx, since, until)
 }
 
-// interruption returns the start of the interruption of any feed.
+// interruption returns the earliest time at which a feed was interrupted, or
+// zero, and whether any feed has lost changes.
 func (c *coverage) interruption() (since time.Time, missed bool) {
 	for _, f := range c.feeds {
-		at, lost := f.contact.interruption()
-		missed = missed || lost
-		if since.IsZero() || !at.IsZero() && at.Before(since) {
-			since = at
+		lostAt, feedMissed := f.contact.interruption()
+		missed = missed || feedMissed
+		if since.IsZero() || (!lostAt.IsZero() && lostAt.Before(since)) {
+			since = lostAt
 		}
 	}
 	return since, missed
@@ -152,9 +178,9 @@ func (c *coverage) save(ctx context.Context, p position) error {
 	return c.recorder.SavePosition(ctx, observer.Position{Revision: string(text), At: c.savedAt.UTC()})
 }
 
-// position returns the position up to which changes were passed on.
+// position returns the position up to which changes have reached the tracker.
 func (c *coverage) position() position {
-	p := position{Revisions: map[string]uint64{}, Clusters: c.tracker.clusterNames()}
+	p := position{Revisions: map[string]uint64{}, Clusters: c.tracker.clusterNamespaces()}
 	for _, f := range c.feeds {
 		f.contact.mu.Lock()
 		p.Revisions[f.query.name()] = f.contact.revision

@@ -11,4 +11,12 @@
 // the arrival of the last renewal. Before a lock is reported as expired, it is
 // read again. A change has the time in its object, unless that shows a wrong
 // clock.
+//
+// The parts are connected as follows:
+//
+//	feed (one for each watch) -> tracker -> queue -> observer.Recorder
+//
+// A feed lists and watches objects. The tracker derives changes of leaders from
+// them, and the queue records these in the background. Alongside, coverage
+// records the periods in which a feed was not working.
 package kubernetes

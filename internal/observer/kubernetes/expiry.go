@@ -7,51 +7,67 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 )
 
-// reportExpired reports the locks that were not renewed for their duration.
-// Each is read again before, since a renewal may be on its way.
+// reportExpired ends the terms of holders that have stopped renewing their
+// lock.
+//
+// Kubernetes sends no event when a lock expires: the object just keeps naming
+// its last holder. A missing renewal may also mean that the watch is lagging,
+// so each overdue lock is read from the API server before it is reported.
 func (t *tracker) reportExpired(ctx context.Context) {
-	for l, suspected := range t.suspects() {
+	for l, revision := range t.overdueLocks() {
 		o, err := t.source.read(ctx, l)
 		if err != nil {
 			if !apierrors.IsNotFound(err) { // the watch will report the deletion
-				t.source.logger.DebugContext(ctx, "reading a lock failed", "object", l.id.name, "error", err)
+				t.source.logger.DebugContext(ctx, "reading a lock failed",
+					"object", l.id.name, "error", err)
 			}
 			continue
 		}
+
+		// The read ran without t.mu, so the watch may have updated or removed
+		// the lock since. If the read found a newer version, leave it to the
+		// watch, which delivers versions in order.
 		t.mu.Lock()
-		// A newer version must come from the watch, after those before it.
-		if revisionOf(o) == suspected && l.revision == suspected && t.locks[l.id] == l {
+		unchanged := revisionOf(o) == revision && l.revision == revision && t.locks[l.id] == l
+		if unchanged {
 			t.expire(l, live)
 		}
 		t.mu.Unlock()
 	}
 }
 
-// suspects returns the observed locks for which no renewal has arrived within
-// their duration. The values are their revisions.
-func (t *tracker) suspects() map[*lock]uint64 {
-	now, all := time.Now(), map[*lock]uint64{}
+// overdueLocks returns the locks for which no renewal has arrived within their
+// duration although their watch is working, each with its revision.
+func (t *tracker) overdueLocks() map[*lock]uint64 {
+	now := time.Now()
+	overdue := map[*lock]uint64{}
+
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	for _, l := range t.locks {
-		if !l.expiresAt().IsZero() && now.Sub(l.seenAt) > l.record.Duration && !l.feed.contact.observing().IsZero() {
-			all[l] = l.revision
+		canExpire := !l.expiresAt().IsZero()
+		if canExpire && now.Sub(l.seenAt) > l.record.Duration && l.feed.contact.isObserving() {
+			overdue[l] = l.revision
 		}
 	}
-	return all
+	return overdue
 }
 
 // expire reports that a lock was not renewed for its duration. The caller must
-// hold mu.
+// hold t.mu.
 func (t *tracker) expire(l *lock, how mode) {
 	end := l.expiresAt()
-	l.lapsed, l.doubtful = true, false
+	l.lapsed = true
+	l.maybeExpired = false
 	t.report(l, change{at: end, reason: reasonExpired, how: how})
 }
 
-// expireBeforeInterruption reports the expiries that were still being
-// verified when a feed was interrupted. A list would hide it. A much older expiry
-// is in the journal already, or comes from a slow clock.
+// expireBeforeInterruption reports the locks that expired shortly before the
+// watch of f failed, too late for reportExpired to verify them. It must run
+// before a new list overwrites these locks, or the expiries would be lost.
+//
+// Much older expiries are skipped. They are in the journal already, or only
+// appear to be expiries because the holder's clock is slow.
 func (t *tracker) expireBeforeInterruption(f *feed) {
 	lostAt, _ := f.contact.interruption()
 	t.mu.Lock()

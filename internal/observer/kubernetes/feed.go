@@ -25,14 +25,28 @@ const (
 	// again and again.
 	logInterval = time.Minute
 
-	// resumedLate is the time without a watch after which the changes in
-	// between are late: the times in the objects count then.
+	// resumedLate is the length of an interruption after which the events that
+	// it delayed are dated by their objects, not by their arrival.
 	resumedLate = time.Second
 )
 
 var errEndedAtOnce = errors.New("the API server ended the watch at once")
 
-// feed reads and watches the objects of a query.
+// feed lists and watches the objects of one query, and passes each version to
+// the tracker, which derives the leaders.
+//
+// Unlike an informer of client-go, it needs every intermediate version, since
+// each may be a term of leadership. So it resumes at its last revision even
+// after a restart of journald, and tells the tracker how each event arrived:
+//
+//	revision <= replayUntil  replayed: may be in the journal already
+//	revision <= lateUntil    late: delayed by a lost connection
+//	otherwise                live
+//
+// If the API server has discarded that revision, the feed lists the current
+// objects, and the time in between is recorded as not observed.
+//
+// Only the goroutine of run changes the fields, except for contact.
 type feed struct {
 	source   *Source
 	query    query
@@ -40,23 +54,29 @@ type feed struct {
 	coverage *coverage
 	contact  contact
 
-	revision  uint64 // revision of the last event; 0: the objects must be listed
-	loaded    bool   // the tracker has the objects
-	listed    bool   // no watch has followed the last list yet
-	lateUntil uint64 // changes up to this revision are observed late
+	revision    uint64 // where the next watch starts; 0 forces a new list
+	loaded      bool   // the tracker has received a list
+	justListed  bool   // no watch has followed the last list yet
+	lateUntil   uint64 // the server's revision when the feed reconnected
+	replayUntil uint64 // the server's revision when journald restarted
 
-	// After a restart, changes up to the revision replayUntil may be in the
-	// journal already. The objects in unmet have changes that have not
-	// arrived yet, each with the revision to wait for; 0: its deletion.
-	replayUntil uint64
-	unmet       map[objectID]uint64
+	// backlog holds the objects that changed while journald was down, until the
+	// watch has delivered these changes. The value is the revision to wait for,
+	// or awaitDeletion.
+	backlog map[objectID]uint64
 
 	// newestWrite is the time of the last list, or the newest plausible time
 	// in a lock since. Events arrive in order, so later ones are not older.
 	newestWrite time.Time
 
-	loggedAt time.Time
+	loggedAt time.Time // when a failure was last logged
 }
+
+// awaitDeletion marks an object in feed.backlog that no longer exists.
+const awaitDeletion = 0
+
+// currentRevision makes feed.list return the newest state.
+const currentRevision = 0
 
 // run reads and watches the objects until ctx ends.
 func (f *feed) run(ctx context.Context) {
@@ -67,8 +87,9 @@ func (f *feed) run(ctx context.Context) {
 				return
 			}
 			f.logFailure(ctx, err, wait)
-			if f.contact.lose(err, f.source.timeouts) {
-				break // there was a watch: begin again with a short wait
+			wasOpen := f.contact.watchFailed(err, f.source.timeouts)
+			if wasOpen {
+				break // reset the backoff
 			}
 		}
 	}
@@ -79,12 +100,15 @@ func (f *feed) logFailure(ctx context.Context, err error, wait time.Duration) {
 		return
 	}
 	f.loggedAt = time.Now()
+
 	if apierrors.IsForbidden(err) || apierrors.IsUnauthorized(err) {
-		f.source.logger.ErrorContext(ctx, "a right is missing to observe elections; `journald observe rights` prints the needed ones",
+		f.source.logger.ErrorContext(ctx,
+			"a right is missing to observe elections; `journald observe rights` prints the needed ones",
 			"objects", f.query.String(), "error", err)
 		return
 	}
-	f.source.logger.WarnContext(ctx, "elections are not observed", "objects", f.query.String(), "error", err, "retryIn", wait)
+	f.source.logger.WarnContext(ctx, "elections are not observed",
+		"objects", f.query.String(), "error", err, "retryIn", wait)
 }
 
 // follow loads the objects if necessary, and then follows their changes. It
@@ -94,16 +118,23 @@ func (f *feed) follow(ctx context.Context) error {
 		if err := f.load(ctx); err != nil {
 			return err
 		}
+
 		err := f.watch(ctx)
-		if !apierrors.IsResourceExpired(err) && !apierrors.IsGone(err) {
-			if err != nil {
-				return err
-			}
-			continue
+		switch {
+		case isRevisionGone(err):
+			f.source.logger.DebugContext(ctx, "the API server does not have the last changes any more",
+				"objects", f.query.String())
+			f.revision = 0
+		case err != nil:
+			return err
 		}
-		f.source.logger.DebugContext(ctx, "the API server does not have the last changes any more", "objects", f.query.String())
-		f.revision = 0
 	}
+}
+
+// isRevisionGone reports whether the API server has discarded the revision that
+// a request asked for.
+func isRevisionGone(err error) bool {
+	return apierrors.IsResourceExpired(err) || apierrors.IsGone(err)
 }
 
 // load reads the objects. After a restart it reads them as they were at the last
@@ -118,105 +149,129 @@ func (f *feed) load(ctx context.Context) error {
 		if err == nil {
 			return nil
 		}
-		if !apierrors.IsResourceExpired(err) && !apierrors.IsGone(err) && !apierrors.IsBadRequest(err) {
+		if !isRevisionGone(err) && !apierrors.IsBadRequest(err) {
 			return err
 		}
 	}
-	objects, revision, err := f.list(ctx, 0)
+
+	objects, revision, err := f.list(ctx, currentRevision)
 	if err != nil {
 		return err
 	}
-	if err := f.coverage.miss(ctx, f); err != nil {
+	if err := f.coverage.markMissed(ctx, f); err != nil {
 		return err
 	}
 	f.tracker.load(f, objects, listed)
-	f.contact.load(revision)
-	f.loaded, f.listed, f.revision, f.lateUntil, f.replayUntil, f.unmet = true, true, revision, 0, 0, nil
-	f.catchUp(nil)
+	f.contact.listReceived(revision)
+
+	f.loaded = true
+	f.justListed = true
+	f.revision = revision
+	f.lateUntil = 0
+	f.replayUntil = 0
+	f.setBacklog(nil)
 	return nil
 }
 
-// resume reads the objects as they were at the saved revision.
+// resume loads the objects as they were at the saved revision. A watch does not
+// signal when it has caught up, so resume also lists the current objects. The
+// difference between the two lists is the backlog to wait for.
 func (f *feed) resume(ctx context.Context) error {
 	before, _, err := f.list(ctx, f.revision)
 	if err != nil {
 		return err
 	}
-	now, newest, err := f.list(ctx, 0)
+	current, newest, err := f.list(ctx, currentRevision)
 	if err != nil {
 		return err
 	}
-	unmet := map[objectID]uint64{}
+
+	backlog := map[objectID]uint64{}
 	for i := range before {
-		unmet[f.id(&before[i])] = 0
+		backlog[f.id(&before[i])] = awaitDeletion
 	}
-	for i := range now {
-		unmet[f.id(&now[i])] = revisionOf(&now[i])
+	for i := range current {
+		backlog[f.id(&current[i])] = revisionOf(&current[i])
 	}
 	for i := range before {
-		if id := f.id(&before[i]); unmet[id] == revisionOf(&before[i]) {
-			delete(unmet, id)
+		if id := f.id(&before[i]); backlog[id] == revisionOf(&before[i]) {
+			delete(backlog, id)
 		}
 	}
+
 	f.tracker.load(f, before, resumed)
-	f.contact.load(f.revision)
-	f.loaded, f.lateUntil, f.replayUntil = true, newest, newest
-	f.catchUp(unmet)
+	f.contact.listReceived(f.revision)
+	f.loaded = true
+	f.lateUntil = newest
+	f.replayUntil = newest
+	f.setBacklog(backlog)
 	return nil
 }
 
-// catchUp sets the changes to wait for. When there are none, the state of the
-// tracker is the present one.
-func (f *feed) catchUp(unmet map[objectID]uint64) {
-	f.unmet = unmet
-	f.contact.catchUp(len(unmet) == 0)
-	if len(unmet) == 0 {
+// setBacklog sets the changes to wait for. If there are none, the tracker is up
+// to date, and the journal is reconciled with it.
+func (f *feed) setBacklog(backlog map[objectID]uint64) {
+	f.backlog = backlog
+	f.contact.setCaughtUp(len(backlog) == 0)
+	if len(backlog) == 0 {
 		f.tracker.reconcile(f)
 	}
 }
 
-// meet records that a change of an object has arrived.
-func (f *feed) meet(id objectID, revision uint64, deleted bool) {
-	wanted, waiting := f.unmet[id]
-	if !waiting || wanted == 0 && !deleted || revision < wanted {
+// advanceBacklog removes an object from the backlog if this event is the one
+// that it was waiting for.
+func (f *feed) advanceBacklog(id objectID, revision uint64, deleted bool) {
+	wanted, waiting := f.backlog[id]
+	arrived := revision >= wanted
+	if wanted == awaitDeletion {
+		arrived = deleted
+	}
+	if !waiting || !arrived {
 		return
 	}
-	delete(f.unmet, id)
-	if len(f.unmet) == 0 {
-		f.catchUp(nil)
+
+	delete(f.backlog, id)
+	if len(f.backlog) == 0 {
+		f.setBacklog(nil)
 	}
 }
 
 // request returns a request for the objects of the query.
 func (f *feed) request() *rest.Request {
 	q := &f.query
-	request := f.source.clients[q.group].Get().Namespace(q.namespace).Resource(q.resource).MaxRetries(0).Param("labelSelector", q.labels)
+	request := f.source.clients[q.group].Get().
+		Namespace(q.namespace).Resource(q.resource).MaxRetries(0).
+		Param("labelSelector", q.labels)
 	if q.fields != "" {
 		request.Param("fieldSelector", q.fields)
 	}
 	return request
 }
 
-// list returns the objects at a revision, or the present ones if it is 0.
+// list returns the objects at a revision, reading them page by page.
 func (f *feed) list(ctx context.Context, at uint64) (all []kubewire.Object, revision uint64, err error) {
-	next := ""
+	continueToken := ""
 	for {
 		request := f.request().Param("limit", strconv.Itoa(f.query.pageSize))
 		switch {
-		case next != "":
-			request.Param("continue", next)
-		case at != 0:
-			request.Param("resourceVersion", strconv.FormatUint(at, 10)).Param("resourceVersionMatch", "Exact")
+		case continueToken != "":
+			request.Param("continue", continueToken)
+		case at != currentRevision:
+			request.Param("resourceVersion", strconv.FormatUint(at, 10)).
+				Param("resourceVersionMatch", "Exact")
 		}
+		request.SetHeader("Accept", f.query.accept(forList))
+
 		var page kubewire.List
-		if err := f.source.get(ctx, request.SetHeader("Accept", f.query.accept(forList)), &page); err != nil {
+		if err := f.source.get(ctx, request, &page); err != nil {
 			return nil, 0, fmt.Errorf("list %s: %w", &f.query, err)
 		}
 		if revision, err = strconv.ParseUint(page.Metadata.ResourceVersion, 10, 64); err != nil {
 			return nil, 0, fmt.Errorf("list %s: resourceVersion: %w", &f.query, err)
 		}
 		all = append(all, page.Items...)
-		if next = page.Metadata.Continue; next == "" {
+		continueToken = page.Metadata.Continue
+		if continueToken == "" {
 			return all, revision, nil
 		}
 	}
@@ -228,6 +283,7 @@ func (s *Source) get(ctx context.Context, request *rest.Request, into any) error
 	defer s.requests.Done()
 	ctx, cancel := context.WithTimeout(klog.NewContext(ctx, s.clientLog), s.timeouts.Response)
 	defer cancel()
+
 	result := request.Do(ctx)
 	if err := result.Error(); err != nil {
 		return err
@@ -255,21 +311,25 @@ func (f *feed) newestRevision(ctx context.Context) (uint64, error) {
 // watch follows the changes since the last revision. It returns nil when the API
 // server ends the watch normally.
 func (f *feed) watch(ctx context.Context) error {
-	if !f.listed && f.revision >= f.lateUntil && f.contact.lostFor() > resumedLate {
+	// After an interruption, everything up to the server's current revision
+	// will arrive late.
+	if !f.justListed && f.revision >= f.lateUntil && f.contact.lostFor() > resumedLate {
 		newest, err := f.newestRevision(ctx)
 		if err != nil {
 			return err
 		}
 		f.lateUntil = newest
 	}
+
 	body, err := f.openWatch(ctx)
 	if err != nil {
 		return fmt.Errorf("watch %s: %w", &f.query, err)
 	}
 	defer body.Close()
-	f.listed = false
+	f.justListed = false
 	openedAt := time.Now()
-	f.contact.open(openedAt)
+	f.contact.watchOpened(openedAt)
+
 	decoder := kubewire.NewDecoder(f.query.wire, body, &f.source.buffers)
 	for {
 		var e kubewire.Event
@@ -305,6 +365,7 @@ func (f *feed) handle(e *kubewire.Event) error {
 	if revision == 0 {
 		return fmt.Errorf("the resourceVersion %q is not a number", e.Object.Metadata.ResourceVersion)
 	}
+
 	how := live
 	switch {
 	case revision <= f.replayUntil:
@@ -318,9 +379,10 @@ func (f *feed) handle(e *kubewire.Event) error {
 	case watch.Deleted:
 		f.tracker.delete(f, &e.Object, how)
 	}
+
 	f.revision = revision
-	f.contact.event(revision)
-	f.meet(f.id(&e.Object), revision, e.Type == string(watch.Deleted))
+	f.contact.eventReceived(revision)
+	f.advanceBacklog(f.id(&e.Object), revision, e.Type == string(watch.Deleted))
 	return nil
 }
 
@@ -337,7 +399,8 @@ func revisionOf(o *kubewire.Object) uint64 {
 func (s *Source) read(ctx context.Context, l *lock) (*kubewire.Object, error) {
 	q := &l.feed.query
 	o := &kubewire.Object{}
-	request := s.clients[q.group].Get().Namespace(l.id.namespace).Resource(q.resource).Name(l.id.name).MaxRetries(0)
+	request := s.clients[q.group].Get().
+		Namespace(l.id.namespace).Resource(q.resource).Name(l.id.name).MaxRetries(0)
 	if err := s.get(ctx, request.SetHeader("Accept", q.accept(forObject)), o); err != nil {
 		return nil, err
 	}

@@ -18,23 +18,33 @@ const (
 	flinkObjectSuffix = "-cluster-config-map"
 )
 
-// claimCluster sets the Flink cluster of a lock, if there is one. It returns
-// false if another namespace has a cluster with the same name, because the
-// leaders of the two would be mixed up.
+// claimCluster checks whether o is the ConfigMap of a Flink cluster and, if so,
+// reserves the cluster's name for the namespace of l. It reports whether the
+// lock may be tracked.
+//
+// The journal names a Flink cluster by its cluster id alone, which is unique
+// only within a namespace. The leaders of two clusters with the same id would
+// be mixed up, so the first one wins, and the other is logged once and ignored.
+//
+// The caller must hold t.mu.
 func (t *tracker) claimCluster(l *lock, o *kubewire.Object) bool {
 	name := o.Metadata.Labels[flinkClusterLabel]
-	if o.Metadata.Labels[flinkTypeLabel] != flinkType || name == "" || !strings.HasSuffix(l.id.name, flinkObjectSuffix) {
-		return true
+	isFlink := o.Metadata.Labels[flinkTypeLabel] == flinkType &&
+		strings.HasSuffix(l.id.name, flinkObjectSuffix)
+	if !isFlink || name == "" {
+		return true // an ordinary lock
 	}
+
 	if namespace, taken := t.clusters[name]; taken && namespace != l.id.namespace {
-		if !t.refused[l.id] {
-			t.refused[l.id] = true
+		if !t.duplicates[l.id] {
+			t.duplicates[l.id] = true
 			t.source.logger.ErrorContext(context.WithoutCancel(t.queue.ctx),
 				"a Flink cluster is not observed, because another one has the same name; give them different values of kubernetes.cluster-id",
 				"cluster", name, "namespace", l.id.namespace, "observedNamespace", namespace)
 		}
 		return false
 	}
+
 	t.clusters[name] = l.id.namespace
 	l.cluster = name
 	l.imported = t.imported[observer.Key{Group: l.id.namespace, Component: l.component()}]
@@ -42,7 +52,7 @@ func (t *tracker) claimCluster(l *lock, o *kubewire.Object) bool {
 }
 
 // hasCluster reports whether a lock of this Flink cluster is known. The caller
-// must hold mu.
+// must hold t.mu.
 func (t *tracker) hasCluster(name string) bool {
 	for _, l := range t.locks {
 		if l.cluster == name {
@@ -52,15 +62,17 @@ func (t *tracker) hasCluster(name string) bool {
 	return false
 }
 
-// clusterNames returns the namespace of each Flink cluster.
-func (t *tracker) clusterNames() map[string]string {
+// clusterNamespaces returns the namespace of each Flink cluster.
+func (t *tracker) clusterNamespaces() map[string]string {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	return maps.Clone(t.clusters)
 }
 
-// importedClusters returns the locks of the Flink clusters that an audit log has
-// brought into the journal. Their components are configmaps/<name>/<component>.
+// importedClusters returns the locks of the Flink clusters that were imported
+// from an audit log. An import names their elections
+// <namespace>/configmaps/<name>/<component>, and the observer keeps these names
+// so that their history continues.
 func importedClusters(recorded []observer.Key) map[observer.Key]bool {
 	locks := map[observer.Key]bool{}
 	for _, key := range recorded {

@@ -17,44 +17,54 @@ import (
 // objectID identifies an object in the cluster.
 type objectID struct{ resource, namespace, name string }
 
-// lock is an object with the lock of an election.
+// lock is the last known state of a Lease, ConfigMap or Endpoints object that
+// is used for leader election.
+//
+// Usually a lock is one election, and its holder is the leader. Flink instead
+// has one lock for a whole cluster. Its holder publishes an entry in the
+// ConfigMap for each component, such as the dispatcher, and each entry counts
+// as an election of its own.
+//
+// The mutable fields are guarded by tracker.mu.
 type lock struct {
 	id       objectID
-	feed     *feed
+	feed     *feed // the watch that delivers the object
 	revision uint64
-	record   lockrecord.Record
+	record   lockrecord.Record // holder, duration and times, as the elector wrote them
 
-	seenAt    time.Time // time at which the last renewal was observed
-	renewedAt time.Time // time of that renewal
+	seenAt    time.Time // when the last renewal arrived, by the local clock
+	renewedAt time.Time // best estimate of when it was written, see writtenAt
 	lapsed    bool      // the lock was not renewed for its duration
 
-	// doubtful is set if the lock has expired by the times in its record.
-	// The clock of its holder may be wrong, so it is not reported before the
-	// next renewal, or before the duration of the lock has passed.
-	doubtful bool
+	// maybeExpired is set if the lock looked expired when it was loaded. Its holder
+	// may be dead, or may just have a slow clock. Nothing is reported until a
+	// renewal arrives, or a whole duration passes without one.
+	maybeExpired bool
 
-	cluster  string           // name of the Flink cluster; empty: the lock is the election
+	cluster  string           // name of the Flink cluster; empty for an ordinary lock
 	imported bool             // the cluster keeps the names that it has from an audit log
 	entries  map[string]entry // leaders of the Flink cluster, by component
 
-	reported map[observer.Key]string // session of each election as it was reported; empty: nobody leads
+	// reported holds the session that was last reported for each election, or
+	// "" if it was reported without a leader.
+	reported map[observer.Key]string
 }
 
 // entry is the leader that a Flink cluster shows for a component.
 type entry struct {
-	value  string // empty: the entry was removed
+	value  string // "<session>,<address>", or empty if the entry was removed
 	holder string // holder of the lock when the entry was written
 }
 
 // isHeld reports whether the lock has a holder that renews it.
-func (l *lock) isHeld() bool { return l.record.Holder != "" && !l.lapsed && !l.doubtful }
+func (l *lock) isHeld() bool { return l.record.Holder != "" && !l.lapsed && !l.maybeExpired }
 
 // isSameTerm reports whether nobody has acquired the lock between two records.
 func isSameTerm(a, b *lockrecord.Record) bool {
 	return a.Holder == b.Holder && a.Acquired == b.Acquired && a.Transitions == b.Transitions
 }
 
-// updateEntries stores the leaders that a Flink cluster shows.
+// updateEntries updates l.entries from the data of Flink's ConfigMap.
 func (l *lock) updateEntries(o *kubewire.Object) {
 	data := map[string]string{}
 	if len(o.Data) > 0 && json.Unmarshal(o.Data, &data, kubewire.FromAPIServer()) != nil {
@@ -63,6 +73,9 @@ func (l *lock) updateEntries(o *kubewire.Object) {
 	if l.entries == nil {
 		l.entries = map[string]entry{}
 	}
+
+	// If the entry of a temporary component, such as a job, disappears, its
+	// election is over. Any other component remains, without a leader.
 	for component, e := range l.entries {
 		if data[lockrecord.FlinkPrefix+component] != "" {
 			continue
@@ -73,10 +86,11 @@ func (l *lock) updateEntries(o *kubewire.Object) {
 			l.entries[component] = entry{holder: e.holder}
 		}
 	}
+
 	for key, value := range data {
 		component, ok := strings.CutPrefix(key, lockrecord.FlinkPrefix)
 		if ok && component != "" && l.entries[component].value != value {
-			l.entries[component] = entry{value, l.record.Holder}
+			l.entries[component] = entry{value: value, holder: l.record.Holder}
 		}
 	}
 }
@@ -84,8 +98,8 @@ func (l *lock) updateEntries(o *kubewire.Object) {
 // component returns the name of the component that the lock stands for.
 func (l *lock) component() string { return validname.Shorten(l.id.resource+"/"+l.id.name, "-") }
 
-// leaders returns the leader of each election that depends on the lock; nil:
-// nobody leads.
+// leaders returns the leader of each election that depends on the lock. An
+// election without a leader maps to nil.
 func (l *lock) leaders() map[observer.Key]*journal.LeaderInfo {
 	all := map[observer.Key]*journal.LeaderInfo{}
 	holder := l.record.Leader()
@@ -96,13 +110,20 @@ func (l *lock) leaders() map[observer.Key]*journal.LeaderInfo {
 		all[observer.Key{Group: l.id.namespace, Component: l.component()}] = holder
 		return all
 	}
+
 	for component, e := range l.entries {
 		key := observer.Key{Group: l.cluster, Component: validname.Shorten(component, "-")}
 		if l.imported {
-			key = observer.Key{Group: l.id.namespace, Component: validname.Shorten(l.component()+"/"+component, "-")}
+			key = observer.Key{
+				Group:     l.id.namespace,
+				Component: validname.Shorten(l.component()+"/"+component, "-"),
+			}
 		}
+
+		// An entry that a previous holder left behind names no leader.
 		all[key] = nil
-		if leader := lockrecord.ParseFlinkLeader(e.value); leader != nil && holder != nil && e.holder == l.record.Holder {
+		leader := lockrecord.ParseFlinkLeader(e.value)
+		if leader != nil && holder != nil && e.holder == l.record.Holder {
 			leader.Candidate = holder.Candidate
 			all[key] = leader
 		}

@@ -7,8 +7,17 @@ import (
 	"github.com/leadership-journal/journald/internal/lockrecord"
 )
 
-// expiresAt returns the time at which the lock expires without a further
-// renewal. It is zero if the lock has no holder, or no duration.
+// This file decides when a change of a lock happened. There are two clocks, and
+// neither is enough alone. The times in the lock's record come from the holder,
+// and its clock may be wrong. The arrival of an event is measured locally, but
+// the event may have been delayed. So the stated time is used where it is
+// plausible, and the arrival otherwise.
+//
+// In the methods below, l is the previous version of the lock, and next is the
+// record that replaces it.
+
+// expiresAt returns the time at which the lock expires unless it is renewed. It
+// is zero if the lock is free, has lapsed already, or states no duration.
 func (l *lock) expiresAt() time.Time {
 	if l.record.Holder == "" || l.lapsed || l.record.Duration <= 0 {
 		return time.Time{}
@@ -22,21 +31,31 @@ func (l *lock) hasExpired(at time.Time) bool {
 	return !expires.IsZero() && expires.Before(at)
 }
 
-// hadLapsed reports whether the lock had expired before it was written again. If
-// its holder wrote, the holder's own clock must show that too.
+// hadLapsed reports whether the lock had expired before next was written.
 func (l *lock) hadLapsed(next *lockrecord.Record, written time.Time) bool {
-	byHolder := next.Holder == l.record.Holder || next.Holder == "" && next.Renewed != l.record.Renewed
-	return l.hasExpired(written) && (!byHolder || l.pause(next) > l.record.Duration)
+	if !l.hasExpired(written) {
+		return false
+	}
+
+	// If the holder wrote both records, their times come from one clock, and
+	// must confirm the lapse. Otherwise a delayed event could end a term.
+	releasedByHolder := next.Holder == "" && next.Renewed != l.record.Renewed
+	if next.Holder == l.record.Holder || releasedByHolder {
+		return l.statedInterval(next) > l.record.Duration
+	}
+	return true
 }
 
-// isPreemptedBy reports whether another holder has taken the lock well before
-// its expiry. Both the stated times and those of the arrivals must show it.
+// isPreemptedBy reports whether the holder changed in the first half of the
+// lease, when the old one may still be working. This raises an alert, so every
+// way of measuring the age of the lease must agree.
 func (l *lock) isPreemptedBy(next *lockrecord.Record, written, arrived time.Time) bool {
-	age := max(written.Sub(l.renewedAt), arrived.Sub(l.seenAt), l.pause(next).Abs())
+	age := max(written.Sub(l.renewedAt), arrived.Sub(l.seenAt), l.statedInterval(next).Abs())
 	return l.isHeld() && next.Holder != l.record.Holder && age < l.record.Duration/2
 }
 
-// changedAt returns the time of a change that states none, such as a deletion.
+// changedAt dates a change that carries no time, such as a deletion. Unless it
+// was seen live, the last renewal is the only time that is known.
 func (l *lock) changedAt(how mode) time.Time {
 	if how == live {
 		return time.Now()
@@ -44,40 +63,43 @@ func (l *lock) changedAt(how mode) time.Time {
 	return l.renewedAt
 }
 
-// pause returns the time between two renewals according to their records. If
-// these have no times, it is the longest possible one.
-func (l *lock) pause(next *lockrecord.Record) time.Duration {
-	before, known := lockrecord.ParseTime(l.record.Renewed)
-	now, ok := lockrecord.ParseTime(next.Renewed)
-	if !known || !ok {
+// statedInterval returns the time between the two renewals according to their
+// records. If either has no valid time, it returns the maximum duration.
+func (l *lock) statedInterval(next *lockrecord.Record) time.Duration {
+	previous, hasPrevious := lockrecord.ParseTime(l.record.Renewed)
+	current, hasCurrent := lockrecord.ParseTime(next.Renewed)
+	if !hasPrevious || !hasCurrent {
 		return math.MaxInt64
 	}
-	return now.Sub(before)
+	return current.Sub(previous)
 }
 
 const (
-	// maxEventDelay is the longest delay of an event on a watch. After it a
-	// ping has ended the connection.
+	// maxEventDelay is the longest plausible delay of an event. A connection
+	// that stalls for longer is closed by a failed ping.
 	maxEventDelay = 20 * time.Second
 
-	// maxWriteDelay is the time that a write may take, so that it arrives
-	// after one of another lock with a later time.
+	// maxWriteDelay is how long a write may take to reach the API server. The
+	// times that different locks state can be out of order by this much.
 	maxWriteDelay = 5 * time.Second
 )
 
-// writtenAt returns the time at which a version was written. That is the time in
-// the record, unless it shows a wrong clock. It is between the previous version
-// and the arrival.
+// writtenAt estimates when next was written, between the previous version and
+// the arrival. A plausible time in a live event also advances
+// l.feed.newestWrite.
 func (l *lock) writtenAt(next *lockrecord.Record, arrived time.Time, how mode) time.Time {
 	stated := clamp(next.Renewed, l.renewedAt, arrived)
 	if how != live {
-		return stated
+		return stated // the arrival says nothing about an old change
 	}
-	isPlausible := stated.After(l.renewedAt) && stated.Before(arrived) &&
-		arrived.Sub(stated) < maxEventDelay && l.feed.newestWrite.Sub(stated) < maxWriteDelay
-	if !isPlausible {
+
+	inRange := stated.After(l.renewedAt) && stated.Before(arrived)
+	isRecent := arrived.Sub(stated) < maxEventDelay
+	inOrder := l.feed.newestWrite.Sub(stated) < maxWriteDelay
+	if !inRange || !isRecent || !inOrder {
 		return arrived
 	}
+
 	if stated.After(l.feed.newestWrite) {
 		l.feed.newestWrite = stated
 	}
@@ -89,23 +111,29 @@ func (l *lock) writtenAt(next *lockrecord.Record, arrived time.Time, how mode) t
 func (l *lock) acquiredAt(next *lockrecord.Record, written time.Time, how mode) time.Time {
 	sameTerm := isSameTerm(&l.record, next)
 	switch {
-	case next.Holder == "", how == live && !l.doubtful, sameTerm && l.lapsed:
+	case next.Holder == "", how == live && !l.maybeExpired:
+		// This write is itself the change.
+		return written
+	case sameTerm && l.lapsed:
+		// A renewal after the expiry begins a new term, although the record
+		// still states the original acquisition.
 		return written
 	case sameTerm:
+		// The acquisition precedes the previous version.
 		return clamp(next.Acquired, time.Time{}, written)
 	}
 	return clamp(next.Acquired, l.renewedAt, written)
 }
 
-// clamp returns the time in a text, or the nearest one between two others. If
-// the text has no time, it returns the last one.
-func clamp(text string, first, last time.Time) time.Time {
+// clamp parses a time and limits it to the range [earliest, latest]. If the
+// text is not a valid time, it returns latest.
+func clamp(text string, earliest, latest time.Time) time.Time {
 	at, ok := lockrecord.ParseTime(text)
 	switch {
-	case !ok || at.After(last):
-		return last
-	case at.Before(first):
-		return first
+	case !ok || at.After(latest):
+		return latest
+	case at.Before(earliest):
+		return earliest
 	}
 	return at
 }

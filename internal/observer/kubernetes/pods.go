@@ -14,22 +14,30 @@ import (
 // podProperty is the property of a leader with the name of its pod.
 const podProperty = "pod"
 
-// podFinder finds the pods of leaders.
+// podFinder looks up the pod behind a lock's holder, because the lock itself
+// usually has no address. This is best effort: the right to get pods is
+// optional, and after any failure the leader is recorded without a pod. It is
+// safe for concurrent use.
 type podFinder struct {
 	source *Source
 
 	mu        sync.Mutex
-	forbidden map[string]bool // namespaces whose pods must not be read
+	forbidden map[string]bool // namespaces in which a lookup was denied
 }
 
-// describe adds the name and the address of the holder's pod, if there is one.
-// The holder of client-go's locks is <host name>_<id>. The host name is that of
-// the pod, or that of the node for a static pod: its name is <lock>-<node>.
-func (p *podFinder) describe(ctx context.Context, namespace, lock, holder string, leader *journal.LeaderInfo) {
+// describe adds the name and the IP address of the holder's pod to leader.
+//
+// By convention a holder is named <host>_<id>, and the host is the name of its
+// pod. A static pod, such as kube-scheduler, has the host name of its node
+// instead, and is looked up as <lock>-<host>.
+func (p *podFinder) describe(
+	ctx context.Context, namespace, lock, holder string, leader *journal.LeaderInfo,
+) {
 	host := holder
 	if i := strings.LastIndexByte(holder, '_'); i > 0 {
 		host = holder[:i]
 	}
+
 	for _, name := range []string{host, lock + "-" + host} {
 		ip, found := p.find(ctx, namespace, name)
 		if !found {
@@ -51,21 +59,25 @@ func (p *podFinder) find(ctx context.Context, namespace, name string) (ip string
 	if forbidden || len(validation.IsDNS1123Subdomain(name)) > 0 {
 		return "", false
 	}
+
 	var pod struct {
 		Status struct {
 			PodIP string `json:"podIP"`
 		} `json:"status"`
 	}
-	request := p.source.clients[core()].Get().Namespace(namespace).Resource("pods").Name(name).MaxRetries(0)
+	request := p.source.clients[core()].Get().
+		Namespace(namespace).Resource("pods").Name(name).MaxRetries(0)
 	err := p.source.get(ctx, request, &pod)
 	if apierrors.IsForbidden(err) {
 		p.forbid(ctx, namespace, err)
 	} else if err != nil && !apierrors.IsNotFound(err) {
-		p.source.logger.DebugContext(ctx, "reading the pod of a leader failed", "namespace", namespace, "pod", name, "error", err)
+		p.source.logger.DebugContext(ctx, "reading the pod of a leader failed",
+			"namespace", namespace, "pod", name, "error", err)
 	}
 	return pod.Status.PodIP, err == nil
 }
 
+// forbid stops further lookups in a namespace, and logs this once.
 func (p *podFinder) forbid(ctx context.Context, namespace string, err error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -76,5 +88,6 @@ func (p *podFinder) forbid(ctx context.Context, namespace string, err error) {
 		p.forbidden = map[string]bool{}
 	}
 	p.forbidden[namespace] = true
-	p.source.logger.InfoContext(ctx, "the pods of leaders are not shown, without the right to get pods", "namespace", namespace, "error", err)
+	p.source.logger.InfoContext(ctx, "the pods of leaders are not shown, without the right to get pods",
+		"namespace", namespace, "error", err)
 }

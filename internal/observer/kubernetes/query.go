@@ -16,14 +16,18 @@ func coordination() schema.GroupVersion {
 func core() schema.GroupVersion { return schema.GroupVersion{Version: "v1"} }
 
 // query selects the objects of one watch.
+//
+// A lock can be a Lease, or an annotation on a ConfigMap or Endpoints object.
+// Kubernetes can't select by annotation, so all objects of the latter kinds are
+// watched, but only their metadata is requested.
 type query struct {
 	group     schema.GroupVersion
-	resource  string // leases, configmaps or endpoints
-	wire      kubewire.Kind
-	namespace string // empty: all
-	labels    string // label selector
-	fields    string // field selector
-	pageSize  int    // maximum number of objects in a response
+	resource  string        // leases, configmaps or endpoints
+	wire      kubewire.Kind // the part of each object that is requested and decoded
+	namespace string        // empty for all namespaces
+	labels    string        // label selector
+	fields    string        // field selector
+	pageSize  int           // maximum number of objects in a response
 
 	// flink selects the ConfigMaps of Flink clusters. They are read with
 	// their data, which has the leaders.
@@ -44,33 +48,57 @@ func (s *Source) queries() []query {
 	if len(namespaces) == 0 {
 		namespaces = []string{""}
 	}
-	without := func(label string) string { return strings.Replace(label, "=", "!=", 1) }
-	notOurs := without(managedByJournald)
+
 	var all []query
 	for _, namespace := range namespaces {
-		all = append(all,
-			query{
-				group: coordination(), resource: "leases", wire: kubewire.Lease, pageSize: 500,
-				labels: notOurs + ",!" + lockrecord.APIServerLabel, fields: "metadata.namespace!=" + lockrecord.NodeNamespace,
-			},
-			query{
-				group: core(), resource: "configmaps", wire: kubewire.Metadata, pageSize: 500,
-				labels: notOurs + "," + without(flinkLabel),
-			},
-			query{
-				group: core(), resource: "configmaps", wire: kubewire.ConfigMap, pageSize: 20,
-				labels: notOurs + "," + flinkLabel, flink: true,
-			},
-			query{group: core(), resource: "endpoints", wire: kubewire.Metadata, pageSize: 500, labels: notOurs},
-		)
-		for i := len(all) - 4; i < len(all); i++ {
-			all[i].namespace = namespace
+		for _, q := range baseQueries() {
+			q.namespace = namespace
 			if s.selection.Selector != "" {
-				all[i].labels += "," + s.selection.Selector
+				q.labels += "," + s.selection.Selector
 			}
+			all = append(all, q)
 		}
 	}
 	return all
+}
+
+// baseQueries returns a query for each kind of lock. They leave out objects
+// that elect nobody: journald's own, and the Leases of nodes and API servers.
+func baseQueries() []query {
+	without := func(label string) string { return strings.Replace(label, "=", "!=", 1) }
+	notOurs := without(managedByJournald)
+	return []query{
+		{
+			group:    coordination(),
+			resource: "leases",
+			wire:     kubewire.Lease,
+			pageSize: 500,
+			labels:   notOurs + ",!" + lockrecord.APIServerLabel,
+			fields:   "metadata.namespace!=" + lockrecord.NodeNamespace,
+		},
+		{
+			group:    core(),
+			resource: "configmaps",
+			wire:     kubewire.Metadata,
+			pageSize: 500,
+			labels:   notOurs + "," + without(flinkLabel),
+		},
+		{
+			group:    core(),
+			resource: "configmaps",
+			wire:     kubewire.ConfigMap,
+			pageSize: 20,
+			labels:   notOurs + "," + flinkLabel,
+			flink:    true,
+		},
+		{
+			group:    core(),
+			resource: "endpoints",
+			wire:     kubewire.Metadata,
+			pageSize: 500,
+			labels:   notOurs,
+		},
+	}
 }
 
 // name identifies a query in a saved position.
@@ -94,7 +122,7 @@ func (q *query) String() string {
 	return text
 }
 
-// purpose is that of a request.
+// purpose distinguishes the requests that need different response formats.
 type purpose int
 
 const (
@@ -103,22 +131,22 @@ const (
 	forObject
 )
 
-// accept returns the wanted format of a response. It is JSON, except for a
-// watch. If the metadata has the lock, only that is requested.
+// accept returns the Accept header for a request. Watches prefer protobuf, and
+// all other requests use JSON.
 func (q *query) accept(p purpose) string {
 	formats := strings.Split(kubewire.Accept, ",")
 	if p != forWatch {
-		formats = formats[1:]
+		formats = formats[1:] // drop protobuf
 	}
-	for i := range formats {
-		if q.wire != kubewire.Metadata {
-			break
-		}
+
+	if q.wire == kubewire.Metadata {
 		kind := "PartialObjectMetadata"
 		if p == forList {
 			kind += "List"
 		}
-		formats[i] += ";as=" + kind + ";g=meta.k8s.io;v=v1"
+		for i := range formats {
+			formats[i] += ";as=" + kind + ";g=meta.k8s.io;v=v1"
+		}
 	}
 	return strings.Join(formats, ",")
 }

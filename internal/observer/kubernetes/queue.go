@@ -16,66 +16,81 @@ import (
 // time.
 const maxRecordings = 64
 
-// queue records changes in the background, so that the watches go on while the
-// journal is slow. The changes of an election stay in their order.
+// queue writes changes to the journal in the background, so that a slow journal
+// does not stall the watches.
+//
+// Each election with pending changes has one goroutine, which records them in
+// order and then exits. Different elections proceed concurrently. The queue is
+// unbounded, and drops its remaining changes when ctx ends.
 type queue struct {
 	ctx      context.Context
 	recorder *observer.Recorder
 	logger   *slog.Logger
-	slots    chan struct{}
+	slots    chan struct{} // semaphore of size maxRecordings
 	running  sync.WaitGroup
 
-	mu      sync.Mutex
-	waiting map[observer.Key][]recording // elections with changes that are not recorded yet
+	mu sync.Mutex
+
+	// waiting holds the pending changes of each election, and is guarded by mu.
+	// A key stays in the map, possibly with an empty slice, until its goroutine
+	// has recorded the last change.
+	waiting map[observer.Key][]recording
 }
 
 // recording records one change.
 type recording func(context.Context, *observer.Recorder) error
 
-func newQueue(ctx context.Context, to *observer.Recorder, logger *slog.Logger) *queue {
+func newQueue(ctx context.Context, recorder *observer.Recorder, logger *slog.Logger) *queue {
 	return &queue{
-		ctx: ctx, recorder: to, logger: logger, slots: make(chan struct{}, maxRecordings), waiting: map[observer.Key][]recording{},
+		ctx:      ctx,
+		recorder: recorder,
+		logger:   logger,
+		slots:    make(chan struct{}, maxRecordings),
+		waiting:  map[observer.Key][]recording{},
 	}
 }
 
-// add adds a change of an election.
+// add queues a change of an election. It does not wait for the journal.
 func (q *queue) add(key observer.Key, r recording) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	all, running := q.waiting[key]
-	q.waiting[key] = append(all, r)
-	if !running {
-		q.running.Go(func() { q.record(key) })
+	pending, hasWorker := q.waiting[key]
+	q.waiting[key] = append(pending, r)
+	if !hasWorker {
+		q.running.Go(func() { q.drain(key) })
 	}
 }
 
-// record records the changes of an election until there are no more.
-func (q *queue) record(key observer.Key) {
+// drain records the changes of an election until there are no more.
+func (q *queue) drain(key observer.Key) {
 	select {
 	case q.slots <- struct{}{}:
 		defer func() { <-q.slots }()
 	case <-q.ctx.Done():
 		return
 	}
+
 	for {
 		q.mu.Lock()
-		all := q.waiting[key]
-		if len(all) == 0 {
+		pending := q.waiting[key]
+		if len(pending) == 0 {
 			delete(q.waiting, key)
 			q.mu.Unlock()
 			return
 		}
-		q.waiting[key] = all[1:]
+		q.waiting[key] = pending[1:]
 		q.mu.Unlock()
-		if !q.try(key, all[0]) {
+
+		if !q.recordWithRetry(key, pending[0]) {
 			return
 		}
 	}
 }
 
-// try records one change. It tries again until that has succeeded. It returns
-// false if the context ends first.
-func (q *queue) try(key observer.Key, r recording) bool {
+// recordWithRetry repeats a recording until it succeeds. A change that the
+// journal rejects as invalid is logged and skipped. It returns false if q.ctx
+// ends first.
+func (q *queue) recordWithRetry(key observer.Key, r recording) bool {
 	const minWait, maxWait = 50 * time.Millisecond, 5 * time.Second
 	for wait := range retry.Backoff(q.ctx, minWait, maxWait) {
 		err := r(q.ctx, q.recorder)
@@ -85,7 +100,8 @@ func (q *queue) try(key observer.Key, r recording) bool {
 		case q.ctx.Err() != nil:
 			return false
 		case errors.Is(err, journal.ErrInvalid):
-			q.logger.WarnContext(q.ctx, "an election can't be recorded", "group", key.Group, "component", key.Component, "error", err)
+			q.logger.WarnContext(q.ctx, "an election can't be recorded",
+				"group", key.Group, "component", key.Component, "error", err)
 			return true
 		}
 		q.logger.WarnContext(q.ctx, "recording an election failed",

@@ -24,6 +24,7 @@ func (s *Selection) Rights(serviceAccount string) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	var documents [][]byte
 	for _, namespace := range namespaces {
 		for _, o := range roles(namespace, account) {
@@ -37,6 +38,7 @@ func (s *Selection) Rights(serviceAccount string) ([]byte, error) {
 	return bytes.Join(documents, []byte("---\n")), nil
 }
 
+// parseAccount parses "namespace/name". It returns nil for an empty text.
 func parseAccount(text string) (*rbacv1.Subject, error) {
 	if text == "" {
 		return nil, nil
@@ -48,44 +50,50 @@ func parseAccount(text string) (*rbacv1.Subject, error) {
 	return &rbacv1.Subject{Kind: rbacv1.ServiceAccountKind, Namespace: namespace, Name: name}, nil
 }
 
+// rules grants read access to the kinds of objects that can hold a lock, and to
+// pods, which supply the addresses of leaders.
 func rules() []rbacv1.PolicyRule {
-	all := []string{"get", "list", "watch"}
+	read := []string{"get", "list", "watch"}
 	return []rbacv1.PolicyRule{
-		{APIGroups: []string{coordination().Group}, Resources: []string{"leases"}, Verbs: all},
-		{APIGroups: []string{core().Group}, Resources: []string{"configmaps", "endpoints"}, Verbs: all},
+		{APIGroups: []string{coordination().Group}, Resources: []string{"leases"}, Verbs: read},
+		{APIGroups: []string{core().Group}, Resources: []string{"configmaps", "endpoints"}, Verbs: read},
 		{APIGroups: []string{core().Group}, Resources: []string{"pods"}, Verbs: []string{"get"}},
 	}
 }
 
-// role is the part of a role or binding that is printed.
-type role struct {
+// manifest holds the printed fields of a role or a role binding.
+type manifest struct {
 	APIVersion string              `json:"apiVersion"`
 	Kind       string              `json:"kind"`
-	Metadata   roleMeta            `json:"metadata"`
+	Metadata   manifestMeta        `json:"metadata"`
 	Rules      []rbacv1.PolicyRule `json:"rules,omitempty"`
 	RoleRef    *rbacv1.RoleRef     `json:"roleRef,omitempty"`
 	Subjects   []rbacv1.Subject    `json:"subjects,omitempty"`
 }
 
-type roleMeta struct {
+type manifestMeta struct {
 	Name      string `json:"name"`
 	Namespace string `json:"namespace,omitempty"`
 }
 
-// roles returns the role for a namespace, or for all if it is empty, and its
-// binding to an account.
-func roles(namespace string, account *rbacv1.Subject) []role {
+// roles returns a Role for a namespace, or a ClusterRole if the namespace is
+// empty. Unless account is nil, a binding to it follows.
+func roles(namespace string, account *rbacv1.Subject) []manifest {
 	kind := "Role"
 	if namespace == "" {
 		kind = "ClusterRole"
 	}
 	version := rbacv1.SchemeGroupVersion.String()
-	meta := roleMeta{Name: roleName, Namespace: namespace}
-	all := []role{{APIVersion: version, Kind: kind, Metadata: meta, Rules: rules()}}
+	meta := manifestMeta{Name: roleName, Namespace: namespace}
+
+	all := []manifest{{APIVersion: version, Kind: kind, Metadata: meta, Rules: rules()}}
 	if account != nil {
-		all = append(all, role{
-			APIVersion: version, Kind: kind + "Binding", Metadata: meta, Subjects: []rbacv1.Subject{*account},
-			RoleRef: &rbacv1.RoleRef{APIGroup: rbacv1.GroupName, Kind: kind, Name: roleName},
+		all = append(all, manifest{
+			APIVersion: version,
+			Kind:       kind + "Binding",
+			Metadata:   meta,
+			Subjects:   []rbacv1.Subject{*account},
+			RoleRef:    &rbacv1.RoleRef{APIGroup: rbacv1.GroupName, Kind: kind, Name: roleName},
 		})
 	}
 	return all

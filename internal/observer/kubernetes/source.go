@@ -28,9 +28,9 @@ const auditSource = "k8s-audit"
 
 // Selection selects the elections to observe. The zero value selects all.
 type Selection struct {
-	Namespaces []string // empty: all
+	Namespaces []string // if empty, all namespaces
 	Selector   string   // label selector for the objects
-	Exclude    []string // patterns of the names that are left out, such as leases/test-*, or test-*
+	Exclude    []string // glob patterns of names to skip, such as leases/test-* or test-*
 }
 
 // Validate returns an error that names the first invalid field, or nil.
@@ -46,7 +46,9 @@ func (s *Selection) Validate() error {
 	return nil
 }
 
-// Source observes the elections of one cluster.
+// Source finds the leader elections of a Kubernetes cluster by watching the
+// objects that serve as their locks, and records each change of a leader. It
+// never writes to the cluster. It implements [observer.Source].
 type Source struct {
 	selection Selection
 	logger    *slog.Logger
@@ -57,24 +59,32 @@ type Source struct {
 	clientLog logr.Logger
 
 	saveInterval time.Duration // interval at which the position is saved
-	reportAfter  time.Duration // duration of an interruption after which it is recorded while it lasts
+	reportAfter  time.Duration // how long a watch may be down before the journal is told
 }
 
-// reportAfter is the value of [Source.reportAfter] outside of tests.
-const reportAfter = 5 * time.Second
+const defaultReportAfter = 5 * time.Second
 
 // New returns a source. It does not connect yet.
 func New(config *rest.Config, selection Selection, logger *slog.Logger) (*Source, error) {
-	t := kubeclient.DefaultTimeouts()
+	timeouts := kubeclient.DefaultTimeouts()
 	if err := selection.Validate(); err != nil {
 		return nil, fmt.Errorf("observe Kubernetes: %w", err)
 	}
+
 	s := &Source{
-		selection: selection, logger: logger, timeouts: t, clients: map[schema.GroupVersion]*rest.RESTClient{},
-		clientLog: logr.FromSlogHandler(logger.Handler()), saveInterval: observer.SaveInterval, reportAfter: reportAfter,
+		selection:    selection,
+		logger:       logger,
+		timeouts:     timeouts,
+		clients:      map[schema.GroupVersion]*rest.RESTClient{},
+		clientLog:    logr.FromSlogHandler(logger.Handler()),
+		saveInterval: observer.SaveInterval,
+		reportAfter:  defaultReportAfter,
 	}
-	config = t.Configure(config)
+
+	config = timeouts.Configure(config)
 	if config.Transport == nil {
+		// Save CPU time by reading watch events in batches, except while a
+		// request is waiting for its response.
 		kubeclient.GatherReads(config, &s.requests)
 	}
 	groups := []schema.GroupVersion{coordination(), core()}
@@ -99,34 +109,52 @@ func (s *Source) Earlier() []string { return []string{auditSource} }
 const tickInterval = 500 * time.Millisecond
 
 // Observe implements [observer.Source].
-func (s *Source) Observe(ctx context.Context, to *observer.Recorder) error {
-	saved, err := loadPosition(ctx, to, s.logger)
+//
+// Each feed runs one watch, and passes the objects to the tracker. The tracker
+// derives changes of leaders, which the queue writes to the journal. The
+// calling goroutine records the periods in which a watch was down.
+func (s *Source) Observe(ctx context.Context, recorder *observer.Recorder) error {
+	saved, err := loadPosition(ctx, recorder, s.logger)
 	if err != nil {
 		return err
 	}
-	recorded, err := to.Recorded(ctx)
+	recorded, err := recorder.Recorded(ctx)
 	if err != nil {
 		return err
 	}
+
 	ctx, cancel := context.WithCancel(ctx)
-	q := newQueue(ctx, to, s.logger)
+	q := newQueue(ctx, recorder, s.logger)
 	defer q.running.Wait()
 	defer cancel()
+
 	t := newTracker(s, q, &saved)
 	t.imported = importedClusters(recorded)
-	c := &coverage{source: s, recorder: to, tracker: t, since: saved.at}
+	c := &coverage{source: s, recorder: recorder, tracker: t, interruptedAt: saved.at}
 	for _, query := range s.queries() {
-		f := &feed{source: s, query: query, tracker: t, coverage: c, revision: saved.Revisions[query.name()], contact: contact{lostAt: saved.at}}
+		f := &feed{
+			source:   s,
+			query:    query,
+			tracker:  t,
+			coverage: c,
+			revision: saved.Revisions[query.name()],
+			contact:  contact{lostAt: saved.at},
+		}
 		c.feeds = append(c.feeds, f)
 	}
+
 	for _, f := range c.feeds {
 		q.running.Go(func() { f.run(ctx) })
 	}
-	q.running.Go(func() { // its reads can hang, which must not delay an interruption
+
+	// Checking for expired locks reads from the API server and can hang. It has
+	// its own goroutine, so that an outage is still recorded on time.
+	q.running.Go(func() {
 		for sleep.For(ctx, tickInterval) {
 			t.reportExpired(ctx)
 		}
 	})
+
 	for sleep.For(ctx, tickInterval) {
 		if err := c.update(ctx); err != nil {
 			return err
