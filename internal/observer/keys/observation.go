@@ -20,50 +20,57 @@ const (
 	outageAfter = 5 * time.Second
 )
 
-// observation is the state of a source while it runs.
+// observation is the state of one run of [Source.Observe]. It turns the reports
+// of a store into changes of leaders, and deals with two complications:
+//
+//   - Reports can stop. The journal must not present the last leader as current
+//     then, so an interruption is recorded until the store has caught up.
+//   - A leader can lose its key and still keep working, see [State.Grace]. The
+//     end of its term is held back as a pendingEnd, and dropped if the same
+//     candidate gets the key back in time.
+//
+// It is not safe for concurrent use.
 type observation struct {
 	*Source
-	to        *observer.Recorder
-	elections *elections
-	shown     map[string]leader // recorded leader of each election
-	doubts    map[string]doubt  // ends of terms that aren't recorded yet
+	recorder    *observer.Recorder
+	elections   *elections
+	leaders     map[string]leader     // by election, as recorded in the journal
+	pendingEnds map[string]pendingEnd // by election
 
-	// recorded has the elections that the journal has from an earlier
-	// observation. It is nil after the first complete report.
-	recorded []observer.Key
+	// inherited lists the elections that an earlier run left in the journal. It
+	// is nil after the first complete report.
+	inherited []observer.Key
 
-	// rescoped is set if the earlier observation was of another part of the
-	// store.
+	// rescoped is set if that run observed a different part of the store.
 	rescoped bool
 
-	revision string // of the last report; "": there was none
+	revision    string    // revision of the last report, if any
+	syncedAt    time.Time // all changes up to this time were reported; zero if none was
+	lastContact time.Time // the later of syncedAt and the start of this run
+	savedAt     time.Time // when the position was last saved
 
-	// seen is the time up to which all changes were reported; zero: there
-	// was no report.
-	seen    time.Time
-	contact time.Time // seen, or the time of the start if that is later
-	saved   time.Time // time at which the position was saved
-
-	// missed is set if changes since seen may be missing, or have unknown
-	// times. If outage is set, the journal states that the elections are not
-	// observed.
-	missed, outage bool
+	missedChanges bool // changes after syncedAt may be missing, or have unknown times
+	interrupted   bool // the journal has an open interruption
 }
 
 // handle records the changes in a report.
 func (o *observation) handle(ctx context.Context, a arrival) error {
-	// A complete report of the last revision has nothing new, but there may
-	// have been changes since.
+	// After a reconnect, a store may begin with its keys at the revision where
+	// we left off. The journal has that state, and later changes will follow.
 	resumed := a.Complete && a.Revision == o.revision
-	late := !o.seen.IsZero() && a.at.Sub(o.seen) > maxDelay
-	if late && !o.outage && (a.Complete || len(a.Changed) > 0) {
-		// The interruption must precede the changes, or they would end
-		// gaps that look known.
-		o.outage = true
-		if err := o.to.Interrupted(ctx, o.seen, time.Time{}); err != nil {
+	late := !o.syncedAt.IsZero() && a.at.Sub(o.syncedAt) > maxDelay
+	isHeartbeat := !a.Complete && len(a.Changed) == 0
+
+	// Late changes may have happened at any time since syncedAt. Open an
+	// interruption first. Otherwise a late grant would make it look certain
+	// that the election had no leader until now.
+	if late && !o.interrupted && !isHeartbeat {
+		o.interrupted = true
+		if err := o.recorder.Interrupted(ctx, o.syncedAt, time.Time{}); err != nil {
 			return err
 		}
 	}
+
 	changed := false
 	for _, election := range o.elections.apply(a.Report) {
 		state := o.elections.state(election)
@@ -74,20 +81,22 @@ func (o *observation) handle(ctx context.Context, a arrival) error {
 			}
 			changed = changed || recorded
 		}
-		o.show(election, &state)
+		o.rememberLeader(election, &state)
 	}
+
 	for _, election := range a.Removed {
-		if _, known := o.shown[election]; known {
-			o.shown[election] = leader{}
-			delete(o.doubts, election)
+		if _, known := o.leaders[election]; known {
+			o.leaders[election] = leader{}
+			delete(o.pendingEnds, election)
 			if _, err := o.update(ctx, election, &State{Deleted: true}, late, a.at); err != nil {
 				return err
 			}
-			delete(o.shown, election)
+			delete(o.leaders, election)
 		}
 	}
+
 	if resumed {
-		o.recorded = nil // the journal has this state
+		o.inherited = nil // the journal has this state
 		return nil
 	}
 	if a.Complete {
@@ -95,10 +104,16 @@ func (o *observation) handle(ctx context.Context, a arrival) error {
 			return err
 		}
 	}
-	o.missed = o.missed || late && (changed || a.Complete)
+
+	if late && (changed || a.Complete) {
+		o.missedChanges = true
+	}
 	o.revision = a.Revision
-	if a.Complete || len(a.Changed) == 0 {
-		if err := o.upToDate(ctx, a.at); err != nil {
+
+	// A report of single changes may be part of a backlog. Only a complete
+	// report or a heartbeat proves that the store has caught up.
+	if a.Complete || isHeartbeat {
+		if err := o.markSynced(ctx, a.at); err != nil {
 			return err
 		}
 	}
@@ -108,174 +123,232 @@ func (o *observation) handle(ctx context.Context, a arrival) error {
 	return nil
 }
 
-// upToDate records that all changes up to a time were reported. This ends an
+// markSynced records that all changes up to a time were reported. This ends an
 // interruption.
-func (o *observation) upToDate(ctx context.Context, at time.Time) error {
-	since, until := o.seen, o.seen // nothing has changed meanwhile
-	if o.missed || since.IsZero() {
+func (o *observation) markSynced(ctx context.Context, at time.Time) error {
+	// If nothing was missed, the interruption is closed with a length of zero.
+	since, until := o.syncedAt, o.syncedAt
+	if o.missedChanges || since.IsZero() {
 		until = at
 	}
 	if since.IsZero() {
 		since = at
 	}
-	interrupted := o.outage || o.missed
-	o.seen, o.contact, o.missed, o.outage = at, at, false, false
-	if !interrupted {
+
+	wasInterrupted := o.interrupted || o.missedChanges
+	o.syncedAt = at
+	o.lastContact = at
+	o.missedChanges = false
+	o.interrupted = false
+	if !wasInterrupted {
 		return nil
 	}
-	return o.to.Interrupted(ctx, since, until)
+	return o.recorder.Interrupted(ctx, since, until)
 }
 
 // leader is the leader of an election. It is zero if there is none.
 type leader struct {
 	candidate string
-	session   string // of the last report
-	recorded  string // session in the journal, which continues after a doubt
+	session   string // session in the last report
+
+	// journalSession is the session with which the term began. It differs from
+	// session if the leader got its key back within a grace period.
+	journalSession string
 }
 
-// doubt is the end of a term that is not recorded yet.
-type doubt struct {
+// matches reports whether s has the same leader, or both have none.
+func (l leader) matches(s *State) bool {
+	if s.Leader == nil {
+		return l == leader{}
+	}
+	return s.Leader.Session == l.session
+}
+
+// pendingEnd is the end of a term that is held back during a grace period.
+type pendingEnd struct {
 	state    State
-	at, ends time.Time
+	at       time.Time // when the loss of the key was reported
+	deadline time.Time // end of the grace period
 }
 
-func (o *observation) show(election string, s *State) {
-	if _, doubted := o.doubts[election]; doubted {
+// rememberLeader updates o.leaders. During a grace period the old leader stays,
+// because its term is still open in the journal.
+func (o *observation) rememberLeader(election string, s *State) {
+	if _, isPending := o.pendingEnds[election]; isPending {
 		return
 	}
+
 	next := leader{}
 	if s.Leader != nil {
-		next = leader{s.Leader.Candidate, s.Leader.Session, s.Leader.Session}
-		if last := o.shown[election]; last.session == next.session {
-			next.recorded = last.recorded
+		next = leader{
+			candidate:      s.Leader.Candidate,
+			session:        s.Leader.Session,
+			journalSession: s.Leader.Session,
+		}
+		if last := o.leaders[election]; last.session == next.session {
+			next.journalSession = last.journalSession
 		}
 	}
-	o.shown[election] = next
+	o.leaders[election] = next
 	if s.Deleted {
-		delete(o.shown, election)
+		delete(o.leaders, election)
 	}
 }
 
 // update records the state of an election if it has changed.
-func (o *observation) update(ctx context.Context, election string, s *State, late bool, at time.Time) (recorded bool, err error) {
-	last, known := o.shown[election]
-	d, doubted := o.doubts[election]
+func (o *observation) update(
+	ctx context.Context, election string, s *State, late bool, at time.Time,
+) (recorded bool, err error) {
+	last, known := o.leaders[election]
+	end, isPending := o.pendingEnds[election]
+
 	switch {
-	case doubted && s.Leader == nil && !s.Deleted:
-		return false, nil
-	case doubted:
-		delete(o.doubts, election)
+	case isPending && s.Leader == nil && !s.Deleted:
+		return false, nil // the grace period continues
+	case isPending:
+		delete(o.pendingEnds, election)
 		if s.Leader != nil && s.Leader.Candidate == last.candidate {
+			// The leader got its key back, and its term continues.
 			last.session = s.Leader.Session
-			o.shown[election] = last
+			o.leaders[election] = last
 			return false, nil
 		}
-		if err := o.record(ctx, election, &d.state, true, d.at); err != nil {
+
+		// The term really ended when the key was lost.
+		if err := o.record(ctx, election, &end.state, true, end.at); err != nil {
 			return false, err
 		}
-	case known && !s.Deleted && (s.Leader == nil && last == leader{} || s.Leader != nil && s.Leader.Session == last.session):
+	case known && !s.Deleted && last.matches(s):
 		return false, nil
 	case s.Grace > 0 && last != leader{}:
-		o.doubts[election] = doubt{state: *s, at: at, ends: at.Add(s.Grace)}
+		o.pendingEnds[election] = pendingEnd{state: *s, at: at, deadline: at.Add(s.Grace)}
 		return false, nil
 	}
 	return true, o.record(ctx, election, s, late, at)
 }
 
-// endDoubts records the ends of terms after their time of grace.
-func (o *observation) endDoubts(ctx context.Context) error {
-	for election, d := range o.doubts {
-		if time.Now().Before(d.ends) {
+// recordDueEnds records the pending ends that are past their deadline.
+func (o *observation) recordDueEnds(ctx context.Context) error {
+	for election, end := range o.pendingEnds {
+		if time.Now().Before(end.deadline) {
 			continue
 		}
-		delete(o.doubts, election)
-		if err := o.record(ctx, election, &d.state, true, d.at); err != nil {
+		delete(o.pendingEnds, election)
+		if err := o.record(ctx, election, &end.state, true, end.at); err != nil {
 			return err
 		}
-		o.show(election, &d.state)
+		o.rememberLeader(election, &end.state)
 	}
 	return nil
 }
 
 // record records the state of an election. The parameter late is set if the
 // change may have happened long before its report.
-func (o *observation) record(ctx context.Context, election string, s *State, late bool, at time.Time) error {
-	// After a restart, changes since the saved position are reported again.
-	last, known := o.shown[election]
+func (o *observation) record(
+	ctx context.Context, election string, s *State, late bool, at time.Time,
+) error {
+	last, known := o.leaders[election]
 	e := observer.Election{
-		Key: o.key(election), Leader: s.Leader, Reason: s.Reason, Ended: last.recorded, Replayed: s.Leader != nil || last.recorded != "",
+		Key:    o.key(election),
+		Leader: s.Leader,
+		Reason: s.Reason,
+		Ended:  last.journalSession,
+
+		// After a restart, changes since the saved position are reported again.
+		// Let the recorder check each change that names a session.
+		Replayed: s.Leader != nil || last.journalSession != "",
 	}
+
+	// A leader that is found at the start may have led for a long time, so use
+	// the store's time. A delayed change gets the time of its report, and any
+	// other change the current time.
 	if !known && s.Leader != nil && !s.Since.IsZero() {
 		e.Since = s.Since
-		if e.Since.Before(o.seen) {
-			e.Since = o.seen // until then there was another leader
+		if e.Since.Before(o.syncedAt) {
+			e.Since = o.syncedAt // until then there was another leader
 		}
 	} else if late || time.Since(at) > maxDelay {
 		e.Since = at
 	}
+
 	if s.Deleted {
-		return o.check(election, o.to.Remove(ctx, e.Key, e.Since))
+		return o.skipInvalid(election, o.recorder.Remove(ctx, e.Key, e.Since))
 	}
-	return o.check(election, o.to.Record(ctx, e))
+	return o.skipInvalid(election, o.recorder.Record(ctx, e))
 }
 
-// check logs the error about an election that the journal refuses, and returns
-// any other one.
-func (o *observation) check(election string, err error) error {
+// skipInvalid logs and drops the error if the journal rejected an election as
+// invalid, so that one bad key does not stop the observation of all others.
+func (o *observation) skipInvalid(election string, err error) error {
 	if errors.Is(err, journal.ErrInvalid) {
-		o.Logger.Warn("an election can't be recorded", "observer", o.Title, "election", election, "error", err)
+		o.Logger.Warn("an election can't be recorded",
+			"observer", o.Title, "election", election, "error", err)
 		return nil
 	}
 	return err
 }
 
-// endUnlisted records the end of those elections of an earlier observation that
-// have no keys any more.
+// endUnlisted ends the inherited elections that are missing from the first
+// complete report. They lost their keys while journald was not running, or are
+// no longer in scope.
 func (o *observation) endUnlisted(ctx context.Context, at time.Time) error {
 	listed := map[observer.Key]bool{}
 	for election := range o.elections.keys {
 		listed[o.key(election)] = true
 	}
+
 	state := o.Layout.State(nil)
-	for _, key := range o.recorded {
+	for _, key := range o.inherited {
 		if listed[key] {
 			continue
 		}
-		end := func() error { return o.to.Record(ctx, observer.Election{Key: key, Since: at, Reason: state.Reason}) }
+
+		var err error
 		if state.Deleted || o.rescoped {
-			end = func() error { return o.to.Remove(ctx, key, at) }
+			err = o.recorder.Remove(ctx, key, at)
+		} else {
+			err = o.recorder.Record(ctx, observer.Election{Key: key, Since: at, Reason: state.Reason})
 		}
-		if err := o.check(key.Component, end()); err != nil {
+		if err := o.skipInvalid(key.Component, err); err != nil {
 			return err
 		}
 	}
-	o.recorded = nil
+	o.inherited = nil
 	return nil
 }
 
-// tick records the start of an outage, and saves the position.
+// tick does the periodic work: it ends grace periods, opens an interruption if
+// the store is silent, and saves the position.
 func (o *observation) tick(ctx context.Context) error {
-	if err := o.endDoubts(ctx); err != nil {
+	if err := o.recordDueEnds(ctx); err != nil {
 		return err
 	}
-	if !o.outage && !o.seen.IsZero() && time.Since(o.contact) > outageAfter {
-		o.outage = true
-		return o.to.Interrupted(ctx, o.seen, time.Time{})
+
+	if !o.interrupted && !o.syncedAt.IsZero() && time.Since(o.lastContact) > outageAfter {
+		o.interrupted = true
+		return o.recorder.Interrupted(ctx, o.syncedAt, time.Time{})
 	}
-	if o.contact.Equal(o.seen) && time.Since(o.saved) >= observer.SaveInterval {
+
+	syncedInThisRun := o.lastContact.Equal(o.syncedAt)
+	if syncedInThisRun && time.Since(o.savedAt) >= observer.SaveInterval {
 		return o.save(ctx)
 	}
 	return nil
 }
 
-// save saves the position. A doubt is not saved, so the position stays before
-// it.
+// save saves the position, and only logs a failure. Pending ends exist only in
+// memory, so the position does not advance while there are any: after a restart
+// the store must report them again.
 func (o *observation) save(ctx context.Context) error {
-	if len(o.doubts) > 0 {
+	if len(o.pendingEnds) > 0 {
 		return nil
 	}
-	o.saved = time.Now()
-	err := o.to.SavePosition(ctx, observer.Position{Revision: o.revision + " " + o.scope(), At: o.seen.UTC()})
+
+	o.savedAt = time.Now()
+	err := o.recorder.SavePosition(ctx, observer.Position{
+		Revision: o.revision + " " + o.scope(),
+		At:       o.syncedAt.UTC(),
+	})
 	if err != nil && ctx.Err() == nil {
 		o.Logger.Warn("failed to save the position of an observer", "observer", o.Title, "error", err)
 	}

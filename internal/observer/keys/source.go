@@ -13,12 +13,15 @@ import (
 	"github.com/leadership-journal/journald/internal/sleep"
 )
 
+// Bounds of the backoff after a failure.
 const minWait, maxWait = 100 * time.Millisecond, 5 * time.Second
 
-// Source observes the elections of a store. It implements [observer.Source].
+// Source observes the elections in a key-value store. It implements
+// [observer.Source] for etcd, Consul, ZooKeeper and Patroni, which differ only
+// in how their keys are watched (Store) and interpreted (Layout).
 type Source struct {
 	Title   string   // name of the source in the journal
-	Imports []string // names of other sources, for [observer.Source]
+	Imports []string // sources of imported terms that this one continues
 
 	// Group is the group of the elections. If it is empty, the group is the
 	// title or, with GroupPerElection, the first element of the election's
@@ -41,19 +44,21 @@ func (s *Source) Name() string { return s.Title }
 // Earlier implements [observer.Source].
 func (s *Source) Earlier() []string { return s.Imports }
 
-// arrival is a report with the time at which it arrived. The journal may be
-// slower than the store.
+// arrival is a report with the time at which it arrived. Handling it may have
+// to wait for the journal, and that delay must not distort the recorded times.
 type arrival struct {
 	*Report
 	at time.Time
 }
 
-// Observe implements [observer.Source].
-func (s *Source) Observe(ctx context.Context, to *observer.Recorder) error {
-	o, err := s.resume(ctx, to)
+// Observe implements [observer.Source]. A background goroutine watches the
+// store, and the calling goroutine records its reports.
+func (s *Source) Observe(ctx context.Context, recorder *observer.Recorder) error {
+	o, err := s.resume(ctx, recorder)
 	if err != nil {
 		return err
 	}
+
 	ctx, cancel := context.WithCancel(ctx)
 	arrivals, ended := make(chan arrival), make(chan struct{})
 	go func() {
@@ -64,6 +69,7 @@ func (s *Source) Observe(ctx context.Context, to *observer.Recorder) error {
 		cancel()
 		<-ended
 	}()
+
 	ticker := time.NewTicker(ReportInterval)
 	defer ticker.Stop()
 	for err == nil {
@@ -80,24 +86,34 @@ func (s *Source) Observe(ctx context.Context, to *observer.Recorder) error {
 }
 
 // resume continues at the position of the last observation.
-func (s *Source) resume(ctx context.Context, to *observer.Recorder) (*observation, error) {
+func (s *Source) resume(ctx context.Context, recorder *observer.Recorder) (*observation, error) {
 	for wait := range retry.Backoff(ctx, minWait, maxWait) {
-		last, err := to.Resume(ctx)
+		last, err := recorder.Resume(ctx)
 		if err != nil {
-			s.Logger.Warn("failed to read the last position of an observer", "observer", s.Title, "retryIn", wait, "error", err)
+			s.Logger.Warn("failed to read the last position of an observer",
+				"observer", s.Title, "retryIn", wait, "error", err)
 			continue
 		}
+
 		o := &observation{
-			Source: s, to: to, elections: newElections(s.Layout), shown: map[string]leader{}, doubts: map[string]doubt{},
-			seen: last.At, contact: time.Now(),
+			Source:      s,
+			recorder:    recorder,
+			elections:   newElections(s.Layout),
+			leaders:     map[string]leader{},
+			pendingEnds: map[string]pendingEnd{},
+			syncedAt:    last.At,
+			lastContact: time.Now(),
 		}
+
+		// The saved text is "<revision> <scope>". A revision that was saved for
+		// another scope says nothing about the keys in this one.
 		if revision, scope, _ := strings.Cut(last.Revision, " "); scope == s.scope() {
 			o.revision = revision
 		} else {
 			o.rescoped = last.Revision != ""
 		}
-		o.outage = !last.At.IsZero()
-		o.recorded, err = to.Recorded(ctx)
+		o.interrupted = !last.At.IsZero() // Resume has opened an interruption
+		o.inherited, err = recorder.Recorded(ctx)
 		return o, err
 	}
 	return nil, context.Cause(ctx)
@@ -105,7 +121,8 @@ func (s *Source) resume(ctx context.Context, to *observer.Recorder) (*observatio
 
 // key returns the component for an election.
 func (s *Source) key(election string) observer.Key {
-	if group, component, ok := strings.Cut(election, "/"); ok && s.GroupPerElection && s.Group == "" {
+	group, component, ok := strings.Cut(election, "/")
+	if ok && s.GroupPerElection && s.Group == "" {
 		return observer.Key{Group: group, Component: escape(component)}
 	}
 	return observer.Key{Group: cmp.Or(s.Group, s.Title), Component: escape(election)}
@@ -115,14 +132,15 @@ func (s *Source) scope() string { return s.Group + " " + s.Scope }
 
 // watch passes on the reports of the store until ctx ends. After a failure it
 // connects again, and continues at the last report.
-func (s *Source) watch(ctx context.Context, revision string, to chan<- arrival) {
+func (s *Source) watch(ctx context.Context, revision string, arrivals chan<- arrival) {
 	for ctx.Err() == nil {
 		for wait := range retry.Backoff(ctx, minWait, maxWait) {
 			connected := false
 			err := s.Store.Watch(ctx, revision, func(r *Report) error {
 				select {
-				case to <- arrival{r, time.Now()}:
-					connected, revision = true, r.Revision
+				case arrivals <- arrival{Report: r, at: time.Now()}:
+					connected = true
+					revision = r.Revision
 					return nil
 				case <-ctx.Done():
 					return context.Cause(ctx)
@@ -131,9 +149,11 @@ func (s *Source) watch(ctx context.Context, revision string, to chan<- arrival) 
 			if ctx.Err() != nil {
 				return
 			}
-			s.Logger.Warn("failed to observe elections", "observer", s.Title, "retryIn", wait, "error", redact.Error(err))
+
+			s.Logger.Warn("failed to observe elections",
+				"observer", s.Title, "retryIn", wait, "error", redact.Error(err))
 			if connected {
-				break
+				break // reset the backoff
 			}
 		}
 		sleep.For(ctx, minWait)

@@ -10,15 +10,17 @@ import (
 	"github.com/leadership-journal/journald/journal"
 )
 
-// Key is the state of a key.
+// Key is the state of a key in etcd or Consul, or of a znode. All three build
+// locks in the same way: a key is tied to a lease or session of a client, and
+// is deleted or released when that ends.
 type Key struct {
 	Value []byte
 
-	// Owner is the lease or session that holds the key; "": none does.
+	// Owner is the lease or session that holds the key, or "" if none does.
 	Owner string
 
-	// Acquired is the number of the acquisition by the owner. A later
-	// acquisition of the same key has a higher one.
+	// Acquired orders acquisitions: a later acquisition of the same key has a
+	// higher number. In etcd, for example, it is the creation revision.
 	Acquired uint64
 
 	// Since is the time of the acquisition. It is zero if the store does
@@ -26,30 +28,33 @@ type Key struct {
 	Since time.Time
 }
 
-// Report has the changes of a store since the previous report. Without any, it
-// tells that all changes up to now were reported.
+// Report is a message from a [Store]. There are three kinds:
+//
+//   - A complete report lists all keys, and replaces the earlier state.
+//   - An incremental report lists the keys that changed since the last report.
+//   - An empty report is a heartbeat: all changes up to now have been reported.
 type Report struct {
 	// Revision is the revision of the store after these changes. It has no
 	// spaces. Two complete reports with the same revision are equal, and
 	// nothing has changed between them.
 	Revision string
 
-	// Changed has the new states of keys, by name. It is nil for a deleted
-	// key.
+	// Changed maps the names of keys to their new states. A deleted key maps to
+	// nil.
 	Changed map[string]*Key
 
 	// Complete is set if there are no other keys than those in Changed.
 	Complete bool
 
-	// Removed has the elections that somebody has deleted. An election
-	// without keys may get some again.
+	// Removed lists the elections that were explicitly deleted. Losing all keys
+	// is not the same: such an election may just have no candidates for now.
 	Removed []string
 }
 
 // ReportInterval is the maximum time between two reports of a store.
 const ReportInterval = time.Second
 
-// Store is a store of keys.
+// Store watches the keys of a backend, without interpreting them.
 type Store interface {
 	// Watch reports all keys, and then their changes in the right order. It
 	// returns an error if ctx ends, the connection is lost or the report is
@@ -63,7 +68,7 @@ type Store interface {
 
 // State is the state of an election.
 type State struct {
-	Leader *journal.LeaderInfo // nil: nobody leads
+	Leader *journal.LeaderInfo // nil if nobody leads
 
 	// Since is the time at which the leader acquired the lock, or an
 	// earlier one. It is zero if the store does not state it.
@@ -82,11 +87,11 @@ type State struct {
 
 // Layout is the format of elections in a store.
 type Layout interface {
-	// Election returns the election to which a key belongs; "": to none.
+	// Election returns the election to which a key belongs, or "" if none.
 	Election(name string, k *Key) string
 
-	// State returns the state of an election with these keys. There may be
-	// none.
+	// State derives the state of an election from its keys. The map may be
+	// empty.
 	State(keys map[string]*Key) State
 }
 
@@ -102,10 +107,12 @@ func Oldest(all map[string]*Key) *Key {
 	return first
 }
 
-// Holder returns the leader that holds a key, if the value of the key names it.
-// Without a value, its name is that of the lease or session.
+// Holder describes the owner of a key as a leader. The candidate is the key's
+// value or, if that is empty, the owner's id. Each acquisition yields a
+// different session.
 func Holder(k *Key) *journal.LeaderInfo {
 	return &journal.LeaderInfo{
-		Session: validname.Of(fmt.Sprintf("%s-%d", k.Owner, k.Acquired)), Candidate: validname.Of(cmp.Or(string(k.Value), k.Owner)),
+		Session:   validname.Of(fmt.Sprintf("%s-%d", k.Owner, k.Acquired)),
+		Candidate: validname.Of(cmp.Or(string(k.Value), k.Owner)),
 	}
 }
