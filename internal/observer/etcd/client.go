@@ -22,16 +22,21 @@ type Options struct {
 
 	Username, Password string // empty without authentication
 
-	TLS *tls.Config // nil: the CAs of the system are trusted
+	TLS *tls.Config // if nil, the system's CAs are trusted
 }
 
-// client sends requests to the JSON gateway.
+// client calls etcd's gRPC methods through the JSON gateway, where each method
+// is a POST to /v3/<method>.
+//
+// If a user is configured, the client exchanges the password for a token on
+// first use, and again whenever etcd rejects the token. It is safe for
+// concurrent use.
 type client struct {
 	*httpstore.Client
 	username, password string
 
-	mu    sync.Mutex
-	token string // "": not authenticated
+	mu    sync.Mutex // guards token, and is held while a new one is requested
+	token string     // empty until the client has authenticated
 }
 
 func newClient(opts Options) (*client, error) {
@@ -53,16 +58,16 @@ const (
 	codeUnauthenticated = 16
 )
 
-// refusal is an error that etcd returns.
-type refusal struct {
+// statusError is a gRPC status, as the gateway encodes it.
+type statusError struct {
 	Code    int    `json:"code"`
 	Message string `json:"message"`
 }
 
-func (r *refusal) Error() string { return r.Message }
+func (e *statusError) Error() string { return e.Message }
 
-func refusedWith(err error, code int) bool {
-	r, ok := errors.AsType[*refusal](err)
+func hasCode(err error, code int) bool {
+	r, ok := errors.AsType[*statusError](err)
 	return ok && r.Code == code
 }
 
@@ -77,6 +82,7 @@ func (c *client) call(ctx context.Context, method string, request, response any)
 	return decode(ctx, body, response)
 }
 
+// decode reads a JSON response and closes the body.
 func decode(ctx context.Context, body io.ReadCloser, response any) error {
 	defer func() { _ = body.Close() }()
 	if err := json.NewDecoder(body).Decode(response); err != nil {
@@ -92,8 +98,9 @@ func (c *client) open(ctx context.Context, method string, request any) (io.ReadC
 	if err != nil {
 		return nil, err
 	}
+
 	body, err := c.send(ctx, method, token, request)
-	if refusedWith(err, codeUnauthenticated) {
+	if hasCode(err, codeUnauthenticated) {
 		if token, err = c.authenticate(ctx, token); err != nil {
 			return nil, err
 		}
@@ -102,15 +109,18 @@ func (c *client) open(ctx context.Context, method string, request any) (io.ReadC
 	return body, err
 }
 
-// authenticate returns a token other than the refused one. Without a user, the
-// token is empty.
+// authenticate returns the cached token, or requests a new one if there is none
+// or etcd has just refused it. Concurrent callers with the same refused token
+// thus cause only one request. Without a user, the token is empty.
 func (c *client) authenticate(ctx context.Context, refused string) (token string, err error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.username == "" || c.token != refused {
 		return c.token, nil
 	}
-	body, err := c.send(ctx, "auth/authenticate", "", map[string]string{"name": c.username, "password": c.password})
+
+	credentials := map[string]string{"name": c.username, "password": c.password}
+	body, err := c.send(ctx, "auth/authenticate", "", credentials)
 	var response struct{ Token string }
 	if err == nil {
 		err = decode(ctx, body, &response)
@@ -122,7 +132,8 @@ func (c *client) authenticate(ctx context.Context, refused string) (token string
 	return c.token, nil
 }
 
-// send sends one request.
+// send sends one request. The caller must close the returned body. If etcd
+// answers with a gRPC status, the error is a *statusError.
 func (c *client) send(ctx context.Context, method, token string, request any) (io.ReadCloser, error) {
 	text, err := json.Marshal(request)
 	if err != nil {
@@ -132,6 +143,7 @@ func (c *client) send(ctx context.Context, method, token string, request any) (i
 	if token != "" {
 		header.Set("Authorization", token)
 	}
+
 	response, err := c.Do(ctx, http.MethodPost, "v3/"+method, header, bytes.NewReader(text))
 	if err != nil {
 		return nil, err
@@ -139,8 +151,9 @@ func (c *client) send(ctx context.Context, method, token string, request any) (i
 	if response.StatusCode == http.StatusOK {
 		return response.Body, nil
 	}
+
 	status, body := httpstore.ErrorText(response)
-	r := &refusal{}
+	r := &statusError{}
 	if json.Unmarshal([]byte(body), r) != nil || r.Message == "" {
 		return nil, fmt.Errorf("%s: %s", status, body)
 	}

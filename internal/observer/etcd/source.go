@@ -16,13 +16,23 @@ func NewSource(opts Options, prefix, group string, logger *slog.Logger) (*keys.S
 		return nil, err
 	}
 	return &keys.Source{
-		Title: "etcd", Group: group, Scope: prefix, Store: store, Layout: layout{path.Base("/" + prefix)}, Logger: logger,
+		Title:  "etcd",
+		Group:  group,
+		Scope:  prefix,
+		Store:  store,
+		Layout: layout{base: path.Base("/" + prefix)},
+		Logger: logger,
 	}, nil
 }
 
 // layout finds the elections of concurrency.Election and concurrency.Mutex, in
 // which each candidate has a key that is named after its lease. All other keys
 // with a lease are elections with a single key.
+//
+//	key                election
+//	scheduler/<lease>  scheduler
+//	<lease>            the last element of the prefix
+//	cron               cron
 type layout struct {
 	base string // last element of the prefix
 }

@@ -27,6 +27,10 @@ func NewStore(opts Options, prefix string) (*Store, error) {
 	if err != nil {
 		return nil, err
 	}
+
+	// etcd selects keys by a half-open range. A zero byte at both ends means
+	// all keys, and the range for a prefix ends at that prefix with its last
+	// byte incremented.
 	s := &Store{client: c, start: []byte{0}, end: []byte{0}}
 	if prefix != "" {
 		s.prefix = strings.TrimSuffix(prefix, "/") + "/"
@@ -66,7 +70,7 @@ type rangeResponse struct {
 
 // watchResponse is one message in the stream of a watch.
 type watchResponse struct {
-	Error  *refusal `json:"error"`
+	Error  *statusError `json:"error"`
 	Result struct {
 		Created        bool   `json:"created"`
 		Canceled       bool   `json:"canceled"`
@@ -79,15 +83,26 @@ type watchResponse struct {
 	} `json:"result"`
 }
 
-// watch is a running watch.
+// watch is the state of one call of [Store.Watch]. It lists the keys, and then
+// follows etcd's stream of changes.
+//
+// A silent stream may mean that nothing has changed, or that it hangs. To tell
+// these apart, the watch regularly probes for changes with a separate request.
+// If the stream fails to deliver them, the watch ends with errBehind.
 type watch struct {
 	*Store
 	report   func(*keys.Report) error
-	cluster  string          // id of the cluster, which has its own revisions
-	revision int64           // up to which everything was reported
-	names    map[string]bool // of all keys
-	awaited  int64           // revision that the server has, and the watch has not reported yet; 0: none
-	progress time.Time       // time of the last message, or of the probe that found the awaited revision
+	cluster  string          // id of the cluster to which the revisions belong
+	revision int64           // all changes up to this revision were reported
+	names    map[string]bool // keys that exist at that revision
+
+	// awaitedRevision is the revision that the stream must reach to catch up
+	// with a probe. It is 0 if the stream is not known to be behind.
+	awaitedRevision int64
+
+	// progressAt is the time of the last event, or of the probe that set
+	// awaitedRevision.
+	progressAt time.Time
 }
 
 // Watch implements [keys.Store]. etcd has all changes of the past, until it
@@ -95,12 +110,16 @@ type watch struct {
 func (s *Store) Watch(ctx context.Context, since string, report func(*keys.Report) error) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
+
 	w := &watch{Store: s, report: report, names: map[string]bool{}}
 	if err := w.list(ctx, since); err != nil {
 		return err
 	}
+
 	stream, err := s.client.open(ctx, "watch", map[string]any{"create_request": map[string]any{
-		"key": s.start, "range_end": s.end, "start_revision": strconv.FormatInt(w.revision+1, 10),
+		"key":            s.start,
+		"range_end":      s.end,
+		"start_revision": strconv.FormatInt(w.revision+1, 10),
 	}})
 	if err != nil {
 		return fmt.Errorf("watch the keys: %w", err)
@@ -110,6 +129,7 @@ func (s *Store) Watch(ctx context.Context, since string, report func(*keys.Repor
 		defer func() { _ = stream.Close() }()
 		ended <- readStream(ctx, stream, responses)
 	}()
+
 	probe := time.NewTicker(keys.ReportInterval / 2)
 	defer probe.Stop()
 	for err == nil {
@@ -125,29 +145,32 @@ func (s *Store) Watch(ctx context.Context, since string, report func(*keys.Repor
 }
 
 // readStream passes on the messages of a watch until it ends.
-func readStream(ctx context.Context, stream io.Reader, to chan<- *watchResponse) error {
+func readStream(ctx context.Context, stream io.Reader, responses chan<- *watchResponse) error {
 	for d := json.NewDecoder(stream); ; {
 		r := &watchResponse{}
 		if err := d.Decode(r); err != nil {
 			return fmt.Errorf("the watch has ended: %w", errors.Join(err, context.Cause(ctx)))
 		}
 		select {
-		case to <- r:
+		case responses <- r:
 		case <-ctx.Done():
 			return context.Cause(ctx)
 		}
 	}
 }
 
-// list reports all keys at a revision or, if etcd does not have that, at the
-// current one.
+// list reports all keys as of since, which has the form "<revision>@<cluster>".
+// It falls back to the current keys if since is empty, was compacted, or comes
+// from a different cluster.
 func (w *watch) list(ctx context.Context, since string) error {
 	revision, cluster, _ := strings.Cut(since, "@")
 	request := &rangeRequest{Key: w.start, RangeEnd: w.end}
 	request.Revision, _ = strconv.ParseInt(revision, 10, 64)
 	response := &rangeResponse{}
 	err := w.client.call(ctx, "kv/range", request, response)
-	if request.Revision != 0 && (refusedWith(err, codeOutOfRange) || err == nil && response.Header.Cluster != cluster) {
+
+	isOtherCluster := err == nil && response.Header.Cluster != cluster
+	if request.Revision != 0 && (hasCode(err, codeOutOfRange) || isOtherCluster) {
 		request.Revision = 0
 		response = &rangeResponse{}
 		err = w.client.call(ctx, "kv/range", request, response)
@@ -155,10 +178,13 @@ func (w *watch) list(ctx context.Context, since string) error {
 	if err != nil {
 		return fmt.Errorf("list the keys: %w", err)
 	}
-	w.cluster, w.revision = response.Header.Cluster, response.Header.Revision
+
+	w.cluster = response.Header.Cluster
+	w.revision = response.Header.Revision
 	if request.Revision != 0 {
 		w.revision = request.Revision
 	}
+
 	all := w.newReport()
 	all.Complete = true
 	for i := range response.Keys {
@@ -168,9 +194,13 @@ func (w *watch) list(ctx context.Context, since string) error {
 }
 
 func (w *watch) newReport() *keys.Report {
-	return &keys.Report{Revision: fmt.Sprintf("%d@%s", w.revision, w.cluster), Changed: map[string]*keys.Key{}}
+	return &keys.Report{
+		Revision: fmt.Sprintf("%d@%s", w.revision, w.cluster),
+		Changed:  map[string]*keys.Key{},
+	}
 }
 
+// put adds a created or modified key to a report.
 func (w *watch) put(r *keys.Report, k *keyValue) {
 	name := strings.TrimPrefix(string(k.Key), w.prefix)
 	w.names[name] = true
@@ -188,8 +218,10 @@ func (w *watch) handle(r *watchResponse) error {
 	case r.Error != nil:
 		return fmt.Errorf("the watch has ended: %w", r.Error)
 	case r.Result.Canceled:
-		return fmt.Errorf("etcd has ended the watch: %s (compacted until revision %d)", r.Result.CancelReason, r.Result.CompactedUntil)
+		return fmt.Errorf("etcd has ended the watch: %s (compacted until revision %d)",
+			r.Result.CancelReason, r.Result.CompactedUntil)
 	}
+
 	var next *keys.Report
 	for i := range r.Result.Events {
 		event := &r.Result.Events[i]
@@ -202,6 +234,7 @@ func (w *watch) handle(r *watchResponse) error {
 			w.revision = event.Key.Modified
 			next = w.newReport()
 		}
+
 		if event.Type == "DELETE" {
 			name := strings.TrimPrefix(string(event.Key.Key), w.prefix)
 			delete(w.names, name)
@@ -213,16 +246,21 @@ func (w *watch) handle(r *watchResponse) error {
 	if next == nil {
 		return nil
 	}
-	w.progress = time.Now()
-	if err := w.report(next); err != nil || w.awaited == 0 || w.revision < w.awaited {
+
+	w.progressAt = time.Now()
+	if err := w.report(next); err != nil {
 		return err
 	}
-	return w.upToDate()
+	if w.awaitedRevision != 0 && w.revision >= w.awaitedRevision {
+		return w.reportCaughtUp()
+	}
+	return nil
 }
 
-// upToDate reports that all changes up to the last probe were reported.
-func (w *watch) upToDate() error {
-	w.awaited = 0
+// reportCaughtUp sends an empty report, which tells the receiver that it has
+// all changes up to the last probe.
+func (w *watch) reportCaughtUp() error {
+	w.awaitedRevision = 0
 	return w.report(w.newReport())
 }
 
@@ -239,16 +277,20 @@ func (w *watch) probe(ctx context.Context) error {
 	if err := w.client.call(ctx, "kv/range", request, response); err != nil {
 		return fmt.Errorf("look for changes: %w", err)
 	}
+
+	// Deleted keys are not returned, so they show only in the count.
 	if len(response.Keys) == 0 && response.Count == len(w.names) {
-		return w.upToDate()
+		return w.reportCaughtUp()
 	}
-	if w.awaited == 0 {
-		w.awaited, w.progress = w.revision+1, time.Now()
+
+	if w.awaitedRevision == 0 {
+		w.awaitedRevision = w.revision + 1
+		w.progressAt = time.Now()
 		for i := range response.Keys {
-			w.awaited = max(w.awaited, response.Keys[i].Modified)
+			w.awaitedRevision = max(w.awaitedRevision, response.Keys[i].Modified)
 		}
 	}
-	if time.Since(w.progress) > maxLag {
+	if time.Since(w.progressAt) > maxLag {
 		return errBehind
 	}
 	return nil
