@@ -13,10 +13,18 @@ func NewSource(opts Options, prefix, group string, logger *slog.Logger) (*keys.S
 	if err != nil {
 		return nil, err
 	}
-	return &keys.Source{Title: "consul", Group: group, Scope: prefix, Store: store, Layout: layout{}, Logger: logger}, nil
+	return &keys.Source{
+		Title:  "consul",
+		Group:  group,
+		Scope:  prefix,
+		Store:  store,
+		Layout: layout{},
+		Logger: logger,
+	}, nil
 }
 
-// layout finds the keys that a session has ever acquired.
+// layout treats each lock as an election with a single key. The leader is the
+// session that holds the key.
 type layout struct{}
 
 // Election implements [keys.Layout].

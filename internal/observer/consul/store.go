@@ -17,8 +17,8 @@ import (
 // Options configure a [Store].
 type Options struct {
 	Servers []string    // URLs of servers or agents
-	Token   string      // for the access to keys and sessions
-	TLS     *tls.Config // nil: the CAs of the system are trusted
+	Token   string      // ACL token that may read keys and sessions
+	TLS     *tls.Config // if nil, the system's CAs are trusted
 }
 
 // Store reports the keys below a prefix. It implements [keys.Store].
@@ -26,7 +26,7 @@ type Store struct {
 	client *httpstore.Client
 	header http.Header
 	prefix string
-	nodes  map[string]string // nodes of the sessions that hold a key without a value
+	nodes  map[string]string // cache of node names, by session
 }
 
 // NewStore returns the store of the keys below a prefix. If the prefix is
@@ -55,15 +55,25 @@ type keyValue struct {
 	LockIndex   uint64 // number of acquisitions since the creation
 }
 
-// Watch implements [keys.Store]. Consul has no changes of the past. Each report
-// is complete.
+// Watch implements [keys.Store] with blocking queries: Consul holds a request
+// until the keys have changed since the given index, or the wait time is over.
+// It then returns all keys. Consul keeps no history, so a watch can't resume at
+// an earlier revision.
 func (s *Store) Watch(ctx context.Context, _ string, report func(*keys.Report) error) error {
-	for index := ""; ; {
+	index := ""
+	for {
+		query := url.Values{
+			"recurse": {""},
+			"index":   {index},
+			"wait":    {keys.ReportInterval.String()},
+		}
 		var all []keyValue
-		next, err := s.get(ctx, "kv/"+s.prefix, url.Values{"recurse": {""}, "index": {index}, "wait": {keys.ReportInterval.String()}}, &all)
+		next, err := s.get(ctx, "kv/"+s.prefix, query, &all)
 		if err != nil {
 			return fmt.Errorf("list the keys: %w", err)
 		}
+
+		// If the index is unchanged, the empty report serves as a heartbeat.
 		r := &keys.Report{Revision: next, Changed: map[string]*keys.Key{}}
 		if next != index {
 			r.Complete = true
@@ -78,13 +88,17 @@ func (s *Store) Watch(ctx context.Context, _ string, report func(*keys.Report) e
 	}
 }
 
+// key converts a Consul key. The value names the leader, so a held key without
+// a value gets the name of its session's node.
 func (s *Store) key(ctx context.Context, k *keyValue) *keys.Key {
 	value := k.Value
 	if len(value) == 0 && k.Session != "" {
 		value = []byte(s.node(ctx, k.Session))
 	}
-	// Patroni deletes its key and keeps its session, so LockIndex repeats.
-	// The sum rises with each acquisition.
+
+	// LockIndex alone does not identify an acquisition. Patroni deletes its key
+	// and creates it again with the same session, which resets LockIndex.
+	// Adding CreateIndex gives a number that keeps rising.
 	return &keys.Key{Value: value, Owner: k.Session, Acquired: k.CreateIndex + k.LockIndex}
 }
 
@@ -93,6 +107,7 @@ func (s *Store) node(ctx context.Context, session string) string {
 	if node, known := s.nodes[session]; known {
 		return node
 	}
+
 	var found []struct{ Node string }
 	if _, err := s.get(ctx, "session/info/"+session, nil, &found); err != nil || len(found) == 0 {
 		return "" // the token may not have the right
@@ -101,16 +116,21 @@ func (s *Store) node(ctx context.Context, session string) string {
 	return found[0].Node
 }
 
-// get decodes a response, and returns its index. Without any key, Consul
-// responds with 404.
-func (s *Store) get(ctx context.Context, path string, query url.Values, target any) (index string, err error) {
+// get decodes the response to a GET request into target, and returns its index.
+// A 404 with an index means that no key matches, and leaves target unchanged.
+func (s *Store) get(
+	ctx context.Context, path string, query url.Values, target any,
+) (index string, err error) {
 	ctx, cancel := s.client.WithTimeout(ctx)
 	defer cancel()
-	response, err := s.client.Do(ctx, http.MethodGet, "v1/"+path+"?"+query.Encode(), s.header.Clone(), http.NoBody)
+
+	response, err := s.client.Do(ctx, http.MethodGet, "v1/"+path+"?"+query.Encode(),
+		s.header.Clone(), http.NoBody)
 	if err != nil {
 		return "", err
 	}
 	defer func() { _ = response.Body.Close() }()
+
 	index = response.Header.Get("X-Consul-Index")
 	switch {
 	case response.StatusCode == http.StatusNotFound && index != "":
@@ -119,6 +139,7 @@ func (s *Store) get(ctx context.Context, path string, query url.Values, target a
 		status, text := httpstore.ErrorText(response)
 		return "", fmt.Errorf("%s: %s", status, text)
 	}
+
 	if err := json.NewDecoder(response.Body).Decode(target); err != nil {
 		return "", fmt.Errorf("read the response: %w", errors.Join(err, context.Cause(ctx)))
 	}
