@@ -11,17 +11,28 @@ import (
 
 // NewSource returns the source for all elections below a path. Without a group,
 // their group is zookeeper.
-func NewSource(connect func(context.Context) (Client, error), root, group string, logger *slog.Logger) *keys.Source {
+func NewSource(
+	connect func(context.Context) (Client, error), root, group string, logger *slog.Logger,
+) *keys.Source {
 	return &keys.Source{
-		Title: "zookeeper", Group: group, Scope: root, Store: NewStore(connect, root), Logger: logger,
-		Layout: layout{base: path.Base(root), candidate: regexp.MustCompile(`(latch-|lock-|__lock__)\d{10}$`)},
+		Title:  "zookeeper",
+		Group:  group,
+		Scope:  root,
+		Store:  NewStore(connect, root),
+		Logger: logger,
+		Layout: layout{
+			base:      path.Base(root),
+			candidate: regexp.MustCompile(`(latch-|lock-|__lock__)\d{10}$`),
+		},
 	}
 }
 
-// layout finds the nodes of candidates. Their parent is the election.
+// layout recognizes ZooKeeper's election recipe: each candidate creates an
+// ephemeral node with a ten-digit sequence number, such as
+// overlord/_c_<uuid>-latch-0000000007. The parent names the election.
 type layout struct {
-	base      string // last element of the path
-	candidate *regexp.Regexp
+	base      string         // last element of the observed path
+	candidate *regexp.Regexp // matches the names of candidates' nodes
 }
 
 // Election implements [keys.Layout].
@@ -35,8 +46,8 @@ func (l layout) Election(name string, k *keys.Key) string {
 	return l.base // the path is that of a single election
 }
 
-// State implements [keys.Layout]. The node with the lowest number leads, which is
-// the oldest one.
+// State implements [keys.Layout]. The oldest node has the lowest number, and
+// leads.
 func (layout) State(all map[string]*keys.Key) keys.State {
 	if first := keys.Oldest(all); first != nil {
 		return keys.State{Leader: keys.Holder(first), Since: first.Since}

@@ -26,47 +26,61 @@ type Store struct {
 // NewStore returns the store of the nodes below a path. Each call of
 // [Store.Watch] has a client of its own.
 func NewStore(connect func(context.Context) (Client, error), root string) *Store {
-	return &Store{connect, root}
+	return &Store{connect: connect, root: root}
 }
 
-// tree has the nodes of a store.
+// tree mirrors the observed nodes.
+//
+// After a reconnect, the observer needs to know whether it has missed a
+// candidate, but ZooKeeper has no revision for a subtree. A fingerprint of the
+// nodes serves as one. It covers each node's count of child changes, so even a
+// candidate that came and went in the meantime alters it.
 type tree struct {
-	nodes map[string]*znode.Node
-	sum   uint64 // sum of the hashes of all nodes
+	nodes       map[string]*znode.Node
+	fingerprint uint64 // sum of the hashes of all nodes
 }
 
-// Watch implements [keys.Store]. ZooKeeper has no changes of the past, but it
-// counts the creations and deletions below a node.
+// Watch implements [keys.Store]. ZooKeeper keeps no history, so it always
+// begins with the current nodes.
 func (s *Store) Watch(ctx context.Context, _ string, report func(*keys.Report) error) error {
 	client, err := s.connect(ctx)
 	if err != nil {
 		return err
 	}
 	defer client.Close()
+
 	t := &tree{nodes: map[string]*znode.Node{}}
-	return client.WatchTree(ctx, s.root, keys.ReportInterval/2, func(c *znode.Change) error { return report(t.apply(c)) })
+	return client.WatchTree(ctx, s.root, keys.ReportInterval/2, func(c *znode.Change) error {
+		return report(t.apply(c))
+	})
 }
 
-// apply applies a change and converts it.
+// apply updates the tree, and returns the change as a report of keys.
 func (t *tree) apply(c *znode.Change) *keys.Report {
 	r := &keys.Report{Changed: map[string]*keys.Key{}, Complete: c.Complete}
 	for name, next := range c.Nodes {
 		if last := t.nodes[name]; last != nil {
-			t.sum -= hash(name, last)
-			if next == nil && last.Session == 0 && !last.Container {
+			t.fingerprint -= hash(name, last)
+
+			// ZooKeeper deletes ephemeral nodes and empty containers by itself.
+			// Only the deletion of a persistent node removes an election.
+			isPersistent := last.Session == 0 && !last.Container
+			if next == nil && isPersistent {
 				r.Removed = append(r.Removed, name)
 			}
 		}
+
 		if next == nil {
 			delete(t.nodes, name)
 			r.Changed[name] = nil
 			continue
 		}
 		t.nodes[name] = next
-		t.sum += hash(name, next)
+		t.fingerprint += hash(name, next)
 		r.Changed[name] = key(next)
 	}
-	r.Revision = strconv.FormatUint(t.sum, 16)
+
+	r.Revision = strconv.FormatUint(t.fingerprint, 16)
 	return r
 }
 
