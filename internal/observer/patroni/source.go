@@ -19,21 +19,31 @@ const DefaultPrefix = "/service"
 // the component leader, as in the import of Patroni's history.
 func NewSource(store keys.Store, prefix, group string, logger *slog.Logger) *keys.Source {
 	return &keys.Source{
-		Title: "patroni", Imports: []string{"patroni-history"}, Group: group, GroupPerElection: true, Scope: prefix,
-		Store: store, Layout: layout{}, Logger: logger,
+		Title:            "patroni",
+		Imports:          []string{"patroni-history"},
+		Group:            group,
+		GroupPerElection: true,
+		Scope:            prefix,
+		Store:            store,
+		Layout:           layout{},
+		Logger:           logger,
 	}
 }
 
 // Names of the keys of a cluster.
 const (
 	leaderKey   = "leader"
-	historyKey  = "history"  // ended timelines
-	failsafeKey = "failsafe" // members that a primary asks if it can't reach the store; none without failsafe mode
-	failoverKey = "failover" // order of an operator
+	historyKey  = "history"  // past PostgreSQL timelines, one for each promotion
+	failsafeKey = "failsafe" // members to ask if the store is down; only in failsafe mode
+	failoverKey = "failover" // an operator's pending request for a switchover
 	configKey   = "config"
-	memberKeys  = "members" // a key for each member
+	memberKeys  = "members" // directory with a key for each member
 )
 
+// layout maps the keys of a Patroni cluster to one election,
+// "<cluster>/leader". The leader key alone decides which member is the primary.
+// The other keys add its address, the time of its promotion, and the reason for
+// a vacancy.
 type layout struct{}
 
 // Election implements [keys.Layout].
@@ -49,7 +59,8 @@ func (layout) Election(name string, _ *keys.Key) string {
 	return ""
 }
 
-// clusterKeys are the keys of one cluster, by their names in it.
+// clusterKeys holds the keys of one cluster by relative name, such as "leader"
+// or "members/pg-1".
 type clusterKeys map[string]*keys.Key
 
 // decode decodes the JSON of a key. If the key is missing or invalid, the target
@@ -65,6 +76,7 @@ func (layout) State(all map[string]*keys.Key) keys.State {
 	if len(all) == 0 {
 		return keys.State{Deleted: true}
 	}
+
 	c := clusterKeys{}
 	for name, k := range all {
 		dir, key := path.Split(name)
@@ -73,12 +85,15 @@ func (layout) State(all map[string]*keys.Key) keys.State {
 		}
 		c[key] = k
 	}
+
 	if k := c[leaderKey]; k != nil && k.Owner != "" {
-		return keys.State{Leader: c.leader(k), Since: c.promoted(string(k.Value))}
+		return keys.State{Leader: c.leader(k), Since: c.promotedAt(string(k.Value))}
 	}
 	return keys.State{Reason: c.reason(), Grace: c.grace()}
 }
 
+// leader describes the holder of the leader key k, with the URLs from its
+// member key.
 func (c clusterKeys) leader(k *keys.Key) *journal.LeaderInfo {
 	var member struct {
 		Postgres string `json:"conn_url"`
@@ -93,20 +108,22 @@ func (c clusterKeys) leader(k *keys.Key) *journal.LeaderInfo {
 	return l
 }
 
-// promoted returns the time at which a member became primary, or the zero time.
-func (c clusterKeys) promoted(member string) (at time.Time) {
+// promotedAt returns when a member became primary, or the zero time if unknown.
+func (c clusterKeys) promotedAt(member string) (at time.Time) {
 	var timelines [][]any
 	c.decode(historyKey, &timelines)
 	if len(timelines) == 0 {
 		return at
 	}
-	// An entry has the timeline, and the LSN, reason and time of its end.
-	// Since Patroni 2.1 it also has the next leader.
+
+	// An entry is [timeline, LSN, reason, time of the end, next leader]. The
+	// last element exists since Patroni 2.1.
+	const timeIndex, leaderIndex = 3, 4
 	last := timelines[len(timelines)-1]
-	if len(last) < 5 || last[4] != member {
+	if len(last) <= leaderIndex || last[leaderIndex] != member {
 		return at
 	}
-	text, _ := last[3].(string)
+	text, _ := last[timeIndex].(string)
 	at, _ = time.Parse(time.RFC3339, text)
 	return at.UTC()
 }
@@ -124,9 +141,12 @@ func (c clusterKeys) reason() string {
 	return "the leader key was deleted"
 }
 
-// grace returns the time in which the primary may acquire the leader key again.
-// In failsafe mode it continues without the store, as long as all members
-// agree. Then its key expires, although it leads.
+// grace returns how long to wait for a lost leader key to come back.
+//
+// In failsafe mode a primary keeps working while the store is down, as long as
+// all members agree. Its key expires although it still leads, and it creates
+// the key again later. There is no grace period without that mode, or during a
+// switchover.
 func (c clusterKeys) grace() time.Duration {
 	var members map[string]string
 	c.decode(failsafeKey, &members)
@@ -135,10 +155,11 @@ func (c clusterKeys) grace() time.Duration {
 	if len(members) == 0 || len(order) > 0 {
 		return 0
 	}
+
 	config := struct {
 		LoopWait     float64 `json:"loop_wait"`
 		RetryTimeout float64 `json:"retry_timeout"`
-	}{10, 10} // Patroni's defaults
+	}{LoopWait: 10, RetryTimeout: 10} // Patroni's defaults, in seconds
 	c.decode(configKey, &config)
 	return time.Duration((config.LoopWait + config.RetryTimeout) * float64(time.Second))
 }
