@@ -20,10 +20,13 @@ import (
 // Timeout is the maximum time until a response.
 const Timeout = 5 * time.Second
 
+// maxErrorLength limits the bytes that are read from an error response.
 const maxErrorLength = 4096
 
-// Client sends requests to one of the servers. After a failure it uses the next
-// one.
+// Client fails over between the servers of a cluster, such as etcd or Consul.
+// It stays with one server until a request gets no response or a 5xx status,
+// and then moves on to the next. Repeating the failed request is up to the
+// caller. A Client is safe for concurrent use.
 type Client struct {
 	store   string // name, for errors
 	servers []*url.URL
@@ -31,7 +34,7 @@ type Client struct {
 	http    *http.Client
 
 	mu      sync.Mutex
-	current int // index of the server
+	current int // index into servers; guarded by mu
 }
 
 // New returns a client for the servers, which are URLs. The TLS configuration
@@ -40,8 +43,9 @@ func New(store string, servers []string, config *tls.Config) (*Client, error) {
 	c := &Client{store: store, http: &http.Client{Transport: newTransport(config)}}
 	for _, text := range servers {
 		u, err := url.Parse(text)
-		if err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Host == "" {
-			return nil, fmt.Errorf("server %q of %s: not a URL such as https://10.0.0.1:443", redact.Servers(text), store)
+		if err != nil || (u.Scheme != "http" && u.Scheme != "https") || u.Host == "" {
+			return nil, fmt.Errorf("server %q of %s: not a URL such as https://10.0.0.1:443",
+				redact.Servers(text), store)
 		}
 		if u.User != nil {
 			c.user = u.User
@@ -57,10 +61,14 @@ func New(store string, servers []string, config *tls.Config) (*Client, error) {
 
 func newTransport(config *tls.Config) *http.Transport {
 	t := &http.Transport{
-		Proxy: http.ProxyFromEnvironment, TLSClientConfig: config, ResponseHeaderTimeout: Timeout, IdleConnTimeout: time.Minute,
+		Proxy:                 http.ProxyFromEnvironment,
+		TLSClientConfig:       config,
+		ResponseHeaderTimeout: Timeout,
+		IdleConnTimeout:       time.Minute,
 	}
-	// A connection that hangs fails a single request, which closes it. With
-	// HTTP/2 it would be used again.
+
+	// Use only HTTP/1, where a request that times out closes its connection.
+	// HTTP/2 would send the next request over the same hung connection.
 	t.Protocols = &http.Protocols{}
 	t.Protocols.SetHTTP1(true)
 	return t
@@ -69,16 +77,21 @@ func newTransport(config *tls.Config) *http.Transport {
 // User returns the user and the password in the URLs, or nil.
 func (c *Client) User() *url.Userinfo { return c.user }
 
-// WithTimeout returns a context for a request with a short response.
+// WithTimeout limits a whole request, including its body, to [Timeout]. It is
+// not meant for streams.
 func (c *Client) WithTimeout(ctx context.Context) (context.Context, context.CancelFunc) {
-	return context.WithTimeoutCause(ctx, Timeout, fmt.Errorf("%s did not respond within %s", c.store, Timeout))
+	return context.WithTimeoutCause(ctx, Timeout,
+		fmt.Errorf("%s did not respond within %s", c.store, Timeout))
 }
 
-// Do sends a request. The path may have a query.
-func (c *Client) Do(ctx context.Context, method, path string, header http.Header, body io.Reader) (*http.Response, error) {
+// Do sends a request to the current server. The path may include a query.
+func (c *Client) Do(
+	ctx context.Context, method, path string, header http.Header, body io.Reader,
+) (*http.Response, error) {
 	c.mu.Lock()
 	server := c.current
 	c.mu.Unlock()
+
 	path, query, _ := strings.Cut(path, "?")
 	u := c.servers[server].JoinPath(path)
 	u.RawQuery = query
@@ -87,6 +100,7 @@ func (c *Client) Do(ctx context.Context, method, path string, header http.Header
 		return nil, redact.Request(err)
 	}
 	request.Header = header
+
 	response, err := c.http.Do(request)
 	if err != nil || response.StatusCode >= http.StatusInternalServerError {
 		c.mu.Lock()
