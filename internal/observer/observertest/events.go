@@ -9,8 +9,9 @@ import (
 	"github.com/leadership-journal/journald/journal"
 )
 
-// Events returns the records of the journal in short form, without the first
-// takeover.
+// Events returns one line for each record, such as "grant node-a", for tests to
+// compare. It skips the first record: the takeover with which a new journal
+// begins.
 func (j *Journal) Events() []string {
 	all := []string{}
 	records := j.Records()[1:]
@@ -39,13 +40,14 @@ func describe(e *journal.Event) string {
 		if d.Until.IsZero() {
 			return fmt.Sprintf("%s %s of %s: not observed", text, d.Target, e.Group)
 		}
-		return fmt.Sprintf("%s %s of %s: not observed for %s", text, d.Target, e.Group, d.Until.Sub(d.Since))
+		return fmt.Sprintf("%s %s of %s: not observed for %s",
+			text, d.Target, e.Group, d.Until.Sub(d.Since))
 	}
 	return text
 }
 
-// Terms returns the grants, revokes and withdrawals, without reasons. Those
-// depend on the time that the records took.
+// Terms is like [Journal.Events], but returns only grants, revokes and
+// withdrawals. It omits their reasons, which depend on timing.
 func (j *Journal) Terms() []string {
 	all := []string{}
 	records := j.Records()
@@ -62,9 +64,9 @@ func (j *Journal) Terms() []string {
 	return all
 }
 
-// AwaitEvent waits for a record with a text in its short form.
+// AwaitEvent waits until [Journal.Events] contains text, or fails the test.
 func (j *Journal) AwaitEvent(text string) {
 	j.tb.Helper()
-	require.Eventually(j.tb, func() bool { return strings.Contains(strings.Join(j.Events(), "\n"), text) }, awaitTimeout, pollInterval,
-		"%s must be recorded", text)
+	isRecorded := func() bool { return strings.Contains(strings.Join(j.Events(), "\n"), text) }
+	require.Eventually(j.tb, isRecorded, awaitTimeout, pollInterval, "%s must be recorded", text)
 }

@@ -21,7 +21,15 @@ const (
 	pollInterval = 10 * time.Millisecond
 )
 
-// Journal is a journal with its view, in a temporary directory.
+// Journal lets a test run an observer without the rest of journald, and inspect
+// the records that it writes. Errors fail the test.
+//
+//	j := observertest.New(t)
+//	j.Run(source)
+//	j.AwaitLeader("etcd", "scheduler", "node-a")
+//
+// Nothing follows the log in the background. Each read first applies the new
+// records to the view, so it sees all earlier appends.
 type Journal struct {
 	tb        testing.TB
 	log       readableLog
@@ -37,11 +45,13 @@ type readableLog interface {
 	Read(ctx context.Context, from uint64, limit int) ([]journal.Record, error)
 }
 
-// New returns an empty journal. It is closed at the end of the test.
+// New returns a journal on an embedded NATS server, which is closed at the end
+// of the test.
 func New(tb testing.TB) *Journal {
 	tb.Helper()
 	log, err := stream.Open(tb.Context(), stream.Options{
-		Embedded: &stream.Embedded{Dir: tb.TempDir()}, Logger: slog.New(slog.DiscardHandler),
+		Embedded: &stream.Embedded{Dir: tb.TempDir()},
+		Logger:   slog.New(slog.DiscardHandler),
 	})
 	require.NoError(tb, err)
 	tb.Cleanup(func() { require.NoError(tb, log.Close(context.WithoutCancel(tb.Context()))) })
@@ -51,7 +61,12 @@ func New(tb testing.TB) *Journal {
 func newJournal(tb testing.TB, log readableLog, positions *observer.Positions) *Journal {
 	tb.Helper()
 	j := &Journal{tb: tb, log: log, positions: positions, view: view.New()}
-	j.Append(journal.Event{ID: "takeover", Source: "projector/test", Group: "_", Data: &journal.Takeover{Instance: "test", Rules: view.Rules}})
+	j.Append(journal.Event{
+		ID:     "takeover",
+		Source: "projector/test",
+		Group:  "_",
+		Data:   &journal.Takeover{Instance: "test", Rules: view.Rules},
+	})
 	return j
 }
 
@@ -68,9 +83,11 @@ func (j *Journal) Append(events ...journal.Event) {
 	require.NoError(j.tb, err)
 }
 
-// Recorder returns a new recorder, such as a restarted journald has.
+// Recorder returns a recorder with empty caches, as after a restart of
+// journald.
 func (j *Journal) Recorder(source string, earlier ...string) *observer.Recorder {
-	return observer.NewRecorder(source, &observer.Journal{Log: j.log, Read: j.Read}, j.positions, earlier...)
+	return observer.NewRecorder(source, &observer.Journal{Log: j.log, Read: j.Read},
+		j.positions, earlier...)
 }
 
 // Run runs a source until the returned function is called, or the test ends.
@@ -82,6 +99,7 @@ func (j *Journal) Run(s observer.Source) (stop func()) {
 			j.tb.Errorf("the source %s ended: %v", s.Name(), err)
 		}
 	})
+
 	stop = func() {
 		cancel()
 		running.Wait()
@@ -94,6 +112,7 @@ func (j *Journal) Run(s observer.Source) (stop func()) {
 func (j *Journal) Read(read func(*view.View)) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
+
 	last, err := j.log.Last(context.WithoutCancel(j.tb.Context()))
 	require.NoError(j.tb, err)
 	for j.view.Sequence() < last {
@@ -116,16 +135,22 @@ func (j *Journal) Records() (all []journal.Record) {
 // Leader returns the holder of a component's open term, or "".
 func (j *Journal) Leader(group, component string) (candidate string) {
 	j.Read(func(v *view.View) {
-		if g := v.Group(group); g != nil && g.Components[component] != nil && g.Components[component].Term != nil {
-			candidate = g.Components[component].Term.Candidate
+		g := v.Group(group)
+		if g == nil {
+			return
+		}
+		if c := g.Components[component]; c != nil && c.Term != nil {
+			candidate = c.Term.Candidate
 		}
 	})
 	return candidate
 }
 
-// AwaitLeader waits until a component has this leader; "": none.
+// AwaitLeader waits until candidate leads a component. If candidate is empty,
+// it waits until nobody does.
 func (j *Journal) AwaitLeader(group, component, candidate string) {
 	j.tb.Helper()
-	require.Eventually(j.tb, func() bool { return j.Leader(group, component) == candidate }, awaitTimeout, pollInterval,
+	leads := func() bool { return j.Leader(group, component) == candidate }
+	require.Eventually(j.tb, leads, awaitTimeout, pollInterval,
 		"%s/%s must be led by %q", group, component, candidate)
 }

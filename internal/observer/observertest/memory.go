@@ -13,19 +13,22 @@ import (
 	"github.com/leadership-journal/journald/journal"
 )
 
-// InMemory returns a journal for tests with a virtual clock. It begins with the
-// imported records.
+// InMemory returns a journal that begins with the imported records. Unlike
+// [New] it does no I/O, so it works with the virtual clock of testing/synctest.
 func InMemory(tb testing.TB, imported ...journal.Record) *Journal {
 	tb.Helper()
 	return newJournal(tb, &memoryLog{records: imported}, observer.PositionsIn(&memoryBucket{}))
 }
 
+// memoryLog is a journal.Log in which records[i] has the sequence i+1.
 type memoryLog struct {
 	mu      sync.Mutex
 	records []journal.Record
 }
 
-func (l *memoryLog) Append(ctx context.Context, events ...journal.Event) (acks []journal.Ack, err error) {
+func (l *memoryLog) Append(
+	ctx context.Context, events ...journal.Event,
+) (acks []journal.Ack, err error) {
 	if err := ctx.Err(); err != nil {
 		return nil, err
 	}
@@ -37,7 +40,8 @@ func (l *memoryLog) Append(ctx context.Context, events ...journal.Event) (acks [
 			return nil, err
 		}
 		sequence := uint64(len(l.records) + 1)
-		l.records = append(l.records, journal.NewRecord(sequence, time.Now().UTC(), events[i].Subject(), text))
+		record := journal.NewRecord(sequence, time.Now().UTC(), events[i].Subject(), text)
+		l.records = append(l.records, record)
 		acks = append(acks, journal.Ack{Sequence: sequence})
 	}
 	return acks, nil
@@ -66,7 +70,8 @@ func (l *memoryLog) Last(context.Context) (uint64, error) {
 	return uint64(len(l.records)), nil
 }
 
-// memoryBucket has the methods of a bucket that positions need.
+// memoryBucket implements Get and Put, which is all that observer.Positions
+// uses. The embedded interface is nil, so any other method panics.
 type memoryBucket struct {
 	jetstream.KeyValue
 	entries sync.Map

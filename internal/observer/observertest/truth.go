@@ -28,8 +28,14 @@ const (
 // tolerance is the maximum error of a recorded time.
 const tolerance = time.Second
 
-// Truth has the terms that follow from all writes of some Leases. The zero value
-// is ready for use.
+// Truth is the oracle for randomized tests of the Kubernetes observer.
+//
+// A test simulates electors with [Elect], and passes each write to [Truth.Add],
+// which derives the real terms of leadership. [Truth.Require] then compares
+// them with those that the observer has recorded. The observer may declare a
+// period unknown, but must not lose or invent a leader outside such periods.
+//
+// The zero value is ready for use.
 type Truth struct {
 	mu    sync.Mutex
 	terms map[string][]term // by component
@@ -47,9 +53,12 @@ func (t *Truth) Add(lease string, spec *coordinationv1.LeaseSpec) {
 	if t.terms == nil {
 		t.terms = map[string][]term{}
 	}
+
 	component, holder := "leases/"+lease, *spec.HolderIdentity
 	at := spec.RenewTime.Time
 	expiry := at.Add(time.Duration(*spec.LeaseDurationSeconds) * time.Second)
+
+	// A write before the expiry either extends the last term or cuts it short.
 	if terms := t.terms[component]; len(terms) > 0 && !terms[len(terms)-1].Until.Before(at) {
 		last := &terms[len(terms)-1]
 		if last.holder == holder {
@@ -59,7 +68,8 @@ func (t *Truth) Add(lease string, spec *coordinationv1.LeaseSpec) {
 		last.Until = at
 	}
 	if holder != "" {
-		t.terms[component] = append(t.terms[component], term{holder, view.Period{Since: at, Until: expiry}})
+		period := view.Period{Since: at, Until: expiry}
+		t.terms[component] = append(t.terms[component], term{holder: holder, Period: period})
 	}
 }
 
@@ -71,15 +81,21 @@ func UpTo(r *rand.Rand, limit time.Duration) time.Duration {
 // Elect writes a Lease as its electors would, until ctx ends. Each holder renews
 // it for up to maxTerm. Then it releases the lock, is killed, or stalls for more
 // than the lease and continues.
-func Elect(ctx context.Context, r *rand.Rand, maxTerm time.Duration, write func(*coordinationv1.LeaseSpec)) {
-	now := func() *metav1.MicroTime { return new(metav1.NewMicroTime(time.Now().Truncate(time.Microsecond))) }
+func Elect(
+	ctx context.Context, r *rand.Rand, maxTerm time.Duration, write func(*coordinationv1.LeaseSpec),
+) {
+	now := func() *metav1.MicroTime {
+		return new(metav1.NewMicroTime(time.Now().Truncate(time.Microsecond)))
+	}
 	spec := coordinationv1.LeaseSpec{LeaseDurationSeconds: new(int32(LeaseDuration / time.Second))}
+
 	hasStalled := false
 	for n := int32(0); sleep.For(ctx, UpTo(r, RenewInterval)); n++ {
 		if !hasStalled {
 			spec.HolderIdentity = new(fmt.Sprint("holder-", n))
 			spec.AcquireTime, spec.LeaseTransitions = now(), new(n)
 		}
+
 		for end := time.Now().Add(UpTo(r, maxTerm)); ; {
 			spec.RenewTime = now()
 			write(&spec)
@@ -90,6 +106,7 @@ func Elect(ctx context.Context, r *rand.Rand, maxTerm time.Duration, write func(
 				break
 			}
 		}
+
 		const stall, kill, release = 0, 1, 2
 		fate := r.IntN(3)
 		hasStalled = fate == stall
@@ -106,8 +123,8 @@ func Elect(ctx context.Context, r *rand.Rand, maxTerm time.Duration, write func(
 // report is the content of a journal, as `journald replay` shows it.
 type report struct {
 	terms   map[string][]term
-	gaps    map[string][]view.Period
-	unknown []view.Period
+	gaps    map[string][]view.Period // periods without a leader, by component
+	unknown []view.Period            // periods that were not observed
 }
 
 func newReport(tb testing.TB, records []journal.Record) *report {
@@ -117,7 +134,7 @@ func newReport(tb testing.TB, records []journal.Record) *report {
 		p := view.Period{Since: e.Since, Until: e.Since.Add(time.Duration(e.Lasted))}
 		switch e.What {
 		case "ended":
-			r.terms[e.Component] = append(r.terms[e.Component], term{e.Candidate, p})
+			r.terms[e.Component] = append(r.terms[e.Component], term{holder: e.Candidate, Period: p})
 		case replay.Gap:
 			r.gaps[e.Component] = append(r.gaps[e.Component], p)
 		case replay.Unobserved:
@@ -127,6 +144,7 @@ func newReport(tb testing.TB, records []journal.Record) *report {
 		}
 		return nil
 	}})
+
 	for i := range records {
 		require.NoError(tb, timeline.Add(&records[i]))
 	}
@@ -142,21 +160,25 @@ func (r *report) isUnknown(at time.Time) bool {
 
 // hasTerm reports whether one of the terms has this holder at a time.
 func hasTerm(terms []term, holder string, at time.Time) bool {
-	return slices.ContainsFunc(terms, func(t term) bool { return t.holder == holder && contains(t.Period, at) })
+	return slices.ContainsFunc(terms, func(t term) bool {
+		return t.holder == holder && contains(t.Period, at)
+	})
 }
 
+// contains reports whether a time is in a period, give or take the tolerance.
 func contains(p view.Period, at time.Time) bool {
 	return !at.Before(p.Since.Add(-tolerance)) && !at.After(p.Until.Add(tolerance))
 }
 
-// requireCovered requires that each known moment of some terms is in one of the
-// others.
+// requireCovered samples each of terms, and fails the test if others does not
+// have the same holder at that moment. Unknown periods are exempt.
 func (r *report) requireCovered(tb testing.TB, problem string, terms, others []term) {
 	tb.Helper()
 	for _, t := range terms {
 		for at := t.Since; !at.After(t.Until); at = at.Add(tolerance / 2) {
 			if !hasTerm(others, t.holder, at) && !r.isUnknown(at) {
-				tb.Fatalf("%s at %s: %v\nthe other side has %v\nunknown: %v", problem, at, t, others, r.unknown)
+				tb.Fatalf("%s at %s: %v\nthe other side has %v\nunknown: %v",
+					problem, at, t, others, r.unknown)
 			}
 		}
 	}
@@ -174,6 +196,9 @@ func (r *report) requireGaps(tb testing.TB, component string, terms []term) {
 		if i+1 == len(terms) {
 			return
 		}
+
+		// The time until the next term must be recorded as a gap, unless it
+		// touches an unknown period.
 		want := view.Period{Since: t.Until, Until: terms[i+1].Since}
 		touches := func(p view.Period) bool {
 			return contains(p, want.Since) || contains(want, p.Since)
@@ -182,7 +207,8 @@ func (r *report) requireGaps(tb testing.TB, component string, terms []term) {
 			return p.Since.Sub(want.Since).Abs()+p.Until.Sub(want.Until).Abs() <= tolerance
 		}
 		if !slices.ContainsFunc(r.unknown, touches) && !slices.ContainsFunc(r.gaps[component], matches) {
-			tb.Fatalf("%s: lost gap %v\nrecorded: %v\nunknown: %v", component, want, r.gaps[component], r.unknown)
+			tb.Fatalf("%s: lost gap %v\nrecorded: %v\nunknown: %v",
+				component, want, r.gaps[component], r.unknown)
 		}
 	}
 }
@@ -190,23 +216,29 @@ func (r *report) requireGaps(tb testing.TB, component string, terms []term) {
 // Require requires that a journal has all terms and gaps since a time, within a
 // second, and no others. The terms must have ended. Periods that the journal
 // states as unknown are exempt, and Require returns their total length.
-func (t *Truth) Require(tb testing.TB, records []journal.Record, since time.Time) (unknown time.Duration) {
+func (t *Truth) Require(
+	tb testing.TB, records []journal.Record, since time.Time,
+) (unknown time.Duration) {
 	tb.Helper()
 	t.mu.Lock()
 	defer t.mu.Unlock()
+
 	r, count := newReport(tb, records), 0
 	for _, p := range r.unknown {
 		unknown += p.Until.Sub(p.Since)
 	}
 	r.unknown = append(r.unknown, view.Period{Until: since})
+
 	require.Len(tb, r.terms, len(t.terms), "elections")
 	for component, terms := range t.terms {
 		r.requireCovered(tb, component+": lost term", terms, r.terms[component])
 		r.requireCovered(tb, component+": invented leader", r.terms[component], terms)
 		r.requireGaps(tb, component, terms)
-		require.LessOrEqual(tb, len(r.terms[component]), len(terms), "%s has a doubled term: %v", component, r.terms[component])
+		require.LessOrEqual(tb, len(r.terms[component]), len(terms),
+			"%s has a doubled term: %v", component, r.terms[component])
 		count += len(terms)
 	}
-	tb.Logf("%d terms of %d elections; %d unknown periods of %s in total", count, len(t.terms), len(r.unknown)-1, unknown)
+	tb.Logf("%d terms of %d elections; %d unknown periods of %s in total",
+		count, len(t.terms), len(r.unknown)-1, unknown)
 	return unknown
 }
