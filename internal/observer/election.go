@@ -7,34 +7,43 @@ import (
 	"github.com/leadership-journal/journald/journal"
 )
 
-// Key identifies an election. It is a component of the journal.
+// Key identifies an election by the component that represents it in the
+// journal.
 type Key struct{ Group, Component string }
 
-// Election is the state of an election, as a source has observed it.
+// Election is a source's report on one election: the current holder of the
+// lock, and how the lock got into this state.
+//
+// A source that sees a change as it happens needs only Key and Leader. Most
+// other fields are for changes that it learns of late, or more than once, after
+// a lost connection or a restart of journald.
 type Election struct {
 	Key
 
-	// Leader is the holder of the lock; nil: nobody holds it. Its session
-	// must be a different one after each acquisition, and stay the same as
-	// long as the holder renews the lock. Without an address, clients are
-	// shown the candidate's name.
+	// Leader is the holder of the lock, or nil if the lock is free. Its session
+	// must change with each acquisition, and stay the same while the holder
+	// renews the lock. If it has no address, clients are given the candidate's
+	// name instead.
 	Leader *journal.LeaderInfo
 
 	// Since is the time at which the leader acquired the lock or, without a
-	// leader, the time at which the last one lost it. Zero: it is the time
-	// of the observation. A source sets it only if the change happened
-	// before the observation, as after an interruption.
+	// leader, the time at which the last one lost it. If zero, the current time
+	// is used.
 	Since time.Time
 
-	// Complete is set if the source has observed every change before this
-	// one, although Since is set.
+	// Complete is set if the source has seen every change before this one. If
+	// Since is set and Complete is not, a replaced leader may have lost the
+	// lock earlier than Since, and its revoke says so.
 	Complete bool
 
 	// Replayed is set if the change may be in the journal already. A source
-	// that continues at its saved position reports the changes since then
-	// again. If nobody leads, Ended is the session that has ended.
+	// saves its position only periodically, so after a restart it reports the
+	// changes since that position again.
 	Replayed bool
-	Ended    string
+
+	// Ended is the session that has lost the lock, if Leader is nil. It keeps a
+	// replayed release from ending a later term.
+	Ended string
 
 	// Regained is set if the holder has renewed its lock after the expiry,
 	// so that the same session leads again.
@@ -62,8 +71,8 @@ type Source interface {
 	// same elections before, such as a log that was imported.
 	Earlier() []string
 
-	// Observe reports all elections, and then each change, until ctx ends.
-	// After a failure of the backend it tries again. It returns another
-	// error than that of ctx only if a further attempt can't succeed.
-	Observe(ctx context.Context, to *Recorder) error
+	// Observe reports all elections, and then each change, until ctx ends. It
+	// retries after a failure of the backend, and returns early only if another
+	// attempt can't succeed.
+	Observe(ctx context.Context, recorder *Recorder) error
 }

@@ -10,7 +10,8 @@ import (
 	"github.com/leadership-journal/journald/view"
 )
 
-// Journal gives a [Recorder] access to the journal and its view.
+// Journal gives a [Recorder] access to the log of records, and to the view: the
+// state that results from applying them. The view may lag behind the log.
 type Journal struct {
 	Log journal.Log
 
@@ -24,6 +25,8 @@ type recordReader interface {
 	Read(ctx context.Context, from uint64, limit int) ([]journal.Record, error)
 }
 
+// errFound is returned from a callback to stop Log.Follow, which would
+// otherwise wait for more records. It is never passed on to callers.
 var errFound = errors.New("the record was found")
 
 // publisher returns the source of the event with this sequence.
@@ -37,6 +40,7 @@ func (j *Journal) publisher(ctx context.Context, sequence uint64) (source string
 			return records[0].Event.Source, nil
 		}
 	}
+
 	err = j.Log.Follow(ctx, sequence, func(records []journal.Record) error {
 		source = records[0].Event.Source
 		return errFound
@@ -47,8 +51,9 @@ func (j *Journal) publisher(ctx context.Context, sequence uint64) (source string
 	return "", fmt.Errorf("read record %d: %w", sequence, err)
 }
 
-// importEnd returns the time of the last record before the first takeover.
-// These records come from the log of another system.
+// importEnd returns the time of the last record that was imported from the log
+// of another system. An import needs an empty journal, so the imported records
+// are those before the first takeover, which journald writes when it starts.
 func (j *Journal) importEnd(ctx context.Context) (end time.Time, err error) {
 	err = j.Log.Follow(ctx, 1, func(records []journal.Record) error {
 		for i := range records {

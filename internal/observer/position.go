@@ -14,20 +14,21 @@ import (
 	"github.com/leadership-journal/journald/internal/natsconn"
 )
 
-// Position is the point up to which a source has observed its backend.
+// Position is the point up to which a source has recorded the changes of its
+// backend. It lets the source resume after a restart, on any instance of
+// journald, and tells it for how long nobody was watching.
 type Position struct {
 	// Revision is the revision of the backend, in the source's own format.
 	// A source can continue there if the backend still has the changes
 	// since.
 	Revision string `json:"revision"`
 
-	// At is the time of the last observation. Without the changes since,
-	// nothing is known about the time after it.
+	// At is the time of the last observation. If the backend can't replay the
+	// changes after Revision, the leaders after this time are unknown.
 	At time.Time `json:"at"`
 }
 
-// SaveInterval is the time between two calls of [Recorder.SavePosition] that a
-// source should have.
+// SaveInterval is how often a source should call [Recorder.SavePosition].
 const SaveInterval = 5 * time.Second
 
 // Positions stores the position of each source in a NATS key-value bucket.
@@ -41,8 +42,8 @@ type Positions struct {
 
 const bucketName = "observers"
 
-// NewPositions returns the store of a journal. The first use creates the
-// bucket, with this number of replicas.
+// NewPositions returns a store that opens its bucket on first use. A missing
+// bucket is created with the given number of replicas.
 func NewPositions(js jetstream.JetStream, replicas int) *Positions {
 	return &Positions{js: js, replicas: replicas}
 }
@@ -56,7 +57,9 @@ func (p *Positions) open(ctx context.Context) (jetstream.KeyValue, error) {
 	if p.bucket != nil {
 		return p.bucket, nil
 	}
-	_, _, err := natsconn.OpenStream(ctx, p.js, natsconn.BucketConfig(bucketName, "positions of observers", p.replicas))
+
+	config := natsconn.BucketConfig(bucketName, "positions of observers", p.replicas)
+	_, _, err := natsconn.OpenStream(ctx, p.js, config)
 	if err != nil {
 		return nil, err
 	}
@@ -64,15 +67,17 @@ func (p *Positions) open(ctx context.Context) (jetstream.KeyValue, error) {
 	return p.bucket, err
 }
 
-// key returns the key of a source. Names can have characters that keys can't.
-func key(source string) string { return base64.RawURLEncoding.EncodeToString([]byte(source)) }
+// bucketKey encodes the name of a source, which may contain characters that
+// NATS does not allow in keys.
+func bucketKey(source string) string { return base64.RawURLEncoding.EncodeToString([]byte(source)) }
 
 func (p *Positions) load(ctx context.Context, source string) (position Position, err error) {
 	bucket, err := p.open(ctx)
 	if err != nil {
 		return position, err
 	}
-	entry, err := bucket.Get(ctx, key(source))
+
+	entry, err := bucket.Get(ctx, bucketKey(source))
 	if errors.Is(err, jetstream.ErrKeyNotFound) {
 		return position, nil
 	}
@@ -87,9 +92,10 @@ func (p *Positions) save(ctx context.Context, source string, position Position) 
 	if err != nil {
 		return err
 	}
+
 	text, err := json.Marshal(position)
 	if err == nil {
-		_, err = bucket.Put(ctx, key(source), text)
+		_, err = bucket.Put(ctx, bucketKey(source), text)
 	}
 	return err
 }
@@ -107,7 +113,8 @@ func (r *Recorder) Position(ctx context.Context) (p Position, err error) {
 }
 
 // SavePosition saves the point up to which all changes were recorded. Call it
-// every [SaveInterval], also without changes.
+// every [SaveInterval] even if nothing has changed, so that a quiet period is
+// not mistaken for downtime after a restart.
 func (r *Recorder) SavePosition(ctx context.Context, p Position) error {
 	if r.positions == nil {
 		return nil

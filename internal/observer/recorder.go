@@ -21,130 +21,197 @@ import (
 	"github.com/leadership-journal/journald/view"
 )
 
-// Recorder records the observations of one source in the journal. Its methods
-// may be called concurrently, except for the same election. After an error of
-// the journal they try again, until ctx ends.
+// Recorder turns the states that a [Source] reports into journal events.
+//
+// A source knows the holder of a lock, whereas the journal stores terms:
+// periods of leadership, each identified by a session. The recorder compares
+// each report with the journal and appends the difference:
+//
+//	journal   report    appended events
+//	nobody    A leads   grant A, confirm A
+//	A leads   A leads   none
+//	A leads   B leads   revoke A, grant B, confirm B
+//	B leads   nobody    revoke B
+//
+// Its methods may be called concurrently, except for the same election. A
+// failed append is retried until ctx ends, unless the events are invalid.
 type Recorder struct {
 	source    string
 	earlier   []string
 	journal   *Journal
 	positions *Positions
 
-	mu    sync.Mutex
-	known map[Key]*known
-	locks map[Key]string // last recorded session of each lock, see recordLock
+	mu           sync.Mutex             // guards both maps
+	states       map[Key]*electionState // cache, see stateOf
+	lockSessions map[Key]string         // last session written by recordLock
 }
 
-// known is the state of an election in the journal.
-type known struct {
-	epoch     uint64    // epoch of the newest term
-	published bool      // another source has published that term
-	session   string    // session of the open term; "": there is none
-	candidate string    // holder of the open term
-	since     time.Time // start of the open term, or end of the last one
-	imported  bool      // the term comes from a log, and no observer has continued it
-	shown     string    // session that clients see; "": none
-	ended     string    // session of the last term that this recorder has ended
+// electionState is the state of an election according to the journal.
+type electionState struct {
+	epoch        uint64    // journal sequence of the newest term's grant
+	foreign      bool      // another publisher, such as the service itself, wrote that grant
+	session      string    // session of the open term, or "" if there is none
+	candidate    string    // holder of the open term
+	since        time.Time // start of the open term, or end of the last one
+	imported     bool      // the term comes from a log, and no observer has continued it
+	advertised   string    // session that clients are given; it outlives its term
+	endedSession string    // session that the last recorded change replaced, if any
 
-	// observed is the session of the source's last observation. It differs
-	// from session if another source has recorded the start of the term.
-	observed string
+	// lockSession is the source's name for the open term. It differs from
+	// session if the term was imported, or if newSession added a suffix.
+	lockSession string
 }
 
-// NewRecorder returns the recorder for a source. Positions may be nil: then a
+// NewRecorder returns the recorder for a source. If p is nil, the
 // source can't continue after a restart of journald.
 //
 // The recorder continues the terms of the sources in earlier, such as those
 // that were imported from a log.
 func NewRecorder(source string, j *Journal, p *Positions, earlier ...string) *Recorder {
-	return &Recorder{source: source, earlier: earlier, journal: j, positions: p, known: map[Key]*known{}, locks: map[Key]string{}}
+	return &Recorder{
+		source:       source,
+		earlier:      earlier,
+		journal:      j,
+		positions:    p,
+		states:       map[Key]*electionState{},
+		lockSessions: map[Key]string{},
+	}
 }
 
-// Record records the state of an election, if the journal has another one.
+// Record brings the journal in line with the reported state of an election. It
+// appends nothing if the two already agree.
 func (r *Recorder) Record(ctx context.Context, e Election) error {
-	last, err := r.lastKnown(ctx, e.Key)
-	switch {
-	case err != nil:
+	last, err := r.stateOf(ctx, e.Key)
+	if err != nil {
 		return err
-	case last.published:
+	}
+	if last.foreign {
 		return r.recordLock(ctx, &e)
-	case last.shows(&e), e.Replayed && r.isRecorded(&e, last):
+	}
+
+	last.adoptImportedTerm(&e)
+	if last.matches(&e) || (e.Replayed && r.isRecorded(&e, last)) {
 		return nil
 	}
-	at := e.Since
-	// The lock of a session that leads again has the time of its first term.
-	if at.IsZero() || at.Before(last.since) && e.Leader != nil && r.hasEnded(e.Key, last, e.Leader.Session) {
-		at = time.Now()
+
+	at := r.changeTime(&e, last)
+	next := &electionState{
+		epoch:        last.epoch,
+		since:        at,
+		advertised:   last.advertised,
+		endedSession: last.session,
 	}
-	next := &known{epoch: last.epoch, since: at, shown: last.shown, ended: last.session}
+
+	// A preempted holder may still be working. It gets no revoke, so that the
+	// journal shows the two terms as overlapping.
 	var data []journal.Data
 	if last.session != "" && !e.Preempted {
-		reason := cmp.Or(e.Reason, reasonReleased)
-		if e.Leader != nil {
-			reason = reasonReplaced
-		}
-		if e.Leader != nil && !e.Since.IsZero() && !e.Complete {
-			reason = reasonUnobserved
-		}
-		data = append(data, &journal.Revoke{Session: last.session, Candidate: last.candidate, Reason: reason})
-	}
-	if e.Leader != nil {
-		l := *e.Leader
-		if e.Describe != nil {
-			e.Describe(ctx, &l)
-		}
-		next.observed = l.Session
-		l.Session = r.newSession(e.Key, last, l.Session)
-		data = append(data, &journal.Grant{Candidate: l.Candidate, Session: l.Session}, &journal.Confirm{
-			Session: l.Session, Candidate: l.Candidate, Address: cmp.Or(l.Address, l.Candidate), Properties: l.Properties, Attempt: 1,
+		data = append(data, &journal.Revoke{
+			Session:   last.session,
+			Candidate: last.candidate,
+			Reason:    revokeReason(&e),
 		})
-		next.session, next.candidate = l.Session, l.Candidate
-		next.shown = l.Session
 	}
+
+	if e.Leader != nil {
+		leader := *e.Leader
+		if e.Describe != nil {
+			e.Describe(ctx, &leader)
+		}
+		next.lockSession = leader.Session
+		next.session = r.newSession(e.Key, last, leader.Session)
+		next.candidate = leader.Candidate
+		next.advertised = next.session
+
+		grant := &journal.Grant{Candidate: leader.Candidate, Session: next.session}
+		confirm := &journal.Confirm{
+			Session:    next.session,
+			Candidate:  leader.Candidate,
+			Address:    cmp.Or(leader.Address, leader.Candidate),
+			Properties: leader.Properties,
+			Attempt:    1,
+		}
+		data = append(data, grant, confirm)
+	}
+
 	acks, err := r.append(ctx, e.Key, at, data...)
 	if err != nil {
 		return err
 	}
 	if e.Leader != nil {
-		next.epoch = acks[len(acks)-2].Sequence
+		grantAck := acks[len(acks)-2]
+		next.epoch = grantAck.Sequence
 	}
 	r.remember(e.Key, next)
 	return nil
 }
 
-// recordLock records the holder of a lock, if another source publishes the
-// terms (rule LockComparison).
+// changeTime returns the time with which a change is recorded.
+func (r *Recorder) changeTime(e *Election, last *electionState) time.Time {
+	if e.Since.IsZero() {
+		return time.Now()
+	}
+
+	// If a session leads for a second time, its lock still states the first
+	// acquisition. The new term must not begin before the old one ended.
+	if e.Since.Before(last.since) && e.Leader != nil && r.hasEnded(e.Key, last, e.Leader.Session) {
+		return time.Now()
+	}
+	return e.Since
+}
+
+// revokeReason explains why the term before e has ended.
+func revokeReason(e *Election) string {
+	switch {
+	case e.Leader == nil:
+		return cmp.Or(e.Reason, reasonReleased)
+	case !e.Since.IsZero() && !e.Complete:
+		return reasonUnobserved
+	}
+	return reasonReplaced
+}
+
+// recordLock records only the holder of a lock, for an election in which
+// somebody else publishes the terms. An alert is raised if the two keep
+// disagreeing (rule LockComparison).
 func (r *Recorder) recordLock(ctx context.Context, e *Election) error {
-	lock, session := &journal.Watch{Target: r.source}, ""
+	lock := &journal.Watch{Target: r.source}
+	session := ""
 	if e.Leader != nil {
 		holder := *e.Leader
-		lock.Entry, session = &holder, holder.Session
+		lock.Entry = &holder
+		session = holder.Session
 	}
+
 	r.mu.Lock()
-	recorded, ok := r.locks[e.Key]
+	recorded, ok := r.lockSessions[e.Key]
 	r.mu.Unlock()
 	if ok && recorded == session {
 		return nil
 	}
+
 	if lock.Entry != nil && e.Describe != nil {
 		e.Describe(ctx, lock.Entry)
 	}
 	if _, err := r.append(ctx, e.Key, time.Now(), lock); err != nil {
 		return err
 	}
+
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.locks[e.Key] = session
+	r.lockSessions[e.Key] = session
 	return nil
 }
 
-// repeatMark separates the session of a source from the epoch before, if the
-// same session leads again. A lock that was renewed too late is an example.
+// repeatMark begins the suffix that newSession adds to a repeated session.
 const repeatMark = "#after-"
 
-// newSession returns the session of a new term. The journal accepts each session
-// only once.
-func (r *Recorder) newSession(key Key, last *known, session string) string {
+// newSession returns the session under which a new term is recorded.
+//
+// The journal accepts each session only once, but a holder that renews its lock
+// after the expiry leads again with the same one. The previous epoch is then
+// appended to make it unique: "s1" becomes "s1#after-42".
+func (r *Recorder) newSession(key Key, last *electionState, session string) string {
 	if !r.hasEnded(key, last, session) {
 		return session
 	}
@@ -152,51 +219,60 @@ func (r *Recorder) newSession(key Key, last *known, session string) string {
 }
 
 // hasEnded reports whether the journal has the end of a source's session.
-func (r *Recorder) hasEnded(key Key, last *known, session string) (ended bool) {
+func (r *Recorder) hasEnded(key Key, last *electionState, session string) (ended bool) {
 	r.journal.Read(func(v *view.View) {
 		if g := v.Group(key.Group); g != nil && g.Components[key.Component] != nil {
-			ended = slices.ContainsFunc(g.Components[key.Component].Sessions, func(s view.Session) bool { return sourceSession(s.ID) == session })
+			sessions := g.Components[key.Component].Sessions
+			ended = slices.ContainsFunc(sessions, func(s view.Session) bool {
+				return sourceSession(s.ID) == session
+			})
 		}
 	})
-	return ended || sourceSession(last.ended) == session
+	return ended || sourceSession(last.endedSession) == session
 }
 
-// sourceSession returns the session of the source for one in the journal.
+// sourceSession strips the suffix that newSession may have added.
 func sourceSession(session string) string {
 	session, _, _ = strings.Cut(session, repeatMark)
 	return session
 }
 
-// isRecorded reports whether the journal has a replayed change, and maybe later
-// ones.
-func (r *Recorder) isRecorded(e *Election, last *known) bool {
+// isRecorded reports whether a replayed change is in the journal already. The
+// journal may have moved on since, so comparing the leaders is not enough.
+func (r *Recorder) isRecorded(e *Election, last *electionState) bool {
 	switch {
 	case e.Regained:
 		return !e.Since.After(last.since)
 	case e.Leader != nil:
 		return r.hasEnded(e.Key, last, e.Leader.Session)
-	case strings.Contains(last.session, repeatMark) && !e.Since.IsZero() && e.Since.Before(last.since):
-		return true // the end of an earlier term of the same session
 	}
-	return last.observed != "" && last.observed != e.Ended
+
+	// The change is the end of a term. It is old if it concerns an earlier term
+	// of the session that leads now, or a different session.
+	isRepeat := strings.Contains(last.session, repeatMark)
+	if isRepeat && !e.Since.IsZero() && e.Since.Before(last.since) {
+		return true
+	}
+	return last.lockSession != "" && last.lockSession != e.Ended
 }
 
-// Remove records that an election does not exist any more. Its last leader is
-// withdrawn, so that nobody waits for the next one. The parameter at is the
-// time of the removal; zero: now.
+// Remove records that an election was deleted at the given time, or now if that
+// is zero. Its last leader is withdrawn, so that nobody waits for the next one.
 func (r *Recorder) Remove(ctx context.Context, key Key, at time.Time) error {
 	const reason = "the election was deleted"
 	if err := r.Record(ctx, Election{Key: key, Since: at, Reason: reason}); err != nil {
 		return err
 	}
-	last, err := r.lastKnown(ctx, key)
-	if err != nil || last.published || last.shown == "" {
+
+	last, err := r.stateOf(ctx, key)
+	if err != nil || last.foreign || last.advertised == "" {
 		return err
 	}
-	if _, err := r.append(ctx, key, cmp.Or(at, time.Now()), &journal.Withdraw{Session: last.shown, Reason: reason}); err != nil {
+	withdraw := &journal.Withdraw{Session: last.advertised, Reason: reason}
+	if _, err := r.append(ctx, key, cmp.Or(at, time.Now()), withdraw); err != nil {
 		return err
 	}
-	last.shown = ""
+	last.advertised = ""
 	return nil
 }
 
@@ -218,9 +294,9 @@ func (r *Recorder) Prune(ctx context.Context, existing map[Key]bool) error {
 	return nil
 }
 
-// openTerms returns the components that have an open term, or show their last
-// leader. It leaves out those for which journald elects the leader.
-func (r *Recorder) openTerms() []Key {
+// activeElections returns the components that have an open term or still
+// advertise their last leader, except those for which journald itself elects.
+func (r *Recorder) activeElections() []Key {
 	var keys []Key
 	r.journal.Read(func(v *view.View) {
 		for _, g := range v.Groups() {
@@ -229,7 +305,7 @@ func (r *Recorder) openTerms() []Key {
 			}
 			for _, c := range g.Components {
 				if c.Term != nil || c.Leader() != nil {
-					keys = append(keys, Key{g.Name, c.Name})
+					keys = append(keys, Key{Group: g.Name, Component: c.Name})
 				}
 			}
 		}
@@ -238,7 +314,9 @@ func (r *Recorder) openTerms() []Key {
 }
 
 // Interrupted records that the source could not observe its elections between
-// two times, so that changes may be missing. If until is zero, it still can't.
+// two times, so that changes may be missing. A zero until opens an
+// interruption, and a later call closes it. Closing it with until equal to
+// since states that nothing was missed after all.
 func (r *Recorder) Interrupted(ctx context.Context, since, until time.Time) error {
 	for _, group := range r.groups() {
 		gap := &journal.Watch{Target: r.source, Gap: true, Since: since.UTC(), Until: until.UTC()}
@@ -252,87 +330,112 @@ func (r *Recorder) Interrupted(ctx context.Context, since, until time.Time) erro
 // groups returns the groups with elections or an open interruption of this
 // source, sorted.
 func (r *Recorder) groups() []string {
+	isOurs := func(i view.Interruption) bool { return i.Observer == r.source }
 	all := map[string]bool{}
 	r.journal.Read(func(v *view.View) {
 		for name, g := range v.Groups() {
-			if slices.ContainsFunc(g.Unobserved, func(i view.Interruption) bool { return i.Observer == r.source }) {
+			if slices.ContainsFunc(g.Unobserved, isOurs) {
 				all[name] = true
 			}
 		}
 	})
+
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	for key, k := range r.known {
-		if _, isCompared := r.locks[key]; isCompared || !k.published {
+	for key, state := range r.states {
+		if _, isCompared := r.lockSessions[key]; isCompared || !state.foreign {
 			all[key.Group] = true
 		}
 	}
 	return slices.Sorted(maps.Keys(all))
 }
 
-// lastKnown returns the state of an election in the journal.
-func (r *Recorder) lastKnown(ctx context.Context, key Key) (*known, error) {
+// stateOf returns the state of an election in the journal. The view may lag
+// behind the recorder's own appends, so the cached state is preferred unless
+// the view has a newer term.
+func (r *Recorder) stateOf(ctx context.Context, key Key) (*electionState, error) {
 	r.mu.Lock()
-	last := r.known[key]
+	last := r.states[key]
 	r.mu.Unlock()
-	var now known
+
+	var inView electionState
 	r.journal.Read(func(v *view.View) {
 		g := v.Group(key.Group)
 		if g == nil || g.Components[key.Component] == nil {
 			return
 		}
 		c := g.Components[key.Component]
-		now = known{epoch: c.Epoch, since: c.LeaderlessSince, imported: c.Epoch != 0 && !c.FromObserver()}
+		inView = electionState{
+			epoch:    c.Epoch,
+			since:    c.LeaderlessSince,
+			imported: c.Epoch != 0 && !c.FromObserver(),
+		}
 		if c.Leader() != nil {
-			now.shown = c.Leader().Session
+			inView.advertised = c.Leader().Session
 		}
 		if t := c.Term; t != nil {
-			now.session, now.candidate, now.since = t.Session, t.Candidate, t.Since
+			inView.session = t.Session
+			inView.candidate = t.Candidate
+			inView.since = t.Since
 		}
 	})
-	if last != nil && now.epoch <= last.epoch {
-		return last, nil // the view may not have the newest records yet
+	if last != nil && inView.epoch <= last.epoch {
+		return last, nil
 	}
-	if now.epoch != 0 {
-		publisher, err := r.journal.publisher(ctx, now.epoch)
+
+	// Read the newest grant to find out whether the term is ours to continue.
+	if inView.epoch != 0 {
+		publisher, err := r.journal.publisher(ctx, inView.epoch)
 		if err != nil {
 			return nil, err
 		}
 		name, isObserver := strings.CutPrefix(publisher, sourcePrefix)
-		now.published = !isObserver || name != r.source && !slices.Contains(r.earlier, name)
-		now.imported = now.imported && !now.published
+		isOurs := name == r.source || slices.Contains(r.earlier, name)
+		inView.foreign = !isObserver || !isOurs
+		inView.imported = inView.imported && !inView.foreign
 		if name == r.source {
-			now.observed = sourceSession(now.session)
+			inView.lockSession = sourceSession(inView.session)
 		}
 	}
-	r.remember(key, &now)
-	return &now, nil
+	r.remember(key, &inView)
+	return &inView, nil
 }
 
-func (r *Recorder) remember(key Key, k *known) {
+func (r *Recorder) remember(key Key, state *electionState) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.known[key] = k
+	r.states[key] = state
 }
 
-// shows reports whether the journal has this state already. If another source
-// has recorded the start of the open term, with a session of its own, the term
-// is the same if its holder has not acquired the lock again since.
-func (k *known) shows(e *Election) bool {
-	if e.Leader == nil || k.session == "" {
-		return e.Leader == nil && k.session == ""
+// adoptImportedTerm links an open term from an earlier source to the session of
+// the reported leader. The sources name sessions differently, so the term
+// counts as the same if the same candidate holds the lock and has not acquired
+// it again since.
+func (s *electionState) adoptImportedTerm(e *Election) {
+	isUnlinked := s.session != "" && s.lockSession == ""
+	if !isUnlinked || e.Leader == nil || e.Since.IsZero() {
+		return
 	}
-	if k.observed == "" && e.Leader.Candidate == k.candidate && !e.Since.IsZero() && !e.Since.After(k.since.Add(maxClockSkew)) {
-		k.observed = e.Leader.Session
+
+	reacquired := e.Since.After(s.since.Add(maxClockSkew))
+	if e.Leader.Candidate == s.candidate && !reacquired {
+		s.lockSession = e.Leader.Session
 	}
-	return e.Leader.Session == k.observed
+}
+
+// matches reports whether the journal already has the reported state.
+func (s *electionState) matches(e *Election) bool {
+	if e.Leader == nil {
+		return s.session == ""
+	}
+	return s.session != "" && e.Leader.Session == s.lockSession
 }
 
 // maxClockSkew is the maximum difference between the clock of a lock's holder
 // and that of the source which has recorded the acquisition.
 const maxClockSkew = 2 * time.Second
 
-// ReasonTaken is the reason for the end of a term whose lock journald has taken.
+// ReasonTaken is the reason for the end of a term if journald took the lock.
 const ReasonTaken = "journald took its lock"
 
 // Other reasons for the end of a term.
@@ -352,7 +455,9 @@ const minRetry, maxRetry = 50 * time.Millisecond, 5 * time.Second
 
 // append stores events about an election. It tries again until they are stored
 // or ctx ends.
-func (r *Recorder) append(ctx context.Context, key Key, at time.Time, data ...journal.Data) (acks []journal.Ack, err error) {
+func (r *Recorder) append(
+	ctx context.Context, key Key, at time.Time, data ...journal.Data,
+) (acks []journal.Ack, err error) {
 	events := make([]journal.Event, len(data))
 	for i := range data {
 		id, err := uuid.NewV7()
@@ -360,9 +465,15 @@ func (r *Recorder) append(ctx context.Context, key Key, at time.Time, data ...jo
 			return nil, fmt.Errorf("no id for an observation: %w", err)
 		}
 		events[i] = journal.Event{
-			ID: id.String(), Source: sourcePrefix + r.source, Group: key.Group, Component: key.Component, Time: at.UTC(), Data: data[i],
+			ID:        id.String(),
+			Source:    sourcePrefix + r.source,
+			Group:     key.Group,
+			Component: key.Component,
+			Time:      at.UTC(),
+			Data:      data[i],
 		}
 	}
+
 	for range retry.Backoff(ctx, minRetry, maxRetry) {
 		acks, err = r.journal.Log.Append(ctx, events...)
 		if err == nil || errors.Is(err, journal.ErrInvalid) {
