@@ -7,13 +7,15 @@ import (
 	"time"
 )
 
-// ForcedTransfer stands in [Approvals.Orders] for transfers with force only.
+// ForcedTransfer is a value for [Approvals.Orders] that requires approval only
+// for forced transfers of leadership, whereas "transfer" covers all of them.
 const ForcedTransfer = "forced-transfer"
 
 const defaultApprovalTime = 15 * time.Minute
 
-// Approvals names the orders that have no effect until a second identity has
-// approved them.
+// Approvals configures a two-person rule: an operator's order of a listed kind
+// has no effect until a second identity approves it. The zero value requires no
+// approvals.
 type Approvals struct {
 	// Orders has kinds of orders, or [ForcedTransfer].
 	Orders []string `json:"orders,omitempty"`

@@ -2,19 +2,22 @@ package policy
 
 import (
 	"fmt"
+	"strings"
 	"time"
 )
 
 // Duration is a time.Duration that JSON and YAML show as text, such as "30s".
 type Duration time.Duration
 
-// String returns the shortest form that Go can parse: 10m, not 10m0s.
+// String formats d like a time.Duration, but without trailing zero units: "10m"
+// instead of "10m0s", and "1h" instead of "1h0m0s".
 func (d Duration) String() string {
 	s := time.Duration(d).String()
-	for _, zero := range []string{"m0s", "h0m"} {
-		if len(s) > len(zero) && s[len(s)-len(zero):] == zero {
-			s = s[:len(s)-len(zero)+1]
-		}
+	if strings.HasSuffix(s, "m0s") {
+		s = strings.TrimSuffix(s, "0s")
+	}
+	if strings.HasSuffix(s, "h0m") {
+		s = strings.TrimSuffix(s, "0m")
 	}
 	return s
 }

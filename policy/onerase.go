@@ -11,14 +11,19 @@ import (
 	"github.com/go-json-experiment/json"
 )
 
-// OnErase sets the reaction if a system removes the leader that it has
-// published, but keeps its election lock: [Alert] or [Reelect]. Journals and
-// files of older versions may have [Restore], which acts as [Alert].
+// OnErase sets journald's reaction when a system such as Flink erases its
+// published leader but keeps its election lock. Clients then can't find the
+// leader, and no other process can take over. The action is [Alert] or
+// [Reelect]. Older journals and files may have [Restore], which acts as Alert.
 //
-// In a file it is one action for all components, or a map from component
-// patterns (as in path.Match) to actions, where "*" sets the default. The
-// pattern `job-*: alert` is always in effect, because Flink removes the entry
-// of a job that has ended.
+// In a file it is either one action for all components, or a map from component
+// patterns (as in path.Match) to actions, where "*" sets the default:
+//
+//	onErase: reelect
+//	onErase: {"*": alert, "rest*": reelect}
+//
+// Components named job-* always get Alert, because Flink removes the entry of a
+// job that has ended.
 type OnErase struct {
 	Default  string            // action for components that match no pattern
 	Patterns map[string]string // actions by component pattern
@@ -31,6 +36,7 @@ func (o OnErase) For(component string) string {
 	if IsTemporary(component) {
 		return Alert
 	}
+
 	action, longest := o.Default, -1
 	for _, pattern := range slices.Sorted(maps.Keys(o.Patterns)) {
 		ok, err := path.Match(pattern, component)
@@ -80,12 +86,15 @@ func (o OnErase) MarshalJSON() ([]byte, error) {
 
 // UnmarshalJSON reads a string or a map.
 func (o *OnErase) UnmarshalJSON(text []byte) error {
+	// A map without "*" gets the same default as in [Default].
 	*o = OnErase{Default: Restore}
 	if bytes.HasPrefix(bytes.TrimSpace(text), []byte{'"'}) {
 		return json.Unmarshal(text, &o.Default)
 	}
+
 	if err := json.Unmarshal(text, &o.Patterns); err != nil {
-		return fmt.Errorf("onErase is %q, %q or a map from component patterns to these: %w", Alert, Reelect, err)
+		return fmt.Errorf("onErase is %q, %q or a map from component patterns to these: %w",
+			Alert, Reelect, err)
 	}
 	if action, ok := o.Patterns["*"]; ok {
 		o.Default = action

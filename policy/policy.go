@@ -1,9 +1,9 @@
-// Package policy has the settings of a group: the kind of election, the
-// authority over its targets, the limits of health checks, and all timeouts.
+// Package policy defines the settings of a group of components: how their
+// leaders are elected, when a candidate counts as unhealthy, and all timeouts.
 //
-// A policy is stored in the journal as a whole, so that old records are judged
-// by the settings of their time. [Default] fills in what a configuration file
-// omits. docs/decisions.md has the rules that read these settings.
+// A policy is stored in the journal as a whole, so that a replay judges old
+// records by the settings of their time. [Default] supplies the settings that a
+// configuration file omits. docs/decisions.md has the rules that read them.
 package policy
 
 import (
@@ -12,30 +12,44 @@ import (
 	"time"
 )
 
-// The possible values of a policy's fields. Each comment starts with the name
-// of the field.
+// Values of Policy.Election.
 const (
-	External = "external" // election: an external system elects, and journald records the result
-	Managed  = "managed"  // election: journald decides
+	External = "external" // another system elects, and journald records the result
+	Managed  = "managed"  // journald elects
+)
 
-	Journal = "journal" // authority: targets must show the leader that the journal has
-	Backend = "backend" // authority: the system writes its leader to the targets itself
+// Values of Policy.Authority.
+const (
+	Journal = "journal" // backends must show the leader that the journal has
+	Backend = "backend" // the system publishes its leader in the backend itself
+)
 
-	Retain = "retain" // onRevoke: the leader info stays after a revoke
-	Clear  = "clear"  // onRevoke: a revoke removes the leader info of its session
+// Values of Policy.OnRevoke.
+const (
+	Retain = "retain" // the leader's address stays published after its term
+	Clear  = "clear"  // the address is removed when the term is revoked
+)
 
-	// Restore is an onErase of old journals, in which it was the default.
-	// It now acts as Alert, because a running system would erase a restored
-	// entry again.
+// Actions of Policy.OnErase.
+const (
+	Alert   = "alert"   // a missing leader raises the alert LeaderUnpublished
+	Reelect = "reelect" // journald also makes the system elect again
+
+	// Restore used to write the erased entry back. It now acts as Alert,
+	// because a running system would only erase the entry again.
 	Restore = "restore"
-	Alert   = "alert"   // onErase: a missing leader raises LeaderUnpublished
-	Reelect = "reelect" // onErase: journald also makes the system elect again
+)
 
-	Hold  = "hold"  // silentLeader: a silent leader keeps its term, and there is an alert
-	Yield = "yield" // silentLeader: a silent leader is treated like one with failed health checks
+// Values of Health.SilentLeader, for a leader that has stopped reporting.
+const (
+	Hold  = "hold"  // it keeps its term, and an alert is raised
+	Yield = "yield" // it is treated as if its health checks had failed
+)
 
-	Order = "order" // handover: the holder is told to yield; the default
-	Lock  = "lock"  // handover: journald also takes the holder's Kubernetes lock, for one lease
+// Values of Policy.Handover.
+const (
+	Order = "order" // the leader is told to step down; this is the default
+	Lock  = "lock"  // journald also takes its Kubernetes lock, for one lease
 )
 
 // Policy has the settings of one group. Start from [Default]: the zero Policy
@@ -107,15 +121,25 @@ func Default() Policy {
 		Authority: Journal,
 		OnRevoke:  Retain,
 		Health: Health{
-			Period: seconds(30), FailureThreshold: 3, SuccessThreshold: 1, StaleAfter: seconds(90),
-			HoldDown: seconds(60), MaxYields: 3, Window: seconds(600), SilentLeader: Hold,
+			Period:           seconds(30),
+			FailureThreshold: 3,
+			SuccessThreshold: 1,
+			StaleAfter:       seconds(90),
+			HoldDown:         seconds(60),
+			MaxYields:        3,
+			Window:           seconds(600),
+			SilentLeader:     Hold,
 		},
 		ConfirmWithin:   seconds(60),
 		LeaderlessAfter: seconds(30),
 		Flapping:        5,
 		OnErase:         OnErase{Default: Restore},
 		GraceAfterErase: seconds(5),
-		Lease:           Lease{Duration: seconds(15), RenewEvery: seconds(5), ReleaseWithin: seconds(15)},
+		Lease: Lease{
+			Duration:      seconds(15),
+			RenewEvery:    seconds(5),
+			ReleaseWithin: seconds(15),
+		},
 	}
 }
 
