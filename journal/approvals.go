@@ -1,14 +1,15 @@
 package journal
 
-// Reject ends a pending order without effect. It has the order's subject.
+// Reject declines an operator's order that is waiting for approval, so that it
+// never takes effect. It must name the same group and component as the order.
 type Reject struct {
-	Sequence uint64 `json:"sequence"` // of the pending order
+	Sequence uint64 `json:"sequence"` // the record that contains the order
 	Order
 	unknownMembers
 }
 
-// Refusal is the trace of an order that journald did not accept from its
-// sender. It changes nothing.
+// Refusal records that journald refused to accept an order from its sender. It
+// is part of the audit trail, and changes no state.
 type Refusal struct {
 	Order  string `json:"order"` // kind of the order
 	Actor  string `json:"actor"`
@@ -24,8 +25,12 @@ func OrderOf(data Data) *Order {
 	return nil
 }
 
-// WithOrder returns a shallow copy of an order with another [Order] part. This
-// is how an approval is made. It returns nil for data that can't be approved.
+// WithOrder returns a shallow copy of an order with its [Order] part replaced,
+// or nil if data is not of a kind that can be approved.
+//
+// A second operator approves a pending order by repeating it:
+//
+//	WithOrder(pending, Order{Actor: "bob", Reason: "agreed", Approves: 17})
 func WithOrder(data Data, o Order) Data {
 	switch d := data.(type) {
 	case *Transfer:
@@ -43,6 +48,7 @@ func WithOrder(data Data, o Order) Data {
 	default:
 		return nil
 	}
+
 	*OrderOf(data) = o
 	return data
 }

@@ -8,16 +8,22 @@ import (
 	"github.com/leadership-journal/journald/internal/utc"
 )
 
-// cache keeps recent values of a [Decoder], and memory for the next ones. Each
-// text has one slot, chosen by its hash; a newer text replaces an older one. A
-// nil cache keeps nothing.
+// cache saves a [Decoder] most of its allocations. The records of a journal
+// repeat the same few names, sessions and addresses, so the cache interns such
+// strings. Values that don't repeat, such as event ids, are carved out of
+// larger blocks.
+//
+// The tables have a fixed size and are indexed by hash. A collision just evicts
+// the older value, which bounds memory without any bookkeeping.
+//
+// The methods string, id and time also work on a nil cache, without caching.
 type cache struct {
 	seed     maphash.Seed
-	texts    [1 << 12]string
-	subjects [1 << 13]*subjectEntry
-	kinds    map[string]*kindInfo
+	texts    [1 << 12]string        // interned strings
+	subjects [1 << 13]*subjectEntry // see subjectSlot
+	kinds    map[string]*kindInfo   // all kinds of event, by name
 	times    utc.Parser
-	ids      strings.Builder
+	ids      strings.Builder // the current block of event ids
 
 	// Data of the most frequent kinds.
 	confirmSlab slab[Confirm]
@@ -29,23 +35,31 @@ type cache struct {
 func newCache() *cache {
 	c := &cache{seed: maphash.MakeSeed(), kinds: map[string]*kindInfo{}}
 	for i, name := range Kinds() {
-		c.kinds[name] = &kindInfo{index: i, name: name, encodedType: `,"type":"` + typeOf(name) + `","subject":"`}
+		c.kinds[name] = &kindInfo{
+			index:       i,
+			name:        name,
+			encodedType: `,"type":"` + typeOf(name) + `","subject":"`,
+		}
 	}
 	return c
 }
 
 // kindInfo describes a kind of event.
 type kindInfo struct {
-	index       int
-	name        string
-	encodedType string // the member type of the envelope and the start of subject, as [Event.Encode] writes them
+	index int // position in Kinds()
+	name  string
+
+	// encodedType is the JSON that [Event.Encode] writes between the value of
+	// "source" and the value of "subject".
+	encodedType string
 }
 
 // maxCachedLength bounds the cached texts. Names, sessions and most addresses
 // are shorter.
 const maxCachedLength = 128
 
-// string converts a text to a string, cached if possible.
+// string returns text as a string. It doesn't allocate if the same text is
+// still in the cache.
 func (c *cache) string(text []byte) string {
 	if c == nil || len(text) > maxCachedLength {
 		return string(text)
@@ -66,6 +80,9 @@ func (c *cache) id(text []byte) string {
 	if c == nil || len(text) > maxCachedLength {
 		return string(text)
 	}
+
+	// A Builder never overwrites its bytes, and Reset abandons the old block,
+	// so the strings returned earlier stay valid.
 	if c.ids.Cap()-c.ids.Len() < len(text) {
 		c.ids.Reset()
 		c.ids.Grow(idBlockSize)
@@ -111,9 +128,10 @@ func (s *slab[T]) next() *T {
 	return value
 }
 
-// subjectEntry is the cached subject of a component or a group.
+// subjectEntry holds the values cached for one component, or for a group's own
+// events.
 type subjectEntry struct {
-	prefix           string // its subjects in the journal without the kind: leadership.<group>.<component>.
+	prefix           string // "leadership.<group>.<component>."
 	encodedSubject   string // the envelope's subject, with the closing quote
 	group, component string
 	lastValues       lastValues  // the newest values of its events
@@ -145,6 +163,8 @@ func (e *subjectEntry) hasPrefix(prefix []byte) bool { return e != nil && e.pref
 func (c *cache) subjectSlot(prefix []byte) **subjectEntry {
 	at := maphash.Bytes(c.seed, prefix) % uint64(len(c.subjects))
 	slot, other := &c.subjects[at], &c.subjects[at^1]
+	// Try the other slot. Swapping keeps the first one's entry alive in case
+	// the caller overwrites the slot that is returned.
 	if !(*slot).hasPrefix(prefix) {
 		*slot, *other = *other, *slot
 	}
@@ -153,11 +173,14 @@ func (c *cache) subjectSlot(prefix []byte) **subjectEntry {
 
 // newSubjectEntry returns the entry for a valid record's subject.
 func (c *cache) newSubjectEntry(r *Record) *subjectEntry {
-	e, size := &r.Event, len(r.Subject)-len(r.Event.Data.Kind())
-	texts := r.Subject[:size] + e.cloudSubject() + `"` // one allocation for both
+	e := &r.Event
+	prefixLen := len(r.Subject) - len(e.Data.Kind())
+	texts := r.Subject[:prefixLen] + e.cloudSubject() + `"` // one allocation for both
 	return &subjectEntry{
-		prefix: texts[:size], encodedSubject: texts[size:],
-		group: c.string([]byte(e.Group)), component: c.string([]byte(e.Component)),
-		byKind: make([]kindEntry, len(c.kinds)),
+		prefix:         texts[:prefixLen],
+		encodedSubject: texts[prefixLen:],
+		group:          c.string([]byte(e.Group)),
+		component:      c.string([]byte(e.Component)),
+		byKind:         make([]kindEntry, len(c.kinds)),
 	}
 }

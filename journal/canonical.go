@@ -9,24 +9,36 @@ import (
 	"github.com/leadership-journal/journald/internal/jsonscan"
 )
 
-// decodeCanonical decodes an event in the exact form that [Event.Encode]
-// writes, in half the time of the general decoder. The envelope must have its
-// members in our order, no escapes, no text beyond ASCII and no extension but
-// the principal. There must be no newer version of the kind than 1.
+// decodeCanonical is the fast path for decoding an event. Stored events are
+// normally written by [Event.Encode], so their layout is known in advance and
+// can be matched literally, in half the time of a general JSON decoder:
 //
-// It returns false for any other text, valid or not. If it returns true, the
-// fields of d.checker say which checks of the event can be skipped.
+//	{"specversion":"1.0","id":"…","source":"…","type":"leadership.<kind>.v1",
+//	"subject":"…","time":"…","data":{…},"principal":"…"}
+//
+// This canonical form has no whitespace, and only printable ASCII without
+// escapes in the envelope. The time and the principal are optional.
+//
+// For any other input, valid or not, decodeCanonical returns false, and the
+// caller must reset e and use the general decoder. On success, d.checker tells
+// which checks of the event can be skipped.
 func (d *Decoder) decodeCanonical(e *Event, text []byte, steps upcasts) bool {
 	d.checker = checker{shortEvent: len(text) <= maxAddressLength}
-	s, source := scanner{text: text, ok: true, cache: d.cache, lastValues: &d.lastValues}, new(string)
+
+	// Predict values from the previous event on this subject, if there was one.
+	s := scanner{text: text, ok: true, cache: d.cache, lastValues: &d.lastValues}
+	lastSource := new(string)
 	if d.subject != nil {
-		s.lastValues, source = &d.subject.lastValues, &d.kind.source
+		s.lastValues = &d.subject.lastValues
+		lastSource = &d.kind.source
 	}
+
 	s.expect(`{"specversion":"1.0","id":"`)
 	e.ID = d.cache.id(s.restOfString())
-	e.Source = s.repeatedString(`,"source":"`, source)
-	if p := d.subject; p != nil && s.skipBoth(d.kind.info.encodedType, p.encodedSubject) {
-		e.Group, e.Component = p.group, p.component
+	e.Source = s.repeatedString(`,"source":"`, lastSource)
+	if d.subject != nil && s.skipBoth(d.kind.info.encodedType, d.subject.encodedSubject) {
+		e.Group = d.subject.group
+		e.Component = d.subject.component
 		e.Data = d.cache.newData(d.kind.info.name)
 		d.checker.subjectValid = true
 	} else if !s.typeAndSubject(e, steps) {
@@ -38,36 +50,48 @@ func (d *Decoder) decodeCanonical(e *Event, text []byte, steps upcasts) bool {
 			return false
 		}
 	}
+
+	// Find the end of the data object by working back from the end of the text.
 	s.expect(`,"data":`)
 	data, extensions, closed := cutPrincipal(text[s.position:])
 	if !s.ok || !closed || len(data) == 0 || data[0] != '{' {
 		return false
 	}
-	s.text, e.Extensions = text[:s.position+len(data)], extensions
-	if d.checker.printable = s.data(e.Data); d.checker.printable {
+	e.Extensions = extensions
+	s.text = text[:s.position+len(data)]
+	if s.data(e.Data) {
+		d.checker.printable = true
 		return true
 	}
+
+	// The envelope is canonical, but the data needs the general decoder. Start
+	// over with an empty value, because the scan may have filled in a part.
 	e.Data = newData(e.Data.Kind())
 	// Unmarshal also fails if the envelope has members after the data.
 	return !jsonscan.TooDeep(text) && json.Unmarshal(data, e.Data) == nil
 }
 
-// typeAndSubject reads the members type and subject.
+// typeAndSubject reads the members type and subject into e. It returns false if
+// they are malformed, or if the data would need a version conversion.
 func (s *scanner) typeAndSubject(e *Event, steps upcasts) bool {
 	s.expect(`,"type":"leadership.`)
 	kind, v1 := bytes.CutSuffix(s.restOfString(), []byte(typeVersion+"1"))
 	subject := s.string(`,"subject":"`)
-	if e.Data = newData(string(kind)); !s.ok || !v1 || e.Data == nil || steps.newest(e.Data.Kind()) > 1 {
+	e.Data = newData(string(kind))
+	if !s.ok || !v1 || e.Data == nil || steps.newest(e.Data.Kind()) > 1 {
 		return false
 	}
+
 	var hasComponent bool
 	e.Group, e.Component, hasComponent = strings.Cut(subject, "/")
 	return !hasComponent || e.Component != ""
 }
 
-// scanner reads a text in canonical form. Its methods take the text next, which
-// must come before the value. At the first deviation ok becomes false; later
-// results are zero values or wrong.
+// scanner is a cursor over canonical JSON. Most of its methods take the literal
+// text that must precede a value, such as `,"source":"`.
+//
+// Failure is sticky: the first mismatch clears ok, and all later results are
+// meaningless. So callers can read a whole object and check ok once at the end.
 type scanner struct {
 	text       []byte
 	position   int // position of the next byte
@@ -76,16 +100,18 @@ type scanner struct {
 	lastValues *lastValues
 }
 
-func (s *scanner) has(next string) bool {
-	return s.ok && len(s.text)-s.position >= len(next) && string(s.text[s.position:s.position+len(next)]) == next
+// has reports whether the unread input starts with prefix.
+func (s *scanner) has(prefix string) bool {
+	return s.ok && len(s.text)-s.position >= len(prefix) &&
+		string(s.text[s.position:s.position+len(prefix)]) == prefix
 }
 
-// skip skips the text next if it comes now, and reports whether it did.
-func (s *scanner) skip(next string) bool {
-	if !s.has(next) {
+// skip consumes prefix if the input starts with it, and reports whether it did.
+func (s *scanner) skip(prefix string) bool {
+	if !s.has(prefix) {
 		return false
 	}
-	s.position += len(next)
+	s.position += len(prefix)
 	return true
 }
 
@@ -99,8 +125,8 @@ func (s *scanner) skipBoth(first, second string) bool {
 	return false
 }
 
-// expect skips the text next. If another text comes, the scan has failed.
-func (s *scanner) expect(next string) { s.ok = s.skip(next) }
+// expect consumes prefix, or fails the scan.
+func (s *scanner) expect(prefix string) { s.ok = s.skip(prefix) }
 
 // restOfString reads a string after its opening quote, and the closing quote.
 // The string must be printable ASCII without escapes.
@@ -114,20 +140,22 @@ func (s *scanner) restOfString() []byte {
 	return nil
 }
 
-// string reads a string after the text next, which ends with the opening quote.
-func (s *scanner) string(next string) string {
-	s.expect(next)
+// string reads a string after prefix, which includes the opening quote.
+func (s *scanner) string(prefix string) string {
+	s.expect(prefix)
 	return s.cache.string(s.restOfString())
 }
 
 // repeatedString reads a string as the method string does. It is faster if the
 // value equals *last, the value in the previous event.
-func (s *scanner) repeatedString(next string, last *string) string {
-	s.expect(next)
-	if end := s.position + len(*last); s.ok && end < len(s.text) && s.text[end] == '"' && string(s.text[s.position:end]) == *last {
+func (s *scanner) repeatedString(prefix string, last *string) string {
+	s.expect(prefix)
+	end := s.position + len(*last)
+	if s.ok && end < len(s.text) && s.text[end] == '"' && string(s.text[s.position:end]) == *last {
 		s.position = end + 1
 		return *last
 	}
+
 	text := s.cache.string(s.restOfString())
 	if len(text) <= maxCachedLength {
 		*last = text

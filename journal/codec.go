@@ -21,8 +21,14 @@ const (
 	typeVersion = ".v" // followed by a number
 )
 
-// envelope is an event as a CloudEvent. The type parameter D is [Data], or raw
-// JSON for data that is not decoded yet.
+// envelope is the JSON form of an [Event], as CloudEvents 1.0 defines it:
+//
+//	{"specversion": "1.0", "id": "42", "source": "candidate/web-1",
+//	 "type": "leadership.grant.v1", "subject": "shop/web",
+//	 "data": {"candidate": "web-1", "session": "s1"}}
+//
+// D is [Data] for encoding. For decoding it is raw JSON, because the Go type of
+// the data isn't known until the member type has been read.
 type envelope[D any] struct {
 	SpecVersion string         `json:"specversion"`
 	ID          string         `json:"id"`
@@ -42,11 +48,18 @@ type envelope[D any] struct {
 // the names of known ones. The error wraps [ErrInvalid] and names the member.
 func (e *Event) Encode() ([]byte, error) {
 	if e.Data == nil {
-		return nil, &FieldError{"data", "is missing"}
+		return nil, &FieldError{Field: "data", Problem: "is missing"}
 	}
+
 	text, err := json.Marshal(&envelope[Data]{
-		SpecVersion: specVersion, ID: e.ID, Source: e.Source, Type: typeOf(e.Data.Kind()),
-		Subject: e.cloudSubject(), Time: e.Time.UTC(), Data: e.Data, Extensions: e.Extensions,
+		SpecVersion: specVersion,
+		ID:          e.ID,
+		Source:      e.Source,
+		Type:        typeOf(e.Data.Kind()),
+		Subject:     e.cloudSubject(),
+		Time:        e.Time.UTC(),
+		Data:        e.Data,
+		Extensions:  e.Extensions,
 	}, json.Deterministic(true))
 	if err != nil {
 		return nil, fmt.Errorf("encode a %s: %w", e.Data.Kind(), toFieldError("", err))
@@ -62,7 +75,7 @@ func (e *Event) cloudSubject() string {
 	return e.Group + "/" + e.Component
 }
 
-// Subject returns the event's subject in the journal.
+// Subject returns the NATS subject under which the journal stores the event.
 func (e *Event) Subject() string { return Subject(e.Group, e.Component, e.Data.Kind()) }
 
 // hasSubject reports whether the event belongs on a subject. It allocates less
@@ -94,41 +107,67 @@ func decode(text []byte, steps upcasts) (e Event, err error) {
 	return e, err
 }
 
+// decode parses and validates text into e. It tries the fast path for the exact
+// output of Encode first.
 func (d *Decoder) decode(e *Event, text []byte, steps upcasts) error {
 	*e = Event{}
 	if len(text) > MaxSize {
-		return &FieldError{"event", fmt.Sprintf("has %d bytes; at most %d are allowed", len(text), MaxSize)}
+		return &FieldError{
+			Field:   "event",
+			Problem: fmt.Sprintf("has %d bytes; at most %d are allowed", len(text), MaxSize),
+		}
 	}
 	if d.decodeCanonical(e, text, steps) {
 		return e.validate(&d.checker)
 	}
-	*e, d.checker = Event{}, checker{}
+
+	// Discard the partial results of the fast path.
+	*e = Event{}
+	d.checker = checker{}
 	if jsonscan.TooDeep(text) {
-		return &FieldError{"event", fmt.Sprintf("nests deeper than %d levels", jsonscan.MaxDepth)}
+		return &FieldError{
+			Field:   "event",
+			Problem: fmt.Sprintf("nests deeper than %d levels", jsonscan.MaxDepth),
+		}
 	}
-	var w envelope[jsontext.Value]
-	err := json.Unmarshal(text, &w)
-	*e = Event{ID: w.ID, Source: w.Source, Time: w.Time.UTC(), Extensions: w.Extensions}
+
+	// Fill in e even after an error, so that callers can identify the event.
+	var raw envelope[jsontext.Value]
+	err := json.Unmarshal(text, &raw)
+	*e = Event{ID: raw.ID, Source: raw.Source, Time: raw.Time.UTC(), Extensions: raw.Extensions}
 	var hasComponent bool
-	e.Group, e.Component, hasComponent = strings.Cut(w.Subject, "/")
+	e.Group, e.Component, hasComponent = strings.Cut(raw.Subject, "/")
 	if err != nil {
 		return toFieldError("", err)
 	}
-	if w.SpecVersion != specVersion {
-		return &FieldError{"specversion", "is " + quote(w.SpecVersion) + "; this is a CloudEvents " + specVersion + " journal"}
+
+	if raw.SpecVersion != specVersion {
+		return &FieldError{
+			Field: "specversion",
+			Problem: "is " + quote(raw.SpecVersion) + "; this is a CloudEvents " + specVersion +
+				" journal",
+		}
 	}
-	kind, version, ok := parseType(w.Type)
+	kind, version, ok := parseType(raw.Type)
 	if !ok {
-		return &FieldError{"type", "is " + quote(w.Type) + ", which is not of the form " + typePrefix + "<kind>" + typeVersion + "1"}
+		return &FieldError{
+			Field: "type",
+			Problem: "is " + quote(raw.Type) + ", which is not of the form " + typePrefix + "<kind>" +
+				typeVersion + "1",
+		}
 	}
-	if w.Data, err = steps.upcast(kind, version, w.Data); err != nil {
+
+	if raw.Data, err = steps.upcast(kind, version, raw.Data); err != nil {
 		return err
 	}
-	if e.Data, err = DecodeData(kind, w.Data); err != nil {
+	if e.Data, err = DecodeData(kind, raw.Data); err != nil {
 		return err
 	}
 	if hasComponent && e.Component == "" {
-		return &FieldError{"subject", "has nothing after the /; it is <group>/<component>, or <group> alone"}
+		return &FieldError{
+			Field:   "subject",
+			Problem: "has nothing after the /; it is <group>/<component>, or <group> alone",
+		}
 	}
 	return e.Validate()
 }
@@ -141,18 +180,29 @@ func (d *Decoder) decode(e *Event, text []byte, steps upcasts) error {
 func DecodeData(kind string, text []byte, opts ...json.Options) (Data, error) {
 	data := newData(kind)
 	if data == nil {
-		return nil, &FieldError{"type", quote(kind) + " is no kind of event" + nearest.Choice(kind, Kinds())}
+		return nil, &FieldError{
+			Field:   "type",
+			Problem: quote(kind) + " is no kind of event" + nearest.Choice(kind, Kinds()),
+		}
 	}
 	if len(text) == 0 {
-		return nil, &FieldError{"data", "is missing"}
+		return nil, &FieldError{Field: "data", Problem: "is missing"}
 	}
 	if v := jsontext.Value(text); v.Kind() != jsontext.KindBeginObject && v.IsValid() {
-		return nil, &FieldError{"data", "is " + jsonKindText(v.Kind()) + " where an object is wanted"}
+		return nil, &FieldError{
+			Field:   "data",
+			Problem: "is " + jsonKindText(v.Kind()) + " where an object is wanted",
+		}
 	}
+
 	if err := json.Unmarshal(text, data, opts...); err != nil {
 		return nil, toFieldError("data", err)
 	}
-	if strict, ok := json.GetOption(json.JoinOptions(opts...), json.RejectUnknownMembers); ok && strict {
+
+	// The data types collect unknown members in a field, so the option has to
+	// be enforced here.
+	strict, ok := json.GetOption(json.JoinOptions(opts...), json.RejectUnknownMembers)
+	if ok && strict {
 		return data, refuseUnknown("data", data)
 	}
 	return data, nil

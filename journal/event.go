@@ -7,11 +7,14 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 )
 
-// Event is one event, before or after it is stored.
+// Event is a fact or an order about leadership, such as "this candidate was
+// elected". It concerns a component, which is a role with one leader at a time,
+// or a whole group of components. Storing an event in the journal gives it a
+// sequence and makes it a [Record].
 type Event struct {
 	ID        string    // unique for its source; 1 to 128 characters
 	Source    string    // the publisher, such as candidate/jm-1 or operator/alice
-	Group     string    // "_": all groups, for a takeover or checkpoint
+	Group     string    // "_" if the event concerns all groups
 	Component string    // empty if the event concerns the whole group
 	Time      time.Time // the publisher's clock, UTC; never used for order
 	Data      Data      // has the type of the event's kind; required
@@ -41,14 +44,15 @@ const (
 	allScope                           // "_", for events that concern all groups
 )
 
-// Lock names the lock object of the external elector, and its revision at the
-// grant.
+// Lock identifies the lock through which an external system elected a leader,
+// and its revision at that moment.
 //
-// Revisions of one kind of lock rise, and a grant with a lower revision than an
-// earlier one is stale. So after a restore of the backend from a backup, whose
-// revisions start lower, the lock needs another kind. Revisions may exceed
-// 2^53, as on GKE. Readers that parse JSON numbers as floating point lose the
-// last digits.
+// Grants can reach the journal out of order. A grant is stale if an earlier one
+// had a higher revision for the same Kind. So if a backend is restored from a
+// backup and its revisions go back, publishers must switch to another Kind.
+//
+// Revisions may exceed 2^53, as they do on GKE. Readers that parse JSON numbers
+// as floating point lose the last digits.
 type Lock struct {
 	Kind     string `json:"kind"`
 	Revision uint64 `json:"revision"`
@@ -68,7 +72,8 @@ type Target struct {
 	Object    string `json:"object,omitzero"`    // Kubernetes: name of the object
 	Path      string `json:"path,omitzero"`      // ZooKeeper
 
-	// Components lists the components that the target shows. Empty: all.
+	// Components limits the target to these components. If it is empty, the
+	// target shows all of them.
 	Components []string `json:"components,omitempty"`
 
 	// Guarded is set if another system writes the entries, and journald
@@ -79,7 +84,9 @@ type Target struct {
 	Observe bool `json:"observe,omitzero"`
 }
 
-// Decision is part of every record that the projector writes.
+// Decision is embedded in the events that journald's acting instance, the
+// projector, decides on. It lets readers ignore a decision if its writer had
+// been replaced, or the group had changed, by the time it was stored.
 type Decision struct {
 	// Projector is the epoch of the instance: the sequence of its takeover.
 	Projector uint64 `json:"projector"`

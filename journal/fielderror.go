@@ -16,10 +16,15 @@ import (
 // ErrInvalid is wrapped by all errors about the content of an event.
 var ErrInvalid = errors.New("invalid event")
 
-// FieldError is an error about one member of an event. It wraps [ErrInvalid].
+// FieldError is an error about one member of an event. It is meant for the
+// publisher, so it speaks of JSON members and values instead of Go types:
+//
+//	data.attempt: is a string where a whole number from 0 is wanted
+//
+// It wraps [ErrInvalid].
 type FieldError struct {
-	Field   string // path in the JSON text, from the envelope down: data.session
-	Problem string // the fault, and the remedy
+	Field   string // the path from the envelope down, such as data.session
+	Problem string // a description of the fault, and of the remedy if known
 }
 
 func (e *FieldError) Error() string { return e.Field + ": " + e.Problem }
@@ -27,23 +32,26 @@ func (e *FieldError) Error() string { return e.Field + ": " + e.Problem }
 // Unwrap returns [ErrInvalid].
 func (e *FieldError) Unwrap() error { return ErrInvalid }
 
-// toFieldError converts an error of the JSON package to a FieldError. at is the
-// path of the parsed text in the event.
-func toFieldError(at string, err error) error {
+// toFieldError converts an error of the JSON package to a FieldError. parent is
+// the path of the parsed value within the event, or "" for the whole event.
+func toFieldError(parent string, err error) error {
 	if field, ok := errors.AsType[*FieldError](err); ok {
-		return &FieldError{joinPath(at, field.Field), field.Problem}
+		return &FieldError{Field: joinPath(parent, field.Field), Problem: field.Problem}
 	}
 	if syntactic, ok := errors.AsType[*jsontext.SyntacticError](err); ok {
 		problem := fmt.Sprintf("is not JSON: %s at byte %d", syntactic.Err, syntactic.ByteOffset)
 		if errors.Is(err, jsontext.ErrDuplicateName) {
 			problem = "appears twice"
 		}
-		return &FieldError{fieldPath(at, syntactic.JSONPointer), problem}
+		return &FieldError{Field: fieldPath(parent, syntactic.JSONPointer), Problem: problem}
 	}
 	if semantic, ok := errors.AsType[*json.SemanticError](err); ok {
-		return &FieldError{fieldPath(at, semantic.JSONPointer), semanticProblem(semantic)}
+		return &FieldError{
+			Field:   fieldPath(parent, semantic.JSONPointer),
+			Problem: semanticProblem(semantic),
+		}
 	}
-	return &FieldError{fieldPath(at, ""), "is not JSON: " + err.Error()}
+	return &FieldError{Field: fieldPath(parent, ""), Problem: "is not JSON: " + err.Error()}
 }
 
 // semanticProblem describes valid JSON that does not fit its Go type.
@@ -54,6 +62,7 @@ func semanticProblem(e *json.SemanticError) string {
 	case hasOwnError(e):
 		return shorten(e.Err.Error())
 	}
+
 	value := jsonKindText(e.JSONKind)
 	if e.JSONKind == jsontext.KindNumber && len(e.JSONValue) > 0 {
 		value = "the number " + shorten(string(e.JSONValue))
@@ -67,13 +76,16 @@ func hasOwnError(e *json.SemanticError) bool {
 	if e.Err == nil || e.GoType == nil {
 		return false
 	}
+
 	switch e.GoType {
 	case reflect.TypeFor[time.Time](), reflect.TypeFor[policy.Duration]():
 		return e.JSONKind == jsontext.KindString // they decode only strings
 	}
+	// Errors about integers come from the JSON package's number parser.
 	return e.GoType.Kind() != reflect.Uint64 && e.GoType.Kind() != reflect.Int
 }
 
+// jsonKindText describes the kind of JSON value that was found.
 func jsonKindText(k jsontext.Kind) string {
 	switch k {
 	case jsontext.KindBeginObject:
@@ -86,6 +98,7 @@ func jsonKindText(k jsontext.Kind) string {
 	return k.String()
 }
 
+// goTypeText describes the JSON value that a Go type expects.
 func goTypeText(t reflect.Type) string {
 	switch {
 	case t == nil:
@@ -95,6 +108,7 @@ func goTypeText(t reflect.Type) string {
 	case t == reflect.TypeFor[time.Time]():
 		return "an RFC 3339 time"
 	}
+
 	switch t.Kind() {
 	case reflect.String:
 		return "a string"
@@ -110,28 +124,29 @@ func goTypeText(t reflect.Type) string {
 	return "an object"
 }
 
-// fieldPath converts a JSON pointer below the path at to a path such as
-// data.targets[0].name.
-func fieldPath(at string, pointer jsontext.Pointer) string {
+// fieldPath appends a JSON pointer to a path. For example, data and
+// /targets/0/name give data.targets[0].name. Long paths are cut off.
+func fieldPath(path string, pointer jsontext.Pointer) string {
 	for token := range pointer.Tokens() {
-		if len(at) > maxQuotedLength {
-			return at + "…"
+		if len(path) > maxQuotedLength {
+			return path + "…"
 		}
-		if token != "" && strings.Trim(token, "0123456789") == "" {
-			at += "[" + shorten(token) + "]"
+		isIndex := token != "" && strings.Trim(token, "0123456789") == ""
+		if isIndex {
+			path += "[" + shorten(token) + "]"
 		} else {
-			at = joinPath(at, shorten(token))
+			path = joinPath(path, shorten(token))
 		}
 	}
-	if at == "" {
+	if path == "" {
 		return "event"
 	}
-	return at
+	return path
 }
 
-func joinPath(at, name string) string {
-	if at == "" || name == "" {
-		return at + name
+func joinPath(parent, name string) string {
+	if parent == "" || name == "" {
+		return parent + name
 	}
-	return at + "." + name
+	return parent + "." + name
 }

@@ -12,30 +12,42 @@ import (
 // maxEnvelope bounds the size of an event without its data.
 const maxEnvelope = 4 << 10
 
-// Fit shortens an observation so that it can be stored. Other systems write to
-// targets too, and their text may be too long or not UTF-8. Fit keeps valid
-// parts. It replaces an invalid entry, holder or participant by its beginning
-// and a digest, which equals no valid value. If the list of participants is too
-// long, it keeps the first ones.
+// Fit shortens an observation in place so that it can be stored.
+//
+// An observation quotes an object that other systems can write, so its text may
+// be too long or not UTF-8. Dropping it would hide the change. Instead, Fit
+// replaces each unstorable entry, holder or participant with a digest, which
+// still differs from the expected value. Valid parts are kept.
 func (d *Watch) Fit() {
 	if d.fits() {
 		return
 	}
+
 	d.Sequence = min(d.Sequence, maxSafeInteger)
 	d.Holder = fitText(d.Holder)
-	if e := d.Entry; e != nil && !(&Watch{Target: d.Target, Holder: d.Holder, Entry: e}).fits() {
-		d.Entry = &LeaderInfo{Address: digest(strings.TrimSpace(fmt.Sprintln(e.Address, e.Session, e.Candidate, e.Properties)))}
+	if e := d.Entry; e != nil {
+		probe := Watch{Target: d.Target, Holder: d.Holder, Entry: e}
+		if !probe.fits() {
+			text := fmt.Sprintln(e.Address, e.Session, e.Candidate, e.Properties)
+			d.Entry = &LeaderInfo{Address: digest(strings.TrimSpace(text))}
+		}
 	}
+
 	participants := make([]string, 0, len(d.Participants))
 	for _, id := range d.Participants {
 		participants = append(participants, fitText(id))
 	}
 	d.Participants = participants
+
+	// Halve the list until it fits, reserving one element for a note on the
+	// number of participants that were left out.
 	for n := min(len(participants), maxListLength-1); n > 0 && !d.fits(); n /= 2 {
-		d.Participants = slices.Concat(participants[:n], []string{fmt.Sprintf("… and %d more", len(participants)-n)})
+		note := fmt.Sprintf("… and %d more", len(participants)-n)
+		d.Participants = slices.Concat(participants[:n], []string{note})
 	}
 }
 
+// fits reports whether the observation is valid and small enough to be stored.
 func (d *Watch) fits() bool {
 	c := &checker{}
 	d.validate(c)
@@ -48,7 +60,8 @@ func (d *Watch) fits() bool {
 
 // fitText returns s if it can be stored, else its digest.
 func fitText(s string) string {
-	if (&Watch{Target: "any", Holder: s}).fits() {
+	probe := Watch{Target: "any", Holder: s}
+	if probe.fits() {
 		return s
 	}
 	return digest(s)

@@ -5,19 +5,24 @@ import "github.com/leadership-journal/journald/policy"
 // Kinds returns the names of all kinds of event, in the order of
 // docs/events.md.
 func Kinds() []string {
-	return append(PublicKinds(), "takeover", "push", "yield", "hold", "stale", "alert", "clear", "checkpoint", "refusal")
+	return append(PublicKinds(), "takeover", "push", "yield", "hold", "stale", "alert", "clear",
+		"checkpoint", "refusal")
 }
 
 // PublicKinds returns the kinds that services, observers and operators publish.
 // Only journald publishes the others.
 func PublicKinds() []string {
 	return []string{
-		"join", "leave", "grant", "revoke", "confirm", "ready", "release", "withdraw", "retry", "health", "watch",
+		// Reports by services and observers.
+		"join", "leave", "grant", "revoke", "confirm", "ready", "release", "withdraw",
+		"retry", "health", "watch",
+		// Orders by operators.
 		"transfer", "exclude", "include", "pause", "resume", "policy", "reject",
 	}
 }
 
-// newData returns empty data of a kind, or nil if the kind does not exist.
+// newData returns a new value to decode the data of the given kind into, or nil
+// if there is no such kind.
 func newData(kind string) Data {
 	switch kind {
 	case "join":
@@ -46,6 +51,7 @@ func newData(kind string) Data {
 	return newOrder(kind)
 }
 
+// newOrder continues newData with the orders of operators.
 func newOrder(kind string) Data {
 	switch kind {
 	case "transfer":
@@ -59,13 +65,15 @@ func newOrder(kind string) Data {
 	case "resume":
 		return &Resume{}
 	case "policy":
-		return &Policy{Policy: policy.Default()} // for omitted members
+		// Members that the event omits keep their defaults.
+		return &Policy{Policy: policy.Default()}
 	case "reject":
 		return &Reject{}
 	}
 	return newDecision(kind)
 }
 
+// newDecision continues newData with the kinds that only journald publishes.
 func newDecision(kind string) Data {
 	switch kind {
 	case "takeover":

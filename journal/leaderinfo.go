@@ -2,8 +2,11 @@ package journal
 
 import "maps"
 
-// LeaderInfo tells clients how to reach a leader.
+// LeaderInfo tells clients how to reach a leader. It is the value that journald
+// publishes in backends such as Kubernetes and ZooKeeper.
 type LeaderInfo struct {
+	// Session identifies one grant of leadership. A candidate that is elected
+	// again has a new session, even if its address stays the same.
 	Session    string            `json:"session"`
 	Candidate  string            `json:"candidate,omitzero"`
 	Address    string            `json:"address"`
@@ -16,6 +19,8 @@ func (l *LeaderInfo) Equal(other *LeaderInfo) bool {
 	if l == nil || other == nil {
 		return l == other
 	}
-	return l.Session == other.Session && l.Candidate == other.Candidate && l.Address == other.Address &&
+	return l.Session == other.Session &&
+		l.Candidate == other.Candidate &&
+		l.Address == other.Address &&
 		maps.Equal(l.Properties, other.Properties)
 }

@@ -13,9 +13,14 @@ const (
 	hexDigits     = "0123456789ABCDEF"
 )
 
-// Subject returns the subject of events: leadership.<group>.<component>.<kind>.
-// Characters other than A-Z a-z 0-9 _ - are percent-encoded, so that each name
-// is one token. An empty name becomes "_".
+// Subject returns the NATS subject under which an event is stored:
+// leadership.<group>.<component>.<kind>.
+//
+// NATS splits subjects into tokens at dots, which names may contain too. To
+// keep each name a single token, characters other than A-Z a-z 0-9 _ - are
+// percent-encoded. An empty name becomes "_":
+//
+//	Subject("shop.eu", "", "join") == "leadership.shop%2Eeu._.join"
 func Subject(group, component, kind string) string {
 	return subjectPrefix + "." + token(group) + "." + token(component) + "." + kind
 }
@@ -23,8 +28,9 @@ func Subject(group, component, kind string) string {
 // Subjects returns the NATS filter for all events of a group.
 func Subjects(group string) string { return subjectPrefix + "." + token(group) + ".>" }
 
-// Key returns the name of a component or candidate in a key-value bucket: the
-// tokens of [Subject], with = for %.
+// Key returns the key of a component or candidate in a NATS key-value bucket.
+// Names are escaped as in [Subject], but with "=", since keys can't contain
+// "%".
 func Key(group, name string) string {
 	return strings.ReplaceAll(token(group)+"."+token(name), "%", "=")
 }
@@ -44,7 +50,8 @@ func unescapeKeyToken(token string) string {
 	for i := 0; i < len(token); i++ {
 		c := token[i]
 		if c == '=' && i+2 < len(token) {
-			high, low := strings.IndexByte(hexDigits, token[i+1]), strings.IndexByte(hexDigits, token[i+2])
+			high := strings.IndexByte(hexDigits, token[i+1])
+			low := strings.IndexByte(hexDigits, token[i+2])
 			c = byte(high<<4 | low)
 			i += 2
 		}
@@ -53,6 +60,7 @@ func unescapeKeyToken(token string) string {
 	return string(b)
 }
 
+// token encodes a name as one token of a subject.
 func token(name string) string {
 	if name == "" {
 		return noName
@@ -71,6 +79,7 @@ func escape(name, keep string) string {
 	if escaped == 0 {
 		return name
 	}
+
 	b := make([]byte, 0, len(name)+2*escaped)
 	for i := range len(name) {
 		if c := name[i]; isTokenChar(c) || strings.IndexByte(keep, c) >= 0 {
@@ -92,7 +101,7 @@ func isAlphanumeric(c byte) bool {
 const (
 	groupChars     = "._-"
 	componentChars = "._-:/%"
-	printable      = "" // all printable ASCII characters
+	printable      = "" // a special value that allows all printable ASCII
 )
 
 // CheckGroup returns a [FieldError] if no group can have this name.
@@ -105,7 +114,7 @@ func CheckComponent(name string) error {
 
 func checkSubjectName(field, name, chars string) error {
 	if problem := nameProblem(name, chars); problem != "" {
-		return &FieldError{field, "the " + field + " " + problem}
+		return &FieldError{Field: field, Problem: "the " + field + " " + problem}
 	}
 	return nil
 }
@@ -114,22 +123,24 @@ func checkSubjectName(field, name, chars string) error {
 // have this name. The error names the field.
 func CheckName(field, name string) error {
 	if problem := nameProblem(name, printable); problem != "" {
-		return &FieldError{field, problem}
+		return &FieldError{Field: field, Problem: problem}
 	}
 	return nil
 }
 
-// nameProblem returns the reason why a name is invalid, or "". chars is one of
-// the constants above.
+// nameProblem returns the reason why a name is invalid, or "" if it is valid.
+// chars is groupChars, componentChars or printable.
 func nameProblem(name, chars string) string {
 	switch {
 	case name == "":
 		return "is missing"
 	case len(name) > maxNameLength:
-		return fmt.Sprintf("has %d characters; at most %d are allowed", utf8.RuneCountInString(name), maxNameLength)
+		return fmt.Sprintf("has %d characters; at most %d are allowed",
+			utf8.RuneCountInString(name), maxNameLength)
 	case name == "." || name == ".." || name == noName:
 		return quote(name) + " alone is not a name"
 	}
+
 	for i := range len(name) {
 		switch c := name[i]; {
 		case chars == printable && (c < ' ' || c > '~'):

@@ -6,10 +6,13 @@ import (
 	"github.com/leadership-journal/journald/policy"
 )
 
-// Transfer orders the holder to hand leadership to a candidate, or to the best
-// one.
+// The events in this file are the orders with which operators intervene in
+// elections. Each embeds an [Order] with the actor and the reason. journald
+// itself also publishes some of them, and then adds a [Decision].
+
+// Transfer orders a component's leader to hand over to another candidate.
 type Transfer struct {
-	To    string `json:"to,omitzero"`
+	To    string `json:"to,omitzero"`    // if empty, the best candidate is chosen
 	Force bool   `json:"force,omitzero"` // elect the candidate even if it is not fit
 	Order
 	unknownMembers
@@ -18,7 +21,7 @@ type Transfer struct {
 // Exclude keeps a candidate from being elected.
 type Exclude struct {
 	Candidate string    `json:"candidate"`
-	Until     time.Time `json:"until,omitzero"`
+	Until     time.Time `json:"until,omitzero"` // if zero, it lasts until an Include
 	Order
 	unknownMembers
 }
@@ -31,9 +34,10 @@ type Include struct {
 	unknownMembers
 }
 
-// Pause suspends a group's elections and yields. Pushes go on.
+// Pause stops journald from electing leaders in a group, and from telling them
+// to step down. It still publishes leaders and raises alerts.
 type Pause struct {
-	Until time.Time `json:"until,omitzero"`
+	Until time.Time `json:"until,omitzero"` // if zero, it lasts until a Resume
 	Order
 	unknownMembers
 }
@@ -45,10 +49,11 @@ type Resume struct {
 	unknownMembers
 }
 
-// Policy replaces the policy of a group, and its targets if there are any here.
+// Policy replaces a group's settings, and optionally the targets in which its
+// leaders are published.
 type Policy struct {
 	Policy  policy.Policy `json:"policy"`
-	Targets *[]Target     `json:"targets,omitzero"` // nil: unchanged
+	Targets *[]Target     `json:"targets,omitzero"` // if nil, the targets stay the same
 	Order
 	*Decision // set if the policy comes from the projector's configuration
 	unknownMembers

@@ -6,8 +6,13 @@ import (
 	"github.com/leadership-journal/journald/policy"
 )
 
-// Takeover makes an instance the acting projector. Its epoch is the record's
-// sequence.
+// The events in this file are written by the projector: the part of journald
+// that reads the journal, makes decisions, and publishes leaders to targets
+// such as ConfigMaps. One instance acts at a time, while the others stand by.
+
+// Takeover makes an instance the acting projector. The record's sequence
+// becomes the instance's epoch, and from then on decisions that carry an older
+// epoch are ignored.
 type Takeover struct {
 	Instance string `json:"instance"`
 
@@ -20,7 +25,7 @@ type Takeover struct {
 
 // The outcomes of a push.
 const (
-	OK         = "ok"         // the target shows the intent
+	OK         = "ok"         // the write succeeded
 	Superseded = "superseded" // nothing was written: the target shows a higher sequence
 	Failed     = "failed"     // nothing was written
 	Unknown    = "unknown"    // it may have been written: the target must be read
@@ -30,7 +35,8 @@ const (
 type Push struct {
 	Target string `json:"target"`
 
-	// Intent is the sequence of the intent or withdrawal to show.
+	// Intent is the sequence of the record that set or withdrew the leader info
+	// being written.
 	Intent uint64 `json:"intent"`
 
 	Attempt  int    `json:"attempt"` // number of the write for this intent, from 1
@@ -46,17 +52,17 @@ type Push struct {
 	unknownMembers
 }
 
-// Yield orders the holder to give up leadership.
+// Yield orders the leader of a session to step down.
 type Yield struct {
 	Session string `json:"session"`
 	Reason  string `json:"reason"`
-	To      string `json:"to,omitzero"`
+	To      string `json:"to,omitzero"` // the intended successor, if there is one
 	Decision
 	unknownMembers
 }
 
-// Hold records that the holder should yield, but stays since no other candidate
-// is fit.
+// Hold records that an unhealthy leader stays, because no other candidate is
+// fit or the rate limit on yields has been reached.
 type Hold struct {
 	Session string `json:"session"`
 	Reason  string `json:"reason"`
@@ -90,8 +96,8 @@ type Clear struct {
 	unknownMembers
 }
 
-// Checkpoint has the hash of the view and the Merkle root of the journal up to
-// a sequence.
+// Checkpoint records the hash of the state and the Merkle root of the journal
+// up to a sequence, so that a later replay can be verified against them.
 type Checkpoint struct {
 	Sequence uint64 `json:"sequence"`
 	ViewHash string `json:"viewHash"`

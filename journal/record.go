@@ -15,13 +15,13 @@ type Record struct {
 	Event    Event  // decoded from Raw; incomplete if Err is set
 	Err      error  // why Raw is not a valid event, or nil
 
-	// Redacted is the leaf hash of the original bytes, if these were
-	// replaced before the journal was given away. nil: Raw is the original.
+	// Redacted is nil unless Raw was redacted before the journal was shared. It
+	// then holds the Merkle leaf hash of the original bytes, so that the
+	// journal's root hash can still be verified.
 	Redacted *[32]byte
 
-	// Leaf is the record's leaf hash in the journal's Merkle tree, if a
-	// reader has computed and verified it, else nil. Set it to nil after a
-	// change of the record.
+	// Leaf caches the record's Merkle leaf hash once a reader has computed and
+	// verified it. Code that modifies the record must reset it to nil.
 	Leaf *[32]byte
 }
 
@@ -59,7 +59,8 @@ var (
 	ErrOccupied = errors.New("the journal is in use")
 )
 
-// Log stores events permanently.
+// Log is the journal's storage: a durable, append-only list of records that all
+// readers see in the same order.
 type Log interface {
 	// Append stores all events or none, and returns when they are on disk
 	// (fsync). The caller has validated them with [Event.Validate]. They

@@ -5,8 +5,12 @@ import (
 	"strings"
 )
 
-// This file has the kind, the subject scope and the checks of each type of
-// data.
+// This file implements [Data] for every kind of event: its name, whether it is
+// about a group or a component, and the checks of its members.
+//
+// The checks look at one event in isolation, and report to a checker so that
+// the publisher learns of all faults at once. Whether the event makes sense in
+// the current state is decided later, by package view.
 
 func (*Join) Kind() string       { return "join" }
 func (*Leave) Kind() string      { return "leave" }
@@ -36,22 +40,16 @@ func (*Alert) Kind() string      { return "alert" }
 func (*Clear) Kind() string      { return "clear" }
 func (*Checkpoint) Kind() string { return "checkpoint" }
 
-func (*Join) subjectScope() subjectScope     { return groupScope }
-func (*Leave) subjectScope() subjectScope    { return groupScope }
-func (*Grant) subjectScope() subjectScope    { return componentScope }
-func (*Revoke) subjectScope() subjectScope   { return componentScope }
-func (*Confirm) subjectScope() subjectScope  { return componentScope }
-func (*Ready) subjectScope() subjectScope    { return componentScope }
-func (*Release) subjectScope() subjectScope  { return componentScope }
-func (*Withdraw) subjectScope() subjectScope { return componentScope }
-func (*Retry) subjectScope() subjectScope    { return componentScope }
-func (*Health) subjectScope() subjectScope   { return groupScope }
-func (d *Watch) subjectScope() subjectScope {
-	if d.Gap && d.Entry == nil && d.Revision == 0 {
-		return eitherScope
-	}
-	return componentScope
-}
+func (*Join) subjectScope() subjectScope       { return groupScope }
+func (*Leave) subjectScope() subjectScope      { return groupScope }
+func (*Grant) subjectScope() subjectScope      { return componentScope }
+func (*Revoke) subjectScope() subjectScope     { return componentScope }
+func (*Confirm) subjectScope() subjectScope    { return componentScope }
+func (*Ready) subjectScope() subjectScope      { return componentScope }
+func (*Release) subjectScope() subjectScope    { return componentScope }
+func (*Withdraw) subjectScope() subjectScope   { return componentScope }
+func (*Retry) subjectScope() subjectScope      { return componentScope }
+func (*Health) subjectScope() subjectScope     { return groupScope }
 func (*Transfer) subjectScope() subjectScope   { return componentScope }
 func (*Exclude) subjectScope() subjectScope    { return groupScope }
 func (*Include) subjectScope() subjectScope    { return groupScope }
@@ -69,13 +67,24 @@ func (*Alert) subjectScope() subjectScope      { return eitherScope }
 func (*Clear) subjectScope() subjectScope      { return eitherScope }
 func (*Checkpoint) subjectScope() subjectScope { return allScope }
 
+// subjectScope requires a component, unless the event only reports a gap in the
+// observations, which can concern the whole group.
+func (d *Watch) subjectScope() subjectScope {
+	if d.Gap && d.Entry == nil && d.Revision == 0 {
+		return eitherScope
+	}
+	return componentScope
+}
+
 func (d *Join) validate(c *checker) {
 	c.candidate(d.Candidate)
 	c.incarnation(d.Incarnation)
-	c.address(d.Address, false)
+	c.address(d.Address, optional)
 	c.properties("labels", d.Labels)
 	if d.Priority > maxSafeInteger || d.Priority < -maxSafeInteger {
-		c.fail("priority", fmt.Sprintf("%d is beyond 2^53-1, the largest number that every JSON reader holds exactly", d.Priority))
+		c.fail("priority", fmt.Sprintf(
+			"%d is beyond 2^53-1, the largest number that every JSON reader holds exactly",
+			d.Priority))
 	}
 	if len(d.Components) == 0 {
 		c.fail("components", "is missing; it lists the components that the candidate may lead")
@@ -86,7 +95,7 @@ func (d *Join) validate(c *checker) {
 func (d *Leave) validate(c *checker) {
 	c.candidate(d.Candidate)
 	c.incarnation(d.Incarnation)
-	c.reason(d.Reason, false)
+	c.reason(d.Reason, optional)
 }
 
 func (d *Grant) validate(c *checker) {
@@ -101,32 +110,32 @@ func (d *Grant) validate(c *checker) {
 func (d *Revoke) validate(c *checker) {
 	c.session(d.Session)
 	c.optionalName("candidate", d.Candidate)
-	c.reason(d.Reason, true)
+	c.reason(d.Reason, required)
 	d.Decision.validate(c)
 }
 
 func (d *Confirm) validate(c *checker) {
 	c.session(d.Session)
 	c.candidate(d.Candidate)
-	c.address(d.Address, true)
+	c.address(d.Address, required)
 	c.properties("properties", d.Properties)
 	c.positive("attempt", d.Attempt)
 }
 
 func (d *Ready) validate(c *checker) {
 	c.session(d.Session)
-	c.reason(d.Reason, false)
+	c.reason(d.Reason, optional)
 }
 
 func (d *Release) validate(c *checker) {
 	c.session(d.Session)
-	c.reason(d.Reason, true)
+	c.reason(d.Reason, required)
 }
 
 func (d *Withdraw) validate(c *checker) {
 	c.optionalName("session", d.Session)
 	c.singleLine("actor", d.Actor, 0, maxNameLength)
-	c.reason(d.Reason, true)
+	c.reason(d.Reason, required)
 }
 
 func (d *Retry) validate(c *checker) {
@@ -141,7 +150,7 @@ func (d *Health) validate(c *checker) {
 	c.incarnation(d.Incarnation)
 	c.name("check", d.Check, printable)
 	c.oneOf("status", d.Status, "pass", "fail")
-	c.reason(d.Reason, false)
+	c.reason(d.Reason, optional)
 	c.positive("run", d.Run)
 }
 
@@ -150,6 +159,7 @@ func (d *Watch) validate(c *checker) {
 	c.safeInteger("sequence", d.Sequence)
 	c.time("since", d.Since)
 	c.time("until", d.Until)
+
 	// Other systems write to targets too, so only the length of their text
 	// is checked.
 	c.length("holder", d.Holder, 0, maxTextLength)
@@ -196,7 +206,8 @@ func (d *Policy) validate(c *checker) {
 	c.operatorOrder(d.Order)
 	d.Decision.validate(c)
 	if err := d.Policy.Validate(); err != nil {
-		c.fail("policy", truncate(strings.ReplaceAll(err.Error(), "\n", "; "), maxTextLength/4))
+		oneLine := strings.ReplaceAll(err.Error(), "\n", "; ")
+		c.fail("policy", truncate(oneLine, maxTextLength/4))
 	}
 	if d.Targets != nil {
 		c.targets(*d.Targets)
@@ -214,14 +225,15 @@ func (d *Reject) validate(c *checker) {
 func (d *Refusal) validate(c *checker) {
 	c.name("order", d.Order, printable)
 	c.singleLine("actor", d.Actor, 1, maxTextLength)
-	c.reason(d.Reason, true)
+	c.reason(d.Reason, required)
 }
 
-func (c *checker) targets(all []Target) {
-	c.listLength("targets", len(all))
-	seen := make(map[string]bool, len(all))
-	for i := range all {
-		t := &all[i]
+// targets checks each target, and that their names are unique.
+func (c *checker) targets(targets []Target) {
+	c.listLength("targets", len(targets))
+	seen := make(map[string]bool, len(targets))
+	for i := range targets {
+		t := &targets[i]
 		c.nested(indexedField("targets", i)+".", t.validate)
 		if seen[t.Name] {
 			c.fail(indexedField("targets", i)+".name", quote(t.Name)+" names two targets")
@@ -233,7 +245,7 @@ func (c *checker) targets(all []Target) {
 func (d *Takeover) validate(c *checker) {
 	c.singleLine("instance", d.Instance, 1, maxNameLength)
 	if d.Rules < 0 || d.Rules > maxSafeInteger {
-		c.fail("rules", fmt.Sprintf("%d is no version of the rules", d.Rules))
+		c.fail("rules", fmt.Sprintf("%d is not a version of the rules", d.Rules))
 	}
 }
 
@@ -251,14 +263,14 @@ func (d *Push) validate(c *checker) {
 
 func (d *Yield) validate(c *checker) {
 	c.session(d.Session)
-	c.reason(d.Reason, true)
+	c.reason(d.Reason, required)
 	c.optionalName("to", d.To)
 	d.Decision.validate(c)
 }
 
 func (d *Hold) validate(c *checker) {
 	c.session(d.Session)
-	c.reason(d.Reason, true)
+	c.reason(d.Reason, required)
 	d.Decision.validate(c)
 }
 
@@ -274,13 +286,13 @@ func (d *Stale) validate(c *checker) {
 
 func (d *Alert) validate(c *checker) {
 	c.name("name", d.Name, printable)
-	c.reason(d.Reason, true)
+	c.reason(d.Reason, required)
 	d.Decision.validate(c)
 }
 
 func (d *Clear) validate(c *checker) {
 	c.name("name", d.Name, printable)
-	c.reason(d.Reason, true)
+	c.reason(d.Reason, required)
 	d.Decision.validate(c)
 }
 
@@ -291,6 +303,7 @@ func (d *Checkpoint) validate(c *checker) {
 	c.singleLine("rootHash", d.RootHash, 1, maxNameLength)
 }
 
+// validate accepts a nil Decision, because it is optional in several kinds.
 func (d *Decision) validate(c *checker) {
 	if d == nil {
 		return
@@ -299,7 +312,8 @@ func (d *Decision) validate(c *checker) {
 	c.safeInteger("basis", d.Basis)
 	c.listLength("cause", len(d.Cause))
 	for i, n := range d.Cause {
-		if n-1 >= maxSafeInteger { // avoid formatting the field name of a valid number
+		// Test first, so that the field name is only formatted for an error.
+		if n == 0 || n > maxSafeInteger {
 			c.positive(indexedField("cause", i), n)
 		}
 	}
@@ -327,14 +341,14 @@ func (t *Target) validate(c *checker) {
 
 func (c *checker) operatorOrder(o Order) {
 	c.singleLine("actor", o.Actor, 1, maxNameLength)
-	c.reason(o.Reason, true)
+	c.reason(o.Reason, required)
 	c.safeInteger("approves", o.Approves)
 }
 
-func (c *checker) components(all []string) {
-	c.listLength("components", len(all))
-	for i, s := range all {
-		c.name(indexedField("components", i), s, componentChars)
+func (c *checker) components(names []string) {
+	c.listLength("components", len(names))
+	for i, name := range names {
+		c.name(indexedField("components", i), name, componentChars)
 	}
 }
 

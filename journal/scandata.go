@@ -6,10 +6,19 @@ import (
 	"github.com/leadership-journal/journald/policy"
 )
 
-// This file decodes data of the most frequent kinds, in the exact form that
-// [Event.Encode] writes: members in its order, no escapes, no unknown members,
-// no repeated names. The JSON decoder handles all other text. For text that
-// both can read, the results are the same.
+// This file is the fast path for decoding the data of the most frequent kinds
+// of event. Each scan method matches the exact bytes that [Event.Encode] writes
+// for its kind, so it has to read the members in the same order:
+//
+//	{"session":"s1","candidate":"web-1","address":"10.0.0.1","attempt":1}
+//
+// Anything else, such as whitespace, an escape or an unknown member, clears
+// scanner.ok, and the caller falls back to the general JSON decoder. Giving up
+// is therefore always safe, but a scan that succeeds must give the same result
+// as that decoder. FuzzScanData checks this.
+
+// maxDigits is the number of decimal digits that always fit into a uint64.
+const maxDigits = 19
 
 // data reads the data object, which must end the text, and reports whether it
 // was in canonical form. If not, the content of data is undefined.
@@ -44,40 +53,42 @@ func (s *scanner) data(data Data) bool {
 
 // optionalString reads a member with a string value, or returns "" if the
 // member is missing.
-func (s *scanner) optionalString(next string) string {
-	if !s.skip(next) {
+func (s *scanner) optionalString(prefix string) string {
+	if !s.skip(prefix) {
 		return ""
 	}
 	return s.string("")
 }
 
-// number reads a number after the text next.
-func (s *scanner) number(next string) uint64 {
-	s.expect(next)
+// number reads an unsigned integer after prefix.
+func (s *scanner) number(prefix string) uint64 {
+	s.expect(prefix)
 	rest := s.text[s.position:]
-	n, i := uint64(0), 0
-	for i < len(rest) && '0' <= rest[i] && rest[i] <= '9' {
-		n = n*10 + uint64(rest[i]-'0')
-		i++
+	n, digits := uint64(0), 0
+	for digits < len(rest) && '0' <= rest[digits] && rest[digits] <= '9' {
+		n = n*10 + uint64(rest[digits]-'0')
+		digits++
 	}
-	if i == 0 || i > 19 || i > 1 && rest[0] == '0' {
+
+	hasLeadingZero := digits > 1 && rest[0] == '0' // not valid in JSON
+	if digits == 0 || digits > maxDigits || hasLeadingZero {
 		s.ok = false
 		return 0
 	}
-	s.position += i
+	s.position += digits
 	return n
 }
 
-func (s *scanner) optionalNumber(next string) uint64 {
-	if !s.skip(next) {
+func (s *scanner) optionalNumber(prefix string) uint64 {
+	if !s.skip(prefix) {
 		return 0
 	}
 	return s.number("")
 }
 
-// bool reads true or false after the text next.
-func (s *scanner) bool(next string) bool {
-	s.expect(next)
+// bool reads true or false after prefix.
+func (s *scanner) bool(prefix string) bool {
+	s.expect(prefix)
 	if s.skip("true") {
 		return true
 	}
@@ -85,15 +96,15 @@ func (s *scanner) bool(next string) bool {
 	return false
 }
 
-func (s *scanner) duration(next string) (d policy.Duration) {
-	if d.UnmarshalText([]byte(s.string(next))) != nil {
+func (s *scanner) duration(prefix string) (d policy.Duration) {
+	if d.UnmarshalText([]byte(s.string(prefix))) != nil {
 		s.ok = false
 	}
 	return d
 }
 
-// hasMoreElements reads the comma or the bracket after an element of a list,
-// and reports whether another element follows.
+// hasMoreElements reports whether a list continues after the given number of
+// elements. It consumes the comma or the closing bracket.
 func (s *scanner) hasMoreElements(elements int) bool {
 	if s.skip("]") {
 		return false
@@ -105,43 +116,48 @@ func (s *scanner) hasMoreElements(elements int) bool {
 }
 
 // properties reads an optional object with string values.
-func (s *scanner) properties(next string) map[string]string {
-	if !s.skip(next) {
+func (s *scanner) properties(prefix string) map[string]string {
+	if !s.skip(prefix) {
 		return nil
 	}
+
+	// If the bytes are the same as in the previous event, share its map.
 	last, start := s.lastValues, s.position
 	if last.encodedProperties != "" && s.skip(last.encodedProperties) {
 		return last.decodedProperties
 	}
-	all := s.stringMap()
+
+	properties := s.stringMap()
 	if text := s.text[start:s.position]; s.ok && len(text) <= maxCachedLength {
-		last.encodedProperties, last.decodedProperties = string(text), all
+		last.encodedProperties = string(text)
+		last.decodedProperties = properties
 	}
-	return all
+	return properties
 }
 
 // stringMap reads an object with string values, after its opening brace.
 func (s *scanner) stringMap() map[string]string {
-	all := map[string]string{}
+	members := map[string]string{}
 	for s.ok && !s.has("}") {
-		if len(all) > 0 {
+		if len(members) > 0 {
 			s.expect(",")
 		}
 		name := s.string(`"`)
-		if _, repeated := all[name]; repeated {
+		if _, repeated := members[name]; repeated {
 			s.ok = false
 		}
-		all[name] = s.string(`:"`)
+		members[name] = s.string(`:"`)
 	}
 	s.expect("}")
-	return all
+	return members
 }
 
 func (s *scanner) decision() (d Decision) {
 	d.Projector = s.number(`,"projector":`)
 	d.Basis = s.number(`,"basis":`)
 	if s.skip(`,"cause":[`) {
-		for d.Cause = []uint64{}; s.hasMoreElements(len(d.Cause)); {
+		d.Cause = []uint64{}
+		for s.hasMoreElements(len(d.Cause)) {
 			d.Cause = append(d.Cause, s.number(""))
 		}
 	}
@@ -211,7 +227,8 @@ func (d *Watch) scan(s *scanner) {
 	d.Sequence = s.optionalNumber(`,"sequence":`)
 	d.Holder = s.optionalString(`,"holder":"`)
 	if s.skip(`,"participants":[`) {
-		for d.Participants = []string{}; s.hasMoreElements(len(d.Participants)); {
+		d.Participants = []string{}
+		for s.hasMoreElements(len(d.Participants)) {
 			d.Participants = append(d.Participants, s.string(`"`))
 		}
 	}
@@ -226,8 +243,8 @@ func (d *Watch) scan(s *scanner) {
 	}
 }
 
-func (s *scanner) leaderInfo(next string) *LeaderInfo {
-	s.expect(next)
+func (s *scanner) leaderInfo(prefix string) *LeaderInfo {
+	s.expect(prefix)
 	l := &LeaderInfo{Session: s.repeatedString(`"session":"`, &s.lastValues.session)}
 	l.Candidate = s.optionalString(`,"candidate":"`)
 	l.Address = s.repeatedString(`,"address":"`, &s.lastValues.address)
@@ -240,7 +257,10 @@ func (d *Push) scan(s *scanner) {
 	d.Target = s.string(`{"target":"`)
 	d.Intent = s.number(`,"intent":`)
 	attempt := s.number(`,"attempt":`)
-	d.Attempt, s.ok = int(attempt), s.ok && attempt <= math.MaxInt //nolint:gosec // checked
+	if attempt > math.MaxInt {
+		s.ok = false
+	}
+	d.Attempt = int(attempt) //nolint:gosec // checked
 	d.Outcome = s.string(`,"outcome":"`)
 	d.Revision = s.optionalNumber(`,"revision":`)
 	d.Error = s.optionalString(`,"error":"`)

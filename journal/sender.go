@@ -9,8 +9,9 @@ import (
 	"github.com/leadership-journal/journald/internal/jsonscan"
 )
 
-// PrincipalAttribute is the CloudEvents extension with the verified sender.
-// Only journald sets it.
+// PrincipalAttribute is the name of the CloudEvents extension that holds an
+// event's authenticated sender. The source and the actor of an event are only
+// claims by its publisher, whereas the principal is set by journald alone.
 const PrincipalAttribute = "principal"
 
 // Attribute returns the text of a CloudEvents extension. It is empty if the
@@ -19,15 +20,22 @@ func (e *Event) Attribute(name string) string {
 	if len(e.Extensions) == 0 {
 		return ""
 	}
-	if principal, ok := onlyPrincipal(e.Extensions[1:]); ok {
+
+	// The principal is usually the only extension, and needs no JSON decoder.
+	afterBrace := e.Extensions[1:]
+	if principal, ok := onlyPrincipal(afterBrace); ok {
 		if name != PrincipalAttribute {
 			return ""
 		}
 		return string(principal)
 	}
-	var all map[string]jsontext.Value
+
+	var extensions map[string]jsontext.Value
+	if json.Unmarshal(e.Extensions, &extensions) != nil {
+		return ""
+	}
 	var text string
-	if json.Unmarshal(e.Extensions, &all) != nil || json.Unmarshal(all[name], &text) != nil {
+	if json.Unmarshal(extensions[name], &text) != nil {
 		return ""
 	}
 	return text
@@ -35,22 +43,26 @@ func (e *Event) Attribute(name string) string {
 
 // SetAttribute sets a CloudEvents extension, and keeps the others.
 func (e *Event) SetAttribute(name, text string) error {
-	if len(e.Extensions) == 0 && name == PrincipalAttribute && jsonscan.PlainLength([]byte(text)) == len(text) {
+	// A lone principal that needs no escaping can be written directly.
+	isLonePrincipal := len(e.Extensions) == 0 && name == PrincipalAttribute
+	if isLonePrincipal && jsonscan.PlainLength([]byte(text)) == len(text) {
 		e.Extensions = jsontext.Value("{" + principalMember + text + `"}`)
 		return nil
 	}
-	all := map[string]jsontext.Value{}
+
+	extensions := map[string]jsontext.Value{}
 	var err error
 	if len(e.Extensions) > 0 {
-		err = json.Unmarshal(e.Extensions, &all)
+		err = json.Unmarshal(e.Extensions, &extensions)
 	}
-	if err != nil || all == nil {
-		return &FieldError{"event", "has extensions that are not a JSON object"}
+	if err != nil || extensions == nil {
+		return &FieldError{Field: "event", Problem: "has extensions that are not a JSON object"}
 	}
-	if all[name], err = jsontext.AppendQuote(nil, text); err != nil {
-		return &FieldError{name, "is not UTF-8"}
+
+	if extensions[name], err = jsontext.AppendQuote(nil, text); err != nil {
+		return &FieldError{Field: name, Problem: "is not UTF-8"}
 	}
-	e.Extensions, err = json.Marshal(all, json.Deterministic(true))
+	e.Extensions, err = json.Marshal(extensions, json.Deterministic(true))
 	return err
 }
 
@@ -83,34 +95,45 @@ func (e *Event) SetActor(name string) {
 	} else {
 		return
 	}
+
 	isDerived := e.Source == SourceOf(e.Data)
-	if *actor = name; isDerived {
+	*actor = name
+	if isDerived {
 		e.Source = SourceOf(e.Data)
 	}
 }
 
+// principalMember is the JSON that precedes the principal's name.
 const principalMember = `"` + PrincipalAttribute + `":"`
 
-// onlyPrincipal returns the name if the rest of an object is "principal":"NAME"}
-// without escapes. That is the usual case, and needs no JSON decoder.
+// onlyPrincipal returns NAME if rest is exactly `"principal":"NAME"}` and NAME
+// contains no escapes.
 func onlyPrincipal(rest []byte) (name []byte, ok bool) {
 	name, ok = bytes.CutPrefix(rest, []byte(principalMember))
 	n := jsonscan.PlainLength(name)
 	return name[:n], ok && string(name[n:]) == `"}`
 }
 
-// cutPrincipal splits an envelope before its last member if that is the
-// principal, and otherwise before its closing brace.
+// cutPrincipal removes the closing brace from the end of an encoded event. If
+// the last member is the principal, it is split off as an object of its own:
+//
+//	text:       {…},"principal":"token:alice"}
+//	before:     {…}
+//	extensions: {"principal":"token:alice"}
+//
+// closed is false if text doesn't end with a brace.
 func cutPrincipal(text []byte) (before []byte, extensions jsontext.Value, closed bool) {
 	before, closed = bytes.CutSuffix(text, []byte("}"))
 	if !bytes.HasSuffix(before, []byte(`"`)) {
 		return before, nil, closed
 	}
-	at := bytes.LastIndex(text, []byte(","+principalMember))
-	if _, ok := onlyPrincipal(text[at+1:]); at < 0 || !ok {
+
+	comma := bytes.LastIndex(text, []byte(","+principalMember))
+	if _, ok := onlyPrincipal(text[comma+1:]); comma < 0 || !ok {
 		return before, nil, closed
 	}
-	extensions = bytes.Clone(text[at:])
+
+	extensions = bytes.Clone(text[comma:])
 	extensions[0] = '{'
-	return text[:at], extensions, true
+	return text[:comma], extensions, true
 }

@@ -6,7 +6,15 @@ import (
 	"github.com/leadership-journal/journald/policy"
 )
 
-// Join makes a candidate eligible to lead these components.
+// The events in this file are the reports of services, and of observers that
+// watch a backend. A process that becomes leader typically goes through:
+//
+//	Join -> Grant -> Confirm -> Ready -> Release -> Revoke -> Leave
+//
+// The time from a grant to its revoke is a term. The grant gives it a session
+// id, by which the later events refer to it.
+
+// Join announces a process as a candidate for leading the listed components.
 type Join struct {
 	Candidate   string            `json:"candidate"`
 	Incarnation string            `json:"incarnation"` // new at every start of the process
@@ -31,9 +39,9 @@ type Grant struct {
 	Candidate string `json:"candidate"`
 	Session   string `json:"session"`
 	Lock      *Lock  `json:"lock,omitzero"`
-	*Decision        // in a managed election
+	*Decision        // set if journald itself elected the candidate
 	unknownMembers
-	lockUnknown unknownMembers // of Lock
+	lockUnknown unknownMembers // unknown members inside Lock
 }
 
 // Revoke records that a session has ended.
@@ -117,13 +125,14 @@ type Health struct {
 	unknownMembers
 }
 
-// Watch is an observation: the content of a target at a revision. It never
-// becomes an intent, except in a guarded target.
+// Watch is an observation: the content of a target, such as a ConfigMap, at one
+// revision of its backend. It changes the recorded leader only if the target is
+// guarded, that is, written by the electing system itself.
 type Watch struct {
 	Target   string      `json:"target"`
 	Revision uint64      `json:"revision"`
-	Sequence uint64      `json:"sequence,omitzero"` // the fence that the object carries; 0: none
-	Entry    *LeaderInfo `json:"entry"`             // nil: no leader
+	Sequence uint64      `json:"sequence,omitzero"` // the journal sequence in the object, if any
+	Entry    *LeaderInfo `json:"entry"`             // nil if the target shows no leader
 
 	// Holder is the candidate that holds the lock which guards the target.
 	Holder string `json:"holder,omitzero"`
@@ -145,5 +154,5 @@ type Watch struct {
 	// renewing, so a renewal shows that it is still running.
 	Renewed bool `json:"renewed,omitzero"`
 	unknownMembers
-	entryUnknown unknownMembers // of Entry
+	entryUnknown unknownMembers // unknown members inside Entry
 }

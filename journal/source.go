@@ -4,13 +4,14 @@ package journal
 // [OrderOf] uses it to find out whether an event is one of them.
 func (o *Order) embeddedOrder() *Order { return o }
 
-// SourceOf returns the default source for data: candidate/<candidate> or
-// operator/<actor>, escaped as a URI reference, or "" if the data names
-// neither.
+// SourceOf derives a default for [Event.Source] from an event's data:
+// operator/<actor> for an order, and candidate/<candidate> for a service's
+// report. It returns "" if the data names neither.
 func SourceOf(data Data) string {
 	if o := OrderOf(data); o != nil {
 		return sourceOfRole("operator/", o.Actor)
 	}
+
 	switch d := data.(type) {
 	case *Join:
 		return sourceOfRole("candidate/", d.Candidate)
@@ -30,6 +31,8 @@ func SourceOf(data Data) string {
 	return ""
 }
 
+// sourceOfRole appends a name to a role prefix. The name is escaped, because
+// CloudEvents requires the source to be a URI reference.
 func sourceOfRole(role, name string) string {
 	if name == "" {
 		return ""

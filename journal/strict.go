@@ -11,44 +11,59 @@ import (
 	"github.com/leadership-journal/journald/internal/nearest"
 )
 
-// refuseUnknown returns an error for the first unknown member of the data. The
-// error suggests the known name that is most similar.
-func refuseUnknown(at string, data Data) error {
+// refuseUnknown returns an error for the first unknown JSON member in data,
+// with a suggestion of the most similar known name. path is the location of
+// data in the event.
+//
+// Decoding keeps unknown members in embedded unknownMembers structs, because a
+// newer version may have written them. In a user's input they are more likely
+// to be typos, so strict decoding searches the result for them afterwards.
+func refuseUnknown(path string, data Data) error {
+	// For kinds with nested objects, only the wire form has the unknown members
+	// at the place where they appeared.
 	if d, ok := data.(interface{ wire() any }); ok {
-		return findUnknownMember(at, reflect.ValueOf(d.wire()))
+		return findUnknownMember(path, reflect.ValueOf(d.wire()))
 	}
-	return findUnknownMember(at, reflect.ValueOf(data))
+	return findUnknownMember(path, reflect.ValueOf(data))
 }
 
-func findUnknownMember(at string, v reflect.Value) error {
+// findUnknownMember searches v depth first, extending path along the way.
+func findUnknownMember(path string, v reflect.Value) error {
 	switch v.Kind() {
 	case reflect.Pointer:
 		if !v.IsNil() {
-			return findUnknownMember(at, v.Elem())
+			return findUnknownMember(path, v.Elem())
 		}
 	case reflect.Slice:
 		for i := range v.Len() {
-			if err := findUnknownMember(fmt.Sprintf("%s[%d]", at, i), v.Index(i)); err != nil {
+			if err := findUnknownMember(fmt.Sprintf("%s[%d]", path, i), v.Index(i)); err != nil {
 				return err
 			}
 		}
 	case reflect.Struct:
-		return findUnknownInStruct(at, v)
+		return findUnknownInStruct(path, v)
 	}
 	return nil
 }
 
-func findUnknownInStruct(at string, v reflect.Value) error {
+func findUnknownInStruct(path string, v reflect.Value) error {
 	t := v.Type()
 	if t == reflect.TypeFor[unknownMembers]() {
-		return nil
+		return nil // checked as part of the struct that embeds it
 	}
-	if f := v.FieldByName("unknownMembers"); f.IsValid() && !f.Field(0).IsNil() {
-		name := firstName(f.Field(0).Elem().Bytes())
-		return &FieldError{joinPath(at, shorten(name)), "is not a member that is known here" + nearest.Choice(name, nearest.Members(t))}
+
+	// The only field of unknownMembers points to a JSON object, or is nil.
+	if unknown := v.FieldByName("unknownMembers"); unknown.IsValid() && !unknown.Field(0).IsNil() {
+		name := firstName(unknown.Field(0).Elem().Bytes())
+		suggestion := nearest.Choice(name, nearest.Members(t))
+		return &FieldError{
+			Field:   joinPath(path, shorten(name)),
+			Problem: "is not a member that is known here" + suggestion,
+		}
 	}
+
 	for i := range t.NumField() {
-		if err := findUnknownMember(joinPath(at, memberName(t.Field(i))), v.Field(i)); err != nil {
+		if err := findUnknownMember(joinPath(path, memberName(t.Field(i))), v.Field(i)); err != nil {
 			return err
 		}
 	}

@@ -7,10 +7,20 @@ import (
 	"github.com/leadership-journal/journald/policy"
 )
 
-// The data types in this file keep unknown members at any depth, and refuse
-// events without required members. The types of policies, targets, locks and
-// leader infos can't keep them themselves: configuration files use these types
-// too, and must refuse unknown members.
+// A newer publisher may add JSON members that this version doesn't know, and
+// they must survive decoding and encoding. At the top level of an event's data,
+// embedding unknownMembers is enough for that.
+//
+// The nested types (policies, targets, locks, leader info) don't embed it:
+// configuration files share such types, and must reject unknown members. So a
+// kind with nested objects keeps their unknown members in a private field, and
+// is encoded through a wire form that puts the two together. For Grant:
+//
+//	plainGrant  Grant without its JSON methods, which would recurse
+//	lockMember  a Lock together with its unknown members
+//	grantData   the wire form: plainGrant, with Lock shadowed by a lockMember
+//
+// The same methods detect a missing member where its zero value would be valid.
 
 // unknownMembers keeps the members of an object that this version does not
 // know. Unknown is a pointer to save space: most objects have none.
@@ -21,7 +31,7 @@ type unknownMembers struct {
 // requiredMember decodes a member that must be present, but may be null.
 type requiredMember[T any] struct {
 	value    T
-	jsonKind jsontext.Kind // kind of the JSON value; 0: the member is missing
+	jsonKind jsontext.Kind // 0 if the member is missing
 }
 
 // UnmarshalJSONFrom reads the value, and remembers that the member is present.
@@ -45,8 +55,9 @@ func (d *Ready) UnmarshalJSONFrom(dec *jsontext.Decoder) error {
 	if err := json.UnmarshalDecode(dec, &w); err != nil {
 		return err
 	}
+
 	if w.Ready == nil {
-		return &FieldError{"ready", "is missing; it is true or false"}
+		return &FieldError{Field: "ready", Problem: "is missing; it is true or false"}
 	}
 	d.Ready = *w.Ready
 	return nil
@@ -68,7 +79,7 @@ type (
 func (d *Grant) wire() any {
 	w := &grantData{plainGrant: (*plainGrant)(d)}
 	if d.Lock != nil {
-		w.Lock = &lockMember{*d.Lock, d.lockUnknown}
+		w.Lock = &lockMember{Lock: *d.Lock, unknownMembers: d.lockUnknown}
 	}
 	return w
 }
@@ -85,7 +96,8 @@ func (d *Grant) UnmarshalJSONFrom(dec *jsontext.Decoder) error {
 		return err
 	}
 	if w.Lock != nil {
-		d.Lock, d.lockUnknown = &w.Lock.Lock, w.Lock.unknownMembers
+		d.Lock = &w.Lock.Lock
+		d.lockUnknown = w.Lock.unknownMembers
 	}
 	return nil
 }
@@ -105,7 +117,7 @@ type (
 func (d *Watch) wire() any {
 	w := &watchData{plainWatch: (*plainWatch)(d)}
 	if d.Entry != nil {
-		w.Entry.value = &entryMember{*d.Entry, d.entryUnknown}
+		w.Entry.value = &entryMember{LeaderInfo: *d.Entry, unknownMembers: d.entryUnknown}
 	}
 	return w
 }
@@ -122,11 +134,16 @@ func (d *Watch) UnmarshalJSONFrom(dec *jsontext.Decoder) error {
 	if err := json.UnmarshalDecode(dec, &w); err != nil {
 		return err
 	}
+
 	if w.Entry.jsonKind == 0 && !d.Gap {
-		return &FieldError{"entry", "is missing; it is what the target shows, or null for nothing"}
+		return &FieldError{
+			Field:   "entry",
+			Problem: "is missing; it is what the target shows, or null for nothing",
+		}
 	}
 	if e := w.Entry.value; e != nil {
-		d.Entry, d.entryUnknown = &e.LeaderInfo, e.unknownMembers
+		d.Entry = &e.LeaderInfo
+		d.entryUnknown = e.unknownMembers
 	}
 	return nil
 }
@@ -171,7 +188,7 @@ func (m approvalsMember) IsZero() bool { return m.Approvals.IsZero() && m.Unknow
 type policyUnknown struct {
 	policy, health, lease unknownMembers
 	approvals             unknownMembers
-	targets               []unknownMembers // one element for each target; nil: no target has unknown members
+	targets               []unknownMembers // one per target, or nil if none has any
 }
 
 func (d *Policy) wire() any { return d.wireData() }
@@ -179,23 +196,27 @@ func (d *Policy) wire() any { return d.wireData() }
 func (d *Policy) wireData() *policyData {
 	w := &policyData{plainPolicy: (*plainPolicy)(d)}
 	w.Policy.value = policyMember{
-		Policy:         d.Policy,
-		Health:         healthMember{d.Policy.Health, d.nestedUnknown.health},
-		Lease:          leaseMember{d.Policy.Lease, d.nestedUnknown.lease},
-		Approvals:      approvalsMember{d.Policy.Approvals, d.nestedUnknown.approvals},
+		Policy: d.Policy,
+		Health: healthMember{Health: d.Policy.Health, unknownMembers: d.nestedUnknown.health},
+		Lease:  leaseMember{Lease: d.Policy.Lease, unknownMembers: d.nestedUnknown.lease},
+		Approvals: approvalsMember{
+			Approvals:      d.Policy.Approvals,
+			unknownMembers: d.nestedUnknown.approvals,
+		},
 		unknownMembers: d.nestedUnknown.policy,
 	}
 	if d.Targets == nil {
 		return w
 	}
-	all := make([]targetMember, len(*d.Targets))
+
+	targets := make([]targetMember, len(*d.Targets))
 	for i, t := range *d.Targets {
-		all[i].Target = t
+		targets[i].Target = t
 		if i < len(d.nestedUnknown.targets) {
-			all[i].unknownMembers = d.nestedUnknown.targets[i]
+			targets[i].unknownMembers = d.nestedUnknown.targets[i]
 		}
 	}
-	w.Targets = &all
+	w.Targets = &targets
 	return w
 }
 
@@ -212,23 +233,38 @@ func (d *Policy) UnmarshalJSONFrom(dec *jsontext.Decoder) error {
 		return err
 	}
 	if k := w.Policy.jsonKind; k == 0 || k == jsontext.KindNull {
-		return &FieldError{"policy", "is missing; it is the group's whole policy, and what it leaves out is as built in"}
+		return &FieldError{
+			Field:   "policy",
+			Problem: "is missing; it is the group's whole policy, and what it leaves out is as built in",
+		}
 	}
+
+	// Split the wire form into the settings and their unknown members.
 	p := &w.Policy.value
 	d.Policy = p.Policy
-	d.nestedUnknown = policyUnknown{policy: p.unknownMembers, health: p.Health.unknownMembers, lease: p.Lease.unknownMembers}
-	d.Policy.Health, d.Policy.Lease = p.Health.Health, p.Lease.Lease
-	d.Policy.Approvals, d.nestedUnknown.approvals = p.Approvals.Approvals, p.Approvals.unknownMembers
-	if d.Targets = nil; w.Targets != nil {
+	d.Policy.Health = p.Health.Health
+	d.Policy.Lease = p.Lease.Lease
+	d.Policy.Approvals = p.Approvals.Approvals
+	d.nestedUnknown = policyUnknown{
+		policy:    p.unknownMembers,
+		health:    p.Health.unknownMembers,
+		lease:     p.Lease.unknownMembers,
+		approvals: p.Approvals.unknownMembers,
+	}
+
+	d.Targets = nil
+	if w.Targets != nil {
 		d.setTargets(*w.Targets)
 	}
 	return nil
 }
 
-func (d *Policy) setTargets(all []targetMember) {
-	targets, unknown := make([]Target, len(all)), make([]unknownMembers, len(all))
-	for i := range all {
-		targets[i], unknown[i] = all[i].Target, all[i].unknownMembers
+// setTargets stores decoded targets, and their unknown members if there are
+// any.
+func (d *Policy) setTargets(members []targetMember) {
+	targets, unknown := make([]Target, len(members)), make([]unknownMembers, len(members))
+	for i := range members {
+		targets[i], unknown[i] = members[i].Target, members[i].unknownMembers
 		if unknown[i].Unknown != nil {
 			d.nestedUnknown.targets = unknown
 		}

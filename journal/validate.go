@@ -27,8 +27,9 @@ const (
 	maxSafeInteger = 1<<53 - 1
 )
 
-// Validate returns nil if the event can be stored, else one or more joined
-// [FieldError], at most 32.
+// Validate checks that the event is well formed and can be stored. It looks at
+// the event alone, not at the state of the journal. It doesn't stop at the
+// first fault: the result joins up to 32 errors of type [FieldError].
 func (e *Event) Validate() error { return e.validate(&checker{}) }
 
 func (e *Event) validate(c *checker) error {
@@ -36,14 +37,17 @@ func (e *Event) validate(c *checker) error {
 		c.fail("data", "is missing")
 		return c.joinedError()
 	}
+
 	c.singleLine("id", e.ID, 1, maxNameLength)
 	c.source(e.Source)
 	c.time("time", e.Time)
 	c.subject(e)
-	if k := e.Extensions.Kind(); e.Extensions != nil && (k != jsontext.KindBeginObject || !e.Extensions.IsValid()) {
+	isObject := e.Extensions.Kind() == jsontext.KindBeginObject
+	if e.Extensions != nil && (!isObject || !e.Extensions.IsValid()) {
 		c.fail("event", "has extensions that are not a JSON object")
 	}
 	c.sourceMayPublish(e)
+
 	c.prefix = "data."
 	e.Data.validate(c)
 	return c.joinedError()
@@ -58,7 +62,8 @@ func (c *checker) source(s string) {
 	}
 	for i := range len(s) {
 		if s[i] <= ' ' || s[i] > '~' || s[i] == '|' {
-			c.fail("source", "is a URI reference such as candidate/jm-1: percent-encode what is not visible ASCII, and |")
+			c.fail("source", "is a URI reference such as candidate/jm-1: "+
+				"percent-encode what is not visible ASCII, and |")
 			return
 		}
 	}
@@ -67,30 +72,38 @@ func (c *checker) source(s string) {
 // sourceMayPublish checks the kinds and members that are reserved for operators
 // or for the projector.
 func (c *checker) sourceMayPublish(e *Event) {
-	projector := hasRole(e.Source, "projector/")
+	fromProjector := hasRole(e.Source, "projector/")
 	switch d := e.Data.(type) {
 	case *Withdraw:
 		if d.Session == "" && !hasRole(e.Source, "operator/") {
-			c.fail("data.session", "is missing; only operators (operator/<name>) may leave it out, and this comes from "+quote(e.Source))
+			c.fail("data.session", "is missing; only operators (operator/<name>) "+
+				"may leave it out, and this comes from "+quote(e.Source))
 		}
 	case *Takeover, *Checkpoint:
-		if !projector {
+		if !fromProjector {
 			c.fail("source", "of a "+e.Data.Kind()+" is projector/<instance>, not "+quote(e.Source))
 		}
 	}
+
+	// In kinds that can carry a Decision, it must be present exactly if the
+	// projector is the source.
 	decision, decides := DecisionOf(e.Data)
-	if decision != nil && !projector {
+	if decision != nil && !fromProjector {
 		c.fail("source", "of an event with a basis is projector/<instance>, not "+quote(e.Source))
 	}
-	if decides && decision == nil && projector {
+	if decides && decision == nil && fromProjector {
 		c.fail("data.basis", "is missing; a projector says what its "+e.Data.Kind()+" was decided on")
 	}
 }
 
+// hasRole reports whether source consists of a role prefix, such as
+// "operator/", and a name.
 func hasRole(source, role string) bool {
 	return len(source) > len(role) && strings.HasPrefix(source, role)
 }
 
+// subject checks that the event names the group and component that its kind
+// requires, and that these names are valid.
 func (c *checker) subject(e *Event) {
 	scope := e.Data.subjectScope()
 	if scope == allScope {
@@ -99,6 +112,7 @@ func (c *checker) subject(e *Event) {
 		}
 		return
 	}
+
 	if !c.subjectValid {
 		c.subjectName("group", e.Group, groupChars)
 	}
@@ -119,8 +133,11 @@ func (c *checker) subjectName(part, name, chars string) {
 	}
 }
 
-// checker collects the errors of one event. The decoder sets the flags to skip
-// checks that it has made already.
+// checker collects the validation errors of one event. Each of its methods
+// checks one value, and calls fail if it is invalid.
+//
+// The zero checker performs every check. The decoder's fast path learns some
+// facts while it scans, and sets the flags so that they aren't checked twice.
 type checker struct {
 	printable    bool // all text in the event is printable ASCII
 	shortEvent   bool // the whole event is shorter than maxAddressLength, and so is each text
@@ -132,7 +149,7 @@ type checker struct {
 
 func (c *checker) fail(field, problem string) {
 	if len(c.errs) < maxFieldErrors {
-		c.errs = append(c.errs, &FieldError{c.prefix + field, problem})
+		c.errs = append(c.errs, &FieldError{Field: c.prefix + field, Problem: problem})
 	}
 }
 
@@ -155,7 +172,10 @@ func (c *checker) incarnation(s string) { c.name("incarnation", s, printable) }
 func (c *checker) session(s string) { c.name("session", s, printable) }
 
 func (c *checker) name(field, s, chars string) {
-	if c.printable && chars == printable && s != "" && len(s) <= maxNameLength && s[0] != '.' && s != noName {
+	// If the characters are known to be valid, only the length and the reserved
+	// names ".", ".." and "_" are left to rule out.
+	hasValidChars := c.printable && chars == printable
+	if hasValidChars && s != "" && len(s) <= maxNameLength && s[0] != '.' && s != noName {
 		return
 	}
 	if problem := nameProblem(s, chars); problem != "" {
@@ -171,24 +191,25 @@ func (c *checker) optionalName(field, s string) {
 }
 
 // length checks the number of characters.
-func (c *checker) length(field, s string, low, high int) {
-	if len(s) < low {
+func (c *checker) length(field, s string, minLen, maxLen int) {
+	if len(s) < minLen {
 		c.fail(field, "is missing")
-	} else if len(s) > high && utf8.RuneCountInString(s) > high {
-		c.fail(field, fmt.Sprintf("has %d characters; at most %d are allowed", utf8.RuneCountInString(s), high))
+	} else if len(s) > maxLen && utf8.RuneCountInString(s) > maxLen {
+		c.fail(field, fmt.Sprintf("has %d characters; at most %d are allowed",
+			utf8.RuneCountInString(s), maxLen))
 	}
 }
 
 // text checks the length, and refuses control characters except tabs and
 // newlines.
-func (c *checker) text(field, s string, low, high int) {
-	c.length(field, s, low, high)
+func (c *checker) text(field, s string, minLen, maxLen int) {
+	c.length(field, s, minLen, maxLen)
 	c.noControl(field, s, "\t\n")
 }
 
 // singleLine checks the length, and refuses all control characters.
-func (c *checker) singleLine(field, s string, low, high int) {
-	c.length(field, s, low, high)
+func (c *checker) singleLine(field, s string, minLen, maxLen int) {
+	c.length(field, s, minLen, maxLen)
 	c.noControl(field, s, "")
 }
 
@@ -204,16 +225,24 @@ func (c *checker) noControl(field, s, allowed string) {
 	}
 }
 
-func (c *checker) reason(s string, required bool) {
-	low := 0
-	if required {
-		low = 1
+// presence tells whether a member may be empty.
+type presence int
+
+const (
+	optional presence = iota
+	required
+)
+
+func (c *checker) reason(s string, p presence) {
+	minLen := 0
+	if p == required {
+		minLen = 1
 	}
-	c.text("reason", s, low, maxTextLength)
+	c.text("reason", s, minLen, maxTextLength)
 }
 
-func (c *checker) address(s string, required bool) {
-	if required && s == "" {
+func (c *checker) address(s string, p presence) {
+	if p == required && s == "" {
 		c.fail("address", "is missing")
 	}
 	c.byteLength("address", len(s), maxAddressLength)
@@ -241,7 +270,8 @@ func (c *checker) positive(field string, n uint64) {
 // safeInteger checks that a number is at most maxSafeInteger.
 func (c *checker) safeInteger(field string, n uint64) {
 	if n > maxSafeInteger {
-		c.fail(field, fmt.Sprintf("%d is more than 2^53-1, the largest number that every JSON reader holds exactly", n))
+		c.fail(field, fmt.Sprintf(
+			"%d is more than 2^53-1, the largest number that every JSON reader holds exactly", n))
 	}
 }
 
