@@ -9,37 +9,45 @@ import (
 	"github.com/leadership-journal/journald/policy"
 )
 
+// candidate is a process that may lead. It keeps its name across restarts, and
+// each run is a new incarnation that has to join and prove its health again.
+//
+// The methods in this file model the rules under "Candidates" in
+// docs/decisions.md. Those that apply an event return its verdict.
 type candidate struct {
 	name          string
 	incarnation   string
-	joined        uint64 // 0: it has not, or has left
+	joined        uint64 // sequence of its join, or 0 if it is not a member
 	left          bool
 	components    []string
 	priority      int
 	excluded      bool
 	excludedUntil time.Time
 	checks        map[string]*check
-	rank          string
-	spoke         uint64    // its newest join or report
-	spokeAt       time.Time // the time of it
-	expired       uint64    // the newest record when its lease expired
-	silentSince   time.Time // zero: it is not silent
+	rank          string    // overall health: "pass", "fail", or "" if unknown
+	lastReport    uint64    // sequence of its latest join or health report
+	lastReportAt  time.Time // time of that record
+	expired       uint64    // the journal's last sequence when its lease expired
+	silentSince   time.Time // zero unless it has stopped reporting
 	heldDown      *holdDown
 	replaced      map[string]bool // older incarnations
 }
 
+// check is the state of one health check of a candidate.
 type check struct {
-	run           uint64
-	fails, passes int // in a row
-	failed        bool
+	run           uint64 // number of the latest run
+	fails, passes int    // consecutive results
+	failed        bool   // the latest run failed
 }
 
+// holdDown is the waiting period before a former leader may lead again.
 type holdDown struct {
 	since  time.Time
-	byTime bool
-	passed bool
+	byTime bool // waiting is enough; it need not pass its checks
+	passed bool // it has passed its checks since
 }
 
+// candidate returns the named candidate, and creates it if necessary.
 func (m *Model) candidate(name string) *candidate {
 	k := m.candidates[name]
 	if k == nil {
@@ -49,21 +57,28 @@ func (m *Model) candidate(name string) *candidate {
 	return k
 }
 
+// process returns the candidate's current incarnation.
+func (k *candidate) process() Process {
+	return Process{Candidate: k.name, Incarnation: k.incarnation}
+}
+
 func (k *candidate) joinedFor(component string) bool {
 	return k.joined != 0 && slices.Contains(k.components, component)
 }
 
-// mayLead returns the candidates for a component. In an external election one
-// that nobody has joined for has those of the first component of its holder.
-func (m *Model) mayLead(c *component) (all []*candidate) {
+// candidatesFor returns the candidates that have joined for a component.
+func (m *Model) candidatesFor(c *component) (candidates []*candidate) {
 	for _, k := range m.candidates {
 		if k.joinedFor(c.name) {
-			all = append(all, k)
+			candidates = append(candidates, k)
 		}
 	}
-	if len(all) > 0 || c.term == nil || m.managed() {
-		return all
+	if len(candidates) > 0 || c.term == nil || m.managed() {
+		return candidates
 	}
+
+	// In an external election, a component that nobody has joined for borrows
+	// the candidates of its holder's first component.
 	holder := m.candidate(c.term.Candidate)
 	if holder.joined == 0 {
 		return nil
@@ -72,7 +87,7 @@ func (m *Model) mayLead(c *component) (all []*candidate) {
 	if first == c || first.term == nil || first.term.Candidate != holder.name {
 		return nil
 	}
-	return m.mayLead(first)
+	return m.candidatesFor(first)
 }
 
 // lastFailed reports whether the last run of a check failed.
@@ -85,80 +100,94 @@ func (k *candidate) lastFailed() bool {
 	return false
 }
 
-// isWell reports whether a candidate passes its checks.
-func (k *candidate) isWell() bool { return k.rank == "pass" && !k.lastFailed() }
+// isHealthy reports whether a candidate passes its checks.
+func (k *candidate) isHealthy() bool { return k.rank == "pass" && !k.lastFailed() }
 
 // held reports whether a candidate holds or held a term.
 func (k *candidate) held(t *term) bool { return t.Candidate == k.name }
 
-// join is rule Join.
+// join adds a candidate to the group, or updates it (rule Join).
 func (m *Model) join(d *journal.Join) string {
 	k := m.candidate(d.Candidate)
 	switch {
 	case k.replaced[d.Incarnation]:
 		return "stale"
 	case k.incarnation != d.Incarnation:
+		// This is a new process, so the state of the previous one is discarded.
 		if k.incarnation != "" {
 			k.replaced[k.incarnation] = true
 		}
-		k.incarnation, k.left, k.joined = d.Incarnation, false, m.sequence
-		k.checks, k.rank, k.heldDown, k.silentSince = map[string]*check{}, "", nil, time.Time{}
+		k.incarnation = d.Incarnation
+		k.left = false
+		k.joined = m.sequence
+		k.checks = map[string]*check{}
+		k.rank = ""
+		k.heldDown = nil
+		k.silentSince = time.Time{}
 		for _, c := range m.components {
 			c.overlaps = slices.DeleteFunc(c.overlaps, k.held)
 		}
 	case k.joined == 0:
-		k.joined, k.left = m.sequence, false
+		k.joined = m.sequence
+		k.left = false
 	}
+
+	// By joining, a candidate shows that it has stopped its superseded terms.
 	for _, c := range m.components {
 		c.stopping = slices.DeleteFunc(c.stopping, k.held)
 	}
-	k.components, k.priority = d.Components, d.Priority
+	k.components = d.Components
+	k.priority = d.Priority
 	for _, name := range d.Components {
 		m.component(name)
 	}
-	k.speak(m)
+	k.noteReport(m)
 	return "applied"
 }
 
-// leads reports whether one of the open terms is such a one.
-func (m *Model) leads(such func(*term) bool) bool {
+// anyOpenTerm reports whether any open term satisfies match.
+func (m *Model) anyOpenTerm(match func(*term) bool) bool {
 	for _, c := range m.components {
-		if c.term != nil && such(c.term) {
+		if c.term != nil && match(c.term) {
 			return true
 		}
 	}
 	return false
 }
 
-// speak notes a join or a report. For a candidate that leads nothing it counts
-// as a heartbeat.
-func (k *candidate) speak(m *Model) {
-	p := Process{k.name, k.incarnation}
-	if !m.leads(func(t *term) bool { return t.Process == p && !t.released }) {
-		m.signs[p] = m.now
+// noteReport records a join or a health report. Unless the candidate is leading,
+// this also counts as a heartbeat.
+func (k *candidate) noteReport(m *Model) {
+	p := k.process()
+	if !m.anyOpenTerm(func(t *term) bool { return t.Process == p && !t.released }) {
+		m.lastContact[p] = m.now
 	}
-	k.spoke, k.spokeAt = m.sequence, m.now
+	k.lastReport = m.sequence
+	k.lastReportAt = m.now
 }
 
-// leave is rule Leave.
+// leave removes a candidate from the group (rule Leave). In a managed group
+// this releases its terms.
 func (m *Model) leave(d *journal.Leave) string {
 	k := m.candidate(d.Candidate)
 	if k.incarnation != d.Incarnation || k.joined == 0 {
 		return "stale"
 	}
-	k.joined, k.left = 0, true
+
+	k.joined = 0
+	k.left = true
+	p := k.process()
 	for _, c := range m.components {
-		delete(c.tried, Process{d.Candidate, d.Incarnation})
-	}
-	for _, c := range m.components {
-		if m.managed() && c.term != nil && c.term.Process == (Process{d.Candidate, d.Incarnation}) {
+		delete(c.unconfirmed, p)
+		if m.managed() && c.term != nil && c.term.Process == p {
 			c.term.released = true
 		}
 	}
 	return "applied"
 }
 
-// health is rule HealthRank.
+// health counts a run of a health check, and updates the candidate's rank
+// (rule HealthRank).
 func (m *Model) health(d *journal.Health) string {
 	k := m.candidate(d.Candidate)
 	if k.incarnation != d.Incarnation {
@@ -172,58 +201,76 @@ func (m *Model) health(d *journal.Health) string {
 	if d.Run <= c.run {
 		return "stale"
 	}
-	k.speak(m)
+
+	k.noteReport(m)
 	k.silentSince = time.Time{}
-	c.run, c.failed = d.Run, d.Status == "fail"
+	c.run = d.Run
+	c.failed = d.Status == "fail"
 	if c.failed {
-		c.fails, c.passes = c.fails+1, 0
+		c.fails++
+		c.passes = 0
 	} else {
-		c.fails, c.passes = 0, c.passes+1
+		c.fails = 0
+		c.passes++
 	}
-	passes := true
+
+	allPass := true
 	for _, c := range k.checks {
-		passes = passes && c.passes >= m.policy.Health.SuccessThreshold
+		allPass = allPass && c.passes >= m.policy.Health.SuccessThreshold
 	}
 	switch {
 	case c.fails >= m.policy.Health.FailureThreshold:
 		k.rank = "fail"
-	case passes:
+	case allPass:
 		k.rank = "pass"
 	}
-	if k.heldDown != nil && k.isWell() {
+
+	// Clear the flags that last only until the candidate has recovered.
+	if k.heldDown != nil && k.isHealthy() {
 		k.heldDown.passed = true
 	}
 	for _, c := range m.components {
 		if t := c.term; t != nil && t.Candidate == k.name && !k.lastFailed() {
 			t.unfit = false
 			if k.rank == "pass" {
-				t.spared, t.sole, t.held = false, false, false
+				t.forced = false
+				t.sole = false
+				t.held = false
 			}
 		}
 	}
 	return "applied"
 }
 
-// fallSilent folds a stale record.
+// fallSilent records that a candidate has stopped reporting, which makes its
+// health unknown.
 func (k *candidate) fallSilent(since time.Time) {
-	k.silentSince, k.rank = since, ""
+	k.silentSince = since
+	k.rank = ""
 	for _, c := range k.checks {
-		c.fails, c.passes = 0, 0
+		c.fails = 0
+		c.passes = 0
 	}
 }
 
 // isFailing reports whether a candidate counts as failing.
 func (m *Model) isFailing(k *candidate) bool {
-	return k.rank == "fail" || !k.silentSince.IsZero() && m.policy.Health.SilentLeader == policy.Yield && !m.allSilent()
+	if k.rank == "fail" {
+		return true
+	}
+	silenceIsFailure := m.policy.Health.SilentLeader == policy.Yield
+	return !k.silentSince.IsZero() && silenceIsFailure && !m.allSilent()
 }
 
-// isSilent is the condition of rule CandidateSilent.
+// isSilent reports whether a candidate that used to report health has not been
+// heard from for too long (rule CandidateSilent).
 func (m *Model) isSilent(k *candidate) bool {
-	seen := latest(m.lastSeen(Process{k.name, k.incarnation}), k.spokeAt)
-	return k.joined != 0 && len(k.checks) > 0 && !m.now.Before(seen.Add(time.Duration(m.policy.Health.StaleAfter)))
+	lastHeard := latest(m.lastSeen(k.process()), k.lastReportAt)
+	return k.joined != 0 && len(k.checks) > 0 && m.hasElapsed(lastHeard, m.policy.Health.StaleAfter)
 }
 
-// allSilent is the condition of rule ObserversSilent.
+// allSilent reports whether all candidates that report health, and at least
+// two, fell silent at about the same time (rule ObserversSilent).
 func (m *Model) allSilent() bool {
 	var first, last time.Time
 	n := 0
@@ -233,12 +280,14 @@ func (m *Model) allSilent() bool {
 		}
 		since := k.silentSince
 		if since.IsZero() && m.isSilent(k) {
-			since = m.now
+			since = m.now // its silence is about to be recorded
 		}
 		if since.IsZero() {
 			return false
 		}
-		if n++; n == 1 || since.Before(first) {
+
+		n++
+		if n == 1 || since.Before(first) {
 			first = since
 		}
 		if since.After(last) {
@@ -248,7 +297,8 @@ func (m *Model) allSilent() bool {
 	return n > 1 && last.Sub(first) <= time.Duration(m.policy.Health.StaleAfter)
 }
 
-// isStopping is the condition of rule StopTimeout.
+// isStopping reports whether a candidate may still be working for a superseded
+// term (rule StopTimeout).
 func (m *Model) isStopping(c *component, k *candidate) bool {
 	wait := time.Duration(m.policy.Lease.ReleaseWithin + m.policy.Lease.Duration)
 	return slices.ContainsFunc(c.stopping, func(t *term) bool {
@@ -256,36 +306,52 @@ func (m *Model) isStopping(c *component, k *candidate) bool {
 	})
 }
 
-// isHeldDown is rule HoldDown.
+// isHeldDown reports whether a former leader still has to wait, or to pass its
+// checks, before it leads again (rule HoldDown).
 func (m *Model) isHeldDown(k *candidate) bool {
 	h := k.heldDown
-	return h != nil && (m.now.Before(h.since.Add(time.Duration(m.policy.Health.HoldDown))) || !h.byTime && !h.passed)
+	if h == nil {
+		return false
+	}
+	needsPass := !h.byTime && !h.passed
+	return needsPass || !m.hasElapsed(h.since, m.policy.Health.HoldDown)
 }
 
-// isLastResort reports whether a candidate is fit though it is held down.
+// isLastResort reports whether the leader is failing and no candidate but k
+// could replace it. A hold-down doesn't count then.
 func (m *Model) isLastResort(c *component, k *candidate) bool {
-	return c.term != nil && m.isFailing(m.candidate(c.term.Candidate)) && !slices.ContainsFunc(m.mayLead(c), func(other *candidate) bool {
+	if c.term == nil || !m.isFailing(m.candidate(c.term.Candidate)) {
+		return false
+	}
+	return !slices.ContainsFunc(m.candidatesFor(c), func(other *candidate) bool {
 		return other != k && !other.excluded && other.rank == "pass"
 	})
 }
 
-// isFit is rule Fit.
+// isFit reports whether a candidate may take over from the leader (rule Fit).
+// If an operator has ordered the change, it needs no health checks.
 func (m *Model) isFit(c *component, k *candidate, ordered bool) bool {
-	healthy := k.isWell() || ordered && len(k.checks) == 0
-	return healthy && !k.excluded && k.silentSince.IsZero() && (!m.isHeldDown(k) || m.isLastResort(c, k)) && !m.isStopping(c, k) &&
-		k.spoke > k.expired
+	healthy := k.isHealthy() || (ordered && len(k.checks) == 0)
+	if !healthy || k.excluded || !k.silentSince.IsZero() {
+		return false
+	}
+	if m.isHeldDown(k) && !m.isLastResort(c, k) {
+		return false
+	}
+	return !m.isStopping(c, k) && k.lastReport > k.expired
 }
 
-// successors returns the candidates to which the holder can yield, the best one
-// first.
-func (m *Model) successors(c *component, o *transfer) (all []*candidate) {
-	for _, k := range m.mayLead(c) {
-		if k.name != c.term.Candidate && (o == nil || o.to == "" || o.to == k.name) && m.isFit(c, k, o != nil) {
-			all = append(all, k)
+// successors returns the candidates to which the holder can yield, best first.
+// order is nil unless an operator has asked for the yield.
+func (m *Model) successors(c *component, order *transfer) (candidates []*candidate) {
+	for _, k := range m.candidatesFor(c) {
+		matchesOrder := order == nil || order.to == "" || order.to == k.name
+		if k.name != c.term.Candidate && matchesOrder && m.isFit(c, k, order != nil) {
+			candidates = append(candidates, k)
 		}
 	}
-	slices.SortFunc(all, byPriority)
-	return all
+	slices.SortFunc(candidates, byPriority)
+	return candidates
 }
 
 // byPriority sorts by priority, and equals by their joins.

@@ -4,14 +4,18 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"time"
 )
 
-// Due returns the decisions that the rules ask for now, in any order.
+// Due returns every decision that the rules in docs/decisions.md call for at
+// the current time, as text such as "web: grant a" or "resume".
+//
+// journald makes one decision at a time, and the model doesn't predict their
+// order. A test checks that each decision of journald is in this list, and that
+// none stays in it for long.
 func (m *Model) Due() (all []string) {
 	for _, name := range slices.Sorted(maps.Keys(m.components)) {
 		if name == "" {
-			continue
+			continue // a placeholder for events about the whole group
 		}
 		c := m.components[name]
 		due := append(m.termDecisions(c), m.alertDecisions(c)...)
@@ -22,6 +26,8 @@ func (m *Model) Due() (all []string) {
 	return append(all, m.groupDecisions()...)
 }
 
+// groupDecisions returns the decisions about expired orders and silent
+// candidates.
 func (m *Model) groupDecisions() (due []string) {
 	if m.paused && !m.pausedUntil.IsZero() && !m.now.Before(m.pausedUntil) {
 		due = append(due, "resume")
@@ -35,67 +41,91 @@ func (m *Model) groupDecisions() (due []string) {
 			due = append(due, "stale "+name)
 		}
 	}
-	return append(due, changes(m.alerts, map[string]bool{"ObserversSilent": m.allSilent()})...)
+	return append(due, alertChanges(m.alerts, map[string]bool{"ObserversSilent": m.allSilent()})...)
 }
 
-// termDecisions returns yields, holds, revokes and grants.
+// termDecisions returns the grants, yields and revokes that are due.
 func (m *Model) termDecisions(c *component) (due []string) {
-	t := c.term
 	if m.paused {
 		return nil
 	}
+	t := c.term
 	if t == nil {
-		if m.managed() {
-			k := m.elect(c, nil, "")
-			if c.last != nil && c.last.replacedBy == m.sequence {
-				k = c.last.successor
-			}
-			if k != nil {
-				due = append(due, "grant "+k.name)
-			}
-		}
-		return due
+		return m.grantDecisions(c)
 	}
+
 	if to, ok := m.yieldDue(c); ok {
 		due = append(due, fmt.Sprintf("yield %s to %s", t.session, to))
 	}
 	if !m.managed() {
 		return due
 	}
-	reason, confirmUntil := "", t.began.Add(time.Duration(m.policy.ConfirmWithin))
-	switch {
-	case m.hasExpired(t):
-		reason = "expired"
-	case m.hasStopped(t):
-		reason = "released"
-	case !t.confirmed && m.pendingTransfer(c) == nil && (t.yield == nil || t.yield.order == nil) && !m.now.Before(confirmUntil):
-		reason = "confirm-timeout"
-	}
-	alone := !m.hasCandidate(c) && reason != "confirm-timeout"
-	if reason != "" && (alone || m.elect(c, t, reason) != nil) {
+
+	// A term is revoked only if it has a successor, or no candidate is left.
+	reason := m.revokeReason(c)
+	isAbandoned := !m.hasCandidate(c) && reason != "confirm-timeout"
+	if reason != "" && (isAbandoned || m.elect(c, t, reason) != nil) {
 		due = append(due, "revoke "+t.session)
 	}
 	return due
 }
 
-// yieldDue is rule HealthYield, rule UnfitGrant and rule Transfer.
+// grantDecisions returns the grant that is due for a vacant component, if any.
+func (m *Model) grantDecisions(c *component) []string {
+	if !m.managed() {
+		return nil
+	}
+
+	k := m.elect(c, nil, "")
+	if c.last != nil && c.last.replacedBy == m.sequence {
+		// The last record was journald's revoke. The grant is in the same
+		// batch, so its candidate was chosen before that revoke was applied.
+		k = c.last.successor
+	}
+	if k == nil {
+		return nil
+	}
+	return []string{"grant " + k.name}
+}
+
+// revokeReason returns the reason to end the open term, or "" if there is none.
+func (m *Model) revokeReason(c *component) string {
+	t := c.term
+	hasTransfer := m.pendingTransfer(c) != nil || (t.yield != nil && t.yield.order != nil)
+	switch {
+	case m.hasExpired(t):
+		return "expired"
+	case m.hasStopped(t):
+		return "released"
+	case !t.confirmed && !hasTransfer && m.hasElapsed(t.began, m.policy.ConfirmWithin):
+		return "confirm-timeout"
+	}
+	return ""
+}
+
+// yieldDue reports whether the leader must be told to step down, and names the
+// successor. An operator's order (rule Transfer) takes precedence over the
+// leader's health (rule HealthYield and rule UnfitGrant).
 func (m *Model) yieldDue(c *component) (to string, due bool) {
 	t := c.term
-	if o := m.pendingTransfer(c); o != nil {
-		if all := m.alive(m.successors(c, o)); len(all) > 0 {
-			return all[0].name, true
+	if order := m.pendingTransfer(c); order != nil {
+		if successors := m.alive(m.successors(c, order)); len(successors) > 0 {
+			return successors[0].name, true
 		}
-		if o.force && m.isAlive(m.candidate(o.to)) {
-			return o.to, true
+		if order.force && m.isAlive(m.candidate(order.to)) {
+			return order.to, true
 		}
 	}
 	if t.yield != nil {
 		return "", false
 	}
-	k := m.candidate(t.Candidate)
-	limited := m.within(c.yields) >= m.policy.Health.MaxYields
-	if all := m.alive(m.successors(c, nil)); len(all) > 0 && !t.spared && (t.unfit && !m.paused || m.isFailing(k) && !limited) {
-		return all[0].name, true
+
+	holder := m.candidate(t.Candidate)
+	rateLimited := m.countInWindow(c.yields) >= m.policy.Health.MaxYields
+	mustYield := (t.unfit && !m.paused) || (m.isFailing(holder) && !rateLimited)
+	successors := m.alive(m.successors(c, nil))
+	if len(successors) > 0 && mustYield && !t.forced {
+		return successors[0].name, true
 	}
 	return "", false
 }
@@ -105,50 +135,79 @@ func (m *Model) alive(all []*candidate) []*candidate {
 	return slices.DeleteFunc(all, func(k *candidate) bool { return !m.isAlive(k) })
 }
 
+// alertDecisions works out which alerts should be active, and returns the
+// decisions that make it so. It includes the hold that goes with YieldBlocked.
 func (m *Model) alertDecisions(c *component) (due []string) {
-	t := c.term
-	passed := func(since time.Time, wait time.Duration) bool {
-		return !since.IsZero() && !m.now.Before(since.Add(wait))
-	}
+	isRecent := func(t *term) bool { return !m.hasTimedOut(t.ended, m.policy.Health.Window) }
 	want := map[string]bool{
-		"NoLeader":       passed(c.leaderlessSince, time.Duration(m.policy.LeaderlessAfter)),
-		"LeaderFlapping": m.within(c.begun) > m.policy.Flapping,
-		"OverlappingTerms": slices.ContainsFunc(c.overlaps, func(t *term) bool {
-			return !passed(t.ended, time.Duration(m.policy.Health.Window))
-		}),
-		"GrantedUnconfirmed": t != nil && !t.confirmed && passed(t.began, time.Duration(m.policy.ConfirmWithin)),
-		"YieldBlocked":       false, "YieldIgnored": false, "SoleUnhealthy": false, "LeaderSilent": false,
+		"NoLeader":         m.wantsNoLeader(c),
+		"LeaderFlapping":   m.countInWindow(c.termStarts) > m.policy.Flapping,
+		"OverlappingTerms": slices.ContainsFunc(c.overlaps, isRecent),
+
+		// These require an open term, and must be cleared if there is none.
+		"GrantedUnconfirmed": false,
+		"YieldBlocked":       false,
+		"YieldIgnored":       false,
+		"SoleUnhealthy":      false,
+		"LeaderSilent":       false,
 	}
-	if raised := c.alerts["NoLeader"]; raised != 0 && c.epoch() < raised {
-		// After a takeover it is not known yet whether the holder lives.
-		known := t == nil || !m.managed() || passed(m.takeover, time.Duration(m.policy.Lease.Duration))
-		want["NoLeader"] = !known || !c.leaderlessSince.IsZero()
+	t := c.term
+	if t == nil {
+		return alertChanges(c.alerts, want)
 	}
-	if t != nil {
-		k := m.candidate(t.Candidate)
-		_, possible := m.yieldDue(c)
-		blocked := m.isFailing(k) && t.yield == nil && !t.spared
-		want["YieldBlocked"] = blocked && (!possible || c.alerts["YieldBlocked"] != 0 && !m.paused)
-		if blocked && !possible && !t.held {
-			due = append(due, "hold "+t.session)
-		}
-		if y := t.yield; y != nil && !t.released {
-			wait := m.policy.ConfirmWithin
-			if m.managed() {
-				wait = m.policy.Lease.Duration
-			}
-			// A lease that expires at this moment may prevent it or not.
-			expired := m.hasExpired(t) && (c.alerts["YieldIgnored"] != 0 || m.leaseEnd(t).Before(m.now))
-			want["YieldIgnored"] = !expired && passed(y.at, time.Duration(m.policy.Lease.ReleaseWithin+wait))
-		}
-		want["SoleUnhealthy"] = t.sole
-		want["LeaderSilent"] = !k.silentSince.IsZero() && !k.left && !m.allSilent()
+
+	holder := m.candidate(t.Candidate)
+	_, canYield := m.yieldDue(c)
+	shouldYield := m.isFailing(holder) && t.yield == nil && !t.forced
+	if shouldYield && !canYield && !t.held {
+		due = append(due, "hold "+t.session)
 	}
-	return append(due, changes(c.alerts, want)...)
+
+	// Once a yield becomes possible, an active alert stays until that yield is
+	// recorded. In a paused group it won't be, so the alert ends at once.
+	awaitsYield := c.alerts["YieldBlocked"] != 0 && !m.paused
+	want["YieldBlocked"] = shouldYield && (!canYield || awaitsYield)
+	want["YieldIgnored"] = m.wantsYieldIgnored(c)
+	want["GrantedUnconfirmed"] = !t.confirmed && m.hasTimedOut(t.began, m.policy.ConfirmWithin)
+	want["SoleUnhealthy"] = t.sole
+	want["LeaderSilent"] = !holder.silentSince.IsZero() && !holder.left && !m.allSilent()
+	return append(due, alertChanges(c.alerts, want)...)
 }
 
-// changes returns the alerts to begin and to end.
-func changes(active map[string]uint64, want map[string]bool) (due []string) {
+// wantsNoLeader reports whether the alert NoLeader should be active.
+func (m *Model) wantsNoLeader(c *component) bool {
+	raisedSinceGrant := c.alerts["NoLeader"] > c.epoch()
+	if !raisedSinceGrant {
+		return m.hasTimedOut(c.leaderlessSince, m.policy.LeaderlessAfter)
+	}
+
+	// An instance that has just taken over needs one lease duration to learn
+	// whether the holder is alive. The alert stays until then.
+	isKnown := c.term == nil || !m.managed() || m.hasTimedOut(m.takeover, m.policy.Lease.Duration)
+	return !isKnown || !c.leaderlessSince.IsZero()
+}
+
+// wantsYieldIgnored reports whether the holder of the open term still leads
+// long after it was told to step down.
+func (m *Model) wantsYieldIgnored(c *component) bool {
+	t := c.term
+	if t.yield == nil || t.released {
+		return false
+	}
+
+	grace := m.policy.ConfirmWithin
+	if m.managed() {
+		grace = m.policy.Lease.Duration
+	}
+	// If the lease expires at this very moment, journald may still raise the
+	// alert before it notices.
+	expired := m.hasExpired(t) && (c.alerts["YieldIgnored"] != 0 || m.leaseEnd(t).Before(m.now))
+	return !expired && m.hasTimedOut(t.yield.at, m.policy.Lease.ReleaseWithin+grace)
+}
+
+// alertChanges returns the decisions that turn the active alerts into the wanted
+// ones. It ignores alerts that are not keys of want.
+func alertChanges(active map[string]uint64, want map[string]bool) (due []string) {
 	for _, name := range slices.Sorted(maps.Keys(want)) {
 		switch {
 		case want[name] && active[name] == 0:

@@ -6,23 +6,42 @@ import (
 	"time"
 )
 
-// Tick moves the clock. Call it at each second: leases end by the heartbeats of
-// that time.
+// Tick advances the model's clock, and ends the leases that have run out.
+//
+// In a managed group, a leader holds a lease that each heartbeat renews. The
+// lease ends when a heartbeat is overdue, or when the leader ignores an order
+// to step down. The model sees only the latest heartbeat, so call Tick every
+// second: after a longer step, a newer heartbeat could hide an expiry.
 func (m *Model) Tick(now time.Time) {
 	m.now = now
 	for _, c := range m.components {
-		if t := c.term; t != nil && !t.released && m.managed() && m.leaseEnd(t).IsZero() {
-			if end := m.leaseUntil(t.Process); !end.After(now) || m.mustStop(t) {
-				m.ended[t.Process] = leaseEnd{end, now, m.Revision(t.Process), m.sequence}
-			}
+		if t := c.term; t != nil && !t.released && m.managed() {
+			m.endLeaseIfDue(t)
 		}
-		m.countLeaderless(c)
+		m.updateLeaderless(c)
 	}
 }
 
-// countLeaderless keeps the time since when a component needs a leader and has
-// none.
-func (m *Model) countLeaderless(c *component) {
+// endLeaseIfDue bars the holder of a term from renewing its lease, if the lease
+// has run out or the holder has to be stopped.
+func (m *Model) endLeaseIfDue(t *term) {
+	if !m.leaseEnd(t).IsZero() {
+		return // it has ended already
+	}
+	expiry := m.leaseUntil(t.Process)
+	if !expiry.After(m.now) || m.mustStop(t) {
+		m.ended[t.Process] = leaseEnd{
+			at:       expiry,
+			cutOffAt: m.now,
+			revision: m.Revision(t.Process),
+			sequence: m.sequence,
+		}
+	}
+}
+
+// updateLeaderless maintains the time since which a component has needed a
+// leader and had none.
+func (m *Model) updateLeaderless(c *component) {
 	since := m.now
 	if c.term != nil && m.hasExpired(c.term) {
 		since = m.leaseEnd(c.term)
@@ -42,7 +61,7 @@ func (m *Model) lastSeen(p Process) time.Time {
 
 // leaseUntil returns the end of a lease if it is not renewed.
 func (m *Model) leaseUntil(p Process) time.Time {
-	return latest(m.lastSeen(p), m.signs[p]).Add(time.Duration(m.policy.Lease.Duration))
+	return latest(m.lastSeen(p), m.lastContact[p]).Add(time.Duration(m.policy.Lease.Duration))
 }
 
 func latest(times ...time.Time) time.Time { return slices.MaxFunc(times, time.Time.Compare) }
@@ -61,10 +80,12 @@ func (m *Model) hasExpired(t *term) bool {
 	return m.managed() && !end.IsZero() && !m.now.Before(end)
 }
 
-// mustStop is rule ReleaseTimeout.
+// mustStop reports whether a leader loses its lease for not stepping down in
+// time (rule ReleaseTimeout). After an unforced transfer, only a failing leader
+// does.
 func (m *Model) mustStop(t *term) bool {
 	y := t.yield
-	if y == nil || t.released || m.now.Before(y.at.Add(time.Duration(m.policy.Lease.ReleaseWithin))) {
+	if y == nil || t.released || !m.hasElapsed(y.at, m.policy.Lease.ReleaseWithin) {
 		return false
 	}
 	return y.order == nil || y.order.force || m.isFailing(m.candidate(t.Candidate))
@@ -75,15 +96,19 @@ func (m *Model) isAlive(k *candidate) bool {
 	if !m.managed() {
 		return true
 	}
-	p := Process{k.name, k.incarnation}
+	p := k.process()
 	if !m.now.Before(m.leaseUntil(p)) {
 		return false
 	}
+
 	end, ended := m.ended[p]
 	if ended && m.now.Before(end.at) {
-		return m.Revision(p) > end.revision // it knows that its lease has ended
+		// The lease was cut off but has not run out yet. A newer heartbeat
+		// shows that the process knows about it.
+		return m.Revision(p) > end.revision
 	}
-	return k.spoke > k.expired && (!ended || k.spoke > end.sequence)
+	// After an expiry, the candidate must have joined or reported again.
+	return k.lastReport > k.expired && (!ended || k.lastReport > end.sequence)
 }
 
 // hasStopped reports whether the holder of an open term leads no more.
@@ -91,7 +116,8 @@ func (m *Model) hasStopped(t *term) bool {
 	return t.released || m.hasExpired(t)
 }
 
-// isLeaderless is the condition of rule NoLeader.
+// isLeaderless reports whether a component needs a leader and has no working
+// one (rule NoLeader).
 func (m *Model) isLeaderless(c *component) bool {
 	if c.term != nil && !m.hasStopped(c.term) && !m.candidate(c.term.Candidate).left {
 		return false
@@ -108,47 +134,56 @@ func (m *Model) hasCandidate(c *component) bool {
 	return false
 }
 
-// elect returns the next holder, or nil. old is the term that ends, or has just
-// ended; nil: none.
+// elect returns the next leader, or nil if no candidate is eligible. If the
+// election replaces a term, old is that term and reason tells why it ends.
 func (m *Model) elect(c *component, old *term, reason string) *candidate {
-	var all []*candidate
+	afterTimeout := reason == "confirm-timeout"
+
+	var eligible []*candidate
 	for _, k := range m.candidates {
 		forced := c.forcedTo() == k.name
-		if !k.joinedFor(c.name) || k.excluded && !forced || !m.isAlive(k) || m.isStopping(c, k) {
+		if !k.joinedFor(c.name) || (k.excluded && !forced) || !m.isAlive(k) || m.isStopping(c, k) {
 			continue
 		}
-		if reason == "confirm-timeout" && (isHolder(k, old) || c.tried[Process{k.name, k.incarnation}]) {
+		// Each candidate gets only one chance to confirm a term.
+		if afterTimeout && (isHolder(k, old) || c.unconfirmed[k.process()]) {
 			continue
 		}
-		ordered := old != nil && old.yield != nil && old.yield.to == k.name
-		if forced || ordered && m.isFit(c, k, old.yield.order != nil) {
+
+		// A designated successor wins regardless of the ranking.
+		namedByYield := old != nil && old.yield != nil && old.yield.to == k.name
+		if forced || (namedByYield && m.isFit(c, k, old.yield.order != nil)) {
 			return k
 		}
-		if reason == "confirm-timeout" && (k.rank == "fail" || k.lastFailed()) {
+		if afterTimeout && (k.rank == "fail" || k.lastFailed()) {
 			continue
 		}
-		all = append(all, k)
+		eligible = append(eligible, k)
 	}
-	if len(all) == 0 {
+	if len(eligible) == 0 {
 		return nil
 	}
-	health := func(k *candidate) int {
-		switch {
-		case k.rank == "fail" || k.lastFailed():
-			return 2
-		case k.rank == "":
-			return 1
-		}
-		return 0
-	}
-	return slices.MinFunc(all, func(a, b *candidate) int {
+
+	// The criteria are in order of importance, and the lower value wins.
+	return slices.MinFunc(eligible, func(a, b *candidate) int {
 		return cmp.Or(
 			cmp.Compare(comesLast(a, old), comesLast(b, old)),
-			cmp.Compare(health(a), health(b)),
+			cmp.Compare(healthOrder(a), healthOrder(b)),
 			cmp.Compare(toInt(isHolder(a, old)), toInt(isHolder(b, old))),
 			cmp.Compare(toInt(m.isHeldDown(a)), toInt(m.isHeldDown(b))),
 			byPriority(a, b))
 	})
+}
+
+// healthOrder ranks passing candidates first, and failing ones last.
+func healthOrder(k *candidate) int {
+	switch {
+	case k.rank == "fail" || k.lastFailed():
+		return 2
+	case k.rank == "":
+		return 1
+	}
+	return 0
 }
 
 // isHolder reports whether a candidate held the term.

@@ -1,9 +1,14 @@
-// Package model is a second implementation of the rules in docs/decisions.md,
-// for tests. It was written from the documents, not from package view, and is
-// made to be read: it looks at everything each time.
+// Package model is a reference implementation of the rules in
+// docs/decisions.md. Tests feed it the same records as package view, and
+// compare the verdicts, the state and the decisions of the two.
 //
-// It covers terms, candidates, orders, elections and alerts of one group. It
-// does not cover targets, guarded systems, void decisions and repeated events.
+// It was written from the documents, not from package view, so that the two are
+// unlikely to share a mistake. It favors simplicity over speed: it has no
+// indexes or timers, and examines the whole state at each step.
+//
+// It covers the terms, candidates, orders, elections and alerts of one group.
+// It does not cover targets, guarded systems, void decisions and repeated
+// events.
 package model
 
 import (
@@ -19,92 +24,102 @@ import (
 // Process is one incarnation of a candidate.
 type Process struct{ Candidate, Incarnation string }
 
-// Model is the state of one group.
+// Model is the state of one group. Drive it with Apply and Tick, and ask Due
+// for the decisions that journald should make. Heartbeats are not in the
+// journal, so the caller must set Renewed and Revision to supply them.
 type Model struct {
-	// Renewed returns the last heartbeat of a process; zero: none.
+	// Renewed returns the time of a process's last heartbeat, or zero.
 	Renewed func(Process) time.Time
 
-	// Revision returns the revision of that heartbeat; 0: another one has
-	// replaced it.
+	// Revision returns the revision of that heartbeat, or 0 if another process
+	// has overwritten it.
 	Revision func(Process) uint64
 
 	policy      policy.Policy
 	now         time.Time
 	sequence    uint64
-	takeover    time.Time // since then heartbeats are seen
-	acted       uint64    // newest record of an instance
+	takeover    time.Time // when the acting instance began to watch heartbeats
+	acted       uint64    // sequence of the latest record that journald wrote
 	paused      bool
 	pausedUntil time.Time
 	candidates  map[string]*candidate
 	components  map[string]*component
-	alerts      map[string]uint64     // of the group: the record that raised each
-	signs       map[Process]time.Time // of life, of processes that lead nothing
+	alerts      map[string]uint64     // active group alerts, with the records that raised them
+	lastContact map[Process]time.Time // the latest record that counts as a heartbeat
 	ended       map[Process]leaseEnd  // leases that can't be renewed
 }
 
-// leaseEnd is the final end of a lease.
+// leaseEnd describes a lease that can no longer be renewed.
 type leaseEnd struct {
-	at       time.Time
-	cut      time.Time // since then it can't be renewed
-	revision uint64    // of the last heartbeat before that
-	sequence uint64    // of the newest term that ends with it
+	at       time.Time // when it expires
+	cutOffAt time.Time // when renewing it became impossible
+	revision uint64    // revision of the last heartbeat before that
+	sequence uint64    // terms with an epoch up to this one end with the lease
 }
 
+// component is a role that has one leader at a time.
 type component struct {
 	name            string
-	term            *term
-	last            *term            // the newest one that has ended
-	sessions        map[string]*term // every session that was granted
-	refused         map[string]bool  // sessions that can't be granted any more
-	lock            map[string]uint64
-	intent          *journal.LeaderInfo
-	begun           []time.Time      // of terms
-	yields          []time.Time      // for health
+	term            *term               // the open term, or nil
+	last            *term               // the term that ended most recently
+	sessions        map[string]*term    // every session that was granted
+	refused         map[string]bool     // sessions that can't be granted any more
+	lock            map[string]uint64   // highest revision of each kind of lock
+	intent          *journal.LeaderInfo // the leader that clients should see
+	termStarts      []time.Time
+	yields          []time.Time      // times of the yields that count for maxYields
 	stopping        []*term          // superseded terms without a release
 	overlaps        []*term          // superseded terms of rule OverlappingTerms
-	transfer        *transfer        // not yet carried out
-	tried           map[Process]bool // without a confirmation
+	transfer        *transfer        // an order that has not been carried out yet
+	unconfirmed     map[Process]bool // processes that were elected and never confirmed
 	leaderlessSince time.Time
 	alerts          map[string]uint64
 }
 
+// term is one process's period as the leader of a component.
 type term struct {
 	Process
 	session    string
-	epoch      uint64
+	epoch      uint64 // sequence of the grant
 	began      time.Time
 	ended      time.Time
-	end        string // the reason of its revoke
-	replacedBy uint64 // the revoke of journald, which grants the next term at once
-	successor  *candidate
-	attempt    uint64
+	end        string     // the reason why it ended
+	replacedBy uint64     // sequence of the revoke, if journald decided it
+	successor  *candidate // the candidate to be granted right after that revoke
+	attempt    uint64     // highest attempt number of its confirmations
 	confirmed  bool
 	released   bool
-	unfit      bool // its holder's last run had failed at the grant, and no run has passed since
-	spared     bool // by a forced transfer, until its holder passes
-	sole       bool // elected though failing
-	held       bool // its holder fails, and can't yield
+	unfit      bool // granted after a failed health run, with no pass since
+	forced     bool // forced in by an operator, and exempt from health yields
+	sole       bool // elected while failing, for lack of a better candidate
+	held       bool // the holder is failing, but its yield is blocked
 	yield      *yield
 }
 
+// yield is journald's order to a leader to step down.
 type yield struct {
 	at    time.Time
 	to    string
-	order *transfer // nil: for health
+	order *transfer // nil if the reason is the leader's health
 }
 
+// transfer is an operator's order to move leadership.
 type transfer struct {
 	to       string
 	force    bool
 	sequence uint64
-	until    time.Time // in a managed election
+	until    time.Time // its expiry, which applies to managed elections only
 }
 
 // New returns the state before the first record.
 func New(p policy.Policy) *Model {
 	return &Model{
-		policy: p, candidates: map[string]*candidate{}, components: map[string]*component{}, alerts: map[string]uint64{},
-		ended: map[Process]leaseEnd{}, signs: map[Process]time.Time{},
+		policy:      p,
+		candidates:  map[string]*candidate{},
+		components:  map[string]*component{},
+		alerts:      map[string]uint64{},
+		ended:       map[Process]leaseEnd{},
+		lastContact: map[Process]time.Time{},
 	}
 }
 
@@ -113,8 +128,12 @@ func (m *Model) component(name string) *component {
 	c := m.components[name]
 	if c == nil {
 		c = &component{
-			name: name, sessions: map[string]*term{}, refused: map[string]bool{}, lock: map[string]uint64{}, alerts: map[string]uint64{},
-			tried: map[Process]bool{},
+			name:        name,
+			sessions:    map[string]*term{},
+			refused:     map[string]bool{},
+			lock:        map[string]uint64{},
+			alerts:      map[string]uint64{},
+			unconfirmed: map[Process]bool{},
 		}
 		m.components[name] = c
 	}
@@ -123,17 +142,31 @@ func (m *Model) component(name string) *component {
 
 func (m *Model) managed() bool { return m.policy.Election == policy.Managed }
 
-// Apply folds a record and returns its verdict.
+// hasElapsed reports whether at least wait has passed since start.
+func (m *Model) hasElapsed(start time.Time, wait policy.Duration) bool {
+	return !m.now.Before(start.Add(time.Duration(wait)))
+}
+
+// hasTimedOut is like hasElapsed, but a zero start means that the timer is not
+// running.
+func (m *Model) hasTimedOut(start time.Time, wait policy.Duration) bool {
+	return !start.IsZero() && m.hasElapsed(start, wait)
+}
+
+// Apply applies the next record and returns its verdict, such as "applied".
 func (m *Model) Apply(r *journal.Record) string {
 	m.Tick(r.Time)
 	m.sequence = r.Sequence
 	if r.Err != nil {
 		return "invalid"
 	}
+
 	verdict := m.fold(&r.Event, m.component(r.Event.Component))
 	if strings.HasPrefix(r.Event.Source, "projector/") {
 		m.acted = r.Sequence
 	}
+
+	// Drop the transfers that this record has made impossible.
 	for _, c := range m.components {
 		if c.transfer != nil && !m.isPossible(c, c.transfer) {
 			c.transfer = nil
@@ -143,6 +176,7 @@ func (m *Model) Apply(r *journal.Record) string {
 	return verdict
 }
 
+// fold applies the rule for the event's kind, and returns the verdict.
 func (m *Model) fold(e *journal.Event, c *component) string {
 	switch d := e.Data.(type) {
 	case *journal.Takeover:
@@ -175,20 +209,24 @@ func (m *Model) fold(e *journal.Event, c *component) string {
 		return m.order(c, d)
 	case *journal.Exclude:
 		k := m.candidate(d.Candidate)
-		k.excluded, k.excludedUntil = true, d.Until
+		k.excluded = true
+		k.excludedUntil = d.Until
 	case *journal.Include:
 		k := m.candidate(d.Candidate)
 		if !k.excluded {
 			return "duplicate"
 		}
-		k.excluded, k.excludedUntil = false, time.Time{}
+		k.excluded = false
+		k.excludedUntil = time.Time{}
 	case *journal.Pause:
-		m.paused, m.pausedUntil = true, d.Until
+		m.paused = true
+		m.pausedUntil = d.Until
 	case *journal.Resume:
 		if !m.paused {
 			return "duplicate"
 		}
-		m.paused, m.pausedUntil = false, time.Time{}
+		m.paused = false
+		m.pausedUntil = time.Time{}
 	case *journal.Alert:
 		m.alertsOf(e.Component)[d.Name] = m.sequence
 		if d.Name == "YieldIgnored" { // it does not count for maxYields
@@ -203,20 +241,23 @@ func (m *Model) fold(e *journal.Event, c *component) string {
 	return "applied"
 }
 
-// takeOver begins anew with the heartbeats: every lease has its full duration.
-// So has an order since which no instance has acted.
+// takeOver handles a new acting instance of journald. It has not seen the
+// earlier heartbeats, so it gives every lease its full duration again. It does
+// the same for transfers that no instance has had a chance to carry out.
 func (m *Model) takeOver() {
 	m.takeover = m.now
-	lease := m.now.Add(time.Duration(m.policy.Lease.Duration))
+	deadline := m.now.Add(time.Duration(m.policy.Lease.Duration))
+
 	for p, end := range m.ended {
-		end.at = lease
-		if m.ended[p] = end; !m.Renewed(p).Before(end.cut) {
+		end.at = deadline
+		m.ended[p] = end
+		if !m.Renewed(p).Before(end.cutOffAt) {
 			delete(m.ended, p)
 		}
 	}
 	for _, c := range m.components {
-		if o := c.transfer; o != nil && o.sequence > m.acted {
-			o.until = lease
+		if order := c.transfer; order != nil && order.sequence > m.acted {
+			order.until = deadline
 		}
 	}
 }
@@ -233,12 +274,17 @@ func (m *Model) String(component string) string {
 	c := m.component(component)
 	s := State{Component: c.name, Intent: c.intent}
 	if t := c.term; t != nil {
-		s.Session, s.Candidate, s.Epoch, s.Confirmed, s.Released = t.session, t.Candidate, t.epoch, t.confirmed, t.released
+		s.Session = t.session
+		s.Candidate = t.Candidate
+		s.Epoch = t.epoch
+		s.Confirmed = t.confirmed
+		s.Released = t.released
 		if t.yield != nil {
 			s.Yield = &t.yield.to
 		}
 	}
 	for name := range c.alerts {
+		// These two alerts are about targets, which the model doesn't cover.
 		if name != "PublishedDrift" && name != "TargetFailing" {
 			s.Alerts = append(s.Alerts, name)
 		}
@@ -251,7 +297,7 @@ type State struct {
 	Component, Session, Candidate string
 	Epoch                         uint64
 	Confirmed, Released           bool
-	Yield                         *string // to; nil: none
+	Yield                         *string // the successor, or nil if there is no yield
 	Intent                        *journal.LeaderInfo
 	Alerts                        []string
 }
@@ -261,7 +307,8 @@ func (s State) String() string {
 	if s.Session == "" {
 		text += "vacant"
 	} else {
-		text += fmt.Sprintf("%s leads, session %s, epoch %d, confirmed %t, released %t", s.Candidate, s.Session, s.Epoch, s.Confirmed, s.Released)
+		text += fmt.Sprintf("%s leads, session %s, epoch %d, confirmed %t, released %t",
+			s.Candidate, s.Session, s.Epoch, s.Confirmed, s.Released)
 	}
 	if s.Yield != nil {
 		text += ", yields to " + *s.Yield
