@@ -1,10 +1,14 @@
-// Package compare compares the entries of a target with those that the view
-// requires.
+// Package compare checks whether the leaders published in a backend match the
+// journal.
 //
-// It applies the same tests as the view does to an observation (rule Drift and
-// rule ForeignEntry), but only to the current content, without earlier pushes
-// and observations. It changes nothing. It ignores a candidate or properties
-// that only one side has, because some layouts can't store them.
+// journald publishes each leader to targets, such as ConfigMaps or znodes,
+// together with the journal sequence that fences off older writes. The caller
+// reads a target, and this package tells whether its content is right, and if
+// not, why.
+//
+// The checks are those of rule Drift and rule ForeignEntry, applied to the
+// current content only. They change nothing. A candidate name or properties
+// that only one side has are ignored, because some layouts can't store them.
 package compare
 
 import (
@@ -26,21 +30,21 @@ const (
 	OtherLeader   = "other-leader"   // the target shows leader info that the journal never had
 	LowerSequence = "lower-sequence" // the entry is right, but its sequence is missing or too low
 	Foreign       = "foreign-entry"  // the target shows a leader, and must show none
-	Ahead         = "ahead"          // the sequence is higher than any in the journal, so journald can't write the target
+	Ahead         = "ahead"          // the target's sequence is beyond the end of the journal
 )
 
 // Finding is the result of a comparison.
 type Finding struct {
 	State    string              // result: Same, Differs or Observed
 	Reason   string              // reason for the difference, or empty
-	Leader   *journal.LeaderInfo // leader info that the target must show; nil: none
-	Sequence uint64              // minimum sequence that the target must have; 0: any
+	Leader   *journal.LeaderInfo // the expected leader, or nil if none is expected
+	Sequence uint64              // the lowest acceptable sequence
 }
 
-// Shown is the entry of a target for one component.
+// Shown is the content that was read from a target for one component.
 type Shown struct {
-	Entry    *journal.LeaderInfo // nil: none
-	Sequence uint64              // 0: none
+	Entry    *journal.LeaderInfo // nil if the target shows no leader
+	Sequence uint64              // 0 if the target carries no sequence
 }
 
 // Target compares a target of a group with the view. The parameter newest is
@@ -49,11 +53,14 @@ func Target(newest uint64, g *view.Group, c *view.Component, spec *journal.Targe
 	if !g.KeepsInSync(spec) {
 		return Finding{State: Observed}
 	}
+
 	var f Finding
 	if c.Intent != nil {
-		f.Leader, f.Sequence = c.Intent.Leader, c.Intent.Sequence
+		f.Leader = c.Intent.Leader
+		f.Sequence = c.Intent.Sequence
 	}
 	f.Reason = entryReason(c.Intent, c.Targets[spec.Name], shown)
+
 	if spec.Guarded {
 		f.Sequence = 0 // guarded targets have no sequence
 	} else if f.Leader != nil || shown.Sequence > newest {

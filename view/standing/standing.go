@@ -1,6 +1,9 @@
-// Package standing describes the state of a candidate in the journal: whether
-// it has joined, its health, and the terms that it holds. Candidates follow
-// this state to learn of grants, yields and revokes.
+// Package standing extracts the part of the view that concerns one candidate:
+// whether it has joined, its health, and the terms of leadership that it holds.
+//
+// Candidates follow this state instead of individual events. A new element of
+// Terms means that the candidate was elected, a Yield that it must step down,
+// and a missing element that the term is over.
 package standing
 
 import (
@@ -18,11 +21,11 @@ import (
 type Candidate struct {
 	Sequence    uint64        `json:"sequence"` // newest record that the state includes
 	Candidate   string        `json:"candidate"`
-	Incarnation string        `json:"incarnation,omitzero"` // that joined last
-	Joined      bool          `json:"joined"`               // the candidate has joined and has not left
-	Health      string        `json:"health"`               // health of the candidate: pass, fail or unknown
-	Policy      policy.Policy `json:"policy"`               // of the group
-	Terms       []Term        `json:"terms,omitempty"`      // open terms of the candidate, by component
+	Incarnation string        `json:"incarnation,omitzero"` // the process run that joined last
+	Joined      bool          `json:"joined"`               // it has joined and has not left
+	Health      string        `json:"health"`               // pass, fail or unknown
+	Policy      policy.Policy `json:"policy"`               // the group's policy
+	Terms       []Term        `json:"terms,omitempty"`      // its open terms, sorted by component
 
 	// Covered has the components that another candidate can take over. If
 	// this candidate has yielded, or must yield, it need not take part in
@@ -35,13 +38,15 @@ type Term struct {
 	Component   string    `json:"component"`
 	Epoch       uint64    `json:"epoch"` // the fencing token
 	Session     string    `json:"session"`
-	Incarnation string    `json:"incarnation,omitzero"` // incarnation of the candidate when it was granted the term
+	Incarnation string    `json:"incarnation,omitzero"` // the process run that got the grant
 	Since       time.Time `json:"since"`                // time of the grant in the journal
 	Confirmed   bool      `json:"confirmed,omitzero"`
-	Ready       string    `json:"ready"`            // whether the leader can serve requests: true, false or unknown
-	Attempt     uint64    `json:"attempt,omitzero"` // highest number of the leader's confirmations
-	Released    bool      `json:"released,omitzero"`
-	Yield       *Yield    `json:"yield,omitzero"` // open order to yield; nil: none
+	// Ready tells whether the leader can serve requests: true, false or
+	// unknown.
+	Ready    string `json:"ready"`
+	Attempt  uint64 `json:"attempt,omitzero"` // highest number of the leader's confirmations
+	Released bool   `json:"released,omitzero"`
+	Yield    *Yield `json:"yield,omitzero"` // nil unless it was told to step down
 
 	// Alone is set if no other candidate can take over. Then the leader
 	// must keep its lease in any case. It is for managed elections.
@@ -54,7 +59,9 @@ type Yield struct {
 	Reason   string    `json:"reason"`
 	To       string    `json:"to,omitzero"` // the expected successor
 	Since    time.Time `json:"since"`
-	Ordered  bool      `json:"ordered,omitzero"` // an operator has given the order; otherwise the reason is the leader's health
+	// Ordered is set if an operator asked for the yield. Otherwise the reason
+	// is the leader's health.
+	Ordered bool `json:"ordered,omitzero"`
 }
 
 // unknown is the value for a health or a readiness that was never reported.
@@ -70,6 +77,7 @@ func StateOf(v *view.View, group, candidate string) Candidate {
 		s.Policy = policy.Default()
 		return s
 	}
+
 	s.Policy = g.Policy
 	if k := g.Candidates[candidate]; k != nil {
 		s.Incarnation = k.Incarnation
@@ -77,6 +85,7 @@ func StateOf(v *view.View, group, candidate string) Candidate {
 		s.Health = cmp.Or(k.Rank, unknown)
 		s.Covered = coveredComponents(g, k)
 	}
+
 	for _, c := range g.LedBy(candidate) {
 		s.Terms = append(s.Terms, newTerm(g, c))
 	}
@@ -93,17 +102,21 @@ func coveredComponents(g *view.Group, k *view.Candidate) (names []string) {
 	mustYield := func(c *view.Component) bool {
 		return c.Term != nil && c.Term.Candidate == k.Name && c.Term.Yield != nil
 	}
+
 	for _, name := range k.Components {
 		c := g.Components[name]
 		if c != nil && (k.HeldDown != nil || mustYield(c)) && g.CanSkipElection(c, k) {
 			names = append(names, name)
 		}
 	}
-	for _, c := range g.LedBy(k.Name) { // the list includes components for which the candidate has not joined
+
+	// A candidate can also lead components for which it has not joined.
+	for _, c := range g.LedBy(k.Name) {
 		if mustYield(c) && g.CanSkipElection(c, k) {
 			names = append(names, c.Name)
 		}
 	}
+
 	slices.Sort(names)
 	return slices.Compact(names)
 }
@@ -112,23 +125,37 @@ func coveredComponents(g *view.Group, k *view.Candidate) (names []string) {
 func newTerm(g *view.Group, c *view.Component) Term {
 	t := c.Term
 	term := Term{
-		Component: c.Name, Epoch: t.Epoch, Session: t.Session, Incarnation: t.Incarnation, Since: t.Since,
-		Confirmed: t.Confirmed, Ready: cmp.Or(t.Ready, unknown), Released: t.Released,
-		Alone: g.Policy.Election == policy.Managed && g.HasNoSuccessor(c),
+		Component:   c.Name,
+		Epoch:       t.Epoch,
+		Session:     t.Session,
+		Incarnation: t.Incarnation,
+		Since:       t.Since,
+		Confirmed:   t.Confirmed,
+		Ready:       cmp.Or(t.Ready, unknown),
+		Released:    t.Released,
+		Alone:       g.Policy.Election == policy.Managed && g.HasNoSuccessor(c),
 	}
+
 	for _, a := range t.Attempts {
 		if a.Candidate == t.Candidate {
 			term.Attempt = a.Attempt
 		}
 	}
 	if y := t.Yield; y != nil {
-		term.Yield = &Yield{Sequence: y.Sequence, Reason: y.Reason, To: y.To, Since: y.Since, Ordered: y.Ordered}
+		term.Yield = &Yield{
+			Sequence: y.Sequence,
+			Reason:   y.Reason,
+			To:       y.To,
+			Since:    y.Since,
+			Ordered:  y.Ordered,
+		}
 	}
 	return term
 }
 
 // Same reports whether two states are equal. It ignores their sequence.
 func Same(a, b Candidate) bool {
-	a.Sequence, b.Sequence = 0, 0
+	a.Sequence = 0
+	b.Sequence = 0
 	return reflect.DeepEqual(a, b)
 }
