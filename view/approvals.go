@@ -14,28 +14,36 @@ import (
 // maxPendingOrders limits the orders of a group that wait for their approval.
 const maxPendingOrders = 64
 
-// PendingOrder is an order that waits for a second identity (rule Approval).
+// PendingOrder is an operator's order that is waiting for approval. A policy
+// can require that two different identities agree on an order before it takes
+// effect (rule Approval). The second identity approves by sending the same
+// order again, with a reference to the first:
 //
-// The approval repeats the order. So the record that takes effect states its
-// whole effect, as every other record does.
+//	record 17  alice: pause               pending, no effect yet
+//	record 21  bob:   pause, approves 17  the group is paused
+//
+// The record that takes effect thus describes its whole effect, and the view
+// only needs a digest of the first one to check that the two match.
 type PendingOrder struct {
-	Sequence  uint64    `json:"sequence"`
-	Component string    `json:"component,omitzero"`
-	Actor     string    `json:"actor"`
-	Verified  bool      `json:"verified,omitzero"` // Actor is the principal
-	Until     time.Time `json:"until"`
-	Digest    string    `json:"digest"` // of the order without actor and reason
+	Sequence  uint64    `json:"sequence"`           // the record that contains the order
+	Component string    `json:"component,omitzero"` // empty for an order to the whole group
+	Actor     string    `json:"actor"`              // the sender
+	Verified  bool      `json:"verified,omitzero"`  // whether the sender was authenticated
+	Until     time.Time `json:"until"`              // the deadline for the approval
+	Digest    string    `json:"digest"`             // see orderDigest
 }
 
 // order applies an order, unless it has to wait for its approval.
 func (f *fold) order(o *journal.Order) Result {
 	data := f.record.Event.Data
 	if decision, _ := journal.DecisionOf(data); decision != nil {
+		// journald's own orders, such as the end of a timed pause, are exempt.
 		return f.dispatchOrder()
 	}
 	if d, ok := data.(*journal.Reject); ok {
 		return f.rejectOrder(d)
 	}
+
 	switch {
 	case o.Approves != 0:
 		return f.approveOrder(o.Approves)
@@ -45,21 +53,25 @@ func (f *fold) order(o *journal.Order) Result {
 	return f.dispatchOrder()
 }
 
+// needsApproval reports whether the group's policy requires a second identity
+// to approve the order.
 func (g *Group) needsApproval(data journal.Data) bool {
-	a := g.Policy.Approvals
-	if slices.Contains(a.Orders, data.Kind()) {
+	approvals := g.Policy.Approvals
+	if slices.Contains(approvals.Orders, data.Kind()) {
 		return true
 	}
 	switch d := data.(type) {
 	case *journal.Transfer:
-		return d.Force && slices.Contains(a.Orders, policy.ForcedTransfer)
+		return d.Force && slices.Contains(approvals.Orders, policy.ForcedTransfer)
 	case *journal.Policy:
 		// Otherwise one person could switch the approvals off first.
-		return len(a.Orders) > 0 && !a.Equal(d.Policy.Approvals)
+		return len(approvals.Orders) > 0 && !approvals.Equal(d.Policy.Approvals)
 	}
 	return false
 }
 
+// holdOrder adds the current order to the group's pending orders. A transfer
+// that is already impossible is rejected right away instead.
 func (f *fold) holdOrder() Result {
 	g, e := f.group, &f.record.Event
 	if d, ok := e.Data.(*journal.Transfer); ok {
@@ -67,10 +79,15 @@ func (f *fold) holdOrder() Result {
 			return f.result(Invalid, why)
 		}
 	}
-	g.Pending = slices.DeleteFunc(g.Pending, func(p PendingOrder) bool { return !p.Until.After(f.view.time) })
+
+	// Expired orders are removed lazily, when the next one is added.
+	isExpired := func(p PendingOrder) bool { return !p.Until.After(f.view.time) }
+	g.Pending = slices.DeleteFunc(g.Pending, isExpired)
 	if len(g.Pending) >= maxPendingOrders {
-		return f.result(Invalid, fmt.Sprintf("%d orders of the group are pending already", maxPendingOrders))
+		return f.result(Invalid, fmt.Sprintf("%d orders of the group are pending already",
+			maxPendingOrders))
 	}
+
 	p := PendingOrder{
 		Sequence:  f.record.Sequence,
 		Component: e.Component,
@@ -79,14 +96,18 @@ func (f *fold) holdOrder() Result {
 	}
 	p.Actor, p.Verified = orderSender(e)
 	g.Pending = append(g.Pending, p)
-	return f.result(PendingApproval, "needs the approval of a second identity until "+p.Until.Format(time.RFC3339))
+	return f.result(PendingApproval,
+		"needs the approval of a second identity until "+p.Until.Format(time.RFC3339))
 }
 
+// approveOrder applies the current record as the approval of the pending order
+// with the given sequence.
 func (f *fold) approveOrder(sequence uint64) Result {
 	i, why := f.findPending(sequence)
 	if why != "" {
 		return f.result(Invalid, why)
 	}
+
 	p, e := f.group.Pending[i], &f.record.Event
 	switch actor, verified := orderSender(e); {
 	case actor == p.Actor:
@@ -94,15 +115,20 @@ func (f *fold) approveOrder(sequence uint64) Result {
 	case verified != p.Verified:
 		return f.result(Invalid, "only one of the two senders is verified, so they may be the same")
 	case orderDigest(e.Data) != p.Digest:
-		return f.result(Invalid, fmt.Sprintf("the approval differs from the order in record %d", sequence))
+		return f.result(Invalid, fmt.Sprintf("the approval differs from the order in record %d",
+			sequence))
 	}
+
+	// An order that can't be carried out now stays pending, because it may
+	// become possible again before it expires.
 	result := f.dispatchOrder()
-	if result.Verdict != Invalid { // else it may be possible again in time
+	if result.Verdict != Invalid {
 		f.group.Pending = slices.Delete(f.group.Pending, i, i+1)
 	}
 	return result
 }
 
+// rejectOrder discards a pending order without applying it.
 func (f *fold) rejectOrder(d *journal.Reject) Result {
 	i, why := f.findPending(d.Sequence)
 	if why != "" {
@@ -120,11 +146,13 @@ func (f *fold) findPending(sequence uint64) (index int, why string) {
 			continue
 		}
 		if !p.Until.After(f.view.time) {
-			return 0, fmt.Sprintf("the order in record %d expired at %s", sequence, p.Until.Format(time.RFC3339))
+			return 0, fmt.Sprintf("the order in record %d expired at %s",
+				sequence, p.Until.Format(time.RFC3339))
 		}
 		return i, ""
 	}
-	return 0, fmt.Sprintf("record %d is not pending: it was answered, has expired, or needed no approval", sequence)
+	return 0, fmt.Sprintf(
+		"record %d is not pending: it was answered, has expired, or needed no approval", sequence)
 }
 
 // orderSender returns the principal of an order, or else its claimed actor.
@@ -135,6 +163,8 @@ func orderSender(e *journal.Event) (name string, verified bool) {
 	return journal.OrderOf(e.Data).Actor, false
 }
 
+// orderDigest hashes the parts of an order that its approval must repeat. The
+// actor, the reason and the reference to the pending order are left out.
 func orderDigest(data journal.Data) string {
 	sum := sha256.New()
 	sum.Write([]byte(data.Kind()))

@@ -10,18 +10,22 @@ import (
 	"github.com/leadership-journal/journald/journal"
 )
 
-// Proposal is a decision about one component or group. It has one event, or two
-// events that must be stored in one batch. It is void if the version of the
-// group is no longer Basis.
+// Proposal is a decision, such as a grant or an alert, that is not in the
+// journal yet. Deciding never changes the state: the caller appends the
+// proposal's events, and they take effect when they come back as records.
+//
+// Other records may be appended in between, so proposals are optimistic. Basis
+// is the group's version at the time of the decision, and the records are void
+// if the version has changed by the time they are applied.
 type Proposal struct {
 	Group     string
 	Component string // empty if the decision is about the group itself
 	Basis     uint64
-	Cause     []uint64 // sequences of the records that led to the decision
-	Data      []journal.Data
+	Cause     []uint64       // sequences of the records that led to the decision
+	Data      []journal.Data // the events, which must be stored in one atomic batch
 
-	// sequence of the operator's transfer that replaces an open yield; 0:
-	// none
+	// replacedTransfer is set only for a yield that replaces an earlier one. It
+	// is the sequence of the operator's transfer that asked for it.
 	replacedTransfer uint64
 }
 
@@ -41,13 +45,13 @@ type Proposal struct {
 // unnecessary.
 func (v *View) Decide(now time.Time, live Liveness, busy func(group string) bool) []Proposal {
 	v.queue.addExpired(now)
-	var all []Proposal
+	var proposals []Proposal
 	for _, g := range v.queue.ready(busy) {
 		if p := v.decideGroup(g, now, live); p != nil {
-			all = append(all, *p)
+			proposals = append(proposals, *p)
 		}
 	}
-	return all
+	return proposals
 }
 
 // Wake returns the next time at which Decide may return a decision without a
@@ -90,19 +94,23 @@ func (v *View) decideGroup(g *Group, now time.Time, live Liveness) *Proposal {
 	return nil
 }
 
-// decider applies the rules to one component, or to a group if component is
-// nil.
+// decider evaluates the decision rules for one component, or for the group
+// itself if component is nil.
+//
+// Each rule is a method that reads the state, and sets data and cause if a
+// decision is due. Rules check their deadlines with hasPassed, which remembers
+// the earliest one still ahead. That tells the view when to evaluate the rules
+// again, so it never has to poll.
 type decider struct {
 	group     *Group
 	component *Component
 	now       time.Time
 	liveness  Liveness
 
-	// The decision; there is one if data is not empty.
-
+	// The decision, as in Proposal. data is nil until a rule has decided.
 	data             []journal.Data
 	cause            []uint64
-	replacedTransfer uint64 // as in Proposal
+	replacedTransfer uint64
 
 	// nextEvaluation is the next time at which the rules may give another
 	// result without a new record. Zero means never.
@@ -110,7 +118,13 @@ type decider struct {
 }
 
 func (d *decider) proposal() *Proposal {
-	p := &Proposal{Group: d.group.Name, Basis: d.group.Version, Cause: d.cause, Data: d.data, replacedTransfer: d.replacedTransfer}
+	p := &Proposal{
+		Group:            d.group.Name,
+		Basis:            d.group.Version,
+		Cause:            d.cause,
+		Data:             d.data,
+		replacedTransfer: d.replacedTransfer,
+	}
 	if d.component != nil {
 		p.Component = d.component.Name
 	}
@@ -126,20 +140,23 @@ func (g *Group) Proposals(c *Component, now time.Time, live Liveness) []Proposal
 	if c == nil {
 		rules = groupRules()
 	}
-	var all []Proposal
+
+	var proposals []Proposal
 	for _, rule := range rules {
 		d := decider{group: g, component: c, now: now, liveness: live}
-		if rule(&d); d.data != nil {
-			all = append(all, *d.proposal())
+		rule(&d)
+		if d.data != nil {
+			proposals = append(proposals, *d.proposal())
 		}
 	}
-	return all
+	return proposals
 }
 
 // applyRules calls the rules one by one until one of them makes a decision.
 func (d *decider) applyRules(rules []func(*decider)) {
 	for _, rule := range rules {
-		if rule(d); d.data != nil {
+		rule(d)
+		if d.data != nil {
 			return
 		}
 	}
@@ -148,7 +165,11 @@ func (d *decider) applyRules(rules []func(*decider)) {
 // groupRules returns the rules for a group, in the order in which they are
 // applied.
 func groupRules() []func(*decider) {
-	return []func(*decider){(*decider).expireOrders, (*decider).candidateSilent, (*decider).observersSilent}
+	return []func(*decider){
+		(*decider).expireOrders,
+		(*decider).candidateSilent,
+		(*decider).observersSilent,
+	}
 }
 
 // componentRules returns the rules for a component, in the order in which they
@@ -156,12 +177,24 @@ func groupRules() []func(*decider) {
 // [Rules].
 func componentRules(version int) []func(*decider) {
 	rules := []func(*decider){
-		(*decider).managedElection, (*decider).yieldRules, (*decider).clearYieldBlocked, (*decider).leaderSilent, (*decider).noLeader,
-		(*decider).grantedUnconfirmed, (*decider).leaderFlapping, (*decider).overlappingTerms, (*decider).publishedDrift,
-		(*decider).targetFailing, (*decider).soleUnhealthy,
+		(*decider).managedElection,
+		(*decider).yieldRules,
+		(*decider).clearYieldBlocked,
+		(*decider).leaderSilent,
+		(*decider).noLeader,
+		(*decider).grantedUnconfirmed,
+		(*decider).leaderFlapping,
+		(*decider).overlappingTerms,
+		(*decider).publishedDrift,
+		(*decider).targetFailing,
+		(*decider).soleUnhealthy,
 	}
 	if version > 1 {
-		rules = append(rules, (*decider).systemStopped, (*decider).leaderUnpublished, (*decider).yieldIgnored)
+		rules = append(rules,
+			(*decider).systemStopped,
+			(*decider).leaderUnpublished,
+			(*decider).yieldIgnored,
+		)
 	}
 	return rules
 }
@@ -174,15 +207,24 @@ func (d *decider) expireOrders() {
 		d.data = []journal.Data{&journal.Resume{Order: order, Decision: &journal.Decision{}}}
 		return
 	}
+
+	// End one exclusion at a time. Choosing by name keeps the decision
+	// independent of the map's iteration order.
 	var expired *Candidate
 	for _, k := range d.group.Candidates {
-		if k.Excluded && !k.ExcludedUntil.IsZero() && d.hasPassed(k.ExcludedUntil) && (expired == nil || k.Name < expired.Name) {
+		isOver := k.Excluded && !k.ExcludedUntil.IsZero() && d.hasPassed(k.ExcludedUntil)
+		if isOver && (expired == nil || k.Name < expired.Name) {
 			expired = k
 		}
 	}
 	if expired != nil {
 		order := expiryOrder("the exclusion was until " + formatTime(expired.ExcludedUntil))
-		d.data = []journal.Data{&journal.Include{Candidate: expired.Name, Order: order, Decision: &journal.Decision{}}}
+		include := &journal.Include{
+			Candidate: expired.Name,
+			Order:     order,
+			Decision:  &journal.Decision{},
+		}
+		d.data = []journal.Data{include}
 	}
 }
 
@@ -206,50 +248,75 @@ const (
 	alertYieldIgnored       = "YieldIgnored"
 )
 
-// noLeader raises or clears the alert NoLeader. After a takeover it is unknown
-// for a while whether the holder renews its lease. Until then the alert stays.
+// noLeader raises the alert NoLeader once a component has been without a leader
+// for longer than the policy allows, and clears it afterwards.
 func (d *decider) noLeader() {
-	since := d.component.LeaderlessSince
-	if d.component.Term != nil && d.component.needsLeader() {
-		if lapsed := d.leaseExpiredSince(); since.IsZero() || !lapsed.IsZero() && lapsed.Before(since) {
-			since = lapsed
-		}
+	g, c := d.group, d.component
+	if !g.UnobservedSince(c).IsZero() {
+		return // the election can't be observed, so there may well be a leader
 	}
-	if !d.group.UnobservedSince(d.component).IsZero() {
-		return // somebody may lead
-	}
-	if !since.IsZero() {
-		since = maxTime(since, d.group.lastUnknown(d.component))
-	}
-	if !since.IsZero() && d.hasPassed(since.Add(time.Duration(d.group.Policy.LeaderlessAfter))) {
-		d.raiseAlert(alertNoLeader, d.component.leadershipLostBy(), func() string { return "nobody has led since " + formatTime(since) })
+
+	since := d.leaderlessSince()
+	isLeaderless := !since.IsZero()
+	if isLeaderless && d.hasPassed(since.Add(time.Duration(g.Policy.LeaderlessAfter))) {
+		d.raiseAlert(alertNoLeader, c.leadershipLostBy(), func() string {
+			return "nobody has led since " + formatTime(since)
+		})
 		return
 	}
-	i := slices.IndexFunc(d.component.Alerts, func(a Alert) bool { return a.Name == alertNoLeader })
+
+	i := slices.IndexFunc(c.Alerts, func(a Alert) bool { return a.Name == alertNoLeader })
 	if i < 0 {
 		return
 	}
-	switch raised := &d.component.Alerts[i]; {
-	case since.IsZero() && (d.component.Epoch > raised.Sequence || d.isLeaseRenewed()):
+	alert := &c.Alerts[i]
+	grantedSinceAlert := c.Epoch > alert.Sequence
+	switch {
+	case !isLeaderless && (grantedSinceAlert || d.isLeaseRenewed()):
 		d.clearAlert(alertNoLeader, "somebody leads, or nobody is there to", 0)
-	case since.IsZero(): // it is unknown whether the holder renews its lease
-	case d.component.Epoch > raised.Sequence:
-		d.clearAlert(alertNoLeader, "somebody led in between", d.component.Epoch)
-	case since.Before(raised.Since), since.Equal(raised.Since) && d.group.rulesVersion < 2:
+	case !isLeaderless:
+	// This instance has just taken over, and can't tell yet whether the
+	// holder is renewing its lease. The alert stays until it can.
+	case grantedSinceAlert:
+		d.clearAlert(alertNoLeader, "somebody led in between", c.Epoch)
+	case since.Before(alert.Since), since.Equal(alert.Since) && g.legacyRules():
 		d.clearAlert(alertNoLeader, "the policy allows for more time", 0)
 	}
+}
+
+// leaderlessSince returns the time since which the component is known to have
+// lacked a leader, or zero if it has one or needs none.
+func (d *decider) leaderlessSince() time.Time {
+	c := d.component
+	since := c.LeaderlessSince
+
+	// The journal doesn't show an expired lease until the term is revoked.
+	if c.Term != nil && c.needsLeader() {
+		expired := d.leaseExpiredSince()
+		if since.IsZero() || (!expired.IsZero() && expired.Before(since)) {
+			since = expired
+		}
+	}
+	if since.IsZero() {
+		return since
+	}
+
+	// There may have been a leader while the election was not observed.
+	return maxTime(since, d.group.lastUnknown(c))
 }
 
 // grantedUnconfirmed raises or clears the alert GrantedUnconfirmed. In a
 // managed group, rule ConfirmTimeout may replace the holder in addition.
 func (d *decider) grantedUnconfirmed() {
 	t := d.component.Term
-	// An observer confirms in the batch of its grant, which may be backdated.
+	// Observed terms are exempt. Their confirmation is in the same batch as the
+	// grant, but a backdated grant would look overdue in between.
 	if t == nil || t.Confirmed || d.component.FromObserver() {
 		d.clearAlert(alertGrantedUnconfirmed, "the term is confirmed, or over", 0)
 	} else if d.hasPassed(t.Since.Add(time.Duration(d.group.Policy.ConfirmWithin))) {
 		d.raiseAlert(alertGrantedUnconfirmed, t.Epoch, func() string {
-			return t.Candidate + " was granted leadership and has not confirmed since " + formatTime(t.Since)
+			return t.Candidate + " was granted leadership and has not confirmed since " +
+				formatTime(t.Since)
 		})
 	} else {
 		d.clearAlert(alertGrantedUnconfirmed, "a newer term has not waited for so long", t.Epoch)
@@ -258,17 +325,22 @@ func (d *decider) grantedUnconfirmed() {
 
 // leaderFlapping raises or clears the alert LeaderFlapping.
 func (d *decider) leaderFlapping() {
-	n := len(d.component.Terms) - d.group.Policy.Flapping - 1
-	if n >= 0 && !d.hasPassed(d.component.Terms[n].time().Add(time.Duration(d.group.Policy.Health.Window))) {
+	limit, window := d.group.Policy.Flapping, d.group.Policy.Health.Window
+	starts := d.component.Terms
+
+	// The limit is exceeded if the last limit+1 terms all began in the window.
+	first := len(starts) - limit - 1
+	if first >= 0 && !d.hasPassed(starts[first].time().Add(time.Duration(window))) {
 		d.raiseAlert(alertLeaderFlapping, d.component.Epoch, func() string {
-			return fmt.Sprintf("more than %d terms within %s", d.group.Policy.Flapping, d.group.Policy.Health.Window)
+			return fmt.Sprintf("more than %d terms within %s", limit, window)
 		})
 		return
 	}
 	d.clearAlert(alertLeaderFlapping, "no more terms than are tolerated", d.component.Epoch)
 }
 
-// overlappingTerms raises or clears the alert OverlappingTerms.
+// overlappingTerms keeps the alert OverlappingTerms active while a recently
+// superseded term has not been revoked, so that there may be two leaders.
 func (d *decider) overlappingTerms() {
 	for _, o := range d.component.handoverState().Overlaps {
 		if !d.hasPassed(o.Since.Add(time.Duration(d.group.Policy.Health.Window))) {
@@ -291,31 +363,48 @@ const driftTimeout = time.Minute
 func (d *decider) publishedDrift() {
 	lockDrift, lockDiffers := d.lockDrift()
 	if lockDrift != "" {
-		d.raiseAlert(alertPublishedDrift, d.component.observedLock().Sequence, func() string { return lockDrift })
+		d.raiseAlert(alertPublishedDrift, d.component.observedLock().Sequence, func() string {
+			return lockDrift
+		})
 		return
 	}
-	allInSync, drifted := !lockDiffers, ""
+
+	allInSync := !lockDiffers
+	drifted := "" // the first target that justifies the alert
 	for i := range d.group.Targets {
 		name := d.group.Targets[i].Name
 		t := d.component.Targets[name]
-		if t == nil || d.group.rulesVersion > 1 && d.group.Targets[i].Guarded && t.Entry == nil {
-			continue // see rule LeaderUnpublished
+		if t == nil {
+			continue
 		}
-		if !t.OutSince.IsZero() {
-			allInSync = false
-		} else if !t.SyncSince.IsZero() && isActive(d.component.Alerts, alertPublishedDrift) && !d.hasPassed(t.SyncSince.Add(driftTimeout)) {
+		if !d.group.legacyRules() && d.group.Targets[i].Guarded && t.Entry == nil {
+			continue // rule LeaderUnpublished reports this case
+		}
+		if !t.OutSince.IsZero() || d.isRecovering(t) {
 			allInSync = false
 		}
 		if drifted == "" && d.hasDrifted(t) {
 			drifted = name
 		}
 	}
+
 	if allInSync {
-		d.clearAlert(alertPublishedDrift, "every target has been in sync for "+driftTimeout.String(), d.intentSequence())
+		d.clearAlert(alertPublishedDrift, "every target has been in sync for "+driftTimeout.String(),
+			d.intentSequence())
 	}
 	if drifted != "" {
-		d.raiseAlert(alertPublishedDrift, d.intentSequence(), func() string { return d.driftReason(drifted) })
+		d.raiseAlert(alertPublishedDrift, d.intentSequence(), func() string {
+			return d.driftReason(drifted)
+		})
 	}
+}
+
+// isRecovering reports whether a target is in sync, but has not been for long
+// enough to clear an active PublishedDrift alert.
+func (d *decider) isRecovering(t *Target) bool {
+	return !t.SyncSince.IsZero() &&
+		isActive(d.component.Alerts, alertPublishedDrift) &&
+		!d.hasPassed(t.SyncSince.Add(driftTimeout))
 }
 
 // hasDrifted reports whether a target has been wrong for too long, or was
@@ -324,22 +413,28 @@ func (d *decider) hasDrifted(t *Target) bool {
 	if !t.OutSince.IsZero() && d.hasPassed(t.OutSince.Add(driftTimeout)) {
 		return true
 	}
-	return len(t.Drifts) == maxDrifts && d.now.Sub(t.Drifts[0].time()) < time.Duration(d.group.Policy.Health.Window)
+	return len(t.Drifts) == maxDrifts &&
+		d.now.Sub(t.Drifts[0].time()) < time.Duration(d.group.Policy.Health.Window)
 }
 
 func (d *decider) driftReason(target string) string {
-	if t := d.component.Targets[target]; !t.OutSince.IsZero() && d.hasPassed(t.OutSince.Add(driftTimeout)) {
+	t := d.component.Targets[target]
+	if !t.OutSince.IsZero() && d.hasPassed(t.OutSince.Add(driftTimeout)) {
 		return fmt.Sprintf("%s has been out of sync since %s", target, formatTime(t.OutSince))
 	}
-	return fmt.Sprintf("%s was changed by others %d times within %s", target, maxDrifts, d.group.Policy.Health.Window)
+	return fmt.Sprintf("%s was changed by others %d times within %s",
+		target, maxDrifts, d.group.Policy.Health.Window)
 }
 
-// targetFailing raises or clears the alert TargetFailing.
+// targetFailing keeps the alert TargetFailing active while a write to a target
+// is failing with a permanent error.
 func (d *decider) targetFailing() {
 	for i := range d.group.Targets {
 		name := d.group.Targets[i].Name
 		if t := d.component.Targets[name]; t != nil && t.Due && t.Permanent {
-			d.raiseAlert(alertTargetFailing, d.intentSequence(), func() string { return name + ": " + t.Error })
+			d.raiseAlert(alertTargetFailing, d.intentSequence(), func() string {
+				return name + ": " + t.Error
+			})
 			return
 		}
 	}
@@ -358,14 +453,16 @@ func (d *decider) intentSequence() uint64 {
 // raiseAlert decides to raise an alert, unless it is active already.
 func (d *decider) raiseAlert(name string, cause uint64, reason func() string) {
 	if !isActive(d.alerts(), name) {
-		d.data, d.cause = []journal.Data{&journal.Alert{Name: name, Reason: reason()}}, causesOf(cause)
+		d.data = []journal.Data{&journal.Alert{Name: name, Reason: reason()}}
+		d.cause = causesOf(cause)
 	}
 }
 
 // clearAlert decides to clear an alert, if it is active.
 func (d *decider) clearAlert(name, reason string, cause uint64) {
 	if isActive(d.alerts(), name) {
-		d.data, d.cause = []journal.Data{&journal.Clear{Name: name, Reason: reason}}, causesOf(cause)
+		d.data = []journal.Data{&journal.Clear{Name: name, Reason: reason}}
+		d.cause = causesOf(cause)
 	}
 }
 
@@ -385,16 +482,22 @@ func causesOf(sequence uint64) []uint64 {
 	return []uint64{sequence}
 }
 
-// hasPassed reports whether a time has come. If not, the rules will be applied
-// again at that time.
+// hasPassed reports whether a deadline has been reached. If it hasn't, the
+// rules are scheduled to be evaluated again at that time.
 func (d *decider) hasPassed(at time.Time) bool {
 	if !at.After(d.now) {
 		return true
 	}
-	if d.nextEvaluation.IsZero() || at.Before(d.nextEvaluation) {
+	d.reevaluateAt(at)
+	return false
+}
+
+// reevaluateAt schedules another evaluation of the rules no later than the
+// given time. A time that has already been reached is ignored.
+func (d *decider) reevaluateAt(at time.Time) {
+	if at.After(d.now) && (d.nextEvaluation.IsZero() || at.Before(d.nextEvaluation)) {
 		d.nextEvaluation = at
 	}
-	return false
 }
 
 // Events returns the decision as the events that a projector must store. The
@@ -406,16 +509,20 @@ func (d *decider) hasPassed(at time.Time) bool {
 // stores it once. Another projector gets other ids, and the log does not take
 // its decision for a repeated one.
 func (p *Proposal) Events(source string, projector uint64, at time.Time) []journal.Event {
-	all := make([]journal.Event, 0, len(p.Data))
+	events := make([]journal.Event, 0, len(p.Data))
 	for i, data := range p.Data {
 		d := journal.Decision{Projector: projector, Basis: p.Basis + uint64(i), Cause: p.Cause}
-		about := setDecision(data, d)
-		all = append(all, journal.Event{
-			ID: p.id(data.Kind(), about, d), Source: source,
-			Group: p.Group, Component: p.Component, Time: at, Data: data,
+		discriminator := setDecision(data, d)
+		events = append(events, journal.Event{
+			ID:        p.id(data.Kind(), discriminator, d),
+			Source:    source,
+			Group:     p.Group,
+			Component: p.Component,
+			Time:      at,
+			Data:      data,
 		})
 	}
-	return all
+	return events
 }
 
 // setDecision puts the decision part into an event. It returns the text that
@@ -457,11 +564,12 @@ func setDecision(data journal.Data, d journal.Decision) string {
 // id returns the id of a decision's event. If a yield replaces another one, the
 // version of the group stays the same. So the id also contains the operator's
 // transfer.
-func (p *Proposal) id(kind, about string, d journal.Decision) string {
+func (p *Proposal) id(kind, discriminator string, d journal.Decision) string {
 	if p.replacedTransfer != 0 {
-		about = fmt.Sprintf("%s\x00%d", about, p.replacedTransfer)
+		discriminator = fmt.Sprintf("%s\x00%d", discriminator, p.replacedTransfer)
 	}
-	sum := sha256.Sum256(fmt.Appendf(nil, "%s\x00%s\x00%s\x00%s\x00%d\x00%d", kind, p.Group, p.Component, about, d.Basis, d.Projector))
+	sum := sha256.Sum256(fmt.Appendf(nil, "%s\x00%s\x00%s\x00%s\x00%d\x00%d", kind, p.Group,
+		p.Component, discriminator, d.Basis, d.Projector))
 	return kind + "-" + hex.EncodeToString(sum[:16])
 }
 

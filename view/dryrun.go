@@ -13,9 +13,13 @@ import (
 	"github.com/leadership-journal/journald/journal"
 )
 
-// DryRun is the expected effect of an event. It ends with the decisions that
-// follow directly. It does not include the leader's reaction to a yield. For a
-// pending order it is the effect after the approval.
+// DryRun predicts the effect of an event, so that an operator can preview an
+// order before giving it.
+//
+// The prediction runs the real rules on a throwaway copy of the group: it
+// applies the event, and then each decision that follows from it. It stops
+// where a candidate would have to act, for example by releasing its term. An
+// order that needs approval is treated as if it had been approved.
 type DryRun struct {
 	Verdict   Verdict
 	Reason    string
@@ -40,7 +44,7 @@ type Eligibility struct {
 	Priority  int        `json:"priority"`
 	Obstacles []Obstacle `json:"obstacles,omitempty"`
 
-	joined uint64
+	joined uint64 // sequence of the candidate's join, which breaks ties
 }
 
 // DryRun returns the effect that an event would have as the next record, at the
@@ -52,14 +56,18 @@ func (v *View) DryRun(e *journal.Event, now time.Time, live Liveness) (*DryRun, 
 		return nil, fmt.Errorf("dry run of a %s: %w", e.Data.Kind(), err)
 	}
 	holders := sandbox.holders(e.Group)
+
 	record := &journal.Record{Sequence: v.sequence + 1, Time: now, Event: *e}
 	result := sandbox.Apply(record)
 	if result.Verdict == PendingApproval {
 		sandbox.assumeApproval(record)
 	}
+
 	decided := sandbox.decideAll(now, live)
 	return &DryRun{
-		Verdict: result.Verdict, Reason: result.Reason, Decided: decided,
+		Verdict:   result.Verdict,
+		Reason:    result.Reason,
+		Decided:   decided,
 		Prospects: sandbox.outcomes(e, decided, holders, now, live),
 	}, nil
 }
@@ -68,13 +76,22 @@ func (v *View) DryRun(e *journal.Event, now time.Time, live Liveness) (*DryRun, 
 // work is empty.
 func (v *View) copyGroup(group string) (*View, error) {
 	sandbox := &View{
-		sequence: v.sequence, time: v.time, projector: v.projector, instance: v.instance, rulesVersion: v.rulesVersion, version: v.version,
-		groups: map[string]*Group{}, queue: newWorkQueue(),
+		sequence:     v.sequence,
+		time:         v.time,
+		projector:    v.projector,
+		instance:     v.instance,
+		rulesVersion: v.rulesVersion,
+		version:      v.version,
+		groups:       map[string]*Group{},
+		queue:        newWorkQueue(),
 	}
 	g := v.groups[group]
 	if g == nil {
 		return sandbox, nil
 	}
+
+	// Make a deep copy in the way a snapshot would: through JSON, after which
+	// the derived fields have to be rebuilt.
 	text, err := json.Marshal(g, jsontext.AllowInvalidUTF8(true))
 	if err != nil {
 		return nil, fmt.Errorf("write the state of group %s: %w", group, err)
@@ -90,32 +107,33 @@ func (v *View) copyGroup(group string) (*View, error) {
 
 // holders returns the current leaders in the group, by component.
 func (v *View) holders(group string) map[string]string {
-	all := map[string]string{}
+	holders := map[string]string{}
 	if g := v.groups[group]; g != nil {
 		for name, c := range g.Components {
 			if c.Term != nil {
-				all[name] = c.Term.Candidate
+				holders[name] = c.Term.Candidate
 			}
 		}
 	}
-	return all
+	return holders
 }
 
 // decideAll makes and applies all decisions, until there are none left or one
 // has no effect.
 func (v *View) decideAll(now time.Time, live Liveness) []Proposal {
-	var all []Proposal
+	var decided []Proposal
 	for {
 		next := v.Decide(now, live, func(string) bool { return false })
 		if len(next) == 0 {
-			return all
+			return decided
 		}
+
 		p := next[0] // the view is a copy with only one group
-		all = append(all, p)
+		decided = append(decided, p)
 		for _, e := range p.Events("projector/"+v.instance, v.projector, now) {
 			result := v.Apply(&journal.Record{Sequence: v.sequence + 1, Time: now, Event: e})
 			if result.Verdict != Applied {
-				return all
+				return decided
 			}
 		}
 	}
@@ -124,25 +142,34 @@ func (v *View) decideAll(now time.Time, live Liveness) []Proposal {
 // outcomes returns the next leader of all components that the event may affect:
 // its own component, those that its candidate leads or may lead, and those with
 // a decision.
-func (v *View) outcomes(e *journal.Event, decided []Proposal, holders map[string]string, now time.Time, live Liveness) []Outcome {
+func (v *View) outcomes(
+	e *journal.Event, decided []Proposal, holders map[string]string, now time.Time, live Liveness,
+) []Outcome {
 	g := v.groups[e.Group]
 	if g == nil {
 		return nil
 	}
-	about := map[string]bool{e.Component: true}
+
+	affected := map[string]bool{e.Component: true}
 	for _, p := range decided {
-		about[p.Component] = true
+		affected[p.Component] = true
 	}
 	for _, c := range g.componentsOf(orderedCandidate(e.Data)) {
-		about[c.Name] = true
+		affected[c.Name] = true
 	}
-	var all []Outcome
-	for _, name := range slices.Sorted(maps.Keys(about)) {
+
+	var outcomes []Outcome
+	for _, name := range slices.Sorted(maps.Keys(affected)) {
 		if c := g.Components[name]; c != nil {
-			all = append(all, Outcome{name, holders[name], c.nextLeader(), g.RankCandidates(c, now, live)})
+			outcomes = append(outcomes, Outcome{
+				Component: name,
+				Holder:    holders[name],
+				Next:      c.nextLeader(),
+				Chances:   g.RankCandidates(c, now, live),
+			})
 		}
 	}
-	return all
+	return outcomes
 }
 
 // orderedCandidate returns the candidate in an exclude or include, or "".
@@ -178,19 +205,31 @@ func (g *Group) RankCandidates(c *Component, now time.Time, live Liveness) []Eli
 	if c.Term != nil && g.Candidates[c.Term.Candidate] != nil {
 		names[c.Term.Candidate] = true
 	}
-	var all []Eligibility
+
+	var ranking []Eligibility
 	for name := range names {
 		k := g.Candidates[name]
-		all = append(all, Eligibility{name, k.Priority, g.Obstacles(c, k, now, live), k.Joined})
+		ranking = append(ranking, Eligibility{
+			Candidate: name,
+			Priority:  k.Priority,
+			Obstacles: g.Obstacles(c, k, now, live),
+			joined:    k.Joined,
+		})
 	}
-	slices.SortFunc(all, Eligibility.compare)
-	return all
+	slices.SortFunc(ranking, Eligibility.compare)
+	return ranking
 }
 
+// compare implements the order that RankCandidates describes.
 func (a Eligibility) compare(b Eligibility) int {
-	fit := func(c Eligibility) int { return min(len(c.Obstacles), 1) }
-	if fit(a) != 0 && fit(b) != 0 {
-		return cmp.Compare(a.Candidate, b.Candidate)
+	aFit, bFit := len(a.Obstacles) == 0, len(b.Obstacles) == 0
+	switch {
+	case aFit && bFit:
+		return cmp.Or(cmp.Compare(b.Priority, a.Priority), cmp.Compare(a.joined, b.joined))
+	case aFit:
+		return -1
+	case bFit:
+		return 1
 	}
-	return cmp.Or(cmp.Compare(fit(a), fit(b)), cmp.Compare(b.Priority, a.Priority), cmp.Compare(a.joined, b.joined))
+	return cmp.Compare(a.Candidate, b.Candidate)
 }

@@ -10,16 +10,24 @@ import (
 	"github.com/leadership-journal/journald/policy"
 )
 
-// managedElection applies the rules for components for which journald elects
-// the leader.
+// managedElection decides on the next leader in a managed group, where journald
+// itself elects instead of recording another system's election.
 //
-// A term ends only together with the grant of the next one, unless no candidate
-// has joined (invariant NoVacancy). There are no elections while the group is
-// paused.
+// Two candidates must never work as leader at the same time. Telling the holder
+// of a term to yield is therefore not enough to replace it. One of these must
+// have happened:
+//
+//   - It has released the term, which means that its work has stopped.
+//   - Its lease has ended, which obliges it to stop by itself.
+//   - It has failed to confirm the term in time, and so never began to work.
+//
+// The old term is revoked in the same batch that grants the next one, unless no
+// candidate is left (invariant NoVacancy). A paused group has no elections.
 func (d *decider) managedElection() {
 	if d.group.Policy.Election != policy.Managed || d.group.Paused {
 		return
 	}
+
 	t := d.component.Term
 	switch {
 	case t == nil:
@@ -37,29 +45,31 @@ func (d *decider) managedElection() {
 	}
 }
 
-// hasTransfer reports whether an operator has ordered the holder to yield. By
-// version 1 of the rules every yield counts, and a transfer only once it has
-// led to one.
+// hasTransfer reports whether an operator has ordered a transfer of the open
+// term. The legacy rules only check for a yield, regardless of its reason.
 func (d *decider) hasTransfer() bool {
 	y := d.component.Term.Yield
-	if d.group.rulesVersion < 2 {
+	if d.group.legacyRules() {
 		return y != nil
 	}
+
 	order := d.component.pendingTransfer(d.now)
 	if order != nil && !order.Until.IsZero() {
-		d.hasPassed(order.Until) // the rules are applied again when the order expires
+		d.reevaluateAt(order.Until)
 	}
-	return y != nil && y.Ordered || order != nil
+	return order != nil || (y != nil && y.Ordered)
 }
 
 // election elects a leader if the component has none (rule Election).
 func (d *decider) election() {
 	next := d.bestCandidate(d.isEligible)
+	// The candidate that a forced transfer has named takes precedence.
 	if k := d.requestedCandidate(d.component.handoverState().ForcedTo, true); k != nil {
 		next = k
 	}
 	if next != nil {
-		d.data, d.cause = []journal.Data{d.newGrant(next, d.component.LeaderlessSince)}, []uint64{next.Joined}
+		d.data = []journal.Data{d.newGrant(next, d.component.LeaderlessSince)}
+		d.cause = []uint64{next.Joined}
 	}
 }
 
@@ -68,7 +78,9 @@ func (d *decider) election() {
 func (d *decider) replaceHolder(reason string, cause ...uint64) {
 	next := d.successor()
 	if next == nil && len(d.component.candidates) > 0 {
-		return // the open term still shows who was the last leader
+		// None of the candidates is eligible right now. Leave the term open, so
+		// that it still shows the last leader.
+		return
 	}
 	d.endTerm(reason, next)
 	d.cause = cause
@@ -82,8 +94,10 @@ func (d *decider) confirmTimeout() {
 	if !d.hasPassed(t.Since.Add(time.Duration(d.group.Policy.ConfirmWithin))) {
 		return
 	}
+
 	next := d.bestCandidate(func(k *Candidate) bool {
-		return k.Name != t.Candidate && !k.isFailing() && !d.component.hasFailedToConfirm(k) && d.isEligible(k)
+		return k.Name != t.Candidate && !k.isFailing() && !d.component.hasFailedToConfirm(k) &&
+			d.isEligible(k)
 	})
 	if y := t.Yield; y != nil && y.To != t.Candidate {
 		if k := d.requestedCandidate(y.To, y.Forced); k != nil && !d.component.hasFailedToConfirm(k) {
@@ -100,10 +114,19 @@ func (d *decider) confirmTimeout() {
 // the next term.
 func (d *decider) endTerm(reason string, next *Candidate) {
 	t := d.component.Term
-	revoke := &journal.Revoke{Session: t.Session, Candidate: t.Candidate, Reason: reason, Decision: &journal.Decision{}}
-	if e := d.liveness.Ended[t.holderKey(d.group)]; reason == reasonExpired && d.group.rulesVersion > 1 && !e.Renewed.IsZero() {
-		revoke.Lease = &journal.LeaseEnd{Renewed: e.Renewed, Sequence: e.Sequence}
+	revoke := &journal.Revoke{
+		Session:   t.Session,
+		Candidate: t.Candidate,
+		Reason:    reason,
+		Decision:  &journal.Decision{},
 	}
+
+	// Heartbeats are not in the journal, so record the last renewal here.
+	end := d.liveness.Ended[t.holderKey(d.group)]
+	if reason == reasonExpired && !d.group.legacyRules() && !end.Renewed.IsZero() {
+		revoke.Lease = &journal.LeaseEnd{Renewed: end.Renewed, Sequence: end.Sequence}
+	}
+
 	d.data = []journal.Data{revoke}
 	if next != nil {
 		d.data = append(d.data, d.newGrant(next, t.Since))
@@ -121,11 +144,15 @@ func (d *decider) successor() *Candidate {
 			return k
 		}
 	}
+
 	next := d.bestCandidate(func(k *Candidate) bool { return !d.isFormerHolder(k) && d.isEligible(k) })
-	holder := d.bestCandidate(func(k *Candidate) bool { return d.isFormerHolder(k) && d.reportedSinceExpiry(k) && d.isEligible(k) })
+	holder := d.bestCandidate(func(k *Candidate) bool {
+		return d.isFormerHolder(k) && d.reportedSinceExpiry(k) && d.isEligible(k)
+	})
 	if next == nil {
 		return holder
 	}
+
 	mayFollowItself := holder != nil && (t.Yield != nil || holder.Incarnation != t.Incarnation)
 	if mayFollowItself && holder.healthOrder() < next.healthOrder() {
 		return holder
@@ -137,7 +164,7 @@ func (d *decider) successor() *Candidate {
 // before its process was restarted.
 func (d *decider) isFormerHolder(k *Candidate) bool {
 	t := d.component.Term
-	return k.Name == t.Candidate && (k.Incarnation == t.Incarnation || d.group.rulesVersion > 1)
+	return k.Name == t.Candidate && (k.Incarnation == t.Incarnation || !d.group.legacyRules())
 }
 
 // requestedCandidate returns the candidate that an operator's transfer or a
@@ -148,6 +175,7 @@ func (d *decider) requestedCandidate(name string, force bool) *Candidate {
 	if k == nil || !d.group.mayLead(d.component, k) || !d.isReachable(k) {
 		return nil
 	}
+
 	isFit := d.group.isFit
 	if t := d.component.Term; t != nil && t.Yield != nil && t.Yield.Ordered {
 		isFit = d.group.isFitForOrder
@@ -162,7 +190,11 @@ func (d *decider) requestedCandidate(name string, force bool) *Candidate {
 // health after its lease expired. If the lease has not expired, it returns
 // true.
 func (d *decider) reportedSinceExpiry(k *Candidate) bool {
-	return k.Incarnation != d.component.Term.Incarnation || k.Spoke > d.liveness.Ended[d.component.Term.holderKey(d.group)].Sequence
+	t := d.component.Term
+	if k.Incarnation != t.Incarnation {
+		return true // the lease belonged to an earlier run of the process
+	}
+	return k.Spoke > d.liveness.Ended[t.holderKey(d.group)].Sequence
 }
 
 // isEligible reports whether a candidate may be elected (rule Eligibility).
@@ -189,8 +221,12 @@ func (d *decider) bestCandidate(allowed func(*Candidate) bool) *Candidate {
 }
 
 func (d *decider) isBetter(a, b *Candidate) bool {
-	if c := cmp.Or(cmp.Compare(a.healthOrder(), b.healthOrder()), cmp.Compare(d.holdDownOrder(a), d.holdDownOrder(b))); c != 0 {
-		return c < 0
+	order := cmp.Or(
+		cmp.Compare(a.healthOrder(), b.healthOrder()),
+		cmp.Compare(d.holdDownOrder(a), d.holdDownOrder(b)),
+	)
+	if order != 0 {
+		return order < 0
 	}
 	return a.precedes(b)
 }
@@ -201,7 +237,7 @@ func (k *Candidate) healthOrder() int {
 	switch {
 	case k.isFailing():
 		return 2
-	case k.Rank == "pass":
+	case k.Rank == healthPass:
 		return 0
 	}
 	return 1
@@ -225,8 +261,10 @@ func (d *decider) holdDownOrder(k *Candidate) int {
 // and did not confirm its address in time. A confirmation by another candidate
 // resets this, and so does a join after a leave.
 func (c *Component) hasFailedToConfirm(k *Candidate) bool {
-	for _, t := range c.handoverState().InVain {
-		if t.Candidate == k.Name && t.Incarnation == k.Incarnation && (t.Ended == 0 || t.Ended > k.Joined) {
+	for _, failed := range c.handoverState().InVain {
+		isSameProcess := failed.Candidate == k.Name && failed.Incarnation == k.Incarnation
+		hasRejoined := failed.Ended != 0 && failed.Ended <= k.Joined
+		if isSameProcess && !hasRejoined {
 			return true
 		}
 	}
@@ -247,15 +285,18 @@ func (d *decider) newGrant(k *Candidate, since time.Time) *journal.Grant {
 // text. Some systems, such as Flink, accept only a UUID as a session.
 func sessionID(seed []byte) string {
 	b := sha256.Sum256(seed)
-	b[6] = b[6]&0x0f | 0x80
-	b[8] = b[8]&0x3f | 0x80
+	b[6] = b[6]&0x0f | 0x80 // version 8
+	b[8] = b[8]&0x3f | 0x80 // variant 0b10
 	return fmt.Sprintf("%x-%x-%x-%x-%x", b[:4], b[4:6], b[6:8], b[8:10], b[10:16])
 }
 
-// soleUnhealthy raises or clears the alert SoleUnhealthy.
+// soleUnhealthy keeps the alert SoleUnhealthy active while the leader is a
+// failing candidate that was elected for lack of a better one.
 func (d *decider) soleUnhealthy() {
 	if t := d.component.Term; t != nil && t.Sole {
-		d.raiseAlert(alertSoleUnhealthy, t.Epoch, func() string { return t.Candidate + " fails, and was elected since nobody better was there" })
+		d.raiseAlert(alertSoleUnhealthy, t.Epoch, func() string {
+			return t.Candidate + " fails, and was elected since nobody better was there"
+		})
 		return
 	}
 	d.clearAlert(alertSoleUnhealthy, "the leader passes, or leads no more", 0)

@@ -7,8 +7,20 @@ import (
 	"github.com/leadership-journal/journald/policy"
 )
 
-// isFit reports whether a candidate is fit to take over a component (rule Fit).
-// The candidate must have joined for the component.
+// isFit reports whether a candidate, which must have joined for the component,
+// is fit to take over from its leader (rule Fit).
+//
+// Moving leadership only helps if the successor can do the work. So a fit
+// candidate has to be all of the following:
+//
+//   - Healthy: it passes its health checks.
+//   - Available: no operator has excluded it, it is still reporting, and it has
+//     not lost its lease.
+//   - Not held down: a candidate that has yielded has to wait before it leads
+//     again, so that leadership doesn't bounce back and forth.
+//   - Not stopping: it isn't still winding down an earlier term.
+//
+// The last two conditions can come true just by waiting; see fitFrom.
 func (g *Group) isFit(c *Component, k *Candidate, now time.Time) bool {
 	at, ok := g.fitFrom(c, k)
 	return ok && !at.After(now)
@@ -36,18 +48,20 @@ func (g *Group) isFitForOrder(c *Component, k *Candidate, now time.Time) bool {
 // isAvailableWithoutChecks reports whether a candidate has no health checks,
 // and is available.
 func (g *Group) isAvailableWithoutChecks(k *Candidate) bool {
-	return g.rulesVersion > 1 && k.Rank == "" && len(k.Checks) == 0 && k.isAvailable()
+	return !g.legacyRules() && k.Rank == healthUnknown && len(k.Checks) == 0 && k.isAvailable()
 }
 
 // availableFrom is like fitFrom, but ignores the candidate's health.
 func (g *Group) availableFrom(c *Component, k *Candidate) (from time.Time, ok bool) {
-	if c.Term != nil && c.Term.Candidate == k.Name && c.Term.Yield != nil || !g.participates(c, k) {
+	isYielding := c.Term != nil && c.Term.Candidate == k.Name && c.Term.Yield != nil
+	if isYielding || !g.participates(c, k) {
 		return time.Time{}, false
 	}
+
 	at := c.stopDeadline(g, k)
 	if h := k.HeldDown; h != nil && !g.isHoldDownWaived(c, k) {
 		if !h.Passed && !h.ByTime {
-			return at, false
+			return at, false // it has to pass its checks first
 		}
 		at = maxTime(at, h.Since.Add(time.Duration(g.Policy.Health.HoldDown)))
 	}
@@ -55,7 +69,7 @@ func (g *Group) availableFrom(c *Component, k *Candidate) (from time.Time, ok bo
 }
 
 // isHealthy reports whether a candidate passes its checks, and is available.
-func (k *Candidate) isHealthy() bool { return k.Rank == "pass" && k.isAvailable() }
+func (k *Candidate) isHealthy() bool { return k.Rank == healthPass && k.isAvailable() }
 
 // isAvailable reports whether a candidate can take over as soon as its health
 // is known and its timeouts are over.
@@ -70,42 +84,53 @@ func (k *Candidate) isAvailable() bool {
 // NoLeader is active, because nobody has taken over then. The result changes
 // only with records, not with the time.
 func (g *Group) HasNoSuccessor(c *Component) bool {
-	return isActive(c.Alerts, alertNoLeader) || !slices.ContainsFunc(c.candidates, func(k *Candidate) bool {
+	if isActive(c.Alerts, alertNoLeader) {
+		return true
+	}
+	return !slices.ContainsFunc(c.candidates, func(k *Candidate) bool {
 		return k.Name != c.Term.Candidate && k.isAvailable() && g.participates(c, k)
 	})
 }
 
-// CanSkipElection reports whether a candidate need not take part in the
-// election of a component, because another candidate can take over, or was
-// ordered to.
+// CanSkipElection reports whether a candidate that yields can stay out of a
+// component's external election without leaving it leaderless. That requires
+// another candidate, apart from the current leader, that is able to take over
+// or was named in a forced transfer.
 //
-// The current leader doesn't count as the other candidate. If two candidates
-// are held down, only the one that yielded later can rely on the other. After
-// an operator's order, a candidate without health checks can take over too.
-// While the alert NoLeader is active, the result is false. It changes only with
-// records, so it ignores timeouts.
+// While the alert NoLeader is active, nobody may stay out. The result ignores
+// timeouts, so that it changes only when a record is applied.
 func (g *Group) CanSkipElection(c *Component, k *Candidate) bool {
 	if isActive(c.Alerts, alertNoLeader) {
 		return false
 	}
-	holder, ordered := "", c.handoverState().ForcedTo
-	byOrder := k.HeldDown != nil && k.HeldDown.ByTime
+
+	holder := ""
+	forcedTo := c.handoverState().ForcedTo
+	yieldsByOrder := k.HeldDown != nil && k.HeldDown.ByTime
 	if t := c.Term; t != nil {
 		holder = t.Candidate
 		if t.Yield != nil && t.Yield.Forced {
-			ordered = t.Yield.To
+			forcedTo = t.Yield.To
 		}
-		byOrder = byOrder || holder == k.Name && t.Yield != nil && t.Yield.Ordered
+		if holder == k.Name && t.Yield != nil && t.Yield.Ordered {
+			yieldsByOrder = true
+		}
 	}
+
 	return slices.ContainsFunc(g.candidatesFor(c), func(other *Candidate) bool {
 		switch {
 		case other == k, other.Name == holder:
 			return false
-		case other.Name == ordered:
+		case other.Name == forcedTo:
 			return other.Silent == nil
 		}
-		canTakeOver := other.isHealthy() || byOrder && g.isAvailableWithoutChecks(other)
-		return canTakeOver && g.participates(c, other) && (k.Name == holder || !other.yieldedAfter(k))
+
+		// An operator's order also accepts a successor without health checks.
+		canTakeOver := other.isHealthy() || (yieldsByOrder && g.isAvailableWithoutChecks(other))
+		// Two held-down candidates must not both stay out, each relying on the
+		// other. Only the one that yielded later may do so.
+		mayRelyOnOther := k.Name == holder || !other.yieldedAfter(k)
+		return canTakeOver && g.participates(c, other) && mayRelyOnOther
 	})
 }
 
@@ -121,7 +146,8 @@ func (k *Candidate) yieldedAfter(other *Candidate) bool {
 func (c *Component) stopDeadline(g *Group, k *Candidate) (at time.Time) {
 	for _, s := range c.handoverState().Stopping {
 		if s.Candidate == k.Name && k.JoinedAnew < s.Sequence {
-			at = maxTime(at, s.Closed.Add(time.Duration(g.Policy.Lease.ReleaseWithin)).Add(time.Duration(g.Policy.Lease.Duration)))
+			releaseBy := s.Closed.Add(time.Duration(g.Policy.Lease.ReleaseWithin))
+			at = maxTime(at, releaseBy.Add(time.Duration(g.Policy.Lease.Duration)))
 		}
 	}
 	return at
@@ -143,7 +169,9 @@ func (g *Group) HeldDownAt(k *Candidate, now time.Time) (until time.Time, held b
 	case !h.Passed && !h.ByTime:
 		return time.Time{}, true
 	}
-	if until = h.Since.Add(time.Duration(g.Policy.Health.HoldDown)); until.After(now) {
+
+	until = h.Since.Add(time.Duration(g.Policy.Health.HoldDown))
+	if until.After(now) {
 		return until, true
 	}
 	return time.Time{}, false
@@ -154,14 +182,16 @@ func (g *Group) HeldDownAt(k *Candidate, now time.Time) (until time.Time, held b
 // it has lost the lease.
 func (k *Candidate) hasLostLease() bool {
 	if k.ExpiredUntil != 0 {
-		return k.ExpiredUntil >= k.Spoke // that record may be the join or report itself
+		// ExpiredUntil was already in the journal when the lease ended, so a
+		// report with that very sequence came too early to count.
+		return k.ExpiredUntil >= k.Spoke
 	}
 	return k.Expired > k.Spoke
 }
 
 // isFailing reports whether a candidate is unhealthy, or has failed the newest
 // run of a check.
-func (k *Candidate) isFailing() bool { return k.Rank == "fail" || k.lastRunFailed }
+func (k *Candidate) isFailing() bool { return k.Rank == healthFail || k.lastRunFailed }
 
 func minTime(a, b time.Time) time.Time {
 	if b.Before(a) {
@@ -196,7 +226,9 @@ func (g *Group) successorByOrder(c *Component, now time.Time, allowed func(*Cand
 	if to := g.bestSuccessorIf(c, now, allowed); to != "" {
 		return to
 	}
-	return g.bestExceptLeader(c, func(k *Candidate) bool { return g.isFitForOrder(c, k, now) && allowed(k) })
+	return g.bestExceptLeader(c, func(k *Candidate) bool {
+		return g.isFitForOrder(c, k, now) && allowed(k)
+	})
 }
 
 // bestExceptLeader returns the first candidate for which the function allowed
@@ -204,7 +236,8 @@ func (g *Group) successorByOrder(c *Component, now time.Time, allowed func(*Cand
 func (g *Group) bestExceptLeader(c *Component, allowed func(*Candidate) bool) string {
 	var best *Candidate
 	for _, k := range g.candidatesFor(c) {
-		if c.Term != nil && k.Name == c.Term.Candidate || !allowed(k) {
+		isLeader := c.Term != nil && k.Name == c.Term.Candidate
+		if isLeader || !allowed(k) {
 			continue
 		}
 		if best == nil || k.precedes(best) {
@@ -225,9 +258,9 @@ func (k *Candidate) precedes(other *Candidate) bool {
 	return k.Joined < other.Joined
 }
 
-// isHoldDownWaived reports whether the hold-down of candidates doesn't count.
-// This is so if the leader is unhealthy, and no other candidate passes its
-// checks except excluded ones.
+// isHoldDownWaived reports whether a held-down candidate may take over as a
+// last resort: the leader is failing, and all the other candidates are either
+// excluded or not passing their checks.
 func (g *Group) isHoldDownWaived(c *Component, k *Candidate) bool {
 	if c.Term == nil {
 		return false
@@ -236,7 +269,7 @@ func (g *Group) isHoldDownWaived(c *Component, k *Candidate) bool {
 		return false
 	}
 	return !slices.ContainsFunc(g.candidatesFor(c), func(other *Candidate) bool {
-		return other != k && !other.Excluded && other.Rank == "pass"
+		return other != k && !other.Excluded && other.Rank == healthPass
 	})
 }
 
@@ -244,13 +277,17 @@ func (g *Group) isHoldDownWaived(c *Component, k *Candidate) bool {
 // policy, a silent leader is unhealthy too, unless all candidates became silent
 // at the same time.
 func (g *Group) isHolderFailing(k *Candidate) bool {
-	if k.Rank == "fail" {
+	if k.Rank == healthFail {
 		return true
 	}
-	if k.Silent == nil || g.Policy.Health.SilentLeader != policy.Yield || isActive(g.Alerts, alertObserversSilent) {
+	silenceIsFailure := g.Policy.Health.SilentLeader == policy.Yield
+	if k.Silent == nil || !silenceIsFailure || isActive(g.Alerts, alertObserversSilent) {
 		return false
 	}
-	return g.rulesVersion < 2 || !g.areAllSilent() // the alert may be about to follow
+
+	// The alert ObserversSilent may be due but not recorded yet, so check its
+	// condition as well.
+	return g.legacyRules() || !g.areAllSilent()
 }
 
 // candidatesFor returns the candidates that may lead a component. Usually these
@@ -262,9 +299,10 @@ func (g *Group) isHolderFailing(k *Candidate) bool {
 // are those of the first component that its leader has joined for, provided
 // that it leads that one too.
 func (g *Group) candidatesFor(c *Component) []*Candidate {
-	if len(c.candidates) > 0 || c.Term == nil || g.rulesVersion < 2 || g.Policy.Election == policy.Managed {
+	if len(c.candidates) > 0 || c.Term == nil || g.legacyRules() || g.Policy.Election == policy.Managed {
 		return c.candidates
 	}
+
 	holder := g.Candidates[c.Term.Candidate]
 	if holder == nil || holder.Joined == 0 {
 		return nil
@@ -312,5 +350,5 @@ func (g *Group) HolderLeft(t *Term) uint64 {
 // joined for it, or clients still see its last leader. An observed election
 // that was deleted needs none.
 func (c *Component) needsLeader() bool {
-	return c.Leader() != nil || len(c.candidates) > 0 && !c.FromObserver()
+	return c.Leader() != nil || (len(c.candidates) > 0 && !c.FromObserver())
 }

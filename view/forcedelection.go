@@ -8,13 +8,17 @@ import (
 	"github.com/leadership-journal/journald/policy"
 )
 
-// Reelection is the name with which journald takes the lock of another system's
-// election, so that the system elects again.
+// Reelection is the holder name that journald writes into another system's
+// election lock when it takes that lock away.
 const Reelection = "ended-by-journald"
 
-// ForcedElection is a new election that journald causes in a system with an
-// elector of its own. journald takes the lock from its holder. The holder
-// notices the loss and stops leading, and the lock expires.
+// ForcedElection describes an election that journald must provoke in a system
+// that elects its own leader.
+//
+// journald can't appoint a leader in such a system, but it can take the
+// election lock from its holder. The holder notices the loss and stops leading,
+// the lock expires, and the system elects again. The view only works out
+// whether and when to do this; the caller writes the lock.
 type ForcedElection struct {
 	Holder string // name of the lock's holder
 
@@ -26,16 +30,21 @@ type ForcedElection struct {
 	From time.Time
 }
 
-// ForcedElection returns the election that a target needs for a component, or
-// nil. There are two rules for it: Reelection for a guarded target, and
-// LockHandover for an observed lock.
+// ForcedElection returns the election to force through the given target, or nil
+// if none is needed. There are two reasons to force one:
+//
+//   - The system holds its lock but has stopped publishing a leader (rule
+//     Reelection).
+//   - The leader must yield, and the policy says to take its lock (rule
+//     LockHandover).
 func (g *Group) ForcedElection(c *Component, spec *journal.Target) *ForcedElection {
 	t := c.Targets[spec.Name]
+	isContentKnown := t != nil && t.Revision != 0
 	switch {
-	case g.Paused || t == nil || t.Revision == 0:
+	case g.Paused || !isContentKnown:
 		return nil
 	case spec.Guarded:
-		return g.forcedElection(c, t)
+		return g.reelection(c, t)
 	case g.MovesByLock(c) && isElectionLock(spec):
 		return c.lockHandover(t)
 	}
@@ -45,17 +54,26 @@ func (g *Group) ForcedElection(c *Component, spec *journal.Target) *ForcedElecti
 // lockHandover returns the election that makes the leader yield (rule
 // LockHandover), or nil.
 func (c *Component) lockHandover(t *Target) *ForcedElection {
-	if c.Term == nil || c.Term.Yield == nil || t.Entry == nil || t.Entry.Candidate != c.Term.Candidate {
+	if c.Term == nil || c.Term.Yield == nil {
 		return nil
 	}
-	return &ForcedElection{Holder: t.Entry.Candidate, Cause: c.Term.Yield.Since, From: c.Term.Yield.Since}
+	if t.Entry == nil || t.Entry.Candidate != c.Term.Candidate {
+		return nil // the leader doesn't hold the lock
+	}
+
+	yieldedAt := c.Term.Yield.Since
+	return &ForcedElection{Holder: t.Entry.Candidate, Cause: yieldedAt, From: yieldedAt}
 }
 
 // MovesByLock reports whether journald takes the Kubernetes lock of a component
 // when its leader must yield. Then the leader needs no client of journald.
 func (g *Group) MovesByLock(c *Component) bool {
-	return g.rulesVersion > 1 && g.Policy.Handover == policy.Lock && g.Policy.Election != policy.Managed &&
-		slices.ContainsFunc(g.Targets, func(spec journal.Target) bool { return isElectionLock(&spec) && spec.Shows(c.Name) })
+	if g.legacyRules() || g.Policy.Handover != policy.Lock || g.Policy.Election == policy.Managed {
+		return false
+	}
+	return slices.ContainsFunc(g.Targets, func(spec journal.Target) bool {
+		return isElectionLock(&spec) && spec.Shows(c.Name)
+	})
 }
 
 // isElectionLock reports whether a target is the lock of another system's
@@ -73,9 +91,10 @@ func (g *Group) CanChooseSuccessor(c *Component, to string) bool {
 	return len(others) == 1 && others[0].Name == to
 }
 
-// mayYieldToAnyone reports whether an operator's transfer needs no fit
-// candidate. This is so for a Kubernetes lock whose other participants are
-// unknown, because they have no agents. It is also so if the order is forced.
+// mayYieldToAnyone reports whether a transfer can go ahead without a fit
+// successor. That is only possible with a Kubernetes lock, and only if the
+// order is forced or the other participants have not joined, so that journald
+// knows nothing about their health.
 func (g *Group) mayYieldToAnyone(c *Component, force bool) bool {
 	return g.MovesByLock(c) && (force || len(g.otherCandidates(c)) == 0)
 }

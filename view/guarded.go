@@ -8,10 +8,17 @@ import (
 	"github.com/leadership-journal/journald/policy"
 )
 
-// The functions in this file are for guarded targets. There another system,
-// such as Flink, elects its leader and publishes it. journald reads the
-// published leader and records it. It never writes an entry, because a running
-// Flink would remove it again.
+// A guarded target is an object in which another system, such as Flink, keeps
+// both its election lock and an entry with its leader's address. journald
+// watches it but never writes an entry, which Flink would only remove again.
+//
+// An entry can disappear for two reasons, and the lock tells them apart:
+//
+//   - The lock is released or expires. The system has stopped, and journald
+//     ends the term (systemStopped).
+//   - The lock is still being renewed. The system is running, but clients can't
+//     find its leader. journald raises an alert (leaderUnpublished), and can
+//     force a new election (reelection).
 
 // observeErased handles an observation in which the guarded system shows no
 // leader. The parameter previousHolder held the system's lock before.
@@ -19,15 +26,20 @@ func (f *fold) observeErased(t *Target, d *journal.Watch, previousHolder string)
 	t.Due = false
 	switch {
 	case !f.component.ExpectsLeader(), d.Holder == "", d.Holder == Reelection:
+		// No entry is expected, or the system doesn't hold its lock.
 		t.cancelWrites()
 		t.Renewed = false
 	case t.ErasedAt.IsZero(), d.Holder != previousHolder:
+		// The entry has just disappeared, or the lock has a new holder. The
+		// grace period starts now.
 		t.markOutOfSync(f.view.time, Drifted)
 		t.ErasedAt = f.view.time
 		t.Renewed = false
 		t.Trouble = f.record.Sequence
 	default:
-		t.State = Drifted // the state was unknown after a gap in the observations
+		// The entry is still missing. Set the state again, because a gap in the
+		// observations may have reset it.
+		t.State = Drifted
 		t.Renewed = t.Renewed || d.Renewed
 	}
 }
@@ -36,14 +48,20 @@ func (f *fold) observeErased(t *Target, d *journal.Watch, previousHolder string)
 // component while it holds its lock. This is so if it has shown one before, and
 // the component has not ended for good.
 func (c *Component) ExpectsLeader() bool {
-	return c.Leader() != nil || c.Intent != nil && c.Intent.Ended && !policy.IsTemporary(c.Name)
+	if c.Leader() != nil {
+		return true
+	}
+	hasStopped := c.Intent != nil && c.Intent.Ended
+	return hasStopped && !policy.IsTemporary(c.Name)
 }
 
 // updateVacantSince records the time since which a guarded system has no
 // leader, because it has released its lock, or has removed the entry of a job.
 // The parameters previous and previousHolder are the entry and the lock holder
 // before the observation.
-func (t *Target) updateVacantSince(c *Component, now time.Time, previous *journal.LeaderInfo, previousHolder string) {
+func (t *Target) updateVacantSince(
+	c *Component, now time.Time, previous *journal.LeaderInfo, previousHolder string,
+) {
 	released := t.Holder == "" && previousHolder != ""
 	finished := policy.IsTemporary(c.Name) && t.Entry == nil && previous != nil
 	switch {
@@ -62,7 +80,11 @@ func (d *decider) guardedTargets(yield func(*journal.Target, *Target) bool) {
 	}
 	for i := range d.group.Targets {
 		spec := &d.group.Targets[i]
-		if t := d.component.Targets[spec.Name]; spec.Guarded && t != nil && t.Revision != 0 && !yield(spec, t) {
+		t := d.component.Targets[spec.Name]
+		if !spec.Guarded || t == nil || t.Revision == 0 {
+			continue
+		}
+		if !yield(spec, t) {
 			return
 		}
 	}
@@ -78,25 +100,42 @@ func (d *decider) systemStopped() {
 		if t.VacantSince.IsZero() {
 			continue
 		}
+
 		term := d.component.Term
+		if term != nil && term.Since.After(t.VacantSince) {
+			continue // the system has elected a leader since
+		}
+		if !d.hasPassed(t.VacantSince.Add(time.Duration(d.group.Policy.GraceAfterErase))) {
+			continue
+		}
+
+		// Revoke the term first. A later evaluation withdraws the leader's
+		// address, once the system has removed its own entry.
 		switch {
-		case term != nil && term.Since.After(t.VacantSince):
-		case !d.hasPassed(t.VacantSince.Add(time.Duration(d.group.Policy.GraceAfterErase))):
 		case term != nil:
 			d.data = []journal.Data{&journal.Revoke{
-				Session: term.Session, Candidate: term.Candidate, Reason: t.endReason(), Decision: &journal.Decision{},
+				Session:   term.Session,
+				Candidate: term.Candidate,
+				Reason:    t.endReason(),
+				Decision:  &journal.Decision{},
 			}}
 			d.cause = []uint64{term.Epoch}
 			return
 		case t.Entry == nil && d.component.Leader() != nil:
 			d.data = []journal.Data{&journal.Withdraw{
-				Session: d.component.Leader().Session, Reason: "the system has removed its entry and ended the term",
+				Session: d.component.Leader().Session,
+				Reason:  "the system has removed its entry and ended the term",
 			}}
 			return
 		}
 	}
 }
 
+// isErasedWhileRunning reports whether the entry is missing although the system
+// has renewed its lock since it disappeared.
+func (t *Target) isErasedWhileRunning() bool { return t.Renewed && !t.ErasedAt.IsZero() }
+
+// endReason returns the reason for revoking the term of a stopped system.
 func (t *Target) endReason() string {
 	switch {
 	case t.Holder != "":
@@ -114,42 +153,52 @@ func (t *Target) endReason() string {
 // gets the policy's confirmWithin for that.
 func (d *decider) leaderUnpublished() {
 	for spec, t := range d.guardedTargets {
-		if !t.Renewed || t.ErasedAt.IsZero() {
+		if !t.isErasedWhileRunning() {
 			continue
 		}
+
 		grace := d.group.Policy.GraceAfterErase
 		if d.component.Leader() == nil {
 			grace = max(grace, d.group.Policy.ConfirmWithin)
 		}
 		if d.hasPassed(t.ErasedAt.Add(time.Duration(grace))) {
-			d.raiseAlert(alertLeaderUnpublished, t.Trouble, func() string { return d.group.unpublishedReason(d.component, spec, t) })
+			d.raiseAlert(alertLeaderUnpublished, t.Trouble, func() string {
+				return d.group.unpublishedReason(d.component, spec, t)
+			})
 		}
 		return
 	}
-	d.clearAlert(alertLeaderUnpublished, "a leader is published, or the system has stopped", d.intentSequence())
+	d.clearAlert(alertLeaderUnpublished, "a leader is published, or the system has stopped",
+		d.intentSequence())
 }
 
 // unpublishedReason describes the cause and the remedy, for the text of the
 // alert.
 func (g *Group) unpublishedReason(c *Component, spec *journal.Target, t *Target) string {
-	remedy := "Add the plug-in journald-flink to Flink's lib folder, set onErase: reelect, or restart the JobManager"
+	remedy := "Add the plug-in journald-flink to Flink's lib folder, " +
+		"set onErase: reelect, or restart the JobManager"
 	if g.Policy.OnErase.For(c.Name) == policy.Reelect {
 		remedy = "journald takes the lock for a moment, so that the system elects anew (onErase: reelect)"
 	}
-	return fmt.Sprintf("%s has shown no leader of %s since %s. %s holds the lock and renews it, but has not confirmed %s (FLINK-40114). %s",
+	return fmt.Sprintf("%s has shown no leader of %s since %s. "+
+		"%s holds the lock and renews it, but has not confirmed %s (FLINK-40114). %s",
 		spec.Name, c.Name, formatTime(t.ErasedAt), truncate(t.Holder), c.Name, remedy)
 }
 
-// forcedElection returns the new election that a guarded system needs (rule
+// reelection returns the new election that a guarded system needs (rule
 // Reelection), or nil.
-func (g *Group) forcedElection(c *Component, t *Target) *ForcedElection {
-	if g.Policy.Authority != policy.Backend || g.Policy.OnErase.For(c.Name) != policy.Reelect || !t.Renewed || t.ErasedAt.IsZero() {
+func (g *Group) reelection(c *Component, t *Target) *ForcedElection {
+	isEnabled := g.Policy.Authority == policy.Backend && g.Policy.OnErase.For(c.Name) == policy.Reelect
+	if !isEnabled || !t.isErasedWhileRunning() {
 		return nil
 	}
 	from := t.ErasedAt.Add(time.Duration(max(g.Policy.GraceAfterErase, g.Policy.ConfirmWithin)))
-	told := c.handoverState().Yields
-	if n := len(told) - g.Policy.Health.MaxYields; n >= 0 {
-		from = maxTime(from, told[n].time().Add(time.Duration(g.Policy.Health.Window)))
+
+	// Forced elections share the rate limit of yields. If it is used up, wait
+	// until enough of them have left the window.
+	yields := c.handoverState().Yields
+	if n := len(yields) - g.Policy.Health.MaxYields; n >= 0 {
+		from = maxTime(from, yields[n].time().Add(time.Duration(g.Policy.Health.Window)))
 	}
 	return &ForcedElection{Holder: t.Holder, Cause: t.ErasedAt, From: from}
 }
@@ -158,7 +207,6 @@ func (g *Group) forcedElection(c *Component, t *Target) *ForcedElection {
 // yield for health reasons, which the policy limits.
 func (f *fold) countReelection(d *journal.Watch, previousHolder string) {
 	if d.Holder == Reelection && previousHolder != Reelection {
-		h := f.component.mutableHandover()
-		h.Yields = keepNewest(append(h.Yields, timestampOf(f.view.time)), historyLimit(f.group.Policy.Health.MaxYields))
+		f.countYield()
 	}
 }

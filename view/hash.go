@@ -15,21 +15,27 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 )
 
-// hashes is the state that Hash keeps, so that the next call takes less time.
+// hashes holds the memory that [View.Hash] reuses between calls.
+//
+// Encoding the whole state for every hash would be slow, and most records
+// change a single component. So the hash is a tree of three levels (view,
+// groups, components), and only the branches that changed are hashed again.
 type hashes struct {
-	mu     sync.Mutex // Hash may be called concurrently by several readers
-	groups []*Group   // by name
-	sum    hash.Hash
+	// mu guards these fields and the digests of all groups, because several
+	// readers of the view may call Hash at once.
+	mu     sync.Mutex
+	groups []*Group  // sorted by name
+	sum    hash.Hash // reset before each use
 }
 
-// digest has the hash of a group and the hashes of its components. After a
-// change of the group, the field valid must be reset, and after a change of a
-// component, its field hashValid.
+// digest caches the hash of a group and those of its components. Code that
+// changes a group must clear valid. Code that changes a component must clear
+// Component.hashValid as well.
 type digest struct {
 	valid      bool
 	sum        [sha256.Size]byte
-	components []*Component // by name
-	sums       [][sha256.Size]byte
+	components []*Component        // sorted by name
+	sums       [][sha256.Size]byte // sums[i] is the hash of components[i]
 }
 
 // Hash returns the hash of the view in hexadecimal, with its version (see
@@ -53,7 +59,9 @@ func (v *View) Hash() string {
 	if h.sum == nil {
 		h.sum = sha256.New()
 	}
-	if len(h.groups) != len(v.groups) { // the number is enough, because groups are never removed
+
+	// Groups are never removed, so the list is current if its length matches.
+	if len(h.groups) != len(v.groups) {
 		h.groups = h.groups[:0]
 		for _, g := range v.groups {
 			h.groups = append(h.groups, g)
@@ -63,8 +71,14 @@ func (v *View) Hash() string {
 	for _, g := range h.groups {
 		g.updateDigest(h.sum)
 	}
+
 	h.sum.Reset()
-	writeJSON(h.sum, &snapshot{Version: v.version, Projector: v.projector, Instance: v.instance, RulesVersion: v.rulesVersion})
+	writeJSON(h.sum, &snapshot{
+		Version:      v.version,
+		Projector:    v.projector,
+		Instance:     v.instance,
+		RulesVersion: v.rulesVersion,
+	})
 	for _, g := range h.groups {
 		h.sum.Write(g.digest.sum[:])
 	}
@@ -84,13 +98,16 @@ func formatHash(version int, sum []byte) string {
 // HashVersion returns the version in a hash from [View.Hash], or 0 for any
 // other text. Hashes of different versions can't be compared.
 func HashVersion(hash string) int {
-	number, digits, later := strings.Cut(hash, "-")
-	version := 1
-	if !later {
-		digits = number
-	} else if version, _ = strconv.Atoi(number); version < 2 {
-		return 0
+	version, digits := 1, hash
+	if prefix, rest, hasVersion := strings.Cut(hash, "-"); hasVersion {
+		number, err := strconv.Atoi(prefix)
+		if err != nil || number < 2 {
+			return 0
+		}
+		version, digits = number, rest
 	}
+
+	// Accept only the exact spelling that formatHash produces.
 	sum, err := hex.DecodeString(digits)
 	if err != nil || len(sum) != sha256.Size || formatHash(version, sum) != hash {
 		return 0
@@ -98,12 +115,14 @@ func HashVersion(hash string) int {
 	return version
 }
 
-// updateDigest computes the hashes of the changed parts of a group again.
+// updateDigest rehashes the parts of a group that have changed. The caller must
+// hold hashes.mu.
 func (g *Group) updateDigest(sum hash.Hash) {
 	d := &g.digest
 	if d.valid {
 		return
 	}
+
 	d.addComponents(g)
 	for i, c := range d.components {
 		if c.hashValid {
@@ -114,10 +133,11 @@ func (g *Group) updateDigest(sum hash.Hash) {
 		sum.Sum(d.sums[i][:0])
 		c.hashValid = true
 	}
-	rest := *g
-	rest.Components = nil
+
+	withoutComponents := *g
+	withoutComponents.Components = nil
 	sum.Reset()
-	writeJSON(sum, &rest)
+	writeJSON(sum, &withoutComponents)
 	for i := range d.sums {
 		sum.Write(d.sums[i][:])
 	}
@@ -132,6 +152,7 @@ func (d *digest) addComponents(g *Group) {
 	if len(d.components) == len(g.Components) {
 		return
 	}
+
 	var fresh []*Component
 	for _, c := range g.Components {
 		if !c.inDigest {
@@ -143,20 +164,22 @@ func (d *digest) addComponents(g *Group) {
 	d.insert(fresh)
 }
 
-// insert inserts new components into the sorted list. It starts at the end of
-// both lists, so it needs no other memory.
+// insert merges the sorted list fresh into d.components, keeping d.sums
+// aligned. It merges from the back, so it needs no temporary list.
 func (d *digest) insert(fresh []*Component) {
-	old := len(d.components) - 1
+	lastOld := len(d.components) - 1
 	d.components = append(d.components, fresh...)
 	d.sums = append(d.sums, make([][sha256.Size]byte, len(fresh))...)
-	for at, next := len(d.components)-1, len(fresh)-1; next >= 0; at-- {
-		if old >= 0 && d.components[old].Name > fresh[next].Name {
-			d.components[at], d.sums[at] = d.components[old], d.sums[old]
-			old--
+
+	for dst, lastFresh := len(d.components)-1, len(fresh)-1; lastFresh >= 0; dst-- {
+		if lastOld >= 0 && d.components[lastOld].Name > fresh[lastFresh].Name {
+			d.components[dst] = d.components[lastOld]
+			d.sums[dst] = d.sums[lastOld]
+			lastOld--
 			continue
 		}
-		d.components[at] = fresh[next]
-		next--
+		d.components[dst] = fresh[lastFresh]
+		lastFresh--
 	}
 }
 
@@ -164,7 +187,8 @@ func (d *digest) insert(fresh []*Component) {
 func writeJSON(sum hash.Hash, part any) {
 	// An error is possible only for a type that has no JSON form, which is
 	// a bug in this program.
-	if err := json.MarshalWrite(sum, part, json.Deterministic(true), jsontext.AllowInvalidUTF8(true)); err != nil {
+	err := json.MarshalWrite(sum, part, json.Deterministic(true), jsontext.AllowInvalidUTF8(true))
+	if err != nil {
 		panic(fmt.Sprintf("hash a part of the view: %v", err))
 	}
 }

@@ -8,11 +8,17 @@ import (
 	"github.com/leadership-journal/journald/policy"
 )
 
-// Interruption is a period in which an observer can't observe its elections.
+// Interruption is a period in which an observer could not watch another
+// system's elections, for example because it had lost its connection.
+//
+// Leaders may come and go unrecorded during such a period, so the absence of a
+// term in the journal doesn't prove that there was no leader. A group keeps its
+// interruptions so that alerts and reports can treat that time as unknown: the
+// ongoing ones in Group.Unobserved, the past ones in Group.Interruptions.
 type Interruption struct {
 	Observer string    `json:"observer"`
 	Since    time.Time `json:"since"`
-	Until    time.Time `json:"until,omitzero"` // zero: it has not ended
+	Until    time.Time `json:"until,omitzero"` // zero while it is ongoing
 
 	// Recovered is set if the observer has recorded all changes of the
 	// period afterwards.
@@ -29,27 +35,40 @@ type Period struct{ Since, Until time.Time }
 // Interruption).
 func (f *fold) interruption(d *journal.Watch) {
 	g := f.group
-	f.queueAll = f.component == nil
-	if f.component != nil { // the observer continues imported terms
+	if f.component == nil {
+		f.queueAll = true
+	} else {
+		// By naming a component, the observer states that it continues a
+		// history of terms that was imported.
 		f.component.mutableHandover().FromObserver = true
 	}
+
 	current := Interruption{Observer: d.Target, Since: d.Since.UTC()}
-	isSame := func(i Interruption) bool { return i.Observer == d.Target }
+	sameObserver := func(i Interruption) bool { return i.Observer == d.Target }
+
+	// A record without an end starts an interruption, unless one is ongoing.
 	if d.Until.IsZero() {
-		if !slices.ContainsFunc(g.Unobserved, isSame) {
+		if !slices.ContainsFunc(g.Unobserved, sameObserver) {
 			g.Unobserved = keepNewest(append(g.Unobserved, current), maxShortList)
 		}
 		return
 	}
-	isRepeated := func(i Interruption) bool { return isSame(i) && i.Since.Equal(current.Since) }
-	if !slices.ContainsFunc(g.Unobserved, isSame) && slices.ContainsFunc(g.Interruptions, isRepeated) {
+
+	// Otherwise it ends one. Ignore an end that has been recorded before.
+	isRepeated := func(i Interruption) bool { return sameObserver(i) && i.Since.Equal(current.Since) }
+	isOngoing := slices.ContainsFunc(g.Unobserved, sameObserver)
+	if !isOngoing && slices.ContainsFunc(g.Interruptions, isRepeated) {
 		return
 	}
+
 	current.Until = d.Until.UTC()
 	if !d.Until.After(d.Since) {
-		current.Until, current.Recovered = f.view.time, true
+		// An empty period means that the observer has caught up without missing
+		// a change.
+		current.Until = f.view.time
+		current.Recovered = true
 	}
-	g.Unobserved = slices.DeleteFunc(g.Unobserved, isSame)
+	g.Unobserved = slices.DeleteFunc(g.Unobserved, sameObserver)
 	g.Interruptions = keepNewest(append(g.Interruptions, current), maxInterruptions)
 }
 
@@ -72,7 +91,11 @@ func (g *Group) UnobservedSince(c *Component) (since time.Time) {
 // component's leaders: journald does not elect them, and no service reports
 // them.
 func (g *Group) IsOnlyObserved(c *Component) bool {
-	return g.Policy.Election != policy.Managed && (c.FromObserver() || len(c.candidates) == 0 && c.observedLock() == nil)
+	if g.Policy.Election == policy.Managed {
+		return false
+	}
+	hasService := len(c.candidates) > 0 || c.observedLock() != nil
+	return c.FromObserver() || !hasService
 }
 
 // UnknownPeriods returns the newest interruptions during which terms of a
@@ -81,7 +104,9 @@ func (g *Group) UnknownPeriods(c *Component) []Interruption {
 	if !g.IsOnlyObserved(c) {
 		return nil
 	}
-	return slices.DeleteFunc(slices.Concat(g.Interruptions, g.Unobserved), func(i Interruption) bool { return i.Recovered })
+	return slices.DeleteFunc(slices.Concat(g.Interruptions, g.Unobserved), func(i Interruption) bool {
+		return i.Recovered
+	})
 }
 
 // KnownParts returns the parts of a period for which the journal has all terms
@@ -112,10 +137,10 @@ func (i *Interruption) overlaps(p Period) bool {
 func (i *Interruption) cutFrom(periods []Period) (rest []Period) {
 	for _, p := range periods {
 		if p.Since.Before(i.Since) {
-			rest = append(rest, Period{p.Since, minTime(p.Until, i.Since)})
+			rest = append(rest, Period{Since: p.Since, Until: minTime(p.Until, i.Since)})
 		}
 		if !i.Until.IsZero() && i.Until.Before(p.Until) {
-			rest = append(rest, Period{maxTime(p.Since, i.Until), p.Until})
+			rest = append(rest, Period{Since: maxTime(p.Since, i.Until), Until: p.Until})
 		}
 	}
 	return rest
@@ -137,7 +162,7 @@ func (v *View) InterruptionsAt(at time.Time) map[string][]Interruption {
 	open := map[string][]Interruption{}
 	for name, g := range v.groups {
 		for _, i := range slices.Concat(g.Interruptions, g.Unobserved) {
-			if i.overlaps(Period{at, at}) {
+			if i.overlaps(Period{Since: at, Until: at}) {
 				open[name] = append(open[name], Interruption{Observer: i.Observer, Since: i.Since})
 			}
 		}
@@ -145,17 +170,19 @@ func (v *View) InterruptionsAt(at time.Time) map[string][]Interruption {
 	return open
 }
 
-// AssumeInterrupted makes a view of the past show the result of
-// [View.InterruptionsAt]. Call undo before the next Apply or Hash.
+// AssumeInterrupted temporarily replaces the ongoing interruptions of a
+// historical view with those that [View.InterruptionsAt] found in a later one.
+// The caller must call undo before the next Apply or Hash.
 func (v *View) AssumeInterrupted(open map[string][]Interruption) (undo func()) {
-	recorded := map[*Group][]Interruption{}
+	original := map[*Group][]Interruption{}
 	for name, interruptions := range open {
 		if g := v.groups[name]; g != nil {
-			recorded[g], g.Unobserved = g.Unobserved, interruptions
+			original[g] = g.Unobserved
+			g.Unobserved = interruptions
 		}
 	}
 	return func() {
-		for g, interruptions := range recorded {
+		for g, interruptions := range original {
 			g.Unobserved = interruptions
 		}
 	}

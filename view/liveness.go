@@ -6,30 +6,38 @@ import (
 	"github.com/leadership-journal/journald/policy"
 )
 
-// Holder identifies an incarnation of a candidate. Each incarnation has its own
-// lease.
+// Holder identifies the owner of a lease: one incarnation of a candidate, that
+// is, one run of its process.
 type Holder struct {
 	Group, Candidate, Incarnation string
 }
 
-// Liveness is the state of the candidates' heartbeats, as an instance of the
-// projector has seen them since its takeover. The journal doesn't have it, only
-// the decisions that depend on it. In the zero Liveness all candidates are
-// alive. The view doesn't change the maps.
+// Liveness tells the decision rules which candidates have stopped sending
+// heartbeats. Heartbeats are not stored in the journal, so the acting instance
+// of journald watches them and passes its findings to [View.Decide].
+//
+// A lease expires in two steps. It has lapsed once its renewal is overdue,
+// which keeps the candidate from being elected. It has ended once it can no
+// longer be renewed, and only then is it safe to replace the leader.
+//
+// In the zero Liveness all candidates are alive. The view never modifies the
+// maps.
 type Liveness struct {
-	// Since is the time at which the instance started to watch the
-	// heartbeats; zero: long ago. After the duration of a lease, it knows
-	// which holders have renewed their lease: all that are not in Lapsed.
+	// Since is the time at which the instance began to watch heartbeats. For
+	// one lease duration after that, a dead holder may still be missing from
+	// Lapsed. If Since is zero, the maps are taken to be complete.
 	Since time.Time
 
 	// Stale has the silent candidates: those without a heartbeat, join or
 	// health report for the policy's staleAfter. The value is the time of
 	// the last one.
 	Stale map[Holder]time.Time
+
 	// Lapsed has the candidates with an expired lease, and the time of the
 	// expiry. They have not renewed it in time, or another incarnation has
 	// taken over their heartbeat.
 	Lapsed map[Holder]time.Time
+
 	// Ended has the candidates with an expired lease that they can't renew
 	// any more.
 	Ended map[Holder]Ending
@@ -44,10 +52,14 @@ type Ending struct {
 }
 
 // holderKey returns the incarnation that holds the term.
-func (t *Term) holderKey(g *Group) Holder { return Holder{g.Name, t.Candidate, t.Incarnation} }
+func (t *Term) holderKey(g *Group) Holder {
+	return Holder{Group: g.Name, Candidate: t.Candidate, Incarnation: t.Incarnation}
+}
 
 // holderKey returns the current incarnation of the candidate.
-func (k *Candidate) holderKey(g *Group) Holder { return Holder{g.Name, k.Name, k.Incarnation} }
+func (k *Candidate) holderKey(g *Group) Holder {
+	return Holder{Group: g.Name, Candidate: k.Name, Incarnation: k.Incarnation}
+}
 
 // isLeaseEnded reports whether the lease of the open term has ended for good.
 // In an external election there are no leases, so it returns false.
@@ -75,7 +87,10 @@ func (d *decider) isLeaseRenewed() bool {
 	if d.component.Term == nil || d.group.Policy.Election != policy.Managed || d.liveness.Since.IsZero() {
 		return true
 	}
-	return d.hasPassed(d.liveness.Since.Add(time.Duration(max(d.group.Policy.Lease.Duration, d.group.LongestLease))))
+
+	// The holder may still be using the longer lease of an earlier policy.
+	lease := max(d.group.Policy.Lease.Duration, d.group.LongestLease)
+	return d.hasPassed(d.liveness.Since.Add(time.Duration(lease)))
 }
 
 // isAlive reports whether a candidate sends heartbeats. Managed elections
@@ -85,9 +100,11 @@ func (d *decider) isAlive(k *Candidate) bool {
 	if d.group.Policy.Election != policy.Managed {
 		return true
 	}
+
 	_, lapsed := d.liveness.Lapsed[k.holderKey(d.group)]
 	ending, ended := d.liveness.Ended[k.holderKey(d.group)]
-	return !lapsed && (!ended || k.Spoke > ending.Sequence)
+	reportedSinceEnd := k.Spoke > ending.Sequence
+	return !lapsed && (!ended || reportedSinceEnd)
 }
 
 // Requeue makes the next Decide examine a candidate's group, and the components

@@ -9,14 +9,30 @@ import (
 	"github.com/leadership-journal/journald/policy"
 )
 
-// Candidate is a process that may become a leader. In fields of type uint64
-// there is the sequence of a record, or 0 if there is none.
+// The results of a health check, which are also the values of Candidate.Rank.
+const (
+	healthPass    = "pass"
+	healthFail    = "fail"
+	healthUnknown = ""
+)
+
+// Candidate is a process that may become a leader.
+//
+// A candidate keeps its name across restarts, but each run of the process is a
+// new incarnation, which announces itself with a join. Health belongs to the
+// incarnation and starts afresh, while an operator's exclusion stays with the
+// name. Records of different incarnations can interleave: health reports that
+// arrive before their join are kept in Early, and those of an incarnation in
+// Replaced are rejected.
+//
+// Fields of type uint64 hold the sequence of a record, or 0 if there is none.
+// Comparing two of them tells which event came first.
 type Candidate struct {
 	Name        string `json:"name"`
 	Incarnation string `json:"incarnation,omitzero"`
-	// Joined is the first join of this incarnation, which decides the order
-	// among candidates; 0: it has not joined. JoinedAnew is the newest
-	// join.
+
+	// Joined is the join that made this incarnation a member, and breaks ties
+	// in elections. It is 0 after a leave. JoinedAnew is the latest join.
 	Joined     uint64            `json:"joined,omitzero"`
 	JoinedAnew uint64            `json:"joinedAnew,omitzero"`
 	Heard      uint64            `json:"heard,omitzero"` // newest record about the candidate
@@ -30,12 +46,13 @@ type Candidate struct {
 	ExcludedUntil time.Time `json:"excludedUntil,omitzero"`
 	ExcludedBy    uint64    `json:"excludedBy,omitzero"`
 
-	Rank     string            `json:"rank,omitzero"` // health of the candidate: pass, fail, or empty if unknown
+	Rank     string            `json:"rank,omitzero"` // overall health; see healthRank
 	Checks   map[string]*Check `json:"checks,omitempty"`
-	Reported time.Time         `json:"reported,omitzero"` // time of the last health run that counted
-	Silent   *Silence          `json:"silent,omitzero"`   // nil: not silent
+	Reported time.Time         `json:"reported,omitzero"` // time of the last accepted health run
+	Silent   *Silence          `json:"silent,omitzero"`   // nil unless it has stopped reporting
 	HeldDown *HoldDown         `json:"heldDown,omitzero"`
-	// Spoke is the newest join or health run that counted.
+
+	// Spoke is the latest sign of life: a join or an accepted health run.
 	Spoke uint64 `json:"spoke,omitzero"`
 	// Expired is the record that revoked its term after its lease had
 	// expired. ExpiredUntil is the newest record when the lease ended. The
@@ -78,10 +95,10 @@ type Silence struct {
 // soon (rule HoldDown).
 type HoldDown struct {
 	Since  time.Time `json:"since"`
-	Passed bool      `json:"passed,omitzero"` // the candidate has passed its checks since then
-	ByTime bool      `json:"byTime,omitzero"` // the hold-down ends after a time, even if the candidate has not passed its checks
+	Passed bool      `json:"passed,omitzero"` // it has passed its checks since then
+	ByTime bool      `json:"byTime,omitzero"` // waiting is enough; it need not pass its checks
 	By     uint64    `json:"by"`              // sequence of the record that ended its term
-	Yield  uint64    `json:"yield,omitzero"`  // sequence of the yield; 0: none
+	Yield  uint64    `json:"yield,omitzero"`  // sequence of the yield, if there was one
 }
 
 // earlyReports has the health runs of an incarnation that has not joined yet.
@@ -117,9 +134,11 @@ func (g *Group) removeOldestAbsent() {
 	if len(g.Candidates)-g.index.joined < maxAbsentCandidates {
 		return
 	}
+
 	var oldest *Candidate
 	for _, k := range g.Candidates {
-		if k.Joined == 0 && !k.Excluded && g.index.byHolder[k.Name] == nil && (oldest == nil || k.Heard < oldest.Heard) {
+		isRemovable := k.Joined == 0 && !k.Excluded && g.index.byHolder[k.Name] == nil
+		if isRemovable && (oldest == nil || k.Heard < oldest.Heard) {
 			oldest = k
 		}
 	}
@@ -135,13 +154,15 @@ func (f *fold) join(d *journal.Join) Result {
 	if k.findReplaced(d.Incarnation) != nil {
 		return f.result(Stale, "the incarnation was replaced by a newer one")
 	}
+
+	// The join may change the candidate's components. Queue the old ones here,
+	// and the new ones at the end.
 	f.queueCandidate(k)
-	// Rule ObserversSilent counts those that have joined and report health.
-	wasCounted := k.reportsHealth()
-	f.queueGroup = isActive(f.group.Alerts, alertObserversSilent)
+	reportedHealth := k.reportsHealth()
 	if k.Joined != 0 {
 		f.group.removeCandidate(k)
 	}
+
 	if k.Incarnation != d.Incarnation {
 		f.removeFormerOverlaps(k)
 		k.startIncarnation(d.Incarnation)
@@ -157,7 +178,10 @@ func (f *fold) join(d *journal.Join) Result {
 	k.Address = d.Address
 	k.Priority = d.Priority
 	k.Labels = d.Labels
-	f.queueGroup = f.queueGroup || wasCounted != k.reportsHealth()
+
+	// Rule ObserversSilent depends on the set of candidates that report health.
+	f.queueGroup = isActive(f.group.Alerts, alertObserversSilent) ||
+		reportedHealth != k.reportsHealth()
 	f.group.addCandidate(k)
 	f.queueCandidate(k)
 	return f.appliedResult()
@@ -167,7 +191,7 @@ func (f *fold) join(d *journal.Join) Result {
 // ended: its process was replaced by a new one. It may have led components that
 // it has not joined for.
 func (f *fold) removeFormerOverlaps(k *Candidate) {
-	if f.group.rulesVersion < 2 {
+	if f.group.legacyRules() {
 		return
 	}
 	for c := range f.group.index.overlapping[k.Name] {
@@ -183,16 +207,22 @@ func (f *fold) removeFormerOverlaps(k *Candidate) {
 // startIncarnation resets the state that belongs to the previous incarnation.
 func (k *Candidate) startIncarnation(incarnation string) {
 	if k.Incarnation != "" {
-		k.Replaced = keepNewest(append(k.Replaced, replacedIncarnation{k.Incarnation, k.highestRun()}), maxReplacedIncarnations)
+		previous := replacedIncarnation{Incarnation: k.Incarnation, Run: k.highestRun()}
+		k.Replaced = keepNewest(append(k.Replaced, previous), maxReplacedIncarnations)
 	}
-	k.Incarnation, k.Joined = incarnation, 0
-	k.Silent, k.HeldDown = nil, nil
+	k.Incarnation = incarnation
+	k.Joined = 0
+	k.Silent = nil
+	k.HeldDown = nil
+
+	// Start from the health runs that arrived ahead of the join, if any.
 	var early earlyReports
 	if i := k.earlyIndex(incarnation); i >= 0 {
 		early = k.Early[i]
 		k.Early = slices.Delete(k.Early, i, i+1)
 	}
-	k.Rank, k.Checks = early.Rank, early.Checks
+	k.Rank = early.Rank
+	k.Checks = early.Checks
 	k.Reported = early.Reported
 	k.updateLastRunFailed()
 }
@@ -204,11 +234,13 @@ func (f *fold) leave(d *journal.Leave) Result {
 	if k == nil || k.Incarnation != d.Incarnation || k.Joined == 0 {
 		return f.result(Stale, "that incarnation has not joined")
 	}
+
 	f.group.removeCandidate(k)
 	k.Joined = 0
 	k.Left = f.record.Sequence
 	k.Heard = f.record.Sequence
 	f.releaseTerms(k)
+
 	f.queueCandidate(k)
 	f.queueGroup = true
 	return f.appliedResult()
@@ -231,32 +263,40 @@ func (f *fold) releaseTerms(k *Candidate) {
 func (f *fold) health(d *journal.Health) Result {
 	k := f.findOrAddCandidate(d.Candidate)
 	if old := k.findReplaced(d.Incarnation); old != nil {
+		// A run that is new, not just redelivered, suggests that two processes
+		// are running under the same name.
 		if d.Run > old.Run {
 			old.Run = d.Run
 			f.addAnomaly(&f.group.Anomalies, "duplicate-identity",
-				fmt.Sprintf("%s still reports as incarnation %s, which %s replaced", d.Candidate, d.Incarnation, k.Incarnation))
+				fmt.Sprintf("%s still reports as incarnation %s, which %s replaced",
+					d.Candidate, d.Incarnation, k.Incarnation))
 		}
 		return f.result(Stale, "the incarnation was replaced by a newer one")
 	}
 	if k.Incarnation != d.Incarnation {
 		return f.addEarlyReport(k, d)
 	}
-	was := k.healthState()
+
+	before := k.healthState()
 	if why := f.countRun(&k.Checks, &k.Rank, d); why != "" {
 		return f.result(Stale, why)
 	}
-	if k.lastRunFailed || d.Status != "pass" {
+	if k.lastRunFailed || d.Status != healthPass {
 		k.updateLastRunFailed()
 	}
+
+	// If the report ends a silence, the group's rules have to run again.
 	f.queueGroup = k.Silent != nil || isActive(f.group.Alerts, alertObserversSilent)
 	k.Reported = f.view.time
 	k.Heard = f.record.Sequence
 	k.Spoke = f.record.Sequence
 	k.Silent = nil
-	if d.Status == "pass" {
+	if d.Status == healthPass {
 		f.markPassed(k)
 	}
-	if k.healthState() != was {
+
+	// Most reports change nothing, and need no evaluation of the rules.
+	if k.healthState() != before {
 		f.queueCandidate(k)
 	}
 	return f.appliedResult()
@@ -270,7 +310,13 @@ type healthState struct {
 }
 
 func (k *Candidate) healthState() healthState {
-	return healthState{k.Rank, k.lastRunFailed, k.Silent != nil, k.HeldDown != nil && !k.HeldDown.Passed, k.hasLostLease()}
+	return healthState{
+		rank:       k.Rank,
+		lastFailed: k.lastRunFailed,
+		silent:     k.Silent != nil,
+		heldDown:   k.HeldDown != nil && !k.HeldDown.Passed,
+		lostLease:  k.hasLostLease(),
+	}
 }
 
 // addEarlyReport stores a health run that arrives before the join of its
@@ -281,11 +327,13 @@ func (f *fold) addEarlyReport(k *Candidate, d *journal.Health) Result {
 		k.Early = keepNewest(append(k.Early, earlyReports{Incarnation: d.Incarnation}), maxShortList)
 		i = len(k.Early) - 1
 	}
+
 	e := &k.Early[i]
 	if why := f.countRun(&e.Checks, &e.Rank, d); why != "" {
 		return f.result(Stale, why)
 	}
-	e.Reported, k.Heard = f.view.time, f.record.Sequence
+	e.Reported = f.view.time
+	k.Heard = f.record.Sequence
 	return f.appliedWithoutVersion()
 }
 
@@ -300,25 +348,30 @@ func (f *fold) countRun(checks *map[string]*Check, rank *string, d *journal.Heal
 	if *checks == nil {
 		*checks = map[string]*Check{}
 	}
-	c := (*checks)[d.Check]
-	if c == nil && len(*checks) == maxChecks {
+	check := (*checks)[d.Check]
+	if check == nil && len(*checks) == maxChecks {
 		return fmt.Sprintf("the candidate has %d checks, which is all that are remembered", maxChecks)
 	}
-	if c == nil {
-		c = &Check{}
-		(*checks)[d.Check] = c
+	if check == nil {
+		check = &Check{}
+		(*checks)[d.Check] = check
 	}
-	if d.Run <= c.Run {
+	if d.Run <= check.Run {
 		return "the run is not above the last one of that check"
 	}
-	c.Run = d.Run
-	c.Status, c.Reason = d.Status, d.Reason
-	if d.Status == "pass" {
-		c.Passes++
-		c.Fails, c.Failed = 0, nil
+
+	check.Run = d.Run
+	check.Status = d.Status
+	check.Reason = d.Reason
+	if d.Status == healthPass {
+		check.Passes++
+		check.Fails = 0
+		check.Failed = nil
 	} else {
-		c.Fails, c.Passes = c.Fails+1, 0
-		c.Failed = keepNewest(append(c.Failed, f.record.Sequence), min(f.group.Policy.Health.FailureThreshold, maxCauses))
+		check.Fails++
+		check.Passes = 0
+		limit := min(f.group.Policy.Health.FailureThreshold, maxCauses)
+		check.Failed = keepNewest(append(check.Failed, f.record.Sequence), limit)
 	}
 	*rank = f.healthRank(*rank, *checks)
 	return ""
@@ -327,35 +380,38 @@ func (f *fold) countRun(checks *map[string]*Check, rank *string, d *journal.Heal
 // healthRank returns the health of a candidate according to its last runs. It
 // is "fail" after enough failed runs of a check in a row, and "pass" after
 // enough passed runs of every check. Otherwise it stays the same.
-func (f *fold) healthRank(was string, checks map[string]*Check) string {
+func (f *fold) healthRank(previous string, checks map[string]*Check) string {
 	h := f.group.Policy.Health
 	failing, passing := false, true
-	for _, c := range checks {
-		failing = failing || c.Fails >= h.FailureThreshold
-		passing = passing && c.Passes >= h.SuccessThreshold
+	for _, check := range checks {
+		failing = failing || check.Fails >= h.FailureThreshold
+		passing = passing && check.Passes >= h.SuccessThreshold
 	}
 	if !failing && !passing {
-		return was
+		return previous
 	}
-	for _, c := range checks {
-		c.Cause = nil
-		if c.Fails >= h.FailureThreshold {
-			c.Cause = slices.Clone(c.Failed)
+
+	// Remember the runs behind a failure, so that a yield can cite them.
+	for _, check := range checks {
+		check.Cause = nil
+		if check.Fails >= h.FailureThreshold {
+			check.Cause = slices.Clone(check.Failed)
 		}
 	}
 	if failing {
-		return "fail"
+		return healthFail
 	}
-	return "pass"
+	return healthPass
 }
 
-// markPassed is called when a candidate becomes healthy. It resets the state
-// that lasts until then.
+// markPassed is called after a passing health run. It clears the flags of the
+// candidate and its terms that last only until it has recovered.
 func (f *fold) markPassed(k *Candidate) {
-	passes := k.Rank == "pass"
+	passes := k.Rank == healthPass
 	if k.HeldDown != nil && passes {
 		k.HeldDown.Passed = true
 	}
+
 	for _, c := range f.group.index.heldBy(k.Name) {
 		t := c.Term
 		if t.Unfit || t.Forced || t.Sole || t.Held != 0 {
@@ -363,9 +419,13 @@ func (f *fold) markPassed(k *Candidate) {
 			// stays the same.
 			f.affected = append(f.affected, c)
 		}
-		t.Unfit = t.Unfit && k.lastRunFailed
-		t.Forced = t.Forced && (k.lastRunFailed || !passes)
-		t.Sole = t.Sole && (k.lastRunFailed || !passes)
+		if !k.lastRunFailed {
+			t.Unfit = false
+		}
+		if passes && !k.lastRunFailed {
+			t.Forced = false
+			t.Sole = false
+		}
 		if passes {
 			t.Held = 0
 		}
@@ -385,15 +445,19 @@ func (f *fold) stale(d *journal.Stale) Result {
 	if k.Silent != nil {
 		return f.result(Duplicate, "")
 	}
-	k.Silent, k.Rank = &Silence{Sequence: f.record.Sequence, Since: f.view.time}, ""
+
+	k.Silent = &Silence{Sequence: f.record.Sequence, Since: f.view.time}
+	k.Rank = healthUnknown
 	for _, c := range k.Checks {
-		failed := f.group.rulesVersion > 1 && c.Status == "fail"
+		failed := !f.group.legacyRules() && c.Status == healthFail
 		*c = Check{Run: c.Run, Reason: c.Reason}
-		if failed { // the result of the last run still counts, see rules Fit and UnfitGrant
-			c.Status = "fail"
+		// Silence must not hide a failed run from rules Fit and UnfitGrant.
+		if failed {
+			c.Status = healthFail
 		}
 	}
 	k.updateLastRunFailed()
+
 	f.queueCandidate(k)
 	f.queueGroup = true
 	return f.appliedResult()
@@ -419,6 +483,6 @@ func (k *Candidate) highestRun() uint64 {
 func (k *Candidate) updateLastRunFailed() {
 	k.lastRunFailed = false
 	for _, c := range k.Checks {
-		k.lastRunFailed = k.lastRunFailed || c.Status == "fail"
+		k.lastRunFailed = k.lastRunFailed || c.Status == healthFail
 	}
 }

@@ -8,9 +8,22 @@ import (
 	"github.com/leadership-journal/journald/policy"
 )
 
-// observe handles an observation: what a target shows (rule Observation).
+// observe applies an observation: a report of the content of a target, such as
+// a ConfigMap, at one revision of its backend (rule Observation).
+//
+// Its meaning depends on the target's writer:
+//
+//   - If journald writes the target, the entry is compared with the intent, the
+//     leader info that it should show. A change by somebody else is called
+//     drift, and is repaired by writing again.
+//   - If the target is guarded, another system publishes its leader there, and
+//     the view adopts that leader.
+//   - If the target is only observed, its content is just stored.
+//
+// Observations and the results of journald's own writes can reach the journal
+// in either order. The backend's revision tells which of them is newer.
 func (f *fold) observe(d *journal.Watch) Result {
-	if !d.Since.IsZero() && f.group.rulesVersion > 1 {
+	if !d.Since.IsZero() && !f.group.legacyRules() {
 		f.interruption(d)
 		return f.appliedWithoutVersion()
 	}
@@ -21,20 +34,27 @@ func (f *fold) observe(d *journal.Watch) Result {
 	if f.isLockObservation(d) {
 		return f.observeLock(d)
 	}
+
 	spec, t := f.group.target(f.component, d.Target)
 	if t == nil {
 		return f.appliedWithoutVersion() // this target does not show this component
 	}
-	// The revision stays the same when a lock expires, because the object
-	// does not change.
-	expired := f.group.rulesVersion > 1 && spec.Guarded && d.Revision == t.Revision && d.Holder == "" && t.Holder != ""
-	if d.Revision <= t.Revision && !expired {
-		return f.appliedWithoutVersion() // the observation is older than the last write or observation
+
+	// Skip observations that are not newer than the known content. The expiry
+	// of a lock is an exception, because it doesn't change the revision.
+	lockExpired := !f.group.legacyRules() && spec.Guarded &&
+		d.Revision == t.Revision && d.Holder == "" && t.Holder != ""
+	if d.Revision <= t.Revision && !lockExpired {
+		return f.appliedWithoutVersion()
 	}
+
 	previous, previousHolder := t.Entry, t.Holder
 	t.Revision = d.Revision
-	t.Fence, t.Entry = d.Sequence, d.Entry
-	t.Holder, t.Participants = d.Holder, d.Participants
+	t.Fence = d.Sequence
+	t.Entry = d.Entry
+	t.Holder = d.Holder
+	t.Participants = d.Participants
+
 	switch {
 	case !f.group.KeepsInSync(spec):
 		t.State = "" // journald only reads this target
@@ -68,7 +88,8 @@ func (c *Component) markUnobserved(name string) bool {
 	if t == nil {
 		return false
 	}
-	t.Revision, t.State = 0, Unclear
+	t.Revision = 0
+	t.State = Unclear
 	return true
 }
 
@@ -81,17 +102,24 @@ func (f *fold) compareEntry(t *Target, d *journal.Watch, previous *journal.Leade
 		f.compareWithdrawn(t, d, previous)
 		return
 	}
+
+	// The right entry is not enough. The object must also still carry the
+	// sequence that fences off older writes.
 	fenced := d.Sequence != 0 && d.Sequence >= t.Pushed
 	if equalIgnoringUnset(d.Entry, intent.Leader) && fenced {
 		t.observeExpectedEntry(f.view.time, intent)
 		return
 	}
-	if f.group.rulesVersion > 1 && t.Pushed == 0 && !t.Due {
+	if !f.group.legacyRules() && t.Pushed == 0 && !t.Due {
 		f.observeUnwritten(t, d)
 		return
 	}
-	if t.Due && (t.Pushed == 0 || t.Pushed != intent.Sequence && f.showsOlderInfo(intent, t, d)) {
-		return // the entry from before; the write has not happened yet
+
+	// While a write is outstanding, the target is expected to lag behind.
+	neverWritten := t.Pushed == 0
+	isBehind := t.Pushed != intent.Sequence
+	if t.Due && (neverWritten || (isBehind && f.showsOlderInfo(intent, t, d))) {
+		return
 	}
 	if t.Due && t.State == Drifted && d.Entry.Equal(previous) {
 		return // the drift is already known
@@ -120,10 +148,13 @@ func (f *fold) observeUnwritten(t *Target, d *journal.Watch) {
 // it from another one.
 func (f *fold) showsOlderInfo(i *Intent, t *Target, d *journal.Watch) bool {
 	oldest := i.Sequence
-	if f.group.rulesVersion > 1 {
+	if !f.group.legacyRules() {
 		oldest = i.Replaced
 	}
-	return equalIgnoringUnset(d.Entry, t.Shows) || equalIgnoringUnset(d.Entry, i.Before) || t.Pushed < d.Sequence && d.Sequence < oldest
+	hasOlderFence := t.Pushed < d.Sequence && d.Sequence < oldest
+	return hasOlderFence ||
+		equalIgnoringUnset(d.Entry, t.Shows) ||
+		equalIgnoringUnset(d.Entry, i.Before)
 }
 
 // compareWithdrawn handles an observation of a target that must not show a
@@ -131,8 +162,9 @@ func (f *fold) showsOlderInfo(i *Intent, t *Target, d *journal.Watch) bool {
 func (f *fold) compareWithdrawn(t *Target, d *journal.Watch, previous *journal.LeaderInfo) {
 	intent := f.component.Intent
 	if intent == nil {
-		t.State = "" // as expected, the target shows no leader
+		t.State = "" // there is nothing to be in sync with yet
 	}
+
 	switch {
 	case d.Entry == nil:
 		t.Foreign = false
@@ -140,10 +172,13 @@ func (f *fold) compareWithdrawn(t *Target, d *journal.Watch, previous *journal.L
 			t.observeExpectedEntry(f.view.time, intent)
 		}
 	case t.Foreign && d.Entry.Equal(previous):
+	// This foreign entry has been reported already.
 	case intent != nil && (t.Due || t.showsOlderSequence(intent)):
+		// journald wrote the entry before the withdrawal, and must remove it.
 		t.Foreign = false
-		t.markPending(f.view.time) // journald has written this entry before it was withdrawn
-	case !d.Entry.Equal(previous): // only the first observation counts, not each change of the object
+		t.markPending(f.view.time)
+	case !d.Entry.Equal(previous):
+		// Report the entry once, not each time the rest of the object changes.
 		f.addForeignEntry(t, d.Target)
 	}
 }
@@ -164,16 +199,18 @@ func (t *Target) observeExpectedEntry(now time.Time, i *Intent) {
 // info.
 func (t *Target) showsOlderSequence(i *Intent) bool { return t.Fence != 0 && t.Fence < i.Sequence }
 
-// addForeignEntry records that a target shows an entry by somebody else.
-// journald never removes it, whatever sequence the object has later.
+// addForeignEntry records that a target shows an entry that somebody else
+// wrote. journald never removes it, even if the object's sequence changes.
 func (f *fold) addForeignEntry(t *Target, target string) {
-	t.Foreign = f.group.rulesVersion > 1
+	t.Foreign = !f.group.legacyRules()
 	f.addAnomaly(&f.component.Anomalies, "foreign-entry",
-		fmt.Sprintf("%s shows %s of session %s, which no confirmation set", target, t.Entry.Address, t.Entry.Session))
+		fmt.Sprintf("%s shows %s of session %s, which no confirmation set",
+			target, t.Entry.Address, t.Entry.Session))
 }
 
-// observedAfterPush handles an observation that is newer than a write, although
-// the journal doesn't have the result of the write yet.
+// observedAfterPush handles a successful write that was overwritten before its
+// result reached the journal: a later revision with different content has
+// already been observed.
 func (f *fold) observedAfterPush(t *Target, target string) {
 	intent := f.component.Intent
 	switch {
@@ -199,12 +236,15 @@ func (f *fold) recordDrift(t *Target, target string) {
 	t.Drifts = keepNewest(append(t.Drifts, timestampOf(f.view.time)), maxDrifts)
 	t.DriftTotal++
 	t.Trouble = f.record.Sequence
-	what := "nothing"
+
+	content := "nothing"
 	if t.Entry != nil {
-		what = fmt.Sprintf("%s of session %s", t.Entry.Address, t.Entry.Session)
+		content = fmt.Sprintf("%s of session %s", t.Entry.Address, t.Entry.Session)
 	}
-	f.addAnomaly(&f.component.Anomalies, "drift", fmt.Sprintf("%s was seen to show %s at revision %d, where sequence %d should stand",
-		target, what, t.Revision, f.component.Intent.Sequence), f.component.Intent.Sequence)
+	expected := f.component.Intent.Sequence
+	detail := fmt.Sprintf("%s was seen to show %s at revision %d, where sequence %d should stand",
+		target, content, t.Revision, expected)
+	f.addAnomaly(&f.component.Anomalies, "drift", detail, expected)
 }
 
 // maxDrifts is the number of drifts within the policy's window that raises the
@@ -213,17 +253,21 @@ const maxDrifts = 3
 
 // observeGuarded handles an observation of a guarded target. The parameters
 // previous and previousHolder are the entry and the lock holder before it.
-func (f *fold) observeGuarded(t *Target, d *journal.Watch, previous *journal.LeaderInfo, previousHolder string) Result {
-	if f.group.rulesVersion > 1 {
+func (f *fold) observeGuarded(
+	t *Target, d *journal.Watch, previous *journal.LeaderInfo, previousHolder string,
+) Result {
+	if !f.group.legacyRules() {
 		t.updateVacantSince(f.component, f.view.time, previous, previousHolder)
 		f.countReelection(d, previousHolder)
 	}
+
 	switch {
 	case d.Entry != nil:
 		t.ErasedAt = time.Time{}
-		t.Renewed, t.Due = false, false
+		t.Renewed = false
+		t.Due = false
 		return f.observePublished(t, d, previous)
-	case f.group.rulesVersion > 1:
+	case !f.group.legacyRules():
 		f.observeErased(t, d, previousHolder)
 	default:
 		f.restoreErased(t, d)
@@ -237,6 +281,7 @@ func (f *fold) restoreErased(t *Target, d *journal.Watch) {
 	c := f.component
 	switch {
 	case c.Leader() == nil:
+	// There is nothing to restore.
 	case !c.holderHasLock(t):
 		t.cancelWrites()
 	case t.ErasedAt.IsZero():
@@ -259,21 +304,23 @@ func (t *Target) cancelWrites() {
 	t.State = Unclear
 	t.Due = false
 	t.ErasedAt = time.Time{}
-	t.OutSince, t.SyncSince = time.Time{}, time.Time{}
+	t.OutSince = time.Time{}
+	t.SyncSince = time.Time{}
 }
 
 // cancelRestores cancels writes to guarded targets after a change of the term,
 // if another process holds their lock. Such writes exist only with version 1 of
 // the rules.
 func (f *fold) cancelRestores() {
-	if f.group.rulesVersion > 1 {
+	if !f.group.legacyRules() {
 		return
 	}
 	for i := range f.group.Targets {
 		if !f.group.Targets[i].Guarded {
 			continue
 		}
-		if t := f.component.Targets[f.group.Targets[i].Name]; t != nil && !t.ErasedAt.IsZero() && !f.component.holderHasLock(t) {
+		t := f.component.Targets[f.group.Targets[i].Name]
+		if t != nil && !t.ErasedAt.IsZero() && !f.component.holderHasLock(t) {
 			t.cancelWrites()
 		}
 	}
@@ -285,10 +332,12 @@ func (f *fold) cancelRestores() {
 func (f *fold) observePublished(t *Target, d *journal.Watch, previous *journal.LeaderInfo) Result {
 	c, e := f.component, d.Entry
 	if c.Leader() != nil && equalLeaderAddress(e, c.Leader()) {
-		t.Pushed, t.Shows = c.Intent.Sequence, c.Intent.Leader
+		t.Pushed = c.Intent.Sequence
+		t.Shows = c.Intent.Leader
 		t.markInSync(f.view.time)
 		return f.appliedWithoutVersion()
 	}
+
 	open := c.Term != nil && c.Term.Session == e.Session
 	switch {
 	case d.Holder == "", e.Candidate != "" && e.Candidate != d.Holder:
@@ -298,12 +347,17 @@ func (f *fold) observePublished(t *Target, d *journal.Watch, previous *journal.L
 	case c.Intent != nil && c.Intent.Leader == nil && equalIgnoringUnset(e, c.Intent.Before):
 		// the old entry is still there after it was withdrawn
 	case !f.isConfirmable(d):
+	// the entry is incomplete or malformed
 	default:
 		f.adoptLeader(t, d, open)
 		return f.appliedResult()
 	}
-	switch { // journald only reports this drift, and does not correct the entry
+
+	// The entry was not adopted. journald reports the difference, but leaves it
+	// to the system to correct it.
+	switch {
 	case c.Leader() == nil:
+	// there is no leader info to differ from
 	case t.Pushed < c.Intent.Sequence && equalIgnoringUnset(e, c.Intent.Before):
 		t.markOutOfSync(f.view.time, Drifted) // until the system publishes the new leader
 	case t.State != Drifted || !e.Equal(previous):
@@ -317,7 +371,11 @@ func (f *fold) observePublished(t *Target, d *journal.Watch, previous *journal.L
 func (f *fold) isConfirmable(d *journal.Watch) bool {
 	e := f.record.Event
 	e.Data = &journal.Confirm{
-		Session: d.Entry.Session, Candidate: d.Holder, Address: d.Entry.Address, Properties: d.Entry.Properties, Attempt: 1,
+		Session:    d.Entry.Session,
+		Candidate:  d.Holder,
+		Address:    d.Entry.Address,
+		Properties: d.Entry.Properties,
+		Attempt:    1,
 	}
 	return e.Validate() == nil
 }
@@ -328,16 +386,26 @@ func (f *fold) isConfirmable(d *journal.Watch) bool {
 func (f *fold) adoptLeader(t *Target, d *journal.Watch, open bool) {
 	c, e := f.component, d.Entry
 	if old := c.Leader(); open && old != nil && old.Session == e.Session {
-		f.addAnomaly(&c.Anomalies, "address-changed", fmt.Sprintf("from %s to %s under one session", old.Address, e.Address), c.Intent.Sequence)
+		detail := fmt.Sprintf("from %s to %s under one session", old.Address, e.Address)
+		f.addAnomaly(&c.Anomalies, "address-changed", detail, c.Intent.Sequence)
 	}
+
 	if !open {
 		f.supersede(d.Holder, true)
 		f.openTerm(d.Holder, e.Session)
 		f.cancelRestores()
 	}
 	c.Term.markConfirmed(f.record.Sequence)
-	f.setIntent(&journal.LeaderInfo{Session: e.Session, Candidate: c.Term.Candidate, Address: e.Address, Properties: e.Properties})
-	t.Pushed, t.Shows = c.Intent.Sequence, c.Intent.Leader
+	f.setIntent(&journal.LeaderInfo{
+		Session:    e.Session,
+		Candidate:  c.Term.Candidate,
+		Address:    e.Address,
+		Properties: e.Properties,
+	})
+
+	// The leader info came from this target, so it is in sync without a write.
+	t.Pushed = c.Intent.Sequence
+	t.Shows = c.Intent.Leader
 	t.Attempts = 0
 	t.markInSync(f.view.time)
 }

@@ -10,13 +10,18 @@ import (
 	"github.com/leadership-journal/journald/journal"
 )
 
-// ObservedLock is the state of an election in its backend, for a component
-// whose service publishes the terms itself (rule LockComparison).
+// ObservedLock is the last known state of an election lock, such as a
+// Kubernetes Lease.
+//
+// A component can have two sources of information: a service that reports its
+// own terms, and an observer that watches the service's lock. The service's
+// reports then define the terms, and the lock serves as a cross-check. If they
+// disagree for driftTimeout, an alert is raised (rule LockComparison).
 type ObservedLock struct {
 	Observer string              `json:"observer"`
-	Holder   *journal.LeaderInfo `json:"holder,omitzero"` // nil: the lock is free
-	Since    time.Time           `json:"since"`
-	Sequence uint64              `json:"sequence"`
+	Holder   *journal.LeaderInfo `json:"holder,omitzero"` // nil if the lock is free
+	Since    time.Time           `json:"since"`           // when this state was first recorded
+	Sequence uint64              `json:"sequence"`        // the record that reported it
 }
 
 func (c *Component) observedLock() *ObservedLock {
@@ -29,28 +34,36 @@ func (c *Component) observedLock() *ObservedLock {
 // isLockObservation reports whether a watch is about the lock of an election
 // instead of a target.
 func (f *fold) isLockObservation(d *journal.Watch) bool {
-	return f.group.rulesVersion > 1 && d.Revision == 0 && f.group.TargetSpec(d.Target) == nil &&
+	return !f.group.legacyRules() && d.Revision == 0 && f.group.TargetSpec(d.Target) == nil &&
 		f.record.Event.Source == "observer/"+d.Target
 }
 
+// observeLock stores the reported holder of the lock, if it has changed.
 func (f *fold) observeLock(d *journal.Watch) Result {
-	if l := f.component.observedLock(); l != nil && l.Observer == d.Target && l.Holder.Equal(d.Entry) {
+	known := f.component.observedLock()
+	if known != nil && known.Observer == d.Target && known.Holder.Equal(d.Entry) {
 		return f.result(Duplicate, "")
 	}
+
 	f.component.mutableHandover().ObservedLock = &ObservedLock{
-		Observer: d.Target, Holder: d.Entry, Since: f.view.time, Sequence: f.record.Sequence,
+		Observer: d.Target,
+		Holder:   d.Entry,
+		Since:    f.view.time,
+		Sequence: f.record.Sequence,
 	}
 	return f.appliedResult()
 }
 
-// forgetObservedLocks drops all observed locks at a takeover. The new instance
-// reports them again if it has the same observers.
+// forgetObservedLocks drops all observed locks when another instance of
+// journald takes over. That instance may not run the same observers. If it
+// does, they report the locks again.
 func (v *View) forgetObservedLocks() {
 	for _, g := range v.groups {
 		changed := false
 		for _, c := range g.Components {
 			if c.observedLock() != nil {
-				c.mutableHandover().ObservedLock, c.hashValid = nil, false
+				c.mutableHandover().ObservedLock = nil
+				c.hashValid = false
 				changed = true
 			}
 		}
@@ -65,13 +78,19 @@ func (v *View) forgetObservedLocks() {
 // A service may have another name in the lock than in its events, so the pod,
 // the session and the address identify it too.
 func (l *ObservedLock) agreesWith(c *Component) bool {
-	if isVacant := c.Term == nil || c.Term.Released; isVacant || l.Holder == nil {
+	isVacant := c.Term == nil || c.Term.Released
+	if isVacant || l.Holder == nil {
 		return isVacant && l.Holder == nil
 	}
-	host, _, _ := strings.Cut(l.Holder.Candidate, "_") // client-go: <host>_<id>
-	return slices.Contains([]string{l.Holder.Candidate, host, l.Holder.Properties["pod"]}, c.Term.Candidate) ||
-		l.Holder.Session == c.Term.Session ||
-		c.Term.Confirmed && c.Leader() != nil && c.Leader().Address == cmp.Or(l.Holder.Address, l.Holder.Candidate)
+
+	host, _, _ := strings.Cut(l.Holder.Candidate, "_") // client-go uses <host>_<id>
+	names := []string{l.Holder.Candidate, host, l.Holder.Properties["pod"]}
+	if slices.Contains(names, c.Term.Candidate) || l.Holder.Session == c.Term.Session {
+		return true
+	}
+
+	address := cmp.Or(l.Holder.Address, l.Holder.Candidate)
+	return c.Term.Confirmed && c.Leader() != nil && c.Leader().Address == address
 }
 
 // lockDrift describes the difference between a component's term and its
@@ -81,15 +100,21 @@ func (d *decider) lockDrift() (text string, differs bool) {
 	if l == nil || l.agreesWith(c) {
 		return "", false
 	}
-	holder, leader, since := "nobody", "nobody", maxTime(l.Since, c.LeaderlessSince)
+
+	// The disagreement dates from the latest change on either side.
+	since := maxTime(l.Since, c.LeaderlessSince)
+	holder, leader := "nobody", "nobody"
 	if l.Holder != nil {
 		holder = l.Holder.Candidate
 	}
 	if c.Term != nil && !c.Term.Released {
 		leader, since = c.Term.Candidate, maxTime(since, c.Term.Since)
 	}
+
+	// While an observer is interrupted, the lock's state may be out of date.
 	if len(d.group.Unobserved) > 0 || !d.hasPassed(since.Add(driftTimeout)) {
 		return "", true
 	}
-	return fmt.Sprintf("%s holds the lock in %s, but the service has published %s as its leader", holder, l.Observer, leader), true
+	return fmt.Sprintf("%s holds the lock in %s, but the service has published %s as its leader",
+		holder, l.Observer, leader), true
 }

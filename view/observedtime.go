@@ -7,14 +7,18 @@ import (
 	"github.com/leadership-journal/journald/journal"
 )
 
-// observedTime returns the time of a change that the current record reports.
+// observedTime returns the time at which the term in the current record began
+// or ended (rule ObservedTime).
 //
-// An observer may learn of a change late, as after a restart. Its event has the
-// time that the backend states. That counts if it lies between the previous
-// change of the component and the record (rule ObservedTime). For all other
-// events the time of the record counts.
+// Normally that is the time of the record. But an observer, which watches
+// another system's election, may learn of a change late, for example after a
+// restart. Its event then carries the time that the backend states. That time
+// comes from another clock, so it is clamped to lie between the component's
+// previous change and the record.
 func (f *fold) observedTime(previousChange time.Time) time.Time {
-	if _, isAdoption := f.record.Event.Data.(*journal.Watch); isAdoption || f.group.rulesVersion < 2 {
+	// A term that is adopted from the content of a target is never backdated.
+	_, isAdoption := f.record.Event.Data.(*journal.Watch)
+	if isAdoption || f.group.legacyRules() {
 		return f.view.time
 	}
 	return minTime(maxTime(OccurredAt(f.record), previousChange), f.view.time)
@@ -31,8 +35,9 @@ func OccurredAt(r *journal.Record) time.Time {
 
 func isFromObserver(source string) bool { return strings.HasPrefix(source, "observer/") }
 
-// GapEnd returns the end of a time without a leader that a record at the time
-// now has ended. An observer may have recorded the next term late.
+// GapEnd returns the time at which a leaderless period ended, given the time of
+// the record that ended it. The result is earlier than that record if an
+// observer reported the new term late.
 func (c *Component) GapEnd(now time.Time) time.Time {
 	if c.FromObserver() && c.Term != nil {
 		return c.Term.Since

@@ -8,7 +8,10 @@ import (
 	"time"
 )
 
-// Obstacle is a reason for which a candidate can't take over a component.
+// Obstacle is a reason why a candidate can't take over a component. Obstacles
+// explain the election rules to operators, as in:
+//
+//	held down until 2026-08-01T10:01:00Z (it has yielded)
 type Obstacle struct {
 	Name string `json:"name"` // one of the names of obstacles below
 	// Detail explains the obstacle, if the name is not enough.
@@ -48,28 +51,52 @@ const (
 // Obstacles returns all reasons for which a candidate can't take over a
 // component at a time. If the candidate is fit, there are none.
 func (g *Group) Obstacles(c *Component, k *Candidate, now time.Time, live Liveness) []Obstacle {
-	d := decider{group: g, component: c, now: now, liveness: live}
-	var all []Obstacle
-	add := func(holds bool, name, detail string, until time.Time) {
-		if holds {
-			all = append(all, Obstacle{name, detail, until})
-		}
+	var obstacles []Obstacle
+	add := func(o Obstacle) { obstacles = append(obstacles, o) }
+
+	// The candidate's place in the election.
+	if c.Term != nil && c.Term.Candidate == k.Name {
+		add(Obstacle{Name: obstacleLeads})
 	}
-	never := time.Time{}
-	add(c.Term != nil && c.Term.Candidate == k.Name, obstacleLeads, "", never)
-	add(!g.mayLead(c, k), obstacleNotJoined, "", never)
-	add(!g.participates(c, k), obstacleNoParticipant, "the observed election does not list it: is its process running?", never)
-	add(k.Excluded, obstacleExcluded, "", k.ExcludedUntil)
-	add(k.Rank == "fail", obstacleFailing, k.failureText(), never)
-	add(k.Rank == "", obstacleUnknown, k.unknownText(), never)
-	add(k.Rank == "pass" && k.lastRunFailed, obstacleLastRunFailed, k.failureText(), never)
-	add(k.Silent != nil, obstacleSilent, k.silentText(), never)
-	add(k.hasLostLease() || !d.isAlive(k), obstacleLapsed, "its lease expired, and it has not joined or reported since", never)
-	stop := c.stopDeadline(g, k)
-	add(stop.After(now), obstacleStopping, "it was the leader, and has not confirmed that it stopped", stop)
-	until, held := g.HeldDownAt(k, now)
-	add(held && !g.isHoldDownWaived(c, k), obstacleHeldDown, "it has yielded", until)
-	return all
+	if !g.mayLead(c, k) {
+		add(Obstacle{Name: obstacleNotJoined})
+	}
+	if !g.participates(c, k) {
+		const detail = "the observed election does not list it: is its process running?"
+		add(Obstacle{Name: obstacleNoParticipant, Detail: detail})
+	}
+	if k.Excluded {
+		add(Obstacle{Name: obstacleExcluded, Until: k.ExcludedUntil})
+	}
+
+	// Its health and liveness.
+	switch {
+	case k.Rank == healthFail:
+		add(Obstacle{Name: obstacleFailing, Detail: k.failureText()})
+	case k.Rank == healthUnknown:
+		add(Obstacle{Name: obstacleUnknown, Detail: k.unknownText()})
+	case k.Rank == healthPass && k.lastRunFailed:
+		add(Obstacle{Name: obstacleLastRunFailed, Detail: k.failureText()})
+	}
+	if k.Silent != nil {
+		detail := "its agent has not been heard since " + formatTime(k.Silent.Since)
+		add(Obstacle{Name: obstacleSilent, Detail: detail})
+	}
+	d := decider{group: g, component: c, now: now, liveness: live}
+	if k.hasLostLease() || !d.isAlive(k) {
+		const detail = "its lease expired, and it has not joined or reported since"
+		add(Obstacle{Name: obstacleLapsed, Detail: detail})
+	}
+
+	// The waiting periods after an earlier term.
+	if until := c.stopDeadline(g, k); until.After(now) {
+		const detail = "it was the leader, and has not confirmed that it stopped"
+		add(Obstacle{Name: obstacleStopping, Detail: detail, Until: until})
+	}
+	if until, held := g.HeldDownAt(k, now); held && !g.isHoldDownWaived(c, k) {
+		add(Obstacle{Name: obstacleHeldDown, Detail: "it has yielded", Until: until})
+	}
+	return obstacles
 }
 
 // failureText describes the failed check with the most failures in a row. It is
@@ -85,9 +112,9 @@ func (k *Candidate) failureText() string {
 // WorstCheck returns the health check with the most failures in a row, or nil
 // if every check has passed its last run.
 func (k *Candidate) WorstCheck() (name string, worst *Check) {
-	for _, one := range slices.Sorted(maps.Keys(k.Checks)) {
-		if c := k.Checks[one]; c.Fails > 0 && (worst == nil || c.Fails > worst.Fails) {
-			name, worst = one, c
+	for _, checkName := range slices.Sorted(maps.Keys(k.Checks)) {
+		if check := k.Checks[checkName]; check.Fails > 0 && (worst == nil || check.Fails > worst.Fails) {
+			name, worst = checkName, check
 		}
 	}
 	return name, worst
@@ -102,11 +129,4 @@ func (k *Candidate) unknownText() string {
 		return "it has reported no health check, and takes over from a leader by an operator's order only"
 	}
 	return "not every check has passed since it joined or was silent"
-}
-
-func (k *Candidate) silentText() string {
-	if k.Silent == nil {
-		return ""
-	}
-	return "its agent has not been heard since " + formatTime(k.Silent.Since)
 }

@@ -11,23 +11,29 @@ import (
 	"github.com/leadership-journal/journald/policy"
 )
 
-// transfer handles an operator's order to move leadership. It rejects an order
-// that can't be carried out, with a reason (rule Transfer).
+// transfer applies an operator's order to move leadership, or rejects it if it
+// can't be carried out (rule Transfer).
+//
+// The order doesn't change the leader by itself. It is stored with the
+// component, the decision rules turn it into a yield record that tells the
+// leader to step down, and applying that yield removes the order.
 func (f *fold) transfer(d *journal.Transfer) Result {
 	if why := f.group.transferRejection(f.component, d.To, d.Force, f.view.time); why != "" {
 		f.raisesVersion = f.isAcceptedByOldRules(d)
 		return f.result(Invalid, why)
 	}
-	isRejectedByOldRules := f.group.rulesVersion > 1 && !f.isAcceptedByOldRules(d)
+
+	isRejectedByOldRules := !f.group.legacyRules() && !f.isAcceptedByOldRules(d)
 	order := &Transfer{Sequence: f.record.Sequence, To: d.To, Force: d.Force, Reason: d.Reason}
 	if f.group.Policy.Election == policy.Managed {
 		order.Until = f.view.time.Add(time.Duration(f.group.Policy.Lease.Duration))
 	}
 	f.component.mutableHandover().Transfer = order
 	f.view.addPendingTransfer(f.group, f.component)
+
+	// An older journald rejects such a transfer, so it must not raise the
+	// group's version here either; see isAcceptedByOldRules.
 	if f.component.Term.Yield != nil || isRejectedByOldRules {
-		// Older versions of journald reject this transfer. The group's
-		// version must be the same there.
 		return f.appliedWithoutVersion()
 	}
 	return f.appliedResult()
@@ -38,10 +44,14 @@ func (f *fold) transfer(d *journal.Transfer) Result {
 // version is the same as in an older journald, and both agree on which
 // decisions are void.
 func (f *fold) isAcceptedByOldRules(d *journal.Transfer) bool {
-	g := *f.group
-	g.rulesVersion = 1
 	t := f.component.Term
-	return f.group.rulesVersion > 1 && t != nil && t.Yield == nil && g.transferRejection(f.component, d.To, d.Force, f.view.time) == ""
+	if f.group.legacyRules() || t == nil || t.Yield != nil {
+		return false
+	}
+
+	legacy := *f.group
+	legacy.rulesVersion = 1
+	return legacy.transferRejection(f.component, d.To, d.Force, f.view.time) == ""
 }
 
 // transferRejection returns the reason for which a new transfer is rejected, or
@@ -67,7 +77,8 @@ func (g *Group) transferObstacle(c *Component, to string, force bool, now time.T
 	case to == c.Term.Candidate:
 		return to + " leads already"
 	case !g.CanChooseSuccessor(c, to):
-		return "any participant can acquire a Kubernetes lock (handover: lock), so the next leader can't be chosen"
+		return "any participant can acquire a Kubernetes lock (handover: lock), " +
+			"so the next leader can't be chosen"
 	case to == "" && g.mayYieldToAnyone(c, force):
 		return ""
 	case to == "" && g.successorByOrder(c, now, func(*Candidate) bool { return true }) == "":
@@ -77,7 +88,8 @@ func (g *Group) transferObstacle(c *Component, to string, force bool, now time.T
 	case k == nil || !g.mayLead(c, k):
 		return to + " has not joined for this component"
 	case !g.participates(c, k):
-		return to + " does not take part in the election: it is not among the participants that are observed"
+		return to +
+			" does not take part in the election: it is not among the participants that are observed"
 	case !force && !g.isFitForOrder(c, k, now):
 		return to + " is not fit to take over, and the order is not forced"
 	}
@@ -112,30 +124,34 @@ func (v *View) addPendingTransfer(g *Group, c *Component) {
 // instance that acted before the takeover.
 func (v *View) postponeTransfers(acted uint64) {
 	for c, g := range v.transfers {
-		o := c.handoverState().Transfer
-		if o == nil {
+		order := c.handoverState().Transfer
+		if order == nil {
 			delete(v.transfers, c)
 			continue
 		}
-		if o.Sequence > acted && !o.Until.IsZero() {
-			o.Until = v.time.Add(time.Duration(g.Policy.Lease.Duration))
-			c.hashValid, g.digest.valid = false, false
+		if order.Sequence > acted && !order.Until.IsZero() {
+			order.Until = v.time.Add(time.Duration(g.Policy.Lease.Duration))
+			c.hashValid = false
+			g.digest.valid = false
 			v.queue.add(g, c)
 		}
 	}
 }
 
+// exclude bars a candidate from elections, even one that has not joined yet.
 func (f *fold) exclude(d *journal.Exclude) Result {
 	k := f.findOrAddCandidate(d.Candidate)
 	k.Excluded = true
 	k.ExcludedUntil = d.Until.UTC()
 	k.ExcludedBy = f.record.Sequence
 	k.Heard = f.record.Sequence
+
 	f.queueCandidate(k)
 	f.queueGroup = true
 	return f.appliedResult()
 }
 
+// include ends an exclusion, by an operator's order or because it has expired.
 func (f *fold) include(d *journal.Include) Result {
 	if why := f.voidReasonIfDecision(d.Decision); why != "" {
 		return f.result(Void, why)
@@ -144,22 +160,27 @@ func (f *fold) include(d *journal.Include) Result {
 	if k == nil || !k.Excluded {
 		return f.result(Duplicate, d.Candidate+" is not excluded")
 	}
+
 	k.Excluded = false
 	k.ExcludedUntil = time.Time{}
 	k.ExcludedBy = 0
+
 	f.queueCandidate(k)
 	f.queueGroup = true
 	return f.appliedResult()
 }
 
+// pause suspends the group's elections and yields.
 func (f *fold) pause(d *journal.Pause) Result {
 	f.group.Paused = true
 	f.group.PausedTill = d.Until.UTC()
 	f.group.PausedBy = f.record.Sequence
-	f.queueAll, f.queueGroup = true, true
+	f.queueAll = true
+	f.queueGroup = true
 	return f.appliedResult()
 }
 
+// resume ends a pause, by an operator's order or because it has expired.
 func (f *fold) resume(d *journal.Resume) Result {
 	if why := f.voidReasonIfDecision(d.Decision); why != "" {
 		return f.result(Void, why)
@@ -167,10 +188,12 @@ func (f *fold) resume(d *journal.Resume) Result {
 	if !f.group.Paused {
 		return f.result(Duplicate, "the group is not paused")
 	}
+
 	f.group.Paused = false
 	f.group.PausedTill = time.Time{}
 	f.group.PausedBy = 0
-	f.queueAll, f.queueGroup = true, true
+	f.queueAll = true
+	f.queueGroup = true
 	return f.appliedResult()
 }
 
@@ -181,15 +204,18 @@ func (f *fold) resume(d *journal.Resume) Result {
 // other changes of the group. Only a newer takeover makes it void. Otherwise a
 // group with frequent changes might never get its policy.
 func (f *fold) policy(d *journal.Policy) Result {
-	if d.Decision != nil && d.Decision.Projector != f.view.projector {
-		return f.result(Void, "its projector is not the one that took over last")
+	isFromFile := d.Decision != nil
+	if isFromFile {
+		switch previous := f.group.FromFile; {
+		case d.Decision.Projector != f.view.projector:
+			return f.result(Void, "its projector is not the one that took over last")
+		case previous.Matches(d):
+			return f.result(Duplicate, "the configuration has said so before")
+		case previous != nil && d.Decision.Basis <= previous.Basis:
+			return f.result(Stale, "the configuration has said otherwise since")
+		}
 	}
-	if d.Decision != nil && f.group.FromFile.Matches(d) {
-		return f.result(Duplicate, "the configuration has said so before")
-	}
-	if d.Decision != nil && f.group.FromFile != nil && d.Decision.Basis <= f.group.FromFile.Basis {
-		return f.result(Stale, "the configuration has said otherwise since")
-	}
+
 	f.group.Policy = d.Policy
 	if d.Policy.Election == policy.Managed {
 		f.group.LongestLease = max(f.group.LongestLease, d.Policy.Lease.Duration)
@@ -198,9 +224,14 @@ func (f *fold) policy(d *journal.Policy) Result {
 		f.setTargets(*d.Targets)
 	}
 	f.group.Configured = f.record.Sequence
-	if d.Decision != nil {
-		f.group.FromFile = &FromFile{Policy: f.group.Policy, Targets: f.group.Targets, Basis: d.Decision.Basis}
+	if isFromFile {
+		f.group.FromFile = &FromFile{
+			Policy:  f.group.Policy,
+			Targets: f.group.Targets,
+			Basis:   d.Decision.Basis,
+		}
 	}
+
 	f.queueAll = true
 	return f.appliedResult()
 }
@@ -208,14 +239,16 @@ func (f *fold) policy(d *journal.Policy) Result {
 // Matches reports whether a policy record has the same content as this
 // configuration. The configuration may be nil.
 func (c *FromFile) Matches(d *journal.Policy) bool {
-	return c != nil && d.Targets != nil && samePolicy(c.Policy, d.Policy) && slices.EqualFunc(c.Targets, *d.Targets, sameTarget)
+	return c != nil && d.Targets != nil && samePolicy(c.Policy, d.Policy) &&
+		slices.EqualFunc(c.Targets, *d.Targets, sameTarget)
 }
 
 // samePolicy compares two policies. An empty map and a missing map are equal.
 func samePolicy(a, b policy.Policy) bool {
 	same := maps.Equal(a.OnErase.Patterns, b.OnErase.Patterns) && a.Approvals.Equal(b.Approvals)
 	a.Approvals = b.Approvals
-	a.OnErase.Patterns, b.OnErase.Patterns = nil, nil
+	a.OnErase.Patterns = nil
+	b.OnErase.Patterns = nil
 	return same && reflect.DeepEqual(a, b)
 }
 
@@ -223,7 +256,8 @@ func samePolicy(a, b policy.Policy) bool {
 // list are equal.
 func sameTarget(a, b journal.Target) bool {
 	same := slices.Equal(a.Components, b.Components)
-	a.Components, b.Components = nil, nil
+	a.Components = nil
+	b.Components = nil
 	return same && reflect.DeepEqual(a, b)
 }
 
@@ -233,7 +267,7 @@ func (f *fold) setTargets(targets []journal.Target) {
 	old := f.group.Targets
 	f.group.Targets = slices.Clone(targets)
 	for _, spec := range old {
-		if now := f.group.TargetSpec(spec.Name); now == nil || !sameTarget(*now, spec) {
+		if updated := f.group.TargetSpec(spec.Name); updated == nil || !sameTarget(*updated, spec) {
 			for _, c := range f.group.Components {
 				delete(c.Targets, spec.Name)
 			}
@@ -274,30 +308,53 @@ func (f *fold) yield(d *journal.Yield) Result {
 		return f.result(Void, why)
 	}
 	t := c.Term
-	if t == nil || t.Session != d.Session || t.Yield != nil && !c.hasNewTransfer(f.view.time) {
+	isOpen := t != nil && t.Session == d.Session
+	if !isOpen || (t.Yield != nil && !c.hasNewTransfer(f.view.time)) {
 		return f.result(Stale, "the session is not open, or was told already")
 	}
+
+	// The yield carries out the pending transfer only if it cites it as a
+	// cause. Otherwise it was decided because of the leader's health.
 	h := c.mutableHandover()
 	order := h.Transfer
 	if t.Yield != nil && !slices.Contains(d.Cause, order.Sequence) {
 		return f.result(Stale, "a newer transfer has replaced the order")
 	}
 	if order != nil && !slices.Contains(d.Cause, order.Sequence) {
-		order = nil // the reason for the yield has changed
+		order = nil
 	}
+
 	replaced := t.Yield != nil
-	t.Yield = &Yield{Sequence: f.record.Sequence, Reason: d.Reason, To: d.To, Since: f.view.time, Ordered: order != nil}
+	t.Yield = &Yield{
+		Sequence: f.record.Sequence,
+		Reason:   d.Reason,
+		To:       d.To,
+		Since:    f.view.time,
+		Ordered:  order != nil,
+	}
 	if order != nil {
 		t.Yield.Forced = order.Force
 	} else if !t.Unfit || f.group.MovesByLock(c) {
-		h.Yields = keepNewest(append(h.Yields, timestampOf(f.view.time)), historyLimit(f.group.Policy.Health.MaxYields))
+		// Correcting a grant to an unfit candidate is exempt from the rate
+		// limit, unless it means taking the lock away (rule LockHandover).
+		f.countYield()
 	}
 	h.Transfer = nil
-	t.Unfit, t.Held = false, 0
+	t.Unfit = false
+	t.Held = 0
+
+	// Like the transfer behind it, a repeated yield keeps the group's version.
 	if replaced {
 		return f.appliedWithoutVersion()
 	}
 	return f.appliedResult()
+}
+
+// countYield counts the current record against the policy's maxYields.
+func (f *fold) countYield() {
+	h := f.component.mutableHandover()
+	limit := historyLimit(f.group.Policy.Health.MaxYields)
+	h.Yields = keepNewest(append(h.Yields, timestampOf(f.view.time)), limit)
 }
 
 // hold handles a decision that an unhealthy leader keeps its term (rule
@@ -323,6 +380,7 @@ func (f *fold) alerts() *[]Alert {
 	return &f.group.Alerts
 }
 
+// alert applies a decision to raise an alert.
 func (f *fold) alert(d *journal.Alert) Result {
 	if why := f.voidReason(&d.Decision); why != "" {
 		return f.result(Void, why)
@@ -331,17 +389,29 @@ func (f *fold) alert(d *journal.Alert) Result {
 	if isActive(*list, d.Name) {
 		return f.result(Duplicate, "")
 	}
-	if d.Name == alertYieldBlocked && f.component != nil && (f.component.Term == nil || f.component.Term.Held == 0) {
+
+	// YieldBlocked is decided together with a hold, and is void without it.
+	c := f.component
+	if d.Name == alertYieldBlocked && c != nil && (c.Term == nil || c.Term.Held == 0) {
 		return f.result(Void, "nobody holds on to a term: the hold decided with it had no force")
 	}
-	if d.Name == alertYieldIgnored && f.component != nil {
-		f.component.uncountYield()
+	if d.Name == alertYieldIgnored && c != nil {
+		c.uncountYield()
 	}
-	*list = append(*list, Alert{Name: d.Name, Reason: d.Reason, Sequence: f.record.Sequence, Since: f.view.time})
-	f.queueAll = f.component == nil
+
+	*list = append(*list, Alert{
+		Name:     d.Name,
+		Reason:   d.Reason,
+		Sequence: f.record.Sequence,
+		Since:    f.view.time,
+	})
+	if c == nil {
+		f.queueAll = true // the rules of every component read the group's alerts
+	}
 	return f.appliedResult()
 }
 
+// clear applies a decision to end an alert.
 func (f *fold) clear(d *journal.Clear) Result {
 	if why := f.voidReason(&d.Decision); why != "" {
 		return f.result(Void, why)
@@ -350,11 +420,13 @@ func (f *fold) clear(d *journal.Clear) Result {
 	if !isActive(*list, d.Name) {
 		return f.result(Duplicate, "")
 	}
+
 	*list = slices.DeleteFunc(*list, func(a Alert) bool { return a.Name == d.Name })
-	if f.component != nil {
+	if f.component == nil {
+		f.queueAll = true
+	} else {
 		f.component.resetAlertInput(d.Name)
 	}
-	f.queueAll = f.component == nil
 	return f.appliedResult()
 }
 

@@ -6,9 +6,11 @@ import (
 	"github.com/leadership-journal/journald/journal"
 )
 
-// Parked is a record that this version could not decode. It has no effect now.
-// It stays in the journal, so that a newer version can decode it (rule
-// UnreadableRecord).
+// Parked describes a record that could not be decoded, for example because a
+// newer journald wrote it. One such record must not block all the later ones,
+// so the view skips it and keeps this note for operators. The record stays in
+// the journal, where a newer version may be able to read it
+// (rule UnreadableRecord).
 type Parked struct {
 	Sequence uint64 `json:"sequence"`
 	Subject  string `json:"subject"`
@@ -23,17 +25,22 @@ type parked struct {
 	Newest []Parked `json:"newest,omitempty"`
 }
 
-// maxParked is the number of these records that the view keeps.
+// maxParked limits the length of parked.Newest.
 const maxParked = 32
 
-// Parked returns the number of records that could not be decoded, and the last
-// of them, in their order.
+// Parked returns the number of records that could not be decoded, and the most
+// recent of them in journal order.
 func (v *View) Parked() (total uint64, newest []Parked) { return v.parked.Total, v.parked.Newest }
 
 // recordUnreadable adds a record that could not be decoded.
 func (v *View) recordUnreadable(r *journal.Record) {
 	v.parked.Total++
-	// A snapshot is JSON, so its text must be valid UTF-8.
-	subject, reason := strings.ToValidUTF8(r.Subject, "\uFFFD"), strings.ToValidUTF8(r.Err.Error(), "\uFFFD")
-	v.parked.Newest = keepNewest(append(v.parked.Newest, Parked{r.Sequence, subject, reason}), maxParked)
+
+	// The note becomes part of JSON snapshots, so it must be valid UTF-8.
+	note := Parked{
+		Sequence: r.Sequence,
+		Subject:  strings.ToValidUTF8(r.Subject, "\uFFFD"),
+		Reason:   strings.ToValidUTF8(r.Err.Error(), "\uFFFD"),
+	}
+	v.parked.Newest = keepNewest(append(v.parked.Newest, note), maxParked)
 }

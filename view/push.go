@@ -6,8 +6,12 @@ import (
 	"github.com/leadership-journal/journald/journal"
 )
 
-// The state of a target and its field Due change as follows. An observation of
-// a gap, or of the right entry, doesn't change Due.
+// Clients find a leader by reading a target, such as a ConfigMap. The leader
+// info that a target should show is the intent, and one attempt to write it
+// there is a push. The view does no I/O: it sets Target.Due to ask for a push,
+// and learns the outcome from a later record.
+//
+// Target.State and Target.Due change as follows; a blank means no change.
 //
 // 	event                                state     due
 // 	a new intent                         pending   yes
@@ -35,15 +39,19 @@ func (f *fold) push(d *journal.Push) Result {
 	if d.Attempt <= t.Attempts {
 		return f.result(Duplicate, "the attempt is not above the last one seen")
 	}
+
 	t.Attempts = d.Attempt
-	t.Error, t.Permanent = d.Error, d.Permanent
-	t.FailedAt, t.RetryAfter = time.Time{}, d.RetryAfter
+	t.Error = d.Error
+	t.Permanent = d.Permanent
+	t.FailedAt = time.Time{}
+	t.RetryAfter = d.RetryAfter
 	if d.Outcome != journal.OK {
 		t.FailedAt = f.view.time
 	}
 	if d.Outcome == journal.Failed || d.Outcome == journal.Unknown {
 		t.Trouble = f.record.Sequence
 	}
+
 	switch d.Outcome {
 	case journal.OK:
 		f.pushSucceeded(spec, t, d)
@@ -65,17 +73,21 @@ func (f *fold) push(d *journal.Push) Result {
 // content.
 func (f *fold) pushSucceeded(spec *journal.Target, t *Target, d *journal.Push) {
 	intent := f.component.Intent
-	t.Pushed, t.Shows = d.Intent, intent.Leader
-	switch {
-	case d.Revision >= t.Revision || t.isShowing(intent):
-	case spec.Guarded:
-		return // the journal already has a later observation
-	default:
-		f.observedAfterPush(t, d.Target)
+	t.Pushed = d.Intent
+	t.Shows = intent.Leader
+
+	// The observation of a later change can overtake the result of the write.
+	isOverwritten := d.Revision < t.Revision && !t.isShowing(intent)
+	if isOverwritten {
+		if !spec.Guarded {
+			f.observedAfterPush(t, d.Target)
+		}
 		return
 	}
+
 	t.recordWrite(d.Revision, intent.Sequence, intent.Leader)
-	t.Due, t.ErasedAt = false, time.Time{}
+	t.Due = false
+	t.ErasedAt = time.Time{}
 	t.markInSync(f.view.time)
 	if intent.Leader != nil && intent.Before != nil && !f.component.hasDueTarget() {
 		intent.Before = nil // no target shows the old leader info any more
@@ -90,7 +102,10 @@ func (f *fold) pushSucceeded(spec *journal.Target, t *Target, d *journal.Push) {
 // the observation was wrong.
 func (t *Target) pushRefused(now time.Time, revision uint64) {
 	t.markOutOfSync(now, Drifted)
-	t.Due = t.Due && revision != 0 && revision < t.Revision && t.Retried != t.Revision
+
+	changedSinceRefusal := revision != 0 && revision < t.Revision
+	alreadyRetried := t.Retried == t.Revision
+	t.Due = t.Due && changedSinceRefusal && !alreadyRetried
 	if t.Due {
 		t.Retried = t.Revision
 	}
@@ -107,7 +122,8 @@ func (t *Target) isShowing(i *Intent) bool {
 func (t *Target) recordWrite(revision, sequence uint64, leader *journal.LeaderInfo) {
 	if revision >= t.Revision {
 		t.Revision = revision
-		t.Fence, t.Entry = sequence, leader
+		t.Fence = sequence
+		t.Entry = leader
 	}
 }
 
@@ -122,15 +138,16 @@ func (c *Component) hasDueTarget() bool {
 	return false
 }
 
-// pushedOlder handles the result of a write of older leader info. The newest
-// one still has to be written. The view knows only the content of the previous
-// one, not of those before.
+// pushedOlder handles the result of a write that was still in flight when the
+// intent changed. The current intent remains to be written. The view remembers
+// the content of the previous intent only, so it ignores writes of older ones.
 func (f *fold) pushedOlder(t *Target, d *journal.Push) {
 	if d.Outcome != journal.OK || d.Intent <= t.Pushed {
 		return
 	}
 	if d.Intent == f.component.Intent.Replaced {
-		t.Pushed, t.Shows = d.Intent, f.component.Intent.Before
+		t.Pushed = d.Intent
+		t.Shows = f.component.Intent.Before
 		t.recordWrite(d.Revision, t.Pushed, t.Shows)
 	}
 }
@@ -145,7 +162,8 @@ func (t *Target) markPending(now time.Time) {
 // markOutOfSync records that the target shows a wrong entry. If it was right
 // before, the timeout of PublishedDrift starts.
 func (t *Target) markOutOfSync(now time.Time, state string) {
-	t.State, t.SyncSince = state, time.Time{}
+	t.State = state
+	t.SyncSince = time.Time{}
 	if t.OutSince.IsZero() {
 		t.OutSince = now
 	}
@@ -156,8 +174,10 @@ func (t *Target) markOutOfSync(now time.Time, state string) {
 func (t *Target) markInSync(now time.Time) {
 	if t.State != InSync {
 		t.State = InSync
-		t.Error, t.Permanent = "", false
-		t.FailedAt, t.RetryAfter = time.Time{}, 0
+		t.Error = ""
+		t.Permanent = false
+		t.FailedAt = time.Time{}
+		t.RetryAfter = 0
 	}
 	if t.SyncSince.IsZero() {
 		t.SyncSince = now

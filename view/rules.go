@@ -9,15 +9,23 @@ import (
 
 // Rules is the version of the decision rules in this program.
 //
-// Each takeover states this version. The records after it are applied and
-// verified by the rules of that version, even in a newer program. So a journal
-// keeps its meaning after an upgrade (rule RulesVersion).
+// Replaying a journal must give the same state even after an upgrade has
+// changed the rules. So an instance states its version in the takeover record
+// with which it starts to act, and every program applies and verifies the
+// following records by that version (rule RulesVersion).
 //
-// Version 2 has four changes. It never writes an entry of a guarded system. It
-// ends the terms of a guarded system that has stopped. It records the leader of
-// an observed election. In an observed election, a leader yields only to a
-// participant.
+// Version 1 is called the legacy rules. The main changes in version 2 are:
+//
+//   - journald never writes an entry that another system publishes.
+//   - It ends the terms of such a system when the system has stopped.
+//   - It records the leader of an election that it only observes.
+//   - In such an election, a leader yields only to a participant.
 const Rules = 2
+
+// legacyRules reports whether the current part of the journal was written under
+// version 1 of the [Rules]. Takeovers of that time state no version, so
+// rulesVersion may also be 0.
+func (g *Group) legacyRules() bool { return g.rulesVersion <= 1 }
 
 // setRulesVersion sets the version of the rules for the following records.
 func (v *View) setRulesVersion(version int) {
@@ -28,8 +36,12 @@ func (v *View) setRulesVersion(version int) {
 	if version > 1 {
 		v.version = Version
 	}
+
+	// The versions differ on when a component counts as leaderless, so work
+	// that out again and drop the cached hashes.
 	for _, g := range v.groups {
-		g.rulesVersion, g.digest.valid = version, false
+		g.rulesVersion = version
+		g.digest.valid = false
 		for _, c := range g.Components {
 			c.hashValid = false
 			c.updateLeaderless(g, v.time)
@@ -41,9 +53,10 @@ func (v *View) setRulesVersion(version int) {
 // which may list it by its name or its address. If the list has none of the
 // candidates, the system uses other names. Then the result is true for all.
 func (g *Group) participates(c *Component, k *Candidate) bool {
-	if g.rulesVersion < 2 || g.Policy.Election == policy.Managed {
+	if g.legacyRules() || g.Policy.Election == policy.Managed {
 		return true
 	}
+
 	for i := range g.Targets {
 		t := c.Targets[g.Targets[i].Name]
 		if !g.Targets[i].Observe || t == nil || t.listsParticipant(k) {
@@ -59,13 +72,14 @@ func (g *Group) participates(c *Component, k *Candidate) bool {
 // listsParticipant reports whether an observed target lists a candidate as a
 // participant.
 func (t *Target) listsParticipant(k *Candidate) bool {
-	return slices.Contains(t.Participants, k.Name) || k.Address != "" && slices.Contains(t.Participants, k.Address)
+	return slices.Contains(t.Participants, k.Name) ||
+		(k.Address != "" && slices.Contains(t.Participants, k.Address))
 }
 
 // hasObservedLeader reports whether a target shows the leader of an observed
 // election.
 func (g *Group) hasObservedLeader(c *Component) bool {
-	return g.rulesVersion > 1 && slices.ContainsFunc(g.Targets, func(spec journal.Target) bool {
+	return !g.legacyRules() && slices.ContainsFunc(g.Targets, func(spec journal.Target) bool {
 		t := c.Targets[spec.Name]
 		return spec.Observe && t != nil && t.Entry != nil
 	})

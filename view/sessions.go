@@ -5,26 +5,33 @@ import (
 	"slices"
 )
 
-// endedSession returns the session with this id, if it has ended or was
-// refused, or nil.
+// endedSession returns the ended or refused session with the given id, or nil.
+//
+// A session identifies one grant of leadership. Events can arrive late or
+// twice, so a component remembers its recent sessions, oldest first, to keep a
+// delayed grant from reopening a term that is over. A refused session never had
+// a term: its grant was outdated, or its revoke arrived first.
 func (c *Component) endedSession(id string) *Session {
-	end := idSuffix(id)
+	suffix := idSuffix(id)
 	for i := len(c.Sessions) - 1; i >= 0; i-- {
-		if s := &c.Sessions[i]; s.suffix == end && s.ID == id {
+		if s := &c.Sessions[i]; s.suffix == suffix && s.ID == id {
 			return s
 		}
 	}
 	return nil
 }
 
+// hadTerm reports whether the session was granted rather than refused.
+func (s Session) hadTerm() bool { return s.Epoch != 0 }
+
 // idSuffix returns the last eight bytes of an id as a number. Comparing these
 // numbers first makes the search for a session several times as fast. Every
 // grant needs this search.
-func idSuffix(id string) (end uint64) {
+func idSuffix(id string) (suffix uint64) {
 	for i := max(len(id)-8, 0); i < len(id); i++ {
-		end = end<<8 | uint64(id[i])
+		suffix = suffix<<8 | uint64(id[i])
 	}
-	return end
+	return suffix
 }
 
 // addEndedSession stores a session that has ended or was refused. If there are
@@ -36,8 +43,10 @@ func (c *Component) addEndedSession(s Session) {
 	if len(c.Sessions) <= maxSessions {
 		return
 	}
+
+	// If only the first session had a term, keep it on top of the limit.
 	oldest := 0
-	if c.Sessions[0].Epoch != 0 && !slices.ContainsFunc(c.Sessions[1:], func(s Session) bool { return s.Epoch != 0 }) {
+	if c.Sessions[0].hadTerm() && !slices.ContainsFunc(c.Sessions[1:], Session.hadTerm) {
 		oldest = 1
 	}
 	if len(c.Sessions)-oldest > maxSessions {
@@ -50,19 +59,33 @@ func (c *Component) addEndedSession(s Session) {
 func (c *Component) recordEndedTerm(ended uint64) {
 	t := c.Term
 	c.addEndedSession(t.summary(c, ended))
-	told := uint64(0)
+
+	var yieldedBy uint64
 	if t.Yield != nil {
-		told = t.Yield.Sequence
+		yieldedBy = t.Yield.Sequence
 	}
-	if c.Handover != nil || told != 0 || t.ReleasedBy != 0 {
-		c.mutableHandover().Told, c.mutableHandover().Released = told, t.ReleasedBy
+	// Don't allocate a Handover just to store two zeros.
+	if c.Handover != nil || yieldedBy != 0 || t.ReleasedBy != 0 {
+		h := c.mutableHandover()
+		h.Told = yieldedBy
+		h.Released = t.ReleasedBy
 	}
 }
 
 // summary returns the term as an ended session. The parameter ended is the
 // sequence of the record that ends it.
 func (t *Term) summary(c *Component, ended uint64) Session {
-	s := Session{ID: t.Session, Candidate: t.Candidate, Attempts: t.Attempts, Epoch: t.Epoch, Confirmed: t.ConfirmedBy, Ended: ended}
+	s := Session{
+		ID:        t.Session,
+		Candidate: t.Candidate,
+		Attempts:  t.Attempts,
+		Epoch:     t.Epoch,
+		Confirmed: t.ConfirmedBy,
+		Ended:     ended,
+	}
+
+	// Find the record that last published a leader's address. After a
+	// withdrawal, that is the one that the withdrawal replaced.
 	if i := c.Intent; i != nil && i.Leader != nil {
 		s.Intent = i.Sequence
 	} else if i != nil {
@@ -86,7 +109,7 @@ func (c *Component) leadershipLostBy() uint64 {
 		return c.Handover.Released
 	}
 	for _, s := range slices.Backward(c.Sessions) {
-		if s.Epoch != 0 {
+		if s.hadTerm() {
 			return s.Ended
 		}
 	}
@@ -101,12 +124,15 @@ func (c *Component) TermHistory() (terms []Session, older bool) {
 		terms = append(terms, c.Term.summary(c, 0))
 	}
 	for _, s := range slices.Backward(c.Sessions) {
-		if s.Epoch != 0 {
+		if s.hadTerm() {
 			terms = append(terms, s)
 		}
 	}
+
+	// Drop the bookkeeping. Attempts shares memory that the view still changes.
 	for i := range terms {
-		terms[i].Attempts, terms[i].suffix = nil, 0 // copy the list, because it may still change
+		terms[i].Attempts = nil
+		terms[i].suffix = 0
 	}
 	return terms, len(c.Sessions) >= maxSessions
 }

@@ -12,19 +12,33 @@ import (
 // as silent. Their events must fit into one batch.
 const maxStaleBatch = 100
 
-// candidateSilent reports candidates as silent that have stopped sending health
-// reports and heartbeats (rule CandidateSilent).
+// candidateSilent decides to mark candidates as silent if their health reports
+// and heartbeats have stopped (rule CandidateSilent).
+//
+// Silence is not the same as failure: the service may be fine, and only its
+// reporting agent or the network down. So a silent candidate's health becomes
+// unknown, and by default a silent leader keeps its term and only causes an
+// alert (leaderSilent). If all candidates fall silent together, one alert for
+// the group replaces those for its leaders (observersSilent).
 func (d *decider) candidateSilent() {
-	var over []*Candidate
+	var overdue []*Candidate
 	for _, k := range d.group.Candidates {
-		if _, stale := d.liveness.Stale[k.holderKey(d.group)]; stale && k.reportsHealth() && k.Silent == nil {
-			over = append(over, k)
+		_, isStale := d.liveness.Stale[k.holderKey(d.group)]
+		if isStale && k.reportsHealth() && k.Silent == nil {
+			overdue = append(overdue, k)
 		}
 	}
-	slices.SortFunc(over, compareByName)
-	for _, k := range over[:min(len(over), maxStaleBatch)] {
+
+	// Sort to make the decision deterministic. Candidates that don't fit into
+	// this batch are left for the next decision.
+	slices.SortFunc(overdue, compareByName)
+	for _, k := range overdue[:min(len(overdue), maxStaleBatch)] {
 		since := d.liveness.Stale[k.holderKey(d.group)]
-		d.data = append(d.data, &journal.Stale{Candidate: k.Name, Incarnation: k.Incarnation, Since: since})
+		d.data = append(d.data, &journal.Stale{
+			Candidate:   k.Name,
+			Incarnation: k.Incarnation,
+			Since:       since,
+		})
 		d.cause = append(d.cause, k.Spoke)
 	}
 }
@@ -53,8 +67,8 @@ func (d *decider) observersSilent() {
 	d.clearAlert(alertObserversSilent, "not all agents are silent, or not since the same time", 0)
 }
 
-// areAllSilent reports whether all candidates, two or more, became silent at the
-// same time.
+// areAllSilent reports whether at least two candidates report health, and all
+// of them fell silent within one staleAfter period of each other.
 func (g *Group) areAllSilent() bool {
 	n, spread := g.silentSpread()
 	return n >= 2 && spread <= time.Duration(g.Policy.Health.StaleAfter)
@@ -83,11 +97,13 @@ func (g *Group) silentSpread() (n int, spread time.Duration) {
 // leaderSilent raises or clears the alert LeaderSilent. A leader with unknown
 // health is not considered unhealthy.
 func (d *decider) leaderSilent() {
-	var k *Candidate
+	var leader *Candidate
 	if d.component.Term != nil {
-		k = d.group.Candidates[d.component.Term.Candidate]
+		leader = d.group.Candidates[d.component.Term.Candidate]
 	}
-	if k == nil || k.Silent == nil || k.Left != 0 && d.group.rulesVersion > 1 {
+
+	hasLeft := leader != nil && leader.Left != 0 && !d.group.legacyRules()
+	if leader == nil || leader.Silent == nil || hasLeft {
 		d.clearAlert(alertLeaderSilent, "the leader's agent was heard again, or it leads no more", 0)
 		return
 	}
@@ -95,11 +111,14 @@ func (d *decider) leaderSilent() {
 		d.clearAlert(alertLeaderSilent, "all agents are silent, as by a common cause", 0)
 		return
 	}
-	d.raiseAlert(alertLeaderSilent, k.Silent.Sequence, func() string {
-		since := k.Silent.Since // right after a takeover, the time of the last heartbeat is unknown
-		if heard, ok := d.liveness.Stale[k.holderKey(d.group)]; ok {
+
+	d.raiseAlert(alertLeaderSilent, leader.Silent.Sequence, func() string {
+		// Prefer the time of the last heartbeat. An instance that has just
+		// taken over doesn't know it, and uses the time of the record.
+		since := leader.Silent.Since
+		if heard, ok := d.liveness.Stale[leader.holderKey(d.group)]; ok {
 			since = minTime(since, heard)
 		}
-		return k.Name + "'s agent has been silent since " + formatTime(since)
+		return leader.Name + "'s agent has been silent since " + formatTime(since)
 	})
 }

@@ -8,7 +8,9 @@ import (
 	"github.com/go-json-experiment/json"
 )
 
-// snapshot is the JSON form of a view.
+// snapshot is the JSON form of a [View]. It lets an instance start from a
+// recent state instead of replaying the whole journal. Indexes, timers and
+// cached hashes are left out, because they can be derived from the rest.
 type snapshot struct {
 	Version      int               `json:"version"`
 	Sequence     uint64            `json:"sequence"`
@@ -37,8 +39,8 @@ const (
 // apply further records to it.
 func Reads(version int) bool { return oldestVersion <= version && version <= Version }
 
-// Snapshot returns the whole state as JSON. The result depends only on the
-// records.
+// Snapshot writes the whole state to w as JSON. The same records always give
+// the same bytes.
 func (v *View) Snapshot(w io.Writer) error {
 	if err := json.MarshalWrite(w, v.state(), json.Deterministic(true)); err != nil {
 		return fmt.Errorf("write a snapshot of the view at %d: %w", v.sequence, err)
@@ -48,28 +50,52 @@ func (v *View) Snapshot(w io.Writer) error {
 
 func (v *View) state() *snapshot {
 	return &snapshot{
-		Version: v.version, Sequence: v.sequence, Time: v.time, Projector: v.projector, Instance: v.instance, RulesVersion: v.rulesVersion,
-		Acted: v.newestActing, Parked: v.parked, Groups: v.groups,
+		Version:      v.version,
+		Sequence:     v.sequence,
+		Time:         v.time,
+		Projector:    v.projector,
+		Instance:     v.instance,
+		RulesVersion: v.rulesVersion,
+		Acted:        v.newestActing,
+		Parked:       v.parked,
+		Groups:       v.groups,
 	}
 }
 
-// Restore returns the view from a snapshot. It is the same as if it had applied
-// all records.
+// Restore reads a snapshot that [View.Snapshot] wrote. The result is equivalent
+// to a view that has applied all records up to the snapshot's sequence.
 func Restore(r io.Reader) (*View, error) {
 	s := snapshot{Groups: map[string]*Group{}}
 	if err := json.UnmarshalRead(r, &s, json.RejectUnknownMembers(true)); err != nil {
 		return nil, fmt.Errorf("read a snapshot of the view: %w", err)
 	}
 	if !Reads(s.Version) {
-		return nil, fmt.Errorf("read a snapshot of the view: it has version %d, this program reads %d to %d", s.Version, oldestVersion, Version)
+		return nil, fmt.Errorf(
+			"read a snapshot of the view: it has version %d, this program reads %d to %d",
+			s.Version, oldestVersion, Version)
 	}
+	// RFC 3339 years have four digits. A time that leaves this range when it is
+	// converted to UTC could not be written to the next snapshot.
 	if year := s.Time.UTC().Year(); year < 0 || year > 9999 {
-		return nil, fmt.Errorf("read a snapshot of the view: its time %s has no place in another one", s.Time)
+		return nil, fmt.Errorf("read a snapshot of the view: its time %s has no place in another one",
+			s.Time)
 	}
+
 	v := &View{
-		sequence: s.Sequence, time: s.Time.UTC(), projector: s.Projector, instance: s.Instance, rulesVersion: s.RulesVersion, version: s.Version,
-		groups: s.Groups, parked: s.Parked, queue: newWorkQueue(), newestActing: s.Acted,
+		sequence:     s.Sequence,
+		time:         s.Time.UTC(),
+		projector:    s.Projector,
+		instance:     s.Instance,
+		rulesVersion: s.RulesVersion,
+		version:      s.Version,
+		groups:       s.Groups,
+		parked:       s.Parked,
+		queue:        newWorkQueue(),
+		newestActing: s.Acted,
 	}
+
+	// Rebuild the derived state. Queuing every group makes the next Decide
+	// evaluate all rules, which also sets their timers again.
 	for name, g := range v.groups {
 		if err := g.validate(name); err != nil {
 			return nil, fmt.Errorf("read a snapshot of the view: group %q: %w", name, err)

@@ -8,7 +8,19 @@ import (
 	"github.com/leadership-journal/journald/policy"
 )
 
-// Group is the state of a group.
+// Group is the state of a set of components that share their candidates and one
+// policy, such as a Flink cluster. It is the root of this tree:
+//
+//	Group
+//	  Candidate   a process that may lead
+//	  Component   a role that has one leader at a time
+//	    Term      the current leadership
+//	    Intent    the leader's address, as clients should see it
+//	    Target    how far that address is published in one backend object
+//
+// The exported fields of these types are stored in snapshots and covered by the
+// view's hash; see [Version] before changing them. Many fields refer to a
+// record by its sequence in the journal, with 0 for none.
 type Group struct {
 	Name string `json:"name"`
 	// Version is the number of records that have changed something on which
@@ -24,8 +36,7 @@ type Group struct {
 	// group ever had. A candidate may still use a lease of this duration.
 	LongestLease policy.Duration `json:"longestLease,omitzero"`
 
-	// FromFile is the policy of the group in the configuration of the
-	// projector; nil: none.
+	// FromFile is the group's entry in the configuration file, or nil.
 	FromFile *FromFile `json:"fromFile,omitzero"`
 
 	Paused     bool                  `json:"paused,omitzero"`
@@ -67,15 +78,18 @@ type FromFile struct {
 	Basis uint64 `json:"basis"`
 }
 
-// Component is the state of a component.
+// Component is the state of a role that has one leader at a time. Being elected
+// (Term), having an address (Intent) and being visible to clients (Targets) are
+// tracked separately, because each step can fail by itself.
 type Component struct {
 	Name   string  `json:"name"`
 	Epoch  uint64  `json:"epoch,omitzero"`  // epoch of the newest term, even if that has ended
-	Term   *Term   `json:"term,omitzero"`   // the open term; nil: none
-	Intent *Intent `json:"intent,omitzero"` // leader info for the targets; nil: there never was any
+	Term   *Term   `json:"term,omitzero"`   // nil if no term is open
+	Intent *Intent `json:"intent,omitzero"` // nil until leader info is set or withdrawn
 	// Shown is the sequence of the newest record that changed the epoch,
 	// the phase or the leader info.
-	Shown    uint64    `json:"shown,omitzero"`
+	Shown uint64 `json:"shown,omitzero"`
+	// Sessions holds the latest ended and refused sessions, oldest first.
 	Sessions []Session `json:"sessions,omitempty"`
 	// Locks has the highest known revision of each kind of lock, to detect
 	// old grants.
@@ -127,8 +141,8 @@ type Handover struct {
 	// address in time (rule ConfirmTimeout).
 	InVain []unconfirmedCandidate `json:"inVain,omitempty"`
 
-	// Told and Released are the records of the yield and the release of the
-	// last ended term; 0: none.
+	// Told and Released are the sequences of the yield and the release of the
+	// last term that ended, if it had them.
 	Told     uint64 `json:"told,omitzero"`
 	Released uint64 `json:"released,omitzero"`
 
@@ -146,27 +160,33 @@ type Term struct {
 	Candidate string `json:"candidate"`
 	// Incarnation is the incarnation of the candidate when it was granted
 	// the term.
-	Incarnation string        `json:"incarnation,omitzero"`
-	Session     string        `json:"session"`
-	Since       time.Time     `json:"since"`
-	Ready       string        `json:"ready,omitzero"` // whether the leader can serve requests: true, false, or empty if unknown
+	Incarnation string    `json:"incarnation,omitzero"`
+	Session     string    `json:"session"`
+	Since       time.Time `json:"since"`
+	// Ready is "true" or "false" once the leader has reported whether it can
+	// serve requests.
+	Ready       string        `json:"ready,omitzero"`
 	ReadyReason string        `json:"readyReason,omitzero"`
 	Attempts    []lastAttempt `json:"attempts,omitempty"`
-	Yield       *Yield        `json:"yield,omitzero"` // open order to yield; nil: none
+	Yield       *Yield        `json:"yield,omitzero"` // nil unless it was told to step down
 
-	// Sequences of records about the term; 0: none.
+	// The sequences of records about the term, or 0.
 
-	Held        uint64 `json:"held,omitzero"`        // the decision that the leader stays although it should yield
+	Held        uint64 `json:"held,omitzero"`        // the decision to keep a failing leader
 	ConfirmedBy uint64 `json:"confirmedBy,omitzero"` // the first confirmation
 	ReleasedBy  uint64 `json:"releasedBy,omitzero"`  // the release, or the leave of the candidate
 
 	Confirmed bool `json:"confirmed,omitzero"`
 	Released  bool `json:"released,omitzero"`
-	Unfit     bool `json:"unfit,omitzero"` // the leader was unhealthy when it was elected, see rule UnfitGrant
+	// Unfit is set if the leader had just failed a health check when it was
+	// elected, although a fit candidate existed (rule UnfitGrant).
+	Unfit bool `json:"unfit,omitzero"`
 	// Forced is set after a forced transfer, until the leader passes its
 	// checks.
 	Forced bool `json:"forced,omitzero"`
-	Sole   bool `json:"sole,omitzero"` // the leader is unhealthy, and was elected because there was no other candidate; see rule SoleUnhealthy
+	// Sole is set if a failing leader was elected for lack of a better
+	// candidate (rule SoleUnhealthy).
+	Sole bool `json:"sole,omitzero"`
 }
 
 // unconfirmedCandidate is a candidate that was elected and did not confirm its
@@ -199,7 +219,7 @@ type Yield struct {
 type Intent struct {
 	Sequence uint64              `json:"sequence"` // sequence of the record that set it
 	Epoch    uint64              `json:"epoch"`
-	Leader   *journal.LeaderInfo `json:"leader,omitzero"` // nil: the targets must show no leader
+	Leader   *journal.LeaderInfo `json:"leader,omitzero"` // nil after a withdrawal
 
 	// Before is the previous leader info, and Replaced its sequence.
 	Before   *journal.LeaderInfo `json:"before,omitzero"`
@@ -248,7 +268,7 @@ type Transfer struct {
 	// set it. If no instance of journald was acting in the meantime, the
 	// next takeover postpones it.
 	Until  time.Time `json:"until,omitzero"`
-	To     string    `json:"to,omitzero"` // name of the next leader; empty: the best candidate
+	To     string    `json:"to,omitzero"` // if empty, the best candidate is chosen
 	Force  bool      `json:"force,omitzero"`
 	Reason string    `json:"reason"`
 }
@@ -287,8 +307,8 @@ const (
 type Target struct {
 	State string `json:"state,omitzero"`
 	Due   bool   `json:"due,omitzero"` // the leader info must be written to the target
-	// Ordered is the policy record that allows a write with a lower
-	// sequence than the object has; 0: none.
+	// Ordered is the policy record, if any, that allows a write even though the
+	// object carries a higher sequence than the leader info.
 	Ordered uint64 `json:"ordered,omitzero"`
 
 	// Pushed is the sequence that was written last, and Shows the leader
@@ -317,8 +337,10 @@ type Target struct {
 	FailedAt   time.Time       `json:"failedAt,omitzero"`
 	RetryAfter policy.Duration `json:"retryAfter,omitzero"`
 
-	OutSince  time.Time `json:"outSince,omitzero"`  // time since which the target shows a wrong entry; zero: it is in sync
-	SyncSince time.Time `json:"syncSince,omitzero"` // time since which the target is in sync; zero: it is not
+	// OutSince and SyncSince are the times since which the target has been out
+	// of sync or in sync. At most one of them is set.
+	OutSince  time.Time `json:"outSince,omitzero"`
+	SyncSince time.Time `json:"syncSince,omitzero"`
 
 	// ErasedAt is the time at which a guarded system removed its leader
 	// while it held its lock.
@@ -394,12 +416,15 @@ func (i *Intent) Shown(entry *journal.LeaderInfo) bool { return equalIgnoringUns
 // Outdated reports whether an entry in a target shows older leader info: the
 // previous one, or the one that was last written to this target.
 func (i *Intent) Outdated(entry *journal.LeaderInfo, t *Target) bool {
-	return entry != nil && !i.Shown(entry) && (equalIgnoringUnset(entry, i.Before) || t != nil && equalIgnoringUnset(entry, t.Shows))
+	if entry == nil || i.Shown(entry) {
+		return false
+	}
+	return equalIgnoringUnset(entry, i.Before) || (t != nil && equalIgnoringUnset(entry, t.Shows))
 }
 
-// KeepsInSync reports whether journald writes a target. It doesn't write
-// observed targets. It writes guarded ones only if the policy's authority is
-// backend.
+// KeepsInSync reports whether journald tracks if a target matches the leader
+// info. It never does for observed targets, and for guarded ones only if the
+// policy's authority is the backend.
 func (g *Group) KeepsInSync(spec *journal.Target) bool {
 	return !spec.Observe && (!spec.Guarded || g.Policy.Authority == policy.Backend)
 }
@@ -426,8 +451,8 @@ func (g *Group) component(name string) *Component {
 	return c
 }
 
-// target returns the description of a target, and its state for a component.
-// Both are nil if the target doesn't show the component.
+// target returns the description of a target and its state for a component. The
+// state is nil if the target doesn't exist or doesn't show the component.
 func (g *Group) target(c *Component, name string) (*journal.Target, *Target) {
 	spec := g.TargetSpec(name)
 	if spec == nil {
@@ -445,6 +470,7 @@ func (c *Component) target(spec *journal.Target) *Target {
 	if !spec.Shows(c.Name) {
 		return nil
 	}
+
 	if c.Targets == nil {
 		c.Targets = map[string]*Target{}
 	}
@@ -463,7 +489,8 @@ func (c *Component) isEmpty() bool {
 // addAnomaly records an anomaly that the current record has shown.
 func (f *fold) addAnomaly(list *[]Anomaly, name, detail string, sequences ...uint64) {
 	f.hasAnomaly = true
-	*list = keepNewest(append(*list, Anomaly{Name: name, Detail: detail, Sequences: append(sequences, f.record.Sequence)}), maxAnomalies)
+	anomaly := Anomaly{Name: name, Detail: detail, Sequences: append(sequences, f.record.Sequence)}
+	*list = keepNewest(append(*list, anomaly), maxAnomalies)
 }
 
 // equalIgnoringUnset compares two entries. It ignores the candidate and the
@@ -473,7 +500,8 @@ func equalIgnoringUnset(a, b *journal.LeaderInfo) bool {
 	if a == nil || b == nil {
 		return a == b
 	}
-	return equalLeaderAddress(a, b) && (len(a.Properties) == 0 || len(b.Properties) == 0 || maps.Equal(a.Properties, b.Properties))
+	ignoreProperties := len(a.Properties) == 0 || len(b.Properties) == 0
+	return equalLeaderAddress(a, b) && (ignoreProperties || maps.Equal(a.Properties, b.Properties))
 }
 
 // equalLeaderAddress is like equalIgnoringUnset, but also ignores the

@@ -7,8 +7,12 @@ import (
 	"github.com/leadership-journal/journald/policy"
 )
 
-// termIndex finds the components that a candidate leads without a search
-// through all components. It is derived from the state.
+// termIndex maps candidates to the components that they lead or used to lead.
+//
+// The state stores each term with its component. But many records, such as
+// health reports, name only a candidate, and scanning all of a group's
+// components for each of them would be slow. The index is not part of
+// snapshots; rebuildIndex derives it from the state.
 type termIndex struct {
 	joined   int                   // number of candidates that have joined
 	byHolder map[string]*heldTerms // by candidate
@@ -17,12 +21,17 @@ type termIndex struct {
 	// working for, as in [Handover.Stopping].
 	stopping map[string]map[*Component]struct{}
 
-	// overlapping has the components with an overlap of a candidate's
-	// superseded term. Some may have none any more.
+	// overlapping holds, for each candidate, the components in which its term
+	// was superseded without a revoke. It may include components where that
+	// overlap has been resolved since.
 	overlapping map[string]map[*Component]bool
 }
 
-// heldTerms has the components that a candidate leads, in no particular order.
+// heldTerms lists the components that a candidate leads, in no particular
+// order. Each component knows its own position, so that it can be removed in
+// constant time. For every component c with an open term:
+//
+//	c.holderTerms.components[c.holderIndex] == c
 type heldTerms struct {
 	candidate  string
 	components []*Component
@@ -43,7 +52,9 @@ func (g *Group) removeCandidate(k *Candidate) {
 	g.index.joined--
 	for _, name := range k.Components {
 		c := g.component(name)
-		c.candidates = slices.DeleteFunc(c.candidates, func(other *Candidate) bool { return other == k })
+		c.candidates = slices.DeleteFunc(c.candidates, func(other *Candidate) bool {
+			return other == k
+		})
 	}
 }
 
@@ -53,34 +64,44 @@ func (g *Group) setTerm(c *Component, t *Term) {
 	if c.Term != nil {
 		g.index.remove(c)
 	}
-	if c.Term = t; t != nil {
+	c.Term = t
+	if t != nil {
 		g.index.add(c)
 	}
 }
 
+// add lists c under the holder of its open term.
 func (x *termIndex) add(c *Component) {
 	if x.byHolder == nil {
 		x.byHolder = map[string]*heldTerms{}
 	}
-	all := x.byHolder[c.Term.Candidate]
-	if all == nil {
-		all = &heldTerms{candidate: c.Term.Candidate}
-		x.byHolder[all.candidate] = all
+	held := x.byHolder[c.Term.Candidate]
+	if held == nil {
+		held = &heldTerms{candidate: c.Term.Candidate}
+		x.byHolder[held.candidate] = held
 	}
-	c.Term.Candidate = all.candidate // share one string
-	c.holderTerms, c.holderIndex = all, int32(len(all.components))
-	all.components = append(all.components, c)
+
+	c.Term.Candidate = held.candidate // all its terms share one copy of the name
+	c.holderTerms = held
+	c.holderIndex = int32(len(held.components))
+	held.components = append(held.components, c)
 }
 
+// remove takes c out of its holder's list.
 func (x *termIndex) remove(c *Component) {
-	all := c.holderTerms
+	held := c.holderTerms
 	c.holderTerms = nil
-	last := len(all.components) - 1
-	all.components[last].holderIndex = c.holderIndex
-	all.components[c.holderIndex], all.components[last] = all.components[last], nil
-	all.components = all.components[:last]
-	if last == 0 {
-		delete(x.byHolder, all.candidate)
+
+	// Move the last component into the position that becomes free.
+	last := len(held.components) - 1
+	moved := held.components[last]
+	moved.holderIndex = c.holderIndex
+	held.components[c.holderIndex] = moved
+	held.components[last] = nil
+	held.components = held.components[:last]
+
+	if len(held.components) == 0 {
+		delete(x.byHolder, held.candidate)
 	}
 }
 
@@ -97,8 +118,8 @@ func (x *termIndex) addOverlap(candidate string, c *Component) {
 
 // heldBy returns the components that a candidate leads.
 func (x *termIndex) heldBy(candidate string) []*Component {
-	if all := x.byHolder[candidate]; all != nil {
-		return all.components
+	if held := x.byHolder[candidate]; held != nil {
+		return held.components
 	}
 	return nil
 }
@@ -107,16 +128,20 @@ func (x *termIndex) heldBy(candidate string) []*Component {
 // The caller must not change the slice.
 func (g *Group) LedBy(candidate string) []*Component { return g.index.heldBy(candidate) }
 
-// updateStopping updates the former holders of a component that may still work.
+// updateStopping brings x.stopping in line with c.Handover.Stopping, by
+// removing all entries for c and adding the current ones.
 func (x *termIndex) updateStopping(c *Component) {
-	if c.Handover == nil || len(c.Handover.Stopping) == 0 && !c.inStopping {
+	if c.Handover == nil || (len(c.Handover.Stopping) == 0 && !c.inStopping) {
 		return
 	}
+
 	for candidate, components := range x.stopping {
-		if delete(components, c); len(components) == 0 {
+		delete(components, c)
+		if len(components) == 0 {
 			delete(x.stopping, candidate)
 		}
 	}
+
 	c.inStopping = len(c.Handover.Stopping) > 0
 	for _, former := range c.Handover.Stopping {
 		if x.stopping == nil {
@@ -137,33 +162,35 @@ func (g *Group) FormerlyLedBy(candidate string) []*Component {
 
 // componentsOf returns the components that a candidate leads or may lead.
 func (g *Group) componentsOf(candidate string) []*Component {
-	var all []*Component
+	var components []*Component
 	if k := g.Candidates[candidate]; k != nil {
 		for _, name := range k.Components {
 			if c := g.Components[name]; c != nil {
-				all = append(append(all, c), g.sharingComponents(c)...)
+				components = append(components, c)
+				components = append(components, g.sharingComponents(c)...)
 			}
 		}
 	}
-	return append(all, g.index.heldBy(candidate)...)
+	return append(components, g.index.heldBy(candidate)...)
 }
 
-// sharingComponents returns the components for which nobody has joined, and
-// which have the candidates of this component instead; see candidatesFor.
-func (g *Group) sharingComponents(c *Component) (all []*Component) {
-	if c.Term == nil || g.rulesVersion < 2 || g.Policy.Election == policy.Managed {
+// sharingComponents returns the components that borrow the candidates of c
+// because nobody has joined for them, such as Flink's jobs. See candidatesFor.
+func (g *Group) sharingComponents(c *Component) (sharing []*Component) {
+	if c.Term == nil || g.legacyRules() || g.Policy.Election == policy.Managed {
 		return nil
 	}
 	holder := g.Candidates[c.Term.Candidate]
 	if holder == nil || len(holder.Components) == 0 || holder.Components[0] != c.Name {
 		return nil
 	}
+
 	for _, other := range g.index.heldBy(c.Term.Candidate) {
 		if len(other.candidates) == 0 {
-			all = append(all, other)
+			sharing = append(sharing, other)
 		}
 	}
-	return all
+	return sharing
 }
 
 // rebuildIndex sets the derived fields after a state was restored from a
@@ -185,6 +212,7 @@ func (g *Group) rebuildIndex() {
 			}
 		}
 	}
+
 	for _, k := range g.Candidates {
 		k.updateLastRunFailed()
 		if k.Joined != 0 {

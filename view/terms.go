@@ -11,6 +11,11 @@ import (
 	"github.com/leadership-journal/journald/policy"
 )
 
+// A term is one candidate's period as the leader of a component. A grant opens
+// it, the leader confirms it by publishing its address, and a revoke or the
+// next grant ends it. These events can arrive late or twice, so each names its
+// term by a session id, and is checked against the open and the ended sessions.
+//
 // The phase of a component changes as follows:
 //
 // 	phase               event                   next phase
@@ -29,12 +34,15 @@ func (f *fold) grant(d *journal.Grant) Result {
 		return f.result(Void, why)
 	}
 	if d.Decision != nil && c.Term != nil && c.Term.Session != d.Session {
-		return f.result(Void, "the term that it was to follow is still open: the revoke decided with it had no force")
+		return f.result(Void,
+			"the term that it was to follow is still open: the revoke decided with it had no force")
 	}
 	if d.Decision == nil && f.group.Policy.Election == policy.Managed {
 		return f.result(Invalid, "the group's election is managed: the projector grants")
 	}
-	older := c.isLockOlder(d.Lock)
+
+	// The lock's revision is remembered even if the grant is rejected below.
+	older := c.recordLockRevision(d.Lock)
 	switch {
 	case c.Term != nil && c.Term.Session == d.Session:
 		return f.result(Duplicate, "the session is open already, held by "+c.Term.Candidate)
@@ -42,12 +50,15 @@ func (f *fold) grant(d *journal.Grant) Result {
 		return f.result(Stale, "the session has ended, or was refused")
 	case older:
 		c.addEndedSession(Session{ID: d.Session, Candidate: d.Candidate})
-		return f.result(Stale, fmt.Sprintf("lock revision %d is lower than one seen before: somebody was granted it since, "+
-			"or its revisions began anew and it needs another kind", d.Lock.Revision))
+		return f.result(Stale, fmt.Sprintf("lock revision %d is lower than one seen before: "+
+			"somebody was granted it since, or its revisions began anew and it needs another kind",
+			d.Lock.Revision))
 	}
+
 	f.supersede(d.Candidate, false)
 	f.openTerm(d.Candidate, d.Session)
-	if observed := f.group.rulesVersion > 1 && isFromObserver(f.record.Event.Source); observed != c.FromObserver() {
+	observed := !f.group.legacyRules() && isFromObserver(f.record.Event.Source)
+	if observed != c.FromObserver() {
 		c.mutableHandover().FromObserver = observed
 	}
 	if d.Decision != nil {
@@ -60,19 +71,32 @@ func (f *fold) grant(d *journal.Grant) Result {
 // openTerm starts a term. Its epoch is the sequence of the current record.
 func (f *fold) openTerm(candidate, session string) {
 	c := f.component
-	term := &Term{Epoch: f.record.Sequence, Candidate: candidate, Session: session, Since: f.observedTime(c.LeaderlessSince)}
+	term := &Term{
+		Epoch:     f.record.Sequence,
+		Candidate: candidate,
+		Session:   session,
+		Since:     f.observedTime(c.LeaderlessSince),
+	}
 	f.group.setTerm(c, term)
 	f.affected = append(f.affected, f.group.sharingComponents(c)...)
+
 	holder := f.group.Candidates[candidate]
 	if holder != nil {
-		term.Candidate, term.Incarnation = holder.Name, holder.Incarnation
+		term.Candidate = holder.Name
+		term.Incarnation = holder.Incarnation
 		term.Unfit = holder.lastRunFailed && f.group.bestSuccessor(c, f.view.time) != ""
 	}
 	if h := c.Handover; h != nil {
-		term.Forced = h.ForcedTo == candidate && (holder == nil || holder.Rank != "pass" || holder.lastRunFailed)
-		h.Transfer, h.ForcedTo = nil, ""
+		// If an operator has forced an unhealthy candidate to lead, it must not
+		// be told to yield again right away.
+		passes := holder != nil && holder.Rank == healthPass && !holder.lastRunFailed
+		term.Forced = h.ForcedTo == candidate && !passes
+		h.Transfer = nil
+		h.ForcedTo = ""
 	}
-	c.Epoch, c.Shown = f.record.Sequence, f.record.Sequence
+
+	c.Epoch = f.record.Sequence
+	c.Shown = f.record.Sequence
 	f.countTerm()
 }
 
@@ -83,15 +107,17 @@ func (f *fold) markElected() {
 		return
 	}
 	f.component.Term.Sole = !f.component.Term.Forced && k.isFailing()
-	k.Expired, k.ExpiredUntil = 0, 0
+	k.Expired = 0
+	k.ExpiredUntil = 0
 }
 
 // countTerm stores the start time of a term, for rule LeaderFlapping.
 func (f *fold) countTerm() {
 	c := f.component
-	before := c.isFlapping(f.group, f.view.time)
-	c.Terms = keepNewest(append(c.Terms, timestampOf(c.Term.Since)), historyLimit(f.group.Policy.Flapping+1))
-	if !before && c.isFlapping(f.group, f.view.time) {
+	wasFlapping := c.isFlapping(f.group, f.view.time)
+	limit := historyLimit(f.group.Policy.Flapping + 1)
+	c.Terms = keepNewest(append(c.Terms, timestampOf(c.Term.Since)), limit)
+	if !wasFlapping && c.isFlapping(f.group, f.view.time) {
 		f.addAnomaly(&c.Anomalies, "flapping", fmt.Sprintf("more than %d terms within %s",
 			f.group.Policy.Flapping, f.group.Policy.Health.Window))
 	}
@@ -107,24 +133,35 @@ func (c *Component) isFlapping(g *Group, now time.Time) bool {
 // supersede ends the open term because another candidate was granted the next
 // one (rule Supersede). If adopted is set, a guarded system has changed its
 // leader itself, and the two terms do not overlap.
-func (f *fold) supersede(by string, adopted bool) {
+func (f *fold) supersede(successor string, adopted bool) {
 	c, old := f.component, f.component.Term
 	if old == nil {
 		return
 	}
 	f.closeTerm()
-	if !old.Released && (old.Candidate != by || old.Yield != nil) {
+
+	// Without a release, the old leader may still be working.
+	if !old.Released && (old.Candidate != successor || old.Yield != nil) {
 		h := c.mutableHandover()
-		h.Stopping = keepNewest(append(h.Stopping, Stopping{old.Session, old.Candidate, f.record.Sequence, f.view.time}), maxShortList)
+		former := Stopping{
+			Session:   old.Session,
+			Candidate: old.Candidate,
+			Sequence:  f.record.Sequence,
+			Closed:    f.view.time,
+		}
+		h.Stopping = keepNewest(append(h.Stopping, former), maxShortList)
 	}
-	if old.Candidate == by || adopted {
+	if old.Candidate == successor || adopted {
 		return
 	}
+
 	h := c.mutableHandover()
-	h.Overlaps = keepNewest(append(h.Overlaps, Overlap{old.Session, f.view.time}), maxShortList)
+	overlap := Overlap{Session: old.Session, Since: f.view.time}
+	h.Overlaps = keepNewest(append(h.Overlaps, overlap), maxShortList)
 	f.group.index.addOverlap(old.Candidate, c)
 	f.addAnomaly(&c.Anomalies, "overlapping-terms",
-		fmt.Sprintf("%s was granted leadership while %s had not let go", by, old.Candidate), old.Epoch)
+		fmt.Sprintf("%s was granted leadership while %s had not let go",
+			successor, old.Candidate), old.Epoch)
 }
 
 // closeTerm ends the open term and its yield. A leader that was told to yield
@@ -135,6 +172,7 @@ func (f *fold) closeTerm() {
 	f.affected = append(f.affected, f.group.sharingComponents(c)...)
 	f.group.setTerm(c, nil)
 	c.Shown = f.record.Sequence
+
 	y := t.Yield
 	if y == nil {
 		return
@@ -144,9 +182,15 @@ func (f *fold) closeTerm() {
 	}
 	holder := f.group.Candidates[t.Candidate]
 	if holder != nil && (t.Incarnation == "" || t.Incarnation == holder.Incarnation) {
-		// A leader that is healthy again has already reported it.
-		passes := holder.Rank == "pass" && !holder.lastRunFailed
-		holder.HeldDown = &HoldDown{Since: f.view.time, Passed: passes, ByTime: y.Ordered, By: f.record.Sequence, Yield: y.Sequence}
+		// The leader may have recovered between the yield and now.
+		passes := holder.Rank == healthPass && !holder.lastRunFailed
+		holder.HeldDown = &HoldDown{
+			Since:  f.view.time,
+			Passed: passes,
+			ByTime: y.Ordered,
+			By:     f.record.Sequence,
+			Yield:  y.Sequence,
+		}
 		f.queueCandidate(holder)
 	}
 }
@@ -158,6 +202,7 @@ func (f *fold) confirm(d *journal.Confirm) Result {
 	if c.Term == nil || c.Term.Session != d.Session {
 		return f.rejectLateConfirm(d)
 	}
+
 	t := c.Term
 	newer := recordAttempt(&t.Attempts, t.Candidate, d)
 	if d.Candidate != t.Candidate {
@@ -166,19 +211,27 @@ func (f *fold) confirm(d *journal.Confirm) Result {
 	if !newer {
 		return f.result(Duplicate, "the attempt is not above the last one seen")
 	}
+
 	// Use the strings of the term. This saves memory, because all
 	// confirmations share them.
-	info := &journal.LeaderInfo{Session: t.Session, Candidate: t.Candidate, Address: d.Address, Properties: d.Properties}
+	info := &journal.LeaderInfo{
+		Session:    t.Session,
+		Candidate:  t.Candidate,
+		Address:    d.Address,
+		Properties: d.Properties,
+	}
 	if t.Confirmed && c.Leader().Equal(info) {
 		return f.result(Duplicate, "")
 	}
 	if old := c.Leader(); old != nil && old.Session == d.Session && old.Address != d.Address {
-		f.addAnomaly(&c.Anomalies, "address-changed",
-			fmt.Sprintf("from %s to %s under one session, which Flink's readers ignore", old.Address, d.Address), c.Intent.Sequence)
+		detail := fmt.Sprintf("from %s to %s under one session, which Flink's readers ignore",
+			old.Address, d.Address)
+		f.addAnomaly(&c.Anomalies, "address-changed", detail, c.Intent.Sequence)
 	}
+
 	t.markConfirmed(f.record.Sequence)
 	if c.Handover != nil {
-		c.Handover.InVain = nil
+		c.Handover.InVain = nil // candidates that failed to confirm get another chance
 	}
 	f.setIntent(info)
 	return f.appliedResult()
@@ -187,7 +240,7 @@ func (f *fold) confirm(d *journal.Confirm) Result {
 // rejectLateConfirm rejects a confirmation for a session that is not open.
 func (f *fold) rejectLateConfirm(d *journal.Confirm) Result {
 	s := f.component.endedSession(d.Session)
-	if s == nil || s.Epoch == 0 {
+	if s == nil || !s.hadTerm() {
 		return f.result(UnknownSession, "the session was never granted")
 	}
 	return f.rejectStaleConfirm(d, recordAttempt(&s.Attempts, s.Candidate, d), "the session has ended")
@@ -197,7 +250,8 @@ func (f *fold) rejectLateConfirm(d *journal.Confirm) Result {
 // adds an anomaly.
 func (f *fold) rejectStaleConfirm(d *journal.Confirm, newer bool, why string) Result {
 	if newer {
-		f.addAnomaly(&f.component.Anomalies, "late-confirm", fmt.Sprintf("%s confirmed session %s, but %s", d.Candidate, d.Session, why))
+		f.addAnomaly(&f.component.Anomalies, "late-confirm",
+			fmt.Sprintf("%s confirmed session %s, but %s", d.Candidate, d.Session, why))
 	}
 	return f.result(Stale, why)
 }
@@ -205,37 +259,45 @@ func (f *fold) rejectStaleConfirm(d *journal.Confirm, newer bool, why string) Re
 // recordAttempt stores the number of a candidate's confirmation, and reports
 // whether it is the highest one in this session. The leader's number is always
 // kept, even if many others try to confirm its session.
-func recordAttempt(all *[]lastAttempt, holder string, d *journal.Confirm) bool {
-	for i := range *all {
-		if a := &(*all)[i]; a.Candidate == d.Candidate {
+func recordAttempt(attempts *[]lastAttempt, holder string, d *journal.Confirm) bool {
+	for i := range *attempts {
+		if a := &(*attempts)[i]; a.Candidate == d.Candidate {
 			newer := d.Attempt > a.Attempt
 			a.Attempt = max(a.Attempt, d.Attempt)
 			return newer
 		}
 	}
+
 	name := d.Candidate
 	if name == holder {
-		name = holder
-	} else if len(*all) >= maxShortList {
+		name = holder // share the term's copy of the string to save memory
+	} else if len(*attempts) >= maxShortList {
 		return false
 	}
-	*all = append(*all, lastAttempt{name, d.Attempt})
+	*attempts = append(*attempts, lastAttempt{Candidate: name, Attempt: d.Attempt})
 	return true
 }
 
-// setIntent sets the leader info that the targets must show. If leader is nil,
-// they must show no leader.
+// setIntent sets the leader info that the targets must show, and marks them for
+// writing. If info is nil, they must show no leader.
 func (f *fold) setIntent(info *journal.LeaderInfo) {
 	c := f.component
 	next := &Intent{Sequence: f.record.Sequence, Epoch: c.Epoch, Leader: info}
-	switch was := c.Intent; {
-	case was == nil:
-	case info == nil && was.Leader == nil: // withdrawn twice
-		next.Before, next.Replaced = was.Before, was.Replaced
+
+	// Remember the previous leader info, to tell a target that is lagging
+	// behind from one that somebody else has changed.
+	switch previous := c.Intent; {
+	case previous == nil:
+	case info == nil && previous.Leader == nil: // withdrawn twice
+		next.Before = previous.Before
+		next.Replaced = previous.Replaced
 	default:
-		next.Before, next.Replaced = was.Leader, was.Sequence
+		next.Before = previous.Leader
+		next.Replaced = previous.Sequence
 	}
-	c.Intent, c.Shown = next, f.record.Sequence
+	c.Intent = next
+	c.Shown = f.record.Sequence
+
 	for i := range f.group.Targets {
 		spec := &f.group.Targets[i]
 		if spec.Observe {
@@ -245,8 +307,11 @@ func (f *fold) setIntent(info *journal.LeaderInfo) {
 			t.Foreign = false
 		}
 		if t := c.Targets[spec.Name]; spec.Guarded {
+			// Another system writes this target. If it has erased its entry, a
+			// withdrawal makes the two agree again.
 			if info == nil && t != nil && !t.ErasedAt.IsZero() {
-				t.ErasedAt, t.Due = time.Time{}, false
+				t.ErasedAt = time.Time{}
+				t.Due = false
 				t.markInSync(f.view.time)
 			}
 			continue
@@ -258,10 +323,12 @@ func (f *fold) setIntent(info *journal.LeaderInfo) {
 	}
 }
 
+// ready records whether the leader is able to serve requests.
 func (f *fold) ready(d *journal.Ready) Result {
 	result := f.checkSession(d.Session)
 	if result.Verdict == Applied {
-		f.component.Term.Ready, f.component.Term.ReadyReason = strconv.FormatBool(d.Ready), d.Reason
+		f.component.Term.Ready = strconv.FormatBool(d.Ready)
+		f.component.Term.ReadyReason = d.Reason
 	}
 	return result
 }
@@ -272,7 +339,7 @@ func (f *fold) checkSession(session string) Result {
 	if f.component.Term != nil && f.component.Term.Session == session {
 		return f.appliedWithoutVersion()
 	}
-	if s := f.component.endedSession(session); s != nil && s.Epoch != 0 {
+	if s := f.component.endedSession(session); s != nil && s.hadTerm() {
 		return f.result(Stale, "the session has ended")
 	}
 	return f.result(UnknownSession, "the session was never granted")
@@ -282,6 +349,7 @@ func (f *fold) checkSession(session string) Result {
 func (f *fold) release(d *journal.Release) Result {
 	result := f.checkSession(d.Session)
 	if result.Verdict != Applied {
+		// A late release still proves that a former leader has stopped.
 		f.component.removeStopping(d.Session)
 		return result
 	}
@@ -296,14 +364,16 @@ func (f *fold) release(d *journal.Release) Result {
 // time.
 func (t *Term) markConfirmed(sequence uint64) {
 	if !t.Confirmed {
-		t.Confirmed, t.ConfirmedBy = true, sequence
+		t.Confirmed = true
+		t.ConfirmedBy = sequence
 	}
 }
 
 // markReleased records that the leader has stopped its work.
 func (t *Term) markReleased(sequence uint64) {
 	if !t.Released {
-		t.Released, t.ReleasedBy = true, sequence
+		t.Released = true
+		t.ReleasedBy = sequence
 	}
 }
 
@@ -314,6 +384,8 @@ func (f *fold) revoke(d *journal.Revoke) Result {
 		return f.result(Void, why)
 	}
 	if c.Term == nil || c.Term.Session != d.Session {
+		// The revoke may have overtaken its grant. Remember the session, so
+		// that the grant is refused when it arrives.
 		if c.endedSession(d.Session) == nil {
 			c.addEndedSession(Session{ID: d.Session, Candidate: d.Candidate})
 		}
@@ -321,13 +393,17 @@ func (f *fold) revoke(d *journal.Revoke) Result {
 		return f.result(Stale, "the session is not the open one")
 	}
 	f.recordEndReason(d)
+
+	// Leadership may have ended before this record: an observer can report
+	// late, and an expired holder was last seen at its last renewal.
 	ended := f.observedTime(c.Term.Since)
-	if d.Lease != nil && f.group.rulesVersion > 1 {
+	if d.Lease != nil && !f.group.legacyRules() {
 		ended = minTime(d.Lease.Renewed, f.view.time)
 	}
 	if ended.Before(f.view.time) {
 		c.LeaderlessSince = ended
 	}
+
 	f.closeTerm()
 	f.cancelRestores()
 	if f.group.Policy.OnRevoke == policy.Clear && c.Leader() != nil && c.Leader().Session == d.Session {
@@ -356,16 +432,18 @@ func (f *fold) recordEndReason(d *journal.Revoke) {
 	if d.Decision == nil || k == nil || k.Incarnation != t.Incarnation {
 		return
 	}
+
 	switch d.Reason {
 	case reasonExpired:
-		k.Expired, k.ExpiredUntil = f.record.Sequence, 0
+		k.Expired = f.record.Sequence
+		k.ExpiredUntil = 0
 		if d.Lease != nil {
 			k.ExpiredUntil = d.Lease.Sequence
 		}
 	case reasonConfirmTimeout:
 		h := c.mutableHandover()
 		tried := unconfirmedCandidate{Candidate: k.Name, Incarnation: k.Incarnation}
-		if f.group.rulesVersion > 1 {
+		if !f.group.legacyRules() {
 			tried.Ended = f.record.Sequence
 		}
 		h.InVain = append(slices.DeleteFunc(h.InVain, f.group.hasLeft), tried)
@@ -378,13 +456,18 @@ func (f *fold) recordEndReason(d *journal.Revoke) {
 // was replaced by a newer one.
 func (g *Group) hasLeft(t unconfirmedCandidate) bool {
 	k := g.Candidates[t.Candidate]
-	return k == nil || k.Joined == 0 || k.Incarnation != t.Incarnation || t.Ended != 0 && k.Joined > t.Ended
+	if k == nil || k.Joined == 0 || k.Incarnation != t.Incarnation {
+		return true
+	}
+	return t.Ended != 0 && k.Joined > t.Ended // it has left and joined again
 }
 
 // removeStopping records that a former leader has stopped its work.
 func (c *Component) removeStopping(session string) {
 	if h := c.Handover; h != nil {
-		h.Stopping = slices.DeleteFunc(h.Stopping, func(s Stopping) bool { return s.Session == session })
+		h.Stopping = slices.DeleteFunc(h.Stopping, func(s Stopping) bool {
+			return s.Session == session
+		})
 	}
 }
 
@@ -401,28 +484,31 @@ func (c *Component) removeOverlap(session string) {
 // Withdraw).
 func (f *fold) withdraw(d *journal.Withdraw) Result {
 	c := f.component
-	own := c.Leader() != nil && c.Leader().Session == d.Session || c.Term != nil && c.Term.Session == d.Session
+	isPublished := c.Leader() != nil && c.Leader().Session == d.Session
+	isOpen := c.Term != nil && c.Term.Session == d.Session
 	switch {
 	case d.Session == "" && !isFromOperator(&f.record.Event):
 		return f.result(Invalid, "only an operator may leave the session out")
-	case d.Session != "" && !own:
+	case d.Session != "" && !isPublished && !isOpen:
 		return f.result(Stale, "the session is neither the leader info's nor the open one")
 	}
+
 	f.setIntent(nil)
+	// journald itself withdraws only by rule SystemStopped.
 	c.Intent.Ended = strings.HasPrefix(f.record.Event.Source, "projector/")
 	return f.appliedResult()
 }
 
-// isLockOlder reports whether an earlier grant had a higher revision of the
-// same lock. It stores the highest revision.
-func (c *Component) isLockOlder(lock *journal.Lock) bool {
+// recordLockRevision keeps the highest revision of each kind of lock, and
+// reports whether an earlier grant had a higher one than this.
+func (c *Component) recordLockRevision(lock *journal.Lock) (older bool) {
 	if lock == nil {
 		return false
 	}
 	for i := range c.Locks {
-		if l := &c.Locks[i]; l.Kind == lock.Kind {
-			older := lock.Revision < l.Revision
-			l.Revision = max(l.Revision, lock.Revision)
+		if known := &c.Locks[i]; known.Kind == lock.Kind {
+			older = lock.Revision < known.Revision
+			known.Revision = max(known.Revision, lock.Revision)
 			return older
 		}
 	}
@@ -430,8 +516,8 @@ func (c *Component) isLockOlder(lock *journal.Lock) bool {
 	return false
 }
 
-// historyLimit returns the number of times that must be stored for a rule that
-// needs n of them.
+// historyLimit returns the number of timestamps to keep for a rule that looks
+// at the given number of them.
 func historyLimit(needed int) int { return min(max(needed, minTimestamps), maxTimestamps) }
 
 // keepNewest removes the oldest elements of a list, in place, until it has n.

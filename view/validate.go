@@ -9,11 +9,18 @@ import (
 // errIncomplete reports a snapshot that lacks a necessary part of the state.
 var errIncomplete = errors.New("the state is incomplete")
 
-// validate returns an error if the state in a snapshot is impossible.
+// validate checks a group that was read from a snapshot, where it was stored
+// under the given name.
+//
+// The view relies on invariants that applying records guarantees but decoding
+// JSON does not: maps contain no nil values, and each value has the name of its
+// key. Checking them here turns a damaged snapshot into an error instead of a
+// later panic. The receiver is nil if the snapshot has a JSON null.
 func (g *Group) validate(name string) error {
 	if g == nil || g.Name != name || g.Candidates == nil || g.Components == nil {
 		return errIncomplete
 	}
+
 	if err := g.Policy.Validate(); err != nil {
 		return fmt.Errorf("its policy: %w", err)
 	}
@@ -22,6 +29,7 @@ func (g *Group) validate(name string) error {
 			return fmt.Errorf("its target %q: %w", g.Targets[i].Name, err)
 		}
 	}
+
 	for name, k := range g.Candidates {
 		if err := k.validate(name); err != nil {
 			return fmt.Errorf("candidate %q: %w", name, err)
@@ -48,15 +56,19 @@ func (k *Candidate) validate(name string) error {
 }
 
 func (c *Component) validate(name string) error {
-	if c == nil || c.Name != name || !hasNoNil(c.Targets) || c.Term != nil && c.Term.Epoch != c.Epoch {
+	if c == nil || c.Name != name || !hasNoNil(c.Targets) {
+		return errIncomplete
+	}
+	// An open term is always the component's newest one.
+	if c.Term != nil && c.Term.Epoch != c.Epoch {
 		return errIncomplete
 	}
 	return nil
 }
 
-func hasNoNil[T any](all map[string]*T) bool {
-	for _, x := range all {
-		if x == nil {
+func hasNoNil[T any](values map[string]*T) bool {
+	for _, value := range values {
+		if value == nil {
 			return false
 		}
 	}

@@ -1,6 +1,16 @@
 // Package view derives the current leaders from the journal, and decides on
 // elections, yields and alerts. docs/decisions.md has all rules.
 //
+// The view is a state machine that only records can change. Even its own
+// decisions take effect by going through the journal:
+//
+//	journal --> View.Apply --> state --> View.Decide --> proposals
+//	   ^                                                     |
+//	   +-------------- appended by the projector ------------+
+//
+// The projector is the loop that drives this cycle. One instance of it acts at
+// a time, and announces that with a takeover record.
+//
 // The view after record n depends only on the records 1 to n (invariant
 // DeterministicView). It uses no clock, no random numbers and no backend. So a
 // journal that is replayed a year later gives the same view, with the same
@@ -27,14 +37,14 @@ type Verdict string
 
 // The verdicts.
 const (
-	Applied         Verdict = "applied"
-	Duplicate       Verdict = "duplicate"
-	Stale           Verdict = "stale"
-	UnknownSession  Verdict = "unknown-session"
-	Superseded      Verdict = "superseded"
-	Void            Verdict = "void"
-	Invalid         Verdict = "invalid"
-	PendingApproval Verdict = "pending"
+	Applied         Verdict = "applied"         // the record took effect
+	Duplicate       Verdict = "duplicate"       // an earlier record said the same
+	Stale           Verdict = "stale"           // its session, process or health run is over
+	UnknownSession  Verdict = "unknown-session" // its session was never granted
+	Superseded      Verdict = "superseded"      // it reports a write of outdated leader info
+	Void            Verdict = "void"            // it is a decision made on an outdated view
+	Invalid         Verdict = "invalid"         // it is malformed, or an impossible order
+	PendingApproval Verdict = "pending"         // it is an order that awaits approval
 )
 
 // Result is the result of applying a record.
@@ -43,7 +53,7 @@ type Result struct {
 	Reason    string     // reason for the verdict, or empty
 	Group     *Group     // nil if the record is not about a group
 	Component *Component // nil if the record is about the whole group
-	Anomaly   bool       // the record has shown an anomaly, which is now in the list of the component or group
+	Anomaly   bool       // the record added an anomaly to the component or group
 
 	// Concerned has the components that the record may have changed. The
 	// next Apply uses the same slice again.
@@ -61,9 +71,9 @@ type View struct {
 	groups       map[string]*Group
 	parked       parked
 
-	// newestActing is the newest record by an instance that acted.
-	// transfers has the components with an operator's transfer. Both are
-	// for postponeTransfers.
+	// newestActing is the sequence of the latest record that an acting
+	// projector wrote. No projector may have seen the transfers ordered after
+	// it, so the next takeover extends their deadlines; see postponeTransfers.
 	newestActing uint64
 	transfers    pendingTransfers
 
@@ -105,9 +115,12 @@ func (v *View) Apply(r *journal.Record) Result {
 		v.recordUnreadable(r)
 		return Result{Verdict: Invalid, Reason: r.Err.Error()}
 	}
+
+	// These kinds of record are not applied to a particular group.
 	switch d := r.Event.Data.(type) {
 	case *journal.Takeover:
-		v.projector, v.instance = r.Sequence, d.Instance
+		v.projector = r.Sequence
+		v.instance = d.Instance
 		v.forgetObservedLocks()
 		v.setRulesVersion(d.Rules)
 		if v.rulesVersion > 1 {
@@ -121,16 +134,20 @@ func (v *View) Apply(r *journal.Record) Result {
 	case *journal.Refusal: // it must not create the group that it names
 		return Result{Verdict: Applied}
 	}
+
 	f := v.newFold(r)
 	result := f.result(Duplicate, "the same event of the same source came before")
 	if !v.isRepeated(f) {
 		result = v.dispatch(f)
 	}
-	if result.Verdict != Void && result.Verdict != Duplicate { // an old record that came again shows nothing
+	// A void or repeated record doesn't prove that its writer is still acting.
+	if result.Verdict != Void && result.Verdict != Duplicate {
 		v.noteActing(r)
 	}
+
 	f.finishRecord()
-	result.Concerned, result.Anomaly = f.affected, f.hasAnomaly
+	result.Concerned = f.affected
+	result.Anomaly = f.hasAnomaly
 	return result
 }
 
@@ -142,7 +159,9 @@ func (v *View) noteActing(r *journal.Record) {
 	}
 }
 
-// fold has the state that is needed while a record is applied.
+// fold is the context for applying one record to the view. It has a method for
+// each kind of event. That method changes the state and notes the consequences
+// in the fields below, which finishRecord then acts on.
 type fold struct {
 	view      *View
 	record    *journal.Record
@@ -150,7 +169,7 @@ type fold struct {
 	component *Component // nil if the record is about the whole group
 
 	created       bool // the record is the first one about the component
-	raisesVersion bool // the record has changed something on which decisions depend, so the group's version rises
+	raisesVersion bool // the record changed the input of the group's decisions
 	hasAnomaly    bool // the record has shown an anomaly
 
 	// The rules must be applied to these after the record:
@@ -164,9 +183,11 @@ type fold struct {
 // is applied. They are nil if they don't exist yet. If Apply follows, it need
 // not search for them again.
 func (v *View) Lookup(r *journal.Record) (*Group, *Component) {
+	// The fold doubles as a cache of the last group and component.
 	f := &v.currentRecord
 	if f.group == nil || f.group.Name != r.Event.Group {
-		f.group, f.component = v.groups[r.Event.Group], nil
+		f.group = v.groups[r.Event.Group]
+		f.component = nil
 	}
 	switch {
 	case f.group == nil || r.Event.Component == "":
@@ -184,13 +205,15 @@ func (v *View) newFold(r *journal.Record) *fold {
 	f := &v.currentRecord
 	clear(f.affected)
 	*f = fold{view: v, record: r, group: g, component: c, affected: f.affected[:0]}
+
 	if f.group == nil {
 		f.group = newGroup(r.Event.Group)
 		f.group.rulesVersion = v.rulesVersion
 		v.groups[f.group.Name] = f.group
 	}
 	if f.component == nil && r.Event.Component != "" {
-		f.created, f.component = true, f.group.component(r.Event.Component)
+		f.created = true
+		f.component = f.group.component(r.Event.Component)
 	}
 	return f
 }
@@ -281,8 +304,9 @@ func (f *fold) result(v Verdict, reason string) Result {
 	return Result{Verdict: v, Reason: reason, Group: f.group, Component: f.component}
 }
 
-// voidReason returns the reason for which a decision is void, or "" (rule
-// StaleDecision).
+// voidReason returns the reason why a decision must be ignored, or "" if it is
+// valid (rule StaleDecision). This check fences off a replaced projector, and
+// decisions that another record has overtaken.
 func (f *fold) voidReason(d *journal.Decision) string {
 	switch {
 	case d.Projector != f.view.projector:
@@ -310,12 +334,14 @@ func (f *fold) finishRecord() {
 	if f.raisesVersion {
 		f.group.Version++
 	}
+
 	if f.component != nil && f.created && f.component.isEmpty() {
 		delete(f.group.Components, f.component.Name)
 		f.component = nil
 	} else if f.component != nil {
 		f.affected = append(f.affected, f.component)
 	}
+
 	if f.queueGroup {
 		f.view.queue.add(f.group, nil)
 	}
@@ -335,13 +361,24 @@ func (f *fold) refreshComponent(c *Component) {
 	c.hashValid = false
 	f.group.index.updateStopping(c)
 	c.updateLeaderless(f.group, f.view.time)
-	if c.Handover != nil && c.Handover.Transfer != nil {
-		o, unseen := c.pendingTransfer(f.view.time), f.group.rulesVersion > 1 && c.Handover.Transfer.Sequence > f.view.newestActing
-		if o == nil && !unseen || o != nil && f.raisesVersion && f.group.transferObstacle(c, o.To, o.Force, f.view.time) != "" {
-			c.Handover.Transfer = nil // the order can't be carried out any more
-		}
+	if c.Handover != nil && c.Handover.Transfer != nil && f.isTransferObsolete(c) {
+		c.Handover.Transfer = nil
 	}
 	f.view.queue.add(f.group, c)
+}
+
+// isTransferObsolete reports whether the transfer stored with a component has
+// expired, or has become impossible with the current record.
+func (f *fold) isTransferObsolete(c *Component) bool {
+	g, now := f.group, f.view.time
+	if order := c.pendingTransfer(now); order != nil {
+		return f.raisesVersion && g.transferObstacle(c, order.To, order.Force, now) != ""
+	}
+
+	// The order has expired. Keep it if no projector has acted since it was
+	// given, because the next takeover will extend its deadline.
+	awaitsTakeover := !g.legacyRules() && c.Handover.Transfer.Sequence > f.view.newestActing
+	return !awaitsTakeover
 }
 
 // queueCandidate queues the components that a candidate leads or may lead.
@@ -349,8 +386,8 @@ func (f *fold) queueCandidate(k *Candidate) {
 	f.affected = append(f.affected, f.group.componentsOf(k.Name)...)
 }
 
-// isRepeated reports whether the group already had an event with this id (rule
-// RepeatedEvent).
+// isRepeated reports whether the group recently had an event with the same id
+// (rule RepeatedEvent). If not, it remembers the id.
 func (v *View) isRepeated(f *fold) bool {
 	if !f.isKnownByID() {
 		return false
@@ -379,7 +416,12 @@ func isFromOperator(e *journal.Event) bool {
 }
 
 func newGroup(name string) *Group {
-	return &Group{Name: name, Policy: policy.Default(), Candidates: map[string]*Candidate{}, Components: map[string]*Component{}}
+	return &Group{
+		Name:       name,
+		Policy:     policy.Default(),
+		Candidates: map[string]*Candidate{},
+		Components: map[string]*Component{},
+	}
 }
 
 // Limits for the state of a group.

@@ -9,12 +9,18 @@ import (
 	"github.com/leadership-journal/journald/internal/indexheap"
 )
 
-// workQueue has the components and groups to which the rules must be applied:
-// those that a record has changed, and those for which a timeout has passed. It
-// is derived from the records, and not part of the state.
+// workQueue tracks the groups and components that may need a decision, so that
+// [View.Decide] doesn't have to evaluate the rules for all of them.
+//
+// An item is a component, or the group itself, for which the methods take a nil
+// component. It is queued when a record changes it or when its timer expires.
+// It stays queued until the rules find nothing more to decide, and then gets a
+// timer for their next deadline, if there is one.
+//
+// The queue is derived state, and is not part of snapshots or hashes.
 type workQueue struct {
-	groups map[*Group]struct{} // with queued work
-	timers indexheap.Heap[*timer]
+	groups map[*Group]struct{}    // the groups that have items in their groupQueue
+	timers indexheap.Heap[*timer] // at most one per item, earliest first
 }
 
 // groupQueue has the queued parts of one group: first the group itself, and
@@ -63,28 +69,31 @@ func (q *workQueue) done(g *Group, c *Component, wake time.Time) {
 		g.queue.group = false
 	} else {
 		heap.Pop(&g.queue.components)
-		c.queued, slot = false, &c.timer
+		c.queued = false
+		slot = &c.timer
 	}
+
 	if !g.queue.group && len(g.queue.components) == 0 {
 		delete(q.groups, g)
 	}
 	q.setTimer(slot, timer{at: wake, group: g, component: c})
 }
 
-// setTimer sets, changes or removes the timer of a component or group. Each has
-// only one.
+// setTimer replaces an item's timer with t, or cancels it if t.at is zero. slot
+// points to the field in which the item keeps its timer.
 func (q *workQueue) setTimer(slot **timer, t timer) {
-	switch was := *slot; {
-	case was == nil && t.at.IsZero():
-	case was == nil:
+	switch current := *slot; {
+	case current == nil && t.at.IsZero():
+	// There is no timer to cancel.
+	case current == nil:
 		*slot = &t
 		q.timers.Update(*slot)
 	case t.at.IsZero():
-		q.timers.Remove(was)
+		q.timers.Remove(current)
 		*slot = nil
-	case !t.at.Equal(was.at):
-		was.at = t.at
-		q.timers.Update(was)
+	case !t.at.Equal(current.at):
+		current.at = t.at
+		q.timers.Update(current)
 	}
 }
 
@@ -105,14 +114,14 @@ func (q *workQueue) addExpired(now time.Time) {
 // ready returns the groups in the queue, by name, except those for which busy
 // returns true.
 func (q *workQueue) ready(busy func(group string) bool) []*Group {
-	var all []*Group
+	var groups []*Group
 	for g := range q.groups {
 		if !busy(g.Name) {
-			all = append(all, g)
+			groups = append(groups, g)
 		}
 	}
-	slices.SortFunc(all, func(x, y *Group) int { return cmp.Compare(x.Name, y.Name) })
-	return all
+	slices.SortFunc(groups, func(x, y *Group) int { return cmp.Compare(x.Name, y.Name) })
+	return groups
 }
 
 // componentHeap is a heap of components, ordered by name.
@@ -134,12 +143,14 @@ func (q *componentHeap) Pop() any {
 	return c
 }
 
+// timer queues a group or component again at a given time. It is only a heap
+// entry: nothing happens until addExpired is called.
 type timer struct {
 	indexheap.Position
 
 	at        time.Time
 	group     *Group
-	component *Component // nil: the timer is for the group itself
+	component *Component // nil if the timer is for the group itself
 }
 
 // Before orders the timers by their time.

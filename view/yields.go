@@ -11,17 +11,26 @@ import (
 	"github.com/leadership-journal/journald/policy"
 )
 
-// yieldRules applies the rules that tell a leader to yield, because of an
-// operator's transfer or its health. If it was told already, only a new
-// transfer can replace that order.
+// yieldRules decides whether the leader must yield, that is, step down.
+//
+// There are two reasons for a yield: an operator has ordered a transfer, or the
+// leader is unhealthy. The transfer takes precedence. A yield for health needs
+// a fit successor and is rate limited, so that a fault that all candidates
+// share doesn't pass leadership around forever. If it is blocked, the decision
+// is a hold instead: the leader stays, and an alert is raised.
 func (d *decider) yieldRules() {
 	t := d.component.Term
-	if t == nil || t.Yield != nil && !d.component.hasNewTransfer(d.now) {
+	if t == nil {
 		return
 	}
+	if t.Yield != nil && !d.component.hasNewTransfer(d.now) {
+		return // only a new transfer can replace an earlier yield
+	}
+
 	if order := d.component.pendingTransfer(d.now); order != nil {
 		d.carryOutTransfer(order)
 	}
+	// A leader that an operator has forced in is exempt until it is healthy.
 	if d.data == nil && !t.Forced && t.Yield == nil {
 		d.healthYield()
 	}
@@ -34,17 +43,24 @@ func (d *decider) carryOutTransfer(order *Transfer) {
 	if d.group.transferObstacle(d.component, order.To, order.Force, d.now) != "" {
 		return
 	}
-	to := order.To
-	if to == "" {
-		if to = d.bestSuccessor(); to == "" {
-			to = d.group.successorByOrder(d.component, d.now, d.isAlive)
+
+	successor := order.To
+	if successor == "" {
+		successor = d.bestSuccessor()
+	}
+	if successor == "" {
+		// An operator's order also accepts a candidate without health checks.
+		successor = d.group.successorByOrder(d.component, d.now, d.isAlive)
+	}
+	if successor == "" {
+		if d.group.mayYieldToAnyone(d.component, order.Force) {
+			d.orderYield("", order.Reason, order.Sequence)
 		}
+		return
 	}
-	if to == "" && d.group.mayYieldToAnyone(d.component, order.Force) {
-		d.orderYield("", order.Reason, order.Sequence)
-	}
-	if to != "" && (d.group.Policy.Election != policy.Managed || d.isReachable(d.group.Candidates[to])) {
-		d.orderYield(to, order.Reason, order.Sequence)
+
+	if d.group.Policy.Election != policy.Managed || d.isReachable(d.group.Candidates[successor]) {
+		d.orderYield(successor, order.Reason, order.Sequence)
 	}
 }
 
@@ -55,28 +71,44 @@ func (d *decider) healthYield() {
 	if !t.Unfit && !d.isHolderFailing() {
 		return
 	}
-	to := d.bestSuccessor()
-	isLimited := d.group.MovesByLock(d.component) // each yield takes a lease without a leader
+
+	successor := d.bestSuccessor()
 	switch {
-	case t.Unfit && to != "" && (!d.group.Paused || d.group.rulesVersion < 2) && (!isLimited || d.isYieldAllowed()):
-		d.orderYield(to, t.Candidate+"'s last health check had failed when it was granted leadership", d.failureRecords(currentFailures)...)
+	case t.Unfit && successor != "" && d.mayCorrectUnfitGrant():
+		reason := t.Candidate + "'s last health check had failed when it was granted leadership"
+		d.orderYield(successor, reason, d.failureRecords(currentFailures)...)
 	case !d.isHolderFailing():
-	case to != "" && d.isYieldAllowed():
-		d.orderYield(to, t.Candidate+" fails its health checks: "+d.failureReason(), d.failureRecords(rankFailures)...)
-	case t.Held == 0:
-		d.decideHold(d.blockedReason(to))
+	// The leader has failed a run, but has not reached the threshold.
+	case successor != "" && d.isYieldAllowed():
+		reason := t.Candidate + " fails its health checks: " + d.failureReason()
+		d.orderYield(successor, reason, d.failureRecords(rankFailures)...)
+	case t.Held == 0: // the hold has not been recorded yet
+		d.decideHold(d.blockedReason(successor))
 	}
 }
 
+// mayCorrectUnfitGrant reports whether a leader that was elected right after a
+// failed health check may be told to yield now. The rate limit applies only if
+// journald has to take the lock away, because that leaves the component without
+// a leader for the duration of a lease.
+func (d *decider) mayCorrectUnfitGrant() bool {
+	if d.group.Paused && !d.group.legacyRules() {
+		return false
+	}
+	return !d.group.MovesByLock(d.component) || d.isYieldAllowed()
+}
+
 // orderYield decides that the leader must yield, unless the group is paused.
-func (d *decider) orderYield(to, reason string, cause ...uint64) {
+func (d *decider) orderYield(successor, reason string, cause ...uint64) {
 	if d.group.Paused {
 		return
 	}
-	if !d.group.CanChooseSuccessor(d.component, to) {
-		to = ""
+	if !d.group.CanChooseSuccessor(d.component, successor) {
+		successor = ""
 	}
-	d.data = []journal.Data{&journal.Yield{Session: d.component.Term.Session, Reason: reason, To: to}}
+
+	yield := &journal.Yield{Session: d.component.Term.Session, Reason: reason, To: successor}
+	d.data = []journal.Data{yield}
 	d.cause = cause
 	if d.component.Term.Yield != nil {
 		d.replacedTransfer = cause[0]
@@ -101,7 +133,7 @@ func (d *decider) bestSuccessor() string {
 			continue
 		}
 		if at, ok := d.group.fitFrom(d.component, k); ok {
-			d.hasPassed(at)
+			d.reevaluateAt(at)
 		}
 	}
 	return d.group.bestSuccessorIf(d.component, d.now, d.isAlive)
@@ -124,34 +156,37 @@ func rankFailures(c *Check) []uint64 { return c.Cause }
 // its grant, the report of its silence, and the failed runs of each check.
 func (d *decider) failureRecords(runs func(*Check) []uint64) []uint64 {
 	k := d.group.Candidates[d.component.Term.Candidate]
-	all := []uint64{d.component.Epoch}
+	sequences := []uint64{d.component.Epoch}
 	if k.Silent != nil {
-		all = append(all, k.Silent.Sequence)
+		sequences = append(sequences, k.Silent.Sequence)
 	}
-	for _, c := range k.Checks {
-		all = append(all, runs(c)...)
+	for _, check := range k.Checks {
+		sequences = append(sequences, runs(check)...)
 	}
-	slices.Sort(all)
-	return all
+	slices.Sort(sequences)
+	return sequences
 }
 
 // failureReason describes the first check that makes the leader unhealthy.
 func (d *decider) failureReason() string {
 	k := d.group.Candidates[d.component.Term.Candidate]
 	for _, name := range slices.Sorted(maps.Keys(k.Checks)) {
-		c := k.Checks[name]
-		switch times := len(c.Cause); {
-		case times == 0:
-		case slices.Contains(c.Failed, c.Cause[times-1]):
-			return fmt.Sprintf("%s failed %d times in a row: %s", name, c.Fails, truncate(c.Reason))
+		check := k.Checks[name]
+		switch times := len(check.Cause); {
+		case times == 0: // this check did not contribute
+		case slices.Contains(check.Failed, check.Cause[times-1]):
+			return fmt.Sprintf("%s failed %d times in a row: %s",
+				name, check.Fails, truncate(check.Reason))
 		default: // the check has passed since, or the view doesn't have the failed runs any more
-			return fmt.Sprintf("%s failed %d times in a row, and %s has not counted as passing since", name, times, k.Name)
+			return fmt.Sprintf("%s failed %d times in a row, and %s has not counted as passing since",
+				name, times, k.Name)
 		}
 	}
 	return "its agent is silent"
 }
 
-// truncate shortens a text by a service, so that an event can contain it.
+// truncate shortens text that a service supplied, so that it fits into an
+// event.
 func truncate(text string) string {
 	const maxBytes = 1000
 	if len(text) <= maxBytes {
@@ -163,16 +198,20 @@ func truncate(text string) string {
 // isYieldAllowed reports whether the policy's maxYields allows another yield
 // for health reasons.
 func (d *decider) isYieldAllowed() bool {
-	told := d.component.handoverState().Yields
-	n := len(told) - d.group.Policy.Health.MaxYields
-	return n < 0 || d.hasPassed(told[n].time().Add(time.Duration(d.group.Policy.Health.Window)))
+	// Another yield is allowed once the oldest of the last maxYields ones has
+	// left the window.
+	yields := d.component.handoverState().Yields
+	window := time.Duration(d.group.Policy.Health.Window)
+	oldest := len(yields) - d.group.Policy.Health.MaxYields
+	return oldest < 0 || d.hasPassed(yields[oldest].time().Add(window))
 }
 
-func (d *decider) blockedReason(to string) string {
-	if to == "" {
+func (d *decider) blockedReason(successor string) string {
+	if successor == "" {
 		return "nobody fit is there to take over"
 	}
-	return fmt.Sprintf("rate: %d yields within %s", d.group.Policy.Health.MaxYields, d.group.Policy.Health.Window)
+	return fmt.Sprintf("rate: %d yields within %s",
+		d.group.Policy.Health.MaxYields, d.group.Policy.Health.Window)
 }
 
 // clearYieldBlocked clears the alert YieldBlocked when the leader is healthy,
@@ -180,7 +219,8 @@ func (d *decider) blockedReason(to string) string {
 func (d *decider) clearYieldBlocked() {
 	t := d.component.Term
 	if t == nil || t.Yield != nil || t.Forced || !d.isHolderFailing() || d.isYieldPostponed() {
-		d.clearAlert(alertYieldBlocked, "the leader does not fail any more, was told to yield, or leads no more", 0)
+		d.clearAlert(alertYieldBlocked,
+			"the leader does not fail any more, was told to yield, or leads no more", 0)
 	}
 }
 
@@ -188,7 +228,8 @@ func (d *decider) clearYieldBlocked() {
 // of the group prevents it.
 func (d *decider) isYieldPostponed() bool {
 	wasBlocked := isActive(d.component.Alerts, alertYieldBlocked)
-	return d.group.rulesVersion > 1 && d.group.Paused && wasBlocked && d.isYieldAllowed() && d.bestSuccessor() != ""
+	return !d.group.legacyRules() && d.group.Paused && wasBlocked && d.isYieldAllowed() &&
+		d.bestSuccessor() != ""
 }
 
 // MustYield reports whether the leader loses its lease if it does not yield in
@@ -213,8 +254,10 @@ func (c *Component) uncountYield() {
 	if c.Term == nil || c.Term.Yield == nil || c.Handover == nil {
 		return
 	}
-	told := timestampOf(c.Term.Yield.Since)
-	c.Handover.Yields = slices.DeleteFunc(c.Handover.Yields, func(m timestamp) bool { return m == told })
+	ignored := timestampOf(c.Term.Yield.Since)
+	c.Handover.Yields = slices.DeleteFunc(c.Handover.Yields, func(at timestamp) bool {
+		return at == ignored
+	})
 }
 
 // yieldIgnored raises or clears the alert YieldIgnored. In a managed group the
@@ -227,20 +270,24 @@ func (d *decider) yieldIgnored() {
 		d.clearAlert(alertYieldIgnored, "the holder has given leadership up", 0)
 		return
 	}
-	within := d.group.Policy.Lease.ReleaseWithin + d.group.Policy.ConfirmWithin
-	if d.group.Policy.Election == policy.Managed {
-		within = d.group.Policy.Lease.ReleaseWithin + max(d.group.Policy.Lease.Duration, d.group.LongestLease)
+
+	p := &d.group.Policy
+	within := p.Lease.ReleaseWithin + p.ConfirmWithin
+	if p.Election == policy.Managed {
+		within = p.Lease.ReleaseWithin + max(p.Lease.Duration, d.group.LongestLease)
 	}
 	if !d.hasPassed(t.Yield.Since.Add(time.Duration(within))) {
 		d.clearAlert(alertYieldIgnored, "the holder was told anew", t.Yield.Sequence)
 		return
 	}
+
 	d.raiseAlert(alertYieldIgnored, t.Yield.Sequence, func() string {
 		remedy := "Look at its log and, if it has an agent, at the onYield hook"
 		if d.group.MovesByLock(d.component) {
 			remedy = "Look at journald's log: it needs the right to update the lock"
 		}
-		return fmt.Sprintf("%s was told to yield at %s and still leads. %s. A new transfer replaces the order",
+		return fmt.Sprintf(
+			"%s was told to yield at %s and still leads. %s. A new transfer replaces the order",
 			t.Candidate, formatTime(t.Yield.Since), remedy)
 	})
 }
