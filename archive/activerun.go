@@ -11,8 +11,17 @@ import (
 	"github.com/leadership-journal/journald/view"
 )
 
-// activeRun is the work of a keeper during one period in which the instance is
-// active. Only the goroutine of run may use its fields.
+// activeRun is the state of a [Keeper] during one period in which its instance
+// is the active one. It applies the journal to a private view, passes the
+// records on to the sealer, and stores a snapshot of the view now and then.
+//
+// Reading the journal and uploading a snapshot both block, so each has a
+// goroutine of its own:
+//
+//	follow --batches--> run <--saveResult-- storeSnapshot
+//
+// At most one upload is in flight. There is no lock: only the goroutine that
+// calls run and then finish may modify the fields.
 type activeRun struct {
 	*Keeper
 	batches chan []journal.Record
@@ -30,35 +39,36 @@ type activeRun struct {
 	isSaving   bool       // a snapshot is being stored
 	saveResult chan error // receives the result of storing the snapshot
 
-	// storeCtx is the context of writes. It ends later than that of the
-	// program, by shutdownTimeout, so that a write can finish.
+	// storeCtx is the context for writes. It outlives the program's context
+	// by shutdownTimeout, so that a write in flight can finish.
 	storeCtx context.Context
 }
 
 // run applies the records of the journal until ctx ends or the instance is no
 // longer active. It also ends after an error, which it returns.
-func (t *activeRun) run(program context.Context) error {
-	ctx, cancel := context.WithCancelCause(program)
-	var following sync.WaitGroup
-	defer following.Wait()
+func (r *activeRun) run(programCtx context.Context) error {
+	ctx, cancel := context.WithCancelCause(programCtx)
+	var follower sync.WaitGroup
+	defer follower.Wait()
 	defer cancel(nil)
-	following.Go(func() { cancel(t.follow(ctx)) })
+	follower.Go(func() { cancel(r.follow(ctx)) })
+
 	ticker := time.NewTicker(checkInterval)
 	defer ticker.Stop()
 	for {
 		var err error
 		select {
-		case batch := <-t.batches:
-			err = t.apply(batch)
-		case failed := <-t.saveResult:
-			err = t.handleSaveResult(ctx, failed)
+		case batch := <-r.batches:
+			err = r.apply(batch)
+		case saveErr := <-r.saveResult:
+			err = r.handleSaveResult(ctx, saveErr)
 		case <-ticker.C:
-			if !t.opts.Active() {
+			if !r.opts.Active() {
 				return nil
 			}
-			err = t.seal(nil)
+			err = r.seal(nil) // a checkpoint may be due even without new records
 		case <-ctx.Done():
-			if program.Err() != nil {
+			if programCtx.Err() != nil {
 				return nil
 			}
 			return context.Cause(ctx)
@@ -70,10 +80,10 @@ func (t *activeRun) run(program context.Context) error {
 }
 
 // follow reads the journal and passes its records to run.
-func (t *activeRun) follow(ctx context.Context) error {
-	err := t.opts.Log.Follow(ctx, t.view.Sequence()+1, func(batch []journal.Record) error {
+func (r *activeRun) follow(ctx context.Context) error {
+	err := r.opts.Log.Follow(ctx, r.view.Sequence()+1, func(batch []journal.Record) error {
 		select {
-		case t.batches <- batch:
+		case r.batches <- batch:
 			return nil
 		case <-ctx.Done():
 			return context.Cause(ctx)
@@ -87,62 +97,74 @@ func (t *activeRun) follow(ctx context.Context) error {
 
 // apply applies and seals a batch of records, and takes a snapshot if one is
 // due.
-func (t *activeRun) apply(batch []journal.Record) error {
+func (r *activeRun) apply(batch []journal.Record) error {
 	for i := range batch {
-		t.view.Apply(&batch[i])
-		if batch[i].Sequence > t.newestSnapshot {
-			t.newRecords++
-			t.newRecordBytes += uint64(len(batch[i].Subject) + len(batch[i].Raw))
+		r.view.Apply(&batch[i])
+		if batch[i].Sequence > r.newestSnapshot {
+			r.newRecords++
+			r.newRecordBytes += uint64(len(batch[i].Subject) + len(batch[i].Raw))
 		}
 	}
-	if err := t.seal(batch); err != nil {
+
+	if err := r.seal(batch); err != nil {
 		return err
 	}
-	if t.isSnapshotDue() {
-		return t.takeSnapshot()
+	if r.isSnapshotDue() {
+		return r.takeSnapshot()
 	}
 	return nil
 }
 
-// seal passes records to the sealer, except those that it doesn't need.
-func (t *activeRun) seal(batch []journal.Record) error {
-	for len(batch) > 0 && batch[0].Sequence < t.sealFrom {
-		if batch = batch[1:]; len(batch) == 0 {
+// seal passes a batch, which may be empty, to the sealer. The view was restored
+// from a snapshot and may be behind the sealer, so records before sealFrom are
+// skipped.
+func (r *activeRun) seal(batch []journal.Record) error {
+	for len(batch) > 0 && batch[0].Sequence < r.sealFrom {
+		batch = batch[1:]
+		if len(batch) == 0 {
 			return nil
 		}
 	}
-	if t.opts.Sealer == nil {
+
+	if r.opts.Sealer == nil {
 		return nil
 	}
-	if err := t.opts.Sealer.Seal(t.storeCtx, batch, t.view); err != nil {
+	if err := r.opts.Sealer.Seal(r.storeCtx, batch, r.view); err != nil {
 		return fmt.Errorf("seal: %w", err)
 	}
 	return nil
 }
 
-func (t *activeRun) isSnapshotDue() bool {
-	return !t.isSaving && t.newRecords >= t.opts.Every && t.newRecordBytes > t.lastSnapshotSize && time.Now().After(t.retryAt)
+// isSnapshotDue reports whether to take a snapshot now. The condition on bytes
+// keeps the snapshots of a large view from growing faster than the journal.
+func (r *activeRun) isSnapshotDue() bool {
+	hasEnoughRecords := r.newRecords >= r.opts.Every
+	hasEnoughBytes := r.newRecordBytes > r.lastSnapshotSize
+	return !r.isSaving && hasEnoughRecords && hasEnoughBytes && time.Now().After(r.retryAt)
 }
 
 // takeSnapshot copies the view, and stores the copy in the background.
-func (t *activeRun) takeSnapshot() error {
-	p, err := compressView(t.view)
+func (r *activeRun) takeSnapshot() error {
+	snapshot, err := compressView(r.view)
 	if err != nil {
 		return err
 	}
-	t.isSaving = true
-	t.lastSnapshotSize = p.Bytes
-	t.newRecords = 0
-	t.newRecordBytes = 0
-	first := !t.hasSnapshot
-	go func() { t.saveResult <- t.storeSnapshot(t.storeCtx, p, first) }()
-	t.opts.Logger.DebugContext(t.storeCtx, "storing a snapshot", "sequence", p.Sequence, "bytes", p.Bytes)
+
+	r.isSaving = true
+	r.lastSnapshotSize = snapshot.Bytes
+	r.newRecords = 0
+	r.newRecordBytes = 0
+
+	isFirst := !r.hasSnapshot
+	go func() { r.saveResult <- r.storeSnapshot(r.storeCtx, snapshot, isFirst) }()
+	r.opts.Logger.DebugContext(r.storeCtx, "storing a snapshot",
+		"sequence", snapshot.Sequence, "bytes", snapshot.Bytes)
 	return nil
 }
 
-func (t *activeRun) storeSnapshot(ctx context.Context, p *packedSnapshot, first bool) error {
-	if err := t.opts.Store.put(ctx, p, first); err != nil {
-		return fmt.Errorf("store the snapshot at %d: %w", p.Sequence, err)
+func (r *activeRun) storeSnapshot(ctx context.Context, snapshot *packedSnapshot, isFirst bool) error {
+	if err := r.opts.Store.put(ctx, snapshot, isFirst); err != nil {
+		return fmt.Errorf("store the snapshot at %d: %w", snapshot.Sequence, err)
 	}
 	return nil
 }
@@ -150,37 +172,42 @@ func (t *activeRun) storeSnapshot(ctx context.Context, p *packedSnapshot, first 
 // handleSaveResult updates the run after a snapshot was stored, or could not be
 // stored. After an error the next attempt waits for the usual number of
 // records, and for at least a minute.
-func (t *activeRun) handleSaveResult(ctx context.Context, err error) error {
-	t.isSaving = false
+func (r *activeRun) handleSaveResult(ctx context.Context, err error) error {
+	r.isSaving = false
 	switch {
 	case errors.Is(err, errStoreLost):
 		return err
 	case err != nil:
-		t.retryAt = time.Now().Add(maxRetryDelay)
-		t.opts.Logger.ErrorContext(ctx, "storing a snapshot failed", "error", err)
+		r.retryAt = time.Now().Add(maxRetryDelay)
+		r.opts.Logger.ErrorContext(ctx, "storing a snapshot failed", "error", err)
 	default:
-		t.hasSnapshot = true
+		r.hasSnapshot = true
 	}
 	return nil
 }
 
-// finish ends the run. It seals the remaining records and waits for the
-// snapshot that is being stored. If the program ends and there are enough new
-// records, it takes a last snapshot.
-func (t *activeRun) finish(ctx context.Context, orderly bool) {
+// finish cleans up after run has returned. If run ended without an error
+// (orderly), it seals the remaining records. In either case it waits for the
+// upload in flight.
+func (r *activeRun) finish(ctx context.Context, orderly bool) {
 	if orderly {
-		if err := t.sealRest(); err != nil {
-			t.opts.Logger.WarnContext(ctx, "sealing the newest records failed", "error", err)
+		if err := r.sealRest(); err != nil {
+			r.opts.Logger.WarnContext(ctx, "sealing the newest records failed", "error", err)
 		}
 	}
-	if t.isSaving {
-		_ = t.handleSaveResult(ctx, <-t.saveResult) // handleSaveResult has logged the error
+
+	if r.isSaving {
+		_ = r.handleSaveResult(ctx, <-r.saveResult) // handleSaveResult has logged the error
 	}
-	if ctx.Err() == nil || t.newRecords < t.opts.Every/10 {
+
+	// A last snapshot at shutdown speeds up the next start. It is taken
+	// after as little as a tenth of the usual number of records.
+	isShuttingDown := ctx.Err() != nil
+	if !isShuttingDown || r.newRecords < r.opts.Every/10 {
 		return
 	}
-	if _, err := t.opts.Store.Save(t.storeCtx, t.view); err != nil {
-		t.opts.Logger.WarnContext(ctx, "storing the last snapshot failed", "error", err)
+	if _, err := r.opts.Store.Save(r.storeCtx, r.view); err != nil {
+		r.opts.Logger.WarnContext(ctx, "storing the last snapshot failed", "error", err)
 	}
 }
 
@@ -188,20 +215,22 @@ func (t *activeRun) finish(ctx context.Context, orderly bool) {
 var errReachedEnd = errors.New("reached the end of the log")
 
 // sealRest applies and seals the remaining records of the journal.
-func (t *activeRun) sealRest() error {
-	if t.opts.Sealer == nil {
+func (r *activeRun) sealRest() error {
+	if r.opts.Sealer == nil {
 		return nil
 	}
-	last, err := t.opts.Log.Last(t.storeCtx)
+
+	last, err := r.opts.Log.Last(r.storeCtx)
 	if err != nil {
 		return fmt.Errorf("ask the log for its newest record: %w", err)
 	}
-	if t.view.Sequence() < last {
-		err := t.opts.Log.Follow(t.storeCtx, t.view.Sequence()+1, func(batch []journal.Record) error {
-			if err := t.apply(batch); err != nil {
+
+	if r.view.Sequence() < last {
+		err := r.opts.Log.Follow(r.storeCtx, r.view.Sequence()+1, func(batch []journal.Record) error {
+			if err := r.apply(batch); err != nil {
 				return err
 			}
-			if t.view.Sequence() >= last {
+			if r.view.Sequence() >= last {
 				return errReachedEnd
 			}
 			return nil
@@ -210,5 +239,6 @@ func (t *activeRun) sealRest() error {
 			return err
 		}
 	}
-	return t.opts.Sealer.End(t.storeCtx, t.view)
+
+	return r.opts.Sealer.End(r.storeCtx, r.view)
 }

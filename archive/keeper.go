@@ -17,19 +17,19 @@ type Log interface {
 	Last(ctx context.Context) (uint64, error)
 }
 
-// Sealer receives the records that a keeper applies, and seals them. The keeper
-// calls it on the active instance only. For a short time two instances may be
-// active.
+// Sealer makes the journal tamper-evident by hashing and signing its records;
+// package ledger implements it. The keeper calls it only on the active
+// instance, but during a failover two instances may briefly both be active.
 type Sealer interface {
 	// Begin is called when the instance becomes active. It returns the
-	// first sequence that Seal needs; 0: any.
+	// first sequence that Seal needs, or 0 if Seal can start anywhere.
 	Begin(ctx context.Context) (from uint64, err error)
 
-	// Seal is called with all records from the sequence that Begin has
-	// returned, in order, and with the view after the last of them. Without
-	// new records it is called about every second with none. The view is
-	// valid only during the call. An error ends the current run of the
-	// keeper, which starts another one after a delay.
+	// Seal receives every record from the sequence that Begin returned, in
+	// order, together with the view after the last of them. It is also
+	// called about once a second with no records. The view is valid only
+	// during the call. After an error the keeper waits, and starts over
+	// with Begin.
 	Seal(ctx context.Context, records []journal.Record, v *view.View) error
 
 	// End is called when the instance stops being active or the program
@@ -48,8 +48,13 @@ type KeeperOptions struct {
 	// when its program ends.
 	Newest func() bool
 
-	Sealer Sealer // may be nil
-	Every  uint64 // number of records between two snapshots; 0: 50,000
+	// Sealer is optional. If nil, the keeper only takes snapshots.
+	Sealer Sealer
+
+	// Every is the number of records between two snapshots. It defaults to
+	// 50,000.
+	Every uint64
+
 	Logger *slog.Logger
 }
 
@@ -58,29 +63,39 @@ type KeeperOptions struct {
 // us of CPU time for each.
 const defaultEvery = 50_000
 
-// Keeper takes snapshots while its instance is active. It takes one after a
-// number of records, but not until these have more bytes than the last
-// snapshot. It takes another one when the program ends. Nothing waits for it,
-// and it tries again after an error.
+// Keeper periodically stores a snapshot of the view, the state derived from the
+// journal, so that a restart or a query about the past need not replay every
+// record. It also feeds the records that it reads to the [Sealer].
+//
+// Every instance of journald runs a keeper, but only the one on the active
+// instance does any work. It builds a view of its own, so a slow or failing
+// store never delays an election. Errors are logged and retried with backoff.
+//
+// A snapshot is due after [KeeperOptions.Every] records, provided that they are
+// larger in total than the previous snapshot. Another one may be taken at
+// shutdown.
 type Keeper struct{ opts KeeperOptions }
 
 // NewKeeper checks the options and returns a keeper. [Keeper.Run] does the
 // work.
 func NewKeeper(opts KeeperOptions) (*Keeper, error) {
-	if opts.Store == nil || opts.Log == nil || opts.Active == nil || opts.Newest == nil || opts.Logger == nil {
+	if opts.Store == nil || opts.Log == nil || opts.Active == nil || opts.Newest == nil ||
+		opts.Logger == nil {
 		return nil, errors.New("archive: Store, Log, Active, Newest and Logger are required")
 	}
 	if opts.Every == 0 {
 		opts.Every = defaultEvery
 	}
-	return &Keeper{opts}, nil
+	return &Keeper{opts: opts}, nil
 }
 
 const (
-	checkInterval = time.Second // interval of the calls of Active
-	// maximum time for the remaining work after the program was told to end
+	// checkInterval is how often KeeperOptions.Active is polled.
+	checkInterval = time.Second
+	// shutdownTimeout limits the time for the final seal and snapshot.
 	shutdownTimeout = 5 * time.Second
-	maxRetryDelay   = time.Minute
+	// maxRetryDelay caps the backoff after an error.
+	maxRetryDelay = time.Minute
 )
 
 // Run works until ctx ends. Then it seals the remaining records, for at most
@@ -88,18 +103,24 @@ const (
 func (k *Keeper) Run(ctx context.Context) error {
 	ticker := time.NewTicker(checkInterval)
 	defer ticker.Stop()
+
 	var retryDelay time.Duration
 	for {
-		if k.opts.Active() || ctx.Err() != nil && k.opts.Newest() {
+		// At shutdown the instance may have stepped down already. It still
+		// seals the remaining records unless another one has taken over.
+		if k.opts.Active() || (ctx.Err() != nil && k.opts.Newest()) {
 			start := time.Now()
 			if err := k.runWhileActive(ctx); err != nil {
-				if retryDelay = min(2*retryDelay+checkInterval, maxRetryDelay); time.Since(start) > maxRetryDelay {
-					retryDelay = checkInterval
+				retryDelay = min(2*retryDelay+checkInterval, maxRetryDelay)
+				if time.Since(start) > maxRetryDelay {
+					retryDelay = checkInterval // a long run resets the backoff
 				}
-				k.opts.Logger.ErrorContext(ctx, "sealing and snapshots failed", "error", err, "retryIn", retryDelay)
+				k.opts.Logger.ErrorContext(ctx, "sealing and snapshots failed",
+					"error", err, "retryIn", retryDelay)
 				ticker.Reset(retryDelay)
 			}
 		}
+
 		if ctx.Err() != nil {
 			return nil
 		}
@@ -116,47 +137,62 @@ func (k *Keeper) Run(ctx context.Context) error {
 func (k *Keeper) runWhileActive(ctx context.Context) error {
 	graceCtx, cancelGrace := withGracePeriod(ctx, shutdownTimeout)
 	defer cancelGrace()
-	t, err := k.newRun(graceCtx)
+
+	r, err := k.newRun(graceCtx)
 	if err != nil {
 		return err
 	}
-	err = t.run(ctx)
-	defer time.AfterFunc(shutdownTimeout, cancelGrace).Stop()
-	t.finish(ctx, err == nil)
+	err = r.run(ctx)
+
+	// If the run ended for a reason other than shutdown, the grace period
+	// has not started yet, so finish needs a deadline of its own.
+	deadline := time.AfterFunc(shutdownTimeout, cancelGrace)
+	defer deadline.Stop()
+	r.finish(ctx, err == nil)
 	return err
 }
 
 // newRun starts a run. It restores the view from the newest snapshot that is
 // older than the first sequence the sealer needs.
 func (k *Keeper) newRun(ctx context.Context) (*activeRun, error) {
-	t := &activeRun{Keeper: k, storeCtx: ctx, batches: make(chan []journal.Record), saveResult: make(chan error, 1)}
+	r := &activeRun{
+		Keeper:     k,
+		storeCtx:   ctx,
+		batches:    make(chan []journal.Record),
+		saveResult: make(chan error, 1),
+	}
 	if k.opts.Sealer != nil {
 		var err error
-		if t.sealFrom, err = k.opts.Sealer.Begin(ctx); err != nil {
+		if r.sealFrom, err = k.opts.Sealer.Begin(ctx); err != nil {
 			return nil, fmt.Errorf("begin to seal: %w", err)
 		}
 	}
-	all, err := k.opts.Store.List(ctx)
+
+	snapshots, err := k.opts.Store.List(ctx)
 	if err != nil {
 		return nil, err
 	}
-	t.hasSnapshot = len(all) > 0
-	for _, one := range usableSnapshots(all) {
-		t.newestSnapshot, t.lastSnapshotSize = one.Sequence, one.Bytes
+	r.hasSnapshot = len(snapshots) > 0
+	for _, snapshot := range usableSnapshots(snapshots) {
+		r.newestSnapshot = snapshot.Sequence
+		r.lastSnapshotSize = snapshot.Bytes
 	}
-	t.view, err = k.opts.Store.loadNewest(ctx, all, func(s Snapshot) bool { return t.sealFrom == 0 || s.Sequence < t.sealFrom })
+
+	r.view, err = k.opts.Store.loadNewest(ctx, snapshots, func(s Snapshot) bool {
+		return r.sealFrom == 0 || s.Sequence < r.sealFrom
+	})
 	if err != nil {
 		return nil, err
 	}
-	return t, nil
+	return r, nil
 }
 
 // withGracePeriod returns a context that ends some time after its parent, or
 // when it is canceled.
-func withGracePeriod(ctx context.Context, by time.Duration) (context.Context, context.CancelFunc) {
+func withGracePeriod(ctx context.Context, grace time.Duration) (context.Context, context.CancelFunc) {
 	graceCtx, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	stop := context.AfterFunc(ctx, func() {
-		timer := time.AfterFunc(by, cancel)
+		timer := time.AfterFunc(grace, cancel)
 		context.AfterFunc(graceCtx, func() { timer.Stop() })
 	})
 	return graceCtx, func() { stop(); cancel() }

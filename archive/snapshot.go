@@ -21,17 +21,25 @@ var ErrGone = errors.New("the snapshot is gone")
 // ErrDamaged reports a snapshot that was changed in the store.
 var ErrDamaged = errors.New("the snapshot is damaged")
 
-// Snapshot describes a stored snapshot. Its name in the store has the same
-// data.
+// Snapshot describes a stored copy of the view, the state derived from the
+// journal up to one record. The description is encoded in the object's name,
+//
+//	SEQUENCE.UNIXNANOS.VIEWHASH.LEAFHASH
+//
+// so a snapshot can be chosen from a listing alone, and its content can be
+// verified after the download.
 type Snapshot struct {
-	Sequence uint64    // sequence of the newest record in it
-	Time     time.Time // of the view
-	ViewHash string    // of the view
+	Sequence uint64    // sequence of the newest record in the view
+	Time     time.Time // result of [view.View.Time]
+	ViewHash string    // result of [view.View.Hash]
 	Bytes    uint64    // compressed size
 
-	leafHash string // leaf hash of the newest record, in hexadecimal
+	// leafHash is the hash of the record at Sequence, in hexadecimal. It
+	// ties the snapshot to the journal from which it was taken.
+	leafHash string
 }
 
+// hashLength is the length of a SHA-256 hash in hexadecimal digits.
 const hashLength = 64
 
 // name returns the snapshot's name in the store.
@@ -46,13 +54,19 @@ func parseName(name string) (s Snapshot, ok bool) {
 	if len(parts) != 4 || view.HashVersion(parts[2]) == 0 || !isHash(parts[3]) {
 		return s, false
 	}
-	var err, timeErr error
-	s.Sequence, err = strconv.ParseUint(parts[0], 10, 64)
-	at, timeErr := strconv.ParseInt(parts[1], 10, 64)
-	s.Time = time.Unix(0, at).UTC()
-	s.ViewHash = parts[2]
-	s.leafHash = parts[3]
-	return s, err == nil && timeErr == nil && s.Sequence > 0 && s.name() == name
+
+	sequence, sequenceErr := strconv.ParseUint(parts[0], 10, 64)
+	nanos, timeErr := strconv.ParseInt(parts[1], 10, 64)
+	s = Snapshot{
+		Sequence: sequence,
+		Time:     time.Unix(0, nanos).UTC(),
+		ViewHash: parts[2],
+		leafHash: parts[3],
+	}
+
+	// The round trip rejects other spellings, such as leading zeros, under
+	// which the object could not be found again.
+	return s, sequenceErr == nil && timeErr == nil && sequence > 0 && s.name() == name
 }
 
 func isHash(text string) bool {
@@ -67,17 +81,23 @@ type packedSnapshot struct {
 
 // compressView returns the compressed content of a view.
 func compressView(v *view.View) (*packedSnapshot, error) {
-	var text bytes.Buffer
-	w, err := zstd.NewWriter(&text, zstd.WithEncoderConcurrency(1))
+	var compressed bytes.Buffer
+	w, err := zstd.NewWriter(&compressed, zstd.WithEncoderConcurrency(1))
 	if err != nil {
 		return nil, fmt.Errorf("compress a snapshot: %w", err)
 	}
 	if err := errors.Join(v.Snapshot(w), w.Close()); err != nil {
 		return nil, fmt.Errorf("compress a snapshot: %w", err)
 	}
+
 	return &packedSnapshot{
-		Snapshot: Snapshot{Sequence: v.Sequence(), Time: v.Time(), ViewHash: v.Hash(), Bytes: uint64(text.Len())},
-		data:     text.Bytes(),
+		Snapshot: Snapshot{
+			Sequence: v.Sequence(),
+			Time:     v.Time(),
+			ViewHash: v.Hash(),
+			Bytes:    uint64(compressed.Len()),
+		},
+		data: compressed.Bytes(),
 	}, nil
 }
 
@@ -85,7 +105,7 @@ func compressView(v *view.View) (*packedSnapshot, error) {
 // decompressed. Valid snapshots need less.
 const maxWindow = 64 << 20
 
-// decompress decompresses data and passes the result to a function.
+// decompress calls read with the decompressed content of stored.
 func decompress(stored io.Reader, read func(io.Reader) error) error {
 	r, err := zstd.NewReader(stored, zstd.WithDecoderConcurrency(1), zstd.WithDecoderMaxWindow(maxWindow))
 	if err != nil {
@@ -105,9 +125,11 @@ func (s *Snapshot) restore(stored io.Reader) (v *view.View, err error) {
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrDamaged, err)
 	}
+
 	switch {
 	case v.Sequence() != s.Sequence, !v.Time().Equal(s.Time):
-		return nil, fmt.Errorf("%w: it is of record %d at %s", ErrDamaged, v.Sequence(), v.Time().Format(time.RFC3339Nano))
+		return nil, fmt.Errorf("%w: it is of record %d at %s",
+			ErrDamaged, v.Sequence(), v.Time().Format(time.RFC3339Nano))
 	case v.Hash() != s.ViewHash:
 		return nil, fmt.Errorf("%w: the hash of its view is %s", ErrDamaged, v.Hash())
 	}

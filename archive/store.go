@@ -39,17 +39,23 @@ type Records interface {
 // Options configure a [Store]. All fields except Replicas are required.
 type Options struct {
 	Records  Records
-	Replicas int // number of replicas, the same as for the journal; 0: one
+	Replicas int // should match the journal's replicas; defaults to 1
 
-	// MaxBytes limits the total size of the snapshots. The store removes
-	// snapshots to stay below it. The older the snapshots are, the larger
-	// are the gaps between them.
+	// MaxBytes limits the total size of the snapshots. To stay below it,
+	// the store thins out the existing ones.
 	MaxBytes int64
 	Logger   *slog.Logger
 }
 
-// Store stores snapshots in NATS. It is safe for concurrent use, also by
-// several processes, and needs no Close.
+// Store keeps snapshots of the view in a NATS object store, so that readers can
+// start from one instead of replaying the journal from its first record.
+//
+// The store is only a cache, and its content is not trusted. [Store.View]
+// checks a snapshot against the hashes in its name and against the journal, and
+// falls back to an older one, or to an empty view, if they differ.
+//
+// A Store is safe for concurrent use and needs no Close. Several processes may
+// write at once, because a snapshot's name determines its content.
 type Store struct {
 	js             jetstream.JetStream
 	opts           Options
@@ -70,6 +76,7 @@ func New(js jetstream.JetStream, opts Options) (*Store, error) {
 func (s *Store) List(ctx context.Context) ([]Snapshot, error) {
 	ctx, cancel := context.WithTimeout(ctx, listTimeout)
 	defer cancel()
+
 	var objects jetstream.ObjectStore
 	err := natsconn.Retry(ctx, func(ctx context.Context) (err error) {
 		objects, err = s.js.ObjectStore(ctx, Bucket)
@@ -89,24 +96,28 @@ func (s *Store) list(ctx context.Context, objects jetstream.ObjectStore) ([]Snap
 	if err != nil {
 		return nil, err
 	}
-	all := make([]Snapshot, 0, len(infos))
+
+	snapshots := make([]Snapshot, 0, len(infos))
 	for _, info := range infos {
-		one, ok := parseName(info.Name)
+		snapshot, ok := parseName(info.Name)
 		if !ok {
 			s.opts.Logger.ErrorContext(ctx, "unknown object in the snapshot store", "object", info.Name)
 			continue
 		}
-		one.Bytes = info.Size
-		all = append(all, one)
+		snapshot.Bytes = info.Size
+		snapshots = append(snapshots, snapshot)
 	}
-	slices.SortFunc(all, func(a, b Snapshot) int {
+
+	slices.SortFunc(snapshots, func(a, b Snapshot) int {
 		return cmp.Or(cmp.Compare(a.Sequence, b.Sequence), cmp.Compare(a.name(), b.name()))
 	})
-	return all, nil
+	return snapshots, nil
 }
 
 // completeObjects returns the objects that were stored without interruption.
-func completeObjects(ctx context.Context, objects jetstream.ObjectStore) (infos []*jetstream.ObjectInfo, err error) {
+func completeObjects(
+	ctx context.Context, objects jetstream.ObjectStore,
+) (infos []*jetstream.ObjectInfo, err error) {
 	err = natsconn.Retry(ctx, func(ctx context.Context) (err error) {
 		infos, err = objects.List(ctx)
 		return err
@@ -125,11 +136,11 @@ func completeObjects(ctx context.Context, objects jetstream.ObjectStore) (infos 
 // a snapshot is newer than the end of the journal, View returns it, so that the
 // caller can detect the missing records.
 func (s *Store) View(ctx context.Context, accept func(Snapshot) bool) (*view.View, error) {
-	all, err := s.List(ctx)
+	snapshots, err := s.List(ctx)
 	if err != nil {
 		return nil, err
 	}
-	return s.loadNewest(ctx, all, accept)
+	return s.loadNewest(ctx, snapshots, accept)
 }
 
 // usableSnapshots returns the snapshots that this version of journald can
@@ -138,29 +149,33 @@ func (s *Store) View(ctx context.Context, accept func(Snapshot) bool) (*view.Vie
 // A snapshot by an older version of journald may be wrong if a newer version
 // has applied records before it: the older one doesn't know the newer rules. So
 // it is left out if a snapshot by the current version precedes it.
-func usableSnapshots(all []Snapshot) []Snapshot {
-	var result []Snapshot
+func usableSnapshots(snapshots []Snapshot) []Snapshot {
+	var usable []Snapshot
 	hasCurrent := false
-	for _, one := range all {
-		version := view.HashVersion(one.ViewHash)
-		hasCurrent = hasCurrent || version == view.Version
-		if version == view.Version || !hasCurrent && view.Reads(version) {
-			result = append(result, one)
+	for _, snapshot := range snapshots {
+		version := view.HashVersion(snapshot.ViewHash)
+		isCurrent := version == view.Version
+		hasCurrent = hasCurrent || isCurrent
+		if isCurrent || (!hasCurrent && view.Reads(version)) {
+			usable = append(usable, snapshot)
 		}
 	}
-	return result
+	return usable
 }
 
 // loadNewest restores the newest usable snapshot that the function accept
 // selects.
-func (s *Store) loadNewest(ctx context.Context, all []Snapshot, accept func(Snapshot) bool) (*view.View, error) {
-	for _, one := range slices.Backward(usableSnapshots(all)) {
-		if !accept(one) {
+func (s *Store) loadNewest(
+	ctx context.Context, snapshots []Snapshot, accept func(Snapshot) bool,
+) (*view.View, error) {
+	for _, snapshot := range slices.Backward(usableSnapshots(snapshots)) {
+		if !accept(snapshot) {
 			continue
 		}
-		v, err := s.load(ctx, one)
+
+		v, err := s.load(ctx, snapshot)
 		if err == nil {
-			err = s.checkJournal(ctx, one)
+			err = s.checkJournal(ctx, snapshot)
 		}
 		if err == nil {
 			return v, nil
@@ -168,14 +183,15 @@ func (s *Store) loadNewest(ctx context.Context, all []Snapshot, accept func(Snap
 		if ctx.Err() != nil {
 			return nil, err
 		}
-		s.opts.Logger.ErrorContext(ctx, "skipped an invalid snapshot", "sequence", one.Sequence, "viewHash", one.ViewHash, "error", err)
+		s.opts.Logger.ErrorContext(ctx, "skipped an invalid snapshot",
+			"sequence", snapshot.Sequence, "viewHash", snapshot.ViewHash, "error", err)
 	}
 	return view.New(), nil
 }
 
-func (s *Store) load(ctx context.Context, one Snapshot) (v *view.View, err error) {
-	err = s.readObject(ctx, one, func(stored io.Reader) error {
-		v, err = one.restore(stored)
+func (s *Store) load(ctx context.Context, snapshot Snapshot) (v *view.View, err error) {
+	err = s.readObject(ctx, snapshot, func(stored io.Reader) error {
+		v, err = snapshot.restore(stored)
 		return err
 	})
 	return v, err
@@ -185,9 +201,9 @@ var errOtherJournal = errors.New("the journal has another record at its sequence
 
 // checkJournal returns an error if a snapshot does not belong to this journal,
 // or if the journal was restored from a backup that is older than the snapshot.
-func (s *Store) checkJournal(ctx context.Context, one Snapshot) error {
-	leaf, err := s.leafOf(ctx, one.Sequence)
-	if err == nil && leaf != "" && leaf != one.leafHash {
+func (s *Store) checkJournal(ctx context.Context, snapshot Snapshot) error {
+	leaf, err := s.leafOf(ctx, snapshot.Sequence)
+	if err == nil && leaf != "" && leaf != snapshot.leafHash {
 		return errOtherJournal
 	}
 	return err
@@ -206,9 +222,9 @@ func (s *Store) leafOf(ctx context.Context, sequence uint64) (string, error) {
 
 // Text returns the content of a snapshot, as [view.View.Snapshot] has written
 // it. It does not check whether the content matches the snapshot's name.
-func (s *Store) Text(ctx context.Context, one Snapshot) ([]byte, error) {
+func (s *Store) Text(ctx context.Context, snapshot Snapshot) ([]byte, error) {
 	var text bytes.Buffer
-	err := s.readObject(ctx, one, func(stored io.Reader) error {
+	err := s.readObject(ctx, snapshot, func(stored io.Reader) error {
 		return decompress(stored, func(r io.Reader) error {
 			if _, err := text.ReadFrom(r); err != nil {
 				return fmt.Errorf("%w: %w", ErrDamaged, err)
@@ -219,14 +235,15 @@ func (s *Store) Text(ctx context.Context, one Snapshot) ([]byte, error) {
 	return text.Bytes(), err
 }
 
-// readObject reads the whole content of a snapshot before it passes it to a
-// function. So an error of the function means damage, not a failed read.
-func (s *Store) readObject(ctx context.Context, one Snapshot, read func(io.Reader) error) error {
+// readObject downloads a snapshot completely and only then calls read, so an
+// error from read means damaged content rather than a network failure.
+func (s *Store) readObject(ctx context.Context, snapshot Snapshot, read func(io.Reader) error) error {
 	ctx, cancel := context.WithTimeout(ctx, loadTimeout)
 	defer cancel()
+
 	var stored bytes.Buffer
 	err := natsconn.Retry(ctx, func(ctx context.Context) error {
-		object, err := s.openObject(ctx, one.name())
+		object, err := s.openObject(ctx, snapshot.name())
 		if err != nil {
 			return err
 		}
@@ -234,6 +251,7 @@ func (s *Store) readObject(ctx context.Context, one Snapshot, read func(io.Reade
 		_, err = stored.ReadFrom(object)
 		return errors.Join(err, object.Close())
 	})
+
 	switch {
 	case err == nil:
 		err = read(&stored)
@@ -243,13 +261,13 @@ func (s *Store) readObject(ctx context.Context, one Snapshot, read func(io.Reade
 		err = fmt.Errorf("%w: %w", ErrDamaged, err)
 	}
 	if err != nil {
-		return fmt.Errorf("read the snapshot at %d: %w", one.Sequence, err)
+		return fmt.Errorf("read the snapshot at %d: %w", snapshot.Sequence, err)
 	}
 	return nil
 }
 
-// openObject opens an object if the store has all parts of it. For an
-// incomplete object the client library would wait.
+// openObject opens an object after checking that all its chunks exist. The NATS
+// client would otherwise block, waiting for a missing chunk.
 func (s *Store) openObject(ctx context.Context, name string) (jetstream.ObjectResult, error) {
 	objects, err := s.js.ObjectStore(ctx, Bucket)
 	if err != nil {
@@ -259,6 +277,7 @@ func (s *Store) openObject(ctx context.Context, name string) (jetstream.ObjectRe
 	if err != nil {
 		return nil, err
 	}
+
 	chunks, err := s.countParts(ctx, partPrefix+info.NUID)
 	if err != nil {
 		return nil, err
@@ -284,13 +303,17 @@ func (s *Store) Save(ctx context.Context, v *view.View) (Snapshot, error) {
 }
 
 // errStoreLost reports that the object store has existed and is gone.
-var errStoreLost = errors.New("the snapshot store was lost; snapshots start again from the beginning of the journal")
+var errStoreLost = errors.New("the snapshot store was lost; " +
+	"snapshots start again from the beginning of the journal")
 
-// put stores a snapshot. It creates the object store only for the first one.
-// Later it returns errStoreLost if there is no object store.
-func (s *Store) put(ctx context.Context, p *packedSnapshot, first bool) error {
+// put stores a snapshot, creating the object store if necessary. The store is
+// expected to be missing only if isFirst is set. Otherwise the earlier
+// snapshots are lost, and put returns errStoreLost so that the keeper rebuilds
+// them.
+func (s *Store) put(ctx context.Context, p *packedSnapshot, isFirst bool) error {
 	ctx, cancel := context.WithTimeout(ctx, saveTimeout)
 	defer cancel()
+
 	var err error
 	if p.leafHash, err = s.leafOf(ctx, p.Sequence); err != nil {
 		return err
@@ -298,13 +321,15 @@ func (s *Store) put(ctx context.Context, p *packedSnapshot, first bool) error {
 	if p.leafHash == "" {
 		return fmt.Errorf("%w: the journal ends before record %d", journal.ErrHole, p.Sequence)
 	}
+
 	objects, created, err := s.openOrCreate(ctx)
 	if err != nil {
 		return err
 	}
-	if created && !first {
+	if created && !isFirst {
 		return errStoreLost
 	}
+
 	if err := s.makeRoom(ctx, objects, p.Snapshot); err != nil {
 		return err
 	}
@@ -313,14 +338,20 @@ func (s *Store) put(ctx context.Context, p *packedSnapshot, first bool) error {
 }
 
 // openOrCreate opens the object store, and creates it if necessary.
-func (s *Store) openOrCreate(ctx context.Context) (objects jetstream.ObjectStore, created bool, err error) {
+func (s *Store) openOrCreate(
+	ctx context.Context,
+) (objects jetstream.ObjectStore, created bool, err error) {
 	objects, err = s.js.ObjectStore(ctx, Bucket)
 	if !errors.Is(err, jetstream.ErrBucketNotFound) {
 		return objects, false, err
 	}
+
 	objects, err = s.js.CreateObjectStore(ctx, jetstream.ObjectStoreConfig{
-		Bucket: Bucket, Description: "views of the journal, to begin from", Storage: jetstream.FileStorage,
-		Replicas: max(s.opts.Replicas, 1), MaxBytes: s.opts.MaxBytes,
+		Bucket:      Bucket,
+		Description: "views of the journal, to begin from",
+		Storage:     jetstream.FileStorage,
+		Replicas:    max(s.opts.Replicas, 1),
+		MaxBytes:    s.opts.MaxBytes,
 	})
 	if errors.Is(err, jetstream.ErrBucketExists) {
 		// Another process has created it in the meantime.
@@ -337,16 +368,19 @@ func (s *Store) makeRoom(ctx context.Context, objects jetstream.ObjectStore, nex
 	if err := s.removeUnfinished(ctx, objects); err != nil {
 		return err
 	}
-	all, err := s.list(ctx, objects)
+	snapshots, err := s.list(ctx, objects)
 	if err != nil {
 		return err
 	}
-	room := uint64(s.opts.MaxBytes) / 10 * 9 //nolint:gosec // it is positive; the rest is for the store's own data
-	for _, old := range snapshotsToRemove(all, next, room) {
+
+	// Leave a tenth of the space for the object store's own data.
+	room := uint64(s.opts.MaxBytes) / 10 * 9 //nolint:gosec // New has checked that it is positive
+	for _, old := range snapshotsToRemove(snapshots, next, room) {
 		if err := objects.Delete(ctx, old.name()); err != nil {
 			return fmt.Errorf("remove the snapshot at %d: %w", old.Sequence, err)
 		}
-		s.opts.Logger.InfoContext(ctx, "removed an old snapshot", "sequence", old.Sequence, "bytes", old.Bytes)
+		s.opts.Logger.InfoContext(ctx, "removed an old snapshot",
+			"sequence", old.Sequence, "bytes", old.Bytes)
 	}
 	return nil
 }

@@ -10,19 +10,21 @@ import (
 	"github.com/nats-io/nats.go/jetstream"
 )
 
-// The object store of NATS writes the parts of an object to one subject, and
-// then a message that describes the object (ADR-20 of NATS).
+// A NATS object store is a stream. A writer publishes an object's parts
+// (chunks) to one subject, and then a message that describes the object (ADR-20
+// of NATS). If it is killed in between, the parts take up space but appear in
+// no listing, so they can be found only in the underlying stream.
 const (
 	streamName = "OBJ_" + Bucket
 	partPrefix = "$O." + Bucket + ".C."
 )
 
-// abandonedAfter is the minimum age of an incomplete object's last part before
-// the object is removed. Its writer can't be active any more.
+// abandonedAfter is how old the last part of an incomplete object must be
+// before the object is removed. It is well above saveTimeout, so the writer has
+// given up by then.
 const abandonedAfter = 3 * saveTimeout
 
-// removeUnfinished removes the parts of incomplete objects. They remain if a
-// writer is killed, and would take up space for ever.
+// removeUnfinished removes abandoned parts that belong to no complete object.
 func (s *Store) removeUnfinished(ctx context.Context, objects jetstream.ObjectStore) error {
 	// List the parts before the objects, because a writer stores the parts
 	// first.
@@ -34,6 +36,7 @@ func (s *Store) removeUnfinished(ctx context.Context, objects jetstream.ObjectSt
 	if err != nil {
 		return err
 	}
+
 	for _, object := range complete {
 		delete(unfinished, partPrefix+object.NUID)
 	}
@@ -73,9 +76,11 @@ func (s *Store) removeParts(ctx context.Context, subject string) error {
 	if err != nil {
 		return err
 	}
+
 	if age := time.Since(newest.Time); age < s.abandonedAfter {
 		return nil
 	}
-	s.opts.Logger.InfoContext(ctx, "removed an incomplete snapshot", "object", strings.TrimPrefix(subject, partPrefix))
+	s.opts.Logger.InfoContext(ctx, "removed an incomplete snapshot",
+		"object", strings.TrimPrefix(subject, partPrefix))
 	return stream.Purge(ctx, jetstream.WithPurgeSubject(subject))
 }
