@@ -19,7 +19,7 @@ import (
 type CheckerOptions struct {
 	Store  *Store
 	Log    journal.Log
-	Rate   int // maximum number of records a second; 0: 20,000
+	Rate   int // maximum records per second; defaults to 20,000
 	Logger *slog.Logger
 }
 
@@ -33,19 +33,26 @@ const (
 	maxRetryDelay = time.Minute
 )
 
-// Checker compares the journal with its seals, once after the start of an
-// instance. It detects missing and changed records that the instance would not
-// read otherwise, because it starts from a snapshot.
+// Checker detects records that were lost or changed in storage. An instance
+// starts from a snapshot and does not read older records, so such damage would
+// otherwise go unnoticed.
+//
+// Once after startup, the checker rebuilds the journal's Merkle tree and
+// compares it with the seals that the [Sealer] has stored: the tiles (blocks of
+// 256 record hashes), which identify a changed record, and the signed
+// checkpoint, which shows whether the tiles were changed along with it.
+//
+// ReportDamage may be called from any goroutine.
 type Checker struct {
 	opts           CheckerOptions
 	reportedDamage chan error // errors from ReportDamage
 
-	tree *seal.Tree
-	// the newest complete tile of leaf hashes, until it is compared
-	lastTile *seal.Tile
-	// the newest checkpoint when the check started, or nil
-	checkpoint *Signed
-	sealedSize uint64 // number of sealed records
+	// The fields below belong to one attempt, and prepare resets them.
+
+	tree       *seal.Tree // tree of the records read so far
+	lastTile   *seal.Tile // tile of record hashes to compare next, or nil
+	checkpoint *Signed    // newest checkpoint at the start, or nil
+	sealedSize uint64     // number of sealed records
 }
 
 // NewChecker returns a checker. [Checker.Run] does the work.
@@ -74,20 +81,23 @@ func (c *Checker) ReportDamage(err error) {
 // names the record and wraps [journal.ErrHole]. After other errors it tries
 // again.
 func (c *Checker) Run(ctx context.Context) error {
-	checking, cancel := context.WithCancel(ctx)
+	checkCtx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	checked := make(chan error, 1)
-	go func() { checked <- c.checkWithRetry(checking) }()
+	checkResult := make(chan error, 1)
+	go func() { checkResult <- c.checkWithRetry(checkCtx) }()
+
 	var err error
 	select {
 	case err = <-c.reportedDamage:
 		cancel()
-		return errors.Join(err, <-checked)
-	case err = <-checked:
+		return errors.Join(err, <-checkResult)
+	case err = <-checkResult:
 	}
 	if err != nil {
 		return err
 	}
+
+	// The check found nothing, but the sealer may still report damage.
 	select {
 	case err := <-c.reportedDamage:
 		return err
@@ -120,6 +130,7 @@ func (c *Checker) check(ctx context.Context) error {
 	if err := c.prepare(ctx); err != nil || c.sealedSize == 0 {
 		return err
 	}
+
 	start := time.Now()
 	err := c.opts.Log.Follow(ctx, 1, func(records []journal.Record) error {
 		for i := range records {
@@ -127,13 +138,17 @@ func (c *Checker) check(ctx context.Context) error {
 				return err
 			}
 		}
+
+		// Throttle the read to opts.Rate.
 		sleep.For(ctx, time.Duration(len(records))*time.Second/time.Duration(c.opts.Rate))
 		return nil
 	})
 	if !errors.Is(err, errAllChecked) {
 		return err
 	}
-	c.opts.Logger.InfoContext(ctx, "checked the seals", "sequence", c.sealedSize, "took", time.Since(start).Round(time.Millisecond))
+
+	c.opts.Logger.InfoContext(ctx, "checked the seals",
+		"sequence", c.sealedSize, "took", time.Since(start).Round(time.Millisecond))
 	return nil
 }
 
@@ -146,6 +161,7 @@ func (c *Checker) prepare(ctx context.Context) (err error) {
 			c.lastTile = &t
 		}
 	})
+
 	c.checkpoint, err = c.opts.Store.Newest(ctx)
 	if err != nil && !errors.Is(err, ErrNone) {
 		return err
@@ -153,6 +169,9 @@ func (c *Checker) prepare(ctx context.Context) (err error) {
 	if c.sealedSize, err = c.opts.Store.completeLeaves(ctx); err != nil {
 		return err
 	}
+
+	// Either may be ahead: tiles are stored between checkpoints, and a
+	// checkpoint also covers records that do not fill a tile yet.
 	if c.checkpoint != nil {
 		c.sealedSize = max(c.sealedSize, c.checkpoint.Size)
 	}
@@ -160,9 +179,10 @@ func (c *Checker) prepare(ctx context.Context) (err error) {
 }
 
 // checkLength returns an error if the journal has fewer records than were
-// sealed.
+// sealed. It gives a lagging NATS server lengthTimeout to catch up.
 func checkLength(ctx context.Context, log journal.Log, sealed uint64) error {
-	for deadline := time.Now().Add(lengthTimeout); ; {
+	deadline := time.Now().Add(lengthTimeout)
+	for {
 		last, err := log.Last(ctx)
 		switch {
 		case err != nil:
@@ -182,8 +202,10 @@ func checkLength(ctx context.Context, log journal.Log, sealed uint64) error {
 // has the size of the checkpoint, it compares the tree with the stored hashes.
 func (c *Checker) checkRecord(ctx context.Context, r *journal.Record) error {
 	if r.Sequence != c.tree.Size()+1 {
-		return fmt.Errorf("%w: %d to %d are missing; %s", journal.ErrHole, c.tree.Size()+1, r.Sequence-1, remedy)
+		return fmt.Errorf("%w: %d to %d are missing; %s",
+			journal.ErrHole, c.tree.Size()+1, r.Sequence-1, remedy)
 	}
+
 	c.tree.Append(seal.Leaf(r))
 	if err := c.compareTile(ctx); err != nil {
 		return err
@@ -193,6 +215,7 @@ func (c *Checker) checkRecord(ctx context.Context, r *journal.Record) error {
 			return err
 		}
 	}
+
 	if c.tree.Size() >= c.sealedSize {
 		return errAllChecked
 	}
@@ -203,9 +226,11 @@ func (c *Checker) checkRecord(ctx context.Context, r *journal.Record) error {
 // store has no such tile, it stores it again.
 func (c *Checker) compareTile(ctx context.Context) error {
 	t := c.lastTile
-	if c.lastTile = nil; t == nil {
+	if t == nil {
 		return nil
 	}
+	c.lastTile = nil
+
 	sealed, err := c.opts.Store.Tiles(ctx)(t.Level, t.Index)
 	if errors.Is(err, ErrNone) {
 		c.opts.Logger.WarnContext(ctx, "restored a missing tile", "tile", t.Index)
@@ -221,10 +246,15 @@ func (c *Checker) compareTile(ctx context.Context) error {
 // checkpoint. A person without the signing key can change tiles, but not the
 // checkpoint.
 func (c *Checker) compareRoot() error {
+	// Compare the hashes after the last complete tile first, since they
+	// identify the changed record.
 	tail := c.tree.Tail()
-	if n := firstDifference(tail, c.checkpoint.Tail); n < uint64(len(tail)/tlog.HashSize) {
-		return errRecordAltered(c.tree.Size() - uint64(len(tail)/tlog.HashSize) + n + 1)
+	tailLength := uint64(len(tail) / tlog.HashSize)
+	if i := firstDifference(tail, c.checkpoint.Tail); i < tailLength {
+		firstInTail := c.tree.Size() - tailLength + 1
+		return errRecordAltered(firstInTail + i)
 	}
+
 	if c.tree.Root() != c.checkpoint.Root {
 		return errRootMismatch(c.checkpoint.Checkpoint)
 	}

@@ -9,7 +9,8 @@ import (
 )
 
 // remedy is the advice at the end of all errors about a damaged journal.
-const remedy = stream.Remedy + ". If the seals are wrong and not the journal, as after restoring a backup of the journal alone, " +
+const remedy = stream.Remedy + ". If the seals are wrong and not the journal, " +
+	"as after restoring a backup of the journal alone, " +
 	"remove the stream " + streamName + " (with the embedded server, its directory in the data directory): " +
 	"journald then seals the journal again"
 
@@ -21,13 +22,15 @@ func errRecordAltered(sequence uint64) error {
 // errTruncated reports sealed records that are missing at the end of the
 // journal.
 func errTruncated(last, sealed uint64) error {
-	return fmt.Errorf("%w: %d to %d are missing, which were sealed; %s", journal.ErrHole, last+1, sealed, remedy)
+	return fmt.Errorf("%w: %d to %d are missing, which were sealed; %s",
+		journal.ErrHole, last+1, sealed, remedy)
 }
 
 // errRootMismatch reports that the first records of the journal don't have the
 // root of a checkpoint.
 func errRootMismatch(c seal.Checkpoint) error {
-	return fmt.Errorf("the first %d records: %w, by the checkpoint of %s; %s", c.Size, errAltered, c.Origin, remedy)
+	return fmt.Errorf("the first %d records: %w, by the checkpoint of %s; %s",
+		c.Size, errAltered, c.Origin, remedy)
 }
 
 // errAltered reports a change of the journal. It wraps [journal.ErrHole] as

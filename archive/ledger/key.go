@@ -13,16 +13,18 @@ import (
 	"github.com/leadership-journal/journald/replay/seal"
 )
 
-// LoadKey reads the signing key of an instance from its file. If the file
-// doesn't exist, it creates a key and stores it. Only the owner can read the
-// new file.
+// LoadKey reads the private key with which an instance signs checkpoints of the
+// journal. If the file doesn't exist, LoadKey generates a key and stores it,
+// readable only by the owner.
 //
 // LoadKey refuses a file that other users can read or write, since they could
 // sign in the name of this instance.
 func LoadKey(file, instance string) (*seal.Key, error) {
 	key, err := readKey(file)
 	if errors.Is(err, fs.ErrNotExist) {
-		if err = createKey(file, instance); err == nil || errors.Is(err, fs.ErrExist) {
+		// If another process creates the file first, use its key.
+		err = createKey(file, instance)
+		if err == nil || errors.Is(err, fs.ErrExist) {
 			key, err = readKey(file)
 		}
 	}
@@ -32,8 +34,12 @@ func LoadKey(file, instance string) (*seal.Key, error) {
 	return key, nil
 }
 
-const maxKeyFileSize = 4096
+const (
+	maxKeyFileSize     = 4096
+	groupAndOtherPerms = 0o077
+)
 
+// readKey parses a key file after checking its type, permissions and size.
 func readKey(file string) (*seal.Key, error) {
 	info, err := os.Stat(file)
 	if err != nil {
@@ -41,22 +47,27 @@ func readKey(file string) (*seal.Key, error) {
 	}
 	switch mode := info.Mode(); {
 	case !mode.IsRegular():
-		return nil, errors.New("it is no regular file; seal.key names another")
-	case mode.Perm()&0o077 != 0 && runtime.GOOS != "windows":
+		return nil, errors.New("it is not a regular file; seal.key names another")
+	case mode.Perm()&groupAndOtherPerms != 0 && runtime.GOOS != "windows":
 		// Windows has no such file permissions.
-		return nil, fmt.Errorf("its mode is %#o, so that others may read or change it; chmod 600 makes it private again (where a "+
-			"volume of Kubernetes has opened it to its fsGroup: fsGroupChangePolicy: OnRootMismatch leaves it so). Whoever has read it "+
-			"can sign: if that may be, remove it, and a new one is made", mode.Perm())
+		return nil, fmt.Errorf("its mode is %#o, so that others may read or change it; "+
+			"chmod 600 makes it private again (where a volume of Kubernetes has opened it "+
+			"to its fsGroup: fsGroupChangePolicy: OnRootMismatch leaves it so). "+
+			"Whoever has read it can sign: if that may be, remove it, and a new one is made",
+			mode.Perm())
 	case info.Size() > maxKeyFileSize:
 		return nil, errors.New("it is too large for a key; seal.key names another file")
 	}
+
 	text, err := os.ReadFile(file)
 	if err != nil {
 		return nil, withoutPath(err)
 	}
 	key, err := seal.ParseKey(string(text))
 	if err != nil {
-		return nil, fmt.Errorf("%w; restore it from a backup, or remove it and a new one is made, which auditors have to be told of", err)
+		return nil, fmt.Errorf("%w; restore it from a backup, "+
+			"or remove it and a new one is made, which auditors have to be told of",
+			err)
 	}
 	return key, nil
 }
@@ -82,6 +93,7 @@ func createKey(file, instance string) error {
 	if err != nil {
 		return err
 	}
+
 	dir := filepath.Dir(file)
 	if err := os.MkdirAll(dir, 0o750); err != nil {
 		return fmt.Errorf("%w; seal.key names another place", err)
@@ -95,7 +107,10 @@ func createKey(file, instance string) error {
 	if err := errors.Join(err, f.Sync(), f.Close()); err != nil {
 		return err
 	}
-	err = os.Link(f.Name(), file) // this fails if another process has created the key in the meantime
+
+	// Unlike Rename, Link does not overwrite a key that another process has
+	// created in the meantime.
+	err = os.Link(f.Name(), file)
 	if err != nil && !errors.Is(err, fs.ErrExist) {
 		err = os.Rename(f.Name(), file) // the file system does not support links
 	}
@@ -105,6 +120,7 @@ func createKey(file, instance string) error {
 	return syncDir(dir)
 }
 
+// syncDir makes the entries of a directory durable.
 func syncDir(dir string) error {
 	d, err := os.Open(dir)
 	if err != nil {

@@ -65,7 +65,7 @@ func TestInvalidKeyIsRejected(t *testing.T) {
 		require.NotContains(t, err.Error(), string(valid[40:60]))
 	}
 	_, err = ledger.LoadKey(dir, "j-1")
-	require.ErrorContains(t, err, "no regular file")
+	require.ErrorContains(t, err, "not a regular file")
 	require.NoError(t, os.WriteFile(filepath.Join(dir, "plain"), nil, 0o600))
 	_, err = ledger.LoadKey(filepath.Join(dir, "plain", "seal.key"), "j-1")
 	require.ErrorContains(t, err, "not a directory")

@@ -14,8 +14,14 @@ import (
 // ErrUnsealed reports that no checkpoint covers the requested records yet.
 var ErrUnsealed = errors.New("not sealed yet")
 
-// Prover makes proofs from the stored hashes. It does not read the journal, so
-// it proves the records as they were sealed. It is safe for concurrent use.
+// Prover produces Merkle proofs (RFC 6962) with which an auditor can check the
+// journal against a signed checkpoint without downloading it. It reads only the
+// stored hashes, never the journal, so a record that was changed after sealing
+// does not match its proof.
+//
+// Call [Prover.Newest] first and pass the result to the other methods, so that
+// the proof and the checkpoint belong together even while the journal grows. A
+// Prover is safe for concurrent use.
 type Prover struct {
 	store *Store
 
@@ -33,7 +39,9 @@ func (p *Prover) Newest(ctx context.Context) (*Signed, error) { return p.store.N
 // ProveRecord returns the proof that a record is among the first size records;
 // see [seal.Checkpoint.Includes]. The error wraps [ErrUnsealed] if the
 // checkpoint newest has fewer records.
-func (p *Prover) ProveRecord(ctx context.Context, newest *Signed, size, sequence uint64) (tlog.RecordProof, error) {
+func (p *Prover) ProveRecord(
+	ctx context.Context, newest *Signed, size, sequence uint64,
+) (tlog.RecordProof, error) {
 	tree, err := p.treeOf(ctx, newest, max(size, sequence))
 	if err != nil {
 		return nil, err
@@ -41,37 +49,46 @@ func (p *Prover) ProveRecord(ctx context.Context, newest *Signed, size, sequence
 	return tree.ProveRecord(size, sequence, p.store.Tiles(ctx))
 }
 
-// ProveTree returns the proof that the journal of the checkpoint newest begins
-// with the first older records, unchanged; see [seal.Checkpoint.Extends]. The
-// error wraps [ErrUnsealed] if newest has fewer records.
-func (p *Prover) ProveTree(ctx context.Context, newest *Signed, older uint64) (tlog.TreeProof, error) {
-	tree, err := p.treeOf(ctx, newest, older)
+// ProveTree returns the proof that newest extends the tree of the first
+// olderSize records; see [seal.Checkpoint.Extends]. The error wraps
+// [ErrUnsealed] if newest has fewer records.
+func (p *Prover) ProveTree(
+	ctx context.Context, newest *Signed, olderSize uint64,
+) (tlog.TreeProof, error) {
+	tree, err := p.treeOf(ctx, newest, olderSize)
 	if err != nil {
 		return nil, err
 	}
-	return tree.ProveTree(newest.Size, older, p.store.Tiles(ctx))
+	return tree.ProveTree(newest.Size, olderSize, p.store.Tiles(ctx))
 }
 
-// treeOf returns the Merkle tree of a checkpoint. Callers share it and must not
-// change it.
-func (p *Prover) treeOf(ctx context.Context, newest *Signed, size uint64) (*seal.Tree, error) {
-	if size > newest.Size {
+// treeOf returns the Merkle tree of a checkpoint, which must cover at least
+// minSize records. The tree is cached, so callers must not modify it.
+func (p *Prover) treeOf(ctx context.Context, newest *Signed, minSize uint64) (*seal.Tree, error) {
+	if minSize > newest.Size {
 		return nil, fmt.Errorf("%w: the newest checkpoint has %d records", ErrUnsealed, newest.Size)
 	}
+
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.tree != nil && p.tree.Size() == newest.Size {
 		return p.tree, nil
 	}
-	tree, err := seal.Restore(newest.Size-newest.Size%seal.TileWidth, p.store.Tiles(ctx), nil)
+
+	// The store has the hashes in blocks of 256 (tiles). The remainder
+	// comes with the checkpoint.
+	tiledSize := newest.Size - newest.Size%seal.TileWidth
+	tree, err := seal.Restore(tiledSize, p.store.Tiles(ctx), nil)
 	if err != nil {
 		return nil, err
 	}
 	for tail := newest.Tail; len(tail) > 0; tail = tail[tlog.HashSize:] {
 		tree.Append(tlog.Hash(tail[:tlog.HashSize]))
 	}
+
 	if tree.Root() != newest.Root {
-		return nil, fmt.Errorf("the tiles in the bucket %s: %w: they are not under the newest checkpoint", Bucket, seal.ErrAltered)
+		return nil, fmt.Errorf("the tiles in the bucket %s: %w: they are not under the newest checkpoint",
+			Bucket, seal.ErrAltered)
 	}
 	p.tree = tree
 	return tree, nil

@@ -21,10 +21,10 @@ type SealerOptions struct {
 	Log      journal.Log // the journal to seal
 	Key      *seal.Key
 	Instance string // name of this instance in the records of checkpoints
-	Every    uint64 // number of records between two checkpoints; 0: 10,000
+	Every    uint64 // records between two checkpoints; defaults to 10,000
 
-	// Within is the maximum time from a new record to its checkpoint; 0: a
-	// minute. The records of checkpoints need no other checkpoint.
+	// Within is the maximum time from a new record to its checkpoint. It
+	// defaults to one minute.
 	Within time.Duration
 
 	// OnDamage is called once if a record was changed after it was sealed;
@@ -44,7 +44,10 @@ const (
 	defaultWithin = time.Minute
 )
 
-// Sealer seals records as they arrive. It is for a single goroutine.
+// Sealer makes later changes to the journal detectable. It adds each record to
+// a Merkle tree, stores the tree's hashes in blocks of 256 (tiles), and
+// periodically signs the root (a checkpoint). It is not safe for concurrent
+// use.
 //
 // It writes in this order, so that no crash leaves a wrong or incomplete seal:
 //
@@ -76,11 +79,12 @@ type Sealer struct {
 	// reached its size. The sealer writes no checkpoint before.
 	unverifiedCheckpoint *Signed
 
-	// Sequence of the last record at Begin. The sealer writes no checkpoint
-	// before it has read that record.
+	// lastSequenceAtBegin is the end of the journal when Begin was called.
+	// No checkpoint is written until the sealer has caught up with it.
 	lastSequenceAtBegin uint64
-	// Number of records since the last checkpoint, without the records of
-	// checkpoints.
+
+	// unsealedRecords counts the records since the last checkpoint, except
+	// those that only announce a checkpoint.
 	unsealedRecords    uint64
 	lastCheckpointTime time.Time // time of the last checkpoint, or of Begin
 }
@@ -90,7 +94,8 @@ func NewSealer(opts SealerOptions) (*Sealer, error) {
 	if opts.OnDamage == nil {
 		opts.OnDamage = opts.Raise
 	}
-	if opts.Store == nil || opts.Log == nil || opts.Key == nil || opts.Instance == "" || opts.OnDamage == nil || opts.Logger == nil {
+	if opts.Store == nil || opts.Log == nil || opts.Key == nil || opts.Instance == "" ||
+		opts.OnDamage == nil || opts.Logger == nil {
 		return nil, errors.New("ledger: Store, Log, Key, Instance, OnDamage and Logger are required")
 	}
 	if opts.Every == 0 {
@@ -108,6 +113,7 @@ func (s *Sealer) Begin(ctx context.Context) (from uint64, err error) {
 	if err := s.opts.Store.openOrCreate(ctx); err != nil {
 		return 0, err
 	}
+
 	s.unverifiedCheckpoint, err = s.opts.Store.Newest(ctx)
 	if err != nil && !errors.Is(err, ErrNone) {
 		return 0, err
@@ -116,6 +122,7 @@ func (s *Sealer) Begin(ctx context.Context) (from uint64, err error) {
 	if err != nil {
 		return 0, fmt.Errorf("ask the log for its newest record: %w", err)
 	}
+
 	s.pendingTiles = nil
 	s.unsealedRecords = 0
 	s.lastCheckpointTime = time.Now()
@@ -134,9 +141,11 @@ func (s *Sealer) restore(ctx context.Context) error {
 	}
 	s.tree, err = seal.Restore(leaves, s.opts.Store.Tiles(ctx), s.addPendingTile)
 	if errors.Is(err, ErrNone) {
-		s.opts.Logger.WarnContext(ctx, "a tile is missing, sealing the journal from its beginning", "error", err)
+		s.opts.Logger.WarnContext(ctx, "a tile is missing, sealing the journal from its beginning",
+			"error", err)
 		s.tree, err = seal.NewTree(s.addPendingTile), nil
 	}
+
 	switch {
 	case err != nil:
 		return err
@@ -144,8 +153,11 @@ func (s *Sealer) restore(ctx context.Context) error {
 		s.unsealedRecords = s.tree.Size()
 		return nil
 	case s.unverifiedCheckpoint.Size > s.tree.Size():
+		// The checkpoint is ahead of the tiles. appendRecords verifies it once
+		// the tree has caught up, provided that the records still exist.
 		return checkLength(ctx, s.opts.Log, s.unverifiedCheckpoint.Size)
 	}
+
 	s.unsealedRecords = s.tree.Size() - s.unverifiedCheckpoint.Size
 	err = s.checkRoot(ctx, s.unverifiedCheckpoint)
 	s.unverifiedCheckpoint = nil
@@ -191,16 +203,24 @@ func (s *Sealer) Seal(ctx context.Context, records []journal.Record, v *view.Vie
 	if err := s.appendRecords(ctx, records); err != nil {
 		return s.reportDamage(err)
 	}
+
 	for _, t := range s.pendingTiles {
 		if err := s.opts.Store.storeTile(ctx, t); err != nil {
 			return s.reportDamage(err)
 		}
 	}
 	s.pendingTiles = nil
-	if !s.needsCheckpoint(v) || s.unsealedRecords < s.opts.Every && time.Since(s.lastCheckpointTime) < s.opts.Within {
+
+	if !s.needsCheckpoint(v) || !s.isCheckpointDue() {
 		return nil
 	}
 	return s.reportDamage(s.writeCheckpoint(ctx, v.Hash()))
+}
+
+// isCheckpointDue reports whether enough records or enough time have passed
+// since the last checkpoint.
+func (s *Sealer) isCheckpointDue() bool {
+	return s.unsealedRecords >= s.opts.Every || time.Since(s.lastCheckpointTime) >= s.opts.Within
 }
 
 // End writes a checkpoint for the records since the last one. So changes are
@@ -219,15 +239,18 @@ func (s *Sealer) appendRecords(ctx context.Context, records []journal.Record) er
 		if r.Sequence != s.tree.Size()+1 {
 			return fmt.Errorf("record %d came instead of %d", r.Sequence, s.tree.Size()+1)
 		}
+
 		s.tree.Append(seal.Leaf(r))
-		if _, ok := r.Event.Data.(*journal.Checkpoint); !ok || r.Err != nil {
+		if _, isCheckpoint := r.Event.Data.(*journal.Checkpoint); !isCheckpoint || r.Err != nil {
 			s.unsealedRecords++
 		}
+
 		if s.unverifiedCheckpoint != nil && s.unverifiedCheckpoint.Size == s.tree.Size() {
 			if err := s.checkRoot(ctx, s.unverifiedCheckpoint); err != nil {
 				return err
 			}
-			s.unverifiedCheckpoint, s.unsealedRecords = nil, 0
+			s.unverifiedCheckpoint = nil
+			s.unsealedRecords = 0
 		}
 	}
 	return nil
@@ -237,22 +260,29 @@ func (s *Sealer) appendRecords(ctx context.Context, records []journal.Record) er
 // checkpoints don't count, or each checkpoint would require another one.
 func (s *Sealer) needsCheckpoint(v *view.View) bool {
 	size := s.tree.Size()
-	return size == v.Sequence() && size >= s.lastSequenceAtBegin && s.unverifiedCheckpoint == nil && s.unsealedRecords > 0
+	isCaughtUp := size == v.Sequence() && size >= s.lastSequenceAtBegin
+	return isCaughtUp && s.unverifiedCheckpoint == nil && s.unsealedRecords > 0
 }
 
 // writeCheckpoint signs and stores a checkpoint, and then adds a record of it
 // to the journal.
-func (s *Sealer) writeCheckpoint(ctx context.Context, hash string) error {
-	c := seal.Checkpoint{Size: s.tree.Size(), Root: s.tree.Root(), View: hash}
+func (s *Sealer) writeCheckpoint(ctx context.Context, viewHash string) error {
+	c := seal.Checkpoint{Size: s.tree.Size(), Root: s.tree.Root(), View: viewHash}
 	note, err := s.opts.Key.Sign(c)
 	if err != nil {
 		return err
 	}
-	signed := &Signed{c, note, s.opts.Key.Verifier(), s.tree.Tail()}
-	published, err := s.opts.Store.publish(ctx, signed, func(current *Signed) error { return s.checkRoot(ctx, current) })
+	signed := &Signed{Checkpoint: c, Note: note, Key: s.opts.Key.Verifier(), Tail: s.tree.Tail()}
+
+	// Another instance may have stored a checkpoint in the meantime.
+	// Replace it only if this tree extends it.
+	published, err := s.opts.Store.publish(ctx, signed, func(current *Signed) error {
+		return s.checkRoot(ctx, current)
+	})
 	if err != nil {
 		return err
 	}
+
 	s.unsealedRecords = 0
 	s.lastCheckpointTime = time.Now()
 	if !published {
@@ -269,16 +299,23 @@ func (s *Sealer) appendCheckpoint(ctx context.Context, c seal.Checkpoint) error 
 	if err != nil {
 		return fmt.Errorf("make an id for a checkpoint: %w", err)
 	}
+
 	_, err = s.opts.Log.Append(ctx, journal.Event{
-		ID: id.String(), Source: "projector/" + s.opts.Instance, Group: "_", Time: time.Now().UTC(), Data: c.Record(),
+		ID:     id.String(),
+		Source: "projector/" + s.opts.Instance,
+		Group:  "_",
+		Time:   time.Now().UTC(),
+		Data:   c.Record(),
 	})
 	if errors.Is(err, journal.ErrFull) {
-		s.opts.Logger.WarnContext(ctx, "the journal is full, stored a checkpoint without a record", "sequence", c.Size)
+		s.opts.Logger.WarnContext(ctx, "the journal is full, stored a checkpoint without a record",
+			"sequence", c.Size)
 		return nil
 	}
 	if err != nil {
 		return fmt.Errorf("append the checkpoint of %d records: %w", c.Size, err)
 	}
+
 	s.opts.Logger.DebugContext(ctx, "stored a checkpoint", "sequence", c.Size, "root", c.Root.String())
 	return nil
 }

@@ -11,15 +11,19 @@ import (
 	"github.com/leadership-journal/journald/replay/seal"
 )
 
-// Signed is a signed checkpoint from the store.
+// Signed is a checkpoint, the Merkle root of the journal up to some record,
+// together with its signature. The store keeps only the newest one.
 type Signed struct {
 	seal.Checkpoint
 	Note []byte // the signed note
 	Key  string // public key of the signer, which need not be trusted
-	// Leaf hashes of the newest records, which do not fill a tile yet.
+
+	// Tail holds the concatenated hashes of the last Size%256 records. The
+	// store has all earlier hashes in complete blocks of 256 (tiles).
 	Tail []byte
 }
 
+// newestKey is the key of the checkpoint in the bucket.
 const newestKey = "checkpoint"
 
 // storedCheckpoint is a Signed as JSON in the store.
@@ -45,7 +49,8 @@ func (s *Store) getNewest(ctx context.Context) (*Signed, uint64, error) {
 	}
 	signed, err := parseSigned(value)
 	if err != nil {
-		return nil, revision, fmt.Errorf("read the newest checkpoint in the bucket %s: %w: %w", Bucket, seal.ErrAltered, err)
+		return nil, revision, fmt.Errorf("read the newest checkpoint in the bucket %s: %w: %w",
+			Bucket, seal.ErrAltered, err)
 	}
 	return signed, revision, nil
 }
@@ -53,33 +58,41 @@ func (s *Store) getNewest(ctx context.Context) (*Signed, uint64, error) {
 // parseSigned parses a stored checkpoint. It verifies the signature with the
 // public key that is stored beside it. That key need not be a trusted one.
 func parseSigned(value []byte) (*Signed, error) {
-	var k storedCheckpoint
-	if err := json.Unmarshal(value, &k); err != nil {
+	var stored storedCheckpoint
+	if err := json.Unmarshal(value, &stored); err != nil {
 		return nil, err
 	}
-	c, err := seal.Open([]byte(k.Note), k.Key)
+	c, err := seal.Open([]byte(stored.Note), stored.Key)
 	if err != nil {
 		return nil, err
 	}
-	if uint64(len(k.Tail)) != c.Size%seal.TileWidth*tlog.HashSize {
+
+	tailLength := c.Size % seal.TileWidth
+	if uint64(len(stored.Tail)) != tailLength*tlog.HashSize {
 		return nil, fmt.Errorf("a tail of %d bytes doesn't have the hashes of the newest %d records of %d",
-			len(k.Tail), c.Size%seal.TileWidth, c.Size)
+			len(stored.Tail), tailLength, c.Size)
 	}
-	return &Signed{c, []byte(k.Note), k.Key, k.Tail}, nil
+	return &Signed{Checkpoint: c, Note: []byte(stored.Note), Key: stored.Key, Tail: stored.Tail}, nil
 }
 
-// publish replaces the stored checkpoint by one of more records. If the stored
-// one has as many records or more, it returns false and changes nothing. Before
-// it replaces a checkpoint, it passes it to the function check.
+// publish stores next unless the stored checkpoint covers at least as many
+// records, and reports whether it did. It first calls check with the checkpoint
+// to be replaced, and gives up if that fails.
+//
+// Two instances may publish at once during a failover. The write is therefore a
+// compare-and-swap, so the stored checkpoint never moves backward.
 func (s *Store) publish(ctx context.Context, next *Signed, check func(*Signed) error) (bool, error) {
-	value, err := json.Marshal(storedCheckpoint{string(next.Note), next.Key, next.Tail})
+	stored := storedCheckpoint{Note: string(next.Note), Key: next.Key, Tail: next.Tail}
+	value, err := json.Marshal(stored)
 	if err != nil {
 		return false, fmt.Errorf("write the checkpoint of %d records: %w", next.Size, err)
 	}
+
 	for {
 		current, revision, err := s.getNewest(ctx)
 		switch {
 		case errors.Is(err, ErrNone):
+			// This is the first checkpoint. Revision 0 creates the key.
 		case err != nil:
 			return false, err
 		case current.Size >= next.Size:
@@ -89,7 +102,9 @@ func (s *Store) publish(ctx context.Context, next *Signed, check func(*Signed) e
 				return false, err
 			}
 		}
-		if err := s.put(ctx, newestKey, value, revision); !errors.Is(err, errWrongRevision) {
+
+		err = s.put(ctx, newestKey, value, revision)
+		if !errors.Is(err, errWrongRevision) {
 			return err == nil, err
 		}
 	}

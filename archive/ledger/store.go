@@ -25,8 +25,14 @@ const (
 // ErrNone reports a tile or checkpoint that is not in the store.
 var ErrNone = errors.New("nothing is sealed there")
 
-// Store stores tiles and the newest signed checkpoint in NATS. It is safe for
-// concurrent use, also by several processes, and needs no Close.
+// Store keeps the hashes that show whether the journal was changed. They are in
+// a NATS key-value bucket with two kinds of keys:
+//
+//	tile.LEVEL.INDEX  256 hashes of the journal's Merkle tree, written once
+//	checkpoint        the newest signed root of that tree
+//
+// Every write is a compare-and-swap, so a Store is safe for concurrent use,
+// even by several processes. It needs no Close.
 type Store struct {
 	js       jetstream.JetStream
 	replicas int
@@ -47,7 +53,8 @@ func New(js jetstream.JetStream, replicas int) *Store {
 // the leader answers reads, because a replica may lack new values.
 func (s *Store) config() jetstream.StreamConfig {
 	config := natsconn.BucketConfig(Bucket,
-		"what shows that the journal is unchanged: tiles of its Merkle tree, the newest signed checkpoint", s.replicas)
+		"what shows that the journal is unchanged: "+
+			"tiles of its Merkle tree, the newest signed checkpoint", s.replicas)
 	config.AllowRollup = false
 	config.DenyPurge = true
 	return config
@@ -58,6 +65,7 @@ func (s *Store) config() jetstream.StreamConfig {
 func (s *Store) openOrCreate(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
+
 	var stream jetstream.Stream
 	err := natsconn.Retry(ctx, func(ctx context.Context) (err error) {
 		stream, _, err = natsconn.OpenStream(ctx, s.js, s.config())
@@ -79,6 +87,7 @@ func (s *Store) openOrCreate(ctx context.Context) error {
 func (s *Store) get(ctx context.Context, key string) (value []byte, revision uint64, err error) {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
+
 	var m *jetstream.RawStreamMsg
 	err = natsconn.Retry(ctx, func(ctx context.Context) error {
 		stream, err := s.findStream(ctx)
@@ -87,6 +96,7 @@ func (s *Store) get(ctx context.Context, key string) (value []byte, revision uin
 		}
 		return err
 	})
+
 	switch {
 	case errors.Is(err, jetstream.ErrStreamNotFound):
 		return nil, 0, fmt.Errorf("%w: there is no bucket %s", ErrNone, Bucket)
@@ -98,11 +108,13 @@ func (s *Store) get(ctx context.Context, key string) (value []byte, revision uin
 	return m.Data, m.Sequence, nil
 }
 
-// findStream returns the NATS stream of the bucket. It looks for it only once:
-// if the stream is lost, another one gets the same name.
+// findStream returns a cached handle of the stream behind the bucket. The
+// handle refers to the stream by name, so it stays valid if the bucket is
+// recreated.
 func (s *Store) findStream(ctx context.Context) (jetstream.Stream, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	if s.stream != nil {
 		return s.stream, nil
 	}
@@ -122,6 +134,7 @@ var errWrongRevision = errors.New("it was written meanwhile")
 func (s *Store) put(ctx context.Context, key string, value []byte, revision uint64) error {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
+
 	m := &nats.Msg{Subject: subjectPrefix + key, Data: value}
 	_, err := s.js.PublishMsg(ctx, m, jetstream.WithExpectLastSequencePerSubject(revision))
 	if e, ok := errors.AsType[*jetstream.APIError](err); ok {

@@ -12,6 +12,9 @@ import (
 	"github.com/leadership-journal/journald/replay/seal"
 )
 
+// tileKey returns the key of a tile in the bucket. A tile is an immutable block
+// of 256 adjacent hashes of the journal's Merkle tree. Those of level 0 hold
+// the hashes of the records themselves, the leaves.
 func tileKey(level int, index uint64) string { return fmt.Sprintf("tile.%d.%d", level, index) }
 
 // Tiles returns a function that reads complete tiles from the store, with a
@@ -31,6 +34,9 @@ func (s *Store) storeTile(ctx context.Context, t seal.Tile) error {
 	if !errors.Is(err, errWrongRevision) {
 		return err
 	}
+
+	// The tile was stored before a restart, or by another instance. Tiles
+	// depend only on the records, so both versions must be equal.
 	stored, _, err := s.get(ctx, tileKey(t.Level, t.Index))
 	if err != nil {
 		return err
@@ -45,12 +51,17 @@ func compareTiles(t seal.Tile, sealed []byte) error {
 		return nil
 	}
 	if t.Level > 0 || len(sealed) != len(t.Hashes) {
-		return fmt.Errorf("tile %d of level %d of the bucket %s: %w; %s", t.Index, t.Level, Bucket, errAltered, remedy)
+		// The difference can't be attributed to a single record.
+		return fmt.Errorf("tile %d of level %d of the bucket %s: %w; %s",
+			t.Index, t.Level, Bucket, errAltered, remedy)
 	}
-	return errRecordAltered(t.Index*seal.TileWidth + 1 + firstDifference(t.Hashes, sealed))
+
+	firstSequence := t.Index*seal.TileWidth + 1
+	return errRecordAltered(firstSequence + firstDifference(t.Hashes, sealed))
 }
 
-// firstDifference returns the index of the first hash that differs.
+// firstDifference compares two lists of concatenated hashes. It returns the
+// index of the first hash that differs, or else the length of the shorter list.
 func firstDifference(a, b []byte) uint64 {
 	index := uint64(0)
 	for ; len(a) >= tlog.HashSize && len(b) >= tlog.HashSize; index++ {
@@ -62,9 +73,12 @@ func firstDifference(a, b []byte) uint64 {
 	return index
 }
 
-// completeLeaves returns the number of records in complete tiles, from the
-// first record up to the first missing tile. It needs about forty requests.
+// completeLeaves returns the number of records that the stored tiles cover.
+// Tiles are written in order, so an exponential search finds their end in O(log
+// n) requests.
 func (s *Store) completeLeaves(ctx context.Context) (leaves uint64, err error) {
+	// After a failed request, hasTile sets err and reports every tile as
+	// missing, which ends the search.
 	hasTile := func(index int) bool {
 		if err != nil {
 			return false
@@ -75,14 +89,16 @@ func (s *Store) completeLeaves(ctx context.Context) (leaves uint64, err error) {
 		}
 		return getErr == nil
 	}
+
+	// Double the bound until a tile is missing, then bisect the last step.
 	end := 1
 	for hasTile(end - 1) {
 		end *= 2
 	}
 	low := end / 2
-	first := low + sort.Search(end-1-low, func(i int) bool { return !hasTile(low + i) })
+	firstMissing := low + sort.Search(end-1-low, func(i int) bool { return !hasTile(low + i) })
 	if err != nil {
 		return 0, fmt.Errorf("look for the newest tile: %w", err)
 	}
-	return uint64(first) * seal.TileWidth, nil //nolint:gosec // from 0 on
+	return uint64(firstMissing) * seal.TileWidth, nil //nolint:gosec // from 0 on
 }
