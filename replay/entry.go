@@ -7,25 +7,28 @@ import (
 	"github.com/leadership-journal/journald/view"
 )
 
-// Entry is an event in a replay: something that happened according to the
-// journal. Fields that don't apply to its kind are empty.
+// Entry is one line of a replay: something that happened according to the
+// journal, such as the start of a term or a period without a leader. One record
+// may cause several entries, or none. All kinds of entries share this type, and
+// fields that don't apply to a kind are empty.
 type Entry struct {
 	// What is the kind of the entry, one of [EntryKinds].
 	What string `json:"what"`
 
-	// Sequence is the record that showed it. An entry that has not ended at
-	// the end of the range has the sequence of the newest record.
+	// Sequence identifies the record that caused the entry. If Open is set,
+	// it is the sequence of the newest record.
 	Sequence uint64 `json:"sequence"`
 
 	// Time is the record's time. It never decreases from entry to entry.
 	Time   time.Time `json:"time"`
 	Source string    `json:"source,omitzero"`
 
-	// Sender is the sender of the record, as [journal.Event.Sender] has it.
-	// It is set if it is verified, and for orders.
+	// Sender is the result of [journal.Event.Sender]. It is set only for
+	// verified senders and for the orders of operators.
 	Sender string `json:"sender,omitzero"`
 
-	// Answers is the pending order that this one approves or rejects.
+	// Answers is the sequence of the pending order that this order approves
+	// or rejects.
 	Answers uint64 `json:"answers,omitzero"`
 
 	Group     string `json:"group,omitzero"`
@@ -42,6 +45,8 @@ type Entry struct {
 	// an ignored record it is the event's kind.
 	Name string `json:"name,omitzero"`
 
+	// Address is the address of a leader or candidate. For a health run
+	// that changed the candidate's overall health, it holds the new value.
 	Address string `json:"address,omitzero"`
 	Target  string `json:"target,omitzero"`
 
@@ -57,7 +62,7 @@ type Entry struct {
 
 	Verdict view.Verdict `json:"verdict,omitzero"` // verdict of an ignored record or a pending order
 	Reason  string       `json:"reason,omitzero"`
-	Causes  []Cause      `json:"causes,omitempty"` // of a decision
+	Causes  []Cause      `json:"causes,omitempty"` // records that led to a decision
 	Says    string       `json:"says"`             // the entry in words, as a sentence
 }
 
@@ -82,45 +87,53 @@ const (
 	Unobserved = "unobserved"
 )
 
-// The other kinds of entries.
+// The other kinds of entries. A target is an object, such as a ConfigMap, in
+// which the leader is published for clients.
 const (
-	kindTakeover     = "takeover"
-	kindOrder        = "order"
-	kindRefused      = "refused"
-	kindJoined       = "joined"
-	kindLeft         = "left"
-	kindHealthRun    = "health"
-	kindSilent       = "silent"
-	kindTermBegan    = "term"
-	kindTermEnded    = "ended"
-	kindOverlap      = "overlap"
-	kindOverlapEnded = "overlap-ended"
-	kindConfirmed    = "confirmed"
-	kindRetry        = "retry"
-	kindReady        = "ready"
-	kindReleased     = "released"
-	kindWithdrawn    = "withdrawn"
-	kindPublished    = "published"
-	kindPushFailed   = "push-failed"
-	kindRepaired     = "repaired"
-	kindDrift        = "drift"
-	kindUnpublished  = "unpublished"
-	kindAnomaly      = "anomaly"
-	kindObserverGap  = "observer-gap"
-	kindYield        = "yield"
-	kindHold         = "hold"
-	kindAlert        = "alert"
-	kindAlertCleared = "clear"
-	kindIgnored      = "ignored"
+	kindTakeover = "takeover" // a journald instance became the active one
+	kindOrder    = "order"    // an operator gave an order
+	kindRefused  = "refused"  // journald refused an order
+	kindIgnored  = "ignored"  // a record had no effect
+
+	kindJoined    = "joined" // a candidate joined its group
+	kindLeft      = "left"   // a candidate left its group
+	kindHealthRun = "health" // a health check failed or changed its status
+	kindSilent    = "silent" // a candidate stopped reporting its health
+
+	kindTermBegan    = "term"          // a candidate was granted leadership
+	kindTermEnded    = "ended"         // a term was revoked or superseded
+	kindOverlap      = "overlap"       // a term began before the last one ended
+	kindOverlapEnded = "overlap-ended" // the older term was revoked
+	kindConfirmed    = "confirmed"     // the leader announced its address
+	kindRetry        = "retry"         // the leader failed to confirm
+	kindReady        = "ready"         // the leader reported its readiness
+	kindReleased     = "released"      // the leader stopped its work
+	kindWithdrawn    = "withdrawn"     // the leader's address was taken down
+
+	kindPublished   = "published"    // a target was written
+	kindPushFailed  = "push-failed"  // a write to a target did not succeed
+	kindRepaired    = "repaired"     // a target is correct again
+	kindDrift       = "drift"        // another writer changed a target
+	kindUnpublished = "unpublished"  // a lock is held, but no leader is shown
+	kindObserverGap = "observer-gap" // changes may have been missed
+
+	kindYield        = "yield"   // the leader was told to step down
+	kindHold         = "hold"    // the leader should step down, but stays
+	kindAlert        = "alert"   // an alert was raised
+	kindAlertCleared = "clear"   // an alert ended
+	kindAnomaly      = "anomaly" // an oddity, such as a duplicate identity
 )
 
 // EntryKinds returns all kinds that an entry may have.
 func EntryKinds() []string {
 	return []string{
-		kindTermBegan, kindConfirmed, kindTermEnded, Gap, Unconfirmed, Unobserved, kindOverlap, kindOverlapEnded,
+		kindTermBegan, kindConfirmed, kindTermEnded,
+		Gap, Unconfirmed, Unobserved, kindOverlap, kindOverlapEnded,
 		kindRetry, kindReady, kindReleased, kindWithdrawn,
-		kindPublished, kindPushFailed, kindRepaired, kindDrift, kindUnpublished, kindAnomaly, kindObserverGap,
-		kindJoined, kindLeft, kindHealthRun, kindSilent, kindYield, kindHold, kindAlert, kindAlertCleared,
+		kindPublished, kindPushFailed, kindRepaired, kindDrift,
+		kindUnpublished, kindAnomaly, kindObserverGap,
+		kindJoined, kindLeft, kindHealthRun, kindSilent,
+		kindYield, kindHold, kindAlert, kindAlertCleared,
 		kindOrder, kindRefused, kindTakeover, kindIgnored,
 	}
 }

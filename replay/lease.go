@@ -19,7 +19,12 @@ func LeaseExpiredSince(g *view.Group, c *view.Component) time.Time {
 	if c.Term == nil || !c.LeaderlessSince.IsZero() {
 		return time.Time{}
 	}
-	i := slices.IndexFunc(c.Alerts, func(a view.Alert) bool { return a.Name == "NoLeader" && a.Sequence > c.Term.Epoch })
+
+	// The epoch is the sequence at which the term began, so this skips an
+	// alert that is left over from before the term.
+	i := slices.IndexFunc(c.Alerts, func(a view.Alert) bool {
+		return a.Name == "NoLeader" && a.Sequence > c.Term.Epoch
+	})
 	if i < 0 {
 		return time.Time{}
 	}

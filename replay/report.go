@@ -10,9 +10,18 @@ import (
 	"github.com/leadership-journal/journald/view"
 )
 
-// reportRecord counts the changes that a record made to the view, and emits
-// their entries.
+// reportRecord turns a record that the view has just applied into entries and
+// totals.
+//
+// The record alone does not tell the whole story. A single grant, for example,
+// may end the previous term, begin a new one, and close a gap (a period without
+// a leader). Such changes are found by comparing t.stateBefore with the view.
+// Events that speak for themselves, such as an alert, go to reportApplied.
+//
+// Records before the requested range pass through here too, to keep the state
+// current, so every total is guarded by t.inRange.
 func (t *Timeline) reportRecord(r *journal.Record, result view.Result) {
+	// Some records change no group.
 	if result.Group == nil && result.Verdict == view.Applied {
 		if d, ok := r.Event.Data.(*journal.Takeover); ok {
 			t.sharedFields.Group = ""
@@ -27,6 +36,7 @@ func (t *Timeline) reportRecord(r *journal.Record, result view.Result) {
 		t.reportOrder(r.Event.Data, view.PendingApproval)
 		return
 	}
+
 	state := t.stateOf(r.Event.Group, r.Event.Component)
 	if result.Verdict != view.Applied {
 		t.reportIgnored(r, state, result)
@@ -34,6 +44,7 @@ func (t *Timeline) reportRecord(r *journal.Record, result view.Result) {
 	if result.Group == nil {
 		return
 	}
+
 	if c := result.Component; c != nil {
 		t.reportTerm(r, state, c)
 		t.reportOverlaps(r, state, result)
@@ -43,6 +54,9 @@ func (t *Timeline) reportRecord(r *journal.Record, result view.Result) {
 		t.reportApplied(r, state, result)
 	}
 	t.reportAnomaly(result)
+
+	// A join or leave may open or close a gap in any of the candidate's
+	// components.
 	switch d := r.Event.Data.(type) {
 	case *journal.Join:
 		t.updateGaps(result.Group, d.Candidate, d.Components)
@@ -64,18 +78,26 @@ func (t *Timeline) reportIgnored(r *journal.Record, state *componentState, resul
 	t.emitEntry(kindIgnored, ignored)
 }
 
-// reportTerm reports changes of the component's term and leader info.
+// reportTerm reports changes of the component's term and of its intent, the
+// leader info that clients should see.
 func (t *Timeline) reportTerm(r *journal.Record, state *componentState, c *view.Component) {
-	if d, ok := r.Event.Data.(*journal.Confirm); ok && c.Term != nil && d.Session == c.Term.Session && d.Candidate == c.Term.Candidate {
+	if isConfirmOf(c.Term, r) {
 		state.attempts++
 	}
-	if t.stateBefore.term != nil && (c.Term == nil || c.Term.Epoch != t.stateBefore.term.Epoch) {
-		t.reportTermEnded(r, state)
+
+	before := &t.stateBefore
+	if !isSameTerm(before.term, c.Term) {
+		if before.term != nil {
+			t.reportTermEnded(r, state)
+		}
+		if c.Term != nil {
+			t.reportTermBegan(state, c.Term)
+		}
 	}
-	if c.Term != nil && (t.stateBefore.term == nil || c.Term.Epoch != t.stateBefore.term.Epoch) {
-		t.reportTermBegan(state, c.Term)
-	}
-	if c.Intent == nil || t.stateBefore.intent != nil && c.Intent.Sequence == t.stateBefore.intent.Sequence {
+
+	hasNewIntent := c.Intent != nil &&
+		(before.intent == nil || c.Intent.Sequence != before.intent.Sequence)
+	if !hasNewIntent {
 		return
 	}
 	if c.Intent.Leader == nil {
@@ -83,6 +105,17 @@ func (t *Timeline) reportTerm(r *journal.Record, state *componentState, c *view.
 		return
 	}
 	t.reportConfirmed(state, c)
+}
+
+// isConfirmOf reports whether r is a confirm by the holder of term.
+func isConfirmOf(term *view.Term, r *journal.Record) bool {
+	d, ok := r.Event.Data.(*journal.Confirm)
+	return ok && term != nil && d.Session == term.Session && d.Candidate == term.Candidate
+}
+
+// isSameTerm reports whether a and b both exist and are the same term.
+func isSameTerm(a, b *view.Term) bool {
+	return a != nil && b != nil && a.Epoch == b.Epoch
 }
 
 func (t *Timeline) reportTermEnded(r *journal.Record, state *componentState) {
@@ -93,11 +126,15 @@ func (t *Timeline) reportTermEnded(r *journal.Record, state *componentState) {
 	if !t.stateBefore.termConfirmed {
 		t.reportUnconfirmed(state, term)
 	}
-	// journald revokes a term only after the lease has expired. Records of
-	// older versions do not state the time of the last renewal.
-	if t.inRange && reason == "expired" && t.stateBefore.isDecision && r.Event.Data.(*journal.Revoke).Lease == nil {
+
+	// The holder stopped leading some time before journald revoked its
+	// expired lease. Older versions did not record the last renewal, so the
+	// length of that gap is unknown.
+	revokedOnExpiry := reason == "expired" && t.stateBefore.isDecision
+	if t.inRange && revokedOnExpiry && r.Event.Data.(*journal.Revoke).Lease == nil {
 		state.Unmeasured++
 	}
+
 	t.emitEntry(kindTermEnded, Entry{
 		Candidate: term.Candidate,
 		Session:   term.Session,
@@ -111,9 +148,7 @@ func (t *Timeline) reportTermEnded(r *journal.Record, state *componentState) {
 
 func (t *Timeline) reportTermBegan(state *componentState, term *view.Term) {
 	state.attempts = 0
-	if t.inRange {
-		state.Terms++
-	}
+	t.addToTotal(&state.Terms)
 	t.emitEntry(kindTermBegan, Entry{
 		Candidate: term.Candidate,
 		Session:   term.Session,
@@ -132,17 +167,18 @@ func (t *Timeline) reportConfirmed(state *componentState, c *view.Component) {
 		Epoch:     term.Epoch,
 		Address:   c.Leader().Address,
 	}
-	if t.stateBefore.term == nil || t.stateBefore.term.Epoch != term.Epoch || !t.stateBefore.termConfirmed {
+
+	wasConfirmed := isSameTerm(t.stateBefore.term, term) && t.stateBefore.termConfirmed
+	if !wasConfirmed {
 		if !c.FromObserver() { // an observer backdates both grant and confirmation
 			t.reportUnconfirmed(state, term)
 			confirmed.Lasted = t.lastedSince(term.Since)
 		}
-		if t.inRange {
-			state.Confirmed++
-		}
+		t.addToTotal(&state.Confirmed)
 		confirmed.Attempts = max(state.attempts, 1)
 		confirmed.Since = term.Since
 	}
+
 	t.emitEntry(kindConfirmed, confirmed)
 	state.attempts = 0
 }
@@ -157,10 +193,9 @@ func (t *Timeline) reportOverlaps(r *journal.Record, state *componentState, resu
 	if slices.Equal(overlaps, state.overlaps) {
 		return
 	}
+
 	if n := len(overlaps); n > 0 && !slices.Contains(state.overlaps, overlaps[n-1]) {
-		if t.inRange {
-			state.Overlaps++
-		}
+		t.addToTotal(&state.Overlaps)
 		t.emitEntry(kindOverlap, Entry{
 			Candidate: t.stateBefore.term.Candidate,
 			Session:   overlaps[n-1].Session,
@@ -168,6 +203,7 @@ func (t *Timeline) reportOverlaps(r *journal.Record, state *componentState, resu
 			Epoch:     result.Component.Term.Epoch,
 		})
 	}
+
 	if d, ok := r.Event.Data.(*journal.Revoke); ok {
 		for _, o := range state.overlaps {
 			if o.Session == d.Session {
@@ -197,10 +233,15 @@ func (t *Timeline) updateGap(state *componentState, c *view.Component) {
 	state.gapSince = since
 }
 
+// beginGap remembers the circumstances in which a component lost its leader.
+// The gap is reported later, when its length is known.
 func (t *Timeline) beginGap(state *componentState, c *view.Component, since time.Time) {
 	state.gapCause = t.gapCause(state, c)
 	state.gapAfterTerm = c.Term != nil || t.stateBefore.term != nil
 	state.gapBeforeFirstLeader = c.Epoch == 0
+
+	// If journald itself has just ended the term, the next record may be
+	// the successor's grant from the same batch; see endGap.
 	state.gapEndSequence = 0
 	if t.stateBefore.isDecision && !since.Before(t.sharedFields.Time) {
 		state.gapEndSequence = t.sharedFields.Sequence + 1
@@ -216,23 +257,28 @@ func (t *Timeline) endGap(state *componentState, c *view.Component) {
 	if isSameBatch || state.gapBeforeFirstLeader {
 		return
 	}
+
 	isObserved := strings.HasPrefix(t.sharedFields.Source, "observer/")
 	if t.inRange && state.gapAfterTerm && state.gapSince.Equal(t.sharedFields.Time) && isObserved {
 		// A log converted from another system may have only the start
 		// of the next term.
 		state.Unmeasured++
 	}
-	ending, ended := "nobody is there to lead any more", t.sharedFields.Time
+
+	endText := "nobody is there to lead any more"
+	endTime := t.sharedFields.Time
 	if c.Term != nil {
-		ending, ended = c.Term.Candidate+" leads", t.startOf(c.Term)
+		endText = c.Term.Candidate + " leads"
+		endTime = t.startOf(c.Term)
 	} else if c.FromObserver() {
-		ended = t.occurredAt // the election was deleted
+		endTime = t.occurredAt // the election was deleted
 	}
-	t.reportGap(state, ended, ending)
+	t.reportGap(state, endTime, endText)
 }
 
-// startOf returns the time at which a term began, if that was with the current
-// record. An observer may have recorded the start later.
+// startOf returns the time from which the holder of a term counts as leading.
+// For a term that the current record opened, that is the term's own start,
+// which an observer may have backdated. Otherwise it is the record's time.
 func (t *Timeline) startOf(term *view.Term) time.Time {
 	if term.Epoch == t.sharedFields.Sequence {
 		return term.Since
@@ -243,7 +289,11 @@ func (t *Timeline) startOf(term *view.Term) time.Time {
 // leaderlessSince returns the time at which the component lost its leader, or
 // the zero time.
 func (t *Timeline) leaderlessSince(state *componentState, c *view.Component) time.Time {
-	since, leaseExpired := c.LeaderlessSince, LeaseExpiredSince(t.group, c)
+	since := c.LeaderlessSince
+	leaseExpired := LeaseExpiredSince(t.group, c)
+
+	// The expiry can be derived only while the term is open. Remember it
+	// until there is a leader again, so that the gap keeps its start.
 	switch {
 	case since.IsZero() && leaseExpired.IsZero():
 		state.leaseExpiredSince = time.Time{}
@@ -299,6 +349,7 @@ func (t *Timeline) reportAnomaly(result view.Result) {
 	if result.Component != nil {
 		anomalies = result.Component.Anomalies
 	}
+
 	newest := &anomalies[len(anomalies)-1]
 	switch newest.Name {
 	case "foreign-entry", "address-changed", "duplicate-identity":
@@ -377,13 +428,22 @@ func (t *Timeline) reportDecision(r *journal.Record, state *componentState) {
 			Causes:    t.stateBefore.causes,
 		})
 	case *journal.Stale:
-		t.emitEntry(kindSilent, Entry{Candidate: d.Candidate, Since: d.Since, Causes: t.stateBefore.causes})
+		t.emitEntry(kindSilent, Entry{
+			Candidate: d.Candidate,
+			Since:     d.Since,
+			Causes:    t.stateBefore.causes,
+		})
 	case *journal.Alert:
 		t.addToTotal(&state.Alerts)
 		t.emitEntry(kindAlert, Entry{Name: d.Name, Reason: d.Reason, Causes: t.stateBefore.causes})
 	case *journal.Clear:
-		t.emitEntry(kindAlertCleared, Entry{Name: d.Name, Reason: d.Reason, Causes: t.stateBefore.causes})
-	case *journal.Transfer, *journal.Exclude, *journal.Include, *journal.Pause, *journal.Resume, *journal.Policy, *journal.Reject:
+		t.emitEntry(kindAlertCleared, Entry{
+			Name:   d.Name,
+			Reason: d.Reason,
+			Causes: t.stateBefore.causes,
+		})
+	case *journal.Transfer, *journal.Exclude, *journal.Include, *journal.Pause,
+		*journal.Resume, *journal.Policy, *journal.Reject:
 		t.reportOrder(d, "")
 	}
 }
@@ -415,19 +475,26 @@ func (t *Timeline) reportHealth(d *journal.Health, g *view.Group) {
 	if !t.needsEntries() {
 		return
 	}
-	k := g.Candidates[d.Candidate]
-	if k == nil || d.Status == "pass" && t.stateBefore.checkStatus == d.Status && k.Rank == t.stateBefore.candidateRank {
+	candidate := g.Candidates[d.Candidate]
+	if candidate == nil {
 		return
 	}
+	stillPasses := d.Status == "pass" && t.stateBefore.checkStatus == d.Status
+	healthChanged := candidate.Rank != t.stateBefore.candidateRank
+	if stillPasses && !healthChanged {
+		return
+	}
+
 	run := Entry{Candidate: d.Candidate, Name: d.Check, Reason: d.Reason, To: d.Status}
-	if k.Rank != t.stateBefore.candidateRank && k.Incarnation == d.Incarnation {
-		run.Address = k.Rank
+	if healthChanged && candidate.Incarnation == d.Incarnation {
+		run.Address = candidate.Rank // see Entry.Address
 	}
 	t.emitEntry(kindHealthRun, run)
 }
 
-// reportWatch reports an observation after which a target begins or ceases to
-// differ from the intent, or to lack a leader.
+// reportWatch reports an observation of a target if it brings news: the
+// observer was interrupted, or the target was changed by another writer, lost
+// its leader, or is correct again.
 func (t *Timeline) reportWatch(state *componentState, d *journal.Watch, result view.Result) {
 	switch {
 	case !d.Since.IsZero():
@@ -440,6 +507,7 @@ func (t *Timeline) reportWatch(state *componentState, d *journal.Watch, result v
 	if result.Component == nil {
 		return
 	}
+
 	target := result.Component.Targets[d.Target]
 	switch {
 	case target == nil:
@@ -456,7 +524,11 @@ func (t *Timeline) reportWatch(state *componentState, d *journal.Watch, result v
 		t.emitEntry(kindUnpublished, Entry{Target: d.Target, Candidate: d.Holder})
 	case target.State == view.InSync && needsRepair(t.stateBefore.target.state):
 		outOfSyncSince := t.stateBefore.target.outOfSyncSince
-		t.emitEntry(kindRepaired, Entry{Target: d.Target, Since: outOfSyncSince, Lasted: t.lastedSince(outOfSyncSince)})
+		t.emitEntry(kindRepaired, Entry{
+			Target: d.Target,
+			Since:  outOfSyncSince,
+			Lasted: t.lastedSince(outOfSyncSince),
+		})
 	}
 }
 
@@ -481,6 +553,7 @@ func (t *Timeline) reportPush(state *componentState, d *journal.Push, c *view.Co
 		})
 		return
 	}
+
 	kind := kindPublished
 	if needsRepair(t.stateBefore.target.state) {
 		kind = kindRepaired

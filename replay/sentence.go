@@ -10,8 +10,10 @@ import (
 	"github.com/leadership-journal/journald/view"
 )
 
-// sentence describes the entry in a sentence. The output of the command replay
-// contains these texts.
+// sentence renders the entry for people, as in "jm-1 confirmed after 40ms:
+// 10.0.0.1:8081". The result becomes [Entry.Says], which `journald replay`
+// prints. The kinds of entries share their fields, so the meaning of Name, To
+// and Address depends on the kind; see [Entry].
 func (e *Entry) sentence() string {
 	if s, ok := e.termSentence(); ok {
 		return s
@@ -19,6 +21,7 @@ func (e *Entry) sentence() string {
 	if s, ok := e.targetSentence(); ok {
 		return s
 	}
+
 	switch e.What {
 	case kindTakeover:
 		return e.Name + " acts as the projector from here on"
@@ -59,13 +62,15 @@ func (e *Entry) termSentence() (string, bool) {
 	switch e.What {
 	case kindTermBegan:
 		if e.Open {
-			return fmt.Sprintf("%s leads at the end of the range, for %s", e.Candidate, e.durationText()), true
+			return fmt.Sprintf("%s leads at the end of the range, for %s",
+				e.Candidate, e.durationText()), true
 		}
 		return e.Candidate + " was granted leadership", true
 	case kindConfirmed:
 		return e.confirmedSentence(), true
 	case kindRetry:
-		return fmt.Sprintf("%s could not confirm, and tries again in %s: %s", e.Candidate, e.durationText(), e.Reason), true
+		return fmt.Sprintf("%s could not confirm, and tries again in %s: %s",
+			e.Candidate, e.durationText(), e.Reason), true
 	case kindReady:
 		return fmt.Sprintf("%s says that it is %s", e.Candidate, e.Name) + reasonSuffix(e.Reason), true
 	case kindReleased:
@@ -74,29 +79,35 @@ func (e *Entry) termSentence() (string, bool) {
 		return "the leader info was taken down" + reasonSuffix(e.Reason), true
 	case kindTermEnded:
 		if e.Reason == "expired" {
-			return fmt.Sprintf("the term of %s ended after %s: its lease had lapsed", e.Candidate, e.durationText()), true
+			return fmt.Sprintf("the term of %s ended after %s: its lease had lapsed",
+				e.Candidate, e.durationText()), true
 		}
-		return fmt.Sprintf("the term of %s ended after %s: %s", e.Candidate, e.durationText(), e.Reason), true
+		return fmt.Sprintf("the term of %s ended after %s: %s",
+			e.Candidate, e.durationText(), e.Reason), true
 	case Gap:
 		if e.Open {
-			return fmt.Sprintf("nobody leads since %s, for %s by then: %s", formatTime(e.Since), e.durationText(), e.Reason), true
+			return fmt.Sprintf("nobody leads since %s, for %s by then: %s",
+				formatTime(e.Since), e.durationText(), e.Reason), true
 		}
-		return fmt.Sprintf("nobody led for %s, since %s: %s; %s", e.durationText(), formatTime(e.Since), e.Reason, e.Name), true
+		return fmt.Sprintf("nobody led for %s, since %s: %s; %s",
+			e.durationText(), formatTime(e.Since), e.Reason, e.Name), true
 	case Unconfirmed:
 		if e.Open {
 			return fmt.Sprintf("%s has not confirmed for %s", e.Candidate, e.durationText()), true
 		}
-		return fmt.Sprintf("%s had the lead for %s without having confirmed", e.Candidate, e.durationText()), true
+		return fmt.Sprintf("%s had the lead for %s without having confirmed",
+			e.Candidate, e.durationText()), true
 	case kindOverlap:
 		return fmt.Sprintf("%s was granted leadership while %s had not let go", e.To, e.Candidate), true
 	case kindOverlapEnded:
-		return fmt.Sprintf("the session that overlapped was revoked after %s", e.durationText()) + reasonSuffix(e.Reason), true
+		return fmt.Sprintf("the session that overlapped was revoked after %s",
+			e.durationText()) + reasonSuffix(e.Reason), true
 	}
 	return "", false
 }
 
 func (e *Entry) confirmedSentence() string {
-	if e.Attempts == 0 {
+	if e.Attempts == 0 { // the term had been confirmed before
 		return fmt.Sprintf("%s said anew where it is: %s", e.Candidate, e.Address)
 	}
 	s := fmt.Sprintf("%s confirmed after %s: %s", e.Candidate, e.durationText(), e.Address)
@@ -109,35 +120,38 @@ func (e *Entry) confirmedSentence() string {
 // targetSentence describes an entry about a target, and returns false for other
 // entries.
 func (e *Entry) targetSentence() (string, bool) {
-	shown := "nothing"
+	address := "nothing"
 	if e.Address != "" {
-		shown = e.Address
+		address = e.Address
 	}
+
 	switch e.What {
 	case kindPublished:
-		return fmt.Sprintf("%s shows %s after %s", e.Target, shown, e.durationText()), true
+		return fmt.Sprintf("%s shows %s after %s", e.Target, address, e.durationText()), true
 	case kindRepaired:
 		return fmt.Sprintf("%s is right again after %s", e.Target, e.durationText()), true
 	case kindPushFailed:
-		s := fmt.Sprintf("attempt %d to write %s %s", e.Attempts, e.Target, DescribeOutcome(e.Name)) + reasonSuffix(e.Reason)
+		s := fmt.Sprintf("attempt %d to write %s %s",
+			e.Attempts, e.Target, DescribeOutcome(e.Name)) + reasonSuffix(e.Reason)
 		if e.Lasted > 0 {
 			s += "; the next one in " + e.durationText()
 		}
 		return s, true
 	case kindDrift:
-		return e.driftSentence(shown), true
+		return e.driftSentence(address), true
 	case kindUnpublished:
 		return fmt.Sprintf("%s shows no leader, and %s holds its lock", e.Target, e.Candidate), true
 	case Unobserved:
-		return fmt.Sprintf("%s was not observed for %s, so its leaders are not known", e.Target, e.durationText()), true
+		return fmt.Sprintf("%s was not observed for %s, so its leaders are not known",
+			e.Target, e.durationText()), true
 	case kindObserverGap:
 		return "the observer of " + e.Target + " may have missed something", true
 	}
 	return "", false
 }
 
-// DescribeOutcome describes the outcome of a push that did not succeed, such as
-// "failed". The text follows a subject.
+// DescribeOutcome describes an unsuccessful write to a target. The result is a
+// verb phrase that completes a sentence such as "attempt 2 to write ...".
 func DescribeOutcome(outcome string) string {
 	switch outcome {
 	case journal.Failed:
@@ -152,10 +166,11 @@ func DescribeOutcome(outcome string) string {
 
 // driftSentence describes a drift: the leader that the target shows now, and
 // the author of the change if known.
-func (e *Entry) driftSentence(shown string) string {
-	s := fmt.Sprintf("%s was seen to show %s, by somebody else's doing", e.Target, shown)
+func (e *Entry) driftSentence(address string) string {
+	s := fmt.Sprintf("%s was seen to show %s, by somebody else's doing", e.Target, address)
 	if e.Session != "" {
-		s = fmt.Sprintf("%s was seen to show %s of session %s, by somebody else's doing", e.Target, shown, e.Session)
+		s = fmt.Sprintf("%s was seen to show %s of session %s, by somebody else's doing",
+			e.Target, address, e.Session)
 	}
 	switch {
 	case e.Candidate != "":
@@ -166,6 +181,8 @@ func (e *Entry) driftSentence(shown string) string {
 	return s
 }
 
+// orderSentence describes an operator's order. An order may need the approval
+// of a second operator, so the entry may also be the answer to one.
 func (e *Entry) orderSentence() string {
 	switch {
 	case e.Name == "reject":
@@ -181,21 +198,27 @@ func (e *Entry) orderSentence() string {
 func (e *Entry) orderText() string {
 	switch e.Name {
 	case "transfer":
-		return fmt.Sprintf("%s ordered the lead to be handed to %s", e.Source, cmp.Or(e.To, "the best one")) + reasonSuffix(e.Reason)
+		return fmt.Sprintf("%s ordered the lead to be handed to %s",
+			e.Source, cmp.Or(e.To, "the best one")) + reasonSuffix(e.Reason)
 	case "exclude", "include":
-		return fmt.Sprintf("%s ordered %s to be %sd", e.Source, e.Candidate, e.Name) + reasonSuffix(e.Reason)
+		return fmt.Sprintf("%s ordered %s to be %sd",
+			e.Source, e.Candidate, e.Name) + reasonSuffix(e.Reason)
 	case "policy":
 		return e.Source + " set the rules" + reasonSuffix(e.Reason)
 	}
 	return fmt.Sprintf("%s ordered a %s", e.Source, e.Name) + reasonSuffix(e.Reason)
 }
 
+// healthSentence describes one run of a health check, and the candidate's
+// overall health if the run changed it.
 func (e *Entry) healthSentence() string {
+	status, newHealth := e.To, e.Address
+
 	s := fmt.Sprintf("%s of %s failed", e.Name, e.Candidate) + reasonSuffix(e.Reason)
-	if e.To == "pass" {
+	if status == "pass" {
 		s = fmt.Sprintf("%s of %s passed", e.Name, e.Candidate)
 	}
-	switch e.Address {
+	switch newHealth {
 	case "fail":
 		s += "; it counts as failing from here on"
 	case "pass":
@@ -219,10 +242,12 @@ func reasonSuffix(reason string) string {
 	return ": " + reason
 }
 
+// durationText formats e.Lasted, rounded to milliseconds unless it is shorter
+// than one, as between records that were stored in the same batch.
 func (e *Entry) durationText() string {
 	unit := time.Millisecond
 	if time.Duration(e.Lasted) < unit {
-		unit = time.Microsecond // records of the same batch
+		unit = time.Microsecond
 	}
 	return time.Duration(e.Lasted).Round(unit).String()
 }
@@ -295,19 +320,24 @@ func causesOf(g *view.Group, r *journal.Record, previous []Cause) []Cause {
 	if _, isPush := r.Event.Data.(*journal.Push); isPush || d == nil || len(d.Cause) == 0 {
 		return nil // a push follows from its intent, which the entry already shows
 	}
-	if slices.EqualFunc(previous, d.Cause, func(c Cause, sequence uint64) bool { return c.Sequence == sequence }) {
+	hasSequence := func(c Cause, sequence uint64) bool { return c.Sequence == sequence }
+	if slices.EqualFunc(previous, d.Cause, hasSequence) {
 		return previous
 	}
+
 	candidate, _ := candidateAndSession(r.Event.Data)
 	causes := make([]Cause, 0, len(d.Cause))
 	for _, sequence := range d.Cause {
-		causes = append(causes, Cause{sequence, describeRecord(g, g.Components[r.Event.Component], candidate, sequence)})
+		text := describeRecord(g, g.Components[r.Event.Component], candidate, sequence)
+		causes = append(causes, Cause{Sequence: sequence, Says: text})
 	}
 	return causes
 }
 
-// describeRecord describes the record with this sequence, as far as the view
-// still has it. The candidate is the one in the decision.
+// describeRecord describes an earlier record, given only its sequence. A replay
+// does not keep old records, but the view remembers the sequences behind its
+// current state, so those are searched: first the component, then its leader
+// and the given candidate, then all other candidates.
 func describeRecord(g *view.Group, c *view.Component, candidate string, sequence uint64) string {
 	if c != nil {
 		if s := describeComponentRecord(c, sequence); s != "" {
@@ -319,6 +349,7 @@ func describeRecord(g *view.Group, c *view.Component, candidate string, sequence
 			}
 		}
 	}
+
 	if s := describeCandidateRecord(g.Candidates[candidate], sequence); s != "" {
 		return s
 	}
@@ -343,6 +374,7 @@ func describeComponentRecord(c *view.Component, sequence uint64) string {
 	case t.ReleasedBy == sequence:
 		return t.Candidate + " released it"
 	}
+
 	switch {
 	case c.Handover != nil && c.Handover.Transfer != nil && c.Handover.Transfer.Sequence == sequence:
 		return "the lead was ordered to be handed over: " + c.Handover.Transfer.Reason
@@ -356,8 +388,8 @@ func describeComponentRecord(c *view.Component, sequence uint64) string {
 	return describeTermEnd(c, sequence)
 }
 
-// describeTermEnd describes how a record ended the last ended term or released
-// it, or returns an empty string.
+// describeTermEnd describes a record that ended or released the most recently
+// finished term. For any other record it returns an empty string.
 func describeTermEnd(c *view.Component, sequence uint64) string {
 	terms, _ := c.TermHistory()
 	i := slices.IndexFunc(terms, func(s view.Session) bool { return s.Ended != 0 })
@@ -374,23 +406,23 @@ func describeTermEnd(c *view.Component, sequence uint64) string {
 
 // describeCandidateRecord describes the effect of a record on a candidate, or
 // returns an empty string.
-func describeCandidateRecord(k *view.Candidate, sequence uint64) string {
-	if k == nil {
+func describeCandidateRecord(candidate *view.Candidate, sequence uint64) string {
+	if candidate == nil {
 		return ""
 	}
-	if k.Silent != nil && k.Silent.Sequence == sequence {
-		return k.Name + "'s agent went silent"
+	if candidate.Silent != nil && candidate.Silent.Sequence == sequence {
+		return candidate.Name + "'s agent went silent"
 	}
-	for name, check := range k.Checks {
+	for name, check := range candidate.Checks {
 		if slices.Contains(check.Failed, sequence) || slices.Contains(check.Cause, sequence) {
-			return name + " of " + k.Name + " failed"
+			return name + " of " + candidate.Name + " failed"
 		}
 	}
 	switch sequence {
-	case k.Joined, k.JoinedAnew:
-		return k.Name + " joined"
-	case k.Spoke:
-		return k.Name + " was heard last"
+	case candidate.Joined, candidate.JoinedAnew:
+		return candidate.Name + " joined"
+	case candidate.Spoke:
+		return candidate.Name + " was heard last"
 	}
 	return ""
 }

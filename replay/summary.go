@@ -7,7 +7,9 @@ import (
 	"github.com/leadership-journal/journald/view"
 )
 
-// Summary has the totals of a range of a journal.
+// Summary holds the statistics for a range of a journal, as [Timeline.End]
+// returns them: how often each component changed its leader, how long it had
+// none, and how much else went wrong.
 type Summary struct {
 	// From is the start of the range. It is the requested time, or the time
 	// of the first record if the journal begins later.
@@ -17,7 +19,9 @@ type Summary struct {
 	// to it.
 	To time.Time `json:"to,omitzero"`
 
-	First   uint64 `json:"first"` // sequence of the first record; 0: the range is empty
+	// First and Last are the sequences of the first and last record. Both
+	// are 0 if the range is empty.
+	First   uint64 `json:"first"`
 	Last    uint64 `json:"last"`
 	Records uint64 `json:"records"`
 
@@ -38,8 +42,8 @@ type Totals struct {
 	Terms     int `json:"terms"`     // terms that began
 	Confirmed int `json:"confirmed"` // terms that were confirmed
 
-	// Unmeasured counts the terms whose holder stopped leading before the
-	// term ended, at a time that the journal doesn't show.
+	// Unmeasured counts the terms in which the holder stopped leading at an
+	// unknown time. The resulting gaps are missing from the totals.
 	Unmeasured int `json:"unmeasured,omitzero"`
 
 	Gaps        int             `json:"gaps"`                 // periods without a leader
@@ -47,21 +51,24 @@ type Totals struct {
 	LongestGap  policy.Duration `json:"longestGap"`           // duration of the longest gap
 	LongestFrom time.Time       `json:"longestFrom,omitzero"` // start of the longest gap
 
-	// Unconfirmed is the time in which a term was open and not confirmed.
-	// It is not part of the gaps.
+	// Unconfirmed is the total time in which a leader had been elected but
+	// had not announced its address yet. It is not part of the gaps.
 	Unconfirmed policy.Duration `json:"unconfirmed"`
-	Overlaps    int             `json:"overlaps"`
+
+	// Overlaps counts the terms that began before the previous leader had
+	// stopped.
+	Overlaps int `json:"overlaps"`
 
 	// Unobserved is the time in which the elections of a group were not
 	// observed. It has no gaps, since the leaders in it are not known.
 	Unobserved policy.Duration `json:"unobserved,omitzero"`
 
-	Retries      int `json:"retries"`
-	Yields       int `json:"yields"`
-	Holds        int `json:"holds"`
-	Drifts       int `json:"drifts"`
-	PushFailures int `json:"pushFailures"`
-	Alerts       int `json:"alerts"` // alerts that began
+	Retries      int `json:"retries"`      // failed attempts to confirm
+	Yields       int `json:"yields"`       // orders to a leader to step down
+	Holds        int `json:"holds"`        // times a leader had to stay instead
+	Drifts       int `json:"drifts"`       // published leaders changed by others
+	PushFailures int `json:"pushFailures"` // failed attempts to publish a leader
+	Alerts       int `json:"alerts"`       // alerts that began
 
 	// Ignored counts the records without an effect, by the reason
 	// (verdict).
@@ -73,7 +80,8 @@ func (t *Totals) addGap(since time.Time, lasted time.Duration) {
 	t.Gaps++
 	t.Leaderless += policy.Duration(lasted)
 	if policy.Duration(lasted) > t.LongestGap {
-		t.LongestGap, t.LongestFrom = policy.Duration(lasted), since
+		t.LongestGap = policy.Duration(lasted)
+		t.LongestFrom = since
 	}
 }
 
@@ -95,7 +103,7 @@ func (t *Totals) IgnoredTotal() (total int) {
 // isEmpty reports whether the component has no events, so that the summary can
 // leave it out.
 func (t *Totals) isEmpty() bool {
-	return t.Terms == 0 && t.Gaps == 0 && t.Unconfirmed == 0 && t.Unobserved == 0 &&
-		t.Retries+t.Yields+t.Holds+t.Drifts+t.PushFailures+t.Alerts == 0 &&
-		t.Confirmed+t.Unmeasured+t.Overlaps == 0 && len(t.Ignored) == 0
+	events := t.Terms + t.Confirmed + t.Unmeasured + t.Gaps + t.Overlaps +
+		t.Retries + t.Yields + t.Holds + t.Drifts + t.PushFailures + t.Alerts
+	return events == 0 && t.Unconfirmed == 0 && t.Unobserved == 0 && len(t.Ignored) == 0
 }

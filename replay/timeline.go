@@ -14,17 +14,20 @@ import (
 // Options select the range of a journal that a timeline covers, and the entries
 // that it emits.
 type Options struct {
-	Group     string   // empty: every group
-	Component string   // empty: every component, and entries about the group
-	From, To  Position // start and end of the range; both are in the range
+	// Group and Component restrict the replay. If empty, they match all.
+	Group     string
+	Component string
+
+	// From and To are the inclusive bounds of the range.
+	From, To Position
 
 	// Emit is called with every entry of the range, in the order of their
 	// records. It may keep the entry. An error ends the replay. If Emit is
 	// nil, there is only the summary.
 	Emit func(*Entry) error
 
-	// Kinds lists the kinds of entries to emit, as in [EntryKinds]; empty:
-	// all kinds.
+	// Kinds lists the kinds of entries to emit; see [EntryKinds]. If empty,
+	// all kinds are emitted.
 	Kinds []string
 
 	// Only is the old name of Kinds.
@@ -32,8 +35,8 @@ type Options struct {
 	// Deprecated: use Kinds.
 	Only []string
 
-	// LongerThan leaves out gaps that are not longer than this, also from
-	// the summary.
+	// LongerThan is the duration that a period without a leader must exceed
+	// to be emitted and counted.
 	LongerThan time.Duration
 }
 
@@ -41,33 +44,45 @@ type Options struct {
 // reading.
 var ErrRangeEnded = errors.New("the range is over")
 
-// Timeline applies the records of a journal to a view, and reports the events
-// in a range of the journal.
+// Timeline turns the records of a journal into a history that people can read:
+// terms, gaps (periods without a leader), alerts and so on. A gap has no record
+// of its own, so the timeline applies each record to a view, the state derived
+// from the journal, and compares the state before and after.
 //
-// It needs all records from the first one on, since the range starts with the
-// state that the earlier ones left. Its memory holds the view and one set of
-// totals for each component, and does not grow with the journal. It is not safe
-// for concurrent use.
+// Pass every record to [Timeline.Add], starting with the first of the journal,
+// and then call [Timeline.End]. The treatment of a record depends on its place:
+//
+//	before From  updates the state
+//	From to To   also emits entries and counts toward the summary
+//	after To     is only searched for late reports; see lookahead
+//
+// Memory use grows with the number of components, not with the length of the
+// journal. A Timeline is not safe for concurrent use.
 type Timeline struct {
-	options     Options
-	view        *view.View
-	clock       monotoneClock
-	components  map[componentKey]*componentState
-	unobserved  map[unobservedKey]time.Time // start of the periods without observations that have not ended
-	pendingGaps map[string][]pendingGap     // by group
-	lookahead   lookahead
-	emitErr     error // first error that Emit returned
+	options    Options
+	view       *view.View
+	clock      monotoneClock
+	components map[componentKey]*componentState
 
-	inRange    bool // there was a record in the range
+	// unobserved holds the start of each ongoing interruption, a period in
+	// which journald can't see the elections of another system.
+	unobserved map[unobservedKey]time.Time
+	// pendingGaps holds the gaps that ended during one, by group.
+	pendingGaps map[string][]pendingGap
+	lookahead   lookahead
+
+	emitErr error // first error that Emit returned
+
+	inRange    bool // the start of the range has been reached
 	rangeStart time.Time
 	summary    Summary
 
 	// The fields below belong to the current record of Add.
 
-	adjustedRecord journal.Record // the record, with a time that is not before that of the previous one
-	group          *view.Group    // the record's group in the view; nil if the view doesn't have it yet
-	sharedFields   Entry          // values of the fields that are the same in all entries of the record
-	occurredAt     time.Time      // time of the change, which an observer may record late
+	adjustedRecord journal.Record // copy of it, if its time needed correcting
+	group          *view.Group    // its group, or nil if the view has none
+	sharedFields   Entry          // fields common to all its entries
+	occurredAt     time.Time      // time of the change, which may be recorded late
 	stateBefore    stateBefore
 }
 
@@ -84,8 +99,9 @@ type componentState struct {
 	gapAfterTerm         bool // the gap began because a leader stopped or a term ended
 	gapBeforeFirstLeader bool // the gap began before the component's first leader
 
-	// gapEndSequence is the sequence of the record that ends the gap, if
-	// the projector decided both records in one batch. Otherwise it is 0.
+	// gapEndSequence is set if a decision of journald opened the gap, and
+	// is the sequence right after that decision. A grant there completes a
+	// direct handover, which does not count as a gap.
 	gapEndSequence uint64
 
 	// leaseExpiredSince is the time at which the holder of the open term
@@ -132,7 +148,10 @@ func NewTimeline(o Options) *Timeline {
 		o.Kinds = o.Only
 	}
 	return &Timeline{
-		options: o, view: view.New(), components: map[componentKey]*componentState{}, unobserved: map[unobservedKey]time.Time{},
+		options:     o,
+		view:        view.New(),
+		components:  map[componentKey]*componentState{},
+		unobserved:  map[unobservedKey]time.Time{},
 		pendingGaps: map[string][]pendingGap{},
 	}
 }
@@ -148,11 +167,13 @@ func (t *Timeline) Add(r *journal.Record) error {
 	if t.options.To.After(r.Sequence, at) || t.lookahead.hasBegun() {
 		return t.lookAhead(r, at)
 	}
+
 	t.clock.now = at
 	t.countRecord(r.Sequence, at)
 	if t.isOtherGroup(r) {
 		return nil
 	}
+
 	if !r.Time.Equal(at) {
 		t.adjustedRecord = *r
 		t.adjustedRecord.Time = at
@@ -168,13 +189,16 @@ func (t *Timeline) Add(r *journal.Record) error {
 	if t.needsEntries() && (r.Event.Principal() != "" || journal.OrderOf(r.Event.Data) != nil) {
 		t.sharedFields.Sender = r.Event.Sender()
 	}
+
 	t.captureBefore(r)
 	result := t.view.Apply(r)
-	t.group, t.occurredAt = result.Group, at
+	t.group = result.Group
+	t.occurredAt = at
 	if result.Component != nil && result.Component.FromObserver() {
 		t.occurredAt = view.OccurredAt(r)
 	}
 	t.lookahead.isNeeded = t.lookahead.isNeeded || isObservedGrant(r)
+
 	t.reportRecord(r, result)
 	return t.emitErr
 }
@@ -183,13 +207,17 @@ func (t *Timeline) Add(r *journal.Record) error {
 // range.
 func (t *Timeline) countRecord(sequence uint64, at time.Time) {
 	if !t.inRange && !t.options.From.Before(sequence, at) {
-		t.inRange, t.rangeStart = true, at
-		// The state before record 1 is unknown.
+		t.inRange = true
+		t.rangeStart = at
+		// Start at the requested time, unless it is before the journal's first
+		// record, where the state is unknown.
 		if !t.options.From.Time.IsZero() && sequence > 1 {
 			t.rangeStart = t.options.From.Time
 		}
-		t.summary.From, t.summary.First = t.rangeStart, sequence
+		t.summary.From = t.rangeStart
+		t.summary.First = sequence
 	}
+
 	if t.inRange {
 		t.summary.Last = sequence
 		t.summary.Records++
@@ -202,8 +230,12 @@ func (t *Timeline) isOtherGroup(r *journal.Record) bool {
 	if t.options.Group == "" || r.Event.Group == t.options.Group {
 		return false
 	}
-	_, takeover := r.Event.Data.(*journal.Takeover)
-	return !takeover || r.Err != nil
+	_, isTakeover := r.Event.Data.(*journal.Takeover)
+	return !isTakeover || r.Err != nil
+}
+
+func (t *Timeline) isKindSelected(kind string) bool {
+	return len(t.options.Kinds) == 0 || slices.Contains(t.options.Kinds, kind)
 }
 
 func (t *Timeline) isSelected(component string) bool {
@@ -217,11 +249,14 @@ func (t *Timeline) captureBefore(r *journal.Record) {
 	previousCauses := t.stateBefore.causes
 	t.stateBefore = stateBefore{}
 	g, c := t.view.Lookup(r)
-	if t.group = g; g == nil || r.Err != nil {
+	t.group = g
+	if g == nil || r.Err != nil {
 		return
 	}
+
 	if c != nil {
-		t.stateBefore.term, t.stateBefore.intent = c.Term, c.Intent
+		t.stateBefore.term = c.Term
+		t.stateBefore.intent = c.Intent
 		t.stateBefore.termConfirmed = c.Term != nil && c.Term.Confirmed
 	}
 	switch d := r.Event.Data.(type) {
@@ -236,6 +271,7 @@ func (t *Timeline) captureBefore(r *journal.Record) {
 	case *journal.Watch:
 		t.stateBefore.target = captureTarget(c, d.Target)
 	}
+
 	if t.needsEntries() {
 		t.stateBefore.causes = causesOf(g, r, previousCauses)
 		t.captureForEntries(r, g, c)
@@ -281,7 +317,7 @@ func componentsOf(g *view.Group, candidate string) []string {
 // stateOf returns the state of a component. It creates the state for a new
 // component.
 func (t *Timeline) stateOf(group, component string) *componentState {
-	key := componentKey{group, component}
+	key := componentKey{group: group, component: component}
 	state := t.components[key]
 	if state == nil {
 		state = &componentState{Totals: Totals{Group: group, Component: component}}
@@ -296,17 +332,18 @@ func (t *Timeline) needsEntries() bool { return t.inRange && t.options.Emit != n
 // emitEntry sets the fields that all entries of the record share, and passes
 // the entry to Options.Emit if its kind is selected.
 func (t *Timeline) emitEntry(kind string, details Entry) {
-	isSelected := t.isSelected(t.sharedFields.Component) || kind == Unobserved // this concerns all components
-	if !t.needsEntries() || t.emitErr != nil || !isSelected ||
-		len(t.options.Kinds) > 0 && !slices.Contains(t.options.Kinds, kind) {
+	// An unobserved period concerns every component of its group.
+	isSelected := t.isSelected(t.sharedFields.Component) || kind == Unobserved
+	if !t.needsEntries() || t.emitErr != nil || !isSelected || !t.isKindSelected(kind) {
 		return
 	}
+
 	e := details // copy the entry to the heap only if it is emitted
 	e.What = kind
 	e.Sequence = t.sharedFields.Sequence
 	e.Time = t.sharedFields.Time
 	e.Source = t.sharedFields.Source
-	if kind != Gap && kind != Unconfirmed { // no sender has stated these
+	if kind != Gap && kind != Unconfirmed { // these are derived, not sent
 		e.Sender = t.sharedFields.Sender
 	}
 	e.Group = t.sharedFields.Group
@@ -337,20 +374,33 @@ func (t *Timeline) End(at time.Time) (*Summary, error) {
 	if t.lookahead.hasBegun() {
 		at = t.options.To.Time
 	}
-	defer t.view.AssumeInterrupted(t.openInterruptions())()
 	if at.Before(t.clock.now) {
 		at = t.clock.now
 	}
+
+	// The view has not seen the interruptions that the lookahead found.
+	undo := t.view.AssumeInterrupted(t.openInterruptions())
+	defer undo()
+
+	// Even a range without records may lie within a gap or a term.
 	if !t.inRange {
-		t.inRange, t.rangeStart = true, at
+		t.inRange = true
+		t.rangeStart = at
 		if from := t.options.From.Time; !from.IsZero() && from.Before(at) {
 			t.rangeStart = from
 		}
 	}
 	t.summary.From, t.summary.To = t.rangeStart, at
+
 	for _, key := range t.sortedKeys() {
 		state := t.components[key]
-		t.sharedFields = Entry{Sequence: t.view.Sequence(), Time: at, Group: key.group, Component: key.component, Open: true}
+		t.sharedFields = Entry{
+			Sequence:  t.view.Sequence(),
+			Time:      at,
+			Group:     key.group,
+			Component: key.component,
+			Open:      true,
+		}
 		t.reportPendingGaps(key.group)
 		t.reportOpen(state, at)
 		t.reportOpenUnobserved(state, at)
@@ -368,14 +418,20 @@ func (t *Timeline) reportOpen(state *componentState, at time.Time) {
 	if hasGap {
 		t.reportGap(state, at, "nobody leads yet")
 	}
+
 	g := t.view.Group(state.Group)
 	if g == nil || g.Components[state.Component] == nil {
 		return
 	}
-	if term := g.Components[state.Component].Term; term != nil && !term.Confirmed {
+	term := g.Components[state.Component].Term
+	if term == nil {
+		return
+	}
+
+	if !term.Confirmed {
 		t.reportUnconfirmed(state, term)
 	}
-	if term := g.Components[state.Component].Term; term != nil && !hasGap {
+	if !hasGap {
 		t.emitEntry(kindTermBegan, Entry{
 			Candidate: term.Candidate,
 			Session:   term.Session,
@@ -398,19 +454,22 @@ func (t *Timeline) sortedKeys() []componentKey {
 	return keys
 }
 
-// reportGap reports the component's current gap. During an interruption it
-// waits for the end, which tells whether terms are missing.
-func (t *Timeline) reportGap(state *componentState, ended time.Time, ending string) {
+// reportGap reports the component's current gap. If the election is not being
+// observed, the report is deferred: only the end of the interruption tells
+// whether leaders were missed in the meantime.
+func (t *Timeline) reportGap(state *componentState, endTime time.Time, ending string) {
 	if !t.inRange {
 		return
 	}
+
 	gap := pendingGap{
 		state:  state,
-		period: view.Period{Since: t.clampToRange(state.gapSince), Until: ended},
+		period: view.Period{Since: t.clampToRange(state.gapSince), Until: endTime},
 		cause:  state.gapCause,
 		ending: ending,
 		isOpen: t.sharedFields.Open,
 	}
+
 	g := t.view.Group(state.Group)
 	if c := g.Components[state.Component]; c != nil && !gap.isOpen && !g.UnobservedSince(c).IsZero() {
 		t.pendingGaps[g.Name] = append(t.pendingGaps[g.Name], gap)
@@ -419,29 +478,45 @@ func (t *Timeline) reportGap(state *componentState, ended time.Time, ending stri
 	t.emitGap(&gap)
 }
 
-// emitGap reports the known parts of a gap. It leaves out a gap without
-// duration, unless the gap has not ended yet.
+// emitGap reports a gap, except for the parts in which the election was not
+// observed and may have had a leader. One gap can thus yield several entries.
 func (t *Timeline) emitGap(gap *pendingGap) {
 	parts := []view.Period{gap.period}
 	if g := t.view.Group(gap.state.Group); g.Components[gap.state.Component] != nil {
 		parts = g.KnownParts(g.Components[gap.state.Component], gap.period)
 	}
-	component, open := t.sharedFields.Component, t.sharedFields.Open
+
+	// The gap may belong to another component than the current record, so
+	// the shared fields are overridden here and restored below.
+	savedComponent, savedOpen := t.sharedFields.Component, t.sharedFields.Open
 	for _, part := range parts {
 		lasted := part.Until.Sub(part.Since)
-		isEmpty := lasted < 0 || lasted == 0 && (!gap.isOpen || gap.state.gapEndSequence != 0)
-		if isEmpty || t.options.LongerThan > 0 && lasted <= t.options.LongerThan {
+
+		// A gap of length zero counts only if it has just begun at the end of
+		// the range, and is not the first half of a direct handover.
+		mayGrow := gap.isOpen && gap.state.gapEndSequence == 0
+		isEmpty := lasted < 0 || (lasted == 0 && !mayGrow)
+		isTooShort := t.options.LongerThan > 0 && lasted <= t.options.LongerThan
+		if isEmpty || isTooShort {
 			continue
 		}
-		e := Entry{Since: part.Since, Lasted: policy.Duration(lasted), Reason: gap.cause, Name: gap.ending}
-		t.sharedFields.Component, t.sharedFields.Open = gap.state.Component, gap.isOpen
+
+		e := Entry{
+			Since:  part.Since,
+			Lasted: policy.Duration(lasted),
+			Reason: gap.cause,
+			Name:   gap.ending,
+		}
+		t.sharedFields.Component = gap.state.Component
+		t.sharedFields.Open = gap.isOpen
 		if part.Until.Before(gap.period.Until) {
-			e.Name, t.sharedFields.Open = "the observation was interrupted", false
+			e.Name = "the observation was interrupted"
+			t.sharedFields.Open = false
 		}
 		gap.state.addGap(part.Since, lasted)
 		t.emitEntry(Gap, e)
 	}
-	t.sharedFields.Component, t.sharedFields.Open = component, open
+	t.sharedFields.Component, t.sharedFields.Open = savedComponent, savedOpen
 }
 
 // reportUnconfirmed reports a period in which the holder of a term had not
@@ -452,6 +527,7 @@ func (t *Timeline) reportUnconfirmed(state *componentState, term *view.Term) {
 	if !t.inRange || lasted <= 0 {
 		return
 	}
+
 	state.Unconfirmed += lasted
 	t.emitEntry(Unconfirmed, Entry{
 		Candidate: term.Candidate,

@@ -9,20 +9,33 @@ import (
 	"github.com/leadership-journal/journald/view"
 )
 
+// An observer records the elections of another system, such as the Leases of a
+// Kubernetes cluster. While it is disconnected or journald is down, leaders may
+// come and go unseen. A replay must not present such an interruption as a gap,
+// a period that is known to have had no leader. It reports the interruption
+// separately and cuts it out of any gap that it overlaps:
+//
+//	no leader recorded  |--------------------------|
+//	interruption               |------------|
+//	reported as         | gap  | unobserved | gap  |
+
 // unobservedKey identifies the elections that one observer finds in a group.
 type unobservedKey struct{ group, observer string }
 
-// reportUnobserved reports a period in which an observer could not observe its
-// elections. Leaders may have changed, and nobody may have led.
+// reportUnobserved handles the record of an interruption. If it has no end yet,
+// only its start is remembered. Otherwise it is reported, along with the gaps
+// that were waiting for it.
 func (t *Timeline) reportUnobserved(state *componentState, d *journal.Watch) {
-	key := unobservedKey{state.Group, d.Target}
+	key := unobservedKey{group: state.Group, observer: d.Target}
 	if d.Until.IsZero() {
 		if _, known := t.unobserved[key]; !known {
 			t.unobserved[key] = d.Since
-			t.stateOf(key.group, "") // has the total
+			// End visits only existing states, so create that of the group.
+			t.stateOf(key.group, "")
 		}
 		return
 	}
+
 	delete(t.unobserved, key)
 	t.reportPendingGaps(state.Group)
 	t.addUnobserved(state, d.Target, d.Since, d.Until)
@@ -38,6 +51,8 @@ func (t *Timeline) reportOpenUnobserved(state *componentState, at time.Time) {
 	}
 }
 
+// addUnobserved counts and emits the part of an interruption that lies in the
+// range.
 func (t *Timeline) addUnobserved(state *componentState, observer string, since, until time.Time) {
 	since = t.clampToRange(since)
 	lasted := policy.Duration(until.Sub(since))
@@ -48,12 +63,14 @@ func (t *Timeline) addUnobserved(state *componentState, observer string, since, 
 	t.emitEntry(Unobserved, Entry{Target: observer, Since: since, Lasted: lasted})
 }
 
-// pendingGap is a gap that is not reported yet.
+// pendingGap is a gap that has not been reported yet. A gap that ends during an
+// interruption has to wait, because the observer may still recover the terms
+// that it missed.
 type pendingGap struct {
 	state         *componentState
 	period        view.Period
-	cause, ending string
-	isOpen        bool // it lasts to the end of the range
+	cause, ending string // why it began and how it ended, in words
+	isOpen        bool   // it lasts to the end of the range
 }
 
 // reportPendingGaps reports the gaps that ended during an interruption.
@@ -68,7 +85,10 @@ func (t *Timeline) reportPendingGaps(group string) {
 func (t *Timeline) openInterruptions() map[string][]view.Interruption {
 	open := map[string][]view.Interruption{}
 	for key, since := range t.unobserved {
-		open[key.group] = append(open[key.group], view.Interruption{Observer: key.observer, Since: since})
+		open[key.group] = append(open[key.group], view.Interruption{
+			Observer: key.observer,
+			Since:    since,
+		})
 	}
 	return open
 }
@@ -86,21 +106,28 @@ const lookaheadTime = time.Minute
 
 func (l *lookahead) hasBegun() bool { return !l.until.IsZero() }
 
-// lookAhead handles a record after the range.
+// lookAhead searches a record after the range for an interruption that began in
+// it. It returns ErrRangeEnded once the search is over, or if there is no need
+// for one.
 func (t *Timeline) lookAhead(r *journal.Record, at time.Time) error {
 	end := t.options.To.Time
 	if !t.lookahead.isNeeded || end.IsZero() {
 		return ErrRangeEnded
 	}
+
 	if !t.lookahead.hasBegun() {
 		t.lookahead.until = at.Add(lookaheadTime)
 	}
 	if at.After(t.lookahead.until) {
 		return ErrRangeEnded
 	}
+
 	d, ok := r.Event.Data.(*journal.Watch)
-	if ok && r.Err == nil && !d.Since.IsZero() && d.Since.Before(end) && !t.isOtherGroup(r) {
-		t.reportUnobserved(t.stateOf(r.Event.Group, ""), &journal.Watch{Target: d.Target, Since: d.Since})
+	isInterruption := ok && r.Err == nil && !d.Since.IsZero()
+	if isInterruption && d.Since.Before(end) && !t.isOtherGroup(r) {
+		// Leave out its end, so that it lasts to the end of the range.
+		ongoing := &journal.Watch{Target: d.Target, Since: d.Since}
+		t.reportUnobserved(t.stateOf(r.Event.Group, ""), ongoing)
 	}
 	return nil
 }
