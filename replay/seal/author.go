@@ -13,14 +13,16 @@ import (
 	"github.com/leadership-journal/journald/journal"
 )
 
-// The CloudEvents extensions of a signed event.
+// An author can sign an event, so that an auditor need not take journald's word
+// for where it came from. The public key and the signature travel with the
+// event, in these CloudEvents extension attributes.
 const (
 	AuthorKeyAttribute       = "authorkey" // as [Key.Verifier] returns it
 	AuthorSignatureAttribute = "authorsig" // in base64
 )
 
-// eventContext precedes the signed text, so that the signature of an event is
-// never that of a checkpoint.
+// eventContext is prepended to the signed text for domain separation: the
+// signature of an event can never pass as that of a checkpoint.
 const eventContext = "journald event v1\n"
 
 // NewAuthorKey creates the key with which an identity, such as token:alice,
@@ -34,11 +36,13 @@ func NewAuthorKey(random io.Reader, identity string) (*Key, error) {
 }
 
 // SignEvent adds the public key and a signature to an event. The signature
-// covers all of it but the principal, which journald adds later.
+// covers everything except the principal, the authenticated sender that
+// journald adds when it receives the event.
 func (k *Key) SignEvent(e *journal.Event) error {
 	if err := e.SetAttribute(AuthorKeyAttribute, k.verifier); err != nil {
 		return err
 	}
+
 	encoded, err := e.Encode()
 	if err != nil {
 		return err
@@ -47,6 +51,7 @@ func (k *Key) SignEvent(e *journal.Event) error {
 	if err != nil {
 		return err
 	}
+
 	signature, err := k.signer.Sign(text)
 	if err != nil {
 		return fmt.Errorf("sign the event: %w", err)
@@ -67,6 +72,7 @@ func VerifyEvent(e *journal.Event, encoded []byte) (publicKey string, err error)
 	if err != nil {
 		return "", errors.New(AuthorKeyAttribute + " is no public key of the form name+hash+base64")
 	}
+
 	text, err := signedText(encoded)
 	if err != nil {
 		return "", err
@@ -75,14 +81,20 @@ func VerifyEvent(e *journal.Event, encoded []byte) (publicKey string, err error)
 	if err != nil || !verifier.Verify(text, signature) {
 		return "", fmt.Errorf("the signature of %.128q does not match the event", verifier.Name())
 	}
+
+	// A key is named after its owner, which must be the authenticated
+	// sender.
 	if sender := e.Principal(); sender != "" && keyName(sender) != verifier.Name() {
-		return "", fmt.Errorf("the key is that of %.128q, but the sender is %s", verifier.Name(), sender)
+		return "", fmt.Errorf("the key is that of %.128q, but the sender is %s",
+			verifier.Name(), sender)
 	}
 	return publicKey, nil
 }
 
-// signedText returns the canonical form of an event (RFC 8785). Integers keep
-// their digits, since revisions may exceed 2^53.
+// signedText returns the bytes that an event's signature covers: its canonical
+// JSON (RFC 8785) without the attributes that are added after signing. Unlike
+// in the RFC, integers are not rounded to float64, since revisions may exceed
+// 2^53.
 func signedText(encoded []byte) ([]byte, error) {
 	var members map[string]jsontext.Value
 	if err := json.Unmarshal(encoded, &members); err != nil {
@@ -90,6 +102,7 @@ func signedText(encoded []byte) ([]byte, error) {
 	}
 	delete(members, journal.PrincipalAttribute)
 	delete(members, AuthorSignatureAttribute)
+
 	text, err := json.Marshal(members)
 	if err == nil {
 		err = (*jsontext.Value)(&text).Canonicalize(jsontext.CanonicalizeRawInts(false))

@@ -16,13 +16,17 @@ import (
 // the sealed one.
 var ErrAltered = errors.New("this is not what was sealed")
 
-// Checkpoint states the root hash of the first Size records of a journal.
+// Checkpoint commits to the first Size records of a journal by stating the root
+// of their Merkle tree. An auditor can keep a signed checkpoint, and later use
+// it to verify that a record is unchanged ([Checkpoint.Includes]) and that the
+// journal was only appended to ([Checkpoint.Extends]).
 type Checkpoint struct {
 	Origin string    // name of the key that signs it
 	Size   uint64    // sequence of the newest record; at least 1
 	Root   tlog.Hash // root hash of the Merkle tree over the records' leaf hashes
 
-	// View is the hash of the view of these records, or empty.
+	// View is the hash of the state derived from these records. It is
+	// optional.
 	View string
 }
 
@@ -41,28 +45,39 @@ func (c Checkpoint) Text() string {
 
 // Record returns the checkpoint as an event of the journal.
 func (c Checkpoint) Record() *journal.Checkpoint {
-	return &journal.Checkpoint{Sequence: c.Size, ViewHash: c.View, TreeSize: c.Size, RootHash: c.Root.String()}
+	return &journal.Checkpoint{
+		Sequence: c.Size,
+		ViewHash: c.View,
+		TreeSize: c.Size,
+		RootHash: c.Root.String(),
+	}
 }
 
 // ParseCheckpoint parses the result of Text. It ignores unknown lines at the
 // end, which a later version may add.
 func ParseCheckpoint(text string) (Checkpoint, error) {
+	const requiredLines = 3 // origin, size and root
 	lines := strings.Split(text, "\n")
-	if len(lines) < 4 || lines[len(lines)-1] != "" {
-		return Checkpoint{}, errors.New("read a checkpoint: it has three lines or more, each with an end: an origin, a size, a root")
+	// The text ends with a newline, so the last element must be empty.
+	if len(lines) <= requiredLines || lines[len(lines)-1] != "" {
+		return Checkpoint{}, errors.New("read a checkpoint: it has three lines or more, " +
+			"each with an end: an origin, a size, a root")
 	}
+
 	c := Checkpoint{Origin: lines[0]}
 	var err error
 	if c.Size, err = parseSize(lines[1]); err != nil {
 		return Checkpoint{}, err
 	}
 	if c.Root, err = tlog.ParseHash(lines[2]); err != nil || c.Root.String() != lines[2] {
-		return Checkpoint{}, fmt.Errorf("read a checkpoint: its root %.60q is no hash in base64", lines[2])
+		return Checkpoint{}, fmt.Errorf("read a checkpoint: its root %.60q is not a hash in base64",
+			lines[2])
 	}
 	if c.Origin == "" {
 		return Checkpoint{}, errors.New("read a checkpoint: its first line, the origin, is empty")
 	}
-	for _, line := range lines[3 : len(lines)-1] {
+
+	for _, line := range lines[requiredLines : len(lines)-1] {
 		if err := c.parseExtension(line); err != nil {
 			return Checkpoint{}, err
 		}
@@ -70,10 +85,11 @@ func ParseCheckpoint(text string) (Checkpoint, error) {
 	return c, nil
 }
 
+// parseSize parses a tree size. It accepts only the canonical spelling.
 func parseSize(line string) (uint64, error) {
 	size, err := strconv.ParseUint(line, 10, 64)
 	if err != nil || size < 1 || size > maxSize || strconv.FormatUint(size, 10) != line {
-		return 0, fmt.Errorf("read a checkpoint: its size %.60q is no number of records", line)
+		return 0, fmt.Errorf("read a checkpoint: its size %.60q is not a number of records", line)
 	}
 	return size, nil
 }
@@ -89,10 +105,11 @@ func (c *Checkpoint) parseExtension(line string) error {
 	case c.View != "":
 		return errors.New("read a checkpoint: it states two views")
 	}
-	// the hash without the prefix for its version
+
+	// The hash may start with its version and a hyphen.
 	digits := view[strings.IndexByte(view, '-')+1:]
 	if _, err := hex.DecodeString(digits); err != nil || digits == "" {
-		return fmt.Errorf("read a checkpoint: the view %.60q is no hash in hexadecimal", view)
+		return fmt.Errorf("read a checkpoint: the view %.60q is not a hash in hexadecimal", view)
 	}
 	c.View = view
 	return nil
@@ -103,10 +120,12 @@ func (c *Checkpoint) parseExtension(line string) error {
 // [ErrAltered] if the record differs or the proof is for something else.
 func (c Checkpoint) Includes(sequence uint64, leaf tlog.Hash, proof tlog.RecordProof) error {
 	if sequence < 1 || sequence > c.Size {
-		return fmt.Errorf("record %d is not under the checkpoint of the first %d records", sequence, c.Size)
+		return fmt.Errorf("record %d is not under the checkpoint of the first %d records",
+			sequence, c.Size)
 	}
 	if err := tlog.CheckRecord(proof, tlogSize(c.Size), c.Root, tlogSize(sequence-1), leaf); err != nil {
-		return fmt.Errorf("%w: record %d is not under the checkpoint of the first %d records: %w", ErrAltered, sequence, c.Size, err)
+		return fmt.Errorf("%w: record %d is not under the checkpoint of the first %d records: %w",
+			ErrAltered, sequence, c.Size, err)
 	}
 	return nil
 }
@@ -119,7 +138,8 @@ func (c Checkpoint) Extends(older Checkpoint, proof tlog.TreeProof) error {
 		return fmt.Errorf("the checkpoint of %d records can't extend one of %d", c.Size, older.Size)
 	}
 	if err := tlog.CheckTree(proof, tlogSize(c.Size), c.Root, tlogSize(older.Size), older.Root); err != nil {
-		return fmt.Errorf("%w: the first %d records are not those of the older checkpoint: %w", ErrAltered, older.Size, err)
+		return fmt.Errorf("%w: the first %d records are not those of the older checkpoint: %w",
+			ErrAltered, older.Size, err)
 	}
 	return nil
 }

@@ -125,7 +125,7 @@ func TestParseCheckpoint(t *testing.T) {
 		"o\n1\n" + root + "\nview xyz\n":            `view "xyz"`,
 		"o\n1\n" + root + "\nview \n":               `view ""`,
 		"o\n1\n" + root + "\nview 00\nview 00\n":    "two views",
-		"o\n1\n" + root[:len(root)-2] + "F=" + "\n": "is no hash",
+		"o\n1\n" + root[:len(root)-2] + "F=" + "\n": "is not a hash",
 	} {
 		_, err := seal.ParseCheckpoint(text)
 		require.ErrorContains(t, err, want, "%q", text)

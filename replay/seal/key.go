@@ -16,11 +16,15 @@ import (
 // ErrUnknownKey reports a note without a signature of any trusted key.
 var ErrUnknownKey = errors.New("not signed with a key that is trusted")
 
-// Key signs checkpoints (Ed25519, RFC 8032). It is a secret. Only [Key.Secret]
-// returns it, for its file; a printed key shows its public part.
+// Key is a private Ed25519 key (RFC 8032) that signs checkpoints and events. It
+// uses the formats of golang.org/x/mod/sumdb/note, so that existing tools can
+// verify a checkpoint.
+//
+// Only [Key.Secret] reveals the private part. Printing or logging a *Key shows
+// the public key.
 type Key struct {
-	secret   string
-	verifier string
+	secret   string // PRIVATE+KEY+name+hash+base64
+	verifier string // the public key, name+hash+base64
 	signer   note.Signer
 }
 
@@ -55,21 +59,24 @@ func ParseKey(text string) (*Key, error) {
 	secret := strings.TrimSuffix(text, "\n")
 	signer, err := note.NewSigner(secret)
 	if err != nil || strings.ContainsAny(secret, "\r\n") {
-		return nil, errors.New("this is no signing key: one is a line PRIVATE+KEY+name+hash+base64, with a hash that fits")
+		return nil, errors.New("this is no signing key: " +
+			"one is a line PRIVATE+KEY+name+hash+base64, with a hash that fits")
 	}
-	// NewSigner has already verified the five parts and the length of the
-	// seed.
+
+	// A note.Signer does not expose its public key, so derive that from the
+	// seed. NewSigner has already checked the five parts and their lengths.
 	encoded := strings.SplitN(secret, "+", 5)[4]
 	seed, err := base64.StdEncoding.DecodeString(encoded)
 	if err != nil {
-		return nil, errors.New("this is no signing key: its last part is no base64")
+		return nil, errors.New("this is no signing key: its last part is not base64")
 	}
-	private := ed25519.NewKeyFromSeed(seed[1:])
-	verifier, err := note.NewEd25519VerifierKey(signer.Name(), ed25519.PublicKey(private[ed25519.SeedSize:]))
+	private := ed25519.NewKeyFromSeed(seed[1:]) // byte 0 names the algorithm
+	public := ed25519.PublicKey(private[ed25519.SeedSize:])
+	verifier, err := note.NewEd25519VerifierKey(signer.Name(), public)
 	if err != nil {
 		return nil, errors.New("this is no signing key: it has no public part")
 	}
-	return &Key{secret, verifier, signer}, nil
+	return &Key{secret: secret, verifier: verifier, signer: signer}, nil
 }
 
 // Secret returns the text of the key's file.
@@ -105,26 +112,32 @@ func Open(signed []byte, verifiers ...string) (Checkpoint, error) {
 	if err != nil {
 		return Checkpoint{}, err
 	}
+
 	n, err := note.Open(signed, note.VerifierList(known...))
 	if unverified, ok := errors.AsType[*note.UnverifiedNoteError](err); ok {
 		return Checkpoint{}, unknownKey(unverified.Note)
 	}
 	if _, ok := errors.AsType[*note.InvalidSignatureError](err); ok {
-		return Checkpoint{}, fmt.Errorf("open a signed checkpoint: %w: it was edited after it was signed: %w", ErrAltered, err)
+		return Checkpoint{}, fmt.Errorf("open a signed checkpoint: %w: it was edited after it was signed: %w",
+			ErrAltered, err)
 	}
 	if err != nil {
 		return Checkpoint{}, fmt.Errorf("open a signed checkpoint: %w", err)
 	}
+
 	c, err := ParseCheckpoint(n.Text)
 	if err != nil {
 		return Checkpoint{}, err
 	}
+
+	// One trusted key must not be able to sign in the name of another.
 	for _, s := range n.Sigs {
 		if s.Name == c.Origin {
 			return c, nil
 		}
 	}
-	return Checkpoint{}, fmt.Errorf("open a signed checkpoint: %w: it is in the name of %.100q", ErrUnknownKey, c.Origin)
+	return Checkpoint{}, fmt.Errorf("open a signed checkpoint: %w: it is in the name of %.100q",
+		ErrUnknownKey, c.Origin)
 }
 
 // CheckVerifiers returns an error that names the first invalid public key.
@@ -133,13 +146,16 @@ func CheckVerifiers(verifiers ...string) error {
 	return err
 }
 
+// readVerifiers parses public keys. It drops duplicates, which package note
+// would reject as ambiguous, and modifies texts in doing so.
 func readVerifiers(texts []string) ([]note.Verifier, error) {
 	slices.Sort(texts)
 	var known []note.Verifier
 	for _, text := range slices.Compact(texts) {
 		v, err := note.NewVerifier(text)
 		if err != nil {
-			return nil, fmt.Errorf("%.200q is no public key: one is a line name+hash+base64: %w", text, err)
+			return nil, fmt.Errorf("%.200q is no public key: one is a line name+hash+base64: %w",
+				text, err)
 		}
 		known = append(known, v)
 	}
@@ -153,5 +169,6 @@ func unknownKey(n *note.Note) error {
 	for i, s := range n.UnverifiedSigs {
 		names[i] = fmt.Sprintf("%s+%08x", s.Name, s.Hash)
 	}
-	return fmt.Errorf("open a signed checkpoint: %w: it is signed by %s", ErrUnknownKey, strings.Join(names, ", "))
+	return fmt.Errorf("open a signed checkpoint: %w: it is signed by %s",
+		ErrUnknownKey, strings.Join(names, ", "))
 }

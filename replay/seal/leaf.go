@@ -17,9 +17,11 @@ const leafPrefix = 0
 // the time in the journal, the subject and the message. The record with
 // sequence n is leaf n-1 of the journal's tree.
 //
-// The hashed text has the sequence and the time in nanoseconds since 1970, both
-// in decimal, and the subject, each followed by a newline. The message follows.
-// A subject can't contain a newline.
+// The hashed text is unambiguous, because a subject can't contain a newline:
+//
+//	0x00 SEQUENCE "\n" UNIXNANOS "\n" SUBJECT "\n" MESSAGE
+//
+// Both numbers are in decimal.
 //
 // A redacted record has the hash of the original message. So it keeps its place
 // in the tree, but the hash proves nothing about its new content.
@@ -27,11 +29,13 @@ func Leaf(r *journal.Record) (leaf tlog.Hash) {
 	if r.Redacted != nil {
 		return *r.Redacted
 	}
+
 	head := append(make([]byte, 0, 256), leafPrefix)
 	head = append(strconv.AppendUint(head, r.Sequence, 10), '\n')
 	head = append(strconv.AppendInt(head, r.Time.UnixNano(), 10), '\n')
 	head = append(append(head, r.Subject...), '\n')
-	sum := sha256.New() // a small array that needs no heap allocation
+
+	sum := sha256.New()
 	sum.Write(head)
 	sum.Write(r.Raw)
 	sum.Sum(leaf[:0])

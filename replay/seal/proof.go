@@ -11,13 +11,18 @@ import (
 // emptyRoot returns the root hash of an empty tree.
 func emptyRoot() tlog.Hash { return sha256.Sum256(nil) }
 
-// ProveRecord returns the proof that a record is among the first size records.
-// [Checkpoint.Includes] verifies it. The tree may have grown since. The
-// parameter tiles must return the tiles that the tree has passed on.
+// ProveRecord returns an inclusion proof (RFC 6962, section 2.1.1) for a record
+// in the tree of the first size records. [Checkpoint.Includes] verifies it. The
+// tree may have grown beyond size.
+//
+// A Tree keeps only its newest hashes in memory. It has handed the others to
+// its owner in blocks of 256, and reads them back through tiles.
 func (t *Tree) ProveRecord(size, sequence uint64, tiles Tiles) (tlog.RecordProof, error) {
 	if sequence < 1 || sequence > size || size > t.size {
-		return nil, fmt.Errorf("prove record %d of the first %d, of %d: there is no such record", sequence, size, t.size)
+		return nil, fmt.Errorf("prove record %d of the first %d, of %d: there is no such record",
+			sequence, size, t.size)
 	}
+
 	proof, err := tlog.ProveRecord(tlogSize(size), tlogSize(sequence-1), t.hashReader(tiles))
 	if err != nil {
 		return nil, fmt.Errorf("prove record %d of the first %d: %w", sequence, size, err)
@@ -25,16 +30,20 @@ func (t *Tree) ProveRecord(size, sequence uint64, tiles Tiles) (tlog.RecordProof
 	return proof, nil
 }
 
-// ProveTree returns the proof that the tree of the first size records extends
-// that of the first older ones without changes. [Checkpoint.Extends] verifies
+// ProveTree returns a consistency proof (RFC 6962, section 2.1.2): the tree of
+// size records extends that of olderSize records. [Checkpoint.Extends] verifies
 // it.
-func (t *Tree) ProveTree(size, older uint64, tiles Tiles) (tlog.TreeProof, error) {
-	if older < 1 || older > size || size > t.size {
-		return nil, fmt.Errorf("prove that the first %d records begin with the first %d, of %d: there are no such", size, older, t.size)
+func (t *Tree) ProveTree(size, olderSize uint64, tiles Tiles) (tlog.TreeProof, error) {
+	if olderSize < 1 || olderSize > size || size > t.size {
+		return nil, fmt.Errorf("prove that the first %d records begin with the first %d, "+
+			"of %d: there are no such",
+			size, olderSize, t.size)
 	}
-	proof, err := tlog.ProveTree(tlogSize(size), tlogSize(older), t.hashReader(tiles))
+
+	proof, err := tlog.ProveTree(tlogSize(size), tlogSize(olderSize), t.hashReader(tiles))
 	if err != nil {
-		return nil, fmt.Errorf("prove that the first %d records begin with the first %d: %w", size, older, err)
+		return nil, fmt.Errorf("prove that the first %d records begin with the first %d: %w",
+			size, olderSize, err)
 	}
 	return proof, nil
 }
@@ -49,6 +58,7 @@ func (t *Tree) RootAt(size uint64, tiles Tiles) (tlog.Hash, error) {
 	case size == 0:
 		return emptyRoot(), nil
 	}
+
 	h, err := tlog.TreeHash(tlogSize(size), t.hashReader(tiles))
 	if err != nil {
 		return tlog.Hash{}, fmt.Errorf("the root of the first %d records: %w", size, err)
@@ -58,21 +68,22 @@ func (t *Tree) RootAt(size uint64, tiles Tiles) (tlog.Hash, error) {
 
 // hashReader returns a reader of the tree's nodes. It reads each tile once.
 func (t *Tree) hashReader(tiles Tiles) tlog.HashReader {
-	read := map[tlog.Tile][]byte{}
+	cache := map[tlog.Tile][]byte{}
 	return tlog.HashReaderFunc(func(indexes []int64) ([]tlog.Hash, error) {
 		hashes := make([]tlog.Hash, len(indexes))
 		for i, index := range indexes {
-			at := tlog.TileForIndex(TileHeight, index)
-			key := tlog.Tile{L: at.L, N: at.N}
-			if read[key] == nil {
-				block, err := t.readTile(at, tiles)
+			location := tlog.TileForIndex(TileHeight, index)
+			key := tlog.Tile{L: location.L, N: location.N} // level and index, for any width
+			if cache[key] == nil {
+				block, err := t.readTile(location, tiles)
 				if err != nil {
 					return nil, err
 				}
-				read[key] = block
+				cache[key] = block
 			}
-			at.W = len(read[key]) / tlog.HashSize
-			h, err := tlog.HashFromTile(at, read[key], index)
+
+			location.W = len(cache[key]) / tlog.HashSize
+			h, err := tlog.HashFromTile(location, cache[key], index)
 			if err != nil {
 				return nil, err
 			}
@@ -82,14 +93,14 @@ func (t *Tree) hashReader(tiles Tiles) tlog.HashReader {
 	})
 }
 
-// readTile returns the hashes of a tile, or of a partial tile at the tree's
-// edge.
-func (t *Tree) readTile(at tlog.Tile, tiles Tiles) ([]byte, error) {
-	index := uint64(at.N) //nolint:gosec // an index in a tree of at most maxSize leaves
-	if at.L < len(t.partialTiles) && index == t.size>>(TileHeight*(at.L+1)) {
-		return t.partialTiles[at.L], nil
+// readTile returns the hashes of a tile. The rightmost tile of each level is
+// still incomplete, and comes from memory instead of the store.
+func (t *Tree) readTile(location tlog.Tile, tiles Tiles) ([]byte, error) {
+	index := uint64(location.N) //nolint:gosec // an index in a tree of at most maxSize leaves
+	if location.L < len(t.partialTiles) && index == t.partialTileIndex(location.L) {
+		return t.partialTiles[location.L], nil
 	}
-	tile, err := tiles.tile(at.L, index)
+	tile, err := tiles.tile(location.L, index)
 	return tile.Hashes, err
 }
 

@@ -16,14 +16,22 @@ const (
 	tileBytes = TileWidth * tlog.HashSize
 )
 
-// Tile is a complete block of 256 adjacent hashes of a tree. It never changes.
-// On level 0 they are leaf hashes. On level n+1 each is the root of a tile of
-// level n. Tile i of level n covers 256^(n+1) leaves, starting with leaf
-// i*256^(n+1).
+// Tile is a block of 256 adjacent hashes of a Merkle tree, and the unit in
+// which the tree is stored. Only every eighth level of the tree is kept, since
+// the nodes in between are cheap to recompute:
+//
+//	level 1   [r0 r1 ... r255]               roots of the tiles below
+//	           |  |
+//	level 0    |  [h256 ... h511]            leaf hashes
+//	           [h0 ... h255]
+//
+// Tile i of level n thus covers 256^(n+1) leaves, starting with leaf
+// i*256^(n+1). A tile is always complete, so it never changes as the tree
+// grows.
 type Tile struct {
-	Level  int    // 0: leaf hashes
+	Level  int    // 0 for leaf hashes
 	Index  uint64 // position within its level, from 0
-	Hashes []byte // 256 of 32 bytes each
+	Hashes []byte // 256 concatenated hashes of 32 bytes each
 }
 
 // Root returns the root of the tile's hashes, which is one of the hashes in a
@@ -50,7 +58,8 @@ func (read Tiles) tile(level int, index uint64) (Tile, error) {
 		return Tile{}, fmt.Errorf("read tile %d of level %d: %w", index, level, err)
 	}
 	if len(hashes) != tileBytes {
-		return Tile{}, fmt.Errorf("read tile %d of level %d: it has %d bytes, not %d", index, level, len(hashes), tileBytes)
+		return Tile{}, fmt.Errorf("read tile %d of level %d: it has %d bytes, not %d",
+			index, level, len(hashes), tileBytes)
 	}
-	return Tile{level, index, hashes}, nil
+	return Tile{Level: level, Index: index, Hashes: hashes}, nil
 }

@@ -7,14 +7,22 @@ import (
 	"golang.org/x/mod/sumdb/tlog"
 )
 
-// Tree is the Merkle tree of a growing journal. It keeps only its right edge:
-// the hashes that are in no complete tile, at most 255 for each level of tiles
-// (24 KiB for 16 million records). It is not safe for concurrent use.
+// Tree is an append-only Merkle tree (RFC 6962) with a leaf for each record of
+// a journal.
+//
+// A journal has too many hashes to keep in memory. Whenever a block of 256 (a
+// [Tile]) is complete, the tree hands it to a callback for storage and forgets
+// it. Only the right edge remains, which suffices to append and to compute the
+// root: at most 255 hashes per level of tiles, or 24 KiB for 16 million
+// records.
+//
+// A Tree is not safe for concurrent use.
 type Tree struct {
 	size uint64
 
-	// frontier has the roots of the complete subtrees, the largest first.
-	// There is one for each binary digit 1 of size.
+	// frontier holds the roots of the perfect subtrees, largest first.
+	// There is one for each bit that is set in size: a tree of 13 leaves
+	// (binary 1101) consists of subtrees with 8, 4 and 1 leaves.
 	frontier []tlog.Hash
 
 	// partialTiles has the hashes of the incomplete tile of each level.
@@ -37,10 +45,15 @@ func NewTree(onTile func(Tile)) *Tree {
 // tiles for each level. Append continues from there.
 func Restore(leaves uint64, tiles Tiles, onTile func(Tile)) (*Tree, error) {
 	if leaves%TileWidth != 0 {
-		return nil, fmt.Errorf("restore a tree of %d leaves: only a multiple of %d is in finished tiles", leaves, TileWidth)
+		return nil, fmt.Errorf("restore a tree of %d leaves: only a multiple of %d is in finished tiles",
+			leaves, TileWidth)
 	}
+
 	t := NewTree(onTile)
 	t.size = leaves
+
+	// Each complete tile contributes one node to the level above it. The
+	// last nodes%TileWidth of these form that level's partial tile.
 	for level, nodes := 1, leaves/TileWidth; nodes > 0; level, nodes = level+1, nodes/TileWidth {
 		hashes := []byte{}
 		for i := nodes - nodes%TileWidth; i < nodes; i++ {
@@ -53,6 +66,7 @@ func Restore(leaves uint64, tiles Tiles, onTile func(Tile)) (*Tree, error) {
 		}
 		t.setPartialTile(level, hashes)
 	}
+
 	t.restoreFrontier()
 	return t, nil
 }
@@ -81,15 +95,20 @@ func (t *Tree) restoreFrontier() {
 // Append adds the hash of the next record.
 func (t *Tree) Append(leaf tlog.Hash) {
 	t.addNode(0, leaf)
-	h, level := leaf, 0
+
+	// Merge subtrees of equal size, like the carry when adding 1 to a
+	// binary number. Nodes at every eighth height also go into a tile.
+	node, height := leaf, 0
 	for n := t.size; n&1 == 1; n >>= 1 {
-		h = tlog.NodeHash(t.frontier[len(t.frontier)-1], h)
+		node = tlog.NodeHash(t.frontier[len(t.frontier)-1], node)
 		t.frontier = t.frontier[:len(t.frontier)-1]
-		if level++; level%TileHeight == 0 {
-			t.addNode(level/TileHeight, h)
+		height++
+		if height%TileHeight == 0 {
+			t.addNode(height/TileHeight, node)
 		}
 	}
-	t.frontier = append(t.frontier, h)
+
+	t.frontier = append(t.frontier, node)
 	t.size++
 }
 
@@ -102,12 +121,18 @@ func (t *Tree) addNode(level int, h tlog.Hash) {
 	if t.partialTiles[level] == nil {
 		t.partialTiles[level] = make([]byte, 0, tileBytes)
 	}
+
 	t.partialTiles[level] = append(t.partialTiles[level], h[:]...)
 	if len(t.partialTiles[level]) == tileBytes {
-		index := t.size >> (TileHeight * (level + 1))
-		t.onTile(Tile{level, index, t.partialTiles[level]})
+		t.onTile(Tile{Level: level, Index: t.partialTileIndex(level), Hashes: t.partialTiles[level]})
 		t.partialTiles[level] = nil
 	}
+}
+
+// partialTileIndex returns the index of the tile that is being filled on a
+// level.
+func (t *Tree) partialTileIndex(level int) uint64 {
+	return t.size >> (TileHeight * (level + 1))
 }
 
 // Size returns the number of leaves, which is the sequence of the newest
