@@ -18,8 +18,13 @@ import (
 // configured to accept (64 MB), in base64, and the members around it.
 const maxLineSize = 64<<20/3*4 + 64<<10
 
-// block is a run of lines in the file: up to 256 records (one tile), and the
-// lines between them and the next record.
+// block is the unit in which an exported file is parsed in parallel. It holds
+// the lines of up to 256 records, followed by the lines with their hashes and
+// their checksum.
+//
+// A block passes through three stages. The blockReader fills in the text. One
+// worker then calls parse, which closes parsed. Finally the checker verifies
+// the blocks in file order.
 type block struct {
 	offset        int64  // offset of the first line in the file
 	line          int    // number of the first line, from 1
@@ -38,38 +43,48 @@ type block struct {
 	fault      *Fault      // the first invalid record, or nil
 }
 
-// blockReader splits a file into blocks.
+// blockReader splits a file into blocks. It looks only at line breaks and at
+// the first bytes of each line, and leaves the costly parsing to its callers.
 type blockReader struct {
-	mu       sync.Mutex // held by next
-	closed   bool       // no block follows
+	mu       sync.Mutex // serializes calls of next
+	closed   bool       // next has closed its channel
 	sizeHint int        // expected size of the next block's text
 
 	input        io.Reader
-	pendingText  []byte // text after the last block
-	offset       int64
-	line         int
+	pendingText  []byte // text that was read past the end of the last block
+	offset       int64  // file offset of the next block
+	line         int    // line number of the next block
 	nextSequence uint64 // sequence of the next record
 
-	freeBlocks chan *block // blocks for reuse; nil: allocate each block
+	// freeBlocks supplies buffers for reuse. If it is nil or empty, new
+	// ones are allocated.
+	freeBlocks chan *block
 }
 
 func newBlockReader(in io.Reader) *blockReader {
 	return &blockReader{input: in, line: 1, nextSequence: 1, sizeHint: initialBlockSize}
 }
 
-// newBlock returns an empty block with room for size bytes of text.
-func (s *blockReader) newBlock(size int) *block {
-	b := &block{offset: s.offset, line: s.line, firstSequence: s.nextSequence, parsed: make(chan struct{})}
+// newBlock starts a block with the text left over from the previous one. If it
+// has to allocate, it reserves size bytes.
+func (r *blockReader) newBlock(size int) *block {
+	b := &block{
+		offset:        r.offset,
+		line:          r.line,
+		firstSequence: r.nextSequence,
+		parsed:        make(chan struct{}),
+	}
 	select {
-	case old := <-s.freeBlocks:
+	case old := <-r.freeBlocks:
 		b.text = old.text[:0]
 		b.lineEnds = old.lineEnds[:0]
 		b.records = old.records[:0]
 		b.leafHashes = old.leafHashes[:0]
 	default:
-		b.text, b.lineEnds = make([]byte, 0, size), make([]int, 0, seal.TileWidth+2)
+		b.text = make([]byte, 0, size)
+		b.lineEnds = make([]int, 0, seal.TileWidth+2) // records, hashes, checksum
 	}
-	b.text = append(b.text, s.pendingText...)
+	b.text = append(b.text, r.pendingText...)
 	return b
 }
 
@@ -77,9 +92,9 @@ func (s *blockReader) newBlock(size int) *block {
 const minReadSize = 16 << 10
 
 // fill reads more text into a block, and reports whether there was any.
-func (s *blockReader) fill(b *block) bool {
+func (r *blockReader) fill(b *block) bool {
 	b.text = slices.Grow(b.text, minReadSize)
-	n, err := io.ReadAtLeast(s.input, b.text[len(b.text):cap(b.text)], 1)
+	n, err := io.ReadAtLeast(r.input, b.text[len(b.text):cap(b.text)], 1)
 	b.text = b.text[:len(b.text)+n]
 	if err != nil && !errors.Is(err, io.EOF) {
 		b.err = err
@@ -88,17 +103,22 @@ func (s *blockReader) fill(b *block) bool {
 }
 
 // readLine adds a line to a block, and reports whether another may follow.
-func (s *blockReader) readLine(b *block) bool {
+func (r *blockReader) readLine(b *block) bool {
 	start := lastLineEnd(b.lineEnds)
-	for seen := start; ; {
-		if i := bytes.IndexByte(b.text[seen:], '\n'); i >= 0 {
-			b.lineEnds = append(b.lineEnds, seen+i+1)
+	searched := start
+	for {
+		if i := bytes.IndexByte(b.text[searched:], '\n'); i >= 0 {
+			b.lineEnds = append(b.lineEnds, searched+i+1)
 			return true
 		}
-		if seen = len(b.text); seen-start > maxLineSize || !s.fill(b) {
+		searched = len(b.text)
+		if searched-start > maxLineSize || !r.fill(b) {
 			break
 		}
 	}
+
+	// The line is truncated or too long. Keep it, so that the fault can
+	// point at it.
 	if len(b.text) > start {
 		b.lineEnds = append(b.lineEnds, len(b.text))
 	}
@@ -106,9 +126,12 @@ func (s *blockReader) readLine(b *block) bool {
 }
 
 // nextIsRecord reports whether the next line is a record, by its first bytes.
-func (s *blockReader) nextIsRecord(b *block) bool {
+func (r *blockReader) nextIsRecord(b *block) bool {
 	start := lastLineEnd(b.lineEnds)
-	for len(b.text)-start < len(recordStart) && s.fill(b) {
+	for len(b.text)-start < len(recordStart) {
+		if !r.fill(b) {
+			break
+		}
 	}
 	return isRecord(b.text[start:])
 }
@@ -123,59 +146,67 @@ func lastLineEnd(ends []int) int {
 // next returns the next block, and sends it to blocks in file order. It closes
 // blocks after the last one, or when ctx ends, and returns nil from then on. It
 // is safe for concurrent use.
-func (s *blockReader) next(ctx context.Context, blocks chan<- *block) *block {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if s.closed {
+func (r *blockReader) next(ctx context.Context, blocks chan<- *block) *block {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.closed {
 		return nil
 	}
-	b := s.readBlock()
+
+	b := r.readBlock()
 	select {
 	case blocks <- b:
-		s.closed = b.isLast || b.err != nil
+		r.closed = b.isLast || b.err != nil
 	case <-ctx.Done():
-		s.closed, b = true, nil
+		r.closed = true
+		b = nil
 	}
-	if s.closed {
+	if r.closed {
 		close(blocks)
 	}
 	return b
 }
 
 // readBlock reads up to 256 records (one tile) and the lines that follow them.
-func (s *blockReader) readBlock() *block {
-	b := s.newBlock(s.sizeHint)
+func (r *blockReader) readBlock() *block {
+	b := r.newBlock(r.sizeHint)
 	records, otherLines := 0, 0
 	for !b.isLast {
-		if s.nextIsRecord(b) {
+		if r.nextIsRecord(b) {
 			if otherLines > 0 || records == seal.TileWidth {
-				break
+				break // this record starts the next block
 			}
 			records++
-		} else if otherLines++; otherLines > maxOtherLines {
-			break
+		} else {
+			otherLines++
+			if otherLines > maxOtherLines {
+				break
+			}
 		}
-		b.isLast = !s.readLine(b)
+		b.isLast = !r.readLine(b)
 	}
-	s.nextSequence += uint64(records)
-	s.finishBlock(b)
-	s.sizeHint = len(b.text) + len(b.text)/8 // the next block is probably of similar size
+
+	r.nextSequence += uint64(records)
+	r.finishBlock(b)
+	r.sizeHint = len(b.text) + len(b.text)/8 // the next block is probably of similar size
 	return b
 }
 
 // readFirstLine returns a block that has only the first line of the file.
-func (s *blockReader) readFirstLine() *block {
-	b := s.newBlock(minReadSize)
-	b.isLast = !s.readLine(b)
-	return s.finishBlock(b)
+func (r *blockReader) readFirstLine() *block {
+	b := r.newBlock(minReadSize)
+	b.isLast = !r.readLine(b)
+	return r.finishBlock(b)
 }
 
 // finishBlock cuts a block after its last line, and keeps the rest of the text
 // for the next block.
-func (s *blockReader) finishBlock(b *block) *block {
+func (r *blockReader) finishBlock(b *block) *block {
 	end := lastLineEnd(b.lineEnds)
-	s.pendingText, b.text = append(s.pendingText[:0], b.text[end:]...), b.text[:end]
-	s.offset, s.line = s.offset+int64(end), s.line+len(b.lineEnds)
+	r.pendingText = append(r.pendingText[:0], b.text[end:]...)
+	b.text = b.text[:end]
+	r.offset += int64(end)
+	r.line += len(b.lineEnds)
 	return b
 }
 
@@ -192,6 +223,7 @@ func (b *block) parse(decoder *journal.Decoder, m Manifest, checksumsOnly bool) 
 	if checksumsOnly {
 		return
 	}
+
 	for i := range b.records {
 		b.leafHashes = append(b.leafHashes, seal.Leaf(&b.records[i]))
 		b.records[i].Leaf = (*[32]byte)(&b.leafHashes[i])
@@ -200,26 +232,34 @@ func (b *block) parse(decoder *journal.Decoder, m Manifest, checksumsOnly bool) 
 
 // parseRecords parses the records of a block up to the first invalid one.
 func (b *block) parseRecords(decoder *journal.Decoder, m Manifest) {
-	b.records, b.leafHashes = slices.Grow(b.records, len(b.lineEnds)), slices.Grow(b.leafHashes, len(b.lineEnds))
-	start, s := 0, &scanner{}
+	// Reserve the full capacity now: records will point into leafHashes.
+	b.records = slices.Grow(b.records, len(b.lineEnds))
+	b.leafHashes = slices.Grow(b.leafHashes, len(b.lineEnds))
+
+	s := &scanner{}
+	start := 0
 	for _, end := range b.lineEnds {
-		due := b.firstSequence + uint64(len(b.records))
-		if due > m.Last || !isRecord(b.text[start:end]) {
+		sequence := b.firstSequence + uint64(len(b.records))
+		if sequence > m.Last || !isRecord(b.text[start:end]) {
 			return
 		}
+
 		s.text, s.pos = b.text[start:end:end], 0
 		if b.text[end-1] != '\n' {
 			s.pos = len(s.text)
 			s.fail("incomplete record")
 		}
+
 		b.records = b.records[:len(b.records)+1]
 		r := &b.records[len(b.records)-1]
-		*r = journal.Record{Sequence: due}
-		if s.record(r, decoder, m.Redacted); s.problem != "" {
+		*r = journal.Record{Sequence: sequence}
+		s.record(r, decoder, m.Redacted)
+		if s.problem != "" {
 			b.records = b.records[:len(b.records)-1]
 			b.fault = b.faultAt(start+s.pos, s.problem)
 			return
 		}
+
 		if r.Redacted != nil {
 			b.redacted = append(b.redacted, s.text)
 		}
@@ -240,26 +280,35 @@ func (b *block) endOfRecords() int {
 // checksumStart returns the offset of the checksum line, or the offset at which
 // it should be.
 func (b *block) checksumStart() int {
-	at := b.endOfRecords()
+	offset := b.endOfRecords()
 	for _, end := range b.lineEnds[len(b.records):] {
-		if bytes.HasPrefix(b.text[at:], []byte(checksumPrefix)) {
+		if bytes.HasPrefix(b.text[offset:], []byte(checksumPrefix)) {
 			break
 		}
-		at = end
+		offset = end
 	}
-	return at
+	return offset
 }
 
 // faultAt returns a fault at an offset in the block's text.
-func (b *block) faultAt(at int, problem string) *Fault {
-	line, whole := 0, len(b.text) > 0 && b.text[len(b.text)-1] == '\n'
-	for line < len(b.lineEnds) && b.lineEnds[line] <= at && (whole || line < len(b.lineEnds)-1) {
+func (b *block) faultAt(offset int, problem string) *Fault {
+	// Find the line. The end of an unterminated last line still belongs to
+	// that line.
+	terminatedLines := len(b.lineEnds)
+	if !bytes.HasSuffix(b.text, []byte("\n")) {
+		terminatedLines--
+	}
+	line := 0
+	for line < terminatedLines && b.lineEnds[line] <= offset {
 		line++
 	}
-	if b.isLast && b.err == nil && at >= len(b.text) {
+
+	if b.isLast && b.err == nil && offset >= len(b.text) {
 		problem = "the file ends here: " + problem
 	}
-	f := &Fault{Offset: b.offset + int64(at), Line: b.line + line, Problem: problem}
+	f := &Fault{Offset: b.offset + int64(offset), Line: b.line + line, Problem: problem}
+
+	// If parsing stopped at a record's line, name that record.
 	if line == len(b.records) && isRecord(b.text[lastLineEnd(b.lineEnds[:line]):]) {
 		f.Record = b.firstSequence + uint64(line)
 	}

@@ -13,14 +13,20 @@ import (
 	"github.com/leadership-journal/journald/replay/seal"
 )
 
-// checker computes the lines that follow the records in a file: tiles, tails
-// and checksums. The writer writes them, and the reader compares them.
+// checker computes the lines that protect the records of an exported file. Each
+// run of 256 records is followed by their leaf hashes in the journal's Merkle
+// tree (a tile) and by a checksum. A shorter last run has a tail instead of a
+// tile, and the last line states the root of the tree.
+//
+// These lines follow from the records, byte for byte. So the writer and the
+// reader share this type: one writes its output, and the other compares the
+// file with it. Records must be added in order, by one goroutine.
 type checker struct {
 	manifest      Manifest
 	checksumsOnly bool   // verify the checksums, but not the leaf hashes
 	lastSequence  uint64 // sequence of the newest record
 	tree          *seal.Tree
-	lines         []byte    // result of add
+	lines         []byte    // buffer for the result of add
 	digest        hash.Hash // SHA-256 of the lines that no leaf hash covers
 }
 
@@ -40,6 +46,7 @@ func (c *checker) add(sum uint32, leaves ...tlog.Hash) []byte {
 		c.tree.Append(leaf) // appends the lines of complete tiles
 	}
 	c.lastSequence += uint64(len(leaves))
+
 	if c.isComplete() && c.lastSequence%seal.TileWidth > 0 {
 		c.lines = appendTail(c.lines, c.lastSequence, c.tree.Tail())
 	}
@@ -59,8 +66,8 @@ func (c *checker) finish(e *End) []byte {
 	return append(line, "\"}\n"...)
 }
 
-// check verifies the next block. For the last block of a file, it returns the
-// last line.
+// check verifies the next block. If that completes the file, it returns the
+// parsed last line. For any other valid block both results are nil.
 func (c *checker) check(b *block) (*End, *Fault) {
 	if b.fault != nil {
 		return nil, b.fault
@@ -68,6 +75,7 @@ func (c *checker) check(b *block) (*End, *Fault) {
 	for _, line := range b.redacted {
 		c.digest.Write(line)
 	}
+
 	checkRecords := c.checkHashes
 	if c.checksumsOnly {
 		checkRecords = c.checkChecksum
@@ -79,7 +87,8 @@ func (c *checker) check(b *block) (*End, *Fault) {
 	case c.isComplete():
 		return c.checkEnd(b, end)
 	case end < len(b.text) || b.isLast:
-		return nil, b.faultAt(end, fmt.Sprintf("expected record %d of %d", c.lastSequence+1, c.manifest.Last))
+		problem := fmt.Sprintf("expected record %d of %d", c.lastSequence+1, c.manifest.Last)
+		return nil, b.faultAt(end, problem)
 	}
 	return nil, nil
 }
@@ -101,14 +110,17 @@ func (c *checker) checkHashes(b *block) (end int, fault *Fault) {
 // its line. It is faster than checkHashes, but misses a hash that does not
 // belong to its record.
 func (c *checker) checkChecksum(b *block) (end int, fault *Fault) {
-	records := b.endOfRecords()
+	recordsEnd := b.endOfRecords()
 	c.lastSequence += uint64(len(b.records))
-	if len(b.records) == 0 || c.lastSequence%seal.TileWidth > 0 && !c.isComplete() {
-		return records, nil // the file has no checksum here
+	endsTile := c.lastSequence%seal.TileWidth == 0
+	hasChecksum := len(b.records) > 0 && (endsTile || c.isComplete())
+	if !hasChecksum {
+		return recordsEnd, nil
 	}
+
 	start := b.checksumStart()
-	line := appendChecksum(nil, checksum(b.checksum, b.text[records:start]))
-	if !bytes.HasPrefix(b.text[start:], line) || isRecord(b.text[records:]) {
+	line := appendChecksum(nil, checksum(b.checksum, b.text[recordsEnd:start]))
+	if !bytes.HasPrefix(b.text[start:], line) || isRecord(b.text[recordsEnd:]) {
 		return 0, b.findDamage(start, line)
 	}
 	return start + len(line), nil
@@ -122,11 +134,13 @@ func (b *block) findDamage(checksumStart int, checksumLine []byte) *Fault {
 		leaf := seal.Leaf(&b.records[i])
 		hashes = append(hashes, leaf[:]...)
 	}
+
 	last := b.records[len(b.records)-1].Sequence
 	line := appendTail(nil, last, hashes)
 	if last%seal.TileWidth == 0 {
 		line = appendTile(nil, seal.Tile{Index: last/seal.TileWidth - 1, Hashes: hashes})
 	}
+
 	if fault := b.compareLine(b.endOfRecords(), line); fault != nil {
 		return fault
 	}
@@ -137,28 +151,32 @@ func (b *block) findDamage(checksumStart int, checksumLine []byte) *Fault {
 // If a leaf hash in it differs, the fault names the record.
 func (b *block) compareLine(start int, expected []byte) *Fault {
 	found := b.text[start:]
-	equal := commonPrefix(found, expected)
-	if equal == len(expected) {
+	matched := commonPrefix(found, expected)
+	if matched == len(expected) {
 		return nil
 	}
-	value := bytes.Index(expected, []byte(`":"`)) + len(`":"`) // start of the checksum or hashes
-	if equal >= value && equal < len(found) {
+
+	// A difference within the line's value, its checksum or hashes, allows
+	// a more helpful message than one in the surrounding syntax.
+	valueStart := bytes.Index(expected, []byte(`":"`)) + len(`":"`)
+	if matched >= valueStart && matched < len(found) {
 		switch {
 		case bytes.HasPrefix(expected, []byte(checksumPrefix)):
-			return b.faultAt(start+equal, "wrong checksum: this line or one before it was changed")
+			return b.faultAt(start+matched, "wrong checksum: this line or one before it was changed")
 		case bytes.HasPrefix(expected, []byte(leafTilePrefix)), bytes.HasPrefix(expected, []byte(tailPrefix)):
-			equalBytes := commonPrefix(decodeHashes(found[value:]), decodeHashes(expected[value:]))
+			equalBytes := commonPrefix(decodeHashes(found[valueStart:]), decodeHashes(expected[valueStart:]))
 			if record := equalBytes / tlog.HashSize; record < len(b.records) {
 				return b.leafFault(record)
 			}
 		}
 	}
-	return b.faultAt(start+equal, expectedText(string(expected[equal:])))
+	return b.faultAt(start+matched, expectedText(string(expected[matched:])))
 }
 
 // leafFault returns the fault of a record that differs from its leaf hash.
 func (b *block) leafFault(record int) *Fault {
-	f := b.faultAt(lastLineEnd(b.lineEnds[:record]), "the record and its leaf hash in the file differ: one of them was changed")
+	f := b.faultAt(lastLineEnd(b.lineEnds[:record]),
+		"the record and its leaf hash in the file differ: one of them was changed")
 	f.Record = b.records[record].Sequence
 	return f
 }
@@ -191,14 +209,17 @@ func (c *checker) checkEnd(b *block, start int) (*End, *Fault) {
 	if !c.checksumsOnly {
 		root = new(c.tree.Root())
 	}
+
 	s := &scanner{text: found}
 	e := s.endLine(c.manifest.Last, root)
 	if s.problem != "" {
 		return nil, b.faultAt(start+s.pos, s.problem)
 	}
+
 	expected := c.finish(&e)
-	if equal := commonPrefix(found, expected); equal < len(expected) {
-		return nil, b.faultAt(start+equal, "wrong digest: the last line, the first line or a redacted record was changed")
+	if matched := commonPrefix(found, expected); matched < len(expected) {
+		return nil, b.faultAt(start+matched,
+			"wrong digest: the last line, the first line or a redacted record was changed")
 	}
 	if end := start + len(expected); end < len(b.text) || !b.isLast {
 		return nil, b.faultAt(end, "unexpected text after the last line")

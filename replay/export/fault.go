@@ -9,16 +9,16 @@ import (
 // truncated file.
 var ErrDamaged = errors.New("the file is damaged or was changed")
 
-// Fault is the first place where a file differs from an exported one. It wraps
-// [ErrDamaged].
+// Fault describes the first place where a file differs from the bytes that a
+// [Writer] would have written. It wraps [ErrDamaged].
 type Fault struct {
-	Name string // of the file
+	Name string // name of the file
 
 	// Offset is the position of the first wrong byte, or of the wrong line,
 	// in the decompressed text.
 	Offset  int64
-	Line    int    // from 1
-	Record  uint64 // sequence of the record concerned; 0: none
+	Line    int    // line number, starting at 1
+	Record  uint64 // sequence of the affected record, or 0 if there is none
 	Problem string
 }
 

@@ -19,6 +19,19 @@ import (
 	"github.com/leadership-journal/journald/view"
 )
 
+// This file encodes and decodes the individual lines of an export:
+//
+//	{"journald":"export/v2","first":1,"last":N}          manifest
+//	{"sequence":1,"time":"…","subject":"…","event":{…}}  record
+//	{"tile":0,"index":0,"hashes":"…"}                    hashes of 256 records
+//	{"tail":N,"hashes":"…"}                              hashes of the rest
+//	{"crc32c":"…"}                                       checksum
+//	{"end":N,"treeSize":N,"rootHash":"…",…}              end
+//
+// The lines are JSON, but a general JSON decoder would accept many spellings of
+// each. Here only one is valid, so that any edit is detected and located. The
+// append functions write that spelling, and the scanner accepts nothing else.
+
 // The beginnings of lines, and the fixed text within them.
 const (
 	versionPrefix  = `{"journald":"export/v`
@@ -62,12 +75,16 @@ func (s *scanner) manifest() (m Manifest) {
 	if !s.accept(versionPrefix) {
 		s.fail("is this an exported journal? The first line of one begins with " + versionPrefix)
 	}
+
 	start := s.pos
-	if m.Version = s.number(); (m.Version < 1 || m.Version > version) && s.problem == "" {
+	m.Version = s.number()
+	if s.problem == "" && (m.Version < 1 || m.Version > version) {
 		s.pos = start
-		s.fail(fmt.Sprintf("the file is of version %d of the format, and this journald reads versions 1 to %d: "+
+		s.fail(fmt.Sprintf("the file is of version %d of the format, "+
+			"and this journald reads versions 1 to %d: "+
 			"read it with the journald that wrote it, or a later one", m.Version, version))
 	}
+
 	s.expect(firstField)
 	m.Last = s.number()
 	m.Redacted = s.accept(`,"redacted":["address"]`)
@@ -85,24 +102,33 @@ func appendRecord(b []byte, r *journal.Record, leaf *tlog.Hash) []byte {
 		b = base64.StdEncoding.AppendEncode(append(b, `,"leaf":"`...), leaf[:])
 		b = append(b, '"')
 	}
-	if isLine(r) {
-		return append(append(append(b, `,"event":`...), r.Raw...), "}\n"...)
+
+	if canInline(r) {
+		b = append(b, `,"event":`...)
+		b = append(b, r.Raw...)
+		return append(b, "}\n"...)
 	}
 	b = base64.StdEncoding.AppendEncode(append(b, `,"raw":"`...), r.Raw)
 	return append(b, "\"}\n"...)
 }
 
+// isPlain reports whether text can be written as a JSON string without escapes.
+func isPlain(text []byte) bool { return jsonscan.PlainLength(text) == len(text) }
+
+// appendSubject appends a record's NATS subject, in base64 unless it is plain.
 func appendSubject(b []byte, subject string) []byte {
-	if jsonscan.PlainLength([]byte(subject)) == len(subject) {
-		return append(append(append(b, `"subject":"`...), subject...), '"')
+	if isPlain([]byte(subject)) {
+		b = append(b, `"subject":"`...)
+		b = append(b, subject...)
+		return append(b, '"')
 	}
 	b = append(b, `"subject64":"`...)
 	return append(base64.StdEncoding.AppendEncode(b, []byte(subject)), '"')
 }
 
-// isLine reports whether the stored message can be written to a line unchanged:
-// it is JSON and has no line break.
-func isLine(r *journal.Record) bool {
+// canInline reports whether the stored message can be embedded in its line
+// unchanged: it is JSON and has no line break.
+func canInline(r *journal.Record) bool {
 	return bytes.IndexByte(r.Raw, '\n') < 0 && bytes.IndexByte(r.Raw, '\r') < 0 && isJSON(r)
 }
 
@@ -111,20 +137,21 @@ func isLine(r *journal.Record) bool {
 // holds for every valid event.
 func isJSON(r *journal.Record) bool {
 	if r.Err == nil && r.Event.Data != nil {
-		return true
+		return true // the decoder has already validated it
 	}
 	return len(r.Raw) > 0 && !jsonscan.TooDeep(r.Raw) && jsontext.Value(r.Raw).IsValid()
 }
 
-// record reads the line of the next record. Only a redacted file may state leaf
-// hashes, those of the original messages.
+// record parses a line into r. The caller sets r.Sequence to the sequence that
+// it expects. Only a redacted file may state the hash of an original message.
 func (s *scanner) record(r *journal.Record, decoder *journal.Decoder, redacted bool) {
 	s.expect(recordPrefix)
 	start := s.pos
 	if n := s.number(); n != r.Sequence && s.problem == "" {
 		s.pos = start
-		s.fail("found record " + strconv.FormatUint(n, 10) + ", expected record " + strconv.FormatUint(r.Sequence, 10))
+		s.fail(fmt.Sprintf("found record %d, expected record %d", n, r.Sequence))
 	}
+
 	s.expect(`,"time":"`)
 	r.Time = s.time()
 	subject := s.subject()
@@ -132,25 +159,29 @@ func (s *scanner) record(r *journal.Record, decoder *journal.Decoder, redacted b
 		leaf := s.hash()
 		r.Redacted = (*[32]byte)(&leaf)
 	}
-	inLine := s.accept(`,"event":`)
-	bodyAt := s.pos
-	r.Raw = s.message(inLine)
+
+	isInline := s.accept(`,"event":`)
+	messageStart := s.pos
+	r.Raw = s.message(isInline)
 	if s.problem != "" {
 		return
 	}
+
 	decoder.Read(r, subject)
-	s.checkEncoding(r, inLine, bodyAt)
+	s.checkEncoding(r, isInline, messageStart)
 }
 
 // subject reads a record's subject, in ASCII or in base64.
 func (s *scanner) subject() []byte {
-	if s.expect(`,`); s.accept(`"subject":"`) {
+	s.expect(`,`)
+	if s.accept(`"subject":"`) {
 		return s.plainString()
 	}
+
 	s.expect(`"subject64":"`)
 	start := s.pos
 	subject := s.base64()
-	if s.problem == "" && len(appendSubject(nil, string(subject))) != len(`"subject64":""`)+base64.StdEncoding.EncodedLen(len(subject)) {
+	if s.problem == "" && isPlain(subject) {
 		s.pos = start
 		s.fail("a plain subject must not be in base64")
 	}
@@ -159,35 +190,39 @@ func (s *scanner) subject() []byte {
 
 // message reads the stored message, as JSON or in base64, and the rest of the
 // line.
-func (s *scanner) message(inLine bool) (raw []byte) {
-	if !inLine {
+func (s *scanner) message(isInline bool) (raw []byte) {
+	if !isInline {
 		s.expect(`,"raw":"`)
 		raw = s.base64()
 		s.expect("}\n")
 		return raw
 	}
+	if s.problem != "" {
+		return nil
+	}
+
+	// The message is the last member, so it extends to the closing brace.
 	end := len(s.text) - len("}\n")
-	if s.problem == "" && (end < s.pos || string(s.text[end:]) != "}\n") {
+	if end < s.pos || string(s.text[end:]) != "}\n" {
 		s.pos = len(s.text) - 1
 		s.fail("expected } at the end of the record")
 		return nil
 	}
-	if s.problem == "" {
-		raw, s.pos = s.text[s.pos:end:end], len(s.text)
-	}
+	raw = s.text[s.pos:end:end]
+	s.pos = len(s.text)
 	return raw
 }
 
 // checkEncoding rejects a message in base64 if it could be plain JSON, and the
 // reverse. So each record has exactly one valid line.
-func (s *scanner) checkEncoding(r *journal.Record, inLine bool, at int) {
+func (s *scanner) checkEncoding(r *journal.Record, isInline bool, messageStart int) {
 	switch {
-	case !inLine && isLine(r):
-		s.pos = at
+	case !isInline && canInline(r):
+		s.pos = messageStart
 		s.fail("a message that is JSON must not be in base64")
-	case inLine && (bytes.IndexByte(r.Raw, '\r') >= 0 || !isJSON(r)):
-		// The scanner's text has exactly one line.
-		s.pos = at
+	case isInline && (bytes.IndexByte(r.Raw, '\r') >= 0 || !isJSON(r)):
+		// There is no need to look for \n, which would have ended the line.
+		s.pos = messageStart
 		s.fail("invalid JSON")
 	}
 }
@@ -255,11 +290,16 @@ type End struct {
 func (e *End) append(b []byte) []byte {
 	b = strconv.AppendUint(append(b, endPrefix...), e.Last, 10)
 	b = strconv.AppendUint(append(b, `,"treeSize":`...), e.Last, 10)
-	b = append(append(append(b, `,"rootHash":"`...), e.Root.String()...), `","viewHash":"`...)
-	b = append(append(b, e.ViewHash...), '"')
+	b = append(b, `,"rootHash":"`...)
+	b = append(b, e.Root.String()...)
+	b = append(b, `","viewHash":"`...)
+	b = append(b, e.ViewHash...)
+	b = append(b, '"')
 	if e.Checkpoint != "" {
 		b = appendQuoted(append(b, `,"checkpoint":`...), e.Checkpoint)
-		b = append(append(append(b, `,"key":"`...), e.Key...), '"')
+		b = append(b, `,"key":"`...)
+		b = append(b, e.Key...)
+		b = append(b, '"')
 	}
 	return append(b, digestField...)
 }
@@ -275,15 +315,19 @@ func appendQuoted(b []byte, text string) []byte {
 // endLine reads the last line of a file with this number of records. The root
 // is nil if the caller has not computed it.
 func (s *scanner) endLine(last uint64, root *tlog.Hash) (e End) {
+	// Everything before the root hash follows from last. Encode a line with
+	// a zero root to obtain that prefix.
 	e.Last = last
-	fixed, _, _ := strings.Cut(string(e.append(nil)), e.Root.String())
-	s.expect(fixed)
+	prefix, _, _ := strings.Cut(string(e.append(nil)), e.Root.String())
+	s.expect(prefix)
+
 	if root == nil {
 		e.Root = s.hash()
 	} else {
 		e.Root = *root
 		s.expect(root.String() + `"`)
 	}
+
 	s.expect(`,"viewHash":"`)
 	e.ViewHash = s.viewHash()
 	if s.accept(`,"checkpoint":"`) {

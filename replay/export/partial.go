@@ -14,8 +14,8 @@ func (r *Reader) Manifest(ctx context.Context) (Manifest, error) {
 		return Manifest{}, err
 	}
 	m, err := r.readManifest(file)
-	if failed := file.Close(); err == nil && failed != nil {
-		err = fmt.Errorf("close %s: %w", r.name, failed)
+	if closeErr := file.Close(); err == nil && closeErr != nil {
+		err = fmt.Errorf("close %s: %w", r.name, closeErr)
 	}
 	return m, err
 }
@@ -29,13 +29,15 @@ func (r *Reader) readManifest(file io.Reader) (Manifest, error) {
 	return m, err
 }
 
-// PartialFile describes an exported file that was interrupted while it was
-// written.
+// PartialFile describes an export that was interrupted. The same journal always
+// gives the same bytes, so the export can be resumed: truncate the file to
+// Size, and append the output of a [Writer] that has [Options.From] set to
+// Next.
 type PartialFile struct {
 	Manifest
 
-	Next uint64 // sequence of the next record to write
-	Size int64  // number of valid bytes; to continue the file, append the output with [Options.From] set to Next
+	Next uint64 // sequence of the first record that is missing or incomplete
+	Size int64  // offset after the last complete record, or 0 if there is none
 }
 
 // ErrNotResumable reports a partial file that can't be continued: its first
@@ -45,32 +47,43 @@ var ErrNotResumable = errors.New("the file can't be continued")
 // ReadPartial finds the place where an interrupted file continues. It does not
 // verify the text before it. A [Reader] does so once the file is complete.
 func ReadPartial(name string, in io.Reader) (PartialFile, error) {
-	s := newBlockReader(in)
-	first := s.readFirstLine()
+	blocks := newBlockReader(in)
+	first := blocks.readFirstLine()
 	if first.isLast || first.err != nil {
 		return PartialFile{}, errors.Join(ErrNotResumable, first.err)
 	}
+
 	line := &scanner{text: first.text}
 	m := line.manifest()
 	if line.problem != "" {
-		return PartialFile{}, (&Reader{name: name}).errorWithName(&Fault{Offset: int64(line.pos), Line: 1, Problem: line.problem})
+		return PartialFile{}, &Fault{
+			Name:    name,
+			Offset:  int64(line.pos),
+			Line:    1,
+			Problem: line.problem,
+		}
 	}
 	if m.Version != version {
 		return PartialFile{}, ErrNotResumable
 	}
-	p := PartialFile{Manifest: m, Next: 1}
+
+	// Find the last complete record. Any lines of hashes after it are
+	// dropped, since the writer repeats them.
+	partial := PartialFile{Manifest: m, Next: 1}
 	for {
-		b := s.readBlock()
+		b := blocks.readBlock()
 		start := 0
 		for _, end := range b.lineEnds {
 			line := &scanner{text: b.text[start:end]}
-			if b.text[end-1] == '\n' && line.accept(recordPrefix) {
-				p.Next, p.Size = line.number()+1, b.offset+int64(end)
+			isComplete := b.text[end-1] == '\n'
+			if isComplete && line.accept(recordPrefix) {
+				partial.Next = line.number() + 1
+				partial.Size = b.offset + int64(end)
 			}
 			start = end
 		}
 		if b.isLast || b.err != nil {
-			return p, b.err
+			return partial, b.err
 		}
 	}
 }

@@ -17,12 +17,13 @@ import (
 	"github.com/leadership-journal/journald/replay"
 )
 
-// Reader reads an exported journal, compressed by gzip or not. It checks every
-// byte and reports a truncated or edited file as a [Fault]. A record is
-// delivered only after its leaf hash, or the checksum of its tile, was found in
-// the file.
+// Reader reads an exported journal, which may be compressed with gzip. It
+// checks every byte and reports a truncated or edited file as a [Fault].
 //
-// It keeps a few thousand records in memory and decodes on all processors.
+// The file consists of blocks of 256 records, each followed by its hashes and a
+// checksum. Workers on all processors parse the blocks, while the calling
+// goroutine verifies and delivers them in file order. So the caller never sees
+// a record from an unverified block, and only a few thousand are in memory.
 type Reader struct {
 	name string
 	open func(context.Context) (io.ReadCloser, error)
@@ -62,7 +63,7 @@ func (r *Reader) EachFast(ctx context.Context, from uint64, fn func([]journal.Re
 	return r.read(ctx, readMode{reuseBlocks: true, checksumsOnly: true}, skipBefore(from, fn))
 }
 
-// skipBefore returns the records with at least the sequence from.
+// skipBefore wraps fn so that it receives no records before sequence from.
 func skipBefore(from uint64, fn func([]journal.Record) error) func([]journal.Record) error {
 	return func(records []journal.Record) error {
 		if n := uint64(len(records)); n == 0 || records[n-1].Sequence < from {
@@ -89,7 +90,7 @@ func (r *Reader) Check(ctx context.Context, step func(sequence uint64)) error {
 const (
 	bufferSize       = 64 << 10
 	initialBlockSize = 128 << 10 // estimated size of the first block's text
-	maxBlocksAhead   = 12        // maximum number of blocks that are read before fn has processed them
+	maxBlocksAhead   = 12        // blocks that may wait for delivery
 )
 
 // readMode selects how a file is read.
@@ -99,46 +100,56 @@ type readMode struct {
 }
 
 // read verifies each block and passes its records to fn.
-func (r *Reader) read(ctx context.Context, w readMode, fn func([]journal.Record) error) error {
+func (r *Reader) read(ctx context.Context, mode readMode, fn func([]journal.Record) error) error {
 	file, err := r.open(ctx)
 	if err != nil {
 		return err
 	}
-	reading, cancel := context.WithCancel(ctx)
+
+	readCtx, cancel := context.WithCancel(ctx)
 	closeFile := sync.OnceValue(file.Close)
 	// Closing the file interrupts a Read that waits for more bytes. The
 	// error of Close is returned below.
-	stop := context.AfterFunc(reading, func() { _ = closeFile() })
-	err = r.readFile(reading, cancel, file, w, fn)
+	stop := context.AfterFunc(readCtx, func() { _ = closeFile() })
+
+	err = r.readFile(readCtx, cancel, file, mode, fn)
 	stop()
-	if failed := closeFile(); err == nil && failed != nil {
-		err = fmt.Errorf("close %s: %w", r.name, failed)
+	if closeErr := closeFile(); err == nil && closeErr != nil {
+		err = fmt.Errorf("close %s: %w", r.name, closeErr)
 	}
 	return preferContextCause(ctx, err)
 }
 
-func (r *Reader) readFile(ctx context.Context, cancel func(), file io.Reader, w readMode, fn func([]journal.Record) error) error {
+// readFile reads an open file. The cancel function must cancel ctx and thereby
+// close the file, which releases any worker that is blocked in a read.
+func (r *Reader) readFile(
+	ctx context.Context, cancel func(), file io.Reader, mode readMode, fn func([]journal.Record) error,
+) error {
 	defer cancel()
+
 	in, err := decompress(file)
 	if err != nil {
 		return r.readError(0, err)
 	}
-	m, s, err := r.start(in)
+	manifest, source, err := r.start(in)
 	if err != nil {
 		return err
 	}
-	if w.reuseBlocks {
-		s.freeBlocks = make(chan *block, 2*maxBlocksAhead)
+
+	if mode.reuseBlocks {
+		source.freeBlocks = make(chan *block, 2*maxBlocksAhead)
 	}
-	return r.readBlocks(ctx, cancel, newChecker(m, w.checksumsOnly), s, fn)
+	return r.readBlocks(ctx, cancel, newChecker(manifest, mode.checksumsOnly), source, fn)
 }
 
 // readError returns the error of a read that failed after this many bytes of
 // decompressed text.
 func (r *Reader) readError(offset int64, err error) error {
-	_, corrupt := errors.AsType[flate.CorruptInputError](err)
-	if corrupt || errors.Is(err, io.ErrUnexpectedEOF) || errors.Is(err, gzip.ErrChecksum) || errors.Is(err, gzip.ErrHeader) {
-		return fmt.Errorf("%s: after byte %d of its text the file is cut off or can't be decompressed (%w): %w", r.name, offset, err, ErrDamaged)
+	_, isCorrupt := errors.AsType[flate.CorruptInputError](err)
+	isBadGzip := isCorrupt || errors.Is(err, gzip.ErrChecksum) || errors.Is(err, gzip.ErrHeader)
+	if isBadGzip || errors.Is(err, io.ErrUnexpectedEOF) {
+		return fmt.Errorf("%s: after byte %d of its text the file is cut off "+
+			"or can't be decompressed (%w): %w", r.name, offset, err, ErrDamaged)
 	}
 	return fmt.Errorf("read %s: %w", r.name, err)
 }
@@ -155,30 +166,35 @@ func preferContextCause(ctx context.Context, err error) error {
 // decompress returns the text of a file. Its first bytes show whether it is
 // compressed.
 func decompress(file io.Reader) (io.Reader, error) {
+	const gzipMagic = "\x1f\x8b"
+
 	in := bufio.NewReaderSize(file, bufferSize)
-	if head, _ := in.Peek(2); string(head) != "\x1f\x8b" {
-		return in, nil // if this failed, reading the first line returns the same error
+	// If Peek fails, reading the first line runs into the same error.
+	if head, _ := in.Peek(len(gzipMagic)); string(head) != gzipMagic {
+		return in, nil
 	}
 	return gzip.NewReader(in)
 }
 
 // start reads the first line and returns a reader of the following blocks.
 func (r *Reader) start(in io.Reader) (Manifest, *blockReader, error) {
-	s := newBlockReader(in)
-	b := s.readFirstLine()
+	source := newBlockReader(in)
+	b := source.readFirstLine()
 	if b.err != nil {
 		return Manifest{}, nil, r.readError(0, b.err)
 	}
+
 	line := &scanner{text: b.text}
-	m := line.manifest()
-	if m.Last == math.MaxUint64 {
+	manifest := line.manifest()
+	if manifest.Last == math.MaxUint64 {
 		line.fail("the number of records is too large")
 	}
 	if line.problem != "" {
-		return m, nil, r.errorWithName(b.faultAt(line.pos, line.problem))
+		return manifest, nil, r.errorWithName(b.faultAt(line.pos, line.problem))
 	}
-	r.lastSequence.Store(m.Last)
-	return m, s, nil
+
+	r.lastSequence.Store(manifest.Last)
+	return manifest, source, nil
 }
 
 func (r *Reader) errorWithName(f *Fault) error {
@@ -189,25 +205,31 @@ func (r *Reader) errorWithName(f *Fault) error {
 // readBlocks reads and parses blocks in several goroutines while fn runs. Each
 // goroutine parses the blocks that it has read, since their text is still in
 // its processor's cache.
-func (r *Reader) readBlocks(ctx context.Context, cancel func(), c *checker, s *blockReader, fn func([]journal.Record) error) error {
+func (r *Reader) readBlocks(
+	ctx context.Context, cancel func(), c *checker, source *blockReader, fn func([]journal.Record) error,
+) error {
 	var workers sync.WaitGroup
 	defer workers.Wait()
 	defer cancel()
-	blocks := make(chan *block, maxBlocksAhead) // in file order
+
+	// A block is queued as soon as it is read, before it is parsed. That
+	// keeps the queue in file order, and deliver waits for the parsing.
+	blocks := make(chan *block, maxBlocksAhead)
 	for range runtime.GOMAXPROCS(0) {
 		workers.Go(func() {
 			var decoder journal.Decoder
-			for b := s.next(ctx, blocks); b != nil; b = s.next(ctx, blocks) {
+			for b := source.next(ctx, blocks); b != nil; b = source.next(ctx, blocks) {
 				b.parse(&decoder, c.manifest, c.checksumsOnly)
 			}
 		})
 	}
+
 	for b := range blocks {
 		if err := r.deliver(ctx, c, b, fn); err != nil {
 			return err
 		}
 		select {
-		case s.freeBlocks <- b:
+		case source.freeBlocks <- b:
 		default: // there are enough free blocks, or blocks are not reused
 		}
 	}
@@ -215,7 +237,9 @@ func (r *Reader) readBlocks(ctx context.Context, cancel func(), c *checker, s *b
 }
 
 // deliver verifies a block and passes its records to fn.
-func (r *Reader) deliver(ctx context.Context, c *checker, b *block, fn func([]journal.Record) error) error {
+func (r *Reader) deliver(
+	ctx context.Context, c *checker, b *block, fn func([]journal.Record) error,
+) error {
 	select {
 	case <-b.parsed:
 	case <-ctx.Done():
@@ -224,10 +248,12 @@ func (r *Reader) deliver(ctx context.Context, c *checker, b *block, fn func([]jo
 	if b.err != nil {
 		return r.readError(b.offset+int64(len(b.text)), b.err)
 	}
+
 	end, fault := c.check(b)
 	if fault != nil {
 		return r.errorWithName(fault)
 	}
+
 	if err := fn(b.records); err != nil {
 		return err
 	}

@@ -13,21 +13,22 @@ import (
 	"github.com/leadership-journal/journald/journal"
 )
 
-// redactor replaces addresses by address-1, address-2 and so on, in the order
-// of their first occurrence. The same address always has the same placeholder,
-// so the view of the records differs in nothing else.
+// redactor removes network addresses from records, so that an export can be
+// shared. Each address gets a numbered placeholder, always the same one, so the
+// history still makes sense:
 //
-// An address is the text of any member with the name "address", at any depth of
-// any event, valid or not. An empty text stays. In free text ("reason" and
-// "error") the redactor replaces everything that looks like an address, and
-// hosts that occurred in an earlier address or in a failed DNS lookup. It reads
-// the records once: a bare host in free text stays if it occurs before all of
-// those.
+//	"address":"10.0.0.1:80"              "address":"address-1"
+//	"error":"dial 10.0.0.1:80: refused"  "error":"dial address-1: refused"
 //
-// Names stay, since they identify candidates and components: a candidate named
-// by its address keeps that name, and a name that is a bare host stays in free
-// text. A message that is not JSON may have an address anywhere, so it is
-// replaced by an empty one.
+// Any nonempty JSON string named "address" is replaced, at any depth and even
+// in an invalid event. In free text ("reason" and "error") the redactor
+// replaces anything that looks like an address, and the hosts that it has
+// learned from earlier addresses and failed DNS lookups. It makes a single
+// pass, so it misses a bare host that it learns about only later.
+//
+// The names of candidates and components are kept, even if they are addresses
+// or hosts, because records refer to each other by them. A message that is not
+// JSON could have an address anywhere, so it is emptied.
 type redactor struct {
 	placeholders map[string]string // by address
 	hosts        map[string]bool   // hosts that are replaced in free text, in lower case
@@ -41,7 +42,9 @@ type redactor struct {
 
 func newRedactor() *redactor {
 	return &redactor{
-		placeholders: map[string]string{}, hosts: map[string]bool{}, names: map[string]bool{},
+		placeholders:  map[string]string{},
+		hosts:         map[string]bool{},
+		names:         map[string]bool{},
 		hostPattern:   regexp.MustCompile(`[\pL\pN_](?:[\pL\pN_.-]*[\pL\pN_])?`),
 		lookupPattern: regexp.MustCompile(`\blookup (?:([^\s:]+)(?: on \S+:\d+:|: no such host)|([^\s:]+\.[^\s:]+):)`),
 	}
@@ -49,14 +52,17 @@ func newRedactor() *redactor {
 
 // redactRecord returns the record without its addresses, or nil if it has none.
 func (d *redactor) redactRecord(r *journal.Record) *journal.Record {
-	raw, changed := []byte(nil), len(r.Raw) > 0
+	var raw []byte
+	changed := len(r.Raw) > 0 // a message that is not JSON is emptied
 	if isJSON(r) {
-		d.names[r.Event.Group], d.names[r.Event.Component] = true, true
+		d.names[r.Event.Group] = true
+		d.names[r.Event.Component] = true
 		raw, changed = d.redactJSON(r.Raw)
 	}
 	if !changed {
 		return nil
 	}
+
 	redacted := journal.NewRecord(r.Sequence, r.Time, r.Subject, raw)
 	return &redacted
 }
@@ -66,8 +72,9 @@ func (d *redactor) redactJSON(text []byte) (out []byte, changed bool) {
 	if !mayHaveAddress(text) {
 		return nil, false
 	}
+
 	dec := jsontext.NewDecoder(bytes.NewReader(text))
-	kept := 0
+	copied := 0 // text[:copied] has been transferred to out
 	for {
 		token, err := dec.ReadToken()
 		if err != nil {
@@ -84,23 +91,27 @@ func (d *redactor) redactJSON(text []byte) (out []byte, changed bool) {
 		if err != nil {
 			continue
 		}
-		if word := d.replacement(name, value); word != nil {
+
+		if redacted := d.replacement(name, value); redacted != nil {
 			end := int(dec.InputOffset())
-			out = append(append(out, text[kept:end-len(value)]...), word...)
-			kept, changed = end, true
+			out = append(out, text[copied:end-len(value)]...)
+			out = append(out, redacted...)
+			copied = end
+			changed = true
 		}
 	}
-	return append(out, text[kept:]...), changed
+	return append(out, text[copied:]...), changed
 }
 
 // isName reports whether a token that was just read is the name of a member.
 func isName(dec *jsontext.Decoder, token jsontext.Token) bool {
+	// Names and values alternate, so a name leaves an odd number of tokens.
 	parent, length := dec.StackIndex(dec.StackDepth())
 	return token.Kind() == jsontext.KindString && parent == jsontext.KindBeginObject && length%2 == 1
 }
 
-// mayHaveAddress reports whether a text may have a member that can hold an
-// address. An escaped name has \u.
+// mayHaveAddress is a quick test that spares most records from being parsed. A
+// member's name could be spelled with \u escapes, so these count as a match.
 func mayHaveAddress(text []byte) bool {
 	for _, part := range []string{`ddress`, `"reason"`, `"error"`, `\u`} {
 		if bytes.Contains(text, []byte(part)) {
@@ -111,20 +122,24 @@ func mayHaveAddress(text []byte) bool {
 }
 
 // replacement returns the redacted value of a member as JSON, or nil if the
-// value needs no change.
+// value needs no change. It also learns the names and hosts that it sees.
 func (d *redactor) replacement(name string, value jsontext.Value) []byte {
 	switch name {
 	case "address", "reason", "error", "candidate", "holder":
 	default:
 		return nil
 	}
+
 	raw, err := jsontext.AppendUnquote(nil, value)
 	if err != nil {
 		raw = value // unreachable: the decoder has read the value as a string
 	}
-	text, replaced := string(raw), ""
+	text := string(raw)
+
+	var replaced string
 	switch {
 	case text == "":
+		return nil
 	case name == "candidate", name == "holder":
 		d.names[text] = true
 		return nil
@@ -137,6 +152,7 @@ func (d *redactor) replacement(name string, value jsontext.Value) []byte {
 	if replaced == text {
 		return nil
 	}
+
 	quoted, err := jsontext.AppendQuote(nil, replaced)
 	if err != nil {
 		return []byte(`""`) // invalid UTF-8
@@ -171,29 +187,33 @@ func (d *redactor) placeholder(address string) string {
 
 // redactText replaces the addresses and hosts in free text.
 func (d *redactor) redactText(text string) string {
-	for _, found := range d.lookupPattern.FindAllStringSubmatch(text, -1) {
-		d.addHost(found[1] + found[2])
+	for _, match := range d.lookupPattern.FindAllStringSubmatch(text, -1) {
+		d.addHost(match[1] + match[2]) // only one of the two groups matches
 	}
+
 	var out strings.Builder
 	for text != "" {
+		// Cut off the next word. Trailing punctuation is not part of it, as in
+		// "dial 10.0.0.1:80: refused" and "10.0.0.1:80->10.0.0.2:80".
 		end := strings.IndexAny(text, " \t\r\n\"'`()[]{}<>,;=|")
 		if end < 0 {
 			end = len(text)
 		}
-		part := strings.TrimRight(text[:end], ":.-") // as in "dial 10.0.0.1:80: refused" and "10.0.0.1:80->10.0.0.2:80"
-		rest := text[len(part):min(end+1, len(text))]
-		text = text[len(part)+len(rest):]
+		word := strings.TrimRight(text[:end], ":.-")
+		separator := text[len(word):min(end+1, len(text))]
+		text = text[len(word)+len(separator):]
+
 		switch {
-		case d.isAddress(part):
-			if strings.ContainsAny(part, "./") { // not for "exit:1", where "exit" is no host
-				d.addHost(part)
+		case d.isAddress(word):
+			if strings.ContainsAny(word, "./") { // don't learn "exit" from "exit:1"
+				d.addHost(word)
 			}
-			part = d.placeholder(part)
-		case !d.names[part]:
-			part = d.hostPattern.ReplaceAllStringFunc(part, d.redactHost)
+			word = d.placeholder(word)
+		case !d.names[word]:
+			word = d.hostPattern.ReplaceAllStringFunc(word, d.redactHost)
 		}
-		out.WriteString(part)
-		out.WriteString(rest)
+		out.WriteString(word)
+		out.WriteString(separator)
 	}
 	return out.String()
 }
@@ -210,17 +230,25 @@ func (d *redactor) redactHost(word string) string {
 // isAddress reports whether a word in free text is an address: a URL, an IP
 // address or a host with a port, each with an optional path, or a text that was
 // an address before. A bare host name is not an address.
-func (d *redactor) isAddress(part string) bool {
-	if _, known := d.placeholders[part]; known && !d.names[part] && strings.ContainsAny(part, ".:") || strings.Contains(part, "://") {
+func (d *redactor) isAddress(word string) bool {
+	_, hasPlaceholder := d.placeholders[word]
+	isKnown := hasPlaceholder && !d.names[word] && strings.ContainsAny(word, ".:")
+	if isKnown || strings.Contains(word, "://") {
 		return true
 	}
-	part, _, _ = strings.Cut(part, "/")
-	host := part
-	if at := strings.LastIndexByte(part, ':'); at > 0 {
-		if _, err := strconv.ParseUint(part[at+1:], 10, 16); err == nil {
-			host = part[:at]
+
+	word, _, _ = strings.Cut(word, "/")
+	host := word
+	if colon := strings.LastIndexByte(word, ':'); colon > 0 {
+		if _, err := strconv.ParseUint(word[colon+1:], 10, 16); err == nil {
+			host = word[:colon]
 		}
 	}
-	_, err := netip.ParseAddr(host)
-	return err == nil || host != part && strings.ContainsFunc(host, unicode.IsLetter)
+	if _, err := netip.ParseAddr(host); err == nil {
+		return true
+	}
+
+	// Requiring a letter rules out a time of day, such as 10:30.
+	hasPort := host != word
+	return hasPort && strings.ContainsFunc(host, unicode.IsLetter)
 }

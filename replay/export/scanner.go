@@ -10,12 +10,23 @@ import (
 	"github.com/leadership-journal/journald/internal/utc"
 )
 
-// scanner reads one line from left to right. It stops at the first problem: all
-// later calls return zero values.
+// scanner parses one line of an exported file. It is stricter than a JSON
+// parser: it accepts only the spelling that the writer uses, so that any edit
+// is detected.
+//
+// Errors are sticky. After the first problem no method consumes any more text,
+// so a caller can parse a whole line and check once at the end:
+//
+//	s.expect(`{"sequence":`)
+//	n := s.number()
+//	if s.problem != "" { ... } // s.pos is the offending byte
+//
+// The methods that read a string expect its opening quote to be consumed
+// already, and consume the closing one.
 type scanner struct {
 	text    []byte
-	pos     int
-	problem string // the first problem, found at pos; empty: none
+	pos     int    // offset of the next byte to read
+	problem string // the first problem, or empty if there is none
 
 	timeParser utc.Parser
 }
@@ -30,7 +41,8 @@ func (s *scanner) fail(problem string) {
 // accept skips a word if the text continues with it, and reports whether it
 // did.
 func (s *scanner) accept(word string) bool {
-	if s.problem != "" || len(s.text)-s.pos < len(word) || string(s.text[s.pos:s.pos+len(word)]) != word {
+	if s.problem != "" || len(s.text)-s.pos < len(word) ||
+		string(s.text[s.pos:s.pos+len(word)]) != word {
 		return false
 	}
 	s.pos += len(word)
@@ -43,6 +55,7 @@ func (s *scanner) expect(word string) {
 	if s.problem != "" || s.accept(word) {
 		return
 	}
+
 	n := commonPrefix(s.text[s.pos:], []byte(word))
 	s.pos += n
 	if word[n:] == "\n" && bytes.HasPrefix(s.text[s.pos:], []byte("\r\n")) {
@@ -59,17 +72,25 @@ func expectedText(text string) string {
 	return "expected the end of the line"
 }
 
+// maxDigits is the most decimal digits that always fit in a uint64.
+const maxDigits = 19
+
+func isDigit(c byte) bool { return '0' <= c && c <= '9' }
+
 // number reads a decimal number without leading zeros.
 func (s *scanner) number() uint64 {
-	n, start := uint64(0), s.pos
-	for s.problem == "" && s.pos < len(s.text) && '0' <= s.text[s.pos] && s.text[s.pos] <= '9' {
-		if s.pos-start == 19 || s.pos > start && n == 0 {
+	var n uint64
+	start := s.pos
+	for s.problem == "" && s.pos < len(s.text) && isDigit(s.text[s.pos]) {
+		hasLeadingZero := s.pos > start && n == 0
+		if hasLeadingZero || s.pos-start == maxDigits {
 			s.fail("not a decimal number without leading zeros")
 			return 0
 		}
 		n = n*10 + uint64(s.text[s.pos]-'0')
 		s.pos++
 	}
+
 	if s.pos == start {
 		s.fail("expected a number")
 	}
@@ -82,8 +103,10 @@ func (s *scanner) plainString() []byte {
 	if s.problem != "" {
 		return nil
 	}
+
 	start := s.pos
-	switch s.pos += jsonscan.PlainLength(s.text[start:]); {
+	s.pos += jsonscan.PlainLength(s.text[start:])
+	switch {
 	case s.pos == len(s.text):
 		s.fail("unterminated string")
 		return nil
@@ -115,8 +138,10 @@ func (s *scanner) time() time.Time {
 	if s.problem != "" {
 		return time.Time{}
 	}
+
 	t, ok := s.timeParser.Parse(text)
-	if !ok || bytes.HasSuffix(text, []byte("0Z")) && bytes.IndexByte(text, '.') >= 0 {
+	hasTrailingZero := bytes.HasSuffix(text, []byte("0Z")) && bytes.IndexByte(text, '.') >= 0
+	if !ok || hasTrailingZero {
 		s.pos = start
 		s.fail("not a UTC time in RFC 3339 without trailing zeros")
 	}

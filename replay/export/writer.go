@@ -16,38 +16,55 @@ import (
 type Options struct {
 	Last   uint64    // sequence of the last record
 	Redact bool      // replace addresses
-	Key    *seal.Key // signs the checkpoint; nil: no checkpoint
+	Key    *seal.Key // if not nil, the file ends with a signed checkpoint
 
-	// From is the first record to write. The lines up to the record before
-	// it are left out. It is for continuing an interrupted copy. 0 and 1
-	// write the whole file.
+	// From resumes an interrupted export: the output starts right after the
+	// line of record From-1. The writer still needs all earlier records,
+	// for their hashes. Both 0 and 1 write the whole file.
 	From uint64
 }
 
-// Writer writes the records 1 to [Options.Last] of a journal as a file. Its
-// memory grows with the view of the records and, when it redacts, with the
-// addresses and names in them.
+// Writer exports the records 1 to [Options.Last] of a journal as lines of JSON,
+// interleaved with the hashes that let a [Reader] detect any change. Pass the
+// records to [Writer.Write] in order, and then call [Writer.Close].
+//
+// The last line states the hash of the view, the state derived from the
+// records, so the writer builds that view as it goes. Its memory grows with the
+// view and, when it redacts, with the number of addresses and names. A Writer
+// is not safe for concurrent use.
 type Writer struct {
 	output  io.Writer
 	options Options
-	checker *checker
-	view    *view.View // view of the written records
-	// originalView is the view of the records as they were stored. It
-	// differs from view only if a checkpoint is signed for a redacted file.
+	checker *checker // computes the lines of hashes and checksums
+
+	// view is built from the records as they are written.
+	view *view.View
+	// originalView is built from the records before redaction, since a
+	// signed checkpoint must describe the real journal. It is the same
+	// object as view unless the file is both redacted and signed.
 	originalView *view.View
-	redact       *redactor
-	lines        []byte // finished lines that are not written yet
-	omitLines    bool   // the lines come before Options.From, and are not written
-	lineChecksum uint32 // checksum of the records' lines since the last checksum line
+	redactor     *redactor // nil unless Options.Redact is set
+
+	lines        []byte // output that has not been flushed yet
+	omitLines    bool   // output is discarded until Options.From is reached
+	lineChecksum uint32 // covers the records since the last checksum line
 }
 
-// NewWriter returns a writer. The first [Writer.Write] writes the first bytes.
+// NewWriter returns a Writer for out. It does not write anything yet.
 func NewWriter(out io.Writer, o Options) *Writer {
-	w := &Writer{output: out, options: o, view: view.New(), omitLines: o.From > 1}
-	m := Manifest{Version: version, Last: o.Last, Redacted: o.Redact}
-	w.checker, w.originalView = newChecker(m, false), w.view
-	if w.lines = m.append(nil); o.Redact {
-		w.redact = newRedactor()
+	manifest := Manifest{Version: version, Last: o.Last, Redacted: o.Redact}
+	w := &Writer{
+		output:    out,
+		options:   o,
+		checker:   newChecker(manifest, false),
+		view:      view.New(),
+		lines:     manifest.append(nil),
+		omitLines: o.From > 1,
+	}
+
+	w.originalView = w.view
+	if o.Redact {
+		w.redactor = newRedactor()
 		if o.Key != nil {
 			w.originalView = view.New()
 		}
@@ -67,7 +84,8 @@ func (w *Writer) Write(records []journal.Record) error {
 			break
 		}
 		if want := w.checker.lastSequence + 1; records[i].Sequence != want {
-			return fmt.Errorf("export record %d: %w: record %d came in its place", want, journal.ErrHole, records[i].Sequence)
+			return fmt.Errorf("export record %d: %w: record %d came in its place",
+				want, journal.ErrHole, records[i].Sequence)
 		}
 		w.add(&records[i])
 	}
@@ -76,22 +94,28 @@ func (w *Writer) Write(records []journal.Record) error {
 
 // add appends the line of a record and the lines that must follow it.
 func (w *Writer) add(r *journal.Record) {
-	leaf, start := seal.Leaf(r), len(w.lines)
-	if w.redact == nil {
+	leaf := seal.Leaf(r)
+	start := len(w.lines)
+	if w.redactor == nil {
 		w.lines = appendRecord(w.lines, r, nil)
 		w.view.Apply(r)
 	} else {
-		w.addRedacted(r, w.redact.redactRecord(r), leaf)
+		w.addRedacted(r, w.redactor.redactRecord(r), leaf)
 	}
+
 	w.lineChecksum = checksum(w.lineChecksum, w.lines[start:])
-	requiredLines := w.checker.add(w.lineChecksum, leaf)
-	if len(requiredLines) > 0 {
+	hashLines := w.checker.add(w.lineChecksum, leaf)
+	if len(hashLines) > 0 {
 		w.lineChecksum = 0
 	}
+
+	// A resumed file ends with this record's line, so the output starts
+	// here, including any hashes that follow the record.
 	if w.omitLines && r.Sequence == w.options.From-1 {
-		w.lines, w.omitLines = w.lines[:0], false
+		w.lines = w.lines[:0]
+		w.omitLines = false
 	}
-	w.lines = append(w.lines, requiredLines...)
+	w.lines = append(w.lines, hashLines...)
 }
 
 // addRedacted appends the line of a record, or of its redacted version if that
@@ -105,6 +129,9 @@ func (w *Writer) addRedacted(r, redacted *journal.Record, leaf tlog.Hash) {
 		w.view.Apply(r)
 		return
 	}
+
+	// The leaf hash does not cover the redacted text, so the digest in the
+	// last line has to.
 	start := len(w.lines)
 	w.lines = appendRecord(w.lines, redacted, &leaf)
 	w.checker.digest.Write(w.lines[start:])
@@ -129,18 +156,21 @@ func (w *Writer) Close() error {
 	if !w.Done() {
 		return fmt.Errorf("export: the records ended with %d, before %d", last, w.options.Last)
 	}
-	e := End{Last: last, Root: w.checker.tree.Root(), ViewHash: w.view.Hash()}
+
+	end := End{Last: last, Root: w.checker.tree.Root(), ViewHash: w.view.Hash()}
 	if w.options.Key != nil && last > 0 {
-		c := seal.Checkpoint{Size: last, Root: e.Root, View: e.ViewHash}
+		checkpoint := seal.Checkpoint{Size: last, Root: end.Root, View: end.ViewHash}
 		if w.originalView != w.view {
-			c.View = w.originalView.Hash()
+			checkpoint.View = w.originalView.Hash()
 		}
-		signed, err := w.options.Key.Sign(c)
+		signed, err := w.options.Key.Sign(checkpoint)
 		if err != nil {
 			return fmt.Errorf("export: %w", err)
 		}
-		e.Checkpoint, e.Key = string(signed), strings.TrimSpace(w.options.Key.Verifier())
+		end.Checkpoint = string(signed)
+		end.Key = strings.TrimSpace(w.options.Key.Verifier())
 	}
-	w.lines = append(w.lines, w.checker.finish(&e)...)
+
+	w.lines = append(w.lines, w.checker.finish(&end)...)
 	return w.flush()
 }
