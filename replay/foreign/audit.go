@@ -21,12 +21,15 @@ import (
 // Audit is [AuditFiles] for one file.
 func Audit(file io.Reader) (*Log, error) { return AuditFiles(file) }
 
-// AuditFiles converts audit logs of Kubernetes API servers (audit.k8s.io/v1,
-// JSON). The events may be wrapped in the entries of other logs. An event or
-// entry has at most 128 MiB. It uses the requests for leader election: Leases,
-// ConfigMaps and Endpoints with the annotation of client-go, fabric8 or Druid,
-// and the leaders that Flink writes to its ConfigMap. They must be logged at
-// level RequestResponse.
+// AuditFiles reconstructs the history of leader elections from the audit logs
+// of Kubernetes API servers (audit.k8s.io/v1, JSON). A leader in Kubernetes
+// holds a lock, an object that it rewrites every few seconds, so the logged
+// writes show each change of leader.
+//
+// Locks are Leases, and ConfigMaps and Endpoints with the annotation of
+// client-go, fabric8 or Druid. The leaders that Flink writes to its ConfigMap
+// are used too. The writes must be logged at level RequestResponse. Events may
+// be wrapped in the entries of other logs, of at most 128 MiB each.
 //
 // A namespace is a group. A component has the name of its lock: leases/<name>,
 // configmaps/<name>, and configmaps/<name>/<component> for Flink's leaders.
@@ -35,15 +38,16 @@ func Audit(file io.Reader) (*Log, error) { return AuditFiles(file) }
 //     at the time when it expired.
 //   - A lock that another holder takes before that is not revoked, so the terms
 //     overlap.
-//   - A removed entry of Flink is withdrawn, with the name of the user who
-//     removed it, if the lock kept its holder.
+//   - If one of Flink's entries is removed while the lock keeps its holder, it
+//     is withdrawn in the name of the user that removed it.
 //
 // The journal ends with the last line of the log, of any kind. If that line
 // changed no lock, it ends with an observation of one.
 //
-// An update names the revision that it replaced. If that one is not in the log,
-// the log is incomplete. Then a lock without a logged renewal has not expired:
-// its holder is not known. A new holder begins at the lock's acquireTime.
+// An update names the revision that it replaced. If that revision was not
+// logged, the log is incomplete. A missing renewal then proves nothing, so the
+// holder counts as unknown rather than expired, and a new holder's term begins
+// at the lock's acquireTime.
 //
 // Lines may be in any order. Memory grows with the number of changes, not of
 // renewals. Each error wraps [ErrUnreadable] and names the line.
@@ -54,10 +58,11 @@ func AuditFiles(files ...io.Reader) (*Log, error) {
 		if err != nil {
 			return nil, err
 		}
+
 		entries := &unwrapper{log: a}
 		s := &splitter{emit: entries.readObject}
 		if err := cmp.Or(s.readLines(text), entries.checkEnd()); err != nil {
-			place := fmt.Sprintf("line %d", max(s.start, 1))
+			place := fmt.Sprintf("line %d", max(s.startLine, 1))
 			if len(files) > 1 {
 				place = fmt.Sprintf("file %d, %s", i+1, place)
 			}
@@ -70,13 +75,17 @@ func AuditFiles(files ...io.Reader) (*Log, error) {
 			a.otherEntry = "text of another kind"
 		}
 	}
+
 	if a.events == 0 && a.otherEntry != "" {
-		return nil, fmt.Errorf("%w: it has no audit events of Kubernetes, but %s", ErrUnreadable, a.otherEntry)
+		return nil, fmt.Errorf("%w: it has no audit events of Kubernetes, but %s",
+			ErrUnreadable, a.otherEntry)
 	}
 	return a.buildLog()
 }
 
-// auditLog has the relevant content of the lines read so far.
+// auditLog converts a log in two phases, because its lines may be in any order.
+// First readLine collects the writes of each object. Then buildLog sorts them
+// and replays them through a lockState for each object, which emits the events.
 type auditLog struct {
 	objects map[lockName]*observations
 
@@ -95,7 +104,9 @@ type auditLog struct {
 	incompleteObjects int
 	firstMissing      *observation
 
-	restarts int // number of times that the revisions of an object started again at a lower number
+	// restarts counts how often an object's revisions started over at a
+	// lower number, as after a restore of etcd.
+	restarts int
 
 	// deletions are requests that deleted several objects, and were logged
 	// without their names.
@@ -133,11 +144,16 @@ func ignoreCase() json.Options { return json.MatchCaseInsensitiveNames(true) }
 // an EventList have no kind.
 func (a *auditLog) readLine(text []byte, isItem bool) error {
 	a.noteTime(text)
-	mentionsLock := slices.ContainsFunc(lockResources(), func(name string) bool { return bytes.Contains(text, []byte(`"`+name+`"`)) })
+
+	// Avoid decoding an event that can't be about a lock.
+	mentionsLock := slices.ContainsFunc(lockResources(), func(name string) bool {
+		return bytes.Contains(text, []byte(`"`+name+`"`))
+	})
 	if !mentionsLock && jsontext.Value(text).IsValid() && (isItem || isAudit(text)) {
 		a.events++
 		return nil
 	}
+
 	var e auditEvent
 	if err := json.Unmarshal(text, &e, ignoreCase()); err != nil {
 		return fmt.Errorf("it is not an audit event: %w", err)
@@ -145,6 +161,7 @@ func (a *auditLog) readLine(text []byte, isItem bool) error {
 	if !isItem && (e.Kind != "Event" || !strings.HasPrefix(e.APIVersion, auditGroup+"/")) {
 		return fmt.Errorf("it is a %q of %q, not an Event of audit.k8s.io/v1", e.Kind, e.APIVersion)
 	}
+
 	a.events++
 	if !e.changesLock() {
 		return nil
@@ -175,45 +192,56 @@ func (a *auditLog) noteTime(text []byte) {
 // changesLock reports whether a request successfully changed an object that may
 // have a lock.
 func (e *auditEvent) changesLock() bool {
-	written := slices.Contains([]string{"create", "update", "patch", "delete", deleteCollection}, e.Verb)
-	done := e.Stage == "ResponseComplete" && e.ResponseStatus.Code >= 200 && e.ResponseStatus.Code < 300
-	named := slices.Contains(lockResources(), e.ObjectRef.Resource) && e.ObjectRef.Subresource == ""
-	return written && done && named && e.ObjectRef.Namespace != lockrecord.NodeNamespace && !strings.Contains(e.RequestURI, "dryRun=All")
+	isWrite := slices.Contains([]string{"create", "update", "patch", "delete", deleteCollection}, e.Verb)
+	code := e.ResponseStatus.Code
+	succeeded := e.Stage == "ResponseComplete" && code >= 200 && code < 300
+	mayBeLock := slices.Contains(lockResources(), e.ObjectRef.Resource) &&
+		e.ObjectRef.Subresource == "" &&
+		e.ObjectRef.Namespace != lockrecord.NodeNamespace // heartbeats of nodes
+	return isWrite && succeeded && mayBeLock && !strings.Contains(e.RequestURI, "dryRun=All")
 }
 
 // observe records the state of an object after a request.
 func (a *auditLog) observe(e *auditEvent) error {
-	s := observation{
-		object:       lockName{e.ObjectRef.Namespace, e.ObjectRef.Resource, e.ObjectRef.Name},
+	write := observation{
+		object: lockName{
+			namespace: e.ObjectRef.Namespace,
+			resource:  e.ObjectRef.Resource,
+			name:      e.ObjectRef.Name,
+		},
 		at:           e.StageTimestamp.UTC(),
 		writer:       e.User.Username,
 		deleted:      e.Verb == "delete",
 		created:      e.Verb == "create",
 		baseRevision: parseRevision(e.ObjectRef.ResourceVersion),
 	}
-	if s.writer == "" {
-		s.writer = cmp.Or(e.UserAgent, "somebody")
+	if write.writer == "" {
+		write.writer = cmp.Or(e.UserAgent, "somebody")
 	}
+
 	if e.Verb == deleteCollection {
-		a.deleteObjects(s, e)
+		a.deleteObjects(write, e)
 		return nil
 	}
+	if write.deleted {
+		a.addObservation(write)
+		return nil
+	}
+
+	// Without a response, the request shows the new state, unless it is
+	// only a patch.
 	text := e.ResponseObject
 	if len(text) == 0 && e.Verb != "patch" {
 		text = e.RequestObject
 	}
-	if len(text) == 0 && !s.deleted {
+	if len(text) == 0 {
 		a.linesWithoutObject++
 		if len(e.RequestObject) > 0 {
 			a.patchesWithoutObject++
 		}
 		return nil
 	}
-	if s.deleted {
-		a.addObservation(s)
-		return nil
-	}
-	return a.readObject(s, text)
+	return a.readObject(write, text)
 }
 
 // parseRevision parses a resource version. The API defines them as opaque. If
@@ -229,7 +257,7 @@ func parseRevision(text string) uint64 {
 
 // deleteObjects records a request that deleted several objects. The response
 // has either the objects or only a status.
-func (a *auditLog) deleteObjects(s observation, e *auditEvent) {
+func (a *auditLog) deleteObjects(write observation, e *auditEvent) {
 	var response struct {
 		Items []struct {
 			Metadata struct {
@@ -237,36 +265,47 @@ func (a *auditLog) deleteObjects(s observation, e *auditEvent) {
 			} `json:"metadata"`
 		} `json:"items"`
 	}
-	s.deleted = true
+	write.deleted = true
 	if err := json.Unmarshal(e.ResponseObject, &response); err == nil && response.Items != nil {
 		for i := range response.Items {
-			s.object.name = response.Items[i].Metadata.Name
-			a.addObservation(s)
+			write.object.name = response.Items[i].Metadata.Name
+			a.addObservation(write)
 		}
 		return
 	}
-	// It is unknown which objects a selector matched. If a lock that may
-	// match is created again later, its term ends with this deletion.
+
+	// Without a selector, all objects of this kind in the namespace are
+	// gone. With one, the log doesn't tell which are, so the request is
+	// ignored. A deleted lock then shows by expiring or being created
+	// again.
 	if !strings.Contains(e.RequestURI, "Selector=") {
-		a.deletions[s.object] = append(a.deletions[s.object], s)
+		a.deletions[write.object] = append(a.deletions[write.object], write)
 	}
 }
 
-// addDeletions adds the deletion of an object to its writes if the request
-// deleted several objects.
+// addDeletions merges the requests that deleted a whole collection into the
+// writes of one object. Both lists must be sorted.
 func (a *auditLog) addDeletions(name lockName, list *observations) {
 	deletions := a.deletions[lockName{namespace: name.namespace, resource: name.resource}]
 	if len(deletions) == 0 {
 		return
 	}
+
 	var all []observation
-	for i, s := range list.writes {
-		all = append(all, s)
-		next, _ := slices.BinarySearchFunc(deletions, s.renewedAt, func(d observation, at time.Time) int { return d.at.Compare(at) })
+	for i, write := range list.writes {
+		all = append(all, write)
+
+		// The first deletion after this write applies if it precedes the next
+		// write.
+		next, _ := slices.BinarySearchFunc(deletions, write.renewedAt, func(d observation, at time.Time) int {
+			return d.at.Compare(at)
+		})
 		isLast := i+1 == len(list.writes)
-		if next < len(deletions) && !s.deleted && (isLast || deletions[next].at.Before(list.writes[i+1].at)) {
+		if next < len(deletions) && !write.deleted &&
+			(isLast || deletions[next].at.Before(list.writes[i+1].at)) {
 			deletion := deletions[next]
-			deletion.object, deletion.renewedAt = name, deletion.at
+			deletion.object = name
+			deletion.renewedAt = deletion.at
 			all = append(all, deletion)
 		}
 	}
@@ -274,7 +313,7 @@ func (a *auditLog) addDeletions(name lockName, list *observations) {
 }
 
 // readObject reads the lock and Flink's leaders from an object.
-func (a *auditLog) readObject(s observation, text jsontext.Value) error {
+func (a *auditLog) readObject(write observation, text jsontext.Value) error {
 	var object struct {
 		Metadata struct {
 			Name            string            `json:"name"`
@@ -286,64 +325,75 @@ func (a *auditLog) readObject(s observation, text jsontext.Value) error {
 		Data map[string]string `json:"data"`
 	}
 	if err := json.Unmarshal(text, &object); err != nil {
-		return fmt.Errorf("the %s that it names can't be read: %w", s.object.resource, err)
+		return fmt.Errorf("the %s that it names can't be read: %w", write.object.resource, err)
 	}
 	if object.Metadata.Labels[lockrecord.APIServerLabel] != "" {
-		return nil
+		return nil // this Lease identifies an API server and elects no leader
 	}
+
 	// In a create request, only the object has the name.
-	s.object.name = cmp.Or(s.object.name, object.Metadata.Name)
-	s.revision = parseRevision(object.Metadata.ResourceVersion)
+	write.object.name = cmp.Or(write.object.name, object.Metadata.Name)
+	write.revision = parseRevision(object.Metadata.ResourceVersion)
+
 	lock := []byte(object.Metadata.Annotations[lockrecord.Annotation])
-	if s.object.resource == "leases" {
+	if write.object.resource == "leases" {
 		lock = object.Spec
 	}
 	if len(lock) > 0 {
 		var err error
-		if s.lock, err = lockrecord.Parse(lock); err != nil {
-			return fmt.Errorf("the lock on %s/%s can't be read: %w", s.object.namespace, s.object.name, err)
+		if write.lock, err = lockrecord.Parse(lock); err != nil {
+			return fmt.Errorf("the lock on %s/%s can't be read: %w",
+				write.object.namespace, write.object.name, err)
 		}
-		s.lock.Renewed = "" // a renewal leaves the lock unchanged
+		write.lock.Renewed = "" // so that renewals compare equal and can be merged
 	}
+
 	for key, value := range object.Data {
 		if component, ok := strings.CutPrefix(key, lockrecord.FlinkPrefix); ok {
-			if s.leaders == nil {
-				s.leaders = map[string]string{}
+			if write.leaders == nil {
+				write.leaders = map[string]string{}
 			}
-			s.leaders[component] = value
+			write.leaders[component] = value
 		}
 	}
-	a.addObservation(s)
+	a.addObservation(write)
 	return nil
 }
 
-func (a *auditLog) addObservation(s observation) {
-	if a.objects[s.object] == nil {
-		a.objects[s.object] = &observations{}
+func (a *auditLog) addObservation(write observation) {
+	if a.objects[write.object] == nil {
+		a.objects[write.object] = &observations{}
 	}
-	a.objects[s.object].add(s)
+	a.objects[write.object].add(write)
 }
 
 // buildLog converts the observations to a journal.
 func (a *auditLog) buildLog() (*Log, error) {
-	t, locks := newJournalBuilder("k8s-audit"), map[lockName]*lockState{}
+	builder := newJournalBuilder("k8s-audit")
 	names := slices.SortedFunc(maps.Keys(a.objects), lockName.compare)
 	a.sortWrites(names)
+
+	// A lock must know from the start whether it will have entries of
+	// Flink, since that determines its components.
+	locks := map[lockName]*lockState{}
 	var all []observation
 	for _, name := range names {
-		l := &lockState{journalBuilder: t, name: name, flinkEntries: map[string]*flinkEntry{}}
-		for _, s := range a.objects[name].writes {
-			for component := range s.leaders {
+		l := &lockState{journalBuilder: builder, name: name, flinkEntries: map[string]*flinkEntry{}}
+		for _, write := range a.objects[name].writes {
+			for component := range write.leaders {
 				l.flinkEntries[component] = &flinkEntry{}
 			}
 		}
 		locks[name] = l
 		all = append(all, a.objects[name].writes...)
 	}
+
 	slices.SortStableFunc(all, func(x, y observation) int { return x.at.Compare(y.at) })
 	for i := range all {
 		locks[all[i].object].apply(&all[i])
 	}
+
+	// Expire the locks that were no longer renewed at the end of the log.
 	var last *lockState // the last renewed lock among those that had a term
 	for _, name := range names {
 		l := locks[name]
@@ -354,12 +404,13 @@ func (a *auditLog) buildLog() (*Log, error) {
 			last = l
 		}
 	}
+
 	// Renewals add no record, and a replay ends with the last record. Add
 	// an observation, so that open gaps last until the end of the log.
-	if last != nil && t.latestTime().Before(a.newestLine) {
+	if last != nil && builder.latestTime().Before(a.newestLine) {
 		last.addWatch(a.newestLine, a.incompleteObjects > 0)
 	}
-	return t.build(a.notes())
+	return builder.build(a.notes())
 }
 
 // sortWrites sorts the writes of each object, and finds the places where the
@@ -368,6 +419,7 @@ func (a *auditLog) sortWrites(names []lockName) {
 	for _, list := range a.deletions {
 		slices.SortFunc(list, func(x, y observation) int { return x.at.Compare(y.at) })
 	}
+
 	for _, name := range names {
 		list := a.objects[name]
 		list.compact()
@@ -387,6 +439,10 @@ func (a *auditLog) sortWrites(names []lockName) {
 	if a.incompleteObjects == 0 {
 		return
 	}
+
+	// The log has proved incomplete, so writes may also be missing where
+	// the revisions can't show it. Copy firstMissing first: it points into
+	// a list that useAcquireTimes rewrites.
 	missing := *a.firstMissing
 	a.firstMissing = &missing
 	for _, name := range names {
@@ -396,28 +452,38 @@ func (a *auditLog) sortWrites(names []lockName) {
 }
 
 func (n lockName) compare(other lockName) int {
-	return cmp.Or(cmp.Compare(n.namespace, other.namespace), cmp.Compare(n.resource, other.resource), cmp.Compare(n.name, other.name))
+	return cmp.Or(
+		cmp.Compare(n.namespace, other.namespace),
+		cmp.Compare(n.resource, other.resource),
+		cmp.Compare(n.name, other.name),
+	)
 }
 
 // notes describes the lines that could not be used.
 func (a *auditLog) notes() []string {
 	var notes []string
-	if s := a.firstMissing; s != nil {
-		notes = append(notes, fmt.Sprintf("The log is incomplete: it lacks writes of %s, the first before %s, of %s/%s/%s. "+
-			"Whether a lock had a holder meanwhile, or has one at the end, is not known, and not counted as a time without a leader. "+
-			"Import the logs of all API servers together, with the rotated files.",
-			countText(a.incompleteObjects, "lock", "locks"), s.renewedAt.Format(time.RFC3339), s.object.namespace, s.object.resource, s.object.name))
+	if write := a.firstMissing; write != nil {
+		notes = append(notes, fmt.Sprintf(
+			"The log is incomplete: it lacks writes of %s, the first before %s, of %s/%s/%s. "+
+				"Whether a lock had a holder meanwhile, or has one at the end, is not known, "+
+				"and not counted as a time without a leader. "+
+				"Import the logs of all API servers together, with the rotated files.",
+			countText(a.incompleteObjects, "lock", "locks"), write.renewedAt.Format(time.RFC3339),
+			write.object.namespace, write.object.resource, write.object.name))
 	}
 	if a.restarts > 0 {
-		notes = append(notes, "Resource versions fell "+countText(a.restarts, "time", "times")+", as after a restored backup of etcd "+
-			"or in a new cluster: the writes before and after that are ordered by time.")
+		notes = append(notes, "Resource versions fell "+countText(a.restarts, "time", "times")+
+			", as after a restored backup of etcd or in a new cluster: "+
+			"the writes before and after that are ordered by time.")
 	}
 	if n := a.linesWithoutObject - a.patchesWithoutObject; n > 0 {
-		notes = append(notes, countText(n, "line names", "lines name")+" a Lease, a ConfigMap or Endpoints without what was written: "+
+		notes = append(notes, countText(n, "line names", "lines name")+
+			" a Lease, a ConfigMap or Endpoints without what was written: "+
 			"have the audit policy log leases and configmaps at level RequestResponse.")
 	}
 	if a.patchesWithoutObject > 0 {
-		notes = append(notes, countText(a.patchesWithoutObject, "line has", "lines have")+" a patch without what came of it: "+
+		notes = append(notes, countText(a.patchesWithoutObject, "line has", "lines have")+
+			" a patch without what came of it: "+
 			"have the audit policy log at level RequestResponse, not Request.")
 	}
 	return notes

@@ -347,8 +347,8 @@ func TestInvalidPatroniHistory(t *testing.T) {
 	for text, want := range map[string]string{
 		`{"a":1}`:                  "not what Patroni answers",
 		`[[1,2]]`:                  "entry 1: it has 2 members",
-		`[["x",2,"r"]]`:            `entry 1: its timeline "x" is none`,
-		`[[1,2,"r","today","pg"]]`: `entry 1: its time "today" is none of RFC 3339`,
+		`[["x",2,"r"]]`:            `entry 1: its timeline "x" is not valid`,
+		`[[1,2,"r","today","pg"]]`: `entry 1: its time "today" is not in RFC 3339 format`,
 	} {
 		_, err := foreign.Patroni(strings.NewReader(text), "pg")
 		require.ErrorIs(t, err, foreign.ErrUnreadable, text)

@@ -5,20 +5,21 @@ import (
 	"regexp"
 )
 
-// HeadSize is the size of the text that [Kind] needs, in bytes.
+// HeadSize is the number of bytes from the start of a file that [Kind] needs.
 const HeadSize = 64 << 10
 
-// Kind returns the kind of log that begins with this text: k8s-audit,
-// patroni-history, or "" for any other file. The text may be compressed.
+// Kind guesses the format of a log from its first bytes, which may be
+// compressed. It returns "k8s-audit", "patroni-history", or "" for any other
+// file.
 func Kind(head []byte) string {
 	in, err := openText(bytes.NewReader(head))
 	if err != nil {
 		return ""
 	}
-	text, _ := in.Peek(HeadSize) // an incomplete text has an error
+	text, _ := in.Peek(HeadSize) // an error is expected, since head is cut off
 	switch {
 	case bytes.HasPrefix(text, []byte(`{"journald":`)):
-		return ""
+		return "" // an exported journal, even if it mentions audit events
 	case isAudit(text):
 		return "k8s-audit"
 	case historyStart.Match(text):

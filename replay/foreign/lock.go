@@ -12,24 +12,34 @@ import (
 	"github.com/leadership-journal/journald/journal"
 )
 
-// lockState is the state of a lock and its terms after the writes so far.
+// lockState translates the writes of one Kubernetes lock object into journal
+// events. A write shows only the new state, so the events follow from comparing
+// it with the previous one. Writes must be applied in order.
+//
+// There are two kinds of locks:
+//
+//   - A plain lock is one component. Its holder is the leader, and each new
+//     holder gets a grant and a confirm.
+//   - Flink uses one lock for several components, and publishes the address of
+//     each as an entry in the same ConfigMap. The holder is granted all of
+//     them, and confirms each by writing its entry.
 type lockState struct {
 	*journalBuilder
 	name      lockName
-	holder    string        // empty: the lock is free
+	holder    string        // empty if the lock is free
 	renewedAt time.Time     // time of the last write
-	revision  uint64        // revision after the last write; 0: unknown
-	duration  time.Duration // lease duration; 0: unknown
-	hadTerm   bool          // there was a term that depended on the lock
-	// session of the open term, if the lock itself is the component
-	session      string
-	flinkEntries map[string]*flinkEntry // Flink's leaders, by component
-	confirmCount uint64
+	revision  uint64        // revision after the last write, or 0 if unknown
+	duration  time.Duration // lease duration, or 0 if unknown
+	hadTerm   bool          // at least one term has been granted
+
+	session      string                 // id of a plain lock's open term, if any
+	flinkEntries map[string]*flinkEntry // by component; empty for a plain lock
+	confirmCount uint64                 // numbers the confirms
 }
 
 // flinkEntry is the state of one of Flink's leaders in a ConfigMap.
 type flinkEntry struct {
-	value            string // empty: no entry
+	value            string // empty if the entry does not exist
 	session          string // session of the open term, or empty
 	confirmedSession string // session of the last confirm
 	confirmedBy      string // holder of the lock at the last confirm
@@ -40,57 +50,72 @@ type flinkEntry struct {
 const jobPrefix = "job-"
 
 // apply adds the events that follow from a write.
-func (l *lockState) apply(s *observation) {
-	holder := validname.Of(s.lock.Holder)
-	if s.lock.Holder == lockrecord.Taken {
-		holder = ""
+func (l *lockState) apply(write *observation) {
+	holder := validname.Of(write.lock.Holder)
+	if write.lock.Holder == lockrecord.Taken {
+		holder = "" // journald has freed the lock to force an election
 	}
-	if !s.afterMissingWrites {
-		l.expire(s.at)
+
+	// If the log lacks writes, the lease may have been renewed unseen.
+	if !write.afterMissingWrites {
+		l.expire(write.at)
 	}
 	switch {
-	case s.created:
-		l.endTerms(s.at, "the object was deleted")
-	case s.acquired:
-		l.endTerms(s.at, "not known when: the log lacks writes of the lock")
-	case s.deleted:
-		l.endTerms(s.at, "the object was deleted by "+s.writer)
+	case write.created:
+		// If a term is still open, the log did not show the deletion.
+		l.endTerms(write.at, "the object was deleted")
+	case write.acquired:
+		l.endTerms(write.at, "not known when: the log lacks writes of the lock")
+	case write.deleted:
+		l.endTerms(write.at, "the object was deleted by "+write.writer)
 	case holder == "":
-		l.endTerms(s.at, "released")
+		l.endTerms(write.at, "released")
 	case holder != l.holder && l.holder != "" && l.duration == 0:
-		l.endTerms(s.at, "another holder has taken the lock")
+		// The lease may or may not have expired. If its duration is known and
+		// it has not, the old term is left open, to show as an overlap.
+		l.endTerms(write.at, "another holder has taken the lock")
 	}
-	l.renewedAt = s.renewedAt
-	l.revision = s.newestRevision
-	l.duration = s.lock.Duration
+
+	l.renewedAt = write.renewedAt
+	l.revision = write.newestRevision
+	l.duration = write.lock.Duration
 	if holder != l.holder {
-		l.holder, l.session = holder, ""
-		for _, e := range l.flinkEntries {
-			e.session = ""
+		l.holder = holder
+		l.session = ""
+		for _, entry := range l.flinkEntries {
+			entry.session = ""
 		}
 	}
-	if holder != "" && !s.deleted {
-		l.beginLockTerm(s)
+
+	if holder != "" && !write.deleted {
+		l.beginLockTerm(write)
 	}
-	l.updateEntries(s)
+	l.updateEntries(write)
 }
 
 // expire ends the holder's terms if its lease had expired at this time.
 func (l *lockState) expire(now time.Time) {
-	if over := l.renewedAt.Add(l.duration); l.holder != "" && l.duration > 0 && over.Before(now) {
-		l.endTerms(over, "expired")
+	expiry := l.renewedAt.Add(l.duration)
+	if l.holder != "" && l.duration > 0 && expiry.Before(now) {
+		l.endTerms(expiry, "expired")
 	}
 }
 
 // endTerms ends all terms that depend on the lock.
 func (l *lockState) endTerms(at time.Time, reason string) {
 	if l.session != "" {
-		l.addEvent(at, l.name.namespace, l.component(), &journal.Revoke{Session: l.session, Reason: reason})
+		l.addEvent(at, l.name.namespace, l.component(), &journal.Revoke{
+			Session: l.session,
+			Reason:  reason,
+		})
 	}
 	for _, name := range slices.Sorted(maps.Keys(l.flinkEntries)) {
-		if e := l.flinkEntries[name]; e.session != "" {
-			l.addEvent(at, l.name.namespace, l.entryComponent(name), &journal.Revoke{Session: e.session, Reason: reason})
-			e.session = ""
+		if entry := l.flinkEntries[name]; entry.session != "" {
+			l.addEvent(at, l.name.namespace, l.entryComponent(name), &journal.Revoke{
+				Session: entry.session,
+				Reason:  reason,
+			})
+			entry.session = ""
 		}
 	}
 	l.holder, l.session = "", ""
@@ -109,12 +134,12 @@ func (l *lockState) entryComponent(name string) string {
 
 // beginLockTerm opens a term of the lock's holder. For a lock with entries of
 // Flink it does nothing: there the entries are the components.
-func (l *lockState) beginLockTerm(s *observation) {
+func (l *lockState) beginLockTerm(write *observation) {
 	if l.session != "" || len(l.flinkEntries) > 0 {
 		return
 	}
-	l.session = l.grant(s.at, l.component())
-	l.confirm(s.at, l.component(), l.session, l.holder)
+	l.session = l.grant(write.at, l.component())
+	l.confirm(write.at, l.component(), l.session, l.holder)
 }
 
 // grant opens a term of the lock's holder and returns the session.
@@ -123,57 +148,81 @@ func (l *lockState) grant(at time.Time, component string) (session string) {
 	return l.beginTerm(at, l.name.namespace, component, l.holder)
 }
 
-// addWatch adds an observation that shows the lock unchanged. It does nothing
-// if the log lacks writes, since the state is unknown then.
+// addWatch adds an observation that shows the lock unchanged. If the log is
+// incomplete, the observation says instead that changes may have been missed.
 func (l *lockState) addWatch(at time.Time, incomplete bool) {
 	if incomplete {
-		l.addEvent(at, l.name.namespace, l.component(), &journal.Watch{Target: l.component(), Gap: true})
+		l.addEvent(at, l.name.namespace, l.component(), &journal.Watch{
+			Target: l.component(),
+			Gap:    true,
+		})
 		return
 	}
-	l.addEvent(at, l.name.namespace, l.component(), &journal.Watch{Target: l.component(), Revision: l.revision, Holder: l.holder})
+	l.addEvent(at, l.name.namespace, l.component(), &journal.Watch{
+		Target:   l.component(),
+		Revision: l.revision,
+		Holder:   l.holder,
+	})
 }
 
 func (l *lockState) confirm(at time.Time, component, session, address string) {
 	l.confirmCount++
 	l.addEvent(at, l.name.namespace, component, &journal.Confirm{
-		Session: session, Candidate: l.holder, Address: address, Attempt: l.confirmCount,
+		Session:   session,
+		Candidate: l.holder,
+		Address:   address,
+		Attempt:   l.confirmCount,
 	})
 }
 
 // updateEntries adds the events of all changed entries of Flink.
-func (l *lockState) updateEntries(s *observation) {
+func (l *lockState) updateEntries(write *observation) {
 	for _, name := range slices.Sorted(maps.Keys(l.flinkEntries)) {
-		l.updateEntry(s, name, s.leaders[name])
+		l.updateEntry(write, name, write.leaders[name])
 	}
 }
 
 // updateEntry adds the events that follow from a change of one entry. The entry
 // has the form <session>,<address>.
-func (l *lockState) updateEntry(s *observation, name, value string) {
-	e, component := l.flinkEntries[name], l.entryComponent(name)
+func (l *lockState) updateEntry(write *observation, name, value string) {
+	entry := l.flinkEntries[name]
+	component := l.entryComponent(name)
 	isJob := strings.HasPrefix(name, jobPrefix)
-	// The holder lost its term while the log lacked writes, and its entry
-	// is unchanged.
+	hasEntry := value != ""
+
+	// The holder leads every component, but a job only while it has an
+	// entry.
 	confirmAgain := false
-	if l.holder != "" && e.session == "" && (value != "" || !isJob) {
-		e.session = l.grant(s.at, component)
-		confirmAgain = value != "" && e.confirmedBy == l.holder
+	if l.holder != "" && entry.session == "" && (hasEntry || !isJob) {
+		entry.session = l.grant(write.at, component)
+		// If the same holder lost the lock and regained it, its old entry may
+		// still be in place. That entry confirms the new term.
+		confirmAgain = hasEntry && entry.confirmedBy == l.holder
 	}
-	if value == e.value && !confirmAgain {
+	if value == entry.value && !confirmAgain {
 		return
 	}
-	if value == "" && e.confirmedSession != "" {
-		l.addEvent(s.at, l.name.namespace, component, &journal.Withdraw{
-			Session: e.confirmedSession, Reason: "the entry was taken away by " + s.writer,
+
+	switch {
+	case !hasEntry && entry.confirmedSession != "":
+		l.addEvent(write.at, l.name.namespace, component, &journal.Withdraw{
+			Session: entry.confirmedSession,
+			Reason:  "the entry was taken away by " + write.writer,
 		})
-	} else if _, address, _ := strings.Cut(value, ","); value != "" && e.session != "" {
-		l.confirm(s.at, component, e.session, cmp.Or(address, value))
-		e.confirmedSession, e.confirmedBy = e.session, l.holder
+	case hasEntry && entry.session != "":
+		_, address, _ := strings.Cut(value, ",")
+		l.confirm(write.at, component, entry.session, cmp.Or(address, value))
+		entry.confirmedSession = entry.session
+		entry.confirmedBy = l.holder
 	}
-	if isJob && value == "" && e.session != "" {
-		l.addEvent(s.at, l.name.namespace, component, &journal.Revoke{Session: e.session, Reason: "the job has no entry any more"})
-		l.removeComponent(s.at, l.name.namespace, component)
-		e.session = ""
+
+	if isJob && !hasEntry && entry.session != "" {
+		l.addEvent(write.at, l.name.namespace, component, &journal.Revoke{
+			Session: entry.session,
+			Reason:  "the job has no entry any more",
+		})
+		l.removeComponent(write.at, l.name.namespace, component)
+		entry.session = ""
 	}
-	e.value = value
+	entry.value = value
 }

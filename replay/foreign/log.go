@@ -17,7 +17,8 @@ import (
 // ErrUnreadable is wrapped by each error that reports an invalid part of a log.
 var ErrUnreadable = errors.New("the log can't be read")
 
-// Log is a journal converted from another system's log. It is a replay.Source.
+// Log is an in-memory journal that was converted from another system's log. It
+// implements replay.Source, so it can be replayed and verified like any other.
 type Log struct {
 	records []journal.Record
 	notes   []string
@@ -36,7 +37,8 @@ const batchSize = 512
 
 // Each implements replay.Source.
 func (l *Log) Each(ctx context.Context, from uint64, fn func([]journal.Record) error) error {
-	for batch := range slices.Chunk(l.records[min(max(from, 1)-1, l.Last()):], batchSize) {
+	skipped := min(max(from, 1)-1, l.Last()) // sequences start at 1
+	for batch := range slices.Chunk(l.records[skipped:], batchSize) {
 		if err := ctx.Err(); err != nil {
 			return err
 		}
@@ -54,81 +56,104 @@ type timedEvent struct {
 	data             journal.Data
 }
 
-// journalBuilder collects events and sorts them into a journal.
+// candidateKey identifies a candidate.
+type candidateKey struct{ group, name string }
+
+// journalBuilder collects events in any order and sorts them into a journal.
+//
+// A foreign log names only the leaders. A journal also has a session id for
+// each term, and a join in which a candidate lists the components that it may
+// lead. The builder makes these up, the same way each time.
 type journalBuilder struct {
-	source string
+	source string // format of the log, used in the events' ids and sources
 	events []timedEvent
 	terms  int // number of terms so far; part of the session names
 
-	// joined has the components for which each candidate has joined, by
-	// group and candidate.
-	joined map[[2]string][]string
+	// joined holds the components in each candidate's latest join.
+	joined map[candidateKey][]string
 }
 
 func newJournalBuilder(source string) *journalBuilder {
-	return &journalBuilder{source: source, joined: map[[2]string][]string{}}
+	return &journalBuilder{source: source, joined: map[candidateKey][]string{}}
 }
 
-func (t *journalBuilder) addEvent(at time.Time, group, component string, data journal.Data) {
-	t.events = append(t.events, timedEvent{at, group, component, data})
+func (b *journalBuilder) addEvent(at time.Time, group, component string, data journal.Data) {
+	b.events = append(b.events, timedEvent{at: at, group: group, component: component, data: data})
 }
 
 // latestTime returns the time of the newest event.
-func (t *journalBuilder) latestTime() (at time.Time) {
-	for i := range t.events {
-		at = latest(at, t.events[i].at)
+func (b *journalBuilder) latestTime() (at time.Time) {
+	for i := range b.events {
+		at = latest(at, b.events[i].at)
 	}
 	return at
 }
 
 // beginTerm adds the grant of a term, and a join if the candidate needs one. It
 // returns the new session.
-func (t *journalBuilder) beginTerm(at time.Time, group, component, candidate string) (session string) {
-	key := [2]string{group, candidate}
-	if !slices.Contains(t.joined[key], component) {
-		t.joined[key] = append(t.joined[key], component)
-		t.addJoin(at, key)
+func (b *journalBuilder) beginTerm(at time.Time, group, component, candidate string) (session string) {
+	key := candidateKey{group: group, name: candidate}
+	if !slices.Contains(b.joined[key], component) {
+		b.joined[key] = append(b.joined[key], component)
+		b.addJoin(at, key)
 	}
-	t.terms++
-	session = validname.Of(candidate + "#" + strconv.Itoa(t.terms))
-	t.addEvent(at, group, component, &journal.Grant{Candidate: candidate, Session: session})
+
+	b.terms++
+	session = validname.Of(candidate + "#" + strconv.Itoa(b.terms))
+	b.addEvent(at, group, component, &journal.Grant{Candidate: candidate, Session: session})
 	return session
 }
 
-func (t *journalBuilder) addJoin(at time.Time, candidate [2]string) {
-	t.addEvent(at, candidate[0], "", &journal.Join{Candidate: candidate[1], Incarnation: "1", Components: slices.Clone(t.joined[candidate])})
+func (b *journalBuilder) addJoin(at time.Time, candidate candidateKey) {
+	b.addEvent(at, candidate.group, "", &journal.Join{
+		Candidate:   candidate.name,
+		Incarnation: "1",
+		Components:  slices.Clone(b.joined[candidate]),
+	})
 }
 
-// removeComponent makes all candidates join again without a component. It is
-// for components that end, such as Flink's jobs.
-func (t *journalBuilder) removeComponent(at time.Time, group, component string) {
-	for _, key := range slices.SortedFunc(maps.Keys(t.joined), func(a, b [2]string) int { return cmp.Compare(a[1], b[1]) }) {
-		all := t.joined[key]
-		if i := slices.Index(all, component); key[0] == group && i >= 0 && len(all) > 1 {
-			t.joined[key] = slices.Delete(all, i, i+1)
-			t.addJoin(at, key)
+// removeComponent retires a component, such as a finished Flink job, by having
+// its candidates join again without it. A candidate's only component is kept.
+func (b *journalBuilder) removeComponent(at time.Time, group, component string) {
+	byName := func(x, y candidateKey) int { return cmp.Compare(x.name, y.name) }
+	for _, key := range slices.SortedFunc(maps.Keys(b.joined), byName) {
+		components := b.joined[key]
+		i := slices.Index(components, component)
+		if key.group == group && i >= 0 && len(components) > 1 {
+			b.joined[key] = slices.Delete(components, i, i+1)
+			b.addJoin(at, key)
 		}
 	}
 }
 
 // build sorts the events by time and returns them as a journal.
-func (t *journalBuilder) build(notes []string) (*Log, error) {
-	slices.SortStableFunc(t.events, func(a, b timedEvent) int { return a.at.Compare(b.at) })
-	l := &Log{notes: notes, records: make([]journal.Record, 0, len(t.events))}
-	for i := range t.events {
-		s := &t.events[i]
+func (b *journalBuilder) build(notes []string) (*Log, error) {
+	// The sort is stable so that a join, its grant and its confirm, which
+	// have the same time, stay in that order.
+	slices.SortStableFunc(b.events, func(x, y timedEvent) int { return x.at.Compare(y.at) })
+
+	l := &Log{notes: notes, records: make([]journal.Record, 0, len(b.events))}
+	for i := range b.events {
+		timed := &b.events[i]
 		sequence := uint64(i + 1) //nolint:gosec // a length
 		e := journal.Event{
-			ID: t.source + "-" + strconv.FormatUint(sequence, 10), Source: "observer/" + t.source,
-			Group: s.group, Component: s.component, Time: s.at, Data: s.data,
+			ID:        b.source + "-" + strconv.FormatUint(sequence, 10),
+			Source:    "observer/" + b.source,
+			Group:     timed.group,
+			Component: timed.component,
+			Time:      timed.at,
+			Data:      timed.data,
 		}
+
 		text, err := e.Encode()
 		if err != nil {
-			return nil, fmt.Errorf("%w: the event of %s/%s at %s is not valid in a journal: %w", ErrUnreadable, s.group, s.component, s.at, err)
+			return nil, fmt.Errorf("%w: the event of %s/%s at %s is not valid in a journal: %w",
+				ErrUnreadable, timed.group, timed.component, timed.at, err)
 		}
-		r := journal.NewRecord(sequence, s.at, e.Subject(), text)
+		r := journal.NewRecord(sequence, timed.at, e.Subject(), text)
 		if r.Err != nil {
-			return nil, fmt.Errorf("%w: the event of %s/%s at %s is not valid in a journal: %w", ErrUnreadable, s.group, s.component, s.at, r.Err)
+			return nil, fmt.Errorf("%w: the event of %s/%s at %s is not valid in a journal: %w",
+				ErrUnreadable, timed.group, timed.component, timed.at, r.Err)
 		}
 		l.records = append(l.records, r)
 	}
@@ -136,9 +161,9 @@ func (t *journalBuilder) build(notes []string) (*Log, error) {
 }
 
 // countText returns a number with the singular or plural of a noun.
-func countText(n int, one, many string) string {
+func countText(n int, singular, plural string) string {
 	if n == 1 {
-		return "1 " + one
+		return "1 " + singular
 	}
-	return strconv.Itoa(n) + " " + many
+	return strconv.Itoa(n) + " " + plural
 }

@@ -9,11 +9,16 @@ import (
 	"github.com/leadership-journal/journald/internal/lockrecord"
 )
 
-// observation is a write that changed a lock, and the renewals after it.
-// Renewals change only the time.
+// observation is a run of writes that left a Kubernetes lock object in the same
+// state: one write that changed it, and the renewals that followed. A leader
+// renews its lock every few seconds, so keeping runs instead of single writes
+// makes memory grow only with the number of changes:
+//
+//	writes, by holder:  A A A A B B B A A
+//	observations:       A------ B---- A--
 type observation struct {
 	object  lockName
-	writer  string // user who made the first write
+	writer  string // user that made the first write
 	deleted bool   // the object was deleted
 	lock    lockrecord.Record
 	leaders map[string]string // Flink's leaders, by component
@@ -22,10 +27,11 @@ type observation struct {
 	// between.
 	at, renewedAt time.Time
 
-	// Revisions of the first and the last write; 0: unknown.
+	// Revisions (resource versions) of the first and the last write, or 0
+	// if unknown.
 	revision, newestRevision uint64
 
-	// baseRevision is the revision that the first write replaced; 0:
+	// baseRevision is the revision that the first write replaced, or 0 if
 	// unknown.
 	baseRevision uint64
 
@@ -45,17 +51,17 @@ type observation struct {
 }
 
 // hasSameContent reports whether two writes leave the object in the same state.
-func (s *observation) hasSameContent(other *observation) bool {
-	return s.deleted == other.deleted && s.lock == other.lock && maps.Equal(s.leaders, other.leaders)
+func (o *observation) hasSameContent(other *observation) bool {
+	return o.deleted == other.deleted && o.lock == other.lock && maps.Equal(o.leaders, other.leaders)
 }
 
 // isValidAt reports whether the lease was still valid at this time.
-func (s *observation) isValidAt(at time.Time) bool {
-	return s.lock.Duration == 0 || !s.renewedAt.Add(s.lock.Duration).Before(at)
+func (o *observation) isValidAt(at time.Time) bool {
+	return o.lock.Duration == 0 || !o.renewedAt.Add(o.lock.Duration).Before(at)
 }
 
-// observations are the writes of one object. compact merges renewals, so that
-// few of them are stored.
+// observations is the history of one object. Writes may be added in any order.
+// The list is sorted and merged only right after a call of compact.
 type observations struct {
 	writes    []observation
 	compactAt int // length of the list at which add calls compact
@@ -65,17 +71,21 @@ type observations struct {
 // a log may be out of order by this many writes without any loss.
 const minCompactLength = 128
 
-func (x *observations) add(s observation) {
-	s.renewedAt, s.newestRevision = s.at, s.revision
-	if x.writes = append(x.writes, s); len(x.writes) > max(x.compactAt, minCompactLength) {
-		x.compact()
-		x.compactAt = 2 * len(x.writes)
+// add appends a single write, and compacts the list each time it has doubled.
+func (list *observations) add(write observation) {
+	write.renewedAt = write.at
+	write.newestRevision = write.revision
+	list.writes = append(list.writes, write)
+
+	if len(list.writes) > max(list.compactAt, minCompactLength) {
+		list.compact()
+		list.compactAt = 2 * len(list.writes)
 	}
 }
 
-// maxClockSkew is the maximum difference between the clocks of API servers. If
-// one write has a time that is later by more than this, it is the later write,
-// whatever the revisions are.
+// maxClockSkew is the assumed maximum difference between the clocks of API
+// servers. For writes that are further apart, the times are trusted over the
+// revisions.
 const maxClockSkew = 10 * time.Second
 
 // sortByRevision sorts writes by revision, since several API servers have
@@ -86,27 +96,35 @@ const maxClockSkew = 10 * time.Second
 // sorted separately.
 func sortByRevision(all []observation) {
 	byRevision := func(a, b observation) int { return cmp.Compare(a.revision, b.revision) }
-	// newest is the highest revision among the writes that are certainly
-	// older than write i: those from start to old.
-	start, old := 0, 0
-	newest := uint64(0)
+
+	// The writes since the last restart begin at start. Of these,
+	// all[start:olderEnd] are older than write i even allowing for clock
+	// skew, and maxRevision is their highest revision.
+	start, olderEnd := 0, 0
+	maxRevision := uint64(0)
 	for i := range all {
 		all[i].restarted = false
-		for ; old < i && all[old].renewedAt.Add(maxClockSkew).Before(all[i].renewedAt); old++ {
-			newest = max(newest, all[old].newestRevision)
+		for olderEnd < i && all[olderEnd].renewedAt.Add(maxClockSkew).Before(all[i].renewedAt) {
+			maxRevision = max(maxRevision, all[olderEnd].newestRevision)
+			olderEnd++
 		}
-		if all[i].newestRevision >= newest {
+		if all[i].newestRevision >= maxRevision {
 			continue
 		}
+
+		// A clearly later write has a lower revision, so the revisions have
+		// restarted. Walk back to the point where they fell, and sort the
+		// writes before it.
 		restart := i
 		for all[restart-1].newestRevision <= all[i].newestRevision {
 			restart--
 		}
 		slices.SortStableFunc(all[start:restart], byRevision)
 		all[start].restarted = start > 0
-		start, old = restart, restart
-		newest = 0
+		start, olderEnd = restart, restart
+		maxRevision = 0
 	}
+
 	slices.SortStableFunc(all[start:], byRevision)
 	if start > 0 {
 		all[start].restarted = true
@@ -115,79 +133,104 @@ func sortByRevision(all []observation) {
 
 // compact sorts the writes, and merges each renewal into the write before it.
 // It sorts by revision if all revisions are known. A deletion has no revision.
-func (x *observations) compact() {
-	slices.SortStableFunc(x.writes, func(a, b observation) int { return a.at.Compare(b.at) })
-	hasRevisions := !slices.ContainsFunc(x.writes, func(s observation) bool { return s.revision == 0 })
+func (list *observations) compact() {
+	slices.SortStableFunc(list.writes, func(a, b observation) int { return a.at.Compare(b.at) })
+	hasRevisions := !slices.ContainsFunc(list.writes, func(write observation) bool {
+		return write.revision == 0
+	})
 	if hasRevisions {
-		sortByRevision(x.writes)
+		sortByRevision(list.writes)
 	}
+
 	var compacted []observation
-	for _, s := range x.writes {
+	for _, write := range list.writes {
 		if len(compacted) == 0 {
-			compacted = append(compacted, s)
+			compacted = append(compacted, write)
 			continue
 		}
+
 		last := &compacted[len(compacted)-1]
-		isLate := hasRevisions && s.revision < last.newestRevision || !hasRevisions && s.at.Before(last.renewedAt)
+		isLate := write.at.Before(last.renewedAt)
+		if hasRevisions {
+			isLate = write.revision < last.newestRevision
+		}
+
 		switch {
-		case s.restarted:
-			compacted = append(compacted, s)
-		case last.hasSameContent(&s) && last.isValidAt(s.at):
-			last.renewedAt, last.newestRevision = latest(last.renewedAt, s.renewedAt), max(last.newestRevision, s.newestRevision)
-		case isLate: // The write belongs between two renewals that were merged: split them.
+		case write.restarted:
+			compacted = append(compacted, write)
+		case last.hasSameContent(&write) && last.isValidAt(write.at):
+			// A renewal in time extends the run.
+			last.renewedAt = latest(last.renewedAt, write.renewedAt)
+			last.newestRevision = max(last.newestRevision, write.newestRevision)
+		case isLate:
+			// An earlier call merged the renewals on both sides of this write,
+			// which had not been read yet. Split that run around it.
 			later := *last
-			last.renewedAt, last.newestRevision = s.at, s.revision
-			later.at = s.renewedAt
-			later.revision = s.newestRevision
+			last.renewedAt = write.at
+			last.newestRevision = write.revision
+			later.at = write.renewedAt
+			later.revision = write.newestRevision
 			later.baseRevision = 0
 			later.created, later.restarted = false, false
-			compacted = append(compacted, s, later)
+			compacted = append(compacted, write, later)
 		default:
-			s.at = latest(s.at, last.renewedAt)
-			s.renewedAt = latest(s.renewedAt, s.at)
-			compacted = append(compacted, s)
+			// Clock skew must not make a run start before the previous one
+			// ends.
+			write.at = latest(write.at, last.renewedAt)
+			write.renewedAt = latest(write.renewedAt, write.at)
+			compacted = append(compacted, write)
 		}
 	}
-	x.writes = compacted
+	list.writes = compacted
 }
 
-// markMissing marks the observations before which writes may be missing. It
-// returns the first observation that replaced a revision which is not in the
-// log. The parameter complete states that the log has every revision of the
-// objects.
-func (x *observations) markMissing(complete bool) (first *observation) {
-	for i := 1; i < len(x.writes); i++ {
-		s, previous := &x.writes[i], &x.writes[i-1]
-		isKnown := s.baseRevision > 0 && previous.newestRevision > 0 && !s.restarted
-		s.afterMissingWrites = isKnown && s.baseRevision > previous.newestRevision
-		if s.afterMissingWrites && first == nil {
-			first = s
+// markMissing sets afterMissingWrites. Each update names the revision that it
+// replaced, so a write is missing if that is newer than the last logged one.
+// Where the revisions are unknown, assumeComplete decides. It returns the first
+// observation that proves a write to be missing, or nil.
+func (list *observations) markMissing(assumeComplete bool) (first *observation) {
+	for i := 1; i < len(list.writes); i++ {
+		write, previous := &list.writes[i], &list.writes[i-1]
+		switch {
+		case write.restarted:
+			write.afterMissingWrites = false // the revisions are not comparable
+		case write.baseRevision == 0 || previous.newestRevision == 0:
+			write.afterMissingWrites = !assumeComplete
+		default:
+			write.afterMissingWrites = write.baseRevision > previous.newestRevision
+			if write.afterMissingWrites && first == nil {
+				first = write
+			}
 		}
-		s.afterMissingWrites = s.afterMissingWrites || !isKnown && !s.restarted && !complete
 	}
 	return first
 }
 
-// useAcquireTimes corrects the start of a new holder's lease if the log lacks
-// the write that acquired the lock. It uses the lock's acquireTime instead. It
-// also removes the release before, if others may have held the lock in between.
-func (x *observations) useAcquireTimes() {
-	kept := x.writes[:0]
-	for _, s := range x.writes {
-		if n := len(kept); n > 0 && s.afterMissingWrites && s.lock.Holder != "" {
+// useAcquireTimes backdates a holder's first logged write to the acquireTime in
+// the lock, if the log lacks the write that acquired it.
+func (list *observations) useAcquireTimes() {
+	kept := list.writes[:0]
+	for _, write := range list.writes {
+		if n := len(kept); n > 0 && write.afterMissingWrites && write.lock.Holder != "" {
 			previous := &kept[n-1]
-			s.acquired = previous.lock.Holder != s.lock.Holder || previous.lock.Acquired != s.lock.Acquired
-			if s.acquired {
-				s.at = acquireTime(s.lock.Acquired, previous.renewedAt, s.at)
+			write.acquired = previous.lock.Holder != write.lock.Holder ||
+				previous.lock.Acquired != write.lock.Acquired
+			if write.acquired {
+				write.at = acquireTime(write.lock.Acquired, previous.renewedAt, write.at)
 			}
+
+			// If the lock counts more than one transition since a release,
+			// others have held it in between. Drop the release, or their time
+			// would be reported as time without a leader.
 			isRelease := previous.lock.Holder == "" && !previous.deleted
-			if n > 1 && isRelease && s.lock.Transitions > previous.lock.Transitions+1 {
+			missedHolders := write.lock.Transitions > previous.lock.Transitions+1
+			if n > 1 && isRelease && missedHolders {
 				kept = kept[:n-1]
 			}
 		}
-		kept = append(kept, s)
+		kept = append(kept, write)
 	}
-	x.writes = kept
+	list.writes = kept
 }
 
 // acquireTime returns the time at which a lock was acquired, according to the

@@ -15,9 +15,14 @@ import (
 	"github.com/leadership-journal/journald/journal"
 )
 
-// Patroni converts the response of Patroni's GET /history: a JSON array of
-// ended timelines. Each has its number, and the LSN and reason of its end.
-// Since Patroni 1.6.1 it also has the time of its end and the next leader.
+// Patroni converts the failover history of a Patroni cluster, the response of
+// GET /history, to a journal. PostgreSQL starts a new timeline at each
+// promotion, and the history has an entry for each timeline that has ended:
+//
+//	[timeline, LSN, reason, time, new leader]
+//
+// Old versions of Patroni omit the last two. Such entries are skipped, and
+// mentioned in [Log.Notes].
 //
 // The cluster is the group, and its component is "leader". The history does not
 // show when a leader stopped. The journal has the revoke at the time of the
@@ -30,48 +35,68 @@ func Patroni(in io.Reader, group string) (*Log, error) {
 	if err != nil {
 		return nil, err
 	}
-	t := newJournalBuilder("patroni-history")
-	oldEntries, session := 0, ""
-	var previous time.Time
-	stepsBack := 0 // number of entries with an earlier time than the entry before
+
+	builder := newJournalBuilder("patroni-history")
+	var (
+		session      string    // of the open term
+		previousTime time.Time // of the previous entry
+		skipped      int       // entries without a time or a leader
+		outOfOrder   int       // entries with an earlier time than their predecessor
+	)
 	for i, fields := range entries {
-		e, err := readTimelineChange(fields)
+		change, err := readTimelineChange(fields)
 		if err != nil {
 			return nil, fmt.Errorf("%w: entry %d: %w", ErrUnreadable, i+1, err)
 		}
-		if e.leader == "" {
-			oldEntries++
+		if change.leader == "" {
+			skipped++
 			continue
 		}
-		if e.at.Before(previous) {
-			stepsBack++
-			e.at = previous
+
+		// The times come from different clocks, so the order of entries wins.
+		if change.at.Before(previousTime) {
+			outOfOrder++
+			change.at = previousTime
 		}
-		previous = e.at
+		previousTime = change.at
+
 		if session != "" {
-			t.addEvent(e.at, group, patroniComponent, &journal.Revoke{Session: session, Reason: cmp.Or(e.reason, "its timeline ended")})
+			builder.addEvent(change.at, group, patroniComponent, &journal.Revoke{
+				Session: session,
+				Reason:  cmp.Or(change.reason, "its timeline ended"),
+			})
 		}
-		e.leader = validname.Of(e.leader)
-		session = t.beginTerm(e.at, group, patroniComponent, e.leader)
-		t.addEvent(e.at, group, patroniComponent, &journal.Confirm{
-			Session: session, Candidate: e.leader, Address: e.leader, Attempt: e.timeline + 1,
-			Properties: map[string]string{"timeline": strconv.FormatUint(e.timeline+1, 10), "lsn": strconv.FormatUint(e.lsn, 10)},
+		change.leader = validname.Of(change.leader)
+		session = builder.beginTerm(change.at, group, patroniComponent, change.leader)
+		builder.addEvent(change.at, group, patroniComponent, &journal.Confirm{
+			Session:   session,
+			Candidate: change.leader,
+			Address:   change.leader,
+			Attempt:   change.timeline + 1,
+			Properties: map[string]string{
+				"timeline": strconv.FormatUint(change.timeline+1, 10),
+				"lsn":      strconv.FormatUint(change.lsn, 10),
+			},
 		})
 	}
+
 	var notes []string
-	if oldEntries > 0 {
-		notes = append(notes, countText(oldEntries, "entry does", "entries do")+
-			" not say when the timeline ended and who led the next one (older versions of Patroni wrote them); nothing can be told of them.")
+	if skipped > 0 {
+		notes = append(notes, countText(skipped, "entry does", "entries do")+
+			" not say when the timeline ended and who led the next one "+
+			"(older versions of Patroni wrote them); nothing can be told of them.")
 	}
-	if stepsBack > 0 {
-		notes = append(notes, countText(stepsBack, "entry is", "entries are")+
-			" earlier than the one before, as with different clocks: the order of the timelines counts, and the later time.")
+	if outOfOrder > 0 {
+		notes = append(notes, countText(outOfOrder, "entry is", "entries are")+
+			" earlier than the one before, as with different clocks: "+
+			"the order of the timelines counts, and the later time.")
 	}
 	if session != "" {
-		notes = append(notes, "Patroni's history says when a leader begins, not when the one before had stopped: "+
+		notes = append(notes, "Patroni's history says when a leader begins, "+
+			"not when the one before had stopped: "+
 			"times without a leader are not in it.")
 	}
-	return t.build(notes)
+	return builder.build(notes)
 }
 
 // readHistory reads the arrays of /history, or the objects that `patronictl
@@ -89,12 +114,15 @@ func readHistory(in io.Reader) (entries [][]jsontext.Value, err error) {
 	if len(text) > maxEntrySize {
 		return nil, fmt.Errorf("%w: it is larger than %d MiB", ErrUnreadable, maxEntrySize>>20)
 	}
+
 	if key, value, ok := bytes.Cut(text, []byte("\n")); ok && bytes.HasPrefix(key, []byte("/")) {
 		text = value
 	}
 	if err = json.Unmarshal(text, &entries); err == nil {
 		return entries, nil
 	}
+
+	// Try patronictl's format, and convert its objects to arrays.
 	var rows []map[string]jsontext.Value
 	if json.Unmarshal(text, &rows) != nil {
 		return nil, fmt.Errorf("%w: this is not what Patroni answers at /history, a JSON array of arrays, "+
@@ -117,34 +145,46 @@ const patroniComponent = "leader"
 
 // timelineChange is the change from one timeline of PostgreSQL to the next.
 type timelineChange struct {
-	timeline, lsn  uint64
-	reason, leader string
-	at             time.Time
+	timeline, lsn uint64 // the timeline that ended, and its final WAL position
+	reason        string
+	leader        string // leader of the next timeline, or empty if unknown
+	at            time.Time
 }
 
-func readTimelineChange(fields []jsontext.Value) (s timelineChange, err error) {
-	var at string
+// readTimelineChange decodes one entry of the history.
+func readTimelineChange(fields []jsontext.Value) (change timelineChange, err error) {
+	const requiredColumns = 3
+
+	var timeText string
 	columns := []struct {
 		name   string
 		target any
-	}{{"timeline", &s.timeline}, {"LSN", &s.lsn}, {"reason", &s.reason}, {"time", &at}, {"new leader", &s.leader}}
-	if len(fields) < 3 || len(fields) > len(columns) {
-		return s, fmt.Errorf("it has %d members; timeline, LSN and reason are wanted, and time and new leader where they are known", len(fields))
+	}{
+		{"timeline", &change.timeline},
+		{"LSN", &change.lsn},
+		{"reason", &change.reason},
+		{"time", &timeText},
+		{"new leader", &change.leader},
+	}
+	if len(fields) < requiredColumns || len(fields) > len(columns) {
+		return change, fmt.Errorf("it has %d members; timeline, LSN and reason are wanted, "+
+			"and time and new leader where they are known", len(fields))
 	}
 	for i, text := range fields {
 		if err := json.Unmarshal(text, columns[i].target); err != nil {
-			return s, fmt.Errorf("its %s %s is none: %w", columns[i].name, text, err)
+			return change, fmt.Errorf("its %s %s is not valid: %w", columns[i].name, text, err)
 		}
 	}
-	if at == "" {
-		s.leader = "" // skip entries without a time, which an event needs
-		return s, nil
+
+	if timeText == "" {
+		change.leader = "" // skip entries without a time, which an event needs
+		return change, nil
 	}
-	for _, form := range []string{time.RFC3339Nano, "2006-01-02T15:04:05.999999999"} {
-		if s.at, err = time.Parse(form, at); err == nil {
-			s.at = s.at.UTC()
-			return s, nil
+	for _, layout := range []string{time.RFC3339Nano, "2006-01-02T15:04:05.999999999"} {
+		if change.at, err = time.Parse(layout, timeText); err == nil {
+			change.at = change.at.UTC()
+			return change, nil
 		}
 	}
-	return s, fmt.Errorf("its time %q is none of RFC 3339", at)
+	return change, fmt.Errorf("its time %q is not in RFC 3339 format", timeText)
 }

@@ -16,25 +16,36 @@ import (
 // openText returns the text of a file as UTF-8. It decompresses gzip, removes a
 // byte order mark, and converts UTF-16.
 func openText(in io.Reader) (*bufio.Reader, error) {
-	const size = 1 << 20
+	const (
+		size      = 1 << 20
+		gzipMagic = "\x1f\x8b"
+	)
+
 	text := bufio.NewReaderSize(in, size)
-	if head, _ := text.Peek(2); bytes.Equal(head, []byte{0x1f, 0x8b}) {
+	if head, _ := text.Peek(2); string(head) == gzipMagic {
 		unzipped, err := gzip.NewReader(text)
 		if err != nil {
 			return nil, fmt.Errorf("%w: decompress it: %w", ErrUnreadable, err)
 		}
 		text = bufio.NewReaderSize(unzipped, size)
 	}
+
+	// A log starts with an ASCII character. In UTF-16, exactly one of its
+	// two bytes is zero.
 	head, _ := text.Peek(2)
+	isBareUTF16 := len(head) == 2 && (head[0] == 0) != (head[1] == 0)
+	mayHaveBOM := len(head) > 0 && (head[0] == 0xef || head[0] == 0xff || head[0] == 0xfe)
+	if !isBareUTF16 && !mayHaveBOM {
+		return text, nil
+	}
+
 	fallback := encoding.Nop.NewDecoder()
-	if len(head) == 2 && (head[0] == 0) != (head[1] == 0) { // UTF-16 without a byte order mark
+	if isBareUTF16 {
 		order := unicode.LittleEndian
 		if head[0] == 0 {
 			order = unicode.BigEndian
 		}
 		fallback = unicode.UTF16(order, unicode.IgnoreBOM).NewDecoder()
-	} else if !bytes.HasPrefix(head, []byte{0xef}) && !bytes.HasPrefix(head, []byte{0xff}) && !bytes.HasPrefix(head, []byte{0xfe}) {
-		return text, nil
 	}
 	return bufio.NewReaderSize(transform.NewReader(text, unicode.BOMOverride(fallback)), size), nil
 }
@@ -42,39 +53,56 @@ func openText(in io.Reader) (*bufio.Reader, error) {
 // maxEntrySize is the maximum size of a JSON object in a log, in bytes.
 const maxEntrySize = 128 << 20
 
+// isAudit reports whether text may contain a Kubernetes audit event.
 func isAudit(text []byte) bool { return bytes.Contains(text, []byte(auditGroup)) }
 
 var errIncomplete = errors.New("it is incomplete")
 
-// splitter finds the JSON objects in a text. They may be on one line or on
-// several, in arrays, and behind other text on their line.
+// splitter extracts the top-level JSON objects from a stream of text. A JSON
+// decoder would not do, because logs mix the objects with other text. Objects
+// may span lines, be elements of an array, or follow a prefix on their line:
+//
+//	[pod/kube-apiserver] {"kind":"Event",...}
+//
+// The splitter only matches brackets and quotes, and leaves validation to emit.
+// Braces after a prefix may just be part of a log message, so they are skipped
+// unless they look like an audit event. Text can be fed in pieces of any size.
 type splitter struct {
+	// emit receives each object, which is valid only during the call.
 	emit func(object []byte) error
 
-	line, start int // number of the current line, and of the line on which the object starts
-	object      []byte
-	depth       int // open brackets; 0: outside of an object
-	inString    bool
-	escaped     bool
-	last        byte // last character that is not blank and not in a string
-	foundText   bool // the file has text outside of objects
-	hasText     bool // the current line has text before the object
+	line      int    // number of the current line
+	startLine int    // line on which the current object starts
+	object    []byte // start of the current object, from earlier pieces
+	depth     int    // number of open brackets, 0 between objects
+	inString  bool
+	escaped   bool // the previous byte was a backslash in a string
+	lastToken byte // last byte that is neither blank nor in a string
+	foundText bool // the file has text outside of objects
+	hasPrefix bool // the current line has text before the object
 }
 
-// readText reads more text.
+// readText consumes the next piece of text, and emits the objects that it
+// completes.
 func (s *splitter) readText(text []byte) error {
 	for len(text) > 0 {
 		if s.depth == 0 {
-			if text = s.skip(text); len(text) == 0 {
+			text = s.skip(text)
+			if len(text) == 0 {
 				return nil
 			}
-			s.start, s.last = s.line, ':'
+			s.startLine = s.line
+			s.lastToken = ':' // so that scan accepts an opening brace
 		}
+
 		n, err := s.scan(text)
 		if err != nil {
-			if !s.hasText || isAudit(s.object) || isAudit(text[:n]) {
+			if !s.hasPrefix || isAudit(s.object) || isAudit(text[:n]) {
 				return err
 			}
+
+			// This was a stray brace in a log message. Look for the next
+			// object.
 			s.depth = 0
 			s.inString = false
 			s.escaped = false
@@ -82,6 +110,8 @@ func (s *splitter) readText(text []byte) error {
 			text = text[n:]
 			continue
 		}
+
+		// Copy the object only if it spans several pieces.
 		object := text[:n]
 		if s.depth > 0 || len(s.object) > 0 {
 			s.object = append(s.object, object...)
@@ -90,10 +120,11 @@ func (s *splitter) readText(text []byte) error {
 		if len(object) > maxEntrySize {
 			return fmt.Errorf("it is larger than %d MiB", maxEntrySize>>20)
 		}
+
 		text = text[n:]
 		if s.depth == 0 {
 			s.object = s.object[:0]
-			if s.hasText && !isAudit(object) {
+			if s.hasPrefix && !isAudit(object) {
 				continue // brackets in a message, not an object
 			}
 			if err := s.emit(object); err != nil {
@@ -112,44 +143,50 @@ func (s *splitter) skip(text []byte) []byte {
 			return text[i:]
 		case '\n':
 			s.line++
-			s.hasText = false
+			s.hasPrefix = false
 		case ' ', '\t', '\r', ',', '[', ']':
 		default:
-			s.hasText, s.foundText = true, true
+			s.hasPrefix, s.foundText = true, true
 		}
 	}
 	return nil
 }
 
-// scan returns the length of the text that belongs to the current object.
+// scan advances through the current object and returns the number of bytes that
+// belong to it. It returns errIncomplete if the object was cut off.
 func (s *splitter) scan(text []byte) (int, error) {
 	for i, c := range text {
 		if c == '\n' {
-			if s.inString || s.hasText {
+			if s.inString || s.hasPrefix {
 				return i, errIncomplete
 			}
 			s.line++
 		}
+
 		switch {
 		case s.escaped:
 			s.escaped = false
 		case s.inString:
-			s.escaped, s.inString = c == '\\', c != '"'
+			s.escaped = c == '\\'
+			s.inString = c != '"'
 			continue
 		case c == '"':
 			s.inString = true
 		case c == '{' || c == '[':
-			if s.last != ':' && s.last != ',' && s.last != '[' {
+			// If no value can start here, the object was truncated and this is
+			// the beginning of the next one.
+			if s.lastToken != ':' && s.lastToken != ',' && s.lastToken != '[' {
 				return i, errIncomplete
 			}
 			s.depth++
 		case c == '}' || c == ']':
-			if s.depth--; s.depth == 0 {
+			s.depth--
+			if s.depth == 0 {
 				return i + 1, nil
 			}
 		}
 		if c > ' ' {
-			s.last = c
+			s.lastToken = c
 		}
 	}
 	return len(text), nil
@@ -160,18 +197,20 @@ func (s *splitter) scan(text []byte) (int, error) {
 // of a long line.
 func (s *splitter) readLines(in *bufio.Reader) error {
 	s.line = 1
-	for isStart := true; ; {
+	atLineStart := true // false within a line that is longer than the buffer
+	for {
 		text, err := in.ReadSlice('\n')
-		ended := bytes.HasSuffix(text, []byte("\n"))
-		if isStart {
+		endsLine := bytes.HasSuffix(text, []byte("\n"))
+		if atLineStart {
 			text = trimContainerLog(text)
 		}
 		if err := s.readText(text); err != nil {
 			return err
 		}
-		isStart = ended
+		atLineStart = endsLine
+
 		switch {
-		case errors.Is(err, io.EOF) && s.depth > 0 && s.start == 1:
+		case errors.Is(err, io.EOF) && s.depth > 0 && s.startLine == 1:
 			return errIncomplete
 		case errors.Is(err, io.EOF) && s.depth > 0:
 			return fmt.Errorf("%w; a truncated last line can be removed", errIncomplete)
@@ -187,15 +226,23 @@ func (s *splitter) readLines(in *bufio.Reader) error {
 // CRI-O: TIME stdout|stderr P|F TEXT. P marks a part of a line that continues
 // in the next one.
 func trimContainerLog(line []byte) []byte {
-	fields := bytes.SplitN(line[:min(len(line), 80)], []byte(" "), 4)
-	if len(fields) < 4 || len(fields[2]) != 1 || string(fields[1]) != "stdout" && string(fields[1]) != "stderr" {
+	const maxHeaderSize = 80
+
+	fields := bytes.SplitN(line[:min(len(line), maxHeaderSize)], []byte(" "), 4)
+	if len(fields) < 4 {
 		return line
 	}
-	text := line[len(fields[0])+len(fields[1])+len(fields[2])+3:]
+	timestamp, stream, tag := fields[0], fields[1], fields[2]
+	isStderr := string(stream) == "stderr"
+	if len(tag) != 1 || (!isStderr && string(stream) != "stdout") {
+		return line
+	}
+
+	text := line[len(timestamp)+len(stream)+len(tag)+3:] // a space follows each
 	switch {
-	case string(fields[1]) == "stderr": // the API server writes its audit log to stdout
+	case isStderr: // the API server writes its audit log to stdout
 		return nil
-	case fields[2][0] == 'P':
+	case tag[0] == 'P':
 		return bytes.TrimSuffix(text, []byte("\n"))
 	}
 	return text

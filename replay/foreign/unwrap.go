@@ -21,9 +21,14 @@ const maxWrappers = 8
 
 var errWrappers = fmt.Errorf("it is wrapped more than %d times", maxWrappers)
 
-// unwrapper finds audit events in the log entries of other systems, such as
-// Docker, AKS and EKS. An event may be in any member of an entry, as an object
-// or as text.
+// unwrapper extracts Kubernetes audit events from the envelopes that log
+// collectors put around them. Docker, for example, writes
+//
+//	{"log":"{\"kind\":\"Event\",...}\n","stream":"stdout"}
+//
+// AKS and EKS have other envelopes, and envelopes may be nested. Instead of
+// knowing each format, the unwrapper descends into every object, array and
+// string that mentions auditGroup, and passes the events that it finds to log.
 type unwrapper struct {
 	log   *auditLog
 	level int // number of entries and texts that enclose the current text
@@ -31,19 +36,27 @@ type unwrapper struct {
 	// textSplitter reads the texts in the entries. Docker splits long
 	// lines, so an event may continue in the same member of the next entry.
 	textSplitter  *splitter
-	currentMember string
+	currentMember string // name of the member that textSplitter read last
 }
 
-// readObject reads an object of the log.
+// hasPartialEvent reports whether an event began in an earlier string and has
+// not ended yet.
+func (u *unwrapper) hasPartialEvent() bool {
+	return u.textSplitter != nil && u.textSplitter.depth > 0
+}
+
+// readObject handles a JSON object: an event, a list of events, or an envelope.
 func (u *unwrapper) readObject(object []byte) error {
-	continues := u.textSplitter != nil && u.textSplitter.depth > 0
+	// Fast path for an event exactly as the API server writes it.
 	if bytes.HasPrefix(object, []byte(`{"kind":"Event","apiVersion":"`+auditGroup+`/`)) {
 		return u.log.readLine(object, false)
 	}
+
 	var members map[string]jsontext.Value
 	if err := json.Unmarshal(object, &members); err != nil {
 		return fmt.Errorf("it is not an audit event: %w", err)
 	}
+
 	kind, version := textOf(members["kind"]), textOf(members["apiVersion"])
 	switch {
 	case kind == "EventList" && strings.HasPrefix(version, auditGroup+"/"):
@@ -58,13 +71,15 @@ func (u *unwrapper) readObject(object []byte) error {
 		}
 		return nil
 	case kind != "" && version != "":
+		// A Kubernetes object. readLine rejects it unless it is an audit event.
 		return u.log.readLine(object, false)
 	case textOf(members["stream"]) == "stderr": // the API server writes its audit log to stdout
 		return nil
-	case !continues && !isAudit(object):
+	case !u.hasPartialEvent() && !isAudit(object):
 		u.log.noteOther(members)
 		return nil
 	}
+
 	for _, name := range slices.Sorted(maps.Keys(members)) {
 		if err := u.readValue(name, members[name]); err != nil {
 			return err
@@ -73,12 +88,15 @@ func (u *unwrapper) readObject(object []byte) error {
 	return nil
 }
 
-// readValue reads a member of an entry if it can have an event.
+// readValue searches the value of an envelope's member for events.
 func (u *unwrapper) readValue(name string, value jsontext.Value) error {
-	continues := u.textSplitter != nil && u.textSplitter.depth > 0
-	if !isAudit(value) && (!continues || value.Kind() == '"' && name != u.currentMember) {
+	// The rest of a partial event need not mention auditGroup. It is in a
+	// string with the same name as before, at any depth.
+	mayContinue := u.hasPartialEvent() && (value.Kind() != '"' || name == u.currentMember)
+	if !isAudit(value) && !mayContinue {
 		return nil
 	}
+
 	switch value.Kind() {
 	case '{':
 		if u.level == maxWrappers {
@@ -103,6 +121,7 @@ func (u *unwrapper) readValue(name string, value jsontext.Value) error {
 	return nil
 }
 
+// readText treats the content of a string as a piece of a nested log.
 func (u *unwrapper) readText(name, text string) error {
 	if u.level == maxWrappers {
 		return errWrappers
@@ -111,9 +130,10 @@ func (u *unwrapper) readText(name, text string) error {
 		next := &unwrapper{log: u.log, level: u.level + 1}
 		u.textSplitter = &splitter{emit: next.readObject}
 	}
+
 	u.currentMember = name
-	if u.textSplitter.depth == 0 {
-		u.textSplitter.hasText = false
+	if !u.hasPartialEvent() {
+		u.textSplitter.hasPrefix = false // the string starts a new line
 	}
 	if err := u.textSplitter.readText([]byte(text)); err != nil {
 		return fmt.Errorf("the text in %q is not an audit event: %w", name, err)
@@ -123,7 +143,7 @@ func (u *unwrapper) readText(name, text string) error {
 
 // checkEnd returns an error if the last event within an entry is incomplete.
 func (u *unwrapper) checkEnd() error {
-	if u.textSplitter != nil && u.textSplitter.depth > 0 {
+	if u.hasPartialEvent() {
 		return fmt.Errorf("%w; a truncated last entry can be removed", errIncomplete)
 	}
 	return nil
@@ -137,7 +157,8 @@ func textOf(value jsontext.Value) (text string) {
 	return text
 }
 
-// noteOther remembers that the log has an entry without an audit event.
+// noteOther describes the first entry without an audit event, for the error
+// message in case the whole log has none.
 func (a *auditLog) noteOther(members map[string]jsontext.Value) {
 	if a.otherEntry != "" {
 		return
