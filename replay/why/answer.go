@@ -5,17 +5,26 @@ import (
 )
 
 // Answer explains the state of a component, or why a candidate does not lead
-// it.
+// it. It consists of statements (Points) and their evidence (Chain). A point
+// such as
+//
+//	jm-2 leads since record 12: the lease of jm-1 had lapsed (9).
+//
+// cites journal records by sequence, and the chain has a [Link] for each.
 type Answer struct {
 	Group     string `json:"group"`
 	Component string `json:"component"`
-	// Empty if the question is about the component.
+
+	// Candidate is empty if the question is about the component itself.
 	Candidate string `json:"candidate,omitzero"`
-	// Sequence of the newest record in the view.
+
+	// Sequence and AsOf are the newest record and the time that the answer
+	// takes into account.
 	Sequence uint64    `json:"sequence"`
 	AsOf     time.Time `json:"asOf"`
-	Points   []Point   `json:"points"` // facts, the most important one first
-	Chain    []Link    `json:"chain"`  // records that caused the facts, by sequence
+
+	Points []Point `json:"points"` // facts, the most important one first
+	Chain  []Link  `json:"chain"`  // records that caused the facts, by sequence
 }
 
 // Point is one fact in the answer.
@@ -25,8 +34,8 @@ type Point struct {
 	// candidate.
 	About string `json:"about"`
 
-	Says    string   `json:"says"` // the fact as a sentence, with the records that show it
-	Records []uint64 `json:"records,omitempty"`
+	Says    string   `json:"says"`              // a sentence that cites records
+	Records []uint64 `json:"records,omitempty"` // sequences of those records
 }
 
 // Link is a record that caused a fact.

@@ -9,39 +9,48 @@ import (
 	"github.com/leadership-journal/journald/replay"
 )
 
-// describeEvent returns the content of an event as a sentence. The texts are
-// part of the output.
+// describeEvent renders an event for [Link.Says], as in "jm-1 left: shutdown".
+// It uses only the event itself. The event's effect on the answer is described
+// separately, in [Link.Matters].
 func describeEvent(e *journal.Event) string {
 	switch d := e.Data.(type) {
 	case *journal.Join:
-		return fmt.Sprintf("%s joined for %s%s", d.Candidate, strings.Join(d.Components, ", "), priorityText(d.Priority))
+		return fmt.Sprintf("%s joined for %s%s",
+			d.Candidate, strings.Join(d.Components, ", "), priorityText(d.Priority))
 	case *journal.Leave:
 		return d.Candidate + " left" + reasonSuffix(d.Reason)
 	case *journal.Grant:
-		return fmt.Sprintf("%s granted leadership to %s, session %s", sourceName(e), d.Candidate, d.Session)
+		return fmt.Sprintf("%s granted leadership to %s, session %s",
+			sourceName(e), d.Candidate, d.Session)
 	case *journal.Revoke:
 		return fmt.Sprintf("%s ended session %s: %s", sourceName(e), d.Session, d.Reason)
 	case *journal.Confirm:
-		return fmt.Sprintf("%s confirmed that it can be reached at %s, session %s", d.Candidate, d.Address, d.Session)
+		return fmt.Sprintf("%s confirmed that it can be reached at %s, session %s",
+			d.Candidate, d.Address, d.Session)
 	case *journal.Release:
 		return fmt.Sprintf("the holder of session %s stopped its leader work: %s", d.Session, d.Reason)
 	case *journal.Withdraw:
 		return fmt.Sprintf("%s took the leader info down: %s", sourceName(e), d.Reason)
 	case *journal.Health:
-		return fmt.Sprintf("run %d of check %s on %s: %s", d.Run, d.Check, d.Candidate, d.Status) + reasonSuffix(d.Reason)
+		return fmt.Sprintf("run %d of check %s on %s: %s",
+			d.Run, d.Check, d.Candidate, d.Status) + reasonSuffix(d.Reason)
 	case *journal.Watch:
 		return describeWatch(d)
 	case *journal.Push:
-		return fmt.Sprintf("attempt %d to write %s %s", d.Attempt, d.Target, replay.DescribeOutcome(d.Outcome)) + reasonSuffix(d.Error)
+		return fmt.Sprintf("attempt %d to write %s %s",
+			d.Attempt, d.Target, replay.DescribeOutcome(d.Outcome)) + reasonSuffix(d.Error)
 	}
 	return describeDecision(e)
 }
 
-// describeDecision describes an order or a decision.
+// describeDecision renders an operator's order or a decision of the projector,
+// the part of journald that applies the rules. For any other event it returns
+// just the kind.
 func describeDecision(e *journal.Event) string {
 	switch d := e.Data.(type) {
 	case *journal.Transfer:
-		return fmt.Sprintf("%s ordered the lead to be handed to %s: %s", d.Actor, cmp.Or(d.To, "the best one"), d.Reason)
+		return fmt.Sprintf("%s ordered the lead to be handed to %s: %s",
+			d.Actor, cmp.Or(d.To, "the best one"), d.Reason)
 	case *journal.Exclude:
 		return fmt.Sprintf("%s excluded %s: %s", d.Actor, d.Candidate, d.Reason)
 	case *journal.Include:
@@ -51,19 +60,24 @@ func describeDecision(e *journal.Event) string {
 	case *journal.Resume:
 		return fmt.Sprintf("%s resumed the group: %s", d.Actor, d.Reason)
 	case *journal.Policy:
-		return fmt.Sprintf("%s set the rules, authority %s and election %s: %s", d.Actor, d.Policy.Authority, d.Policy.Election, d.Reason)
+		return fmt.Sprintf("%s set the rules, authority %s and election %s: %s",
+			d.Actor, d.Policy.Authority, d.Policy.Election, d.Reason)
 	case *journal.Yield:
-		return fmt.Sprintf("the projector told the holder to give the lead %s: %s", successorText(d.To), d.Reason)
+		return fmt.Sprintf("the projector told the holder to give the lead %s: %s",
+			successorText(d.To), d.Reason)
 	case *journal.Hold:
 		return "the projector had the holder stay: " + d.Reason
 	case *journal.Stale:
-		return fmt.Sprintf("the projector has not heard the agent of %s since %s", d.Candidate, formatTime(d.Since))
+		return fmt.Sprintf("the projector has not heard the agent of %s since %s",
+			d.Candidate, formatTime(d.Since))
 	case *journal.Alert:
 		return fmt.Sprintf("alert %s: %s", d.Name, d.Reason)
 	}
 	return e.Data.Kind()
 }
 
+// describeWatch renders an observation of a target, an object such as a
+// ConfigMap in which the leader is published.
 func describeWatch(d *journal.Watch) string {
 	if d.Entry == nil {
 		return d.Target + " was seen to show nothing"

@@ -14,17 +14,19 @@ import (
 	"github.com/leadership-journal/journald/view"
 )
 
-// answerBuilder collects the facts of an answer (its points) and the records
-// that caused them (its chain).
+// answerBuilder explains the state of a component in sentences (the answer's
+// points), and backs each with the journal records that caused it (the chain).
 //
-// The code first looks up the records for a fact, as citations, and then writes
-// the sentence. Only addPoint changes the answer. For example, these two
-// citations and this sentence
+// The view, the state derived from the journal, remembers the sequence of the
+// record behind each of its facts. Each add method covers one topic: it
+// collects those sequences as citations and passes them to addPoint with a
+// sentence. For example, this gives one point and two links of the chain:
 //
 //	{12, "it opened the term"}, {9, "it ended the term of jm-1"}
 //	jm-2 leads since record 12: the lease of jm-1 had lapsed (9).
 //
-// give one point and two links of the chain.
+// A cited record may not have been fetched yet. Every method tolerates that,
+// and [Inquiry.Ask] builds the answer again once it has the record.
 type answerBuilder struct {
 	*Answer
 	inquiry   *Inquiry
@@ -43,10 +45,11 @@ type citation struct {
 
 // termEnd describes how the newest ended term ended.
 type termEnd struct {
-	candidate                  string
-	endRecord                  uint64 // record that closed the term
-	reason                     string // reason in the revoke; empty: a newer grant closed the term
-	yieldRecord, releaseRecord uint64 // records of the yield and the release; 0: none
+	candidate     string
+	endRecord     uint64 // sequence of the revoke or grant that closed the term
+	reason        string // reason of the revoke, or empty for a grant
+	yieldRecord   uint64 // sequence of the order to step down, or 0
+	releaseRecord uint64 // sequence of the holder's report that it stopped, or 0
 }
 
 // newTermEnd returns the end of the component's newest ended term, or nil.
@@ -55,12 +58,14 @@ func (q *Inquiry) newTermEnd(c *view.Component) *termEnd {
 	if last == nil {
 		return nil
 	}
+
 	e := &termEnd{candidate: last.Candidate, endRecord: last.Ended}
 	if c.Handover != nil {
-		e.yieldRecord, e.releaseRecord = c.Handover.Told, c.Handover.Released
+		e.yieldRecord = c.Handover.Told
+		e.releaseRecord = c.Handover.Released
 	}
-	n, _ := q.event(e.endRecord)
-	if d, ok := n.event.Data.(*journal.Revoke); ok {
+	record, _ := q.event(e.endRecord)
+	if d, ok := record.event.Data.(*journal.Revoke); ok {
 		e.reason = d.Reason
 	}
 	return e
@@ -76,22 +81,23 @@ func lastEnded(c *view.Component) *view.Session {
 	return &terms[i]
 }
 
-// Explain explains the component's state in a view. An error wraps
-// [ErrUnknown].
+// Explain explains the component's state in a view. If the view has no such
+// component, the error wraps [ErrUnknown].
 func (q *Inquiry) Explain(v *view.View) (*Answer, error) {
-	r, err := q.newBuilder(v)
+	b, err := q.newBuilder(v)
 	if err != nil {
 		return nil, err
 	}
-	r.addInterruption()
-	r.addLeader()
-	r.addPublishedLeader()
-	r.addYield()
-	r.addHold()
-	r.addPause()
-	r.addAlerts()
-	r.addTargets()
-	return r.finishAnswer(), nil
+
+	b.addInterruption()
+	b.addLeader()
+	b.addPublishedLeader()
+	b.addYield()
+	b.addHold()
+	b.addPause()
+	b.addAlerts()
+	b.addTargets()
+	return b.finishAnswer(), nil
 }
 
 func (q *Inquiry) newBuilder(v *view.View) (*answerBuilder, error) {
@@ -104,64 +110,87 @@ func (q *Inquiry) newBuilder(v *view.View) (*answerBuilder, error) {
 		return nil, fmt.Errorf("%w: group %s has no component %q%s", ErrUnknown, q.group, q.component,
 			nearest.Hint(q.component, slices.Sorted(maps.Keys(g.Components))))
 	}
-	a := &Answer{Group: q.group, Component: q.component, Sequence: v.Sequence(), AsOf: v.Time(), Points: []Point{}, Chain: []Link{}}
-	return &answerBuilder{Answer: a, inquiry: q, group: g, component: c, lastTerm: q.newTermEnd(c), links: map[uint64]string{}}, nil
+
+	a := &Answer{
+		Group:     q.group,
+		Component: q.component,
+		Sequence:  v.Sequence(),
+		AsOf:      v.Time(),
+		Points:    []Point{},
+		Chain:     []Link{},
+	}
+	return &answerBuilder{
+		Answer:    a,
+		inquiry:   q,
+		group:     g,
+		component: c,
+		lastTerm:  q.newTermEnd(c),
+		links:     map[uint64]string{},
+	}, nil
 }
 
 // addPoint adds a fact to the answer, and the records that show it to the
 // chain. It omits records that don't exist. If two facts cite the same record,
 // the chain has the effect that the first one states.
-func (r *answerBuilder) addPoint(about string, cited []citation, format string, args ...any) {
+func (b *answerBuilder) addPoint(about string, cited []citation, format string, args ...any) {
 	var records []uint64
 	for _, c := range cited {
-		if _, ok := r.inquiry.event(c.sequence); !ok {
+		if _, ok := b.inquiry.event(c.sequence); !ok {
 			continue
 		}
-		if r.links[c.sequence] == "" {
-			r.links[c.sequence] = c.effect
+		if b.links[c.sequence] == "" {
+			b.links[c.sequence] = c.effect
 		}
 		records = append(records, c.sequence)
-		r.linkApproved(c.sequence)
+		b.linkApproved(c.sequence)
 	}
+
 	slices.Sort(records)
-	r.Points = append(r.Points, Point{About: about, Says: fmt.Sprintf(format, args...), Records: slices.Compact(records)})
+	b.Points = append(b.Points, Point{
+		About:   about,
+		Says:    fmt.Sprintf(format, args...),
+		Records: slices.Compact(records),
+	})
 }
 
 // linkApproved adds the order that a record approves to the chain, so that it
 // names both senders.
-func (r *answerBuilder) linkApproved(approval uint64) {
-	o := journal.OrderOf(r.inquiry.events[approval].event.Data)
+func (b *answerBuilder) linkApproved(approval uint64) {
+	o := journal.OrderOf(b.inquiry.events[approval].event.Data)
 	if o == nil {
 		return
 	}
-	if _, ok := r.inquiry.event(o.Approves); ok {
-		r.links[o.Approves] = fmt.Sprintf("pending until record %d approved it", approval)
+	if _, ok := b.inquiry.event(o.Approves); ok {
+		b.links[o.Approves] = fmt.Sprintf("pending until record %d approved it", approval)
 	}
 }
 
 // recordName returns the name of a record for use in a sentence.
-func (r *answerBuilder) recordName(sequence uint64) string {
-	if _, ok := r.inquiry.event(sequence); !ok {
+func (b *answerBuilder) recordName(sequence uint64) string {
+	if _, ok := b.inquiry.event(sequence); !ok {
 		return "in no record"
 	}
 	return strconv.FormatUint(sequence, 10)
 }
 
 // recordNames returns the names of records for use in a sentence.
-func (r *answerBuilder) recordNames(sequences []uint64) string {
+func (b *answerBuilder) recordNames(sequences []uint64) string {
 	var names []string
 	for _, sequence := range sequences {
-		names = append(names, r.recordName(sequence))
+		names = append(names, b.recordName(sequence))
 	}
 	return strings.Join(names, ", ")
 }
 
-// observedLeaders returns the leaders that guarded targets show.
-func (r *answerBuilder) observedLeaders() string {
+// observedLeaders returns a clause about the leaders in targets that journald
+// only watches. These can show a leader of which the journal has no term.
+func (b *answerBuilder) observedLeaders() string {
 	text := ""
-	for _, spec := range r.group.Targets {
-		if t := r.component.Targets[spec.Name]; t != nil && t.Entry != nil && !r.group.KeepsInSync(&spec) {
-			text += fmt.Sprintf(", as far as the journal was told; %s, which is only watched, shows %s", spec.Name,
+	for _, spec := range b.group.Targets {
+		t := b.component.Targets[spec.Name]
+		if t != nil && t.Entry != nil && !b.group.KeepsInSync(&spec) {
+			text += fmt.Sprintf(", as far as the journal was told; "+
+				"%s, which is only watched, shows %s", spec.Name,
 				cmp.Or(t.Entry.Candidate, t.Entry.Address))
 		}
 	}
@@ -170,131 +199,148 @@ func (r *answerBuilder) observedLeaders() string {
 
 // finishAnswer adds the details of the records in the chain, and returns the
 // answer.
-func (r *answerBuilder) finishAnswer() *Answer {
-	for _, sequence := range slices.Sorted(maps.Keys(r.links)) {
-		n := r.inquiry.events[sequence]
-		subject := n.event.Group
-		if n.event.Component != "" {
-			subject += "/" + n.event.Component
+func (b *answerBuilder) finishAnswer() *Answer {
+	for _, sequence := range slices.Sorted(maps.Keys(b.links)) {
+		record := b.inquiry.events[sequence]
+		subject := record.event.Group
+		if record.event.Component != "" {
+			subject += "/" + record.event.Component
 		}
-		r.Chain = append(r.Chain, Link{
-			Sequence: sequence, Time: n.time, Source: n.event.Source, Kind: n.event.Data.Kind(), Subject: subject,
-			Sender: n.event.Sender(), Says: describeEvent(&n.event), Matters: r.links[sequence],
+		b.Chain = append(b.Chain, Link{
+			Sequence: sequence,
+			Time:     record.time,
+			Source:   record.event.Source,
+			Kind:     record.event.Data.Kind(),
+			Subject:  subject,
+			Sender:   record.event.Sender(),
+			Says:     describeEvent(&record.event),
+			Matters:  b.links[sequence],
 		})
 	}
-	return r.Answer
+	return b.Answer
 }
 
 // addLeader adds the current leader, or the reason why there is none.
-func (r *answerBuilder) addLeader() {
-	t := r.component.Term
+func (b *answerBuilder) addLeader() {
+	term := b.component.Term
 	switch {
-	case t == nil && r.lastTerm == nil:
-		r.addPoint("leader", nil, "Nobody leads: nobody ever did%s.", r.observedLeaders())
-	case t == nil:
-		closedBy := r.lastTerm.endRecord
-		cited := append([]citation{{closedBy, "it ended the newest term"}}, r.endCitations()...)
-		r.addPoint("leader", cited, "Nobody leads since record %s: %s.", r.recordName(closedBy), r.endText())
-	case t.Released:
-		cited := append(r.grantCitations(t), citation{t.ReleasedBy, "the holder leads no more"})
-		r.addPoint("leader", cited, "%s holds the term of record %d, and has stopped its leader work (%s).",
-			t.Candidate, t.Epoch, r.recordName(t.ReleasedBy))
-	case r.group.HolderLeft(t) != 0:
-		cited := append(r.grantCitations(t), citation{r.group.HolderLeft(t), "the holder leads no more"})
-		r.addPoint("leader", cited, "%s holds the term of record %d, and has left (%s).",
-			t.Candidate, t.Epoch, r.recordName(r.group.HolderLeft(t)))
-	case !t.Confirmed:
-		cited := append(r.grantCitations(t), r.endCitations()...)
-		r.addPoint("leader", cited, "%s was granted leadership by record %s, and has not confirmed yet%s.",
-			t.Candidate, r.recordName(t.Epoch), r.previousTermText())
+	case term == nil && b.lastTerm == nil:
+		b.addPoint("leader", nil, "Nobody leads: nobody ever did%s.", b.observedLeaders())
+	case term == nil:
+		closedBy := b.lastTerm.endRecord
+		cited := append([]citation{{closedBy, "it ended the newest term"}}, b.endCitations()...)
+		b.addPoint("leader", cited, "Nobody leads since record %s: %s.",
+			b.recordName(closedBy), b.endText())
+	case term.Released:
+		cited := append(b.grantCitations(term), citation{term.ReleasedBy, "the holder leads no more"})
+		b.addPoint("leader", cited,
+			"%s holds the term of record %d, and has stopped its leader work (%s).",
+			term.Candidate, term.Epoch, b.recordName(term.ReleasedBy))
+	case b.group.HolderLeft(term) != 0:
+		cited := append(b.grantCitations(term), citation{b.group.HolderLeft(term), "the holder leads no more"})
+		b.addPoint("leader", cited, "%s holds the term of record %d, and has left (%s).",
+			term.Candidate, term.Epoch, b.recordName(b.group.HolderLeft(term)))
+	case !term.Confirmed:
+		cited := append(b.grantCitations(term), b.endCitations()...)
+		b.addPoint("leader", cited,
+			"%s was granted leadership by record %s, and has not confirmed yet%s.",
+			term.Candidate, b.recordName(term.Epoch), b.previousTermText())
 	default:
-		cited := append(r.grantCitations(t), r.endCitations()...)
-		r.addPoint("leader", cited, "%s leads since record %s%s.", t.Candidate, r.recordName(t.Epoch), r.previousTermText())
+		cited := append(b.grantCitations(term), b.endCitations()...)
+		b.addPoint("leader", cited, "%s leads since record %s%s.",
+			term.Candidate, b.recordName(term.Epoch), b.previousTermText())
 	}
 }
 
 // grantCitations cites the record that opened the term. For a leader that was
 // taken over from a target, it also cites the configuration of that target.
-func (r *answerBuilder) grantCitations(t *view.Term) []citation {
-	if r.isAdopted(t.Epoch) {
+func (b *answerBuilder) grantCitations(term *view.Term) []citation {
+	if b.isAdopted(term.Epoch) {
 		return []citation{
-			{r.group.Configured, "what the system itself publishes is adopted"},
-			{t.Epoch, "the system's own word was adopted: it opened the term"},
+			{b.group.Configured, "what the system itself publishes is adopted"},
+			{term.Epoch, "the system's own word was adopted: it opened the term"},
 		}
 	}
-	return []citation{{t.Epoch, "it opened the term"}}
+	return []citation{{term.Epoch, "it opened the term"}}
 }
 
 // isAdopted reports whether a term was opened by an observation: the target
 // already showed a leader, and the journal took it over.
-func (r *answerBuilder) isAdopted(sequence uint64) bool {
-	n, _ := r.inquiry.event(sequence)
-	_, ok := n.event.Data.(*journal.Watch)
+func (b *answerBuilder) isAdopted(sequence uint64) bool {
+	record, _ := b.inquiry.event(sequence)
+	_, ok := record.event.Data.(*journal.Watch)
 	return ok
 }
 
 // previousTermText describes how the term before the current one ended.
-func (r *answerBuilder) previousTermText() string {
-	if r.lastTerm == nil {
+func (b *answerBuilder) previousTermText() string {
+	if b.lastTerm == nil {
 		return ": nobody had led before"
 	}
-	return ": " + r.endText()
+	return ": " + b.endText()
 }
 
 // endCitations cites the records that ended the newest ended term.
-func (r *answerBuilder) endCitations() []citation {
-	e := r.lastTerm
-	if e == nil {
+func (b *answerBuilder) endCitations() []citation {
+	end := b.lastTerm
+	if end == nil {
 		return nil
 	}
+
 	var cited []citation
-	if e.yieldRecord != 0 {
-		cited = append(cited, citation{e.yieldRecord, "it had " + e.candidate + " give the lead up"})
-		cited = append(cited, r.yieldCause(e.yieldRecord).citations(e.candidate)...)
+	if end.yieldRecord != 0 {
+		cited = append(cited, citation{end.yieldRecord, "it had " + end.candidate + " give the lead up"})
+		cited = append(cited, b.yieldCause(end.yieldRecord).citations(end.candidate)...)
 	}
-	cited = append(cited, citation{e.endRecord, "it ended the term of " + e.candidate})
-	if e.releaseRecord != 0 {
-		cited = append(cited, citation{e.releaseRecord, e.candidate + " had stopped"})
+	cited = append(cited, citation{end.endRecord, "it ended the term of " + end.candidate})
+	if end.releaseRecord != 0 {
+		cited = append(cited, citation{end.releaseRecord, end.candidate + " had stopped"})
 	}
 	return cited
 }
 
 // endText describes how and why the newest ended term ended.
-func (r *answerBuilder) endText() string {
-	e := r.lastTerm
-	if e.yieldRecord != 0 {
-		return r.yieldedText()
+func (b *answerBuilder) endText() string {
+	end := b.lastTerm
+	if end.yieldRecord != 0 {
+		return b.yieldedText()
 	}
-	closedBy := r.recordName(e.endRecord)
+
+	closedBy := b.recordName(end.endRecord)
 	switch {
-	case e.releaseRecord != 0:
-		return fmt.Sprintf("%s released by itself (%s)", e.candidate, r.recordName(e.releaseRecord))
-	case e.reason == "":
-		return fmt.Sprintf("the term of %s was superseded (%s)", e.candidate, closedBy)
-	case e.reason == "expired":
-		return fmt.Sprintf("the lease of %s had lapsed (%s)", e.candidate, closedBy)
-	case e.reason == "confirm-timeout":
-		return fmt.Sprintf("%s had not confirmed in time (%s)", e.candidate, closedBy)
+	case end.releaseRecord != 0:
+		return fmt.Sprintf("%s released by itself (%s)", end.candidate, b.recordName(end.releaseRecord))
+	case end.reason == "":
+		return fmt.Sprintf("the term of %s was superseded (%s)", end.candidate, closedBy)
+	case end.reason == "expired":
+		return fmt.Sprintf("the lease of %s had lapsed (%s)", end.candidate, closedBy)
+	case end.reason == "confirm-timeout":
+		return fmt.Sprintf("%s had not confirmed in time (%s)", end.candidate, closedBy)
 	}
-	return fmt.Sprintf("the session of %s ended (%s): %s", e.candidate, closedBy, e.reason)
+	return fmt.Sprintf("the session of %s ended (%s): %s", end.candidate, closedBy, end.reason)
 }
 
-// yieldedText describes the end of a term whose holder was ordered to yield.
-func (r *answerBuilder) yieldedText() string {
-	e := r.lastTerm
-	yield := r.recordName(e.yieldRecord)
-	cause := r.causeText(r.yieldCause(e.yieldRecord))
-	closedBy := r.recordName(e.endRecord)
+// yieldedText describes how a term ended after its holder was told to yield.
+func (b *answerBuilder) yieldedText() string {
+	end := b.lastTerm
+	yield := b.recordName(end.yieldRecord)
+	cause := b.causeText(b.yieldCause(end.yieldRecord))
+	closedBy := b.recordName(end.endRecord)
+
 	switch {
-	case e.releaseRecord != 0:
-		return fmt.Sprintf("%s was told to yield (%s) %s, and released (%s)", e.candidate, yield, cause, r.recordName(e.releaseRecord))
-	case e.reason == "expired":
-		return fmt.Sprintf("%s was told to yield (%s) %s, and did not release before its lease had run out (%s)",
-			e.candidate, yield, cause, closedBy)
-	case e.reason == "":
-		return fmt.Sprintf("%s was told to yield (%s) %s, and another one was granted the lead (%s)", e.candidate, yield, cause, closedBy)
+	case end.releaseRecord != 0:
+		return fmt.Sprintf("%s was told to yield (%s) %s, and released (%s)",
+			end.candidate, yield, cause, b.recordName(end.releaseRecord))
+	case end.reason == "expired":
+		return fmt.Sprintf("%s was told to yield (%s) %s, "+
+			"and did not release before its lease had run out (%s)",
+			end.candidate, yield, cause, closedBy)
+	case end.reason == "":
+		return fmt.Sprintf("%s was told to yield (%s) %s, and another one was granted the lead (%s)",
+			end.candidate, yield, cause, closedBy)
 	}
-	return fmt.Sprintf("%s was told to yield (%s) %s, and its session ended (%s): %s", e.candidate, yield, cause, closedBy, e.reason)
+	return fmt.Sprintf("%s was told to yield (%s) %s, and its session ended (%s): %s",
+		end.candidate, yield, cause, closedBy, end.reason)
 }
 
 // decisionCause is the reason for which the projector told a holder to yield:
@@ -304,24 +350,24 @@ func (r *answerBuilder) yieldedText() string {
 type decisionCause struct {
 	transfer    *journal.Transfer   // or nil
 	orderRecord uint64              // record of the operator's order
-	staleRecord uint64              // record that reported the silent agent; 0: none
+	staleRecord uint64              // record that reported the silent agent, or 0
 	failedRuns  map[string][]uint64 // records of the failed health runs, by check
 	reason      string              // reason in the decision; used if there is no other cause
 }
 
 // yieldCause returns the cause of the yield with this sequence.
-func (r *answerBuilder) yieldCause(yield uint64) decisionCause {
-	n, _ := r.inquiry.event(yield)
-	return r.findCause(causesOf(n.event.Data), reasonOf(n.event.Data))
+func (b *answerBuilder) yieldCause(yield uint64) decisionCause {
+	record, _ := b.inquiry.event(yield)
+	return b.findCause(causesOf(record.event.Data), reasonOf(record.event.Data))
 }
 
 // findCause returns the cause of a decision, derived from the records that led
 // to it.
-func (r *answerBuilder) findCause(records []uint64, reason string) decisionCause {
+func (b *answerBuilder) findCause(records []uint64, reason string) decisionCause {
 	c := decisionCause{reason: reason, failedRuns: map[string][]uint64{}}
 	for _, sequence := range records {
-		n, _ := r.inquiry.event(sequence)
-		switch d := n.event.Data.(type) {
+		record, _ := b.inquiry.event(sequence)
+		switch d := record.event.Data.(type) {
 		case *journal.Transfer:
 			c.transfer, c.orderRecord = d, sequence
 			return c
@@ -360,19 +406,21 @@ func cite(sequences []uint64, effect string) []citation {
 }
 
 // causeText describes a cause, in words for the end of a sentence.
-func (r *answerBuilder) causeText(c decisionCause) string {
+func (b *answerBuilder) causeText(c decisionCause) string {
 	switch {
 	case c.transfer != nil:
 		order := "order"
 		if c.transfer.Force {
 			order = "forced order"
 		}
-		return fmt.Sprintf("by %s of %s (%s): %s", order, c.transfer.Actor, r.recordName(c.orderRecord), c.transfer.Reason)
+		return fmt.Sprintf("by %s of %s (%s): %s",
+			order, c.transfer.Actor, b.recordName(c.orderRecord), c.transfer.Reason)
 	case c.staleRecord != 0:
-		return fmt.Sprintf("after its agent had gone silent (%s)", r.recordName(c.staleRecord))
+		return fmt.Sprintf("after its agent had gone silent (%s)", b.recordName(c.staleRecord))
 	case len(c.failedRuns) == 0:
 		return "for this: " + c.reason
 	}
+
 	var checks []string
 	for _, check := range slices.Sorted(maps.Keys(c.failedRuns)) {
 		runs := c.failedRuns[check]
@@ -380,86 +428,102 @@ func (r *answerBuilder) causeText(c decisionCause) string {
 		if len(runs) == 1 {
 			word = "failing run"
 		}
-		checks = append(checks, fmt.Sprintf("%d %s of %s (%s)", len(runs), word, check, r.recordNames(runs)))
+		checks = append(checks, fmt.Sprintf("%d %s of %s (%s)",
+			len(runs), word, check, b.recordNames(runs)))
 	}
 	return "after " + strings.Join(checks, " and ")
 }
 
 // addPublishedLeader adds the leader info that clients see, and the record that
 // it comes from.
-func (r *answerBuilder) addPublishedLeader() {
-	switch i := r.component.Intent; {
-	case i == nil:
-		r.addPoint("shown", nil, "Clients are shown nobody: nobody ever confirmed.")
-	case i.Leader == nil:
-		r.addWithdrawn(i.Sequence)
+func (b *answerBuilder) addPublishedLeader() {
+	switch intent := b.component.Intent; {
+	case intent == nil:
+		b.addPoint("shown", nil, "Clients are shown nobody: nobody ever confirmed.")
+	case intent.Leader == nil:
+		b.addWithdrawn(intent.Sequence)
 	default:
-		r.addClientLeader(i)
+		b.addClientLeader(intent)
 	}
 }
 
 // addWithdrawn adds the reason why clients no longer see a leader.
-func (r *answerBuilder) addWithdrawn(by uint64) {
-	cited := []citation{{by, "it took the leader info down"}}
-	n, _ := r.inquiry.event(by)
-	if d, ok := n.event.Data.(*journal.Withdraw); ok {
-		r.addPoint("shown", cited, "Clients are shown nobody since record %s: %s took the leader info down: %s.",
-			r.recordName(by), sourceName(&n.event), d.Reason)
+func (b *answerBuilder) addWithdrawn(sequence uint64) {
+	cited := []citation{{sequence, "it took the leader info down"}}
+	record, _ := b.inquiry.event(sequence)
+	if d, ok := record.event.Data.(*journal.Withdraw); ok {
+		b.addPoint("shown", cited,
+			"Clients are shown nobody since record %s: %s took the leader info down: %s.",
+			b.recordName(sequence), sourceName(&record.event), d.Reason)
 		return
 	}
-	r.addPoint("shown", cited, "Clients are shown nobody since record %s: the policy has a revoke clear it.", r.recordName(by))
+	b.addPoint("shown", cited,
+		"Clients are shown nobody since record %s: the policy has a revoke clear it.",
+		b.recordName(sequence))
 }
 
 // addClientLeader adds the leader that clients see, or should see.
-func (r *answerBuilder) addClientLeader(i *view.Intent) {
+func (b *answerBuilder) addClientLeader(intent *view.Intent) {
 	var cited []citation
-	if r.isAdopted(i.Sequence) {
-		cited = append(cited, citation{r.group.Configured, "what the system itself publishes is adopted"})
+	if b.isAdopted(intent.Sequence) {
+		cited = append(cited, citation{b.group.Configured, "what the system itself publishes is adopted"})
 	}
-	cited = append(cited, citation{i.Sequence, "it set what clients are shown"})
-	by, t := r.recordName(i.Sequence), r.component.Term
-	target, since := r.unpublishedTarget()
+	cited = append(cited, citation{intent.Sequence, "it set what clients are shown"})
+
+	setBy := b.recordName(intent.Sequence)
+	term := b.component.Term
+	target, since := b.unpublishedTarget()
 	switch {
 	case target != nil:
-		r.addPoint("shown", cited, "Clients are shown nobody since %s: %s holds the system's lock, and does not publish a leader. "+
-			"Before, they were shown %s (%s).", formatTime(since), target.Holder, i.Leader.Address, by)
-	case t != nil && t.Session == i.Leader.Session:
-		r.addPoint("shown", cited, "Clients are shown %s since record %s, by the word of %s.", i.Leader.Address, by, i.Leader.Candidate)
-	case t != nil:
-		r.addPoint("shown", cited, "Clients are shown %s since record %s, by the word of %s, whose term is over: it stays until %s confirms.",
-			i.Leader.Address, by, i.Leader.Candidate, t.Candidate)
+		b.addPoint("shown", cited,
+			"Clients are shown nobody since %s: %s holds the system's lock, "+
+				"and does not publish a leader. Before, they were shown %s (%s).",
+			formatTime(since), target.Holder, intent.Leader.Address, setBy)
+	case term != nil && term.Session == intent.Leader.Session:
+		b.addPoint("shown", cited, "Clients are shown %s since record %s, by the word of %s.",
+			intent.Leader.Address, setBy, intent.Leader.Candidate)
+	case term != nil:
+		b.addPoint("shown", cited,
+			"Clients are shown %s since record %s, by the word of %s, "+
+				"whose term is over: it stays until %s confirms.",
+			intent.Leader.Address, setBy, intent.Leader.Candidate, term.Candidate)
 	default:
-		r.addPoint("shown", cited, "Clients are shown %s since record %s, by the word of %s, whose term is over: only a withdraw takes it down.",
-			i.Leader.Address, by, i.Leader.Candidate)
+		b.addPoint("shown", cited,
+			"Clients are shown %s since record %s, by the word of %s, "+
+				"whose term is over: only a withdraw takes it down.",
+			intent.Leader.Address, setBy, intent.Leader.Candidate)
 	}
 }
 
-// unpublishedTarget returns a guarded target that shows no leader although its
-// lock is held, and the time since then. It returns nil if there is none.
-func (r *answerBuilder) unpublishedTarget() (*view.Target, time.Time) {
-	for _, spec := range r.group.Targets {
-		if t := r.component.Targets[spec.Name]; spec.Guarded && t != nil && !t.ErasedAt.IsZero() {
+// unpublishedTarget returns a target from which another system has erased its
+// leader while still holding the lock, and the time at which it did. It returns
+// nil if there is none.
+func (b *answerBuilder) unpublishedTarget() (*view.Target, time.Time) {
+	for _, spec := range b.group.Targets {
+		if t := b.component.Targets[spec.Name]; spec.Guarded && t != nil && !t.ErasedAt.IsZero() {
 			return t, t.ErasedAt
 		}
 	}
 	return nil, time.Time{}
 }
 
-// addYield adds that the holder was ordered to yield, and the reason.
-func (r *answerBuilder) addYield() {
-	t := r.component.Term
-	if t == nil || t.Yield == nil {
+// addYield explains why the holder was told to step down, if it was.
+func (b *answerBuilder) addYield() {
+	term := b.component.Term
+	if term == nil || term.Yield == nil {
 		return
 	}
-	yield := t.Yield.Sequence
-	cause := r.yieldCause(yield)
-	cited := append([]citation{{yield, "it tells the holder to give the lead up"}}, cause.citations(t.Candidate)...)
-	r.addPoint("yield", cited, "%s was told (%s) to give the lead %s, %s.",
-		t.Candidate, r.recordName(yield), successorText(t.Yield.To), r.causeText(cause))
+
+	yield := term.Yield.Sequence
+	cause := b.yieldCause(yield)
+	cited := append([]citation{{yield, "it tells the holder to give the lead up"}},
+		cause.citations(term.Candidate)...)
+	b.addPoint("yield", cited, "%s was told (%s) to give the lead %s, %s.",
+		term.Candidate, b.recordName(yield), successorText(term.Yield.To), b.causeText(cause))
 }
 
-// successorText returns the end of "give the lead": the next leader is unknown
-// if journald can't choose it.
+// successorText completes the phrase "give the lead". The successor is empty if
+// journald can't choose it.
 func successorText(to string) string {
 	if to == "" {
 		return "up"
@@ -467,59 +531,67 @@ func successorText(to string) string {
 	return "to " + to
 }
 
-// addHold adds that the holder stays although it should yield, and the reason.
-func (r *answerBuilder) addHold() {
-	t := r.component.Term
-	if t == nil || t.Held == 0 {
+// addHold explains why a holder that should step down is kept as the leader.
+func (b *answerBuilder) addHold() {
+	term := b.component.Term
+	if term == nil || term.Held == 0 {
 		return
 	}
-	n, _ := r.inquiry.event(t.Held)
-	d, ok := n.event.Data.(*journal.Hold)
+	record, _ := b.inquiry.event(term.Held)
+	d, ok := record.event.Data.(*journal.Hold)
 	if !ok {
 		return
 	}
-	cause := r.findCause(d.Cause, d.Reason)
-	cited := append([]citation{{t.Held, "it has the holder stay"}}, cause.citations(t.Candidate)...)
-	r.addPoint("hold", cited, "%s should give the lead up %s, and stays (%s): %s.",
-		t.Candidate, r.causeText(cause), r.recordName(t.Held), d.Reason)
+
+	cause := b.findCause(d.Cause, d.Reason)
+	cited := append([]citation{{term.Held, "it has the holder stay"}}, cause.citations(term.Candidate)...)
+	b.addPoint("hold", cited, "%s should give the lead up %s, and stays (%s): %s.",
+		term.Candidate, b.causeText(cause), b.recordName(term.Held), d.Reason)
 }
 
-func (r *answerBuilder) addPause() {
-	if r.group.Paused {
-		cited := []citation{{r.group.PausedBy, "no yields and no elections while it holds"}}
-		r.addPoint("paused", cited, "The group is paused (%s): no yields and no elections.", r.recordName(r.group.PausedBy))
+func (b *answerBuilder) addPause() {
+	if b.group.Paused {
+		cited := []citation{{b.group.PausedBy, "no yields and no elections while it holds"}}
+		b.addPoint("paused", cited, "The group is paused (%s): no yields and no elections.",
+			b.recordName(b.group.PausedBy))
 	}
 }
 
-func (r *answerBuilder) addAlerts() {
-	for _, a := range slices.Concat(r.component.Alerts, r.group.Alerts) {
+// addAlerts adds the active alerts of the component and its group.
+func (b *answerBuilder) addAlerts() {
+	for _, a := range slices.Concat(b.component.Alerts, b.group.Alerts) {
 		cited := []citation{{a.Sequence, "it raised the alert"}}
-		raised, _ := r.inquiry.event(a.Sequence)
+		raised, _ := b.inquiry.event(a.Sequence)
 		for _, cause := range causesOf(raised.event.Data) {
-			n, _ := r.inquiry.event(cause)
-			if _, grant := n.event.Data.(*journal.Grant); !grant {
+			record, _ := b.inquiry.event(cause)
+			if _, isGrant := record.event.Data.(*journal.Grant); !isGrant {
 				cited = append(cited, citation{cause, "the alert " + a.Name + " followed from it"})
 			}
 		}
-		r.addPoint("alert", cited, "%s is raised since record %s: %s.", a.Name, r.recordName(a.Sequence), a.Reason)
+		b.addPoint("alert", cited, "%s is raised since record %s: %s.",
+			a.Name, b.recordName(a.Sequence), a.Reason)
 	}
 }
 
 // addTargets adds the targets that don't show the right leader info.
-func (r *answerBuilder) addTargets() {
-	for _, name := range slices.Sorted(maps.Keys(r.component.Targets)) {
-		t := r.component.Targets[name]
-		if t.State == view.InSync || t.State == "" || !t.ErasedAt.IsZero() && t.Error == "" {
-			// For a guarded target, addPublishedLeader has reported
-			// the missing leader.
+func (b *answerBuilder) addTargets() {
+	for _, name := range slices.Sorted(maps.Keys(b.component.Targets)) {
+		target := b.component.Targets[name]
+		isOutOfSync := target.State != view.InSync && target.State != ""
+		isOnlyErased := !target.ErasedAt.IsZero() && target.Error == "" // see addPublishedLeader
+		if !isOutOfSync || isOnlyErased {
 			continue
 		}
-		if t.Trouble != 0 && (t.State == view.Drifted || t.State == view.Failing || t.State == view.Unclear) {
-			cited := []citation{{t.Trouble, "what went wrong at " + name}}
-			r.addPoint("target", cited, "%s is %s (%s)%s.", name, t.State, r.recordName(t.Trouble), reasonSuffix(t.Error))
+
+		needsRepair := target.State == view.Drifted || target.State == view.Failing ||
+			target.State == view.Unclear
+		if needsRepair && target.Trouble != 0 {
+			cited := []citation{{target.Trouble, "what went wrong at " + name}}
+			b.addPoint("target", cited, "%s is %s (%s)%s.",
+				name, target.State, b.recordName(target.Trouble), reasonSuffix(target.Error))
 			continue
 		}
-		r.addPoint("target", nil, "%s is %s%s.", name, t.State, reasonSuffix(t.Error))
+		b.addPoint("target", nil, "%s is %s%s.", name, target.State, reasonSuffix(target.Error))
 	}
 }
 

@@ -14,210 +14,261 @@ import (
 	"github.com/leadership-journal/journald/view"
 )
 
-// ExplainNot explains why a candidate does not lead the component, with all
-// reasons and their records. It answers for the given time, or for the time of
-// the newest record if that is later. An error wraps [ErrUnknown].
+// ExplainNot explains why a candidate does not lead the component.
+//
+// The election rules list the obstacles that keep a candidate from being
+// chosen, such as an exclusion or a failing health check. Each becomes a
+// sentence that cites the records behind it. If there are none, the answer
+// names the current leader and the candidates that would be chosen first.
+//
+// Some obstacles expire, so the answer is as of the given time, or that of the
+// newest record if it is later. An error wraps [ErrUnknown].
 func (q *Inquiry) ExplainNot(v *view.View, candidate string, now time.Time) (*Answer, error) {
-	r, err := q.newBuilder(v)
+	b, err := q.newBuilder(v)
 	if err != nil {
 		return nil, err
 	}
-	k := r.findCandidate(candidate)
-	if k == nil {
+	cand := b.findCandidate(candidate)
+	if cand == nil {
 		return nil, fmt.Errorf("%w: group %s has no candidate %q%s", ErrUnknown, q.group, candidate,
-			nearest.Hint(candidate, slices.Sorted(maps.Keys(r.group.Candidates))))
+			nearest.Hint(candidate, slices.Sorted(maps.Keys(b.group.Candidates))))
 	}
-	r.Candidate = candidate
-	if now.After(r.AsOf) {
-		r.AsOf = now
+
+	b.Candidate = candidate
+	if now.After(b.AsOf) {
+		b.AsOf = now
 	}
-	obstacles := r.group.Obstacles(r.component, k, r.AsOf, view.Liveness{})
-	if r.group.Candidates[candidate] == nil {
+
+	// Heartbeats are not in the journal. The zero Liveness assumes that all
+	// candidates are alive.
+	obstacles := b.group.Obstacles(b.component, cand, b.AsOf, view.Liveness{})
+	if b.group.Candidates[candidate] == nil {
 		// The candidate leads or has never joined, so there is no more
 		// to explain.
 		obstacles = obstacles[:min(len(obstacles), 1)]
 	}
-	r.addFormerLeader(k, obstacles)
-	for _, o := range obstacles {
-		r.addObstacle(k, o)
+
+	b.addFormerLeader(cand, obstacles)
+	for _, obstacle := range obstacles {
+		b.addObstacle(cand, obstacle)
 	}
 	if len(obstacles) == 0 {
-		r.addFit(k)
+		b.addFit(cand)
 	}
-	r.addYield()
-	r.addHold()
-	r.addPause()
-	return r.finishAnswer(), nil
+
+	b.addYield()
+	b.addHold()
+	b.addPause()
+	return b.finishAnswer(), nil
 }
 
-// findCandidate returns a candidate by its name. In an external election a
-// candidate may lead without having joined.
-func (r *answerBuilder) findCandidate(name string) *view.Candidate {
-	led := r.component.Term != nil && r.component.Term.Candidate == name || r.lastTerm != nil && r.lastTerm.candidate == name ||
-		r.component.Leader() != nil && r.component.Leader().Candidate == name
-	if k := r.group.Candidates[name]; k != nil || !led {
-		return k
+// findCandidate returns the candidate with this name, or nil. If another system
+// runs the election, a process may lead without ever having joined. The view
+// has no entry for it, so a placeholder is returned.
+func (b *answerBuilder) findCandidate(name string) *view.Candidate {
+	if cand := b.group.Candidates[name]; cand != nil {
+		return cand
 	}
-	return &view.Candidate{Name: name}
+
+	leads := b.component.Term != nil && b.component.Term.Candidate == name
+	ledBefore := b.lastTerm != nil && b.lastTerm.candidate == name
+	isPublished := b.component.Leader() != nil && b.component.Leader().Candidate == name
+	if leads || ledBefore || isPublished {
+		return &view.Candidate{Name: name}
+	}
+	return nil
 }
 
 // addFormerLeader adds how the candidate's last term ended, unless another
 // point already says so.
-func (r *answerBuilder) addFormerLeader(k *view.Candidate, obstacles []view.Obstacle) {
-	isExplained := slices.ContainsFunc(obstacles, func(o view.Obstacle) bool {
-		return slices.Contains([]string{"leads", "held-down", "stopping"}, o.Name)
+func (b *answerBuilder) addFormerLeader(cand *view.Candidate, obstacles []view.Obstacle) {
+	isExplained := slices.ContainsFunc(obstacles, func(obstacle view.Obstacle) bool {
+		return slices.Contains([]string{"leads", "held-down", "stopping"}, obstacle.Name)
 	})
-	if r.lastTerm != nil && r.lastTerm.candidate == k.Name && !isExplained {
-		r.addPoint("led", r.endCitations(), "%s led before: %s.", k.Name, r.endText())
+	if b.lastTerm != nil && b.lastTerm.candidate == cand.Name && !isExplained {
+		b.addPoint("led", b.endCitations(), "%s led before: %s.", cand.Name, b.endText())
 	}
 }
 
 // addObstacle adds a reason against the candidate, with its records.
-func (r *answerBuilder) addObstacle(k *view.Candidate, o view.Obstacle) {
+func (b *answerBuilder) addObstacle(cand *view.Candidate, obstacle view.Obstacle) {
 	until := ""
-	if !o.Until.IsZero() {
-		until = ", until " + formatTime(o.Until)
+	if !obstacle.Until.IsZero() {
+		until = ", until " + formatTime(obstacle.Until)
 	}
-	switch o.Name {
+
+	switch obstacle.Name {
 	case "leads":
-		cited := append(r.grantCitations(r.component.Term), r.endCitations()...)
-		r.addPoint(o.Name, cited, "%s does lead, since record %s%s.", k.Name, r.recordName(r.component.Term.Epoch), r.previousTermText())
+		cited := append(b.grantCitations(b.component.Term), b.endCitations()...)
+		b.addPoint(obstacle.Name, cited, "%s does lead, since record %s%s.",
+			cand.Name, b.recordName(b.component.Term.Epoch), b.previousTermText())
 	case "not-joined":
-		r.addNotJoined(k)
+		b.addNotJoined(cand)
 	case "excluded":
-		n, _ := r.inquiry.event(k.ExcludedBy)
-		if d, ok := n.event.Data.(*journal.Exclude); ok {
-			cited := []citation{{k.ExcludedBy, "it may not be chosen"}}
-			r.addPoint(o.Name, cited, "%s excluded %s (%s)%s: %s.", d.Actor, k.Name, r.recordName(k.ExcludedBy), until, d.Reason)
+		record, _ := b.inquiry.event(cand.ExcludedBy)
+		if d, ok := record.event.Data.(*journal.Exclude); ok {
+			cited := []citation{{cand.ExcludedBy, "it may not be chosen"}}
+			b.addPoint(obstacle.Name, cited, "%s excluded %s (%s)%s: %s.",
+				d.Actor, cand.Name, b.recordName(cand.ExcludedBy), until, d.Reason)
 		}
 	case "stopping":
-		r.addStopping(k, until)
+		b.addStopping(cand, until)
 	case "held-down":
-		r.addHeldDown(k, o, until)
+		b.addHeldDown(cand, obstacle, until)
 	default:
-		r.addHealth(k, o)
+		b.addHealth(cand, obstacle)
 	}
 }
 
-// addNotJoined adds that the candidate has not joined for this component.
-func (r *answerBuilder) addNotJoined(k *view.Candidate) {
+// addNotJoined explains that the candidate joined only for other components,
+// has left, or never joined.
+func (b *answerBuilder) addNotJoined(cand *view.Candidate) {
 	switch {
-	case k.Joined != 0:
-		cited := []citation{{k.JoinedAnew, "what it may lead"}}
-		r.addPoint("not-joined", cited, "%s joined (%s) for %s only.", k.Name, r.recordName(k.JoinedAnew), strings.Join(k.Components, ", "))
-	case k.Left != 0:
+	case cand.Joined != 0:
+		cited := []citation{{cand.JoinedAnew, "what it may lead"}}
+		b.addPoint("not-joined", cited, "%s joined (%s) for %s only.",
+			cand.Name, b.recordName(cand.JoinedAnew), strings.Join(cand.Components, ", "))
+	case cand.Left != 0:
 		reason := ""
-		n, _ := r.inquiry.event(k.Left)
-		if d, ok := n.event.Data.(*journal.Leave); ok {
+		record, _ := b.inquiry.event(cand.Left)
+		if d, ok := record.event.Data.(*journal.Leave); ok {
 			reason = reasonSuffix(d.Reason)
 		}
-		cited := []citation{{k.Left, "it may lead nothing any more"}}
-		r.addPoint("not-joined", cited, "%s left (%s)%s.", k.Name, r.recordName(k.Left), reason)
+		cited := []citation{{cand.Left, "it may lead nothing any more"}}
+		b.addPoint("not-joined", cited, "%s left (%s)%s.", cand.Name, b.recordName(cand.Left), reason)
 	default:
-		r.addPoint("not-joined", nil, "%s never joined, so that journald has nobody hand the lead to it.", k.Name)
+		b.addPoint("not-joined", nil,
+			"%s never joined, so that journald has nobody hand the lead to it.",
+			cand.Name)
 	}
 }
 
-// addStopping adds that the candidate may not have stopped its work as a former
-// leader.
-func (r *answerBuilder) addStopping(k *view.Candidate, until string) {
-	for _, s := range r.component.Handover.Stopping {
-		if s.Candidate == k.Name {
+// addStopping explains that the candidate's last term was closed before it
+// reported that it had stopped working as the leader.
+func (b *answerBuilder) addStopping(cand *view.Candidate, until string) {
+	for _, s := range b.component.Handover.Stopping {
+		if s.Candidate == cand.Name {
 			cited := []citation{{s.Sequence, "its term was closed before it had stopped"}}
-			r.addPoint("stopping", cited, "%s led before, its term was closed (%s), and it has not said that it stopped%s.",
-				k.Name, r.recordName(s.Sequence), until)
+			b.addPoint("stopping", cited,
+				"%s led before, its term was closed (%s), and it has not said that it stopped%s.",
+				cand.Name, b.recordName(s.Sequence), until)
 			return
 		}
 	}
 }
 
-// addHeldDown adds the hold-down of the candidate and its cause.
-func (r *answerBuilder) addHeldDown(k *view.Candidate, o view.Obstacle, until string) {
-	cited := []citation{{k.HeldDown.By, "since then it is held down"}}
-	by := r.recordName(k.HeldDown.By)
-	if _, ok := r.inquiry.event(k.HeldDown.Yield); !ok {
-		r.addPoint(o.Name, cited, "%s is held down since its term was ended (%s)%s.", k.Name, by, until)
+// addHeldDown explains a hold-down, the period after losing the lead in which a
+// candidate is not elected again.
+func (b *answerBuilder) addHeldDown(cand *view.Candidate, obstacle view.Obstacle, until string) {
+	cited := []citation{{cand.HeldDown.By, "since then it is held down"}}
+	endedBy := b.recordName(cand.HeldDown.By)
+	if _, ok := b.inquiry.event(cand.HeldDown.Yield); !ok {
+		b.addPoint(obstacle.Name, cited, "%s is held down since its term was ended (%s)%s.",
+			cand.Name, endedBy, until)
 		return
 	}
+
+	// The hold-down may stem from another component of the group.
 	lead := "the lead"
-	if n, ok := r.inquiry.event(k.HeldDown.By); ok && n.event.Component != r.component.Name {
-		lead += " of " + n.event.Component
+	record, ok := b.inquiry.event(cand.HeldDown.By)
+	if ok && record.event.Component != b.component.Name {
+		lead += " of " + record.event.Component
 	}
 	if until == "" {
 		until = ", until it passes its checks again"
 	}
-	cause := r.yieldCause(k.HeldDown.Yield)
-	cited = append(cited, cause.citations(k.Name)...)
-	cited = append(cited, citation{k.HeldDown.Yield, "it had " + k.Name + " give the lead up"})
-	r.addPoint(o.Name, cited, "%s is held down since it gave %s up (%s), which it was told to (%s) %s%s.",
-		k.Name, lead, by, r.recordName(k.HeldDown.Yield), r.causeText(cause), until)
+
+	cause := b.yieldCause(cand.HeldDown.Yield)
+	cited = append(cited, cause.citations(cand.Name)...)
+	cited = append(cited, citation{cand.HeldDown.Yield, "it had " + cand.Name + " give the lead up"})
+	b.addPoint(obstacle.Name, cited,
+		"%s is held down since it gave %s up (%s), which it was told to (%s) %s%s.",
+		cand.Name, lead, endedBy, b.recordName(cand.HeldDown.Yield), b.causeText(cause), until)
 }
 
 // addHealth adds the reason why the candidate is not healthy: a silent agent, an
 // expired lease, failed checks, or an unknown health.
-func (r *answerBuilder) addHealth(k *view.Candidate, o view.Obstacle) {
-	before := len(r.Points)
-	switch o.Name {
+func (b *answerBuilder) addHealth(cand *view.Candidate, obstacle view.Obstacle) {
+	switch obstacle.Name {
 	case "silent":
-		cited := []citation{{k.Silent.Sequence, "its agent is silent"}}
-		r.addPoint(o.Name, cited, "The agent of %s is silent (%s): %s.", k.Name, r.recordName(k.Silent.Sequence), o.Detail)
+		cited := []citation{{cand.Silent.Sequence, "its agent is silent"}}
+		b.addPoint(obstacle.Name, cited, "The agent of %s is silent (%s): %s.",
+			cand.Name, b.recordName(cand.Silent.Sequence), obstacle.Detail)
 		return
 	case "lapsed":
-		cited := []citation{{k.Expired, "its lease had lapsed"}}
-		r.addPoint(o.Name, cited, "The lease of %s had lapsed (%s), and it has not spoken since.", k.Name, r.recordName(k.Expired))
+		cited := []citation{{cand.Expired, "its lease had lapsed"}}
+		b.addPoint(obstacle.Name, cited,
+			"The lease of %s had lapsed (%s), and it has not spoken since.",
+			cand.Name, b.recordName(cand.Expired))
 		return
 	}
-	for _, name := range slices.Sorted(maps.Keys(k.Checks)) {
-		check := k.Checks[name]
+
+	pointsBefore := len(b.Points)
+	for _, name := range slices.Sorted(maps.Keys(cand.Checks)) {
+		check := cand.Checks[name]
 		switch {
 		case len(check.Failed) > 0:
-			r.addPoint(o.Name, cite(check.Failed, "a failing run"), "%s of %s fails (%s)%s.",
-				name, k.Name, r.recordNames(check.Failed), reasonSuffix(check.Reason))
+			b.addPoint(obstacle.Name, cite(check.Failed, "a failing run"), "%s of %s fails (%s)%s.",
+				name, cand.Name, b.recordNames(check.Failed), reasonSuffix(check.Reason))
 		case len(check.Cause) > 0:
-			r.addPoint(o.Name, cite(check.Cause, "a failing run"), "%s of %s failed (%s), and %s has not counted as passing since.",
-				name, k.Name, r.recordNames(check.Cause), k.Name)
+			b.addPoint(obstacle.Name, cite(check.Cause, "a failing run"),
+				"%s of %s failed (%s), and %s has not counted as passing since.",
+				name, cand.Name, b.recordNames(check.Cause), cand.Name)
 		}
 	}
-	if len(r.Points) > before {
+	if len(b.Points) > pointsBefore {
 		return
 	}
-	if k.Silent != nil {
-		cited := []citation{{k.Silent.Sequence, "its agent went silent"}}
-		r.addPoint(o.Name, cited, "Nothing is known of the health of %s since its agent went silent (%s).",
-			k.Name, r.recordName(k.Silent.Sequence))
+
+	// No check has failed, so the health is merely unknown.
+	if cand.Silent != nil {
+		cited := []citation{{cand.Silent.Sequence, "its agent went silent"}}
+		b.addPoint(obstacle.Name, cited,
+			"Nothing is known of the health of %s since its agent went silent (%s).",
+			cand.Name, b.recordName(cand.Silent.Sequence))
 		return
 	}
-	cited := []citation{{k.JoinedAnew, "its health counts from here on"}}
-	r.addPoint(o.Name, cited, "Nothing is known of the health of %s since it joined (%s): %s.",
-		k.Name, r.recordName(k.JoinedAnew), cmp.Or(o.Detail, "no check has passed"))
+	cited := []citation{{cand.JoinedAnew, "its health counts from here on"}}
+	b.addPoint(obstacle.Name, cited, "Nothing is known of the health of %s since it joined (%s): %s.",
+		cand.Name, b.recordName(cand.JoinedAnew), cmp.Or(obstacle.Detail, "no check has passed"))
 }
 
 // addFit adds the reason why a candidate does not lead although it is fit, such
 // as its priority.
-func (r *answerBuilder) addFit(k *view.Candidate) {
-	joined := r.recordName(k.JoinedAnew)
-	cited := []citation{{k.JoinedAnew, "it may lead"}}
-	switch t := r.component.Term; {
-	case t != nil:
-		cited = append(cited, citation{t.Epoch, "it opened the term"})
-		r.addPoint("fit", cited, "Nothing keeps %s (joined by %s) from taking over, but %s leads since record %d: that ends with a yield, "+
-			"a transfer or its term.", k.Name, joined, t.Candidate, t.Epoch)
-	case r.group.Policy.Election == policy.Managed:
-		r.addPoint("fit", cited, "Nothing keeps %s (joined by %s) from leading; the projector has not elected anybody yet.", k.Name, joined)
+func (b *answerBuilder) addFit(cand *view.Candidate) {
+	joined := b.recordName(cand.JoinedAnew)
+	cited := []citation{{cand.JoinedAnew, "it may lead"}}
+	switch term := b.component.Term; {
+	case term != nil:
+		cited = append(cited, citation{term.Epoch, "it opened the term"})
+		b.addPoint("fit", cited,
+			"Nothing keeps %s (joined by %s) from taking over, but %s leads since record %d: "+
+				"that ends with a yield, a transfer or its term.",
+			cand.Name, joined, term.Candidate, term.Epoch)
+	case b.group.Policy.Election == policy.Managed:
+		b.addPoint("fit", cited,
+			"Nothing keeps %s (joined by %s) from leading; the projector has not elected anybody yet.",
+			cand.Name, joined)
 	default:
-		r.addPoint("fit", cited, "Nothing keeps %s (joined by %s) from leading; the elector, which is not this journal's, has not granted it.",
-			k.Name, joined)
+		b.addPoint("fit", cited,
+			"Nothing keeps %s (joined by %s) from leading; "+
+				"the elector, which is not this journal's, has not granted it.",
+			cand.Name, joined)
 	}
-	for _, chance := range r.group.RankCandidates(r.component, r.AsOf, view.Liveness{}) {
-		if len(chance.Obstacles) > 0 || chance.Candidate == k.Name {
+
+	// The ranking starts with the eligible candidates, best first. Name
+	// those that are ahead of this one.
+	for _, ranked := range b.group.RankCandidates(b.component, b.AsOf, view.Liveness{}) {
+		if len(ranked.Obstacles) > 0 || ranked.Candidate == cand.Name {
 			break
 		}
-		other := r.group.Candidates[chance.Candidate]
-		how := "joined earlier"
-		if other.Priority != k.Priority {
-			how = fmt.Sprintf("has priority %d against %d", other.Priority, k.Priority)
+		other := b.group.Candidates[ranked.Candidate]
+		advantage := "joined earlier"
+		if other.Priority != cand.Priority {
+			advantage = fmt.Sprintf("has priority %d against %d", other.Priority, cand.Priority)
 		}
 		cited := []citation{{other.JoinedAnew, "it comes first"}}
-		r.addPoint("fit", cited, "%s would be chosen before %s: it %s (%s).", other.Name, k.Name, how, r.recordName(other.JoinedAnew))
+		b.addPoint("fit", cited, "%s would be chosen before %s: it %s (%s).",
+			other.Name, cand.Name, advantage, b.recordName(other.JoinedAnew))
 	}
 }

@@ -7,17 +7,34 @@ import (
 	"github.com/leadership-journal/journald/view"
 )
 
-// Fold is an inquiry for a journal that can be read only once, from its
-// beginning. It keeps only the records that an answer may need, so its memory
-// does not grow with the journal.
+// Fold explains a component from a journal that can only be read front to back,
+// such as an exported file. Pass each record to [Fold.Add], and then ask.
+//
+// An answer cites old records, which can't be looked up afterward, and keeping
+// them all would take too much memory. So a Fold works like a tracing garbage
+// collector. Its roots are the sequences to which the current state (the view)
+// refers. Each time the number of kept records has doubled, it drops those that
+// are neither a root nor the cause of one.
+//
+// A Fold is not safe for concurrent use.
 type Fold struct {
 	inquiry *Inquiry
 	view    *view.View
 	pruneAt int // number of kept events at which the next prune starts
 }
 
-// minPruneLength is the number of kept events below which none are pruned.
-const minPruneLength = 1024
+const (
+	// minPruneLength is the number of kept events below which none are
+	// pruned.
+	minPruneLength = 1024
+
+	// maxCauseDepth is how far causes are followed: from a grant to the
+	// order to step down before it, and on to the failed health checks.
+	maxCauseDepth = 2
+
+	// allGroups is the group of events that concern every group.
+	allGroups = "_"
+)
 
 // NewFold returns an inquiry about a component, before the first record.
 func NewFold(group, component string) *Fold {
@@ -27,11 +44,13 @@ func NewFold(group, component string) *Fold {
 // Add applies the next record of the journal. It ignores records of other
 // groups, so the caller may omit them.
 func (f *Fold) Add(r *journal.Record) {
-	if r.Err != nil || r.Event.Group != f.inquiry.group && r.Event.Group != "_" {
+	isRelevant := r.Event.Group == f.inquiry.group || r.Event.Group == allGroups
+	if r.Err != nil || !isRelevant {
 		return
 	}
+
 	f.view.Apply(r)
-	f.inquiry.events[r.Sequence] = knownEvent{r.Time, r.Event}
+	f.inquiry.events[r.Sequence] = knownEvent{time: r.Time, event: r.Event}
 	if len(f.inquiry.events) > f.pruneAt {
 		f.prune()
 	}
@@ -51,94 +70,100 @@ func (f *Fold) ExplainNot(candidate string, now time.Time) (*Answer, error) {
 func (f *Fold) prune() {
 	kept := map[uint64]knownEvent{}
 	for _, sequence := range f.referencedRecords() {
-		f.keepWithCauses(kept, sequence, 2)
+		f.keepWithCauses(kept, sequence, maxCauseDepth)
 	}
 	f.inquiry.events = kept
 	f.pruneAt = max(minPruneLength, 2*len(kept))
 }
 
-// keepWithCauses keeps an event and the events that caused it, up to a depth: a
-// grant, its yield, and the yield's failed health runs.
-func (f *Fold) keepWithCauses(into map[uint64]knownEvent, sequence uint64, depth int) {
-	n, ok := f.inquiry.events[sequence]
+// keepWithCauses adds an event to kept, along with depth levels of its causes.
+func (f *Fold) keepWithCauses(kept map[uint64]knownEvent, sequence uint64, depth int) {
+	record, ok := f.inquiry.events[sequence]
 	if !ok {
 		return
 	}
-	into[sequence] = n
-	if o := journal.OrderOf(n.event.Data); o != nil && o.Approves < sequence {
-		f.keepWithCauses(into, o.Approves, 0)
+	kept[sequence] = record
+
+	// An approval is always cited together with the order that it approves.
+	if o := journal.OrderOf(record.event.Data); o != nil && o.Approves < sequence {
+		f.keepWithCauses(kept, o.Approves, 0)
 	}
+
 	if depth == 0 {
 		return
 	}
-	for _, cause := range causesOf(n.event.Data) {
-		f.keepWithCauses(into, cause, depth-1)
+	for _, cause := range causesOf(record.event.Data) {
+		f.keepWithCauses(kept, cause, depth-1)
 	}
 }
 
-// referencedRecords returns the sequences to which the group's view refers.
+// referencedRecords returns the roots for prune. It must cover every sequence
+// that an answer can take from the view. Zeros and duplicates are harmless.
 func (f *Fold) referencedRecords() []uint64 {
 	g := f.view.Group(f.inquiry.group)
 	if g == nil {
 		return nil
 	}
-	all := append(alertRecords(g.Alerts), g.Configured, g.PausedBy)
+
+	roots := append(alertRecords(g.Alerts), g.Configured, g.PausedBy)
 	for _, p := range g.Pending {
-		all = append(all, p.Sequence)
+		roots = append(roots, p.Sequence)
 	}
-	for _, k := range g.Candidates {
-		all = append(all, k.Joined, k.JoinedAnew, k.Expired, k.ExcludedBy, k.Left)
-		if k.Silent != nil {
-			all = append(all, k.Silent.Sequence)
+	for _, cand := range g.Candidates {
+		roots = append(roots, cand.Joined, cand.JoinedAnew, cand.Expired, cand.ExcludedBy, cand.Left)
+		if cand.Silent != nil {
+			roots = append(roots, cand.Silent.Sequence)
 		}
-		if k.HeldDown != nil {
-			all = append(all, k.HeldDown.By, k.HeldDown.Yield)
+		if cand.HeldDown != nil {
+			roots = append(roots, cand.HeldDown.By, cand.HeldDown.Yield)
 		}
-		for _, check := range k.Checks {
-			all = append(append(all, check.Failed...), check.Cause...)
+		for _, check := range cand.Checks {
+			roots = append(roots, check.Failed...)
+			roots = append(roots, check.Cause...)
 		}
 	}
+
 	// The hold-down of a candidate may come from another component.
 	for _, c := range g.Components {
-		all = append(all, componentRecords(c)...)
+		roots = append(roots, componentRecords(c)...)
 	}
-	return all
+	return roots
 }
 
 // componentRecords returns the sequences to which a component's state refers.
 func componentRecords(c *view.Component) []uint64 {
-	all := append(alertRecords(c.Alerts), c.Epoch)
+	roots := append(alertRecords(c.Alerts), c.Epoch)
 	if c.Intent != nil {
-		all = append(all, c.Intent.Sequence)
+		roots = append(roots, c.Intent.Sequence)
 	}
 	if t := c.Term; t != nil {
-		all = append(all, t.Held, t.ReleasedBy)
+		roots = append(roots, t.Held, t.ReleasedBy)
 		if t.Yield != nil {
-			all = append(all, t.Yield.Sequence)
+			roots = append(roots, t.Yield.Sequence)
 		}
 	}
 	if last := lastEnded(c); last != nil {
-		all = append(all, last.Ended)
+		roots = append(roots, last.Ended)
 	}
 	if h := c.Handover; h != nil {
-		all = append(all, h.Told, h.Released)
+		roots = append(roots, h.Told, h.Released)
 		for _, s := range h.Stopping {
-			all = append(all, s.Sequence)
+			roots = append(roots, s.Sequence)
 		}
 		if h.Transfer != nil {
-			all = append(all, h.Transfer.Sequence)
+			roots = append(roots, h.Transfer.Sequence)
 		}
 	}
 	for _, t := range c.Targets {
-		all = append(all, t.Trouble)
+		roots = append(roots, t.Trouble)
 	}
-	return all
+	return roots
 }
 
 func alertRecords(alerts []view.Alert) []uint64 {
-	var all []uint64
+	var roots []uint64
 	for _, a := range alerts {
-		all = append(all, a.Sequence)
+		roots = append(roots, a.Sequence)
 	}
-	return all
+	return roots
 }

@@ -13,13 +13,20 @@ import (
 // are not in the journal.
 var ErrUnknown = errors.New("the journal knows nothing of it")
 
-// Inquiry explains one component. An answer may need records that the inquiry
-// has not seen. [Inquiry.Ask] looks them up. It is not safe for concurrent use.
+// Inquiry explains one component from a journal in which records can be looked
+// up by sequence.
+//
+// The records that an answer needs are not known in advance, since each may
+// name further records as its causes. So building an answer does no I/O and
+// only notes the records that it lacked. [Inquiry.Ask] fetches these in one
+// batch and tries again, until none is missing.
+//
+// An Inquiry is not safe for concurrent use.
 type Inquiry struct {
 	group, component string
 
-	events         map[uint64]knownEvent
-	missingRecords map[uint64]bool // sequences of the records that the last answer needed and did not have
+	events         map[uint64]knownEvent // records fetched so far, by sequence
+	missingRecords map[uint64]bool       // sequences to fetch next
 }
 
 // knownEvent is a record that answers can use. It has no data if the journal
@@ -31,38 +38,50 @@ type knownEvent struct {
 
 // New returns an inquiry about a component.
 func New(group, component string) *Inquiry {
-	return &Inquiry{group: group, component: component, events: map[uint64]knownEvent{}, missingRecords: map[uint64]bool{}}
+	return &Inquiry{
+		group:          group,
+		component:      component,
+		events:         map[uint64]knownEvent{},
+		missingRecords: map[uint64]bool{},
+	}
 }
 
-// Ask calls answer again and again until it has all records that the answer
-// needs. The function answer calls [Inquiry.Explain] or [Inquiry.ExplainNot].
-// The function find returns records by their sequences. It omits those that the
-// journal doesn't have.
-func (q *Inquiry) Ask(answer func() (*Answer, error), find func(sequences []uint64) (map[uint64]journal.Record, error)) (*Answer, error) {
+// Ask calls answer repeatedly until it lacks no record, and returns its last
+// result. The answer function should call [Inquiry.Explain] or
+// [Inquiry.ExplainNot]. The find function fetches records by sequence, omitting
+// those that the journal doesn't have.
+func (q *Inquiry) Ask(
+	answer func() (*Answer, error), find func(sequences []uint64) (map[uint64]journal.Record, error),
+) (*Answer, error) {
 	for {
 		a, err := answer()
 		if err != nil || len(q.missingRecords) == 0 {
 			return a, err
 		}
+
 		wanted := slices.Sorted(maps.Keys(q.missingRecords))
 		found, err := find(wanted)
 		if err != nil {
 			return nil, err
 		}
+
+		// A record that was not found is stored as empty. It is then not
+		// requested again, which guarantees that the loop ends.
 		clear(q.missingRecords)
 		for _, sequence := range wanted {
 			r := found[sequence]
-			q.events[sequence] = knownEvent{r.Time, r.Event}
+			q.events[sequence] = knownEvent{time: r.Time, event: r.Event}
 		}
 	}
 }
 
-// event returns an event by its sequence, and whether the journal has it. An
-// event that is not known yet is looked up before the next answer.
-func (q *Inquiry) event(sequence uint64) (n knownEvent, ok bool) {
-	n, known := q.events[sequence]
-	if !known && sequence != 0 {
+// event returns the event with this sequence, and whether it is available. If
+// it has not been fetched yet, it is noted as missing. Sequence 0 stands for no
+// record.
+func (q *Inquiry) event(sequence uint64) (record knownEvent, ok bool) {
+	record, isFetched := q.events[sequence]
+	if !isFetched && sequence != 0 {
 		q.missingRecords[sequence] = true
 	}
-	return n, n.event.Data != nil
+	return record, record.event.Data != nil
 }
