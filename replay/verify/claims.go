@@ -17,32 +17,41 @@ import (
 // before it applies that earlier record.
 const minLookahead = 1 << 14
 
-// claimChecker computes the journal's Merkle roots and view hashes, and
-// compares them with those that checkpoints and other claims state. It reads
-// some records ahead of the one that it applies, so that it finds most claims
-// in time.
+// claimChecker verifies claims, statements of the form "after record N, the
+// journal had this Merkle root and this view hash". It replays the journal and
+// compares each claim at the moment when record N has been applied, since
+// neither hash is kept for earlier records.
+//
+// Most claims come from checkpoint records, which are written some time after
+// the record that they describe. So records wait in a queue before they are
+// applied, and their claims are collected as they enter it:
+//
+//	   applied    |          queued           | unread
+//	1 ........... | ... N ... checkpoint of N | ......
+//
+// A claim that still arrives too late is set aside for a second pass.
 type claimChecker struct {
-	reporter                *reporter
-	ignoreCheckpointRecords bool // don't compare the roots and hashes in checkpoint records
-	// The journal has a redacted record, so its view hashes differ from the
-	// original ones.
+	reporter *reporter
+
+	// ignoreCheckpointRecords is set in the second pass, which compares
+	// only the claims that it is given.
+	ignoreCheckpointRecords bool
+	// redacted is set once a redacted record has been applied. From then
+	// on, the view's hash differs from the original one.
 	redacted bool
 
 	view            *view.View
-	applyToView     func(*journal.Record) // applies a record to the view
+	applyToView     func(*journal.Record)
 	tree            *seal.Tree
 	appliedSequence uint64 // sequence of the newest applied record
 
 	queue         [][]journal.Record // batches that are not applied yet
 	queuedRecords int                // number of records in the queue
-	// claims that can't be compared yet, since their records are not
-	// applied, ordered by sequence
-	claims []Claim
-	// claims that were found after their records had been applied
-	lateClaims      []Claim
-	comparedClaims  int
-	uncheckedClaims int // see Summary.Unchecked
+	claims        []Claim            // waiting for their record, sorted by sequence
+	lateClaims    []Claim            // found after their record had been passed
 
+	comparedClaims     int // see Summary.Claims
+	uncheckedClaims    int // see Summary.Unchecked
 	otherVersionClaims int // see Summary.OtherView
 
 	rootHistory, viewHistory claimHistory
@@ -55,72 +64,91 @@ type claimHistory struct {
 	mismatched bool   // the newest claim didn't match
 }
 
-func newClaimChecker(out *reporter, o Options, v *view.View, apply func(*journal.Record)) *claimChecker {
-	w := &claimChecker{reporter: out, view: v, applyToView: apply, tree: seal.NewTree(nil)}
-	for _, c := range o.Claims {
-		w.addClaim(c)
+func newClaimChecker(
+	out *reporter, o Options, v *view.View, apply func(*journal.Record),
+) *claimChecker {
+	c := &claimChecker{reporter: out, view: v, applyToView: apply, tree: seal.NewTree(nil)}
+	for _, claim := range o.Claims {
+		c.addClaim(claim)
 	}
-	return w
+	return c
 }
 
 // addBatch queues the next records, adds the claims of their checkpoints, and
 // applies older records.
-func (w *claimChecker) addBatch(batch []journal.Record) error {
+func (c *claimChecker) addBatch(batch []journal.Record) error {
 	for i := range batch {
-		if c, ok := batch[i].Event.Data.(*journal.Checkpoint); ok && batch[i].Err == nil && !w.ignoreCheckpointRecords {
-			w.addCheckpoint(&batch[i], c)
+		r := &batch[i]
+		checkpoint, ok := r.Event.Data.(*journal.Checkpoint)
+		if ok && r.Err == nil && !c.ignoreCheckpointRecords {
+			c.addCheckpoint(r, checkpoint)
 		}
 	}
-	w.queue, w.queuedRecords = append(w.queue, batch), w.queuedRecords+len(batch)
-	w.applyUntil(minLookahead)
+
+	c.queue = append(c.queue, batch)
+	c.queuedRecords += len(batch)
+	c.applyUntil(minLookahead)
 	return nil
 }
 
 // addCheckpoint adds the root and the view hash that a checkpoint record states
 // as a claim.
-func (w *claimChecker) addCheckpoint(r *journal.Record, d *journal.Checkpoint) {
-	root, err := tlog.ParseHash(d.RootHash)
+func (c *claimChecker) addCheckpoint(r *journal.Record, checkpoint *journal.Checkpoint) {
+	root, err := tlog.ParseHash(checkpoint.RootHash)
 	switch {
 	case err != nil:
-		w.reporter.report(newViolation(r, Root, fmt.Sprintf("its root %.60q is no hash in base64", d.RootHash)))
-	case d.Sequence >= r.Sequence || d.TreeSize != d.Sequence || d.Sequence == 0:
-		w.reporter.report(newViolation(r, Root, fmt.Sprintf("it seals %d records up to %d, and is record %d itself",
-			d.TreeSize, d.Sequence, r.Sequence)))
+		detail := fmt.Sprintf("its root %.60q is not a hash in base64", checkpoint.RootHash)
+		c.reporter.report(newViolation(r, Root, detail))
+	case checkpoint.Sequence >= r.Sequence || checkpoint.TreeSize != checkpoint.Sequence ||
+		checkpoint.Sequence == 0:
+		detail := fmt.Sprintf("it seals %d records up to %d, and is record %d itself",
+			checkpoint.TreeSize, checkpoint.Sequence, r.Sequence)
+		c.reporter.report(newViolation(r, Root, detail))
 	default:
-		w.addClaim(Claim{fmt.Sprintf("checkpoint record %d", r.Sequence), d.Sequence, root, d.ViewHash})
+		c.addClaim(Claim{
+			By:       fmt.Sprintf("checkpoint record %d", r.Sequence),
+			Sequence: checkpoint.Sequence,
+			Root:     root,
+			View:     checkpoint.ViewHash,
+		})
 	}
 }
 
 // addClaim stores a claim until the records that it covers have been applied.
-func (w *claimChecker) addClaim(c Claim) {
-	if c.Sequence == 0 {
-		return // about no record
+func (c *claimChecker) addClaim(claim Claim) {
+	if claim.Sequence == 0 {
+		return // an empty journal has nothing to compare
 	}
-	if c.Sequence < w.appliedSequence {
-		w.lateClaims = append(w.lateClaims, c)
+	if claim.Sequence < c.appliedSequence {
+		c.lateClaims = append(c.lateClaims, claim)
 		return
 	}
-	at := len(w.claims)
-	for at > 0 && w.claims[at-1].Sequence > c.Sequence {
-		at--
+
+	// Claims mostly arrive in order, so search from the end.
+	i := len(c.claims)
+	for i > 0 && c.claims[i-1].Sequence > claim.Sequence {
+		i--
 	}
-	w.claims = slices.Insert(w.claims, at, c)
-	w.compareClaims()
+	c.claims = slices.Insert(c.claims, i, claim)
+	c.compareClaims()
 }
 
-// applyUntil applies the oldest queued batches, and leaves at least this number
-// of records in the queue.
-func (w *claimChecker) applyUntil(left int) {
-	for len(w.queue) > 0 && w.queuedRecords-len(w.queue[0]) >= left {
-		batch := w.queue[0]
-		w.queue[0] = nil
-		w.queue, w.queuedRecords = w.queue[1:], w.queuedRecords-len(batch)
+// applyUntil applies the oldest batches, as long as at least minQueued records
+// remain in the queue.
+func (c *claimChecker) applyUntil(minQueued int) {
+	for len(c.queue) > 0 && c.queuedRecords-len(c.queue[0]) >= minQueued {
+		batch := c.queue[0]
+		c.queue[0] = nil // let the batch be garbage collected
+		c.queue = c.queue[1:]
+		c.queuedRecords -= len(batch)
+
 		for i := range batch {
 			r := &batch[i]
-			w.tree.Append(leafHash(r))
-			w.applyToView(r)
-			w.appliedSequence, w.redacted = r.Sequence, w.redacted || r.Redacted != nil
-			w.compareClaims()
+			c.tree.Append(leafHash(r))
+			c.applyToView(r)
+			c.appliedSequence = r.Sequence
+			c.redacted = c.redacted || r.Redacted != nil
+			c.compareClaims()
 		}
 	}
 }
@@ -134,76 +162,83 @@ func leafHash(r *journal.Record) tlog.Hash {
 	return seal.Leaf(r)
 }
 
-// compareClaims compares the claims whose records have all been applied.
-func (w *claimChecker) compareClaims() {
+// compareClaims compares and removes the claims that have become due.
+func (c *claimChecker) compareClaims() {
 	n := 0
-	for ; n < len(w.claims) && w.claims[n].Sequence <= w.appliedSequence && w.appliedSequence > 0; n++ {
-		w.compareClaim(&w.claims[n])
+	for n < len(c.claims) && c.claims[n].Sequence <= c.appliedSequence {
+		c.compareClaim(&c.claims[n])
+		n++
 	}
-	w.claims = slices.Delete(w.claims, 0, n)
+	c.claims = slices.Delete(c.claims, 0, n)
 }
 
 // compareClaim compares the Merkle root and the view hash that a claim states
 // with the computed ones.
-func (w *claimChecker) compareClaim(c *Claim) {
-	if c.Root != (tlog.Hash{}) {
-		w.comparedClaims++
-		w.rootHistory.addResult(w.reporter, c, Root, w.tree.Root() == c.Root)
+func (c *claimChecker) compareClaim(claim *Claim) {
+	if claim.Root != (tlog.Hash{}) {
+		c.comparedClaims++
+		c.rootHistory.addResult(c.reporter, claim, Root, c.tree.Root() == claim.Root)
 	}
+
 	switch {
-	case c.View == "":
-	case w.isOtherView(c.View):
-		w.otherVersionClaims++
-	case w.redacted:
-		w.uncheckedClaims++
+	case claim.View == "":
+	case c.isOtherView(claim.View):
+		c.otherVersionClaims++
+	case c.redacted:
+		c.uncheckedClaims++
 	default:
-		w.comparedClaims++
-		w.viewHistory.addResult(w.reporter, c, Hash, w.view.Hash() == c.View)
+		c.comparedClaims++
+		c.viewHistory.addResult(c.reporter, claim, Hash, c.view.Hash() == claim.View)
 	}
 }
 
 // isOtherView reports whether another version of the view computed this hash.
 // Such hashes can't be compared.
-func (w *claimChecker) isOtherView(hash string) bool {
+func (c *claimChecker) isOtherView(hash string) bool {
 	version := view.HashVersion(hash)
-	return version != 0 && version != view.HashVersion(w.view.Hash())
+	return version != 0 && version != view.HashVersion(c.view.Hash())
 }
 
 // addResult notes the result of a comparison, and reports a mismatch. It
 // reports only the first one in a row, since all later claims mismatch too.
-func (a *claimHistory) addResult(out *reporter, c *Claim, rule string, matches bool) {
+func (h *claimHistory) addResult(out *reporter, claim *Claim, rule string, matches bool) {
 	if matches {
-		a.lastMatch, a.mismatched = c.Sequence, false
+		h.lastMatch = claim.Sequence
+		h.mismatched = false
 		return
 	}
-	if a.mismatched {
+	if h.mismatched {
 		return
 	}
-	a.mismatched = true
-	mismatch := "the records up to here are not those that " + c.By + " sealed"
+	h.mismatched = true
+
+	mismatch := "the records up to here are not those that " + claim.By + " sealed"
 	if rule == Hash {
-		mismatch = "the view up to here is not the one that " + c.By + " states"
+		mismatch = "the view up to here is not the one that " + claim.By + " states"
 	}
 	previous := "no claim before it was there to compare with"
-	if a.lastMatch > 0 {
-		previous = fmt.Sprintf("all was the same up to %d", a.lastMatch)
+	if h.lastMatch > 0 {
+		previous = fmt.Sprintf("all was the same up to %d", h.lastMatch)
 	}
-	out.report(Violation{Sequence: c.Sequence, Rule: rule, Detail: mismatch + "; " + previous})
+	out.report(Violation{Sequence: claim.Sequence, Rule: rule, Detail: mismatch + "; " + previous})
 }
 
 // finish adds the last claims, applies the remaining records, and reports
 // claims about records that the journal doesn't have.
-func (w *claimChecker) finish(last func() []Claim) {
-	if last != nil {
-		for _, c := range last() {
-			w.addClaim(c)
+func (c *claimChecker) finish(finalClaims func() []Claim) {
+	if finalClaims != nil {
+		for _, claim := range finalClaims() {
+			c.addClaim(claim)
 		}
 	}
-	w.applyUntil(0)
-	for _, c := range w.claims {
-		w.reporter.report(Violation{
-			Sequence: w.appliedSequence, Rule: End,
-			Detail: fmt.Sprintf("the journal ends here, and %s is about record %d: its end is missing", c.By, c.Sequence),
+	c.applyUntil(0)
+
+	for _, claim := range c.claims {
+		c.reporter.report(Violation{
+			Sequence: c.appliedSequence,
+			Rule:     End,
+			Detail: fmt.Sprintf("the journal ends here, and %s is about record %d: its end is missing",
+				claim.By, claim.Sequence),
 		})
 	}
 }

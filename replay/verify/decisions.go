@@ -15,24 +15,34 @@ import (
 // another server takes over.
 const maxClockSkew = 10 * time.Second
 
-// decisionChecker checks whether the rules allow each decision.
+// decisionChecker verifies that each recorded decision, such as a grant or an
+// alert, follows from the rules. It runs the same rules as the projector, the
+// part of journald that decides, and looks for the decision in their output.
 //
-// The projector may have decided on an older view than the one before the
-// record. Its decision is valid if the version of its group is still the same.
-// So the checker tries the view before the record, and earlier states with that
-// version. It uses the time that the decision states, but no time before the
-// version began.
+// The difficulty is that the projector's input is not known exactly. Other
+// records may have been stored between its decision and the decision's record,
+// and heartbeats are not recorded at all. A correct journal must never be
+// accused, so a decision passes if any plausible input leads to it:
+//
+//   - the current state of the component, or a recent one from the same version
+//     of its group (recentStates);
+//   - any state of the heartbeats that explains it (possibleLiveness);
+//   - the time that the decision states, within limits (decisionTime).
+//
+// For each record, call missingFollower and checkDecision, then apply the
+// record to the view, and then call recordApplied.
 type decisionChecker struct {
 	view          *view.View
 	takeoverTime  time.Time // time at which the current projector took over
 	groupVersions map[string]*groupVersion
 	recentStates  recentStates
 
-	// requiredFollower has the decisions of which one must be in the next
-	// record, because the projector stores both in one batch.
+	// Some decisions are stored as a pair, such as a revoke and the
+	// successor's grant. After the first, requiredFollower describes the
+	// second, which must be the very next record.
 	requiredFollower struct {
 		sequence  uint64
-		events    []journal.Event // one of these
+		events    []journal.Event // the acceptable alternatives
 		violation Violation       // reported if the next record has none of them
 	}
 
@@ -64,62 +74,84 @@ func decisionOf(data journal.Data) *journal.Decision {
 	return d
 }
 
-// checkDecision checks a record before the view applies it. It returns the
-// violation, if any, and reports whether the record is an effective decision.
-func (j *decisionChecker) checkDecision(r *journal.Record) (wrong string, force bool) {
-	j.possibleFollowers = nil
+// checkDecision checks a record before the view applies it. It reports whether
+// the record is a decision that can take effect and, if the rules don't allow
+// that decision, describes the violation.
+func (dc *decisionChecker) checkDecision(r *journal.Record) (violation string, isEffective bool) {
+	dc.possibleFollowers = nil
 	if r.Err != nil {
 		return "", false
 	}
-	g := j.view.Group(r.Event.Group)
+
+	g := dc.view.Group(r.Event.Group)
 	d := decisionOf(r.Event.Data)
-	epoch, _ := j.view.Projector()
 	switch {
 	case d == nil:
-		j.recentStates.add(g, r)
+		dc.recentStates.add(g, r)
 		return "", false
-	case d.Projector != epoch, g == nil && d.Basis != 0, g != nil && d.Basis != g.Version:
+	case dc.isVoid(g, d):
 		return "", false
 	case g == nil:
 		return "nothing is known of its group", true
 	}
-	if j.requiredFollower.sequence == r.Sequence && j.isRequiredFollower(&r.Event) {
-		return "", true
+
+	if dc.requiredFollower.sequence == r.Sequence && dc.isRequiredFollower(&r.Event) {
+		return "", true // checked together with the previous record
 	}
-	return j.explainViolation(g, &r.Event, r.Time), true
+	return dc.explainViolation(g, &r.Event, r.Time), true
+}
+
+// isVoid reports whether a decision lost a race: another projector took over,
+// or the group changed, before it was stored. The view ignores such a decision.
+func (dc *decisionChecker) isVoid(g *view.Group, d *journal.Decision) bool {
+	var version uint64
+	if g != nil {
+		version = g.Version
+	}
+	return d.Projector != dc.epoch() || d.Basis != version
 }
 
 // explainViolation returns the reason why the rules don't allow a decision, or
 // "".
-func (j *decisionChecker) explainViolation(g *view.Group, e *journal.Event, stored time.Time) string {
-	now := j.decisionTime(g, e, stored)
+func (dc *decisionChecker) explainViolation(
+	g *view.Group, e *journal.Event, storedAt time.Time,
+) string {
+	now := dc.decisionTime(g, e, storedAt)
 	var c *view.Component
 	if e.Component != "" {
-		if c = g.Components[e.Component]; c == nil {
+		c = g.Components[e.Component]
+		if c == nil {
 			return "nothing is known of its component"
 		}
 	}
-	if j.isAllowed(g, c, e, now) {
+
+	if dc.isAllowed(g, c, e, now) {
 		return ""
 	}
-	for _, state := range j.recentStates.find(g, e.Component) {
-		if j.isAllowed(g, state, e, now) {
+	for _, state := range dc.recentStates.find(g, e.Component) {
+		if dc.isAllowed(g, state, e, now) {
 			return ""
 		}
 	}
-	return fmt.Sprintf("no rule has it decided at %s: %s", now.UTC().Format(time.RFC3339Nano), j.describeProposals(g, c, now))
+	return fmt.Sprintf("no rule has it decided at %s: %s",
+		now.UTC().Format(time.RFC3339Nano), dc.describeProposals(g, c, now))
 }
 
-// decisionTime returns the time that a decision states. If that time is
-// impossible, it returns the nearest possible one.
-func (j *decisionChecker) decisionTime(g *view.Group, e *journal.Event, stored time.Time) time.Time {
-	earliest, latest := j.takeoverTime, j.view.Time()
-	if s := j.groupVersions[g.Name]; s != nil && s.startTime.After(earliest) {
-		earliest = s.startTime
+// decisionTime returns the time at which to evaluate the rules. That is the
+// time that the decision states, but no earlier than the projector's takeover
+// or the group's current version, and not much later than its record. A false
+// time could otherwise make any timeout look expired.
+func (dc *decisionChecker) decisionTime(g *view.Group, e *journal.Event, storedAt time.Time) time.Time {
+	earliest := dc.takeoverTime
+	if current := dc.groupVersions[g.Name]; current != nil && current.startTime.After(earliest) {
+		earliest = current.startTime
 	}
-	if stored.After(latest) {
-		latest = stored
+
+	latest := dc.view.Time()
+	if storedAt.After(latest) {
+		latest = storedAt
 	}
+
 	switch {
 	case e.Time.Before(earliest):
 		return earliest
@@ -131,27 +163,31 @@ func (j *decisionChecker) decisionTime(g *view.Group, e *journal.Event, stored t
 
 // isAllowed reports whether the rules make this decision on this state, for any
 // possible liveness. It sets possibleFollowers.
-func (j *decisionChecker) isAllowed(g *view.Group, c *view.Component, e *journal.Event, now time.Time) bool {
+func (dc *decisionChecker) isAllowed(
+	g *view.Group, c *view.Component, e *journal.Event, now time.Time,
+) bool {
 	found := false
 	for live := range possibleLiveness(g, c, e) {
 		for _, p := range g.Proposals(c, now, live) {
-			events := p.Events(e.Source, j.epoch(), e.Time)
+			events := p.Events(e.Source, dc.epoch(), e.Time)
 			if !isSameDecision(&events[0], e) {
 				continue
 			}
 			found = true
 			if len(events) == 1 {
-				j.possibleFollowers = nil
+				// The decision is valid by itself, so nothing has to follow it.
+				dc.possibleFollowers = nil
 				return true
 			}
-			j.possibleFollowers = append(j.possibleFollowers, events[1])
+			dc.possibleFollowers = append(dc.possibleFollowers, events[1])
 		}
 	}
 	return found
 }
 
-func (j *decisionChecker) epoch() uint64 {
-	epoch, _ := j.view.Projector()
+// epoch returns the sequence at which the current projector took over.
+func (dc *decisionChecker) epoch() uint64 {
+	epoch, _ := dc.view.Projector()
 	return epoch
 }
 
@@ -160,9 +196,11 @@ func (j *decisionChecker) epoch() uint64 {
 // the projector. The other fields are compared here, but not the reason: its
 // wording may change between versions.
 func isSameDecision(want, got *journal.Event) bool {
-	if want.ID != got.ID || want.Group != got.Group || want.Component != got.Component || want.Data.Kind() != got.Data.Kind() {
+	if want.ID != got.ID || want.Group != got.Group || want.Component != got.Component ||
+		want.Data.Kind() != got.Data.Kind() {
 		return false
 	}
+
 	switch w := want.Data.(type) {
 	case *journal.Yield:
 		d := got.Data.(*journal.Yield)
@@ -190,17 +228,17 @@ func isSameDecision(want, got *journal.Event) bool {
 
 // describeProposals describes the decisions that the rules would make at that
 // time. It is part of the violation's text.
-func (j *decisionChecker) describeProposals(g *view.Group, c *view.Component, now time.Time) string {
-	var all []string
+func (dc *decisionChecker) describeProposals(g *view.Group, c *view.Component, now time.Time) string {
+	var descriptions []string
 	for _, p := range g.Proposals(c, now, view.Liveness{}) {
 		for _, data := range p.Data {
-			all = append(all, data.Kind()+describeDecision(data))
+			descriptions = append(descriptions, data.Kind()+describeDecision(data))
 		}
 	}
-	if len(all) == 0 {
+	if len(descriptions) == 0 {
 		return "nothing was to be decided there"
 	}
-	return "what was to be decided there is " + strings.Join(all, ", ")
+	return "what was to be decided there is " + strings.Join(descriptions, ", ")
 }
 
 func describeDecision(data journal.Data) string {
@@ -218,45 +256,51 @@ func describeDecision(data journal.Data) string {
 }
 
 // recordApplied updates the checker after the view has applied a record.
-func (j *decisionChecker) recordApplied(r *journal.Record, result view.Result) {
+func (dc *decisionChecker) recordApplied(r *journal.Record, result view.Result) {
 	if _, ok := r.Event.Data.(*journal.Takeover); ok && r.Err == nil {
-		j.takeoverTime = j.view.Time()
+		dc.takeoverTime = dc.view.Time()
 	}
-	if len(j.possibleFollowers) > 0 && result.Verdict == view.Applied {
-		j.requiredFollower.sequence, j.requiredFollower.events = r.Sequence+1, j.possibleFollowers
-		j.requiredFollower.violation = newViolation(r, Batch,
-			"the "+j.possibleFollowers[0].Data.Kind()+" that was decided with it does not follow")
+
+	if len(dc.possibleFollowers) > 0 && result.Verdict == view.Applied {
+		dc.requiredFollower.sequence = r.Sequence + 1
+		dc.requiredFollower.events = dc.possibleFollowers
+		dc.requiredFollower.violation = newViolation(r, Batch,
+			"the "+dc.possibleFollowers[0].Data.Kind()+" that was decided with it does not follow")
 	}
+
 	g := result.Group
 	if g == nil {
 		return
 	}
-	s := j.groupVersions[g.Name]
-	if s == nil {
-		s = &groupVersion{}
-		j.groupVersions[g.Name] = s
+	current := dc.groupVersions[g.Name]
+	if current == nil {
+		current = &groupVersion{}
+		dc.groupVersions[g.Name] = current
 	}
-	if s.version != g.Version {
-		s.version, s.startTime = g.Version, j.view.Time()
+	if current.version != g.Version {
+		current.version = g.Version
+		current.startTime = dc.view.Time()
 	}
 }
 
 // missingFollower returns a violation if the previous decision required another
 // one in this record, and the record has none.
-func (j *decisionChecker) missingFollower(r *journal.Record) []Violation {
-	wasRequired := j.requiredFollower.events != nil && r.Sequence == j.requiredFollower.sequence
-	isMissing := wasRequired && (r.Err != nil || !j.isRequiredFollower(&r.Event))
-	if r.Sequence > j.requiredFollower.sequence {
-		j.requiredFollower.events = nil
+func (dc *decisionChecker) missingFollower(r *journal.Record) []Violation {
+	wasRequired := dc.requiredFollower.events != nil && r.Sequence == dc.requiredFollower.sequence
+	isMissing := wasRequired && (r.Err != nil || !dc.isRequiredFollower(&r.Event))
+	if r.Sequence > dc.requiredFollower.sequence {
+		dc.requiredFollower.events = nil
 	}
 	if !isMissing {
 		return nil
 	}
-	return []Violation{j.requiredFollower.violation}
+	return []Violation{dc.requiredFollower.violation}
 }
 
 // isRequiredFollower reports whether an event is one of the decisions that the
 // previous record requires.
-func (j *decisionChecker) isRequiredFollower(e *journal.Event) bool {
-	return slices.ContainsFunc(j.requiredFollower.events, func(want journal.Event) bool { return isSameDecision(&want, e) })
+func (dc *decisionChecker) isRequiredFollower(e *journal.Event) bool {
+	return slices.ContainsFunc(dc.requiredFollower.events, func(want journal.Event) bool {
+		return isSameDecision(&want, e)
+	})
 }

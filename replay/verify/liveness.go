@@ -10,31 +10,40 @@ import (
 	"github.com/leadership-journal/journald/view"
 )
 
-// possibleLiveness returns the heartbeat and lease states that a projector may
-// have seen when it made a decision. The journal doesn't have them, except for
-// a stale, which states the silence. For other decisions in a managed election,
-// it tries the states that explain the decision: the chosen candidate was
-// alive, and the leases of all others may have expired. An external election
-// doesn't depend on them.
+// possibleLiveness yields the states of the candidates' heartbeats that could
+// explain the decision e.
+//
+// To verify a decision, the rules are run again. But they depend on heartbeats,
+// which the journal does not record. Rather than try every combination, this
+// gives the decision the benefit of the doubt: if it chose candidate A, assume
+// that A was alive and all other leases had expired. So a grant to an
+// ineligible candidate is detected, but not one that passed over a better
+// candidate.
+//
+// The yielded values share a map, and are valid for only one iteration.
 func possibleLiveness(g *view.Group, c *view.Component, e *journal.Event) iter.Seq[view.Liveness] {
 	return func(yield func(view.Liveness) bool) {
+		// A report of a silent candidate states the relevant heartbeat itself.
 		if d, ok := e.Data.(*journal.Stale); ok {
 			h := view.Holder{Group: g.Name, Candidate: d.Candidate, Incarnation: d.Incarnation}
 			yield(view.Liveness{Stale: map[view.Holder]time.Time{h: d.Since}})
 			return
 		}
+
+		// Leases matter only for components that journald elects itself.
 		if c == nil || g.Policy.Election != policy.Managed {
 			yield(view.Liveness{})
 			return
 		}
-		w := &expiredLeases{group: g, component: c, expired: map[view.Holder]time.Time{}}
-		w.expireAll()
-		w.tryDecision(e.Data, yield)
+
+		leases := &expiredLeases{group: g, component: c, expired: map[view.Holder]time.Time{}}
+		leases.expireAll()
+		leases.tryDecision(e.Data, yield)
 	}
 }
 
-// unknownExpiry returns the time that stands for the expiry of a lease if the
-// journal doesn't have it.
+// unknownExpiry returns a nonzero time in the distant past, as a stand-in for
+// an expiry that was not recorded.
 func unknownExpiry() time.Time { return time.Unix(1, 0).UTC() }
 
 // expiredLeases generates the possible states of a component's leases: all have
@@ -47,79 +56,101 @@ type expiredLeases struct {
 
 // expireAll marks the leases of all candidates and of the current holder as
 // expired.
-func (w *expiredLeases) expireAll() {
-	for _, k := range w.group.Candidates {
-		if k.Joined != 0 {
-			w.expired[w.holderOf(k)] = unknownExpiry()
+func (l *expiredLeases) expireAll() {
+	for _, candidate := range l.group.Candidates {
+		if candidate.Joined != 0 {
+			l.expired[l.holderOf(candidate)] = unknownExpiry()
 		}
 	}
-	if t := w.component.Term; t != nil {
-		w.expired[w.termHolder()] = unknownExpiry()
+	if l.component.Term != nil {
+		l.expired[l.termHolder()] = unknownExpiry()
 	}
 }
 
-func (w *expiredLeases) holderOf(k *view.Candidate) view.Holder {
-	return view.Holder{Group: w.group.Name, Candidate: k.Name, Incarnation: k.Incarnation}
+func (l *expiredLeases) holderOf(candidate *view.Candidate) view.Holder {
+	return view.Holder{
+		Group:       l.group.Name,
+		Candidate:   candidate.Name,
+		Incarnation: candidate.Incarnation,
+	}
 }
 
-func (w *expiredLeases) termHolder() view.Holder {
-	return view.Holder{Group: w.group.Name, Candidate: w.component.Term.Candidate, Incarnation: w.component.Term.Incarnation}
+func (l *expiredLeases) termHolder() view.Holder {
+	return view.Holder{
+		Group:       l.group.Name,
+		Candidate:   l.component.Term.Candidate,
+		Incarnation: l.component.Term.Incarnation,
+	}
 }
 
 // tryDecision yields the lease states that may explain a decision.
-func (w *expiredLeases) tryDecision(data journal.Data, yield func(view.Liveness) bool) {
+func (l *expiredLeases) tryDecision(data journal.Data, yield func(view.Liveness) bool) {
 	switch d := data.(type) {
 	case *journal.Yield:
-		w.tryLiveCandidate(d.To, nil, yield)
+		l.tryLiveCandidate(d.To, nil, yield)
 	case *journal.Grant:
-		w.tryLiveCandidate(d.Candidate, nil, yield)
+		l.tryLiveCandidate(d.Candidate, nil, yield)
 	case *journal.Revoke:
-		w.tryRevoke(d, yield)
+		l.tryRevoke(d, yield)
 	default:
-		if yield(view.Liveness{}) && yield(view.Liveness{Lapsed: w.expired}) {
-			yield(view.Liveness{Lapsed: w.expired, Ended: w.endOfTerm()})
+		// The decision names no successor. Try with all leases valid, with all
+		// expired, and with the holder's expired for good.
+		if yield(view.Liveness{}) && yield(view.Liveness{Lapsed: l.expired}) {
+			yield(view.Liveness{Lapsed: l.expired, Ended: l.endOfTerm()})
 		}
 	}
 }
 
-// tryLiveCandidate yields the lease states in which only this candidate is
-// alive.
-func (w *expiredLeases) tryLiveCandidate(name string, ended map[view.Holder]view.Ending, yield func(view.Liveness) bool) bool {
-	k := w.group.Candidates[name]
-	if k == nil {
-		return yield(view.Liveness{Lapsed: w.expired, Ended: ended})
+// tryLiveCandidate yields the state in which only the named candidate is alive,
+// and returns the result of yield. It leaves l.expired unchanged.
+func (l *expiredLeases) tryLiveCandidate(
+	name string, ended map[view.Holder]view.Ending, yield func(view.Liveness) bool,
+) bool {
+	candidate := l.group.Candidates[name]
+	if candidate == nil {
+		return yield(view.Liveness{Lapsed: l.expired, Ended: ended})
 	}
-	h := w.holderOf(k)
-	since, ok := w.expired[h]
-	delete(w.expired, h)
-	wantsMore := yield(view.Liveness{Lapsed: w.expired, Ended: ended})
-	if ok {
-		w.expired[h] = since
+
+	holder := l.holderOf(candidate)
+	since, wasExpired := l.expired[holder]
+	delete(l.expired, holder)
+	wantsMore := yield(view.Liveness{Lapsed: l.expired, Ended: ended})
+	if wasExpired {
+		l.expired[holder] = since
 	}
 	return wantsMore
 }
 
 // endOfTerm returns the entry that marks the lease of the current holder as
 // expired for good, or nil if there is no holder.
-func (w *expiredLeases) endOfTerm() map[view.Holder]view.Ending {
-	if w.component.Term == nil {
+func (l *expiredLeases) endOfTerm() map[view.Holder]view.Ending {
+	if l.component.Term == nil {
 		return nil
 	}
-	return map[view.Holder]view.Ending{w.termHolder(): {Since: unknownExpiry(), Sequence: w.component.Term.Epoch}}
+	return map[view.Holder]view.Ending{l.termHolder(): {
+		Since:    unknownExpiry(),
+		Sequence: l.component.Term.Epoch,
+	}}
 }
 
 // tryRevoke yields the lease states that may explain a revoke: one for each
 // possible successor, and one without a successor. Only the grant after the
 // revoke names the successor.
-func (w *expiredLeases) tryRevoke(d *journal.Revoke, yield func(view.Liveness) bool) {
+func (l *expiredLeases) tryRevoke(d *journal.Revoke, yield func(view.Liveness) bool) {
 	var ended map[view.Holder]view.Ending
 	if d.Reason == "expired" {
-		ended = w.endOfTerm()
+		ended = l.endOfTerm()
 	}
-	for name, k := range w.group.Candidates {
-		if k.Joined != 0 && slices.Contains(k.Components, w.component.Name) && !w.tryLiveCandidate(name, ended, yield) {
+
+	for name, candidate := range l.group.Candidates {
+		isPossibleSuccessor := candidate.Joined != 0 &&
+			slices.Contains(candidate.Components, l.component.Name)
+		if !isPossibleSuccessor {
+			continue
+		}
+		if !l.tryLiveCandidate(name, ended, yield) {
 			return
 		}
 	}
-	yield(view.Liveness{Lapsed: w.expired, Ended: ended})
+	yield(view.Liveness{Lapsed: l.expired, Ended: ended})
 }

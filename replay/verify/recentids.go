@@ -9,26 +9,38 @@ import (
 // RepeatedEvent).
 const duplicateWindow = 2 * time.Minute
 
-// minRecentIDs is the minimum number of ids that are remembered, if there were
-// so many within the window. It suffices for 2,000 records a second.
+// minRecentIDs is the capacity of one generation of recentIDs. It covers the
+// whole window at up to 2,000 records a second.
 const minRecentIDs = 1 << 18
 
-// recentIDs remembers the event ids of the last two minutes, to find repeated
-// events. It stores two hashes of each id. If there are more than
-// [minRecentIDs] in the window, it may forget older ones. It never keeps more
-// than twice as many.
+// idHash is a 128-bit hash of an event's source and id, wide enough that
+// collisions can be ignored.
+type idHash [2]uint64
+
+// recentIDs detects events that are repeated within duplicateWindow, in bounded
+// memory.
+//
+// Instead of expiring ids one by one, it keeps two generations. New ids go into
+// the current one, and lookups consult both. Once the current generation is
+// full or as old as the window, it replaces the previous one. So an id is
+// remembered for the whole window unless minRecentIDs others follow it, and
+// never more than twice that number are kept.
 type recentIDs struct {
-	seeds [2]maphash.Seed
-	// currentTimes and previousTimes map ids to their times in Unix
-	// nanoseconds. When currentTimes is full or the window has passed, it
-	// becomes previousTimes.
-	currentTimes, previousTimes map[[2]uint64]int64
-	currentStart                time.Time // start of currentTimes; zero: the time of the next id
-	hashBuffer                  []byte    // the text that is hashed
+	seeds [2]maphash.Seed // one for each half of an idHash
+
+	// The generations map each id to its last occurrence, in Unix
+	// nanoseconds.
+	currentTimes, previousTimes map[idHash]int64
+
+	currentStart time.Time // when the current generation began
+	hashBuffer   []byte    // reused to avoid an allocation per id
 }
 
 func newRecentIDs() *recentIDs {
-	return &recentIDs{seeds: [2]maphash.Seed{maphash.MakeSeed(), maphash.MakeSeed()}, currentTimes: map[[2]uint64]int64{}}
+	return &recentIDs{
+		seeds:        [2]maphash.Seed{maphash.MakeSeed(), maphash.MakeSeed()},
+		currentTimes: map[idHash]int64{},
+	}
 }
 
 // add remembers an id of a source, and reports whether it occurred within the
@@ -36,11 +48,11 @@ func newRecentIDs() *recentIDs {
 func (s *recentIDs) add(source, id string, at time.Time) bool {
 	if at.Sub(s.currentStart) >= duplicateWindow || len(s.currentTimes) == minRecentIDs {
 		s.previousTimes = s.currentTimes
-		s.currentTimes = make(map[[2]uint64]int64, len(s.previousTimes))
+		s.currentTimes = make(map[idHash]int64, len(s.previousTimes))
 		s.currentStart = at
 	}
-	s.hashBuffer = append(append(append(s.hashBuffer[:0], source...), '|'), id...)
-	key := [2]uint64{maphash.Bytes(s.seeds[0], s.hashBuffer), maphash.Bytes(s.seeds[1], s.hashBuffer)}
+
+	key := s.hash(source, id)
 	storedAt, ok := s.currentTimes[key]
 	if !ok {
 		storedAt, ok = s.previousTimes[key]
@@ -49,9 +61,17 @@ func (s *recentIDs) add(source, id string, at time.Time) bool {
 	return ok && at.UnixNano()-storedAt < int64(duplicateWindow)
 }
 
-// reset forgets all ids. The time of the next one may be earlier.
+func (s *recentIDs) hash(source, id string) idHash {
+	s.hashBuffer = append(s.hashBuffer[:0], source...)
+	s.hashBuffer = append(s.hashBuffer, '|')
+	s.hashBuffer = append(s.hashBuffer, id...)
+	return idHash{maphash.Bytes(s.seeds[0], s.hashBuffer), maphash.Bytes(s.seeds[1], s.hashBuffer)}
+}
+
+// reset forgets all ids. Call it before passing add a time that is earlier than
+// the previous one.
 func (s *recentIDs) reset() {
 	s.previousTimes = nil
-	s.currentTimes = map[[2]uint64]int64{}
+	s.currentTimes = map[idHash]int64{}
 	s.currentStart = time.Time{}
 }

@@ -11,15 +11,22 @@ import (
 // maxRecentStates limits the number of states that recentStates keeps.
 const maxRecentStates = 1 << 12
 
-// recentStates keeps earlier states of components, to check decisions that were
-// made on them. Some records change a component without changing its group's
-// version: observations, pushes, and late reports of a previous holder. A
-// decision on the state before such a record is still valid after it.
+// recentStates keeps copies of earlier states of components, so that a decision
+// can be checked against the state on which it was actually made.
+//
+// Other records may be stored between a decision and its own record. Most of
+// them raise the version of the group, which voids the decision. But some
+// change a component without doing so: observations of targets, writes to them,
+// and late reports from a former leader. The decision then stays valid,
+// although the state just before its record may no longer justify it.
+//
+// All components share one ring buffer, which overwrites its oldest state.
 type recentStates struct {
-	states   []componentState // a ring buffer
-	nextSlot int
+	states   []componentState // grows to maxRecentStates
+	nextSlot int              // index that add writes next
 }
 
+// componentState is a copy of a component at some version of its group.
 type componentState struct {
 	group     string
 	version   uint64
@@ -28,7 +35,7 @@ type componentState struct {
 
 // add keeps the component's state before a record that may change it without
 // changing the group's version.
-func (f *recentStates) add(g *view.Group, r *journal.Record) {
+func (rs *recentStates) add(g *view.Group, r *journal.Record) {
 	switch r.Event.Data.(type) {
 	case *journal.Push, *journal.Watch, *journal.Release, *journal.Revoke:
 	default:
@@ -37,63 +44,71 @@ func (f *recentStates) add(g *view.Group, r *journal.Record) {
 	if g == nil || g.Components[r.Event.Component] == nil {
 		return
 	}
-	if len(f.states) < maxRecentStates {
-		f.states = append(f.states, componentState{})
+
+	if len(rs.states) < maxRecentStates {
+		rs.states = append(rs.states, componentState{})
 	}
-	s := &f.states[f.nextSlot]
-	f.nextSlot = (f.nextSlot + 1) % maxRecentStates
-	s.group, s.version = g.Name, g.Version
-	copyComponent(&s.component, g.Components[r.Event.Component])
+	state := &rs.states[rs.nextSlot]
+	rs.nextSlot = (rs.nextSlot + 1) % maxRecentStates
+
+	state.group = g.Name
+	state.version = g.Version
+	copyComponent(&state.component, g.Components[r.Event.Component])
 }
 
-// copyComponent copies the component c to old, and reuses the memory of old.
-// Later changes of the view don't affect the copy.
-func copyComponent(old, c *view.Component) {
-	targets, handover := old.Targets, old.Handover
-	*old = *c
-	if c.Targets != nil {
-		old.Targets = copyTargets(c.Targets, targets)
+// copyComponent copies src to dst, reusing the memory of dst. The targets and
+// the handover, which the view modifies in place, are copied deeply.
+func copyComponent(dst, src *view.Component) {
+	targets, handover := dst.Targets, dst.Handover
+	*dst = *src
+
+	if src.Targets != nil {
+		dst.Targets = copyTargets(targets, src.Targets)
 	}
-	if c.Handover != nil {
+	if src.Handover != nil {
 		if handover == nil {
 			handover = &view.Handover{}
 		}
-		*handover = *c.Handover
-		handover.Stopping, handover.Overlaps = slices.Clone(c.Handover.Stopping), slices.Clone(c.Handover.Overlaps)
-		old.Handover = handover
+		*handover = *src.Handover
+		handover.Stopping = slices.Clone(src.Handover.Stopping)
+		handover.Overlaps = slices.Clone(src.Handover.Overlaps)
+		dst.Handover = handover
 	}
 }
 
-// copyTargets copies targets to a map and reuses the memory of that map. The
-// map may be nil.
-func copyTargets(all, into map[string]*view.Target) map[string]*view.Target {
-	if into == nil {
-		into = make(map[string]*view.Target, len(all))
+// copyTargets makes dst a deep copy of src and returns it. If dst is nil, a new
+// map is allocated.
+func copyTargets(dst, src map[string]*view.Target) map[string]*view.Target {
+	if dst == nil {
+		dst = make(map[string]*view.Target, len(src))
 	}
-	for name, t := range all {
-		target := into[name]
+	for name, t := range src {
+		target := dst[name]
 		if target == nil {
 			target = &view.Target{}
-			into[name] = target
+			dst[name] = target
 		}
 		*target = *t
 		target.Drifts = slices.Clone(t.Drifts)
 	}
-	if len(into) > len(all) {
-		maps.DeleteFunc(into, func(name string, _ *view.Target) bool { return all[name] == nil })
+
+	// Drop the targets that are left over from the map's previous use.
+	if len(dst) > len(src) {
+		maps.DeleteFunc(dst, func(name string, _ *view.Target) bool { return src[name] == nil })
 	}
-	return into
+	return dst
 }
 
 // find returns the earlier states of a component that have the group's current
 // version, the newest first.
-func (f *recentStates) find(g *view.Group, component string) []*view.Component {
-	var all []*view.Component
-	for i := range f.states {
-		s := &f.states[(f.nextSlot+len(f.states)-1-i)%len(f.states)]
-		if s.group == g.Name && s.version == g.Version && s.component.Name == component {
-			all = append(all, &s.component)
+func (rs *recentStates) find(g *view.Group, component string) []*view.Component {
+	var matches []*view.Component
+	newest := rs.nextSlot + len(rs.states) - 1
+	for age := range rs.states {
+		state := &rs.states[(newest-age)%len(rs.states)]
+		if state.group == g.Name && state.version == g.Version && state.component.Name == component {
+			matches = append(matches, &state.component)
 		}
 	}
-	return all
+	return matches
 }

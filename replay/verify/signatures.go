@@ -7,12 +7,14 @@ import (
 	"github.com/leadership-journal/journald/replay/seal"
 )
 
-// checkSignature checks the author's signature of a valid event, if it has one.
-// A redacted record no longer has the signed text.
+// checkSignature reports a violation if an event's signature is wrong or, when
+// [Options.Authors] is set, was made with another key. Signing is optional, so
+// unsigned events pass. So do redacted ones, which have lost the signed text.
 func (v *verifier) checkSignature(r *journal.Record) {
 	if r.Redacted != nil || !seal.IsSigned(&r.Event) {
 		return
 	}
+
 	key, err := seal.VerifyEvent(&r.Event, r.Raw)
 	switch {
 	case err != nil:

@@ -6,22 +6,21 @@
 //   - No record is missing, moved or changed. It compares the sequences, and
 //     each root and view hash in a checkpoint record, a snapshot or an
 //     auditor's checkpoint.
-//   - The projector's records come from the instance that took over.
+//   - Decisions come from the projector, the instance that took over last.
 //   - Each signed event matches its author's signature.
 //   - The rules allow each effective decision, on the view before it and at the
 //     time that it states.
 //
-// Two things can't be shown. A decision depends on the heartbeats that its
-// projector had seen, and the journal has no more of them than the decision
-// states. If it states none, Run assumes those that allow the decision. And
-// somebody who has the journal and the key of its checkpoints can write another
-// history. Only a checkpoint that a third party keeps reveals that.
+// There are two limits. Decisions depend on heartbeats, which the journal does
+// not record, so Run assumes heartbeats that allow each decision. And anybody
+// with both the journal and its signing key can write another history. Only a
+// checkpoint that a third party keeps reveals that.
 //
-// Void and repeated decisions, and records that are no valid events, are no
-// violations: they are normal in a journal with many writers. A redacted record
-// keeps its place in the Merkle tree, but its original text is unknown. It is
-// checked with its new text, and counted. Memory grows with the view, not with
-// the length of the journal.
+// Void decisions (those that were outdated when they were stored), repeated
+// events and invalid events are not violations: they are normal in a journal
+// with many writers. A redacted record keeps its place in the Merkle tree, and
+// is checked with its new text. Memory grows with the view, the state derived
+// from the records, and not with the length of the journal.
 package verify
 
 import (
@@ -41,39 +40,34 @@ import (
 // Violation is a contradiction in a journal. A journal that journald wrote and
 // nobody changed has none.
 type Violation struct {
-	Sequence uint64 `json:"sequence"` // sequence of the record that shows it
-	// The violated rule, one of the constants below.
-	Rule   string `json:"rule"`
-	About  string `json:"about,omitzero"`
-	Kind   string `json:"kind,omitzero"` // of the event
-	Detail string `json:"detail"`
+	Sequence uint64 `json:"sequence"`       // sequence of the record that shows it
+	Rule     string `json:"rule"`           // one of the constants below
+	About    string `json:"about,omitzero"` // GROUP or GROUP/COMPONENT
+	Kind     string `json:"kind,omitzero"`  // kind of the record's event
+	Detail   string `json:"detail"`
 }
 
 // The rules that a journal must follow.
 const (
-	Sequence = "sequence" // each record has the next sequence: none is missing
-	Place    = "place"    // the subject and the time of each record are valid
-	// Only the instance that took over last writes as the projector.
-	Author   = "author"
-	Decision = "decision" // the rules of elections allow each decision
-	Batch    = "batch"    // decisions of one batch follow each other directly
-	Root     = "root"     // the Merkle root equals the one that a checkpoint or another claim states
-	Hash     = "view"     // the hash of the view equals the one that a checkpoint or another claim states
-	End      = "end"      // the journal reaches the last record that a claim covers
-	// The signature of an event is valid, and made with a trusted key.
-	Signature = "signature"
+	Sequence  = "sequence"  // no record is missing or out of order
+	Place     = "place"     // each record has a valid subject and time
+	Author    = "author"    // only the active instance writes decisions
+	Decision  = "decision"  // the election rules allow each decision
+	Batch     = "batch"     // decisions of one batch are adjacent
+	Root      = "root"      // the Merkle root matches each Claim
+	Hash      = "view"      // the hash of the view matches each Claim
+	End       = "end"       // the journal has all records that a Claim covers
+	Signature = "signature" // signatures are valid and by trusted keys
 )
 
 // Claim is a Merkle root or a view hash of the journal up to a record, as a
 // checkpoint, a snapshot or an export states it. Run computes both and compares
 // them.
 type Claim struct {
-	By       string    // origin of the claim as it appears in messages, such as "checkpoint record 7"
+	By       string    // origin for messages, such as "checkpoint record 7"
 	Sequence uint64    // sequence of the newest record that the claim covers
-	Root     tlog.Hash // Merkle root of the journal up to Sequence; zero: not stated
-	// Hash of the view at Sequence, as [view.View.Hash] returns it; empty:
-	// not stated.
-	View string
+	Root     tlog.Hash // Merkle root, or zero if not stated
+	View     string    // result of [view.View.Hash], or empty if not stated
 }
 
 // Options configure the verification of a journal.
@@ -82,8 +76,8 @@ type Options struct {
 	// checkpoint records.
 	Claims []Claim
 
-	// Authors are the public keys with which events may be signed. Empty:
-	// any key.
+	// Authors are the public keys with which events may be signed. If
+	// empty, any key is accepted.
 	Authors []string
 
 	// Report is called with each violation, never concurrently.
@@ -100,21 +94,25 @@ type Options struct {
 
 // Summary counts the checks of a verification.
 type Summary struct {
-	Records   uint64    `json:"records"`
-	First     uint64    `json:"first"`
-	Last      uint64    `json:"last"`
-	Until     time.Time `json:"until,omitzero"` // time of the newest record
-	Root      string    `json:"root"`
-	View      string    `json:"viewHash"`
-	Claims    int       `json:"claims"`    // compared roots and view hashes
-	Unchecked int       `json:"unchecked"` // claims without a comparison, because a record was redacted or the claim came too late
-	// View hashes that could not be compared, since another version of
-	// journald's view computed them.
+	Records uint64    `json:"records"`
+	First   uint64    `json:"first"`
+	Last    uint64    `json:"last"`
+	Until   time.Time `json:"until,omitzero"` // time of the newest record
+	Root    string    `json:"root"`
+	View    string    `json:"viewHash"`
+
+	// Claims counts the roots and view hashes that were compared.
+	Claims int `json:"claims"`
+	// Unchecked counts the claims that were not compared, because a record
+	// was redacted or the claim was found too late.
+	Unchecked int `json:"unchecked"`
+	// OtherView counts the view hashes that were not compared, because
+	// another version of the view computed them.
 	OtherView int `json:"otherView"`
-	// Decisions with an effect. Each was checked by the rules.
-	Decisions uint64 `json:"decisions"`
-	Void      uint64 `json:"void"`    // decisions without effect
-	Invalid   uint64 `json:"invalid"` // records that are not valid events
+
+	Decisions uint64 `json:"decisions"` // decisions that took effect and were checked
+	Void      uint64 `json:"void"`      // decisions without effect
+	Invalid   uint64 `json:"invalid"`   // records that are not valid events
 
 	// Repeated counts records with the id of another record less than 2
 	// minutes earlier. The check remembers at least the newest 262,144 ids.
@@ -132,33 +130,40 @@ type Summary struct {
 	Violations int `json:"violations"` // reported violations
 }
 
-// Run reads a journal and reports its violations. It returns only errors of the
-// source. The summary covers the records read before the error.
+// Run reads a journal and passes its violations to [Options.Report]. A
+// violation is not an error: Run fails only if the source does, and the summary
+// then covers the records read so far.
 func Run(ctx context.Context, source replay.Source, o Options) (Summary, error) {
 	out := &reporter{onViolation: o.Report}
 	v := newVerifier(out)
 	v.authors = o.Authors
-	w := newClaimChecker(out, o, v.view, v.checkRecord)
-	err := readAll(ctx, source, w)
+	claims := newClaimChecker(out, o, v.view, v.checkRecord)
+
+	err := readAll(ctx, source, claims)
 	if err == nil {
-		w.finish(o.End)
+		claims.finish(o.End)
 	} else {
-		w.applyUntil(0)
+		claims.applyUntil(0)
 	}
-	v.summarize(w)
-	// For some claims, the records that they cover had already been
-	// applied. Read the journal again to compare them.
-	if err == nil && len(w.lateClaims) > 0 && !o.Once {
-		o.Claims = w.lateClaims
+	v.summarize(claims)
+
+	// A claim can be compared only at the record that it describes. Claims
+	// that were found after that point need a second pass.
+	if err == nil && len(claims.lateClaims) > 0 && !o.Once {
+		o.Claims = claims.lateClaims
 		secondView := view.New()
-		secondPass := newClaimChecker(out, o, secondView, func(r *journal.Record) { secondView.Apply(r) })
+		secondPass := newClaimChecker(out, o, secondView, func(r *journal.Record) {
+			secondView.Apply(r)
+		})
 		secondPass.ignoreCheckpointRecords = true
 		if err = source.Each(ctx, 1, secondPass.addBatch); err == nil {
 			secondPass.finish(nil)
 		}
-		v.summary.Claims, v.summary.Unchecked = v.summary.Claims+secondPass.comparedClaims, w.uncheckedClaims+secondPass.uncheckedClaims
+		v.summary.Claims += secondPass.comparedClaims
+		v.summary.Unchecked = claims.uncheckedClaims + secondPass.uncheckedClaims
 		v.summary.OtherView += secondPass.otherVersionClaims
 	}
+
 	v.summary.Violations = out.count
 	if err != nil {
 		return v.summary, fmt.Errorf("read the journal: %w", err)
@@ -166,17 +171,18 @@ func Run(ctx context.Context, source replay.Source, o Options) (Summary, error) 
 	return v.summary, nil
 }
 
-// readAll reads the journal once, and checks its records and its claims
-// concurrently.
-func readAll(ctx context.Context, source replay.Source, w *claimChecker) error {
+// readAll reads the journal once. The checks run in a second goroutine, so that
+// they overlap with the reading.
+func readAll(ctx context.Context, source replay.Source, claims *claimChecker) error {
 	batches := make(chan []journal.Record, 8)
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
 		for batch := range batches {
-			_ = w.addBatch(batch) // addBatch never returns an error
+			_ = claims.addBatch(batch) // addBatch never returns an error
 		}
 	}()
+
 	err := source.Each(ctx, 1, func(batch []journal.Record) error {
 		batches <- batch
 		return ctx.Err()
@@ -227,14 +233,14 @@ func (v *verifier) reportf(rule, format string, args ...any) {
 }
 
 func newViolation(r *journal.Record, rule, detail string) Violation {
-	found := Violation{Sequence: r.Sequence, Rule: rule, Detail: detail}
+	violation := Violation{Sequence: r.Sequence, Rule: rule, Detail: detail}
 	if r.Event.Data != nil {
-		found.Kind = r.Event.Data.Kind()
+		violation.Kind = r.Event.Data.Kind()
 	}
 	if r.Event.Group != "" {
-		found.About = strings.TrimSuffix(r.Event.Group+"/"+r.Event.Component, "/")
+		violation.About = strings.TrimSuffix(r.Event.Group+"/"+r.Event.Component, "/")
 	}
-	return found
+	return violation
 }
 
 // checkRecord checks a record and applies it to the view.
@@ -252,19 +258,24 @@ func (v *verifier) checkRecord(r *journal.Record) {
 		v.checkAuthor(r)
 		v.checkSignature(r)
 	}
+
 	for _, missing := range v.decisions.missingFollower(r) {
 		v.reporter.report(missing)
 	}
-	found, force := v.decisions.checkDecision(r)
+
+	// A decision is checked against the state before it, but counts only if
+	// the view then accepts it.
+	violation, isEffective := v.decisions.checkDecision(r)
 	result := v.view.Apply(r)
 	v.decisions.recordApplied(r, result)
+
 	switch {
 	case result.Verdict == view.Void:
 		v.summary.Void++
-	case force && result.Verdict == view.Applied:
+	case isEffective && result.Verdict == view.Applied:
 		v.summary.Decisions++
-		if found != "" {
-			v.reportf(Decision, "%s", found)
+		if violation != "" {
+			v.reportf(Decision, "%s", violation)
 		}
 	}
 }
@@ -275,19 +286,24 @@ func (v *verifier) checkSequenceAndSubject(r *journal.Record) {
 	case v.summary.Records == 0 && r.Sequence != 1:
 		v.reportf(Sequence, "the journal begins with this record, so that what came before it is missing")
 	case r.Sequence > v.nextSequence:
-		v.reportf(Sequence, "%s missing before this record", missingRecordsText(v.nextSequence, r.Sequence-1))
+		v.reportf(Sequence, "%s missing before this record",
+			missingRecordsText(v.nextSequence, r.Sequence-1))
 	case r.Sequence < v.nextSequence:
-		v.reportf(Sequence, "this record comes after %d: it was moved, or stands here twice", v.nextSequence-1)
+		v.reportf(Sequence, "this record comes after %d: it was moved, or stands here twice",
+			v.nextSequence-1)
 	}
+
 	// For a valid event, the decoder has already checked the subject.
 	if r.Err != nil && !strings.HasPrefix(r.Subject, "leadership.") {
-		v.reportf(Place, "its subject %q is none that a journal takes", r.Subject)
+		v.reportf(Place, "its subject %q is not valid in a journal", r.Subject)
 	}
+
 	if v.summary.Records == 0 {
 		v.summary.First = r.Sequence
 	}
 	v.summary.Records++
-	v.summary.Last, v.nextSequence = r.Sequence, r.Sequence+1
+	v.summary.Last = r.Sequence
+	v.nextSequence = r.Sequence + 1
 }
 
 func missingRecordsText(from, to uint64) string {
@@ -297,50 +313,53 @@ func missingRecordsText(from, to uint64) string {
 	return fmt.Sprintf("records %d to %d are", from, to)
 }
 
-// checkTime checks that a log can have given this time. It also counts how
-// often the log's clock went back, which may happen when another server of the
-// log becomes its leader.
+// checkTime checks that a record's time is plausible. A time that goes back is
+// only counted, since that may happen when the log changes its leader.
 func (v *verifier) checkTime(r *journal.Record) {
 	if year := r.Time.Year(); year < 2000 || year > 9999 {
-		v.reportf(Place, "its time %s is none that a log gives", r.Time.Format(time.RFC3339))
+		v.reportf(Place, "its time %s is not plausible", r.Time.Format(time.RFC3339))
 	}
 	if r.Time.Before(v.newestTime) {
 		v.summary.Backwards++
 		v.recentIDs.reset() // the clock went back, so the age of the remembered ids is unknown
 	}
-	v.newestTime, v.summary.Until = r.Time, r.Time
+	v.newestTime = r.Time
+	v.summary.Until = r.Time
 }
 
-// countRepeated counts records with the id of a recent record. Such a record is
-// no violation: the log removes duplicates only if the publisher sets a message
-// id, and not among imported records. The ids of effective decisions must be
-// unique; the decision checker compares them.
+// countRepeated counts records with the id of a recent record. That is not a
+// violation: the log removes duplicates only if the publisher sets a message
+// id, and not among imported records. The ids of effective decisions are
+// verified by the decision checker.
 func (v *verifier) countRepeated(r *journal.Record) {
 	if v.recentIDs.add(r.Event.Source, r.Event.ID, r.Time) {
 		v.summary.Repeated++
 	}
 }
 
-// checkAuthor checks that the source of a projector's record is the instance
-// that took over last.
+// checkAuthor checks that a takeover or a decision comes from the instance that
+// it should, and that a decision cites only earlier records as causes.
 func (v *verifier) checkAuthor(r *journal.Record) {
 	epoch, instance := v.view.Projector()
 	switch d := r.Event.Data.(type) {
 	case *journal.Takeover:
+		// An instance announces its own takeover.
 		epoch, instance = 0, d.Instance
 	default:
-		decided, _ := journal.DecisionOf(r.Event.Data)
-		if decided == nil || decided.Projector != epoch {
-			return
+		decision, _ := journal.DecisionOf(r.Event.Data)
+		if decision == nil || decision.Projector != epoch {
+			return // not a decision, or a void one by a former projector
 		}
-		for _, cause := range decided.Cause {
+		for _, cause := range decision.Cause {
 			if cause >= r.Sequence {
 				v.reportf(Decision, "it names record %d as its cause, which was not there yet", cause)
 			}
 		}
 	}
+
 	if want := "projector/" + instance; r.Event.Source != want {
-		v.reportf(Author, "it is by %s, and %s is the projector%s", r.Event.Source, want, sinceText(epoch))
+		v.reportf(Author, "it is by %s, and %s is the projector%s",
+			r.Event.Source, want, sinceText(epoch))
 	}
 }
 
@@ -351,9 +370,10 @@ func sinceText(epoch uint64) string {
 	return fmt.Sprintf(" since record %d", epoch)
 }
 
-func (v *verifier) summarize(w *claimChecker) {
-	v.summary.Root, v.summary.View = w.tree.Root().String(), w.view.Hash()
-	v.summary.Claims = w.comparedClaims
-	v.summary.Unchecked = len(w.lateClaims) + w.uncheckedClaims
-	v.summary.OtherView = w.otherVersionClaims
+func (v *verifier) summarize(claims *claimChecker) {
+	v.summary.Root = claims.tree.Root().String()
+	v.summary.View = claims.view.Hash()
+	v.summary.Claims = claims.comparedClaims
+	v.summary.Unchecked = len(claims.lateClaims) + claims.uncheckedClaims
+	v.summary.OtherView = claims.otherVersionClaims
 }

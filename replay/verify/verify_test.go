@@ -426,7 +426,7 @@ func TestInvalidCheckpointRecords(t *testing.T) {
 	n := uint64(len(records))
 	require.Contains(t, edited(func(c *journal.Checkpoint) { c.Sequence, c.TreeSize = n+1, n+1 }), "is record")
 	require.Contains(t, edited(func(c *journal.Checkpoint) { c.TreeSize-- }), "it seals")
-	require.Contains(t, edited(func(c *journal.Checkpoint) { c.RootHash = "root" }), "no hash in base64")
+	require.Contains(t, edited(func(c *journal.Checkpoint) { c.RootHash = "root" }), "not a hash in base64")
 	require.Contains(t, edited(func(c *journal.Checkpoint) {
 		digits := sha256.Sum256([]byte("another view"))
 		c.ViewHash = fmt.Sprintf("%d-%x", view.HashVersion(c.ViewHash), digits)
@@ -466,8 +466,8 @@ func TestMisplacedRecords(t *testing.T) {
 		{dropped, "6 sequence: records 4 to 5 are missing before this record"},
 		{swapped, "4 sequence: this record comes after 5: it was moved, or stands here twice"},
 		{records[1:], "2 sequence: the journal begins with this record"},
-		{moved, `3 place: its subject "other.place" is none that a journal takes`},
-		{timeless, "1 place: its time 0001-01-01T00:00:00Z is none that a log gives"},
+		{moved, `3 place: its subject "other.place" is not valid in a journal`},
+		{timeless, "1 place: its time 0001-01-01T00:00:00Z is not plausible"},
 	} {
 		_, found := verifyJournal(t, c.records)
 		require.Contains(t, strings.Join(found, "\n"), c.want)
