@@ -7,29 +7,39 @@ import (
 	"github.com/leadership-journal/journald/view"
 )
 
-// gapTimes measures the total time that each component has no leader.
+// gapTimes adds up the gaps of each component in a simulation, the periods in
+// which it needed a leader and had none. The totals show whether another policy
+// would have meant more or less downtime.
+//
+// Call updateAfter for each applied record, and finish before reading totalGap.
+// Time in which an election was not observed is not counted.
 type gapTimes struct {
-	// Holders with an expired lease, and the time of the expiry.
-	expired   map[view.Holder]time.Time
-	totalGap  map[string]time.Duration
-	openSince map[string]time.Time // start of each gap that has not ended
-	lastEnd   map[string]time.Time // end of each component's last gap
-	withdrawn map[string]bool      // components without a leader info, since an operator or a service withdrew it
+	// expired holds the time at which each expired lease ran out. The
+	// simulation owns and updates this map.
+	expired map[view.Holder]time.Time
+
+	// The maps below are keyed by GROUP/COMPONENT.
+
+	totalGap  map[string]time.Duration // sum of the gaps that have ended
+	openSince map[string]time.Time     // start of the current gap, if any
+	lastEnd   map[string]time.Time     // end of the previous gap
+	withdrawn map[string]bool          // the leader was taken down on purpose
 }
 
 // updateAfter starts or ends gaps after a record. Most records concern one
 // component. A record about a candidate may concern all components of the
 // group.
-func (l *gapTimes) updateAfter(r *journal.Record, result view.Result, now time.Time) {
+func (t *gapTimes) updateAfter(r *journal.Record, result view.Result, now time.Time) {
 	if result.Component != nil {
-		l.updateWithdrawn(r)
-		l.updateComponent(result.Group, result.Component, now)
+		t.updateWithdrawn(r)
+		t.updateComponent(result.Group, result.Component, now)
 		return
 	}
+
 	switch r.Event.Data.(type) {
 	case *journal.Join, *journal.Leave, *journal.Policy:
 		for _, c := range result.Group.Components {
-			l.updateComponent(result.Group, c, now)
+			t.updateComponent(result.Group, c, now)
 		}
 	}
 }
@@ -39,50 +49,63 @@ func (l *gapTimes) updateAfter(r *journal.Record, result view.Result, now time.T
 //
 // If the leader info is missing only because a policy removed it after the last
 // term, the component still needs a leader.
-func (l *gapTimes) updateWithdrawn(r *journal.Record) {
+func (t *gapTimes) updateWithdrawn(r *journal.Record) {
 	name := r.Event.Group + "/" + r.Event.Component
 	switch r.Event.Data.(type) {
 	case *journal.Withdraw:
-		l.withdrawn[name] = true
+		t.withdrawn[name] = true
 	case *journal.Confirm:
-		delete(l.withdrawn, name)
+		delete(t.withdrawn, name)
 	}
 }
 
 // updateComponent starts or ends a gap if the component has lost or found a
 // leader.
-func (l *gapTimes) updateComponent(g *view.Group, c *view.Component, now time.Time) {
-	name, since := g.Name+"/"+c.Name, c.LeaderlessSince
+func (t *gapTimes) updateComponent(g *view.Group, c *view.Component, now time.Time) {
+	name := g.Name + "/" + c.Name
+
+	// Find the start of the gap, which stays zero if there is none. Two
+	// cases count in addition to those that the view reports.
+	since := c.LeaderlessSince
 	if since.IsZero() && c.Term != nil {
-		since = l.expired[view.Holder{Group: g.Name, Candidate: c.Term.Candidate, Incarnation: c.Term.Incarnation}]
+		// The term is open, but its holder's lease may have expired.
+		since = t.expired[view.Holder{
+			Group:       g.Name,
+			Candidate:   c.Term.Candidate,
+			Incarnation: c.Term.Incarnation,
+		}]
 	}
-	if since.IsZero() && c.Term == nil && c.Intent != nil && !l.withdrawn[name] {
+	if since.IsZero() && c.Term == nil && c.Intent != nil && !t.withdrawn[name] {
+		// The component has had a leader and still needs one.
 		since = now
 	}
-	start, hadGap := l.openSince[name]
-	switch hasGap := !since.IsZero(); {
+
+	start, hadGap := t.openSince[name]
+	hasGap := !since.IsZero()
+	switch {
 	case hasGap && !hadGap:
-		// A revoke may state an earlier time, within the previous gap.
-		if end := l.lastEnd[name]; since.Before(end) {
+		// A revoke may be backdated into the previous gap. Don't count that
+		// time twice.
+		if end := t.lastEnd[name]; since.Before(end) {
 			since = end
 		}
-		l.openSince[name] = since
+		t.openSince[name] = since
 	case !hasGap && hadGap:
-		l.lastEnd[name] = c.GapEnd(now)
-		l.totalGap[name] += g.KnownDuration(c, view.Period{Since: start, Until: l.lastEnd[name]})
-		delete(l.openSince, name)
+		t.lastEnd[name] = c.GapEnd(now)
+		t.totalGap[name] += g.KnownDuration(c, view.Period{Since: start, Until: t.lastEnd[name]})
+		delete(t.openSince, name)
 	}
 }
 
 // finish adds the gaps that have not ended, up to the end of the journal.
-func (l *gapTimes) finish(v *view.View, now time.Time) {
+func (t *gapTimes) finish(v *view.View, now time.Time) {
 	for _, g := range v.Groups() {
 		for _, c := range g.Components {
 			name := g.Name + "/" + c.Name
-			if since, isOpen := l.openSince[name]; isOpen {
-				l.totalGap[name] += g.KnownDuration(c, view.Period{Since: since, Until: now})
+			if since, isOpen := t.openSince[name]; isOpen {
+				t.totalGap[name] += g.KnownDuration(c, view.Period{Since: since, Until: now})
 			}
 		}
 	}
-	clear(l.openSince)
+	clear(t.openSince)
 }

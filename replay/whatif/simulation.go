@@ -15,19 +15,30 @@ import (
 // applies to managed elections.
 const electionTimeout = 5 * time.Second
 
-// simulation acts as a projector on a recorded journal. It applies the records
-// of all other writers, and decides by the rules: at the time of each record,
-// and when a timeout passes between two records.
-type simulation struct {
-	view *view.View
-	// The view of the unchanged journal up to the current record;
-	// read-only.
-	recordedView *view.View
-	options      Options
-	liveness     view.Liveness
+// allGroups is the group of events that concern every group.
+const allGroups = "_"
 
-	// silences are the recorded silences of candidates that are shorter
-	// than staleAfter in the simulated policy.
+// simulation replays a journal and makes journald's decisions anew, under a
+// given policy. Its clock is virtual: it jumps from record to record, and stops
+// in between wherever a timeout of the rules expires.
+//
+// Recorded events are treated in one of three ways (see adaptRecord):
+//
+//   - Inputs, such as health reports and operators' orders, are applied.
+//   - Most decisions, such as alerts and yields (orders to step down), are
+//     dropped, because the simulation makes its own.
+//   - Grants and revokes are kept where possible. They depend on heartbeats,
+//     which are not in the journal, and the leader's later records refer to
+//     their sessions. If the rules call for an election, the simulation waits
+//     up to electionTimeout for a recorded one before it holds its own.
+type simulation struct {
+	view         *view.View // the simulated state
+	recordedView *view.View // the real state at the current record; read-only
+	options      Options
+	liveness     view.Liveness // heartbeats, as far as the journal implies them
+
+	// silences holds the candidates that the journal reports as silent. The
+	// simulated policy may wait longer before it treats them as such.
 	silences map[view.Holder]reportedSilence
 
 	// expired has the holders with a lease that has expired in the journal,
@@ -75,99 +86,118 @@ type pendingElection struct {
 func newSimulation(o Options, recorded *view.View) *simulation {
 	live := view.Liveness{Stale: map[view.Holder]time.Time{}, Lapsed: map[view.Holder]time.Time{}}
 	return &simulation{
-		view: view.New(), recordedView: recorded, options: o, liveness: live,
-		silences: map[view.Holder]reportedSilence{}, expired: map[string]view.Holder{},
-		pendingElections: map[string]pendingElection{}, pausedUntil: map[string]time.Time{}, yieldedSessions: map[string]string{},
-		unknownEffects: map[string]bool{},
+		view:             view.New(),
+		recordedView:     recorded,
+		options:          o,
+		liveness:         live,
+		silences:         map[view.Holder]reportedSilence{},
+		expired:          map[string]view.Holder{},
+		pendingElections: map[string]pendingElection{},
+		pausedUntil:      map[string]time.Time{},
+		yieldedSessions:  map[string]string{},
+		unknownEffects:   map[string]bool{},
 		gapTimes: gapTimes{
-			expired: live.Lapsed, totalGap: map[string]time.Duration{}, lastEnd: map[string]time.Time{},
-			openSince: map[string]time.Time{}, withdrawn: map[string]bool{},
+			expired:   live.Lapsed,
+			totalGap:  map[string]time.Duration{},
+			lastEnd:   map[string]time.Time{},
+			openSince: map[string]time.Time{},
+			withdrawn: map[string]bool{},
 		},
 	}
 }
 
-// advance makes the decisions that are due before a record, and then applies
-// the record. The parameter applied tells whether the record had an effect in
-// the journal. It returns the decisions since the previous record.
-func (p *simulation) advance(r *journal.Record, applied bool) ([]namedDecision, error) {
-	p.decisions = p.decisions[:0]
+// advance moves the clock to the time of a record and applies it. The applied
+// flag tells whether the record had an effect in the real journal. It returns
+// the decisions since the previous record, which are valid until the next call.
+func (s *simulation) advance(r *journal.Record, applied bool) ([]namedDecision, error) {
+	s.decisions = s.decisions[:0]
 	at := r.Time
-	if at.Before(p.now) {
-		at = p.now
+	if at.Before(s.now) {
+		at = s.now
 	}
-	for moment, ok := p.nextDecision(); ok && moment.Before(at); moment, ok = p.nextDecision() {
-		p.decideAt(moment)
+
+	// Handle the timeouts that expire before the record.
+	for {
+		deadline, ok := s.nextDecision()
+		if !ok || !deadline.Before(at) {
+			break
+		}
+		s.decideAt(deadline)
 	}
-	p.updateExpired(r.Event.Group, r.Event.Component, at)
+
+	s.updateExpired(r.Event.Group, r.Event.Component, at)
 	adapted := r // an invalid event has no effect
 	if r.Err == nil {
 		var err error
-		if adapted, err = p.adaptRecord(r, applied); err != nil {
+		if adapted, err = s.adaptRecord(r, applied); err != nil {
 			return nil, err
 		}
 	}
 	if adapted != nil {
-		p.applyRecord(adapted, at)
+		s.applyRecord(adapted, at)
 	}
-	p.decideAt(at)
-	return p.decisions, nil
+
+	s.decideAt(at)
+	return s.decisions, nil
 }
 
 // nextDecision returns the next time at which the rules may require a decision
 // because a timeout has passed.
-func (p *simulation) nextDecision() (at time.Time, ok bool) {
-	at, ok = p.view.Wake()
+func (s *simulation) nextDecision() (at time.Time, ok bool) {
+	at, ok = s.view.Wake()
 	consider := func(t time.Time) {
-		if t.After(p.now) && (!ok || t.Before(at)) {
+		if t.After(s.now) && (!ok || t.Before(at)) {
 			at, ok = t, true
 		}
 	}
-	for _, w := range p.pendingElections {
-		consider(w.timeout)
+
+	for _, election := range s.pendingElections {
+		consider(election.timeout)
 	}
-	for _, t := range p.pausedUntil {
+	for _, t := range s.pausedUntil {
 		consider(t)
 	}
-	for h, s := range p.silences {
-		consider(p.staleAt(h, s))
+	for holder, silence := range s.silences {
+		consider(s.staleAt(holder, silence))
 	}
-	return at, ok && at.After(p.now)
+	return at, ok && at.After(s.now)
 }
 
 // staleAt returns the time at which a candidate has been silent for the
 // policy's staleAfter.
-func (p *simulation) staleAt(h view.Holder, s reportedSilence) time.Time {
-	g := p.view.Group(h.Group)
+func (s *simulation) staleAt(holder view.Holder, silence reportedSilence) time.Time {
+	g := s.view.Group(holder.Group)
 	if g == nil {
-		return s.since
+		return silence.since
 	}
-	return s.since.Add(time.Duration(g.Policy.Health.StaleAfter))
+	return silence.since.Add(time.Duration(g.Policy.Health.StaleAfter))
 }
 
 // adaptRecord returns a record in the form that fits the simulation, or nil if
 // the simulation ignores it and decides itself.
-func (p *simulation) adaptRecord(r *journal.Record, applied bool) (*journal.Record, error) {
-	if err := p.startGroup(r); err != nil {
+func (s *simulation) adaptRecord(r *journal.Record, applied bool) (*journal.Record, error) {
+	if err := s.startGroup(r); err != nil {
 		return nil, err
 	}
-	g := p.view.Group(r.Event.Group)
+
+	g := s.view.Group(r.Event.Group)
 	switch d := r.Event.Data.(type) {
 	case *journal.Policy:
-		return p.adaptPolicy(r, d)
+		return s.adaptPolicy(r, d)
 	case *journal.Stale:
 		if applied {
-			p.noteSilence(g, d)
+			s.noteSilence(g, d)
 		}
 		return nil, nil
 	case *journal.Yield:
 		if applied {
-			p.yieldedSessions[r.Event.Group+"/"+r.Event.Component] = d.Session
+			s.yieldedSessions[r.Event.Group+"/"+r.Event.Component] = d.Session
 		}
 		return nil, nil
 	case *journal.Hold, *journal.Alert, *journal.Clear:
 		return nil, nil
 	case *journal.Release:
-		if p.isFromOmittedYield(r, d.Session) {
+		if s.isFromOmittedYield(r, d.Session) {
 			return nil, nil
 		}
 	case *journal.Include:
@@ -175,37 +205,43 @@ func (p *simulation) adaptRecord(r *journal.Record, applied bool) (*journal.Reco
 	case *journal.Resume:
 		return omitDecisions(d.Decision, r), nil
 	case *journal.Grant:
-		return p.adaptElection(r, g, d.Decision, applied), nil
+		return s.adaptElection(r, g, d.Decision, applied), nil
 	case *journal.Revoke:
-		if d.Decision != nil && p.isFromOmittedYield(r, d.Session) {
+		if d.Decision != nil && s.isFromOmittedYield(r, d.Session) {
 			return nil, nil
 		}
-		return p.adaptElection(r, g, d.Decision, applied), nil
+		return s.adaptElection(r, g, d.Decision, applied), nil
 	}
 	return r, nil
 }
 
-// adaptPolicy replaces the policy in a record by the other policy.
-func (p *simulation) adaptPolicy(r *journal.Record, d *journal.Policy) (*journal.Record, error) {
-	if p.options.Policy == nil || p.options.Group != "" && p.options.Group != r.Event.Group {
+// overridesPolicy reports whether Options.Policy applies to a group.
+func (s *simulation) overridesPolicy(group string) bool {
+	return s.options.Policy != nil && (s.options.Group == "" || s.options.Group == group)
+}
+
+// adaptPolicy replaces the policy in a record with the simulated one.
+func (s *simulation) adaptPolicy(r *journal.Record, d *journal.Policy) (*journal.Record, error) {
+	if !s.overridesPolicy(r.Event.Group) {
 		return r, nil
 	}
+
 	other := *d
 	var err error
-	if other.Policy, err = p.options.Policy(d.Policy); err != nil {
+	if other.Policy, err = s.options.Policy(d.Policy); err != nil {
 		return nil, err
 	}
-	p.noteUnknown(&d.Policy, &other.Policy)
+	s.noteUnknown(&d.Policy, &other.Policy)
 	return copyWithData(r, &other), nil
 }
 
 // noteUnknown notes the effects of the other policy that a journal can't show.
-func (p *simulation) noteUnknown(own, other *policy.Policy) {
+func (s *simulation) noteUnknown(own, other *policy.Policy) {
 	switch {
 	case own.Election != other.Election:
-		p.unknownEffects[OtherElection] = true
+		s.unknownEffects[OtherElection] = true
 	case other.Election == policy.Managed && own.Lease != other.Lease:
-		p.unknownEffects[OtherLease] = true
+		s.unknownEffects[OtherLease] = true
 	}
 }
 
@@ -225,49 +261,66 @@ func omitDecisions(d *journal.Decision, r *journal.Record) *journal.Record {
 	return r
 }
 
-// startGroup sets the other policy for a group that the journal mentions for
-// the first time.
-func (p *simulation) startGroup(r *journal.Record) error {
+// startGroup sets the simulated policy when a group first appears. A group with
+// the default policy may have no record for adaptPolicy to replace.
+func (s *simulation) startGroup(r *journal.Record) error {
 	name := r.Event.Group
-	if p.options.Policy == nil || name == "_" || p.view.Group(name) != nil || p.options.Group != "" && p.options.Group != name {
+	if name == allGroups || !s.overridesPolicy(name) || s.view.Group(name) != nil {
 		return nil
 	}
-	other, err := p.options.Policy(policy.Default())
+
+	other, err := s.options.Policy(policy.Default())
 	if err != nil {
 		return err
 	}
-	p.applyRecord(copyWithData(r, &journal.Policy{Policy: other, Order: journal.Order{Actor: "whatif", Reason: "another policy"}}), r.Time)
+	s.applyRecord(copyWithData(r, &journal.Policy{
+		Policy: other,
+		Order:  journal.Order{Actor: "whatif", Reason: "another policy"},
+	}), r.Time)
 	return nil
 }
 
 // isFromOmittedYield reports whether a record exists only because of a recorded
 // yield that the simulation did not order. The simulation ignores such a
 // record, and the holder continues to lead.
-func (p *simulation) isFromOmittedYield(r *journal.Record, session string) bool {
-	g := p.view.Group(r.Event.Group)
+func (s *simulation) isFromOmittedYield(r *journal.Record, session string) bool {
+	g := s.view.Group(r.Event.Group)
 	if g == nil || g.Policy.Election != policy.Managed || g.Components[r.Event.Component] == nil {
 		return false
 	}
-	t, yielded := g.Components[r.Event.Component].Term, p.yieldedSessions[r.Event.Group+"/"+r.Event.Component]
-	return t != nil && t.Session == session && t.Yield == nil && !t.Released && yielded == session
+
+	term := g.Components[r.Event.Component].Term
+	stillLeads := term != nil && term.Session == session && term.Yield == nil && !term.Released
+	yieldedInJournal := s.yieldedSessions[r.Event.Group+"/"+r.Event.Component] == session
+	return stillLeads && yieldedInJournal
 }
 
 // adaptElection changes a recorded grant or revoke of a managed election so
 // that it is valid in the simulation. If the other policy has an external
 // election, the record becomes one of the external elector.
-func (p *simulation) adaptElection(r *journal.Record, g *view.Group, d *journal.Decision, applied bool) *journal.Record {
+func (s *simulation) adaptElection(
+	r *journal.Record, g *view.Group, d *journal.Decision, applied bool,
+) *journal.Record {
 	if d == nil {
-		return r
+		return r // another system made this decision
 	}
 	if !applied || g == nil {
 		return nil
 	}
-	delete(p.pendingElections, g.Name)
+
+	delete(s.pendingElections, g.Name)
 	if g.Policy.Election != policy.Managed {
 		return copyWithData(r, withDecision(r.Event.Data, nil))
 	}
-	epoch, _ := p.view.Projector()
-	return copyWithData(r, withDecision(r.Event.Data, &journal.Decision{Projector: epoch, Basis: g.Version, Cause: d.Cause}))
+
+	// The view ignores a decision that is based on another version of the
+	// group, and the simulated versions differ from the recorded ones.
+	epoch, _ := s.view.Projector()
+	return copyWithData(r, withDecision(r.Event.Data, &journal.Decision{
+		Projector: epoch,
+		Basis:     g.Version,
+		Cause:     d.Cause,
+	}))
 }
 
 // withDecision returns a copy of a grant or revoke with another decision part.
@@ -283,77 +336,91 @@ func withDecision(data journal.Data, decision *journal.Decision) journal.Data {
 }
 
 // noteSilence notes a candidate's silence that the journal reports.
-func (p *simulation) noteSilence(g *view.Group, d *journal.Stale) {
+func (s *simulation) noteSilence(g *view.Group, d *journal.Stale) {
 	if g == nil {
 		return
 	}
-	if k := g.Candidates[d.Candidate]; k != nil && k.Incarnation == d.Incarnation {
-		p.silences[view.Holder{Group: g.Name, Candidate: d.Candidate, Incarnation: d.Incarnation}] = reportedSilence{d.Since, k.Spoke}
+	candidate := g.Candidates[d.Candidate]
+	if candidate != nil && candidate.Incarnation == d.Incarnation {
+		holder := view.Holder{Group: g.Name, Candidate: d.Candidate, Incarnation: d.Incarnation}
+		s.silences[holder] = reportedSilence{since: d.Since, lastReportSequence: candidate.Spoke}
 	}
 }
 
-// updateExpired updates whether the lease of a component's holder has expired
-// in the journal.
-func (p *simulation) updateExpired(group, component string, now time.Time) {
-	g := p.recordedView.Group(group)
+// updateExpired carries the state of the holder's lease over from the real
+// journal to the simulation.
+func (s *simulation) updateExpired(group, component string, now time.Time) {
+	g := s.recordedView.Group(group)
 	if g == nil || g.Components[component] == nil {
 		return
 	}
 	c := g.Components[component]
 	since := replay.LeaseExpiredSince(g, c)
-	if since.IsZero() && len(p.expired) == 0 {
+	isExpired := !since.IsZero()
+	if !isExpired && len(s.expired) == 0 {
 		return
 	}
+
 	name := g.Name + "/" + c.Name
-	h, known := p.expired[name]
+	holder, wasExpired := s.expired[name]
 	switch {
-	case since.IsZero() == !known:
+	case isExpired == wasExpired:
 		return
-	case known:
-		delete(p.expired, name)
-		delete(p.liveness.Lapsed, h)
+	case wasExpired:
+		delete(s.expired, name)
+		delete(s.liveness.Lapsed, holder)
 	default:
-		h = view.Holder{Group: g.Name, Candidate: c.Term.Candidate, Incarnation: c.Term.Incarnation}
-		p.expired[name], p.liveness.Lapsed[h] = h, since
+		holder = view.Holder{
+			Group:       g.Name,
+			Candidate:   c.Term.Candidate,
+			Incarnation: c.Term.Incarnation,
+		}
+		s.expired[name] = holder
+		s.liveness.Lapsed[holder] = since
 	}
-	p.view.Requeue(h.Group, h.Candidate)
-	if own := p.view.Group(group); own != nil && own.Components[component] != nil {
-		p.gapTimes.updateComponent(own, own.Components[component], now)
+
+	s.view.Requeue(holder.Group, holder.Candidate)
+	if simulated := s.view.Group(group); simulated != nil && simulated.Components[component] != nil {
+		s.gapTimes.updateComponent(simulated, simulated.Components[component], now)
 	}
 }
 
 // applyRecord applies a record to the simulated view. It returns false if the
 // record has no effect.
-func (p *simulation) applyRecord(r *journal.Record, now time.Time) bool {
-	result := p.view.Apply(r)
+func (s *simulation) applyRecord(r *journal.Record, now time.Time) bool {
+	result := s.view.Apply(r)
 	if result.Verdict != view.Applied {
 		return false
 	}
-	p.gapTimes.updateAfter(r, result, p.view.Time())
+
+	s.gapTimes.updateAfter(r, result, s.view.Time())
 	if d := comparableDecision(&r.Event, result); d != nil {
-		d.After, d.Time = r.Sequence, now
-		p.decisions = append(p.decisions, *d)
+		d.After = r.Sequence
+		d.Time = now
+		s.decisions = append(s.decisions, *d)
 	}
 	return true
 }
 
 // decideAt makes all decisions that the rules require at a time.
-func (p *simulation) decideAt(now time.Time) {
-	p.now = now
-	p.markStale()
-	for name, until := range p.pausedUntil {
+func (s *simulation) decideAt(now time.Time) {
+	s.now = now
+	s.markStale()
+	for name, until := range s.pausedUntil {
 		if !until.After(now) {
-			delete(p.pausedUntil, name)
+			delete(s.pausedUntil, name)
 		}
 	}
-	p.carryOutOverdue()
+	s.carryOutOverdue()
+
+	// One decision may enable another, so repeat until none is left.
 	for {
-		all := p.view.Decide(now, p.liveness, p.isBusy)
-		if len(all) == 0 {
+		proposals := s.view.Decide(now, s.liveness, s.isBusy)
+		if len(proposals) == 0 {
 			return
 		}
-		for _, proposal := range all {
-			p.handleProposal(&proposal, now)
+		for _, proposal := range proposals {
+			s.handleProposal(&proposal, now)
 		}
 	}
 }
@@ -362,43 +429,47 @@ func (p *simulation) decideAt(now time.Time) {
 // may have the same decision a little later, it waits for that one instead. The
 // timeout of this wait does not start again with a new proposal for the same
 // group.
-func (p *simulation) handleProposal(proposal *view.Proposal, now time.Time) {
-	recorded := p.recordedView.Group(proposal.Group)
+func (s *simulation) handleProposal(proposal *view.Proposal, now time.Time) {
+	recorded := s.recordedView.Group(proposal.Group)
 	if !isElection(proposal) || recorded == nil || recorded.Policy.Election != policy.Managed {
-		p.carryOut(proposal)
+		s.carryOut(proposal)
 		return
 	}
+
 	until := now.Add(electionTimeout)
-	if w, pending := p.pendingElections[proposal.Group]; pending {
-		until = w.timeout
+	if election, pending := s.pendingElections[proposal.Group]; pending {
+		until = election.timeout
 	}
-	p.pendingElections[proposal.Group] = pendingElection{*proposal, until}
+	s.pendingElections[proposal.Group] = pendingElection{proposal: *proposal, timeout: until}
 }
 
 // markStale marks candidates as silent after the policy's staleAfter.
-func (p *simulation) markStale() {
-	for h, s := range p.silences {
-		g := p.view.Group(h.Group)
-		k := g.Candidates[h.Candidate]
-		ended := k == nil || k.Incarnation != h.Incarnation || k.Spoke != s.lastReportSequence || k.Silent != nil
-		_, isStale := p.liveness.Stale[h]
+func (s *simulation) markStale() {
+	for holder, silence := range s.silences {
+		g := s.view.Group(holder.Group)
+		candidate := g.Candidates[holder.Candidate]
+		isGone := candidate == nil || candidate.Incarnation != holder.Incarnation
+		// Stop tracking a silence once it is broken, or the view knows of it.
+		ended := isGone || candidate.Spoke != silence.lastReportSequence || candidate.Silent != nil
+		_, isStale := s.liveness.Stale[holder]
 		switch {
 		case ended:
-			delete(p.silences, h)
-			delete(p.liveness.Stale, h)
-		case !isStale && !p.staleAt(h, s).After(p.now):
-			p.liveness.Stale[h] = s.since
-			p.view.Requeue(h.Group, h.Candidate)
+			delete(s.silences, holder)
+			delete(s.liveness.Stale, holder)
+		case !isStale && !s.staleAt(holder, silence).After(s.now):
+			s.liveness.Stale[holder] = silence.since
+			s.view.Requeue(holder.Group, holder.Candidate)
 		}
 	}
 }
 
 // isBusy reports whether a group can't decide now, because it waits for an
 // election or after a decision without effect.
-func (p *simulation) isBusy(group string) bool {
-	w, pending := p.pendingElections[group]
-	_, paused := p.pausedUntil[group]
-	return pending && w.proposal.Basis == p.view.Group(group).Version || paused
+func (s *simulation) isBusy(group string) bool {
+	election, pending := s.pendingElections[group]
+	_, paused := s.pausedUntil[group]
+	awaitsElection := pending && election.proposal.Basis == s.view.Group(group).Version
+	return awaitsElection || paused
 }
 
 func isElection(proposal *view.Proposal) bool {
@@ -411,31 +482,32 @@ func isElection(proposal *view.Proposal) bool {
 
 // carryOutOverdue carries out the elections that the journal does not have in
 // time, unless the group has changed since.
-func (p *simulation) carryOutOverdue() {
-	for name, w := range p.pendingElections {
-		if w.timeout.After(p.now) {
+func (s *simulation) carryOutOverdue() {
+	for name, election := range s.pendingElections {
+		if election.timeout.After(s.now) {
 			continue
 		}
-		delete(p.pendingElections, name)
-		if p.view.Group(name).Version == w.proposal.Basis {
-			p.carryOut(&w.proposal)
+		delete(s.pendingElections, name)
+		if s.view.Group(name).Version == election.proposal.Basis {
+			s.carryOut(&election.proposal)
 		}
 	}
 }
 
 // carryOut applies a decision at once, as if the log had stored it.
-func (p *simulation) carryOut(proposal *view.Proposal) {
-	epoch, instance := p.view.Projector()
-	for _, e := range proposal.Events("projector/"+instance, epoch, p.now) {
-		if !p.applyRecord(&journal.Record{Sequence: p.view.Sequence(), Time: p.now, Event: e}, p.now) {
-			p.pausedUntil[proposal.Group] = p.now.Add(time.Second)
+func (s *simulation) carryOut(proposal *view.Proposal) {
+	epoch, instance := s.view.Projector()
+	for _, e := range proposal.Events("projector/"+instance, epoch, s.now) {
+		if !s.applyRecord(&journal.Record{Sequence: s.view.Sequence(), Time: s.now, Event: e}, s.now) {
+			// Pause the group, so that decideAt can't loop on this proposal.
+			s.pausedUntil[proposal.Group] = s.now.Add(time.Second)
 			return
 		}
 	}
 }
 
 // finish adds the gaps that have not ended.
-func (p *simulation) finish() { p.gapTimes.finish(p.view, p.now) }
+func (s *simulation) finish() { s.gapTimes.finish(s.view, s.now) }
 
 // yieldIgnored is the name of an alert that is not compared. It depends on the
 // holder's reaction to a yield, which is unknown if only the simulation ordered
@@ -449,35 +521,38 @@ func comparableDecision(e *journal.Event, result view.Result) *namedDecision {
 	if result.Group == nil || result.Verdict != view.Applied {
 		return nil
 	}
+
 	d := Decision{Kind: e.Data.Kind()}
-	switch x := e.Data.(type) {
+	switch data := e.Data.(type) {
 	case *journal.Yield:
-		d.Subject, d.Reason = result.Component.Term.Candidate, x.Reason
-		d.To = x.To
+		d.Subject, d.Reason = result.Component.Term.Candidate, data.Reason
+		d.To = data.To
 	case *journal.Hold:
-		d.Subject, d.Reason = result.Component.Term.Candidate, x.Reason
+		d.Subject, d.Reason = result.Component.Term.Candidate, data.Reason
 	case *journal.Alert:
-		if x.Name == yieldIgnored {
+		if data.Name == yieldIgnored {
 			return nil
 		}
-		d.Subject, d.Reason = x.Name, x.Reason
+		d.Subject, d.Reason = data.Name, data.Reason
 	case *journal.Clear:
-		if x.Name == yieldIgnored {
+		if data.Name == yieldIgnored {
 			return nil
 		}
-		d.Subject, d.Reason = x.Name, x.Reason
+		d.Subject, d.Reason = data.Name, data.Reason
 	case *journal.Grant:
-		if x.Decision == nil {
+		if data.Decision == nil {
 			return nil
 		}
-		d.Subject = x.Candidate
+		d.Subject = data.Candidate
 	case *journal.Revoke:
-		if x.Decision == nil {
+		if data.Decision == nil {
 			return nil
 		}
-		d.Subject, d.Reason = x.Candidate, x.Reason
+		d.Subject, d.Reason = data.Candidate, data.Reason
 	default:
 		return nil
 	}
-	return &namedDecision{strings.TrimSuffix(e.Group+"/"+e.Component, "/"), d}
+
+	name := strings.TrimSuffix(e.Group+"/"+e.Component, "/")
+	return &namedDecision{componentName: name, Decision: d}
 }

@@ -1,6 +1,7 @@
-// Package whatif replays a journal under another policy. It keeps the events of
-// services, observers and operators, omits the decisions of the projector, and
-// makes new ones by the rules.
+// Package whatif shows how a recorded history would have gone under another
+// policy: would a higher failure threshold have avoided last night's failover?
+// It keeps the events of services, observers and operators, drops the decisions
+// of journald's projector, and makes new ones by the rules.
 //
 // It simulates the journal twice, with its own policies and with the other one.
 // Both simulations use the times of the records as their clock. So they differ
@@ -36,7 +37,7 @@ import (
 
 // Options select the other policy.
 type Options struct {
-	// Group is the group that gets the other policy; empty: every group.
+	// Group is the group that gets the other policy. If empty, all do.
 	Group string
 
 	// Policy returns the other policy for a policy of the journal.
@@ -59,9 +60,9 @@ type Decision struct {
 // Difference is a decision that differs between the two simulations. One made
 // it at another time than the other, or only one made it.
 type Difference struct {
-	// The decision with the journal's own policies, or nil.
+	// Was is the decision under the journal's own policies, or nil.
 	Was *Decision `json:"was,omitzero"`
-	// The decision with the other policy, or nil.
+	// Would is the decision under the other policy, or nil.
 	Would *Decision `json:"would,omitzero"`
 }
 
@@ -129,17 +130,21 @@ var ErrUnknownGroup = errors.New("the journal has no record of this group")
 // and compares the decisions. The error wraps [ErrUnknownGroup] if the journal
 // has no record of the group.
 func Run(ctx context.Context, source replay.Source, o Options) (Report, error) {
-	own := Options{Group: o.Group, Policy: func(p policy.Policy) (policy.Policy, error) { return p, nil }}
-	recorded := view.New()
-	g := &comparison{
-		recordedView:     recorded,
-		originalPolicies: newSimulation(own, recorded),
-		otherPolicy:      newSimulation(o, recorded),
-		components:       map[string]*componentDecisions{},
+	own := Options{
+		Group:  o.Group,
+		Policy: func(p policy.Policy) (policy.Policy, error) { return p, nil },
 	}
+	recorded := view.New()
+	c := &comparison{
+		recordedView: recorded,
+		baseline:     newSimulation(own, recorded),
+		alternative:  newSimulation(o, recorded),
+		components:   map[string]*componentDecisions{},
+	}
+
 	err := source.Each(ctx, 1, func(batch []journal.Record) error {
 		for i := range batch {
-			if err := g.addRecord(&batch[i]); err != nil {
+			if err := c.addRecord(&batch[i]); err != nil {
 				return err
 			}
 		}
@@ -148,189 +153,218 @@ func Run(ctx context.Context, source replay.Source, o Options) (Report, error) {
 	if err != nil {
 		return Report{}, fmt.Errorf("play the journal: %w", err)
 	}
-	if o.Group != "" && g.recordedView.Group(o.Group) == nil {
+	if o.Group != "" && c.recordedView.Group(o.Group) == nil {
 		return Report{}, fmt.Errorf("%w: %q%s", ErrUnknownGroup, o.Group,
-			nearest.Hint(o.Group, slices.Sorted(maps.Keys(g.recordedView.Groups()))))
+			nearest.Hint(o.Group, slices.Sorted(maps.Keys(c.recordedView.Groups()))))
 	}
-	g.finish()
-	return g.report(), nil
+
+	c.finish()
+	return c.report(), nil
 }
 
-// comparison runs the two simulations of a journal and compares their
-// decisions.
+// comparison feeds each record to two simulations in lockstep. Decisions that
+// both make at the same time cancel out at once, so only the differences are
+// kept. At the end, those that differ only in time are paired up.
 type comparison struct {
-	recordedView *view.View // the view of the unchanged journal
-	// originalPolicies is the simulation with the journal's own policies,
-	// otherPolicy the one with the other policy.
-	originalPolicies, otherPolicy *simulation
-	components                    map[string]*componentDecisions // by GROUP/COMPONENT
-	records                       uint64
+	recordedView *view.View  // state of the unchanged journal
+	baseline     *simulation // uses the journal's own policies
+	alternative  *simulation // uses Options.Policy
+
+	components map[string]*componentDecisions // by GROUP/COMPONENT
+	records    uint64
 }
 
 // componentDecisions counts the decisions of one component in both simulations,
 // and lists the different ones.
 type componentDecisions struct {
-	counts map[string]*Count
+	counts map[string]*Count // by kind of decision
+
 	// Decisions that the other simulation did not make at the same time.
-	onlyOriginalPolicies, onlyOtherPolicy []Decision
-	unlistedCount                         int // number of different decisions that are not in the lists
-	firstDifference                       *Decision
+	onlyBaseline, onlyAlternative []Decision
+
+	unlistedCount   int // differences beyond MaxDifferences
+	firstDifference *Decision
 }
 
 // decisionsOf returns the decisions of a component and creates them if
 // necessary.
-func (g *comparison) decisionsOf(name string) *componentDecisions {
-	l := g.components[name]
-	if l == nil {
-		l = &componentDecisions{counts: map[string]*Count{}}
-		g.components[name] = l
+func (c *comparison) decisionsOf(name string) *componentDecisions {
+	cd := c.components[name]
+	if cd == nil {
+		cd = &componentDecisions{counts: map[string]*Count{}}
+		c.components[name] = cd
 	}
-	return l
+	return cd
 }
 
-func (l *componentDecisions) count(kind string) *Count {
-	c := l.counts[kind]
+func (cd *componentDecisions) count(kind string) *Count {
+	c := cd.counts[kind]
 	if c == nil {
 		c = &Count{}
-		l.counts[kind] = c
+		cd.counts[kind] = c
 	}
 	return c
 }
 
 // addRecord passes a record to both simulations.
-func (g *comparison) addRecord(r *journal.Record) error {
-	result := g.recordedView.Apply(r)
+func (c *comparison) addRecord(r *journal.Record) error {
+	result := c.recordedView.Apply(r)
 	applied := result.Verdict == view.Applied
 	if d := comparableDecision(&r.Event, result); applied && d != nil {
-		g.decisionsOf(d.componentName).count(d.Kind).Recorded++
+		c.decisionsOf(d.componentName).count(d.Kind).Recorded++
 	}
-	g.records++
-	was, err := g.originalPolicies.advance(r, applied)
+	c.records++
+
+	was, err := c.baseline.advance(r, applied)
 	if err != nil {
 		return err
 	}
-	would, err := g.otherPolicy.advance(r, applied)
+	would, err := c.alternative.advance(r, applied)
 	if err != nil {
 		return err
 	}
-	g.compareDecisions(was, would)
+	c.compareDecisions(was, would)
 	return nil
 }
 
 // compareDecisions counts the new decisions of both simulations, and lists the
 // different ones.
-func (g *comparison) compareDecisions(was, would []namedDecision) {
-	for _, t := range was {
-		g.decisionsOf(t.componentName).count(t.Kind).Was++
+func (c *comparison) compareDecisions(was, would []namedDecision) {
+	for _, d := range was {
+		c.decisionsOf(d.componentName).count(d.Kind).Was++
 	}
-	for _, t := range would {
-		g.decisionsOf(t.componentName).count(t.Kind).Would++
+	for _, d := range would {
+		c.decisionsOf(d.componentName).count(d.Kind).Would++
 	}
+
 	onlyIn := func(list, others []namedDecision) []namedDecision {
-		return slices.DeleteFunc(slices.Clone(list), func(t namedDecision) bool { return slices.ContainsFunc(others, t.isSimultaneous) })
+		return slices.DeleteFunc(slices.Clone(list), func(d namedDecision) bool {
+			return slices.ContainsFunc(others, d.isSimultaneous)
+		})
 	}
-	for _, t := range onlyIn(was, would) {
-		l := g.decisionsOf(t.componentName)
-		l.addDifference(&l.onlyOriginalPolicies, t.Decision)
+	for _, d := range onlyIn(was, would) {
+		cd := c.decisionsOf(d.componentName)
+		cd.addDifference(&cd.onlyBaseline, d.Decision)
 	}
-	for _, t := range onlyIn(would, was) {
-		l := g.decisionsOf(t.componentName)
-		l.addDifference(&l.onlyOtherPolicy, t.Decision)
+	for _, d := range onlyIn(would, was) {
+		cd := c.decisionsOf(d.componentName)
+		cd.addDifference(&cd.onlyAlternative, d.Decision)
 	}
 }
 
 // isSimultaneous reports whether both simulations made the same decision at the
 // same time.
-func (t namedDecision) isSimultaneous(other namedDecision) bool {
-	return t.componentName == other.componentName && t.isSame(other.Decision) && t.Time.Equal(other.Time)
+func (d namedDecision) isSimultaneous(other namedDecision) bool {
+	return d.componentName == other.componentName && d.isSame(other.Decision) &&
+		d.Time.Equal(other.Time)
 }
 
 // addDifference lists a decision that the other simulation did not make at the
 // same time.
-func (l *componentDecisions) addDifference(list *[]Decision, d Decision) {
-	if l.firstDifference == nil || d.Time.Before(l.firstDifference.Time) {
-		l.firstDifference = &d
+func (cd *componentDecisions) addDifference(list *[]Decision, d Decision) {
+	if cd.firstDifference == nil || d.Time.Before(cd.firstDifference.Time) {
+		cd.firstDifference = &d
 	}
 	if len(*list) == MaxDifferences {
-		l.unlistedCount++
+		cd.unlistedCount++
 		return
 	}
 	*list = append(*list, d)
 }
 
 // finish adds the gaps that have not ended.
-func (g *comparison) finish() {
-	g.originalPolicies.finish()
-	g.otherPolicy.finish()
+func (c *comparison) finish() {
+	c.baseline.finish()
+	c.alternative.finish()
 }
 
-func (g *comparison) report() Report {
-	r := Report{Records: g.records, Counts: map[string]Count{}, Unknown: slices.Sorted(maps.Keys(g.otherPolicy.unknownEffects))}
-	names := map[string]bool{}
-	for _, all := range []map[string]time.Duration{g.originalPolicies.gapTimes.totalGap, g.otherPolicy.gapTimes.totalGap} {
-		for name := range all {
-			names[name] = true
-		}
+func (c *comparison) report() Report {
+	r := Report{
+		Records: c.records,
+		Counts:  map[string]Count{},
+		Unknown: slices.Sorted(maps.Keys(c.alternative.unknownEffects)),
 	}
-	for name := range g.components {
+
+	// A component may have gaps without any decisions, and the reverse.
+	names := map[string]bool{}
+	for name := range c.baseline.gapTimes.totalGap {
 		names[name] = true
 	}
+	for name := range c.alternative.gapTimes.totalGap {
+		names[name] = true
+	}
+	for name := range c.components {
+		names[name] = true
+	}
+
 	for _, name := range slices.Sorted(maps.Keys(names)) {
-		c := g.componentReport(name)
-		for kind, n := range c.Counts {
+		component := c.componentReport(name)
+		for kind, n := range component.Counts {
 			sum := r.Counts[kind]
-			r.Counts[kind] = Count{sum.Recorded + n.Recorded, sum.Was + n.Was, sum.Would + n.Would}
+			sum.Recorded += n.Recorded
+			sum.Was += n.Was
+			sum.Would += n.Would
+			r.Counts[kind] = sum
 		}
-		if c.From == nil && c.Leaderless.Was == c.Leaderless.Would {
+
+		if component.From == nil && component.Leaderless.Was == component.Leaderless.Would {
 			r.Same++
 			continue
 		}
-		r.Components = append(r.Components, c)
+		r.Components = append(r.Components, component)
 	}
 	return r
 }
 
-func (g *comparison) componentReport(name string) Component {
-	l := g.decisionsOf(name)
-	c := Component{
-		Name: name, From: l.firstDifference, Counts: map[string]Count{}, Differences: l.pairDifferences(), More: l.unlistedCount,
+func (c *comparison) componentReport(name string) Component {
+	cd := c.decisionsOf(name)
+	component := Component{
+		Name:        name,
+		From:        cd.firstDifference,
+		Counts:      map[string]Count{},
+		Differences: cd.pairDifferences(),
+		More:        cd.unlistedCount,
 		Leaderless: Leaderless{
-			Was:   policy.Duration(g.originalPolicies.gapTimes.totalGap[name]),
-			Would: policy.Duration(g.otherPolicy.gapTimes.totalGap[name]),
+			Was:   policy.Duration(c.baseline.gapTimes.totalGap[name]),
+			Would: policy.Duration(c.alternative.gapTimes.totalGap[name]),
 		},
 	}
-	for kind, n := range l.counts {
-		c.Counts[kind] = *n
+	for kind, n := range cd.counts {
+		component.Counts[kind] = *n
 	}
-	return c
+	return component
 }
 
-// pairDifferences joins equal decisions with different times to one difference.
-func (l *componentDecisions) pairDifferences() []Difference {
-	var all []Difference
-	unpaired := slices.Clone(l.onlyOtherPolicy)
-	for i := range l.onlyOriginalPolicies {
-		d := Difference{Was: &l.onlyOriginalPolicies[i]}
-		if at := slices.IndexFunc(unpaired, func(x Decision) bool { return x.isSame(l.onlyOriginalPolicies[i]) }); at >= 0 {
-			would := unpaired[at]
-			d.Would, unpaired = &would, slices.Delete(unpaired, at, at+1)
+// pairDifferences returns the differences in order of time. A decision that
+// both simulations made, but at different times, becomes a single difference.
+// Each is paired with the earliest match that is still free.
+func (cd *componentDecisions) pairDifferences() []Difference {
+	var differences []Difference
+	unpaired := slices.Clone(cd.onlyAlternative)
+	for i := range cd.onlyBaseline {
+		d := Difference{Was: &cd.onlyBaseline[i]}
+		if match := slices.IndexFunc(unpaired, d.Was.isSame); match >= 0 {
+			would := unpaired[match]
+			d.Would = &would
+			unpaired = slices.Delete(unpaired, match, match+1)
 		}
-		all = append(all, d)
+		differences = append(differences, d)
 	}
 	for i := range unpaired {
-		all = append(all, Difference{Would: &unpaired[i]})
+		differences = append(differences, Difference{Would: &unpaired[i]})
 	}
-	slices.SortStableFunc(all, func(a, b Difference) int {
+
+	slices.SortStableFunc(differences, func(a, b Difference) int {
 		x, y := a.earlier(), b.earlier()
 		return cmp.Or(x.Time.Compare(y.Time), cmp.Compare(x.After, y.After))
 	})
-	return all
+	return differences
 }
 
 // isSame reports whether two decisions are equal, apart from their time and
 // reason.
 func (d Decision) isSame(other Decision) bool {
-	return cmp.Or(cmp.Compare(d.Kind, other.Kind), cmp.Compare(d.Subject, other.Subject), cmp.Compare(d.To, other.To)) == 0
+	return d.Kind == other.Kind && d.Subject == other.Subject && d.To == other.To
 }
 
 // earlier returns the decision that was made first.
