@@ -12,19 +12,20 @@ import (
 	"strings"
 )
 
-// ErrOutcome is the error for a simulation with another result than the printed
-// text says.
+// ErrOutcome is returned if a simulation does not behave as its narration says.
+// Each step checks its own result, so a demo can't tell a false story.
 var ErrOutcome = errors.New("the outcome is not the one that the demo claims")
 
 const (
-	width       = 80
-	columnWidth = 30
+	width       = 80 // of a line of output
+	columnWidth = 30 // of the left column in a comparison
 )
 
-// stepPrinter prints the steps of an incident.
+// stepPrinter narrates a demo as numbered steps, each followed by a small table
+// of the resulting state.
 type stepPrinter struct {
 	out   io.Writer
-	steps int
+	steps int // number of steps printed so far
 }
 
 func (s *stepPrinter) printText(format string, args ...any) {
@@ -34,8 +35,8 @@ func (s *stepPrinter) printText(format string, args ...any) {
 // printEnd prints the last lines.
 func (s *stepPrinter) printEnd(text string) { fmt.Fprintln(s.out, "\n"+wrap(text, "")) }
 
-func (s *stepPrinter) printRow(first, left, right string) {
-	line := fmt.Sprintf("    %-14s%-*s%s", first, columnWidth, left, right)
+func (s *stepPrinter) printRow(label, left, right string) {
+	line := fmt.Sprintf("    %-14s%-*s%s", label, columnWidth, left, right)
 	fmt.Fprintln(s.out, strings.TrimRight(line, " "))
 }
 
@@ -46,8 +47,10 @@ func (s *stepPrinter) printStep(format string, args ...any) {
 }
 
 // printExplanation prints the answer of `journald why`.
-func (s *stepPrinter) printExplanation(ctx context.Context, r *localJournal, component string) error {
-	points, err := r.why(ctx, component)
+func (s *stepPrinter) printExplanation(
+	ctx context.Context, journal *localJournal, component string,
+) error {
+	points, err := journal.why(ctx, component)
 	if err != nil {
 		return err
 	}

@@ -13,9 +13,9 @@ import (
 )
 
 const (
-	overlord = "overlord"
-	first    = "overlord-1"
-	second   = "overlord-2"
+	overlord   = "overlord"
+	firstNode  = "overlord-1"
+	secondNode = "overlord-2"
 
 	failureThreshold = 3
 	diskFull         = "/var/druid has 0.0 % of its space free"
@@ -28,25 +28,30 @@ type electionQueue []string
 // replaceUnfitLeader works like journald's extension for Druid: a leader that
 // can't work moves to the back of the queue if another node can. It reports
 // whether the leader changed.
-func (l electionQueue) replaceUnfitLeader(fit func(string) bool) bool {
-	leader := l[0]
-	if fit(leader) || !slices.ContainsFunc(l[1:], fit) {
+func (queue electionQueue) replaceUnfitLeader(fit func(string) bool) bool {
+	leader := queue[0]
+	if fit(leader) || !slices.ContainsFunc(queue[1:], fit) {
 		return false
 	}
-	for !fit(l[0]) {
-		copy(l, append(slices.Clone(l[1:]), l[0]))
+	for !fit(queue[0]) {
+		// Rotate the queue by one, in place.
+		copy(queue, append(slices.Clone(queue[1:]), queue[0]))
 	}
-	return l[0] != leader
+	return queue[0] != leader
 }
 
-// druidIncident is the state of the incident in Druid's issue #20838.
+// druidIncident plays the same disk failures against two models of Druid's
+// election for the Overlord, its task scheduler. Plain Druid keeps a leader as
+// long as its ZooKeeper session lives. With journald's extension, a leader that
+// fails its health checks steps down. Only the second model writes to the
+// journal.
 type druidIncident struct {
 	stepPrinter
 	journal                         *localJournal
 	withoutExtension, withExtension electionQueue
-	fullDisks                       map[string]bool // nodes with a full disk
-	session                         int
-	runs                            map[string]uint64 // number of disk checks so far, by node
+	fullDisks                       map[string]bool   // nodes with a full disk
+	session                         int               // number of the current leader's session
+	checkRuns                       map[string]uint64 // number of disk checks so far, by node
 }
 
 // Druid simulates Druid's issue #20838: an Overlord with a full disk stays the
@@ -57,20 +62,28 @@ func Druid(ctx context.Context, out io.Writer) (err error) {
 		return err
 	}
 	defer func() { err = errors.Join(err, r.close(ctx)) }()
+
 	d := &druidIncident{
 		stepPrinter:      stepPrinter{out: out},
 		journal:          r,
-		withoutExtension: electionQueue{first, second},
-		withExtension:    electionQueue{first, second},
+		withoutExtension: electionQueue{firstNode, secondNode},
+		withExtension:    electionQueue{firstNode, secondNode},
 		fullDisks:        map[string]bool{},
-		runs:             map[string]uint64{},
+		checkRuns:        map[string]uint64{},
 	}
-	d.printText("druid #20838: an Overlord with a full disk goes on leading. This is a simulation; no Druid runs.")
-	for _, act := range []func(context.Context) error{d.joinNodes, d.fillFirstDisk, d.fillSecondDisk, d.freeFirstDisk} {
-		if err := act(ctx); err != nil {
+
+	d.printText(
+		"druid #20838: an Overlord with a full disk goes on leading. This is a simulation; " +
+			"no Druid runs.")
+	steps := []func(context.Context) error{
+		d.joinNodes, d.fillFirstDisk, d.fillSecondDisk, d.freeFirstDisk,
+	}
+	for _, step := range steps {
+		if err := step(ctx); err != nil {
 			return err
 		}
 	}
+
 	if err := d.printExplanation(ctx, r, overlord); err != nil {
 		return err
 	}
@@ -79,45 +92,58 @@ func Druid(ctx context.Context, out io.Writer) (err error) {
 }
 
 func (d *druidIncident) joinNodes(ctx context.Context) error {
-	d.printStep("Two healthy Overlords. %s is first in the latch.", first)
+	d.printStep("Two healthy Overlords. %s is first in the latch.", firstNode)
 	var events []eventDraft
-	for _, node := range []string{first, second} {
+	for _, node := range []string{firstNode, secondNode} {
 		events = append(events,
-			eventDraft{node, "", &journal.Join{Candidate: node, Incarnation: "1", Components: []string{overlord}}},
+			eventDraft{
+				source: node,
+				data: &journal.Join{
+					Candidate:   node,
+					Incarnation: "1",
+					Components:  []string{overlord},
+				},
+			},
 			d.checkDisk(node))
 	}
-	if err := d.journal.append(ctx, append(events, d.grantEvents(first)...)...); err != nil {
+
+	if err := d.journal.append(ctx, append(events, d.grantEvents(firstNode)...)...); err != nil {
 		return err
 	}
-	return d.printLeaders(first)
+	return d.printLeaders(firstNode)
 }
 
 func (d *druidIncident) fillFirstDisk(ctx context.Context) error {
-	d.printStep("The disk of %s fills up. Its session with ZooKeeper lives, so Druid sees no reason to elect. "+
-		"The extension sees %d failed checks.", first, failureThreshold)
-	d.fullDisks[first] = true
-	if err := d.journal.append(ctx, d.failureEvents(first)...); err != nil {
+	d.printStep(
+		"The disk of %s fills up. "+
+			"Its session with ZooKeeper lives, so Druid sees no reason to elect. "+
+			"The extension sees %d failed checks.", firstNode, failureThreshold)
+	d.fullDisks[firstNode] = true
+	if err := d.journal.append(ctx, d.failureEvents(firstNode)...); err != nil {
 		return err
 	}
-	return d.printLeaders(second)
+	return d.printLeaders(secondNode)
 }
 
 func (d *druidIncident) fillSecondDisk(ctx context.Context) error {
-	d.printStep("The disk of %s is full as well. Nobody is fit to take over, so the leader stays, with an alert.", second)
-	d.fullDisks[second] = true
-	if err := d.journal.append(ctx, d.failureEvents(second)...); err != nil {
+	d.printStep(
+		"The disk of %s is full as well. "+
+			"Nobody is fit to take over, so the leader stays, with an alert.",
+		secondNode)
+	d.fullDisks[secondNode] = true
+	if err := d.journal.append(ctx, d.failureEvents(secondNode)...); err != nil {
 		return err
 	}
 	if err := d.journal.waitFor(ctx, isYieldBlocked); err != nil {
 		return err
 	}
-	return d.printLeaders(second)
+	return d.printLeaders(secondNode)
 }
 
 func (d *druidIncident) freeFirstDisk(ctx context.Context) error {
-	d.printStep("Somebody makes room on %s.", first)
-	d.fullDisks[first] = false
-	events := append([]eventDraft{d.checkDisk(first)}, d.handoverEvents(second)...)
+	d.printStep("Somebody makes room on %s.", firstNode)
+	d.fullDisks[firstNode] = false
+	events := append([]eventDraft{d.checkDisk(firstNode)}, d.handoverEvents(secondNode)...)
 	if err := d.journal.append(ctx, events...); err != nil {
 		return err
 	}
@@ -125,7 +151,7 @@ func (d *druidIncident) freeFirstDisk(ctx context.Context) error {
 	if err := d.journal.waitFor(ctx, cleared); err != nil {
 		return err
 	}
-	return d.printLeaders(first)
+	return d.printLeaders(firstNode)
 }
 
 // isYieldBlocked reports whether the component has the alert YieldBlocked: its
@@ -154,9 +180,16 @@ func (d *druidIncident) handoverEvents(leader string) []eventDraft {
 	if !d.withExtension.replaceUnfitLeader(d.hasSpace) {
 		return nil
 	}
-	ended := eventDraft{leader, overlord, &journal.Revoke{
-		Session: fmt.Sprint("S", d.session), Candidate: leader, Reason: "yielded: " + diskFull,
-	}}
+
+	ended := eventDraft{
+		source:    leader,
+		component: overlord,
+		data: &journal.Revoke{
+			Session:   fmt.Sprint("S", d.session),
+			Candidate: leader,
+			Reason:    "yielded: " + diskFull,
+		},
+	}
 	return append([]eventDraft{ended}, d.grantEvents(d.withExtension[0])...)
 }
 
@@ -165,38 +198,55 @@ func (d *druidIncident) grantEvents(leader string) []eventDraft {
 	d.session++
 	session := fmt.Sprint("S", d.session)
 	return []eventDraft{
-		{leader, overlord, &journal.Grant{Candidate: leader, Session: session}},
-		{leader, overlord, &journal.Confirm{
-			Session: session, Candidate: leader, Address: "http://" + leader + ":8090", Attempt: 1,
-		}},
+		{
+			source:    leader,
+			component: overlord,
+			data:      &journal.Grant{Candidate: leader, Session: session},
+		},
+		{
+			source:    leader,
+			component: overlord,
+			data: &journal.Confirm{
+				Session:   session,
+				Candidate: leader,
+				Address:   "http://" + leader + ":8090",
+				Attempt:   1,
+			},
+		},
 	}
 }
 
 // checkDisk runs the disk check of a node and returns its event.
 func (d *druidIncident) checkDisk(node string) eventDraft {
-	d.runs[node]++
-	run := &journal.Health{Candidate: node, Incarnation: "1", Check: "disk", Run: d.runs[node], Status: "pass"}
+	d.checkRuns[node]++
+	run := &journal.Health{
+		Candidate:   node,
+		Incarnation: "1",
+		Check:       "disk",
+		Run:         d.checkRuns[node],
+		Status:      "pass",
+	}
 	if d.fullDisks[node] {
 		run.Status, run.Reason = "fail", diskFull
 	}
-	return eventDraft{node, "", run}
+	return eventDraft{source: node, data: run}
 }
 
-// printLeaders prints the leader without and with the extension. It fails if
-// the leader with the extension is not the given one, or the one without it is
-// not the first node.
-func (d *druidIncident) printLeaders(extended string) error {
+// printLeaders prints the leaders of both models. It returns [ErrOutcome]
+// unless wantLeader leads with the extension, and firstNode still leads without
+// it.
+func (d *druidIncident) printLeaders(wantLeader string) error {
 	d.printRow("", "Druid alone", "with the extension")
 	d.printRow("leader", d.describeLeader(d.withoutExtension), d.describeLeader(d.withExtension))
-	if d.withoutExtension[0] != first || d.withExtension[0] != extended {
+	if d.withoutExtension[0] != firstNode || d.withExtension[0] != wantLeader {
 		return fmt.Errorf("step %d: %w", d.steps, ErrOutcome)
 	}
 	return nil
 }
 
-func (d *druidIncident) describeLeader(l electionQueue) string {
-	if d.hasSpace(l[0]) {
-		return l[0]
+func (d *druidIncident) describeLeader(queue electionQueue) string {
+	if d.hasSpace(queue[0]) {
+		return queue[0]
 	}
-	return l[0] + ", fails all tasks"
+	return queue[0] + ", fails all tasks"
 }

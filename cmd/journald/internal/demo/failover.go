@@ -20,9 +20,11 @@ const (
 	workerLease  = 3 * time.Second
 )
 
-// Failover starts three processes, kills their leader, and explains the next
-// one. The command must call [Work] with two further arguments: the server and
-// the name.
+// Failover starts three candidate processes, kills the elected one, and shows
+// another one taking over after the lease has expired.
+//
+// command is the command line that starts a candidate. Failover appends the
+// server's URL and the candidate's name, which the command must pass to [Work].
 func Failover(ctx context.Context, out io.Writer, command []string) (err error) {
 	managed := policy.Default()
 	managed.Election = policy.Managed
@@ -35,12 +37,17 @@ func Failover(ctx context.Context, out io.Writer, command []string) (err error) 
 	defer func() { err = errors.Join(err, r.close(ctx)) }()
 
 	f := &failover{stepPrinter: stepPrinter{out: out}, journal: r, reports: make(chan report)}
+	// On return, cancel kills the workers, and then Wait reaps them.
 	defer f.running.Wait()
+
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	return f.run(ctx, command)
 }
 
+// failover supervises the worker processes. A worker prints a line with its
+// epoch whenever it becomes the leader. One goroutine for each worker forwards
+// these lines to reports. All other state belongs to the goroutine of run.
 type failover struct {
 	stepPrinter
 	journal *localJournal
@@ -55,7 +62,8 @@ type worker struct {
 	killed bool
 }
 
-// report is the start of a worker's term or, with an error, the worker's end.
+// report says that a worker has become the leader or, if err is set, has
+// exited.
 type report struct {
 	worker *worker
 	epoch  uint64
@@ -70,10 +78,12 @@ func (f *failover) run(ctx context.Context, command []string) error {
 			return fmt.Errorf("start %s: %w", name, err)
 		}
 	}
+
 	first, err := f.awaitTerm(ctx, 0)
 	if err != nil {
 		return err
 	}
+
 	f.printStep("journald elects %s.", first.worker.name)
 	f.printWorkers(first)
 
@@ -81,13 +91,16 @@ func (f *failover) run(ctx context.Context, command []string) error {
 	if err := first.worker.cmd.Process.Kill(); err != nil {
 		return fmt.Errorf("kill %s: %w", first.worker.name, err)
 	}
+
 	first.worker.killed = true
 	killedAt := time.Now()
 	next, err := f.awaitTerm(ctx, first.epoch)
 	if err != nil {
 		return err
 	}
-	f.printStep("%s leads %.1fs later, with a higher epoch.", next.worker.name, time.Since(killedAt).Seconds())
+
+	f.printStep("%s leads %.1fs later, with a higher epoch.",
+		next.worker.name, time.Since(killedAt).Seconds())
 	f.printWorkers(next)
 	return f.printExplanation(ctx, f.journal, webComponent)
 }
@@ -98,9 +111,13 @@ func (f *failover) start(ctx context.Context, command []string, name string) err
 	w := &worker{name: name, cmd: exec.CommandContext(ctx, command[0], args...)}
 	var stderr strings.Builder
 	w.cmd.Stderr = &stderr
-	if _, err := w.cmd.StdinPipe(); err != nil { // open until this process ends
+
+	// Nothing is written to this pipe. It closes if this process dies, which
+	// tells the worker to exit.
+	if _, err := w.cmd.StdinPipe(); err != nil {
 		return err
 	}
+
 	stdout, err := w.cmd.StdoutPipe()
 	if err != nil {
 		return err
@@ -108,12 +125,14 @@ func (f *failover) start(ctx context.Context, command []string, name string) err
 	if err := w.cmd.Start(); err != nil {
 		return err
 	}
+
 	f.workers = append(f.workers, w)
 	f.running.Go(func() {
 		for r := (report{worker: w}); r.err == nil; {
 			if _, err := fmt.Fscanln(stdout, &r.epoch); err != nil {
 				err = cmp.Or(w.cmd.Wait(), err)
-				r.err = fmt.Errorf("%s has ended: %w: %s", name, err, strings.TrimSpace(stderr.String()))
+				r.err = fmt.Errorf("%s has ended: %w: %s",
+					name, err, strings.TrimSpace(stderr.String()))
 			}
 			select {
 			case f.reports <- r:
@@ -124,12 +143,13 @@ func (f *failover) start(ctx context.Context, command []string, name string) err
 	return nil
 }
 
-// awaitTerm waits until a living worker starts a term after an epoch.
-func (f *failover) awaitTerm(ctx context.Context, after uint64) (report, error) {
+// awaitTerm waits until a worker leads with an epoch above afterEpoch. It fails
+// if a worker exits, unless that worker was killed on purpose.
+func (f *failover) awaitTerm(ctx context.Context, afterEpoch uint64) (report, error) {
 	for {
 		select {
 		case r := <-f.reports:
-			if !r.worker.killed && (r.err != nil || r.epoch > after) {
+			if !r.worker.killed && (r.err != nil || r.epoch > afterEpoch) {
 				return r, cmp.Or(ctx.Err(), r.err)
 			}
 		case <-ctx.Done():

@@ -53,15 +53,17 @@ func (d *flinkDriver) configMapChanged() {
 // confirm publishes a component's address. Flink reads the lock first, and
 // publishes nothing if that read is refused. The plug-in publishes all the
 // same, because the elector has granted the leadership.
-func (d *flinkDriver) confirm(component, session string, refused bool) {
-	if refused && !d.hasPlugin {
+func (d *flinkDriver) confirm(component, session string, readRefused bool) {
+	if readRefused && !d.hasPlugin {
 		return
 	}
 	d.confirmed[component] = true
 	d.published[component] = session
 }
 
-// flinkIncident is the state of the incident in Flink's issue FLINK-40114.
+// flinkIncident plays the same events against two models of Flink, one with
+// journald's plug-in and one without, and prints their ConfigMaps side by side.
+// The journal records the run with the plug-in.
 type flinkIncident struct {
 	stepPrinter
 	journal                   *localJournal
@@ -76,14 +78,25 @@ func Flink(ctx context.Context, out io.Writer) (err error) {
 		return err
 	}
 	defer func() { err = errors.Join(err, r.close(ctx)) }()
-	f := &flinkIncident{stepPrinter{out: out}, r, newFlinkDriver(false), newFlinkDriver(true)}
+
+	f := &flinkIncident{
+		stepPrinter:   stepPrinter{out: out},
+		journal:       r,
+		withoutPlugin: newFlinkDriver(false),
+		withPlugin:    newFlinkDriver(true),
+	}
 	f.printText("FLINK-40114: Flink erases the address of its own leader, and clients find nobody. " +
 		"This is a simulation; no Flink runs.")
-	for _, act := range []func(context.Context) error{f.winLock, f.winLockAgain, f.confirmWithRefusedRead, f.renewLock} {
-		if err := act(ctx); err != nil {
+	steps := []func(context.Context) error{
+		f.winLock, f.winLockAgain, f.confirmWithRefusedRead, f.renewLock,
+	}
+
+	for _, step := range steps {
+		if err := step(ctx); err != nil {
 			return err
 		}
 	}
+
 	if err := f.printExplanation(ctx, r, restserver); err != nil {
 		return err
 	}
@@ -112,13 +125,19 @@ func (f *flinkIncident) winLock(ctx context.Context) error {
 // winLockAgain lets the JobManager win its lock again. Flink sees a renewal of
 // the lock before the components confirm.
 func (f *flinkIncident) winLockAgain(ctx context.Context) error {
-	f.printStep("The API server is away for a moment. %s loses the lock and wins it again.", jobManager)
+	f.printStep("The API server is away for a moment. %s loses the lock and wins it again.",
+		jobManager)
 	f.withoutPlugin.endSession()
 	f.withPlugin.endSession()
 	var events []eventDraft
 	for _, c := range []string{dispatcher, restserver} {
-		events = append(events, eventDraft{jobManager, c, &journal.Revoke{Session: "S1", Reason: "lost"}})
+		events = append(events, eventDraft{
+			source:    jobManager,
+			component: c,
+			data:      &journal.Revoke{Session: "S1", Reason: "lost"},
+		})
 	}
+
 	if err := f.journal.append(ctx, events...); err != nil {
 		return err
 	}
@@ -132,7 +151,8 @@ func (f *flinkIncident) winLockAgain(ctx context.Context) error {
 // confirmWithRefusedRead lets both components confirm. The API server refuses
 // the read of the second one.
 func (f *flinkIncident) confirmWithRefusedRead(ctx context.Context) error {
-	f.printStep("The dispatcher confirms. For the restserver the API server answers one read with 403.")
+	f.printStep(
+		"The dispatcher confirms. For the restserver the API server answers one read with 403.")
 	if err := f.confirm(ctx, dispatcher, "S2", false); err != nil {
 		return err
 	}
@@ -143,7 +163,9 @@ func (f *flinkIncident) confirmWithRefusedRead(ctx context.Context) error {
 }
 
 func (f *flinkIncident) renewLock(context.Context) error {
-	f.printStep("The lock is renewed, again and again. Flink confirms once for each session, so nothing changes any more.")
+	f.printStep(
+		"The lock is renewed, again and again. " +
+			"Flink confirms once for each session, so nothing changes any more.")
 	for range 1000 {
 		f.configMapChanged()
 	}
@@ -157,29 +179,47 @@ func (f *flinkIncident) configMapChanged() {
 
 func (f *flinkIncident) grant(ctx context.Context, session string) error {
 	return f.journal.append(ctx,
-		eventDraft{jobManager, dispatcher, &journal.Grant{Candidate: jobManager, Session: session}},
-		eventDraft{jobManager, restserver, &journal.Grant{Candidate: jobManager, Session: session}})
+		eventDraft{
+			source:    jobManager,
+			component: dispatcher,
+			data:      &journal.Grant{Candidate: jobManager, Session: session},
+		},
+		eventDraft{
+			source:    jobManager,
+			component: restserver,
+			data:      &journal.Grant{Candidate: jobManager, Session: session},
+		})
 }
 
 // confirm publishes a component's address without and with the plug-in, and
 // records a confirmation in the journal.
-func (f *flinkIncident) confirm(ctx context.Context, component, session string, refused bool) error {
-	f.withoutPlugin.confirm(component, session, refused)
-	f.withPlugin.confirm(component, session, refused)
-	return f.journal.append(ctx, eventDraft{jobManager, component, &journal.Confirm{
-		Session: session, Candidate: jobManager, Address: "http://jm-1:8081", Attempt: 1,
-	}})
+func (f *flinkIncident) confirm(
+	ctx context.Context, component, session string, readRefused bool,
+) error {
+	f.withoutPlugin.confirm(component, session, readRefused)
+	f.withPlugin.confirm(component, session, readRefused)
+	return f.journal.append(ctx, eventDraft{
+		source:    jobManager,
+		component: component,
+		data: &journal.Confirm{
+			Session:   session,
+			Candidate: jobManager,
+			Address:   "http://jm-1:8081",
+			Attempt:   1,
+		},
+	})
 }
 
-// printConfigMap prints the ConfigMap without and with the plug-in. It fails if
-// the restserver's address is not of these sessions: alone without the plug-in,
-// and plugged with it.
-func (f *flinkIncident) printConfigMap(alone, plugged string) error {
+// printConfigMap prints both ConfigMaps. It returns [ErrOutcome] unless the
+// restserver's entry has the session wantWithout in plain Flink, and wantWith
+// with the plug-in. An empty session stands for a missing entry.
+func (f *flinkIncident) printConfigMap(wantWithout, wantWith string) error {
 	f.printRow("", "Flink alone", "with the plug-in")
 	for _, c := range []string{dispatcher, restserver} {
 		f.printRow(c, f.withoutPlugin.published.describe(c), f.withPlugin.published.describe(c))
 	}
-	if f.withoutPlugin.published[restserver] != alone || f.withPlugin.published[restserver] != plugged {
+	if f.withoutPlugin.published[restserver] != wantWithout ||
+		f.withPlugin.published[restserver] != wantWith {
 		return fmt.Errorf("step %d: %w", f.steps, ErrOutcome)
 	}
 	return nil

@@ -25,37 +25,41 @@ const (
 	pageSize     = 1000
 )
 
-// localJournal runs journald's journal and projector in this process, with an
-// embedded NATS server and a temporary directory.
+// localJournal is a minimal journald inside the demo's process. It has a real
+// journal, on an embedded NATS server in a temporary directory, and a real
+// projector, which applies the records to its state (the view) and makes
+// decisions. It has no HTTP API, and publishes leaders nowhere.
 type localJournal struct {
 	dir        string
 	log        *stream.Log
 	projector  *projector.Projector
-	stop       context.CancelFunc
-	stopped    chan error
-	eventCount int
+	stop       context.CancelFunc // stops the projector; nil until it runs
+	stopped    chan error         // receives the result of the projector
+	eventCount int                // makes event ids unique
 }
 
 // startJournal returns a journal with an active projector. For a managed
 // election it accepts candidates on a loopback port.
 func startJournal(ctx context.Context, rules policy.Policy) (*localJournal, error) {
-	r := &localJournal{}
-	if err := r.start(ctx, rules); err != nil {
-		return nil, errors.Join(err, r.close(ctx))
+	j := &localJournal{}
+	if err := j.start(ctx, rules); err != nil {
+		return nil, errors.Join(err, j.close(ctx))
 	}
-	return r, nil
+	return j, nil
 }
 
-func (r *localJournal) start(ctx context.Context, rules policy.Policy) (err error) {
-	if r.dir, err = os.MkdirTemp("", "journald-demo-"); err != nil {
+func (j *localJournal) start(ctx context.Context, rules policy.Policy) (err error) {
+	if j.dir, err = os.MkdirTemp("", "journald-demo-"); err != nil {
 		return fmt.Errorf("make a directory for the demo: %w", err)
 	}
+
 	quiet := slog.New(slog.DiscardHandler)
-	embedded := &stream.Embedded{Dir: r.dir, MaxStore: 64 << 20}
+	embedded := &stream.Embedded{Dir: j.dir, MaxStore: 64 << 20}
 	if rules.Election == policy.Managed {
 		embedded.Listen = "127.0.0.1:0"
 	}
-	r.log, err = stream.Open(ctx, stream.Options{
+
+	j.log, err = stream.Open(ctx, stream.Options{
 		Embedded: embedded,
 		Instance: "demo",
 		Logger:   quiet,
@@ -63,14 +67,16 @@ func (r *localJournal) start(ctx context.Context, rules policy.Policy) (err erro
 	if err != nil {
 		return fmt.Errorf("open the demo's journal: %w", err)
 	}
-	heartbeats, err := alive.Open(ctx, r.log.JetStream(), alive.Options{Replicas: 1, Logger: quiet})
+
+	heartbeats, err := alive.Open(ctx, j.log.JetStream(), alive.Options{Replicas: 1, Logger: quiet})
 	if err != nil {
 		return fmt.Errorf("open the demo's heartbeats: %w", err)
 	}
-	r.projector, err = projector.New(projector.Config{
+
+	j.projector, err = projector.New(projector.Config{
 		Instance: "demo",
-		Log:      r.log,
-		Lease:    r.log.NewLease(leaseTime),
+		Log:      j.log,
+		Lease:    j.log.NewLease(leaseTime),
 		Logger:   quiet,
 		Connect:  refuseTarget,
 		Alive:    heartbeats,
@@ -79,10 +85,13 @@ func (r *localJournal) start(ctx context.Context, rules policy.Policy) (err erro
 	if err != nil {
 		return err
 	}
-	running, stop := context.WithCancel(context.WithoutCancel(ctx))
-	r.stop, r.stopped = stop, make(chan error, 1)
-	go func() { r.stopped <- r.projector.Run(running) }()
-	return r.waitFor(ctx, func(*view.View) bool { return r.projector.Status().Active })
+
+	// The projector runs until close, even if ctx ends earlier.
+	runCtx, stop := context.WithCancel(context.WithoutCancel(ctx))
+	j.stop = stop
+	j.stopped = make(chan error, 1)
+	go func() { j.stopped <- j.projector.Run(runCtx) }()
+	return j.waitFor(ctx, func(*view.View) bool { return j.projector.Status().Active })
 }
 
 func refuseTarget(group string, target journal.Target) (projector.Target, error) {
@@ -90,17 +99,20 @@ func refuseTarget(group string, target journal.Target) (projector.Target, error)
 }
 
 // waitFor waits until the view meets a condition.
-func (r *localJournal) waitFor(ctx context.Context, met func(*view.View) bool) error {
+func (j *localJournal) waitFor(ctx context.Context, condition func(*view.View) bool) error {
 	for {
-		changed := r.projector.Changed()
+		// Subscribe before reading, so that no change is missed in between.
+		changed := j.projector.Changed()
 		done := false
-		r.projector.Read(func(v *view.View) { done = met(v) })
+		j.projector.Read(func(v *view.View) { done = condition(v) })
 		if done {
 			return nil
 		}
+
 		select {
 		case <-changed:
-		case <-time.After(20 * time.Millisecond): // becoming active leaves no record
+		case <-time.After(20 * time.Millisecond):
+			// Also poll, since the projector can become active with no new record.
 		case <-ctx.Done():
 			return fmt.Errorf("wait for the demo's journal: %w", ctx.Err())
 		}
@@ -116,38 +128,40 @@ type eventDraft struct {
 
 // append appends all of the events or none, and waits until the view contains
 // them.
-func (r *localJournal) append(ctx context.Context, messages ...eventDraft) error {
-	events := make([]journal.Event, len(messages))
-	for i, m := range messages {
-		r.eventCount++
+func (j *localJournal) append(ctx context.Context, drafts ...eventDraft) error {
+	events := make([]journal.Event, len(drafts))
+	for i, draft := range drafts {
+		j.eventCount++
 		events[i] = journal.Event{
-			ID:        fmt.Sprintf("demo-%d", r.eventCount),
-			Source:    "candidate/" + m.source,
+			ID:        fmt.Sprintf("demo-%d", j.eventCount),
+			Source:    "candidate/" + draft.source,
 			Group:     group,
-			Component: m.component,
+			Component: draft.component,
 			Time:      time.Now().UTC(),
-			Data:      m.data,
+			Data:      draft.data,
 		}
 		if err := events[i].Validate(); err != nil {
-			return fmt.Errorf("event %d of the demo is invalid: %w", r.eventCount, err)
+			return fmt.Errorf("event %d of the demo is invalid: %w", j.eventCount, err)
 		}
 	}
-	acks, err := r.log.Append(ctx, events...)
+
+	acks, err := j.log.Append(ctx, events...)
 	if err != nil {
 		return err
 	}
-	return r.projector.Wait(ctx, acks[len(acks)-1].Sequence)
+	return j.projector.Wait(ctx, acks[len(acks)-1].Sequence)
 }
 
 // why explains the leader of a component as `journald why` does.
-func (r *localJournal) why(ctx context.Context, component string) ([]why.Point, error) {
-	last, err := r.log.Last(ctx)
+func (j *localJournal) why(ctx context.Context, component string) ([]why.Point, error) {
+	last, err := j.log.Last(ctx)
 	if err != nil {
 		return nil, fmt.Errorf("read the demo's journal: %w", err)
 	}
+
 	fold := why.NewFold(group, component)
 	for next := uint64(1); next <= last; {
-		records, err := r.log.Read(ctx, next, pageSize)
+		records, err := j.log.Read(ctx, next, pageSize)
 		if err != nil {
 			return nil, fmt.Errorf("read the demo's journal: %w", err)
 		}
@@ -156,6 +170,7 @@ func (r *localJournal) why(ctx context.Context, component string) ([]why.Point, 
 		}
 		next += uint64(len(records))
 	}
+
 	answer, err := fold.Explain()
 	if err != nil {
 		return nil, err
@@ -163,22 +178,24 @@ func (r *localJournal) why(ctx context.Context, component string) ([]why.Point, 
 	return answer.Points, nil
 }
 
-// close stops the projector and the journal, and removes their directory.
-func (r *localJournal) close(ctx context.Context) error {
+// close stops the projector and the journal, and removes their directory. It
+// also cleans up after a start that failed halfway.
+func (j *localJournal) close(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), closeTimeout)
 	defer cancel()
+
 	var errs []error
-	if r.stop != nil {
-		r.stop()
-		if err := <-r.stopped; !errors.Is(err, context.Canceled) {
+	if j.stop != nil {
+		j.stop()
+		if err := <-j.stopped; !errors.Is(err, context.Canceled) {
 			errs = append(errs, err)
 		}
 	}
-	if r.log != nil {
-		errs = append(errs, r.log.Close(ctx))
+	if j.log != nil {
+		errs = append(errs, j.log.Close(ctx))
 	}
-	if r.dir != "" {
-		errs = append(errs, os.RemoveAll(r.dir))
+	if j.dir != "" {
+		errs = append(errs, os.RemoveAll(j.dir))
 	}
 	return errors.Join(errs...)
 }
