@@ -1,6 +1,10 @@
-// Package k8sbackend runs scenarios on ConfigMaps of a real API server.
-// journald's own adapter writes them. The faults of a scenario are injected
-// into the requests of the adapter.
+// Package k8sbackend runs scenarios (scripted incidents, see package scenario)
+// against a real Kubernetes API server instead of a simulated one.
+//
+// Each ConfigMap is reached in two ways. journald writes it through its
+// production adapter, with the scenario's faults injected into the requests.
+// The scenario uses a separate, fault-free client to inspect the result and to
+// play other writers.
 package k8sbackend
 
 import (
@@ -26,9 +30,13 @@ import (
 )
 
 const (
-	keyPrefix         = "org.apache.flink.k8s.leader."
-	fenceAnnotation   = "leadership-journal.io/sequence"
-	lockAnnotation    = "control-plane.alpha.kubernetes.io/leader"
+	// keyPrefix plus a component is the key of a leader, "SESSION,ADDRESS".
+	keyPrefix = "org.apache.flink.k8s.leader."
+	// fenceAnnotation holds the journal sequence that fences off older writes.
+	fenceAnnotation = "leadership-journal.io/sequence"
+	// lockAnnotation holds the lock of Flink's own election.
+	lockAnnotation = "control-plane.alpha.kubernetes.io/leader"
+	// touchedAnnotation is changed to force a new resource version.
 	touchedAnnotation = "example.com/touched"
 )
 
@@ -43,15 +51,19 @@ type Backend struct {
 
 // New returns a backend for an existing namespace. It returns an error if
 // ConfigMaps can't be created there.
-func New(ctx context.Context, config *rest.Config, namespace string, logger *slog.Logger) (*Backend, error) {
+func New(
+	ctx context.Context, config *rest.Config, namespace string, logger *slog.Logger,
+) (*Backend, error) {
 	client, err := newClient(config)
 	if err != nil {
 		return nil, fmt.Errorf("create a client for %s: %w", config.Host, err)
 	}
 	b := &Backend{config: config, namespace: namespace, client: client, logger: logger}
 	probe := &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{GenerateName: "scenario-"}}
-	if err := b.request(http.MethodPost).Param("dryRun", metav1.DryRunAll).Body(probe).Do(ctx).Error(); err != nil {
-		return nil, fmt.Errorf("can't create a ConfigMap in namespace %s of %s: %w", namespace, config.Host, err)
+	err = b.request(http.MethodPost).Param("dryRun", metav1.DryRunAll).Body(probe).Do(ctx).Error()
+	if err != nil {
+		return nil, fmt.Errorf("can't create a ConfigMap in namespace %s of %s: %w",
+			namespace, config.Host, err)
 	}
 	return b, nil
 }
@@ -109,12 +121,13 @@ func (o *object) Show(ctx context.Context, _ string) (scenario.State, error) {
 	cm := &corev1.ConfigMap{}
 	err := o.request(http.MethodGet).Name(o.spec.Object).Do(ctx).Into(cm)
 	if apierrors.IsNotFound(err) {
-		state.Revision, err = o.newest(ctx)
+		state.Revision, err = o.currentRevision(ctx)
 		return state, err
 	}
 	if err != nil {
 		return state, fmt.Errorf("read %s: %w", o.spec.Object, err)
 	}
+
 	if state.Revision, err = strconv.ParseUint(cm.ResourceVersion, 10, 64); err != nil {
 		return state, fmt.Errorf("read %s: %w", o.spec.Object, err)
 	}
@@ -123,9 +136,12 @@ func (o *object) Show(ctx context.Context, _ string) (scenario.State, error) {
 			return state, fmt.Errorf("read the fence of %s: %w", o.spec.Object, err)
 		}
 	}
+
+	// journald itself may have taken the lock, to force a new election.
 	if strings.Contains(cm.Annotations[lockAnnotation], `"`+projector.Reelection+`"`) {
 		state.Holder = projector.Reelection
 	}
+
 	for key, value := range cm.Data {
 		if component, ok := strings.CutPrefix(key, keyPrefix); ok {
 			session, address, _ := strings.Cut(value, ",")
@@ -139,10 +155,12 @@ func (o *object) Show(ctx context.Context, _ string) (scenario.State, error) {
 	return state, nil
 }
 
-// newest returns the present revision of the API server.
-func (o *object) newest(ctx context.Context) (uint64, error) {
+// currentRevision returns the API server's current resource version. It stands
+// in for the version of a ConfigMap that does not exist.
+func (o *object) currentRevision(ctx context.Context) (uint64, error) {
 	list := &corev1.ConfigMapList{}
-	err := o.request(http.MethodGet).Param("fieldSelector", "metadata.name="+o.spec.Object).Do(ctx).Into(list)
+	selector := "metadata.name=" + o.spec.Object
+	err := o.request(http.MethodGet).Param("fieldSelector", selector).Do(ctx).Into(list)
 	if err != nil {
 		return 0, fmt.Errorf("list %s: %w", o.spec.Object, err)
 	}
@@ -159,7 +177,8 @@ func (o *object) Write(ctx context.Context, c scenario.Change) error {
 	} else if err != nil {
 		return fmt.Errorf("read %s: %w", o.spec.Object, err)
 	}
-	o.change(cm, c)
+
+	o.applyChange(cm, c)
 	if missing {
 		err = o.request(http.MethodPost).Body(cm).Do(ctx).Error()
 	} else {
@@ -171,13 +190,15 @@ func (o *object) Write(ctx context.Context, c scenario.Change) error {
 	return nil
 }
 
-func (o *object) change(cm *corev1.ConfigMap, c scenario.Change) {
+// applyChange edits cm as another writer would, and tracks the lock's holder.
+func (o *object) applyChange(cm *corev1.ConfigMap, c scenario.Change) {
 	if cm.Annotations == nil {
 		cm.Annotations = map[string]string{}
 	}
 	if cm.Data == nil {
 		cm.Data = map[string]string{}
 	}
+
 	cm.Annotations[touchedAnnotation] = time.Now().Format(time.RFC3339Nano)
 	switch {
 	case c.Touch:
@@ -186,6 +207,7 @@ func (o *object) change(cm *corev1.ConfigMap, c scenario.Change) {
 	default:
 		cm.Data[keyPrefix+c.Component] = o.names.UUID(c.Entry.Session).String() + "," + c.Entry.Address
 	}
+
 	if c.Sequence != 0 {
 		cm.Annotations[fenceAnnotation] = strconv.FormatUint(c.Sequence, 10)
 	}
@@ -193,7 +215,8 @@ func (o *object) change(cm *corev1.ConfigMap, c scenario.Change) {
 		o.holder = c.Holder
 	}
 	if o.spec.Guarded && !c.Touch {
-		cm.Annotations[lockAnnotation] = fmt.Sprintf(`{"holderIdentity":%q,"leaseDuration":"PT15S","leaderTransitions":0}`, c.Holder)
+		cm.Annotations[lockAnnotation] = fmt.Sprintf(
+			`{"holderIdentity":%q,"leaseDuration":"PT15S","leaderTransitions":0}`, c.Holder)
 	}
 }
 

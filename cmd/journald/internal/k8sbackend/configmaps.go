@@ -17,7 +17,7 @@ func newClient(config *rest.Config) (*rest.RESTClient, error) {
 	metav1.AddToGroupVersion(scheme, version)
 
 	config = rest.CopyConfig(config)
-	config.QPS = -1
+	config.QPS = -1 // disables client-side rate limiting
 	config.APIPath = "/api"
 	config.GroupVersion = &version
 	config.NegotiatedSerializer = serializer.NewCodecFactory(scheme).WithoutConversion()

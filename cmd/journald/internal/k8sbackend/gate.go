@@ -12,8 +12,11 @@ import (
 	"github.com/leadership-journal/journald/scenario"
 )
 
-// gateWrites returns a transport that sends each write through the gate of the
-// scenario.
+// gateWrites wraps the transport of a Kubernetes client for fault injection.
+// Reads pass through. Each write goes to [scenario.Gate], where the running
+// test scenario decides whether it is sent at once, late or never, and whether
+// its response is lost. Since faults appear at the HTTP level, the client's
+// real error handling is exercised.
 func gateWrites(next http.RoundTripper) http.RoundTripper { return gateTransport{next} }
 
 type gateTransport struct{ next http.RoundTripper }
@@ -23,10 +26,13 @@ func (t gateTransport) RoundTrip(request *http.Request) (*http.Response, error) 
 	if request.Method == http.MethodGet {
 		return t.next.RoundTrip(request)
 	}
+
+	// Buffer the body: a delayed write is sent after RoundTrip has returned.
 	body, err := readBody(request)
 	if err != nil {
 		return nil, err
 	}
+
 	var response *http.Response
 	err = scenario.Gate(request.Context(), func(ctx context.Context) error {
 		forwarded := request.Clone(ctx)
@@ -35,6 +41,7 @@ func (t gateTransport) RoundTrip(request *http.Request) (*http.Response, error) 
 		response, err = t.next.RoundTrip(forwarded) //nolint:bodyclose // closed by the client, or by faultResponse
 		return err
 	})
+
 	var fault *scenario.InjectedError
 	if errors.As(err, &fault) {
 		return faultResponse(request, response, fault.Word)
@@ -42,7 +49,7 @@ func (t gateTransport) RoundTrip(request *http.Request) (*http.Response, error) 
 	return response, err
 }
 
-// readBody returns the body of a request.
+// readBody reads and closes the body of a request, if it has one.
 func readBody(request *http.Request) ([]byte, error) {
 	if request.Body == nil {
 		return nil, nil
@@ -55,22 +62,30 @@ func readBody(request *http.Request) ([]byte, error) {
 	return body, nil
 }
 
-// faultResponse returns the response or error of an injected fault. A real response is
-// lost.
+// faultResponse imitates the API server's response for an injected fault. A
+// fault without an HTTP status becomes a timeout. If the write was sent, lost
+// is its real response, which is discarded.
 func faultResponse(request *http.Request, lost *http.Response, fault string) (*http.Response, error) {
 	if lost != nil {
 		if err := lost.Body.Close(); err != nil {
 			return nil, fmt.Errorf("close a lost response: %w", err)
 		}
 	}
+
 	statusCodes := map[string]int{
-		"unavailable": http.StatusServiceUnavailable, "throttled": http.StatusTooManyRequests, "forbidden": http.StatusForbidden,
-		"conflict": http.StatusConflict, "not-found": http.StatusNotFound, "invalid": http.StatusUnprocessableEntity,
+		"unavailable": http.StatusServiceUnavailable,
+		"throttled":   http.StatusTooManyRequests,
+		"forbidden":   http.StatusForbidden,
+		"conflict":    http.StatusConflict,
+		"not-found":   http.StatusNotFound,
+		"invalid":     http.StatusUnprocessableEntity,
 	}
+
 	code, ok := statusCodes[fault]
 	if !ok {
 		return nil, fmt.Errorf("the response is lost: %w", os.ErrDeadlineExceeded)
 	}
+
 	response := &http.Response{
 		StatusCode: code,
 		Status:     fmt.Sprintf("%d %s", code, http.StatusText(code)),
@@ -80,12 +95,15 @@ func faultResponse(request *http.Request, lost *http.Response, fault string) (*h
 		Header:     http.Header{"Content-Type": {"application/json"}},
 		Request:    request,
 	}
+
 	details := ""
 	if code == http.StatusTooManyRequests {
 		response.Header.Set("Retry-After", "2")
 		details = `,"details":{"retryAfterSeconds":2}`
 	}
-	text := fmt.Sprintf(`{"kind":"Status","apiVersion":"v1","status":"Failure","message":"a scenario's fault","code":%d%s}`, code, details)
+
+	text := fmt.Sprintf(`{"kind":"Status","apiVersion":"v1","status":"Failure",`+
+		`"message":"a scenario's fault","code":%d%s}`, code, details)
 	response.Body = io.NopCloser(bytes.NewReader([]byte(text)))
 	response.ContentLength = int64(len(text))
 	return response, nil
