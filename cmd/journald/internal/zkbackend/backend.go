@@ -1,6 +1,10 @@
-// Package zkbackend runs scenarios on znodes of a real ZooKeeper. journald's
-// own adapter writes them. The faults of a scenario are injected into the
-// transactions of the adapter.
+// Package zkbackend runs scenarios (scripted incidents, see package scenario)
+// against a real ZooKeeper instead of a simulated one.
+//
+// The znodes are reached in two ways. journald writes them through its
+// production adapter, with the scenario's faults injected into the
+// transactions. The scenario uses a separate, fault-free connection to inspect
+// the result and to play other writers.
 package zkbackend
 
 import (
@@ -62,7 +66,8 @@ func (b *Backend) Check(spec journal.Target, components []string) error {
 	}
 	for _, component := range components {
 		if strings.Contains(component, "/") {
-			return fmt.Errorf("target %s: the name of a znode can't have a /, unlike component %s", spec.Name, component)
+			return fmt.Errorf("target %s: the name of a znode can't have a /, unlike component %s",
+				spec.Name, component)
 		}
 	}
 	return zk.Validate("scenario", withPath(spec))
@@ -77,20 +82,27 @@ func withPath(spec journal.Target) journal.Target {
 }
 
 // Open implements [scenario.Backend].
-func (b *Backend) Open(ctx context.Context, group string, spec journal.Target) (scenario.Object, error) {
+func (b *Backend) Open(
+	ctx context.Context, group string, spec journal.Target,
+) (scenario.Object, error) {
 	id, err := uuid.NewRandom()
 	if err != nil {
 		return nil, fmt.Errorf("create a name for the nodes of %s: %w", spec.Name, err)
 	}
+
 	base := b.root + "/journald-scenario-" + id.String()
 	servers := slices.Clone(b.servers)
-	servers[len(servers)-1] += base
+	servers[len(servers)-1] += base // a path after the last server is the chroot
 	client, err := zk.NewClient(context.WithoutCancel(ctx), zk.Options{
-		Servers: servers, SessionTimeout: sessionTimeout, Logger: b.logger, Wrap: gateWrite,
+		Servers:        servers,
+		SessionTimeout: sessionTimeout,
+		Logger:         b.logger,
+		Wrap:           gateWrite,
 	})
 	if err != nil {
 		return nil, err
 	}
+
 	if err := b.tree.makeNode(ctx, base); err != nil {
 		client.Close()
 		return nil, err
@@ -105,7 +117,12 @@ func (b *Backend) Open(ctx context.Context, group string, spec journal.Target) (
 	}, nil
 }
 
-// object has the znodes of one target.
+// object is the subtree of one target. Each component has two znodes there: the
+// entry with its leader, and the fence, a journal sequence that keeps older
+// writes out.
+//
+//	BASE/leader/COMPONENT/connection_info           entry
+//	BASE/leadership-journal/GROUP/TARGET/COMPONENT  fence
 type object struct {
 	tree   *tree
 	client *zk.Client // its chroot is base
@@ -151,10 +168,12 @@ func (o *object) Show(ctx context.Context, component string) (scenario.State, er
 	if err != nil {
 		return state, err
 	}
+
 	fenceNode, err := o.tree.read(ctx, o.fencePath(component))
 	if err != nil {
 		return state, err
 	}
+
 	state.Revision = max(entry.revision, fenceNode.revision)
 	if fenceNode.exists {
 		var f fence
@@ -166,6 +185,7 @@ func (o *object) Show(ctx context.Context, component string) (scenario.State, er
 	if len(entry.data) == 0 {
 		return state, nil
 	}
+
 	address, session, err := decode(entry.data)
 	if err != nil {
 		return state, fmt.Errorf("read the entry of %s: %w", component, err)
@@ -200,11 +220,12 @@ func (o *object) changes(ctx context.Context, c scenario.Change) ([]any, error) 
 	case c.Entry != nil:
 		data = encode(c.Entry.Address, o.names.UUID(c.Entry.Session))
 	}
+
 	entry, err := o.tree.setRequest(ctx, o.entryPath(c.Component), data)
 	if err != nil || c.Sequence == 0 {
 		return []any{entry}, err
 	}
-	if data, err = json.Marshal(fence{c.Sequence}); err != nil {
+	if data, err = json.Marshal(fence{Sequence: c.Sequence}); err != nil {
 		return nil, err
 	}
 	fenceRequest, err := o.tree.setRequest(ctx, o.fencePath(c.Component), data)

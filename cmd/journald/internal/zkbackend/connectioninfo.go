@@ -9,14 +9,22 @@ import (
 	"github.com/google/uuid"
 )
 
-// Flink's leader record: a Java object stream with the address in blocks, then
-// the session. This is a second implementation beside that of the adapter, so
-// that scenarios find errors of the adapter.
+// Flink stores a leader in ZooKeeper as a Java object stream:
+//
+//	streamHeader
+//	data blocks   the address: a 2-byte length, then modified UTF-8
+//	uuidHeader    the class descriptor of java.util.UUID
+//	16 bytes      the session, with its less significant half first
+//
+// This codec deliberately shares no code with the production adapter, so that
+// tests can catch the adapter's mistakes.
 const (
 	streamHeader = "\xac\xed\x00\x05"
 	shortBlock   = 0x77 // block with a length of one byte
 	longBlock    = 0x7a // block with a length of four bytes
-	uuidHeader   = "sr\x00\x0ejava.util.UUID\xbc\x99\x03\xf7\x98\x6d\x85\x2f\x02\x00\x02J\x00\x0cleastSigBitsJ\x00\x0bmostSigBitsxp"
+	lengthSize   = 2    // bytes of the length before the address
+	uuidHeader   = "sr\x00\x0ejava.util.UUID\xbc\x99\x03\xf7\x98\x6d\x85\x2f\x02\x00\x02" +
+		"J\x00\x0cleastSigBitsJ\x00\x0bmostSigBitsxp"
 )
 
 var errInvalidRecord = errors.New("not a leader record of Flink")
@@ -26,10 +34,13 @@ var errInvalidRecord = errors.New("not a leader record of Flink")
 func encode(address string, session uuid.UUID) []byte {
 	text := encodeText(address)
 	record := append([]byte(streamHeader), longBlock)
-	record = binary.BigEndian.AppendUint32(record, uint32(len(text)+2))
+	record = binary.BigEndian.AppendUint32(record, uint32(len(text)+lengthSize))
 	record = binary.BigEndian.AppendUint16(record, uint16(len(text)))
-	record = append(append(record, text...), uuidHeader...)
-	return append(append(record, session[8:]...), session[:8]...)
+	record = append(record, text...)
+
+	record = append(record, uuidHeader...)
+	record = append(record, session[8:]...)
+	return append(record, session[:8]...)
 }
 
 func decode(record []byte) (address string, session uuid.UUID, err error) {
@@ -38,12 +49,12 @@ func decode(record []byte) (address string, session uuid.UUID, err error) {
 		return "", uuid.Nil, errInvalidRecord
 	}
 	text, rest, ok := cutBlocks(rest)
-	rest, same := strings.CutPrefix(rest, uuidHeader)
-	if !ok || !same || len(text) < 2 || len(rest) != len(session) {
+	rest, hasUUID := strings.CutPrefix(rest, uuidHeader)
+	if !ok || !hasUUID || len(text) < lengthSize || len(rest) != len(session) {
 		return "", uuid.Nil, errInvalidRecord
 	}
 	copy(session[:], rest[8:]+rest[:8])
-	return decodeText(text[2:]), session, nil
+	return decodeText(text[lengthSize:]), session, nil
 }
 
 // cutBlocks removes the blocks from the front of a stream and returns their
@@ -59,15 +70,17 @@ func cutBlocks(stream string) (text, rest string, ok bool) {
 		default:
 			return text, stream, true
 		}
+
 		if size > len(stream) {
 			return "", "", false
 		}
-		text, stream = text+stream[:size], stream[size:]
+		text += stream[:size]
+		stream = stream[size:]
 	}
 }
 
-// encodeText returns a text in the encoding of Java's writeUTF: each unit of
-// UTF-16 by itself, and NUL in two bytes.
+// encodeText encodes text in Java's modified UTF-8. Unlike in standard UTF-8,
+// each half of a surrogate pair is encoded separately, and NUL takes two bytes.
 func encodeText(text string) []byte {
 	var b []byte
 	for _, unit := range utf16.Encode([]rune(text)) {
@@ -87,14 +100,14 @@ func encodeText(text string) []byte {
 func decodeText(text string) string {
 	var units []uint16
 	for i := 0; i < len(text); {
-		unit, following := uint16(text[i]), 0
+		unit, continuationBytes := uint16(text[i]), 0
 		switch {
 		case unit >= 0xe0:
-			unit, following = unit&0x0f, 2
+			unit, continuationBytes = unit&0x0f, 2
 		case unit >= 0xc0:
-			unit, following = unit&0x1f, 1
+			unit, continuationBytes = unit&0x1f, 1
 		}
-		for i++; following > 0 && i < len(text); following-- {
+		for i++; continuationBytes > 0 && i < len(text); continuationBytes-- {
 			unit = unit<<6 | uint16(text[i]&0x3f)
 			i++
 		}

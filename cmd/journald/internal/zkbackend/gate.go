@@ -9,8 +9,10 @@ import (
 	"github.com/leadership-journal/journald/scenario"
 )
 
-// gateWrite sends a write through the gate of the scenario. An injected fault
-// returns the error that a client of ZooKeeper would get.
+// gateWrite injects faults into a ZooKeeper write. In [scenario.Gate], the
+// running test scenario decides whether the write is sent at once, late or
+// never, and whether its response is lost. A fault is returned as the client
+// library's own error, so that the adapter's real error handling is exercised.
 func gateWrite(ctx context.Context, write func(context.Context) error) error {
 	err := scenario.Gate(ctx, write)
 	var fault *scenario.InjectedError
@@ -20,12 +22,11 @@ func gateWrite(ctx context.Context, write func(context.Context) error) error {
 	return err
 }
 
-// errThrottled is the library's error for ZTHROTTLEDOP, which it does not know.
+// errThrottled imitates the library's error for ZooKeeper's ZTHROTTLEDOP. The
+// library has no name for that code.
 var errThrottled = errors.New("unknown error: -127")
 
-// faultError returns the error of an injected fault. ZooKeeper has no equivalent of
-// a missing namespace, since the adapter creates missing parents. A parent that
-// can't have children is the nearest one: it too stays until somebody acts.
+// faultError maps the backend-neutral name of a fault to a ZooKeeper error.
 func faultError(fault string) error {
 	switch fault {
 	case "unavailable":
@@ -37,9 +38,13 @@ func faultError(fault string) error {
 	case "conflict":
 		return gozk.ErrBadVersion
 	case "not-found":
+		// The fault stands for a missing Kubernetes namespace, which persists
+		// until an operator acts. ErrNoNode would not do, because the adapter
+		// creates missing parents. An ephemeral parent is the closest match.
 		return gozk.ErrNoChildrenForEphemerals
 	case "invalid":
 		return gozk.ErrBadArguments
 	}
+	// A timeout: the client can't tell whether the write was applied.
 	return gozk.ErrConnectionClosed
 }

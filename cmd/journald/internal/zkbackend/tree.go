@@ -15,10 +15,15 @@ import (
 // connection was lost.
 var ErrUnreachable = errors.New("ZooKeeper can't be reached")
 
-// tree is a connection to ZooKeeper that is independent of the adapter. The
-// library has no contexts: no request starts after the end of its context, and
-// a running request ends with its answer or with the connection, after some
-// seconds.
+// anyVersion makes a write or a deletion unconditional.
+const anyVersion = -1
+
+// tree gives a test scenario direct access to znodes, bypassing the adapter
+// under test and the faults injected into it.
+//
+// The client library does not support contexts. The methods check ctx before
+// they start, but a request in flight ends only with its response or with the
+// loss of the connection, which can take some seconds.
 type tree struct {
 	conn   *gozk.Conn
 	events <-chan gozk.Event
@@ -26,11 +31,12 @@ type tree struct {
 
 // dial connects, and waits for the first answer of a server.
 func dial(servers []string) (*tree, error) {
-	conn, events, err := gozk.Connect(servers, sessionTimeout, gozk.WithLogInfo(false), gozk.WithLogger(silentLogger{}))
+	conn, events, err := gozk.Connect(servers, sessionTimeout, gozk.WithLogInfo(false),
+		gozk.WithLogger(silentLogger{}))
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrUnreachable, err)
 	}
-	t := &tree{conn, events}
+	t := &tree{conn: conn, events: events}
 	if _, _, err := conn.Exists("/"); err != nil {
 		t.close()
 		return nil, wrapError("connect to", strings.Join(servers, ","), err)
@@ -55,7 +61,10 @@ func (t *tree) close() {
 // wrapError wraps an error with the failed action, and with [ErrUnreachable] if
 // the connection was lost.
 func wrapError(action, object string, err error) error {
-	for _, lostErr := range []error{gozk.ErrNoServer, gozk.ErrConnectionClosed, gozk.ErrClosing, gozk.ErrSessionExpired} {
+	lostErrors := []error{
+		gozk.ErrNoServer, gozk.ErrConnectionClosed, gozk.ErrClosing, gozk.ErrSessionExpired,
+	}
+	for _, lostErr := range lostErrors {
 		if errors.Is(err, lostErr) {
 			return fmt.Errorf("%s %s: %w: %w", action, object, ErrUnreachable, err)
 		}
@@ -72,13 +81,18 @@ type node struct {
 	revision uint64
 }
 
+// read returns the current state of a znode. A missing znode is not an error.
 func (t *tree) read(ctx context.Context, name string) (node, error) {
 	if ctx.Err() != nil {
 		return node{}, context.Cause(ctx)
 	}
+
+	// The adapter may have written through another server of the ensemble. Sync
+	// makes this one catch up first.
 	if _, err := t.conn.Sync(name); err != nil {
 		return node{}, wrapError("read", name, err)
 	}
+
 	data, stat, err := t.conn.Get(name)
 	if errors.Is(err, gozk.ErrNoNode) {
 		return t.readMissing(name)
@@ -89,8 +103,9 @@ func (t *tree) read(ctx context.Context, name string) (node, error) {
 	return node{exists: true, data: data, revision: uint64(stat.Mzxid)}, nil
 }
 
-// readMissing returns the state of a missing node. Its revision is that of the last
-// change of children in the nearest existing directory.
+// readMissing returns the state of a znode that does not exist. Such a node has
+// no zxid, so the last change to the children of its nearest existing ancestor
+// (pzxid) serves as its revision.
 func (t *tree) readMissing(name string) (node, error) {
 	for {
 		name = path.Dir(name)
@@ -104,13 +119,15 @@ func (t *tree) readMissing(name string) (node, error) {
 	}
 }
 
-// setRequest returns the request that sets the data of a node, or creates it.
+// setRequest returns a request for [tree.write] that sets the data of a znode,
+// or creates the znode. Missing parents are created right away.
 func (t *tree) setRequest(ctx context.Context, name string, data []byte) (any, error) {
 	current, err := t.read(ctx, name)
 	if err != nil || current.exists {
-		return &gozk.SetDataRequest{Path: name, Data: data, Version: -1}, err
+		return &gozk.SetDataRequest{Path: name, Data: data, Version: anyVersion}, err
 	}
-	return &gozk.CreateRequest{Path: name, Data: data, Acl: gozk.WorldACL(gozk.PermAll)}, t.makeNode(ctx, path.Dir(name))
+	create := &gozk.CreateRequest{Path: name, Data: data, Acl: gozk.WorldACL(gozk.PermAll)}
+	return create, t.makeNode(ctx, path.Dir(name))
 }
 
 // write applies all changes or none.
@@ -129,6 +146,7 @@ func (t *tree) makeNode(ctx context.Context, name string) error {
 	if ctx.Err() != nil {
 		return context.Cause(ctx)
 	}
+
 	exists, _, err := t.conn.Exists(name)
 	if err != nil {
 		return wrapError("read", name, err)
@@ -136,9 +154,11 @@ func (t *tree) makeNode(ctx context.Context, name string) error {
 	if exists {
 		return nil
 	}
+
 	if err := t.makeNode(ctx, path.Dir(name)); err != nil {
 		return err
 	}
+
 	_, err = t.conn.Create(name, nil, gozk.FlagPersistent, gozk.WorldACL(gozk.PermAll))
 	if err != nil && !errors.Is(err, gozk.ErrNodeExists) {
 		return wrapError("make", name, err)
@@ -151,10 +171,12 @@ func (t *tree) removeChildren(ctx context.Context, name string) error {
 	if ctx.Err() != nil {
 		return context.Cause(ctx)
 	}
+
 	children, _, err := t.conn.Children(name)
 	if err != nil && !errors.Is(err, gozk.ErrNoNode) {
 		return wrapError("list", name, err)
 	}
+
 	for _, child := range children {
 		if err := t.remove(ctx, name+"/"+child); err != nil {
 			return err
@@ -168,7 +190,7 @@ func (t *tree) remove(ctx context.Context, name string) error {
 	if err := t.removeChildren(ctx, name); err != nil {
 		return err
 	}
-	if err := t.conn.Delete(name, -1); err != nil && !errors.Is(err, gozk.ErrNoNode) {
+	if err := t.conn.Delete(name, anyVersion); err != nil && !errors.Is(err, gozk.ErrNoNode) {
 		return wrapError("delete", name, err)
 	}
 	return nil
