@@ -43,6 +43,14 @@ func pageName(c *cobra.Command) string {
 	return strings.ReplaceAll(c.CommandPath(), " ", "-")
 }
 
+// page accumulates the roff source of a manual page. It uses these requests and
+// macros (see groff_man(7)):
+//
+//	.TH, .SH   title, section heading
+//	.PP, .TP   paragraph, paragraph with a tag
+//	.BR        alternating bold and roman text
+//	.nf, .fi   start and end of preformatted text
+//	.nh, .ad l no hyphenation, no justification
 type page struct{ strings.Builder }
 
 func render(c *cobra.Command) string {
@@ -54,9 +62,11 @@ func render(c *cobra.Command) string {
 	if c.HasAvailableSubCommands() {
 		p.printf(".SH COMMANDS")
 	}
+
 	for _, sub := range subcommands(c) {
 		p.printf(".TP\n.BR %s (1)\n\\&%s", pageName(sub), sub.Short)
 	}
+
 	p.flags("OPTIONS", c.NonInheritedFlags())
 	p.flags("GLOBAL OPTIONS", c.InheritedFlags())
 	p.section("EXAMPLES", c.Example)
@@ -80,6 +90,7 @@ func (p *page) section(title, text string) {
 	if text == "" {
 		return
 	}
+
 	p.printf(".SH %s", title)
 	for line := range strings.SplitSeq(text, "\n") {
 		switch {
@@ -88,7 +99,7 @@ func (p *page) section(title, text string) {
 		case line[0] == ' ' || line[0] == '\t':
 			p.printf(".nf\n%s\n.fi", line)
 		default:
-			p.printf(`\&%s`, line) // a leading dot would be a request
+			p.printf(`\&%s`, line) // \& keeps a leading dot from starting a request
 		}
 	}
 }
@@ -101,13 +112,16 @@ func (p *page) flags(title string, flags *pflag.FlagSet) {
 		if f.Hidden {
 			return
 		}
+
 		names := "--" + f.Name
 		if f.Shorthand != "" {
 			names = "-" + f.Shorthand + ", " + names
 		}
+
 		value, usage := pflag.UnquoteUsage(f)
 		switch f.DefValue {
 		case "", "false", "0", "0s", "[]":
+			// A zero default is not worth mentioning.
 		default:
 			usage += " (default " + f.DefValue + ")"
 		}
