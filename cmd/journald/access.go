@@ -15,23 +15,34 @@ import (
 	"github.com/leadership-journal/journald/server"
 )
 
-// enableTLS encrypts the HTTP API, if the configuration has a certificate.
+// enableTLS wraps the listener of the HTTP API in TLS. It does nothing if no
+// certificate is configured.
 func (n *node) enableTLS() error {
-	t := &n.effective.TLS
-	if t.Cert == "" {
+	settings := &n.effective.TLS
+	if settings.Cert == "" {
 		return nil
 	}
-	files := tlsfile.ServerFiles{Certificate: t.Cert, Key: t.Key, ClientCA: t.ClientCA}
-	config, err := files.Load(n.logger)
+
+	files := tlsfile.ServerFiles{
+		Certificate: settings.Cert,
+		Key:         settings.Key,
+		ClientCA:    settings.ClientCA,
+	}
+	tlsConfig, err := files.Load(n.logger)
 	if err != nil {
 		return usageError(fmt.Errorf("tls: %w", err))
 	}
-	n.listener = server.TLSListener{TCPListener: n.listener.(*net.TCPListener), Config: config}
+	n.listener = server.TLSListener{TCPListener: n.listener.(*net.TCPListener), Config: tlsConfig}
 	return nil
 }
 
-// openAuthenticators opens the verification of all identities in the
-// configuration.
+// openAuthenticators sets up access control for the server. It creates an
+// authenticator for each configured kind of credentials: client certificates,
+// static tokens, OIDC and Kubernetes service accounts. If none is configured,
+// access control stays off and every request is allowed.
+//
+// The order matters. A request is offered to the authenticators in turn, and
+// the first one that recognizes its credentials accepts or rejects it.
 func (n *node) openAuthenticators() error {
 	if !n.effective.HasIdentities() {
 		return nil
@@ -46,7 +57,9 @@ func (n *node) openAuthenticators() error {
 		}
 		n.authenticators = append(n.authenticators, tokens)
 	}
-	// OIDC comes first, so that people's tokens never go to Kubernetes.
+
+	// OIDC must precede Kubernetes. Otherwise the token of a person could be
+	// sent to the Kubernetes API server for review.
 	if c := &n.effective.Auth.OIDC; c.Issuer != "" {
 		provider, err := openOIDC(c, n.logger)
 		if err != nil {
@@ -54,8 +67,9 @@ func (n *node) openAuthenticators() error {
 		}
 		n.authenticators = append(n.authenticators, provider)
 	}
+
 	if n.effective.Auth.Kubernetes.Audience != "" {
-		accounts, err := serviceAccounts(n.effective, n.logger)
+		accounts, err := openServiceAccounts(n.effective, n.logger)
 		if err != nil {
 			return usageError(fmt.Errorf("auth.kubernetes: %w", err))
 		}
@@ -65,16 +79,24 @@ func (n *node) openAuthenticators() error {
 	return nil
 }
 
+// openOIDC returns the authenticator for tokens of an OpenID Connect provider.
 func openOIDC(c *config.OIDCAuth, logger *slog.Logger) (*access.OIDC, error) {
-	trust, err := tlsfile.Files{CA: c.CA}.Load()
+	tlsConfig, err := tlsfile.Files{CA: c.CA}.Load()
 	if err != nil {
 		return nil, err
 	}
+
 	transport := http.DefaultTransport.(*http.Transport).Clone()
-	transport.TLSClientConfig = trust
+	transport.TLSClientConfig = tlsConfig
 	opts := access.OIDCOptions{
-		Issuer: c.Issuer, Audience: c.Audience, NameClaim: c.NameClaim, GroupsClaim: c.GroupsClaim,
-		Redirect: c.Redirect, Scopes: c.Scopes, Client: &http.Client{Transport: transport}, Logger: logger,
+		Issuer:      c.Issuer,
+		Audience:    c.Audience,
+		NameClaim:   c.NameClaim,
+		GroupsClaim: c.GroupsClaim,
+		Redirect:    c.Redirect,
+		Scopes:      c.Scopes,
+		Client:      &http.Client{Transport: transport},
+		Logger:      logger,
 	}
 	if c.ClientSecretFile != "" {
 		if opts.ClientSecret, err = keyfile.ReadText(c.ClientSecretFile); err != nil {
@@ -84,29 +106,43 @@ func openOIDC(c *config.OIDCAuth, logger *slog.Logger) (*access.OIDC, error) {
 	return access.NewOIDC(opts), nil
 }
 
-func serviceAccounts(c *config.Effective, logger *slog.Logger) (access.Authenticator, error) {
+// openServiceAccounts returns the authenticator for Kubernetes service account
+// tokens. Depending on auth.kubernetes.verify, it checks their signatures
+// against the cluster's public keys, or asks the API server to review them.
+func openServiceAccounts(c *config.Effective, logger *slog.Logger) (access.Authenticator, error) {
 	cluster, err := kubernetesConfig(c.Kubernetes)
 	if err != nil {
 		return nil, err
 	}
+
 	client, err := rest.HTTPClientFor(cluster)
 	if err != nil {
 		return nil, err
 	}
-	server, _, err := rest.DefaultServerUrlFor(cluster)
+
+	apiServer, _, err := rest.DefaultServerUrlFor(cluster)
 	if err != nil {
 		return nil, err
 	}
 	if c.Auth.Kubernetes.Verify == config.VerifyByKeys {
-		return access.NewClusterKeys(server.String(), client, c.Auth.Kubernetes.Audience, logger), nil
+		return access.NewClusterKeys(apiServer.String(), client, c.Auth.Kubernetes.Audience, logger), nil
 	}
-	return &access.ServiceAccounts{Server: server.String(), Client: client, Audience: c.Auth.Kubernetes.Audience}, nil
+	return &access.ServiceAccounts{
+		Server:   apiServer.String(),
+		Client:   client,
+		Audience: c.Auth.Kubernetes.Audience,
+	}, nil
 }
 
-// setRules sets the rights and limits of all identities. New kinds of identities
-// need a restart.
+// setRules atomically replaces the access rules and limits with those of c. It
+// is called at startup and on each reload. The authenticators are kept, so
+// enabling another kind of credentials requires a restart.
 func (n *node) setRules(c *config.Effective) {
 	if len(n.authenticators) > 0 {
-		n.access.Store(&access.Control{Authenticators: n.authenticators, Rules: c.Auth.Rules, Limits: c.Auth.Limits})
+		n.access.Store(&access.Control{
+			Authenticators: n.authenticators,
+			Rules:          c.Auth.Rules,
+			Limits:         c.Auth.Limits,
+		})
 	}
 }

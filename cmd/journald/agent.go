@@ -16,6 +16,9 @@ import (
 	"github.com/leadership-journal/journald/internal/redact"
 )
 
+// newAgent returns `journald agent`, a sidecar that takes part in elections on
+// behalf of a process that does not link a journald client. The election logic
+// is in package agent.
 func newAgent(r *remote) *cobra.Command {
 	var file string
 	var check, example bool
@@ -27,32 +30,40 @@ func newAgent(r *remote) *cobra.Command {
 			"yield, start leading or stop.\n\n" +
 			"SIGTERM stops the agent, after the process has stopped leading and the candidate has\n" +
 			"left. The exit code is then 0.",
-		Example: "  journald agent --example > agent.yaml\n  journald agent --config agent.yaml --check\n  journald agent --config agent.yaml",
-		Args:    cobra.NoArgs,
+		Example: "  journald agent --example > agent.yaml\n" +
+			"  journald agent --config agent.yaml --check\n  journald agent --config agent.yaml",
+		Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
 			if example {
 				_, err := fmt.Fprint(r.out, agent.Example())
 				return err
 			}
+
 			file = firstNonEmpty(file, r.env("JOURNALD_AGENT_CONFIG"))
 			if file == "" {
-				return usageError(errors.New("--config is missing; `journald agent --example` prints a file to start from"))
+				return usageError(errors.New(
+					"--config is missing; `journald agent --example` prints a file to start from"))
 			}
+
 			settings, err := agent.Load(file, r.serverOverride(c))
 			if err != nil {
 				return fmt.Errorf("invalid configuration of the agent: %w", err)
 			}
 			if check {
-				fmt.Fprintf(r.err, "The agent's configuration is valid: %s.\n", plural(len(settings.Checks), "check"))
+				fmt.Fprintf(r.err, "The agent's configuration is valid: %s.\n",
+					plural(len(settings.Checks), "check"))
 				if len(settings.Checks) == 0 {
-					fmt.Fprintln(r.err, "Warning: without checks the candidate does not replace an unhealthy leader. It can lead after\n"+
-						"a crash, and by an operator's order.")
+					fmt.Fprintln(r.err,
+						"Warning: without checks the candidate does not replace an "+
+							"unhealthy leader. It can lead after\n"+
+							"a crash, and by an operator's order.")
 				}
 				return nil
 			}
 			return r.runAgent(c.Context(), settings)
 		},
 	}
+
 	c.Flags().StringVar(&file, "config", "", "the agent's configuration file (JOURNALD_AGENT_CONFIG)")
 	c.Flags().BoolVar(&check, "check", false, "list all problems of the file and exit")
 	c.Flags().BoolVar(&example, "example", false, "print an example file with every key")
@@ -69,19 +80,28 @@ func (r *remote) serverOverride(c *cobra.Command) string {
 	return r.env("JOURNALD_SERVER")
 }
 
+// runAgent connects to the journal and runs the agent until ctx ends or the
+// agent fails. The returned error carries the exit code.
 func (r *remote) runAgent(ctx context.Context, settings *agent.LoadedConfig) (err error) {
 	logger := r.newLogger(settings.Log, new(slog.LevelVar))
 	fmt.Fprintf(r.err, "Agent of %s, for %s in group %s. The journal is at %s.\n",
-		settings.Candidate, strings.Join(settings.Components, ", "), settings.Group, redact.Servers(settings.Server))
-	// Stop the process before connecting to the journal, because that may
-	// take long.
+		settings.Candidate, strings.Join(settings.Components, ", "), settings.Group,
+		redact.Servers(settings.Server))
+
+	// If an earlier agent was killed, its process may still be acting as the
+	// leader. Make it step down first, because connecting can take a long time.
+	// StopPreviousRun retries, and fails only when ctx ends.
 	if err := settings.StopPreviousRun(ctx, logger); err != nil {
 		return context.Cause(ctx)
 	}
+
+	// The TLS flags apply only if the file has no client certificate.
 	if r.certFile != "" && settings.TLS.Cert == "" {
-		t := &settings.TLS
-		t.CA, t.Cert, t.Key = cmp.Or(t.CA, r.caFile), r.certFile, r.keyFile
+		settings.TLS.CA = cmp.Or(settings.TLS.CA, r.caFile)
+		settings.TLS.Cert = r.certFile
+		settings.TLS.Key = r.keyFile
 	}
+
 	journal, err := client.Open(ctx, client.Options{
 		Server:      settings.Server,
 		Group:       settings.Group,
@@ -97,20 +117,22 @@ func (r *remote) runAgent(ctx context.Context, settings *agent.LoadedConfig) (er
 		return cmp.Or(context.Cause(ctx), err)
 	}
 	defer func() { err = errors.Join(err, journal.Close()) }()
+
 	options := settings.Options(journal, logger)
-	options.Stopped = true
+	options.Stopped = true // StopPreviousRun has succeeded above
 	a, err := agent.New(options)
 	if err != nil {
 		return err
 	}
+
 	err = a.Run(ctx)
 	switch {
 	case errors.Is(err, candidate.ErrReplaced):
-		return &exitError{exitConflict, err}
+		return &exitError{code: exitConflict, err: err}
 	case err != nil && client.IsPermanent(err):
 		return usageError(err)
 	case err != nil && ctx.Err() != nil: // the process has not stopped in time
-		return &exitError{exitTimeout, err}
+		return &exitError{code: exitTimeout, err: err}
 	}
 	return err
 }

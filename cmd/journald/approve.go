@@ -18,13 +18,19 @@ import (
 	"github.com/leadership-journal/journald/journal"
 )
 
+// newApprove returns `journald approve`. A policy can impose a two-person rule
+// on operators' orders, such as a transfer of leadership. Such an order is
+// stored as pending, and has no effect until a second identity approves it. A
+// pending order is identified by its sequence in the journal.
 func newApprove(r *remote) *cobra.Command {
 	o := &operatorCommand{remote: r, kind: "approve"}
 	c := o.newCommand(1, "approve [SEQUENCE]", "Approve a pending order, or list them",
 		"Approve an order that policy.approvals holds. It takes effect at once. You need the right\n"+
-			"to give that order, and must not be its sender. Without SEQUENCE, list the pending orders.",
+			"to give that order, and must not be its sender. "+
+			"Without SEQUENCE, list the pending orders.",
 		"  journald approve\n  journald approve 1204 --dry-run\n  journald approve 1204")
-	c.Args, c.ValidArgsFunction = cobra.MaximumNArgs(1), cobra.NoFileCompletions
+	c.Args = cobra.MaximumNArgs(1)
+	c.ValidArgsFunction = cobra.NoFileCompletions
 	c.RunE = func(c *cobra.Command, args []string) error {
 		if len(args) == 0 {
 			return o.listPending(c.Context())
@@ -44,30 +50,42 @@ func newReject(r *remote) *cobra.Command {
 	return c
 }
 
-// answer approves or rejects an order.
+// answer approves or rejects, depending on o.kind, the pending order with the
+// sequence in argument ("1204" or "seq:1204").
 func (o *operatorCommand) answer(ctx context.Context, argument string) error {
 	sequence, err := strconv.ParseUint(strings.TrimPrefix(argument, "seq:"), 10, 64)
 	if err != nil || sequence == 0 {
-		return usageError(fmt.Errorf("%q is no sequence; `journald approve` lists the pending orders", argument))
+		return usageError(fmt.Errorf(
+			"%q is not a sequence; `journald approve` lists the pending orders", argument))
 	}
-	return o.give(ctx, fmt.Sprintf("/v1/approvals/%d/%s", sequence, o.kind), "", func([]byte) (journal.Event, error) {
+	path := fmt.Sprintf("/v1/approvals/%d/%s", sequence, o.kind)
+	return o.give(ctx, path, "", func([]byte) (journal.Event, error) {
 		return o.answerEvent(ctx, sequence)
 	})
 }
 
-// answerEvent returns the event that the server makes of the answer.
+// answerEvent builds the event that the server will store for the approval or
+// rejection, so that it can be signed with --signing-key. The event is derived
+// from the pending order, which is therefore fetched first.
 func (o *operatorCommand) answerEvent(ctx context.Context, sequence uint64) (journal.Event, error) {
 	var pending api.Approvals
 	if err := o.get(ctx, "/v1/approvals", &pending); err != nil {
 		return journal.Event{}, err
 	}
-	i := slices.IndexFunc(pending.Approvals, func(p api.PendingOrder) bool { return p.Sequence == sequence })
+
+	i := slices.IndexFunc(pending.Approvals, func(p api.PendingOrder) bool {
+		return p.Sequence == sequence
+	})
 	if i < 0 {
-		return journal.Event{}, negativeAnswer(fmt.Errorf("record %d is not pending; `journald approve` lists the orders that are", sequence))
+		return journal.Event{}, negativeAnswer(fmt.Errorf(
+			"record %d is not pending; `journald approve` lists the orders that are", sequence))
 	}
+
 	order, err := journal.Decode(pending.Approvals[i].Event)
 	if err != nil || journal.OrderOf(order.Data) == nil {
-		return order, unreachableError(errors.Join(fmt.Errorf("record %d is no valid order", sequence), err))
+		return order, unreachableError(errors.Join(fmt.Errorf("record %d is not a valid order",
+			sequence),
+			err))
 	}
 	answer := api.Answer{ID: o.id, Actor: o.actor, Reason: o.reason}
 	return answer.Event(sequence, &order, o.kind == "approve"), nil
@@ -78,17 +96,23 @@ func (o *operatorCommand) listPending(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+
 	var pending api.Approvals
 	if err := o.get(ctx, "/v1/approvals", &pending); err != nil {
 		return err
 	}
+
 	sequence := func(p *api.PendingOrder) string { return strconv.FormatUint(p.Sequence, 10) }
 	l := newListing(pending.Approvals, []column[api.PendingOrder]{
 		{header: "SEQUENCE", cell: sequence},
 		{header: "ORDER", cell: func(p *api.PendingOrder) string { return p.Kind }},
-		{header: "ABOUT", cell: func(p *api.PendingOrder) string { return strings.TrimSuffix(p.Group+"/"+p.Component, "/") }},
+		{header: "ABOUT", cell: func(p *api.PendingOrder) string {
+			return strings.TrimSuffix(p.Group+"/"+p.Component, "/")
+		}},
 		{header: "ACTOR", cell: func(p *api.PendingOrder) string { return p.Actor }},
-		{header: "UNTIL", cell: func(p *api.PendingOrder) string { return p.Until.UTC().Format(time.RFC3339) }},
+		{header: "UNTIL", cell: func(p *api.PendingOrder) string {
+			return p.Until.UTC().Format(time.RFC3339)
+		}},
 		{header: "DETAILS", cell: orderDetails},
 	}, sequence)
 	if len(l.rows) == 0 {
@@ -97,7 +121,8 @@ func (o *operatorCommand) listPending(ctx context.Context) error {
 	return out.print(l)
 }
 
-// orderDetails lists the members of an order as key=value.
+// orderDetails formats the data of an order as sorted key=value pairs. It omits
+// the actor, which has its own column.
 func orderDetails(p *api.PendingOrder) string {
 	var event struct {
 		Data map[string]jsontext.Value `json:"data"`

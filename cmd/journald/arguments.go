@@ -7,21 +7,29 @@ import (
 	"github.com/spf13/cobra"
 )
 
-// explainArguments improves the errors of a command and its subcommands about
-// arguments. They name the missing argument and show an example, or name the
-// first one that is too many.
+// explainArguments replaces cobra's errors about the number of arguments, for c
+// and all its subcommands. In place of "accepts 1 arg(s), received 0", the user
+// sees the name of the missing argument and the command's first example:
+//
+//	DIRECTORY is missing: journald man ~/.local/share/man/man1
+//
+// If there are too many arguments, the error quotes the first extra one.
 func explainArguments(c *cobra.Command) {
 	for _, sub := range c.Commands() {
 		explainArguments(sub)
 	}
-	check := c.Args
-	if check == nil || c.HasAvailableSubCommands() || strings.Contains(c.Use, " | ") { // the command has its own error message
+
+	validate := c.Args
+	// Parent commands, and those with alternative forms, word their own errors.
+	hasOwnErrors := c.HasAvailableSubCommands() || strings.Contains(c.Use, " | ")
+	if validate == nil || hasOwnErrors {
 		return
 	}
+
 	required, maxCount := parseArguments(c.Use)
 	example, _, _ := strings.Cut(strings.TrimSpace(c.Example), "\n")
 	c.Args = func(c *cobra.Command, args []string) error {
-		err := check(c, args)
+		err := validate(c, args)
 		switch {
 		case err == nil:
 			return nil
@@ -34,15 +42,18 @@ func explainArguments(c *cobra.Command) {
 	}
 }
 
-// parseArguments returns the required arguments of a usage line, and the
-// maximum number of arguments.
+// parseArguments returns the names of the required positional arguments in a
+// usage line, and the number of all positional arguments. For example, "can-i
+// VERB [GROUP]" requires VERB and takes at most two.
 func parseArguments(use string) (required []string, maxCount int) {
 	words := strings.Fields(use)[1:]
 	for i, word := range words {
-		switch {
-		case strings.HasPrefix(word, "--"), i > 0 && strings.HasPrefix(words[i-1], "--"):
+		isFlag := strings.HasPrefix(word, "--")
+		isFlagValue := i > 0 && strings.HasPrefix(words[i-1], "--")
+		if isFlag || isFlagValue {
 			continue
-		case !strings.HasPrefix(word, "["):
+		}
+		if !strings.HasPrefix(word, "[") {
 			required = append(required, strings.TrimSuffix(word, "..."))
 		}
 		maxCount++

@@ -25,7 +25,12 @@ const (
 	checkUnknown
 )
 
-// checkCommand has the options of `journald check`.
+// checkCommand implements `journald check`, a one-shot probe for monitoring
+// systems. It collects the server's failed readiness checks and active alerts
+// as concerns, and exits with the severity of the worst one.
+//
+// Unlike other commands it uses the exit codes of Nagios. Usage errors are
+// therefore mapped to checkUnknown: their usual code, 2, would mean critical.
 type checkCommand struct {
 	*remote
 	format string
@@ -38,17 +43,17 @@ type checkReport struct {
 	Led        int       `json:"led"` // number of components with a confirmed leader
 	Concerns   []concern `json:"concerns"`
 
-	code int
+	code int // State as an exit code; set by summarize
 }
 
 // concern is a problem: an active alert or a failed readiness check.
 type concern struct {
 	State string `json:"state"`
 	Name  string `json:"name"`           // name of the alert or the readiness check
-	About string `json:"about,omitzero"` // GROUP or GROUP/COMPONENT; empty if the problem concerns journald itself
+	About string `json:"about,omitzero"` // GROUP or GROUP/COMPONENT; empty for journald itself
 	Says  string `json:"says"`
 
-	code int
+	code int // State as an exit code
 }
 
 func newCheck(r *remote) *cobra.Command {
@@ -64,7 +69,7 @@ func newCheck(r *remote) *cobra.Command {
 			"  2  critical, or journald does not answer\n" +
 			"  3  unknown: the call was wrong",
 		Example:           "  journald check\n  journald check flink-prod --format nagios",
-		ValidArgsFunction: completeDiff(r),
+		ValidArgsFunction: completeGroupOrComponent(r),
 		RunE: func(c *cobra.Command, args []string) error {
 			if len(args) > 1 {
 				return unknownResult(fmt.Errorf("%q is one argument too many", args[1]))
@@ -72,6 +77,7 @@ func newCheck(r *remote) *cobra.Command {
 			return k.run(c.Context(), strings.Join(args, ""))
 		},
 	}
+
 	c.SetFlagErrorFunc(func(_ *cobra.Command, err error) error { return unknownResult(err) })
 	c.Flags().StringVar(&k.format, "format", "text", strings.Join(checkFormats(), ", "))
 	completeFlag(c, "format", cobra.FixedCompletions(checkFormats(), noFileCompletion))
@@ -85,22 +91,33 @@ func unknownResult(err error) error {
 	if err == nil {
 		return nil
 	}
-	return &exitError{checkUnknown, err}
+	return &exitError{code: checkUnknown, err: err}
 }
 
 func (k *checkCommand) run(ctx context.Context, group string) error {
 	if !slices.Contains(checkFormats(), k.format) {
-		return unknownResult(fmt.Errorf("--format %s is not one of %s", k.format, strings.Join(checkFormats(), ", ")))
+		return unknownResult(fmt.Errorf("--format %s is not one of %s",
+			k.format, strings.Join(checkFormats(), ", ")))
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, k.timeout)
 	defer cancel()
+
 	report, err := k.collect(ctx, group)
 	if errors.Is(ctx.Err(), context.Canceled) {
 		return context.Cause(ctx)
 	}
 	if err != nil {
-		report = &checkReport{Concerns: []concern{{Name: "journald", Says: redact.URLs(err.Error()), code: checkCodeOf(ctx, err)}}}
+		// A failed request is a result too, and is printed as a report.
+		report = &checkReport{
+			Concerns: []concern{{
+				Name: "journald",
+				Says: redact.URLs(err.Error()),
+				code: checkCodeOf(ctx, err),
+			}},
+		}
 	}
+
 	report.summarize()
 	if err := report.print(k.out, k.format); err != nil {
 		return unknownResult(err)
@@ -108,7 +125,7 @@ func (k *checkCommand) run(ctx context.Context, group string) error {
 	if report.code == checkOK {
 		return nil
 	}
-	return &exitError{report.code, errReported}
+	return &exitError{code: report.code, err: errReported}
 }
 
 // checkCodeOf returns the exit code for a failed request. It is critical if
@@ -127,10 +144,12 @@ func (k *checkCommand) collect(ctx context.Context, group string) (*checkReport,
 	if err != nil {
 		return nil, err
 	}
+
 	groups, err := (&getCommand{remote: k.remote}).groups(ctx, group)
 	if err != nil {
 		return nil, err
 	}
+
 	report := &checkReport{Concerns: concerns}
 	for i := range groups {
 		g := &groups[i]
@@ -149,30 +168,41 @@ func (k *checkCommand) collect(ctx context.Context, group string) (*checkReport,
 	return report, nil
 }
 
-// failedReadiness returns the failed readiness checks. It leaves out those
-// about targets, because there are alerts for them.
+// failedReadiness returns the failed checks in the server's /readyz output.
+// Each line there has the form "MARK name: detail", where "[-]" marks a failure
+// and "[!]" a warning. The check of the targets is skipped, because alerts
+// already report failing targets.
 func (k *checkCommand) failedReadiness(ctx context.Context) (concerns []concern, err error) {
+	// k.get can't be used: the body is plain text, and is needed even if the
+	// status is an error.
 	request, err := k.request(ctx, http.MethodGet, "/readyz?verbose", nil)
 	if err != nil {
 		return nil, err
 	}
+
 	client, err := k.httpClient()
 	if err != nil {
 		return nil, err
 	}
-	answer, err := client.Do(request)
+
+	response, err := client.Do(request)
 	if err != nil {
 		return nil, k.requestError(ctx, err)
 	}
-	defer answer.Body.Close()
-	text, err := io.ReadAll(io.LimitReader(answer.Body, 1<<20))
+	defer response.Body.Close()
+
+	text, err := io.ReadAll(io.LimitReader(response.Body, 1<<20))
 	if err != nil {
 		return nil, unreachableError(fmt.Errorf("read the answer of %s: %w", k.server, err))
 	}
+
+	// The check named fold tells journald from other servers with a /readyz.
 	if !strings.Contains(string(text), "] fold: ") {
-		return nil, unreachableError(fmt.Errorf("%s answered %s, which is not an answer of journald; check --server",
-			k.server, answer.Status))
+		return nil, unreachableError(fmt.Errorf(
+			"%s answered %s, which is not an answer of journald; check --server",
+			k.server, response.Status))
 	}
+
 	for line := range strings.Lines(string(text)) {
 		mark, rest, _ := strings.Cut(strings.TrimSpace(line), " ")
 		name, detail, _ := strings.Cut(rest, ": ")
@@ -184,40 +214,53 @@ func (k *checkCommand) failedReadiness(ctx context.Context) (concerns []concern,
 	return concerns, nil
 }
 
-func (f *checkReport) addAlerts(about string, alerts []view.Alert) {
+func (r *checkReport) addAlerts(about string, alerts []view.Alert) {
 	for _, a := range alerts {
-		f.Concerns = append(f.Concerns, concern{Name: a.Name, About: about, Says: a.Reason, code: alertSeverity(a.Name)})
+		r.Concerns = append(r.Concerns, concern{
+			Name:  a.Name,
+			About: about,
+			Says:  a.Reason,
+			code:  alertSeverity(a.Name),
+		})
 	}
 }
 
 // addForced adds the leaders that fail their health checks and lead by a forced
 // transfer. These have no alert, since an operator wanted them.
-func (f *checkReport) addForced(g *api.GroupRow) {
-	for _, k := range g.Candidates {
+func (r *checkReport) addForced(g *api.GroupRow) {
+	for _, candidate := range g.Candidates {
 		for _, c := range g.Components {
-			if c.Forced && c.Candidate == k.Name && k.Health == "fail" {
-				f.Concerns = append(f.Concerns, concern{
-					Name: "ForcedTransfer", About: g.Name + "/" + c.Component, code: checkWarning,
-					Says: k.Name + " fails its health checks, and leads by a forced transfer",
+			if c.Forced && c.Candidate == candidate.Name && candidate.Health == "fail" {
+				r.Concerns = append(r.Concerns, concern{
+					Name:  "ForcedTransfer",
+					About: g.Name + "/" + c.Component,
+					code:  checkWarning,
+					Says:  candidate.Name + " fails its health checks, and leads by a forced transfer",
 				})
 			}
 		}
 	}
 }
 
-// addUnobserved adds a problem if elections of the group can't be observed, so
-// that nobody knows their leaders.
-func (f *checkReport) addUnobserved(g *api.GroupRow) {
-	unknown, since := 0, time.Time{}
+// addUnobserved adds a warning if journald has lost sight of another system's
+// elections in the group, and so does not know the current leaders.
+func (r *checkReport) addUnobserved(g *api.GroupRow) {
+	var unobserved int
+	var since time.Time
 	for i := range g.Components {
 		if at := g.Components[i].UnobservedSince; !at.IsZero() {
-			unknown, since = unknown+1, at
+			unobserved++
+			since = at
 		}
 	}
-	if unknown > 0 {
-		f.Concerns = append(f.Concerns, concern{
-			Name: "NotObserved", About: g.Name, code: checkWarning,
-			Says: fmt.Sprintf("the leaders of %s are not known since %s", plural(unknown, "component"), since.UTC().Format(time.RFC3339)),
+
+	if unobserved > 0 {
+		r.Concerns = append(r.Concerns, concern{
+			Name:  "NotObserved",
+			About: g.Name,
+			code:  checkWarning,
+			Says: fmt.Sprintf("the leaders of %s are not known since %s",
+				plural(unobserved, "component"), since.UTC().Format(time.RFC3339)),
 		})
 	}
 }
@@ -227,7 +270,8 @@ func (f *checkReport) addUnobserved(g *api.GroupRow) {
 // can't be replaced.
 func alertSeverity(alert string) int {
 	switch alert {
-	case "NoLeader", "LeaderUnpublished", "YieldBlocked", "ObserversSilent", "TargetFailing", "SoleUnhealthy":
+	case "NoLeader", "LeaderUnpublished", "YieldBlocked",
+		"ObserversSilent", "TargetFailing", "SoleUnhealthy":
 		return checkCritical
 	}
 	return checkWarning
@@ -235,34 +279,37 @@ func alertSeverity(alert string) int {
 
 // summarize sorts the problems by their severity. The state of the report is
 // that of the worst one.
-func (f *checkReport) summarize() {
-	slices.SortStableFunc(f.Concerns, func(a, b concern) int { return b.code - a.code })
-	for i := range f.Concerns {
-		f.Concerns[i].State = stateName(f.Concerns[i].code)
+func (r *checkReport) summarize() {
+	slices.SortStableFunc(r.Concerns, func(a, b concern) int { return b.code - a.code })
+	for i := range r.Concerns {
+		r.Concerns[i].State = stateName(r.Concerns[i].code)
 	}
-	if len(f.Concerns) > 0 {
-		f.code = f.Concerns[0].code
+	if len(r.Concerns) > 0 {
+		r.code = r.Concerns[0].code
 	}
-	f.State = stateName(f.code)
+	r.State = stateName(r.code)
 }
 
 func stateName(code int) string { return []string{"ok", "warning", "critical", "unknown"}[code] }
 
-func (f *checkReport) print(out io.Writer, format string) error {
+func (r *checkReport) print(out io.Writer, format string) error {
 	if format == "json" {
-		return (&printer{out: out}).json(f)
+		return (&printer{out: out}).json(r)
 	}
+
 	var text strings.Builder
 	if format == "nagios" {
 		text.WriteString("JOURNALD ")
 	}
-	text.WriteString(strings.ToUpper(f.State) + " - " + f.summary())
-	if format == "nagios" && f.code != checkUnknown {
-		fmt.Fprintf(&text, " | components=%d led=%d alerts=%d", f.Components, f.Led, len(f.Concerns))
+
+	text.WriteString(strings.ToUpper(r.State) + " - " + r.summary())
+	if format == "nagios" && r.code != checkUnknown {
+		fmt.Fprintf(&text, " | components=%d led=%d alerts=%d", r.Components, r.Led, len(r.Concerns))
 	}
+
 	text.WriteByte('\n')
-	if len(f.Concerns) > 1 { // if there is only one problem, the first line already has it
-		for _, c := range f.Concerns {
+	if len(r.Concerns) > 1 { // if there is only one problem, the first line already has it
+		for _, c := range r.Concerns {
 			text.WriteString(c.State + ": " + c.text() + "\n")
 		}
 	}
@@ -273,19 +320,20 @@ func (f *checkReport) print(out io.Writer, format string) error {
 }
 
 // summary returns the report in one line.
-func (f *checkReport) summary() string {
-	if len(f.Concerns) == 0 {
-		return fmt.Sprintf("%d of %s with a confirmed leader, no alerts", f.Led, plural(f.Components, "component"))
+func (r *checkReport) summary() string {
+	if len(r.Concerns) == 0 {
+		return fmt.Sprintf("%d of %s with a confirmed leader, no alerts",
+			r.Led, plural(r.Components, "component"))
 	}
-	text := f.Concerns[0].text()
-	if more := len(f.Concerns) - 1; more > 0 {
+	text := r.Concerns[0].text()
+	if more := len(r.Concerns) - 1; more > 0 {
 		text += fmt.Sprintf(" (and %d more)", more)
 	}
 	return text
 }
 
-// text describes the problem. It replaces the character |, because monitoring
-// systems expect numbers after it.
+// text describes the concern in one line. It replaces "|", which starts the
+// performance data in the output of a Nagios plugin.
 func (c *concern) text() string {
 	text := c.Name + ": " + c.Says
 	if c.About != "" {

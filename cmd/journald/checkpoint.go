@@ -15,10 +15,20 @@ import (
 	"github.com/leadership-journal/journald/replay/seal"
 )
 
-// checkpointReader reads checkpoints and verifies their signatures.
+// checkpointReader loads checkpoints from the server or from files, and
+// verifies their signatures. The commands checkpoint, proof and verify share
+// it.
+//
+// A checkpoint is the signed Merkle root of the first N records of the journal,
+// like a signed tree head in Certificate Transparency. An auditor with a saved
+// checkpoint can later detect any change to those records.
+//
+// Signatures are verified with the keys given in --key. Without that flag, the
+// key that is offered with the checkpoint is trusted, which does not protect
+// against a dishonest server.
 type checkpointReader struct {
 	*remote
-	keys   []string
+	keys   []string // trusted public keys, from --key
 	format string
 }
 
@@ -38,49 +48,61 @@ func newCheckpoint(r *remote) *cobra.Command {
 		Example: "  journald checkpoint --save journal.note\n" +
 			"  journald checkpoint --extends journal.note --key journald/a+7d1f2a30+AbC…",
 		Args: cobra.NoArgs,
-		RunE: func(c *cobra.Command, _ []string) error { return s.printNewest(c.Context(), save, extends) },
+		RunE: func(c *cobra.Command, _ []string) error {
+			return s.printNewest(c.Context(), save, extends)
+		},
 	}
+
 	s.addKeyFlag(c)
 	c.Flags().StringVar(&save, "save", "", "write the checkpoint to a new `FILE`")
 	c.Flags().StringVar(&extends, "extends", "",
-		"check that the journal still has all records of the older checkpoint in `FILE`; exit with 1 if not")
+		"check that the journal still has all records of the older checkpoint in `FILE`; "+
+			"exit with 1 if not")
 	c.Flags().StringVarP(&s.format, "output", "o", "note", "note, json")
 	completeFlag(c, "output", cobra.FixedCompletions([]string{"note", "json"}, noFileCompletion))
 	return c
 }
 
-func (s *checkpointReader) addKeyFlag(c *cobra.Command) {
-	c.Flags().StringArrayVar(&s.keys, "key", nil, "trusted public `KEY` of checkpoints, as name+hash+base64 (repeatable)")
+func (r *checkpointReader) addKeyFlag(c *cobra.Command) {
+	c.Flags().StringArrayVar(&r.keys, "key", nil,
+		"trusted public `KEY` of checkpoints, as name+hash+base64 (repeatable)")
 }
 
-func (s *checkpointReader) printNewest(ctx context.Context, save, extends string) error {
-	if err := checkFormat(s.format, "note", "json"); err != nil {
+// printNewest prints the server's newest checkpoint, or writes it to savePath
+// if that is set. If olderPath is set, it first verifies that the journal has
+// only been appended to since the checkpoint in that file.
+func (r *checkpointReader) printNewest(ctx context.Context, savePath, olderPath string) error {
+	if err := checkFormat(r.format, "note", "json"); err != nil {
 		return err
 	}
+
 	var older *seal.Checkpoint
-	if extends != "" {
+	if olderPath != "" {
 		var err error
-		if older, err = s.readCheckpoint(ctx, extends); err != nil {
+		if older, err = r.readCheckpoint(ctx, olderPath); err != nil {
 			return err
 		}
 	}
-	newest, c, err := s.fetchNewest(ctx, older)
+
+	newest, verified, err := r.fetchNewest(ctx, older)
 	if err != nil {
 		return err
 	}
 	if older != nil {
-		if err := c.Extends(*older, newest.Consistency.Hashes); err != nil {
+		if err := verified.Extends(*older, newest.Consistency.Hashes); err != nil {
 			return negativeAnswer(err)
 		}
 	}
-	if err := s.writeCheckpoint(newest, save); err != nil {
+
+	if err := r.writeCheckpoint(newest, savePath); err != nil {
 		return err
 	}
-	fmt.Fprintf(s.err, "%s sealed by %s.\n", sealedText(c.Size), printable(c.Origin))
+
+	fmt.Fprintf(r.err, "%s sealed by %s.\n", sealedText(verified.Size), printable(verified.Origin))
 	if older != nil {
-		fmt.Fprintf(s.err, "The records of %s are unchanged.\n", extends)
+		fmt.Fprintf(r.err, "The records of %s are unchanged.\n", olderPath)
 	}
-	s.printKeyHint("the server", newest.Key)
+	r.printKeyHint("the server", newest.Key)
 	return nil
 }
 
@@ -91,27 +113,32 @@ func sealedText(n uint64) string {
 	return "The first " + strconv.FormatUint(n, 10) + " records are"
 }
 
-// writeCheckpoint prints a checkpoint, or writes it to a file.
-func (s *checkpointReader) writeCheckpoint(c *api.Checkpoint, save string) error {
+// writeCheckpoint prints c or, if path is set, writes it to a new file. It
+// never overwrites a file, which may hold the only copy of an older checkpoint.
+func (r *checkpointReader) writeCheckpoint(c *api.Checkpoint, path string) error {
 	text := []byte(c.Note)
-	if s.format == "json" {
+	if r.format == "json" {
 		var b bytes.Buffer
 		if err := (&printer{out: &b, format: "json"}).json(c); err != nil {
 			return err
 		}
 		text = b.Bytes()
 	}
-	if save == "" {
-		_, err := s.out.Write(text)
+	if path == "" {
+		_, err := r.out.Write(text)
 		return err
 	}
-	f, err := os.OpenFile(save, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o644) //nolint:gosec // a checkpoint is public
+
+	//nolint:gosec // a checkpoint is public
+	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o644)
 	if errors.Is(err, os.ErrExist) {
-		return usageError(fmt.Errorf("%s exists; keep the older checkpoint and choose another name", save))
+		return usageError(fmt.Errorf("%s exists; keep the older checkpoint and choose another name",
+			path))
 	}
 	if err != nil {
 		return usageError(fmt.Errorf("save the checkpoint: %w", err))
 	}
+
 	_, err = f.Write(text)
 	if err := errors.Join(err, f.Sync(), f.Close()); err != nil {
 		return fmt.Errorf("save the checkpoint: %w", err)
@@ -120,56 +147,70 @@ func (s *checkpointReader) writeCheckpoint(c *api.Checkpoint, save string) error
 }
 
 // printKeyHint prints the public key that was used because there was no --key.
-func (s *checkpointReader) printKeyHint(source, key string) {
-	if len(s.keys) == 0 {
-		fmt.Fprintf(s.err, "Signed with the key of %s. To check it against a key from elsewhere, use --key:\n  %s\n",
+func (r *checkpointReader) printKeyHint(source, key string) {
+	if len(r.keys) == 0 {
+		fmt.Fprintf(r.err,
+			"Signed with the key of %s. To check it against a key from elsewhere, use --key:\n  %s\n",
 			source, printable(key))
 	}
 }
 
 // trustedKeys returns the keys in --key. If there are none, it returns the key
 // that the server states.
-func (s *checkpointReader) trustedKeys(offered string) []string {
-	if len(s.keys) > 0 {
-		return s.keys
+func (r *checkpointReader) trustedKeys(offeredKey string) []string {
+	if len(r.keys) > 0 {
+		return r.keys
 	}
-	return []string{offered}
+	return []string{offeredKey}
 }
 
-// fetchNewest returns the newest checkpoint from the server. If older is not
-// nil, the server also proves that the newest checkpoint extends that one.
-func (s *checkpointReader) fetchNewest(ctx context.Context, older *seal.Checkpoint) (*api.Checkpoint, seal.Checkpoint, error) {
-	var got api.Checkpoint
-	if err := s.get(ctx, "/v1/checkpoint", &got); err != nil {
+// fetchNewest returns the server's newest checkpoint, both as it was sent and
+// in verified, parsed form. If older is not nil, the response also contains a
+// consistency proof from older, which the caller must check.
+func (r *checkpointReader) fetchNewest(
+	ctx context.Context, older *seal.Checkpoint,
+) (*api.Checkpoint, seal.Checkpoint, error) {
+	var response api.Checkpoint
+	if err := r.get(ctx, "/v1/checkpoint", &response); err != nil {
 		return nil, seal.Checkpoint{}, err
 	}
-	c, err := s.verifyNote([]byte(got.Note), got.Key)
+
+	c, err := r.verifyNote([]byte(response.Note), response.Key)
 	if err != nil || older == nil {
-		return &got, c, err
+		return &response, c, err
 	}
+
+	// No proof can exist for a truncated journal, so report that case before
+	// asking for one.
 	if c.Size < older.Size {
 		return nil, c, negativeAnswer(shrunkError(c.Size, older.Size))
 	}
-	if err := s.get(ctx, "/v1/checkpoint?from="+strconv.FormatUint(older.Size, 10), &got); err != nil {
+
+	path := "/v1/checkpoint?from=" + strconv.FormatUint(older.Size, 10)
+	if err := r.get(ctx, path, &response); err != nil {
 		return nil, c, err
 	}
-	if got.Consistency == nil {
-		return nil, c, unreachableError(fmt.Errorf("the answer of %s lacks the requested proof; it may be an older version", s.server))
+	if response.Consistency == nil {
+		return nil, c, unreachableError(fmt.Errorf(
+			"the answer of %s lacks the requested proof; it may be an older version", r.server))
 	}
-	c, err = s.verifyNote([]byte(got.Note), got.Key)
-	return &got, c, err
+
+	// The second response may carry a newer checkpoint than the first.
+	c, err = r.verifyNote([]byte(response.Note), response.Key)
+	return &response, c, err
 }
 
 // shrunkError returns the error for a journal that has lost its newest records.
-func shrunkError(now, once uint64) error {
-	return fmt.Errorf("%w: the journal has %d sealed records and once had %d: records are missing at its end",
-		seal.ErrAltered, now, once)
+func shrunkError(currentSize, earlierSize uint64) error {
+	return fmt.Errorf(
+		"%w: the journal has %d sealed records and once had %d: records are missing at its end",
+		seal.ErrAltered, currentSize, earlierSize)
 }
 
 // verifyNote verifies and parses a signed checkpoint. If no trusted key has
 // signed it, the error has the exit code for a negative answer.
-func (s *checkpointReader) verifyNote(note []byte, offered string) (seal.Checkpoint, error) {
-	c, err := seal.Open(note, s.trustedKeys(offered)...)
+func (r *checkpointReader) verifyNote(note []byte, offeredKey string) (seal.Checkpoint, error) {
+	c, err := seal.Open(note, r.trustedKeys(offeredKey)...)
 	switch {
 	case errors.Is(err, seal.ErrUnknownKey), errors.Is(err, seal.ErrAltered):
 		return c, negativeAnswer(err)
@@ -182,32 +223,37 @@ func (s *checkpointReader) verifyNote(note []byte, offered string) (seal.Checkpo
 // readCheckpoint reads a checkpoint from a file. The file has the signed text,
 // or the output of -o json. The signed text does not contain the public key, so
 // without --key the key of the server is used.
-func (s *checkpointReader) readCheckpoint(ctx context.Context, file string) (*seal.Checkpoint, error) {
+func (r *checkpointReader) readCheckpoint(ctx context.Context, file string) (*seal.Checkpoint, error) {
 	text, err := os.ReadFile(file) //nolint:gosec // the file that the command line names
 	if err != nil {
 		return nil, usageError(fmt.Errorf("read the checkpoint: %w", err))
 	}
-	var printed api.Checkpoint
+
+	var saved api.Checkpoint
 	if bytes.HasPrefix(text, []byte("{")) {
-		if err := json.Unmarshal(text, &printed); err != nil {
+		if err := json.Unmarshal(text, &saved); err != nil {
 			return nil, usageError(fmt.Errorf("%s is not a checkpoint: %w", file, err))
 		}
-		text = []byte(printed.Note)
+		text = []byte(saved.Note)
 	}
-	if printed.Key == "" && len(s.keys) == 0 {
+
+	if saved.Key == "" && len(r.keys) == 0 {
 		var newest api.Checkpoint
-		err := s.get(ctx, "/v1/checkpoint", &newest)
+		err := r.get(ctx, "/v1/checkpoint", &newest)
 		if p, ok := errors.AsType[*problem](err); ok && p.Type == api.ProblemPrefix+"not-sealed" {
-			return nil, usageError(fmt.Errorf("%s: the server has no checkpoint yet, so its key is unknown; use --key", file))
+			return nil, usageError(fmt.Errorf(
+				"%s: the server has no checkpoint yet, so its key is unknown; use --key", file))
 		}
 		if err != nil {
 			return nil, err
 		}
-		printed.Key = newest.Key
+		saved.Key = newest.Key
 	}
-	c, err := s.verifyNote(text, printed.Key)
-	if errors.Is(err, seal.ErrUnknownKey) && len(s.keys) == 0 {
-		return nil, usageError(fmt.Errorf("%s: %w, which is not that of the server; use --key", file, err))
+
+	c, err := r.verifyNote(text, saved.Key)
+	if errors.Is(err, seal.ErrUnknownKey) && len(r.keys) == 0 {
+		return nil, usageError(fmt.Errorf("%s: %w, which is not that of the server; use --key",
+			file, err))
 	}
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", file, err)

@@ -15,25 +15,32 @@ import (
 // completionTimeout is the maximum time that a shell waits for completions.
 const completionTimeout = time.Second
 
+// completion computes the shell's suggestions when the user presses Tab. It
+// receives the arguments typed so far and the prefix of the current one.
+//
+// Most suggestions are names fetched from the server. They are best effort: a
+// slow or unreachable server results in no suggestions, never in an error.
 type completion = func(*cobra.Command, []string, string) ([]string, cobra.ShellCompDirective)
 
 const noFileCompletion = cobra.ShellCompDirectiveNoFileComp
 
-// componentNames returns the components with a prefix, for completion in a
-// shell. It also returns the groups for which includeGroup is true. If the
-// server does not answer in time, it returns none.
-func (r *remote) componentNames(ctx context.Context, prefix string, includeGroup func(group string) bool) []string {
+// componentNames returns the GROUP/COMPONENT names that start with prefix, and
+// the matching bare group names for which includeGroup is true.
+func (r *remote) componentNames(
+	ctx context.Context, prefix string, includeGroup func(group string) bool,
+) []string {
 	var names []string
 	group, _, hasGroup := strings.Cut(prefix, "/")
 	if !hasGroup {
-		group = ""
+		group = "" // the group's name is still incomplete, so fetch all groups
 	}
-	for _, one := range r.knownGroups(ctx, group) {
-		if includeGroup(one.Name) && strings.HasPrefix(one.Name, prefix) {
-			names = append(names, one.Name)
+
+	for _, g := range r.knownGroups(ctx, group) {
+		if includeGroup(g.Name) && strings.HasPrefix(g.Name, prefix) {
+			names = append(names, g.Name)
 		}
-		for _, c := range one.Components {
-			if name := one.Name + "/" + c.Component; strings.HasPrefix(name, prefix) {
+		for _, c := range g.Components {
+			if name := g.Name + "/" + c.Component; strings.HasPrefix(name, prefix) {
 				names = append(names, name)
 			}
 		}
@@ -41,12 +48,16 @@ func (r *remote) componentNames(ctx context.Context, prefix string, includeGroup
 	return names
 }
 
+// allGroups and noGroups are the filters for [remote.componentNames].
+func allGroups(string) bool { return true }
+func noGroups(string) bool  { return false }
+
 func completeComponent(r *remote) completion {
 	return func(c *cobra.Command, args []string, prefix string) ([]string, cobra.ShellCompDirective) {
 		if len(args) > 0 {
 			return nil, noFileCompletion
 		}
-		return r.componentNames(contextOf(c), prefix, func(string) bool { return false }), noFileCompletion
+		return r.componentNames(contextOf(c), prefix, noGroups), noFileCompletion
 	}
 }
 
@@ -56,7 +67,7 @@ func completeGet(r *remote) completion {
 		case 0:
 			return resourceNames(), noFileCompletion
 		case 1:
-			return r.componentNames(contextOf(c), prefix, func(string) bool { return true }), noFileCompletion
+			return r.componentNames(contextOf(c), prefix, allGroups), noFileCompletion
 		}
 		return nil, noFileCompletion
 	}
@@ -68,7 +79,7 @@ func completePublish(r *remote) completion {
 		case 0:
 			return journal.PublicKinds(), noFileCompletion
 		case 1:
-			return r.componentNames(contextOf(c), prefix, func(string) bool { return true }), noFileCompletion
+			return r.componentNames(contextOf(c), prefix, allGroups), noFileCompletion
 		}
 		return nil, noFileCompletion
 	}
@@ -92,6 +103,7 @@ func completeOrder(r *remote, kind string) completion {
 			return r.groupNames(contextOf(c), prefix), noFileCompletion
 		case len(args) == 1 && (kind == "exclude" || kind == "include"):
 			return r.candidateNames(contextOf(c), args[0], "", prefix, func(k *api.CandidateRow) bool {
+				// Offer only the candidates that the order would change.
 				return k.Excluded == (kind == "include")
 			}), noFileCompletion
 		}
@@ -99,7 +111,8 @@ func completeOrder(r *remote, kind string) completion {
 	}
 }
 
-// completeTo completes the candidates that may take over a component.
+// completeTo completes `transfer --to` with the candidates of the component,
+// except its current leader.
 func completeTo(r *remote) completion {
 	return func(c *cobra.Command, args []string, prefix string) ([]string, cobra.ShellCompDirective) {
 		if len(args) != 1 {
@@ -126,8 +139,11 @@ func (r *remote) groupNames(ctx context.Context, prefix string) []string {
 // candidateNames returns the candidates of a group with a prefix, for
 // completion in a shell. If there is a component, it returns only those that
 // may lead it.
-func (r *remote) candidateNames(ctx context.Context, group, component, prefix string,
-	include func(*api.CandidateRow) bool) []string {
+func (r *remote) candidateNames(
+	ctx context.Context,
+	group, component, prefix string,
+	include func(*api.CandidateRow) bool,
+) []string {
 	var names []string
 	for _, g := range r.knownGroups(ctx, group) {
 		for i := range g.Candidates {

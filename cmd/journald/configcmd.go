@@ -9,6 +9,9 @@ import (
 	"github.com/leadership-journal/journald/config"
 )
 
+// newConfig returns `journald config`. Its subcommands show and validate merge
+// the file, the environment and the flags just as `journald serve` does, so
+// that a configuration can be inspected without starting a server.
 func (p *process) newConfig() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "config",
@@ -18,6 +21,7 @@ func (p *process) newConfig() *cobra.Command {
 			return usageError(errors.New("a subcommand is missing: show, validate or example"))
 		},
 	}
+
 	c.AddCommand(p.newConfigShow(), p.newConfigValidate(), &cobra.Command{
 		Use:   "example",
 		Short: "Print an example file with every key",
@@ -46,9 +50,11 @@ func (p *process) newConfigShow() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return out.print(newListing(effective.Values(), configColumns(), func(v *config.Value) string { return v.Key }))
+			key := func(v *config.Value) string { return v.Key }
+			return out.print(newListing(effective.Values(), configColumns(), key))
 		},
 	}
+
 	addConfigFlags(c, &file)
 	addOutputFlag(c, &format)
 	return c
@@ -74,13 +80,19 @@ func (p *process) newConfigValidate() *cobra.Command {
 			if err != nil {
 				return err
 			}
+
 			for _, warning := range effective.Warnings() {
 				fmt.Fprintf(p.err, "Warning: %s\n", warning)
 			}
+
+			// The server only logs these problems, because older versions
+			// accepted such files. Validation is stricter.
 			if refused := effective.Refused(); len(refused) > 0 {
 				return refused
 			}
-			fmt.Fprintf(p.err, "The configuration is valid: %s.\n", plural(len(effective.Groups), "group"))
+
+			fmt.Fprintf(p.err, "The configuration is valid: %s.\n",
+				plural(len(effective.Groups), "group"))
 			return nil
 		},
 	}
@@ -88,7 +100,9 @@ func (p *process) newConfigValidate() *cobra.Command {
 	return c
 }
 
-// fileArgument accepts a file instead of the flag --config.
+// fileArgument returns an argument validator that accepts the configuration
+// file as a positional argument, and stores its path in *file. Giving both the
+// argument and --config is an error.
 func fileArgument(file *string) cobra.PositionalArgs {
 	return func(c *cobra.Command, args []string) error {
 		if err := cobra.MaximumNArgs(1)(c, args); err != nil || len(args) == 0 {

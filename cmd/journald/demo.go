@@ -19,8 +19,10 @@ import (
 const demoTimeout = 2 * time.Minute
 
 func (p *process) newDemo() *cobra.Command {
-	incidents := map[string]func(context.Context, io.Writer) error{
-		"failover": demoFailover, "druid": demo.Druid, "flink": demo.Flink,
+	demos := map[string]func(context.Context, io.Writer) error{
+		"failover": demoFailover,
+		"druid":    demo.Druid,
+		"flink":    demo.Flink,
 	}
 	c := &cobra.Command{
 		Use:   "demo failover|druid|flink",
@@ -34,11 +36,11 @@ func (p *process) newDemo() *cobra.Command {
 			"seconds and needs no set-up.",
 		Example:   "  journald demo failover\n  journald demo flink",
 		Args:      cobra.MatchAll(cobra.ExactArgs(1), cobra.OnlyValidArgs),
-		ValidArgs: slices.Sorted(maps.Keys(incidents)),
+		ValidArgs: slices.Sorted(maps.Keys(demos)),
 		RunE: func(c *cobra.Command, args []string) error {
 			ctx, cancel := context.WithTimeout(c.Context(), demoTimeout)
 			defer cancel()
-			err := incidents[args[0]](ctx, p.out)
+			err := demos[args[0]](ctx, p.out)
 			if errors.Is(err, demo.ErrOutcome) {
 				return negativeAnswer(err)
 			}
@@ -49,6 +51,9 @@ func (p *process) newDemo() *cobra.Command {
 	return c
 }
 
+// demoFailover runs the failover demo. The demo kills a leader, so its
+// candidates must be separate processes. They are copies of this executable,
+// running the hidden subcommand `demo worker`.
 func demoFailover(ctx context.Context, out io.Writer) error {
 	self, err := os.Executable()
 	if err != nil {

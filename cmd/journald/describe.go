@@ -15,13 +15,16 @@ import (
 	"github.com/leadership-journal/journald/view"
 )
 
+// newDescribe returns `journald describe`, which shows the full state of one
+// component, now or at a point in the past.
 func newDescribe(r *remote) *cobra.Command {
 	var format string
-	var when asOfFlag
+	var at asOfFlag
 	c := &cobra.Command{
-		Use:               "describe GROUP/COMPONENT",
-		Short:             "Show all details of a component",
-		Example:           "  journald describe flink-prod/restserver\n  journald describe flink-prod/restserver --at seq:4711",
+		Use:   "describe GROUP/COMPONENT",
+		Short: "Show all details of a component",
+		Example: "  journald describe flink-prod/restserver\n" +
+			"  journald describe flink-prod/restserver --at seq:4711",
 		Args:              cobra.ExactArgs(1),
 		ValidArgsFunction: completeComponent(r),
 		RunE: func(c *cobra.Command, args []string) error {
@@ -29,15 +32,18 @@ func newDescribe(r *remote) *cobra.Command {
 			if err != nil {
 				return err
 			}
+
 			out, err := newPrinter(r.out, format)
 			if err != nil {
 				return err
 			}
+
 			var state api.Component
-			if err := r.get(c.Context(), when.addTo(componentPath(group, component)), &state); err != nil {
+			if err := r.get(c.Context(), at.addTo(componentPath(group, component)), &state); err != nil {
 				return err
 			}
-			when.fixTime(state.AsOf)
+
+			at.pinTime(state.AsOf)
 			switch format {
 			case "json", "jsonl":
 				return out.json(newComponentDetails(&state))
@@ -47,16 +53,17 @@ func newDescribe(r *remote) *cobra.Command {
 				_, err := fmt.Fprintln(r.out, args[0])
 				return err
 			}
-			return describe(r.out, &state, when.now())
+			return describe(r.out, &state, at.now())
 		},
 	}
+
 	addOutputFlag(c, &format)
-	addAtFlag(c, &when)
+	addAtFlag(c, &at)
 	return c
 }
 
-// componentDetails is a component in `describe`. About, Group and State have the
-// same meaning in `get leaders` and `history`.
+// componentDetails is the JSON and YAML output of `describe`. It adds the
+// fields that scripts also find in the output of `get leaders`.
 type componentDetails struct {
 	About string `json:"about"`     // GROUP/COMPONENT
 	Name  string `json:"component"` // as in `get leaders`; also in the member name
@@ -66,10 +73,19 @@ type componentDetails struct {
 
 func newComponentDetails(c *api.Component) componentDetails {
 	// A server of an older version does not send the state.
-	return componentDetails{c.Group + "/" + c.Name, c.Name, firstNonEmpty(c.State, c.Phase), c}
+	return componentDetails{
+		About:     c.Group + "/" + c.Name,
+		Name:      c.Name,
+		State:     firstNonEmpty(c.State, c.Phase),
+		Component: c,
+	}
 }
 
-// describe writes the details as text.
+// describe writes a component as aligned "Key: value" lines. It covers the
+// three stages by which a leader reaches clients: the term (the elected
+// candidate), the intent (the address that should be published, labeled
+// "Shown"), and the targets (the ConfigMaps, Leases or znodes that publish it).
+// Candidates, alerts and anomalies follow. Ages are relative to now.
 func describe(out io.Writer, c *api.Component, now time.Time) error {
 	w := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
 	line := func(key, format string, args ...any) {
@@ -80,6 +96,7 @@ func describe(out io.Writer, c *api.Component, now time.Time) error {
 	if c.Paused {
 		line("Paused", "no elections and no yields %s", pauseText(c.PausedTill))
 	}
+
 	describeTerm(line, c, now)
 	switch {
 	case c.Intent == nil:
@@ -88,22 +105,28 @@ func describe(out io.Writer, c *api.Component, now time.Time) error {
 		line("Shown", "nothing: withdrawn by record %d", c.Intent.Sequence)
 	default:
 		l := c.Intent.Leader
-		line("Shown", "%s, session %s, candidate %s, by record %d%s", l.Address, l.Session, orDash(l.Candidate), c.Intent.Sequence,
+		line("Shown", "%s, session %s, candidate %s, by record %d%s",
+			l.Address, l.Session, orDash(l.Candidate), c.Intent.Sequence,
 			unwrittenText(c))
 		for _, key := range slices.Sorted(maps.Keys(l.Properties)) {
 			line("  "+key, "%s", l.Properties[key])
 		}
 	}
+
 	describeTargets(line, c, now)
 	for i := range c.Candidates {
-		line("Candidate "+c.Candidates[i].Name, "%s", candidateText(&c.Candidates[i], c.Eligibility, now))
+		line("Candidate "+c.Candidates[i].Name, "%s",
+			candidateText(&c.Candidates[i], c.Eligibility, now))
 	}
+
 	for _, a := range c.GroupAlerts {
 		line("Alert of the group", "%s for %s: %s", a.Name, formatAge(a.Since, now), a.Reason)
 	}
+
 	for _, a := range c.Alerts {
 		line("Alert", "%s for %s: %s", a.Name, formatAge(a.Since, now), a.Reason)
 	}
+
 	for _, a := range c.Anomalies {
 		line("Anomaly", "%s: %s (%s)", a.Name, a.Detail, recordText(a.Sequences))
 	}
@@ -124,7 +147,9 @@ func describeTerm(line lineWriter, c *api.Component, now time.Time) {
 		line("Term", "none")
 		return
 	}
-	line("Term", "epoch %d, held by %s for %s, session %s", t.Epoch, t.Candidate, formatAge(t.Since, now), t.Session)
+
+	line("Term", "epoch %d, held by %s for %s, session %s",
+		t.Epoch, t.Candidate, formatAge(t.Since, now), t.Session)
 	line("Ready", "%s", strings.TrimSuffix(c.Ready+": "+t.ReadyReason, ": "))
 	if t.Released {
 		line("Released", "yes")
@@ -144,12 +169,18 @@ func pauseText(till time.Time) string {
 // candidateText returns the health of a candidate, and the reasons why it can't
 // take over.
 func candidateText(k *api.CandidateRow, eligibility []view.Eligibility, now time.Time) string {
-	health, obstacles := k.Condition(), ""
-	if i := slices.IndexFunc(eligibility, func(c view.Eligibility) bool { return c.Candidate == k.Name }); i >= 0 {
-		obstacles = ": " + eligibilityText(&eligibility[i])
-		if slices.ContainsFunc(eligibility[i].Obstacles, func(o view.Obstacle) bool { return o.Name == k.Health }) {
-			// The reasons already contain the health.
-			health, obstacles = eligibilityText(&eligibility[i]), ""
+	health := k.Condition()
+	obstacles := ""
+
+	isCandidate := func(e view.Eligibility) bool { return e.Candidate == k.Name }
+	if i := slices.IndexFunc(eligibility, isCandidate); i >= 0 {
+		reasons := eligibilityText(&eligibility[i])
+		isHealth := func(o view.Obstacle) bool { return o.Name == k.Health }
+		if slices.ContainsFunc(eligibility[i].Obstacles, isHealth) {
+			// The health is among the reasons, so don't print it twice.
+			health = reasons
+		} else {
+			obstacles = ": " + reasons
 		}
 	}
 	if !k.LastRun.IsZero() {
@@ -170,6 +201,7 @@ func eligibilityText(c *view.Eligibility) string {
 	return strings.Join(reasons, ", ")
 }
 
+// recordText formats sequences as "record 7" or "records 7, 9".
 func recordText(sequences []uint64) string {
 	all := strings.ReplaceAll(strings.Trim(fmt.Sprint(sequences), "[]"), " ", ", ")
 	if len(sequences) == 1 {

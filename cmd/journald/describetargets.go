@@ -15,8 +15,12 @@ import (
 // lineWriter writes a line with a key and a value.
 type lineWriter = func(key, format string, args ...any)
 
-// describeTargets describes the state of each target, its content as far as it
-// is known, and the last error.
+// describeTargets writes the part of `journald describe` about targets: the
+// objects, such as ConfigMaps and znodes, in which clients look up the leader.
+//
+// journald normally writes ("pushes") the intended leader to a target. It only
+// reads an observed target. A guarded target is published by another system,
+// such as Flink, and journald watches it for a missing or outdated entry.
 func describeTargets(line lineWriter, c *api.Component, now time.Time) {
 	for i := range c.TargetSpecs {
 		spec := &c.TargetSpecs[i]
@@ -35,9 +39,12 @@ func describeTargets(line lineWriter, c *api.Component, now time.Time) {
 	}
 }
 
-// describeWritten describes a target that journald writes. The parameter intent
-// is nil if the target must not show a leader.
-func describeWritten(line lineWriter, spec *journal.Target, intent *view.Intent, t *view.Target, now time.Time) {
+// describeWritten describes a target that is expected to show the intent, the
+// leader info that clients should see. intent is nil until a leader has
+// confirmed its address.
+func describeWritten(
+	line lineWriter, spec *journal.Target, intent *view.Intent, t *view.Target, now time.Time,
+) {
 	state := cmp.Or(t.State, view.Pending)
 	switch {
 	case !t.OutSince.IsZero():
@@ -47,12 +54,14 @@ func describeWritten(line lineWriter, spec *journal.Target, intent *view.Intent,
 	case intent == nil:
 		state = "nothing to publish yet"
 	}
+
 	line("Target "+spec.Name, "%s, %s", spec.Kind, state)
 	describeObserved(line, "shows", t)
 	if spec.Guarded {
 		describeGuarded(line, t, now)
 		return
 	}
+
 	line("  pushed", "%s", pushedText(intent, t))
 	if t.Error != "" {
 		line("  last error", "%s", failureText(t, now))
@@ -64,8 +73,9 @@ func describeWritten(line lineWriter, spec *journal.Target, intent *view.Intent,
 func describeGuarded(line lineWriter, t *view.Target, now time.Time) {
 	switch {
 	case !t.ErasedAt.IsZero():
-		line("  unpublished", "for %s, while %s holds the lock", formatAge(t.ErasedAt, now), printable(t.Holder))
-	case t.Revision != 0 && t.Entry != nil && t.Holder == "":
+		line("  unpublished", "for %s, while %s holds the lock",
+			formatAge(t.ErasedAt, now), printable(t.Holder))
+	case isContentKnown(t) && t.Entry != nil && t.Holder == "":
 		line("  lock", "not held: the entry is out of date")
 	}
 	if t.Error != "" {
@@ -73,17 +83,19 @@ func describeGuarded(line lineWriter, t *view.Target, now time.Time) {
 	}
 }
 
-// describeObserved describes what a target showed after the last write or
-// observation.
+// describeObserved describes the last known content of a target, under the
+// label key.
 func describeObserved(line lineWriter, key string, t *view.Target) {
-	if t.Revision == 0 {
+	if !isContentKnown(t) {
 		line("  "+key, "unknown")
 		return
 	}
+
 	text := fmt.Sprintf("%s, at revision %d", leaderText(t.Entry), t.Revision)
 	if t.Fence != 0 {
 		text += fmt.Sprintf(" with sequence %d", t.Fence)
 	}
+
 	line("  "+key, "%s", text)
 	if t.Holder != "" {
 		line("  lock", "held by %s", printable(t.Holder))
@@ -93,6 +105,9 @@ func describeObserved(line lineWriter, key string, t *view.Target) {
 	}
 }
 
+// isContentKnown reports whether a revision of the target has been seen.
+func isContentKnown(t *view.Target) bool { return t.Revision != 0 }
+
 // unwrittenText names the targets that were never written, so that they don't
 // show the leader.
 func unwrittenText(c *api.Component) string {
@@ -100,20 +115,23 @@ func unwrittenText(c *api.Component) string {
 	for i := range c.TargetSpecs {
 		spec := &c.TargetSpecs[i]
 		t := c.Targets[spec.Name]
-		if !spec.Guarded && !slices.Contains(c.Observed, spec.Name) && (t == nil || isUnwritten(t)) {
+		writtenByJournald := !spec.Guarded && !slices.Contains(c.Observed, spec.Name)
+		if writtenByJournald && (t == nil || isUnwritten(t)) {
 			names = append(names, spec.Name)
 		}
 	}
+
 	if len(names) == 0 {
 		return ""
 	}
 	return "; never written to " + strings.Join(names, ", ")
 }
 
-// isUnwritten reports whether no write has reached the target. After a write
-// without an answer this is not known.
+// isUnwritten reports whether it is certain that no write has reached the
+// target. An unanswered write (the state Unclear) may have been applied.
 func isUnwritten(t *view.Target) bool { return t.Pushed == 0 && t.State != view.Unclear }
 
+// pushedText describes the last successful write, and whether another is due.
 func pushedText(intent *view.Intent, t *view.Target) string {
 	text := "nothing yet"
 	switch {
@@ -122,6 +140,7 @@ func pushedText(intent *view.Intent, t *view.Target) string {
 	case isUnwritten(t):
 		text = "never"
 	}
+
 	switch {
 	case intent != nil && t.Pushed == intent.Sequence && !t.Due:
 		return text + ", which is the newest"
@@ -131,10 +150,13 @@ func pushedText(intent *view.Intent, t *view.Target) string {
 	return text
 }
 
+// failureText describes the last failed write. Attempts counts only the writes
+// of the newest intent, so zero means that the error is from an older one.
 func failureText(t *view.Target, now time.Time) string {
 	if t.Attempts == 0 {
 		return printable(t.Error) + " (before the newest intent)"
 	}
-	return fmt.Sprintf("attempt %d failed%s: %s", t.Attempts, retryText(t.Permanent, t.FailedAt, t.RetryAfter, now),
+	return fmt.Sprintf("attempt %d failed%s: %s",
+		t.Attempts, retryText(t.Permanent, t.FailedAt, t.RetryAfter, now),
 		printable(t.Error))
 }

@@ -14,11 +14,14 @@ import (
 	"github.com/leadership-journal/journald/view/compare"
 )
 
-// diffCommand has the options of `journald diff`.
+// diffCommand implements `journald diff`, which checks that clients see the
+// right leaders. The server reads each target (a ConfigMap, Lease, znode or
+// key) from its backend, and compares it with the leader according to the
+// journal. This command prints the results and turns them into an exit code.
 type diffCommand struct {
 	*remote
 	format string
-	all    bool
+	all    bool // also list the targets that match
 }
 
 func newDiff(r *remote) *cobra.Command {
@@ -31,11 +34,12 @@ func newDiff(r *remote) *cobra.Command {
 			"can't be read. Targets that journald only observes are not compared.",
 		Example:           "  journald diff\n  journald diff flink-prod/restserver --all -o wide",
 		Args:              cobra.MaximumNArgs(1),
-		ValidArgsFunction: completeDiff(r),
+		ValidArgsFunction: completeGroupOrComponent(r),
 		RunE: func(c *cobra.Command, args []string) error {
 			return d.run(c.Context(), strings.Join(args, ""))
 		},
 	}
+
 	addOutputFlag(c, &d.format)
 	c.Flags().BoolVarP(&d.all, "all", "a", false, "also list targets without a difference")
 	return c
@@ -46,38 +50,47 @@ func (d *diffCommand) run(ctx context.Context, name string) error {
 	if err != nil {
 		return err
 	}
+
 	rows, err := d.rows(ctx, name)
 	if err != nil {
 		return err
 	}
+
 	now := time.Now()
-	count := map[string]int{}
+	countByState := map[string]int{}
 	var listed []api.DiffRow
 	for _, r := range rows {
-		count[r.State]++
+		countByState[r.State]++
 		if d.all || r.State != compare.Same {
 			listed = append(listed, r)
 		}
 	}
-	l := newListing(listed, diffColumns(now), func(r *api.DiffRow) string { return r.Group + "/" + r.Component + "@" + r.Target })
+
+	l := newListing(listed, diffColumns(now), func(r *api.DiffRow) string {
+		return r.Group + "/" + r.Component + "@" + r.Target
+	})
 	if err := out.print(l); err != nil {
 		return err
 	}
 	if d.format == "table" || d.format == "wide" {
 		d.explainRows(rows, now)
 	}
-	return d.result(count, len(rows))
+	return d.printSummary(countByState, len(rows))
 }
 
 // rows returns the result for each component in each target.
 func (d *diffCommand) rows(ctx context.Context, name string) ([]api.DiffRow, error) {
 	group, component, _ := strings.Cut(name, "/")
-	query := url.Values{"timeout": {min(d.timeout*4/5, maxWait).String()}}
+	// The server must give up on a slow backend before this request times out,
+	// so that the target is reported as unreadable.
+	serverTimeout := min(d.timeout*4/5, maxWait)
+	query := url.Values{"timeout": {serverTimeout.String()}}
 	for key, value := range map[string]string{"group": group, "component": component} {
 		if value != "" {
 			query.Set(key, value)
 		}
 	}
+
 	var all []api.DiffRow
 	for {
 		var page api.Diff
@@ -92,19 +105,22 @@ func (d *diffCommand) rows(ctx context.Context, name string) ([]api.DiffRow, err
 	}
 }
 
-// result prints a summary. The returned error has the exit code. A difference
-// is worse than a target that can't be read.
-func (d *diffCommand) result(count map[string]int, total int) error {
-	differs, unreadable := count[compare.Differs], count[api.Unreachable]
+// printSummary prints the totals, and returns an error that carries the exit
+// code. A difference takes precedence over an unreadable target.
+func (d *diffCommand) printSummary(countByState map[string]int, total int) error {
+	differs := countByState[compare.Differs]
+	unreadable := countByState[api.Unreachable]
+	compared := total - countByState[compare.Observed]
 	switch {
 	case total == 0:
 		fmt.Fprintln(d.err, "Nothing to compare: there is no component yet.")
 	case differs+unreadable == 0:
-		fmt.Fprintf(d.err, "%d compared, no difference%s.\n", total-count[compare.Observed], observedText(count))
+		fmt.Fprintf(d.err, "%d compared, no difference%s.\n", compared, observedText(countByState))
 	default:
-		fmt.Fprintf(d.err, "%d of %d differ, %d can't be read%s.\n", differs, total-count[compare.Observed], unreadable,
-			observedText(count))
+		fmt.Fprintf(d.err, "%d of %d differ, %d can't be read%s.\n", differs, compared, unreadable,
+			observedText(countByState))
 	}
+
 	switch {
 	case differs > 0:
 		return negativeAnswer(errReported)
@@ -114,8 +130,8 @@ func (d *diffCommand) result(count map[string]int, total int) error {
 	return nil
 }
 
-func observedText(count map[string]int) string {
-	if n := count[compare.Observed]; n > 0 {
+func observedText(countByState map[string]int) string {
+	if n := countByState[compare.Observed]; n > 0 {
 		return fmt.Sprintf("; %d more are observed only", n)
 	}
 	return ""
@@ -123,7 +139,9 @@ func observedText(count map[string]int) string {
 
 func diffColumns(now time.Time) []column[api.DiffRow] {
 	return []column[api.DiffRow]{
-		{header: "COMPONENT", cell: func(r *api.DiffRow) string { return r.Group + "/" + r.Component }},
+		{header: "COMPONENT", cell: func(r *api.DiffRow) string {
+			return r.Group + "/" + r.Component
+		}},
 		{header: "TARGET", cell: func(r *api.DiffRow) string { return r.Target }},
 		{header: "STATE", cell: func(r *api.DiffRow) string { return r.State }},
 		{header: "REASON", cell: func(r *api.DiffRow) string { return orDash(r.Reason) }},
@@ -132,9 +150,15 @@ func diffColumns(now time.Time) []column[api.DiffRow] {
 		{header: "OUT FOR", cell: func(r *api.DiffRow) string { return outOfSyncText(r, now) }},
 		{header: "KIND", wide: true, cell: func(r *api.DiffRow) string { return r.Kind }},
 		{header: "SEQUENCE", wide: true, cell: diffSequences},
-		{header: "REVISION", wide: true, cell: func(r *api.DiffRow) string { return orDash(shownRevision(r)) }},
-		{header: "HOLDER", wide: true, cell: func(r *api.DiffRow) string { return orDash(shownHolder(r)) }},
-		{header: "ERROR", wide: true, cell: func(r *api.DiffRow) string { return orDash(diffError(r)) }},
+		{header: "REVISION", wide: true, cell: func(r *api.DiffRow) string {
+			return orDash(actualRevision(r))
+		}},
+		{header: "HOLDER", wide: true, cell: func(r *api.DiffRow) string {
+			return orDash(actualHolder(r))
+		}},
+		{header: "ERROR", wide: true, cell: func(r *api.DiffRow) string {
+			return orDash(diffError(r))
+		}},
 	}
 }
 
@@ -158,14 +182,14 @@ func diffSequences(r *api.DiffRow) string {
 	return orDash(strings.Join(sequences, "/"))
 }
 
-func shownRevision(r *api.DiffRow) string {
+func actualRevision(r *api.DiffRow) string {
 	if r.Actual == nil {
 		return ""
 	}
 	return strconv.FormatUint(r.Actual.Revision, 10)
 }
 
-func shownHolder(r *api.DiffRow) string {
+func actualHolder(r *api.DiffRow) string {
 	if r.Actual == nil {
 		return ""
 	}
@@ -180,19 +204,20 @@ func diffError(r *api.DiffRow) string {
 	return r.Error
 }
 
-// addressOf returns the address of a leader, or unknown without a standing.
-func addressOf(s *api.Standing, unknown string) string {
+// addressOf returns the address of the leader in s, or its name if it has no
+// address. If s is nil, it returns placeholder.
+func addressOf(s *api.Standing, placeholder string) string {
 	switch {
 	case s == nil:
-		return unknown
+		return placeholder
 	case s.Leader == nil:
 		return "nobody"
 	}
 	return orDash(firstNonEmpty(s.Leader.Address, s.Leader.Candidate))
 }
 
-// printable shortens a text and replaces control characters, because others may
-// have written it.
+// printable makes untrusted text safe for a terminal. It replaces unprintable
+// characters, which could start escape sequences, and truncates long text.
 func printable(s string) string {
 	const maxBytes = 1024
 	s = strings.Map(func(r rune) rune {
@@ -207,11 +232,11 @@ func printable(s string) string {
 	return s
 }
 
-func completeDiff(r *remote) completion {
+func completeGroupOrComponent(r *remote) completion {
 	return func(c *cobra.Command, args []string, prefix string) ([]string, cobra.ShellCompDirective) {
 		if len(args) > 0 {
 			return nil, noFileCompletion
 		}
-		return r.componentNames(contextOf(c), prefix, func(string) bool { return true }), noFileCompletion
+		return r.componentNames(contextOf(c), prefix, allGroups), noFileCompletion
 	}
 }

@@ -15,8 +15,10 @@ import (
 // them.
 const maxExplained = 20
 
-// explainRows prints for each difference the present and the expected leader,
-// its duration, and the next step.
+// explainRows prints the explanations below the table of `journald diff`. Each
+// row compares a target, such as a ConfigMap, with the leader that it should
+// show. For a mismatch, the operator learns both leaders, the age of the
+// mismatch, and whether journald will repair it.
 func (d *diffCommand) explainRows(rows []api.DiffRow, now time.Time) {
 	explained := 0
 	for i := range rows {
@@ -24,7 +26,8 @@ func (d *diffCommand) explainRows(rows []api.DiffRow, now time.Time) {
 		if r.State != compare.Differs && r.State != api.Unreachable {
 			continue
 		}
-		if explained++; explained > maxExplained {
+		explained++
+		if explained > maxExplained {
 			fmt.Fprintln(d.err, "The table has more differences.")
 			return
 		}
@@ -32,16 +35,22 @@ func (d *diffCommand) explainRows(rows []api.DiffRow, now time.Time) {
 	}
 }
 
+// differenceText explains one row. Besides the leader, a target stores the
+// journal sequence of its last write as a fencing token. It can therefore
+// differ even though it shows the right leader.
 func differenceText(r *api.DiffRow, now time.Time) string {
 	if r.State == api.Unreachable {
 		return "it can't be read: " + printable(r.Error)
 	}
+
 	text := "it shows " + leaderText(r.Actual.Leader)
 	switch r.Reason {
 	case compare.LowerSequence:
-		text += fmt.Sprintf(", as expected, but with sequence %d instead of %d or higher", r.Actual.Sequence, r.Expected.Sequence)
+		text += fmt.Sprintf(", as expected, but with sequence %d instead of %d or higher",
+			r.Actual.Sequence, r.Expected.Sequence)
 	case compare.Ahead:
-		text += fmt.Sprintf(" with sequence %d, which is higher than that of this journal; expected is %s",
+		text += fmt.Sprintf(
+			" with sequence %d, which is higher than that of this journal; expected is %s",
 			r.Actual.Sequence, leaderText(r.Expected.Leader))
 	default:
 		text += ", expected is " + leaderText(r.Expected.Leader)
@@ -49,42 +58,53 @@ func differenceText(r *api.DiffRow, now time.Time) string {
 			text += fmt.Sprintf(" of record %d", r.Expected.Sequence)
 		}
 	}
+
 	if r.Push != nil && !r.Push.OutOfSyncSince.IsZero() {
 		text += ". Out of sync for " + formatAge(r.Push.OutOfSyncSince, now)
 	}
 	return text + ". " + nextStepText(r, now)
 }
 
-// nextStepText returns the next step for a difference.
+// nextStepText says how a difference will be resolved: by a write of journald,
+// by another system, or by the operator. The first matching case wins.
 func nextStepText(r *api.DiffRow, now time.Time) string {
-	switch p := r.Push; {
+	push := r.Push
+	writeDue := push != nil && push.Due
+
+	switch {
 	case r.Reason == compare.Ahead:
-		return "journald does not overwrite it. It was written by another journal, or by this one before a backup was restored. " +
+		return "journald does not overwrite it. " +
+			"It was written by another journal, or by this one before a backup was restored. " +
 			"When you know the cause, remove the sequence from the target."
 	case r.Kind == api.BuiltIn:
 		return "It is written at the next change of the component, or at the next takeover."
-	case p != nil && p.Due && (p.Error == "" || p.Attempts == 0):
+	case writeDue && (push.Error == "" || push.Attempts == 0):
+		// With no attempts yet, any error is left over from an earlier write.
 		return "A write is pending."
-	case p != nil && p.Due:
-		return fmt.Sprintf("Attempt %d failed%s: %s.", p.Attempts, retryText(p.Permanent, p.FailedAt, p.RetryAfter, now),
-			printable(p.Error))
+	case writeDue:
+		return fmt.Sprintf("Attempt %d failed%s: %s.",
+			push.Attempts, retryText(push.Permanent, push.FailedAt, push.RetryAfter, now),
+			printable(push.Error))
 	case r.Guarded:
 		return "Another system owns this object, and must publish its leader itself."
 	case r.Reason == compare.Foreign:
-		return "journald did not write it, and leaves it unchanged. Remove it there, or confirm that leader."
-	case p != nil && p.State == view.Drifted:
-		return "It stays until the next change: " + printable(firstNonEmpty(p.Error, "the target shows a higher sequence")) + "."
+		return "journald did not write it, and leaves it unchanged. " +
+			"Remove it there, or confirm that leader."
+	case push != nil && push.State == view.Drifted:
+		reason := firstNonEmpty(push.Error, "the target shows a higher sequence")
+		return "It stays until the next change: " + printable(reason) + "."
 	}
 	return "It was changed just now, or the watch of the target is broken. See journald's log."
 }
 
-// retryText returns the time of the next attempt.
-func retryText(permanent bool, failed time.Time, after policy.Duration, now time.Time) string {
-	wait := failed.Add(time.Duration(after)).Sub(now)
+// retryText returns the continuation of "Attempt N failed", which tells when
+// the write is retried. A retryAfter of zero means that no retry is scheduled.
+func retryText(permanent bool, failedAt time.Time, retryAfter policy.Duration, now time.Time) string {
+	wait := failedAt.Add(time.Duration(retryAfter)).Sub(now)
 	switch {
-	case permanent && after == 0:
+	case permanent && retryAfter == 0:
 		return " permanently: the target can only show another entry"
-	case failed.IsZero() || after == 0:
+	case failedAt.IsZero() || retryAfter == 0:
 		return ""
 	case wait <= 0:
 		return ", the next one is now"
@@ -99,7 +119,8 @@ func leaderText(l *journal.LeaderInfo) string {
 	case l == nil:
 		return "nobody"
 	case l.Candidate != "" && l.Candidate != l.Address:
-		return fmt.Sprintf("%s (session %s, candidate %s)", orDash(printable(l.Address)), printable(l.Session), printable(l.Candidate))
+		return fmt.Sprintf("%s (session %s, candidate %s)",
+			orDash(printable(l.Address)), printable(l.Session), printable(l.Candidate))
 	}
 	return fmt.Sprintf("%s (session %s)", orDash(printable(l.Address)), printable(l.Session))
 }

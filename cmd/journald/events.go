@@ -12,19 +12,24 @@ import (
 	"github.com/leadership-journal/journald/internal/api"
 )
 
-// printEvents prints the stored records, and then new ones with --watch.
+// printEvents implements `journald get events`. It prints the matching records
+// of the journal and, with --watch, goes on to stream new ones.
+//
+// Pages are printed as they arrive, so a long journal need not fit in memory.
+// JSON and YAML are the exception, because all pages form a single document.
 func (g *getCommand) printEvents(ctx context.Context, out *printer, group, component string) error {
-	out.continues = g.follow
-	isDocument := out.format == "json" || out.format == "yaml" // a single one for all pages
-	var records []api.Record
-	count, last := 0, uint64(0)
+	out.streaming = g.follow
+	isDocument := out.format == "json" || out.format == "yaml"
+	var buffered []api.Record
+	var count int
+	var lastSequence uint64
 	err := g.readEvents(ctx, group, component, func(page []api.Record) error {
 		if len(page) > 0 {
 			count += len(page)
-			last = page[len(page)-1].Sequence
+			lastSequence = page[len(page)-1].Sequence
 		}
 		if isDocument {
-			records = append(records, page...)
+			buffered = append(buffered, page...)
 			return nil
 		}
 		err := out.print(eventListing(page))
@@ -32,37 +37,45 @@ func (g *getCommand) printEvents(ctx context.Context, out *printer, group, compo
 		return err
 	})
 	if err == nil && isDocument {
-		err = out.print(eventListing(records))
+		err = out.print(eventListing(buffered))
 	}
+
 	switch {
 	case err != nil:
 		return err
 	case g.follow:
-		return g.followEvents(ctx, out, group, component, last)
+		return g.followEvents(ctx, out, group, component, lastSequence)
 	case count > 0:
 		return nil
 	}
+
+	// Nothing matched. If a name is misspelled, this lookup fails with a more
+	// helpful message.
 	if _, err := g.componentRows(ctx, group, component); err != nil {
-		return err // if a name is unknown, this returns an error
+		return err
 	}
 	fmt.Fprintln(g.err, "No matching records.")
 	return nil
 }
 
 // readEvents calls fn with each page of the selected records, up to the limit.
-func (g *getCommand) readEvents(ctx context.Context, group, component string, fn func([]api.Record) error) error {
+func (g *getCommand) readEvents(
+	ctx context.Context, group, component string, fn func([]api.Record) error,
+) error {
 	const pageSize = 1000
 	query := filterQuery(group, component, g.kind)
-	for key, value := range map[string]string{"from": g.from.place, "to": g.to.place} {
+	for key, value := range map[string]string{"from": g.from.position, "to": g.to.position} {
 		if value != "" {
 			query.Set(key, value)
 		}
 	}
+
 	for count := 0; ; {
 		size := pageSize
 		if g.limit > 0 {
 			size = min(size, g.limit-count)
 		}
+
 		query.Set("limit", strconv.Itoa(size))
 		var page api.Records
 		if err := g.get(ctx, "/v1/events?"+query.Encode(), &page); err != nil {
@@ -71,16 +84,21 @@ func (g *getCommand) readEvents(ctx context.Context, group, component string, fn
 		if err := fn(page.Records); err != nil {
 			return err
 		}
+
 		count += len(page.Records)
-		if page.Next == "" || g.limit > 0 && count >= g.limit {
+		limitReached := g.limit > 0 && count >= g.limit
+		if page.Next == "" || limitReached {
 			return nil
 		}
 		query.Set("cursor", page.Next)
 	}
 }
 
-func (g *getCommand) followEvents(ctx context.Context, out *printer, group, component string, last uint64) error {
-	return g.watchRecords(ctx, filterQuery(group, component, g.kind), last, nil, func(r *api.Record) error {
+func (g *getCommand) followEvents(
+	ctx context.Context, out *printer, group, component string, lastSequence uint64,
+) error {
+	query := filterQuery(group, component, g.kind)
+	return g.watchRecords(ctx, query, lastSequence, nil, func(r *api.Record) error {
 		err := out.print(eventListing([]api.Record{*r}))
 		out.omitHeader = true
 		return err
@@ -90,17 +108,21 @@ func (g *getCommand) followEvents(ctx context.Context, out *printer, group, comp
 // eventRow is a record with its summary.
 type eventRow struct {
 	api.Record
-	about, what string
+	about, summary string
 }
 
 func eventColumns() []column[eventRow] {
 	return []column[eventRow]{
-		{header: "SEQUENCE", cell: func(r *eventRow) string { return strconv.FormatUint(r.Sequence, 10) }},
+		{header: "SEQUENCE", cell: func(r *eventRow) string {
+			return strconv.FormatUint(r.Sequence, 10)
+		}},
 		{header: "TIME", cell: func(r *eventRow) string { return r.Time.UTC().Format(time.RFC3339) }},
-		{header: "ABOUT", room: 16, cell: func(r *eventRow) string { return r.about }},
-		{header: "KIND", room: 8, cell: func(r *eventRow) string { return orDash(r.Kind) }},
-		{header: "VERDICT", room: 9, cell: func(r *eventRow) string { return orDash(string(r.Verdict)) }},
-		{header: "WHAT", cell: func(r *eventRow) string { return r.what }},
+		{header: "ABOUT", minWidth: 16, cell: func(r *eventRow) string { return r.about }},
+		{header: "KIND", minWidth: 8, cell: func(r *eventRow) string { return orDash(r.Kind) }},
+		{header: "VERDICT", minWidth: 9, cell: func(r *eventRow) string {
+			return orDash(string(r.Verdict))
+		}},
+		{header: "WHAT", cell: func(r *eventRow) string { return r.summary }},
 		{header: "REASON", wide: true, cell: func(r *eventRow) string { return orDash(r.Reason) }},
 	}
 }
@@ -108,22 +130,26 @@ func eventColumns() []column[eventRow] {
 func eventListing(records []api.Record) *listing {
 	rows := make([]eventRow, len(records))
 	for i := range records {
-		about, what := summarizeRecord(&records[i])
-		rows[i] = eventRow{records[i], about, what}
+		about, summary := summarizeRecord(&records[i])
+		rows[i] = eventRow{Record: records[i], about: about, summary: summary}
 	}
-	return newListing(rows, eventColumns(), func(r *eventRow) string { return strconv.FormatUint(r.Sequence, 10) })
+	return newListing(rows, eventColumns(), func(r *eventRow) string {
+		return strconv.FormatUint(r.Sequence, 10)
+	})
 }
 
 // summarizeRecord returns the subject of a record, and the most important
 // members of its data.
-func summarizeRecord(r *api.Record) (about, what string) {
+func summarizeRecord(r *api.Record) (about, summary string) {
 	var event struct {
 		Subject string         `json:"subject"`
 		Data    map[string]any `json:"data"`
 	}
+
 	if len(r.Event) == 0 || json.Unmarshal(r.Event, &event) != nil {
 		return r.Subject, "-"
 	}
+
 	var members []string
 	for _, key := range summaryMembers() {
 		switch value := event.Data[key].(type) {
@@ -140,11 +166,11 @@ func summarizeRecord(r *api.Record) (about, what string) {
 	return event.Subject, orDash(strings.Join(members, " "))
 }
 
-// summaryMembers returns the members for the table, in their order.
+// summaryMembers returns the fields of an event's data that appear in its
+// summary, in display order.
 func summaryMembers() []string {
 	return []string{
-		"candidate", "session", "to", "address", "ready", "target", "outcome", "name", "instance", "check", "status",
-		"treeSize", "rootHash",
-		"reason", "error",
+		"candidate", "session", "to", "address", "ready", "target", "outcome", "name",
+		"instance", "check", "status", "treeSize", "rootHash", "reason", "error",
 	}
 }

@@ -18,17 +18,19 @@ import (
 	"github.com/leadership-journal/journald/replay/export"
 )
 
-// The exit codes.
+// Exit codes. Scripts rely on them to tell a negative answer from a failure to
+// get one. Commands never exit by themselves: they return an error, which
+// [exitCode] maps to one of these.
 const (
 	exitOK          = 0
-	exitNegative    = 1 // the command has worked, and the answer is no: there is a difference, or a check has failed
+	exitNegative    = 1 // the answer is no, such as a difference or a failed check
 	exitUsage       = 2 // there is an error in the command line or the configuration
 	exitUnreachable = 3 // journald or a backend can't be reached
 	exitTimeout     = 4
-	exitConflict    = 5
-	exitBug         = 70 // internal error
-	exitInterrupted = 130
-	exitTerminated  = 143
+	exitConflict    = 5   // the request conflicts with the current state, or awaits approval
+	exitBug         = 70  // internal error
+	exitInterrupted = 130 // 128 + SIGINT
+	exitTerminated  = 143 // 128 + SIGTERM
 )
 
 // exitError is an error with the exit code of the process.
@@ -43,7 +45,8 @@ func (e *exitError) Error() string { return e.err.Error() }
 // Unwrap returns the wrapped error.
 func (e *exitError) Unwrap() error { return e.err }
 
-// errReported is wrapped by errors with a message that is already printed.
+// errReported marks a failure that the command has already explained in its
+// output. It still determines the exit code, but is not printed again.
 var errReported = errors.New("already reported")
 
 // usageError gives an error the exit code for wrong usage, unless it already
@@ -52,32 +55,37 @@ func usageError(err error) error {
 	if _, ok := errors.AsType[*exitError](err); ok {
 		return err
 	}
-	return &exitError{exitUsage, err}
+	return &exitError{code: exitUsage, err: err}
 }
 
 // negativeAnswer gives an error the exit code for "the answer is no".
-func negativeAnswer(err error) error { return &exitError{exitNegative, err} }
+func negativeAnswer(err error) error { return &exitError{code: exitNegative, err: err} }
 
 // unreachableError gives an error the exit code for something that can't be
 // reached. If another journald uses the data directory, it gives the exit code
 // for a conflict.
 func unreachableError(err error) error {
 	if errors.Is(err, stream.ErrOccupied) {
-		return &exitError{exitConflict, err}
+		return &exitError{code: exitConflict, err: err}
 	}
-	return &exitError{exitUnreachable, err}
+	return &exitError{code: exitUnreachable, err: err}
 }
 
-// exitCode returns the exit code for the result of a command.
+// exitCode returns the exit code for the result of a command. A signal takes
+// precedence, then an explicit [exitError]. Otherwise the code is inferred from
+// the error's type, and an unrecognized error counts as a bug.
 func exitCode(ctx context.Context, err error) int {
-	switch cause := context.Cause(ctx); {
-	case errors.Is(cause, errTerminated) && (errors.Is(err, context.Canceled) || errors.Is(err, errTerminated)):
+	cause := context.Cause(ctx)
+	canceled := errors.Is(err, context.Canceled) || errors.Is(err, errTerminated)
+	switch {
+	case errors.Is(cause, errTerminated) && canceled:
 		return exitTerminated
 	case errors.Is(cause, errInterrupted):
 		return exitInterrupted
 	case err == nil:
 		return exitOK
 	}
+
 	if e, ok := errors.AsType[*exitError](err); ok {
 		return e.code
 	}
@@ -96,6 +104,7 @@ func exitCode(ctx context.Context, err error) int {
 	if isUnreachable(err) {
 		return exitUnreachable
 	}
+
 	if _, ok := errors.AsType[*fs.PathError](err); ok {
 		return exitUsage
 	}
@@ -104,14 +113,15 @@ func exitCode(ctx context.Context, err error) int {
 
 // isInterruption reports whether err says only that a signal ended the context.
 func isInterruption(ctx context.Context, err error) bool {
-	return ctx.Err() != nil && (errors.Is(err, context.Canceled) || err == context.Cause(ctx)) //nolint:errorlint // a wrapped one says more
+	//nolint:errorlint // an error that wraps the cause has more to tell the user
+	return ctx.Err() != nil && (errors.Is(err, context.Canceled) || err == context.Cause(ctx))
 }
 
 func isUnreachable(err error) bool {
-	_, op := errors.AsType[*net.OpError](err)
-	_, dns := errors.AsType[*net.DNSError](err)
-	_, request := errors.AsType[*url.Error](err)
-	return op || dns || request
+	_, isNetError := errors.AsType[*net.OpError](err)
+	_, isDNSError := errors.AsType[*net.DNSError](err)
+	_, isURLError := errors.AsType[*url.Error](err)
+	return isNetError || isDNSError || isURLError
 }
 
 // isUnavailable reports whether the server has responded with 503, for example
@@ -129,7 +139,8 @@ func exitCodeOfStatus(status int) int {
 		return exitConflict
 	case http.StatusGatewayTimeout, http.StatusRequestTimeout:
 		return exitTimeout
-	case http.StatusServiceUnavailable, http.StatusBadGateway, http.StatusInsufficientStorage, http.StatusTooManyRequests:
+	case http.StatusServiceUnavailable, http.StatusBadGateway,
+		http.StatusInsufficientStorage, http.StatusTooManyRequests:
 		return exitUnreachable
 	case http.StatusInternalServerError:
 		return exitBug
@@ -137,18 +148,24 @@ func exitCodeOfStatus(status int) int {
 	return exitUsage
 }
 
-// problem is an error response from the server.
+// problem is an error response of the server (problem details, RFC 9457).
 type problem struct {
 	api.Problem
-	inputLines []int // lines of the events in the file; nil if there is no file
+
+	// inputLines maps the index of each event in the request to its line in
+	// the input file. It is nil if the events did not come from a file.
+	inputLines []int
 }
 
 // Error returns the detail, or a list of all invalid fields.
 func (p *problem) Error() string {
 	text := firstNonEmpty(p.Detail, p.Title)
-	if len(p.Errors) < 2 && (len(p.Errors) == 0 || p.inputLines == nil) {
+	// A single invalid field needs the list only to show its line number.
+	needsList := len(p.Errors) > 1 || (len(p.Errors) == 1 && p.inputLines != nil)
+	if !needsList {
 		return p.commandText(text)
 	}
+
 	text = "the server rejected the request:"
 	for _, e := range p.Errors {
 		text += "\n  "
@@ -160,12 +177,14 @@ func (p *problem) Error() string {
 	return text
 }
 
-// commandText replaces parameters and routes of the HTTP API in a text by the
-// flags and commands that correspond to them.
+// commandText rewords an error of the HTTP API for the command line, naming
+// flags and commands in place of query parameters and routes. For problems that
+// need no rewording it returns text.
 func (p *problem) commandText(text string) string {
 	switch strings.TrimPrefix(p.Type, api.ProblemPrefix) {
 	case "bad-query":
-		if len(p.Errors) == 1 && slices.Contains([]string{"at", "from", "to", "kind", "redact", "candidate"}, p.Errors[0].Field) {
+		flagNames := []string{"at", "from", "to", "kind", "redact", "candidate"}
+		if len(p.Errors) == 1 && slices.Contains(flagNames, p.Errors[0].Field) {
 			return "--" + p.Errors[0].Field + " " + p.Errors[0].Problem
 		}
 	case "no-group", "no-component":
@@ -181,7 +200,8 @@ func (p *problem) commandText(text string) string {
 func unknownNameText(u *api.Unknown) string {
 	text := "the journal has no record of a group of this name; `journald get groups` lists all"
 	if u.Component != "" {
-		text = "the group has no component of this name; `" + commandLine("journald", "get", "leaders", u.Group) + "` lists those it has"
+		command := commandLine("journald", "get", "leaders", u.Group)
+		text = "the group has no component of this name; `" + command + "` lists those it has"
 	}
 	if u.At != "" {
 		text = "as of " + u.At + ": " + text

@@ -16,13 +16,18 @@ import (
 	"github.com/leadership-journal/journald/replay/export"
 )
 
-// exportCommand has the options of `journald export`.
+// exportCommand implements `journald export`, which downloads the journal as
+// JSON lines and verifies it on the way.
+//
+// A download to a file is resumable. It is written to FILE.partial, which is
+// renamed only after it has been verified and synced. A later run keeps the
+// usable prefix of the partial file and requests just the remaining records.
 type exportCommand struct {
 	*remote
-	file    string // path of the file; empty: standard output
+	file    string // if empty, the export goes to standard output
 	to      whenFlag
 	redact  string
-	dataDir string // data directory to read, if there is no running server; may be empty
+	dataDir string // if set, a stopped server's files are read directly
 }
 
 func newExport(r *remote) *cobra.Command {
@@ -41,7 +46,8 @@ func newExport(r *remote) *cobra.Command {
 			"--data reads the files of an embedded server that is stopped, and writes nothing there.\n" +
 			"It lists the damaged and missing records, and the exit code is 1 if there are any. In the\n" +
 			"export a note takes the place of each, so the others keep their sequences.",
-		Example: "  journald export -f journal.jsonl\n  journald export --to 2026-08-01T00:00:00Z | gzip > july.jsonl.gz\n" +
+		Example: "  journald export -f journal.jsonl\n" +
+			"  journald export --to 2026-08-01T00:00:00Z | gzip > july.jsonl.gz\n" +
 			"  journald export -f for-auditors.jsonl --redact address\n" +
 			"  journald export --data /var/lib/leader-journald -f saved.jsonl",
 		Args: cobra.NoArgs,
@@ -55,17 +61,20 @@ func newExport(r *remote) *cobra.Command {
 			return e.runToFile(c.Context())
 		},
 	}
+
 	c.Flags().StringVarP(&e.file, "file", "f", "", "write to `FILE` (default standard output)")
 	c.Flags().Var(&e.to, "to", "until `WHEN`, inclusive: "+whenForms+" (default the newest record)")
-	c.Flags().StringVar(&e.redact, "redact", "", "address: replace addresses by address-1, address-2, ..., except in names")
-	c.Flags().StringVar(&e.dataDir, "data", "", "read the data `DIRECTORY` of a stopped server, also a damaged one")
+	c.Flags().StringVar(&e.redact, "redact", "",
+		"address: replace addresses by address-1, address-2, ..., except in names")
+	c.Flags().StringVar(&e.dataDir, "data", "",
+		"read the data `DIRECTORY` of a stopped server, also a damaged one")
 	completeFlag(c, "redact", cobra.FixedCompletions([]string{"address"}, noFileCompletion))
 	return c
 }
 
 func (e *exportCommand) query() url.Values {
 	query := url.Values{}
-	for key, value := range map[string]string{"to": e.to.place, "redact": e.redact} {
+	for key, value := range map[string]string{"to": e.to.position, "redact": e.redact} {
 		if value != "" {
 			query.Set(key, value)
 		}
@@ -74,17 +83,24 @@ func (e *exportCommand) query() url.Values {
 }
 
 func (e *exportCommand) runToOutput(ctx context.Context) error {
-	last, err := e.copy(ctx, e.query(), nil, e.out, "")
+	last, err := e.download(ctx, e.query(), nil, e.out, "")
 	if err == nil {
 		fmt.Fprintf(e.err, "Exported: %s.\n", plural(last, "record"))
 	}
 	return err
 }
 
-// copy appends the rest of the export to the existing part. It verifies both
-// parts together, and returns the sequence of the last record.
-func (e *exportCommand) copy(ctx context.Context, query url.Values, existing io.Reader, out io.Writer,
-	next string) (uint64, error) {
+// download streams the export that query selects to out, and returns the
+// sequence of its last record. If existing is not nil, it holds the part that
+// was downloaded earlier, and both parts are verified as one stream.
+// resumeCommand is shown to the user after an interruption.
+func (e *exportCommand) download(
+	ctx context.Context,
+	query url.Values,
+	existing io.Reader,
+	out io.Writer,
+	resumeCommand string,
+) (uint64, error) {
 	r := export.NewReader("the export of "+e.server, func(ctx context.Context) (io.ReadCloser, error) {
 		body, err := e.openExport(ctx, query)
 		if err != nil {
@@ -99,25 +115,33 @@ func (e *exportCommand) copy(ctx context.Context, query url.Values, existing io.
 			io.Closer
 		}{text, body}, nil
 	})
+
 	bar := e.newProgress("export", r.Last)
 	err := r.Check(ctx, bar.update)
-	return r.Last(), bar.interrupted(ctx, e.explainExportError(ctx, err, bar.done), next)
+	return r.Last(), bar.interrupted(ctx, e.explainExportError(ctx, err, bar.done), resumeCommand)
 }
 
 // runToFile writes an export to a new file, or continues an incomplete one.
 func (e *exportCommand) runToFile(ctx context.Context) (err error) {
 	partial := e.file + ".partial"
 	if _, err := os.Stat(e.file); !errors.Is(err, fs.ErrNotExist) {
-		return usageError(errors.Join(fmt.Errorf("%s exists; remove it, or choose another file", e.file), err))
+		return usageError(errors.Join(fmt.Errorf("%s exists; remove it, or choose another file",
+			e.file),
+			err))
 	}
 	if strings.HasSuffix(e.file, ".gz") {
-		return usageError(errors.New("export writes plain text: choose a name without .gz, or use `journald export | gzip > " + e.file + "`"))
+		return usageError(errors.New(
+			"export writes plain text: " +
+				"choose a name without .gz, or use `journald export | gzip > " + e.file + "`"))
 	}
-	f, err := os.OpenFile(partial, os.O_CREATE|os.O_RDWR, 0o640) //nolint:gosec // the file that the command line names
+
+	//nolint:gosec // the file that the command line names
+	f, err := os.OpenFile(partial, os.O_CREATE|os.O_RDWR, 0o640)
 	if err != nil {
 		return fmt.Errorf("open the file to export to: %w", err)
 	}
-	last, err := e.complete(ctx, f)
+
+	last, err := e.completeFile(ctx, f)
 	if err := errors.Join(err, f.Close()); err != nil {
 		return err
 	}
@@ -128,28 +152,36 @@ func (e *exportCommand) runToFile(ctx context.Context) (err error) {
 	return nil
 }
 
-// complete writes the missing part of a file, and syncs the file to disk.
-func (e *exportCommand) complete(ctx context.Context, f *os.File) (last uint64, err error) {
+// completeFile downloads the records that f lacks, and syncs it to disk.
+func (e *exportCommand) completeFile(ctx context.Context, f *os.File) (last uint64, err error) {
 	query := e.query()
 	part, err := e.readPartial(f)
 	if err != nil {
 		return 0, err
 	}
 	if part.Size > 0 {
+		// Keep the end that the first run chose, even if the journal has grown.
 		query.Set("to", "seq:"+strconv.FormatUint(part.Last, 10))
 		query.Set("from", "seq:"+strconv.FormatUint(part.Next, 10))
 		fmt.Fprintf(e.err, "Continuing %s after record %d of %d.\n", f.Name(), part.Next-1, part.Last)
 	}
+
 	if err := f.Truncate(part.Size); err != nil {
 		return 0, fmt.Errorf("remove an incomplete record: %w", err)
 	}
+
 	existing := io.NewSectionReader(f, 0, part.Size)
-	if last, err = e.copy(ctx, query, existing, &appender{f, part.Size}, e.resumeCommand()); err != nil {
+	out := &appender{f: f, offset: part.Size}
+	last, err = e.download(ctx, query, existing, out, e.resumeCommand())
+	if err != nil {
 		if errors.Is(err, export.ErrDamaged) && part.Size > 0 {
-			err = fmt.Errorf("%w\nif %s is from another journal or was changed, remove it and export again", err, f.Name())
+			err = fmt.Errorf(
+				"%w\nif %s is from another journal or was changed, remove it and export again",
+				err, f.Name())
 		}
 		return 0, err
 	}
+
 	if err := f.Sync(); err != nil {
 		return 0, fmt.Errorf("sync the exported file: %w", err)
 	}
@@ -158,31 +190,39 @@ func (e *exportCommand) complete(ctx context.Context, f *os.File) (last uint64, 
 
 // appender writes to the end of a file, while the file is also being read.
 type appender struct {
-	f  *os.File
-	at int64
+	f      *os.File
+	offset int64
 }
 
 // Write implements [io.Writer].
 func (a *appender) Write(text []byte) (int, error) {
-	n, err := a.f.WriteAt(text, a.at)
-	a.at += int64(n)
+	n, err := a.f.WriteAt(text, a.offset)
+	a.offset += int64(n)
 	return n, err
 }
 
-// readPartial reads the state of an incomplete file. The flags must be the same
-// as when the file was started.
+// readPartial finds out how much of an interrupted export can be kept. The zero
+// result means that the export starts over. It fails if --to or --redact
+// contradict the run that started the file.
 func (e *exportCommand) readPartial(f *os.File) (export.PartialFile, error) {
 	part, err := export.ReadPartial(f.Name(), f)
-	switch to := "seq:" + strconv.FormatUint(part.Last, 10); {
+	// Only a sequence in --to can be compared with the end of the export.
+	end := "seq:" + strconv.FormatUint(part.Last, 10)
+	endDiffers := strings.HasPrefix(e.to.position, "seq:") && e.to.position != end
+
+	switch {
 	case errors.Is(err, export.ErrNotResumable):
 		return export.PartialFile{}, nil
 	case err != nil:
 		return part, fmt.Errorf("%w\nremove %s to start again", err, f.Name())
-	case strings.HasPrefix(e.to.place, "seq:") && e.to.place != to: // convert a relative time to an absolute one at the start
-		return part, usageError(fmt.Errorf("%s ends with record %d: leave --to out to continue it, or remove it to start again",
+	case endDiffers:
+		return part, usageError(fmt.Errorf(
+			"%s ends with record %d: leave --to out to continue it, or remove it to start again",
 			f.Name(), part.Last))
 	case part.Redacted != (e.redact != ""):
-		return part, usageError(fmt.Errorf("%s was started with another --redact: use the same to continue it, or remove it to start again",
+		return part, usageError(fmt.Errorf(
+			"%s was started with another --redact: "+
+				"use the same to continue it, or remove it to start again",
 			f.Name()))
 	}
 	return part, nil
@@ -197,14 +237,19 @@ func (e *exportCommand) resumeCommand() string {
 	return commandLine(append(args, "--server", e.server)...)
 }
 
-// commandLine returns words quoted for a shell.
+// commandLine joins args into a command that can be pasted into a POSIX shell.
+// It quotes the elements of args in place.
 func commandLine(args ...string) string {
 	for i, w := range args {
-		if w == "" || strings.ContainsFunc(w, func(c rune) bool { return !strings.ContainsRune("-_./:=@%+,", c) && !isAlphanumeric(c) }) {
+		if w == "" || strings.ContainsFunc(w, needsQuoting) {
 			args[i] = "'" + strings.ReplaceAll(w, "'", `'\''`) + "'"
 		}
 	}
 	return strings.Join(args, " ")
+}
+
+func needsQuoting(c rune) bool {
+	return !strings.ContainsRune("-_./:=@%+,", c) && !isAlphanumeric(c)
 }
 
 func isAlphanumeric(c rune) bool {

@@ -9,17 +9,20 @@ import (
 	"os"
 
 	"github.com/leadership-journal/journald/internal/journalfiles"
-	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/replay/export"
 )
 
-// runFromData exports the journal directly from the files of a stopped server.
-// It replaces lost records, lists them, and returns the exit code for "the
-// answer is no".
+// runFromData implements `journald export --data`, which salvages a journal
+// from the data directory of a stopped server, even a damaged one.
+//
+// Each unreadable record is replaced by a placeholder, so that all others keep
+// their sequences. If records were lost, the export is still written, but the
+// losses are listed and the command exits with exitNegative.
 func (e *exportCommand) runFromData(ctx context.Context) error {
 	if e.to.text != "" {
 		return usageError(errors.New("--data exports the whole journal, without --to"))
 	}
+
 	files, err := journalfiles.Open(ctx, e.dataDir)
 	if errors.Is(err, fs.ErrNotExist) {
 		return usageError(err)
@@ -27,38 +30,56 @@ func (e *exportCommand) runFromData(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	out, place := e.out, ""
-	if e.file != "" {
-		f, err := os.OpenFile(e.file, os.O_CREATE|os.O_EXCL|os.O_WRONLY, 0o640) //nolint:gosec // the file that the command line names
-		if err != nil {
-			return usageError(fmt.Errorf("create the exported file: %w", err))
-		}
-		if err := errors.Join(e.writeFiles(ctx, files, f), f.Sync(), f.Close()); err != nil {
-			return errors.Join(err, os.Remove(e.file))
-		}
-		place = " to " + e.file
-	} else if err := e.writeFiles(ctx, files, out); err != nil {
+
+	destination := ""
+	if e.file == "" {
+		err = e.writeRecords(ctx, files, e.out)
+	} else {
+		destination = " to " + e.file
+		err = e.writeNewFile(ctx, files)
+	}
+	if err != nil {
 		return err
 	}
-	for _, g := range files.Corrected() {
-		fmt.Fprintf(e.err, "Corrected: %s. One bit had changed.\n", g)
+
+	for _, span := range files.Corrected() {
+		fmt.Fprintf(e.err, "Corrected: %s. One bit had changed.\n", span)
 	}
+
 	lost := uint64(0)
-	for _, g := range files.Gaps() {
-		fmt.Fprintln(e.err, "Lost: "+g.String()+".")
-		lost += g.Last - g.First + 1
+	for _, span := range files.Gaps() {
+		fmt.Fprintln(e.err, "Lost: "+span.String()+".")
+		lost += span.Last - span.First + 1
 	}
-	fmt.Fprintf(e.err, "Exported: %s%s.\n", plural(files.Last()-lost, "record"), place)
+
+	fmt.Fprintf(e.err, "Exported: %s%s.\n", plural(files.Last()-lost, "record"), destination)
 	if lost == 0 {
 		return nil
 	}
-	return negativeAnswer(fmt.Errorf("%s of %d can't be read, and the export has a note in place of each; see docs/backup.md",
+	return negativeAnswer(fmt.Errorf(
+		"%s of %d can't be read, and the export has a note in place of each; see docs/backup.md",
 		plural(lost, "record"), files.Last()))
 }
 
-func (e *exportCommand) writeFiles(ctx context.Context, files *journalfiles.Files, out io.Writer) error {
+// writeNewFile writes the export to e.file, which must not exist yet. If writing
+// fails, the incomplete file is removed.
+func (e *exportCommand) writeNewFile(ctx context.Context, files *journalfiles.Files) error {
+	//nolint:gosec // the file that the command line names
+	f, err := os.OpenFile(e.file, os.O_CREATE|os.O_EXCL|os.O_WRONLY, 0o640)
+	if err != nil {
+		return usageError(fmt.Errorf("create the exported file: %w", err))
+	}
+	if err := errors.Join(e.writeRecords(ctx, files, f), f.Sync(), f.Close()); err != nil {
+		return errors.Join(err, os.Remove(e.file))
+	}
+	return nil
+}
+
+func (e *exportCommand) writeRecords(
+	ctx context.Context, files *journalfiles.Files, out io.Writer,
+) error {
 	w := export.NewWriter(out, export.Options{Last: files.Last(), Redact: e.redact != ""})
-	if err := files.Each(ctx, 1, func(batch []journal.Record) error { return w.Write(batch) }); err != nil {
+	if err := files.Each(ctx, 1, w.Write); err != nil {
 		return err
 	}
 	return w.Close()

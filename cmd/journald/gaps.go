@@ -11,27 +11,35 @@ import (
 // gapFormat is the format of a row in the table of gaps.
 const gapFormat = "%-20s  %-20s  %-10s  %s\n"
 
-// minUnconfirmed is the total time without a confirmed leader from which on it
-// is printed. Each new leader needs a moment for its confirmation. For a single
-// component, it is always printed.
+// minUnconfirmed is the shortest unconfirmed time that the totals mention.
+// Every new leader takes a moment between its election and the confirmation of
+// its address, so smaller totals are noise. The threshold does not apply if the
+// user asked about a single component.
 const minUnconfirmed = time.Second
 
-// printGap prints a gap, and its cause on a second line.
+// printGap prints one row of `journald replay --gaps`, with its cause on a
+// second line. A gap is a period in which a component had no leader. Periods in
+// which journald could not observe the election are listed too, because they
+// may hide a gap.
 func (t *timelinePrinter) printGap(e *replay.Entry) error {
 	if !t.headerPrinted {
 		t.headerPrinted = true
 		fmt.Fprintf(t.command.out, gapFormat, "SINCE", "UNTIL", "LASTED", "COMPONENT")
 	}
+
 	until := e.Since.Add(time.Duration(e.Lasted)).UTC().Format(time.RFC3339)
 	if e.Open {
 		until = "open"
 	}
-	fmt.Fprintf(t.command.out, gapFormat, e.Since.UTC().Format(time.RFC3339), until, roundDuration(e.Lasted),
+
+	fmt.Fprintf(t.command.out, gapFormat, e.Since.UTC().Format(time.RFC3339), until,
+		roundDuration(e.Lasted),
 		strings.TrimSuffix(e.Group+"/"+e.Component, "/"))
 	cause := e.Reason + "; " + e.Name
 	if e.What == replay.Unobserved {
 		cause = "not known: " + e.Target + " was not observed"
 	}
+
 	if _, err := fmt.Fprintln(t.command.out, "  "+printable(cause)); err != nil {
 		return fmt.Errorf("write a gap: %w", err)
 	}
@@ -43,13 +51,15 @@ func (t *timelinePrinter) printGapTotals(s *replay.Summary) error {
 	if !t.headerPrinted {
 		fmt.Fprintln(t.command.out, wrapText(t.emptyText(s), helpWidth))
 	}
+
 	for i := range s.Components {
 		c := s.Components[i]
 		if t.options.Component == "" && time.Duration(c.Unconfirmed) < minUnconfirmed {
 			c.Unconfirmed = 0
 		}
 		if c.Unobserved > 0 {
-			fmt.Fprintf(t.command.out, "%s: not observed for %s in total.\n", c.Group, roundDuration(c.Unobserved))
+			fmt.Fprintf(t.command.out, "%s: not observed for %s in total.\n",
+				c.Group, roundDuration(c.Unobserved))
 			continue
 		}
 		if c.Gaps > 0 || c.Unconfirmed > 0 || c.Unmeasured > 0 {
@@ -59,25 +69,34 @@ func (t *timelinePrinter) printGapTotals(s *replay.Summary) error {
 	return nil
 }
 
-// gapSummary returns the total of one component, and the times that do not
-// count as gaps.
+// gapSummary states in one sentence how long a component had no leader.
+//
+// A leader may stop some time before the end of its term is recorded, as when
+// it crashes and its lease has yet to expire. c.Unmeasured counts such terms.
+// If there are any, the total is only a lower bound, and is worded as one.
 func gapSummary(c *replay.Totals) string {
-	text := fmt.Sprintf("%s/%s: no leader for %s in total, in %s", c.Group, c.Component, roundDuration(c.Leaderless),
+	text := fmt.Sprintf("%s/%s: no leader for %s in total, in %s",
+		c.Group, c.Component, roundDuration(c.Leaderless),
 		plural(c.Gaps, "gap"))
 	switch {
 	case c.Gaps > 0 && c.Unmeasured > 0:
-		text = fmt.Sprintf("%s/%s: no leader for at least %s, in %s", c.Group, c.Component, roundDuration(c.Leaderless),
+		text = fmt.Sprintf("%s/%s: no leader for at least %s, in %s",
+			c.Group, c.Component, roundDuration(c.Leaderless),
 			plural(c.Gaps, "gap"))
 	case c.Gaps == 0 && c.Unmeasured > 0:
 		text = fmt.Sprintf("%s/%s: no known time without a leader", c.Group, c.Component)
 	case c.Gaps == 0:
 		text = fmt.Sprintf("%s/%s: always had a leader", c.Group, c.Component)
 	}
+
 	if c.Unconfirmed > 0 {
-		text += fmt.Sprintf("; an elected leader was not confirmed for %s", roundDuration(c.Unconfirmed))
+		text += fmt.Sprintf("; an elected leader was not confirmed for %s",
+			roundDuration(c.Unconfirmed))
 	}
 	if c.Unmeasured > 0 {
-		text += fmt.Sprintf("; the holder of %s had stopped before its end was recorded, usually by less than the length of a lease",
+		text += fmt.Sprintf(
+			"; the holder of %s had stopped before its end was recorded, "+
+				"usually by less than the length of a lease",
 			plural(c.Unmeasured, "term"))
 	}
 	return text + "."

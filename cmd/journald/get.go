@@ -17,16 +17,20 @@ import (
 	"github.com/leadership-journal/journald/view"
 )
 
-// getCommand has the options of `journald get`.
+// getCommand implements `journald get`, which lists resources in the manner of
+// kubectl. Leaders, groups, candidates and terms each have a list method that
+// fetches their state, now or as of --at, and returns it as a [listing]. With
+// --watch that method is called again after each new record. Events are
+// streamed instead; see [getCommand.printEvents].
 type getCommand struct {
 	*remote
 	format string
-	follow bool
+	follow bool // --watch
 	at     asOfFlag
-	from   whenFlag
-	to     whenFlag
-	kind   string
-	limit  int
+	from   whenFlag // events only
+	to     whenFlag // events only
+	kind   string   // events only
+	limit  int      // maximum number of events or terms; 0 means no limit
 }
 
 func resourceNames() []string { return []string{"leaders", "groups", "candidates", "terms", "events"} }
@@ -38,7 +42,8 @@ func newGet(r *remote) *cobra.Command {
 		DisableFlagsInUseLine: true,
 		Short:                 "List leaders, groups, candidates, terms or events",
 		Example: "  journald get leaders\n  journald get leaders flink-prod -o wide -w\n" +
-			"  journald get leaders --at 2026-08-01T03:12:00Z\n  journald get terms flink-prod/restserver\n" +
+			"  journald get leaders --at 2026-08-01T03:12:00Z\n" +
+			"  journald get terms flink-prod/restserver\n" +
 			"  journald get events flink-prod --from -15m -o jsonl",
 		Args:              cobra.RangeArgs(1, 2),
 		ValidArgsFunction: completeGet(r),
@@ -50,13 +55,15 @@ func newGet(r *remote) *cobra.Command {
 			return g.run(c.Context(), args[0], name)
 		},
 	}
+
 	addOutputFlag(c, &g.format)
 	c.Flags().BoolVarP(&g.follow, "watch", "w", false, "continue with changes until interrupted")
 	addAtFlag(c, &g.at)
 	c.Flags().Var(&g.from, "from", "events: since `WHEN`: "+whenForms)
 	c.Flags().Var(&g.to, "to", "events: until `WHEN`, inclusive")
 	c.Flags().StringVar(&g.kind, "kind", "", "events: only this `KIND`")
-	c.Flags().IntVar(&g.limit, "limit", 0, "maximum number of events, or of terms for each component (default all)")
+	c.Flags().IntVar(&g.limit, "limit", 0,
+		"maximum number of events, or of terms for each component (default all)")
 	return c
 }
 
@@ -65,37 +72,48 @@ func (g *getCommand) run(ctx context.Context, resource, name string) error {
 	if err != nil {
 		return err
 	}
+
 	group, component, _ := strings.Cut(name, "/")
 	if err := g.checkFlags(resource, group, component); err != nil {
 		return usageError(err)
 	}
 	if resource == "events" {
 		if g.at.isSet() {
+			// For events, --at is another way to write --to.
 			g.to = g.at.whenFlag
 		}
 		return g.printEvents(ctx, out, group, component)
 	}
+
 	lists := map[string]func(context.Context, string, string) (*listing, error){
-		"leaders": g.listLeaders, "groups": g.listGroups, "candidates": g.listCandidates, "terms": g.listTerms,
+		"leaders":    g.listLeaders,
+		"groups":     g.listGroups,
+		"candidates": g.listCandidates,
+		"terms":      g.listTerms,
 	}
 	list, known := lists[resource]
 	if !known {
-		return usageError(fmt.Errorf("%q is not one of %s%s", resource, strings.Join(resourceNames(), ", "),
+		return usageError(fmt.Errorf("%q is not one of %s%s",
+			resource, strings.Join(resourceNames(), ", "),
 			nearest.Hint(resource, resourceNames())))
 	}
+
 	l, err := list(ctx, group, component)
 	if err != nil {
 		return err
 	}
 	if g.follow {
-		out.continues = true
+		out.streaming = true
 		l.addTime(time.Now())
 	}
+
 	if err := out.print(l); err != nil {
 		return err
 	}
 	if g.follow {
-		return g.watch(ctx, out, group, l, func() (*listing, error) { return list(ctx, group, component) })
+		return g.watch(ctx, out, group, l, func() (*listing, error) {
+			return list(ctx, group, component)
+		})
 	}
 	if g.at.isSet() {
 		l.emptyText = fmt.Sprintf("There were no %s at that time.", resource)
@@ -119,7 +137,9 @@ func (g *getCommand) checkFlags(resource, group, component string) error {
 	case resource != "events" && firstNonEmpty(g.from.text, g.to.text, g.kind) != "":
 		return fmt.Errorf("--from, --to and --kind are for events; use --at for %s", resource)
 	case resource == "groups" && component != "":
-		return fmt.Errorf("groups have no component in their name; `journald get leaders %s/%s` shows the component", group, component)
+		return fmt.Errorf(
+			"groups have no component in their name; `journald get leaders %s/%s` shows the component",
+			group, component)
 	}
 	return nil
 }
@@ -129,8 +149,8 @@ func (g *getCommand) groups(ctx context.Context, name string) ([]api.GroupRow, e
 	return g.readGroups(ctx, filterQuery(name, "", ""))
 }
 
-// readGroups returns the groups that a query selects. The server cuts a large
-// group into several pages.
+// readGroups fetches all pages of the groups that query selects. The server may
+// split a large group across consecutive pages, and its parts are merged here.
 func (g *getCommand) readGroups(ctx context.Context, query url.Values) ([]api.GroupRow, error) {
 	var all []api.GroupRow
 	query.Set("limit", "500")
@@ -139,15 +159,17 @@ func (g *getCommand) readGroups(ctx context.Context, query url.Values) ([]api.Gr
 		if err := g.get(ctx, g.at.addTo("/v1/groups?"+query.Encode()), &page); err != nil {
 			return nil, err
 		}
-		g.at.fixTime(page.AsOf)
-		for _, one := range page.Groups {
-			if n := len(all) - 1; n >= 0 && all[n].Name == one.Name {
-				all[n].Candidates = append(all[n].Candidates, one.Candidates...)
-				all[n].Components = append(all[n].Components, one.Components...)
+
+		g.at.pinTime(page.AsOf)
+		for _, group := range page.Groups {
+			if last := len(all) - 1; last >= 0 && all[last].Name == group.Name {
+				all[last].Candidates = append(all[last].Candidates, group.Candidates...)
+				all[last].Components = append(all[last].Components, group.Components...)
 				continue
 			}
-			all = append(all, one)
+			all = append(all, group)
 		}
+
 		if page.Next == "" {
 			return all, nil
 		}
@@ -163,8 +185,8 @@ func (g *getCommand) componentRows(ctx context.Context, group, component string)
 		return nil, err
 	}
 	var all []api.Row
-	for _, one := range groups {
-		all = append(all, one.Components...)
+	for _, groupRow := range groups {
+		all = append(all, groupRow.Components...)
 	}
 	return all, nil
 }
@@ -176,10 +198,11 @@ func (g *getCommand) listLeaders(ctx context.Context, group, component string) (
 	}
 	leaders := make([]leaderRow, len(rows))
 	for i, r := range rows {
-		leaders[i] = leaderRow{r.Group + "/" + r.Component, r.DisplayState(), r}
+		leaders[i] = leaderRow{About: r.Group + "/" + r.Component, State: r.DisplayState(), Row: r}
 	}
 	l := newListing(leaders, g.leaderColumns(g.at.now()), func(r *leaderRow) string { return r.About })
-	l.emptyText = "There is no component yet. `journald publish grant GROUP/COMPONENT candidate=... session=...` creates one."
+	l.emptyText = "There is no component yet. " +
+		"`journald publish grant GROUP/COMPONENT candidate=... session=...` creates one."
 	return l, nil
 }
 
@@ -194,20 +217,33 @@ type leaderRow struct {
 func (g *getCommand) leaderColumns(now time.Time) []column[leaderRow] {
 	return []column[leaderRow]{
 		{header: "COMPONENT", cell: func(r *leaderRow) string { return r.About }},
-		{header: "STATE", room: 9, cell: func(r *leaderRow) string { return r.State }},
-		{header: "HOLDER", room: 12, cell: func(r *leaderRow) string { return orDash(holderText(&r.Row)) }},
-		{header: "ADDRESS", room: 24, cell: func(r *leaderRow) string { return orDash(addressText(&r.Row)) }},
-		{header: "EPOCH", room: 6, cell: func(r *leaderRow) string { return epochText(r.Epoch) }},
-		{header: "AGE", room: 6, aging: true, cell: func(r *leaderRow) string { return formatAge(r.Since, now) }},
-		{header: "ALERTS", room: 17, cell: func(r *leaderRow) string { return orDash(alertText(r.Alerts, g.format == "wide")) }},
+		{header: "STATE", minWidth: 9, cell: func(r *leaderRow) string { return r.State }},
+		{header: "HOLDER", minWidth: 12, cell: func(r *leaderRow) string {
+			return orDash(holderText(&r.Row))
+		}},
+		{header: "ADDRESS", minWidth: 24, cell: func(r *leaderRow) string {
+			return orDash(addressText(&r.Row))
+		}},
+		{header: "EPOCH", minWidth: 6, cell: func(r *leaderRow) string { return epochText(r.Epoch) }},
+		{header: "AGE", minWidth: 6, timeDependent: true, cell: func(r *leaderRow) string {
+			return formatAge(r.Since, now)
+		}},
+		{header: "ALERTS", minWidth: 17, cell: func(r *leaderRow) string {
+			return orDash(alertText(r.Alerts, g.format == "wide"))
+		}},
 		{header: "SESSION", wide: true, cell: func(r *leaderRow) string { return orDash(r.Session) }},
 		{header: "READY", wide: true, cell: func(r *leaderRow) string { return orDash(r.Ready) }},
-		{header: "TARGETS", wide: true, cell: func(r *leaderRow) string { return orDash(targetText(r.Targets)) }},
-		{header: "YIELD", wide: true, cell: func(r *leaderRow) string { return orDash(yieldText(&r.Row)) }},
+		{header: "TARGETS", wide: true, cell: func(r *leaderRow) string {
+			return orDash(targetText(r.Targets))
+		}},
+		{header: "YIELD", wide: true, cell: func(r *leaderRow) string {
+			return orDash(yieldText(&r.Row))
+		}},
 	}
 }
 
-// holderText returns the holder, or the leader that the observed target shows.
+// holderText returns the name of the leader. If the leader is known only from
+// an object that journald observes, the name is taken from there.
 func holderText(r *api.Row) string {
 	if t := r.Watched(); t != nil {
 		return firstNonEmpty(t.Leader.Candidate, t.Leader.Address)
@@ -234,16 +270,16 @@ func epochText(epoch uint64) string {
 }
 
 // alertText returns the names of alerts, optionally with their reasons.
-func alertText(alerts []view.Alert, reasons bool) string {
+func alertText(alerts []view.Alert, withReasons bool) string {
 	var parts []string
 	for _, a := range alerts {
-		if reasons {
+		if withReasons {
 			parts = append(parts, a.String())
 		} else {
 			parts = append(parts, a.Name)
 		}
 	}
-	if reasons {
+	if withReasons {
 		return strings.Join(parts, "; ")
 	}
 	return strings.Join(parts, ",")
@@ -281,12 +317,20 @@ func (g *getCommand) listGroups(ctx context.Context, group, _ string) (*listing,
 func groupColumns() []column[api.GroupRow] {
 	return []column[api.GroupRow]{
 		{header: "GROUP", cell: func(r *api.GroupRow) string { return r.Name }},
-		{header: "COMPONENTS", cell: func(r *api.GroupRow) string { return strconv.Itoa(len(r.Components)) }},
-		{header: "CONFIRMED", cell: func(r *api.GroupRow) string { return strconv.Itoa(countConfirmed(r)) }},
-		{header: "CANDIDATES", cell: func(r *api.GroupRow) string { return strconv.Itoa(len(r.Candidates)) }},
+		{header: "COMPONENTS", cell: func(r *api.GroupRow) string {
+			return strconv.Itoa(len(r.Components))
+		}},
+		{header: "CONFIRMED", cell: func(r *api.GroupRow) string {
+			return strconv.Itoa(countConfirmed(r))
+		}},
+		{header: "CANDIDATES", cell: func(r *api.GroupRow) string {
+			return strconv.Itoa(len(r.Candidates))
+		}},
 		{header: "PAUSED", cell: func(r *api.GroupRow) string { return yesNo(r.Paused) }},
 		{header: "ALERTS", cell: func(r *api.GroupRow) string { return strconv.Itoa(countAlerts(r)) }},
-		{header: "VERSION", wide: true, cell: func(r *api.GroupRow) string { return strconv.FormatUint(r.Version, 10) }},
+		{header: "VERSION", wide: true, cell: func(r *api.GroupRow) string {
+			return strconv.FormatUint(r.Version, 10)
+		}},
 	}
 }
 
@@ -322,14 +366,18 @@ func (g *getCommand) listCandidates(ctx context.Context, group, component string
 	if err != nil {
 		return nil, err
 	}
+
 	var rows []api.CandidateRow
-	for _, one := range groups {
-		for _, k := range one.Candidates {
-			if component == "" || slices.Contains(k.Components, component) || slices.Contains(k.Leads, component) {
+	for _, groupRow := range groups {
+		for _, k := range groupRow.Candidates {
+			takesPart := slices.Contains(k.Components, component) ||
+				slices.Contains(k.Leads, component)
+			if component == "" || takesPart {
 				rows = append(rows, k)
 			}
 		}
 	}
+
 	if component != "" && len(rows) == 0 {
 		// For an unknown component this returns an error instead of an
 		// empty list.
@@ -337,7 +385,10 @@ func (g *getCommand) listCandidates(ctx context.Context, group, component string
 			return nil, err
 		}
 	}
-	l := newListing(rows, candidateColumns(), func(k *api.CandidateRow) string { return k.Group + "/" + k.Name })
+
+	l := newListing(rows, candidateColumns(), func(k *api.CandidateRow) string {
+		return k.Group + "/" + k.Name
+	})
 	l.emptyText = "No candidate has joined."
 	return l, nil
 }
@@ -348,13 +399,27 @@ func candidateColumns() []column[api.CandidateRow] {
 		{header: "CANDIDATE", cell: func(k *api.CandidateRow) string { return k.Name }},
 		{header: "JOINED", cell: func(k *api.CandidateRow) string { return yesNo(k.Joined) }},
 		{header: "HEALTH", cell: (*api.CandidateRow).Condition},
-		{header: "LEADS", cell: func(k *api.CandidateRow) string { return orDash(strings.Join(k.Leads, ",")) }},
-		{header: "COMPONENTS", cell: func(k *api.CandidateRow) string { return orDash(strings.Join(k.Components, ",")) }},
-		{header: "REMARKS", cell: func(k *api.CandidateRow) string { return orDash(strings.Join(k.Remarks(), "; ")) }},
-		{header: "LAST RUN", wide: true, cell: func(k *api.CandidateRow) string { return lastRunText(k.LastRun) }},
-		{header: "PRIORITY", wide: true, cell: func(k *api.CandidateRow) string { return strconv.Itoa(k.Priority) }},
-		{header: "INCARNATION", wide: true, cell: func(k *api.CandidateRow) string { return orDash(k.Incarnation) }},
-		{header: "ADDRESS", wide: true, cell: func(k *api.CandidateRow) string { return orDash(k.Address) }},
+		{header: "LEADS", cell: func(k *api.CandidateRow) string {
+			return orDash(strings.Join(k.Leads, ","))
+		}},
+		{header: "COMPONENTS", cell: func(k *api.CandidateRow) string {
+			return orDash(strings.Join(k.Components, ","))
+		}},
+		{header: "REMARKS", cell: func(k *api.CandidateRow) string {
+			return orDash(strings.Join(k.Remarks(), "; "))
+		}},
+		{header: "LAST RUN", wide: true, cell: func(k *api.CandidateRow) string {
+			return lastRunText(k.LastRun)
+		}},
+		{header: "PRIORITY", wide: true, cell: func(k *api.CandidateRow) string {
+			return strconv.Itoa(k.Priority)
+		}},
+		{header: "INCARNATION", wide: true, cell: func(k *api.CandidateRow) string {
+			return orDash(k.Incarnation)
+		}},
+		{header: "ADDRESS", wide: true, cell: func(k *api.CandidateRow) string {
+			return orDash(k.Address)
+		}},
 	}
 }
 

@@ -14,40 +14,59 @@ import (
 	"github.com/leadership-journal/journald/internal/api"
 )
 
-// transferAndWait orders a transfer of leadership. It prints each step, and
-// then the new leader.
+// transferAndWait implements `journald transfer --wait`. A transfer takes
+// several steps, each of which is a record in the journal:
+//
+//	transfer -> yield -> release -> revoke -> grant -> confirm -> push
+//
+// The request blocks until the new leader is published, and alone decides the
+// result. Meanwhile a watch of the journal prints the steps as they happen. The
+// response can overtake the watch, so the remaining steps are fetched at the
+// end.
 func (o *operatorCommand) transferAndWait(ctx context.Context, name, path string, body []byte) error {
 	group, component, err := parseComponent(name)
 	if err != nil {
 		return err
 	}
+
 	var before api.Component
 	if err := o.get(ctx, componentPath(group, component), &before); err != nil {
 		return err
 	}
+
 	fmt.Fprintf(o.err, "%s transfers %s from %s to %s: %s\n",
 		o.actor, name, holderOf(&before), firstNonEmpty(o.to, "the best candidate"), o.reason)
-	p := &handoverProgress{operatorCommand: o, last: before.Sequence, group: group, component: component}
-	if before.Term != nil {
-		p.holder, p.previous = before.Term.Candidate, before.Term.Candidate
+	p := &handoverProgress{
+		operatorCommand: o,
+		lastSequence:    before.Sequence,
+		group:           group,
+		component:       component,
 	}
-	watching, stop := context.WithCancel(ctx)
+	if before.Term != nil {
+		p.holder = before.Term.Candidate
+		p.originalHolder = before.Term.Candidate
+	}
+
+	watchCtx, stopWatch := context.WithCancel(ctx)
 	var watcher sync.WaitGroup
 	watcher.Go(func() {
-		// After an error printMissed prints the other records.
-		_ = o.watchRecords(watching, filterQuery(group, component, ""), p.last, nil, p.printRecord)
+		// If the watch fails, printMissed catches up below.
+		_ = o.watchRecords(watchCtx, filterQuery(group, component, ""), p.lastSequence, nil,
+			p.printRecord)
 	})
-	done, err := o.send(ctx, path, body, "done")
-	stop()
+
+	result, err := o.send(ctx, path, body, "done")
+	stopWatch()
 	watcher.Wait()
 	if err != nil && ctx.Err() != nil {
 		return p.interruptedError(ctx, err)
 	}
+
 	p.printMissed(ctx)
 	if err != nil {
 		return err
 	}
-	return o.report(done)
+	return o.report(result)
 }
 
 func holderOf(c *api.Component) string {
@@ -57,44 +76,52 @@ func holderOf(c *api.Component) string {
 	return c.Term.Candidate
 }
 
-// handoverProgress prints the records of a transfer, each of them once.
+// handoverProgress prints each step of a transfer once. It needs no lock: the
+// watching goroutine has exited before any other one uses it.
 type handoverProgress struct {
 	*operatorCommand
 	group, component string
-	last             uint64 // newest record that was checked
-	holder           string
-	previous         string // holder at the time of the order
-	order            uint64 // sequence of the order; 0: not seen yet
+	lastSequence     uint64 // newest record that was checked
+	holder           string // holder as of lastSequence
+	originalHolder   string // holder at the time of the order
+	orderSequence    uint64 // 0 until the transfer's own record has been seen
 }
 
 // lookupTimeout limits the search for the order after an interruption.
 const lookupTimeout = 2 * time.Second
 
-// interruptedError returns the error for an interruption by the user. If the
-// order is stored, it names the commands that follow and revert it.
+// interruptedError returns the error for a wait that the user has interrupted.
+// An interruption does not cancel a transfer that is already stored. In that
+// case the error says so, and names the commands to follow or to revert it.
 func (p *handoverProgress) interruptedError(ctx context.Context, err error) error {
-	looking, cancel := context.WithTimeout(context.WithoutCancel(ctx), lookupTimeout)
+	lookupCtx, cancel := context.WithTimeout(context.WithoutCancel(ctx), lookupTimeout)
 	defer cancel()
-	if p.printMissed(looking); p.order == 0 {
+
+	p.printMissed(lookupCtx)
+	if p.orderSequence == 0 {
 		return err
 	}
+
 	name := p.group + "/" + p.component
-	err = fmt.Errorf("%w, but the order stands as record %d\nto see its progress: %s\nto wait again: the same command with --id %s",
-		context.Cause(ctx), p.order, commandLine("journald", "describe", name), p.id)
-	if p.previous == "" {
+	err = fmt.Errorf(
+		"%w, but the order stands as record %d\nto see its progress: %s\n"+
+			"to wait again: the same command with --id %s",
+		context.Cause(ctx), p.orderSequence, commandLine("journald", "describe", name), p.id)
+	if p.originalHolder == "" {
 		return err
 	}
 	return fmt.Errorf("%w\nto take it back, once the new leader has taken over: %s", err,
-		commandLine("journald", "transfer", name, "--to", p.previous, "--force", "--reason", "TEXT"))
+		commandLine("journald", "transfer", name, "--to", p.originalHolder, "--force", "--reason",
+			"TEXT"))
 }
 
 // printRecord prints a record, if it belongs to the transfer and was not
 // printed before.
 func (p *handoverProgress) printRecord(r *api.Record) error {
-	if r.Sequence <= p.last {
+	if r.Sequence <= p.lastSequence {
 		return nil
 	}
-	p.last = r.Sequence
+	p.lastSequence = r.Sequence
 	if text := p.describeRecord(r); text != "" {
 		fmt.Fprintf(p.err, "record %d: %s\n", r.Sequence, text)
 	}
@@ -115,19 +142,23 @@ type recordFields struct {
 	} `json:"data"`
 }
 
+// describeRecord returns the progress message for a record, or "" if it has
+// none. It also updates p.holder and p.orderSequence.
 func (p *handoverProgress) describeRecord(r *api.Record) string {
 	var event recordFields
 	if r.Verdict != "applied" || len(r.Event) == 0 || json.Unmarshal(r.Event, &event) != nil {
 		return ""
 	}
+
 	d := &event.Data
 	switch r.Kind {
 	case "transfer":
 		if event.ID == p.id {
-			p.order = r.Sequence
+			p.orderSequence = r.Sequence
 		}
 	case "yield":
-		return fmt.Sprintf("%s was ordered to yield to %s", p.holder, firstNonEmpty(d.To, "the next elected candidate"))
+		return fmt.Sprintf("%s was ordered to yield to %s",
+			p.holder, firstNonEmpty(d.To, "the next elected candidate"))
 	case "release":
 		return p.holder + " has stopped: " + d.Reason
 	case "revoke":
@@ -150,15 +181,19 @@ func (p *handoverProgress) describeRecord(r *api.Record) string {
 // the transfer ended.
 func (p *handoverProgress) printMissed(ctx context.Context) {
 	query := url.Values{
-		"group": {p.group}, "component": {p.component}, "limit": {"1000"}, "from": {"seq:" + strconv.FormatUint(p.last+1, 10)},
+		"group":     {p.group},
+		"component": {p.component},
+		"limit":     {"1000"},
+		"from":      {"seq:" + strconv.FormatUint(p.lastSequence+1, 10)},
 	}
 	var page api.Records
 	if err := p.get(ctx, "/v1/events?"+query.Encode(), &page); err != nil {
 		if !errors.Is(err, context.Canceled) {
-			fmt.Fprintf(p.err, "can't read the records after %d: %v\n", p.last, err)
+			fmt.Fprintf(p.err, "can't read the records after %d: %v\n", p.lastSequence, err)
 		}
 		return
 	}
+
 	for i := range page.Records {
 		_ = p.printRecord(&page.Records[i]) // never fails
 	}

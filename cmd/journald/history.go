@@ -14,12 +14,16 @@ import (
 	"github.com/leadership-journal/journald/internal/api"
 )
 
+// newHistory returns `journald history`, a shorthand for `journald get terms`
+// with a single component. A term is the period in which one candidate leads,
+// from its grant to its revoke or the next grant.
 func newHistory(r *remote) *cobra.Command {
 	g := &getCommand{remote: r}
 	c := &cobra.Command{
-		Use:               "history GROUP/COMPONENT",
-		Short:             "List the terms of a component, newest first",
-		Example:           "  journald history flink-prod/restserver\n  journald history flink-prod/restserver --at -24h",
+		Use:   "history GROUP/COMPONENT",
+		Short: "List the terms of a component, newest first",
+		Example: "  journald history flink-prod/restserver\n" +
+			"  journald history flink-prod/restserver --at -24h",
 		Args:              cobra.ExactArgs(1),
 		ValidArgsFunction: completeComponent(r),
 		RunE: func(c *cobra.Command, args []string) error {
@@ -29,6 +33,7 @@ func newHistory(r *remote) *cobra.Command {
 			return g.run(c.Context(), "terms", args[0])
 		},
 	}
+
 	addOutputFlag(c, &g.format)
 	addAtFlag(c, &g.at)
 	c.Flags().IntVar(&g.limit, "limit", 0, "maximum number of terms (default all)")
@@ -40,28 +45,46 @@ func (g *getCommand) listTerms(ctx context.Context, group, component string) (*l
 	if err != nil {
 		return nil, err
 	}
+
 	var all []componentTerm
 	for _, r := range rows {
 		terms, err := g.readTerms(ctx, r.Group, r.Component)
 		if err != nil {
 			return nil, err
 		}
+
 		name := r.Group + "/" + r.Component
 		for _, t := range terms {
 			state := "ended"
 			if t.Ended.IsZero() {
 				state = r.DisplayState()
 			}
-			all = append(all, componentTerm{About: name, Group: r.Group, Component: name, State: state, Term: t})
+			all = append(all, componentTerm{
+				About:     name,
+				Group:     r.Group,
+				Component: name,
+				State:     state,
+				Term:      t,
+			})
 		}
 	}
-	// Without identities all senders are claims, and only -o wide has them.
-	hasVerified := slices.ContainsFunc(all, func(t componentTerm) bool { return strings.HasSuffix(t.Sender, " (verified)") })
-	columns := append(termColumns(g.at.now()), column[componentTerm]{
-		header: "SENDER", wide: !hasVerified, cell: func(t *componentTerm) string { return orDash(t.Sender) },
+
+	// Without authentication a sender can claim any name. The column is
+	// therefore shown by default only if the server has verified a sender.
+	hasVerified := slices.ContainsFunc(all, func(t componentTerm) bool {
+		return strings.HasSuffix(t.Sender, " (verified)")
 	})
-	l := newListing(all, columns, func(t *componentTerm) string { return t.About + "@" + epochText(t.Epoch) })
-	l.emptyText = "The journal has no terms. `journald get events --kind watch` lists the leaders that targets showed."
+	columns := append(termColumns(g.at.now()), column[componentTerm]{
+		header: "SENDER",
+		wide:   !hasVerified,
+		cell:   func(t *componentTerm) string { return orDash(t.Sender) },
+	})
+
+	l := newListing(all, columns, func(t *componentTerm) string {
+		return t.About + "@" + epochText(t.Epoch)
+	})
+	l.emptyText = "The journal has no terms. " +
+		"`journald get events --kind watch` lists the leaders that targets showed."
 	return l, nil
 }
 
@@ -80,16 +103,22 @@ func termColumns(now time.Time) []column[componentTerm] {
 		{header: "COMPONENT", cell: func(t *componentTerm) string { return t.About }},
 		{header: "EPOCH", cell: func(t *componentTerm) string { return epochText(t.Epoch) }},
 		{header: "HOLDER", cell: func(t *componentTerm) string { return t.Candidate }},
-		{header: "SINCE", cell: func(t *componentTerm) string { return t.Since.UTC().Format(time.RFC3339) }},
-		{header: "LASTED", aging: true, cell: func(t *componentTerm) string { return t.length(now) }},
-		{header: "CONFIRMED", cell: (*componentTerm).confirmed},
+		{header: "SINCE", cell: func(t *componentTerm) string {
+			return t.Since.UTC().Format(time.RFC3339)
+		}},
+		{header: "LASTED", timeDependent: true, cell: func(t *componentTerm) string {
+			return t.length(now)
+		}},
+		{header: "CONFIRMED", cell: (*componentTerm).confirmationDelay},
 		{header: "ENDED BY", cell: (*componentTerm).endReason},
-		{header: "ADDRESS", wide: true, cell: func(t *componentTerm) string { return orDash(t.Address) }},
+		{header: "ADDRESS", wide: true, cell: func(t *componentTerm) string {
+			return orDash(t.Address)
+		}},
 		{header: "SESSION", wide: true, cell: func(t *componentTerm) string { return t.Session }},
 	}
 }
 
-// length returns the duration of the term up to now.
+// length returns the duration of the term. An open term is measured up to now.
 func (t *componentTerm) length(now time.Time) string {
 	if !t.Ended.IsZero() {
 		now = t.Ended
@@ -97,8 +126,9 @@ func (t *componentTerm) length(now time.Time) string {
 	return formatDuration(now.Sub(t.Since))
 }
 
-// confirmed returns the time from the grant to the first confirmation.
-func (t *componentTerm) confirmed() string {
+// confirmationDelay returns how long the leader took, after its election, to
+// confirm its address.
+func (t *componentTerm) confirmationDelay() string {
 	if t.ConfirmedAt.IsZero() {
 		return "never"
 	}
@@ -115,31 +145,42 @@ func (t *componentTerm) endReason() string {
 // readTerms returns the terms of a component, up to the limit.
 func (g *getCommand) readTerms(ctx context.Context, group, component string) ([]api.Term, error) {
 	var all []api.Term
-	for next := ""; ; {
-		size := 1000
+	const pageSize = 1000
+	cursor := ""
+	for {
+		size := pageSize
 		if g.limit > 0 {
 			size = min(size, g.limit-len(all))
 		}
+
 		var page api.History
-		path := componentPath(group, component) + "/history?limit=" + strconv.Itoa(size) + "&cursor=" + url.QueryEscape(next)
+		path := componentPath(group, component) + "/history?limit=" + strconv.Itoa(size) +
+			"&cursor=" + url.QueryEscape(cursor)
 		if err := g.get(ctx, g.at.addTo(path), &page); err != nil {
 			return nil, err
 		}
-		if next == "" {
-			g.printUnknown(&page)
+		if cursor == "" {
+			g.warnIfIncomplete(&page)
 		}
+
 		all = append(all, page.Terms...)
-		if next = page.Next; next == "" || g.limit > 0 && len(all) >= g.limit {
+
+		cursor = page.Next
+		limitReached := g.limit > 0 && len(all) >= g.limit
+		if cursor == "" || limitReached {
 			return all, nil
 		}
 	}
 }
 
-// printUnknown warns that terms of a history may be missing.
-func (g *getCommand) printUnknown(h *api.History) {
+// warnIfIncomplete prints a warning if there are periods for which the terms
+// are unknown.
+func (g *getCommand) warnIfIncomplete(h *api.History) {
 	if len(h.Unknown) == 0 {
 		return
 	}
-	fmt.Fprintf(g.err, "%s: terms are unknown for %s, the last from %s; `journald replay --gaps` lists them.\n",
-		printable(h.Group+"/"+h.Component), plural(len(h.Unknown), "period"), h.Unknown[len(h.Unknown)-1].Since.Format(time.RFC3339))
+	fmt.Fprintf(g.err,
+		"%s: terms are unknown for %s, the last from %s; `journald replay --gaps` lists them.\n",
+		printable(h.Group+"/"+h.Component), plural(len(h.Unknown), "period"),
+		h.Unknown[len(h.Unknown)-1].Since.Format(time.RFC3339))
 }

@@ -17,6 +17,9 @@ import (
 	"github.com/leadership-journal/journald/view"
 )
 
+// newImport returns `journald import`, which restores an export into an empty
+// journal. It opens the journal's storage directly, so no server may be
+// running. An interrupted import continues when the same command is run again.
 func (p *process) newImport() *cobra.Command {
 	var file string
 	foreign := &foreignImport{}
@@ -35,9 +38,11 @@ func (p *process) newImport() *cobra.Command {
 			"The audit log must have the level RequestResponse. It contains client-go's leader\n" +
 			"elections, and Flink's leaders. With -f the journal is written to a file, for `journald\n" +
 			"replay --file` and others.",
-		Example: "  journald import journal.jsonl\n  journald import journal.jsonl.gz --data /var/lib/leader-journald\n" +
+		Example: "  journald import journal.jsonl\n" +
+			"  journald import journal.jsonl.gz --data /var/lib/leader-journald\n" +
 			"  journald import --from k8s-audit audit.log -f leaders.jsonl\n" +
-			"  curl -s http://pg-1:8008/history |\n      journald import --from patroni-history --group pg-main - -f leaders.jsonl",
+			"  curl -s http://pg-1:8008/history |\n" +
+			"      journald import --from patroni-history --group pg-main - -f leaders.jsonl",
 		Args: cobra.MinimumNArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
 			if err := foreign.check(c, args); err != nil {
@@ -46,79 +51,105 @@ func (p *process) newImport() *cobra.Command {
 			if foreign.file != "" {
 				return foreign.write(c.Context(), p, args)
 			}
+
 			effective, err := config.Load(p.configSources(c, file))
 			if err != nil {
 				return fmt.Errorf("invalid configuration: %w", err)
 			}
-			next := "journald import " + commandLine(slices.Clone(args)...)
-			for _, f := range append(configFlags(), struct{ name, key, help string }{name: "config"}) {
+
+			resumeCommand := "journald import " + commandLine(slices.Clone(args)...)
+			for _, f := range append(configFlags(), configFlag{name: "config"}) {
 				if flag := c.Flags().Lookup(f.name); flag.Changed {
-					next += " " + commandLine("--"+f.name+"="+flagText(flag.Value))
+					resumeCommand += " " + commandLine("--"+f.name+"="+flagText(flag.Value))
 				}
 			}
+
 			if foreign.from != journaldExport {
-				return foreign.store(c.Context(), p, effective, args, foreign.resumeCommand(next))
+				return foreign.store(c.Context(), p, effective, args,
+					foreign.resumeCommand(resumeCommand))
 			}
-			return p.importFile(c.Context(), effective, args[0], next)
+			return p.importFile(c.Context(), effective, args[0], resumeCommand)
 		},
 	}
+
 	addConfigFlags(c, &file)
 	foreign.addFlags(c)
 	return c
 }
 
-// importFile stores the records of a file in the journal of a configuration.
-// The parameter next is the command with which the user can continue.
-func (p *process) importFile(ctx context.Context, effective *config.Effective, file, next string) error {
+// importFile stores the records of an exported file in the configured journal.
+// resumeCommand is shown to the user after an interruption.
+func (p *process) importFile(
+	ctx context.Context, effective *config.Effective, file, resumeCommand string,
+) error {
 	if file == "-" {
 		return usageError(errors.New("import needs a file: it reads the file twice, " +
 			"and standard input can be read only once"))
 	}
+
 	source := p.readerOf(file)
-	m, err := source.Manifest(ctx)
+	manifest, err := source.Manifest(ctx)
 	switch {
 	case err != nil:
 		return err
-	case m.Redacted:
+	case manifest.Redacted:
 		return negativeAnswer(fmt.Errorf("%s was exported with --redact and can't be imported; "+
 			"export it without", file))
-	case m.Last == 0:
+	case manifest.Last == 0:
 		return negativeAnswer(fmt.Errorf("%s has no records", file))
 	}
-	checked := &hashedReader{Reader: source}
-	im := &importRun{process: p, last: m.Last, printWarning: checked.printHashWarning, resumeCommand: next}
-	if err := im.store(ctx, effective, checked); err != nil {
+
+	reader := &hashedReader{Reader: source}
+	im := &importRun{
+		process:       p,
+		last:          manifest.Last,
+		printWarning:  reader.printHashWarning,
+		resumeCommand: resumeCommand,
+	}
+	if err := im.store(ctx, effective, reader); err != nil {
 		return err
 	}
-	fmt.Fprintf(p.err, "Imported: %s, root %s.\n", plural(m.Last, "record"), source.End().Root)
+	fmt.Fprintf(p.err, "Imported: %s, root %s.\n", plural(manifest.Last, "record"), source.End().Root)
 	return nil
 }
 
 // store stores records in the journal of a configuration.
-func (im *importRun) store(ctx context.Context, effective *config.Effective, records stream.Records) (err error) {
+func (im *importRun) store(
+	ctx context.Context, effective *config.Effective, records stream.Records,
+) (err error) {
 	log, err := im.openForImport(ctx, effective)
 	if err != nil {
 		return err
 	}
 	defer func() {
-		closing, cancel := context.WithTimeout(context.WithoutCancel(ctx), stopTimeout)
+		closeCtx, cancel := context.WithTimeout(context.WithoutCancel(ctx), stopTimeout)
 		defer cancel()
-		err = errors.Join(err, log.Close(closing))
+		err = errors.Join(err, log.Close(closeCtx))
 	}()
 	im.checkProgress = im.newProgress("check", im.total)
 	return importError(im.run(ctx, log, records))
 }
 
-func (p *process) openForImport(ctx context.Context, effective *config.Effective) (*stream.Log, error) {
-	n := &node{process: p, logger: p.newLogger(effective.Log, new(slog.LevelVar)), effective: effective}
+// openForImport opens the journal that `journald serve` would use. Unlike the
+// server, it accepts a journal with an unfinished import.
+func (p *process) openForImport(
+	ctx context.Context, effective *config.Effective,
+) (*stream.Log, error) {
+	n := &node{
+		process:   p,
+		logger:    p.newLogger(effective.Log, new(slog.LevelVar)),
+		effective: effective,
+	}
 	options, err := n.streamOptions()
 	if err != nil {
 		return nil, err
 	}
+
 	options.Importing = true
-	opening, cancel := context.WithTimeout(ctx, openTimeout)
+	openCtx, cancel := context.WithTimeout(ctx, openTimeout)
 	defer cancel()
-	log, err := stream.Open(opening, options)
+
+	log, err := stream.Open(openCtx, options)
 	if err != nil {
 		return nil, unreachableError(err)
 	}
@@ -129,34 +160,38 @@ func (p *process) openForImport(ctx context.Context, effective *config.Effective
 func importError(err error) error {
 	switch {
 	case errors.Is(err, stream.ErrOccupied):
-		return &exitError{exitConflict, err}
+		return &exitError{code: exitConflict, err: err}
 	case errors.Is(err, journal.ErrFull):
 		return usageError(err)
 	}
 	return err
 }
 
-// importRun is a running import. It first checks the whole file, and then
-// stores the records.
+// importRun tracks an import through its two passes. The first pass checks all
+// records, so that a damaged file is rejected before anything is written. The
+// second pass stores them.
 type importRun struct {
 	*process
-	last                         uint64          // sequence of the last record
-	printWarning                 func(io.Writer) // prints a warning after the check; may be nil
-	resumeCommand                string          // command that continues
-	checkProgress, storeProgress *progress
+	last          uint64          // sequence of the last record
+	printWarning  func(io.Writer) // prints a warning after the check; may be nil
+	resumeCommand string          // shown after an interruption
+	checkProgress *progress
+	storeProgress *progress // nil until the second pass starts
 }
 
 func (im *importRun) total() uint64 { return im.last }
 
 func (im *importRun) run(ctx context.Context, log *stream.Log, records stream.Records) error {
-	err := log.Import(ctx, records, im.last, im.step)
+	err := log.Import(ctx, records, im.last, im.reportProgress)
 	if im.storeProgress == nil {
 		return im.checkProgress.interrupted(ctx, err, im.resumeCommand)
 	}
 	return im.storeProgress.interrupted(ctx, err, im.resumeCommand)
 }
 
-func (im *importRun) step(stored bool, sequence uint64) {
+// reportProgress is the callback for [stream.Log.Import]. The first call with
+// stored set marks the start of the second pass.
+func (im *importRun) reportProgress(stored bool, sequence uint64) {
 	if !stored {
 		im.checkProgress.update(sequence)
 		return
@@ -171,42 +206,49 @@ func (im *importRun) step(stored bool, sequence uint64) {
 	im.storeProgress.update(sequence)
 }
 
-// hashedReader reads a file, and computes the hash of the view during the first
-// read.
+// hashedReader reads an export and, during the first pass, rebuilds the view
+// (the state that results from the records). The export ends with the hash of
+// the exporter's view, so the two can be compared without a third pass.
 type hashedReader struct {
 	*export.Reader
 	hash string // hash of the view; empty until the first read has ended
 }
 
 // Each implements [stream.Records].
-func (f *hashedReader) Each(ctx context.Context, from uint64, fn func([]journal.Record) error) error {
-	if f.hash != "" {
-		return f.Reader.Each(ctx, from, fn)
+func (r *hashedReader) Each(ctx context.Context, from uint64, fn func([]journal.Record) error) error {
+	if r.hash != "" {
+		return r.Reader.Each(ctx, from, fn)
 	}
+
 	v := view.New()
-	err := f.Reader.Each(ctx, from, func(batch []journal.Record) error {
+	err := r.Reader.Each(ctx, from, func(batch []journal.Record) error {
 		for i := range batch {
 			v.Apply(&batch[i])
 		}
 		return fn(batch)
 	})
 	if err == nil {
-		f.hash = v.Hash()
+		r.hash = v.Hash()
 	}
 	return err
 }
 
 // printHashWarning prints a warning if this journald computes another view from
 // the records than the exporter did, or if the two can't be compared.
-func (f *hashedReader) printHashWarning(out io.Writer) {
-	end := f.End()
+func (r *hashedReader) printHashWarning(out io.Writer) {
+	end := r.End()
 	switch {
-	case end == nil || end.ViewHash == f.hash:
-	case view.HashVersion(end.ViewHash) != view.HashVersion(f.hash):
-		fmt.Fprintf(out, "The file's view hash is not checked: it is of another version of the view (%d, this journald has %d).\n",
-			view.HashVersion(end.ViewHash), view.HashVersion(f.hash))
+	case end == nil || end.ViewHash == r.hash:
+	case view.HashVersion(end.ViewHash) != view.HashVersion(r.hash):
+		fmt.Fprintf(out,
+			"The file's view hash is not checked: "+
+				"it is of another version of the view (%d, this journald has %d).\n",
+			view.HashVersion(end.ViewHash), view.HashVersion(r.hash))
 	default:
-		fmt.Fprintf(out, "The view of these records has the hash %.12s, and the file says %.12s: the file's last line was changed, "+
-			"or one of the two programs has an error. See `journald verify --file`.\n", f.hash, end.ViewHash)
+		fmt.Fprintf(out,
+			"The view of these records has the hash %.12s, and the file says %.12s: "+
+				"the file's last line was changed, "+
+				"or one of the two programs has an error. See `journald verify --file`.\n",
+			r.hash, end.ViewHash)
 	}
 }

@@ -26,70 +26,81 @@ const (
 
 func importKinds() []string { return []string{journaldExport, k8sAudit, patroniHistory} }
 
-// foreignImport has the options of `journald import --from`.
+// foreignImport implements `journald import --from`. It reconstructs past
+// elections from the logs of another system, so that incidents can be examined
+// even if journald was not running at the time. The logs are converted in
+// memory, and then either stored in the journal or written as an export.
 type foreignImport struct {
-	from  string
-	group string
-	file  string // file to write; empty: store the records in the journal
+	from  string // one of importKinds
+	group string // group name for a Patroni cluster
+	file  string // export to write; if empty, the records go to the journal
 }
 
 // addFlags adds the flags for logs of other systems.
 func (f *foreignImport) addFlags(c *cobra.Command) {
-	c.Flags().StringVar(&f.from, "from", journaldExport, "kind of the file: "+strings.Join(importKinds(), ", "))
+	c.Flags().StringVar(&f.from, "from", journaldExport,
+		"kind of the file: "+strings.Join(importKinds(), ", "))
 	c.Flags().StringVar(&f.group, "group", "patroni", patroniHistory+": group for the cluster")
-	c.Flags().StringVarP(&f.file, "file", "f", "", "with --from: write an exported `FILE`, and store nothing")
+	c.Flags().StringVarP(&f.file, "file", "f", "",
+		"with --from: write an exported `FILE`, and store nothing")
 	completeFlag(c, "from", cobra.FixedCompletions(importKinds(), noFileCompletion))
 }
 
+// check rejects combinations of flags and files that make no sense.
 func (f *foreignImport) check(c *cobra.Command, files []string) error {
 	switch {
 	case len(files) > 1 && f.from != k8sAudit:
 		return usageError(errors.New("several files need --from " + k8sAudit))
 	case !slices.Contains(importKinds(), f.from):
-		return usageError(fmt.Errorf("--from %s is not one of %s", f.from, strings.Join(importKinds(), ", ")))
+		return usageError(fmt.Errorf("--from %s is not one of %s",
+			f.from, strings.Join(importKinds(), ", ")))
 	case f.from == journaldExport && f.file != "":
 		return usageError(errors.New("-f needs --from k8s-audit or patroni-history"))
 	case f.from != patroniHistory && c.Flags().Changed("group"):
-		return usageError(errors.New("--group is only for --from " + patroniHistory + "; other files name their groups"))
+		return usageError(errors.New(
+			"--group is only for --from " + patroniHistory + "; other files name their groups"))
 	}
 	return nil
 }
 
-// resumeCommand returns the command with which the user can continue, including
-// the options of the import.
-func (f *foreignImport) resumeCommand(next string) string {
-	next += " --from=" + f.from
+// resumeCommand appends to command the flags that are needed to resume this
+// import.
+func (f *foreignImport) resumeCommand(command string) string {
+	command += " --from=" + f.from
 	if f.from == patroniHistory {
-		next += " --group=" + commandLine(f.group)
+		command += " --group=" + commandLine(f.group)
 	}
-	return next
+	return command
 }
 
 // read converts the logs of another system to records. It also prints notes
 // about the lines that were not used.
 func (f *foreignImport) read(p *process, files []string) (log *foreign.Log, err error) {
 	name := strings.Join(files, ", ")
-	var texts []io.Reader
+	var readers []io.Reader
 	for _, file := range files {
 		in, err := p.openLog(file)
 		if err != nil {
 			return nil, err
 		}
 		defer in.Close()
-		texts = append(texts, in)
+		readers = append(readers, in)
 	}
+
 	switch f.from {
 	case k8sAudit:
-		log, err = foreign.AuditFiles(texts...)
+		log, err = foreign.AuditFiles(readers...)
 	case patroniHistory:
-		log, err = foreign.Patroni(texts[0], f.group)
+		log, err = foreign.Patroni(readers[0], f.group)
 	}
 	if err != nil {
 		return nil, negativeAnswer(fmt.Errorf("%s: %w", name, err))
 	}
+
 	for _, note := range log.Notes() {
 		fmt.Fprintln(p.err, note)
 	}
+
 	if log.Last() == 0 {
 		return nil, negativeAnswer(fmt.Errorf("%s has no entries about leaders", name))
 	}
@@ -109,12 +120,18 @@ func (p *process) openLog(file string) (io.ReadCloser, error) {
 }
 
 // store stores the records in the journal of a configuration.
-func (f *foreignImport) store(ctx context.Context, p *process, effective *config.Effective, files []string, next string) error {
+func (f *foreignImport) store(
+	ctx context.Context,
+	p *process,
+	effective *config.Effective,
+	files []string,
+	resumeCommand string,
+) error {
 	log, err := f.read(p, files)
 	if err != nil {
 		return err
 	}
-	im := &importRun{process: p, last: log.Last(), resumeCommand: next}
+	im := &importRun{process: p, last: log.Last(), resumeCommand: resumeCommand}
 	if err := im.store(ctx, effective, log); err != nil {
 		return err
 	}
@@ -122,13 +139,16 @@ func (f *foreignImport) store(ctx context.Context, p *process, effective *config
 	return nil
 }
 
-// write writes the records to an exported file.
+// write converts the logs and writes them as an export to f.file, which must
+// not exist yet. If writing fails, the incomplete file is removed.
 func (f *foreignImport) write(ctx context.Context, p *process, files []string) (err error) {
 	log, err := f.read(p, files)
 	if err != nil {
 		return err
 	}
-	out, err := os.OpenFile(f.file, os.O_CREATE|os.O_EXCL|os.O_WRONLY, 0o640) //nolint:gosec // the file that the command line names
+
+	//nolint:gosec // the file that the command line names
+	out, err := os.OpenFile(f.file, os.O_CREATE|os.O_EXCL|os.O_WRONLY, 0o640)
 	if err != nil {
 		return usageError(fmt.Errorf("create the exported file: %w", err))
 	}
@@ -137,6 +157,7 @@ func (f *foreignImport) write(ctx context.Context, p *process, files []string) (
 			err = errors.Join(err, os.Remove(f.file))
 		}
 	}()
+
 	w := export.NewWriter(out, export.Options{Last: log.Last()})
 	if err := log.Each(ctx, 1, func(batch []journal.Record) error { return w.Write(batch) }); err != nil {
 		return err
@@ -144,6 +165,8 @@ func (f *foreignImport) write(ctx context.Context, p *process, files []string) (
 	if err := w.Close(); err != nil {
 		return err
 	}
-	fmt.Fprintf(p.err, "Exported: %d records. See `journald replay --file %s`.\n", log.Last(), commandLine(f.file))
+
+	fmt.Fprintf(p.err, "Exported: %d records. See `journald replay --file %s`.\n",
+		log.Last(), commandLine(f.file))
 	return nil
 }

@@ -11,24 +11,33 @@ import (
 	"github.com/leadership-journal/journald/scenario/incident"
 )
 
-// asScenario writes the events of a group as a scenario. The scenario was run,
-// and passes.
+// asScenario implements `journald replay --as-scenario`, which turns a recorded
+// incident into a regression test. It prints the events of one group, and their
+// outcome, as a scenario file for `journald test`.
+//
+// The scenario is run before it is printed, so it is known to pass. Anything
+// that had to be weakened or left out is reported on standard error.
 func (p *replayCommand) asScenario(ctx context.Context) error {
-	if group, component, both := strings.Cut(p.scenario, "/"); both {
-		return usageError(fmt.Errorf("--as-scenario needs a group: the outcome for %s depends on all of %s", component, group))
+	if group, component, hasComponent := strings.Cut(p.scenario, "/"); hasComponent {
+		return usageError(fmt.Errorf(
+			"--as-scenario needs a group: the outcome for %s depends on all of %s", component, group))
 	}
-	o := incident.Options{Group: p.scenario, Name: p.name}
+
+	options := incident.Options{Group: p.scenario, Name: p.name}
 	var err error
-	if o.From, o.To, err = parseRange(&p.from, &p.to, time.Now()); err != nil {
+	if options.From, options.To, err = parseRange(&p.from, &p.to, time.Now()); err != nil {
 		return err
 	}
+
 	records, err := p.readGroup(ctx, p.scenario)
 	if err != nil {
 		return err
 	}
-	progress := p.newProgress("scenario", func() uint64 { return 0 }) // the number of runs is not known in advance
-	o.Came = progress.update
-	file, err := incident.Write(ctx, records, o)
+
+	// The number of trial runs is not known in advance, so there is no total.
+	progress := p.newProgress("scenario", func() uint64 { return 0 })
+	options.Came = progress.update
+	file, err := incident.Write(ctx, records, options)
 	progress.clear()
 	if errors.Is(err, incident.ErrInexpressible) {
 		return negativeAnswer(err)
@@ -36,10 +45,13 @@ func (p *replayCommand) asScenario(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+
 	if file.Weakened > 0 {
-		fmt.Fprintf(p.err, "%d of %d expectations are weaker than the journal; comments in the file name them.\n",
+		fmt.Fprintf(p.err,
+			"%d of %d expectations are weaker than the journal; comments in the file name them.\n",
 			file.Weakened, file.Expectations)
 	}
+
 	for _, line := range file.Omitted {
 		fmt.Fprintln(p.err, "Left out: "+line)
 	}
@@ -47,25 +59,30 @@ func (p *replayCommand) asScenario(ctx context.Context) error {
 	return err
 }
 
-// readGroup returns all records of a group, and the takeovers.
+// readGroup returns all records of a group. It includes the takeovers, by which
+// a journald instance becomes the active one, since they affect every group.
 func (p *replayCommand) readGroup(ctx context.Context, group string) ([]journal.Record, error) {
 	var groupRecords []journal.Record
 	reader := p.reader()
 	progress := p.newProgress("replay", reader.Last)
-	prefix, takeover := strings.TrimSuffix(journal.Subjects(group), ">"), journal.Subject("_", "", "takeover")
+	groupPrefix := strings.TrimSuffix(journal.Subjects(group), ">") // without the NATS wildcard
+	takeoverSubject := journal.Subject("_", "", "takeover")
 	err := reader.Each(ctx, 0, func(records []journal.Record) error {
 		if ctx.Err() != nil {
 			return context.Cause(ctx)
 		}
 		for i := range records {
-			if subject := records[i].Subject; subject == takeover || strings.HasPrefix(subject, prefix) {
+			subject := records[i].Subject
+			if subject == takeoverSubject || strings.HasPrefix(subject, groupPrefix) {
 				groupRecords = append(groupRecords, records[i])
 			}
 		}
 		progress.update(records[len(records)-1].Sequence)
 		return nil
 	})
-	if err := progress.interrupted(ctx, p.explainExportError(ctx, err, progress.done), ""); err != nil {
+
+	err = p.explainExportError(ctx, err, progress.done)
+	if err := progress.interrupted(ctx, err, ""); err != nil {
 		return nil, err
 	}
 	progress.clear()

@@ -14,17 +14,19 @@ func main() {
 	os.Exit(run())
 }
 
-// run executes the command line. The first signal ends its context. The second
-// signal ends the process at once.
+// run executes the command line and returns the exit code. The first SIGINT or
+// SIGTERM cancels the command's context, so that it can shut down cleanly. A
+// second one kills the process.
 func run() int {
 	ctx, cancel := context.WithCancelCause(context.Background())
 	defer cancel(nil)
+
 	signals := make(chan os.Signal, 1)
 	signal.Notify(signals, os.Interrupt, syscall.SIGTERM)
 	go func() {
 		select {
 		case s := <-signals:
-			signal.Stop(signals)
+			signal.Stop(signals) // restore the default action for a second signal
 			if s == syscall.SIGTERM {
 				cancel(errTerminated)
 			} else {
@@ -33,6 +35,8 @@ func run() int {
 		case <-ctx.Done():
 		}
 	}()
+
+	// SIGHUP makes `journald serve` reload its configuration.
 	hangups := make(chan os.Signal, 1)
 	signal.Notify(hangups, syscall.SIGHUP)
 	p := &process{
@@ -45,6 +49,8 @@ func run() int {
 	return p.execute(ctx, os.Args[1:])
 }
 
+// The causes with which SIGINT and SIGTERM cancel the context. [exitCode] tells
+// them apart.
 var (
 	errInterrupted = errors.New("interrupted")
 	errTerminated  = errors.New("terminated")

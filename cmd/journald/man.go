@@ -8,6 +8,8 @@ import (
 	"github.com/leadership-journal/journald/cmd/journald/internal/manpage"
 )
 
+// newMan returns `journald man`. It generates the manual pages from the command
+// tree, so they always agree with --help.
 func newMan() *cobra.Command {
 	return &cobra.Command{
 		Use:     "man DIRECTORY",

@@ -13,7 +13,12 @@ import (
 )
 
 func (p *process) newNATS() *cobra.Command {
-	c := &cobra.Command{Use: "nats", Short: "Set up NATS servers of your own", Args: rejectUnknownCommand, RunE: showHelp}
+	c := &cobra.Command{
+		Use:   "nats",
+		Short: "Set up NATS servers of your own",
+		Args:  rejectUnknownCommand,
+		RunE:  showHelp,
+	}
 	c.AddCommand(p.newNATSPermissions())
 	return c
 }
@@ -37,32 +42,50 @@ func (p *process) newNATSPermissions() *cobra.Command {
 			return p.printNATSPermissions(&effective.Config, account, identities)
 		},
 	}
+
 	addConfigFlags(c, &file)
 	c.Flags().StringVar(&account, "account", "JOURNALD", "NATS account that has the journal")
 	return c
 }
 
+// printNATSPermissions prints the accounts for an external nats-server. Such a
+// server authenticates clients by itself, so journald's access rules have to be
+// translated into its configuration. account is the NATS account that holds the
+// journal. If identities is empty, they are taken from the rules.
 func (p *process) printNATSPermissions(c *config.Config, account string, identities []string) error {
 	if len(c.Auth.Rules) == 0 {
-		return usageError(errors.New("the configuration has no auth.rules; name its file with --config"))
+		return usageError(errors.New(
+			"the configuration has no auth.rules; name its file with --config"))
 	}
 	if account == "" || strings.ContainsAny(account, " \t\r\n.*>$") {
-		return usageError(fmt.Errorf("--account %q is empty, or has a blank or one of . * > $", account))
+		return usageError(fmt.Errorf("--account %q is empty, or has a blank or one of . * > $",
+			account))
 	}
 	if len(identities) == 0 {
-		for _, rule := range c.Auth.Rules {
-			for _, name := range rule.To {
-				if strings.HasSuffix(name, "*") || strings.HasPrefix(name, "oidc-group:") {
-					fmt.Fprintf(p.err, "%s gets no account; name the identities as arguments.\n", name)
-					continue
-				}
-				identities = append(identities, name)
-			}
-		}
+		identities = p.identitiesInRules(c)
 	}
+
 	slices.Sort(identities)
-	if err := natsgateway.WriteAccounts(p.out, account, c.Auth.Rules, slices.Compact(identities)); err != nil {
+	identities = slices.Compact(identities)
+	if err := natsgateway.WriteAccounts(p.out, account, c.Auth.Rules, identities); err != nil {
 		return usageError(err)
 	}
 	return nil
+}
+
+// identitiesInRules returns the identities that the access rules name, possibly
+// with duplicates. Wildcards and OIDC groups can't be enumerated, so they are
+// skipped with a warning.
+func (p *process) identitiesInRules(c *config.Config) []string {
+	var identities []string
+	for _, rule := range c.Auth.Rules {
+		for _, name := range rule.To {
+			if strings.HasSuffix(name, "*") || strings.HasPrefix(name, "oidc-group:") {
+				fmt.Fprintf(p.err, "%s gets no account; name the identities as arguments.\n", name)
+				continue
+			}
+			identities = append(identities, name)
+		}
+	}
+	return identities
 }

@@ -14,41 +14,57 @@ import (
 	"github.com/leadership-journal/journald/journal/stream"
 )
 
-// secureEmbedded gives the embedded server the certificate and the identities
-// of the HTTP API.
+// secureEmbedded configures TLS and authentication for the embedded NATS
+// server. Its client port is a second way into the journal, so it gets the same
+// certificate and access rules as the HTTP API.
 func (n *node) secureEmbedded(e *stream.Embedded) (err error) {
 	c := n.effective
 	files := tlsfile.ServerFiles{Certificate: c.TLS.Cert, Key: c.TLS.Key, ClientCA: c.TLS.ClientCA}
-	if e.Listen != "" && c.TLS.Cert != "" {
+
+	acceptsClients := e.Listen != ""
+	if acceptsClients && c.TLS.Cert != "" {
 		if e.TLS, err = files.Load(n.logger); err != nil {
 			return usageError(fmt.Errorf("tls: %w", err))
 		}
 	}
-	if e.Listen != "" && c.HasIdentities() {
+	if acceptsClients && c.HasIdentities() {
 		n.natsClients = natsserver.NewClients(n.access.Load, n.logger)
 		e.Clients = n.natsClients
 	}
+
+	// With a cluster CA, the servers of the cluster authenticate each other by
+	// mutual TLS.
 	if c.NATS.Cluster.CA == "" {
 		return nil
 	}
-	var hosts []string
+
+	var peerHosts []string
 	for _, route := range e.Cluster.Routes {
 		u, err := url.Parse(route)
 		if err != nil {
 			return usageError(fmt.Errorf("nats.cluster.routes: %w", redact.Error(err)))
 		}
-		hosts = append(hosts, u.Hostname())
+		peerHosts = append(peerHosts, u.Hostname())
 	}
+
 	files.ClientCA = c.NATS.Cluster.CA
-	if e.Cluster.TLS, err = files.LoadPeer(hosts, n.logger); err != nil {
+	if e.Cluster.TLS, err = files.LoadPeer(peerHosts, n.logger); err != nil {
 		return usageError(fmt.Errorf("nats.cluster.ca: %w", err))
 	}
 	return nil
 }
 
-// startGateway starts to serve NATS clients, if they have identities.
+// startGateway starts the gateway that hands the requests of authenticated NATS
+// clients to the API server, so that the access rules apply to them. The
+// clients are authenticated either by the embedded NATS server or by external
+// ones. Without authentication no gateway is needed, and none is started.
 func (n *node) startGateway(ctx context.Context, registry *prometheus.Registry) (err error) {
-	options := natsgateway.Options{Conn: n.log.JetStream().Conn(), API: n.server, Access: n.access.Load, Logger: n.logger}
+	options := natsgateway.Options{
+		Conn:   n.log.JetStream().Conn(),
+		API:    n.server,
+		Access: n.access.Load,
+		Logger: n.logger,
+	}
 	switch {
 	case n.natsClients != nil:
 		options.Senders = n.natsClients
@@ -58,13 +74,14 @@ func (n *node) startGateway(ctx context.Context, registry *prometheus.Registry) 
 	default:
 		return nil
 	}
+
 	if n.gateway, err = natsgateway.Start(ctx, options); err != nil {
 		return unreachableError(err)
 	}
 	return nil
 }
 
-// stopGateway stops serving NATS clients. It may be called again.
+// stopGateway stops the gateway, if there is one. It is idempotent.
 func (n *node) stopGateway() {
 	if n.gateway != nil {
 		n.gateway.Close()

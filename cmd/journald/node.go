@@ -32,7 +32,17 @@ import (
 	"github.com/leadership-journal/journald/server"
 )
 
-// node is a running journald with all its parts.
+// node is one running journald server. It owns the parts and wires them
+// together:
+//
+//	HTTP API --> journal (NATS JetStream) --> projector --> targets
+//	                 |
+//	                 +--> keeper --> snapshots, signed checkpoints
+//
+// The projector applies the journal's records to its in-memory state, decides
+// on leaders, and publishes them to the targets, such as ConfigMaps and znodes.
+//
+// The life cycle is open, run, close. close must be called even if open fails.
 type node struct {
 	*process
 	logger   *slog.Logger
@@ -42,16 +52,17 @@ type node struct {
 	startup  *server.Startup // answers requests until all parts are open
 
 	authenticators []access.Authenticator
-	access         atomic.Pointer[access.Control] // nil: everybody may do everything
+	access         atomic.Pointer[access.Control] // if nil, all requests are allowed
 
 	mu        sync.Mutex // held while the configuration is being reloaded
 	effective *config.Effective
 
-	log        *stream.Log
-	leaders    *kv.Bucket
-	heartbeats *alive.Bucket
+	// These are set by open.
+	log        *stream.Log   // the journal
+	leaders    *kv.Bucket    // publishes the leaders in NATS
+	heartbeats *alive.Bucket // shows which candidates are alive
 	targets    *targetConnector
-	archive    *archive.Store
+	archive    *archive.Store // snapshots
 	seals      seals
 	projector  *projector.Projector
 	keeper     *archive.Keeper
@@ -64,67 +75,100 @@ type node struct {
 const (
 	// openTimeout is the maximum time until an embedded server has read its
 	// files and its cluster has formed.
-	openTimeout   = time.Minute
+	openTimeout = time.Minute
+
+	// leaseDuration is the duration of the lease that makes one of several
+	// journald instances the active one.
 	leaseDuration = 2 * time.Second
 )
 
-// open opens all parts in their order. After an error, close closes those that
-// are open.
+// open connects to the journal and creates the other parts in dependency order.
+// Meanwhile n.startup tells readiness probes which step is in progress.
 func (n *node) open(ctx context.Context) error {
-	opening, cancel := context.WithTimeout(ctx, openTimeout)
+	openCtx, cancel := context.WithTimeout(ctx, openTimeout)
 	defer cancel()
+
 	options, err := n.streamOptions()
 	if err != nil {
 		return err
 	}
+
 	n.startup.WaitFor(n.journalServers())
-	if n.log, err = stream.Open(opening, options); err != nil {
+	if n.log, err = stream.Open(openCtx, options); err != nil {
 		return unreachableError(err)
 	}
+
 	n.startup.WaitFor("the key-value buckets")
-	if n.leaders, err = kv.Open(opening, n.log.JetStream(), kv.Options{Replicas: options.Replicas, Logger: n.logger}); err != nil {
-		return unreachableError(fmt.Errorf("open the key-value bucket: %w", err))
+	if err := n.openBuckets(openCtx, options.Replicas); err != nil {
+		return err
 	}
-	if n.heartbeats, err = alive.Open(opening, n.log.JetStream(), alive.Options{Replicas: options.Replicas, Logger: n.logger}); err != nil {
-		return unreachableError(fmt.Errorf("open the bucket of heartbeats: %w", err))
-	}
+
 	n.startup.WaitFor("the journal, its snapshots and seals")
-	last, err := n.log.Last(opening)
+	lastSequence, err := n.log.Last(openCtx)
 	if err != nil {
 		return unreachableError(fmt.Errorf("read the journal: %w", err))
 	}
-	snapshot, err := n.openArchive(opening, options.Replicas)
+
+	snapshot, err := n.openArchive(openCtx, options.Replicas)
 	if err != nil {
 		return err
 	}
-	sealed, err := n.openSeals(opening, options.Replicas)
+
+	lastSealed, err := n.openSeals(openCtx, options.Replicas)
 	if err != nil {
 		return err
 	}
-	newestPublished, err := n.leaders.Newest(opening)
+
+	lastPublished, err := n.leaders.Newest(openCtx)
 	if err != nil {
 		return unreachableError(err)
 	}
+
 	registry := prometheus.NewRegistry()
-	registry.MustRegister(collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
+	registry.MustRegister(collectors.NewGoCollector(),
+		collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
 	version, revision := versions()
 	metrics, err := server.NewMetrics(registry, server.MetricsOptions{
-		Since: last, Sealed: sealed, MaxSeries: n.effective.Metrics.MaxSeries, Version: version, Revision: revision,
+		Since:     lastSequence,
+		Sealed:    lastSealed,
+		MaxSeries: n.effective.Metrics.MaxSeries,
+		Version:   version,
+		Revision:  revision,
 	})
 	if err != nil {
 		return fmt.Errorf("make the metrics: %w", err)
 	}
-	err = n.newProjector(ctx, projector.Config{View: snapshot, Known: max(newestPublished, sealed), Meter: metrics})
+
+	// A record that was published or sealed once must still exist. If the
+	// journal ends earlier, it has lost records, and the projector refuses it.
+	known := max(lastPublished, lastSealed)
+	err = n.newProjector(ctx, projector.Config{View: snapshot, Known: known, Meter: metrics})
 	if err != nil {
 		return err
 	}
-	if err := n.projector.CheckLog(opening); err != nil {
+	if err := n.projector.CheckLog(openCtx); err != nil {
 		return unreachableError(err)
 	}
+
 	if err := n.newServer(ctx, registry, metrics); err != nil {
 		return err
 	}
 	return n.startGateway(ctx, registry)
+}
+
+// openBuckets opens the key-value buckets for leaders and heartbeats.
+func (n *node) openBuckets(ctx context.Context, replicas int) (err error) {
+	js := n.log.JetStream()
+	n.leaders, err = kv.Open(ctx, js, kv.Options{Replicas: replicas, Logger: n.logger})
+	if err != nil {
+		return unreachableError(fmt.Errorf("open the key-value bucket: %w", err))
+	}
+
+	n.heartbeats, err = alive.Open(ctx, js, alive.Options{Replicas: replicas, Logger: n.logger})
+	if err != nil {
+		return unreachableError(fmt.Errorf("open the bucket of heartbeats: %w", err))
+	}
+	return nil
 }
 
 // newProjector creates the projector, its targets and the keeper of snapshots.
@@ -138,6 +182,7 @@ func (n *node) newProjector(ctx context.Context, c projector.Config) (err error)
 	if c.Observers, err = newObservers(&n.effective.Config, n.logger); err != nil {
 		return err
 	}
+
 	c.Positions = observer.NewPositions(n.log.JetStream(), n.effective.NATS.Replicas)
 	c.Instance = n.effective.Instance
 	c.Log = n.log
@@ -156,13 +201,25 @@ func (n *node) newProjector(ctx context.Context, c projector.Config) (err error)
 }
 
 // newServer creates the HTTP API.
-func (n *node) newServer(ctx context.Context, registry *prometheus.Registry, metrics *server.Metrics) (err error) {
+func (n *node) newServer(
+	ctx context.Context, registry *prometheus.Registry, metrics *server.Metrics,
+) (err error) {
 	options := server.Options{
-		Log: n.log, Reader: records.New(n.log), Projector: n.projector, Archive: n.archive,
-		Seals: ledger.NewProver(n.seals.store), Key: n.seals.signingKey,
-		Alive: n.heartbeats, Metrics: metrics, Gatherer: registry, Size: n.size,
-		Durability: n.durability, Obstacle: n.log.Obstacle, Logger: n.logger,
-		Access: n.access.Load, Hosts: n.effective.Hosts,
+		Log:        n.log,
+		Reader:     records.New(n.log),
+		Projector:  n.projector,
+		Archive:    n.archive,
+		Seals:      ledger.NewProver(n.seals.store),
+		Key:        n.seals.signingKey,
+		Alive:      n.heartbeats,
+		Metrics:    metrics,
+		Gatherer:   registry,
+		Size:       n.size,
+		Durability: n.durability,
+		Obstacle:   n.log.Obstacle,
+		Logger:     n.logger,
+		Access:     n.access.Load,
+		Hosts:      n.effective.Hosts,
 	}
 	if n.sources.File != "" {
 		options.Reload = n.reload
@@ -181,18 +238,23 @@ func (n *node) durability() (verified bool, detail string) {
 	return d.Verified, d.Detail
 }
 
-// run runs the server until ctx ends.
-//
-// The HTTP API stops first. So the projector can still apply all accepted
-// events, and update the targets. The projector stops next, so that its last
-// record still gets a checkpoint.
+// run serves until ctx ends or a part fails, and then shuts down in three
+// stages. The HTTP API stops first, so that the projector can still apply all
+// accepted events and update the targets. The projector stops next, and the
+// keeper last, so that the final record still gets a checkpoint.
 func (n *node) run(ctx context.Context) error {
-	projecting, archiving := newTaskGroup(context.WithoutCancel(ctx)), newTaskGroup(context.WithoutCancel(ctx))
+	// The later stages must outlive ctx. They are stopped explicitly below.
+	projecting := newTaskGroup(context.WithoutCancel(ctx))
 	projecting.start("the projector failed", n.projector.Run)
+
+	archiving := newTaskGroup(context.WithoutCancel(ctx))
 	archiving.start("storing snapshots and checkpoints failed", n.keeper.Run)
 	archiving.start("the journal can't be trusted", n.checkSeals)
+
 	serving := newTaskGroup(ctx)
-	serving.start("the HTTP API failed", func(ctx context.Context) error { return n.server.Serve(ctx, n.listener) })
+	serving.start("the HTTP API failed", func(ctx context.Context) error {
+		return n.server.Serve(ctx, n.listener)
+	})
 	serving.start("reloading failed", n.reloadOnHangup)
 	serving.start("notifying systemd failed", n.notifySystemd)
 	serving.start("journald needs a restart", n.awaitDiskSpace)
@@ -205,6 +267,7 @@ func (n *node) run(ctx context.Context) error {
 		}
 		return errors.New("see its error")
 	})
+
 	err := serving.wait()
 	n.stopGateway()
 	if failed := errors.Join(projecting.stop(), archiving.stop()); failed != nil {
@@ -217,6 +280,7 @@ func (n *node) run(ctx context.Context) error {
 func (n *node) close(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), stopTimeout)
 	defer cancel()
+
 	n.stopGateway()
 	var errs []error
 	if n.startup != nil {
@@ -224,6 +288,7 @@ func (n *node) close(ctx context.Context) error {
 			errs = append(errs, fmt.Errorf("end the first requests: %w", err))
 		}
 	}
+
 	if err := n.listener.Close(); err != nil && !errors.Is(err, net.ErrClosed) {
 		errs = append(errs, fmt.Errorf("close the listener: %w", err))
 	}
@@ -235,6 +300,7 @@ func (n *node) close(ctx context.Context) error {
 			errs = append(errs, fmt.Errorf("close the key-value bucket: %w", err))
 		}
 	}
+
 	if n.log != nil {
 		if err := n.log.Close(ctx); err != nil {
 			errs = append(errs, fmt.Errorf("close the journal: %w", err))
@@ -243,8 +309,9 @@ func (n *node) close(ctx context.Context) error {
 	return errors.Join(errs...)
 }
 
-// awaitDiskSpace returns an error when a full disk has space again. The process
-// must then restart.
+// awaitDiskSpace returns an error once a full disk has space again. After
+// running out of space, the embedded NATS server accepts no writes until it is
+// restarted. The error ends the process, so that its supervisor can do that.
 func (n *node) awaitDiskSpace(ctx context.Context) error {
 	if err := n.log.AwaitRoom(ctx); err != nil {
 		return unreachableError(err)
@@ -268,6 +335,7 @@ func (n *node) reloadOnHangup(ctx context.Context) error {
 func (n *node) reload(ctx context.Context) error {
 	n.mu.Lock()
 	defer n.mu.Unlock()
+
 	next, err := config.Load(n.sources)
 	if err != nil {
 		n.logger.ErrorContext(ctx, "invalid configuration, keeping the present one", "error", err)
@@ -276,12 +344,14 @@ func (n *node) reload(ctx context.Context) error {
 	if err := n.projector.Configure(ctx, next.Settings()); err != nil {
 		return err
 	}
+
 	n.level.Set(parseLevel(next.Log.Level))
 	n.setRules(next)
 	logWarnings(ctx, n.logger, next)
 	if keys := next.RestartKeys(n.effective); len(keys) > 0 {
 		n.logger.WarnContext(ctx, "some changed settings need a restart", "keys", keys)
 	}
+
 	n.effective = next
 	n.logger.InfoContext(ctx, "configuration reloaded", "groups", len(next.Groups))
 	return nil
@@ -295,8 +365,8 @@ func (n *node) location() string {
 	return "on other NATS servers"
 }
 
-// journalServers returns the names of the journal's servers. It leaves out the
-// rest of their URLs, which may contain passwords.
+// journalServers describes the servers that startup is waiting for. The text is
+// shown by /readyz, so it omits their URLs, which may contain passwords.
 func (n *node) journalServers() string {
 	switch c := &n.effective.NATS; {
 	case !c.Embedded:
@@ -309,7 +379,12 @@ func (n *node) journalServers() string {
 
 func (n *node) streamOptions() (stream.Options, error) {
 	c := &n.effective.NATS
-	o := stream.Options{Replicas: c.Replicas, MaxBytes: int64(c.MaxBytes), Instance: n.effective.Instance, Logger: n.logger}
+	o := stream.Options{
+		Replicas: c.Replicas,
+		MaxBytes: int64(c.MaxBytes),
+		Instance: n.effective.Instance,
+		Logger:   n.logger,
+	}
 	if !c.Embedded {
 		o.URL = c.URL
 		o.Credentials = c.Credentials
@@ -318,13 +393,19 @@ func (n *node) streamOptions() (stream.Options, error) {
 		o.TLS, err = clientTLS(&c.TLS)
 		return o, err
 	}
+
 	dir, err := filepath.Abs(n.effective.Data)
 	if err != nil {
 		return o, fmt.Errorf("find the data directory: %w", err)
 	}
+
 	o.Embedded = &stream.Embedded{Dir: dir, Listen: c.Listen, MaxStore: int64(c.MaxStore)}
 	if c.Cluster.Name != "" {
-		o.Embedded.Cluster = &stream.Cluster{Name: c.Cluster.Name, Listen: c.Cluster.Listen, Routes: c.Cluster.Routes}
+		o.Embedded.Cluster = &stream.Cluster{
+			Name:   c.Cluster.Name,
+			Listen: c.Cluster.Listen,
+			Routes: c.Cluster.Routes,
+		}
 	}
 	return o, n.secureEmbedded(o.Embedded)
 }

@@ -14,12 +14,16 @@ import (
 	"github.com/leadership-journal/journald/projector"
 )
 
-// observedSystem is a system whose elections journald can observe. Its name is
-// that of its settings in the configuration.
+// observedSystem is a system with elections of its own, such as Kubernetes or
+// etcd. journald can watch these elections and record them in the journal
+// without taking part in them.
 type observedSystem struct {
-	name  string
+	// name is the system's key below "observe" in the configuration.
+	name string
+	// check validates the system's settings without connecting to it.
 	check func(*config.Observe) error
-	open  func(*config.Config, *slog.Logger) (projector.Observer, error)
+	// open creates the observer, which the projector then runs.
+	open func(*config.Config, *slog.Logger) (projector.Observer, error)
 }
 
 func observedSystems() []observedSystem {
@@ -78,7 +82,9 @@ func (p *process) newObserve() *cobra.Command {
 		Long: "Prepare to observe the elections of other systems. `journald serve --observe\n" +
 			"kubernetes` observes them.",
 		Args: rejectUnknownCommand,
-		RunE: func(*cobra.Command, []string) error { return usageError(errors.New("a subcommand is missing: rights")) },
+		RunE: func(*cobra.Command, []string) error {
+			return usageError(errors.New("a subcommand is missing: rights"))
+		},
 	}
 	c.AddCommand(p.newObserveRights())
 	return c
@@ -108,12 +114,14 @@ func (p *process) newObserveRights() *cobra.Command {
 			return err
 		},
 	}
+
 	addConfigFlags(c, &file)
 	c.Flags().StringVar(&account, "service-account", "", "also bind the rights to NAMESPACE/NAME")
 	return c
 }
 
-// flagText returns the value of a flag as the configuration has it.
+// flagText returns the value of a flag in the syntax of the configuration. A
+// list becomes "a,b", whereas its String method would return "[a,b]".
 func flagText(value interface{ String() string }) string {
 	if list, ok := value.(interface{ GetSlice() []string }); ok {
 		return strings.Join(list.GetSlice(), ",")

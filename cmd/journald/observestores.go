@@ -18,8 +18,12 @@ import (
 	"github.com/leadership-journal/journald/projector"
 )
 
-// observedStores returns the systems that keep their elections in a store of
-// keys.
+// observedStores returns the systems that hold elections in a key-value store,
+// where journald can watch and record them.
+//
+// Each system has two functions. check validates the settings without reading
+// files or using the network, so that a configuration can be validated on any
+// machine. open also loads the credentials and certificates.
 func observedStores() []observedSystem {
 	return []observedSystem{
 		{name: "etcd", check: checkObservedEtcd, open: observeEtcd},
@@ -39,7 +43,7 @@ func checkObservedEtcd(o *config.Observe) error {
 
 func observeEtcd(c *config.Config, logger *slog.Logger) (projector.Observer, error) {
 	o := &c.Observe.Etcd
-	options, err := etcdAccess(o)
+	options, err := loadEtcdOptions(o)
 	if err != nil {
 		return nil, err
 	}
@@ -53,7 +57,7 @@ func checkObservedConsul(o *config.Observe) error {
 
 func observeConsul(c *config.Config, logger *slog.Logger) (projector.Observer, error) {
 	o := &c.Observe.Consul
-	options, err := consulAccess(o)
+	options, err := loadConsulOptions(o)
 	if err != nil {
 		return nil, err
 	}
@@ -62,17 +66,21 @@ func observeConsul(c *config.Config, logger *slog.Logger) (projector.Observer, e
 
 func checkObservedZooKeeper(o *config.Observe) error {
 	if !strings.HasPrefix(o.ZooKeeper.Path, "/") {
-		return fmt.Errorf("path %q does not begin with /: journald finds the elections below it", o.ZooKeeper.Path)
+		return fmt.Errorf("path %q does not begin with /: journald finds the elections below it",
+			o.ZooKeeper.Path)
 	}
 	return nil
 }
 
 func observeZooKeeper(c *config.Config, logger *slog.Logger) (projector.Observer, error) {
-	return zookeeper.NewSource(zookeeperConnector(c, logger), c.Observe.ZooKeeper.Path, c.Observe.ZooKeeper.Group, logger), nil
+	return zookeeper.NewSource(zookeeperConnector(c, logger), c.Observe.ZooKeeper.Path,
+		c.Observe.ZooKeeper.Group, logger), nil
 }
 
 // zookeeperConnector returns a function that connects to the configured servers.
-func zookeeperConnector(c *config.Config, logger *slog.Logger) func(context.Context) (zookeeper.Client, error) {
+func zookeeperConnector(
+	c *config.Config, logger *slog.Logger,
+) func(context.Context) (zookeeper.Client, error) {
 	return func(ctx context.Context) (zookeeper.Client, error) {
 		options, err := zookeeperOptions(&c.ZooKeeper, logger)
 		if err != nil {
@@ -82,8 +90,8 @@ func zookeeperConnector(c *config.Config, logger *slog.Logger) func(context.Cont
 	}
 }
 
-// patroniAccess returns the settings for Patroni's store.
-func patroniAccess(p *config.ObservePatroni) *config.ObserveStore {
+// patroniStoreSettings returns the connection settings of Patroni's store.
+func patroniStoreSettings(p *config.ObservePatroni) *config.ObserveStore {
 	return &config.ObserveStore{Servers: p.Servers, Credentials: p.Credentials, TLS: p.TLS}
 }
 
@@ -91,10 +99,11 @@ func checkObservedPatroni(o *config.Observe) (err error) {
 	p := &o.Patroni
 	switch p.Store {
 	case "etcd":
-		_, err = etcd.NewStore(etcdOptions(patroniAccess(p)), p.Namespace)
+		_, err = etcd.NewStore(etcdOptions(patroniStoreSettings(p)), p.Namespace)
 	case "consul":
-		_, err = consul.NewStore(consulOptions(patroniAccess(p)), p.Namespace)
+		_, err = consul.NewStore(consulOptions(patroniStoreSettings(p)), p.Namespace)
 	case "zookeeper":
+	// The top-level zookeeper settings apply, and are validated separately.
 	default:
 		err = fmt.Errorf("store %q is none of etcd, consul, zookeeper", p.Store)
 	}
@@ -110,11 +119,13 @@ func observePatroni(c *config.Config, logger *slog.Logger) (projector.Observer, 
 	return patroni.NewSource(store, p.Store+" "+p.Namespace, p.Group, logger), nil
 }
 
+// patroniStore returns the store in which Patroni keeps its leader key. Patroni
+// has no store of its own, and uses etcd, Consul or ZooKeeper.
 func patroniStore(c *config.Config, logger *slog.Logger) (keys.Store, error) {
 	p := &c.Observe.Patroni
 	switch p.Store {
 	case "consul":
-		options, err := consulAccess(patroniAccess(p))
+		options, err := loadConsulOptions(patroniStoreSettings(p))
 		if err != nil {
 			return nil, err
 		}
@@ -122,14 +133,15 @@ func patroniStore(c *config.Config, logger *slog.Logger) (keys.Store, error) {
 	case "zookeeper":
 		return zookeeper.NewStore(zookeeperConnector(c, logger), p.Namespace), nil
 	}
-	options, err := etcdAccess(patroniAccess(p))
+
+	options, err := loadEtcdOptions(patroniStoreSettings(p))
 	if err != nil {
 		return nil, err
 	}
 	return etcd.NewStore(options, p.Namespace)
 }
 
-// etcdOptions returns the options without the contents of files.
+// etcdOptions returns options with only the servers, by default the local one.
 func etcdOptions(s *config.ObserveStore) etcd.Options {
 	if len(s.Servers) == 0 {
 		return etcd.Options{Servers: []string{"http://127.0.0.1:2379"}}
@@ -137,8 +149,9 @@ func etcdOptions(s *config.ObserveStore) etcd.Options {
 	return etcd.Options{Servers: s.Servers}
 }
 
-// etcdAccess returns the options with the credentials and certificates.
-func etcdAccess(s *config.ObserveStore) (o etcd.Options, err error) {
+// loadEtcdOptions returns [etcdOptions] plus the credentials and certificates,
+// which it reads from their files.
+func loadEtcdOptions(s *config.ObserveStore) (o etcd.Options, err error) {
 	o = etcdOptions(s)
 	text, err := readCredentials(s.Credentials)
 	if err != nil {
@@ -152,7 +165,8 @@ func etcdAccess(s *config.ObserveStore) (o etcd.Options, err error) {
 	return o, err
 }
 
-// consulOptions returns the options without the contents of files.
+// consulOptions returns options with only the servers, by default the local
+// one.
 func consulOptions(s *config.ObserveStore) consul.Options {
 	if len(s.Servers) == 0 {
 		return consul.Options{Servers: []string{"http://127.0.0.1:8500"}}
@@ -160,8 +174,9 @@ func consulOptions(s *config.ObserveStore) consul.Options {
 	return consul.Options{Servers: s.Servers}
 }
 
-// consulAccess returns the options with the token and certificates.
-func consulAccess(s *config.ObserveStore) (o consul.Options, err error) {
+// loadConsulOptions returns [consulOptions] plus the token and certificates,
+// which it reads from their files.
+func loadConsulOptions(s *config.ObserveStore) (o consul.Options, err error) {
 	o = consulOptions(s)
 	if o.Token, err = readCredentials(s.Credentials); err != nil {
 		return o, err

@@ -24,11 +24,16 @@ import (
 	"github.com/leadership-journal/journald/view"
 )
 
-// operatorCommand has the options of an operator's order: transfer, exclude,
-// include, pause or resume, and of the answer to one: approve or reject.
+// operatorCommand implements the commands by which an operator intervenes in
+// elections. These "orders" are transfer, exclude, include, pause and resume;
+// approve and reject answer an order that needs a second person.
+//
+// Each order is stored in the journal with its actor and reason. The client
+// chooses the order's id, which makes it idempotent: if the outcome is unknown,
+// as after a timeout, the error tells the user how to retry with the same id.
 type operatorCommand struct {
 	*remote
-	kind   string
+	kind   string // name of the command, such as "transfer"
 	actor  string
 	reason string
 	id     string
@@ -40,7 +45,8 @@ type operatorCommand struct {
 	until     whenFlag      // used by exclude and pause
 	duration  time.Duration // used by exclude and pause, instead of until
 
-	to    string // of transfer
+	// These are used by transfer only.
+	to    string
 	force bool
 	wait  bool
 }
@@ -48,7 +54,8 @@ type operatorCommand struct {
 func newExclude(r *remote) *cobra.Command {
 	o := &operatorCommand{remote: r, kind: "exclude"}
 	c := o.newCommand(2, "exclude GROUP CANDIDATE --reason TEXT", "Exclude a candidate from elections",
-		"Exclude a candidate from elections, for a time or until it is included again. A leader stays the leader:\n"+
+		"Exclude a candidate from elections, for a time or until it is included again. "+
+			"A leader stays the leader:\n"+
 			"use `journald transfer` to replace it.",
 		"  journald exclude flink-prod jm-2 --reason \"kernel update\" --for 2h\n"+
 			"  journald exclude flink-prod jm-2 --reason \"broken disk\"")
@@ -58,7 +65,8 @@ func newExclude(r *remote) *cobra.Command {
 
 func newInclude(r *remote) *cobra.Command {
 	o := &operatorCommand{remote: r, kind: "include"}
-	return o.newCommand(2, "include GROUP CANDIDATE --reason TEXT", "Include an excluded candidate again",
+	return o.newCommand(2, "include GROUP CANDIDATE --reason TEXT",
+		"Include an excluded candidate again",
 		"Include an excluded candidate in elections again.",
 		"  journald include flink-prod jm-2 --reason \"kernel updated\"")
 }
@@ -66,7 +74,8 @@ func newInclude(r *remote) *cobra.Command {
 func newPause(r *remote) *cobra.Command {
 	o := &operatorCommand{remote: r, kind: "pause"}
 	c := o.newCommand(1, "pause GROUP --reason TEXT", "Suspend elections and yields in a group",
-		"Suspend elections and yields in a group, for a time or until it is resumed. Alerts and writes to targets\n"+
+		"Suspend elections and yields in a group, for a time or until it is resumed. "+
+			"Alerts and writes to targets\n"+
 			"continue.",
 		"  journald pause flink-prod --reason \"network maintenance\" --for 30m")
 	o.addUntilFlags(c)
@@ -82,17 +91,24 @@ func newResume(r *remote) *cobra.Command {
 
 func newTransfer(r *remote) *cobra.Command {
 	o := &operatorCommand{remote: r, kind: "transfer"}
-	c := o.newCommand(1, "transfer GROUP/COMPONENT --reason TEXT", "Transfer leadership to another candidate",
-		"Transfer leadership to another candidate: to the one in --to, or to the best one. The holder yields: it stops its\n"+
-			"work and releases the term. A candidate that is not fit to take over is refused, unless --force is set.\n\n"+
-			"With --wait the command ends when the new leader has confirmed and all targets show it. It prints the steps to\n"+
+	c := o.newCommand(1, "transfer GROUP/COMPONENT --reason TEXT",
+		"Transfer leadership to another candidate",
+		"Transfer leadership to another candidate: to the one in --to, or to the best one. "+
+			"The holder yields: it stops its\n"+
+			"work and releases the term. "+
+			"A candidate that is not fit to take over is refused, unless --force is set.\n\n"+
+			"With --wait the command ends when the new leader has confirmed and all "+
+			"targets show it. It prints the steps to\n"+
 			"standard error. --timeout limits the time.",
 		"  journald transfer flink-prod/restserver --reason \"drain node 7\" --dry-run\n"+
-			"  journald transfer flink-prod/restserver --reason \"drain node 7\" \\\n      --wait --timeout 2m\n"+
-			"  journald transfer flink-prod/restserver --to jm-2 --force \\\n      --reason \"jm-1 is wrong\"")
+			"  journald transfer flink-prod/restserver --reason \"drain node 7\" \\\n"+
+			"      --wait --timeout 2m\n"+
+			"  journald transfer flink-prod/restserver --to jm-2 --force \\\n"+
+			"      --reason \"jm-1 is wrong\"")
 	c.Flags().StringVar(&o.to, "to", "", "the next leader (default the best candidate)")
 	c.Flags().BoolVar(&o.force, "force", false, "also to a candidate that is not fit to take over")
-	c.Flags().BoolVar(&o.wait, "wait", false, "wait until the new leader has confirmed and all targets show it")
+	c.Flags().BoolVar(&o.wait, "wait", false,
+		"wait until the new leader has confirmed and all targets show it")
 	completeFlag(c, "to", completeTo(r))
 	return c
 }
@@ -100,13 +116,21 @@ func newTransfer(r *remote) *cobra.Command {
 // newCommand returns a command with n arguments and the flags of all orders.
 func (o *operatorCommand) newCommand(n int, use, short, long, example string) *cobra.Command {
 	c := &cobra.Command{
-		Use: use, Short: short, Long: long, Example: example, ValidArgsFunction: completeOrder(o.remote, o.kind),
-		Args: cobra.ExactArgs(n),
-		RunE: func(c *cobra.Command, args []string) error { return o.run(c.Context(), args) },
+		Use:               use,
+		Short:             short,
+		Long:              long,
+		Example:           example,
+		ValidArgsFunction: completeOrder(o.remote, o.kind),
+		Args:              cobra.ExactArgs(n),
+		RunE: func(c *cobra.Command, args []string) error {
+			return o.run(c.Context(), args)
+		},
 	}
+
 	c.Flags().StringVar(&o.reason, "reason", "", "the reason, which the journal keeps")
 	c.Flags().StringVar(&o.actor, "actor", "", "the person who gives the order (default user@host)")
-	c.Flags().StringVar(&o.id, "id", "", "id of the order; with the same id it can be repeated safely (default a new id)")
+	c.Flags().StringVar(&o.id, "id", "",
+		"id of the order; with the same id it can be repeated safely (default a new id)")
 	c.Flags().BoolVar(&o.dryRun, "dry-run", false, "print the effect and store nothing")
 	o.addSigningFlag(c)
 	addOutputFlag(c, &o.format)
@@ -116,11 +140,13 @@ func (o *operatorCommand) newCommand(n int, use, short, long, example string) *c
 
 func (o *operatorCommand) addUntilFlags(c *cobra.Command) {
 	o.until.direction = when.Future
-	c.Flags().Var(&o.until, "until", "end of the order, `WHEN`: 18:00, \"tomorrow 08:00\", 2h or RFC 3339")
+	c.Flags().Var(&o.until, "until",
+		"end of the order, `WHEN`: 18:00, \"tomorrow 08:00\", 2h or RFC 3339")
 	addDurationFlag(c.Flags(), &o.duration, "for", 0, "duration of the order, such as 2h or 1d")
 	c.PreRunE = func(c *cobra.Command, _ []string) error {
 		if c.Flags().Changed("for") && o.duration <= 0 {
-			return usageError(fmt.Errorf("--for %s must be above 0; leave it out for an order without an end", o.duration))
+			return usageError(fmt.Errorf(
+				"--for %s must be above 0; leave it out for an order without an end", o.duration))
 		}
 		return nil
 	}
@@ -136,18 +162,24 @@ func (o *operatorCommand) run(ctx context.Context, args []string) error {
 	})
 }
 
-// give sends the order to a route, and prints the result.
+// give submits the order to path and prints the result. about is the order's
+// GROUP or GROUP/COMPONENT. eventOf is called only if the order is signed.
 func (o *operatorCommand) give(ctx context.Context, path, about string, eventOf eventFunc) error {
+	// Reject an invalid -o before the order takes effect.
 	if _, err := newPrinter(o.out, o.format); err != nil {
 		return err
 	}
+
 	author, err := o.loadAuthor(ctx)
 	if err != nil {
 		return err
 	}
 	if author != nil {
+		// The server stores the authenticated identity as the actor, so that is
+		// the name to sign.
 		o.actor = cmp.Or(author.identity, o.actor)
 	}
+
 	body, err := o.body()
 	if err == nil && author != nil {
 		body, err = author.signOrder(body, eventOf)
@@ -155,32 +187,39 @@ func (o *operatorCommand) give(ctx context.Context, path, about string, eventOf 
 	if err != nil {
 		return err
 	}
+
 	switch {
 	case o.dryRun:
 		return o.preview(ctx, path, body)
 	case o.wait:
 		return o.transferAndWait(ctx, about, path, body)
 	}
-	done, err := o.send(ctx, path, body, "applied")
+
+	result, err := o.send(ctx, path, body, "applied")
 	if err != nil {
 		return err
 	}
-	return o.report(done)
+	return o.report(result)
 }
 
-// path checks the arguments, and returns the path of the request.
+// path validates the arguments, stores the group and candidate in o, and
+// returns the URL path for the order.
 func (o *operatorCommand) path(args []string) (string, error) {
 	if strings.TrimSpace(o.reason) == "" {
-		return "", usageError(errors.New("--reason is missing; the journal keeps the reason of each order"))
+		return "", usageError(errors.New(
+			"--reason is missing; the journal keeps the reason of each order"))
 	}
 	if o.kind == "transfer" {
 		group, component, err := parseComponent(args[0])
 		return componentPath(group, component) + "/transfer", err
 	}
+
 	if strings.Contains(args[0], "/") {
-		return "", usageError(fmt.Errorf("%q is a component; %s needs a group, such as %s", args[0], o.kind,
+		return "", usageError(fmt.Errorf("%q is a component; %s needs a group, such as %s",
+			args[0], o.kind,
 			strings.Split(args[0], "/")[0]))
 	}
+
 	o.group = args[0]
 	if len(args) == 2 {
 		o.candidate = args[1]
@@ -194,12 +233,14 @@ func (o *operatorCommand) body() ([]byte, error) {
 	if o.actor == "" {
 		o.actor = o.currentUser()
 	}
+
 	switch {
 	case o.duration > 0 && o.until.text != "":
 		return nil, usageError(errors.New("--until and --for exclude each other"))
 	case o.duration > 0:
-		o.until.place = time.Now().Add(o.duration).UTC().Truncate(time.Second).Format(time.RFC3339)
+		o.until.position = time.Now().Add(o.duration).UTC().Truncate(time.Second).Format(time.RFC3339)
 	}
+
 	if o.id == "" {
 		id, err := uuid.NewV7()
 		if err != nil {
@@ -207,15 +248,19 @@ func (o *operatorCommand) body() ([]byte, error) {
 		}
 		o.id = id.String()
 	}
+
 	members := map[string]any{"actor": o.actor, "reason": o.reason, "id": o.id}
-	for name, text := range map[string]string{"candidate": o.candidate, "until": o.until.place, "to": o.to} {
+	optional := map[string]string{"candidate": o.candidate, "until": o.until.position, "to": o.to}
+	for name, text := range optional {
 		if text != "" {
 			members[name] = text
 		}
 	}
+
 	if o.force {
 		members["force"] = true
 	}
+
 	text, err := json.Marshal(members, json.Deterministic(true))
 	if err != nil {
 		return nil, usageError(fmt.Errorf("write the order as JSON: %w", err))
@@ -228,8 +273,8 @@ func (p *process) currentUser() string {
 	name := firstNonEmpty(p.env("USER"), p.env("LOGNAME"))
 	if name == "" {
 		name = "unknown"
-		if who, err := user.Current(); err == nil {
-			name = who.Username
+		if account, err := user.Current(); err == nil {
+			name = account.Username
 		}
 	}
 	host, err := os.Hostname()
@@ -239,30 +284,44 @@ func (p *process) currentUser() string {
 	return name + "@" + host
 }
 
-// send sends the order, and waits for the response. After an error the order
-// may have been stored. It can be repeated with the same id.
-func (o *operatorCommand) send(ctx context.Context, path string, body []byte, wait string) (*api.Order, error) {
-	var done api.Order
+// send posts the order and blocks until it has reached the stage in wait:
+// "applied", or "done" for a completed transfer. If the order may have been
+// stored despite an error, the error explains how to retry safely.
+func (o *operatorCommand) send(
+	ctx context.Context, path string, body []byte, wait string,
+) (*api.Order, error) {
+	var result api.Order
 	query := url.Values{"wait": {wait}, "timeout": {min(o.timeout, maxWait).String()}}
-	err := o.post(ctx, path+"?"+query.Encode(), body, &done)
-	refusal, refused := errors.AsType[*problem](err)
+	err := o.post(ctx, path+"?"+query.Encode(), body, &result)
+	p, isProblem := errors.AsType[*problem](err)
 	switch code := exitCode(ctx, err); {
 	case err == nil:
-		return &done, nil
-	case refused && refusal.Type == api.ProblemPrefix+"refused":
-		refusal.Detail = o.refusalText(refusal)
+		return &result, nil
+	case isProblem && p.Type == api.ProblemPrefix+"refused":
+		p.Detail = o.refusalText(p)
 		return nil, negativeAnswer(err)
-	case refused && len(refusal.Events) > 0 && code == exitTimeout:
-		return nil, fmt.Errorf("%w\nto continue waiting, repeat the command with --id %s%s", err, o.id, o.untilHint())
-	case (code == exitTimeout || code == exitUnreachable || ctx.Err() != nil) && !wasNotStored(err):
+	case isProblem && len(p.Events) > 0 && code == exitTimeout:
+		// The order is stored. Only the wait for its effect has timed out.
+		return nil, fmt.Errorf("%w\nto continue waiting, repeat the command with --id %s%s",
+			err, o.id, o.untilHint())
+	case mayBeStored(ctx, err):
 		return nil, fmt.Errorf("%w\nthe order may be stored; it can be repeated safely with --id %s%s",
 			err, o.id, o.untilHint())
 	}
 	return nil, err
 }
 
-// wasNotStored reports whether the order was certainly not stored: the
-// connection failed, or the journal is full.
+// mayBeStored reports whether a write that failed with err may have reached the
+// journal anyway. That is possible after a timeout, a lost connection or an
+// interruption.
+func mayBeStored(ctx context.Context, err error) bool {
+	code := exitCode(ctx, err)
+	inconclusive := code == exitTimeout || code == exitUnreachable || ctx.Err() != nil
+	return inconclusive && !wasNotStored(err)
+}
+
+// wasNotStored reports whether err proves that nothing was stored: no
+// connection was made, the journal is full, or the request was over a limit.
 func wasNotStored(err error) bool {
 	if p, ok := errors.AsType[*problem](err); ok {
 		return p.Status == http.StatusInsufficientStorage || p.Status == http.StatusTooManyRequests
@@ -298,59 +357,64 @@ func (o *operatorCommand) advice(refused *api.Refusal) string {
 			remedy = "--to CANDIDATE " + remedy
 		}
 	case api.RemedyEvent:
-		remedy = fmt.Sprintf("`journald publish %s %s candidate=%s actor=%s reason=TEXT` accepts an unknown candidate",
+		remedy = fmt.Sprintf(
+			"`journald publish %s %s candidate=%s actor=%s reason=TEXT` accepts an unknown candidate",
 			o.kind, o.group, o.candidate, o.actor)
 	case api.RemedyDryRun:
 		remedy = "the state has changed meanwhile, --dry-run shows the present one"
 	}
+
 	if remedy == "" || refused.Advice == "" {
 		return remedy + refused.Advice
 	}
 	return remedy + "; " + refused.Advice
 }
 
-// untilHint returns the flag --until with the time at which the order expires,
-// if its end was given as a duration. The user needs it to repeat the order with
-// the same id. With the duration, the repeated order would expire later, and so
-// be a different one.
+// untilHint returns the extra advice for retrying an order with a relative end,
+// such as --for 2h. A retry would compute a later end and so be a different
+// order. The user must pass the absolute time of the first attempt instead.
 func (o *operatorCommand) untilHint() string {
 	switch {
 	case o.duration != 0:
-		return " --until " + o.until.place + " instead of --for"
+		return " --until " + o.until.position + " instead of --for"
 	case o.until.relative:
-		return " --until " + o.until.place + " instead of " + o.until.text
+		return " --until " + o.until.position + " instead of " + o.until.text
 	}
 	return ""
 }
 
 func (o *operatorCommand) post(ctx context.Context, path string, body []byte, into any) error {
-	ctx, cancel := context.WithTimeout(ctx, o.timeout+2*time.Second)
+	ctx, cancel := context.WithTimeout(ctx, o.timeout+responseGrace)
 	defer cancel()
-	answer, err := o.do(ctx, http.MethodPost, path, "application/json", body)
+	response, err := o.do(ctx, http.MethodPost, path, "application/json", body)
 	if err != nil {
 		return err
 	}
-	return o.decode(answer, into)
+	return o.decode(response, into)
 }
 
 // report prints the result of the order.
-func (o *operatorCommand) report(done *api.Order) error {
+func (o *operatorCommand) report(result *api.Order) error {
 	out, err := newPrinter(o.out, o.format)
 	if err != nil {
 		return err
 	}
-	row := orderRow{Order: *done, Candidate: o.candidate}
-	l := newListing([]orderRow{row}, row.columns(), func(r *orderRow) string { return strconv.FormatUint(r.Sequence, 10) })
+
+	row := orderRow{Order: *result, Candidate: o.candidate}
+	l := newListing([]orderRow{row}, row.columns(), func(r *orderRow) string {
+		return strconv.FormatUint(r.Sequence, 10)
+	})
 	if err := out.print(l); err != nil {
 		return err
 	}
-	if done.Reason != "" {
-		fmt.Fprintf(o.err, "%s: %s\n", done.Verdict, done.Reason)
+	if result.Reason != "" {
+		fmt.Fprintf(o.err, "%s: %s\n", result.Verdict, result.Reason)
 	}
-	if done.Verdict == view.PendingApproval {
-		fmt.Fprintf(o.err, "to approve it: journald approve %d\n", done.Sequence)
+
+	if result.Verdict == view.PendingApproval {
+		fmt.Fprintf(o.err, "to approve it: journald approve %d\n", result.Sequence)
 		// A script must not go on as if the order had taken effect.
-		return &exitError{exitConflict, errReported}
+		return &exitError{code: exitConflict, err: errReported}
 	}
 	return nil
 }
@@ -365,22 +429,43 @@ type orderRow struct {
 func (r *orderRow) columns() []column[orderRow] {
 	all := []column[orderRow]{
 		{header: "ORDER", cell: func(r *orderRow) string { return r.Kind }},
-		{header: "ABOUT", cell: func(r *orderRow) string { return strings.TrimSuffix(r.Group+"/"+r.Component, "/") }},
+		{header: "ABOUT", cell: func(r *orderRow) string {
+			return strings.TrimSuffix(r.Group+"/"+r.Component, "/")
+		}},
 		{header: "VERDICT", cell: func(r *orderRow) string { return string(r.Verdict) }},
-		{header: "SEQUENCE", cell: func(r *orderRow) string { return strconv.FormatUint(r.Sequence, 10) }},
+		{header: "SEQUENCE", cell: func(r *orderRow) string {
+			return strconv.FormatUint(r.Sequence, 10)
+		}},
 		{header: "ACTOR", cell: func(r *orderRow) string { return r.Actor }},
 	}
 	if r.Leader != nil { // a transfer
 		all = append(all,
-			column[orderRow]{header: "HOLDER", cell: func(r *orderRow) string { return orDash(r.Leader.Candidate) }},
-			column[orderRow]{header: "EPOCH", cell: func(r *orderRow) string { return strconv.FormatUint(r.Leader.Epoch, 10) }},
-			column[orderRow]{header: "PUBLISHED", cell: func(r *orderRow) string { return yesNo(r.Published) }})
+			column[orderRow]{
+				header: "HOLDER",
+				cell:   func(r *orderRow) string { return orDash(r.Leader.Candidate) },
+			},
+			column[orderRow]{
+				header: "EPOCH",
+				cell:   func(r *orderRow) string { return strconv.FormatUint(r.Leader.Epoch, 10) },
+			},
+			column[orderRow]{
+				header: "PUBLISHED",
+				cell:   func(r *orderRow) string { return yesNo(r.Published) },
+			})
 	}
+
 	all = append(all,
-		column[orderRow]{header: "REASON", wide: true, cell: func(r *orderRow) string { return orDash(r.Reason) }},
+		column[orderRow]{
+			header: "REASON",
+			wide:   true,
+			cell:   func(r *orderRow) string { return orDash(r.Reason) },
+		},
 		column[orderRow]{header: "ID", wide: true, cell: func(r *orderRow) string { return r.ID }})
 	if r.Candidate != "" {
-		all = append(all, column[orderRow]{header: "CANDIDATE", cell: func(r *orderRow) string { return r.Candidate }})
+		all = append(all, column[orderRow]{
+			header: "CANDIDATE",
+			cell:   func(r *orderRow) string { return r.Candidate },
+		})
 	}
 	return all
 }

@@ -16,35 +16,43 @@ import (
 	"github.com/spf13/cobra"
 )
 
-// listing is a table of values, which can also be printed as JSON or YAML.
+// listing is the result of a command, independent of the output format. A
+// command declares its columns once and builds a listing with [newListing]. A
+// [printer] then renders it in the format that the user chose with -o.
 type listing struct {
 	columns   []heading
 	rows      []row
 	emptyText string // message on standard error for an empty list
 }
 
-// heading describes a column.
+// heading is a [column] without its cell function. It lets listing and printer
+// do without a type parameter.
 type heading struct {
-	header string
-	wide   bool // only -o wide prints it
-	aging  bool // its cells change with time alone
-	room   int  // its least width if more rows will follow
+	header        string
+	wide          bool
+	timeDependent bool
+	minWidth      int
 }
 
 // row is one value in a listing.
 type row struct {
-	name  string
-	cells []string
-	value any // value for JSON and YAML
+	name  string   // identifies the row; printed by -o name
+	cells []string // printed in tables
+	value any      // printed as JSON or YAML
 }
 
-// column is a column of a listing of values.
+// column defines a table column for values of type T.
 type column[T any] struct {
 	header string
 	cell   func(*T) string
-	wide   bool // only -o wide prints it
-	aging  bool // its cells change with time alone
-	room   int  // its least width if more rows will follow
+
+	// wide restricts the column to -o wide.
+	wide bool
+	// timeDependent marks cells that change as time passes, such as an age.
+	// --watch ignores them when it looks for changed rows.
+	timeDependent bool
+	// minWidth reserves space for later rows when the output is streamed.
+	minWidth int
 }
 
 // newListing returns a listing. Each value needs a name, and a text for each
@@ -52,8 +60,14 @@ type column[T any] struct {
 func newListing[T any](values []T, columns []column[T], name func(*T) string) *listing {
 	l := &listing{}
 	for _, c := range columns {
-		l.columns = append(l.columns, heading{c.header, c.wide, c.aging, c.room})
+		l.columns = append(l.columns, heading{
+			header:        c.header,
+			wide:          c.wide,
+			timeDependent: c.timeDependent,
+			minWidth:      c.minWidth,
+		})
 	}
+
 	for i := range values {
 		r := row{name: name(&values[i]), value: values[i]}
 		for _, c := range columns {
@@ -66,7 +80,7 @@ func newListing[T any](values []T, columns []column[T], name func(*T) string) *l
 
 // addTime adds a column with the time of the rows at the end.
 func (l *listing) addTime(at time.Time) {
-	l.columns = append(l.columns, heading{header: "TIME", aging: true})
+	l.columns = append(l.columns, heading{header: "TIME", timeDependent: true})
 	for i := range l.rows {
 		l.rows[i].cells = append(l.rows[i].cells, at.UTC().Format(time.RFC3339))
 	}
@@ -76,9 +90,9 @@ func (l *listing) addTime(at time.Time) {
 type printer struct {
 	out        io.Writer
 	format     string
-	omitHeader bool // no column headers, because they were printed before
-	continues  bool // more listings will follow
-	widths     []int
+	omitHeader bool  // no column headers, because they were printed before
+	streaming  bool  // more listings will follow
+	widths     []int // column widths so far; they only grow
 }
 
 func formats() []string { return []string{"table", "wide", "json", "jsonl", "yaml", "name"} }
@@ -167,6 +181,7 @@ func escapeJSON(text []byte) []byte {
 	if !bytes.ContainsFunc(text, isUnsafe) {
 		return text
 	}
+
 	var out []byte
 	for _, r := range string(text) {
 		switch {
@@ -201,6 +216,7 @@ func (p *printer) table(l *listing) error {
 	if len(l.rows) == 0 {
 		return nil
 	}
+
 	var lines [][]string
 	if !p.omitHeader {
 		var headers []string
@@ -209,24 +225,27 @@ func (p *printer) table(l *listing) error {
 		}
 		lines = append(lines, headers)
 	}
+
 	for _, r := range l.rows {
 		lines = append(lines, r.cells)
 	}
+
 	p.measure(l, lines)
 	var text strings.Builder
 	for _, line := range lines {
-		before := "" // the last cell is not padded
+		padding := "" // the last cell is not padded
 		for i, cell := range line {
 			if l.columns[i].wide && p.format != "wide" {
 				continue
 			}
-			text.WriteString(before)
+			text.WriteString(padding)
 			cell = printable(cell)
 			text.WriteString(cell)
-			before = strings.Repeat(" ", p.widths[i]-utf8.RuneCountInString(cell)+2)
+			padding = strings.Repeat(" ", p.widths[i]-utf8.RuneCountInString(cell)+2)
 		}
 		text.WriteByte('\n')
 	}
+
 	if _, err := io.WriteString(p.out, text.String()); err != nil {
 		return fmt.Errorf("write the table: %w", err)
 	}
@@ -239,8 +258,8 @@ func (p *printer) measure(l *listing, lines [][]string) {
 		p.widths = make([]int, len(l.columns))
 	}
 	for i, c := range l.columns {
-		if p.continues {
-			p.widths[i] = max(p.widths[i], c.room)
+		if p.streaming {
+			p.widths[i] = max(p.widths[i], c.minWidth)
 		}
 		for _, line := range lines {
 			p.widths[i] = max(p.widths[i], utf8.RuneCountInString(printable(line[i])))

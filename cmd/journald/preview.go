@@ -11,8 +11,9 @@ import (
 	"github.com/leadership-journal/journald/view"
 )
 
-// preview prints the effect that an order would have, without storing it. If
-// the order would be refused, the returned error has the exit code
+// preview implements --dry-run for an operator's order, such as a transfer of
+// leadership. The server evaluates the order against the current state without
+// storing it. If it would refuse the order, the command exits with
 // exitNegative.
 func (o *operatorCommand) preview(ctx context.Context, path string, body []byte) error {
 	var r api.DryRun
@@ -29,36 +30,44 @@ func (o *operatorCommand) preview(ctx context.Context, path string, body []byte)
 	return nil
 }
 
+// printPreview prints whether the order would be accepted, the decisions that
+// it would trigger, and the resulting leader of each affected component.
 func (o *operatorCommand) printPreview(r *api.DryRun) error {
 	about := r.Group
 	if r.Component != "" {
 		about += "/" + r.Component
 	}
+
 	out, err := newPrinter(o.out, o.format)
 	if err != nil {
 		return err
 	}
+
 	switch o.format {
 	case "json", "jsonl", "yaml", "name":
-		return out.print(&listing{rows: []row{{about, nil, r}}})
+		return out.print(&listing{rows: []row{{name: about, value: r}}})
 	}
+
 	w := tabwriter.NewWriter(o.out, 0, 0, 2, ' ', 0)
 	line := func(key, format string, args ...any) { fmt.Fprintf(w, key+":\t"+format+"\n", args...) }
 	line("Order", "%s %s, by %s", r.Kind, about, r.Actor)
 	if o.candidate != "" {
 		line("Candidate", "%s", printable(o.candidate))
 	}
+
 	line("Verdict", "%s", verdictText(r))
-	refused := r.Refusal
+	refusal := r.Refusal
 	if repeatsAdvice(r) {
-		refused.Advice = ""
+		refusal.Advice = ""
 	}
-	if advice := o.advice(&refused); advice != "" {
+	if advice := o.advice(&refusal); advice != "" {
 		line("Advice", "%s", advice)
 	}
+
 	for i := range r.Decisions {
 		line("Decided", "%s", decisionText(&r.Decisions[i]))
 	}
+
 	for i := range r.PossibleLeaders {
 		describeOutcome(line, r.Group, &r.PossibleLeaders[i])
 	}
@@ -69,7 +78,9 @@ func (o *operatorCommand) printPreview(r *api.DryRun) error {
 // the advice.
 func repeatsAdvice(r *api.DryRun) bool {
 	return slices.ContainsFunc(r.PossibleLeaders, func(p view.Outcome) bool {
-		return slices.ContainsFunc(p.Chances, func(c view.Eligibility) bool { return strings.Contains(r.Advice, eligibilityText(&c)) })
+		return slices.ContainsFunc(p.Chances, func(c view.Eligibility) bool {
+			return strings.Contains(r.Advice, eligibilityText(&c))
+		})
 	})
 }
 
@@ -87,12 +98,14 @@ func verdictText(r *api.DryRun) string {
 func decisionText(d *api.Decision) string {
 	switch d.Kind {
 	case "yield":
-		return fmt.Sprintf("%s is ordered to yield %s to %s: %s", d.Candidate, d.Component, orDash(d.To), d.Reason)
+		return fmt.Sprintf("%s is ordered to yield %s to %s: %s",
+			d.Candidate, d.Component, orDash(d.To), d.Reason)
 	case "grant":
 		return fmt.Sprintf("%s is granted %s", d.Candidate, d.Component)
 	case "revoke":
 		return fmt.Sprintf("%s's term of %s ends: %s", d.Candidate, d.Component, d.Reason)
 	}
+
 	var words []string
 	for _, w := range []string{d.Kind, d.Component, d.Name, d.Candidate} {
 		if w != "" {
@@ -104,14 +117,16 @@ func decisionText(d *api.Decision) string {
 
 // describeOutcome prints the current leader and the next one, and for each
 // candidate the reasons for which it can't lead.
-func describeOutcome(line lineWriter, group string, p *view.Outcome) {
-	switch next := firstNonEmpty(p.Next, "nobody"); {
-	case p.Holder == p.Next && p.Next != "":
-		line(group+"/"+p.Component, "%s leads, and would stay", p.Holder)
-	default:
-		line(group+"/"+p.Component, "%s leads, %s would follow", firstNonEmpty(p.Holder, "nobody"), next)
+func describeOutcome(line lineWriter, group string, outcome *view.Outcome) {
+	name := group + "/" + outcome.Component
+	holderStays := outcome.Next != "" && outcome.Next == outcome.Holder
+	if holderStays {
+		line(name, "%s leads, and would stay", outcome.Holder)
+	} else {
+		line(name, "%s leads, %s would follow",
+			firstNonEmpty(outcome.Holder, "nobody"), firstNonEmpty(outcome.Next, "nobody"))
 	}
-	for _, c := range p.Chances {
+	for _, c := range outcome.Chances {
 		line("  "+c.Candidate, "%s", eligibilityText(&c))
 	}
 }

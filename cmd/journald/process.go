@@ -15,18 +15,23 @@ import (
 	"github.com/leadership-journal/journald/internal/redact"
 )
 
-// process is the environment of a command: its input and output, variables and
-// signals. Tests replace it.
+// process holds the standard streams, environment variables and signals of the
+// program. Commands use it in place of package os, so that tests can run whole
+// command lines, including servers, side by side in one process.
 type process struct {
-	in           io.Reader
-	out, err     io.Writer
-	environ      []string
-	hangups      <-chan os.Signal
-	sealInterval time.Duration // maximum time from a record to its checkpoint; 0: a minute
+	in       io.Reader
+	out, err io.Writer
+	environ  []string
+	hangups  <-chan os.Signal
+
+	// sealInterval is the longest time until a new record is covered by a
+	// signed checkpoint. If zero, it is one minute.
+	sealInterval time.Duration
 }
 
 // execute runs a command line, and returns its exit code.
 func (p *process) execute(ctx context.Context, args []string) int {
+	// Errors may quote URLs that contain passwords.
 	p.err = redact.Writer{W: p.err}
 	parsed := false
 	root := p.newRoot(&parsed)
@@ -35,10 +40,12 @@ func (p *process) execute(ctx context.Context, args []string) int {
 	if err != nil && !parsed {
 		err = usageError(fmt.Errorf("%w; see `%s --help`", err, called.CommandPath()))
 	}
+
 	code := exitCode(ctx, err)
-	if serves := called.Name() == "serve" || called.Name() == "agent"; serves && code == exitTerminated {
-		// any other command that was ended by SIGTERM has no result, so
-		// its exit code must not be 0
+	// SIGTERM is the normal way to stop a daemon. Any other command that it
+	// ends has not finished its work, and must not report success.
+	isDaemon := called.Name() == "serve" || called.Name() == "agent"
+	if isDaemon && code == exitTerminated {
 		code = exitOK
 	}
 	if err != nil && code != exitOK && !errors.Is(err, errReported) && !isInterruption(ctx, err) {
@@ -49,14 +56,17 @@ func (p *process) execute(ctx context.Context, args []string) int {
 
 // env returns the value of an environment variable, or an empty string.
 func (p *process) env(name string) string {
-	for _, one := range p.environ {
-		if value, ok := strings.CutPrefix(one, name+"="); ok {
+	for _, variable := range p.environ {
+		if value, ok := strings.CutPrefix(variable, name+"="); ok {
 			return value
 		}
 	}
 	return ""
 }
 
+// newRoot builds the command tree. cobra returns usage errors and failures of a
+// command alike. To tell them apart, *parsed is set once the flags and
+// arguments have been accepted.
 func (p *process) newRoot(parsed *bool) *cobra.Command {
 	remote := &remote{process: p}
 	root := &cobra.Command{
@@ -66,7 +76,8 @@ func (p *process) newRoot(parsed *bool) *cobra.Command {
 			"leaders in Kubernetes, ZooKeeper and NATS.",
 		Example: "  journald serve\n" +
 			"  journald publish grant demo/web candidate=web-1 session=S1\n" +
-			"  journald publish confirm demo/web candidate=web-1 session=S1 \\\n      address=http://web-1:8080\n" +
+			"  journald publish confirm demo/web candidate=web-1 session=S1 \\\n" +
+			"      address=http://web-1:8080\n" +
 			"  journald demo flink\n\n" +
 			"  journald get leaders demo/web                   who leads?\n" +
 			"  journald get leaders --at 2026-08-01T03:12:00Z  who led then?\n" +
@@ -76,39 +87,58 @@ func (p *process) newRoot(parsed *bool) *cobra.Command {
 			"  journald verify --checkpoint kept.note          is the journal unchanged?\n" +
 			"  journald whatif --policy other.yaml             what if the policy differed?\n" +
 			"  journald replay --as-scenario demo --from -1h   write it as a scenario",
-		SilenceErrors: true, SilenceUsage: true,
-		Args: rejectUnknownCommand,
-		RunE: func(c *cobra.Command, _ []string) error { return c.Help() },
+		SilenceErrors: true,
+		SilenceUsage:  true,
+		Args:          rejectUnknownCommand,
+		RunE:          func(c *cobra.Command, _ []string) error { return c.Help() },
 		PersistentPreRunE: func(c *cobra.Command, _ []string) error {
-			// cobra checks the groups of commands only after this
-			// function
+			// cobra would check for mutually exclusive flags only after this
+			// hook, too late to count as a usage error.
 			err := c.ValidateFlagGroups()
 			if err == nil && remote.timeout <= 0 {
 				err = fmt.Errorf("--timeout %s must be above 0", remote.timeout)
 			}
-			if *parsed = err == nil; *parsed {
+			*parsed = err == nil
+			if *parsed {
 				printLocalTimes(p.err, c.Flags())
 			}
 			return err
 		},
 	}
+
 	root.Version, _ = versions() // enables --version
 	root.SetVersionTemplate(versionLine())
 	root.SetIn(p.in)
 	root.SetOut(p.out)
 	root.SetErr(p.err)
 	root.CompletionOptions.DisableDescriptions = true
-	root.PersistentFlags().StringVar(&remote.server, "server", firstNonEmpty(p.env("JOURNALD_SERVER"), "http://127.0.0.1:8086"),
+
+	addConnectionFlags(root, remote)
+	p.addSubcommands(root, remote)
+	explainArguments(root)
+	wrapHelp(root)
+	return root
+}
+
+// addConnectionFlags adds the global flags that say how to reach the server.
+func addConnectionFlags(root *cobra.Command, remote *remote) {
+	flags := root.PersistentFlags()
+	flags.StringVar(&remote.server, "server",
+		firstNonEmpty(remote.env("JOURNALD_SERVER"), "http://127.0.0.1:8086"),
 		"URL of the server (JOURNALD_SERVER)")
-	root.PersistentFlags().StringVar(&remote.tokenFile, "token-file", p.env("JOURNALD_TOKEN_FILE"),
+	flags.StringVar(&remote.tokenFile, "token-file", remote.env("JOURNALD_TOKEN_FILE"),
 		"file with a token for the server (JOURNALD_TOKEN_FILE); default: that of the pod, if any")
-	root.PersistentFlags().StringVar(&remote.caFile, "ca-file", p.env("JOURNALD_CA_FILE"),
+	flags.StringVar(&remote.caFile, "ca-file", remote.env("JOURNALD_CA_FILE"),
 		"PEM file with the CA of the server (JOURNALD_CA_FILE); default: those of the system")
-	root.PersistentFlags().StringVar(&remote.certFile, "cert-file", p.env("JOURNALD_CERT_FILE"),
+	flags.StringVar(&remote.certFile, "cert-file", remote.env("JOURNALD_CERT_FILE"),
 		"PEM file with a client certificate (JOURNALD_CERT_FILE)")
-	root.PersistentFlags().StringVar(&remote.keyFile, "key-file", p.env("JOURNALD_KEY_FILE"),
+	flags.StringVar(&remote.keyFile, "key-file", remote.env("JOURNALD_KEY_FILE"),
 		"PEM file with the key of --cert-file (JOURNALD_KEY_FILE)")
-	addDurationFlag(root.PersistentFlags(), &remote.timeout, "timeout", defaultTimeout, "maximum time for an answer")
+	addDurationFlag(flags, &remote.timeout, "timeout", defaultTimeout, "maximum time for an answer")
+}
+
+// addSubcommands adds all commands, grouped into the sections of the help.
+func (p *process) addSubcommands(root *cobra.Command, remote *remote) {
 	root.AddGroup(
 		&cobra.Group{ID: "run", Title: "Run:"},
 		&cobra.Group{ID: "query", Title: "Query and publish:"},
@@ -121,20 +151,19 @@ func (p *process) newRoot(parsed *bool) *cobra.Command {
 			root.AddCommand(c)
 		}
 	}
+
 	addCommands("run", p.newServe(), newAgent(remote), p.newDemo(), p.newTest())
-	addCommands("query", newPublish(remote), newGet(remote), newDescribe(remote), newHistory(remote), newWhy(remote), newDiff(remote),
-		newCheck(remote))
-	addCommands("audit", newReplay(remote), newVerify(remote), newWhatif(remote), newCheckpoint(remote),
-		newProof(remote), newExport(remote),
-		p.newImport())
-	addCommands("operate", newTransfer(remote), newExclude(remote), newInclude(remote), newPause(remote), newResume(remote),
-		newApprove(remote), newReject(remote))
-	addCommands("other", p.newConfig(), p.newObserve(), p.newToken(), newAuth(remote), p.newNATS(), newMan(), p.newVersion())
+	addCommands("query", newPublish(remote), newGet(remote), newDescribe(remote),
+		newHistory(remote), newWhy(remote), newDiff(remote), newCheck(remote))
+	addCommands("audit", newReplay(remote), newVerify(remote), newWhatif(remote),
+		newCheckpoint(remote), newProof(remote), newExport(remote), p.newImport())
+	addCommands("operate", newTransfer(remote), newExclude(remote), newInclude(remote),
+		newPause(remote), newResume(remote), newApprove(remote), newReject(remote))
+	addCommands("other", p.newConfig(), p.newObserve(), p.newToken(), newAuth(remote), p.newNATS(),
+		newMan(), p.newVersion())
+
 	root.SetHelpCommandGroupID("other")
 	root.SetCompletionCommandGroupID("other")
-	explainArguments(root)
-	wrapHelp(root)
-	return root
 }
 
 // rejectUnknownCommand returns an error for a subcommand that does not exist.
@@ -153,15 +182,31 @@ func rejectUnknownCommand(parent *cobra.Command, args []string) error {
 	return fmt.Errorf("unknown command %q%s", args[0], nearest.Question(similar))
 }
 
-// commandFor returns the command for a word that other programs use for it, or
-// "".
+// commandFor suggests a command for a word that users know from other tools. It
+// returns "" if there is no suggestion.
 func commandFor(word string) string {
 	return map[string]string{
-		"status": "check", "health": "check", "alerts": "check",
-		"list": "get leaders", "ls": "get leaders", "show": "get leaders", "leaders": "get leaders", "leader": "get leaders",
-		"groups": "get groups", "candidates": "get candidates", "terms": "history", "events": "get events", "log": "get events",
-		"explain": "why", "start": "serve", "run": "serve", "server": "serve",
-		"failover": "transfer", "switchover": "transfer", "move": "transfer", "drain": "exclude",
+		"status":     "check",
+		"health":     "check",
+		"alerts":     "check",
+		"list":       "get leaders",
+		"ls":         "get leaders",
+		"show":       "get leaders",
+		"leaders":    "get leaders",
+		"leader":     "get leaders",
+		"groups":     "get groups",
+		"candidates": "get candidates",
+		"terms":      "history",
+		"events":     "get events",
+		"log":        "get events",
+		"explain":    "why",
+		"start":      "serve",
+		"run":        "serve",
+		"server":     "serve",
+		"failover":   "transfer",
+		"switchover": "transfer",
+		"move":       "transfer",
+		"drain":      "exclude",
 	}[word]
 }
 

@@ -18,75 +18,93 @@ import (
 // terminal.
 const progressInterval = 10 * time.Second
 
-// progress prints the progress of a long task to standard error. On a terminal
-// it is a bar with the rate and the remaining time. Otherwise it is a line
-// every 10 s. Only one goroutine may use it.
+// progress reports on standard error how far a command has read the journal. On
+// a terminal it draws a bar with the rate and the remaining time. Elsewhere, as
+// in a CI log, it prints a line every progressInterval. It is not safe for
+// concurrent use.
 type progress struct {
 	out   io.Writer
 	task  string
 	total func() uint64
 	bar   *progressbar.ProgressBar // progress bar; nil if there is no terminal
 
-	began, lastLine time.Time
-	first, done     uint64 // sequences
+	startedAt  time.Time
+	lastLineAt time.Time // when the last line was printed
+	first      uint64    // first sequence reported, from which the rate is measured
+	done       uint64    // latest sequence reported
 }
 
 // newProgress starts the progress of a task, which is described by a noun. The
 // function total returns the number of records, or 0 while it is unknown.
-func (p *process) newProgress(what string, total func() uint64) *progress {
-	g := &progress{out: p.err, task: what, total: total, began: time.Now(), lastLine: time.Now()}
+func (p *process) newProgress(task string, total func() uint64) *progress {
+	report := &progress{
+		out:        p.err,
+		task:       task,
+		total:      total,
+		startedAt:  time.Now(),
+		lastLineAt: time.Now(),
+	}
+
+	// Unwrap the redacting writer to find out whether it leads to a terminal.
 	out := p.err
 	if r, ok := out.(redact.Writer); ok {
 		out = r.W
 	}
 	if f, ok := out.(*os.File); ok && term.IsTerminal(int(f.Fd())) { //nolint:gosec // a descriptor fits
-		g.bar = progressbar.NewOptions64(-1, progressbar.OptionSetWriter(out), progressbar.OptionSetDescription(what),
-			progressbar.OptionShowCount(), progressbar.OptionShowIts(), progressbar.OptionSetItsString("records"),
-			progressbar.OptionThrottle(100*time.Millisecond), progressbar.OptionClearOnFinish(), progressbar.OptionSetWidth(20),
+		report.bar = progressbar.NewOptions64(-1,
+			progressbar.OptionSetWriter(out),
+			progressbar.OptionSetDescription(task),
+			progressbar.OptionShowCount(),
+			progressbar.OptionShowIts(),
+			progressbar.OptionSetItsString("records"),
+			progressbar.OptionThrottle(100*time.Millisecond),
+			progressbar.OptionClearOnFinish(),
+			progressbar.OptionSetWidth(20),
 			progressbar.OptionUseANSICodes(p.env("NO_COLOR") == ""))
 	}
-	return g
+	return report
 }
 
 // update sets the last completed record, and prints the progress if it is due.
 // Call it for each batch of records.
-func (g *progress) update(sequence uint64) {
-	g.advance(sequence)
-	g.print()
+func (p *progress) update(sequence uint64) {
+	p.advance(sequence)
+	p.print()
 }
 
 // advance sets the last finished record. It is so fast that it can be called
 // for each record.
-func (g *progress) advance(sequence uint64) {
-	if g.first == 0 {
-		g.first = sequence
+func (p *progress) advance(sequence uint64) {
+	if p.first == 0 {
+		p.first = sequence
 	}
-	g.done = sequence
+	p.done = sequence
 }
 
 // print prints the progress if it is due.
-func (g *progress) print() {
-	if g.bar != nil {
-		if total := g.total(); total > 0 && g.bar.GetMax64() != int64(total) { //nolint:gosec // below 2^53
-			g.bar.ChangeMax64(int64(total)) //nolint:gosec // below 2^53
+func (p *progress) print() {
+	if p.bar != nil {
+		if total := p.total(); total > 0 && p.bar.GetMax64() != int64(total) { //nolint:gosec // below 2^53
+			p.bar.ChangeMax64(int64(total)) //nolint:gosec // below 2^53
 		}
-		_ = g.bar.Set64(int64(g.done)) //nolint:gosec // an error of the terminal must not stop the task
+		_ = p.bar.Set64(int64(p.done)) //nolint:gosec // an error of the terminal must not stop the task
 		return
 	}
-	if now := time.Now(); now.Sub(g.lastLine) >= progressInterval {
-		g.lastLine = now
-		fmt.Fprintln(g.out, g.text(now))
+	if now := time.Now(); now.Sub(p.lastLineAt) >= progressInterval {
+		p.lastLineAt = now
+		fmt.Fprintln(p.out, p.text(now))
 	}
 }
 
 // text returns the progress as a line.
-func (g *progress) text(now time.Time) string {
-	took := now.Sub(g.began).Seconds()
-	rate := float64(g.done-g.first) / max(took, 1e-3)
-	text := fmt.Sprintf("%s: record %d", g.task, g.done)
-	if total := g.total(); total >= g.done && g.done > 0 {
-		left := time.Duration(float64(total-g.done) / max(rate, 1) * float64(time.Second))
-		text += fmt.Sprintf(" of %d (%d %%), %.0f records/s, %s left", total, 100*g.done/total, rate, formatDuration(left))
+func (p *progress) text(now time.Time) string {
+	elapsedSeconds := now.Sub(p.startedAt).Seconds()
+	rate := float64(p.done-p.first) / max(elapsedSeconds, 1e-3)
+	text := fmt.Sprintf("%s: record %d", p.task, p.done)
+	if total := p.total(); total >= p.done && p.done > 0 {
+		left := time.Duration(float64(total-p.done) / max(rate, 1) * float64(time.Second))
+		text += fmt.Sprintf(" of %d (%d %%), %.0f records/s, %s left",
+			total, 100*p.done/total, rate, formatDuration(left))
 	} else {
 		text += fmt.Sprintf(", %.0f records/s", rate)
 	}
@@ -94,24 +112,25 @@ func (g *progress) text(now time.Time) string {
 }
 
 // clear removes the bar. It may be called twice.
-func (g *progress) clear() {
-	if g.bar != nil {
-		_ = g.bar.Clear() // see print
-		g.bar = nil
+func (p *progress) clear() {
+	if p.bar != nil {
+		_ = p.bar.Clear() // see print
+		p.bar = nil
 	}
 }
 
-// interrupted returns the error unchanged. If the user has interrupted the
-// task, it first prints the last finished record, and the command with which
-// the user can continue (next), unless that is empty.
-func (g *progress) interrupted(ctx context.Context, err error, next string) error {
-	g.clear()
+// interrupted ends the report, and returns the error that the task should
+// return. That is err itself, unless the task failed after ctx was canceled. In
+// that case it prints how far the task got and resumeCommand, if not empty, and
+// returns a cancellation that is marked as already reported.
+func (p *progress) interrupted(ctx context.Context, err error, resumeCommand string) error {
+	p.clear()
 	if err == nil || ctx.Err() == nil {
 		return err
 	}
-	fmt.Fprintf(g.out, "Interrupted: %s is complete up to record %d.\n", g.task, g.done)
-	if next != "" {
-		fmt.Fprintf(g.out, "To continue:\n  %s\n", next)
+	fmt.Fprintf(p.out, "Interrupted: %s is complete up to record %d.\n", p.task, p.done)
+	if resumeCommand != "" {
+		fmt.Fprintf(p.out, "To continue:\n  %s\n", resumeCommand)
 	}
 	return errors.Join(context.Canceled, errReported)
 }

@@ -17,11 +17,17 @@ import (
 	"github.com/leadership-journal/journald/replay/seal"
 )
 
-// proofCommand has the options of `journald proof`.
+// proofCommand implements `journald proof`, which shows that one record has not
+// been tampered with. The records are the leaves of a Merkle tree, and a
+// checkpoint is a signed root of that tree. A record is "sealed" once a
+// checkpoint covers it.
+//
+// A server supplies the record and an inclusion proof, which is checked here.
+// For an exported file, the root is recomputed from all records instead.
 type proofCommand struct {
 	checkpointReader
 	source     *source
-	checkpoint string
+	checkpoint string // path of a saved checkpoint; if empty, the newest one is used
 }
 
 func newProof(r *remote) *cobra.Command {
@@ -43,14 +49,18 @@ func newProof(r *remote) *cobra.Command {
 		RunE: func(c *cobra.Command, args []string) error {
 			sequence, err := strconv.ParseUint(strings.TrimPrefix(args[0], "seq:"), 10, 64)
 			if err != nil || sequence == 0 {
-				return usageError(fmt.Errorf("%q is not a sequence; `journald get events` lists the sequences, from 1", args[0]))
+				return usageError(fmt.Errorf(
+					"%q is not a sequence; `journald get events` lists the sequences, from 1",
+					args[0]))
 			}
 			return p.run(c.Context(), sequence)
 		},
 	}
+
 	p.source = addSource(c, r)
 	p.addKeyFlag(c)
-	c.Flags().StringVar(&p.checkpoint, "checkpoint", "", "use the checkpoint in `FILE` instead of the newest one")
+	c.Flags().StringVar(&p.checkpoint, "checkpoint", "",
+		"use the checkpoint in `FILE` instead of the newest one")
 	return c
 }
 
@@ -58,8 +68,9 @@ func (p *proofCommand) run(ctx context.Context, sequence uint64) error {
 	if p.source.file != "" {
 		return p.runOnFile(ctx, sequence)
 	}
+
 	var c *seal.Checkpoint
-	size := ""
+	query := ""
 	if p.checkpoint != "" {
 		var err error
 		if c, err = p.readCheckpoint(ctx, p.checkpoint); err != nil {
@@ -71,23 +82,34 @@ func (p *proofCommand) run(ctx context.Context, sequence uint64) error {
 		if err := p.checkNotShrunk(ctx, c); err != nil {
 			return err
 		}
-		size = "?size=" + strconv.FormatUint(c.Size, 10)
+		query = "?size=" + strconv.FormatUint(c.Size, 10)
 	}
+
 	var proof api.Proof
-	if err := p.get(ctx, "/v1/events/"+strconv.FormatUint(sequence, 10)+"/proof"+size, &proof); err != nil {
+	path := "/v1/events/" + strconv.FormatUint(sequence, 10) + "/proof" + query
+	if err := p.get(ctx, path, &proof); err != nil {
 		return missingRecordError(err)
 	}
 	if c == nil {
-		opened, err := p.verifyNote([]byte(proof.Note), proof.Key)
+		newest, err := p.verifyNote([]byte(proof.Note), proof.Key)
 		if err != nil {
 			return err
 		}
-		c = &opened
+		c = &newest
 	}
-	stored := journal.Record{Sequence: proof.Sequence, Time: proof.Time, Subject: proof.Subject, Raw: proof.Raw}
+
+	// Hash the record locally, so that the server need not be trusted.
+	stored := journal.Record{
+		Sequence: proof.Sequence,
+		Time:     proof.Time,
+		Subject:  proof.Subject,
+		Raw:      proof.Raw,
+	}
 	if err := c.Includes(sequence, seal.Leaf(&stored), proof.Hashes); err != nil {
-		return negativeAnswer(fmt.Errorf("record %d has CHANGED since it was sealed, or the proof is invalid: %w", sequence, err))
+		return negativeAnswer(fmt.Errorf(
+			"record %d has CHANGED since it was sealed, or the proof is invalid: %w", sequence, err))
 	}
+
 	p.printProven(sequence, c)
 	if proof.Key != "" {
 		p.printKeyHint("the server", proof.Key)
@@ -97,7 +119,8 @@ func (p *proofCommand) run(ctx context.Context, sequence uint64) error {
 
 // printProven prints that the record is unchanged.
 func (p *proofCommand) printProven(sequence uint64, c *seal.Checkpoint) {
-	fmt.Fprintf(p.out, "Record %d is unchanged: it is record %d of the %d records that %s signed, to the byte.\n",
+	fmt.Fprintf(p.out,
+		"Record %d is unchanged: it is record %d of the %d records that %s signed, to the byte.\n",
 		sequence, sequence, c.Size, printable(c.Origin))
 }
 
@@ -105,8 +128,9 @@ func (p *proofCommand) printProven(sequence uint64, c *seal.Checkpoint) {
 // because the record is newer.
 func (p *proofCommand) checkCovered(c *seal.Checkpoint, sequence uint64) error {
 	if sequence > c.Size {
-		return usageError(fmt.Errorf("record %d is newer than the checkpoint in %s, which has %d records; "+
-			"leave --checkpoint out, or use a newer one", sequence, p.checkpoint, c.Size))
+		return usageError(fmt.Errorf(
+			"record %d is newer than the checkpoint in %s, which has %d records; "+
+				"leave --checkpoint out, or use a newer one", sequence, p.checkpoint, c.Size))
 	}
 	return nil
 }
@@ -127,9 +151,9 @@ func (p *proofCommand) checkNotShrunk(ctx context.Context, c *seal.Checkpoint) e
 // missingRecordError gives an error the exit code for "the answer is no" if a
 // record was lost or altered.
 func missingRecordError(err error) error {
-	answered, ok := errors.AsType[*problem](err)
-	if ok && answered.Status == http.StatusInternalServerError {
-		switch strings.TrimPrefix(answered.Type, api.ProblemPrefix) {
+	p, ok := errors.AsType[*problem](err)
+	if ok && p.Status == http.StatusInternalServerError {
+		switch strings.TrimPrefix(p.Type, api.ProblemPrefix) {
 		case "journal-hole", "altered":
 			return negativeAnswer(err)
 		}
@@ -151,22 +175,27 @@ func (p *proofCommand) runOnFile(ctx context.Context, sequence uint64) error {
 			return err
 		}
 	}
+
 	record, err := p.readRecord(ctx, reader, sequence, c)
 	if err != nil {
 		return err
 	}
+
 	end := reader.End()
 	if sequence > end.Last {
-		return negativeAnswer(fmt.Errorf("the file has no record %d: its last one is %d", sequence, end.Last))
+		return negativeAnswer(fmt.Errorf("the file has no record %d: its last one is %d",
+			sequence, end.Last))
 	}
 	if c == nil {
 		if c, err = p.fileCheckpoint(end); err != nil {
 			return err
 		}
 	}
+
 	if err := record.checkSealed(c, sequence, end); err != nil {
 		return negativeAnswer(err)
 	}
+
 	p.printProven(sequence, c)
 	if p.checkpoint == "" {
 		p.printKeyHint("the file", end.Key)
@@ -183,18 +212,27 @@ type fileRecord struct {
 // checkSealed returns an error if the checkpoint does not cover the record, or
 // the record has changed.
 func (f *fileRecord) checkSealed(c *seal.Checkpoint, sequence uint64, end *export.End) error {
+	// The file's own checkpoint comes last, so readRecord did not know its
+	// size. It covers the whole file, and the reader has verified that root.
 	if c.Size == end.Last {
 		f.root = end.Root
 	}
+
 	switch {
 	case c.Size > end.Last:
-		return fmt.Errorf("%w: the file has %d records and the checkpoint %d; the file may be older", seal.ErrAltered, end.Last, c.Size)
+		return fmt.Errorf(
+			"%w: the file has %d records and the checkpoint %d; the file may be older",
+			seal.ErrAltered, end.Last, c.Size)
 	case f.root != c.Root:
 		return fmt.Errorf("record %d can't be proven: %w: "+
-			"the first %d records of the file are not those of the checkpoint", sequence, seal.ErrAltered, c.Size)
+			"the first %d records of the file are not those of the checkpoint",
+			sequence, seal.ErrAltered, c.Size)
 	case f.redacted:
-		return fmt.Errorf("record %d is redacted: it was sealed as record %d of the %d that %s signed, but its content in this file "+
-			"can't be proven; use `journald proof %d` with a server, or with a file exported without --redact",
+		return fmt.Errorf(
+			"record %d is redacted: "+
+				"it was sealed as record %d of the %d that %s signed, but its content in this file "+
+				"can't be proven; "+
+				"use `journald proof %d` with a server, or with a file exported without --redact",
 			sequence, sequence, c.Size, printable(c.Origin), sequence)
 	}
 	return nil
@@ -202,17 +240,23 @@ func (f *fileRecord) checkSealed(c *seal.Checkpoint, sequence uint64, end *expor
 
 // readRecord reads a file from beginning to end, to prove one of its records.
 // The parameter c is the checkpoint from --checkpoint, or nil.
-func (p *proofCommand) readRecord(ctx context.Context, reader *export.Reader, sequence uint64,
-	c *seal.Checkpoint) (*fileRecord, error) {
+func (p *proofCommand) readRecord(
+	ctx context.Context,
+	reader *export.Reader,
+	sequence uint64,
+	c *seal.Checkpoint,
+) (*fileRecord, error) {
 	progress := p.newProgress("proof", reader.Last)
 	defer progress.clear()
+
 	tree, result := seal.NewTree(nil), &fileRecord{}
 	err := reader.Each(ctx, 1, func(records []journal.Record) error {
 		for i := range records {
 			if records[i].Sequence == sequence {
 				result.redacted = records[i].Redacted != nil
 			}
-			if tree.Append(seal.Leaf(&records[i])); c != nil && c.Size == tree.Size() {
+			tree.Append(seal.Leaf(&records[i]))
+			if c != nil && c.Size == tree.Size() {
 				result.root = tree.Root()
 			}
 		}

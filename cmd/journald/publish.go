@@ -25,10 +25,16 @@ import (
 	"github.com/leadership-journal/journald/view"
 )
 
-// value of --wait with which the command does not wait for the results
+// waitStored is the value of --wait that returns as soon as the events are on
+// disk, before their verdicts are known.
 const waitStored = "stored"
 
-// publishCommand has the options of `journald publish`.
+// publishCommand implements `journald publish`, which appends events to the
+// journal: one from the arguments, or many from a file.
+//
+// A stored event does not necessarily take effect. For example, it may refer to
+// a term that has already ended. The server reports this as the event's
+// verdict, which determines the exit code.
 type publishCommand struct {
 	*remote
 	file   string
@@ -45,16 +51,21 @@ func newPublish(r *remote) *cobra.Command {
 		DisableFlagsInUseLine: true,
 		Short:                 "Store events in the journal",
 		Long: "Store events in the journal and print their sequences. The command returns when\n" +
-			"their verdicts are known. The exit code is 5 if an event came too late, is pending or names an unknown session, and 1 if\n" +
+			"their verdicts are known. " +
+			"The exit code is 5 if an event came too late, is pending or names an unknown session, and 1 if\n" +
 			"it is rejected: it is stored, and had no effect.\n\n" +
-			"key=value sets a member of the event: a number, true or false, a list (a,b,c) or text, as its type requires.\n" +
-			"key.sub=value sets a member of an object, and key:=JSON any value. With --file each line is an event: a\n" +
+			"key=value sets a member of the event: " +
+			"a number, true or false, a list (a,b,c) or text, as its type requires.\n" +
+			"key.sub=value sets a member of an object, and key:=JSON any value. " +
+			"With --file each line is an event: a\n" +
 			"CloudEvent, or the short form {\"kind\": ..., \"group\": ..., ...}.\n\n" +
-			"KIND is one of " + strings.Join(journal.PublicKinds(), ", ") + ". The error for an unknown member lists the\n" +
+			"KIND is one of " + strings.Join(journal.PublicKinds(), ", ") +
+			". The error for an unknown member lists the\n" +
 			"members of the kind.\n" +
 			"Targets with the layout flink show only sessions that are UUIDs.",
 		Example: "  journald publish grant demo/web candidate=web-1 session=S1\n" +
-			"  journald publish confirm demo/web candidate=web-1 session=S1 \\\n      address=http://web-1:8080 --wait applied\n" +
+			"  journald publish confirm demo/web candidate=web-1 session=S1 \\\n" +
+			"      address=http://web-1:8080 --wait applied\n" +
 			"  journald publish join demo candidate=web-1 incarnation=1 components=web\n" +
 			"  journald publish -f events.jsonl",
 		Args: func(_ *cobra.Command, args []string) error {
@@ -62,7 +73,9 @@ func newPublish(r *remote) *cobra.Command {
 			case p.file != "" && len(args) > 0:
 				return errors.New("-f FILE and KIND GROUP/COMPONENT exclude each other")
 			case p.file == "" && len(args) < 2:
-				return errors.New("KIND and GROUP[/COMPONENT], or -f FILE, are missing; `journald publish --help` has examples")
+				return errors.New(
+					"KIND and GROUP[/COMPONENT], or -f FILE, are missing; " +
+						"`journald publish --help` has examples")
 			}
 			return nil
 		},
@@ -74,11 +87,16 @@ func newPublish(r *remote) *cobra.Command {
 			return p.publishOne(c.Context(), args)
 		},
 	}
-	c.Flags().StringVarP(&p.file, "file", "f", "", "`FILE` with one event a line; - for standard input")
-	c.Flags().StringVar(&p.wait, "wait", "applied", "applied: until the verdict is known; published: until all targets show it;\n"+
-		"stored: until it is on disk")
-	c.Flags().StringVar(&p.id, "id", "", "id of the event; with the same id it can be repeated safely (default a new id)")
-	c.Flags().StringVar(&p.source, "source", "", "source of the event (default from the candidate or the actor)")
+
+	c.Flags().StringVarP(&p.file, "file", "f", "",
+		"`FILE` with one event a line; - for standard input")
+	c.Flags().StringVar(&p.wait, "wait", "applied",
+		"applied: until the verdict is known; published: until all targets show it;\n"+
+			"stored: until it is on disk")
+	c.Flags().StringVar(&p.id, "id", "",
+		"id of the event; with the same id it can be repeated safely (default a new id)")
+	c.Flags().StringVar(&p.source, "source", "",
+		"source of the event (default from the candidate or the actor)")
 	p.addSigningFlag(c)
 	addOutputFlag(c, &p.format)
 	return c
@@ -89,17 +107,19 @@ func (p *publishCommand) publishOne(ctx context.Context, args []string) error {
 	if err != nil {
 		return usageError(err)
 	}
+
 	text, err := json.Marshal(event, json.Deterministic(true))
 	if err != nil {
 		return usageError(fmt.Errorf("write the event as JSON: %w", err))
 	}
+
 	var ack api.Ack
 	err = p.post(ctx, "application/json", text, &ack)
 	refusal, refused := errors.AsType[*problem](err)
 	isStored := refused && len(refusal.Events) > 0
-	code := exitCode(ctx, err)
-	if (code == exitTimeout || code == exitUnreachable || err != nil && ctx.Err() != nil) && !isStored && !wasNotStored(err) {
-		return fmt.Errorf("%w\nthe event may be stored; it can be repeated safely with --id %s", err, event["id"])
+	if err != nil && !isStored && mayBeStored(ctx, err) {
+		return fmt.Errorf("%w\nthe event may be stored; it can be repeated safely with --id %s",
+			err, event["id"])
 	}
 	if err != nil {
 		return err
@@ -107,23 +127,28 @@ func (p *publishCommand) publishOne(ctx context.Context, args []string) error {
 	return p.report([]api.Ack{ack})
 }
 
-// shortForm returns the event in the short form.
+// shortForm builds an event from the arguments. The short form is a flat JSON
+// object, which the server expands into a CloudEvent.
 func (p *publishCommand) shortForm(kind, name string, pairs []string) (map[string]any, error) {
 	group, component, _ := strings.Cut(name, "/")
 	event := map[string]any{"kind": kind, "group": group}
 	if component != "" {
 		event["component"] = component
 	}
+
 	for _, pair := range pairs {
 		if err := setMember(event, pair); err != nil {
 			return nil, err
 		}
 	}
+
 	p.addDefaults(kind, event)
 	if p.source != "" {
 		event["source"] = p.source
 	}
-	if event["id"] = p.id; p.id == "" {
+
+	event["id"] = p.id
+	if p.id == "" {
 		id, err := uuid.NewV7()
 		if err != nil {
 			return nil, fmt.Errorf("make an id: %w", err)
@@ -133,8 +158,9 @@ func (p *publishCommand) shortForm(kind, name string, pairs []string) (map[strin
 	return event, nil
 }
 
-// addDefaults adds members that a user can't easily know: a number that must
-// rise, and the actor.
+// addDefaults fills in the members that are tedious to give by hand. A counter
+// that must increase from event to event defaults to the current time in
+// milliseconds, and the actor defaults to the current user.
 func (p *publishCommand) addDefaults(kind string, event map[string]any) {
 	counters := map[string]string{"confirm": "attempt", "health": "run"}
 	if name := counters[kind]; name != "" && event[name] == nil {
@@ -154,11 +180,13 @@ func setMember(event map[string]any, pair string) error {
 	if !ok || key == "" {
 		return fmt.Errorf("%q is not key=value", pair)
 	}
-	key, raw := strings.CutSuffix(key, ":")
-	value, err := parseValue(key, text, raw)
+
+	key, isJSON := strings.CutSuffix(key, ":")
+	value, err := parseValue(key, text, isJSON)
 	if err != nil {
 		return err
 	}
+
 	outer, inner, nested := strings.Cut(key, ".")
 	if _, exists := event[outer]; exists && !nested {
 		return fmt.Errorf("%s is given twice", outer)
@@ -167,6 +195,7 @@ func setMember(event map[string]any, pair string) error {
 		event[outer] = value
 		return nil
 	}
+
 	object, ok := event[outer].(map[string]any)
 	if !ok {
 		object = map[string]any{}
@@ -176,9 +205,11 @@ func setMember(event map[string]any, pair string) error {
 	return nil
 }
 
-func parseValue(key, text string, raw bool) (value any, err error) {
+// parseValue converts text to the type that the member key requires. If isJSON
+// is set, text is parsed as JSON instead.
+func parseValue(key, text string, isJSON bool) (value any, err error) {
 	switch {
-	case raw:
+	case isJSON:
 		err = json.Unmarshal([]byte(text), &value)
 	case isNumeric(key):
 		value, err = strconv.ParseInt(text, 10, 64)
@@ -189,10 +220,12 @@ func parseValue(key, text string, raw bool) (value any, err error) {
 	default:
 		value = text
 	}
-	switch _, wrong := errors.AsType[*strconv.NumError](err); {
-	case wrong && isNumeric(key):
+
+	_, malformed := errors.AsType[*strconv.NumError](err)
+	switch {
+	case malformed && isNumeric(key):
 		return nil, fmt.Errorf("%s=%s: must be a whole number", key, text)
-	case wrong:
+	case malformed:
 		return nil, fmt.Errorf("%s=%s: must be true or false", key, text)
 	case err != nil:
 		return nil, fmt.Errorf("%s=%s: %w", key, text, err)
@@ -214,36 +247,47 @@ func (p *publishCommand) post(ctx context.Context, contentType string, body []by
 	if err != nil {
 		return err
 	}
-	ctx, cancel := context.WithTimeout(ctx, p.timeout+2*time.Second)
+
+	ctx, cancel := context.WithTimeout(ctx, p.timeout+responseGrace)
 	defer cancel()
+
 	path := "/v1/events"
 	if p.wait != waitStored {
-		path += "?" + url.Values{"wait": {p.wait}, "timeout": {min(p.timeout, maxWait).String()}}.Encode()
+		path += "?" + url.Values{
+			"wait":    {p.wait},
+			"timeout": {min(p.timeout, maxWait).String()},
+		}.Encode()
 	}
-	answer, err := p.do(ctx, http.MethodPost, path, contentType, body)
+
+	response, err := p.do(ctx, http.MethodPost, path, contentType, body)
 	if refusal, ok := errors.AsType[*problem](err); ok && len(refusal.Events) > 0 {
+		// The events were stored despite the error, so print their sequences.
 		return errors.Join(err, p.report(refusal.Events))
 	}
 	if err != nil {
 		return err
 	}
-	return p.decode(answer, into)
+	return p.decode(response, into)
 }
 
-// report prints the results of the events. The returned error has the exit code
-// for the worst one.
+// report prints the results of the events. If some had no effect, the returned
+// error carries the exit code for the first of them.
 func (p *publishCommand) report(acks []api.Ack) error {
 	out, err := newPrinter(p.out, p.format)
 	if err != nil {
 		return err
 	}
-	l := newListing(acks, ackColumns(), func(a *api.Ack) string { return strconv.FormatUint(a.Sequence, 10) })
+	l := newListing(acks, ackColumns(), func(a *api.Ack) string {
+		return strconv.FormatUint(a.Sequence, 10)
+	})
 	return errors.Join(out.print(l), verdictError(acks))
 }
 
 func ackColumns() []column[api.Ack] {
 	return []column[api.Ack]{
-		{header: "SEQUENCE", cell: func(a *api.Ack) string { return strconv.FormatUint(a.Sequence, 10) }},
+		{header: "SEQUENCE", cell: func(a *api.Ack) string {
+			return strconv.FormatUint(a.Sequence, 10)
+		}},
 		{header: "VERDICT", cell: ackVerdict},
 		{header: "ID", cell: func(a *api.Ack) string { return a.ID }},
 		{header: "REASON", cell: func(a *api.Ack) string { return a.Reason }},
@@ -266,7 +310,7 @@ func verdictError(acks []api.Ack) error {
 	for _, a := range acks {
 		switch a.Verdict {
 		case view.Stale, view.UnknownSession, view.Superseded, view.Void, view.PendingApproval:
-			return &exitError{exitConflict, errReported}
+			return &exitError{code: exitConflict, err: errReported}
 		case view.Invalid:
 			return negativeAnswer(errReported)
 		}
@@ -275,7 +319,7 @@ func verdictError(acks []api.Ack) error {
 }
 
 const (
-	maxWait        = 5 * time.Minute // the maximum of the server
+	maxWait        = 5 * time.Minute // longest wait that the server allows
 	maxBatchEvents = 500
 	maxBatchBytes  = 4 << 20
 )
@@ -292,45 +336,48 @@ func (p *publishCommand) publishFile(ctx context.Context) (err error) {
 		defer func() { err = errors.Join(err, f.Close()) }()
 		in = f
 	}
+
 	text, err := utf8text.NewReader(in)
 	if err != nil {
 		return usageError(fmt.Errorf("%s %w", p.file, err))
 	}
+
 	file := &eventFile{in: text}
-	var verdict error // first error; the rest of the file is sent anyway
-	for sent := 0; ; sent = file.line {
+	var verdictErr error // first error; the rest of the file is sent anyway
+	for linesSent := 0; ; linesSent = file.line {
 		batch, lines, err := file.readBatch()
 		if err != nil {
 			return fmt.Errorf("read %s: %w", p.file, err)
 		}
 		if len(lines) == 0 {
-			return verdict
+			return verdictErr
 		}
+
 		var acks []api.Ack
 		if err := p.post(ctx, "application/x-ndjson", batch, &acks); err != nil {
-			return p.uploadError(err, sent, lines)
+			return p.uploadError(err, linesSent, lines)
 		}
 		if err := p.report(acks); errors.Is(err, errReported) {
-			verdict = cmp.Or(verdict, err)
+			verdictErr = cmp.Or(verdictErr, err)
 		} else if err != nil {
 			return err
 		}
 	}
 }
 
-// uploadError adds the command with which the user can continue to the error of
-// a batch. The parameter lines has the line numbers of the events, and sent is
-// the number of lines before them.
-func (p *publishCommand) uploadError(err error, sent int, lines []int) error {
+// uploadError extends the error of a failed batch with the command that resumes
+// the upload. lines holds the line numbers of the batch's events, and linesSent
+// counts the lines before the batch.
+func (p *publishCommand) uploadError(err error, linesSent int, lines []int) error {
 	if refusal, ok := errors.AsType[*problem](err); ok {
 		refusal.inputLines = lines
 	}
-	if sent == 0 {
+	if linesSent == 0 {
 		return err
 	}
 	return fmt.Errorf("%w\nthe first %d lines are stored; continue with\n"+
 		"  tail -n +%d %s | journald publish -f -",
-		err, sent, sent+1, p.file)
+		err, linesSent, linesSent+1, p.file)
 }
 
 // eventFile is a file with an event on each line. Empty lines are ignored.
@@ -348,7 +395,9 @@ func (f *eventFile) readBatch() (batch []byte, lines []int, err error) {
 			return nil, nil, fmt.Errorf("line %d has more than %d bytes", f.line, journal.MaxSize)
 		}
 		if line = bytes.TrimSpace(line); len(line) > 0 {
-			batch, lines = append(append(batch, line...), '\n'), append(lines, f.line)
+			batch = append(batch, line...)
+			batch = append(batch, '\n')
+			lines = append(lines, f.line)
 		}
 		if errors.Is(err, io.EOF) {
 			return batch, lines, nil

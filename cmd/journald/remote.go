@@ -27,20 +27,28 @@ import (
 const (
 	defaultTimeout  = 15 * time.Second
 	maxResponseSize = 256 << 20
+
+	// responseGrace is added to the deadline of a request that asks the server
+	// to wait. The server then times out first, and can still report that the
+	// events were stored.
+	responseGrace = 2 * time.Second
 )
 
-// remote is the server to which a command sends its requests.
+// remote is the HTTP client through which commands talk to a journald server.
+// Its settings come from flags. The errors of its methods are ready for the
+// user: they map to an exit code and, where possible, suggest a remedy.
 type remote struct {
 	*process
 	server     string
 	timeout    time.Duration
-	tokenFile  string // "": the one of the pod, if there is one
-	caFile     string // "": the CAs of the system
-	certFile   string // "": no client certificate
+	tokenFile  string // if empty, the pod's token is used, if any
+	caFile     string // if empty, the system's CAs are trusted
+	certFile   string // if empty, no client certificate is sent
 	keyFile    string
-	signingKey string // "": events are not signed
+	signingKey string // if empty, events are not signed
 
-	connecting  sync.Once
+	// These are set by the first call of httpClient, after flags are parsed.
+	clientOnce  sync.Once
 	client      *http.Client
 	clientErr   error
 	certificate *x509.Certificate // of certFile; may be nil
@@ -48,12 +56,13 @@ type remote struct {
 
 // httpClient returns the client for all requests.
 func (r *remote) httpClient() (*http.Client, error) {
-	r.connecting.Do(func() {
+	r.clientOnce.Do(func() {
 		r.client = http.DefaultClient
 		files := tlsfile.Files{CA: r.caFile, Certificate: r.certFile, Key: r.keyFile}
 		if files == (tlsfile.Files{}) {
 			return
 		}
+
 		config, err := files.Load()
 		if err != nil {
 			r.clientErr = usageError(fmt.Errorf("--ca-file, --cert-file or --key-file: %w", err))
@@ -62,6 +71,7 @@ func (r *remote) httpClient() (*http.Client, error) {
 		if len(config.Certificates) > 0 {
 			r.certificate = config.Certificates[0].Leaf
 		}
+
 		transport := http.DefaultTransport.(*http.Transport).Clone()
 		transport.TLSClientConfig = config
 		r.client = &http.Client{Transport: transport}
@@ -74,19 +84,22 @@ func componentPath(group, component string) string {
 	return "/v1/groups/" + url.PathEscape(group) + "/components/" + url.PathEscape(component)
 }
 
+// get fetches path within r.timeout, and decodes the JSON response.
 func (r *remote) get(ctx context.Context, path string, into any) error {
 	ctx, cancel := context.WithTimeout(ctx, r.timeout)
 	defer cancel()
-	answer, err := r.do(ctx, http.MethodGet, path, "", nil)
+	response, err := r.do(ctx, http.MethodGet, path, "", nil)
 	if err != nil {
 		return err
 	}
-	return r.decode(answer, into)
+	return r.decode(response, into)
 }
 
-// do sends a request. If the server responds with an error, it is returned as a
-// [problem].
-func (r *remote) do(ctx context.Context, method, path, contentType string, body []byte) (*http.Response, error) {
+// do sends a request, and returns an error response as a [problem]. It sets no
+// timeout, so it can be used for streams. The caller must close the body.
+func (r *remote) do(
+	ctx context.Context, method, path, contentType string, body []byte,
+) (*http.Response, error) {
 	request, err := r.request(ctx, method, path, body)
 	if err != nil {
 		return nil, err
@@ -94,44 +107,57 @@ func (r *remote) do(ctx context.Context, method, path, contentType string, body 
 	if contentType != "" {
 		request.Header.Set("Content-Type", contentType)
 	}
+
 	client, err := r.httpClient()
 	if err != nil {
 		return nil, err
 	}
-	answer, err := client.Do(request)
+
+	response, err := client.Do(request)
 	if err != nil {
 		return nil, r.requestError(ctx, err)
 	}
-	if answer.StatusCode < 300 {
-		return answer, nil
+	if response.StatusCode < 300 {
+		return response, nil
 	}
-	return nil, r.explainPath(responseError(answer))
+	return nil, r.explainPath(responseError(response))
 }
 
-// explainPath replaces the error for an unknown route if the path in --server
-// is its cause.
+// explainPath improves the error for an unknown route if --server includes a
+// path, such as http://host:8086/v1, which is then the likely cause.
 func (r *remote) explainPath(err error) error {
 	base, parseErr := url.Parse(r.server)
 	p, ok := errors.AsType[*problem](err)
-	if parseErr != nil || !ok || p.Type != api.ProblemPrefix+"no-route" || strings.Trim(base.Path, "/") == "" {
+	isUnknownRoute := ok && p.Type == api.ProblemPrefix+"no-route"
+	serverHasPath := parseErr == nil && strings.Trim(base.Path, "/") != ""
+	if !isUnknownRoute || !serverHasPath {
 		return err
 	}
+
 	path := base.Path
 	base.Path, base.RawPath = "", ""
-	return usageError(fmt.Errorf("journald does not serve its API below %s; a path is only for a proxy that removes it: use --server %s",
+	return usageError(fmt.Errorf(
+		"journald does not serve its API below %s; a path is only for a proxy that removes it: "+
+			"use --server %s",
 		path, base.Redacted()))
 }
 
-func (r *remote) request(ctx context.Context, method, path string, body []byte) (*http.Request, error) {
+func (r *remote) request(
+	ctx context.Context, method, path string, body []byte,
+) (*http.Request, error) {
 	base, err := url.Parse(r.server)
 	if err != nil || base.Host == "" || base.Scheme != "http" && base.Scheme != "https" {
-		return nil, usageError(fmt.Errorf("--server %q is not a URL such as http://127.0.0.1:8086", redact.Servers(r.server)))
-	}
-	if base.RawQuery != "" || base.Fragment != "" {
-		return nil, usageError(fmt.Errorf("--server %q has more than host, port and path; leave out what follows ? and #",
+		return nil, usageError(fmt.Errorf("--server %q is not a URL such as http://127.0.0.1:8086",
 			redact.Servers(r.server)))
 	}
-	request, err := http.NewRequestWithContext(ctx, method, strings.TrimRight(r.server, "/")+path, bytes.NewReader(body))
+	if base.RawQuery != "" || base.Fragment != "" {
+		return nil, usageError(fmt.Errorf(
+			"--server %q has more than host, port and path; leave out what follows ? and #",
+			redact.Servers(r.server)))
+	}
+
+	request, err := http.NewRequestWithContext(ctx, method, strings.TrimRight(r.server, "/")+path,
+		bytes.NewReader(body))
 	if err != nil {
 		return nil, usageError(fmt.Errorf("ask %s: %w", r.server, err))
 	}
@@ -146,47 +172,64 @@ func (r *remote) request(ctx context.Context, method, path string, body []byte) 
 func (r *remote) requestError(ctx context.Context, err error) error {
 	switch {
 	case errors.Is(ctx.Err(), context.DeadlineExceeded):
-		return &exitError{exitTimeout, fmt.Errorf("no answer from %s within %s; it may be overloaded, and --timeout sets a longer time",
-			r.server, r.timeout)}
+		return &exitError{
+			code: exitTimeout,
+			err: fmt.Errorf(
+				"no answer from %s within %s; it may be overloaded, and --timeout sets a longer time",
+				r.server, r.timeout),
+		}
 	case ctx.Err() != nil:
 		return context.Cause(ctx)
 	}
+
 	if failed, ok := errors.AsType[*url.Error](err); ok {
 		err = failed.Err
 	}
 	if _, ok := errors.AsType[*tls.CertificateVerificationError](err); ok {
-		return unreachableError(fmt.Errorf("can't verify journald at %s: %w\nset its CA with --ca-file, and use a name of its certificate",
+		return unreachableError(fmt.Errorf(
+			"can't verify journald at %s: %w\n"+
+				"set its CA with --ca-file, and use a name of its certificate",
 			r.server, err))
 	}
-	if op, ok := errors.AsType[*net.OpError](err); r.certificate != nil && (!ok || op.Op != "dial") {
+
+	op, ok := errors.AsType[*net.OpError](err)
+	dialFailed := ok && op.Op == "dial"
+	if r.certificate != nil && !dialFailed {
 		// A refused certificate often looks like a lost connection.
 		c := r.certificate
 		return unreachableError(fmt.Errorf("no answer from journald at %s: %w\n"+
-			"the certificate of --cert-file is valid from %s to %s, and issued by %q; check the clocks, tls.clientCA and --ca-file",
-			r.server, err, c.NotBefore.Format(time.RFC3339), c.NotAfter.Format(time.RFC3339), c.Issuer))
+			"the certificate of --cert-file is valid from %s to %s, and issued by %q; "+
+			"check the clocks, tls.clientCA and --ca-file",
+			r.server, err, c.NotBefore.Format(time.RFC3339), c.NotAfter.Format(time.RFC3339),
+			c.Issuer))
 	}
-	return unreachableError(fmt.Errorf("can't reach journald at %s: %w\nstart a server with `journald serve`, or set its URL with --server",
+	return unreachableError(fmt.Errorf(
+		"can't reach journald at %s: %w\n"+
+			"start a server with `journald serve`, or set its URL with --server",
 		r.server, err))
 }
 
-// responseError returns the error of a response.
-func responseError(answer *http.Response) error {
-	defer answer.Body.Close()
-	text, err := io.ReadAll(io.LimitReader(answer.Body, 1<<20))
+// responseError converts an error response into an error, and closes its body.
+func responseError(response *http.Response) error {
+	defer response.Body.Close()
+	text, err := io.ReadAll(io.LimitReader(response.Body, 1<<20))
 	if bytes.HasPrefix(text, []byte("Client sent an HTTP request to an HTTPS server")) {
-		return unreachableError(fmt.Errorf("this server has TLS; use --server https://%s", answer.Request.URL.Host))
+		return unreachableError(fmt.Errorf("this server has TLS; use --server https://%s",
+			response.Request.URL.Host))
 	}
+
 	p := &problem{}
 	if err != nil || json.Unmarshal(text, &p.Problem) != nil || p.Status == 0 {
-		return unreachableError(fmt.Errorf("%s answered %s, which is not an answer of journald; check --server",
-			answer.Request.URL.Host, answer.Status))
+		return unreachableError(fmt.Errorf(
+			"%s answered %s, which is not an answer of journald; check --server",
+			response.Request.URL.Host, response.Status))
 	}
 	return p
 }
 
-func (r *remote) decode(answer *http.Response, into any) error {
-	defer answer.Body.Close()
-	if err := json.UnmarshalRead(io.LimitReader(answer.Body, maxResponseSize), into); err != nil {
+func (r *remote) decode(response *http.Response, into any) error {
+	defer response.Body.Close()
+	if err := json.UnmarshalRead(io.LimitReader(response.Body, maxResponseSize), into); err != nil {
 		return unreachableError(fmt.Errorf("invalid answer from %s: %w", r.server, err))
 	}
 	return nil
@@ -196,7 +239,8 @@ func (r *remote) decode(answer *http.Response, into any) error {
 func parseComponent(name string) (group, component string, err error) {
 	group, component, ok := strings.Cut(name, "/")
 	if !ok || group == "" || component == "" {
-		return "", "", usageError(fmt.Errorf("%q is not GROUP/COMPONENT, such as flink-prod/restserver", name))
+		return "", "", usageError(fmt.Errorf(
+			"%q is not GROUP/COMPONENT, such as flink-prod/restserver", name))
 	}
 	return group, component, nil
 }

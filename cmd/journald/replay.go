@@ -18,20 +18,28 @@ import (
 	"github.com/leadership-journal/journald/view"
 )
 
-// replayCommand has the options of `journald replay`.
+// replayCommand implements `journald replay`, which reconstructs the history of
+// leadership from the journal in a single streaming pass:
+//
+//	source --records--> replay.Timeline --entries--> timelinePrinter
+//
+// Reading always starts at the first record, even with --from or --after,
+// because the meaning of a record depends on the state before it.
 type replayCommand struct {
 	*source
 	group, component string
 	from, to         whenFlag
-	after            uint64
+	after            uint64 // entries up to this sequence were printed by an earlier run
 	format           string
 	only             []string
 	gaps, summary    bool
 	longerThan       time.Duration
-	scenario         string          // group whose events are written as a scenario
-	name             string          // name of the scenario
-	hasRecords       bool            // the journal has records in the range or before it
-	otherGroups      map[string]bool // names of the other groups in the journal
+	scenario         string // group to write as a scenario
+	name             string // name of the scenario
+
+	// These are collected while the journal is read.
+	hasRecords  bool            // the journal has records in the range or before it
+	otherGroups map[string]bool // suggestions in case the group is misspelled
 }
 
 func newReplay(r *remote) *cobra.Command {
@@ -51,24 +59,29 @@ func newReplay(r *remote) *cobra.Command {
 			"of each record.",
 		Example: "  journald replay --gaps --from -24h                was there always a leader?\n" +
 			"  journald replay flink-prod/restserver --from -1h  what happened there?\n" +
-			"  journald replay flink-prod --only yield,ended,gap \\\n      --from 2026-08-01T03:00:00Z --to 2026-08-01T04:00:00Z\n" +
+			"  journald replay flink-prod --only yield,ended,gap \\\n" +
+			"      --from 2026-08-01T03:00:00Z --to 2026-08-01T04:00:00Z\n" +
 			"  journald replay --file journal.jsonl.gz --summary\n" +
-			"  journald replay --as-scenario flink-prod --from -2h --to -1h \\\n      --name disk-full > disk-full.yaml",
+			"  journald replay --as-scenario flink-prod --from -2h --to -1h \\\n" +
+			"      --name disk-full > disk-full.yaml",
 		Args:              cobra.MaximumNArgs(1),
 		ValidArgsFunction: completeComponent(r),
 		RunE: func(c *cobra.Command, args []string) error {
 			return p.run(c.Context(), args)
 		},
 	}
+
 	p.source = addSource(c, r)
 	f := c.Flags()
 	f.StringVar(&p.component, "component", "", "only this component; without a group, in all groups")
 	f.Var(&p.from, "from", "since `WHEN`: "+whenForms+" (default the beginning)")
 	f.Var(&p.to, "to", "until `WHEN`, inclusive (default the end)")
 	f.Uint64Var(&p.after, "after", 0, "continue an interrupted replay after record `N`")
-	f.StringSliceVar(&p.only, "only", nil, "only these entries: "+strings.Join(replay.EntryKinds(), ", "))
+	f.StringSliceVar(&p.only, "only", nil,
+		"only these entries: "+strings.Join(replay.EntryKinds(), ", "))
 	f.BoolVar(&p.gaps, "gaps", false, "list the times without a leader; exit with 1 if there are any")
-	addDurationFlag(f, &p.longerThan, "longer-than", 0, "leave out gaps that are not longer, such as 1s")
+	addDurationFlag(f, &p.longerThan, "longer-than", 0,
+		"leave out gaps that are not longer, such as 1s")
 	f.BoolVar(&p.summary, "summary", false, "print only the totals for each component")
 	f.StringVar(&p.scenario, "as-scenario", "", "write the events of this `GROUP` as a scenario")
 	f.StringVar(&p.name, "name", "incident", "name of the scenario, which must be that of its file")
@@ -81,38 +94,48 @@ func (p *replayCommand) run(ctx context.Context, args []string) error {
 	if p.scenario != "" {
 		return p.asScenario(ctx)
 	}
+
 	o, err := p.options(args)
 	if err != nil {
 		return err
 	}
-	t := &timelinePrinter{command: p, options: o}
-	o.Emit = t.printFunc()
+
+	out := &timelinePrinter{command: p, options: o}
+	o.Emit = out.printFunc()
 	timeline := replay.NewTimeline(o)
 	summary, err := p.readTimeline(ctx, timeline, o)
 	if ctx.Err() != nil && err != nil {
-		return errors.Join(err, t.printPartial(timeline))
+		return errors.Join(err, out.printPartial(timeline))
 	}
 	if err != nil {
 		return err
 	}
-	if p.gaps && (!p.hasRecords || !summary.From.Before(summary.To)) {
-		return negativeAnswer(errors.New("the journal has no records of this time, so its leaders are unknown"))
+
+	// Without records, "no gaps" would be a false all-clear.
+	rangeIsCovered := p.hasRecords && summary.From.Before(summary.To)
+	if p.gaps && !rangeIsCovered {
+		return negativeAnswer(errors.New(
+			"the journal has no records of this time, so its leaders are unknown"))
 	}
-	var unknown error
-	if t.entries == t.withoutGroup {
-		unknown = p.unknownNameError(timeline.View())
+
+	// If no entry was about a group, a name may be misspelled. JSON output
+	// still gets its summary before the error, so that it is well-formed.
+	var nameErr error
+	if out.entries == out.withoutGroup {
+		nameErr = p.unknownNameError(timeline.View())
 	}
-	if unknown != nil && p.format == "table" {
-		return unknown
+	if nameErr != nil && p.format == "table" {
+		return nameErr
 	}
-	if err := t.printSummary(summary); err != nil {
+
+	if err := out.printSummary(summary); err != nil {
 		return err
 	}
-	if unknown != nil {
-		return unknown
+	if nameErr != nil {
+		return nameErr
 	}
-	if p.gaps && t.entries > 0 {
-		return negativeAnswer(fmt.Errorf("%d gaps: %w", t.entries, errReported))
+	if p.gaps && out.entries > 0 {
+		return negativeAnswer(fmt.Errorf("%d gaps: %w", out.entries, errReported))
 	}
 	return nil
 }
@@ -126,6 +149,7 @@ func (p *replayCommand) unknownNameError(v *view.View) error {
 			components = slices.AppendSeq(components, maps.Keys(g.Components))
 		}
 	}
+
 	slices.Sort(components)
 	hint := nearest.Hint(p.component, components)
 	switch {
@@ -134,11 +158,13 @@ func (p *replayCommand) unknownNameError(v *view.View) error {
 	case p.component == "" || slices.Contains(components, p.component):
 		return nil
 	}
+
 	upTo := ""
 	if p.to.text != "" {
 		upTo = " up to " + p.to.text
 	}
-	return negativeAnswer(fmt.Errorf("the journal has no record of %s%s; `journald replay --summary` lists all names%s",
+	return negativeAnswer(fmt.Errorf(
+		"the journal has no record of %s%s; `journald replay --summary` lists all names%s",
 		strings.Trim(p.group+"/"+p.component, "/"), upTo, hint))
 }
 
@@ -146,41 +172,50 @@ func (p *replayCommand) options(args []string) (o replay.Options, err error) {
 	if err := checkFormat(p.format, streamFormats()...); err != nil {
 		return o, err
 	}
+
 	for _, word := range p.only {
 		if !slices.Contains(replay.EntryKinds(), word) {
-			return o, usageError(fmt.Errorf("--only %s is not one of %s", word, strings.Join(replay.EntryKinds(), ", ")))
+			return o, usageError(fmt.Errorf("--only %s is not one of %s",
+				word, strings.Join(replay.EntryKinds(), ", ")))
 		}
 	}
+
 	if len(args) == 1 {
 		group, component, _ := strings.Cut(args[0], "/")
 		if component != "" && p.component != "" && component != p.component {
-			return o, usageError(fmt.Errorf("%s and --component %s are different components", args[0], p.component))
+			return o, usageError(fmt.Errorf("%s and --component %s are different components",
+				args[0], p.component))
 		}
-		p.group, p.component = group, firstNonEmpty(component, p.component)
+		p.group = group
+		p.component = firstNonEmpty(component, p.component)
 	}
+
 	o = replay.Options{Group: p.group, Component: p.component, Kinds: p.only, LongerThan: p.longerThan}
 	if p.gaps {
 		o.Kinds = []string{replay.Gap, replay.Unobserved}
 	}
 	if p.after > 0 && p.isWholeRange() {
-		return o, usageError(errors.New("--after continues a list of entries; this output is for the whole range"))
+		return o, usageError(errors.New(
+			"--after continues a list of entries; this output is for the whole range"))
 	}
 	o.From, o.To, err = parseRange(&p.from, &p.to, time.Now())
 	return o, err
 }
 
-// isWholeRange reports whether the output is printed only at the end of the
-// range. Then an interrupted command can't be continued.
+// isWholeRange reports whether the output only makes sense for the whole range,
+// as totals or a JSON document do. Such output can't be resumed with --after.
 func (p *replayCommand) isWholeRange() bool {
 	return p.summary || p.format == "json" || p.gaps && p.format == "table"
 }
 
 // readTimeline reads the journal up to --to. Without it, the range of a journal
 // that is still being written ends now.
-func (p *replayCommand) readTimeline(ctx context.Context, timeline *replay.Timeline, o replay.Options) (*replay.Summary, error) {
+func (p *replayCommand) readTimeline(
+	ctx context.Context, timeline *replay.Timeline, o replay.Options,
+) (*replay.Summary, error) {
 	reader := p.reader()
 	progress := p.newProgress("replay", reader.Last)
-	began := time.Now()
+	requestedAt := time.Now()
 	err := reader.EachFast(ctx, 0, func(records []journal.Record) error {
 		for i := range records {
 			if ctx.Err() != nil {
@@ -198,22 +233,31 @@ func (p *replayCommand) readTimeline(ctx context.Context, timeline *replay.Timel
 		progress.print()
 		return nil
 	})
-	ended := errors.Is(err, replay.ErrRangeEnded)
-	if ended {
+
+	rangeEnded := errors.Is(err, replay.ErrRangeEnded)
+	if rangeEnded {
 		err = nil
 	}
-	if err := progress.interrupted(ctx, p.explainExportError(ctx, err, progress.done), p.resumeCommand(o, progress.done)); err != nil {
+
+	err = p.explainExportError(ctx, err, progress.done)
+	if err := progress.interrupted(ctx, err, p.resumeCommand(o, progress.done)); err != nil {
 		return nil, err
 	}
 	progress.clear()
-	end, to := time.Time{}, o.To
+
+	// Gaps and terms that are still open are measured up to end. A server's
+	// journal is known up to the time of the request. A file says nothing about
+	// the time after its last record, which a zero end stands for.
+	var end time.Time
+	fromServer := p.file == ""
+	reachesPresent := o.To.Sequence == 0 && (o.To.Time.IsZero() || o.To.Time.After(requestedAt))
 	switch {
-	case ended:
-		end = to.Time
-	case p.file == "" && (to.Time.IsZero() || to.Time.After(began)) && to.Sequence == 0:
-		end = began
-	case p.file == "":
-		end = to.Time
+	case rangeEnded:
+		end = o.To.Time
+	case fromServer && reachesPresent:
+		end = requestedAt
+	case fromServer:
+		end = o.To.Time
 	}
 	return timeline.End(end)
 }
@@ -233,13 +277,15 @@ func (p *replayCommand) resumeCommand(o replay.Options, done uint64) string {
 	} else {
 		add("--component", p.component)
 	}
+
 	if p.file != "" {
 		add("--file", p.file)
 	} else {
 		add("--server", p.server)
 	}
-	add("--from", formatPlace(o.From))
-	add("--to", formatPlace(o.To))
+
+	add("--from", formatPosition(o.From))
+	add("--to", formatPosition(o.To))
 	add("--only", strings.Join(p.only, ","))
 	if p.gaps {
 		args = append(args, "--gaps")

@@ -21,9 +21,11 @@ import (
 	"github.com/leadership-journal/journald/server"
 )
 
-// configFlags returns the flags that override keys of the configuration.
-func configFlags() []struct{ name, key, help string } {
-	return []struct{ name, key, help string }{
+// configFlag is a command-line flag that overrides a key of the configuration.
+type configFlag struct{ name, key, help string }
+
+func configFlags() []configFlag {
+	return []configFlag{
 		{"listen", "listen", "host:port of the HTTP API"},
 		{"data", "data", "directory of the embedded NATS server"},
 		{"instance", "instance", "name of this instance, unique in its journal"},
@@ -32,8 +34,10 @@ func configFlags() []struct{ name, key, help string } {
 		{"nats-listen", "nats.listen", "host:port of the embedded NATS server, for clients"},
 		{"kubeconfig", "kubernetes.kubeconfig", "kubeconfig file"},
 		{"context", "kubernetes.context", "context of the kubeconfig"},
-		{"zookeeper", "zookeeper.servers", "ZooKeeper servers, comma-separated; the last one may end in a chroot"},
-		{"observe", "observe.sources", "record the elections of a system: kubernetes, etcd, consul, zookeeper or patroni; repeatable"},
+		{"zookeeper", "zookeeper.servers", "ZooKeeper servers, comma-separated; " +
+			"the last one may end in a chroot"},
+		{"observe", "observe.sources", "record the elections of a system: " +
+			"kubernetes, etcd, consul, zookeeper or patroni; repeatable"},
 		{"log-level", "log.level", "debug, info, warn or error"},
 		{"log-format", "log.format", "text or json"},
 	}
@@ -58,9 +62,15 @@ func addConfigFlags(c *cobra.Command, file *string) {
 // a command.
 func (p *process) configSources(c *cobra.Command, file string) config.Sources {
 	s := config.Sources{
-		File: firstNonEmpty(file, p.env("JOURNALD_CONFIG")), Env: p.environ, Flags: map[string]config.Flag{},
-		Target: checkTarget, Writes: writtenObjects, ZooKeeper: zk.ValidateServers, Observe: checkObserved,
+		File:      firstNonEmpty(file, p.env("JOURNALD_CONFIG")),
+		Env:       p.environ,
+		Flags:     map[string]config.Flag{},
+		Target:    checkTarget,
+		Writes:    writtenObjects,
+		ZooKeeper: zk.ValidateServers,
+		Observe:   checkObserved,
 	}
+
 	for _, f := range configFlags() {
 		c.Flags().Visit(func(flag *pflag.Flag) {
 			if flag.Name == f.name {
@@ -80,7 +90,8 @@ func (p *process) newServe() *cobra.Command {
 			"./data, on a NATS server in this process, and the API listens on 127.0.0.1:8086.\n\n" +
 			"SIGHUP and POST /-/reload read the configuration again. SIGTERM stops the server,\n" +
 			"and the exit code is 0.",
-		Example: "  journald serve\n  journald serve --observe kubernetes\n  journald serve --config journald.yaml\n" +
+		Example: "  journald serve\n  journald serve --observe kubernetes\n" +
+			"  journald serve --config journald.yaml\n" +
 			"  journald serve --data /var/lib/leader-journald --nats-listen 127.0.0.1:4222",
 		Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
@@ -99,9 +110,14 @@ func (p *process) newServe() *cobra.Command {
 // stopTimeout is the maximum time for each step when the server stops.
 const stopTimeout = 15 * time.Second
 
-// serve runs journald until ctx ends, and then closes its parts in reverse
-// order.
-func (p *process) serve(ctx context.Context, sources config.Sources, effective *config.Effective) (err error) {
+// serve runs a journald server until ctx ends or one of its parts fails.
+//
+// It listens before it opens the journal, which can take long while a NATS
+// cluster forms. In the meantime a startup handler answers health probes, so
+// that Kubernetes does not restart the process, and holds back other requests.
+func (p *process) serve(
+	ctx context.Context, sources config.Sources, effective *config.Effective,
+) (err error) {
 	level := new(slog.LevelVar)
 	logger := p.newLogger(effective.Log, level)
 	listener, err := new(net.ListenConfig).Listen(ctx, "tcp", effective.Listen)
@@ -112,9 +128,18 @@ func (p *process) serve(ctx context.Context, sources config.Sources, effective *
 		}
 		return usageError(fmt.Errorf("listen on %s: %w; %s", effective.Listen, err, advice))
 	}
+
 	logWarnings(ctx, logger, effective)
-	n := &node{process: p, logger: logger, level: level, sources: sources, effective: effective, listener: listener}
+	n := &node{
+		process:   p,
+		logger:    logger,
+		level:     level,
+		sources:   sources,
+		effective: effective,
+		listener:  listener,
+	}
 	defer func() { err = errors.Join(err, n.close(ctx)) }()
+
 	if err := errors.Join(n.enableTLS(), n.openAuthenticators()); err != nil {
 		return err
 	}
@@ -124,6 +149,7 @@ func (p *process) serve(ctx context.Context, sources config.Sources, effective *
 	if err := n.open(ctx); err != nil {
 		return err
 	}
+
 	if err := n.startup.HandOver(n.server.Handler()); err != nil {
 		return err
 	}
@@ -131,7 +157,7 @@ func (p *process) serve(ctx context.Context, sources config.Sources, effective *
 	return n.run(ctx)
 }
 
-// logWarnings logs settings that have no effect, or another one than expected.
+// logWarnings logs the settings that have no effect, or an unexpected one.
 func logWarnings(ctx context.Context, logger *slog.Logger, effective *config.Effective) {
 	for _, problem := range slices.Concat(effective.Refused(), effective.Warnings()) {
 		logger.WarnContext(ctx, "a setting has no effect, or another one than expected",
@@ -158,31 +184,33 @@ func parseLevel(name string) slog.Level {
 
 // printWelcome prints the address, and some commands to try.
 func (p *process) printWelcome(n *node) {
-	server := ""
+	serverFlag := ""
 	url := "http://" + n.listener.Addr().String()
 	if n.effective.TLS.Cert != "" {
 		url = "https://" + n.listener.Addr().String()
 	}
 	if url != "http://127.0.0.1:8086" {
-		server = " --server " + url
+		serverFlag = " --server " + url
 	}
+
 	fmt.Fprintf(p.err, "journald listens on %s, with the journal %s.\n", url, n.location())
 	fmt.Fprintf(p.err, "Try this in another terminal:\n"+
 		"  %[1]s publish grant demo/web candidate=web-1 session=S1\n"+
 		"  %[1]s publish confirm demo/web candidate=web-1 session=S1 address=http://web-1:8080\n"+
-		"  %[1]s get leaders\n", os.Args[0]+server)
+		"  %[1]s get leaders\n", os.Args[0]+serverFlag)
 	if client := n.log.ClientURL(); client != "" {
 		fmt.Fprintf(p.err, "NATS clients: %s\n", redact.Servers(client))
 	}
 }
 
-// taskGroup runs tasks until one of them ends, or its context does. Then it
-// stops all others.
+// taskGroup runs goroutines that share their fate. Unlike in an errgroup, the
+// context is canceled as soon as any task returns, even without an error, and
+// the errors of all tasks are reported.
 type taskGroup struct {
 	ctx    context.Context
 	cancel context.CancelCauseFunc
 	tasks  sync.WaitGroup
-	mu     sync.Mutex
+	mu     sync.Mutex // guards errs while tasks are running
 	errs   []error
 }
 
@@ -192,7 +220,7 @@ func newTaskGroup(ctx context.Context) *taskGroup {
 	return g
 }
 
-// start starts a task. The parameter failure describes it in the error.
+// start runs a task in a new goroutine. Its error is prefixed with failure.
 func (g *taskGroup) start(failure string, run func(context.Context) error) {
 	g.tasks.Go(func() {
 		err := run(g.ctx)

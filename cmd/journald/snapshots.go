@@ -13,24 +13,34 @@ import (
 // snapshotTimeout is the maximum time for reading a snapshot at the start.
 const snapshotTimeout = 30 * time.Second
 
-// openArchive opens the store of snapshots, and returns the view from the
-// newest one. If there is none, the projector reads the journal from the first
-// record on. This takes longer, but the result is the same.
+// openArchive opens the snapshot store, and returns the state in the newest
+// usable snapshot. The server then has to replay only the records after it.
+//
+// Snapshots merely speed up the start. If none can be read, openArchive returns
+// nil and no error, and the same state is rebuilt from the first record.
 func (n *node) openArchive(ctx context.Context, replicas int) (snapshot *view.View, err error) {
 	info, err := n.log.Info(ctx)
 	if err != nil {
 		return nil, unreachableError(fmt.Errorf("read the journal: %w", err))
 	}
+
+	// Snapshots may use a fixed fraction of the journal's size limit.
+	maxBytes := max(int64(info.MaxBytes)/storesize.SnapshotShare, 1) //nolint:gosec // was an int64
 	n.archive, err = archive.New(n.log.JetStream(), archive.Options{
-		Records: n.log, Replicas: replicas, Logger: n.logger,
-		MaxBytes: max(int64(info.MaxBytes)/storesize.SnapshotShare, 1), //nolint:gosec // it was an int64
+		Records:  n.log,
+		Replicas: replicas,
+		Logger:   n.logger,
+		MaxBytes: maxBytes,
 	})
 	if err != nil {
 		return nil, err
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, snapshotTimeout)
 	defer cancel()
-	snapshot, err = n.archive.View(ctx, func(archive.Snapshot) bool { return true })
+
+	anySnapshot := func(archive.Snapshot) bool { return true }
+	snapshot, err = n.archive.View(ctx, anySnapshot)
 	if err != nil {
 		n.logger.ErrorContext(ctx, "no snapshot is readable, reading the whole journal", "error", err)
 		return nil, nil
@@ -41,11 +51,14 @@ func (n *node) openArchive(ctx context.Context, replicas int) (snapshot *view.Vi
 	return snapshot, nil
 }
 
-// newKeeper returns the keeper, which takes snapshots while this instance is
-// the active one.
+// newKeeper returns the background task that stores snapshots and signed
+// checkpoints. Of the instances that share a journal, the active one does this.
 func (n *node) newKeeper() (*archive.Keeper, error) {
 	return archive.NewKeeper(archive.KeeperOptions{
-		Store: n.archive, Log: n.log, Sealer: n.seals.sealer, Logger: n.logger,
+		Store:  n.archive,
+		Log:    n.log,
+		Sealer: n.seals.sealer,
+		Logger: n.logger,
 		Active: func() bool { return n.projector.Status().Active },
 		Newest: func() bool { return n.projector.Status().Newest },
 	})

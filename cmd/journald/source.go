@@ -18,12 +18,13 @@ import (
 	"github.com/leadership-journal/journald/replay/seal"
 )
 
-// source is the journal that a command reads, either from an exported file or
-// from the server.
+// source is the input of commands that read the whole journal, such as replay
+// and verify. It is either an exported file or a live server. The server
+// streams the same format as the file has, so one reader serves both.
 type source struct {
 	*remote
-	file      string
-	gcBallast []byte
+	file      string // "-" for standard input; if empty, the server is read
+	gcBallast []byte // see gcBallastSize
 }
 
 // gcBallastSize is the size of a block of memory that is never used. It makes
@@ -34,7 +35,8 @@ const gcBallastSize = 64 << 20
 // addSource adds the flag --file.
 func addSource(c *cobra.Command, r *remote) *source {
 	s := &source{remote: r}
-	c.Flags().StringVarP(&s.file, "file", "f", "", "read an exported `FILE` instead of a server (also .gz; - for standard input)")
+	c.Flags().StringVarP(&s.file, "file", "f", "",
+		"read an exported `FILE` instead of a server (also .gz; - for standard input)")
 	return s
 }
 
@@ -53,7 +55,7 @@ func (s *source) reader() *export.Reader {
 // readerOf returns a reader of a file. Standard input (-) can be read only
 // once.
 func (p *process) readerOf(file string) *export.Reader {
-	used := false
+	stdinConsumed := false
 	return export.NewReader(file, func(context.Context) (io.ReadCloser, error) {
 		if file != "-" {
 			f, err := os.Open(file) //nolint:gosec // the file that the command line names
@@ -62,10 +64,11 @@ func (p *process) readerOf(file string) *export.Reader {
 			}
 			return refuseForeignLog(file, f)
 		}
-		if used {
-			return nil, usageError(errors.New("standard input can be read only once; write it to a file first"))
+		if stdinConsumed {
+			return nil, usageError(errors.New(
+				"standard input can be read only once; write it to a file first"))
 		}
-		used = true
+		stdinConsumed = true
 		return refuseForeignLog(file, io.NopCloser(p.in))
 	})
 }
@@ -77,7 +80,8 @@ func refuseForeignLog(name string, file io.ReadCloser) (io.ReadCloser, error) {
 	head, _ := in.Peek(foreign.HeadSize) // an error repeats when the file is read
 	if kind := foreign.Kind(head); kind != "" {
 		command := commandLine("journald", "import", "--from", kind, name, "-f", "leaders.jsonl")
-		return nil, errors.Join(negativeAnswer(fmt.Errorf("%s is no exported journal, but a log of the kind %s; `%s` makes a journal of it",
+		return nil, errors.Join(negativeAnswer(fmt.Errorf(
+			"%s is not an exported journal, but a log of the kind %s; `%s` makes a journal of it",
 			name, kind, command)), file.Close())
 	}
 	return struct {
@@ -92,11 +96,11 @@ func (r *remote) openExport(ctx context.Context, query url.Values) (io.ReadClose
 	if len(query) > 0 {
 		path += "?" + query.Encode()
 	}
-	answer, err := r.do(ctx, http.MethodGet, path, "", nil) //nolint:bodyclose // closed by the reader
+	response, err := r.do(ctx, http.MethodGet, path, "", nil) //nolint:bodyclose // closed by the reader
 	if err != nil {
 		return nil, err
 	}
-	return &exportBody{answer.Body, r.server}, nil
+	return &exportBody{ReadCloser: response.Body, server: r.server}, nil
 }
 
 var errExportInterrupted = errors.New("interrupted the export")
@@ -112,30 +116,35 @@ type exportBody struct {
 func (b *exportBody) Read(p []byte) (int, error) {
 	n, err := b.ReadCloser.Read(p)
 	switch {
-	case err == nil, errors.Is(err, io.EOF), errors.Is(err, context.Canceled), errors.Is(err, context.DeadlineExceeded):
+	case err == nil, errors.Is(err, io.EOF),
+		errors.Is(err, context.Canceled), errors.Is(err, context.DeadlineExceeded):
 		return n, err
 	}
 	return n, unreachableError(fmt.Errorf("%s %w (%s); it may be restarting; repeat the command: "+
-		"an export to a file continues, any other one starts again", b.server, errExportInterrupted, err.Error()))
+		"an export to a file continues, any other one starts again",
+		b.server, errExportInterrupted, err.Error()))
 }
 
-// maxUnreadRecords is the maximum number of records that may be missing at the
-// end of an interrupted export: those of an incomplete tile, and those on their
-// way.
+// maxUnreadRecords bounds the search for the record at which an export broke
+// off. The reader lags behind the server by the records in flight, and by an
+// incomplete tile (a block of records that is verified as a whole).
 const maxUnreadRecords = 4 * seal.TileWidth
 
-// findMissingRecord returns the first record after last that the server has
-// lost, and the error about it. If none is lost, it returns nil.
-func (r *remote) findMissingRecord(ctx context.Context, last uint64) (sequence uint64, why *problem, err error) {
+// findMissingRecord probes the records after last, and returns the first one
+// that the server has lost, with the server's explanation. If it finds none,
+// cause is nil.
+func (r *remote) findMissingRecord(
+	ctx context.Context, last uint64,
+) (sequence uint64, cause *problem, err error) {
 	for n := last + 1; n <= last+maxUnreadRecords; n++ {
 		var stored api.Record
 		err := r.get(ctx, fmt.Sprintf("/v1/events/%d", n), &stored)
-		p, refused := errors.AsType[*problem](err)
+		p, isProblem := errors.AsType[*problem](err)
 		switch {
-		case refused && p.Type == api.ProblemPrefix+"journal-hole":
+		case isProblem && p.Type == api.ProblemPrefix+"journal-hole":
 			return n, p, nil
-		case refused && p.Status == http.StatusNotFound:
-			return 0, nil, nil
+		case isProblem && p.Status == http.StatusNotFound:
+			return 0, nil, nil // the end of the journal
 		case err != nil:
 			return 0, nil, err
 		}
@@ -143,15 +152,17 @@ func (r *remote) findMissingRecord(ctx context.Context, last uint64) (sequence u
 	return 0, nil, nil
 }
 
-// explainExportError replaces the error of an interrupted export, if the reason
-// was a missing record. The parameter last is the last record that was read.
+// explainExportError finds out why an export broke off after record last. A
+// server that meets a lost record in mid-response can only abort the stream,
+// which looks like a network failure. If a record is indeed lost, the server's
+// explanation is returned. Otherwise err is returned unchanged.
 func (r *remote) explainExportError(ctx context.Context, err error, last uint64) error {
 	if !errors.Is(err, errExportInterrupted) || ctx.Err() != nil {
 		return err
 	}
-	_, why, lookupErr := r.findMissingRecord(ctx, last)
-	if lookupErr != nil || why == nil {
+	_, cause, lookupErr := r.findMissingRecord(ctx, last)
+	if lookupErr != nil || cause == nil {
 		return err
 	}
-	return unreachableError(why)
+	return unreachableError(cause)
 }

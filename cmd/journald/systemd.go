@@ -7,11 +7,16 @@ import (
 	"github.com/leadership-journal/journald/internal/sdnotify"
 )
 
-// notifySystemd reports the state of the server to systemd until ctx ends. The
-// watchdog follows the projector's loop, as /livez does.
+// notifySystemd tells systemd that the server is ready and, when ctx ends, that
+// it is stopping. Outside of systemd it only waits for ctx.
+//
+// In between it resets systemd's watchdog, but only while the projector (the
+// loop that applies the journal's records) keeps running. If that loop hangs,
+// the watchdog expires and systemd restarts the server.
+//
+// The result is always nil: a failed notification is only logged.
 func (n *node) notifySystemd(ctx context.Context) error {
-	sdnotify.FromEnvironment(n.env, n.logger).Run(ctx, func() time.Time {
-		return n.projector.Status().Ticked
-	})
+	lastProgress := func() time.Time { return n.projector.Status().Ticked }
+	sdnotify.FromEnvironment(n.env, n.logger).Run(ctx, lastProgress)
 	return nil
 }

@@ -43,15 +43,19 @@ func writtenObjects(spec journal.Target) []string {
 	return slices.Concat(k8s.Writes(spec), zk.Writes(spec))
 }
 
-// targetConnector creates targets. It connects to a backend when the first
-// target there is created.
+// targetConnector opens targets, the objects in Kubernetes or ZooKeeper to
+// which leaders are published. All targets of a backend share one client. It is
+// created on first use, so a backend without targets needs no configuration. If
+// creating it fails, the next call tries again.
+//
+// It is safe for concurrent use.
 type targetConnector struct {
-	ctx        context.Context // of the clients
+	ctx        context.Context // passed to the ZooKeeper client
 	kubernetes config.Kubernetes
 	zookeeper  config.ZooKeeper
 	logger     *slog.Logger
 
-	mu  sync.Mutex
+	mu  sync.Mutex // guards the clients
 	k8s *k8s.Client
 	zk  *zk.Client
 }
@@ -68,9 +72,10 @@ func (c *targetConnector) connect(group string, spec journal.Target) (projector.
 	return c.connectKubernetes(group, spec)
 }
 
-// connectKubernetes returns a target in Kubernetes. If there is no
-// configuration for a cluster, the next call tries again.
-func (c *targetConnector) connectKubernetes(group string, spec journal.Target) (projector.Target, error) {
+// connectKubernetes opens a target in Kubernetes. The caller must hold c.mu.
+func (c *targetConnector) connectKubernetes(
+	group string, spec journal.Target,
+) (projector.Target, error) {
 	if c.k8s == nil {
 		cluster, err := kubernetesConfig(c.kubernetes)
 		if err != nil {
@@ -83,7 +88,10 @@ func (c *targetConnector) connectKubernetes(group string, spec journal.Target) (
 	return c.k8s.Connect(group, spec)
 }
 
-func (c *targetConnector) connectZooKeeper(group string, spec journal.Target) (projector.Target, error) {
+// connectZooKeeper opens a target in ZooKeeper. The caller must hold c.mu.
+func (c *targetConnector) connectZooKeeper(
+	group string, spec journal.Target,
+) (projector.Target, error) {
 	if c.zk == nil {
 		options, err := zookeeperOptions(&c.zookeeper, c.logger)
 		if err != nil {
@@ -105,9 +113,9 @@ func (c *targetConnector) close() {
 	}
 }
 
-// kubernetesConfig returns the configuration for the API server. Without
-// settings it uses the cluster of this pod, and otherwise the usual kubeconfig
-// rules.
+// kubernetesConfig locates the Kubernetes API server. In a pod, and if k is
+// empty, it uses the in-cluster configuration. Otherwise it follows kubectl's
+// rules for finding a kubeconfig.
 func kubernetesConfig(k config.Kubernetes) (*rest.Config, error) {
 	if k == (config.Kubernetes{}) {
 		cluster, err := rest.InClusterConfig()
@@ -115,18 +123,23 @@ func kubernetesConfig(k config.Kubernetes) (*rest.Config, error) {
 			return cluster, err
 		}
 	}
+
 	rules := clientcmd.NewDefaultClientConfigLoadingRules()
 	rules.ExplicitPath = k.Kubeconfig
 	overrides := &clientcmd.ConfigOverrides{CurrentContext: k.Context}
-	cluster, err := clientcmd.NewNonInteractiveDeferredLoadingClientConfig(rules, overrides).ClientConfig()
+	loader := clientcmd.NewNonInteractiveDeferredLoadingClientConfig(rules, overrides)
+	cluster, err := loader.ClientConfig()
 	switch {
 	case err == nil:
 		return cluster, nil
 	case clientcmd.IsEmptyConfig(err) && k.Kubeconfig != "":
-		return nil, fmt.Errorf("kubernetes.kubeconfig: %s has no current context; set kubernetes.context", k.Kubeconfig)
+		return nil, fmt.Errorf(
+			"kubernetes.kubeconfig: %s has no current context; set kubernetes.context", k.Kubeconfig)
 	case clientcmd.IsEmptyConfig(err):
-		return nil, errors.New("there is no Kubernetes cluster: this is not a pod, and neither kubernetes.kubeconfig, KUBECONFIG nor " +
-			"~/.kube/config names a cluster")
+		return nil, errors.New(
+			"there is no Kubernetes cluster: " +
+				"this is not a pod, and neither kubernetes.kubeconfig, KUBECONFIG nor " +
+				"~/.kube/config names a cluster")
 	case k.Kubeconfig != "" && errors.Is(err, os.ErrNotExist):
 		return nil, fmt.Errorf("kubernetes.kubeconfig: there is no file %s", k.Kubeconfig)
 	}

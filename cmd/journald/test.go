@@ -19,7 +19,11 @@ import (
 	"github.com/leadership-journal/journald/scenario"
 )
 
-// testCommand has the options of `journald test`.
+// testCommand implements `journald test`, which runs scenarios. A scenario is a
+// YAML file with events, injected faults and the expected outcome. It runs
+// against journald's real decision logic on a virtual clock. The objects to
+// which leaders are published are simulated, unless --backend selects a real
+// Kubernetes API server or ZooKeeper.
 type testCommand struct {
 	*process
 	verbose    bool
@@ -45,8 +49,10 @@ func (p *process) newTest() *cobra.Command {
 		Args: cobra.MinimumNArgs(1),
 		RunE: func(c *cobra.Command, args []string) error { return t.run(c.Context(), args) },
 	}
+
 	c.Flags().BoolVarP(&t.verbose, "verbose", "v", false, "print the journal of each run")
-	c.Flags().StringVar(&t.backend, "backend", "", "k8s or zk: run on a real API server or ZooKeeper (default simulated)")
+	c.Flags().StringVar(&t.backend, "backend", "",
+		"k8s or zk: run on a real API server or ZooKeeper (default simulated)")
 	c.Flags().StringVar(&t.namespace, "namespace", "default", "k8s: namespace of the objects")
 	c.Flags().StringVar(&t.kubernetes.Kubeconfig, "kubeconfig", "", "k8s: kubeconfig file")
 	c.Flags().StringVar(&t.kubernetes.Context, "context", "", "k8s: context of the kubeconfig")
@@ -57,8 +63,8 @@ func (p *process) newTest() *cobra.Command {
 
 // zookeeperServers returns the servers of the environment, or the default ones.
 func (p *process) zookeeperServers() []string {
-	if named := p.env(config.Variable("zookeeper.servers")); named != "" {
-		return strings.Split(named, ",")
+	if servers := p.env(config.Variable("zookeeper.servers")); servers != "" {
+		return strings.Split(servers, ",")
 	}
 	return config.Default().ZooKeeper.Servers
 }
@@ -68,15 +74,18 @@ func (t *testCommand) run(ctx context.Context, args []string) error {
 	if err != nil {
 		return err
 	}
-	backend, end, err := t.open(ctx)
+
+	backend, closeBackend, err := t.openBackend(ctx)
 	if err != nil {
 		return err
 	}
-	defer end()
+	defer closeBackend()
+
 	options := scenario.Options{Backend: backend}
 	if t.verbose {
 		options.Journal = t.out
 	}
+
 	count := map[outcome]int{}
 	for _, file := range files {
 		result, err := t.runFile(ctx, file, options)
@@ -85,9 +94,11 @@ func (t *testCommand) run(ctx context.Context, args []string) error {
 		}
 		count[result]++
 	}
+
 	switch failed := count[scenarioFailed]; {
 	case count[scenarioInvalid] > 0:
-		return usageError(fmt.Errorf("%d of %d scenarios are invalid, and %d failed", count[scenarioInvalid], len(files), failed))
+		return usageError(fmt.Errorf("%d of %d scenarios are invalid, and %d failed",
+			count[scenarioInvalid], len(files), failed))
 	case failed > 0:
 		return negativeAnswer(fmt.Errorf("%d of %d scenarios failed", failed, len(files)))
 	}
@@ -109,13 +120,16 @@ func (t *testCommand) runFile(ctx context.Context, file string, o scenario.Optio
 	if ctx.Err() != nil {
 		return scenarioFailed, ctx.Err()
 	}
+
 	s, err := scenario.LoadFile(file)
 	if err != nil {
 		fmt.Fprintf(t.out, "ERROR %s\n", err)
 		return scenarioInvalid, nil
 	}
+
 	began := time.Now()
-	switch err := scenario.Run(ctx, s, o); {
+	err = scenario.Run(ctx, s, o)
+	switch {
 	case err == nil:
 		fmt.Fprintf(t.out, "ok    %s (%s)\n", file, formatDuration(time.Since(began)))
 	case errors.Is(err, scenario.ErrInexpressible):
@@ -125,7 +139,8 @@ func (t *testCommand) runFile(ctx context.Context, file string, o scenario.Optio
 		return scenarioFailed, nil
 	case errors.Is(err, zkbackend.ErrUnreachable):
 		return scenarioFailed, unreachableError(fmt.Errorf("%s: %w", file, err))
-	case t.backend == "" && ctx.Err() == nil: // the error must be in the file
+	case t.backend == "" && ctx.Err() == nil:
+		// With no real backend and no interruption, only the file can be wrong.
 		fmt.Fprintf(t.out, "ERROR %s: %s\n", file, err)
 		return scenarioInvalid, nil
 	default:
@@ -147,6 +162,7 @@ func findScenarios(args []string) ([]string, error) {
 			files = append(files, arg)
 			continue
 		}
+
 		found, err := filepath.Glob(filepath.Join(arg, "*.yaml"))
 		if err != nil || len(found) == 0 {
 			return nil, usageError(fmt.Errorf("%s has no *.yaml file", arg))
@@ -157,9 +173,11 @@ func findScenarios(args []string) ([]string, error) {
 	return files, nil
 }
 
-// open returns the backend, or nil for simulated targets. It also returns a
-// function that closes the backend.
-func (t *testCommand) open(ctx context.Context) (backend scenario.Backend, end func(), err error) {
+// openBackend returns the backend that --backend selects, or nil for simulated
+// targets, and a function that closes it.
+func (t *testCommand) openBackend(
+	ctx context.Context,
+) (backend scenario.Backend, closeBackend func(), err error) {
 	noClose := func() {}
 	logger := slog.New(slog.DiscardHandler)
 	switch t.backend {
@@ -185,7 +203,8 @@ func (t *testCommand) open(ctx context.Context) (backend scenario.Backend, end f
 		}
 		return backend, backend.Close, nil
 	}
-	return nil, nil, usageError(fmt.Errorf("unknown --backend %s; this version has k8s and zk", t.backend))
+	return nil, nil, usageError(fmt.Errorf("unknown --backend %s; this version has k8s and zk",
+		t.backend))
 }
 
 func indent(text string) string { return "      " + strings.ReplaceAll(text, "\n", "\n      ") }

@@ -16,12 +16,17 @@ import (
 	"github.com/leadership-journal/journald/replay"
 )
 
-// timelinePrinter prints the entries of a timeline while the journal is read.
-// It does not keep them.
+// timelinePrinter renders the output of `journald replay`: the entries of the
+// timeline, such as terms and gaps without a leader, and then the totals for
+// each component.
+//
+// Entries are printed as they are found and are never buffered. Tables
+// therefore have fixed column widths, and the JSON document is written
+// piecemeal: printElement opens it, and printSummary closes it.
 type timelinePrinter struct {
 	command       *replayCommand
 	options       replay.Options
-	entries       int  // number of entries
+	entries       int  // entries so far, including those skipped by --after
 	withoutGroup  int  // number of entries that have no group
 	headerPrinted bool // the header of the table was printed
 }
@@ -41,7 +46,8 @@ func (t *timelinePrinter) printFunc() func(*replay.Entry) error {
 		emit = t.printGap
 	}
 	return func(e *replay.Entry) error {
-		if t.entries++; e.Group == "" { // a takeover concerns all groups
+		t.entries++
+		if e.Group == "" { // a takeover concerns all groups
 			t.withoutGroup++
 		}
 		if e.Sequence <= t.command.after && !e.Open {
@@ -87,10 +93,12 @@ func (t *timelinePrinter) printRow(e *replay.Entry) error {
 		t.headerPrinted = true
 		fmt.Fprintf(t.command.out, entryFormat, "SEQUENCE", "TIME", "WHAT HAPPENED")
 	}
+
 	text := e.Says + causeText(e.Causes)
 	if e.Sender != "" {
 		text += " (" + e.Sender + ")"
 	}
+
 	// With a single component its name is not repeated.
 	if t.options.Group == "" || t.options.Component == "" {
 		if about := strings.Trim(e.Group+"/"+e.Component, "/"); about != "" {
@@ -103,21 +111,24 @@ func (t *timelinePrinter) printRow(e *replay.Entry) error {
 	return nil
 }
 
-// causeText describes the records that have caused an entry. Those with the
-// same description are combined.
+// causeText describes the records that caused an entry. Consecutive causes with
+// the same text are merged: " (because of 4, 5: TEXT; 9: OTHER TEXT)".
 func causeText(causes []replay.Cause) string {
-	var words []string
+	var parts []string
 	for rest := causes; len(rest) > 0; {
-		says, sequences := rest[0].Says, []string(nil)
+		says := rest[0].Says
+		var sequences []string
 		for len(rest) > 0 && rest[0].Says == says {
-			sequences, rest = append(sequences, strconv.FormatUint(rest[0].Sequence, 10)), rest[1:]
+			sequences = append(sequences, strconv.FormatUint(rest[0].Sequence, 10))
+			rest = rest[1:]
 		}
-		words = append(words, strings.Join(sequences, ", ")+": "+says)
+		parts = append(parts, strings.Join(sequences, ", ")+": "+says)
 	}
-	if len(words) == 0 {
+
+	if len(parts) == 0 {
 		return ""
 	}
-	return " (because of " + strings.Join(words, "; ") + ")"
+	return " (because of " + strings.Join(parts, "; ") + ")"
 }
 
 // printPartial prints the result up to an interruption, and says that it is
@@ -127,18 +138,22 @@ func (t *timelinePrinter) printPartial(timeline *replay.Timeline) error {
 	if !t.command.isWholeRange() {
 		return nil
 	}
+
 	s, err := timeline.End(time.Time{})
 	if err != nil {
 		return err
 	}
+
 	s.Partial = true
 	switch {
 	case t.command.format != "table":
+		// JSON output has the field Partial instead of a message.
 	case s.Records == 0:
 		fmt.Fprintln(t.command.out, "Interrupted before the start of the range.")
 		return nil
 	default:
-		fmt.Fprintf(t.command.out, "Interrupted at %s. The following is the result up to then, not for the whole range.\n",
+		fmt.Fprintf(t.command.out,
+			"Interrupted at %s. The following is the result up to then, not for the whole range.\n",
 			s.To.UTC().Format(time.RFC3339))
 	}
 	return t.printSummary(s)
@@ -149,6 +164,7 @@ func (t *timelinePrinter) printSummary(s *replay.Summary) error {
 	if s.Components == nil {
 		s.Components = []replay.Totals{}
 	}
+
 	switch t.command.format {
 	case "json":
 		if t.entries == 0 {
@@ -164,6 +180,7 @@ func (t *timelinePrinter) printSummary(s *replay.Summary) error {
 	case "jsonl":
 		return writeJSON(t.command.out, map[string]any{"summary": s}, "\n")
 	}
+
 	if t.command.gaps {
 		return t.printGapTotals(s)
 	}
@@ -181,16 +198,20 @@ func (t *timelinePrinter) printTotals(s *replay.Summary) error {
 	if len(s.Components) == 0 {
 		return nil
 	}
+
 	w := tabwriter.NewWriter(t.command.out, 0, 0, 2, ' ', 0)
 	fmt.Fprintln(w, "COMPONENT\tTERMS\tGAPS\tLEADERLESS\tYIELDS\tDRIFT\tALERTS")
 	for i := range s.Components {
 		c := &s.Components[i]
-		fmt.Fprintf(w, "%s\t%d\t%d\t%s\t%d\t%d\t%d\n", totalsName(c), c.Terms, c.Gaps, roundDuration(c.Leaderless),
+		fmt.Fprintf(w, "%s\t%d\t%d\t%s\t%d\t%d\t%d\n",
+			totalsName(c), c.Terms, c.Gaps, roundDuration(c.Leaderless),
 			c.Yields, c.Drifts, c.Alerts)
 	}
+
 	if err := w.Flush(); err != nil {
 		return fmt.Errorf("write the summary: %w", err)
 	}
+
 	for i := range s.Components {
 		if text := extraTotals(&s.Components[i]); text != "" {
 			fmt.Fprintln(t.command.out, wrapText(text, helpWidth))
@@ -201,41 +222,52 @@ func (t *timelinePrinter) printTotals(s *replay.Summary) error {
 
 func totalsName(c *replay.Totals) string { return strings.Trim(c.Group+"/"+c.Component, "/") }
 
-// extraTotals returns the totals that are not zero, of those that are zero for
-// most components.
+// extraTotals returns a sentence with the rarer totals, which have no column in
+// the table. It returns "" if they are all zero.
 func extraTotals(c *replay.Totals) string {
-	var words []string
+	var parts []string
 	if c.Gaps > 1 {
-		words = append(words, "the longest gap lasted "+roundDuration(c.LongestGap).String())
+		parts = append(parts, "the longest gap lasted "+roundDuration(c.LongestGap).String())
 	}
 	if c.Unconfirmed > 0 {
-		words = append(words, fmt.Sprintf("an elected leader was not confirmed for %s", roundDuration(c.Unconfirmed)))
+		parts = append(parts,
+			fmt.Sprintf("an elected leader was not confirmed for %s", roundDuration(c.Unconfirmed)))
 	}
-	for _, n := range []struct {
-		n  int
-		of string
-	}{{c.Overlaps, "overlap"}, {c.Holds, "hold"}, {c.Retries, "retried confirmation"}, {c.PushFailures, "failed write"}} {
-		if n.n > 0 {
-			words = append(words, plural(n.n, n.of))
+
+	counters := []struct {
+		count int
+		noun  string
+	}{
+		{c.Overlaps, "overlap"},
+		{c.Holds, "hold"},
+		{c.Retries, "retried confirmation"},
+		{c.PushFailures, "failed write"},
+	}
+
+	for _, counter := range counters {
+		if counter.count > 0 {
+			parts = append(parts, plural(counter.count, counter.noun))
 		}
 	}
+
 	if len(c.Ignored) > 0 {
-		words = append(words, plural(c.IgnoredTotal(), "record")+" without effect ("+ignoredText(c)+")")
+		parts = append(parts,
+			plural(c.IgnoredTotal(), "record")+" without effect ("+ignoredText(c)+")")
 	}
-	if len(words) == 0 {
+	if len(parts) == 0 {
 		return ""
 	}
-	return totalsName(c) + ": " + strings.Join(words, "; ") + "."
+	return totalsName(c) + ": " + strings.Join(parts, "; ") + "."
 }
 
 // ignoredText returns the number of records without effect, by verdict.
 func ignoredText(c *replay.Totals) string {
-	var words []string
+	var parts []string
 	for verdict, n := range c.Ignored {
-		words = append(words, string(verdict)+" "+strconv.Itoa(n))
+		parts = append(parts, string(verdict)+" "+strconv.Itoa(n))
 	}
-	slices.Sort(words)
-	return strings.Join(words, ", ")
+	slices.Sort(parts)
+	return strings.Join(parts, ", ")
 }
 
 // emptyText returns the message for a result without entries.
@@ -244,17 +276,21 @@ func (t *timelinePrinter) emptyText(s *replay.Summary) string {
 	if t.options.Group != "" {
 		prefix = strings.Trim(t.options.Group+"/"+t.options.Component, "/") + ": no"
 	}
+
+	from := s.From.UTC().Format(time.RFC3339)
+	to := s.To.UTC().Format(time.RFC3339)
+	hasLateEnds := func(c replay.Totals) bool { return c.Unmeasured > 0 }
 	switch {
 	case s.Records == 0 && !s.From.Before(s.To):
 		return "There are no records in this range."
-	case t.command.gaps && slices.ContainsFunc(s.Components, func(c replay.Totals) bool { return c.Unmeasured > 0 }):
-		return fmt.Sprintf("%s known time without a leader from %s to %s, but some ends of terms were recorded late.",
-			prefix, s.From.UTC().Format(time.RFC3339), s.To.UTC().Format(time.RFC3339))
+	case t.command.gaps && slices.ContainsFunc(s.Components, hasLateEnds):
+		return fmt.Sprintf(
+			"%s known time without a leader from %s to %s, but some ends of terms were recorded late.",
+			prefix, from, to)
 	case t.command.gaps:
-		return fmt.Sprintf("%s time without a leader from %s to %s.", prefix, s.From.UTC().Format(time.RFC3339),
-			s.To.UTC().Format(time.RFC3339))
+		return fmt.Sprintf("%s time without a leader from %s to %s.", prefix, from, to)
 	}
-	return fmt.Sprintf("No matching entries from %s to %s.", s.From.UTC().Format(time.RFC3339), s.To.UTC().Format(time.RFC3339))
+	return fmt.Sprintf("No matching entries from %s to %s.", from, to)
 }
 
 // roundDuration rounds to milliseconds, or to microseconds below one
@@ -268,9 +304,9 @@ func roundDuration(d policy.Duration) policy.Duration {
 }
 
 // plural returns a number with its noun.
-func plural[N int | uint64](n N, of string) string {
+func plural[N int | uint64](n N, noun string) string {
 	if n == 1 {
-		return "1 " + of
+		return "1 " + noun
 	}
-	return fmt.Sprintf("%d %ss", n, of)
+	return fmt.Sprintf("%d %ss", n, noun)
 }

@@ -15,13 +15,21 @@ import (
 )
 
 func (p *process) newToken() *cobra.Command {
-	c := &cobra.Command{Use: "token", Short: "Create tokens for clients", Args: rejectUnknownCommand, RunE: showHelp}
+	c := &cobra.Command{
+		Use:   "token",
+		Short: "Create tokens for clients",
+		Args:  rejectUnknownCommand,
+		RunE:  showHelp,
+	}
 	c.AddCommand(p.newTokenCreate())
 	return c
 }
 
 func showHelp(c *cobra.Command, _ []string) error { return c.Help() }
 
+// newTokenCreate returns `journald token create`. The server's token file holds
+// only a name and a hash for each bearer token, so the token itself is printed
+// once and can't be recovered later.
 func (p *process) newTokenCreate() *cobra.Command {
 	var file string
 	c := &cobra.Command{
@@ -45,27 +53,34 @@ func (p *process) newTokenCreate() *cobra.Command {
 			return err
 		},
 	}
-	c.Flags().StringVar(&file, "file", "", "file of auth.tokens; created if missing (default: print the line for it)")
+
+	c.Flags().StringVar(&file, "file", "",
+		"file of auth.tokens; created if missing (default: print the line for it)")
 	return c
 }
 
-// addTokenLine adds the line of a new token to a file, unless that has the name
-// already.
+// addTokenLine appends line to the token file at path, creating the file if
+// necessary. It fails if the file already has a token for name.
 func addTokenLine(path, name, line string) (err error) {
 	file, err := os.OpenFile(path, os.O_RDWR|os.O_CREATE, 0o600)
 	if err != nil {
 		return fmt.Errorf("open the file of tokens: %w", err)
 	}
 	defer func() { err = errors.Join(err, file.Close()) }()
+
 	text, err := io.ReadAll(file)
 	if err != nil {
 		return fmt.Errorf("read the file of tokens: %w", err)
 	}
-	for one := range strings.Lines(string(text)) {
-		if fields := strings.Fields(one); len(fields) > 0 && fields[0] == name {
-			return usageError(fmt.Errorf("%s has a token for %s already; delete its line to replace it", path, name))
+
+	for existing := range strings.Lines(string(text)) {
+		if fields := strings.Fields(existing); len(fields) > 0 && fields[0] == name {
+			return usageError(fmt.Errorf(
+				"%s has a token for %s already; delete its line to replace it", path, name))
 		}
 	}
+
+	// A file that was edited by hand may lack its final newline.
 	if len(text) > 0 && text[len(text)-1] != '\n' {
 		line = "\n" + line
 	}
@@ -76,7 +91,12 @@ func addTokenLine(path, name, line string) (err error) {
 }
 
 func newAuth(r *remote) *cobra.Command {
-	c := &cobra.Command{Use: "auth", Short: "Explain identities and rights, create keys", Args: rejectUnknownCommand, RunE: showHelp}
+	c := &cobra.Command{
+		Use:   "auth",
+		Short: "Explain identities and rights, create keys",
+		Args:  rejectUnknownCommand,
+		RunE:  showHelp,
+	}
 	c.AddCommand(r.newCanI(), newWhoami(r), r.newKeygen())
 	return c
 }
@@ -89,14 +109,18 @@ func newWhoami(r *remote) *cobra.Command {
 		Args:    cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
 			var id api.Identity
-			switch err := r.get(c.Context(), "/v1/identity", &id); {
+			err := r.get(c.Context(), "/v1/identity", &id)
+			switch {
 			case err != nil:
 				return err
 			case !id.Authentication:
-				return negativeAnswer(errors.New("the server has no identities: everybody may do everything"))
+				return negativeAnswer(errors.New(
+					"the server has no identities: everybody may do everything"))
 			case id.Name == "":
-				return negativeAnswer(errors.New("no credentials were sent; set --token-file or --cert-file"))
+				return negativeAnswer(errors.New(
+					"no credentials were sent; set --token-file or --cert-file"))
 			}
+
 			for _, name := range append([]string{id.Name}, id.Aliases...) {
 				fmt.Fprintln(r.out, printable(name))
 			}
@@ -130,26 +154,36 @@ func (p *process) newCanI() *cobra.Command {
 			return p.answerCanI(effective, id, args)
 		},
 	}
+
 	addConfigFlags(c, &file)
-	c.Flags().StringVar(&name, "as", "", "identity, such as kubernetes:NAMESPACE/ACCOUNT; NAME means token:NAME")
-	c.Flags().StringArrayVar(&groups, "as-group", nil, "group of the identity at the OIDC provider; repeatable")
+	c.Flags().StringVar(&name, "as", "",
+		"identity, such as kubernetes:NAMESPACE/ACCOUNT; NAME means token:NAME")
+	c.Flags().StringArrayVar(&groups, "as-group", nil,
+		"group of the identity at the OIDC provider; repeatable")
 	_ = c.MarkFlagRequired("as") // fails only for an unknown flag
 	return c
 }
 
+// answerCanI evaluates the access rules of c locally, without a server, and
+// prints the rule that allows the request. args holds the verb and, optionally,
+// GROUP[/COMPONENT]. If no rule allows it, the exit code is exitNegative.
 func (p *process) answerCanI(c *config.Effective, id *access.Identity, args []string) error {
 	verb := access.Verb(args[0])
 	if !access.IsVerb(verb) {
 		return usageError(fmt.Errorf("%q is no verb; known are %s", verb, access.VerbNames()))
 	}
+
 	group, component := "", ""
 	if len(args) > 1 {
 		group, component, _ = strings.Cut(args[1], "/")
 	}
+
 	rule := access.Rules(c.Auth.Rules).Allow(id, verb, group, component)
 	if rule == nil {
 		if !c.HasIdentities() {
-			fmt.Fprintln(p.err, "This configuration has no identities, so its server asks no rules; --config names another.")
+			fmt.Fprintln(p.err,
+				"This configuration has no identities, so its server asks no rules; "+
+					"--config names another.")
 		}
 		fmt.Fprintln(p.out, "no: no rule allows it")
 		return negativeAnswer(errReported)

@@ -1,3 +1,5 @@
 package main
 
-import _ "time/tzdata" // --at takes names of zones, and Windows and the image have none
+// Flags such as --at accept time zone names. Windows and the container image
+// have no time zone database, so one is embedded in the program.
+import _ "time/tzdata"

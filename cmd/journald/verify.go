@@ -25,7 +25,16 @@ const (
 	ruleTarget = "target" // the target shows the right leader
 )
 
-// verifyCommand has the options of `journald verify`.
+// verifyCommand implements `journald verify`, a full audit of a journal.
+//
+// It first collects claims. A claim is a statement, by a signed checkpoint or a
+// snapshot, that the first N records have a certain Merkle root or result in a
+// certain state (the view). It then replays all records, recomputes these
+// hashes, and checks each recorded decision against the rules. Finally, for a
+// live server, it checks that the published leaders match the view.
+//
+// A mismatch is reported as a violation, and the audit goes on. Its steps
+// return an error only if they could not be carried out.
 type verifyCommand struct {
 	*remote
 	source      *source
@@ -34,8 +43,8 @@ type verifyCommand struct {
 	authorsFile string
 	authors     []string          // trusted public keys of authors
 	checkpoints *checkpointReader // trusted keys
-	// Public key of the newest checkpoint, as the server or the file states
-	// it. It is empty if there is no checkpoint.
+	// signer is the public key of the newest checkpoint, as stated by the
+	// server or the file. It is empty if there is no checkpoint.
 	signer     string
 	violations *violationPrinter
 }
@@ -59,15 +68,18 @@ func newVerify(r *remote) *cobra.Command {
 		Example: "  journald verify\n" +
 			"  journald verify --file journal.jsonl.gz\n" +
 			"  journald verify --checkpoint kept.note\n" +
-			"  journald verify --file journal.jsonl.gz --checkpoint kept.note \\\n      --key journald/a+7d1f2a30+AbC…",
+			"  journald verify --file journal.jsonl.gz --checkpoint kept.note \\\n" +
+			"      --key journald/a+7d1f2a30+AbC…",
 		Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error { return v.run(c.Context()) },
 	}
+
 	v.source = addSource(c, r)
 	c.Flags().StringVar(&v.checkpoint, "checkpoint", "",
 		"check that the journal has all records of the signed checkpoint in `FILE`")
 	v.checkpoints.addKeyFlag(c)
-	c.Flags().StringVar(&v.authorsFile, "authors", "", "trust only the public keys in `FILE` for signed events")
+	c.Flags().StringVar(&v.authorsFile, "authors", "",
+		"trust only the public keys in `FILE` for signed events")
 	c.Flags().StringVarP(&v.format, "output", "o", "table", "table, json, jsonl")
 	completeFlag(c, "output", cobra.FixedCompletions(streamFormats(), noFileCompletion))
 	return c
@@ -86,68 +98,87 @@ func (v *verifyCommand) run(ctx context.Context) error {
 			return usageError(fmt.Errorf("--authors: %w", err))
 		}
 	}
+
 	v.violations = &violationPrinter{out: v.out, format: v.format}
-	claims, err := v.checkpointFlagClaims(ctx)
+	saved, err := v.checkpointFlagClaims(ctx)
 	if err != nil {
 		return err
 	}
+
 	newest, err := v.newestClaims(ctx)
 	if err != nil {
 		return err
 	}
+
 	snapshots, err := v.snapshotClaims(ctx)
 	if err != nil {
 		return err
 	}
-	sum, err := v.readJournal(ctx, slices.Concat(claims, newest, snapshots))
+
+	summary, err := v.readJournal(ctx, slices.Concat(saved, newest, snapshots))
 	if err != nil {
 		return err
 	}
+
 	counts := comparisonCounts{Snapshots: len(snapshots)}
 	if counts.Targets, counts.Unread, err = v.compareTargets(ctx); err != nil {
 		return err
 	}
+
 	v.printKeyHint()
-	if sum.Signed > 0 && v.authors == nil {
-		fmt.Fprintln(v.err, "The keys of the authors are those in the events; --authors names trusted ones.")
+	if summary.Signed > 0 && v.authors == nil {
+		fmt.Fprintln(v.err,
+			"The keys of the authors are those in the events; --authors names trusted ones.")
 	}
-	return v.violations.printSummary(v.err, sum, counts)
+	return v.violations.printSummary(v.err, summary, counts)
 }
 
 // readJournal reads the journal and reports its violations.
-func (v *verifyCommand) readJournal(ctx context.Context, claims []verify.Claim) (verify.Summary, error) {
+func (v *verifyCommand) readJournal(
+	ctx context.Context, claims []verify.Claim,
+) (verify.Summary, error) {
 	reader := v.source.reader()
 	progress := v.newProgress("verify", reader.Last)
 	defer progress.clear()
-	sum, err := verify.Run(ctx, progressSource{reader, progress}, verify.Options{
-		Claims: claims, Authors: v.authors, Report: v.violations.add, Once: v.source.file == "-",
-		End: func() []verify.Claim { return v.endClaims(reader.End()) },
+
+	summary, err := verify.Run(ctx, progressSource{Source: reader, progress: progress}, verify.Options{
+		Claims:  claims,
+		Authors: v.authors,
+		Report:  v.violations.add,
+		Once:    v.source.file == "-",
+		End:     func() []verify.Claim { return v.endClaims(reader.End()) },
 	})
 	progress.clear()
 	switch {
 	case ctx.Err() != nil:
-		return sum, progress.interrupted(ctx, err, "")
+		return summary, progress.interrupted(ctx, err, "")
 	case errors.Is(err, errExportInterrupted), errors.Is(err, export.ErrDamaged) && v.source.file == "":
-		return sum, v.explainInterruption(ctx, err, sum.Last)
+		// A broken stream from a server is not yet evidence of a damaged
+		// journal.
+		return summary, v.explainInterruption(ctx, err, summary.Last)
 	case errors.Is(err, export.ErrDamaged):
-		v.violations.add(damageViolation(err, sum.Last))
+		v.violations.add(damageViolation(err, summary.Last))
 	default:
-		return sum, err
+		return summary, err
 	}
-	return sum, nil
+	return summary, nil
 }
 
 // explainInterruption handles an interrupted export. If the reason is a missing
 // record, it reports that. Otherwise it returns an error with the advice to
 // repeat the command.
-func (v *verifyCommand) explainInterruption(ctx context.Context, broke error, last uint64) error {
+func (v *verifyCommand) explainInterruption(ctx context.Context, exportErr error, last uint64) error {
 	n, missing, err := v.findMissingRecord(ctx, last)
 	if err != nil {
-		return fmt.Errorf("%w\nthe export was interrupted after record %d, and the next records can't be read: %w", broke, last, err)
+		return fmt.Errorf(
+			"%w\nthe export was interrupted after record %d, and the next records can't be read: %w",
+			exportErr, last, err)
 	}
 	if missing == nil {
-		return unreachableError(fmt.Errorf("%w\nthe export was interrupted after record %d, and no record is missing there; repeat the command",
-			broke, last))
+		return unreachableError(fmt.Errorf(
+			"%w\nthe export was interrupted after record %d, and no record is missing there; "+
+				"repeat the command",
+			exportErr, last))
 	}
 	v.violations.add(verify.Violation{Sequence: n, Rule: verify.Sequence, Detail: missing.Detail})
 	return nil
@@ -155,43 +186,51 @@ func (v *verifyCommand) explainInterruption(ctx context.Context, broke error, la
 
 // damageViolation returns the violation for a damaged file.
 func damageViolation(err error, last uint64) verify.Violation {
-	found := verify.Violation{Sequence: last, Rule: ruleFile, Detail: err.Error()}
+	violation := verify.Violation{Sequence: last, Rule: ruleFile, Detail: err.Error()}
 	if fault, ok := errors.AsType[*export.Fault](err); ok {
-		found.Detail = fault.Error()
+		violation.Detail = fault.Error()
 		if fault.Record > 0 {
-			found.Sequence = fault.Record
+			violation.Sequence = fault.Record
 		}
 	}
-	return found
+	return violation
 }
 
 // compareTargets compares all targets with the view, as `journald diff` does.
 // It returns the number of targets that were compared, and of those that could
 // not be read.
-func (v *verifyCommand) compareTargets(ctx context.Context) (known, unread int, err error) {
+func (v *verifyCommand) compareTargets(ctx context.Context) (compared, unread int, err error) {
 	if v.source.file != "" {
 		return 0, 0, nil
 	}
+
 	d := &diffCommand{remote: v.remote}
 	rows, err := d.rows(ctx, "")
 	if err != nil {
 		return 0, 0, fmt.Errorf("compare the targets with the view: %w", err)
 	}
+
 	for i := range rows {
 		switch r := &rows[i]; r.State {
 		case compare.Differs:
 			v.violations.add(verify.Violation{
-				Sequence: intentSequence(r), Rule: ruleTarget, About: r.Group + "/" + r.Component,
-				Detail: fmt.Sprintf("%s differs: %s; see `journald diff`", printable(r.Target), orDash(r.Reason)),
+				Sequence: intentSequence(r),
+				Rule:     ruleTarget,
+				About:    r.Group + "/" + r.Component,
+				Detail: fmt.Sprintf("%s differs: %s; see `journald diff`",
+					printable(r.Target), orDash(r.Reason)),
 			})
 		case api.Unreachable:
 			unread++
-			fmt.Fprintf(v.err, "%s/%s at %s can't be read: %s\n", r.Group, r.Component, printable(r.Target), printable(r.Error))
+			fmt.Fprintf(v.err, "%s/%s at %s can't be read: %s\n",
+				r.Group, r.Component, printable(r.Target), printable(r.Error))
 		}
 	}
 	return len(rows) - unread, unread, nil
 }
 
+// intentSequence returns the sequence of the record that the target should
+// show, or 0 if there is none.
 func intentSequence(r *api.DiffRow) uint64 {
 	if r.Expected == nil {
 		return 0

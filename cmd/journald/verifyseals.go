@@ -12,23 +12,30 @@ import (
 	"github.com/leadership-journal/journald/replay/verify"
 )
 
-// checkpointFlagClaims returns the Merkle root and the view hash in the
-// checkpoint from --checkpoint, as claims to verify.
+// checkpointFlagClaims returns the claims of the checkpoint in --checkpoint. A
+// checkpoint is a signed statement that the first N records have a certain
+// Merkle root and result in a certain state. `journald verify` recomputes both
+// from the records. The functions here only decide whether to trust the
+// signature.
 //
-// If no trusted key has signed the checkpoint, it reports a violation and
-// returns none. With a server, the server's key is trusted by default, as for
-// `journald proof`. A file could contain any key, so it needs --key.
+// A checkpoint that no key in --key has signed is reported as a violation, and
+// yields no claims. Without --key, a server's own key is trusted. An exported
+// file could contain any key, so it requires --key.
 func (v *verifyCommand) checkpointFlagClaims(ctx context.Context) ([]verify.Claim, error) {
 	if v.checkpoint == "" {
 		return nil, nil
 	}
-	known := len(v.checkpoints.keys) > 0
-	if !known && v.source.file != "" {
-		return nil, usageError(errors.New("--checkpoint with --file needs --key: the public key that `journald checkpoint` printed with the " +
-			"checkpoint; without it a checkpoint proves nothing"))
+
+	hasTrustedKeys := len(v.checkpoints.keys) > 0
+	if !hasTrustedKeys && v.source.file != "" {
+		return nil, usageError(errors.New(
+			"--checkpoint with --file needs --key: " +
+				"the public key that `journald checkpoint` printed with the " +
+				"checkpoint; without it a checkpoint proves nothing"))
 	}
+
 	c, err := v.checkpoints.readCheckpoint(ctx, v.checkpoint)
-	if known && (errors.Is(err, seal.ErrUnknownKey) || errors.Is(err, seal.ErrAltered)) {
+	if hasTrustedKeys && (errors.Is(err, seal.ErrUnknownKey) || errors.Is(err, seal.ErrAltered)) {
 		v.violations.add(verify.Violation{Rule: ruleKey, Detail: err.Error()})
 		return nil, nil
 	}
@@ -40,8 +47,8 @@ func (v *verifyCommand) checkpointFlagClaims(ctx context.Context) ([]verify.Clai
 
 // claimsOf returns the Merkle root and the view hash in a checkpoint, as claims
 // to verify.
-func claimsOf(by string, c *seal.Checkpoint) []verify.Claim {
-	return []verify.Claim{{By: by, Sequence: c.Size, Root: c.Root, View: c.View}}
+func claimsOf(claimant string, c *seal.Checkpoint) []verify.Claim {
+	return []verify.Claim{{By: claimant, Sequence: c.Size, Root: c.Root, View: c.View}}
 }
 
 // newestClaims returns the claims of the newest checkpoint, which the server
@@ -50,7 +57,8 @@ func (v *verifyCommand) newestClaims(ctx context.Context) ([]verify.Claim, error
 	if v.source.file != "" {
 		return nil, nil
 	}
-	const by = "the server's newest checkpoint"
+
+	const claimant = "the server's newest checkpoint"
 	var c api.Checkpoint
 	err := v.get(ctx, "/v1/checkpoint", &c)
 	if p, ok := errors.AsType[*problem](err); ok {
@@ -58,7 +66,7 @@ func (v *verifyCommand) newestClaims(ctx context.Context) ([]verify.Claim, error
 		case "not-sealed":
 			return nil, nil
 		case "altered":
-			v.violations.add(verify.Violation{Rule: ruleKey, Detail: by + ": " + p.Detail})
+			v.violations.add(verify.Violation{Rule: ruleKey, Detail: claimant + ": " + p.Detail})
 			return nil, nil
 		}
 	}
@@ -66,18 +74,24 @@ func (v *verifyCommand) newestClaims(ctx context.Context) ([]verify.Claim, error
 		return nil, fmt.Errorf("read the newest checkpoint: %w", err)
 	}
 	v.signer = strings.TrimSpace(c.Key)
-	return v.noteClaims(by, c.Size, c.Note, c.Key), nil
+	return v.noteClaims(claimant, c.Size, c.Note, c.Key), nil
 }
 
 // noteClaims returns the claims of a signed checkpoint. If no trusted key has
 // signed it, it reports a violation and returns none.
-func (v *verifyCommand) noteClaims(by string, sequence uint64, note, offered string) []verify.Claim {
-	c, err := seal.Open([]byte(note), v.checkpoints.trustedKeys(offered)...)
+func (v *verifyCommand) noteClaims(
+	claimant string, sequence uint64, note, offeredKey string,
+) []verify.Claim {
+	c, err := seal.Open([]byte(note), v.checkpoints.trustedKeys(offeredKey)...)
 	if err != nil {
-		v.violations.add(verify.Violation{Sequence: sequence, Rule: ruleKey, Detail: by + ": " + err.Error()})
+		v.violations.add(verify.Violation{
+			Sequence: sequence,
+			Rule:     ruleKey,
+			Detail:   claimant + ": " + err.Error(),
+		})
 		return nil
 	}
-	return claimsOf(by, &c)
+	return claimsOf(claimant, &c)
 }
 
 // endClaims returns the claims in the last line of an export: the hash of the
@@ -91,28 +105,43 @@ func (v *verifyCommand) endClaims(end *export.End) []verify.Claim {
 		v.compareSigner(end)
 		return nil
 	}
+
 	claims := []verify.Claim{{By: "the end of the file", Sequence: end.Last, View: end.ViewHash}}
 	if end.Checkpoint == "" {
+		// With --key the user expects a signature. A forger must not get past
+		// that by removing the checkpoint.
 		if len(v.checkpoints.keys) > 0 && v.checkpoint == "" {
-			v.violations.add(verify.Violation{Sequence: end.Last, Rule: ruleKey,
+			v.violations.add(verify.Violation{
+				Sequence: end.Last,
+				Rule:     ruleKey,
 				Detail: "the file has no checkpoint, so no key has signed it: " +
-					"it may have any content"})
+					"it may have any content",
+			})
 		}
 		return claims
 	}
+
 	v.signer = end.Key
-	return append(claims, v.noteClaims("the file's own checkpoint", end.Last, end.Checkpoint, end.Key)...)
+	return append(claims,
+		v.noteClaims("the file's own checkpoint", end.Last, end.Checkpoint, end.Key)...)
 }
 
 // compareSigner reports a violation if the newest checkpoint has the name of
 // the server's key, but was signed with another key.
 func (v *verifyCommand) compareSigner(end *export.End) {
-	own, _, _ := strings.Cut(end.Key, "+")
-	signer, _, _ := strings.Cut(v.signer, "+")
-	if withoutRandomPart(signer) == withoutRandomPart(own) && v.signer != end.Key {
-		v.violations.add(verify.Violation{Sequence: end.Last, Rule: ruleKey, Detail: fmt.Sprintf("the server's newest checkpoint is "+
-			"signed in its name with the key %s, and its own is %s: it was forged, or the server got a new key in the last minute",
-			v.signer, end.Key)})
+	// A public key has the form NAME+HASH+BASE64.
+	serverKeyName, _, _ := strings.Cut(end.Key, "+")
+	signerName, _, _ := strings.Cut(v.signer, "+")
+	sameInstance := withoutRandomPart(signerName) == withoutRandomPart(serverKeyName)
+	if sameInstance && v.signer != end.Key {
+		v.violations.add(verify.Violation{
+			Sequence: end.Last,
+			Rule:     ruleKey,
+			Detail: fmt.Sprintf("the server's newest checkpoint is "+
+				"signed in its name with the key %s, and its own is %s: "+
+				"it was forged, or the server got a new key in the last minute",
+				v.signer, end.Key),
+		})
 	}
 }
 

@@ -14,13 +14,18 @@ import (
 	"github.com/leadership-journal/journald/view"
 )
 
-// snapshotClaims returns the view hashes of the server's snapshots, as claims
-// to verify. It restores each snapshot, which must have the hash in its name.
-// When the journal is read, the hashes are compared with those of the view.
+// snapshotClaims prepares the audit of the server's snapshots. A server starts
+// from a snapshot instead of replaying the journal, so an altered snapshot
+// would corrupt its state even if all records are intact.
+//
+// Each snapshot is downloaded, and must have the hash under which it is stored.
+// Its hash is returned as a claim, which `journald verify` compares with the
+// state that it computes from the records. An exported file has no snapshots.
 func (v *verifyCommand) snapshotClaims(ctx context.Context) ([]verify.Claim, error) {
 	if v.source.file != "" {
 		return nil, nil
 	}
+
 	var list api.Snapshots
 	err := v.get(ctx, "/v1/snapshots", &list)
 	if p, ok := errors.AsType[*problem](err); ok && p.Status == http.StatusNotFound {
@@ -29,52 +34,78 @@ func (v *verifyCommand) snapshotClaims(ctx context.Context) ([]verify.Claim, err
 	if err != nil {
 		return nil, fmt.Errorf("list the snapshots: %w", err)
 	}
+
 	claims := make([]verify.Claim, 0, len(list.Snapshots))
 	for _, s := range list.Snapshots {
-		hash, err := s.ViewHash, error(nil)
-		// A snapshot of another version can't be restored. journald
-		// doesn't use it either.
+		hash := s.ViewHash
+		// A snapshot of another version can't be restored. The server doesn't
+		// use it either.
 		if view.HashVersion(hash) == view.Version {
 			hash, err = v.restoredHash(ctx, &s)
+			if err != nil {
+				return nil, err
+			}
 		}
-		switch {
-		case err != nil:
-			return nil, err
-		case hash == "":
-			continue // the server has deleted the snapshot in the meantime, or the problem is already reported
-		case hash != s.ViewHash:
-			v.violations.add(verify.Violation{Sequence: s.Sequence, Rule: verify.Hash,
-				Detail: "the snapshot does not have the hash in its name"})
+		if hash == "" {
+			continue // deleted, or already reported as damaged
 		}
-		claims = append(claims, verify.Claim{By: fmt.Sprintf("the snapshot at %d", s.Sequence), Sequence: s.Sequence, View: hash})
+
+		if hash != s.ViewHash {
+			v.violations.add(verify.Violation{
+				Sequence: s.Sequence,
+				Rule:     verify.Hash,
+				Detail:   "the snapshot does not have the hash in its name",
+			})
+		}
+
+		claims = append(claims, verify.Claim{
+			By:       fmt.Sprintf("the snapshot at %d", s.Sequence),
+			Sequence: s.Sequence,
+			View:     hash,
+		})
 	}
 	return claims, nil
 }
 
-// restoredHash returns the hash of the view in a snapshot. If there is nothing
-// to compare, it is empty.
+// restoredHash downloads a snapshot, restores it, and returns the hash of the
+// result. It returns "" if the snapshot was deleted after it was listed, or if
+// it is damaged. Damage is reported as a violation, not as an error.
 func (v *verifyCommand) restoredHash(ctx context.Context, s *api.Snapshot) (string, error) {
 	sequence := s.Sequence
-	answer, err := v.do(ctx, http.MethodGet, fmt.Sprintf("/v1/snapshots/%d?viewHash=%s", sequence,
-		url.QueryEscape(s.ViewHash)), "", nil)
-	if p, ok := errors.AsType[*problem](err); ok && p.Status == http.StatusNotFound {
+	path := fmt.Sprintf("/v1/snapshots/%d?viewHash=%s", sequence, url.QueryEscape(s.ViewHash))
+	response, err := v.do(ctx, http.MethodGet, path, "", nil)
+	p, isProblem := errors.AsType[*problem](err)
+	if isProblem && p.Status == http.StatusNotFound {
 		return "", nil
-	} else if ok && p.Type == api.ProblemPrefix+"damaged-snapshot" {
-		v.violations.add(verify.Violation{Sequence: sequence, Rule: verify.Hash, Detail: "the snapshot: " + p.Detail})
+	}
+
+	if isProblem && p.Type == api.ProblemPrefix+"damaged-snapshot" {
+		v.violations.add(verify.Violation{
+			Sequence: sequence,
+			Rule:     verify.Hash,
+			Detail:   "the snapshot: " + p.Detail,
+		})
 		return "", nil
 	}
 	if err != nil {
 		return "", fmt.Errorf("read the snapshot at %d: %w", sequence, err)
 	}
-	defer answer.Body.Close()
-	text, err := io.ReadAll(answer.Body)
+	defer response.Body.Close()
+
+	// Read the whole body first, so that a network failure is not mistaken for
+	// a damaged snapshot.
+	text, err := io.ReadAll(response.Body)
 	if err != nil {
 		return "", unreachableError(fmt.Errorf("read the snapshot at %d: %w", sequence, err))
 	}
+
 	restored, err := view.Restore(bytes.NewReader(text))
 	if err != nil {
-		v.violations.add(verify.Violation{Sequence: sequence, Rule: verify.Hash,
-			Detail: "the snapshot can't be restored: " + err.Error()})
+		v.violations.add(verify.Violation{
+			Sequence: sequence,
+			Rule:     verify.Hash,
+			Detail:   "the snapshot can't be restored: " + err.Error(),
+		})
 		return "", nil
 	}
 	return restored.Hash(), nil

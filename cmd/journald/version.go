@@ -7,11 +7,12 @@ import (
 	"github.com/spf13/cobra"
 )
 
-// releaseVersion is set by the linker, since a release is built before its tag
-// exists.
+// releaseVersion is set with -ldflags -X in release builds. Go would derive the
+// version from the Git tag, but a release is built before it is tagged.
 var releaseVersion string //nolint:gochecknoglobals // -X needs a variable
 
-// versions returns the version and the revision of this program.
+// versions returns the version of this program and the commit that it was built
+// from. Either is "unknown" if the build did not record it.
 func versions() (version, revision string) {
 	version, revision = "unknown", "unknown"
 	info, ok := debug.ReadBuildInfo()
@@ -44,6 +45,7 @@ func (p *process) newVersion() *cobra.Command {
 			if err != nil {
 				return err
 			}
+
 			version, revision := versions()
 			value := map[string]string{"version": version, "revision": revision}
 			switch format {

@@ -8,27 +8,30 @@ import (
 	"github.com/leadership-journal/journald/replay/verify"
 )
 
-// violationPrinter prints violations as soon as they are found. For -o json it
-// prints them at the end, because the output is a single document.
+// violationPrinter renders the findings of `journald verify`, such as an
+// altered record or a decision that broke a rule. An audit can take long, so
+// each violation is printed as soon as it is added. Only -o json, which is a
+// single document, buffers them until printSummary.
 type violationPrinter struct {
-	out    io.Writer
-	format string
-	count  int
-	all    []verify.Violation // for -o json
+	out      io.Writer
+	format   string
+	count    int
+	buffered []verify.Violation // for -o json
 }
 
-func (f *violationPrinter) add(v verify.Violation) {
-	f.count++
-	switch f.format {
+func (p *violationPrinter) add(v verify.Violation) {
+	p.count++
+	switch p.format {
 	case "json":
-		f.all = append(f.all, v)
+		p.buffered = append(p.buffered, v)
 	case "jsonl":
-		_ = writeJSON(f.out, v, "\n") // there is nowhere left to report the error
+		_ = writeJSON(p.out, v, "\n") // there is nowhere left to report the error
 	default:
-		if f.count == 1 {
-			fmt.Fprintf(f.out, "%-10s  %-8s  %s\n", "SEQUENCE", "RULE", "WHAT")
+		if p.count == 1 {
+			fmt.Fprintf(p.out, "%-10s  %-8s  %s\n", "SEQUENCE", "RULE", "WHAT")
 		}
-		fmt.Fprintf(f.out, "%-10d  %-8s  %s\n", v.Sequence, v.Rule, printable(violationPrefix(v)+v.Detail))
+		fmt.Fprintf(p.out, "%-10d  %-8s  %s\n",
+			v.Sequence, v.Rule, printable(violationPrefix(v)+v.Detail))
 	}
 }
 
@@ -61,22 +64,31 @@ type verifyReport struct {
 
 // printSummary prints the summary. The returned error has the exit code. A
 // violation is worse than a target that can't be read.
-func (f *violationPrinter) printSummary(messages io.Writer, sum verify.Summary, counts comparisonCounts) error {
-	sum.Violations = f.count
-	switch f.format {
+func (p *violationPrinter) printSummary(
+	messages io.Writer, sum verify.Summary, counts comparisonCounts,
+) error {
+	sum.Violations = p.count
+	switch p.format {
 	case "json":
-		p := &printer{out: f.out}
-		if err := p.json(verifyReport{sum, counts, append([]verify.Violation{}, f.all...)}); err != nil {
+		report := verifyReport{
+			Summary:          sum,
+			comparisonCounts: counts,
+			Violations:       append([]verify.Violation{}, p.buffered...),
+		}
+		out := &printer{out: p.out}
+		if err := out.json(report); err != nil {
 			return err
 		}
 	case "jsonl":
-		if err := writeJSON(f.out, verifyReport{Summary: sum, comparisonCounts: counts}, "\n"); err != nil {
+		report := verifyReport{Summary: sum, comparisonCounts: counts}
+		if err := writeJSON(p.out, report, "\n"); err != nil {
 			return err
 		}
 	}
+
 	fmt.Fprintln(messages, verifySummary(&sum, counts))
 	switch {
-	case f.count > 0:
+	case p.count > 0:
 		return negativeAnswer(errReported)
 	case counts.Unread > 0:
 		return unreachableError(errReported)
@@ -84,7 +96,9 @@ func (f *violationPrinter) printSummary(messages io.Writer, sum verify.Summary, 
 	return nil
 }
 
-// verifySummary returns the summary in one line.
+// verifySummary returns the closing line of the audit: the number of
+// violations, the extent of the checks, and anything that could not be checked.
+// Most counts are omitted if they are zero.
 func verifySummary(sum *verify.Summary, counts comparisonCounts) string {
 	text := "No violations: "
 	switch {
@@ -95,6 +109,7 @@ func verifySummary(sum *verify.Summary, counts comparisonCounts) string {
 	case sum.Violations > 1:
 		text = fmt.Sprintf("%d violations: ", sum.Violations)
 	}
+
 	text += plural(sum.Records, "record")
 	if !sum.Until.IsZero() {
 		text += " until " + sum.Until.UTC().Format(time.RFC3339)
@@ -108,11 +123,16 @@ func verifySummary(sum *verify.Summary, counts comparisonCounts) string {
 	if sum.Claims+sum.Unchecked+sum.OtherView > 0 {
 		text += ", compared with " + plural(sum.Claims, "recorded hash value")
 	}
+
 	if sum.Unchecked > 0 {
-		text += fmt.Sprintf(" (%d more can't be compared: standard input can't be read twice, or records are redacted)", sum.Unchecked)
+		text += fmt.Sprintf(
+			" (%d more can't be compared: "+
+				"standard input can't be read twice, or records are redacted)",
+			sum.Unchecked)
 	}
 	if sum.OtherView > 0 {
-		text += fmt.Sprintf(" (%d more are of another version of the view, and not compared)", sum.OtherView)
+		text += fmt.Sprintf(" (%d more are of another version of the view, and not compared)",
+			sum.OtherView)
 	}
 	if counts.Snapshots > 0 {
 		text += ", " + plural(counts.Snapshots, "snapshot")

@@ -27,16 +27,26 @@ func filterQuery(group, component, kind string) url.Values {
 	return query
 }
 
-// watchRecords passes on the records after last until ctx ends; 0 means only
-// new ones. After an interruption it connects again, and continues after the
-// last record.
-func (r *remote) watchRecords(ctx context.Context, query url.Values, last uint64, onConnect func() error,
-	onRecord func(*api.Record) error) error {
-	connected := false
+// watchRecords streams the journal records that match query to onRecord, until
+// ctx ends or an error occurs. It starts after the sequence last or, if last is
+// 0, with the next new record. onConnect, if not nil, is called each time the
+// stream has been opened.
+//
+// A broken stream is reopened after the last record that was delivered.
+func (r *remote) watchRecords(
+	ctx context.Context,
+	query url.Values,
+	last uint64,
+	onConnect func() error,
+	onRecord func(*api.Record) error,
+) error {
+	everConnected := false
 	for {
 		err := r.watchOnce(ctx, query, &last, onConnect, onRecord)
-		connected = connected || errors.Is(err, errStreamBroken)
-		if connected && (isUnreachable(err) || isUnavailable(err)) {
+		// A server that is unreachable from the start is an error. One that
+		// goes away later may just be restarting, so keep trying.
+		everConnected = everConnected || errors.Is(err, errStreamBroken)
+		if everConnected && (isUnreachable(err) || isUnavailable(err)) {
 			err = errStreamBroken
 		}
 		if ctx.Err() != nil {
@@ -45,33 +55,47 @@ func (r *remote) watchRecords(ctx context.Context, query url.Values, last uint64
 		if err != nil && !errors.Is(err, errStreamBroken) {
 			return err
 		}
+
 		fmt.Fprintln(r.err, "Connection lost, reconnecting.")
 		select {
-		case <-time.After(time.Second):
+		case <-time.After(reconnectDelay):
 		case <-ctx.Done():
 			return ctx.Err()
 		}
 	}
 }
 
+const reconnectDelay = time.Second
+
+// errStreamBroken means that an open stream has ended and should be reopened.
 var errStreamBroken = errors.New("the stream was interrupted")
 
-func (r *remote) watchOnce(ctx context.Context, query url.Values, last *uint64, onConnect func() error,
-	onRecord func(*api.Record) error) error {
+// watchOnce reads server-sent events from one connection, and advances *last
+// with each record. It always returns an error.
+func (r *remote) watchOnce(
+	ctx context.Context,
+	query url.Values,
+	last *uint64,
+	onConnect func() error,
+	onRecord func(*api.Record) error,
+) error {
 	if *last > 0 {
 		query.Set("from", "seq:"+strconv.FormatUint(*last+1, 10))
 	}
-	answer, err := r.do(ctx, http.MethodGet, "/v1/watch?"+query.Encode(), "", nil)
+
+	response, err := r.do(ctx, http.MethodGet, "/v1/watch?"+query.Encode(), "", nil)
 	if err != nil {
 		return err
 	}
-	defer answer.Body.Close()
+	defer response.Body.Close()
+
 	if onConnect != nil {
 		if err := onConnect(); err != nil {
 			return err
 		}
 	}
-	events := sse.NewReader(answer.Body, func() {})
+
+	events := sse.NewReader(response.Body, func() {})
 	for {
 		event, err := events.Next()
 		if err != nil {
@@ -83,10 +107,12 @@ func (r *remote) watchOnce(ctx context.Context, query url.Values, last *uint64, 
 				return errStreamBroken
 			}
 		}
+
 		var record api.Record
 		if err := json.Unmarshal([]byte(event.Data), &record); err != nil || record.Sequence == 0 {
 			return unreachableError(fmt.Errorf("the server ended the stream: %s", event.Data))
 		}
+
 		*last = record.Sequence
 		if err := onRecord(&record); err != nil {
 			return err
@@ -94,46 +120,56 @@ func (r *remote) watchOnce(ctx context.Context, query url.Values, last *uint64, 
 	}
 }
 
-// watch prints each row of a listing again when it changes.
-func (g *getCommand) watch(ctx context.Context, out *printer, group string, l *listing, list func() (*listing, error)) error {
-	shown := map[string][]string{}
+// watch implements `journald get --watch` after the initial listing l has been
+// printed. Each new record triggers a call of list, and the rows that differ
+// from their last printed version are printed again.
+func (g *getCommand) watch(
+	ctx context.Context, out *printer, group string, l *listing, list func() (*listing, error),
+) error {
+	printedCells := map[string][]string{}
 	for _, r := range l.rows {
-		shown[r.name] = timelessCells(l, r)
+		printedCells[r.name] = stableCells(l, r)
 	}
+
 	out.omitHeader = len(l.rows) > 0
 	update := func(at time.Time) error {
 		next, err := list()
 		if err != nil {
 			return err
 		}
+
 		changed := *next
 		changed.rows = nil
 		for _, r := range next.rows {
-			if !slices.Equal(shown[r.name], timelessCells(next, r)) {
-				shown[r.name] = timelessCells(next, r)
+			if !slices.Equal(printedCells[r.name], stableCells(next, r)) {
+				printedCells[r.name] = stableCells(next, r)
 				changed.rows = append(changed.rows, r)
 			}
 		}
+
 		if len(changed.rows) == 0 {
 			return nil
 		}
+
 		changed.addTime(at)
 		err = out.print(&changed)
 		out.omitHeader = true
 		return err
 	}
-	// The stream has only new records. So earlier changes are looked up
-	// when it is open.
-	return g.watchRecords(ctx, filterQuery(group, "", ""), 0, func() error { return update(time.Now()) },
-		func(r *api.Record) error { return update(r.Time) })
+
+	// Changes between the initial listing and the start of the stream would be
+	// missed, so also update on connecting.
+	onConnect := func() error { return update(time.Now()) }
+	onRecord := func(r *api.Record) error { return update(r.Time) }
+	return g.watchRecords(ctx, filterQuery(group, "", ""), 0, onConnect, onRecord)
 }
 
-// timelessCells returns the cells of a row, except those that change with the
+// stableCells returns the cells of a row, except those that change with the
 // time alone, such as an age.
-func timelessCells(l *listing, r row) []string {
+func stableCells(l *listing, r row) []string {
 	var cells []string
 	for i, c := range r.cells {
-		if !l.columns[i].aging {
+		if !l.columns[i].timeDependent {
 			cells = append(cells, c)
 		}
 	}

@@ -15,7 +15,10 @@ import (
 	"github.com/leadership-journal/journald/replay/whatif"
 )
 
-// whatifCommand has the options of `journald whatif`.
+// whatifCommand implements `journald whatif`, which tests a change of policy,
+// such as a higher failure threshold, against recorded history. The journal's
+// events are replayed under both policies, and the decisions are compared. In
+// the report, Was refers to the journal's own policy and Would to the new one.
 type whatifCommand struct {
 	*remote
 	source *source
@@ -42,11 +45,12 @@ func newWhatif(r *remote) *cobra.Command {
 		Example: "  journald whatif --policy stricter.yaml flink-prod\n" +
 			"  journald whatif --policy stricter.yaml --file journal.jsonl.gz -o json",
 		Args:              cobra.MaximumNArgs(1),
-		ValidArgsFunction: completeDiff(r),
+		ValidArgsFunction: completeGroupOrComponent(r),
 		RunE: func(c *cobra.Command, args []string) error {
 			return w.run(c.Context(), strings.Join(args, ""))
 		},
 	}
+
 	w.source = addSource(c, r)
 	c.Flags().StringVar(&w.policy, "policy", "", "YAML `FILE` with the other policy")
 	c.Flags().StringVarP(&w.format, "output", "o", "table", "table, json, jsonl")
@@ -59,16 +63,21 @@ func (w *whatifCommand) run(ctx context.Context, group string) error {
 		return err
 	}
 	if w.policy == "" {
-		return usageError(errors.New("--policy FILE is missing; `journald config example` has all keys of a policy"))
+		return usageError(errors.New(
+			"--policy FILE is missing; `journald config example` has all keys of a policy"))
 	}
-	other, err := readPolicy(w.policy)
+
+	overridePolicy, err := readPolicy(w.policy)
 	if err != nil {
 		return usageError(err)
 	}
+
 	reader := w.source.reader()
 	progress := w.newProgress("whatif", reader.Last)
 	defer progress.clear()
-	report, err := whatif.Run(ctx, progressSource{reader, progress}, whatif.Options{Group: group, Policy: other})
+
+	records := progressSource{Source: reader, progress: progress}
+	report, err := whatif.Run(ctx, records, whatif.Options{Group: group, Policy: overridePolicy})
 	progress.clear()
 	if errors.Is(err, whatif.ErrUnknownGroup) {
 		return negativeAnswer(err)
@@ -76,9 +85,11 @@ func (w *whatifCommand) run(ctx context.Context, group string) error {
 	if err != nil {
 		return progress.interrupted(ctx, w.explainExportError(ctx, err, progress.done), "")
 	}
+
 	if err := w.print(&report); err != nil {
 		return err
 	}
+
 	fmt.Fprintln(w.err, wrapText(whatifSummary(&report), helpWidth))
 	if len(report.Components) > 0 {
 		return negativeAnswer(errReported)
@@ -86,25 +97,27 @@ func (w *whatifCommand) run(ctx context.Context, group string) error {
 	return nil
 }
 
-// readPolicy reads the other policy from a file. The returned function changes
-// a policy of the journal accordingly. It keeps the values that are not in the
-// file.
+// readPolicy reads a partial policy from file, and returns a function that lays
+// it over a policy of the journal. Keys that the file omits keep their values.
 func readPolicy(file string) (func(policy.Policy) (policy.Policy, error), error) {
-	strict := policy.Default()
-	read, err := config.Read(file, "journald config example", &strict)
+	// Try the file on the defaults, to catch mistakes before the long replay.
+	trial := policy.Default()
+	overrides, err := config.Read(file, "journald config example", &trial)
 	if err == nil {
-		err = read.Err()
+		err = overrides.Err()
 	}
 	if err == nil {
-		err = strict.Validate()
+		err = trial.Validate()
 	}
 	if err != nil {
 		return nil, fmt.Errorf("invalid policy in %s: %w", file, err)
 	}
 	return func(p policy.Policy) (policy.Policy, error) {
-		read.Into(&p)
+		overrides.Into(&p)
 		if err := p.Validate(); err != nil {
-			return p, usageError(fmt.Errorf("the policy in %s conflicts with the other keys of the journal's policy: %w", file, err))
+			return p, usageError(fmt.Errorf(
+				"the policy in %s conflicts with the other keys of the journal's policy: %w",
+				file, err))
 		}
 		return p, nil
 	}, nil
@@ -123,6 +136,7 @@ func (w *whatifCommand) print(r *whatif.Report) error {
 		}
 		return nil
 	}
+
 	for i := range r.Components {
 		printComponent(w.out, &r.Components[i])
 	}
@@ -133,17 +147,24 @@ func (w *whatifCommand) print(r *whatif.Report) error {
 func printComponent(out io.Writer, c *whatif.Component) {
 	fmt.Fprint(out, printable(c.Name))
 	if c.From != nil {
-		fmt.Fprintf(out, ", an estimate from record %d on (%s)", c.From.After, c.From.Time.UTC().Format(time.RFC3339))
+		fmt.Fprintf(out, ", an estimate from record %d on (%s)",
+			c.From.After, c.From.Time.UTC().Format(time.RFC3339))
 	}
+
 	fmt.Fprintln(out)
 	for _, d := range c.Differences {
 		fmt.Fprintln(out, "  "+wrapIndented(6, printable(differenceOf(&d))))
 	}
+
 	if c.More > 0 {
 		fmt.Fprintf(out, "  and %d more\n", c.More)
 	}
-	if was, would := time.Duration(c.Leaderless.Was), time.Duration(c.Leaderless.Would); was != would {
-		fmt.Fprintf(out, "  without a leader for %s instead of %s\n", formatDuration(would), formatDuration(was))
+
+	was := time.Duration(c.Leaderless.Was)
+	would := time.Duration(c.Leaderless.Would)
+	if was != would {
+		fmt.Fprintf(out, "  without a leader for %s instead of %s\n",
+			formatDuration(would), formatDuration(was))
 	}
 }
 
@@ -155,14 +176,15 @@ func differenceOf(d *whatif.Difference) string {
 	case d.Would == nil:
 		return decisionAt(d.Was) + " is dropped"
 	}
-	by, word := d.Was.Time.Sub(d.Would.Time), "earlier"
-	if by < 0 {
-		by, word = -by, "later"
+
+	shift, direction := d.Was.Time.Sub(d.Would.Time), "earlier"
+	if shift < 0 {
+		shift, direction = -shift, "later"
 	}
-	if by == 0 {
+	if shift == 0 {
 		return fmt.Sprintf("%s, instead of after %d", decisionAt(d.Would), d.Was.After)
 	}
-	return fmt.Sprintf("%s, %s %s", decisionAt(d.Would), formatDuration(by), word)
+	return fmt.Sprintf("%s, %s %s", decisionAt(d.Would), formatDuration(shift), direction)
 }
 
 func decisionAt(d *whatif.Decision) string {
@@ -179,27 +201,35 @@ func decisionName(d *whatif.Decision) string {
 
 // whatifSummary returns the totals, and the limits of the comparison.
 func whatifSummary(r *whatif.Report) string {
-	text := plural(int(r.Records), "record") + ": no difference" //nolint:gosec // a journal has fewer records
+	records := plural(r.Records, "record")
+	text := records + ": no difference"
 	if n := len(r.Components); n > 0 {
-		text = plural(int(r.Records), "record") + ": differences" //nolint:gosec // as above
+		text = records + ": differences"
 		if r.Same > 0 {
 			text += fmt.Sprintf(" for %d of %d components and groups", n, n+r.Same)
 		}
 	}
+
 	for _, kind := range []string{"yield", "hold", "alert", "grant"} {
 		if c := r.Counts[kind]; c.Was != c.Would {
 			text += fmt.Sprintf("; %ss: %d instead of %d", kind, c.Would, c.Was)
 		}
 	}
+
 	text += "."
 	for _, kind := range []string{"yield", "hold", "alert", "grant"} {
 		if c := r.Counts[kind]; c.Was != c.Recorded {
-			text += fmt.Sprintf("\nThe journal has %d %ss, but its own policy gives %d: journald was not running, or its decision depended on "+
-				"heartbeats, which the journal does not have.", c.Recorded, kind, c.Was)
+			text += fmt.Sprintf(
+				"\nThe journal has %d %ss, but its own policy gives %d: "+
+					"journald was not running, or its decision depended on "+
+					"heartbeats, which the journal does not have.", c.Recorded, kind, c.Was)
 		}
 	}
+
 	for _, missing := range r.Unknown {
 		text += "\nNot compared, since the journal does not have it: " + missing + "."
 	}
-	return text + "\nThe reaction of services to another decision is unknown. All results after a first difference are estimates."
+	return text +
+		"\nThe reaction of services to another decision is unknown. " +
+		"All results after a first difference are estimates."
 }

@@ -17,16 +17,22 @@ import (
 // whenForms lists the forms of a moment for the help of a flag.
 const whenForms = "yesterday, 02:00, -15m, RFC 3339 or seq:N"
 
-// whenFlag is the value of a flag for a moment, such as --from or --until. The
-// empty value is no moment.
+// whenFlag is a flag that names a point in time or in the journal, such as
+// --from or --until. It accepts the informal forms that people type, and
+// normalizes them to one of the three that the server understands:
+//
+//	seq:1204          a journal sequence, unchanged
+//	-15m              an offset into the past, resolved by the server's clock
+//	yesterday, 02:00  an RFC 3339 time, resolved by this process
+//
+// The zero value is an unset flag.
 type whenFlag struct {
-	direction when.Direction
+	direction when.Direction // whether "02:00" means the last or the next one
 
-	text  string // on the command line
-	place string // the same for the server and for [parsePlace]
-	// relative and local are set if the place depends on the time of the
-	// call, or on the time zone of this process.
-	relative, local bool
+	text     string // as typed by the user
+	position string // normalized, for the server and for [parsePosition]
+	relative bool   // position depends on the time of the call
+	local    bool   // position depends on the local time zone
 }
 
 // String implements [pflag.Value].
@@ -37,36 +43,40 @@ func (f *whenFlag) Type() string { return "WHEN" }
 
 // Set implements [pflag.Value].
 func (f *whenFlag) Set(text string) error {
-	*f = whenFlag{direction: f.direction, text: text, place: text}
-	if text == "" || f.direction == when.Past && strings.HasPrefix(text, "seq:") {
+	*f = whenFlag{direction: f.direction, text: text, position: text}
+	isSequence := f.direction == when.Past && strings.HasPrefix(text, "seq:")
+	if text == "" || isSequence {
 		return nil
 	}
-	m, err := when.Parse(text, time.Now(), f.direction)
+
+	moment, err := when.Parse(text, time.Now(), f.direction)
 	if err != nil {
 		return err
 	}
-	f.relative, f.local = m.Relative, m.Local
+
+	f.relative, f.local = moment.Relative, moment.Local
 	switch {
-	case !m.Relative:
-		f.place = m.Time.Format(time.RFC3339Nano)
-	case f.direction == when.Past && m.Ago >= 0:
-		f.place = "-" + m.Ago.String() // by the server's clock
+	case !moment.Relative:
+		f.position = moment.Time.Format(time.RFC3339Nano)
+	case f.direction == when.Past && moment.Ago >= 0:
+		f.position = "-" + moment.Ago.String() // by the server's clock
 	default:
-		f.place = m.Time.UTC().Truncate(time.Second).Format(time.RFC3339)
+		f.position = moment.Time.UTC().Truncate(time.Second).Format(time.RFC3339)
 	}
 	return nil
 }
 
-// localTime returns the place if it depends on the time zone of this process.
+// localTime returns the resolved time if it depends on the local time zone, and
+// "" otherwise.
 func (f *whenFlag) localTime() string {
 	if !f.local {
 		return ""
 	}
-	return f.place
+	return f.position
 }
 
-// printLocalTimes prints the times that flags have in the time zone of this
-// process.
+// printLocalTimes shows how flags such as "--from 02:00" were interpreted, so
+// that the user notices an unexpected time zone.
 func printLocalTimes(out io.Writer, flags *pflag.FlagSet) {
 	flags.Visit(func(f *pflag.Flag) {
 		if v, ok := f.Value.(interface{ localTime() string }); ok && v.localTime() != "" {
@@ -83,59 +93,62 @@ type asOfFlag struct {
 }
 
 // addAtFlag adds the flag --at.
-func addAtFlag(c *cobra.Command, m *asOfFlag) {
-	c.Flags().Var(m, "at", "state at `WHEN`: "+whenForms)
+func addAtFlag(c *cobra.Command, at *asOfFlag) {
+	c.Flags().Var(at, "at", "state at `WHEN`: "+whenForms)
 }
 
-// Set implements [pflag.Value]. It refuses an empty value, because the variable
-// of a script may not be set.
-func (m *asOfFlag) Set(text string) error {
+// Set implements [pflag.Value]. It rejects an empty value. Otherwise an unset
+// variable in a script would silently query the present.
+func (f *asOfFlag) Set(text string) error {
 	if text == "" {
 		return errors.New("it is empty; " + when.Forms)
 	}
-	return m.whenFlag.Set(text)
+	return f.whenFlag.Set(text)
 }
 
 // isSet reports whether the query is about the past.
-func (m *asOfFlag) isSet() bool { return m.text != "" }
+func (f *asOfFlag) isSet() bool { return f.text != "" }
 
 // addTo adds the moment to the path of a request.
-func (m *asOfFlag) addTo(path string) string {
-	if !m.isSet() {
+func (f *asOfFlag) addTo(path string) string {
+	if !f.isSet() {
 		return path
 	}
 	separator := "?"
 	if strings.Contains(path, "?") {
 		separator = "&"
 	}
-	return path + separator + "at=" + url.QueryEscape(m.place)
+	return path + separator + "at=" + url.QueryEscape(f.position)
 }
 
-// fixTime replaces a relative time such as -15m by the time in the first
-// response. So all requests of a command are about the same time.
-func (m *asOfFlag) fixTime(asOf time.Time) {
-	if !m.isSet() || asOf.IsZero() {
+// pinTime pins a relative time such as -15m to asOf, the time to which the
+// server has resolved it. Without this, each further request of the command
+// would see a slightly later state.
+func (f *asOfFlag) pinTime(asOf time.Time) {
+	if !f.isSet() || asOf.IsZero() {
 		return
 	}
-	m.asOf = asOf
-	if strings.HasPrefix(m.place, "-") {
-		m.place = asOf.UTC().Format(time.RFC3339Nano)
+	f.asOf = asOf
+	if strings.HasPrefix(f.position, "-") {
+		f.position = asOf.UTC().Format(time.RFC3339Nano)
 	}
 }
 
 // now returns the time that ages in the output refer to.
-func (m *asOfFlag) now() time.Time {
-	if m.asOf.IsZero() {
+func (f *asOfFlag) now() time.Time {
+	if f.asOf.IsZero() {
 		return time.Now()
 	}
-	return m.asOf
+	return f.asOf
 }
 
 // durationFlag is the value of a flag for a duration, such as 2h or 1d.
 type durationFlag time.Duration
 
 // addDurationFlag adds a flag for a duration.
-func addDurationFlag(flags *pflag.FlagSet, d *time.Duration, name string, initial time.Duration, usage string) {
+func addDurationFlag(
+	flags *pflag.FlagSet, d *time.Duration, name string, initial time.Duration, usage string,
+) {
 	*d = initial
 	flags.Var((*durationFlag)(d), name, usage)
 }

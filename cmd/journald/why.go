@@ -15,7 +15,9 @@ import (
 	"github.com/leadership-journal/journald/replay/why"
 )
 
-// whyCommand has the options of `journald why`.
+// whyCommand implements `journald why`, which explains how a component got its
+// leader, or why a given candidate does not lead. Package why does the
+// analysis, on the server or, for an exported file, in this process.
 type whyCommand struct {
 	*source
 	candidate, format string
@@ -23,7 +25,7 @@ type whyCommand struct {
 }
 
 func newWhy(r *remote) *cobra.Command {
-	a := &whyCommand{}
+	w := &whyCommand{}
 	c := &cobra.Command{
 		Use:   "why GROUP/COMPONENT",
 		Short: "Explain who leads a component, and which records led to it",
@@ -36,74 +38,88 @@ func newWhy(r *remote) *cobra.Command {
 			"  journald why flink-prod/restserver --file journal.jsonl.gz --at seq:1200",
 		Args:              cobra.ExactArgs(1),
 		ValidArgsFunction: completeComponent(r),
-		RunE:              func(c *cobra.Command, args []string) error { return a.run(c.Context(), args[0]) },
+		RunE: func(c *cobra.Command, args []string) error {
+			return w.run(c.Context(), args[0])
+		},
 	}
-	a.source = addSource(c, r)
-	c.Flags().StringVar(&a.candidate, "candidate", "", "explain why this candidate does not lead")
-	c.Flags().Var(&a.at, "at", "state at `WHEN`: "+whenForms+" (default now)")
-	c.Flags().StringVarP(&a.format, "output", "o", "table", "table, json, yaml")
+
+	w.source = addSource(c, r)
+	c.Flags().StringVar(&w.candidate, "candidate", "", "explain why this candidate does not lead")
+	c.Flags().Var(&w.at, "at", "state at `WHEN`: "+whenForms+" (default now)")
+	c.Flags().StringVarP(&w.format, "output", "o", "table", "table, json, yaml")
 	return c
 }
 
-func (a *whyCommand) run(ctx context.Context, name string) error {
+func (w *whyCommand) run(ctx context.Context, name string) error {
 	group, component, err := parseComponent(name)
 	if err != nil {
 		return err
 	}
-	if err := checkFormat(a.format, "table", "json", "yaml"); err != nil {
+	if err := checkFormat(w.format, "table", "json", "yaml"); err != nil {
 		return err
 	}
-	answer := a.fromServer
-	if a.file != "" {
-		answer = a.fromFile
+
+	explain := w.fromServer
+	if w.file != "" {
+		explain = w.fromFile
 	}
-	got, err := answer(ctx, group, component)
+
+	answer, err := explain(ctx, group, component)
 	if err != nil {
 		return err
 	}
-	out := &printer{out: a.out, format: a.format}
-	switch a.format {
+
+	out := &printer{out: w.out, format: w.format}
+	switch w.format {
 	case "json":
-		return out.json(got)
+		return out.json(answer)
 	case "yaml":
-		return out.yaml(got)
+		return out.yaml(answer)
 	}
-	return a.print(got)
+	return w.print(answer)
 }
 
 // fromServer gets the answer from the server.
-func (a *whyCommand) fromServer(ctx context.Context, group, component string) (*why.Answer, error) {
+func (w *whyCommand) fromServer(ctx context.Context, group, component string) (*why.Answer, error) {
 	query := url.Values{}
-	for key, value := range map[string]string{"candidate": a.candidate, "at": a.at.place} {
+	for key, value := range map[string]string{"candidate": w.candidate, "at": w.at.position} {
 		if value != "" {
 			query.Set(key, value)
 		}
 	}
-	got := &why.Answer{}
-	return got, a.get(ctx, componentPath(group, component)+"/why?"+query.Encode(), got)
+	answer := &why.Answer{}
+	return answer, w.get(ctx, componentPath(group, component)+"/why?"+query.Encode(), answer)
 }
 
-// fromFile finds the answer in an exported file.
-func (a *whyCommand) fromFile(ctx context.Context, group, component string) (*why.Answer, error) {
-	at, err := parsePlace("at", &a.at, time.Now())
+// fromFile computes the answer by replaying an exported file up to --at. It
+// reads on to the end of the file, and fails if --at lies beyond it.
+func (w *whyCommand) fromFile(ctx context.Context, group, component string) (*why.Answer, error) {
+	at, err := parsePosition("at", &w.at, time.Now())
 	if err != nil {
 		return nil, err
 	}
-	inquiry, reader := why.NewFold(group, component), a.reader()
-	progress := a.newProgress("why", reader.Last)
-	var newest time.Time
-	var last uint64
+
+	fold := why.NewFold(group, component)
+	reader := w.reader()
+	progress := w.newProgress("why", reader.Last)
+	var newestTime time.Time
+	var lastSequence uint64
 	err = reader.EachFast(ctx, 0, func(records []journal.Record) error {
 		for i := range records {
 			if ctx.Err() != nil {
 				return context.Cause(ctx)
 			}
+
 			r := &records[i]
-			if last = r.Sequence; r.Time.After(newest) {
-				newest = r.Time
+			lastSequence = r.Sequence
+
+			// Timestamps can go backward. Comparing --at with their running
+			// maximum ensures that a prefix of the journal is selected.
+			if r.Time.After(newestTime) {
+				newestTime = r.Time
 			}
-			if !at.After(r.Sequence, newest) {
-				inquiry.Add(r)
+			if !at.After(r.Sequence, newestTime) {
+				fold.Add(r)
 			}
 			progress.advance(r.Sequence)
 		}
@@ -114,34 +130,40 @@ func (a *whyCommand) fromFile(ctx context.Context, group, component string) (*wh
 		return nil, err
 	}
 	progress.clear()
-	if at.Sequence > last || at.Time.After(newest) {
-		return nil, usageError(fmt.Errorf("--at %s is after the newest record of %s: seq:%d, of %s", a.at.text, a.file, last,
-			newest.Format(time.RFC3339)))
+	if at.Sequence > lastSequence || at.Time.After(newestTime) {
+		return nil, usageError(fmt.Errorf("--at %s is after the newest record of %s: seq:%d, of %s",
+			w.at.text, w.file, lastSequence,
+			newestTime.Format(time.RFC3339)))
 	}
-	explain := inquiry.Explain
-	if a.candidate != "" {
-		explain = func() (*why.Answer, error) { return inquiry.ExplainNot(a.candidate, at.Time) }
+
+	explain := fold.Explain
+	if w.candidate != "" {
+		explain = func() (*why.Answer, error) { return fold.ExplainNot(w.candidate, at.Time) }
 	}
-	got, err := explain()
+
+	answer, err := explain()
 	if errors.Is(err, why.ErrUnknown) {
 		return nil, negativeAnswer(err)
 	}
-	return got, err
+	return answer, err
 }
 
-// print prints the answer as text.
-func (a *whyCommand) print(got *why.Answer) error {
-	for _, p := range got.Points {
-		fmt.Fprintln(a.out, wrapText(printable(oneLine(p.Says)), helpWidth))
+// print prints the conclusions, and then the chain of records behind them.
+func (w *whyCommand) print(answer *why.Answer) error {
+	for _, point := range answer.Points {
+		fmt.Fprintln(w.out, wrapText(printable(oneLine(point.Says)), helpWidth))
 	}
-	if len(got.Chain) == 0 {
+
+	if len(answer.Chain) == 0 {
 		return nil
 	}
-	fmt.Fprintln(a.out)
-	fmt.Fprintf(a.out, entryFormat, "RECORD", "TIME", "EFFECT")
-	for _, l := range got.Chain {
-		fmt.Fprint(a.out, formatEntry(l.Sequence, l.Time, l.Matters))
-		fmt.Fprintln(a.out, chainIndent+wrapIndented(len(chainIndent), printable(oneLine(l.Says)+" ("+cmp.Or(l.Sender, l.Source)+")")))
+
+	fmt.Fprintln(w.out)
+	fmt.Fprintf(w.out, entryFormat, "RECORD", "TIME", "EFFECT")
+	for _, link := range answer.Chain {
+		fmt.Fprint(w.out, formatEntry(link.Sequence, link.Time, link.Matters))
+		detail := printable(oneLine(link.Says) + " (" + cmp.Or(link.Sender, link.Source) + ")")
+		fmt.Fprintln(w.out, chainIndent+wrapIndented(len(chainIndent), detail))
 	}
 	return nil
 }

@@ -9,8 +9,15 @@ import (
 	"github.com/goccy/go-yaml/token"
 )
 
-// toYAML returns a JSON value as YAML in block style. Members keep their order.
-// Strings with control characters are escaped.
+// toYAML converts a JSON value to block-style YAML. It translates token by
+// token, so members keep their order and numbers their exact digits. For
+// example, {"a":{"b":1},"c":[{"d":2,"e":[]}]} becomes:
+//
+//	a:
+//	  b: 1
+//	c:
+//	- d: 2
+//	  e: []
 func toYAML(value jsontext.Value) ([]byte, error) {
 	w := &yamlWriter{in: jsontext.NewDecoder(bytes.NewReader(value))}
 	err := w.value(false, "")
@@ -23,18 +30,22 @@ type yamlWriter struct {
 	out bytes.Buffer
 }
 
-// value writes the next value: after a key, or else after the dash of a list.
+// value translates the next JSON value, and ends the line. afterKey is true if
+// the output so far ends in "key:", and false after "- " or at the start of the
+// document. indent is the indentation of the enclosing block.
 func (w *yamlWriter) value(afterKey bool, indent string) error {
 	t, err := w.in.ReadToken()
 	if err != nil {
 		return err
 	}
+
 	text := t.String()
 	switch t.Kind() {
 	case '{', '[':
 		if !w.atEnd() {
 			return w.members(t.Kind() == '{', afterKey, indent)
 		}
+		// An empty object or list has no block form.
 		text = map[jsontext.Kind]string{'{': "{}", '[': "[]"}[t.Kind()]
 		if _, err := w.in.ReadToken(); err != nil {
 			return err
@@ -42,6 +53,7 @@ func (w *yamlWriter) value(afterKey bool, indent string) error {
 	case '"':
 		text = yamlString(text)
 	}
+
 	if afterKey {
 		text = " " + text
 	}
@@ -52,7 +64,8 @@ func (w *yamlWriter) value(afterKey bool, indent string) error {
 // atEnd reports whether the object or list has no more members.
 func (w *yamlWriter) atEnd() bool {
 	next := w.in.PeekKind()
-	return next == '}' || next == ']' || next == 0
+	failed := next == 0 // the next ReadToken returns the error
+	return next == '}' || next == ']' || failed
 }
 
 // members writes the members of an object or a list, each on its own line. The
@@ -61,9 +74,12 @@ func (w *yamlWriter) members(isObject, afterKey bool, indent string) error {
 	if afterKey {
 		w.out.WriteString("\n")
 	}
+
+	// An object is indented below its key, while a list stays level with it.
 	if afterKey && isObject {
 		indent += "  "
 	}
+
 	for sameLine := !afterKey; !w.atEnd(); sameLine = false {
 		if !sameLine {
 			w.out.WriteString(indent)
@@ -75,26 +91,28 @@ func (w *yamlWriter) members(isObject, afterKey bool, indent string) error {
 			}
 			continue
 		}
+
 		key, err := w.in.ReadToken()
 		if err != nil {
 			return err
 		}
+
 		w.out.WriteString(yamlString(key.String()) + ":")
 		if err := w.value(true, indent); err != nil {
 			return err
 		}
 	}
-	_, err := w.in.ReadToken()
+	_, err := w.in.ReadToken() // the closing bracket
 	return err
 }
 
 var (
-	// plainText matches strings that need no quotes, except for numbers and
-	// the special cases of the YAML library.
+	// plainText matches strings with only characters that may appear unquoted.
+	// Some of them, such as "true" and "12", still need quotes.
 	plainText = regexp.MustCompile(`^[A-Za-z0-9_./(][A-Za-z0-9 _./:@+,;()=-]*$`)
 
-	// numberLike matches what a parser may read as a number, such as 1e3, and
-	// 12:30 in YAML 1.1.
+	// numberLike matches strings that a parser may read as numbers, such as 1e3
+	// or, in YAML 1.1, 12:30.
 	numberLike = regexp.MustCompile(`^([0-9_.]+([eE][-+_0-9]+|(:[0-5]?[0-9])+[0-9_.]*)?|0[A-Za-z][0-9A-Fa-f_]+)$`)
 )
 

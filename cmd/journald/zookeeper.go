@@ -12,20 +12,31 @@ import (
 	"github.com/leadership-journal/journald/config"
 )
 
-// zookeeperOptions returns the options of the client, with the credentials from
-// their file.
-func zookeeperOptions(z *config.ZooKeeper, logger *slog.Logger) (zk.Options, error) {
-	o := zk.Options{Servers: z.Servers, SessionTimeout: time.Duration(z.SessionTimeout), Logger: logger}
-	if z.ACL != config.DigestACL {
-		return o, nil
+// zookeeperOptions converts the configuration into options for a ZooKeeper
+// client. With the digest ACL, it also reads the credentials file, which must
+// hold a single line of the form user:password.
+func zookeeperOptions(settings *config.ZooKeeper, logger *slog.Logger) (zk.Options, error) {
+	options := zk.Options{
+		Servers:        settings.Servers,
+		SessionTimeout: time.Duration(settings.SessionTimeout),
+		Logger:         logger,
 	}
-	text, err := os.ReadFile(z.Credentials)
+	if settings.ACL != config.DigestACL {
+		return options, nil
+	}
+
+	text, err := os.ReadFile(settings.Credentials)
 	if err != nil {
-		return o, fmt.Errorf("zookeeper.credentials: %w", err)
+		return options, fmt.Errorf("zookeeper.credentials: %w", err)
 	}
-	o.Digest = strings.TrimSpace(string(text))
-	if user, password, _ := strings.Cut(o.Digest, ":"); user == "" || password == "" || strings.Contains(o.Digest, "\n") {
-		return o, errors.New("zookeeper.credentials: " + z.Credentials + " must have one line with user:password")
+
+	options.Digest = strings.TrimSpace(string(text))
+	user, password, _ := strings.Cut(options.Digest, ":")
+	isMultiline := strings.Contains(options.Digest, "\n")
+	if user == "" || password == "" || isMultiline {
+		return options, errors.New(
+			"zookeeper.credentials: " + settings.Credentials +
+				" must have one line with user:password")
 	}
-	return o, nil
+	return options, nil
 }
