@@ -35,7 +35,11 @@ type OIDCAuth struct {
 func defaultAuth() Auth {
 	return Auth{
 		Kubernetes: KubernetesAuth{Verify: VerifyByReview},
-		OIDC:       OIDCAuth{NameClaim: "email", GroupsClaim: "groups", Scopes: []string{"email", "profile"}},
+		OIDC: OIDCAuth{
+			NameClaim:   "email",
+			GroupsClaim: "groups",
+			Scopes:      []string{"email", "profile"},
+		},
 	}
 }
 
@@ -44,9 +48,12 @@ func (c *Config) hasAuthenticator() bool {
 	return cmp.Or(c.Auth.Tokens, c.Auth.Kubernetes.Audience, c.Auth.OIDC.Issuer, c.TLS.ClientCA) != ""
 }
 
+// limits validates auth.limits. Limits are counted for each identity, so they
+// require authentication.
 func (c *checker) limits() {
 	limits := c.e.Auth.Limits
-	c.require("auth.limits", len(limits) == 0 || c.e.HasIdentities(), "needs identities, such as auth.tokens")
+	c.require("auth.limits", len(limits) == 0 || c.e.HasIdentities(),
+		"needs identities, such as auth.tokens")
 	for i := range limits {
 		if err := limits[i].Validate(); err != nil {
 			c.fail(fmt.Sprintf("auth.limits[%d]", i), "%s", err)
@@ -54,6 +61,9 @@ func (c *checker) limits() {
 	}
 }
 
+// oidc validates auth.oidc. Its settings build on each other: issuer enables ID
+// tokens, and redirect also enables the sign-in for browsers. A setting for a
+// feature that is not enabled is reported rather than ignored.
 func (c *checker) oidc() {
 	o := &c.e.Auth.OIDC
 	if o.Issuer == "" {
@@ -61,25 +71,31 @@ func (c *checker) oidc() {
 			"is missing; it is the URL of the provider")
 		return
 	}
+
 	c.httpsURL("auth.oidc.issuer", o.Issuer)
-	c.require("auth.oidc.audience", o.Audience != "", "is missing; it is journald's client ID at the provider")
+	c.require("auth.oidc.audience", o.Audience != "",
+		"is missing; it is journald's client ID at the provider")
 	c.require("auth.oidc.nameClaim", o.NameClaim != "", "is empty; it is a claim such as email or sub")
+
 	if o.Redirect == "" {
-		c.require("auth.oidc.clientSecretFile", o.ClientSecretFile == "", "is for the sign-in, which needs auth.oidc.redirect")
+		c.require("auth.oidc.clientSecretFile", o.ClientSecretFile == "",
+			"is for the sign-in, which needs auth.oidc.redirect")
 		return
 	}
 	c.httpsURL("auth.oidc.redirect", o.Redirect)
-	c.require("auth.oidc.redirect", strings.HasSuffix(o.Redirect, "/auth/callback"), "does not end with /auth/callback")
+	c.require("auth.oidc.redirect", strings.HasSuffix(o.Redirect, "/auth/callback"),
+		"does not end with /auth/callback")
 }
 
 // httpsURL checks a URL over which credentials travel.
 func (c *checker) httpsURL(key, text string) {
 	u, err := url.Parse(text)
 	if err != nil || u.Host == "" || u.User != nil || u.RawQuery != "" || u.Fragment != "" {
-		c.fail(key, "is no URL of the form https://HOST/PATH")
+		c.fail(key, "is not a URL of the form https://HOST/PATH")
 		return
 	}
-	mayBePlain := c.e.Insecure || loopback(u.Hostname())
-	c.require(key, u.Scheme == "https" || u.Scheme == "http" && mayBePlain,
+
+	allowsHTTP := c.e.Insecure || loopback(u.Hostname())
+	c.require(key, u.Scheme == "https" || (u.Scheme == "http" && allowsHTTP),
 		"must begin with https://, except on loopback or with insecure: true")
 }

@@ -17,7 +17,7 @@ func TestAuthProblems(t *testing.T) {
 		rules + `oidc: {issuer: "https://idp.invalid"}}`:                                             "auth.oidc.audience: is missing",
 		rules + `oidc: {audience: j}}`:                                                               "auth.oidc.issuer: is missing",
 		rules + `oidc: {issuer: "http://idp.invalid", audience: j}}`:                                 "must begin with https://",
-		rules + `oidc: {issuer: "https://a:hunter2@idp.invalid", audience: j}}`:                      "is no URL",
+		rules + `oidc: {issuer: "https://a:hunter2@idp.invalid", audience: j}}`:                      "is not a URL",
 		rules + `oidc: {issuer: "https://idp.invalid", audience: j, redirect: "https://j.invalid"}}`: "does not end with /auth/callback",
 		rules + `kubernetes: {audience: j, verify: jwks}}`:                                           "is none of review, keys",
 		rules + `tokens: t, limits: [{to: ["*"], events: -1}]}`:                                      "negative",

@@ -21,12 +21,16 @@ import (
 func (e *Effective) check(s Sources) Problems {
 	c := &checker{e: e, sources: s}
 	c.listen("listen", e.Listen, false)
-	c.require("instance", !strings.ContainsFunc(e.Instance, unicode.IsSpace), "has white space, which the name of a NATS server must not have")
+	c.require("instance", !strings.ContainsFunc(e.Instance, unicode.IsSpace),
+		"has white space, which the name of a NATS server must not have")
 	c.require("data", e.Data != "" || !e.NATS.Embedded, "is empty; it is the directory of the journal")
-	c.require("seal.key", e.Seal.Key != "" || e.Data != "", "is empty, and so is data; it is the file of the signing key")
+	c.require("seal.key", e.Seal.Key != "" || e.Data != "",
+		"is empty, and so is data; it is the file of the signing key")
 	c.oneOf("log.level", e.Log.Level, "debug", "info", "warn", "error")
 	c.oneOf("log.format", e.Log.Format, "text", "json")
-	c.require("metrics.maxSeries", e.Metrics.MaxSeries >= 0, "is negative; 0 means no series by component")
+	c.require("metrics.maxSeries", e.Metrics.MaxSeries >= 0,
+		"is negative; 0 means no series by component")
+
 	c.access()
 	c.nats()
 	c.zookeeper()
@@ -36,14 +40,27 @@ func (e *Effective) check(s Sources) Problems {
 	return c.problems
 }
 
+// checker validates a decoded configuration, with one method for each section.
+// It does not stop at the first problem, so that the user can fix all of them
+// in one edit.
+//
+// A problem is printed after its position and key, so each message is worded as
+// the rest of a sentence about the key:
+//
+//	journald.yaml:7: nats.replicas: is not between 1 and 5
 type checker struct {
 	e        *Effective
 	sources  Sources
 	problems Problems
 }
 
+// fail records a problem with key, at the place where the key was set.
 func (c *checker) fail(key, format string, args ...any) {
-	c.problems = append(c.problems, &Problem{From: line(c.e.origins, key), Key: key, Text: fmt.Sprintf(format, args...)})
+	c.problems = append(c.problems, &Problem{
+		From: line(c.e.origins, key),
+		Key:  key,
+		Text: fmt.Sprintf(format, args...),
+	})
 }
 
 // parent returns the key of the section that contains a key.
@@ -51,22 +68,25 @@ func parent(key string) string {
 	return key[:max(strings.LastIndexAny(key, ".["), 0)]
 }
 
-func (c *checker) require(key string, holds bool, problem string) {
-	if !holds {
+// require records the problem unless ok is true.
+func (c *checker) require(key string, ok bool, problem string) {
+	if !ok {
 		c.fail(key, "%s", problem)
 	}
 }
 
-func (c *checker) oneOf(key, value string, words ...string) {
-	c.require(key, slices.Contains(words, value), fmt.Sprintf("%q is none of %s", value, strings.Join(words, ", ")))
+func (c *checker) oneOf(key, value string, allowed ...string) {
+	c.require(key, slices.Contains(allowed, value),
+		fmt.Sprintf("%q is none of %s", value, strings.Join(allowed, ", ")))
 }
 
-// listen checks an address to listen on. Access beyond this host requires
-// authentication.
+// listen validates a listen address. An address that other machines can reach
+// must have TLS and authentication, unless insecure is set.
 func (c *checker) listen(key, address string, optional bool) {
 	if address == "" && optional {
 		return
 	}
+
 	host, port, err := net.SplitHostPort(address)
 	if err == nil {
 		_, err = strconv.ParseUint(port, 10, 16)
@@ -75,36 +95,43 @@ func (c *checker) listen(key, address string, optional bool) {
 		c.fail(key, "%q is not host:port, such as 127.0.0.1:8086", address)
 		return
 	}
+
 	secured, remedy := c.e.HasIdentities() && c.e.TLS.Cert != "", "tls and auth"
 	if key == "nats.cluster.listen" {
 		secured, remedy = c.e.NATS.Cluster.CA != "", "tls and nats.cluster.ca"
 	}
 	if !c.e.Insecure && !loopback(host) && !secured {
 		c.fail(key, "%s can be reached from other machines, without authentication; "+
-			"listen on 127.0.0.1, configure %s, or set insecure: true if the network restricts access", address, remedy)
+			"listen on 127.0.0.1, configure %s, or set insecure: true if the network restricts access",
+			address, remedy)
 	}
 }
 
 // access checks the settings for TLS and for the identities of clients.
 func (c *checker) access() {
-	t, a := &c.e.TLS, &c.e.Auth
-	c.require("tls.key", (t.Key == "") == (t.Cert == ""), "goes together with tls.cert")
-	c.require("tls.clientCA", t.ClientCA == "" || t.Cert != "", "needs tls.cert: clients send certificates only over TLS")
-	for i := range a.Rules {
-		if err := a.Rules[i].Validate(); err != nil {
+	tls, auth := &c.e.TLS, &c.e.Auth
+	c.require("tls.key", (tls.Key == "") == (tls.Cert == ""), "goes together with tls.cert")
+	c.require("tls.clientCA", tls.ClientCA == "" || tls.Cert != "",
+		"needs tls.cert: clients send certificates only over TLS")
+	for i := range auth.Rules {
+		if err := auth.Rules[i].Validate(); err != nil {
 			c.fail(fmt.Sprintf("auth.rules[%d]", i), "%s", err)
 		}
 	}
-	c.oneOf("auth.kubernetes.verify", a.Kubernetes.Verify, VerifyByReview, VerifyByKeys)
+	c.oneOf("auth.kubernetes.verify", auth.Kubernetes.Verify, VerifyByReview, VerifyByKeys)
 	c.oidc()
 	c.limits()
+
+	// The remaining checks apply only if authentication is enabled.
 	if !c.e.HasIdentities() {
 		return
 	}
-	c.require("auth.rules", len(a.Rules) > 0, "is empty, so nobody could do anything; give somebody the role admin")
+	c.require("auth.rules", len(auth.Rules) > 0,
+		"is empty, so nobody could do anything; give somebody the role admin")
 	c.require("auth.tokens", c.e.hasAuthenticator(),
 		"is missing, as are auth.kubernetes, auth.oidc and tls.clientCA: nobody could identify itself")
-	c.require("nats.cluster.ca", c.e.NATS.Cluster.Listen == "" || c.e.NATS.Cluster.CA != "" || c.e.Insecure,
+	c.require("nats.cluster.ca",
+		c.e.NATS.Cluster.Listen == "" || c.e.NATS.Cluster.CA != "" || c.e.Insecure,
 		"is missing, so whoever reaches nats.cluster.listen has all rights; set it, "+
 			"or set insecure: true if the network restricts access")
 }
@@ -117,21 +144,27 @@ func loopback(host string) bool {
 	return err == nil && ip.IsLoopback()
 }
 
+// nats validates the settings for either an embedded or an external NATS
+// server, and reports those that belong to the other kind.
 func (c *checker) nats() {
 	n := &c.e.NATS
 	c.require("nats.replicas", 1 <= n.Replicas && n.Replicas <= 5, "is not between 1 and 5")
-	c.require("nats.identities", !n.Identities || c.e.HasIdentities(), "needs auth.rules, which give the identities their roles")
+	c.require("nats.identities", !n.Identities || c.e.HasIdentities(),
+		"needs auth.rules, which give the identities their roles")
 	if n.Embedded {
 		c.embedded(n)
 		return
 	}
-	c.require("nats.url", n.URL != "", "is empty, and embedded is false: there is no journal to write to")
+
+	c.require("nats.url", n.URL != "",
+		"is empty, and embedded is false: there is no journal to write to")
 	c.servers("nats.url", n.URL)
 	c.require("nats.maxBytes", n.MaxBytes > 0 || n.URL == "", "is needed with nats.url")
 	c.require("nats.listen", n.Listen == "", "is for the embedded server only")
 	c.require("nats.maxStore", n.MaxStore == 0, "is for the embedded server only")
 	c.require("nats.cluster", n.Cluster.empty(), "is for the embedded server only")
-	c.require("nats.tls.key", (n.TLS.Key == "") == (n.TLS.Cert == ""), "goes together with nats.tls.cert")
+	c.require("nats.tls.key", (n.TLS.Key == "") == (n.TLS.Cert == ""),
+		"goes together with nats.tls.cert")
 }
 
 // servers checks a list of NATS servers. An address without a scheme is valid
@@ -144,24 +177,30 @@ func (c *checker) servers(key, list string) {
 			full = "nats://" + server
 		}
 		if u, err := url.Parse(full); list != "" && (err != nil || u.Hostname() == "") {
-			c.fail(key, "has a server that is no URL such as nats://10.0.0.5:4222; a list is separated by commas")
+			c.fail(key,
+				"has a server that is not a URL such as nats://10.0.0.5:4222; a list is separated by commas")
 		}
 	}
 }
 
+// embedded validates the settings of the embedded NATS server and its cluster.
 func (c *checker) embedded(n *NATS) {
 	c.require("nats.url", n.URL == "", "is set, and embedded is true: set only one of them")
 	c.require("nats.credentials", n.Credentials == "", "is for nats.url only")
 	c.require("nats.systemCredentials", n.SystemCredentials == "", "is for nats.url only")
 	c.require("nats.tls", n.TLS == TLS{}, "is for nats.url only")
 	c.listen("nats.listen", n.Listen, true)
+
 	if n.Cluster.empty() {
-		c.require("nats.replicas", n.Replicas == 1, "is more than 1, which takes nats.cluster or nats.url")
+		c.require("nats.replicas", n.Replicas == 1,
+			"is more than 1, which takes nats.cluster or nats.url")
 		return
 	}
 	c.require("nats.cluster.name", n.Cluster.Name != "", "is missing")
-	c.require("nats.cluster.routes", len(n.Cluster.Routes) > 0, "is missing; it lists the other servers as nats://host:port")
-	c.require("nats.cluster.ca", n.Cluster.CA == "" || c.e.TLS.Cert != "", "needs tls.cert, which the servers show each other")
+	c.require("nats.cluster.routes", len(n.Cluster.Routes) > 0,
+		"is missing; it lists the other servers as nats://host:port")
+	c.require("nats.cluster.ca", n.Cluster.CA == "" || c.e.TLS.Cert != "",
+		"needs tls.cert, which the servers show each other")
 	c.listen("nats.cluster.listen", n.Cluster.Listen, false)
 }
 
@@ -176,22 +215,31 @@ func (c *checker) zookeeper() {
 			c.fail("zookeeper.servers", "%s", err)
 		}
 	}
+
 	timeout := time.Duration(z.SessionTimeout)
-	c.require("zookeeper.sessionTimeout", time.Second <= timeout && timeout <= 10*time.Minute, "is not between 1s and 10m")
+	c.require("zookeeper.sessionTimeout", time.Second <= timeout && timeout <= 10*time.Minute,
+		"is not between 1s and 10m")
 	c.oneOf("zookeeper.acl", z.ACL, OpenACL, DigestACL)
 	c.require("zookeeper.credentials", z.ACL != DigestACL || z.Credentials != "",
 		"is missing; with acl: digest it is a file with user:password")
-	c.require("zookeeper.credentials", z.ACL == DigestACL || z.Credentials == "", "goes together with acl: digest")
+	c.require("zookeeper.credentials", z.ACL == DigestACL || z.Credentials == "",
+		"goes together with acl: digest")
 }
 
+// policy validates the election policy at key.
 func (c *checker) policy(key string, p *policy.Policy) {
 	for _, err := range errtext.Split(p.Validate()) {
 		field, problem, _ := strings.Cut(err.Error(), ": ")
 		c.fail(key+"."+field, "%s", problem)
 	}
-	if lease := p.Lease.Duration; p.Election == policy.Managed && c.e.NATS.clustered() && 0 < lease && lease < shortestLease {
-		c.fail(key+".lease.duration", "%s is shorter than %s, the minimum with a cluster of NATS servers or nats.url: "+
-			"after the loss of a stream's leader no lease can be renewed for 4.3 to 7.5 s", lease, shortestLease)
+
+	lease := p.Lease.Duration
+	isShort := 0 < lease && lease < shortestLease
+	if isShort && p.Election == policy.Managed && c.e.NATS.clustered() {
+		c.fail(key+".lease.duration",
+			"%s is shorter than %s, the minimum with a cluster of NATS servers or nats.url: "+
+				"after the loss of a stream's leader no lease can be renewed for 4.3 to 7.5 s",
+			lease, shortestLease)
 	}
 }
 
@@ -200,54 +248,70 @@ func (c *checker) policy(key string, p *policy.Policy) {
 // with NATS 2.15), and the renewal of the lease needs some time after that.
 const shortestLease = policy.Duration(10 * time.Second)
 
-// clustered reports whether the journal may have several replicas. Their
-// election of a leader takes some time.
+// clustered reports whether the journal may be replicated. An external server
+// counts as a cluster, because the configuration does not show its topology.
 func (n *NATS) clustered() bool { return !n.Embedded || !n.Cluster.empty() || n.Replicas > 1 }
 
 func (c *checker) groups() {
-	seen, written := map[string]bool{}, map[string]string{}
+	names := map[string]bool{}
+	writers := map[string]string{}
 	for i := range c.e.Groups {
 		g := &c.e.Groups[i]
 		key := fmt.Sprintf("groups[%d]", i)
-		c.require(key+".name", !seen[g.Name], fmt.Sprintf("there are two groups named %q", g.Name))
-		seen[g.Name] = true
+		c.require(key+".name", !names[g.Name], fmt.Sprintf("there are two groups named %q", g.Name))
+		names[g.Name] = true
+
 		c.policy(key+".policy", &g.Policy)
 		c.group(key, g)
 		for j := range g.Targets {
-			c.target(fmt.Sprintf("%s.targets[%d]", key, j), g.Name, &g.Targets[j], written)
+			c.target(fmt.Sprintf("%s.targets[%d]", key, j), g.Name, &g.Targets[j], writers)
 		}
 	}
 }
 
-// target checks a target. The parameter written has the target that writes each
-// location, because two targets must not write to the same one.
-func (c *checker) target(key, group string, spec *journal.Target, written map[string]string) {
+// target validates a target, and reports it if an earlier target writes to the
+// same location. writers maps each location found so far to a description of
+// the target that writes it; target adds its own locations.
+func (c *checker) target(key, group string, spec *journal.Target, writers map[string]string) {
 	if c.sources.Target != nil {
 		if err := c.sources.Target(group, *spec); err != nil {
 			c.fail(key, "%s", err)
 			return
 		}
 	}
+
 	if c.sources.Writes == nil {
 		return
 	}
-	for _, at := range c.sources.Writes(*spec) {
-		if other := written[at]; other != "" {
-			c.fail(key, "target %s: it would write to %s, as target %s does: they would overwrite each other", spec.Name, at, other)
+	for _, location := range c.sources.Writes(*spec) {
+		if other := writers[location]; other != "" {
+			c.fail(key,
+				"target %s: it would write to %s, as target %s does: they would overwrite each other",
+				spec.Name, location, other)
 		}
-		written[at] = spec.Name + " of group " + group
+		writers[location] = spec.Name + " of group " + group
 	}
 }
 
 // group checks the settings of a group with the rules for a policy event,
 // because the projector will store them as such an event.
 func (c *checker) group(key string, g *Group) {
+	// The group's policy is validated separately. A default policy stands in
+	// for it here, so that its problems are not reported twice.
 	defaults := policy.Default()
-	defaults.Authority = g.Policy.Authority // the policy has its own check
+	defaults.Authority = g.Policy.Authority
 	event := journal.Event{
-		ID: "config", Source: "operator/config", Group: g.Name,
-		Data: &journal.Policy{Policy: defaults, Targets: &g.Targets, Order: journal.Order{Actor: "config", Reason: "config"}},
+		ID:     "config",
+		Source: "operator/config",
+		Group:  g.Name,
+		Data: &journal.Policy{
+			Policy:  defaults,
+			Targets: &g.Targets,
+			Order:   journal.Order{Actor: "config", Reason: "config"},
+		},
 	}
+
+	// Translate the fields of the event back into configuration keys.
 	for _, err := range errtext.Split(event.Validate()) {
 		var field *journal.FieldError
 		switch {

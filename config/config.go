@@ -13,8 +13,9 @@ import (
 	"github.com/leadership-journal/journald/projector"
 )
 
-// Config is the configuration of journald. The JSON names are the keys of the
-// file.
+// Config is the configuration of journald. The JSON names of the fields are the
+// keys of the YAML file. [Load] builds a Config by starting from [Default] and
+// applying the file, the environment and the flags, in that order.
 type Config struct {
 	Listen string `json:"listen"` // address of the HTTP API (host:port)
 	// Data is the directory for the embedded NATS server and the signing
@@ -47,9 +48,9 @@ type Log struct {
 	Format string `json:"format"` // text or json
 }
 
-// NATS configures the server that stores the journal. Either it is embedded in
-// this process, and the fields up to Cluster apply. Or it is an external one,
-// and the fields from URL to Identities apply.
+// NATS configures the server that stores the journal. Listen, MaxStore and
+// Cluster apply only to a server that is embedded in this process. The fields
+// from URL to Identities are for an external server.
 type NATS struct {
 	Embedded bool `json:"embedded"`
 	// Listen is the address for network clients (host:port). If it is
@@ -88,7 +89,8 @@ type Cluster struct {
 	CA string `json:"ca"`
 }
 
-// TLS has the paths of PEM files.
+// TLS holds the paths of the PEM files with which journald connects to a
+// server.
 type TLS struct {
 	CA   string `json:"ca"`
 	Cert string `json:"cert"`
@@ -104,8 +106,9 @@ type ServerTLS struct {
 	ClientCA string `json:"clientCA"`
 }
 
-// Auth configures the identities of clients and their rights. If it has any
-// identity, requests without a right are refused.
+// Auth configures how clients are authenticated and which rights they have. By
+// default everybody may do everything. Once an authenticator or a rule is
+// configured, requests are refused unless a rule allows them.
 type Auth struct {
 	// Tokens is the path of a file with names and the hashes of their
 	// tokens.
@@ -185,14 +188,17 @@ type Defaults struct {
 	Policy policy.Policy `json:"policy"`
 }
 
-// Group is the configuration of one group.
+// Group configures a set of components that share their candidates, such as one
+// Flink cluster: how its leaders are elected (Policy), and where they are
+// published or observed (Targets).
 type Group struct {
 	Name    string           `json:"name"`
 	Policy  policy.Policy    `json:"policy"`
 	Targets []journal.Target `json:"targets"`
 }
 
-// Default returns the configuration without a file, variables and flags.
+// Default returns the configuration that applies if nothing is set: a single
+// instance on loopback, with an embedded NATS server.
 func Default() Config {
 	return Config{
 		Listen: "127.0.0.1:8086",
@@ -201,7 +207,9 @@ func Default() Config {
 		Log:    Log{Level: "info", Format: "text"},
 		NATS:   NATS{Embedded: true, Replicas: 1},
 		ZooKeeper: ZooKeeper{
-			Servers: []string{"127.0.0.1:2181"}, SessionTimeout: policy.Duration(10 * time.Second), ACL: OpenACL,
+			Servers:        []string{"127.0.0.1:2181"},
+			SessionTimeout: policy.Duration(10 * time.Second),
+			ACL:            OpenACL,
 		},
 		Observe:  Observe{Patroni: ObservePatroni{Store: "etcd", Namespace: "/service"}},
 		Metrics:  Metrics{MaxSeries: 1000},
@@ -211,7 +219,10 @@ func Default() Config {
 
 // Settings returns the settings of the groups for the projector.
 func (c *Config) Settings() projector.Settings {
-	s := projector.Settings{Defaults: c.Defaults.Policy, Groups: make(map[string]projector.Group, len(c.Groups))}
+	s := projector.Settings{
+		Defaults: c.Defaults.Policy,
+		Groups:   make(map[string]projector.Group, len(c.Groups)),
+	}
 	for _, g := range c.Groups {
 		s.Groups[g.Name] = projector.Group{Policy: g.Policy, Targets: g.Targets}
 	}
@@ -224,13 +235,17 @@ func (c *Config) setInstance() error {
 	if c.Instance != "" {
 		return nil
 	}
+
 	host, err := os.Hostname()
 	if err != nil {
-		return &Problem{Key: "instance", Text: "is not set, and the host name is unknown: " + err.Error()}
+		return &Problem{
+			Key:  "instance",
+			Text: "is not set, and the host name is unknown: " + err.Error(),
+		}
 	}
 	_, port, err := net.SplitHostPort(c.Listen)
 	if err != nil {
-		return nil //nolint:nilerr // said where listen is checked
+		return nil //nolint:nilerr // checker.listen reports the invalid address
 	}
 	c.Instance = host + "-" + cmp.Or(port, "0")
 	return nil

@@ -143,7 +143,7 @@ func TestProblems(t *testing.T) {
 			"journald.yaml:4: defaults.policy.flapping", "journald.yaml:4: defaults.policy.confirmWithin",
 		}},
 		"durations and sizes": {"nats: {maxBytes: lots}\ndefaults: {policy: {confirmWithin: 30}}\n", []string{
-			`journald.yaml:1: nats.maxBytes: "lots" is no size`, `journald.yaml:2: defaults.policy.confirmWithin: "30" is no duration`,
+			`journald.yaml:1: nats.maxBytes: "lots" is not a size`, `journald.yaml:2: defaults.policy.confirmWithin: "30" is no duration`,
 		}},
 		"groups": {"groups:\n- name: a\n- name: a\n- name: b c\n- name: d\n  targets: [{name: t, kind: zk}, {name: t, kind: k8s/configmap, guarded: true}]\n", []string{
 			`journald.yaml:3: groups[1].name: there are two groups named "a"`, `journald.yaml:4: groups[2].name: the group "b c"`,
@@ -165,7 +165,7 @@ func TestProblems(t *testing.T) {
 			[]string{"nats.url: is set, and embedded is true", "nats.credentials: is for nats.url only"}},
 		"NATS elsewhere": {"nats: {url: nats://a:4222, listen: 127.0.0.1:4222}\n", []string{"nats.maxBytes: is needed",
 			"nats.listen: is for the embedded server only"}},
-		"NATS nowhere":  {"nats: {url: 'nats://a:4222,foo bar', maxBytes: 1GiB}\n", []string{"nats.url: has a server that is no URL"}},
+		"NATS nowhere":  {"nats: {url: 'nats://a:4222,foo bar', maxBytes: 1GiB}\n", []string{"nats.url: has a server that is not a URL"}},
 		"a name of two": {"instance: a b\n", []string{"instance: has white space"}},
 		"no NATS":       {"nats: {embedded: false}\n", []string{"nats.url: is empty"}},
 		"replicas":      {"nats: {replicas: 3}\n", []string{"nats.replicas: is more than 1"}},

@@ -14,41 +14,58 @@ import (
 	"github.com/leadership-journal/journald/policy"
 )
 
-// decoder decodes a YAML document into a struct. It records the origin of each
-// value, and collects all problems.
+// decoder decodes a YAML syntax tree into a struct by reflection. Unlike a
+// plain Unmarshal, it remembers the line on which each value was set, and it
+// continues after an error, so that all problems can be reported at once.
+//
+// The decoding methods take the node n, the destination v, and the key of the
+// value, which is its path from the root, such as groups[2].policy.lease. A
+// struct field that the file does not mention keeps its current value; this is
+// how defaults work.
 type decoder struct {
-	file       string
-	example    string // command that prints an example of the file
-	notYetText func(path string) (sentence string, ok bool)
-	origins    map[string]Origin
-	problems   Problems
-	defaults   policy.Policy // default policy for the groups
-	anchors    map[string]ast.Node
+	file    string // base name, for messages
+	example string // command that prints an example of the file
+	// unsupportedKey returns the message for a key that is planned but not
+	// implemented, in place of the usual one for an unknown key.
+	unsupportedKey func(path string) (message string, ok bool)
+
+	origins  map[string]Origin // where each key was set
+	problems Problems
+	defaults policy.Policy       // initial policy of each group
+	anchors  map[string]ast.Node // YAML anchors (&name) seen so far
 }
 
 func (d *decoder) fail(n ast.Node, key, format string, args ...any) {
-	d.problems = append(d.problems, &Problem{From: d.at(n), Key: key, Text: fmt.Sprintf(format, args...)})
+	d.problems = append(d.problems, &Problem{
+		From: d.position(n),
+		Key:  key,
+		Text: fmt.Sprintf(format, args...),
+	})
 }
 
-func (d *decoder) at(n ast.Node) string {
+// position returns the place of a node as FILE:LINE.
+func (d *decoder) position(n ast.Node) string {
 	return fmt.Sprintf("%s:%d", d.file, n.GetToken().Position.Line)
 }
 
 func (d *decoder) recordOrigin(n ast.Node, key string) {
-	d.origins[key] = Origin{Kind: FromFile, Detail: d.at(n)}
+	d.origins[key] = Origin{Kind: FromFile, Detail: d.position(n)}
 }
 
 // value decodes a YAML node into v, which already has the default value.
 func (d *decoder) value(n ast.Node, key string, v reflect.Value) {
-	said := n
+	original := n
 	if n = d.resolve(n); n == nil {
-		d.fail(said, key, "is an alias without an anchor before it")
+		d.fail(original, key, "is an alias without an anchor before it")
 		return
 	}
 	if _, ok := n.(*ast.NullNode); ok {
 		return // a key without a value: keep the default
 	}
 	d.recordOrigin(n, key)
+
+	// Types with their own syntax, such as sizes and durations, parse
+	// themselves.
 	switch target := v.Addr().Interface().(type) {
 	case encoding.TextUnmarshaler:
 		d.text(n, key, target)
@@ -57,6 +74,7 @@ func (d *decoder) value(n ast.Node, key string, v reflect.Value) {
 		d.json(n, key, target)
 		return
 	}
+
 	switch v.Kind() {
 	case reflect.Struct:
 		d.structure(n, key, v)
@@ -69,9 +87,13 @@ func (d *decoder) value(n ast.Node, key string, v reflect.Value) {
 	}
 }
 
-// resolve returns the actual node for an alias.
+// maxIndirections bounds resolve, so that it ends even if aliases form a cycle.
+const maxIndirections = 100
+
+// resolve strips anchors and tags from a node and follows aliases, recording
+// the anchors that it passes. It returns nil for an alias without an anchor.
 func (d *decoder) resolve(n ast.Node) ast.Node {
-	for range 100 {
+	for range maxIndirections {
 		switch x := n.(type) {
 		case *ast.AnchorNode:
 			d.anchors[x.Name.GetToken().Value] = x.Value
@@ -87,12 +109,15 @@ func (d *decoder) resolve(n ast.Node) ast.Node {
 	return n
 }
 
+// structure decodes a YAML map into a struct. Unknown and repeated keys are
+// errors.
 func (d *decoder) structure(n ast.Node, key string, v reflect.Value) {
 	entries, ok := mapping(n)
 	if !ok {
 		d.fail(n, key, "is %s where a map is wanted", actualType(n))
 		return
 	}
+
 	fields := fieldsOf(v.Type())
 	seen := map[string]bool{}
 	for _, e := range entries {
@@ -111,9 +136,11 @@ func (d *decoder) structure(n ast.Node, key string, v reflect.Value) {
 	}
 }
 
+// unknown reports an unknown key. It suggests a similar one, or else lists the
+// valid keys.
 func (d *decoder) unknown(n ast.Node, path, name string, known []string) {
-	if sentence, ok := d.notYetText(path); ok {
-		d.fail(n, path, "%s", sentence)
+	if message, ok := d.unsupportedKey(path); ok {
+		d.fail(n, path, "%s", message)
 		return
 	}
 	hint := nearest.Hint(name, known)
@@ -123,28 +150,32 @@ func (d *decoder) unknown(n ast.Node, path, name string, known []string) {
 	d.fail(n, path, "is not a known key%s", hint)
 }
 
-// notYet returns the error for a setting that is planned, but does not exist in
-// this version.
-func notYet(path string) (string, bool) {
+// plannedKey returns the message for a setting that is planned, but does not
+// exist in this version.
+func plannedKey(path string) (string, bool) {
 	if path == "partitions" {
 		return "is not in this version, which keeps the journal in one partition; remove it", true
 	}
 	return "", false
 }
 
+// list decodes a YAML sequence. It replaces the default slice rather than
+// appending to it.
 func (d *decoder) list(n ast.Node, key string, v reflect.Value) {
 	sequence, ok := n.(*ast.SequenceNode)
 	if !ok {
 		d.fail(n, key, "is %s where a list is wanted", actualType(n))
 		return
 	}
+
 	list := reflect.MakeSlice(v.Type(), len(sequence.Values), len(sequence.Values))
 	for i, element := range sequence.Values {
-		at := fmt.Sprintf("%s[%d]", key, i)
+		elementKey := fmt.Sprintf("%s[%d]", key, i)
+		// A group inherits the default policy and overrides parts of it.
 		if g, ok := list.Index(i).Addr().Interface().(*Group); ok {
 			g.Policy = d.defaults
 		}
-		d.value(element, at, list.Index(i))
+		d.value(element, elementKey, list.Index(i))
 	}
 	v.Set(list)
 }
@@ -156,21 +187,25 @@ func (d *decoder) stringMap(n ast.Node, key string, v reflect.Value) {
 		d.fail(n, key, "is %s where a map is wanted", actualType(n))
 		return
 	}
-	words := reflect.MakeMap(v.Type())
+
+	decoded := reflect.MakeMap(v.Type())
 	for _, e := range entries {
 		name := e.Key.GetToken().Value
-		word := reflect.New(v.Type().Elem()).Elem()
-		d.value(e.Value, join(key, name), word)
-		words.SetMapIndex(reflect.ValueOf(name), word)
+		element := reflect.New(v.Type().Elem()).Elem()
+		d.value(e.Value, join(key, name), element)
+		decoded.SetMapIndex(reflect.ValueOf(name), element)
 	}
-	v.Set(words)
+	v.Set(decoded)
 }
 
+// scalar decodes a string, a boolean or a number. The only conversion is from
+// an integer to a float; in particular, a number is not accepted as a string.
 func (d *decoder) scalar(n ast.Node, key string, v reflect.Value) {
 	if word, ok := wordWithColon(n); ok && v.Kind() == reflect.String {
 		v.SetString(word)
 		return
 	}
+
 	switch x := n.(type) {
 	case *ast.StringNode:
 		if v.Kind() == reflect.String {
@@ -206,20 +241,26 @@ func (d *decoder) scalar(n ast.Node, key string, v reflect.Value) {
 	d.fail(n, key, "is %s where %s is wanted", actualType(n), expectedType(v))
 }
 
-// wordWithColon returns a word such as token:alice. Within braces the parser
-// takes it for a map, although in YAML a blank must follow the colon of a key.
+// wordWithColon recovers a string such as token:alice that was parsed as a map
+// with one entry. The parser makes this mistake within braces, although YAML
+// requires a space after the colon of a key.
 func wordWithColon(n ast.Node) (string, bool) {
 	entries, _ := mapping(n)
 	if len(entries) != 1 || n.GetToken().Value == "{" {
 		return "", false
 	}
+
 	e := entries[0]
 	_, isScalar := e.Value.(ast.ScalarNode)
 	key, value := e.Key.GetToken(), e.Value.GetToken()
-	isPlain := strings.TrimSpace(key.Origin) == key.Value && strings.TrimRight(value.Origin, " \r\n") == value.Value
+	// Origin is the source text of a token. It differs from Value if the token
+	// is quoted, or if a space follows the colon as in a real map.
+	isPlain := strings.TrimSpace(key.Origin) == key.Value && strings.TrimRight(value.Origin,
+		" \r\n") == value.Value
 	return key.Value + ":" + value.Value, isScalar && isPlain
 }
 
+// integer returns the value of n, and whether it fits into an int64.
 func integer(n *ast.IntegerNode) (int64, bool) {
 	switch x := n.Value.(type) {
 	case int64:
@@ -230,6 +271,7 @@ func integer(n *ast.IntegerNode) (int64, bool) {
 	return 0, false
 }
 
+// text decodes a string or a number by calling UnmarshalText.
 func (d *decoder) text(n ast.Node, key string, target encoding.TextUnmarshaler) {
 	switch n.(type) {
 	case *ast.StringNode, *ast.IntegerNode, *ast.FloatNode:
@@ -241,7 +283,8 @@ func (d *decoder) text(n ast.Node, key string, target encoding.TextUnmarshaler) 
 	}
 }
 
-// json decodes a word, or a map of words, by calling UnmarshalJSON of the type.
+// json decodes a scalar, or a flat map of scalars, by converting it to JSON
+// strings and calling UnmarshalJSON.
 func (d *decoder) json(n ast.Node, key string, target json.Unmarshaler) {
 	var plain any = n.GetToken().Value
 	if entries, ok := mapping(n); ok {
@@ -251,6 +294,7 @@ func (d *decoder) json(n ast.Node, key string, target json.Unmarshaler) {
 		}
 		plain = words
 	}
+
 	text, err := json.Marshal(plain)
 	if err == nil {
 		err = target.UnmarshalJSON(text)
@@ -260,6 +304,7 @@ func (d *decoder) json(n ast.Node, key string, target json.Unmarshaler) {
 	}
 }
 
+// mapping returns the entries of n, and false if n is not a map.
 func mapping(n ast.Node) ([]*ast.MappingValueNode, bool) {
 	switch x := n.(type) {
 	case *ast.MappingNode:
@@ -270,6 +315,7 @@ func mapping(n ast.Node) ([]*ast.MappingValueNode, bool) {
 	return nil, false
 }
 
+// actualType describes a node for an error message.
 func actualType(n ast.Node) string {
 	switch x := n.(type) {
 	case *ast.MappingNode, *ast.MappingValueNode:
@@ -294,7 +340,8 @@ func expectedType(v reflect.Value) string {
 	return "a text (put it in quotes)"
 }
 
-// fields has the names of a struct's fields in the file, in their order.
+// fields lists the YAML keys of a struct in declaration order, and maps each
+// key to the index of its field.
 type fields struct {
 	names []string
 	index map[string]int

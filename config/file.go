@@ -8,10 +8,20 @@ import (
 	"github.com/goccy/go-yaml/ast"
 )
 
-// File is a YAML file that was read, with the problems in it.
+// File is a decoded YAML file. It remembers the line of each key, so that the
+// caller's own validation can report problems in the same way as the decoder:
+//
+//	f, err := config.Read(name, exampleCommand, &settings)
+//	if err != nil {
+//		return err
+//	}
+//	if settings.Server == "" {
+//		f.Fail("server", "is missing")
+//	}
+//	return f.Err()
 type File struct {
 	decoder *decoder
-	body    ast.Node // content of the document; nil: the file is empty
+	body    ast.Node // nil if the file is empty
 }
 
 // Read reads a YAML file into a struct, which already has the default values.
@@ -31,7 +41,7 @@ func Read(name, example string, into any) (*File, error) {
 	if body != nil {
 		d.value(body, "", reflect.ValueOf(into).Elem())
 	}
-	return &File{d, body}, nil
+	return &File{decoder: d, body: body}, nil
 }
 
 // Into copies the values that the file sets to another struct of the same type.
@@ -51,7 +61,11 @@ func (f *File) IsSet(key string) bool {
 
 // Fail adds a problem with the value of a key, or with a missing key.
 func (f *File) Fail(key, format string, args ...any) {
-	f.decoder.problems = append(f.decoder.problems, &Problem{From: line(f.decoder.origins, key), Key: key, Text: fmt.Sprintf(format, args...)})
+	f.decoder.problems = append(f.decoder.problems, &Problem{
+		From: line(f.decoder.origins, key),
+		Key:  key,
+		Text: fmt.Sprintf(format, args...),
+	})
 }
 
 // Err returns all problems as [Problems], or nil if there are none.
@@ -64,13 +78,15 @@ func (f *File) Err() error {
 
 func newDecoder(file string) *decoder {
 	return &decoder{
-		file: filepath.Base(file), origins: map[string]Origin{}, anchors: map[string]ast.Node{},
-		notYetText: func(string) (string, bool) { return "", false },
+		file:           filepath.Base(file),
+		origins:        map[string]Origin{},
+		anchors:        map[string]ast.Node{},
+		unsupportedKey: func(string) (string, bool) { return "", false },
 	}
 }
 
-// line returns the position of a key, as the file and the line. If the file
-// doesn't have the key, it is the position of the section.
+// line returns the place where key was set, such as journald.yaml:7. For a key
+// that is not set, it falls back to the nearest enclosing section, or "".
 func line(origins map[string]Origin, key string) string {
 	for k := key; k != ""; k = parent(k) {
 		if o, ok := origins[k]; ok {

@@ -10,13 +10,18 @@ import (
 // flags the shell does this, but not for paths in a file.
 func (c *Config) expandHome() error {
 	paths := []*string{
-		&c.Data, &c.NATS.Credentials, &c.NATS.SystemCredentials, &c.Kubernetes.Kubeconfig, &c.ZooKeeper.Credentials,
-		&c.Observe.Etcd.Credentials, &c.Observe.Consul.Credentials, &c.Observe.Patroni.Credentials, &c.NATS.Cluster.CA,
-		&c.TLS.Cert, &c.TLS.Key, &c.TLS.ClientCA, &c.Auth.Tokens, &c.Auth.OIDC.CA, &c.Auth.OIDC.ClientSecretFile,
+		&c.Data,
+		&c.NATS.Credentials, &c.NATS.SystemCredentials, &c.NATS.Cluster.CA,
+		&c.Kubernetes.Kubeconfig,
+		&c.ZooKeeper.Credentials,
+		&c.Observe.Etcd.Credentials, &c.Observe.Consul.Credentials, &c.Observe.Patroni.Credentials,
+		&c.TLS.Cert, &c.TLS.Key, &c.TLS.ClientCA,
+		&c.Auth.Tokens, &c.Auth.OIDC.CA, &c.Auth.OIDC.ClientSecretFile,
 	}
 	for _, t := range []*TLS{&c.NATS.TLS, &c.Observe.Etcd.TLS, &c.Observe.Consul.TLS, &c.Observe.Patroni.TLS} {
 		paths = append(paths, &t.CA, &t.Cert, &t.Key)
 	}
+
 	for _, path := range paths {
 		if *path != "~" && !strings.HasPrefix(*path, "~/") {
 			continue

@@ -18,7 +18,9 @@ import (
 	"github.com/leadership-journal/journald/journal"
 )
 
-// Sources are the places from which a configuration is read.
+// Sources are the inputs of [Load]: the places from which settings are read,
+// and optional validators for the settings that only a backend's adapter
+// understands.
 type Sources struct {
 	File  string          // empty: none
 	Env   []string        // environment variables, as os.Environ returns them
@@ -55,18 +57,25 @@ type Effective struct {
 	origins map[string]Origin
 }
 
-// Load reads the configuration from all sources and validates it. If it is
-// invalid, the error is [Problems].
+// Load builds the configuration and validates it. Flags override environment
+// variables, which override the file, which overrides the defaults. If the
+// result is invalid, the error is a [Problems] that lists every mistake found.
 func Load(s Sources) (*Effective, error) {
 	d := newDecoder(s.File)
-	d.example, d.notYetText = "journald config example", notYet
+	d.example = "journald config example"
+	d.unsupportedKey = plannedKey
 	body, err := d.parse(s.File)
 	if err != nil {
 		return nil, err
 	}
+
 	e := &Effective{Config: Default(), origins: d.origins}
 	d.config(body, s, &e.Config)
-	if _, said := e.origins["nats.embedded"]; e.NATS.URL != "" && !said {
+
+	// Fill in the values that follow from others. For example, nats.url alone
+	// is enough to select an external server.
+	_, isEmbeddedSet := e.origins["nats.embedded"]
+	if e.NATS.URL != "" && !isEmbeddedSet {
 		e.NATS.Embedded = false
 	}
 	e.Observe.addConfigured(e.origins)
@@ -76,6 +85,7 @@ func Load(s Sources) (*Effective, error) {
 	if err := e.setInstance(); err != nil {
 		return nil, err
 	}
+
 	d.problems = append(d.problems, e.check(s)...)
 	if len(d.problems) > 0 {
 		return nil, d.problems
@@ -83,26 +93,37 @@ func Load(s Sources) (*Effective, error) {
 	return e, nil
 }
 
+// parse reads a file and returns the root of its only YAML document. It returns
+// nil if the name or the file is empty.
 func (d *decoder) parse(file string) (ast.Node, error) {
 	if file == "" {
 		return nil, nil
 	}
+
 	text, err := os.ReadFile(file)
 	if errors.Is(err, fs.ErrNotExist) {
-		return nil, Problems{{From: file, Text: "there is no such file; `" + d.example + "` prints an example"}}
+		return nil, Problems{{
+			From: file,
+			Text: "there is no such file; `" + d.example + "` prints an example",
+		}}
 	}
 	if err != nil {
 		return nil, fmt.Errorf("read the configuration: %w", err)
 	}
+
 	if text, err = utf8text.Clean(text); err != nil {
 		return nil, Problems{{From: d.file, Text: err.Error()}}
 	}
 	if depth := bracketDepth(text); depth > maxDepth {
-		return nil, Problems{{From: d.file, Text: fmt.Sprintf("nests brackets %d levels deep, and %d are allowed", depth, maxDepth)}}
+		return nil, Problems{{
+			From: d.file,
+			Text: fmt.Sprintf("nests brackets %d levels deep, and %d are allowed", depth, maxDepth),
+		}}
 	}
+
 	tree, err := parser.ParseBytes(text, 0)
 	if err != nil {
-		return nil, Problems{d.syntax(text, err)}
+		return nil, Problems{d.syntaxProblem(text, err)}
 	}
 	if len(tree.Docs) > 1 {
 		return nil, Problems{{From: d.file, Text: "has several documents, but only one is allowed"}}
@@ -113,11 +134,15 @@ func (d *decoder) parse(file string) (ast.Node, error) {
 	return tree.Docs[0].Body, nil
 }
 
-func (d *decoder) syntax(text []byte, err error) *Problem {
+// syntaxProblem converts a parser error, with its line if the parser knows it.
+func (d *decoder) syntaxProblem(text []byte, err error) *Problem {
 	var e yaml.Error
 	if errors.As(err, &e) && e.GetToken() != nil {
 		line := e.GetToken().Position.Line
-		return &Problem{From: fmt.Sprintf("%s:%d", d.file, line), Text: "is not YAML: " + e.GetMessage() + unquotedStar(text, line)}
+		return &Problem{
+			From: fmt.Sprintf("%s:%d", d.file, line),
+			Text: "is not YAML: " + e.GetMessage() + unquotedStar(text, line),
+		}
 	}
 	return &Problem{From: d.file, Text: "is not YAML: " + err.Error()}
 }
@@ -147,17 +172,21 @@ func (d *decoder) config(body ast.Node, s Sources, c *Config) {
 		d.value(rest, "", reflect.ValueOf(c).Elem())
 	}
 	d.override(c, s)
+
 	d.defaults = c.Defaults.Policy
 	if groups != nil {
 		d.value(groups, "groups", reflect.ValueOf(&c.Groups).Elem())
 	}
 }
 
+// splitGroups separates the value of the top-level key groups from the rest of
+// the document. It does not modify body.
 func splitGroups(body ast.Node) (rest, groups ast.Node) {
 	document, ok := body.(*ast.MappingNode)
 	if !ok {
 		return body, nil
 	}
+
 	others := *document
 	others.Values = nil
 	for _, e := range document.Values {
@@ -184,10 +213,11 @@ func (d *decoder) override(c *Config, s Sources) {
 	})
 }
 
-func environmentVariables(all []string) map[string]string {
+// environmentVariables returns the JOURNALD_ variables by name.
+func environmentVariables(environ []string) map[string]string {
 	env := map[string]string{}
-	for _, one := range all {
-		if name, value, ok := strings.Cut(one, "="); ok && strings.HasPrefix(name, "JOURNALD_") {
+	for _, entry := range environ {
+		if name, value, ok := strings.Cut(entry, "="); ok && strings.HasPrefix(name, "JOURNALD_") {
 			env[name] = value
 		}
 	}

@@ -8,7 +8,8 @@ import (
 	"strings"
 )
 
-// Observe selects the systems whose elections journald finds and records.
+// Observe selects external systems that hold their own elections. journald
+// discovers these elections and records their leaders without taking part.
 type Observe struct {
 	// Sources are the names of the systems, such as kubernetes. Those with
 	// settings below are observed too.
@@ -40,15 +41,16 @@ type ObserveStore struct {
 	Group       string `json:"group"` // of the elections; default: the name of the store
 }
 
-// ObserveZooKeeper selects the elections below a path. The servers are those of
-// the key zookeeper.
+// ObserveZooKeeper selects the elections below a path. The servers are taken
+// from the top-level zookeeper section.
 type ObserveZooKeeper struct {
 	Path  string `json:"path"`
 	Group string `json:"group"` // of the elections; default: zookeeper
 }
 
-// ObservePatroni selects the store of Patroni. Servers, credentials and TLS are
-// for etcd and Consul. For ZooKeeper those of the key zookeeper count.
+// ObservePatroni selects the store in which Patroni keeps its leader keys.
+// Servers, Credentials and TLS apply to etcd and Consul. For ZooKeeper, the
+// top-level zookeeper section is used instead.
 type ObservePatroni struct {
 	Store       string   `json:"store"` // etcd, consul or zookeeper
 	Servers     []string `json:"servers"`
@@ -58,12 +60,16 @@ type ObservePatroni struct {
 	Group       string   `json:"group"`     // of all clusters; default: a group for each cluster
 }
 
-// systems returns the names of all systems that can be observed.
+// systems returns the names of all systems that can be observed. Every field of
+// Observe other than Sources is one.
 func (o *Observe) systems() []string {
-	return slices.DeleteFunc(fieldsOf(reflect.TypeFor[Observe]()).names, func(name string) bool { return name == "sources" })
+	keys := fieldsOf(reflect.TypeFor[Observe]()).names
+	return slices.DeleteFunc(keys, func(name string) bool { return name == "sources" })
 }
 
-// addConfigured adds the systems that have settings to the sources.
+// addConfigured adds to Sources every system for which the user has set a key,
+// so that it need not be named twice. It looks at origins rather than at the
+// values, because a key may have been set to its default.
 func (o *Observe) addConfigured(origins map[string]Origin) {
 	for _, system := range o.systems() {
 		key := "observe." + system

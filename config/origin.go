@@ -19,7 +19,8 @@ const (
 	FromFlag        = "flag"
 )
 
-// Origin is the place where a value was set.
+// Origin is the place where a value was set. With four layers of configuration,
+// it lets a user find out why a value is in effect and where to change it.
 type Origin struct {
 	Kind   string
 	Detail string // file and line, or the name of the variable or flag
@@ -44,61 +45,74 @@ type Value struct {
 func (e *Effective) Values() []Value {
 	var all []Value
 	eachValue("", reflect.ValueOf(&e.Config).Elem(), func(key string, v reflect.Value) {
-		all = append(all, Value{key, hidePasswords(key, formatValue(v)), e.origin(key).String()})
+		all = append(all, Value{
+			Key:    key,
+			Value:  hidePasswords(key, formatValue(v)),
+			Origin: e.origin(key).String(),
+		})
 	})
 	return all
 }
 
-// RestartKeys returns the changed keys that have no effect before a restart.
-// The parameter is the configuration with which this process runs.
+// RestartKeys compares e with inForce, the configuration of the running
+// process. It returns the changed keys that a reload cannot apply.
 func (e *Effective) RestartKeys(inForce *Effective) []string {
 	old := map[string]string{}
 	for _, v := range inForce.Values() {
 		old[v.Key] = v.Value
 	}
+
 	var keys []string
 	for _, v := range e.Values() {
-		live := strings.HasPrefix(v.Key, "groups[") || strings.HasPrefix(v.Key, "defaults.") || v.Key == "log.level" ||
-			strings.HasPrefix(v.Key, "auth.rules") || strings.HasPrefix(v.Key, "auth.limits")
-		if !live && old[v.Key] != v.Value {
+		if !isReloadable(v.Key) && old[v.Key] != v.Value {
 			keys = append(keys, v.Key)
 		}
 	}
 	return keys
 }
 
-// origin returns the origin of a value. If a group's policy doesn't set it,
-// that is the origin of the default.
+// isReloadable reports whether a change of key takes effect without a restart.
+func isReloadable(key string) bool {
+	return key == "log.level" ||
+		strings.HasPrefix(key, "groups[") ||
+		strings.HasPrefix(key, "defaults.") ||
+		strings.HasPrefix(key, "auth.rules") ||
+		strings.HasPrefix(key, "auth.limits")
+}
+
+// origin returns the origin of a value. A policy value that a group inherits
+// has the origin of the same key under defaults.policy.
 func (e *Effective) origin(key string) Origin {
 	if o, ok := e.origins[key]; ok {
 		return o
 	}
+
 	if _, rest, ok := strings.Cut(key, ".policy."); ok && strings.HasPrefix(key, "groups[") {
 		o := e.origin("defaults.policy." + rest)
 		if o.Kind == FromDefault {
 			return o
 		}
-		return Origin{o.Kind, o.Detail + " (defaults.policy)"}
+		return Origin{Kind: o.Kind, Detail: o.Detail + " (defaults.policy)"}
 	}
 	return Origin{Kind: FromDefault}
 }
 
 // hidePasswords hides the passwords in the URLs of servers.
 func hidePasswords(key, value string) string {
-	observed := strings.HasPrefix(key, "observe.") && strings.Contains(key, ".servers")
-	if key != "nats.url" && !strings.HasPrefix(key, "nats.cluster.routes") && !observed {
+	hasURLs := key == "nats.url" ||
+		strings.HasPrefix(key, "nats.cluster.routes") ||
+		(strings.HasPrefix(key, "observe.") && strings.Contains(key, ".servers"))
+	if !hasURLs {
 		return value
 	}
 	return redact.Servers(value)
 }
 
-// eachValue calls visit for each single value, in order. It does so also for
-// the values in nested structs.
+// eachValue walks v depth first, and calls visit for each leaf with its full
+// key, such as groups[0].name.
 func eachValue(key string, v reflect.Value, visit func(key string, v reflect.Value)) {
-	_, isText := v.Addr().Interface().(encoding.TextUnmarshaler)
-	_, isJSON := v.Addr().Interface().(json.Unmarshaler)
 	switch {
-	case isText || isJSON || v.Kind() != reflect.Struct && v.Kind() != reflect.Slice || v.Type() == reflect.TypeFor[[]string]():
+	case isLeaf(v):
 		visit(key, v)
 	case v.Kind() == reflect.Slice:
 		for i := range v.Len() {
@@ -111,6 +125,17 @@ func eachValue(key string, v reflect.Value, visit func(key string, v reflect.Val
 	}
 }
 
+// isLeaf reports whether v is set and printed as a single value: a scalar, a
+// list of strings, a map, or a type that parses itself.
+func isLeaf(v reflect.Value) bool {
+	switch v.Addr().Interface().(type) {
+	case encoding.TextUnmarshaler, json.Unmarshaler, *[]string:
+		return true
+	}
+	return v.Kind() != reflect.Struct && v.Kind() != reflect.Slice
+}
+
+// formatValue returns a leaf as text.
 func formatValue(v reflect.Value) string {
 	switch x := v.Addr().Interface().(type) {
 	case *[]string:
@@ -137,6 +162,8 @@ func (d *decoder) set(key string, v reflect.Value, text string, from Origin) {
 	}
 }
 
+// parse stores text in the leaf v. Lists are separated by commas. A leaf of a
+// type that is not listed here stays unchanged.
 func parse(v reflect.Value, text string) error {
 	switch x := v.Addr().Interface().(type) {
 	case encoding.TextUnmarshaler:

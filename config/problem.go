@@ -37,8 +37,8 @@ func (p Problems) Error() string {
 	}
 	var b strings.Builder
 	fmt.Fprintf(&b, "%d problems", len(p))
-	for _, one := range p {
-		b.WriteString("\n  " + one.Error())
+	for _, problem := range p {
+		b.WriteString("\n  " + problem.Error())
 	}
 	return b.String()
 }

@@ -13,30 +13,44 @@ import (
 // Refused returns the problems that make `journald config validate` fail.
 // journald itself still starts with them, because older versions accepted these
 // files.
+//
+// All of them are conflicts between two targets: two Flink targets of one group
+// that show the same component, or two groups that would both force elections
+// through the same lock.
 func (e *Effective) Refused() Problems {
-	var all Problems
+	var problems Problems
 	for i := range e.Groups {
 		g := &e.Groups[i]
 		for j := range g.Targets {
+			target := &g.Targets[j]
+			key := fmt.Sprintf("groups[%d].targets[%d]", i, j)
+
 			for _, other := range g.Targets[:j] {
-				component, shared := sharedComponent(&other, &g.Targets[j])
-				if key := fmt.Sprintf("groups[%d].targets[%d]", i, j); shared && sameObject(&other, &g.Targets[j]) {
-					all = append(all, e.problem(key, "target %s is the same object as target %s, and both have %s: remove one of them",
-						g.Targets[j].Name, other.Name, component))
-				} else if shared {
-					all = append(all, e.problem(key,
-						"target %s is another Flink cluster than target %s, and both have %s: the leaders of the clusters would be mixed up. "+
-							"Each cluster needs a group of its own", g.Targets[j].Name, other.Name, component))
+				component, isShared := sharedComponent(&other, target)
+				if !isShared {
+					continue
+				}
+				if sameObject(&other, target) {
+					problems = append(problems, e.problem(key,
+						"target %s is the same object as target %s, and both have %s: remove one of them",
+						target.Name, other.Name, component))
+				} else {
+					problems = append(problems, e.problem(key,
+						"target %s is another Flink cluster than target %s, and both have %s: "+
+							"the leaders of the clusters would be mixed up. Each cluster needs a group of its own",
+						target.Name, other.Name, component))
 				}
 			}
-			if other := e.otherReelectingGroup(i, &g.Targets[j]); other != "" {
-				all = append(all, e.problem(fmt.Sprintf("groups[%d].targets[%d]", i, j),
-					"target %s is guarded by group %s too, and both have onErase: %s: each would take the lock for a new election. "+
-						"Guard it in one group only", g.Targets[j].Name, other, policy.Reelect))
+
+			if other := e.otherReelectingGroup(i, target); other != "" {
+				problems = append(problems, e.problem(key,
+					"target %s is guarded by group %s too, and both have onErase: %s: "+
+						"each would take the lock for a new election. Guard it in one group only",
+					target.Name, other, policy.Reelect))
 			}
 		}
 	}
-	return all
+	return problems
 }
 
 // otherReelectingGroup returns the name of another group that forces elections
@@ -63,7 +77,8 @@ func reelects(p *policy.Policy, t *journal.Target) bool {
 	if !t.Guarded || p.Authority != policy.Backend {
 		return false
 	}
-	return p.OnErase.Default == policy.Reelect || slices.Contains(slices.Collect(maps.Values(p.OnErase.Patterns)), policy.Reelect)
+	return p.OnErase.Default == policy.Reelect ||
+		slices.Contains(slices.Collect(maps.Values(p.OnErase.Patterns)), policy.Reelect)
 }
 
 func sameObject(a, b *journal.Target) bool {
@@ -76,6 +91,8 @@ func sharedComponent(a, b *journal.Target) (string, bool) {
 	if !isFlinkTarget(a) || !isFlinkTarget(b) {
 		return "", false
 	}
+	// A target without a list shows all components, and every Flink cluster has
+	// a restserver.
 	if len(a.Components) == 0 && len(b.Components) == 0 {
 		return "a restserver", true
 	}
@@ -90,62 +107,73 @@ func sharedComponent(a, b *journal.Target) (string, bool) {
 // isFlinkTarget reports whether a Flink cluster writes the target.
 func isFlinkTarget(t *journal.Target) bool { return t.Layout == "flink" && (t.Guarded || t.Observe) }
 
-// Warnings returns the settings that have no effect, or another one than their
-// names suggest.
+// Warnings returns the settings that are valid but probably mistakes: they have
+// no effect, or not the effect that their names suggest.
 func (e *Effective) Warnings() Problems {
-	all := e.warnOnErase("defaults.policy", &e.Defaults.Policy)
+	problems := e.warnOnErase("defaults.policy", &e.Defaults.Policy)
 	for i := range e.Groups {
 		g := &e.Groups[i]
 		key := fmt.Sprintf("groups[%d]", i)
-		all = append(all, e.warnOnErase(key+".policy", &g.Policy)...)
-		if e.origins[key+".policy.handover"].Kind != "" && g.Policy.Handover == policy.Lock && !canTakeLock(g) {
-			all = append(all, e.problem(key+".policy.handover", "has no effect: %s needs an external election, "+
-				"and a target with kind: k8s/election and observe: true", policy.Lock))
+		problems = append(problems, e.warnOnErase(key+".policy", &g.Policy)...)
+
+		isHandoverSet := e.origins[key+".policy.handover"].Kind != ""
+		if isHandoverSet && g.Policy.Handover == policy.Lock && !canTakeLock(g) {
+			problems = append(problems,
+				e.problem(key+".policy.handover", "has no effect: %s needs an external election, "+
+					"and a target with kind: k8s/election and observe: true", policy.Lock))
 		}
+
 		for j, t := range g.Targets {
 			if writesToFlink(&t) {
-				all = append(all, e.problem(fmt.Sprintf("%s.targets[%d]", key, j),
+				problems = append(problems, e.problem(fmt.Sprintf("%s.targets[%d]", key, j),
 					"target %s writes to the ConfigMap of a Flink cluster, which erases the entries of others. "+
-						"Set guarded: true, and authority: %s in the group's policy", t.Name, policy.Backend))
+						"Set guarded: true, and authority: %s in the group's policy",
+					t.Name, policy.Backend))
 			}
 			if t.Guarded && g.Policy.Authority != policy.Backend {
-				all = append(all, e.problem(fmt.Sprintf("%s.targets[%d].guarded", key, j),
-					"has no effect: target %s is only observed, since the group's policy has authority: %s. Set authority: %s",
+				problems = append(problems, e.problem(fmt.Sprintf("%s.targets[%d].guarded", key, j),
+					"has no effect: target %s is only observed, "+
+						"since the group's policy has authority: %s. Set authority: %s",
 					t.Name, g.Policy.Authority, policy.Backend))
 			}
 		}
 	}
-	return all
+	return problems
 }
 
-// canTakeLock reports whether the group has an election whose lock journald may
-// take.
+// canTakeLock reports whether the group has an external election with a lock
+// that journald can take.
 func canTakeLock(g *Group) bool {
-	return g.Policy.Election != policy.Managed && slices.ContainsFunc(g.Targets, func(t journal.Target) bool {
-		return t.Kind == "k8s/election" && t.Observe
-	})
+	return g.Policy.Election != policy.Managed &&
+		slices.ContainsFunc(g.Targets, func(t journal.Target) bool {
+			return t.Kind == "k8s/election" && t.Observe
+		})
 }
 
 // writesToFlink reports whether a target writes entries to the ConfigMap that
 // Flink's elector locks.
 func writesToFlink(t *journal.Target) bool {
-	return t.Kind == "k8s/configmap" && strings.HasSuffix(t.Object, "-cluster-config-map") && !t.Guarded && !t.Observe
+	return t.Kind == "k8s/configmap" && strings.HasSuffix(t.Object, "-cluster-config-map") &&
+		!t.Guarded && !t.Observe
 }
 
-// warnOnErase adds a warning if the file has onErase: restore. It adds none for
-// groups that only inherit the value.
+// warnOnErase returns a warning if the policy at key sets onErase to restore. A
+// group that only inherits the value gets none, so the warning appears once.
 func (e *Effective) warnOnErase(key string, p *policy.Policy) Problems {
 	key += ".onErase"
-	said := e.origins[key].Kind != ""
+	isSet := e.origins[key].Kind != ""
 	restores := p.OnErase.Default == policy.Restore
-	for _, word := range p.OnErase.Patterns {
-		restores = restores || word == policy.Restore
+	for _, action := range p.OnErase.Patterns {
+		restores = restores || action == policy.Restore
 	}
-	if !said || !restores {
+
+	if !isSet || !restores {
 		return nil
 	}
-	return Problems{e.problem(key, "restore acts as %s: a running Flink cluster erases any entry of a component "+
-		"that it has not confirmed. Set %s, or %s to make Flink elect a new leader", policy.Alert, policy.Alert, policy.Reelect)}
+	return Problems{e.problem(key,
+		"restore acts as %s: a running Flink cluster erases any entry of a component "+
+			"that it has not confirmed. Set %s, or %s to make Flink elect a new leader",
+		policy.Alert, policy.Alert, policy.Reelect)}
 }
 
 func (e *Effective) problem(key, format string, args ...any) *Problem {
