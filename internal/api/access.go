@@ -9,12 +9,13 @@ import (
 	"github.com/leadership-journal/journald/journal"
 )
 
-// Identity describes the sender of a request.
+// Identity is the response of GET /v1/identity. It tells a client under which
+// name the server knows it, and which rights it has.
 type Identity struct {
 	// Authentication is false if the configuration has no identities.
 	Authentication bool     `json:"authentication"`
-	Name           string   `json:"name,omitzero"`     // missing: no credentials
-	Aliases        []string `json:"aliases,omitempty"` // further names for rules
+	Name           string   `json:"name,omitzero"`     // empty without credentials
+	Aliases        []string `json:"aliases,omitempty"` // other names that access rules match
 	Session        bool     `json:"session,omitzero"`  // signed in by a cookie
 	SignIn         string   `json:"signIn,omitzero"`   // path at which browsers sign in
 	Rights         []string `json:"rights"`            // for the group and component of the query
@@ -25,20 +26,24 @@ type Approvals struct {
 	Approvals []PendingOrder `json:"approvals"`
 }
 
-// PendingOrder is an order that waits for a second identity.
+// PendingOrder is an operator's order, such as a transfer of leadership, that
+// is stored but has no effect until a second identity approves it. It expires
+// at Until.
 type PendingOrder struct {
-	Sequence   uint64         `json:"sequence"`
-	Kind       string         `json:"kind"`
-	Group      string         `json:"group"`
-	Component  string         `json:"component,omitzero"`
-	Actor      string         `json:"actor"`
-	Until      time.Time      `json:"until"`
-	Event      jsontext.Value `json:"event"`
-	MayApprove bool           `json:"mayApprove"` // for the sender of the request
-	MayReject  bool           `json:"mayReject"`
+	Sequence  uint64         `json:"sequence"`
+	Kind      string         `json:"kind"`
+	Group     string         `json:"group"`
+	Component string         `json:"component,omitzero"`
+	Actor     string         `json:"actor"`
+	Until     time.Time      `json:"until"`
+	Event     jsontext.Value `json:"event"`
+	// MayApprove and MayReject tell how the requesting client may answer.
+	MayApprove bool `json:"mayApprove"`
+	MayReject  bool `json:"mayReject"`
 }
 
-// Signature has the members of a signed order in a request.
+// Signature holds the request fields with which an operator signs an order. The
+// signature covers the event's time, so the client has to supply that too.
 type Signature struct {
 	Time      time.Time `json:"time,omitzero"` // of the signed event
 	AuthorKey string    `json:"authorkey,omitzero"`
@@ -53,14 +58,25 @@ type Answer struct {
 	Signature
 }
 
-// Event returns the approval or the rejection of the order in a record. An
-// approval without a reason has that of the order.
+// Event builds the event that answers the pending order stored at sequence.
+//
+// A rejection is an event of its own kind. An approval is a copy of the order
+// in the name of the approver, with Approves pointing at the original. It keeps
+// the original's reason unless the answer gives one.
 func (a *Answer) Event(sequence uint64, order *journal.Event, approves bool) journal.Event {
 	o := journal.Order{Actor: a.Actor, Reason: cmp.Or(a.Reason, "rejected")}
 	var data journal.Data = &journal.Reject{Sequence: sequence, Order: o}
 	if approves {
-		o.Reason, o.Approves = cmp.Or(a.Reason, journal.OrderOf(order.Data).Reason), sequence
+		o.Reason = cmp.Or(a.Reason, journal.OrderOf(order.Data).Reason)
+		o.Approves = sequence
 		data = journal.WithOrder(order.Data, o)
 	}
-	return journal.Event{ID: a.ID, Source: journal.SourceOf(data), Group: order.Group, Component: order.Component, Data: data}
+
+	return journal.Event{
+		ID:        a.ID,
+		Source:    journal.SourceOf(data),
+		Group:     order.Group,
+		Component: order.Component,
+		Data:      data,
+	}
 }

@@ -1,5 +1,15 @@
-// Package api has the types of the HTTP API. The server and the command line
-// share them.
+// Package api defines the request and response bodies of the HTTP API. The
+// server and the command line share them.
+//
+// The journal is an append-only log of records, numbered by sequence. The view
+// is the state that results from applying them, and most responses are excerpts
+// of it:
+//
+//   - A group is a set of components with common candidates, such as one
+//     cluster.
+//   - A component has at most one leader, the holder of its open term.
+//   - An epoch is the sequence of the record that granted a term.
+//   - A target is a place where leaders are published, such as a ConfigMap.
 package api
 
 import (
@@ -14,14 +24,19 @@ import (
 	"github.com/leadership-journal/journald/view/standing"
 )
 
-// Ack is the acknowledgement of an appended event.
+// Ack acknowledges that an event is stored. It does not imply that the event
+// had an effect; Verdict tells that.
 type Ack struct {
-	Sequence  uint64       `json:"sequence"`
-	ID        string       `json:"id"`
-	Duplicate bool         `json:"duplicate"`
-	Verdict   view.Verdict `json:"verdict,omitzero"`   // result of applying the event; only if the request has waited for it
-	Reason    string       `json:"reason,omitzero"`    // reason for the verdict
-	Published bool         `json:"published,omitzero"` // the targets show the event's leader; only with wait=published
+	Sequence  uint64 `json:"sequence"`
+	ID        string `json:"id"`
+	Duplicate bool   `json:"duplicate"`
+	// Verdict is the result of applying the event. It is set only if the
+	// request waited for it.
+	Verdict view.Verdict `json:"verdict,omitzero"`
+	Reason  string       `json:"reason,omitzero"` // reason for the verdict
+	// Published reports whether the targets show the event's leader. It is set
+	// only if the request waited for them.
+	Published bool `json:"published,omitzero"`
 }
 
 // Order is the response to an operator's order that was stored.
@@ -96,7 +111,8 @@ type Records struct {
 	Next    string   `json:"next,omitzero"` // cursor for the next page
 }
 
-// Row is the state of a component in a list.
+// Row summarizes a component for a list: its open term, if any, and the state
+// of its targets. [Component] has the complete state.
 type Row struct {
 	Group     string    `json:"group"`
 	Component string    `json:"component"`
@@ -106,16 +122,20 @@ type Row struct {
 	Session   string    `json:"session,omitzero"`
 	Since     time.Time `json:"since,omitzero"`
 	Ready     string    `json:"ready,omitzero"`
-	Leader    *Intent   `json:"leader,omitzero"`   // leader info that clients see; it may be from an earlier term
-	Released  bool      `json:"released,omitzero"` // the holder has stopped its work or left
-	Lapsed    bool      `json:"lapsed,omitzero"`   // the holder's lease has expired
+	// Leader is the leader info that clients see. It may still be that of an
+	// earlier term.
+	Leader   *Intent `json:"leader,omitzero"`
+	Released bool    `json:"released,omitzero"` // the holder has stopped its work or left
+	Lapsed   bool    `json:"lapsed,omitzero"`   // the holder's lease has expired
 
 	// UnobservedSince is the time since which the leader is not known,
 	// because the election can't be observed.
 	UnobservedSince time.Time `json:"unobservedSince,omitzero"`
 
-	Yield   *view.Yield   `json:"yield,omitzero"`  // the holder was told to yield
-	Forced  bool          `json:"forced,omitzero"` // by a forced transfer, and the holder has not passed its checks since
+	Yield *view.Yield `json:"yield,omitzero"` // the holder was told to yield
+	// Forced is set if the holder got the term by a forced transfer, and has
+	// not passed its health checks since.
+	Forced  bool          `json:"forced,omitzero"`
 	Targets []TargetState `json:"targets,omitempty"`
 	Alerts  []view.Alert  `json:"alerts,omitempty"`
 }
@@ -178,10 +198,10 @@ type GroupRow struct {
 	Name       string         `json:"name"`
 	Version    uint64         `json:"version"`
 	Paused     bool           `json:"paused,omitzero"`
-	PausedTill time.Time      `json:"pausedTill,omitzero"` // missing: until somebody resumes the group
+	PausedTill time.Time      `json:"pausedTill,omitzero"` // zero if paused indefinitely
 	Candidates []CandidateRow `json:"candidates"`
 	Components []Row          `json:"components"`
-	Alerts     []view.Alert   `json:"alerts,omitempty"` // alerts of the group, without those of its components
+	Alerts     []view.Alert   `json:"alerts,omitempty"` // excludes those of the components
 }
 
 // CandidateRow is the state of a candidate in a list.
@@ -201,20 +221,25 @@ type CandidateRow struct {
 	// not reported the end of its work.
 	Stopping []string `json:"stopping,omitempty"`
 
-	ExcludedUntil time.Time `json:"excludedUntil,omitzero"` // missing: until somebody includes the candidate
+	ExcludedUntil time.Time `json:"excludedUntil,omitzero"` // zero if excluded indefinitely
 	HeldDown      bool      `json:"heldDown,omitzero"`      // it yielded before and can't be elected yet
-	HeldDownUntil time.Time `json:"heldDownUntil,omitzero"` // missing: no fixed end
-	Check         string    `json:"check,omitzero"`         // health check with the most failures in a row
-	Failures      int       `json:"failures,omitzero"`      // number of failures of this check in a row
-	Reason        string    `json:"reason,omitzero"`        // reason of the last failure
-	LastRun       time.Time `json:"lastRun,omitzero"`       // time of the last health run
-	SilentSince   time.Time `json:"silentSince,omitzero"`   // time of the last health report, if it is too long ago
+	HeldDownUntil time.Time `json:"heldDownUntil,omitzero"` // zero if there is no fixed end
+
+	// Check is the health check with the most consecutive failures, Failures
+	// their number, and Reason the cause of the last one.
+	Check    string    `json:"check,omitzero"`
+	Failures int       `json:"failures,omitzero"`
+	Reason   string    `json:"reason,omitzero"`
+	LastRun  time.Time `json:"lastRun,omitzero"` // time of the last health run
+	// SilentSince is the time of the last health report, if the next one is
+	// overdue.
+	SilentSince time.Time `json:"silentSince,omitzero"`
 }
 
 // Groups is a page of groups, ordered by name.
 type Groups struct {
 	Sequence uint64     `json:"sequence"`      // newest record in the view
-	AsOf     time.Time  `json:"asOf,omitzero"` // time of that record, if the request asked for a past state
+	AsOf     time.Time  `json:"asOf,omitzero"` // set only for a past state
 	Groups   []GroupRow `json:"groups"`
 	Next     string     `json:"next,omitzero"`
 }
@@ -222,35 +247,38 @@ type Groups struct {
 // Group is the complete state of a group.
 type Group struct {
 	Sequence uint64    `json:"sequence"`
-	AsOf     time.Time `json:"asOf,omitzero"` // time of the record Sequence, if the request asked for a past state
+	AsOf     time.Time `json:"asOf,omitzero"` // set only for a past state
 	view.Group
 }
 
 // Component is the complete state of a component.
 type Component struct {
-	Sequence    uint64             `json:"sequence"`
-	AsOf        time.Time          `json:"asOf,omitzero"` // time of the record Sequence, if the request asked for a past state
-	Group       string             `json:"group"`
-	Phase       string             `json:"phase"`
-	State       string             `json:"state"` // see [Row.DisplayState]
-	Ready       string             `json:"ready"` // true, false or unknown
-	TargetSpecs []journal.Target   `json:"targetSpecs,omitempty"`
-	Observed    []string           `json:"observed,omitempty"`    // targets that journald reads and doesn't write
-	Paused      bool               `json:"paused,omitzero"`       // elections are paused for the group
-	PausedTill  time.Time          `json:"pausedTill,omitzero"`   // missing: until somebody resumes the group
-	Candidates  []CandidateRow     `json:"candidates,omitempty"`  // candidates that may lead the component
-	Eligibility []view.Eligibility `json:"chances,omitempty"`     // whether each candidate can be elected, the best one first
+	Sequence    uint64           `json:"sequence"`
+	AsOf        time.Time        `json:"asOf,omitzero"` // set only for a past state
+	Group       string           `json:"group"`
+	Phase       string           `json:"phase"`
+	State       string           `json:"state"` // see [Row.DisplayState]
+	Ready       string           `json:"ready"` // true, false or unknown
+	TargetSpecs []journal.Target `json:"targetSpecs,omitempty"`
+	Observed    []string         `json:"observed,omitempty"`   // targets that are only read
+	Paused      bool             `json:"paused,omitzero"`      // elections are paused for the group
+	PausedTill  time.Time        `json:"pausedTill,omitzero"`  // zero if paused indefinitely
+	Candidates  []CandidateRow   `json:"candidates,omitempty"` // candidates that may lead the component
+
+	// Eligibility tells whether each candidate can be elected, the best first.
+	Eligibility []view.Eligibility `json:"chances,omitempty"`
 	GroupAlerts []view.Alert       `json:"groupAlerts,omitempty"` // alerts of the group
 	view.Component
 }
 
-// Leader is the response to the question for a component's leader.
+// Leader tells a client which candidate leads a component, and whether that
+// leader can be used.
 type Leader struct {
 	Group     string `json:"group"`
 	Component string `json:"component"`
 	// State is confirmed if clients can use the leader. Otherwise it is the
 	// reason for which they can't: vacant, granted, withdrawn, lapsed,
-	// other-leader, released or not-ready.
+	// unknown, other-leader, released or not-ready.
 	State     string  `json:"state"`
 	Epoch     uint64  `json:"epoch,omitzero"` // fencing token
 	Candidate string  `json:"candidate,omitzero"`
@@ -259,11 +287,14 @@ type Leader struct {
 	Released  bool    `json:"released,omitzero"` // the holder has stopped its work or left
 	Leader    *Intent `json:"leader,omitzero"`   // leader info that clients see
 
-	Sequence uint64    `json:"sequence,omitzero"` // newest record in the view, if the request asked for a past state
-	AsOf     time.Time `json:"asOf,omitzero"`     // time of that record
+	// Sequence and AsOf are set only if the request asked for a past state.
+	// They are the newest record in that state, and the moment that it shows.
+	Sequence uint64    `json:"sequence,omitzero"`
+	AsOf     time.Time `json:"asOf,omitzero"`
 }
 
-// Term is one term of a component.
+// Term is one period of leadership, from a grant to its revoke or to the next
+// grant.
 type Term struct {
 	Epoch       uint64    `json:"epoch"`
 	Candidate   string    `json:"candidate"`
@@ -290,8 +321,10 @@ type History struct {
 	// Unknown has the newest periods for which terms may be missing.
 	Unknown []view.Interruption `json:"unknown,omitempty"`
 
-	Sequence uint64    `json:"sequence,omitzero"` // newest record in the view, if the request asked for a past state
-	AsOf     time.Time `json:"asOf,omitzero"`     // time of that record
+	// Sequence and AsOf are set only if the request asked for a past state.
+	// They are the newest record in that state, and the moment that it shows.
+	Sequence uint64    `json:"sequence,omitzero"`
+	AsOf     time.Time `json:"asOf,omitzero"`
 }
 
 // Diff compares the content of the targets with the view.
@@ -309,24 +342,29 @@ const (
 
 // DiffRow compares the content of a target with the view, for one component.
 type DiffRow struct {
-	Group     string     `json:"group"`
-	Component string     `json:"component"`
-	Target    string     `json:"target"` // name of the target; kv is journald's own key-value bucket
-	Kind      string     `json:"kind"`
-	Guarded   bool       `json:"guarded,omitzero"`
-	State     string     `json:"state"`           // same, differs, observed or unreachable
-	Reason    string     `json:"reason,omitzero"` // reason of the difference
-	Error     string     `json:"error,omitzero"`  // error of the attempt to read the target
-	Expected  *Standing  `json:"should,omitzero"` // content that the target must have; missing if journald doesn't write it
-	Actual    *Standing  `json:"shows,omitzero"`  // content of the target; missing if unknown
-	Push      *PushState `json:"push,omitzero"`   // state of the writes; missing for targets that need none
+	Group     string `json:"group"`
+	Component string `json:"component"`
+	// Target is the name of the target, or kv for journald's own bucket.
+	Target  string `json:"target"`
+	Kind    string `json:"kind"`
+	Guarded bool   `json:"guarded,omitzero"`
+	State   string `json:"state"`           // same, differs, observed or unreachable
+	Reason  string `json:"reason,omitzero"` // reason of the difference
+	Error   string `json:"error,omitzero"`  // error of the attempt to read the target
+
+	// Expected is the content that the target should have. It is nil if
+	// journald only observes the target.
+	Expected *Standing `json:"should,omitzero"`
+	Actual   *Standing `json:"shows,omitzero"` // content of the target; missing if unknown
+	// Push is nil if the journal tracks no writes to the target.
+	Push *PushState `json:"push,omitzero"`
 }
 
 // Standing is the content of a target for one component.
 type Standing struct {
 	Sequence     uint64              `json:"sequence,omitzero"`
 	Revision     uint64              `json:"revision,omitzero"`
-	Leader       *journal.LeaderInfo `json:"leader,omitzero"` // missing: no leader
+	Leader       *journal.LeaderInfo `json:"leader,omitzero"` // nil if there is no leader
 	Holder       string              `json:"holder,omitzero"` // holder of the lock on the object
 	Participants []string            `json:"participants,omitempty"`
 }
@@ -335,7 +373,7 @@ type Standing struct {
 type PushState struct {
 	State          string          `json:"state"`
 	Due            bool            `json:"due,omitzero"`
-	OutOfSyncSince time.Time       `json:"outSince,omitzero"` // time since which the target differs from the intent
+	OutOfSyncSince time.Time       `json:"outSince,omitzero"` // when the target began to differ
 	Attempts       int             `json:"attempts,omitzero"` // number of attempts for the newest intent
 	Error          string          `json:"error,omitzero"`    // error of the last attempt
 	Permanent      bool            `json:"permanent,omitzero"`
@@ -344,12 +382,17 @@ type PushState struct {
 	Drifts         int             `json:"drifts,omitzero"` // number of changes by others
 }
 
-// Heartbeat is a request to renew a candidate's heartbeat.
+// Heartbeat is a request to renew a candidate's heartbeat. The write is a
+// compare-and-set on Revision.
 type Heartbeat struct {
-	Incarnation string          `json:"incarnation"`
-	Revision    uint64          `json:"revision,omitzero"` // revision of the heartbeat that this one replaces; 0: there is none
-	Lease       policy.Duration `json:"lease,omitzero"`    // duration of the lease, from the time of the request; 0: no lease
-	Run         uint64          `json:"run,omitzero"`      // number of the last passing health run, for information
+	Incarnation string `json:"incarnation"`
+	// Revision is that of the heartbeat to replace, or 0 if there is none.
+	Revision uint64 `json:"revision,omitzero"`
+	// Lease is the duration of the lease, counted from the request. If it is 0,
+	// the candidate asks for no lease.
+	Lease policy.Duration `json:"lease,omitzero"`
+	// Run is the number of the last passing health run. It is informational.
+	Run uint64 `json:"run,omitzero"`
 }
 
 // HeartbeatResult is the response to a heartbeat.

@@ -6,75 +6,82 @@ import (
 	"time"
 )
 
-// Remarks describes the facts about a component that need attention.
+// Remarks returns a short phrase for each thing about the component that needs
+// an operator's attention: alerts, a leader that is stepping down, and targets
+// that are out of sync. The command line and the web page show them beside the
+// row. A healthy component has none.
 func (r *Row) Remarks() []string {
-	var all []string
+	var remarks []string
 	for _, a := range r.Alerts {
-		all = append(all, a.Name+": "+a.Reason)
+		remarks = append(remarks, a.Name+": "+a.Reason)
 	}
 	if y := r.Yield; y != nil {
-		all = append(all, "ordered to yield"+withPrefix(" to ", y.To)+": "+y.Reason)
+		remarks = append(remarks, "ordered to yield"+withPrefix(" to ", y.To)+": "+y.Reason)
 	}
 	if r.Released {
-		all = append(all, "released: the holder has stopped")
+		remarks = append(remarks, "released: the holder has stopped")
 	}
 	for _, t := range r.Targets {
 		if t.State != "in-sync" && t.State != "observed" {
-			all = append(all, t.Name+" "+t.State)
+			remarks = append(remarks, t.Name+" "+t.State)
 		}
 	}
-	return all
+	return remarks
 }
 
-// Remarks describes the facts about a group that need attention.
+// Remarks returns a short phrase for a pause and for each alert of the group.
 func (g *GroupRow) Remarks() []string {
-	var all []string
+	var remarks []string
 	if g.Paused {
-		all = append(all, "paused"+untilText(g.PausedTill, "it is resumed"))
+		remarks = append(remarks, "paused"+untilText(g.PausedTill, "it is resumed"))
 	}
 	for _, a := range g.Alerts {
-		all = append(all, a.Name+": "+a.Reason)
+		remarks = append(remarks, a.Name+": "+a.Reason)
 	}
-	return all
+	return remarks
 }
 
 // Remarks describes the reasons for which a candidate can't be elected, and the
 // failure of its health check.
-func (k *CandidateRow) Remarks() []string {
-	var all []string
-	add := func(holds bool, format string, args ...any) {
-		if holds {
-			all = append(all, fmt.Sprintf(format, args...))
+func (c *CandidateRow) Remarks() []string {
+	var remarks []string
+	addIf := func(condition bool, format string, args ...any) {
+		if condition {
+			remarks = append(remarks, fmt.Sprintf(format, args...))
 		}
 	}
-	add(!k.Joined, "not joined")
-	add(k.Excluded, "excluded%s", untilText(k.ExcludedUntil, "it is included"))
-	add(k.HeldDown, "held down%s", untilText(k.HeldDownUntil, "it passes"))
-	add(!k.SilentSince.IsZero(), "silent since %s", stamp(k.SilentSince))
-	add(len(k.Yields) > 0, "ordered to yield %s", strings.Join(k.Yields, ","))
-	add(len(k.Stopping) > 0, "has not reported that it stopped %s", strings.Join(k.Stopping, ","))
-	add(k.Failures > 0, "%s: %s", k.Check, k.Reason)
-	return all
+
+	addIf(!c.Joined, "not joined")
+	addIf(c.Excluded, "excluded%s", untilText(c.ExcludedUntil, "it is included"))
+	addIf(c.HeldDown, "held down%s", untilText(c.HeldDownUntil, "it passes"))
+	addIf(!c.SilentSince.IsZero(), "silent since %s", formatTime(c.SilentSince))
+	addIf(len(c.Yields) > 0, "ordered to yield %s", strings.Join(c.Yields, ","))
+	addIf(len(c.Stopping) > 0, "has not reported that it stopped %s", strings.Join(c.Stopping, ","))
+	addIf(c.Failures > 0, "%s: %s", c.Check, c.Reason)
+	return remarks
 }
 
 // Condition describes the candidate's health, with the number of failures in a
 // row.
-func (k *CandidateRow) Condition() string {
-	if k.Failures == 0 {
-		return k.Health
+func (c *CandidateRow) Condition() string {
+	if c.Failures == 0 {
+		return c.Health
 	}
-	return fmt.Sprintf("%s (%d failed)", k.Health, k.Failures)
+	return fmt.Sprintf("%s (%d failed)", c.Health, c.Failures)
 }
 
+// untilText describes when a state ends: at the given time or, if that is zero,
+// with the given event.
 func untilText(at time.Time, event string) string {
 	if at.IsZero() {
 		return " until " + event
 	}
-	return " until " + stamp(at)
+	return " until " + formatTime(at)
 }
 
-func stamp(at time.Time) string { return at.UTC().Format(time.RFC3339) }
+func formatTime(at time.Time) string { return at.UTC().Format(time.RFC3339) }
 
+// withPrefix returns prefix+text, or "" if text is empty.
 func withPrefix(prefix, text string) string {
 	if text == "" {
 		return ""

@@ -6,9 +6,12 @@ import (
 	"golang.org/x/mod/sumdb/tlog"
 )
 
-// Checkpoint is the newest signed checkpoint, with an optional proof that it
-// extends an older one. Only Note is signed. The other fields repeat its
-// content.
+// Checkpoint is a signed Merkle root over the first Size records of the
+// journal. A client that keeps one can later detect whether those records were
+// changed, by asking for a proof that the newest checkpoint extends it.
+//
+// Only Note is signed. Origin, Size and the hashes repeat its content for
+// convenience, so a verifier must take them from Note.
 type Checkpoint struct {
 	Note        string       `json:"note"`     // the signed checkpoint
 	Key         string       `json:"key"`      // public key of the signer, as the server reports it

@@ -2,7 +2,15 @@ package api
 
 import "time"
 
-// Timeline has the terms of many components in a range of time.
+// Timeline is one page of GET /v1/timeline: the history of many components,
+// shaped for drawing on a time axis. Each component is a lane. Its terms of
+// leadership are bars in the lane, the contents of its targets (the places
+// where the leader is published) are spans below them, and single events are
+// marks:
+//
+//	terms    |--- web-1 ---|   |------ web-2 ------
+//	target    |---- web-1 -------|---- web-2 ------
+//	marks               ^ yield
 type Timeline struct {
 	Sequence   uint64       `json:"sequence"` // newest record in the view
 	Lanes      []Lane       `json:"lanes"`    // ordered by group and component
@@ -10,9 +18,11 @@ type Timeline struct {
 	Unobserved []Unobserved `json:"unobserved,omitempty"`
 	Next       string       `json:"next,omitzero"`
 
-	// CompleteFrom is set if the range is incomplete before this time.
+	// CompleteFrom is set if the server has not indexed the whole range.
+	// Entries before this time may be missing.
 	CompleteFrom time.Time `json:"completeFrom,omitzero"`
-	// Indexing reports whether a repeated request will get more of it.
+	// Indexing reports whether repeating the request will cover more of the
+	// range.
 	Indexing bool `json:"indexing,omitzero"`
 }
 
@@ -24,12 +34,13 @@ type Lane struct {
 	Targets   []TargetLane `json:"targets,omitempty"`
 	// LedBefore reports whether a term began before the range.
 	LedBefore bool `json:"ledBefore,omitzero"`
-	// HasOlder reports whether there may be older terms in the range. The
-	// timeline with an earlier end has them.
+	// HasOlder reports whether Terms was truncated. To get the older terms,
+	// request a range that ends earlier.
 	HasOlder bool `json:"hasOlder,omitzero"`
 	// Observed reports whether the leaders are only known from an observer.
-	Observed        bool      `json:"observed,omitzero"`
-	UnobservedSince time.Time `json:"unobservedSince,omitzero"` // the election can't be observed since then
+	Observed bool `json:"observed,omitzero"`
+	// UnobservedSince is set while the election cannot be observed.
+	UnobservedSince time.Time `json:"unobservedSince,omitzero"`
 }
 
 // LaneTerm is a term in the timeline.
@@ -44,21 +55,22 @@ type LaneTerm struct {
 	Reason      string    `json:"reason,omitzero"`      // reason in the revoke, or "superseded"
 }
 
-// Mark is a yield, an alert, a failed health run or a drift.
+// Mark is a notable event: an order to yield, an alert, a failed health run, or
+// a drift, which is a change of a target by somebody other than journald.
 type Mark struct {
 	Sequence  uint64    `json:"sequence"`
 	Time      time.Time `json:"time"`
 	Group     string    `json:"group"`
-	Component string    `json:"component,omitzero"` // empty: the whole group
+	Component string    `json:"component,omitzero"` // empty if it concerns the whole group
 	Kind      string    `json:"kind"`               // yield, alert, health or drift
 	Name      string    `json:"name,omitzero"`      // of the alert, the check or the target
 	Candidate string    `json:"candidate,omitzero"` // of a health run
-	Repeats   int       `json:"repeats,omitzero"`   // number of following marks that this one stands for
+	Repeats   int       `json:"repeats,omitzero"`   // later marks merged into this one
 	Reason    string    `json:"reason,omitzero"`
 }
 
-// Unobserved is a time in which the observed elections of a group could not be
-// observed.
+// Unobserved is a period in which journald could not watch the external
+// elections of a group, so that terms may be missing.
 type Unobserved struct {
 	Group string    `json:"group"`
 	Since time.Time `json:"since"`
@@ -78,5 +90,5 @@ type Span struct {
 	Ended     time.Time `json:"ended,omitzero"` // missing if it has not ended
 	State     string    `json:"state"`
 	Candidate string    `json:"candidate,omitzero"` // missing if the layout has none
-	Address   string    `json:"address,omitzero"`   // missing: no leader
+	Address   string    `json:"address,omitzero"`   // empty if there is no leader
 }
