@@ -7,7 +7,13 @@ import (
 	"github.com/leadership-journal/journald/replay"
 )
 
-// Extent is the part of the journal that an index covers.
+// Extent is the part of the journal that an index covers: the records with
+// sequences in (Start, End].
+//
+// End advances with each new record. Start moves in both directions. An index
+// that was created from a snapshot lacks the history before it, which Prepend
+// adds piece by piece. When the index outgrows its limit, trim drops the oldest
+// entries, and from then on Start only moves forward.
 type Extent struct {
 	Start     uint64 // the index covers the records after this one
 	StartTime time.Time
@@ -19,7 +25,12 @@ type Extent struct {
 func (x *Index) Extent() Extent {
 	x.mu.RLock()
 	defer x.mu.RUnlock()
-	return Extent{x.start.sequence, x.start.time(), x.end.sequence, x.isFull}
+	return Extent{
+		Start:     x.start.sequence,
+		StartTime: x.start.time(),
+		End:       x.end.sequence,
+		IsFull:    x.isFull,
+	}
 }
 
 // Reaches reports whether the extent begins before a position. The zero
@@ -28,14 +39,16 @@ func (e Extent) Reaches(p replay.Position) bool {
 	return e.Start == 0 || p.Sequence > e.Start || p.Time.After(e.StartTime)
 }
 
-// Prepend takes over the entries of an index that ends where x starts. It does
-// nothing if x has become full in the meantime.
+// Prepend extends x backward with the entries of older, which must end where x
+// starts and must not be used afterwards. If x has dropped entries while older
+// was being built, the two no longer meet, and Prepend does nothing.
 func (x *Index) Prepend(older *Index) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	if x.isFull {
 		return
 	}
+
 	for k, l := range older.lanes {
 		x.lane(k.group, k.component).prepend(l, x.start.sequence)
 	}
@@ -44,14 +57,22 @@ func (x *Index) Prepend(older *Index) {
 	x.trim()
 }
 
-// prepend joins two lanes. Both have the term and the spans that were current
-// at the sequence where they meet.
-func (l *lane) prepend(older *lane, meeting uint64) {
-	if older.firstGrant.sequence != 0 {
+// prepend puts the older history of a component in front of l. The two meet at
+// the sequence boundary. Anything that was in progress there is in both, and
+// must be kept only once:
+//
+//	older   |-- A --|-- B --
+//	l               |-- B -------|-- C --
+//	                       ^ boundary
+func (l *lane) prepend(older *lane, boundary uint64) {
+	if older.firstGrant.isSet() {
 		l.firstGrant = older.firstGrant
 	}
+
+	// Keep l's copy of the shared term, which knows how it ended. Only the
+	// older copy has the time of a confirmation before the boundary.
 	if open := older.openTerm(); open != nil && len(l.terms) > 0 {
-		if open.confirmed.sequence != 0 {
+		if open.confirmed.isSet() {
 			l.terms[0].confirmed = open.confirmed
 		}
 		older.terms = older.terms[:len(older.terms)-1]
@@ -59,15 +80,18 @@ func (l *lane) prepend(older *lane, meeting uint64) {
 	l.terms = concat(older.terms, l.terms)
 	l.marks = concat(older.marks, l.marks)
 	l.gaps = concat(older.gaps, l.gaps)
+
+	// Keep the older copy of a shared span, which knows when it began.
 	for _, old := range older.targets {
 		t := l.target(old.name)
-		if len(t.spans) > 0 && t.spans[0].since.sequence == meeting {
+		if len(t.spans) > 0 && t.spans[0].since.sequence == boundary {
 			t.spans = t.spans[1:]
 		}
 		t.spans = concat(old.spans, t.spans)
 	}
 }
 
+// concat is like slices.Concat, but does not copy if older is empty.
 func concat[T any](older, newer []T) []T {
 	if len(older) == 0 {
 		return newer
@@ -75,14 +99,18 @@ func concat[T any](older, newer []T) []T {
 	return slices.Concat(older, newer)
 }
 
-// trim enforces the limit. It frees a quarter at once, because it has to visit
-// all lanes.
+// trim drops the oldest entries if the index exceeds its limit. It has to visit
+// every lane, so it shrinks the index to three quarters of the limit in order
+// to run rarely. The caller must hold x.mu.
 func (x *Index) trim() {
 	if x.size <= x.limit {
 		return
 	}
+
 	x.isFull = true
 	for x.size > x.limit*3/4 && x.start.sequence < x.end.sequence {
+		// Entries are not ordered across lanes, so the right cut is unknown.
+		// Give up a quarter of the covered records at a time.
 		x.start.sequence += (x.end.sequence-x.start.sequence)/4 + 1
 		for _, l := range x.lanes {
 			x.trimLane(l)
@@ -99,13 +127,17 @@ func (x *Index) trimLane(l *lane) {
 	}
 }
 
-// dropEnded removes the entries that ended up to the start of the index, and
-// moves the time of the start past them.
+// dropEnded removes the leading entries that ended at or before x.start, and
+// subtracts them from x.size. endOf returns the end of entry i, which is unset
+// if the entry is still open.
+//
+// Since trim advances only the sequence of x.start, dropEnded also advances its
+// time, to the end of the last dropped entry.
 func dropEnded[T any](x *Index, entries []T, endOf func(int) point) []T {
 	n := 0
 	for ; n < len(entries); n++ {
 		end := endOf(n)
-		if end.sequence == 0 || end.sequence > x.start.sequence {
+		if !end.isSet() || end.sequence > x.start.sequence {
 			break
 		}
 		x.start.nanos = max(x.start.nanos, min(end.nanos, x.end.nanos))
@@ -113,10 +145,14 @@ func dropEnded[T any](x *Index, entries []T, endOf func(int) point) []T {
 	if n == 0 {
 		return entries
 	}
+
 	x.size -= n
-	return append([]T(nil), entries[n:]...) // frees the old array
+	// Copy the rest, because reslicing would keep the old array alive.
+	return append([]T(nil), entries[n:]...)
 }
 
+// spanEnd returns the end of span i, which is the beginning of the next one. It
+// is unset for the current span.
 func (t *target) spanEnd(i int) point {
 	if i+1 == len(t.spans) {
 		return point{}

@@ -1,6 +1,9 @@
-// Package timeline indexes the terms of all components, the contents of their
-// targets, and notable events. The index is small because most records change
-// none of these, and a query reads no records.
+// Package timeline answers the question "how did leadership change in this
+// range of time?" for many components at once.
+//
+// Replaying the journal for each query would be too slow, so the package keeps
+// an index in memory. The index is small because most records change nothing
+// that the timeline shows, and a query reads no records.
 package timeline
 
 import (
@@ -14,16 +17,31 @@ import (
 	"github.com/leadership-journal/journald/view/compare"
 )
 
-// Index covers consecutive records of a journal. It grows forward with Add and
-// backward with Prepend. It is safe for concurrent use.
+// Index summarizes a contiguous range of the journal. It keeps a lane for each
+// component, named after the row in which the web page draws it:
+//
+//	terms    |--- web-1 ---|   |------ web-2 ------
+//	spans     |---- web-1 -------|---- web-2 ------
+//	marks               ^ yield
+//
+// A term is a period of leadership. A span is a period in which a target (a
+// place where the leader is published) did not change. A mark is a single
+// event, such as an alert. A group has a lane too, for its own marks and for
+// the gaps in which its elections could not be observed.
+//
+// An Index grows forward with Add and backward with Prepend, and drops its
+// oldest entries when it exceeds its limit. It is safe for concurrent use.
 type Index struct {
-	mu     sync.RWMutex
-	start  point // the index covers the records after this one
-	end    point
-	lanes  map[key]*lane
-	size   int // number of entries, without open terms and current spans
+	mu sync.RWMutex
+	// The index covers the records in (start, end].
+	start point
+	end   point
+	lanes map[key]*lane
+	// size counts the entries that can be dropped, which excludes open terms
+	// and the current span of each target. trim keeps it within limit.
+	size   int
 	limit  int
-	isFull bool // old entries were dropped
+	isFull bool // old entries were dropped, so Prepend has no effect
 }
 
 // key names a component, or a group if component is empty.
@@ -31,14 +49,17 @@ type key struct{ group, component string }
 
 // lane has the entries of a component or a group, the oldest first.
 type lane struct {
-	firstGrant point // or the start of the index, if the grant is older
+	// firstGrant is the beginning of the first term. If that lies before the
+	// index, it is the start of the index.
+	firstGrant point
 	terms      []term
 	targets    []*target
 	marks      []mark
 	gaps       []gap
 }
 
-// point is a position in the journal. The zero value means none.
+// point is the sequence and the time of a record. The time is kept as Unix
+// nanoseconds, a third of the size of a time.Time.
 type point struct {
 	sequence uint64
 	nanos    int64
@@ -48,8 +69,11 @@ func pointAt(sequence uint64, t time.Time) point {
 	if t.IsZero() {
 		return point{sequence: sequence}
 	}
-	return point{sequence, t.UnixNano()}
+	return point{sequence: sequence, nanos: t.UnixNano()}
 }
+
+// isSet reports whether p refers to a record. Sequences start at 1.
+func (p point) isSet() bool { return p.sequence != 0 }
 
 func (p point) time() time.Time {
 	if p.nanos == 0 {
@@ -71,14 +95,17 @@ func reasonText(s string) text {
 	return unique.Make(s)
 }
 
+// term is one period of leadership. The sequence of granted is its epoch. While
+// the term is open, ended and reason are unset.
 type term struct {
 	granted, confirmed, ended point
 	candidate, reason         text
 }
 
+// target is the history of one component's entry in one target.
 type target struct {
 	name   string
-	drifts int
+	drifts int    // the view's DriftTotal at the last update
 	spans  []span // each lasts until the next one
 }
 
@@ -127,6 +154,8 @@ func newTerm(t *view.Term) term {
 	return term{granted: pointAt(t.Epoch, t.Since), candidate: unique.Make(t.Candidate)}
 }
 
+// lane returns the lane of a component, creating it if necessary. The caller
+// must hold x.mu for writing.
 func (x *Index) lane(group, component string) *lane {
 	l := x.lanes[key{group, component}]
 	if l == nil {
@@ -140,11 +169,13 @@ func (x *Index) lane(group, component string) *lane {
 func (x *Index) Add(r *journal.Record, result view.Result) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
-	x.end = point{r.Sequence, max(x.end.nanos, r.Time.UnixNano())}
+
+	x.end = point{sequence: r.Sequence, nanos: max(x.end.nanos, r.Time.UnixNano())}
 	g := result.Group
 	if g == nil {
 		return
 	}
+
 	for _, c := range result.Concerned {
 		l := x.lane(g.Name, c.Name)
 		x.updateTerms(l, c, r)
@@ -156,35 +187,42 @@ func (x *Index) Add(r *journal.Record, result view.Result) {
 	x.trim()
 }
 
+// openTerm returns the term that has not ended, or nil.
 func (l *lane) openTerm() *term {
-	if n := len(l.terms); n > 0 && l.terms[n-1].ended.sequence == 0 {
+	if n := len(l.terms); n > 0 && !l.terms[n-1].ended.isSet() {
 		return &l.terms[n-1]
 	}
 	return nil
 }
 
-// updateTerms compares a lane with the view rather than interpreting the
-// record, so the rules for terms exist only once.
+// updateTerms ends, begins and confirms terms so that l matches c, the state of
+// the component after r. It compares states rather than interpreting the
+// record, so that the rules for terms exist only in package view.
 func (x *Index) updateTerms(l *lane, c *view.Component, r *journal.Record) {
-	within := func(t *term) point {
-		return point{r.Sequence, max(t.granted.nanos, view.OccurredAt(r).UnixNano())}
+	// An observer dates its events itself. Clamp the time, so that a term is
+	// never confirmed or ended before it began.
+	recordPoint := func(t *term) point {
+		return point{sequence: r.Sequence, nanos: max(t.granted.nanos, view.OccurredAt(r).UnixNano())}
 	}
+
 	if t := l.openTerm(); t != nil && (c.Term == nil || c.Term.Epoch != t.granted.sequence) {
-		t.ended, t.reason = within(t), reasonText(EndReason(r.Event.Data))
+		t.ended = recordPoint(t)
+		t.reason = reasonText(EndReason(r.Event.Data))
 		x.size++
 	}
 	if c.Term == nil {
 		return
 	}
+
 	if l.openTerm() == nil {
 		l.terms = append(l.terms, newTerm(c.Term))
 	}
 	t := l.openTerm()
-	if l.firstGrant.sequence == 0 {
+	if !l.firstGrant.isSet() {
 		l.firstGrant = t.granted
 	}
 	if c.Term.ConfirmedBy == r.Sequence {
-		t.confirmed = within(t)
+		t.confirmed = recordPoint(t)
 	}
 }
 
@@ -196,32 +234,42 @@ func EndReason(data journal.Data) string {
 	return "superseded"
 }
 
+// updateTargets starts a new span for each target of c that has changed, and
+// adds a mark if somebody other than journald changed it (a drift).
 func (x *Index) updateTargets(l *lane, g *view.Group, c *view.Component) {
+	// Register new targets first. The loop below then visits both these and the
+	// ones that have been removed from the view.
 	for name := range c.Targets {
 		l.target(name)
 	}
+
 	for _, t := range l.targets {
-		spec, now := g.TargetSpec(t.name), c.Targets[t.name]
-		if spec == nil || now == nil || !spec.Shows(c.Name) {
+		spec, current := g.TargetSpec(t.name), c.Targets[t.name]
+		if spec == nil || current == nil || !spec.Shows(c.Name) {
 			x.addSpan(t, removed, nil)
 			continue
 		}
-		state := now.State
+
+		state := current.State
 		if state == "" || !g.KeepsInSync(spec) {
 			state = compare.Observed
 		}
-		x.addSpan(t, state, now.Entry)
-		if now.DriftTotal > t.drifts && x.end != x.start {
-			shown := "nothing"
-			if now.Entry != nil {
-				shown = now.Entry.Address
+		x.addSpan(t, state, current.Entry)
+
+		// The drifts that New finds in the view happened before the index.
+		isInitialState := x.end == x.start
+		if current.DriftTotal > t.drifts && !isInitialState {
+			address := "nothing"
+			if current.Entry != nil {
+				address = current.Entry.Address
 			}
-			x.addMark(l, label{kind: "drift", name: t.name}, "it shows "+shown)
+			x.addMark(l, label{kind: "drift", name: t.name}, "it shows "+address)
 		}
-		t.drifts = now.DriftTotal
+		t.drifts = current.DriftTotal
 	}
 }
 
+// target returns the named target, creating it if necessary.
 func (l *lane) target(name string) *target {
 	for _, t := range l.targets {
 		if t.name == name {
@@ -239,16 +287,25 @@ func (x *Index) addSpan(t *target, state string, entry *journal.LeaderInfo) {
 	if entry != nil {
 		candidate, address = entry.Candidate, entry.Address
 	}
+
 	if n := len(t.spans); n > 0 {
 		last := t.spans[n-1]
-		if last.state.Value() == state && last.candidate.Value() == candidate && last.address.Value() == address {
+		if last.state.Value() == state && last.candidate.Value() == candidate &&
+			last.address.Value() == address {
 			return
 		}
 		x.size++
 	}
-	t.spans = append(t.spans, span{x.end, unique.Make(state), unique.Make(candidate), unique.Make(address)})
+	t.spans = append(t.spans, span{
+		since:     x.end,
+		state:     unique.Make(state),
+		candidate: unique.Make(candidate),
+		address:   unique.Make(address),
+	})
 }
 
+// addEvent indexes the effects of an applied event that updateTerms and
+// updateTargets do not cover for the components that it concerns.
 func (x *Index) addEvent(g *view.Group, e *journal.Event) {
 	switch d := e.Data.(type) {
 	case *journal.Yield:
@@ -257,12 +314,19 @@ func (x *Index) addEvent(g *view.Group, e *journal.Event) {
 		x.addMark(x.lane(g.Name, e.Component), label{kind: d.Kind(), name: d.Name}, d.Reason)
 	case *journal.Health:
 		if d.Status != "pass" {
-			x.addMark(x.lane(g.Name, ""), label{d.Kind(), d.Check, d.Candidate}, d.Reason)
+			x.addMark(x.lane(g.Name, ""), label{
+				kind:      d.Kind(),
+				name:      d.Check,
+				candidate: d.Candidate,
+			}, d.Reason)
 		}
 	case *journal.Watch:
 		if !d.Until.IsZero() {
 			l := x.lane(g.Name, "")
-			l.gaps = append(l.gaps, gap{pointAt(x.end.sequence, d.Since), pointAt(x.end.sequence, d.Until)})
+			l.gaps = append(l.gaps, gap{
+				since: pointAt(x.end.sequence, d.Since),
+				until: pointAt(x.end.sequence, d.Until),
+			})
 			x.size++
 		}
 	case *journal.Policy: // may change the targets of all components
@@ -272,7 +336,11 @@ func (x *Index) addEvent(g *view.Group, e *journal.Event) {
 	}
 }
 
-func (x *Index) addMark(l *lane, what label, reason string) {
-	l.marks = append(l.marks, mark{x.end, unique.Make(what), reasonText(reason)})
+func (x *Index) addMark(l *lane, markLabel label, reason string) {
+	l.marks = append(l.marks, mark{
+		at:     x.end,
+		label:  unique.Make(markLabel),
+		reason: reasonText(reason),
+	})
 	x.size++
 }

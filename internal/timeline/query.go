@@ -12,6 +12,9 @@ import (
 	"github.com/leadership-journal/journald/view"
 )
 
+// A query returns data for a chart, with one row (a lane) for each component. A
+// long range can hold far more entries than can be drawn, so results are
+// truncated or thinned out at these limits.
 const (
 	// maxLaneEntries limits the terms of a lane, and the spans of a target.
 	maxLaneEntries = 5000
@@ -23,19 +26,26 @@ const (
 	manySpans = 200
 )
 
-// Range is a part of the journal, with both ends. A zero position is open.
+// Range is a part of the journal, including both ends. A zero position leaves
+// that end unbounded.
 type Range struct{ From, To replay.Position }
 
+// startsAfter reports whether p lies before the range. It is false for an unset
+// p, such as the end of a term that is still open.
 func (r Range) startsAfter(p point) bool {
-	return p.sequence != 0 && (p.sequence < r.From.Sequence || p.time().Before(r.From.Time))
+	return p.isSet() && (p.sequence < r.From.Sequence || p.time().Before(r.From.Time))
 }
 
+// overlaps reports whether a period intersects the range. If until is unset,
+// the period has not ended.
 func (r Range) overlaps(since, until point) bool {
 	return !r.startsAfter(until) && !r.To.After(since.sequence, since.time())
 }
 
-// FillLane adds the terms and targets in a range to the lane of a component.
-// It returns the number of terms and spans.
+// FillLane fills in the history of the component that out names: its terms of
+// leadership and, for each target, the spans in which the target's content did
+// not change. It adds those that overlap r, the newest first, and returns their
+// number.
 func (x *Index) FillLane(out *api.Lane, r Range) int {
 	x.mu.RLock()
 	defer x.mu.RUnlock()
@@ -43,6 +53,7 @@ func (x *Index) FillLane(out *api.Lane, r Range) int {
 	if l == nil {
 		return 0
 	}
+
 	out.LedBefore = r.startsAfter(l.firstGrant)
 	for _, t := range slices.Backward(l.terms) {
 		if !r.overlaps(t.granted, t.ended) {
@@ -54,11 +65,12 @@ func (x *Index) FillLane(out *api.Lane, r Range) int {
 		}
 		out.Terms = append(out.Terms, t.describe())
 	}
+
 	count := len(out.Terms)
 	for _, t := range l.targets {
-		if one := t.describe(r); len(one.Spans) > 0 {
-			out.Targets = append(out.Targets, one)
-			count += len(one.Spans)
+		if targetLane := t.describe(r); len(targetLane.Spans) > 0 {
+			out.Targets = append(out.Targets, targetLane)
+			count += len(targetLane.Spans)
 		}
 	}
 	slices.SortFunc(out.Targets, func(a, b api.TargetLane) int { return cmp.Compare(a.Name, b.Name) })
@@ -67,75 +79,102 @@ func (x *Index) FillLane(out *api.Lane, r Range) int {
 
 func (t *term) describe() api.LaneTerm {
 	out := api.LaneTerm{
-		Epoch: t.granted.sequence, Candidate: t.candidate.Value(), Since: t.granted.time(),
-		Confirmed: t.confirmed.sequence != 0, ConfirmedAt: t.confirmed.time(),
+		Epoch:       t.granted.sequence,
+		Candidate:   t.candidate.Value(),
+		Since:       t.granted.time(),
+		Confirmed:   t.confirmed.isSet(),
+		ConfirmedAt: t.confirmed.time(),
 	}
-	if t.ended.sequence != 0 {
-		out.Ended, out.EndSequence, out.Reason = t.ended.time(), t.ended.sequence, t.reason.Value()
+	if t.ended.isSet() {
+		out.Ended = t.ended.time()
+		out.EndSequence = t.ended.sequence
+		out.Reason = t.reason.Value()
 	}
 	return out
 }
 
+// describe returns the spans of t that overlap r, the newest first.
 func (t *target) describe(r Range) api.TargetLane {
 	out := api.TargetLane{Name: t.name}
+
+	// Spans are in chronological order; t.spans[first:end] overlap the range.
 	first := sort.Search(len(t.spans), func(i int) bool { return !r.startsAfter(t.spanEnd(i)) })
 	end := sort.Search(len(t.spans), func(i int) bool { return !r.overlaps(t.spans[i].since, point{}) })
 	if end-first > maxLaneEntries {
 		first, out.HasOlder = end-maxLaneEntries, true
 	}
+
 	out.Spans = make([]api.Span, 0, max(end-first, 0))
 	for i := end - 1; i >= first; i-- {
 		until := t.spanEnd(i)
 		if end-first > manySpans && i > first && t.isRoutineWrite(i) {
-			i-- // the span before takes its time
+			// Omit the write, and stretch the previous span over its time.
+			i--
 		}
 		s := &t.spans[i]
 		if s.state.Value() == removed {
 			continue
 		}
 		out.Spans = append(out.Spans, api.Span{
-			Since: s.since.time(), Ended: until.time(),
-			State: s.state.Value(), Candidate: s.candidate.Value(), Address: s.address.Value(),
+			Since:     s.since.time(),
+			Ended:     until.time(),
+			State:     s.state.Value(),
+			Candidate: s.candidate.Value(),
+			Address:   s.address.Value(),
 		})
 	}
 	return out
 }
 
-// isRoutineWrite reports whether a span is a wait of less than a second for a
-// write, in which the target kept its address.
+// isRoutineWrite reports whether span i is only the normal delay between a
+// change of leader and its publication: a write was pending for less than a
+// second, while the target kept its previous address. i must be positive.
 func (t *target) isRoutineWrite(i int) bool {
 	s, until := &t.spans[i], t.spanEnd(i)
-	return s.state.Value() == view.Pending && s.address == t.spans[i-1].address &&
-		until.sequence != 0 && time.Duration(until.nanos-s.since.nanos) < time.Second
+	isBrief := until.isSet() && time.Duration(until.nanos-s.since.nanos) < time.Second
+	return isBrief && s.state.Value() == view.Pending && s.address == t.spans[i-1].address
 }
 
-// Marks returns the marks of a component in a range, the oldest first. With an
-// empty component it returns those of the group.
+// Marks returns the notable events of a component in a range, such as alerts,
+// the oldest first. If component is empty, it returns those of the group.
+//
+// A health check that keeps failing adds a mark with every run. So if there are
+// more than markSlots marks, those with the same label within one time slot are
+// merged into the first, which counts them in Repeats.
 func (x *Index) Marks(group, component string, r Range) []api.Mark {
 	marks := x.marksIn(key{group, component}, r)
-	var slot int64
+	var slotNanos int64 // if 0, nothing is merged
 	if len(marks) > markSlots {
-		slot = (marks[len(marks)-1].at.nanos-marks[0].at.nanos)/markSlots + 1
+		slotNanos = (marks[len(marks)-1].at.nanos-marks[0].at.nanos)/markSlots + 1
 	}
+
 	out := make([]api.Mark, 0, min(len(marks), markSlots))
-	newest := map[unique.Handle[label]]int{} // positions in out
+	newest := map[unique.Handle[label]]int{} // index in out of each label's last mark
 	for _, m := range marks {
-		if i, ok := newest[m.label]; ok && m.at.nanos-out[i].Time.UnixNano() < slot {
+		if i, ok := newest[m.label]; ok && m.at.nanos-out[i].Time.UnixNano() < slotNanos {
 			out[i].Repeats++
 			continue
 		}
+
 		newest[m.label] = len(out)
-		what := m.label.Value()
+		markLabel := m.label.Value()
 		out = append(out, api.Mark{
-			Sequence: m.at.sequence, Time: m.at.time(), Group: group, Component: component,
-			Kind: what.kind, Name: what.name, Candidate: what.candidate, Reason: m.reason.Value(),
+			Sequence:  m.at.sequence,
+			Time:      m.at.time(),
+			Group:     group,
+			Component: component,
+			Kind:      markLabel.kind,
+			Name:      markLabel.name,
+			Candidate: markLabel.candidate,
+			Reason:    m.reason.Value(),
 		})
 	}
 	return out
 }
 
-// marksIn returns a part of a lane's marks. The caller needs no lock, because
-// marks are never changed in place.
+// marksIn returns the marks of a lane that lie in r. The result shares memory
+// with the index, but can be read without the lock, because marks are never
+// changed in place.
 func (x *Index) marksIn(k key, r Range) []mark {
 	x.mu.RLock()
 	defer x.mu.RUnlock()
@@ -143,8 +182,11 @@ func (x *Index) marksIn(k key, r Range) []mark {
 	if l == nil {
 		return nil
 	}
-	marks := l.marks[sort.Search(len(l.marks), func(i int) bool { return !r.startsAfter(l.marks[i].at) }):]
-	return marks[:sort.Search(len(marks), func(i int) bool { return !r.overlaps(marks[i].at, marks[i].at) })]
+
+	first := sort.Search(len(l.marks), func(i int) bool { return !r.startsAfter(l.marks[i].at) })
+	marks := l.marks[first:]
+	end := sort.Search(len(marks), func(i int) bool { return !r.overlaps(marks[i].at, marks[i].at) })
+	return marks[:end]
 }
 
 // Unobserved returns the times in a range in which the elections of a group
@@ -156,9 +198,14 @@ func (x *Index) Unobserved(group string, r Range) (out []api.Unobserved) {
 	if l == nil {
 		return nil
 	}
+
 	for _, g := range l.gaps {
 		if r.overlaps(g.since, g.until) {
-			out = append(out, api.Unobserved{Group: group, Since: g.since.time(), Until: g.until.time()})
+			out = append(out, api.Unobserved{
+				Group: group,
+				Since: g.since.time(),
+				Until: g.until.time(),
+			})
 		}
 	}
 	return out
