@@ -15,8 +15,10 @@ import (
 	"github.com/leadership-journal/journald/view"
 )
 
-// attestEvents checks the rights of the sender for each event, and adds its
-// name to them. The actor of an order becomes the verified sender.
+// attestEvents authorizes the events of a request, and stamps each with the
+// verified name of the sender. One request may mix groups and kinds of events,
+// so the route alone cannot decide this. If any event is refused, the whole
+// request is. Without authentication, only the events themselves are checked.
 func (s *Server) attestEvents(ctx context.Context, events []journal.Event) error {
 	control, id := s.opts.Access(), access.FromContext(ctx)
 	if control != nil && id != nil {
@@ -24,6 +26,7 @@ func (s *Server) attestEvents(ctx context.Context, events []journal.Event) error
 			return err
 		}
 	}
+
 	for i := range events {
 		if err := attest(&events[i], id); err != nil {
 			return invalidEvents(indexedError{i, err})
@@ -32,8 +35,11 @@ func (s *Server) attestEvents(ctx context.Context, events []journal.Event) error
 	return nil
 }
 
-// attest adds the sender, which may be nil, and checks the author's signature.
+// attest records id as the principal of e and, if e is an operator's order, as
+// its actor. It then verifies the author's signature, if there is one. id is
+// nil if authentication is disabled.
 func attest(e *journal.Event, id *access.Identity) error {
+	// Readers of the journal trust the principal, so a client must not set it.
 	if len(e.Extensions) > 0 {
 		var extensions map[string]jsontext.Value
 		if err := json.Unmarshal(e.Extensions, &extensions); err != nil {
@@ -41,10 +47,12 @@ func attest(e *journal.Event, id *access.Identity) error {
 		}
 		if _, claimed := extensions[journal.PrincipalAttribute]; claimed {
 			return &journal.FieldError{
-				Field: journal.PrincipalAttribute, Problem: "is set by journald only, after it has verified the sender",
+				Field:   journal.PrincipalAttribute,
+				Problem: "is set by journald only, after it has verified the sender",
 			}
 		}
 	}
+
 	isSigned := seal.IsSigned(e)
 	if id != nil {
 		if err := e.SetAttribute(journal.PrincipalAttribute, id.Name); err != nil {
@@ -57,6 +65,7 @@ func attest(e *journal.Event, id *access.Identity) error {
 			return err
 		}
 	}
+
 	if !isSigned {
 		return nil
 	}
@@ -73,13 +82,21 @@ func attest(e *journal.Event, id *access.Identity) error {
 	return nil
 }
 
+// isOrder reports whether an event is an operator's order or a policy change.
 func isOrder(data journal.Data) bool {
 	verb := rightForEvent(data)
 	return verb == access.Order || verb == access.Admin
 }
 
-// authorizeEvents returns an error if the sender lacks the right for an event.
-func (s *Server) authorizeEvents(ctx context.Context, rules access.Rules, id *access.Identity, events []journal.Event) error {
+// authorizeEvents returns an error unless the sender may send every event.
+// There are two ways to qualify:
+//
+//   - The sender has the right that the event needs; see rightForEvent.
+//   - The sender is a candidate with the narrower right to speak, and the event
+//     is about that candidate itself.
+func (s *Server) authorizeEvents(
+	ctx context.Context, rules access.Rules, id *access.Identity, events []journal.Event,
+) error {
 	holders := sessionHolders{server: s}
 	for i := range events {
 		e := &events[i]
@@ -87,7 +104,9 @@ func (s *Server) authorizeEvents(ctx context.Context, rules access.Rules, id *ac
 		if rules.Allow(id, verb, e.Group, e.Component) != nil {
 			continue
 		}
-		if verb == access.Publish && !hasPrivilegedSource(e) && rules.AllowSome(id, access.Speak, e.Group) != nil {
+
+		isCandidateEvent := verb == access.Publish && !hasPrivilegedSource(e)
+		if isCandidateEvent && rules.AllowSome(id, access.Speak, e.Group) != nil {
 			candidate, err := holders.speakerOf(ctx, e, events[:i])
 			if err != nil {
 				return err
@@ -96,7 +115,8 @@ func (s *Server) authorizeEvents(ctx context.Context, rules access.Rules, id *ac
 				continue
 			}
 		}
-		p := forbidden(id, verb, fmt.Sprintf("the %s of %s", e.Data.Kind(), aboutEvent(e)))
+
+		p := forbidden(id, verb, fmt.Sprintf("the %s of %s", e.Data.Kind(), eventScope(e)))
 		if isOrder(e.Data) {
 			p.order = refusedEvent(e)
 		}
@@ -105,7 +125,8 @@ func (s *Server) authorizeEvents(ctx context.Context, rules access.Rules, id *ac
 	return nil
 }
 
-func aboutEvent(e *journal.Event) string {
+// eventScope names the group or component of an event for an error message.
+func eventScope(e *journal.Event) string {
 	if e.Component == "" {
 		return "the group " + e.Group
 	}
@@ -115,8 +136,9 @@ func aboutEvent(e *journal.Event) string {
 // journaldOnly is the right for journald's own decisions. Nobody has it.
 const journaldOnly access.Verb = "decide"
 
-// rightForEvent returns the right that an event needs. A candidate needs only
-// the right to speak for the events about itself.
+// rightForEvent returns the right that is needed to send an event. Several
+// kinds can be either sent by a client or decided by journald. The latter carry
+// a Decision, which no client may forge. Unlisted kinds are denied.
 func rightForEvent(data journal.Data) access.Verb {
 	switch d := data.(type) {
 	case *journal.Grant:
@@ -131,7 +153,9 @@ func rightForEvent(data journal.Data) access.Verb {
 		if d.Actor != "" || d.Session == "" {
 			return access.Order
 		}
-	case *journal.Confirm, *journal.Ready, *journal.Release, *journal.Retry, *journal.Join, *journal.Leave, *journal.Health, *journal.Watch:
+	case *journal.Confirm, *journal.Ready, *journal.Release, *journal.Retry,
+		*journal.Join, *journal.Leave, *journal.Health, *journal.Watch:
+		return access.Publish
 	case *journal.Transfer, *journal.Exclude, *journal.Pause, *journal.Reject:
 		return access.Order
 	case *journal.Include:
@@ -164,14 +188,18 @@ func hasPrivilegedSource(e *journal.Event) bool {
 // maySpeakOn reports whether a candidate may speak for all components that its
 // event names.
 func maySpeakOn(rules access.Rules, id *access.Identity, e *journal.Event) bool {
-	isDenied := func(component string) bool { return rules.Allow(id, access.Speak, e.Group, component) == nil }
+	isDenied := func(component string) bool {
+		return rules.Allow(id, access.Speak, e.Group, component) == nil
+	}
 	if join, ok := e.Data.(*journal.Join); ok {
 		return !slices.ContainsFunc(join.Components, isDenied)
 	}
 	return e.Component == "" || !isDenied(e.Component)
 }
 
-// sessionHolders finds the candidates of the sessions in one request.
+// sessionHolders maps sessions to candidates during one request. Events such as
+// a revoke name only a session, the ID of a grant, so the candidate has to be
+// looked up. It waits for the view to catch up at most once.
 type sessionHolders struct {
 	server   *Server
 	caughtUp bool // the view has all records from before the request
@@ -179,7 +207,9 @@ type sessionHolders struct {
 
 // speakerOf returns the candidate that an event is about, or "". The earlier
 // events are those before it in the request.
-func (h *sessionHolders) speakerOf(ctx context.Context, e *journal.Event, earlier []journal.Event) (string, error) {
+func (h *sessionHolders) speakerOf(
+	ctx context.Context, e *journal.Event, earlier []journal.Event,
+) (string, error) {
 	var session string
 	switch d := e.Data.(type) {
 	case *journal.Join:
@@ -206,18 +236,23 @@ func (h *sessionHolders) speakerOf(ctx context.Context, e *journal.Event, earlie
 	if session == "" {
 		return "", nil
 	}
+
 	holder := h.inView(e, session)
-	if holder == "" && !h.caughtUp { // the grant may be stored, and not applied yet
+	// The grant may be in the journal already, but not yet in the view.
+	if holder == "" && !h.caughtUp {
 		if err := h.server.awaitJournalEnd(ctx); err != nil {
 			return "", err
 		}
 		holder, h.caughtUp = h.inView(e, session), true
 	}
-	// The view comes first: a grant with the session of another candidate
-	// must not make the sender its holder.
+
+	// The grant may also be part of this request. This is the last resort:
+	// otherwise a sender could claim the session of another candidate by
+	// sending a grant with the same session first.
 	for i := 0; holder == "" && i < len(earlier); i++ {
 		grant, ok := earlier[i].Data.(*journal.Grant)
-		if ok && grant.Session == session && earlier[i].Group == e.Group && earlier[i].Component == e.Component {
+		if ok && grant.Session == session && earlier[i].Group == e.Group &&
+			earlier[i].Component == e.Component {
 			holder = grant.Candidate
 		}
 	}
@@ -231,12 +266,15 @@ func (h *sessionHolders) inView(e *journal.Event, session string) (candidate str
 		if g == nil || g.Components[e.Component] == nil {
 			return
 		}
+
 		c := g.Components[e.Component]
 		if c.Term != nil && c.Term.Session == session {
 			candidate = c.Term.Candidate
 		} else if l := c.Leader(); l != nil && l.Session == session {
 			candidate = l.Candidate
-		} else if i := slices.IndexFunc(c.Sessions, func(s view.Session) bool { return s.ID == session }); i >= 0 {
+		} else if i := slices.IndexFunc(c.Sessions, func(s view.Session) bool {
+			return s.ID == session
+		}); i >= 0 {
 			candidate = c.Sessions[i].Candidate
 		}
 	})

@@ -11,7 +11,8 @@ import (
 	"github.com/leadership-journal/journald/view"
 )
 
-// limitProblem converts an [access.LimitError] into the response.
+// limitProblem converts an [access.LimitError] into a 429 response. It returns
+// any other error, including nil, unchanged.
 func limitProblem(err error) error {
 	limit, ok := errors.AsType[*access.LimitError](err)
 	if !ok {
@@ -22,8 +23,9 @@ func limitProblem(err error) error {
 	return p
 }
 
-// admitRequest counts a request against the limit of its sender. Heartbeats
-// have their own bucket, so that a service does not lose its lease by reading.
+// admitRequest charges one request to the rate limit of its sender, and returns
+// an error if the limit is exhausted. Heartbeats have a separate token bucket,
+// so that a service that reads too much can still renew its lease.
 func (s *Server) admitRequest(control *access.Control, id *access.Identity, rt *route) error {
 	demand := access.Demand{Resource: "requests", Amount: 1, PerSecond: control.Limits.For(id).Requests}
 	if rt.isHeartbeat() {
@@ -32,14 +34,19 @@ func (s *Server) admitRequest(control *access.Control, id *access.Identity, rt *
 	return limitProblem(s.limiter.Take(id, demand))
 }
 
-// admitEvents counts events against the limits of their sender.
+// admitEvents charges events to two rate limits of their sender: one on events,
+// and one on the components that they create. The second exists because a
+// component stays in memory once any event has named it. Without authentication
+// there are no limits.
 func (s *Server) admitEvents(ctx context.Context, events []journal.Event) error {
 	control, id := s.opts.Access(), access.FromContext(ctx)
 	if control == nil || id == nil {
 		return nil
 	}
+
 	limit := control.Limits.For(id)
 	created := access.Demand{Resource: "new components", PerSecond: limit.NewComponents}
+	// Counting locks the view, so skip it if there is no such limit.
 	if created.PerSecond > 0 {
 		created.Amount = s.countNewComponents(events)
 	}
@@ -54,10 +61,12 @@ func (s *Server) countNewComponents(events []journal.Event) int {
 	s.opts.Projector.Read(func(v *view.View) {
 		for i := range events {
 			e := &events[i]
-			g, names := v.Group(e.Group), []string{e.Component}
+			g := v.Group(e.Group)
+			names := []string{e.Component}
 			if join, ok := e.Data.(*journal.Join); ok {
 				names = join.Components
 			}
+
 			for _, name := range names {
 				if name != "" && (g == nil || g.Components[name] == nil) {
 					unknown[componentKey{e.Group, name}] = true

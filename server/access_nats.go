@@ -9,8 +9,12 @@ import (
 	"github.com/leadership-journal/journald/internal/api"
 )
 
-// The methods in this file apply rights and limits to the reads of NATS clients,
-// which JetStream answers. The sender must be in the context.
+// Clients can read the journal over NATS as well as over HTTP. JetStream answers
+// those reads, so they pass through no HTTP handler. The methods in this file
+// subject them to the same rights and rate limits, and report refusals in the
+// same log and metrics.
+//
+// The context must carry the client's identity; see [access.WithIdentity].
 
 // AdmitRequest counts a request of a NATS client against its limit. It returns
 // the refusal, or nil.
@@ -29,19 +33,24 @@ func (s *Server) AdmitRead(ctx context.Context, group, component string) *api.Pr
 	return s.natsRefusal(r, s.authorize(s.opts.Access(), access.FromContext(ctx), read, r))
 }
 
-// AdmitWatcher counts a watcher of a NATS client until release is called.
+// AdmitWatcher counts a new watch against the client's limit of concurrent
+// watches. Unless it is refused, the caller must call release when the watch
+// ends.
 func (s *Server) AdmitWatcher(ctx context.Context) (release func(), refusal *api.Problem) {
 	id := access.FromContext(ctx)
 	release, err := s.limiter.Watch(id, s.opts.Access().Limits.For(id).Watchers)
 	return release, s.natsRefusal(natsRequest(ctx), limitProblem(err))
 }
 
-// natsRequest stands for a read over NATS in the log and in the metrics.
+// natsRequest returns a placeholder for a read over NATS, because the code that
+// authorizes and logs requests expects an HTTP request.
 func natsRequest(ctx context.Context) *http.Request {
 	r := &http.Request{Method: http.MethodGet, Pattern: "GET nats", URL: &url.URL{}, RemoteAddr: "nats"}
 	return r.WithContext(ctx)
 }
 
+// natsRefusal logs and counts err as a refusal, and returns the problem for the
+// client. It returns nil if err is nil.
 func (s *Server) natsRefusal(r *http.Request, err error) *api.Problem {
 	if err == nil {
 		return nil

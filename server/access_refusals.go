@@ -16,33 +16,45 @@ import (
 	"github.com/leadership-journal/journald/journal"
 )
 
-// Bounds for the traces of refusals. Each identity has a burst, and then one
-// trace a minute. All together have refusalShares times as much.
+// A refused request leaves traces for auditing: a metric, a log message and,
+// for an operator's order, a record in the journal. Any client can provoke
+// refusals, so the traces are rate-limited to protect the log and the journal.
 const (
+	// Each sender may cause refusalBurst traces at once, and then one in each
+	// refusalInterval.
 	refusalBurst    = 10
 	refusalInterval = time.Minute
-	refusalShares   = 10
-	maxRefused      = 1000 // senders that are remembered
+	// totalBudgetFactor is the budget of all senders together, as a multiple
+	// of the budget of one.
+	totalBudgetFactor = 10
+	maxTrackedSenders = 1000
 
-	// maxPercentForRefusals is the use of the journal from which refusals
-	// are no longer stored. So they can't fill it, however long they go on.
+	// maxPercentForRefusals is the fill level of the journal at which refusals
+	// are no longer stored. A rate limit alone would let them fill it
+	// eventually.
 	maxPercentForRefusals = 50
 )
 
-// traceBudget bounds the log messages, or the records, about refusals.
+// traceBudget rate-limits one kind of trace, both for each sender and in total.
+// The zero value is ready to use, and it is safe for concurrent use.
 type traceBudget struct {
 	mu       sync.Mutex
 	total    *rate.Limiter
 	bySender map[string]*rate.Limiter
 }
 
+// allow reports whether sender may cause another trace, and charges it if so.
 func (b *traceBudget) allow(sender string, now time.Time) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if b.total == nil {
-		b.total = rate.NewLimiter(refusalShares*rate.Every(refusalInterval), refusalShares*refusalBurst)
+		b.total = rate.NewLimiter(totalBudgetFactor*rate.Every(refusalInterval),
+			totalBudgetFactor*refusalBurst)
 	}
-	if b.bySender == nil || len(b.bySender) >= maxRefused {
+
+	// Bound the memory by forgetting all senders. Each then gets a new burst,
+	// but the total limit still holds.
+	if b.bySender == nil || len(b.bySender) >= maxTrackedSenders {
 		b.bySender = map[string]*rate.Limiter{}
 	}
 	if b.bySender[sender] == nil {
@@ -55,16 +67,18 @@ func (b *traceBudget) allow(sender string, now time.Time) bool {
 type refusedOrder struct{ kind, group, component string }
 
 func refusedEvent(e *journal.Event) *refusedOrder {
-	return &refusedOrder{e.Data.Kind(), e.Group, e.Component}
+	return &refusedOrder{kind: e.Data.Kind(), group: e.Group, component: e.Component}
 }
 
-// isRefusal reports whether the problem is with the sender of the request.
-func (r *problemError) isRefusal() bool {
-	switch r.code {
-	case "unauthorized", "unverified", "forbidden", "rate-limited", "cross-origin", "foreign-host", "projector-only":
+// isRefusal reports whether the request failed because of its sender's
+// credentials, rights or limits, as opposed to bad input or an outage.
+func (p *problemError) isRefusal() bool {
+	switch p.code {
+	case "unauthorized", "unverified", "forbidden", "rate-limited",
+		"cross-origin", "foreign-host", "projector-only":
 		return true
 	}
-	return r.order != nil
+	return p.order != nil
 }
 
 // refuse answers a request that has not reached its route.
@@ -73,41 +87,48 @@ func (s *Server) refuse(w http.ResponseWriter, r *http.Request, p *problemError)
 	p.write(w)
 }
 
-// traceRefusal counts and logs an error if it is a refusal. That of an order
-// also becomes a record. The identity is nil if the sender is unknown.
+// traceRefusal counts and logs err if it is a refusal, and ignores it
+// otherwise. A refused order from a known sender is also stored in the journal,
+// unless it was a dry run. id is nil if the sender is unknown.
 func (s *Server) traceRefusal(r *http.Request, id *access.Identity, err error) {
 	p, ok := errors.AsType[*problemError](err)
 	if !ok || !p.isRefusal() {
 		return
 	}
+
 	name := "anonymous"
 	if id != nil {
 		name = id.Name
 	}
-	// The path and the query may have secrets, so the route stands for them.
+	// Log the route's pattern, because the path and query may contain secrets.
 	route := routeLabel(r.Pattern)
 	s.opts.Metrics.countRefusal(name, route, p.code)
 	if s.refusalLogs.allow(name+" "+p.code, s.now()) {
-		why := p.Detail
+		detail := p.Detail
 		if p.cause != nil {
-			why = p.cause.Error()
+			detail = p.cause.Error()
 		}
 		s.log.WarnContext(r.Context(), "request refused", "identity", name, "from", r.RemoteAddr,
-			"route", route, "reason", p.code, "detail", fmt.Sprintf("%.500s", why))
+			"route", route, "reason", p.code, "detail", fmt.Sprintf("%.500s", detail))
 	}
+
 	isDryRun, _ := parseBool(r.URL.Query(), "dryRun") // false if invalid
 	if id == nil || p.order == nil || isDryRun {
 		return
 	}
+	// The sender must not be able to avoid the record by disconnecting.
 	if err := s.recordRefusal(context.WithoutCancel(r.Context()), id, p); err != nil {
 		s.log.WarnContext(r.Context(), "refusal not stored", "identity", name, "error", err)
 	}
 }
 
+// recordRefusal appends a record of a refused order to the journal. It silently
+// does nothing if the budget for such records is used up.
 func (s *Server) recordRefusal(ctx context.Context, id *access.Identity, p *problemError) error {
 	if !s.refusalRecords.allow(id.Name, s.now()) {
 		return nil
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, s.appendTimeout)
 	defer cancel()
 	size, err := s.opts.Size(ctx)
@@ -117,18 +138,29 @@ func (s *Server) recordRefusal(ctx context.Context, id *access.Identity, p *prob
 	if size.isFull(maxPercentForRefusals) {
 		return fmt.Errorf("the journal is more than %d %% full", maxPercentForRefusals)
 	}
+
 	data := &journal.Refusal{Order: p.order.kind, Actor: id.Name, Reason: p.Detail}
 	e := journal.Event{
-		Source: "journald/access", Group: p.order.group, Component: p.order.component, Time: s.now().UTC(), Data: data,
+		Source:    "journald/access",
+		Group:     p.order.group,
+		Component: p.order.component,
+		Time:      s.now().UTC(),
+		Data:      data,
 	}
-	if err := errors.Join(shortform.SetDefaults(&e), e.SetAttribute(journal.PrincipalAttribute, id.Name), e.Validate()); err != nil {
+	err = errors.Join(
+		shortform.SetDefaults(&e),
+		e.SetAttribute(journal.PrincipalAttribute, id.Name),
+		e.Validate(),
+	)
+	if err != nil {
 		return err
 	}
 	_, err = s.storeEvents(ctx, []journal.Event{e})
 	return err
 }
 
-// maxIdentityLabels limits the identities with series of their own.
+// maxIdentityLabels bounds the cardinality of the label identity. Further
+// identities are counted as "other".
 const maxIdentityLabels = 100
 
 func (m *Metrics) countRefusal(identity, route, reason string) {

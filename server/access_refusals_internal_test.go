@@ -21,7 +21,7 @@ func TestTraceBudget(t *testing.T) {
 	}
 	require.Equal(t, 10, allowed(1))
 	require.Equal(t, 90, allowed(5000), "many identities don't help")
-	require.LessOrEqual(t, len(b.bySender), maxRefused)
+	require.LessOrEqual(t, len(b.bySender), maxTrackedSenders)
 	now = now.Add(61 * time.Second)
 	require.Equal(t, 10, allowed(5000))
 }

@@ -7,15 +7,22 @@ import (
 	"github.com/leadership-journal/journald/internal/api"
 )
 
+// signInPath is where a browser begins to sign in with OpenID Connect. It is
+// redirected to the provider, comes back to /auth/callback, and receives a
+// session cookie that authenticates its later requests.
 const signInPath = "/auth/login"
 
-// getIdentity serves GET /v1/identity. It needs no credentials, so that the page
-// can find out how to sign in.
+// getIdentity serves GET /v1/identity. It returns the sender's name, and its
+// rights for the group and component in the query. It needs no credentials, so
+// that the web page can find out how to sign in.
 func (s *Server) getIdentity(w http.ResponseWriter, r *http.Request) error {
 	query, err := parseQuery(r.URL.RawQuery, "group", "component")
 	if err != nil {
 		return err
 	}
+
+	// control is nil if authentication is disabled. SignIn and Allows accept a
+	// nil receiver.
 	control := s.opts.Access()
 	answer := api.Identity{Authentication: control != nil}
 	var id *access.Identity
@@ -24,8 +31,11 @@ func (s *Server) getIdentity(w http.ResponseWriter, r *http.Request) error {
 			return credentialsProblem(w, control, err)
 		}
 	}
+
 	if id != nil {
-		answer.Name, answer.Aliases, answer.Session = id.Name, id.Aliases, id.Session
+		answer.Name = id.Name
+		answer.Aliases = id.Aliases
+		answer.Session = id.Session
 	}
 	if control.SignIn() != nil {
 		answer.SignIn = signInPath
@@ -35,18 +45,21 @@ func (s *Server) getIdentity(w http.ResponseWriter, r *http.Request) error {
 			answer.Rights = append(answer.Rights, string(verb))
 		}
 	}
+
 	writeJSON(w, http.StatusOK, &answer)
 	return nil
 }
 
-// withProvider returns the handler for a step of the sign-in.
+// withProvider turns a step of the sign-in into a handler. The handler passes
+// the configured provider to step, or responds with 404 if there is none.
 func (s *Server) withProvider(
 	step func(*access.OIDC, http.ResponseWriter, *http.Request) error,
-) func(http.ResponseWriter, *http.Request) error {
+) handlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) error {
 		control := s.opts.Access()
 		if control.SignIn() == nil {
-			return newProblem(http.StatusNotFound, "no-route", "the sign-in needs auth.oidc.redirect in the configuration")
+			return newProblem(http.StatusNotFound, "no-route",
+				"the sign-in needs auth.oidc.redirect in the configuration")
 		}
 		if err := step(control.SignIn(), w, r); err != nil {
 			return credentialsProblem(w, control, err)
@@ -86,13 +99,18 @@ func redirect(w http.ResponseWriter, location string) {
 	w.WriteHeader(http.StatusSeeOther)
 }
 
-// checkSession refuses a change that a form on another site could have sent
-// with the cookie. No other site can add a header, since journald answers no
-// CORS preflight. This also holds if a proxy drops Origin and Sec-Fetch-Site.
+// checkSession protects against cross-site request forgery. A browser may
+// attach the session cookie to a form that another site submits, so a request
+// that changes something must also have the header X-Requested-With.
+//
+// Another site cannot add that header, because journald approves no CORS
+// preflight. Unlike a check of Origin and Sec-Fetch-Site, this still works if a
+// proxy drops those headers.
 func checkSession(id *access.Identity, r *http.Request) error {
 	isSafe := r.Method == http.MethodGet || r.Method == http.MethodHead || r.Method == http.MethodOptions
 	if !id.Session || isSafe || r.Header.Get("X-Requested-With") != "" {
 		return nil
 	}
-	return newProblem(http.StatusForbidden, "cross-origin", "a change with a session cookie needs the header X-Requested-With")
+	return newProblem(http.StatusForbidden, "cross-origin",
+		"a change with a session cookie needs the header X-Requested-With")
 }

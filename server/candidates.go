@@ -12,34 +12,49 @@ import (
 	"github.com/leadership-journal/journald/view/standing"
 )
 
-// candidateRow returns the row of a candidate. now is the journal's time.
-func candidateRow(g *view.Group, k *view.Candidate, now time.Time) api.CandidateRow {
+// candidateRow summarizes a candidate (a process that may lead) for a list: the
+// components that it leads or is giving up, and anything that keeps it from
+// being elected. now is the time at which the view is evaluated, which lies in
+// the past for a historic view.
+func candidateRow(g *view.Group, candidate *view.Candidate, now time.Time) api.CandidateRow {
 	row := api.CandidateRow{
-		Group: g.Name, Name: k.Name, Incarnation: k.Incarnation, Joined: k.Joined != 0, Health: cmp.Or(k.Rank, "unknown"),
-		Priority: k.Priority, Excluded: k.Excluded, ExcludedUntil: k.ExcludedUntil, Components: k.Components, Address: k.Address,
-		LastRun: k.Reported,
+		Group:         g.Name,
+		Name:          candidate.Name,
+		Incarnation:   candidate.Incarnation,
+		Joined:        candidate.Joined != 0,
+		Health:        cmp.Or(candidate.Rank, "unknown"),
+		Priority:      candidate.Priority,
+		Excluded:      candidate.Excluded,
+		ExcludedUntil: candidate.ExcludedUntil,
+		Components:    candidate.Components,
+		Address:       candidate.Address,
+		LastRun:       candidate.Reported,
 	}
-	for _, c := range g.LedBy(k.Name) {
-		if row.Leads = append(row.Leads, c.Name); c.Term.Yield != nil {
+
+	for _, c := range g.LedBy(candidate.Name) {
+		row.Leads = append(row.Leads, c.Name)
+		if c.Term.Yield != nil {
 			row.Yields = append(row.Yields, c.Name)
 		}
 	}
-	for _, c := range g.FormerlyLedBy(k.Name) {
-		if g.StoppingUntil(c, k).After(now) {
+	// A former leader may still be working for a while after its term ended.
+	for _, c := range g.FormerlyLedBy(candidate.Name) {
+		if g.StoppingUntil(c, candidate).After(now) {
 			row.Stopping = append(row.Stopping, c.Name)
 		}
 	}
 	slices.Sort(row.Leads)
 	slices.Sort(row.Yields)
 	slices.Sort(row.Stopping)
-	row.HeldDownUntil, row.HeldDown = g.HeldDownAt(k, now)
-	if name, worst := k.WorstCheck(); worst != nil {
+
+	row.HeldDownUntil, row.HeldDown = g.HeldDownAt(candidate, now)
+	if name, worst := candidate.WorstCheck(); worst != nil {
 		row.Check = name
 		row.Failures = worst.Fails
 		row.Reason = worst.Reason
 	}
-	if k.Silent != nil {
-		row.SilentSince = k.Silent.Since
+	if candidate.Silent != nil {
+		row.SilentSince = candidate.Silent.Since
 	}
 	return row
 }
@@ -55,12 +70,13 @@ func (s *Server) getCandidate(w http.ResponseWriter, r *http.Request) error {
 	if err := checkCandidateName(r); err != nil {
 		return err
 	}
-	m, err := s.requestedView(r.Context(), query)
+
+	reader, err := s.requestedView(r.Context(), query)
 	if err != nil {
 		return err
 	}
 	var current standing.Candidate
-	m.read(func(v *view.View, _ time.Time, _ view.Liveness) {
+	reader.read(func(v *view.View, _ time.Time, _ view.Liveness) {
 		current = standing.StateOf(v, r.PathValue("group"), r.PathValue("candidate"))
 	})
 	writeJSON(w, http.StatusOK, &current)
@@ -70,5 +86,6 @@ func (s *Server) getCandidate(w http.ResponseWriter, r *http.Request) error {
 // checkCandidateName returns an error if the names in the path are not valid in
 // an event.
 func checkCandidateName(r *http.Request) error {
-	return invalidName(journal.CheckGroup(r.PathValue("group")), journal.CheckName("candidate", r.PathValue("candidate")))
+	return invalidName(journal.CheckGroup(r.PathValue("group")),
+		journal.CheckName("candidate", r.PathValue("candidate")))
 }

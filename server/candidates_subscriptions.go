@@ -9,9 +9,15 @@ import (
 	"github.com/leadership-journal/journald/view"
 )
 
-// candidateSubscriptions tells subscribers that a record may have changed the
-// state of their candidate. The time for a record depends on the number of
-// affected candidates, not on the number of subscribers.
+// candidateSubscriptions wakes the streams on which candidates watch their own
+// state, for example to learn that they were elected or must yield.
+//
+// There may be thousands of streams, and waking all of them for every record
+// would be too expensive. So recordApplied works out which candidates a record
+// can affect. It may wake too many, but never too few: a notification carries
+// no data, and the subscriber reads the view to see whether anything changed.
+//
+// The view's lock is taken before mu.
 type candidateSubscriptions struct {
 	mu     sync.Mutex
 	groups map[string]*groupSubscribers
@@ -19,9 +25,9 @@ type candidateSubscriptions struct {
 
 // groupSubscribers are the subscribers for the candidates of a group.
 type groupSubscribers struct {
-	subscribers map[string]map[*candidateSubscriber]struct{}
-	// holders has the leader of each component at the last notification. It
-	// must also be notified when its term ends.
+	subscribers map[string]map[*candidateSubscriber]struct{} // by candidate
+	// holders maps a component to its last known leader. When a term ends, the
+	// view no longer names the leader, which still has to be notified.
 	holders map[string]string
 	// yielded has the candidates that have yielded while they had
 	// subscribers. Their state also changes with the health of other
@@ -32,7 +38,9 @@ type groupSubscribers struct {
 // candidateSubscriber is a subscription for one candidate.
 type candidateSubscriber struct {
 	group, candidate string
-	changed          chan struct{} // receives a value when the state of the candidate may have changed
+	// changed signals that the candidate's state may have changed. Its buffer
+	// of one coalesces notifications.
+	changed chan struct{}
 }
 
 func newCandidateSubscriptions() *candidateSubscriptions {
@@ -44,6 +52,7 @@ func newCandidateSubscriptions() *candidateSubscriptions {
 func (s *candidateSubscriptions) subscribe(v *view.View, group, candidate string) *candidateSubscriber {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	gs := s.groups[group]
 	if gs == nil {
 		gs = &groupSubscribers{
@@ -56,8 +65,10 @@ func (s *candidateSubscriptions) subscribe(v *view.View, group, candidate string
 	if gs.subscribers[candidate] == nil {
 		gs.subscribers[candidate] = map[*candidateSubscriber]struct{}{}
 	}
+
 	sub := &candidateSubscriber{group: group, candidate: candidate, changed: make(chan struct{}, 1)}
 	gs.subscribers[candidate][sub] = struct{}{}
+
 	if g := v.Group(group); g != nil {
 		for _, c := range g.LedBy(candidate) {
 			gs.holders[c.Name] = candidate
@@ -86,16 +97,19 @@ func (s *candidateSubscriptions) unsubscribe(sub *candidateSubscriber) {
 // recordApplied notifies the subscribers that a record may concern. The
 // projector calls it for each record, while the view is locked.
 func (s *candidateSubscriptions) recordApplied(r *journal.Record, result view.Result) {
-	// a repeated confirmation can still change the term
-	if result.Group == nil || result.Verdict != view.Applied && result.Verdict != view.Duplicate {
+	// Duplicates count too, since a repeated confirmation can change the term.
+	if result.Group == nil || !hasEffect(result.Verdict) {
 		return
 	}
+
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	gs := s.groups[result.Group.Name]
 	if gs == nil {
 		return
 	}
+
+	// Notify the candidates that the record is about.
 	switch d := r.Event.Data.(type) {
 	case *journal.Push:
 		return // this record concerns targets, not candidates
@@ -112,6 +126,8 @@ func (s *candidateSubscriptions) recordApplied(r *journal.Record, result view.Re
 	case *journal.Stale:
 		gs.notify(d.Candidate)
 	}
+
+	// Notify the candidates that it affects indirectly.
 	if result.Component != nil {
 		gs.notifyHolders(result.Group, result.Component)
 	}
@@ -120,7 +136,8 @@ func (s *candidateSubscriptions) recordApplied(r *journal.Record, result view.Re
 	}
 	if result.Group.Policy.Election == policy.Managed {
 		for _, c := range result.Concerned {
-			gs.notify(gs.holders[c.Name]) // the list of candidates that could take over may have changed
+			// The candidates that could succeed the leader may have changed.
+			gs.notify(gs.holders[c.Name])
 		}
 	}
 }
@@ -130,9 +147,12 @@ func (gs *groupSubscribers) trackYield(g *view.Group, candidate string) {
 	if gs.subscribers[candidate] == nil {
 		return
 	}
-	k := g.Candidates[candidate]
-	isYielding := slices.ContainsFunc(g.LedBy(candidate), func(c *view.Component) bool { return c.Term.Yield != nil })
-	if isYielding || k != nil && k.HeldDown != nil {
+	state := g.Candidates[candidate]
+	isHeldDown := state != nil && state.HeldDown != nil // after an earlier yield
+	isYielding := slices.ContainsFunc(g.LedBy(candidate), func(c *view.Component) bool {
+		return c.Term.Yield != nil
+	})
+	if isYielding || isHeldDown {
 		gs.yielded[candidate] = true
 	}
 }
@@ -144,17 +164,19 @@ func (gs *groupSubscribers) notifyHolders(g *view.Group, c *view.Component) {
 	gs.notify(previous)
 	gs.trackYield(g, previous)
 	delete(gs.holders, c.Name)
+
 	if c.Term == nil {
 		return
 	}
-	if present := c.Term.Candidate; present == previous || gs.subscribers[present] != nil {
-		gs.holders[c.Name] = present
-		if present != previous {
-			gs.notify(present)
+	if current := c.Term.Candidate; current == previous || gs.subscribers[current] != nil {
+		gs.holders[c.Name] = current
+		if current != previous {
+			gs.notify(current)
 		}
 	}
 }
 
+// notify wakes the subscribers of a candidate. It never blocks.
 func (gs *groupSubscribers) notify(candidate string) {
 	for sub := range gs.subscribers[candidate] {
 		select {

@@ -24,7 +24,8 @@ func (s *Server) watchCandidate(w http.ResponseWriter, r *http.Request) error {
 	if err := checkCandidateName(r); err != nil {
 		return err
 	}
-	ctx, end, err := s.beginStream(r, s.candidateStreams, false)
+
+	ctx, end, err := s.beginStream(r, s.candidateStreams, catchUpWithClient)
 	if err != nil {
 		return err
 	}
@@ -35,32 +36,40 @@ func (s *Server) watchCandidate(w http.ResponseWriter, r *http.Request) error {
 // streamCandidate sends the state until the client disconnects, the server
 // stops, or the journal is unreachable. In the last case the client should
 // connect to another instance.
-func (s *Server) streamCandidate(ctx context.Context, w http.ResponseWriter, group, candidate string) error {
+func (s *Server) streamCandidate(
+	ctx context.Context, w http.ResponseWriter, group, candidate string,
+) error {
 	var subscriber *candidateSubscriber
-	var sent standing.Candidate
+	var lastSent standing.Candidate
 	s.opts.Projector.Read(func(v *view.View) {
-		subscriber, sent = s.subscriptions.subscribe(v, group, candidate), standing.StateOf(v, group, candidate)
+		// Do both under one lock of the view, so that no change falls between.
+		subscriber = s.subscriptions.subscribe(v, group, candidate)
+		lastSent = standing.StateOf(v, group, candidate)
 	})
 	defer s.subscriptions.unsubscribe(subscriber)
+
 	out := s.newEventStream(w)
 	defer out.release()
-	if out.sendStanding(sent) != nil {
+	if out.sendStanding(lastSent) != nil {
 		return nil // the client has disconnected
 	}
+
 	keepAlive := time.NewTicker(keepAliveInterval)
 	defer keepAlive.Stop()
 	for {
 		select {
 		case <-subscriber.changed:
+			// A notification means only that the state may have changed.
 			current := s.standing(group, candidate)
-			if standing.Same(current, sent) {
+			if standing.Same(current, lastSent) {
 				continue
 			}
-			if sent = current; out.sendStanding(current) != nil {
+			lastSent = current
+			if out.sendStanding(current) != nil {
 				return nil
 			}
 		case <-keepAlive.C:
-			if s.staleError() != nil || out.send(": still here\n\n") != nil {
+			if s.staleError() != nil || out.send(keepAliveComment) != nil {
 				return nil
 			}
 		case <-ctx.Done():
@@ -69,6 +78,8 @@ func (s *Server) streamCandidate(ctx context.Context, w http.ResponseWriter, gro
 	}
 }
 
+// standing returns the current state of a candidate: whether it has joined, and
+// which terms it holds.
 func (s *Server) standing(group, candidate string) (current standing.Candidate) {
 	s.opts.Projector.Read(func(v *view.View) { current = standing.StateOf(v, group, candidate) })
 	return current

@@ -92,7 +92,7 @@ func TestReconnectGetsNoOlderStanding(t *testing.T) {
 	a := h.do("GET", jm1+"/watch", "", "", "Last-Event-ID", "-1")
 	require.Equal(t, http.StatusBadRequest, a.status)
 	require.Equal(t, "Last-Event-ID", problemOf(t, a).Errors[0].Field)
-	require.Equal(t, "the header Last-Event-ID is no sequence", problemOf(t, a).Detail)
+	require.Equal(t, "the header Last-Event-ID is not a sequence", problemOf(t, a).Detail)
 }
 
 func TestReconnectBeyondTheJournal(t *testing.T) {

@@ -18,8 +18,13 @@ import (
 	"github.com/leadership-journal/journald/replay/seal"
 )
 
-// Seals gives access to the checkpoints of the journal, and to proofs for its
-// records.
+// Seals lets clients verify that the journal has not been altered.
+//
+// The records are the leaves of a Merkle tree, as in Certificate Transparency
+// (RFC 6962). journald periodically seals the journal by signing a checkpoint:
+// the number of records (its size) and their root hash. A client that keeps a
+// checkpoint can ask for proof that it includes a record, and for proof that a
+// later checkpoint has only added records.
 type Seals interface {
 	// Newest returns the newest checkpoint. The error wraps
 	// [ledger.ErrNone] if there is none.
@@ -39,6 +44,9 @@ const maxSealDelay = time.Minute
 
 // getCheckpoint serves GET /v1/checkpoint. It returns the newest checkpoint as
 // JSON. If the client prefers text/plain, it returns the signed text.
+//
+// With ?from=SIZE the response also proves that the checkpoint extends the
+// older one of that size.
 func (s *Server) getCheckpoint(w http.ResponseWriter, r *http.Request) error {
 	query, err := parseQuery(r.URL.RawQuery, "from")
 	if err != nil {
@@ -52,17 +60,25 @@ func (s *Server) getCheckpoint(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
+
 	if prefersText(r.Header) {
 		if from > 0 {
-			return badQuery("from", "asks for a proof, which text/plain can't have; accept application/json")
+			return badQuery("from",
+				"asks for a proof, which text/plain can't have; accept application/json")
 		}
 		w.Header().Set("Content-Type", "text/plain; charset=utf-8")
 		w.Header().Set("Cache-Control", "no-store")
 		_, _ = w.Write(newest.Note)
 		return nil
 	}
+
 	out := api.Checkpoint{
-		Note: string(newest.Note), Key: newest.Key, Origin: newest.Origin, Size: newest.Size, RootHash: newest.Root, ViewHash: newest.View,
+		Note:     string(newest.Note),
+		Key:      newest.Key,
+		Origin:   newest.Origin,
+		Size:     newest.Size,
+		RootHash: newest.Root,
+		ViewHash: newest.View,
 	}
 	if from > 0 {
 		hashes, err := s.opts.Seals.ProveTree(r.Context(), newest, from)
@@ -77,6 +93,9 @@ func (s *Server) getCheckpoint(w http.ResponseWriter, r *http.Request) error {
 
 // getProof serves GET /v1/events/{sequence}/proof. It returns a record as it is
 // stored, and the proof that a checkpoint covers it.
+//
+// The proof is for the newest checkpoint, unless ?size= selects an older one
+// that the client has kept.
 func (s *Server) getProof(w http.ResponseWriter, r *http.Request) error {
 	query, err := parseQuery(r.URL.RawQuery, "size")
 	if err != nil {
@@ -94,18 +113,29 @@ func (s *Server) getProof(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	out := api.Proof{Sequence: record.Sequence, Time: record.Time, Subject: record.Subject, Raw: record.Raw, Size: size}
+
+	out := api.Proof{
+		Sequence: record.Sequence,
+		Time:     record.Time,
+		Subject:  record.Subject,
+		Raw:      record.Raw,
+		Size:     size,
+	}
 	switch {
 	case size > 0 && record.Sequence > size:
-		return badQuery("size", fmt.Sprintf("is that of a checkpoint older than record %d", record.Sequence))
+		return badQuery("size",
+			fmt.Sprintf("is that of a checkpoint older than record %d", record.Sequence))
 	case record.Sequence > newest.Size:
-		return notSealed(fmt.Sprintf("record %d is not sealed yet; the newest checkpoint has %d records", record.Sequence, newest.Size))
+		return notSealed(fmt.Sprintf("record %d is not sealed yet; the newest checkpoint has %d records",
+			record.Sequence, newest.Size))
 	case size == 0 || size == newest.Size:
 		out.Size = newest.Size
 		out.Note = string(newest.Note)
 		out.Key = newest.Key
 	}
-	if out.Hashes, err = s.opts.Seals.ProveRecord(r.Context(), newest, out.Size, out.Sequence); err != nil {
+
+	out.Hashes, err = s.opts.Seals.ProveRecord(r.Context(), newest, out.Size, out.Sequence)
+	if err != nil {
 		return s.proofError(r.Context(), err)
 	}
 	writeJSON(w, http.StatusOK, &out)
@@ -128,10 +158,13 @@ func (s *Server) newestCheckpoint(ctx context.Context) (*ledger.Signed, error) {
 	return newest, nil
 }
 
+// notSealed returns a 404 that asks the client to retry after the next
+// checkpoint.
 func notSealed(detail string) *problemError {
-	r := newProblem(http.StatusNotFound, "not-sealed", detail+"; the acting instance seals records within a minute")
-	r.retryAfter = maxSealDelay
-	return r
+	problem := newProblem(http.StatusNotFound, "not-sealed",
+		detail+"; the acting instance seals records within a minute")
+	problem.retryAfter = maxSealDelay
+	return problem
 }
 
 // proofError returns the error that the client gets if a proof can't be made.
@@ -151,17 +184,20 @@ func parseTreeSize(query url.Values, name string, newest *ledger.Signed) (uint64
 	if text == "" {
 		return 0, nil
 	}
+
 	n, err := strconv.ParseUint(text, 10, 64)
 	if err != nil || n == 0 {
 		return 0, badQuery(name, "is the size of a checkpoint, a number of records from 1")
 	}
 	if n > newest.Size {
-		return 0, badQuery(name, fmt.Sprintf("is more than the newest checkpoint has, which is %d records", newest.Size))
+		return 0, badQuery(name,
+			fmt.Sprintf("is more than the newest checkpoint has, which is %d records", newest.Size))
 	}
 	return n, nil
 }
 
-// prefersText reports whether the client prefers text/plain to JSON.
+// prefersText reports whether the Accept header lists text/plain before JSON.
+// Quality values are ignored.
 func prefersText(h http.Header) bool {
 	for accepted := range strings.SplitSeq(h.Get("Accept"), ",") {
 		switch media, _, _ := mime.ParseMediaType(accepted); media {

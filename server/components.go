@@ -14,44 +14,60 @@ import (
 	"github.com/leadership-journal/journald/view/compare"
 )
 
-// getComponent serves GET /v1/groups/{group}/components/{component}. It answers
-// with the complete state of the component.
+// getComponent serves GET /v1/groups/{group}/components/{component}. A
+// component is the unit that has one leader. The response has its current term,
+// the candidates that could lead it, and the targets in which its leader is
+// published. With ?at= it shows a moment in the past.
 func (s *Server) getComponent(w http.ResponseWriter, r *http.Request) error {
 	query, err := parseQuery(r.URL.RawQuery, "at")
 	if err != nil {
 		return err
 	}
-	m, err := s.requestedView(r.Context(), query)
+	reader, err := s.requestedView(r.Context(), query)
 	if err != nil {
 		return err
 	}
-	return m.writeJSON(w, func(v *view.View, now time.Time, live view.Liveness) (any, error) {
+
+	return reader.writeJSON(w, func(v *view.View, now time.Time, live view.Liveness) (any, error) {
 		g, c, err := findComponent(v, r)
 		if err != nil {
 			return nil, err
 		}
 		out := componentState(g, c, now, live)
-		out.Sequence, out.AsOf = v.Sequence(), m.asOf
+		out.Sequence, out.AsOf = v.Sequence(), reader.asOf
 		return out, nil
 	})
 }
 
 // componentState returns the complete state of a component. Its cost does not
 // depend on the size of the group.
+//
+// The result shares memory with the view, so it must be encoded before the view
+// is unlocked.
 func componentState(g *view.Group, c *view.Component, now time.Time, live view.Liveness) *api.Component {
 	row := componentRow(g, c, live)
 	out := &api.Component{
-		Group: g.Name, Phase: c.Phase(), State: row.DisplayState(), Ready: readiness(c), Component: *c,
-		Paused: g.Paused, PausedTill: g.PausedTill, GroupAlerts: g.Alerts, Eligibility: g.RankCandidates(c, now, live),
+		Group:       g.Name,
+		Phase:       c.Phase(),
+		State:       row.DisplayState(),
+		Ready:       readiness(c),
+		Component:   *c,
+		Paused:      g.Paused,
+		PausedTill:  g.PausedTill,
+		GroupAlerts: g.Alerts,
+		Eligibility: g.RankCandidates(c, now, live),
 	}
+
+	// Eligibility is ordered by rank, but Candidates by name.
 	names := make([]string, 0, len(out.Eligibility))
-	for _, one := range out.Eligibility {
-		names = append(names, one.Candidate)
+	for _, eligibility := range out.Eligibility {
+		names = append(names, eligibility.Candidate)
 	}
 	slices.Sort(names)
 	for _, name := range names {
 		out.Candidates = append(out.Candidates, candidateRow(g, g.Candidates[name], now))
 	}
+
 	for _, spec := range g.Targets {
 		if !spec.Shows(c.Name) {
 			continue
@@ -64,8 +80,16 @@ func componentState(g *view.Group, c *view.Component, now time.Time, live view.L
 	return out
 }
 
+// componentRow summarizes a component for a list. The row is a copy, so it
+// stays valid after the view is unlocked.
 func componentRow(g *view.Group, c *view.Component, live view.Liveness) api.Row {
-	row := api.Row{Group: g.Name, Component: c.Name, Phase: c.Phase(), Leader: intentInfo(c), Alerts: slices.Clone(c.Alerts)}
+	row := api.Row{
+		Group:     g.Name,
+		Component: c.Name,
+		Phase:     c.Phase(),
+		Leader:    intentInfo(c),
+		Alerts:    slices.Clone(c.Alerts),
+	}
 	if t := c.Term; t != nil {
 		row.Epoch = t.Epoch
 		row.Candidate = t.Candidate
@@ -76,17 +100,18 @@ func componentRow(g *view.Group, c *view.Component, live view.Liveness) api.Row 
 		row.Lapsed = leaseExpired(g, c, live)
 		row.Forced = t.Forced
 		if t.Yield != nil {
-			yield := *t.Yield // a copy, because the next record may change the view
+			yield := *t.Yield
 			row.Yield = &yield
 		}
 	}
+
 	row.UnobservedSince = g.UnobservedSince(c)
 	row.Targets = targetStatesOf(g, c)
 	return row
 }
 
 // targetStatesOf returns the known states of a component in its targets.
-func targetStatesOf(g *view.Group, c *view.Component) (all []api.TargetState) {
+func targetStatesOf(g *view.Group, c *view.Component) (states []api.TargetState) {
 	for _, spec := range g.Targets {
 		if t := c.Targets[spec.Name]; t != nil && spec.Shows(c.Name) {
 			state := api.TargetState{Name: spec.Name, State: targetState(g, &spec, t), Error: t.Error}
@@ -95,10 +120,10 @@ func targetStatesOf(g *view.Group, c *view.Component) (all []api.TargetState) {
 				leader.Properties = maps.Clone(leader.Properties)
 				state.Leader = &leader
 			}
-			all = append(all, state)
+			states = append(states, state)
 		}
 	}
-	return all
+	return states
 }
 
 // targetState returns the state of a target for one component.
@@ -109,17 +134,25 @@ func targetState(g *view.Group, spec *journal.Target, t *view.Target) string {
 	return cmp.Or(t.State, view.Pending)
 }
 
+// intentInfo returns a copy of the leader info that the targets must show, or
+// nil if they must show no leader.
 func intentInfo(c *view.Component) *api.Intent {
 	if c.Leader() == nil {
 		return nil
 	}
 	l := c.Leader()
 	return &api.Intent{
-		Sequence: c.Intent.Sequence, Epoch: c.Intent.Epoch, Session: l.Session, Candidate: l.Candidate, Address: l.Address,
+		Sequence:   c.Intent.Sequence,
+		Epoch:      c.Intent.Epoch,
+		Session:    l.Session,
+		Candidate:  l.Candidate,
+		Address:    l.Address,
 		Properties: maps.Clone(l.Properties),
 	}
 }
 
+// readiness returns whether the leader has reported that it is ready to serve:
+// "true", "false" or "unknown".
 func readiness(c *view.Component) string {
 	if c.Term == nil {
 		return "unknown"
@@ -127,6 +160,7 @@ func readiness(c *view.Component) string {
 	return cmp.Or(c.Term.Ready, "unknown")
 }
 
+// findComponent looks up the component in the request's path, or returns a 404.
 func findComponent(v *view.View, r *http.Request) (*view.Group, *view.Component, error) {
 	g, err := findGroup(v, r)
 	if err != nil {
@@ -141,17 +175,19 @@ func findComponent(v *view.View, r *http.Request) (*view.Group, *view.Component,
 
 func componentNotFound(g *view.Group, name string) *problemError {
 	similar := similarName(name, g.Components)
-	r := newProblem(http.StatusNotFound, "no-component", "the group has no component of this name; /v1/groups/"+g.Name+" lists those it has"+
-		nearest.Question(similar))
-	r.Unknown = &api.Unknown{Group: g.Name, Component: name, Similar: similar}
-	return r
+	problem := newProblem(http.StatusNotFound, "no-component",
+		"the group has no component of this name; /v1/groups/"+g.Name+" lists those it has"+
+			nearest.Question(similar))
+	problem.Unknown = &api.Unknown{Group: g.Name, Component: name, Similar: similar}
+	return problem
 }
 
 // maxComparedNames limits the names that an unknown one is compared with.
 const maxComparedNames = 1000
 
-// similarName returns the most similar known name, or "". It is empty if
-// comparing would take long.
+// similarName returns the known name that is closest to a mistyped one, or "".
+// It gives up if there are many names, because the caller holds the view's
+// lock.
 func similarName[T any](name string, known map[string]T) string {
 	if len(known) > maxComparedNames {
 		return ""

@@ -13,39 +13,46 @@ const (
 	shutdownWriteTimeout = time.Second      // for the rest of the response when the server stops
 )
 
-// deadlineWriter writes a long response. It fails if the client reads nothing
-// for 20 s, so that a client that hangs doesn't use up a slot for ever. When
-// the server stops, the client has one second for the rest.
+// deadlineWriter writes a response of unbounded duration, such as a stream or
+// an export.
+//
+// The http.Server's WriteTimeout covers a whole response, and would cut such a
+// response off. With no deadline at all, a client that stops reading would
+// block its handler forever. So deadlineWriter renews the deadline before each
+// write. When the server shuts down, it sets one short, final deadline, which
+// also ends a write that is already blocked.
 type deadlineWriter struct {
-	w           http.ResponseWriter
-	timeout     time.Duration // of each write
-	controller  *http.ResponseController
-	hasWritten  bool
-	stopWaiting func() bool
+	w                  http.ResponseWriter
+	timeout            time.Duration // of each write
+	controller         *http.ResponseController
+	hasWritten         bool // if true, it is too late to send an error status
+	cancelShutdownHook func() bool
 
+	// mu orders changes of the deadline, since onShutdown runs in its own
+	// goroutine.
 	mu      sync.Mutex
-	isFinal bool // the server stops, so the deadline must not be extended any more
+	isFinal bool // the deadline must not change any more
 }
 
 // newDeadlineWriter returns a writer for a response. The caller must call
 // release before the handler returns.
 func (s *Server) newDeadlineWriter(w http.ResponseWriter) *deadlineWriter {
 	d := &deadlineWriter{w: w, timeout: s.streamWriteTimeout, controller: http.NewResponseController(w)}
-	d.stopWaiting = context.AfterFunc(s.streamsCtx, d.stop)
+	d.cancelShutdownHook = context.AfterFunc(s.streamsCtx, d.onShutdown)
 	return d
 }
 
 // release prevents later changes of the connection's deadline, because the
 // connection may already be used for another request.
 func (d *deadlineWriter) release() {
-	d.stopWaiting()
+	d.cancelShutdownHook()
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.isFinal = true
 }
 
-// stop sets the last deadline when the server stops.
-func (d *deadlineWriter) stop() {
+// onShutdown sets the last deadline when the server stops.
+func (d *deadlineWriter) onShutdown() {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if !d.isFinal {

@@ -20,30 +20,38 @@ const (
 	// maxDiffs limits concurrent comparisons. Others wait.
 	maxDiffs = 2
 	// maxTargetReads limits the targets that one comparison reads at once.
-	maxTargetReads     = 8
+	maxTargetReads = 8
+	// awaitPushesTimeout limits the wait before a target is read again.
 	awaitPushesTimeout = time.Second
 )
 
-// getDiff serves GET /v1/diff. It reads the targets of a page of groups and
-// compares them with the view.
+// getDiff serves GET /v1/diff. It checks whether the targets (the ConfigMaps,
+// Leases, znodes and keys in which leaders are published) really show the
+// leaders in the view. It reads the backends themselves, for one page of
+// groups, and returns a row for each component in each target.
 func (s *Server) getDiff(w http.ResponseWriter, r *http.Request) error {
 	scope, timeout, err := parseDiffScope(r.URL.RawQuery)
 	if err != nil {
 		return err
 	}
+
 	extendWriteDeadline(w, timeout+writeTimeout)
-	ctx, cancel := context.WithTimeoutCause(r.Context(), timeout, fmt.Errorf("not read within %s", timeout))
+	ctx, cancel := context.WithTimeoutCause(r.Context(), timeout,
+		fmt.Errorf("not read within %s", timeout))
 	defer cancel()
 	ctx, stop := mergeContexts(ctx, s.streamsCtx)
 	defer stop()
+
 	select {
 	case s.diffSlots <- struct{}{}:
 		defer func() { <-s.diffSlots }()
 	case <-ctx.Done():
-		refusal := newProblem(http.StatusServiceUnavailable, "busy", "too many comparisons are in progress; try again")
+		refusal := newProblem(http.StatusServiceUnavailable, "busy",
+			"too many comparisons are in progress; try again")
 		refusal.retryAfter = time.Second
 		return refusal
 	}
+
 	page, err := s.diff(ctx, scope)
 	if err != nil {
 		return err
@@ -54,46 +62,52 @@ func (s *Server) getDiff(w http.ResponseWriter, r *http.Request) error {
 
 // diffScope selects the targets to compare.
 type diffScope struct {
-	group, component string // empty: all
+	group, component string // if empty, all are selected
 	after            string // if no group is selected: the last group of the previous page
 	limit            int
 }
 
-func parseDiffScope(raw string) (sc diffScope, timeout time.Duration, err error) {
+func parseDiffScope(raw string) (scope diffScope, timeout time.Duration, err error) {
 	query, err := parseQuery(raw, "group", "component", "timeout", "limit", "cursor")
 	if err != nil {
-		return sc, 0, err
+		return scope, 0, err
 	}
-	sc.group, sc.component = query.Get("group"), query.Get("component")
-	if sc.component != "" && sc.group == "" {
-		return sc, 0, badQuery("component", "requires group")
+
+	scope.group, scope.component = query.Get("group"), query.Get("component")
+	if scope.component != "" && scope.group == "" {
+		return scope, 0, badQuery("component", "requires group")
 	}
-	if sc.limit, err = parseLimit(query); err != nil {
-		return sc, 0, err
+	if scope.limit, err = parseLimit(query); err != nil {
+		return scope, 0, err
 	}
-	if sc.after, err = decodeCursor(query); err != nil {
-		return sc, 0, err
+	if scope.after, err = decodeCursor(query); err != nil {
+		return scope, 0, err
 	}
 	timeout, err = parseTimeout(query)
-	return sc, timeout, err
+	return scope, timeout, err
 }
 
-// diff compares the targets. It compares those that differ once more, because a
-// push may have been running.
-func (s *Server) diff(ctx context.Context, sc diffScope) (*api.Diff, error) {
+// diff compares the targets in scope with the view.
+//
+// Targets are written asynchronously, so one may differ only because a write (a
+// push) is in flight. To avoid such false alarms, diff waits briefly for the
+// pushes, and then reads the differing targets a second time.
+func (s *Server) diff(ctx context.Context, scope diffScope) (*api.Diff, error) {
 	if err := s.awaitCurrentView(ctx); err != nil {
 		return nil, err
 	}
 	page := &api.Diff{}
-	reads, err := s.targetReads(sc, page)
+	reads, err := s.targetReads(scope, page)
 	if err != nil {
 		return nil, err
 	}
+
 	rows := s.compare(ctx, reads, page)
-	if again := differingTargets(rows); len(again) > 0 {
-		s.awaitPushes(ctx, again, highestSequence(rows))
-		rows = replaceRows(rows, s.compare(ctx, again, page))
+	if rereads := differingTargets(rows); len(rereads) > 0 {
+		s.awaitPushes(ctx, rereads, highestSequence(rows))
+		rows = replaceRows(rows, s.compare(ctx, rereads, page))
 	}
+
 	slices.SortStableFunc(rows, func(a, b api.DiffRow) int {
 		return cmp.Or(cmp.Compare(a.Group, b.Group), cmp.Compare(a.Component, b.Component))
 	})
@@ -101,24 +115,28 @@ func (s *Server) diff(ctx context.Context, sc diffScope) (*api.Diff, error) {
 	return page, nil
 }
 
+// builtInTarget is the name by which the projector reads journald's own
+// key-value bucket, which is not among the configured targets of a group.
+const builtInTarget = ""
+
 // targetRead is a target of a group that must be read, with the components to
 // read.
 type targetRead struct {
-	group, target string // name of the target; empty for the built-in key-value bucket
+	group, target string // target may be builtInTarget
 	components    []string
 }
 
-// targetReads returns the targets to read, ordered by group. The built-in
-// key-value bucket comes last.
-func (s *Server) targetReads(sc diffScope, page *api.Diff) (reads []targetRead, err error) {
+// targetReads returns the targets to read, ordered by group, with the built-in
+// bucket last in each. It sets page.Next if more groups follow.
+func (s *Server) targetReads(scope diffScope, page *api.Diff) (reads []targetRead, err error) {
 	s.opts.Projector.Read(func(v *view.View) {
-		names := []string{sc.group}
-		if sc.group == "" {
-			names, page.Next = groupsAfter(v, sc.after, sc.limit)
+		names := []string{scope.group}
+		if scope.group == "" {
+			names, page.Next = groupsAfter(v, scope.after, scope.limit)
 		}
 		for _, name := range names {
 			var components []string
-			if components, err = componentsOf(v, name, sc.component); err != nil {
+			if components, err = componentsOf(v, name, scope.component); err != nil {
 				return
 			}
 			reads = append(reads, s.targetReadsOf(v.Group(name), components)...)
@@ -127,6 +145,8 @@ func (s *Server) targetReads(sc diffScope, page *api.Diff) (reads []targetRead, 
 	return reads, err
 }
 
+// componentsOf returns the named component or, if the name is empty, all
+// components of the group. An unknown name is an error.
 func componentsOf(v *view.View, group, component string) ([]string, error) {
 	g := v.Group(group)
 	if g == nil {
@@ -142,18 +162,20 @@ func componentsOf(v *view.View, group, component string) ([]string, error) {
 }
 
 func (s *Server) targetReadsOf(g *view.Group, components []string) []targetRead {
-	var all []targetRead
+	var reads []targetRead
 	for i := range g.Targets {
 		spec := &g.Targets[i]
-		shown := slices.DeleteFunc(slices.Clone(components), func(name string) bool { return !spec.Shows(name) })
-		if len(shown) > 0 {
-			all = append(all, targetRead{g.Name, spec.Name, shown})
+		inTarget := slices.DeleteFunc(slices.Clone(components), func(name string) bool {
+			return !spec.Shows(name)
+		})
+		if len(inTarget) > 0 {
+			reads = append(reads, targetRead{group: g.Name, target: spec.Name, components: inTarget})
 		}
 	}
 	if s.opts.Projector.HasBuiltIn() && len(components) > 0 {
-		all = append(all, targetRead{g.Name, "", components})
+		reads = append(reads, targetRead{group: g.Name, target: builtInTarget, components: components})
 	}
-	return all
+	return reads
 }
 
 // compare reads targets, and compares each with the view. It reads the view
@@ -161,21 +183,22 @@ func (s *Server) targetReadsOf(g *view.Group, components []string) []targetRead 
 func (s *Server) compare(ctx context.Context, reads []targetRead, page *api.Diff) []api.DiffRow {
 	readings := make([][]projector.Reading, len(reads))
 	slots := make(chan struct{}, maxTargetReads)
-	var all sync.WaitGroup
-	for i, one := range reads {
+	var wg sync.WaitGroup
+	for i, read := range reads {
 		slots <- struct{}{}
-		all.Go(func() {
+		wg.Go(func() {
 			defer func() { <-slots }()
-			readings[i] = s.opts.Projector.ReadTarget(ctx, one.group, one.target, one.components)
+			readings[i] = s.opts.Projector.ReadTarget(ctx, read.group, read.target, read.components)
 		})
 	}
-	all.Wait()
+	wg.Wait()
+
 	var rows []api.DiffRow
 	s.opts.Projector.Read(func(v *view.View) {
 		page.Sequence = v.Sequence()
-		for i, one := range reads {
+		for i, read := range reads {
 			for _, r := range readings[i] {
-				if row, ok := diffRow(v, &one, &r); ok {
+				if row, ok := diffRow(v, &read, &r); ok {
 					rows = append(rows, row)
 				}
 			}
@@ -187,22 +210,29 @@ func (s *Server) compare(ctx context.Context, reads []targetRead, page *api.Diff
 // differingTargets returns the targets that differ from the view, in order to
 // read them again.
 func differingTargets(rows []api.DiffRow) []targetRead {
-	var again []targetRead
+	var rereads []targetRead
 	for i := range rows {
 		if rows[i].State != compare.Differs {
 			continue
 		}
-		one := targetRead{rows[i].Group, rows[i].Target, []string{rows[i].Component}}
-		if rows[i].Kind == api.BuiltIn {
-			one.target = ""
+		read := targetRead{
+			group:      rows[i].Group,
+			target:     rows[i].Target,
+			components: []string{rows[i].Component},
 		}
-		if n := len(again) - 1; n >= 0 && again[n].group == one.group && again[n].target == one.target {
-			again[n].components = append(again[n].components, rows[i].Component)
+		if rows[i].Kind == api.BuiltIn {
+			read.target = builtInTarget
+		}
+
+		// The rows of a target are adjacent. Merge them into one read.
+		last := len(rereads) - 1
+		if last >= 0 && rereads[last].group == read.group && rereads[last].target == read.target {
+			rereads[last].components = append(rereads[last].components, rows[i].Component)
 		} else {
-			again = append(again, one)
+			rereads = append(rereads, read)
 		}
 	}
-	return again
+	return rereads
 }
 
 // highestSequence returns the highest sequence in any of the targets.
@@ -215,16 +245,21 @@ func highestSequence(rows []api.DiffRow) (highest uint64) {
 	return highest
 }
 
-// awaitPushes waits until running pushes have ended, and the view has the
-// highest sequence in the targets. It waits for a second at most.
-func (s *Server) awaitPushes(ctx context.Context, again []targetRead, reached uint64) {
+// awaitPushes waits until no push to the given targets is pending, and the view
+// has reached minSequence. A target can be ahead of the view if another
+// instance wrote it. The wait ends silently after awaitPushesTimeout.
+func (s *Server) awaitPushes(ctx context.Context, rereads []targetRead, minSequence uint64) {
 	ctx, cancel := context.WithTimeout(ctx, awaitPushesTimeout)
 	defer cancel()
+
 	for {
 		changed := s.opts.Projector.Changed()
 		isPending := false
 		s.opts.Projector.Read(func(v *view.View) {
-			isPending = v.Sequence() < reached || slices.ContainsFunc(again, func(one targetRead) bool { return one.isPushPending(v) })
+			isPending = v.Sequence() < minSequence ||
+				slices.ContainsFunc(rereads, func(read targetRead) bool {
+					return read.isPushPending(v)
+				})
 		})
 		if !isPending {
 			return
@@ -240,29 +275,35 @@ func (s *Server) awaitPushes(ctx context.Context, again []targetRead, reached ui
 // isPushPending reports whether a push to the target may be running. Failed
 // pushes don't count. For the built-in key-value bucket this is unknown, so the
 // result is true.
-func (one *targetRead) isPushPending(v *view.View) bool {
-	g := v.Group(one.group)
-	return one.target == "" || slices.ContainsFunc(one.components, func(name string) bool {
+func (read *targetRead) isPushPending(v *view.View) bool {
+	if read.target == builtInTarget {
+		return true
+	}
+
+	g := v.Group(read.group)
+	return slices.ContainsFunc(read.components, func(name string) bool {
 		c := g.Components[name]
-		if c == nil || c.Targets[one.target] == nil {
+		if c == nil || c.Targets[read.target] == nil {
 			return false
 		}
-		t := c.Targets[one.target]
-		return t.Due && (t.Error == "" || t.Attempts == 0)
+		t := c.Targets[read.target]
+		hasFailed := t.Error != "" && t.Attempts != 0
+		return t.Due && !hasFailed
 	})
 }
 
 // replaceRows replaces the results of the first comparison by those of the
 // second, except for targets that could not be read.
-func replaceRows(rows, again []api.DiffRow) []api.DiffRow {
+func replaceRows(rows, newRows []api.DiffRow) []api.DiffRow {
 	type key struct{ group, component, target, kind string }
-	of := func(r *api.DiffRow) key { return key{r.Group, r.Component, r.Target, r.Kind} }
+	keyOf := func(r *api.DiffRow) key { return key{r.Group, r.Component, r.Target, r.Kind} }
 	second := map[key]*api.DiffRow{}
-	for i := range again {
-		second[of(&again[i])] = &again[i]
+	for i := range newRows {
+		second[keyOf(&newRows[i])] = &newRows[i]
 	}
+
 	for i := range rows {
-		if r := second[of(&rows[i])]; r != nil && r.State != api.Unreachable {
+		if r := second[keyOf(&rows[i])]; r != nil && r.State != api.Unreachable {
 			rows[i] = *r
 		}
 	}

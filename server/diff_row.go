@@ -9,53 +9,74 @@ import (
 	"github.com/leadership-journal/journald/view/compare"
 )
 
-// diffRow compares a component in a target with the view. If the view doesn't
-// have this target any more, it returns false.
-func diffRow(v *view.View, one *targetRead, r *projector.Reading) (row api.DiffRow, ok bool) {
-	g := v.Group(one.group)
-	c := g.Components[r.Component]
+// diffRow builds one row of GET /v1/diff. It compares the leader that was read
+// from a target, such as a ConfigMap, with the leader that the view expects
+// there.
+//
+// The view is not locked while targets are read, so the target may have been
+// removed from the group since. In that case ok is false.
+func diffRow(v *view.View, read *targetRead, reading *projector.Reading) (row api.DiffRow, ok bool) {
+	g := v.Group(read.group)
+	c := g.Components[reading.Component]
 	if c == nil {
 		return row, false
 	}
-	shown := compare.Shown{Entry: r.Entry, Sequence: r.Sequence}
-	row = api.DiffRow{Group: g.Name, Component: c.Name, Target: one.target}
-	var f compare.Finding
-	if one.target == "" {
+
+	actual := compare.Shown{Entry: reading.Entry, Sequence: reading.Sequence}
+	row = api.DiffRow{Group: g.Name, Component: c.Name, Target: read.target}
+	var finding compare.Finding
+	if read.target == builtInTarget {
 		row.Target, row.Kind = projector.BuiltIn, api.BuiltIn
-		f = compare.BuiltIn(v.Sequence(), c, shown)
+		finding = compare.BuiltIn(v.Sequence(), c, actual)
 	} else {
-		spec := g.TargetSpec(one.target)
+		spec := g.TargetSpec(read.target)
 		if spec == nil {
 			return row, false
 		}
 		row.Kind, row.Guarded = spec.Kind, spec.Guarded
-		f = compare.Target(v.Sequence(), g, c, spec, shown)
-		row.Push = pushState(c.Targets[spec.Name], f.State)
+		finding = compare.Target(v.Sequence(), g, c, spec, actual)
+		row.Push = pushState(c.Targets[spec.Name], finding.State)
 	}
-	row.State, row.Reason = f.State, f.Reason
-	if f.State != compare.Observed {
-		row.Expected = &api.Standing{Sequence: f.Sequence, Leader: f.Leader}
+
+	row.State, row.Reason = finding.State, finding.Reason
+	if finding.State != compare.Observed {
+		row.Expected = &api.Standing{Sequence: finding.Sequence, Leader: finding.Leader}
 	}
-	if r.Error != "" {
+
+	// If the read failed, the comparison is meaningless. The expected content
+	// and the state of the writes come from the view, and are still valid.
+	if reading.Error != "" {
 		row.State = api.Unreachable
 		row.Reason = ""
-		row.Error = r.Error
+		row.Error = reading.Error
 		return row, true
 	}
+
 	row.Actual = &api.Standing{
-		Sequence: r.Sequence, Revision: r.Revision, Leader: r.Entry, Holder: r.Holder, Participants: r.Participants,
+		Sequence:     reading.Sequence,
+		Revision:     reading.Revision,
+		Leader:       reading.Entry,
+		Holder:       reading.Holder,
+		Participants: reading.Participants,
 	}
 	return row, true
 }
 
 // pushState returns the state of the writes to a target. If journald doesn't
 // write the target, it returns nil.
-func pushState(t *view.Target, found string) *api.PushState {
-	if t == nil || found == compare.Observed {
+func pushState(t *view.Target, diffState string) *api.PushState {
+	if t == nil || diffState == compare.Observed {
 		return nil
 	}
 	return &api.PushState{
-		State: cmp.Or(t.State, view.Pending), Due: t.Due, OutOfSyncSince: t.OutSince, Attempts: t.Attempts, Error: t.Error,
-		Permanent: t.Permanent, FailedAt: t.FailedAt, RetryAfter: t.RetryAfter, Drifts: t.DriftTotal,
+		State:          cmp.Or(t.State, view.Pending),
+		Due:            t.Due,
+		OutOfSyncSince: t.OutSince,
+		Attempts:       t.Attempts,
+		Error:          t.Error,
+		Permanent:      t.Permanent,
+		FailedAt:       t.FailedAt,
+		RetryAfter:     t.RetryAfter,
+		Drifts:         t.DriftTotal,
 	}
 }

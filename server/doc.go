@@ -9,6 +9,8 @@
 // journal. Each answer names the sequence that it is based on. With
 // wait=applied a request waits until its events are in the view.
 //
-// There is no authentication. Requests that a browser sends for another site
-// are refused.
+// If [Options.Access] supplies identities, requests are authenticated and
+// checked against their sender's rights and rate limits. Otherwise everybody may
+// do everything. Changes that a browser sends for another site are always
+// refused.
 package server

@@ -11,7 +11,6 @@ import (
 	"strings"
 	"sync"
 	"time"
-	"unicode/utf8"
 
 	"github.com/go-json-experiment/json/jsontext"
 
@@ -29,25 +28,37 @@ import (
 // long, and the NATS server would close the connection.
 const maxNameLength = 128
 
-// recordFilter selects records. Empty fields select all.
+// recordFilter selects records by group, component and kind of event. An empty
+// field matches everything.
+//
+// All three are part of a record's NATS subject. So the filter can be applied
+// either by NATS (see subjects) or to records in memory (see matches).
 type recordFilter struct{ group, component, kind string }
 
 func parseFilter(query url.Values) (recordFilter, error) {
-	f := recordFilter{query.Get("group"), query.Get("component"), query.Get("kind")}
+	f := recordFilter{
+		group:     query.Get("group"),
+		component: query.Get("component"),
+		kind:      query.Get("kind"),
+	}
 	if f.kind != "" && !slices.Contains(journal.Kinds(), f.kind) {
-		return f, badQuery("kind", strconv.Quote(f.kind)+" is no kind of event"+nearest.Choice(f.kind, journal.Kinds()))
+		return f, badQuery("kind",
+			strconv.Quote(f.kind)+" is no kind of event"+nearest.Choice(f.kind, journal.Kinds()))
 	}
 	if f.component != "" && f.group == "" {
 		return f, badQuery("component", "requires group")
 	}
 	for key, name := range map[string]string{"group": f.group, "component": f.component} {
 		if len(name) > maxNameLength {
-			return f, badQuery(key, fmt.Sprintf("has %d characters; the limit for names is %d", len(name), maxNameLength))
+			return f, badQuery(key,
+				fmt.Sprintf("has %d characters; the limit for names is %d", len(name), maxNameLength))
 		}
 	}
 	return f, nil
 }
 
+// subjects returns the filter as NATS subject patterns, or nil if it matches
+// everything.
 func (f recordFilter) subjects() []string {
 	if f == (recordFilter{}) {
 		return nil
@@ -61,22 +72,27 @@ func (f recordFilter) matches(r *journal.Record) bool {
 	if f == (recordFilter{}) {
 		return true
 	}
-	want, got := strings.Split(records.Subject(f.group, f.component, f.kind), "."), strings.Split(r.Subject, ".")
+
+	want := strings.Split(records.Subject(f.group, f.component, f.kind), ".")
+	got := strings.Split(r.Subject, ".")
 	for i := range want {
-		if i >= len(got) || want[i] != "*" && want[i] != got[i] {
+		if i >= len(got) || (want[i] != "*" && want[i] != got[i]) {
 			return false
 		}
 	}
 	return len(want) == len(got)
 }
 
-// getEvents serves GET /v1/events. It lists records with their verdicts.
+// getEvents serves GET /v1/events. It returns a page of the journal's records,
+// the oldest first. Each comes with its verdict, which tells whether the event
+// took effect when it was applied to the view.
 func (s *Server) getEvents(w http.ResponseWriter, r *http.Request) error {
-	query, err := parseQuery(r.URL.RawQuery, "group", "component", "kind", "from", "to", "limit", "cursor")
+	query, err := parseQuery(r.URL.RawQuery,
+		"group", "component", "kind", "from", "to", "limit", "cursor")
 	if err != nil {
 		return err
 	}
-	f, err := parseFilter(query)
+	filter, err := parseFilter(query)
 	if err != nil {
 		return err
 	}
@@ -88,12 +104,15 @@ func (s *Server) getEvents(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	q.Subjects, q.Page = f.subjects(), limit+1
+	q.Subjects = filter.subjects()
+	q.Page = limit + 1 // the extra record becomes the cursor of the next page
+
 	release, err := acquireSlot(r.Context(), s.pageSlots)
 	if err != nil {
 		return err
 	}
 	defer release()
+
 	var found []journal.Record
 	next := ""
 	err = s.opts.Reader.Each(r.Context(), q, func(record *journal.Record) bool {
@@ -110,27 +129,30 @@ func (s *Server) getEvents(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	shown, err := s.recordsWithVerdicts(r.Context(), found)
+
+	described, err := s.recordsWithVerdicts(r.Context(), found)
 	if err != nil {
 		return err
 	}
-	writeJSON(w, http.StatusOK, &api.Records{Records: shown, Next: next})
+	writeJSON(w, http.StatusOK, &api.Records{Records: described, Next: next})
 	return nil
 }
 
-// parseRange returns the first and the last position of the requested records.
+// parseRange returns a query that starts at the first requested record, and the
+// position at which to stop. A cursor takes precedence over from.
 func (s *Server) parseRange(query url.Values) (q records.Query, to replay.Position, err error) {
-	from, err := parsePlace("from", query.Get("from"), s.now())
+	from, err := parsePosition("from", query.Get("from"), s.now())
 	if err != nil {
 		return q, to, err
 	}
-	if to, err = parsePlace("to", query.Get("to"), s.now()); err != nil {
+	if to, err = parsePosition("to", query.Get("to"), s.now()); err != nil {
 		return q, to, err
 	}
+
 	q.From, q.Since = from.Sequence, from.Time
-	place, err := sequenceCursor(query)
-	if place > 0 {
-		q.From, q.Since = place, time.Time{}
+	cursor, err := sequenceCursor(query)
+	if cursor > 0 {
+		q.From, q.Since = cursor, time.Time{}
 	}
 	return q, to, err
 }
@@ -144,27 +166,30 @@ func (s *Server) getEvent(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	shown, err := s.recordsWithVerdicts(r.Context(), []journal.Record{*found})
+	described, err := s.recordsWithVerdicts(r.Context(), []journal.Record{*found})
 	if err != nil {
 		return err
 	}
-	writeJSON(w, http.StatusOK, &shown[0])
+	writeJSON(w, http.StatusOK, &described[0])
 	return nil
 }
 
-// readRecord reads the record with the sequence in the path. The leader of the
-// stream must answer.
+// readRecord reads the record with the sequence in the request's path. It asks
+// the leader of the NATS stream, since a replica may not have the record yet.
 func (s *Server) readRecord(r *http.Request) (*journal.Record, error) {
 	sequence, err := strconv.ParseUint(r.PathValue("sequence"), 10, 64)
 	if err != nil || sequence == 0 {
-		return nil, newProblem(http.StatusBadRequest, "bad-sequence", "the sequence of a record is a number from 1")
+		return nil, newProblem(http.StatusBadRequest, "bad-sequence",
+			"the sequence of a record is a number from 1")
 	}
+
 	found, err := s.opts.Log.Read(r.Context(), sequence, 1)
 	if err != nil {
 		return nil, err
 	}
 	if len(found) == 0 || found[0].Sequence != sequence {
-		return nil, newProblem(http.StatusNotFound, "no-record", "the journal has no record "+strconv.FormatUint(sequence, 10))
+		return nil, newProblem(http.StatusNotFound, "no-record",
+			"the journal has no record "+strconv.FormatUint(sequence, 10))
 	}
 	return &found[0], nil
 }
@@ -177,30 +202,39 @@ func (s *Server) recordsWithVerdicts(ctx context.Context, found []journal.Record
 	if err != nil {
 		return nil, err
 	}
-	shown := make([]api.Record, len(found))
+
+	described := make([]api.Record, len(found))
 	for i := range found {
 		verdict, ok := verdicts[found[i].Sequence]
 		if !ok {
 			verdict.Verdict, verdict.Reason, _ = s.opts.Projector.Verdict(found[i].Sequence)
 		}
-		shown[i] = apiRecord(&found[i], verdict.Verdict, verdict.Reason)
+		described[i] = apiRecord(&found[i], verdict.Verdict, verdict.Reason)
 	}
-	return shown, nil
+	return described, nil
 }
 
-// apiRecord returns a record in the form of the API.
+// apiRecord converts a record for the API. The journal may hold arbitrary
+// bytes, so content that cannot be embedded as JSON is returned as text.
 func apiRecord(r *journal.Record, verdict view.Verdict, reason string) api.Record {
-	out := api.Record{Sequence: r.Sequence, Time: r.Time, Subject: strings.ToValidUTF8(r.Subject, "\uFFFD"), Verdict: verdict, Reason: reason}
+	out := api.Record{
+		Sequence: r.Sequence,
+		Time:     r.Time,
+		Subject:  strings.ToValidUTF8(r.Subject, "\uFFFD"),
+		Verdict:  verdict,
+		Reason:   reason,
+	}
 	if r.Event.Data != nil {
 		out.Kind = r.Event.Data.Kind()
 	}
 	if r.Err != nil && out.Reason == "" {
 		out.Reason = strings.ToValidUTF8(r.Err.Error(), "\uFFFD")
 	}
+
 	if value := jsontext.Value(r.Raw); !jsonscan.TooDeep(r.Raw) && value.IsValid() {
 		out.Event = value
-	} else if out.Text = string(r.Raw); !utf8.Valid(r.Raw) {
-		out.Text = strings.ToValidUTF8(out.Text, "\uFFFD")
+	} else {
+		out.Text = strings.ToValidUTF8(string(r.Raw), "\uFFFD")
 	}
 	return out
 }
@@ -216,6 +250,7 @@ func (s *Server) sequenceAt(ctx context.Context, at time.Time) (uint64, error) {
 	if err != nil || sequence > 0 {
 		return sequence, err
 	}
+
 	last, err := s.opts.Log.Last(ctx)
 	return last + 1, err
 }
@@ -223,7 +258,9 @@ func (s *Server) sequenceAt(ctx context.Context, at time.Time) (uint64, error) {
 // parallelReads is the number of records that a request reads at the same time.
 const parallelReads = 8
 
-// readMany returns the records with these sequences. It ignores the sequence 0.
+// readMany reads the records with the given sequences concurrently, and returns
+// them by sequence. It skips duplicates, and also 0, which the view uses for
+// "no such record".
 func (s *Server) readMany(ctx context.Context, sequences []uint64) (map[uint64]journal.Record, error) {
 	wanted := slices.Compact(slices.Sorted(slices.Values(sequences)))
 	if len(wanted) > 0 && wanted[0] == 0 {
@@ -232,25 +269,29 @@ func (s *Server) readMany(ctx context.Context, sequences []uint64) (map[uint64]j
 	if len(wanted) == 0 {
 		return nil, nil
 	}
-	leave, err := acquireSlot(ctx, s.readManySlots)
+
+	release, err := acquireSlot(ctx, s.readManySlots)
 	if err != nil {
 		return nil, err
 	}
-	defer leave()
-	read := make([][]journal.Record, len(wanted))
+	defer release()
+
+	// Each worker writes only its own elements, so no lock is needed.
+	batches := make([][]journal.Record, len(wanted))
 	errs := make([]error, parallelReads)
-	var reading sync.WaitGroup
-	for i := range parallelReads {
-		reading.Go(func() {
-			for n := i; n < len(wanted) && errs[i] == nil; n += parallelReads {
-				read[n], errs[i] = s.opts.Log.Read(ctx, wanted[n], 1)
+	var wg sync.WaitGroup
+	for worker := range parallelReads {
+		wg.Go(func() {
+			for n := worker; n < len(wanted) && errs[worker] == nil; n += parallelReads {
+				batches[n], errs[worker] = s.opts.Log.Read(ctx, wanted[n], 1)
 			}
 		})
 	}
-	reading.Wait()
+	wg.Wait()
+
 	found := make(map[uint64]journal.Record, len(wanted))
-	for _, one := range read {
-		for _, r := range one {
+	for _, batch := range batches {
+		for _, r := range batch {
 			found[r.Sequence] = r
 		}
 	}

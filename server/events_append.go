@@ -16,9 +16,9 @@ import (
 
 // Values of the parameter wait.
 const (
-	waitNone      = ""
-	waitApplied   = "applied"
-	waitPublished = "published"
+	waitNone      = ""          // respond once the events are on disk
+	waitApplied   = "applied"   // also wait until the view has applied them
+	waitPublished = "published" // also wait until the targets show the leader
 )
 
 const (
@@ -32,38 +32,46 @@ const appendTimeout = 10 * time.Second
 
 // postEvents serves POST /v1/events. It stores all events or none. When it
 // responds, the events are on disk.
+//
+// Being stored does not mean that an event takes effect: the view applies it
+// later, and may find it stale. A client that needs this verdict asks for it
+// with ?wait=, or with ?require=applied, which turns any other verdict into an
+// error. The events stay stored even if the wait fails.
 func (s *Server) postEvents(w http.ResponseWriter, r *http.Request) error {
-	p, err := parseAppendParameters(r.URL.RawQuery)
+	params, err := parseAppendParameters(r.URL.RawQuery)
 	if err != nil {
 		return err
 	}
-	in, err := readEvents(w, r, s.now())
+	batch, err := readEvents(w, r, s.now())
 	if err != nil {
 		return err
 	}
-	if len(in.events) == 0 {
+	if len(batch.events) == 0 {
 		writeJSON(w, http.StatusCreated, []api.Ack{})
 		return nil
 	}
-	if err := s.attestEvents(r.Context(), in.events); err != nil {
+
+	if err := s.attestEvents(r.Context(), batch.events); err != nil {
 		return err
 	}
-	acks, err := s.appendEvents(r.Context(), in)
+	acks, err := s.appendEvents(r.Context(), batch)
 	if err != nil {
 		return err
 	}
-	if p.wait != waitNone {
-		extendWriteDeadline(w, p.timeout+writeTimeout)
-		if err := s.awaitEffect(r.Context(), p.wait, p.timeout, in.events, acks); err != nil {
+
+	if params.wait != waitNone {
+		extendWriteDeadline(w, params.timeout+writeTimeout)
+		if err := s.awaitEffect(r.Context(), params.wait, params.timeout, batch.events, acks); err != nil {
 			return err
 		}
 	}
-	if p.requireApplied {
-		if err := notAppliedError(in.events, acks); err != nil {
+	if params.requireApplied {
+		if err := notAppliedError(batch.events, acks); err != nil {
 			return err
 		}
 	}
-	if in.isList {
+
+	if batch.isList {
 		writeJSON(w, http.StatusCreated, acks)
 	} else {
 		writeJSON(w, http.StatusCreated, &acks[0])
@@ -75,68 +83,77 @@ func (s *Server) postEvents(w http.ResponseWriter, r *http.Request) error {
 type appendParameters struct {
 	wait           string
 	timeout        time.Duration
-	requireApplied bool // set by require=applied: if an event has no effect, the response is an error
+	requireApplied bool // fail if an event has no effect
 }
 
-func parseAppendParameters(raw string) (p appendParameters, err error) {
+func parseAppendParameters(raw string) (params appendParameters, err error) {
 	if raw == "" {
-		return p, nil
+		return params, nil
 	}
 	query, err := parseQuery(raw, "wait", "timeout", "require")
 	if err != nil {
-		return p, err
+		return params, err
 	}
-	if p.wait = query.Get("wait"); p.wait != waitNone && p.wait != waitApplied && p.wait != waitPublished {
-		return p, badQuery("wait", "is neither applied nor published")
+
+	params.wait = query.Get("wait")
+	if params.wait != waitNone && params.wait != waitApplied && params.wait != waitPublished {
+		return params, badQuery("wait", "is neither applied nor published")
 	}
 	if query.Has("require") {
-		if p.requireApplied = query.Get("require") == waitApplied; !p.requireApplied {
-			return p, badQuery("require", "is not applied, the only value that can be required")
+		if query.Get("require") != waitApplied {
+			return params, badQuery("require", "is not applied, the only value that can be required")
 		}
-		p.wait = cmp.Or(p.wait, waitApplied)
+		params.requireApplied = true
+		params.wait = cmp.Or(params.wait, waitApplied)
 	}
-	p.timeout, err = parseTimeout(query)
-	return p, err
+
+	params.timeout, err = parseTimeout(query)
+	return params, err
 }
 
-// notAppliedError returns the error for events that are stored, if one of them
-// had no effect. Otherwise it returns nil.
+// notAppliedError returns a 409 for the first event that had no effect, or nil
+// if all were applied.
 func notAppliedError(events []journal.Event, acks []api.Ack) error {
 	for i := range acks {
 		if acks[i].Verdict == view.Applied {
 			continue
 		}
+
 		e := &events[i]
-		about := strings.TrimSuffix(e.Group+"/"+e.Component, "/")
-		detail := fmt.Sprintf("the %s of %s is stored, but was not applied: %s", e.Data.Kind(), about, acks[i].Verdict)
+		subject := strings.TrimSuffix(e.Group+"/"+e.Component, "/")
+		detail := fmt.Sprintf("the %s of %s is stored, but was not applied: %s", e.Data.Kind(),
+			subject, acks[i].Verdict)
 		if acks[i].Reason != "" {
 			detail += ": " + acks[i].Reason
 		}
-		r := newProblem(http.StatusConflict, "not-applied", detail)
-		r.Events = acks
-		return r
+		problem := newProblem(http.StatusConflict, "not-applied", detail)
+		problem.Events = acks
+		return problem
 	}
 	return nil
 }
 
-// appendEvents stores events that attestEvents has accepted.
-func (s *Server) appendEvents(ctx context.Context, in *eventBatch) ([]api.Ack, error) {
-	if err := s.admitEvents(ctx, in.events); err != nil {
+// appendEvents stores a batch if it is within the sender's rate limits, the
+// free space of the journal, and the limit on new groups. The caller must have
+// authorized it with attestEvents.
+func (s *Server) appendEvents(ctx context.Context, batch *eventBatch) ([]api.Ack, error) {
+	if err := s.admitEvents(ctx, batch.events); err != nil {
 		return nil, err
 	}
-	if err := s.sampler.admit(ctx, in); err != nil {
+	if err := s.sampler.admit(ctx, batch); err != nil {
 		return nil, err
 	}
-	if err := s.groupLimiter.admit(in.events, s.now()); err != nil {
+	if err := s.groupLimiter.admit(batch.events, s.now()); err != nil {
 		return nil, err
 	}
-	stored, err := s.storeEvents(ctx, in.events)
+
+	stored, err := s.storeEvents(ctx, batch.events)
 	if err != nil {
 		return nil, err
 	}
 	acks := make([]api.Ack, len(stored))
 	for i, a := range stored {
-		acks[i] = api.Ack{Sequence: a.Sequence, ID: in.events[i].ID, Duplicate: a.Duplicate}
+		acks[i] = api.Ack{Sequence: a.Sequence, ID: batch.events[i].ID, Duplicate: a.Duplicate}
 	}
 	return acks, nil
 }
@@ -152,8 +169,9 @@ type appendOutage struct {
 
 // currentAppendOutage returns the current outage, or nil.
 func (s *Server) currentAppendOutage() *appendOutage {
-	if known := s.appendOutage.Load(); known != nil && s.opts.Projector.Status().Applied <= known.applied {
-		return known
+	outage := s.appendOutage.Load()
+	if outage != nil && s.opts.Projector.Status().Applied <= outage.applied {
+		return outage
 	}
 	return nil
 }
@@ -164,13 +182,14 @@ func (s *Server) storeEvents(ctx context.Context, events []journal.Event) ([]jou
 	start := s.now()
 	ctx, cancel := context.WithTimeout(ctx, s.appendTimeout)
 	defer cancel()
+
 	stored, err := s.opts.Log.Append(ctx, events...)
 	switch {
 	case err == nil:
 		s.appendOutage.Store(nil)
 		s.opts.Metrics.observeAppend(s.now().Sub(start))
 	case errors.Is(ctx.Err(), context.DeadlineExceeded) && s.currentAppendOutage() == nil:
-		s.appendOutage.Store(&appendOutage{start, s.opts.Projector.Status().Applied})
+		s.appendOutage.Store(&appendOutage{since: start, applied: s.opts.Projector.Status().Applied})
 	}
 	return stored, err
 }

@@ -22,12 +22,17 @@ func isBinaryMode(h http.Header) bool {
 	return h.Get("Ce-Specversion") != "" || h.Get("Ce-Type") != "" || h.Get("Ce-Id") != ""
 }
 
-// binaryEvent returns a CloudEvent in binary mode as one in structured mode.
+// binaryEvent converts a CloudEvent from binary mode to structured mode, which
+// is one JSON object, so that a single decoder serves both. For example, the
+// header "Ce-Id: 7" and the body {"a":1} become
+//
+//	{"data":{"a":1},"id":"7"}
 func binaryEvent(h http.Header, data []byte) ([]byte, error) {
 	data, err := utf8text.Clean(data)
 	if err != nil {
 		return nil, invalidData(err.Error())
 	}
+
 	members := map[string]any{}
 	for name, values := range h {
 		if attribute, ok := strings.CutPrefix(name, "Ce-"); ok {
@@ -37,6 +42,7 @@ func binaryEvent(h http.Header, data []byte) ([]byte, error) {
 	if at, ok := members["time"].(string); ok {
 		members["time"] = strings.ToUpper(at) // RFC 3339 allows t and z
 	}
+
 	if len(data) > 0 {
 		if !jsontext.Value(data).IsValid() {
 			return nil, invalidData("is not JSON")
@@ -47,7 +53,7 @@ func binaryEvent(h http.Header, data []byte) ([]byte, error) {
 }
 
 func invalidData(problem string) error {
-	return invalidEvents(indexedError{-1, &journal.FieldError{Field: "data", Problem: problem}})
+	return invalidEvents(indexedError{noIndex, &journal.FieldError{Field: "data", Problem: problem}})
 }
 
 // headerText decodes the value of an attribute: it may be quoted, and is
@@ -57,25 +63,32 @@ func headerText(value string) string {
 		var b strings.Builder
 		escaped := false
 		for _, c := range []byte(value[1 : len(value)-1]) {
-			if escaped = c == '\\' && !escaped; !escaped {
-				b.WriteByte(c)
+			if c == '\\' && !escaped {
+				escaped = true
+				continue
 			}
+			escaped = false
+			b.WriteByte(c)
 		}
 		value = b.String()
 	}
+
+	// A value that is not valid percent-encoding is taken literally.
 	if text, err := url.PathUnescape(value); err == nil {
 		return strings.ToValidUTF8(text, "\uFFFD")
 	}
 	return value
 }
 
-// withPlainData returns a CloudEvent with data in place of data_base64, which
-// SDKs send for data that they were given as bytes.
+// withPlainData replaces the member data_base64 of a CloudEvent with the
+// decoded JSON in data. SDKs use data_base64 if they were given the payload as
+// bytes. An event without that member is returned unchanged.
 func withPlainData(text []byte) ([]byte, error) {
 	var members map[string]jsontext.Value
 	if err := json.Unmarshal(text, &members); err != nil || members["data_base64"] == nil {
 		return text, nil //nolint:nilerr // decoding the event reports the error
 	}
+
 	var encoded string
 	if err := json.Unmarshal(members["data_base64"], &encoded); err != nil {
 		return nil, &journal.FieldError{Field: "data_base64", Problem: "is not a text"}
@@ -85,10 +98,14 @@ func withPlainData(text []byte) ([]byte, error) {
 	case err != nil:
 		return nil, &journal.FieldError{Field: "data_base64", Problem: "is not base64"}
 	case members["data"] != nil:
-		return nil, &journal.FieldError{Field: "data_base64", Problem: "stands beside data; send one of them"}
+		return nil, &journal.FieldError{
+			Field:   "data_base64",
+			Problem: "stands beside data; send one of them",
+		}
 	case !jsontext.Value(data).IsValid():
 		return nil, &journal.FieldError{Field: "data_base64", Problem: "has no JSON"}
 	}
+
 	delete(members, "data_base64")
 	members["data"] = data
 	return json.Marshal(members, json.Deterministic(true))

@@ -18,8 +18,8 @@ import (
 )
 
 const (
-	maxBody             = 16 << 20 // limit of one append
-	maxEventsPerRequest = 1000     // limit of one append
+	maxBody             = 16 << 20 // bytes
+	maxEventsPerRequest = 1000
 )
 
 // eventBatch has the events of one request.
@@ -37,6 +37,7 @@ const (
 	formatLines             // one JSON value on each line
 )
 
+// bodyFormats maps each accepted media type to its format.
 func bodyFormats() map[string]int {
 	return map[string]int{
 		"":                                   formatAuto,
@@ -50,6 +51,11 @@ func bodyFormats() map[string]int {
 }
 
 // readEvents reads and validates the events of a request.
+//
+// The API accepts input from CloudEvents SDKs as well as from curl. So a body
+// may be one JSON object, an array, or one object on each line, and each object
+// may be a full CloudEvent or journald's short form. The body is first split
+// into the texts of the events, which are then decoded one by one.
 func readEvents(w http.ResponseWriter, r *http.Request, now time.Time) (*eventBatch, error) {
 	format, err := bodyFormat(r.Header.Get("Content-Type"))
 	if err != nil {
@@ -59,6 +65,7 @@ func readEvents(w http.ResponseWriter, r *http.Request, now time.Time) (*eventBa
 	if err != nil {
 		return nil, err
 	}
+
 	if isBinaryMode(r.Header) {
 		text, err := binaryEvent(r.Header, body)
 		if err != nil {
@@ -73,20 +80,28 @@ func readEvents(w http.ResponseWriter, r *http.Request, now time.Time) (*eventBa
 	return decodeEvents(texts, isList, format, now)
 }
 
+// bodyFormat returns the format for a Content-Type header, or a 415.
 func bodyFormat(contentType string) (int, error) {
 	if contentType == "" || contentType == "application/json" {
 		return formatAuto, nil
 	}
+
 	media, parameters, err := mime.ParseMediaType(contentType)
 	format, known := bodyFormats()[media]
 	charset := strings.ToLower(parameters["charset"])
-	if err != nil || !known || charset != "" && charset != "utf-8" {
-		return 0, newProblem(http.StatusUnsupportedMediaType, "media-type", fmt.Sprintf("the content type is %q; send "+
-			"application/json, application/cloudevents+json, application/cloudevents-batch+json or application/x-ndjson, in UTF-8", contentType))
+	isUTF8 := charset == "" || charset == "utf-8"
+	if err != nil || !known || !isUTF8 {
+		return 0, newProblem(http.StatusUnsupportedMediaType, "media-type",
+			fmt.Sprintf("the content type is %q; send "+
+				"application/json, application/cloudevents+json, "+
+				"application/cloudevents-batch+json or application/x-ndjson, in UTF-8",
+				contentType))
 	}
 	return format, nil
 }
 
+// readBody reads a body of up to maxBody bytes. If the length is known, it
+// allocates the buffer only once.
 func readBody(w http.ResponseWriter, r *http.Request) ([]byte, error) {
 	limited := http.MaxBytesReader(w, r.Body, maxBody)
 	if n := r.ContentLength; n > 0 && n <= maxBody {
@@ -96,6 +111,7 @@ func readBody(w http.ResponseWriter, r *http.Request) ([]byte, error) {
 		}
 		return body, nil
 	}
+
 	body, err := io.ReadAll(limited)
 	if err != nil {
 		return nil, incompleteBody(err)
@@ -103,39 +119,46 @@ func readBody(w http.ResponseWriter, r *http.Request) ([]byte, error) {
 	return body, nil
 }
 
+// incompleteBody converts a read error into a 400. The error for an oversized
+// body is passed on, and toProblem turns it into a 413.
 func incompleteBody(err error) error {
 	if _, ok := errors.AsType[*http.MaxBytesError](err); ok {
 		return err
 	}
-	r := newProblem(http.StatusBadRequest, "unread", "the body ended early; nothing was stored")
-	r.cause = err
-	return r
+	problem := newProblem(http.StatusBadRequest, "unread", "the body ended early; nothing was stored")
+	problem.cause = err
+	return problem
 }
 
 // splitBody returns the JSON text of each event in a body. isList reports
 // whether the body is a list of events.
 func splitBody(body []byte, format int) (texts [][]byte, isList bool, err error) {
 	if body, err = utf8text.Clean(body); err != nil {
-		return nil, false, invalidEvents(indexedError{-1, &journal.FieldError{Field: "body", Problem: err.Error()}})
+		return nil, false, invalidBody(err.Error())
 	}
+
 	body = bytes.TrimSpace(body)
 	switch {
 	case len(body) == 0:
-		return nil, false, newProblem(http.StatusBadRequest, "empty", "the body is empty; send an event")
-	case format == formatArray || format == formatAuto && body[0] == '[':
+		return nil, false, newProblem(http.StatusBadRequest, "empty",
+			"the body is empty; send an event")
+	case format == formatArray, format == formatAuto && body[0] == '[':
 		texts, err = splitArray(body)
-	case format == formatLines || format == formatAuto && hasMoreValues(body):
+	case format == formatLines, format == formatAuto && hasMoreValues(body):
 		texts, err = splitLines(body)
 	default:
 		return [][]byte{body}, false, nil
 	}
-	if err == nil && len(texts) == 0 && format != formatArray { // a batch of CloudEvents may be empty
+
+	// Only a CloudEvents batch may be empty.
+	if err == nil && len(texts) == 0 && format != formatArray {
 		err = newProblem(http.StatusBadRequest, "empty", "there is no event in the body")
 	}
 	return texts, true, err
 }
 
-// hasMoreValues reports whether more text follows the first JSON value.
+// hasMoreValues reports whether a body of several lines continues after its
+// first JSON value. This tells JSON Lines from one indented object.
 func hasMoreValues(body []byte) bool {
 	if bytes.IndexByte(body, '\n') < 0 {
 		return false
@@ -147,24 +170,27 @@ func hasMoreValues(body []byte) bool {
 func splitArray(body []byte) ([][]byte, error) {
 	d := jsontext.NewDecoder(bytes.NewReader(body))
 	if token, err := d.ReadToken(); err != nil || token.Kind() != '[' {
-		return nil, invalidEvents(indexedError{-1, &journal.FieldError{Field: "body", Problem: "is not a JSON array"}})
+		return nil, invalidBody("is not a JSON array")
 	}
+
 	var texts [][]byte
 	for d.PeekKind() != ']' {
 		value, err := d.ReadValue()
 		if err != nil {
-			return nil, invalidEvents(indexedError{len(texts), &journal.FieldError{Field: "event", Problem: shortform.NotJSONText(err)}})
+			notJSON := &journal.FieldError{Field: "event", Problem: shortform.NotJSONText(err)}
+			return nil, invalidEvents(indexedError{len(texts), notJSON})
 		}
 		if len(texts) == maxEventsPerRequest {
 			return nil, tooManyEvents()
 		}
 		texts = append(texts, bytes.Clone(value))
 	}
+
 	if _, err := d.ReadToken(); err != nil {
-		return nil, invalidEvents(indexedError{-1, &journal.FieldError{Field: "body", Problem: shortform.NotJSONText(err)}})
+		return nil, invalidBody(shortform.NotJSONText(err))
 	}
 	if len(bytes.TrimSpace(body[d.InputOffset():])) > 0 {
-		return nil, invalidEvents(indexedError{-1, &journal.FieldError{Field: "body", Problem: "has more text after the array"}})
+		return nil, invalidBody("has more text after the array")
 	}
 	return texts, nil
 }
@@ -183,13 +209,21 @@ func splitLines(body []byte) ([][]byte, error) {
 	return texts, nil
 }
 
-func tooManyEvents() *problemError {
-	return newProblem(http.StatusRequestEntityTooLarge, "too-many",
-		fmt.Sprintf("the batch has more than %d events; nothing was stored; send it in parts", maxEventsPerRequest))
+func invalidBody(problem string) *problemError {
+	return invalidEvents(indexedError{noIndex, &journal.FieldError{Field: "body", Problem: problem}})
 }
 
+func tooManyEvents() *problemError {
+	return newProblem(http.StatusRequestEntityTooLarge, "too-many",
+		fmt.Sprintf("the batch has more than %d events; nothing was stored; send it in parts",
+			maxEventsPerRequest))
+}
+
+// decodeEvents decodes the texts into a batch. If any are invalid, the error
+// lists them together. An event that is reserved for journald ends the decoding
+// at once.
 func decodeEvents(texts [][]byte, isList bool, format int, now time.Time) (*eventBatch, error) {
-	in := &eventBatch{isList: isList, events: make([]journal.Event, len(texts))}
+	batch := &eventBatch{isList: isList, events: make([]journal.Event, len(texts))}
 	var invalid []indexedError
 	for i, text := range texts {
 		event, err := decodeEvent(text, format == formatCloudEvent, now)
@@ -202,22 +236,25 @@ func decodeEvents(texts [][]byte, isList bool, format int, now time.Time) (*even
 		if err != nil {
 			index := i
 			if !isList {
-				index = -1
+				index = noIndex
 			}
 			invalid = append(invalid, indexedError{index, err})
 		}
-		in.events[i] = event
-		in.size += len(text)
+		batch.events[i] = event
+		batch.size += len(text)
 	}
+
 	if len(invalid) > 0 {
 		return nil, invalidEvents(invalid...)
 	}
-	return in, nil
+	return batch, nil
 }
 
-// decodeEvent decodes a CloudEvent or the short form.
-func decodeEvent(text []byte, envelope bool, now time.Time) (journal.Event, error) {
-	if !envelope && !bytes.Contains(text, []byte(`"specversion"`)) {
+// decodeEvent decodes a CloudEvent or the short form. To avoid parsing the text
+// twice, it guesses the form by searching for "specversion", which every
+// CloudEvent has.
+func decodeEvent(text []byte, mustBeCloudEvent bool, now time.Time) (journal.Event, error) {
+	if !mustBeCloudEvent && !bytes.Contains(text, []byte(`"specversion"`)) {
 		return shortform.Decode(text, now)
 	}
 	if bytes.Contains(text, []byte(`"data_base64"`)) {
@@ -226,8 +263,10 @@ func decodeEvent(text []byte, envelope bool, now time.Time) (journal.Event, erro
 			return journal.Event{}, err
 		}
 	}
+
 	event, err := journal.Decode(text)
-	if err != nil && !envelope && !shortform.IsCloudEvent(text) {
+	// The guess is wrong if a short form has that word somewhere in its data.
+	if err != nil && !mustBeCloudEvent && !shortform.IsCloudEvent(text) {
 		return shortform.Decode(text, now)
 	}
 	return event, err
@@ -236,15 +275,19 @@ func decodeEvent(text []byte, envelope bool, now time.Time) (journal.Event, erro
 // checkReserved returns an error if only the projector may report this event.
 func checkReserved(e *journal.Event) *problemError {
 	switch d := e.Data.(type) {
-	case *journal.Takeover, *journal.Push, *journal.Yield, *journal.Hold, *journal.Stale, *journal.Alert, *journal.Clear, *journal.Checkpoint:
+	case *journal.Takeover, *journal.Push, *journal.Yield, *journal.Hold,
+		*journal.Stale, *journal.Alert, *journal.Clear, *journal.Checkpoint:
 		return newProblem(http.StatusForbidden, "projector-only",
 			"a "+d.Kind()+" can only come from the projector, which derives it from other events")
 	case *journal.Refusal:
-		return newProblem(http.StatusForbidden, "projector-only", "a refusal can only come from journald")
+		return newProblem(http.StatusForbidden, "projector-only",
+			"a refusal can only come from journald")
 	}
+
 	if strings.HasPrefix(e.Source, "projector/") {
-		return newProblem(http.StatusForbidden, "projector-only", "the source "+e.Source+" is the projector's; "+
-			"name yourself, as in candidate/jm-1, observer/k8s or operator/alice")
+		return newProblem(http.StatusForbidden, "projector-only",
+			"the source "+e.Source+" is the projector's; "+
+				"name yourself, as in candidate/jm-1, observer/k8s or operator/alice")
 	}
 	return nil
 }

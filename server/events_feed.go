@@ -18,9 +18,14 @@ const (
 	maxFeedBytes   = 16 << 20
 )
 
-// recordFeed keeps the newest records for all streams, so that a new record
-// costs the same for any number of them: no stream reads the journal, and a
-// record is encoded once.
+// recordFeed is a ring buffer of the newest records, shared by all clients that
+// watch the journal. Without it, every stream would read each record from NATS
+// and encode it separately.
+//
+// It holds the consecutive sequences [first, next), with sequence n at
+// records[n%maxFeedRecords]. The feed never waits for a reader. Each stream
+// keeps its own position, and falls back to the journal if that position has
+// been evicted. The feed is safe for concurrent use.
 type recordFeed struct {
 	mu          sync.Mutex
 	first, next uint64 // sequences of the oldest record, and of the next one
@@ -38,23 +43,39 @@ func newRecordFeed(v *view.View) *recordFeed {
 func (f *recordFeed) recordApplied(r *journal.Record, result view.Result) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
+
 	if r.Sequence != f.next {
-		clear(f.records[:]) // the journal has a hole
-		f.first, f.next, f.bytes = r.Sequence, r.Sequence, 0
+		// The journal has a hole. Start over to keep the sequences consecutive.
+		clear(f.records[:])
+		f.first, f.next = r.Sequence, r.Sequence
+		f.bytes = 0
 	}
-	for f.next-f.first == maxFeedRecords || f.next > f.first && f.bytes+len(r.Raw) > maxFeedBytes {
+
+	for !f.hasRoomFor(len(r.Raw)) {
 		oldest := f.first % maxFeedRecords
 		f.bytes -= len(f.records[oldest].record.Raw)
 		f.records[oldest] = nil
 		f.first++
 	}
-	f.records[r.Sequence%maxFeedRecords] = &feedRecord{record: *r, verdict: result.Verdict, reason: result.Reason}
+
+	f.records[r.Sequence%maxFeedRecords] = &feedRecord{
+		record:  *r,
+		verdict: result.Verdict,
+		reason:  result.Reason,
+	}
 	f.bytes += len(r.Raw)
 	f.next = r.Sequence + 1
 }
 
-// from returns the records from a sequence on. It returns false if the oldest
-// ones are only in the journal.
+// hasRoomFor reports whether a record of the given size fits without evicting
+// another. An empty feed accepts any size. The caller must hold f.mu.
+func (f *recordFeed) hasRoomFor(size int) bool {
+	count := f.next - f.first
+	return count == 0 || (count < maxFeedRecords && f.bytes+size <= maxFeedBytes)
+}
+
+// from returns the records from sequence on, which are none if the caller is up
+// to date. ok is false if sequence is older than the feed.
 func (f *recordFeed) from(sequence uint64) (records []*feedRecord, ok bool) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -67,7 +88,8 @@ func (f *recordFeed) from(sequence uint64) (records []*feedRecord, ok bool) {
 	return records, true
 }
 
-// has reports whether no record from a sequence on is only in the journal.
+// has reports whether a stream can continue from the feed at sequence. That
+// includes sequences that have not arrived yet.
 func (f *recordFeed) has(sequence uint64) bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -80,8 +102,9 @@ type feedRecord struct {
 	verdict view.Verdict
 	reason  string
 
+	// encode guards text and err, the cached results of event.
 	encode sync.Once
-	text   []byte // see event
+	text   []byte
 	err    error
 }
 

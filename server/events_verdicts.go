@@ -20,8 +20,13 @@ type replayedVerdict struct {
 	Reason  string
 }
 
-// verdictReplay finds the verdicts for records from before the start of this
-// instance. It applies these records again, to a view of the past.
+// verdictReplay recomputes the verdicts of old records.
+//
+// A verdict, such as applied or stale, is the result of applying a record to
+// the view. It is not stored in the journal, and the projector knows it only
+// for the records that it has applied itself, not for those in the snapshot
+// from which it started. Applying is deterministic, so the missing verdicts can
+// be found by restoring an earlier view and applying the records again.
 type verdictReplay struct {
 	view *view.View
 	last uint64 // the projector knows the verdicts on later records
@@ -34,7 +39,7 @@ func (vr *verdictReplay) apply(r *journal.Record) (replayedVerdict, bool) {
 		return replayedVerdict{}, false
 	}
 	result := vr.view.Apply(r)
-	return replayedVerdict{result.Verdict, result.Reason}, true
+	return replayedVerdict{Verdict: result.Verdict, Reason: result.Reason}, true
 }
 
 // lastUnknownVerdict returns the newest record that was applied before this
@@ -44,31 +49,38 @@ func (s *Server) lastUnknownVerdict() uint64 { return s.opts.Projector.InitialSe
 // newVerdictReplay returns a replay that begins at a sequence. If the projector
 // knows all verdicts from there on, it returns nil.
 func (s *Server) newVerdictReplay(ctx context.Context, from uint64) (*verdictReplay, error) {
-	until := s.lastUnknownVerdict()
-	if from > until {
+	lastUnknown := s.lastUnknownVerdict()
+	if from > lastUnknown {
 		return nil, nil
 	}
 	v, err := s.historicViews.borrow(ctx, max(from, 1)-1)
 	if err != nil {
 		return nil, err
 	}
-	return &verdictReplay{v, until}, nil
+	return &verdictReplay{view: v, last: lastUnknown}, nil
 }
 
 // replayVerdicts returns the verdicts on those records of a page that the
 // projector doesn't know.
-func (s *Server) replayVerdicts(ctx context.Context, page []journal.Record) (map[uint64]replayedVerdict, error) {
-	until := s.lastUnknownVerdict()
-	for len(page) > 0 && page[len(page)-1].Sequence > until {
+func (s *Server) replayVerdicts(
+	ctx context.Context, page []journal.Record,
+) (map[uint64]replayedVerdict, error) {
+	lastUnknown := s.lastUnknownVerdict()
+	for len(page) > 0 && page[len(page)-1].Sequence > lastUnknown {
 		page = page[:len(page)-1]
 	}
 	if len(page) == 0 {
 		return nil, nil
 	}
+
+	// These placeholders remain if the replay stops at maxReplayed.
 	verdicts := make(map[uint64]replayedVerdict, len(page))
 	for i := range page {
-		verdicts[page[i].Sequence] = replayedVerdict{Reason: "the verdict is unknown: too many records are before it; request fewer"}
+		verdicts[page[i].Sequence] = replayedVerdict{
+			Reason: "the verdict is unknown: too many records are before it; request fewer",
+		}
 	}
+
 	replay, err := s.newVerdictReplay(ctx, page[0].Sequence)
 	if err != nil {
 		return nil, err
@@ -76,23 +88,30 @@ func (s *Server) replayVerdicts(ctx context.Context, page []journal.Record) (map
 	last, remaining := page[len(page)-1].Sequence, maxReplayed
 	isComplete, err := s.replayRange(ctx, page, func(r *journal.Record) bool {
 		verdict, _ := replay.apply(r)
-		if _, asked := verdicts[r.Sequence]; asked {
+		if _, isOnPage := verdicts[r.Sequence]; isOnPage {
 			verdicts[r.Sequence] = verdict
 		}
 		remaining--
 		return r.Sequence < last && remaining > 0
 	})
+
+	// Keep the view for the next page, unless it has skipped records.
 	if isComplete && err == nil {
 		s.historicViews.giveBack(replay.view)
 	}
 	return verdicts, err
 }
 
-// replayRange passes the records of a page, and all records between them, to
-// yield. If the records are of a single group, it reads only that group. In
-// this case isComplete is false, because the view misses the other groups.
-func (s *Server) replayRange(ctx context.Context, page []journal.Record, yield func(*journal.Record) bool) (isComplete bool, err error) {
+// replayRange passes to yield every record on which the verdicts of a page
+// depend. For a filtered page that includes records between those on the page.
+// isComplete reports whether no record was skipped, so that the replayed view
+// is valid for all groups.
+func (s *Server) replayRange(
+	ctx context.Context, page []journal.Record, yield func(*journal.Record) bool,
+) (isComplete bool, err error) {
 	first, last := page[0].Sequence, page[len(page)-1].Sequence
+
+	// A page of consecutive records needs no reads.
 	if last-first+1 == uint64(len(page)) {
 		for i := range page {
 			if !yield(&page[i]) {
@@ -101,6 +120,9 @@ func (s *Server) replayRange(ctx context.Context, page []journal.Record, yield f
 		}
 		return true, nil
 	}
+
+	// Groups are independent, so one group needs only its own records and the
+	// takeovers, which change the active instance.
 	if group := commonGroup(page); group != "" {
 		subjects := []string{records.Subject(group, "", "")}
 		// The subjects of the group _ include those of takeovers, and
@@ -108,8 +130,14 @@ func (s *Server) replayRange(ctx context.Context, page []journal.Record, yield f
 		if group != "_" {
 			subjects = append(subjects, journal.Subject("_", "", "takeover"))
 		}
-		return false, s.opts.Reader.Each(ctx, records.Query{From: first, Page: maxPageSize, Subjects: subjects}, yield)
+		return false, s.opts.Reader.Each(ctx, records.Query{
+			From:     first,
+			Page:     maxPageSize,
+			Subjects: subjects,
+		}, yield)
 	}
+
+	// Otherwise, read everything from the first record of the page on.
 	err = s.opts.Log.Follow(ctx, first, func(batch []journal.Record) error {
 		for i := range batch {
 			if !yield(&batch[i]) {

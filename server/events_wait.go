@@ -12,13 +12,22 @@ import (
 	"github.com/leadership-journal/journald/view"
 )
 
-// awaitEffect waits until the events are applied, or published, and adds the
-// verdicts to the acknowledgements.
-func (s *Server) awaitEffect(ctx context.Context, wait string, timeout time.Duration, events []journal.Event, acks []api.Ack) error {
+// awaitEffect implements ?wait= for events that are already stored. They take
+// effect asynchronously, in two stages:
+//
+//   - applied: the view has processed the event, and its verdict is known.
+//   - published: the targets, such as ConfigMaps, show the resulting leader.
+//
+// It waits for the stage that wait names, and records the outcome of events[i]
+// in acks[i]. It gives up after timeout, or when the server stops.
+func (s *Server) awaitEffect(
+	ctx context.Context, wait string, timeout time.Duration, events []journal.Event, acks []api.Ack,
+) error {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	ctx, stop := mergeContexts(ctx, s.streamsCtx)
 	defer stop()
+
 	err := s.awaitApplied(ctx, acks)
 	if err == nil && wait == waitPublished {
 		err = s.awaitPublished(ctx, events, acks)
@@ -26,22 +35,25 @@ func (s *Server) awaitEffect(ctx context.Context, wait string, timeout time.Dura
 	if err == nil {
 		return nil
 	}
-	return waitError(err, acks, "the events are stored, but they were not "+wait+" within "+timeout.String(),
+	return waitError(err, acks,
+		"the events are stored, but they were not "+wait+" within "+timeout.String(),
 		"the events are stored, but this instance stops; ask another one whether they were "+wait)
 }
 
-// waitError returns the error for events that are stored, although waiting for
-// their effect has failed. After a timeout it is 504 with the code timedOut,
-// and when the server stops, 503 with the code stopping.
-func waitError(err error, acks []api.Ack, timedOut, stopping string) *problemError {
-	r := newProblem(http.StatusGatewayTimeout, "timeout", timedOut)
+// waitError returns the response for a failed wait: 504 after a timeout, and
+// otherwise 503 for a server that is stopping. It includes acks, so that the
+// client knows that its events are stored.
+func waitError(err error, acks []api.Ack, timeoutDetail, stoppingDetail string) *problemError {
+	problem := newProblem(http.StatusGatewayTimeout, "timeout", timeoutDetail)
 	if !errors.Is(err, context.DeadlineExceeded) {
-		r = newProblem(http.StatusServiceUnavailable, "stopping", stopping)
+		problem = newProblem(http.StatusServiceUnavailable, "stopping", stoppingDetail)
 	}
-	r.Events, r.cause = acks, err
-	return r
+	problem.Events, problem.cause = acks, err
+	return problem
 }
 
+// awaitApplied waits until the view has applied the acknowledged events, and
+// fills in their verdicts.
 func (s *Server) awaitApplied(ctx context.Context, acks []api.Ack) error {
 	for i := range acks {
 		if err := s.opts.Projector.Wait(ctx, acks[i].Sequence); err != nil {
@@ -56,19 +68,21 @@ func (s *Server) awaitApplied(ctx context.Context, acks []api.Ack) error {
 // components in the events.
 func (s *Server) awaitPublished(ctx context.Context, events []journal.Event, acks []api.Ack) error {
 	for {
+		// Get the channel before reading the view, so that no change is missed.
 		changed := s.opts.Projector.Changed()
-		missing := false
+		isPending := false
 		s.opts.Projector.Read(func(v *view.View) {
 			for i := range events {
 				if hasEffect(acks[i].Verdict) {
 					acks[i].Published = isPublished(v, &events[i])
-					missing = missing || !acks[i].Published
+					isPending = isPending || !acks[i].Published
 				}
 			}
 		})
-		if !missing {
+		if !isPending {
 			return s.awaitBuiltInBucket(ctx, events, acks)
 		}
+
 		select {
 		case <-changed:
 		case <-ctx.Done():
@@ -95,11 +109,14 @@ func (s *Server) awaitBuiltInBucket(ctx context.Context, events []journal.Event,
 		if events[i].Component == "" || !hasEffect(acks[i].Verdict) {
 			continue
 		}
-		for interval := minPollInterval; !s.isInBuiltInBucket(ctx, &events[i]); interval = min(2*interval, maxPollInterval) {
+
+		interval := minPollInterval
+		for !s.isInBuiltInBucket(ctx, &events[i]) {
 			if !sleep.For(ctx, interval) {
 				acks[i].Published = false
 				return ctx.Err()
 			}
+			interval = min(2*interval, maxPollInterval)
 		}
 	}
 	return nil
@@ -107,24 +124,27 @@ func (s *Server) awaitBuiltInBucket(ctx context.Context, events []journal.Event,
 
 // isInBuiltInBucket reports whether the built-in key-value bucket shows the
 // current state of the event's component, or a newer one.
-func (s *Server) isInBuiltInBucket(ctx context.Context, e *journal.Event) (shown bool) {
-	reading := s.opts.Projector.ReadTarget(ctx, e.Group, "", []string{e.Component})[0]
+func (s *Server) isInBuiltInBucket(ctx context.Context, e *journal.Event) (isCurrent bool) {
+	reading := s.opts.Projector.ReadTarget(ctx, e.Group, builtInTarget, []string{e.Component})[0]
 	s.opts.Projector.Read(func(v *view.View) {
 		g := v.Group(e.Group)
-		shown = g == nil || g.Components[e.Component] == nil || reading.Error == "" && reading.Sequence >= g.Components[e.Component].Shown
+		if g == nil || g.Components[e.Component] == nil {
+			isCurrent = true // there is nothing to publish
+			return
+		}
+		lastChange := g.Components[e.Component].Shown
+		isCurrent = reading.Error == "" && reading.Sequence >= lastChange
 	})
-	return shown
+	return isCurrent
 }
 
-// hasEffect reports whether an event with this verdict may have changed the
-// leader info in the targets.
+// hasEffect reports whether an event with this verdict may have changed a term
+// or its leader info.
 func hasEffect(v view.Verdict) bool { return v == view.Applied || v == view.Duplicate }
 
-// isPublished reports whether all targets that journald writes show the current
-// leader info of the component.
-//
-// For a new group the targets are still unknown. Its first policy record has
-// them, and comes after its first event.
+// isPublished reports whether all targets that journald keeps in sync show the
+// current leader info of the event's component. It is true if there is nothing
+// to publish.
 func isPublished(v *view.View, e *journal.Event) bool {
 	g := v.Group(e.Group)
 	if g == nil || e.Component == "" {
@@ -134,16 +154,24 @@ func isPublished(v *view.View, e *journal.Event) bool {
 	if c == nil || c.Intent == nil {
 		return true
 	}
+
+	// The targets of a new group are not known yet. They arrive with its first
+	// policy record, which follows its first event.
 	if g.Configured == 0 {
 		return false
 	}
+
 	for i := range g.Targets {
 		spec := &g.Targets[i]
 		if !g.KeepsInSync(spec) || !spec.Shows(c.Name) {
 			continue
 		}
 		t := c.Targets[spec.Name]
-		if t == nil || t.State != view.InSync || !spec.Guarded && t.Pushed < c.Intent.Sequence {
+		if t == nil || t.State != view.InSync {
+			return false
+		}
+		// Another system writes a guarded target, so no push is expected.
+		if !spec.Guarded && t.Pushed < c.Intent.Sequence {
 			return false
 		}
 	}

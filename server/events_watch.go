@@ -14,9 +14,10 @@ import (
 
 const (
 	recordKeepAliveInterval = 15 * time.Second
-	// streamPause is the pause after a write, times the number of streams.
-	// Under load a write then has several records, and all streams together
-	// take at most a tenth of a core from the appends.
+	// streamPause, multiplied by the number of open streams, is how long a
+	// stream sleeps after a write. Under load this batches several records into
+	// each write, so that all streams together take at most a tenth of a core
+	// away from appends.
 	streamPause = 100 * time.Microsecond
 )
 
@@ -29,7 +30,7 @@ func (s *Server) watchEvents(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	f, err := parseFilter(query)
+	filter, err := parseFilter(query)
 	if err != nil {
 		return err
 	}
@@ -40,6 +41,7 @@ func (s *Server) watchEvents(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
+
 	release, err := acquireStreamSlot(s.recordStreams)
 	if err != nil {
 		return err
@@ -47,7 +49,7 @@ func (s *Server) watchEvents(w http.ResponseWriter, r *http.Request) error {
 	defer release()
 	ctx, stop := mergeContexts(r.Context(), s.streamsCtx)
 	defer stop()
-	s.streamRecords(ctx, w, f, from)
+	s.streamRecords(ctx, w, filter, from)
 	return nil
 }
 
@@ -64,15 +66,16 @@ func (s *Server) firstSequence(r *http.Request, from string) (uint64, error) {
 		last, err := lastEventID(r)
 		return min(last, newest) + 1, err
 	}
-	place, err := parsePlace("from", from, s.now())
+
+	position, err := parsePosition("from", from, s.now())
 	if err != nil {
 		return 0, err
 	}
-	if !place.Time.IsZero() {
-		return s.sequenceAt(r.Context(), place.Time)
+	if !position.Time.IsZero() {
+		return s.sequenceAt(r.Context(), position.Time)
 	}
-	if place.Sequence > 0 {
-		return min(place.Sequence, newest+1), nil
+	if position.Sequence > 0 {
+		return min(position.Sequence, newest+1), nil
 	}
 	return newest + 1, nil
 }
@@ -80,7 +83,15 @@ func (s *Server) firstSequence(r *http.Request, from string) (uint64, error) {
 // errDisconnected means that the client has disconnected, or accepts nothing.
 var errDisconnected = errors.New("the client has disconnected")
 
-// recordStream is one stream of records.
+// recordStream sends the journal to one client, in order and without gaps. It
+// alternates between two sources:
+//
+//   - sendNew follows the feed, a buffer of the newest records that all streams
+//     share.
+//   - sendStored reads the journal, if the client started in the past or has
+//     fallen behind the feed.
+//
+// Each returns nil when the other should continue at next.
 type recordStream struct {
 	server    *Server
 	out       *eventStream
@@ -91,20 +102,30 @@ type recordStream struct {
 
 // streamRecords writes records until the client disconnects or the server
 // stops.
-func (s *Server) streamRecords(ctx context.Context, w http.ResponseWriter, f recordFilter, from uint64) {
+func (s *Server) streamRecords(
+	ctx context.Context, w http.ResponseWriter, filter recordFilter, from uint64,
+) {
 	out := s.newEventStream(w)
 	defer out.release()
+	// Tell the client to wait 2 s before it reconnects.
 	if out.send("retry: 2000\n\n") != nil {
 		return
 	}
-	r := &recordStream{server: s, out: out, filter: f, next: from, keepAlive: time.NewTicker(recordKeepAliveInterval)}
-	defer r.keepAlive.Stop()
+
+	stream := &recordStream{
+		server:    s,
+		out:       out,
+		filter:    filter,
+		next:      from,
+		keepAlive: time.NewTicker(recordKeepAliveInterval),
+	}
+	defer stream.keepAlive.Stop()
 	var err error
 	for err == nil {
-		if s.feed.has(r.next) {
-			err = r.sendNew(ctx)
+		if s.feed.has(stream.next) {
+			err = stream.sendNew(ctx)
 		} else {
-			err = r.sendStored(ctx)
+			err = stream.sendStored(ctx)
 		}
 	}
 	if !errors.Is(err, errDisconnected) {
@@ -116,6 +137,7 @@ func (s *Server) streamRecords(ctx context.Context, w http.ResponseWriter, f rec
 // slow for the feed.
 func (r *recordStream) sendNew(ctx context.Context) error {
 	for {
+		// Get the channel before reading the feed, so that no record is missed.
 		changed := r.server.opts.Projector.Changed()
 		records, ok := r.server.feed.from(r.next)
 		if !ok {
@@ -125,7 +147,9 @@ func (r *recordStream) sendNew(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		if isWritten && !sleep.For(ctx, streamPause*time.Duration(len(r.server.recordStreams))) {
+
+		openStreams := len(r.server.recordStreams)
+		if isWritten && !sleep.For(ctx, streamPause*time.Duration(openStreams)) {
 			return context.Cause(ctx)
 		}
 		select {
@@ -144,6 +168,9 @@ func (r *recordStream) sendNew(ctx context.Context) error {
 func (r *recordStream) sendStored(ctx context.Context) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
+
+	// Reading blocks, so it runs in a goroutine while this one sends records
+	// and keep-alives.
 	batches := make(chan []journal.Record)
 	failed, done := make(chan error, 1), make(chan struct{})
 	go func() {
@@ -151,6 +178,7 @@ func (r *recordStream) sendStored(ctx context.Context) error {
 		failed <- r.server.followView(ctx, r.next, batches)
 	}()
 	defer func() { cancel(); <-done }()
+
 	replay, err := r.server.newVerdictReplay(ctx, r.next)
 	if err != nil {
 		return err
@@ -158,8 +186,11 @@ func (r *recordStream) sendStored(ctx context.Context) error {
 	for {
 		select {
 		case batch := <-batches:
-			if _, err := r.write(r.server.withVerdicts(batch, replay)); err != nil || r.server.feed.has(r.next) {
+			if _, err := r.write(r.server.withVerdicts(batch, replay)); err != nil {
 				return err
+			}
+			if r.server.feed.has(r.next) {
+				return nil
 			}
 		case <-r.keepAlive.C:
 			if err := r.sendKeepAlive(); err != nil {
@@ -184,14 +215,15 @@ func (s *Server) withVerdicts(batch []journal.Record, replay *verdictReplay) []*
 	return records
 }
 
-// write writes the records that the filter selects, if any.
+// write sends the records that match the filter, and advances r.next past all
+// records. isWritten reports whether any matched.
 func (r *recordStream) write(records []*feedRecord) (isWritten bool, err error) {
-	for _, one := range records {
-		r.next = one.record.Sequence + 1
-		if !r.filter.matches(&one.record) {
+	for _, entry := range records {
+		r.next = entry.record.Sequence + 1
+		if !r.filter.matches(&entry.record) {
 			continue
 		}
-		text, err := one.event()
+		text, err := entry.event()
 		if err != nil {
 			return false, err
 		}
@@ -200,6 +232,7 @@ func (r *recordStream) write(records []*feedRecord) (isWritten bool, err error) 
 		}
 		isWritten = true
 	}
+
 	if isWritten && r.out.flush() != nil {
 		return false, errDisconnected
 	}
@@ -211,7 +244,7 @@ func (r *recordStream) sendKeepAlive() error {
 	if err := r.server.staleError(); err != nil {
 		return err
 	}
-	if r.out.send(": still here\n\n") != nil {
+	if r.out.send(keepAliveComment) != nil {
 		return errDisconnected
 	}
 	return nil

@@ -24,14 +24,28 @@ const (
 	unreachableDelay = 3 * time.Second
 )
 
-// beginStream prepares a stream, such as that of a leader.
+// catchUpMode tells how recent the view must be before a stream begins.
+type catchUpMode int
+
+const (
+	// catchUpWithClient waits for the last sequence that the client has seen.
+	catchUpWithClient catchUpMode = iota
+	// catchUpWithJournal also waits for the end of the journal; see lastStored.
+	catchUpWithJournal
+)
+
+// beginStream admits a request for server-sent events, and takes a slot for it
+// from the semaphore slots.
 //
-// It takes a slot, and waits until the view has the sequence in Last-Event-ID,
-// so that a client never sees an older state. If upToDate is set, it also waits
-// for all records that are stored now. The returned ctx ends with the request,
-// or when the server stops. The caller must call end before the handler
-// returns.
-func (s *Server) beginStream(r *http.Request, slots chan struct{}, upToDate bool) (ctx context.Context, end func(), err error) {
+// A client that reconnects may come from an instance that was further ahead
+// than this one, and must not see the state go back in time. So beginStream
+// waits until the view has reached the sequence in the header Last-Event-ID.
+//
+// The returned context ends with the request, or when the server stops. Unless
+// there is an error, the caller must call end before the handler returns.
+func (s *Server) beginStream(
+	r *http.Request, slots chan struct{}, mode catchUpMode,
+) (ctx context.Context, end func(), err error) {
 	sequence, err := lastEventID(r)
 	if err != nil {
 		return nil, nil, err
@@ -40,15 +54,18 @@ func (s *Server) beginStream(r *http.Request, slots chan struct{}, upToDate bool
 		sleep.For(r.Context(), unreachableDelay)
 		return nil, nil, err
 	}
-	leave, err := acquireStreamSlot(slots)
+
+	release, err := acquireStreamSlot(slots)
 	if err != nil {
 		return nil, nil, err
 	}
 	ctx, stop := mergeContexts(r.Context(), s.streamsCtx)
-	end = func() { stop(); leave() }
-	if upToDate {
-		stored, lastErr := s.lastStored(ctx)
-		sequence, err = max(sequence, stored), lastErr
+	end = func() { stop(); release() }
+
+	if mode == catchUpWithJournal {
+		var stored uint64
+		stored, err = s.lastStored(ctx)
+		sequence = max(sequence, stored)
 	}
 	if err == nil {
 		err = s.awaitSequence(ctx, sequence)
@@ -60,6 +77,9 @@ func (s *Server) beginStream(r *http.Request, slots chan struct{}, upToDate bool
 	return ctx, end, nil
 }
 
+// maxSequence is the largest integer that every JSON parser represents exactly.
+const maxSequence = 1<<53 - 1
+
 // lastEventID returns the sequence in the header Last-Event-ID, or 0 if there
 // is none.
 func lastEventID(r *http.Request) (uint64, error) {
@@ -68,8 +88,8 @@ func lastEventID(r *http.Request) (uint64, error) {
 		return 0, nil
 	}
 	last, err := strconv.ParseUint(id, 10, 64)
-	if err != nil || last >= 1<<53 {
-		return 0, badHeader("Last-Event-ID", "is no sequence")
+	if err != nil || last > maxSequence {
+		return 0, badHeader("Last-Event-ID", "is not a sequence")
 	}
 	return last, nil
 }
@@ -79,13 +99,15 @@ func lastEventID(r *http.Request) (uint64, error) {
 func (s *Server) awaitSequence(ctx context.Context, sequence uint64) error {
 	ctx, cancel := context.WithTimeout(ctx, s.catchUpTimeout)
 	defer cancel()
+
 	err := s.opts.Projector.Wait(ctx, sequence)
 	if errors.Is(err, context.DeadlineExceeded) {
-		r := newProblem(http.StatusServiceUnavailable, "behind", fmt.Sprintf("this instance is at record %d, behind %d that you have seen; "+
-			"if it does not catch up, the journal was reset or restored: restart the client",
-			s.opts.Projector.Status().Applied, sequence))
-		r.retryAfter, r.cause = time.Second, err
-		return r
+		problem := newProblem(http.StatusServiceUnavailable, "behind",
+			fmt.Sprintf("this instance is at record %d, behind %d that you have seen; "+
+				"if it does not catch up, the journal was reset or restored: restart the client",
+				s.opts.Projector.Status().Applied, sequence))
+		problem.retryAfter, problem.cause = time.Second, err
+		return problem
 	}
 	return err
 }
@@ -99,6 +121,9 @@ func (s *Server) lastStored(ctx context.Context) (uint64, error) {
 	return s.opts.Log.Last(ctx)
 }
 
+// keepAliveComment is a comment line in an event stream, which clients ignore.
+const keepAliveComment = ": still here\n\n"
+
 // eventStream writes server-sent events.
 type eventStream struct {
 	*deadlineWriter
@@ -109,7 +134,7 @@ type eventStream struct {
 func (s *Server) newEventStream(w http.ResponseWriter) *eventStream {
 	w.Header().Set("Content-Type", "text/event-stream")
 	w.Header().Set("Cache-Control", "no-store")
-	w.Header().Set("X-Accel-Buffering", "no")
+	w.Header().Set("X-Accel-Buffering", "no") // keeps nginx from buffering events
 	w.WriteHeader(http.StatusOK)
 	return &eventStream{s.newDeadlineWriter(w)}
 }

@@ -28,10 +28,11 @@ func (s *Server) getExport(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	o, err := s.parseExportOptions(r.Context(), query)
+	opts, err := s.parseExportOptions(r.Context(), query)
 	if err != nil {
 		return err
 	}
+
 	release, err := acquireStreamSlot(s.exportSlots)
 	if err != nil {
 		return err
@@ -41,49 +42,62 @@ func (s *Server) getExport(w http.ResponseWriter, r *http.Request) error {
 	defer stop()
 	out := s.newDeadlineWriter(w)
 	defer out.release()
+
 	w.Header().Set("Content-Type", "application/jsonl")
-	w.Header().Set("Content-Disposition", `attachment; filename="journal-`+strconv.FormatUint(o.Last, 10)+`.jsonl"`)
+	w.Header().Set("Content-Disposition",
+		`attachment; filename="journal-`+strconv.FormatUint(opts.Last, 10)+`.jsonl"`)
 	w.Header().Set("Cache-Control", "no-store")
 	if r.Method == http.MethodHead {
 		return nil
 	}
-	err = s.export(ctx, export.NewWriter(out, o))
+
+	err = s.export(ctx, export.NewWriter(out, opts))
 	if err == nil || !out.hasWritten {
 		return err
 	}
-	s.log.WarnContext(ctx, "export interrupted", "last", o.Last, "error", err)
-	panic(http.ErrAbortHandler) // closes the connection, so that the client sees an error
+
+	// The status 200 has been sent. The only way left to signal the failure is
+	// to abort the connection.
+	s.log.WarnContext(ctx, "export interrupted", "last", opts.Last, "error", err)
+	panic(http.ErrAbortHandler)
 }
 
 // parseExportOptions returns the options that the query parameters ask for.
-func (s *Server) parseExportOptions(ctx context.Context, query url.Values) (o export.Options, err error) {
-	o.Key = s.opts.Key
-	switch what := query.Get("redact"); what {
+func (s *Server) parseExportOptions(
+	ctx context.Context, query url.Values,
+) (opts export.Options, err error) {
+	opts.Key = s.opts.Key
+	switch field := query.Get("redact"); field {
 	case "":
 	case "address":
-		o.Redact = true
+		opts.Redact = true
 	default:
-		return o, badQuery("redact", strconv.Quote(what)+" can't be redacted; only address can")
+		return opts, badQuery("redact", strconv.Quote(field)+" can't be redacted; only address can")
 	}
-	to, err := parsePlace("to", query.Get("to"), s.now())
+
+	to, err := parsePosition("to", query.Get("to"), s.now())
 	if err != nil {
-		return o, err
+		return opts, err
 	}
-	if o.Last, err = s.lastSequenceAt(ctx, to); err != nil {
-		return o, err
+	if opts.Last, err = s.lastSequenceAt(ctx, to); err != nil {
+		return opts, err
 	}
-	from, err := parsePlace("from", query.Get("from"), s.now())
+
+	// from continues an earlier export, so it must be an exact sequence.
+	from, err := parsePosition("from", query.Get("from"), s.now())
 	if err != nil {
-		return o, err
+		return opts, err
 	}
-	if !from.Time.IsZero() || from.Sequence > o.Last+1 {
-		return o, badQuery("from", fmt.Sprintf("is the record that continues a copy: seq:1 to seq:%d", o.Last+1))
+	if !from.Time.IsZero() || from.Sequence > opts.Last+1 {
+		return opts, badQuery("from",
+			fmt.Sprintf("is the record that continues a copy: seq:1 to seq:%d", opts.Last+1))
 	}
-	o.From = from.Sequence
-	return o, nil
+	opts.From = from.Sequence
+	return opts, nil
 }
 
-// lastSequenceAt returns the last record at or before a position.
+// lastSequenceAt returns the sequence of the last record at or before a
+// position. The zero position means the end of the journal.
 func (s *Server) lastSequenceAt(ctx context.Context, to replay.Position) (uint64, error) {
 	last, err := s.opts.Log.Last(ctx)
 	switch {
@@ -98,17 +112,22 @@ func (s *Server) lastSequenceAt(ctx context.Context, to replay.Position) (uint64
 	case to.Time.After(s.now()):
 		return 0, badQuery("to", fmt.Sprintf("is in the future; the newest record is %d", last))
 	}
+
+	// Find the first record after the time, and step back by one.
 	after, err := s.sequenceAt(ctx, to.Time.Add(time.Nanosecond))
 	return min(after-1, last), err
 }
 
+// errExported stops Log.Follow, which would otherwise wait for new records.
 var errExported = errors.New("export is complete")
 
-// export writes the records. A slow client slows the reading down.
+// export feeds the journal to out, from the first record until out has all that
+// it needs, and then writes the trailer. A slow client slows the reading down.
 func (s *Server) export(ctx context.Context, out *export.Writer) error {
 	if out.Done() {
 		return out.Close()
 	}
+
 	err := s.opts.Log.Follow(ctx, 1, func(batch []journal.Record) error {
 		if err := out.Write(batch); err != nil {
 			return err

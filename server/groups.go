@@ -9,26 +9,29 @@ import (
 	"github.com/leadership-journal/journald/view"
 )
 
-// getGroup serves GET /v1/groups/{group}. It answers with the complete state of
-// the group.
+// getGroup serves GET /v1/groups/{group}. It responds with the complete state
+// of the group, including its policy, candidates and components. With ?at= it
+// shows the state at a past time or sequence.
 func (s *Server) getGroup(w http.ResponseWriter, r *http.Request) error {
 	query, err := parseQuery(r.URL.RawQuery, "at")
 	if err != nil {
 		return err
 	}
-	m, err := s.requestedView(r.Context(), query)
+	reader, err := s.requestedView(r.Context(), query)
 	if err != nil {
 		return err
 	}
-	return m.writeJSON(w, func(v *view.View, _ time.Time, _ view.Liveness) (any, error) {
+
+	return reader.writeJSON(w, func(v *view.View, _ time.Time, _ view.Liveness) (any, error) {
 		g, err := findGroup(v, r)
 		if err != nil {
 			return nil, err
 		}
-		return &api.Group{Sequence: v.Sequence(), AsOf: m.asOf, Group: *g}, nil
+		return &api.Group{Sequence: v.Sequence(), AsOf: reader.asOf, Group: *g}, nil
 	})
 }
 
+// findGroup looks up the group in the request's path, or returns a 404.
 func findGroup(v *view.View, r *http.Request) (*view.Group, error) {
 	g := v.Group(r.PathValue("group"))
 	if g == nil {
@@ -37,20 +40,23 @@ func findGroup(v *view.View, r *http.Request) (*view.Group, error) {
 	return g, nil
 }
 
-// asOf adds the time or sequence that the request asks about to a not-found
-// error.
-func (r *problemError) asOf(request *http.Request) *problemError {
+// asOf adds the request's ?at= to a not-found error, because a name that was
+// unknown then may well exist now. The error must come from groupNotFound or
+// componentNotFound.
+func (p *problemError) asOf(request *http.Request) *problemError {
 	if at := request.URL.Query().Get("at"); at != "" {
-		r.Detail = "as of " + at + ": " + r.Detail
-		r.Unknown.At = at
+		p.Detail = "as of " + at + ": " + p.Detail
+		p.Unknown.At = at
 	}
-	return r
+	return p
 }
 
+// groupNotFound returns a 404 that suggests a similar name, if there is one.
 func groupNotFound(v *view.View, name string) *problemError {
 	similar := similarName(name, v.Groups())
-	r := newProblem(http.StatusNotFound, "no-group", "the journal has no record of a group of this name; /v1/groups lists all"+
-		nearest.Question(similar))
-	r.Unknown = &api.Unknown{Group: name, Similar: similar}
-	return r
+	problem := newProblem(http.StatusNotFound, "no-group",
+		"the journal has no record of a group of this name; /v1/groups lists all"+
+			nearest.Question(similar))
+	problem.Unknown = &api.Unknown{Group: name, Similar: similar}
+	return problem
 }

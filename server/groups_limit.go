@@ -12,31 +12,41 @@ import (
 )
 
 // maxNewGroups is the maximum number of groups that clients can create in a
-// minute. The view keeps each group for ever.
+// minute. The view keeps each group forever.
 const maxNewGroups = 1000
 
-// groupLimiter protects the view from clients that invent more and more group
-// names.
+// groupLimiter limits the rate at which groups are created. Any event with a
+// new group name creates one, so a faulty client that generates names could
+// otherwise quickly exhaust the memory.
+//
+// It counts in fixed windows of one minute, for all clients of this instance
+// together. Events for existing groups are never limited. It is safe for
+// concurrent use.
 type groupLimiter struct {
 	projector *projector.Projector
 
-	mu          sync.Mutex
-	known       map[string]struct{} // groups that are in the view, or were allowed
-	remaining   int                 // number of new groups that are still allowed in this minute
-	minuteStart time.Time
+	mu sync.Mutex
+	// known holds the groups that were found in the view, and those that were
+	// admitted and may not have reached it yet.
+	known       map[string]struct{}
+	remaining   int // new groups still allowed in this window
+	windowStart time.Time
 }
 
 func newGroupLimiter(p *projector.Projector) *groupLimiter {
 	return &groupLimiter{projector: p, known: map[string]struct{}{}, remaining: maxNewGroups}
 }
 
-func (g *groupLimiter) admit(events []journal.Event, now time.Time) error {
-	g.mu.Lock()
-	defer g.mu.Unlock()
+// admit counts the new groups that the events name. If they do not all fit into
+// the current window, it counts none and returns a 429.
+func (l *groupLimiter) admit(events []journal.Event, now time.Time) error {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+
 	var newNames map[string]struct{}
 	for i := range events {
 		name := events[i].Group
-		if _, known := g.known[name]; known || g.isInView(name) {
+		if _, known := l.known[name]; known || l.isInView(name) {
 			continue
 		}
 		if newNames == nil {
@@ -47,26 +57,32 @@ func (g *groupLimiter) admit(events []journal.Event, now time.Time) error {
 	if len(newNames) == 0 {
 		return nil
 	}
-	if now.Sub(g.minuteStart) >= time.Minute {
-		g.minuteStart, g.remaining = now, maxNewGroups
+
+	if now.Sub(l.windowStart) >= time.Minute {
+		l.windowStart, l.remaining = now, maxNewGroups
 	}
-	if len(newNames) > g.remaining {
-		r := newProblem(http.StatusTooManyRequests, "too-many-groups", fmt.Sprintf("more than %d new groups "+
-			"would be created within a minute; nothing was stored; check the names of the groups, or wait", maxNewGroups))
-		r.retryAfter = max(g.minuteStart.Add(time.Minute).Sub(now), time.Second)
-		return r
+	if len(newNames) > l.remaining {
+		problem := newProblem(http.StatusTooManyRequests, "too-many-groups",
+			fmt.Sprintf("more than %d new groups "+
+				"would be created within a minute; nothing was stored; check the names of the groups, or wait",
+				maxNewGroups))
+		problem.retryAfter = max(l.windowStart.Add(time.Minute).Sub(now), time.Second)
+		return problem
 	}
-	g.remaining -= len(newNames)
+
+	l.remaining -= len(newNames)
 	for name := range newNames {
-		g.known[name] = struct{}{}
+		l.known[name] = struct{}{}
 	}
 	return nil
 }
 
-func (g *groupLimiter) isInView(name string) (known bool) {
-	g.projector.Read(func(v *view.View) { known = v.Group(name) != nil })
+// isInView reports whether the view has the group. It caches a hit in l.known,
+// so that later events need not lock the view. The caller must hold l.mu.
+func (l *groupLimiter) isInView(name string) (known bool) {
+	l.projector.Read(func(v *view.View) { known = v.Group(name) != nil })
 	if known {
-		g.known[name] = struct{}{}
+		l.known[name] = struct{}{}
 	}
 	return known
 }

@@ -17,13 +17,22 @@ const (
 	// maxPageRows limits the candidates and components on a page of groups.
 	// A group with more continues on the next page.
 	maxPageRows = 1000
-	// namesPerRow is the number of names in a candidate's row that count as
-	// another row.
+	// namesPerRow accounts for candidates with long lists of components: this
+	// many names weigh as much as one more row.
 	namesPerRow = 20
 )
 
 // getGroups serves GET /v1/groups. It lists groups with their components and
 // candidates.
+//
+// A single group can be too large for one response. So a page is limited both
+// in groups (?limit=) and in rows, where a row is a candidate or a component.
+// Groups are listed by name, each with its candidates first, and a page may end
+// in the middle of one:
+//
+//	page 1: group a, group b
+//	page 2: group c (all candidates, the first components)
+//	page 3: group c (the remaining components), group d
 func (s *Server) getGroups(w http.ResponseWriter, r *http.Request) error {
 	query, err := parseQuery(r.URL.RawQuery, "group", "component", "limit", "cursor", "at")
 	if err != nil {
@@ -33,13 +42,14 @@ func (s *Server) getGroups(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	m, err := s.requestedView(r.Context(), query)
+
+	reader, err := s.requestedView(r.Context(), query)
 	if err != nil {
 		return err
 	}
-	page, unknown := s.listGroups(m, scope)
-	if unknown != nil {
-		return unknown.asOf(r)
+	page, notFound := s.listGroups(reader, scope)
+	if notFound != nil {
+		return notFound.asOf(r)
 	}
 	writeJSON(w, http.StatusOK, &page)
 	return nil
@@ -47,51 +57,58 @@ func (s *Server) getGroups(w http.ResponseWriter, r *http.Request) error {
 
 // groupsScope selects the groups of a page.
 type groupsScope struct {
-	group, component string // empty: all
-	after            groupsPlace
+	group, component string // if empty, all are selected
+	after            groupsPosition
 	limit            int // number of groups
 }
 
-func parseGroupsScope(query url.Values) (sc groupsScope, err error) {
-	sc.group, sc.component = query.Get("group"), query.Get("component")
-	if sc.component != "" && sc.group == "" {
-		return sc, badQuery("component", "requires group")
+func parseGroupsScope(query url.Values) (scope groupsScope, err error) {
+	scope.group, scope.component = query.Get("group"), query.Get("component")
+	if scope.component != "" && scope.group == "" {
+		return scope, badQuery("component", "requires group")
 	}
-	if sc.limit, err = parseLimit(query); err != nil {
-		return sc, err
+	if scope.limit, err = parseLimit(query); err != nil {
+		return scope, err
 	}
-	if sc.after, err = parseGroupsPlace(query); err != nil {
-		return sc, err
+	if scope.after, err = parseGroupsPosition(query); err != nil {
+		return scope, err
 	}
-	if sc.group != "" && sc.after.group != "" && sc.after.group != sc.group {
-		return sc, badQuery("cursor", "is from a list of another group")
+	if scope.group != "" && scope.after.group != "" && scope.after.group != scope.group {
+		return scope, badQuery("cursor", "is from a list of another group")
 	}
-	return sc, nil
+	return scope, nil
 }
 
-// groupsPlace is the end of a page of groups: the last group, or the last rows
-// of a group that continues on the next page.
-type groupsPlace struct {
-	group                string
-	continues            bool
-	candidate, component string // if it continues; empty: before the first one
+// groupsPosition is a decoded cursor: the position at which a page ended. The
+// zero value is the beginning of the list.
+type groupsPosition struct {
+	group     string // last group on the page
+	continues bool   // the group has more rows
+	// If the group continues, these are the last candidate and component that
+	// were listed. Each is empty if there was none yet.
+	candidate, component string
 }
 
-func parseGroupsPlace(query url.Values) (groupsPlace, error) {
+func parseGroupsPosition(query url.Values) (groupsPosition, error) {
 	cursor, err := decodeCursor(query)
 	if err != nil {
-		return groupsPlace{}, err
+		return groupsPosition{}, err
 	}
 	switch names := strings.Split(cursor, "\x00"); len(names) {
 	case 1:
-		return groupsPlace{group: names[0]}, nil
+		return groupsPosition{group: names[0]}, nil
 	case 3:
-		return groupsPlace{names[0], true, names[1], names[2]}, nil
+		return groupsPosition{
+			group:     names[0],
+			continues: true,
+			candidate: names[1],
+			component: names[2],
+		}, nil
 	}
-	return groupsPlace{}, badQuery("cursor", "is not a value of next from an earlier answer")
+	return groupsPosition{}, badCursor()
 }
 
-func (p groupsPlace) cursor() string {
+func (p groupsPosition) cursor() string {
 	if !p.continues {
 		return encodeCursor(p.group)
 	}
@@ -99,57 +116,70 @@ func (p groupsPlace) cursor() string {
 }
 
 // listGroups returns a page of groups, or the error for an unknown name.
-func (s *Server) listGroups(m *viewReader, sc groupsScope) (page api.Groups, unknown *problemError) {
-	page = api.Groups{AsOf: m.asOf, Groups: []api.GroupRow{}}
-	m.read(func(v *view.View, now time.Time, live view.Liveness) {
+func (s *Server) listGroups(
+	reader *viewReader, scope groupsScope,
+) (page api.Groups, notFound *problemError) {
+	page = api.Groups{AsOf: reader.asOf, Groups: []api.GroupRow{}}
+	reader.read(func(v *view.View, now time.Time, live view.Liveness) {
 		page.Sequence = v.Sequence()
-		l := &groupsList{sorted: s.componentNames, now: now, live: live, page: &page, room: maxPageRows}
-		switch g := v.Group(sc.group); {
-		case sc.group == "":
-			l.addAll(v, sc)
+		l := &groupsList{
+			sorted:   s.componentNames,
+			now:      now,
+			live:     live,
+			page:     &page,
+			rowsLeft: maxPageRows,
+		}
+		switch g := v.Group(scope.group); {
+		case scope.group == "":
+			l.addAll(v, scope)
 		case g == nil:
-			unknown = groupNotFound(v, sc.group)
-		case sc.component == "":
-			l.add(g, sc.after)
-		case g.Components[sc.component] == nil:
-			unknown = componentNotFound(g, sc.component)
+			notFound = groupNotFound(v, scope.group)
+		case scope.component == "":
+			l.add(g, scope.after)
+		case g.Components[scope.component] == nil:
+			notFound = componentNotFound(g, scope.component)
 		default:
 			row := groupRow(g)
-			row.Components = append(row.Components, componentRow(g, g.Components[sc.component], live))
+			row.Components = append(row.Components,
+				componentRow(g, g.Components[scope.component], live))
 			page.Groups = append(page.Groups, row)
 		}
 	})
-	return page, unknown
+	return page, notFound
 }
 
 // groupsList fills a page of groups.
 type groupsList struct {
-	sorted *sortedNames
-	now    time.Time
-	live   view.Liveness
-	page   *api.Groups
-	room   int // number of rows that the page can take
+	sorted   *sortedNames
+	now      time.Time
+	live     view.Liveness
+	page     *api.Groups
+	rowsLeft int
 }
 
-// addAll adds the groups after a place. Unless it is the first one, a group
-// that does not fit begins on the next page.
-func (l *groupsList) addAll(v *view.View, sc groupsScope) {
+// addAll adds groups from the cursor on until the page is full. Only the first
+// group of a page is ever split; a later one that does not fit is left for the
+// next page.
+func (l *groupsList) addAll(v *view.View, scope groupsScope) {
 	names := slices.Sorted(maps.Keys(v.Groups()))
-	first, found := slices.BinarySearch(names, sc.after.group)
-	if found && !sc.after.continues {
+	first, found := slices.BinarySearch(names, scope.after.group)
+	if found && !scope.after.continues {
 		first++
 	}
-	after := sc.after
+
+	after := scope.after
 	for i, name := range names[first:] {
 		g := v.Group(name)
-		if i == sc.limit || i > 0 && rowCount(g) > l.room {
-			l.page.Next = groupsPlace{group: names[first+i-1]}.cursor()
+		if i == scope.limit || (i > 0 && rowCount(g) > l.rowsLeft) {
+			l.page.Next = groupsPosition{group: names[first+i-1]}.cursor()
 			return
 		}
+
 		if after.group != name {
-			after = groupsPlace{}
+			after = groupsPosition{}
 		}
-		if l.add(g, after); l.page.Next != "" {
+		l.add(g, after)
+		if l.page.Next != "" {
 			return
 		}
 	}
@@ -158,38 +188,44 @@ func (l *groupsList) addAll(v *view.View, sc groupsScope) {
 // rowCount returns the number of rows that a group takes on a page.
 func rowCount(g *view.Group) int {
 	n := len(g.Components)
-	for _, k := range g.Candidates {
-		n += candidateRowCount(g, k)
+	for _, candidate := range g.Candidates {
+		n += candidateRowCount(g, candidate)
 	}
 	return n
 }
 
-func candidateRowCount(g *view.Group, k *view.Candidate) int {
-	return 1 + (len(k.Components)+len(g.LedBy(k.Name)))/namesPerRow
+func candidateRowCount(g *view.Group, candidate *view.Candidate) int {
+	return 1 + (len(candidate.Components)+len(g.LedBy(candidate.Name)))/namesPerRow
 }
 
-// add adds the rows of a group after a place. If they don't fit, the next page
-// continues there.
-func (l *groupsList) add(g *view.Group, after groupsPlace) {
+// add adds the rows of g that follow the position after. If they do not all
+// fit, it sets the cursor of the next page.
+func (l *groupsList) add(g *view.Group, after groupsPosition) {
 	row := groupRow(g)
 	if !after.continues {
-		row.Alerts = slices.Clone(g.Alerts) // only once
+		row.Alerts = slices.Clone(g.Alerts) // only on the group's first page
 	}
-	end := groupsPlace{g.Name, true, after.candidate, after.component}
+
+	end := groupsPosition{
+		group:     g.Name,
+		continues: true,
+		candidate: after.candidate,
+		component: after.component,
+	}
 	if !l.addCandidates(g, &row, &end) || !l.addComponents(g, &row, &end) {
 		l.page.Next = end.cursor()
 	}
 	l.page.Groups = append(l.page.Groups, row)
 }
 
-// addCandidates adds the candidates after a place, and moves the place to the
-// last one. It returns false if the page is full.
-func (l *groupsList) addCandidates(g *view.Group, row *api.GroupRow, end *groupsPlace) bool {
+// addCandidates adds the candidates that follow end, and advances end past
+// them. It returns false if some did not fit.
+func (l *groupsList) addCandidates(g *view.Group, row *api.GroupRow, end *groupsPosition) bool {
 	for _, name := range namesAfter(slices.Sorted(maps.Keys(g.Candidates)), end.candidate) {
-		if l.room <= 0 {
+		if l.rowsLeft <= 0 {
 			return false
 		}
-		l.room -= candidateRowCount(g, g.Candidates[name])
+		l.rowsLeft -= candidateRowCount(g, g.Candidates[name])
 		row.Candidates = append(row.Candidates, candidateRow(g, g.Candidates[name], l.now))
 		end.candidate = name
 	}
@@ -197,12 +233,12 @@ func (l *groupsList) addCandidates(g *view.Group, row *api.GroupRow, end *groups
 }
 
 // addComponents is like addCandidates for components.
-func (l *groupsList) addComponents(g *view.Group, row *api.GroupRow, end *groupsPlace) bool {
+func (l *groupsList) addComponents(g *view.Group, row *api.GroupRow, end *groupsPosition) bool {
 	for _, name := range namesAfter(l.sorted.components(g), end.component) {
-		if l.room <= 0 {
+		if l.rowsLeft <= 0 {
 			return false
 		}
-		l.room--
+		l.rowsLeft--
 		row.Components = append(row.Components, componentRow(g, g.Components[name], l.live))
 		end.component = name
 	}
@@ -213,13 +249,17 @@ func (l *groupsList) addComponents(g *view.Group, row *api.GroupRow, end *groups
 // components.
 func groupRow(g *view.Group) api.GroupRow {
 	return api.GroupRow{
-		Name: g.Name, Version: g.Version, Paused: g.Paused, PausedTill: g.PausedTill,
-		Candidates: []api.CandidateRow{}, Components: []api.Row{},
+		Name:       g.Name,
+		Version:    g.Version,
+		Paused:     g.Paused,
+		PausedTill: g.PausedTill,
+		Candidates: []api.CandidateRow{},
+		Components: []api.Row{},
 	}
 }
 
-// groupsAfter returns the names of the groups after one, up to limit, and the
-// cursor of the next page.
+// groupsAfter returns up to limit group names that sort after the given name,
+// and the cursor of the next page if there are more.
 func groupsAfter(v *view.View, after string, limit int) (names []string, next string) {
 	names = namesAfter(slices.Sorted(maps.Keys(v.Groups())), after)
 	if len(names) > limit {
@@ -229,7 +269,7 @@ func groupsAfter(v *view.View, after string, limit int) (names []string, next st
 	return names, next
 }
 
-// namesAfter returns the names after one in a sorted list.
+// namesAfter returns the part of sorted that is greater than after.
 func namesAfter(sorted []string, after string) []string {
 	i, found := slices.BinarySearch(sorted, after)
 	if found {
@@ -245,12 +285,14 @@ type sortedNames struct {
 	groups map[string][]string
 }
 
-// components returns the sorted names of a group's components. No group loses
-// one, so names of the same number are those that the group has.
+// components returns the sorted names of a group's components. The caller must
+// not modify them. Components are never removed from a group, so the cached
+// list is valid exactly if it has the right length.
 func (s *sortedNames) components(g *view.Group) []string {
 	if len(g.Components) <= maxPageRows {
 		return slices.Sorted(maps.Keys(g.Components))
 	}
+
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if len(s.groups[g.Name]) != len(g.Components) {

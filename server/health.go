@@ -16,26 +16,33 @@ import (
 // if its loop makes no progress.
 const projectorTimeout = 15 * time.Second
 
-// livez serves GET /livez. It checks only this process, because a restart would
-// repair nothing else.
+// livez serves GET /livez, the liveness probe. It fails only if the projector,
+// the loop that applies the journal's records to the view, has stalled. It
+// ignores NATS and the backends, because restarting this process would not
+// repair them.
 func (s *Server) livez(w http.ResponseWriter, _ *http.Request) error {
-	ticked := s.opts.Projector.Status().Ticked
-	if ticked.IsZero() {
-		ticked = s.startedAt
+	lastProgress := s.opts.Projector.Status().Ticked
+	if lastProgress.IsZero() {
+		lastProgress = s.startedAt
 	}
-	if age := time.Since(ticked); age > projectorTimeout {
-		writeText(w, http.StatusServiceUnavailable, fmt.Sprintf("the projector's loop has made no progress for %s\n", age.Round(time.Second)))
+	if age := time.Since(lastProgress); age > projectorTimeout {
+		writeText(w, http.StatusServiceUnavailable,
+			fmt.Sprintf("the projector's loop has made no progress for %s\n", age.Round(time.Second)))
 		return nil
 	}
 	writeText(w, http.StatusOK, "ok\n")
 	return nil
 }
 
-// readinessCheck is one line of /readyz.
+// readinessCheck is the result of one check, and a line of /readyz?verbose:
+//
+//	[+] passed
+//	[!] failed, but optional: the instance is degraded and stays ready
+//	[-] failed: the instance is not ready
 type readinessCheck struct {
 	name       string
 	ok         bool
-	isOptional bool // a failure makes the instance degraded, but it can still serve requests
+	isOptional bool
 	detail     string
 }
 
@@ -47,25 +54,34 @@ func (s *Server) readyz(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	checks := []readinessCheck{s.checkLog(), s.checkAppends(), s.checkFold(), s.checkRole(), s.checkDurability(), s.checkTargets()}
-	status, word := http.StatusOK, "ready"
+
+	checks := []readinessCheck{
+		s.checkLog(),
+		s.checkAppends(),
+		s.checkFold(),
+		s.checkRole(),
+		s.checkDurability(),
+		s.checkTargets(),
+	}
+	status, summary := http.StatusOK, "ready"
 	for _, c := range checks {
 		switch {
 		case !c.ok && !c.isOptional:
-			status, word = http.StatusServiceUnavailable, "not ready"
+			status, summary = http.StatusServiceUnavailable, "not ready"
 		case !c.ok && status == http.StatusOK:
-			word = "ready, degraded"
+			summary = "ready, degraded"
 		}
 	}
+
 	if !query.Has("verbose") {
-		writeText(w, status, word+"\n")
+		writeText(w, status, summary+"\n")
 		return nil
 	}
 	var b strings.Builder
 	for _, c := range append(checks, s.checkRecords(), s.checkView()) {
 		fmt.Fprintf(&b, "%s %s: %s\n", c.mark(), c.name, c.detail)
 	}
-	b.WriteString(word + "\n")
+	b.WriteString(summary + "\n")
 	writeText(w, status, b.String())
 	return nil
 }
@@ -80,16 +96,23 @@ func (c *readinessCheck) mark() string {
 	return "[-]"
 }
 
+// checkLog fails if the journal is unreachable. A journal that is nearly full
+// only degrades the instance.
 func (s *Server) checkLog() readinessCheck {
 	size, err := s.sampler.latest()
 	if err != nil {
 		s.log.Debug("the log can't be reached", "error", err)
 		return readinessCheck{name: "log", detail: "can't be reached"}
 	}
+
 	// The view may have newer records than the last sample of the journal's
 	// size.
 	newest := max(size.Last, s.opts.Projector.Status().Applied)
-	c := readinessCheck{name: "log", ok: true, detail: fmt.Sprintf("newest record %d, %d of %d bytes", newest, size.Bytes, size.MaxBytes)}
+	c := readinessCheck{
+		name:   "log",
+		ok:     true,
+		detail: fmt.Sprintf("newest record %d, %d of %d bytes", newest, size.Bytes, size.MaxBytes),
+	}
 	if size.isFull(maxPercentForReports) {
 		c.ok, c.isOptional = false, true
 		c.detail += ": nearly full, it refuses events; raise nats.maxBytes"
@@ -97,38 +120,54 @@ func (s *Server) checkLog() readinessCheck {
 	return c
 }
 
-// checkAppends reports that the journal can't store events. The instance is
-// degraded then, and not unready: it can still answer queries. It also needs
-// new events to detect the end of the outage.
+// checkAppends reports whether the journal can store events. The check is
+// optional, because the instance can still answer queries, and because it must
+// keep receiving events to notice that the outage is over.
 func (s *Server) checkAppends() readinessCheck {
 	if s.opts.Obstacle != nil {
 		if err := s.opts.Obstacle(); err != nil {
-			return readinessCheck{name: "appends", isOptional: true, detail: "nothing can be stored: " + err.Error() + afterFullDisk(err)}
+			return readinessCheck{
+				name:       "appends",
+				isOptional: true,
+				detail:     "nothing can be stored: " + err.Error() + fullDiskAdvice(err),
+			}
 		}
 	}
+
 	outage := s.currentAppendOutage()
 	if outage == nil {
 		return readinessCheck{name: "appends", ok: true, detail: "none has timed out"}
 	}
-	return readinessCheck{name: "appends", isOptional: true, detail: "nothing could be stored since " +
-		outage.since.UTC().Format(time.RFC3339) + ": is a disk full, or has the cluster no majority? See journald's log. " +
-		"Once there is space on the disk, journald exits and has to be restarted"}
+	return readinessCheck{
+		name:       "appends",
+		isOptional: true,
+		detail: "nothing could be stored since " +
+			outage.since.UTC().Format(time.RFC3339) +
+			": is a disk full, or has the cluster no majority? See journald's log. " +
+			"Once there is space on the disk, journald exits and has to be restarted",
+	}
 }
 
-func afterFullDisk(err error) string {
+func fullDiskAdvice(err error) string {
 	if errors.Is(err, journal.ErrNoSpace) {
 		return "; once there is space, journald exits and has to be restarted"
 	}
 	return ""
 }
 
+// checkFold fails if the view has not caught up with the journal since the
+// start, or has been behind it for more than maxViewAge.
 func (s *Server) checkFold() readinessCheck {
 	status := s.opts.Projector.Status()
 	if !status.CaughtUp {
-		return readinessCheck{name: "fold", detail: fmt.Sprintf("catching up, at record %d", status.Applied)}
+		return readinessCheck{
+			name:   "fold",
+			detail: fmt.Sprintf("catching up, at record %d", status.Applied),
+		}
 	}
 	if age := s.viewClock.age(status.Applied); age > maxViewAge {
-		detail := fmt.Sprintf("at record %d, without newer ones for %s", status.Applied, age.Round(time.Second))
+		detail := fmt.Sprintf("at record %d, without newer ones for %s", status.Applied,
+			age.Round(time.Second))
 		return readinessCheck{name: "fold", detail: detail}
 	}
 	return readinessCheck{name: "fold", ok: true, detail: fmt.Sprintf("at record %d", status.Applied)}
@@ -141,11 +180,15 @@ func (s *Server) checkView() readinessCheck {
 	var sequence uint64
 	var hash string
 	s.opts.Projector.Read(func(v *view.View) { sequence, hash = v.Sequence(), v.Hash() })
-	return readinessCheck{name: "view", ok: true, detail: fmt.Sprintf("sequence %d, viewHash %s", sequence, hash)}
+	return readinessCheck{
+		name:   "view",
+		ok:     true,
+		detail: fmt.Sprintf("sequence %d, viewHash %s", sequence, hash),
+	}
 }
 
 // checkRecords reports the newest record that this version can't decode. Such
-// records stay in the journal for ever, so they are not a failure. The metric
+// records stay in the journal forever, so they are not a failure. The metric
 // parked_records shows new ones.
 func (s *Server) checkRecords() readinessCheck {
 	var total uint64
@@ -157,35 +200,63 @@ func (s *Server) checkRecords() readinessCheck {
 	if total == 0 {
 		return readinessCheck{name: "records", ok: true, detail: "all can be read"}
 	}
+
 	last := newest[len(newest)-1]
-	return readinessCheck{name: "records", isOptional: true, detail: fmt.Sprintf(
-		"%d can't be read and are parked, the newest is %d on %s: %s", total, last.Sequence, last.Subject, last.Reason)}
+	return readinessCheck{
+		name:       "records",
+		isOptional: true,
+		detail: fmt.Sprintf(
+			"%d can't be read and are parked, the newest is %d on %s: %s", total, last.Sequence,
+			last.Subject, last.Reason),
+	}
 }
 
+// checkRole reports whether this instance is the active one or a standby. Both
+// are healthy; only a failed attempt to take over is not.
 func (s *Server) checkRole() readinessCheck {
 	status := s.opts.Projector.Status()
 	switch {
 	case status.Active:
-		return readinessCheck{name: "projector", ok: true, detail: fmt.Sprintf("this instance acts, epoch %d", status.Epoch)}
+		return readinessCheck{
+			name:   "projector",
+			ok:     true,
+			detail: fmt.Sprintf("this instance acts, epoch %d", status.Epoch),
+		}
 	case status.TakeoverError != nil:
-		return readinessCheck{name: "projector", isOptional: true, detail: fmt.Sprintf(
-			"no instance acts, epoch %d: this one can't store its takeover; see its log", status.Epoch)}
+		return readinessCheck{
+			name:       "projector",
+			isOptional: true,
+			detail: fmt.Sprintf(
+				"no instance acts, epoch %d: this one can't store its takeover; see its log",
+				status.Epoch),
+		}
 	}
-	return readinessCheck{name: "projector", ok: true, detail: fmt.Sprintf("this instance stands by, epoch %d", status.Epoch)}
+	return readinessCheck{
+		name:   "projector",
+		ok:     true,
+		detail: fmt.Sprintf("this instance stands by, epoch %d", status.Epoch),
+	}
 }
 
+// checkDurability reports whether acknowledged events are known to be on disk.
 func (s *Server) checkDurability() readinessCheck {
 	verified, detail := s.opts.Durability()
 	return readinessCheck{name: "durability", ok: verified, isOptional: true, detail: detail}
 }
 
+// checkTargets reports problems with the targets in which leaders are
+// published.
 func (s *Server) checkTargets() readinessCheck {
 	n := s.targetTallies.outOfSync()
 	if n == (stateCounts{}) {
 		return readinessCheck{name: "targets", ok: true, isOptional: true, detail: "none fails"}
 	}
-	return readinessCheck{name: "targets", isOptional: true, detail: fmt.Sprintf("%d failing, %d drifted, %d unknown",
-		n.failing, n.drifted, n.unclear)}
+	return readinessCheck{
+		name:       "targets",
+		isOptional: true,
+		detail: fmt.Sprintf("%d failing, %d drifted, %d unknown",
+			n.failing, n.drifted, n.unclear),
+	}
 }
 
 func writeText(w http.ResponseWriter, status int, text string) {

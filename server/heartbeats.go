@@ -34,9 +34,17 @@ const (
 	maxLease         = policy.Duration(24 * time.Hour)
 )
 
-// putAlive serves PUT …/candidates/{candidate}/alive. It renews the heartbeat
-// of a candidate, without a record in the journal. With ?standing=true it
-// returns the state of the candidate, for clients that do not follow a stream.
+// putAlive serves PUT …/candidates/{candidate}/alive, by which a candidate
+// shows that it is alive and renews its lease.
+//
+// Heartbeats go to a key-value bucket rather than the journal. Each write is a
+// compare-and-set: the request names the revision that it replaces, and the
+// response has the revision for the next request. If somebody else has written
+// the key since, as journald does when a lease expires, the response is a 409
+// with the stored value.
+//
+// With ?standing=true the response also has the candidate's state, for clients
+// that poll instead of watching a stream.
 func (s *Server) putAlive(w http.ResponseWriter, r *http.Request) error {
 	query, err := parseQuery(r.URL.RawQuery, "standing")
 	if err != nil {
@@ -46,20 +54,23 @@ func (s *Server) putAlive(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	in, err := readHeartbeat(w, r)
+	request, err := readHeartbeat(w, r)
 	if err != nil {
 		return err
 	}
 	key := alive.Key{Group: r.PathValue("group"), Candidate: r.PathValue("candidate")}
-	if err := checkHeartbeat(key, in); err != nil {
+	if err := checkHeartbeat(key, request); err != nil {
 		return err
 	}
-	beat := alive.Heartbeat{Incarnation: in.Incarnation, Lease: in.Lease, Run: in.Run}
-	revision, err := s.opts.Alive.Renew(r.Context(), key, beat, in.Revision)
+
+	beat := alive.Heartbeat{Incarnation: request.Incarnation, Lease: request.Lease, Run: request.Run}
+	revision, err := s.opts.Alive.Renew(r.Context(), key, beat, request.Revision)
 	if err != nil {
 		return renewError(err)
 	}
+
 	renewed := api.HeartbeatResult{Revision: revision}
+	// Omit the state if the view is stale: it might show a term that has ended.
 	if withStanding && s.sampler.isCurrent(s.opts.Projector.Status()) {
 		current := s.standing(key.Group, key.Candidate)
 		renewed.Standing = &current
@@ -68,22 +79,27 @@ func (s *Server) putAlive(w http.ResponseWriter, r *http.Request) error {
 	return nil
 }
 
+// readHeartbeat decodes the request body. Unknown members are an error.
 func readHeartbeat(w http.ResponseWriter, r *http.Request) (*api.Heartbeat, error) {
-	if form, err := bodyFormat(r.Header.Get("Content-Type")); err != nil || form != formatAuto {
-		return nil, newProblem(http.StatusUnsupportedMediaType, "media-type", "the content type is not JSON; send application/json in UTF-8")
+	if format, err := bodyFormat(r.Header.Get("Content-Type")); err != nil || format != formatAuto {
+		return nil, newProblem(http.StatusUnsupportedMediaType, "media-type",
+			"the content type is not JSON; send application/json in UTF-8")
 	}
+
 	text, err := io.ReadAll(http.MaxBytesReader(w, r.Body, maxHeartbeatSize))
 	if _, ok := errors.AsType[*http.MaxBytesError](err); ok {
-		return nil, newProblem(http.StatusRequestEntityTooLarge, "too-large", "the body has more than 4 KiB; a heartbeat is small")
+		return nil, newProblem(http.StatusRequestEntityTooLarge, "too-large",
+			"the body has more than 4 KiB; a heartbeat is small")
 	}
 	if err != nil {
 		return nil, incompleteBody(err)
 	}
-	var in api.Heartbeat
-	if err := json.Unmarshal(text, &in, json.RejectUnknownMembers(true)); err != nil {
+
+	var request api.Heartbeat
+	if err := json.Unmarshal(text, &request, json.RejectUnknownMembers(true)); err != nil {
 		return nil, invalidHeartbeat(decodingError(err))
 	}
-	return &in, nil
+	return &request, nil
 }
 
 // decodingError returns the error for a body that is not a heartbeat. It names
@@ -93,26 +109,33 @@ func decodingError(err error) *journal.FieldError {
 	if !ok {
 		return &journal.FieldError{Field: "body", Problem: shortform.NotJSONText(err)}
 	}
+
 	member, kind := strings.TrimPrefix(string(semantic.JSONPointer), "/"), semantic.JSONKind
 	switch {
 	case errors.Is(err, json.ErrUnknownName):
 		known := nearest.Members(reflect.TypeFor[api.Heartbeat]())
 		return &journal.FieldError{Field: member, Problem: "is unknown" + nearest.Choice(member, known)}
 	case member == "":
-		return &journal.FieldError{Field: "body", Problem: fmt.Sprintf("is a JSON %s where an object is wanted", kind)}
+		return &journal.FieldError{
+			Field:   "body",
+			Problem: fmt.Sprintf("is a JSON %s where an object is wanted", kind),
+		}
 	case kind == jsontext.KindString && semantic.Err != nil: // an invalid duration
 		return &journal.FieldError{Field: member, Problem: semantic.Err.Error()}
 	}
-	return &journal.FieldError{Field: member, Problem: fmt.Sprintf("is a JSON %s, which is not valid here", kind)}
+	return &journal.FieldError{
+		Field:   member,
+		Problem: fmt.Sprintf("is a JSON %s, which is not valid here", kind),
+	}
 }
 
 // checkHeartbeat returns an error that lists all problems of a heartbeat.
-func checkHeartbeat(key alive.Key, in *api.Heartbeat) error {
+func checkHeartbeat(key alive.Key, request *api.Heartbeat) error {
 	err := errors.Join(
 		journal.CheckGroup(key.Group),
 		journal.CheckName("candidate", key.Candidate),
-		journal.CheckName("incarnation", in.Incarnation),
-		checkLease(in.Lease),
+		journal.CheckName("incarnation", request.Incarnation),
+		checkLease(request.Lease),
 	)
 	if err != nil {
 		return invalidHeartbeat(err)
@@ -122,13 +145,16 @@ func checkHeartbeat(key alive.Key, in *api.Heartbeat) error {
 
 func checkLease(lease policy.Duration) error {
 	if lease < 0 || lease > maxLease {
-		return &journal.FieldError{Field: "lease", Problem: fmt.Sprintf("%s is not between 0s and %s", lease, maxLease)}
+		return &journal.FieldError{
+			Field:   "lease",
+			Problem: fmt.Sprintf("%s is not between 0s and %s", lease, maxLease),
+		}
 	}
 	return nil
 }
 
 func invalidHeartbeat(err error) *problemError {
-	return invalidFields("invalid-heartbeat", indexedError{-1, err})
+	return invalidFields("invalid-heartbeat", indexedError{noIndex, err})
 }
 
 // renewError returns the answer for a heartbeat that was not written. It is not
@@ -136,15 +162,17 @@ func invalidHeartbeat(err error) *problemError {
 // failures of the bucket.
 func renewError(err error) *problemError {
 	if c, ok := errors.AsType[*alive.Conflict](err); ok {
-		r := newProblem(http.StatusConflict, "alive-conflict", c.Error())
-		r.Found = c.Found
-		return r
+		problem := newProblem(http.StatusConflict, "alive-conflict", c.Error())
+		problem.Found = c.Found
+		return problem
 	}
+
 	detail := "the heartbeats can't be reached; nothing was written; try again"
 	if errors.Is(err, alive.ErrUnknownOutcome) {
-		detail = "the heartbeat may have been written: repeat it with the same revision; a conflict shows that it was"
+		detail = "the heartbeat may have been written: repeat it with the same revision; " +
+			"a conflict shows that it was"
 	}
-	r := newProblem(http.StatusServiceUnavailable, "unavailable", detail)
-	r.retryAfter, r.cause = time.Second, err
-	return r
+	problem := newProblem(http.StatusServiceUnavailable, "unavailable", detail)
+	problem.retryAfter, problem.cause = time.Second, err
+	return problem
 }

@@ -26,7 +26,7 @@ type Archive interface {
 	// List returns all snapshots in the order of their sequences.
 	List(ctx context.Context) ([]archive.Snapshot, error)
 
-	// View returns the newest valid snapshot for which accepts returns
+	// View returns the newest valid snapshot for which fits returns
 	// true. If there is none, it returns an empty view.
 	View(ctx context.Context, fits func(archive.Snapshot) bool) (*view.View, error)
 
@@ -42,21 +42,38 @@ const (
 	maxCachedComponents = 100_000
 )
 
-// historicViews returns the view at any position in the journal. It starts with
-// the nearest older snapshot, and applies the records after it.
+// historicViews reconstructs the view (the state that follows from the records)
+// as it was at any position in the journal. It loads the nearest older snapshot
+// and replays the records after it.
+//
+// That is expensive, so few replays run at a time, and their results are kept
+// in two pools:
+//
+//   - The method at returns a cached view. Requests share it, so it never
+//     advances.
+//   - The method borrow hands a view to one caller, which may apply more
+//     records and give it back. A client that pages through the journal thus
+//     continues where its last page ended.
+//
+// It is safe for concurrent use.
 type historicViews struct {
 	log         Log
-	archive     Archive // store of snapshots; nil: always start with the first record
+	archive     Archive // if nil, replays start at the first record
 	logger      *slog.Logger
 	replaySlots chan struct{} // limits the number of replays at the same time
 
 	mu       sync.Mutex
-	cached   []*historicView // views for the next requests, the least recently used one first
-	reusable []*view.View    // views to which a later replay can apply more records
+	cached   []*historicView // for at, the least recently used first
+	reusable []*view.View    // for borrow, the oldest first
 }
 
 func newHistoricViews(opts *Options) *historicViews {
-	return &historicViews{log: opts.Log, archive: opts.Archive, logger: opts.Logger, replaySlots: make(chan struct{}, maxReplays)}
+	return &historicViews{
+		log:         opts.Log,
+		archive:     opts.Archive,
+		logger:      opts.Logger,
+		replaySlots: make(chan struct{}, maxReplays),
+	}
 }
 
 // historicView is the view at one position of the journal.
@@ -65,7 +82,7 @@ type historicView struct {
 	// time of the newest record in the view. It never decreases from one
 	// record to the next.
 	time     time.Time
-	nextTime time.Time // time of the next record; zero: unknown, or there is none
+	nextTime time.Time // time of the next record, if known
 
 	mu   sync.Mutex // reading a view changes its internal caches
 	view *view.View
@@ -73,21 +90,26 @@ type historicView struct {
 
 // isAt reports whether this is the view at a position. last is the newest
 // record in the journal.
-func (hv *historicView) isAt(place replay.Position, last uint64) bool {
-	if place.Sequence > 0 {
-		return hv.sequence == place.Sequence
+func (hv *historicView) isAt(position replay.Position, last uint64) bool {
+	if position.Sequence > 0 {
+		return hv.sequence == position.Sequence
 	}
-	return !hv.time.After(place.Time) && (hv.sequence == last || place.Time.Before(hv.nextTime))
+
+	// The view is valid from its newest record until the next one, if any.
+	return !hv.time.After(position.Time) && (hv.sequence == last || position.Time.Before(hv.nextTime))
 }
 
-// viewReader gives access to the current view, or to one of the past.
+// viewReader lets a handler read the current view and a historic one in the
+// same way.
 type viewReader struct {
-	asOf         time.Time // requested time; zero: the current view
-	newestRecord uint64    // newest record in a view of the past; 0: the current view
+	// asOf and newestRecord are the time and the sequence of a historic view.
+	// Both are zero for the current view.
+	asOf         time.Time
+	newestRecord uint64
 
-	// read passes the view to a function, with the current time at that
-	// moment, and the expired leases and silent candidates. For a view of
-	// the past, these are only known as far as the journal has them.
+	// read calls a function with the view locked. now is the time at which the
+	// view is evaluated. live has the expired leases and silent candidates; it
+	// is empty for a historic view, because heartbeats are not in the journal.
 	read func(func(v *view.View, now time.Time, live view.Liveness))
 }
 
@@ -103,72 +125,86 @@ func (s *Server) requestedView(ctx context.Context, query url.Values) (*viewRead
 	if err := s.staleError(); err != nil {
 		return nil, err // the journal can't be read
 	}
+
 	now := s.now()
-	place, err := parsePlace("at", query.Get("at"), now)
+	position, err := parsePosition("at", query.Get("at"), now)
 	if err != nil {
 		return nil, err
 	}
-	if place == (replay.Position{}) {
+	if position == (replay.Position{}) {
 		return nil, badQuery("at", "is empty; write RFC 3339 (2026-08-01T10:00:00Z), -15m, or seq:N")
 	}
-	hv, err := s.historicViews.at(ctx, place, now)
+
+	hv, err := s.historicViews.at(ctx, position, now)
 	if err == nil && hv.sequence == 0 {
 		err = s.historicViews.beforeFirstError(ctx)
 	}
 	if err != nil {
 		return nil, err
 	}
-	if place.Time.IsZero() {
+	if position.Time.IsZero() {
 		return hv.reader(hv.time), nil
 	}
-	return s.withInterruptions(hv.reader(place.Time.UTC())), nil
+	return s.withInterruptions(hv.reader(position.Time.UTC())), nil
 }
 
-// withInterruptions adds the interruptions to a view of the past that were
-// recorded after its time.
-func (s *Server) withInterruptions(m *viewReader) *viewReader {
+// withInterruptions corrects a historic view with later knowledge. That an
+// election could not be observed may be recorded only afterwards, so the view
+// of that moment would show a leader that was in fact unknown. The correction
+// is undone after each read, because the view is shared.
+func (s *Server) withInterruptions(reader *viewReader) *viewReader {
 	var open map[string][]view.Interruption
-	s.opts.Projector.Read(func(v *view.View) { open = v.InterruptionsAt(m.asOf) })
-	readRecorded := m.read
-	m.read = func(read func(*view.View, time.Time, view.Liveness)) {
+	s.opts.Projector.Read(func(v *view.View) { open = v.InterruptionsAt(reader.asOf) })
+
+	readRecorded := reader.read
+	reader.read = func(read func(*view.View, time.Time, view.Liveness)) {
 		readRecorded(func(v *view.View, now time.Time, live view.Liveness) {
-			defer v.AssumeInterrupted(open)()
+			undo := v.AssumeInterrupted(open)
+			defer undo()
 			read(v, now, live)
 		})
 	}
-	return m
+	return reader
 }
 
 // reader returns a reader of the view at a time in the past.
 func (hv *historicView) reader(asOf time.Time) *viewReader {
-	return &viewReader{asOf: asOf, newestRecord: hv.sequence, read: func(read func(*view.View, time.Time, view.Liveness)) {
-		hv.mu.Lock()
-		defer hv.mu.Unlock()
-		read(hv.view, asOf, view.Liveness{})
-	}}
+	return &viewReader{
+		asOf:         asOf,
+		newestRecord: hv.sequence,
+		read: func(read func(*view.View, time.Time, view.Liveness)) {
+			hv.mu.Lock()
+			defer hv.mu.Unlock()
+			read(hv.view, asOf, view.Liveness{})
+		},
+	}
 }
 
 // at returns the view after a sequence, or after all records up to a time.
-func (h *historicViews) at(ctx context.Context, place replay.Position, now time.Time) (*historicView, error) {
+func (h *historicViews) at(
+	ctx context.Context, position replay.Position, now time.Time,
+) (*historicView, error) {
 	last, err := h.log.Last(ctx)
 	if err != nil {
 		return nil, err
 	}
-	if place.Sequence > last || place.Time.After(now) {
-		return nil, h.futureError(ctx, place, last)
+	if position.Sequence > last || position.Time.After(now) {
+		return nil, h.futureError(ctx, position, last)
 	}
-	if hv := h.lookup(place, last); hv != nil {
+	if hv := h.lookup(position, last); hv != nil {
 		return hv, nil
 	}
+
 	release, err := acquireSlot(ctx, h.replaySlots)
 	if err != nil {
 		return nil, err
 	}
 	defer release()
-	if hv := h.lookup(place, last); hv != nil {
+	if hv := h.lookup(position, last); hv != nil {
 		return hv, nil // another request has restored it in the meantime
 	}
-	hv, err := h.restore(ctx, place, last)
+
+	hv, err := h.restore(ctx, position, last)
 	if err != nil {
 		return nil, err
 	}
@@ -178,7 +214,7 @@ func (h *historicViews) at(ctx context.Context, place replay.Position, now time.
 
 // futureError returns the error for a position that the journal has not reached
 // yet.
-func (h *historicViews) futureError(ctx context.Context, place replay.Position, last uint64) error {
+func (h *historicViews) futureError(ctx context.Context, position replay.Position, last uint64) error {
 	if last == 0 {
 		return badQuery("at", "is after the end: the journal is empty")
 	}
@@ -186,12 +222,14 @@ func (h *historicViews) futureError(ctx context.Context, place replay.Position, 
 	if err != nil {
 		return err
 	}
+
 	text := fmt.Sprintf("the newest record is seq:%d", last)
 	if len(newest) > 0 {
 		text += " of " + newest[0].Time.Format(time.RFC3339Nano)
 	}
-	if place.Sequence > 0 {
-		return badQuery("at", fmt.Sprintf("is after the end: there is no record %d yet; %s", place.Sequence, text))
+	if position.Sequence > 0 {
+		return badQuery("at",
+			fmt.Sprintf("is after the end: there is no record %d yet; %s", position.Sequence, text))
 	}
 	return badQuery("at", "is in the future; "+text)
 }
@@ -206,11 +244,12 @@ func (h *historicViews) beforeFirstError(ctx context.Context) error {
 	return badQuery("at", "is before the first record, of "+first[0].Time.Format(time.RFC3339Nano))
 }
 
-// lookup returns a view that is in the cache, or nil.
-func (h *historicViews) lookup(place replay.Position, last uint64) *historicView {
+// lookup returns the cached view at a position and marks it as recently used.
+// It returns nil if there is none.
+func (h *historicViews) lookup(position replay.Position, last uint64) *historicView {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	i := slices.IndexFunc(h.cached, func(hv *historicView) bool { return hv.isAt(place, last) })
+	i := slices.IndexFunc(h.cached, func(hv *historicView) bool { return hv.isAt(position, last) })
 	if i < 0 {
 		return nil
 	}
@@ -219,62 +258,78 @@ func (h *historicViews) lookup(place replay.Position, last uint64) *historicView
 	return hv
 }
 
+// cache adds hv, and evicts the least recently used views that exceed the
+// limits.
 func (h *historicViews) cache(hv *historicView) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.cached = append(h.cached, hv)
+
 	components := 0
-	for i, one := range slices.Backward(h.cached) {
-		for g := range maps.Values(one.view.Groups()) {
+	for i, entry := range slices.Backward(h.cached) {
+		for g := range maps.Values(entry.view.Groups()) {
 			components += len(g.Components)
 		}
-		if views := len(h.cached) - i; views > maxCachedViews || views > 1 && components > maxCachedComponents {
+		views := len(h.cached) - i
+		if views > maxCachedViews || (views > 1 && components > maxCachedComponents) {
 			h.cached = slices.Delete(h.cached, 0, i+1)
 			return
 		}
 	}
 }
 
-// nearestSnapshot returns the newest snapshot that is not after a position. The
-// parameter end is the last sequence that it may have.
-func (h *historicViews) nearestSnapshot(ctx context.Context, place replay.Position, end uint64) (*view.View, error) {
+// nearestSnapshot loads the newest snapshot that is neither after the position
+// nor after the sequence end. Snapshots only save time, so it falls back to an
+// empty view if none can be read.
+func (h *historicViews) nearestSnapshot(
+	ctx context.Context, position replay.Position, end uint64,
+) (*view.View, error) {
 	if h.archive == nil {
 		return view.New(), nil
 	}
 	v, err := h.archive.View(ctx, func(s archive.Snapshot) bool {
-		return s.Sequence <= end && (place.Sequence > 0 || !s.Time.After(place.Time))
+		return s.Sequence <= end && (position.Sequence > 0 || !s.Time.After(position.Time))
 	})
 	if err != nil && ctx.Err() == nil {
-		h.logger.ErrorContext(ctx, "can't read a snapshot, replaying from the first record", "error", err)
+		h.logger.ErrorContext(ctx, "can't read a snapshot, replaying from the first record",
+			"error", err)
 		return view.New(), nil
 	}
 	return v, err
 }
 
+// errStopReading is returned by a callback of Log.Follow that has read enough.
+// Follow would otherwise wait for new records.
 var errStopReading = errors.New("stop reading")
 
 // restore returns the view at a position. The parameter last is the newest
 // record in the journal.
-func (h *historicViews) restore(ctx context.Context, place replay.Position, last uint64) (*historicView, error) {
+func (h *historicViews) restore(
+	ctx context.Context, position replay.Position, last uint64,
+) (*historicView, error) {
 	end := last
-	if place.Sequence > 0 {
-		end = place.Sequence
+	if position.Sequence > 0 {
+		end = position.Sequence
 	}
-	v, err := h.nearestSnapshot(ctx, place, end)
+	v, err := h.nearestSnapshot(ctx, position, end)
 	if err != nil {
 		return nil, err
 	}
+
 	hv := &historicView{view: v}
-	if err := h.replay(ctx, v, end, func(batch []journal.Record) error { return hv.apply(batch, place, end) }); err != nil {
+	apply := func(batch []journal.Record) error { return hv.apply(batch, position, end) }
+	if err := h.replay(ctx, v, end, apply); err != nil {
 		return nil, err
 	}
 	hv.sequence, hv.time = v.Sequence(), v.Time()
 	return hv, nil
 }
 
-// replay reads the records after those in the view, up to end, and passes them
-// to apply.
-func (h *historicViews) replay(ctx context.Context, v *view.View, end uint64, apply func([]journal.Record) error) error {
+// replay passes the records after those in v to apply, unless v has reached end
+// already. apply must return errStopReading at end or before.
+func (h *historicViews) replay(
+	ctx context.Context, v *view.View, end uint64, apply func([]journal.Record) error,
+) error {
 	if v.Sequence() >= end {
 		return nil
 	}
@@ -284,9 +339,12 @@ func (h *historicViews) replay(ctx context.Context, v *view.View, end uint64, ap
 	return nil
 }
 
-func (hv *historicView) apply(batch []journal.Record, place replay.Position, end uint64) error {
+// apply applies records to the view. It returns errStopReading after the
+// sequence end, or before the first record that is later than the requested
+// time.
+func (hv *historicView) apply(batch []journal.Record, position replay.Position, end uint64) error {
 	for i := range batch {
-		if place.Sequence == 0 && batch[i].Time.After(place.Time) {
+		if position.Sequence == 0 && batch[i].Time.After(position.Time) {
 			hv.nextTime = batch[i].Time
 			return errStopReading
 		}
@@ -310,14 +368,19 @@ func (h *historicViews) borrow(ctx context.Context, sequence uint64) (*view.View
 		return nil, err
 	}
 	defer release()
-	v, place := h.takeReusable(sequence), replay.Position{Sequence: sequence}
+
+	position := replay.Position{Sequence: sequence}
+	v := h.takeReusable(sequence)
 	if v == nil {
-		if v, err = h.nearestSnapshot(ctx, place, sequence); err != nil {
+		if v, err = h.nearestSnapshot(ctx, position, sequence); err != nil {
 			return nil, err
 		}
 	}
+
 	hv := &historicView{view: v}
-	return v, h.replay(ctx, v, sequence, func(batch []journal.Record) error { return hv.apply(batch, place, sequence) })
+	return v, h.replay(ctx, v, sequence, func(batch []journal.Record) error {
+		return hv.apply(batch, position, sequence)
+	})
 }
 
 const (
@@ -332,7 +395,9 @@ const (
 func (h *historicViews) takeReusable(sequence uint64) *view.View {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	i := slices.IndexFunc(h.reusable, func(v *view.View) bool { return v.Sequence() <= sequence && sequence-v.Sequence() < maxReuseDistance })
+	i := slices.IndexFunc(h.reusable, func(v *view.View) bool {
+		return v.Sequence() <= sequence && sequence-v.Sequence() < maxReuseDistance
+	})
 	if i < 0 {
 		return nil
 	}
@@ -354,10 +419,12 @@ func (h *historicViews) giveBack(v *view.View) {
 
 // writeJSON responds with the value that the function find returns. It encodes
 // the value before it releases the view, because the next record may change it.
-func (m *viewReader) writeJSON(w http.ResponseWriter, find func(*view.View, time.Time, view.Liveness) (any, error)) error {
+func (vr *viewReader) writeJSON(
+	w http.ResponseWriter, find func(*view.View, time.Time, view.Liveness) (any, error),
+) error {
 	var text jsontext.Value
 	var err error
-	m.read(func(v *view.View, now time.Time, live view.Liveness) {
+	vr.read(func(v *view.View, now time.Time, live view.Liveness) {
 		var found any
 		if found, err = find(v, now, live); err == nil {
 			text, err = json.Marshal(found, json.Deterministic(true))

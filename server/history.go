@@ -15,12 +15,12 @@ import (
 )
 
 // getHistory serves GET …/components/{component}/history. It lists the terms of
-// a component, newest first.
+// leadership of a component, the newest first. The cursor is the epoch of the
+// last term listed, which is the sequence of its grant.
 //
-// The view has the sequences of the records of each term, so the time to answer
-// doesn't depend on the size of the journal. The view keeps only the newest
-// terms: a page ends with the last one that it has, and the next page uses an
-// older view.
+// The journal is not scanned. The view remembers which records began, confirmed
+// and ended each recent term, and only those are read. When a client pages past
+// the oldest term that the view remembers, an older view is restored.
 func (s *Server) getHistory(w http.ResponseWriter, r *http.Request) error {
 	query, err := parseQuery(r.URL.RawQuery, "limit", "cursor", "at")
 	if err != nil {
@@ -34,21 +34,28 @@ func (s *Server) getHistory(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	m, err := s.requestedView(r.Context(), query)
+
+	reader, err := s.requestedView(r.Context(), query)
 	if err != nil {
 		return err
 	}
-	leader, err := m.leader(r) // fails if the component doesn't exist
+	leader, err := reader.leader(r) // fails if the component doesn't exist
 	if err != nil {
 		return err
 	}
-	page := &api.History{Sequence: m.newestRecord, AsOf: m.asOf, Group: leader.Group, Component: leader.Component}
-	m.read(func(v *view.View, _ time.Time, _ view.Liveness) {
+	page := &api.History{
+		Sequence:  reader.newestRecord,
+		AsOf:      reader.asOf,
+		Group:     leader.Group,
+		Component: leader.Component,
+	}
+	reader.read(func(v *view.View, _ time.Time, _ view.Liveness) {
 		if g, c, err := findComponent(v, r); err == nil {
 			page.Unknown = g.UnknownPeriods(c)
 		}
 	})
-	terms, hasMore, err := s.termsBefore(r.Context(), m, leader, before)
+
+	terms, hasMore, err := s.termsBefore(r.Context(), reader, leader, before)
 	if err != nil {
 		return err
 	}
@@ -58,6 +65,7 @@ func (s *Server) getHistory(w http.ResponseWriter, r *http.Request) error {
 	if hasMore && len(terms) > 0 {
 		page.Next = encodeCursor(strconv.FormatUint(terms[len(terms)-1].Epoch, 10))
 	}
+
 	if page.Terms, err = s.describeTerms(r.Context(), terms); err != nil {
 		return err
 	}
@@ -65,35 +73,42 @@ func (s *Server) getHistory(w http.ResponseWriter, r *http.Request) error {
 	return nil
 }
 
-// termsBefore returns the newest terms of a component before an epoch, 0 for
-// all. hasOlder reports whether there may be more.
+// termsBefore returns the newest terms with an epoch below before, or the
+// newest of all if before is 0. leader only identifies the component. hasOlder
+// reports whether there may be more.
 func (s *Server) termsBefore(
-	ctx context.Context, m *viewReader, c *api.Leader, before uint64,
+	ctx context.Context, reader *viewReader, leader *api.Leader, before uint64,
 ) (terms []view.Session, hasOlder bool, err error) {
-	terms, hasOlder = m.rememberedTerms(c, before)
+	terms, hasOlder = reader.rememberedTerms(leader, before)
 	if len(terms) > 0 || !hasOlder || before <= 1 {
 		return terms, hasOlder, nil
 	}
-	b, err := s.historicViews.at(ctx, replay.Position{Sequence: before - 1}, s.now())
+
+	// This view has forgotten the requested terms. Restore the one from just
+	// before the grant at the cursor, in which they are the newest.
+	older, err := s.historicViews.at(ctx, replay.Position{Sequence: before - 1}, s.now())
 	if err != nil {
 		return nil, false, err
 	}
-	terms, hasOlder = b.reader(b.time).rememberedTerms(c, before)
+	terms, hasOlder = older.reader(older.time).rememberedTerms(leader, before)
 	if len(terms) > 0 && terms[0].Ended == 0 {
-		terms[0].Ended = before // the grant of the next term
+		// The term was still open then, so that grant has ended it.
+		terms[0].Ended = before
 	}
 	return terms, hasOlder, nil
 }
 
-// rememberedTerms returns the terms before an epoch that the view has, 0 for
-// all.
-func (m *viewReader) rememberedTerms(of *api.Leader, before uint64) (terms []view.Session, hasOlder bool) {
-	m.read(func(v *view.View, _ time.Time, _ view.Liveness) {
-		g := v.Group(of.Group)
-		if g == nil || g.Components[of.Component] == nil {
+// rememberedTerms is like termsBefore, but is limited to the terms that this
+// view remembers.
+func (vr *viewReader) rememberedTerms(
+	leader *api.Leader, before uint64,
+) (terms []view.Session, hasOlder bool) {
+	vr.read(func(v *view.View, _ time.Time, _ view.Liveness) {
+		g := v.Group(leader.Group)
+		if g == nil || g.Components[leader.Component] == nil {
 			return
 		}
-		terms, hasOlder = g.Components[of.Component].TermHistory()
+		terms, hasOlder = g.Components[leader.Component].TermHistory()
 	})
 	for before > 0 && len(terms) > 0 && terms[0].Epoch >= before {
 		terms = terms[1:]
@@ -101,7 +116,8 @@ func (m *viewReader) rememberedTerms(of *api.Leader, before uint64) (terms []vie
 	return terms, hasOlder
 }
 
-// describeTerms adds the contents of the terms' records.
+// describeTerms reads the records of the terms to find their times, addresses
+// and senders, and the reasons for which they ended.
 func (s *Server) describeTerms(ctx context.Context, terms []view.Session) ([]api.Term, error) {
 	var wanted []uint64
 	for _, t := range terms {
@@ -111,23 +127,33 @@ func (s *Server) describeTerms(ctx context.Context, terms []view.Session) ([]api
 	if err != nil {
 		return nil, err
 	}
+
+	// A step that has not happened has the sequence 0. It maps to the zero
+	// record, and so to the zero time.
 	timeOf := func(sequence uint64) time.Time {
 		r := found[sequence]
 		return view.OccurredAt(&r)
 	}
-	all := make([]api.Term, len(terms))
+
+	described := make([]api.Term, len(terms))
 	for i, t := range terms {
-		all[i] = api.Term{
-			Epoch: t.Epoch, Candidate: t.Candidate, Session: t.ID, Since: timeOf(t.Epoch), ConfirmedAt: timeOf(t.Confirmed),
-			Address: publishedAddress(found[t.Intent].Event.Data), Ended: timeOf(t.Ended), EndSequence: t.Ended,
+		described[i] = api.Term{
+			Epoch:       t.Epoch,
+			Candidate:   t.Candidate,
+			Session:     t.ID,
+			Since:       timeOf(t.Epoch),
+			ConfirmedAt: timeOf(t.Confirmed),
+			Address:     publishedAddress(found[t.Intent].Event.Data),
+			Ended:       timeOf(t.Ended),
+			EndSequence: t.Ended,
 		}
 		grant, confirm := found[t.Epoch].Event, found[t.Confirmed].Event
-		all[i].Sender = cmp.Or(grant.Sender(), confirm.Sender())
+		described[i].Sender = cmp.Or(grant.Sender(), confirm.Sender())
 		if t.Ended != 0 {
-			all[i].Reason = timeline.EndReason(found[t.Ended].Event.Data)
+			described[i].Reason = timeline.EndReason(found[t.Ended].Event.Data)
 		}
 	}
-	return all, nil
+	return described, nil
 }
 
 // publishedAddress returns the leader's address: from its confirm, or from an

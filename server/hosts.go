@@ -8,18 +8,24 @@ import (
 	"strings"
 )
 
-// checkHost refuses a request on a loopback address that names another host.
-// Otherwise a site could choose a name that resolves to loopback, and its pages
-// could use journald from a browser on this machine (DNS rebinding).
+// checkHost protects a server on loopback against DNS rebinding.
+//
+// Such a server often has no authentication, since only this machine can reach
+// it. But a web site can point its own name at 127.0.0.1, and a local browser
+// then treats journald as part of that site. These requests still carry the
+// site's name in the Host header. So on loopback, only local names and those in
+// Options.Hosts are accepted.
 func (s *Server) checkHost(h http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		host := r.Host
 		if name, _, err := net.SplitHostPort(host); err == nil {
 			host = name
 		}
+
 		if isOnLoopback(r) && !isLocalName(host) && !slices.Contains(s.opts.Hosts, strings.ToLower(host)) {
 			s.refuse(w, r, newProblem(http.StatusMisdirectedRequest, "foreign-host",
-				"this address is for requests to localhost; add the name that you use to the list hosts of the configuration"))
+				"this address is for requests to localhost; "+
+					"add the name that you use to the list hosts of the configuration"))
 			return
 		}
 		h.ServeHTTP(w, r)
@@ -32,9 +38,11 @@ func isOnLoopback(r *http.Request) bool {
 	return ok && address.IP.IsLoopback()
 }
 
-// isLocalName reports whether a host name can't be redirected by DNS.
+// isLocalName reports whether host is beyond the control of a foreign DNS
+// server: it is empty, localhost, a name below localhost, or an IP address.
 func isLocalName(host string) bool {
-	if host == "" || strings.EqualFold(host, "localhost") || strings.HasSuffix(strings.ToLower(host), ".localhost") {
+	if host == "" || strings.EqualFold(host, "localhost") ||
+		strings.HasSuffix(strings.ToLower(host), ".localhost") {
 		return true
 	}
 	_, err := netip.ParseAddr(strings.Trim(host, "[]"))

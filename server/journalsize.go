@@ -15,7 +15,7 @@ import (
 type Size struct {
 	Last     uint64 // last sequence
 	Bytes    uint64
-	MaxBytes uint64 // 0: unknown
+	MaxBytes uint64 // 0 if unknown
 }
 
 // isFull reports whether the journal uses at least this percentage of its
@@ -40,23 +40,29 @@ const (
 	recordOverhead = 256 // minimum size of a record's metadata in bytes
 )
 
-// sizeSampler reads the size of the journal once a second. Requests and scrapes
-// use the last sample.
+// sizeSampler keeps clients from filling the journal completely, which would
+// leave no room to record a failover.
+//
+// Asking NATS for the size on every request would add a round trip. So the
+// sampler reads it once a second, and in between adds an estimate for the
+// events that it admits. The samples also serve as a probe of whether the
+// journal is reachable. It is safe for concurrent use.
 type sizeSampler struct {
 	read      func(context.Context) (Size, error)
-	viewClock *viewClock // reads the end of the journal
+	viewClock *viewClock // is told the last sequence of each sample
 
 	mu        sync.Mutex
 	size      Size
 	sampledAt time.Time // time of the last successful read
 	err       error     // error of the last read
-	admitted  uint64    // size of the events that were accepted since the last read
+	admitted  uint64    // estimated bytes admitted since sampledAt
 }
 
 func newSizeSampler(read func(context.Context) (Size, error), clock *viewClock) *sizeSampler {
 	return &sizeSampler{read: read, viewClock: clock}
 }
 
+// run takes a sample every sampleInterval until ctx ends.
 func (s *sizeSampler) run(ctx context.Context) {
 	ticker := time.NewTicker(sampleInterval)
 	defer ticker.Stop()
@@ -70,14 +76,16 @@ func (s *sizeSampler) run(ctx context.Context) {
 	}
 }
 
+// sample reads the size once. If that fails, the previous size is kept.
 func (s *sizeSampler) sample(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, sampleTimeout)
 	defer cancel()
-	asked := time.Now()
+	requestedAt := time.Now()
 	size, err := s.read(ctx)
 	if err == nil {
-		s.viewClock.add(asked, size.Last)
+		s.viewClock.add(requestedAt, size.Last)
 	}
+
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.err = err
@@ -89,7 +97,8 @@ func (s *sizeSampler) sample(ctx context.Context) {
 	s.admitted = 0
 }
 
-// latest returns the last result. If it is too old, it also returns an error.
+// latest returns the last successful sample. It also returns an error if there
+// is none yet, or if the journal is unreachable.
 func (s *sizeSampler) latest() (Size, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -119,32 +128,38 @@ func (s *sizeSampler) unreachableErr() error {
 // admit returns an error if the journal is too full for these events. The last
 // part of the space is reserved for changes of leaders, and the very last for
 // decisions by the projector.
-func (s *sizeSampler) admit(ctx context.Context, in *eventBatch) error {
-	err := s.tryAdmit(in)
+func (s *sizeSampler) admit(ctx context.Context, batch *eventBatch) error {
+	err := s.tryAdmit(batch)
 	if err != nil && s.hasEstimate() {
+		// The estimate errs on the high side, which matters in a small journal.
+		// Measure again before refusing.
 		s.sample(ctx)
-		err = s.tryAdmit(in)
+		err = s.tryAdmit(batch)
 	}
 	return err
 }
 
-// hasEstimate reports whether events were admitted since the last sample. Their
-// estimated size is too large, by much in a small journal.
+// hasEstimate reports whether events were admitted since the last sample.
 func (s *sizeSampler) hasEstimate() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.admitted > 0
 }
 
-func (s *sizeSampler) tryAdmit(in *eventBatch) error {
+// tryAdmit adds the batch to the estimate if it fits, and otherwise returns a
+// 507. While the journal's limit is unknown, everything fits.
+func (s *sizeSampler) tryAdmit(batch *eventBatch) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	percent, reservedFor := uint64(maxPercentForEvents), "decisions"
-	if slices.ContainsFunc(in.events, isDeferrable) {
+	if slices.ContainsFunc(batch.events, isDeferrable) {
 		percent, reservedFor = maxPercentForReports, "changes of leadership"
 	}
-	bytes := uint64(in.size + len(in.events)*recordOverhead)
-	if s.size.MaxBytes == 0 || (s.size.Bytes+s.admitted+bytes)*100 < s.size.MaxBytes*percent {
+
+	bytes := uint64(batch.size + len(batch.events)*recordOverhead)
+	projected := s.size.Bytes + s.admitted + bytes
+	if s.size.MaxBytes == 0 || projected*100 < s.size.MaxBytes*percent {
 		s.admitted += bytes
 		return nil
 	}

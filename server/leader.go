@@ -10,6 +10,20 @@ import (
 	"github.com/leadership-journal/journald/view"
 )
 
+// Values of [api.Leader.State], in addition to the phases of a component without
+// a confirmed term. Clients should use a leader only if it is confirmed.
+const (
+	leaderConfirmed = "confirmed" // elected, and has announced its address
+	leaderWithdrawn = "withdrawn" // its address has been withdrawn
+	leaderLapsed    = "lapsed"    // its lease has expired
+	leaderUnknown   = "unknown"   // the external election cannot be observed
+
+	// These occur only if the request names a candidate.
+	leaderIsOther  = "other-leader" // another candidate leads
+	leaderReleased = "released"     // it has stopped its work as leader
+	leaderNotReady = "not-ready"    // it has not reported that it is ready
+)
+
 // getLeader serves GET …/components/{component}/leader. It answers 200 if there
 // is a confirmed leader, else 503, also if the leader's lease has expired.
 //
@@ -24,19 +38,21 @@ func (s *Server) getLeader(w http.ResponseWriter, r *http.Request) error {
 	if query.Has("candidate") && query.Get("candidate") == "" {
 		return badQuery("candidate", "is empty; omit it to get any leader")
 	}
-	m, err := s.requestedView(r.Context(), query)
+
+	reader, err := s.requestedView(r.Context(), query)
 	if err != nil {
 		return err
 	}
-	leader, err := m.leader(r)
+	leader, err := reader.leader(r)
 	if err != nil {
 		return err
 	}
-	if query.Has("candidate") && leader.State == "confirmed" {
+	if query.Has("candidate") && leader.State == leaderConfirmed {
 		leader.State = candidateState(leader, query.Get("candidate"))
 	}
+
 	status := http.StatusOK
-	if leader.State != "confirmed" {
+	if leader.State != leaderConfirmed {
 		status = http.StatusServiceUnavailable
 	}
 	writeJSON(w, status, leader)
@@ -48,24 +64,26 @@ func (s *Server) getLeader(w http.ResponseWriter, r *http.Request) error {
 func candidateState(leader *api.Leader, candidate string) string {
 	switch {
 	case leader.Candidate != candidate:
-		return "other-leader"
+		return leaderIsOther
 	case leader.Released:
-		return "released"
+		return leaderReleased
 	case leader.Ready != "true":
-		return "not-ready"
+		return leaderNotReady
 	}
-	return "confirmed"
+	return leaderConfirmed
 }
 
-func (m *viewReader) leader(r *http.Request) (leader *api.Leader, err error) {
-	m.read(func(v *view.View, _ time.Time, live view.Liveness) {
-		g, c, missing := findComponent(v, r)
-		if missing != nil {
-			err = missing
+// leader returns the leader of the component in the request's path, or a 404 if
+// the component does not exist.
+func (vr *viewReader) leader(r *http.Request) (leader *api.Leader, err error) {
+	vr.read(func(v *view.View, _ time.Time, live view.Liveness) {
+		g, c, notFound := findComponent(v, r)
+		if notFound != nil {
+			err = notFound
 			return
 		}
 		leader = currentLeader(g, c, live)
-		leader.Sequence, leader.AsOf = m.newestRecord, m.asOf
+		leader.Sequence, leader.AsOf = vr.newestRecord, vr.asOf
 	})
 	return leader, err
 }
@@ -74,40 +92,53 @@ func (m *viewReader) leader(r *http.Request) (leader *api.Leader, err error) {
 // holder's lease has expired, and unknown if the election is not observed.
 func currentLeader(g *view.Group, c *view.Component, live view.Liveness) *api.Leader {
 	leader := leaderOf(g, c)
-	if leader.State == "confirmed" && leaseExpired(g, c, live) {
-		leader.State = "lapsed"
+	if leader.State == leaderConfirmed && leaseExpired(g, c, live) {
+		leader.State = leaderLapsed
 	}
 	if c.FromObserver() && !g.UnobservedSince(c).IsZero() {
-		leader.State = "unknown"
+		leader.State = leaderUnknown
 	}
 	return leader
 }
 
-// leaseExpired reports whether the holder of a managed term has lost its lease,
-// and no successor exists yet. An instance that only stands by learns it from
-// the alert NoLeader.
+// leaseExpired reports whether the holder of c's term, which must be open, has
+// lost its lease. Leases exist only in groups where journald runs the election.
+// The active instance finds the expiry in live; a standby learns of it from the
+// alert NoLeader.
 func leaseExpired(g *view.Group, c *view.Component, live view.Liveness) bool {
 	if g.Policy.Election != policy.Managed {
 		return false
 	}
-	_, hasExpired := live.Lapsed[view.Holder{Group: g.Name, Candidate: c.Term.Candidate, Incarnation: c.Term.Incarnation}]
-	return hasExpired || slices.ContainsFunc(c.Alerts, func(a view.Alert) bool { return a.Name == "NoLeader" })
+
+	holder := view.Holder{Group: g.Name, Candidate: c.Term.Candidate, Incarnation: c.Term.Incarnation}
+	_, hasExpired := live.Lapsed[holder]
+	return hasExpired || slices.ContainsFunc(c.Alerts, func(a view.Alert) bool {
+		return a.Name == "NoLeader"
+	})
 }
 
 // hasStopped reports whether the holder of an open term has released it, or has
 // left.
 func hasStopped(g *view.Group, t *view.Term) bool { return t.Released || g.HolderLeft(t) != 0 }
 
+// leaderOf returns the leader as the journal records it. Unlike currentLeader,
+// it considers neither leases nor interrupted observation.
 func leaderOf(g *view.Group, c *view.Component) *api.Leader {
-	leader := &api.Leader{Group: g.Name, Component: c.Name, State: c.Phase(), Ready: readiness(c), Leader: intentInfo(c)}
+	leader := &api.Leader{
+		Group:     g.Name,
+		Component: c.Name,
+		State:     c.Phase(),
+		Ready:     readiness(c),
+		Leader:    intentInfo(c),
+	}
 	if t := c.Term; t != nil {
 		leader.Epoch = t.Epoch
 		leader.Candidate = t.Candidate
 		leader.Session = t.Session
 		leader.Released = hasStopped(g, t)
 	}
-	if leader.State == "confirmed" && leader.Leader == nil {
-		leader.State = "withdrawn"
+	if leader.State == leaderConfirmed && leader.Leader == nil {
+		leader.State = leaderWithdrawn
 	}
 	return leader
 }

@@ -31,7 +31,8 @@ func (s *Server) watchLeader(w http.ResponseWriter, r *http.Request) error {
 	if err := key.validate(); err != nil {
 		return err
 	}
-	ctx, end, err := s.beginStream(r, s.leaderStreams, true)
+
+	ctx, end, err := s.beginStream(r, s.leaderStreams, catchUpWithJournal)
 	if err != nil {
 		return err
 	}
@@ -46,12 +47,14 @@ func (s *Server) streamLeader(ctx context.Context, w http.ResponseWriter, key co
 	topic := s.leaderTopics.subscribe(key)
 	defer s.leaderTopics.unsubscribe(key)
 	s.refreshLeader(key, topic)
+
 	out := s.newEventStream(w)
 	defer out.release()
 	event, changed := s.leaderTopics.current(topic)
 	if out.send(event) != nil {
 		return
 	}
+
 	keepAlive := time.NewTicker(keepAliveInterval)
 	defer keepAlive.Stop()
 	for {
@@ -63,7 +66,7 @@ func (s *Server) streamLeader(ctx context.Context, w http.ResponseWriter, key co
 			}
 		case <-keepAlive.C:
 			s.refreshLeader(key, topic)
-			if s.staleError() != nil || out.send(": still here\n\n") != nil {
+			if s.staleError() != nil || out.send(keepAliveComment) != nil {
 				return
 			}
 		case <-ctx.Done():
@@ -81,6 +84,7 @@ func (s *Server) refreshLeader(key componentKey, topic *leaderTopic) {
 			leader = currentLeader(g, g.Components[key.component], live)
 		}
 		leader.Sequence = v.Sequence()
+
 		s.leaderTopics.mu.Lock()
 		defer s.leaderTopics.mu.Unlock()
 		topic.publish(leader)
@@ -92,8 +96,15 @@ func vacantLeader(key componentKey) *api.Leader {
 	return &api.Leader{Group: key.group, Component: key.component, State: "vacant", Ready: "unknown"}
 }
 
-// leaderTopics has the leaders of all components that clients are watching.
-// Each change is encoded only once.
+// leaderTopics broadcasts changes of leaders to the clients that watch them.
+//
+// Thousands of clients may watch one component, so they share a topic, and each
+// change is encoded only once. A topic holds just the latest event. A slow
+// client therefore skips intermediate leaders, and never blocks the projector.
+//
+// A topic is updated by recordApplied for each record, and periodically by
+// refreshLeader. mu guards the map and all topics, and is taken after the
+// view's lock.
 type leaderTopics struct {
 	mu     sync.Mutex
 	topics map[componentKey]*leaderTopic
@@ -109,6 +120,8 @@ type leaderTopic struct {
 
 func newLeaderTopics() *leaderTopics { return &leaderTopics{topics: map[componentKey]*leaderTopic{}} }
 
+// subscribe returns the topic of a component, creating it for the first
+// subscriber. Each call must be paired with one of unsubscribe.
 func (l *leaderTopics) subscribe(key componentKey) *leaderTopic {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -125,7 +138,8 @@ func (l *leaderTopics) unsubscribe(key componentKey) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	t := l.topics[key]
-	if t.subscribers--; t.subscribers == 0 {
+	t.subscribers--
+	if t.subscribers == 0 {
 		delete(l.topics, key)
 	}
 }
@@ -149,35 +163,49 @@ func (l *leaderTopics) recordApplied(r *journal.Record, result view.Result) {
 	if len(l.topics) == 0 {
 		return
 	}
+
 	if result.Component != nil {
 		l.update(r, result.Group, result.Component)
 	}
-	for _, c := range result.Concerned { // a record can concern several components, such as all that a candidate has led
+	// A record can concern several components, such as all that a candidate
+	// leads.
+	for _, c := range result.Concerned {
 		l.update(r, result.Group, c)
 	}
-	if _, ok := r.Event.Data.(*journal.Policy); ok { // whether a leader needs a lease depends on it
+
+	// The policy decides whether leaders need a lease, so it can affect every
+	// component of the group.
+	if _, ok := r.Event.Data.(*journal.Policy); ok {
 		for key := range l.topics {
-			if c := result.Group.Components[key.component]; key.group == result.Group.Name && c != nil {
+			c := result.Group.Components[key.component]
+			if key.group == result.Group.Name && c != nil {
 				l.update(r, result.Group, c)
 			}
 		}
 	}
 }
 
+// update publishes the leader of c after the record r, if anybody watches it.
+// The caller must hold l.mu.
 func (l *leaderTopics) update(r *journal.Record, g *view.Group, c *view.Component) {
 	t := l.topics[componentKey{g.Name, c.Name}]
 	if t == nil || t.leader == nil {
 		return
 	}
+
+	// Heartbeats are not available here, so a leader with an expired lease may
+	// look confirmed. Keep it lapsed until refreshLeader sees a renewal.
 	leader := currentLeader(g, c, view.Liveness{})
-	if leader.State == "confirmed" && t.leader.State == "lapsed" && t.leader.Epoch == leader.Epoch {
-		leader.State = "lapsed" // keep this until the next refresh, because records don't show renewals
+	wasLapsed := t.leader.State == leaderLapsed && t.leader.Epoch == leader.Epoch
+	if wasLapsed && leader.State == leaderConfirmed {
+		leader.State = leaderLapsed
 	}
 	leader.Sequence = r.Sequence
 	t.publish(leader)
 }
 
-// publish replaces the event if the leader has changed.
+// publish stores the leader and wakes the subscribers, unless only the sequence
+// has changed. The caller must hold leaderTopics.mu.
 func (t *leaderTopic) publish(leader *api.Leader) {
 	if t.leader != nil {
 		old := *t.leader
@@ -186,6 +214,7 @@ func (t *leaderTopic) publish(leader *api.Leader) {
 			return
 		}
 	}
+
 	// Addresses may have text that isn't UTF-8.
 	text, err := json.Marshal(leader, json.Deterministic(true), jsontext.AllowInvalidUTF8(true))
 	t.leader = leader
@@ -193,6 +222,7 @@ func (t *leaderTopic) publish(leader *api.Leader) {
 	if err != nil {
 		t.event = "event: problem\ndata: " + strconv.Quote(err.Error()) + "\n\n"
 	}
+
 	close(t.changed)
 	t.changed = make(chan struct{})
 }

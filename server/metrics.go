@@ -24,12 +24,16 @@ type MetricsOptions struct {
 	Revision  string
 }
 
-// Metrics counts events and pushes, and collects the state of the view at each
-// scrape. It implements [projector.Meter].
+// Metrics exports journald's Prometheus metrics. It implements
+// [projector.Meter], through which it counts each applied record and each push
+// (a write to a target). Gauges are read from the view at scrape time.
 //
-// Labels have fixed or configured values. Components with series of their own
-// are limited, so that clients that generate names can't overload the
-// monitoring system.
+// Clients choose the names of groups and components, so labels could grow
+// without bound. To prevent that, only the first names that appear get their
+// own series, up to a limit. Later ones are summed up under the label "other",
+// or left out.
+//
+// Metrics is safe for concurrent use.
 type Metrics struct {
 	opts MetricsOptions
 
@@ -44,14 +48,21 @@ type Metrics struct {
 	build          *prometheus.GaugeVec
 	requests       *requestMetrics
 
-	mu           sync.Mutex
-	sealed       uint64                           // number of records that the newest checkpoint covers
-	targets      map[string]struct{}              // values for the label target
-	identities   []string                         // values for the label identity
-	groupTargets map[targetKey]struct{}           // targets with their own time series
-	components   map[componentKey]*componentStats // components with their own time series
-	intents      map[uint64]time.Time             // times of the newest changes of leader info, by sequence
-	intentOrder  [maxTrackedIntents]uint64        // ring buffer with the sequences in intents
+	// mu guards the fields below. It is taken after the view's lock.
+	mu     sync.Mutex
+	sealed uint64 // number of records that the newest checkpoint covers
+
+	// The label values that have their own series.
+	targets      map[string]struct{}
+	identities   []string
+	groupTargets map[targetKey]struct{}
+	components   map[componentKey]*componentStats
+
+	// An intent is leader info that the targets must show. intents maps the
+	// sequences of recent ones to their times, for publishLag. intentOrder is a
+	// ring buffer of its keys, in which oldestIntent is evicted next.
+	intents      map[uint64]time.Time
+	intentOrder  [maxTrackedIntents]uint64
 	oldestIntent int
 
 	// otherAlerts has the names of the alerts of components without series
@@ -59,6 +70,7 @@ type Metrics struct {
 	otherAlerts      map[componentKey][]string
 	otherAlertCounts map[string]int
 
+	// These are nil until attach is called.
 	projector     *projector.Projector
 	sampler       *sizeSampler
 	targetTallies *targetTallies
@@ -66,9 +78,9 @@ type Metrics struct {
 
 // componentStats are the counters of one component.
 type componentStats struct {
-	epoch           uint64    // epoch of the open term
-	leaderlessSince time.Time // time since which there is no leader; zero: there is one
-	leaderlessTotal time.Duration
+	epoch           uint64        // epoch of the open term
+	leaderlessSince time.Time     // start of the current gap, or zero
+	leaderlessTotal time.Duration // sum of the gaps that have ended
 	leaderlessShown time.Duration // value in the last scrape
 }
 
@@ -80,42 +92,69 @@ const (
 
 // NewMetrics registers all metrics.
 func NewMetrics(registerer prometheus.Registerer, opts MetricsOptions) (*Metrics, error) {
-	seconds := prometheus.ExponentialBuckets(0.0002, 2.5, 12)
+	buckets := prometheus.ExponentialBuckets(0.0002, 2.5, 12)
 	m := &Metrics{
-		opts: opts, sealed: opts.Sealed, targets: map[string]struct{}{}, groupTargets: map[targetKey]struct{}{},
-		components: map[componentKey]*componentStats{}, intents: map[uint64]time.Time{},
-		otherAlerts: map[componentKey][]string{}, otherAlertCounts: map[string]int{},
-		appendedTotal: counter("events_appended_total", "Events stored in the journal since this process started, by kind.", "kind"),
+		opts:             opts,
+		sealed:           opts.Sealed,
+		targets:          map[string]struct{}{},
+		groupTargets:     map[targetKey]struct{}{},
+		components:       map[componentKey]*componentStats{},
+		intents:          map[uint64]time.Time{},
+		otherAlerts:      map[componentKey][]string{},
+		otherAlertCounts: map[string]int{},
+		appendedTotal: counter("events_appended_total",
+			"Events stored in the journal since this process started, by kind.", "kind"),
 		appendDuration: prometheus.NewHistogram(prometheus.HistogramOpts{
-			Name: "journald_append_duration_seconds", Help: "Time from accepting a request until its events were on disk.", Buckets: seconds}),
-		verdicts:     counter("verdicts_total", "Records applied to the view since this process started, by verdict.", "kind", "verdict"),
-		pushes:       counter("pushes_total", "Attempts to write a target, by outcome.", "target", "outcome"),
-		pushDuration: histogram("push_duration_seconds", "Duration of one attempt to write a target.", seconds),
-		publishLag:   histogram("publish_lag_seconds", "Time from storing a new leader in the journal until the target showed it.", seconds),
-		requests:     newRequestMetrics(seconds),
-		terms:        counter("terms_total", "Terms that have ended, by reason.", "group", "component", "reason"),
-		refusals:     counter("refusals_total", "Requests refused for their credentials, rights or limits.", "identity", "route", "reason"),
+			Name:    "journald_append_duration_seconds",
+			Help:    "Time from accepting a request until its events were on disk.",
+			Buckets: buckets,
+		}),
+		verdicts: counter("verdicts_total",
+			"Records applied to the view since this process started, by verdict.", "kind", "verdict"),
+		pushes: counter("pushes_total", "Attempts to write a target, by outcome.",
+			"target", "outcome"),
+		pushDuration: histogram("push_duration_seconds",
+			"Duration of one attempt to write a target.", buckets),
+		publishLag: histogram("publish_lag_seconds",
+			"Time from storing a new leader in the journal until the target showed it.", buckets),
+		requests: newRequestMetrics(buckets),
+		terms: counter("terms_total", "Terms that have ended, by reason.",
+			"group", "component", "reason"),
+		refusals: counter("refusals_total",
+			"Requests refused for their credentials, rights or limits.", "identity", "route", "reason"),
 		build: prometheus.NewGaugeVec(prometheus.GaugeOpts{
-			Name: "journald_build_info", Help: "Always 1; the labels have the version."}, []string{"version", "revision"}),
+			Name: "journald_build_info",
+			Help: "Always 1; the labels have the version.",
+		}, []string{"version", "revision"}),
 	}
 	m.build.WithLabelValues(opts.Version, opts.Revision).Set(1)
-	all := []prometheus.Collector{
-		m.appendedTotal, m.appendDuration, m.verdicts, m.pushes, m.pushDuration, m.publishLag, m.terms, m.build, newStateCollector(m),
+
+	collectors := []prometheus.Collector{
+		m.appendedTotal, m.appendDuration, m.verdicts,
+		m.pushes, m.pushDuration, m.publishLag,
+		m.terms, m.build, newStateCollector(m),
 		m.requests.total, m.requests.duration, m.refusals,
 	}
 	var errs []error
-	for _, c := range all {
+	for _, c := range collectors {
 		errs = append(errs, registerer.Register(c))
 	}
 	return m, errors.Join(errs...)
 }
 
 func counter(name, help string, labels ...string) *prometheus.CounterVec {
-	return prometheus.NewCounterVec(prometheus.CounterOpts{Name: "journald_" + name, Help: help}, labels)
+	return prometheus.NewCounterVec(prometheus.CounterOpts{
+		Name: "journald_" + name,
+		Help: help,
+	}, labels)
 }
 
 func histogram(name, help string, buckets []float64) *prometheus.HistogramVec {
-	return prometheus.NewHistogramVec(prometheus.HistogramOpts{Name: "journald_" + name, Help: help, Buckets: buckets}, []string{"target"})
+	return prometheus.NewHistogramVec(prometheus.HistogramOpts{
+		Name:    "journald_" + name,
+		Help:    help,
+		Buckets: buckets,
+	}, []string{"target"})
 }
 
 // attach sets the sources of the state to collect.
@@ -123,7 +162,10 @@ func (m *Metrics) attach(p *projector.Projector, s *sizeSampler, t *targetTallie
 	p.Read(func(v *view.View) {
 		m.mu.Lock()
 		defer m.mu.Unlock()
-		m.projector, m.sampler, m.targetTallies = p, s, t
+
+		m.projector = p
+		m.sampler = s
+		m.targetTallies = t
 		for _, g := range v.Groups() {
 			for _, c := range g.Components {
 				m.track(g, c)
@@ -140,8 +182,11 @@ func (m *Metrics) Applied(r *journal.Record, result view.Result) {
 	if r.Err == nil {
 		kind = r.Event.Data.Kind()
 	}
+
 	m.mu.Lock()
 	defer m.mu.Unlock()
+
+	// Do not count the old records that are replayed after a restart.
 	if r.Sequence > m.opts.Since {
 		m.appendedTotal.WithLabelValues(kind).Inc()
 		m.verdicts.WithLabelValues(kind, string(result.Verdict)).Inc()
@@ -158,26 +203,29 @@ func (m *Metrics) Applied(r *journal.Record, result view.Result) {
 	}
 }
 
-// observePublishLag measures the time from new leader info in the journal to
-// the first push that shows it.
+// observePublishLag measures the time from new leader info in the journal to a
+// successful push of it. The caller must hold m.mu.
 func (m *Metrics) observePublishLag(r *journal.Record, result view.Result) {
 	switch d := r.Event.Data.(type) {
 	case *journal.Confirm, *journal.Withdraw, *journal.Watch:
 		if c := result.Component; c == nil || c.Intent == nil || c.Intent.Sequence != r.Sequence {
-			return
+			return // the record did not change the leader info
 		}
 		delete(m.intents, m.intentOrder[m.oldestIntent])
-		m.intents[r.Sequence], m.intentOrder[m.oldestIntent] = r.Time, r.Sequence
+		m.intents[r.Sequence] = r.Time
+		m.intentOrder[m.oldestIntent] = r.Sequence
 		m.oldestIntent = (m.oldestIntent + 1) % maxTrackedIntents
 	case *journal.Push:
-		if at, ok := m.intents[d.Intent]; ok && d.Outcome == journal.OK && result.Verdict == view.Applied && r.Sequence > m.opts.Since {
-			m.publishLag.WithLabelValues(m.targetLabel(d.Target)).Observe(r.Time.Sub(at).Seconds())
+		storedAt, isTracked := m.intents[d.Intent]
+		succeeded := d.Outcome == journal.OK && result.Verdict == view.Applied
+		if isTracked && succeeded && r.Sequence > m.opts.Since {
+			m.publishLag.WithLabelValues(m.targetLabel(d.Target)).Observe(r.Time.Sub(storedAt).Seconds())
 		}
 	}
 }
 
-// targetLabel returns the value of the label target, other once there are too
-// many.
+// targetLabel returns the label value for a target: its name, or "other" once
+// there are too many names. The caller must hold m.mu.
 func (m *Metrics) targetLabel(name string) string {
 	if name == "" {
 		return projector.BuiltIn
@@ -191,20 +239,20 @@ func (m *Metrics) targetLabel(name string) string {
 	return name
 }
 
-// groupTargetLabels returns the labels of a group's target, other once there
-// are too many.
-func (m *Metrics) groupTargetLabels(of targetKey) targetKey {
-	if _, known := m.groupTargets[of]; !known {
+// groupTargetLabels is like targetLabel for a pair of group and target.
+func (m *Metrics) groupTargetLabels(key targetKey) targetKey {
+	if _, known := m.groupTargets[key]; !known {
 		if len(m.groupTargets) >= m.opts.MaxSeries {
 			return targetKey{otherLabel, otherLabel}
 		}
-		m.groupTargets[of] = struct{}{}
+		m.groupTargets[key] = struct{}{}
 	}
-	return of
+	return key
 }
 
-// track gives a component series of its own, if there is room, or else counts
-// its alerts. So a scrape reads only components with series.
+// track gives a component its own series if the limit allows. Otherwise it
+// keeps the component's alerts counted in otherAlertCounts, so that a scrape
+// need not visit the component. The caller must hold m.mu.
 func (m *Metrics) track(g *view.Group, c *view.Component) {
 	key := componentKey{g.Name, c.Name}
 	if m.components[key] != nil {
@@ -214,8 +262,11 @@ func (m *Metrics) track(g *view.Group, c *view.Component) {
 		m.components[key] = &componentStats{}
 		return
 	}
+
+	// Replace the component's previous alerts with its current ones.
 	for _, name := range m.otherAlerts[key] {
-		if m.otherAlertCounts[name]--; m.otherAlertCounts[name] == 0 {
+		m.otherAlertCounts[name]--
+		if m.otherAlertCounts[name] == 0 {
 			delete(m.otherAlertCounts, name)
 		}
 	}
@@ -226,21 +277,25 @@ func (m *Metrics) track(g *view.Group, c *view.Component) {
 	}
 }
 
+// countTerms updates the statistics of the record's component, and counts a
+// term if the record has ended one. The caller must hold m.mu.
 func (m *Metrics) countTerms(r *journal.Record, result view.Result) {
-	g, c := result.Group.Name, result.Component
-	t := m.components[componentKey{g, c.Name}]
-	if t == nil {
+	group, c := result.Group.Name, result.Component
+	stats := m.components[componentKey{group, c.Name}]
+	if stats == nil {
 		return
 	}
-	t.updateLeaderless(result.Group, c, r.Time)
-	now := uint64(0)
+	stats.updateLeaderless(result.Group, c, r.Time)
+
+	openEpoch := uint64(0)
 	if c.Term != nil {
-		now = c.Term.Epoch
+		openEpoch = c.Term.Epoch
 	}
-	if t.epoch != 0 && t.epoch != now && r.Sequence > m.opts.Since {
-		m.terms.WithLabelValues(g, c.Name, endLabel(r)).Inc()
+	hasEnded := stats.epoch != 0 && stats.epoch != openEpoch
+	if hasEnded && r.Sequence > m.opts.Since {
+		m.terms.WithLabelValues(group, c.Name, endLabel(r)).Inc()
 	}
-	t.epoch = now
+	stats.epoch = openEpoch
 }
 
 // endLabel returns the reason for which a term has ended, as one of a few fixed
@@ -258,16 +313,16 @@ func endLabel(r *journal.Record) string {
 
 // updateLeaderless adds a gap that has ended to the total time without a
 // leader. Time without observations does not count.
-func (t *componentStats) updateLeaderless(g *view.Group, c *view.Component, now time.Time) {
+func (s *componentStats) updateLeaderless(g *view.Group, c *view.Component, now time.Time) {
 	since := c.LeaderlessSince
-	if !t.leaderlessSince.IsZero() && !t.leaderlessSince.Equal(since) {
+	if !s.leaderlessSince.IsZero() && !s.leaderlessSince.Equal(since) {
 		end := c.GapEnd(now)
 		if !since.IsZero() {
-			end = since
+			end = since // the next gap has already begun
 		}
-		t.leaderlessTotal += g.KnownDuration(c, view.Period{Since: t.leaderlessSince, Until: end})
+		s.leaderlessTotal += g.KnownDuration(c, view.Period{Since: s.leaderlessSince, Until: end})
 	}
-	t.leaderlessSince = since
+	s.leaderlessSince = since
 }
 
 // Pushed counts one attempt to write a target.

@@ -10,8 +10,9 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 )
 
-// requestMetrics count requests by route. The labels have the routes and
-// methods of the API, and other for the rest, so clients can't add series.
+// requestMetrics counts HTTP requests and measures their latency. The labels
+// are route patterns rather than paths, and unknown routes and methods become
+// "other", so that clients cannot create new series.
 type requestMetrics struct {
 	total    *prometheus.CounterVec
 	duration *prometheus.HistogramVec
@@ -19,7 +20,8 @@ type requestMetrics struct {
 
 func newRequestMetrics(buckets []float64) *requestMetrics {
 	return &requestMetrics{
-		total: counter("http_requests_total", "HTTP requests, by the status code of the answer.", "route", "method", "code"),
+		total: counter("http_requests_total", "HTTP requests, by the status code of the answer.",
+			"route", "method", "code"),
 		duration: prometheus.NewHistogramVec(prometheus.HistogramOpts{
 			Name:    "journald_http_request_duration_seconds",
 			Help:    "Time from an HTTP request until its answer began. It includes the wait that a request asks for.",
@@ -28,17 +30,18 @@ func newRequestMetrics(buckets []float64) *requestMetrics {
 	}
 }
 
-// measure counts the requests that a handler answers.
+// measure wraps h so that each request is recorded exactly once.
 func (m *requestMetrics) measure(h http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		measured := &measuredWriter{ResponseWriter: w, metrics: m, request: r, began: time.Now()}
 		h.ServeHTTP(measured, r)
-		measured.observe(http.StatusOK) // without a body
+		measured.observe(http.StatusOK) // in case the handler wrote nothing
 	})
 }
 
-// measuredWriter observes the beginning of an answer. A stream counts at once,
-// though it may last for days.
+// measuredWriter records a request when its response begins rather than when it
+// ends. A stream may stay open for days, and would otherwise be counted late
+// and distort the latencies.
 type measuredWriter struct {
 	http.ResponseWriter
 	metrics    *requestMetrics
@@ -60,11 +63,13 @@ func (w *measuredWriter) Write(text []byte) (int, error) {
 	return w.ResponseWriter.Write(text)
 }
 
+// observe records the request. Only the first call has an effect.
 func (w *measuredWriter) observe(status int) {
 	if w.isObserved {
 		return
 	}
 	w.isObserved = true
+
 	route, method := routeLabel(w.request.Pattern), w.request.Method
 	if !slices.Contains([]string{"GET", "HEAD", "OPTIONS", "POST", "PUT"}, method) {
 		method = otherLabel
@@ -73,12 +78,12 @@ func (w *measuredWriter) observe(status int) {
 	w.metrics.duration.WithLabelValues(route, method).Observe(time.Since(w.began).Seconds())
 }
 
-// routeLabel returns the path of a pattern of [http.ServeMux], other if no
-// route matched.
+// routeLabel returns the path of an [http.ServeMux] pattern, such as /v1/events
+// for "GET /v1/events". It returns "other" if no route matched.
 func routeLabel(pattern string) string {
 	path := pattern[strings.IndexByte(pattern, ' ')+1:]
 	switch path {
-	case "", "/":
+	case "", "/": // refused before routing, or caught by the 404 handler
 		return otherLabel
 	case "/{$}":
 		return "/"

@@ -11,8 +11,10 @@ import (
 	"github.com/leadership-journal/journald/view"
 )
 
-// stateCollector reads the state of the projector, the journal and the view at
-// each scrape.
+// stateCollector exports the metrics that describe the current state, such as
+// the leaders and the active alerts. It computes them at each scrape from the
+// view, the state that follows from the journal. The values are thus consistent
+// with each other, and a series disappears together with its subject.
 type stateCollector struct {
 	metrics *Metrics
 	table   []stateMetric
@@ -34,53 +36,79 @@ type stateMetric struct {
 type sendFunc func(value float64, labels ...string)
 
 // stateMetrics returns the metrics of the state, except those of targets. A new
-// metric needs only an entry here.
+// metric needs only an entry in one of the two tables.
 func stateMetrics() []stateMetric {
-	const gauge, counter = prometheus.GaugeValue, prometheus.CounterValue
+	return slices.Concat(instanceMetrics(), electionMetrics())
+}
+
+// instanceMetrics describe the journal, and this instance's progress in it.
+func instanceMetrics() []stateMetric {
 	return []stateMetric{
-		{newDesc("log_last_sequence", "Last sequence in the journal."), gauge,
-			ofSize(func(size *Size) uint64 { return size.Last })},
-		{newDesc("log_bytes", "Size of the journal in bytes."), gauge,
-			ofSize(func(size *Size) uint64 { return size.Bytes })},
-		{newDesc("log_max_bytes", "Size limit of the journal in bytes. A full journal accepts no events."), gauge,
-			ofSize(func(size *Size) uint64 { return size.MaxBytes })},
-		{newDesc("applied_sequence", "Last sequence in the view of this instance."), gauge,
-			func(s *scrape, send sendFunc) { send(float64(s.status.Applied)) }},
-		{newDesc("parked_records", "Records that can't be decoded. They stay in the journal and have no effect."), gauge,
+		stateGauge("log_last_sequence", "Last sequence in the journal.",
+			ofSize(func(size *Size) uint64 { return size.Last })),
+		stateGauge("log_bytes", "Size of the journal in bytes.",
+			ofSize(func(size *Size) uint64 { return size.Bytes })),
+		stateGauge("log_max_bytes",
+			"Size limit of the journal in bytes. A full journal accepts no events.",
+			ofSize(func(size *Size) uint64 { return size.MaxBytes })),
+		stateGauge("applied_sequence", "Last sequence in the view of this instance.",
+			func(s *scrape, send sendFunc) { send(float64(s.status.Applied)) }),
+		stateGauge("parked_records",
+			"Records that can't be decoded. They stay in the journal and have no effect.",
 			func(s *scrape, send sendFunc) {
 				total, _ := s.view.Parked()
 				send(float64(total))
-			}},
-		{newDesc("checkpoint_sequence", "Last sequence in a signed checkpoint, 0 before the first one."), gauge,
-			func(s *scrape, send sendFunc) { send(float64(s.sealed)) }},
-		{newDesc("projector_active", "1 if this instance is the active one, which decides and writes the targets, else 0."), gauge,
-			func(s *scrape, send sendFunc) { send(boolValue(s.status.Active)) }},
-		{prometheus.NewDesc("leader_election_master_status", "1 if this instance is the active one, else 0; same name as in client-go.",
-			[]string{"name"}, nil), gauge,
-			func(s *scrape, send sendFunc) { send(boolValue(s.status.Active), "journald") }},
-		{newDesc("projector_lag_seconds", "Age of the last record in the view, 0 if the view has caught up with the journal."), gauge,
-			func(s *scrape, send sendFunc) { send(projectorLag(s.view, s.size.Last)) }},
-		{newDesc("leader_info", "1 for each open term; the label candidate has its holder.", "group", "component", "candidate"), gauge,
-			collectLeaders},
-		{newDesc("observer_interrupted", "1 for each observer that can't observe the elections of a group.", "group", "observer"), gauge,
-			collectInterruptions},
-		{newDesc("leader_epoch", "Epoch of the newest term.", "group", "component"), gauge,
-			func(s *scrape, send sendFunc) {
-				for _, c := range s.components {
-					send(float64(c.Epoch), c.group, c.Name)
-				}
-			}},
-		{newDesc("leaderless_seconds_total", "Time without a leader although a candidate was available.", "group", "component"), counter,
-			func(s *scrape, send sendFunc) {
-				for _, c := range s.components {
-					send(c.stats.leaderlessAt(s.view.Group(c.group), c.Component, time.Now()).Seconds(), c.group, c.Name)
-				}
-			}},
-		{newDesc("candidate_health", "Health of a joined candidate: 1 if its checks pass, 0 if they fail, -1 if unknown.",
-			"group", "candidate"), gauge, collectHealth},
-		{newDesc("alerts_active",
-			"1 for each active alert. The labels other have the number of alerts of components without series of their own.",
-			"name", "group", "component"), gauge, collectAlerts},
+			}),
+		stateGauge("checkpoint_sequence",
+			"Last sequence in a signed checkpoint, 0 before the first one.",
+			func(s *scrape, send sendFunc) { send(float64(s.sealed)) }),
+		stateGauge("projector_active",
+			"1 if this instance is the active one, which decides and writes the targets, else 0.",
+			func(s *scrape, send sendFunc) { send(boolValue(s.status.Active)) }),
+		{
+			desc: prometheus.NewDesc("leader_election_master_status",
+				"1 if this instance is the active one, else 0; same name as in client-go.",
+				[]string{"name"}, nil),
+			kind:    prometheus.GaugeValue,
+			collect: func(s *scrape, send sendFunc) { send(boolValue(s.status.Active), "journald") },
+		},
+		stateGauge("projector_lag_seconds",
+			"Age of the last record in the view, 0 if the view has caught up with the journal.",
+			func(s *scrape, send sendFunc) { send(projectorLag(s.view, s.size.Last)) }),
+	}
+}
+
+// electionMetrics describe the groups, components and candidates in the view.
+func electionMetrics() []stateMetric {
+	return []stateMetric{
+		stateGauge("leader_info", "1 for each open term; the label candidate has its holder.",
+			collectLeaders, "group", "component", "candidate"),
+		stateGauge("observer_interrupted",
+			"1 for each observer that can't observe the elections of a group.",
+			collectInterruptions, "group", "observer"),
+		stateGauge("leader_epoch", "Epoch of the newest term.",
+			collectEpochs, "group", "component"),
+		{
+			desc: newDesc("leaderless_seconds_total",
+				"Time without a leader although a candidate was available.", "group", "component"),
+			kind:    prometheus.CounterValue,
+			collect: collectLeaderless,
+		},
+		stateGauge("candidate_health",
+			"Health of a joined candidate: 1 if its checks pass, 0 if they fail, -1 if unknown.",
+			collectHealth, "group", "candidate"),
+		stateGauge("alerts_active",
+			"1 for each active alert. The labels other have the number of alerts "+
+				"of components without series of their own.",
+			collectAlerts, "name", "group", "component"),
+	}
+}
+
+func stateGauge(name, help string, collect func(*scrape, sendFunc), labels ...string) stateMetric {
+	return stateMetric{
+		desc:    newDesc(name, help, labels...),
+		kind:    prometheus.GaugeValue,
+		collect: collect,
 	}
 }
 
@@ -96,9 +124,9 @@ type scrape struct {
 	sealed  uint64 // newest sequence that a signed checkpoint covers
 	view    *view.View
 
-	isCurrent bool // see [sizeSampler.isCurrent]
+	isCurrent bool // the view is recent enough to name leaders
 
-	maxSeries   int               // of candidates
+	maxSeries   int               // limit on the series of candidates
 	components  []scrapeComponent // components with their own time series
 	otherAlerts map[string]int    // number of alerts of all other components, by name
 }
@@ -128,16 +156,26 @@ func (s *stateCollector) Collect(ch chan<- prometheus.Metric) {
 	if p == nil {
 		return // the server isn't created yet
 	}
+
 	size, err := sampler.latest()
-	now := &scrape{status: p.Status(), size: size, hasSize: err == nil, sealed: sealed, maxSeries: s.metrics.opts.MaxSeries}
-	now.isCurrent = sampler.isCurrent(now.status)
+	state := &scrape{
+		status:    p.Status(),
+		size:      size,
+		hasSize:   err == nil,
+		sealed:    sealed,
+		maxSeries: s.metrics.opts.MaxSeries,
+	}
+	state.isCurrent = sampler.isCurrent(state.status)
+
+	// The view's lock must be taken before that of the metrics, as it is when
+	// the projector reports a record.
 	p.Read(func(v *view.View) {
 		s.metrics.mu.Lock()
 		defer s.metrics.mu.Unlock()
-		now.view = v
-		now.addComponents(s.metrics)
+		state.view = v
+		state.addComponents(s.metrics)
 		for _, m := range s.table {
-			m.collect(now, func(value float64, labels ...string) {
+			m.collect(state, func(value float64, labels ...string) {
 				ch <- prometheus.MustNewConstMetric(m.desc, m.kind, value, labels...)
 			})
 		}
@@ -145,13 +183,17 @@ func (s *stateCollector) Collect(ch chan<- prometheus.Metric) {
 	})
 }
 
-// addComponents finds the components with series of their own. The caller holds
-// the metrics' lock.
+// addComponents finds the components that have their own series. The caller
+// must hold m.mu.
 func (s *scrape) addComponents(m *Metrics) {
 	s.otherAlerts = m.otherAlertCounts
 	for key, stats := range m.components {
 		if g := s.view.Group(key.group); g != nil && g.Components[key.component] != nil {
-			s.components = append(s.components, scrapeComponent{g.Components[key.component], key.group, stats})
+			s.components = append(s.components, scrapeComponent{
+				Component: g.Components[key.component],
+				group:     key.group,
+				stats:     stats,
+			})
 		}
 	}
 }
@@ -179,11 +221,26 @@ func projectorLag(v *view.View, last uint64) float64 {
 	return max(time.Since(v.Time()).Seconds(), 0)
 }
 
+// collectLeaders sends the holder of each open term. It omits leaders that may
+// be out of date, because the view is stale or the election is not observed.
 func collectLeaders(s *scrape, send sendFunc) {
 	for _, c := range s.components {
 		if c.Term != nil && s.isCurrent && s.view.Group(c.group).UnobservedSince(c.Component).IsZero() {
 			send(1, c.group, c.Name, c.Term.Candidate)
 		}
+	}
+}
+
+func collectEpochs(s *scrape, send sendFunc) {
+	for _, c := range s.components {
+		send(float64(c.Epoch), c.group, c.Name)
+	}
+}
+
+func collectLeaderless(s *scrape, send sendFunc) {
+	for _, c := range s.components {
+		total := c.stats.leaderlessAt(s.view.Group(c.group), c.Component, time.Now())
+		send(total.Seconds(), c.group, c.Name)
 	}
 }
 
@@ -206,9 +263,10 @@ func collectHealth(s *scrape, send sendFunc) {
 			if candidates[name].Joined == 0 {
 				continue
 			}
-			if left--; left < 0 {
+			if left <= 0 {
 				return
 			}
+			left--
 			send(healthValue(candidates[name].Rank), group, name)
 		}
 	}
@@ -241,14 +299,14 @@ func collectAlerts(s *scrape, send sendFunc) {
 }
 
 // leaderlessAt returns the component's time without a leader until now.
-func (t *componentStats) leaderlessAt(g *view.Group, c *view.Component, now time.Time) time.Duration {
-	t.updateLeaderless(g, c, now)
-	total := t.leaderlessTotal
-	if !t.leaderlessSince.IsZero() {
-		total += g.KnownDuration(c, view.Period{Since: t.leaderlessSince, Until: now})
+func (s *componentStats) leaderlessAt(g *view.Group, c *view.Component, now time.Time) time.Duration {
+	s.updateLeaderless(g, c, now)
+	total := s.leaderlessTotal
+	if !s.leaderlessSince.IsZero() {
+		total += g.KnownDuration(c, view.Period{Since: s.leaderlessSince, Until: now})
 	}
 	// The end of a gap is the time of a record, which may be before the
 	// last scrape. But a counter must never decrease.
-	t.leaderlessShown = max(t.leaderlessShown, total)
-	return t.leaderlessShown
+	s.leaderlessShown = max(s.leaderlessShown, total)
+	return s.leaderlessShown
 }

@@ -8,10 +8,13 @@ import (
 	"github.com/leadership-journal/journald/view"
 )
 
-// targetCollector sends the state of each target of a group, over all
-// components. The texts of errors are in the log and the view, not in labels. A
-// target that journald only observes can't be out of sync, so only its revision
-// is sent.
+// targetCollector exports how well each target keeps up with the journal. A
+// target is a place where a group's leaders are published, such as a ConfigMap,
+// and an intent is the leader info that it should show.
+//
+// To bound the number of series, values are aggregated over the components of a
+// target. A target that journald only observes cannot be out of sync, so only
+// its revision is exported.
 type targetCollector struct {
 	state, shown, revision, drift, attempts, failed, outOfSync *prometheus.Desc
 }
@@ -21,20 +24,27 @@ type targetKey struct{ group, target string }
 
 func newTargetCollector() *targetCollector {
 	return &targetCollector{
-		state: newDesc("target_state", "Number of components for which the target is in this state.", "group", "target", "state"),
+		state: newDesc("target_state",
+			"Number of components for which the target is in this state.", "group", "target", "state"),
 		shown: newDesc("target_shown_sequence",
-			"Newest intent that was written to the target, as its sequence in the journal.", "group", "target"),
+			"Newest intent that was written to the target, as its sequence in the journal.",
+			"group", "target"),
 		revision: newDesc("target_revision",
-			"Newest revision at which the target was written or observed, in the backend's numbering.", "group", "target"),
-		drift: newDesc("target_drift_total", "Changes of the target by others than journald.", "group", "target"),
+			"Newest revision at which the target was written or observed, in the backend's numbering.",
+			"group", "target"),
+		drift: newDesc("target_drift_total", "Changes of the target by others than journald.",
+			"group", "target"),
 		attempts: newDesc("target_attempts",
-			"Attempts to write the newest intent while the target is out of sync; the highest number of any component.",
+			"Attempts to write the newest intent while the target is out of sync; "+
+				"the highest number of any component.",
 			"group", "target"),
 		failed: newDesc("target_last_error_timestamp_seconds",
-			"Time of the last failed attempt to write an intent that the target does not show yet, for any component; 0 if there is none.",
+			"Time of the last failed attempt to write an intent that the target does not show yet, "+
+				"for any component; 0 if there is none.",
 			"group", "target"),
 		outOfSync: newDesc("target_out_of_sync_seconds",
-			"Time since the target has been out of sync; the longest of any component.", "group", "target"),
+			"Time since the target has been out of sync; the longest of any component.",
+			"group", "target"),
 	}
 }
 
@@ -49,67 +59,79 @@ func targetStateNames() []string {
 	return []string{view.InSync, view.Pending, view.Failing, view.Drifted, view.Unclear}
 }
 
-// targetStats are the sums over targets with equal labels.
+// targetStats aggregates the targets that share one set of labels. That is a
+// single target, except under the label "other". Counts are summed; the other
+// fields are maxima.
 type targetStats struct {
-	kept        bool // see [view.Group.KeepsInSync]
-	states      map[string]int
-	shown       uint64
-	revision    uint64
-	drifts      int
-	attempts    int
-	lastFailure time.Time
-	outOfSync   time.Duration
+	isKeptInSync bool // false if the targets are only observed
+	states       map[string]int
+	shown        uint64
+	revision     uint64
+	drifts       int
+	attempts     int
+	lastFailure  time.Time
+	outOfSync    time.Duration
 }
 
-// collect sends the metrics of all targets.
-func (s *targetCollector) collect(tallies *targetTallies, label func(targetKey) targetKey, ch chan<- prometheus.Metric) {
+// collect sends the metrics of all targets. label maps a target to the labels
+// under which it is reported.
+func (s *targetCollector) collect(
+	tallies *targetTallies, label func(targetKey) targetKey, ch chan<- prometheus.Metric,
+) {
 	tallies.mu.Lock()
 	defer tallies.mu.Unlock()
-	all, now := map[targetKey]*targetStats{}, time.Now()
+
+	now := time.Now()
+	byLabels := map[targetKey]*targetStats{}
 	for group, targets := range tallies.groups {
-		for name, one := range targets {
+		for name, tally := range targets {
 			key := label(targetKey{group, name})
-			if all[key] == nil {
-				all[key] = &targetStats{states: map[string]int{}}
+			if byLabels[key] == nil {
+				byLabels[key] = &targetStats{states: map[string]int{}}
 			}
-			all[key].add(one, now)
+			byLabels[key].add(tally, now)
 		}
 	}
-	for key, t := range all {
+
+	for key, t := range byLabels {
 		s.send(ch, key, t)
 	}
 }
 
-func (t *targetStats) add(one *targetTally, now time.Time) {
-	t.revision = max(t.revision, one.revision)
-	if !one.kept {
+func (t *targetStats) add(tally *targetTally, now time.Time) {
+	t.revision = max(t.revision, tally.revision)
+	if !tally.isKeptInSync {
 		return
 	}
-	t.kept = true
-	for state, n := range one.states {
+
+	t.isKeptInSync = true
+	for state, n := range tally.states {
 		t.states[state] += n
 	}
-	t.shown = max(t.shown, one.shown)
-	t.drifts += one.drifts
-	for _, late := range one.delays {
-		t.attempts = max(t.attempts, late.attempts)
-		if late.failed.After(t.lastFailure) {
-			t.lastFailure = late.failed
+	t.shown = max(t.shown, tally.pushed)
+	t.drifts += tally.drifts
+	for _, delay := range tally.delays {
+		t.attempts = max(t.attempts, delay.attempts)
+		if delay.failedAt.After(t.lastFailure) {
+			t.lastFailure = delay.failedAt
 		}
-		if !late.outSince.IsZero() {
-			t.outOfSync = max(t.outOfSync, now.Sub(late.outSince))
+		if !delay.outSince.IsZero() {
+			t.outOfSync = max(t.outOfSync, now.Sub(delay.outSince))
 		}
 	}
 }
 
-func (s *targetCollector) send(ch chan<- prometheus.Metric, of targetKey, t *targetStats) {
-	send := func(d *prometheus.Desc, kind prometheus.ValueType, value float64, more ...string) {
-		ch <- prometheus.MustNewConstMetric(d, kind, value, append([]string{of.group, of.target}, more...)...)
+func (s *targetCollector) send(ch chan<- prometheus.Metric, key targetKey, t *targetStats) {
+	send := func(d *prometheus.Desc, kind prometheus.ValueType, value float64, extraLabels ...string) {
+		ch <- prometheus.MustNewConstMetric(d, kind, value,
+			append([]string{key.group, key.target}, extraLabels...)...)
 	}
+
 	send(s.revision, prometheus.GaugeValue, float64(t.revision))
-	if !t.kept {
+	if !t.isKeptInSync {
 		return
 	}
+
 	for _, state := range targetStateNames() {
 		send(s.state, prometheus.GaugeValue, float64(t.states[state]), state)
 	}

@@ -26,44 +26,52 @@ import (
 // applied.
 const waitDone = "done"
 
-// orderHandler returns the handler for POST …/{kind}, which accepts an
-// operator's order.
+// orderHandler returns the handler for POST …/{kind}, which accepts an order.
+// An order is an operator's command, such as a transfer of leadership or a
+// pause of elections, and is stored as an event in the journal.
 //
-// It first tries the order on a copy of the view. If the order would be
-// refused, it returns 409 and stores nothing. Otherwise it stores the order and
-// waits for its verdict. Because of a record in between, the order may still be
-// refused, with the same response.
+// The journal is append-only, so the order is first tried on a copy of the
+// view. If it would be refused, the response is 409 and nothing is stored.
+// Otherwise the handler stores it and waits until it is applied. Another record
+// may arrive between the dry run and the append, so a stored order can still be
+// refused, also with 409.
 //
-// The body may have an id. A second request with the same id has no second
-// effect.
-func (s *Server) orderHandler(kind string) func(http.ResponseWriter, *http.Request) error {
+// If the body has an id, the request is idempotent.
+func (s *Server) orderHandler(kind string) handlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) error {
-		p, err := parseOrderParameters(r.URL.RawQuery)
+		params, err := parseOrderParameters(r.URL.RawQuery)
 		if err != nil {
 			return err
 		}
-		in, err := readOrder(w, r, kind, s.now())
+		batch, err := readOrder(w, r, kind, s.now())
 		if err != nil {
 			return err
 		}
-		return s.giveOrder(w, r, in, p)
+		return s.giveOrder(w, r, batch, params)
 	}
 }
 
-func (s *Server) giveOrder(w http.ResponseWriter, r *http.Request, in *eventBatch, p orderParameters) error {
-	extendWriteDeadline(w, p.timeout+appendTimeout+writeTimeout)
-	if err := s.attestEvents(r.Context(), in.events); err != nil {
+// giveOrder authorizes, tries and stores the single order in batch, and writes
+// the response: 200 for a dry run, 202 if the order needs a second identity's
+// approval, and otherwise 201.
+func (s *Server) giveOrder(
+	w http.ResponseWriter, r *http.Request, batch *eventBatch, params orderParameters,
+) error {
+	extendWriteDeadline(w, params.timeout+appendTimeout+writeTimeout)
+	if err := s.attestEvents(r.Context(), batch.events); err != nil {
 		return err
 	}
-	rehearsal, err := s.dryRun(r.Context(), &in.events[0])
+
+	preview, err := s.dryRun(r.Context(), &batch.events[0])
 	if err != nil {
 		return err
 	}
-	if p.dryRun {
-		writeJSON(w, http.StatusOK, rehearsal)
+	if params.dryRun {
+		writeJSON(w, http.StatusOK, preview)
 		return nil
 	}
-	stored, err := s.storeOrder(r.Context(), in, rehearsal, p)
+
+	stored, err := s.storeOrder(r.Context(), batch, preview, params)
 	if err != nil {
 		return err
 	}
@@ -82,32 +90,38 @@ type orderParameters struct {
 	timeout time.Duration
 }
 
-func parseOrderParameters(raw string) (p orderParameters, err error) {
+func parseOrderParameters(raw string) (params orderParameters, err error) {
 	query, err := parseQuery(raw, "dryRun", "wait", "timeout")
 	if err != nil {
-		return p, err
+		return params, err
 	}
-	if p.timeout, err = parseTimeout(query); err != nil {
-		return p, err
+	if params.timeout, err = parseTimeout(query); err != nil {
+		return params, err
 	}
-	switch p.wait = query.Get("wait"); p.wait {
+
+	params.wait = query.Get("wait")
+	switch params.wait {
 	case waitNone:
-		p.wait = waitApplied
+		params.wait = waitApplied
 	case waitApplied, waitDone:
 	default:
-		return p, badQuery("wait", "is neither applied nor done")
+		return params, badQuery("wait", "is neither applied nor done")
 	}
-	p.dryRun, err = parseBool(query, "dryRun")
-	return p, err
+	params.dryRun, err = parseBool(query, "dryRun")
+	return params, err
 }
 
 // readOrderBody reads the JSON object of a request.
 func readOrderBody(w http.ResponseWriter, r *http.Request) ([]byte, error) {
-	if form, err := bodyFormat(r.Header.Get("Content-Type")); err != nil {
+	format, err := bodyFormat(r.Header.Get("Content-Type"))
+	if err != nil {
 		return nil, err
-	} else if form != formatAuto {
-		return nil, newProblem(http.StatusUnsupportedMediaType, "media-type", "an order is one JSON object; send it as application/json")
 	}
+	if format != formatAuto {
+		return nil, newProblem(http.StatusUnsupportedMediaType, "media-type",
+			"an order is one JSON object; send it as application/json")
+	}
+
 	body, err := readBody(w, r)
 	if len(bytes.TrimSpace(body)) == 0 {
 		body = []byte("{}") // validation then names the missing members
@@ -119,7 +133,7 @@ func readOrderBody(w http.ResponseWriter, r *http.Request) ([]byte, error) {
 type orderBody struct {
 	ID string `json:"id"`
 	api.Signature
-	Data jsontext.Value `json:",embed"`
+	Data jsontext.Value `json:",embed"` // all other members
 }
 
 // readOrder reads the body: the members of the event's data, and an optional
@@ -129,18 +143,25 @@ func readOrder(w http.ResponseWriter, r *http.Request, kind string, now time.Tim
 	if err != nil {
 		return nil, err
 	}
+
 	var order orderBody
 	if err := json.Unmarshal(body, &order); err != nil {
-		return nil, invalidEvents(indexedError{-1, shortform.MemberError(err)})
+		return nil, invalidEvents(indexedError{noIndex, shortform.MemberError(err)})
 	}
 	if len(order.Data) == 0 {
 		order.Data = jsontext.Value("{}")
 	}
 	data, err := journal.DecodeData(kind, order.Data, json.RejectUnknownMembers(true))
 	if err != nil {
-		return nil, invalidEvents(indexedError{-1, shortform.RenameFields(err)})
+		return nil, invalidEvents(indexedError{noIndex, shortform.RenameFields(err)})
 	}
-	event := journal.Event{ID: order.ID, Group: r.PathValue("group"), Component: r.PathValue("component"), Data: data}
+
+	event := journal.Event{
+		ID:        order.ID,
+		Group:     r.PathValue("group"),
+		Component: r.PathValue("component"),
+		Data:      data,
+	}
 	if err := completeOrder(r.Context(), &event, order.Signature, now); err != nil {
 		return nil, err
 	}
@@ -150,15 +171,22 @@ func readOrder(w http.ResponseWriter, r *http.Request, kind string, now time.Tim
 // completeOrder adds the sender and the envelope to an order, and validates it.
 func completeOrder(ctx context.Context, e *journal.Event, signed api.Signature, now time.Time) (err error) {
 	if until := endOfOrder(e.Data); !until.IsZero() && !until.After(now) {
-		return invalidEvents(indexedError{-1, &journal.FieldError{
-			Field: "until", Problem: fmt.Sprintf("has passed already: it is %s", now.UTC().Format(time.RFC3339))}})
+		return invalidEvents(indexedError{noIndex, &journal.FieldError{
+			Field:   "until",
+			Problem: fmt.Sprintf("has passed already: it is %s", now.UTC().Format(time.RFC3339)),
+		}})
 	}
+
 	if id := access.FromContext(ctx); id != nil {
 		e.SetActor(id.Name)
 	}
-	// Validation reports a missing actor.
-	e.Source, e.Time = cmp.Or(journal.SourceOf(e.Data), "operator/unnamed"), now.UTC()
+	// Without an actor there is no source. The placeholder lets validation
+	// report the missing actor, which is the actual mistake.
+	e.Source = cmp.Or(journal.SourceOf(e.Data), "operator/unnamed")
+	e.Time = now.UTC()
+
 	if signed.AuthorKey != "" || signed.AuthorSig != "" {
+		// The signature covers the time, so the client's time must be kept.
 		e.Time = signed.Time.UTC()
 		err = errors.Join(
 			e.SetAttribute(seal.AuthorKeyAttribute, signed.AuthorKey),
@@ -169,6 +197,7 @@ func completeOrder(ctx context.Context, e *journal.Event, signed api.Signature, 
 	return cmp.Or(err, shortform.SetDefaults(e), shortform.RenameFields(e.Validate()))
 }
 
+// endOfOrder returns the time at which an order expires, or the zero time.
 func endOfOrder(data journal.Data) time.Time {
 	switch d := data.(type) {
 	case *journal.Exclude:
@@ -185,34 +214,37 @@ func (s *Server) dryRun(ctx context.Context, e *journal.Event) (*api.DryRun, err
 	if err := s.awaitJournalEnd(ctx); err != nil {
 		return nil, err
 	}
+
 	var asOf uint64
-	var rehearsed *view.DryRun
+	var result *view.DryRun
 	var err error
 	s.opts.Projector.ReadLive(func(v *view.View, now time.Time, live view.Liveness) {
 		if err = checkSubject(v, e); err == nil {
 			asOf = v.Sequence()
-			rehearsed, err = v.DryRun(e, now, live)
+			result, err = v.DryRun(e, now, live)
 		}
 	})
 	if err != nil {
 		return nil, err
 	}
-	r := &api.DryRun{
+
+	preview := &api.DryRun{
 		Kind:            e.Data.Kind(),
 		Group:           e.Group,
 		Component:       e.Component,
 		Actor:           journal.OrderOf(e.Data).Actor,
 		AsOf:            asOf,
-		Verdict:         rehearsed.Verdict,
-		Refusal:         api.Refusal{Reason: rehearsed.Reason},
+		Verdict:         result.Verdict,
+		Refusal:         api.Refusal{Reason: result.Reason},
 		Decisions:       []api.Decision{},
-		PossibleLeaders: rehearsed.Prospects,
+		PossibleLeaders: result.Prospects,
 	}
-	for i := range rehearsed.Decided {
-		r.Decisions = append(r.Decisions, decisionsOf(&rehearsed.Decided[i], rehearsed.Prospects)...)
+	for i := range result.Decided {
+		preview.Decisions = append(preview.Decisions,
+			decisionsOf(&result.Decided[i], result.Prospects)...)
 	}
-	s.advise(e, r)
-	return r, nil
+	s.advise(e, preview)
+	return preview, nil
 }
 
 // awaitJournalEnd waits until the view has all records that are stored now.
@@ -226,9 +258,10 @@ func (s *Server) awaitJournalEnd(ctx context.Context) error {
 	if err == nil {
 		return nil
 	}
-	r := newProblem(http.StatusServiceUnavailable, "unavailable", "the journal can't be read to its end; nothing was stored; try again")
-	r.cause, r.retryAfter = err, time.Second
-	return r
+	problem := newProblem(http.StatusServiceUnavailable, "unavailable",
+		"the journal can't be read to its end; nothing was stored; try again")
+	problem.cause, problem.retryAfter = err, time.Second
+	return problem
 }
 
 // checkSubject returns an error if the group, or the component of a transfer,
@@ -244,14 +277,17 @@ func checkSubject(v *view.View, e *journal.Event) error {
 	return nil
 }
 
-// decisionsOf converts the records that the projector would write for the API.
-func decisionsOf(p *view.Proposal, prospects []view.Outcome) (all []api.Decision) {
+// decisionsOf converts the records that the projector would write into their
+// API form. A yield or a hold does not name the current leader, so that is
+// taken from prospects.
+func decisionsOf(p *view.Proposal, prospects []view.Outcome) (decisions []api.Decision) {
 	holder := ""
-	for _, one := range prospects {
-		if one.Component == p.Component {
-			holder = one.Holder
+	for _, outcome := range prospects {
+		if outcome.Component == p.Component {
+			holder = outcome.Holder
 		}
 	}
+
 	for _, data := range p.Data {
 		d := api.Decision{Kind: data.Kind(), Component: p.Component}
 		switch e := data.(type) {
@@ -276,45 +312,63 @@ func decisionsOf(p *view.Proposal, prospects []view.Outcome) (all []api.Decision
 		case *journal.Stale:
 			d.Candidate = e.Candidate
 		}
-		all = append(all, d)
+		decisions = append(decisions, d)
 	}
-	return all
+	return decisions
 }
 
-// storeOrder stores an order, and waits until it is carried out.
-func (s *Server) storeOrder(ctx context.Context, in *eventBatch, rehearsal *api.DryRun, p orderParameters) (*api.Order, error) {
-	if e := &in.events[0]; rehearsal.Verdict == view.Invalid && journal.OrderOf(e.Data).Approves != 0 {
-		refusal := orderRefused("not approved: ", rehearsal)
-		refusal.order = refusedEvent(e)
+// storeOrder stores an order unless its dry run, preview, was refused. It then
+// waits for the effect that params asks for.
+func (s *Server) storeOrder(
+	ctx context.Context, batch *eventBatch, preview *api.DryRun, params orderParameters,
+) (*api.Order, error) {
+	event := &batch.events[0]
+	if preview.Verdict == view.Invalid && journal.OrderOf(event.Data).Approves != 0 {
+		// A failed approval is recorded for auditing; see traceRefusal.
+		refusal := orderRefused("not approved: ", preview)
+		refusal.order = refusedEvent(event)
 		return nil, refusal
 	}
-	if rehearsal.Verdict == view.Invalid {
-		return nil, orderRefused("nothing was stored: ", rehearsal)
+	if preview.Verdict == view.Invalid {
+		return nil, orderRefused("nothing was stored: ", preview)
 	}
-	acks, err := s.appendEvents(ctx, in)
+
+	acks, err := s.appendEvents(ctx, batch)
 	if err != nil {
 		return nil, err
 	}
-	if err := s.checkDuplicate(ctx, &in.events[0], &acks[0]); err != nil {
+	if err := s.checkDuplicate(ctx, event, &acks[0]); err != nil {
 		return nil, err
 	}
-	ctx, cancel := context.WithTimeout(ctx, p.timeout)
+
+	ctx, cancel := context.WithTimeout(ctx, params.timeout)
 	defer cancel()
 	ctx, stop := mergeContexts(ctx, s.streamsCtx)
 	defer stop()
 	if err := s.awaitApplied(ctx, acks); err != nil {
-		return nil, waitError(err, acks, "the order is stored, but it was not applied within "+p.timeout.String(),
+		return nil, waitError(err, acks,
+			"the order is stored, but it was not applied within "+params.timeout.String(),
 			"the order is stored, but this instance stops; ask another one for its effect")
 	}
 	if acks[0].Verdict == view.Invalid {
-		rehearsal.Refusal = api.Refusal{Reason: acks[0].Reason, Remedy: api.RemedyDryRun}
-		r := orderRefused("record "+strconv.FormatUint(acks[0].Sequence, 10)+" has no effect: ", rehearsal)
-		r.Events = acks
-		return nil, r
+		// The state has changed since the dry run.
+		preview.Refusal = api.Refusal{Reason: acks[0].Reason, Remedy: api.RemedyDryRun}
+		problem := orderRefused("record "+strconv.FormatUint(acks[0].Sequence, 10)+" has no effect: ",
+			preview)
+		problem.Events = acks
+		return nil, problem
 	}
-	order := &api.Order{Kind: rehearsal.Kind, Group: rehearsal.Group, Component: rehearsal.Component, Actor: rehearsal.Actor, Ack: acks[0]}
-	if _, transfers := in.events[0].Data.(*journal.Transfer); transfers && order.Verdict != view.PendingApproval {
-		return order, s.awaitTransfer(ctx, in, rehearsal, p, order)
+
+	order := &api.Order{
+		Kind:      preview.Kind,
+		Group:     preview.Group,
+		Component: preview.Component,
+		Actor:     preview.Actor,
+		Ack:       acks[0],
+	}
+	_, isTransfer := event.Data.(*journal.Transfer)
+	if isTransfer && order.Verdict != view.PendingApproval {
+		return order, s.awaitTransfer(ctx, batch, preview, params, order)
 	}
 	s.opts.Projector.Read(func(v *view.View) { order.AsOf = v.Sequence() })
 	return order, nil
@@ -322,20 +376,21 @@ func (s *Server) storeOrder(ctx context.Context, in *eventBatch, rehearsal *api.
 
 // orderRefused returns the error for an order that has no effect, with the
 // advice for the operator.
-func orderRefused(outcome string, rehearsal *api.DryRun) *problemError {
-	detail := outcome + rehearsal.Reason
-	for _, words := range []string{remedyText(rehearsal), rehearsal.Advice} {
-		if words != "" {
-			detail += "; " + words
+func orderRefused(outcome string, preview *api.DryRun) *problemError {
+	detail := outcome + preview.Reason
+	for _, hint := range []string{remedyText(preview), preview.Advice} {
+		if hint != "" {
+			detail += "; " + hint
 		}
 	}
-	r := newProblem(http.StatusConflict, "refused", detail)
-	r.Refusal = &rehearsal.Refusal
-	return r
+	problem := newProblem(http.StatusConflict, "refused", detail)
+	problem.Refusal = &preview.Refusal
+	return problem
 }
 
-// checkDuplicate returns an error if another order has recently used the same
-// id. The new order was not stored then.
+// checkDuplicate tells a retry from a reused id. The journal deduplicates
+// without comparing content, so it acknowledges a different order with a recent
+// id, but does not store it. That case is an error.
 func (s *Server) checkDuplicate(ctx context.Context, e *journal.Event, ack *api.Ack) error {
 	if !ack.Duplicate {
 		return nil
@@ -347,15 +402,18 @@ func (s *Server) checkDuplicate(ctx context.Context, e *journal.Event, ack *api.
 	if len(records) == 1 && sameEvent(&records[0].Event, e) {
 		return nil
 	}
-	return newProblem(http.StatusConflict, "id-reused", fmt.Sprintf("nothing was stored: %s has used the id %q for record %d, which says "+
-		"something else; leave the id out, or take a new one", e.Source, e.ID, ack.Sequence))
+	return newProblem(http.StatusConflict, "id-reused",
+		fmt.Sprintf("nothing was stored: %s has used the id %q for record %d, which says "+
+			"something else; leave the id out, or take a new one", e.Source, e.ID, ack.Sequence))
 }
 
+// sameEvent reports whether two events have the same subject and data. It
+// ignores the time, which differs between retries.
 func sameEvent(a, b *journal.Event) bool {
 	if a.Data == nil || a.Group != b.Group || a.Component != b.Component || a.Data.Kind() != b.Data.Kind() {
 		return false
 	}
-	one, errOne := json.Marshal(a.Data, json.Deterministic(true))
-	other, errOther := json.Marshal(b.Data, json.Deterministic(true))
-	return errOne == nil && errOther == nil && bytes.Equal(one, other)
+	dataA, errA := json.Marshal(a.Data, json.Deterministic(true))
+	dataB, errB := json.Marshal(b.Data, json.Deterministic(true))
+	return errA == nil && errB == nil && bytes.Equal(dataA, dataB)
 }

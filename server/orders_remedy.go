@@ -13,105 +13,126 @@ import (
 	"github.com/leadership-journal/journald/view"
 )
 
-// advise adds the advice to an order that would be refused.
+// advise completes the dry run of an operator's order. If the order would be
+// refused, it adds advice (a sentence for the operator) and a remedy (a code
+// for a request that may succeed instead).
 //
-// It also refuses orders about unknown candidates, because the name is probably
-// mistyped. To exclude a candidate before it joins, a program can append the
-// event itself.
-func (s *Server) advise(e *journal.Event, r *api.DryRun) {
+// It also refuses two kinds of orders that the view would accept, but that are
+// almost certainly mistakes:
+//
+//   - A transfer of leadership that would cause no decision.
+//   - An order about an unknown candidate, which is probably a typo. To exclude
+//     a candidate before it joins, a program can append the event itself.
+func (s *Server) advise(e *journal.Event, preview *api.DryRun) {
 	s.opts.Projector.Read(func(v *view.View) {
 		g := v.Group(e.Group)
 		switch d := e.Data.(type) {
 		case *journal.Transfer:
-			noEffect := (r.Verdict == view.Applied || r.Verdict == view.PendingApproval) && len(r.Decisions) == 0
-			if noEffect {
-				r.Verdict, r.Reason = view.Invalid, "the transfer would fail: no possible successor sends heartbeats"
+			isAccepted := preview.Verdict == view.Applied || preview.Verdict == view.PendingApproval
+			hasNoSuccessor := isAccepted && len(preview.Decisions) == 0
+			if hasNoSuccessor {
+				preview.Verdict = view.Invalid
+				preview.Reason = "the transfer would fail: no possible successor sends heartbeats"
 			}
-			if r.Verdict == view.Invalid && d.Approves == 0 { // an approval can't change the order
-				r.Remedy, r.Advice = transferAdvice(g, g.Components[e.Component], d.To, r.PossibleLeaders)
+
+			// Advice is of no use for an approval, which cannot change the
+			// order.
+			if preview.Verdict == view.Invalid && d.Approves == 0 {
+				preview.Remedy, preview.Advice = transferAdvice(g, g.Components[e.Component], d.To,
+					preview.PossibleLeaders)
 			}
-			if noEffect {
-				r.Remedy = "" // an order with force would be refused too
+			if hasNoSuccessor {
+				preview.Remedy = "" // an order with force would be refused too
 			}
 		case *journal.Exclude:
 			if d.Approves == 0 {
-				rejectUnknownCandidate(g, d.Candidate, r)
+				rejectUnknownCandidate(g, d.Candidate, preview)
 			}
 		case *journal.Include:
-			rejectUnknownCandidate(g, d.Candidate, r)
+			rejectUnknownCandidate(g, d.Candidate, preview)
 		}
 	})
 }
 
 // rejectUnknownCandidate refuses an order if the group doesn't know the
 // candidate.
-func rejectUnknownCandidate(g *view.Group, candidate string, r *api.DryRun) {
+func rejectUnknownCandidate(g *view.Group, candidate string, preview *api.DryRun) {
 	if g.Candidates[candidate] != nil {
 		return
 	}
-	r.Verdict = view.Invalid
-	r.Decisions = []api.Decision{}
-	r.PossibleLeaders = nil
-	r.Refusal = api.Refusal{
+	preview.Verdict = view.Invalid
+	preview.Decisions = []api.Decision{}
+	preview.PossibleLeaders = nil
+	hint := nearest.Hint(candidate, slices.Sorted(maps.Keys(g.Candidates)))
+	preview.Refusal = api.Refusal{
 		Reason: "group " + g.Name + " has no candidate " + strconv.Quote(candidate),
 		Remedy: api.RemedyEvent,
-		Advice: strings.TrimPrefix(nearest.Hint(candidate, slices.Sorted(maps.Keys(g.Candidates))), "; "),
+		Advice: strings.TrimPrefix(hint, "; "),
 	}
 }
 
-func transferAdvice(g *view.Group, component *view.Component, to string, prospects []view.Outcome) (api.Remedy, string) {
-	t := component.Term
+// transferAdvice explains how to proceed after a refused transfer. to is the
+// requested successor, or empty if journald should choose. The remedy is empty
+// unless forcing the transfer could help.
+func transferAdvice(
+	g *view.Group, component *view.Component, to string, prospects []view.Outcome,
+) (api.Remedy, string) {
+	term := component.Term
 	switch {
 	case g.Paused:
 		return "", "resume the group first"
-	case t == nil:
+	case term == nil:
 		return "", "wait until the component has a holder"
-	case t.Yield != nil:
-		return "", fmt.Sprintf("record %d ordered %s to yield to %s; wait until it has released", t.Yield.Sequence, t.Candidate, t.Yield.To)
-	case to == t.Candidate:
+	case term.Yield != nil:
+		return "", fmt.Sprintf("record %d ordered %s to yield to %s; wait until it has released",
+			term.Yield.Sequence, term.Candidate, term.Yield.To)
+	case to == term.Candidate:
 		return "", "name another candidate, or none for the best one"
 	case !g.CanChooseSuccessor(component, to):
 		return "", "leave the candidate out"
 	case to == "" && g.MovesByLock(component):
 		return "", "an order with force is carried out all the same"
 	}
-	var names, all []string
+
+	// The component could be transferred, so the problem is the successor.
+	// Explain the obstacles of the requested one, or else of all candidates.
+	var names, reasons []string
 	for _, p := range prospects {
 		for _, c := range p.Chances {
 			names = append(names, c.Candidate)
-			all = append(all, c.Candidate+": "+blockerText(c.Obstacles))
+			reasons = append(reasons, c.Candidate+": "+obstacleText(c.Obstacles))
 			if c.Candidate == to {
-				return api.RemedyForce, "reasons: " + blockerText(c.Obstacles)
+				return api.RemedyForce, "reasons: " + obstacleText(c.Obstacles)
 			}
 		}
 	}
 	switch {
-	case len(all) == 0:
+	case len(reasons) == 0:
 		return "", "no other candidate that may lead it has joined"
 	case to == "":
-		return api.RemedyForce, "reasons: " + strings.Join(all, "; ")
+		return api.RemedyForce, "reasons: " + strings.Join(reasons, "; ")
 	}
 	return "", "candidates that may lead it: " + joinWords(names) + nearest.Hint(to, names)
 }
 
-// remedyText describes the advice for a client of the HTTP API.
-func remedyText(r *api.DryRun) string {
-	switch r.Remedy {
+// remedyText words the remedy for a client of the HTTP API.
+func remedyText(preview *api.DryRun) string {
+	switch preview.Remedy {
 	case api.RemedyForce:
 		return "to and force transfer anyway"
 	case api.RemedyEvent:
-		return "POST /v1/events takes an " + r.Kind + " about an unknown candidate"
+		return "POST /v1/events takes an " + preview.Kind + " about an unknown candidate"
 	case api.RemedyDryRun:
 		return "the state has changed; see ?dryRun=true"
 	}
 	return ""
 }
 
-// blockerText lists the reasons for which a candidate can't take over.
-func blockerText(all []view.Obstacle) string {
-	var words []string
-	for _, o := range all {
-		words = append(words, o.String())
+// obstacleText lists the reasons for which a candidate can't take over.
+func obstacleText(obstacles []view.Obstacle) string {
+	var texts []string
+	for _, o := range obstacles {
+		texts = append(texts, o.String())
 	}
-	return strings.Join(words, ", ")
+	return strings.Join(texts, ", ")
 }

@@ -13,78 +13,110 @@ import (
 	"github.com/leadership-journal/journald/view/compare"
 )
 
-// transferProgress follows a transfer until it is carried out. It reads the
-// state from the view, and several steps may have happened between two reads.
+// transferProgress follows an operator's order to move leadership to another
+// candidate. A transfer passes through these steps:
+//
+//  1. The projector tells the current holder to yield.
+//  2. The holder stops its work and releases its term.
+//  3. A successor is granted a new term.
+//  4. The successor confirms its address.
+//  5. The targets, such as ConfigMaps, show that address.
+//
+// Several steps may happen between two reads of the view, so the progress is
+// not stored, but derived from the view each time.
 type transferProgress struct {
 	event    *journal.Event
 	sequence uint64 // of the order
 	// previousHolder is the leader at the time of the order. If it is
 	// unknown, as for a repeated order, it is empty.
 	previousHolder string
-	to             string // name of the next leader; empty: the best candidate
+	to             string // requested successor; if empty, any other candidate
 	isNew          bool   // false if the order is a repeated one
 }
 
 // awaitTransfer adds the leader to the response. With wait=done it first waits
 // until the targets show the new leader.
-func (s *Server) awaitTransfer(ctx context.Context, in *eventBatch, rehearsal *api.DryRun, p orderParameters, order *api.Order) error {
-	progress := &transferProgress{event: &in.events[0], sequence: order.Sequence, isNew: order.Verdict == view.Applied}
-	progress.to = progress.event.Data.(*journal.Transfer).To
-	if progress.isNew && !order.Duplicate && len(rehearsal.PossibleLeaders) > 0 {
-		progress.previousHolder = rehearsal.PossibleLeaders[0].Holder
+func (s *Server) awaitTransfer(
+	ctx context.Context, batch *eventBatch, preview *api.DryRun, params orderParameters, order *api.Order,
+) error {
+	progress := &transferProgress{
+		event:    &batch.events[0],
+		sequence: order.Sequence,
+		isNew:    order.Verdict == view.Applied,
 	}
+	progress.to = progress.event.Data.(*journal.Transfer).To
+	if progress.isNew && !order.Duplicate && len(preview.PossibleLeaders) > 0 {
+		progress.previousHolder = preview.PossibleLeaders[0].Holder
+	}
+
 	for {
 		changed := s.opts.Projector.Changed()
 		var waitingFor string
 		var err error
 		s.opts.Projector.Read(func(v *view.View) { waitingFor, err = progress.update(v, order) })
-		if p.wait != waitDone {
+		if params.wait != waitDone {
 			return nil
 		}
 		if err != nil || waitingFor == "" {
 			return err
 		}
+
 		select {
 		case <-changed:
 		case <-ctx.Done():
-			return waitError(ctx.Err(), []api.Ack{order.Ack}, "the order is stored, but not done within "+p.timeout.String()+": "+waitingFor,
-				"the order is stored, but this instance stops; ask another one for its progress: "+waitingFor)
+			return waitError(ctx.Err(), []api.Ack{order.Ack},
+				"the order is stored, but not done within "+params.timeout.String()+": "+waitingFor,
+				"the order is stored, but this instance stops; ask another one for its progress: "+
+					waitingFor)
 		}
 	}
 }
 
-// update reads the current leader. It returns the next step that the transfer
-// needs, or an empty text if it is finished. If the transfer can't succeed any
-// more, it returns an error.
+// update copies the current leader and the states of the targets into result.
+// It returns a description of the step that is outstanding, or "" if the
+// transfer is complete. It returns an error if the transfer can no longer
+// succeed.
 func (tp *transferProgress) update(v *view.View, result *api.Order) (waitingFor string, err error) {
 	g := v.Group(tp.event.Group)
 	c := g.Components[tp.event.Component]
 	result.AsOf = v.Sequence()
 	result.Leader = leaderOf(g, c)
 	result.Targets = targetStatesOf(g, c)
-	t := c.Term
+
+	// An epoch is the sequence of the term's grant, so it tells whether the
+	// term began before the order.
+	term := c.Term
+	isOldTerm := term != nil && term.Epoch < tp.sequence
 	switch {
 	case tp.isPending(c):
 		return "the projector has not decided yet", nil
-	case t == nil:
+	case term == nil:
 		return "the former holder has released; the component has no holder yet", nil
-	case t.Epoch < tp.sequence && t.Yield != nil:
-		return yieldProgress(t), nil
-	case t.Epoch < tp.sequence && tp.isNew:
-		return "", tp.noEffect(result, "the state had changed when the projector decided; see ?dryRun=true")
-	case !tp.isExpectedLeader(t.Candidate):
-		return "", tp.noEffect(result, t.Candidate+" holds the term, as epoch "+strconv.FormatUint(t.Epoch, 10)+
-			"; the election chose it; repeat the order, or exclude candidates that must not lead")
-	case !t.Confirmed || c.Intent == nil || c.Intent.Epoch != t.Epoch:
-		return t.Candidate + " holds the term and has not confirmed its address", nil
+	case isOldTerm && term.Yield != nil:
+		return yieldProgress(term), nil
+	case isOldTerm && tp.isNew:
+		// The projector has handled the order without ordering a yield.
+		return "", tp.noEffect(result,
+			"the state had changed when the projector decided; see ?dryRun=true")
+	case !tp.isExpectedLeader(term.Candidate):
+		return "", tp.noEffect(result,
+			term.Candidate+" holds the term, as epoch "+strconv.FormatUint(term.Epoch, 10)+
+				"; the election chose it; repeat the order, or exclude candidates that must not lead")
+	case !term.Confirmed || c.Intent == nil || c.Intent.Epoch != term.Epoch:
+		return term.Candidate + " holds the term and has not confirmed its address", nil
 	}
-	if result.Published = isPublished(v, tp.event); !result.Published {
-		return t.Candidate + " is confirmed, but not all targets show it: " + outOfSyncTargets(result.Targets), nil
+
+	result.Published = isPublished(v, tp.event)
+	if !result.Published {
+		return term.Candidate + " is confirmed, but not all targets show it: " +
+			outOfSyncTargets(result.Targets), nil
 	}
 	return "", nil
 }
 
-// isPending reports whether the projector has not carried out the order yet.
+// isPending reports whether the projector has yet to act on the order. A
+// repeated order waits for any pending transfer, since that has the sequence of
+// the original.
 func (tp *transferProgress) isPending(c *view.Component) bool {
 	if c.Handover == nil || c.Handover.Transfer == nil {
 		return false
@@ -99,12 +131,13 @@ func (tp *transferProgress) isExpectedLeader(candidate string) bool {
 	return candidate == tp.to
 }
 
-func yieldProgress(t *view.Term) string {
-	text := t.Candidate + " was ordered by record " + strconv.FormatUint(t.Yield.Sequence, 10) + " to yield"
-	if t.Yield.To != "" {
-		text += " to " + t.Yield.To
+func yieldProgress(term *view.Term) string {
+	text := term.Candidate + " was ordered by record " +
+		strconv.FormatUint(term.Yield.Sequence, 10) + " to yield"
+	if term.Yield.To != "" {
+		text += " to " + term.Yield.To
 	}
-	if t.Released {
+	if term.Released {
 		return text + ", and has released; its term is still open"
 	}
 	return text + ", and has not released yet"
@@ -112,18 +145,19 @@ func yieldProgress(t *view.Term) string {
 
 // noEffect returns the error for a transfer that has failed.
 func (tp *transferProgress) noEffect(result *api.Order, why string) error {
-	r := newProblem(http.StatusConflict, "overtaken", fmt.Sprintf("the order of record %d failed: %s", tp.sequence, why))
-	r.Events = []api.Ack{result.Ack}
-	return r
+	problem := newProblem(http.StatusConflict, "overtaken",
+		fmt.Sprintf("the order of record %d failed: %s", tp.sequence, why))
+	problem.Events = []api.Ack{result.Ack}
+	return problem
 }
 
 // outOfSyncTargets lists the targets that don't show the current leader info.
 func outOfSyncTargets(targets []api.TargetState) string {
-	var words []string
+	var descriptions []string
 	for _, t := range targets {
 		if t.State != view.InSync && t.State != compare.Observed {
-			words = append(words, strings.TrimSuffix(t.Name+" "+t.State+" "+t.Error, " "))
+			descriptions = append(descriptions, strings.TrimSuffix(t.Name+" "+t.State+" "+t.Error, " "))
 		}
 	}
-	return joinWords(words)
+	return joinWords(descriptions)
 }

@@ -18,15 +18,19 @@ import (
 //go:embed assets
 var assets embed.FS
 
-// page is the web page at /. Its scripts make the views in the browser, and
-// follow the journal. Without scripts it has the views as tables.
+// page is the web interface at /. Its files are embedded in the binary. With
+// JavaScript, the browser draws the interface from the API and updates it live.
+// The server also renders the content as plain tables, so that the page works
+// without JavaScript.
 type page struct {
 	template *template.Template
 	scripts  []string // preloaded, to save a round trip for each level of imports
 }
 
 func newPage() (*page, error) {
-	// These would break a line, hide, or reverse other text.
+	// Names and reasons come from clients. html/template escapes markup, but
+	// not control and bidirectional characters, which could break a line, or
+	// hide or reverse other text. The function "text" makes them visible.
 	controls := regexp.MustCompile(`[\p{Cc}\x{2028}-\x{202e}\x{2066}-\x{2069}]`)
 	escape := func(c string) string { return strings.Trim(strconv.QuoteToASCII(c), `"`) }
 	t, err := template.New("page.html").Funcs(template.FuncMap{
@@ -36,37 +40,50 @@ func newPage() (*page, error) {
 	if err != nil {
 		return nil, fmt.Errorf("parse the templates of the web page: %w", err)
 	}
+
 	scripts, err := fs.Glob(assets, "assets/*.js")
 	if err != nil {
 		return nil, fmt.Errorf("list the scripts of the web page: %w", err)
 	}
-	return &page{t, scripts}, nil
+	return &page{template: t, scripts: scripts}, nil
 }
 
 // contentPolicy lets the page load only the server's own script, style and
 // image.
-const contentPolicy = "default-src 'none'; script-src 'self'; style-src 'self'; connect-src 'self'; img-src 'self'; " +
-	"base-uri 'none'; form-action 'self'; frame-ancestors 'none'"
+const contentPolicy = "default-src 'none'; script-src 'self'; style-src 'self'; " +
+	"connect-src 'self'; img-src 'self'; base-uri 'none'; form-action 'self'; frame-ancestors 'none'"
 
-// index serves GET /, the web page. A problem with the tables is a part of the
-// page, so that its scripts load and can wait for the end of an outage.
+// index serves GET /, the web page. If the tables cannot be filled, it shows
+// the error within the page rather than failing the request, so that the
+// scripts still load and can wait for the end of an outage.
 func (s *Server) index(w http.ResponseWriter, r *http.Request) error {
 	query := r.URL.Query()
-	maps.DeleteFunc(query, func(_ string, values []string) bool { return values[0] == "" }) // from forms
-	after, err := parseGroupsPlace(query)
+	// Forms submit their empty fields too. Treat those as absent.
+	maps.DeleteFunc(query, func(_ string, values []string) bool { return values[0] == "" })
+	after, err := parseGroupsPosition(query)
 	if err != nil {
 		return err
 	}
+
 	data := pageData{Query: query, Scripts: s.page.scripts, Title: "Leaders"}
-	m, err := s.requestedView(r.Context(), query)
+	reader, err := s.requestedView(r.Context(), query)
 	if err != nil {
-		data.Stale, m = toProblem(r.Context(), s.log, err).Detail, s.currentView()
+		// Fall back to the latest state known here, with a warning.
+		data.Stale = toProblem(r.Context(), s.log, err).Detail
+		reader = s.currentView()
 		query.Del("at")
 	}
-	scope := groupsScope{group: query.Get("group"), component: query.Get("component"), after: after, limit: maxPageGroups}
-	if err := s.fillTables(r, m, scope, &data); err != nil {
+	scope := groupsScope{
+		group:     query.Get("group"),
+		component: query.Get("component"),
+		after:     after,
+		limit:     maxPageGroups,
+	}
+	if err := s.fillTables(r, reader, scope, &data); err != nil {
 		data.Problem = toProblem(r.Context(), s.log, err).Detail
 	}
+
+	// Render into a buffer, so that a failure can still set the status.
 	var b bytes.Buffer
 	if err := s.page.template.Execute(&b, &data); err != nil {
 		return fmt.Errorf("render the web page: %w", err)
@@ -87,13 +104,19 @@ func setPageHeaders(w http.ResponseWriter, contentType string) {
 
 // asset serves GET /assets/{name}, the files of the web page.
 func (s *Server) asset(w http.ResponseWriter, r *http.Request) error {
-	types := map[string]string{".js": "text/javascript; charset=utf-8", ".css": "text/css; charset=utf-8", ".svg": "image/svg+xml"}
+	types := map[string]string{
+		".js":  "text/javascript; charset=utf-8",
+		".css": "text/css; charset=utf-8",
+		".svg": "image/svg+xml",
+	}
+
 	name := r.PathValue("name")
 	contentType := types[path.Ext(name)]
 	text, err := assets.ReadFile("assets/" + name)
 	if err != nil || contentType == "" {
 		return newProblem(http.StatusNotFound, "no-route", "there is no such asset")
 	}
+
 	setPageHeaders(w, contentType)
 	_, _ = w.Write(text)
 	return nil

@@ -20,14 +20,21 @@ import (
 // Limits of the tables. They are small because browsers with JavaScript wait
 // for the tables too.
 const (
-	maxPageGroups  = 200
-	maxTableLanes  = 10
-	maxTableTerms  = 5   // of each lane
-	maxOwnTerms    = 20  // on the page of a component
-	minSearchMatch = 100 // a search reads pages until it has so many rows
+	maxPageGroups     = 200
+	maxTableLanes     = 10  // components in the timeline
+	maxTableTerms     = 5   // for each of these components
+	maxComponentTerms = 20  // on the page of a component
+	minSearchMatch    = 100 // a search reads pages until it has so many rows
 )
 
-// pageData is the input of the templates.
+// pageData is the input of the HTML templates, which render the web page as
+// plain tables for browsers without JavaScript. The query selects one of four
+// screens, and only the fields for that screen are filled:
+//
+//	?record=N            one record: Record
+//	?group=G&component=C one component: Rows, Candidates, Why, Lanes
+//	?view=timeline       recent terms of many components: Lanes
+//	otherwise            the overview: Groups, Rows, Candidates
 type pageData struct {
 	Query    url.Values // without empty parameters
 	Scripts  []string
@@ -43,7 +50,7 @@ type pageData struct {
 	Why        *why.Answer
 	Lanes      []termsTable
 	Record     *api.Record
-	Next       string // cursor of the next page; empty: this is the last one
+	Next       string // cursor of the next page, if there is one
 }
 
 // termsTable has the newest terms of a component.
@@ -53,14 +60,15 @@ type termsTable struct {
 	HasOlder         bool
 }
 
-// Keep returns some parameters of the request.
+// Keep returns a copy of the query with only the named parameters.
 func (d *pageData) Keep(names ...string) url.Values {
 	kept := maps.Clone(d.Query)
 	maps.DeleteFunc(kept, func(name string, _ []string) bool { return !slices.Contains(names, name) })
 	return kept
 }
 
-// Link returns the address of another view at the same moment.
+// Link returns the URL of another screen, given as pairs of parameter names and
+// values. It preserves ?at=, so that the reader stays at the same moment.
 func (d *pageData) Link(namesAndValues ...string) string {
 	query := d.Keep("at")
 	for pair := range slices.Chunk(namesAndValues, 2) {
@@ -69,49 +77,61 @@ func (d *pageData) Link(namesAndValues ...string) string {
 	return "/?" + query.Encode()
 }
 
-// Change returns the address of this view with one parameter changed.
+// Change returns the URL of this screen with one parameter changed.
 func (d *pageData) Change(name, value string) string {
 	query := maps.Clone(d.Query)
 	query.Set(name, value)
 	return "/?" + query.Encode()
 }
 
-// fillTables adds the tables of the view that the query selects.
-func (s *Server) fillTables(r *http.Request, m *viewReader, sc groupsScope, d *pageData) error {
-	m.read(func(v *view.View, _ time.Time, _ view.Liveness) { d.Sequence = v.Sequence() })
+// fillTables fills d for the screen that the query selects.
+func (s *Server) fillTables(r *http.Request, reader *viewReader, scope groupsScope, d *pageData) error {
+	reader.read(func(v *view.View, _ time.Time, _ view.Liveness) { d.Sequence = v.Sequence() })
 	switch {
 	case d.Query.Has("record"):
 		return s.fillRecord(r, d)
-	case sc.group != "" && sc.component != "":
-		return s.fillComponent(r.Context(), m, sc, d)
+	case scope.group != "" && scope.component != "":
+		return s.fillComponent(r.Context(), reader, scope, d)
 	case d.Query.Get("view") == "timeline":
-		return s.fillTimeline(r.Context(), m, sc, d)
+		return s.fillTimeline(r.Context(), reader, scope, d)
 	}
-	return s.fillOverview(m, sc, d)
+	return s.fillOverview(reader, scope, d)
 }
 
-func (s *Server) fillOverview(m *viewReader, sc groupsScope, d *pageData) (err error) {
-	f := rowFilter{strings.Fields(strings.ToLower(d.Query.Get("q"))), d.Query.Get("state")}
+// fillOverview lists components and candidates, with the most urgent components
+// first. A search may match little on one page of groups, so it continues
+// through further pages.
+func (s *Server) fillOverview(reader *viewReader, scope groupsScope, d *pageData) (err error) {
+	f := rowFilter{
+		words: strings.Fields(strings.ToLower(d.Query.Get("q"))),
+		state: d.Query.Get("state"),
+	}
 	for {
-		page, unknown := s.listGroups(m, sc)
-		if unknown != nil {
-			return unknown
+		page, notFound := s.listGroups(reader, scope)
+		if notFound != nil {
+			return notFound
 		}
 		for _, g := range page.Groups {
 			d.addGroup(g, f)
 		}
-		if d.Next = page.Next; d.Next == "" || f.isEmpty() || len(d.Rows)+len(d.Candidates) >= minSearchMatch {
+
+		d.Next = page.Next
+		if d.Next == "" || f.isEmpty() || len(d.Rows)+len(d.Candidates) >= minSearchMatch {
 			break
 		}
-		if sc.after, err = parseGroupsPlace(url.Values{"cursor": {d.Next}}); err != nil {
+		if scope.after, err = parseGroupsPosition(url.Values{"cursor": {d.Next}}); err != nil {
 			return err
 		}
 	}
-	slices.SortStableFunc(d.Rows, func(a, b api.Row) int { return cmp.Compare(urgencyOf(&b), urgencyOf(&a)) })
+
+	slices.SortStableFunc(d.Rows, func(a, b api.Row) int {
+		return cmp.Compare(urgencyOf(&b), urgencyOf(&a))
+	})
 	switch {
 	case len(d.Rows)+len(d.Candidates) > 0 || d.Next != "":
 	case f.isEmpty():
-		d.Empty = "The journal has no components yet. Try: journald publish grant demo/web candidate=web-1 session=S1"
+		d.Empty = "The journal has no components yet. " +
+			"Try: journald publish grant demo/web candidate=web-1 session=S1"
 	default:
 		d.Empty = "Nothing matches the search."
 	}
@@ -124,9 +144,9 @@ func (d *pageData) addGroup(g api.GroupRow, f rowFilter) {
 			d.Rows = append(d.Rows, row)
 		}
 	}
-	for _, k := range g.Candidates {
-		if f.state == "" && f.matches(k.Group+"/"+k.Name+" "+k.Address) {
-			d.Candidates = append(d.Candidates, k)
+	for _, candidate := range g.Candidates {
+		if f.state == "" && f.matches(candidate.Group+"/"+candidate.Name+" "+candidate.Address) {
+			d.Candidates = append(d.Candidates, candidate)
 		}
 	}
 	if len(g.Remarks()) > 0 && f.matches(g.Name) {
@@ -134,17 +154,19 @@ func (d *pageData) addGroup(g api.GroupRow, f rowFilter) {
 	}
 }
 
-// rowFilter is the search of the page.
+// rowFilter is the input of the search form.
 type rowFilter struct {
-	words []string
-	state string
+	words []string // in lower case; all of them must occur
+	state string   // "look" (needs attention), "leaderless", "unknown", or "" for any
 }
 
 func (f rowFilter) isEmpty() bool { return len(f.words) == 0 && f.state == "" }
 
 func (f rowFilter) matches(text string) bool {
 	text = strings.ToLower(text)
-	return !slices.ContainsFunc(f.words, func(word string) bool { return !strings.Contains(text, word) })
+	return !slices.ContainsFunc(f.words, func(word string) bool {
+		return !strings.Contains(text, word)
+	})
 }
 
 func (f rowFilter) selects(row *api.Row) bool {
@@ -154,6 +176,7 @@ func (f rowFilter) selects(row *api.Row) bool {
 		f.state == "unknown" && row.UnobservedSince.IsZero():
 		return false
 	}
+
 	text := row.Group + "/" + row.Component + " " + row.Candidate
 	if row.Leader != nil {
 		text += " " + row.Leader.Address
@@ -161,10 +184,10 @@ func (f rowFilter) selects(row *api.Row) bool {
 	return f.matches(text)
 }
 
-// Results of urgencyOf.
+// Results of urgencyOf, from the least to the most urgent.
 const (
 	rowFine = iota
-	rowNeedsLook
+	rowNeedsAttention
 	rowLeaderless
 )
 
@@ -173,54 +196,79 @@ func urgencyOf(row *api.Row) int {
 	case state == "vacant", state == "released", state == "lapsed":
 		return rowLeaderless
 	case state == "unknown", len(row.Remarks()) > 0:
-		return rowNeedsLook
+		return rowNeedsAttention
 	}
 	return rowFine
 }
 
-func (s *Server) fillComponent(ctx context.Context, m *viewReader, sc groupsScope, d *pageData) (err error) {
-	d.Title = sc.group + "/" + sc.component
-	if err := s.fillOverview(m, sc, d); err != nil || d.Stale != "" {
+// fillComponent shows one component with its candidates, the explanation of its
+// leader, and its recent terms. If the view is stale, the journal may be
+// unreachable, so it shows only the component's row.
+func (s *Server) fillComponent(
+	ctx context.Context, reader *viewReader, scope groupsScope, d *pageData,
+) (err error) {
+	d.Title = scope.group + "/" + scope.component
+	if err := s.fillOverview(reader, scope, d); err != nil || d.Stale != "" {
 		return err
 	}
-	m.read(func(v *view.View, now time.Time, live view.Liveness) {
-		g := v.Group(sc.group)
-		d.Candidates = componentState(g, g.Components[sc.component], now, live).Candidates
+
+	reader.read(func(v *view.View, now time.Time, live view.Liveness) {
+		g := v.Group(scope.group)
+		d.Candidates = componentState(g, g.Components[scope.component], now, live).Candidates
 	})
-	of := componentKey{sc.group, sc.component}
-	if d.Why, err = s.explain(ctx, m, of, ""); err != nil {
+	key := componentKey{scope.group, scope.component}
+	if d.Why, err = s.explain(ctx, reader, key, ""); err != nil {
 		return err
 	}
-	return s.addTerms(ctx, m, of, maxOwnTerms, d)
+	return s.addTerms(ctx, reader, key, maxComponentTerms, d)
 }
 
-func (s *Server) fillTimeline(ctx context.Context, m *viewReader, sc groupsScope, d *pageData) (err error) {
+// fillTimeline lists the recent terms of a page of components.
+func (s *Server) fillTimeline(
+	ctx context.Context, reader *viewReader, scope groupsScope, d *pageData,
+) (err error) {
 	d.Title = "Timeline"
-	q := &timelineQuery{group: sc.group, afterGroup: sc.after.group, afterComponent: sc.after.component, limit: maxTableLanes}
+	q := &timelineQuery{
+		group:          scope.group,
+		afterGroup:     scope.after.group,
+		afterComponent: scope.after.component,
+		limit:          maxTableLanes,
+	}
 	var lanes []api.Lane
-	m.read(func(v *view.View, _ time.Time, _ view.Liveness) { lanes, err = s.emptyLanes(v, q) })
+	reader.read(func(v *view.View, _ time.Time, _ view.Liveness) { lanes, err = s.emptyLanes(v, q) })
 	if err != nil || d.Stale != "" {
 		return err
 	}
+
 	if len(lanes) > maxTableLanes {
 		lanes = lanes[:maxTableLanes]
 		last := lanes[maxTableLanes-1]
-		d.Next = groupsPlace{group: last.Group, continues: true, component: last.Component}.cursor()
+		d.Next = groupsPosition{group: last.Group, continues: true, component: last.Component}.cursor()
 	}
 	for _, lane := range lanes {
-		if err := s.addTerms(ctx, m, componentKey{lane.Group, lane.Component}, maxTableTerms, d); err != nil {
+		if err := s.addTerms(ctx, reader, componentKey{lane.Group, lane.Component}, maxTableTerms, d); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func (s *Server) addTerms(ctx context.Context, m *viewReader, of componentKey, limit int, d *pageData) (err error) {
-	all, hasOlder := m.rememberedTerms(&api.Leader{Group: of.group, Component: of.component}, 0)
-	table := termsTable{Group: of.group, Component: of.component, HasOlder: hasOlder || len(all) > limit}
-	shown := all[:min(len(all), limit)]
-	if table.Terms = s.indexedTerms(of, shown); table.Terms == nil {
-		table.Terms, err = s.describeTerms(ctx, shown)
+// addTerms adds a table with up to limit of a component's newest terms. It
+// reads the journal only if the timeline index lacks some of them.
+func (s *Server) addTerms(
+	ctx context.Context, reader *viewReader, key componentKey, limit int, d *pageData,
+) (err error) {
+	all, hasOlder := reader.rememberedTerms(&api.Leader{Group: key.group, Component: key.component}, 0)
+	table := termsTable{
+		Group:     key.group,
+		Component: key.component,
+		HasOlder:  hasOlder || len(all) > limit,
+	}
+
+	newest := all[:min(len(all), limit)]
+	table.Terms = s.indexedTerms(key, newest)
+	if table.Terms == nil {
+		table.Terms, err = s.describeTerms(ctx, newest)
 	}
 	d.Lanes = append(d.Lanes, table)
 	return err
@@ -228,20 +276,28 @@ func (s *Server) addTerms(ctx context.Context, m *viewReader, of componentKey, l
 
 // indexedTerms describes consecutive terms without reading records. It returns
 // nil if the index lacks one.
-func (s *Server) indexedTerms(of componentKey, terms []view.Session) (out []api.Term) {
+func (s *Server) indexedTerms(key componentKey, terms []view.Session) (out []api.Term) {
 	if len(terms) == 0 {
 		return nil
 	}
+
 	var r timeline.Range
-	r.From.Sequence, r.To.Sequence = terms[len(terms)-1].Epoch, terms[0].Epoch
-	lane := api.Lane{Group: of.group, Component: of.component}
-	if s.timelines.live.FillLane(&lane, r); len(lane.Terms) < len(terms) {
+	r.From.Sequence = terms[len(terms)-1].Epoch // terms has the newest first
+	r.To.Sequence = terms[0].Epoch
+	lane := api.Lane{Group: key.group, Component: key.component}
+	s.timelines.live.FillLane(&lane, r)
+	if len(lane.Terms) < len(terms) {
 		return nil
 	}
+
 	for i, t := range lane.Terms[:len(terms)] {
 		out = append(out, api.Term{Epoch: t.Epoch, Candidate: t.Candidate, Since: t.Since})
-		if terms[i].Ended != 0 { // at the requested moment
-			out[i].Ended, out[i].EndSequence, out[i].Reason = t.Ended, t.EndSequence, t.Reason
+		// The index knows the present. On a page about the past, a term that
+		// was still open then must not show its end.
+		if terms[i].Ended != 0 {
+			out[i].Ended = t.Ended
+			out[i].EndSequence = t.EndSequence
+			out[i].Reason = t.Reason
 		}
 	}
 	return out
@@ -254,9 +310,9 @@ func (s *Server) fillRecord(r *http.Request, d *pageData) error {
 	if err != nil {
 		return err
 	}
-	shown, err := s.recordsWithVerdicts(r.Context(), []journal.Record{*found})
+	described, err := s.recordsWithVerdicts(r.Context(), []journal.Record{*found})
 	if err == nil {
-		d.Record = &shown[0]
+		d.Record = &described[0]
 	}
 	return err
 }

@@ -17,37 +17,45 @@ import (
 	"github.com/leadership-journal/journald/journal"
 )
 
-// problemError is an error with the response for the client, as problem+json.
+// problemError is an error that carries its own HTTP response, in the format
+// application/problem+json (RFC 9457). Handlers return errors rather than
+// writing them; toProblem converts any error into a problemError.
 type problemError struct {
 	api.Problem
-	code       string
-	retryAfter time.Duration
-	cause      error
-	order      *refusedOrder // see traceRefusal
+	code       string        // short name of the problem, such as bad-query
+	retryAfter time.Duration // if positive, sent as Retry-After
+	cause      error         // never sent to the client
+	order      *refusedOrder // if set, the refusal is recorded in the journal
 }
 
-func (r *problemError) Error() string { return r.code + ": " + r.Detail }
+func (p *problemError) Error() string { return p.code + ": " + p.Detail }
 
-func (r *problemError) Unwrap() error { return r.cause }
+func (p *problemError) Unwrap() error { return p.cause }
 
 func newProblem(status int, code, detail string) *problemError {
-	return &problemError{code: code, Problem: api.Problem{
-		Type: api.ProblemPrefix + code, Title: http.StatusText(status), Status: status, Detail: detail,
-	}}
+	return &problemError{
+		code: code,
+		Problem: api.Problem{
+			Type:   api.ProblemPrefix + code,
+			Title:  http.StatusText(status),
+			Status: status,
+			Detail: detail,
+		},
+	}
 }
 
 // badQuery returns the error for an invalid query parameter.
 func badQuery(name, problem string) *problemError {
-	r := newProblem(http.StatusBadRequest, "bad-query", "the query parameter "+name+" "+problem)
-	r.Errors = []api.FieldError{{Field: name, Problem: problem}}
-	return r
+	p := newProblem(http.StatusBadRequest, "bad-query", "the query parameter "+name+" "+problem)
+	p.Errors = []api.FieldError{{Field: name, Problem: problem}}
+	return p
 }
 
 // badHeader returns the error for an invalid header.
 func badHeader(name, problem string) *problemError {
-	r := newProblem(http.StatusBadRequest, "bad-query", "the header "+name+" "+problem)
-	r.Errors = []api.FieldError{{Field: name, Problem: problem}}
-	return r
+	p := newProblem(http.StatusBadRequest, "bad-query", "the header "+name+" "+problem)
+	p.Errors = []api.FieldError{{Field: name, Problem: problem}}
+	return p
 }
 
 // invalidEvents returns the error that lists the problems of events.
@@ -55,35 +63,42 @@ func invalidEvents(errs ...indexedError) *problemError {
 	return invalidFields("invalid-event", errs...)
 }
 
-// invalidFields returns a problem that lists the errors of fields.
+// invalidFields returns a 400 that lists each invalid field, and repeats the
+// first one as its detail. errs must not be empty.
 func invalidFields(code string, errs ...indexedError) *problemError {
-	r := newProblem(http.StatusBadRequest, code, "")
+	p := newProblem(http.StatusBadRequest, code, "")
 	for _, e := range errs {
-		for _, one := range errtext.Split(e.err) {
-			f := api.FieldError{Field: "event", Problem: one.Error()}
-			if field, ok := errors.AsType[*journal.FieldError](one); ok {
+		for _, err := range errtext.Split(e.err) {
+			f := api.FieldError{Field: "event", Problem: err.Error()}
+			if field, ok := errors.AsType[*journal.FieldError](err); ok {
 				f.Field, f.Problem = field.Field, field.Problem
 			}
-			if e.index >= 0 {
+			if e.index != noIndex {
 				f.Index = &e.index
 			}
-			r.Errors = append(r.Errors, f)
+			p.Errors = append(p.Errors, f)
 		}
 	}
-	if len(r.Errors) > maxFieldErrors {
-		r.Errors = r.Errors[:maxFieldErrors]
+	if len(p.Errors) > maxFieldErrors {
+		p.Errors = p.Errors[:maxFieldErrors]
 	}
-	if first := r.Errors[0]; first.Index != nil {
-		r.Detail = "nothing was stored; event " + strconv.Itoa(*first.Index) + ": " + first.Field + ": " + first.Problem
+
+	if first := p.Errors[0]; first.Index != nil {
+		p.Detail = "nothing was stored; event " + strconv.Itoa(*first.Index) + ": " + first.Field +
+			": " + first.Problem
 	} else {
-		r.Detail = first.Field + ": " + first.Problem
+		p.Detail = first.Field + ": " + first.Problem
 	}
-	return r
+	return p
 }
 
 // maxFieldErrors limits the errors that one answer lists.
 const maxFieldErrors = 20
 
+// noIndex is the index of an error that is not about one event of a list.
+const noIndex = -1
+
+// indexedError is an error with the position of its event in the request.
 type indexedError struct {
 	index int
 	err   error
@@ -92,44 +107,53 @@ type indexedError struct {
 // toProblem converts an error into the response for the client. An unexpected
 // error is logged, and the response has no details of it.
 func toProblem(ctx context.Context, logger *slog.Logger, err error) *problemError {
-	if r, ok := errors.AsType[*problemError](err); ok {
-		return r
+	if p, ok := errors.AsType[*problemError](err); ok {
+		return p
 	}
 	if _, ok := errors.AsType[*http.MaxBytesError](err); ok {
 		return newProblem(http.StatusRequestEntityTooLarge, "too-large",
-			"the body has more than "+strconv.Itoa(maxBody>>20)+" MiB; nothing was stored; send it in parts")
+			"the body has more than "+strconv.Itoa(maxBody>>20)+
+				" MiB; nothing was stored; send it in parts")
 	}
+
 	switch {
 	case errors.Is(err, journal.ErrInvalid):
-		return invalidEvents(indexedError{-1, err})
+		return invalidEvents(indexedError{noIndex, err})
 	case errors.Is(err, journal.ErrFull):
-		return newProblem(http.StatusInsufficientStorage, "journal-full", "the journal is full; raise nats.maxBytes")
+		return newProblem(http.StatusInsufficientStorage, "journal-full",
+			"the journal is full; raise nats.maxBytes")
 	case errors.Is(err, journal.ErrHole):
 		logger.ErrorContext(ctx, "the journal has a hole", "error", err)
 		return newProblem(http.StatusInternalServerError, "journal-hole", err.Error())
 	case errors.Is(err, journal.ErrNoSpace):
 		return unavailable("the journal's disk is full: make room; journald then exits and has to be restarted")
 	case ctx.Err() != nil:
-		return newProblem(http.StatusGatewayTimeout, "timeout", "the request ended before its result was known; "+resendAdvice)
+		return newProblem(http.StatusGatewayTimeout, "timeout",
+			"the request ended before its result was known; "+resendAdvice)
 	}
+
 	logger.ErrorContext(ctx, "request failed", "error", err)
 	return unavailable("the journal can't be reached")
 }
 
-func unavailable(why string) *problemError {
-	r := newProblem(http.StatusServiceUnavailable, "unavailable", why+"; "+resendAdvice)
-	r.retryAfter = time.Second
-	return r
+// unavailable returns a 503 that asks the client to retry.
+func unavailable(reason string) *problemError {
+	p := newProblem(http.StatusServiceUnavailable, "unavailable", reason+"; "+resendAdvice)
+	p.retryAfter = time.Second
+	return p
 }
 
+// resendAdvice is for failures after which the outcome of an append is unknown.
+// Resending is safe because the journal deduplicates events by their ids.
 const resendAdvice = "events may or may not be stored: send them again with the same ids"
 
-func (r *problemError) write(w http.ResponseWriter) {
+func (p *problemError) write(w http.ResponseWriter) {
 	w.Header().Set("Content-Type", "application/problem+json")
-	if r.retryAfter > 0 {
-		w.Header().Set("Retry-After", strconv.Itoa(int(r.retryAfter.Seconds()+0.999)))
+	if p.retryAfter > 0 {
+		seconds := int(p.retryAfter.Seconds() + 0.999) // rounded up
+		w.Header().Set("Retry-After", strconv.Itoa(seconds))
 	}
-	writeBody(w, r.Status, &r.Problem)
+	writeBody(w, p.Status, &p.Problem)
 }
 
 // writeJSON answers with a JSON body.
@@ -145,6 +169,7 @@ func writeBody(w http.ResponseWriter, status int, body any) {
 		http.Error(w, "this answer can't be written as JSON", http.StatusInternalServerError)
 		return
 	}
+
 	w.Header().Set("Content-Length", strconv.Itoa(len(text)+1))
 	w.Header().Set("Cache-Control", "no-store")
 	w.WriteHeader(status)

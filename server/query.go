@@ -14,14 +14,16 @@ import (
 	"github.com/leadership-journal/journald/replay"
 )
 
-func checkParameter(name string, times int, known []string) error {
+// checkParameter returns an error if a query parameter is not among the known
+// ones, or occurs more than once.
+func checkParameter(name string, count int, known []string) error {
 	if !slices.Contains(known, name) {
 		if len(known) == 0 {
 			return badQuery(name, "is unknown; this route has no parameters")
 		}
 		return badQuery(name, "is unknown; known are "+joinWords(known)+nearest.Hint(name, known))
 	}
-	if times > 1 {
+	if count > 1 {
 		return badQuery(name, "is set more than once")
 	}
 	return nil
@@ -54,54 +56,69 @@ func parseTimeout(query url.Values) (time.Duration, error) {
 	}
 	timeout, err := time.ParseDuration(text)
 	if err != nil || timeout <= 0 || timeout > maxWaitTimeout {
-		return 0, badQuery("timeout", "is not a duration of at most "+maxWaitTimeout.String()+"; write it like 30s")
+		return 0, badQuery("timeout",
+			"is not a duration of at most "+maxWaitTimeout.String()+"; write it like 30s")
 	}
 	return timeout, nil
 }
 
-// parsePlace returns the position in the journal that a query parameter states:
+// parsePosition returns the position in the journal that a query parameter states:
 // an RFC 3339 time, a duration before now (-15m) or a sequence (seq:N).
-func parsePlace(name, text string, now time.Time) (replay.Position, error) {
-	place, err := replay.ParsePosition(text, now)
+func parsePosition(name, text string, now time.Time) (replay.Position, error) {
+	position, err := replay.ParsePosition(text, now)
 	if err != nil && strings.Contains(text, " ") {
-		return place, badQuery(name, strconv.Quote(text)+" has a blank: a + in a query means one; write it as %2B")
+		// Most likely the + of a time zone offset was decoded as a space.
+		return position, badQuery(name,
+			strconv.Quote(text)+" has a blank: a + in a query means one; write it as %2B")
 	}
 	if err != nil {
-		return place, badQuery(name, err.Error())
+		return position, badQuery(name, err.Error())
 	}
-	return place, nil
+	return position, nil
 }
 
-// encodeCursor returns a text for a position in a list. Clients send it back to
-// get the next page.
-func encodeCursor(place string) string { return base64.RawURLEncoding.EncodeToString([]byte(place)) }
+// encodeCursor turns a position in a list into an opaque cursor. A response has
+// it in the field next, and the client sends it back as ?cursor= to get the
+// next page. The server thus keeps no state between pages.
+func encodeCursor(position string) string {
+	return base64.RawURLEncoding.EncodeToString([]byte(position))
+}
 
+// decodeCursor returns the position in ?cursor=, or "" for the first page.
 func decodeCursor(query url.Values) (string, error) {
-	place, err := base64.RawURLEncoding.DecodeString(query.Get("cursor"))
+	position, err := base64.RawURLEncoding.DecodeString(query.Get("cursor"))
 	if err != nil {
-		return "", badQuery("cursor", "is not a value of next from an earlier answer")
+		return "", badCursor()
 	}
-	return string(place), nil
+	return string(position), nil
 }
 
+// sequenceCursor decodes a cursor that holds a journal sequence. It returns 0
+// for the first page.
 func sequenceCursor(query url.Values) (uint64, error) {
-	place, err := decodeCursor(query)
-	if err != nil || place == "" {
+	position, err := decodeCursor(query)
+	if err != nil || position == "" {
 		return 0, err
 	}
-	n, err := strconv.ParseUint(place, 10, 64)
+	n, err := strconv.ParseUint(position, 10, 64)
 	if err != nil {
-		return 0, badQuery("cursor", "is not a value of next from an earlier answer")
+		return 0, badCursor()
 	}
 	return n, nil
 }
 
-// parseQuery returns the query parameters. Unknown and repeated ones are an
-// error.
+func badCursor() *problemError {
+	return badQuery("cursor", "is not a value of next from an earlier answer")
+}
+
+// parseQuery parses a query string strictly: unknown and repeated parameters
+// are errors. Otherwise a typo such as ?dryrun=true would be ignored, and the
+// request would do something that the client did not intend.
 func parseQuery(raw string, known ...string) (url.Values, error) {
 	query, err := url.ParseQuery(raw)
 	if err != nil {
-		return nil, newProblem(http.StatusBadRequest, "bad-query", "the query can't be read: it is not percent-encoded")
+		return nil, newProblem(http.StatusBadRequest, "bad-query",
+			"the query can't be read: it is not percent-encoded")
 	}
 	for name, values := range query {
 		if err := checkParameter(name, len(values), known); err != nil {
@@ -127,7 +144,7 @@ func parseBool(query url.Values, name string) (value bool, err error) {
 // none.
 func invalidName(errs ...error) error {
 	if err := errors.Join(errs...); err != nil {
-		return invalidFields("invalid-name", indexedError{-1, err})
+		return invalidFields("invalid-name", indexedError{noIndex, err})
 	}
 	return nil
 }

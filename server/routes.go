@@ -9,10 +9,15 @@ import (
 	"github.com/leadership-journal/journald/internal/access"
 )
 
-// route maps a method and a path to its handler.
+// handlerFunc is an HTTP handler that returns its error instead of writing it.
+// toHTTPHandler turns the error into the response.
+type handlerFunc = func(http.ResponseWriter, *http.Request) error
+
+// route maps a method and a path to a handler, and to the right that a client
+// needs for it. An empty right makes the route public.
 type route struct {
 	method, path string
-	handle       func(http.ResponseWriter, *http.Request) error
+	handle       handlerFunc
 	right        right
 }
 
@@ -20,14 +25,19 @@ func (rt *route) isStream() bool { return strings.HasSuffix(rt.path, "/watch") }
 
 func (rt *route) isHeartbeat() bool { return strings.HasSuffix(rt.path, "/alive") }
 
+// routes returns every route of the API. Tests check this table against
+// openapi.json and the documentation.
 func (s *Server) routes() []route {
 	const component = "/v1/groups/{group}/components/{component}"
 	return []route{
+		// The journal's records, and proofs of their integrity.
 		{"POST", "/v1/events", s.postEvents, right{access.Publish, eachEvent}},
 		{"GET", "/v1/events", s.getEvents, right{access.Read, named}},
 		{"GET", "/v1/events/{sequence}", s.getEvent, right{access.Read, wholeJournal}},
 		{"GET", "/v1/events/{sequence}/proof", s.getProof, right{access.Audit, wholeJournal}},
 		{"GET", "/v1/checkpoint", s.getCheckpoint, right{access.Audit, wholeJournal}},
+
+		// Groups, their candidates and their components.
 		{"GET", "/v1/groups", s.getGroups, right{access.Read, named}},
 		{"GET", "/v1/groups/{group}", s.getGroup, right{access.Read, named}},
 		{"PUT", "/v1/groups/{group}/candidates/{candidate}/alive", s.putAlive, right{access.Publish, ownCandidate}},
@@ -39,6 +49,8 @@ func (s *Server) routes() []route {
 		{"GET", component + "/leader/watch", s.watchLeader, right{access.Read, named}},
 		{"GET", component + "/history", s.getHistory, right{access.Read, named}},
 		{"GET", component + "/why", s.getWhy, right{access.Read, named}},
+
+		// Orders of operators.
 		{"POST", component + "/transfer", s.orderHandler("transfer"), right{access.Order, named}},
 		{"POST", "/v1/groups/{group}/exclude", s.orderHandler("exclude"), right{access.Order, named}},
 		{"POST", "/v1/groups/{group}/include", s.orderHandler("include"), right{access.Order, named}},
@@ -47,16 +59,22 @@ func (s *Server) routes() []route {
 		{"GET", "/v1/approvals", s.getApprovals, right{access.Read, eachEvent}},
 		{"POST", "/v1/approvals/{sequence}/approve", s.answerHandler("approve"), right{access.Order, eachEvent}},
 		{"POST", "/v1/approvals/{sequence}/reject", s.answerHandler("reject"), right{access.Order, eachEvent}},
+
+		// Signing in.
 		{"GET", "/v1/identity", s.getIdentity, right{}},
 		{"GET", "/auth/login", s.withProvider(beginSignIn), right{}},
 		{"GET", "/auth/callback", s.withProvider(finishSignIn), right{}},
 		{"POST", "/auth/logout", s.withProvider(signOut), right{}},
+
+		// Investigation and audit.
 		{"GET", "/v1/snapshots", s.getSnapshots, right{access.Audit, wholeJournal}},
 		{"GET", "/v1/snapshots/{sequence}", s.getSnapshot, right{access.Audit, wholeJournal}},
 		{"GET", "/v1/diff", s.getDiff, right{access.Read, named}},
 		{"GET", "/v1/timeline", s.getTimeline, right{access.Read, named}},
 		{"GET", "/v1/watch", s.watchEvents, right{access.Read, named}},
 		{"GET", "/v1/export", s.getExport, right{access.Audit, wholeJournal}},
+
+		// Operating this instance.
 		{"GET", "/livez", s.livez, right{}},
 		{"OPTIONS", "/livez", sameAsGet(s.livez), right{}},
 		{"GET", "/readyz", s.readyz, right{}},
@@ -64,6 +82,8 @@ func (s *Server) routes() []route {
 		{"GET", "/metrics", s.metrics, right{access.Read, wholeJournal}},
 		{"GET", "/openapi.json", s.openAPI, right{}},
 		{"POST", "/-/reload", s.reload, right{access.Admin, wholeJournal}},
+
+		// The web page.
 		{"GET", "/assets/{name}", s.asset, right{}},
 		{"GET", "/{$}", s.index, right{access.Read, wholeJournal}},
 	}
@@ -78,6 +98,9 @@ func (s *Server) mux() http.Handler {
 		mux.Handle(r.method+" "+r.path, s.toHTTPHandler(s.guard(r)))
 		methods[r.path] = append(methods[r.path], r.method)
 	}
+
+	// Replace the plain-text 405 and 404 of ServeMux with problem+json. These
+	// patterns have no method, so they match only if no route does.
 	for path, known := range methods {
 		mux.Handle(path, s.toHTTPHandler(methodNotAllowed(known)))
 	}
@@ -91,27 +114,28 @@ func (s *Server) mux() http.Handler {
 // for GET, with the allowed methods in addition. The load balancer HAProxy
 // sends OPTIONS by default ("option httpchk"), and treats a server as up if the
 // status is below 400.
-func sameAsGet(get func(http.ResponseWriter, *http.Request) error) func(http.ResponseWriter, *http.Request) error {
+func sameAsGet(get handlerFunc) handlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) error {
 		w.Header().Set("Allow", "GET, HEAD, OPTIONS")
 		return get(w, r)
 	}
 }
 
-func methodNotAllowed(known []string) func(http.ResponseWriter, *http.Request) error {
+func methodNotAllowed(known []string) handlerFunc {
 	allow := strings.Join(known, ", ")
 	if strings.Contains(allow, http.MethodGet) {
 		allow += ", HEAD"
 	}
 	return func(w http.ResponseWriter, r *http.Request) error {
 		w.Header().Set("Allow", allow)
-		return newProblem(http.StatusMethodNotAllowed, "method", r.Method+" is unknown; known are "+allow)
+		return newProblem(http.StatusMethodNotAllowed, "method",
+			r.Method+" is unknown; known are "+allow)
 	}
 }
 
 // toHTTPHandler returns an http.Handler. If handle returns an error, it sends
 // the error to the client.
-func (s *Server) toHTTPHandler(handle func(http.ResponseWriter, *http.Request) error) http.Handler {
+func (s *Server) toHTTPHandler(handle handlerFunc) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if err := handle(w, r); err != nil {
 			toProblem(r.Context(), s.log, err).write(w)
@@ -128,10 +152,12 @@ func (s *Server) metrics(w http.ResponseWriter, r *http.Request) error {
 // reload serves POST /-/reload. It reloads the configuration file.
 func (s *Server) reload(w http.ResponseWriter, r *http.Request) error {
 	if s.opts.Reload == nil {
-		return newProblem(http.StatusConflict, "no-file", "this instance runs without a configuration file")
+		return newProblem(http.StatusConflict, "no-file",
+			"this instance runs without a configuration file")
 	}
 	if err := s.opts.Reload(r.Context()); err != nil {
-		refusal := newProblem(http.StatusBadRequest, "bad-configuration", "the configuration in force stays: "+err.Error())
+		refusal := newProblem(http.StatusBadRequest, "bad-configuration",
+			"the configuration in force stays: "+err.Error())
 		refusal.cause = err
 		return refusal
 	}

@@ -43,9 +43,9 @@ type Options struct {
 	Reader    Reader
 	Projector *projector.Projector
 	Alive     Alive
-	Archive   Archive   // nil: historic views start at record 1
-	Seals     Seals     // nil: the journal isn't sealed
-	Key       *seal.Key // signs exports; nil: they are unsigned
+	Archive   Archive   // if nil, past states are replayed from record 1
+	Seals     Seals     // if nil, there are no checkpoints or proofs
+	Key       *seal.Key // signs exports; if nil, they are unsigned
 	Metrics   *Metrics
 	Gatherer  prometheus.Gatherer // metrics for /metrics
 	Logger    *slog.Logger
@@ -61,9 +61,8 @@ type Options struct {
 	// disk, and how that was verified.
 	Durability func() (verified bool, detail string)
 
-	// Access returns the identities and their rights, or nil if everybody
-	// may do everything. The server calls it for each request. If the
-	// function is nil, so is its result.
+	// Access returns the identities and their rights. The server calls it for
+	// each request. If it is nil or returns nil, everybody may do everything.
 	Access func() *access.Control
 
 	// Hosts are the names that requests on a loopback address may have,
@@ -85,7 +84,18 @@ func (o *Options) validate() error {
 	return nil
 }
 
-// Server answers the HTTP API. Create it with [New].
+// Server serves the HTTP API. Create it with [New].
+//
+// Writes and reads take different paths. A write appends events to the journal.
+// The projector follows the journal and applies each record to the view, the
+// state in memory from which most reads are answered:
+//
+//	POST --> journal --> projector --> view --> GET
+//	                         |
+//	                         +--> indexes and subscriptions --> streams
+//
+// The server never changes the current view itself. So any instance can accept
+// writes, and its reads may lag slightly behind them.
 type Server struct {
 	opts      Options
 	log       *slog.Logger
@@ -109,7 +119,7 @@ type Server struct {
 	refusalRecords traceBudget
 	appendOutage   atomic.Pointer[appendOutage] // see currentAppendOutage
 
-	// Shorter in tests.
+	// These are fields so that tests can shorten them.
 	writeTimeout       time.Duration
 	streamWriteTimeout time.Duration
 	appendTimeout      time.Duration
@@ -148,6 +158,7 @@ func New(ctx context.Context, opts Options) (*Server, error) {
 	if err != nil {
 		return nil, fmt.Errorf("server: %w", err)
 	}
+
 	s := &Server{
 		opts:           opts,
 		log:            opts.Logger,
@@ -178,9 +189,14 @@ func New(ctx context.Context, opts Options) (*Server, error) {
 	s.sampler = newSizeSampler(opts.Size, s.viewClock)
 	s.streamsCtx, s.endStreams = context.WithCancel(ctx)
 	s.handler = s.withMiddleware(s.mux())
+
+	// Have the projector report each record that it applies.
 	opts.Projector.Tap(s.subscriptions.recordApplied)
 	opts.Projector.Tap(s.leaderTopics.recordApplied)
-	opts.Projector.Read(func(v *view.View) { s.targetTallies, s.feed = newTargetTallies(v), newRecordFeed(v) })
+	opts.Projector.Read(func(v *view.View) {
+		s.targetTallies = newTargetTallies(v)
+		s.feed = newRecordFeed(v)
+	})
 	opts.Projector.Tap(s.targetTallies.recordApplied)
 	opts.Projector.Tap(s.feed.recordApplied)
 	s.timelines = newTimelineIndexes(opts.Projector, s.historicViews)
@@ -200,23 +216,34 @@ const (
 	writeTimeout    = 30 * time.Second
 	idleTimeout     = 2 * time.Minute
 	shutdownTimeout = 10 * time.Second
+
+	maxHeaderBytes = 64 << 10
 )
 
 // Serve answers requests on a listener until ctx ends. Requests in progress
 // then have 10 s to finish. Serve closes the listener.
 func (s *Server) Serve(ctx context.Context, listener net.Listener) error {
 	httpServer := &http.Server{
-		Handler: s.handler, ReadHeaderTimeout: headerTimeout, ReadTimeout: readTimeout, WriteTimeout: s.writeTimeout,
-		IdleTimeout: idleTimeout, MaxHeaderBytes: 64 << 10, ErrorLog: slog.NewLogLogger(s.log.Handler(), slog.LevelDebug),
+		Handler:           s.handler,
+		ReadHeaderTimeout: headerTimeout,
+		ReadTimeout:       readTimeout,
+		WriteTimeout:      s.writeTimeout,
+		IdleTimeout:       idleTimeout,
+		MaxHeaderBytes:    maxHeaderBytes,
+		ErrorLog:          slog.NewLogLogger(s.log.Handler(), slog.LevelDebug),
+		// Requests in progress must outlive ctx in order to finish.
 		BaseContext: func(net.Listener) context.Context { return context.WithoutCancel(ctx) },
 	}
+	// Streams never finish on their own, so Shutdown has to end them.
 	httpServer.RegisterOnShutdown(s.endStreams)
+
 	var background sync.WaitGroup
 	defer background.Wait()
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	background.Go(func() { s.sampler.run(ctx) })
 	background.Go(func() { s.timelines.warmUp(ctx) })
+
 	failed := make(chan error, 1)
 	background.Go(func() { failed <- httpServer.Serve(listener) })
 	select {
@@ -224,6 +251,7 @@ func (s *Server) Serve(ctx context.Context, listener net.Listener) error {
 		return fmt.Errorf("serve HTTP: %w", err)
 	case <-ctx.Done():
 	}
+
 	shutdownCtx, stop := context.WithTimeout(context.WithoutCancel(ctx), shutdownTimeout)
 	defer stop()
 	if err := httpServer.Shutdown(shutdownCtx); err != nil {
@@ -232,12 +260,14 @@ func (s *Server) Serve(ctx context.Context, listener net.Listener) error {
 	return nil
 }
 
-// withMiddleware adds the metrics, the panic handler and the check for
-// cross-origin requests.
+// withMiddleware wraps h in, from the outside in: metrics, panic recovery, the
+// check of the Host header, and the check for cross-origin requests.
 func (s *Server) withMiddleware(h http.Handler) http.Handler {
 	origin := http.NewCrossOriginProtection()
 	origin.SetDenyHandler(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		s.refuse(w, r, newProblem(http.StatusForbidden, "cross-origin", "a browser sent this request for another site"))
+		s.refuse(w, r,
+			newProblem(http.StatusForbidden, "cross-origin",
+				"a browser sent this request for another site"))
 	}))
 	return s.opts.Metrics.requests.measure(s.recoverPanic(s.checkHost(origin.Handler(h))))
 }
@@ -246,15 +276,17 @@ func (s *Server) withMiddleware(h http.Handler) http.Handler {
 func (s *Server) recoverPanic(h http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		defer func() {
-			bug := recover()
-			if bug == nil {
+			recovered := recover()
+			if recovered == nil {
 				return
 			}
-			if err, ok := bug.(error); ok && errors.Is(err, http.ErrAbortHandler) {
+			if err, ok := recovered.(error); ok && errors.Is(err, http.ErrAbortHandler) {
 				panic(http.ErrAbortHandler) // closes the connection
 			}
-			s.log.ErrorContext(r.Context(), "handler panicked", "method", r.Method, "path", r.URL.Path, "panic", bug)
-			newProblem(http.StatusInternalServerError, "bug", "this is a bug in journald; see its log").write(w)
+			s.log.ErrorContext(r.Context(), "handler panicked", "method", r.Method, "path",
+				r.URL.Path, "panic", recovered)
+			newProblem(http.StatusInternalServerError, "bug",
+				"this is a bug in journald; see its log").write(w)
 		}()
 		h.ServeHTTP(w, r)
 	})

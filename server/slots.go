@@ -20,32 +20,40 @@ const (
 // write the answer within [writeTimeout].
 const slotTimeout = 10 * time.Second
 
-// acquireSlot waits for one of a limited number of slots. It answers 503 after
-// slotTimeout: a later answer would exceed the deadline of the connection.
+// acquireSlot takes a slot from a semaphore, which is a channel with one
+// element for each request in progress. Each kind of expensive request has its
+// own, so that a burst of them cannot exhaust the server or block other kinds.
+//
+// It waits for up to slotTimeout, and then returns a 503 while the connection's
+// deadline still allows a response. On success, the caller must call release
+// exactly once.
 func acquireSlot(ctx context.Context, slots chan struct{}) (release func(), err error) {
 	timeout := time.NewTimer(slotTimeout)
 	defer timeout.Stop()
+
 	select {
 	case slots <- struct{}{}:
 		return func() { <-slots }, nil
 	case <-ctx.Done():
 		return nil, fmt.Errorf("wait for a slot: %w", context.Cause(ctx))
 	case <-timeout.C:
-		busy := newProblem(http.StatusServiceUnavailable, "busy", fmt.Sprintf("more than %d requests of this kind are in progress; "+
-			"try again later", cap(slots)))
+		busy := newProblem(http.StatusServiceUnavailable, "busy",
+			fmt.Sprintf("more than %d requests of this kind are in progress; "+
+				"try again later", cap(slots)))
 		busy.retryAfter = slotTimeout
 		return nil, busy
 	}
 }
 
-// acquireStreamSlot takes a slot without waiting. It answers 503 if none is
-// free.
+// acquireStreamSlot is like acquireSlot, but fails at once if no slot is free.
+// Streams hold their slots for a long time, so waiting would rarely help.
 func acquireStreamSlot(slots chan struct{}) (release func(), err error) {
 	select {
 	case slots <- struct{}{}:
 		return func() { <-slots }, nil
 	default:
-		refusal := newProblem(http.StatusServiceUnavailable, "too-many-watchers", fmt.Sprintf("%d streams are open", cap(slots)))
+		refusal := newProblem(http.StatusServiceUnavailable, "too-many-watchers",
+			fmt.Sprintf("%d streams are open", cap(slots)))
 		refusal.retryAfter = 10 * time.Second
 		return nil, refusal
 	}

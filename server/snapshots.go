@@ -14,19 +14,26 @@ import (
 // streamWriteTimeout.
 const snapshotChunkSize = 64 << 10
 
-// getSnapshots serves GET /v1/snapshots. It lists the stored snapshots of the
-// view, so that clients can compare them with a replay of the journal.
+// getSnapshots serves GET /v1/snapshots. A snapshot is a stored copy of the
+// state at one sequence, from which an instance starts without reading the
+// whole journal. The list lets an auditor check each snapshot against a replay.
 func (s *Server) getSnapshots(w http.ResponseWriter, r *http.Request) error {
 	if _, err := parseQuery(r.URL.RawQuery); err != nil {
 		return err
 	}
-	all, err := s.snapshots(r)
+	stored, err := s.snapshots(r)
 	if err != nil {
 		return err
 	}
+
 	list := api.Snapshots{Snapshots: []api.Snapshot{}}
-	for _, one := range all {
-		list.Snapshots = append(list.Snapshots, api.Snapshot{Sequence: one.Sequence, Time: one.Time, ViewHash: one.ViewHash, Bytes: one.Bytes})
+	for _, snapshot := range stored {
+		list.Snapshots = append(list.Snapshots, api.Snapshot{
+			Sequence: snapshot.Sequence,
+			Time:     snapshot.Time,
+			ViewHash: snapshot.ViewHash,
+			Bytes:    snapshot.Bytes,
+		})
 	}
 	writeJSON(w, http.StatusOK, &list)
 	return nil
@@ -39,41 +46,49 @@ func (s *Server) snapshots(r *http.Request) ([]archive.Snapshot, error) {
 	return s.opts.Archive.List(r.Context())
 }
 
-// getSnapshot serves GET /v1/snapshots/{sequence}. It answers with the stored
-// bytes, even if they don't match the hash of the view.
+// getSnapshot serves GET /v1/snapshots/{sequence}. If several snapshots have
+// that sequence, ?viewHash= selects one. The content is not checked against its
+// hash, so that an auditor can inspect a snapshot that was altered.
 func (s *Server) getSnapshot(w http.ResponseWriter, r *http.Request) error {
 	query, err := parseQuery(r.URL.RawQuery, "viewHash")
 	if err != nil {
 		return err
 	}
-	all, err := s.snapshots(r)
+	stored, err := s.snapshots(r)
 	if err != nil {
 		return err
 	}
-	for _, one := range all {
-		if strconv.FormatUint(one.Sequence, 10) != r.PathValue("sequence") || query.Has("viewHash") && query.Get("viewHash") != one.ViewHash {
+
+	for _, snapshot := range stored {
+		if strconv.FormatUint(snapshot.Sequence, 10) != r.PathValue("sequence") {
 			continue
 		}
-		text, err := s.opts.Archive.Text(r.Context(), one)
+		if query.Has("viewHash") && query.Get("viewHash") != snapshot.ViewHash {
+			continue
+		}
+
+		text, err := s.opts.Archive.Text(r.Context(), snapshot)
 		switch {
 		case errors.Is(err, archive.ErrDamaged):
 			return newProblem(http.StatusInternalServerError, "damaged-snapshot", err.Error())
 		case errors.Is(err, archive.ErrGone):
-			continue
+			continue // deleted since it was listed
 		case err != nil:
 			return err
 		}
-		w.Header().Set("Journald-View-Hash", one.ViewHash)
+
+		w.Header().Set("Journald-View-Hash", snapshot.ViewHash)
 		w.Header().Set("Content-Type", "application/json")
 		w.Header().Set("Content-Length", strconv.Itoa(len(text)))
 		out := s.newDeadlineWriter(w)
 		defer out.release()
-		for part := range slices.Chunk(text, snapshotChunkSize) {
-			if _, err := out.Write(part); err != nil {
+		for chunk := range slices.Chunk(text, snapshotChunkSize) {
+			if _, err := out.Write(chunk); err != nil {
 				break // the client has disconnected
 			}
 		}
 		return nil
 	}
-	return newProblem(http.StatusNotFound, "no-snapshot", "there is no snapshot at this sequence; see /v1/snapshots")
+	return newProblem(http.StatusNotFound, "no-snapshot",
+		"there is no snapshot at this sequence; see /v1/snapshots")
 }

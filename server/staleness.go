@@ -12,10 +12,9 @@ import (
 )
 
 const (
-	// maxViewAge is the maximum age at which the view can still tell who
-	// leads. It is long enough for the election of a new leader of the NATS
-	// stream, so that a load balancer does not drop a healthy leader during
-	// this time.
+	// maxViewAge is the age up to which the view is trusted to name leaders. It
+	// outlasts the election of a new leader of the NATS stream, so that a load
+	// balancer does not drop a healthy leader during that time.
 	maxViewAge = 10 * time.Second
 
 	// firstViewTimeout is the maximum time that a request waits for an
@@ -24,14 +23,26 @@ const (
 	firstViewPoll    = 10 * time.Millisecond
 )
 
-// viewClock measures the age of the view: the time since the view had all
-// records of the journal.
+// viewClock measures how stale the view, this instance's copy of the state, may
+// be. An instance that is cut off from the journal must stop naming leaders,
+// because others may have been elected since.
+//
+// The time of the last applied record is no measure, since an idle journal has
+// no new records either. Instead, the journal's last sequence is sampled
+// regularly. The age of the view is the time since the newest sample that the
+// view has reached:
+//
+//	sampled at      10:00:01  10:00:02  10:00:03
+//	last sequence   7         9         12
+//
+// A view at sequence 10 has everything that was stored by 10:00:02. Its age
+// grows both if it falls behind and if sampling fails.
 type viewClock struct {
 	mu sync.Mutex
 	// completeAt is the last time at which the view had all records of the
 	// journal. At first it is the start time of the server.
 	completeAt time.Time
-	samples    []endSample // newest sequences of the journal after completeAt, the oldest first
+	samples    []endSample // taken after completeAt, the oldest first
 }
 
 // endSample is the newest sequence of the journal at a time.
@@ -43,12 +54,14 @@ type endSample struct {
 // maxEndSamples is the maximum number of samples while the view lacks records.
 const maxEndSamples = 64
 
-// add stores the newest sequence of the journal at a time. The newest sample is
-// always kept: without it the first read after a quiet time would find an old
-// view.
+// add records that the journal ended at last at the given time.
 func (c *viewClock) add(at time.Time, last uint64) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+
+	// Overwrite the previous sample if it has the same sequence, or if the list
+	// is full. The new one must not be dropped: only age empties the list, so
+	// after a time without requests a current view would look old.
 	n := len(c.samples)
 	if n > 0 && (n == maxEndSamples || c.samples[n-1].last == last) {
 		c.samples[n-1] = endSample{at, last}
@@ -57,7 +70,8 @@ func (c *viewClock) add(at time.Time, last uint64) {
 	c.samples = append(c.samples, endSample{at, last})
 }
 
-// age returns the age of a view that has the records up to a sequence.
+// age returns the age of a view that has applied the records up to a sequence.
+// It discards the samples that the view has reached.
 func (c *viewClock) age(applied uint64) time.Duration {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -68,40 +82,45 @@ func (c *viewClock) age(applied uint64) time.Duration {
 	return time.Since(c.completeAt)
 }
 
-// isCurrent reports whether the view of a projector tells who leads. It does not
-// while an instance that has just started reads the journal, nor after a while
-// without the journal.
+// isCurrent reports whether the view can be trusted to name leaders: it has
+// caught up since the start, it is not too old, and the journal is reachable.
 func (s *sizeSampler) isCurrent(status projector.Status) bool {
 	return status.CaughtUp && s.viewClock.age(status.Applied) <= maxViewAge && !s.isUnreachable()
 }
 
-// staleError returns an error if the view is too old, else nil. Another
-// instance may have a newer leader.
+// staleError returns a 503 if the view is too old or the journal is
+// unreachable, so that the client asks another instance. Otherwise it returns
+// nil.
 func (s *Server) staleError() error {
 	status := s.opts.Projector.Status()
 	age := s.viewClock.age(status.Applied)
 	if age <= maxViewAge && !s.sampler.isUnreachable() {
 		return nil
 	}
+
 	age = age.Round(time.Second)
-	r := newProblem(http.StatusServiceUnavailable, "stale", fmt.Sprintf("this instance can't reach the journal for %s, "+
-		"and doesn't know who leads; its newest record is %d; ask another instance", age, status.Applied))
-	r.Age = age.String()
-	r.retryAfter = time.Second
-	return r
+	problem := newProblem(http.StatusServiceUnavailable, "stale",
+		fmt.Sprintf("this instance can't reach the journal for %s, "+
+			"and doesn't know who leads; its newest record is %d; ask another instance",
+			age, status.Applied))
+	problem.Age = age.String()
+	problem.retryAfter = time.Second
+	return problem
 }
 
-// awaitCurrentView returns an error if the view is too old to tell who leads.
-// If this instance has just started, it waits for the view.
+// awaitCurrentView is like staleError, but first gives an instance that has
+// just started up to firstViewTimeout to catch up with the journal.
 func (s *Server) awaitCurrentView(ctx context.Context) error {
 	for start := time.Now(); !s.opts.Projector.Status().CaughtUp; {
 		if time.Since(start) > firstViewTimeout {
 			age := time.Since(s.startedAt).Round(time.Second)
-			r := newProblem(http.StatusServiceUnavailable, "stale", fmt.Sprintf("this instance has read the journal for %s, up to "+
-				"record %d, and doesn't know yet who leads; ask another instance", age, s.opts.Projector.Status().Applied))
-			r.Age = age.String()
-			r.retryAfter = time.Second
-			return r
+			problem := newProblem(http.StatusServiceUnavailable, "stale",
+				fmt.Sprintf("this instance has read the journal for %s, up to "+
+					"record %d, and doesn't know yet who leads; ask another instance", age,
+					s.opts.Projector.Status().Applied))
+			problem.Age = age.String()
+			problem.retryAfter = time.Second
+			return problem
 		}
 		if !sleep.For(ctx, firstViewPoll) {
 			return fmt.Errorf("wait for the view: %w", context.Cause(ctx))

@@ -22,13 +22,17 @@ const startupWait = 10 * time.Second
 //
 // /livez returns 200, so that Kubernetes does not restart the process. /readyz
 // returns the reason for the wait. All other requests wait.
+//
+// Startup runs a temporary http.Server on the real listener. [Startup.HandOver]
+// stops it from accepting without closing the socket, so no connection is
+// refused while the real server takes over.
 type Startup struct {
 	listener   deadlineListener
 	http       *http.Server
 	serving    sync.WaitGroup
 	waitingFor atomic.Value // string
 	started    chan struct{}
-	handler    http.Handler // set when started is closed
+	handler    http.Handler // may be read once started is closed
 }
 
 // deadlineListener is a listener whose Accept can be interrupted, such as a
@@ -38,13 +42,15 @@ type deadlineListener interface {
 	SetDeadline(t time.Time) error
 }
 
-// startupListener is the listener while journald is starting. Close ends only
+// startupListener lends a listener to an http.Server, which closes its listener
+// when it stops. Here Close only sets a deadline in the past. That interrupts
 // Accept, and leaves the socket open.
 type startupListener struct{ deadlineListener }
 
 func (l startupListener) Accept() (net.Conn, error) {
 	conn, err := l.deadlineListener.Accept()
 	if errors.Is(err, os.ErrDeadlineExceeded) {
+		// http.Server would retry after a timeout.
 		err = net.ErrClosed
 	}
 	return conn, err
@@ -59,16 +65,19 @@ func NewStartup(listener net.Listener) (*Startup, error) {
 	if !ok {
 		return nil, fmt.Errorf("server: the listener on %s has no deadline", listener.Addr())
 	}
+
 	s := &Startup{listener: tcp, started: make(chan struct{})}
 	s.WaitFor("its configuration")
-	s.http = &http.Server{Handler: s, ReadHeaderTimeout: headerTimeout, MaxHeaderBytes: 64 << 10}
-	s.http.SetKeepAlivesEnabled(false) // requests on this connection from now on are for the started server
+	s.http = &http.Server{Handler: s, ReadHeaderTimeout: headerTimeout, MaxHeaderBytes: maxHeaderBytes}
+	// Close each connection after one request, so that no client stays attached
+	// to the temporary server.
+	s.http.SetKeepAlivesEnabled(false)
 	s.serving.Go(func() { _ = s.http.Serve(startupListener{tcp}) })
 	return s, nil
 }
 
 // WaitFor sets the reason for the wait that /readyz returns.
-func (s *Startup) WaitFor(what string) { s.waitingFor.Store(what) }
+func (s *Startup) WaitFor(reason string) { s.waitingFor.Store(reason) }
 
 // ServeHTTP implements [http.Handler].
 func (s *Startup) ServeHTTP(w http.ResponseWriter, r *http.Request) {
@@ -78,6 +87,7 @@ func (s *Startup) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		return
 	default:
 	}
+
 	reason := fmt.Sprintf("waiting for %s", s.waitingFor.Load())
 	switch r.URL.Path {
 	case "/livez":
@@ -87,6 +97,7 @@ func (s *Startup) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		writeText(w, http.StatusServiceUnavailable, "not ready: "+reason+"\n")
 		return
 	}
+
 	timeout := time.NewTimer(startupWait)
 	defer timeout.Stop()
 	select {
@@ -94,7 +105,8 @@ func (s *Startup) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		s.handler.ServeHTTP(w, r)
 	case <-r.Context().Done():
 	case <-timeout.C:
-		starting := newProblem(http.StatusServiceUnavailable, "starting", "journald starts; it is "+reason)
+		starting := newProblem(http.StatusServiceUnavailable, "starting",
+			"journald starts; it is "+reason)
 		starting.retryAfter = time.Second
 		starting.write(w)
 	}
@@ -111,6 +123,8 @@ func (s *Startup) HandOver(handler http.Handler) error {
 	return s.listener.SetDeadline(time.Time{})
 }
 
+// stopAccepting ends the accept loop and waits for it. Requests in progress
+// continue.
 func (s *Startup) stopAccepting() error {
 	err := startupListener{s.listener}.Close()
 	s.serving.Wait()

@@ -9,9 +9,14 @@ import (
 	"github.com/leadership-journal/journald/view"
 )
 
-// targetTallies keeps the sums over the components of each target, so that
-// /readyz and /metrics read no components: probes must be fast however many
-// there are.
+// targetTallies keeps running totals for each target (a place where a group's
+// leaders are published), such as the number of components that are out of sync
+// in it.
+//
+// /readyz and /metrics need these totals, and must be fast however many
+// components there are. So each record updates the totals incrementally: a
+// tally remembers the share that each component has contributed, subtracts it,
+// and adds the new one. mu guards all tallies.
 type targetTallies struct {
 	mu     sync.Mutex
 	groups map[string]map[string]*targetTally // by group and target
@@ -34,6 +39,7 @@ func (t *targetTallies) recordApplied(r *journal.Record, result view.Result) {
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
+
 	if _, ok := r.Event.Data.(*journal.Policy); ok {
 		t.addGroup(result.Group) // it may have changed the targets
 		return
@@ -46,12 +52,15 @@ func (t *targetTallies) recordApplied(r *journal.Record, result view.Result) {
 	}
 }
 
-// addGroup sums up the targets of a group anew.
+// addGroup rebuilds the tallies of a group from scratch.
 func (t *targetTallies) addGroup(g *view.Group) {
 	targets := make(map[string]*targetTally, len(g.Targets))
 	for i := range g.Targets {
 		targets[g.Targets[i].Name] = &targetTally{
-			kept: g.KeepsInSync(&g.Targets[i]), states: map[string]int{}, shares: map[string]targetShare{}, delays: map[string]targetDelay{},
+			isKeptInSync: g.KeepsInSync(&g.Targets[i]),
+			states:       map[string]int{},
+			shares:       map[string]targetShare{},
+			delays:       map[string]targetDelay{},
 		}
 	}
 	t.groups[g.Name] = targets
@@ -60,15 +69,16 @@ func (t *targetTallies) addGroup(g *view.Group) {
 	}
 }
 
+// update refreshes the share of c in each target of its group.
 func (t *targetTallies) update(g *view.Group, c *view.Component) {
 	for name, tally := range t.groups[g.Name] {
-		if one := c.Targets[name]; one != nil {
-			tally.update(c, one)
+		if target := c.Targets[name]; target != nil {
+			tally.update(c, target)
 		}
 	}
 }
 
-// outOfSync returns the number of targets in each bad state.
+// outOfSync counts the pairs of target and component in each bad state.
 func (t *targetTallies) outOfSync() (n stateCounts) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -87,53 +97,67 @@ type stateCounts struct{ failing, drifted, unclear int }
 
 // targetTally has the sums over the components of one target.
 type targetTally struct {
-	kept            bool // see [view.Group.KeepsInSync]
-	states          map[string]int
-	drifts          int
-	shown, revision uint64 // the newest ones
+	isKeptInSync bool           // false if the target is only observed
+	states       map[string]int // number of components in each state
+	drifts       int            // changes by somebody other than journald
+	pushed       uint64         // highest journal sequence written
+	revision     uint64         // highest revision of the backend
 
 	shares map[string]targetShare // by component
 	delays map[string]targetDelay // of the components that are out of sync
 }
 
-// targetShare is what one component adds to a tally.
+// targetShare is the contribution of one component to a tally.
 type targetShare struct {
-	state           string // empty: it is unknown, or there is no intent
-	drifts          int32
-	shown, revision uint64
+	state            string // empty if unknown, or if there is nothing to publish
+	drifts           int32
+	pushed, revision uint64
 }
 
 // targetDelay is the state of a component that is out of sync.
 type targetDelay struct {
-	attempts         int
-	failed, outSince time.Time
+	attempts           int
+	failedAt, outSince time.Time
 }
 
 // update replaces the share of a component.
-func (t *targetTally) update(c *view.Component, one *view.Target) {
-	before, now := t.shares[c.Name], targetShare{revision: one.Revision}
+func (t *targetTally) update(c *view.Component, target *view.Target) {
+	before := t.shares[c.Name]
+	after := targetShare{revision: target.Revision}
 	delete(t.delays, c.Name)
 	switch {
-	case !t.kept:
-		now.state = one.State
+	case !t.isKeptInSync:
+		after.state = target.State
 	case c.Intent != nil:
-		now.state, now.drifts, now.shown = cmp.Or(one.State, view.Pending), int32(one.DriftTotal), one.Pushed //nolint:gosec // a count
-		if now.state != view.InSync {
-			t.delays[c.Name] = targetDelay{one.Attempts, one.FailedAt, one.OutSince}
+		after.state = cmp.Or(target.State, view.Pending)
+		after.drifts = int32(target.DriftTotal) //nolint:gosec // a count
+		after.pushed = target.Pushed
+		if after.state != view.InSync {
+			t.delays[c.Name] = targetDelay{
+				attempts: target.Attempts,
+				failedAt: target.FailedAt,
+				outSince: target.OutSince,
+			}
 		}
 	}
-	if now == before {
+	if after == before {
 		return
 	}
-	t.shares[c.Name] = now
+
+	t.shares[c.Name] = after
 	t.states[before.state]--
-	t.states[now.state]++
-	t.drifts += int(now.drifts - before.drifts)
-	if before.shown > now.shown || before.revision > now.revision { // e.g. after the restore of a backend
-		t.shown, t.revision = 0, 0
-		for _, one := range t.shares {
-			t.shown, t.revision = max(t.shown, one.shown), max(t.revision, one.revision)
+	t.states[after.state]++
+	t.drifts += int(after.drifts - before.drifts)
+
+	// A maximum cannot be lowered incrementally. If a value has gone down, as
+	// after a backend was restored from a backup, recompute it from all shares.
+	if before.pushed > after.pushed || before.revision > after.revision {
+		t.pushed, t.revision = 0, 0
+		for _, share := range t.shares {
+			t.pushed = max(t.pushed, share.pushed)
+			t.revision = max(t.revision, share.revision)
 		}
 	}
-	t.shown, t.revision = max(t.shown, now.shown), max(t.revision, now.revision)
+	t.pushed = max(t.pushed, after.pushed)
+	t.revision = max(t.revision, after.revision)
 }

@@ -21,8 +21,13 @@ import (
 // the timeline ends. The last component of a page may exceed it.
 const maxTimelineEntries = 20_000
 
-// getTimeline serves GET /v1/timeline. It lists the terms of many components in
-// a range of time, with the contents of their targets and notable events.
+// getTimeline serves GET /v1/timeline, the data for a chart of leadership over
+// time. Each component is a lane, with its terms of leadership, the contents of
+// its targets (spans), and notable events such as alerts (marks).
+//
+// The current view determines the components on a page, and an index in memory
+// supplies their history. If the index does not reach back far enough yet, the
+// response is partial and says so.
 func (s *Server) getTimeline(w http.ResponseWriter, r *http.Request) error {
 	query, err := parseQuery(r.URL.RawQuery, "group", "component", "from", "to", "limit", "cursor")
 	if err != nil {
@@ -36,6 +41,7 @@ func (s *Server) getTimeline(w http.ResponseWriter, r *http.Request) error {
 	if err := s.awaitCurrentView(ctx); err != nil {
 		return err
 	}
+
 	page := &api.Timeline{}
 	s.opts.Projector.Read(func(v *view.View) {
 		page.Sequence = v.Sequence()
@@ -44,13 +50,16 @@ func (s *Server) getTimeline(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
+
 	index, err := s.timelines.forRange(ctx, q.Range, s.now())
 	if err != nil {
 		return err
 	}
 	if extent := index.Extent(); !extent.Reaches(q.From) {
-		page.CompleteFrom, page.Indexing = extent.StartTime, !extent.IsFull
+		page.CompleteFrom = extent.StartTime
+		page.Indexing = !extent.IsFull
 	}
+
 	q.fill(page, index)
 	streamJSON(w, page)
 	return nil
@@ -70,7 +79,7 @@ func streamJSON(w http.ResponseWriter, body any) {
 // timelineQuery selects a part of the timeline.
 type timelineQuery struct {
 	timeline.Range
-	group, component           string // empty: all
+	group, component           string // if empty, all are selected
 	afterGroup, afterComponent string // the last component of the previous page
 	limit                      int    // number of components
 }
@@ -83,25 +92,30 @@ func (s *Server) parseTimelineQuery(query url.Values) (q *timelineQuery, err err
 	if q.limit, err = parseLimit(query); err != nil {
 		return nil, err
 	}
+
 	cursor, err := decodeCursor(query)
 	if err != nil {
 		return nil, err
 	}
-	var isPlace bool
-	if q.afterGroup, q.afterComponent, isPlace = strings.Cut(cursor, "\x00"); cursor != "" && !isPlace {
-		return nil, badQuery("cursor", "is not a value of next from an earlier answer")
+	var hasCursor bool
+	q.afterGroup, q.afterComponent, hasCursor = strings.Cut(cursor, "\x00")
+	if cursor != "" && !hasCursor {
+		return nil, badCursor()
 	}
-	if q.group != "" && isPlace && q.afterGroup != q.group {
+	if q.group != "" && hasCursor && q.afterGroup != q.group {
 		return nil, badQuery("cursor", "is from a list of another group")
 	}
-	if q.From, err = parsePlace("from", query.Get("from"), s.now()); err != nil {
+
+	if q.From, err = parsePosition("from", query.Get("from"), s.now()); err != nil {
 		return nil, err
 	}
-	q.To, err = parsePlace("to", query.Get("to"), s.now())
+	q.To, err = parsePosition("to", query.Get("to"), s.now())
 	return q, err
 }
 
-// emptyLanes returns the components of a page, and the first one of the next.
+// emptyLanes returns a lane without history for each component on the page,
+// ordered by group and name. If more components follow, it returns one lane
+// beyond q.limit.
 func (s *Server) emptyLanes(v *view.View, q *timelineQuery) (lanes []api.Lane, err error) {
 	groups := []string{q.group}
 	switch g := v.Group(q.group); {
@@ -109,12 +123,13 @@ func (s *Server) emptyLanes(v *view.View, q *timelineQuery) (lanes []api.Lane, e
 		groups = slices.Sorted(maps.Keys(v.Groups()))
 	case g == nil:
 		return nil, groupNotFound(v, q.group)
-	case q.component == "":
+	case q.component == "": // the whole group
 	case g.Components[q.component] == nil:
 		return nil, componentNotFound(g, q.component)
 	default:
 		return []api.Lane{emptyLane(g, q.component)}, nil
 	}
+
 	first, _ := slices.BinarySearch(groups, q.afterGroup)
 	for _, group := range groups[first:] {
 		g := v.Group(group)
@@ -123,7 +138,8 @@ func (s *Server) emptyLanes(v *view.View, q *timelineQuery) (lanes []api.Lane, e
 			names = namesAfter(names, q.afterComponent)
 		}
 		for _, name := range names {
-			if lanes = append(lanes, emptyLane(g, name)); len(lanes) > q.limit {
+			lanes = append(lanes, emptyLane(g, name))
+			if len(lanes) > q.limit {
 				return lanes, nil
 			}
 		}
@@ -133,25 +149,34 @@ func (s *Server) emptyLanes(v *view.View, q *timelineQuery) (lanes []api.Lane, e
 
 func emptyLane(g *view.Group, component string) api.Lane {
 	c := g.Components[component]
-	return api.Lane{Group: g.Name, Component: c.Name, Observed: g.IsOnlyObserved(c), UnobservedSince: g.UnobservedSince(c)}
+	return api.Lane{
+		Group:           g.Name,
+		Component:       c.Name,
+		Observed:        g.IsOnlyObserved(c),
+		UnobservedSince: g.UnobservedSince(c),
+	}
 }
 
-// fill fills the lanes of a page, and removes those for which it has no room.
+// fill adds the history to the lanes of a page. When the page is full, it drops
+// the remaining lanes and sets the cursor. The first lane always fits.
 func (q *timelineQuery) fill(page *api.Timeline, index *timeline.Index) {
-	count := 0
+	entries := 0
 	for i := range page.Lanes {
 		lane := &page.Lanes[i]
-		if i == q.limit || count+len(page.Marks) >= maxTimelineEntries {
+		if i == q.limit || entries+len(page.Marks) >= maxTimelineEntries {
 			last := page.Lanes[i-1]
-			page.Lanes, page.Next = page.Lanes[:i], encodeCursor(last.Group+"\x00"+last.Component)
+			page.Lanes = page.Lanes[:i]
+			page.Next = encodeCursor(last.Group + "\x00" + last.Component)
 			break
 		}
+
+		// Add the entries of the group itself once, with its first lane.
 		if i == 0 || page.Lanes[i-1].Group != lane.Group {
 			page.Marks = append(page.Marks, index.Marks(lane.Group, "", q.Range)...)
 			page.Unobserved = append(page.Unobserved, index.Unobserved(lane.Group, q.Range)...)
 		}
 		page.Marks = append(page.Marks, index.Marks(lane.Group, lane.Component, q.Range)...)
-		count += index.FillLane(lane, q.Range)
+		entries += index.FillLane(lane, q.Range)
 	}
 	slices.SortFunc(page.Marks, func(a, b api.Mark) int { return cmp.Compare(a.Sequence, b.Sequence) })
 }

@@ -17,8 +17,9 @@ const (
 	// maxIndexEntries limits an index. An entry has 32 to 64 bytes.
 	maxIndexEntries = 1_000_000
 
-	// After a start from a snapshot, the index lacks the older records. Those
-	// of warmUpRange are added when the takeover is likely to be done.
+	// The live index is extended in the background to cover warmUpRange. That
+	// begins after warmUpDelay, when a takeover by this instance is likely to
+	// be over.
 	warmUpDelay = 30 * time.Second
 	warmUpRange = 8 * 24 * time.Hour
 
@@ -27,12 +28,24 @@ const (
 	indexingTime = time.Second
 )
 
-// timelineIndexes has the indexes from which the timeline is answered.
+// timelineIndexes manages the in-memory indexes of leadership history from
+// which /v1/timeline is answered.
+//
+// The live index receives every new record. But an instance starts from a
+// snapshot, so at first that index lacks everything older. It is extended
+// backward, one snapshot at a time, in the background and on demand. A query
+// that ends before the live index gets a separate one, so that the records in
+// between need not be read:
+//
+//	journal  1 ------------------------------------------ now
+//	                <--[ past ]           <--[ live       ]-->
+//
+// Only the most recently created past index is kept.
 type timelineIndexes struct {
 	views     *historicViews
 	live      *timeline.Index                // ends with the current view
-	past      atomic.Pointer[timeline.Index] // of the last range before live
-	extending chan struct{}                  // a lock for extend
+	past      atomic.Pointer[timeline.Index] // nil until a query needs it
+	extending chan struct{}                  // serializes extend; waiting can be canceled
 }
 
 func newTimelineIndexes(p *projector.Projector, views *historicViews) *timelineIndexes {
@@ -45,36 +58,47 @@ func newTimelineIndexes(p *projector.Projector, views *historicViews) *timelineI
 // warmUp extends the live index, so that the first request need not.
 func (t *timelineIndexes) warmUp(ctx context.Context) {
 	from := replay.Position{Time: time.Now().Add(-warmUpRange)}
-	for pause := warmUpDelay; needsExtension(t.live.Extent(), from) && sleep.For(ctx, pause); {
+	pause := warmUpDelay
+	for needsExtension(t.live.Extent(), from) && sleep.For(ctx, pause) {
 		began := time.Now()
 		if err := t.extend(ctx, t.live, from); err != nil && ctx.Err() == nil {
-			t.views.logger.WarnContext(ctx, "can't index older records, the timeline will read them on demand", "error", err)
+			t.views.logger.WarnContext(ctx,
+				"can't index older records, the timeline will read them on demand", "error", err)
 			return
 		}
-		pause = time.Since(began) // leaves half of the time to elections
+		// Rest as long as the step took, to leave time for elections.
+		pause = time.Since(began)
 	}
 }
 
+// needsExtension reports whether an index starts too late for from, and still
+// has room to grow.
 func needsExtension(e timeline.Extent, from replay.Position) bool {
 	return !e.IsFull && !e.Reaches(from)
 }
 
 // forRange returns an index with the end of a range, and with as much of the
 // rest as can be read in indexingTime.
-func (t *timelineIndexes) forRange(ctx context.Context, r timeline.Range, now time.Time) (*timeline.Index, error) {
+func (t *timelineIndexes) forRange(
+	ctx context.Context, r timeline.Range, now time.Time,
+) (*timeline.Index, error) {
 	index, err := t.containing(ctx, r.To, now)
-	for began := time.Now(); err == nil && needsExtension(index.Extent(), r.From) && time.Since(began) < indexingTime; {
+	began := time.Now()
+	for err == nil && needsExtension(index.Extent(), r.From) && time.Since(began) < indexingTime {
 		err = t.extend(ctx, index, r.From)
 	}
 	return index, err
 }
 
-// containing returns an index with a position. One that is older than the live
-// index gets its own, so that the records in between need not be read.
-func (t *timelineIndexes) containing(ctx context.Context, p replay.Position, now time.Time) (*timeline.Index, error) {
+// containing returns an index that covers the position p, or a new past index
+// that ends there. The zero position means the present.
+func (t *timelineIndexes) containing(
+	ctx context.Context, p replay.Position, now time.Time,
+) (*timeline.Index, error) {
 	if p == (replay.Position{}) || t.live.Extent().Reaches(p) {
 		return t.live, nil
 	}
+
 	hv, err := t.views.at(ctx, p, now)
 	if err != nil {
 		return nil, err
@@ -85,6 +109,7 @@ func (t *timelineIndexes) containing(ctx context.Context, p replay.Position, now
 			return index, nil
 		}
 	}
+
 	hv.reader(hv.time).read(func(v *view.View, _ time.Time, _ view.Liveness) {
 		index = timeline.New(v, maxIndexEntries)
 	})
@@ -92,8 +117,9 @@ func (t *timelineIndexes) containing(ctx context.Context, p replay.Position, now
 	return index, nil
 }
 
-// extend adds the records between the start of an index and the snapshot before
-// it, unless the index reaches from.
+// extend grows an index backward by one step. It loads the last snapshot before
+// the start of the index, replays the records in between into a new index, and
+// prepends that.
 func (t *timelineIndexes) extend(ctx context.Context, index *timeline.Index, from replay.Position) error {
 	select {
 	case t.extending <- struct{}{}:
@@ -101,15 +127,19 @@ func (t *timelineIndexes) extend(ctx context.Context, index *timeline.Index, fro
 	case <-ctx.Done():
 		return context.Cause(ctx)
 	}
+
+	// Another request may have done the work while this one waited.
 	extent := index.Extent()
 	if !needsExtension(extent, from) {
 		return nil
 	}
+
 	end := extent.Start
 	v, err := t.views.nearestSnapshot(ctx, replay.Position{Sequence: end}, end-1)
 	if err != nil {
 		return err
 	}
+
 	older := timeline.New(v, maxIndexEntries)
 	err = t.views.replay(ctx, v, end, func(batch []journal.Record) error {
 		for i := range batch {

@@ -12,9 +12,10 @@ import (
 	"github.com/leadership-journal/journald/view"
 )
 
-// getWhy serves GET …/components/{component}/why. It explains who leads the
-// component, or why a candidate doesn't, with the records that led to it. The
-// view names these records, so no others are read.
+// getWhy serves GET …/components/{component}/why. It explains how the leader
+// came to lead or, with ?candidate=, why that candidate does not lead. The
+// answer cites the journal records that caused this. The view knows their
+// sequences, so the journal is not scanned.
 func (s *Server) getWhy(w http.ResponseWriter, r *http.Request) error {
 	query, err := parseQuery(r.URL.RawQuery, "candidate", "at")
 	if err != nil {
@@ -22,40 +23,54 @@ func (s *Server) getWhy(w http.ResponseWriter, r *http.Request) error {
 	}
 	candidate := query.Get("candidate")
 	if len(candidate) > maxNameLength {
-		return badQuery("candidate", fmt.Sprintf("has more than %d characters, the limit for names", maxNameLength))
+		return badQuery("candidate",
+			fmt.Sprintf("has more than %d characters, the limit for names", maxNameLength))
 	}
-	m, err := s.requestedView(r.Context(), query)
+
+	reader, err := s.requestedView(r.Context(), query)
 	if err != nil {
 		return err
 	}
-	leader, err := m.leader(r) // fails if the component doesn't exist
+	leader, err := reader.leader(r) // fails if the component doesn't exist
 	if err != nil {
 		return err
 	}
-	a, err := s.explain(r.Context(), m, componentKey{leader.Group, leader.Component}, candidate)
+
+	key := componentKey{leader.Group, leader.Component}
+	answer, err := s.explain(r.Context(), reader, key, candidate)
 	if err != nil {
 		return err
 	}
-	writeJSON(w, http.StatusOK, a)
+	writeJSON(w, http.StatusOK, answer)
 	return nil
 }
 
 // explain explains a component's leader, or why a candidate is not the leader.
-func (s *Server) explain(ctx context.Context, m *viewReader, of componentKey, candidate string) (*why.Answer, error) {
-	inquiry := why.New(of.group, of.component)
-	explain := func() (a *why.Answer, err error) {
-		m.read(func(v *view.View, now time.Time, _ view.Liveness) {
+//
+// The explanation needs both the view and some records, but the journal should
+// not be read while the view is locked. So the inquiry alternates: it tries to
+// explain from the view, reads the records that it missed, and tries again.
+func (s *Server) explain(
+	ctx context.Context, reader *viewReader, key componentKey, candidate string,
+) (*why.Answer, error) {
+	inquiry := why.New(key.group, key.component)
+	tryExplain := func() (answer *why.Answer, err error) {
+		reader.read(func(v *view.View, now time.Time, _ view.Liveness) {
 			if candidate == "" {
-				a, err = inquiry.Explain(v)
+				answer, err = inquiry.Explain(v)
 			} else {
-				a, err = inquiry.ExplainNot(v, candidate, now)
+				answer, err = inquiry.ExplainNot(v, candidate, now)
 			}
 		})
-		return a, err
+		return answer, err
 	}
-	a, err := inquiry.Ask(explain, func(wanted []uint64) (map[uint64]journal.Record, error) { return s.readMany(ctx, wanted) })
+	readRecords := func(sequences []uint64) (map[uint64]journal.Record, error) {
+		return s.readMany(ctx, sequences)
+	}
+
+	answer, err := inquiry.Ask(tryExplain, readRecords)
 	if errors.Is(err, why.ErrUnknown) {
 		return nil, newProblem(http.StatusNotFound, "unknown", err.Error())
 	}
-	return a, err
+	return answer, err
 }
