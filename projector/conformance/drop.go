@@ -6,6 +6,13 @@ import (
 	"github.com/leadership-journal/journald/projector"
 )
 
+// dropChecks returns the tests in which a target loses its connection to the
+// backend.
+//
+// Some clients reconnect transparently and others don't, so the affected push
+// may either succeed or fail. Two things are required: a push that fails has
+// written nothing unless it returns [projector.ErrUnknownOutcome], and the same
+// target recovers without being recreated.
 func dropChecks() map[string]func(*fixture) {
 	return map[string]func(*fixture){
 		"before a push":           checkDropBeforePush,
@@ -13,16 +20,17 @@ func dropChecks() map[string]func(*fixture) {
 	}
 }
 
-// checkDropBeforePush breaks the connection before a push. The push may fail,
-// but its error must be right about the outcome.
+// checkDropBeforePush breaks the connection while the target is idle.
 func checkDropBeforePush(f *fixture) {
 	f.push(f.firstDoc(5, leader(1)))
 	before := f.object.Read(f)
+
 	f.object.Drop(f)
 	doc := f.firstDoc(6, leader(2))
 	if _, err := f.target.Push(f.boundedContext(), doc); err != nil {
 		f.requireUnwrittenIfRefused(err, before)
 	}
+
 	f.pushUntilShown(doc)
 }
 
@@ -31,27 +39,33 @@ func checkDropBeforePush(f *fixture) {
 func checkDropDuringPush(f *fixture) {
 	f.push(f.firstDoc(5, leader(1)))
 	before := f.object.Read(f)
+
+	// Stop the write on its way, and release it after the connection is gone.
 	held := f.object.Hold(f)
 	doc := f.firstDoc(6, leader(2))
 	pushed := f.startPush(f.boundedContext(), f.target, doc)
 	f.waitFor(held.Reached)
 	f.object.Drop(f)
 	held.Let()
+
 	if err := (<-pushed).err; err != nil {
 		f.requireUnwrittenIfRefused(err, before)
 	}
 	f.pushUntilShown(doc)
 }
 
-// pushUntilShown repeats a push until the backend can be reached again and the
-// push succeeds.
+// pushUntilShown retries a push until it succeeds, and checks that readers see
+// doc. Like the projector after a failure, it bypasses the target's cache. It
+// fails the test if the target does not recover in time.
 func (f *fixture) pushUntilShown(doc *projector.Document) projector.Receipt {
 	f.Helper()
 	ctx := f.boundedContext()
-	receipt, err := f.target.Push(ctx, withFreshRead(doc))
-	for ; err != nil; receipt, err = f.target.Push(ctx, withFreshRead(doc)) {
+	for {
+		receipt, err := f.target.Push(ctx, withFreshRead(doc))
+		if err == nil {
+			f.requireShows(doc)
+			return receipt
+		}
 		require.NoError(f, ctx.Err(), "still not shown: %v", err)
 	}
-	f.requireShows(doc)
-	return receipt
 }

@@ -10,24 +10,27 @@ import (
 	"github.com/leadership-journal/journald/projector"
 )
 
-// writeCase is a write that changes the object from one document to another.
+// writeCase is a write that changes the object from one leader to another.
 type writeCase struct {
 	name   string
-	before *journal.LeaderInfo // document that the object shows before; nil: the object does not exist
-	after  *journal.LeaderInfo // nil: withdrawn
+	before *journal.LeaderInfo // nil if the object does not exist yet
+	after  *journal.LeaderInfo // nil if the write removes the leader
 }
 
 func writeCases() []writeCase {
 	return []writeCase{
-		{"the first", nil, leader(2)},
-		{"a change", leader(1), leader(2)},
-		{"the sequence only", leader(1), leader(1)},
-		{"a withdrawal", leader(1), nil},
+		{name: "the first", before: nil, after: leader(2)},
+		{name: "a change", before: leader(1), after: leader(2)},
+		{name: "the sequence only", before: leader(1), after: leader(1)},
+		{name: "a withdrawal", before: leader(1), after: nil},
 	}
 }
 
-// crashTime tells when the process crashes: before, during or after the write
-// that fails.
+// failingPush pushes a document in a way that fails, and returns the error.
+type failingPush func(f *fixture, doc *projector.Document) error
+
+// crashTime tells whether the process restarts before or after the failing
+// write. A restart loses everything that the target has cached.
 type crashTime string
 
 const (
@@ -36,31 +39,48 @@ const (
 	crashAfter  crashTime = "a crash after"
 )
 
-// faultChecks returns a test for each combination of a kind of write, a fault
-// and the time of a crash. After the fault, another push must show the
-// document, and then a newer one.
+// faultChecks returns the tests for recovery from a failed write.
+//
+// An error does not tell a client whether its write took effect: the backend
+// may have lost the request, or only the response. A target must not claim to
+// know more than it does, and a retry must reach the right state in both cases.
+// There is one test for each combination of fault, kind of write and crash
+// time.
 func faultChecks() map[string]func(*fixture) {
-	faults := map[string]func(f *fixture, doc *projector.Document) error{
-		"failed, not applied":        func(f *fixture, doc *projector.Document) error { return f.pushWithFault(NotApplied, doc) },
-		"failed, but applied":        func(f *fixture, doc *projector.Document) error { return f.pushWithFault(Applied, doc) },
-		"timed out, never landed":    func(f *fixture, doc *projector.Document) error { return f.pushWithTimeout(doc, false) },
-		"timed out, landed after it": func(f *fixture, doc *projector.Document) error { return f.pushWithTimeout(doc, true) },
+	faults := map[string]failingPush{
+		"failed, not applied": func(f *fixture, doc *projector.Document) error {
+			return f.pushWithFault(NotApplied, doc)
+		},
+		"failed, but applied": func(f *fixture, doc *projector.Document) error {
+			return f.pushWithFault(Applied, doc)
+		},
+		"timed out, never landed": func(f *fixture, doc *projector.Document) error {
+			return f.pushWithTimeout(doc, false)
+		},
+		"timed out, landed after it": func(f *fixture, doc *projector.Document) error {
+			return f.pushWithTimeout(doc, true)
+		},
 	}
+
 	checks := map[string]func(*fixture){}
 	for name, fault := range faults {
 		for _, c := range writeCases() {
 			for _, crash := range []crashTime{noCrash, crashBefore, crashAfter} {
-				checks[fmt.Sprintf("%s/%s/%s", name, c.name, crash)] = func(f *fixture) { f.checkFault(c, crash, fault) }
+				checks[fmt.Sprintf("%s/%s/%s", name, c.name, crash)] = func(f *fixture) {
+					f.checkFault(c, crash, fault)
+				}
 			}
 		}
 	}
 	return checks
 }
 
-func (f *fixture) checkFault(c writeCase, crash crashTime, fault func(*fixture, *projector.Document) error) {
+// checkFault makes the write c fail, and checks that the target recovers.
+func (f *fixture) checkFault(c writeCase, crash crashTime, fault failingPush) {
 	if c.before != nil {
 		f.push(f.firstDoc(5, c.before))
 	}
+
 	doc := f.firstDoc(6, c.after)
 	if crash == crashBefore {
 		f.crash()
@@ -70,8 +90,12 @@ func (f *fixture) checkFault(c writeCase, crash crashTime, fault func(*fixture, 
 	if crash == crashAfter {
 		f.crash()
 	}
+
+	// The retry succeeds, and a second one finds nothing left to write.
 	f.push(withFreshRead(doc))
 	require.False(f, f.push(doc).Wrote)
+
+	// Fencing still works: after a newer document, the old one is refused.
 	f.push(f.firstDoc(7, leader(3)))
 	f.requireRefused(doc, projector.ErrSuperseded)
 }
@@ -82,6 +106,7 @@ func (f *fixture) pushWithFault(fault Fault, doc *projector.Document) error {
 	f.object.Fail(f, fault)
 	_, err := f.target.Push(f.boundedContext(), doc)
 	f.object.Fail(f, NoFault)
+
 	f.requireUnwrittenIfRefused(err, before)
 	if fault == Applied {
 		require.ErrorIs(f, err, projector.ErrUnknownOutcome)
@@ -98,11 +123,13 @@ func (f *fixture) pushWithTimeout(doc *projector.Document, lands bool) error {
 	held := f.object.Hold(f)
 	ctx, cancel := context.WithCancel(f.boundedContext())
 	defer cancel()
+
 	pushed := f.startPush(ctx, f.target, doc)
 	f.waitFor(held.Reached)
 	cancel()
 	err := (<-pushed).err
 	require.ErrorIs(f, err, projector.ErrUnknownOutcome)
+
 	if lands {
 		held.Let()
 		f.requireShows(doc)

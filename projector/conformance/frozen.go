@@ -8,9 +8,14 @@ import (
 	"github.com/leadership-journal/journald/projector"
 )
 
-// frozenChecks return tests in which a process is suspended between the
-// comparison and the write of a push, and another process writes in the
-// meantime.
+// frozenChecks returns the tests for a writer that freezes in the middle of a
+// push, as in a long garbage collection pause:
+//
+//	old process: reads sequence 5 ....... frozen ....... writes sequence 6
+//	new process:                    writes sequence 7
+//
+// The old process has already checked that its sequence is high enough, so only
+// a conditional write keeps it from replacing the newer leader.
 func frozenChecks() map[string]func(*fixture) {
 	return map[string]func(*fixture){
 		"newer intent": func(f *fixture) {
@@ -22,7 +27,8 @@ func frozenChecks() map[string]func(*fixture) {
 		"newer intent after a frozen withdrawal": func(f *fixture) {
 			f.checkFrozenWrite(f.firstDoc(6, nil), f.firstDoc(7, leader(1)))
 		},
-		"same leader again": func(f *fixture) { // the leader goes back to the first one, so only the sequence differs
+		"same leader again": func(f *fixture) {
+			// The object keeps its leader, so only the sequence differs.
 			f.checkFrozenWrite(f.firstDoc(6, leader(2)), f.firstDoc(7, leader(1)))
 		},
 		"frozen write lands first": checkFrozenWriteLandsFirst,
@@ -30,36 +36,46 @@ func frozenChecks() map[string]func(*fixture) {
 	}
 }
 
-// checkFrozenWrite suspends the write of an older document, while another
-// process writes a newer one. The suspended write was compared with leader 1.
+// checkFrozenWrite runs the race on an object that starts with leader 1 at
+// sequence 5.
 func (f *fixture) checkFrozenWrite(older, newer *projector.Document) {
 	f.push(f.firstDoc(5, leader(1)))
-	f.writeNewerDocument(older, newer)
+	f.overtakeFrozenWrite(older, newer)
 }
 
-func (f *fixture) writeNewerDocument(older, newer *projector.Document) {
+// overtakeFrozenWrite freezes the write of older, lets another process write
+// newer, and checks that the frozen write has no effect when it resumes.
+func (f *fixture) overtakeFrozenWrite(older, newer *projector.Document) {
 	frozen := f.target
 	held := f.object.Hold(f)
 	pushed := f.startPush(f.boundedContext(), frozen, older)
 	f.waitFor(held.Reached)
-	f.crash() // another process
+
+	// A new target stands in for the process that takes over.
+	f.crash()
 	require.True(f, f.push(withFreshRead(newer)).Wrote)
 	shown := f.object.Read(f)
+
 	held.Let()
 	require.Error(f, (<-pushed).err)
 	require.Equal(f, shown, f.object.Read(f), "the frozen write replaced a newer one")
+
+	// When the old process retries, it learns that it was superseded.
 	f.target = frozen
 	f.requireRefused(withFreshRead(older), projector.ErrSuperseded)
 }
 
+// checkFrozenCreation runs the race on an object that does not exist yet, so
+// there is no revision on which the write could depend.
 func checkFrozenCreation(f *fixture) {
-	f.writeNewerDocument(f.firstDoc(6, leader(2)), f.firstDoc(7, leader(3)))
+	f.overtakeFrozenWrite(f.firstDoc(6, leader(2)), f.firstDoc(7, leader(3)))
 }
 
 // checkFrozenWriteLandsFirst carries out a canceled write late, but before any
 // other. A newer document must then replace it.
 func checkFrozenWriteLandsFirst(f *fixture) {
 	f.push(f.firstDoc(5, leader(1)))
+
 	held := f.object.Hold(f)
 	ctx, cancel := context.WithCancel(f.boundedContext())
 	defer cancel()
@@ -67,9 +83,13 @@ func checkFrozenWriteLandsFirst(f *fixture) {
 	f.waitFor(held.Reached)
 	cancel()
 	require.ErrorIs(f, (<-pushed).err, projector.ErrUnknownOutcome)
+
+	// A new process caches the object, and then the late write changes it.
 	f.crash()
-	f.push(f.firstDoc(5, leader(1))) // its cache still has the object from before the late write
+	f.push(f.firstDoc(5, leader(1)))
 	held.Let()
+
+	// The stale cache may cause a conflict, which a fresh read resolves.
 	doc := f.firstDoc(7, leader(3))
 	_, err := f.target.Push(f.boundedContext(), doc)
 	if err != nil {
@@ -84,15 +104,21 @@ type pushResult struct {
 	err     error
 }
 
-func (f *fixture) startPush(ctx context.Context, target projector.Target, doc *projector.Document) <-chan pushResult {
+// startPush runs a push in the background, and returns a channel for its
+// result.
+func (f *fixture) startPush(
+	ctx context.Context, target projector.Target, doc *projector.Document,
+) <-chan pushResult {
 	done := make(chan pushResult, 1)
 	go func() {
 		receipt, err := target.Push(ctx, doc)
-		done <- pushResult{receipt, err}
+		done <- pushResult{receipt: receipt, err: err}
 	}()
 	return done
 }
 
+// waitFor waits until c signals that a write was made, and fails the test on a
+// timeout.
 func (f *fixture) waitFor(c <-chan struct{}) {
 	f.Helper()
 	select {

@@ -9,6 +9,16 @@ import (
 	"github.com/leadership-journal/journald/projector"
 )
 
+// pushChecks returns the tests of [projector.Target.Push] on a healthy backend.
+//
+// A push makes an object, such as a ConfigMap, show the leaders in a document.
+// It also stores the document's sequence in the object as a fence: later pushes
+// with a lower sequence must be refused.
+//
+// In the tests, f.firstDoc(5, leader(1)) is a document with sequence 5 and one
+// leader, and a nil leader withdraws the entry. f.push itself requires that the
+// push succeeds and that readers see the result. f.object acts as another
+// client.
 func pushChecks() map[string]func(*fixture) {
 	return map[string]func(*fixture){
 		"shows the leader":                 checkShows,
@@ -40,24 +50,33 @@ func checkShows(f *fixture) {
 	first := f.push(f.firstDoc(5, leader(1)))
 	require.True(f, first.Wrote)
 	require.Equal(f, []string{First}, first.Changed)
+
 	second := f.push(f.firstDoc(6, leader(2)))
 	require.True(f, second.Wrote)
 	require.Greater(f, second.Revision, first.Revision, "revisions rise")
 }
 
+// checkIdempotent repeats a push. Nothing may be written, whether the target
+// compares with its cache, reads the backend, or has just restarted.
 func checkIdempotent(f *fixture) {
 	doc := f.firstDoc(5, leader(1))
 	first := f.push(doc)
+	unchanged := projector.Receipt{Revision: first.Revision}
 	for range 3 {
-		require.Equal(f, projector.Receipt{Revision: first.Revision}, f.push(doc))
-		require.Equal(f, projector.Receipt{Revision: first.Revision}, f.push(withFreshRead(doc)))
+		require.Equal(f, unchanged, f.push(doc))
+		require.Equal(f, unchanged, f.push(withFreshRead(doc)))
 	}
+
 	f.crash()
-	require.Equal(f, projector.Receipt{Revision: first.Revision}, f.push(doc))
+	require.Equal(f, unchanged, f.push(doc))
+
 	doc.Projector = 2
-	require.Equal(f, projector.Receipt{Revision: first.Revision}, f.push(withFreshRead(doc)), "another projector alone is no difference")
+	require.Equal(f, unchanged, f.push(withFreshRead(doc)),
+		"another projector alone is not a difference")
 }
 
+// checkSequenceRises requires a higher fence to be written even if the leader
+// is the same. Otherwise a delayed push with a sequence in between would pass.
 func checkSequenceRises(f *fixture) {
 	first := f.push(f.firstDoc(5, leader(1)))
 	doc := f.firstDoc(5, leader(1))
@@ -74,10 +93,14 @@ func checkSuperseded(f *fixture) {
 		f.requireRefused(f.firstDoc(9, l), projector.ErrSuperseded)
 		f.requireRefused(withFreshRead(f.firstDoc(9, l)), projector.ErrSuperseded)
 	}
+
+	// The fence must outlive the entry.
 	f.push(f.firstDoc(11, nil))
 	f.requireRefused(f.firstDoc(10, leader(2)), projector.ErrSuperseded)
 }
 
+// checkSupersededAfterCrash shows that the fence is read from the backend, and
+// not just remembered by the target.
 func checkSupersededAfterCrash(f *fixture) {
 	f.push(f.firstDoc(10, leader(2)))
 	f.crash()
@@ -86,6 +109,8 @@ func checkSupersededAfterCrash(f *fixture) {
 	f.requireRefused(withFreshRead(f.firstDoc(9, nil)), projector.ErrSuperseded)
 }
 
+// checkHigherFence lets another client raise the fence. Pushes below it are
+// refused, and a push with the same sequence is accepted.
 func checkHigherFence(f *fixture) {
 	f.push(f.firstDoc(10, leader(2)))
 	f.object.Write(f, Change{Sequence: 20})
@@ -116,6 +141,7 @@ func checkKeepsUnrelatedContent(f *fixture) {
 	before := f.object.Read(f).Others
 	f.push(f.firstDoc(5, leader(1)))
 	require.Equal(f, before, f.object.Read(f).Others)
+
 	f.object.Write(f, Change{Noise: "between"})
 	between := f.object.Read(f).Others
 	for i := range 5 {
@@ -125,40 +151,47 @@ func checkKeepsUnrelatedContent(f *fixture) {
 	require.Equal(f, between, f.object.Read(f).Others)
 }
 
-// checkLeaderAlwaysShown reads the object while the leader changes. There must
-// be a leader at all times.
+// checkLeaderAlwaysShown reads the object continuously while the leader
+// changes. It catches a target that replaces an entry by deleting and
+// recreating it.
 func checkLeaderAlwaysShown(f *fixture) {
 	f.push(f.firstDoc(1, leader(1)))
+
 	done := make(chan struct{})
 	var reader sync.WaitGroup
-	absent, fell := 0, 0
+	leaderlessReads, fenceRegressions := 0, 0
 	reader.Go(func() {
-		last := uint64(0)
+		lastFence := uint64(0)
 		for {
 			select {
 			case <-done:
 				return
 			default:
 			}
+
 			shown := f.object.Read(f)
 			if _, ok := shown.Entries[First]; !ok {
-				absent++
+				leaderlessReads++
 			}
-			if shown.Sequence < last {
-				fell++
+			if shown.Sequence < lastFence {
+				fenceRegressions++
 			}
-			last = shown.Sequence
+			lastFence = shown.Sequence
 		}
 	})
+
 	for i := range 50 {
 		f.push(f.firstDoc(uint64(2+i), leader(i)))
 	}
 	close(done)
 	reader.Wait()
-	require.Zero(f, absent, "reads that found nothing")
-	require.Zero(f, fell, "reads that found a lower sequence than the one before")
+
+	require.Zero(f, leaderlessReads, "reads that found nothing")
+	require.Zero(f, fenceRegressions, "reads that found a lower sequence than the one before")
 }
 
+// checkRepairsObject lets another client damage the object in several ways.
+// Pushing the same document again must restore it.
 func checkRepairsObject(f *fixture) {
 	for _, damage := range []Change{
 		{Entries: map[string]*journal.LeaderInfo{First: nil}},
@@ -192,7 +225,8 @@ func checkConflict(f *fixture) {
 	require.Equal(f, before.Others, f.object.Read(f).Others)
 
 	f.object.Write(f, Change{Noise: "after the last read"})
-	before, doc = f.object.Read(f), f.firstDoc(7, leader(3))
+	before = f.object.Read(f)
+	doc = f.firstDoc(7, leader(3))
 	_, err := f.target.Push(f.boundedContext(), doc)
 	f.requireConflict(err, before, doc)
 	f.push(withFreshRead(doc))
@@ -218,9 +252,8 @@ func checkWithdrawOneComponent(f *fixture) {
 	require.Equal(f, []string{First}, receipt.Changed)
 }
 
-// checkForeignEntryStays lets another client write an entry that was removed
-// before. This entry must stay. Then the client restores a state of the object
-// from before the removal, and the next push must remove the entry again.
+// checkForeignEntryStays checks that a withdrawal removes an entry only once.
+// After that the entry is settled, and other clients may use it.
 func checkForeignEntryStays(f *fixture) {
 	f.push(f.firstDoc(5, leader(1)))
 	doc := f.firstDoc(6, nil)
@@ -228,15 +261,22 @@ func checkForeignEntryStays(f *fixture) {
 	e := doc.Entries[First]
 	e.Settled = true
 	doc.Entries[First] = e
+
+	// An entry that another client writes after the withdrawal stays.
 	f.object.Write(f, Change{Entries: map[string]*journal.LeaderInfo{First: leader(7)}})
 	receipt, err := f.target.Push(f.boundedContext(), withFreshRead(doc))
 	require.NoError(f, err)
 	require.False(f, receipt.Wrote)
 	f.requireEntry(f.object.Read(f), First, leader(7))
+
+	// A lower fence means that the object was rolled back to before the
+	// withdrawal, so the entry is removed again.
 	f.object.Write(f, Change{Sequence: 5})
 	f.push(withFreshRead(doc))
 }
 
+// checkKeepsOtherComponents requires a push to preserve the components that its
+// document does not mention.
 func checkKeepsOtherComponents(f *fixture) {
 	f.push(f.document(5, map[string]*journal.LeaderInfo{First: leader(1), Second: leader(2)}))
 	f.push(f.document(6, map[string]*journal.LeaderInfo{Second: nil}))
@@ -249,6 +289,10 @@ func checkKeepsOtherComponents(f *fixture) {
 func checkChangedComponents(f *fixture) {
 	both := f.push(f.document(5, map[string]*journal.LeaderInfo{First: leader(1), Second: leader(2)}))
 	require.Equal(f, []string{Second, First}, both.Changed)
-	one := f.push(f.document(6, map[string]*journal.LeaderInfo{First: leader(3), Second: leader(2)}))
-	require.Equal(f, []string{First}, one.Changed)
+
+	onlyFirst := f.push(f.document(6, map[string]*journal.LeaderInfo{
+		First:  leader(3),
+		Second: leader(2),
+	}))
+	require.Equal(f, []string{First}, onlyFirst.Changed)
 }

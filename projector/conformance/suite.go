@@ -22,7 +22,16 @@ const (
 	Second = "dispatcher"
 )
 
-// Suite has the tests for one kind of target. New and Visible are required.
+// Suite verifies that an implementation of [projector.Target] is safe to
+// publish leaders with: that it never replaces a newer leader by an older one,
+// reports failed writes truthfully, and preserves the data of other clients. An
+// adapter runs it against its backend:
+//
+//	conformance.Suite{New: newObject, Visible: storedFields}.Run(t)
+//
+// Each test drives a Target as the projector would, and uses an [Object] to
+// inspect and disturb the backend behind the Target's back. New and Visible are
+// required.
 type Suite struct {
 	// New returns an object that does not exist in the backend yet, and
 	// that no other test uses.
@@ -38,16 +47,17 @@ type Suite struct {
 	// Parallel runs all tests at the same time.
 	Parallel bool
 
-	// Amid interrupts pushes during the tests; nil: there are no
-	// interruptions.
+	// Amid interrupts pushes during the tests. If nil, none is interrupted.
 	Amid *Trouble
 
-	// Patience is the timeout for each expected event; 0: half a minute.
+	// Patience is the timeout for each expected event. The default is 30
+	// seconds.
 	Patience time.Duration
 }
 
-// Object is an object in the backend. Its methods make the test fail if they do
-// not succeed. They may be called while a target is working.
+// Object gives a test direct access to one object in the backend, such as a
+// ConfigMap. Its methods fail the test if they do not succeed. They may be
+// called while a target is working.
 type Object interface {
 	// Target returns a new Target for the object. Like a process after a
 	// crash, it shares only the backend with earlier ones.
@@ -73,19 +83,20 @@ type Object interface {
 	Drop(tb testing.TB)
 }
 
-// Shown is the content of an object.
+// Shown is the content of an object, as its readers see it. The fence is the
+// journal sequence stored in the object; pushes with a lower one are refused.
 type Shown struct {
-	Sequence uint64                        // the fence of the object; 0: none
+	Sequence uint64                        // the fence of the object, or 0 if it has none
 	Entries  map[string]journal.LeaderInfo // leader info that readers see, by component
-	Others   string                        // text that changes whenever the rest of the object changes
+	Others   string                        // fingerprint of the rest of the object
 }
 
 // Change is a change that another client makes to an object.
 type Change struct {
-	Entries  map[string]*journal.LeaderInfo // new entries by component; nil: remove the entry
-	Sequence uint64                         // new fence; 0: the fence stays the same
+	Entries  map[string]*journal.LeaderInfo // new entries by component; nil removes one
+	Sequence uint64                         // new fence, or 0 to keep the current one
 	Unfence  bool                           // remove the fence
-	Noise    string                         // new value for a part of the object that has nothing to do with elections
+	Noise    string                         // new value for an unrelated part of the object
 	Delete   bool                           // remove the whole object
 }
 
@@ -102,8 +113,12 @@ const (
 // Held is a write that is stopped on its way to the backend. The target may
 // have canceled it in the meantime.
 type Held struct {
-	Reached <-chan struct{} // closed when a write has been stopped
-	Let     func()          // carries out the stopped write, and waits for the answer; if there is none, it lets the next write pass
+	// Reached is closed when a write has been stopped.
+	Reached <-chan struct{}
+
+	// Let carries out the stopped write and waits for the answer. If no write
+	// has been stopped yet, it lets the next one pass.
+	Let func()
 }
 
 const defaultTimeout = 30 * time.Second
@@ -116,6 +131,7 @@ func (s Suite) Run(t *testing.T) {
 			all[group+"/"+name] = check
 		}
 	}
+
 	add("push", pushChecks())
 	add("faults", faultChecks())
 	add("frozen writes", frozenChecks())
@@ -127,6 +143,7 @@ func (s Suite) Run(t *testing.T) {
 	if !s.Unwatched {
 		add("watch", watchChecks())
 	}
+
 	switch {
 	case s.Amid != nil && s.Amid.Once:
 		s.runWithOneInterruption(t, all)
@@ -143,6 +160,7 @@ func (s Suite) Run(t *testing.T) {
 	}
 }
 
+// runCheck runs one check as a subtest, with an object of its own.
 func (s Suite) runCheck(t *testing.T, name string, check func(*fixture), interrupt interruptFunc) {
 	t.Run(name, func(t *testing.T) {
 		f := s.newFixture(t)
@@ -152,15 +170,15 @@ func (s Suite) runCheck(t *testing.T, name string, check func(*fixture), interru
 	})
 }
 
-// fixture is the object of a test, with a target for it.
+// fixture is the state of one test.
 type fixture struct {
 	*testing.T
 	suite  Suite
-	object Object
-	target projector.Target
+	object Object           // direct access to the backend
+	target projector.Target // the implementation under test
 
 	interrupt   interruptFunc
-	interrupted bool
+	interrupted bool // at least one push was interrupted, see Suite.Amid
 }
 
 func (s Suite) newFixture(t *testing.T) *fixture {
@@ -191,11 +209,20 @@ func (f *fixture) firstDoc(sequence uint64, l *journal.LeaderInfo) *projector.Do
 	return f.document(sequence, map[string]*journal.LeaderInfo{First: l})
 }
 
-func (f *fixture) document(sequence uint64, leaders map[string]*journal.LeaderInfo) *projector.Document {
-	doc := &projector.Document{Group: Group, Sequence: sequence, Projector: 1, Entries: map[string]projector.Entry{}}
+// document returns a document with the given fence and leaders, by component.
+func (f *fixture) document(
+	sequence uint64, leaders map[string]*journal.LeaderInfo,
+) *projector.Document {
+	doc := &projector.Document{
+		Group:     Group,
+		Sequence:  sequence,
+		Projector: 1,
+		Entries:   map[string]projector.Entry{},
+	}
 	if f.target.PerComponent() {
 		doc.Component = First
 	}
+
 	for component, l := range leaders {
 		e := projector.Entry{Sequence: sequence, Epoch: sequence, Phase: "confirmed", Leader: l}
 		if l == nil {
@@ -206,19 +233,22 @@ func (f *fixture) document(sequence uint64, leaders map[string]*journal.LeaderIn
 	return doc
 }
 
+// withFreshRead returns a copy of doc that makes the target bypass its cache.
 func withFreshRead(doc *projector.Document) *projector.Document {
-	again := *doc
-	again.Fresh = true
-	return &again
+	fresh := *doc
+	fresh.Fresh = true
+	return &fresh
 }
 
-// push makes a push that must succeed.
+// push pushes doc, and requires that the push succeeds and readers see its
+// content.
 func (f *fixture) push(doc *projector.Document) projector.Receipt {
 	f.Helper()
 	push := f.target.Push
 	if f.interruptsNextWrite() {
 		push = f.pushWithInterruption
 	}
+
 	receipt, err := push(f.boundedContext(), doc)
 	require.NoError(f, err)
 	require.Empty(f, receipt.Rejected)
@@ -244,6 +274,8 @@ func (f *fixture) requireShows(doc *projector.Document) {
 	}
 }
 
+// requireEntry checks the leader of one component. If l is nil, the component
+// must have no entry.
 func (f *fixture) requireEntry(shown Shown, component string, l *journal.LeaderInfo) {
 	f.Helper()
 	have, ok := shown.Entries[component]
@@ -257,18 +289,18 @@ func (f *fixture) requireEntry(shown Shown, component string, l *journal.LeaderI
 
 // requireRefused makes a push that must fail with this error, return the
 // object's revision, and leave the object unchanged.
-func (f *fixture) requireRefused(doc *projector.Document, target error) {
+func (f *fixture) requireRefused(doc *projector.Document, wantErr error) {
 	f.Helper()
 	before := f.object.Read(f)
 	receipt, err := f.target.Push(f.boundedContext(), doc)
-	require.ErrorIs(f, err, target)
+	require.ErrorIs(f, err, wantErr)
 	require.False(f, receipt.Wrote)
 	require.Equal(f, before, f.object.Read(f))
 	require.Equal(f, f.read().Revision, receipt.Revision, "the revision of the refusal")
 }
 
-// requireUnwrittenIfRefused checks that nothing was written if the error says
-// so.
+// requireUnwrittenIfRefused checks that a failed push left the object
+// unchanged. Only [projector.ErrUnknownOutcome] allows it to have written.
 func (f *fixture) requireUnwrittenIfRefused(err error, before Shown) {
 	f.Helper()
 	require.Error(f, err)

@@ -11,6 +11,16 @@ import (
 	"github.com/leadership-journal/journald/projector"
 )
 
+// watchChecks returns the tests of [projector.Target.Watch].
+//
+// The projector relies on a watch to notice that another client has changed a
+// published leader, or has lowered the fence, the sequence that protects an
+// object from older writes. A watch must therefore never lose such a change
+// silently. It either reports the change, or reports a gap, which means that
+// events may be missing, followed by the current state.
+//
+// In the tests, f.push writes through the target under test, and f.object acts
+// as another client.
 func watchChecks() map[string]func(*fixture) {
 	return map[string]func(*fixture){
 		"starts with a gap and the full state":    checkWatchBegins,
@@ -30,12 +40,13 @@ func watchChecks() map[string]func(*fixture) {
 	}
 }
 
-// watcher is a running watch.
+// watcher runs a watch in the background, and lets a test consume its
+// observations in order.
 type watcher struct {
 	*fixture
-	seen   chan projector.Observation
-	result chan error
-	last   uint64 // revision
+	observations chan projector.Observation
+	result       chan error // receives the return value of Watch
+	lastRevision uint64     // revision of the last checked observation
 }
 
 // watch starts a watch, and waits for its first observation, which is a gap.
@@ -44,97 +55,119 @@ func (f *fixture) watch() *watcher {
 	return f.watchWith(func(projector.Observation) {})
 }
 
-// watchWith does the same as watch, and calls pass with each observation before
-// the test sees it.
-func (f *fixture) watchWith(pass func(projector.Observation)) *watcher {
+// watchWith is like watch, but first passes each observation to intercept. The
+// watch is blocked until intercept returns.
+func (f *fixture) watchWith(intercept func(projector.Observation)) *watcher {
 	f.Helper()
-	x := &watcher{fixture: f, seen: make(chan projector.Observation, 1024), result: make(chan error, 1)}
+	w := &watcher{
+		fixture:      f,
+		observations: make(chan projector.Observation, 1024),
+		result:       make(chan error, 1),
+	}
 	ctx, cancel := context.WithCancel(f.Context())
 	go func() {
-		x.result <- f.target.Watch(ctx, func(o projector.Observation) error { pass(o); x.seen <- o; return nil })
+		w.result <- f.target.Watch(ctx, func(o projector.Observation) error {
+			intercept(o)
+			w.observations <- o
+			return nil
+		})
 	}()
 	f.Cleanup(func() {
 		cancel()
-		require.ErrorIs(f, <-x.result, context.Canceled)
+		require.ErrorIs(f, <-w.result, context.Canceled)
 	})
-	first := x.next()
+
+	first := w.next()
 	require.True(f, first.Gap, "the first observation is %+v", first)
-	return x
+	return w
 }
 
-func (x *watcher) next() projector.Observation {
-	x.Helper()
+// next waits for the next observation, and fails the test on a timeout.
+func (w *watcher) next() projector.Observation {
+	w.Helper()
 	select {
-	case o := <-x.seen:
+	case o := <-w.observations:
 		return o
-	case <-x.boundedContext().Done():
-		require.Fail(x, "nothing was observed")
+	case <-w.boundedContext().Done():
+		require.Fail(w, "nothing was observed")
 		return projector.Observation{}
 	}
 }
 
 // expect waits for the next observation of the first component, and checks it.
 // It skips gaps.
-func (x *watcher) expect(l *journal.LeaderInfo, sequence uint64) {
-	x.Helper()
-	o := x.next()
+func (w *watcher) expect(l *journal.LeaderInfo, sequence uint64) {
+	w.Helper()
+	o := w.next()
 	for o.Gap || o.Component != First {
-		o = x.next()
+		o = w.next()
 	}
-	x.requireObservation(o, l, sequence)
+	w.requireObservation(o, l, sequence)
 }
 
 // expectEventually waits until the target reports this state for the first
 // component.
-func (x *watcher) expectEventually(l *journal.LeaderInfo, sequence uint64) {
-	x.Helper()
-	o := x.next()
-	for o.Gap || o.Component != First || o.Sequence != sequence || !x.matches(o.Entry, l) {
-		o = x.next()
+func (w *watcher) expectEventually(l *journal.LeaderInfo, sequence uint64) {
+	w.Helper()
+	o := w.next()
+	for o.Gap || o.Component != First || o.Sequence != sequence || !w.matches(o.Entry, l) {
+		o = w.next()
 	}
-	x.requireObservation(o, l, sequence)
+	w.requireObservation(o, l, sequence)
 }
 
-func (x *watcher) matches(have, want *journal.LeaderInfo) bool {
+// matches reports whether two leaders have the same session and address, or are
+// both nil.
+func (w *watcher) matches(have, want *journal.LeaderInfo) bool {
 	if have == nil || want == nil {
 		return have == want
 	}
-	return have.Session == x.suite.Visible(*want).Session && have.Address == x.suite.Visible(*want).Address
+	visible := w.suite.Visible(*want)
+	return have.Session == visible.Session && have.Address == visible.Address
 }
 
-func (x *watcher) requireObservation(o projector.Observation, l *journal.LeaderInfo, sequence uint64) {
-	x.Helper()
-	require.Equal(x, sequence, o.Sequence)
-	require.Greater(x, o.Revision, x.last, "revisions rise")
-	x.last = o.Revision
+// requireObservation checks the leader and the fence in o, and that its
+// revision is higher than the last one checked.
+func (w *watcher) requireObservation(o projector.Observation, l *journal.LeaderInfo, sequence uint64) {
+	w.Helper()
+	require.Equal(w, sequence, o.Sequence)
+	require.Greater(w, o.Revision, w.lastRevision, "revisions rise")
+	w.lastRevision = o.Revision
+
 	if l == nil {
-		require.Nil(x, o.Entry)
+		require.Nil(w, o.Entry)
 		return
 	}
-	require.NotNil(x, o.Entry)
-	require.Equal(x, x.suite.Visible(*l), *o.Entry)
+	require.NotNil(w, o.Entry)
+	require.Equal(w, w.suite.Visible(*l), *o.Entry)
 }
 
+// leaderChange returns a change that sets the leader of [First], or removes it
+// if l is nil.
 func leaderChange(l *journal.LeaderInfo) Change {
 	return Change{Entries: map[string]*journal.LeaderInfo{First: l}}
 }
 
 func checkWatchBegins(f *fixture) {
 	f.push(f.firstDoc(5, leader(1)))
-	x := f.watch()
-	x.expect(leader(1), 5)
+	w := f.watch()
+	w.expect(leader(1), 5)
 }
 
-// checkWatchGap makes a push before the target reports the first gap, so that
-// the journal has the push first.
+// checkWatchGap requires a watch to read the state after it has reported the
+// gap, not before. The test pushes a new leader while the gap is being
+// reported.
 //
-// After a gap an observation counts even if its revision is old. So an
-// observation from before the push would look like a change by somebody else.
+// After a gap, the projector accepts an observation even if its revision is
+// old. A state from before the push would then look like a change by another
+// client.
 func checkWatchGap(f *fixture) {
 	f.push(f.firstDoc(5, leader(1)))
+
 	ctx, cancel := context.WithCancel(f.Context())
-	x := &watcher{fixture: f, seen: make(chan projector.Observation, 1024)}
-	pushed, result := false, make(chan error, 1)
+	w := &watcher{fixture: f, observations: make(chan projector.Observation, 1024)}
+	pushed := false
+	result := make(chan error, 1)
 	go func() {
 		result <- f.target.Watch(ctx, func(o projector.Observation) error {
 			if o.Gap && !pushed {
@@ -143,11 +176,12 @@ func checkWatchGap(f *fixture) {
 					return err
 				}
 			}
-			x.seen <- o
+			w.observations <- o
 			return nil
 		})
 	}()
-	x.expect(leader(2), 6)
+
+	w.expect(leader(2), 6)
 	cancel()
 	f.requireWatchEnds(result, context.Canceled)
 }
@@ -155,76 +189,81 @@ func checkWatchGap(f *fixture) {
 func checkWatchMissing(f *fixture) {
 	f.push(f.firstDoc(5, leader(1)))
 	f.object.Write(f, leaderChange(nil))
-	x := f.watch()
-	x.expect(nil, 5)
+	w := f.watch()
+	w.expect(nil, 5)
 }
 
 func checkWatchChanges(f *fixture) {
 	f.push(f.firstDoc(5, leader(1)))
-	x := f.watch()
-	x.expect(leader(1), 5)
+	w := f.watch()
+	w.expect(leader(1), 5)
 	f.object.Write(f, leaderChange(leader(2)))
-	x.expect(leader(2), 5)
+	w.expect(leader(2), 5)
 	f.object.Write(f, leaderChange(nil))
-	x.expect(nil, 5)
+	w.expect(nil, 5)
 	f.object.Write(f, leaderChange(leader(1)))
-	x.expect(leader(1), 5)
+	w.expect(leader(1), 5)
 }
 
 func checkWatchDeleted(f *fixture) {
 	f.push(f.firstDoc(5, leader(1)))
-	x := f.watch()
-	x.expect(leader(1), 5)
+	w := f.watch()
+	w.expect(leader(1), 5)
 	f.object.Write(f, Change{Delete: true})
-	x.expect(nil, 0)
+	w.expect(nil, 0)
 	f.object.Write(f, leaderChange(leader(2)))
-	x.expectEventually(leader(2), 0)
+	w.expectEventually(leader(2), 0)
 	f.push(withFreshRead(f.firstDoc(5, leader(1))))
 }
 
 func checkWatchFence(f *fixture) {
 	f.push(f.firstDoc(5, leader(1)))
-	x := f.watch()
-	x.expect(leader(1), 5)
+	w := f.watch()
+	w.expect(leader(1), 5)
 	f.object.Write(f, Change{Sequence: 3})
-	x.expect(leader(1), 3)
+	w.expect(leader(1), 3)
 	f.object.Write(f, Change{Unfence: true})
-	x.expect(leader(1), 0)
+	w.expect(leader(1), 0)
 }
 
 func checkWatchUnrelatedChange(f *fixture) {
 	f.push(f.firstDoc(5, leader(1)))
-	x := f.watch()
-	x.expect(leader(1), 5)
+	w := f.watch()
+	w.expect(leader(1), 5)
 	for _, noise := range []string{"a", "b", "c"} {
 		f.object.Write(f, Change{Noise: noise})
 	}
+
+	// If any of those writes were reported, it would arrive before this one.
 	f.object.Write(f, leaderChange(leader(2)))
-	x.expect(leader(2), 5)
-	require.Empty(f, x.seen)
+	w.expect(leader(2), 5)
+	require.Empty(f, w.observations)
 }
 
 // checkWatchBetweenPushes lets another client write between pushes. The watch
 // must report each of these changes.
 func checkWatchBetweenPushes(f *fixture) {
 	f.push(f.firstDoc(5, leader(1)))
-	x := f.watch()
-	x.expect(leader(1), 5)
+	w := f.watch()
+	w.expect(leader(1), 5)
 	for i := range 10 {
-		n := uint64(10 + i)
-		f.push(withFreshRead(f.firstDoc(n, leader(2))))
+		sequence := uint64(10 + i)
+		f.push(withFreshRead(f.firstDoc(sequence, leader(2))))
 		f.object.Write(f, leaderChange(leader(100+i)))
-		x.expectEventually(leader(100+i), n)
+		w.expectEventually(leader(100+i), sequence)
 	}
 }
 
-// duringReport calls act while the watch is waiting for the end of a report.
+// duringReport simulates a slow consumer. It blocks a watch in its report of
+// leader 2 at sequence 5, and calls act in the meantime. The returned watcher
+// has consumed that report.
 func (f *fixture) duringReport(act func()) *watcher {
 	f.Helper()
 	f.push(f.firstDoc(5, leader(1)))
+
 	busy, resume := make(chan struct{}), make(chan struct{})
 	var once sync.Once
-	x := f.watchWith(func(o projector.Observation) {
+	w := f.watchWith(func(o projector.Observation) {
 		if o.Entry != nil && o.Entry.Address == leader(2).Address {
 			once.Do(func() { close(busy) })
 			select {
@@ -233,62 +272,66 @@ func (f *fixture) duringReport(act func()) *watcher {
 			}
 		}
 	})
-	x.expect(leader(1), 5)
+	w.expect(leader(1), 5)
+
 	f.object.Write(f, leaderChange(leader(2)))
 	f.waitFor(busy)
 	act()
 	close(resume)
-	x.expect(leader(2), 5)
-	return x
+	w.expect(leader(2), 5)
+	return w
 }
 
 // checkWatchOverwritten makes a push that replaces a change which the watch has
 // not reported yet.
 func checkWatchOverwritten(f *fixture) {
-	x := f.duringReport(func() {
+	w := f.duringReport(func() {
 		f.object.Write(f, leaderChange(leader(3)))
 		f.push(withFreshRead(f.firstDoc(6, leader(4))))
 	})
 	if !f.interruptsNextWrite() {
-		x.expect(leader(3), 5)
+		w.expect(leader(3), 5)
 		return
 	}
-	if o := x.next(); o.Gap { // the interruption of the push has also interrupted the watch, which has started again
-		x.expectEventually(leader(4), 6)
+
+	// The interruption of the push may also have restarted the watch, which
+	// then reports a gap in place of the change.
+	if o := w.next(); o.Gap {
+		w.expectEventually(leader(4), 6)
 	} else {
-		x.requireObservation(o, leader(3), 5)
+		w.requireObservation(o, leader(3), 5)
 	}
 }
 
 // checkWatchBriefChange writes a leader and removes it before the watch reads
 // again. The watch must report either the leader or a gap.
 func checkWatchBriefChange(f *fixture) {
-	x := f.duringReport(func() {
+	w := f.duringReport(func() {
 		f.object.Write(f, leaderChange(leader(3)))
 		f.object.Write(f, leaderChange(leader(2)))
 	})
-	if o := x.next(); !o.Gap {
-		x.requireObservation(o, leader(3), 5)
+	if o := w.next(); !o.Gap {
+		w.requireObservation(o, leader(3), 5)
 	}
-	x.expect(leader(2), 5)
+	w.expect(leader(2), 5)
 }
 
 // checkWatchMissingObject starts a watch of an object that does not exist yet.
 func checkWatchMissingObject(f *fixture) {
-	x := f.watch()
+	w := f.watch()
 	f.push(f.firstDoc(5, leader(1)))
 	f.object.Write(f, leaderChange(leader(2)))
-	x.expectEventually(leader(2), 5)
+	w.expectEventually(leader(2), 5)
 }
 
 func checkWatchDrop(f *fixture) {
 	f.push(f.firstDoc(5, leader(1)))
-	x := f.watch()
-	x.expect(leader(1), 5)
+	w := f.watch()
+	w.expect(leader(1), 5)
 	for i := range 3 {
 		f.object.Drop(f)
 		f.object.Write(f, leaderChange(leader(10+i)))
-		x.expectEventually(leader(10+i), 5)
+		w.expectEventually(leader(10+i), 5)
 	}
 }
 
@@ -305,7 +348,9 @@ func checkWatchReportFails(f *fixture) {
 	f.push(f.firstDoc(5, leader(1)))
 	errReport := errors.New("the report failed")
 	result := make(chan error, 1)
-	go func() { result <- f.target.Watch(f.Context(), func(projector.Observation) error { return errReport }) }()
+	go func() {
+		result <- f.target.Watch(f.Context(), func(projector.Observation) error { return errReport })
+	}()
 	f.requireWatchEnds(result, errReport)
 }
 
