@@ -11,56 +11,72 @@ import (
 )
 
 const (
-	logInterval   = time.Minute // minimum time between two messages about the same object
-	maxLogEntries = 4096        // remembered subjects
+	logInterval   = time.Minute // minimum time between two messages with the same key
+	maxLogEntries = 4096        // maximum number of rate limits kept in memory
 )
 
-// anomalyLog logs the anomalies that records show, and the gaps in
-// observations. It logs at most one message a minute about the same object, so
-// that somebody who changes an object again and again can't fill the log.
+// anomalyLog logs two kinds of trouble: anomalies, which the view detects while
+// it applies a record, and restarts of a target's watch.
+//
+// Both are caused from outside and can repeat without limit, for example when
+// another client keeps overwriting a ConfigMap. Messages are therefore rate
+// limited by a key that names the problem and the affected object. One message
+// per logInterval is logged at its normal level. The others are demoted to
+// debug level, and the next normal message reports their number.
+//
+// It is safe for concurrent use.
 type anomalyLog struct {
 	logger *slog.Logger
 
 	mu      sync.Mutex
-	entries map[string]*logEntry // by subject
+	entries map[string]*logEntry // by rate limit key
 }
 
-// logEntry has the time of the last message about an object.
+// logEntry is the state of the rate limit for one key.
 type logEntry struct {
-	at         time.Time
-	suppressed int // messages since
+	loggedAt   time.Time // time of the last message at its normal level
+	suppressed int       // number of messages demoted since then
 }
 
 func newAnomalyLog(logger *slog.Logger) *anomalyLog {
 	return &anomalyLog{logger: logger, entries: map[string]*logEntry{}}
 }
 
-// messagesFor returns the functions that log the new anomalies of a record.
-// Call them after the view is unlocked.
-func (l *anomalyLog) messagesFor(r *journal.Record, result view.Result, now time.Time) (logs []func()) {
+// messagesFor returns one function for each anomaly that r has caused. Logging
+// can block, so it is split in two: the caller collects the functions while it
+// holds the lock on the view, and calls them after releasing it.
+func (l *anomalyLog) messagesFor(
+	r *journal.Record, result view.Result, now time.Time,
+) (logs []func()) {
 	g, c := result.Group, result.Component
 	if g == nil {
 		return nil
 	}
+
 	anomalies := newAnomalies(g.Anomalies, r.Sequence)
 	if c != nil {
-		anomalies = append(anomalies[:len(anomalies):len(anomalies)], newAnomalies(c.Anomalies, r.Sequence)...)
+		// The slice belongs to the view, so append must not write into it.
+		anomalies = append(slices.Clip(anomalies), newAnomalies(c.Anomalies, r.Sequence)...)
 	}
+
 	for _, a := range anomalies {
-		logger, subject := l.logger.With("group", g.Name, "sequence", r.Sequence), g.Name
+		logger := l.logger.With("group", g.Name, "sequence", r.Sequence)
+		subject := g.Name
 		if c != nil {
-			logger, subject = logger.With("component", c.Name), subject+"/"+c.Name
+			logger = logger.With("component", c.Name)
+			subject += "/" + c.Name
 		}
 		if d, ok := r.Event.Data.(*journal.Watch); ok {
-			logger, subject = logger.With("target", d.Target, "revision", d.Revision), subject+"@"+d.Target
+			logger = logger.With("target", d.Target, "revision", d.Revision)
+			subject += "@" + d.Target
 		}
 		logs = append(logs, func() { l.logAnomaly(logger, a, subject, now) })
 	}
 	return logs
 }
 
-// newAnomalies returns the anomalies that the newest record has caused, from
-// the end of the list.
+// newAnomalies returns the anomalies caused by the record that was just
+// applied, which has the given sequence. They are at the end of the list.
 func newAnomalies(anomalies []view.Anomaly, sequence uint64) []view.Anomaly {
 	i := len(anomalies)
 	for i > 0 && slices.Max(anomalies[i-1].Sequences) == sequence {
@@ -69,6 +85,8 @@ func newAnomalies(anomalies []view.Anomaly, sequence uint64) []view.Anomaly {
 	return anomalies[i:]
 }
 
+// logAnomaly logs a rate-limited warning. subject names the affected object, in
+// the form GROUP[/COMPONENT][@TARGET].
 func (l *anomalyLog) logAnomaly(logger *slog.Logger, a view.Anomaly, subject string, now time.Time) {
 	log := logger.Debug
 	suppressed, ok := l.shouldLog("anomaly\x00"+subject+"\x00"+a.Name, now)
@@ -78,14 +96,15 @@ func (l *anomalyLog) logAnomaly(logger *slog.Logger, a view.Anomaly, subject str
 	log("anomaly detected", "anomaly", a.Name, "detail", a.Detail, "suppressed", suppressed)
 }
 
-// logGap logs that a watch has started again, so that events may have been
-// missed.
+// logGap logs that a watch may have missed events. Every watch reports a gap
+// when it starts, so the first one is logged only at debug level.
 func (l *anomalyLog) logGap(group, target string, o Observation, first bool, now time.Time) {
 	logger := withComponent(l.logger.With("group", group, "target", target), o.Component)
 	if first {
 		logger.Debug("watch started")
 		return
 	}
+
 	log := logger.Debug
 	suppressed, ok := l.shouldLog("gap\x00"+group+"\x00"+target, now)
 	if ok {
@@ -94,21 +113,24 @@ func (l *anomalyLog) logGap(group, target string, o Observation, first bool, now
 	log("watch restarted; events may have been missed", "suppressed", suppressed)
 }
 
-// shouldLog reports whether a message about an object may be logged, because
-// logInterval has passed since the last one. The result suppressed is the
-// number of messages that were dropped in between.
-func (l *anomalyLog) shouldLog(subject string, now time.Time) (suppressed int, ok bool) {
+// shouldLog applies the rate limit for key, and reports whether a message may
+// be logged at its normal level. suppressed is the number of messages that were
+// demoted since the previous such message.
+func (l *anomalyLog) shouldLog(key string, now time.Time) (suppressed int, ok bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	last := l.entries[subject]
-	if last != nil && now.Sub(last.at) < logInterval {
+
+	last := l.entries[key]
+	if last != nil && now.Sub(last.loggedAt) < logInterval {
 		last.suppressed++
 		return last.suppressed, false
 	}
+
+	// Bound the memory. Forgetting a key costs at most one extra message.
 	if len(l.entries) >= maxLogEntries {
 		clear(l.entries)
 	}
-	l.entries[subject] = &logEntry{at: now}
+	l.entries[key] = &logEntry{loggedAt: now}
 	if last != nil {
 		suppressed = last.suppressed
 	}

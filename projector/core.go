@@ -34,8 +34,8 @@ type Options struct {
 	Settings Settings
 	Random   *rand.Rand // source of jitter
 
-	// View is the initial view, which the core then changes. nil means the
-	// view of an empty journal.
+	// View is the initial view. The core takes ownership of it. If nil, the
+	// core starts with the view of an empty journal.
 	View *view.View
 
 	// PerComponent reports whether a target has a separate object for each
@@ -95,9 +95,25 @@ type Push struct {
 	Document *Document
 }
 
-// Core is the logic of a projector. It has no clock, no goroutines and no I/O.
-// The caller tells it the time, the records and the results of its work, and
-// Poll returns the next work. It is not safe for concurrent use.
+// Core is the state machine of a projector. It turns journal records and
+// heartbeats into decisions, such as grants and revokes, and into writes that
+// publish the leaders in the backends.
+//
+// It has no clock, no goroutines and no I/O, so the same code runs in
+// production and in deterministic simulations. The caller feeds it input, asks
+// Poll for work, carries that work out, and reports each result:
+//
+//	work from Poll   reported with
+//	Work.Batches     Appended
+//	Work.Pushes      Pushed
+//	Work.Expiries    Expired
+//	Work.Barrier     Last
+//
+// A decision takes effect only when its record comes back from the journal
+// through Apply. Until then its group makes no further decision. A core on
+// standby applies records too, but Poll returns no work.
+//
+// A Core is not safe for concurrent use.
 type Core struct {
 	opts   Options
 	source string // source of the events that it appends
@@ -112,30 +128,33 @@ type Core struct {
 	leases *leaseTracker
 
 	// Batches of events that are not in the journal yet, or not applied.
-	nextID         uint64                  // ID of the next batch or push
+	nextID         uint64                  // last ID given to a batch or push
 	newBatches     []Batch                 // batches that the next Poll returns
 	pendingBatches map[uint64]pendingBatch // batches that are not applied yet, by ID
-	storedBatches  map[uint64]uint64       // IDs of stored batches, by the sequence of their last record
+	storedBatches  map[uint64]uint64       // IDs of stored batches, by their last sequence
 
-	// Groups that can't make a new decision for one of three reasons. In
-	// deciding, the previous decision is on its way to the journal. In
-	// policyToCompare, the configured policy must first be compared with
-	// the one in the journal. In resumeAt, the last decision had no effect,
-	// and the group pauses until this time. The time is zero until the next
-	// Poll sets it.
+	// pendingDecisions holds the groups with a decision that is on its way
+	// through the journal.
 	pendingDecisions map[string]bool
-	policyToCompare  map[string]bool
-	resumeAt         map[string]time.Time
 
-	// decisionsApplied has the newest decision of each group that had an
-	// effect, until its batch is complete.
+	// policyToCompare holds the groups for which the next Poll must compare the
+	// configured policy with the one in the journal.
+	policyToCompare map[string]bool
+
+	// resumeAt holds the groups that back off because their last decision had
+	// no effect, with the end of the backoff. Only Poll knows the time, so an
+	// entry is zero until the next Poll.
+	resumeAt map[string]time.Time
+
+	// decisionsApplied holds, for each group in pendingDecisions, the sequence
+	// of the newest decision record that had an effect.
 	decisionsApplied map[string]uint64
 
 	// policyPending has the groups with a configured policy that is on its
 	// way to the journal.
 	policyPending map[string]bool
 
-	// Writers, see writer.go.
+	// Each backend object with outstanding work has a [writer].
 	writers    map[Object]*writer
 	writeCount map[string]int                      // number of running writes, by target
 	queues     map[string]*indexheap.Heap[*writer] // writers in the state queued, by target
@@ -148,7 +167,8 @@ type Core struct {
 	awaitBarrier []*writer
 }
 
-// pendingBatch tells what has to continue when a batch is applied.
+// pendingBatch identifies the group or writer that is waiting for a batch to be
+// applied.
 type pendingBatch struct {
 	group        string  // group, if the batch has a decision
 	groupVersion uint64  // version of the group when the decision was made
@@ -172,7 +192,11 @@ func NewCore(opts Options) *Core {
 func (c *Core) reset() {
 	c.leases.reset()
 	*c = Core{
-		opts: c.opts, source: c.source, view: c.view, leases: c.leases, nextID: c.nextID,
+		opts:             c.opts,
+		source:           c.source,
+		view:             c.view,
+		leases:           c.leases,
+		nextID:           c.nextID,
 		pendingBatches:   map[uint64]pendingBatch{},
 		storedBatches:    map[uint64]uint64{},
 		pendingDecisions: map[string]bool{},
@@ -212,29 +236,40 @@ func (c *Core) Configure(s Settings) {
 	}
 }
 
-// Apply applies the next record.
+// Apply applies the next record of the journal to the view, and schedules any
+// work that follows from it. Records must be applied in order.
 func (c *Core) Apply(r *journal.Record) view.Result {
 	result := c.view.Apply(r)
 	if _, ok := r.Event.Data.(*journal.Takeover); ok && r.Err == nil {
-		c.takeoverFolded(r.Sequence)
+		c.takeoverApplied(r.Sequence)
 		return result
 	}
-	if result.Verdict == view.Applied && r.Event.Source == c.source && c.pendingDecisions[r.Event.Group] && r.Event.Data.Kind() != "push" {
+
+	if result.Verdict == view.Applied && c.isPendingDecision(r) {
 		c.decisionsApplied[r.Event.Group] = r.Sequence
 	}
 	if id, ok := c.storedBatches[r.Sequence]; ok {
 		delete(c.storedBatches, r.Sequence)
-		c.batchFolded(id, r.Sequence)
+		c.batchApplied(id, r.Sequence)
 	}
+
 	if c.active && result.Group != nil {
 		c.reactToRecord(r, result)
 	}
 	return result
 }
 
-// takeoverFolded makes the core active at its own takeover, and inactive at
+// isPendingDecision reports whether r is part of a decision that this core has
+// made and is waiting for.
+func (c *Core) isPendingDecision(r *journal.Record) bool {
+	return r.Event.Source == c.source &&
+		c.pendingDecisions[r.Event.Group] &&
+		r.Event.Data.Kind() != "push"
+}
+
+// takeoverApplied makes the core active at its own takeover, and inactive at
 // that of another instance.
-func (c *Core) takeoverFolded(sequence uint64) {
+func (c *Core) takeoverApplied(sequence uint64) {
 	if c.takeover == 0 {
 		return
 	}
@@ -245,6 +280,9 @@ func (c *Core) takeoverFolded(sequence uint64) {
 	c.activate()
 }
 
+// activate makes the core active once it has applied its own takeover record,
+// unless a newer takeover has replaced it. The record may arrive before or
+// after the call of Lead, so both paths end here.
 func (c *Core) activate() {
 	if epoch, _ := c.view.Projector(); epoch > c.takeover {
 		c.reset()
@@ -253,6 +291,9 @@ func (c *Core) activate() {
 	if c.active || c.view.Sequence() < c.takeover {
 		return
 	}
+
+	// The previous instance may have stopped at any point, so check every
+	// policy, decision and object again.
 	c.active = true
 	c.compareSettings()
 	for name, g := range c.view.Groups() {
@@ -286,6 +327,8 @@ func (c *Core) verifyGroup(g *view.Group) {
 	}
 }
 
+// verifyTarget wakes the writers of one target: for each forced election, and
+// for each object that journald publishes there.
 func (c *Core) verifyTarget(g *view.Group, spec *journal.Target) {
 	for name, component := range g.Components {
 		if g.ForcedElection(component, spec) != nil {
@@ -293,7 +336,8 @@ func (c *Core) verifyTarget(g *view.Group, spec *journal.Target) {
 		}
 		if component.Intent != nil && spec.Shows(name) && !spec.Guarded && !spec.Observe {
 			w := c.wakeWriter(c.object(g, spec, name))
-			w.verifyObject, w.reread = true, true
+			w.verifyObject = true
+			w.reread = true
 		}
 	}
 }
@@ -311,13 +355,16 @@ func (c *Core) object(g *view.Group, spec *journal.Target, component string) Obj
 func (c *Core) reactToRecord(r *journal.Record, result view.Result) {
 	g := result.Group
 	if g.Configured == 0 {
+		// The group has no policy record yet.
 		c.policyToCompare[g.Name] = true
 	}
+
 	if _, ok := r.Event.Data.(*journal.Policy); ok && result.Verdict == view.Applied {
 		c.verifyGroup(g)
 		c.leases.recordApplied(r, result)
 		return
 	}
+
 	if d, ok := r.Event.Data.(*journal.Watch); ok && d.Gap && result.Verdict == view.Applied {
 		c.targetReturned(g, d.Target, r.Event.Component)
 	}
@@ -335,27 +382,32 @@ func (c *Core) targetReturned(g *view.Group, target, component string) {
 	if spec == nil {
 		return
 	}
+
 	names := []string{component}
 	if component == "" {
 		names = slices.Sorted(maps.Keys(g.Components))
 	}
 	for _, name := range names {
 		if w := c.writers[c.object(g, spec, name)]; w != nil && w.failures > 0 && !w.keepWait {
-			w.retryBy(c.view.Time().Add(time.Duration(c.opts.Random.Int64N(int64(returnSpread)))))
+			delay := time.Duration(c.opts.Random.Int64N(int64(returnSpread)))
+			w.retryBy(c.view.Time().Add(delay))
 		}
 	}
 }
 
-// wakeWriters makes the writers of a component check the targets that are due
-// after a record.
+// wakeWriters wakes the writer of each object that must be written after the
+// record with this sequence has changed a component.
 func (c *Core) wakeWriters(g *view.Group, component *view.Component, sequence uint64) {
 	if c.opts.Leaders && component.Shown == sequence {
 		c.objectChanged(Object{Group: g.Name, Component: component.Name})
 	}
+
 	for i := range g.Targets {
-		t := component.Targets[g.Targets[i].Name]
-		if g.ForcedElection(component, &g.Targets[i]) != nil || t != nil && t.Due && !g.Targets[i].Guarded {
-			c.objectChanged(c.object(g, &g.Targets[i], component.Name))
+		spec := &g.Targets[i]
+		state := component.Targets[spec.Name]
+		needsPush := state != nil && state.Due && !spec.Guarded
+		if g.ForcedElection(component, spec) != nil || needsPush {
+			c.objectChanged(c.object(g, spec, component.Name))
 		}
 	}
 }
@@ -405,17 +457,23 @@ func (c *Core) Poll(now time.Time, at time.Duration) Work {
 	if !c.active {
 		return work
 	}
+
 	c.resumeGroups(now, &work)
 	c.appendPolicies(now)
+
+	// Decisions depend on the leases, so update those first.
 	nextLease := c.leases.update(now, at)
 	for _, p := range c.view.Decide(now, c.leases.liveness, c.isBusy) {
 		c.pendingDecisions[p.Group] = true
-		c.queueBatch(pendingBatch{group: p.Group, groupVersion: p.Basis}, p.Events(c.source, c.takeover, now))
+		events := p.Events(c.source, c.takeover, now)
+		c.queueBatch(pendingBatch{group: p.Group, groupVersion: p.Basis}, events)
 	}
-	if at, ok := c.view.Wake(); ok {
-		work.wakeAt(at)
+	if deadline, ok := c.view.Wake(); ok {
+		work.wakeAt(deadline)
 	}
+
 	c.stepWriters(now, &work)
+
 	work.Batches, c.newBatches = c.newBatches, nil
 	work.Expiries, c.leases.expiries = c.leases.expiries, nil
 	work.Timeout = work.Wake
@@ -425,15 +483,13 @@ func (c *Core) Poll(now time.Time, at time.Duration) Work {
 	return work
 }
 
-// isBusy reports whether a group can't make a new decision, for one of the
-// reasons described at the fields of Core.
+// isBusy reports whether a group must wait before it makes another decision.
 func (c *Core) isBusy(group string) bool {
 	_, paused := c.resumeAt[group]
 	return paused || c.pendingDecisions[group] || c.policyToCompare[group]
 }
 
-// resumeGroups ends the pause of groups for which the last decision had no
-// effect. The pause takes a second.
+// resumeGroups starts and ends the one-second backoffs in c.resumeAt.
 func (c *Core) resumeGroups(now time.Time, work *Work) {
 	for group, until := range c.resumeAt {
 		switch {
@@ -457,15 +513,22 @@ func (c *Core) appendPolicies(now time.Time) {
 			continue
 		}
 		delete(c.policyToCompare, name)
+
 		want, configured := c.opts.Settings.Groups[name]
 		if !configured {
 			want.Policy = c.opts.Settings.Defaults
 		}
 		targets := append([]journal.Target{}, want.Targets...)
 		data := &journal.Policy{
-			Policy: want.Policy, Targets: &targets, Decision: &journal.Decision{},
-			Order: journal.Order{Actor: "journald", Reason: "the configuration of " + c.opts.Instance},
+			Policy:   want.Policy,
+			Targets:  &targets,
+			Decision: &journal.Decision{},
+			Order: journal.Order{
+				Actor:  "journald",
+				Reason: "the configuration of " + c.opts.Instance,
+			},
 		}
+
 		var basis uint64
 		if g := c.view.Group(name); g != nil {
 			if !configured && g.Configured != 0 && g.FromFile == nil {
@@ -476,9 +539,12 @@ func (c *Core) appendPolicies(now time.Time) {
 			}
 			basis = g.Version
 		}
+
 		p := view.Proposal{Group: name, Basis: basis, Data: []journal.Data{data}}
-		c.pendingDecisions[name], c.policyPending[name] = true, true
-		c.queueBatch(pendingBatch{group: name, groupVersion: basis}, p.Events(c.source, c.takeover, now))
+		c.pendingDecisions[name] = true
+		c.policyPending[name] = true
+		events := p.Events(c.source, c.takeover, now)
+		c.queueBatch(pendingBatch{group: name, groupVersion: basis}, events)
 	}
 }
 
@@ -496,24 +562,28 @@ func (c *Core) Appended(id, sequence uint64) {
 		return // the batch is from an earlier period in which this instance was active
 	}
 	if sequence <= c.view.Sequence() {
-		c.batchFolded(id, sequence)
+		// The records arrived before the acknowledgment of the append.
+		c.batchApplied(id, sequence)
 		return
 	}
 	c.storedBatches[sequence] = id
 }
 
-// batchFolded is called when a batch is applied. It lets the group or the
-// writer that has waited for it continue. The parameter sequence is that of the
-// batch's last event.
-func (c *Core) batchFolded(id, sequence uint64) {
+// batchApplied releases the group or writer that was waiting for a batch.
+// sequence is that of the batch's last event.
+func (c *Core) batchApplied(id, sequence uint64) {
 	b := c.pendingBatches[id]
 	delete(c.pendingBatches, id)
+
 	if b.group != "" {
 		delete(c.pendingDecisions, b.group)
 		delete(c.policyPending, b.group)
 		applied := c.decisionsApplied[b.group] == sequence
 		delete(c.decisionsApplied, b.group)
-		if g := c.view.Group(b.group); !applied && (g == nil || g.Version == b.groupVersion) {
+
+		g := c.view.Group(b.group)
+		groupUnchanged := g == nil || g.Version == b.groupVersion
+		if !applied && groupUnchanged {
 			// The decision had no effect, for example because the
 			// log took its ID for a repeated one. The rules would
 			// make the same decision again at once, so pause the
@@ -521,6 +591,7 @@ func (c *Core) batchFolded(id, sequence uint64) {
 			c.resumeAt[b.group] = time.Time{}
 		}
 	}
+
 	if b.writer != nil {
 		c.pushRecordsApplied(b.writer)
 	}
@@ -534,7 +605,11 @@ func (w *Work) wakeAt(at time.Time) {
 }
 
 func compareObjects(a, b Object) int {
-	return cmp.Or(cmp.Compare(a.Group, b.Group), cmp.Compare(a.Target, b.Target), cmp.Compare(a.Component, b.Component))
+	return cmp.Or(
+		cmp.Compare(a.Group, b.Group),
+		cmp.Compare(a.Target, b.Target),
+		cmp.Compare(a.Component, b.Component),
+	)
 }
 
 // String returns the name of the object for log messages.

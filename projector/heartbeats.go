@@ -9,8 +9,13 @@ import (
 	"github.com/leadership-journal/journald/policy"
 )
 
-// Heartbeats gives access to the heartbeats of the candidates. [alive.Bucket]
-// implements it.
+// Heartbeats is the store in which candidates prove that they are alive.
+// [alive.Bucket] implements it.
+//
+// Each candidate has one key, and renews its lease by rewriting it. Renewals
+// are too frequent for the journal, so the projector watches the keys directly.
+// To end a lease, it overwrites the key with a tombstone. Both sides use
+// compare-and-swap, so if a renewal races with a tombstone, only one succeeds.
 type Heartbeats interface {
 	// Follow reports the current heartbeat of every candidate, and all
 	// changes, until ctx ends. It also reports interruptions.
@@ -23,10 +28,12 @@ type Heartbeats interface {
 	Expire(ctx context.Context, key alive.Key, tombstone alive.Heartbeat, revision uint64) (bool, error)
 }
 
-// heartbeatUpdate is a message from followHeartbeats to the loop.
+// heartbeatUpdate carries one call of an [alive.Listener] to the projector's
+// loop, the only goroutine that may change the core. Only one field is set.
 type heartbeatUpdate struct {
-	watchStarted, watchLost bool
-	changes                 []alive.Change
+	watchStarted bool // the watch has started or restarted
+	watchLost    bool // heartbeats are missed until the next start
+	changes      []alive.Change
 }
 
 // heartbeatListener implements [alive.Listener]. It passes each call on to the
@@ -50,10 +57,10 @@ func (l *heartbeatListener) send(u heartbeatUpdate) {
 	}
 }
 
-// followHeartbeats runs as long as the projector, even while another instance
-// acts. So this instance already knows the heartbeats when it takes over.
+// followHeartbeats forwards heartbeats to the loop until ctx ends. It also runs
+// on a standby, which therefore knows the heartbeats when it takes over.
 func (p *Projector) followHeartbeats(ctx context.Context) {
-	err := p.cfg.Alive.Follow(ctx, &heartbeatListener{ctx, p.heartbeats})
+	err := p.cfg.Alive.Follow(ctx, &heartbeatListener{ctx: ctx, updates: p.heartbeats})
 	if ctx.Err() == nil {
 		p.cfg.Logger.Error("the heartbeat watch ended; no lease expires any more", "error", err)
 	}
@@ -69,17 +76,18 @@ type heartbeatWatch struct {
 
 func newHeartbeatWatch(parent context.Context) heartbeatWatch {
 	ctx, cancel := context.WithCancel(parent)
-	return heartbeatWatch{ctx, cancel}
+	return heartbeatWatch{ctx: ctx, cancel: cancel}
 }
 
-// applyHeartbeats passes an update to the core. It reports whether Poll must be
-// called, which normal renewals don't require. There may be thousands of them a
-// second.
+// applyHeartbeats passes an update to the core, and reports whether the loop
+// must call [Core.Poll]. Ordinary renewals create no work, and there may be
+// thousands per second, so they skip the poll.
 func (p *Projector) applyHeartbeats(ctx context.Context, u heartbeatUpdate) bool {
 	if u.watchStarted || u.watchLost {
 		p.heartbeatWatch.cancel()
 		p.heartbeatWatch = newHeartbeatWatch(ctx)
 	}
+
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if u.watchStarted {
@@ -88,24 +96,40 @@ func (p *Projector) applyHeartbeats(ctx context.Context, u heartbeatUpdate) bool
 	if u.watchLost {
 		p.core.HeartbeatWatchLost()
 	}
+
 	for i := range u.changes {
 		c := &u.changes[i]
+		receivedAt := c.Received.Sub(p.startedAt) // by this instance's own clock
 		p.core.HeartbeatReceived(Heartbeat{
-			Group: c.Group, Candidate: c.Candidate, Incarnation: c.Incarnation, Revision: c.Revision,
-			Lease: time.Duration(c.Lease), Replaces: c.Replaces, Until: c.Until,
-		}, c.Received.Sub(p.startedAt))
+			Group:       c.Group,
+			Candidate:   c.Candidate,
+			Incarnation: c.Incarnation,
+			Revision:    c.Revision,
+			Lease:       time.Duration(c.Lease),
+			Replaces:    c.Replaces,
+			Until:       c.Until,
+		}, receivedAt)
 	}
 	return u.watchStarted || p.core.NeedsPoll()
 }
 
-// expire writes a tombstone. It tries again until the outcome is known, another
-// instance has taken over, or the heartbeat watch is lost.
+// expire writes a tombstone and reports the outcome to the core. It retries
+// until the outcome is known, or until one of two contexts ends: acting, when
+// this instance steps down, or watch, when the heartbeat watch is lost or
+// restarted.
 func (p *Projector) expire(acting, watch context.Context, e Expiry) {
 	ctx, cancel := context.WithCancel(acting)
 	defer cancel()
-	defer context.AfterFunc(watch, cancel)()
+	stop := context.AfterFunc(watch, cancel)
+	defer stop()
+
 	key := alive.Key{Group: e.Holder.Group, Candidate: e.Holder.Candidate}
-	tombstone := alive.Heartbeat{Incarnation: e.Holder.Incarnation, Lease: policy.Duration(e.Lease), Until: e.Until}
+	tombstone := alive.Heartbeat{
+		Incarnation: e.Holder.Incarnation,
+		Lease:       policy.Duration(e.Lease),
+		Until:       e.Until,
+	}
+
 	for wait := range retry.Backoff(ctx, 100*time.Millisecond, time.Second) {
 		written, err := p.cfg.Alive.Expire(ctx, key, tombstone, e.Revision)
 		if err == nil {
@@ -115,6 +139,7 @@ func (p *Projector) expire(acting, watch context.Context, e Expiry) {
 		if ctx.Err() != nil {
 			return
 		}
-		p.cfg.Logger.Warn("failed to expire a lease", "group", key.Group, "candidate", key.Candidate, "error", err, "retryIn", wait)
+		p.cfg.Logger.Warn("failed to expire a lease",
+			"group", key.Group, "candidate", key.Candidate, "error", err, "retryIn", wait)
 	}
 }

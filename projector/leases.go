@@ -10,11 +10,12 @@ import (
 	"github.com/leadership-journal/journald/view"
 )
 
-// Heartbeat is one revision of a candidate's heartbeat: a renewal of its lease,
-// or a tombstone.
+// Heartbeat is one revision of the key that a candidate keeps rewriting while
+// it is alive. It is either a renewal of the candidate's lease, or a tombstone
+// that the projector has written to end the lease.
 type Heartbeat struct {
 	Group, Candidate string
-	Incarnation      string
+	Incarnation      string // identifies one run of the candidate's process
 	Revision         uint64 // revision of the key; it rises with every change
 
 	// Lease is the duration of the lease, from this renewal on. A tombstone
@@ -31,7 +32,8 @@ type Heartbeat struct {
 }
 
 // Expiry is a request to end a holder's lease. Write a tombstone to the key of
-// its heartbeat, if the key still has this revision; 0: if there is no key.
+// its heartbeat, if the key still has this revision. Revision 0 means that the
+// key must not exist.
 //
 // If the holder has renewed its lease in the meantime, the revision has
 // changed, and the holder keeps the lease. Otherwise it finds the tombstone at
@@ -48,9 +50,15 @@ type Expiry struct {
 	Lease time.Duration
 }
 
-// leaseTracker derives from the heartbeats which leases have expired, and which
-// candidates are silent. It uses only this instance's own clock, which nobody
-// can set. The clocks of several machines are never compared.
+// leaseTracker decides when a leader that has stopped responding can safely be
+// replaced. From the heartbeats, it derives which leases have expired and which
+// candidates are silent, and publishes both as a [view.Liveness].
+//
+// Clocks of different machines are never compared. A holder counts its lease
+// from before it sends a renewal, and the tracker from after it receives that
+// renewal, so the lease ends first for the holder. Points in time of type
+// time.Duration, usually named at, are readings of this instance's monotonic
+// clock. Those named now are by the log's clock.
 //
 // A lease ends in three steps, so that its holder has stopped leading before
 // the next grant:
@@ -61,6 +69,10 @@ type Expiry struct {
 //     holder can't renew its lease any more.
 //  3. The last renewal has expired. The terms have ended, which the tracker
 //     reports in Liveness.Ended.
+//
+// Records and heartbeats only note facts and queue the lease in toCheck. The
+// update method then evaluates the queued leases and those that have reached a
+// deadline.
 type leaseTracker struct {
 	view     *view.View
 	watching bool // heartbeats are reported; while they are not, no lease expires
@@ -73,10 +85,12 @@ type leaseTracker struct {
 	// updated while another instance acts.
 	heartbeats map[candidateKey]Heartbeat
 
+	// leases has one lease for each incarnation of a candidate. After a restart
+	// there can be several, while the old process still holds a term.
 	leases    map[candidateKey][]*candidateLease
-	deadlines indexheap.Heap[*candidateLease] // leases, ordered by the time of their next check
+	deadlines indexheap.Heap[*candidateLease] // ordered by the time of the next check
 	toCheck   []*candidateLease               // leases that the next update checks
-	liveness  view.Liveness                   // expired leases and silent candidates, for the decisions
+	liveness  view.Liveness                   // the result, on which decisions are based
 	expiries  []Expiry                        // tombstones that the next Poll requests
 }
 
@@ -99,7 +113,7 @@ type candidateLease struct {
 	lastSeen time.Duration // time of the last heartbeat, health report or join
 	ownsKey  bool          // the key has had a heartbeat of this incarnation
 
-	cutoff        *cutoff // end of the lease, if it was ended; nil: the holder can still renew it
+	cutoff        *cutoff // nil while the holder can still renew the lease
 	pendingExpiry *Expiry // a requested tombstone without an answer
 
 	// earlierCutoffs has the ends of the lease for older terms that have not
@@ -110,8 +124,9 @@ type candidateLease struct {
 	// changed. It is reset when the new revision arrives.
 	keyChanged bool
 
-	// Set for a renewal, or a sign of life, that has no time of its own,
-	// because it was found in a record. The next update sets the time.
+	// renewedNow and seenNow ask the next update to set renewedAt and lastSeen
+	// to the current time. The tracker is not told the time when it handles a
+	// record or the start of a watch.
 	renewedNow bool
 	seenNow    bool
 
@@ -121,6 +136,7 @@ type candidateLease struct {
 	indexheap.Position // in leaseTracker.deadlines
 }
 
+// never is the deadline of a lease that needs no check.
 const never = time.Duration(-1)
 
 // cutoff states that a lease can't be renewed any more. The terms with an epoch
@@ -141,7 +157,9 @@ func (l *leaseTracker) reset() {
 	l.toCheck = nil
 	l.expiries = nil
 	l.liveness = view.Liveness{
-		Stale: map[view.Holder]time.Time{}, Lapsed: map[view.Holder]time.Time{}, Ended: map[view.Holder]view.Ending{},
+		Stale:  map[view.Holder]time.Time{},
+		Lapsed: map[view.Holder]time.Time{},
+		Ended:  map[view.Holder]view.Ending{},
 	}
 }
 
@@ -160,9 +178,10 @@ func (l *leaseTracker) trackGroup(g *view.Group) {
 	if !l.watching {
 		return
 	}
-	for _, k := range g.Candidates {
-		if k.Joined != 0 {
-			l.leaseOf(g, k.Name, k.Incarnation)
+
+	for _, candidate := range g.Candidates {
+		if candidate.Joined != 0 {
+			l.leaseOf(g, candidate.Name, candidate.Incarnation)
 		}
 	}
 	if g.Policy.Election == policy.Managed {
@@ -172,6 +191,7 @@ func (l *leaseTracker) trackGroup(g *view.Group) {
 			}
 		}
 	}
+
 	for key, leases := range l.leases {
 		if key.group == g.Name {
 			for _, lease := range leases {
@@ -190,6 +210,7 @@ func (l *leaseTracker) leaseOf(g *view.Group, name, incarnation string) *candida
 			return lease
 		}
 	}
+
 	lease := &candidateLease{
 		holder:     view.Holder{Group: g.Name, Candidate: name, Incarnation: incarnation},
 		renewedNow: true,
@@ -197,13 +218,15 @@ func (l *leaseTracker) leaseOf(g *view.Group, name, incarnation string) *candida
 		checkAt:    never,
 	}
 	if h, ok := l.heartbeats[key]; ok && h.Incarnation == incarnation {
-		lease.ownsKey, lease.duration = true, h.Lease
+		lease.ownsKey = true
+		lease.duration = h.Lease
 	}
 	l.leases[key] = append(l.leases[key], lease)
 	l.checkSoon(lease)
 	return lease
 }
 
+// checkSoon queues a lease for the next update.
 func (l *leaseTracker) checkSoon(lease *candidateLease) {
 	if !lease.queued {
 		lease.queued = true
@@ -217,6 +240,7 @@ func (l *leaseTracker) recordApplied(r *journal.Record, result view.Result) {
 	if !l.watching || result.Verdict != view.Applied {
 		return
 	}
+
 	switch d := r.Event.Data.(type) {
 	case *journal.Join:
 		l.candidateSeen(g, d.Candidate, d.Incarnation)
@@ -234,7 +258,9 @@ func (l *leaseTracker) recordApplied(r *journal.Record, result view.Result) {
 		// lease now.
 		l.checkSoon(l.leaseOf(g, d.Candidate, d.Incarnation))
 	case *journal.Clear:
-		if result.Component == nil { // so may a holder that is silent alone
+		// An alert for the whole group has ended. A holder that is now the only
+		// silent candidate may lose its lease.
+		if result.Component == nil {
 			l.trackGroup(g)
 		}
 	case *journal.Policy:
@@ -252,10 +278,10 @@ func (l *leaseTracker) holderLease(g *view.Group, t *view.Term) *candidateLease 
 // candidateSeen is called for a join or a health report. These renew the lease
 // only if the candidate holds no term. A holder must renew its heartbeat.
 func (l *leaseTracker) candidateSeen(g *view.Group, name, incarnation string) {
-	k := g.Candidates[name]
-	if k == nil || k.Joined == 0 || k.Incarnation != incarnation {
+	if !hasJoined(g, name, incarnation) {
 		return
 	}
+
 	lease := l.leaseOf(g, name, incarnation)
 	lease.seenNow = true
 	lease.renewedNow = lease.renewedNow || l.newestEpoch(lease) == 0
@@ -263,6 +289,13 @@ func (l *leaseTracker) candidateSeen(g *view.Group, name, incarnation string) {
 	if _, ended := l.liveness.Ended[lease.holder]; ended {
 		l.view.Requeue(g.Name, name)
 	}
+}
+
+// hasJoined reports whether a candidate is currently a member of g with this
+// incarnation.
+func hasJoined(g *view.Group, name, incarnation string) bool {
+	candidate := g.Candidates[name]
+	return candidate != nil && candidate.Joined != 0 && candidate.Incarnation == incarnation
 }
 
 // newestEpoch returns the epoch of the newest managed term that an incarnation
@@ -283,8 +316,10 @@ func (l *leaseTracker) newestEpoch(lease *candidateLease) (epoch uint64) {
 // watchStarted starts every lease again, because heartbeats may have been
 // missed or lost. Leases that were ended stay ended.
 func (l *leaseTracker) watchStarted() {
-	l.watching, l.restarted = true, true
+	l.watching = true
+	l.restarted = true
 	clear(l.heartbeats)
+
 	for _, leases := range l.leases {
 		for _, lease := range leases {
 			lease.renewedNow = true
@@ -299,7 +334,12 @@ func (l *leaseTracker) watchStarted() {
 	}
 }
 
-func (l *leaseTracker) watchLost() { l.watching, l.expiries = false, nil }
+// watchLost suspends all expiries. Without a watch, a missing heartbeat says
+// nothing about its sender.
+func (l *leaseTracker) watchLost() {
+	l.watching = false
+	l.expiries = nil
+}
 
 // heartbeatReceived handles a new heartbeat of a candidate.
 func (l *leaseTracker) heartbeatReceived(h Heartbeat, at time.Duration) {
@@ -309,6 +349,7 @@ func (l *leaseTracker) heartbeatReceived(h Heartbeat, at time.Duration) {
 		return
 	}
 	l.heartbeats[key] = h
+
 	for _, lease := range l.leases[key] {
 		if lease.holder.Incarnation == h.Incarnation {
 			l.holderSent(lease, h, at)
@@ -326,16 +367,19 @@ func (l *leaseTracker) holderSent(lease *candidateLease, h Heartbeat, at time.Du
 		// another time.
 		l.checkSoon(lease)
 	}
-	lease.ownsKey, lease.duration = true, h.Lease
+
+	lease.ownsKey = true
+	lease.duration = h.Lease
 	if h.Until == 0 {
 		l.leaseRenewed(lease, at)
 	} else {
-		l.cutOff(lease, cutoff{h.Until, at})
+		l.cutOff(lease, cutoff{sequence: h.Until, lastRenewal: at})
 	}
 }
 
-// otherSent handles a heartbeat of another incarnation of the holder. If that
-// has taken the key, the holder finds that out, and stops.
+// otherSent handles a heartbeat from another incarnation of the same candidate.
+// If it has taken the key from the holder, it acts like a tombstone: the
+// holder's next renewal fails.
 func (l *leaseTracker) otherSent(lease *candidateLease, h, previous Heartbeat, at time.Duration) {
 	if lease.keyChanged {
 		l.checkSoon(lease) // a tombstone may be possible now
@@ -343,11 +387,15 @@ func (l *leaseTracker) otherSent(lease *candidateLease, h, previous Heartbeat, a
 	if !lease.ownsKey {
 		return
 	}
+
+	// The watch may have skipped a renewal, so assume that the holder renewed
+	// just now, unless h directly replaces the last revision that was seen.
 	lastRenewal := at
-	if h.Replaces != 0 && h.Replaces == previous.Revision && !lease.renewedNow {
-		lastRenewal = lease.renewedAt // the holder has sent nothing in between
+	followsDirectly := h.Replaces != 0 && h.Replaces == previous.Revision
+	if followsDirectly && !lease.renewedNow {
+		lastRenewal = lease.renewedAt
 	}
-	l.cutOff(lease, cutoff{l.view.Sequence(), lastRenewal})
+	l.cutOff(lease, cutoff{sequence: l.view.Sequence(), lastRenewal: lastRenewal})
 }
 
 // leaseRenewed handles a renewal. The lease needs a check only if it had
@@ -358,6 +406,7 @@ func (l *leaseTracker) leaseRenewed(lease *candidateLease, at time.Duration) {
 	lease.renewedNow = false
 	lease.seenNow = false
 	lease.expired = false
+
 	_, lapsed := l.liveness.Lapsed[lease.holder]
 	_, stale := l.liveness.Stale[lease.holder]
 	if lapsed || stale {
@@ -395,9 +444,12 @@ func (l *leaseTracker) expiryAnswered(e Expiry, written bool) {
 		lease.pendingExpiry = nil
 		if written {
 			// The tombstone has replaced the last renewal.
-			l.cutOff(lease, cutoff{e.Until, lease.renewedAt})
+			l.cutOff(lease, cutoff{sequence: e.Until, lastRenewal: lease.renewedAt})
 			continue
 		}
+
+		// The key has a newer revision. Until the watch delivers it, another
+		// tombstone would be refused too.
 		lease.keyChanged = l.heartbeats[key].Revision == e.Revision
 		l.checkSoon(lease)
 	}
@@ -412,11 +464,13 @@ func (lease *candidateLease) isCutOff(epoch uint64) bool {
 // of the next update, or never if only an event can change the result.
 func (l *leaseTracker) update(now time.Time, at time.Duration) time.Duration {
 	if !l.watching || l.restarted {
-		l.liveness.Since, l.restarted = now, false
+		l.liveness.Since = now
+		l.restarted = false
 	}
 	if !l.watching {
 		return never
 	}
+
 	toCheck := l.toCheck
 	l.toCheck = nil
 	for _, lease := range toCheck {
@@ -431,6 +485,8 @@ func (l *leaseTracker) update(now time.Time, at time.Duration) time.Duration {
 		lease.queued = false
 		l.check(lease, now, at)
 	}
+
+	// Each check moves the deadline into the future or removes it.
 	for l.deadlines.Len() > 0 && l.deadlines.First().checkAt <= at {
 		l.check(l.deadlines.First(), now, at)
 	}
@@ -451,6 +507,7 @@ func (l *leaseTracker) check(lease *candidateLease, now time.Time, at time.Durat
 	} else {
 		l.drop(lease)
 	}
+
 	if lease.checkAt == never {
 		l.deadlines.Remove(lease)
 	} else {
@@ -461,16 +518,20 @@ func (l *leaseTracker) check(lease *candidateLease, now time.Time, at time.Durat
 // mustTrack reports whether an incarnation's lease matters: it has joined or
 // holds a term.
 func (l *leaseTracker) mustTrack(g *view.Group, lease *candidateLease) bool {
-	k := g.Candidates[lease.holder.Candidate]
-	return k != nil && k.Joined != 0 && k.Incarnation == lease.holder.Incarnation || l.newestEpoch(lease) != 0
+	return hasJoined(g, lease.holder.Candidate, lease.holder.Incarnation) ||
+		l.newestEpoch(lease) != 0
 }
 
+// drop stops tracking a lease.
 func (l *leaseTracker) drop(lease *candidateLease) {
 	key := candidateKey{lease.holder.Group, lease.holder.Candidate}
-	l.leases[key] = slices.DeleteFunc(l.leases[key], func(other *candidateLease) bool { return other == lease })
+	l.leases[key] = slices.DeleteFunc(l.leases[key], func(other *candidateLease) bool {
+		return other == lease
+	})
 	if len(l.leases[key]) == 0 {
 		delete(l.leases, key)
 	}
+
 	delete(l.liveness.Stale, lease.holder)
 	delete(l.liveness.Lapsed, lease.holder)
 	delete(l.liveness.Ended, lease.holder)
@@ -480,25 +541,33 @@ func (l *leaseTracker) drop(lease *candidateLease) {
 // or the holder has not released a term in time, it requests a tombstone. Such
 // a holder may lead until its lease expires, but is not elected before its next
 // renewal.
-func (l *leaseTracker) checkExpiry(g *view.Group, lease *candidateLease, now time.Time, at time.Duration) {
+func (l *leaseTracker) checkExpiry(
+	g *view.Group, lease *candidateLease, now time.Time, at time.Duration,
+) {
 	if g.Policy.Election != policy.Managed {
 		return
 	}
+
 	end := lease.renewedAt + l.duration(g, lease)
-	if lease.expired = end <= at; !lease.expired {
+	lease.expired = end <= at
+	if !lease.expired {
 		lease.checkBy(end)
 	}
 	overdue := !lease.expired && l.isReleaseOverdue(g, lease, now, at)
-	since := now
+
+	// Find the end of the lease by the log's clock. It may lie in the future.
+	lapsesAt := now
 	switch {
 	case lease.expired:
 	case overdue:
-		since = now.Add(end - at)
+		lapsesAt = now.Add(end - at)
 		delete(l.liveness.Lapsed, lease.holder) // a renewal may have changed the time
 	case lease.cutoff != nil:
-		since = now.Add(lease.cutoff.lastRenewal + l.duration(g, lease) - at)
+		lapsesAt = now.Add(lease.cutoff.lastRenewal + l.duration(g, lease) - at)
 	}
-	l.setLivenessTime(l.liveness.Lapsed, lease, lease.expired || overdue || l.hasLostKey(lease), since)
+	lapsed := lease.expired || overdue || l.hasLostKey(lease)
+	l.setLivenessTime(l.liveness.Lapsed, lease, lapsed, lapsesAt)
+
 	if lease.expired || overdue {
 		l.requestExpiry(g, lease)
 	}
@@ -531,7 +600,9 @@ func (l *leaseTracker) hasLostKey(lease *candidateLease) bool {
 //
 // After a transfer that is not forced, a healthy holder keeps its lease,
 // because it may lead other components.
-func (l *leaseTracker) isReleaseOverdue(g *view.Group, lease *candidateLease, now time.Time, at time.Duration) bool {
+func (l *leaseTracker) isReleaseOverdue(
+	g *view.Group, lease *candidateLease, now time.Time, at time.Duration,
+) bool {
 	for _, c := range g.LedBy(lease.holder.Candidate) {
 		t := c.Term
 		if !g.MustYield(t) || t.Incarnation != lease.holder.Incarnation || lease.isCutOff(t.Epoch) {
@@ -549,9 +620,13 @@ func (l *leaseTracker) isReleaseOverdue(g *view.Group, lease *candidateLease, no
 // requestExpiry requests a tombstone for an incarnation that holds a term.
 func (l *leaseTracker) requestExpiry(g *view.Group, lease *candidateLease) {
 	epoch := l.newestEpoch(lease)
-	if epoch == 0 || lease.isCutOff(epoch) || lease.pendingExpiry != nil || lease.keyChanged {
-		return
+	if epoch == 0 || lease.isCutOff(epoch) {
+		return // there is no term left to end
 	}
+	if lease.pendingExpiry != nil || lease.keyChanged {
+		return // the previous attempt is not resolved yet
+	}
+
 	h := l.heartbeats[candidateKey{lease.holder.Group, lease.holder.Candidate}]
 	if h.Revision != 0 && isSuccessor(g, lease, h) {
 		// A newer incarnation has the key already. A tombstone would
@@ -560,7 +635,7 @@ func (l *leaseTracker) requestExpiry(g *view.Group, lease *candidateLease) {
 		if lease.cutoff != nil {
 			lastRenewal = max(lastRenewal, lease.cutoff.lastRenewal)
 		}
-		lease.setCutoff(cutoff{l.view.Sequence(), lastRenewal})
+		lease.setCutoff(cutoff{sequence: l.view.Sequence(), lastRenewal: lastRenewal})
 		return
 	}
 	if !lease.expired && h.Incarnation != lease.holder.Incarnation {
@@ -570,7 +645,13 @@ func (l *leaseTracker) requestExpiry(g *view.Group, lease *candidateLease) {
 		// would overwrite it.
 		return
 	}
-	lease.pendingExpiry = &Expiry{Holder: lease.holder, Revision: h.Revision, Until: l.view.Sequence(), Lease: l.duration(g, lease)}
+
+	lease.pendingExpiry = &Expiry{
+		Holder:   lease.holder,
+		Revision: h.Revision,
+		Until:    l.view.Sequence(),
+		Lease:    l.duration(g, lease),
+	}
 	l.expiries = append(l.expiries, *lease.pendingExpiry)
 }
 
@@ -578,14 +659,19 @@ func (l *leaseTracker) requestExpiry(g *view.Group, lease *candidateLease) {
 // same candidate. This is certain if it has taken the key from this
 // incarnation, or has joined after it. Otherwise it may be an older one.
 func isSuccessor(g *view.Group, lease *candidateLease, h Heartbeat) bool {
-	k := g.Candidates[lease.holder.Candidate]
-	return h.Incarnation != lease.holder.Incarnation && (lease.ownsKey || k != nil && k.Incarnation == h.Incarnation)
+	candidate := g.Candidates[lease.holder.Candidate]
+	joinedLater := candidate != nil && candidate.Incarnation == h.Incarnation
+	return h.Incarnation != lease.holder.Incarnation && (lease.ownsKey || joinedLater)
 }
 
 // checkCutoff ends the terms of an incarnation if its lease was ended, and its
 // last renewal has expired.
-func (l *leaseTracker) checkCutoff(g *view.Group, lease *candidateLease, now time.Time, at time.Duration) {
-	lease.earlierCutoffs = slices.DeleteFunc(lease.earlierCutoffs, func(c cutoff) bool { return l.endTerms(g, lease, c, now, at) })
+func (l *leaseTracker) checkCutoff(
+	g *view.Group, lease *candidateLease, now time.Time, at time.Duration,
+) {
+	lease.earlierCutoffs = slices.DeleteFunc(lease.earlierCutoffs, func(c cutoff) bool {
+		return l.endTerms(g, lease, c, now, at)
+	})
 	if lease.cutoff != nil {
 		l.endTerms(g, lease, *lease.cutoff, now, at)
 	}
@@ -593,7 +679,9 @@ func (l *leaseTracker) checkCutoff(g *view.Group, lease *candidateLease, now tim
 
 // endTerms ends the terms of a cutoff if the last renewal has expired. It
 // reports whether they have ended.
-func (l *leaseTracker) endTerms(g *view.Group, lease *candidateLease, c cutoff, now time.Time, at time.Duration) bool {
+func (l *leaseTracker) endTerms(
+	g *view.Group, lease *candidateLease, c cutoff, now time.Time, at time.Duration,
+) bool {
 	if l.liveness.Ended[lease.holder].Sequence >= c.sequence {
 		return true
 	}
@@ -601,14 +689,21 @@ func (l *leaseTracker) endTerms(g *view.Group, lease *candidateLease, c cutoff, 
 		lease.checkBy(end)
 		return false
 	}
-	l.liveness.Ended[lease.holder] = view.Ending{Since: now, Renewed: now.Add(c.lastRenewal - at).UTC(), Sequence: c.sequence}
+
+	l.liveness.Ended[lease.holder] = view.Ending{
+		Since:    now,
+		Renewed:  now.Add(c.lastRenewal - at).UTC(),
+		Sequence: c.sequence,
+	}
 	l.view.Requeue(lease.holder.Group, lease.holder.Candidate)
 	return true
 }
 
 // checkSilence updates the entry in Liveness.Stale. A candidate is silent after
 // the policy's health.staleAfter without a heartbeat, health report or join.
-func (l *leaseTracker) checkSilence(g *view.Group, lease *candidateLease, now time.Time, at time.Duration) {
+func (l *leaseTracker) checkSilence(
+	g *view.Group, lease *candidateLease, now time.Time, at time.Duration,
+) {
 	end := lease.lastSeen + time.Duration(g.Policy.Health.StaleAfter)
 	if end > at {
 		lease.checkBy(end)
@@ -620,7 +715,9 @@ func (l *leaseTracker) checkSilence(g *view.Group, lease *candidateLease, now ti
 // setLivenessTime adds an incarnation to one of the maps in [view.Liveness], or
 // removes it. The time of an existing entry stays. After a change, the
 // decisions are made again.
-func (l *leaseTracker) setLivenessTime(times map[view.Holder]time.Time, lease *candidateLease, isMember bool, since time.Time) {
+func (l *leaseTracker) setLivenessTime(
+	times map[view.Holder]time.Time, lease *candidateLease, isMember bool, since time.Time,
+) {
 	_, wasMember := times[lease.holder]
 	switch {
 	case isMember == wasMember:
@@ -641,4 +738,6 @@ func (lease *candidateLease) checkBy(at time.Duration) {
 }
 
 // Before reports whether this lease must be checked before another one.
-func (lease *candidateLease) Before(other *candidateLease) bool { return lease.checkAt < other.checkAt }
+func (lease *candidateLease) Before(other *candidateLease) bool {
+	return lease.checkAt < other.checkAt
+}

@@ -17,18 +17,24 @@ import (
 	"github.com/leadership-journal/journald/view"
 )
 
-// activeScope has a context that ends when this instance stops acting. All work
-// that it starts while it acts uses this context.
+// activeScope ties background work to the period in which this instance is the
+// active projector. Pushes, appends and watches all run under its context. When
+// the instance becomes a standby, the context is canceled, which stops them
+// all, and a new one is prepared for the next period.
+//
+// Only the projector's loop uses it, so it needs no lock.
 type activeScope struct {
-	parent    context.Context
-	ctx       context.Context
-	cancel    context.CancelFunc
-	active    bool
+	parent context.Context
+	ctx    context.Context
+	cancel context.CancelFunc
+	active bool // state of the core at the last update
+
+	// observers holds the function that stops each running watch.
 	observers map[observedTarget]context.CancelFunc
 }
 
-// observedTarget identifies a target, in the version that one policy record
-// describes.
+// observedTarget identifies the watch of a target. It includes the sequence of
+// the group's policy, so that a new policy restarts the group's watches.
 type observedTarget struct {
 	group, name string
 	configured  uint64 // sequence of the policy record that describes the target
@@ -40,6 +46,7 @@ func newActiveScope(parent context.Context) *activeScope {
 	return s
 }
 
+// reset prepares the scope for the next active period.
 func (s *activeScope) reset() {
 	s.ctx, s.cancel = context.WithCancel(s.parent)
 	s.observers = map[observedTarget]context.CancelFunc{}
@@ -61,8 +68,9 @@ func (s *activeScope) update(active bool) (ctx context.Context, tookOver bool) {
 // stop cancels the current context, which reset may have replaced.
 func (s *activeScope) stop() { s.cancel() }
 
-// updateObservers starts a watch of every target in the current policies, and
-// ends the watches of targets that have changed or were removed.
+// updateObservers reconciles the running watches with the targets in the
+// current policies. Watches are how journald learns that another client has
+// changed a target.
 func (p *Projector) updateObservers(ctx context.Context, scope *activeScope) {
 	wanted := p.observedTargets()
 	for key, cancel := range scope.observers {
@@ -71,6 +79,7 @@ func (p *Projector) updateObservers(ctx context.Context, scope *activeScope) {
 			delete(scope.observers, key)
 		}
 	}
+
 	for key, spec := range wanted {
 		if scope.observers[key] == nil {
 			ctx, cancel := context.WithCancel(ctx)
@@ -80,38 +89,48 @@ func (p *Projector) updateObservers(ctx context.Context, scope *activeScope) {
 	}
 }
 
+// observedTargets returns the targets of all groups.
 func (p *Projector) observedTargets() map[observedTarget]journal.Target {
 	wanted := map[observedTarget]journal.Target{}
 	p.Read(func(v *view.View) {
 		for name, g := range v.Groups() {
 			for _, spec := range g.Targets {
-				wanted[observedTarget{name, spec.Name, g.Configured}] = spec
+				key := observedTarget{group: name, name: spec.Name, configured: g.Configured}
+				wanted[key] = spec
 			}
 		}
 	})
 	return wanted
 }
 
-// observe appends the observations of a target to the journal until ctx ends.
+// observe watches one target and appends its observations to the journal, until
+// ctx ends.
 func (p *Projector) observe(ctx context.Context, group string, spec journal.Target) {
 	backend, _, _ := strings.Cut(spec.Kind, "/")
 	source := "observer/" + p.cfg.Instance + "/" + backend
-	var started sync.Map // components that have reported their first gap, which is normal at the start
+
+	// If another system runs the election, its leaders also become terms.
 	var terms *observedTerms
 	if spec.Observe {
 		terms = p.newObservedTerms(group, spec.Name)
 		p.spawn(func() { terms.savePositions(ctx) })
 	}
+
+	// A gap means that the watch may have missed events. The first one for each
+	// component only marks the start of the watch.
+	var started sync.Map
 	report := func(o Observation) error {
 		if o.Gap {
 			_, restarted := started.LoadOrStore(o.Component, true)
 			p.anomalies.logGap(group, spec.Name, o, !restarted, time.Now())
 		}
-		if err := p.reportObservation(ctx, source, group, spec.Name, o); err != nil || terms == nil {
+		err := p.reportObservation(ctx, source, group, spec.Name, o)
+		if err != nil || terms == nil {
 			return err
 		}
 		return terms.record(ctx, o)
 	}
+
 	for ctx.Err() == nil {
 		target, err := p.targets.get(group, spec)
 		if err == nil {
@@ -123,13 +142,18 @@ func (p *Projector) observe(ctx context.Context, group string, spec journal.Targ
 		if ctx.Err() != nil {
 			return
 		}
-		p.cfg.Logger.Error("failed to watch a target", "group", group, "target", spec.Name, "error", err)
+
+		// Watch retries backend failures by itself, so this error is unlikely
+		// to go away soon.
+		p.cfg.Logger.Error("failed to watch a target",
+			"group", group, "target", spec.Name, "error", err)
 		sleep.For(ctx, permanentRetryWait)
 	}
 }
 
-// expectedComponents returns the components that a guarded target should show:
-// those with a leader in the journal, and those that it has shown before.
+// expectedComponents returns the components that should have an entry in a
+// guarded target, which another system writes. The watch needs them to notice
+// that an entry is missing.
 func (p *Projector) expectedComponents(group string, spec journal.Target) []string {
 	var names []string
 	p.Read(func(v *view.View) {
@@ -150,24 +174,36 @@ func (p *Projector) expectedComponents(group string, spec journal.Target) []stri
 // the observation is stored or ctx ends. It drops an observation that is not a
 // valid event, for example because of the component's name: an error would end
 // the watch of all components.
-func (p *Projector) reportObservation(ctx context.Context, source, group, target string, o Observation) error {
+func (p *Projector) reportObservation(
+	ctx context.Context, source, group, target string, o Observation,
+) error {
 	id, err := uuid.NewV7()
 	if err != nil {
 		return fmt.Errorf("no id for an observation: %w", err)
 	}
 	event := journal.Event{
-		ID: id.String(), Source: source, Group: group, Component: o.Component, Time: time.Now().UTC(), Data: o.data(target),
+		ID:        id.String(),
+		Source:    source,
+		Group:     group,
+		Component: o.Component,
+		Time:      time.Now().UTC(),
+		Data:      o.data(target),
 	}
+
 	if err = event.Validate(); err == nil {
 		err = p.appendObservation(ctx, event)
 	}
 	if !errors.Is(err, journal.ErrInvalid) {
 		return err
 	}
-	p.cfg.Logger.Warn("invalid observation dropped", "group", group, "target", target, "component", o.Component, "error", err)
+
+	p.cfg.Logger.Warn("invalid observation dropped",
+		"group", group, "target", target, "component", o.Component, "error", err)
 	return nil
 }
 
+// appendObservation appends event, and retries until it is stored, the log
+// rejects it as invalid, or ctx ends.
 func (p *Projector) appendObservation(ctx context.Context, event journal.Event) error {
 	for range retry.Backoff(ctx, minLogRetry, maxLogRetry) {
 		_, err := p.cfg.Log.Append(ctx, event)
@@ -182,15 +218,18 @@ func (p *Projector) appendObservation(ctx context.Context, event journal.Event) 
 // instance acts.
 type Observer = observer.Source
 
-// runObservers starts all observers. Each one runs until ctx ends.
+// runObservers starts the configured observers, which discover elections
+// without a target in any policy. Each is restarted with backoff until ctx
+// ends.
 func (p *Projector) runObservers(ctx context.Context) {
-	journal := &observer.Journal{Log: p.cfg.Log, Read: p.Read}
+	access := &observer.Journal{Log: p.cfg.Log, Read: p.Read}
 	for _, o := range p.cfg.Observers {
-		recorder := observer.NewRecorder(o.Name(), journal, p.cfg.Positions, o.Earlier()...)
+		recorder := observer.NewRecorder(o.Name(), access, p.cfg.Positions, o.Earlier()...)
 		p.spawn(func() {
 			for wait := range retry.Backoff(ctx, time.Second, time.Minute) {
 				if err := o.Observe(ctx, recorder); ctx.Err() == nil {
-					p.cfg.Logger.Error("failed to observe elections", "observer", o.Name(), "error", err, "retryIn", wait)
+					p.cfg.Logger.Error("failed to observe elections",
+						"observer", o.Name(), "error", err, "retryIn", wait)
 				}
 			}
 		})

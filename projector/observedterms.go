@@ -18,64 +18,100 @@ import (
 // Positions stores the time up to which an observer has observed its backend.
 type Positions = observer.Positions
 
-// observedTerms records the election of an observed target as terms.
+// observedTerms gives an election that another system runs a history in the
+// journal. It receives the observations of one watched target, such as a
+// ConfigMap that Flink writes, and passes each leader to a recorder, which
+// appends the grants and revokes.
+//
+// The history must also say when it may be incomplete. A watch reports a gap
+// when it starts and whenever it may have missed events. The time from a gap to
+// the next observation is recorded as an interruption:
+//
+//	watch:    leader A    gap          leader B
+//	journal:  term of A   interrupted  term of B, end of the interruption
+//
+// To cover restarts of journald too, savePositions periodically stores the time
+// up to which the watch was working.
 type observedTerms struct {
 	group    string
 	recorder *observer.Recorder
 	logger   *slog.Logger
-	started  bool
+	started  bool // the initial gap of the watch has been handled
 
-	// written has the targets that journald writes. Their components get no
-	// terms here, since an observed leader must not be written anywhere.
-	written []journal.Target
+	// writtenTargets are the group's targets that are not merely observed.
+	// Their components get no terms here, because journald would then publish a
+	// leader that it has only observed.
+	writtenTargets []journal.Target
 
+	// mu is needed because savePositions runs on its own goroutine.
 	mu       sync.Mutex
-	observed bool      // there was an observation since the last gap
-	lostAt   time.Time // time since which observations may be missing; zero: not known
+	watching bool      // there was an observation since the last gap
+	lostAt   time.Time // start of the latest interruption, or zero if unknown
 }
 
 func (p *Projector) newObservedTerms(group, target string) *observedTerms {
 	access := &observer.Journal{Log: p.cfg.Log, Read: p.Read}
-	t := &observedTerms{group: group, recorder: observer.NewRecorder(group+"/"+target, access, p.cfg.Positions), logger: p.cfg.Logger}
+	t := &observedTerms{
+		group:    group,
+		recorder: observer.NewRecorder(group+"/"+target, access, p.cfg.Positions),
+		logger:   p.cfg.Logger,
+	}
+
 	p.Read(func(v *view.View) {
 		if g := v.Group(group); g != nil {
-			t.written = slices.DeleteFunc(slices.Clone(g.Targets), func(spec journal.Target) bool { return spec.Observe })
+			isObserved := func(spec journal.Target) bool { return spec.Observe }
+			t.writtenTargets = slices.DeleteFunc(slices.Clone(g.Targets), isObserved)
 		}
 	})
 	return t
 }
 
-// savePositions regularly saves the time of the last observation, until ctx
-// ends. So the next instance knows since when changes may be missing.
+// savePositions periodically stores the current time while the watch is
+// working, until ctx ends. The next instance takes the stored time as the start
+// of its first interruption.
 func (t *observedTerms) savePositions(ctx context.Context) {
 	for sleep.For(ctx, observer.SaveInterval) {
 		t.mu.Lock()
-		observed := t.observed
+		watching := t.watching
 		t.mu.Unlock()
-		if !observed {
+		if !watching {
 			continue
 		}
-		if err := t.recorder.SavePosition(ctx, observer.Position{At: time.Now().UTC()}); err != nil && ctx.Err() == nil {
-			t.logger.WarnContext(ctx, "failed to save the time of an observation", "group", t.group, "error", err)
+
+		err := t.recorder.SavePosition(ctx, observer.Position{At: time.Now().UTC()})
+		if err != nil && ctx.Err() == nil {
+			t.logger.WarnContext(ctx, "failed to save the time of an observation",
+				"group", t.group, "error", err)
 		}
 	}
 }
 
-// record records what the target shows for a component, or an interruption.
+// record handles one observation. A gap starts an interruption, and any other
+// observation ends it.
 func (t *observedTerms) record(ctx context.Context, o Observation) error {
 	if o.Gap {
 		return t.interrupt(ctx)
 	}
-	if slices.ContainsFunc(t.written, func(spec journal.Target) bool { return spec.Shows(o.Component) }) {
+	showsComponent := func(spec journal.Target) bool { return spec.Shows(o.Component) }
+	if slices.ContainsFunc(t.writtenTargets, showsComponent) {
 		return t.resume(ctx)
 	}
-	e := observer.Election{Key: observer.Key{Group: t.group, Component: o.Component}, Leader: leaderIn(&o), Since: o.Since}
-	if o.Holder == Reelection {
-		e.Reason = observer.ReasonTaken
+
+	election := observer.Election{
+		Key:    observer.Key{Group: t.group, Component: o.Component},
+		Leader: leaderIn(&o),
+		Since:  o.Since,
 	}
-	err := t.recorder.Record(ctx, e)
+	if o.Holder == Reelection {
+		// journald itself took the lock, to force a new election.
+		election.Reason = observer.ReasonTaken
+	}
+
+	err := t.recorder.Record(ctx, election)
 	if errors.Is(err, journal.ErrInvalid) {
-		t.logger.WarnContext(ctx, "observed leader not recorded", "group", t.group, "component", o.Component, "error", err)
+		// Returning the error would end the watch of all components.
+		t.logger.WarnContext(ctx, "observed leader not recorded",
+			"group", t.group, "component", o.Component, "error", err)
 		err = nil
 	}
 	if err != nil {
@@ -84,8 +120,9 @@ func (t *observedTerms) record(ctx context.Context, o Observation) error {
 	return t.resume(ctx)
 }
 
-// leaderIn returns the leader that a target shows. Entries of Flink have no
-// candidate; it is the holder of the lock, or else named by its address.
+// leaderIn returns the leader in an observation, or nil. Flink's entries don't
+// name a candidate, so it falls back to the holder of the lock, and then to the
+// address.
 func leaderIn(o *Observation) *journal.LeaderInfo {
 	if o.Entry == nil {
 		return nil
@@ -95,22 +132,24 @@ func leaderIn(o *Observation) *journal.LeaderInfo {
 	return &leader
 }
 
-// interrupt records that changes may be missing from now on. Each watch begins
-// with a gap; then they may be missing since the last observation by any
-// instance.
+// interrupt handles a gap: it records that changes may be missing from now on.
 func (t *observedTerms) interrupt(ctx context.Context) error {
 	if !t.started {
+		// This is the gap with which every watch begins. Changes may be missing
+		// since the last position that any instance has stored.
 		t.started = true
 		last, err := t.recorder.Resume(ctx)
 		t.lostAt = last.At
 		return err
 	}
+
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if !t.observed {
-		return nil
+	if !t.watching {
+		return nil // already interrupted
 	}
-	t.observed, t.lostAt = false, time.Now()
+	t.watching = false
+	t.lostAt = time.Now()
 	return t.recorder.Interrupted(ctx, t.lostAt, time.Time{})
 }
 
@@ -118,10 +157,11 @@ func (t *observedTerms) interrupt(ctx context.Context) error {
 func (t *observedTerms) resume(ctx context.Context) error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if t.observed {
+
+	if t.watching {
 		return nil
 	}
-	t.observed = true
+	t.watching = true
 	if t.lostAt.IsZero() {
 		return nil
 	}

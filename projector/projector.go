@@ -48,8 +48,8 @@ type Config struct {
 	// Connect returns the targets that the policies describe.
 	Connect Connect
 
-	// Leaders is the built-in key-value bucket that shows all leaders; nil:
-	// there is none.
+	// Leaders is the built-in key-value bucket that shows all leaders. If nil,
+	// no bucket is written.
 	Leaders Leaders
 
 	// Alive gives access to the candidates' heartbeats. If it is nil, no
@@ -62,8 +62,9 @@ type Config struct {
 	// instance acts.
 	Observers []Observer
 
-	// Positions stores how far the observers have observed. If it is nil, a
-	// restart leaves a time without observations that nobody notices.
+	// Positions stores the time up to which each observer has watched its
+	// backend. If nil, the downtime of a restart is not recorded as an
+	// interruption.
 	Positions *Positions
 
 	// View is the initial view, such as a restored snapshot. The projector
@@ -71,14 +72,14 @@ type Config struct {
 	// first record on.
 	View *view.View
 
-	// Known is a sequence that the journal must have, because a target or a
-	// seal has seen it; 0: none. Run returns an error if the journal ends
-	// before it.
+	// Known is a sequence that the journal is known to have reached, because a
+	// target or a seal refers to it, or 0. Run returns an error if the journal
+	// ends before it.
 	Known uint64
 
-	Meter  Meter // nil: no metrics
+	Meter  Meter // if nil, no metrics are recorded
 	Logger *slog.Logger
-	Seed   uint64 // of the jitter
+	Seed   uint64 // seeds the jitter of retries
 }
 
 func (c *Config) validate() error {
@@ -112,20 +113,32 @@ type Status struct {
 	Hindered error
 }
 
-// Projector runs a [Core]. It reads the journal, and acts while it holds the
-// lease and its takeover is the newest. The view can be read at any time, even
-// while another instance acts.
+// Projector keeps a view of the journal up to date and, on the active instance,
+// makes decisions and publishes the leaders. The logic is in [Core]. Projector
+// supplies the clock, the goroutines and the I/O.
+//
+// A single goroutine, the loop, changes the core. Work that can block runs on
+// other goroutines, which send their results to the loop:
+//
+//	follow            records of the journal
+//	followHeartbeats  heartbeats of the candidates
+//	contend           start and end of this instance's active period
+//	startWork         results of the appends and writes that the core asked for
+//
+// An instance is active while it holds the [Lease] and its takeover record is
+// the newest in the journal. The view can be read at any time and from any
+// goroutine, also on a standby.
 type Projector struct {
 	cfg          Config
 	targets      *targetCache
 	pushFailures *pushFailureLog
 	anomalies    *anomalyLog
 
-	// mu protects the fields below. Only the loop changes the core.
+	// mu protects the fields up to logEnd. Only the loop changes the core.
 	mu                 sync.RWMutex
 	core               *Core
 	status             Status
-	takeoverErrorEpoch uint64 // epoch at the time of the takeover error; a newer takeover makes the error obsolete
+	takeoverErrorEpoch uint64 // epoch at which status.TakeoverError was set
 	verdicts           verdictLog
 	taps               []func(*journal.Record, view.Result)
 	changed            chan struct{} // closed and replaced after each batch of records
@@ -137,7 +150,7 @@ type Projector struct {
 	targetsChanged bool      // a policy has changed the targets, so the observers must be updated
 
 	settings       chan Settings
-	callbacks      chan func() // functions that other goroutines pass to the loop, with the results of their work
+	callbacks      chan func() // see postToLoop
 	heartbeats     chan heartbeatUpdate
 	heartbeatWatch heartbeatWatch // used only by the loop
 	tasks          sync.WaitGroup
@@ -149,11 +162,17 @@ func New(cfg Config) (*Projector, error) {
 	if err := cfg.validate(); err != nil {
 		return nil, err
 	}
+
 	targets := newTargetCache(cfg.Connect)
 	core := NewCore(Options{
-		Instance: cfg.Instance, Settings: cfg.Settings, View: cfg.View, Leaders: cfg.Leaders != nil,
-		Random: rand.New(rand.NewPCG(cfg.Seed, 0)), PerComponent: targets.perComponent,
+		Instance:     cfg.Instance,
+		Settings:     cfg.Settings,
+		View:         cfg.View,
+		Leaders:      cfg.Leaders != nil,
+		Random:       rand.New(rand.NewPCG(cfg.Seed, 0)),
+		PerComponent: targets.perComponent,
 	})
+
 	return &Projector{
 		cfg:           cfg,
 		targets:       targets,
@@ -182,16 +201,20 @@ func (p *Projector) Read(read func(*view.View)) {
 func (p *Projector) Status() Status {
 	p.mu.RLock()
 	defer p.mu.RUnlock()
+
 	s := p.status
 	s.Active = p.core.Active()
 	s.Applied = p.core.View().Sequence()
-	var newest string
-	if s.Epoch, newest = p.core.View().Projector(); s.Epoch != p.takeoverErrorEpoch {
+	s.CaughtUp = !s.Ticked.IsZero() && s.Applied >= p.logEnd
+
+	epoch, instance := p.core.View().Projector()
+	s.Epoch = epoch
+	s.Newest = instance == p.cfg.Instance
+	if epoch != p.takeoverErrorEpoch {
+		// A takeover has succeeded since, so the error is obsolete.
 		s.TakeoverError = nil
 	}
 	s.Hindered = s.TakeoverError
-	s.Newest = newest == p.cfg.Instance
-	s.CaughtUp = !s.Ticked.IsZero() && s.Applied >= p.logEnd
 	return s
 }
 
@@ -216,6 +239,8 @@ func (p *Projector) Changed() <-chan struct{} {
 // Wait waits until the record with this sequence is applied.
 func (p *Projector) Wait(ctx context.Context, sequence uint64) error {
 	for {
+		// Get the channel first, so that a change after the check is not
+		// missed.
 		changed := p.Changed()
 		if p.Status().Applied >= sequence {
 			return nil
@@ -271,12 +296,14 @@ func (p *Projector) Run(ctx context.Context) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer p.tasks.Wait()
 	defer cancel(nil)
+
 	records := make(chan []journal.Record)
 	p.spawn(func() { cancel(p.follow(ctx, records)) })
 	p.spawn(func() { p.contend(ctx, logEnd) })
 	if p.cfg.Alive != nil {
 		p.spawn(func() { p.followHeartbeats(ctx) })
 	}
+
 	p.loop(ctx, records)
 	if cause := context.Cause(ctx); !errors.Is(cause, context.Canceled) {
 		return cause
@@ -311,8 +338,10 @@ func (p *Projector) checkLogEnd(ctx context.Context) (last uint64, err error) {
 		if last >= known {
 			return last, nil
 		}
+
 		if time.Since(start) > logEndTimeout {
-			return 0, fmt.Errorf("%w: its newest record is %d, and %d was there: it lost its end, or was restored from something older; "+
+			return 0, fmt.Errorf("%w: its newest record is %d, and %d was there: "+
+				"it lost its end, or was restored from something older; "+
 				"stop every journald and restore the newest copy of it", journal.ErrHole, last, known)
 		}
 		if !sleep.For(ctx, logEndTimeout/20) {
@@ -346,7 +375,8 @@ func (p *Projector) follow(ctx context.Context, records chan<- []journal.Record)
 	return err
 }
 
-// loop runs the projector. No other goroutine changes the core.
+// loop waits for an input, passes it to the core, and polls the core for work,
+// until ctx ends. No other goroutine changes the core.
 func (p *Projector) loop(ctx context.Context, records <-chan []journal.Record) {
 	scope := newActiveScope(ctx)
 	defer scope.stop()
@@ -354,6 +384,7 @@ func (p *Projector) loop(ctx context.Context, records <-chan []journal.Record) {
 	defer func() { p.heartbeatWatch.cancel() }()
 	timer := time.NewTimer(time.Hour)
 	defer timer.Stop()
+
 	for {
 		select {
 		case batch := <-records:
@@ -362,7 +393,8 @@ func (p *Projector) loop(ctx context.Context, records <-chan []journal.Record) {
 			p.withLock(callback)
 			p.drainCallbacks()
 		case update := <-p.heartbeats:
-			if !p.applyHeartbeats(ctx, update) {
+			needsPoll := p.applyHeartbeats(ctx, update)
+			if !needsPoll {
 				continue
 			}
 		case s := <-p.settings:
@@ -402,27 +434,35 @@ func (p *Projector) apply(batch []journal.Record) {
 	}
 }
 
+// fold applies a batch of records under p.mu and wakes the goroutines that wait
+// for a change. It returns the log calls to make once the lock is released.
 func (p *Projector) fold(batch []journal.Record) (logAnomalies []func()) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+
 	p.receivedAt = time.Now()
-	defer p.logUnreadable(p.unreadableCount())
+	unreadableBefore := p.unreadableCount()
+	defer p.logUnreadable(unreadableBefore)
+
 	for i := range batch {
-		result := p.core.Apply(&batch[i])
+		r := &batch[i]
+		result := p.core.Apply(r)
 		if p.core.Active() {
-			logAnomalies = append(logAnomalies, p.anomalies.messagesFor(&batch[i], result, p.receivedAt)...)
+			messages := p.anomalies.messagesFor(r, result, p.receivedAt)
+			logAnomalies = append(logAnomalies, messages...)
 		}
-		p.verdicts.add(batch[i].Sequence, result)
-		if _, ok := batch[i].Event.Data.(*journal.Policy); ok {
+		p.verdicts.add(r.Sequence, result)
+		if _, ok := r.Event.Data.(*journal.Policy); ok {
 			p.targetsChanged = true
 		}
 		if p.cfg.Meter != nil {
-			p.cfg.Meter.Applied(&batch[i], result)
+			p.cfg.Meter.Applied(r, result)
 		}
 		for _, tap := range p.taps {
-			tap(&batch[i], result)
+			tap(r, result)
 		}
 	}
+
 	close(p.changed)
 	p.changed = make(chan struct{})
 	return logAnomalies
@@ -447,8 +487,8 @@ func (p *Projector) logUnreadable(before uint64) {
 		"records", total-before, "newest", last.Sequence, "subject", last.Subject, "error", last.Reason)
 }
 
-// now returns the time by the log's clock: the time of the newest record, plus
-// the time since it arrived.
+// now estimates the time by the log's clock: the time of the newest record,
+// plus the time since it arrived. The caller must hold p.mu.
 func (p *Projector) now() time.Time {
 	t := p.core.View().Time()
 	if p.receivedAt.IsZero() {
@@ -479,8 +519,6 @@ func (p *Projector) poll(scope *activeScope, timer *time.Timer) {
 	ctx, tookOver := scope.update(active)
 	if tookOver {
 		p.pushFailures.reset()
-	}
-	if tookOver {
 		p.runObservers(ctx)
 	}
 	p.startWork(ctx, work)
@@ -488,6 +526,7 @@ func (p *Projector) poll(scope *activeScope, timer *time.Timer) {
 		p.updateObservers(ctx, scope)
 		p.targetsChanged = false
 	}
+
 	wait := maxPollInterval
 	if !work.Wake.IsZero() {
 		wait = min(wait, max(work.Wake.Sub(now), 0))
@@ -542,17 +581,20 @@ func (p *Projector) appendBatch(ctx context.Context, b Batch) {
 		if ctx.Err() != nil {
 			return
 		}
-		p.cfg.Logger.Error("failed to append the projector's records", "error", err, "events", len(b.Events), "retryIn", wait)
+		p.cfg.Logger.Error("failed to append the projector's records",
+			"error", err, "events", len(b.Events), "retryIn", wait)
 	}
 }
 
-// appendAll appends events, and returns the sequence of the last one. If they
-// are too many for the log, appendAll divides them.
+// appendAll appends events, and returns the sequence of the last one. The log
+// rejects an oversized batch as invalid, so after that error appendAll tries
+// each half separately.
 func (p *Projector) appendAll(ctx context.Context, events []journal.Event) (last uint64, err error) {
 	acks, err := p.cfg.Log.Append(ctx, events...)
 	if err == nil {
 		return acks[len(acks)-1].Sequence, nil
 	}
+
 	if half := len(events) / 2; half > 0 && errors.Is(err, journal.ErrInvalid) {
 		if _, err := p.appendAll(ctx, events[:half]); err != nil {
 			return 0, err
@@ -573,6 +615,7 @@ func (p *Projector) push(ctx context.Context, push Push) {
 	if ctx.Err() != nil {
 		return
 	}
+
 	took := time.Since(start)
 	p.pushFailures.log(ctx, push, receipt, err, time.Now())
 	p.postToLoop(ctx, func() {
@@ -583,9 +626,12 @@ func (p *Projector) push(ctx context.Context, push Push) {
 	})
 }
 
+// write carries out a push within writeTimeout. An empty target name selects
+// the built-in key-value bucket.
 func (p *Projector) write(ctx context.Context, push Push) (Receipt, error) {
 	ctx, cancel := context.WithTimeout(ctx, writeTimeout)
 	defer cancel()
+
 	if push.Object.Target == "" {
 		return p.cfg.Leaders(push.Object.Group).Push(ctx, push.Document)
 	}
@@ -616,6 +662,7 @@ func (p *Projector) contend(ctx context.Context, logEnd uint64) {
 	if p.Wait(ctx, logEnd) != nil {
 		return // ctx has ended
 	}
+
 	for ctx.Err() == nil {
 		held, err := p.cfg.Lease.Acquire(ctx)
 		if err != nil {
@@ -630,17 +677,22 @@ func (p *Projector) contend(ctx context.Context, logEnd uint64) {
 	}
 }
 
-// takeOver appends a takeover record. It returns when the lease is lost, or
-// another instance has taken over.
+// takeOver makes this instance the active one by appending a takeover record.
+// The sequence of that record is its epoch. takeOver returns when held ends,
+// which means that the lease is lost, or when another instance has taken over.
 func (p *Projector) takeOver(ctx, held context.Context) {
 	id, err := uuid.NewV7()
 	if err != nil {
 		p.cfg.Logger.Error("failed to make an id for the takeover", "error", err)
 		return
 	}
+
 	acks, err := p.cfg.Log.Append(ctx, journal.Event{
-		ID: id.String(), Source: "projector/" + p.cfg.Instance, Group: "_", Time: time.Now().UTC(),
-		Data: &journal.Takeover{Instance: p.cfg.Instance, Rules: view.Rules},
+		ID:     id.String(),
+		Source: "projector/" + p.cfg.Instance,
+		Group:  "_",
+		Time:   time.Now().UTC(),
+		Data:   &journal.Takeover{Instance: p.cfg.Instance, Rules: view.Rules},
 	})
 	p.setTakeoverError(err)
 	if err != nil {
@@ -648,9 +700,11 @@ func (p *Projector) takeOver(ctx, held context.Context) {
 		sleep.For(ctx, time.Second)
 		return
 	}
+
 	epoch := acks[0].Sequence
 	p.cfg.Logger.Info("took over", "instance", p.cfg.Instance, "epoch", epoch)
 	p.postToLoop(ctx, func() { p.core.Lead(epoch) })
+
 	p.waitUntilReplaced(held, epoch)
 	p.postToLoop(ctx, func() { p.core.Resign() })
 	p.cfg.Logger.Info("stepped down", "instance", p.cfg.Instance, "epoch", epoch)
@@ -684,6 +738,8 @@ func (p *Projector) waitUntilReplaced(held context.Context, epoch uint64) {
 // releaseTimeout is the maximum time for releasing the lease at the end.
 const releaseTimeout = 2 * time.Second
 
+// releaseLease releases the lease even if ctx has ended, so that a standby need
+// not wait for it to expire after a shutdown.
 func (p *Projector) releaseLease(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), releaseTimeout)
 	defer cancel()

@@ -9,10 +9,19 @@ import (
 	"time"
 )
 
-// pushFailureLog logs failed writes to targets. For each target it logs the
-// first failure of a kind, and the end of the last one. So a long outage, or
-// one of thousands of objects, does not fill the log. Every attempt has a
-// record in the journal, and is logged at debug level.
+// pushFailureLog logs failed writes to targets without flooding the log.
+//
+// When a backend goes down, thousands of objects can fail with the same error,
+// and each of them is retried. Failures are therefore grouped by target and by
+// kind, which is the normalized error text (see kindOf). Only the start and the
+// end of a kind are logged above debug level:
+//
+//	object a fails      WARN   push failed     first of its kind
+//	object b fails      DEBUG  push failed
+//	object a succeeds   DEBUG  push recovered
+//	object b succeeds   INFO   push recovered  last of its kind
+//
+// It is safe for concurrent use.
 type pushFailureLog struct {
 	logger *slog.Logger
 
@@ -24,21 +33,26 @@ type targetKey struct{ group, target string }
 
 // targetFailures has the current failures at one target.
 type targetFailures struct {
-	failures map[string]*pushFailure // failures by component; the key is empty for an object with several components
-	kinds    map[string]*failureKind // failures by kind, see kindOf
+	// failures is keyed by component. The key is empty for the failure of a
+	// whole object that several components share.
+	failures map[string]*pushFailure
+
+	// kinds counts the same failures by kind. It has no entry with a count of
+	// zero.
+	kinds map[string]*failureKind
 }
 
 // failureKind counts the objects that fail for the same reason.
 type failureKind struct {
 	objects int
-	logged  bool
+	logged  bool // a warning was logged, so the recovery is logged too
 }
 
 // pushFailure is the failure of one object, or of one component that the target
 // can't store.
 type pushFailure struct {
 	kind     string
-	since    time.Time
+	since    time.Time // time of the first failed attempt
 	attempts int
 }
 
@@ -60,16 +74,23 @@ func (l *pushFailureLog) reset() {
 }
 
 // log logs the result of a write.
-func (l *pushFailureLog) log(ctx context.Context, push Push, receipt Receipt, err error, now time.Time) {
+func (l *pushFailureLog) log(
+	ctx context.Context, push Push, receipt Receipt, err error, now time.Time,
+) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
+
 	key := targetKey{push.Object.Group, push.Object.Target}
-	if err == nil && len(receipt.Rejected) == 0 && l.targets[key] == nil && !l.logger.Enabled(ctx, slog.LevelDebug) {
-		return
+	healthy := err == nil && len(receipt.Rejected) == 0 && l.targets[key] == nil
+	if healthy && !l.logger.Enabled(ctx, slog.LevelDebug) {
+		return // the common case: avoid the cost of building a logger
 	}
-	logger := l.logger.With("group", key.group, "target", targetName(key.target), "sequence", push.Document.Sequence)
+
+	logger := l.logger.With(
+		"group", key.group, "target", targetName(key.target), "sequence", push.Document.Sequence)
 	switch {
-	case errors.Is(err, ErrConflict): // somebody else has changed the object at the same time, which is normal
+	case errors.Is(err, ErrConflict):
+		// Losing a race against another client is normal, not a failure.
 		withComponent(logger, push.Object.Component).Debug("push conflicted", "error", err)
 	case err != nil:
 		l.failed(logger, key, push.Object.Component, err, now)
@@ -78,14 +99,18 @@ func (l *pushFailureLog) log(ctx context.Context, push Push, receipt Receipt, er
 	}
 }
 
-// succeeded logs a write without an error. Some components may still have been
-// rejected.
-func (l *pushFailureLog) succeeded(logger *slog.Logger, key targetKey, push Push, receipt Receipt, now time.Time) {
-	withComponent(logger, push.Object.Component).Debug("push succeeded", "wrote", receipt.Wrote, "changed", receipt.Changed)
+// succeeded logs a write that returned no error. Components that the target
+// rejected still count as failures. The caller must hold l.mu.
+func (l *pushFailureLog) succeeded(
+	logger *slog.Logger, key targetKey, push Push, receipt Receipt, now time.Time,
+) {
+	withComponent(logger, push.Object.Component).Debug("push succeeded",
+		"wrote", receipt.Wrote, "changed", receipt.Changed)
 	l.recovered(logger, key, push.Object.Component, now)
+
 	for name := range push.Document.Entries {
-		if rule := receipt.Rejected[name]; rule != nil {
-			l.failed(logger, key, name, rule, now)
+		if reason := receipt.Rejected[name]; reason != nil {
+			l.failed(logger, key, name, reason, now)
 		} else {
 			l.recovered(logger, key, name, now)
 		}
@@ -101,20 +126,26 @@ func withComponent(logger *slog.Logger, component string) *slog.Logger {
 	return logger.With("component", component)
 }
 
-func (l *pushFailureLog) failed(logger *slog.Logger, key targetKey, component string, err error, now time.Time) {
+// failed counts and logs a failed attempt. The caller must hold l.mu.
+func (l *pushFailureLog) failed(
+	logger *slog.Logger, key targetKey, component string, err error, now time.Time,
+) {
 	target := l.targets[key]
 	if target == nil {
 		target = &targetFailures{failures: map[string]*pushFailure{}, kinds: map[string]*failureKind{}}
 		l.targets[key] = target
 	}
+
 	failure := target.failures[component]
 	if failure == nil {
 		failure = &pushFailure{since: now}
 		target.failures[component] = failure
 	}
 	failure.attempts++
+
 	log := withComponent(logger, component).Debug
-	if target.setKind(failure, kindOf(err)) {
+	firstOfKind := target.setKind(failure, kindOf(err))
+	if firstOfKind {
 		log = withComponent(logger, component).Warn
 	}
 	log("push failed", "failures", failure.attempts, "error", err)
@@ -128,46 +159,56 @@ func (t *targetFailures) setKind(failure *pushFailure, kind string) bool {
 	}
 	t.clear(failure)
 	failure.kind = kind
+
 	k := t.kinds[kind]
 	if k != nil {
 		k.objects++
 		return false
 	}
+
 	logged := len(t.kinds) < maxLoggedKinds
 	t.kinds[kind] = &failureKind{objects: 1, logged: logged}
 	return logged
 }
 
-// clear removes an object's failure. It reports whether to log the recovery:
-// only if it was the last failure of a kind that was logged.
+// clear removes a failure from the count of its kind. It reports whether this
+// ends a kind for which a warning was logged.
 func (t *targetFailures) clear(failure *pushFailure) bool {
 	k := t.kinds[failure.kind]
 	if k == nil {
 		return false
 	}
-	if k.objects--; k.objects > 0 {
+
+	k.objects--
+	if k.objects > 0 {
 		return false
 	}
 	delete(t.kinds, failure.kind)
 	return k.logged
 }
 
-// recovered removes the failure of an object or a component, if there is one.
-func (l *pushFailureLog) recovered(logger *slog.Logger, key targetKey, component string, now time.Time) {
+// recovered forgets the failure of an object or component, if there is one, and
+// logs the recovery. The caller must hold l.mu.
+func (l *pushFailureLog) recovered(
+	logger *slog.Logger, key targetKey, component string, now time.Time,
+) {
 	target := l.targets[key]
 	if target == nil || target.failures[component] == nil {
 		return
 	}
 	failure := target.failures[component]
 	delete(target.failures, component)
+
 	log := withComponent(logger, component).Debug
-	if target.clear(failure) {
+	lastOfKind := target.clear(failure)
+	if lastOfKind {
 		log = withComponent(logger, component).Info
 	}
 	if len(target.failures) == 0 {
 		delete(l.targets, key)
 	}
-	log("push recovered", "failures", failure.attempts, "after", now.Sub(failure.since).Round(time.Millisecond),
+	log("push recovered",
+		"failures", failure.attempts, "after", now.Sub(failure.since).Round(time.Millisecond),
 		"stillFailing", len(target.failures))
 }
 
@@ -182,6 +223,7 @@ func kindOf(err error) string {
 	}, boundedText(err.Error()))
 }
 
+// targetName returns the name of a target for log messages.
 func targetName(target string) string {
 	if target == "" {
 		return BuiltIn

@@ -6,10 +6,15 @@ import (
 	"github.com/leadership-journal/journald/view"
 )
 
-// ReadLive calls a function with the current view, like [Projector.Read], and
-// with state that is not in the journal: the time by the log's clock, the
-// expired leases, and the silent candidates. An instance that does not act
-// knows neither of the latter, and reports all candidates as alive.
+// ReadLive is like [Projector.Read], but also passes the inputs of a decision
+// that are not in the journal: the current time by the log's clock, and the
+// liveness of the candidates, which is derived from their heartbeats.
+//
+// Only the active instance tracks liveness. A standby reports every candidate
+// as alive.
+//
+// read runs under the projector's read lock. It must not modify or retain v or
+// live.
 func (p *Projector) ReadLive(read func(v *view.View, now time.Time, live view.Liveness)) {
 	p.mu.RLock()
 	defer p.mu.RUnlock()

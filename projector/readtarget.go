@@ -15,33 +15,40 @@ import (
 const BuiltIn = "kv"
 
 const (
-	readTimeout = 5 * time.Second // for one object
+	readTimeout = 5 * time.Second // timeout for reading one object
 	maxReads    = 8               // maximum number of concurrent reads of a target
 )
 
 var errNoTarget = errors.New("the group has no target of this name any more")
 
-// Reading is what a target shows for a component, or the error of the attempt
-// to read it.
+// Reading is the state of one component in a target, or the error that
+// prevented reading it.
 type Reading struct {
 	Observation
-	Error string // text of the error, in one line of at most 1 KiB; empty after a successful read
+
+	// Error is empty after a successful read. Otherwise it is a single line of
+	// at most 1 KiB, and only the Component of the observation is set.
+	Error string
 }
 
 // HasBuiltIn reports whether the built-in bucket is enabled.
 func (p *Projector) HasBuiltIn() bool { return p.cfg.Leaders != nil }
 
-// ReadTarget reads from the backend what a target shows for the given
-// components, and returns it in their order. An empty name means the built-in
-// key-value bucket.
+// ReadTarget returns the leaders that clients of a backend see right now. The
+// view only knows the last recorded state of a target, so ReadTarget asks the
+// backend and bypasses all caches. It also works on a standby instance.
 //
-// It works on every instance, and does not use a cache. It waits at most 5 s
-// for each object.
-func (p *Projector) ReadTarget(ctx context.Context, group, target string, components []string) []Reading {
+// The result has one Reading for each component, in the given order. Errors are
+// reported per component, and each object has a timeout of 5 seconds. An empty
+// target name selects the built-in key-value bucket.
+func (p *Projector) ReadTarget(
+	ctx context.Context, group, target string, components []string,
+) []Reading {
 	readings := make([]Reading, len(components))
 	for i, name := range components {
 		readings[i].Component = name
 	}
+
 	t, err := p.targetByName(group, target)
 	switch {
 	case err != nil:
@@ -49,7 +56,7 @@ func (p *Projector) ReadTarget(ctx context.Context, group, target string, compon
 	case t.PerComponent():
 		readEach(ctx, t, readings)
 	default:
-		readAll(ctx, t, readings)
+		readObject(ctx, t, readings)
 	}
 	return readings
 }
@@ -59,6 +66,7 @@ func (p *Projector) targetByName(group, name string) (Target, error) {
 	if name == "" && p.HasBuiltIn() {
 		return p.cfg.Leaders(group), nil
 	}
+
 	var spec journal.Target
 	err := errNoTarget
 	p.Read(func(v *view.View) {
@@ -72,22 +80,28 @@ func (p *Projector) targetByName(group, name string) (Target, error) {
 	return p.targets.get(group, spec)
 }
 
-// readEach reads the object of each component, at most maxReads at a time. An
-// error for one object doesn't affect the others. If no read succeeds within 5
-// s, it cancels the rest.
+// readEach fills in readings from a target that has one object per component.
+// It reads at most maxReads objects at a time. An error for one object doesn't
+// affect the others.
 func readEach(ctx context.Context, t Target, readings []Reading) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
-	timeout := time.AfterFunc(readTimeout, func() { cancel(errReadTimeout) })
-	defer timeout.Stop()
+
+	// If the backend is down, each round of maxReads objects would wait for its
+	// own timeout. Give up on all of them once no read has succeeded for that
+	// long.
+	noProgress := time.AfterFunc(readTimeout, func() { cancel(errReadTimeout) })
+	defer noProgress.Stop()
+
 	slots := make(chan struct{}, maxReads)
 	var reads sync.WaitGroup
 	for i := range readings {
 		slots <- struct{}{}
 		reads.Go(func() {
 			defer func() { <-slots }()
-			if readAll(ctx, t, readings[i:i+1]); readings[i].Error == "" {
-				timeout.Reset(readTimeout)
+			readObject(ctx, t, readings[i:i+1])
+			if readings[i].Error == "" {
+				noProgress.Reset(readTimeout)
 			}
 		})
 	}
@@ -96,27 +110,33 @@ func readEach(ctx context.Context, t Target, readings []Reading) {
 
 var errReadTimeout = fmt.Errorf("there was no answer within %s", readTimeout)
 
-// readAll reads one object that shows all components.
-func readAll(ctx context.Context, t Target, readings []Reading) {
+// readObject fills in the readings of components that share one object.
+func readObject(ctx context.Context, t Target, readings []Reading) {
 	ctx, cancel := context.WithTimeoutCause(ctx, readTimeout, errReadTimeout)
 	defer cancel()
+
 	components := make([]string, len(readings))
 	for i := range readings {
 		components[i] = readings[i].Component
 	}
+
 	observations, err := t.Read(ctx, components)
 	if cause := context.Cause(ctx); err != nil && cause != nil && !errors.Is(err, cause) {
+		// The backend's client may only report that its context ended. Add the
+		// reason.
 		err = fmt.Errorf("%w: %w", cause, err)
 	}
 	if err != nil {
 		setError(readings, err)
 		return
 	}
+
 	for i := range readings {
 		readings[i].Observation = observations[i]
 	}
 }
 
+// setError marks all readings as failed.
 func setError(readings []Reading, err error) {
 	for i := range readings {
 		readings[i].Error = boundedText(err.Error())

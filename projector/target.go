@@ -10,7 +10,9 @@ import (
 	"github.com/leadership-journal/journald/view"
 )
 
-// Document is the content that an object in a backend must have.
+// Document is the desired state of one object in a backend, such as a ConfigMap
+// or a znode. The projector derives it from the journal, and a [Target] makes
+// the object match it.
 type Document struct {
 	Group string
 
@@ -18,15 +20,16 @@ type Document struct {
 	// component.
 	Component string
 
-	// Sequence is the fence. It is not lower than the sequence of any
-	// entry.
+	// Sequence is the fence: a journal sequence that is stored in the object. A
+	// push with a lower one is refused, so a delayed write can't bring back an
+	// old leader. It is at least the sequence of every entry.
 	Sequence uint64
 
 	// Projector is the epoch of the instance that writes.
 	Projector uint64
 
-	// Entries has the entries by component. The object may have other
-	// content, which belongs to others.
+	// Entries holds the desired entries, by component. Any other content of the
+	// object belongs to other clients and must be preserved.
 	Entries map[string]Entry
 
 	// Fresh makes the target compare with the object in the backend, not in
@@ -56,32 +59,34 @@ type Document struct {
 type Entry struct {
 	Sequence uint64              // sequence of the leader info
 	Epoch    uint64              // epoch of the term that the leader info comes from
-	Granted  time.Time           // time of the grant of that term; zero if there is a newer one
+	Granted  time.Time           // start of that term, or zero if there is a newer one
 	Phase    string              // phase of the component: vacant, granted or confirmed
-	Leader   *journal.LeaderInfo // leader info; nil: the object must show no leader
+	Leader   *journal.LeaderInfo // if nil, the object must show no leader
 
 	// Settled is set if an earlier push has already removed the entry. If
 	// the object shows one now, somebody else has written it, and it stays.
 	Settled bool
 }
 
-// WithoutSettled returns the document without entries that an earlier push has
-// already removed. Use it for an object that exists.
+// WithoutSettled returns a copy of d without the entries that an earlier push
+// has already removed (see [Entry.Settled]). Use it for an object that exists.
 //
-// The parameter shown is the object's fence, or 0. If the fence is lower than
-// the sequence of such an entry, the entry stays in the document: the object
-// was set back to an older state, and the entry must be removed again.
-func (d *Document) WithoutSettled(shown uint64) *Document {
+// fence is the object's current fence, or 0 if it has none. A fence below the
+// sequence of a settled entry means that the object was rolled back to before
+// the removal. That entry is kept, so that the push removes it again.
+func (d *Document) WithoutSettled(fence uint64) *Document {
 	remaining := *d
 	remaining.Entries = maps.Clone(d.Entries)
-	maps.DeleteFunc(remaining.Entries, func(_ string, e Entry) bool { return e.Settled && (shown == 0 || shown >= e.Sequence) })
+	maps.DeleteFunc(remaining.Entries, func(_ string, e Entry) bool {
+		rolledBack := fence != 0 && fence < e.Sequence
+		return e.Settled && !rolledBack
+	})
 	return &remaining
 }
 
-// RejectAll returns the receipt for a document that can't be shown, because the
-// backend can't have such an object. The parameter reason describes the rule.
-// Entries without a leader are not rejected, because a missing object shows no
-// leader.
+// RejectAll returns a receipt that rejects every leader in d with the given
+// reason. Use it if the backend can't have such an object at all. Entries
+// without a leader are not rejected, because a missing object satisfies them.
 func (d *Document) RejectAll(reason error) Receipt {
 	rejected := map[string]error{}
 	for component, e := range d.Entries {
@@ -111,21 +116,26 @@ type Receipt struct {
 	Rejected map[string]error
 }
 
-// Observation is what a target shows for one component.
+// Observation is the state of one component in a target, as read from the
+// backend.
 type Observation struct {
-	Component    string              // empty if Gap is set and nothing is known
-	Revision     uint64              // revision of the object in the backend, rising with every change
-	Sequence     uint64              // fence of the object; 0: none
-	Entry        *journal.LeaderInfo // nil: none
-	Holder       string              // holder of the lock on the object; for an observed election only [Reelection]
-	Participants []string            // candidates in the election, for ZooKeeper latches
+	Component string              // empty if Gap is set and nothing is known
+	Revision  uint64              // backend revision of the object; rises with each change
+	Sequence  uint64              // fence of the object, or 0 if it has none
+	Entry     *journal.LeaderInfo // nil if the object shows no leader
+
+	// Holder is the holder of the lock on the object. For an observed election,
+	// only [Reelection] is reported.
+	Holder string
+
+	// Participants lists the candidates of a ZooKeeper latch.
+	Participants []string
 
 	// Gap is set if earlier events may have been missed.
 	Gap bool
 
-	// Since is the time at which the leader of an observed election
-	// acquired its lock, or lost it. Zero: it is the time of the
-	// observation.
+	// Since is the time at which the leader of an observed election acquired or
+	// lost its lock. If zero, the time of the observation is used.
 	Since time.Time
 
 	// Renewed is set if the holder has renewed the lock after the entry was
@@ -137,8 +147,14 @@ type Observation struct {
 // are too long or invalid, because others can write anything to a target.
 func (o *Observation) data(target string) *journal.Watch {
 	d := &journal.Watch{
-		Target: target, Revision: o.Revision, Sequence: o.Sequence, Entry: o.Entry, Holder: o.Holder,
-		Participants: o.Participants, Gap: o.Gap, Renewed: o.Renewed,
+		Target:       target,
+		Revision:     o.Revision,
+		Sequence:     o.Sequence,
+		Entry:        o.Entry,
+		Holder:       o.Holder,
+		Participants: o.Participants,
+		Gap:          o.Gap,
+		Renewed:      o.Renewed,
 	}
 	d.Fit()
 	return d
@@ -173,12 +189,12 @@ type Target interface {
 	// the outcome is unknown.
 	Push(ctx context.Context, doc *Document) (Receipt, error)
 
-	// Read returns what the target shows for the given components, in their
+	// Read returns the target's entries for the given components, in their
 	// order. It reads from the backend, not from a cache, and writes
 	// nothing.
 	Read(ctx context.Context, components []string) ([]Observation, error)
 
-	// Watch reports what the target shows, and all changes.
+	// Watch reports the state of the target, and all changes to it.
 	//
 	// It first reports a gap, and then the state of every component. After
 	// that it reports each change of an entry, a lock holder or the

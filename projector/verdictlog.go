@@ -2,25 +2,33 @@ package projector
 
 import "github.com/leadership-journal/journald/view"
 
-// verdictLog has the verdict on every record that this instance has applied, in
-// one byte each. For the newest records it also has the reasons.
+// verdictLog remembers the result of applying each record, so that a client can
+// ask later whether its event had an effect. The journal does not store
+// verdicts, and computing one again would take a replay.
+//
+// The log grows with every record, so it stores a verdict in a single byte. The
+// reasons are strings, and only recent ones are kept.
+//
+// The zero value is an empty log. It is not safe for concurrent use.
 type verdictLog struct {
 	first uint64 // sequence of codes[0]
-	codes []byte
+	codes []byte // indexes into allVerdicts, one for each record
 
-	// reasons is a ring buffer. The reason for a record is at the index
-	// sequence modulo length.
+	// reasons is a ring buffer, indexed by sequence modulo its length. Each
+	// slot names its record, since a later record may have overwritten it.
 	reasons [4096]struct {
 		sequence uint64
 		reason   string
 	}
 }
 
+// add appends the verdict on a record. Sequences must be consecutive.
 func (l *verdictLog) add(sequence uint64, r view.Result) {
 	if len(l.codes) == 0 {
 		l.first = sequence
 	}
 	l.codes = append(l.codes, verdictCode(r.Verdict))
+
 	if r.Reason != "" {
 		slot := &l.reasons[sequence%uint64(len(l.reasons))]
 		slot.sequence, slot.reason = sequence, r.Reason
@@ -33,10 +41,12 @@ func (l *verdictLog) get(sequence uint64) (verdict view.Verdict, reason string, 
 	if sequence < l.first || sequence-l.first >= uint64(len(l.codes)) {
 		return "", "", false
 	}
+
 	if slot := &l.reasons[sequence%uint64(len(l.reasons))]; slot.sequence == sequence {
 		reason = slot.reason
 	}
-	return allVerdicts()[l.codes[sequence-l.first]], reason, true
+	code := l.codes[sequence-l.first]
+	return allVerdicts()[code], reason, true
 }
 
 const verdictCount = 8
@@ -44,15 +54,24 @@ const verdictCount = 8
 // allVerdicts returns the verdicts in the order of their codes.
 func allVerdicts() [verdictCount]view.Verdict {
 	return [...]view.Verdict{
-		view.Applied, view.Duplicate, view.Stale, view.UnknownSession, view.Superseded, view.Void, view.PendingApproval, view.Invalid,
+		view.Applied,
+		view.Duplicate,
+		view.Stale,
+		view.UnknownSession,
+		view.Superseded,
+		view.Void,
+		view.PendingApproval,
+		view.Invalid, // must be last, see verdictCode
 	}
 }
 
+// verdictCode returns the index of v in allVerdicts. An unknown verdict is
+// stored as [view.Invalid].
 func verdictCode(v view.Verdict) byte {
 	for code, known := range allVerdicts() {
 		if known == v {
 			return byte(code)
 		}
 	}
-	return verdictCount - 1 // invalid
+	return verdictCount - 1
 }

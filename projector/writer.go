@@ -12,10 +12,14 @@ import (
 	"github.com/leadership-journal/journald/view"
 )
 
-// writer writes one object. Only one write runs at a time.
+// writer is the state machine that keeps one backend object, such as a
+// ConfigMap, in line with the view. An object is due when the view has leader
+// info that must still be written to it.
 //
-// When a write starts, the writer takes the document from the view. So it
-// writes the newest leader info, and skips intermediate ones.
+// Leaders can change faster than a backend accepts writes, so changes are not
+// queued. At most one write runs at a time, and it takes the desired content
+// from the view when it starts. Intermediate states are skipped. The outcome is
+// appended to the journal as push records, which update the view.
 //
 //	state           event                                    next state
 //	idle            the object is due                        queued
@@ -28,7 +32,7 @@ import (
 //	awaitingLogEnd  Last: the end of the log is known        queued
 //	writing         Pushed: push records are needed          recording
 //	writing         Pushed: none are needed                  queued
-//	recording       the push records are folded              queued
+//	recording       the push records are applied             queued
 //
 // In the other states, an object that becomes due only sets flags for the next
 // write. When the core becomes inactive, all writers are removed.
@@ -56,7 +60,7 @@ type writer struct {
 	queuedSince  uint64    // newest record when the writer was queued
 	needsLogEnd  bool      // the end of the log must be known first
 	viewSequence uint64    // this record must be applied first
-	retryAt      time.Time // zero: no backoff
+	retryAt      time.Time // end of the backoff, or zero if there is none
 
 	// failures is the number of failed writes in a row.
 	failures int
@@ -133,7 +137,8 @@ func (w *writer) Before(other *writer) bool {
 	if w.hasChange != other.hasChange {
 		return w.hasChange
 	}
-	return cmp.Or(cmp.Compare(w.queuedSince, other.queuedSince), compareObjects(w.object, other.object)) < 0
+	byAge := cmp.Compare(w.queuedSince, other.queuedSince)
+	return cmp.Or(byAge, compareObjects(w.object, other.object)) < 0
 }
 
 // objectChanged wakes the writer of an object that has to show a change.
@@ -159,11 +164,14 @@ func (c *Core) wakeWriter(o Object) *writer {
 	return w
 }
 
+// enqueue puts w in the queue of its target. A writer that was already waiting
+// for its turn keeps its place.
 func (c *Core) enqueue(w *writer) {
 	if w.state != queued && w.state != awaitingLogEnd {
 		w.queuedSince = c.view.Sequence()
 	}
 	w.state = queued
+
 	queue := c.queues[w.object.Target]
 	if queue == nil {
 		queue = &indexheap.Heap[*writer]{}
@@ -173,24 +181,31 @@ func (c *Core) enqueue(w *writer) {
 }
 
 func (c *Core) sleepUntilRetry(w *writer, until time.Time) {
-	w.state, w.retryAt = sleeping, until
+	w.state = sleeping
+	w.retryAt = until
 	c.sleepers = append(c.sleepers, w)
 }
 
 // stepWriters starts all writes that can start now.
 func (c *Core) stepWriters(now time.Time, work *Work) {
+	// Wake the writers that have slept long enough, and drop those from the
+	// list that were woken by a change.
 	c.sleepers = slices.DeleteFunc(c.sleepers, func(w *writer) bool {
 		if w.state == sleeping && !w.retryAt.After(now) {
 			c.enqueue(w)
 		}
 		return w.state != sleeping
 	})
+
 	for _, target := range slices.Sorted(maps.Keys(c.queues)) {
 		c.stepQueue(target, now, work)
 	}
 	for _, w := range c.sleepers {
 		work.wakeAt(w.retryAt)
 	}
+
+	// One request for the end of the log runs at a time. A writer can't join a
+	// running request, because the answer might predate its failed write.
 	if len(c.needLogEnd) > 0 && len(c.awaitBarrier) == 0 {
 		work.Barrier = true
 		c.awaitBarrier, c.needLogEnd = c.needLogEnd, nil
@@ -201,17 +216,18 @@ func (c *Core) stepWriters(now time.Time, work *Work) {
 // writer that is queued in the meantime waits for the next call.
 func (c *Core) stepQueue(target string, now time.Time, work *Work) {
 	queue := c.queues[target]
-	var waiting []*writer // for a record
+	var blocked []*writer // writers that need a record to be applied first
 	for n := queue.Len(); n > 0 && queue.Len() > 0 && !c.atWriteLimit(target); n-- {
 		w := queue.First()
 		queue.Remove(w)
 		if c.view.Sequence() < w.viewSequence || c.isReconfigured(w.object.Group) {
-			waiting = append(waiting, w)
+			blocked = append(blocked, w)
 			continue
 		}
 		c.stepWriter(w, now, work)
 	}
-	for _, w := range waiting {
+
+	for _, w := range blocked {
 		c.enqueue(w)
 	}
 }
@@ -230,13 +246,15 @@ func (c *Core) stepWriter(w *writer, now time.Time, work *Work) {
 		work.wakeAt(now)
 		return
 	}
+
 	doc, due, dueAt := c.compose(w, now)
+	needsWrite := len(due) > 0 || w.verifyObject
 	switch {
-	case doc == nil, len(due) == 0 && !w.verifyObject && dueAt.IsZero():
+	case doc == nil, !needsWrite && dueAt.IsZero():
 		c.makeIdle(w)
-	case len(due) == 0 && !w.verifyObject:
+	case !needsWrite:
 		c.sleepUntilRetry(w, dueAt)
-	case w.retryAt.After(now) && (w.throttled || !w.hasNewerIntent(doc)):
+	case w.mustBackOff(doc, now):
 		c.sleepUntilRetry(w, w.retryAt)
 	case w.needsLogEnd:
 		w.state = awaitingLogEnd
@@ -246,6 +264,12 @@ func (c *Core) stepWriter(w *writer, now time.Time, work *Work) {
 	}
 }
 
+// mustBackOff reports whether the write of doc has to wait for w.retryAt. Newer
+// leader info skips the backoff, unless the backend has asked for the pause.
+func (w *writer) mustBackOff(doc *Document, now time.Time) bool {
+	return w.retryAt.After(now) && (w.throttled || !w.hasNewerIntent(doc))
+}
+
 // layoutChanged is called for a writer after a change of the policy. It reports
 // whether the target now has separate objects for the components instead of a
 // common one, or the reverse. In this case it wakes the writers of the new
@@ -253,7 +277,8 @@ func (c *Core) stepWriter(w *writer, now time.Time, work *Work) {
 func (c *Core) layoutChanged(o Object) bool {
 	g := c.view.Group(o.Group)
 	spec := g.TargetSpec(o.Target)
-	if spec == nil || spec.Observe || c.opts.PerComponent(o.Group, *spec) == (o.Component != "") {
+	wasPerComponent := o.Component != ""
+	if spec == nil || spec.Observe || c.opts.PerComponent(o.Group, *spec) == wasPerComponent {
 		return false
 	}
 	c.verifyTarget(g, spec)
@@ -273,7 +298,11 @@ func (c *Core) makeIdle(w *writer) {
 // one, or a newer cause for an election. If so, the writer does not wait for
 // the end of the backoff.
 func (w *writer) hasNewerIntent(doc *Document) bool {
-	return w.document != nil && (doc.Sequence > w.document.Sequence || doc.ReelectCause.After(w.document.ReelectCause))
+	last := w.document
+	if last == nil {
+		return false
+	}
+	return doc.Sequence > last.Sequence || doc.ReelectCause.After(last.ReelectCause)
 }
 
 // startWrite makes the next Poll return a write. It resets the flags first, so
@@ -283,6 +312,7 @@ func (c *Core) startWrite(w *writer, doc *Document, due []string, work *Work) {
 	if w.hasNewerIntent(doc) {
 		w.failures = 0
 	}
+
 	c.nextID++
 	w.state = writing
 	w.verifyObject = false
@@ -295,6 +325,7 @@ func (c *Core) startWrite(w *writer, doc *Document, due []string, work *Work) {
 	w.document = doc
 	w.dueComponents = due
 	c.writeCount[w.object.Target]++
+
 	push := Push{ID: w.pushID, Object: w.object, Document: doc}
 	if spec := c.view.Group(w.object.Group).TargetSpec(w.object.Target); spec != nil {
 		push.Spec = *spec
@@ -306,7 +337,8 @@ func (c *Core) startWrite(w *writer, doc *Document, due []string, work *Work) {
 // after the request.
 func (c *Core) Last(sequence uint64) {
 	for _, w := range c.awaitBarrier {
-		w.needsLogEnd, w.viewSequence = false, sequence
+		w.needsLogEnd = false
+		w.viewSequence = sequence
 		c.enqueue(w)
 	}
 	c.awaitBarrier = nil
@@ -321,6 +353,7 @@ func (c *Core) Pushed(p Push, receipt Receipt, err error, now time.Time) {
 		return // the write is from an earlier period in which this instance was active
 	}
 	c.writeCount[o.Target]--
+
 	w.setConditions(err)
 	wait := retryWait(w.failures, err, c.opts.jitter)
 	if err == nil && !receipt.Wrote {
@@ -330,33 +363,46 @@ func (c *Core) Pushed(p Push, receipt Receipt, err error, now time.Time) {
 		wait = minRetryWait
 	}
 	w.retryAt = now.Add(wait)
+
 	if w.document.Reelect != "" && err == nil {
 		// The record of the next observation will show the outcome.
 		w.reelectedFor = w.document.ReelectCause
 		c.enqueue(w)
 		return
 	}
-	recorded := o.Target != "" && !p.Spec.Observe && c.appendPushRecords(w, receipt, err, wait, now)
+
+	// Writes to the built-in bucket and to observed targets leave no records.
+	isJournaled := o.Target != "" && !p.Spec.Observe
+	hasRecords := false
+	if isJournaled {
+		hasRecords = c.appendPushRecords(w, receipt, err, wait, now)
+	}
 	if err == nil {
 		w.rememberRejected(receipt)
 	}
-	if recorded {
+	if hasRecords {
 		w.state = recording
 		return
 	}
 	c.enqueue(w)
 }
 
-// setConditions sets the conditions for the next write after the result of one.
+// setConditions prepares the next write according to the error of the last one.
 func (w *writer) setConditions(err error) {
 	if err == nil || errors.Is(err, ErrSuperseded) {
+		// A higher fence is a definite answer and needs no backoff, but it
+		// shows that another client has written the object.
 		w.reread = w.reread || err != nil
 		w.failures = 0
 		return
 	}
+
 	w.failures++
 	w.reread = true
 	w.needsLogEnd = true
+
+	// If nothing was due, the write was a check of the object. The view will
+	// not ask for it again, so the writer has to remember it.
 	w.verifyObject = w.verifyObject || len(w.dueComponents) == 0
 	_, w.throttled = errors.AsType[*RetryAfter](err)
 	w.keepWait = w.throttled || errors.Is(err, ErrPermanent)
@@ -376,6 +422,7 @@ func retryWait(failures int, err error, jitter func(time.Duration) time.Duration
 	case errors.Is(err, ErrConflict):
 		return jitter(min(minConflictWait<<doublings, maxConflictWait))
 	}
+
 	wait := jitter(min(minRetryWait<<doublings, maxRetryWait))
 	if throttled, ok := errors.AsType[*RetryAfter](err); ok {
 		return max(wait, throttled.After)
@@ -416,7 +463,8 @@ func (w *writer) isRejected(component string, sequence uint64) bool {
 	return ok && rejected == sequence
 }
 
-// recorded queues a writer after its push records are folded.
+// pushRecordsApplied lets w continue once the records of its last write are in
+// the view.
 func (c *Core) pushRecordsApplied(w *writer) {
 	if c.writers[w.object] != w {
 		return
@@ -425,10 +473,10 @@ func (c *Core) pushRecordsApplied(w *writer) {
 	c.enqueue(w)
 }
 
-// compose returns the document for an object according to the current view, and
-// the components that are due. If none is due now, dueAt is the time of the
-// next write; zero: none. The document is nil if the object must not be written
-// any more.
+// compose builds the desired content of w's object from the current view, and
+// lists the components that are due. If a write only becomes due later, dueAt
+// is that time; otherwise it is zero. doc is nil if there is nothing to write,
+// for example because the target was removed from the policy.
 func (c *Core) compose(w *writer, now time.Time) (doc *Document, due []string, dueAt time.Time) {
 	g := c.view.Group(w.object.Group)
 	if w.object.Target == "" {
@@ -442,7 +490,13 @@ func (c *Core) compose(w *writer, now time.Time) (doc *Document, due []string, d
 	if spec.Guarded || spec.Observe {
 		return c.composeReelection(g, spec, w, now)
 	}
-	doc = &Document{Group: g.Name, Component: w.object.Component, Projector: c.takeover, Entries: map[string]Entry{}}
+
+	doc = &Document{
+		Group:     g.Name,
+		Component: w.object.Component,
+		Projector: c.takeover,
+		Entries:   map[string]Entry{},
+	}
 	for name, component := range componentsOf(g, w.object) {
 		if component.Intent == nil || !spec.Shows(name) {
 			continue
@@ -450,11 +504,14 @@ func (c *Core) compose(w *writer, now time.Time) (doc *Document, due []string, d
 		t := component.Targets[spec.Name]
 		if t != nil && t.Due && !w.isRejected(name, component.Intent.Sequence) {
 			due = append(due, name)
-			// The target's cache has the result of its last write.
+
+			// The target caches the result of its own last write, which would
+			// hide a change by another client.
 			doc.Fresh = doc.Fresh || t.IsOverwritten()
 		}
 		doc.addEntry(component, t)
 	}
+
 	if len(doc.Entries) == 0 {
 		return nil, nil, dueAt
 	}
@@ -469,26 +526,35 @@ func (c *Core) composeReelection(
 	g *view.Group, spec *journal.Target, w *writer, now time.Time,
 ) (doc *Document, due []string, dueAt time.Time) {
 	doc = &Document{
-		Group: g.Name, Component: w.object.Component, Projector: c.takeover, Guarded: true, Fresh: true, Entries: map[string]Entry{},
+		Group:     g.Name,
+		Component: w.object.Component,
+		Projector: c.takeover,
+		Guarded:   true,
+		Fresh:     true,
+		Entries:   map[string]Entry{},
 	}
+
 	for name, component := range componentsOf(g, w.object) {
-		e := g.ForcedElection(component, spec)
-		if e == nil || !e.Cause.After(w.reelectedFor) {
-			continue
+		election := g.ForcedElection(component, spec)
+		if election == nil || !election.Cause.After(w.reelectedFor) {
+			continue // not needed, or already forced for this cause
 		}
-		if e.From.After(now) {
-			if dueAt.IsZero() || e.From.Before(dueAt) {
-				dueAt = e.From
+		if election.From.After(now) {
+			if dueAt.IsZero() || election.From.Before(dueAt) {
+				dueAt = election.From
 			}
 			continue
 		}
+
 		due = append(due, name)
-		doc.Reelect, doc.ReelectCause = e.Holder, laterTime(doc.ReelectCause, e.Cause)
+		doc.Reelect = election.Holder
+		doc.ReelectCause = laterTime(doc.ReelectCause, election.Cause)
 		doc.Entries[name] = Entry{}
 		if component.Intent != nil {
 			doc.Entries[name] = Entry{Sequence: component.Intent.Sequence}
 		}
 	}
+
 	if len(due) == 0 && dueAt.IsZero() {
 		return nil, nil, dueAt
 	}
@@ -519,13 +585,21 @@ func componentsOf(g *view.Group, o Object) map[string]*view.Component {
 // due whenever the writer is woken, and after each failure.
 func (c *Core) composeBuiltIn(g *view.Group, w *writer) (doc *Document, due []string) {
 	component := g.Components[w.object.Component]
-	if component == nil || component.Shown == 0 || !w.dueAgain && w.failures == 0 {
+	isDue := w.dueAgain || w.failures > 0
+	if component == nil || component.Shown == 0 || !isDue {
 		return nil, nil
 	}
+
 	doc = &Document{
-		Group: g.Name, Component: component.Name, Projector: c.takeover, Sequence: component.Shown,
+		Group:     g.Name,
+		Component: component.Name,
+		Projector: c.takeover,
+		Sequence:  component.Shown,
 		Entries: map[string]Entry{component.Name: {
-			Sequence: component.Shown, Epoch: component.Epoch, Phase: component.Phase(), Leader: component.Leader(),
+			Sequence: component.Shown,
+			Epoch:    component.Epoch,
+			Phase:    component.Phase(),
+			Leader:   component.Leader(),
 		}},
 	}
 	return doc, []string{component.Name}
@@ -539,15 +613,17 @@ func (c *Core) composeBuiltIn(g *view.Group, w *writer) (doc *Document, due []st
 // by somebody else that has to stay, the document leaves it out.
 func (d *Document) addEntry(c *view.Component, t *view.Target) {
 	if t == nil || !t.Foreign {
+		alreadyPushed := t != nil && !t.Due && t.Pushed >= c.Intent.Sequence
 		d.Entries[c.Name] = Entry{
 			Sequence: c.Intent.Sequence,
 			Epoch:    c.Intent.Epoch,
 			Granted:  c.GrantedAt(c.Intent.Epoch),
 			Phase:    c.Phase(),
 			Leader:   c.Intent.Leader,
-			Settled:  c.Intent.Leader == nil && t != nil && !t.Due && t.Pushed >= c.Intent.Sequence,
+			Settled:  c.Intent.Leader == nil && alreadyPushed,
 		}
 	}
+
 	d.Sequence = max(d.Sequence, c.Intent.Sequence)
 	if t != nil {
 		d.Sequence = max(d.Sequence, t.Ordered)
