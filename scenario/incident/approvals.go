@@ -5,14 +5,29 @@ import (
 	"github.com/leadership-journal/journald/view"
 )
 
-// omitUnapproved omits a pending order or a failed approval, and reports
-// whether it did. A scenario has no identities, so it gives the order once, at
-// the time of its approval.
+// omitUnapproved leaves r out of the scenario if it is an operator's order that
+// has not taken effect under an approval policy. It reports whether it did.
+//
+// A policy can require a second identity to approve an order. The journal then
+// has two records, the pending order and its approval. A scenario has no
+// identities and runs without that requirement, so replaying the first record
+// would carry out the order too early. Only the record that took effect becomes
+// a step.
+//
+// It must be called before r is applied to t.view.
 func (t *translator) omitUnapproved(r *journal.Record) bool {
-	o, g := journal.OrderOf(r.Event.Data), t.view.Group(t.group)
-	if o == nil || o.Approves == 0 && (g == nil || len(g.Policy.Approvals.Orders) == 0) {
+	order := journal.OrderOf(r.Event.Data)
+	if order == nil {
 		return false
 	}
+
+	g := t.view.Group(t.group)
+	isApproval := order.Approves != 0
+	groupUsesApprovals := g != nil && len(g.Policy.Approvals.Orders) > 0
+	if !isApproval && !groupUsesApprovals {
+		return false
+	}
+
 	effect, err := t.view.DryRun(&r.Event, r.Time, view.Liveness{})
 	switch {
 	case err != nil:

@@ -10,37 +10,46 @@ import (
 	"github.com/leadership-journal/journald/view"
 )
 
-// eventValue returns the arguments of the step that sends r's event. If a
-// scenario can't express the event, it notes the omission and returns false.
+// eventValue converts a journal record to the arguments of the scenario step
+// that sends the same event. For a grant, it returns the part in braces:
+//
+//	grant: {component: rest, candidate: jm-1, session: S1}
+//
+// People read and edit the generated file, so empty values and many that a
+// scenario can derive are left out. If a scenario can't express the event,
+// eventValue notes the omission and returns false.
 func (t *translator) eventValue(r *journal.Record) (value object, ok bool) {
 	component := r.Event.Component
 	o := object{}.addIfSet("component", component)
+
 	id, hasSession := sessionOf(r.Event.Data)
-	name := id
+	session := id
 	if hasSession {
-		if name, ok = t.sessionName(component, id); !ok {
+		session, ok = t.sessionName(component, id)
+		if !ok {
 			t.omit("record %d (%s): its session is none that a scenario can name there",
 				r.Sequence, r.Event.Data.Kind())
 			return nil, false
 		}
 	}
+
 	switch d := r.Event.Data.(type) {
 	case *journal.Join:
 		return joinValue(d), true
 	case *journal.Leave:
 		return candidateValue(d.Candidate, d.Incarnation).addIfSet("reason", d.Reason), true
 	case *journal.Grant:
-		o = append(o, field{"candidate", d.Candidate}, field{"session", name})
+		o = append(o, field{"candidate", d.Candidate}, field{"session", session})
 		if d.Lock != nil {
 			o = o.append("lock", object{{"kind", d.Lock.Kind}, {"revision", d.Lock.Revision}})
 		}
 		return o, true
 	case *journal.Confirm:
-		return t.confirmValue(o, name, component, d), true
+		return t.confirmValue(o, session, component, d), true
 	case *journal.Health:
 		return t.healthValue(d), true
 	}
-	return t.otherEventValue(r, o, name)
+	return t.otherEventValue(r, o, session)
 }
 
 // otherEventValue continues eventValue for the remaining events of a term and
@@ -82,6 +91,7 @@ func (t *translator) otherEventValue(r *journal.Record, o object, session string
 	case *journal.Policy:
 		return withOrder(t.policyValue(r, d), d.Order), true
 	}
+
 	t.omit("record %d: a scenario has no word for a %s", r.Sequence, r.Event.Data.Kind())
 	return nil, false
 }
@@ -142,6 +152,7 @@ func (t *translator) confirmValue(o object, session, component string, d *journa
 	if len(d.Properties) > 0 {
 		o = append(o, field{"properties", anyMap(d.Properties)})
 	}
+
 	key := sessionKey{component, d.Session}
 	if d.Attempt != t.attempts[key]+1 {
 		o = append(o, field{"attempt", d.Attempt})
@@ -158,6 +169,7 @@ func (t *translator) healthValue(d *journal.Health) object {
 		o = append(o, field{"check", d.Check})
 	}
 	o = append(o, field{"status", d.Status}).addIfSet("reason", d.Reason)
+
 	key := checkKey{d.Candidate, d.Incarnation, d.Check}
 	if d.Run != t.healthRuns[key]+1 {
 		o = append(o, field{"run", d.Run})
@@ -191,11 +203,13 @@ func sessionOf(data journal.Data) (id string, ok bool) {
 	return "", false
 }
 
-// sessionName returns the name of a session in the file.
+// sessionName returns the name under which the file refers to a session, and
+// whether there is one. In an external election, the name is the session's ID.
 //
-// In a managed election, each run creates its own sessions. There a name means
-// the session that is open when the name is first used. So a session that has
-// already ended has no name.
+// In a managed election, a run generates its own IDs, so the file uses
+// placeholders such as "term-1". The run binds a placeholder to the session
+// that is open at its first use. A session that is first mentioned during a
+// later term therefore can't be named.
 func (t *translator) sessionName(component, id string) (string, bool) {
 	g := t.view.Group(t.group)
 	managed := t.policy.Election == policy.Managed
@@ -205,17 +219,19 @@ func (t *translator) sessionName(component, id string) (string, bool) {
 	if !managed {
 		return id, true
 	}
+
 	key := sessionKey{component, id}
 	if t.sessionNames[key] != "" {
 		return t.sessionNames[key], true
 	}
+
 	var term *view.Term
 	if g != nil && g.Components[component] != nil {
 		term = g.Components[component].Term
 	}
 	switch {
 	case term == nil:
-		return id, true
+		return id, true // with no open term, the run leaves the name unbound
 	case term.Session != id:
 		return "", false
 	}

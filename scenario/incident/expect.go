@@ -14,13 +14,25 @@ import (
 // the journal, because the waits between attempts are random.
 const retryTolerance = time.Minute
 
-// flush adds an expectation for the pending changes, if there are any. It first
-// advances the clock to the last of them, so that the run has made them too.
-// next, the time of the next step, limits the wait for a retried push.
+// flush turns the projector's recent output into an expect step.
+//
+// While the translator reads the journal, it collects the decisions and pushes
+// that follow an input event. Before the next input, flush asserts that a run
+// of the scenario has produced the same:
+//
+//	expect:
+//	  decisions: [{grant: {candidate: b}}]
+//	  view: {web: {phase: granted, candidate: b}}
+//
+// next is the time of that next input. If nothing was collected, flush does
+// nothing.
 func (t *translator) flush(next time.Time) {
 	if len(t.decided) == 0 && t.verdict == "" && len(t.written) == 0 {
 		return
 	}
+
+	// Advance the clock to the last change, so that the run has made it too. A
+	// retried push gets extra time, but not beyond the next input.
 	until := t.lastChange
 	if t.wasRetried {
 		until = max(until, min(until+retryTolerance, next.Sub(t.start)))
@@ -36,6 +48,7 @@ func (t *translator) flush(next time.Time) {
 // time.
 func (t *translator) expect() {
 	t.wasRetried = false
+
 	var e object
 	if t.verdict != "" {
 		e = append(e, field{"verdict", string(t.verdict)})
@@ -46,6 +59,7 @@ func (t *translator) expect() {
 	if t.hasAlerts {
 		e = append(e, field{"alerts", t.activeAlerts()})
 	}
+
 	t.steps = append(t.steps, step{
 		verb:      "expect",
 		expect:    e,
@@ -53,6 +67,7 @@ func (t *translator) expect() {
 		decisions: t.decided,
 		at:        t.clock,
 	})
+
 	t.verdict = ""
 	t.decided = nil
 	t.hasAlerts = false
@@ -67,6 +82,7 @@ func (t *translator) expectView(e object, components []string, final bool) objec
 	if g == nil || len(components) == 0 {
 		return e
 	}
+
 	var views object
 	for _, name := range components {
 		if c := g.Components[name]; c != nil {
@@ -92,11 +108,13 @@ func (t *translator) stateOf(g *view.Group, c *view.Component, final bool) objec
 	if !final {
 		return o
 	}
+
 	if l := c.Leader(); l == nil {
 		o = append(o, field{"intent", "none"})
 	} else {
 		o = append(o, field{"intent", t.expectEntry(g, c, l)})
 	}
+
 	var names []string
 	for _, a := range slices.Concat(c.Anomalies, g.Anomalies) {
 		names = append(names, a.Name)
@@ -128,16 +146,17 @@ func (t *translator) expectTargets(e object) object {
 	if len(t.written) == 0 || g == nil {
 		return e
 	}
+
 	var targets object
 	for _, target := range slices.Sorted(maps.Keys(t.written)) {
 		var entries object
 		for _, name := range slices.Sorted(maps.Keys(t.written[target])) {
-			shown := t.targetStates[target].entries[name]
-			if shown == nil || g.Components[name] == nil {
+			entry := t.targetStates[target].entries[name]
+			if entry == nil || g.Components[name] == nil {
 				entries = append(entries, field{name, "absent"})
 				continue
 			}
-			entries = append(entries, field{name, t.expectEntry(g, g.Components[name], shown)})
+			entries = append(entries, field{name, t.expectEntry(g, g.Components[name], entry)})
 		}
 		targets = append(targets, field{target, entries})
 	}
@@ -151,6 +170,7 @@ func (t *translator) activeAlerts() list {
 	if g == nil {
 		return list{}
 	}
+
 	var names []string
 	for _, a := range g.Alerts {
 		names = append(names, a.Name)
@@ -181,6 +201,7 @@ func (t *translator) finish() {
 	if g == nil {
 		return
 	}
+
 	for _, spec := range t.targets {
 		for name, c := range g.Components {
 			if c.Intent != nil && spec.Shows(name) && t.isKnown(spec.Name, name) {
@@ -188,6 +209,7 @@ func (t *translator) finish() {
 			}
 		}
 	}
+
 	e := object{{"decisions", list{}}}
 	e = t.expectView(e, slices.Sorted(maps.Keys(g.Components)), true)
 	e = append(t.expectTargets(e), field{"alerts", t.activeAlerts()})
@@ -199,8 +221,8 @@ func (t *translator) finish() {
 	})
 }
 
-// isKnown reports whether the records so far show the current content of a
-// target.
+// isKnown reports whether the records so far prove that a target shows the
+// current leader of a component. Only then can a run be expected to show it.
 func (t *translator) isKnown(target, component string) bool {
 	c := t.view.Group(t.group).Components[component]
 	return c.Targets[target] != nil && c.Targets[target].State == view.InSync &&
@@ -214,8 +236,10 @@ func (t *translator) decisionValue(r *journal.Record) object {
 	if t.view.Group(t.group).Policy.Election == policy.Managed {
 		session = t.sessionNames[sessionKey{r.Event.Component, session}]
 	}
+
 	o := decisionFields(r.Event.Data, session)
-	if !t.hasSeveralComponents || len(o) > 0 && o[0].key == "session" {
+	namesSession := len(o) > 0 && o[0].key == "session"
+	if !t.hasSeveralComponents || namesSession {
 		return o
 	}
 	return append(object{}.addIfSet("component", r.Event.Component), o...)

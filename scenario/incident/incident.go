@@ -57,13 +57,18 @@ const maxRecords = 2000
 // plan so far.
 const maxRuns = 60
 
-// Write converts the records of a group to a scenario.
+// Write turns the journal of an incident into a regression test: a scenario
+// file that replays the events of one group, and expects the decisions that
+// journald made at the time.
 //
-// The records must start with the first one of the journal. Write ignores those
-// of other groups, except takeovers. It converts the records in several ways,
-// runs the scenarios, and selects the best one. Then it removes the
-// expectations that still fail. If no scenario passes, the error wraps
+// Some records are ambiguous. A takeover, for example, may be a restart or a
+// second instance. Write therefore tries several interpretations, runs each as
+// a scenario, and keeps the one that follows the journal furthest. Expectations
+// that still fail become comments. If no scenario passes, the error wraps
 // [ErrInexpressible].
+//
+// The records must start with the first one of the journal. Those of other
+// groups are ignored, except takeovers.
 func Write(ctx context.Context, records []journal.Record, opts Options) (*File, error) {
 	selected := recordsOf(records, opts.Group)
 	if len(selected) == 0 {
@@ -79,6 +84,7 @@ func Write(ctx context.Context, records []journal.Record, opts Options) (*File, 
 			"%w: there are %d records of group %s, and a scenario takes %d; select a shorter range",
 			ErrInexpressible, len(selected), opts.Group, maxRecords)
 	}
+
 	w := &scenarioWriter{
 		opts:           opts,
 		earlierRecords: earlier,
@@ -115,11 +121,13 @@ func recordsOf(records []journal.Record, group string) []journal.Record {
 			selected = append(selected, *r)
 		}
 	}
+
 	if len(selected) == 1 && isTakeover(&selected[0]) {
 		return nil
 	}
 	if len(selected) > 1 && isTakeover(&selected[0]) {
-		// the scenario starts with the first record of the group
+		// The takeover may be much older. Start the scenario's clock at the
+		// first record of the group.
 		selected[0].Time = selected[1].Time
 	}
 	return selected
@@ -135,7 +143,11 @@ func groupPrefix(group string) string {
 }
 
 // scenarioWriter holds the state of the search for the scenario that matches
-// the journal best.
+// the journal best. Each round of the search goes through three forms:
+//
+//	variant  one interpretation of the ambiguous records
+//	plan     the scenario that follows from the records and the variant
+//	trial    the result of running that plan
 type scenarioWriter struct {
 	opts           Options
 	earlierRecords []journal.Record // before the range
@@ -195,7 +207,9 @@ func (w *scenarioWriter) attempt(ctx context.Context) (*attempt, error) {
 		if err != nil {
 			return nil, err
 		}
-		if rerun := p.matchDecisions(result, &w.variant); !rerun || n == maxMatchings {
+
+		rerun := p.matchDecisions(result, &w.variant)
+		if !rerun || n == maxMatchings {
 			return &attempt{
 				plan:          p,
 				trial:         result,
@@ -214,6 +228,7 @@ func (w *scenarioWriter) search(ctx context.Context) (*attempt, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	tried := map[uint64]bool{}
 	for w.runs < maxRuns {
 		sequence := best.nextAlternative(tried)
@@ -221,8 +236,9 @@ func (w *scenarioWriter) search(ctx context.Context) (*attempt, error) {
 			break
 		}
 		tried[sequence] = true
+
 		saved := w.variant.clone()
-		w.variant.choices[sequence] = 1
+		w.variant.choices[sequence] = alternativeChoice
 		other, err := w.attempt(ctx)
 		if err != nil {
 			return nil, err
@@ -246,10 +262,12 @@ func (w *scenarioWriter) strengthen(ctx context.Context, best *attempt) (*attemp
 			w.variant.expectAfter[w.records[i].Sequence] = true
 		}
 	}
-	if len(best.failedRecords) > 0 || len(w.variant.expectAfter) == len(saved.expectAfter) {
+	nothingAdded := len(w.variant.expectAfter) == len(saved.expectAfter)
+	if len(best.failedRecords) > 0 || nothingAdded {
 		w.variant = saved
 		return best, nil
 	}
+
 	stronger, err := w.attempt(ctx)
 	if err != nil || len(stronger.failedRecords) == 0 {
 		return stronger, err
@@ -277,16 +295,19 @@ func (a *attempt) nextAlternative(tried map[uint64]bool) uint64 {
 // them in the file.
 func (w *scenarioWriter) weaken(ctx context.Context, a *attempt) error {
 	for len(a.failedRecords) > 0 {
+		// Removing expectations does not help if a step has aborted the run.
 		if a.trial.failedStep >= 0 {
 			return fmt.Errorf("%w: at record %d: %w",
 				ErrInexpressible, a.plan.steps[a.trial.failedStep].sequence, a.trial.err)
 		}
+
 		a.plan.weaken(a.trial)
 		result, err := w.run(ctx, a.plan)
 		if err != nil {
 			return err
 		}
-		a.trial, a.failedRecords = result, a.plan.failedRecords(result)
+		a.trial = result
+		a.failedRecords = a.plan.failedRecords(result)
 	}
 	return w.verify(ctx, a.plan)
 }

@@ -17,9 +17,18 @@ const reactionTime = time.Second
 // writeTimeout is the timeout of a write in a run.
 const writeTimeout = 10 * time.Second
 
-// inference deduces the faults that leave no record, target outages and missed
-// heartbeats, from their effects. A fault precedes its effect, so this is a
-// separate pass ahead of the translation.
+// inference reconstructs the faults behind an incident, so that a scenario can
+// inject them again. Backend outages and missed heartbeats leave no record in
+// the journal, but their effects do:
+//
+//	evidence in the journal        inferred step
+//	a failed push                  fail: the next writes to the target fail
+//	a slow or timed-out push       hold, let: writes hang, and later proceed
+//	an expired lease or lock       silent: the holder stops renewing
+//	a later sign of life           alive: it renews again
+//
+// A fault precedes its effect, so its step belongs before records that were
+// already read. That is why this is a separate pass ahead of the translation.
 type inference struct {
 	group        string
 	records      []journal.Record
@@ -52,6 +61,7 @@ func infer(t *translator, before []journal.Record) map[int][]insertedStep {
 		outages:      map[string]*outage{},
 		silent:       map[string]bool{},
 	}
+
 	v := view.New()
 	for i := range before {
 		v.Apply(&before[i])
@@ -108,7 +118,7 @@ func (inf *inference) inspect(i int, r *journal.Record, v *view.View) {
 
 // insert schedules a step before record i, at the given time.
 func (inf *inference) insert(i int, at time.Time, verb string, value any) {
-	inf.inserts[i] = append(inf.inserts[i], insertedStep{at, verb, value})
+	inf.inserts[i] = append(inf.inserts[i], insertedStep{at: at, verb: verb, value: value})
 }
 
 // cause returns the index of the event that made the projector write a record.
@@ -132,6 +142,7 @@ func (inf *inference) inferOutage(i int, r *journal.Record, d *journal.Push, g *
 	if g == nil || g.Components[r.Event.Component] == nil {
 		return
 	}
+
 	o := inf.outages[d.Target]
 	dueSince := inf.dueSince(g.Components[r.Event.Component].Targets[d.Target], r.Time)
 	lag := r.Time.Sub(dueSince)
@@ -184,10 +195,14 @@ func (inf *inference) countFailure(i int, r *journal.Record, d *journal.Push, o 
 	errorName := errorNameOf(d)
 	switch {
 	case o != nil && o.hangs:
-		o.at, o.retryAt = r.Time, r.Time.Add(time.Duration(d.RetryAfter))
+		o.at = r.Time
+		o.retryAt = r.Time.Add(time.Duration(d.RetryAfter))
 	case o != nil && o.errorName == errorName:
+		// One write leaves a record for each component. Records with the same
+		// time count as one failure.
 		if r.Time.After(o.at) {
-			o.times, o.at = o.times+1, r.Time
+			o.times++
+			o.at = r.Time
 			o.fail.set("times", o.times)
 		}
 	default:
@@ -222,21 +237,23 @@ func (inf *inference) failureStart(i int, previous *outage) (record int, at time
 func (inf *inference) insertHold(since time.Time, d *journal.Push) {
 	for i := range inf.records {
 		r := &inf.records[i]
-		if r.Sequence == d.Intent ||
-			!isFromProjector(r) && r.Sequence > d.Intent && !r.Time.Before(since) {
+		isLaterInput := !isFromProjector(r) && r.Sequence > d.Intent && !r.Time.Before(since)
+		if r.Sequence == d.Intent || isLaterInput {
 			inf.inserts[i] = slices.Insert(inf.inserts[i], 0,
-				insertedStep{r.Time, "hold", d.Target})
+				insertedStep{at: r.Time, verb: "hold", value: d.Target})
 			return
 		}
 	}
 }
 
-// errorNameOf returns the name that scenarios use for an error.
+// errorNameOf classifies a failed push as one of the errors that a scenario can
+// inject. The journal has only the backend's message, so this is a heuristic.
 func errorNameOf(d *journal.Push) string {
 	text := strings.ToLower(d.Error)
 	has := func(words ...string) bool {
 		return slices.ContainsFunc(words, func(w string) bool { return strings.Contains(text, w) })
 	}
+
 	switch {
 	case d.Outcome == journal.Unknown:
 		return "timeout"
@@ -262,6 +279,7 @@ func (inf *inference) addSilence(evidence int, candidate string, since time.Time
 	}
 	inf.silent[candidate] = true
 	before := inf.rewind(evidence, since)
+
 	// Simulated agents have their own heartbeat schedule. Stopping and resuming
 	// the agent forces a heartbeat at exactly this time.
 	inf.insert(before, since, "silent", candidate)
@@ -288,6 +306,9 @@ func expiredLock(g *view.Group, component string, d *journal.Watch) string {
 	if g == nil || g.Components[component] == nil || d.Gap || d.Holder != "" {
 		return ""
 	}
+
+	// Releasing a lock is a write. If the holder is gone although the revision
+	// is the same, the lock has expired.
 	t := g.Components[component].Targets[d.Target]
 	if t == nil || d.Revision != t.Revision {
 		return ""
@@ -342,12 +363,14 @@ func (inf *inference) inferFromExpiry(i int, r *journal.Record, g *view.Group) {
 	if c == nil || c.Term == nil || g.Policy.Election != policy.Managed {
 		return
 	}
+
 	lease := time.Duration(g.Policy.Lease.Duration)
 	releaseWithin := time.Duration(g.Policy.Lease.ReleaseWithin)
-	if y := c.Term.Yield; y != nil && !r.Time.Before(y.Since.Add(releaseWithin+lease)) {
+	if yield := c.Term.Yield; yield != nil && !r.Time.Before(yield.Since.Add(releaseWithin+lease)) {
 		return
 	}
-	if k := g.Candidates[c.Term.Candidate]; k == nil || k.Incarnation != c.Term.Incarnation {
+	candidate := g.Candidates[c.Term.Candidate]
+	if candidate == nil || candidate.Incarnation != c.Term.Incarnation {
 		return // another process with the same name has replaced it
 	}
 	inf.addSilence(i, c.Term.Candidate, r.Time.Add(-lease))

@@ -5,19 +5,28 @@ import (
 	"time"
 )
 
-// matching finds the decisions of the journal among those of a run, and moves
-// the expectations to the right steps.
+// matching reconciles a scenario that was generated from a journal (the plan)
+// with the result of running it (the trial).
 //
-// In a run, the projector decides at once. A real projector needs some
-// milliseconds, and other events may arrive in between. So the run may have the
-// same decisions earlier, and in another order.
+// The simulated projector decides at once. The real one needed some
+// milliseconds, in which other events could arrive. The same decision can thus
+// appear at different steps:
+//
+//	journal:  join a   join b    grant a
+//	run:      join a   grant a   join b
+//
+// An expectation that was copied from the journal fails here, although the run
+// is correct. matching pairs the decisions of both sides, and rewrites such
+// expectations in the order of the run. It only considers expect steps with
+// failed decisions.
 type matching struct {
 	plan    *plan
 	trial   *trial
 	journal []journalDecision
 
 	// runDecisions maps an expect step to the decisions that the run has made
-	// since the previous one, as indexes into trial.decisions.
+	// since the previous one, as indexes into trial.decisions. Those after the
+	// last expect step have the key len(plan.steps).
 	runDecisions map[int][]int
 
 	// journalIndex maps a decision of the run to its match in journal.
@@ -31,8 +40,11 @@ type matching struct {
 type journalDecision struct {
 	decision
 	step  int
-	match int // index of the same decision in the run, or -1
+	match int // index of the same decision in the run, or unmatched
 }
+
+// unmatched marks a decision of the journal that has no counterpart in the run.
+const unmatched = -1
 
 // matchDecisions repairs the expectations that failed only because of the
 // timing or order of decisions. Some repairs change v rather than p; rerun
@@ -48,6 +60,7 @@ func (p *plan) matchDecisions(result *trial, v *variant) (rerun bool) {
 	}
 	m.collect()
 	m.match()
+
 	for i := range p.steps {
 		if !result.decisionsFailed(i) {
 			continue
@@ -55,14 +68,15 @@ func (p *plan) matchDecisions(result *trial, v *variant) (rerun bool) {
 		rerun = m.delay(i, v) || rerun
 		if decisions, ok := m.expectedDecisions(i); ok {
 			p.steps[i].expect.set("decisions", decisions)
-			delete(result.failedParts, part{i, decisionsPath})
-			for _, n := range m.runDecisions[i] {
-				m.expected[n] = true
+			delete(result.failedParts, part{step: i, path: decisionsPath})
+			for _, runIndex := range m.runDecisions[i] {
+				m.expected[runIndex] = true
 			}
 			continue
 		}
 		rerun = m.isolate(i, v) || rerun
 	}
+
 	m.noteLostDecisions()
 	return rerun
 }
@@ -71,10 +85,10 @@ func (p *plan) matchDecisions(result *trial, v *variant) (rerun bool) {
 // includes any more, although the expectation at their step passes. The run has
 // made them together with other decisions, or after the last step.
 func (m *matching) noteLostDecisions() {
-	for _, recorded := range m.journal {
-		if !m.expected[recorded.match] && !m.trial.decisionsFailed(recorded.step) {
-			s := &m.plan.steps[recorded.step]
-			s.lostDecisions = append(s.lostDecisions, recorded.value)
+	for _, original := range m.journal {
+		if !m.expected[original.match] && !m.trial.decisionsFailed(original.step) {
+			s := &m.plan.steps[original.step]
+			s.lostDecisions = append(s.lostDecisions, original.value)
 		}
 	}
 }
@@ -92,10 +106,11 @@ func (m *matching) collect() {
 		}
 		if m.trial.decisionsFailed(i) {
 			for _, d := range s.decisions {
-				m.journal = append(m.journal, journalDecision{d, i, -1})
+				m.journal = append(m.journal, journalDecision{decision: d, step: i, match: unmatched})
 			}
 		}
 	}
+
 	for ; next < len(m.trial.decisions); next++ {
 		m.runDecisions[len(m.plan.steps)] = append(m.runDecisions[len(m.plan.steps)], next)
 	}
@@ -109,14 +124,15 @@ func (m *matching) match() {
 		if i < len(m.plan.steps) && !m.trial.decisionsFailed(i) {
 			continue
 		}
-		for _, n := range m.runDecisions[i] {
-			actual := m.trial.decisions[n]
-			j := slices.IndexFunc(m.journal, func(recorded journalDecision) bool {
-				return recorded.match < 0 && recorded.signature == actual.signature &&
-					(recorded.step == i || (recorded.at-actual.at).Abs() <= reactionTime)
+		for _, runIndex := range m.runDecisions[i] {
+			actual := m.trial.decisions[runIndex]
+			j := slices.IndexFunc(m.journal, func(original journalDecision) bool {
+				isNear := original.step == i || (original.at-actual.at).Abs() <= reactionTime
+				return original.match == unmatched && original.signature == actual.signature && isNear
 			})
 			if j >= 0 {
-				m.journal[j].match, m.journalIndex[n] = n, j
+				m.journal[j].match = runIndex
+				m.journalIndex[runIndex] = j
 			}
 		}
 	}
@@ -127,15 +143,16 @@ func (m *matching) match() {
 // other ones than the journal, it returns false.
 func (m *matching) expectedDecisions(i int) (decisions list, same bool) {
 	decisions = list{}
-	for _, n := range m.runDecisions[i] {
-		j, ok := m.journalIndex[n]
+	for _, runIndex := range m.runDecisions[i] {
+		j, ok := m.journalIndex[runIndex]
 		if !ok {
 			return nil, false
 		}
 		decisions = append(decisions, m.journal[j].value)
 	}
-	missing := slices.ContainsFunc(m.journal, func(recorded journalDecision) bool {
-		return recorded.step == i && recorded.match < 0
+
+	missing := slices.ContainsFunc(m.journal, func(original journalDecision) bool {
+		return original.step == i && original.match == unmatched
 	})
 	return decisions, !missing
 }
@@ -143,18 +160,20 @@ func (m *matching) expectedDecisions(i int) (decisions list, same bool) {
 // delay moves an expectation to a later time, if a run makes a decision a
 // little later than the journal has it, but before the next event.
 func (m *matching) delay(i int, v *variant) (rerun bool) {
-	s, next := &m.plan.steps[i], i+1
+	s := &m.plan.steps[i]
+	next := i + 1
 	for next < len(m.plan.steps) && m.plan.steps[next].verb == "expect" {
 		next++
 	}
 	if next < len(m.plan.steps) && m.plan.steps[next].verb != "advance" {
-		return false
+		return false // the next event follows at once, so there is no time to wait
 	}
+
 	var delay time.Duration
-	for _, recorded := range m.journal {
-		if recorded.step == i && recorded.match >= 0 &&
-			m.trial.decisions[recorded.match].step == next {
-			delay = max(delay, m.trial.decisions[recorded.match].at-s.at)
+	for _, original := range m.journal {
+		if original.step == i && original.match != unmatched &&
+			m.trial.decisions[original.match].step == next {
+			delay = max(delay, m.trial.decisions[original.match].at-s.at)
 		}
 	}
 	if delay > 0 {
@@ -174,10 +193,12 @@ func (m *matching) isolate(i int, v *variant) (rerun bool) {
 		if beforeMatched == afterMatched {
 			continue
 		}
+
 		sequence := m.plan.lastEventBetween(m.trial.decisions[before].step,
 			m.trial.decisions[after].step)
 		if sequence != 0 && !v.expectAfter[sequence] {
-			v.expectAfter[sequence], rerun = true, true
+			v.expectAfter[sequence] = true
+			rerun = true
 		}
 	}
 	return rerun

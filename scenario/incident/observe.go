@@ -7,17 +7,25 @@ import (
 	"github.com/leadership-journal/journald/view"
 )
 
-// addWatch converts an observation.
+// addWatch converts record i, an observation of a backend object, to scenario
+// steps. The journal only says which state was seen, while a scenario must
+// reproduce the cause. addWatch finds it by comparing the observation with the
+// known state of the target:
 //
-// The step depends on the cause of the observation. A change by a third party
-// becomes a write, and an unchanged entry becomes a watch. journald's own
-// writes need no step, because the run repeats them.
+//	cause                               step
+//	another client changed an entry     write
+//	another client deleted the object   drop
+//	the watch was interrupted           deaf, then hear
+//	nothing changed, or a late report   watch
+//	journald's own write                none, since the run repeats it
 //
 // One change may span several records; consumed counts those after record i.
 func (t *translator) addWatch(i int, d *journal.Watch) (consumed int) {
 	r := &t.records[i]
 	state := t.targetStates[d.Target]
-	if !d.Since.IsZero() || state == nil && r.Event.Source == "observer/"+d.Target {
+	isInterruption := !d.Since.IsZero()
+	isObservedLock := state == nil && r.Event.Source == "observer/"+d.Target
+	if isInterruption || isObservedLock {
 		t.addObserverEvent(r, d)
 		return 0
 	}
@@ -25,6 +33,7 @@ func (t *translator) addWatch(i int, d *journal.Watch) (consumed int) {
 		t.omit("what is seen of target %s, which the scenario does not have", d.Target)
 		return 0
 	}
+
 	if d.Gap && r.Event.Component == "" {
 		return t.addObserverGap(i, d.Target, state)
 	}
@@ -39,11 +48,13 @@ func (t *translator) addWatch(i int, d *journal.Watch) (consumed int) {
 	if d.Renewed || expiredLock(t.view.Group(t.group), r.Event.Component, d) != "" {
 		return 0 // a run adds this observation itself
 	}
+
 	before := t.target(r.Event.Component, d.Target)
 	if spec := t.view.Group(t.group).TargetSpec(d.Target); spec != nil && spec.Observe {
 		t.addObservation(r, d, "new")
 		return 0
 	}
+
 	switch entry := state.entries[r.Event.Component]; {
 	case before.Revision >= d.Revision && before.Revision != 0:
 		// The observation arrived late, so it must not change the target.
@@ -52,11 +63,11 @@ func (t *translator) addWatch(i int, d *journal.Watch) (consumed int) {
 		}
 		return 0
 	case t.isOwnWrite(r, d, before):
-		state.entries[r.Event.Component], state.revision = d.Entry, d.Revision
+		state.entries[r.Event.Component] = d.Entry
+		state.revision = d.Revision
 		state.fence = max(state.fence, d.Sequence)
 		return 0
-	case entry.Equal(d.Entry) &&
-		(d.Sequence == state.fence || d.Sequence == 0 && d.Entry == nil && state.fence == 0):
+	case entry.Equal(d.Entry) && d.Sequence == state.fence:
 		t.addObservation(r, d, t.revision(before, d))
 		state.revision = d.Revision
 		return 0
@@ -80,6 +91,7 @@ func (t *translator) addObserverEvent(r *journal.Record, d *journal.Watch) {
 			{"address", e.Address},
 		})
 	}
+
 	t.moveTo(r.Time)
 	t.addEventStep("watch", o, r)
 }
@@ -94,6 +106,7 @@ func ageText(r *journal.Record, at time.Time) string {
 func (t *translator) addObserverGap(i int, target string, state *targetState) (consumed int) {
 	t.moveTo(t.records[i].Time)
 	t.add("deaf", target, t.records[i].Sequence)
+
 	for j := i + 1; j < len(t.records); j++ {
 		r := &t.records[j]
 		d, ok := r.Event.Data.(*journal.Watch)
@@ -107,6 +120,7 @@ func (t *translator) addObserverGap(i int, target string, state *targetState) (c
 		}
 		state.revision = d.Revision
 	}
+
 	t.add("hear", target, t.records[i+consumed].Sequence)
 	return consumed
 }
@@ -136,8 +150,9 @@ func (t *translator) isOwnWrite(r *journal.Record, d *journal.Watch, before view
 	if g == nil || g.Components[r.Event.Component] == nil || !before.Due {
 		return false
 	}
-	i := g.Components[r.Event.Component].Intent
-	return i != nil && d.Entry.Equal(i.Leader) && d.Sequence >= i.Sequence && d.Entry != nil
+	intent := g.Components[r.Event.Component].Intent
+	return intent != nil && d.Entry.Equal(intent.Leader) &&
+		d.Sequence >= intent.Sequence && d.Entry != nil
 }
 
 // addObservation adds an observation, without a change of the target.
@@ -161,13 +176,15 @@ func (t *translator) addForeignWrite(
 	i int, d *journal.Watch, state *targetState, before view.Target,
 ) (consumed int) {
 	r := &t.records[i]
-	t.alternatives[r.Sequence] = 2
-	if t.choices[r.Sequence] == 1 {
+	t.alternatives[r.Sequence] = choiceCount
+	if t.choices[r.Sequence] == alternativeChoice {
 		t.addObservation(r, d, t.revision(before, d))
 		return 0
 	}
+
 	t.moveTo(r.Time)
-	if d.Entry == nil && d.Sequence == 0 && state.fence != 0 {
+	fenceLost := d.Sequence == 0 && state.fence != 0
+	if fenceLost && d.Entry == nil {
 		if n, gone := t.isTargetRemoved(i, d.Target); gone {
 			t.add("drop", d.Target, r.Sequence)
 			t.targetStates[d.Target] = &targetState{
@@ -177,10 +194,11 @@ func (t *translator) addForeignWrite(
 			return n
 		}
 	}
-	if d.Sequence == 0 && state.fence != 0 && d.Entry != nil {
+	if fenceLost && d.Entry != nil {
 		t.omit("that the fence of %s was gone with record %d: a scenario can take it away only with the whole target",
 			d.Target, r.Sequence)
 	}
+
 	t.addWrite(r, d, state)
 	state.revision = d.Revision
 	return 0
@@ -214,8 +232,10 @@ func (t *translator) isTargetRemoved(i int, target string) (consumed int, gone b
 			t.records[j].Time.Sub(t.records[i].Time) > time.Second {
 			break
 		}
-		removed[t.records[j].Event.Component], consumed = true, j-i
+		removed[t.records[j].Event.Component] = true
+		consumed = j - i
 	}
+
 	for name, entry := range t.targetStates[target].entries {
 		if entry != nil && !removed[name] {
 			return 0, false

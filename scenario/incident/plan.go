@@ -11,8 +11,13 @@ import (
 	"github.com/leadership-journal/journald/policy"
 )
 
-// A generated file, shortened. Its expectation is weakened: the journal has an
-// alert "Invented", which the run of the scenario does not raise.
+// A plan is a scenario file that is being generated from a journal. The file
+// must pass, even if this version of journald decides differently from the one
+// that wrote the journal. An expectation that fails is therefore weakened: the
+// failing values are moved into comments.
+//
+// In this shortened example, the journal has an alert "Invented", which the run
+// of the scenario does not raise:
 //
 //	# 1 of 1 expectations say less than the journal, since this version ...
 //	name: a
@@ -31,7 +36,8 @@ import (
 // decisions, "without" lists the kinds that neither the journal nor the run has
 // since the previous expectation: here all but alert.
 
-// step is a step of the scenario.
+// step is one step of a plan: an action with its value, or an expectation if
+// the verb is "expect".
 type step struct {
 	verb     string
 	value    any
@@ -70,6 +76,7 @@ func (p *plan) text() []byte {
 			"since this version does not bring the rest about; each says what.\n",
 			weak, total)
 	}
+
 	fmt.Fprintf(&b, "name: %s\n", quoteIfNeeded(p.name))
 	fmt.Fprintf(&b, "about: %s\n", quoteIfNeeded(p.about))
 	if rules := nonDefaultPolicy(p.policy); len(rules) > 0 {
@@ -82,6 +89,7 @@ func (p *plan) text() []byte {
 		}
 		fmt.Fprintf(&b, "targets: %s\n", formatFlow(targets))
 	}
+
 	b.WriteString("steps:\n")
 	for i := range p.steps {
 		p.steps[i].write(&b)
@@ -122,6 +130,7 @@ func (s *step) write(b *strings.Builder) {
 		fmt.Fprintf(b, "  - %s: %s\n", s.verb, formatFlow(s.value))
 		return
 	}
+
 	if len(s.expect) == 0 {
 		return
 	}
@@ -165,6 +174,7 @@ func (p *plan) weaken(result *trial) {
 		if s.verb != "expect" {
 			continue
 		}
+
 		passed, failed := result.split(part{step: i}, s.expect)
 		if len(s.lostDecisions) > 0 {
 			s.noteDifference(field{"decisions", s.lostDecisions})
@@ -173,10 +183,11 @@ func (p *plan) weaken(result *trial) {
 		for _, f := range failed {
 			s.noteDifference(f)
 			if f.key == "decisions" {
-				seen := append(s.kinds(), result.kindsBetween(previous, i)...)
-				passed = passed.addIfSet("without", kindsExcept(seen))
+				madeKinds := append(s.kinds(), result.kindsBetween(previous, i)...)
+				passed = passed.addIfSet("without", kindsExcept(madeKinds))
 			}
 		}
+
 		s.expect = passed
 		previous = i
 	}

@@ -7,15 +7,19 @@ import (
 	"github.com/leadership-journal/journald/policy"
 )
 
-// nonDefaultPolicy returns those values of a policy that are not the default in
-// a scenario.
+// nonDefaultPolicy returns the settings in which p differs from the default
+// policy, such as {lease: {duration: 30s}}. A scenario applies its policy on
+// top of the default, so a generated file needs to list only these.
 func nonDefaultPolicy(p policy.Policy) map[string]any {
 	return difference(policyTree(p), policyTree(policy.Default()))
 }
 
-// policyTree returns a policy as nested maps.
+// policyTree returns p as nested maps with the keys of its JSON form. The
+// result is empty if p can't be encoded.
 func policyTree(p policy.Policy) map[string]any {
-	p.Approvals = policy.Approvals{} // see omitUnapproved
+	// A scenario has no identities, so nobody could approve an order in it.
+	p.Approvals = policy.Approvals{}
+
 	tree := map[string]any{}
 	text, err := json.Marshal(p)
 	if err == nil {
@@ -27,20 +31,21 @@ func policyTree(p policy.Policy) map[string]any {
 	return tree
 }
 
-// difference returns the values in a that are missing or different in b.
-func difference(a, b map[string]any) map[string]any {
-	out := map[string]any{}
-	for key, value := range a {
-		mapA, isMapA := value.(map[string]any)
-		mapB, isMapB := b[key].(map[string]any)
+// difference returns the values in tree that are missing or different in base.
+// Nested maps are compared key by key, and all other values as a whole.
+func difference(tree, base map[string]any) map[string]any {
+	changed := map[string]any{}
+	for key, value := range tree {
+		subtree, isMap := value.(map[string]any)
+		baseSubtree, baseIsMap := base[key].(map[string]any)
 		switch {
-		case isMapA && isMapB:
-			if d := difference(mapA, mapB); len(d) > 0 {
-				out[key] = d
+		case isMap && baseIsMap:
+			if nested := difference(subtree, baseSubtree); len(nested) > 0 {
+				changed[key] = nested
 			}
-		case !reflect.DeepEqual(value, b[key]):
-			out[key] = value
+		case !reflect.DeepEqual(value, base[key]):
+			changed[key] = value
 		}
 	}
-	return out
+	return changed
 }

@@ -11,9 +11,16 @@ import (
 	"github.com/leadership-journal/journald/view"
 )
 
-// addInitialState adds steps that create the state of the group before the
-// range: its candidates with their health, its leaders and their leader info.
-// The history is missing, and so are states that only result from waiting.
+// addInitialState writes the prologue of a scenario that starts in the middle
+// of a journal.
+//
+// A scenario always begins with an empty group, and can't load a snapshot. The
+// prologue is a short, invented history that leads to the state in t.view: the
+// candidates join and report their health, the leaders are granted and
+// confirmed, and operators' orders are repeated. States that only result from
+// waiting are not reproduced.
+//
+// These steps stem from no record, so they are added with sequence 0.
 func (t *translator) addInitialState() {
 	g := t.view.Group(t.group)
 	if g == nil {
@@ -22,6 +29,8 @@ func (t *translator) addInitialState() {
 	t.hasProjector = true
 	t.omit("how it came to what the first steps set up, from before record %d",
 		t.records[0].Sequence)
+
+	// Restore the candidates, in the order in which they joined.
 	joined := slices.SortedFunc(maps.Values(g.Candidates), func(a, b *view.Candidate) int {
 		return cmp.Compare(a.Joined, b.Joined)
 	})
@@ -43,6 +52,9 @@ func (t *translator) addInitialState() {
 			t.addInitialOrder("exclude", o)
 		}
 	}
+
+	// Restore the terms. In a managed election, the joins have caused the
+	// grants.
 	for _, name := range components {
 		if g.Policy.Election != policy.Managed {
 			t.addGrants(g.Components[name])
@@ -52,6 +64,8 @@ func (t *translator) addInitialState() {
 	if g.Paused {
 		t.addInitialOrder("pause", withUntil(object{}, g.PausedTill, &t.records[0]))
 	}
+
+	// Assert that the prologue has reached the intended state.
 	if e := t.expectView(object{}, components, false); len(e) > 0 {
 		t.steps = append(t.steps, step{
 			verb:    "expect",
@@ -109,6 +123,9 @@ func (t *translator) addHealthOf(g *view.Group, candidate *view.Candidate) {
 				Run:         run,
 			}), 0)
 		}
+
+		// Number the runs so that the last one is check.Run and none is below
+		// 1.
 		failed := min(check.Fails, g.Policy.Health.FailureThreshold)
 		if candidate.Rank != "fail" && failed > 0 { // the check has passed before
 			addRun("pass", "", max(check.Run, uint64(failed)+1)-uint64(failed))
@@ -122,18 +139,20 @@ func (t *translator) addHealthOf(g *view.Group, candidate *view.Candidate) {
 	}
 }
 
-// addElectedHolders adds the joins of candidates in a managed group. The
-// current leaders join first, so that they are elected.
+// addElectedHolders makes the simulated projector elect the same leaders as the
+// real one. Each leader joins ahead of the other candidates, and only for the
+// components that it leads, so it is the only choice.
 func (t *translator) addElectedHolders(g *view.Group, components []string) {
-	leads := map[string][]string{}
+	componentsByLeader := map[string][]string{}
 	for _, name := range components {
 		if term := g.Components[name].Term; term != nil {
-			leads[term.Candidate] = append(leads[term.Candidate], name)
+			componentsByLeader[term.Candidate] = append(componentsByLeader[term.Candidate], name)
 		}
 	}
-	for _, name := range slices.Sorted(maps.Keys(leads)) {
+
+	for _, name := range slices.Sorted(maps.Keys(componentsByLeader)) {
 		if candidate := g.Candidates[name]; candidate != nil && candidate.Joined != 0 {
-			t.addJoin(candidate, leads[name])
+			t.addJoin(candidate, componentsByLeader[name])
 		}
 	}
 }
@@ -143,7 +162,8 @@ func (t *translator) addElectedHolders(g *view.Group, components []string) {
 func (t *translator) addGrants(c *view.Component) {
 	term, leader := c.Term, c.Leader()
 	if leader != nil && (term == nil || term.Session != leader.Session) {
-		// The intent has outlived its term. Replay that term to publish it.
+		// A leader stays published after its term has ended. Replay that term
+		// to publish it.
 		o := object{{"component", c.Name}}
 		t.add("grant", o.append("candidate", leader.Candidate).append("session", leader.Session), 0)
 		t.add("confirm", o.append("session", leader.Session).
@@ -151,6 +171,7 @@ func (t *translator) addGrants(c *view.Component) {
 			append("address", leader.Address), 0)
 		t.add("revoke", o.append("session", leader.Session).append("reason", "lost"), 0)
 	}
+
 	if term != nil {
 		t.add("grant", object{
 			{"component", c.Name},
@@ -167,10 +188,12 @@ func (t *translator) addConfirms(c *view.Component) {
 	if term == nil {
 		return
 	}
+
 	key := sessionKey{c.Name, term.Session}
 	for _, a := range term.Attempts {
 		t.attempts[key] = max(t.attempts[key], a.Attempt)
 	}
+
 	if leader != nil && leader.Session == term.Session {
 		name, ok := t.sessionName(c.Name, term.Session)
 		if !ok {
@@ -187,9 +210,10 @@ func (t *translator) addConfirms(c *view.Component) {
 		}
 		t.add("confirm", o.append("attempt", max(t.attempts[key], 1)), 0)
 	}
-	if y := term.Yield; y != nil && y.Ordered {
-		o := object{{"component", c.Name}, {"to", y.To}}
-		if y.Forced {
+
+	if yield := term.Yield; yield != nil && yield.Ordered {
+		o := object{{"component", c.Name}, {"to", yield.To}}
+		if yield.Forced {
 			o = o.append("force", true)
 		}
 		t.addInitialOrder("transfer", o)
@@ -224,6 +248,7 @@ func splitRange(records []journal.Record, o *Options) (before, within []journal.
 		return nil, nil, fmt.Errorf("%w: the range has no record of group %s",
 			ErrInexpressible, o.Group)
 	}
+
 	if isOpening(records[:first]) {
 		first = 0
 	}

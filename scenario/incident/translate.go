@@ -13,9 +13,21 @@ import (
 	"github.com/leadership-journal/journald/view"
 )
 
-// translator builds a plan in one pass over the records. An input of the
-// projector becomes a step immediately. Its outputs accumulate until the next
-// input, and are then flushed as a single expectation.
+// translator converts the journal records of one group to a plan, a scenario
+// that replays them.
+//
+// The journal mixes the projector's inputs, the events of services and
+// operators, with its outputs, the decisions and pushes. An input becomes a
+// step immediately. Outputs accumulate until the next input, and are then
+// flushed as a single expectation:
+//
+//	journal              scenario
+//	0s  join of a        - join: {candidate: a}
+//	0s  grant to a       - expect: {decisions: [{grant: {candidate: a}}]}
+//	                     - advance: 5s
+//	5s  leave of a       - leave: {candidate: a}
+//
+// A translator makes a single pass over the records, and is then discarded.
 type translator struct {
 	*plan
 	group   string
@@ -46,13 +58,13 @@ type translator struct {
 
 	verdict      view.Verdict // verdict on the last event, if it had no effect
 	decided      []decision
-	changed      map[string]bool            // components
+	changed      map[string]bool            // components with a decision
 	hasAlerts    bool                       // alerts were raised or cleared
-	written      map[string]map[string]bool // components, by target
-	lastChange   time.Duration
-	wasRetried   bool          // a push has succeeded after a failure
-	lastSequence uint64        // sequence of the last record that was converted
-	lastAdvance  time.Duration // length of the last "advance" step
+	written      map[string]map[string]bool // pushed components, by target
+	lastChange   time.Duration              // scenario time of the last decision or push
+	wasRetried   bool                       // a push has succeeded after a failure
+	lastSequence uint64                     // sequence of the last record that was converted
+	lastAdvance  time.Duration              // length of the last "advance" step
 }
 
 // sessionKey identifies a session within the group.
@@ -64,8 +76,8 @@ type checkKey struct{ candidate, incarnation, check string }
 // variant holds the parameters that the search varies. The records and a
 // variant together determine a plan. All maps are keyed by record sequence.
 type variant struct {
-	// choices selects the interpretation of an ambiguous record: 0 for the
-	// default, 1 for the alternative.
+	// choices selects the interpretation of an ambiguous record. A record
+	// without an entry gets the default one.
 	choices map[uint64]int
 
 	// delays postpones an expectation, where the run decides later than the
@@ -75,6 +87,12 @@ type variant struct {
 	// expectAfter forces an expectation after a record.
 	expectAfter map[uint64]bool
 }
+
+// An ambiguous record has two interpretations: the default and one alternative.
+const (
+	alternativeChoice = 1
+	choiceCount       = 2
+)
 
 func newVariant() variant {
 	return variant{
@@ -123,6 +141,7 @@ func translate(p *plan, group string, before, records []journal.Record, v varian
 		changed:      map[string]bool{},
 		written:      map[string]map[string]bool{},
 	}
+
 	for i := range before {
 		t.view.Apply(&before[i])
 	}
@@ -135,6 +154,7 @@ func translate(p *plan, group string, before, records []journal.Record, v varian
 		t.startAtFirstInsert()
 		t.copyTargetStates(t.view.Group(group))
 	}
+
 	for i := 0; i < len(records); i++ {
 		i += t.translateRecord(i)
 	}
@@ -225,17 +245,22 @@ func (t *translator) translateRecord(i int) (consumed int) {
 		t.moveTo(ins.at)
 		t.add(ins.verb, ins.value, r.Sequence)
 	}
+
 	t.lastSequence = r.Sequence
 	if isFromProjector(r) {
 		t.noteDecision(r)
 		return 0
 	}
+
 	stepsBefore := len(t.steps)
 	if w, ok := r.Event.Data.(*journal.Watch); ok && r.Err == nil {
 		consumed = t.addWatch(i, w)
 	} else {
 		t.addEvent(r)
 	}
+
+	// If the event had no effect in the journal, expect the same verdict from
+	// the run.
 	for j := i; j <= i+consumed; j++ {
 		result := t.view.Apply(&t.records[j])
 		if len(t.steps) > stepsBefore && result.Verdict != view.Applied &&
@@ -287,39 +312,41 @@ func (t *translator) addEventStep(verb string, value object, r *journal.Record) 
 // whole milliseconds, so that timeouts that had passed in the journal have also
 // passed here.
 func (t *translator) advance(at time.Time) {
-	to := at.Sub(t.start)
-	if rest := to % time.Millisecond; rest > 0 {
-		to += time.Millisecond - rest
+	elapsed := at.Sub(t.start)
+	if rest := elapsed % time.Millisecond; rest > 0 {
+		elapsed += time.Millisecond - rest
 	}
-	t.advanceTo(to)
+	t.advanceTo(elapsed)
 }
 
 // advanceTo moves the clock forward, merging consecutive "advance" steps.
-func (t *translator) advanceTo(to time.Duration) {
-	if to <= t.clock {
+func (t *translator) advanceTo(elapsed time.Duration) {
+	if elapsed <= t.clock {
 		return
 	}
 	if n := len(t.steps); n > 0 && t.steps[n-1].verb == "advance" {
 		t.steps = t.steps[:n-1]
 		t.clock -= t.lastAdvance
 	}
-	t.lastAdvance = to - t.clock
+	t.lastAdvance = elapsed - t.clock
 	t.add("advance", durationText(t.lastAdvance), t.lastSequence)
-	t.clock = to
+	t.clock = elapsed
 }
 
 // addEvent adds an event by a service, an observer or an operator.
 func (t *translator) addEvent(r *journal.Record) {
 	t.moveTo(r.Time)
 	if r.Err != nil {
+		// The record could not be decoded, so replay its raw text.
 		if !utf8.Valid(r.Raw) {
-			t.omit("record %d, which is no text and had no effect", r.Sequence)
+			t.omit("record %d, which is not text and had no effect", r.Sequence)
 			return
 		}
 		t.add("append", string(r.Raw), r.Sequence)
 		t.eventIDs = append(t.eventIDs, "")
 		return
 	}
+
 	if n := slices.Index(t.eventIDs, r.Event.MessageID()); n >= 0 {
 		t.add("redeliver", len(t.eventIDs)-n, r.Sequence)
 		return
@@ -327,6 +354,7 @@ func (t *translator) addEvent(r *journal.Record) {
 	if t.omitUnapproved(r) {
 		return
 	}
+
 	value, ok := t.eventValue(r)
 	if !ok {
 		return
@@ -345,11 +373,15 @@ func (t *translator) noteDecision(r *journal.Record) {
 		t.view.Apply(r)
 		return
 	}
+
+	// The first configured policy is in the header of the file. A later one
+	// means that the configuration has changed.
 	g := t.view.Group(t.group)
 	if d, ok := r.Event.Data.(*journal.Policy); ok && g != nil && g.FromFile != nil {
 		t.addPolicy(r, d)
 		return
 	}
+
 	result := t.view.Apply(r)
 	if d, ok := r.Event.Data.(*journal.Push); ok {
 		t.notePush(r, d, result)
@@ -358,6 +390,7 @@ func (t *translator) noteDecision(r *journal.Record) {
 	if result.Verdict == view.Void || !isExpectedKind(r.Event.Data) {
 		return
 	}
+
 	kind, at := r.Event.Data.Kind(), r.Time.Sub(t.start)
 	t.decided = append(t.decided, decision{
 		kind:      kind,
@@ -406,10 +439,11 @@ func (t *translator) addTakeover(r *journal.Record) {
 		t.hasProjector = true
 		return
 	}
-	t.alternatives[r.Sequence] = 2
+
+	t.alternatives[r.Sequence] = choiceCount
 	t.moveTo(r.Time)
 	action := "restart"
-	if t.choices[r.Sequence] == 1 {
+	if t.choices[r.Sequence] == alternativeChoice {
 		action = "second"
 	}
 	t.add("projector", action, r.Sequence)
@@ -425,6 +459,7 @@ func (t *translator) notePush(r *journal.Record, d *journal.Push, result view.Re
 	if c == nil || c.Intent == nil || d.Intent != c.Intent.Sequence {
 		return
 	}
+
 	state.entries[c.Name] = c.Intent.Leader
 	state.fence = max(state.fence, d.Intent)
 	state.revision = d.Revision

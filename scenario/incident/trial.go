@@ -30,7 +30,7 @@ type runDecision struct {
 // component. For other steps the path is empty.
 type part struct {
 	step int
-	path string // keys of the nested values, each after a space
+	path string // nested keys, each after a space, as in " view web phase"
 }
 
 // Paths of the two parts of an expectation that check decisions.
@@ -39,11 +39,17 @@ const (
 	withoutPath   = " without"
 )
 
-// trial is the result of a run.
+// trial is the result of test-running a plan, a scenario that was generated
+// from a journal.
+//
+// A normal run stops at the first failed expectation. To repair a plan, the
+// generator needs more: every single value that failed, and the step at which
+// each decision was really made. Steps are identified by their index in the
+// plan.
 type trial struct {
 	decisions   []runDecision // decisions with an effect, in their order
 	failedParts map[part]bool // expected values that were not met
-	failedStep  int           // step that has ended the run, or -1
+	failedStep  int           // step that aborted the run, or -1 if none did
 	err         error         // error of that step
 }
 
@@ -61,6 +67,7 @@ func (w *scenarioWriter) run(ctx context.Context, p *plan) (*trial, error) {
 		return nil, fmt.Errorf("%w: the file that was written can't be read: %w",
 			ErrInexpressible, err)
 	}
+
 	result := &trial{failedParts: map[part]bool{}, failedStep: -1}
 	v := view.New()
 	var start time.Time
@@ -71,8 +78,8 @@ func (w *scenarioWriter) run(ctx context.Context, p *plan) (*trial, error) {
 			if start.IsZero() {
 				start = r.Time
 			}
-			if v.Apply(r).Verdict != view.Void && isFromProjector(r) &&
-				isExpectedKind(r.Event.Data) {
+			verdict := v.Apply(r).Verdict
+			if verdict != view.Void && isFromProjector(r) && isExpectedKind(r.Event.Data) {
 				d := decision{
 					kind:      r.Event.Data.Kind(),
 					signature: signatureOf(r),
@@ -81,16 +88,19 @@ func (w *scenarioWriter) run(ctx context.Context, p *plan) (*trial, error) {
 				result.decisions = append(result.decisions, runDecision{decision: d})
 			}
 		},
-		Done: func(step int, err error) {
+		Done: func(number int, err error) {
+			// The decisions since the previous call belong to this step.
+			origin := parts[number-1]
 			for ; assigned < len(result.decisions); assigned++ {
-				result.decisions[assigned].step = parts[step-1].step
+				result.decisions[assigned].step = origin.step
 			}
 			if err != nil {
-				result.failedParts[parts[step-1]] = true
+				result.failedParts[origin] = true
 			}
-			w.reportProgress(p, parts[step-1].step)
+			w.reportProgress(p, origin.step)
 		},
 	})
+
 	var stepErr *scenario.StepError
 	switch {
 	case ctx.Err() != nil:
@@ -103,18 +113,21 @@ func (w *scenarioWriter) run(ctx context.Context, p *plan) (*trial, error) {
 	return result, nil
 }
 
-// verify runs the final scenario, and checks all invariants.
+// verify runs the plan exactly as it will be written to the file, including the
+// slow invariant checks that trials skip.
 func (w *scenarioWriter) verify(ctx context.Context, p *plan) error {
 	s, err := scenario.Parse(p.text())
 	if err != nil {
 		return fmt.Errorf("%w: the file that was written can't be read: %w", ErrInexpressible, err)
 	}
+
 	var unmet error
 	writtenSteps := p.writtenSteps()
 	err = scenario.Run(ctx, s, scenario.Options{Done: func(step int, err error) {
 		unmet = errors.Join(unmet, err)
 		w.reportProgress(p, writtenSteps[step-1])
 	}})
+
 	if ctx.Err() != nil {
 		return context.Cause(ctx)
 	}
@@ -136,25 +149,31 @@ func (w *scenarioWriter) reportProgress(p *plan, step int) {
 // steps back to p. Decisions come first, because any expect step consumes the
 // decisions made since the previous one.
 func (p *plan) splitExpectations() (*plan, []part) {
-	split, parts := *p, []part{}
+	split := *p
 	split.steps = nil
+	parts := []part{}
 	add := func(s step, origin part) {
-		split.steps, parts = append(split.steps, s), append(parts, origin)
+		split.steps = append(split.steps, s)
+		parts = append(parts, origin)
 	}
+
 	for i, s := range p.steps {
 		if s.verb != "expect" {
 			add(s, part{step: i})
 			continue
 		}
 		paths, values := s.expect.singleValues("")
-		for _, first := range []bool{true, false} {
+		for _, decisionsPass := range []bool{true, false} {
 			for n, path := range paths {
-				if first == (path == decisionsPath || path == withoutPath) {
-					add(step{verb: "expect", expect: values[n]}, part{i, path})
+				checksDecisions := path == decisionsPath || path == withoutPath
+				if checksDecisions == decisionsPass {
+					add(step{verb: "expect", expect: values[n]}, part{step: i, path: path})
 				}
 			}
 		}
 	}
+
+	// Leave time for decisions that the run makes slightly late.
 	add(step{verb: "advance", value: durationText(reactionTime)}, part{step: len(p.steps)})
 	return &split, parts
 }
@@ -173,15 +192,18 @@ func (p *plan) failedRecords(result *trial) (sequences []uint64) {
 	return sequences
 }
 
-// singleValues divides an expectation into its single values.
+// singleValues splits an expectation into one expectation per leaf, each with
+// its path. For example, {a: {x: 1, y: 2}} becomes {a: {x: 1}} and {a: {y: 2}}.
 func (o object) singleValues(prefix string) (paths []string, values []object) {
 	for _, f := range o {
 		path := prefix + " " + f.key
 		innerObject, ok := f.value.(object)
 		if !ok {
-			paths, values = append(paths, path), append(values, object{f})
+			paths = append(paths, path)
+			values = append(values, object{f})
 			continue
 		}
+
 		innerPaths, innerValues := innerObject.singleValues(path)
 		paths = append(paths, innerPaths...)
 		for _, value := range innerValues {

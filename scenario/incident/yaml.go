@@ -10,6 +10,12 @@ import (
 	"github.com/leadership-journal/journald/journal"
 )
 
+// This file is a small YAML writer for generated scenarios. People read and
+// edit them, so a step should look as it does in a written one: on one line, in
+// flow style, with the keys in a meaningful order and few quotes.
+//
+//	{component: rest, session: S1, address: "http://jm-1:8081"}
+
 // field is a member of an object.
 type field struct {
 	key   string
@@ -20,7 +26,8 @@ type field struct {
 // that the keys appear in a fixed, readable order.
 type object []field
 
-// append adds a member.
+// append returns o with another member. Like the built-in append, it may reuse
+// the storage of o.
 func (o object) append(key string, value any) object { return append(o, field{key, value}) }
 
 // set replaces the value of an existing member.
@@ -32,7 +39,8 @@ func (o object) set(key string, value any) {
 	}
 }
 
-// addIfSet adds a member, unless its value is empty.
+// addIfSet is like append, but skips an empty string, a zero int or uint64, and
+// an empty slice of strings.
 func (o object) addIfSet(key string, value any) object {
 	switch v := value.(type) {
 	case string:
@@ -91,6 +99,8 @@ func formatFlow(value any) string {
 		}
 		return formatFlow(entryValue(v))
 	}
+
+	// JSON is valid YAML, so it serves for numbers, booleans and structs.
 	text, err := json.Marshal(value)
 	if err != nil {
 		return "null"
@@ -98,6 +108,7 @@ func formatFlow(value any) string {
 	return string(text)
 }
 
+// sortedObject converts m to an object, sorted by key for a stable output.
 func sortedObject(m map[string]any) object {
 	var o object
 	for key, value := range m {
@@ -107,8 +118,8 @@ func sortedObject(m map[string]any) object {
 	return o
 }
 
-// quoteIfNeeded returns a string for YAML. It adds quotes if YAML would read
-// the string as another type.
+// quoteIfNeeded returns s as a YAML scalar. Only simple words stay unquoted,
+// and only if YAML would not read them as a boolean or null.
 func quoteIfNeeded(s string) string {
 	bare := regexp.MustCompile(`^[A-Za-z][A-Za-z0-9_./-]*$`).MatchString(s)
 	switch strings.ToLower(s) {
