@@ -12,8 +12,12 @@ import (
 	"github.com/leadership-journal/journald/view"
 )
 
-// sessions maps the session names in the file to the actual sessions of managed
-// terms, and back. Each run has other sessions.
+// sessions translates between the session names in a scenario file and real
+// session IDs.
+//
+// In a managed election, journald generates the ID of each grant, so the author
+// of a file can't know it. The file uses a placeholder such as S1 instead. On
+// first use, the placeholder is bound to the component's open session.
 type sessions struct {
 	byName    map[sessionKey]string // actual session by component and name
 	bySession map[sessionKey]string // name by component and actual session
@@ -23,29 +27,31 @@ func newSessions() *sessions {
 	return &sessions{byName: map[sessionKey]string{}, bySession: map[sessionKey]string{}}
 }
 
+// managed reports whether journald itself elects the leaders of the group.
 func (w *world) managed() bool {
 	g := w.view.Group(group)
 	return g != nil && g.Policy.Election == policy.Managed
 }
 
-// substituteSession replaces a session name from the file by the actual
-// session. When a name is used for the first time, it gets the session that is
-// open then.
-func (w *world) substituteSession(component string, f map[string]jsontext.Value) {
-	name, ok := f["session"]
+// substituteSession replaces the placeholder in the session field of a step by
+// the real ID, and binds it if it is new. It leaves an unbound name unchanged
+// if no managed term is open.
+func (w *world) substituteSession(component string, args map[string]jsontext.Value) {
+	name, ok := args["session"]
 	if !ok {
 		return
 	}
-	use := sessionKey{component, scalar(name)}
-	if w.sessions.byName[use] == "" {
-		t := w.component(component).Term
-		if t == nil || !w.managed() {
+
+	key := sessionKey{component, scalar(name)}
+	if w.sessions.byName[key] == "" {
+		term := w.component(component).Term
+		if term == nil || !w.managed() {
 			return
 		}
-		w.sessions.byName[use] = t.Session
-		w.sessions.bySession[sessionKey{component, t.Session}] = use.session
+		w.sessions.byName[key] = term.Session
+		w.sessions.bySession[sessionKey{component, term.Session}] = key.session
 	}
-	f["session"] = quote(w.sessions.byName[use])
+	args["session"] = quote(w.sessions.byName[key])
 }
 
 // nameOf returns the name that the file uses for a session.
@@ -56,18 +62,29 @@ func (s *sessions) nameOf(component, session string) string {
 	return session
 }
 
-// checkElection checks invariant NoVacancy. It also records which candidates
-// may believe that they lead, for checkLeases.
+// checkElection is called for every record. It checks invariant NoVacancy: if
+// the projector revokes a term while a candidate is available, the very next
+// record must grant the component again.
+//
+// It also tracks the processes that may believe that they lead, for
+// checkLeases. That belief starts when a process confirms its term. It ends
+// when the process itself gives the term up, but not when the projector revokes
+// it, since the process may not have heard of that.
 func (w *world) checkElection(r *journal.Record, result view.Result) {
 	if pending := w.awaitsGrant; pending != "" {
 		w.awaitsGrant = ""
-		if _, ok := r.Event.Data.(*journal.Grant); !ok || r.Event.Component != pending || result.Verdict != view.Applied {
-			w.violated("NoVacancy: record %d: the projector ended the term of %s, and no grant came with it", r.Sequence-1, pending)
+		_, isGrant := r.Event.Data.(*journal.Grant)
+		if !isGrant || r.Event.Component != pending || result.Verdict != view.Applied {
+			w.violated("NoVacancy: record %d: the projector ended the term of %s, and no grant came with it",
+				r.Sequence-1, pending)
 		}
 	}
+
 	if d, ok := r.Event.Data.(*journal.Leave); ok {
-		w.heartbeats.dropHolder(process{d.Candidate, d.Incarnation}) // the holder has stopped, as after a release
+		// A process that leaves has stopped leading, as after a release.
+		w.heartbeats.dropHolder(process{d.Candidate, d.Incarnation})
 	}
+
 	c := result.Component
 	if c == nil || !w.managed() {
 		return
@@ -81,9 +98,10 @@ func (w *world) checkElection(r *journal.Record, result view.Result) {
 			w.awaitsGrant = c.Name
 		}
 	case *journal.Confirm:
-		if t := c.Term; t != nil && !t.Released && result.Verdict == view.Applied {
-			if by := (process{t.Candidate, t.Incarnation}); t.Epoch > w.heartbeats.endedEpochs[by] {
-				w.heartbeats.confirmedHolders[sessionKey{c.Name, t.Session}] = by
+		if term := c.Term; term != nil && !term.Released && result.Verdict == view.Applied {
+			holder := process{candidate: term.Candidate, incarnation: term.Incarnation}
+			if term.Epoch > w.heartbeats.endedEpochs[holder] {
+				w.heartbeats.confirmedHolders[sessionKey{c.Name, term.Session}] = holder
 			}
 		}
 	case *journal.Release:
@@ -104,17 +122,18 @@ func (w *world) hasCandidate(component string) bool {
 // checkLeases checks invariant ExclusiveLease: no two candidates may believe at
 // the same time that they lead a component.
 func (w *world) checkLeases() {
-	leads := map[string]string{}
-	for _, c := range slices.SortedFunc(maps.Keys(w.heartbeats.confirmedHolders), compareSessions) {
-		by := w.heartbeats.confirmedHolders[c]
-		if !w.leaseValid(by) {
-			continue
+	leadingSession := map[string]string{} // by component
+	for _, key := range slices.SortedFunc(maps.Keys(w.heartbeats.confirmedHolders), compareSessions) {
+		holder := w.heartbeats.confirmedHolders[key]
+		if !w.leaseValid(holder) {
+			continue // it knows by its own clock that it no longer leads
 		}
-		if other := leads[c.component]; other != "" {
+		if other := leadingSession[key.component]; other != "" {
 			w.violated("ExclusiveLease: at %s both session %s and %s/%s of session %s may believe that they lead %s",
-				w.now.Format("15:04:05.000"), other, by.candidate, by.incarnation, c.session, c.component)
+				w.now.Format("15:04:05.000"), other, holder.candidate, holder.incarnation,
+				key.session, key.component)
 		}
-		leads[c.component] = c.session
+		leadingSession[key.component] = key.session
 	}
 }
 

@@ -14,20 +14,31 @@ import (
 	"github.com/leadership-journal/journald/view"
 )
 
-// appendStep appends the event of a step. It first sets the fields that the
-// file may leave out.
+// appendStep turns a step of the scenario file into an event, and appends it to
+// the journal. The verb is the kind of the event, and the arguments are its
+// data:
+//
+//	confirm: {component: rest, session: S1, address: "http://jm-1:8081"}
+//
+// To keep files short, a step may omit fields that follow from the run so far,
+// here the candidate and the attempt number. It also gives times as durations
+// relative to the step. The arguments are completed as raw JSON, and then
+// decoded like those of a real event.
 func (w *world) appendStep(s step) error {
-	fields := map[string]jsontext.Value{}
-	if err := json.Unmarshal(s.value, &fields); err != nil {
+	args := map[string]jsontext.Value{}
+	if err := json.Unmarshal(s.value, &args); err != nil {
 		return errors.New("its value is not a map of fields")
 	}
-	component := takeField(fields, "component")
-	observed, isObserved := fields["observed"]
-	delete(fields, "observed")
-	if err := w.fillDefaults(s.verb, component, fields); err != nil {
+
+	// These two arguments describe the envelope of the event, not its data.
+	component := takeField(args, "component")
+	observed, isObserved := args["observed"]
+	delete(args, "observed")
+
+	if err := w.fillDefaults(s.verb, component, args); err != nil {
 		return err
 	}
-	text, err := json.Marshal(fields, json.Deterministic(true))
+	text, err := json.Marshal(args, json.Deterministic(true))
 	if err != nil {
 		return err
 	}
@@ -35,6 +46,7 @@ func (w *world) appendStep(s step) error {
 	if err != nil {
 		return err
 	}
+
 	event := w.event(sourceOf(data), component, data)
 	if isObserved {
 		event.Source = "observer/test"
@@ -42,6 +54,7 @@ func (w *world) appendStep(s step) error {
 			return fmt.Errorf("observed: %w", err)
 		}
 	}
+
 	w.noteFileEvent()
 	if _, err := w.appendEvent(event); err != nil {
 		return err
@@ -50,70 +63,77 @@ func (w *world) appendStep(s step) error {
 	return nil
 }
 
-// fillDefaults sets the fields that the file may leave out.
-func (w *world) fillDefaults(verb, component string, f map[string]jsontext.Value) error {
-	for _, field := range []string{"incarnation", "session", "candidate"} { // YAML reads the session 1 as a number
-		if v, ok := f[field]; ok && v.Kind() == '0' {
-			f[field] = quote(string(v))
+// fillDefaults completes the arguments of a step in place. docs/scenarios.md
+// lists the defaults.
+func (w *world) fillDefaults(verb, component string, args map[string]jsontext.Value) error {
+	// YAML reads "session: 1" as a number, but these fields are strings.
+	const numberKind = '0'
+	for _, field := range []string{"incarnation", "session", "candidate"} {
+		if v, ok := args[field]; ok && v.Kind() == numberKind {
+			args[field] = quote(string(v))
 		}
 	}
-	w.substituteSession(component, f)
+	w.substituteSession(component, args)
+
 	switch verb {
 	case "join":
-		setDefault(f, "components", mustJSON(w.scenario.names))
-		setDefault(f, "incarnation", quote("1"))
+		setDefault(args, "components", mustJSON(w.scenario.names))
+		setDefault(args, "incarnation", quote("1"))
 	case "leave", "health":
-		setDefault(f, "incarnation", quote("1"))
+		setDefault(args, "incarnation", quote("1"))
 		if verb == "health" {
-			setDefault(f, "check", quote("disk"))
-			setDefault(f, "run", mustJSON(w.nextRun(scalar(f["candidate"]), scalar(f["incarnation"]), scalar(f["check"]))))
+			setDefault(args, "check", quote("disk"))
+			candidate, incarnation := scalar(args["candidate"]), scalar(args["incarnation"])
+			run := w.nextRun(candidate, incarnation, scalar(args["check"]))
+			setDefault(args, "run", mustJSON(run))
 		}
 	case "confirm":
-		setDefault(f, "candidate", quote(w.holderOf(component, scalar(f["session"]))))
-		setDefault(f, "attempt", mustJSON(w.nextAttempt(component, scalar(f["session"]))))
+		setDefault(args, "candidate", quote(w.holderOf(component, scalar(args["session"]))))
+		setDefault(args, "attempt", mustJSON(w.nextAttempt(component, scalar(args["session"]))))
 	case "retry":
-		setDefault(f, "attempt", mustJSON(w.nextAttempt(component, scalar(f["session"]))))
-		setDefault(f, "after", quote("1s"))
+		setDefault(args, "attempt", mustJSON(w.nextAttempt(component, scalar(args["session"]))))
+		setDefault(args, "after", quote("1s"))
 	case "revoke", "release", "withdraw":
-		setDefault(f, "reason", quote("test"))
+		setDefault(args, "reason", quote("test"))
 	case "watch":
-		if _, ok := f["since"]; ok {
-			return w.fillInterruption(f)
+		if _, ok := args["since"]; ok {
+			return w.fillInterruption(args)
 		}
-		if observer := takeField(f, "observer"); observer != "" {
-			f["target"] = quote(observer)
-			setDefault(f, "entry", jsontext.Value("null"))
+		if observer := takeField(args, "observer"); observer != "" {
+			args["target"] = quote(observer)
+			setDefault(args, "entry", jsontext.Value("null"))
 			return nil
 		}
 		if component == "" {
 			return nil // a gap has no entry
 		}
-		return w.fillWatch(component, f)
+		return w.fillWatch(component, args)
 	case "transfer", "exclude", "include", "pause", "resume", "policy":
-		setDefault(f, "actor", quote("test"))
-		setDefault(f, "reason", quote("test"))
-		if v, ok := f["until"]; ok {
+		setDefault(args, "actor", quote("test"))
+		setDefault(args, "reason", quote("test"))
+		if v, ok := args["until"]; ok {
 			at, err := w.deadline(v)
 			if err != nil {
 				return err
 			}
-			f["until"] = mustJSON(at)
+			args["until"] = mustJSON(at)
 		}
 	}
 	return nil
 }
 
-// fillInterruption converts the ages in an interruption to times.
-func (w *world) fillInterruption(f map[string]jsontext.Value) error {
-	setDefault(f, "target", quote(takeField(f, "observer")))
-	setDefault(f, "gap", mustJSON(true))
+// fillInterruption completes a watch step that reports a period in which an
+// observer was disconnected. The file gives its start and end as ages.
+func (w *world) fillInterruption(args map[string]jsontext.Value) error {
+	setDefault(args, "target", quote(takeField(args, "observer")))
+	setDefault(args, "gap", mustJSON(true))
 	for _, field := range []string{"since", "until"} {
-		if age, ok := f[field]; ok {
+		if age, ok := args[field]; ok {
 			at, err := w.timeAgo(age)
 			if err != nil {
 				return fmt.Errorf("%s: %w", field, err)
 			}
-			f[field] = mustJSON(at)
+			args[field] = mustJSON(at)
 		}
 	}
 	return nil
@@ -125,18 +145,21 @@ func (w *world) timeAgo(age jsontext.Value) (time.Time, error) {
 	return w.now.Add(-d), err
 }
 
-// fillWatch sets the revision and the sequence of an observation that the file
-// leaves out.
-func (w *world) fillWatch(component string, f map[string]jsontext.Value) error {
-	o := w.objects[scalar(f["target"])]
+// fillWatch completes a watch step from the current state of its target. A file
+// can't know the backend's revisions, so it may use a word instead of a number:
+// "current", which is the default, "old" for one from before the last push, or
+// "new" to touch the object first.
+func (w *world) fillWatch(component string, args map[string]jsontext.Value) error {
+	o := w.objects[scalar(args["target"])]
 	if o == nil {
-		return w.noTarget(scalar(f["target"]))
+		return w.noTarget(scalar(args["target"]))
 	}
-	if _, ok := f["entry"]; !ok {
-		f["entry"] = jsontext.Value("null")
+	if _, ok := args["entry"]; !ok {
+		args["entry"] = jsontext.Value("null")
 	}
+
 	revision := "current"
-	if v, ok := f["revision"]; ok {
+	if v, ok := args["revision"]; ok {
 		revision = scalar(v)
 	}
 	if revision == "new" {
@@ -144,30 +167,32 @@ func (w *world) fillWatch(component string, f map[string]jsontext.Value) error {
 			return err
 		}
 	}
-	shown, err := o.backend.Show(w.ctx, component)
+
+	state, err := o.backend.Show(w.ctx, component)
 	if err != nil {
 		return err
 	}
 	switch revision {
 	case "current", "new":
-		f["revision"] = mustJSON(shown.Revision)
+		args["revision"] = mustJSON(state.Revision)
 	case "old":
-		f["revision"] = mustJSON(w.olderRevision(component, o.name, shown.Revision))
+		args["revision"] = mustJSON(w.olderRevision(component, o.name, state.Revision))
 	}
-	if shown.Sequence != 0 {
-		setDefault(f, "sequence", mustJSON(shown.Sequence))
+	if state.Sequence != 0 {
+		setDefault(args, "sequence", mustJSON(state.Sequence))
 	}
 	return nil
 }
 
 // olderRevision returns a revision of the object from before the last push.
-func (w *world) olderRevision(component, target string, now uint64) uint64 {
+func (w *world) olderRevision(component, target string, current uint64) uint64 {
 	if g := w.view.Group(group); g != nil {
-		if c := g.Components[component]; c != nil && c.Targets[target] != nil && c.Targets[target].Revision > 1 {
+		c := g.Components[component]
+		if c != nil && c.Targets[target] != nil && c.Targets[target].Revision > 1 {
 			return c.Targets[target].Revision - 1
 		}
 	}
-	return max(now, 2) - 1
+	return max(current, 2) - 1 // at least 1
 }
 
 // holderOf returns the candidate that had this session, even if it has ended.
@@ -176,31 +201,35 @@ func (w *world) holderOf(component, session string) string {
 	if t := c.Term; t != nil && t.Session == session {
 		return t.Candidate
 	}
-	if i := slices.IndexFunc(c.Sessions, func(s view.Session) bool { return s.ID == session }); i >= 0 {
+	i := slices.IndexFunc(c.Sessions, func(s view.Session) bool { return s.ID == session })
+	if i >= 0 {
 		return c.Sessions[i].Candidate
 	}
 	return ""
 }
 
+// nextAttempt returns the attempt number for the next confirm of a session.
 func (w *world) nextAttempt(component, session string) uint64 {
-	var high uint64
+	var highest uint64
 	for i := range w.log {
-		if d, ok := w.log[i].Event.Data.(*journal.Confirm); ok && w.log[i].Event.Component == component && d.Session == session {
-			high = max(high, d.Attempt)
+		d, ok := w.log[i].Event.Data.(*journal.Confirm)
+		if ok && w.log[i].Event.Component == component && d.Session == session {
+			highest = max(highest, d.Attempt)
 		}
 	}
-	return high + 1
+	return highest + 1
 }
 
+// nextRun returns the number of the next run of a process's health check.
 func (w *world) nextRun(candidate, incarnation, check string) uint64 {
-	var high uint64
+	var highest uint64
 	for i := range w.log {
 		d, ok := w.log[i].Event.Data.(*journal.Health)
 		if ok && d.Candidate == candidate && d.Incarnation == incarnation && d.Check == check {
-			high = max(high, d.Run)
+			highest = max(highest, d.Run)
 		}
 	}
-	return high + 1
+	return highest + 1
 }
 
 // sourceOf returns the source that events of this kind normally have.
@@ -216,15 +245,16 @@ func sourceOf(data journal.Data) string {
 	return cmp.Or(journal.SourceOf(data), "elector/test")
 }
 
-func setDefault(f map[string]jsontext.Value, field string, value jsontext.Value) {
-	if _, ok := f[field]; !ok {
-		f[field] = value
+func setDefault(args map[string]jsontext.Value, field string, value jsontext.Value) {
+	if _, ok := args[field]; !ok {
+		args[field] = value
 	}
 }
 
-func takeField(f map[string]jsontext.Value, field string) string {
-	s := scalar(f[field])
-	delete(f, field)
+// takeField removes an argument and returns it as text, or "" if it is missing.
+func takeField(args map[string]jsontext.Value, field string) string {
+	s := scalar(args[field])
+	delete(args, field)
 	return s
 }
 
@@ -252,13 +282,16 @@ func mustJSON(v any) jsontext.Value {
 // formatRecord returns a record as one line, for the option -v.
 func formatRecord(r *journal.Record, result view.Result) string {
 	if r.Err != nil {
-		return fmt.Sprintf("%5d %s %-10s %-12s %s", r.Sequence, r.Time.Format("15:04:05.000"), "?", result.Verdict, result.Reason)
+		return fmt.Sprintf("%5d %s %-10s %-12s %s",
+			r.Sequence, r.Time.Format("15:04:05.000"), "?", result.Verdict, result.Reason)
 	}
+
 	data, err := json.Marshal(r.Event.Data, json.Deterministic(true))
 	if err != nil {
 		data = []byte(err.Error())
 	}
-	s := fmt.Sprintf("%5d %s %-10s %-12s %s/%s %s", r.Sequence, r.Time.Format("15:04:05.000"), r.Event.Data.Kind(),
+	s := fmt.Sprintf("%5d %s %-10s %-12s %s/%s %s",
+		r.Sequence, r.Time.Format("15:04:05.000"), r.Event.Data.Kind(),
 		result.Verdict, r.Event.Group, r.Event.Component, data)
 	if result.Reason != "" {
 		s += "  # " + result.Reason

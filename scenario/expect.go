@@ -16,19 +16,42 @@ import (
 	"github.com/leadership-journal/journald/view"
 )
 
-// expectation is the value of an expect step. Things that it doesn't mention
-// are not compared.
+// expectation is the value of an expect step, the assertion of a scenario:
+//
+//	expect:
+//	  view:    {rest: {phase: granted, session: S2}}
+//	  target:  {cm: {rest: {session: S1}}}
+//	  without: [push]
+//
+// Matching is partial: anything that the step doesn't mention is not compared.
+// Values are compared as text, so their YAML types don't matter.
 type expectation struct {
-	Verdict   string                           `json:"verdict"`
-	View      map[string]fields                `json:"view"`
-	Target    map[string]fields                `json:"target"`
-	Decisions *list[map[string]map[string]any] `json:"decisions"`
-	Without   []string                         `json:"without"`
-	Alerts    *list[string]                    `json:"alerts"`
+	// Verdict is the result of applying the last event of the file.
+	Verdict string `json:"verdict"`
+
+	// View is the state that follows from the journal, by component.
+	View map[string]fields `json:"view"`
+
+	// Target is the content of the backends, by target and component.
+	Target map[string]fields `json:"target"`
+
+	// Decisions lists all decisions since the last expect step, in order.
+	Decisions *list[decision] `json:"decisions"`
+
+	// Without lists kinds of decisions that must not have been made since then.
+	// The kind "push" forbids writes to targets.
+	Without []string `json:"without"`
+
+	// Alerts lists the names of all active alerts.
+	Alerts *list[string] `json:"alerts"`
 }
 
-// fields are the expected fields of one thing. If it is nil, the thing must not
-// exist.
+// decision maps the kind of a decision, its only key, to its fields. An example
+// is {yield: {to: b}}.
+type decision = map[string]map[string]any
+
+// fields are the expected fields of a component or target. The file's word
+// "none" decodes to nil, which means that there must be no leader.
 type fields map[string]any
 
 func (f *fields) UnmarshalJSON(b []byte) error {
@@ -62,6 +85,7 @@ func (w *world) expect(value jsontext.Value) error {
 	if err := decodeStrict("expect", value, &e); err != nil {
 		return err
 	}
+
 	d := &diff{sessions: w.sessions}
 	if e.Verdict != "" {
 		if w.lastFileEvent < 0 {
@@ -85,10 +109,15 @@ func (w *world) expect(value jsontext.Value) error {
 	if e.Alerts != nil {
 		d.compare("alerts", formatNames(*e.Alerts), formatNames(w.alerts()))
 	}
-	w.lastExpect, w.writeAttempts = len(w.log), 0
+
+	// The next expect step sees only the decisions and writes after this one.
+	w.lastExpect = len(w.log)
+	w.writeAttempts = 0
 	return mismatch(d.lines)
 }
 
+// component returns a component of the view, or an empty one if no record has
+// mentioned it yet.
 func (w *world) component(name string) *view.Component {
 	if g := w.view.Group(group); g != nil && g.Components[name] != nil {
 		return g.Components[name]
@@ -102,9 +131,11 @@ type diff struct {
 	sessions *sessions
 }
 
-func (d *diff) compare(what, want, got string) {
+// compare records a difference at path, unless want and got are equal.
+func (d *diff) compare(path, want, got string) {
 	if want != got {
-		d.lines = append(d.lines, fmt.Sprintf("  %s\n    expected %s\n    got      %s", what, want, got))
+		d.lines = append(d.lines,
+			fmt.Sprintf("  %s\n    expected %s\n    got      %s", path, want, got))
 	}
 }
 
@@ -116,13 +147,21 @@ func (d *diff) verdict(want string, got view.Result) {
 	d.compare("verdict", want, text)
 }
 
+// component compares the state of a component with want. It returns an error
+// only if want names an unknown field.
 func (d *diff) component(name string, want fields, c *view.Component, g *view.Group) error {
 	got := map[string]any{
-		"phase": c.Phase(), "candidate": "none", "session": "none", "intent": nil, "ready": "unknown", "yield": nil,
+		"phase":     c.Phase(),
+		"candidate": "none",
+		"session":   "none",
+		"intent":    nil,
+		"ready":     "unknown",
+		"yield":     nil,
 		"anomalies": anomalies(c, g),
 	}
 	if t := c.Term; t != nil {
-		got["candidate"], got["session"] = t.Candidate, d.sessions.nameOf(name, t.Session)
+		got["candidate"] = t.Candidate
+		got["session"] = d.sessions.nameOf(name, t.Session)
 		if t.Ready != "" {
 			got["ready"] = t.Ready
 		}
@@ -133,57 +172,60 @@ func (d *diff) component(name string, want fields, c *view.Component, g *view.Gr
 	if l := c.Leader(); l != nil {
 		got["intent"] = d.entryFields(name, l)
 	}
+
 	if want == nil {
 		want = fields{"phase": "vacant", "intent": nil}
 	}
 	for _, field := range sortedKeys(want) {
-		is, ok := got[field]
+		actual, ok := got[field]
 		if !ok {
-			return fmt.Errorf("view: %s: %q is no field%s", name, field, nearest.Hint(field, sortedKeys(got)))
+			return fmt.Errorf("view: %s: %q is not a field%s",
+				name, field, nearest.Hint(field, sortedKeys(got)))
 		}
-		d.value("view: "+name+": "+field, want[field], is)
+		d.value("view: "+name+": "+field, want[field], actual)
 	}
 	return nil
 }
 
-// value compares a value with the expected one. Of maps it compares only the
-// expected keys, and of lists only the names.
-func (d *diff) value(what string, want, got any) {
-	switch w := want.(type) {
+// value compares got with want. A map matches if the expected keys match. A
+// list matches if it contains all expected names, except that an empty list
+// requires that there are none.
+func (d *diff) value(path string, want, got any) {
+	switch expected := want.(type) {
 	case map[string]any:
-		g, _ := got.(map[string]any)
-		if g == nil {
-			d.compare(what, fmt.Sprint(w), "none")
+		actual, _ := got.(map[string]any)
+		if actual == nil {
+			d.compare(path, fmt.Sprint(expected), "none")
 			return
 		}
-		for _, key := range sortedKeys(w) {
-			d.field(what+"."+key, key, w[key], g)
+		for _, key := range sortedKeys(expected) {
+			d.field(path+"."+key, key, expected[key], actual)
 		}
 	case []any:
 		names, _ := got.([]string)
-		for _, name := range w {
+		for _, name := range expected {
 			if !slices.Contains(names, fmt.Sprint(name)) {
-				d.compare(what, fmt.Sprint(w), format(got))
+				d.compare(path, fmt.Sprint(expected), format(got))
 				return
 			}
 		}
-		if len(w) == 0 {
-			d.compare(what, "none", format(got))
+		if len(expected) == 0 {
+			d.compare(path, "none", format(got))
 		}
 	default:
-		d.compare(what, format(want), format(got))
+		d.compare(path, format(want), format(got))
 	}
 }
 
 // field compares one field. If the expected value is empty, the field may be
 // missing.
-func (d *diff) field(what, name string, want any, all map[string]any) {
+func (d *diff) field(path, name string, want any, all map[string]any) {
 	got, ok := all[name]
-	if is := format(got); format(want) != is {
+	if gotText := format(got); format(want) != gotText {
 		if !ok {
-			is += nearest.Hint(name, sortedKeys(all))
+			gotText += nearest.Hint(name, sortedKeys(all))
 		}
-		d.compare(what, format(want), is)
+		d.compare(path, format(want), gotText)
 	}
 }
 
@@ -199,6 +241,7 @@ func format(value any) string {
 	return "none"
 }
 
+// anomalies returns the names of the anomalies of a component and its group.
 func anomalies(c *view.Component, g *view.Group) []string {
 	var names []string
 	for _, a := range c.Anomalies {
@@ -215,9 +258,15 @@ func anomalies(c *view.Component, g *view.Group) []string {
 // entryFields returns the fields of a leader info, with the session name from
 // the file.
 func (d *diff) entryFields(component string, l *journal.LeaderInfo) map[string]any {
-	return map[string]any{"session": d.sessions.nameOf(component, l.Session), "address": l.Address, "candidate": l.Candidate}
+	return map[string]any{
+		"session":   d.sessions.nameOf(component, l.Session),
+		"address":   l.Address,
+		"candidate": l.Candidate,
+	}
 }
 
+// expectTarget reads a target from its backend and compares its entries with
+// want. If want is nil, the target must have no entry for any component.
 func (w *world) expectTarget(d *diff, name string, want fields) error {
 	o := w.objects[name]
 	if o == nil {
@@ -229,34 +278,40 @@ func (w *world) expectTarget(d *diff, name string, want fields) error {
 			want[component] = nil
 		}
 	}
+
 	for _, component := range sortedKeys(want) {
-		shown, err := o.backend.Show(w.ctx, component)
+		state, err := o.backend.Show(w.ctx, component)
 		if err != nil {
 			return err
 		}
-		what, is := "target: "+name+": "+component, shown.Entries[component]
-		if asked, ok := want[component].(map[string]any); ok && is != nil {
-			d.value(what, asked, d.entryFields(component, is))
+		path := "target: " + name + ": " + component
+		entry := state.Entries[component]
+		if wantFields, ok := want[component].(map[string]any); ok && entry != nil {
+			d.value(path, wantFields, d.entryFields(component, entry))
 			continue
 		}
+
+		// The entry is missing, or is expected to be.
 		got := "absent"
-		if is != nil {
-			got = fmt.Sprint(d.entryFields(component, is))
+		if entry != nil {
+			got = fmt.Sprint(d.entryFields(component, entry))
 		}
 		expected := format(want[component])
 		if expected == "none" {
 			expected = "absent"
 		}
-		d.compare(what, expected, got)
+		d.compare(path, expected, got)
 	}
 	return nil
 }
 
-// decisions has the kinds of events that an expect step treats as decisions.
-func decisions() []string {
+// decisionKinds returns the kinds of events that an expect step treats as
+// decisions.
+func decisionKinds() []string {
 	return []string{"yield", "hold", "grant", "revoke", "stale", "alert", "clear"}
 }
 
+// expectDecisions checks e.Without and e.Decisions.
 func (w *world) expectDecisions(d *diff, e *expectation) error {
 	made, kinds := w.decisionsSinceExpect()
 	for _, kind := range e.Without {
@@ -266,27 +321,31 @@ func (w *world) expectDecisions(d *diff, e *expectation) error {
 			}
 			continue
 		}
-		if !slices.Contains(decisions(), kind) {
-			return fmt.Errorf("without: %q is none of %q or push", kind, decisions())
+		if !slices.Contains(decisionKinds(), kind) {
+			return fmt.Errorf("without: %q is none of %q or push", kind, decisionKinds())
 		}
 		if slices.Contains(kinds, kind) {
 			d.compare("without "+kind, "none", strings.Join(formatDecisions(made), ", "))
 		}
 	}
+
 	if e.Decisions == nil {
 		return nil
 	}
 	expected := *e.Decisions
 	if len(expected) != len(made) {
-		want, got := strings.Join(formatDecisions(expected), ", "), strings.Join(formatDecisions(made), ", ")
+		want := strings.Join(formatDecisions(expected), ", ")
+		got := strings.Join(formatDecisions(made), ", ")
 		d.compare("decisions", cmp.Or(want, "none"), cmp.Or(got, "none"))
 		return nil
 	}
+
 	for i, want := range expected {
 		for kind, fields := range want {
 			got, ok := made[i][kind]
 			if !ok {
-				d.compare(fmt.Sprintf("decision %d", i+1), formatDecisions(expected)[i], formatDecisions(made)[i])
+				path := fmt.Sprintf("decision %d", i+1)
+				d.compare(path, formatDecisions(expected)[i], formatDecisions(made)[i])
 				continue
 			}
 			for _, field := range sortedKeys(fields) {
@@ -297,18 +356,21 @@ func (w *world) expectDecisions(d *diff, e *expectation) error {
 	return nil
 }
 
-// decisionsSinceExpect returns the decisions since the last expect step, except
-// void ones.
-func (w *world) decisionsSinceExpect() (made []map[string]map[string]any, kinds []string) {
+// decisionsSinceExpect returns the decisions since the last expect step, in the
+// notation of the file. It skips void ones, which were outdated when they
+// reached the journal.
+func (w *world) decisionsSinceExpect() (made []decision, kinds []string) {
 	for i := w.lastExpect; i < len(w.log); i++ {
 		r := &w.log[i]
-		if r.Err != nil || !strings.HasPrefix(r.Event.Source, "projector/") || w.verdicts[i].Verdict == view.Void {
+		if r.Err != nil || !strings.HasPrefix(r.Event.Source, "projector/") ||
+			w.verdicts[i].Verdict == view.Void {
 			continue
 		}
 		kind := r.Event.Data.Kind()
-		if !slices.Contains(decisions(), kind) {
+		if !slices.Contains(decisionKinds(), kind) {
 			continue
 		}
+
 		fields := map[string]any{}
 		if err := json.Unmarshal(mustJSON(r.Event.Data), &fields); err != nil {
 			continue // no error is possible: the text was encoded just now
@@ -319,13 +381,14 @@ func (w *world) decisionsSinceExpect() (made []map[string]map[string]any, kinds 
 		if s, ok := fields["session"].(string); ok {
 			fields["session"] = w.sessions.nameOf(r.Event.Component, s)
 		}
-		made = append(made, map[string]map[string]any{kind: fields})
+		made = append(made, decision{kind: fields})
 		kinds = append(kinds, kind)
 	}
 	return made, kinds
 }
 
-func formatDecisions(list []map[string]map[string]any) []string {
+// formatDecisions describes each decision by its kind and main fields.
+func formatDecisions(list []decision) []string {
 	var all []string
 	for _, m := range list {
 		for kind, fields := range m {
@@ -341,6 +404,8 @@ func formatDecisions(list []map[string]map[string]any) []string {
 	return all
 }
 
+// alerts returns the names of the active alerts of the group and its
+// components.
 func (w *world) alerts() []string {
 	var names []string
 	g := w.view.Group(group)

@@ -22,7 +22,19 @@ import (
 	"github.com/leadership-journal/journald/policy"
 )
 
-// Scenario is an incident with its expected outcome.
+// Scenario is a leadership incident with its expected outcome, parsed from a
+// YAML file such as this one:
+//
+//	name: first-leader
+//	steps:
+//	  - grant: {component: rest, candidate: a, session: S1}
+//	  - advance: 10s
+//	  - expect: {view: {rest: {candidate: a}}}
+//
+// Each step is a map with a single key, its verb. A verb sends an event,
+// changes the simulated environment, or asserts a state. docs/scenarios.md
+// describes the format. Use [Parse] or [LoadFile] to create a Scenario, and
+// [Run] to run it.
 type Scenario struct {
 	Name    string                      `json:"name"`
 	Source  []string                    `json:"source"` // URLs of reports about the incident
@@ -31,22 +43,24 @@ type Scenario struct {
 	Targets map[string]targetSpec       `json:"targets"`
 	Steps   []map[string]jsontext.Value `json:"steps"`
 
-	text   []byte // the file
-	policy policy.Policy
+	// Parse derives the remaining fields.
+	text   []byte        // the YAML source, for line numbers in errors
+	policy policy.Policy // the default policy, overridden by Policy
 	steps  []step
 	names  []string // all components that the file mentions
 }
 
-// targetSpec describes a target in the file.
+// targetSpec describes a target, a place in a backend where leaders are
+// published.
 type targetSpec struct {
-	Components []string `json:"components"`
-	Observe    bool     `json:"observe"` // journald only reads this target, and others write it
-	Lock       bool     `json:"lock"`    // the target is the Kubernetes lock of an election; journald observes it
+	Components []string `json:"components"` // if empty, it shows all components
+	Observe    bool     `json:"observe"`    // journald only reads this target, and others write it
+	Lock       bool     `json:"lock"`       // it is the Kubernetes lock of an observed election
 }
 
 // step is one step of a scenario: a verb and its value.
 type step struct {
-	number int
+	number int // counted from 1
 	verb   string
 	value  jsontext.Value
 }
@@ -62,13 +76,16 @@ func LoadFile(path string) (*Scenario, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", path, err)
 	}
+
 	if base := strings.TrimSuffix(filepath.Base(path), filepath.Ext(path)); s.Name != base {
-		return nil, fmt.Errorf("%s: name is %q; a scenario is called as its file: %s", path, s.Name, base)
+		return nil, fmt.Errorf("%s: name is %q; a scenario is called as its file: %s",
+			path, s.Name, base)
 	}
 	return s, nil
 }
 
-// Parse reads a scenario from YAML. Unknown keys are errors.
+// Parse reads a scenario from YAML. Unknown keys and verbs are errors. The
+// arguments of a step are only checked when it runs.
 func Parse(file []byte) (*Scenario, error) {
 	text, err := yaml.YAMLToJSONStrict(file)
 	if err != nil {
@@ -81,6 +98,7 @@ func Parse(file []byte) (*Scenario, error) {
 	if s.Name == "" || len(s.Steps) == 0 {
 		return nil, errors.New("a scenario has a name and steps")
 	}
+
 	s.policy = policy.Default()
 	if len(s.Policy) > 0 {
 		if err := decodeStrict("policy", s.Policy, &s.policy); err != nil {
@@ -90,34 +108,41 @@ func Parse(file []byte) (*Scenario, error) {
 	if err := s.policy.Validate(); err != nil {
 		return nil, fmt.Errorf("policy: %w", err)
 	}
+
 	if len(s.Targets) == 0 {
 		s.Targets = map[string]targetSpec{"cm": {}}
 	}
 	return s, s.readSteps()
 }
 
+// readSteps validates the verbs and fills in s.steps. A file does not declare
+// its components, so readSteps also collects their names.
 func (s *Scenario) readSteps() error {
 	names := map[string]bool{}
 	for _, target := range s.Targets {
-		add(names, target.Components...)
+		addNames(names, target.Components...)
 	}
+
 	for i, m := range s.Steps {
 		if len(m) != 1 {
-			return s.stepError(i+1, "has the verbs %s; a step has one", strings.Join(slices.Sorted(maps.Keys(m)), ", "))
+			return s.stepError(i+1, "has the verbs %s; a step has one",
+				strings.Join(slices.Sorted(maps.Keys(m)), ", "))
 		}
 		for verb, value := range m {
 			if !slices.Contains(verbs(), verb) {
 				return s.stepError(i+1, "%q is no verb%s", verb, nearest.Hint(verb, verbs()))
 			}
-			s.steps = append(s.steps, step{i + 1, verb, value})
-			add(names, componentsOf(verb, value)...)
+			s.steps = append(s.steps, step{number: i + 1, verb: verb, value: value})
+			addNames(names, componentsOf(verb, value)...)
 		}
 	}
+
 	s.names = slices.Sorted(maps.Keys(names))
 	return nil
 }
 
-func add(names map[string]bool, more ...string) {
+// addNames adds the non-empty names in more to a set.
+func addNames(names map[string]bool, more ...string) {
 	for _, name := range more {
 		if name != "" {
 			names[name] = true
@@ -133,19 +158,20 @@ func componentsOf(verb string, value jsontext.Value) []string {
 			return nil // the run will report the error
 		}
 		names := slices.Collect(maps.Keys(e.View))
-		for _, shown := range e.Target {
-			names = slices.AppendSeq(names, maps.Keys(shown))
+		for _, entries := range e.Target {
+			names = slices.AppendSeq(names, maps.Keys(entries))
 		}
 		return names
 	}
-	var f struct {
+
+	var args struct {
 		Component  string   `json:"component"`
 		Components []string `json:"components"`
 	}
-	if json.Unmarshal(value, &f) != nil {
+	if json.Unmarshal(value, &args) != nil {
 		return nil
 	}
-	return append(f.Components, f.Component)
+	return append(args.Components, args.Component)
 }
 
 // stepError adds the number and the line of a step to an error.
@@ -153,7 +179,8 @@ func (s *Scenario) stepError(number int, format string, args ...any) error {
 	return fmt.Errorf("line %d, step %d: %w", s.lineOf(number), number, fmt.Errorf(format, args...))
 }
 
-// lineOf returns the line at which a step begins.
+// lineOf returns the line at which a step begins. Parse loses the positions
+// when it converts YAML to JSON, so lineOf parses the source again.
 func (s *Scenario) lineOf(number int) int {
 	var file struct {
 		Steps []ast.Node `yaml:"steps"`
@@ -168,9 +195,15 @@ func (s *Scenario) lineOf(number int) int {
 func (s *Scenario) targets() []journal.Target {
 	var all []journal.Target
 	for _, name := range slices.Sorted(maps.Keys(s.Targets)) {
-		spec := journal.Target{Name: name, Kind: "simulated", Components: s.Targets[name].Components, Observe: s.Targets[name].Observe}
+		spec := journal.Target{
+			Name:       name,
+			Kind:       "simulated",
+			Components: s.Targets[name].Components,
+			Observe:    s.Targets[name].Observe,
+		}
 		if s.Targets[name].Lock {
-			spec.Kind, spec.Observe = LockKind, true
+			spec.Kind = LockKind
+			spec.Observe = true
 		}
 		spec.Guarded = s.policy.Authority == policy.Backend && !spec.Observe
 		all = append(all, spec)
@@ -182,33 +215,38 @@ func (s *Scenario) targets() []journal.Target {
 // [Backend] than the simulated one needs to support it.
 const LockKind = "k8s/election"
 
+// eventVerbs returns the verbs that append an event of the same name.
 func eventVerbs() []string {
 	return []string{
-		"join", "leave", "grant", "revoke", "confirm", "ready", "release", "withdraw", "health", "watch",
-		"transfer", "exclude", "include", "pause", "resume", "policy", "retry",
+		"join", "leave", "grant", "revoke", "confirm", "ready", "release", "withdraw", "health",
+		"watch", "transfer", "exclude", "include", "pause", "resume", "policy", "retry",
 	}
 }
 
+// worldVerbs returns the verbs that move the clock or inject faults.
 func worldVerbs() []string {
 	return []string{
-		"advance", "fail", "hold", "let", "write", "drop", "deaf", "hear", "silent", "alive", "projector", "redeliver", "append",
+		"advance", "fail", "hold", "let", "write", "drop", "deaf", "hear",
+		"silent", "alive", "projector", "redeliver", "append",
 	}
 }
 
 func verbs() []string { return slices.Concat(eventVerbs(), worldVerbs(), []string{"expect"}) }
 
-// decodeStrict decodes JSON. For an unknown key, the error suggests the most
-// similar known one.
-func decodeStrict(what string, text []byte, into any) error {
+// decodeStrict decodes JSON and rejects unknown keys, suggesting the most
+// similar known one. Errors name the path of the value, starting with prefix.
+func decodeStrict(prefix string, text []byte, into any) error {
 	err := json.Unmarshal(text, into, json.RejectUnknownMembers(true))
 	var semantic *json.SemanticError
 	if errors.As(err, &semantic) {
-		at := strings.TrimPrefix(what+strings.ReplaceAll(string(semantic.JSONPointer), "/", "."), ".")
+		dotted := strings.ReplaceAll(string(semantic.JSONPointer), "/", ".")
+		path := strings.TrimPrefix(prefix+dotted, ".")
 		if errors.Is(err, json.ErrUnknownName) {
 			name := semantic.JSONPointer.LastToken()
-			return fmt.Errorf("%s: is not a key that is known here%s", at, nearest.Hint(name, nearest.Members(semantic.GoType)))
+			return fmt.Errorf("%s: is not a key that is known here%s",
+				path, nearest.Hint(name, nearest.Members(semantic.GoType)))
 		}
-		return fmt.Errorf("%s: %w", at, err)
+		return fmt.Errorf("%s: %w", path, err)
 	}
 	return err
 }

@@ -13,16 +13,34 @@ import (
 	"github.com/leadership-journal/journald/view"
 )
 
-// heartbeatBucket simulates the key-value bucket with the heartbeats, and the
-// agents that write them.
+// heartbeatBucket simulates the candidates' side of the lease protocol.
+//
+// Each candidate has a key in a key-value bucket, which its agent rewrites
+// periodically to renew its lease. journald watches the keys, and ends a lease
+// by overwriting the key with a tombstone.
+//
+// Besides the keys, the simulation tracks each process's own belief about its
+// lease and its terms. That belief can lag behind the journal, and checkLeases
+// uses it to verify that two processes never act as leader at once.
 type heartbeatBucket struct {
-	revision         uint64
-	keys             map[string]projector.Heartbeat // by candidate
-	agents           map[string]*agent              // newest heartbeat of each candidate
-	leases           map[process]time.Time          // time at which the lease of each process ends, as the process itself knows it
-	confirmedHolders map[sessionKey]process         // processes that may believe that they lead, by session
-	endedEpochs      map[process]uint64             // epoch up to which a process knows that its terms have ended
-	hiddenCandidate  string                         // candidate with heartbeats that do not reach journald, or ""
+	revision uint64                         // revision of the last write to any key
+	keys     map[string]projector.Heartbeat // by candidate
+	agents   map[string]*agent              // newest process of each candidate
+
+	// leases holds the end of each lease, as its process calculates it.
+	leases map[process]time.Time
+
+	// confirmedHolders holds the processes that have confirmed a session and
+	// have not given it up.
+	confirmedHolders map[sessionKey]process
+
+	// endedEpochs holds the epoch up to which each process knows that its terms
+	// have ended.
+	endedEpochs map[process]uint64
+
+	// hiddenCandidate, if set, names a candidate that renews its lease without
+	// journald seeing the heartbeats.
+	hiddenCandidate string
 }
 
 // process is one incarnation of a candidate.
@@ -42,8 +60,11 @@ type agent struct {
 
 func newHeartbeatBucket() *heartbeatBucket {
 	return &heartbeatBucket{
-		keys: map[string]projector.Heartbeat{}, agents: map[string]*agent{}, leases: map[process]time.Time{},
-		confirmedHolders: map[sessionKey]process{}, endedEpochs: map[process]uint64{},
+		keys:             map[string]projector.Heartbeat{},
+		agents:           map[string]*agent{},
+		leases:           map[process]time.Time{},
+		confirmedHolders: map[sessionKey]process{},
+		endedEpochs:      map[process]uint64{},
 	}
 }
 
@@ -52,6 +73,7 @@ func (w *world) monotonic() time.Duration {
 	return w.now.Sub(time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC))
 }
 
+// lease returns the lease settings that are currently in effect.
 func (w *world) lease() policy.Lease {
 	if g := w.view.Group(group); g != nil {
 		return g.Policy.Lease
@@ -59,12 +81,14 @@ func (w *world) lease() policy.Lease {
 	return w.scenario.policy.Lease
 }
 
-// noteJoin starts an agent for a candidate that has joined.
+// noteJoin starts an agent if data is a join that the view did not reject as
+// stale. A new incarnation replaces the candidate's previous agent.
 func (w *world) noteJoin(data journal.Data, v view.Verdict) {
 	d, ok := data.(*journal.Join)
 	if !ok || v == view.Stale {
 		return
 	}
+
 	p := process{d.Candidate, d.Incarnation}
 	a := w.heartbeats.agents[d.Candidate]
 	switch {
@@ -72,9 +96,16 @@ func (w *world) noteJoin(data journal.Data, v view.Verdict) {
 		a = &agent{process: p}
 		w.heartbeats.agents[d.Candidate] = a
 	case !a.stopped:
-		return
+		return // already running
 	}
-	a.stopped, a.ownsKey = false, false
+	w.startAgent(a)
+}
+
+// startAgent starts or restarts an agent. Its first renewal takes the key, even
+// from another incarnation.
+func (w *world) startAgent(a *agent) {
+	a.stopped = false
+	a.ownsKey = false
 	w.renewHeartbeat(a)
 }
 
@@ -88,12 +119,14 @@ func (w *world) setAgentAlive(name string, alive bool) error {
 		return nil
 	}
 	if a == nil {
-		return fmt.Errorf("no candidate %s has joined%s", name, nearest.Hint(name, slices.Sorted(maps.Keys(w.heartbeats.agents))))
+		return fmt.Errorf("no candidate %s has joined%s",
+			name, nearest.Hint(name, slices.Sorted(maps.Keys(w.heartbeats.agents))))
 	}
-	was := a.silent
-	if a.silent = !alive; was && alive {
-		a.stopped, a.ownsKey = false, false
-		w.renewHeartbeat(a)
+
+	wasSilent := a.silent
+	a.silent = !alive
+	if wasSilent && alive {
+		w.startAgent(a)
 	}
 	return nil
 }
@@ -107,12 +140,17 @@ func (w *world) renewHeartbeat(a *agent) {
 	if a.silent || a.stopped {
 		return
 	}
+
 	key := w.heartbeats.keys[a.candidate]
 	taken := key.Revision != 0 && key.Incarnation != a.incarnation
-	if taken || key.Until != 0 || !w.leaseValid(a.process) {
+	isTombstone := key.Until != 0
+	expired := !w.leaseValid(a.process)
+	if taken || isTombstone || expired {
 		w.heartbeats.dropHolder(a.process)
 		w.heartbeats.endedEpochs[a.process] = max(w.heartbeats.endedEpochs[a.process], key.Until)
-		if had := w.heartbeats.leases[a.process]; !had.IsZero() && !w.leaseValid(a.process) {
+		hadLease := !w.heartbeats.leases[a.process].IsZero()
+		if hadLease && expired {
+			// Every term that was granted so far ends with the lease.
 			w.heartbeats.endedEpochs[a.process] = w.view.Sequence()
 		}
 	}
@@ -120,24 +158,30 @@ func (w *world) renewHeartbeat(a *agent) {
 		a.stopped = true
 		return
 	}
+
 	a.ownsKey = true
 	lease := w.lease()
 	w.heartbeats.put(projector.Heartbeat{
-		Group: group, Candidate: a.candidate, Incarnation: a.incarnation, Lease: time.Duration(lease.Duration), Replaces: key.Revision,
+		Group:       group,
+		Candidate:   a.candidate,
+		Incarnation: a.incarnation,
+		Lease:       time.Duration(lease.Duration),
+		Replaces:    key.Revision,
 	})
 	w.heartbeats.leases[a.process] = w.now.Add(time.Duration(lease.Duration))
 	a.nextRenewal = w.now.Add(time.Duration(lease.RenewEvery))
 }
 
-func (l *heartbeatBucket) put(b projector.Heartbeat) {
-	l.revision++
-	b.Revision = l.revision
-	l.keys[b.Candidate] = b
+// put stores a heartbeat under the next revision.
+func (b *heartbeatBucket) put(h projector.Heartbeat) {
+	b.revision++
+	h.Revision = b.revision
+	b.keys[h.Candidate] = h
 }
 
 // dropHolder removes all sessions of a process that has lost its terms.
-func (l *heartbeatBucket) dropHolder(p process) {
-	maps.DeleteFunc(l.confirmedHolders, func(_ sessionKey, by process) bool { return by == p })
+func (b *heartbeatBucket) dropHolder(p process) {
+	maps.DeleteFunc(b.confirmedHolders, func(_ sessionKey, holder process) bool { return holder == p })
 }
 
 // leaseValid reports whether a process may still believe that its lease is
@@ -154,6 +198,8 @@ func (w *world) renewDueHeartbeats() {
 			due = append(due, name)
 		}
 	}
+
+	// Map order would make the revisions differ between runs.
 	slices.Sort(due)
 	for _, name := range due {
 		w.renewHeartbeat(w.heartbeats.agents[name])
@@ -172,13 +218,14 @@ func (w *world) nextHeartbeat() (at time.Time) {
 
 // deliverHeartbeats passes new heartbeats to an instance of journald. It
 // reports whether there were any.
-func (w *world) deliverHeartbeats(i *instance) (news bool) {
+func (w *world) deliverHeartbeats(i *instance) (delivered bool) {
 	var unseen []string
-	for name, b := range w.heartbeats.keys {
-		if b.Revision > i.seenHeartbeats[name] && name != w.heartbeats.hiddenCandidate {
+	for name, h := range w.heartbeats.keys {
+		if h.Revision > i.seenHeartbeats[name] && name != w.heartbeats.hiddenCandidate {
 			unseen = append(unseen, name)
 		}
 	}
+
 	slices.Sort(unseen)
 	for _, name := range unseen {
 		w.deliverHeartbeat(i, name)
@@ -188,9 +235,9 @@ func (w *world) deliverHeartbeats(i *instance) (news bool) {
 
 // deliverHeartbeat passes the newest heartbeat of a candidate to an instance.
 func (w *world) deliverHeartbeat(i *instance, candidate string) {
-	b := w.heartbeats.keys[candidate]
-	i.seenHeartbeats[candidate] = b.Revision
-	i.core.HeartbeatReceived(b, w.monotonic())
+	h := w.heartbeats.keys[candidate]
+	i.seenHeartbeats[candidate] = h.Revision
+	i.core.HeartbeatReceived(h, w.monotonic())
 }
 
 // expireLease writes a tombstone to a key, unless the key has changed.
@@ -198,7 +245,13 @@ func (w *world) expireLease(i *instance, e projector.Expiry) {
 	name := e.Holder.Candidate
 	written := w.heartbeats.keys[name].Revision == e.Revision
 	if written {
-		w.heartbeats.put(projector.Heartbeat{Group: group, Candidate: name, Incarnation: e.Holder.Incarnation, Until: e.Until, Lease: e.Lease})
+		w.heartbeats.put(projector.Heartbeat{
+			Group:       group,
+			Candidate:   name,
+			Incarnation: e.Holder.Incarnation,
+			Until:       e.Until,
+			Lease:       e.Lease,
+		})
 	}
 	i.core.Expired(e, written)
 }

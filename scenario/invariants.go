@@ -12,14 +12,26 @@ import (
 	"github.com/leadership-journal/journald/view"
 )
 
-// The functions below check the invariants of docs/decisions.md. Each is called
-// where its invariant can first be violated.
+// Besides its own expectations, every scenario checks the guarantees that
+// journald makes for any input (docs/decisions.md). This file checks these:
+//
+//	MonotonicEpoch     the epoch of a component never falls
+//	IdempotentFold     an event that is delivered twice takes effect once
+//	DeterministicView  a snapshot plus the later records equals a full replay
+//	FencedPush         a write never lowers the sequence stored in an object
+//	NoErasure          a write removes only leaders that were withdrawn
+//	Convergence        once faults end, every target shows the right leader
+//
+// Each check runs where its invariant can first be violated.
 
+// violated records a violation, which checkInvariants reports at the end of the
+// step.
 func (w *world) violated(format string, args ...any) {
 	w.violations = append(w.violations, fmt.Errorf("invariant "+format, args...))
 }
 
-// checkInvariants returns an error that lists the violated invariants.
+// checkInvariants runs the checks that are due after a step, and returns all
+// violations so far as an error.
 func (w *world) checkInvariants() error {
 	if w.restored.Sequence() < w.view.Sequence() && w.countCheck("snapshot") {
 		w.checkSnapshots()
@@ -36,44 +48,62 @@ func (w *world) checkInvariants() error {
 func (w *world) checkRecord(r *journal.Record, result view.Result) {
 	if c := result.Component; c != nil && c.Term != nil {
 		if c.Term.Epoch != c.Epoch {
-			w.violated("MonotonicEpoch: record %d: the open term of %s has epoch %d, the newest is %d", r.Sequence, c.Name, c.Term.Epoch, c.Epoch)
+			w.violated("MonotonicEpoch: record %d: the open term of %s has epoch %d, the newest is %d",
+				r.Sequence, c.Name, c.Term.Epoch, c.Epoch)
 		}
 		if c.Epoch < w.epochs[c.Name] {
-			w.violated("MonotonicEpoch: record %d: the epoch of %s fell from %d to %d", r.Sequence, c.Name, w.epochs[c.Name], c.Epoch)
+			w.violated("MonotonicEpoch: record %d: the epoch of %s fell from %d to %d",
+				r.Sequence, c.Name, w.epochs[c.Name], c.Epoch)
 		}
 		w.epochs[c.Name] = c.Epoch
 	}
+
+	// Remember withdrawals for checkWrite.
 	if c := result.Component; c != nil && c.Intent != nil && c.Intent.Leader == nil {
 		w.withdrawn[c.Name] = true
 	}
-	if _, ok := r.Event.Data.(*journal.Takeover); ok || !w.countCheck(path.Ext(r.Subject)) {
-		return // a takeover is about its own sequence
+
+	w.checkIdempotent(r, result)
+}
+
+// checkIdempotent applies r a second time, to a copy of the view, and requires
+// that nothing changes.
+func (w *world) checkIdempotent(r *journal.Record, result view.Result) {
+	if _, ok := r.Event.Data.(*journal.Takeover); ok {
+		return // its sequence is its epoch, so a duplicate is a new takeover
 	}
+	if kind := path.Ext(r.Subject); !w.countCheck(kind) {
+		return
+	}
+
 	copied, err := clone(w.view)
 	if err != nil {
 		w.violated("DeterministicView: record %d: %v", r.Sequence, err)
 		return
 	}
-	again := *r // as if the journal had the same event twice
-	again.Sequence++
-	copied.Apply(&again)
+	duplicate := *r
+	duplicate.Sequence++
+	copied.Apply(&duplicate)
 	if copied.Hash() != w.view.Hash() {
-		w.violated("IdempotentFold: record %d changes something when it is delivered twice: %s", r.Sequence, formatRecord(r, result))
+		w.violated("IdempotentFold: record %d changes something when it is delivered twice: %s",
+			r.Sequence, formatRecord(r, result))
 	}
 }
 
-// countCheck counts a check that copies the view, and reports whether to make
-// it. In a group of up to [fullyChecked] components and candidates, each one of a
-// kind is made. In a larger one it is every second one, every third one, and so
-// on, so that the time of a run does not grow with the square of its size.
+// countCheck samples the checks that copy the whole view, and reports whether
+// to run this one. Running all of them would take time quadratic in the size of
+// the group. Up to [fullyChecked] components and candidates, every check of a
+// kind runs. Up to twice as many, every second one runs, and so on.
 func (w *world) countCheck(kind string) bool {
 	if w.skipSlowInvariants {
 		return false
 	}
+
 	size := 0
 	if g := w.view.Group(group); g != nil {
 		size = len(g.Components) + len(g.Candidates)
 	}
+
 	w.skippedChecks[kind]++
 	if w.skippedChecks[kind] <= (size-1)/fullyChecked {
 		return false
@@ -82,6 +112,7 @@ func (w *world) countCheck(kind string) bool {
 	return true
 }
 
+// fullyChecked is the size of the largest group in which no check is skipped.
 const fullyChecked = 10
 
 // checkSnapshots checks invariant DeterministicView: if a view is restored from
@@ -92,15 +123,18 @@ func (w *world) checkSnapshots() {
 		w.violated("DeterministicView: %v", err)
 		return
 	}
+
 	for i := int(next.Sequence()); i < len(w.log); i++ {
 		next.Apply(&w.log[i])
 	}
 	if next.Hash() != w.view.Hash() {
-		w.violated("DeterministicView: at record %d the view by way of a snapshot differs from the one folded at once", len(w.log))
+		w.violated("DeterministicView: at record %d the view by way of a snapshot differs from the one folded at once",
+			len(w.log))
 	}
 	w.restored = next
 }
 
+// clone copies a view by writing and restoring a snapshot.
 func clone(v *view.View) (*view.View, error) {
 	var b bytes.Buffer
 	if err := v.Snapshot(&b); err != nil {
@@ -109,22 +143,25 @@ func clone(v *view.View) (*view.View, error) {
 	return view.Restore(&b)
 }
 
-// checkWrite checks the invariants NoErasure and FencedPush after a write by
-// journald. If somebody else has deleted the object or its sequence, the check
-// starts again.
+// checkWrite checks the invariants FencedPush and NoErasure. It compares the
+// object just before and just after one write by journald, so changes by other
+// clients don't count.
 func (w *world) checkWrite(o *object, doc *projector.Document, before, after State) {
 	if after.Revision == before.Revision {
-		return // refused
+		return // nothing was written
 	}
 	if !doc.Guarded && after.Sequence < before.Sequence {
-		w.violated("FencedPush: a write to %s took the sequence from %d to %d", o.name, before.Sequence, after.Sequence)
+		w.violated("FencedPush: a write to %s took the sequence from %d to %d",
+			o.name, before.Sequence, after.Sequence)
 	}
+
 	if spec := w.view.Group(group).TargetSpec(o.name); spec != nil && spec.Observe {
 		return // journald has taken the lock of an election
 	}
-	for name, was := range before.Entries {
+	for name, entry := range before.Entries {
 		if after.Entries[name] == nil && !w.withdrawn[name] {
-			w.violated("NoErasure: a write to %s took the entry of %s down (session %s), which was never withdrawn", o.name, name, was.Session)
+			w.violated("NoErasure: a write to %s took the entry of %s down (session %s), which was never withdrawn",
+				o.name, name, entry.Session)
 		}
 	}
 }
@@ -132,7 +169,7 @@ func (w *world) checkWrite(o *object, doc *projector.Document, before, after Sta
 // checkConverged checks invariant Convergence: after the end of all faults,
 // every target shows the right leader.
 func (w *world) checkConverged() error {
-	var late []string
+	var differences []string
 	g := w.view.Group(group)
 	for _, name := range sortedKeys(w.objects) {
 		spec := g.TargetSpec(name)
@@ -140,34 +177,41 @@ func (w *world) checkConverged() error {
 			if spec == nil || !spec.Shows(c) || spec.Guarded || spec.Observe {
 				continue // journald doesn't write this target
 			}
-			shown, err := w.objects[name].backend.Show(w.ctx, c)
+			state, err := w.objects[name].backend.Show(w.ctx, c)
 			if err != nil {
 				return err
 			}
-			if what := w.objects[name].unshown(g.Components[c], shown); what != "" {
-				late = append(late, fmt.Sprintf("  invariant Convergence: %s does not show %s: %s", name, c, what))
+			if reason := w.objects[name].divergence(g.Components[c], state); reason != "" {
+				differences = append(differences,
+					fmt.Sprintf("  invariant Convergence: %s does not show %s: %s", name, c, reason))
 			}
 		}
 	}
-	return mismatch(late)
+	return mismatch(differences)
 }
 
-func (o *object) unshown(c *view.Component, shown State) string {
-	if c.Intent == nil || shown.Sequence > c.Intent.Sequence && slices.Contains(o.foreignSequences, shown.Sequence) {
-		return "" // there is nothing to show, or the object belongs to another journal
+// divergence describes how the state of the object differs from the leader that
+// c should have published. It returns "" if the state is acceptable.
+func (o *object) divergence(c *view.Component, state State) string {
+	if c.Intent == nil {
+		return "" // there has never been a leader to publish
 	}
-	is := shown.Entries[c.Name]
+	if state.Sequence > c.Intent.Sequence && slices.Contains(o.foreignSequences, state.Sequence) {
+		return "" // another journal has fenced this one out
+	}
+
+	entry := state.Entries[c.Name]
 	switch {
-	case c.Intent.Leader == nil && is != nil && c.Targets[o.name].Due:
+	case c.Intent.Leader == nil && entry != nil && c.Targets[o.name].Due:
 		return "it was withdrawn and still stands there"
 	case c.Intent.Leader == nil:
 		return ""
-	case is == nil:
+	case entry == nil:
 		return "there is nothing"
-	case is.Session != c.Intent.Leader.Session || is.Address != c.Intent.Leader.Address:
-		return fmt.Sprintf("it shows %s of session %s", is.Address, is.Session)
-	case shown.Sequence < c.Intent.Sequence:
-		return fmt.Sprintf("its sequence %d is below %d", shown.Sequence, c.Intent.Sequence)
+	case entry.Session != c.Intent.Leader.Session || entry.Address != c.Intent.Leader.Address:
+		return fmt.Sprintf("it shows %s of session %s", entry.Address, entry.Session)
+	case state.Sequence < c.Intent.Sequence:
+		return fmt.Sprintf("its sequence %d is below %d", state.Sequence, c.Intent.Sequence)
 	}
 	return ""
 }

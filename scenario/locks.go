@@ -7,22 +7,32 @@ import (
 	"github.com/leadership-journal/journald/policy"
 )
 
-// The functions in this file simulate the locks of guarded objects. The holder
-// renews its lock until the scenario makes it silent. If a leader is missing,
-// the simulated observer reports the next renewal, and the expiry of the lock.
+// Timing of a simulated lock.
 const (
 	lockRenewPeriod = 5 * time.Second
 	lockDuration    = 15 * time.Second
 )
 
-// lock is the lock on a guarded object.
+// lock simulates the leader lock of a system that runs its own election, such
+// as Flink. That system also publishes its leader in the locked object, and
+// journald only guards the object by watching it.
+//
+// If the published leader disappears, the lock tells journald whether the
+// holder is still alive. The simulation therefore reports two events to the
+// journal: the first renewal after an entry was erased, and the expiry.
+//
+// A holder renews every lockRenewPeriod until the scenario makes it silent. The
+// lock then expires lockDuration after the last renewal. The zero value is a
+// free lock.
 type lock struct {
 	holder     string
 	renewedAt  time.Time
-	nextChange time.Time // time of the next renewal, or of the expiry; zero: nobody holds the lock
+	nextChange time.Time // next renewal or expiry; zero if free or expired
 }
 
-// setLockHolder sets the holder of an object's lock.
+// setLockHolder gives an object's lock to holder, or frees it if holder is
+// empty. Locks are simulated only if the policy makes the backend the
+// authority.
 func (w *world) setLockHolder(o *object, holder string) {
 	o.lock = lock{}
 	if holder != "" && w.scenario.policy.Authority == policy.Backend {
@@ -34,8 +44,8 @@ func (w *world) setLockHolder(o *object, holder string) {
 // or zero.
 func (w *world) nextLockChange() (at time.Time) {
 	for _, o := range w.objects {
-		if t := o.lock.nextChange; !t.IsZero() && (at.IsZero() || t.Before(at)) {
-			at = t
+		if isSooner(o.lock.nextChange, at) {
+			at = o.lock.nextChange
 		}
 	}
 	return at
@@ -50,16 +60,20 @@ func (w *world) updateLocks() error {
 		if l.nextChange.IsZero() || l.nextChange.After(w.now) {
 			continue
 		}
+
 		expires := l.renewedAt.Add(lockDuration)
 		switch {
 		case !w.silentHolders[l.holder]:
-			l.renewedAt, l.nextChange = w.now, w.now.Add(lockRenewPeriod)
+			l.renewedAt = w.now
+			l.nextChange = w.now.Add(lockRenewPeriod)
 			if err := w.reportRenewal(o); err != nil {
 				return err
 			}
 		case expires.After(w.now):
+			// The holder missed a renewal, but the lock is still valid.
 			l.nextChange = expires
 		default:
+			// The lock has expired. Observations now show no holder.
 			l.nextChange = time.Time{}
 			for _, component := range w.scenario.names {
 				if err := w.report(o, component); err != nil {
@@ -74,26 +88,35 @@ func (w *world) updateLocks() error {
 // expired reports whether the lock has expired because its holder was silent.
 func (l *lock) expired() bool { return l.holder != "" && l.nextChange.IsZero() }
 
-// reportRenewal reports the renewal of a lock, for each component with an entry
-// that was removed before.
+// reportRenewal appends an observation of a renewal for each component that has
+// lost its entry under the current holder, unless the journal already has one.
 func (w *world) reportRenewal(o *object) error {
 	if o.watchStopped {
 		return nil
 	}
+
 	for _, component := range w.scenario.names {
-		t := w.component(component).Targets[o.name]
-		if t == nil || t.ErasedAt.IsZero() || t.Renewed || t.Holder != o.lock.holder {
+		target := w.component(component).Targets[o.name]
+		awaitsRenewal := target != nil && !target.ErasedAt.IsZero() && !target.Renewed
+		if !awaitsRenewal || target.Holder != o.lock.holder {
 			continue
 		}
+
+		// A renewal is a write, so it gives the object a new revision.
 		if err := o.backend.Write(w.ctx, Change{Component: component, Touch: true}); err != nil {
 			return err
 		}
-		shown, err := o.backend.Show(w.ctx, component)
+		state, err := o.backend.Show(w.ctx, component)
 		if err != nil {
 			return err
 		}
+
 		event := w.event("observer/"+o.name, component, &journal.Watch{
-			Target: o.name, Revision: shown.Revision, Sequence: shown.Sequence, Holder: shown.Holder, Renewed: true,
+			Target:   o.name,
+			Revision: state.Revision,
+			Sequence: state.Sequence,
+			Holder:   state.Holder,
+			Renewed:  true,
 		})
 		if _, err := w.appendEvent(event); err != nil {
 			return err

@@ -24,7 +24,7 @@ type parts map[string]*memoryObject
 
 func (p parts) of(component string) *memoryObject {
 	if p[component] == nil {
-		p[component] = &memoryObject{clock: 10}
+		p[component] = &memoryObject{lastRevision: 10}
 	}
 	return p[component]
 }

@@ -2,78 +2,104 @@ package scenario
 
 import "time"
 
-// skipRenewals moves the clock to the next deadline, but not past end, if only
-// renewals of leases and locks are due before. It carries out the last renewal
-// of each, so a run costs what its events cost, however much time passes
-// between them. It reports whether the clock has moved.
+// skipRenewals fast-forwards the simulated clock through a quiet period, and
+// reports whether the clock has moved. It never moves past end.
+//
+// Leases and locks are renewed every few seconds, so simulating each renewal
+// would make a scenario that spans days slow. Once the world has settled, only
+// the last renewal before the next deadline matters:
+//
+//	now                                     deadline
+//	 |----x-------x-------x-------R--------|
+//	      skipped renewals        carried out
 func (w *world) skipRenewals(end time.Time) bool {
-	to := w.nextDeadline(end).Add(-1) // stop before the deadline, because something is due then
-	if !w.hasSettled() || !to.After(w.now) {
+	// Stop just short of the deadline, which the caller handles as usual.
+	until := w.nextDeadline(end).Add(-time.Nanosecond)
+	if !w.hasSettled() || !until.After(w.now) {
 		return false
 	}
+
 	for _, a := range w.heartbeats.agents {
-		w.skipHeartbeats(a, to)
+		w.skipHeartbeats(a, until)
 	}
 	for _, o := range w.objects {
-		if last := lastBefore(o.lock.nextChange, lockRenewPeriod, to); !last.IsZero() {
-			o.lock.renewedAt, o.lock.nextChange = last, last.Add(lockRenewPeriod)
+		if last := lastBefore(o.lock.nextChange, lockRenewPeriod, until); !last.IsZero() {
+			o.lock.renewedAt = last
+			o.lock.nextChange = last.Add(lockRenewPeriod)
 		}
 	}
-	w.now = to
+	w.now = until
 	return true
 }
 
-// hasSettled reports whether renewals change nothing any more: since the last
-// change every timeout of a lease, a release and a silence has passed.
+// hasSettled reports whether it is safe to skip renewals: every timeout that
+// the last change could have started has run out.
 func (w *world) hasSettled() bool {
-	p, lease := w.scenario.policy, time.Duration(0)
+	policy := w.scenario.policy
+	var longestLease time.Duration
 	if g := w.view.Group(group); g != nil {
-		p, lease = g.Policy, time.Duration(g.LongestLease)
+		policy = g.Policy
+		longestLease = time.Duration(g.LongestLease)
 	}
-	lease = max(lease, time.Duration(p.Lease.Duration))
-	renewal, silence := time.Duration(p.Lease.RenewEvery), time.Duration(p.Health.StaleAfter)
-	if renewal >= silence {
-		return false // every candidate is silent for a while before each renewal
+	longestLease = max(longestLease, time.Duration(policy.Lease.Duration))
+
+	staleAfter := time.Duration(policy.Health.StaleAfter)
+	if time.Duration(policy.Lease.RenewEvery) >= staleAfter {
+		// Candidates go stale between renewals, so every renewal matters.
+		return false
 	}
-	// A lease that expires may be followed by the last renewal's.
-	return w.now.Sub(w.changedAt) > 2*lease+time.Duration(p.Lease.ReleaseWithin)+silence+lockDuration
+
+	// Assume that the timeouts run one after another. The lease counts twice:
+	// after ending a lease, the projector may still wait out its last renewal.
+	releaseWithin := time.Duration(policy.Lease.ReleaseWithin)
+	settleTime := 2*longestLease + releaseWithin + staleAfter + lockDuration
+	return w.now.Sub(w.changedAt) > settleTime
 }
 
 // nextDeadline returns when something other than a renewal is due next, or end
 // if that is earlier.
 func (w *world) nextDeadline(end time.Time) time.Time {
-	at := end
-	add := func(t time.Time) {
-		if !t.IsZero() && t.Before(at) {
-			at = t
+	earliest := end
+	consider := func(t time.Time) {
+		if !t.IsZero() && t.Before(earliest) {
+			earliest = t
 		}
 	}
+
 	for _, i := range w.instances {
 		if i.dead || i.frozen {
 			continue
 		}
-		add(i.timeout)
+		consider(i.timeout)
 		for _, p := range i.pushes {
-			add(p.timeout)
+			consider(p.timeout)
 		}
 	}
+
+	// The lock of a silent holder is heading for its expiry, not a renewal.
 	for _, o := range w.objects {
 		if w.silentHolders[o.lock.holder] {
-			add(o.lock.nextChange)
+			consider(o.lock.nextChange)
 		}
 	}
-	return at
+	return earliest
 }
 
-// skipHeartbeats skips an agent's renewals until a time, except the last one.
+// skipHeartbeats carries out only the last renewal that a candidate's agent
+// would make up to until. It sets the clock to the time of that renewal, so the
+// caller must set the clock afterward.
 func (w *world) skipHeartbeats(a *agent, until time.Time) {
 	last := lastBefore(a.nextRenewal, time.Duration(w.lease().RenewEvery), until)
 	if a.silent || a.stopped || last.IsZero() {
 		return
 	}
+
+	// The skipped renewals would have kept the lease valid. Extend it, or the
+	// agent would find it expired and give up its terms.
 	w.now = last
-	w.heartbeats.leases[a.process] = last.Add(1) // the renewal before this one extended the lease until here
+	w.heartbeats.leases[a.process] = last.Add(time.Nanosecond)
 	w.renewHeartbeat(a)
+
 	for _, i := range w.instances {
 		if !i.dead && !i.frozen && a.candidate != w.heartbeats.hiddenCandidate {
 			w.deliverHeartbeat(i, a.candidate)
@@ -81,8 +107,8 @@ func (w *world) skipHeartbeats(a *agent, until time.Time) {
 	}
 }
 
-// lastBefore returns the last time of a series that is not after a limit, or
-// zero.
+// lastBefore returns the last of the times first, first+period, and so on that
+// is not after limit. It returns zero if there is none, or if first is zero.
 func lastBefore(first time.Time, period time.Duration, limit time.Time) time.Time {
 	if first.IsZero() || first.After(limit) {
 		return time.Time{}

@@ -14,7 +14,7 @@ import (
 
 // Options configure the run of a scenario.
 type Options struct {
-	Backend Backend   // backend for the targets; nil: simulated objects
+	Backend Backend   // holds the targets; if nil, they are simulated in memory
 	Journal io.Writer // receives the journal as text; may be nil
 
 	// Record is called with every record that the steps cause. It may be
@@ -56,12 +56,17 @@ func (e *StepError) Error() string {
 // Unwrap returns the original error.
 func (e *StepError) Unwrap() error { return e.Err }
 
-// Run runs a scenario, and returns the first error.
+// Run plays a scenario against a simulated journald, and returns the first
+// error.
 //
-// If the error wraps [ErrFailed], the outcome was not as expected; the error
-// names the step, with the expected and the actual outcome. [ErrInexpressible]
-// is returned before anything runs. Any other error is about the file or the
-// backend.
+// It executes the steps in order on a virtual clock, and checks the safety
+// invariants after each step that acts. At the end it checks liveness as well:
+// it removes all injected faults, and requires every target to converge on the
+// leader in the journal.
+//
+// If the error wraps [ErrFailed], an expectation or an invariant was violated.
+// The error of a step is a [*StepError]. [ErrInexpressible] is returned before
+// anything runs. Any other error is about the file or the backend.
 func Run(ctx context.Context, s *Scenario, o Options) (err error) {
 	if o.Backend == nil {
 		o.Backend = simulated{}
@@ -69,11 +74,13 @@ func Run(ctx context.Context, s *Scenario, o Options) (err error) {
 	if err := s.checkBackend(o.Backend); err != nil {
 		return fmt.Errorf("%w: %w", ErrInexpressible, err)
 	}
+
 	w, err := newWorld(ctx, s, o)
 	if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, w.close()) }()
+
 	for _, step := range s.steps {
 		if w.journalOutput != nil {
 			fmt.Fprintf(w.journalOutput, "step %d: %s %s\n", step.number, step.verb, step.value)
@@ -82,11 +89,18 @@ func Run(ctx context.Context, s *Scenario, o Options) (err error) {
 		if o.Done != nil {
 			o.Done(step.number, err)
 		}
-		goesOn := o.Done != nil && step.verb == "expect" && errors.Is(err, ErrFailed)
-		if err != nil && !goesOn {
-			return &StepError{Line: s.lineOf(step.number), Step: step.number, Verb: step.verb, Err: err}
+		tolerated := o.Done != nil && step.verb == "expect" && errors.Is(err, ErrFailed)
+		if err != nil && !tolerated {
+			return &StepError{
+				Line: s.lineOf(step.number),
+				Step: step.number,
+				Verb: step.verb,
+				Err:  err,
+			}
 		}
 	}
+
+	// The records from here on are not caused by the scenario's steps.
 	w.onRecord = nil
 	if err := w.recover(); err != nil {
 		return fmt.Errorf("after the last step: %w", err)
@@ -98,7 +112,9 @@ func Run(ctx context.Context, s *Scenario, o Options) (err error) {
 // scenario.
 func (s *Scenario) checkBackend(b Backend) error {
 	for _, spec := range s.targets() {
-		components := slices.DeleteFunc(slices.Clone(s.names), func(name string) bool { return !spec.Shows(name) })
+		components := slices.DeleteFunc(slices.Clone(s.names), func(name string) bool {
+			return !spec.Shows(name)
+		})
 		if err := b.Check(spec, components); err != nil {
 			return err
 		}
@@ -106,6 +122,8 @@ func (s *Scenario) checkBackend(b Backend) error {
 	return nil
 }
 
+// run executes one step. An expect step only reads, so it needs no check of the
+// invariants.
 func (w *world) run(s step) error {
 	if s.verb == "expect" {
 		return w.expect(s.value)
@@ -136,10 +154,13 @@ func (w *world) recover() error {
 			}
 		}
 	}
+
+	// Make sure that an instance is active. A frozen one has to run first, to
+	// find out whether it was replaced.
 	if err := w.resumeInstance(); err != nil {
 		return err
 	}
-	if err := w.runUntilIdle(); err != nil { // let a frozen instance find out whether it was replaced
+	if err := w.runUntilIdle(); err != nil {
 		return err
 	}
 	if w.activeInstance() == nil {
@@ -147,6 +168,7 @@ func (w *world) recover() error {
 			return err
 		}
 	}
+
 	if err := w.advance(convergeTimeout); err != nil {
 		return err
 	}
@@ -155,9 +177,9 @@ func (w *world) recover() error {
 
 // mismatch returns an error that lists the differences, or nil if there are
 // none.
-func mismatch(what []string) error {
-	if len(what) == 0 {
+func mismatch(differences []string) error {
+	if len(differences) == 0 {
 		return nil
 	}
-	return fmt.Errorf("%w\n%s", ErrFailed, strings.Join(what, "\n"))
+	return fmt.Errorf("%w\n%s", ErrFailed, strings.Join(differences, "\n"))
 }

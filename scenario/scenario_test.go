@@ -329,7 +329,7 @@ type unfenced struct {
 }
 
 func (u unfenced) Open(context.Context, string, journal.Target) (Object, error) {
-	return &careless{memoryObject: &memoryObject{clock: 10}, erase: u.erase}, nil
+	return &careless{memoryObject: &memoryObject{lastRevision: 10}, erase: u.erase}, nil
 }
 
 type careless struct {
@@ -397,7 +397,7 @@ func TestAnUnfencedWriterBreaksAnInvariant(t *testing.T) {
 type idle struct{ simulated }
 
 func (idle) Open(context.Context, string, journal.Target) (Object, error) {
-	return &lazy{&memoryObject{clock: 10}}, nil
+	return &lazy{&memoryObject{lastRevision: 10}}, nil
 }
 
 type lazy struct{ *memoryObject }

@@ -16,7 +16,14 @@ import (
 	"github.com/leadership-journal/journald/projector"
 )
 
-// apply runs a step, except expect.
+// apply executes a step other than expect, and lets journald react until it is
+// idle.
+//
+// A step either appends an event to the journal, or changes the environment: it
+// moves the clock, breaks a target, acts as another client of a backend, or
+// crashes an instance. No real watch runs in a scenario. A step that changes a
+// target therefore also appends the observations that a watch would have made;
+// see report.
 func (w *world) apply(s step) error {
 	if slices.Contains(eventVerbs(), s.verb) {
 		if err := w.appendStep(s); err != nil {
@@ -30,6 +37,7 @@ func (w *world) apply(s step) error {
 	return w.runUntilIdle()
 }
 
+// applyToWorld executes a step that changes the environment.
 func (w *world) applyToWorld(s step) error {
 	switch s.verb {
 	case "advance":
@@ -49,6 +57,8 @@ func (w *world) applyToWorld(s step) error {
 	case "redeliver":
 		return w.redeliver(s.value)
 	}
+
+	// The remaining verbs take a single word.
 	name, err := decodeWord(s.value)
 	if err != nil {
 		return err
@@ -59,6 +69,7 @@ func (w *world) applyToWorld(s step) error {
 	case "silent", "alive":
 		return w.setAgentAlive(name, s.verb == "alive")
 	}
+
 	o := w.objects[name]
 	if o == nil {
 		return w.noTarget(name)
@@ -66,6 +77,7 @@ func (w *world) applyToWorld(s step) error {
 	return w.applyToTarget(s.verb, o)
 }
 
+// applyToTarget executes a verb that takes the name of a target.
 func (w *world) applyToTarget(verb string, o *object) error {
 	switch verb {
 	case "hold":
@@ -82,31 +94,43 @@ func (w *world) applyToTarget(verb string, o *object) error {
 	return nil
 }
 
+// noTarget returns the error for an unknown target name.
 func (w *world) noTarget(name string) error {
 	return fmt.Errorf("there is no target %s%s", name, nearest.Hint(name, sortedKeys(w.objects)))
 }
 
+// injectFault executes a "fail" step, which makes the next writes to a target
+// fail.
 func (w *world) injectFault(value jsontext.Value) error {
-	f := struct {
+	args := struct {
 		Target  string `json:"target"`
 		Error   string `json:"error"`
 		Times   int    `json:"times"`
 		Applied bool   `json:"applied"`
 	}{Times: 1}
-	if err := decodeStrict("", value, &f); err != nil {
+	if err := decodeStrict("", value, &args); err != nil {
 		return err
 	}
-	words := []string{"unavailable", "throttled", "forbidden", "conflict", "not-found", "invalid", "timeout"}
-	o := w.objects[f.Target]
+
+	errorNames := []string{
+		"unavailable", "throttled", "forbidden", "conflict", "not-found", "invalid", "timeout",
+	}
+	o := w.objects[args.Target]
 	switch {
 	case o == nil:
-		return w.noTarget(f.Target)
-	case !slices.Contains(words, f.Error):
-		return fmt.Errorf("%q is no error%s", f.Error, nearest.Hint(f.Error, words))
-	case f.Applied && f.Error != "timeout":
+		return w.noTarget(args.Target)
+	case !slices.Contains(errorNames, args.Error):
+		return fmt.Errorf("%q is no error%s", args.Error, nearest.Hint(args.Error, errorNames))
+	case args.Applied && args.Error != "timeout":
 		return errors.New("only a timeout can have been applied")
 	}
-	o.fault = &fault{errorName: f.Error, reachesTarget: f.Applied, writesToFail: f.Times, failures: map[projector.Object]int{}}
+
+	o.fault = &fault{
+		errorName:     args.Error,
+		reachesTarget: args.Applied,
+		writesToFail:  args.Times,
+		failures:      map[projector.Object]int{},
+	}
 	return nil
 }
 
@@ -116,18 +140,21 @@ func (w *world) releaseWrites(o *object) error {
 	o.holdsWrites = false
 	waiting := o.heldWrites
 	o.heldWrites = nil
+
 	for _, h := range waiting {
 		doc := h.push.push.Document
 		before, err := o.backend.Show(w.ctx, doc.Component)
 		if err != nil {
 			return err
 		}
+
 		err = w.applyWrite(o, doc, h.write)
 		if !h.abandoned {
 			h.done <- err
-			a := <-w.results
-			w.finishPush(a)
+			w.finishPush(<-w.results)
 		}
+
+		// No push record will tell of this write, so only a watch reveals it.
 		if h.abandoned || w.isReplaced(h.push.instance) {
 			if err := w.reportChanges(o, doc.Component, before); err != nil {
 				return err
@@ -137,8 +164,8 @@ func (w *world) releaseWrites(o *object) error {
 	return nil
 }
 
-// isReplaced reports whether another instance has taken over. This one records
-// none of its writes any more, so only the observer reports them.
+// isReplaced reports whether another instance has taken over from i. If so, the
+// writes of i are no longer recorded.
 func (w *world) isReplaced(i *instance) bool {
 	_, acting := w.view.Projector()
 	return acting != i.name
@@ -151,19 +178,21 @@ func (w *world) reportChanges(o *object, component string, before State) error {
 	if err != nil {
 		return err
 	}
-	all := map[string]*journal.LeaderInfo{}
-	maps.Copy(all, before.Entries)
-	maps.Copy(all, after.Entries)
-	vanished := before.Sequence != 0 && after.Sequence == 0
+
+	entries := map[string]*journal.LeaderInfo{}
+	maps.Copy(entries, before.Entries)
+	maps.Copy(entries, after.Entries)
+	fenceLost := before.Sequence != 0 && after.Sequence == 0
 	if component != "" {
-		all[component] = after.Entries[component]
-	} else if vanished {
+		entries[component] = after.Entries[component]
+	} else if fenceLost {
 		for _, name := range w.scenario.names {
-			all[name] = after.Entries[name]
+			entries[name] = after.Entries[name]
 		}
 	}
-	for _, name := range sortedKeys(all) {
-		if vanished || !before.Entries[name].Equal(after.Entries[name]) {
+
+	for _, name := range sortedKeys(entries) {
+		if fenceLost || !before.Entries[name].Equal(after.Entries[name]) {
 			if err := w.report(o, name); err != nil {
 				return err
 			}
@@ -172,8 +201,10 @@ func (w *world) reportChanges(o *object, component string, before State) error {
 	return nil
 }
 
+// foreignWrite executes a "write" step, in which another client changes a
+// target. Without a component, it leaves the entries and the lock unchanged.
 func (w *world) foreignWrite(value jsontext.Value) error {
-	var c struct {
+	var args struct {
 		Target    string              `json:"target"`
 		Component string              `json:"component"`
 		Entry     *journal.LeaderInfo `json:"entry"`
@@ -181,20 +212,27 @@ func (w *world) foreignWrite(value jsontext.Value) error {
 		Holder    string              `json:"holder"`
 		Sequence  uint64              `json:"sequence"`
 	}
-	if err := decodeStrict("", value, &c); err != nil {
+	if err := decodeStrict("", value, &args); err != nil {
 		return err
 	}
-	o := w.objects[c.Target]
+	o := w.objects[args.Target]
 	if o == nil {
-		return w.noTarget(c.Target)
+		return w.noTarget(args.Target)
 	}
+
 	change := Change{
-		Component: c.Component, Touch: c.Component == "", Entry: c.Entry, By: c.By, Holder: c.Holder, Sequence: c.Sequence,
+		Component: args.Component,
+		Touch:     args.Component == "",
+		Entry:     args.Entry,
+		By:        args.By,
+		Holder:    args.Holder,
+		Sequence:  args.Sequence,
 	}
-	if c.Sequence != 0 {
-		o.foreignSequences = append(o.foreignSequences, c.Sequence)
+	if args.Sequence != 0 {
+		o.foreignSequences = append(o.foreignSequences, args.Sequence)
 	}
-	before, err := o.backend.Show(w.ctx, c.Component)
+
+	before, err := o.backend.Show(w.ctx, args.Component)
 	if err != nil {
 		return err
 	}
@@ -202,24 +240,25 @@ func (w *world) foreignWrite(value jsontext.Value) error {
 		return err
 	}
 	if !change.Touch {
-		w.setLockHolder(o, c.Holder)
+		w.setLockHolder(o, args.Holder)
 	}
 	if err := w.raiseFences(o, change); err != nil {
 		return err
 	}
-	if err := w.report(o, c.Component); err != nil {
+
+	if err := w.report(o, args.Component); err != nil {
 		return err
 	}
-	if !change.Touch && c.Holder != before.Holder {
-		if err := w.reportOthers(o, c.Component); err != nil {
+	if !change.Touch && args.Holder != before.Holder {
+		if err := w.reportOthers(o, args.Component); err != nil {
 			return err
 		}
 	}
-	return w.reportLoweredFence(o, c.Component, before.Sequence)
+	return w.reportLoweredFence(o, args.Component, before.Sequence)
 }
 
-// reportOthers reports the other components of an object after its lock has got
-// another holder.
+// reportOthers reports the other components that share an object with
+// component. They also share its lock, so a new holder affects them all.
 func (w *world) reportOthers(o *object, component string) error {
 	for _, name := range w.scenario.names {
 		if name == component || o.perComponent {
@@ -232,15 +271,17 @@ func (w *world) reportOthers(o *object, component string) error {
 	return nil
 }
 
-// reportLoweredFence reports the other components of an object after its
-// sequence was lowered by others, until journald has corrected it.
-func (w *world) reportLoweredFence(o *object, component string, from uint64) error {
+// reportLoweredFence handles a write that has lowered the sequence stored in a
+// shared object below oldFence. It reports the other components one at a time,
+// and stops as soon as journald has restored the sequence.
+func (w *world) reportLoweredFence(o *object, component string, oldFence uint64) error {
 	if err := w.runUntilIdle(); err != nil {
 		return err
 	}
+
 	for _, name := range w.scenario.names {
-		shown, err := o.backend.Show(w.ctx, component)
-		if err != nil || shown.Sequence >= from || o.perComponent {
+		state, err := o.backend.Show(w.ctx, component)
+		if err != nil || state.Sequence >= oldFence || o.perComponent {
 			return err
 		}
 		if name == component {
@@ -259,38 +300,44 @@ func (w *world) reportLoweredFence(o *object, component string, from uint64) err
 // raiseFences gives all objects of a target the sequence from a change by
 // others. It simulates a writer that has newer leader info and writes the whole
 // target.
-func (w *world) raiseFences(o *object, by Change) error {
-	if by.Sequence == 0 || !o.perComponent {
+func (w *world) raiseFences(o *object, change Change) error {
+	if change.Sequence == 0 || !o.perComponent {
 		return nil
 	}
+
 	for _, component := range w.scenario.names {
-		shown, err := o.backend.Show(w.ctx, component)
+		state, err := o.backend.Show(w.ctx, component)
 		if err != nil {
 			return err
 		}
-		if shown.Sequence >= by.Sequence {
+		if state.Sequence >= change.Sequence {
 			continue
 		}
-		if err := o.backend.Write(w.ctx, Change{Component: component, Touch: true, By: by.By, Sequence: by.Sequence}); err != nil {
+		raise := Change{Component: component, Touch: true, By: change.By, Sequence: change.Sequence}
+		if err := o.backend.Write(w.ctx, raise); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
+// drop executes a "drop" step, in which another client deletes the objects of a
+// target.
 func (w *world) drop(o *object) error {
 	before := map[string]State{}
 	for _, component := range w.objectComponents(o) {
-		shown, err := o.backend.Show(w.ctx, component)
+		state, err := o.backend.Show(w.ctx, component)
 		if err != nil {
 			return err
 		}
-		before[component] = shown
+		before[component] = state
 	}
+
 	if err := o.backend.Drop(w.ctx); err != nil {
 		return err
 	}
 	w.setLockHolder(o, "")
+
 	for _, component := range w.objectComponents(o) {
 		if err := w.reportChanges(o, component, before[component]); err != nil {
 			return err
@@ -324,27 +371,40 @@ func (w *world) resumeWatch(o *object) error {
 	return nil
 }
 
-// report appends an observation, unless the observer was stopped.
+// report appends an observation of a component's current state in o, as a watch
+// would. It does nothing while the scenario has stopped the watch.
 func (w *world) report(o *object, component string) error {
 	if o.watchStopped {
 		return nil
 	}
-	shown, err := o.backend.Show(w.ctx, component)
+
+	state, err := o.backend.Show(w.ctx, component)
 	if err != nil {
 		return err
 	}
 	if o.lock.expired() {
-		shown.Holder = ""
+		state.Holder = ""
 	}
+
 	_, err = w.appendEvent(w.event("observer/"+o.name, component, &journal.Watch{
-		Target: o.name, Revision: shown.Revision, Sequence: shown.Sequence, Entry: shown.Entries[component], Holder: shown.Holder,
+		Target:   o.name,
+		Revision: state.Revision,
+		Sequence: state.Sequence,
+		Entry:    state.Entries[component],
+		Holder:   state.Holder,
 	}))
 	return err
 }
 
+// event returns an event with the current time and an ID for the next record.
 func (w *world) event(source, component string, data journal.Data) journal.Event {
 	return journal.Event{
-		ID: "event-" + strconv.Itoa(len(w.log)+1), Source: source, Group: group, Component: component, Time: w.now, Data: data,
+		ID:        "event-" + strconv.Itoa(len(w.log)+1),
+		Source:    source,
+		Group:     group,
+		Component: component,
+		Time:      w.now,
+		Data:      data,
 	}
 }
 
@@ -358,7 +418,8 @@ func (w *world) noteFileEvent() {
 func (w *world) redeliver(value jsontext.Value) error {
 	var n int
 	if err := json.Unmarshal(value, &n); err != nil || n < 1 || n > len(w.fileEvents) {
-		return fmt.Errorf("%s is not a number from 1 to %d, the events so far", value, len(w.fileEvents))
+		return fmt.Errorf("%s is not a number from 1 to %d, the events so far",
+			value, len(w.fileEvents))
 	}
 	r := w.log[w.fileEvents[len(w.fileEvents)-n]]
 	w.lastFileEvent = len(w.log)
@@ -366,14 +427,16 @@ func (w *world) redeliver(value jsontext.Value) error {
 	return nil
 }
 
-func (w *world) controlInstance(word string) error {
+// controlInstance executes a "projector" step, which starts, freezes or kills
+// instances of journald.
+func (w *world) controlInstance(action string) error {
 	active := w.activeInstance()
-	switch word {
+	switch action {
 	case "crash", "stall":
 		if active == nil {
-			return fmt.Errorf("%s: no instance acts", word)
+			return fmt.Errorf("%s: no instance acts", action)
 		}
-		if word == "stall" {
+		if action == "stall" {
 			active.freezesNext = true
 			return nil
 		}
@@ -389,8 +452,9 @@ func (w *world) controlInstance(word string) error {
 	case "wake":
 		return w.resumeInstance()
 	}
-	words := []string{"crash", "restart", "stall", "wake", "second"}
-	return fmt.Errorf("%q is none of %q%s", word, words, nearest.Hint(word, words))
+
+	actions := []string{"crash", "restart", "stall", "wake", "second"}
+	return fmt.Errorf("%q is none of %q%s", action, actions, nearest.Hint(action, actions))
 }
 
 // promoteStandby lets another running instance take over.
@@ -410,6 +474,7 @@ func (w *world) resumeInstance() error {
 		if !i.frozen || i.dead {
 			continue
 		}
+
 		i.frozen = false
 		for _, key := range slices.SortedFunc(maps.Keys(i.pushes), compareObjects) {
 			run := i.pushes[key]
@@ -424,14 +489,15 @@ func (w *world) resumeInstance() error {
 	return nil
 }
 
-// resumePush lets the push of a frozen instance go on. If the instance was
-// replaced meanwhile, the observer reports what the push has changed.
+// resumePush lets the push of a frozen instance continue. If the instance was
+// replaced in the meantime, its changes are reported as observations.
 func (w *world) resumePush(run *runningPush) error {
 	component := run.push.Document.Component
 	before, err := run.object.backend.Show(w.ctx, component)
 	if err != nil {
 		return err
 	}
+
 	close(run.resumed)
 	if err := w.awaitPush(run); err != nil || !w.isReplaced(run.instance) {
 		return err

@@ -12,7 +12,16 @@ import (
 	"github.com/leadership-journal/journald/view"
 )
 
-// Backend creates the objects for the targets of a scenario.
+// Backend provides the objects, such as ConfigMaps or znodes, in which a
+// scenario's leaders are published. By default they are simulated in memory.
+// With another Backend, the same scenario tests a real adapter and server.
+//
+// Each object is accessed from two sides:
+//
+//	journald -> projector.Target -> Gate -> object <- Object <- scenario steps
+//
+// The scenario injects faults into journald's writes at the [Gate], and uses
+// [Object] to play the other clients of the backend.
 type Backend interface {
 	// Check returns an error if the backend can't show these components in
 	// such a target. It creates nothing.
@@ -52,7 +61,7 @@ type Object interface {
 // State is the content of an object.
 type State struct {
 	Revision uint64
-	Sequence uint64 // fence of the object; 0: it has none
+	Sequence uint64 // fence against older writes, or 0 if there is none
 	Entries  map[string]*journal.LeaderInfo
 	Holder   string // holder of the lock on the object
 }
@@ -61,10 +70,10 @@ type State struct {
 type Change struct {
 	Component string
 	Touch     bool                // change only the version of the object, and keep the entry
-	Entry     *journal.LeaderInfo // nil removes it
-	By        string
-	Holder    string // new holder of the lock on the object
-	Sequence  uint64 // new fence; 0: keep the current one
+	Entry     *journal.LeaderInfo // if nil, the entry is removed
+	By        string              // name of the writer
+	Holder    string              // new holder of the lock on the object
+	Sequence  uint64              // new fence, or 0 to keep the current one
 }
 
 // simulated is a backend in memory. As in a real backend, each object has a
@@ -77,12 +86,15 @@ func (simulated) Check(journal.Target, []string) error { return nil }
 
 // Open returns an object that does not exist yet.
 func (simulated) Open(context.Context, string, journal.Target) (Object, error) {
-	return &memoryObject{clock: 10}, nil
+	return &memoryObject{lastRevision: 10}, nil
 }
 
 // memoryObject is an object in the simulated backend.
 type memoryObject struct {
-	clock  uint64 // source of revisions for the whole backend; they rise even while the object doesn't exist
+	// lastRevision is the source of revisions. It survives a deletion, so a
+	// recreated object never repeats a revision.
+	lastRevision uint64
+
 	exists bool
 	state  State
 	holder string
@@ -93,11 +105,16 @@ func (s *memoryObject) Target() (projector.Target, error) { return &memoryTarget
 
 // Show returns the object's content.
 func (s *memoryObject) Show(context.Context, string) (State, error) {
-	shown := State{Revision: s.clock, Sequence: s.state.Sequence, Entries: maps.Clone(s.state.Entries), Holder: s.holder}
-	if s.exists {
-		shown.Revision = s.state.Revision
+	state := State{
+		Revision: s.lastRevision,
+		Sequence: s.state.Sequence,
+		Entries:  maps.Clone(s.state.Entries),
+		Holder:   s.holder,
 	}
-	return shown, nil
+	if s.exists {
+		state.Revision = s.state.Revision
+	}
+	return state, nil
 }
 
 // Write changes the object as another system would.
@@ -115,7 +132,7 @@ func (s *memoryObject) Write(_ context.Context, c Change) error {
 
 // Drop deletes the object, including its sequence.
 func (s *memoryObject) Drop(context.Context) error {
-	s.clock++
+	s.lastRevision++
 	s.exists = false
 	s.state = State{}
 	s.holder = ""
@@ -125,9 +142,12 @@ func (s *memoryObject) Drop(context.Context) error {
 // Close does nothing.
 func (s *memoryObject) Close(context.Context) error { return nil }
 
+// raiseRevision starts a write: it creates the object if needed, and gives it a
+// new revision.
 func (s *memoryObject) raiseRevision() {
-	s.clock++
-	s.exists, s.state.Revision = true, s.clock
+	s.lastRevision++
+	s.exists = true
+	s.state.Revision = s.lastRevision
 	if s.state.Entries == nil {
 		s.state.Entries = map[string]*journal.LeaderInfo{}
 	}
@@ -155,19 +175,23 @@ func (t *memoryTarget) Push(ctx context.Context, doc *projector.Document) (proje
 		return t.reelect(ctx, doc)
 	}
 	if s.state.Sequence > doc.Sequence {
-		return projector.Receipt{Revision: s.version()}, fmt.Errorf("%w: %d", projector.ErrSuperseded, s.state.Sequence)
+		err := fmt.Errorf("%w: %d", projector.ErrSuperseded, s.state.Sequence)
+		return projector.Receipt{Revision: s.version()}, err
 	}
+
 	if s.exists {
 		doc = doc.WithoutSettled(s.state.Sequence)
 	}
 	changed, differs := t.compare(doc)
-	read := s.version()
-	receipt := projector.Receipt{Revision: read, Changed: changed}
+	readVersion := s.version()
+	receipt := projector.Receipt{Revision: readVersion, Changed: changed}
 	if !differs {
 		return receipt, nil
 	}
+
+	// The gate may delay the write, so the object can change before it runs.
 	err := Gate(ctx, func(context.Context) error {
-		if s.version() != read {
+		if s.version() != readVersion {
 			return projector.ErrConflict
 		}
 		s.raiseRevision()
@@ -175,7 +199,8 @@ func (t *memoryTarget) Push(ctx context.Context, doc *projector.Document) (proje
 			s.set(name, doc.Entries[name].Leader)
 		}
 		s.state.Sequence = doc.Sequence
-		receipt.Revision, receipt.Wrote = s.state.Revision, true
+		receipt.Revision = s.state.Revision
+		receipt.Wrote = true
 		return nil
 	})
 	return receiptOf(receipt, err)
@@ -194,19 +219,23 @@ func receiptOf(receipt projector.Receipt, err error) (projector.Receipt, error) 
 }
 
 // reelect takes the lock of another system's election away from its holder.
-func (t *memoryTarget) reelect(ctx context.Context, doc *projector.Document) (projector.Receipt, error) {
+func (t *memoryTarget) reelect(
+	ctx context.Context, doc *projector.Document,
+) (projector.Receipt, error) {
 	s := t.store
 	receipt := projector.Receipt{Revision: s.version()}
 	if doc.Reelect == "" || s.holder != doc.Reelect {
 		return receipt, nil
 	}
+
 	err := Gate(ctx, func(context.Context) error {
 		s.raiseRevision()
 		for name := range doc.Entries { // a guarded object lacks these entries
 			delete(s.state.Entries, name)
 		}
 		s.holder = view.Reelection
-		receipt.Revision, receipt.Wrote = s.state.Revision, true
+		receipt.Revision = s.state.Revision
+		receipt.Wrote = true
 		return nil
 	})
 	return receiptOf(receipt, err)
@@ -224,6 +253,7 @@ func (t *memoryTarget) compare(doc *projector.Document) (changed []string, diffe
 	return changed, len(changed) > 0 || t.store.state.Sequence != doc.Sequence
 }
 
+// version returns the revision of the object, or 0 if it does not exist.
 func (s *memoryObject) version() uint64 {
 	if !s.exists {
 		return 0
@@ -231,16 +261,19 @@ func (s *memoryObject) version() uint64 {
 	return s.state.Revision
 }
 
-// Read returns what the object shows.
+// Read returns the current state of the given components.
 func (t *memoryTarget) Read(_ context.Context, components []string) ([]projector.Observation, error) {
-	shown := make([]projector.Observation, len(components))
+	observations := make([]projector.Observation, len(components))
 	for i, name := range components {
-		shown[i] = projector.Observation{
-			Component: name, Revision: t.store.version(), Sequence: t.store.state.Sequence,
-			Entry: t.store.state.Entries[name], Holder: t.store.holder,
+		observations[i] = projector.Observation{
+			Component: name,
+			Revision:  t.store.version(),
+			Sequence:  t.store.state.Sequence,
+			Entry:     t.store.state.Entries[name],
+			Holder:    t.store.holder,
 		}
 	}
-	return shown, nil
+	return observations, nil
 }
 
 // Watch reports nothing, because the scenario simulates the observer itself.
@@ -271,7 +304,9 @@ func Gate(ctx context.Context, write func(context.Context) error) error {
 // InjectedError is the error with which a scenario lets a write fail. A backend
 // converts it to the error that its client would return.
 type InjectedError struct {
-	Word string // kind of the error: unavailable, throttled, forbidden, conflict, not-found, invalid or timeout
+	// Word is the kind of the error: unavailable, throttled, forbidden,
+	// conflict, not-found, invalid or timeout.
+	Word string
 }
 
 func (e *InjectedError) Error() string { return "injected: " + e.Word }

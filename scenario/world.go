@@ -18,14 +18,25 @@ import (
 )
 
 const (
-	group          = "g"
-	throttle       = 2 * time.Second
-	writeTimeout   = 10 * time.Second // time after which the caller stops waiting for a write that is held back
-	backendTimeout = 30 * time.Second // actual time, not simulated; for real backends
+	group          = "g"              // name of the only group in a scenario
+	throttle       = 2 * time.Second  // pause that a throttling backend asks for
+	writeTimeout   = 10 * time.Second // simulated time until a hanging write is abandoned
+	backendTimeout = 30 * time.Second // wall-clock limit for a real backend
 )
 
-// world is the simulated environment of journald: the clock, the journal, the
-// instances and the targets.
+// world is a deterministic simulation of everything around the projector: the
+// clock, the journal, the candidates' heartbeats, and the targets in which
+// leaders are published. Each instance of journald in it runs the real
+// [projector.Core].
+//
+// It is a discrete-event simulation. After each step of the scenario,
+// runUntilIdle polls the instances until none has work left, while the clock
+// stands still. Only advance moves the clock, from one deadline to the next.
+//
+// A push runs on its own goroutine, because it may have to hang in the middle
+// of an adapter's code. Before it writes, it passes a gate (gateWrite), where
+// the scenario can fail or suspend it. The world waits until the push has ended
+// or is suspended, so the goroutines take turns and need no lock.
 type world struct {
 	ctx                context.Context
 	scenario           *Scenario
@@ -37,33 +48,34 @@ type world struct {
 	onRecord           func(*journal.Record)
 	skipSlowInvariants bool
 
-	view     *view.View // view of all records
-	restored *view.View // the same view, but restored from a snapshot before each step
-	verdicts []view.Result
+	view     *view.View    // view of all records
+	restored *view.View    // the same view, but restored from a snapshot before each step
+	verdicts []view.Result // verdicts[i] is the result of applying log[i]
 
 	objects   map[string]*object
 	instances []*instance
-	results   chan pushResult // of running pushes
-	started   int             // number of instances
+	results   chan pushResult // receives the result of every push
+	started   int             // number of instances started so far
 	takeovers int
 
 	heartbeats    *heartbeatBucket
 	sessions      *sessions
-	observeAgain  []*object       // guarded objects to observe again, because journald has taken their lock
+	observeAgain  []*object       // objects to report, since journald took their lock
 	silentHolders map[string]bool // holders of locks that the scenario has made silent
-	awaitsGrant   string          // component with a managed term that has just ended, so the next record must be a grant
+	awaitsGrant   string          // component that the next record must grant, if any
 
-	writeAttempts int               // number of writes that reached a target since the last expect step
+	writeAttempts int               // writes attempted since the last expect step
 	fileEvents    []int             // records of the events in the file, as indexes in log
-	lastFileEvent int               // newest record of an event in the file, as an index in log; repeated events count too
+	lastFileEvent int               // index in log of the last sent or redelivered event, or -1
 	epochs        map[string]uint64 // highest epoch of each component
-	withdrawn     map[string]bool   // components whose leader info was withdrawn at least once
+	withdrawn     map[string]bool   // components that had a withdrawal at any time
 	violations    []error           // violated invariants
-	skippedChecks map[string]int    // number of checks that were skipped since the last one, by kind
-	lastExpect    int               // first record after the last expect step, as an index in log
+	skippedChecks map[string]int    // see countCheck
+	lastExpect    int               // length of log at the last expect step
 }
 
-// object is a target of the scenario.
+// object is a target of the scenario, with the faults that are injected into
+// it.
 type object struct {
 	name             string
 	backend          Object
@@ -72,7 +84,7 @@ type object struct {
 	lock             lock     // lock on a guarded object
 	watchStopped     bool
 	holdsWrites      bool
-	fault            *fault // nil: writes succeed
+	fault            *fault // if nil, writes succeed
 	heldWrites       []*heldWrite
 }
 
@@ -97,15 +109,15 @@ type heldWrite struct {
 type instance struct {
 	name           string
 	core           *projector.Core
-	read           int // number of records that it has applied
+	applied        int // number of records that it has applied
 	dead           bool
 	freezesNext    bool // it freezes at its next write, or when a write is refused
 	frozen         bool
 	pushes         map[projector.Object]*runningPush
-	wake           time.Time
-	timeout        time.Time // wake without the checks of leases
+	wake           time.Time // Work.Wake of the last poll
+	timeout        time.Time // Work.Timeout of the last poll
 	targets        map[string]projector.Target
-	seenHeartbeats map[string]uint64 // revision of each candidate's heartbeat that the instance has seen
+	seenHeartbeats map[string]uint64 // last delivered revision, by candidate
 }
 
 // runningPush is a push that has not ended.
@@ -116,7 +128,7 @@ type runningPush struct {
 	cancel   context.CancelCauseFunc
 	paused   chan struct{} // receives a value when the push waits at its gate
 	resumed  chan struct{} // closed when the instance continues
-	timeout  time.Time     // time at which the caller stops waiting for a write that is held back
+	timeout  time.Time     // deadline of a held write, or zero
 }
 
 // pushResult is the result of a push.
@@ -126,21 +138,39 @@ type pushResult struct {
 	err     error
 }
 
+// newWorld opens the scenario's targets and starts the first instance. The
+// caller must close the world.
 func newWorld(ctx context.Context, s *Scenario, o Options) (*world, error) {
 	w := &world{
-		ctx: ctx, scenario: s, now: time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC), ids: map[string]uint64{}, journalOutput: o.Journal,
-		onRecord: o.Record, skipSlowInvariants: o.Quick,
-		view: view.New(), restored: view.New(), objects: map[string]*object{}, results: make(chan pushResult), lastFileEvent: -1,
-		epochs: map[string]uint64{}, withdrawn: map[string]bool{}, skippedChecks: map[string]int{},
-		heartbeats: newHeartbeatBucket(), sessions: newSessions(), silentHolders: map[string]bool{},
+		ctx:                ctx,
+		scenario:           s,
+		now:                time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC),
+		ids:                map[string]uint64{},
+		journalOutput:      o.Journal,
+		onRecord:           o.Record,
+		skipSlowInvariants: o.Quick,
+		view:               view.New(),
+		restored:           view.New(),
+		objects:            map[string]*object{},
+		results:            make(chan pushResult),
+		lastFileEvent:      -1,
+		epochs:             map[string]uint64{},
+		withdrawn:          map[string]bool{},
+		skippedChecks:      map[string]int{},
+		heartbeats:         newHeartbeatBucket(),
+		sessions:           newSessions(),
+		silentHolders:      map[string]bool{},
 	}
+
 	for _, spec := range s.targets() {
 		opened, err := o.Backend.Open(ctx, group, spec)
 		if err != nil {
-			return nil, errors.Join(fmt.Errorf("make the object of target %s: %w", spec.Name, err), w.close())
+			err = fmt.Errorf("make the object of target %s: %w", spec.Name, err)
+			return nil, errors.Join(err, w.close())
 		}
 		w.objects[spec.Name] = &object{name: spec.Name, backend: opened}
 	}
+
 	if err := w.startInstance(); err != nil {
 		return nil, errors.Join(err, w.close())
 	}
@@ -150,10 +180,13 @@ func newWorld(ctx context.Context, s *Scenario, o Options) (*world, error) {
 // startInstance starts another instance of journald, which takes over.
 func (w *world) startInstance() error {
 	i := &instance{
-		name: fmt.Sprintf("journald-%d", w.started), pushes: map[projector.Object]*runningPush{},
-		targets: map[string]projector.Target{}, seenHeartbeats: map[string]uint64{},
+		name:           fmt.Sprintf("journald-%d", w.started),
+		pushes:         map[projector.Object]*runningPush{},
+		targets:        map[string]projector.Target{},
+		seenHeartbeats: map[string]uint64{},
 	}
 	w.started++
+
 	for name, o := range w.objects {
 		target, err := o.backend.Target()
 		if err != nil {
@@ -162,17 +195,23 @@ func (w *world) startInstance() error {
 		i.targets[name] = target
 		o.perComponent = target.PerComponent()
 	}
+
 	i.core = projector.NewCore(projector.Options{
-		Instance: i.name, Random: rand.New(rand.NewPCG(1, uint64(w.started))),
-		Settings: projector.Settings{Defaults: w.scenario.policy, Groups: map[string]projector.Group{
-			group: {Policy: w.scenario.policy, Targets: w.scenario.targets()},
-		}},
+		Instance: i.name,
+		Random:   rand.New(rand.NewPCG(1, uint64(w.started))),
+		Settings: projector.Settings{
+			Defaults: w.scenario.policy,
+			Groups: map[string]projector.Group{
+				group: {Policy: w.scenario.policy, Targets: w.scenario.targets()},
+			},
+		},
 		PerComponent: func(_ string, spec journal.Target) bool {
 			o := w.objects[spec.Name]
 			return o != nil && o.perComponent
 		},
 	})
 	i.core.HeartbeatWatchStarted()
+
 	w.instances = append(w.instances, i)
 	return w.takeOver(i)
 }
@@ -181,8 +220,11 @@ func (w *world) startInstance() error {
 func (w *world) takeOver(i *instance) error {
 	w.takeovers++
 	sequence, err := w.appendEvent(journal.Event{
-		ID: fmt.Sprintf("takeover-%d", w.takeovers), Source: "projector/" + i.name, Group: "_", Time: w.now,
-		Data: &journal.Takeover{Instance: i.name, Rules: view.Rules},
+		ID:     fmt.Sprintf("takeover-%d", w.takeovers),
+		Source: "projector/" + i.name,
+		Group:  "_",
+		Time:   w.now,
+		Data:   &journal.Takeover{Instance: i.name, Rules: view.Rules},
 	})
 	if err != nil {
 		return err
@@ -202,8 +244,8 @@ func (w *world) activeInstance() *instance {
 	return nil
 }
 
-// appendEvent appends an event, unless the journal already has one with its id
-// from a projector.
+// appendEvent appends an event and returns its sequence. A projector's events
+// are deduplicated by ID: a repeated one returns the sequence of the first.
 func (w *world) appendEvent(e journal.Event) (uint64, error) {
 	if err := e.Validate(); err != nil {
 		return 0, fmt.Errorf("the %s is not a valid event: %w", e.Data.Kind(), err)
@@ -212,6 +254,7 @@ func (w *world) appendEvent(e journal.Event) (uint64, error) {
 	if err != nil {
 		return 0, err
 	}
+
 	if first, ok := w.ids[e.MessageID()]; ok {
 		return first, nil
 	}
@@ -228,10 +271,12 @@ func (w *world) appendRaw(subject string, raw []byte) uint64 {
 	r := journal.NewRecord(uint64(len(w.log))+1, w.now, subject, raw)
 	w.log = append(w.log, r)
 	w.changedAt = w.now
+
 	result := w.view.Apply(&r)
 	w.verdicts = append(w.verdicts, result)
 	w.checkRecord(&r, result)
 	w.checkElection(&r, result)
+
 	if w.onRecord != nil {
 		w.onRecord(&r)
 	}
@@ -243,7 +288,8 @@ func (w *world) appendRaw(subject string, raw []byte) uint64 {
 
 // runUntilIdle runs all instances until none has any work left at this time.
 func (w *world) runUntilIdle() error {
-	for range 100_000 {
+	const maxRounds = 100_000 // turns a livelock into an error
+	for range maxRounds {
 		if err := context.Cause(w.ctx); err != nil {
 			return err
 		}
@@ -255,6 +301,8 @@ func (w *world) runUntilIdle() error {
 	return errors.New("the world does not come to rest: something is decided or written without end")
 }
 
+// runOnce delivers pending observations and gives each running instance one
+// turn. It reports whether anything happened.
 func (w *world) runOnce() (bool, error) {
 	busy := len(w.observeAgain) > 0
 	for _, o := range w.observeAgain {
@@ -265,6 +313,7 @@ func (w *world) runOnce() (bool, error) {
 		}
 	}
 	w.observeAgain = nil
+
 	for _, i := range w.instances {
 		if i.dead || i.frozen {
 			continue
@@ -281,12 +330,15 @@ func (w *world) runOnce() (bool, error) {
 // runInstance passes new records and heartbeats to an instance, and does the
 // work that it asks for.
 func (w *world) runInstance(i *instance) (bool, error) {
-	busy := w.deliverHeartbeats(i) || i.read < len(w.log)
-	for ; i.read < len(w.log); i.read++ {
-		i.core.Apply(&w.log[i.read])
+	busy := w.deliverHeartbeats(i) || i.applied < len(w.log)
+	for ; i.applied < len(w.log); i.applied++ {
+		i.core.Apply(&w.log[i.applied])
 	}
+
 	work := i.core.Poll(w.now, w.monotonic())
-	i.wake, i.timeout = work.Wake, work.Timeout
+	i.wake = work.Wake
+	i.timeout = work.Timeout
+
 	for _, b := range work.Batches {
 		var last uint64
 		for _, e := range b.Events {
@@ -309,8 +361,10 @@ func (w *world) runInstance(i *instance) (bool, error) {
 			return false, err
 		}
 	}
+
 	if len(work.Batches) > 0 || len(work.Pushes) > 0 || len(work.Expiries) > 0 || work.Barrier {
-		busy, w.changedAt = true, w.now
+		busy = true
+		w.changedAt = w.now
 	}
 	return busy, nil
 }
@@ -318,19 +372,30 @@ func (w *world) runInstance(i *instance) (bool, error) {
 // startPush starts a push. It returns when the push has ended, or waits at its
 // gate.
 func (w *world) startPush(i *instance, p projector.Push) error {
-	run := &runningPush{instance: i, object: w.objects[p.Object.Target], push: p, paused: make(chan struct{}, 1), resumed: make(chan struct{})}
+	run := &runningPush{
+		instance: i,
+		object:   w.objects[p.Object.Target],
+		push:     p,
+		paused:   make(chan struct{}, 1),
+		resumed:  make(chan struct{}),
+	}
 	i.pushes[p.Object] = run
+
 	ctx, cancel := context.WithCancelCause(w.ctx)
 	run.cancel = cancel
-	ctx = context.WithValue(ctx, gateKey{}, gate(func(ctx context.Context, write func(context.Context) error) error {
+	var pushGate gate = func(ctx context.Context, write func(context.Context) error) error {
 		return w.gateWrite(ctx, run, write)
-	}))
+	}
+	ctx = context.WithValue(ctx, gateKey{}, pushGate)
+
 	go func() {
 		receipt, err := i.targets[p.Object.Target].Push(ctx, p.Document)
-		if errors.Is(err, projector.ErrSuperseded) { // the push has only read the object
+		if errors.Is(err, projector.ErrSuperseded) {
+			// A refused push never reaches the gate, so an instance that is
+			// about to freeze does so here.
 			err = cmp.Or(w.awaitThaw(ctx, run), err)
 		}
-		w.results <- pushResult{run, receipt, err}
+		w.results <- pushResult{push: run, receipt: receipt, err: err}
 	}()
 	return w.awaitPush(run)
 }
@@ -339,13 +404,14 @@ func (w *world) startPush(i *instance, p projector.Push) error {
 func (w *world) awaitPush(run *runningPush) error {
 	limit := time.NewTimer(backendTimeout)
 	defer limit.Stop()
+
 	for {
 		select {
 		case <-run.paused:
 			return nil
-		case a := <-w.results:
-			w.finishPush(a)
-			if a.push == run {
+		case result := <-w.results:
+			w.finishPush(result)
+			if result.push == run {
 				return nil
 			}
 		case <-limit.C:
@@ -357,15 +423,16 @@ func (w *world) awaitPush(run *runningPush) error {
 }
 
 // finishPush passes the result of a push to its instance.
-func (w *world) finishPush(a pushResult) {
+func (w *world) finishPush(result pushResult) {
 	w.changedAt = w.now
-	i := a.push.instance
-	if i.pushes[a.push.push.Object] == a.push {
-		delete(i.pushes, a.push.push.Object)
+	run := result.push
+	i := run.instance
+	if i.pushes[run.push.Object] == run {
+		delete(i.pushes, run.push.Object)
 	}
-	a.push.cancel(nil)
+	run.cancel(nil)
 	if !i.dead {
-		i.core.Pushed(a.push.push, a.receipt, a.err, w.now)
+		i.core.Pushed(run.push, result.receipt, result.err, w.now)
 	}
 }
 
@@ -375,7 +442,9 @@ func (w *world) awaitThaw(ctx context.Context, run *runningPush) error {
 	if !i.freezesNext && !i.frozen {
 		return nil
 	}
-	i.freezesNext, i.frozen = false, true
+
+	i.freezesNext = false
+	i.frozen = true
 	run.paused <- struct{}{}
 	select {
 	case <-run.resumed:
@@ -386,47 +455,57 @@ func (w *world) awaitThaw(ctx context.Context, run *runningPush) error {
 }
 
 // gateWrite decides the outcome of a write, according to the scenario.
-func (w *world) gateWrite(ctx context.Context, run *runningPush, write func(context.Context) error) error {
+func (w *world) gateWrite(
+	ctx context.Context, run *runningPush, write func(context.Context) error,
+) error {
 	if err := w.awaitThaw(ctx, run); err != nil {
 		return err
 	}
+
 	w.writeAttempts++
 	o := run.object
 	if o.holdsWrites {
 		return w.holdWrite(ctx, run, write)
 	}
+
 	f := o.fault
 	if f == nil || f.failures[run.push.Object] >= f.writesToFail {
 		o.fault = nil
 		return w.applyWrite(o, run.push.Document, write)
 	}
+
 	f.failures[run.push.Object]++
 	if f.reachesTarget {
 		if err := w.applyWrite(o, run.push.Document, write); err != nil {
 			return err
 		}
 	}
-	return &InjectedError{f.errorName}
+	return &InjectedError{Word: f.errorName}
 }
 
 // holdWrite delays a write until the scenario releases it, or its caller stops
 // waiting.
-func (w *world) holdWrite(ctx context.Context, run *runningPush, write func(context.Context) error) error {
+func (w *world) holdWrite(
+	ctx context.Context, run *runningPush, write func(context.Context) error,
+) error {
 	h := &heldWrite{write: write, done: make(chan error, 1), push: run}
 	run.object.heldWrites = append(run.object.heldWrites, h)
 	run.timeout = w.now.Add(writeTimeout)
+
 	run.paused <- struct{}{}
 	select {
 	case err := <-h.done:
 		return err
 	case <-ctx.Done():
 		h.abandoned = true
-		return &InjectedError{"timeout"}
+		return &InjectedError{Word: "timeout"}
 	}
 }
 
 // applyWrite carries out a write, and checks the invariants for writes.
-func (w *world) applyWrite(o *object, doc *projector.Document, write func(context.Context) error) error {
+func (w *world) applyWrite(
+	o *object, doc *projector.Document, write func(context.Context) error,
+) error {
 	before, err := o.backend.Show(w.ctx, doc.Component)
 	if err != nil {
 		return err
@@ -437,9 +516,11 @@ func (w *world) applyWrite(o *object, doc *projector.Document, write func(contex
 		return errors.Join(err, showErr)
 	}
 	w.checkWrite(o, doc, before, after)
+
+	// journald has taken the lock to force an election, and will not renew it.
 	if doc.Reelect != "" && after.Holder != before.Holder {
 		w.setLockHolder(o, after.Holder)
-		w.silentHolders[after.Holder] = true // this write does not renew the lock
+		w.silentHolders[after.Holder] = true
 		w.observeAgain = append(w.observeAgain, o)
 	}
 	return err
@@ -449,7 +530,7 @@ func (w *world) applyWrite(o *object, doc *projector.Document, write func(contex
 // time.
 func (w *world) advance(d time.Duration) error {
 	end := w.now.Add(d)
-	w.changedAt = w.now // by the steps before
+	w.changedAt = w.now // the preceding steps count as a change
 	for {
 		if err := w.runUntilIdle(); err != nil {
 			return err
@@ -457,24 +538,27 @@ func (w *world) advance(d time.Duration) error {
 		if w.skipRenewals(end) {
 			continue
 		}
-		at, run := w.nextEvent()
+
+		at, timedOut := w.nextEvent()
 		w.checkLeases()
 		if at.IsZero() || at.After(end) {
 			break
 		}
+
 		w.now = maxTime(w.now, at)
 		w.renewDueHeartbeats()
 		if err := w.updateLocks(); err != nil {
 			return err
 		}
-		if run != nil {
-			run.timeout = time.Time{}
-			run.cancel(errors.New("no answer within 10s"))
-			if err := w.awaitPush(run); err != nil {
+		if timedOut != nil {
+			timedOut.timeout = time.Time{}
+			timedOut.cancel(errors.New("no answer within 10s"))
+			if err := w.awaitPush(timedOut); err != nil {
 				return err
 			}
 		}
 	}
+
 	w.now = end
 	return w.runUntilIdle()
 }
@@ -483,23 +567,31 @@ func (w *world) advance(d time.Duration) error {
 // timeout of a push, it also returns the push.
 func (w *world) nextEvent() (at time.Time, run *runningPush) {
 	at = w.nextHeartbeat()
-	if renewal := w.nextLockChange(); !renewal.IsZero() && (at.IsZero() || renewal.Before(at)) {
+	if renewal := w.nextLockChange(); isSooner(renewal, at) {
 		at = renewal
 	}
+
 	for _, i := range w.instances {
 		if i.dead || i.frozen {
 			continue
 		}
-		if !i.wake.IsZero() && (at.IsZero() || i.wake.Before(at)) {
-			at, run = maxTime(i.wake, w.now.Add(1)), nil
+		if isSooner(i.wake, at) {
+			// The clock must move even if the instance asks for a past time.
+			at, run = maxTime(i.wake, w.now.Add(time.Nanosecond)), nil
 		}
 		for _, key := range slices.SortedFunc(maps.Keys(i.pushes), compareObjects) {
-			if p := i.pushes[key]; !p.timeout.IsZero() && (at.IsZero() || p.timeout.Before(at)) {
+			if p := i.pushes[key]; isSooner(p.timeout, at) {
 				at, run = p.timeout, p
 			}
 		}
 	}
 	return at, run
+}
+
+// isSooner reports whether deadline a comes before b. The zero time means
+// never.
+func isSooner(a, b time.Time) bool {
+	return !a.IsZero() && (b.IsZero() || a.Before(b))
 }
 
 func compareObjects(a, b projector.Object) int {
@@ -518,6 +610,7 @@ func (w *world) close() error {
 	for _, i := range w.instances {
 		w.killInstance(i)
 	}
+
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(w.ctx), backendTimeout)
 	defer cancel()
 	var errs []error
@@ -534,11 +627,12 @@ func (w *world) killInstance(i *instance) {
 		return
 	}
 	i.dead = true
+
 	for _, run := range i.pushes {
 		run.cancel(errors.New("the instance is dead"))
-		for a := range w.results {
-			w.finishPush(a)
-			if a.push == run {
+		for result := range w.results {
+			w.finishPush(result)
+			if result.push == run {
 				break
 			}
 		}
