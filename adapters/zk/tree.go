@@ -13,10 +13,6 @@ import (
 	"github.com/leadership-journal/journald/internal/znode"
 )
 
-// containerOwner is the ephemeralOwner that marks a container: a node that
-// ZooKeeper deletes when its last child is gone.
-const containerOwner = -1 << 63
-
 // WatchTree reports all nodes below root, and then their changes. Changes of a
 // node in quick succession may be merged. Nodes that the client may not read
 // are skipped.
@@ -183,17 +179,11 @@ func (w *treeWatch) update(name string, n *treeNode, changed map[string]*znode.N
 		Data:      n.data.node.data,
 		Created:   n.data.node.createdZxid,
 		CreatedAt: n.data.node.createdAt,
+		Session:   n.data.node.owner,
 	}
-	switch owner := n.data.node.owner; owner {
-	case 0: // persistent
-	case containerOwner:
-		next.Container = true
-	default: // ephemeral, so it can't have children
-		next.Session = owner
-		if n.children != nil {
-			w.client.removeWatch(n.children)
-			n.children = nil
-		}
+	if next.Session != 0 && n.children != nil { // an ephemeral node can't have children
+		w.client.removeWatch(n.children)
+		n.children = nil
 	}
 
 	if n.children != nil && n.children.childList != nil {

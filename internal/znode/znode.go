@@ -7,7 +7,6 @@ import "time"
 type Node struct {
 	Data         []byte
 	Session      int64     // session that owns an ephemeral node; 0 for other nodes
-	Container    bool      // ZooKeeper deletes the node when it has become empty
 	Created      uint64    // ID of the transaction (zxid) that created the node
 	CreatedAt    time.Time // time of the creation
 	ChildChanges int32     // number of creations and deletions of children

@@ -76,7 +76,7 @@ func TestElections(t *testing.T) {
 	proxy.Cut()
 	c := newParticipant(t)
 	require.NoError(t, c.Delete(selector, -1))
-	c.join(root+"/selector", "lock-", "c")
+	c.join(root+"/selector", "__lock__", "c") // as kazoo does
 	proxy.Resume()
 	j.AwaitLeader("zookeeper", "selector", "c")
 

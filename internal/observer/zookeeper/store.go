@@ -4,7 +4,9 @@ import (
 	"context"
 	"fmt"
 	"hash/fnv"
+	"path"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/leadership-journal/journald/internal/observer/keys"
@@ -38,7 +40,16 @@ func NewStore(connect func(context.Context) (Client, error), root string) *Store
 type tree struct {
 	nodes       map[string]*znode.Node
 	fingerprint uint64 // sum of the hashes of all nodes
+
+	// persistent has the elections that ZooKeeper never deletes by itself, so
+	// that a deletion is deliberate. It does delete an empty container, and
+	// clients can't tell one from a persistent node. So the recipe decides:
+	// Curator creates containers, and kazoo persistent nodes.
+	persistent map[string]bool
 }
+
+// kazooMark is part of the name of a candidate's node in a lock of kazoo.
+const kazooMark = "__lock__"
 
 // Watch implements [keys.Store]. ZooKeeper keeps no history, so it always
 // begins with the current nodes.
@@ -49,7 +60,7 @@ func (s *Store) Watch(ctx context.Context, _ string, report func(*keys.Report) e
 	}
 	defer client.Close()
 
-	t := &tree{nodes: map[string]*znode.Node{}}
+	t := &tree{nodes: map[string]*znode.Node{}, persistent: map[string]bool{}}
 	return client.WatchTree(ctx, s.root, keys.ReportInterval/2, func(c *znode.Change) error {
 		return report(t.apply(c))
 	})
@@ -61,19 +72,20 @@ func (t *tree) apply(c *znode.Change) *keys.Report {
 	for name, next := range c.Nodes {
 		if last := t.nodes[name]; last != nil {
 			t.fingerprint -= hash(name, last)
-
-			// ZooKeeper deletes ephemeral nodes and empty containers by itself.
-			// Only the deletion of a persistent node removes an election.
-			isPersistent := last.Session == 0 && !last.Container
-			if next == nil && isPersistent {
-				r.Removed = append(r.Removed, name)
-			}
 		}
 
 		if next == nil {
+			if t.persistent[name] {
+				r.Removed = append(r.Removed, name)
+				delete(t.persistent, name)
+			}
 			delete(t.nodes, name)
 			r.Changed[name] = nil
 			continue
+		}
+
+		if strings.Contains(path.Base(name), kazooMark) {
+			t.persistent[path.Dir(name)] = true
 		}
 		t.nodes[name] = next
 		t.fingerprint += hash(name, next)
