@@ -86,12 +86,14 @@ func (c *contact) markMissed() {
 	c.caughtUp = false
 }
 
-// watchFailed notes a failure, and reports whether a watch was open until then.
-func (c *contact) watchFailed(err error, t kubeclient.Timeouts) (wasOpen bool) {
+// watchFailed notes a failure, and reports whether it ended a watch that had
+// been open for at least acceptedAfter.
+func (c *contact) watchFailed(err error, t kubeclient.Timeouts) (wasStable bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 
-	wasOpen = !c.openedAt.IsZero()
+	wasOpen := !c.openedAt.IsZero()
+	wasStable = wasOpen && time.Since(c.openedAt) >= acceptedAfter
 	if wasOpen && c.lostAt.IsZero() {
 		c.lostAt = time.Now()
 		if isSilent(err) {
@@ -104,7 +106,7 @@ func (c *contact) watchFailed(err error, t kubeclient.Timeouts) (wasOpen bool) {
 		}
 	}
 	c.openedAt = time.Time{}
-	return wasOpen
+	return wasStable
 }
 
 // isSilent reports whether a connection failed because nothing arrived.

@@ -87,8 +87,8 @@ func (f *feed) run(ctx context.Context) {
 				return
 			}
 			f.logFailure(ctx, err, wait)
-			wasOpen := f.contact.watchFailed(err, f.source.timeouts)
-			if wasOpen {
+			wasStable := f.contact.watchFailed(err, f.source.timeouts)
+			if wasStable {
 				break // reset the backoff
 			}
 		}
@@ -115,16 +115,21 @@ func (f *feed) logFailure(ctx context.Context, err error, wait time.Duration) {
 // returns the first error.
 func (f *feed) follow(ctx context.Context) error {
 	for {
+		needsList := f.revision == 0
 		if err := f.load(ctx); err != nil {
 			return err
 		}
 
+		start := time.Now()
 		err := f.watch(ctx)
 		switch {
 		case isRevisionGone(err):
 			f.source.logger.DebugContext(ctx, "the API server does not have the last changes any more",
 				"objects", f.query.String())
 			f.revision = 0
+			if needsList && time.Since(start) < acceptedAfter {
+				return err // even a new list was too old, so back off
+			}
 		case err != nil:
 			return err
 		}
