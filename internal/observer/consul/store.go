@@ -91,6 +91,11 @@ func (s *Store) Watch(ctx context.Context, _ string, report func(*keys.Report) e
 // key converts a Consul key. The value names the leader, so a held key without
 // a value gets the name of its session's node.
 func (s *Store) key(ctx context.Context, k *keyValue) *keys.Key {
+	// A plain write can reset the LockIndex of a key that is still held.
+	if k.LockIndex == 0 && k.Session == "" {
+		return &keys.Key{Value: k.Value} // not a lock
+	}
+
 	value := k.Value
 	if len(value) == 0 && k.Session != "" {
 		value = []byte(s.node(ctx, k.Session))
