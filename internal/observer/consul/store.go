@@ -77,6 +77,7 @@ func (s *Store) Watch(ctx context.Context, _ string, report func(*keys.Report) e
 		r := &keys.Report{Revision: next, Changed: map[string]*keys.Key{}}
 		if next != index {
 			r.Complete = true
+			s.pruneNodes(all)
 			for i := range all {
 				r.Changed[strings.TrimPrefix(all[i].Key, s.prefix)] = s.key(ctx, &all[i])
 			}
@@ -119,6 +120,17 @@ func (s *Store) node(ctx context.Context, session string) string {
 	}
 	s.nodes[session] = found[0].Node
 	return found[0].Node
+}
+
+// pruneNodes drops the cached nodes of sessions that hold none of the keys.
+func (s *Store) pruneNodes(all []keyValue) {
+	kept := map[string]string{}
+	for i := range all {
+		if node, known := s.nodes[all[i].Session]; known {
+			kept[all[i].Session] = node
+		}
+	}
+	s.nodes = kept
 }
 
 // get decodes the response to a GET request into target, and returns its index.
