@@ -47,6 +47,10 @@ func (k *Candidate) validate(name string) error {
 	if k == nil || k.Name != name || !hasNoNil(k.Checks) || slices.Contains(k.Components, "") {
 		return errIncomplete
 	}
+	// A join names at least one component.
+	if k.Joined != 0 && len(k.Components) == 0 {
+		return errIncomplete
+	}
 	for i := range k.Early {
 		if !hasNoNil(k.Early[i].Checks) {
 			return errIncomplete
