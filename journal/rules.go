@@ -136,6 +136,7 @@ func (d *Withdraw) validate(c *checker) {
 	c.optionalName("session", d.Session)
 	c.singleLine("actor", d.Actor, 0, maxNameLength)
 	c.reason(d.Reason, required)
+	d.Decision.validate(c)
 }
 
 func (d *Retry) validate(c *checker) {
@@ -366,6 +367,8 @@ func DecisionOf(d Data) (decision *Decision, decides bool) {
 	case *Grant:
 		return d.Decision, true
 	case *Revoke:
+		return d.Decision, true
+	case *Withdraw:
 		return d.Decision, true
 	case *Include:
 		return d.Decision, true

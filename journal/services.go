@@ -102,6 +102,7 @@ type Withdraw struct {
 	Session string `json:"session,omitzero"`
 	Actor   string `json:"actor,omitzero"`
 	Reason  string `json:"reason"`
+	*Decision
 	unknownMembers
 }
 

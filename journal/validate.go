@@ -86,12 +86,14 @@ func (c *checker) sourceMayPublish(e *Event) {
 	}
 
 	// In kinds that can carry a Decision, it must be present exactly if the
-	// projector is the source.
+	// projector is the source. Only a withdrawal may lack it, as it does in
+	// older journals.
+	_, isOptional := e.Data.(*Withdraw)
 	decision, decides := DecisionOf(e.Data)
 	if decision != nil && !fromProjector {
 		c.fail("source", "of an event with a basis is projector/<instance>, not "+quote(e.Source))
 	}
-	if decides && decision == nil && fromProjector {
+	if decides && decision == nil && fromProjector && !isOptional {
 		c.fail("data.basis", "is missing; a projector says what its "+e.Data.Kind()+" was decided on")
 	}
 }

@@ -550,6 +550,9 @@ func setDecision(data journal.Data, d journal.Decision) string {
 	case *journal.Revoke:
 		e.Decision = &d
 		return e.Session
+	case *journal.Withdraw:
+		e.Decision = &d
+		return e.Session
 	case *journal.Include:
 		e.Decision = &d
 		return e.Candidate

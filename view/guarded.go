@@ -123,8 +123,9 @@ func (d *decider) systemStopped() {
 			return
 		case t.Entry == nil && d.component.Leader() != nil:
 			d.data = []journal.Data{&journal.Withdraw{
-				Session: d.component.Leader().Session,
-				Reason:  "the system has removed its entry and ended the term",
+				Session:  d.component.Leader().Session,
+				Reason:   "the system has removed its entry and ended the term",
+				Decision: &journal.Decision{},
 			}}
 			return
 		}

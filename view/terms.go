@@ -483,6 +483,10 @@ func (c *Component) removeOverlap(session string) {
 // withdraw handles a withdrawal: the targets must show no leader (rule
 // Withdraw).
 func (f *fold) withdraw(d *journal.Withdraw) Result {
+	if why := f.voidReasonIfDecision(d.Decision); why != "" {
+		return f.result(Void, why)
+	}
+
 	c := f.component
 	isPublished := c.Leader() != nil && c.Leader().Session == d.Session
 	isOpen := c.Term != nil && c.Term.Session == d.Session

@@ -220,6 +220,8 @@ func isSameDecision(want, got *journal.Event) bool {
 	case *journal.Revoke:
 		d := got.Data.(*journal.Revoke)
 		return d.Session == w.Session && d.Reason == w.Reason
+	case *journal.Withdraw:
+		return got.Data.(*journal.Withdraw).Session == w.Session
 	case *journal.Include:
 		return got.Data.(*journal.Include).Candidate == w.Candidate
 	}

@@ -204,6 +204,14 @@ func (s *simulation) adaptRecord(r *journal.Record, applied bool) (*journal.Reco
 		return omitDecisions(d.Decision, r), nil
 	case *journal.Resume:
 		return omitDecisions(d.Decision, r), nil
+	case *journal.Withdraw:
+		if d.Decision != nil && !applied {
+			return nil, nil
+		}
+		// The recorded basis does not fit the simulated version of the group.
+		unconditional := *d
+		unconditional.Decision = nil
+		return copyWithData(r, &unconditional), nil
 	case *journal.Grant:
 		return s.adaptElection(r, g, d.Decision, applied), nil
 	case *journal.Revoke:
