@@ -16,6 +16,7 @@ import (
 	"net/url"
 	"os"
 	"strconv"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -166,10 +167,11 @@ func (s *Server) Start(ctx context.Context) error {
 	if err := os.MkdirAll(s.opts.Dir, 0o750); err != nil {
 		return fmt.Errorf("make the data directory: %w", err)
 	}
-	var err error
-	if s.unlock, err = lockDir(s.opts.Dir); err != nil {
+	unlock, err := lockDir(s.opts.Dir)
+	if err != nil {
 		return err
 	}
+	s.unlock = sync.OnceValue(unlock) // Shutdown may be called again
 	if s.opts.Check != nil {
 		if err := s.opts.Check(ctx); err != nil {
 			return err
@@ -281,32 +283,28 @@ func (s *Server) serverOptions() *server.Options {
 }
 
 // Shutdown stops the server and unlocks the data directory. It waits until ctx
-// ends. After that the server may still be running for a while.
+// ends. After that the server may still be running for a while, and the
+// directory stays locked until it has stopped.
 func (s *Server) Shutdown(ctx context.Context) error {
-	err := s.stop(ctx)
-	if s.unlock != nil {
-		err = errors.Join(err, s.unlock())
-	}
-	return err
-}
-
-func (s *Server) stop(ctx context.Context) error {
 	if s.auth != nil {
 		s.auth.stop()
 	}
-	if s.server == nil {
+	if s.unlock == nil {
 		return nil
 	}
+	if s.server == nil {
+		return s.unlock()
+	}
 
-	stopped := make(chan struct{})
+	stopped := make(chan error, 1)
 	go func() {
 		s.server.Shutdown()
 		s.server.WaitForShutdown()
-		close(stopped)
+		stopped <- s.unlock()
 	}()
 	select {
-	case <-stopped:
-		return nil
+	case err := <-stopped:
+		return err
 	case <-ctx.Done():
 		return fmt.Errorf("wait for the embedded server to shut down: %w", ctx.Err())
 	}
