@@ -253,11 +253,19 @@ const (
 // lead ends the term.
 func (a *Agent) lead(ctx context.Context, t *candidate.Term) error {
 	// Readiness is reported in the background, so that an unreachable journal
-	// doesn't delay the hooks.
+	// doesn't delay the hooks. Each report waits for the previous one, because
+	// the last one in the journal counts.
 	var reports sync.WaitGroup
 	defer reports.Wait()
+	var lastDone chan struct{}
 	reportReady := func(ready bool, reason string) {
+		previousDone, done := lastDone, make(chan struct{})
+		lastDone = done
 		reports.Go(func() {
+			defer close(done)
+			if previousDone != nil {
+				<-previousDone
+			}
 			if err := t.Ready(ctx, ready, reason); err != nil && ctx.Err() == nil {
 				a.logger.Error("the leader's readiness could not be reported to the journal",
 					"component", t.Component, "error", err)
