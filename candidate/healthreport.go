@@ -152,8 +152,9 @@ func (r *healthReporter) noteOutage() {
 // waits for the journal.
 func (r *healthReporter) handleResult(result health.Result) {
 	c := r.candidate
-	c.holdDown.setPassing(r.runner.Passing())
-	if result.Pass {
+	allPass := r.runner.Passing()
+	c.holdDown.setPassing(allPass)
+	if allPass {
 		c.lease.setPassingRun(result.Run)
 	}
 
