@@ -253,7 +253,7 @@ func TestWrongVariablesAndFlags(t *testing.T) {
 func TestSecretsAreHidden(t *testing.T) {
 	e, err := load(t, "nats: {url: 'nats://me:pa@ss@a:4222,b:4222,tok@c:1', maxBytes: 1GiB}\n")
 	require.NoError(t, err)
-	require.Equal(t, "nats://***@a:4222,b:4222,***@c:1", origins(e)["nats.url"].Value)
+	require.Equal(t, "nats://***@a:4222,***,***@c:1", origins(e)["nats.url"].Value)
 	require.False(t, e.NATS.Embedded)
 }
 

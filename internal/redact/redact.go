@@ -67,7 +67,9 @@ func Servers(list string) string { return hideServers(list, false) }
 func hideServers(list string, hideQueries bool) string {
 	var hidden []string
 	inQuery := false
-	for entry := range strings.SplitSeq(list, ",") {
+	entries := strings.Split(list, ",")
+	beforeAt := precedesAt(entries)
+	for i, entry := range entries {
 		if inQuery && !strings.Contains(entry, "://") {
 			continue // the rest of a query value that contains a comma
 		}
@@ -80,12 +82,29 @@ func hideServers(list string, hideQueries bool) string {
 		if hideQueries {
 			rest, inQuery = hideQuery(rest)
 		}
+		hasPath := strings.HasPrefix(scheme, "http") && strings.ContainsAny(rest, "/?#")
+		if beforeAt[i] && !hasPath && !strings.Contains(rest, "@") {
+			rest = mask
+		}
 		if hasScheme {
 			rest = scheme + "://" + rest
 		}
 		hidden = append(hidden, rest)
 	}
 	return strings.Join(hidden, ",")
+}
+
+// precedesAt reports for each entry of a list whether an @ follows it before
+// the next scheme. Such an entry may be part of a secret even if it looks like
+// an address, as "bob:123" does in "bob:123,x@host".
+func precedesAt(entries []string) []bool {
+	precedes := make([]bool, len(entries))
+	for i := len(entries) - 1; i > 0; i-- {
+		if !strings.Contains(entries[i], "://") {
+			precedes[i-1] = precedes[i] || strings.Contains(entries[i], "@")
+		}
+	}
+	return precedes
 }
 
 // hideUser hides the credentials in rest, the part of a URL after the scheme.

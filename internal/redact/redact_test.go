@@ -38,6 +38,21 @@ func TestServers(t *testing.T) {
 	require.Equal(t, "***@a:4222,b:4222,nats://***@c", redact.Servers(`bob:secret@a:4222,b:4222,nats://bob:"sec ret@c`))
 }
 
+func TestCredentialsWithCommas(t *testing.T) {
+	for list, want := range map[string]string{
+		"nats://bob:123,x@host":         "nats://***,***@host",
+		"nats://bob:,x@host":            "nats://***,***@host",
+		"bob:a,middle,c@host,b:4222":    "***,***,***@host,b:4222",
+		"nats://to,ken@host":            "nats://***,***@host",
+		"nats://a:1,b,nats://bob:1,x@c": "nats://a:1,b,nats://***,***@c",
+	} {
+		require.Equal(t, want, redact.Servers(list))
+		require.Equal(t, want, redact.Servers(want), "a second call changes nothing")
+	}
+	require.Equal(t, "http://a/x?to=***", redact.Secrets("http://a/x?to=b,c@d"))
+	require.NotContains(t, redact.Secrets("postgres://a/db?sig=b,c@secret"), "secret")
+}
+
 func TestSecrets(t *testing.T) {
 	for text, want := range map[string]string{
 		"db: password=secret host=a":                        "db: password=*** host=a",
