@@ -20,13 +20,13 @@ type ServerFiles struct {
 // Load returns the TLS configuration of the server. It reads the files again
 // when they change. If that fails, the files from before stay in use.
 func (f ServerFiles) Load(logger *slog.Logger) (*tls.Config, error) {
-	s := &serverConfig{files: f, logger: logger}
+	// Take the version first, so that a rotation during the read is noticed.
+	s := &serverConfig{files: f, logger: logger, version: f.version()}
 	current, err := s.read()
 	if err != nil {
 		return nil, err
 	}
 	s.current = current
-	s.version = f.version()
 	s.checked = time.Now()
 
 	return &tls.Config{
