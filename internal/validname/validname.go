@@ -16,6 +16,9 @@ const maxLength = 128
 // Of returns a valid name for text. It percent-encodes the bytes outside of
 // printable ASCII, so "né" becomes "n%C3%A9", and shortens the result if
 // necessary. A valid name is returned unchanged.
+//
+// The percent sign is not escaped, so "né" and "n%C3%A9" get the same name.
+// Escaping it would rename candidates and sessions that journals already have.
 func Of(text string) string {
 	if isPrintable(text) {
 		return Shorten(text, "~")
