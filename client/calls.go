@@ -17,16 +17,23 @@ var errClosed = errors.New("the client is closed; open another one")
 // closeTimeout is the maximum time that Close waits for running calls.
 const closeTimeout = 5 * time.Second
 
-// callTracker knows the running calls of a client, so that Close can end them.
+// callTracker lets a client's Close interrupt the calls in flight and wait for
+// them. Each call runs under its caller's context, which Close can't cancel, so
+// the call begins by deriving a second context with startCall. It is safe for
+// concurrent use.
 type callTracker struct {
 	ctx    context.Context // ends when the client is closed
 	cancel context.CancelCauseFunc
 
-	mu     sync.Mutex // protects closed; once that is set, no call is added
+	// mu protects closed. No call is added to active once closed is set, so
+	// active.Add never races with active.Wait.
+	mu     sync.Mutex
 	closed bool
 	active sync.WaitGroup
 }
 
+// newCallTracker returns a tracker that keeps the values of ctx but ignores its
+// cancellation, since a client outlives the context passed to [Open].
 func newCallTracker(ctx context.Context) *callTracker {
 	t := &callTracker{}
 	t.ctx, t.cancel = context.WithCancelCause(context.WithoutCancel(ctx))
@@ -35,40 +42,62 @@ func newCallTracker(ctx context.Context) *callTracker {
 
 // startCall registers a call. The returned context callCtx also ends when the
 // client is closed. The caller must call done when the call returns.
-func (t *callTracker) startCall(ctx context.Context) (callCtx context.Context, done func(), err error) {
+func (t *callTracker) startCall(
+	ctx context.Context,
+) (callCtx context.Context, done func(), err error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.closed {
 		return nil, nil, errClosed
 	}
 	t.active.Add(1)
+
 	callCtx, cancel := context.WithCancelCause(ctx)
 	stop := context.AfterFunc(t.ctx, func() { cancel(context.Cause(t.ctx)) })
-	return callCtx, func() { stop(); cancel(nil); t.active.Done() }, nil
+	done = func() {
+		stop()
+		cancel(nil)
+		t.active.Done()
+	}
+	return callCtx, done, nil
 }
 
-// closeCalls cancels all running calls, and waits until they have returned.
+// closeCalls rejects new calls, cancels the running ones, and waits for them to
+// return. It gives up after closeTimeout, because Follow may be blocked in a
+// callback of the application.
 func (t *callTracker) closeCalls() error {
 	t.mu.Lock()
 	t.closed = true
 	t.mu.Unlock()
 	t.cancel(errClosed)
+
 	returned := make(chan struct{})
-	go func() { t.active.Wait(); close(returned) }()
+	go func() {
+		t.active.Wait()
+		close(returned)
+	}()
+
 	timer := time.NewTimer(closeTimeout)
 	defer timer.Stop()
 	select {
 	case <-returned:
 		return nil
 	case <-timer.C:
-		return fmt.Errorf("close the client: its calls did not return within %s; does the function that Follow calls hang?", closeTimeout)
+		return fmt.Errorf("close the client: its calls did not return within %s; "+
+			"does the function that Follow calls hang?", closeTimeout)
 	}
 }
 
-// backoff waits before the next attempt. The wait is partly random, and at most
-// 2 s.
+// backoff sleeps before a retry, or until ctx ends. The delay doubles with each
+// consecutive failure, up to a maximum. A random part of up to half is left
+// out, so that clients that failed together do not retry together.
 func backoff(ctx context.Context, failures int) {
-	wait := min(50*time.Millisecond<<min(failures, 10), 2*time.Second)
+	const (
+		baseWait     = 50 * time.Millisecond
+		maxWait      = 2 * time.Second
+		maxDoublings = 10 // keeps the shift from overflowing
+	)
+	wait := min(baseWait<<min(failures, maxDoublings), maxWait)
 	jitter := rand.N(wait / 2) //nolint:gosec // not a secret
 	sleep.For(ctx, wait/2+jitter)
 }

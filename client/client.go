@@ -1,10 +1,15 @@
-// Package client connects a candidate to its journal.
+// Package client connects a candidate, a process that may become a leader, to
+// the journal: the ordered log of all events about leadership.
 //
-// A [Client] appends the candidate's events, renews its heartbeat, and reports
-// its state in the journal ([Standing]). [Open] returns one of two kinds of
-// client. The HTTP client sends its requests to a journald server. The NATS
-// client reads and writes the journal directly, and needs journald only for its
-// decisions in elections. Several candidates of a group can share a client.
+// A [Client] appends the candidate's events, renews its heartbeat, and follows
+// its state ([Standing]). That state is part of the view, which results from
+// applying the journal's records in order. Several candidates of a group can
+// share a client.
+//
+// [Open] chooses the transport by the scheme of the server's URL. The HTTP
+// client sends its requests to a journald server. The NATS client reads and
+// writes the journal directly, and needs journald only to decide elections. If
+// journald authenticates NATS clients, their requests go through journald too.
 package client
 
 import (
@@ -18,7 +23,7 @@ import (
 
 // Client is a connection to the journal for the candidates of one group. Its
 // methods may be called concurrently. Each error names the operation and the
-// server. [IsPermanent] reports whether another attempt can't succeed.
+// server. [IsPermanent] reports whether a retry is pointless.
 type Client interface {
 	// Append stores events, all of them or none. It returns when they have
 	// been applied to the view, with one [Ack] for each event.
@@ -30,13 +35,16 @@ type Client interface {
 	// duplicate.
 	Append(ctx context.Context, events ...journal.Event) ([]Ack, error)
 
-	// Renew writes a candidate's heartbeat, and returns the new revision of
-	// its key. The key must have the given revision; 0 means that it must
-	// not exist. If it has another one, the error is an [*alive.Conflict].
+	// Renew writes a candidate's heartbeat, the key-value entry that shows it
+	// is alive, and returns the entry's new revision. The write is a
+	// compare-and-swap: the entry must be at the given revision, or must not
+	// exist if revision is 0. Otherwise the error is an [*alive.Conflict].
 	//
-	// After an error the heartbeat may have been written. If it was, the
-	// next call returns a conflict that contains it.
-	Renew(ctx context.Context, key alive.Key, heartbeat alive.Heartbeat, revision uint64) (newRevision uint64, err error)
+	// After an error the heartbeat may have been written. If it was, the next
+	// call returns a conflict that contains it.
+	Renew(
+		ctx context.Context, key alive.Key, heartbeat alive.Heartbeat, revision uint64,
+	) (newRevision uint64, err error)
 
 	// Follow calls notify with the current state of a candidate in the
 	// journal, and again after every change. It may combine several changes
@@ -74,7 +82,7 @@ type Ack struct {
 // health, its open terms, and the policy of its group.
 type Standing = standing.Candidate
 
-// Term is an open term of a candidate, as the journal has it.
+// Term is a candidate's current period as the leader of one component.
 type Term = standing.Term
 
 // Yield is an order to a leader to give up its term.

@@ -13,24 +13,32 @@ import (
 	"github.com/leadership-journal/journald/view/standing"
 )
 
-// keepVerdicts is the time for which the verdict on a record is kept. It is
-// longer than the two minutes in which NATS detects a repeated event by its id.
-const keepVerdicts = 5 * time.Minute
+// verdictRetention is the minimum time for which a verdict is kept. For two
+// minutes NATS answers a repeated event with the sequence of the original
+// record, so a retried Append may need a verdict of that age.
+const verdictRetention = 5 * time.Minute
 
-// groupView is a view of one group. It is built from the records of this group
-// alone, and has the same content as the group in the view of a journald.
+// groupView is a local replica of one group's state. A client that talks
+// directly to NATS has no journald to ask whether an event took effect, or
+// whether a candidate leads. It finds out by applying the group's records to
+// the same deterministic state machine as journald, a [view.View].
 //
-// Only the times may differ. The clocks of two leaders of the log may disagree.
-// Then a journald corrects the times so that they never decrease over the
-// records of all groups.
+// One goroutine feeds in records with apply, and calls fail when it stops. Any
+// number of others block in waitVerdict and follow. They read the state and
+// viewChanged under one lock, so they can't miss a change.
+//
+// The replica equals journald's state of the group, except possibly for times.
+// If the clocks of successive leaders of the log disagree, journald adjusts the
+// times so that they never decrease across all groups, while the replica sees
+// only one group.
 type groupView struct {
 	group string
 
-	mu          sync.Mutex
+	mu          sync.Mutex // protects the fields below
 	view        *view.View
 	caughtUp    bool          // the view has all records that were stored before Open
-	verdicts    []verdict     // by sequence
-	err         error         // reason for which no more records are read, or nil
+	verdicts    []verdict     // recent verdicts, sorted by sequence
+	err         error         // why reading has stopped; nil while it goes on
 	viewChanged chan struct{} // closed and replaced at every change of the view
 }
 
@@ -45,10 +53,12 @@ func newGroupView(group string) *groupView {
 	return &groupView{group: group, view: view.New(), viewChanged: make(chan struct{})}
 }
 
-// apply applies new records to the view.
+// apply applies the next records and remembers their verdicts. It is the
+// callback of the log's reader, and never fails.
 func (g *groupView) apply(records []journal.Record, caughtUp bool) error {
 	g.mu.Lock()
 	defer g.mu.Unlock()
+
 	for i := range records {
 		r := &records[i]
 		result := g.view.Apply(r)
@@ -58,32 +68,34 @@ func (g *groupView) apply(records []journal.Record, caughtUp bool) error {
 			ack:      Ack{Verdict: result.Verdict, Reason: result.Reason},
 		})
 	}
+
 	g.dropOldVerdicts()
 	g.caughtUp = caughtUp
-	g.notify()
+	g.wakeWaiters()
 	return nil
 }
 
-// dropOldVerdicts removes the older half of the verdicts, once that whole half
-// is too old.
+// dropOldVerdicts removes the older half of the verdicts once all of that half
+// has expired. Dropping by halves amortizes the cost of the copy. The caller
+// must hold g.mu.
 func (g *groupView) dropOldVerdicts() {
-	expiry := g.view.Time().Add(-keepVerdicts)
+	expiry := g.view.Time().Add(-verdictRetention)
 	if n := len(g.verdicts) / 2; n > 0 && g.verdicts[n].time.Before(expiry) {
 		g.verdicts = slices.Clone(g.verdicts[n:])
 	}
 }
 
-// fail stores the reason for which no more records will be applied, and ends
-// all waiting calls.
+// fail records why no more records will arrive. Waiting calls return err.
 func (g *groupView) fail(err error) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	g.err = err
-	g.notify()
+	g.wakeWaiters()
 }
 
-// notify wakes all waiting calls. The caller must hold the lock.
-func (g *groupView) notify() {
+// wakeWaiters wakes all calls of waitVerdict and follow. The caller must hold
+// g.mu.
+func (g *groupView) wakeWaiters() {
 	close(g.viewChanged)
 	g.viewChanged = make(chan struct{})
 }
@@ -92,59 +104,72 @@ func (g *groupView) notify() {
 func (g *groupView) waitVerdict(ctx context.Context, sequence uint64) (Ack, error) {
 	for {
 		g.mu.Lock()
-		changed, failure := g.viewChanged, g.err
+		changed, readErr := g.viewChanged, g.err
 		applied := g.view.Sequence() >= sequence
 		ack := g.ackOf(sequence)
 		g.mu.Unlock()
+
 		switch {
 		case applied:
 			return ack, nil
-		case failure != nil:
-			return Ack{}, failure
+		case readErr != nil:
+			return Ack{}, readErr
 		}
+
 		select {
 		case <-changed:
 		case <-ctx.Done():
-			return Ack{}, fmt.Errorf("record %d is stored, but its verdict is not known: %w", sequence, context.Cause(ctx))
+			return Ack{}, fmt.Errorf("record %d is stored, but its verdict is not known: %w",
+				sequence, context.Cause(ctx))
 		}
 	}
 }
 
 // ackOf returns the acknowledgement of an applied record. If the record is too
-// old, the verdict is missing. The caller must hold the lock.
+// old, the verdict is missing. The caller must hold g.mu.
 func (g *groupView) ackOf(sequence uint64) Ack {
-	i, ok := slices.BinarySearchFunc(g.verdicts, sequence, func(v verdict, s uint64) int { return cmp.Compare(v.sequence, s) })
+	i, ok := slices.BinarySearchFunc(g.verdicts, sequence, func(v verdict, s uint64) int {
+		return cmp.Compare(v.sequence, s)
+	})
 	if !ok {
-		return Ack{Sequence: sequence, Reason: "the record was applied too long ago for its verdict to be known"}
+		return Ack{
+			Sequence: sequence,
+			Reason:   "the record was applied too long ago for its verdict to be known",
+		}
 	}
+
 	ack := g.verdicts[i].ack
 	ack.Sequence = sequence
 	return ack
 }
 
-// follow implements [Client.Follow]. It calls notify for the first time when
-// the view has all stored records. An older state could contradict what the
-// candidate already knows.
-func (g *groupView) follow(ctx context.Context, candidate string, notify func(Standing) error) error {
-	var last *Standing
+// follow implements [Client.Follow]. It stays silent until the view has caught
+// up, because a state from the middle of the replay could be older than the
+// candidate's own knowledge.
+func (g *groupView) follow(
+	ctx context.Context, candidate string, notify func(Standing) error,
+) error {
+	var lastNotified *Standing
 	for {
 		g.mu.Lock()
-		changed, failure := g.viewChanged, g.err
+		changed, readErr := g.viewChanged, g.err
 		caughtUp := g.caughtUp
 		current := standing.StateOf(g.view, g.group, candidate)
 		g.mu.Unlock()
+
 		if ctx.Err() != nil {
 			return context.Cause(ctx)
 		}
-		if caughtUp && (last == nil || !standing.Same(current, *last)) {
+		if caughtUp && (lastNotified == nil || !standing.Same(current, *lastNotified)) {
 			if err := notify(current); err != nil {
 				return err
 			}
-			last = &current
+			lastNotified = &current
 		}
-		if failure != nil {
-			return failure
+		if readErr != nil {
+			return readErr
 		}
+
 		select {
 		case <-changed:
 		case <-ctx.Done():

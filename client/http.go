@@ -29,13 +29,18 @@ const (
 	maxResponseBody = 64 << 20
 )
 
-// httpClient is a [Client] that sends its requests to one of several journald
-// servers.
+// httpClient is a [Client] that uses journald's HTTP API. All its servers serve
+// the same journal, so any of them can handle any request. The client sticks to
+// one and fails over to the next when it stops responding; see tryServers.
+//
+// A request that timed out may still have been carried out. Sending it to
+// another server is safe, because events are deduplicated by id and a heartbeat
+// is a compare-and-swap.
 type httpClient struct {
 	*callTracker
 	group           string
 	servers         []*url.URL
-	preferredServer atomic.Int64 // index of the server that responded last
+	preferredServer atomic.Int64 // index of the server to try first, modulo len(servers)
 	http            *http.Client
 	userAgent       string
 	token           tokenfile.File
@@ -50,6 +55,8 @@ func newHTTP(ctx context.Context, opts Options, servers serverList) *httpClient 
 	// With HTTP/2, the next request would use the same dead connection.
 	var protocols http.Protocols
 	protocols.SetHTTP1(true)
+	dialer := &net.Dialer{Timeout: dialTimeout, KeepAlive: 15 * time.Second}
+
 	return &httpClient{
 		callTracker:   newCallTracker(ctx),
 		group:         opts.Group,
@@ -62,7 +69,7 @@ func newHTTP(ctx context.Context, opts Options, servers serverList) *httpClient 
 			Proxy:               http.ProxyFromEnvironment,
 			TLSClientConfig:     servers.tls,
 			Protocols:           &protocols,
-			DialContext:         (&net.Dialer{Timeout: dialTimeout, KeepAlive: 15 * time.Second}).DialContext,
+			DialContext:         dialer.DialContext,
 			TLSHandshakeTimeout: dialTimeout,
 			MaxIdleConnsPerHost: 16,
 			IdleConnTimeout:     90 * time.Second,
@@ -88,11 +95,7 @@ func (c *httpClient) Append(ctx context.Context, events ...journal.Event) ([]Ack
 	if len(events) == 0 {
 		return nil, nil
 	}
-	err := validateEvents(c.group, events)
-	var acks []Ack
-	if err == nil {
-		acks, err = c.append(ctx, events)
-	}
+	acks, err := c.append(ctx, events)
 	if err != nil {
 		return nil, fmt.Errorf("append to the journal: %w", err)
 	}
@@ -100,33 +103,48 @@ func (c *httpClient) Append(ctx context.Context, events ...journal.Event) ([]Ack
 }
 
 func (c *httpClient) append(ctx context.Context, events []journal.Event) ([]Ack, error) {
+	if err := validateEvents(c.group, events); err != nil {
+		return nil, err
+	}
 	body, err := encodeEvents(events)
 	if err != nil {
 		return nil, err
 	}
+
 	ctx, done, err := c.startCall(ctx)
 	if err != nil {
 		return nil, err
 	}
 	defer done()
-	var acks []api.Ack
-	var stored []api.Ack // the response of a journald that stored the events, but timed out before it had the verdicts
-	err = c.tryServers(ctx, appendTimeout, func(ctx context.Context, server *url.URL, timeout time.Duration) error {
-		serverTimeout := max(timeout/2, time.Millisecond).Round(time.Millisecond)
-		target := server.String() + "/v1/events?wait=applied&timeout=" + serverTimeout.String()
+
+	// A server first stores the events, and then waits until they are applied
+	// to learn their verdicts. If that wait times out, its error lists the
+	// stored records. The first such list is kept in stored.
+	var acks, stored []api.Ack
+	post := func(ctx context.Context, server *url.URL, timeout time.Duration) error {
+		// The server gets half of the time, so that its error arrives before
+		// the request itself times out.
+		applyTimeout := max(timeout/2, time.Millisecond).Round(time.Millisecond)
+		target := server.String() + "/v1/events?wait=applied&timeout=" + applyTimeout.String()
 		err := c.exchange(ctx, http.MethodPost, target, body, &acks)
-		if response, ok := errors.AsType[*responseError](err); ok && len(response.problem.Events) == len(events) && stored == nil {
+
+		response, ok := errors.AsType[*responseError](err)
+		if ok && len(response.problem.Events) == len(events) && stored == nil {
 			stored = response.problem.Events
 		}
 		return err
-	})
+	}
+	err = c.tryServers(ctx, appendTimeout, post)
+
 	switch {
 	case err != nil && stored != nil:
-		return nil, fmt.Errorf("the events are stored, from record %d on, but their verdicts are not known: %w", stored[0].Sequence, err)
+		return nil, fmt.Errorf("the events are stored, from record %d on, "+
+			"but their verdicts are not known: %w", stored[0].Sequence, err)
 	case err != nil:
 		return nil, err
 	case len(acks) != len(events):
-		return nil, fmt.Errorf("the server acknowledged %d of %d events, and may have stored them all; check the proxies in front of journald",
+		return nil, fmt.Errorf("the server acknowledged %d of %d events, "+
+			"and may have stored them all; check the proxies in front of journald",
 			len(acks), len(events))
 	}
 	return convertAcks(acks, stored), nil
@@ -148,16 +166,21 @@ func encodeEvents(events []journal.Event) ([]byte, error) {
 	return append(body, ']'), nil
 }
 
-// convertAcks returns the acknowledgements from the response to the last
-// request.
+// convertAcks converts the acknowledgements of the successful request.
 //
-// If an earlier request of the same call had already stored the events, that
-// response calls them duplicates. The parameter stored has the acknowledgements
-// of the earlier request, and they take precedence.
+// If an earlier attempt within the same Append stored the events, the server
+// reports them as duplicates, although the caller sent them only once. In that
+// case stored holds the acknowledgements of the earlier attempt, and Duplicate
+// is taken from there.
 func convertAcks(acks, stored []api.Ack) []Ack {
 	converted := make([]Ack, len(acks))
 	for i, a := range acks {
-		converted[i] = Ack{Sequence: a.Sequence, Duplicate: a.Duplicate, Verdict: a.Verdict, Reason: a.Reason}
+		converted[i] = Ack{
+			Sequence:  a.Sequence,
+			Duplicate: a.Duplicate,
+			Verdict:   a.Verdict,
+			Reason:    a.Reason,
+		}
 		if len(stored) == len(acks) && stored[i].Sequence == a.Sequence {
 			converted[i].Duplicate = stored[i].Duplicate
 		}
@@ -166,10 +189,13 @@ func convertAcks(acks, stored []api.Ack) []Ack {
 }
 
 // Renew implements [Client].
-func (c *httpClient) Renew(ctx context.Context, key alive.Key, heartbeat alive.Heartbeat, revision uint64) (uint64, error) {
+func (c *httpClient) Renew(
+	ctx context.Context, key alive.Key, heartbeat alive.Heartbeat, revision uint64,
+) (uint64, error) {
 	newRevision, err := c.renew(ctx, key, heartbeat, revision)
-	if r, ok := errors.AsType[*responseError](err); ok && r.fromJournald && r.problem.Status == http.StatusConflict {
-		err = &alive.Conflict{Key: key, Found: r.problem.Found}
+	response, ok := errors.AsType[*responseError](err)
+	if ok && response.fromJournald && response.problem.Status == http.StatusConflict {
+		err = &alive.Conflict{Key: key, Found: response.problem.Found}
 	}
 	if err != nil {
 		return 0, fmt.Errorf("renew the heartbeat of %s in %s: %w", key.Candidate, key.Group, err)
@@ -177,12 +203,15 @@ func (c *httpClient) Renew(ctx context.Context, key alive.Key, heartbeat alive.H
 	return newRevision, nil
 }
 
-func (c *httpClient) renew(ctx context.Context, key alive.Key, heartbeat alive.Heartbeat, revision uint64) (uint64, error) {
+func (c *httpClient) renew(
+	ctx context.Context, key alive.Key, heartbeat alive.Heartbeat, revision uint64,
+) (uint64, error) {
 	ctx, done, err := c.startCall(ctx)
 	if err != nil {
 		return 0, err
 	}
 	defer done()
+
 	body, err := json.Marshal(&api.Heartbeat{
 		Incarnation: heartbeat.Incarnation,
 		Revision:    revision,
@@ -192,10 +221,13 @@ func (c *httpClient) renew(ctx context.Context, key alive.Key, heartbeat alive.H
 	if err != nil {
 		return 0, fmt.Errorf("encode the heartbeat: %w", err)
 	}
+
 	var renewed api.HeartbeatResult
-	err = c.tryServers(ctx, renewTimeout, func(ctx context.Context, server *url.URL, _ time.Duration) error {
-		return c.exchange(ctx, http.MethodPut, candidateURL(server, key.Group, key.Candidate)+"/alive", body, &renewed)
-	})
+	put := func(ctx context.Context, server *url.URL, _ time.Duration) error {
+		target := candidateURL(server, key.Group, key.Candidate) + "/alive"
+		return c.exchange(ctx, http.MethodPut, target, body, &renewed)
+	}
+	err = c.tryServers(ctx, renewTimeout, put)
 	return renewed.Revision, err
 }
 
@@ -210,20 +242,26 @@ func candidateURL(server *url.URL, group, candidate string) string {
 // Each server gets an equal part of the time until ctx ends, but at most
 // timeout.
 func (c *httpClient) tryServers(
-	ctx context.Context, timeout time.Duration, send func(ctx context.Context, server *url.URL, timeout time.Duration) error,
+	ctx context.Context,
+	timeout time.Duration,
+	send func(ctx context.Context, server *url.URL, timeout time.Duration) error,
 ) error {
 	var errs []error
 	first := c.preferredServer.Load()
 	for n := range len(c.servers) {
 		index := (int(first) + n) % len(c.servers)
-		share := serverTimeout(ctx, timeout, len(c.servers)-n)
+		share := attemptTimeout(ctx, timeout, len(c.servers)-n)
 		sendCtx, cancel := context.WithTimeout(ctx, share)
 		err := send(sendCtx, c.servers[index], share)
 		cancel()
-		if r, ok := errors.AsType[*responseError](err); err == nil || ok && r.isSameEverywhere() {
+
+		response, ok := errors.AsType[*responseError](err)
+		isFinalError := ok && response.isSameEverywhere()
+		if err == nil || isFinalError {
 			c.preferredServer.Store(int64(index))
 			return err
 		}
+
 		errs = append(errs, err)
 		// The address may belong to a load balancer. Then a new
 		// connection may reach another journald.
@@ -232,16 +270,20 @@ func (c *httpClient) tryServers(
 			break
 		}
 	}
+
+	// All attempts failed. Start the next call at another server, unless a
+	// concurrent call has already changed the preference.
 	c.preferredServer.CompareAndSwap(first, first+1)
 	if cause := context.Cause(ctx); cause != nil {
 		return errors.Join(append(errs, cause)...)
 	}
-	return fmt.Errorf("no journald has responded; check that one runs there and can reach its NATS: %w", errors.Join(errs...))
+	return fmt.Errorf("no journald has responded; "+
+		"check that one runs there and can reach its NATS: %w", errors.Join(errs...))
 }
 
-// serverTimeout returns the timeout for a server, if others have to be tried
-// after it.
-func serverTimeout(ctx context.Context, timeout time.Duration, serversLeft int) time.Duration {
+// attemptTimeout divides the time left in ctx among the untried servers, so
+// that one hung server can't use it all. The result is at most timeout.
+func attemptTimeout(ctx context.Context, timeout time.Duration, serversLeft int) time.Duration {
 	if deadline, ok := ctx.Deadline(); ok {
 		return min(timeout, time.Until(deadline)/time.Duration(serversLeft))
 	}
@@ -250,12 +292,16 @@ func serverTimeout(ctx context.Context, timeout time.Duration, serversLeft int) 
 
 // exchange sends a request with a JSON body, and decodes the response into
 // result.
-func (c *httpClient) exchange(ctx context.Context, method, target string, body []byte, result any) error {
-	response, err := c.send(ctx, method, target, body, http.Header{"Content-Type": {"application/json"}})
+func (c *httpClient) exchange(
+	ctx context.Context, method, target string, body []byte, result any,
+) error {
+	header := http.Header{"Content-Type": {"application/json"}}
+	response, err := c.send(ctx, method, target, body, header)
 	if err != nil {
 		return err
 	}
 	defer response.Body.Close()
+
 	if err := json.UnmarshalRead(io.LimitReader(response.Body, maxResponseBody), result); err != nil {
 		return fmt.Errorf("read the answer of %s: %w", target, err)
 	}
@@ -264,7 +310,9 @@ func (c *httpClient) exchange(ctx context.Context, method, target string, body [
 
 // send sends a request and returns the response. The caller must close its
 // body. If the status is not 2xx, the error is a [responseError].
-func (c *httpClient) send(ctx context.Context, method, target string, body []byte, header http.Header) (*http.Response, error) {
+func (c *httpClient) send(
+	ctx context.Context, method, target string, body []byte, header http.Header,
+) (*http.Response, error) {
 	request, err := http.NewRequestWithContext(ctx, method, target, bytes.NewReader(body))
 	if err != nil {
 		return nil, fmt.Errorf("make a request for %s: %w", target, err)
@@ -274,6 +322,7 @@ func (c *httpClient) send(ctx context.Context, method, target string, body []byt
 	if err := c.token.AddTo(request); err != nil {
 		return nil, err
 	}
+
 	response, err := c.http.Do(request)
 	if err != nil {
 		return nil, withCause(ctx, err)

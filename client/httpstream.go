@@ -21,19 +21,26 @@ const defaultStreamTimeout = 12 * time.Second
 
 var errStreamTimeout = errors.New("the journald has stopped sending data")
 
-// Follow implements [Client].
-func (c *httpClient) Follow(ctx context.Context, candidate string, notify func(Standing) error) error {
+// Follow implements [Client]. It reads the candidate's states from a stream of
+// server-sent events. When the stream breaks, it backs off and resumes on the
+// next server. Each event carries the complete state, so the events missed in
+// between need not be replayed.
+func (c *httpClient) Follow(
+	ctx context.Context, candidate string, notify func(Standing) error,
+) error {
 	callCtx, done, err := c.startCall(ctx)
 	if err != nil {
 		return err
 	}
 	defer done()
+
 	f := &follower{client: c, candidate: candidate, notify: notify}
-	for failures, index := 0, int(c.preferredServer.Load()); ; index++ {
+	failures := 0
+	for index := int(c.preferredServer.Load()); ; index++ {
 		server := c.servers[index%len(c.servers)]
 		err := f.readStream(callCtx, server)
-		if failed, ok := errors.AsType[*notifyError](err); ok {
-			return failed.err
+		if callbackErr, ok := errors.AsType[*notifyError](err); ok {
+			return callbackErr.err
 		}
 		if callCtx.Err() != nil {
 			return context.Cause(callCtx)
@@ -41,29 +48,36 @@ func (c *httpClient) Follow(ctx context.Context, candidate string, notify func(S
 		if IsPermanent(err) {
 			return fmt.Errorf("follow %s in %s: %w", candidate, c.group, err)
 		}
-		if failures++; f.received {
-			failures = 1
+
+		// A stream that worked before it broke resets the backoff.
+		if f.streamDelivered {
+			failures = 0
 		}
+		failures++
 		c.logger.Log(ctx, failureLevel(failures), "reconnecting to follow the candidate",
-			"candidate", candidate, "group", c.group, "server", redact.Servers(server.String()), "error", err)
+			"candidate", candidate, "group", c.group,
+			"server", redact.Servers(server.String()), "error", err)
 		backoff(callCtx, failures)
 	}
 }
 
-// follower is the state of one call of Follow. Only the goroutine of that call
-// uses it.
+// follower holds the state that one call of Follow carries from stream to
+// stream. Servers may lag behind each other, so it remembers the journal
+// sequence of the last reported state, and never reports an older one. Only the
+// goroutine of that call uses it.
 type follower struct {
 	client    *httpClient
 	candidate string
 	notify    func(Standing) error
 
-	notified     bool   // notify has been called
-	lastSequence uint64 // sequence of the state in the last call of notify
-	connected    bool   // an earlier stream was opened successfully
-	received     bool   // the current stream has delivered a state
+	notified        bool   // notify has been called
+	lastSequence    uint64 // sequence of the state in the last call of notify
+	everConnected   bool   // an earlier stream was opened successfully
+	streamDelivered bool   // the current stream has delivered a state
 }
 
-// notifyError is an error that the caller's function notify has returned.
+// notifyError marks an error from the caller's callback. Follow returns such an
+// error instead of reconnecting.
 type notifyError struct{ err error }
 
 func (e *notifyError) Error() string { return e.err.Error() }
@@ -71,27 +85,34 @@ func (e *notifyError) Error() string { return e.err.Error() }
 // readStream opens a stream of events, and reads it until it ends, fails or
 // times out.
 func (f *follower) readStream(ctx context.Context, server *url.URL) error {
-	f.received = false
+	f.streamDelivered = false
+
+	// A dead connection may never report an error. The timer cancels the
+	// request unless incoming data keeps resetting it.
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
-	timer := time.AfterFunc(f.client.streamTimeout, func() { cancel(errStreamTimeout) })
-	defer timer.Stop()
+	idleTimer := time.AfterFunc(f.client.streamTimeout, func() { cancel(errStreamTimeout) })
+	defer idleTimer.Stop()
+
 	header := http.Header{"Accept": {"text/event-stream"}}
 	if f.notified {
 		// The server may not have this record yet. Then it waits for
 		// it, or responds with 503.
 		header.Set("Last-Event-ID", strconv.FormatUint(f.lastSequence, 10))
 	}
-	response, err := f.client.send(ctx, http.MethodGet, candidateURL(server, f.client.group, f.candidate)+"/watch", nil, header)
+	target := candidateURL(server, f.client.group, f.candidate) + "/watch"
+	response, err := f.client.send(ctx, http.MethodGet, target, nil, header)
 	if err != nil {
 		return err
 	}
 	defer response.Body.Close()
-	if f.connected {
+
+	if f.everConnected {
 		f.client.reconnects.Add(1)
 	}
-	f.connected = true
-	events := sse.NewReader(response.Body, func() { timer.Reset(f.client.streamTimeout) })
+	f.everConnected = true
+
+	events := sse.NewReader(response.Body, func() { idleTimer.Reset(f.client.streamTimeout) })
 	for {
 		e, err := events.Next()
 		if err != nil {
@@ -103,12 +124,13 @@ func (f *follower) readStream(ctx context.Context, server *url.URL) error {
 	}
 }
 
-// handle calls notify if an event of the stream has a newer state of the
-// candidate than the last call.
+// handle decodes the state in an event, and passes it to notify if it is newer
+// than the last one reported.
 func (f *follower) handle(e sse.Event) error {
 	if e.Name != "" {
 		return nil // a newer version of journald may send other events too
 	}
+
 	var s Standing
 	if err := json.Unmarshal([]byte(e.Data), &s); err != nil {
 		return fmt.Errorf("read the candidate's standing: %w", err)
@@ -116,7 +138,8 @@ func (f *follower) handle(e sse.Event) error {
 	if s.Candidate != f.candidate {
 		return fmt.Errorf("the standing is that of candidate %q, not %q", s.Candidate, f.candidate)
 	}
-	f.received = true
+	f.streamDelivered = true
+
 	if f.notified && s.Sequence <= f.lastSequence {
 		return nil
 	}

@@ -17,9 +17,12 @@ import (
 	"github.com/leadership-journal/journald/journal/natslog"
 )
 
-// natsClient is a [Client] that reads and writes the journal directly. It
-// builds a view of its group from all records of the group. So it works without
-// a journald, except for elections, which journald decides.
+// natsClient is a [Client] that reads and writes the journal directly in NATS.
+// It works without a journald, except for elections, which journald decides.
+//
+// NATS only stores events, and can't tell their effect. So a background
+// goroutine reads the group's records into a local replica, view. Append waits
+// there for the verdicts on its own records, and Follow watches it for changes.
 type natsClient struct {
 	*callTracker
 	log        *natslog.Log
@@ -27,6 +30,8 @@ type natsClient struct {
 	view       *groupView
 }
 
+// openNATS connects to NATS. It returns a [natsClient], or a [gatewayClient] if
+// the journal can be reached only through journald's gateway.
 func openNATS(ctx context.Context, opts Options, servers serverList) (Client, error) {
 	log, err := openLog(ctx, natslog.Options{
 		URL:         opts.Server,
@@ -43,11 +48,21 @@ func openNATS(ctx context.Context, opts Options, servers serverList) (Client, er
 	if log.HasGateway() {
 		return newGatewayClient(ctx, opts, servers.urls[0], log), nil
 	}
-	heartbeats, err := alive.Open(ctx, log.JetStream(), alive.Options{Existing: true, Logger: opts.Logger})
+
+	heartbeats, err := alive.Open(ctx, log.JetStream(),
+		alive.Options{Existing: true, Logger: opts.Logger})
 	if err != nil {
-		return nil, errors.Join(fmt.Errorf("open a client of the journal: %w", err), closeLog(ctx, log))
+		err = fmt.Errorf("open a client of the journal: %w", err)
+		return nil, errors.Join(err, closeLog(ctx, log))
 	}
-	c := &natsClient{callTracker: newCallTracker(ctx), log: log, heartbeats: heartbeats, view: newGroupView(opts.Group)}
+	c := &natsClient{
+		callTracker: newCallTracker(ctx),
+		log:         log,
+		heartbeats:  heartbeats,
+		view:        newGroupView(opts.Group),
+	}
+
+	// The reader counts as a call, so that Close stops it and waits for it.
 	callCtx, done, err := c.startCall(c.callTracker.ctx)
 	if err != nil {
 		return nil, err
@@ -66,28 +81,40 @@ func openLog(ctx context.Context, opts natslog.Options) (*natslog.Log, error) {
 	for failures := 1; ; failures++ {
 		log, err := natslog.Open(ctx, opts)
 		if errors.Is(err, nats.ErrAuthorization) {
-			// Only a server that asks for credentials gets the pod's.
-			if pod := tokenfile.Default(); pod != "" && opts.TokenFile == "" && opts.Credentials == "" && !strings.Contains(opts.URL, "@") {
-				opts.TokenFile = string(pod)
+			// In Kubernetes, fall back to the pod's token. It is held back
+			// until now so that a server that needs no credentials never
+			// receives it.
+			if podToken := tokenfile.Default(); podToken != "" && !hasCredentials(&opts) {
+				opts.TokenFile = string(podToken)
 				continue
 			}
-			return nil, fmt.Errorf("%w; the credentials are missing or invalid, or have no role: see the server's log", err)
+			return nil, fmt.Errorf("%w; the credentials are missing or invalid, "+
+				"or have no role: see the server's log", err)
 		}
 		if err == nil || ctx.Err() != nil || !isUnreachable(err) {
 			return log, err
 		}
+
 		opts.Logger.Log(ctx, failureLevel(failures), "no NATS server can be reached yet", "error", err)
 		backoff(ctx, failures)
 	}
 }
 
-// isUnreachable reports whether no server has completed the connection. A server
-// closes it if it can't verify the credentials now.
+// hasCredentials reports whether opts has a token, a credentials file, or a URL
+// with user information.
+func hasCredentials(opts *natslog.Options) bool {
+	return opts.TokenFile != "" || opts.Credentials != "" || strings.Contains(opts.URL, "@")
+}
+
+// isUnreachable reports whether connecting failed for a reason that may pass.
+// This includes io.EOF, because a server hangs up while it is unable to verify
+// credentials.
 func isUnreachable(err error) bool {
 	return errors.Is(err, nats.ErrNoServers) || errors.Is(err, nats.ErrTimeout) ||
 		errors.Is(err, io.EOF) || errors.Is(err, os.ErrDeadlineExceeded)
 }
 
+// closeLog closes the log within closeTimeout, even if ctx has already ended.
 func closeLog(ctx context.Context, log *natslog.Log) error {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), closeTimeout)
 	defer cancel()
@@ -110,6 +137,7 @@ func (c *natsClient) Append(ctx context.Context, events ...journal.Event) ([]Ack
 	if err := validateEvents(c.view.group, events); err != nil {
 		return nil, fmt.Errorf("append to the journal: %w", err)
 	}
+
 	ctx, done, err := c.startCall(ctx)
 	if err != nil {
 		return nil, fmt.Errorf("append to the journal: %w", err)
@@ -117,13 +145,16 @@ func (c *natsClient) Append(ctx context.Context, events ...journal.Event) ([]Ack
 	defer done()
 	ctx, cancel := context.WithTimeout(ctx, appendTimeout)
 	defer cancel()
+
 	stored, err := c.log.Append(ctx, events...)
 	if err != nil {
 		return nil, err
 	}
+
 	acks := make([]Ack, len(stored))
 	for i, a := range stored {
-		if acks[i], err = c.view.waitVerdict(ctx, a.Sequence); err != nil {
+		acks[i], err = c.view.waitVerdict(ctx, a.Sequence)
+		if err != nil {
 			return nil, fmt.Errorf("append to the journal: %w", err)
 		}
 		acks[i].Duplicate = a.Duplicate
@@ -136,7 +167,8 @@ func validateEvents(group string, events []journal.Event) error {
 	for i := range events {
 		err := events[i].Validate()
 		if err == nil && events[i].Group != group {
-			err = fmt.Errorf("%w: its group is %s, and the client's is %s", journal.ErrInvalid, events[i].Group, group)
+			err = fmt.Errorf("%w: its group is %s, and the client's is %s",
+				journal.ErrInvalid, events[i].Group, group)
 		}
 		if err != nil {
 			return fmt.Errorf("event %d of %d: %w", i+1, len(events), err)
@@ -146,7 +178,9 @@ func validateEvents(group string, events []journal.Event) error {
 }
 
 // Renew implements [Client].
-func (c *natsClient) Renew(ctx context.Context, key alive.Key, heartbeat alive.Heartbeat, revision uint64) (uint64, error) {
+func (c *natsClient) Renew(
+	ctx context.Context, key alive.Key, heartbeat alive.Heartbeat, revision uint64,
+) (uint64, error) {
 	ctx, done, err := c.startCall(ctx)
 	if err != nil {
 		return 0, fmt.Errorf("renew the heartbeat of %s in %s: %w", key.Candidate, key.Group, err)
@@ -156,7 +190,9 @@ func (c *natsClient) Renew(ctx context.Context, key alive.Key, heartbeat alive.H
 }
 
 // Follow implements [Client].
-func (c *natsClient) Follow(ctx context.Context, candidate string, notify func(Standing) error) error {
+func (c *natsClient) Follow(
+	ctx context.Context, candidate string, notify func(Standing) error,
+) error {
 	callCtx, done, err := c.startCall(ctx)
 	if err != nil {
 		return fmt.Errorf("follow %s in %s: %w", candidate, c.view.group, err)

@@ -10,19 +10,24 @@ import (
 	"github.com/leadership-journal/journald/journal/natslog"
 )
 
-// gatewayClient is a [Client] for NATS servers with identities. There only
-// journald writes to the journal, so it sends the requests of the HTTP API over
-// its NATS connection.
+// gatewayClient is the [Client] for a NATS server on which journald checks the
+// rights of each client. Clients can't write to the journal there. Instead they
+// send requests of the HTTP API as NATS messages, which journald's gateway
+// answers. So this is an [httpClient] with NATS as its transport.
 type gatewayClient struct {
 	*httpClient
-	log *natslog.Log
+	log *natslog.Log // owns the NATS connection
 }
 
-func newGatewayClient(ctx context.Context, opts Options, server *url.URL, log *natslog.Log) *gatewayClient {
-	// The connection has the credentials and chooses the server. This URL
-	// is only for messages.
-	c := newHTTP(ctx, opts, serverList{urls: []*url.URL{{Scheme: server.Scheme, Host: server.Host}}})
-	c.token = ""
+func newGatewayClient(
+	ctx context.Context, opts Options, server *url.URL, log *natslog.Log,
+) *gatewayClient {
+	// The NATS connection chooses the server, so the URL only serves to name it
+	// in errors and logs.
+	displayURL := &url.URL{Scheme: server.Scheme, Host: server.Host}
+	c := newHTTP(ctx, opts, serverList{urls: []*url.URL{displayURL}})
+
+	c.token = "" // the connection is already authenticated
 	c.http = &http.Client{Transport: natsapi.Transport{Conn: log.JetStream().Conn()}}
 	return &gatewayClient{httpClient: c, log: log}
 }

@@ -24,19 +24,20 @@ type Options struct {
 	// several servers of the same journal. They are tried one after the
 	// other.
 	Server string
-	Group  string // of the candidates
 
-	// TokenFile is a file with a token for journald. It is read for each
-	// request, since Kubernetes replaces tokens. Empty: the token that a pod
-	// has for journald, if there is one. Over NATS it is read for each
-	// connection.
+	// Group is the group to which the client's candidates belong.
+	Group string
+
+	// TokenFile is the path of a file with a bearer token. Since Kubernetes
+	// rotates tokens, it is read anew for each HTTP request or NATS connection.
+	// If empty, the pod's token for journald is used, if there is one.
 	TokenFile string
 
 	Credentials      string // credentials file (.creds) of a NATS user; only for NATS
-	CA               string // PEM file with trusted CAs; empty: those of the system
+	CA               string // PEM file with trusted CAs; defaults to the system's
 	Certificate, Key string // PEM files with the client's certificate and its key
 
-	Instance string // name of this process, as the servers log it; empty: client
+	Instance string // name of this process in the servers' logs; defaults to "client"
 	Logger   *slog.Logger
 }
 
@@ -50,7 +51,7 @@ func Open(ctx context.Context, opts Options) (Client, error) {
 	if err != nil {
 		return nil, fmt.Errorf("open a client of the journal: %w", err)
 	}
-	if servers.nats {
+	if servers.isNATS {
 		return openNATS(ctx, opts, servers)
 	}
 	return newHTTP(ctx, opts, servers), nil
@@ -58,22 +59,25 @@ func Open(ctx context.Context, opts Options) (Client, error) {
 
 // serverList is the parsed value of [Options.Server].
 type serverList struct {
-	urls []*url.URL
-	nats bool // the URLs are those of NATS servers, not of journald servers
-	tls  *tls.Config
+	urls   []*url.URL
+	isNATS bool // the URLs are those of NATS servers, not of journald servers
+	tls    *tls.Config
 }
 
-// complete sets the defaults and reads the certificate files. Its error lists
-// all invalid options.
+// complete fills in the defaults, parses the servers and loads the TLS files.
+// It reports all invalid options in one error, so that they can be fixed
+// together.
 func (o *Options) complete() (serverList, error) {
 	if o.Instance == "" {
 		o.Instance = "client"
 	}
+
 	servers, err := parseServers(o.Server)
 	errs := []error{err, o.checkGroup()}
 	if o.Logger == nil {
 		errs = append(errs, errors.New("a logger is missing; slog.Default() will do"))
 	}
+
 	files := tlsfile.Files{CA: o.CA, Certificate: o.Certificate, Key: o.Key}
 	if err == nil {
 		errs = append(errs, o.checkScheme(servers, files))
@@ -97,12 +101,14 @@ func (o *Options) checkGroup() error {
 func (o *Options) checkScheme(servers serverList, files tlsfile.Files) error {
 	scheme := servers.urls[0].Scheme
 	switch {
-	case o.Credentials != "" && !servers.nats:
-		return errors.New("a credentials file is for NATS; for a journald over HTTP set a client certificate")
+	case o.Credentials != "" && !servers.isNATS:
+		return errors.New("a credentials file is for NATS; " +
+			"for a journald over HTTP set a client certificate")
 	case o.TokenFile != "" && o.Credentials != "":
 		return errors.New("a token and a credentials file are both set; NATS takes only one of them")
 	case files != (tlsfile.Files{}) && scheme == "http":
-		return errors.New("http:// is not encrypted, and a CA or certificate is for TLS: use https://, or leave them out")
+		return errors.New("http:// is not encrypted, and a CA or certificate is for TLS: " +
+			"use https://, or leave them out")
 	}
 	return nil
 }
@@ -114,6 +120,7 @@ func parseServers(list string) (servers serverList, err error) {
 		return serverList{}, errors.New("the server is missing; name a journald, such as http://127.0.0.1:8086, " +
 			"or its NATS, such as nats://127.0.0.1:4222")
 	}
+
 	for text := range strings.SplitSeq(list, ",") {
 		u, isNATS, err := parseServer(strings.TrimSpace(text))
 		if err != nil {
@@ -124,25 +131,32 @@ func parseServers(list string) (servers serverList, err error) {
 				redact.Servers(servers.urls[0].String()), redact.Servers(u.String()))
 		}
 		servers.urls = append(servers.urls, u)
-		servers.nats = isNATS
+		servers.isNATS = isNATS
 	}
 	return servers, nil
 }
 
+// parseServer parses one URL. The paths of the API are later appended to an
+// HTTP URL, so it may have no query or fragment, and loses its trailing
+// slashes. Errors show the URL redacted, since it may contain a password.
 func parseServer(text string) (u *url.URL, isNATS bool, err error) {
 	u, err = url.Parse(text)
 	if err != nil || u.Host == "" {
-		return nil, false, fmt.Errorf("the server %q is no URL such as http://127.0.0.1:8086 or nats://127.0.0.1:4222", redact.Servers(text))
+		return nil, false, fmt.Errorf("the server %q is not a URL such as "+
+			"http://127.0.0.1:8086 or nats://127.0.0.1:4222", redact.Servers(text))
 	}
+
 	switch u.Scheme {
 	case "nats", "tls":
 		return u, true, nil
 	case "http", "https":
 		if u.User != nil || u.RawQuery != "" || u.Fragment != "" {
-			return nil, false, fmt.Errorf("the server %s must have only a host, a port and a path", redact.Servers(u.String()))
+			return nil, false, fmt.Errorf("the server %s must have only a host, a port and a path",
+				redact.Servers(u.String()))
 		}
 		u.Path = strings.TrimRight(u.Path, "/")
 		return u, false, nil
 	}
-	return nil, false, fmt.Errorf("the server %s has an unknown scheme: use http://, https://, nats:// or tls://", redact.Servers(u.String()))
+	return nil, false, fmt.Errorf("the server %s has an unknown scheme: "+
+		"use http://, https://, nats:// or tls://", redact.Servers(u.String()))
 }

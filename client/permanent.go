@@ -8,18 +8,25 @@ import (
 	"github.com/leadership-journal/journald/journal"
 )
 
-// IsPermanent reports whether an error of a [Client] is permanent, so that
-// another attempt can't succeed. The request is invalid or not allowed, the
-// journal has lost records, or the client is closed. Timeouts, lost connections
-// and a full journal are not permanent.
+// IsPermanent reports whether an error from a [Client] would recur on every
+// retry. That is the case if the request is invalid or not allowed, the journal
+// has lost records, or the client is closed. Timeouts, lost connections and a
+// full journal are temporary.
 func IsPermanent(err error) bool {
 	if response, ok := errors.AsType[*responseError](err); ok && response.isPermanent() {
 		return true
 	}
-	for _, permanent := range []error{
-		journal.ErrInvalid, journal.ErrHole, errClosed,
-		nats.ErrAuthorization, nats.ErrPermissionViolation, nats.ErrAuthRevoked, nats.ErrAccountAuthExpired,
-	} {
+
+	permanentErrors := []error{
+		journal.ErrInvalid,
+		journal.ErrHole,
+		errClosed,
+		nats.ErrAuthorization,
+		nats.ErrPermissionViolation,
+		nats.ErrAuthRevoked,
+		nats.ErrAccountAuthExpired,
+	}
+	for _, permanent := range permanentErrors {
 		if errors.Is(err, permanent) {
 			return true
 		}

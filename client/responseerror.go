@@ -12,11 +12,16 @@ import (
 	"github.com/leadership-journal/journald/journal"
 )
 
-// responseError is the error for an HTTP response with a status other than 2xx.
+// responseError is an HTTP response with a status other than 2xx.
+//
+// Its meaning depends on the sender. A 404 from journald is final, while a 404
+// from a proxy may only mean that the proxy has no backend at the moment.
+// journald's responses are recognized by their body, an [api.Problem] with a
+// type that begins with [api.ProblemPrefix].
 type responseError struct {
 	server       string
-	problem      api.Problem // the error in the response body; only its status is set if fromJournald is false
-	fromJournald bool        // false: a proxy or another server has responded
+	problem      api.Problem // the decoded body; has only Status unless fromJournald
+	fromJournald bool        // false if a proxy or another server responded
 }
 
 const maxErrorBody = 1 << 20
@@ -27,8 +32,10 @@ func readError(server string, response *http.Response) error {
 	if err != nil {
 		return fmt.Errorf("read the answer of %s, %s: %w", server, response.Status, err)
 	}
+
 	e := &responseError{server: server}
-	e.fromJournald = json.Unmarshal(body, &e.problem) == nil && strings.HasPrefix(e.problem.Type, api.ProblemPrefix)
+	decodeErr := json.Unmarshal(body, &e.problem)
+	e.fromJournald = decodeErr == nil && strings.HasPrefix(e.problem.Type, api.ProblemPrefix)
 	if !e.fromJournald {
 		e.problem = api.Problem{}
 	}
@@ -38,7 +45,8 @@ func readError(server string, response *http.Response) error {
 
 func (e *responseError) Error() string {
 	if !e.fromJournald {
-		return fmt.Sprintf("%s answered %d %s, which is no answer of journald; check the server's URL, and the proxies in front of it",
+		return fmt.Sprintf("%s answered %d %s, which is no answer of journald; "+
+			"check the server's URL, and the proxies in front of it",
 			e.server, e.problem.Status, http.StatusText(e.problem.Status))
 	}
 	code := strings.TrimPrefix(e.problem.Type, api.ProblemPrefix)
@@ -65,7 +73,8 @@ func (e *responseError) Unwrap() error {
 // proxy may only have lost its connection to journald.
 func (e *responseError) isPermanent() bool {
 	switch status := e.problem.Status; status {
-	case http.StatusRequestTimeout, http.StatusTooEarly, http.StatusTooManyRequests, http.StatusConflict:
+	case http.StatusRequestTimeout, http.StatusTooEarly,
+		http.StatusTooManyRequests, http.StatusConflict:
 		return false
 	case http.StatusUnauthorized, http.StatusForbidden:
 		return true
@@ -77,6 +86,9 @@ func (e *responseError) isPermanent() bool {
 // isSameEverywhere reports whether every journald of the same journal would
 // return this response, so that it is useless to try others.
 func (e *responseError) isSameEverywhere() bool {
-	shared := e.problem.Status == http.StatusConflict || e.problem.Status == http.StatusInsufficientStorage
-	return e.isPermanent() || e.fromJournald && shared
+	// A conflict or a full journal may pass with time, but both come from the
+	// storage that all servers share.
+	fromStorage := e.problem.Status == http.StatusConflict ||
+		e.problem.Status == http.StatusInsufficientStorage
+	return e.isPermanent() || (e.fromJournald && fromStorage)
 }

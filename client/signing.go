@@ -10,16 +10,19 @@ import (
 	"github.com/leadership-journal/journald/replay/seal"
 )
 
-// WithSigningKey returns a client that adds its author's signature to each
-// event. The file is one that `journald auth keygen` has written.
+// WithSigningKey wraps c so that it signs each event before appending it. With
+// the public key, a reader of the journal can then verify the event's author.
+// The file holds the private key, as written by `journald auth keygen`, and is
+// read once.
 func WithSigningKey(c Client, file string) (Client, error) {
 	key, err := keyfile.ReadKey(file)
 	if err != nil {
 		return nil, fmt.Errorf("read the signing key: %w", err)
 	}
-	return &signingClient{c, key}, nil
+	return &signingClient{Client: c, key: key}, nil
 }
 
+// signingClient overrides Append, and passes all other calls to Client.
 type signingClient struct {
 	Client
 	key *seal.Key
@@ -27,6 +30,7 @@ type signingClient struct {
 
 // Append implements [Client].
 func (c *signingClient) Append(ctx context.Context, events ...journal.Event) ([]Ack, error) {
+	// Sign copies, so that the caller's events stay unchanged.
 	events = slices.Clone(events)
 	for i := range events {
 		if err := c.key.SignEvent(&events[i]); err != nil {
