@@ -12,11 +12,14 @@ import (
 )
 
 const (
-	// acceptedTime is the time for which a verified token is not verified
-	// again. A token that was withdrawn is accepted for that long.
-	acceptedTime = time.Minute
-	refusedTime  = 5 * time.Second
+	// acceptedTTL is how long a valid token is cached, and thus how long the
+	// cache may go on accepting it after its revocation.
+	acceptedTTL = time.Minute
 
+	// rejectedTTL is how long a token that yielded no identity is cached.
+	rejectedTTL = 5 * time.Second
+
+	// maxCached is the number of entries in each LRU cache.
 	maxCached = 20_000
 )
 
@@ -26,50 +29,63 @@ func newLRU[K comparable, V any]() *lru.Cache[K, V] {
 	return cache
 }
 
-// tokenCache keeps the results of verifications. The zero value is empty.
+// tokenCache remembers the results of verifying bearer tokens. A client sends
+// the same token with every request, and verifying it takes a signature check
+// or a call to Kubernetes.
+//
+// The zero value is ready for use, and it is safe for concurrent use.
+// Concurrent misses for the same token each verify it.
 type tokenCache struct {
-	create sync.Once
-	// accepted is by token, since a hash costs more than all other checks
-	// of a request.
+	initOnce sync.Once
+
+	// accepted holds the valid tokens. The key is the token itself, since
+	// hashing it would cost more than all other checks of a request.
 	accepted *lru.Cache[string, cachedResult]
-	// others is apart and by hash, so that invalid tokens neither displace
-	// valid ones nor fill the memory.
-	others *lru.Cache[[sha256.Size]byte, cachedResult]
+
+	// rejected holds the tokens that are invalid or from another issuer.
+	// Anybody can send those, in any number and size. A separate cache keeps
+	// them from evicting valid tokens, and hashed keys bound their memory.
+	rejected *lru.Cache[[sha256.Size]byte, cachedResult]
 }
 
 type cachedResult struct {
 	identity *Identity
 	err      error
-	until    time.Time
+	expires  time.Time
 }
 
 // verifyFunc verifies a token. Its results are those of [Authenticator].
 type verifyFunc func(ctx context.Context, token string) (*Identity, error)
 
-// get returns the recent result for a token, or else calls verify.
+// get returns the cached result for a token, or calls verify. An identity is
+// never cached beyond its own expiry. A temporary failure, such as an
+// unreachable issuer, is not cached at all. Callers share the returned
+// identity, and must not modify it.
 func (c *tokenCache) get(ctx context.Context, token string, verify verifyFunc) (*Identity, error) {
-	c.create.Do(func() {
+	c.initOnce.Do(func() {
 		c.accepted = newLRU[string, cachedResult]()
-		c.others = newLRU[[sha256.Size]byte, cachedResult]()
+		c.rejected = newLRU[[sha256.Size]byte, cachedResult]()
 	})
+
 	now := time.Now()
-	if r, ok := c.accepted.Get(token); ok && now.Before(r.until) {
-		return r.identity, nil
+	if cached, ok := c.accepted.Get(token); ok && now.Before(cached.expires) {
+		return cached.identity, nil
 	}
 	hash := sha256.Sum256([]byte(token))
-	if r, ok := c.others.Get(hash); ok && now.Before(r.until) {
-		return nil, r.err
+	if cached, ok := c.rejected.Get(hash); ok && now.Before(cached.expires) {
+		return nil, cached.err
 	}
+
 	id, err := verify(ctx, token)
 	switch {
 	case id != nil:
-		until := now.Add(acceptedTime)
-		if !id.Expires.IsZero() && id.Expires.Before(until) {
-			until = id.Expires
+		expires := now.Add(acceptedTTL)
+		if !id.Expires.IsZero() && id.Expires.Before(expires) {
+			expires = id.Expires
 		}
-		c.accepted.Add(strings.Clone(token), cachedResult{identity: id, until: until})
+		c.accepted.Add(strings.Clone(token), cachedResult{identity: id, expires: expires})
 	case err == nil || errors.Is(err, ErrRefused):
-		c.others.Add(hash, cachedResult{err: err, until: now.Add(refusedTime)})
+		c.rejected.Add(hash, cachedResult{err: err, expires: now.Add(rejectedTTL)})
 	}
 	return id, err
 }

@@ -2,21 +2,26 @@ package access
 
 import "net/http"
 
-// Certificates identifies clients by their certificates, which the TLS
-// connection has verified already.
+// Certificates is the [Authenticator] for TLS client certificates. It relies on
+// the TLS handshake to verify the chain, and ignores unverified certificates.
 type Certificates struct{}
 
-// Authenticate implements [Authenticator]. The identity has the names of the
-// certificate: URIs (SPIFFE), host names and the common name, in this order.
+// Authenticate implements [Authenticator]. It collects the certificate's URIs
+// (such as SPIFFE IDs), DNS names and common name, in this order. The first
+// becomes the name of the identity, and the others its aliases. A certificate
+// without any name counts as no credentials.
 func (Certificates) Authenticate(r *http.Request) (*Identity, error) {
 	if r.TLS == nil || len(r.TLS.VerifiedChains) == 0 {
 		return nil, nil
 	}
 	leaf := r.TLS.VerifiedChains[0][0]
-	// A connection may outlast its certificate.
+
+	// The handshake checked the expiry too, but a connection may stay open for
+	// longer than its certificate is valid.
 	if err := checkExpiry("certificate", leaf.NotAfter); err != nil {
 		return nil, err
 	}
+
 	var names []string
 	for _, uri := range leaf.URIs {
 		names = append(names, uri.String())
@@ -28,6 +33,7 @@ func (Certificates) Authenticate(r *http.Request) (*Identity, error) {
 	if len(names) == 0 {
 		return nil, nil
 	}
+
 	id := &Identity{Name: "certificate:" + names[0], Candidates: names, Expires: leaf.NotAfter}
 	for _, name := range names[1:] {
 		id.Aliases = append(id.Aliases, "certificate:"+name)

@@ -18,17 +18,21 @@ type ClusterKeys struct {
 
 // NewClusterKeys returns the authenticator for the API server at a URL. The
 // client sends journald's own credentials.
-func NewClusterKeys(server string, client *http.Client, audience string, logger *slog.Logger) *ClusterKeys {
-	read := func(ctx context.Context) (*issuerInfo, error) {
+func NewClusterKeys(
+	server string, client *http.Client, audience string, logger *slog.Logger,
+) *ClusterKeys {
+	fetch := func(ctx context.Context) (*issuerInfo, error) {
 		info, err := discover(ctx, client, server)
 		if err != nil {
 			return nil, err
 		}
-		// The URL in the metadata may name another host, which must not
-		// get journald's credentials.
+
+		// Fetch the keys from the API server itself. The key URL in the
+		// discovery document may name another host, which must not receive
+		// journald's credentials.
 		return info, info.readKeys(ctx, client, strings.TrimRight(server, "/")+"/openid/v1/jwks")
 	}
-	return &ClusterKeys{audience: audience, issuer: issuer{read: read, logger: logger}}
+	return &ClusterKeys{audience: audience, issuer: issuer{fetch: fetch, logger: logger}}
 }
 
 // Authenticate implements [Authenticator].
@@ -40,6 +44,8 @@ func (k *ClusterKeys) Authenticate(r *http.Request) (*Identity, error) {
 	return k.cache.get(r.Context(), token, k.verify)
 }
 
+// verify checks a token that is not in the cache, and returns the identity of
+// its service account.
 func (k *ClusterKeys) verify(ctx context.Context, token string) (*Identity, error) {
 	claims, err := unverifiedClaims(token)
 	if err != nil {
@@ -49,15 +55,18 @@ func (k *ClusterKeys) verify(ctx context.Context, token string) (*Identity, erro
 	if err != nil {
 		return nil, err
 	}
-	var bound struct {
+
+	// A token that is bound to a pod names it in a private claim. For other
+	// tokens the name stays empty.
+	var podClaims struct {
 		Kubernetes struct {
 			Pod struct {
 				Name string `json:"name"`
 			} `json:"pod"`
 		} `json:"kubernetes.io"`
 	}
-	if verified.Claims(&bound) != nil {
+	if verified.Claims(&podClaims) != nil {
 		return nil, refused("the claims of the token can't be read")
 	}
-	return accountIdentity(verified.Subject, bound.Kubernetes.Pod.Name, verified.Expiry)
+	return accountIdentity(verified.Subject, podClaims.Kubernetes.Pod.Name, verified.Expiry)
 }

@@ -2,7 +2,12 @@ package access
 
 import "net/http"
 
-// Control decides on requests. It is not changed after its creation.
+// Control is the access configuration of a server: how senders are
+// authenticated, which rights they have, and how much load they may cause. A
+// nil *Control means that access control is off.
+//
+// A Control is immutable, so requests share it without a lock. Reloading the
+// configuration creates a new one.
 type Control struct {
 	Authenticators []Authenticator
 	Rules          Rules
@@ -15,6 +20,7 @@ func (c *Control) SignIn() *OIDC {
 	if c == nil {
 		return nil
 	}
+
 	for _, a := range c.Authenticators {
 		if o, ok := a.(*OIDC); ok && o.opts.Redirect != "" {
 			return o
@@ -24,25 +30,34 @@ func (c *Control) SignIn() *OIDC {
 }
 
 // Identify returns the sender of a request, or nil if the request has no
-// credentials. The errors are those of [Authenticator].
+// credentials. It tries the authenticators in order, and the first to return an
+// identity or an error decides. The errors are those of [Authenticator].
 func (c *Control) Identify(r *http.Request) (*Identity, error) {
-	// A request from within this process has its sender already.
+	// Requests made within this process, such as by the NATS gateway, carry an
+	// already verified sender in their context.
 	if id := FromContext(r.Context()); id != nil {
 		return id, nil
 	}
+
 	for _, a := range c.Authenticators {
 		if id, err := a.Authenticate(r); id != nil || err != nil {
 			return id, err
 		}
 	}
+
+	// No authenticator recognized the token. Tell the client so, instead of
+	// treating it as anonymous.
 	if bearerToken(r) != "" {
 		return nil, refused("the token is incomplete, or of a kind or an issuer that is not configured")
 	}
 	return nil, nil
 }
 
-// Allows reports whether a sender, which may be nil, has a right. A nil Control
-// allows everything.
+// Allows reports whether id has the right v for a component. A nil Control
+// allows everything. Otherwise an anonymous sender (a nil id) has no rights.
 func (c *Control) Allows(id *Identity, v Verb, group, component string) bool {
-	return c == nil || id != nil && c.Rules.Allow(id, v, group, component) != nil
+	if c == nil {
+		return true
+	}
+	return id != nil && c.Rules.Allow(id, v, group, component) != nil
 }

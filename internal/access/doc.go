@@ -1,9 +1,13 @@
-// Package access verifies the senders of requests, and decides on their rights.
+// Package access authenticates, authorizes and rate-limits requests.
 //
-// An [Authenticator] verifies one kind of credentials: bearer tokens, client
-// certificates, service accounts of Kubernetes, or ID tokens of OpenID Connect.
-// The result is an [Identity].
+// An [Authenticator] verifies one kind of credentials: static bearer tokens,
+// client certificates, Kubernetes service account tokens, or OpenID Connect ID
+// tokens. The result is an [Identity] with a name such as token:alice.
 //
-// [Rule] gives a [Role] to identities, for some groups and components. Without
-// a rule that allows it, a request is refused.
+// A [Rule] gives a [Role] to identities, optionally for some groups and
+// components only. Rules only add rights: a request is refused unless one of
+// them allows it.
+//
+// A [Limit] caps the load of an identity, and a [Limiter] enforces it.
+// [Control] bundles the authenticators, rules and limits of a server.
 package access

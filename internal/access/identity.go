@@ -19,22 +19,26 @@ type Identity struct {
 	// a person. Rules can name them too.
 	Aliases []string
 
-	// Candidates are the names under which it may take part in elections.
+	// Candidates are the names under which the sender may run in elections.
+	// They come from the credentials, so that one candidate can't pose as
+	// another.
 	Candidates []string
 
-	// Expires is the end of the credentials. Zero: they have none.
+	// Expires is when the credentials expire, or zero if they never do.
 	Expires time.Time
 
-	// Session is set if the credentials are in a cookie, which a browser
-	// adds by itself.
+	// Session is true if the credentials came from a cookie. Browsers attach
+	// cookies automatically, so such a request needs protection against
+	// cross-site request forgery.
 	Session bool
 }
 
 // Authenticator verifies one kind of credentials.
 type Authenticator interface {
-	// Authenticate returns the sender of a request. It returns nil if the
-	// request has no credentials of this kind, and an error that wraps
-	// [ErrRefused] if they are invalid.
+	// Authenticate returns the sender of a request. If the request has no
+	// credentials of this kind, it returns (nil, nil), and the next
+	// authenticator is tried. If they are invalid, the error wraps
+	// [ErrRefused].
 	Authenticate(r *http.Request) (*Identity, error)
 }
 
@@ -66,10 +70,14 @@ func FromContext(ctx context.Context) *Identity {
 	return id
 }
 
-// has reports whether the identity has a name, which may end with *.
-func (id *Identity) has(name string) bool {
-	return match(name, id.Name) || slices.ContainsFunc(id.Aliases, func(alias string) bool { return match(name, alias) })
+// matches reports whether a pattern, such as token:web-*, matches the name of
+// the identity or one of its aliases.
+func (id *Identity) matches(pattern string) bool {
+	return match(pattern, id.Name) ||
+		slices.ContainsFunc(id.Aliases, func(alias string) bool { return match(pattern, alias) })
 }
 
-// MayBe reports whether the identity may act as a candidate.
-func (id *Identity) MayBe(candidate string) bool { return slices.Contains(id.Candidates, candidate) }
+// MayBe reports whether the identity may act as the named candidate.
+func (id *Identity) MayBe(candidate string) bool {
+	return slices.Contains(id.Candidates, candidate)
+}

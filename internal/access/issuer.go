@@ -20,12 +20,14 @@ import (
 )
 
 const (
-	// keysTime is the age at which the keys of an issuer are read again.
-	keysTime = 5 * time.Minute
-	// refreshInterval is the minimum time between two reads. It is also
-	// the time for which a request waits for newer keys than the old ones.
+	// maxKeyAge is the time after which cached keys are fetched again.
+	maxKeyAge = 5 * time.Minute
+
+	// refreshInterval is the minimum time between two fetches. It is also how
+	// long a request waits for fresh keys before it falls back to stale ones.
 	refreshInterval = time.Second
 
+	// Limits for calls to an issuer or to the Kubernetes API server.
 	callTimeout     = 5 * time.Second
 	maxResponseSize = 1 << 20
 )
@@ -36,33 +38,41 @@ type issuerInfo struct {
 	keys oidc.StaticKeySet
 }
 
-// issuer verifies tokens with the keys that their issuer publishes.
+// issuer verifies JSON Web Tokens against the public keys that their issuer
+// publishes. It is safe for concurrent use.
 //
-// It does not use [oidc.RemoteKeySet], which trusts a withdrawn key until it
-// meets an unknown one, and asks the issuer for each forged token.
+// Issuers rotate their keys, so the cached set is fetched again when a request
+// finds it older than maxKeyAge, or when no key matches a token. Since anybody
+// can send such a token, only one fetch runs at a time, and fetches are at
+// least refreshInterval apart. A failed fetch leaves the old keys in use.
+//
+// [oidc.RemoteKeySet] is not used, because it trusts a withdrawn key until it
+// meets an unknown one, and calls the issuer for each forged token.
 type issuer struct {
-	read   func(context.Context) (*issuerInfo, error)
+	fetch  func(context.Context) (*issuerInfo, error)
 	logger *slog.Logger
 
-	mu      sync.Mutex
-	info    *issuerInfo // of the last successful read
-	err     error       // of the last read
-	readAt  time.Time
-	reading chan struct{} // closed when the running read ends; nil: none
+	mu        sync.Mutex    // protects the fields below
+	info      *issuerInfo   // result of the last successful fetch, or nil
+	err       error         // error of the last fetch, or nil
+	fetchedAt time.Time     // end of the last fetch, even a failed one
+	fetchDone chan struct{} // closed when the running fetch ends; nil if none runs
 }
 
-// current returns the metadata. While the issuer is unreachable, that from
-// before stays in use.
+// current returns the metadata and keys, and tries to refresh them if they are
+// stale. Once a fetch has succeeded, later calls never fail.
 func (s *issuer) current(ctx context.Context) (*issuerInfo, error) {
 	s.mu.Lock()
-	info, age := s.info, time.Since(s.readAt)
+	info, age := s.info, time.Since(s.fetchedAt)
 	s.mu.Unlock()
+
 	if info == nil {
 		return s.refresh(ctx)
 	}
-	if age < keysTime {
+	if age < maxKeyAge {
 		return info, nil
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, refreshInterval)
 	defer cancel()
 	if newer, err := s.refresh(ctx); err == nil { // update logs the error
@@ -71,75 +81,91 @@ func (s *issuer) current(ctx context.Context) (*issuerInfo, error) {
 	return info, nil
 }
 
-// refresh waits for the next read, which concurrent callers share.
+// refresh starts a fetch, or joins the running one, and waits for its result.
+// Since callers share the fetch, it goes on even if ctx ends.
 func (s *issuer) refresh(ctx context.Context) (*issuerInfo, error) {
 	s.mu.Lock()
-	if s.reading == nil {
-		s.reading = make(chan struct{})
-		go s.update(context.WithoutCancel(ctx), s.readAt.Add(refreshInterval))
+	if s.fetchDone == nil {
+		s.fetchDone = make(chan struct{})
+		go s.update(context.WithoutCancel(ctx), s.fetchedAt.Add(refreshInterval))
 	}
-	done := s.reading
+	done := s.fetchDone
 	s.mu.Unlock()
+
 	select {
 	case <-done:
 	case <-ctx.Done():
 		return nil, fmt.Errorf("read the keys of the issuer: %w", ctx.Err())
 	}
+
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.info, s.err
 }
 
+// update waits until notBefore, fetches the metadata and keys, and wakes the
+// callers of refresh. Of consecutive failures only the first is logged.
 func (s *issuer) update(ctx context.Context, notBefore time.Time) {
 	sleep.For(ctx, time.Until(notBefore))
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
-	info, err := s.read(ctx)
+	info, err := s.fetch(ctx)
+
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if err == nil {
 		s.info, s.err = info, nil
 	} else {
 		if s.err == nil {
-			s.logger.ErrorContext(ctx, "keys of the issuer not read; those from before stay valid", "error", err)
+			s.logger.ErrorContext(ctx, "keys of the issuer not read; those from before stay valid",
+				"error", err)
 		}
 		s.err = fmt.Errorf("read the keys of the issuer: %w", err)
 	}
-	close(s.reading)
-	s.readAt, s.reading = time.Now(), nil
+
+	close(s.fetchDone)
+	s.fetchDone = nil
+	s.fetchedAt = time.Now()
 }
 
 // verify checks the claims and the signature of a token.
-func (s *issuer) verify(ctx context.Context, token string, claims *jwt.Claims, audience string) (*oidc.IDToken, error) {
+func (s *issuer) verify(
+	ctx context.Context, token string, claims *jwt.Claims, audience string,
+) (*oidc.IDToken, error) {
 	if err := checkClaims(claims, audience); err != nil {
 		return nil, err
 	}
 	config := &oidc.Config{ClientID: audience, SupportedSigningAlgs: algorithms[string]()}
-	// The second attempt is for a key that is newer than the known ones.
-	for _, get := range []func(context.Context) (*issuerInfo, error){s.current, s.refresh} {
-		info, err := get(ctx)
+
+	// Try the cached keys first. If none matches, the issuer may have rotated
+	// its keys, so try once more with fresh ones.
+	for _, getKeys := range []func(context.Context) (*issuerInfo, error){s.current, s.refresh} {
+		info, err := getKeys(ctx)
 		if err != nil {
 			return nil, err
 		}
 		if claims.Issuer != info.IssuerURL {
 			return nil, refused("the token is not from the issuer %s", info.IssuerURL)
 		}
-		if verified, err := oidc.NewVerifier(info.IssuerURL, &info.keys, config).Verify(ctx, token); err == nil {
+		verifier := oidc.NewVerifier(info.IssuerURL, &info.keys, config)
+		if verified, err := verifier.Verify(ctx, token); err == nil {
 			return verified, nil
 		}
 	}
 	return nil, refused("no key of the issuer matches the signature of the token")
 }
 
-// discover reads the metadata below a URL.
+// discover fetches the OpenID Connect discovery document of the issuer at base.
+// The result has no keys yet.
 func discover(ctx context.Context, client *http.Client, base string) (*issuerInfo, error) {
 	info := &issuerInfo{}
 	address := strings.TrimRight(base, "/") + "/.well-known/openid-configuration"
 	return info, getJSON(ctx, client, address, &info.ProviderConfig)
 }
 
-// readKeys reads a JSON Web Key Set. It skips keys of unknown types, as RFC
-// 7517 asks.
+// readKeys fetches a JSON Web Key Set, and adds its public signing keys to
+// info. Keys are decoded one by one, so that those of an unknown type can be
+// skipped, as RFC 7517 recommends.
 func (info *issuerInfo) readKeys(ctx context.Context, client *http.Client, address string) error {
 	var set struct {
 		Keys []jsontext.Value `json:"keys"`
@@ -147,6 +173,7 @@ func (info *issuerInfo) readKeys(ctx context.Context, client *http.Client, addre
 	if err := getJSON(ctx, client, address, &set); err != nil {
 		return err
 	}
+
 	for _, text := range set.Keys {
 		var key jose.JSONWebKey
 		if key.UnmarshalJSON(text) == nil && key.IsPublic() && key.Use != "enc" {
@@ -166,6 +193,7 @@ func getJSON(ctx context.Context, client *http.Client, address string, into any)
 		return err
 	}
 	defer response.Body.Close()
+
 	if response.StatusCode != http.StatusOK {
 		return fmt.Errorf("%s answered %s", address, response.Status)
 	}

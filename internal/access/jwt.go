@@ -16,28 +16,40 @@ const maxClockSkew = time.Minute
 // isJWT reports whether a token has the shape of a JSON Web Token.
 func isJWT(token string) bool { return strings.Count(token, ".") == 2 }
 
-// algorithms returns the accepted signature algorithms. All are asymmetric.
+// algorithms returns the accepted signature algorithms. All are asymmetric,
+// since journald has only an issuer's public keys. It is generic because
+// go-jose and go-oidc use different string types.
 func algorithms[T ~string]() []T {
-	return []T{"RS256", "RS384", "RS512", "PS256", "PS384", "PS512", "ES256", "ES384", "ES512", "EdDSA"}
+	return []T{
+		"RS256", "RS384", "RS512",
+		"PS256", "PS384", "PS512",
+		"ES256", "ES384", "ES512",
+		"EdDSA",
+	}
 }
 
 // refused returns an error that wraps [ErrRefused]. Its text goes to the client
-// and to the log, so it must have no part of a token.
+// and to the log, so it must not contain any part of a token.
 func refused(format string, args ...any) error {
 	return fmt.Errorf("%w: %s", ErrRefused, fmt.Sprintf(format, args...))
 }
 
-// unverifiedClaims returns the claims that a token states.
+// unverifiedClaims decodes the claims of a token without checking its
+// signature. They may be forged: they are enough to reject a token, but never
+// to accept one.
 func unverifiedClaims(token string) (*jwt.Claims, error) {
 	var claims jwt.Claims
 	parsed, err := jwt.ParseSigned(token, algorithms[jose.SignatureAlgorithm]())
 	if err != nil || parsed.UnsafeClaimsWithoutVerification(&claims) != nil {
-		return nil, refused("the token is incomplete, or no JSON Web Token with an asymmetric signature")
+		return nil, refused("the token is incomplete, " +
+			"or not a JSON Web Token with an asymmetric signature")
 	}
 	return &claims, nil
 }
 
-// checkClaims refuses a token for another audience or another time.
+// checkClaims refuses a token that is for another audience, is not yet valid,
+// has expired, or never expires. Clock skew is tolerated at the start of the
+// validity period only.
 func checkClaims(c *jwt.Claims, audience string) error {
 	if !c.Audience.Contains(audience) {
 		return refused("the token is not for the audience %s", audience)
@@ -45,14 +57,18 @@ func checkClaims(c *jwt.Claims, audience string) error {
 	if c.Expiry == nil {
 		return refused("the token has no expiry")
 	}
+
 	now := time.Now()
-	if from := cmp.Or(c.NotBefore, c.IssuedAt).Time(); from.After(now.Add(maxClockSkew)) {
+	validFrom := cmp.Or(c.NotBefore, c.IssuedAt).Time() // zero if both are missing
+	if validFrom.After(now.Add(maxClockSkew)) {
 		return refused("the token is valid from %s, and journald's clock shows %s; check both clocks",
-			formatTime(from), formatTime(now))
+			formatTime(validFrom), formatTime(now))
 	}
 	return checkExpiry("token", c.Expiry.Time())
 }
 
+// checkExpiry refuses an expired credential. The first parameter names its kind
+// for the error message, such as "token".
 func checkExpiry(credential string, expiry time.Time) error {
 	if now := time.Now(); !now.Before(expiry) {
 		return refused("the %s expired at %s, and journald's clock shows %s",

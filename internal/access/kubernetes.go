@@ -16,23 +16,27 @@ import (
 	"github.com/go-json-experiment/json"
 )
 
-// ServiceAccounts verifies the tokens of service accounts in Kubernetes. It
-// sends them to the API server (TokenReview), which must confirm that they are
-// for this audience.
+// ServiceAccounts is an [Authenticator] for Kubernetes service account tokens.
+// It submits each token to the API server in a TokenReview, and caches the
+// result. Unlike [ClusterKeys] it notices that a token's pod has been deleted,
+// but it can't verify tokens while the API server is down.
 type ServiceAccounts struct {
 	// Server is the URL of the API server, and Client sends requests with
 	// journald's own credentials.
 	Server string
 	Client *http.Client
 
+	// Audience is the audience for which a token must have been issued. It
+	// keeps tokens that were meant for other services from being used here.
 	Audience string
 
-	cache  tokenCache
-	create sync.Once
-	slots  chan struct{}
+	cache       tokenCache
+	initOnce    sync.Once
+	reviewSlots chan struct{} // semaphore of size maxReviews, created by initOnce
 }
 
-// maxReviews limits the concurrent calls, since anybody can cause one.
+// maxReviews limits the concurrent TokenReviews. It protects the API server,
+// since any unauthenticated client can trigger one.
 const maxReviews = 32
 
 // Authenticate implements [Authenticator].
@@ -45,6 +49,8 @@ func (k *ServiceAccounts) Authenticate(r *http.Request) (*Identity, error) {
 }
 
 func (k *ServiceAccounts) verify(ctx context.Context, token string) (*Identity, error) {
+	// Malformed and expired tokens are refused without a call to the API
+	// server.
 	claims, err := unverifiedClaims(token)
 	if err == nil && claims.Expiry != nil {
 		err = checkExpiry("token", claims.Expiry.Time())
@@ -52,6 +58,7 @@ func (k *ServiceAccounts) verify(ctx context.Context, token string) (*Identity, 
 	if err != nil {
 		return nil, err
 	}
+
 	answer, err := k.review(ctx, token)
 	if errors.Is(err, context.DeadlineExceeded) {
 		return nil, fmt.Errorf("the API server has not answered a TokenReview within %s", callTimeout)
@@ -59,7 +66,10 @@ func (k *ServiceAccounts) verify(ctx context.Context, token string) (*Identity, 
 	if err != nil {
 		return nil, fmt.Errorf("verify a token of a service account: %w", err)
 	}
-	// An authenticator of the API server that ignores audiences lists none.
+
+	// Authenticated alone is not enough. An authenticator in the API server
+	// that ignores audiences accepts a token for any service, and then lists no
+	// audience in the status.
 	status := &answer.Status
 	if !status.Authenticated || !slices.Contains(status.Audiences, k.Audience) {
 		return nil, refused("Kubernetes does not accept the token for the audience %s", k.Audience)
@@ -90,21 +100,25 @@ type tokenReview struct {
 func (k *ServiceAccounts) review(ctx context.Context, token string) (*tokenReview, error) {
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
-	k.create.Do(func() { k.slots = make(chan struct{}, maxReviews) })
+
+	k.initOnce.Do(func() { k.reviewSlots = make(chan struct{}, maxReviews) })
 	select {
-	case k.slots <- struct{}{}:
-		defer func() { <-k.slots }()
+	case k.reviewSlots <- struct{}{}:
+		defer func() { <-k.reviewSlots }()
 	case <-ctx.Done():
 		return nil, ctx.Err()
 	}
-	question := tokenReview{APIVersion: "authentication.k8s.io/v1", Kind: "TokenReview"}
-	question.Spec.Token, question.Spec.Audiences = token, []string{k.Audience}
-	body, err := json.Marshal(&question)
+
+	review := tokenReview{APIVersion: "authentication.k8s.io/v1", Kind: "TokenReview"}
+	review.Spec.Token = token
+	review.Spec.Audiences = []string{k.Audience}
+	body, err := json.Marshal(&review)
 	if err != nil {
 		return nil, err
 	}
-	path := strings.TrimRight(k.Server, "/") + "/apis/authentication.k8s.io/v1/tokenreviews"
-	request, err := http.NewRequestWithContext(ctx, http.MethodPost, path, bytes.NewReader(body))
+
+	endpoint := strings.TrimRight(k.Server, "/") + "/apis/authentication.k8s.io/v1/tokenreviews"
+	request, err := http.NewRequestWithContext(ctx, http.MethodPost, endpoint, bytes.NewReader(body))
 	if err != nil {
 		return nil, err
 	}
@@ -114,25 +128,34 @@ func (k *ServiceAccounts) review(ctx context.Context, token string) (*tokenRevie
 		return nil, err
 	}
 	defer response.Body.Close()
+
 	if response.StatusCode != http.StatusCreated {
-		return nil, fmt.Errorf("the API server answered %s; journald needs the right to create tokenreviews", response.Status)
+		return nil, fmt.Errorf("the API server answered %s; "+
+			"journald needs the right to create tokenreviews", response.Status)
 	}
 	var answer tokenReview
-	if err := json.UnmarshalRead(io.LimitReader(response.Body, maxResponseSize), &answer); err != nil {
+	err = json.UnmarshalRead(io.LimitReader(response.Body, maxResponseSize), &answer)
+	if err != nil {
 		return nil, fmt.Errorf("read the answer of the API server: %w", err)
 	}
 	return &answer, nil
 }
 
-// accountIdentity returns the identity for a user name of Kubernetes. A token
-// that is bound to a pod can also speak for a candidate with the pod's name.
+// accountIdentity maps the user system:serviceaccount:NAMESPACE:ACCOUNT to the
+// identity kubernetes:NAMESPACE/ACCOUNT. It may run in elections under the name
+// of the account and, if the token is bound to a pod, under the pod's name.
 func accountIdentity(user, pod string, expires time.Time) (*Identity, error) {
 	name, ok := strings.CutPrefix(user, "system:serviceaccount:")
 	if !ok {
 		return nil, refused("the token is not that of a service account")
 	}
+
 	namespace, account, _ := strings.Cut(name, ":")
-	id := &Identity{Name: "kubernetes:" + namespace + "/" + account, Candidates: []string{account}, Expires: expires}
+	id := &Identity{
+		Name:       "kubernetes:" + namespace + "/" + account,
+		Candidates: []string{account},
+		Expires:    expires,
+	}
 	if pod != "" {
 		id.Candidates = append(id.Candidates, pod)
 	}

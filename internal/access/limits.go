@@ -36,28 +36,31 @@ type Limits []Limit
 // For returns the first limit that names an identity, or the zero Limit.
 func (all Limits) For(id *Identity) Limit {
 	for _, l := range all {
-		if slices.ContainsFunc(l.To, id.has) {
+		if slices.ContainsFunc(l.To, id.matches) {
 			return l
 		}
 	}
 	return Limit{}
 }
 
-// Demand is an amount of a resource that is limited by a rate.
+// Demand is the amount of a rate-limited resource that one request consumes.
 type Demand struct {
 	Resource  string // in the plural, such as "events"
 	Amount    int
-	PerSecond int // 0: no limit
+	PerSecond int // the allowed rate; 0 means no limit
 }
 
 func (d Demand) isLimited() bool { return d.PerSecond > 0 && d.Amount > 0 }
 
-// cost returns the time in which the rate yields the amount.
+// cost returns the time that a bucket needs to regain the amount. For example,
+// 5 events at 10 a second cost 500 ms.
 func (d Demand) cost() time.Duration {
 	return time.Duration(d.Amount) * time.Second / time.Duration(d.PerSecond)
 }
 
-func (d Demand) key(id *Identity) bucketKey { return bucketKey{id.Name, d.Resource, d.PerSecond} }
+func (d Demand) key(id *Identity) bucketKey {
+	return bucketKey{identity: id.Name, resource: d.Resource, perSecond: d.PerSecond}
+}
 
 // LimitError means that an identity has reached a limit.
 type LimitError struct {
@@ -70,27 +73,40 @@ func (e *LimitError) Error() string {
 	return e.Identity + " has reached its limit of " + e.Limit + " (auth.limits)"
 }
 
-// Limiter counts the load of each identity. The zero value is ready for use.
+// bucketCapacity is the size of a bucket, as the time it takes to fill.
+const bucketCapacity = time.Second
+
+// Limiter keeps one identity from overloading the server. It limits rates with
+// a token bucket for each identity and resource, and counts open streams.
+//
+// A bucket is stored as a single time: the moment at which it will be full
+// again (the generic cell rate algorithm). Taking from the bucket pushes that
+// moment back, and the passing of time refills it without any work.
+//
+// The zero value is ready for use, and it is safe for concurrent use.
 type Limiter struct {
 	mu sync.Mutex
-	// fullAt has the time at which each bucket is full again (generic cell
-	// rate algorithm). A full one needs no entry.
+
+	// fullAt holds the buckets. One that is missing, or has a time in the past,
+	// is full.
 	fullAt   map[bucketKey]time.Time
-	sweptAt  time.Time
-	watchers map[string]int
+	sweptAt  time.Time      // when full buckets were last removed
+	watchers map[string]int // number of open streams, by identity
 }
 
-// bucketKey has the rate, so that a changed limit counts at once.
+// bucketKey identifies a bucket. It includes the rate, so that a changed limit
+// takes effect at once, with a new bucket.
 type bucketKey struct {
 	identity, resource string
 	perSecond          int
 }
 
-// Take takes all demands, or none and returns a [*LimitError].
+// Take charges all demands to an identity. If one exceeds its limit, Take
+// charges none and returns a [*LimitError].
 //
-// A bucket holds the amount of one second. A full one also admits a larger
-// batch, which the identity then has to wait off. Otherwise such a batch could
-// never be sent.
+// A bucket holds one second's worth of its resource. A larger batch could never
+// be sent, so a full bucket admits it and goes into debt. At 10 events a
+// second, a batch of 35 passes, and a following batch of 5 has to wait for 3 s.
 func (l *Limiter) Take(id *Identity, demands ...Demand) error {
 	if !slices.ContainsFunc(demands, Demand.isLimited) {
 		return nil
@@ -99,14 +115,22 @@ func (l *Limiter) Take(id *Identity, demands ...Demand) error {
 	defer l.mu.Unlock()
 	now := time.Now()
 	l.sweep(now)
+
 	for _, d := range demands {
 		if !d.isLimited() {
 			continue
 		}
-		if wait := l.refillTime(id, d, now) + min(d.cost(), time.Second) - time.Second; wait > 0 {
-			return &LimitError{id.Name, strconv.Itoa(d.PerSecond) + " " + d.Resource + " a second", wait}
+		available := bucketCapacity - l.refillTime(id, d, now) // negative while in debt
+		needed := min(d.cost(), bucketCapacity)
+		if needed > available {
+			return &LimitError{
+				Identity:   id.Name,
+				Limit:      strconv.Itoa(d.PerSecond) + " " + d.Resource + " a second",
+				RetryAfter: needed - available,
+			}
 		}
 	}
+
 	for _, d := range demands {
 		if d.isLimited() {
 			l.fullAt[d.key(id)] = now.Add(l.refillTime(id, d, now) + d.cost())
@@ -115,12 +139,15 @@ func (l *Limiter) Take(id *Identity, demands ...Demand) error {
 	return nil
 }
 
-// refillTime returns the time until the bucket of a demand is full.
+// refillTime returns the time until the bucket of a demand is full. The caller
+// must hold l.mu.
 func (l *Limiter) refillTime(id *Identity, d Demand, now time.Time) time.Duration {
 	return max(l.fullAt[d.key(id)].Sub(now), 0)
 }
 
-// sweep forgets the full buckets, once a minute.
+// sweep removes the full buckets, at most once a minute, so that idle
+// identities use no memory. It creates the map on first use. The caller must
+// hold l.mu.
 func (l *Limiter) sweep(now time.Time) {
 	if l.fullAt == nil {
 		l.fullAt = map[bucketKey]time.Time{}
@@ -131,21 +158,30 @@ func (l *Limiter) sweep(now time.Time) {
 	}
 }
 
-// Watch counts a watcher until release is called, or returns a [*LimitError].
+// Watch registers an open stream of an identity, or returns a [*LimitError] if
+// it already has limit streams. A limit of 0 means no limit. The caller must
+// call release exactly once, when the stream ends.
 func (l *Limiter) Watch(id *Identity, limit int) (release func(), err error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if limit > 0 && l.watchers[id.Name] >= limit {
-		return nil, &LimitError{id.Name, strconv.Itoa(limit) + " watchers", time.Second}
+		return nil, &LimitError{
+			Identity:   id.Name,
+			Limit:      strconv.Itoa(limit) + " watchers",
+			RetryAfter: time.Second,
+		}
 	}
+
 	if l.watchers == nil {
 		l.watchers = map[string]int{}
 	}
 	l.watchers[id.Name]++
+
 	return func() {
 		l.mu.Lock()
 		defer l.mu.Unlock()
-		if l.watchers[id.Name]--; l.watchers[id.Name] == 0 {
+		l.watchers[id.Name]--
+		if l.watchers[id.Name] == 0 {
 			delete(l.watchers, id.Name)
 		}
 	}, nil

@@ -8,10 +8,10 @@ import (
 	"strings"
 )
 
-// Verb is a kind of request.
+// Verb is a right: the permission to make one kind of request.
 type Verb string
 
-// The verbs.
+// The verbs, each with the requests that it permits.
 const (
 	Read    Verb = "read"    // leaders, candidates, events
 	Speak   Verb = "speak"   // events and heartbeats of a candidate, by the candidate itself
@@ -36,7 +36,8 @@ func VerbNames() string {
 	return strings.Join(names, ", ")
 }
 
-// Role is a set of verbs.
+// Role is the name of a fixed set of verbs. Every role may read, and admin may
+// do everything. An unknown role allows nothing.
 type Role string
 
 // Allows reports whether the role includes a verb.
@@ -52,8 +53,10 @@ func (r Role) Allows(v Verb) bool {
 		return v == Read || v == Order
 	case "auditor":
 		return v == Read || v == Audit
+	case "admin":
+		return IsVerb(v)
 	}
-	return r == "admin" && IsVerb(v)
+	return false
 }
 
 // Roles returns the names of all roles, sorted by their rights.
@@ -80,12 +83,14 @@ func (r *Rule) Validate() error {
 	if !slices.Contains(Roles(), string(r.Role)) {
 		return fmt.Errorf("role %q is none of %s", r.Role, strings.Join(Roles(), ", "))
 	}
-	return cmp.Or(validateIdentities(r.To), validatePatterns(slices.Concat(r.To, r.Groups, r.Components)))
+	patterns := slices.Concat(r.To, r.Groups, r.Components)
+	return cmp.Or(validateIdentities(r.To), validatePatterns(patterns))
 }
 
 func validateIdentities(names []string) error {
 	if len(names) == 0 {
-		return errors.New("to is missing; it lists identities, such as token:alice, certificate:node-1 or kubernetes:NAMESPACE/ACCOUNT")
+		return errors.New("to is missing; it lists identities, " +
+			"such as token:alice, certificate:node-1 or kubernetes:NAMESPACE/ACCOUNT")
 	}
 	for _, name := range names {
 		if name != All && !IsName(name) {
@@ -96,12 +101,14 @@ func validateIdentities(names []string) error {
 }
 
 // NameForms lists the forms of an identity's name, for messages.
-const NameForms = "token:NAME, certificate:NAME, kubernetes:NAMESPACE/ACCOUNT, oidc:NAME or oidc-group:NAME"
+const NameForms = "token:NAME, certificate:NAME, kubernetes:NAMESPACE/ACCOUNT, " +
+	"oidc:NAME or oidc-group:NAME"
 
 // IsName reports whether a name has one of the [NameForms].
 func IsName(name string) bool {
 	kind, rest, _ := strings.Cut(name, ":")
-	return rest != "" && slices.Contains([]string{"token", "certificate", "kubernetes", "oidc", "oidc-group"}, kind)
+	kinds := []string{"token", "certificate", "kubernetes", "oidc", "oidc-group"}
+	return rest != "" && slices.Contains(kinds, kind)
 }
 
 func validatePatterns(patterns []string) error {
@@ -127,10 +134,12 @@ func (r *Rule) String() string {
 // All stands for all groups, or for all components of a group.
 const All = "*"
 
-// covers reports whether a list of patterns matches a name. [All] is matched
-// only by a pattern for all names.
+// covers reports whether a rule's patterns include a name. An empty list
+// includes every name. A request for [All] is covered only by an empty list or
+// by *, and not by a narrower pattern such as flink-*.
 func covers(patterns []string, name string) bool {
-	return len(patterns) == 0 || slices.ContainsFunc(patterns, func(p string) bool { return match(p, name) })
+	return len(patterns) == 0 ||
+		slices.ContainsFunc(patterns, func(p string) bool { return match(p, name) })
 }
 
 // match reports whether a pattern, which may end with *, matches a name.
@@ -141,32 +150,52 @@ func match(pattern, name string) bool {
 	return pattern == name && name != All
 }
 
-// Rules are the rights of all identities.
+// Rules is an allowlist. A request is allowed if a single rule matches its
+// sender, verb, group and component. No rule can take a right away. For
+// example,
+//
+//	{role: operator, to: ["token:alice"], groups: ["flink-*"]}
+//
+// lets alice read and give orders in the group flink-prod, but not make a
+// request that spans all groups.
 type Rules []Rule
 
-func (all Rules) find(allows func(*Rule) bool) *Rule {
-	for i := range all {
-		if allows(&all[i]) {
-			return &all[i]
+// Of returns the rules that name an identity or one of its aliases.
+func (rules Rules) Of(id *Identity) Rules {
+	var matching Rules
+	for i := range rules {
+		if slices.ContainsFunc(rules[i].To, id.matches) {
+			matching = append(matching, rules[i])
+		}
+	}
+	return matching
+}
+
+func (rules Rules) find(allows func(*Rule) bool) *Rule {
+	for i := range rules {
+		if allows(&rules[i]) {
+			return &rules[i]
 		}
 	}
 	return nil
 }
 
-// Allow returns the first rule that allows an identity to do something with a
-// component, or nil. An empty group or component means all of them.
-func (all Rules) Allow(id *Identity, v Verb, group, component string) *Rule {
-	return all.find(func(r *Rule) bool {
-		return r.allows(id, v, group) && covers(r.Components, cmp.Or(component, All))
+// Allow returns the first rule that gives id the right v for a component, or
+// nil. An empty group or component asks for the right for all of them.
+func (rules Rules) Allow(id *Identity, v Verb, group, component string) *Rule {
+	return rules.find(func(r *Rule) bool {
+		return r.allowsInGroup(id, v, group) && covers(r.Components, cmp.Or(component, All))
 	})
 }
 
-// AllowSome is like Allow for a group in which the rule may be limited to some
-// components.
-func (all Rules) AllowSome(id *Identity, v Verb, group string) *Rule {
-	return all.find(func(r *Rule) bool { return r.allows(id, v, group) })
+// AllowSome returns the first rule that gives id the right v for at least some
+// components of a group, or nil.
+func (rules Rules) AllowSome(id *Identity, v Verb, group string) *Rule {
+	return rules.find(func(r *Rule) bool { return r.allowsInGroup(id, v, group) })
 }
 
-func (r *Rule) allows(id *Identity, v Verb, group string) bool {
-	return r.Role.Allows(v) && slices.ContainsFunc(r.To, id.has) && covers(r.Groups, cmp.Or(group, All))
+func (r *Rule) allowsInGroup(id *Identity, v Verb, group string) bool {
+	return r.Role.Allows(v) &&
+		slices.ContainsFunc(r.To, id.matches) &&
+		covers(r.Groups, cmp.Or(group, All))
 }

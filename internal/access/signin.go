@@ -18,44 +18,66 @@ import (
 	"golang.org/x/oauth2"
 )
 
-// A browser's session is its ID token in cookies. So all instances accept it
-// without shared state, and it ends when the token expires.
+// A browser's session is simply its ID token, stored in cookies. Every instance
+// of journald can therefore verify it without shared state, and it ends when
+// the token expires. A token may exceed the size of a cookie, so it is split
+// into parts.
 const (
-	sessionCookie = "journald-session-" // and the number of the part
-	maxParts      = 4
-	partSize      = 3800 // browsers keep 4,096 bytes of a cookie
+	sessionCookiePrefix = "journald-session-" // followed by the index of the part
+	maxParts            = 4
+	partSize            = 3800 // browsers keep 4,096 bytes of a cookie
 
-	attemptCookie = "journald-sign-in"
-	attemptTime   = 10 * time.Minute
-	maxNextLength = 1000
+	// attemptCookie holds the secrets of a sign-in that is in progress.
+	attemptCookie   = "journald-sign-in"
+	attemptLifetime = 10 * time.Minute
+	maxNextLength   = 1000
 )
 
 // BeginSignIn starts the authorization code flow with PKCE, and returns the URL
-// of the provider's page. The browser returns to the path next in the end.
+// of the provider's sign-in page. The parameter next is the local path to show
+// once the user has signed in.
+//
+// It leaves three random values in a cookie for [OIDC.FinishSignIn]. Each ties
+// one step of the flow to this browser: state the provider's callback, verifier
+// the authorization code, and nonce the ID token.
 func (o *OIDC) BeginSignIn(w http.ResponseWriter, r *http.Request, next string) (string, error) {
 	config, err := o.clientConfig(r.Context())
 	if err != nil {
 		return "", err
 	}
-	state, nonce, verifier := rand.Text(), rand.Text(), oauth2.GenerateVerifier()
-	attempt := url.Values{"state": {state}, "nonce": {nonce}, "verifier": {verifier}, "next": {localPath(next)}}
-	o.setCookie(w, attemptCookie, attempt.Encode(), attemptTime)
+
+	state := rand.Text()
+	nonce := rand.Text()
+	verifier := oauth2.GenerateVerifier()
+	attempt := url.Values{
+		"state":    {state},
+		"nonce":    {nonce},
+		"verifier": {verifier},
+		"next":     {localPath(next)},
+	}
+	o.setCookie(w, attemptCookie, attempt.Encode(), attemptLifetime)
 	return config.AuthCodeURL(state, oidc.Nonce(nonce), oauth2.S256ChallengeOption(verifier)), nil
 }
 
-// FinishSignIn handles the provider's callback. It sets the session, and returns
-// the path for the browser. The errors are those of [Authenticator].
+// FinishSignIn handles the provider's callback. It exchanges the authorization
+// code for an ID token, verifies the token, and stores it as the session. It
+// returns the path to redirect to. The errors are those of [Authenticator].
 func (o *OIDC) FinishSignIn(w http.ResponseWriter, r *http.Request) (next string, err error) {
+	// Accept only the callback of a sign-in that this browser began. Otherwise
+	// a link could sign the user in to somebody else's account.
 	query := r.URL.Query()
 	attempt, err := url.ParseQuery(o.cookie(r, attemptCookie))
 	state := attempt.Get("state")
-	if err != nil || state == "" || subtle.ConstantTimeCompare([]byte(state), []byte(query.Get("state"))) != 1 {
-		return "", refused("this browser has not begun this sign-in on this host within %s; sign in again", attemptTime)
+	stateMatches := subtle.ConstantTimeCompare([]byte(state), []byte(query.Get("state"))) == 1
+	if err != nil || state == "" || !stateMatches {
+		return "", refused("this browser has not begun this sign-in on this host within %s; "+
+			"sign in again", attemptLifetime)
 	}
-	o.setCookie(w, attemptCookie, "", 0)
+	o.setCookie(w, attemptCookie, "", 0) // an attempt is used only once
 	if query.Has("error") {
 		return "", refused("the provider answered %.64q", query.Get("error"))
 	}
+
 	token, err := o.exchange(r.Context(), query.Get("code"), attempt.Get("verifier"))
 	if err != nil {
 		return "", err
@@ -71,13 +93,17 @@ func (o *OIDC) FinishSignIn(w http.ResponseWriter, r *http.Request) (next string
 	if verified.Nonce != attempt.Get("nonce") {
 		return "", refused("the token belongs to another sign-in")
 	}
+
+	// Fail now if later requests could not use the token as a session.
 	if _, err := o.identity(verified); err != nil {
 		return "", err
 	}
 	if len(token) > maxParts*partSize {
-		return "", refused("the token has %d bytes, and a session holds %d; have the provider send fewer groups",
+		return "", refused("the token has %d bytes, and a session holds %d; "+
+			"have the provider send fewer groups",
 			len(token), maxParts*partSize)
 	}
+
 	o.setSession(w, token, time.Until(verified.Expiry))
 	return localPath(attempt.Get("next")), nil
 }
@@ -91,16 +117,20 @@ func (o *OIDC) exchange(ctx context.Context, code, verifier string) (string, err
 	if err != nil {
 		return "", err
 	}
+
 	ctx, cancel := context.WithTimeout(oidc.ClientContext(ctx, o.opts.Client), callTimeout)
 	defer cancel()
 	tokens, err := config.Exchange(ctx, code, oauth2.VerifierOption(verifier))
 	if answer, ok := errors.AsType[*oauth2.RetrieveError](err); ok {
-		// The rest of the answer may repeat the code or the secret.
-		return "", refused("the provider answered the code with %d %.64q", answer.Response.StatusCode, answer.ErrorCode)
+		// Report only the status and the error code. The rest of the response
+		// may echo the authorization code or the client secret.
+		return "", refused("the provider answered the code with %d %.64q",
+			answer.Response.StatusCode, answer.ErrorCode)
 	}
 	if err != nil {
 		return "", fmt.Errorf("redeem the code at the provider: %w", err)
 	}
+
 	token, ok := tokens.Extra("id_token").(string)
 	if !ok {
 		return "", refused("the provider has sent no ID token")
@@ -108,11 +138,14 @@ func (o *OIDC) exchange(ctx context.Context, code, verifier string) (string, err
 	return token, nil
 }
 
+// clientConfig returns the OAuth 2.0 configuration for the provider's current
+// endpoints.
 func (o *OIDC) clientConfig(ctx context.Context) (*oauth2.Config, error) {
 	info, err := o.issuer.current(ctx)
 	if err != nil {
 		return nil, err
 	}
+
 	config := &oauth2.Config{
 		ClientID:     o.opts.Audience,
 		ClientSecret: o.opts.ClientSecret,
@@ -124,32 +157,40 @@ func (o *OIDC) clientConfig(ctx context.Context) (*oauth2.Config, error) {
 		config.Scopes = append([]string{oidc.ScopeOpenID}, config.Scopes...)
 	}
 	if config.ClientSecret == "" {
+		// A public client has no password for basic authentication.
 		config.Endpoint.AuthStyle = oauth2.AuthStyleInParams
 	}
 	return config, nil
 }
 
-// localPath returns next if it is a path on this server, and otherwise /.
-// Browsers read a backslash as a slash, and skip tabs.
+// localPath prevents an open redirect. It returns next if that is a path on
+// this server, and / otherwise.
 func localPath(next string) string {
 	isLocal := strings.HasPrefix(next, "/") && !strings.HasPrefix(next, "//")
-	if !isLocal || len(next) > maxNextLength || strings.Contains(next, `\`) || strings.ContainsFunc(next, unicode.IsControl) {
+	// Browsers read a backslash as a slash and skip tabs, so either could
+	// disguise a URL of the form //host.
+	mayHideHost := strings.Contains(next, `\`) || strings.ContainsFunc(next, unicode.IsControl)
+	if !isLocal || mayHideHost || len(next) > maxNextLength {
 		return "/"
 	}
 	return next
 }
 
+// setSession splits a token across the session cookies. It removes the unused
+// ones, which may still hold the end of an earlier, longer token.
 func (o *OIDC) setSession(w http.ResponseWriter, token string, lifetime time.Duration) {
 	for i := range maxParts {
 		n := min(len(token), partSize)
-		o.setCookie(w, sessionCookie+strconv.Itoa(i), token[:n], lifetime)
+		o.setCookie(w, sessionCookiePrefix+strconv.Itoa(i), token[:n], lifetime)
 		token = token[n:]
 	}
 }
 
+// sessionToken reassembles the token from the session cookies. The first part
+// that is not exactly partSize long is the last.
 func (o *OIDC) sessionToken(r *http.Request) (token string) {
 	for i := 0; i < maxParts && len(token) == i*partSize; i++ {
-		token += o.cookie(r, sessionCookie+strconv.Itoa(i))
+		token += o.cookie(r, sessionCookiePrefix+strconv.Itoa(i))
 	}
 	return token
 }
@@ -157,8 +198,13 @@ func (o *OIDC) sessionToken(r *http.Request) (token string) {
 // setCookie sets a cookie, or removes it if the value is empty.
 func (o *OIDC) setCookie(w http.ResponseWriter, name, value string, lifetime time.Duration) {
 	c := &http.Cookie{
-		Name: o.cookieName(name), Value: value, Path: "/", MaxAge: max(int(lifetime.Seconds()), 1),
-		HttpOnly: true, Secure: o.isHTTPS(), SameSite: http.SameSiteLaxMode,
+		Name:     o.cookieName(name),
+		Value:    value,
+		Path:     "/",
+		MaxAge:   max(int(lifetime.Seconds()), 1),
+		HttpOnly: true,
+		Secure:   o.isHTTPS(),
+		SameSite: http.SameSiteLaxMode,
 	}
 	if value == "" {
 		c.MaxAge = -1

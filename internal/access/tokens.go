@@ -3,6 +3,7 @@ package access
 import (
 	"bufio"
 	"bytes"
+	"context"
 	"crypto/rand"
 	"crypto/sha256"
 	"encoding/base64"
@@ -26,20 +27,25 @@ const tokenPrefix = "ljt_"
 // hashPrefix is the beginning of a token's hash in the file.
 const hashPrefix = "sha256:"
 
-// Tokens verifies the tokens in a file. Each line has a name and the hash of
-// its token. The file is read again when it changes.
+// Tokens is the [Authenticator] for static bearer tokens. They are listed in a
+// file that holds only their hashes, so reading it reveals no secret:
+//
+//	alice sha256:HEX  # authenticates as token:alice
+//
+// Tokens can be added and revoked without a restart: requests check the file
+// for changes, at most once every checkInterval. It is safe for concurrent use.
 type Tokens struct {
 	path   string
 	logger *slog.Logger
 
-	mu      sync.Mutex
-	names   tokenOwners
-	version string // time and size of the file when it was read
-	checked time.Time
-	failure string // last error in the log, which is not repeated
+	mu          sync.Mutex // protects the fields below
+	owners      tokenOwners
+	fileVersion string    // modification time and size at the last successful read
+	checkedAt   time.Time // when the file was last checked for changes
+	loggedError string    // the last error logged; empty after a successful reload
 }
 
-// tokenOwners has the identities by the hashes of their tokens.
+// tokenOwners maps the SHA-256 hash of a token to its identity.
 type tokenOwners map[[sha256.Size]byte]*Identity
 
 // OpenTokens reads a file with tokens.
@@ -55,20 +61,21 @@ func NewToken(name string) (token, line string, err error) {
 	if name == "" || strings.ContainsAny(name, " \t\r\n#:*") {
 		return "", "", fmt.Errorf("the name %q is empty, or has a blank, #, : or *", name)
 	}
+
 	secret := make([]byte, 32)
 	_, _ = rand.Read(secret) // never fails
 	token = tokenPrefix + base64.RawURLEncoding.EncodeToString(secret)
 	return token, name + " " + hashToken(token) + "\n", nil
 }
 
-// hashToken returns the hash of a token. Tokens are random, so that a fast hash
+// hashToken returns the hash of a token. Tokens are random, so a fast hash
 // without salt is enough.
 func hashToken(token string) string {
 	sum := sha256.Sum256([]byte(token))
 	return hashPrefix + hex.EncodeToString(sum[:])
 }
 
-// checkInterval is the time between two looks at the file.
+// checkInterval is the minimum time between two checks of the file.
 const checkInterval = time.Second
 
 // Authenticate implements [Authenticator].
@@ -79,33 +86,44 @@ func (t *Tokens) Authenticate(r *http.Request) (*Identity, error) {
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if time.Since(t.checked) > checkInterval {
-		if err := t.reload(); err == nil {
-			t.failure = ""
-		} else if err.Error() != t.failure {
-			t.failure = err.Error()
-			t.logger.ErrorContext(r.Context(), "tokens not read again; those from before stay valid", "error", err)
-		}
+	if time.Since(t.checkedAt) > checkInterval {
+		t.reloadOrLog(r.Context())
 	}
-	id, ok := t.names[sha256.Sum256([]byte(token))]
+
+	id, ok := t.owners[sha256.Sum256([]byte(token))]
 	if !ok {
 		return nil, fmt.Errorf("%w: the token is unknown, or was removed", ErrRefused)
 	}
 	return id, nil
 }
 
-// reload reads the file if it has changed. After an error the tokens from before
-// stay valid, so that a typing error locks nobody out.
+// reloadOrLog calls reload and logs its error, unless that repeats the previous
+// one. The caller must hold t.mu.
+func (t *Tokens) reloadOrLog(ctx context.Context) {
+	err := t.reload()
+	switch {
+	case err == nil:
+		t.loggedError = ""
+	case err.Error() != t.loggedError:
+		t.loggedError = err.Error()
+		t.logger.ErrorContext(ctx, "tokens not read again; those from before stay valid",
+			"error", err)
+	}
+}
+
+// reload reads the file if it has changed. After an error the previous tokens
+// stay valid, so that a typo locks nobody out. The caller must hold t.mu.
 func (t *Tokens) reload() error {
-	t.checked = time.Now()
+	t.checkedAt = time.Now()
 	info, err := os.Stat(t.path)
 	if err != nil {
 		return fmt.Errorf("read the tokens: %w", err)
 	}
-	version := fmt.Sprint(info.ModTime().UnixNano(), info.Size())
-	if version == t.version {
+	fileVersion := fmt.Sprint(info.ModTime().UnixNano(), info.Size())
+	if fileVersion == t.fileVersion {
 		return nil
 	}
+
 	text, err := os.ReadFile(t.path)
 	if err == nil {
 		text, err = utf8text.Clean(text)
@@ -113,16 +131,19 @@ func (t *Tokens) reload() error {
 	if err != nil {
 		return fmt.Errorf("read the tokens: %w", err)
 	}
-	names, err := parseTokens(text)
+	owners, err := parseTokens(text)
 	if err != nil {
 		return fmt.Errorf("read the tokens in %s: %w", t.path, err)
 	}
-	t.names, t.version = names, version
+
+	t.owners = owners
+	t.fileVersion = fileVersion
 	return nil
 }
 
+// parseTokens parses a token file. One malformed line fails the whole file.
 func parseTokens(text []byte) (tokenOwners, error) {
-	names := tokenOwners{}
+	owners := tokenOwners{}
 	lines := bufio.NewScanner(bytes.NewReader(text))
 	for number := 1; lines.Scan(); number++ {
 		line, _, _ := strings.Cut(lines.Text(), "#")
@@ -131,15 +152,18 @@ func parseTokens(text []byte) (tokenOwners, error) {
 			continue
 		}
 		if len(fields) != 2 {
-			return nil, fmt.Errorf("line %d is not NAME HASH, as `journald token create` prints it", number)
+			return nil, fmt.Errorf("line %d is not NAME HASH, as `journald token create` prints it",
+				number)
 		}
-		hash := strings.ToLower(fields[1])
+
+		name, hash := fields[0], strings.ToLower(fields[1])
 		digest, ok := strings.CutPrefix(hash, hashPrefix)
 		sum, err := hex.DecodeString(digest)
 		if !ok || err != nil || len(sum) != sha256.Size {
-			return nil, fmt.Errorf("line %d: the hash of %s is not sha256: and 64 hexadecimal digits", number, fields[0])
+			return nil, fmt.Errorf("line %d: the hash of %s is not sha256: and 64 hexadecimal digits",
+				number, name)
 		}
-		names[[sha256.Size]byte(sum)] = &Identity{Name: "token:" + fields[0], Candidates: fields[:1]}
+		owners[[sha256.Size]byte(sum)] = &Identity{Name: "token:" + name, Candidates: fields[:1]}
 	}
-	return names, errors.Join(lines.Err())
+	return owners, errors.Join(lines.Err())
 }
