@@ -1,20 +1,29 @@
-// Package natsapi carries requests of the HTTP API over NATS. It has the
-// protocol and the client; package natsgateway is the server.
+// Package natsapi tunnels journald's HTTP API through NATS, for clients that
+// have only a NATS connection. It defines the protocol and implements the
+// client; package natsgateway is the server.
 //
-// A request is one message to [Subject]. The reply has the status, the headers
-// and the first part of the body. The client requests each further part, so a
-// slow client slows down its stream, and a lost part is an error.
+// A request is one message to [Subject]. A response may be too large for one
+// message, or an endless stream, so the client pulls it in parts:
+//
+//	client sends                      server replies
+//	Subject: RequestHeader, body      StatusHeader, NextHeader: S, part 1
+//	S: empty message                  NextHeader: S, part 2
+//	S: empty message                  last part
+//
+// The server sends nothing unasked. A slow client therefore slows down its own
+// stream, and a lost part shows as a failed request.
 package natsapi
 
 const (
 	// Subject receives the requests.
 	Subject = "journald.api"
 
-	// BodyPrefix begins the subjects for the further parts of a response.
+	// BodyPrefix is the prefix of the subjects in [NextHeader].
 	BodyPrefix = "journald.body."
 
-	// GatewayMetadata is a key in the metadata of a stream. It is set if
-	// the gateway has answered in place of JetStream.
+	// GatewayMetadata is a key that the gateway adds to a stream's metadata
+	// when it answers in place of JetStream. It tells a client to use this
+	// protocol instead of accessing the stream directly.
 	GatewayMetadata = "journald-gateway"
 )
 

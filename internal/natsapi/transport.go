@@ -15,13 +15,16 @@ import (
 	"github.com/leadership-journal/journald/journal"
 )
 
-// Transport is an [http.RoundTripper] that sends requests over NATS. The sender
-// is the identity of the connection.
+// Transport is an [http.RoundTripper] that sends requests to journald over
+// NATS. The host in a request's URL is ignored, and the server attributes the
+// request to the identity with which Conn has authenticated.
 type Transport struct {
 	Conn *nats.Conn
 }
 
-// RoundTrip implements [http.RoundTripper].
+// RoundTrip implements [http.RoundTripper]. The whole request must fit in one
+// NATS message, or the error wraps [journal.ErrInvalid]. RoundTrip returns with
+// the first reply, and the rest of the body is fetched as it is read.
 func (t Transport) RoundTrip(r *http.Request) (*http.Response, error) {
 	m := nats.NewMsg(Subject)
 	maps.Copy(m.Header, r.Header)
@@ -33,6 +36,7 @@ func (t Transport) RoundTrip(r *http.Request) (*http.Response, error) {
 			return nil, fmt.Errorf("read the request: %w", err)
 		}
 	}
+
 	b := &body{ctx: r.Context(), conn: t.Conn}
 	header, err := b.fetch(m)
 	if errors.Is(err, nats.ErrMaxPayload) {
@@ -42,6 +46,7 @@ func (t Transport) RoundTrip(r *http.Request) (*http.Response, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	status, err := strconv.Atoi(header.Get(StatusHeader))
 	if err != nil {
 		return nil, fmt.Errorf("read the status of the reply: %w", err)
@@ -56,23 +61,29 @@ func (t Transport) RoundTrip(r *http.Request) (*http.Response, error) {
 	}, nil
 }
 
-// body is the body of a response. It is for one goroutine at a time.
+// body is a response body that arrives in parts, one in each NATS reply. Every
+// reply but the last names the subject on which to request the next part. It is
+// not safe for concurrent use.
 type body struct {
-	ctx    context.Context
-	conn   *nats.Conn
-	unread []byte
-	next   string // subject for the next part; empty after the last one
-	err    error
+	ctx         context.Context
+	conn        *nats.Conn
+	unread      []byte // the rest of the current part
+	nextSubject string // empty after the last part, or after Close
+	err         error  // once set, no more parts are fetched
 }
 
-// fetch requests one part of the body.
+// fetch sends m, makes the reply the current part, and returns its headers.
 func (b *body) fetch(m *nats.Msg) (nats.Header, error) {
+	// The reply may be lost with the connection, and a stream may have no
+	// deadline. Fail on a disconnect instead of waiting forever.
 	ctx, cancel := context.WithCancelCause(b.ctx)
 	defer cancel(nil)
-	defer natsconn.CancelOnDisconnect(b.conn, cancel)()
+	stopWatching := natsconn.CancelOnDisconnect(b.conn, cancel)
+	defer stopWatching()
 	if !b.conn.IsConnected() {
 		return nil, natsconn.ErrDisconnected
 	}
+
 	reply, err := b.conn.RequestMsgWithContext(ctx, m)
 	if err != nil {
 		if ctx.Err() != nil {
@@ -83,20 +94,25 @@ func (b *body) fetch(m *nats.Msg) (nats.Header, error) {
 	if reason := reply.Header.Get(ErrorHeader); reason != "" {
 		return nil, fmt.Errorf("%w: %s", io.ErrUnexpectedEOF, reason)
 	}
-	b.unread, b.next = reply.Data, reply.Header.Get(NextHeader)
+
+	b.unread = reply.Data
+	b.nextSubject = reply.Header.Get(NextHeader)
 	return reply.Header, nil
 }
 
+// Read implements [io.Reader]. It skips empty parts, and blocks until the
+// server has more data.
 func (b *body) Read(p []byte) (int, error) {
 	for len(b.unread) == 0 {
 		if b.err != nil {
 			return 0, b.err
 		}
-		if b.next == "" {
+		if b.nextSubject == "" {
 			return 0, io.EOF
 		}
-		_, b.err = b.fetch(nats.NewMsg(b.next))
+		_, b.err = b.fetch(nats.NewMsg(b.nextSubject))
 	}
+
 	n := copy(p, b.unread)
 	b.unread = b.unread[n:]
 	return n, nil
@@ -105,11 +121,13 @@ func (b *body) Read(p []byte) (int, error) {
 // Close ends an unfinished response, so that the server need not wait for its
 // timeout.
 func (b *body) Close() error {
-	if b.next == "" {
+	if b.nextSubject == "" {
 		return nil
 	}
-	m := nats.NewMsg(b.next)
+
+	m := nats.NewMsg(b.nextSubject)
 	m.Header.Set(CloseHeader, "true")
-	b.next, b.err = "", http.ErrBodyReadAfterClose
+	b.nextSubject = ""
+	b.err = http.ErrBodyReadAfterClose
 	return b.conn.PublishMsg(m)
 }
