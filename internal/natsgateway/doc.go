@@ -1,10 +1,18 @@
-// Package natsgateway serves NATS clients that have identities.
+// Package natsgateway applies journald's access control to NATS clients.
 //
-// NATS permissions cover neither the payload of a message nor its reply
-// subject. So no client is in the journal's account. Each identity has its own
-// account, which imports the gateway's subjects below a prefix that names the
-// sender. The NATS server adds the prefix, so a client can't choose it.
+// NATS permissions restrict the subjects that a client publishes to, but
+// neither the payload nor the reply subject. That is too little to protect the
+// journal, so no client is admitted to the NATS account that holds it. Each
+// identity has an account of its own, which imports the gateway's subjects
+// under a prefix that names the sender:
 //
-// The [Gateway] passes each message to the handlers of the HTTP API. Rights,
-// limits and the attribute principal are thus the same for both protocols.
+//	the client publishes to    journald.api
+//	the gateway receives       journald.gateway.REALM.KEY.journald.api
+//
+// The NATS server adds the prefix, so a client can't forge it. [Senders] maps
+// it back to an identity.
+//
+// The [Gateway] leaves the decision on each request to the HTTP API. Rights,
+// limits and the sender recorded with an event are thus the same for both
+// protocols.
 package natsgateway

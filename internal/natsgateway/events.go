@@ -16,19 +16,28 @@ import (
 	"github.com/leadership-journal/journald/journal"
 )
 
-// serveEvent appends the event of a message, and acknowledges it as JetStream
-// does.
+// serveEvent handles an event that a client has published as if directly to the
+// journal's stream. It posts the event to the HTTP API, which checks the
+// sender's rights and stores it. The reply is a JetStream acknowledgement, so
+// that ordinary JetStream clients work unchanged.
+//
+// On failure it sends no reply, and returns the problem for the caller to send.
 func (g *Gateway) serveEvent(ctx context.Context, r *request) *api.Problem {
+	// These headers ask for a conditional write or an atomic batch. They are
+	// not passed on, and ignoring them would silently break that guarantee.
 	for name := range r.Header {
-		// To ignore these would break the guarantee that they ask for.
 		if strings.HasPrefix(name, "Nats-Expected-Last-") || strings.HasPrefix(name, "Nats-Batch-") {
 			return badRequest("the header " + name + " is not supported with identities; " +
 				"send batches to " + natsapi.Subject)
 		}
 	}
+
+	// The HTTP API never sees the subject, so check here that subject and
+	// payload form a valid record. Its sequence and time do not matter.
 	if err := journal.NewRecord(0, time.Time{}, r.Subject, r.Data).Err; err != nil {
 		return badRequest(err.Error())
 	}
+
 	post, err := newHTTPRequest(ctx, "POST /v1/events", r.Data)
 	if err != nil {
 		return badRequest(err.Error())
@@ -36,6 +45,7 @@ func (g *Gateway) serveEvent(ctx context.Context, r *request) *api.Problem {
 	post.Header.Set("Content-Type", "application/cloudevents+json")
 	w := newRecorder()
 	g.opts.API.Handler().ServeHTTP(w, post)
+
 	if w.status >= http.StatusBadRequest {
 		var refusal api.Problem
 		if err := json.Unmarshal(w.Bytes(), &refusal); err != nil {
@@ -43,11 +53,16 @@ func (g *Gateway) serveEvent(ctx context.Context, r *request) *api.Problem {
 		}
 		return &refusal
 	}
+
 	var ack api.Ack
 	if err := json.Unmarshal(w.Bytes(), &ack); err != nil {
 		return unavailable(fmt.Errorf("read the acknowledgement: %w", err))
 	}
-	g.replyJSON(r, nil, jetstream.PubAck{Stream: journalStream, Sequence: ack.Sequence, Duplicate: ack.Duplicate})
+	g.replyJSON(r, nil, jetstream.PubAck{
+		Stream:    journalStream,
+		Sequence:  ack.Sequence,
+		Duplicate: ack.Duplicate,
+	})
 	return nil
 }
 

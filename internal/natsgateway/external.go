@@ -12,8 +12,11 @@ import (
 	"github.com/leadership-journal/journald/internal/access"
 )
 
-// External implements [Senders] for servers that have the accounts of
-// [WriteAccounts]. There the key of an account is the name of its identity.
+// External implements [Senders] for NATS servers that are not embedded in
+// journald. Such a server authenticates clients itself, and the operator
+// configures it with the output of [WriteAccounts]: one account for each
+// identity. The key of an account is the escaped name of that identity, so no
+// lookup table is needed.
 type External struct{}
 
 // Realm implements [Senders].
@@ -25,6 +28,9 @@ func (External) Identity(key string) *access.Identity {
 	if err != nil {
 		return nil
 	}
+
+	// The identity may run in elections under its bare name: alice for
+	// token:alice, and web for kubernetes:shop/web.
 	kind, candidate, _ := strings.Cut(name, ":")
 	if kind == "kubernetes" {
 		_, candidate, _ = strings.Cut(candidate, "/")
@@ -35,20 +41,23 @@ func (External) Identity(key string) *access.Identity {
 //go:embed accounts.conf.tmpl
 var accountsTemplate string
 
-// account is the account of one identity, with its only user.
+// account is the template's data for the NATS account of one identity. The
+// account has a single user.
 type account struct {
 	*Permissions
-	Identity string
-	Name     string
-	User     string
-	Inbox    string
-	Services string            // all its subjects in the journal's account
+	Identity string            // such as token:alice
+	Name     string            // such as TOKEN_ALICE; also part of the password variable
+	User     string            // such as alice
+	Inbox    string            // wildcard for the subjects to which its consumers deliver
+	Services string            // wildcard for its requests in the journal's account
 	Imports  map[string]string // subjects in the journal's account, by local subject
 }
 
 // WriteAccounts writes the block "accounts" of a nats-server configuration: the
 // journal's account, and one for each identity.
-func WriteAccounts(w io.Writer, journalAccount string, rules access.Rules, identities []string) error {
+func WriteAccounts(
+	w io.Writer, journalAccount string, rules access.Rules, identities []string,
+) error {
 	var accounts []*account
 	names := map[string]bool{journalAccount: true}
 	users := map[string]bool{"journald": true}
@@ -57,9 +66,13 @@ func WriteAccounts(w io.Writer, journalAccount string, rules access.Rules, ident
 		if err != nil {
 			return err
 		}
-		a.Name, a.User = unique(names, a.Name), unique(users, a.User)
+		// Different identities may yield the same name. For example, both
+		// token:web and certificate:web have the user web.
+		a.Name = reserveName(names, a.Name)
+		a.User = reserveName(users, a.User)
 		accounts = append(accounts, a)
 	}
+
 	t, err := template.New("").Parse(accountsTemplate)
 	if err != nil {
 		return fmt.Errorf("parse the template: %w", err)
@@ -70,12 +83,15 @@ func WriteAccounts(w io.Writer, journalAccount string, rules access.Rules, ident
 	})
 }
 
+// newAccount returns the account for an identity. It fails if the name is
+// malformed or a pattern, or if the identity has no role.
 func newAccount(rules access.Rules, identity string) (*account, error) {
 	_, user, _ := strings.Cut(identity, ":")
 	isInvalid := func(r rune) bool { return r == '*' || !unicode.IsPrint(r) }
 	if user == "" || strings.ContainsFunc(identity, isInvalid) {
 		return nil, fmt.Errorf("%q is not the name of one identity, such as token:alice", identity)
 	}
+
 	a := &account{
 		Permissions: PermissionsOf(rules, &access.Identity{Name: identity}),
 		Identity:    identity,
@@ -88,6 +104,7 @@ func newAccount(rules access.Rules, identity string) (*account, error) {
 	if a.Permissions == nil {
 		return nil, fmt.Errorf("no rule of auth.rules gives %s a role", identity)
 	}
+
 	for _, subject := range Services() {
 		a.Imports[subject] = ServiceSubject(External{}.Realm(), escape(identity), subject)
 	}
@@ -97,15 +114,16 @@ func newAccount(rules access.Rules, identity string) (*account, error) {
 // variableName returns a name in the form of an environment variable.
 func variableName(name string) string {
 	return strings.Map(func(r rune) rune {
-		if 'A' <= r && r <= 'Z' || '0' <= r && r <= '9' {
+		if ('A' <= r && r <= 'Z') || ('0' <= r && r <= '9') {
 			return r
 		}
 		return '_'
 	}, strings.ToUpper(name))
 }
 
-// unique adds a name to a set and returns it, with a number if it was taken.
-func unique(taken map[string]bool, name string) string {
+// reserveName returns the first of name, name_2, name_3 and so on that is not
+// taken, and marks it as taken.
+func reserveName(taken map[string]bool, name string) string {
 	free := name
 	for n := 2; taken[free]; n++ {
 		free = fmt.Sprint(name, "_", n)

@@ -18,28 +18,32 @@ import (
 	"github.com/leadership-journal/journald/internal/natsapi"
 )
 
-// Senders maps the accounts of clients to identities.
+// Senders maps the NATS accounts of clients to identities. The NATS server
+// prefixes the subject of each client message with a realm and the key of the
+// client's account; see [ServiceSubject].
 type Senders interface {
 	// Realm names the set of accounts. Gateways with the same realm share
 	// the requests.
 	Realm() string
 
 	// Identity returns the identity for the key of an account, or nil.
-	Identity(key string) *access.Identity
+	Identity(accountKey string) *access.Identity
 }
 
 // API is journald's HTTP API. It takes the sender from the context.
 type API interface {
 	Handler() http.Handler
 
-	// AdmitRequest counts a request. It returns the refusal, or nil.
+	// AdmitRequest charges one request to the sender's rate limit. It returns
+	// the refusal, or nil.
 	AdmitRequest(ctx context.Context) *api.Problem
 
 	// AdmitRead checks the right and the limits for a read. An empty group
 	// or component means all. It returns the refusal, or nil.
 	AdmitRead(ctx context.Context, group, component string) *api.Problem
 
-	// AdmitWatcher counts a watcher until release is called.
+	// AdmitWatcher counts a stream against the sender's limit of watchers,
+	// until release is called.
 	AdmitWatcher(ctx context.Context) (release func(), refusal *api.Problem)
 }
 
@@ -54,25 +58,33 @@ type Options struct {
 	Logger  *slog.Logger
 }
 
-// Gateway answers the messages of NATS clients.
+// Gateway is a proxy between authenticated NATS clients and the journal, which
+// they can't reach directly. It serves three kinds of message: tunneled HTTP
+// requests, published events, and reads through JetStream's API.
+//
+// Each request runs in its own goroutine, so that a slow one does not hold up
+// other clients. The memory of the unanswered requests is bounded for each
+// account; see [backlog].
 type Gateway struct {
 	opts       Options
 	conn       *nats.Conn
-	bodyPrefix string // of the responses that this instance holds
+	bodyPrefix string // unique subject prefix for the parts of its responses
 	cancel     context.CancelFunc
 	tasks      sync.WaitGroup
 
-	mu        sync.Mutex
+	mu        sync.Mutex // protects the fields below, and each backlog
 	closed    bool
 	backlogs  map[string]*backlog      // by the key of the account
 	responses map[string]*response     // by the subject for the next part
-	consumers map[string]*consumerSlot // by stream and name
+	consumers map[string]*consumerSlot // by STREAM.NAME
 }
 
-// backlog has the unanswered messages of one account.
+// backlog accounts for the unanswered requests of one account. It exists only
+// while there are any. Once its size reaches maxBacklog, further requests are
+// refused.
 type backlog struct {
-	size      int
-	lastEvent chan struct{} // closed when the newest event is answered
+	size          int           // in bytes, including messageOverhead for each request
+	lastEventDone chan struct{} // closed when the newest event is answered
 }
 
 const (
@@ -93,6 +105,7 @@ func Start(ctx context.Context, opts Options) (*Gateway, error) {
 	if err != nil {
 		return nil, fmt.Errorf("connect the gateway for NATS clients: %w", err)
 	}
+
 	ctx, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	g := &Gateway{
 		opts:       opts,
@@ -110,6 +123,8 @@ func Start(ctx context.Context, opts Options) (*Gateway, error) {
 	return g, nil
 }
 
+// subscribe subscribes to the requests of all accounts in the realm. The queue
+// group makes NATS deliver each one to a single gateway.
 func (g *Gateway) subscribe(ctx context.Context) error {
 	dispatch := func(m *nats.Msg) { g.dispatch(ctx, m) }
 	for _, subject := range append(sharedServices(), g.bodyPrefix+"*") {
@@ -126,6 +141,7 @@ func (g *Gateway) Close() {
 	g.mu.Lock()
 	g.closed = true
 	g.mu.Unlock()
+
 	g.cancel()
 	g.tasks.Wait()
 	g.conn.Close()
@@ -134,57 +150,72 @@ func (g *Gateway) Close() {
 // dispatch starts a goroutine for a message. It must not block, since all
 // clients share the subscriptions.
 func (g *Gateway) dispatch(ctx context.Context, m *nats.Msg) {
+	// The subject is journald.gateway.REALM.KEY.SUBJECT. Take the sender from
+	// the key, and restore the subject that the client used.
 	_, rest, _ := strings.Cut(strings.TrimPrefix(m.Subject, servicePrefix), ".")
-	key, subject, _ := strings.Cut(rest, ".")
+	accountKey, subject, _ := strings.Cut(rest, ".")
 	m.Subject = subject
-	r := &request{Msg: m, sender: g.opts.Senders.Identity(key)}
+	r := &request{Msg: m, sender: g.opts.Senders.Identity(accountKey)}
+
 	switch {
 	case r.sender == nil:
-		g.refuse(r, newProblem(http.StatusUnauthorized, "unauthorized", "the NATS account has no identity"))
+		g.refuse(r, newProblem(http.StatusUnauthorized, "unauthorized",
+			"the NATS account has no identity"))
 	case strings.HasPrefix(subject, natsapi.BodyPrefix):
 		g.continueResponse(r)
 	default:
-		if refusal := g.enqueue(access.WithIdentity(ctx, r.sender), key, r); refusal != nil {
+		if refusal := g.enqueue(access.WithIdentity(ctx, r.sender), accountKey, r); refusal != nil {
 			g.refuse(r, refusal)
 		}
 	}
 }
 
-// enqueue adds a request to the backlog of its account. Events wait for their
-// predecessors, because JetStream too stores them in the order of arrival.
-func (g *Gateway) enqueue(ctx context.Context, key string, r *request) *api.Problem {
+// enqueue charges a request to the backlog of its account, and starts the
+// goroutine that serves it. It returns a refusal if the backlog is full or the
+// gateway is closed.
+func (g *Gateway) enqueue(ctx context.Context, accountKey string, r *request) *api.Problem {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	if g.closed {
 		return unavailable(errors.New("journald is stopping"))
 	}
-	b := g.backlogs[key]
+
+	b := g.backlogs[accountKey]
 	if b == nil {
 		b = &backlog{}
-		g.backlogs[key] = b
+		g.backlogs[accountKey] = b
 	}
 	if b.size >= maxBacklog {
-		return newProblem(http.StatusTooManyRequests, "busy", r.sender.Name+" has too many unanswered requests")
+		return newProblem(http.StatusTooManyRequests, "busy",
+			r.sender.Name+" has too many unanswered requests")
 	}
 	size := r.Size() + messageOverhead
 	b.size += size
-	var previous chan struct{}
+
+	// JetStream stores events in the order of their arrival, and the gateway
+	// must do the same. So the events of an account form a chain, in which each
+	// waits until the previous one is answered. Other requests do not wait.
+	var previousDone chan struct{}
 	done := make(chan struct{})
 	if strings.HasPrefix(r.Subject, eventPrefix) {
-		previous, b.lastEvent = b.lastEvent, done
+		previousDone = b.lastEventDone
+		b.lastEventDone = done
 	}
+
 	g.tasks.Go(func() {
 		defer close(done)
-		if previous != nil {
-			<-previous
+		if previousDone != nil {
+			<-previousDone
 		}
 		if refusal := g.serve(ctx, r); refusal != nil {
 			g.refuse(r, refusal)
 		}
+
 		g.mu.Lock()
 		defer g.mu.Unlock()
-		if b.size -= size; b.size == 0 {
-			delete(g.backlogs, key)
+		b.size -= size
+		if b.size == 0 {
+			delete(g.backlogs, accountKey)
 		}
 	})
 	return nil

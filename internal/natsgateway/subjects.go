@@ -10,7 +10,8 @@ import (
 	"github.com/leadership-journal/journald/journal"
 )
 
-// Exports of the journal's account.
+// The journal and each client are in separate NATS accounts. These are the
+// subjects that the journal's account exports to those of the clients.
 const (
 	ServiceExport = servicePrefix + ">" // requests to the gateway
 	StreamExport  = inboxPrefix + ">"   // messages of consumers
@@ -20,9 +21,9 @@ const (
 	servicePrefix = "journald.gateway."
 	inboxPrefix   = "journald.inbox."
 	eventPrefix   = "leadership."
-	flowPrefix    = "$JS.FC."
-	journalStream = "LEADERSHIP" // the tests of natslog import this package
-	leadersStream = "KV_leaders"
+	flowPrefix    = "$JS.FC."    // flow control of push consumers
+	journalStream = "LEADERSHIP" // repeats natslog, to avoid an import cycle in its tests
+	leadersStream = "KV_leaders" // the stream behind the key-value bucket of leaders
 	leadersPrefix = "$KV.leaders."
 
 	streamInfoPrefix     = "$JS.API.STREAM.INFO."
@@ -35,7 +36,8 @@ const (
 // readableStreams returns the streams that clients can read.
 func readableStreams() []string { return []string{journalStream, leadersStream} }
 
-// sharedServices returns the subjects that any instance can serve.
+// sharedServices returns the subjects that any gateway can serve. In contrast,
+// the next part of a response must come from the gateway that holds it.
 func sharedServices() []string {
 	return []string{eventPrefix + ">", natsapi.Subject, "$JS.API.>", flowPrefix + ">"}
 }
@@ -62,14 +64,19 @@ type Permissions struct {
 	Publish, Subscribe []string
 }
 
-// PermissionsOf returns the subjects of an identity's roles, or nil if it has no
-// role. A pattern such as flink-* becomes *, since NATS matches only whole
-// tokens. The gateway checks the rest.
+// PermissionsOf translates an identity's roles into NATS permissions. It
+// returns nil if the identity has no role.
+//
+// The permissions are only a first filter, and may be wider than the rules.
+// NATS wildcards match whole tokens, so a pattern such as flink-* becomes *.
+// The gateway applies the exact rules to each request.
 func PermissionsOf(rules access.Rules, id *access.Identity) *Permissions {
 	rules = rules.Of(id)
 	if len(rules) == 0 {
 		return nil
 	}
+
+	// Every role may call the API and manage its own consumers.
 	publish := []string{natsapi.Subject, natsapi.BodyPrefix + ">", flowPrefix + ">"}
 	for _, stream := range readableStreams() {
 		publish = append(publish,
@@ -82,6 +89,7 @@ func PermissionsOf(rules access.Rules, id *access.Identity) *Permissions {
 	for i := range rules {
 		publish = append(publish, ruleSubjects(&rules[i])...)
 	}
+
 	slices.Sort(publish)
 	return &Permissions{
 		Publish:   slices.Compact(publish),
@@ -91,27 +99,36 @@ func PermissionsOf(rules access.Rules, id *access.Identity) *Permissions {
 
 // ruleSubjects returns the subjects of the events and keys that a rule covers.
 func ruleSubjects(rule *access.Rule) (subjects []string) {
-	wildcards := strings.NewReplacer("%2A", "*", "=2A", "*")
-	components := wholeNames(rule.Components)
-	for _, group := range wholeNames(rule.Groups) {
+	// journal.Subject and journal.Key escape a * like any other special
+	// character, but here it has to remain a wildcard.
+	unescapeStar := strings.NewReplacer("%2A", "*", "=2A", "*")
+
+	components := namesOrWildcard(rule.Components)
+	for _, group := range namesOrWildcard(rule.Groups) {
 		for _, component := range components {
-			key := wildcards.Replace(journal.Key(group, component))
+			key := unescapeStar.Replace(journal.Key(group, component))
 			subjects = append(subjects, directGetPrefix+leadersPrefix+key)
 		}
+
 		for _, kind := range kindsOf(rule.Role) {
 			for _, component := range components {
-				subjects = append(subjects, wildcards.Replace(journal.Subject(group, component, kind)))
+				subject := journal.Subject(group, component, kind)
+				subjects = append(subjects, unescapeStar.Replace(subject))
 			}
-			if components[0] != access.All { // events about the group, such as join
-				subjects = append(subjects, wildcards.Replace(journal.Subject(group, "", kind)))
+
+			// Events about the whole group, such as join, have no component.
+			// They need their own subject unless a wildcard covers them.
+			if components[0] != access.All {
+				subjects = append(subjects, unescapeStar.Replace(journal.Subject(group, "", kind)))
 			}
 		}
 	}
 	return subjects
 }
 
-// wholeNames returns the patterns of a rule if all are names, and otherwise *.
-func wholeNames(patterns []string) []string {
+// namesOrWildcard returns a rule's patterns if all are literal names. If there
+// are none, or one is a prefix pattern, it returns the single wildcard *.
+func namesOrWildcard(patterns []string) []string {
 	isPrefix := func(p string) bool { return strings.HasSuffix(p, "*") }
 	if len(patterns) == 0 || slices.ContainsFunc(patterns, isPrefix) {
 		return []string{access.All}
@@ -141,8 +158,15 @@ func verbsFor(kind string) []access.Verb {
 	return []access.Verb{access.Order}
 }
 
-// scopeOf returns the group and the component to which a filter limits a
-// stream. An empty name means all. So does a token that encodes no name.
+// scopeOf returns the group and component that a client must be allowed to read
+// in order to use a subject filter. An empty result means all:
+//
+//	leadership.shop.db.*    "shop", "db"
+//	leadership.shop.>       "shop", ""
+//	leadership.*.db.*       "", ""
+//
+// A token that does not decode to a valid name counts as a wildcard, so an odd
+// filter requires more rights, never fewer.
 func scopeOf(stream, filter string) (group, component string) {
 	prefix := eventPrefix
 	if stream == leadersStream {
@@ -152,9 +176,14 @@ func scopeOf(stream, filter string) (group, component string) {
 	if !ok {
 		return "", ""
 	}
-	first, rest, _ := strings.Cut(rest, ".")
-	second, _, _ := strings.Cut(rest, ".")
-	group, component, _ = journal.ParseKey(strings.ReplaceAll(first+"."+second, "%", "="))
+
+	// Subjects escape with % and keys with =, but are otherwise encoded alike,
+	// so one parser serves both.
+	groupToken, rest, _ := strings.Cut(rest, ".")
+	componentToken, _, _ := strings.Cut(rest, ".")
+	key := strings.ReplaceAll(groupToken+"."+componentToken, "%", "=")
+	group, component, _ = journal.ParseKey(key)
+
 	if journal.CheckGroup(group) != nil {
 		return "", ""
 	}
