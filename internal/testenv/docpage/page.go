@@ -1,9 +1,15 @@
-// Package docpage runs the commands of the documentation as a reader would.
+// Package docpage tests the documentation by running its commands as a reader
+// would. [Read] turns the code blocks of a Markdown page into steps, and a
+// [Shell] executes them.
 //
-// A console block has commands after "$ ", each followed by lines that its
-// output must contain, in this order. An ellipsis stands for any text. An sh
-// block has commands only. Any other block is saved as a file if its first line
-// is a comment with a file name.
+// In a console block, each command follows "$ ". The lines below it must appear
+// in its output, in this order, and an ellipsis matches any text within a line:
+//
+//	$ journald demo failover
+//	2. journald elects web-….
+//
+// An sh block has commands only. Any other block is saved as a file if its
+// first line is a comment with a file name, and is ignored otherwise.
 package docpage
 
 import (
@@ -15,11 +21,11 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// Step is a command with its output, or a file with its content.
+// Step is a command to run or a file to write.
 type Step struct {
-	Command string
-	File    string
-	Text    string
+	Command string // the command line; empty for a file
+	File    string // the name of the file; empty for a command
+	Text    string // the expected output, or the content of the file
 }
 
 var (
@@ -27,11 +33,14 @@ var (
 	fileName  = regexp.MustCompile(`^(?:#|//) ([\w-]+\.\w+)\n`)
 )
 
-// Read returns the steps of a page, or those below some of its headings.
+// Read returns the steps of the Markdown file page. If headings are given, it
+// reads only those second-level sections, in the given order. It fails the test
+// if a section is missing or there are no steps.
 func Read(tb testing.TB, page string, headings ...string) (steps []Step) {
 	tb.Helper()
 	text, err := os.ReadFile(page)
 	require.NoError(tb, err)
+
 	if len(headings) == 0 {
 		steps = parse(string(text))
 	}
@@ -57,6 +66,9 @@ func parse(text string) (steps []Step) {
 	return steps
 }
 
+// parseCommands splits a code block into commands, after joining the lines that
+// end in a backslash. If hasPrompts is true, a line without a prompt is
+// expected output of the preceding command.
 func parseCommands(body string, hasPrompts bool) (steps []Step) {
 	for line := range strings.Lines(strings.ReplaceAll(body, "\\\n", "")) {
 		command, isCommand := strings.CutPrefix(line, "$ ")
@@ -69,32 +81,38 @@ func parseCommands(body string, hasPrompts bool) (steps []Step) {
 	return steps
 }
 
-// matches reports whether output has the lines of want. The widths of columns
-// don't count.
+// matches reports whether output contains the lines of want, in order. Other
+// lines may come between them. Any run of spaces matches any other, since the
+// column widths of a table depend on its data.
 func matches(want, output string) bool {
+	const skipLines = `(?s:.*)`
 	pattern := "(?m)"
 	for line := range strings.Lines(want) {
 		words := strings.Fields(strings.ReplaceAll(regexp.QuoteMeta(line), "…", ".*"))
 		if len(words) > 0 {
-			pattern += `^ *` + strings.Join(words, " +") + ` *$(?s:.*)`
+			wholeLine := `^ *` + strings.Join(words, " +") + ` *$`
+			pattern += wholeLine + skipLines
 		}
 	}
 	return regexp.MustCompile(pattern).MatchString(output)
 }
 
-// Generated checks that a file has a content, apart from the matches of the
-// volatile patterns. Under `make generate` it writes an outdated file instead.
+// Generated fails the test if a generated file differs from content. Text that
+// matches a volatile pattern is ignored on both sides. Under `make generate` it
+// rewrites an outdated or missing file instead of failing.
 func Generated(tb testing.TB, file, content string, volatile ...*regexp.Regexp) {
 	tb.Helper()
-	stored, err := os.ReadFile(file)
+	stored, readErr := os.ReadFile(file)
 	want, got := content, string(stored)
 	for _, pattern := range volatile {
-		want, got = pattern.ReplaceAllString(want, ""), pattern.ReplaceAllString(got, "")
+		want = pattern.ReplaceAllString(want, "")
+		got = pattern.ReplaceAllString(got, "")
 	}
+
 	if os.Getenv("JOURNALD_GENERATE") != "" && want != got {
 		require.NoError(tb, os.WriteFile(file, []byte(content), 0o644))
 		return
 	}
-	require.NoError(tb, err)
+	require.NoError(tb, readErr)
 	require.Equal(tb, want, got, "%s is outdated: run `make generate`", file)
 }

@@ -27,36 +27,47 @@ var (
 	killCommand     = regexp.MustCompile(`^(kill.* )%(\d)$`)
 )
 
-// Shell is a reader's terminal in an empty directory. Each loopback address of
-// a page stands for a free one.
+// Shell simulates the terminal in which a reader follows a page of the
+// documentation. It starts in an empty directory.
+//
+// Each command runs in a new bash process, so variables and cd do not carry
+// over, and Shell itself emulates job control (a trailing & and kill %1). Pages
+// use fixed ports, which would collide between tests, so each address such as
+// 127.0.0.1:8086 is consistently replaced with a free one.
 type Shell struct {
 	Dir string
 	Env []string
 
-	// Replace has pairs of an example, such as a host name, and its value
-	// in the test.
+	// Replace lists old, new pairs as for [strings.NewReplacer]: a placeholder
+	// on the page, such as a host name, and its value in the test.
 	Replace []string
 
-	// StandIns run in place of the commands that begin with their keys.
+	// StandIns maps a command prefix to a function that runs in place of such
+	// commands. No prefix should begin with another.
 	StandIns map[string]func(command string)
 
 	tb        testing.TB
-	bin       string
-	addresses map[string]string
-	jobs      []*exec.Cmd
+	bin       string            // directory on PATH with links to the programs
+	addresses map[string]string // from an address on the page to its replacement
+	jobs      []*exec.Cmd       // background jobs; %1 is jobs[0]
 }
 
-// NewShell returns a shell that finds some programs by their names. It knows
-// no Kubernetes cluster.
+// NewShell returns a shell with the given executables on its PATH. It has an
+// empty home directory and inherits no other variable, so commands do not pick
+// up the developer's kubeconfig.
 func NewShell(tb testing.TB, programs ...string) *Shell {
 	tb.Helper()
 	s := &Shell{
-		Dir: tb.TempDir(), StandIns: map[string]func(string){},
-		tb: tb, bin: tb.TempDir(), addresses: map[string]string{},
+		Dir:       tb.TempDir(),
+		StandIns:  map[string]func(string){},
+		tb:        tb,
+		bin:       tb.TempDir(),
+		addresses: map[string]string{},
 	}
 	for _, program := range programs {
 		require.NoError(tb, os.Symlink(program, filepath.Join(s.bin, filepath.Base(program))))
 	}
+
 	s.Env = []string{
 		"PATH=" + s.bin + ":" + os.Getenv("PATH"),
 		"HOME=" + tb.TempDir(),
@@ -66,7 +77,7 @@ func NewShell(tb testing.TB, programs ...string) *Shell {
 	return s
 }
 
-// Expand replaces the examples and addresses in a text.
+// Expand returns text with its loopback addresses and placeholders replaced.
 func (s *Shell) Expand(text string) string {
 	text = loopbackAddress.ReplaceAllStringFunc(text, func(address string) string {
 		if s.addresses[address] == "" {
@@ -91,15 +102,15 @@ func (s *Shell) Write(name, text string) {
 	require.NoError(s.tb, os.WriteFile(filepath.Join(s.Dir, name), []byte(s.Expand(text)), 0o600))
 }
 
-// Follow takes steps in their order.
+// Follow executes the steps in order, and fails the test if one of them fails.
 func (s *Shell) Follow(steps []Step) {
 	s.tb.Helper()
 	for _, step := range steps {
-		s.take(step)
+		s.runStep(step)
 	}
 }
 
-func (s *Shell) take(step Step) {
+func (s *Shell) runStep(step Step) {
 	s.tb.Helper()
 	command, comment, _ := strings.Cut(step.Command, " # ")
 	command = strings.TrimSpace(command)
@@ -109,21 +120,28 @@ func (s *Shell) take(step Step) {
 			return
 		}
 	}
+
+	// A page announces an expected failure in a comment after the command.
 	if strings.Contains(comment, "exits with 1") {
 		command += " || test $? = 1"
 	}
+
 	switch kill := killCommand.FindStringSubmatch(command); {
 	case step.File != "":
 		s.Write(step.File, step.Text)
 	case strings.HasSuffix(command, "&"):
 		s.Start(strings.TrimSuffix(command, "&"))
 	case kill != nil:
-		job := s.jobs[kill[2][0]-'1']
-		s.Run(kill[1] + strconv.Itoa(job.Process.Pid))
-		_ = job.Wait() // reports the signal
+		// This bash has not started the job, so replace %N with its process ID.
+		killPrefix, jobDigit := kill[1], kill[2][0]
+		job := s.jobs[jobDigit-'1']
+		s.Run(killPrefix + strconv.Itoa(job.Process.Pid))
+		_ = job.Wait() // an error is expected from a killed process
 	case len(s.jobs) == 0 && step.Text == "":
 		s.Run(command)
-	default: // a reader is slower than the jobs
+	default:
+		// A background job may not be ready yet. A person types slowly enough
+		// not to notice, but the test has to retry.
 		s.Await(command, step.Text)
 	}
 }
@@ -140,19 +158,24 @@ func (s *Shell) command(ctx context.Context, line string) *exec.Cmd {
 func (s *Shell) Start(command string) (stop func()) {
 	s.tb.Helper()
 	ctx, cancel := context.WithCancel(s.tb.Context())
+
+	// With exec, signals reach the program instead of bash. With env, the
+	// command may still begin with variable assignments.
 	job := s.command(ctx, "exec env "+command)
 	job.Stderr = s.tb.Output()
 	s.jobs = append(s.jobs, job)
+
 	stop = func() {
 		cancel()
-		_ = job.Wait() // reports the signal
+		_ = job.Wait() // an error is expected from a killed process
 	}
 	s.tb.Cleanup(stop)
 	require.NoError(s.tb, job.Start())
 	return stop
 }
 
-// Try runs a command and returns its standard output. An error has all output.
+// Try runs a command and returns its standard output. If the command fails, the
+// error includes both standard output and standard error.
 func (s *Shell) Try(command string) (string, error) {
 	var stderr strings.Builder
 	cmd := s.command(s.tb.Context(), command)
@@ -172,7 +195,8 @@ func (s *Shell) Run(command string) string {
 	return out
 }
 
-// Await repeats a command until it succeeds and prints the lines of want.
+// Await repeats a command until it succeeds and prints the lines of want. It
+// fails the test after stepTimeout.
 func (s *Shell) Await(command, want string) {
 	s.tb.Helper()
 	want = s.Expand(want)
