@@ -12,8 +12,9 @@ import (
 	"github.com/leadership-journal/journald/internal/access"
 )
 
-// right is the right that a route needs. The zero value is for routes that
-// everybody may use.
+// right is the permission that a route requires: a verb, such as read, and the
+// part of the journal for which the sender must hold it. The zero value marks a
+// public route.
 type right struct {
 	verb  access.Verb
 	scope scope
@@ -26,11 +27,13 @@ const (
 	// wholeJournal is the scope of requests that are not limited to a group.
 	wholeJournal scope = iota
 
-	// named is the group and the component in the path, or in the query.
+	// named is the scope of requests that name a group, and possibly a
+	// component, in their path or query.
 	named
 
-	// ownCandidate is the candidate in the path. It may use the route
-	// itself. Others need the right for the whole group.
+	// ownCandidate is the scope of requests about the candidate in the path.
+	// That candidate may make them itself. Any other sender needs the right for
+	// the whole group.
 	ownCandidate
 
 	// eachEvent means that the handler checks the right for each event
@@ -42,44 +45,60 @@ const (
 // again.
 const recheckInterval = 10 * time.Second
 
-// guard returns the handler of a route. It verifies the sender, its limits and
-// its rights first, if the configuration has identities.
+// guard wraps the handler of a route with access control. It authenticates the
+// sender (401), applies its rate limit (429) and checks its rights (403), in
+// this order. Public routes skip these checks, and so do all routes if no
+// identities are configured.
+//
+// A stream may outlive the credentials and rules that admitted it. It is
+// therefore checked again periodically, and counts against the sender's limit
+// of watchers while it is open.
 func (s *Server) guard(rt route) func(http.ResponseWriter, *http.Request) error {
 	return func(w http.ResponseWriter, r *http.Request) (err error) {
 		var id *access.Identity
 		defer func() { s.traceRefusal(r, id, err) }()
+
 		control := s.opts.Access()
 		if control == nil || rt.right.verb == "" {
 			return rt.handle(w, r)
 		}
-		if id, err = control.Identify(r); id == nil {
+
+		id, err = control.Identify(r)
+		if id == nil {
 			return askForCredentials(w, r, control, err)
 		}
 		if err := s.authorize(control, id, &rt, r); err != nil {
 			return err
 		}
-		if rt.method == http.MethodGet && rt.right.scope != eachEvent && !rt.isStream() {
-			// Such a read is the same for all senders, which saves a copy
-			// of the request.
+
+		// Adding the identity to the context copies the request. A plain read
+		// can do without, since its response is the same for all senders.
+		isPlainRead := rt.method == http.MethodGet && rt.right.scope != eachEvent && !rt.isStream()
+		if isPlainRead {
 			return rt.handle(w, r)
 		}
 		ctx := access.WithIdentity(r.Context(), id)
 		if !rt.isStream() {
 			return rt.handle(w, r.WithContext(ctx))
 		}
+
 		release, err := s.limiter.Watch(id, control.Limits.For(id).Watchers)
 		if err != nil {
 			return limitProblem(err)
 		}
 		defer release()
-		streaming, end := context.WithCancel(ctx)
-		defer end()
-		s.recheckLater(streaming, rt.right, r.Clone(r.Context()), end)
-		return rt.handle(w, r.WithContext(streaming))
+		streamCtx, endStream := context.WithCancel(ctx)
+		defer endStream()
+		s.recheckLater(streamCtx, rt.right, r.Clone(r.Context()), endStream)
+		return rt.handle(w, r.WithContext(streamCtx))
 	}
 }
 
-func (s *Server) authorize(control *access.Control, id *access.Identity, rt *route, r *http.Request) error {
+// authorize returns an error if the request of an authenticated sender may be a
+// cross-site forgery, exceeds the rate limit, or lacks the route's right.
+func (s *Server) authorize(
+	control *access.Control, id *access.Identity, rt *route, r *http.Request,
+) error {
 	if err := checkSession(id, r); err != nil {
 		return err
 	}
@@ -89,42 +108,61 @@ func (s *Server) authorize(control *access.Control, id *access.Identity, rt *rou
 	if rt.right.allows(control.Rules, id, r) {
 		return nil
 	}
-	about := "all groups"
+
+	resource := "all groups"
 	if rt.right.scope != wholeJournal {
-		about = requestScope(r)
+		resource = requestScope(r)
 	}
-	p := forbidden(id, rt.right.verb, about)
+	p := forbidden(id, rt.right.verb, resource)
 	if rt.right.verb == access.Order {
-		p.order = &refusedOrder{path.Base(rt.path), r.PathValue("group"), r.PathValue("component")}
+		p.order = &refusedOrder{
+			kind:      path.Base(rt.path),
+			group:     r.PathValue("group"),
+			component: r.PathValue("component"),
+		}
 	}
 	return p
 }
 
-// recheckLater ends a stream once its credentials or its right have ended. An
-// outage of the issuer ends no stream.
-func (s *Server) recheckLater(streaming context.Context, need right, r *http.Request, end func()) {
+// recheckLater authenticates and authorizes the request of a stream again every
+// s.recheckInterval, until streamCtx ends. It calls endStream if the
+// credentials have become invalid, or the sender has lost the right.
+// Credentials that merely can't be verified pass, so that an outage of their
+// issuer does not disconnect the watchers.
+func (s *Server) recheckLater(
+	streamCtx context.Context, need right, r *http.Request, endStream func(),
+) {
 	time.AfterFunc(s.recheckInterval, func() {
-		if streaming.Err() != nil {
+		if streamCtx.Err() != nil {
 			return
 		}
+
 		control := s.opts.Access()
 		id, err := control.Identify(r)
-		if isUnverified(err) || id != nil && need.allows(control.Rules, id, r) {
-			s.recheckLater(streaming, need, r, end)
+		stillAllowed := id != nil && need.allows(control.Rules, id, r)
+		if stillAllowed || isUnverified(err) {
+			s.recheckLater(streamCtx, need, r, endStream)
 			return
 		}
-		end()
+		endStream()
 	})
 }
 
-// isUnverified reports whether an error leaves open if credentials are valid.
+// isUnverified reports whether err means that credentials could not be checked,
+// as opposed to being found invalid.
 func isUnverified(err error) bool { return err != nil && !errors.Is(err, access.ErrRefused) }
 
-// askForCredentials answers a request without a verified sender.
-func askForCredentials(w http.ResponseWriter, r *http.Request, control *access.Control, err error) error {
+// askForCredentials answers a request without a verified sender. A browser that
+// opens the web page is redirected to the sign-in, if there is one. All other
+// requests get an error. err is the authenticator's error, if any.
+func askForCredentials(
+	w http.ResponseWriter, r *http.Request, control *access.Control, err error,
+) error {
 	// A sign-in does not help a request that has other credentials.
-	hasOthers := r.Header.Get("Authorization") != "" || r.TLS != nil && len(r.TLS.VerifiedChains) > 0
-	if r.URL.Path == "/" && control.SignIn() != nil && !hasOthers && !isUnverified(err) {
+	hasOtherCredentials := r.Header.Get("Authorization") != "" ||
+		(r.TLS != nil && len(r.TLS.VerifiedChains) > 0)
+	signInHelps := !hasOtherCredentials && !isUnverified(err)
+	if r.URL.Path == "/" && control.SignIn() != nil && signInHelps {
 		redirect(w, signInPath+"?next="+url.QueryEscape(r.URL.RequestURI()))
 		return nil
 	}
@@ -137,16 +175,23 @@ func credentialsProblem(w http.ResponseWriter, control *access.Control, err erro
 	if isUnverified(err) {
 		// The cause names internal addresses, so it is only logged.
 		p := newProblem(http.StatusServiceUnavailable, "unavailable",
-			"the credentials can't be verified now, since a call to their issuer has failed; nothing was stored; try again")
-		p.cause, p.retryAfter = err, time.Second
+			"the credentials can't be verified now, since a call to their issuer has failed; "+
+				"nothing was stored; try again")
+		p.cause = err
+		p.retryAfter = time.Second
 		p.code = "unverified" // for the log and the metric
 		return p
 	}
+
 	w.Header().Add("WWW-Authenticate", `Bearer realm="journald"`)
-	if control.SignIn() == nil { // browsers then ask for a password
-		w.Header().Add("WWW-Authenticate", `Basic realm="journald: any user, and a token as the password"`)
+	if control.SignIn() == nil {
+		// Without a sign-in page, make browsers prompt for a token.
+		w.Header().Add("WWW-Authenticate",
+			`Basic realm="journald: any user, and a token as the password"`)
 	}
-	detail := "journald wants to know its clients: send a token (Authorization: Bearer), or a client certificate"
+
+	detail := "journald wants to know its clients: " +
+		"send a token (Authorization: Bearer), or a client certificate"
 	if err != nil {
 		detail = err.Error()
 	}
@@ -154,9 +199,9 @@ func credentialsProblem(w http.ResponseWriter, control *access.Control, err erro
 }
 
 // forbidden returns the error for a sender that lacks a right.
-func forbidden(id *access.Identity, verb access.Verb, about string) *problemError {
+func forbidden(id *access.Identity, verb access.Verb, resource string) *problemError {
 	return newProblem(http.StatusForbidden, "forbidden", fmt.Sprintf("%s lacks the right %s for %s; "+
-		"a rule of auth.rules can give it", id.Name, verb, about))
+		"a rule of auth.rules can give it", id.Name, verb, resource))
 }
 
 // requestScope describes the part of the journal that a request concerns.
@@ -181,17 +226,22 @@ func namedComponent(r *http.Request) (group, component string) {
 	return query.Get("group"), query.Get("component")
 }
 
-func (n right) allows(rules access.Rules, id *access.Identity, r *http.Request) bool {
-	if n.scope == eachEvent || rules.Allow(id, n.verb, "", "") != nil {
+// allows reports whether the rules give id this right for the part of the
+// journal that r concerns. A right for the whole journal satisfies every scope.
+// The scope eachEvent always passes, since the handler does the checking.
+func (need right) allows(rules access.Rules, id *access.Identity, r *http.Request) bool {
+	if need.scope == eachEvent || rules.Allow(id, need.verb, "", "") != nil {
 		return true
 	}
+
 	group, component := namedComponent(r)
-	switch n.scope {
+	switch need.scope {
 	case named:
-		return rules.Allow(id, n.verb, group, component) != nil
+		return rules.Allow(id, need.verb, group, component) != nil
 	case ownCandidate:
-		own := id.MayBe(r.PathValue("candidate")) && rules.AllowSome(id, access.Speak, group) != nil
-		return own || rules.Allow(id, n.verb, group, "") != nil
+		isSelf := id.MayBe(r.PathValue("candidate")) &&
+			rules.AllowSome(id, access.Speak, group) != nil
+		return isSelf || rules.Allow(id, need.verb, group, "") != nil
 	}
 	return false
 }
