@@ -287,14 +287,17 @@ func (p *replayCommand) resumeCommand(o replay.Options, done uint64) string {
 	add("--from", formatPosition(o.From))
 	add("--to", formatPosition(o.To))
 	add("--only", strings.Join(p.only, ","))
+	if p.longerThan != 0 {
+		add("--longer-than", p.longerThan.String())
+	}
 	if p.gaps {
 		args = append(args, "--gaps")
 	}
 	if p.summary {
 		args = append(args, "--summary")
 	}
-	if !p.isWholeRange() && done > 0 {
-		add("--after", strconv.FormatUint(max(done, p.after), 10))
+	if after := max(done, p.after); after > 0 && !p.isWholeRange() {
+		add("--after", strconv.FormatUint(after, 10))
 	}
 	return commandLine(append(args, "-o", p.format)...)
 }
