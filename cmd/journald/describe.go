@@ -45,7 +45,9 @@ func newDescribe(r *remote) *cobra.Command {
 
 			at.pinTime(state.AsOf)
 			switch format {
-			case "json", "jsonl":
+			case "jsonl":
+				return writeJSON(r.out, newComponentDetails(&state), "\n")
+			case "json":
 				return out.json(newComponentDetails(&state))
 			case "yaml":
 				return out.yaml(newComponentDetails(&state))

@@ -49,6 +49,8 @@ func (p *process) newVersion() *cobra.Command {
 			version, revision := versions()
 			value := map[string]string{"version": version, "revision": revision}
 			switch format {
+			case "jsonl":
+				return writeJSON(p.out, value, "\n")
 			case "json":
 				return out.json(value)
 			case "yaml":
