@@ -53,7 +53,7 @@ func newPublish(r *remote) *cobra.Command {
 		Long: "Store events in the journal and print their sequences. The command returns when\n" +
 			"their verdicts are known. " +
 			"The exit code is 5 if an event came too late, is pending or names an unknown session, and 1 if\n" +
-			"it is rejected: it is stored, and had no effect.\n\n" +
+			"it is rejected: it is stored, and had no effect. The first such event decides.\n\n" +
 			"key=value sets a member of the event: " +
 			"a number, true or false, a list (a,b,c) or text, as its type requires.\n" +
 			"key.sub=value sets a member of an object, and key:=JSON any value. " +
