@@ -81,6 +81,10 @@ func newPublish(r *remote) *cobra.Command {
 		},
 		ValidArgsFunction: completePublish(r),
 		RunE: func(c *cobra.Command, args []string) error {
+			// Reject an invalid -o before anything is stored.
+			if err := checkFormat(p.format, formats()...); err != nil {
+				return err
+			}
 			if p.file != "" {
 				return p.publishFile(c.Context())
 			}
