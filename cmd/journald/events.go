@@ -18,6 +18,7 @@ import (
 // Pages are printed as they arrive, so a long journal need not fit in memory.
 // JSON and YAML are the exception, because all pages form a single document.
 func (g *getCommand) printEvents(ctx context.Context, out *printer, group, component string) error {
+	started := time.Now()
 	out.streaming = g.follow
 	isDocument := out.format == "json" || out.format == "yaml"
 	var buffered []api.Record
@@ -44,7 +45,15 @@ func (g *getCommand) printEvents(ctx context.Context, out *printer, group, compo
 	case err != nil:
 		return err
 	case g.follow:
-		return g.followEvents(ctx, out, group, component, lastSequence)
+		w := &eventWatch{
+			command:      g,
+			out:          out,
+			group:        group,
+			component:    component,
+			count:        count,
+			lastSequence: lastSequence,
+		}
+		return w.run(ctx, started)
 	case count > 0:
 		return nil
 	}
@@ -92,17 +101,6 @@ func (g *getCommand) readEvents(
 		}
 		query.Set("cursor", page.Next)
 	}
-}
-
-func (g *getCommand) followEvents(
-	ctx context.Context, out *printer, group, component string, lastSequence uint64,
-) error {
-	query := filterQuery(group, component, g.kind)
-	return g.watchRecords(ctx, query, lastSequence, nil, func(r *api.Record) error {
-		err := out.print(eventListing([]api.Record{*r}))
-		out.omitHeader = true
-		return err
-	})
 }
 
 // eventRow is a record with its summary.

@@ -57,7 +57,8 @@ func newGet(r *remote) *cobra.Command {
 	}
 
 	addOutputFlag(c, &g.format)
-	c.Flags().BoolVarP(&g.follow, "watch", "w", false, "continue with changes until interrupted")
+	c.Flags().BoolVarP(&g.follow, "watch", "w", false,
+		"continue with changes until interrupted; events end at --to or --limit")
 	addAtFlag(c, &g.at)
 	c.Flags().Var(&g.from, "from", "events: since `WHEN`: "+whenForms)
 	c.Flags().Var(&g.to, "to", "events: until `WHEN`, inclusive")
