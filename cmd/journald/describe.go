@@ -83,6 +83,14 @@ func newComponentDetails(c *api.Component) componentDetails {
 	}
 }
 
+// newLineWriter returns a function that writes "Key: value" lines to w, and
+// makes both parts safe for a terminal.
+func newLineWriter(w *tabwriter.Writer) lineWriter {
+	return func(key, format string, args ...any) {
+		fmt.Fprintf(w, "%s:\t%s\n", printable(key), printable(fmt.Sprintf(format, args...)))
+	}
+}
+
 // describe writes a component as aligned "Key: value" lines. It covers the
 // three stages by which a leader reaches clients: the term (the elected
 // candidate), the intent (the address that should be published, labeled
@@ -90,9 +98,7 @@ func newComponentDetails(c *api.Component) componentDetails {
 // Candidates, alerts and anomalies follow. Ages are relative to now.
 func describe(out io.Writer, c *api.Component, now time.Time) error {
 	w := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
-	line := func(key, format string, args ...any) {
-		fmt.Fprintf(w, "%s:\t%s\n", printable(key), printable(fmt.Sprintf(format, args...)))
-	}
+	line := newLineWriter(w)
 	line("Component", "%s/%s", c.Group, c.Name)
 	line("State", "%s, as of record %d%s", c.Phase, c.Sequence, asOfText(c.AsOf))
 	if c.Paused {

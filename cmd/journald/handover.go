@@ -35,7 +35,8 @@ func (o *operatorCommand) transferAndWait(ctx context.Context, name, path string
 	}
 
 	fmt.Fprintf(o.err, "%s transfers %s from %s to %s: %s\n",
-		o.actor, name, holderOf(&before), firstNonEmpty(o.to, "the best candidate"), o.reason)
+		o.actor, name, printable(holderOf(&before)),
+		firstNonEmpty(o.to, "the best candidate"), o.reason)
 	p := &handoverProgress{
 		operatorCommand: o,
 		lastSequence:    before.Sequence,
@@ -123,7 +124,7 @@ func (p *handoverProgress) printRecord(r *api.Record) error {
 	}
 	p.lastSequence = r.Sequence
 	if text := p.describeRecord(r); text != "" {
-		fmt.Fprintf(p.err, "record %d: %s\n", r.Sequence, text)
+		fmt.Fprintf(p.err, "record %d: %s\n", r.Sequence, printable(text))
 	}
 	return nil
 }

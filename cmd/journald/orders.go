@@ -408,7 +408,7 @@ func (o *operatorCommand) report(result *api.Order) error {
 		return err
 	}
 	if result.Reason != "" {
-		fmt.Fprintf(o.err, "%s: %s\n", result.Verdict, result.Reason)
+		fmt.Fprintf(o.err, "%s: %s\n", result.Verdict, printable(result.Reason))
 	}
 
 	if result.Verdict == view.PendingApproval {

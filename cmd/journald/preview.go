@@ -49,10 +49,10 @@ func (o *operatorCommand) printPreview(r *api.DryRun) error {
 	}
 
 	w := tabwriter.NewWriter(o.out, 0, 0, 2, ' ', 0)
-	line := func(key, format string, args ...any) { fmt.Fprintf(w, key+":\t"+format+"\n", args...) }
+	line := newLineWriter(w)
 	line("Order", "%s %s, by %s", r.Kind, about, r.Actor)
 	if o.candidate != "" {
-		line("Candidate", "%s", printable(o.candidate))
+		line("Candidate", "%s", o.candidate)
 	}
 
 	line("Verdict", "%s", verdictText(r))
