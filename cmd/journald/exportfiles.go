@@ -22,6 +22,9 @@ func (e *exportCommand) runFromData(ctx context.Context) error {
 	if e.to.text != "" {
 		return usageError(errors.New("--data exports the whole journal, without --to"))
 	}
+	if e.redact != "" && e.redact != "address" {
+		return usageError(fmt.Errorf("--redact %q can't be redacted; only address can", e.redact))
+	}
 
 	files, err := journalfiles.Open(ctx, e.dataDir)
 	if errors.Is(err, fs.ErrNotExist) {
