@@ -52,11 +52,13 @@ func (d *decoder) recordOrigin(n ast.Node, key string) {
 	d.origins[key] = Origin{Kind: FromFile, Detail: d.position(n)}
 }
 
+const undefinedAlias = "is an alias without an anchor before it"
+
 // value decodes a YAML node into v, which already has the default value.
 func (d *decoder) value(n ast.Node, key string, v reflect.Value) {
 	original := n
 	if n = d.resolve(n); n == nil {
-		d.fail(original, key, "is an alias without an anchor before it")
+		d.fail(original, key, undefinedAlias)
 		return
 	}
 	if _, ok := n.(*ast.NullNode); ok {
@@ -290,7 +292,13 @@ func (d *decoder) json(n ast.Node, key string, target json.Unmarshaler) {
 	if entries, ok := mapping(n); ok {
 		words := map[string]string{}
 		for _, e := range entries {
-			words[e.Key.GetToken().Value] = d.resolve(e.Value).GetToken().Value
+			name := e.Key.GetToken().Value
+			value := d.resolve(e.Value)
+			if value == nil {
+				d.fail(e.Value, join(key, name), undefinedAlias)
+				return
+			}
+			words[name] = value.GetToken().Value
 		}
 		plain = words
 	}
