@@ -10,7 +10,7 @@ import (
 // flags the shell does this, but not for paths in a file.
 func (c *Config) expandHome() error {
 	paths := []*string{
-		&c.Data,
+		&c.Data, &c.Seal.Key,
 		&c.NATS.Credentials, &c.NATS.SystemCredentials, &c.NATS.Cluster.CA,
 		&c.Kubernetes.Kubeconfig,
 		&c.ZooKeeper.Credentials,
