@@ -9,6 +9,7 @@ import (
 	"reflect"
 	"regexp"
 	"strings"
+	"unicode"
 
 	"github.com/goccy/go-yaml"
 	"github.com/goccy/go-yaml/ast"
@@ -225,7 +226,8 @@ func environmentVariables(environ []string) map[string]string {
 }
 
 // Variable returns the name of the environment variable for a key, such as
-// JOURNALD_NATS_MAX_BYTES for nats.maxBytes.
+// JOURNALD_NATS_MAX_BYTES for nats.maxBytes. An acronym stays one word, as in
+// JOURNALD_TLS_CLIENT_CA.
 func Variable(key string) string {
 	var b strings.Builder
 	b.WriteString("JOURNALD_")
@@ -233,7 +235,7 @@ func Variable(key string) string {
 		switch {
 		case r == '.':
 			r = '_'
-		case i > 0 && 'A' <= r && r <= 'Z':
+		case i > 0 && unicode.IsUpper(r) && !unicode.IsUpper(rune(key[i-1])):
 			b.WriteByte('_')
 		}
 		b.WriteRune(r)
