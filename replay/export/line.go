@@ -297,18 +297,17 @@ func (e *End) append(b []byte) []byte {
 	b = append(b, '"')
 	if e.Checkpoint != "" {
 		b = appendQuoted(append(b, `,"checkpoint":`...), e.Checkpoint)
-		b = append(b, `,"key":"`...)
-		b = append(b, e.Key...)
-		b = append(b, '"')
+		b = appendQuoted(append(b, `,"key":`...), e.Key)
 	}
 	return append(b, digestField...)
 }
 
-// appendQuoted appends a signed note as a JSON string. A note is UTF-8 without
-// control characters other than newlines.
+// appendQuoted appends a signed note or a public key as a JSON string. Both are
+// UTF-8 without control characters other than newlines. They contain the name
+// of an instance, which may have quotes and backslashes.
 func appendQuoted(b []byte, text string) []byte {
 	b = append(b, '"')
-	b = append(b, strings.ReplaceAll(text, "\n", `\n`)...)
+	b = append(b, strings.NewReplacer("\n", `\n`, `"`, `\"`, `\`, `\\`).Replace(text)...)
 	return append(b, '"')
 }
 
@@ -333,7 +332,7 @@ func (s *scanner) endLine(last uint64, root *tlog.Hash) (e End) {
 	if s.accept(`,"checkpoint":"`) {
 		e.Checkpoint = s.quoted()
 		s.expect(`,"key":"`)
-		e.Key = string(s.plainString())
+		e.Key = s.quoted()
 	}
 	return e
 }
@@ -357,8 +356,9 @@ func (s *scanner) quoted() string {
 		switch c := s.text[s.pos]; {
 		case c == '"':
 			s.pos++
-			return strings.ReplaceAll(string(s.text[start:s.pos-1]), `\n`, "\n")
-		case c == '\\' && s.pos+1 < len(s.text) && s.text[s.pos+1] == 'n':
+			unescape := strings.NewReplacer(`\n`, "\n", `\"`, `"`, `\\`, `\`)
+			return unescape.Replace(string(s.text[start : s.pos-1]))
+		case c == '\\' && s.pos+1 < len(s.text) && strings.IndexByte(`n"\`, s.text[s.pos+1]) >= 0:
 			s.pos += 2
 		case c < ' ' || c == '\\':
 			s.fail("unexpected byte")
