@@ -71,7 +71,7 @@ func (p *Prover) treeOf(ctx context.Context, newest *Signed, minSize uint64) (*s
 
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.tree != nil && p.tree.Size() == newest.Size {
+	if p.tree != nil && p.tree.Size() == newest.Size && p.tree.Root() == newest.Root {
 		return p.tree, nil
 	}
 
