@@ -379,7 +379,8 @@ func (t *Timeline) End(at time.Time) (*Summary, error) {
 	}
 
 	// The view has not seen the interruptions that the lookahead found.
-	undo := t.view.AssumeInterrupted(t.openInterruptions())
+	interruptions := t.openInterruptions()
+	undo := t.view.AssumeInterrupted(interruptions)
 	defer undo()
 
 	// Even a range without records may lie within a gap or a term.
@@ -403,7 +404,7 @@ func (t *Timeline) End(at time.Time) (*Summary, error) {
 		}
 		t.reportPendingGaps(key.group)
 		t.reportOpen(state, at)
-		t.reportOpenUnobserved(state, at)
+		t.reportOpenUnobserved(state, interruptions[key.group], at)
 		if (t.isSelected(key.component) || state.Unobserved > 0) && !state.isEmpty() {
 			t.summary.Components = append(t.summary.Components, state.Totals)
 		}

@@ -1,6 +1,7 @@
 package replay
 
 import (
+	"slices"
 	"strings"
 	"time"
 
@@ -41,13 +42,16 @@ func (t *Timeline) reportUnobserved(state *componentState, d *journal.Watch) {
 	t.addUnobserved(state, d.Target, d.Since, d.Until)
 }
 
-// reportOpenUnobserved reports the periods that have not ended at the end of
-// the range.
-func (t *Timeline) reportOpenUnobserved(state *componentState, at time.Time) {
-	for key, since := range t.unobserved {
-		if key.group == state.Group && state.Component == "" {
-			t.addUnobserved(state, key.observer, since, at)
-		}
+// reportOpenUnobserved reports a group's interruptions that have not ended at
+// the end of the range.
+func (t *Timeline) reportOpenUnobserved(
+	state *componentState, open []view.Interruption, at time.Time,
+) {
+	if state.Component != "" {
+		return
+	}
+	for _, interruption := range open {
+		t.addUnobserved(state, interruption.Observer, interruption.Since, at)
 	}
 }
 
@@ -81,13 +85,19 @@ func (t *Timeline) reportPendingGaps(group string) {
 	delete(t.pendingGaps, group)
 }
 
-// openInterruptions returns the interruptions without an end, by group.
+// openInterruptions returns the interruptions without an end, by group. Each
+// list is sorted by observer.
 func (t *Timeline) openInterruptions() map[string][]view.Interruption {
 	open := map[string][]view.Interruption{}
 	for key, since := range t.unobserved {
 		open[key.group] = append(open[key.group], view.Interruption{
 			Observer: key.observer,
 			Since:    since,
+		})
+	}
+	for _, interruptions := range open {
+		slices.SortFunc(interruptions, func(a, b view.Interruption) int {
+			return strings.Compare(a.Observer, b.Observer)
 		})
 	}
 	return open
