@@ -180,10 +180,29 @@ type componentDecisions struct {
 	counts map[string]*Count // by kind of decision
 
 	// Decisions that the other simulation did not make at the same time.
-	onlyBaseline, onlyAlternative []Decision
+	onlyBaseline, onlyAlternative unmatchedDecisions
 
-	unlistedCount   int // differences beyond MaxDifferences
+	differenceCount int // including those beyond MaxDifferences
 	firstDifference *Decision
+}
+
+// unmatchedDecisions holds one simulation's side of the differences. Its nth
+// decision with a key pairs up with the other side's nth decision with that
+// key, so counting is enough to tell whether a decision has a partner.
+type unmatchedDecisions struct {
+	list         []Decision // those that the report may need
+	made, listed map[decisionKey]int
+}
+
+func newUnmatchedDecisions() unmatchedDecisions {
+	return unmatchedDecisions{made: map[decisionKey]int{}, listed: map[decisionKey]int{}}
+}
+
+// decisionKey is a decision without its time and reason.
+type decisionKey struct{ kind, subject, to string }
+
+func (d Decision) key() decisionKey {
+	return decisionKey{kind: d.Kind, subject: d.Subject, to: d.To}
 }
 
 // decisionsOf returns the decisions of a component and creates them if
@@ -191,7 +210,11 @@ type componentDecisions struct {
 func (c *comparison) decisionsOf(name string) *componentDecisions {
 	cd := c.components[name]
 	if cd == nil {
-		cd = &componentDecisions{counts: map[string]*Count{}}
+		cd = &componentDecisions{
+			counts:          map[string]*Count{},
+			onlyBaseline:    newUnmatchedDecisions(),
+			onlyAlternative: newUnmatchedDecisions(),
+		}
 		c.components[name] = cd
 	}
 	return cd
@@ -244,11 +267,11 @@ func (c *comparison) compareDecisions(was, would []namedDecision) {
 	}
 	for _, d := range onlyIn(was, would) {
 		cd := c.decisionsOf(d.componentName)
-		cd.addDifference(&cd.onlyBaseline, d.Decision)
+		cd.addDifference(&cd.onlyBaseline, &cd.onlyAlternative, d.Decision)
 	}
 	for _, d := range onlyIn(would, was) {
 		cd := c.decisionsOf(d.componentName)
-		cd.addDifference(&cd.onlyAlternative, d.Decision)
+		cd.addDifference(&cd.onlyAlternative, &cd.onlyBaseline, d.Decision)
 	}
 }
 
@@ -261,15 +284,24 @@ func (d namedDecision) isSimultaneous(other namedDecision) bool {
 
 // addDifference lists a decision that the other simulation did not make at the
 // same time.
-func (cd *componentDecisions) addDifference(list *[]Decision, d Decision) {
+func (cd *componentDecisions) addDifference(own, other *unmatchedDecisions, d Decision) {
 	if cd.firstDifference == nil || d.Time.Before(cd.firstDifference.Time) {
 		cd.firstDifference = &d
 	}
-	if len(*list) == MaxDifferences {
-		cd.unlistedCount++
-		return
+
+	key := d.key()
+	own.made[key]++
+	if hasPartner := own.made[key] <= other.made[key]; !hasPartner {
+		cd.differenceCount++
 	}
-	*list = append(*list, d)
+
+	// A full list still takes the partner of a listed decision, which would
+	// otherwise look as if only one simulation had made it.
+	partnerIsListed := own.made[key] <= other.listed[key]
+	if len(own.list) < MaxDifferences || partnerIsListed {
+		own.list = append(own.list, d)
+		own.listed[key]++
+	}
 }
 
 // finish adds the gaps that have not ended.
@@ -318,12 +350,14 @@ func (c *comparison) report() Report {
 
 func (c *comparison) componentReport(name string) Component {
 	cd := c.decisionsOf(name)
+	differences := cd.pairDifferences()
+	differences = differences[:min(len(differences), MaxDifferences)]
 	component := Component{
 		Name:        name,
 		From:        cd.firstDifference,
 		Counts:      map[string]Count{},
-		Differences: cd.pairDifferences(),
-		More:        cd.unlistedCount,
+		Differences: differences,
+		More:        cd.differenceCount - len(differences),
 		Leaderless: Leaderless{
 			Was:   policy.Duration(c.baseline.gapTimes.totalGap[name]),
 			Would: policy.Duration(c.alternative.gapTimes.totalGap[name]),
@@ -340,9 +374,9 @@ func (c *comparison) componentReport(name string) Component {
 // Each is paired with the earliest match that is still free.
 func (cd *componentDecisions) pairDifferences() []Difference {
 	var differences []Difference
-	unpaired := slices.Clone(cd.onlyAlternative)
-	for i := range cd.onlyBaseline {
-		d := Difference{Was: &cd.onlyBaseline[i]}
+	unpaired := slices.Clone(cd.onlyAlternative.list)
+	for i := range cd.onlyBaseline.list {
+		d := Difference{Was: &cd.onlyBaseline.list[i]}
 		if match := slices.IndexFunc(unpaired, d.Was.isSame); match >= 0 {
 			would := unpaired[match]
 			d.Would = &would
@@ -364,7 +398,7 @@ func (cd *componentDecisions) pairDifferences() []Difference {
 // isSame reports whether two decisions are equal, apart from their time and
 // reason.
 func (d Decision) isSame(other Decision) bool {
-	return d.Kind == other.Kind && d.Subject == other.Subject && d.To == other.To
+	return d.key() == other.key()
 }
 
 // earlier returns the decision that was made first.
