@@ -57,17 +57,18 @@ func (e *Effective) Values() []Value {
 // RestartKeys compares e with inForce, the configuration of the running
 // process. It returns the changed keys that a reload cannot apply.
 func (e *Effective) RestartKeys(inForce *Effective) []string {
+	// Values can't be used here, because it would hide a changed password.
 	old := map[string]string{}
-	for _, v := range inForce.Values() {
-		old[v.Key] = v.Value
-	}
+	eachValue("", reflect.ValueOf(&inForce.Config).Elem(), func(key string, v reflect.Value) {
+		old[key] = formatValue(v)
+	})
 
 	var keys []string
-	for _, v := range e.Values() {
-		if !isReloadable(v.Key) && old[v.Key] != v.Value {
-			keys = append(keys, v.Key)
+	eachValue("", reflect.ValueOf(&e.Config).Elem(), func(key string, v reflect.Value) {
+		if !isReloadable(key) && old[key] != formatValue(v) {
+			keys = append(keys, key)
 		}
-	}
+	})
 	return keys
 }
 
