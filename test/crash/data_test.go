@@ -30,6 +30,18 @@ const (
 	exitConflict    = 5 // the data directory is in use
 )
 
+// startActive starts journald and waits for its takeover. It accepts events
+// before that, but would not seal them when it ends.
+func startActive(t *testing.T, data string) *journald.Process {
+	t.Helper()
+	p, c := bin.Start(t, "--data", data), newClient()
+	await(t, stepTimeout, "the instance is active", func() bool {
+		s, err := c.status(t.Context(), p)
+		return err == nil && s.active
+	})
+	return p
+}
+
 // digest returns a hash of the content of all files below a directory.
 func digest(t *testing.T, dir, pattern string) map[string]string {
 	t.Helper()
@@ -78,7 +90,7 @@ func grants(ids ...string) (events []journal.Event) {
 // one. It must report that, end, and change no file.
 func TestDataInUse(t *testing.T) {
 	data := t.TempDir()
-	owner := bin.Start(t, "--data", data)
+	owner := startActive(t, data)
 	publishGrants(t, owner, "s1")
 	owner.Freeze() // so that only the second process could change a file
 	before := digest(t, data, "*")
@@ -97,7 +109,7 @@ func TestDataInUse(t *testing.T) {
 func TestOlderLog(t *testing.T) {
 	data, older := t.TempDir(), t.TempDir()
 	run := func(session string) {
-		p := bin.Start(t, "--data", data)
+		p := startActive(t, data)
 		publishGrants(t, p, session)
 		p.Terminate(stepTimeout)
 	}
@@ -126,7 +138,7 @@ func TestOlderLog(t *testing.T) {
 func TestFullDisk(t *testing.T) {
 	disk := loopdisk.New(t, 64, 4096)
 	data := filepath.Join(disk.Path(), "data")
-	p := bin.Start(t, "--data", data)
+	p := startActive(t, data)
 	first := publishGrants(t, p, "s1")[0].Sequence
 	disk.Fill()
 	text, err := newClient().Do(t.Context(), http.MethodGet, p.URL()+"/readyz?verbose", nil)
@@ -142,7 +154,7 @@ func TestFullDisk(t *testing.T) {
 	disk.Empty()
 	require.Equal(t, exitUnreachable, p.Exit(stepTimeout), p.Output())
 	require.Contains(t, p.Output(), "the journal's disk is full no more")
-	p = bin.Start(t, "--data", data)
+	p = startActive(t, data)
 	acks := publishGrants(t, p, "s2", "s1")
 	require.Equal(t, first, acks[1].Sequence, "a duplicate must keep its original sequence")
 	p.Terminate(stepTimeout)
@@ -167,7 +179,7 @@ func TestDamagedData(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			data := t.TempDir()
-			i := bin.Start(t, "--data", data)
+			i := startActive(t, data)
 			for _, id := range []string{"s1", "s2", "s3", "s4", "s5", "s6"} {
 				publishGrants(t, i, id)
 			}
@@ -203,11 +215,7 @@ func TestDamagedData(t *testing.T) {
 // shows it, and journald sealed it when it ended.
 func TestLostEnd(t *testing.T) {
 	data := t.TempDir()
-	i, c := bin.Start(t, "--data", data), newClient()
-	await(t, stepTimeout, "the instance is active", func() bool {
-		s, err := c.status(t.Context(), i)
-		return err == nil && s.active
-	})
+	i, c := startActive(t, data), newClient()
 	_, err := c.Publish(t.Context(), i.URL(), "?wait=applied", journal.Event{
 		ID:     "h1",
 		Source: "agent/web-1",
@@ -264,7 +272,7 @@ func TestDescriptionLost(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			data, pool := t.TempDir(), newInstancePool()
 			load := newLoad(t, pool, envSeed(t), 2, plain)
-			i := bin.Start(t, "--data", data)
+			i := startActive(t, data)
 			pool.add(i)
 			load.begin()
 			load.awaitAcks(20)
@@ -272,7 +280,7 @@ func TestDescriptionLost(t *testing.T) {
 			i.Terminate(stepTimeout)
 			require.NoError(t,
 				damage(glob(t, data, "jetstream", "*", "streams", stream.Name, "meta.inf")))
-			restarted := bin.Start(t, "--data", data)
+			restarted := startActive(t, data)
 			publishGrants(t, restarted, "s1")
 			restarted.Terminate(stepTimeout)
 			load.checkRecords(readAll(t,
