@@ -29,12 +29,20 @@ func TestManifestAndKustomize(t *testing.T) {
 	c.apply("kube-system", "scheduler.yaml")
 	c.defineMonitoring()
 	c.Run("mkdir dist && cp deploy/kubernetes/single/journald.yaml dist/leader-journald.yaml")
-	c.StandIns["kubectl -n "+name+" rollout status statefulset/"+name] = func(string) { c.rollOut(name, name) }
-	c.StandIns["kubectl -n "+name+" port-forward service/"+name+" 8086"] = func(string) {}
 	if strings.Contains(c.Run("kubectl version --client"), "v1.20.") { // that of Debian 12
 		c.Replace = []string{"resources:\n  - deploy", "bases:\n  - deploy"}
 	}
-	c.Follow(docpage.Read(t, guide, "One manifest", "Kustomize"))
+	steps := docpage.Read(t, guide, "One manifest", "Kustomize")
+	c.Follow(steps[:1])
+	c.rollOut(name, name)
+	c.reportRunning(name, name)
+
+	// The reader's port is not the pod's, so all requests pass through kubectl.
+	forwarded := c.Expand("127.0.0.1:9086")
+	_, port, _ := strings.Cut(forwarded, ":")
+	c.Env = append(c.Env, "JOURNALD_SERVER=http://"+forwarded)
+	c.Replace = append(c.Replace, " 8086 ", " "+port+":8086 ")
+	c.Follow(steps[1:])
 
 	require.Contains(t, c.statefulSet(name, name).Spec.Template.Spec.Containers[0].Image, "YOUR-IMAGE:")
 	objects := c.Run("kubectl get -o yaml -n " + name + " pdb,networkpolicy,servicemonitor,prometheusrule " + name)

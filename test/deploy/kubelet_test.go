@@ -20,18 +20,28 @@ import (
 
 func (c *cluster) statefulSet(namespace, name string) *appsv1.StatefulSet {
 	set := &appsv1.StatefulSet{}
-	c.request("GET", "/apis/apps/v1/namespaces/"+namespace+"/statefulsets/"+name, nil, set)
+	c.request("GET", statefulSetPath(namespace, name), nil, set)
 	return set
+}
+
+func statefulSetPath(namespace, name string) string {
+	return "/apis/apps/v1/namespaces/" + namespace + "/statefulsets/" + name
+}
+
+// podOf returns the first pod of a StatefulSet.
+func podOf(set *appsv1.StatefulSet) *corev1.Pod {
+	pod := &corev1.Pod{ObjectMeta: set.Spec.Template.ObjectMeta, Spec: *set.Spec.Template.Spec.DeepCopy()}
+	pod.Name = set.Name + "-0"
+	for _, claim := range set.Spec.VolumeClaimTemplates {
+		pod.Spec.Volumes = append(pod.Spec.Volumes, corev1.Volume{Name: claim.Name})
+	}
+	return pod
 }
 
 // rollOut starts all pods, and waits for their probes.
 func (c *cluster) rollOut(namespace, name string) {
 	set := c.statefulSet(namespace, name)
-	pod := &corev1.Pod{ObjectMeta: set.Spec.Template.ObjectMeta, Spec: *set.Spec.Template.Spec.DeepCopy()}
-	pod.Name = name
-	for _, claim := range set.Spec.VolumeClaimTemplates {
-		pod.Spec.Volumes = append(pod.Spec.Volumes, corev1.Volume{Name: claim.Name})
-	}
+	pod := podOf(set)
 	c.request("POST", core(namespace, "pods?dryRun=All"), pod, nil) // Pod Security admits it
 	for _, name := range []string{name, set.Spec.ServiceName} {
 		var service corev1.Service

@@ -48,7 +48,9 @@ func serve(s *docpage.Shell) {
 	for _, key := range []string{"HEALTH_HOLD_DOWN", "HEALTH_STALE_AFTER", "CONFIRM_WITHIN"} {
 		s.Env = append(s.Env, "JOURNALD_DEFAULTS_POLICY_"+key+"=1h")
 	}
-	follow(s, "journald serve &", "journald check",
+	follow(s, "journald serve &", "journald check")
+	s.Await("journald get events --kind takeover", "… takeover …") // only then a stop seals the records
+	follow(s,
 		"journald publish grant demo/web candidate=web-1 session=S1",
 		"journald publish confirm demo/web candidate=web-1 session=S1 address=http://web-1:8080")
 }
@@ -125,6 +127,8 @@ func TestHistory(t *testing.T) {
 	s.Follow(steps)
 }
 
+// The test writes Patroni's keys. With make interop, test/observe runs the same
+// commands beside Patroni itself.
 func TestPatroni(t *testing.T) {
 	s, etcd := newShell(t), testenv.Etcd(t)
 	put := func(key, value string, lease int) {
@@ -147,7 +151,8 @@ func TestPatroni(t *testing.T) {
 	s.Follow(page(t, "patroni", "After a failover", "Earlier failovers"))
 }
 
-// Agents stand in for the JobManagers, which test/flinkha runs.
+// Agents stand in for the JobManagers. With make interop, test/flinkha runs the
+// same commands beside Flink itself.
 func TestFlink(t *testing.T) {
 	s := newShell(t)
 	s.Replace = []string{"demo/web", "my-flink/restserver", "demo", "my-flink", "[web]", "[restserver]", "web-", "jobmanager-"}
@@ -169,9 +174,62 @@ func TestDruid(t *testing.T) {
 	s.Await("journald get groups", "druid …")
 }
 
-func TestSecurityStart(t *testing.T) {
+func TestSecurity(t *testing.T) {
 	s := newShell(t)
-	s.Follow(page(t, "security", "Start"))
+	s.Follow(page(t, "security", "Start", "Roles"))
 	_, err := s.Try("journald get leaders --server https://127.0.0.1:8086")
 	require.ErrorContains(t, err, "set its CA with --ca-file")
+
+	s.Env = append(s.Env, s.Expand("JOURNALD_SERVER=https://127.0.0.1:8086"),
+		"JOURNALD_CA_FILE=tls.crt", "JOURNALD_TOKEN_FILE=alice.token")
+	follow(s, "journald publish grant shop/web candidate=web-1 session=S1")
+	s.Follow(page(t, "security", "Verified senders"))
+	require.Contains(t, s.Run("cat journal.jsonl"), `"authorkey":"token:alice+`)
+
+	s.Follow(page(t, "nats", "Servers of your own"))
+	require.Contains(t, s.Run("cat accounts.conf"), "NATS_PASSWORD_TOKEN_ALICE")
+}
+
+func TestConfiguration(t *testing.T) {
+	s := newShell(t)
+	s.Follow(page(t, "configuration"))
+	s.Await("journald get groups", "flink-prod …")
+}
+
+func TestElections(t *testing.T) {
+	s := newShell(t)
+	serve(s)
+	steps := page(t, "elections", "An agent beside a process")
+	s.Follow(steps[:1])
+	s.Replace = []string{"/var/druid", s.Dir}
+	s.Write("agent.yaml", s.Run("cat agent.yaml")) // with this test's disk and addresses
+	s.Follow(steps[1:])
+	s.Await("journald get candidates druid-prod", "…http://node-a:8090 …")
+}
+
+func TestExport(t *testing.T) {
+	s := newShell(t)
+	serve(s)
+	s.Link("testdata/audit.log")
+	s.Link(root + "replay/foreign/testdata/patroni-history.json")
+	s.Replace = []string{
+		"history.json", "patroni-history.json",
+		"2026-08-01T00:00:00Z", time.Now().UTC().Format(time.RFC3339Nano),
+	}
+	s.Follow(page(t, "export"))
+
+	require.Contains(t, s.Run("gunzip < july.jsonl.gz"), "http://web-1:8080")
+	require.NotContains(t, s.Run("cat for-auditors.jsonl"), "http://web-1:8080")
+	require.Contains(t, s.Run("journald replay --file leaders.jsonl"), "node-2")
+	follow(s, "kill %1", "journald serve --data elsewhere &")
+	s.Await("journald get leaders", "demo/web confirmed web-1 …")
+}
+
+func TestScenarios(t *testing.T) {
+	s := newShell(t)
+	serve(s)
+	s.Link(root + "scenarios")
+	s.Replace = []string{"GROUP", "demo"}
+	s.Follow(page(t, "scenarios"))
+	require.Contains(t, s.Run("cat incident.yaml"), "http://web-1:8080")
 }

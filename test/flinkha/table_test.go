@@ -11,6 +11,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/leadership-journal/journald/internal/testenv/docpage"
 	"github.com/leadership-journal/journald/internal/testenv/journald"
 )
 
@@ -229,7 +230,7 @@ func kill9(t *testing.T, d distribution) {
 	require.Less(t, slices.Max(took), (15+11+6)*time.Second, "lease, retry and some time to start")
 }
 
-// transfer moves leadership by the command line.
+// transfer moves leadership with the commands of the guide.
 func transfer(t *testing.T) {
 	d := flink(t, "flink-2").withPlugin(t)
 	var j *journal
@@ -243,7 +244,10 @@ func transfer(t *testing.T) {
 	j.awaitFit(p.standby.name)
 	old := p.leader
 	requested := time.Now()
-	j.order("transfer", p.id+"/restserver", "--to", p.standby.name, "--reason", "test", "--wait")
+	shell := docpage.NewShell(t, bin.Command(t.Context()).Path)
+	shell.Env = append(shell.Env, "JOURNALD_SERVER="+j.url)
+	shell.Replace = []string{"my-flink", p.id, "jobmanager-2", p.standby.name}
+	shell.Follow(docpage.Read(t, "../../docs/flink.md", "Reports to journald"))
 	took := p.awaitFailover(requested)
 	t.Logf("FIGURE %s: the standby was shown after %s; absences: %v",
 		t.Name(), took, p.absences(requested, time.Now()))

@@ -24,6 +24,7 @@ import (
 
 	"github.com/leadership-journal/journald/internal/api"
 	"github.com/leadership-journal/journald/internal/testenv"
+	"github.com/leadership-journal/journald/internal/testenv/docpage"
 	"github.com/leadership-journal/journald/internal/testenv/journald"
 )
 
@@ -121,9 +122,30 @@ func TestPatroni(t *testing.T) {
 	}
 }
 
+// TestPatroniGuide follows the guide while the primary dies.
+func TestPatroniGuide(t *testing.T) {
+	const guide = "../../docs/patroni.md"
+	etcd := testenv.Etcd(t)
+	s := store{patroni: fmt.Sprintf("etcd3: {host: %q}", etcd.Addr())}
+	first := startMember(t, "pg-1", &s)
+	shell := docpage.NewShell(t, program.Command(t.Context()).Path)
+	shell.Replace = []string{"http://etcd-1:2379", etcd.URL(), "pg-main", "batman", "pg-1:5432", first.postgres}
+	shell.Follow(docpage.Read(t, guide, "Observe the clusters"))
+
+	second := startMember(t, "pg-2", &s)
+	shell.Await("curl -fsS "+second.url+"/replica", "")
+	first.kill()
+	shell.Follow(docpage.Read(t, guide, "After a failover"))
+
+	shell.Await("curl -fsS "+second.url+"/history | tee history.json", "…pg-2…")
+	shell.Follow(docpage.Read(t, guide, "Earlier failovers"))
+	require.Contains(t, shell.Run("journald replay --file pg.jsonl"), "pg-2")
+}
+
 // member is a Patroni with its PostgreSQL.
 type member struct {
 	name, url string
+	postgres  string // host and port
 	kill      func()
 }
 
@@ -177,5 +199,5 @@ func startMember(t *testing.T, name string, s *store) *member {
 		require.ErrorContains(t, command.Wait(), "killed")
 	})
 	t.Cleanup(kill)
-	return &member{name: name, url: "http://" + addresses[0], kill: kill}
+	return &member{name: name, url: "http://" + addresses[0], postgres: addresses[1], kill: kill}
 }

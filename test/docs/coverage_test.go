@@ -1,0 +1,64 @@
+package docs_test
+
+import (
+	"maps"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+	"sigs.k8s.io/yaml"
+)
+
+// TestEachSectionHasATest fails for a section with commands that is missing from
+// testdata/sections.yaml, and for an entry without its section or its test.
+func TestEachSectionHasATest(t *testing.T) {
+	var testsOf map[string]map[string][]string
+	require.NoError(t, yaml.UnmarshalStrict([]byte(readFiles(t, "testdata/sections.yaml")), &testsOf))
+	pages, err := filepath.Glob(root + "docs/*.md")
+	require.NoError(t, err)
+
+	for _, file := range append(pages, root+"README.md") {
+		name := filepath.Base(file)
+		listed := slices.Collect(maps.Keys(testsOf[name]))
+		require.ElementsMatch(t, sectionsWithCommands(readFiles(t, file)), listed, name)
+		for section, tests := range testsOf[name] {
+			require.NotEmpty(t, tests, section)
+			for _, test := range tests {
+				pkg, function, _ := strings.Cut(test, ".")
+				exists := strings.Contains(readFiles(t, root+pkg+"/*_test.go"), "\nfunc "+function+"(")
+				require.True(t, exists, "%s, %s: there is no %s", name, section, test)
+			}
+		}
+		delete(testsOf, name)
+	}
+	require.Empty(t, testsOf, "these pages don't exist")
+}
+
+var commandBlock = regexp.MustCompile("(?m)^ *```(console|sh|bash|shell)$")
+
+func sectionsWithCommands(page string) (headings []string) {
+	for section := range strings.SplitSeq(strings.TrimPrefix(page, "# "), "\n## ") {
+		if heading, body, _ := strings.Cut(section, "\n"); commandBlock.MatchString(body) {
+			headings = append(headings, heading)
+		}
+	}
+	return headings
+}
+
+// readFiles returns the joined content of the files that match a pattern.
+func readFiles(t *testing.T, pattern string) string {
+	t.Helper()
+	files, err := filepath.Glob(pattern)
+	require.NoError(t, err)
+	var all []byte
+	for _, file := range files {
+		text, err := os.ReadFile(file)
+		require.NoError(t, err)
+		all = append(all, text...)
+	}
+	return string(all)
+}

@@ -1,0 +1,90 @@
+# The tests that run the commands of each section. A section with figures has the
+# command that runs its test.
+README.md:
+  Install: [test/release.testReadme]
+  See a failover: [test/docs.TestReadme]
+  See every election of a Kubernetes cluster: [test/deploy.TestReadme]
+api.md:
+  Events: [test/javaclient.TestExamples]
+  Orders: [test/javaclient.TestExamples]
+audit.md:
+  Audit: [test/docs.TestAudit]
+backends.md:
+  NATS key-value bucket: [test/observe.TestNATSCommand]
+backup.md:
+  Back up: [test/docs.TestBackup]
+  Restore a backup: [test/docs.TestBackup]
+  Damaged files: [test/docs.TestBackup]
+clients.md:
+  Events: [test/javaclient.TestExamples]
+  Verdicts: [test/javaclient.TestExamples]
+  Heartbeats: [test/javaclient.TestExamples]
+  Following a leader: [test/javaclient.TestExamples]
+  Over NATS: [test/observe.TestNATSCommand]
+cluster.md:
+  Start: [test/docs.TestCluster]
+  Lose one: [test/docs.TestCluster]
+configuration.md:
+  Configuration: [test/docs.TestConfiguration]
+druid.md:
+  Install: [test/release.testJars, test/deploy.TestPluginGuides]
+  See that it is active: [test/druidha.testGuide]
+  With journald: [test/docs.TestDruid]
+  Figures: [test/druidha.TestDruid]
+elections.md:
+  An agent beside a process: [test/docs.TestElections]
+export.md:
+  Export and import: [test/docs.TestExport]
+  Logs of other systems: [test/docs.TestExport]
+flink.md:
+  Install: [test/release.testJars, test/deploy.TestPluginGuides]
+  Reports to journald: [test/docs.TestFlink, test/flinkha.TestTable]
+  Measured: [test/flinkha.TestTable]
+getting-started.md:
+  Start the server: [test/docs.TestGettingStarted]
+  Start two candidates: [test/docs.TestGettingStarted]
+  Kill the leader: [test/docs.TestGettingStarted]
+  Clean up: [test/docs.TestGettingStarted]
+history.md:
+  History: [test/docs.TestHistory]
+  What happened: [test/docs.TestHistory]
+  Why: [test/docs.TestHistory]
+  Another policy: [test/docs.TestHistory]
+  Incidents as scenarios: [test/docs.TestHistory]
+install.md:
+  Archive: [test/release.TestRelease]
+  Debian and Ubuntu: [test/release.TestRelease]
+  Fedora and RHEL: [test/release.TestRelease]
+  Image: [test/release.TestRelease]
+  From a git URL: [test/release.TestRelease]
+kubernetes.md:
+  One manifest: [test/deploy.TestManifestAndKustomize]
+  Kustomize: [test/deploy.TestManifestAndKustomize]
+  Helm: [test/deploy.TestHelm]
+  TLS and identities: [test/deploy.TestHelmWithIdentities]
+nats.md:
+  Servers of your own: [test/docs.TestSecurity]
+observe.md:
+  Observed elections: [test/deploy.TestObserveGuide]
+  Kubernetes: [test/deploy.TestObserveGuide]
+operations.md:
+  Move leadership: [test/docs.TestOperations]
+page.md:
+  Figures: [test/browser.BenchmarkPage, server.BenchmarkTimelineOfADay]
+patroni.md:
+  Observe the clusters: [test/docs.TestPatroni, test/observe.TestPatroniGuide]
+  After a failover: [test/docs.TestPatroni, test/observe.TestPatroniGuide]
+  Earlier failovers: [test/docs.TestPatroni, test/observe.TestPatroniGuide]
+releasing.md:
+  Build: [test/release.TestRelease]
+scenarios.md:
+  Scenarios: [test/docs.TestScenarios]
+security.md:
+  Start: [test/docs.TestSecurity]
+  Roles: [test/docs.TestSecurity]
+  Verified senders: [test/docs.TestSecurity]
+service.md:
+  Server: [test/docs.TestService]
+  Go: [test/release.testGitURL]
+  HTTP: [test/docs.TestService]
+  Agent: [test/docs.TestService]
