@@ -382,7 +382,7 @@ func (p *Projector) loop(ctx context.Context, records <-chan []journal.Record) {
 	defer scope.stop()
 	p.heartbeatWatch = newHeartbeatWatch(ctx)
 	defer func() { p.heartbeatWatch.cancel() }()
-	timer := time.NewTimer(time.Hour)
+	timer := time.NewTimer(maxPollInterval)
 	defer timer.Stop()
 
 	for {

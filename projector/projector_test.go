@@ -505,9 +505,9 @@ func TestJournalLostItsEnd(t *testing.T) {
 	}
 }
 
-// TestStartFromSnapshot checks that a fold from a snapshot gives the same view
+// TestFoldFromSnapshot checks that a fold from a snapshot gives the same view
 // as one from the beginning.
-func TestStartFromSnapshot(t *testing.T) {
+func TestFoldFromSnapshot(t *testing.T) {
 	l := openLog(t)
 	target := newMemoryTarget()
 	first := start(t, l, "p1", map[string]projector.Target{"m": target})
@@ -584,4 +584,30 @@ func TestStatusReportsFailedTakeover(t *testing.T) {
 	f.hasRoom.Store(true)
 	r.waitActive(t)
 	require.NoError(t, p.Status().TakeoverError)
+}
+
+// An instance that starts at the journal's end may never get a record to apply.
+func TestIdleStandbyCatchesUp(t *testing.T) {
+	l := openLog(t)
+	p, err := projector.New(projector.Config{
+		Instance: "standby",
+		Log:      l,
+		Lease:    takenLease{},
+		Logger:   slog.New(slog.DiscardHandler),
+		Connect:  func(string, journal.Target) (projector.Target, error) { return newMemoryTarget(), nil },
+	})
+	require.NoError(t, err)
+	ended := make(chan error)
+	go func() { ended <- p.Run(t.Context()) }()
+	t.Cleanup(func() { require.NoError(t, <-ended) })
+
+	require.Eventually(t, func() bool { return p.Status().CaughtUp }, 20*time.Second, 10*time.Millisecond)
+}
+
+// takenLease is a lease that another instance never releases.
+type takenLease struct{ projector.Lease }
+
+func (takenLease) Acquire(ctx context.Context) (context.Context, error) {
+	<-ctx.Done()
+	return nil, ctx.Err()
 }

@@ -106,7 +106,9 @@ func (l *pushFailureLog) succeeded(
 ) {
 	withComponent(logger, push.Object.Component).Debug("push succeeded",
 		"wrote", receipt.Wrote, "changed", receipt.Changed)
-	l.recovered(logger, key, push.Object.Component, now)
+	if receipt.Rejected[push.Object.Component] == nil {
+		l.recovered(logger, key, push.Object.Component, now)
+	}
 
 	for name := range push.Document.Entries {
 		if reason := receipt.Rejected[name]; reason != nil {

@@ -129,3 +129,11 @@ func TestBuiltInBucketIsLoggedByName(t *testing.T) {
 	p.log(t.Context(), Push{Object: Object{Group: "g", Component: "rest"}, Document: &Document{Sequence: 3}}, Receipt{}, ErrUnknownOutcome, p.now)
 	p.requireLog(`level=WARN msg="push failed" group=g target=kv sequence=3 component=rest failures=1 error="the outcome of the write is unknown"`)
 }
+
+func TestRejectedComponentWithItsOwnObjectIsLoggedOnce(t *testing.T) {
+	p := newPushLogTest(t)
+	for range 3 {
+		p.push("jobs", nil, map[string]error{"jobs": errors.New("no UUID")})
+	}
+	p.requireLog(`level=WARN msg="push failed" group=g target=cm sequence=12 revision=7 component=jobs failures=1 error="no UUID"`)
+}
