@@ -23,6 +23,10 @@ const (
 	// maxKeyAge is the time after which cached keys are fetched again.
 	maxKeyAge = 5 * time.Minute
 
+	// retryInterval replaces maxKeyAge after a failed fetch, so that a key that
+	// was withdrawn during an outage is dropped soon after it.
+	retryInterval = 15 * time.Second
+
 	// refreshInterval is the minimum time between two fetches. It is also how
 	// long a request waits for fresh keys before it falls back to stale ones.
 	refreshInterval = time.Second
@@ -64,12 +68,16 @@ type issuer struct {
 func (s *issuer) current(ctx context.Context) (*issuerInfo, error) {
 	s.mu.Lock()
 	info, age := s.info, time.Since(s.fetchedAt)
+	maxAge := maxKeyAge
+	if s.err != nil {
+		maxAge = retryInterval
+	}
 	s.mu.Unlock()
 
 	if info == nil {
 		return s.refresh(ctx)
 	}
-	if age < maxKeyAge {
+	if age < maxAge {
 		return info, nil
 	}
 

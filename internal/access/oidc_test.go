@@ -193,3 +193,46 @@ func TestCertificateExpiresOnOpenConnection(t *testing.T) {
 		require.ErrorContains(t, err, "the certificate expired at")
 	})
 }
+
+func TestKeyWithdrawnDuringAnOutage(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p := idp.New(t)
+		o, token := newOIDC(p), p.Token()
+		require.NoError(t, errorOf(o, token))
+		p.Hangs.Store(true)
+		p.RotateKey()
+		advance(6 * time.Minute)
+		require.NoError(t, errorOf(o, token), "the known keys stay")
+
+		p.Hangs.Store(false)
+		advance(90 * time.Second) // the token leaves the cache
+		require.ErrorIs(t, errorOf(o, token), access.ErrRefused)
+	})
+}
+
+// overloaded is a provider that can't redeem codes.
+type overloaded struct{ *idp.Provider }
+
+func (p overloaded) RoundTrip(r *http.Request) (*http.Response, error) {
+	if r.Method == http.MethodPost {
+		return &http.Response{StatusCode: http.StatusServiceUnavailable, Body: http.NoBody}, nil
+	}
+	return p.Provider.RoundTrip(r)
+}
+
+func TestOutageDuringSignInIsNotARefusal(t *testing.T) {
+	p := idp.New(t)
+	o := access.NewOIDC(access.OIDCOptions{
+		Issuer: p.URL, Audience: idp.ClientID, Redirect: "https://journald.invalid/auth/callback",
+		Client: &http.Client{Transport: overloaded{p}}, Logger: slog.New(slog.DiscardHandler),
+	})
+	w := httptest.NewRecorder()
+	location, err := o.BeginSignIn(w, &http.Request{}, "/")
+	require.NoError(t, err)
+
+	callback := httptest.NewRequest(http.MethodGet, location+"&code=1", http.NoBody) // has the state
+	callback.Header.Set("Cookie", w.Header().Get("Set-Cookie"))
+	_, err = o.FinishSignIn(w, callback)
+	require.ErrorContains(t, err, "503")
+	require.NotErrorIs(t, err, access.ErrRefused)
+}

@@ -124,8 +124,12 @@ func (o *OIDC) exchange(ctx context.Context, code, verifier string) (string, err
 	if answer, ok := errors.AsType[*oauth2.RetrieveError](err); ok {
 		// Report only the status and the error code. The rest of the response
 		// may echo the authorization code or the client secret.
-		return "", refused("the provider answered the code with %d %.64q",
-			answer.Response.StatusCode, answer.ErrorCode)
+		const message = "the provider answered the code with %d %.64q"
+		status := answer.Response.StatusCode
+		if status >= http.StatusInternalServerError || status == http.StatusTooManyRequests {
+			return "", fmt.Errorf(message, status, answer.ErrorCode)
+		}
+		return "", refused(message, status, answer.ErrorCode)
 	}
 	if err != nil {
 		return "", fmt.Errorf("redeem the code at the provider: %w", err)
