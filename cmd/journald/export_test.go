@@ -56,7 +56,7 @@ func withoutSignature(t *testing.T, text []byte) string {
 	return string(text[:len(text)-len(last)-1]) + end
 }
 
-func TestExportImportExport(t *testing.T) {
+func TestExportSurvivesImport(t *testing.T) {
 	s := serve(t, "--data", t.TempDir())
 	s.must("publish", "grant", "demo/web", "candidate=web-1", "session=S1")
 	s.must("publish", "confirm", "demo/web", "candidate=web-1", "session=S1", "address=a")

@@ -8,6 +8,7 @@ import (
 	"os"
 	"strings"
 	"time"
+	"unicode"
 
 	"github.com/spf13/cobra"
 
@@ -49,9 +50,18 @@ func (p *process) execute(ctx context.Context, args []string) int {
 		code = exitOK
 	}
 	if err != nil && code != exitOK && !errors.Is(err, errReported) && !isInterruption(ctx, err) {
-		fmt.Fprintln(p.err, "journald: "+err.Error())
+		fmt.Fprintln(p.err, "journald: "+strings.Map(hideControl, err.Error()))
 	}
 	return code
+}
+
+// hideControl replaces a character that could start an escape sequence. Errors
+// quote text from servers and files, and may span several lines.
+func hideControl(r rune) rune {
+	if unicode.IsControl(r) && r != '\n' && r != '\t' {
+		return '?'
+	}
+	return r
 }
 
 // env returns the value of an environment variable, or an empty string.
