@@ -118,10 +118,12 @@ func sortedObject(m map[string]any) object {
 	return o
 }
 
+var simpleWord = regexp.MustCompile(`^[A-Za-z][A-Za-z0-9_./-]*$`)
+
 // quoteIfNeeded returns s as a YAML scalar. Only simple words stay unquoted,
 // and only if YAML would not read them as a boolean or null.
 func quoteIfNeeded(s string) string {
-	bare := regexp.MustCompile(`^[A-Za-z][A-Za-z0-9_./-]*$`).MatchString(s)
+	bare := simpleWord.MatchString(s)
 	switch strings.ToLower(s) {
 	case "true", "false", "null", "yes", "no", "on", "off", "y", "n":
 		bare = false
