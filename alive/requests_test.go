@@ -61,6 +61,11 @@ func TestConcurrentRenewals(t *testing.T) {
 			for end := time.Now().Add(testTimeout); errors.Is(err, context.DeadlineExceeded) && time.Now().Before(end); {
 				_, err = b.Renew(t.Context(), key(i), heartbeat("1"), 0)
 			}
+			if conflict, ok := errors.AsType[*alive.Conflict](err); ok {
+				require.ErrorIs(t, errs[i], context.DeadlineExceeded, "only a renewal that timed out can have written the key")
+				require.Greater(t, conflict.Found.Revision, before[i])
+				continue
+			}
 			require.NoError(t, err, "the bucket is created again")
 		}
 	})

@@ -36,22 +36,24 @@ func httpProtocol() protocol { return protocols()[0] }
 // one, and tries that first for the next request.
 func TestOneOfTwoServersFails(t *testing.T) {
 	srv := newTestServer(t)
-	frozen := testenv.NewTCPProxy(t, srv.http)
-	frozen.Freeze()
-	for name, first := range map[string]string{"down": testenv.FreeAddresses(t, 1)[0], "frozen": frozen.Addr()} {
+	var frozenRenewals atomic.Int32
+	frozen := startFake(t, func(_ http.ResponseWriter, r *http.Request) {
+		if strings.HasSuffix(r.URL.Path, "/alive") {
+			frozenRenewals.Add(1)
+		}
+		<-t.Context().Done()
+	})
+	for name, first := range map[string]string{"down": testenv.FreeAddresses(t, 1)[0], "frozen": frozen} {
 		t.Run(name, func(t *testing.T) {
 			c := httpProtocol().open(t, first, srv.http)
-			client.SetStreamTimeout(c, 500*time.Millisecond)
+			client.SetStreamTimeout(c, 3*time.Second)
 			f := follow(t, c, "jm-1")
-			ctx, cancel := context.WithTimeout(t.Context(), time.Second)
-			defer cancel()
-			_, err := c.Append(ctx, join("jm-1"))
+			_, err := c.Append(contextFor(t, 6*time.Second), join("jm-1"))
 			require.NoError(t, err)
 			f.waitFor(func(s client.Standing) bool { return s.Joined })
-			start := time.Now()
 			_, err = c.Renew(t.Context(), alive.Key{Group: group, Candidate: name}, alive.Heartbeat{Incarnation: "1"}, 0)
 			require.NoError(t, err)
-			require.Less(t, time.Since(start), 400*time.Millisecond, "the server that responded is tried first")
+			require.Zero(t, frozenRenewals.Load(), "the server that responded is tried first")
 		})
 	}
 }

@@ -140,6 +140,9 @@ func request(t *testing.T, method, url, body string) (status int, answer string)
 	require.NoError(t, err)
 	r.Header.Set("Content-Type", "application/json")
 	client := http.Client{Timeout: requestTimeout}
+	if method != http.MethodGet { // callers repeat only reads
+		client.Timeout = stepTimeout
+	}
 	response, err := client.Do(r)
 	if err != nil {
 		return 0, err.Error()

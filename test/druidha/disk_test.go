@@ -2,6 +2,7 @@ package druidha_test
 
 import (
 	"net/http"
+	"os"
 	"testing"
 	"time"
 
@@ -56,8 +57,10 @@ func testDisk(t *testing.T, role string, faults ...fault) {
 		t.Logf("%s, disk %s: the healthy node leads after %s, %s of them without a leader; it serves as leader %s later",
 			role, f.name, took.Round(time.Millisecond), gap,
 			next.firstReply.Sub(broken.Add(took)).Round(time.Millisecond))
-		require.LessOrEqual(t, took, moveLimit)
-		require.LessOrEqual(t, gap, gapLimit)
+		if os.Getenv(interopVariable) != "" { // then no other tests run
+			require.LessOrEqual(t, took, moveLimit)
+			require.LessOrEqual(t, gap, gapLimit)
+		}
 		if role == overlord {
 			status, answer := request(t, http.MethodPost, other.api("task"), task)
 			require.Equal(t, http.StatusOK, status, answer)

@@ -254,7 +254,7 @@ func start(script string, args ...string) (*helper, error) {
 	}
 
 	if _, err := io.ReadFull(output, make([]byte, len("done\n"))); err != nil {
-		return nil, fmt.Errorf("%w: %s", errors.Join(h.end()), h.stderr.Bytes())
+		return nil, fmt.Errorf("%w: %s", errors.Join(err, h.end()), h.stderr.Bytes())
 	}
 	return h, nil
 }
