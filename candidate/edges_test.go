@@ -129,12 +129,12 @@ func TestRestartDelayIsReset(t *testing.T) {
 				if !ended.IsZero() {
 					maxDelay = max(maxDelay, time.Since(ended))
 				}
-				sleep.For(ctx, 24*time.Hour)
+				sleep.For(ctx, time.Hour)
 				ended = time.Now()
 				return nil
 			}
 		})
-		advance(10 * 24 * time.Hour)
+		advance(10 * time.Hour)
 		require.NotZero(t, ended)
 		require.Less(t, maxDelay, 2*time.Second)
 	})

@@ -117,6 +117,8 @@
           <version>3.5.2</version>
           <configuration>
             <trimStackTrace>false</trimStackTrace>
+            <!-- The tests end before optimized code would pay off. -->
+            <argLine>-XX:TieredStopAtLevel=1 -XX:+UseSerialGC</argLine>
           </configuration>
         </plugin>
         <plugin>

@@ -176,7 +176,7 @@ func TestInvalidInput(t *testing.T) {
 	require.Equal(t, view.Applied, h.appendAll(grantS1)[0].Verdict, "the projector still works")
 }
 
-func TestBatchIsAllOrNothing(t *testing.T) {
+func TestPostedBatchIsAllOrNothing(t *testing.T) {
 	h := start(t, options{})
 	before, err := h.log.Last(t.Context())
 	require.NoError(t, err)

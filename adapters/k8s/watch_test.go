@@ -102,9 +102,9 @@ func TestWatchOfGuardedObject(t *testing.T) {
 	require.Empty(t, obs.received)
 }
 
-// TestRenewalsAreNotReported lets another process renew the locks of a hundred
+// TestLockRenewalsAreNotReported lets another process renew the locks of a hundred
 // objects every 2 s. The first reports are the changes of leaders at the end.
-func TestRenewalsAreNotReported(t *testing.T) {
+func TestLockRenewalsAreNotReported(t *testing.T) {
 	const objects = 100 // BenchmarkObserve takes a thousand
 	w := newWorkspace(t)
 	c := newClient(t, w.config)

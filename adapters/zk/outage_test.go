@@ -1,6 +1,9 @@
 package zk_test
 
 import (
+	"maps"
+	"os"
+	"slices"
 	"sync"
 	"testing"
 
@@ -33,6 +36,7 @@ func TestConformanceDuringOutagesOfEnsemble(t *testing.T) {
 type cluster struct {
 	nodes *testenv.ZooKeeperNodes
 	mu    sync.Mutex // guards nodes during concurrent checks
+	turn  int        // selects the layout for the next outage
 }
 
 // run runs a subtest, and ends the test if it fails: the next ones depend on
@@ -43,10 +47,18 @@ func (*cluster) run(t *testing.T, name string, part func(*testing.T)) {
 	}
 }
 
+// each returns a test of one outage. Successive outages take the layouts in
+// turn. With JOURNALD_ALL_LAYOUTS, as in make soak, each takes all of them.
 func (c *cluster) each(run func(*testing.T, layoutCase)) func(*testing.T) {
+	layouts := layoutCases()
+	names := slices.Sorted(maps.Keys(layouts))
+	if os.Getenv("JOURNALD_ALL_LAYOUTS") == "" {
+		names = []string{names[c.turn%len(names)]}
+		c.turn++
+	}
 	return func(t *testing.T) {
-		for name, s := range layoutCases() {
-			c.run(t, name, func(t *testing.T) { run(t, s) })
+		for _, name := range names {
+			c.run(t, name, func(t *testing.T) { run(t, layouts[name]) })
 		}
 	}
 }

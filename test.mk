@@ -1,0 +1,87 @@
+# make check and make test. docs/testing.md describes them.
+#
+# make test runs three lanes at once, so that tests that wait for leases and elections
+# leave the processors to tests that compute:
+#
+#   test-processes    journald and other programs, as processes
+#   test-concurrent   packages with goroutines, under the race detector
+#   test-sequential   packages without goroutines, at the lowest priority
+#
+# A package that no list names runs under the race detector. Each list begins with its
+# longest packages.
+
+PROCESSES := ./test/outage ./test/interop ./test/crash ./test/browser ./internal/testenv/... \
+	./test/deploy ./test/flink ./test/docs ./test/audit ./test/latency
+
+# These run Flink, Druid and other Java programs with the jars of java/.
+PLUGINS := ./test/druidha ./test/flinkha ./test/javaclient
+
+# These run all scenarios, step by step, on real servers. Their adapters run under the
+# race detector in their own packages.
+BACKENDS := ./cmd/journald/internal/k8sbackend ./cmd/journald/internal/zkbackend
+
+# Only the tests in CONCURRENT_TESTS start goroutines here.
+SEQUENTIAL := ./scenario ./scenario/incident ./view/... ./replay/... ./config ./journal ./policy \
+	./internal/arch ./internal/blockfile ./internal/errtext ./internal/generate ./internal/jsonscan \
+	./internal/lockrecord ./internal/nearest ./internal/program ./internal/records ./internal/sse ./internal/utc
+CONCURRENT_TESTS := '^Test(ConcurrentHash|ScenariosOfTheProject|EachFast|ReadEnds.*|SourceErrorAndPartialSummary)$$' \
+	./view ./scenario ./replay/export ./replay/verify
+
+# These have only benchmarks, or tests for make interop.
+BENCHMARKS := ./test/handover ./test/heartbeats ./test/observe
+
+CONCURRENT = ./journal/natslog ./adapters/zk ./adapters/k8s ./cmd/journald ./test/managed ./server \
+	$$(go list ./... | grep -vxF "$$(go list $(PROCESSES) $(PLUGINS) $(BACKENDS) $(SEQUENTIAL) $(BENCHMARKS))")
+
+# test/bulk.txt has the tests of these packages that run without the race detector.
+BULK_PACKAGES = $(shell awk '/^\./ {print $$1}' test/bulk.txt | uniq)
+BULK_TESTS = '^($(shell awk '/^\./ {print $$2}' test/bulk.txt | paste -sd '|' -))$$'
+
+# Packages with fast tests that need only Go, and no root.
+FAST := $(SEQUENTIAL) ./alive ./candidate ./client ./projector ./server
+
+# SEED makes random cases and faults the same in each run. The targets crash, fuzz
+# and soak use new ones.
+check test-%: export RAPID_SEED = $(SEED)
+check test-%: export JOURNALD_SEED = $(SEED)
+check test-%: export JOURNALD_SCENARIOS = $(abspath $(SCENARIO_FILES))
+
+# vet is part of make lint and make check. With each test it would also analyze all
+# dependencies, once more for the race detector. Without the detector there is no cgo
+# either, so that packages compiled by build and lint are reused.
+GOTEST := go test -vet=off -timeout 20m $(TESTFLAGS)
+PLAINTEST := env CGO_ENABLED=0 $(GOTEST)
+
+# Tests start the journald and the plug-ins that were built before them.
+test-%: export JOURNALD_PROGRAM = $(abspath bin/journald)
+test-processes: export JOURNALD_PLUGINS = $(abspath java)
+
+.PHONY: check
+check: scenarios ## run vet, the fast tests and the scenarios, in two minutes
+	go vet ./...
+	go test $(TESTFLAGS) $(FAST)
+
+.PHONY: test
+test: testenv build scenarios ## run every test, against real servers, and the scenarios
+	@go list -export -test -deps $(RACE) $(CONCURRENT) >/dev/null # compiles before any lease runs
+	@$(MAKE) --no-print-directory --jobs=3 --keep-going test-processes test-concurrent test-sequential 2>&1 | \
+		tee bin/test.log || \
+		{ echo 'Failed (bin/test.log has all):'; grep -E '^ *--- FAIL|^FAIL.|^panic:|^\[ERROR\]' bin/test.log; exit 1; }
+
+.PHONY: test-processes
+test-processes: build java
+	@$(PLAINTEST) -p 2 $(PROCESSES) $(PLUGINS) $(BACKENDS)
+
+.PHONY: test-concurrent
+test-concurrent: build
+	@failed=0; \
+	$(GOTEST) -p 2 $(RACE) -skip $(BULK_TESTS) $(CONCURRENT) || failed=1; \
+	$(PLAINTEST) -p 2 -run $(BULK_TESTS) $(BULK_PACKAGES) || failed=1; \
+	exit $$failed
+
+.PHONY: test-sequential
+test-sequential:
+	@failed=0; \
+	nice $(PLAINTEST) -p 1 $(SEQUENTIAL) || failed=1; \
+	nice $(GOTEST) -p 1 $(RACE) -run $(CONCURRENT_TESTS) || failed=1; \
+	exit $$failed
