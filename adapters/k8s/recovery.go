@@ -25,11 +25,12 @@ const (
 // The zero value is ready for use.
 type recoveryProbe struct {
 	mu      sync.Mutex
-	current *probeRun // the current run; nil if no informer sends requests
+	current *apiServerProbeRun // the current run; nil if no informer sends requests
 }
 
-// probeRun is a period in which one informer sends the requests.
-type probeRun struct {
+// apiServerProbeRun is a period in which one informer probes the API server on
+// behalf of all.
+type apiServerProbeRun struct {
 	done      chan struct{}
 	responded bool // result; valid after done is closed
 }
@@ -67,17 +68,17 @@ func (p *recoveryProbe) wait(
 
 // join returns the current run. If there is none, it starts one, and the caller
 // must send the requests.
-func (p *recoveryProbe) join() (run *probeRun, isProber bool) {
+func (p *recoveryProbe) join() (run *apiServerProbeRun, isProber bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.current == nil {
-		p.current = &probeRun{done: make(chan struct{})}
+		p.current = &apiServerProbeRun{done: make(chan struct{})}
 		isProber = true
 	}
 	return p.current, isProber
 }
 
-func (p *recoveryProbe) finish(run *probeRun) {
+func (p *recoveryProbe) finish(run *apiServerProbeRun) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.current = nil

@@ -51,7 +51,7 @@ type Options struct {
 
 const (
 	defaultSessionTimeout = 10 * time.Second
-	defaultResync         = 5 * time.Minute
+	defaultResyncInterval = 5 * time.Minute
 )
 
 // Client publishes and watches leaders in a ZooKeeper ensemble. All its targets
@@ -80,7 +80,7 @@ func (opts *Options) setDefaults() {
 		opts.SessionTimeout = defaultSessionTimeout
 	}
 	if opts.Resync == 0 {
-		opts.Resync = defaultResync
+		opts.Resync = defaultResyncInterval
 	}
 	if opts.Dial == nil {
 		opts.Dial = func(ctx context.Context, server string) (net.Conn, error) {
@@ -140,11 +140,11 @@ func (c *Client) Connect(group string, spec journal.Target) (projector.Target, e
 	}
 
 	t := &target{
-		client:  c,
-		group:   group,
-		spec:    spec,
-		objects: map[string]*object{},
-		added:   make(chan struct{}),
+		client:      c,
+		group:       group,
+		spec:        spec,
+		objects:     map[string]*object{},
+		objectAdded: make(chan struct{}),
 	}
 	for _, component := range spec.Components {
 		if _, err := t.object(component); err != nil {

@@ -15,7 +15,7 @@ import (
 const (
 	minReconnectBackoff = 100 * time.Millisecond
 	maxReconnectBackoff = time.Second
-	minDialTimeout      = time.Second // for each server
+	minDialTimeout      = time.Second // for connecting to one server
 )
 
 var (
@@ -124,7 +124,7 @@ func (c *Client) keepConnected(ctx context.Context) {
 
 	failureLogged := false // log only the first failure of an outage
 	for ctx.Err() == nil {
-		s, err := c.connectToAny(ctx)
+		s, err := c.connectToAnyServer(ctx)
 		if err != nil {
 			c.setConnection(nil, fmt.Errorf("%w: %w", errUnreachable, err))
 			if !failureLogged && ctx.Err() == nil {
@@ -138,12 +138,13 @@ func (c *Client) keepConnected(ctx context.Context) {
 		failureLogged = false
 		delays.Reset()
 		c.opts.Logger.Info("connected to ZooKeeper", "server", s.server)
-		c.useSession(ctx, s)
+		c.useSessionUntilLost(ctx, s)
 	}
 }
 
-// useSession makes a session the current one, until its connection is lost.
-func (c *Client) useSession(ctx context.Context, s *session) {
+// useSessionUntilLost makes a session the current one, until its connection is
+// lost.
+func (c *Client) useSessionUntilLost(ctx context.Context, s *session) {
 	c.setConnection(s, nil)
 	select {
 	case <-s.ctx.Done():
@@ -155,9 +156,9 @@ func (c *Client) useSession(ctx context.Context, s *session) {
 	s.close()
 }
 
-// connectToAny tries to connect to each server once, in a random order, so that
-// the clients are spread over the servers.
-func (c *Client) connectToAny(ctx context.Context) (*session, error) {
+// connectToAnyServer tries to connect to each server once, in a random order,
+// so that the clients are spread over the servers.
+func (c *Client) connectToAnyServer(ctx context.Context) (*session, error) {
 	timeout := max(c.opts.SessionTimeout/time.Duration(len(c.servers)), minDialTimeout)
 	var errs []error
 	for _, i := range rand.Perm(len(c.servers)) {

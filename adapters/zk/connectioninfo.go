@@ -17,28 +17,29 @@ import (
 // with writeObject. The format is defined in chapter 6 of the Java Object
 // Serialization Specification.
 //
-//	streamHeader
+//	javaStreamHeader
 //	blocks with: length of the address (2 bytes), address in modified UTF-8
 //	class description of java.util.UUID
 //	the two halves of the UUID (8 bytes each), in the order of that description
 const (
-	streamHeader = "\xac\xed\x00\x05"
+	javaStreamHeader = "\xac\xed\x00\x05"
 
-	blockData     = 0x77   // a block follows, with its length in one byte
-	blockDataLong = 0x7a   // a block follows, with its length in four bytes
-	maxBlock      = 1024   // size of the blocks that Java writes
-	reset         = "\x79" // TC_RESET, which may precede a block or an object
+	javaShortBlockTag = 0x77   // a block follows, with its length in one byte
+	javaLongBlockTag  = 0x7a   // a block follows, with its length in four bytes
+	maxJavaBlockSize  = 1024   // size of the blocks that Java writes
+	javaResetTag      = "\x79" // TC_RESET, which may precede a block or an object
 
-	lengthSize = 2 // bytes of the length that precedes the address
+	lengthPrefixSize = 2 // bytes of the length that precedes the address
 
-	// The class description: the name, serialVersionUID, flags and number of
-	// fields, and then the two fields of type long.
-	uuidClass  = "\x73\x72\x00\x0ejava.util.UUID\xbc\x99\x03\xf7\x98\x6d\x85\x2f\x02\x00\x02"
-	leastField = "J\x00\x0cleastSigBits"
-	mostField  = "J\x00\x0bmostSigBits"
-	classEnd   = "\x78\x70"
-	leastFirst = uuidClass + leastField + mostField + classEnd // in Java's order
-	mostFirst  = uuidClass + mostField + leastField + classEnd
+	// Java's serialized description of the class UUID: the name,
+	// serialVersionUID, flags and number of fields, and then the two fields of
+	// type long.
+	uuidClassHeader        = "\x73\x72\x00\x0ejava.util.UUID\xbc\x99\x03\xf7\x98\x6d\x85\x2f\x02\x00\x02"
+	uuidLowBitsField       = "J\x00\x0cleastSigBits"
+	uuidHighBitsField      = "J\x00\x0bmostSigBits"
+	javaClassEnd           = "\x78\x70"
+	uuidClassLowBitsFirst  = uuidClassHeader + uuidLowBitsField + uuidHighBitsField + javaClassEnd // in Java's order
+	uuidClassHighBitsFirst = uuidClassHeader + uuidHighBitsField + uuidLowBitsField + javaClassEnd
 )
 
 // errNoConnectionInfo reports a node without data. Flink writes this if there
@@ -56,27 +57,28 @@ func encodeConnectionInfo(address string, session uuid.UUID) ([]byte, error) {
 		return nil, fmt.Errorf("the address %.64q is not UTF-8", address)
 	}
 
-	text := appendModifiedUTF8(make([]byte, lengthSize, lengthSize+len(address)), address)
-	size := len(text) - lengthSize
+	text := appendModifiedUTF8(make([]byte, lengthPrefixSize, lengthPrefixSize+len(address)), address)
+	size := len(text) - lengthPrefixSize
 	if size > math.MaxUint16 {
 		return nil, fmt.Errorf("the address takes %d bytes in Java's UTF-8, and Flink's leader record holds %d: use a shorter one",
 			size, math.MaxUint16)
 	}
 	binary.BigEndian.PutUint16(text, uint16(size))
 
-	record := appendBlocks([]byte(streamHeader), text)
-	record = append(record, leastFirst...)
+	record := appendJavaBlocks([]byte(javaStreamHeader), text)
+	record = append(record, uuidClassLowBitsFirst...)
 	record = append(record, session[8:]...)
 	return append(record, session[:8]...), nil
 }
 
-// appendBlocks splits payload into blocks, and appends each with its header.
-func appendBlocks(stream, payload []byte) []byte {
-	for block := range slices.Chunk(payload, maxBlock) {
+// appendJavaBlocks splits payload into the data blocks of a Java object stream,
+// and appends each with its header.
+func appendJavaBlocks(stream, payload []byte) []byte {
+	for block := range slices.Chunk(payload, maxJavaBlockSize) {
 		if len(block) <= math.MaxUint8 {
-			stream = append(stream, blockData, byte(len(block)))
+			stream = append(stream, javaShortBlockTag, byte(len(block)))
 		} else {
-			stream = binary.BigEndian.AppendUint32(append(stream, blockDataLong), uint32(len(block)))
+			stream = binary.BigEndian.AppendUint32(append(stream, javaLongBlockTag), uint32(len(block)))
 		}
 		stream = append(stream, block...)
 	}
@@ -98,7 +100,7 @@ func decodeConnectionInfo(data []byte) (address string, session uuid.UUID, err e
 	if len(data) == 0 {
 		return "", uuid.Nil, errNoConnectionInfo
 	}
-	stream, ok := bytes.CutPrefix(data, []byte(streamHeader))
+	stream, ok := bytes.CutPrefix(data, []byte(javaStreamHeader))
 	if !ok {
 		return "", uuid.Nil, errors.New("not a Java object stream: it does not begin with AC ED 00 05")
 	}
@@ -116,41 +118,43 @@ func decodeConnectionInfo(data []byte) (address string, session uuid.UUID, err e
 	return address, session, nil
 }
 
-// cutAddress reads the blocks that contain the address. Their first two bytes
-// are the length of the address. The last block must end with the address,
-// because Java's reader requires this too.
+// cutAddress reads the data blocks of a Java object stream that contain the
+// leader's address. Their first two bytes are the length of the address. The
+// last block must end with the address, because Java's reader requires this
+// too.
 func cutAddress(stream []byte) (address, rest []byte, err error) {
 	var payload []byte
-	for len(payload) < payloadSize(payload) {
+	for len(payload) < prefixedAddressSize(payload) {
 		var block []byte
-		if block, stream, err = cutBlock(stream); err != nil {
+		if block, stream, err = cutJavaBlock(stream); err != nil {
 			return nil, nil, err
 		}
 		payload = append(payload, block...)
 	}
-	if extra := len(payload) - payloadSize(payload); extra > 0 {
+	if extra := len(payload) - prefixedAddressSize(payload); extra > 0 {
 		return nil, nil, fmt.Errorf("its last block has %d more bytes", extra)
 	}
-	return payload[lengthSize:], stream, nil
+	return payload[lengthPrefixSize:], stream, nil
 }
 
-// payloadSize returns the size of the address with its length prefix. If the
-// prefix is incomplete, it returns the size of the prefix.
-func payloadSize(payload []byte) int {
-	if len(payload) < lengthSize {
-		return lengthSize
+// prefixedAddressSize returns the size of the address with its length prefix.
+// If the prefix is incomplete, it returns the size of the prefix.
+func prefixedAddressSize(payload []byte) int {
+	if len(payload) < lengthPrefixSize {
+		return lengthPrefixSize
 	}
-	return lengthSize + int(binary.BigEndian.Uint16(payload))
+	return lengthPrefixSize + int(binary.BigEndian.Uint16(payload))
 }
 
-// cutBlock returns the content of the first block, and the stream after it.
-func cutBlock(stream []byte) (block, rest []byte, err error) {
-	stream = bytes.TrimLeft(stream, reset)
+// cutJavaBlock returns the content of the first data block of a Java object
+// stream, and the rest of the stream.
+func cutJavaBlock(stream []byte) (block, rest []byte, err error) {
+	stream = bytes.TrimLeft(stream, javaResetTag)
 	var size uint32
 	switch {
-	case len(stream) >= 2 && stream[0] == blockData:
+	case len(stream) >= 2 && stream[0] == javaShortBlockTag:
 		size, rest = uint32(stream[1]), stream[2:]
-	case len(stream) >= 5 && stream[0] == blockDataLong:
+	case len(stream) >= 5 && stream[0] == javaLongBlockTag:
 		size, rest = binary.BigEndian.Uint32(stream[1:]), stream[5:]
 	default:
 		return nil, nil, errors.New("it is incomplete, and no block of data follows")
@@ -164,13 +168,13 @@ func cutBlock(stream []byte) (block, rest []byte, err error) {
 
 // decodeSession decodes a serialized java.util.UUID.
 func decodeSession(object []byte) (session uuid.UUID, err error) {
-	object = bytes.TrimLeft(object, reset)
-	if halves, ok := bytes.CutPrefix(object, []byte(leastFirst)); ok && len(halves) >= len(session) {
+	object = bytes.TrimLeft(object, javaResetTag)
+	if halves, ok := bytes.CutPrefix(object, []byte(uuidClassLowBitsFirst)); ok && len(halves) >= len(session) {
 		copy(session[8:], halves)
 		copy(session[:8], halves[8:])
 		return session, nil
 	}
-	if halves, ok := bytes.CutPrefix(object, []byte(mostFirst)); ok && len(halves) >= len(session) {
+	if halves, ok := bytes.CutPrefix(object, []byte(uuidClassHighBitsFirst)); ok && len(halves) >= len(session) {
 		copy(session[:], halves)
 		return session, nil
 	}

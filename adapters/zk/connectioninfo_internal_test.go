@@ -185,11 +185,11 @@ func TestConnectionInfoInOtherBlocks(t *testing.T) {
 		address, session := addresses().Draw(t, "address"), sessions().Draw(t, "session")
 		data, err := encodeConnectionInfo(address, session)
 		require.NoError(t, err)
-		text, object, err := cutAddress(data[len(streamHeader):])
+		text, object, err := cutAddress(data[len(javaStreamHeader):])
 		require.NoError(t, err)
 
 		left := append([]byte{byte(len(text) >> 8), byte(len(text))}, text...)
-		data = []byte(streamHeader)
+		data = []byte(javaStreamHeader)
 		for len(left) > 0 {
 			n := rapid.IntRange(0, min(len(left), 1500)).Draw(t, "size")
 			data = append(data, otherBlock(t, left[:n])...)

@@ -19,47 +19,47 @@ func wrapReadError(path string, err error) error {
 	return fmt.Errorf("read %s: %w", path, err)
 }
 
-// classifyRead marks an error as permanent if a retry can't help. It is for the
-// steps before a transaction, reading and creating parent nodes, which can't
-// have changed a leader.
-func classifyRead(err error) error {
-	if isAny(err, permanentErrors()) {
+// classifyReadError marks an error as permanent if a retry can't help. It is
+// for the steps before a transaction, reading and creating parent nodes, which
+// can't have changed a leader.
+func classifyReadError(err error) error {
+	if matchesAnyError(err, permanentErrors()) {
 		return fmt.Errorf("%w: %w", projector.ErrPermanent, err)
 	}
 	return err
 }
 
-// classifyWrite wraps the error of a transaction so that the projector, which
-// retries failed writes, knows how to go on:
+// classifyWriteError wraps the error of a transaction so that the projector,
+// which retries failed writes, knows how to go on:
 //
 //   - Not wrapped: the transaction was not executed, and a retry may succeed.
 //   - ErrConflict: a node has changed since it was read.
 //   - ErrPermanent: an operator must intervene.
 //   - ErrUnknownOutcome: it may have been applied, as after a lost connection.
-func classifyWrite(err error) error {
+func classifyWriteError(err error) error {
 	switch {
-	case isAny(err, []error{errUnreachable, errThrottled, gozk.ErrNoServer, gozk.ErrSessionMoved}):
+	case matchesAnyError(err, []error{errUnreachable, errThrottled, gozk.ErrNoServer, gozk.ErrSessionMoved}):
 		return err
-	case isAny(err, conflictErrors()):
+	case matchesAnyError(err, conflictErrors()):
 		return fmt.Errorf("%w: %w", projector.ErrConflict, err)
-	case isAny(err, permanentErrors()):
+	case matchesAnyError(err, permanentErrors()):
 		return fmt.Errorf("%w: %w", projector.ErrPermanent, err)
 	}
 	return fmt.Errorf("%w: %w", projector.ErrUnknownOutcome, err)
 }
 
-// Refusals that the library has no errors for. These texts are in the push
-// records of journals.
+// Errors for the ZooKeeper result codes that the client library does not know.
+// These texts are in the push records of journals.
 var (
 	errQuotaExceeded = errors.New("a quota of ZooKeeper is exceeded: raise it, or delete znodes below its path")
 	errAuthRequired  = errors.New("ZooKeeper refuses clients without authentication: set zookeeper.acl: digest, if it accepts that scheme")
 	errThrottled     = errors.New("ZooKeeper is overloaded, and did not execute the request")
 )
 
-// nameRefusal translates the error codes that the library does not know. It
-// exposes them only as text, so the text is compared. Other errors pass
+// translateErrorCode translates the error codes that the library does not know.
+// It exposes them only as text, so the text is compared. Other errors pass
 // through.
-func nameRefusal(err error) error {
+func translateErrorCode(err error) error {
 	if err == nil {
 		return nil
 	}
@@ -100,6 +100,6 @@ func permanentErrors() []error {
 	}
 }
 
-func isAny(err error, targets []error) bool {
+func matchesAnyError(err error, targets []error) bool {
 	return slices.ContainsFunc(targets, func(target error) bool { return errors.Is(err, target) })
 }

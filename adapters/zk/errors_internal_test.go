@@ -36,7 +36,7 @@ func TestClassifyWrite(t *testing.T) {
 		{errThrottled, nil},
 		{fmt.Errorf("%w: refused", errUnreachable), nil},
 	} {
-		err := classifyWrite(nameRefusal(c.err))
+		err := classifyWriteError(translateErrorCode(c.err))
 		require.ErrorIs(t, err, c.err)
 		says := map[error]bool{}
 		for _, one := range []error{projector.ErrUnknownOutcome, projector.ErrConflict, projector.ErrPermanent} {

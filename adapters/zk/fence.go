@@ -19,9 +19,9 @@ import (
 // this, each fence node has a child with a unique name, the generation, and
 // each write checks that this child exists.
 type fence struct {
-	Sequence   uint64 `json:"sequence"`       // journal sequence of the published leader
-	Projector  uint64 `json:"projector"`      // epoch of the instance that wrote it
-	Generation string `json:"life,omitempty"` // name of the child
+	Sequence       uint64 `json:"sequence"`       // journal sequence of the published leader
+	ProjectorEpoch uint64 `json:"projector"`      // epoch of the instance that wrote it
+	Generation     string `json:"life,omitempty"` // name of the fence's child znode
 
 	// Leader is set only in the layout latch, because a latch node can
 	// store only the address.

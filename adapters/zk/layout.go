@@ -24,14 +24,14 @@ const canonicalUUIDLength = 36
 
 // Push records in journals contain these texts, so they must not change.
 var (
-	errNoAddress = errors.New("the leader has no address, and a reader of this layout needs one")
-	errTooLarge  = fmt.Errorf("it takes more than the %d bytes that a znode may hold", maxNodeSize)
+	errNoAddress    = errors.New("the leader has no address, and a reader of this layout needs one")
+	errNodeTooLarge = fmt.Errorf("it takes more than the %d bytes that a znode may hold", maxNodeSize)
 )
 
 // nodeContent is the content that a node must have.
 type nodeContent struct {
-	data   []byte
-	noNode bool // the node must be missing
+	data         []byte
+	mustBeAbsent bool // the node must be missing
 }
 
 // layout is the format in which a znode stores the leader of a component. The
@@ -93,11 +93,11 @@ type latchLayout struct{}
 func (latchLayout) encode(_ uint64, e *projector.Entry) (nodeContent, error) {
 	switch {
 	case e.Leader == nil:
-		return nodeContent{noNode: true}, nil
+		return nodeContent{mustBeAbsent: true}, nil
 	case e.Leader.Address == "":
 		return nodeContent{}, errNoAddress
 	case len(e.Leader.Address) > maxNodeSize:
-		return nodeContent{}, errTooLarge
+		return nodeContent{}, errNodeTooLarge
 	}
 	return nodeContent{data: []byte(e.Leader.Address)}, nil
 }
@@ -141,7 +141,7 @@ func (jsonLayout) encode(sequence uint64, e *projector.Entry) (nodeContent, erro
 	}
 	data, err := json.Marshal(entry)
 	if err == nil && len(data) > maxNodeSize {
-		err = errTooLarge
+		err = errNodeTooLarge
 	}
 	return nodeContent{data: data}, err
 }
@@ -150,14 +150,14 @@ func (jsonLayout) decode(n *node, _ *fence) *journal.LeaderInfo {
 	return leaderjson.Decode(n.data)
 }
 
-// matches reports whether n, which is nil for a missing node, needs no write. A
-// missing node is always right if there is no leader, so none is created just
-// to say so.
-func (c *nodeContent) matches(n *node, leader *journal.LeaderInfo) bool {
+// matchesNode reports whether n, which is nil for a missing node, needs no
+// write. A missing node is always right if there is no leader, so none is
+// created just to say so.
+func (c *nodeContent) matchesNode(n *node, leader *journal.LeaderInfo) bool {
 	switch {
 	case n == nil:
-		return c.noNode || leader == nil
-	case c.noNode:
+		return c.mustBeAbsent || leader == nil
+	case c.mustBeAbsent:
 		return false
 	}
 	return bytes.Equal(n.data, c.data)

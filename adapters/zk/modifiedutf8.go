@@ -10,8 +10,8 @@ import (
 // U+0000 has two bytes. A character above U+FFFF is written as two UTF-16
 // surrogates with three bytes each.
 
-// appendModifiedUTF8 appends a text in this encoding. The text must be valid
-// UTF-8.
+// appendModifiedUTF8 appends a text in Java's modified UTF-8. The text must be
+// valid UTF-8.
 func appendModifiedUTF8(b []byte, text string) []byte {
 	for _, r := range text {
 		switch {
@@ -39,7 +39,7 @@ func appendSurrogate(b []byte, s rune) []byte {
 func decodeModifiedUTF8(b []byte) (string, error) {
 	text := make([]byte, 0, len(b))
 	for offset := 0; offset < len(b); {
-		r, size := modifiedRune(b[offset:])
+		r, size := decodeModifiedUTF8Rune(b[offset:])
 		if size == 0 {
 			return "", fmt.Errorf("byte %d begins no character of Java's UTF-8, or half a surrogate pair", offset)
 		}
@@ -49,14 +49,14 @@ func decodeModifiedUTF8(b []byte) (string, error) {
 	return string(text), nil
 }
 
-// modifiedRune decodes the first character. The result size is 0 if it is
-// invalid.
-func modifiedRune(b []byte) (r rune, size int) {
-	high, size := codeUnit(b)
+// decodeModifiedUTF8Rune decodes the first character of modified UTF-8. The
+// result size is 0 if it is invalid.
+func decodeModifiedUTF8Rune(b []byte) (r rune, size int) {
+	high, size := decodeUTF16Unit(b)
 	if !utf16.IsSurrogate(high) {
 		return high, size
 	}
-	low, lowSize := codeUnit(b[size:])
+	low, lowSize := decodeUTF16Unit(b[size:])
 	r = utf16.DecodeRune(high, low)
 	if r == utf8.RuneError {
 		return 0, 0
@@ -64,21 +64,21 @@ func modifiedRune(b []byte) (r rune, size int) {
 	return r, size + lowSize
 }
 
-// codeUnit decodes the first UTF-16 code unit. The result size is 0 if it is
-// invalid.
-func codeUnit(b []byte) (unit rune, size int) {
+// decodeUTF16Unit decodes the first UTF-16 code unit. The result size is 0 if
+// it is invalid.
+func decodeUTF16Unit(b []byte) (unit rune, size int) {
 	switch {
 	case len(b) >= 1 && b[0] < 0x80:
 		// 0xxxxxxx
 		return rune(b[0]), 1
-	case len(b) >= 2 && b[0]&0xE0 == 0xC0 && isContinuation(b[1]):
+	case len(b) >= 2 && b[0]&0xE0 == 0xC0 && isUTF8ContinuationByte(b[1]):
 		// 110xxxxx 10xxxxxx
 		return rune(b[0]&0x1F)<<6 | rune(b[1]&0x3F), 2
-	case len(b) >= 3 && b[0]&0xF0 == 0xE0 && isContinuation(b[1]) && isContinuation(b[2]):
+	case len(b) >= 3 && b[0]&0xF0 == 0xE0 && isUTF8ContinuationByte(b[1]) && isUTF8ContinuationByte(b[2]):
 		// 1110xxxx 10xxxxxx 10xxxxxx
 		return rune(b[0]&0x0F)<<12 | rune(b[1]&0x3F)<<6 | rune(b[2]&0x3F), 3
 	}
 	return 0, 0
 }
 
-func isContinuation(c byte) bool { return c&0xC0 == 0x80 }
+func isUTF8ContinuationByte(c byte) bool { return c&0xC0 == 0x80 }

@@ -16,28 +16,28 @@ import (
 // A zxid is the id of a ZooKeeper transaction. Zxids order all changes of an
 // ensemble, so they serve as revisions.
 type node struct {
-	data        []byte
-	version     int32  // number of writes since the creation
-	zxid        uint64 // zxid of the last change of the data
-	createdZxid uint64
-	createdAt   time.Time
-	owner       int64 // session that owns an ephemeral node; 0 for a persistent one
+	data           []byte
+	version        int32  // number of writes since the creation
+	zxid           uint64 // zxid of the last change of the data
+	createdZxid    uint64
+	createdAt      time.Time
+	ephemeralOwner int64 // session that owns an ephemeral node; 0 for a persistent one
 }
 
 func newNode(data []byte, stat *gozk.Stat) *node {
 	return &node{
-		data:        data,
-		version:     stat.Version,
-		zxid:        uint64(stat.Mzxid),
-		createdZxid: uint64(stat.Czxid),
-		createdAt:   time.UnixMilli(stat.Ctime).UTC(),
-		owner:       stat.EphemeralOwner,
+		data:           data,
+		version:        stat.Version,
+		zxid:           uint64(stat.Mzxid),
+		createdZxid:    uint64(stat.Czxid),
+		createdAt:      time.UnixMilli(stat.Ctime).UTC(),
+		ephemeralOwner: stat.EphemeralOwner,
 	}
 }
 
-// get reads a node. If it doesn't exist, the result is nil.
-func (s *session) get(ctx context.Context, path string) (*node, error) {
-	n, err := call(ctx, s, func(conn *gozk.Conn) (*node, error) {
+// getNode reads a node. If it doesn't exist, the result is nil.
+func (s *session) getNode(ctx context.Context, path string) (*node, error) {
+	n, err := runRequest(ctx, s, func(conn *gozk.Conn) (*node, error) {
 		data, stat, err := conn.Get(path)
 		if err != nil {
 			return nil, err
@@ -47,9 +47,9 @@ func (s *session) get(ctx context.Context, path string) (*node, error) {
 	return n, wrapReadError(path, err)
 }
 
-// getWatched reads a node, and watches for its change or creation.
-func (s *session) getWatched(ctx context.Context, path string) (*node, error) {
-	n, err := call(ctx, s, func(conn *gozk.Conn) (*node, error) {
+// getAndWatchNode reads a node, and watches for its change or creation.
+func (s *session) getAndWatchNode(ctx context.Context, path string) (*node, error) {
+	n, err := runRequest(ctx, s, func(conn *gozk.Conn) (*node, error) {
 		for {
 			data, stat, _, err := conn.GetW(path)
 			if err == nil {
@@ -72,19 +72,19 @@ func (s *session) getWatched(ctx context.Context, path string) (*node, error) {
 
 // childList has the names of a node's children.
 type childList struct {
-	names   []string
-	zxid    uint64 // zxid of the last creation or deletion of a child
-	changes int32  // number of creations and deletions of children
+	names       []string
+	zxid        uint64 // zxid of the last creation or deletion of a child
+	changeCount int32  // number of creations and deletions of children
 }
 
 func newChildList(names []string, stat *gozk.Stat) *childList {
-	return &childList{names: names, zxid: uint64(stat.Pzxid), changes: stat.Cversion}
+	return &childList{names: names, zxid: uint64(stat.Pzxid), changeCount: stat.Cversion}
 }
 
-// list reads the names of a node's children. If the node doesn't exist, the
-// result is nil.
-func (s *session) list(ctx context.Context, path string) (*childList, error) {
-	l, err := call(ctx, s, func(conn *gozk.Conn) (*childList, error) {
+// listChildren reads the names of a node's children. If the node doesn't exist,
+// the result is nil.
+func (s *session) listChildren(ctx context.Context, path string) (*childList, error) {
+	l, err := runRequest(ctx, s, func(conn *gozk.Conn) (*childList, error) {
 		names, stat, err := conn.Children(path)
 		if err != nil {
 			return nil, err
@@ -94,10 +94,10 @@ func (s *session) list(ctx context.Context, path string) (*childList, error) {
 	return l, wrapReadError(path, err)
 }
 
-// listWatched reads the names of a node's children, and watches for changes or
-// the creation of the node.
-func (s *session) listWatched(ctx context.Context, path string) (*childList, error) {
-	l, err := call(ctx, s, func(conn *gozk.Conn) (*childList, error) {
+// listAndWatchChildren reads the names of a node's children, and watches for
+// changes or the creation of the node.
+func (s *session) listAndWatchChildren(ctx context.Context, path string) (*childList, error) {
+	l, err := runRequest(ctx, s, func(conn *gozk.Conn) (*childList, error) {
 		for {
 			names, stat, _, err := conn.ChildrenW(path)
 			if err == nil {
@@ -107,7 +107,8 @@ func (s *session) listWatched(ctx context.Context, path string) (*childList, err
 				return nil, err
 			}
 
-			// Watch for the creation, as in getWatched.
+			// The node is missing, so watch for its creation, as in
+			// getAndWatchNode.
 			exists, _, _, err := conn.ExistsW(path)
 			if err != nil || !exists {
 				return nil, err
@@ -122,25 +123,25 @@ func (s *session) listWatched(ctx context.Context, path string) (*childList, err
 // returns. If a write is based on a read that misses them, it fails with a
 // conflict.
 func (s *session) syncWithLeader(ctx context.Context) error {
-	defer s.readImmediately()()
+	defer s.suspendReadBatching()()
 	// The path doesn't matter: a sync is for all paths.
-	_, err := call(ctx, s, func(conn *gozk.Conn) (string, error) { return conn.Sync("/") })
+	_, err := runRequest(ctx, s, func(conn *gozk.Conn) (string, error) { return conn.Sync("/") })
 	if err != nil {
 		return fmt.Errorf("catch up with the ensemble: %w", err)
 	}
 	return nil
 }
 
-// absentSince returns a revision for a node that was found missing, so that its
-// absence can be ordered after its last version.
+// missingNodeRevision returns a revision for a node that was found missing, so
+// that its absence can be ordered after its last version.
 //
 // ZooKeeper keeps no zxid for a deleted node. The nearest existing ancestor has
 // that of the last creation or deletion of a child, which is at least as new as
 // the deletion.
-func (s *session) absentSince(ctx context.Context, name string) (uint64, error) {
+func (s *session) missingNodeRevision(ctx context.Context, name string) (uint64, error) {
 	for {
 		name = path.Dir(name)
-		zxid, err := call(ctx, s, func(conn *gozk.Conn) (uint64, error) {
+		zxid, err := runRequest(ctx, s, func(conn *gozk.Conn) (uint64, error) {
 			exists, stat, err := conn.Exists(name)
 			if err != nil || !exists {
 				return 0, err
@@ -158,7 +159,7 @@ func (s *session) absentSince(ctx context.Context, name string) (uint64, error) 
 // sequence numbers of its children would then start at 0 again.
 func (s *session) createParents(ctx context.Context, name string, acl []gozk.ACL) error {
 	parent := path.Dir(name)
-	exists, err := call(ctx, s, func(conn *gozk.Conn) (bool, error) {
+	exists, err := runRequest(ctx, s, func(conn *gozk.Conn) (bool, error) {
 		exists, _, err := conn.Exists(parent)
 		return exists, err
 	})
@@ -169,7 +170,7 @@ func (s *session) createParents(ctx context.Context, name string, acl []gozk.ACL
 	if err := s.createParents(ctx, parent, acl); err != nil {
 		return err
 	}
-	_, err = call(ctx, s, func(conn *gozk.Conn) (string, error) {
+	_, err = runRequest(ctx, s, func(conn *gozk.Conn) (string, error) {
 		return conn.Create(parent, nil, gozk.FlagPersistent, acl)
 	})
 	if err != nil && !errors.Is(err, gozk.ErrNodeExists) {
@@ -181,7 +182,7 @@ func (s *session) createParents(ctx context.Context, name string, acl []gozk.ACL
 // transact executes the operations atomically, and returns the Stat from the
 // last one, which must be a SetDataRequest.
 func (s *session) transact(ctx context.Context, operations []any) (*gozk.Stat, error) {
-	return call(ctx, s, func(conn *gozk.Conn) (*gozk.Stat, error) {
+	return runRequest(ctx, s, func(conn *gozk.Conn) (*gozk.Stat, error) {
 		results, err := conn.Multi(operations...)
 		if err != nil {
 			return nil, err

@@ -16,16 +16,16 @@ import (
 // A client gets an event before it can read the change behind it. So as long as
 // several watches are all armed, their caches form a consistent snapshot.
 type nodeWatch struct {
-	path       string
-	ofChildren bool
-	fired      chan<- struct{} // signaled after a change; signals may be merged
+	path            string
+	watchesChildren bool
+	fired           chan<- struct{} // signaled after a change; signals may be merged
 
 	armed bool // no event since the last read began; guarded by Client.mu
 
 	// The result of the last read. Only the owner's goroutine uses it.
-	node        *node
-	childList   *childList
-	absentSince uint64 // for a missing node, see session.absentSince; otherwise 0
+	node            *node
+	childList       *childList
+	absenceRevision uint64 // for a missing node, see session.missingNodeRevision; otherwise 0
 }
 
 func (c *Client) addWatch(w *nodeWatch) {
@@ -54,7 +54,7 @@ func (c *Client) notifyWatches(e gozk.Event) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for w := range c.watches[e.Path] {
-		if !w.matches(e.Type) {
+		if !w.matchesEventType(e.Type) {
 			continue
 		}
 		w.armed = false
@@ -65,20 +65,20 @@ func (c *Client) notifyWatches(e gozk.Event) {
 	}
 }
 
-func (w *nodeWatch) matches(t gozk.EventType) bool {
+func (w *nodeWatch) matchesEventType(t gozk.EventType) bool {
 	switch t {
 	case gozk.EventNodeChildrenChanged:
-		return w.ofChildren
+		return w.watchesChildren
 	case gozk.EventNodeDataChanged:
-		return !w.ofChildren
+		return !w.watchesChildren
 	}
 	return true // the event is a creation or a deletion
 }
 
-// arm prepares a watch for the next event, and reports whether the node must be
-// read. Call it before the read: an event that arrives during the read is about
-// a newer change.
-func (c *Client) arm(w *nodeWatch) (needsRead bool) {
+// armWatch prepares a watch for the next event, and reports whether the node
+// must be read. Call it before the read: an event that arrives during the read
+// is about a newer change.
+func (c *Client) armWatch(w *nodeWatch) (needsRead bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	needsRead = !w.armed
@@ -86,8 +86,8 @@ func (c *Client) arm(w *nodeWatch) (needsRead bool) {
 	return needsRead
 }
 
-// disarm marks the cache of a watch as stale after a failed read.
-func (c *Client) disarm(w *nodeWatch) {
+// disarmWatch marks the cache of a watch as stale after a failed read.
+func (c *Client) disarmWatch(w *nodeWatch) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	w.armed = false
@@ -97,15 +97,15 @@ func (c *Client) disarm(w *nodeWatch) {
 func (w *nodeWatch) read(ctx context.Context, s *session) (err error) {
 	w.node = nil
 	w.childList = nil
-	w.absentSince = 0
+	w.absenceRevision = 0
 
-	if w.ofChildren {
-		w.childList, err = s.listWatched(ctx, w.path)
+	if w.watchesChildren {
+		w.childList, err = s.listAndWatchChildren(ctx, w.path)
 	} else {
-		w.node, err = s.getWatched(ctx, w.path)
+		w.node, err = s.getAndWatchNode(ctx, w.path)
 	}
 	if err == nil && w.childList == nil && w.node == nil {
-		w.absentSince, err = s.absentSince(ctx, w.path)
+		w.absenceRevision, err = s.missingNodeRevision(ctx, w.path)
 	}
 	return err
 }
@@ -114,13 +114,13 @@ func (w *nodeWatch) read(ctx context.Context, s *session) (err error) {
 // sequence, and either the node with the leader or the directory of a Curator
 // latch with a node for each participant.
 type objectWatch struct {
-	client    *Client
-	object    *object
-	fired     chan struct{}
-	entry     *nodeWatch            // node with the entry; nil in the layout latch
-	directory *nodeWatch            // list of the latch nodes; nil in other layouts
-	latches   map[string]*nodeWatch // latch nodes by name; empty in other layouts
-	fence     *nodeWatch            // fence node; nil if journald doesn't write the target
+	client         *Client
+	object         *object
+	fired          chan struct{}
+	entry          *nodeWatch            // node with the entry; nil in the layout latch
+	latchDirectory *nodeWatch            // list of the latch nodes; nil in other layouts
+	latches        map[string]*nodeWatch // latch nodes by name; empty in other layouts
+	fence          *nodeWatch            // fence node; nil if journald doesn't write the target
 }
 
 func newObjectWatch(o *object) *objectWatch {
@@ -131,27 +131,27 @@ func newObjectWatch(o *object) *objectWatch {
 		latches: map[string]*nodeWatch{},
 	}
 	if o.isLatch() {
-		w.directory = w.add(o.path, true)
+		w.latchDirectory = w.addNodeWatch(o.path, true)
 	} else {
-		w.entry = w.add(o.path, false)
+		w.entry = w.addNodeWatch(o.path, false)
 	}
 	if !o.target.spec.Observe {
-		w.fence = w.add(o.fencePath, false)
+		w.fence = w.addNodeWatch(o.fencePath, false)
 	}
 	return w
 }
 
-func (w *objectWatch) add(path string, ofChildren bool) *nodeWatch {
-	n := &nodeWatch{path: path, ofChildren: ofChildren, fired: w.fired}
+func (w *objectWatch) addNodeWatch(path string, ofChildren bool) *nodeWatch {
+	n := &nodeWatch{path: path, watchesChildren: ofChildren, fired: w.fired}
 	w.client.addWatch(n)
 	return n
 }
 
-// all returns all watches of the object. The directory comes first, because it
-// determines which latch nodes exist.
-func (w *objectWatch) all() []*nodeWatch {
+// nodeWatches returns all watches of the object. The directory comes first,
+// because it determines which latch nodes exist.
+func (w *objectWatch) nodeWatches() []*nodeWatch {
 	var all []*nodeWatch
-	for _, n := range []*nodeWatch{w.directory, w.entry, w.fence} {
+	for _, n := range []*nodeWatch{w.latchDirectory, w.entry, w.fence} {
 		if n != nil {
 			all = append(all, n)
 		}
@@ -163,28 +163,28 @@ func (w *objectWatch) all() []*nodeWatch {
 }
 
 func (w *objectWatch) close() {
-	for _, n := range w.all() {
+	for _, n := range w.nodeWatches() {
 		w.client.removeWatch(n)
 	}
 }
 
 // read returns the current version of the object. It reads the nodes that have
 // changed. If another one changes in the meantime, it starts again.
-func (w *objectWatch) read(ctx context.Context, s *session) (*version, error) {
+func (w *objectWatch) read(ctx context.Context, s *session) (*objectVersion, error) {
 	for again := true; again; {
 		again = false
-		for _, n := range w.all() {
-			needsRead := w.client.arm(n)
+		for _, n := range w.nodeWatches() {
+			needsRead := w.client.armWatch(n)
 			if !needsRead {
 				continue
 			}
 
 			again = true
 			if err := n.read(ctx, s); err != nil {
-				w.client.disarm(n)
+				w.client.disarmWatch(n)
 				return nil, err
 			}
-			if n == w.directory {
+			if n == w.latchDirectory {
 				w.watchLatches(n.childList)
 			}
 		}
@@ -199,7 +199,7 @@ func (w *objectWatch) watchLatches(l *childList) {
 		for _, name := range l.names {
 			delete(deleted, name)
 			if w.latches[name] == nil {
-				w.latches[name] = w.add(w.object.path+"/"+name, false)
+				w.latches[name] = w.addNodeWatch(w.object.path+"/"+name, false)
 			}
 		}
 	}
@@ -210,13 +210,14 @@ func (w *objectWatch) watchLatches(l *childList) {
 	}
 }
 
-// cachedVersion assembles a version from the caches, without a request.
-func (w *objectWatch) cachedVersion() *version {
+// cachedVersion assembles a snapshot of the component's znodes from the caches
+// of their watches, without a request.
+func (w *objectWatch) cachedVersion() *objectVersion {
 	var entry, fence *node
 	var directory latchDirectory
 	absentSince := uint64(0)
-	for _, n := range w.all() {
-		absentSince = max(absentSince, n.absentSince)
+	for _, n := range w.nodeWatches() {
+		absentSince = max(absentSince, n.absenceRevision)
 	}
 
 	if w.entry != nil {
@@ -226,9 +227,9 @@ func (w *objectWatch) cachedVersion() *version {
 		fence = w.fence.node
 	}
 
-	if w.directory != nil && w.directory.childList != nil {
-		absentSince = max(absentSince, w.directory.childList.zxid)
-		directory.changes = w.directory.childList.changes
+	if w.latchDirectory != nil && w.latchDirectory.childList != nil {
+		absentSince = max(absentSince, w.latchDirectory.childList.zxid)
+		directory.childChangeCount = w.latchDirectory.childList.changeCount
 		for name, n := range w.latches {
 			if n.node != nil {
 				directory.latches = append(directory.latches, latchNode{name: name, node: n.node})

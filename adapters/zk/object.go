@@ -17,51 +17,51 @@ import (
 // There is at most one write at a time, but it runs concurrently with the
 // watch. mu guards the fields below it, and is not held during requests.
 type object struct {
-	target    *target
-	component string
-	layout    layout
-	path      string // node with the leader, or the directory of a latch
-	fencePath string // node with the journal sequence, see fence
-	claimPath string // node that reserves path for this component
+	target        *target
+	component     string
+	layout        layout
+	path          string // node with the leader, or the directory of a latch
+	fencePath     string // node with the journal sequence, see fence
+	claimNodePath string // node that reserves path for this component
 
-	mu             sync.Mutex
-	cached         *version   // newest known version; nil if unknown
-	pendingWrite   *ownWrite  // the running write; nil if there is none
-	unseenWrites   []ownWrite // writes that have ended, and that the watch has not seen yet
-	finishedWrites int        // number of writes that have ended, including failed ones
+	mu                  sync.Mutex
+	cachedVersion       *objectVersion // newest known version; nil if unknown
+	pendingWrite        *ownWrite      // the running write; nil if there is none
+	writesAwaitingWatch []ownWrite     // writes that have ended, and that the watch has not seen yet
+	finishedWrites      int            // number of writes that have ended, including failed ones
 }
 
 // ownWrite is a write by journald. There is no other change between its two
 // versions, because the transaction checks this.
 type ownWrite struct{ before, after leadership }
 
-// maxUnseenWrites is the number of own writes that are remembered. If the watch
-// is further behind, it takes them for changes by others.
-const maxUnseenWrites = 64
+// maxWritesAwaitingWatch is the number of own writes that are remembered. If
+// the watch is further behind, it takes them for changes by others.
+const maxWritesAwaitingWatch = 64
 
 func newObject(t *target, component string) *object {
 	chroot, entry := t.client.chroot, nodePath(t.spec, component)
 	return &object{
-		target:    t,
-		component: component,
-		layout:    newLayout(t.spec.Layout),
-		path:      chroot + entry,
-		fencePath: chroot + fencePath(t.group, t.spec, component),
-		claimPath: chroot + claimPath(entry),
+		target:        t,
+		component:     component,
+		layout:        newLayout(t.spec.Layout),
+		path:          chroot + entry,
+		fencePath:     chroot + fencePath(t.group, t.spec, component),
+		claimNodePath: chroot + claimNodePath(entry),
 	}
 }
 
-// claimant returns the name with which this component claims the path of its
-// entry.
-func (o *object) claimant() string { return o.target.group + "/" + o.component }
+// pathOwnerName returns the name, GROUP/COMPONENT, under which this component
+// reserves the path of its entry.
+func (o *object) pathOwnerName() string { return o.target.group + "/" + o.component }
 
 func (o *object) isLatch() bool { return o.target.spec.Layout == Latch }
 
-// latest returns the version on which a write can be based. It comes from the
-// cache, unless the cache is empty or fresh is set.
-func (o *object) latest(ctx context.Context, s *session, fresh bool) (*version, error) {
+// latestVersion returns the version on which a write can be based. It comes
+// from the cache, unless the cache is empty or fresh is set.
+func (o *object) latestVersion(ctx context.Context, s *session, fresh bool) (*objectVersion, error) {
 	o.mu.Lock()
-	cached := o.cached
+	cached := o.cachedVersion
 	o.mu.Unlock()
 	if cached != nil && !fresh {
 		return cached, nil
@@ -77,16 +77,16 @@ func (o *object) latest(ctx context.Context, s *session, fresh bool) (*version, 
 
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	if o.cached == cached { // otherwise the watch has already cached a version
-		o.cached = v
+	if o.cachedVersion == cached { // otherwise the watch has already cached a version
+		o.cachedVersion = v
 	}
 	return v, nil
 }
 
 // beginWrite stores a write before it is sent, because the watch may see it
 // before the response arrives.
-func (o *object) beginWrite(base, next *version) {
-	w := &ownWrite{before: o.leadershipIn(base), after: o.leadershipIn(next)}
+func (o *object) beginWrite(base, next *objectVersion) {
+	w := &ownWrite{before: o.leadershipInVersion(base), after: o.leadershipInVersion(next)}
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	o.pendingWrite = w
@@ -94,7 +94,7 @@ func (o *object) beginWrite(base, next *version) {
 
 // endWrite stores the result of the running write. The parameter written is nil
 // if the write has failed, or its outcome is unknown.
-func (o *object) endWrite(base, written *version) {
+func (o *object) endWrite(base, written *objectVersion) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	w := o.pendingWrite
@@ -102,44 +102,44 @@ func (o *object) endWrite(base, written *version) {
 	o.finishedWrites++
 
 	if written == nil {
-		if o.cached == base {
-			o.cached = nil // the cached version may not be the newest one
+		if o.cachedVersion == base {
+			o.cachedVersion = nil // the cached version may not be the newest one
 		}
 		return
 	}
 
-	if len(o.unseenWrites) == maxUnseenWrites {
-		o.unseenWrites = slices.Delete(o.unseenWrites, 0, 1)
+	if len(o.writesAwaitingWatch) == maxWritesAwaitingWatch {
+		o.writesAwaitingWatch = slices.Delete(o.writesAwaitingWatch, 0, 1)
 	}
-	o.unseenWrites = append(o.unseenWrites, ownWrite{
+	o.writesAwaitingWatch = append(o.writesAwaitingWatch, ownWrite{
 		before: w.before,
-		after:  o.leadershipIn(written),
+		after:  o.leadershipInVersion(written),
 	})
 	o.cacheIfNewer(written)
 }
 
 // cacheIfNewer stores a version in the cache if it is newer. The caller must
 // hold o.mu.
-func (o *object) cacheIfNewer(v *version) {
-	if o.cached == nil || v.revision >= o.cached.revision {
-		o.cached = v
+func (o *object) cacheIfNewer(v *objectVersion) {
+	if o.cachedVersion == nil || v.revision >= o.cachedVersion.revision {
+		o.cachedVersion = v
 	}
 }
 
-// cacheWatched caches a version from the watch, which has the state l. It
-// returns, oldest first, journald's own writes that v includes and that the
-// watch had not seen before.
-func (o *object) cacheWatched(v *version, l *leadership) []ownWrite {
+// cacheWatchedVersion caches a version v that the watch has read, and that
+// shows the leadership l. It returns, oldest first, journald's own writes that
+// v includes and that the watch had not seen before.
+func (o *object) cacheWatchedVersion(v *objectVersion, l *leadership) []ownWrite {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	o.cacheIfNewer(v)
 
 	n := 0
-	for n < len(o.unseenWrites) && o.unseenWrites[n].after.revision <= v.revision {
+	for n < len(o.writesAwaitingWatch) && o.writesAwaitingWatch[n].after.revision <= v.revision {
 		n++
 	}
-	included := o.unseenWrites[:n:n]
-	o.unseenWrites = slices.Clone(o.unseenWrites[n:])
+	included := o.writesAwaitingWatch[:n:n]
+	o.writesAwaitingWatch = slices.Clone(o.writesAwaitingWatch[n:])
 
 	// A write without a response has no revision yet, so match it by content.
 	if o.pendingWrite != nil && o.pendingWrite.after.equal(l) {
@@ -159,13 +159,13 @@ func (o *object) finishedWriteCount() int {
 //
 // If a write has ended since finishedWrites was read, the version may not have
 // this write. Then resetCache changes nothing and returns false.
-func (o *object) resetCache(v *version, finishedWrites int) bool {
+func (o *object) resetCache(v *objectVersion, finishedWrites int) bool {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	if o.finishedWrites != finishedWrites {
 		return false
 	}
-	o.cached = v
-	o.unseenWrites = nil
+	o.cachedVersion = v
+	o.writesAwaitingWatch = nil
 	return true
 }

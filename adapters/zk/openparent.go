@@ -11,8 +11,8 @@ import (
 	gozk "github.com/go-zookeeper/zk"
 )
 
-// parentCheck warns if anybody can delete the znodes of a target despite their
-// ACL.
+// parentACLCheck warns if anybody can delete the znodes of a target despite
+// their ACL.
 //
 // In ZooKeeper, the right to delete a znode comes from the ACL of its parent.
 // The parents that journald creates are protected, but one that already existed
@@ -20,36 +20,38 @@ import (
 //
 // Each parent is checked once, and each target warns at most once. The zero
 // value is ready for use.
-type parentCheck struct {
-	mu      sync.Mutex
-	checked map[string]bool // by path
-	warned  bool
+type parentACLCheck struct {
+	mu           sync.Mutex
+	checkedPaths map[string]bool // by path
+	warned       bool
 }
 
-// begin marks a parent as checked, and reports whether the caller must check
-// it.
-func (p *parentCheck) begin(parent string) bool {
+// markChecked marks a parent znode as checked, and reports whether it is up to
+// the caller to check its ACL.
+func (p *parentACLCheck) markChecked(parent string) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.warned || p.checked[parent] {
+	if p.warned || p.checkedPaths[parent] {
 		return false
 	}
-	if p.checked == nil {
-		p.checked = map[string]bool{}
+	if p.checkedPaths == nil {
+		p.checkedPaths = map[string]bool{}
 	}
-	p.checked[parent] = true
+	p.checkedPaths[parent] = true
 	return true
 }
 
-// forget undoes begin after a failed check, so that the check is repeated.
-func (p *parentCheck) forget(parent string) {
+// unmarkChecked undoes markChecked after a parent's ACL could not be read, so
+// that the check is repeated.
+func (p *parentACLCheck) unmarkChecked(parent string) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	delete(p.checked, parent)
+	delete(p.checkedPaths, parent)
 }
 
-// beginWarning reports whether this is the first open parent.
-func (p *parentCheck) beginWarning() bool {
+// markWarned reports whether the warning about a parent znode with an open ACL
+// is still due, and marks it as given.
+func (p *parentACLCheck) markWarned() bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	first := !p.warned
@@ -57,28 +59,28 @@ func (p *parentCheck) beginWarning() bool {
 	return first
 }
 
-// checkParent logs a warning if everybody can delete the znode with the leader
-// of o. It applies only if journald writes that znode and protects it by a
-// digest.
-func (o *object) checkParent(ctx context.Context, s *session) error {
+// checkParentACL logs a warning if everybody can delete the znode with the
+// leader of o. It applies only if journald writes that znode and protects it by
+// a digest.
+func (o *object) checkParentACL(ctx context.Context, s *session) error {
 	client := o.target.client
 	if client.opts.Digest == "" || o.target.spec.Observe {
 		return nil
 	}
 
-	parents := &o.target.parents
+	parents := &o.target.parentACLs
 	parent := path.Dir(o.entryPath())
-	needsCheck := parents.begin(parent)
+	needsCheck := parents.markChecked(parent)
 	if !needsCheck {
 		return nil
 	}
 
 	open, err := s.allowsAnonymousDelete(ctx, parent)
 	if err != nil {
-		parents.forget(parent)
+		parents.unmarkChecked(parent)
 		return err
 	}
-	if open && parents.beginWarning() {
+	if open && parents.markWarned() {
 		client.opts.Logger.Warn(
 			"everybody can delete znodes of a target, because their parent allows it: change its ACL",
 			"group", o.target.group, "target", o.target.spec.Name, "parent", parent)
@@ -90,7 +92,7 @@ func (o *object) checkParent(ctx context.Context, s *session) error {
 // delete the children of a node. It returns false if the node is missing, or if
 // journald may not read its ACL.
 func (s *session) allowsAnonymousDelete(ctx context.Context, parent string) (bool, error) {
-	acl, err := call(ctx, s, func(conn *gozk.Conn) ([]gozk.ACL, error) {
+	acl, err := runRequest(ctx, s, func(conn *gozk.Conn) ([]gozk.ACL, error) {
 		acl, _, err := conn.GetACL(parent)
 		return acl, err
 	})

@@ -16,10 +16,10 @@ import (
 // Reasons not to write an object. Push records in journals contain these texts,
 // so they must not change.
 var (
-	errElection  = errors.New("a live election is under way there, which only may be observed: have observe: true, or another path")
-	errEphemeral = errors.New("the node belongs to the session of a process that lives: have observe: true, or another path")
-	errHidden    = errors.New("another node in the directory comes before ours, so that readers don't see it")
-	errClaimed   = errors.New("another component is shown there: have another path, or remove the claim if it is not any more")
+	errLiveElection  = errors.New("a live election is under way there, which only may be observed: have observe: true, or another path")
+	errEphemeralNode = errors.New("the node belongs to the session of a process that lives: have observe: true, or another path")
+	errLatchNotFirst = errors.New("another node in the directory comes before ours, so that readers don't see it")
+	errPathClaimed   = errors.New("another component is shown there: have another path, or remove the claim if it is not any more")
 )
 
 // push publishes the leader in doc, unless ZooKeeper already has it. One
@@ -37,13 +37,13 @@ var (
 func (o *object) push(ctx context.Context, doc *projector.Document) (projector.Receipt, error) {
 	s, err := o.target.client.session(ctx)
 	if err != nil {
-		return projector.Receipt{}, classifyRead(err)
+		return projector.Receipt{}, classifyReadError(err)
 	}
-	defer s.readImmediately()()
+	defer s.suspendReadBatching()()
 
-	base, err := o.latest(ctx, s, doc.Fresh)
+	base, err := o.latestVersion(ctx, s, doc.Fresh)
 	if err != nil {
-		return projector.Receipt{}, classifyRead(err)
+		return projector.Receipt{}, classifyReadError(err)
 	}
 	if base.entry != nil {
 		// Once journald has withdrawn a leader, others are free to use the
@@ -68,14 +68,14 @@ func (o *object) push(ctx context.Context, doc *projector.Document) (projector.R
 			projector.ErrSuperseded, base.fence.Sequence, doc.Sequence)
 	}
 
-	p := o.newPlan(base, doc, &e, content)
+	p := o.newWritePlan(base, doc, &e, content)
 	if !p.needsWrite {
 		return unchanged, nil
 	}
 	if err := o.checkWritable(ctx, s, base); err != nil {
 		return projector.Receipt{}, err
 	}
-	if p.hasClaim, err = o.checkClaim(ctx, s, base); err != nil {
+	if p.ownsPath, err = o.checkPathClaim(ctx, s, base); err != nil {
 		return projector.Receipt{}, err
 	}
 
@@ -83,34 +83,35 @@ func (o *object) push(ctx context.Context, doc *projector.Document) (projector.R
 	if err != nil {
 		return projector.Receipt{}, err
 	}
-	return projector.Receipt{Revision: written.revision, Wrote: true, Changed: p.changed}, nil
+	return projector.Receipt{Revision: written.revision, Wrote: true, Changed: p.changedComponents}, nil
 }
 
-// plan describes the changes that make an object show a document.
-type plan struct {
-	base       *version
-	content    nodeContent
-	keepEntry  bool // the entry is right already, and only the fence is written
-	fence      *fence
-	changed    []string // name of the component, if readers will see another leader
-	needsWrite bool
-	hasClaim   bool // the component has already claimed the path
+// writePlan describes the znode changes that publish the leader of one
+// component.
+type writePlan struct {
+	baseVersion       *objectVersion
+	content           nodeContent
+	keepEntry         bool // the entry is right already, and only the fence is written
+	fence             *fence
+	changedComponents []string // name of the component, if readers will see another leader
+	needsWrite        bool
+	ownsPath          bool // the component has already claimed the path
 }
 
 // createsEntry reports whether the node with the leader must be created.
-func (p *plan) createsEntry() bool { return p.base.entry == nil && !p.keepEntry }
+func (p *writePlan) createsEntry() bool { return p.baseVersion.entry == nil && !p.keepEntry }
 
-func (o *object) newPlan(
-	base *version, doc *projector.Document, e *projector.Entry, c nodeContent,
-) *plan {
-	p := &plan{
-		base:      base,
-		content:   c,
-		keepEntry: c.matches(base.entry, e.Leader),
+func (o *object) newWritePlan(
+	base *objectVersion, doc *projector.Document, e *projector.Entry, c nodeContent,
+) *writePlan {
+	p := &writePlan{
+		baseVersion: base,
+		content:     c,
+		keepEntry:   c.matchesNode(base.entry, e.Leader),
 		fence: &fence{
-			Sequence:   doc.Sequence,
-			Projector:  doc.Projector,
-			Generation: base.fence.Generation,
+			Sequence:       doc.Sequence,
+			ProjectorEpoch: doc.Projector,
+			Generation:     base.fence.Generation,
 		},
 	}
 	if o.isLatch() {
@@ -121,8 +122,8 @@ func (o *object) newPlan(
 	if base.entry != nil {
 		current = o.layout.decode(base.entry, base.fence)
 	}
-	if !o.isSameForReaders(current, e.Leader) {
-		p.changed = []string{o.component}
+	if !o.isSameStoredLeader(current, e.Leader) {
+		p.changedComponents = []string{o.component}
 	} else if o.target.spec.Layout == Flink && e.Leader != nil {
 		// The bytes may differ although the leader is the same, because
 		// versions of Java split the record into blocks differently.
@@ -130,13 +131,13 @@ func (o *object) newPlan(
 	}
 
 	fenceDiffers := base.fenceNode == nil || base.fence.Sequence != doc.Sequence
-	p.needsWrite = !p.keepEntry || len(p.changed) > 0 || fenceDiffers
+	p.needsWrite = !p.keepEntry || len(p.changedComponents) > 0 || fenceDiffers
 	return p
 }
 
-// isSameForReaders compares two leaders, but only the fields that the layout
+// isSameStoredLeader compares two leaders, but only the fields that the layout
 // can store.
-func (o *object) isSameForReaders(current, leader *journal.LeaderInfo) bool {
+func (o *object) isSameStoredLeader(current, leader *journal.LeaderInfo) bool {
 	if current == nil || leader == nil || o.target.spec.Layout != Flink {
 		return current.Equal(leader)
 	}
@@ -145,9 +146,9 @@ func (o *object) isSameForReaders(current, leader *journal.LeaderInfo) bool {
 
 // checkWritable returns an error if another system uses the object for its
 // election.
-func (o *object) checkWritable(ctx context.Context, s *session, base *version) error {
-	if base.entry != nil && base.entry.owner != 0 {
-		return permanent(errEphemeral)
+func (o *object) checkWritable(ctx context.Context, s *session, base *objectVersion) error {
+	if base.entry != nil && base.entry.ephemeralOwner != 0 {
+		return permanentError(errEphemeralNode)
 	}
 
 	switch o.target.spec.Layout {
@@ -159,12 +160,12 @@ func (o *object) checkWritable(ctx context.Context, s *session, base *version) e
 		}
 		// A Flink cluster that has elected a leader but not published
 		// it has only a latch.
-		latches, err := s.list(ctx, path.Join(path.Dir(path.Dir(o.path)), "latch"))
+		latches, err := s.listChildren(ctx, path.Join(path.Dir(path.Dir(o.path)), "latch"))
 		if err != nil {
-			return classifyRead(err)
+			return classifyReadError(err)
 		}
 		if latches != nil && len(latches.names) > 0 {
-			return permanent(errElection)
+			return permanentError(errLiveElection)
 		}
 	}
 	return nil
@@ -173,46 +174,47 @@ func (o *object) checkWritable(ctx context.Context, s *session, base *version) e
 // checkLatchDirectory returns an error if other participants use the latch for
 // their election. If one joins later, there is no harm: it waits behind
 // journald's node.
-func checkLatchDirectory(base *version) error {
+func checkLatchDirectory(base *objectVersion) error {
 	switch {
 	case len(base.latches) == 0 || base.latches[0].name == ownLatchName:
 		return nil
 	case base.entry == nil:
-		return permanent(errElection)
+		return permanentError(errLiveElection)
 	}
-	return permanent(fmt.Errorf("%w: %s", errHidden, base.latches[0].name))
+	return permanentError(fmt.Errorf("%w: %s", errLatchNotFirst, base.latches[0].name))
 }
 
-func permanent(err error) error { return fmt.Errorf("%w: %w", projector.ErrPermanent, err) }
+func permanentError(err error) error { return fmt.Errorf("%w: %w", projector.ErrPermanent, err) }
 
-// checkClaim reports whether this component has claimed the path of its entry.
-// If another component has, it returns an error, because the two would
-// overwrite each other for ever.
+// checkPathClaim reports whether this component has claimed the path of
+// its entry. If another component has, it returns an error, because the two
+// would overwrite each other for ever.
 //
-// The first write to a path creates the claim, which is never deleted.
-func (o *object) checkClaim(
-	ctx context.Context, s *session, base *version,
+// The first write to a path creates its claim znode, which is never
+// deleted.
+func (o *object) checkPathClaim(
+	ctx context.Context, s *session, base *objectVersion,
 ) (hasClaim bool, err error) {
 	if base.fenceNode != nil {
-		return true, nil // the claim was settled when the fence was created
+		return true, nil // the path was claimed when the fence was created
 	}
-	claim, err := s.get(ctx, o.claimPath)
+	claim, err := s.getNode(ctx, o.claimNodePath)
 	switch {
 	case err != nil:
-		return false, classifyRead(err)
-	case claim != nil && string(claim.data) != o.claimant():
+		return false, classifyReadError(err)
+	case claim != nil && string(claim.data) != o.pathOwnerName():
 		return false, fmt.Errorf("%w: %w (%s says %q)",
-			projector.ErrPermanent, errClaimed, o.claimPath, claim.data)
+			projector.ErrPermanent, errPathClaimed, o.claimNodePath, claim.data)
 	}
 	return claim != nil, nil
 }
 
-// write carries out a plan, if the object has not changed since the plan was
-// made.
-func (o *object) write(ctx context.Context, s *session, p *plan) (*version, error) {
-	if p.createsEntry() || p.base.fenceNode == nil {
+// write applies the planned changes in one transaction, provided that the
+// znodes have not changed since they were read.
+func (o *object) write(ctx context.Context, s *session, p *writePlan) (*objectVersion, error) {
+	if p.createsEntry() || p.baseVersion.fenceNode == nil {
 		if err := o.createParents(ctx, s, p); err != nil {
-			return nil, classifyRead(err)
+			return nil, classifyReadError(err)
 		}
 	}
 
@@ -224,36 +226,36 @@ func (o *object) write(ctx context.Context, s *session, p *plan) (*version, erro
 		return nil, err
 	}
 
-	// Announce the write first, because the watch may see it before the
-	// response arrives.
-	o.beginWrite(p.base, o.versionAfter(p, fenceData, &gozk.Stat{}))
+	// Register the write as journald's own before sending it, because the watch
+	// may see it before the response arrives.
+	o.beginWrite(p.baseVersion, o.versionAfterWrite(p, fenceData, &gozk.Stat{}))
 	var stat *gozk.Stat
 	err = o.target.client.opts.Wrap(ctx, func(ctx context.Context) error {
 		var err error
-		stat, err = s.transact(ctx, o.operations(p, fenceData))
+		stat, err = s.transact(ctx, o.transactionOps(p, fenceData))
 		return err
 	})
 	if err != nil {
-		o.endWrite(p.base, nil)
-		return nil, classifyWrite(nameRefusal(err)) // Wrap may return the library's errors
+		o.endWrite(p.baseVersion, nil)
+		return nil, classifyWriteError(translateErrorCode(err)) // Wrap may return the library's errors
 	}
 
-	written := o.versionAfter(p, fenceData, stat)
-	o.endWrite(p.base, written)
+	written := o.versionAfterWrite(p, fenceData, stat)
+	o.endWrite(p.baseVersion, written)
 	return written, nil
 }
 
-func (o *object) createParents(ctx context.Context, s *session, p *plan) error {
+func (o *object) createParents(ctx context.Context, s *session, p *writePlan) error {
 	acl := o.target.client.acl
 	if p.createsEntry() {
 		if err := s.createParents(ctx, o.entryPath(), acl); err != nil {
 			return err
 		}
 	}
-	if p.base.fenceNode != nil {
+	if p.baseVersion.fenceNode != nil {
 		return nil
 	}
-	if err := s.createParents(ctx, o.claimPath, acl); err != nil {
+	if err := s.createParents(ctx, o.claimNodePath, acl); err != nil {
 		return err
 	}
 	return s.createParents(ctx, o.fencePath, acl)
@@ -267,41 +269,42 @@ func (o *object) entryPath() string {
 	return o.path
 }
 
-// operations returns the operations of a plan, for one transaction.
+// transactionOps returns the ZooKeeper operations of a planned write, for one
+// transaction.
 //
 // The last one always sets the data of the fence node, even if another one has
 // just created that node. The response to it has the zxid of the write, by
 // which the watch recognizes the write later.
-func (o *object) operations(p *plan, fenceData []byte) []any {
+func (o *object) transactionOps(p *writePlan, fenceData []byte) []any {
 	var ops []any
 	entryPath, acl := o.entryPath(), o.target.client.acl
 
-	switch entry := p.base.entry; {
+	switch entry := p.baseVersion.entry; {
 	case entry == nil && p.keepEntry:
 		// There is no leader, and no node to change.
 	case entry == nil:
 		ops = append(ops, &gozk.CreateRequest{Path: entryPath, Data: p.content.data, Acl: acl})
 	case p.keepEntry:
 		ops = append(ops, &gozk.CheckVersionRequest{Path: entryPath, Version: entry.version})
-	case p.content.noNode:
+	case p.content.mustBeAbsent:
 		ops = append(ops, &gozk.DeleteRequest{Path: entryPath, Version: entry.version})
 	default:
 		ops = append(ops, &gozk.SetDataRequest{Path: entryPath, Data: p.content.data, Version: entry.version})
 	}
 
-	if !p.hasClaim {
-		ops = append(ops, &gozk.CreateRequest{Path: o.claimPath, Data: []byte(o.claimant()), Acl: acl})
+	if !p.ownsPath {
+		ops = append(ops, &gozk.CreateRequest{Path: o.claimNodePath, Data: []byte(o.pathOwnerName()), Acl: acl})
 	}
 
 	fenceVersion := int32(0)
-	if p.base.fenceNode == nil {
+	if p.baseVersion.fenceNode == nil {
 		ops = append(ops, &gozk.CreateRequest{Path: o.fencePath, Acl: acl})
 	} else {
-		fenceVersion = p.base.fenceNode.version
+		fenceVersion = p.baseVersion.fenceNode.version
 	}
 
 	generationPath := o.fencePath + "/" + p.fence.Generation
-	if p.base.fence.Generation == "" {
+	if p.baseVersion.fence.Generation == "" {
 		ops = append(ops, &gozk.CreateRequest{Path: generationPath, Acl: acl})
 	} else {
 		ops = append(ops, &gozk.CheckVersionRequest{Path: generationPath, Version: 0})
@@ -310,15 +313,15 @@ func (o *object) operations(p *plan, fenceData []byte) []any {
 	return append(ops, &gozk.SetDataRequest{Path: o.fencePath, Data: fenceData, Version: fenceVersion})
 }
 
-// versionAfter computes the version that results from a plan, which saves
+// versionAfterWrite computes the version that results from a plan, which saves
 // reading it back. stat is that of the fence node after the write, or empty for
 // a prediction before it.
-func (o *object) versionAfter(p *plan, fenceData []byte, stat *gozk.Stat) *version {
+func (o *object) versionAfterWrite(p *writePlan, fenceData []byte, stat *gozk.Stat) *objectVersion {
 	fenceNode := newNode(fenceData, stat)
-	entry := p.base.entry
+	entry := p.baseVersion.entry
 	switch {
 	case p.keepEntry:
-	case p.content.noNode:
+	case p.content.mustBeAbsent:
 		entry = nil
 	case entry == nil:
 		entry = &node{data: p.content.data, zxid: fenceNode.zxid, createdZxid: fenceNode.zxid}
@@ -336,8 +339,8 @@ func (o *object) versionAfter(p *plan, fenceData []byte, stat *gozk.Stat) *versi
 
 	// In a latch, only journald's own node changes. The other participants
 	// stay.
-	directory := latchDirectory{changes: p.base.changes}
-	for _, l := range p.base.latches {
+	directory := latchDirectory{childChangeCount: p.baseVersion.childChangeCount}
+	for _, l := range p.baseVersion.latches {
 		if l.name != ownLatchName {
 			directory.latches = append(directory.latches, l)
 		}
@@ -345,8 +348,8 @@ func (o *object) versionAfter(p *plan, fenceData []byte, stat *gozk.Stat) *versi
 	if entry != nil {
 		directory.latches = append(directory.latches, latchNode{name: ownLatchName, node: entry})
 	}
-	if len(directory.latches) != len(p.base.latches) {
-		directory.changes++
+	if len(directory.latches) != len(p.baseVersion.latches) {
+		directory.childChangeCount++
 	}
 	return o.newVersion(nil, fenceNode, directory, 0)
 }

@@ -39,7 +39,7 @@ func parseServers(configured []string) (servers []string, chroot string, err err
 			}
 		}
 
-		if server, err = withPort(server); err != nil {
+		if server, err = withDefaultPort(server); err != nil {
 			return nil, "", fmt.Errorf("server %q: %w", text, err)
 		}
 		servers = append(servers, server)
@@ -47,8 +47,9 @@ func parseServers(configured []string) (servers []string, chroot string, err err
 	return servers, chroot, nil
 }
 
-// withPort validates an address, and adds the default port if it has none.
-func withPort(server string) (string, error) {
+// withDefaultPort validates an address, and adds the default port if it has
+// none.
+func withDefaultPort(server string) (string, error) {
 	host, port, err := net.SplitHostPort(server)
 	if err != nil {
 		host, port, err = net.SplitHostPort(server + ":" + defaultPort)

@@ -22,9 +22,9 @@ var errConnectionLost = errors.New("the connection was lost")
 // session is one TCP connection to one server, with its own ZooKeeper session.
 //
 // The library would normally reconnect by itself and carry the session over.
-// singleHost and newDialer prevent that, so that an expired session, a frozen
-// server, a restart and a lost connection all look the same: ctx ends, all
-// watches are gone, and the client opens a new session and reads its nodes
+// singleHostProvider and newDialer prevent that, so that an expired session, a
+// frozen server, a restart and a lost connection all look the same: ctx ends,
+// all watches are gone, and the client opens a new session and reads its nodes
 // again.
 type session struct {
 	server  string
@@ -32,14 +32,14 @@ type session struct {
 	events  <-chan gozk.Event // closed when the goroutines of the library have ended
 	netConn net.Conn
 
-	ctx context.Context // context that ends when the connection is lost
-	end context.CancelCauseFunc
+	ctx    context.Context // context that ends when the connection is lost
+	cancel context.CancelCauseFunc
 
-	immediateReaders gather.Callers // see readImmediately
+	responseWaiters gather.Callers // see suspendReadBatching
 
-	mu      sync.Mutex // ensures that no request is added once closing is set
-	closing bool
-	calls   sync.WaitGroup // requests in progress
+	mu              sync.Mutex // ensures that no request is added once closing is set
+	closing         bool
+	pendingRequests sync.WaitGroup // requests in progress
 }
 
 // openSession connects to a server, and waits until the session is established.
@@ -50,19 +50,19 @@ func (c *Client) openSession(ctx context.Context, server string) (*session, erro
 	}
 
 	s := &session{server: server}
-	s.netConn = gather.Conn(netConn, &s.immediateReaders)
-	defer s.readImmediately()()
-	s.ctx, s.end = context.WithCancelCause(context.WithoutCancel(ctx))
+	s.netConn = gather.Conn(netConn, &s.responseWaiters)
+	defer s.suspendReadBatching()()
+	s.ctx, s.cancel = context.WithCancelCause(context.WithoutCancel(ctx))
 
 	established := make(chan struct{})
 	s.conn, s.events, err = gozk.Connect([]string{server}, c.opts.SessionTimeout,
-		gozk.WithHostProvider(&singleHost{server: server}),
+		gozk.WithHostProvider(&singleHostProvider{server: server}),
 		gozk.WithDialer(s.newDialer()),
 		gozk.WithLogInfo(false),
 		gozk.WithLogger(debugLog{c.opts.Logger}),
 		gozk.WithEventCallback(func(e gozk.Event) { c.handleEvent(s, established, e) }))
 	if err != nil {
-		s.end(err)
+		s.cancel(err)
 		return nil, errors.Join(fmt.Errorf("begin a session: %w", err), netConn.Close())
 	}
 
@@ -85,7 +85,7 @@ func (s *session) handshake(ctx context.Context, established <-chan struct{}, di
 	}
 
 	if digest != "" {
-		_, err := call(ctx, s, func(conn *gozk.Conn) (struct{}, error) {
+		_, err := runRequest(ctx, s, func(conn *gozk.Conn) (struct{}, error) {
 			return struct{}{}, conn.AddAuth("digest", []byte(digest))
 		})
 		if err != nil {
@@ -95,7 +95,7 @@ func (s *session) handshake(ctx context.Context, established <-chan struct{}, di
 
 	// A server that requires authentication grants the session, and closes
 	// it at the first request.
-	_, err := call(ctx, s, func(conn *gozk.Conn) (bool, error) {
+	_, err := runRequest(ctx, s, func(conn *gozk.Conn) (bool, error) {
 		exists, _, err := conn.Exists("/")
 		return exists, err
 	})
@@ -105,12 +105,12 @@ func (s *session) handshake(ctx context.Context, established <-chan struct{}, di
 	return nil
 }
 
-// readImmediately makes the session read responses at once, until the returned
-// function done is called. Normally it reads every 50 ms, which is enough for
-// watches and saves CPU time.
-func (s *session) readImmediately() (done func()) {
-	s.immediateReaders.Add()
-	return s.immediateReaders.Done
+// suspendReadBatching makes the session read responses at once, until the
+// returned function done is called. Normally it reads every 50 ms, which is
+// enough for watches and saves CPU time.
+func (s *session) suspendReadBatching() (done func()) {
+	s.responseWaiters.Add()
+	return s.responseWaiters.Done
 }
 
 // newDialer returns a dialer for the library. The first call returns the
@@ -136,28 +136,28 @@ func (c *Client) handleEvent(s *session, established chan struct{}, e gozk.Event
 	case gozk.StateHasSession:
 		close(established)
 	case gozk.StateDisconnected, gozk.StateExpired, gozk.StateAuthFailed:
-		s.end(fmt.Errorf("%w: %s", errConnectionLost, e.State))
+		s.cancel(fmt.Errorf("%w: %s", errConnectionLost, e.State))
 	}
 }
 
-// call runs a request in a goroutine, because the library's methods take no
-// context. If ctx ends first, call returns, but the request may still take
+// runRequest runs a request in a goroutine, because the library's methods take
+// no context. If ctx ends first, call returns, but the request may still take
 // effect until the connection is closed.
-func call[T any](ctx context.Context, s *session, request func(*gozk.Conn) (T, error)) (T, error) {
+func runRequest[T any](ctx context.Context, s *session, request func(*gozk.Conn) (T, error)) (T, error) {
 	type result struct {
 		value T
 		err   error
 	}
 	var zero T
-	if !s.beginCall() {
+	if !s.beginRequest() {
 		return zero, fmt.Errorf("%w: %w", errUnreachable, errConnectionLost)
 	}
 
 	results := make(chan result, 1)
 	go func() {
-		defer s.calls.Done()
+		defer s.pendingRequests.Done()
 		value, err := request(s.conn)
-		results <- result{value: value, err: nameRefusal(err)}
+		results <- result{value: value, err: translateErrorCode(err)}
 	}()
 
 	select {
@@ -168,15 +168,15 @@ func call[T any](ctx context.Context, s *session, request func(*gozk.Conn) (T, e
 	}
 }
 
-// beginCall registers a request. It returns false if the session is closing or
-// the connection is lost.
-func (s *session) beginCall() bool {
+// beginRequest registers a request. It returns false if the session is closing
+// or the connection is lost.
+func (s *session) beginRequest() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.closing || s.ctx.Err() != nil {
 		return false
 	}
-	s.calls.Add(1)
+	s.pendingRequests.Add(1)
 	return true
 }
 
@@ -193,11 +193,11 @@ func (s *session) close() {
 	s.mu.Unlock()
 
 	closeConn := time.AfterFunc(closeTimeout, func() { _ = s.netConn.Close() })
-	s.calls.Wait()
+	s.pendingRequests.Wait()
 	closeConn.Stop()
 
 	s.conn.Close()
-	s.end(errClosed)
+	s.cancel(errClosed)
 	_ = s.netConn.Close()
 
 	// The library closes this channel when its goroutines have ended.
@@ -205,27 +205,27 @@ func (s *session) close() {
 	}
 }
 
-// singleHost gives the library the address of a single server, and prevents it
-// from connecting again.
-type singleHost struct {
-	server string
-	used   bool
+// singleHostProvider gives the library the address of a single server, and
+// prevents it from connecting again.
+type singleHostProvider struct {
+	server         string
+	serverReturned bool
 }
 
 // Init implements [gozk.HostProvider].
-func (*singleHost) Init([]string) error { return nil }
+func (*singleHostProvider) Init([]string) error { return nil }
 
 // Len implements [gozk.HostProvider].
-func (*singleHost) Len() int { return 1 }
+func (*singleHostProvider) Len() int { return 1 }
 
 // Next implements [gozk.HostProvider]. From the second call on, it makes the
 // library wait before it connects again. During this wait the session is
 // closed.
-func (h *singleHost) Next() (server string, wait bool) {
-	wait = h.used
-	h.used = true
+func (h *singleHostProvider) Next() (server string, wait bool) {
+	wait = h.serverReturned
+	h.serverReturned = true
 	return h.server, wait
 }
 
 // Connected implements [gozk.HostProvider].
-func (*singleHost) Connected() {}
+func (*singleHostProvider) Connected() {}

@@ -20,9 +20,9 @@ const (
 )
 
 const (
-	componentPattern = "{component}"         // replaced in a path by the component's name
-	fenceRoot        = "/leadership-journal" // directory for the nodes with fences and claims
-	connectionInfo   = "connection_info"     // name of the node that Flink reads
+	componentPlaceholder = "{component}"         // replaced in a path by the component's name
+	fenceRoot            = "/leadership-journal" // directory for the nodes with fences and claims
+	flinkLeaderNodeName  = "connection_info"     // name of the node that Flink reads
 )
 
 func layouts() []string { return []string{Flink, Latch, JSON} }
@@ -61,17 +61,17 @@ func validateTargetPath(spec journal.Target) error {
 		return errors.New("path is missing")
 	}
 
-	hasPattern := strings.Contains(spec.Path, componentPattern)
+	hasPattern := strings.Contains(spec.Path, componentPlaceholder)
 	switch {
 	case !hasPattern && len(spec.Components) != 1:
 		return fmt.Errorf("path %q: a znode shows one component; put %s in it, or list one component",
-			spec.Path, componentPattern)
+			spec.Path, componentPlaceholder)
 	case hasPattern && spec.Observe && len(spec.Components) == 0:
 		return fmt.Errorf("components is missing: an observed target, such as %s, has to list them", spec.Path)
 	}
 
 	// Components may not be known yet, so check the path with a placeholder.
-	example := strings.ReplaceAll(spec.Path, componentPattern, "x")
+	example := strings.ReplaceAll(spec.Path, componentPlaceholder, "x")
 	if err := validatePath(example); err != nil {
 		return fmt.Errorf("path %w", err)
 	}
@@ -109,10 +109,10 @@ func isForbiddenRune(r rune) bool {
 // is the path of a directory.
 func nodePath(spec journal.Target, component string) string {
 	if spec.Layout != Flink {
-		return strings.ReplaceAll(spec.Path, componentPattern, component)
+		return strings.ReplaceAll(spec.Path, componentPlaceholder, component)
 	}
-	parent := strings.ReplaceAll(spec.Path, componentPattern, flinkComponentID(component))
-	return path.Join(strings.TrimSuffix(parent, "/"+connectionInfo), connectionInfo)
+	parent := strings.ReplaceAll(spec.Path, componentPlaceholder, flinkComponentID(component))
+	return path.Join(strings.TrimSuffix(parent, "/"+flinkLeaderNodeName), flinkLeaderNodeName)
 }
 
 // flinkComponentID converts the name of a component in Flink's Kubernetes mode
@@ -132,26 +132,26 @@ func flinkComponentID(component string) string {
 // a directory don't mistake it for a participant.
 func fencePath(group string, spec journal.Target, component string) string {
 	p := fenceRoot + "/" + group + "/" + spec.Name
-	if strings.Contains(spec.Path, componentPattern) {
+	if strings.Contains(spec.Path, componentPlaceholder) {
 		p += "/" + component
 	}
 	return p
 }
 
-// claimPath returns the path of the node that states which component has
+// claimNodePath returns the path of the node that states which component has
 // claimed the path of an entry. No fence node can have the same path, because
 // no group has the name "_".
-func claimPath(entry string) string { return fenceRoot + "/_/" + url.PathEscape(entry) }
+func claimNodePath(entry string) string { return fenceRoot + "/_/" + url.PathEscape(entry) }
 
-// Writes returns the paths that a target writes. For components that the target
-// does not list, the path contains {component}. Two targets must not have a
-// path in common, or they would overwrite each other for ever.
-func Writes(spec journal.Target) []string {
+// WrittenPaths returns the paths that a target writes. For components that the
+// target does not list, the path contains {component}. Two targets must not
+// have a path in common, or they would overwrite each other for ever.
+func WrittenPaths(spec journal.Target) []string {
 	switch {
 	case spec.Kind != Kind || spec.Observe:
 		return nil
 	case len(spec.Components) == 0:
-		return []string{nodePath(spec, componentPattern)}
+		return []string{nodePath(spec, componentPlaceholder)}
 	}
 	var all []string
 	for _, component := range spec.Components {

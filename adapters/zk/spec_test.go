@@ -59,7 +59,7 @@ func TestWrites(t *testing.T) {
 		{journal.Target{Kind: zk.Kind, Layout: zk.Latch, Path: "/l", Components: []string{"a"}, Observe: true}, nil},
 		{journal.Target{Kind: "k8s/lease"}, nil},
 	} {
-		require.Equal(t, c.want, zk.Writes(c.spec))
+		require.Equal(t, c.want, zk.WrittenPaths(c.spec))
 	}
 }
 

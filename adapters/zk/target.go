@@ -20,11 +20,11 @@ type target struct {
 	group  string
 	spec   journal.Target
 
-	parents parentCheck
+	parentACLs parentACLCheck
 
-	mu      sync.Mutex
-	objects map[string]*object // by component
-	added   chan struct{}      // closed and replaced when an object is added
+	mu          sync.Mutex
+	objects     map[string]*object // by component
+	objectAdded chan struct{}      // closed and replaced when an object is added
 }
 
 // PerComponent implements [projector.Target].
@@ -43,8 +43,8 @@ func (t *target) object(component string) (*object, error) {
 	if o == nil {
 		o = newObject(t, component)
 		t.objects[component] = o
-		close(t.added)
-		t.added = make(chan struct{})
+		close(t.objectAdded)
+		t.objectAdded = make(chan struct{})
 	}
 	return o, nil
 }
@@ -58,7 +58,7 @@ func (t *target) allObjects() ([]*object, <-chan struct{}) {
 	for _, o := range t.objects {
 		objects = append(objects, o)
 	}
-	return objects, t.added
+	return objects, t.objectAdded
 }
 
 // Push implements [projector.Target]. Each component has its own object, so a
@@ -88,7 +88,7 @@ func (t *target) Read(ctx context.Context, components []string) ([]projector.Obs
 	if err != nil {
 		return nil, err
 	}
-	defer s.readImmediately()()
+	defer s.suspendReadBatching()()
 	if err := s.syncWithLeader(ctx); err != nil {
 		return nil, err
 	}
@@ -102,9 +102,9 @@ func (t *target) Read(ctx context.Context, components []string) ([]projector.Obs
 		}
 		v, err := o.read(ctx, s)
 		if err != nil {
-			return nil, classifyRead(err)
+			return nil, classifyReadError(err)
 		}
-		l := o.leadershipIn(v)
+		l := o.leadershipInVersion(v)
 		observations = append(observations, l.observation(component))
 	}
 	return observations, nil
@@ -157,7 +157,7 @@ func (t *target) Watch(ctx context.Context, report func(projector.Observation) e
 func (t *target) waitForSession(
 	ctx context.Context, report func(projector.Observation),
 ) (*session, error) {
-	bounded, cancel := context.WithTimeout(ctx, gapAfter)
+	bounded, cancel := context.WithTimeout(ctx, gapReportDelay)
 	defer cancel()
 	s, err := t.client.waitForSyncedSession(bounded)
 	timedOut := bounded.Err() != nil && ctx.Err() == nil

@@ -41,12 +41,12 @@ func (c *Client) WatchTree(
 		nodes:   map[string]*treeNode{},
 	}
 	defer w.close()
-	w.add(w.root)
+	w.addNode(w.root)
 
 	confirm := time.NewTicker(interval)
 	defer confirm.Stop()
 	for complete := true; ; complete = false {
-		nodes, err := w.read(ctx)
+		nodes, err := w.readChangedNodes(ctx)
 		if err != nil {
 			return err
 		}
@@ -57,7 +57,7 @@ func (c *Client) WatchTree(
 		select {
 		case <-w.fired:
 		case <-confirm.C:
-			if err := w.confirm(ctx, interval); err != nil {
+			if err := w.syncWithLeader(ctx, interval); err != nil {
 				return err
 			}
 		case <-ctx.Done():
@@ -82,9 +82,9 @@ type treeNode struct {
 	children *nodeWatch // nil for an ephemeral node, which has no children
 }
 
-// confirm makes a round trip to the ensemble's leader. The server sends pending
-// events before the response, so afterwards the watches are up to date.
-func (w *treeWatch) confirm(ctx context.Context, interval time.Duration) error {
+// syncWithLeader makes a round trip to the ensemble's leader. The server sends
+// pending events before the response, so afterwards the watches are up to date.
+func (w *treeWatch) syncWithLeader(ctx context.Context, interval time.Duration) error {
 	timeout := 5*interval + w.client.opts.SessionTimeout
 	ctx, cancel := context.WithTimeoutCause(ctx, timeout,
 		fmt.Errorf("ZooKeeper did not respond within %s", timeout))
@@ -92,17 +92,17 @@ func (w *treeWatch) confirm(ctx context.Context, interval time.Duration) error {
 	return w.session.syncWithLeader(ctx)
 }
 
-func (w *treeWatch) add(name string) {
+func (w *treeWatch) addNode(name string) {
 	n := &treeNode{
 		data:     &nodeWatch{path: name, fired: w.fired},
-		children: &nodeWatch{path: name, ofChildren: true, fired: w.fired},
+		children: &nodeWatch{path: name, watchesChildren: true, fired: w.fired},
 	}
 	w.client.addWatch(n.data)
 	w.client.addWatch(n.children)
 	w.nodes[name] = n
 }
 
-func (w *treeWatch) remove(name string) {
+func (w *treeWatch) removeNode(name string) {
 	n := w.nodes[name]
 	w.client.removeWatch(n.data)
 	if n.children != nil {
@@ -113,20 +113,20 @@ func (w *treeWatch) remove(name string) {
 
 func (w *treeWatch) close() {
 	for name := range w.nodes {
-		w.remove(name)
+		w.removeNode(name)
 	}
 }
 
-// read reads the changed nodes, and repeats until a pass finds no more. It
-// returns their states by relative path, with nil for a deleted node.
-func (w *treeWatch) read(ctx context.Context) (map[string]*znode.Node, error) {
-	defer w.session.readImmediately()()
+// readChangedNodes reads the changed nodes, and repeats until a pass finds no
+// more. It returns their states by relative path, with nil for a deleted node.
+func (w *treeWatch) readChangedNodes(ctx context.Context) (map[string]*znode.Node, error) {
+	defer w.session.suspendReadBatching()()
 	changed := map[string]*znode.Node{}
 	for again := true; again; {
 		again = false
 
-		// update may add nodes. If this pass skips them, the next one reads
-		// them.
+		// collectNodeChange may add nodes to the map during the loop. If this
+		// pass skips them, the next one reads them.
 		for name, n := range w.nodes {
 			wasStale, err := w.readNode(ctx, n)
 			if err != nil {
@@ -136,7 +136,7 @@ func (w *treeWatch) read(ctx context.Context) (map[string]*znode.Node, error) {
 				continue
 			}
 			again = true
-			w.update(name, n, changed)
+			w.collectNodeChange(name, n, changed)
 		}
 	}
 	return changed, nil
@@ -146,7 +146,7 @@ func (w *treeWatch) read(ctx context.Context) (map[string]*znode.Node, error) {
 // fired, and reports whether either had.
 func (w *treeWatch) readNode(ctx context.Context, n *treeNode) (wasStale bool, err error) {
 	for _, watch := range []*nodeWatch{n.data, n.children} {
-		if watch == nil || !w.client.arm(watch) {
+		if watch == nil || !w.client.armWatch(watch) {
 			continue
 		}
 		wasStale = true
@@ -157,19 +157,20 @@ func (w *treeWatch) readNode(ctx context.Context, n *treeNode) (wasStale bool, e
 			continue
 		}
 		if err != nil {
-			w.client.disarm(watch)
+			w.client.disarmWatch(watch)
 			return false, err
 		}
 	}
 	return wasStale, nil
 }
 
-// update adds the state of a node to changed, and watches its children.
-func (w *treeWatch) update(name string, n *treeNode, changed map[string]*znode.Node) {
+// collectNodeChange stores the state of a znode in the map changed, and watches
+// its children.
+func (w *treeWatch) collectNodeChange(name string, n *treeNode, changed map[string]*znode.Node) {
 	relativePath := strings.TrimPrefix(strings.TrimPrefix(name, w.root), "/")
 	if n.data.node == nil {
 		if name != w.root { // the root may be created again
-			w.remove(name)
+			w.removeNode(name)
 		}
 		changed[relativePath] = nil
 		return
@@ -179,7 +180,7 @@ func (w *treeWatch) update(name string, n *treeNode, changed map[string]*znode.N
 		Data:      n.data.node.data,
 		Created:   n.data.node.createdZxid,
 		CreatedAt: n.data.node.createdAt,
-		Session:   n.data.node.owner,
+		Session:   n.data.node.ephemeralOwner,
 	}
 	if next.Session != 0 && n.children != nil { // an ephemeral node can't have children
 		w.client.removeWatch(n.children)
@@ -187,11 +188,11 @@ func (w *treeWatch) update(name string, n *treeNode, changed map[string]*znode.N
 	}
 
 	if n.children != nil && n.children.childList != nil {
-		next.ChildChanges = n.children.childList.changes
+		next.ChildChanges = n.children.childList.changeCount
 		for _, child := range n.children.childList.names {
 			child = path.Join(name, child)
 			if w.nodes[child] == nil && child != "/zookeeper" {
-				w.add(child)
+				w.addNode(child)
 			}
 		}
 	}

@@ -8,13 +8,13 @@ import (
 	"github.com/leadership-journal/journald/journal"
 )
 
-// version is a snapshot of the znodes of one component: the entry, which names
-// the leader, and the fence, which holds the journal sequence.
+// objectVersion is a snapshot of the znodes of one component: the entry, which
+// names the leader, and the fence, which holds the journal sequence.
 //
 // In the layout latch, the leader is instead the first node in a directory, as
 // in Curator's LeaderLatch. The entry is then journald's own node in that
 // directory, which need not be the first.
-type version struct {
+type objectVersion struct {
 	entry     *node  // nil if missing
 	fenceNode *node  // nil if missing
 	fence     *fence // decoded fenceNode; never nil
@@ -24,8 +24,8 @@ type version struct {
 
 // latchDirectory is the content of the directory of a latch.
 type latchDirectory struct {
-	latches []latchNode // sorted in Curator's order; the first one is the leader
-	changes int32       // number of creations and deletions of nodes
+	latches          []latchNode // sorted in Curator's order; the first one is the leader
+	childChangeCount int32       // number of creations and deletions of nodes
 }
 
 type latchNode struct {
@@ -41,11 +41,13 @@ const (
 	ownLatchName      = "_c_7f0c6e0e-8f6a-5b0c-9d3e-6a6f75726e61-latch-0000000000"
 )
 
-// newVersion creates a version from the nodes of an object. The parameter
+// newVersion creates a snapshot from the znodes of a component. The parameter
 // absentSince is the newest revision at which a missing node may have been
 // deleted.
-func (o *object) newVersion(entry, fenceNode *node, d latchDirectory, absentSince uint64) *version {
-	v := &version{
+func (o *object) newVersion(
+	entry, fenceNode *node, d latchDirectory, absentSince uint64,
+) *objectVersion {
+	v := &objectVersion{
 		entry:          entry,
 		fenceNode:      fenceNode,
 		fence:          parseFence(fenceNode),
@@ -81,13 +83,13 @@ func latchNumber(name string) string {
 // read reads all nodes of the object from the server. It reads the fence first.
 // If another instance of journald writes between the reads, the fence changes,
 // and a write that is based on this version fails.
-func (o *object) read(ctx context.Context, s *session) (*version, error) {
+func (o *object) read(ctx context.Context, s *session) (*objectVersion, error) {
 	var entry, fenceNode *node
 	var directory latchDirectory
 	var fenceAbsentSince, absentSince uint64
 	var err error
 	if !o.target.spec.Observe {
-		if fenceNode, fenceAbsentSince, err = s.getOrAbsentSince(ctx, o.fencePath); err != nil {
+		if fenceNode, fenceAbsentSince, err = s.getNodeOrAbsenceRevision(ctx, o.fencePath); err != nil {
 			return nil, err
 		}
 	}
@@ -95,7 +97,7 @@ func (o *object) read(ctx context.Context, s *session) (*version, error) {
 	if o.isLatch() {
 		directory, absentSince, err = o.readDirectory(ctx, s)
 	} else {
-		entry, absentSince, err = s.getOrAbsentSince(ctx, o.path)
+		entry, absentSince, err = s.getNodeOrAbsenceRevision(ctx, o.path)
 	}
 	if err != nil {
 		return nil, err
@@ -103,27 +105,27 @@ func (o *object) read(ctx context.Context, s *session) (*version, error) {
 
 	v := o.newVersion(entry, fenceNode, directory, max(absentSince, fenceAbsentSince))
 	if v.fence.Generation != "" {
-		generation, err := s.get(ctx, o.fencePath+"/"+v.fence.Generation)
+		generation, err := s.getNode(ctx, o.fencePath+"/"+v.fence.Generation)
 		if err != nil {
 			return nil, err
 		}
 		if generation == nil {
-			// Somebody has deleted the fence's child. The next write creates a
-			// new one.
+			// Somebody has deleted the child znode by which writes detect a
+			// recreated fence. The next write creates a new one.
 			v.fence.Generation = ""
 		}
 	}
 	return v, nil
 }
 
-// getOrAbsentSince reads a node. If the node is missing, it returns the
-// revision from absentSince instead.
-func (s *session) getOrAbsentSince(ctx context.Context, path string) (*node, uint64, error) {
-	n, err := s.get(ctx, path)
+// getNodeOrAbsenceRevision reads a node. If the node is missing, it returns a
+// revision that is at least as new as the deletion instead.
+func (s *session) getNodeOrAbsenceRevision(ctx context.Context, path string) (*node, uint64, error) {
+	n, err := s.getNode(ctx, path)
 	if err != nil || n != nil {
 		return n, 0, err
 	}
-	zxid, err := s.absentSince(ctx, path)
+	zxid, err := s.missingNodeRevision(ctx, path)
 	return nil, zxid, err
 }
 
@@ -133,18 +135,18 @@ func (o *object) readDirectory(
 	ctx context.Context, s *session,
 ) (d latchDirectory, absentSince uint64, err error) {
 	for {
-		l, err := s.list(ctx, o.path)
+		l, err := s.listChildren(ctx, o.path)
 		if err != nil {
 			return latchDirectory{}, 0, err
 		}
 		if l == nil {
-			zxid, err := s.absentSince(ctx, o.path)
+			zxid, err := s.missingNodeRevision(ctx, o.path)
 			return latchDirectory{}, zxid, err
 		}
 
 		latches := make([]latchNode, 0, len(l.names))
 		for _, name := range l.names {
-			n, err := s.get(ctx, o.path+"/"+name)
+			n, err := s.getNode(ctx, o.path+"/"+name)
 			if err != nil {
 				return latchDirectory{}, 0, err
 			}
@@ -153,28 +155,29 @@ func (o *object) readDirectory(
 			}
 		}
 		if len(latches) == len(l.names) {
-			return latchDirectory{latches: latches, changes: l.changes}, l.zxid, nil
+			return latchDirectory{latches: latches, childChangeCount: l.changeCount}, l.zxid, nil
 		}
 	}
 }
 
-// leadership has those parts of a version that are compared and reported.
+// leadership is the state that a component's znodes show: the leader, the fence
+// and the participants. The watcher compares it to detect changes.
 type leadership struct {
 	revision     uint64
 	sequence     uint64 // journal sequence in the fence
 	entry        *journal.LeaderInfo
 	participants []string // participants of another system's election
 
-	// The server's counters, from which changesUntil detects missed changes.
-	// Those of the entry are 0 for an observed target, because its owner may
-	// rewrite the entry without changing the leader.
+	// The server's counters, from which znodeChangeCountTo detects missed
+	// changes. Those of the entry are 0 for an observed target, because its
+	// owner may rewrite the entry without changing the leader.
 	entryCreatedZxid uint64 // zxid at which the entry was created; 0 if there is no entry
 	entryVersion     int32  // number of writes to the entry since then
 	directoryChanges int32  // see latchDirectory
 }
 
-func (o *object) leadershipIn(v *version) leadership {
-	l := leadership{revision: v.revision, sequence: v.fence.Sequence, directoryChanges: v.changes}
+func (o *object) leadershipInVersion(v *objectVersion) leadership {
+	l := leadership{revision: v.revision, sequence: v.fence.Sequence, directoryChanges: v.childChangeCount}
 	if v.entry != nil && !o.target.spec.Observe {
 		l.entryCreatedZxid = v.entry.createdZxid
 		l.entryVersion = v.entry.version
@@ -223,19 +226,19 @@ func (l *leadership) needsReport(next *leadership) bool {
 		!slices.Equal(l.participants, next.participants)
 }
 
-// changesUntil returns the number of changes between two versions, according to
-// the server's counters. If it is more than one, the versions in between are
-// unknown.
-func (l *leadership) changesUntil(next *leadership) uint32 {
-	// This is a very large number if the directory was deleted and created
-	// again.
+// znodeChangeCountTo returns the number of znode changes between l and next,
+// according to the server's counters. If it is more than one, the versions in
+// between are unknown.
+func (l *leadership) znodeChangeCountTo(next *leadership) uint32 {
+	// If the latch directory was deleted and created again, its change counter
+	// has restarted, and the difference wraps around to a very large number.
 	inDirectory := uint32(next.directoryChanges - l.directoryChanges)
 	if l.entryCreatedZxid == next.entryCreatedZxid {
 		return inDirectory + uint32(next.entryVersion-l.entryVersion)
 	}
 
-	// The entry was created or deleted. The counter of the directory
-	// already includes this.
+	// The entry was created or deleted. In a latch, the directory's count of
+	// child changes already includes this.
 	replaced := uint32(0)
 	if l.entryCreatedZxid != 0 {
 		replaced++

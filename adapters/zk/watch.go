@@ -18,7 +18,7 @@ const (
 
 	maxWatchBackoff = 5 * time.Second
 
-	gapAfter = 5 * time.Second // duration of an outage after which a gap is reported
+	gapReportDelay = 5 * time.Second // duration of an outage after which a gap is reported
 )
 
 // watcher tells the journal when somebody else changes the znodes of one
@@ -30,11 +30,11 @@ const (
 // for all of them, it reports a gap, which means that changes were missed,
 // followed by the current state.
 type watcher struct {
-	object   *object
-	session  *session
-	report   func(projector.Observation)
-	last     leadership // newest state that is accounted for
-	upToDate bool       // a state was reported since the last gap
+	object           *object
+	session          *session
+	report           func(projector.Observation)
+	lastState        leadership // newest state that is accounted for
+	reportedSinceGap bool       // a state was reported since the last gap
 }
 
 // run reads and watches the object until ctx ends. After a failure it waits,
@@ -54,8 +54,8 @@ func (w *watcher) run(ctx context.Context) {
 			return
 		}
 
-		if w.upToDate {
-			w.upToDate = false
+		if w.reportedSinceGap {
+			w.reportedSinceGap = false
 			w.reportGap()
 		}
 		delay := delays.NextBackOff()
@@ -70,10 +70,10 @@ func (w *watcher) run(ctx context.Context) {
 func (w *watcher) readAndWatch(ctx context.Context, started func()) error {
 	watch := newObjectWatch(w.object)
 	defer watch.close()
-	if err := w.reportCurrent(ctx, watch); err != nil {
+	if err := w.reportCurrentState(ctx, watch); err != nil {
 		return err
 	}
-	if err := w.object.checkParent(ctx, w.session); err != nil {
+	if err := w.object.checkParentACL(ctx, w.session); err != nil {
 		return err
 	}
 	started()
@@ -96,13 +96,13 @@ func (w *watcher) readAndWatch(ctx context.Context, started func()) error {
 	}
 }
 
-// reportCurrent reports the current state after a gap.
+// reportCurrentState reports the current state after a gap.
 //
 // After a gap, the journal accepts an observation of any revision, so a stale
 // one would look as if somebody had undone journald's last write. The read is
 // therefore repeated if a write has ended in the meantime.
-func (w *watcher) reportCurrent(ctx context.Context, watch *objectWatch) error {
-	defer w.session.readImmediately()()
+func (w *watcher) reportCurrentState(ctx context.Context, watch *objectWatch) error {
+	defer w.session.suspendReadBatching()()
 	for {
 		finishedWrites := w.object.finishedWriteCount()
 		v, err := watch.read(ctx, w.session)
@@ -112,9 +112,9 @@ func (w *watcher) reportCurrent(ctx context.Context, watch *objectWatch) error {
 
 		isCurrent := w.object.resetCache(v, finishedWrites)
 		if isCurrent {
-			w.last = w.object.leadershipIn(v)
-			w.upToDate = true
-			w.report(w.last.observation(w.object.component))
+			w.lastState = w.object.leadershipInVersion(v)
+			w.reportedSinceGap = true
+			w.report(w.lastState.observation(w.object.component))
 			return nil
 		}
 	}
@@ -128,12 +128,12 @@ func (w *watcher) handleEvent(ctx context.Context, watch *objectWatch) error {
 		return err
 	}
 
-	next := w.object.leadershipIn(v)
-	ownWrites := w.object.cacheWatched(v, &next)
+	next := w.object.leadershipInVersion(v)
+	ownWrites := w.object.cacheWatchedVersion(v, &next)
 	complete := w.reportChanges(&next, ownWrites)
 	if !complete {
 		w.reportGap()
-		return w.reportCurrent(ctx, watch)
+		return w.reportCurrentState(ctx, watch)
 	}
 	return nil
 }
@@ -147,13 +147,13 @@ func (w *watcher) reportChanges(next *leadership, ownWrites []ownWrite) bool {
 
 		// If the write was based on a version that the watch has not seen,
 		// journald has overwritten somebody else's change. Report it anyway.
-		if write.before.revision > w.last.revision {
+		if write.before.revision > w.lastState.revision {
 			if ok := w.reportOneChange(&write.before); !ok {
 				return false
 			}
 		}
-		if write.after.revision > w.last.revision {
-			w.last = write.after
+		if write.after.revision > w.lastState.revision {
+			w.lastState = write.after
 		}
 	}
 	return w.reportOneChange(next)
@@ -163,11 +163,11 @@ func (w *watcher) reportChanges(next *leadership, ownWrites []ownWrite) bool {
 // one, it returns false: the server counts changes, but only the newest version
 // can be read.
 func (w *watcher) reportOneChange(next *leadership) bool {
-	before := w.last
-	if before.changesUntil(next) > 1 {
+	before := w.lastState
+	if before.znodeChangeCountTo(next) > 1 {
 		return false
 	}
-	w.last = *next
+	w.lastState = *next
 	if before.needsReport(next) {
 		w.report(next.observation(w.object.component))
 	}
@@ -189,7 +189,7 @@ func (w *watcher) resync(ctx context.Context, watch *objectWatch) error {
 	if err != nil {
 		return err
 	}
-	if l := w.object.leadershipIn(v); l.equal(&w.last) || len(watch.fired) > 0 {
+	if l := w.object.leadershipInVersion(v); l.equal(&w.lastState) || len(watch.fired) > 0 {
 		return nil
 	}
 	return errMissedEvent
