@@ -30,14 +30,15 @@ import (
 )
 
 const (
-	// keyPrefix plus a component is the key of a leader, "SESSION,ADDRESS".
-	keyPrefix = "org.apache.flink.k8s.leader."
+	// leaderKeyPrefix plus a component is the key of a leader,
+	// "SESSION,ADDRESS".
+	leaderKeyPrefix = "org.apache.flink.k8s.leader."
 	// fenceAnnotation holds the journal sequence that fences off older writes.
 	fenceAnnotation = "leadership-journal.io/sequence"
 	// lockAnnotation holds the lock of Flink's own election.
 	lockAnnotation = "control-plane.alpha.kubernetes.io/leader"
-	// touchedAnnotation is changed to force a new resource version.
-	touchedAnnotation = "example.com/touched"
+	// versionBumpAnnotation is changed to force a new resource version.
+	versionBumpAnnotation = "example.com/touched"
 )
 
 // Backend creates a ConfigMap with the layout flink for each target, in one
@@ -60,7 +61,7 @@ func New(
 	}
 	b := &Backend{config: config, namespace: namespace, client: client, logger: logger}
 	probe := &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{GenerateName: "scenario-"}}
-	err = b.request(http.MethodPost).Param("dryRun", metav1.DryRunAll).Body(probe).Do(ctx).Error()
+	err = b.newConfigMapRequest(http.MethodPost).Param("dryRun", metav1.DryRunAll).Body(probe).Do(ctx).Error()
 	if err != nil {
 		return nil, fmt.Errorf("can't create a ConfigMap in namespace %s of %s: %w",
 			namespace, config.Host, err)
@@ -87,23 +88,24 @@ func (b *Backend) Open(_ context.Context, group string, spec journal.Target) (sc
 	spec.Layout = k8s.Flink
 	spec.Namespace = b.namespace
 	spec.Object = "scenario-" + strings.ToLower(spec.Name) + "-" + id.String()
-	return &object{Backend: b, group: group, spec: spec, names: sessions.Names{}}, nil
+	return &targetConfigMap{Backend: b, group: group, spec: spec, sessionNames: sessions.Names{}}, nil
 }
 
-// object is one ConfigMap.
-type object struct {
+// targetConfigMap is the ConfigMap behind one target of a scenario.
+type targetConfigMap struct {
 	*Backend
-	group string
-	spec  journal.Target
-	names sessions.Names
+	group        string
+	spec         journal.Target
+	sessionNames sessions.Names
 
-	holder string // holder of the lock, as the last foreign write set it
+	lockHolder string // holder of the lock, as the last foreign write set it
 }
 
-// Target implements [scenario.Object].
-func (o *object) Target() (projector.Target, error) {
+// Target implements [scenario.Object]. It returns the production adapter, with
+// faults injected into its writes.
+func (o *targetConfigMap) Target() (projector.Target, error) {
 	config := rest.CopyConfig(o.config)
-	config.Wrap(gateWrites)
+	config.Wrap(injectWriteFaults)
 	client, err := k8s.NewClient(config, k8s.Options{Now: time.Now, Logger: o.logger})
 	if err != nil {
 		return nil, err
@@ -112,14 +114,15 @@ func (o *object) Target() (projector.Target, error) {
 	if err != nil {
 		return nil, err
 	}
-	return o.names.Target(target), nil
+	return o.sessionNames.Target(target), nil
 }
 
-// Show implements [scenario.Object].
-func (o *object) Show(ctx context.Context, _ string) (scenario.State, error) {
-	state := scenario.State{Entries: map[string]*journal.LeaderInfo{}, Holder: o.holder}
+// Show implements [scenario.Object]. It reads the published state from the
+// ConfigMap.
+func (o *targetConfigMap) Show(ctx context.Context, _ string) (scenario.State, error) {
+	state := scenario.State{Entries: map[string]*journal.LeaderInfo{}, Holder: o.lockHolder}
 	cm := &corev1.ConfigMap{}
-	err := o.request(http.MethodGet).Name(o.spec.Object).Do(ctx).Into(cm)
+	err := o.newConfigMapRequest(http.MethodGet).Name(o.spec.Object).Do(ctx).Into(cm)
 	if apierrors.IsNotFound(err) {
 		state.Revision, err = o.currentRevision(ctx)
 		return state, err
@@ -143,13 +146,13 @@ func (o *object) Show(ctx context.Context, _ string) (scenario.State, error) {
 	}
 
 	for key, value := range cm.Data {
-		if component, ok := strings.CutPrefix(key, keyPrefix); ok {
+		if component, ok := strings.CutPrefix(key, leaderKeyPrefix); ok {
 			session, address, _ := strings.Cut(value, ",")
 			id, err := uuid.Parse(session)
 			if err != nil {
 				return state, fmt.Errorf("read %s of %s: %w", key, o.spec.Object, err)
 			}
-			state.Entries[component] = &journal.LeaderInfo{Session: o.names[id], Address: address}
+			state.Entries[component] = &journal.LeaderInfo{Session: o.sessionNames[id], Address: address}
 		}
 	}
 	return state, nil
@@ -157,20 +160,21 @@ func (o *object) Show(ctx context.Context, _ string) (scenario.State, error) {
 
 // currentRevision returns the API server's current resource version. It stands
 // in for the version of a ConfigMap that does not exist.
-func (o *object) currentRevision(ctx context.Context) (uint64, error) {
+func (o *targetConfigMap) currentRevision(ctx context.Context) (uint64, error) {
 	list := &corev1.ConfigMapList{}
 	selector := "metadata.name=" + o.spec.Object
-	err := o.request(http.MethodGet).Param("fieldSelector", selector).Do(ctx).Into(list)
+	err := o.newConfigMapRequest(http.MethodGet).Param("fieldSelector", selector).Do(ctx).Into(list)
 	if err != nil {
 		return 0, fmt.Errorf("list %s: %w", o.spec.Object, err)
 	}
 	return strconv.ParseUint(list.ResourceVersion, 10, 64)
 }
 
-// Write implements [scenario.Object].
-func (o *object) Write(ctx context.Context, c scenario.Change) error {
+// Write implements [scenario.Object]. It changes the ConfigMap as a writer
+// other than journald would.
+func (o *targetConfigMap) Write(ctx context.Context, c scenario.Change) error {
 	cm := &corev1.ConfigMap{}
-	err := o.request(http.MethodGet).Name(o.spec.Object).Do(ctx).Into(cm)
+	err := o.newConfigMapRequest(http.MethodGet).Name(o.spec.Object).Do(ctx).Into(cm)
 	missing := apierrors.IsNotFound(err)
 	if missing {
 		cm = &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Name: o.spec.Object}}
@@ -180,9 +184,9 @@ func (o *object) Write(ctx context.Context, c scenario.Change) error {
 
 	o.applyChange(cm, c)
 	if missing {
-		err = o.request(http.MethodPost).Body(cm).Do(ctx).Error()
+		err = o.newConfigMapRequest(http.MethodPost).Body(cm).Do(ctx).Error()
 	} else {
-		err = o.request(http.MethodPut).Name(cm.Name).Body(cm).Do(ctx).Error()
+		err = o.newConfigMapRequest(http.MethodPut).Name(cm.Name).Body(cm).Do(ctx).Error()
 	}
 	if err != nil {
 		return fmt.Errorf("change %s: %w", o.spec.Object, err)
@@ -191,7 +195,7 @@ func (o *object) Write(ctx context.Context, c scenario.Change) error {
 }
 
 // applyChange edits cm as another writer would, and tracks the lock's holder.
-func (o *object) applyChange(cm *corev1.ConfigMap, c scenario.Change) {
+func (o *targetConfigMap) applyChange(cm *corev1.ConfigMap, c scenario.Change) {
 	if cm.Annotations == nil {
 		cm.Annotations = map[string]string{}
 	}
@@ -199,20 +203,20 @@ func (o *object) applyChange(cm *corev1.ConfigMap, c scenario.Change) {
 		cm.Data = map[string]string{}
 	}
 
-	cm.Annotations[touchedAnnotation] = time.Now().Format(time.RFC3339Nano)
+	cm.Annotations[versionBumpAnnotation] = time.Now().Format(time.RFC3339Nano)
 	switch {
 	case c.Touch:
 	case c.Entry == nil:
-		delete(cm.Data, keyPrefix+c.Component)
+		delete(cm.Data, leaderKeyPrefix+c.Component)
 	default:
-		cm.Data[keyPrefix+c.Component] = o.names.UUID(c.Entry.Session).String() + "," + c.Entry.Address
+		cm.Data[leaderKeyPrefix+c.Component] = o.sessionNames.UUID(c.Entry.Session).String() + "," + c.Entry.Address
 	}
 
 	if c.Sequence != 0 {
 		cm.Annotations[fenceAnnotation] = strconv.FormatUint(c.Sequence, 10)
 	}
 	if !c.Touch {
-		o.holder = c.Holder
+		o.lockHolder = c.Holder
 	}
 	if o.spec.Guarded && !c.Touch {
 		cm.Annotations[lockAnnotation] = fmt.Sprintf(
@@ -220,10 +224,10 @@ func (o *object) applyChange(cm *corev1.ConfigMap, c scenario.Change) {
 	}
 }
 
-// Drop implements [scenario.Object].
-func (o *object) Drop(ctx context.Context) error {
-	o.holder = ""
-	err := o.request(http.MethodDelete).Name(o.spec.Object).Do(ctx).Error()
+// Drop implements [scenario.Object]. It deletes the ConfigMap.
+func (o *targetConfigMap) Drop(ctx context.Context) error {
+	o.lockHolder = ""
+	err := o.newConfigMapRequest(http.MethodDelete).Name(o.spec.Object).Do(ctx).Error()
 	if err != nil && !apierrors.IsNotFound(err) {
 		return fmt.Errorf("delete %s: %w", o.spec.Object, err)
 	}
@@ -231,4 +235,4 @@ func (o *object) Drop(ctx context.Context) error {
 }
 
 // Close implements [scenario.Object].
-func (o *object) Close(ctx context.Context) error { return o.Drop(ctx) }
+func (o *targetConfigMap) Close(ctx context.Context) error { return o.Drop(ctx) }

@@ -24,7 +24,8 @@ func newClient(config *rest.Config) (*rest.RESTClient, error) {
 	return rest.RESTClientFor(config)
 }
 
-// request starts a request for the ConfigMaps of the backend's namespace.
-func (b *Backend) request(method string) *rest.Request {
+// newConfigMapRequest starts a request for the ConfigMaps of the backend's
+// namespace.
+func (b *Backend) newConfigMapRequest(method string) *rest.Request {
 	return b.client.Verb(method).Namespace(b.namespace).Resource("configmaps")
 }

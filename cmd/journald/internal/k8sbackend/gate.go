@@ -12,17 +12,17 @@ import (
 	"github.com/leadership-journal/journald/scenario"
 )
 
-// gateWrites wraps the transport of a Kubernetes client for fault injection.
-// Reads pass through. Each write goes to [scenario.Gate], where the running
-// test scenario decides whether it is sent at once, late or never, and whether
-// its response is lost. Since faults appear at the HTTP level, the client's
-// real error handling is exercised.
-func gateWrites(next http.RoundTripper) http.RoundTripper { return gateTransport{next} }
+// injectWriteFaults wraps the transport of a Kubernetes client for fault
+// injection. Reads pass through. Each write goes to [scenario.Gate], where the
+// running test scenario decides whether it is sent at once, late or never, and
+// whether its response is lost. Since faults appear at the HTTP level, the
+// client's real error handling is exercised.
+func injectWriteFaults(next http.RoundTripper) http.RoundTripper { return faultTransport{next} }
 
-type gateTransport struct{ next http.RoundTripper }
+type faultTransport struct{ next http.RoundTripper }
 
 // RoundTrip implements [http.RoundTripper].
-func (t gateTransport) RoundTrip(request *http.Request) (*http.Response, error) {
+func (t faultTransport) RoundTrip(request *http.Request) (*http.Response, error) {
 	if request.Method == http.MethodGet {
 		return t.next.RoundTrip(request)
 	}

@@ -26,19 +26,19 @@ import (
 )
 
 const (
-	sessionTimeout = 10 * time.Second
-	leaderDir      = "/leader"
-	entryPattern   = leaderDir + "/{component}/connection_info"
-	fenceDir       = "/leadership-journal"
+	sessionTimeout   = 10 * time.Second
+	leaderDir        = "/leader"
+	entryPathPattern = leaderDir + "/{component}/connection_info"
+	fenceDir         = "/leadership-journal"
 )
 
 // Backend creates a znode with the layout flink for each component, in a new
 // directory for each target, so that scenarios don't share nodes.
 type Backend struct {
-	servers []string // without a chroot
-	root    string   // the chroot, or empty
-	tree    *tree
-	logger  *slog.Logger
+	servers      []string // without a chroot
+	chroot       string   // the chroot, or empty
+	directClient *directClient
+	logger       *slog.Logger
 }
 
 // New connects to the servers. It returns [ErrUnreachable] if none can be
@@ -52,11 +52,11 @@ func New(servers []string, logger *slog.Logger) (*Backend, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Backend{servers: hosts, root: root, tree: tree, logger: logger}, nil
+	return &Backend{servers: hosts, chroot: root, directClient: tree, logger: logger}, nil
 }
 
 // Close closes the connection.
-func (b *Backend) Close() { b.tree.close() }
+func (b *Backend) Close() { b.directClient.close() }
 
 // Check implements [scenario.Backend]. It refuses targets that the adapter
 // can't write: guarded ones, and components with a / in their name.
@@ -70,14 +70,15 @@ func (b *Backend) Check(spec journal.Target, components []string) error {
 				spec.Name, component)
 		}
 	}
-	return zk.Validate("scenario", withPath(spec))
+	return zk.Validate("scenario", asZooKeeperTarget(spec))
 }
 
-// withPath returns a target with the kind, layout and path of this backend.
-func withPath(spec journal.Target) journal.Target {
+// asZooKeeperTarget returns a target with the kind, layout and path of this
+// backend.
+func asZooKeeperTarget(spec journal.Target) journal.Target {
 	spec.Kind = zk.Kind
 	spec.Layout = zk.Flink
-	spec.Path = entryPattern
+	spec.Path = entryPathPattern
 	return spec
 }
 
@@ -90,49 +91,49 @@ func (b *Backend) Open(
 		return nil, fmt.Errorf("create a name for the nodes of %s: %w", spec.Name, err)
 	}
 
-	base := b.root + "/journald-scenario-" + id.String()
+	base := b.chroot + "/journald-scenario-" + id.String()
 	servers := slices.Clone(b.servers)
 	servers[len(servers)-1] += base // a path after the last server is the chroot
 	client, err := zk.NewClient(context.WithoutCancel(ctx), zk.Options{
 		Servers:        servers,
 		SessionTimeout: sessionTimeout,
 		Logger:         b.logger,
-		Wrap:           gateWrite,
+		Wrap:           injectWriteFault,
 	})
 	if err != nil {
 		return nil, err
 	}
 
-	if err := b.tree.makeNode(ctx, base); err != nil {
+	if err := b.directClient.makeNode(ctx, base); err != nil {
 		client.Close()
 		return nil, err
 	}
-	return &object{
-		tree:   b.tree,
-		client: client,
-		base:   base,
-		group:  group,
-		spec:   withPath(spec),
-		names:  sessions.Names{},
+	return &targetSubtree{
+		directClient:  b.directClient,
+		adapterClient: client,
+		rootPath:      base,
+		group:         group,
+		spec:          asZooKeeperTarget(spec),
+		sessionNames:  sessions.Names{},
 	}, nil
 }
 
-// object is the subtree of one target. Each component has two znodes there: the
-// entry with its leader, and the fence, a journal sequence that keeps older
-// writes out.
+// targetSubtree is the subtree of one target. Each component has two znodes
+// there: the entry with its leader, and the fence, a journal sequence that
+// keeps older writes out.
 //
 //	BASE/leader/COMPONENT/connection_info           entry
 //	BASE/leadership-journal/GROUP/TARGET/COMPONENT  fence
-type object struct {
-	tree   *tree
-	client *zk.Client // its chroot is base
-	base   string
-	group  string
-	spec   journal.Target
-	names  sessions.Names
+type targetSubtree struct {
+	directClient  *directClient
+	adapterClient *zk.Client // its chroot is rootPath
+	rootPath      string
+	group         string
+	spec          journal.Target
+	sessionNames  sessions.Names
 }
 
-func (o *object) entryPath(component string) string {
+func (o *targetSubtree) entryPath(component string) string {
 	id := component
 	switch component { // Flink's names in ZooKeeper
 	case "resourcemanager":
@@ -140,11 +141,11 @@ func (o *object) entryPath(component string) string {
 	case "restserver":
 		id = "rest_server"
 	}
-	return o.base + leaderDir + "/" + id + "/connection_info"
+	return o.rootPath + leaderDir + "/" + id + "/connection_info"
 }
 
-func (o *object) fencePath(component string) string {
-	return o.base + fenceDir + "/" + o.group + "/" + o.spec.Name + "/" + component
+func (o *targetSubtree) fencePath(component string) string {
+	return o.rootPath + fenceDir + "/" + o.group + "/" + o.spec.Name + "/" + component
 }
 
 // fence is the part of a fence that scenarios use.
@@ -152,24 +153,26 @@ type fence struct {
 	Sequence uint64 `json:"sequence"`
 }
 
-// Target implements [scenario.Object].
-func (o *object) Target() (projector.Target, error) {
-	target, err := o.client.Connect(o.group, o.spec)
+// Target implements [scenario.Object]. It returns the production adapter, with
+// faults injected into its writes.
+func (o *targetSubtree) Target() (projector.Target, error) {
+	target, err := o.adapterClient.Connect(o.group, o.spec)
 	if err != nil {
 		return nil, err
 	}
-	return o.names.Target(target), nil
+	return o.sessionNames.Target(target), nil
 }
 
-// Show implements [scenario.Object].
-func (o *object) Show(ctx context.Context, component string) (scenario.State, error) {
+// Show implements [scenario.Object]. It reads the published state from the
+// target's znodes.
+func (o *targetSubtree) Show(ctx context.Context, component string) (scenario.State, error) {
 	state := scenario.State{Entries: map[string]*journal.LeaderInfo{}}
-	entry, err := o.tree.read(ctx, o.entryPath(component))
+	entry, err := o.directClient.read(ctx, o.entryPath(component))
 	if err != nil {
 		return state, err
 	}
 
-	fenceNode, err := o.tree.read(ctx, o.fencePath(component))
+	fenceNode, err := o.directClient.read(ctx, o.fencePath(component))
 	if err != nil {
 		return state, err
 	}
@@ -186,19 +189,20 @@ func (o *object) Show(ctx context.Context, component string) (scenario.State, er
 		return state, nil
 	}
 
-	address, session, err := decode(entry.data)
+	address, session, err := decodeFlinkLeader(entry.data)
 	if err != nil {
 		return state, fmt.Errorf("read the entry of %s: %w", component, err)
 	}
-	state.Entries[component] = &journal.LeaderInfo{Session: o.names[session], Address: address}
+	state.Entries[component] = &journal.LeaderInfo{Session: o.sessionNames[session], Address: address}
 	return state, nil
 }
 
-// Write implements [scenario.Object].
-func (o *object) Write(ctx context.Context, c scenario.Change) error {
-	changes, err := o.changes(ctx, c)
+// Write implements [scenario.Object]. It changes the target's znodes as a
+// writer other than journald would.
+func (o *targetSubtree) Write(ctx context.Context, c scenario.Change) error {
+	changes, err := o.writeRequests(ctx, c)
 	if err == nil {
-		err = o.tree.write(ctx, changes)
+		err = o.directClient.write(ctx, changes)
 	}
 	if err != nil {
 		return fmt.Errorf("change the entry of %s: %w", c.Component, err)
@@ -206,37 +210,39 @@ func (o *object) Write(ctx context.Context, c scenario.Change) error {
 	return nil
 }
 
-// changes returns the requests that change an entry and its fence. In Flink's
-// layout an empty entry means that there is no leader.
-func (o *object) changes(ctx context.Context, c scenario.Change) ([]any, error) {
+// writeRequests returns the requests that change an entry and its fence. In
+// Flink's layout an empty entry means that there is no leader.
+func (o *targetSubtree) writeRequests(ctx context.Context, c scenario.Change) ([]any, error) {
 	var data []byte
 	switch {
 	case c.Touch:
-		current, err := o.tree.read(ctx, o.entryPath(c.Component))
+		current, err := o.directClient.read(ctx, o.entryPath(c.Component))
 		if err != nil {
 			return nil, err
 		}
 		data = current.data
 	case c.Entry != nil:
-		data = encode(c.Entry.Address, o.names.UUID(c.Entry.Session))
+		data = encodeFlinkLeader(c.Entry.Address, o.sessionNames.UUID(c.Entry.Session))
 	}
 
-	entry, err := o.tree.setRequest(ctx, o.entryPath(c.Component), data)
+	entry, err := o.directClient.newUpsertRequest(ctx, o.entryPath(c.Component), data)
 	if err != nil || c.Sequence == 0 {
 		return []any{entry}, err
 	}
 	if data, err = json.Marshal(fence{Sequence: c.Sequence}); err != nil {
 		return nil, err
 	}
-	fenceRequest, err := o.tree.setRequest(ctx, o.fencePath(c.Component), data)
+	fenceRequest, err := o.directClient.newUpsertRequest(ctx, o.fencePath(c.Component), data)
 	return []any{entry, fenceRequest}, err
 }
 
-// Drop implements [scenario.Object].
-func (o *object) Drop(ctx context.Context) error { return o.tree.removeChildren(ctx, o.base) }
+// Drop implements [scenario.Object]. It deletes the target's znodes.
+func (o *targetSubtree) Drop(ctx context.Context) error {
+	return o.directClient.removeChildren(ctx, o.rootPath)
+}
 
 // Close implements [scenario.Object].
-func (o *object) Close(ctx context.Context) error {
-	o.client.Close()
-	return o.tree.remove(ctx, o.base)
+func (o *targetSubtree) Close(ctx context.Context) error {
+	o.adapterClient.Close()
+	return o.directClient.remove(ctx, o.rootPath)
 }

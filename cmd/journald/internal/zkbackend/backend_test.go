@@ -69,7 +69,7 @@ func TestScenariosOnZnodes(t *testing.T) {
 	}
 	require.GreaterOrEqual(t, ran, max(7, len(files)/2))
 	require.NotZero(t, incident, "the incident that journald is made for")
-	left, _, err := b.tree.conn.Children(chroot)
+	left, _, err := b.directClient.conn.Children(chroot)
 	require.NoError(t, err)
 	require.Empty(t, left)
 }
@@ -87,26 +87,26 @@ func (c careless) Open(ctx context.Context, group string, spec journal.Target) (
 	if err != nil {
 		return nil, err
 	}
-	return &carelessObject{opened.(*object), c.erase}, nil
+	return &carelessObject{opened.(*targetSubtree), c.erase}, nil
 }
 
 type carelessObject struct {
-	*object
+	*targetSubtree
 	erase bool
 }
 
 func (c *carelessObject) Target() (projector.Target, error) {
-	target, err := c.object.Target()
+	target, err := c.targetSubtree.Target()
 	return &carelessTarget{target, c}, err
 }
 
 type carelessTarget struct {
 	projector.Target
-	object *carelessObject
+	targetSubtree *carelessObject
 }
 
 func (t *carelessTarget) Push(ctx context.Context, doc *projector.Document) (projector.Receipt, error) {
-	o := t.object
+	o := t.targetSubtree
 	err := scenario.Gate(ctx, func(ctx context.Context) error {
 		c := scenario.Change{Component: doc.Component, Entry: doc.Entries[doc.Component].Leader, Sequence: doc.Sequence}
 		shown, err := o.Show(ctx, c.Component)

@@ -11,61 +11,62 @@ import (
 
 // Flink stores a leader in ZooKeeper as a Java object stream:
 //
-//	streamHeader
+//	javaStreamHeader
 //	data blocks   the address: a 2-byte length, then modified UTF-8
-//	uuidHeader    the class descriptor of java.util.UUID
+//	javaUUIDHeader    the class descriptor of java.util.UUID
 //	16 bytes      the session, with its less significant half first
 //
 // This codec deliberately shares no code with the production adapter, so that
 // tests can catch the adapter's mistakes.
 const (
-	streamHeader = "\xac\xed\x00\x05"
-	shortBlock   = 0x77 // block with a length of one byte
-	longBlock    = 0x7a // block with a length of four bytes
-	lengthSize   = 2    // bytes of the length before the address
-	uuidHeader   = "sr\x00\x0ejava.util.UUID\xbc\x99\x03\xf7\x98\x6d\x85\x2f\x02\x00\x02" +
+	javaStreamHeader  = "\xac\xed\x00\x05"
+	javaShortBlockTag = 0x77 // block with a length of one byte
+	javaLongBlockTag  = 0x7a // block with a length of four bytes
+	lengthPrefixSize  = 2    // bytes of the length before the address
+	javaUUIDHeader    = "sr\x00\x0ejava.util.UUID\xbc\x99\x03\xf7\x98\x6d\x85\x2f\x02\x00\x02" +
 		"J\x00\x0cleastSigBitsJ\x00\x0bmostSigBitsxp"
 )
 
 var errInvalidRecord = errors.New("not a leader record of Flink")
 
-// encode returns a record with one long block. Java writes several short ones,
-// and reads both.
-func encode(address string, session uuid.UUID) []byte {
-	text := encodeText(address)
-	record := append([]byte(streamHeader), longBlock)
-	record = binary.BigEndian.AppendUint32(record, uint32(len(text)+lengthSize))
+// encodeFlinkLeader serializes a leader as a Java object stream, with the
+// address in a single data block. Java may write several blocks, but reads
+// either form.
+func encodeFlinkLeader(address string, session uuid.UUID) []byte {
+	text := encodeModifiedUTF8(address)
+	record := append([]byte(javaStreamHeader), javaLongBlockTag)
+	record = binary.BigEndian.AppendUint32(record, uint32(len(text)+lengthPrefixSize))
 	record = binary.BigEndian.AppendUint16(record, uint16(len(text)))
 	record = append(record, text...)
 
-	record = append(record, uuidHeader...)
+	record = append(record, javaUUIDHeader...)
 	record = append(record, session[8:]...)
 	return append(record, session[:8]...)
 }
 
-func decode(record []byte) (address string, session uuid.UUID, err error) {
-	rest, ok := strings.CutPrefix(string(record), streamHeader)
+func decodeFlinkLeader(record []byte) (address string, session uuid.UUID, err error) {
+	rest, ok := strings.CutPrefix(string(record), javaStreamHeader)
 	if !ok {
 		return "", uuid.Nil, errInvalidRecord
 	}
-	text, rest, ok := cutBlocks(rest)
-	rest, hasUUID := strings.CutPrefix(rest, uuidHeader)
-	if !ok || !hasUUID || len(text) < lengthSize || len(rest) != len(session) {
+	text, rest, ok := cutJavaStreamBlocks(rest)
+	rest, hasUUID := strings.CutPrefix(rest, javaUUIDHeader)
+	if !ok || !hasUUID || len(text) < lengthPrefixSize || len(rest) != len(session) {
 		return "", uuid.Nil, errInvalidRecord
 	}
 	copy(session[:], rest[8:]+rest[:8])
-	return decodeText(text[lengthSize:]), session, nil
+	return decodeModifiedUTF8(text[lengthPrefixSize:]), session, nil
 }
 
-// cutBlocks removes the blocks from the front of a stream and returns their
-// content.
-func cutBlocks(stream string) (text, rest string, ok bool) {
+// cutJavaStreamBlocks removes the length-prefixed data blocks from the front of
+// a Java object stream, and returns their joined content.
+func cutJavaStreamBlocks(stream string) (text, rest string, ok bool) {
 	for {
 		var size int
 		switch {
-		case len(stream) >= 2 && stream[0] == shortBlock:
+		case len(stream) >= 2 && stream[0] == javaShortBlockTag:
 			size, stream = int(stream[1]), stream[2:]
-		case len(stream) >= 5 && stream[0] == longBlock:
+		case len(stream) >= 5 && stream[0] == javaLongBlockTag:
 			size, stream = int(binary.BigEndian.Uint32([]byte(stream[1:5]))), stream[5:]
 		default:
 			return text, stream, true
@@ -79,9 +80,10 @@ func cutBlocks(stream string) (text, rest string, ok bool) {
 	}
 }
 
-// encodeText encodes text in Java's modified UTF-8. Unlike in standard UTF-8,
-// each half of a surrogate pair is encoded separately, and NUL takes two bytes.
-func encodeText(text string) []byte {
+// encodeModifiedUTF8 encodes text in Java's modified UTF-8. Unlike in standard
+// UTF-8, each half of a surrogate pair is encoded separately, and NUL takes two
+// bytes.
+func encodeModifiedUTF8(text string) []byte {
 	var b []byte
 	for _, unit := range utf16.Encode([]rune(text)) {
 		switch {
@@ -96,8 +98,8 @@ func encodeText(text string) []byte {
 	return b
 }
 
-// decodeText is the inverse of encodeText.
-func decodeText(text string) string {
+// decodeModifiedUTF8 is the inverse of encodeModifiedUTF8.
+func decodeModifiedUTF8(text string) string {
 	var units []uint16
 	for i := 0; i < len(text); {
 		unit, continuationBytes := uint16(text[i]), 0

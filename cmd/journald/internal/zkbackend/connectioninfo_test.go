@@ -16,7 +16,7 @@ func TestDecodeJavaRecord(t *testing.T) {
 		"7372000e6a6176612e7574696c2e55554944bc9903f7986d852f0200024a000c6c65617374536967426974734a000b6d6f7374536967426974737870" +
 		"fedcba98765432100123456789abcdef")
 	require.NoError(t, err)
-	address, id, err := decode(record)
+	address, id, err := decodeFlinkLeader(record)
 	require.NoError(t, err)
 	require.Equal(t, "http://10.0.0.1:8081", address)
 	require.Equal(t, session, id)
@@ -24,15 +24,15 @@ func TestDecodeJavaRecord(t *testing.T) {
 
 func TestEncodeDecode(t *testing.T) {
 	for _, address := range []string{"", "h", "naïve", "\x00", "漢字", "🙂:8081", strings.Repeat("x", 40_000)} {
-		record := encode(address, session)
-		is, id, err := decode(record)
+		record := encodeFlinkLeader(address, session)
+		is, id, err := decodeFlinkLeader(record)
 		require.NoError(t, err)
 		require.Equal(t, address, is)
 		require.Equal(t, session, id)
 		for n := range min(len(record), 200) {
-			_, _, err := decode(record[:len(record)-1-n])
+			_, _, err := decodeFlinkLeader(record[:len(record)-1-n])
 			require.ErrorIs(t, err, errInvalidRecord)
 		}
 	}
-	require.Equal(t, "\xc0\x80\xed\xa0\xbd\xed\xb9\x82", string(encodeText("\x00🙂")))
+	require.Equal(t, "\xc0\x80\xed\xa0\xbd\xed\xb9\x82", string(encodeModifiedUTF8("\x00🙂")))
 }

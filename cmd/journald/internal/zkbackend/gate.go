@@ -9,11 +9,11 @@ import (
 	"github.com/leadership-journal/journald/scenario"
 )
 
-// gateWrite injects faults into a ZooKeeper write. In [scenario.Gate], the
-// running test scenario decides whether the write is sent at once, late or
+// injectWriteFault injects faults into a ZooKeeper write. In [scenario.Gate],
+// the running test scenario decides whether the write is sent at once, late or
 // never, and whether its response is lost. A fault is returned as the client
 // library's own error, so that the adapter's real error handling is exercised.
-func gateWrite(ctx context.Context, write func(context.Context) error) error {
+func injectWriteFault(ctx context.Context, write func(context.Context) error) error {
 	err := scenario.Gate(ctx, write)
 	var fault *scenario.InjectedError
 	if errors.As(err, &fault) {

@@ -18,25 +18,25 @@ var ErrUnreachable = errors.New("ZooKeeper can't be reached")
 // anyVersion makes a write or a deletion unconditional.
 const anyVersion = -1
 
-// tree gives a test scenario direct access to znodes, bypassing the adapter
-// under test and the faults injected into it.
+// directClient gives a test scenario direct access to znodes, bypassing the
+// adapter under test and the faults injected into it.
 //
 // The client library does not support contexts. The methods check ctx before
 // they start, but a request in flight ends only with its response or with the
 // loss of the connection, which can take some seconds.
-type tree struct {
-	conn   *gozk.Conn
-	events <-chan gozk.Event
+type directClient struct {
+	conn          *gozk.Conn
+	sessionEvents <-chan gozk.Event
 }
 
 // dial connects, and waits for the first answer of a server.
-func dial(servers []string) (*tree, error) {
+func dial(servers []string) (*directClient, error) {
 	conn, events, err := gozk.Connect(servers, sessionTimeout, gozk.WithLogInfo(false),
 		gozk.WithLogger(silentLogger{}))
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrUnreachable, err)
 	}
-	t := &tree{conn: conn, events: events}
+	t := &directClient{conn: conn, sessionEvents: events}
 	if _, _, err := conn.Exists("/"); err != nil {
 		t.close()
 		return nil, wrapError("connect to", strings.Join(servers, ","), err)
@@ -52,9 +52,9 @@ func (silentLogger) Printf(string, ...any) {}
 
 // close closes the connection and waits for the end of the library's
 // goroutines.
-func (t *tree) close() {
+func (t *directClient) close() {
 	t.conn.Close()
-	for range t.events {
+	for range t.sessionEvents {
 	}
 }
 
@@ -82,7 +82,7 @@ type node struct {
 }
 
 // read returns the current state of a znode. A missing znode is not an error.
-func (t *tree) read(ctx context.Context, name string) (node, error) {
+func (t *directClient) read(ctx context.Context, name string) (node, error) {
 	if ctx.Err() != nil {
 		return node{}, context.Cause(ctx)
 	}
@@ -95,7 +95,7 @@ func (t *tree) read(ctx context.Context, name string) (node, error) {
 
 	data, stat, err := t.conn.Get(name)
 	if errors.Is(err, gozk.ErrNoNode) {
-		return t.readMissing(name)
+		return t.missingNodeState(name)
 	}
 	if err != nil {
 		return node{}, wrapError("read", name, err)
@@ -103,10 +103,10 @@ func (t *tree) read(ctx context.Context, name string) (node, error) {
 	return node{exists: true, data: data, revision: uint64(stat.Mzxid)}, nil
 }
 
-// readMissing returns the state of a znode that does not exist. Such a node has
-// no zxid, so the last change to the children of its nearest existing ancestor
-// (pzxid) serves as its revision.
-func (t *tree) readMissing(name string) (node, error) {
+// missingNodeState returns the state of a znode that does not exist. Such a
+// node has no zxid, so the last change to the children of its nearest existing
+// ancestor (pzxid) serves as its revision.
+func (t *directClient) missingNodeState(name string) (node, error) {
 	for {
 		name = path.Dir(name)
 		exists, stat, err := t.conn.Exists(name)
@@ -119,9 +119,10 @@ func (t *tree) readMissing(name string) (node, error) {
 	}
 }
 
-// setRequest returns a request for [tree.write] that sets the data of a znode,
-// or creates the znode. Missing parents are created right away.
-func (t *tree) setRequest(ctx context.Context, name string, data []byte) (any, error) {
+// newUpsertRequest returns a request for [directClient.write] that sets the
+// data of a znode, or creates the znode. Missing parents are created right
+// away.
+func (t *directClient) newUpsertRequest(ctx context.Context, name string, data []byte) (any, error) {
 	current, err := t.read(ctx, name)
 	if err != nil || current.exists {
 		return &gozk.SetDataRequest{Path: name, Data: data, Version: anyVersion}, err
@@ -131,7 +132,7 @@ func (t *tree) setRequest(ctx context.Context, name string, data []byte) (any, e
 }
 
 // write applies all changes or none.
-func (t *tree) write(ctx context.Context, changes []any) error {
+func (t *directClient) write(ctx context.Context, changes []any) error {
 	if ctx.Err() != nil {
 		return context.Cause(ctx)
 	}
@@ -142,7 +143,7 @@ func (t *tree) write(ctx context.Context, changes []any) error {
 }
 
 // makeNode creates a node and its missing parents.
-func (t *tree) makeNode(ctx context.Context, name string) error {
+func (t *directClient) makeNode(ctx context.Context, name string) error {
 	if ctx.Err() != nil {
 		return context.Cause(ctx)
 	}
@@ -167,7 +168,7 @@ func (t *tree) makeNode(ctx context.Context, name string) error {
 }
 
 // removeChildren deletes all nodes below a node.
-func (t *tree) removeChildren(ctx context.Context, name string) error {
+func (t *directClient) removeChildren(ctx context.Context, name string) error {
 	if ctx.Err() != nil {
 		return context.Cause(ctx)
 	}
@@ -186,7 +187,7 @@ func (t *tree) removeChildren(ctx context.Context, name string) error {
 }
 
 // remove deletes a node and all nodes below it.
-func (t *tree) remove(ctx context.Context, name string) error {
+func (t *directClient) remove(ctx context.Context, name string) error {
 	if err := t.removeChildren(ctx, name); err != nil {
 		return err
 	}
