@@ -31,31 +31,31 @@ type Election struct {
 	// is used.
 	Since time.Time
 
-	// Complete is set if the source has seen every change before this one. If
-	// Since is set and Complete is not, a replaced leader may have lost the
-	// lock earlier than Since, and its revoke says so.
-	Complete bool
+	// NoChangesMissed is set if the source has seen every change before this
+	// one. If Since is set and NoChangesMissed is not, a replaced leader may
+	// have lost the lock earlier than Since, and its revoke says so.
+	NoChangesMissed bool
 
 	// Replayed is set if the change may be in the journal already. A source
 	// saves its position only periodically, so after a restart it reports the
 	// changes since that position again.
 	Replayed bool
 
-	// Ended is the session that has lost the lock, if Leader is nil. It keeps a
-	// replayed release from ending a later term.
-	Ended string
+	// EndedSession is the session that has lost the lock, if Leader is nil. It
+	// keeps a replayed release from ending a later term.
+	EndedSession string
 
-	// Regained is set if the holder has renewed its lock after the expiry,
-	// so that the same session leads again.
-	Regained bool
+	// RenewedAfterExpiry is set if the holder has renewed its lock after the
+	// expiry, so that the same session leads again.
+	RenewedAfterExpiry bool
 
 	// Preempted is set if the leader has taken a lock that was still valid.
 	// Its former holder may continue to work, so the terms overlap.
 	Preempted bool
 
-	// Describe adds the address and the properties of the leader. It may
+	// FillLeaderInfo adds the address and the properties of the leader. It may
 	// take some time, and is only called for a new leader. It may be nil.
-	Describe func(context.Context, *journal.LeaderInfo)
+	FillLeaderInfo func(context.Context, *journal.LeaderInfo)
 
 	// Reason tells why nobody holds the lock: released, expired or another
 	// short text.

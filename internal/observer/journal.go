@@ -25,12 +25,12 @@ type recordReader interface {
 	Read(ctx context.Context, from uint64, limit int) ([]journal.Record, error)
 }
 
-// errFound is returned from a callback to stop Log.Follow, which would
+// errStopFollowing is returned from a callback to stop Log.Follow, which would
 // otherwise wait for more records. It is never passed on to callers.
-var errFound = errors.New("the record was found")
+var errStopFollowing = errors.New("the record was found")
 
-// publisher returns the source of the event with this sequence.
-func (j *Journal) publisher(ctx context.Context, sequence uint64) (source string, err error) {
+// recordPublisher returns the source of the event with this sequence.
+func (j *Journal) recordPublisher(ctx context.Context, sequence uint64) (source string, err error) {
 	if log, ok := j.Log.(recordReader); ok {
 		records, err := log.Read(ctx, sequence, 1)
 		if err != nil {
@@ -43,28 +43,29 @@ func (j *Journal) publisher(ctx context.Context, sequence uint64) (source string
 
 	err = j.Log.Follow(ctx, sequence, func(records []journal.Record) error {
 		source = records[0].Event.Source
-		return errFound
+		return errStopFollowing
 	})
-	if errors.Is(err, errFound) {
+	if errors.Is(err, errStopFollowing) {
 		return source, nil
 	}
 	return "", fmt.Errorf("read record %d: %w", sequence, err)
 }
 
-// importEnd returns the time of the last record that was imported from the log
-// of another system. An import needs an empty journal, so the imported records
-// are those before the first takeover, which journald writes when it starts.
-func (j *Journal) importEnd(ctx context.Context) (end time.Time, err error) {
+// lastImportedRecordTime returns the time of the last record that was imported
+// from the log of another system. An import needs an empty journal, so the
+// imported records are those before the first takeover, which journald writes
+// when it starts.
+func (j *Journal) lastImportedRecordTime(ctx context.Context) (end time.Time, err error) {
 	err = j.Log.Follow(ctx, 1, func(records []journal.Record) error {
 		for i := range records {
 			if _, ok := records[i].Event.Data.(*journal.Takeover); ok {
-				return errFound
+				return errStopFollowing
 			}
 			end = records[i].Time
 		}
 		return nil
 	})
-	if errors.Is(err, errFound) {
+	if errors.Is(err, errStopFollowing) {
 		return end, nil
 	}
 	return end, fmt.Errorf("find the end of the imported log: %w", err)

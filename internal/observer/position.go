@@ -48,10 +48,10 @@ func NewPositions(js jetstream.JetStream, replicas int) *Positions {
 	return &Positions{js: js, replicas: replicas}
 }
 
-// PositionsIn returns a store that uses an open bucket.
-func PositionsIn(bucket jetstream.KeyValue) *Positions { return &Positions{bucket: bucket} }
+// NewPositionsInBucket returns a store that uses an open bucket.
+func NewPositionsInBucket(bucket jetstream.KeyValue) *Positions { return &Positions{bucket: bucket} }
 
-func (p *Positions) open(ctx context.Context) (jetstream.KeyValue, error) {
+func (p *Positions) openBucket(ctx context.Context) (jetstream.KeyValue, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.bucket != nil {
@@ -72,7 +72,7 @@ func (p *Positions) open(ctx context.Context) (jetstream.KeyValue, error) {
 func bucketKey(source string) string { return base64.RawURLEncoding.EncodeToString([]byte(source)) }
 
 func (p *Positions) load(ctx context.Context, source string) (position Position, err error) {
-	bucket, err := p.open(ctx)
+	bucket, err := p.openBucket(ctx)
 	if err != nil {
 		return position, err
 	}
@@ -88,7 +88,7 @@ func (p *Positions) load(ctx context.Context, source string) (position Position,
 }
 
 func (p *Positions) save(ctx context.Context, source string, position Position) error {
-	bucket, err := p.open(ctx)
+	bucket, err := p.openBucket(ctx)
 	if err != nil {
 		return err
 	}
@@ -104,10 +104,10 @@ func (p *Positions) save(ctx context.Context, source string, position Position) 
 // another one. It is zero if there is none.
 func (r *Recorder) Position(ctx context.Context) (p Position, err error) {
 	if r.positions != nil {
-		p, err = r.positions.load(ctx, r.source)
+		p, err = r.positions.load(ctx, r.sourceName)
 	}
 	if err != nil {
-		return p, fmt.Errorf("load the position of the observer %s: %w", r.source, err)
+		return p, fmt.Errorf("load the position of the observer %s: %w", r.sourceName, err)
 	}
 	return p, nil
 }
@@ -119,8 +119,8 @@ func (r *Recorder) SavePosition(ctx context.Context, p Position) error {
 	if r.positions == nil {
 		return nil
 	}
-	if err := r.positions.save(ctx, r.source, p); err != nil {
-		return fmt.Errorf("save the position of the observer %s: %w", r.source, err)
+	if err := r.positions.save(ctx, r.sourceName, p); err != nil {
+		return fmt.Errorf("save the position of the observer %s: %w", r.sourceName, err)
 	}
 	return nil
 }

@@ -7,15 +7,16 @@ import (
 	"github.com/leadership-journal/journald/journal"
 )
 
-// Recorded returns the elections of this source that are still active in the
-// journal: they have an open term, or their last leader was not withdrawn.
-func (r *Recorder) Recorded(ctx context.Context) (keys []Key, err error) {
+// RecordedElections returns the elections of this source that are still active
+// in the journal: they have an open term, or their last leader was not
+// withdrawn.
+func (r *Recorder) RecordedElections(ctx context.Context) (keys []Key, err error) {
 	for _, key := range r.activeElections() {
-		last, err := r.stateOf(ctx, key)
+		last, err := r.loadElectionState(ctx, key)
 		if err != nil {
 			return nil, err
 		}
-		if !last.foreign {
+		if !last.hasOtherPublisher {
 			keys = append(keys, key)
 		}
 	}
@@ -37,13 +38,14 @@ func (r *Recorder) Resume(ctx context.Context) (Position, error) {
 		return p, err
 	}
 
-	// Fill r.states, which knownChanges and Interrupted depend on.
-	if _, err := r.Recorded(ctx); err != nil {
+	// Fill the cache of election states, which lastChangeAndImportedElections
+	// and Interrupted depend on.
+	if _, err := r.RecordedElections(ctx); err != nil {
 		return p, err
 	}
-	lastChange, imported := r.knownChanges()
+	lastChange, imported := r.lastChangeAndImportedElections()
 	if p.At.IsZero() {
-		p.At, err = r.observedUntil(ctx, lastChange, len(imported) > 0)
+		p.At, err = r.lastObservationTime(ctx, lastChange, len(imported) > 0)
 		if err != nil || p.At.IsZero() {
 			return p, err
 		}
@@ -53,41 +55,43 @@ func (r *Recorder) Resume(ctx context.Context) (Position, error) {
 		return p, err
 	}
 
-	// The view does not yet count imported elections as this observer's, so
-	// each needs a record of its own (rule Interruption).
+	// A group's gap record covers only the elections that the view attributes
+	// to this observer. Those imported from another system's log are not yet
+	// among them, so each needs its own gap record (rule Interruption).
 	for _, key := range imported {
-		gap := &journal.Watch{Target: r.source, Gap: true, Since: p.At.UTC()}
-		if _, err := r.append(ctx, key, time.Now(), gap); err != nil {
+		gap := &journal.Watch{Target: r.sourceName, Gap: true, Since: p.At.UTC()}
+		if _, err := r.appendEvents(ctx, key, time.Now(), gap); err != nil {
 			return p, err
 		}
 	}
 	return p, nil
 }
 
-// knownChanges returns the time of the source's last change in the journal, and
-// the imported elections that no observer has continued yet.
-func (r *Recorder) knownChanges() (last time.Time, imported []Key) {
+// lastChangeAndImportedElections returns the time of the source's last change
+// in the journal, and the elections that were imported from another system's
+// log and that no observer has continued yet.
+func (r *Recorder) lastChangeAndImportedElections() (last time.Time, imported []Key) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	for key, state := range r.states {
-		if !state.foreign && state.since.After(last) {
-			last = state.since
+	for key, state := range r.electionStates {
+		if !state.hasOtherPublisher && state.lastChangeAt.After(last) {
+			last = state.lastChangeAt
 		}
-		if state.imported {
+		if state.fromImportedLog {
 			imported = append(imported, key)
 		}
 	}
 	return last, imported
 }
 
-// observedUntil returns the time up to which the journal has all changes.
-func (r *Recorder) observedUntil(
+// lastObservationTime returns the time up to which the journal has all changes.
+func (r *Recorder) lastObservationTime(
 	ctx context.Context, lastChange time.Time, hasImport bool,
 ) (time.Time, error) {
 	if !hasImport {
 		return lastChange, nil
 	}
-	end, err := r.journal.importEnd(ctx)
+	end, err := r.journal.lastImportedRecordTime(ctx)
 	if end.Before(lastChange) {
 		end = lastChange
 	}

@@ -36,70 +36,70 @@ import (
 // Its methods may be called concurrently, except for the same election. A
 // failed append is retried until ctx ends, unless the events are invalid.
 type Recorder struct {
-	source    string
-	earlier   []string
-	journal   *Journal
-	positions *Positions
+	sourceName         string
+	predecessorSources []string
+	journal            *Journal
+	positions          *Positions
 
-	mu           sync.Mutex             // guards both maps
-	states       map[Key]*electionState // cache, see stateOf
-	lockSessions map[Key]string         // last session written by recordLock
+	mu             sync.Mutex             // guards both maps
+	electionStates map[Key]*electionState // cache, see loadElectionState
+	lockSessions   map[Key]string         // last session written by recordLockHolder
 }
 
 // electionState is the state of an election according to the journal.
 type electionState struct {
-	epoch        uint64    // journal sequence of the newest term's grant
-	foreign      bool      // another publisher, such as the service itself, wrote that grant
-	session      string    // session of the open term, or "" if there is none
-	candidate    string    // holder of the open term
-	since        time.Time // start of the open term, or end of the last one
-	imported     bool      // the term comes from a log, and no observer has continued it
-	advertised   string    // session that clients are given; it outlives its term
-	endedSession string    // session that the last recorded change replaced, if any
+	epoch             uint64    // journal sequence of the newest term's grant
+	hasOtherPublisher bool      // another publisher, such as the service itself, wrote that grant
+	session           string    // session of the open term, or "" if there is none
+	candidate         string    // holder of the open term
+	lastChangeAt      time.Time // start of the open term, or end of the last one
+	fromImportedLog   bool      // the term comes from a log, and no observer has continued it
+	advertisedSession string    // session that clients are given; it outlives its term
+	endedSession      string    // session that the last recorded change replaced, if any
 
 	// lockSession is the source's name for the open term. It differs from
-	// session if the term was imported, or if newSession added a suffix.
+	// session if the term was imported, or if uniqueSession added a suffix.
 	lockSession string
 }
 
 // NewRecorder returns the recorder for a source. If p is nil, the
 // source can't continue after a restart of journald.
 //
-// The recorder continues the terms of the sources in earlier, such as those
-// that were imported from a log.
-func NewRecorder(source string, j *Journal, p *Positions, earlier ...string) *Recorder {
+// The recorder continues the terms of the sources in predecessors, such as
+// those that were imported from a log.
+func NewRecorder(source string, j *Journal, p *Positions, predecessors ...string) *Recorder {
 	return &Recorder{
-		source:       source,
-		earlier:      earlier,
-		journal:      j,
-		positions:    p,
-		states:       map[Key]*electionState{},
-		lockSessions: map[Key]string{},
+		sourceName:         source,
+		predecessorSources: predecessors,
+		journal:            j,
+		positions:          p,
+		electionStates:     map[Key]*electionState{},
+		lockSessions:       map[Key]string{},
 	}
 }
 
 // Record brings the journal in line with the reported state of an election. It
 // appends nothing if the two already agree.
 func (r *Recorder) Record(ctx context.Context, e Election) error {
-	last, err := r.stateOf(ctx, e.Key)
+	last, err := r.loadElectionState(ctx, e.Key)
 	if err != nil {
 		return err
 	}
-	if last.foreign {
-		return r.recordLock(ctx, &e)
+	if last.hasOtherPublisher {
+		return r.recordLockHolder(ctx, &e)
 	}
 
 	last.adoptImportedTerm(&e)
-	if last.matches(&e) || (e.Replayed && r.isRecorded(&e, last)) {
+	if last.matchesReport(&e) || (e.Replayed && r.isChangeRecorded(&e, last)) {
 		return nil
 	}
 
 	at := r.changeTime(&e, last)
 	next := &electionState{
-		epoch:        last.epoch,
-		since:        at,
-		advertised:   last.advertised,
-		endedSession: last.session,
+		epoch:             last.epoch,
+		lastChangeAt:      at,
+		advertisedSession: last.advertisedSession,
+		endedSession:      last.session,
 	}
 
 	// A preempted holder may still be working. It gets no revoke, so that the
@@ -115,13 +115,13 @@ func (r *Recorder) Record(ctx context.Context, e Election) error {
 
 	if e.Leader != nil {
 		leader := *e.Leader
-		if e.Describe != nil {
-			e.Describe(ctx, &leader)
+		if e.FillLeaderInfo != nil {
+			e.FillLeaderInfo(ctx, &leader)
 		}
 		next.lockSession = leader.Session
-		next.session = r.newSession(e.Key, last, leader.Session)
+		next.session = r.uniqueSession(e.Key, last, leader.Session)
 		next.candidate = leader.Candidate
-		next.advertised = next.session
+		next.advertisedSession = next.session
 
 		grant := &journal.Grant{Candidate: leader.Candidate, Session: next.session}
 		confirm := &journal.Confirm{
@@ -134,7 +134,7 @@ func (r *Recorder) Record(ctx context.Context, e Election) error {
 		data = append(data, grant, confirm)
 	}
 
-	acks, err := r.append(ctx, e.Key, at, data...)
+	acks, err := r.appendEvents(ctx, e.Key, at, data...)
 	if err != nil {
 		return err
 	}
@@ -142,7 +142,7 @@ func (r *Recorder) Record(ctx context.Context, e Election) error {
 		grantAck := acks[len(acks)-2]
 		next.epoch = grantAck.Sequence
 	}
-	r.remember(e.Key, next)
+	r.cacheState(e.Key, next)
 	return nil
 }
 
@@ -154,28 +154,30 @@ func (r *Recorder) changeTime(e *Election, last *electionState) time.Time {
 
 	// If a session leads for a second time, its lock still states the first
 	// acquisition. The new term must not begin before the old one ended.
-	if e.Since.Before(last.since) && e.Leader != nil && r.hasEnded(e.Key, last, e.Leader.Session) {
+	if e.Since.Before(last.lastChangeAt) && e.Leader != nil &&
+		r.hasSessionEnded(e.Key, last, e.Leader.Session) {
 		return time.Now()
 	}
 	return e.Since
 }
 
-// revokeReason explains why the term before e has ended.
+// revokeReason returns the reason with which the previous term is revoked,
+// given the newly reported state e.
 func revokeReason(e *Election) string {
 	switch {
 	case e.Leader == nil:
 		return cmp.Or(e.Reason, reasonReleased)
-	case !e.Since.IsZero() && !e.Complete:
+	case !e.Since.IsZero() && !e.NoChangesMissed:
 		return reasonUnobserved
 	}
 	return reasonReplaced
 }
 
-// recordLock records only the holder of a lock, for an election in which
+// recordLockHolder records only the holder of a lock, for an election in which
 // somebody else publishes the terms. An alert is raised if the two keep
 // disagreeing (rule LockComparison).
-func (r *Recorder) recordLock(ctx context.Context, e *Election) error {
-	lock := &journal.Watch{Target: r.source}
+func (r *Recorder) recordLockHolder(ctx context.Context, e *Election) error {
+	lock := &journal.Watch{Target: r.sourceName}
 	session := ""
 	if e.Leader != nil {
 		holder := *e.Leader
@@ -190,10 +192,10 @@ func (r *Recorder) recordLock(ctx context.Context, e *Election) error {
 		return nil
 	}
 
-	if lock.Entry != nil && e.Describe != nil {
-		e.Describe(ctx, lock.Entry)
+	if lock.Entry != nil && e.FillLeaderInfo != nil {
+		e.FillLeaderInfo(ctx, lock.Entry)
 	}
-	if _, err := r.append(ctx, e.Key, time.Now(), lock); err != nil {
+	if _, err := r.appendEvents(ctx, e.Key, time.Now(), lock); err != nil {
 		return err
 	}
 
@@ -203,57 +205,60 @@ func (r *Recorder) recordLock(ctx context.Context, e *Election) error {
 	return nil
 }
 
-// repeatMark begins the suffix that newSession adds to a repeated session.
-const repeatMark = "#after-"
+// reusedSessionSeparator begins the suffix that makes a session id unique when
+// a holder leads with it a second time.
+const reusedSessionSeparator = "#after-"
 
-// newSession returns the session under which a new term is recorded.
+// uniqueSession returns the session under which a new term is recorded.
 //
 // The journal accepts each session only once, but a holder that renews its lock
 // after the expiry leads again with the same one. The previous epoch is then
 // appended to make it unique: "s1" becomes "s1#after-42".
-func (r *Recorder) newSession(key Key, last *electionState, session string) string {
-	if !r.hasEnded(key, last, session) {
+func (r *Recorder) uniqueSession(key Key, last *electionState, session string) string {
+	if !r.hasSessionEnded(key, last, session) {
 		return session
 	}
-	return validname.Of(session + repeatMark + strconv.FormatUint(last.epoch, 10))
+	return validname.Of(session + reusedSessionSeparator + strconv.FormatUint(last.epoch, 10))
 }
 
-// hasEnded reports whether the journal has the end of a source's session.
-func (r *Recorder) hasEnded(key Key, last *electionState, session string) (ended bool) {
+// hasSessionEnded reports whether the journal has the end of a source's
+// session.
+func (r *Recorder) hasSessionEnded(key Key, last *electionState, session string) (ended bool) {
 	r.journal.Read(func(v *view.View) {
 		if g := v.Group(key.Group); g != nil && g.Components[key.Component] != nil {
 			sessions := g.Components[key.Component].Sessions
 			ended = slices.ContainsFunc(sessions, func(s view.Session) bool {
-				return sourceSession(s.ID) == session
+				return trimSessionSuffix(s.ID) == session
 			})
 		}
 	})
-	return ended || sourceSession(last.endedSession) == session
+	return ended || trimSessionSuffix(last.endedSession) == session
 }
 
-// sourceSession strips the suffix that newSession may have added.
-func sourceSession(session string) string {
-	session, _, _ = strings.Cut(session, repeatMark)
+// trimSessionSuffix strips the suffix that makes a reused session id unique, as
+// in "s1#after-42".
+func trimSessionSuffix(session string) string {
+	session, _, _ = strings.Cut(session, reusedSessionSeparator)
 	return session
 }
 
-// isRecorded reports whether a replayed change is in the journal already. The
-// journal may have moved on since, so comparing the leaders is not enough.
-func (r *Recorder) isRecorded(e *Election, last *electionState) bool {
+// isChangeRecorded reports whether a replayed change is in the journal already.
+// The journal may have moved on since, so comparing the leaders is not enough.
+func (r *Recorder) isChangeRecorded(e *Election, last *electionState) bool {
 	switch {
-	case e.Regained:
-		return !e.Since.After(last.since)
+	case e.RenewedAfterExpiry:
+		return !e.Since.After(last.lastChangeAt)
 	case e.Leader != nil:
-		return r.hasEnded(e.Key, last, e.Leader.Session)
+		return r.hasSessionEnded(e.Key, last, e.Leader.Session)
 	}
 
-	// The change is the end of a term. It is old if it concerns an earlier term
-	// of the session that leads now, or a different session.
-	isRepeat := strings.Contains(last.session, repeatMark)
-	if isRepeat && !e.Since.IsZero() && e.Since.Before(last.since) {
+	// The change is the end of a term. It is recorded already if it concerns an
+	// earlier term of the session that leads now, or a different session.
+	isRepeat := strings.Contains(last.session, reusedSessionSeparator)
+	if isRepeat && !e.Since.IsZero() && e.Since.Before(last.lastChangeAt) {
 		return true
 	}
-	return last.lockSession != "" && last.lockSession != e.Ended
+	return last.lockSession != "" && last.lockSession != e.EndedSession
 }
 
 // Remove records that an election was deleted at the given time, or now if that
@@ -264,22 +269,22 @@ func (r *Recorder) Remove(ctx context.Context, key Key, at time.Time) error {
 		return err
 	}
 
-	last, err := r.stateOf(ctx, key)
-	if err != nil || last.foreign || last.advertised == "" {
+	last, err := r.loadElectionState(ctx, key)
+	if err != nil || last.hasOtherPublisher || last.advertisedSession == "" {
 		return err
 	}
-	withdraw := &journal.Withdraw{Session: last.advertised, Reason: reason}
-	if _, err := r.append(ctx, key, cmp.Or(at, time.Now()), withdraw); err != nil {
+	withdraw := &journal.Withdraw{Session: last.advertisedSession, Reason: reason}
+	if _, err := r.appendEvents(ctx, key, cmp.Or(at, time.Now()), withdraw); err != nil {
 		return err
 	}
-	last.advertised = ""
+	last.advertisedSession = ""
 	return nil
 }
 
 // Prune removes the elections that the journal has from this source, except
 // those that still exist.
 func (r *Recorder) Prune(ctx context.Context, existing map[Key]bool) error {
-	recorded, err := r.Recorded(ctx)
+	recorded, err := r.RecordedElections(ctx)
 	if err != nil {
 		return err
 	}
@@ -318,19 +323,19 @@ func (r *Recorder) activeElections() []Key {
 // interruption, and a later call closes it. Closing it with until equal to
 // since states that nothing was missed after all.
 func (r *Recorder) Interrupted(ctx context.Context, since, until time.Time) error {
-	for _, group := range r.groups() {
-		gap := &journal.Watch{Target: r.source, Gap: true, Since: since.UTC(), Until: until.UTC()}
-		if _, err := r.append(ctx, Key{Group: group}, time.Now(), gap); err != nil {
+	for _, group := range r.observedGroups() {
+		gap := &journal.Watch{Target: r.sourceName, Gap: true, Since: since.UTC(), Until: until.UTC()}
+		if _, err := r.appendEvents(ctx, Key{Group: group}, time.Now(), gap); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// groups returns the groups with elections or an open interruption of this
-// source, sorted.
-func (r *Recorder) groups() []string {
-	isOurs := func(i view.Interruption) bool { return i.Observer == r.source }
+// observedGroups returns the groups with elections or an open interruption of
+// this source, sorted.
+func (r *Recorder) observedGroups() []string {
+	isOurs := func(i view.Interruption) bool { return i.Observer == r.sourceName }
 	all := map[string]bool{}
 	r.journal.Read(func(v *view.View) {
 		for name, g := range v.Groups() {
@@ -342,20 +347,20 @@ func (r *Recorder) groups() []string {
 
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	for key, state := range r.states {
-		if _, isCompared := r.lockSessions[key]; isCompared || !state.foreign {
+	for key, state := range r.electionStates {
+		if _, isCompared := r.lockSessions[key]; isCompared || !state.hasOtherPublisher {
 			all[key.Group] = true
 		}
 	}
 	return slices.Sorted(maps.Keys(all))
 }
 
-// stateOf returns the state of an election in the journal. The view may lag
-// behind the recorder's own appends, so the cached state is preferred unless
-// the view has a newer term.
-func (r *Recorder) stateOf(ctx context.Context, key Key) (*electionState, error) {
+// loadElectionState returns the state of an election in the journal. The view
+// may lag behind the recorder's own appends, so the cached state is preferred
+// unless the view has a newer term.
+func (r *Recorder) loadElectionState(ctx context.Context, key Key) (*electionState, error) {
 	r.mu.Lock()
-	last := r.states[key]
+	last := r.electionStates[key]
 	r.mu.Unlock()
 
 	var inView electionState
@@ -366,65 +371,66 @@ func (r *Recorder) stateOf(ctx context.Context, key Key) (*electionState, error)
 		}
 		c := g.Components[key.Component]
 		inView = electionState{
-			epoch:    c.Epoch,
-			since:    c.LeaderlessSince,
-			imported: c.Epoch != 0 && !c.FromObserver(),
+			epoch:           c.Epoch,
+			lastChangeAt:    c.LeaderlessSince,
+			fromImportedLog: c.Epoch != 0 && !c.FromObserver(),
 		}
 		if c.Leader() != nil {
-			inView.advertised = c.Leader().Session
+			inView.advertisedSession = c.Leader().Session
 		}
 		if t := c.Term; t != nil {
 			inView.session = t.Session
 			inView.candidate = t.Candidate
-			inView.since = t.Since
+			inView.lastChangeAt = t.Since
 		}
 	})
 	if last != nil && inView.epoch <= last.epoch {
 		return last, nil
 	}
 
-	// Read the newest grant to find out whether the term is ours to continue.
+	// Read the newest grant to find out whether this source or a predecessor
+	// wrote it. The recorder must not end the terms of other publishers.
 	if inView.epoch != 0 {
-		publisher, err := r.journal.publisher(ctx, inView.epoch)
+		publisher, err := r.journal.recordPublisher(ctx, inView.epoch)
 		if err != nil {
 			return nil, err
 		}
-		name, isObserver := strings.CutPrefix(publisher, sourcePrefix)
-		isOurs := name == r.source || slices.Contains(r.earlier, name)
-		inView.foreign = !isObserver || !isOurs
-		inView.imported = inView.imported && !inView.foreign
-		if name == r.source {
-			inView.lockSession = sourceSession(inView.session)
+		name, isObserver := strings.CutPrefix(publisher, eventSourcePrefix)
+		isOurs := name == r.sourceName || slices.Contains(r.predecessorSources, name)
+		inView.hasOtherPublisher = !isObserver || !isOurs
+		inView.fromImportedLog = inView.fromImportedLog && !inView.hasOtherPublisher
+		if name == r.sourceName {
+			inView.lockSession = trimSessionSuffix(inView.session)
 		}
 	}
-	r.remember(key, &inView)
+	r.cacheState(key, &inView)
 	return &inView, nil
 }
 
-func (r *Recorder) remember(key Key, state *electionState) {
+func (r *Recorder) cacheState(key Key, state *electionState) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.states[key] = state
+	r.electionStates[key] = state
 }
 
-// adoptImportedTerm links an open term from an earlier source to the session of
-// the reported leader. The sources name sessions differently, so the term
-// counts as the same if the same candidate holds the lock and has not acquired
-// it again since.
+// adoptImportedTerm links an open term that was imported from another system's
+// log to the session of the reported leader. The sources name sessions
+// differently, so the term counts as the same if the same candidate holds the
+// lock and has not acquired it again since.
 func (s *electionState) adoptImportedTerm(e *Election) {
 	isUnlinked := s.session != "" && s.lockSession == ""
 	if !isUnlinked || e.Leader == nil || e.Since.IsZero() {
 		return
 	}
 
-	reacquired := e.Since.After(s.since.Add(maxClockSkew))
+	reacquired := e.Since.After(s.lastChangeAt.Add(maxClockSkew))
 	if e.Leader.Candidate == s.candidate && !reacquired {
 		s.lockSession = e.Leader.Session
 	}
 }
 
-// matches reports whether the journal already has the reported state.
-func (s *electionState) matches(e *Election) bool {
+// matchesReport reports whether the journal already has the reported state.
+func (s *electionState) matchesReport(e *Election) bool {
 	if e.Leader == nil {
 		return s.session == ""
 	}
@@ -448,14 +454,15 @@ const (
 	reasonUnobserved = "not observed; another holder has acquired the lock since"
 )
 
-// sourcePrefix is the beginning of the sources of all observers.
-const sourcePrefix = "observer/"
+// eventSourcePrefix begins the CloudEvents source of every event from an
+// observer.
+const eventSourcePrefix = "observer/"
 
-const minRetry, maxRetry = 50 * time.Millisecond, 5 * time.Second
+const minRetryDelay, maxRetryDelay = 50 * time.Millisecond, 5 * time.Second
 
-// append stores events about an election. It tries again until they are stored
-// or ctx ends.
-func (r *Recorder) append(
+// appendEvents stores events about an election. It tries again until they are
+// stored or ctx ends.
+func (r *Recorder) appendEvents(
 	ctx context.Context, key Key, at time.Time, data ...journal.Data,
 ) (acks []journal.Ack, err error) {
 	events := make([]journal.Event, len(data))
@@ -466,7 +473,7 @@ func (r *Recorder) append(
 		}
 		events[i] = journal.Event{
 			ID:        id.String(),
-			Source:    sourcePrefix + r.source,
+			Source:    eventSourcePrefix + r.sourceName,
 			Group:     key.Group,
 			Component: key.Component,
 			Time:      at.UTC(),
@@ -474,7 +481,7 @@ func (r *Recorder) append(
 		}
 	}
 
-	for range retry.Backoff(ctx, minRetry, maxRetry) {
+	for range retry.Backoff(ctx, minRetryDelay, maxRetryDelay) {
 		acks, err = r.journal.Log.Append(ctx, events...)
 		if err == nil || errors.Is(err, journal.ErrInvalid) {
 			return acks, err

@@ -249,10 +249,10 @@ func (o *observation) record(
 ) error {
 	last, known := o.leaders[election]
 	e := observer.Election{
-		Key:    o.key(election),
-		Leader: s.Leader,
-		Reason: s.Reason,
-		Ended:  last.journalSession,
+		Key:          o.key(election),
+		Leader:       s.Leader,
+		Reason:       s.Reason,
+		EndedSession: last.journalSession,
 
 		// After a restart, changes since the saved position are reported again.
 		// Let the recorder check each change that names a session.

@@ -20,8 +20,8 @@ const minWait, maxWait = 100 * time.Millisecond, 5 * time.Second
 // [observer.Source] for etcd, Consul, ZooKeeper and Patroni, which differ only
 // in how their keys are watched (Store) and interpreted (Layout).
 type Source struct {
-	Title   string   // name of the source in the journal
-	Imports []string // sources of imported terms that this one continues
+	Title              string   // name of the source in the journal
+	PredecessorSources []string // sources of imported terms that this one continues
 
 	// Group is the group of the elections. If it is empty, the group is the
 	// title or, with GroupPerElection, the first element of the election's
@@ -42,7 +42,7 @@ type Source struct {
 func (s *Source) Name() string { return s.Title }
 
 // Earlier implements [observer.Source].
-func (s *Source) Earlier() []string { return s.Imports }
+func (s *Source) Earlier() []string { return s.PredecessorSources }
 
 // arrival is a report with the time at which it arrived. Handling it may have
 // to wait for the journal, and that delay must not distort the recorded times.
@@ -113,7 +113,7 @@ func (s *Source) resume(ctx context.Context, recorder *observer.Recorder) (*obse
 			o.rescoped = last.Revision != ""
 		}
 		o.interrupted = !last.At.IsZero() // Resume has opened an interruption
-		o.inherited, err = recorder.Recorded(ctx)
+		o.inherited, err = recorder.RecordedElections(ctx)
 		return o, err
 	}
 	return nil, context.Cause(ctx)

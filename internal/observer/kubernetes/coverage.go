@@ -12,28 +12,29 @@ import (
 	"github.com/leadership-journal/journald/internal/observer"
 )
 
-// position is the state that the source saves in order to resume its watches
-// after a restart. It is stored as JSON in [observer.Position.Revision].
-type position struct {
+// resumePosition is the state that the source saves in order to resume its
+// watches after a restart. It is stored as JSON in
+// [observer.Position.Revision].
+type resumePosition struct {
 	// Revisions has the last revision of each query.
 	Revisions map[string]uint64 `json:"revisions"`
 
-	// Clusters has the namespace of each observed Flink cluster.
-	Clusters map[string]string `json:"clusters,omitempty"`
+	// FlinkNamespaces has the namespace of each observed Flink cluster.
+	FlinkNamespaces map[string]string `json:"clusters,omitempty"`
 
-	at time.Time // when the cluster was last observed; zero on the first start
+	lastObservedAt time.Time // when the cluster was last observed; zero on the first start
 }
 
 // loadPosition returns the saved position, and opens an interruption in the
 // journal for the time since then.
 func loadPosition(
 	ctx context.Context, recorder *observer.Recorder, logger *slog.Logger,
-) (p position, err error) {
+) (p resumePosition, err error) {
 	saved, err := recorder.Resume(ctx)
 	if err != nil {
 		return p, err
 	}
-	p.at = saved.At
+	p.lastObservedAt = saved.At
 	if saved.Revision == "" {
 		return p, nil
 	}
@@ -44,51 +45,53 @@ func loadPosition(
 	return p, nil
 }
 
-// coverage tells the journal when its picture of the cluster can't be trusted.
+// outageRecorder tells the journal when its picture of the cluster can't be
+// trusted.
 //
-// Each feed watches one kind of object, and can fail on its own. coverage
+// Each feed watches one kind of object, and can fail on its own. outageRecorder
 // merges their failures into one interruption, which begins with the earliest
 // failure and ends when all feeds work again and their changes are recorded. A
 // short failure after which the watch resumes is not recorded at all.
 //
 // It also saves the position, but only outside interruptions, so that a restart
 // never skips a change that the journal lacks.
-type coverage struct {
-	source   *Source
-	recorder *observer.Recorder
-	tracker  *tracker
-	feeds    []*feed
-	savedAt  time.Time
-	pruned   bool // elections deleted before this run were removed from the journal
+type outageRecorder struct {
+	source                 *Source
+	recorder               *observer.Recorder
+	lockTracker            *lockTracker
+	feeds                  []*watchFeed
+	positionSavedAt        time.Time
+	deletedElectionsPruned bool // elections deleted before this run were removed from the journal
 
 	mu            sync.Mutex
 	interruptedAt time.Time // start of the journal's open interruption, or zero
 }
 
-// allObserving reports whether all objects are being observed.
-func (c *coverage) allObserving() bool {
+// allWatchesWorking reports whether all objects are being observed.
+func (c *outageRecorder) allWatchesWorking() bool {
 	for _, f := range c.feeds {
-		if !f.contact.isObserving() {
+		if !f.watchHealth.isObserving() {
 			return false
 		}
 	}
 	return true
 }
 
-// markMissed opens an interruption at once, because a feed has lost changes.
-// The feed must call it before it reports the current state. Otherwise a new
-// leader would make it look certain that nobody led during the lost period.
-func (c *coverage) markMissed(ctx context.Context, f *feed) error {
+// markChangesMissed opens an interruption at once, because a feed has lost
+// changes. The feed must call it before it reports the current state. Otherwise
+// a new leader would make it look certain that nobody led during the lost
+// period.
+func (c *outageRecorder) markChangesMissed(ctx context.Context, f *watchFeed) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	f.contact.markMissed()
+	f.watchHealth.markChangesMissed()
 	return c.beginInterruption(ctx, 0)
 }
 
 // beginInterruption opens an interruption in the journal if a feed has been
 // down for at least minimum, and none is open yet. The caller must hold c.mu.
-func (c *coverage) beginInterruption(ctx context.Context, minimum time.Duration) error {
-	since, _ := c.interruption()
+func (c *outageRecorder) beginInterruption(ctx context.Context, minimum time.Duration) error {
+	since, _ := c.earliestInterruption()
 	if since.IsZero() || !c.interruptedAt.IsZero() || time.Since(since) < minimum {
 		return nil
 	}
@@ -98,34 +101,34 @@ func (c *coverage) beginInterruption(ctx context.Context, minimum time.Duration)
 
 // update records the start or the end of an interruption, and saves the position
 // if it is time.
-func (c *coverage) update(ctx context.Context) error {
+func (c *outageRecorder) update(ctx context.Context) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if !c.allObserving() {
-		return c.beginInterruption(ctx, c.source.reportAfter)
+	if !c.allWatchesWorking() {
+		return c.beginInterruption(ctx, c.source.outageReportDelay)
 	}
 
-	// Take the position first. If the queue is idle afterwards, every change up
-	// to that position is in the journal.
-	position := c.position()
-	if !c.tracker.queue.idle() {
+	// Note the revisions of the watches first. If the write queue is idle
+	// afterwards, every change up to these revisions is in the journal.
+	position := c.resumePosition()
+	if !c.lockTracker.queue.isIdle() {
 		return nil
 	}
 
-	if !c.pruned {
-		if err := c.recorder.Prune(ctx, c.tracker.keys()); err != nil {
+	if !c.deletedElectionsPruned {
+		if err := c.recorder.Prune(ctx, c.lockTracker.electionKeys()); err != nil {
 			return err
 		}
-		c.pruned = true
+		c.deletedElectionsPruned = true
 	}
 	if err := c.endInterruption(ctx); err != nil {
 		return err
 	}
 
-	if time.Since(c.savedAt) < c.source.saveInterval {
+	if time.Since(c.positionSavedAt) < c.source.positionSaveInterval {
 		return nil
 	}
-	if err := c.save(ctx, position); err != nil && ctx.Err() == nil {
+	if err := c.savePosition(ctx, position); err != nil && ctx.Err() == nil {
 		c.source.logger.WarnContext(ctx, "failed to save the position of an observer",
 			"observer", Name, "error", err)
 	}
@@ -134,10 +137,10 @@ func (c *coverage) update(ctx context.Context) error {
 
 // endInterruption closes the open interruption, if there is one. The caller
 // must hold c.mu.
-func (c *coverage) endInterruption(ctx context.Context) error {
-	_, missed := c.interruption()
+func (c *outageRecorder) endInterruption(ctx context.Context) error {
+	_, missed := c.earliestInterruption()
 	for _, f := range c.feeds {
-		f.contact.clearInterruption()
+		f.watchHealth.clearInterruption()
 	}
 
 	// If the watches have recovered all changes, no period remains unknown, and
@@ -152,15 +155,15 @@ func (c *coverage) endInterruption(ctx context.Context) error {
 	c.source.logger.InfoContext(ctx, "elections are observed again",
 		"since", since, "changesMissed", missed)
 	c.interruptedAt = time.Time{}
-	c.savedAt = time.Time{} // save the position right away
+	c.positionSavedAt = time.Time{} // save the position right away
 	return c.recorder.Interrupted(ctx, since, until)
 }
 
-// interruption returns the earliest time at which a feed was interrupted, or
-// zero, and whether any feed has lost changes.
-func (c *coverage) interruption() (since time.Time, missed bool) {
+// earliestInterruption returns the earliest time at which a feed was
+// interrupted, or zero, and whether any feed has lost changes.
+func (c *outageRecorder) earliestInterruption() (since time.Time, missed bool) {
 	for _, f := range c.feeds {
-		lostAt, feedMissed := f.contact.interruption()
+		lostAt, feedMissed := f.watchHealth.interruption()
 		missed = missed || feedMissed
 		if since.IsZero() || (!lostAt.IsZero() && lostAt.Before(since)) {
 			since = lostAt
@@ -169,22 +172,27 @@ func (c *coverage) interruption() (since time.Time, missed bool) {
 	return since, missed
 }
 
-func (c *coverage) save(ctx context.Context, p position) error {
+func (c *outageRecorder) savePosition(ctx context.Context, p resumePosition) error {
 	text, err := json.Marshal(p, json.Deterministic(true))
 	if err != nil {
 		return fmt.Errorf("encode a position: %w", err)
 	}
-	c.savedAt = time.Now()
-	return c.recorder.SavePosition(ctx, observer.Position{Revision: string(text), At: c.savedAt.UTC()})
+	c.positionSavedAt = time.Now()
+	return c.recorder.SavePosition(ctx,
+		observer.Position{Revision: string(text), At: c.positionSavedAt.UTC()})
 }
 
-// position returns the position up to which changes have reached the tracker.
-func (c *coverage) position() position {
-	p := position{Revisions: map[string]uint64{}, Clusters: c.tracker.clusterNamespaces()}
+// resumePosition returns the position up to which changes have reached the
+// tracker.
+func (c *outageRecorder) resumePosition() resumePosition {
+	p := resumePosition{
+		Revisions:       map[string]uint64{},
+		FlinkNamespaces: c.lockTracker.copyFlinkNamespaces(),
+	}
 	for _, f := range c.feeds {
-		f.contact.mu.Lock()
-		p.Revisions[f.query.name()] = f.contact.revision
-		f.contact.mu.Unlock()
+		f.watchHealth.mu.Lock()
+		p.Revisions[f.query.name()] = f.watchHealth.revision
+		f.watchHealth.mu.Unlock()
 	}
 	return p
 }

@@ -14,9 +14,9 @@
 //
 // The parts are connected as follows:
 //
-//	feed (one for each watch) -> tracker -> queue -> observer.Recorder
+//	watchFeed (one for each watch) -> lockTracker -> queue -> observer.Recorder
 //
 // A feed lists and watches objects. The tracker derives changes of leaders from
-// them, and the queue records these in the background. Alongside, coverage
-// records the periods in which a feed was not working.
+// them, and the queue records these in the background. Alongside,
+// outageRecorder records the periods in which a feed was not working.
 package kubernetes

@@ -13,9 +13,9 @@ import (
 // Kubernetes sends no event when a lock expires: the object just keeps naming
 // its last holder. A missing renewal may also mean that the watch is lagging,
 // so each overdue lock is read from the API server before it is reported.
-func (t *tracker) reportExpired(ctx context.Context) {
+func (t *lockTracker) reportExpired(ctx context.Context) {
 	for l, revision := range t.overdueLocks() {
-		o, err := t.source.read(ctx, l)
+		o, err := t.source.readLockObject(ctx, l)
 		if err != nil {
 			if !apierrors.IsNotFound(err) { // the watch will report the deletion
 				t.source.logger.DebugContext(ctx, "reading a lock failed",
@@ -30,7 +30,7 @@ func (t *tracker) reportExpired(ctx context.Context) {
 		t.mu.Lock()
 		unchanged := revisionOf(o) == revision && l.revision == revision && t.locks[l.id] == l
 		if unchanged {
-			t.expire(l, live)
+			t.expire(l, liveEvent)
 		}
 		t.mu.Unlock()
 	}
@@ -38,7 +38,7 @@ func (t *tracker) reportExpired(ctx context.Context) {
 
 // overdueLocks returns the locks for which no renewal has arrived within their
 // duration although their watch is working, each with its revision.
-func (t *tracker) overdueLocks() map[*lock]uint64 {
+func (t *lockTracker) overdueLocks() map[*lock]uint64 {
 	now := time.Now()
 	overdue := map[*lock]uint64{}
 
@@ -46,7 +46,8 @@ func (t *tracker) overdueLocks() map[*lock]uint64 {
 	defer t.mu.Unlock()
 	for _, l := range t.locks {
 		canExpire := !l.expiresAt().IsZero()
-		if canExpire && now.Sub(l.seenAt) > l.record.Duration && l.feed.contact.isObserving() {
+		if canExpire && now.Sub(l.renewalArrivedAt) > l.record.Duration &&
+			l.feed.watchHealth.isObserving() {
 			overdue[l] = l.revision
 		}
 	}
@@ -55,11 +56,11 @@ func (t *tracker) overdueLocks() map[*lock]uint64 {
 
 // expire reports that a lock was not renewed for its duration. The caller must
 // hold t.mu.
-func (t *tracker) expire(l *lock, how mode) {
+func (t *lockTracker) expire(l *lock, how deliveryMode) {
 	end := l.expiresAt()
 	l.lapsed = true
 	l.maybeExpired = false
-	t.report(l, change{at: end, reason: reasonExpired, how: how})
+	t.reportLeaderChanges(l, holderChange{at: end, reason: reasonExpired, deliveryMode: how})
 }
 
 // expireBeforeInterruption reports the locks that expired shortly before the
@@ -68,13 +69,13 @@ func (t *tracker) expire(l *lock, how mode) {
 //
 // Much older expiries are skipped. They are in the journal already, or only
 // appear to be expiries because the holder's clock is slow.
-func (t *tracker) expireBeforeInterruption(f *feed) {
-	lostAt, _ := f.contact.interruption()
+func (t *lockTracker) expireBeforeInterruption(f *watchFeed) {
+	lostAt, _ := f.watchHealth.interruption()
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	for _, l := range t.locks {
 		if l.feed == f && l.hasExpired(lostAt) && !l.hasExpired(lostAt.Add(-maxExpiryDelay)) {
-			t.expire(l, replayed)
+			t.expire(l, replayedEvent)
 		}
 	}
 }

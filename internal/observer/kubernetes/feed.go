@@ -19,75 +19,77 @@ import (
 )
 
 const (
-	minRetry, maxRetry = 200 * time.Millisecond, 5 * time.Second
+	minRetryDelay, maxRetryDelay = 200 * time.Millisecond, 5 * time.Second
 
-	// logInterval is the interval of the messages about a watch that fails
-	// again and again.
-	logInterval = time.Minute
+	// failureLogInterval is the interval of the messages about a watch that
+	// fails again and again.
+	failureLogInterval = time.Minute
 
-	// resumedLate is the length of an interruption after which the events that
-	// it delayed are dated by their objects, not by their arrival.
-	resumedLate = time.Second
+	// lateEventThreshold is the length of an interruption after which the
+	// events that it delayed are dated by their objects, not by their arrival.
+	lateEventThreshold = time.Second
 )
 
-var errEndedAtOnce = errors.New("the API server ended the watch at once")
+var errWatchEndedAtOnce = errors.New("the API server ended the watch at once")
 
-// feed lists and watches the objects of one query, and passes each version to
-// the tracker, which derives the leaders.
+// watchFeed lists and watches the objects of one query, and passes each version
+// to the tracker, which derives the leaders.
 //
 // Unlike an informer of client-go, it needs every intermediate version, since
 // each may be a term of leadership. So it resumes at its last revision even
 // after a restart of journald, and tells the tracker how each event arrived:
 //
-//	revision <= replayUntil  replayed: may be in the journal already
-//	revision <= lateUntil    late: delayed by a lost connection
-//	otherwise                live
+//	revision <= revisionAtRestart    replayed: may be in the journal already
+//	revision <= revisionAtReconnect  late: delayed by a lost connection
+//	otherwise                        live
 //
 // If the API server has discarded that revision, the feed lists the current
 // objects, and the time in between is recorded as not observed.
 //
-// Only the goroutine of run changes the fields, except for contact.
-type feed struct {
-	source   *Source
-	query    query
-	tracker  *tracker
-	coverage *coverage
-	contact  contact
+// Only the goroutine of run changes the fields, except for watchHealth.
+type watchFeed struct {
+	source         *Source
+	query          query
+	lockTracker    *lockTracker
+	outageRecorder *outageRecorder
+	watchHealth    watchHealth
 
-	revision    uint64 // where the next watch starts; 0 forces a new list
-	loaded      bool   // the tracker has received a list
-	justListed  bool   // no watch has followed the last list yet
-	lateUntil   uint64 // the server's revision when the feed reconnected
-	replayUntil uint64 // the server's revision when journald restarted
+	revision             uint64 // where the next watch starts; 0 forces a new list
+	hasInitialList       bool   // the tracker has received a list
+	listedSinceLastWatch bool   // no watch has followed the last list yet
+	revisionAtReconnect  uint64 // the server's revision when the feed reconnected
+	revisionAtRestart    uint64 // the server's revision when journald restarted
 
 	// backlog holds the objects that changed while journald was down, until the
 	// watch has delivered these changes. The value is the revision to wait for,
-	// or awaitDeletion.
+	// or deletedObjectRevision.
 	backlog map[objectID]uint64
 
-	// newestWrite is the time of the last list, or the newest plausible time
-	// in a lock since. Events arrive in order, so later ones are not older.
-	newestWrite time.Time
+	// newestLockWriteAt is the time of the last list, or the newest plausible
+	// time in a lock since. Events arrive in order, so later ones are not
+	// older.
+	newestLockWriteAt time.Time
 
-	loggedAt time.Time // when a failure was last logged
+	failureLoggedAt time.Time // when a failure was last logged
 }
 
-// awaitDeletion marks an object in feed.backlog that no longer exists.
-const awaitDeletion = 0
+// deletedObjectRevision marks an object in watchFeed.backlog that no longer
+// exists.
+const deletedObjectRevision = 0
 
-// currentRevision makes feed.list return the newest state.
+// currentRevision makes watchFeed.list return the newest state.
 const currentRevision = 0
 
 // run reads and watches the objects until ctx ends.
-func (f *feed) run(ctx context.Context) {
+func (f *watchFeed) run(ctx context.Context) {
 	for ctx.Err() == nil {
-		for wait := range retry.Backoff(ctx, minRetry, maxRetry) {
-			err := f.follow(ctx)
+		for wait := range retry.Backoff(ctx, minRetryDelay, maxRetryDelay) {
+			err := f.listAndWatch(ctx)
 			if ctx.Err() != nil {
 				return
 			}
 			f.logFailure(ctx, err, wait)
-			wasStable := f.contact.watchFailed(err, f.source.timeouts)
+			wasStable := f.watchHealth.watchFailed(err, f.source.timeouts)
 			if wasStable {
 				break // reset the backoff
 			}
@@ -95,11 +97,11 @@ func (f *feed) run(ctx context.Context) {
 	}
 }
 
-func (f *feed) logFailure(ctx context.Context, err error, wait time.Duration) {
-	if time.Since(f.loggedAt) < logInterval {
+func (f *watchFeed) logFailure(ctx context.Context, err error, wait time.Duration) {
+	if time.Since(f.failureLoggedAt) < failureLogInterval {
 		return
 	}
-	f.loggedAt = time.Now()
+	f.failureLoggedAt = time.Now()
 
 	if apierrors.IsForbidden(err) || apierrors.IsUnauthorized(err) {
 		f.source.logger.ErrorContext(ctx,
@@ -111,12 +113,12 @@ func (f *feed) logFailure(ctx context.Context, err error, wait time.Duration) {
 		"objects", f.query.String(), "error", err, "retryIn", wait)
 }
 
-// follow loads the objects if necessary, and then follows their changes. It
-// returns the first error.
-func (f *feed) follow(ctx context.Context) error {
+// listAndWatch loads the objects if necessary, and then follows their changes.
+// It returns the first error.
+func (f *watchFeed) listAndWatch(ctx context.Context) error {
 	for {
 		needsList := f.revision == 0
-		if err := f.load(ctx); err != nil {
+		if err := f.loadObjects(ctx); err != nil {
 			return err
 		}
 
@@ -127,7 +129,7 @@ func (f *feed) follow(ctx context.Context) error {
 			f.source.logger.DebugContext(ctx, "the API server does not have the last changes any more",
 				"objects", f.query.String())
 			f.revision = 0
-			if needsList && time.Since(start) < acceptedAfter {
+			if needsList && time.Since(start) < minStableWatchAge {
 				return err // even a new list was too old, so back off
 			}
 		case err != nil:
@@ -142,11 +144,11 @@ func isRevisionGone(err error) bool {
 	return apierrors.IsResourceExpired(err) || apierrors.IsGone(err)
 }
 
-// load reads the objects. After a restart it reads them as they were at the last
-// revision, so that the changes since then can follow. If the API server doesn't
-// have that revision any more, it reads the present ones.
-func (f *feed) load(ctx context.Context) error {
-	if f.loaded && f.revision != 0 {
+// loadObjects reads the objects. After a restart it reads them as they were at
+// the last revision, so that the changes since then can follow. If the API
+// server doesn't have that revision any more, it reads the present ones.
+func (f *watchFeed) loadObjects(ctx context.Context) error {
+	if f.hasInitialList && f.revision != 0 {
 		return nil
 	}
 	if f.revision != 0 {
@@ -163,17 +165,17 @@ func (f *feed) load(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if err := f.coverage.markMissed(ctx, f); err != nil {
+	if err := f.outageRecorder.markChangesMissed(ctx, f); err != nil {
 		return err
 	}
-	f.tracker.load(f, objects, listed)
-	f.contact.listReceived(revision)
+	f.lockTracker.loadObjects(f, objects, currentList)
+	f.watchHealth.listReceived(revision)
 
-	f.loaded = true
-	f.justListed = true
+	f.hasInitialList = true
+	f.listedSinceLastWatch = true
 	f.revision = revision
-	f.lateUntil = 0
-	f.replayUntil = 0
+	f.revisionAtReconnect = 0
+	f.revisionAtRestart = 0
 	f.setBacklog(nil)
 	return nil
 }
@@ -181,7 +183,7 @@ func (f *feed) load(ctx context.Context) error {
 // resume loads the objects as they were at the saved revision. A watch does not
 // signal when it has caught up, so resume also lists the current objects. The
 // difference between the two lists is the backlog to wait for.
-func (f *feed) resume(ctx context.Context) error {
+func (f *watchFeed) resume(ctx context.Context) error {
 	before, _, err := f.list(ctx, f.revision)
 	if err != nil {
 		return err
@@ -193,42 +195,43 @@ func (f *feed) resume(ctx context.Context) error {
 
 	backlog := map[objectID]uint64{}
 	for i := range before {
-		backlog[f.id(&before[i])] = awaitDeletion
+		backlog[f.objectID(&before[i])] = deletedObjectRevision
 	}
 	for i := range current {
-		backlog[f.id(&current[i])] = revisionOf(&current[i])
+		backlog[f.objectID(&current[i])] = revisionOf(&current[i])
 	}
 	for i := range before {
-		if id := f.id(&before[i]); backlog[id] == revisionOf(&before[i]) {
+		if id := f.objectID(&before[i]); backlog[id] == revisionOf(&before[i]) {
 			delete(backlog, id)
 		}
 	}
 
-	f.tracker.load(f, before, resumed)
-	f.contact.listReceived(f.revision)
-	f.loaded = true
-	f.lateUntil = newest
-	f.replayUntil = newest
+	f.lockTracker.loadObjects(f, before, savedRevisionList)
+	f.watchHealth.listReceived(f.revision)
+	f.hasInitialList = true
+	f.revisionAtReconnect = newest
+	f.revisionAtRestart = newest
 	f.setBacklog(backlog)
 	return nil
 }
 
-// setBacklog sets the changes to wait for. If there are none, the tracker is up
-// to date, and the journal is reconciled with it.
-func (f *feed) setBacklog(backlog map[objectID]uint64) {
+// setBacklog sets the changes from journald's downtime that the watch has yet
+// to deliver. If there are none, the tracker is up to date, and the journal is
+// reconciled with it.
+func (f *watchFeed) setBacklog(backlog map[objectID]uint64) {
 	f.backlog = backlog
-	f.contact.setCaughtUp(len(backlog) == 0)
+	f.watchHealth.setCaughtUp(len(backlog) == 0)
 	if len(backlog) == 0 {
-		f.tracker.reconcile(f)
+		f.lockTracker.reconcile(f)
 	}
 }
 
-// advanceBacklog removes an object from the backlog if this event is the one
-// that it was waiting for.
-func (f *feed) advanceBacklog(id objectID, revision uint64, deleted bool) {
+// advanceBacklog removes an object from the backlog of changes made during
+// journald's downtime, if this event brings the object up to date.
+func (f *watchFeed) advanceBacklog(id objectID, revision uint64, deleted bool) {
 	wanted, waiting := f.backlog[id]
 	arrived := revision >= wanted
-	if wanted == awaitDeletion {
+	if wanted == deletedObjectRevision {
 		arrived = deleted
 	}
 	if !waiting || !arrived {
@@ -241,23 +244,25 @@ func (f *feed) advanceBacklog(id objectID, revision uint64, deleted bool) {
 	}
 }
 
-// request returns a request for the objects of the query.
-func (f *feed) request() *rest.Request {
+// newRequest returns a request for the objects of the query.
+func (f *watchFeed) newRequest() *rest.Request {
 	q := &f.query
-	request := f.source.clients[q.group].Get().
+	request := f.source.clients[q.apiGroup].Get().
 		Namespace(q.namespace).Resource(q.resource).MaxRetries(0).
-		Param("labelSelector", q.labels)
-	if q.fields != "" {
-		request.Param("fieldSelector", q.fields)
+		Param("labelSelector", q.labelSelector)
+	if q.fieldSelector != "" {
+		request.Param("fieldSelector", q.fieldSelector)
 	}
 	return request
 }
 
 // list returns the objects at a revision, reading them page by page.
-func (f *feed) list(ctx context.Context, at uint64) (all []kubewire.Object, revision uint64, err error) {
+func (f *watchFeed) list(
+	ctx context.Context, at uint64,
+) (all []kubewire.Object, revision uint64, err error) {
 	continueToken := ""
 	for {
-		request := f.request().Param("limit", strconv.Itoa(f.query.pageSize))
+		request := f.newRequest().Param("limit", strconv.Itoa(f.query.pageSize))
 		switch {
 		case continueToken != "":
 			request.Param("continue", continueToken)
@@ -265,10 +270,10 @@ func (f *feed) list(ctx context.Context, at uint64) (all []kubewire.Object, revi
 			request.Param("resourceVersion", strconv.FormatUint(at, 10)).
 				Param("resourceVersionMatch", "Exact")
 		}
-		request.SetHeader("Accept", f.query.accept(forList))
+		request.SetHeader("Accept", f.query.acceptHeader(listRequest))
 
 		var page kubewire.List
-		if err := f.source.get(ctx, request, &page); err != nil {
+		if err := f.source.getJSON(ctx, request, &page); err != nil {
 			return nil, 0, fmt.Errorf("list %s: %w", &f.query, err)
 		}
 		if revision, err = strconv.ParseUint(page.Metadata.ResourceVersion, 10, 64); err != nil {
@@ -282,10 +287,10 @@ func (f *feed) list(ctx context.Context, at uint64) (all []kubewire.Object, revi
 	}
 }
 
-// get sends a request and decodes the response.
-func (s *Source) get(ctx context.Context, request *rest.Request, into any) error {
-	s.requests.Add()
-	defer s.requests.Done()
+// getJSON sends a request and decodes the response.
+func (s *Source) getJSON(ctx context.Context, request *rest.Request, into any) error {
+	s.pendingRequests.Add()
+	defer s.pendingRequests.Done()
 	ctx, cancel := context.WithTimeout(klog.NewContext(ctx, s.clientLog), s.timeouts.Response)
 	defer cancel()
 
@@ -304,10 +309,10 @@ func (s *Source) get(ctx context.Context, request *rest.Request, into any) error
 }
 
 // newestRevision returns the present revision of the API server.
-func (f *feed) newestRevision(ctx context.Context) (uint64, error) {
+func (f *watchFeed) newestRevision(ctx context.Context) (uint64, error) {
 	var page kubewire.List
-	request := f.request().Param("limit", "1").SetHeader("Accept", f.query.accept(forList))
-	if err := f.source.get(ctx, request, &page); err != nil {
+	request := f.newRequest().Param("limit", "1").SetHeader("Accept", f.query.acceptHeader(listRequest))
+	if err := f.source.getJSON(ctx, request, &page); err != nil {
 		return 0, fmt.Errorf("list %s: %w", &f.query, err)
 	}
 	return strconv.ParseUint(page.Metadata.ResourceVersion, 10, 64)
@@ -315,15 +320,16 @@ func (f *feed) newestRevision(ctx context.Context) (uint64, error) {
 
 // watch follows the changes since the last revision. It returns nil when the API
 // server ends the watch normally.
-func (f *feed) watch(ctx context.Context) error {
+func (f *watchFeed) watch(ctx context.Context) error {
 	// After an interruption, everything up to the server's current revision
 	// will arrive late.
-	if !f.justListed && f.revision >= f.lateUntil && f.contact.lostFor() > resumedLate {
+	if !f.listedSinceLastWatch && f.revision >= f.revisionAtReconnect &&
+		f.watchHealth.interruptionDuration() > lateEventThreshold {
 		newest, err := f.newestRevision(ctx)
 		if err != nil {
 			return err
 		}
-		f.lateUntil = newest
+		f.revisionAtReconnect = newest
 	}
 
 	body, err := f.openWatch(ctx)
@@ -331,22 +337,22 @@ func (f *feed) watch(ctx context.Context) error {
 		return fmt.Errorf("watch %s: %w", &f.query, err)
 	}
 	defer body.Close()
-	f.justListed = false
+	f.listedSinceLastWatch = false
 	openedAt := time.Now()
-	f.contact.watchOpened(openedAt)
+	f.watchHealth.watchOpened(openedAt)
 
-	decoder := kubewire.NewDecoder(f.query.wire, body, &f.source.buffers)
+	decoder := kubewire.NewDecoder(f.query.responseKind, body, &f.source.decodeBuffers)
 	for {
 		var e kubewire.Event
 		err := decoder.Next(&e)
-		if errors.Is(err, io.EOF) && time.Since(openedAt) < resumedLate {
-			err = errEndedAtOnce
+		if errors.Is(err, io.EOF) && time.Since(openedAt) < lateEventThreshold {
+			err = errWatchEndedAtOnce
 		}
 		if errors.Is(err, io.EOF) {
 			return nil
 		}
 		if err == nil {
-			err = f.handle(&e)
+			err = f.handleEvent(&e)
 		}
 		if err != nil {
 			return fmt.Errorf("watch %s: %w", &f.query, err)
@@ -354,15 +360,15 @@ func (f *feed) watch(ctx context.Context) error {
 	}
 }
 
-func (f *feed) openWatch(ctx context.Context) (io.ReadCloser, error) {
-	f.source.requests.Add()
-	defer f.source.requests.Done()
-	request := f.request().SetHeader("Accept", f.query.accept(forWatch))
+func (f *watchFeed) openWatch(ctx context.Context) (io.ReadCloser, error) {
+	f.source.pendingRequests.Add()
+	defer f.source.pendingRequests.Done()
+	request := f.newRequest().SetHeader("Accept", f.query.acceptHeader(watchRequest))
 	return f.source.timeouts.OpenWatch(klog.NewContext(ctx, f.source.clientLog), request, f.revision)
 }
 
-// handle passes an event on to the tracker.
-func (f *feed) handle(e *kubewire.Event) error {
+// handleEvent passes an event on to the tracker.
+func (f *watchFeed) handleEvent(e *kubewire.Event) error {
 	if e.Type == string(watch.Error) {
 		return e.Object.Err()
 	}
@@ -371,23 +377,23 @@ func (f *feed) handle(e *kubewire.Event) error {
 		return fmt.Errorf("the resourceVersion %q is not a number", e.Object.Metadata.ResourceVersion)
 	}
 
-	how := live
+	how := liveEvent
 	switch {
-	case revision <= f.replayUntil:
-		how = replayed
-	case revision <= f.lateUntil:
-		how = late
+	case revision <= f.revisionAtRestart:
+		how = replayedEvent
+	case revision <= f.revisionAtReconnect:
+		how = delayedEvent
 	}
 	switch watch.EventType(e.Type) {
 	case watch.Added, watch.Modified:
-		f.tracker.update(f, &e.Object, how)
+		f.lockTracker.handleUpdate(f, &e.Object, how)
 	case watch.Deleted:
-		f.tracker.delete(f, &e.Object, how)
+		f.lockTracker.handleDeletion(f, &e.Object, how)
 	}
 
 	f.revision = revision
-	f.contact.eventReceived(revision)
-	f.advanceBacklog(f.id(&e.Object), revision, e.Type == string(watch.Deleted))
+	f.watchHealth.eventReceived(revision)
+	f.advanceBacklog(f.objectID(&e.Object), revision, e.Type == string(watch.Deleted))
 	return nil
 }
 
@@ -400,13 +406,13 @@ func revisionOf(o *kubewire.Object) uint64 {
 	return revision
 }
 
-// read reads the present state of a lock.
-func (s *Source) read(ctx context.Context, l *lock) (*kubewire.Object, error) {
+// readLockObject reads the present state of a lock.
+func (s *Source) readLockObject(ctx context.Context, l *lock) (*kubewire.Object, error) {
 	q := &l.feed.query
 	o := &kubewire.Object{}
-	request := s.clients[q.group].Get().
+	request := s.clients[q.apiGroup].Get().
 		Namespace(l.id.namespace).Resource(q.resource).Name(l.id.name).MaxRetries(0)
-	if err := s.get(ctx, request.SetHeader("Accept", q.accept(forObject)), o); err != nil {
+	if err := s.getJSON(ctx, request.SetHeader("Accept", q.acceptHeader(getRequest)), o); err != nil {
 		return nil, err
 	}
 	return o, nil

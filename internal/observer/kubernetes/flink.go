@@ -18,16 +18,16 @@ const (
 	flinkObjectSuffix = "-cluster-config-map"
 )
 
-// claimCluster checks whether o is the ConfigMap of a Flink cluster and, if so,
-// reserves the cluster's name for the namespace of l. It reports whether the
-// lock may be tracked.
+// reserveFlinkClusterName checks whether o is the ConfigMap of a Flink cluster
+// and, if so, reserves the cluster's name for the namespace of l. It reports
+// whether the lock may be tracked.
 //
 // The journal names a Flink cluster by its cluster id alone, which is unique
 // only within a namespace. The leaders of two clusters with the same id would
 // be mixed up, so the first one wins, and the other is logged once and ignored.
 //
 // The caller must hold t.mu.
-func (t *tracker) claimCluster(l *lock, o *kubewire.Object) bool {
+func (t *lockTracker) reserveFlinkClusterName(l *lock, o *kubewire.Object) bool {
 	name := o.Metadata.Labels[flinkClusterLabel]
 	isFlink := o.Metadata.Labels[flinkTypeLabel] == flinkType &&
 		strings.HasSuffix(l.id.name, flinkObjectSuffix)
@@ -35,9 +35,9 @@ func (t *tracker) claimCluster(l *lock, o *kubewire.Object) bool {
 		return true // an ordinary lock
 	}
 
-	if namespace, taken := t.clusters[name]; taken && namespace != l.id.namespace {
-		if !t.duplicates[l.id] {
-			t.duplicates[l.id] = true
+	if namespace, taken := t.flinkNamespaces[name]; taken && namespace != l.id.namespace {
+		if !t.duplicateFlinkClusters[l.id] {
+			t.duplicateFlinkClusters[l.id] = true
 			t.source.logger.ErrorContext(context.WithoutCancel(t.queue.ctx),
 				"a Flink cluster is not observed, because another one has the same name; give them different values of kubernetes.cluster-id",
 				"cluster", name, "namespace", l.id.namespace, "observedNamespace", namespace)
@@ -45,35 +45,35 @@ func (t *tracker) claimCluster(l *lock, o *kubewire.Object) bool {
 		return false
 	}
 
-	t.clusters[name] = l.id.namespace
-	l.cluster = name
-	l.imported = t.imported[observer.Key{Group: l.id.namespace, Component: l.component()}]
+	t.flinkNamespaces[name] = l.id.namespace
+	l.flinkCluster = name
+	l.keepsAuditLogNames = t.locksFromAuditLog[observer.Key{Group: l.id.namespace, Component: l.component()}]
 	return true
 }
 
-// hasCluster reports whether a lock of this Flink cluster is known. The caller
-// must hold t.mu.
-func (t *tracker) hasCluster(name string) bool {
+// hasFlinkCluster reports whether a lock of this Flink cluster is known. The
+// caller must hold t.mu.
+func (t *lockTracker) hasFlinkCluster(name string) bool {
 	for _, l := range t.locks {
-		if l.cluster == name {
+		if l.flinkCluster == name {
 			return true
 		}
 	}
 	return false
 }
 
-// clusterNamespaces returns the namespace of each Flink cluster.
-func (t *tracker) clusterNamespaces() map[string]string {
+// copyFlinkNamespaces returns the namespace of each Flink cluster.
+func (t *lockTracker) copyFlinkNamespaces() map[string]string {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	return maps.Clone(t.clusters)
+	return maps.Clone(t.flinkNamespaces)
 }
 
-// importedClusters returns the locks of the Flink clusters that were imported
-// from an audit log. An import names their elections
+// flinkLocksFromAuditLog returns the locks of the Flink clusters that were
+// imported from an audit log. An import names their elections
 // <namespace>/configmaps/<name>/<component>, and the observer keeps these names
 // so that their history continues.
-func importedClusters(recorded []observer.Key) map[observer.Key]bool {
+func flinkLocksFromAuditLog(recorded []observer.Key) map[observer.Key]bool {
 	locks := map[observer.Key]bool{}
 	for _, key := range recorded {
 		if lock := path.Dir(key.Component); strings.HasSuffix(lock, flinkObjectSuffix) {

@@ -25,33 +25,33 @@ type objectID struct{ resource, namespace, name string }
 // ConfigMap for each component, such as the dispatcher, and each entry counts
 // as an election of its own.
 //
-// The mutable fields are guarded by tracker.mu.
+// The mutable fields are guarded by lockTracker.mu.
 type lock struct {
 	id       objectID
-	feed     *feed // the watch that delivers the object
+	feed     *watchFeed // the watch that delivers the object
 	revision uint64
 	record   lockrecord.Record // holder, duration and times, as the elector wrote them
 
-	seenAt    time.Time // when the last renewal arrived, by the local clock
-	renewedAt time.Time // best estimate of when it was written, see writtenAt
-	lapsed    bool      // the lock was not renewed for its duration
+	renewalArrivedAt time.Time // when the last renewal arrived, by the local clock
+	renewedAt        time.Time // best estimate of when it was written, see writtenAt
+	lapsed           bool      // the lock was not renewed for its duration
 
 	// maybeExpired is set if the lock looked expired when it was loaded. Its holder
 	// may be dead, or may just have a slow clock. Nothing is reported until a
 	// renewal arrives, or a whole duration passes without one.
 	maybeExpired bool
 
-	cluster  string           // name of the Flink cluster; empty for an ordinary lock
-	imported bool             // the cluster keeps the names that it has from an audit log
-	entries  map[string]entry // leaders of the Flink cluster, by component
+	flinkCluster       string                // name of the Flink cluster; empty for an ordinary lock
+	keepsAuditLogNames bool                  // the cluster keeps the names that it has from an audit log
+	flinkEntries       map[string]flinkEntry // leaders of the Flink cluster, by component
 
-	// reported holds the session that was last reported for each election, or
-	// "" if it was reported without a leader.
-	reported map[observer.Key]string
+	// reportedSessions holds the session that was last reported for each
+	// election, or "" if it was reported without a leader.
+	reportedSessions map[observer.Key]string
 }
 
-// entry is the leader that a Flink cluster shows for a component.
-type entry struct {
+// flinkEntry is the leader that a Flink cluster shows for a component.
+type flinkEntry struct {
 	value  string // "<session>,<address>", or empty if the entry was removed
 	holder string // holder of the lock when the entry was written
 }
@@ -64,33 +64,34 @@ func isSameTerm(a, b *lockrecord.Record) bool {
 	return a.Holder == b.Holder && a.Acquired == b.Acquired && a.Transitions == b.Transitions
 }
 
-// updateEntries updates l.entries from the data of Flink's ConfigMap.
-func (l *lock) updateEntries(o *kubewire.Object) {
+// updateFlinkEntries updates the leaders of a Flink cluster from the data of
+// Flink's ConfigMap.
+func (l *lock) updateFlinkEntries(o *kubewire.Object) {
 	data := map[string]string{}
 	if len(o.Data) > 0 && json.Unmarshal(o.Data, &data, kubewire.FromAPIServer()) != nil {
 		return
 	}
-	if l.entries == nil {
-		l.entries = map[string]entry{}
+	if l.flinkEntries == nil {
+		l.flinkEntries = map[string]flinkEntry{}
 	}
 
 	// If the entry of a temporary component, such as a job, disappears, its
 	// election is over. Any other component remains, without a leader.
-	for component, e := range l.entries {
+	for component, e := range l.flinkEntries {
 		if data[lockrecord.FlinkPrefix+component] != "" {
 			continue
 		}
 		if policy.IsTemporary(component) {
-			delete(l.entries, component)
+			delete(l.flinkEntries, component)
 		} else {
-			l.entries[component] = entry{holder: e.holder}
+			l.flinkEntries[component] = flinkEntry{holder: e.holder}
 		}
 	}
 
 	for key, value := range data {
 		component, ok := strings.CutPrefix(key, lockrecord.FlinkPrefix)
-		if ok && component != "" && l.entries[component].value != value {
-			l.entries[component] = entry{value: value, holder: l.record.Holder}
+		if ok && component != "" && l.flinkEntries[component].value != value {
+			l.flinkEntries[component] = flinkEntry{value: value, holder: l.record.Holder}
 		}
 	}
 }
@@ -106,14 +107,14 @@ func (l *lock) leaders() map[observer.Key]*journal.LeaderInfo {
 	if !l.isHeld() {
 		holder = nil
 	}
-	if l.cluster == "" {
+	if l.flinkCluster == "" {
 		all[observer.Key{Group: l.id.namespace, Component: l.component()}] = holder
 		return all
 	}
 
-	for component, e := range l.entries {
-		key := observer.Key{Group: l.cluster, Component: validname.Shorten(component, "-")}
-		if l.imported {
+	for component, e := range l.flinkEntries {
+		key := observer.Key{Group: l.flinkCluster, Component: validname.Shorten(component, "-")}
+		if l.keepsAuditLogNames {
 			key = observer.Key{
 				Group:     l.id.namespace,
 				Component: validname.Shorten(l.component()+"/"+component, "-"),

@@ -31,8 +31,9 @@ func (l *lock) hasExpired(at time.Time) bool {
 	return !expires.IsZero() && expires.Before(at)
 }
 
-// hadLapsed reports whether the lock had expired before next was written.
-func (l *lock) hadLapsed(next *lockrecord.Record, written time.Time) bool {
+// expiredBeforeWrite reports whether the lock had expired before its next
+// version was written.
+func (l *lock) expiredBeforeWrite(next *lockrecord.Record, written time.Time) bool {
 	if !l.hasExpired(written) {
 		return false
 	}
@@ -41,7 +42,7 @@ func (l *lock) hadLapsed(next *lockrecord.Record, written time.Time) bool {
 	// must confirm the lapse. Otherwise a delayed event could end a term.
 	releasedByHolder := next.Holder == "" && next.Renewed != l.record.Renewed
 	if next.Holder == l.record.Holder || releasedByHolder {
-		return l.statedInterval(next) > l.record.Duration
+		return l.statedRenewalInterval(next) > l.record.Duration
 	}
 	return true
 }
@@ -50,22 +51,23 @@ func (l *lock) hadLapsed(next *lockrecord.Record, written time.Time) bool {
 // lease, when the old one may still be working. This raises an alert, so every
 // way of measuring the age of the lease must agree.
 func (l *lock) isPreemptedBy(next *lockrecord.Record, written, arrived time.Time) bool {
-	age := max(written.Sub(l.renewedAt), arrived.Sub(l.seenAt), l.statedInterval(next).Abs())
+	age := max(written.Sub(l.renewedAt), arrived.Sub(l.renewalArrivedAt),
+		l.statedRenewalInterval(next).Abs())
 	return l.isHeld() && next.Holder != l.record.Holder && age < l.record.Duration/2
 }
 
 // changedAt dates a change that carries no time, such as a deletion. Unless it
 // was seen live, the last renewal is the only time that is known.
-func (l *lock) changedAt(how mode) time.Time {
-	if how == live {
+func (l *lock) changedAt(how deliveryMode) time.Time {
+	if how == liveEvent {
 		return time.Now()
 	}
 	return l.renewedAt
 }
 
-// statedInterval returns the time between the two renewals according to their
-// records. If either has no valid time, it returns the maximum duration.
-func (l *lock) statedInterval(next *lockrecord.Record) time.Duration {
+// statedRenewalInterval returns the time between the two renewals according to
+// their records. If either has no valid time, it returns the maximum duration.
+func (l *lock) statedRenewalInterval(next *lockrecord.Record) time.Duration {
 	previous, hasPrevious := lockrecord.ParseTime(l.record.Renewed)
 	current, hasCurrent := lockrecord.ParseTime(next.Renewed)
 	if !hasPrevious || !hasCurrent {
@@ -84,50 +86,51 @@ const (
 	maxWriteDelay = 5 * time.Second
 )
 
-// writtenAt estimates when next was written, between the previous version and
-// the arrival. A plausible time in a live event also advances
-// l.feed.newestWrite.
-func (l *lock) writtenAt(next *lockrecord.Record, arrived time.Time, how mode) time.Time {
-	stated := clamp(next.Renewed, l.renewedAt, arrived)
-	if how != live {
+// writtenAt estimates when the next version of a lock was written, between the
+// previous version and the arrival of the event. A plausible time in a live
+// event also advances l.feed.newestLockWriteAt.
+func (l *lock) writtenAt(next *lockrecord.Record, arrived time.Time, how deliveryMode) time.Time {
+	stated := parseAndClampTime(next.Renewed, l.renewedAt, arrived)
+	if how != liveEvent {
 		return stated // the arrival says nothing about an old change
 	}
 
 	inRange := stated.After(l.renewedAt) && stated.Before(arrived)
 	isRecent := arrived.Sub(stated) < maxEventDelay
-	inOrder := l.feed.newestWrite.Sub(stated) < maxWriteDelay
+	inOrder := l.feed.newestLockWriteAt.Sub(stated) < maxWriteDelay
 	if !inRange || !isRecent || !inOrder {
 		return arrived
 	}
 
-	if stated.After(l.feed.newestWrite) {
-		l.feed.newestWrite = stated
+	if stated.After(l.feed.newestLockWriteAt) {
+		l.feed.newestLockWriteAt = stated
 	}
 	return stated
 }
 
 // acquiredAt returns the start of the holder's term, or the time at which the
 // lock was released.
-func (l *lock) acquiredAt(next *lockrecord.Record, written time.Time, how mode) time.Time {
+func (l *lock) acquiredAt(next *lockrecord.Record, written time.Time, how deliveryMode) time.Time {
 	sameTerm := isSameTerm(&l.record, next)
 	switch {
-	case next.Holder == "", how == live && !l.maybeExpired:
-		// This write is itself the change.
+	case next.Holder == "", how == liveEvent && !l.maybeExpired:
+		// This write acquired or released the lock, so its time is the answer.
 		return written
 	case sameTerm && l.lapsed:
 		// A renewal after the expiry begins a new term, although the record
 		// still states the original acquisition.
 		return written
 	case sameTerm:
-		// The acquisition precedes the previous version.
-		return clamp(next.Acquired, time.Time{}, written)
+		// The term began before the previous version of the lock, so the last
+		// renewal is not a lower bound for its start.
+		return parseAndClampTime(next.Acquired, time.Time{}, written)
 	}
-	return clamp(next.Acquired, l.renewedAt, written)
+	return parseAndClampTime(next.Acquired, l.renewedAt, written)
 }
 
-// clamp parses a time and limits it to the range [earliest, latest]. If the
-// text is not a valid time, it returns latest.
-func clamp(text string, earliest, latest time.Time) time.Time {
+// parseAndClampTime parses a time and limits it to the range [earliest,
+// latest]. If the text is not a valid time, it returns latest.
+func parseAndClampTime(text string, earliest, latest time.Time) time.Time {
 	at, ok := lockrecord.ParseTime(text)
 	switch {
 	case !ok || at.After(latest):

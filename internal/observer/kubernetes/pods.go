@@ -21,16 +21,17 @@ const podProperty = "pod"
 type podFinder struct {
 	source *Source
 
-	mu        sync.Mutex
-	forbidden map[string]bool // namespaces in which a lookup was denied
+	mu                  sync.Mutex
+	forbiddenNamespaces map[string]bool // namespaces in which a lookup was denied
 }
 
-// describe adds the name and the IP address of the holder's pod to leader.
+// addPodToLeader adds the name and the IP address of the holder's pod to
+// leader.
 //
 // By convention a holder is named <host>_<id>, and the host is the name of its
 // pod. A static pod, such as kube-scheduler, has the host name of its node
 // instead, and is looked up as <lock>-<host>.
-func (p *podFinder) describe(
+func (p *podFinder) addPodToLeader(
 	ctx context.Context, namespace, lock, holder string, leader *journal.LeaderInfo,
 ) {
 	host := holder
@@ -39,7 +40,7 @@ func (p *podFinder) describe(
 	}
 
 	for _, name := range []string{host, lock + "-" + host} {
-		ip, found := p.find(ctx, namespace, name)
+		ip, found := p.findPodIP(ctx, namespace, name)
 		if !found {
 			continue
 		}
@@ -51,10 +52,10 @@ func (p *podFinder) describe(
 	}
 }
 
-// find returns the address of a pod.
-func (p *podFinder) find(ctx context.Context, namespace, name string) (ip string, found bool) {
+// findPodIP returns the address of a pod.
+func (p *podFinder) findPodIP(ctx context.Context, namespace, name string) (ip string, found bool) {
 	p.mu.Lock()
-	forbidden := p.forbidden[namespace]
+	forbidden := p.forbiddenNamespaces[namespace]
 	p.mu.Unlock()
 	if forbidden || len(validation.IsDNS1123Subdomain(name)) > 0 {
 		return "", false
@@ -65,11 +66,11 @@ func (p *podFinder) find(ctx context.Context, namespace, name string) (ip string
 			PodIP string `json:"podIP"`
 		} `json:"status"`
 	}
-	request := p.source.clients[core()].Get().
+	request := p.source.clients[coreAPIGroup()].Get().
 		Namespace(namespace).Resource("pods").Name(name).MaxRetries(0)
-	err := p.source.get(ctx, request, &pod)
+	err := p.source.getJSON(ctx, request, &pod)
 	if apierrors.IsForbidden(err) {
-		p.forbid(ctx, namespace, err)
+		p.markNamespaceForbidden(ctx, namespace, err)
 	} else if err != nil && !apierrors.IsNotFound(err) {
 		p.source.logger.DebugContext(ctx, "reading the pod of a leader failed",
 			"namespace", namespace, "pod", name, "error", err)
@@ -77,17 +78,18 @@ func (p *podFinder) find(ctx context.Context, namespace, name string) (ip string
 	return pod.Status.PodIP, err == nil
 }
 
-// forbid stops further lookups in a namespace, and logs this once.
-func (p *podFinder) forbid(ctx context.Context, namespace string, err error) {
+// markNamespaceForbidden stops further lookups in a namespace, and logs this
+// once.
+func (p *podFinder) markNamespaceForbidden(ctx context.Context, namespace string, err error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.forbidden[namespace] {
+	if p.forbiddenNamespaces[namespace] {
 		return
 	}
-	if p.forbidden == nil {
-		p.forbidden = map[string]bool{}
+	if p.forbiddenNamespaces == nil {
+		p.forbiddenNamespaces = map[string]bool{}
 	}
-	p.forbidden[namespace] = true
+	p.forbiddenNamespaces[namespace] = true
 	p.source.logger.InfoContext(ctx, "the pods of leaders are not shown, without the right to get pods",
 		"namespace", namespace, "error", err)
 }

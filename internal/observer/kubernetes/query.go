@@ -9,11 +9,11 @@ import (
 	"github.com/leadership-journal/journald/internal/lockrecord"
 )
 
-func coordination() schema.GroupVersion {
+func coordinationAPIGroup() schema.GroupVersion {
 	return schema.GroupVersion{Group: "coordination.k8s.io", Version: "v1"}
 }
 
-func core() schema.GroupVersion { return schema.GroupVersion{Version: "v1"} }
+func coreAPIGroup() schema.GroupVersion { return schema.GroupVersion{Version: "v1"} }
 
 // query selects the objects of one watch.
 //
@@ -21,17 +21,17 @@ func core() schema.GroupVersion { return schema.GroupVersion{Version: "v1"} }
 // Kubernetes can't select by annotation, so all objects of the latter kinds are
 // watched, but only their metadata is requested.
 type query struct {
-	group     schema.GroupVersion
-	resource  string        // leases, configmaps or endpoints
-	wire      kubewire.Kind // the part of each object that is requested and decoded
-	namespace string        // empty for all namespaces
-	labels    string        // label selector
-	fields    string        // field selector
-	pageSize  int           // maximum number of objects in a response
+	apiGroup      schema.GroupVersion
+	resource      string        // leases, configmaps or endpoints
+	responseKind  kubewire.Kind // the part of each object that is requested and decoded
+	namespace     string        // empty for all namespaces
+	labelSelector string        // label selector
+	fieldSelector string        // field selector
+	pageSize      int           // maximum number of objects in a response
 
-	// flink selects the ConfigMaps of Flink clusters. They are read with
+	// selectsFlink selects the ConfigMaps of Flink clusters. They are read with
 	// their data, which has the leaders.
-	flink bool
+	selectsFlink bool
 }
 
 const (
@@ -54,7 +54,7 @@ func (s *Source) queries() []query {
 		for _, q := range baseQueries() {
 			q.namespace = namespace
 			if s.selection.Selector != "" {
-				q.labels += "," + s.selection.Selector
+				q.labelSelector += "," + s.selection.Selector
 			}
 			all = append(all, q)
 		}
@@ -69,34 +69,34 @@ func baseQueries() []query {
 	notOurs := without(managedByJournald)
 	return []query{
 		{
-			group:    coordination(),
-			resource: "leases",
-			wire:     kubewire.Lease,
-			pageSize: 500,
-			labels:   notOurs + ",!" + lockrecord.APIServerLabel,
-			fields:   "metadata.namespace!=" + lockrecord.NodeNamespace,
+			apiGroup:      coordinationAPIGroup(),
+			resource:      "leases",
+			responseKind:  kubewire.Lease,
+			pageSize:      500,
+			labelSelector: notOurs + ",!" + lockrecord.APIServerLabel,
+			fieldSelector: "metadata.namespace!=" + lockrecord.NodeNamespace,
 		},
 		{
-			group:    core(),
-			resource: "configmaps",
-			wire:     kubewire.Metadata,
-			pageSize: 500,
-			labels:   notOurs + "," + without(flinkLabel),
+			apiGroup:      coreAPIGroup(),
+			resource:      "configmaps",
+			responseKind:  kubewire.Metadata,
+			pageSize:      500,
+			labelSelector: notOurs + "," + without(flinkLabel),
 		},
 		{
-			group:    core(),
-			resource: "configmaps",
-			wire:     kubewire.ConfigMap,
-			pageSize: 20,
-			labels:   notOurs + "," + flinkLabel,
-			flink:    true,
+			apiGroup:      coreAPIGroup(),
+			resource:      "configmaps",
+			responseKind:  kubewire.ConfigMap,
+			pageSize:      20,
+			labelSelector: notOurs + "," + flinkLabel,
+			selectsFlink:  true,
 		},
 		{
-			group:    core(),
-			resource: "endpoints",
-			wire:     kubewire.Metadata,
-			pageSize: 500,
-			labels:   notOurs,
+			apiGroup:      coreAPIGroup(),
+			resource:      "endpoints",
+			responseKind:  kubewire.Metadata,
+			pageSize:      500,
+			labelSelector: notOurs,
 		},
 	}
 }
@@ -104,7 +104,7 @@ func baseQueries() []query {
 // name identifies a query in a saved position.
 func (q *query) name() string {
 	name := q.resource
-	if q.flink {
+	if q.selectsFlink {
 		name = "flink"
 	}
 	return q.namespace + "/" + name
@@ -113,7 +113,7 @@ func (q *query) name() string {
 // String returns a description for messages.
 func (q *query) String() string {
 	text := q.resource
-	if q.flink {
+	if q.selectsFlink {
 		text += " of Flink"
 	}
 	if q.namespace != "" {
@@ -122,26 +122,26 @@ func (q *query) String() string {
 	return text
 }
 
-// purpose distinguishes the requests that need different response formats.
-type purpose int
+// requestKind distinguishes the requests that need different response formats.
+type requestKind int
 
 const (
-	forWatch purpose = iota
-	forList
-	forObject
+	watchRequest requestKind = iota
+	listRequest
+	getRequest
 )
 
-// accept returns the Accept header for a request. Watches prefer protobuf, and
-// all other requests use JSON.
-func (q *query) accept(p purpose) string {
+// acceptHeader returns the Accept header for a request. Watches prefer
+// protobuf, and all other requests use JSON.
+func (q *query) acceptHeader(p requestKind) string {
 	formats := strings.Split(kubewire.Accept, ",")
-	if p != forWatch {
+	if p != watchRequest {
 		formats = formats[1:] // drop protobuf
 	}
 
-	if q.wire == kubewire.Metadata {
+	if q.responseKind == kubewire.Metadata {
 		kind := "PartialObjectMetadata"
-		if p == forList {
+		if p == listRequest {
 			kind += "List"
 		}
 		for i := range formats {

@@ -12,9 +12,9 @@ import (
 	"github.com/leadership-journal/journald/journal"
 )
 
-// maxRecordings is the maximum number of elections that are recorded at the same
-// time.
-const maxRecordings = 64
+// maxConcurrentWrites is the maximum number of elections that are recorded at
+// the same time.
+const maxConcurrentWrites = 64
 
 // queue writes changes to the journal in the background, so that a slow journal
 // does not stall the watches.
@@ -23,62 +23,62 @@ const maxRecordings = 64
 // order and then exits. Different elections proceed concurrently. The queue is
 // unbounded, and drops its remaining changes when ctx ends.
 type queue struct {
-	ctx      context.Context
-	recorder *observer.Recorder
-	logger   *slog.Logger
-	slots    chan struct{} // semaphore of size maxRecordings
-	running  sync.WaitGroup
+	ctx            context.Context
+	recorder       *observer.Recorder
+	logger         *slog.Logger
+	writeSemaphore chan struct{} // semaphore of size maxConcurrentWrites
+	goroutines     sync.WaitGroup
 
 	mu sync.Mutex
 
-	// waiting holds the pending changes of each election, and is guarded by mu.
-	// A key stays in the map, possibly with an empty slice, until its goroutine
-	// has recorded the last change.
-	waiting map[observer.Key][]recording
+	// pendingWrites holds the pending changes of each election, and is guarded
+	// by mu. A key stays in the map, possibly with an empty slice, until its
+	// goroutine has recorded the last change.
+	pendingWrites map[observer.Key][]journalWrite
 }
 
-// recording records one change.
-type recording func(context.Context, *observer.Recorder) error
+// journalWrite writes one change of an election to the journal.
+type journalWrite func(context.Context, *observer.Recorder) error
 
 func newQueue(ctx context.Context, recorder *observer.Recorder, logger *slog.Logger) *queue {
 	return &queue{
-		ctx:      ctx,
-		recorder: recorder,
-		logger:   logger,
-		slots:    make(chan struct{}, maxRecordings),
-		waiting:  map[observer.Key][]recording{},
+		ctx:            ctx,
+		recorder:       recorder,
+		logger:         logger,
+		writeSemaphore: make(chan struct{}, maxConcurrentWrites),
+		pendingWrites:  map[observer.Key][]journalWrite{},
 	}
 }
 
 // add queues a change of an election. It does not wait for the journal.
-func (q *queue) add(key observer.Key, r recording) {
+func (q *queue) add(key observer.Key, r journalWrite) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	pending, hasWorker := q.waiting[key]
-	q.waiting[key] = append(pending, r)
+	pending, hasWorker := q.pendingWrites[key]
+	q.pendingWrites[key] = append(pending, r)
 	if !hasWorker {
-		q.running.Go(func() { q.drain(key) })
+		q.goroutines.Go(func() { q.drain(key) })
 	}
 }
 
 // drain records the changes of an election until there are no more.
 func (q *queue) drain(key observer.Key) {
 	select {
-	case q.slots <- struct{}{}:
-		defer func() { <-q.slots }()
+	case q.writeSemaphore <- struct{}{}:
+		defer func() { <-q.writeSemaphore }()
 	case <-q.ctx.Done():
 		return
 	}
 
 	for {
 		q.mu.Lock()
-		pending := q.waiting[key]
+		pending := q.pendingWrites[key]
 		if len(pending) == 0 {
-			delete(q.waiting, key)
+			delete(q.pendingWrites, key)
 			q.mu.Unlock()
 			return
 		}
-		q.waiting[key] = pending[1:]
+		q.pendingWrites[key] = pending[1:]
 		q.mu.Unlock()
 
 		if !q.recordWithRetry(key, pending[0]) {
@@ -87,10 +87,10 @@ func (q *queue) drain(key observer.Key) {
 	}
 }
 
-// recordWithRetry repeats a recording until it succeeds. A change that the
+// recordWithRetry repeats a journal write until it succeeds. A change that the
 // journal rejects as invalid is logged and skipped. It returns false if q.ctx
 // ends first.
-func (q *queue) recordWithRetry(key observer.Key, r recording) bool {
+func (q *queue) recordWithRetry(key observer.Key, r journalWrite) bool {
 	const minWait, maxWait = 50 * time.Millisecond, 5 * time.Second
 	for wait := range retry.Backoff(q.ctx, minWait, maxWait) {
 		err := r(q.ctx, q.recorder)
@@ -110,9 +110,9 @@ func (q *queue) recordWithRetry(key observer.Key, r recording) bool {
 	return false
 }
 
-// idle reports whether all changes are recorded.
-func (q *queue) idle() bool {
+// isIdle reports whether all changes are recorded.
+func (q *queue) isIdle() bool {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	return len(q.waiting) == 0
+	return len(q.pendingWrites) == 0
 }

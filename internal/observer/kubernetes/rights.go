@@ -20,14 +20,14 @@ func (s *Selection) Rights(serviceAccount string) ([]byte, error) {
 	if len(namespaces) == 0 {
 		namespaces = []string{""}
 	}
-	account, err := parseAccount(serviceAccount)
+	account, err := parseServiceAccount(serviceAccount)
 	if err != nil {
 		return nil, err
 	}
 
 	var documents [][]byte
 	for _, namespace := range namespaces {
-		for _, o := range roles(namespace, account) {
+		for _, o := range roleManifests(namespace, account) {
 			text, err := yaml.Marshal(o)
 			if err != nil {
 				return nil, fmt.Errorf("encode a role: %w", err)
@@ -38,8 +38,9 @@ func (s *Selection) Rights(serviceAccount string) ([]byte, error) {
 	return bytes.Join(documents, []byte("---\n")), nil
 }
 
-// parseAccount parses "namespace/name". It returns nil for an empty text.
-func parseAccount(text string) (*rbacv1.Subject, error) {
+// parseServiceAccount parses "namespace/name". It returns nil for an empty
+// text.
+func parseServiceAccount(text string) (*rbacv1.Subject, error) {
 	if text == "" {
 		return nil, nil
 	}
@@ -50,14 +51,14 @@ func parseAccount(text string) (*rbacv1.Subject, error) {
 	return &rbacv1.Subject{Kind: rbacv1.ServiceAccountKind, Namespace: namespace, Name: name}, nil
 }
 
-// rules grants read access to the kinds of objects that can hold a lock, and to
-// pods, which supply the addresses of leaders.
-func rules() []rbacv1.PolicyRule {
+// rbacRules grants read access to the kinds of objects that can hold a lock,
+// and to pods, which supply the addresses of leaders.
+func rbacRules() []rbacv1.PolicyRule {
 	read := []string{"get", "list", "watch"}
 	return []rbacv1.PolicyRule{
-		{APIGroups: []string{coordination().Group}, Resources: []string{"leases"}, Verbs: read},
-		{APIGroups: []string{core().Group}, Resources: []string{"configmaps", "endpoints"}, Verbs: read},
-		{APIGroups: []string{core().Group}, Resources: []string{"pods"}, Verbs: []string{"get"}},
+		{APIGroups: []string{coordinationAPIGroup().Group}, Resources: []string{"leases"}, Verbs: read},
+		{APIGroups: []string{coreAPIGroup().Group}, Resources: []string{"configmaps", "endpoints"}, Verbs: read},
+		{APIGroups: []string{coreAPIGroup().Group}, Resources: []string{"pods"}, Verbs: []string{"get"}},
 	}
 }
 
@@ -76,9 +77,9 @@ type manifestMeta struct {
 	Namespace string `json:"namespace,omitempty"`
 }
 
-// roles returns a Role for a namespace, or a ClusterRole if the namespace is
-// empty. Unless account is nil, a binding to it follows.
-func roles(namespace string, account *rbacv1.Subject) []manifest {
+// roleManifests returns a Role for a namespace, or a ClusterRole if the
+// namespace is empty. Unless account is nil, a binding to it follows.
+func roleManifests(namespace string, account *rbacv1.Subject) []manifest {
 	kind := "Role"
 	if namespace == "" {
 		kind = "ClusterRole"
@@ -86,7 +87,7 @@ func roles(namespace string, account *rbacv1.Subject) []manifest {
 	version := rbacv1.SchemeGroupVersion.String()
 	meta := manifestMeta{Name: roleName, Namespace: namespace}
 
-	all := []manifest{{APIVersion: version, Kind: kind, Metadata: meta, Rules: rules()}}
+	all := []manifest{{APIVersion: version, Kind: kind, Metadata: meta, Rules: rbacRules()}}
 	if account != nil {
 		all = append(all, manifest{
 			APIVersion: version,

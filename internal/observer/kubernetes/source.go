@@ -22,9 +22,9 @@ import (
 // Name is the name of the source.
 const Name = "kubernetes"
 
-// auditSource is the source of the records that are imported from an audit log
-// of Kubernetes. They have the same groups and components.
-const auditSource = "k8s-audit"
+// auditLogSourceName is the source of the records that are imported from an
+// audit log of Kubernetes. They have the same groups and components.
+const auditLogSourceName = "k8s-audit"
 
 // Selection selects the elections to observe. The zero value selects all.
 type Selection struct {
@@ -50,19 +50,19 @@ func (s *Selection) Validate() error {
 // objects that serve as their locks, and records each change of a leader. It
 // never writes to the cluster. It implements [observer.Source].
 type Source struct {
-	selection Selection
-	logger    *slog.Logger
-	timeouts  kubeclient.Timeouts
-	clients   map[schema.GroupVersion]*rest.RESTClient
-	requests  gather.Callers // requests that wait for a response
-	buffers   kubewire.Buffers
-	clientLog logr.Logger
+	selection       Selection
+	logger          *slog.Logger
+	timeouts        kubeclient.Timeouts
+	clients         map[schema.GroupVersion]*rest.RESTClient
+	pendingRequests gather.Callers // requests that wait for a response
+	decodeBuffers   kubewire.Buffers
+	clientLog       logr.Logger
 
-	saveInterval time.Duration // interval at which the position is saved
-	reportAfter  time.Duration // how long a watch may be down before the journal is told
+	positionSaveInterval time.Duration // interval at which the position is saved
+	outageReportDelay    time.Duration // how long a watch may be down before the journal is told
 }
 
-const defaultReportAfter = 5 * time.Second
+const defaultOutageReportDelay = 5 * time.Second
 
 // New returns a source. It does not connect yet.
 func New(config *rest.Config, selection Selection, logger *slog.Logger) (*Source, error) {
@@ -72,22 +72,22 @@ func New(config *rest.Config, selection Selection, logger *slog.Logger) (*Source
 	}
 
 	s := &Source{
-		selection:    selection,
-		logger:       logger,
-		timeouts:     timeouts,
-		clients:      map[schema.GroupVersion]*rest.RESTClient{},
-		clientLog:    logr.FromSlogHandler(logger.Handler()),
-		saveInterval: observer.SaveInterval,
-		reportAfter:  defaultReportAfter,
+		selection:            selection,
+		logger:               logger,
+		timeouts:             timeouts,
+		clients:              map[schema.GroupVersion]*rest.RESTClient{},
+		clientLog:            logr.FromSlogHandler(logger.Handler()),
+		positionSaveInterval: observer.SaveInterval,
+		outageReportDelay:    defaultOutageReportDelay,
 	}
 
 	config = timeouts.Configure(config)
 	if config.Transport == nil {
 		// Save CPU time by reading watch events in batches, except while a
 		// request is waiting for its response.
-		kubeclient.GatherReads(config, &s.requests)
+		kubeclient.GatherReads(config, &s.pendingRequests)
 	}
-	groups := []schema.GroupVersion{coordination(), core()}
+	groups := []schema.GroupVersion{coordinationAPIGroup(), coreAPIGroup()}
 	clients, err := kubeclient.New(config, groups...)
 	if err != nil {
 		return nil, err
@@ -101,8 +101,9 @@ func New(config *rest.Config, selection Selection, logger *slog.Logger) (*Source
 // Name implements [observer.Source].
 func (s *Source) Name() string { return Name }
 
-// Earlier implements [observer.Source].
-func (s *Source) Earlier() []string { return []string{auditSource} }
+// Earlier implements [observer.Source]. This source continues the terms that
+// were imported from a Kubernetes audit log.
+func (s *Source) Earlier() []string { return []string{auditLogSourceName} }
 
 // tickInterval is the interval of the search for expired locks, and of the
 // checks for interruptions.
@@ -118,38 +119,38 @@ func (s *Source) Observe(ctx context.Context, recorder *observer.Recorder) error
 	if err != nil {
 		return err
 	}
-	recorded, err := recorder.Recorded(ctx)
+	recorded, err := recorder.RecordedElections(ctx)
 	if err != nil {
 		return err
 	}
 
 	ctx, cancel := context.WithCancel(ctx)
 	q := newQueue(ctx, recorder, s.logger)
-	defer q.running.Wait()
+	defer q.goroutines.Wait()
 	defer cancel()
 
 	t := newTracker(s, q, &saved)
-	t.imported = importedClusters(recorded)
-	c := &coverage{source: s, recorder: recorder, tracker: t, interruptedAt: saved.at}
+	t.locksFromAuditLog = flinkLocksFromAuditLog(recorded)
+	c := &outageRecorder{source: s, recorder: recorder, lockTracker: t, interruptedAt: saved.lastObservedAt}
 	for _, query := range s.queries() {
-		f := &feed{
-			source:   s,
-			query:    query,
-			tracker:  t,
-			coverage: c,
-			revision: saved.Revisions[query.name()],
-			contact:  contact{lostAt: saved.at},
+		f := &watchFeed{
+			source:         s,
+			query:          query,
+			lockTracker:    t,
+			outageRecorder: c,
+			revision:       saved.Revisions[query.name()],
+			watchHealth:    watchHealth{interruptedAt: saved.lastObservedAt},
 		}
 		c.feeds = append(c.feeds, f)
 	}
 
 	for _, f := range c.feeds {
-		q.running.Go(func() { f.run(ctx) })
+		q.goroutines.Go(func() { f.run(ctx) })
 	}
 
 	// Checking for expired locks reads from the API server and can hang. It has
 	// its own goroutine, so that an outage is still recorded on time.
-	q.running.Go(func() {
+	q.goroutines.Go(func() {
 		for sleep.For(ctx, tickInterval) {
 			t.reportExpired(ctx)
 		}

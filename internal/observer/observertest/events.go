@@ -16,12 +16,12 @@ func (j *Journal) Events() []string {
 	all := []string{}
 	records := j.Records()[1:]
 	for i := range records {
-		all = append(all, describe(&records[i].Event))
+		all = append(all, describeEvent(&records[i].Event))
 	}
 	return all
 }
 
-func describe(e *journal.Event) string {
+func describeEvent(e *journal.Event) string {
 	text := e.Data.Kind()
 	switch d := e.Data.(type) {
 	case *journal.Grant:

@@ -17,7 +17,7 @@ import (
 // [New] it does no I/O, so it works with the virtual clock of testing/synctest.
 func InMemory(tb testing.TB, imported ...journal.Record) *Journal {
 	tb.Helper()
-	return newJournal(tb, &memoryLog{records: imported}, observer.PositionsIn(&memoryBucket{}))
+	return newJournal(tb, &memoryLog{records: imported}, observer.NewPositionsInBucket(&memoryBucket{}))
 }
 
 // memoryLog is a journal.Log in which records[i] has the sequence i+1.

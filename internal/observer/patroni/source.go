@@ -19,14 +19,14 @@ const DefaultPrefix = "/service"
 // the component leader, as in the import of Patroni's history.
 func NewSource(store keys.Store, prefix, group string, logger *slog.Logger) *keys.Source {
 	return &keys.Source{
-		Title:            "patroni",
-		Imports:          []string{"patroni-history"},
-		Group:            group,
-		GroupPerElection: true,
-		Scope:            prefix,
-		Store:            store,
-		Layout:           layout{},
-		Logger:           logger,
+		Title:              "patroni",
+		PredecessorSources: []string{"patroni-history"},
+		Group:              group,
+		GroupPerElection:   true,
+		Scope:              prefix,
+		Store:              store,
+		Layout:             layout{},
+		Logger:             logger,
 	}
 }
 
