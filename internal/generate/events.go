@@ -106,7 +106,7 @@ func (w *world) join(g *group) error {
 
 // grant makes a random candidate the leader of c, in a new session.
 func (w *world) grant(g *group, c *component) error {
-	c.holder, c.attempt = candidateName(g, w.random.IntN(candidates)), 0
+	c.holder, c.confirmCount = candidateName(g, w.random.IntN(candidates)), 0
 	c.session = fmt.Sprintf("%016x%016x", w.random.Uint64(), w.random.Uint64())
 	err := w.appendAs(g, c.name, c.holder, &journal.Grant{
 		Candidate: c.holder,
@@ -121,12 +121,12 @@ func (w *world) grant(g *group, c *component) error {
 
 // confirm has the leader of c announce its address.
 func (w *world) confirm(g *group, c *component) error {
-	c.attempt++
+	c.confirmCount++
 	return w.appendAs(g, c.name, c.holder, &journal.Confirm{
 		Session:    c.session,
 		Candidate:  c.holder,
 		Address:    addressOf(c.holder, c.name),
-		Attempt:    c.attempt,
+		Attempt:    c.confirmCount,
 		Properties: map[string]string{"rest": "http://" + c.holder + ":8081"},
 	})
 }
@@ -144,7 +144,7 @@ func (w *world) revoke(g *group, c *component) error {
 func (w *world) retry(g *group, c *component) error {
 	return w.appendAs(g, c.name, c.holder, &journal.Retry{
 		Session: c.session,
-		Attempt: c.attempt,
+		Attempt: c.confirmCount,
 		Error:   "dial tcp 10.0.0.1:6443: connect: connection refused",
 		After:   policy.Duration(time.Second),
 	})

@@ -50,10 +50,10 @@ func (g *group) hasJoined() bool { return g.runs != [candidates]uint64{} }
 
 // component is a component's state as its services know it.
 type component struct {
-	name    string
-	session string // empty while there is no leader
-	holder  string
-	attempt uint64 // number of confirms in this session
+	name         string
+	session      string // empty while there is no leader
+	holder       string
+	confirmCount uint64 // number of confirms in this session
 }
 
 func newWorld(s Source) *world {
