@@ -33,11 +33,12 @@ type PendingOrder struct {
 	Digest    string    `json:"digest"`             // see orderDigest
 }
 
-// order applies an order, unless it has to wait for its approval.
-func (f *fold) order(o *journal.Order) Result {
+// applyOrder applies an order, unless it has to wait for its approval.
+func (f *recordApplier) applyOrder(o *journal.Order) Result {
 	data := f.record.Event.Data
 	if decision, _ := journal.DecisionOf(data); decision != nil {
-		// journald's own orders, such as the end of a timed pause, are exempt.
+		// journald's own orders, such as the end of a timed pause, need no
+		// approval.
 		return f.dispatchOrder()
 	}
 	if d, ok := data.(*journal.Reject); ok {
@@ -48,7 +49,7 @@ func (f *fold) order(o *journal.Order) Result {
 	case o.Approves != 0:
 		return f.approveOrder(o.Approves)
 	case f.group.needsApproval(data):
-		return f.holdOrder()
+		return f.addPendingOrder()
 	}
 	return f.dispatchOrder()
 }
@@ -64,15 +65,16 @@ func (g *Group) needsApproval(data journal.Data) bool {
 	case *journal.Transfer:
 		return d.Force && slices.Contains(approvals.Orders, policy.ForcedTransfer)
 	case *journal.Policy:
-		// Otherwise one person could switch the approvals off first.
+		// A policy that changes the approval settings needs approval too.
+		// Otherwise one person could switch the approvals off.
 		return len(approvals.Orders) > 0 && !approvals.Equal(d.Policy.Approvals)
 	}
 	return false
 }
 
-// holdOrder adds the current order to the group's pending orders. A transfer
-// that is already impossible is rejected right away instead.
-func (f *fold) holdOrder() Result {
+// addPendingOrder adds the current order to the group's pending orders. A
+// transfer that is already impossible is rejected right away instead.
+func (f *recordApplier) addPendingOrder() Result {
 	g, e := f.group, &f.record.Event
 	if d, ok := e.Data.(*journal.Transfer); ok {
 		if why := g.transferRejection(f.component, d.To, d.Force, f.view.time); why != "" {
@@ -102,8 +104,8 @@ func (f *fold) holdOrder() Result {
 
 // approveOrder applies the current record as the approval of the pending order
 // with the given sequence.
-func (f *fold) approveOrder(sequence uint64) Result {
-	i, why := f.findPending(sequence)
+func (f *recordApplier) approveOrder(sequence uint64) Result {
+	i, why := f.findPendingOrder(sequence)
 	if why != "" {
 		return f.result(Invalid, why)
 	}
@@ -129,18 +131,18 @@ func (f *fold) approveOrder(sequence uint64) Result {
 }
 
 // rejectOrder discards a pending order without applying it.
-func (f *fold) rejectOrder(d *journal.Reject) Result {
-	i, why := f.findPending(d.Sequence)
+func (f *recordApplier) rejectOrder(d *journal.Reject) Result {
+	i, why := f.findPendingOrder(d.Sequence)
 	if why != "" {
 		return f.result(Invalid, why)
 	}
 	f.group.Pending = slices.Delete(f.group.Pending, i, i+1)
-	return f.appliedWithoutVersion()
+	return f.appliedWithoutVersionBump()
 }
 
-// findPending returns the index of a pending order with the subject of the
+// findPendingOrder returns the index of a pending order with the subject of the
 // current record, or the reason why there is none.
-func (f *fold) findPending(sequence uint64) (index int, why string) {
+func (f *recordApplier) findPendingOrder(sequence uint64) (index int, why string) {
 	for i, p := range f.group.Pending {
 		if p.Sequence != sequence || p.Component != f.record.Event.Component {
 			continue
@@ -175,7 +177,7 @@ func orderDigest(data journal.Data) string {
 // assumeApproval applies a pending order as if it had been approved, for a dry
 // run.
 func (v *View) assumeApproval(r *journal.Record) {
-	f := v.newFold(r)
+	f := v.newRecordApplier(r)
 	f.dispatchOrder()
 	f.finishRecord()
 }

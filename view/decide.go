@@ -44,9 +44,9 @@ type Proposal struct {
 // has passed. It returns the same decision again until a record makes it
 // unnecessary.
 func (v *View) Decide(now time.Time, live Liveness, busy func(group string) bool) []Proposal {
-	v.queue.addExpired(now)
+	v.queue.addExpiredTimers(now)
 	var proposals []Proposal
-	for _, g := range v.queue.ready(busy) {
+	for _, g := range v.queue.readyGroups(busy) {
 		if p := v.decideGroup(g, now, live); p != nil {
 			proposals = append(proposals, *p)
 		}
@@ -86,7 +86,7 @@ func (v *View) decideGroup(g *Group, now time.Time, live Liveness) *Proposal {
 		} else {
 			d.applyRules(componentRules(g.rulesVersion))
 		}
-		if d.data != nil {
+		if d.decidedEvents != nil {
 			return d.proposal()
 		}
 		v.queue.done(g, c, d.nextEvaluation)
@@ -97,18 +97,19 @@ func (v *View) decideGroup(g *Group, now time.Time, live Liveness) *Proposal {
 // decider evaluates the decision rules for one component, or for the group
 // itself if component is nil.
 //
-// Each rule is a method that reads the state, and sets data and cause if a
-// decision is due. Rules check their deadlines with hasPassed, which remembers
-// the earliest one still ahead. That tells the view when to evaluate the rules
-// again, so it never has to poll.
+// Each rule is a method that reads the state, and sets decidedEvents and cause
+// if a decision is due. Rules check their deadlines with deadlinePassed, which
+// remembers the earliest one still ahead. That tells the view when to evaluate
+// the rules again, so it never has to poll.
 type decider struct {
 	group     *Group
 	component *Component
 	now       time.Time
 	liveness  Liveness
 
-	// The decision, as in Proposal. data is nil until a rule has decided.
-	data             []journal.Data
+	// The decision that a rule has made, as in Proposal. decidedEvents is nil
+	// until a rule has decided.
+	decidedEvents    []journal.Data
 	cause            []uint64
 	replacedTransfer uint64
 
@@ -122,7 +123,7 @@ func (d *decider) proposal() *Proposal {
 		Group:            d.group.Name,
 		Basis:            d.group.Version,
 		Cause:            d.cause,
-		Data:             d.data,
+		Data:             d.decidedEvents,
 		replacedTransfer: d.replacedTransfer,
 	}
 	if d.component != nil {
@@ -145,7 +146,7 @@ func (g *Group) Proposals(c *Component, now time.Time, live Liveness) []Proposal
 	for _, rule := range rules {
 		d := decider{group: g, component: c, now: now, liveness: live}
 		rule(&d)
-		if d.data != nil {
+		if d.decidedEvents != nil {
 			proposals = append(proposals, *d.proposal())
 		}
 	}
@@ -156,7 +157,7 @@ func (g *Group) Proposals(c *Component, now time.Time, live Liveness) []Proposal
 func (d *decider) applyRules(rules []func(*decider)) {
 	for _, rule := range rules {
 		rule(d)
-		if d.data != nil {
+		if d.decidedEvents != nil {
 			return
 		}
 	}
@@ -167,8 +168,8 @@ func (d *decider) applyRules(rules []func(*decider)) {
 func groupRules() []func(*decider) {
 	return []func(*decider){
 		(*decider).expireOrders,
-		(*decider).candidateSilent,
-		(*decider).observersSilent,
+		(*decider).reportSilentCandidates,
+		(*decider).updateAllSilentAlert,
 	}
 }
 
@@ -180,20 +181,20 @@ func componentRules(version int) []func(*decider) {
 		(*decider).managedElection,
 		(*decider).yieldRules,
 		(*decider).clearYieldBlocked,
-		(*decider).leaderSilent,
-		(*decider).noLeader,
-		(*decider).grantedUnconfirmed,
-		(*decider).leaderFlapping,
-		(*decider).overlappingTerms,
-		(*decider).publishedDrift,
-		(*decider).targetFailing,
-		(*decider).soleUnhealthy,
+		(*decider).updateLeaderSilentAlert,
+		(*decider).updateNoLeaderAlert,
+		(*decider).updateUnconfirmedGrantAlert,
+		(*decider).updateFlappingAlert,
+		(*decider).updateOverlappingTermsAlert,
+		(*decider).updateDriftAlert,
+		(*decider).updateTargetFailingAlert,
+		(*decider).updateUnhealthyLeaderAlert,
 	}
 	if version > 1 {
 		rules = append(rules,
-			(*decider).systemStopped,
-			(*decider).leaderUnpublished,
-			(*decider).yieldIgnored,
+			(*decider).endTermOfStoppedSystem,
+			(*decider).updateLeaderUnpublishedAlert,
+			(*decider).updateYieldIgnoredAlert,
 		)
 	}
 	return rules
@@ -202,9 +203,9 @@ func componentRules(version int) []func(*decider) {
 // expireOrders ends a pause or an exclusion when its time is over (rule
 // OrderExpiry).
 func (d *decider) expireOrders() {
-	if d.group.Paused && !d.group.PausedTill.IsZero() && d.hasPassed(d.group.PausedTill) {
+	if d.group.Paused && !d.group.PausedTill.IsZero() && d.deadlinePassed(d.group.PausedTill) {
 		order := expiryOrder("the pause was until " + formatTime(d.group.PausedTill))
-		d.data = []journal.Data{&journal.Resume{Order: order, Decision: &journal.Decision{}}}
+		d.decidedEvents = []journal.Data{&journal.Resume{Order: order, Decision: &journal.Decision{}}}
 		return
 	}
 
@@ -212,7 +213,7 @@ func (d *decider) expireOrders() {
 	// independent of the map's iteration order.
 	var expired *Candidate
 	for _, k := range d.group.Candidates {
-		isOver := k.Excluded && !k.ExcludedUntil.IsZero() && d.hasPassed(k.ExcludedUntil)
+		isOver := k.Excluded && !k.ExcludedUntil.IsZero() && d.deadlinePassed(k.ExcludedUntil)
 		if isOver && (expired == nil || k.Name < expired.Name) {
 			expired = k
 		}
@@ -224,7 +225,7 @@ func (d *decider) expireOrders() {
 			Order:     order,
 			Decision:  &journal.Decision{},
 		}
-		d.data = []journal.Data{include}
+		d.decidedEvents = []journal.Data{include}
 	}
 }
 
@@ -248,9 +249,9 @@ const (
 	alertYieldIgnored       = "YieldIgnored"
 )
 
-// noLeader raises the alert NoLeader once a component has been without a leader
-// for longer than the policy allows, and clears it afterwards.
-func (d *decider) noLeader() {
+// updateNoLeaderAlert raises the alert NoLeader once a component has been
+// without a leader for longer than the policy allows, and clears it afterwards.
+func (d *decider) updateNoLeaderAlert() {
 	g, c := d.group, d.component
 	if !g.UnobservedSince(c).IsZero() {
 		return // the election can't be observed, so there may well be a leader
@@ -258,8 +259,8 @@ func (d *decider) noLeader() {
 
 	since := d.leaderlessSince()
 	isLeaderless := !since.IsZero()
-	if isLeaderless && d.hasPassed(since.Add(time.Duration(g.Policy.LeaderlessAfter))) {
-		d.raiseAlert(alertNoLeader, c.leadershipLostBy(), func() string {
+	if isLeaderless && d.deadlinePassed(since.Add(time.Duration(g.Policy.LeaderlessAfter))) {
+		d.raiseAlert(alertNoLeader, c.leadershipLossSequence(), func() string {
 			return "nobody has led since " + formatTime(since)
 		})
 		return
@@ -279,7 +280,7 @@ func (d *decider) noLeader() {
 	// holder is renewing its lease. The alert stays until it can.
 	case grantedSinceAlert:
 		d.clearAlert(alertNoLeader, "somebody led in between", c.Epoch)
-	case since.Before(alert.Since), since.Equal(alert.Since) && g.legacyRules():
+	case since.Before(alert.Since), since.Equal(alert.Since) && g.usesLegacyRules():
 		d.clearAlert(alertNoLeader, "the policy allows for more time", 0)
 	}
 }
@@ -302,18 +303,19 @@ func (d *decider) leaderlessSince() time.Time {
 	}
 
 	// There may have been a leader while the election was not observed.
-	return maxTime(since, d.group.lastUnknown(c))
+	return maxTime(since, d.group.lastUnobservedTime(c))
 }
 
-// grantedUnconfirmed raises or clears the alert GrantedUnconfirmed. In a
-// managed group, rule ConfirmTimeout may replace the holder in addition.
-func (d *decider) grantedUnconfirmed() {
+// updateUnconfirmedGrantAlert raises or clears the alert GrantedUnconfirmed. In
+// a managed group, rule ConfirmTimeout may replace the holder in addition.
+func (d *decider) updateUnconfirmedGrantAlert() {
 	t := d.component.Term
-	// Observed terms are exempt. Their confirmation is in the same batch as the
-	// grant, but a backdated grant would look overdue in between.
+	// Terms that an observer reports never raise GrantedUnconfirmed. Their
+	// confirmation is in the same batch as the grant, but a backdated grant
+	// would look overdue in between.
 	if t == nil || t.Confirmed || d.component.FromObserver() {
 		d.clearAlert(alertGrantedUnconfirmed, "the term is confirmed, or over", 0)
-	} else if d.hasPassed(t.Since.Add(time.Duration(d.group.Policy.ConfirmWithin))) {
+	} else if d.deadlinePassed(t.Since.Add(time.Duration(d.group.Policy.ConfirmWithin))) {
 		d.raiseAlert(alertGrantedUnconfirmed, t.Epoch, func() string {
 			return t.Candidate + " was granted leadership and has not confirmed since " +
 				formatTime(t.Since)
@@ -323,14 +325,14 @@ func (d *decider) grantedUnconfirmed() {
 	}
 }
 
-// leaderFlapping raises or clears the alert LeaderFlapping.
-func (d *decider) leaderFlapping() {
+// updateFlappingAlert raises or clears the alert LeaderFlapping.
+func (d *decider) updateFlappingAlert() {
 	limit, window := d.group.Policy.Flapping, d.group.Policy.Health.Window
 	starts := d.component.Terms
 
-	// The limit is exceeded if the last limit+1 terms all began in the window.
+	// Leadership is flapping if the last limit+1 terms all began in the window.
 	first := len(starts) - limit - 1
-	if first >= 0 && !d.hasPassed(starts[first].time().Add(time.Duration(window))) {
+	if first >= 0 && !d.deadlinePassed(starts[first].time().Add(time.Duration(window))) {
 		d.raiseAlert(alertLeaderFlapping, d.component.Epoch, func() string {
 			return fmt.Sprintf("more than %d terms within %s", limit, window)
 		})
@@ -339,11 +341,12 @@ func (d *decider) leaderFlapping() {
 	d.clearAlert(alertLeaderFlapping, "no more terms than are tolerated", d.component.Epoch)
 }
 
-// overlappingTerms keeps the alert OverlappingTerms active while a recently
-// superseded term has not been revoked, so that there may be two leaders.
-func (d *decider) overlappingTerms() {
+// updateOverlappingTermsAlert keeps the alert OverlappingTerms active while a
+// recently superseded term has not been revoked, so that there may be two
+// leaders.
+func (d *decider) updateOverlappingTermsAlert() {
 	for _, o := range d.component.handoverState().Overlaps {
-		if !d.hasPassed(o.Since.Add(time.Duration(d.group.Policy.Health.Window))) {
+		if !d.deadlinePassed(o.Since.Add(time.Duration(d.group.Policy.Health.Window))) {
 			d.raiseAlert(alertOverlappingTerms, d.component.Epoch, func() string {
 				return "session " + o.Session + " was superseded by another holder's and never revoked"
 			})
@@ -357,11 +360,11 @@ func (d *decider) overlappingTerms() {
 // and a right one clears it.
 const driftTimeout = time.Minute
 
-// publishedDrift raises the alert PublishedDrift when a target has been wrong
+// updateDriftAlert raises the alert PublishedDrift when a target has been wrong
 // for a minute, or was changed by others three times within the policy's
 // window. It clears the alert when the target has been right for a minute.
-func (d *decider) publishedDrift() {
-	lockDrift, lockDiffers := d.lockDrift()
+func (d *decider) updateDriftAlert() {
+	lockDrift, lockDiffers := d.describeLockMismatch()
 	if lockDrift != "" {
 		d.raiseAlert(alertPublishedDrift, d.component.observedLock().Sequence, func() string {
 			return lockDrift
@@ -377,10 +380,10 @@ func (d *decider) publishedDrift() {
 		if t == nil {
 			continue
 		}
-		if !d.group.legacyRules() && d.group.Targets[i].Guarded && t.Entry == nil {
+		if !d.group.usesLegacyRules() && d.group.Targets[i].Guarded && t.Entry == nil {
 			continue // rule LeaderUnpublished reports this case
 		}
-		if !t.OutSince.IsZero() || d.isRecovering(t) {
+		if !t.OutSince.IsZero() || d.isRecoveringFromDrift(t) {
 			allInSync = false
 		}
 		if drifted == "" && d.hasDrifted(t) {
@@ -399,36 +402,36 @@ func (d *decider) publishedDrift() {
 	}
 }
 
-// isRecovering reports whether a target is in sync, but has not been for long
-// enough to clear an active PublishedDrift alert.
-func (d *decider) isRecovering(t *Target) bool {
+// isRecoveringFromDrift reports whether a target is in sync, but has not been
+// for long enough to clear an active PublishedDrift alert.
+func (d *decider) isRecoveringFromDrift(t *Target) bool {
 	return !t.SyncSince.IsZero() &&
-		isActive(d.component.Alerts, alertPublishedDrift) &&
-		!d.hasPassed(t.SyncSince.Add(driftTimeout))
+		isAlertActive(d.component.Alerts, alertPublishedDrift) &&
+		!d.deadlinePassed(t.SyncSince.Add(driftTimeout))
 }
 
 // hasDrifted reports whether a target has been wrong for too long, or was
 // changed by others too often.
 func (d *decider) hasDrifted(t *Target) bool {
-	if !t.OutSince.IsZero() && d.hasPassed(t.OutSince.Add(driftTimeout)) {
+	if !t.OutSince.IsZero() && d.deadlinePassed(t.OutSince.Add(driftTimeout)) {
 		return true
 	}
-	return len(t.Drifts) == maxDrifts &&
+	return len(t.Drifts) == driftAlertThreshold &&
 		d.now.Sub(t.Drifts[0].time()) < time.Duration(d.group.Policy.Health.Window)
 }
 
 func (d *decider) driftReason(target string) string {
 	t := d.component.Targets[target]
-	if !t.OutSince.IsZero() && d.hasPassed(t.OutSince.Add(driftTimeout)) {
+	if !t.OutSince.IsZero() && d.deadlinePassed(t.OutSince.Add(driftTimeout)) {
 		return fmt.Sprintf("%s has been out of sync since %s", target, formatTime(t.OutSince))
 	}
 	return fmt.Sprintf("%s was changed by others %d times within %s",
-		target, maxDrifts, d.group.Policy.Health.Window)
+		target, driftAlertThreshold, d.group.Policy.Health.Window)
 }
 
-// targetFailing keeps the alert TargetFailing active while a write to a target
-// is failing with a permanent error.
-func (d *decider) targetFailing() {
+// updateTargetFailingAlert keeps the alert TargetFailing active while a write
+// to a target is failing with a permanent error.
+func (d *decider) updateTargetFailingAlert() {
 	for i := range d.group.Targets {
 		name := d.group.Targets[i].Name
 		if t := d.component.Targets[name]; t != nil && t.Due && t.Permanent {
@@ -452,16 +455,16 @@ func (d *decider) intentSequence() uint64 {
 
 // raiseAlert decides to raise an alert, unless it is active already.
 func (d *decider) raiseAlert(name string, cause uint64, reason func() string) {
-	if !isActive(d.alerts(), name) {
-		d.data = []journal.Data{&journal.Alert{Name: name, Reason: reason()}}
+	if !isAlertActive(d.alerts(), name) {
+		d.decidedEvents = []journal.Data{&journal.Alert{Name: name, Reason: reason()}}
 		d.cause = causesOf(cause)
 	}
 }
 
 // clearAlert decides to clear an alert, if it is active.
 func (d *decider) clearAlert(name, reason string, cause uint64) {
-	if isActive(d.alerts(), name) {
-		d.data = []journal.Data{&journal.Clear{Name: name, Reason: reason}}
+	if isAlertActive(d.alerts(), name) {
+		d.decidedEvents = []journal.Data{&journal.Clear{Name: name, Reason: reason}}
 		d.cause = causesOf(cause)
 	}
 }
@@ -482,9 +485,9 @@ func causesOf(sequence uint64) []uint64 {
 	return []uint64{sequence}
 }
 
-// hasPassed reports whether a deadline has been reached. If it hasn't, the
+// deadlinePassed reports whether a deadline has been reached. If it hasn't, the
 // rules are scheduled to be evaluated again at that time.
-func (d *decider) hasPassed(at time.Time) bool {
+func (d *decider) deadlinePassed(at time.Time) bool {
 	if !at.After(d.now) {
 		return true
 	}
@@ -525,8 +528,9 @@ func (p *Proposal) Events(source string, projector uint64, at time.Time) []journ
 	return events
 }
 
-// setDecision puts the decision part into an event. It returns the text that
-// distinguishes the event from other decisions of the same kind, for its id.
+// setDecision stores a decision's projector, group version and cause in an
+// event. It returns the text that distinguishes the event from other decisions
+// of the same kind, for its id.
 func setDecision(data journal.Data, d journal.Decision) string {
 	switch e := data.(type) {
 	case *journal.Alert:

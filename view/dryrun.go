@@ -44,7 +44,7 @@ type Eligibility struct {
 	Priority  int        `json:"priority"`
 	Obstacles []Obstacle `json:"obstacles,omitempty"`
 
-	joined uint64 // sequence of the candidate's join, which breaks ties
+	joinSequence uint64 // sequence of the candidate's join, which breaks ties
 }
 
 // DryRun returns the effect that an event would have as the next record, at the
@@ -68,7 +68,7 @@ func (v *View) DryRun(e *journal.Event, now time.Time, live Liveness) (*DryRun, 
 		Verdict:   result.Verdict,
 		Reason:    result.Reason,
 		Decided:   decided,
-		Prospects: sandbox.outcomes(e, decided, holders, now, live),
+		Prospects: sandbox.predictLeaders(e, decided, holders, now, live),
 	}, nil
 }
 
@@ -76,14 +76,14 @@ func (v *View) DryRun(e *journal.Event, now time.Time, live Liveness) (*DryRun, 
 // work is empty.
 func (v *View) copyGroup(group string) (*View, error) {
 	sandbox := &View{
-		sequence:     v.sequence,
-		time:         v.time,
-		projector:    v.projector,
-		instance:     v.instance,
-		rulesVersion: v.rulesVersion,
-		version:      v.version,
-		groups:       map[string]*Group{},
-		queue:        newWorkQueue(),
+		sequence:       v.sequence,
+		time:           v.time,
+		projectorEpoch: v.projectorEpoch,
+		actingInstance: v.actingInstance,
+		rulesVersion:   v.rulesVersion,
+		version:        v.version,
+		groups:         map[string]*Group{},
+		queue:          newWorkQueue(),
 	}
 	g := v.groups[group]
 	if g == nil {
@@ -130,7 +130,7 @@ func (v *View) decideAll(now time.Time, live Liveness) []Proposal {
 
 		p := next[0] // the view is a copy with only one group
 		decided = append(decided, p)
-		for _, e := range p.Events("projector/"+v.instance, v.projector, now) {
+		for _, e := range p.Events("projector/"+v.actingInstance, v.projectorEpoch, now) {
 			result := v.Apply(&journal.Record{Sequence: v.sequence + 1, Time: now, Event: e})
 			if result.Verdict != Applied {
 				return decided
@@ -139,10 +139,10 @@ func (v *View) decideAll(now time.Time, live Liveness) []Proposal {
 	}
 }
 
-// outcomes returns the next leader of all components that the event may affect:
-// its own component, those that its candidate leads or may lead, and those with
-// a decision.
-func (v *View) outcomes(
+// predictLeaders returns the next leader of all components that the event may
+// affect: its own component, those that its candidate leads or may lead, and
+// those with a decision.
+func (v *View) predictLeaders(
 	e *journal.Event, decided []Proposal, holders map[string]string, now time.Time, live Liveness,
 ) []Outcome {
 	g := v.groups[e.Group]
@@ -154,7 +154,7 @@ func (v *View) outcomes(
 	for _, p := range decided {
 		affected[p.Component] = true
 	}
-	for _, c := range g.componentsOf(orderedCandidate(e.Data)) {
+	for _, c := range g.componentsOf(candidateNamedInOrder(e.Data)) {
 		affected[c.Name] = true
 	}
 
@@ -172,8 +172,8 @@ func (v *View) outcomes(
 	return outcomes
 }
 
-// orderedCandidate returns the candidate in an exclude or include, or "".
-func orderedCandidate(data journal.Data) string {
+// candidateNamedInOrder returns the candidate in an exclude or include, or "".
+func candidateNamedInOrder(data journal.Data) string {
 	switch d := data.(type) {
 	case *journal.Exclude:
 		return d.Candidate
@@ -210,10 +210,10 @@ func (g *Group) RankCandidates(c *Component, now time.Time, live Liveness) []Eli
 	for name := range names {
 		k := g.Candidates[name]
 		ranking = append(ranking, Eligibility{
-			Candidate: name,
-			Priority:  k.Priority,
-			Obstacles: g.Obstacles(c, k, now, live),
-			joined:    k.Joined,
+			Candidate:    name,
+			Priority:     k.Priority,
+			Obstacles:    g.Obstacles(c, k, now, live),
+			joinSequence: k.Joined,
 		})
 	}
 	slices.SortFunc(ranking, Eligibility.compare)
@@ -225,7 +225,7 @@ func (a Eligibility) compare(b Eligibility) int {
 	aFit, bFit := len(a.Obstacles) == 0, len(b.Obstacles) == 0
 	switch {
 	case aFit && bFit:
-		return cmp.Or(cmp.Compare(b.Priority, a.Priority), cmp.Compare(a.joined, b.joined))
+		return cmp.Or(cmp.Compare(b.Priority, a.Priority), cmp.Compare(a.joinSequence, b.joinSequence))
 	case aFit:
 		return -1
 	case bFit:

@@ -31,7 +31,7 @@ func (d *decider) managedElection() {
 	t := d.component.Term
 	switch {
 	case t == nil:
-		d.election()
+		d.electLeader()
 	case t.Released && t.Yield != nil:
 		d.replaceHolder(reasonYielded, t.Yield.Sequence, t.ReleasedBy)
 	case t.Released:
@@ -41,7 +41,7 @@ func (d *decider) managedElection() {
 	case d.isLeaseEnded():
 		d.replaceHolder(reasonExpired, t.Epoch)
 	case !t.Confirmed && !d.hasTransfer():
-		d.confirmTimeout()
+		d.replaceUnconfirmedHolder()
 	}
 }
 
@@ -49,7 +49,7 @@ func (d *decider) managedElection() {
 // term. The legacy rules only check for a yield, regardless of its reason.
 func (d *decider) hasTransfer() bool {
 	y := d.component.Term.Yield
-	if d.group.legacyRules() {
+	if d.group.usesLegacyRules() {
 		return y != nil
 	}
 
@@ -60,15 +60,15 @@ func (d *decider) hasTransfer() bool {
 	return order != nil || (y != nil && y.Ordered)
 }
 
-// election elects a leader if the component has none (rule Election).
-func (d *decider) election() {
+// electLeader elects a leader if the component has none (rule Election).
+func (d *decider) electLeader() {
 	next := d.bestCandidate(d.isEligible)
 	// The candidate that a forced transfer has named takes precedence.
 	if k := d.requestedCandidate(d.component.handoverState().ForcedTo, true); k != nil {
 		next = k
 	}
 	if next != nil {
-		d.data = []journal.Data{d.newGrant(next, d.component.LeaderlessSince)}
+		d.decidedEvents = []journal.Data{d.newGrant(next, d.component.LeaderlessSince)}
 		d.cause = []uint64{next.Joined}
 	}
 }
@@ -86,12 +86,12 @@ func (d *decider) replaceHolder(reason string, cause ...uint64) {
 	d.cause = cause
 }
 
-// confirmTimeout replaces a leader that has not confirmed its address in time
-// (rule ConfirmTimeout). Without a confirmation it has not started its work, so
-// the next leader need not wait for a release.
-func (d *decider) confirmTimeout() {
+// replaceUnconfirmedHolder replaces a leader that has not confirmed its address
+// in time (rule ConfirmTimeout). Without a confirmation it has not started its
+// work, so the next leader need not wait for a release.
+func (d *decider) replaceUnconfirmedHolder() {
 	t := d.component.Term
-	if !d.hasPassed(t.Since.Add(time.Duration(d.group.Policy.ConfirmWithin))) {
+	if !d.deadlinePassed(t.Since.Add(time.Duration(d.group.Policy.ConfirmWithin))) {
 		return
 	}
 
@@ -121,15 +121,16 @@ func (d *decider) endTerm(reason string, next *Candidate) {
 		Decision:  &journal.Decision{},
 	}
 
-	// Heartbeats are not in the journal, so record the last renewal here.
+	// Heartbeats are not in the journal, so the revoke records the last renewal
+	// of the lease.
 	end := d.liveness.Ended[t.holderKey(d.group)]
-	if reason == reasonExpired && !d.group.legacyRules() && !end.Renewed.IsZero() {
+	if reason == reasonExpired && !d.group.usesLegacyRules() && !end.Renewed.IsZero() {
 		revoke.Lease = &journal.LeaseEnd{Renewed: end.Renewed, Sequence: end.Sequence}
 	}
 
-	d.data = []journal.Data{revoke}
+	d.decidedEvents = []journal.Data{revoke}
 	if next != nil {
-		d.data = append(d.data, d.newGrant(next, t.Since))
+		d.decidedEvents = append(d.decidedEvents, d.newGrant(next, t.Since))
 	}
 }
 
@@ -154,7 +155,7 @@ func (d *decider) successor() *Candidate {
 	}
 
 	mayFollowItself := holder != nil && (t.Yield != nil || holder.Incarnation != t.Incarnation)
-	if mayFollowItself && holder.healthOrder() < next.healthOrder() {
+	if mayFollowItself && holder.healthSortKey() < next.healthSortKey() {
 		return holder
 	}
 	return next
@@ -164,7 +165,7 @@ func (d *decider) successor() *Candidate {
 // before its process was restarted.
 func (d *decider) isFormerHolder(k *Candidate) bool {
 	t := d.component.Term
-	return k.Name == t.Candidate && (k.Incarnation == t.Incarnation || !d.group.legacyRules())
+	return k.Name == t.Candidate && (k.Incarnation == t.Incarnation || !d.group.usesLegacyRules())
 }
 
 // requestedCandidate returns the candidate that an operator's transfer or a
@@ -178,7 +179,7 @@ func (d *decider) requestedCandidate(name string, force bool) *Candidate {
 
 	isFit := d.group.isFit
 	if t := d.component.Term; t != nil && t.Yield != nil && t.Yield.Ordered {
-		isFit = d.group.isFitForOrder
+		isFit = d.group.isFitForTransfer
 	}
 	if !force && !isFit(d.component, k, d.now) {
 		return nil
@@ -203,7 +204,7 @@ func (d *decider) isEligible(k *Candidate) bool { return !k.Excluded && d.isReac
 // isReachable reports whether a candidate is alive, and has stopped the work of
 // its earlier terms.
 func (d *decider) isReachable(k *Candidate) bool {
-	return d.isAlive(k) && !k.hasLostLease() && d.hasPassed(d.component.stopDeadline(d.group, k))
+	return d.isAlive(k) && !k.hasLostLease() && d.deadlinePassed(d.component.stopDeadline(d.group, k))
 }
 
 // bestCandidate returns the best of the candidates for which the function
@@ -213,27 +214,27 @@ func (d *decider) isReachable(k *Candidate) bool {
 func (d *decider) bestCandidate(allowed func(*Candidate) bool) *Candidate {
 	var best *Candidate
 	for _, k := range d.component.candidates {
-		if allowed(k) && (best == nil || d.isBetter(k, best)) {
+		if allowed(k) && (best == nil || d.isBetterCandidate(k, best)) {
 			best = k
 		}
 	}
 	return best
 }
 
-func (d *decider) isBetter(a, b *Candidate) bool {
+func (d *decider) isBetterCandidate(a, b *Candidate) bool {
 	order := cmp.Or(
-		cmp.Compare(a.healthOrder(), b.healthOrder()),
-		cmp.Compare(d.holdDownOrder(a), d.holdDownOrder(b)),
+		cmp.Compare(a.healthSortKey(), b.healthSortKey()),
+		cmp.Compare(d.holdDownSortKey(a), d.holdDownSortKey(b)),
 	)
 	if order != 0 {
 		return order < 0
 	}
-	return a.precedes(b)
+	return a.outranks(b)
 }
 
-// healthOrder returns a number for sorting candidates by health: first those
+// healthSortKey returns a number for sorting candidates by health: first those
 // that pass their checks, then those with unknown health, then those that fail.
-func (k *Candidate) healthOrder() int {
+func (k *Candidate) healthSortKey() int {
 	switch {
 	case k.isFailing():
 		return 2
@@ -243,9 +244,9 @@ func (k *Candidate) healthOrder() int {
 	return 1
 }
 
-// holdDownOrder returns a number for sorting candidates: 1 if the candidate is
-// held down, else 0.
-func (d *decider) holdDownOrder(k *Candidate) int {
+// holdDownSortKey returns a number for sorting candidates: 1 if the candidate
+// is held down, else 0.
+func (d *decider) holdDownSortKey(k *Candidate) int {
 	h := k.HeldDown
 	if h == nil {
 		return 0
@@ -263,7 +264,7 @@ func (d *decider) holdDownOrder(k *Candidate) int {
 func (c *Component) hasFailedToConfirm(k *Candidate) bool {
 	for _, failed := range c.handoverState().InVain {
 		isSameProcess := failed.Candidate == k.Name && failed.Incarnation == k.Incarnation
-		hasRejoined := failed.Ended != 0 && failed.Ended <= k.Joined
+		hasRejoined := failed.TermEndSequence != 0 && failed.TermEndSequence <= k.Joined
 		if isSameProcess && !hasRejoined {
 			return true
 		}
@@ -290,9 +291,9 @@ func sessionID(seed []byte) string {
 	return fmt.Sprintf("%x-%x-%x-%x-%x", b[:4], b[4:6], b[6:8], b[8:10], b[10:16])
 }
 
-// soleUnhealthy keeps the alert SoleUnhealthy active while the leader is a
-// failing candidate that was elected for lack of a better one.
-func (d *decider) soleUnhealthy() {
+// updateUnhealthyLeaderAlert keeps the alert SoleUnhealthy active while the
+// leader is a failing candidate that was elected for lack of a better one.
+func (d *decider) updateUnhealthyLeaderAlert() {
 	if t := d.component.Term; t != nil && t.Sole {
 		d.raiseAlert(alertSoleUnhealthy, t.Epoch, func() string {
 			return t.Candidate + " fails, and was elected since nobody better was there"

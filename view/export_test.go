@@ -28,8 +28,8 @@ func (g *Group) checkDerived() error {
 			return fmt.Errorf("candidate %s: failed is %t", k.Name, was)
 		}
 	}
-	if joined != g.index.joined {
-		return fmt.Errorf("%d candidates joined, the roster has %d", joined, g.index.joined)
+	if joined != g.index.joinedCandidateCount {
+		return fmt.Errorf("%d candidates joined, the roster has %d", joined, g.index.joinedCandidateCount)
 	}
 	for _, c := range g.Components {
 		if err := g.checkComponent(c); err != nil {
@@ -60,7 +60,7 @@ func (g *Group) checkComponent(c *Component) error {
 	for _, former := range c.handoverState().Stopping {
 		stopping = append(stopping, former.Candidate)
 	}
-	for name := range g.index.stopping {
+	for name := range g.index.byStoppingLeader {
 		if slices.Contains(g.FormerlyLedBy(name), c) {
 			indexed = append(indexed, name)
 		}
@@ -78,7 +78,7 @@ func (g *Group) checkComponent(c *Component) error {
 				continue
 			}
 			times++
-			if c.Term == nil || l.candidate != c.Term.Candidate || int(c.holderIndex) != i || c.holderTerms != l {
+			if c.Term == nil || l.candidate != c.Term.Candidate || int(c.indexInHolderTerms) != i || c.holderTerms != l {
 				return fmt.Errorf("it stands at %d in the list of %s", i, l.candidate)
 			}
 		}
@@ -103,7 +103,7 @@ func (v *View) Timers() int { return v.queue.timers.Len() }
 func (v *View) Queued() []string {
 	var all []string
 	for g := range v.queue.groups {
-		if g.queue.group {
+		if g.queue.isGroupQueued {
 			all = append(all, g.Name)
 		}
 		for _, c := range g.queue.components {

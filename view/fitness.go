@@ -35,9 +35,10 @@ func (g *Group) fitFrom(c *Component, k *Candidate) (from time.Time, ok bool) {
 	return g.availableFrom(c, k)
 }
 
-// isFitForOrder reports whether a candidate may take over if an operator orders
-// it. It must be fit, or at least have no health checks and no other obstacle.
-func (g *Group) isFitForOrder(c *Component, k *Candidate, now time.Time) bool {
+// isFitForTransfer reports whether a candidate may take over if an operator
+// orders it. It must be fit, or at least have no health checks and no other
+// obstacle.
+func (g *Group) isFitForTransfer(c *Component, k *Candidate, now time.Time) bool {
 	if g.isAvailableWithoutChecks(k) {
 		at, ok := g.availableFrom(c, k)
 		return ok && !at.After(now)
@@ -48,7 +49,7 @@ func (g *Group) isFitForOrder(c *Component, k *Candidate, now time.Time) bool {
 // isAvailableWithoutChecks reports whether a candidate has no health checks,
 // and is available.
 func (g *Group) isAvailableWithoutChecks(k *Candidate) bool {
-	return !g.legacyRules() && k.Rank == healthUnknown && len(k.Checks) == 0 && k.isAvailable()
+	return !g.usesLegacyRules() && k.Rank == healthUnknown && len(k.Checks) == 0 && k.isAvailable()
 }
 
 // availableFrom is like fitFrom, but ignores the candidate's health.
@@ -84,7 +85,7 @@ func (k *Candidate) isAvailable() bool {
 // NoLeader is active, because nobody has taken over then. The result changes
 // only with records, not with the time.
 func (g *Group) HasNoSuccessor(c *Component) bool {
-	if isActive(c.Alerts, alertNoLeader) {
+	if isAlertActive(c.Alerts, alertNoLeader) {
 		return true
 	}
 	return !slices.ContainsFunc(c.candidates, func(k *Candidate) bool {
@@ -100,7 +101,7 @@ func (g *Group) HasNoSuccessor(c *Component) bool {
 // While the alert NoLeader is active, nobody may stay out. The result ignores
 // timeouts, so that it changes only when a record is applied.
 func (g *Group) CanSkipElection(c *Component, k *Candidate) bool {
-	if isActive(c.Alerts, alertNoLeader) {
+	if isAlertActive(c.Alerts, alertNoLeader) {
 		return false
 	}
 
@@ -182,8 +183,8 @@ func (g *Group) HeldDownAt(k *Candidate, now time.Time) (until time.Time, held b
 // it has lost the lease.
 func (k *Candidate) hasLostLease() bool {
 	if k.ExpiredUntil != 0 {
-		// ExpiredUntil was already in the journal when the lease ended, so a
-		// report with that very sequence came too early to count.
+		// Only a join or health report after the end of the lease counts. The
+		// record ExpiredUntil was stored before that end.
 		return k.ExpiredUntil >= k.Spoke
 	}
 	return k.Expired > k.Spoke
@@ -217,30 +218,30 @@ func (g *Group) bestSuccessor(c *Component, now time.Time) string {
 // bestSuccessorIf is like bestSuccessor, but considers only candidates for
 // which the function allowed returns true.
 func (g *Group) bestSuccessorIf(c *Component, now time.Time, allowed func(*Candidate) bool) string {
-	return g.bestExceptLeader(c, func(k *Candidate) bool { return g.isFit(c, k, now) && allowed(k) })
+	return g.bestCandidateExceptLeader(c, func(k *Candidate) bool { return g.isFit(c, k, now) && allowed(k) })
 }
 
-// successorByOrder returns the best candidate for an operator's transfer that
-// names none. Candidates that have never reported their health come last.
-func (g *Group) successorByOrder(c *Component, now time.Time, allowed func(*Candidate) bool) string {
+// successorForTransfer returns the best candidate for an operator's transfer
+// that names none. Candidates that have never reported their health come last.
+func (g *Group) successorForTransfer(c *Component, now time.Time, allowed func(*Candidate) bool) string {
 	if to := g.bestSuccessorIf(c, now, allowed); to != "" {
 		return to
 	}
-	return g.bestExceptLeader(c, func(k *Candidate) bool {
-		return g.isFitForOrder(c, k, now) && allowed(k)
+	return g.bestCandidateExceptLeader(c, func(k *Candidate) bool {
+		return g.isFitForTransfer(c, k, now) && allowed(k)
 	})
 }
 
-// bestExceptLeader returns the first candidate for which the function allowed
-// returns true, except the current leader.
-func (g *Group) bestExceptLeader(c *Component, allowed func(*Candidate) bool) string {
+// bestCandidateExceptLeader returns the first candidate for which the function
+// allowed returns true, except the current leader.
+func (g *Group) bestCandidateExceptLeader(c *Component, allowed func(*Candidate) bool) string {
 	var best *Candidate
 	for _, k := range g.candidatesFor(c) {
 		isLeader := c.Term != nil && k.Name == c.Term.Candidate
 		if isLeader || !allowed(k) {
 			continue
 		}
-		if best == nil || k.precedes(best) {
+		if best == nil || k.outranks(best) {
 			best = k
 		}
 	}
@@ -250,8 +251,8 @@ func (g *Group) bestExceptLeader(c *Component, allowed func(*Candidate) bool) st
 	return best.Name
 }
 
-// precedes decides which of two equally healthy candidates comes first.
-func (k *Candidate) precedes(other *Candidate) bool {
+// outranks decides which of two equally healthy candidates comes first.
+func (k *Candidate) outranks(other *Candidate) bool {
 	if k.Priority != other.Priority {
 		return k.Priority > other.Priority
 	}
@@ -281,13 +282,13 @@ func (g *Group) isHolderFailing(k *Candidate) bool {
 		return true
 	}
 	silenceIsFailure := g.Policy.Health.SilentLeader == policy.Yield
-	if k.Silent == nil || !silenceIsFailure || isActive(g.Alerts, alertObserversSilent) {
+	if k.Silent == nil || !silenceIsFailure || isAlertActive(g.Alerts, alertObserversSilent) {
 		return false
 	}
 
 	// The alert ObserversSilent may be due but not recorded yet, so check its
 	// condition as well.
-	return g.legacyRules() || !g.areAllSilent()
+	return g.usesLegacyRules() || !g.areAllSilent()
 }
 
 // candidatesFor returns the candidates that may lead a component. Usually these
@@ -299,7 +300,7 @@ func (g *Group) isHolderFailing(k *Candidate) bool {
 // are those of the first component that its leader has joined for, provided
 // that it leads that one too.
 func (g *Group) candidatesFor(c *Component) []*Candidate {
-	if len(c.candidates) > 0 || c.Term == nil || g.legacyRules() || g.Policy.Election == policy.Managed {
+	if len(c.candidates) > 0 || c.Term == nil || g.usesLegacyRules() || g.Policy.Election == policy.Managed {
 		return c.candidates
 	}
 

@@ -46,14 +46,14 @@ func (g *Group) ForcedElection(c *Component, spec *journal.Target) *ForcedElecti
 	case spec.Guarded:
 		return g.reelection(c, t)
 	case g.MovesByLock(c) && isElectionLock(spec):
-		return c.lockHandover(t)
+		return c.forcedElectionForYield(t)
 	}
 	return nil
 }
 
-// lockHandover returns the election that makes the leader yield (rule
+// forcedElectionForYield returns the election that makes the leader yield (rule
 // LockHandover), or nil.
-func (c *Component) lockHandover(t *Target) *ForcedElection {
+func (c *Component) forcedElectionForYield(t *Target) *ForcedElection {
 	if c.Term == nil || c.Term.Yield == nil {
 		return nil
 	}
@@ -68,7 +68,7 @@ func (c *Component) lockHandover(t *Target) *ForcedElection {
 // MovesByLock reports whether journald takes the Kubernetes lock of a component
 // when its leader must yield. Then the leader needs no client of journald.
 func (g *Group) MovesByLock(c *Component) bool {
-	if g.legacyRules() || g.Policy.Handover != policy.Lock || g.Policy.Election == policy.Managed {
+	if g.usesLegacyRules() || g.Policy.Handover != policy.Lock || g.Policy.Election == policy.Managed {
 		return false
 	}
 	return slices.ContainsFunc(g.Targets, func(spec journal.Target) bool {

@@ -15,14 +15,14 @@ import (
 // An entry can disappear for two reasons, and the lock tells them apart:
 //
 //   - The lock is released or expires. The system has stopped, and journald
-//     ends the term (systemStopped).
+//     ends the term (endTermOfStoppedSystem).
 //   - The lock is still being renewed. The system is running, but clients can't
-//     find its leader. journald raises an alert (leaderUnpublished), and can
+//     find its leader. journald raises an alert (updateLeaderUnpublishedAlert), and can
 //     force a new election (reelection).
 
-// observeErased handles an observation in which the guarded system shows no
-// leader. The parameter previousHolder held the system's lock before.
-func (f *fold) observeErased(t *Target, d *journal.Watch, previousHolder string) {
+// observeErasedEntry handles an observation in which the guarded system shows
+// no leader. The parameter previousHolder held the system's lock before.
+func (f *recordApplier) observeErasedEntry(t *Target, d *journal.Watch, previousHolder string) {
 	t.Due = false
 	switch {
 	case !f.component.ExpectsLeader(), d.Holder == "", d.Holder == Reelection:
@@ -37,8 +37,8 @@ func (f *fold) observeErased(t *Target, d *journal.Watch, previousHolder string)
 		t.Renewed = false
 		t.Trouble = f.record.Sequence
 	default:
-		// The entry is still missing. Set the state again, because a gap in the
-		// observations may have reset it.
+		// The guarded target's entry is still missing. Mark it as drifted
+		// again, because a gap in the observations may have reset it.
 		t.State = Drifted
 		t.Renewed = t.Renewed || d.Renewed
 	}
@@ -90,12 +90,12 @@ func (d *decider) guardedTargets(yield func(*journal.Target, *Target) bool) {
 	}
 }
 
-// systemStopped ends the term if the guarded system has stopped (rule
+// endTermOfStoppedSystem ends the term if the guarded system has stopped (rule
 // SystemStopped).
 //
 // The journal may have the grant of a new term before the observation that
 // belongs to it. So there is a grace period, and a check for newer terms.
-func (d *decider) systemStopped() {
+func (d *decider) endTermOfStoppedSystem() {
 	for _, t := range d.guardedTargets {
 		if t.VacantSince.IsZero() {
 			continue
@@ -105,7 +105,7 @@ func (d *decider) systemStopped() {
 		if term != nil && term.Since.After(t.VacantSince) {
 			continue // the system has elected a leader since
 		}
-		if !d.hasPassed(t.VacantSince.Add(time.Duration(d.group.Policy.GraceAfterErase))) {
+		if !d.deadlinePassed(t.VacantSince.Add(time.Duration(d.group.Policy.GraceAfterErase))) {
 			continue
 		}
 
@@ -113,16 +113,16 @@ func (d *decider) systemStopped() {
 		// address, once the system has removed its own entry.
 		switch {
 		case term != nil:
-			d.data = []journal.Data{&journal.Revoke{
+			d.decidedEvents = []journal.Data{&journal.Revoke{
 				Session:   term.Session,
 				Candidate: term.Candidate,
-				Reason:    t.endReason(),
+				Reason:    t.revokeReason(),
 				Decision:  &journal.Decision{},
 			}}
 			d.cause = []uint64{term.Epoch}
 			return
 		case t.Entry == nil && d.component.Leader() != nil:
-			d.data = []journal.Data{&journal.Withdraw{
+			d.decidedEvents = []journal.Data{&journal.Withdraw{
 				Session:  d.component.Leader().Session,
 				Reason:   "the system has removed its entry and ended the term",
 				Decision: &journal.Decision{},
@@ -136,23 +136,23 @@ func (d *decider) systemStopped() {
 // has renewed its lock since it disappeared.
 func (t *Target) isErasedWhileRunning() bool { return t.Renewed && !t.ErasedAt.IsZero() }
 
-// endReason returns the reason for revoking the term of a stopped system.
-func (t *Target) endReason() string {
+// revokeReason returns the reason for revoking the term of a stopped system.
+func (t *Target) revokeReason() string {
 	switch {
 	case t.Holder != "":
-		return reasonFinished
+		return reasonJobFinished
 	case t.Entry != nil:
-		return reasonLost
+		return reasonLockLost
 	}
 	return reasonShutdown
 }
 
-// leaderUnpublished raises or clears the alert LeaderUnpublished.
+// updateLeaderUnpublishedAlert raises or clears the alert LeaderUnpublished.
 //
 // A system that is shutting down does not renew its lock, so there is no alert.
 // A system that has just started may need some time to recover its state. It
 // gets the policy's confirmWithin for that.
-func (d *decider) leaderUnpublished() {
+func (d *decider) updateLeaderUnpublishedAlert() {
 	for spec, t := range d.guardedTargets {
 		if !t.isErasedWhileRunning() {
 			continue
@@ -162,7 +162,7 @@ func (d *decider) leaderUnpublished() {
 		if d.component.Leader() == nil {
 			grace = max(grace, d.group.Policy.ConfirmWithin)
 		}
-		if d.hasPassed(t.ErasedAt.Add(time.Duration(grace))) {
+		if d.deadlinePassed(t.ErasedAt.Add(time.Duration(grace))) {
 			d.raiseAlert(alertLeaderUnpublished, t.Trouble, func() string {
 				return d.group.unpublishedReason(d.component, spec, t)
 			})
@@ -206,7 +206,7 @@ func (g *Group) reelection(c *Component, t *Target) *ForcedElection {
 
 // countReelection counts an election that journald has forced. It counts like a
 // yield for health reasons, which the policy limits.
-func (f *fold) countReelection(d *journal.Watch, previousHolder string) {
+func (f *recordApplier) countReelection(d *journal.Watch, previousHolder string) {
 	if d.Holder == Reelection && previousHolder != Reelection {
 		f.countYield()
 	}

@@ -15,27 +15,27 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 )
 
-// hashes holds the memory that [View.Hash] reuses between calls.
+// hashCache holds the memory that [View.Hash] reuses between calls.
 //
 // Encoding the whole state for every hash would be slow, and most records
 // change a single component. So the hash is a tree of three levels (view,
 // groups, components), and only the branches that changed are hashed again.
-type hashes struct {
+type hashCache struct {
 	// mu guards these fields and the digests of all groups, because several
 	// readers of the view may call Hash at once.
 	mu     sync.Mutex
 	groups []*Group  // sorted by name
-	sum    hash.Hash // reset before each use
+	hasher hash.Hash // reset before each use
 }
 
-// digest caches the hash of a group and those of its components. Code that
+// groupDigest caches the hash of a group and those of its components. Code that
 // changes a group must clear valid. Code that changes a component must clear
 // Component.hashValid as well.
-type digest struct {
-	valid      bool
-	sum        [sha256.Size]byte
-	components []*Component        // sorted by name
-	sums       [][sha256.Size]byte // sums[i] is the hash of components[i]
+type groupDigest struct {
+	valid         bool
+	sum           [sha256.Size]byte
+	components    []*Component        // sorted by name
+	componentSums [][sha256.Size]byte // in the order of components
 }
 
 // Hash returns the hash of the view in hexadecimal, with its version (see
@@ -56,8 +56,8 @@ func (v *View) Hash() string {
 	h := &v.hashes
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if h.sum == nil {
-		h.sum = sha256.New()
+	if h.hasher == nil {
+		h.hasher = sha256.New()
 	}
 
 	// Groups are never removed, so the list is current if its length matches.
@@ -69,20 +69,20 @@ func (v *View) Hash() string {
 		slices.SortFunc(h.groups, func(a, b *Group) int { return cmp.Compare(a.Name, b.Name) })
 	}
 	for _, g := range h.groups {
-		g.updateDigest(h.sum)
+		g.updateDigest(h.hasher)
 	}
 
-	h.sum.Reset()
-	writeJSON(h.sum, &snapshot{
-		Version:      v.version,
-		Projector:    v.projector,
-		Instance:     v.instance,
-		RulesVersion: v.rulesVersion,
+	h.hasher.Reset()
+	writeJSON(h.hasher, &snapshot{
+		Version:        v.version,
+		ProjectorEpoch: v.projectorEpoch,
+		Instance:       v.actingInstance,
+		RulesVersion:   v.rulesVersion,
 	})
 	for _, g := range h.groups {
-		h.sum.Write(g.digest.sum[:])
+		h.hasher.Write(g.digest.sum[:])
 	}
-	return formatHash(v.version, h.sum.Sum(nil))
+	return formatHash(v.version, h.hasher.Sum(nil))
 }
 
 // formatHash returns a hash as text, in the form VERSION-HASH. For version 1
@@ -116,7 +116,7 @@ func HashVersion(hash string) int {
 }
 
 // updateDigest rehashes the parts of a group that have changed. The caller must
-// hold hashes.mu.
+// hold hashCache.mu.
 func (g *Group) updateDigest(sum hash.Hash) {
 	d := &g.digest
 	if d.valid {
@@ -130,7 +130,7 @@ func (g *Group) updateDigest(sum hash.Hash) {
 		}
 		sum.Reset()
 		writeJSON(sum, c)
-		sum.Sum(d.sums[i][:0])
+		sum.Sum(d.componentSums[i][:0])
 		c.hashValid = true
 	}
 
@@ -138,8 +138,8 @@ func (g *Group) updateDigest(sum hash.Hash) {
 	withoutComponents.Components = nil
 	sum.Reset()
 	writeJSON(sum, &withoutComponents)
-	for i := range d.sums {
-		sum.Write(d.sums[i][:])
+	for i := range d.componentSums {
+		sum.Write(d.componentSums[i][:])
 	}
 	sum.Sum(d.sum[:0])
 	d.valid = true
@@ -148,15 +148,15 @@ func (g *Group) updateDigest(sum hash.Hash) {
 // addComponents adds the new components of a group to the digest. They are
 // never removed from it. The view removes a component only if its first record
 // had no effect, and the digest doesn't have such a component yet.
-func (d *digest) addComponents(g *Group) {
+func (d *groupDigest) addComponents(g *Group) {
 	if len(d.components) == len(g.Components) {
 		return
 	}
 
 	var fresh []*Component
 	for _, c := range g.Components {
-		if !c.inDigest {
-			c.inDigest = true
+		if !c.inGroupDigest {
+			c.inGroupDigest = true
 			fresh = append(fresh, c)
 		}
 	}
@@ -164,17 +164,18 @@ func (d *digest) addComponents(g *Group) {
 	d.insert(fresh)
 }
 
-// insert merges the sorted list fresh into d.components, keeping d.sums
-// aligned. It merges from the back, so it needs no temporary list.
-func (d *digest) insert(fresh []*Component) {
+// insert merges the sorted list fresh into d.components, keeping
+// d.componentSums aligned. It merges from the back, so it needs no temporary
+// list.
+func (d *groupDigest) insert(fresh []*Component) {
 	lastOld := len(d.components) - 1
 	d.components = append(d.components, fresh...)
-	d.sums = append(d.sums, make([][sha256.Size]byte, len(fresh))...)
+	d.componentSums = append(d.componentSums, make([][sha256.Size]byte, len(fresh))...)
 
 	for dst, lastFresh := len(d.components)-1, len(fresh)-1; lastFresh >= 0; dst-- {
 		if lastOld >= 0 && d.components[lastOld].Name > fresh[lastFresh].Name {
 			d.components[dst] = d.components[lastOld]
-			d.sums[dst] = d.sums[lastOld]
+			d.componentSums[dst] = d.componentSums[lastOld]
 			lastOld--
 			continue
 		}

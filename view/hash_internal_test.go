@@ -11,7 +11,7 @@ import (
 // Programs of this version recognise the hashes of later ones.
 func TestHashVersion(t *testing.T) {
 	sum := sha256.Sum256(nil)
-	require.Equal(t, oldestVersion, HashVersion(New().Hash()))
+	require.Equal(t, oldestSnapshotVersion, HashVersion(New().Hash()))
 	for _, version := range []int{1, 2, 10} {
 		require.Equal(t, version, HashVersion(formatHash(version, sum[:])))
 	}

@@ -20,8 +20,8 @@ type Interruption struct {
 	Since    time.Time `json:"since"`
 	Until    time.Time `json:"until,omitzero"` // zero while it is ongoing
 
-	// Recovered is set if the observer has recorded all changes of the
-	// period afterwards.
+	// Recovered is set if the observer later recorded all leader changes that
+	// happened during the interruption.
 	Recovered bool `json:"recovered,omitzero"`
 }
 
@@ -31,12 +31,12 @@ const maxInterruptions = 64
 // Period is the time from Since up to Until.
 type Period struct{ Since, Until time.Time }
 
-// interruption handles the start or the end of an interruption (rule
+// applyInterruption handles the start or the end of an interruption (rule
 // Interruption).
-func (f *fold) interruption(d *journal.Watch) {
+func (f *recordApplier) applyInterruption(d *journal.Watch) {
 	g := f.group
 	if f.component == nil {
-		f.queueAll = true
+		f.queueAllComponents = true
 	} else {
 		// By naming a component, the observer states that it continues a
 		// history of terms that was imported.
@@ -49,12 +49,13 @@ func (f *fold) interruption(d *journal.Watch) {
 	// A record without an end starts an interruption, unless one is ongoing.
 	if d.Until.IsZero() {
 		if !slices.ContainsFunc(g.Unobserved, sameObserver) {
-			g.Unobserved = keepNewest(append(g.Unobserved, current), maxShortList)
+			g.Unobserved = keepNewest(append(g.Unobserved, current), maxShortListLength)
 		}
 		return
 	}
 
-	// Otherwise it ends one. Ignore an end that has been recorded before.
+	// A record with an end time closes the interruption. Ignore an end that has
+	// been recorded before.
 	isRepeated := func(i Interruption) bool { return sameObserver(i) && i.Since.Equal(current.Since) }
 	isOngoing := slices.ContainsFunc(g.Unobserved, sameObserver)
 	if !isOngoing && slices.ContainsFunc(g.Interruptions, isRepeated) {
@@ -63,8 +64,8 @@ func (f *fold) interruption(d *journal.Watch) {
 
 	current.Until = d.Until.UTC()
 	if !d.Until.After(d.Since) {
-		// An empty period means that the observer has caught up without missing
-		// a change.
+		// An interruption of zero length means that the observer has caught up
+		// without missing a change.
 		current.Until = f.view.time
 		current.Recovered = true
 	}
@@ -115,7 +116,7 @@ func (g *Group) KnownParts(c *Component, p Period) []Period {
 	parts := []Period{p}
 	for _, i := range g.UnknownPeriods(c) {
 		if i.overlaps(p) {
-			parts = i.cutFrom(parts)
+			parts = i.subtractFromPeriods(parts)
 		}
 	}
 	return parts
@@ -133,8 +134,8 @@ func (i *Interruption) overlaps(p Period) bool {
 	return i.Since.Before(p.Until) && (i.Until.IsZero() || i.Until.After(p.Since))
 }
 
-// cutFrom returns the periods without the time of the interruption.
-func (i *Interruption) cutFrom(periods []Period) (rest []Period) {
+// subtractFromPeriods returns the periods without the time of the interruption.
+func (i *Interruption) subtractFromPeriods(periods []Period) (rest []Period) {
 	for _, p := range periods {
 		if p.Since.Before(i.Since) {
 			rest = append(rest, Period{Since: p.Since, Until: minTime(p.Until, i.Since)})
@@ -146,9 +147,9 @@ func (i *Interruption) cutFrom(periods []Period) (rest []Period) {
 	return rest
 }
 
-// lastUnknown returns the end of the newest period for which terms of a
+// lastUnobservedTime returns the end of the newest period for which terms of a
 // component may be missing, or the zero time.
-func (g *Group) lastUnknown(c *Component) (until time.Time) {
+func (g *Group) lastUnobservedTime(c *Component) (until time.Time) {
 	for _, i := range g.UnknownPeriods(c) {
 		until = maxTime(until, i.Until)
 	}

@@ -90,7 +90,7 @@ func (d *decider) isLeaseRenewed() bool {
 
 	// The holder may still be using the longer lease of an earlier policy.
 	lease := max(d.group.Policy.Lease.Duration, d.group.LongestLease)
-	return d.hasPassed(d.liveness.Since.Add(time.Duration(lease)))
+	return d.deadlinePassed(d.liveness.Since.Add(time.Duration(lease)))
 }
 
 // isAlive reports whether a candidate sends heartbeats. Managed elections

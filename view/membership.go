@@ -46,7 +46,7 @@ type Candidate struct {
 	ExcludedUntil time.Time `json:"excludedUntil,omitzero"`
 	ExcludedBy    uint64    `json:"excludedBy,omitzero"`
 
-	Rank     string            `json:"rank,omitzero"` // overall health; see healthRank
+	Rank     string            `json:"rank,omitzero"` // overall health; see overallHealth
 	Checks   map[string]*Check `json:"checks,omitempty"`
 	Reported time.Time         `json:"reported,omitzero"` // time of the last accepted health run
 	Silent   *Silence          `json:"silent,omitzero"`   // nil unless it has stopped reporting
@@ -54,8 +54,8 @@ type Candidate struct {
 
 	// Spoke is the latest sign of life: a join or an accepted health run.
 	Spoke uint64 `json:"spoke,omitzero"`
-	// Expired is the record that revoked its term after its lease had
-	// expired. ExpiredUntil is the newest record when the lease ended. The
+	// Expired is the record that revoked the candidate's term after its lease
+	// had expired. ExpiredUntil is the newest record when the lease ended. The
 	// candidate may have joined again between the two.
 	Expired      uint64 `json:"expired,omitzero"`
 	ExpiredUntil uint64 `json:"expiredUntil,omitzero"`
@@ -64,19 +64,19 @@ type Candidate struct {
 
 	// Early has health runs of incarnations that have not joined yet.
 	// Replaced has the incarnations that newer ones have replaced.
-	Early    []earlyReports        `json:"early,omitempty"`
+	Early    []healthBeforeJoin    `json:"early,omitempty"`
 	Replaced []replacedIncarnation `json:"replaced,omitempty"`
 }
 
 // Check is the state of a candidate's health check.
 type Check struct {
 	Run uint64 `json:"run"` // number of the newest run
-	// Status is the result of that run: pass or fail. A silence of the
-	// candidate turns pass into an empty status.
+	// Status is the result of the newest health run: pass or fail. A silence of
+	// the candidate turns pass into an empty status.
 	Status string `json:"status,omitzero"`
 	Reason string `json:"reason,omitzero"`
 	Fails  int    `json:"fails,omitzero"` // number of failed runs in a row
-	// Failed has the sequences of the newest of these runs.
+	// Failed has the sequences of the check's latest consecutive failed runs.
 	Failed []uint64 `json:"failed,omitempty"`
 	Passes int      `json:"passes,omitzero"` // number of passed runs in a row
 	// Cause has the sequences of the failed runs that made the candidate
@@ -101,37 +101,38 @@ type HoldDown struct {
 	Yield  uint64    `json:"yield,omitzero"`  // sequence of the yield, if there was one
 }
 
-// earlyReports has the health runs of an incarnation that has not joined yet.
-type earlyReports struct {
-	Incarnation string            `json:"incarnation"`
-	Rank        string            `json:"rank,omitzero"`
-	Checks      map[string]*Check `json:"checks"`
-	Reported    time.Time         `json:"reported"`
+// healthBeforeJoin has the health runs of an incarnation that has not joined
+// yet.
+type healthBeforeJoin struct {
+	Incarnation   string            `json:"incarnation"`
+	OverallHealth string            `json:"rank,omitzero"`
+	Checks        map[string]*Check `json:"checks"`
+	ReportedAt    time.Time         `json:"reported"`
 }
 
 // replacedIncarnation is an old incarnation of a candidate.
 type replacedIncarnation struct {
-	Incarnation string `json:"incarnation"`
-	Run         uint64 `json:"run,omitzero"` // highest number of its health runs
+	Incarnation      string `json:"incarnation"`
+	HighestHealthRun uint64 `json:"run,omitzero"` // highest number of its health runs
 }
 
 // findOrAddCandidate returns the candidate with this name. If the group doesn't
 // have it, it is added.
-func (f *fold) findOrAddCandidate(name string) *Candidate {
+func (f *recordApplier) findOrAddCandidate(name string) *Candidate {
 	k := f.group.Candidates[name]
 	if k == nil {
-		f.group.removeOldestAbsent()
+		f.group.evictOldestAbsentCandidate()
 		k = &Candidate{Name: name}
 		f.group.Candidates[name] = k
 	}
 	return k
 }
 
-// removeOldestAbsent removes a candidate if the group has too many that have
-// not joined. It removes the one with the oldest record, but no leader and no
-// excluded candidate.
-func (g *Group) removeOldestAbsent() {
-	if len(g.Candidates)-g.index.joined < maxAbsentCandidates {
+// evictOldestAbsentCandidate removes a candidate if the group has too many that
+// have not joined. It removes the one with the oldest record, but no leader and
+// no excluded candidate.
+func (g *Group) evictOldestAbsentCandidate() {
+	if len(g.Candidates)-g.index.joinedCandidateCount < maxAbsentCandidates {
 		return
 	}
 
@@ -147,11 +148,11 @@ func (g *Group) removeOldestAbsent() {
 	}
 }
 
-// join handles a join: it adds a candidate, or changes its components and
+// applyJoin handles a join: it adds a candidate, or changes its components and
 // priority (rule Join).
-func (f *fold) join(d *journal.Join) Result {
+func (f *recordApplier) applyJoin(d *journal.Join) Result {
 	k := f.findOrAddCandidate(d.Candidate)
-	if k.findReplaced(d.Incarnation) != nil {
+	if k.findReplacedIncarnation(d.Incarnation) != nil {
 		return f.result(Stale, "the incarnation was replaced by a newer one")
 	}
 
@@ -164,7 +165,7 @@ func (f *fold) join(d *journal.Join) Result {
 	}
 
 	if k.Incarnation != d.Incarnation {
-		f.removeFormerOverlaps(k)
+		f.endOverlappingTermsOf(k)
 		k.startIncarnation(d.Incarnation)
 	}
 	if k.Joined == 0 {
@@ -180,34 +181,34 @@ func (f *fold) join(d *journal.Join) Result {
 	k.Labels = d.Labels
 
 	// Rule ObserversSilent depends on the set of candidates that report health.
-	f.queueGroup = isActive(f.group.Alerts, alertObserversSilent) ||
+	f.queueGroup = isAlertActive(f.group.Alerts, alertObserversSilent) ||
 		reportedHealth != k.reportsHealth()
 	f.group.addCandidate(k)
 	f.queueCandidate(k)
 	return f.appliedResult()
 }
 
-// removeFormerOverlaps records that the superseded terms of a candidate have
+// endOverlappingTermsOf records that the superseded terms of a candidate have
 // ended: its process was replaced by a new one. It may have led components that
 // it has not joined for.
-func (f *fold) removeFormerOverlaps(k *Candidate) {
-	if f.group.legacyRules() {
+func (f *recordApplier) endOverlappingTermsOf(k *Candidate) {
+	if f.group.usesLegacyRules() {
 		return
 	}
-	for c := range f.group.index.overlapping[k.Name] {
+	for c := range f.group.index.overlapsByCandidate[k.Name] {
 		c.Handover.Overlaps = slices.DeleteFunc(c.Handover.Overlaps, func(o Overlap) bool {
 			s := c.endedSession(o.Session)
 			return s != nil && s.Candidate == k.Name
 		})
-		f.affected = append(f.affected, c)
+		f.affectedComponents = append(f.affectedComponents, c)
 	}
-	delete(f.group.index.overlapping, k.Name)
+	delete(f.group.index.overlapsByCandidate, k.Name)
 }
 
 // startIncarnation resets the state that belongs to the previous incarnation.
 func (k *Candidate) startIncarnation(incarnation string) {
 	if k.Incarnation != "" {
-		previous := replacedIncarnation{Incarnation: k.Incarnation, Run: k.highestRun()}
+		previous := replacedIncarnation{Incarnation: k.Incarnation, HighestHealthRun: k.highestHealthRun()}
 		k.Replaced = keepNewest(append(k.Replaced, previous), maxReplacedIncarnations)
 	}
 	k.Incarnation = incarnation
@@ -216,20 +217,20 @@ func (k *Candidate) startIncarnation(incarnation string) {
 	k.HeldDown = nil
 
 	// Start from the health runs that arrived ahead of the join, if any.
-	var early earlyReports
-	if i := k.earlyIndex(incarnation); i >= 0 {
+	var early healthBeforeJoin
+	if i := k.healthBeforeJoinIndex(incarnation); i >= 0 {
 		early = k.Early[i]
 		k.Early = slices.Delete(k.Early, i, i+1)
 	}
-	k.Rank = early.Rank
+	k.Rank = early.OverallHealth
 	k.Checks = early.Checks
-	k.Reported = early.Reported
+	k.Reported = early.ReportedAt
 	k.updateLastRunFailed()
 }
 
-// leave handles a leave: the candidate takes no part in elections any more
+// applyLeave handles a leave: the candidate takes no part in elections any more
 // (rule Leave).
-func (f *fold) leave(d *journal.Leave) Result {
+func (f *recordApplier) applyLeave(d *journal.Leave) Result {
 	k := f.group.Candidates[d.Candidate]
 	if k == nil || k.Incarnation != d.Incarnation || k.Joined == 0 {
 		return f.result(Stale, "that incarnation has not joined")
@@ -248,7 +249,7 @@ func (f *fold) leave(d *journal.Leave) Result {
 
 // releaseTerms records that a candidate has released its terms by leaving a
 // managed group.
-func (f *fold) releaseTerms(k *Candidate) {
+func (f *recordApplier) releaseTerms(k *Candidate) {
 	if f.group.Policy.Election != policy.Managed {
 		return
 	}
@@ -259,14 +260,14 @@ func (f *fold) releaseTerms(k *Candidate) {
 	}
 }
 
-// health handles the result of a health run (rule HealthRank).
-func (f *fold) health(d *journal.Health) Result {
+// applyHealthRun handles the result of a health run (rule HealthRank).
+func (f *recordApplier) applyHealthRun(d *journal.Health) Result {
 	k := f.findOrAddCandidate(d.Candidate)
-	if old := k.findReplaced(d.Incarnation); old != nil {
+	if old := k.findReplacedIncarnation(d.Incarnation); old != nil {
 		// A run that is new, not just redelivered, suggests that two processes
 		// are running under the same name.
-		if d.Run > old.Run {
-			old.Run = d.Run
+		if d.Run > old.HighestHealthRun {
+			old.HighestHealthRun = d.Run
 			f.addAnomaly(&f.group.Anomalies, "duplicate-identity",
 				fmt.Sprintf("%s still reports as incarnation %s, which %s replaced",
 					d.Candidate, d.Incarnation, k.Incarnation))
@@ -274,11 +275,11 @@ func (f *fold) health(d *journal.Health) Result {
 		return f.result(Stale, "the incarnation was replaced by a newer one")
 	}
 	if k.Incarnation != d.Incarnation {
-		return f.addEarlyReport(k, d)
+		return f.addHealthBeforeJoin(k, d)
 	}
 
 	before := k.healthState()
-	if why := f.countRun(&k.Checks, &k.Rank, d); why != "" {
+	if why := f.countHealthRun(&k.Checks, &k.Rank, d); why != "" {
 		return f.result(Stale, why)
 	}
 	if k.lastRunFailed || d.Status != healthPass {
@@ -286,16 +287,16 @@ func (f *fold) health(d *journal.Health) Result {
 	}
 
 	// If the report ends a silence, the group's rules have to run again.
-	f.queueGroup = k.Silent != nil || isActive(f.group.Alerts, alertObserversSilent)
+	f.queueGroup = k.Silent != nil || isAlertActive(f.group.Alerts, alertObserversSilent)
 	k.Reported = f.view.time
 	k.Heard = f.record.Sequence
 	k.Spoke = f.record.Sequence
 	k.Silent = nil
 	if d.Status == healthPass {
-		f.markPassed(k)
+		f.noteHealthPassed(k)
 	}
 
-	// Most reports change nothing, and need no evaluation of the rules.
+	// Most health reports change nothing, and need no evaluation of the rules.
 	if k.healthState() != before {
 		f.queueCandidate(k)
 	}
@@ -305,46 +306,49 @@ func (f *fold) health(d *journal.Health) Result {
 // healthState has those parts of a candidate's health on which decisions
 // depend.
 type healthState struct {
-	rank                                    string
-	lastFailed, silent, heldDown, lostLease bool
+	overall                                    string
+	lastRunFailed, silent, heldDown, lostLease bool
 }
 
 func (k *Candidate) healthState() healthState {
 	return healthState{
-		rank:       k.Rank,
-		lastFailed: k.lastRunFailed,
-		silent:     k.Silent != nil,
-		heldDown:   k.HeldDown != nil && !k.HeldDown.Passed,
-		lostLease:  k.hasLostLease(),
+		overall:       k.Rank,
+		lastRunFailed: k.lastRunFailed,
+		silent:        k.Silent != nil,
+		heldDown:      k.HeldDown != nil && !k.HeldDown.Passed,
+		lostLease:     k.hasLostLease(),
 	}
 }
 
-// addEarlyReport stores a health run that arrives before the join of its
+// addHealthBeforeJoin stores a health run that arrives before the join of its
 // incarnation.
-func (f *fold) addEarlyReport(k *Candidate, d *journal.Health) Result {
-	i := k.earlyIndex(d.Incarnation)
+func (f *recordApplier) addHealthBeforeJoin(k *Candidate, d *journal.Health) Result {
+	i := k.healthBeforeJoinIndex(d.Incarnation)
 	if i < 0 {
-		k.Early = keepNewest(append(k.Early, earlyReports{Incarnation: d.Incarnation}), maxShortList)
+		k.Early = keepNewest(append(k.Early, healthBeforeJoin{Incarnation: d.Incarnation}), maxShortListLength)
 		i = len(k.Early) - 1
 	}
 
 	e := &k.Early[i]
-	if why := f.countRun(&e.Checks, &e.Rank, d); why != "" {
+	if why := f.countHealthRun(&e.Checks, &e.OverallHealth, d); why != "" {
 		return f.result(Stale, why)
 	}
-	e.Reported = f.view.time
+	e.ReportedAt = f.view.time
 	k.Heard = f.record.Sequence
-	return f.appliedWithoutVersion()
+	return f.appliedWithoutVersionBump()
 }
 
-// earlyIndex returns the index of an incarnation in the field Early, or -1.
-func (k *Candidate) earlyIndex(incarnation string) int {
-	return slices.IndexFunc(k.Early, func(e earlyReports) bool { return e.Incarnation == incarnation })
+// healthBeforeJoinIndex returns the index of an incarnation in the field Early,
+// or -1.
+func (k *Candidate) healthBeforeJoinIndex(incarnation string) int {
+	return slices.IndexFunc(k.Early, func(e healthBeforeJoin) bool { return e.Incarnation == incarnation })
 }
 
-// countRun adds a health run to the state of its check. If the run doesn't
-// count, it returns the reason.
-func (f *fold) countRun(checks *map[string]*Check, rank *string, d *journal.Health) (why string) {
+// countHealthRun adds a health run to the state of its check. If the run
+// doesn't count, it returns the reason.
+func (f *recordApplier) countHealthRun(
+	checks *map[string]*Check, rank *string, d *journal.Health,
+) (why string) {
 	if *checks == nil {
 		*checks = map[string]*Check{}
 	}
@@ -370,17 +374,17 @@ func (f *fold) countRun(checks *map[string]*Check, rank *string, d *journal.Heal
 	} else {
 		check.Fails++
 		check.Passes = 0
-		limit := min(f.group.Policy.Health.FailureThreshold, maxCauses)
+		limit := min(f.group.Policy.Health.FailureThreshold, maxCitedFailedRuns)
 		check.Failed = keepNewest(append(check.Failed, f.record.Sequence), limit)
 	}
-	*rank = f.healthRank(*rank, *checks)
+	*rank = f.overallHealth(*rank, *checks)
 	return ""
 }
 
-// healthRank returns the health of a candidate according to its last runs. It
-// is "fail" after enough failed runs of a check in a row, and "pass" after
+// overallHealth returns the health of a candidate according to its last runs.
+// It is "fail" after enough failed runs of a check in a row, and "pass" after
 // enough passed runs of every check. Otherwise it stays the same.
-func (f *fold) healthRank(previous string, checks map[string]*Check) string {
+func (f *recordApplier) overallHealth(previous string, checks map[string]*Check) string {
 	h := f.group.Policy.Health
 	failing, passing := false, true
 	for _, check := range checks {
@@ -404,9 +408,9 @@ func (f *fold) healthRank(previous string, checks map[string]*Check) string {
 	return healthPass
 }
 
-// markPassed is called after a passing health run. It clears the flags of the
-// candidate and its terms that last only until it has recovered.
-func (f *fold) markPassed(k *Candidate) {
+// noteHealthPassed is called after a passing health run. It clears the flags of
+// the candidate and its terms that last only until it has recovered.
+func (f *recordApplier) noteHealthPassed(k *Candidate) {
 	passes := k.Rank == healthPass
 	if k.HeldDown != nil && passes {
 		k.HeldDown.Passed = true
@@ -415,9 +419,9 @@ func (f *fold) markPassed(k *Candidate) {
 	for _, c := range f.group.index.heldBy(k.Name) {
 		t := c.Term
 		if t.Unfit || t.Forced || t.Sole || t.Held != 0 {
-			// This changes the term, even if the candidate's health
-			// stays the same.
-			f.affected = append(f.affected, c)
+			// A passing run may clear the term's flags, even if the candidate's
+			// health stays the same.
+			f.affectedComponents = append(f.affectedComponents, c)
 		}
 		if !k.lastRunFailed {
 			t.Unfit = false
@@ -432,9 +436,9 @@ func (f *fold) markPassed(k *Candidate) {
 	}
 }
 
-// stale handles a decision that a candidate is silent. Its health becomes
-// unknown (rule CandidateSilent).
-func (f *fold) stale(d *journal.Stale) Result {
+// applySilence handles a decision that a candidate is silent. Its health
+// becomes unknown (rule CandidateSilent).
+func (f *recordApplier) applySilence(d *journal.Stale) Result {
 	if why := f.voidReason(&d.Decision); why != "" {
 		return f.result(Void, why)
 	}
@@ -449,7 +453,7 @@ func (f *fold) stale(d *journal.Stale) Result {
 	k.Silent = &Silence{Sequence: f.record.Sequence, Since: f.view.time}
 	k.Rank = healthUnknown
 	for _, c := range k.Checks {
-		failed := !f.group.legacyRules() && c.Status == healthFail
+		failed := !f.group.usesLegacyRules() && c.Status == healthFail
 		*c = Check{Run: c.Run, Reason: c.Reason}
 		// Silence must not hide a failed run from rules Fit and UnfitGrant.
 		if failed {
@@ -463,7 +467,7 @@ func (f *fold) stale(d *journal.Stale) Result {
 	return f.appliedResult()
 }
 
-func (k *Candidate) findReplaced(incarnation string) *replacedIncarnation {
+func (k *Candidate) findReplacedIncarnation(incarnation string) *replacedIncarnation {
 	for i := range k.Replaced {
 		if k.Replaced[i].Incarnation == incarnation {
 			return &k.Replaced[i]
@@ -472,7 +476,7 @@ func (k *Candidate) findReplaced(incarnation string) *replacedIncarnation {
 	return nil
 }
 
-func (k *Candidate) highestRun() uint64 {
+func (k *Candidate) highestHealthRun() uint64 {
 	var high uint64
 	for _, c := range k.Checks {
 		high = max(high, c.Run)

@@ -8,8 +8,8 @@ import (
 	"github.com/leadership-journal/journald/policy"
 )
 
-// observe applies an observation: a report of the content of a target, such as
-// a ConfigMap, at one revision of its backend (rule Observation).
+// applyObservation applies an observation: a report of the content of a target,
+// such as a ConfigMap, at one revision of its backend (rule Observation).
 //
 // Its meaning depends on the target's writer:
 //
@@ -22,14 +22,14 @@ import (
 //
 // Observations and the results of journald's own writes can reach the journal
 // in either order. The backend's revision tells which of them is newer.
-func (f *fold) observe(d *journal.Watch) Result {
-	if !d.Since.IsZero() && !f.group.legacyRules() {
-		f.interruption(d)
-		return f.appliedWithoutVersion()
+func (f *recordApplier) applyObservation(d *journal.Watch) Result {
+	if !d.Since.IsZero() && !f.group.usesLegacyRules() {
+		f.applyInterruption(d)
+		return f.appliedWithoutVersionBump()
 	}
 	if d.Gap {
 		f.observeGap(d.Target)
-		return f.appliedWithoutVersion()
+		return f.appliedWithoutVersionBump()
 	}
 	if f.isLockObservation(d) {
 		return f.observeLock(d)
@@ -37,15 +37,15 @@ func (f *fold) observe(d *journal.Watch) Result {
 
 	spec, t := f.group.target(f.component, d.Target)
 	if t == nil {
-		return f.appliedWithoutVersion() // this target does not show this component
+		return f.appliedWithoutVersionBump() // this target does not show this component
 	}
 
 	// Skip observations that are not newer than the known content. The expiry
 	// of a lock is an exception, because it doesn't change the revision.
-	lockExpired := !f.group.legacyRules() && spec.Guarded &&
+	lockExpired := !f.group.usesLegacyRules() && spec.Guarded &&
 		d.Revision == t.Revision && d.Holder == "" && t.Holder != ""
 	if d.Revision <= t.Revision && !lockExpired {
-		return f.appliedWithoutVersion()
+		return f.appliedWithoutVersionBump()
 	}
 
 	previous, previousHolder := t.Entry, t.Holder
@@ -58,25 +58,25 @@ func (f *fold) observe(d *journal.Watch) Result {
 	switch {
 	case !f.group.KeepsInSync(spec):
 		t.State = "" // journald only reads this target
-		return f.appliedWithoutVersion()
+		return f.appliedWithoutVersionBump()
 	case spec.Guarded:
-		return f.observeGuarded(t, d, previous, previousHolder)
+		return f.observeGuardedTarget(t, d, previous, previousHolder)
 	}
 	f.compareEntry(t, d, previous)
-	return f.appliedWithoutVersion()
+	return f.appliedWithoutVersionBump()
 }
 
 // observeGap handles a gap in the observations: the state of a target is
 // unknown (rule Gap). If the record names no component, this concerns all of
 // them.
-func (f *fold) observeGap(name string) {
+func (f *recordApplier) observeGap(name string) {
 	if f.component != nil {
 		f.component.markUnobserved(name)
 		return
 	}
 	for _, c := range f.group.Components {
 		if c.markUnobserved(name) {
-			f.affected = append(f.affected, c)
+			f.affectedComponents = append(f.affectedComponents, c)
 		}
 	}
 }
@@ -96,10 +96,10 @@ func (c *Component) markUnobserved(name string) bool {
 // compareEntry compares an observation with the leader info that the target
 // must show. It is for targets that only journald should write (rule Drift).
 // The parameter previous is the entry that was known before.
-func (f *fold) compareEntry(t *Target, d *journal.Watch, previous *journal.LeaderInfo) {
+func (f *recordApplier) compareEntry(t *Target, d *journal.Watch, previous *journal.LeaderInfo) {
 	intent := f.component.Intent
 	if intent == nil || intent.Leader == nil {
-		f.compareWithdrawn(t, d, previous)
+		f.compareWithEmptyIntent(t, d, previous)
 		return
 	}
 
@@ -110,15 +110,15 @@ func (f *fold) compareEntry(t *Target, d *journal.Watch, previous *journal.Leade
 		t.observeExpectedEntry(f.view.time, intent)
 		return
 	}
-	if !f.group.legacyRules() && t.Pushed == 0 && !t.Due {
-		f.observeUnwritten(t, d)
+	if !f.group.usesLegacyRules() && t.Pushed == 0 && !t.Due {
+		f.observeUnwrittenTarget(t, d)
 		return
 	}
 
 	// While a write is outstanding, the target is expected to lag behind.
 	neverWritten := t.Pushed == 0
 	isBehind := t.Pushed != intent.Sequence
-	if t.Due && (neverWritten || (isBehind && f.showsOlderInfo(intent, t, d))) {
+	if t.Due && (neverWritten || (isBehind && f.showsOlderIntent(intent, t, d))) {
 		return
 	}
 	if t.Due && t.State == Drifted && d.Entry.Equal(previous) {
@@ -127,10 +127,10 @@ func (f *fold) compareEntry(t *Target, d *journal.Watch, previous *journal.Leade
 	f.repairDrift(t, d.Target)
 }
 
-// observeUnwritten handles an observation of a target that journald could not
-// write. Its object has a higher sequence, from another journal. This is not a
-// drift. journald writes the entry when the object has a lower sequence.
-func (f *fold) observeUnwritten(t *Target, d *journal.Watch) {
+// observeUnwrittenTarget handles an observation of a target that journald could
+// not write. Its object has a higher sequence, from another journal. This is
+// not a drift. journald writes the entry when the object has a lower sequence.
+func (f *recordApplier) observeUnwrittenTarget(t *Target, d *journal.Watch) {
 	if d.Sequence < f.component.Intent.Sequence {
 		t.markPending(f.view.time)
 		return
@@ -138,7 +138,7 @@ func (f *fold) observeUnwritten(t *Target, d *journal.Watch) {
 	t.markOutOfSync(f.view.time, Drifted)
 }
 
-// showsOlderInfo reports whether a target still shows older leader info,
+// showsOlderIntent reports whether a target still shows older leader info,
 // because the newest one has not been written yet.
 //
 // The view knows the entry that was written last, and the previous leader info.
@@ -146,9 +146,9 @@ func (f *fold) observeUnwritten(t *Target, d *journal.Watch) {
 // sequence of the previous leader info (Replaced). If the fence is not lower,
 // this proves nothing, because an object with several components may have got
 // it from another one.
-func (f *fold) showsOlderInfo(i *Intent, t *Target, d *journal.Watch) bool {
+func (f *recordApplier) showsOlderIntent(i *Intent, t *Target, d *journal.Watch) bool {
 	oldest := i.Sequence
-	if !f.group.legacyRules() {
+	if !f.group.usesLegacyRules() {
 		oldest = i.Replaced
 	}
 	hasOlderFence := t.Pushed < d.Sequence && d.Sequence < oldest
@@ -157,9 +157,9 @@ func (f *fold) showsOlderInfo(i *Intent, t *Target, d *journal.Watch) bool {
 		equalIgnoringUnset(d.Entry, i.Before)
 }
 
-// compareWithdrawn handles an observation of a target that must not show a
-// leader (rule ForeignEntry).
-func (f *fold) compareWithdrawn(t *Target, d *journal.Watch, previous *journal.LeaderInfo) {
+// compareWithEmptyIntent handles an observation of a target that must not show
+// a leader (rule ForeignEntry).
+func (f *recordApplier) compareWithEmptyIntent(t *Target, d *journal.Watch, previous *journal.LeaderInfo) {
 	intent := f.component.Intent
 	if intent == nil {
 		t.State = "" // there is nothing to be in sync with yet
@@ -172,7 +172,7 @@ func (f *fold) compareWithdrawn(t *Target, d *journal.Watch, previous *journal.L
 			t.observeExpectedEntry(f.view.time, intent)
 		}
 	case t.Foreign && d.Entry.Equal(previous):
-	// This foreign entry has been reported already.
+	// Another writer's entry has already been reported as an anomaly.
 	case intent != nil && (t.Due || t.showsOlderSequence(intent)):
 		// journald wrote the entry before the withdrawal, and must remove it.
 		t.Foreign = false
@@ -201,17 +201,17 @@ func (t *Target) showsOlderSequence(i *Intent) bool { return t.Fence != 0 && t.F
 
 // addForeignEntry records that a target shows an entry that somebody else
 // wrote. journald never removes it, even if the object's sequence changes.
-func (f *fold) addForeignEntry(t *Target, target string) {
-	t.Foreign = !f.group.legacyRules()
+func (f *recordApplier) addForeignEntry(t *Target, target string) {
+	t.Foreign = !f.group.usesLegacyRules()
 	f.addAnomaly(&f.component.Anomalies, "foreign-entry",
 		fmt.Sprintf("%s shows %s of session %s, which no confirmation set",
 			target, t.Entry.Address, t.Entry.Session))
 }
 
-// observedAfterPush handles a successful write that was overwritten before its
-// result reached the journal: a later revision with different content has
+// handleOverwrittenPush handles a successful write that was overwritten before
+// its result reached the journal: a later revision with different content has
 // already been observed.
-func (f *fold) observedAfterPush(t *Target, target string) {
+func (f *recordApplier) handleOverwrittenPush(t *Target, target string) {
 	intent := f.component.Intent
 	switch {
 	case intent.Leader != nil && t.State != Drifted:
@@ -225,15 +225,15 @@ func (f *fold) observedAfterPush(t *Target, target string) {
 
 // repairDrift records that somebody else has changed a target. The right entry
 // is written again.
-func (f *fold) repairDrift(t *Target, target string) {
+func (f *recordApplier) repairDrift(t *Target, target string) {
 	f.recordDrift(t, target)
 	t.Due = true
 }
 
 // recordDrift records that a target shows another entry than it should.
-func (f *fold) recordDrift(t *Target, target string) {
+func (f *recordApplier) recordDrift(t *Target, target string) {
 	t.markOutOfSync(f.view.time, Drifted)
-	t.Drifts = keepNewest(append(t.Drifts, timestampOf(f.view.time)), maxDrifts)
+	t.Drifts = keepNewest(append(t.Drifts, timestampOf(f.view.time)), driftAlertThreshold)
 	t.DriftTotal++
 	t.Trouble = f.record.Sequence
 
@@ -247,16 +247,17 @@ func (f *fold) recordDrift(t *Target, target string) {
 	f.addAnomaly(&f.component.Anomalies, "drift", detail, expected)
 }
 
-// maxDrifts is the number of drifts within the policy's window that raises the
-// alert PublishedDrift.
-const maxDrifts = 3
+// driftAlertThreshold is the number of drifts within the policy's window that
+// raises the alert PublishedDrift.
+const driftAlertThreshold = 3
 
-// observeGuarded handles an observation of a guarded target. The parameters
-// previous and previousHolder are the entry and the lock holder before it.
-func (f *fold) observeGuarded(
+// observeGuardedTarget handles an observation of a guarded target. The
+// parameters previous and previousHolder are the entry and the lock holder
+// before it.
+func (f *recordApplier) observeGuardedTarget(
 	t *Target, d *journal.Watch, previous *journal.LeaderInfo, previousHolder string,
 ) Result {
-	if !f.group.legacyRules() {
+	if !f.group.usesLegacyRules() {
 		t.updateVacantSince(f.component, f.view.time, previous, previousHolder)
 		f.countReelection(d, previousHolder)
 	}
@@ -266,22 +267,22 @@ func (f *fold) observeGuarded(
 		t.ErasedAt = time.Time{}
 		t.Renewed = false
 		t.Due = false
-		return f.observePublished(t, d, previous)
-	case !f.group.legacyRules():
-		f.observeErased(t, d, previousHolder)
+		return f.observePublishedEntry(t, d, previous)
+	case !f.group.usesLegacyRules():
+		f.observeErasedEntry(t, d, previousHolder)
 	default:
-		f.restoreErased(t, d)
+		f.restoreErasedEntry(t, d)
 	}
-	return f.appliedWithoutVersion()
+	return f.appliedWithoutVersionBump()
 }
 
-// restoreErased writes an entry again that the guarded system has removed while
-// it held its lock. Only version 1 of the rules does this.
-func (f *fold) restoreErased(t *Target, d *journal.Watch) {
+// restoreErasedEntry writes an entry again that the guarded system has removed
+// while it held its lock. Only version 1 of the rules does this.
+func (f *recordApplier) restoreErasedEntry(t *Target, d *journal.Watch) {
 	c := f.component
 	switch {
 	case c.Leader() == nil:
-	// There is nothing to restore.
+	// Without leader info there is no entry to restore.
 	case !c.holderHasLock(t):
 		t.cancelWrites()
 	case t.ErasedAt.IsZero():
@@ -308,11 +309,11 @@ func (t *Target) cancelWrites() {
 	t.SyncSince = time.Time{}
 }
 
-// cancelRestores cancels writes to guarded targets after a change of the term,
-// if another process holds their lock. Such writes exist only with version 1 of
-// the rules.
-func (f *fold) cancelRestores() {
-	if !f.group.legacyRules() {
+// cancelEntryRestores cancels writes to guarded targets after a change of the
+// term, if another process holds their lock. Such writes exist only with
+// version 1 of the rules.
+func (f *recordApplier) cancelEntryRestores() {
+	if !f.group.usesLegacyRules() {
 		return
 	}
 	for i := range f.group.Targets {
@@ -326,16 +327,18 @@ func (f *fold) cancelRestores() {
 	}
 }
 
-// observePublished handles the entry that a guarded target shows. If the holder
-// of the lock has published it, that becomes the leader in the view (rule
-// Adoption).
-func (f *fold) observePublished(t *Target, d *journal.Watch, previous *journal.LeaderInfo) Result {
+// observePublishedEntry handles the entry that a guarded target shows. If the
+// holder of the lock has published it, that becomes the leader in the view
+// (rule Adoption).
+func (f *recordApplier) observePublishedEntry(
+	t *Target, d *journal.Watch, previous *journal.LeaderInfo,
+) Result {
 	c, e := f.component, d.Entry
 	if c.Leader() != nil && equalLeaderAddress(e, c.Leader()) {
 		t.Pushed = c.Intent.Sequence
 		t.Shows = c.Intent.Leader
 		t.markInSync(f.view.time)
-		return f.appliedWithoutVersion()
+		return f.appliedWithoutVersionBump()
 	}
 
 	open := c.Term != nil && c.Term.Session == e.Session
@@ -346,15 +349,15 @@ func (f *fold) observePublished(t *Target, d *journal.Watch, previous *journal.L
 		// a former leader has published it
 	case c.Intent != nil && c.Intent.Leader == nil && equalIgnoringUnset(e, c.Intent.Before):
 		// the old entry is still there after it was withdrawn
-	case !f.isConfirmable(d):
+	case !f.isEntryComplete(d):
 	// the entry is incomplete or malformed
 	default:
 		f.adoptLeader(t, d, open)
 		return f.appliedResult()
 	}
 
-	// The entry was not adopted. journald reports the difference, but leaves it
-	// to the system to correct it.
+	// The guarded target's entry was not accepted as the leader. journald
+	// reports the difference, but leaves it to the system to correct it.
 	switch {
 	case c.Leader() == nil:
 	// there is no leader info to differ from
@@ -363,12 +366,12 @@ func (f *fold) observePublished(t *Target, d *journal.Watch, previous *journal.L
 	case t.State != Drifted || !e.Equal(previous):
 		f.recordDrift(t, d.Target)
 	}
-	return f.appliedWithoutVersion()
+	return f.appliedWithoutVersionBump()
 }
 
-// isConfirmable reports whether an observed entry has all that a confirmation
+// isEntryComplete reports whether an observed entry has all that a confirmation
 // needs.
-func (f *fold) isConfirmable(d *journal.Watch) bool {
+func (f *recordApplier) isEntryComplete(d *journal.Watch) bool {
 	e := f.record.Event
 	e.Data = &journal.Confirm{
 		Session:    d.Entry.Session,
@@ -383,7 +386,7 @@ func (f *fold) isConfirmable(d *journal.Watch) bool {
 // adoptLeader makes the leader that a guarded target shows the leader in the
 // view, as a grant and a confirmation would. The parameter open is set if the
 // entry has the session of the open term.
-func (f *fold) adoptLeader(t *Target, d *journal.Watch, open bool) {
+func (f *recordApplier) adoptLeader(t *Target, d *journal.Watch, open bool) {
 	c, e := f.component, d.Entry
 	if old := c.Leader(); open && old != nil && old.Session == e.Session {
 		detail := fmt.Sprintf("from %s to %s under one session", old.Address, e.Address)
@@ -391,9 +394,9 @@ func (f *fold) adoptLeader(t *Target, d *journal.Watch, open bool) {
 	}
 
 	if !open {
-		f.supersede(d.Holder, true)
+		f.supersedeTerm(d.Holder, true)
 		f.openTerm(d.Holder, e.Session)
-		f.cancelRestores()
+		f.cancelEntryRestores()
 	}
 	c.Term.markConfirmed(f.record.Sequence)
 	f.setIntent(&journal.LeaderInfo{

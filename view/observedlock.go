@@ -33,13 +33,13 @@ func (c *Component) observedLock() *ObservedLock {
 
 // isLockObservation reports whether a watch is about the lock of an election
 // instead of a target.
-func (f *fold) isLockObservation(d *journal.Watch) bool {
-	return !f.group.legacyRules() && d.Revision == 0 && f.group.TargetSpec(d.Target) == nil &&
+func (f *recordApplier) isLockObservation(d *journal.Watch) bool {
+	return !f.group.usesLegacyRules() && d.Revision == 0 && f.group.TargetSpec(d.Target) == nil &&
 		f.record.Event.Source == "observer/"+d.Target
 }
 
 // observeLock stores the reported holder of the lock, if it has changed.
-func (f *fold) observeLock(d *journal.Watch) Result {
+func (f *recordApplier) observeLock(d *journal.Watch) Result {
 	known := f.component.observedLock()
 	if known != nil && known.Observer == d.Target && known.Holder.Equal(d.Entry) {
 		return f.result(Duplicate, "")
@@ -93,15 +93,16 @@ func (l *ObservedLock) agreesWith(c *Component) bool {
 	return c.Term.Confirmed && c.Leader() != nil && c.Leader().Address == address
 }
 
-// lockDrift describes the difference between a component's term and its
-// observed lock. The text is empty until it has lasted for driftTimeout.
-func (d *decider) lockDrift() (text string, differs bool) {
+// describeLockMismatch describes the difference between a component's term and
+// its observed lock. The text is empty until it has lasted for driftTimeout.
+func (d *decider) describeLockMismatch() (text string, differs bool) {
 	c, l := d.component, d.component.observedLock()
 	if l == nil || l.agreesWith(c) {
 		return "", false
 	}
 
-	// The disagreement dates from the latest change on either side.
+	// The lock and the term have disagreed since the later of their last
+	// changes.
 	since := maxTime(l.Since, c.LeaderlessSince)
 	holder, leader := "nobody", "nobody"
 	if l.Holder != nil {
@@ -112,7 +113,7 @@ func (d *decider) lockDrift() (text string, differs bool) {
 	}
 
 	// While an observer is interrupted, the lock's state may be out of date.
-	if len(d.group.Unobserved) > 0 || !d.hasPassed(since.Add(driftTimeout)) {
+	if len(d.group.Unobserved) > 0 || !d.deadlinePassed(since.Add(driftTimeout)) {
 		return "", true
 	}
 	return fmt.Sprintf("%s holds the lock in %s, but the service has published %s as its leader",

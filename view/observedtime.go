@@ -15,10 +15,10 @@ import (
 // restart. Its event then carries the time that the backend states. That time
 // comes from another clock, so it is clamped to lie between the component's
 // previous change and the record.
-func (f *fold) observedTime(previousChange time.Time) time.Time {
+func (f *recordApplier) observedTime(previousChange time.Time) time.Time {
 	// A term that is adopted from the content of a target is never backdated.
 	_, isAdoption := f.record.Event.Data.(*journal.Watch)
-	if isAdoption || f.group.legacyRules() {
+	if isAdoption || f.group.usesLegacyRules() {
 		return f.view.time
 	}
 	return minTime(maxTime(OccurredAt(f.record), previousChange), f.view.time)

@@ -33,16 +33,16 @@ func (o Obstacle) String() string {
 	return text
 }
 
-// Names of obstacles.
+// Values of Obstacle.Name: the reasons why a candidate can't take over.
 const (
-	obstacleLeads         = "leads"
+	obstacleAlreadyLeader = "leads"
 	obstacleNotJoined     = "not-joined"
 	obstacleExcluded      = "excluded"
 	obstacleFailing       = "fail"
-	obstacleUnknown       = "unknown"
+	obstacleHealthUnknown = "unknown"
 	obstacleLastRunFailed = "last-run-failed"
 	obstacleSilent        = "silent"
-	obstacleLapsed        = "lapsed"
+	obstacleLeaseExpired  = "lapsed"
 	obstacleStopping      = "stopping"
 	obstacleHeldDown      = "held-down"
 	obstacleNoParticipant = "no-participant"
@@ -54,9 +54,9 @@ func (g *Group) Obstacles(c *Component, k *Candidate, now time.Time, live Livene
 	var obstacles []Obstacle
 	add := func(o Obstacle) { obstacles = append(obstacles, o) }
 
-	// The candidate's place in the election.
+	// Check that the candidate takes part in the election and isn't its leader.
 	if c.Term != nil && c.Term.Candidate == k.Name {
-		add(Obstacle{Name: obstacleLeads})
+		add(Obstacle{Name: obstacleAlreadyLeader})
 	}
 	if !g.mayLead(c, k) {
 		add(Obstacle{Name: obstacleNotJoined})
@@ -69,12 +69,12 @@ func (g *Group) Obstacles(c *Component, k *Candidate, now time.Time, live Livene
 		add(Obstacle{Name: obstacleExcluded, Until: k.ExcludedUntil})
 	}
 
-	// Its health and liveness.
+	// Check the candidate's health and liveness.
 	switch {
 	case k.Rank == healthFail:
 		add(Obstacle{Name: obstacleFailing, Detail: k.failureText()})
 	case k.Rank == healthUnknown:
-		add(Obstacle{Name: obstacleUnknown, Detail: k.unknownText()})
+		add(Obstacle{Name: obstacleHealthUnknown, Detail: k.unknownHealthText()})
 	case k.Rank == healthPass && k.lastRunFailed:
 		add(Obstacle{Name: obstacleLastRunFailed, Detail: k.failureText()})
 	}
@@ -85,10 +85,10 @@ func (g *Group) Obstacles(c *Component, k *Candidate, now time.Time, live Livene
 	d := decider{group: g, component: c, now: now, liveness: live}
 	if k.hasLostLease() || !d.isAlive(k) {
 		const detail = "its lease expired, and it has not joined or reported since"
-		add(Obstacle{Name: obstacleLapsed, Detail: detail})
+		add(Obstacle{Name: obstacleLeaseExpired, Detail: detail})
 	}
 
-	// The waiting periods after an earlier term.
+	// Check whether the candidate still has to wait after an earlier term.
 	if until := c.stopDeadline(g, k); until.After(now) {
 		const detail = "it was the leader, and has not confirmed that it stopped"
 		add(Obstacle{Name: obstacleStopping, Detail: detail, Until: until})
@@ -120,8 +120,8 @@ func (k *Candidate) WorstCheck() (name string, worst *Check) {
 	return name, worst
 }
 
-// unknownText explains why the health of a candidate is unknown.
-func (k *Candidate) unknownText() string {
+// unknownHealthText explains why the health of a candidate is unknown.
+func (k *Candidate) unknownHealthText() string {
 	if text := k.failureText(); text != "" {
 		return text
 	}

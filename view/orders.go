@@ -11,19 +11,19 @@ import (
 	"github.com/leadership-journal/journald/policy"
 )
 
-// transfer applies an operator's order to move leadership, or rejects it if it
-// can't be carried out (rule Transfer).
+// applyTransfer applies an operator's order to move leadership, or rejects it
+// if it can't be carried out (rule Transfer).
 //
 // The order doesn't change the leader by itself. It is stored with the
 // component, the decision rules turn it into a yield record that tells the
 // leader to step down, and applying that yield removes the order.
-func (f *fold) transfer(d *journal.Transfer) Result {
+func (f *recordApplier) applyTransfer(d *journal.Transfer) Result {
 	if why := f.group.transferRejection(f.component, d.To, d.Force, f.view.time); why != "" {
-		f.raisesVersion = f.isAcceptedByOldRules(d)
+		f.raisesGroupVersion = f.isAcceptedByOldRules(d)
 		return f.result(Invalid, why)
 	}
 
-	isRejectedByOldRules := !f.group.legacyRules() && !f.isAcceptedByOldRules(d)
+	isRejectedByOldRules := !f.group.usesLegacyRules() && !f.isAcceptedByOldRules(d)
 	order := &Transfer{Sequence: f.record.Sequence, To: d.To, Force: d.Force, Reason: d.Reason}
 	if f.group.Policy.Election == policy.Managed {
 		order.Until = f.view.time.Add(time.Duration(f.group.Policy.Lease.Duration))
@@ -31,10 +31,11 @@ func (f *fold) transfer(d *journal.Transfer) Result {
 	f.component.mutableHandover().Transfer = order
 	f.view.addPendingTransfer(f.group, f.component)
 
-	// An older journald rejects such a transfer, so it must not raise the
-	// group's version here either; see isAcceptedByOldRules.
+	// A transfer that an older journald would reject must not raise the group's
+	// version, so that both programs agree on that version; see
+	// isAcceptedByOldRules.
 	if f.component.Term.Yield != nil || isRejectedByOldRules {
-		return f.appliedWithoutVersion()
+		return f.appliedWithoutVersionBump()
 	}
 	return f.appliedResult()
 }
@@ -43,9 +44,9 @@ func (f *fold) transfer(d *journal.Transfer) Result {
 // transfer. Only then does the transfer change the group's version. So the
 // version is the same as in an older journald, and both agree on which
 // decisions are void.
-func (f *fold) isAcceptedByOldRules(d *journal.Transfer) bool {
+func (f *recordApplier) isAcceptedByOldRules(d *journal.Transfer) bool {
 	t := f.component.Term
-	if f.group.legacyRules() || t == nil || t.Yield != nil {
+	if f.group.usesLegacyRules() || t == nil || t.Yield != nil {
 		return false
 	}
 
@@ -57,7 +58,7 @@ func (f *fold) isAcceptedByOldRules(d *journal.Transfer) bool {
 // transferRejection returns the reason for which a new transfer is rejected, or
 // "". If to is empty, it is a transfer to the best candidate.
 func (g *Group) transferRejection(c *Component, to string, force bool, now time.Time) string {
-	if !g.Paused && c.Term != nil && c.Term.Yield != nil && !isActive(c.Alerts, alertYieldIgnored) {
+	if !g.Paused && c.Term != nil && c.Term.Yield != nil && !isAlertActive(c.Alerts, alertYieldIgnored) {
 		return "the holder has been told to yield already"
 	}
 	return g.transferObstacle(c, to, force, now)
@@ -81,7 +82,7 @@ func (g *Group) transferObstacle(c *Component, to string, force bool, now time.T
 			"so the next leader can't be chosen"
 	case to == "" && g.mayYieldToAnyone(c, force):
 		return ""
-	case to == "" && g.successorByOrder(c, now, func(*Candidate) bool { return true }) == "":
+	case to == "" && g.successorForTransfer(c, now, func(*Candidate) bool { return true }) == "":
 		return "no candidate is fit to take over"
 	case to == "":
 		return ""
@@ -90,7 +91,7 @@ func (g *Group) transferObstacle(c *Component, to string, force bool, now time.T
 	case !g.participates(c, k):
 		return to +
 			" does not take part in the election: it is not among the participants that are observed"
-	case !force && !g.isFitForOrder(c, k, now):
+	case !force && !g.isFitForTransfer(c, k, now):
 		return to + " is not fit to take over, and the order is not forced"
 	}
 	return ""
@@ -138,8 +139,9 @@ func (v *View) postponeTransfers(acted uint64) {
 	}
 }
 
-// exclude bars a candidate from elections, even one that has not joined yet.
-func (f *fold) exclude(d *journal.Exclude) Result {
+// applyExclude bars a candidate from elections, even one that has not joined
+// yet.
+func (f *recordApplier) applyExclude(d *journal.Exclude) Result {
 	k := f.findOrAddCandidate(d.Candidate)
 	k.Excluded = true
 	k.ExcludedUntil = d.Until.UTC()
@@ -151,8 +153,9 @@ func (f *fold) exclude(d *journal.Exclude) Result {
 	return f.appliedResult()
 }
 
-// include ends an exclusion, by an operator's order or because it has expired.
-func (f *fold) include(d *journal.Include) Result {
+// applyInclude ends an exclusion, by an operator's order or because it has
+// expired.
+func (f *recordApplier) applyInclude(d *journal.Include) Result {
 	if why := f.voidReasonIfDecision(d.Decision); why != "" {
 		return f.result(Void, why)
 	}
@@ -170,18 +173,18 @@ func (f *fold) include(d *journal.Include) Result {
 	return f.appliedResult()
 }
 
-// pause suspends the group's elections and yields.
-func (f *fold) pause(d *journal.Pause) Result {
+// applyPause suspends the group's elections and yields.
+func (f *recordApplier) applyPause(d *journal.Pause) Result {
 	f.group.Paused = true
 	f.group.PausedTill = d.Until.UTC()
 	f.group.PausedBy = f.record.Sequence
-	f.queueAll = true
+	f.queueAllComponents = true
 	f.queueGroup = true
 	return f.appliedResult()
 }
 
-// resume ends a pause, by an operator's order or because it has expired.
-func (f *fold) resume(d *journal.Resume) Result {
+// applyResume ends a pause, by an operator's order or because it has expired.
+func (f *recordApplier) applyResume(d *journal.Resume) Result {
 	if why := f.voidReasonIfDecision(d.Decision); why != "" {
 		return f.result(Void, why)
 	}
@@ -192,22 +195,22 @@ func (f *fold) resume(d *journal.Resume) Result {
 	f.group.Paused = false
 	f.group.PausedTill = time.Time{}
 	f.group.PausedBy = 0
-	f.queueAll = true
+	f.queueAllComponents = true
 	f.queueGroup = true
 	return f.appliedResult()
 }
 
-// policy handles a new policy for the group, and new targets if the event has
-// any.
+// applyPolicy handles a new policy for the group, and new targets if the event
+// has any.
 //
 // If the policy comes from a projector's configuration, it stays valid after
 // other changes of the group. Only a newer takeover makes it void. Otherwise a
 // group with frequent changes might never get its policy.
-func (f *fold) policy(d *journal.Policy) Result {
+func (f *recordApplier) applyPolicy(d *journal.Policy) Result {
 	isFromFile := d.Decision != nil
 	if isFromFile {
 		switch previous := f.group.FromFile; {
-		case d.Decision.Projector != f.view.projector:
+		case d.Decision.Projector != f.view.projectorEpoch:
 			return f.result(Void, "its projector is not the one that took over last")
 		case previous.Matches(d):
 			return f.result(Duplicate, "the configuration has said so before")
@@ -232,7 +235,7 @@ func (f *fold) policy(d *journal.Policy) Result {
 		}
 	}
 
-	f.queueAll = true
+	f.queueAllComponents = true
 	return f.appliedResult()
 }
 
@@ -263,7 +266,7 @@ func sameTarget(a, b journal.Target) bool {
 
 // setTargets changes the targets of the group. New and changed targets start
 // without a state. journald does not change the content of removed targets.
-func (f *fold) setTargets(targets []journal.Target) {
+func (f *recordApplier) setTargets(targets []journal.Target) {
 	old := f.group.Targets
 	f.group.Targets = slices.Clone(targets)
 	for _, spec := range old {
@@ -283,7 +286,7 @@ func (f *fold) setTargets(targets []journal.Target) {
 // The object of such a target may have a higher sequence, from another
 // component. This must not prevent the write, unless it is the first policy of
 // the group.
-func (f *fold) pushToNewTargets(c *Component) {
+func (f *recordApplier) pushToNewTargets(c *Component) {
 	if c.Intent == nil {
 		return
 	}
@@ -301,8 +304,8 @@ func (f *fold) pushToNewTargets(c *Component) {
 	}
 }
 
-// yield handles a decision that the leader must yield.
-func (f *fold) yield(d *journal.Yield) Result {
+// applyYield handles a decision that the leader must yield.
+func (f *recordApplier) applyYield(d *journal.Yield) Result {
 	c := f.component
 	if why := f.voidReason(&d.Decision); why != "" {
 		return f.result(Void, why)
@@ -345,21 +348,21 @@ func (f *fold) yield(d *journal.Yield) Result {
 
 	// Like the transfer behind it, a repeated yield keeps the group's version.
 	if replaced {
-		return f.appliedWithoutVersion()
+		return f.appliedWithoutVersionBump()
 	}
 	return f.appliedResult()
 }
 
 // countYield counts the current record against the policy's maxYields.
-func (f *fold) countYield() {
+func (f *recordApplier) countYield() {
 	h := f.component.mutableHandover()
-	limit := historyLimit(f.group.Policy.Health.MaxYields)
+	limit := timestampsToKeep(f.group.Policy.Health.MaxYields)
 	h.Yields = keepNewest(append(h.Yields, timestampOf(f.view.time)), limit)
 }
 
-// hold handles a decision that an unhealthy leader keeps its term (rule
+// applyHold handles a decision that an unhealthy leader keeps its term (rule
 // YieldBlocked).
-func (f *fold) hold(d *journal.Hold) Result {
+func (f *recordApplier) applyHold(d *journal.Hold) Result {
 	if why := f.voidReason(&d.Decision); why != "" {
 		return f.result(Void, why)
 	}
@@ -373,30 +376,31 @@ func (f *fold) hold(d *journal.Hold) Result {
 
 // alerts returns the list of alerts of the component, or of the group if there
 // is no component.
-func (f *fold) alerts() *[]Alert {
+func (f *recordApplier) alerts() *[]Alert {
 	if f.component != nil {
 		return &f.component.Alerts
 	}
 	return &f.group.Alerts
 }
 
-// alert applies a decision to raise an alert.
-func (f *fold) alert(d *journal.Alert) Result {
+// applyAlert applies a decision to raise an alert.
+func (f *recordApplier) applyAlert(d *journal.Alert) Result {
 	if why := f.voidReason(&d.Decision); why != "" {
 		return f.result(Void, why)
 	}
 	list := f.alerts()
-	if isActive(*list, d.Name) {
+	if isAlertActive(*list, d.Name) {
 		return f.result(Duplicate, "")
 	}
 
-	// YieldBlocked is decided together with a hold, and is void without it.
+	// The alert YieldBlocked accompanies the decision to keep an unhealthy
+	// leader (a hold), and is void without it.
 	c := f.component
 	if d.Name == alertYieldBlocked && c != nil && (c.Term == nil || c.Term.Held == 0) {
 		return f.result(Void, "nobody holds on to a term: the hold decided with it had no force")
 	}
 	if d.Name == alertYieldIgnored && c != nil {
-		c.uncountYield()
+		c.refundIgnoredYield()
 	}
 
 	*list = append(*list, Alert{
@@ -406,24 +410,24 @@ func (f *fold) alert(d *journal.Alert) Result {
 		Since:    f.view.time,
 	})
 	if c == nil {
-		f.queueAll = true // the rules of every component read the group's alerts
+		f.queueAllComponents = true // the rules of every component read the group's alerts
 	}
 	return f.appliedResult()
 }
 
-// clear applies a decision to end an alert.
-func (f *fold) clear(d *journal.Clear) Result {
+// applyClearAlert applies a decision to end an alert.
+func (f *recordApplier) applyClearAlert(d *journal.Clear) Result {
 	if why := f.voidReason(&d.Decision); why != "" {
 		return f.result(Void, why)
 	}
 	list := f.alerts()
-	if !isActive(*list, d.Name) {
+	if !isAlertActive(*list, d.Name) {
 		return f.result(Duplicate, "")
 	}
 
 	*list = slices.DeleteFunc(*list, func(a Alert) bool { return a.Name == d.Name })
 	if f.component == nil {
-		f.queueAll = true
+		f.queueAllComponents = true
 	} else {
 		f.component.resetAlertInput(d.Name)
 	}
@@ -437,15 +441,15 @@ func (c *Component) resetAlertInput(alert string) {
 	switch {
 	case alert == alertPublishedDrift:
 		for _, t := range c.Targets {
-			t.Drifts = keepNewest(t.Drifts, maxDrifts-1)
+			t.Drifts = keepNewest(t.Drifts, driftAlertThreshold-1)
 		}
 	case alert == alertYieldBlocked && c.Term != nil:
 		c.Term.Held = 0
 	}
 }
 
-// isActive reports whether the list has an alert with this name.
-func isActive(list []Alert, name string) bool {
+// isAlertActive reports whether the list has an alert with this name.
+func isAlertActive(list []Alert, name string) bool {
 	return slices.ContainsFunc(list, func(a Alert) bool { return a.Name == name })
 }
 

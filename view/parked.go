@@ -17,15 +17,15 @@ type Parked struct {
 	Reason   string `json:"reason"`
 }
 
-// parked has the number of records that could not be decoded, and the newest of
-// them. The view's hash does not cover it, because these records have no
-// effect.
-type parked struct {
+// parkedRecords has the number of records that could not be decoded, and the
+// newest of them. The view's hash does not cover it, because these records have
+// no effect.
+type parkedRecords struct {
 	Total  uint64   `json:"total,omitzero"`
 	Newest []Parked `json:"newest,omitempty"`
 }
 
-// maxParked limits the length of parked.Newest.
+// maxParked limits the length of parkedRecords.Newest.
 const maxParked = 32
 
 // Parked returns the number of records that could not be decoded, and the most
@@ -36,7 +36,8 @@ func (v *View) Parked() (total uint64, newest []Parked) { return v.parked.Total,
 func (v *View) recordUnreadable(r *journal.Record) {
 	v.parked.Total++
 
-	// The note becomes part of JSON snapshots, so it must be valid UTF-8.
+	// The description of a parked record becomes part of JSON snapshots, so it
+	// must be valid UTF-8.
 	note := Parked{
 		Sequence: r.Sequence,
 		Subject:  strings.ToValidUTF8(r.Subject, "\uFFFD"),

@@ -23,9 +23,9 @@ import (
 // 	observation: another entry, or none  drifted   yes
 // 	observation: gap                     unknown
 
-// push handles the result of a write to a target (rule Push).
-func (f *fold) push(d *journal.Push) Result {
-	if d.Projector != f.view.projector {
+// applyPush handles the result of a write to a target (rule Push).
+func (f *recordApplier) applyPush(d *journal.Push) Result {
+	if d.Projector != f.view.projectorEpoch {
 		return f.result(Void, "its projector is not the one that took over last")
 	}
 	spec, t := f.group.target(f.component, d.Target)
@@ -33,7 +33,7 @@ func (f *fold) push(d *journal.Push) Result {
 		return f.result(Superseded, "the group has no such target, or nothing to show there, any more")
 	}
 	if d.Intent != f.component.Intent.Sequence {
-		f.pushedOlder(t, d)
+		f.applyPushOfOlderIntent(t, d)
 		return f.result(Superseded, "the intent is not the newest")
 	}
 	if d.Attempt <= t.Attempts {
@@ -65,22 +65,22 @@ func (f *fold) push(d *journal.Push) Result {
 		t.markOutOfSync(f.view.time, Unclear)
 		t.Due = true
 	}
-	return f.appliedWithoutVersion()
+	return f.appliedWithoutVersionBump()
 }
 
 // pushSucceeded handles a successful write of the newest leader info. The
 // target is right now, unless a later revision was observed that has other
 // content.
-func (f *fold) pushSucceeded(spec *journal.Target, t *Target, d *journal.Push) {
+func (f *recordApplier) pushSucceeded(spec *journal.Target, t *Target, d *journal.Push) {
 	intent := f.component.Intent
 	t.Pushed = d.Intent
 	t.Shows = intent.Leader
 
 	// The observation of a later change can overtake the result of the write.
-	isOverwritten := d.Revision < t.Revision && !t.isShowing(intent)
+	isOverwritten := d.Revision < t.Revision && !t.showsIntent(intent)
 	if isOverwritten {
 		if !spec.Guarded {
-			f.observedAfterPush(t, d.Target)
+			f.handleOverwrittenPush(t, d.Target)
 		}
 		return
 	}
@@ -89,7 +89,7 @@ func (f *fold) pushSucceeded(spec *journal.Target, t *Target, d *journal.Push) {
 	t.Due = false
 	t.ErasedAt = time.Time{}
 	t.markInSync(f.view.time)
-	if intent.Leader != nil && intent.Before != nil && !f.component.hasDueTarget() {
+	if intent.Leader != nil && intent.Before != nil && !f.component.needsPush() {
 		intent.Before = nil // no target shows the old leader info any more
 	}
 }
@@ -111,9 +111,9 @@ func (t *Target) pushRefused(now time.Time, revision uint64) {
 	}
 }
 
-// isShowing reports whether the target shows the right entry, according to its
-// last known content.
-func (t *Target) isShowing(i *Intent) bool {
+// showsIntent reports whether the target shows the right entry, according to
+// its last known content.
+func (t *Target) showsIntent(i *Intent) bool {
 	return equalIgnoringUnset(t.Entry, i.Leader) && (i.Leader == nil || t.Fence >= i.Sequence)
 }
 
@@ -127,9 +127,9 @@ func (t *Target) recordWrite(revision, sequence uint64, leader *journal.LeaderIn
 	}
 }
 
-// hasDueTarget reports whether the leader info must still be written to a
+// needsPush reports whether the leader info must still be written to a
 // target.
-func (c *Component) hasDueTarget() bool {
+func (c *Component) needsPush() bool {
 	for _, t := range c.Targets {
 		if t.Due {
 			return true
@@ -138,10 +138,11 @@ func (c *Component) hasDueTarget() bool {
 	return false
 }
 
-// pushedOlder handles the result of a write that was still in flight when the
-// intent changed. The current intent remains to be written. The view remembers
-// the content of the previous intent only, so it ignores writes of older ones.
-func (f *fold) pushedOlder(t *Target, d *journal.Push) {
+// applyPushOfOlderIntent handles the result of a write that was still in flight
+// when the intent changed. The current intent remains to be written. The view
+// remembers the content of the previous intent only, so it ignores writes of
+// older ones.
+func (f *recordApplier) applyPushOfOlderIntent(t *Target, d *journal.Push) {
 	if d.Outcome != journal.OK || d.Intent <= t.Pushed {
 		return
 	}

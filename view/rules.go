@@ -22,10 +22,10 @@ import (
 //   - In such an election, a leader yields only to a participant.
 const Rules = 2
 
-// legacyRules reports whether the current part of the journal was written under
-// version 1 of the [Rules]. Takeovers of that time state no version, so
+// usesLegacyRules reports whether the current part of the journal was written
+// under version 1 of the [Rules]. Takeovers of that time state no version, so
 // rulesVersion may also be 0.
-func (g *Group) legacyRules() bool { return g.rulesVersion <= 1 }
+func (g *Group) usesLegacyRules() bool { return g.rulesVersion <= 1 }
 
 // setRulesVersion sets the version of the rules for the following records.
 func (v *View) setRulesVersion(version int) {
@@ -37,8 +37,8 @@ func (v *View) setRulesVersion(version int) {
 		v.version = Version
 	}
 
-	// The versions differ on when a component counts as leaderless, so work
-	// that out again and drop the cached hashes.
+	// The versions of the rules differ on when a component counts as
+	// leaderless, so work that out again and drop the cached hashes.
 	for _, g := range v.groups {
 		g.rulesVersion = version
 		g.digest.valid = false
@@ -53,7 +53,7 @@ func (v *View) setRulesVersion(version int) {
 // which may list it by its name or its address. If the list has none of the
 // candidates, the system uses other names. Then the result is true for all.
 func (g *Group) participates(c *Component, k *Candidate) bool {
-	if g.legacyRules() || g.Policy.Election == policy.Managed {
+	if g.usesLegacyRules() || g.Policy.Election == policy.Managed {
 		return true
 	}
 
@@ -79,7 +79,7 @@ func (t *Target) listsParticipant(k *Candidate) bool {
 // hasObservedLeader reports whether a target shows the leader of an observed
 // election.
 func (g *Group) hasObservedLeader(c *Component) bool {
-	return !g.legacyRules() && slices.ContainsFunc(g.Targets, func(spec journal.Target) bool {
+	return !g.usesLegacyRules() && slices.ContainsFunc(g.Targets, func(spec journal.Target) bool {
 		t := c.Targets[spec.Name]
 		return spec.Observe && t != nil && t.Entry != nil
 	})

@@ -12,9 +12,9 @@ import (
 // delayed grant from reopening a term that is over. A refused session never had
 // a term: its grant was outdated, or its revoke arrived first.
 func (c *Component) endedSession(id string) *Session {
-	suffix := idSuffix(id)
+	suffix := sessionIDSuffix(id)
 	for i := len(c.Sessions) - 1; i >= 0; i-- {
-		if s := &c.Sessions[i]; s.suffix == suffix && s.ID == id {
+		if s := &c.Sessions[i]; s.idSuffix == suffix && s.ID == id {
 			return s
 		}
 	}
@@ -24,10 +24,10 @@ func (c *Component) endedSession(id string) *Session {
 // hadTerm reports whether the session was granted rather than refused.
 func (s Session) hadTerm() bool { return s.Epoch != 0 }
 
-// idSuffix returns the last eight bytes of an id as a number. Comparing these
-// numbers first makes the search for a session several times as fast. Every
-// grant needs this search.
-func idSuffix(id string) (suffix uint64) {
+// sessionIDSuffix returns the last eight bytes of an id as a number. Comparing
+// these numbers first makes the search for a session several times as fast.
+// Every grant needs this search.
+func sessionIDSuffix(id string) (suffix uint64) {
 	for i := max(len(id)-8, 0); i < len(id); i++ {
 		suffix = suffix<<8 | uint64(id[i])
 	}
@@ -38,13 +38,14 @@ func idSuffix(id string) (suffix uint64) {
 // too many, it removes the oldest one. It keeps the newest one that had a term,
 // because the alert NoLeader mentions how it ended.
 func (c *Component) addEndedSession(s Session) {
-	s.suffix = idSuffix(s.ID)
+	s.idSuffix = sessionIDSuffix(s.ID)
 	c.Sessions = append(c.Sessions, s)
 	if len(c.Sessions) <= maxSessions {
 		return
 	}
 
-	// If only the first session had a term, keep it on top of the limit.
+	// If all newer sessions were refused, keep the oldest one beyond
+	// maxSessions: it describes the last term.
 	oldest := 0
 	if c.Sessions[0].hadTerm() && !slices.ContainsFunc(c.Sessions[1:], Session.hadTerm) {
 		oldest = 1
@@ -64,7 +65,7 @@ func (c *Component) recordEndedTerm(ended uint64) {
 	if t.Yield != nil {
 		yieldedBy = t.Yield.Sequence
 	}
-	// Don't allocate a Handover just to store two zeros.
+	// Don't allocate a Handover for a term without a yield or a release.
 	if c.Handover != nil || yieldedBy != 0 || t.ReleasedBy != 0 {
 		h := c.mutableHandover()
 		h.Told = yieldedBy
@@ -97,11 +98,11 @@ func (t *Term) summary(c *Component, ended uint64) Session {
 	return s
 }
 
-// leadershipLostBy returns the sequence of the record that shows when the
+// leadershipLossSequence returns the sequence of the record that shows when the
 // component lost its last leader: the release, or the end of the term. If the
 // lease has expired and there is no such record, it returns the grant. If there
 // never was a leader, it returns 0.
-func (c *Component) leadershipLostBy() uint64 {
+func (c *Component) leadershipLossSequence() uint64 {
 	if c.Term != nil {
 		return cmp.Or(c.Term.ReleasedBy, c.Epoch)
 	}
@@ -129,10 +130,11 @@ func (c *Component) TermHistory() (terms []Session, older bool) {
 		}
 	}
 
-	// Drop the bookkeeping. Attempts shares memory that the view still changes.
+	// Clear the internal fields of the returned terms. Attempts shares memory
+	// that the view still changes.
 	for i := range terms {
 		terms[i].Attempts = nil
-		terms[i].suffix = 0
+		terms[i].idSuffix = 0
 	}
 	return terms, len(c.Sessions) >= maxSessions
 }

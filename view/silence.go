@@ -8,19 +8,19 @@ import (
 	"github.com/leadership-journal/journald/journal"
 )
 
-// maxStaleBatch is the maximum number of candidates that one decision reports
-// as silent. Their events must fit into one batch.
-const maxStaleBatch = 100
+// maxSilentPerDecision is the maximum number of candidates that one decision
+// reports as silent. Their events must fit into one batch.
+const maxSilentPerDecision = 100
 
-// candidateSilent decides to mark candidates as silent if their health reports
-// and heartbeats have stopped (rule CandidateSilent).
+// reportSilentCandidates decides to mark candidates as silent if their health
+// reports and heartbeats have stopped (rule CandidateSilent).
 //
 // Silence is not the same as failure: the service may be fine, and only its
 // reporting agent or the network down. So a silent candidate's health becomes
 // unknown, and by default a silent leader keeps its term and only causes an
-// alert (leaderSilent). If all candidates fall silent together, one alert for
-// the group replaces those for its leaders (observersSilent).
-func (d *decider) candidateSilent() {
+// alert (updateLeaderSilentAlert). If all candidates fall silent together, one
+// alert for the group replaces those for its leaders (updateAllSilentAlert).
+func (d *decider) reportSilentCandidates() {
 	var overdue []*Candidate
 	for _, k := range d.group.Candidates {
 		_, isStale := d.liveness.Stale[k.holderKey(d.group)]
@@ -32,9 +32,9 @@ func (d *decider) candidateSilent() {
 	// Sort to make the decision deterministic. Candidates that don't fit into
 	// this batch are left for the next decision.
 	slices.SortFunc(overdue, compareByName)
-	for _, k := range overdue[:min(len(overdue), maxStaleBatch)] {
+	for _, k := range overdue[:min(len(overdue), maxSilentPerDecision)] {
 		since := d.liveness.Stale[k.holderKey(d.group)]
-		d.data = append(d.data, &journal.Stale{
+		d.decidedEvents = append(d.decidedEvents, &journal.Stale{
 			Candidate:   k.Name,
 			Incarnation: k.Incarnation,
 			Since:       since,
@@ -54,12 +54,13 @@ func compareByName(a, b *Candidate) int {
 // its health.
 func (k *Candidate) reportsHealth() bool { return k.Joined != 0 && !k.Reported.IsZero() }
 
-// observersSilent raises or clears the alert ObserversSilent, for candidates
-// that became silent at the same time. Then the cause is probably the network.
-func (d *decider) observersSilent() {
+// updateAllSilentAlert raises or clears the alert ObserversSilent, for
+// candidates that became silent at the same time. Then the cause is probably
+// the network.
+func (d *decider) updateAllSilentAlert() {
 	if d.group.areAllSilent() {
 		d.raiseAlert(alertObserversSilent, 0, func() string {
-			n, spread := d.group.silentSpread()
+			n, spread := d.group.silenceStartSpread()
 			return fmt.Sprintf("all %d agents went silent within %s, as by a common cause", n, spread)
 		})
 		return
@@ -70,14 +71,14 @@ func (d *decider) observersSilent() {
 // areAllSilent reports whether at least two candidates report health, and all
 // of them fell silent within one staleAfter period of each other.
 func (g *Group) areAllSilent() bool {
-	n, spread := g.silentSpread()
+	n, spread := g.silenceStartSpread()
 	return n >= 2 && spread <= time.Duration(g.Policy.Health.StaleAfter)
 }
 
-// silentSpread returns the number of candidates that report their health, and
-// the time between the first and the last of them becoming silent. If one of
-// them is not silent, n is 0.
-func (g *Group) silentSpread() (n int, spread time.Duration) {
+// silenceStartSpread returns the number of candidates that report their health,
+// and the time between the first and the last of them becoming silent. If one
+// of them is not silent, n is 0.
+func (g *Group) silenceStartSpread() (n int, spread time.Duration) {
 	var first, last time.Time
 	for _, k := range g.Candidates {
 		switch {
@@ -94,20 +95,20 @@ func (g *Group) silentSpread() (n int, spread time.Duration) {
 	return n, last.Sub(first)
 }
 
-// leaderSilent raises or clears the alert LeaderSilent. A leader with unknown
-// health is not considered unhealthy.
-func (d *decider) leaderSilent() {
+// updateLeaderSilentAlert raises or clears the alert LeaderSilent. A leader
+// with unknown health is not considered unhealthy.
+func (d *decider) updateLeaderSilentAlert() {
 	var leader *Candidate
 	if d.component.Term != nil {
 		leader = d.group.Candidates[d.component.Term.Candidate]
 	}
 
-	hasLeft := leader != nil && leader.Left != 0 && !d.group.legacyRules()
+	hasLeft := leader != nil && leader.Left != 0 && !d.group.usesLegacyRules()
 	if leader == nil || leader.Silent == nil || hasLeft {
 		d.clearAlert(alertLeaderSilent, "the leader's agent was heard again, or it leads no more", 0)
 		return
 	}
-	if isActive(d.group.Alerts, alertObserversSilent) {
+	if isAlertActive(d.group.Alerts, alertObserversSilent) {
 		d.clearAlert(alertLeaderSilent, "all agents are silent, as by a common cause", 0)
 		return
 	}

@@ -12,15 +12,15 @@ import (
 // recent state instead of replaying the whole journal. Indexes, timers and
 // cached hashes are left out, because they can be derived from the rest.
 type snapshot struct {
-	Version      int               `json:"version"`
-	Sequence     uint64            `json:"sequence"`
-	Time         time.Time         `json:"time"`
-	Projector    uint64            `json:"projector"`
-	Instance     string            `json:"instance"`
-	RulesVersion int               `json:"rules,omitzero"`
-	Acted        uint64            `json:"acted,omitzero"`
-	Parked       parked            `json:"parked,omitzero"`
-	Groups       map[string]*Group `json:"groups"`
+	Version             int               `json:"version"`
+	Sequence            uint64            `json:"sequence"`
+	Time                time.Time         `json:"time"`
+	ProjectorEpoch      uint64            `json:"projector"`
+	Instance            string            `json:"instance"`
+	RulesVersion        int               `json:"rules,omitzero"`
+	LastProjectorRecord uint64            `json:"acted,omitzero"`
+	Parked              parkedRecords     `json:"parked,omitzero"`
+	Groups              map[string]*Group `json:"groups"`
 }
 
 // Version is the version of the view's state. It rises with every change after
@@ -31,34 +31,34 @@ type snapshot struct {
 // a journal from before version 7 still has version 6, with the same state and
 // hash.
 const (
-	Version       = 7
-	oldestVersion = 6 // the oldest version that this program can read
+	Version               = 7
+	oldestSnapshotVersion = 6 // the oldest version that this program can read
 )
 
 // Reads reports whether this program can read a snapshot of this version, and
 // apply further records to it.
-func Reads(version int) bool { return oldestVersion <= version && version <= Version }
+func Reads(version int) bool { return oldestSnapshotVersion <= version && version <= Version }
 
 // Snapshot writes the whole state to w as JSON. The same records always give
 // the same bytes.
 func (v *View) Snapshot(w io.Writer) error {
-	if err := json.MarshalWrite(w, v.state(), json.Deterministic(true)); err != nil {
+	if err := json.MarshalWrite(w, v.toSnapshot(), json.Deterministic(true)); err != nil {
 		return fmt.Errorf("write a snapshot of the view at %d: %w", v.sequence, err)
 	}
 	return nil
 }
 
-func (v *View) state() *snapshot {
+func (v *View) toSnapshot() *snapshot {
 	return &snapshot{
-		Version:      v.version,
-		Sequence:     v.sequence,
-		Time:         v.time,
-		Projector:    v.projector,
-		Instance:     v.instance,
-		RulesVersion: v.rulesVersion,
-		Acted:        v.newestActing,
-		Parked:       v.parked,
-		Groups:       v.groups,
+		Version:             v.version,
+		Sequence:            v.sequence,
+		Time:                v.time,
+		ProjectorEpoch:      v.projectorEpoch,
+		Instance:            v.actingInstance,
+		RulesVersion:        v.rulesVersion,
+		LastProjectorRecord: v.lastProjectorRecord,
+		Parked:              v.parked,
+		Groups:              v.groups,
 	}
 }
 
@@ -72,7 +72,7 @@ func Restore(r io.Reader) (*View, error) {
 	if !Reads(s.Version) {
 		return nil, fmt.Errorf(
 			"read a snapshot of the view: it has version %d, this program reads %d to %d",
-			s.Version, oldestVersion, Version)
+			s.Version, oldestSnapshotVersion, Version)
 	}
 	// RFC 3339 years have four digits. A time that leaves this range when it is
 	// converted to UTC could not be written to the next snapshot.
@@ -82,16 +82,16 @@ func Restore(r io.Reader) (*View, error) {
 	}
 
 	v := &View{
-		sequence:     s.Sequence,
-		time:         s.Time.UTC(),
-		projector:    s.Projector,
-		instance:     s.Instance,
-		rulesVersion: s.RulesVersion,
-		version:      s.Version,
-		groups:       s.Groups,
-		parked:       s.Parked,
-		queue:        newWorkQueue(),
-		newestActing: s.Acted,
+		sequence:            s.Sequence,
+		time:                s.Time.UTC(),
+		projectorEpoch:      s.ProjectorEpoch,
+		actingInstance:      s.Instance,
+		rulesVersion:        s.RulesVersion,
+		version:             s.Version,
+		groups:              s.Groups,
+		parked:              s.Parked,
+		queue:               newWorkQueue(),
+		lastProjectorRecord: s.LastProjectorRecord,
 	}
 
 	// Rebuild the derived state. Queuing every group makes the next Decide

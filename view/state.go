@@ -49,7 +49,8 @@ type Group struct {
 
 	// Unobserved has the observers that can't observe their elections now.
 	Unobserved []Interruption `json:"unobserved,omitempty"`
-	// Interruptions has the newest ones that have ended.
+	// Interruptions has the latest past periods in which an observer could not
+	// watch its elections.
 	Interruptions []Interruption `json:"interruptions,omitempty"`
 
 	// Pending has the orders that wait for their approval. Some may have
@@ -65,7 +66,7 @@ type Group struct {
 	rulesVersion int // the same as in the view
 	index        termIndex
 	queue        groupQueue
-	digest       digest
+	digest       groupDigest
 }
 
 // FromFile is the policy and the targets of a group in the projector's
@@ -111,14 +112,14 @@ type Component struct {
 	// The fields below are derived from those above, and from those of the
 	// group.
 
-	candidates  []*Candidate // candidates that have joined for this component
-	timer       *timer       // time at which the rules must be applied again without a record
-	holderTerms *heldTerms   // all open terms of the same leader
-	holderIndex int32        // index of this component in holderTerms
-	queued      bool         // the rules must be applied to this component
-	inDigest    bool         // the digest of the group has this component
-	hashValid   bool         // the hash in the digest is up to date
-	inStopping  bool         // the group's index of former leaders has this component
+	candidates          []*Candidate // candidates that have joined for this component
+	decisionTimer       *timer       // time at which the rules must be applied again without a record
+	holderTerms         *heldTerms   // all open terms of the same leader
+	indexInHolderTerms  int32        // index of this component in holderTerms
+	inWorkQueue         bool         // the rules must be applied to this component
+	inGroupDigest       bool         // the digest of the group has this component
+	hashValid           bool         // the hash in the digest is up to date
+	inFormerLeaderIndex bool         // the group's index of former leaders has this component
 }
 
 // Handover has the state of the change from one leader to the next: open
@@ -146,8 +147,9 @@ type Handover struct {
 	Told     uint64 `json:"told,omitzero"`
 	Released uint64 `json:"released,omitzero"`
 
-	// ObservedLock is nil unless a service publishes the terms of an
-	// observed election.
+	// ObservedLock is the state of the election's lock, as an observer last saw
+	// it. It is set only if the service also reports its own terms, so that the
+	// two sources can be compared.
 	ObservedLock *ObservedLock `json:"observedLock,omitzero"`
 	// FromObserver is set if an observer records the terms.
 	FromObserver bool `json:"fromObserver,omitzero"`
@@ -165,10 +167,10 @@ type Term struct {
 	Since       time.Time `json:"since"`
 	// Ready is "true" or "false" once the leader has reported whether it can
 	// serve requests.
-	Ready       string        `json:"ready,omitzero"`
-	ReadyReason string        `json:"readyReason,omitzero"`
-	Attempts    []lastAttempt `json:"attempts,omitempty"`
-	Yield       *Yield        `json:"yield,omitzero"` // nil unless it was told to step down
+	Ready       string               `json:"ready,omitzero"`
+	ReadyReason string               `json:"readyReason,omitzero"`
+	Attempts    []lastConfirmAttempt `json:"attempts,omitempty"`
+	Yield       *Yield               `json:"yield,omitzero"` // nil unless it was told to step down
 
 	// The sequences of records about the term, or 0.
 
@@ -184,7 +186,7 @@ type Term struct {
 	// Forced is set after a forced transfer, until the leader passes its
 	// checks.
 	Forced bool `json:"forced,omitzero"`
-	// Sole is set if a failing leader was elected for lack of a better
+	// Sole is set if an unhealthy leader was elected for lack of a better
 	// candidate (rule SoleUnhealthy).
 	Sole bool `json:"sole,omitzero"`
 }
@@ -192,14 +194,14 @@ type Term struct {
 // unconfirmedCandidate is a candidate that was elected and did not confirm its
 // address in time.
 type unconfirmedCandidate struct {
-	Candidate   string `json:"candidate"`
-	Incarnation string `json:"incarnation,omitzero"`
-	Ended       uint64 `json:"ended,omitzero"` // record that ended its term
+	Candidate       string `json:"candidate"`
+	Incarnation     string `json:"incarnation,omitzero"`
+	TermEndSequence uint64 `json:"ended,omitzero"` // record that ended its term
 }
 
-// lastAttempt is the highest number of a candidate's attempts to confirm its
-// address in a session.
-type lastAttempt struct {
+// lastConfirmAttempt is the highest number of a candidate's attempts to confirm
+// its address in a session.
+type lastConfirmAttempt struct {
 	Candidate string `json:"candidate"`
 	Attempt   uint64 `json:"attempt"`
 }
@@ -232,9 +234,9 @@ type Intent struct {
 
 // Session is a session that has ended or was refused.
 type Session struct {
-	ID        string        `json:"id"`
-	Candidate string        `json:"candidate,omitzero"`
-	Attempts  []lastAttempt `json:"attempts,omitempty"`
+	ID        string               `json:"id"`
+	Candidate string               `json:"candidate,omitzero"`
+	Attempts  []lastConfirmAttempt `json:"attempts,omitempty"`
 
 	// Sequences of the records that began the term, confirmed it, set its
 	// newest leader info, and ended it. For a refused session all are 0.
@@ -243,7 +245,7 @@ type Session struct {
 	Intent    uint64 `json:"intent,omitzero"`    // newest leader info
 	Ended     uint64 `json:"ended,omitzero"`
 
-	suffix uint64 // last bytes of the id, see idSuffix; derived from ID
+	idSuffix uint64 // last bytes of the id, see sessionIDSuffix; derived from ID
 }
 
 // Stopping is a former leader that may not have stopped its work yet.
@@ -345,12 +347,14 @@ type Target struct {
 	// ErasedAt is the time at which a guarded system removed its leader
 	// while it held its lock.
 	ErasedAt time.Time `json:"erasedAt,omitzero"`
-	// Renewed is set if the system has renewed its lock since ErasedAt.
+	// Renewed is set if a guarded system has renewed its election lock since it
+	// removed its leader's entry.
 	Renewed bool `json:"renewed,omitzero"`
 	// VacantSince is the time since which a guarded system has no leader.
 	VacantSince time.Time `json:"vacantSince,omitzero"`
 
-	// Drifts has the times of the last changes by others, see maxDrifts.
+	// Drifts has the times of the last changes by others, see
+	// driftAlertThreshold.
 	Drifts     []timestamp `json:"drifts,omitempty"`
 	DriftTotal int         `json:"driftTotal,omitzero"`
 	// Trouble is the sequence of the newest record that shows a drift or a
@@ -487,7 +491,7 @@ func (c *Component) isEmpty() bool {
 }
 
 // addAnomaly records an anomaly that the current record has shown.
-func (f *fold) addAnomaly(list *[]Anomaly, name, detail string, sequences ...uint64) {
+func (f *recordApplier) addAnomaly(list *[]Anomaly, name, detail string, sequences ...uint64) {
 	f.hasAnomaly = true
 	anomaly := Anomaly{Name: name, Detail: detail, Sequences: append(sequences, f.record.Sequence)}
 	*list = keepNewest(append(*list, anomaly), maxAnomalies)

@@ -14,24 +14,24 @@ import (
 // components for each of them would be slow. The index is not part of
 // snapshots; rebuildIndex derives it from the state.
 type termIndex struct {
-	joined   int                   // number of candidates that have joined
-	byHolder map[string]*heldTerms // by candidate
+	joinedCandidateCount int                   // number of candidates that have joined
+	byHolder             map[string]*heldTerms // by candidate
 
-	// stopping has the components that each former leader may still be
+	// byStoppingLeader has the components that each former leader may still be
 	// working for, as in [Handover.Stopping].
-	stopping map[string]map[*Component]struct{}
+	byStoppingLeader map[string]map[*Component]struct{}
 
-	// overlapping holds, for each candidate, the components in which its term
-	// was superseded without a revoke. It may include components where that
-	// overlap has been resolved since.
-	overlapping map[string]map[*Component]bool
+	// overlapsByCandidate holds, for each candidate, the components in which
+	// its term was superseded without a revoke. It may include components where
+	// that overlap has been resolved since.
+	overlapsByCandidate map[string]map[*Component]bool
 }
 
 // heldTerms lists the components that a candidate leads, in no particular
 // order. Each component knows its own position, so that it can be removed in
 // constant time. For every component c with an open term:
 //
-//	c.holderTerms.components[c.holderIndex] == c
+//	c.holderTerms.components[c.indexInHolderTerms] == c
 type heldTerms struct {
 	candidate  string
 	components []*Component
@@ -39,7 +39,7 @@ type heldTerms struct {
 
 // addCandidate registers a candidate that has joined with its components.
 func (g *Group) addCandidate(k *Candidate) {
-	g.index.joined++
+	g.index.joinedCandidateCount++
 	for _, name := range k.Components {
 		if c := g.component(name); !slices.Contains(c.candidates, k) {
 			c.candidates = append(c.candidates, k)
@@ -49,7 +49,7 @@ func (g *Group) addCandidate(k *Candidate) {
 
 // removeCandidate removes a candidate from its components.
 func (g *Group) removeCandidate(k *Candidate) {
-	g.index.joined--
+	g.index.joinedCandidateCount--
 	for _, name := range k.Components {
 		c := g.component(name)
 		c.candidates = slices.DeleteFunc(c.candidates, func(other *Candidate) bool {
@@ -83,7 +83,7 @@ func (x *termIndex) add(c *Component) {
 
 	c.Term.Candidate = held.candidate // all its terms share one copy of the name
 	c.holderTerms = held
-	c.holderIndex = int32(len(held.components))
+	c.indexInHolderTerms = int32(len(held.components))
 	held.components = append(held.components, c)
 }
 
@@ -95,8 +95,8 @@ func (x *termIndex) remove(c *Component) {
 	// Move the last component into the position that becomes free.
 	last := len(held.components) - 1
 	moved := held.components[last]
-	moved.holderIndex = c.holderIndex
-	held.components[c.holderIndex] = moved
+	moved.indexInHolderTerms = c.indexInHolderTerms
+	held.components[c.indexInHolderTerms] = moved
 	held.components[last] = nil
 	held.components = held.components[:last]
 
@@ -107,13 +107,13 @@ func (x *termIndex) remove(c *Component) {
 
 // addOverlap notes an overlap of a candidate's superseded term.
 func (x *termIndex) addOverlap(candidate string, c *Component) {
-	if x.overlapping == nil {
-		x.overlapping = map[string]map[*Component]bool{}
+	if x.overlapsByCandidate == nil {
+		x.overlapsByCandidate = map[string]map[*Component]bool{}
 	}
-	if x.overlapping[candidate] == nil {
-		x.overlapping[candidate] = map[*Component]bool{}
+	if x.overlapsByCandidate[candidate] == nil {
+		x.overlapsByCandidate[candidate] = map[*Component]bool{}
 	}
-	x.overlapping[candidate][c] = true
+	x.overlapsByCandidate[candidate][c] = true
 }
 
 // heldBy returns the components that a candidate leads.
@@ -128,36 +128,37 @@ func (x *termIndex) heldBy(candidate string) []*Component {
 // The caller must not change the slice.
 func (g *Group) LedBy(candidate string) []*Component { return g.index.heldBy(candidate) }
 
-// updateStopping brings x.stopping in line with c.Handover.Stopping, by
-// removing all entries for c and adding the current ones.
-func (x *termIndex) updateStopping(c *Component) {
-	if c.Handover == nil || (len(c.Handover.Stopping) == 0 && !c.inStopping) {
+// updateStoppingLeaders brings x.byStoppingLeader in line with
+// c.Handover.Stopping, by removing all entries for c and adding the current
+// ones.
+func (x *termIndex) updateStoppingLeaders(c *Component) {
+	if c.Handover == nil || (len(c.Handover.Stopping) == 0 && !c.inFormerLeaderIndex) {
 		return
 	}
 
-	for candidate, components := range x.stopping {
+	for candidate, components := range x.byStoppingLeader {
 		delete(components, c)
 		if len(components) == 0 {
-			delete(x.stopping, candidate)
+			delete(x.byStoppingLeader, candidate)
 		}
 	}
 
-	c.inStopping = len(c.Handover.Stopping) > 0
+	c.inFormerLeaderIndex = len(c.Handover.Stopping) > 0
 	for _, former := range c.Handover.Stopping {
-		if x.stopping == nil {
-			x.stopping = map[string]map[*Component]struct{}{}
+		if x.byStoppingLeader == nil {
+			x.byStoppingLeader = map[string]map[*Component]struct{}{}
 		}
-		if x.stopping[former.Candidate] == nil {
-			x.stopping[former.Candidate] = map[*Component]struct{}{}
+		if x.byStoppingLeader[former.Candidate] == nil {
+			x.byStoppingLeader[former.Candidate] = map[*Component]struct{}{}
 		}
-		x.stopping[former.Candidate][c] = struct{}{}
+		x.byStoppingLeader[former.Candidate][c] = struct{}{}
 	}
 }
 
 // FormerlyLedBy returns the components of which a candidate was the holder and
 // has not reported that it stopped, unordered. See [Group.StoppingUntil].
 func (g *Group) FormerlyLedBy(candidate string) []*Component {
-	return slices.Collect(maps.Keys(g.index.stopping[candidate]))
+	return slices.Collect(maps.Keys(g.index.byStoppingLeader[candidate]))
 }
 
 // componentsOf returns the components that a candidate leads or may lead.
@@ -167,17 +168,18 @@ func (g *Group) componentsOf(candidate string) []*Component {
 		for _, name := range k.Components {
 			if c := g.Components[name]; c != nil {
 				components = append(components, c)
-				components = append(components, g.sharingComponents(c)...)
+				components = append(components, g.componentsSharingCandidates(c)...)
 			}
 		}
 	}
 	return append(components, g.index.heldBy(candidate)...)
 }
 
-// sharingComponents returns the components that borrow the candidates of c
-// because nobody has joined for them, such as Flink's jobs. See candidatesFor.
-func (g *Group) sharingComponents(c *Component) (sharing []*Component) {
-	if c.Term == nil || g.legacyRules() || g.Policy.Election == policy.Managed {
+// componentsSharingCandidates returns the components that borrow the candidates
+// of c because nobody has joined for them, such as Flink's jobs. See
+// candidatesFor.
+func (g *Group) componentsSharingCandidates(c *Component) (sharing []*Component) {
+	if c.Term == nil || g.usesLegacyRules() || g.Policy.Election == policy.Managed {
 		return nil
 	}
 	holder := g.Candidates[c.Term.Candidate]
@@ -199,13 +201,13 @@ func (g *Group) rebuildIndex() {
 	g.index = termIndex{}
 	for _, c := range g.Components {
 		for i := range c.Sessions {
-			c.Sessions[i].suffix = idSuffix(c.Sessions[i].ID)
+			c.Sessions[i].idSuffix = sessionIDSuffix(c.Sessions[i].ID)
 		}
 		if c.Term != nil {
 			g.index.add(c)
 		}
-		c.inStopping = false
-		g.index.updateStopping(c)
+		c.inFormerLeaderIndex = false
+		g.index.updateStoppingLeaders(c)
 		for _, o := range c.handoverState().Overlaps {
 			if s := c.endedSession(o.Session); s != nil {
 				g.index.addOverlap(s.Candidate, c)

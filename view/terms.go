@@ -27,8 +27,8 @@ import (
 // The leader info for the targets changes with confirmations and withdrawals,
 // not with the phase.
 
-// grant handles a grant: it opens a term (rule Grant).
-func (f *fold) grant(d *journal.Grant) Result {
+// applyGrant handles a grant: it opens a term (rule Grant).
+func (f *recordApplier) applyGrant(d *journal.Grant) Result {
 	c := f.component
 	if why := f.voidReasonIfDecision(d.Decision); why != "" {
 		return f.result(Void, why)
@@ -55,21 +55,21 @@ func (f *fold) grant(d *journal.Grant) Result {
 			d.Lock.Revision))
 	}
 
-	f.supersede(d.Candidate, false)
+	f.supersedeTerm(d.Candidate, false)
 	f.openTerm(d.Candidate, d.Session)
-	observed := !f.group.legacyRules() && isFromObserver(f.record.Event.Source)
+	observed := !f.group.usesLegacyRules() && isFromObserver(f.record.Event.Source)
 	if observed != c.FromObserver() {
 		c.mutableHandover().FromObserver = observed
 	}
 	if d.Decision != nil {
 		f.markElected()
 	}
-	f.cancelRestores()
+	f.cancelEntryRestores()
 	return f.appliedResult()
 }
 
 // openTerm starts a term. Its epoch is the sequence of the current record.
-func (f *fold) openTerm(candidate, session string) {
+func (f *recordApplier) openTerm(candidate, session string) {
 	c := f.component
 	term := &Term{
 		Epoch:     f.record.Sequence,
@@ -78,7 +78,7 @@ func (f *fold) openTerm(candidate, session string) {
 		Since:     f.observedTime(c.LeaderlessSince),
 	}
 	f.group.setTerm(c, term)
-	f.affected = append(f.affected, f.group.sharingComponents(c)...)
+	f.affectedComponents = append(f.affectedComponents, f.group.componentsSharingCandidates(c)...)
 
 	holder := f.group.Candidates[candidate]
 	if holder != nil {
@@ -97,11 +97,11 @@ func (f *fold) openTerm(candidate, session string) {
 
 	c.Epoch = f.record.Sequence
 	c.Shown = f.record.Sequence
-	f.countTerm()
+	f.recordTermStart()
 }
 
 // markElected records that journald has elected the leader of the new term.
-func (f *fold) markElected() {
+func (f *recordApplier) markElected() {
 	k := f.group.Candidates[f.component.Term.Candidate]
 	if k == nil {
 		return
@@ -111,11 +111,11 @@ func (f *fold) markElected() {
 	k.ExpiredUntil = 0
 }
 
-// countTerm stores the start time of a term, for rule LeaderFlapping.
-func (f *fold) countTerm() {
+// recordTermStart stores the start time of a term, for rule LeaderFlapping.
+func (f *recordApplier) recordTermStart() {
 	c := f.component
 	wasFlapping := c.isFlapping(f.group, f.view.time)
-	limit := historyLimit(f.group.Policy.Flapping + 1)
+	limit := timestampsToKeep(f.group.Policy.Flapping + 1)
 	c.Terms = keepNewest(append(c.Terms, timestampOf(c.Term.Since)), limit)
 	if !wasFlapping && c.isFlapping(f.group, f.view.time) {
 		f.addAnomaly(&c.Anomalies, "flapping", fmt.Sprintf("more than %d terms within %s",
@@ -130,10 +130,10 @@ func (c *Component) isFlapping(g *Group, now time.Time) bool {
 	return n >= 0 && now.Sub(c.Terms[n].time()) < time.Duration(g.Policy.Health.Window)
 }
 
-// supersede ends the open term because another candidate was granted the next
-// one (rule Supersede). If adopted is set, a guarded system has changed its
-// leader itself, and the two terms do not overlap.
-func (f *fold) supersede(successor string, adopted bool) {
+// supersedeTerm ends the open term because another candidate was granted the
+// next one (rule Supersede). If adopted is set, a guarded system has changed
+// its leader itself, and the two terms do not overlap.
+func (f *recordApplier) supersedeTerm(successor string, adopted bool) {
 	c, old := f.component, f.component.Term
 	if old == nil {
 		return
@@ -149,7 +149,7 @@ func (f *fold) supersede(successor string, adopted bool) {
 			Sequence:  f.record.Sequence,
 			Closed:    f.view.time,
 		}
-		h.Stopping = keepNewest(append(h.Stopping, former), maxShortList)
+		h.Stopping = keepNewest(append(h.Stopping, former), maxShortListLength)
 	}
 	if old.Candidate == successor || adopted {
 		return
@@ -157,7 +157,7 @@ func (f *fold) supersede(successor string, adopted bool) {
 
 	h := c.mutableHandover()
 	overlap := Overlap{Session: old.Session, Since: f.view.time}
-	h.Overlaps = keepNewest(append(h.Overlaps, overlap), maxShortList)
+	h.Overlaps = keepNewest(append(h.Overlaps, overlap), maxShortListLength)
 	f.group.index.addOverlap(old.Candidate, c)
 	f.addAnomaly(&c.Anomalies, "overlapping-terms",
 		fmt.Sprintf("%s was granted leadership while %s had not let go",
@@ -166,10 +166,10 @@ func (f *fold) supersede(successor string, adopted bool) {
 
 // closeTerm ends the open term and its yield. A leader that was told to yield
 // can't be elected again for some time (rule HoldDown).
-func (f *fold) closeTerm() {
+func (f *recordApplier) closeTerm() {
 	c, t := f.component, f.component.Term
 	c.recordEndedTerm(f.record.Sequence)
-	f.affected = append(f.affected, f.group.sharingComponents(c)...)
+	f.affectedComponents = append(f.affectedComponents, f.group.componentsSharingCandidates(c)...)
 	f.group.setTerm(c, nil)
 	c.Shown = f.record.Sequence
 
@@ -195,16 +195,16 @@ func (f *fold) closeTerm() {
 	}
 }
 
-// confirm handles a confirmation: its address becomes the leader info for the
-// targets (rule Confirm).
-func (f *fold) confirm(d *journal.Confirm) Result {
+// applyConfirm handles a confirmation: its address becomes the leader info for
+// the targets (rule Confirm).
+func (f *recordApplier) applyConfirm(d *journal.Confirm) Result {
 	c := f.component
 	if c.Term == nil || c.Term.Session != d.Session {
 		return f.rejectLateConfirm(d)
 	}
 
 	t := c.Term
-	newer := recordAttempt(&t.Attempts, t.Candidate, d)
+	newer := recordConfirmAttempt(&t.Attempts, t.Candidate, d)
 	if d.Candidate != t.Candidate {
 		return f.rejectStaleConfirm(d, newer, "the session is held by "+t.Candidate)
 	}
@@ -238,17 +238,17 @@ func (f *fold) confirm(d *journal.Confirm) Result {
 }
 
 // rejectLateConfirm rejects a confirmation for a session that is not open.
-func (f *fold) rejectLateConfirm(d *journal.Confirm) Result {
+func (f *recordApplier) rejectLateConfirm(d *journal.Confirm) Result {
 	s := f.component.endedSession(d.Session)
 	if s == nil || !s.hadTerm() {
 		return f.result(UnknownSession, "the session was never granted")
 	}
-	return f.rejectStaleConfirm(d, recordAttempt(&s.Attempts, s.Candidate, d), "the session has ended")
+	return f.rejectStaleConfirm(d, recordConfirmAttempt(&s.Attempts, s.Candidate, d), "the session has ended")
 }
 
 // rejectStaleConfirm rejects a confirmation. If it is not a repeated one, it
 // adds an anomaly.
-func (f *fold) rejectStaleConfirm(d *journal.Confirm, newer bool, why string) Result {
+func (f *recordApplier) rejectStaleConfirm(d *journal.Confirm, newer bool, why string) Result {
 	if newer {
 		f.addAnomaly(&f.component.Anomalies, "late-confirm",
 			fmt.Sprintf("%s confirmed session %s, but %s", d.Candidate, d.Session, why))
@@ -256,10 +256,10 @@ func (f *fold) rejectStaleConfirm(d *journal.Confirm, newer bool, why string) Re
 	return f.result(Stale, why)
 }
 
-// recordAttempt stores the number of a candidate's confirmation, and reports
-// whether it is the highest one in this session. The leader's number is always
-// kept, even if many others try to confirm its session.
-func recordAttempt(attempts *[]lastAttempt, holder string, d *journal.Confirm) bool {
+// recordConfirmAttempt stores the number of a candidate's confirmation, and
+// reports whether it is the highest one in this session. The leader's number is
+// always kept, even if many others try to confirm its session.
+func recordConfirmAttempt(attempts *[]lastConfirmAttempt, holder string, d *journal.Confirm) bool {
 	for i := range *attempts {
 		if a := &(*attempts)[i]; a.Candidate == d.Candidate {
 			newer := d.Attempt > a.Attempt
@@ -271,16 +271,16 @@ func recordAttempt(attempts *[]lastAttempt, holder string, d *journal.Confirm) b
 	name := d.Candidate
 	if name == holder {
 		name = holder // share the term's copy of the string to save memory
-	} else if len(*attempts) >= maxShortList {
+	} else if len(*attempts) >= maxShortListLength {
 		return false
 	}
-	*attempts = append(*attempts, lastAttempt{Candidate: name, Attempt: d.Attempt})
+	*attempts = append(*attempts, lastConfirmAttempt{Candidate: name, Attempt: d.Attempt})
 	return true
 }
 
 // setIntent sets the leader info that the targets must show, and marks them for
 // writing. If info is nil, they must show no leader.
-func (f *fold) setIntent(info *journal.LeaderInfo) {
+func (f *recordApplier) setIntent(info *journal.LeaderInfo) {
 	c := f.component
 	next := &Intent{Sequence: f.record.Sequence, Epoch: c.Epoch, Leader: info}
 
@@ -323,8 +323,8 @@ func (f *fold) setIntent(info *journal.LeaderInfo) {
 	}
 }
 
-// ready records whether the leader is able to serve requests.
-func (f *fold) ready(d *journal.Ready) Result {
+// applyReadiness records whether the leader is able to serve requests.
+func (f *recordApplier) applyReadiness(d *journal.Ready) Result {
 	result := f.checkSession(d.Session)
 	if result.Verdict == Applied {
 		f.component.Term.Ready = strconv.FormatBool(d.Ready)
@@ -335,9 +335,9 @@ func (f *fold) ready(d *journal.Ready) Result {
 
 // checkSession returns the verdict on an event that only the current leader may
 // send.
-func (f *fold) checkSession(session string) Result {
+func (f *recordApplier) checkSession(session string) Result {
 	if f.component.Term != nil && f.component.Term.Session == session {
-		return f.appliedWithoutVersion()
+		return f.appliedWithoutVersionBump()
 	}
 	if s := f.component.endedSession(session); s != nil && s.hadTerm() {
 		return f.result(Stale, "the session has ended")
@@ -345,12 +345,13 @@ func (f *fold) checkSession(session string) Result {
 	return f.result(UnknownSession, "the session was never granted")
 }
 
-// release handles a release: the leader has stopped its work (rule Release).
-func (f *fold) release(d *journal.Release) Result {
+// applyRelease handles a release: the leader has stopped its work
+// (rule Release).
+func (f *recordApplier) applyRelease(d *journal.Release) Result {
 	result := f.checkSession(d.Session)
 	if result.Verdict != Applied {
 		// A late release still proves that a former leader has stopped.
-		f.component.removeStopping(d.Session)
+		f.component.markFormerLeaderStopped(d.Session)
 		return result
 	}
 	if f.component.Term.Released {
@@ -377,8 +378,8 @@ func (t *Term) markReleased(sequence uint64) {
 	}
 }
 
-// revoke handles a revoke: it ends the open term (rule Revoke).
-func (f *fold) revoke(d *journal.Revoke) Result {
+// applyRevoke handles a revoke: it ends the open term (rule Revoke).
+func (f *recordApplier) applyRevoke(d *journal.Revoke) Result {
 	c := f.component
 	if why := f.voidReasonIfDecision(d.Decision); why != "" {
 		return f.result(Void, why)
@@ -397,7 +398,7 @@ func (f *fold) revoke(d *journal.Revoke) Result {
 	// Leadership may have ended before this record: an observer can report
 	// late, and an expired holder was last seen at its last renewal.
 	ended := f.observedTime(c.Term.Since)
-	if d.Lease != nil && !f.group.legacyRules() {
+	if d.Lease != nil && !f.group.usesLegacyRules() {
 		ended = minTime(d.Lease.Renewed, f.view.time)
 	}
 	if ended.Before(f.view.time) {
@@ -405,7 +406,7 @@ func (f *fold) revoke(d *journal.Revoke) Result {
 	}
 
 	f.closeTerm()
-	f.cancelRestores()
+	f.cancelEntryRestores()
 	if f.group.Policy.OnRevoke == policy.Clear && c.Leader() != nil && c.Leader().Session == d.Session {
 		f.setIntent(nil)
 	}
@@ -414,9 +415,9 @@ func (f *fold) revoke(d *journal.Revoke) Result {
 
 // Reasons for revokes that journald itself decides.
 const (
-	reasonShutdown = "shutdown" // a guarded system has stopped and removed its entry
-	reasonLost     = "lost"     // a guarded system has lost its lock, and its entry is still there
-	reasonFinished = "finished" // a job of a guarded system has ended
+	reasonShutdown    = "shutdown" // a guarded system has stopped and removed its entry
+	reasonLockLost    = "lost"     // a guarded system has lost its lock, and its entry is still there
+	reasonJobFinished = "finished" // a job of a guarded system has ended
 
 	reasonYielded        = "yielded"
 	reasonReleased       = "released" // without a yield
@@ -426,7 +427,7 @@ const (
 
 // recordEndReason stores the reason for which journald ends the open term, if
 // the candidate can't be elected again because of it.
-func (f *fold) recordEndReason(d *journal.Revoke) {
+func (f *recordApplier) recordEndReason(d *journal.Revoke) {
 	c, t := f.component, f.component.Term
 	k := f.group.Candidates[t.Candidate]
 	if d.Decision == nil || k == nil || k.Incarnation != t.Incarnation {
@@ -443,8 +444,8 @@ func (f *fold) recordEndReason(d *journal.Revoke) {
 	case reasonConfirmTimeout:
 		h := c.mutableHandover()
 		tried := unconfirmedCandidate{Candidate: k.Name, Incarnation: k.Incarnation}
-		if !f.group.legacyRules() {
-			tried.Ended = f.record.Sequence
+		if !f.group.usesLegacyRules() {
+			tried.TermEndSequence = f.record.Sequence
 		}
 		h.InVain = append(slices.DeleteFunc(h.InVain, f.group.hasLeft), tried)
 		k.HeldDown = &HoldDown{Since: f.view.time, ByTime: true, By: f.record.Sequence}
@@ -459,11 +460,11 @@ func (g *Group) hasLeft(t unconfirmedCandidate) bool {
 	if k == nil || k.Joined == 0 || k.Incarnation != t.Incarnation {
 		return true
 	}
-	return t.Ended != 0 && k.Joined > t.Ended // it has left and joined again
+	return t.TermEndSequence != 0 && k.Joined > t.TermEndSequence // it has left and joined again
 }
 
-// removeStopping records that a former leader has stopped its work.
-func (c *Component) removeStopping(session string) {
+// markFormerLeaderStopped records that a former leader has stopped its work.
+func (c *Component) markFormerLeaderStopped(session string) {
 	if h := c.Handover; h != nil {
 		h.Stopping = slices.DeleteFunc(h.Stopping, func(s Stopping) bool {
 			return s.Session == session
@@ -474,15 +475,15 @@ func (c *Component) removeStopping(session string) {
 // removeOverlap records that an old term which overlapped with the next one has
 // ended.
 func (c *Component) removeOverlap(session string) {
-	c.removeStopping(session)
+	c.markFormerLeaderStopped(session)
 	if h := c.Handover; h != nil {
 		h.Overlaps = slices.DeleteFunc(h.Overlaps, func(o Overlap) bool { return o.Session == session })
 	}
 }
 
-// withdraw handles a withdrawal: the targets must show no leader (rule
+// applyWithdraw handles a withdrawal: the targets must show no leader (rule
 // Withdraw).
-func (f *fold) withdraw(d *journal.Withdraw) Result {
+func (f *recordApplier) applyWithdraw(d *journal.Withdraw) Result {
 	if why := f.voidReasonIfDecision(d.Decision); why != "" {
 		return f.result(Void, why)
 	}
@@ -516,13 +517,13 @@ func (c *Component) recordLockRevision(lock *journal.Lock) (older bool) {
 			return older
 		}
 	}
-	c.Locks = keepNewest(append(c.Locks, *lock), maxShortList)
+	c.Locks = keepNewest(append(c.Locks, *lock), maxShortListLength)
 	return false
 }
 
-// historyLimit returns the number of timestamps to keep for a rule that looks
-// at the given number of them.
-func historyLimit(needed int) int { return min(max(needed, minTimestamps), maxTimestamps) }
+// timestampsToKeep returns the number of timestamps to keep for a rule that
+// looks at the given number of them.
+func timestampsToKeep(needed int) int { return min(max(needed, minTimestamps), maxTimestamps) }
 
 // keepNewest removes the oldest elements of a list, in place, until it has n.
 func keepNewest[T any](list []T, n int) []T {

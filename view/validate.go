@@ -6,8 +6,9 @@ import (
 	"slices"
 )
 
-// errIncomplete reports a snapshot that lacks a necessary part of the state.
-var errIncomplete = errors.New("the state is incomplete")
+// errIncompleteSnapshot reports a snapshot that lacks a necessary part of the
+// state.
+var errIncompleteSnapshot = errors.New("the state is incomplete")
 
 // validate checks a group that was read from a snapshot, where it was stored
 // under the given name.
@@ -18,7 +19,7 @@ var errIncomplete = errors.New("the state is incomplete")
 // later panic. The receiver is nil if the snapshot has a JSON null.
 func (g *Group) validate(name string) error {
 	if g == nil || g.Name != name || g.Candidates == nil || g.Components == nil {
-		return errIncomplete
+		return errIncompleteSnapshot
 	}
 
 	if err := g.Policy.Validate(); err != nil {
@@ -45,15 +46,15 @@ func (g *Group) validate(name string) error {
 
 func (k *Candidate) validate(name string) error {
 	if k == nil || k.Name != name || !hasNoNil(k.Checks) || slices.Contains(k.Components, "") {
-		return errIncomplete
+		return errIncompleteSnapshot
 	}
 	// A join names at least one component.
 	if k.Joined != 0 && len(k.Components) == 0 {
-		return errIncomplete
+		return errIncompleteSnapshot
 	}
 	for i := range k.Early {
 		if !hasNoNil(k.Early[i].Checks) {
-			return errIncomplete
+			return errIncompleteSnapshot
 		}
 	}
 	return nil
@@ -61,11 +62,11 @@ func (k *Candidate) validate(name string) error {
 
 func (c *Component) validate(name string) error {
 	if c == nil || c.Name != name || !hasNoNil(c.Targets) {
-		return errIncomplete
+		return errIncompleteSnapshot
 	}
 	// An open term is always the component's newest one.
 	if c.Term != nil && c.Term.Epoch != c.Epoch {
-		return errIncomplete
+		return errIncompleteSnapshot
 	}
 	return nil
 }

@@ -35,7 +35,7 @@ import (
 // verdicts.
 type Verdict string
 
-// The verdicts.
+// The possible results of applying a record.
 const (
 	Applied         Verdict = "applied"         // the record took effect
 	Duplicate       Verdict = "duplicate"       // an earlier record said the same
@@ -62,29 +62,29 @@ type Result struct {
 
 // View is the state after all records up to a sequence.
 type View struct {
-	sequence     uint64
-	time         time.Time
-	projector    uint64 // epoch of the newest takeover
-	instance     string // instance that has taken over
-	rulesVersion int    // version of the decision rules, see Rules
-	version      int    // version of the state, see Version
-	groups       map[string]*Group
-	parked       parked
+	sequence       uint64
+	time           time.Time
+	projectorEpoch uint64 // epoch of the newest takeover
+	actingInstance string // instance that has taken over
+	rulesVersion   int    // version of the decision rules, see Rules
+	version        int    // version of the state, see Version
+	groups         map[string]*Group
+	parked         parkedRecords
 
-	// newestActing is the sequence of the latest record that an acting
+	// lastProjectorRecord is the sequence of the latest record that an acting
 	// projector wrote. No projector may have seen the transfers ordered after
 	// it, so the next takeover extends their deadlines; see postponeTransfers.
-	newestActing uint64
-	transfers    pendingTransfers
+	lastProjectorRecord uint64
+	transfers           pendingTransfers
 
-	queue         workQueue // components and groups to which the rules must be applied
-	currentRecord fold      // state for the current record, allocated only once
-	hashes        hashes
+	queue   workQueue     // components and groups to which the rules must be applied
+	applier recordApplier // state for the current record, allocated only once
+	hashes  hashCache
 }
 
 // New returns the view of an empty journal.
 func New() *View {
-	return &View{groups: map[string]*Group{}, queue: newWorkQueue(), version: oldestVersion}
+	return &View{groups: map[string]*Group{}, queue: newWorkQueue(), version: oldestSnapshotVersion}
 }
 
 // Sequence returns the sequence of the newest record.
@@ -95,7 +95,7 @@ func (v *View) Time() time.Time { return v.time }
 
 // Projector returns the epoch and the instance of the newest takeover, or 0 if
 // there was none.
-func (v *View) Projector() (epoch uint64, instance string) { return v.projector, v.instance }
+func (v *View) Projector() (epoch uint64, instance string) { return v.projectorEpoch, v.actingInstance }
 
 // Group returns the state of a group, or nil if there was no record about it.
 func (v *View) Group(name string) *Group { return v.groups[name] }
@@ -119,72 +119,73 @@ func (v *View) Apply(r *journal.Record) Result {
 	// These kinds of record are not applied to a particular group.
 	switch d := r.Event.Data.(type) {
 	case *journal.Takeover:
-		v.projector = r.Sequence
-		v.instance = d.Instance
+		v.projectorEpoch = r.Sequence
+		v.actingInstance = d.Instance
 		v.forgetObservedLocks()
 		v.setRulesVersion(d.Rules)
 		if v.rulesVersion > 1 {
-			v.postponeTransfers(v.newestActing)
-			v.newestActing = r.Sequence
+			v.postponeTransfers(v.lastProjectorRecord)
+			v.lastProjectorRecord = r.Sequence
 		}
 		return Result{Verdict: Applied}
 	case *journal.Checkpoint:
-		v.noteActing(r)
+		v.noteProjectorRecord(r)
 		return Result{Verdict: Applied}
 	case *journal.Refusal: // it must not create the group that it names
 		return Result{Verdict: Applied}
 	}
 
-	f := v.newFold(r)
+	f := v.newRecordApplier(r)
 	result := f.result(Duplicate, "the same event of the same source came before")
-	if !v.isRepeated(f) {
+	if !v.isRepeatedEvent(f) {
 		result = v.dispatch(f)
 	}
 	// A void or repeated record doesn't prove that its writer is still acting.
 	if result.Verdict != Void && result.Verdict != Duplicate {
-		v.noteActing(r)
+		v.noteProjectorRecord(r)
 	}
 
 	f.finishRecord()
-	result.Concerned = f.affected
+	result.Concerned = f.affectedComponents
 	result.Anomaly = f.hasAnomaly
 	return result
 }
 
-// noteActing stores the sequence of a record if an acting instance has written
-// it.
-func (v *View) noteActing(r *journal.Record) {
+// noteProjectorRecord stores the sequence of a record if an acting instance has
+// written it.
+func (v *View) noteProjectorRecord(r *journal.Record) {
 	if v.rulesVersion > 1 && strings.HasPrefix(r.Event.Source, "projector/") {
-		v.newestActing = r.Sequence
+		v.lastProjectorRecord = r.Sequence
 	}
 }
 
-// fold is the context for applying one record to the view. It has a method for
-// each kind of event. That method changes the state and notes the consequences
-// in the fields below, which finishRecord then acts on.
-type fold struct {
+// recordApplier is the context for applying one record to the view. It has a
+// method for each kind of event. That method changes the state and notes the
+// consequences in the fields below, which finishRecord then acts on.
+type recordApplier struct {
 	view      *View
 	record    *journal.Record
 	group     *Group
 	component *Component // nil if the record is about the whole group
 
-	created       bool // the record is the first one about the component
-	raisesVersion bool // the record changed the input of the group's decisions
-	hasAnomaly    bool // the record has shown an anomaly
+	createdComponent   bool // the record is the first one about the component
+	raisesGroupVersion bool // the record changed the input of the group's decisions
+	hasAnomaly         bool // the record has shown an anomaly
 
-	// The rules must be applied to these after the record:
+	// The following fields select the parts of the group for which the decision
+	// rules run again after the record.
 
-	queueGroup bool         // the group itself
-	affected   []*Component // these components
-	queueAll   bool         // all components of the group
+	queueGroup         bool         // the group itself
+	affectedComponents []*Component // these components
+	queueAllComponents bool         // all components of the group
 }
 
 // Lookup returns the group and the component that a record is about, before it
 // is applied. They are nil if they don't exist yet. If Apply follows, it need
 // not search for them again.
 func (v *View) Lookup(r *journal.Record) (*Group, *Component) {
-	// The fold doubles as a cache of the last group and component.
-	f := &v.currentRecord
+	// The recordApplier doubles as a cache of the last group and component.
+	f := &v.applier
 	if f.group == nil || f.group.Name != r.Event.Group {
 		f.group = v.groups[r.Event.Group]
 		f.component = nil
@@ -198,13 +199,13 @@ func (v *View) Lookup(r *journal.Record) (*Group, *Component) {
 	return f.group, f.component
 }
 
-// newFold prepares the fold for a record. It creates the group and the
-// component if they don't exist.
-func (v *View) newFold(r *journal.Record) *fold {
+// newRecordApplier prepares the recordApplier for a record. It creates the
+// group and the component if they don't exist.
+func (v *View) newRecordApplier(r *journal.Record) *recordApplier {
 	g, c := v.Lookup(r)
-	f := &v.currentRecord
-	clear(f.affected)
-	*f = fold{view: v, record: r, group: g, component: c, affected: f.affected[:0]}
+	f := &v.applier
+	clear(f.affectedComponents)
+	*f = recordApplier{view: v, record: r, group: g, component: c, affectedComponents: f.affectedComponents[:0]}
 
 	if f.group == nil {
 		f.group = newGroup(r.Event.Group)
@@ -212,104 +213,104 @@ func (v *View) newFold(r *journal.Record) *fold {
 		v.groups[f.group.Name] = f.group
 	}
 	if f.component == nil && r.Event.Component != "" {
-		f.created = true
+		f.createdComponent = true
 		f.component = f.group.component(r.Event.Component)
 	}
 	return f
 }
 
 // dispatch calls the method for the kind of the event.
-func (v *View) dispatch(f *fold) Result {
+func (v *View) dispatch(f *recordApplier) Result {
 	switch d := f.record.Event.Data.(type) {
 	case *journal.Grant:
-		return f.grant(d)
+		return f.applyGrant(d)
 	case *journal.Confirm:
-		return f.confirm(d)
+		return f.applyConfirm(d)
 	case *journal.Ready:
-		return f.ready(d)
+		return f.applyReadiness(d)
 	case *journal.Retry:
 		return f.checkSession(d.Session)
 	case *journal.Release:
-		return f.release(d)
+		return f.applyRelease(d)
 	case *journal.Revoke:
-		return f.revoke(d)
+		return f.applyRevoke(d)
 	case *journal.Withdraw:
-		return f.withdraw(d)
+		return f.applyWithdraw(d)
 	case *journal.Join:
-		return f.join(d)
+		return f.applyJoin(d)
 	case *journal.Leave:
-		return f.leave(d)
+		return f.applyLeave(d)
 	case *journal.Health:
-		return f.health(d)
+		return f.applyHealthRun(d)
 	case *journal.Watch:
-		return f.observe(d)
+		return f.applyObservation(d)
 	case *journal.Push:
-		return f.push(d)
+		return f.applyPush(d)
 	}
 	if o := journal.OrderOf(f.record.Event.Data); o != nil {
-		return f.order(o)
+		return f.applyOrder(o)
 	}
 	return f.dispatchOrder()
 }
 
 // dispatchOrder calls the method for an operator's order.
-func (f *fold) dispatchOrder() Result {
+func (f *recordApplier) dispatchOrder() Result {
 	switch d := f.record.Event.Data.(type) {
 	case *journal.Transfer:
-		return f.transfer(d)
+		return f.applyTransfer(d)
 	case *journal.Exclude:
-		return f.exclude(d)
+		return f.applyExclude(d)
 	case *journal.Include:
-		return f.include(d)
+		return f.applyInclude(d)
 	case *journal.Pause:
-		return f.pause(d)
+		return f.applyPause(d)
 	case *journal.Resume:
-		return f.resume(d)
+		return f.applyResume(d)
 	case *journal.Policy:
-		return f.policy(d)
+		return f.applyPolicy(d)
 	}
 	return f.dispatchDecision()
 }
 
 // dispatchDecision calls the method for a projector's decision.
-func (f *fold) dispatchDecision() Result {
+func (f *recordApplier) dispatchDecision() Result {
 	switch d := f.record.Event.Data.(type) {
 	case *journal.Yield:
-		return f.yield(d)
+		return f.applyYield(d)
 	case *journal.Hold:
-		return f.hold(d)
+		return f.applyHold(d)
 	case *journal.Stale:
-		return f.stale(d)
+		return f.applySilence(d)
 	case *journal.Alert:
-		return f.alert(d)
+		return f.applyAlert(d)
 	case *journal.Clear:
-		return f.clear(d)
+		return f.applyClearAlert(d)
 	}
 	return f.result(Invalid, "the view has no rule for a "+f.record.Event.Data.Kind())
 }
 
 // appliedResult returns the result of a record that has changed something on
 // which decisions depend.
-func (f *fold) appliedResult() Result {
-	f.raisesVersion = true
+func (f *recordApplier) appliedResult() Result {
+	f.raisesGroupVersion = true
 	return f.result(Applied, "")
 }
 
-// appliedWithoutVersion returns the result of a record that had an effect, but
-// has changed nothing on which decisions depend. The group's version stays the
-// same.
-func (f *fold) appliedWithoutVersion() Result { return f.result(Applied, "") }
+// appliedWithoutVersionBump returns the result of a record that had an effect,
+// but has changed nothing on which decisions depend. The group's version stays
+// the same.
+func (f *recordApplier) appliedWithoutVersionBump() Result { return f.result(Applied, "") }
 
-func (f *fold) result(v Verdict, reason string) Result {
+func (f *recordApplier) result(v Verdict, reason string) Result {
 	return Result{Verdict: v, Reason: reason, Group: f.group, Component: f.component}
 }
 
 // voidReason returns the reason why a decision must be ignored, or "" if it is
 // valid (rule StaleDecision). This check fences off a replaced projector, and
 // decisions that another record has overtaken.
-func (f *fold) voidReason(d *journal.Decision) string {
+func (f *recordApplier) voidReason(d *journal.Decision) string {
 	switch {
-	case d.Projector != f.view.projector:
+	case d.Projector != f.view.projectorEpoch:
 		return "its projector is not the one that took over last"
 	case d.Basis != f.group.Version:
 		return "the group has moved since it was decided"
@@ -319,7 +320,7 @@ func (f *fold) voidReason(d *journal.Decision) string {
 
 // voidReasonIfDecision is like voidReason, but accepts an event that is not a
 // decision.
-func (f *fold) voidReasonIfDecision(d *journal.Decision) string {
+func (f *recordApplier) voidReasonIfDecision(d *journal.Decision) string {
 	if d == nil {
 		return ""
 	}
@@ -329,37 +330,37 @@ func (f *fold) voidReasonIfDecision(d *journal.Decision) string {
 // finishRecord updates the group's version after a record, and queues the
 // changed components for decisions. If the record was the first one about a
 // component and had no effect, it removes the component again.
-func (f *fold) finishRecord() {
+func (f *recordApplier) finishRecord() {
 	f.group.digest.valid = false
-	if f.raisesVersion {
+	if f.raisesGroupVersion {
 		f.group.Version++
 	}
 
-	if f.component != nil && f.created && f.component.isEmpty() {
+	if f.component != nil && f.createdComponent && f.component.isEmpty() {
 		delete(f.group.Components, f.component.Name)
 		f.component = nil
 	} else if f.component != nil {
-		f.affected = append(f.affected, f.component)
+		f.affectedComponents = append(f.affectedComponents, f.component)
 	}
 
 	if f.queueGroup {
 		f.view.queue.add(f.group, nil)
 	}
-	if f.queueAll {
+	if f.queueAllComponents {
 		for _, c := range f.group.Components {
 			f.refreshComponent(c)
 		}
 	}
-	for _, c := range f.affected {
+	for _, c := range f.affectedComponents {
 		f.refreshComponent(c)
 	}
 }
 
 // refreshComponent updates the derived fields of a component after a change,
 // and queues it for decisions.
-func (f *fold) refreshComponent(c *Component) {
+func (f *recordApplier) refreshComponent(c *Component) {
 	c.hashValid = false
-	f.group.index.updateStopping(c)
+	f.group.index.updateStoppingLeaders(c)
 	c.updateLeaderless(f.group, f.view.time)
 	if c.Handover != nil && c.Handover.Transfer != nil && f.isTransferObsolete(c) {
 		c.Handover.Transfer = nil
@@ -369,40 +370,40 @@ func (f *fold) refreshComponent(c *Component) {
 
 // isTransferObsolete reports whether the transfer stored with a component has
 // expired, or has become impossible with the current record.
-func (f *fold) isTransferObsolete(c *Component) bool {
+func (f *recordApplier) isTransferObsolete(c *Component) bool {
 	g, now := f.group, f.view.time
 	if order := c.pendingTransfer(now); order != nil {
-		return f.raisesVersion && g.transferObstacle(c, order.To, order.Force, now) != ""
+		return f.raisesGroupVersion && g.transferObstacle(c, order.To, order.Force, now) != ""
 	}
 
-	// The order has expired. Keep it if no projector has acted since it was
+	// The transfer has expired. Keep it if no projector has acted since it was
 	// given, because the next takeover will extend its deadline.
-	awaitsTakeover := !g.legacyRules() && c.Handover.Transfer.Sequence > f.view.newestActing
+	awaitsTakeover := !g.usesLegacyRules() && c.Handover.Transfer.Sequence > f.view.lastProjectorRecord
 	return !awaitsTakeover
 }
 
 // queueCandidate queues the components that a candidate leads or may lead.
-func (f *fold) queueCandidate(k *Candidate) {
-	f.affected = append(f.affected, f.group.componentsOf(k.Name)...)
+func (f *recordApplier) queueCandidate(k *Candidate) {
+	f.affectedComponents = append(f.affectedComponents, f.group.componentsOf(k.Name)...)
 }
 
-// isRepeated reports whether the group recently had an event with the same id
-// (rule RepeatedEvent). If not, it remembers the id.
-func (v *View) isRepeated(f *fold) bool {
-	if !f.isKnownByID() {
+// isRepeatedEvent reports whether the group recently had an event with the same
+// id (rule RepeatedEvent). If not, it remembers the id.
+func (v *View) isRepeatedEvent(f *recordApplier) bool {
+	if !f.isDeduplicatedByID() {
 		return false
 	}
 	id := f.record.Event.MessageID()
 	if slices.Contains(f.group.Recent, id) {
 		return true
 	}
-	f.group.Recent = keepNewest(append(f.group.Recent, id), maxRecentIDs)
+	f.group.Recent = keepNewest(append(f.group.Recent, id), maxRecentEventIDs)
 	return false
 }
 
-// isKnownByID reports whether a repeated event of this kind must be detected by
-// its id. Other kinds have a session or a number that shows it.
-func (f *fold) isKnownByID() bool {
+// isDeduplicatedByID reports whether a repeated event of this kind must be
+// detected by its id. Other kinds have a session or a number that shows it.
+func (f *recordApplier) isDeduplicatedByID() bool {
 	switch f.record.Event.Data.(type) {
 	case *journal.Withdraw, *journal.Join, *journal.Leave, *journal.Ready:
 		return true
@@ -426,7 +427,7 @@ func newGroup(name string) *Group {
 
 // Limits for the state of a group.
 const (
-	maxRecentIDs        = 64
+	maxRecentEventIDs   = 64
 	maxAbsentCandidates = 1024 // candidates that have not joined
 )
 
@@ -445,11 +446,11 @@ const (
 const (
 	maxReplacedIncarnations = 64
 	maxChecks               = 64
-	maxCauses               = 16 // failed runs of a check that a yield lists as its cause
+	maxCitedFailedRuns      = 16 // failed runs of a check that a yield lists as its cause
 )
 
-// Limits for several lists.
+// Limits on the length of the anomaly lists and other small lists in the state.
 const (
-	maxAnomalies = 32
-	maxShortList = 8 // lists that normally have one or two elements
+	maxAnomalies       = 32
+	maxShortListLength = 8 // lists that normally have one or two elements
 )

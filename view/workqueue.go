@@ -27,9 +27,9 @@ type workQueue struct {
 // then its components by name. So the order of the decisions does not depend on
 // the order of the changes.
 type groupQueue struct {
-	group      bool // the group itself is in the queue
-	components componentHeap
-	timer      *timer // timer of the group itself
+	isGroupQueued bool // the group itself is in the queue
+	components    componentHeap
+	timer         *timer // timer of the group itself
 }
 
 func newWorkQueue() workQueue { return workQueue{groups: map[*Group]struct{}{}} }
@@ -38,11 +38,11 @@ func newWorkQueue() workQueue { return workQueue{groups: map[*Group]struct{}{}} 
 func (q *workQueue) add(g *Group, c *Component) {
 	switch {
 	case c == nil:
-		g.queue.group = true
-	case c.queued:
+		g.queue.isGroupQueued = true
+	case c.inWorkQueue:
 		return
 	default:
-		c.queued = true
+		c.inWorkQueue = true
 		heap.Push(&g.queue.components, c)
 	}
 	q.groups[g] = struct{}{}
@@ -52,7 +52,7 @@ func (q *workQueue) add(g *Group, c *Component) {
 // element stays in the queue until done is called. If the queue is empty, ok is
 // false.
 func (q *groupQueue) next() (c *Component, ok bool) {
-	if q.group {
+	if q.isGroupQueued {
 		return nil, true
 	}
 	if len(q.components) == 0 {
@@ -66,14 +66,14 @@ func (q *groupQueue) next() (c *Component, ok bool) {
 func (q *workQueue) done(g *Group, c *Component, wake time.Time) {
 	slot := &g.queue.timer
 	if c == nil {
-		g.queue.group = false
+		g.queue.isGroupQueued = false
 	} else {
 		heap.Pop(&g.queue.components)
-		c.queued = false
-		slot = &c.timer
+		c.inWorkQueue = false
+		slot = &c.decisionTimer
 	}
 
-	if !g.queue.group && len(g.queue.components) == 0 {
+	if !g.queue.isGroupQueued && len(g.queue.components) == 0 {
 		delete(q.groups, g)
 	}
 	q.setTimer(slot, timer{at: wake, group: g, component: c})
@@ -97,23 +97,24 @@ func (q *workQueue) setTimer(slot **timer, t timer) {
 	}
 }
 
-// addExpired adds the components and groups with a timer that has expired.
-func (q *workQueue) addExpired(now time.Time) {
+// addExpiredTimers adds the components and groups with a timer that has
+// expired.
+func (q *workQueue) addExpiredTimers(now time.Time) {
 	for q.timers.Len() > 0 && !q.timers.First().at.After(now) {
 		t := q.timers.First()
 		q.timers.Remove(t)
 		if t.component == nil {
 			t.group.queue.timer = nil
 		} else {
-			t.component.timer = nil
+			t.component.decisionTimer = nil
 		}
 		q.add(t.group, t.component)
 	}
 }
 
-// ready returns the groups in the queue, by name, except those for which busy
-// returns true.
-func (q *workQueue) ready(busy func(group string) bool) []*Group {
+// readyGroups returns the groups in the queue, by name, except those for which
+// busy returns true.
+func (q *workQueue) readyGroups(busy func(group string) bool) []*Group {
 	var groups []*Group
 	for g := range q.groups {
 		if !busy(g.Name) {
@@ -144,7 +145,7 @@ func (q *componentHeap) Pop() any {
 }
 
 // timer queues a group or component again at a given time. It is only a heap
-// entry: nothing happens until addExpired is called.
+// entry: nothing happens until addExpiredTimers is called.
 type timer struct {
 	indexheap.Position
 

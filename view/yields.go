@@ -30,9 +30,10 @@ func (d *decider) yieldRules() {
 	if order := d.component.pendingTransfer(d.now); order != nil {
 		d.carryOutTransfer(order)
 	}
-	// A leader that an operator has forced in is exempt until it is healthy.
-	if d.data == nil && !t.Forced && t.Yield == nil {
-		d.healthYield()
+	// A leader that an operator has forced in is not told to yield for bad
+	// health until it has been healthy once.
+	if d.decidedEvents == nil && !t.Forced && t.Yield == nil {
+		d.yieldIfUnhealthy()
 	}
 }
 
@@ -50,7 +51,7 @@ func (d *decider) carryOutTransfer(order *Transfer) {
 	}
 	if successor == "" {
 		// An operator's order also accepts a candidate without health checks.
-		successor = d.group.successorByOrder(d.component, d.now, d.isAlive)
+		successor = d.group.successorForTransfer(d.component, d.now, d.isAlive)
 	}
 	if successor == "" {
 		if d.group.mayYieldToAnyone(d.component, order.Force) {
@@ -64,9 +65,9 @@ func (d *decider) carryOutTransfer(order *Transfer) {
 	}
 }
 
-// healthYield tells an unhealthy leader to yield, or decides that it stays
+// yieldIfUnhealthy tells an unhealthy leader to yield, or decides that it stays
 // (rules HealthYield, UnfitGrant and YieldBlocked).
-func (d *decider) healthYield() {
+func (d *decider) yieldIfUnhealthy() {
 	t := d.component.Term
 	if !t.Unfit && !d.isHolderFailing() {
 		return
@@ -76,14 +77,15 @@ func (d *decider) healthYield() {
 	switch {
 	case t.Unfit && successor != "" && d.mayCorrectUnfitGrant():
 		reason := t.Candidate + "'s last health check had failed when it was granted leadership"
-		d.orderYield(successor, reason, d.failureRecords(currentFailures)...)
+		d.orderYield(successor, reason, d.failureRecords(failuresSinceLastPass)...)
 	case !d.isHolderFailing():
-	// The leader has failed a run, but has not reached the threshold.
+	// The leader has failed a health run, but not enough in a row to count as
+	// unhealthy.
 	case successor != "" && d.isYieldAllowed():
 		reason := t.Candidate + " fails its health checks: " + d.failureReason()
-		d.orderYield(successor, reason, d.failureRecords(rankFailures)...)
+		d.orderYield(successor, reason, d.failureRecords(failuresThatMadeUnhealthy)...)
 	case t.Held == 0: // the hold has not been recorded yet
-		d.decideHold(d.blockedReason(successor))
+		d.decideHold(d.yieldBlockedReason(successor))
 	}
 }
 
@@ -92,7 +94,7 @@ func (d *decider) healthYield() {
 // journald has to take the lock away, because that leaves the component without
 // a leader for the duration of a lease.
 func (d *decider) mayCorrectUnfitGrant() bool {
-	if d.group.Paused && !d.group.legacyRules() {
+	if d.group.Paused && !d.group.usesLegacyRules() {
 		return false
 	}
 	return !d.group.MovesByLock(d.component) || d.isYieldAllowed()
@@ -108,7 +110,7 @@ func (d *decider) orderYield(successor, reason string, cause ...uint64) {
 	}
 
 	yield := &journal.Yield{Session: d.component.Term.Session, Reason: reason, To: successor}
-	d.data = []journal.Data{yield}
+	d.decidedEvents = []journal.Data{yield}
 	d.cause = cause
 	if d.component.Term.Yield != nil {
 		d.replacedTransfer = cause[0]
@@ -118,11 +120,11 @@ func (d *decider) orderYield(successor, reason string, cause ...uint64) {
 // decideHold decides that an unhealthy leader keeps its term. It raises the
 // alert YieldBlocked, unless it is active already.
 func (d *decider) decideHold(reason string) {
-	d.data = []journal.Data{&journal.Hold{Session: d.component.Term.Session, Reason: reason}}
-	if !isActive(d.component.Alerts, alertYieldBlocked) {
-		d.data = append(d.data, &journal.Alert{Name: alertYieldBlocked, Reason: reason})
+	d.decidedEvents = []journal.Data{&journal.Hold{Session: d.component.Term.Session, Reason: reason}}
+	if !isAlertActive(d.component.Alerts, alertYieldBlocked) {
+		d.decidedEvents = append(d.decidedEvents, &journal.Alert{Name: alertYieldBlocked, Reason: reason})
 	}
-	d.cause = d.failureRecords(rankFailures)
+	d.cause = d.failureRecords(failuresThatMadeUnhealthy)
 }
 
 // bestSuccessor returns the best fit candidate to follow the leader. If another
@@ -144,13 +146,13 @@ func (d *decider) isHolderFailing() bool {
 	return k != nil && d.group.isHolderFailing(k)
 }
 
-// currentFailures returns the records of a check's failed runs since it last
-// passed.
-func currentFailures(c *Check) []uint64 { return c.Failed }
+// failuresSinceLastPass returns the records of a check's failed runs since it
+// last passed.
+func failuresSinceLastPass(c *Check) []uint64 { return c.Failed }
 
-// rankFailures returns the records of the failed runs that made the candidate
-// unhealthy.
-func rankFailures(c *Check) []uint64 { return c.Cause }
+// failuresThatMadeUnhealthy returns the records of the failed runs that made
+// the candidate unhealthy.
+func failuresThatMadeUnhealthy(c *Check) []uint64 { return c.Cause }
 
 // failureRecords returns the records that show that the leader is unhealthy:
 // its grant, the report of its silence, and the failed runs of each check.
@@ -203,10 +205,10 @@ func (d *decider) isYieldAllowed() bool {
 	yields := d.component.handoverState().Yields
 	window := time.Duration(d.group.Policy.Health.Window)
 	oldest := len(yields) - d.group.Policy.Health.MaxYields
-	return oldest < 0 || d.hasPassed(yields[oldest].time().Add(window))
+	return oldest < 0 || d.deadlinePassed(yields[oldest].time().Add(window))
 }
 
-func (d *decider) blockedReason(successor string) string {
+func (d *decider) yieldBlockedReason(successor string) string {
 	if successor == "" {
 		return "nobody fit is there to take over"
 	}
@@ -227,8 +229,8 @@ func (d *decider) clearYieldBlocked() {
 // isYieldPostponed reports whether the leader should yield, and only the pause
 // of the group prevents it.
 func (d *decider) isYieldPostponed() bool {
-	wasBlocked := isActive(d.component.Alerts, alertYieldBlocked)
-	return !d.group.legacyRules() && d.group.Paused && wasBlocked && d.isYieldAllowed() &&
+	wasBlocked := isAlertActive(d.component.Alerts, alertYieldBlocked)
+	return !d.group.usesLegacyRules() && d.group.Paused && wasBlocked && d.isYieldAllowed() &&
 		d.bestSuccessor() != ""
 }
 
@@ -248,9 +250,9 @@ func (g *Group) MustYield(t *Term) bool {
 // rejected.
 func (c *Component) hasNewTransfer(now time.Time) bool { return c.pendingTransfer(now) != nil }
 
-// uncountYield removes a yield that the leader has ignored from the list for
-// maxYields.
-func (c *Component) uncountYield() {
+// refundIgnoredYield removes a yield that the leader has ignored from the list
+// for maxYields.
+func (c *Component) refundIgnoredYield() {
 	if c.Term == nil || c.Term.Yield == nil || c.Handover == nil {
 		return
 	}
@@ -260,11 +262,11 @@ func (c *Component) uncountYield() {
 	})
 }
 
-// yieldIgnored raises or clears the alert YieldIgnored. In a managed group the
-// alert follows when the lease has expired. In an external election the leader
-// gets the policy's confirmWithin in addition, because it may have to restart
-// and wait for the end of its session.
-func (d *decider) yieldIgnored() {
+// updateYieldIgnoredAlert raises or clears the alert YieldIgnored. In a managed
+// group the alert follows when the lease has expired. In an external election
+// the leader gets the policy's confirmWithin in addition, because it may have
+// to restart and wait for the end of its session.
+func (d *decider) updateYieldIgnoredAlert() {
 	t := d.component.Term
 	if t == nil || t.Yield == nil || t.Released || d.isLeaseEnded() {
 		d.clearAlert(alertYieldIgnored, "the holder has given leadership up", 0)
@@ -276,7 +278,7 @@ func (d *decider) yieldIgnored() {
 	if p.Election == policy.Managed {
 		within = p.Lease.ReleaseWithin + max(p.Lease.Duration, d.group.LongestLease)
 	}
-	if !d.hasPassed(t.Yield.Since.Add(time.Duration(within))) {
+	if !d.deadlinePassed(t.Yield.Since.Add(time.Duration(within))) {
 		d.clearAlert(alertYieldIgnored, "the holder was told anew", t.Yield.Sequence)
 		return
 	}
