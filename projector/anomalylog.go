@@ -11,8 +11,8 @@ import (
 )
 
 const (
-	logInterval   = time.Minute // minimum time between two messages with the same key
-	maxLogEntries = 4096        // maximum number of rate limits kept in memory
+	logInterval      = time.Minute // minimum time between two messages with the same key
+	maxLogRateLimits = 4096        // maximum number of rate limits kept in memory
 )
 
 // anomalyLog logs two kinds of trouble: anomalies, which the view detects while
@@ -29,17 +29,17 @@ type anomalyLog struct {
 	logger *slog.Logger
 
 	mu      sync.Mutex
-	entries map[string]*logEntry // by rate limit key
+	entries map[string]*logRateLimit // by rate limit key
 }
 
-// logEntry is the state of the rate limit for one key.
-type logEntry struct {
+// logRateLimit is the state of the rate limit for one key.
+type logRateLimit struct {
 	loggedAt   time.Time // time of the last message at its normal level
 	suppressed int       // number of messages demoted since then
 }
 
 func newAnomalyLog(logger *slog.Logger) *anomalyLog {
-	return &anomalyLog{logger: logger, entries: map[string]*logEntry{}}
+	return &anomalyLog{logger: logger, entries: map[string]*logRateLimit{}}
 }
 
 // messagesFor returns one function for each anomaly that r has caused. Logging
@@ -126,11 +126,12 @@ func (l *anomalyLog) shouldLog(key string, now time.Time) (suppressed int, ok bo
 		return last.suppressed, false
 	}
 
-	// Bound the memory. Forgetting a key costs at most one extra message.
-	if len(l.entries) >= maxLogEntries {
+	// Bound the memory of the rate limiter. Forgetting a key costs at most one
+	// extra log message.
+	if len(l.entries) >= maxLogRateLimits {
 		clear(l.entries)
 	}
-	l.entries[key] = &logEntry{loggedAt: now}
+	l.entries[key] = &logRateLimit{loggedAt: now}
 	if last != nil {
 		suppressed = last.suppressed
 	}

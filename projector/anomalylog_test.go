@@ -70,9 +70,9 @@ level=INFO msg="watch restarted; events may have been missed" group=g target=lea
 func TestLogEntriesAreBounded(t *testing.T) {
 	logger, out := newTestLogger()
 	s := newAnomalyLog(logger)
-	for i := range 3 * maxLogEntries {
+	for i := range 3 * maxLogRateLimits {
 		s.logGap("g", fmt.Sprintf("t%d", i), Observation{Gap: true}, false, time.Time{})
 	}
-	require.LessOrEqual(t, len(s.entries), maxLogEntries)
-	require.Equal(t, 3*maxLogEntries, strings.Count(out.String(), "INFO"))
+	require.LessOrEqual(t, len(s.entries), maxLogRateLimits)
+	require.Equal(t, 3*maxLogRateLimits, strings.Count(out.String(), "INFO"))
 }

@@ -76,8 +76,8 @@ type Work struct {
 	// happens before. Zero means that no call is needed.
 	Wake time.Time
 
-	// Timeout is Wake without the checks of leases, most of which find that
-	// the lease was renewed.
+	// Timeout is like Wake, the time of the next Poll, but ignores the
+	// deadlines of leases, most of which are renewed in time.
 	Timeout time.Time
 }
 
@@ -115,15 +115,14 @@ type Push struct {
 //
 // A Core is not safe for concurrent use.
 type Core struct {
-	opts   Options
-	source string // source of the events that it appends
-	view   *view.View
+	opts        Options
+	eventSource string // source of the events that it appends
+	view        *view.View
 
-	// takeover is the sequence of this instance's takeover record, or 0
-	// while another instance acts. The core is active once it has applied
-	// that record.
-	takeover uint64
-	active   bool
+	// takeoverSequence is the sequence of this instance's takeover record, or 0
+	// on a standby. The core is active once it has applied that record.
+	takeoverSequence uint64
+	active           bool
 
 	leases *leaseTracker
 
@@ -137,34 +136,34 @@ type Core struct {
 	// through the journal.
 	pendingDecisions map[string]bool
 
-	// policyToCompare holds the groups for which the next Poll must compare the
-	// configured policy with the one in the journal.
-	policyToCompare map[string]bool
+	// needsPolicyCheck holds the groups for which the next Poll must compare
+	// the configured policy with the one in the journal.
+	needsPolicyCheck map[string]bool
 
-	// resumeAt holds the groups that back off because their last decision had
-	// no effect, with the end of the backoff. Only Poll knows the time, so an
-	// entry is zero until the next Poll.
-	resumeAt map[string]time.Time
+	// groupBackoffUntil holds the groups that back off because their last
+	// decision had no effect, with the end of the backoff. Only Poll knows the
+	// time, so an entry is zero until the next Poll.
+	groupBackoffUntil map[string]time.Time
 
-	// decisionsApplied holds, for each group in pendingDecisions, the sequence
-	// of the newest decision record that had an effect.
-	decisionsApplied map[string]uint64
+	// lastAppliedDecision holds, for each group in pendingDecisions, the
+	// sequence of the newest decision record that had an effect.
+	lastAppliedDecision map[string]uint64
 
 	// policyPending has the groups with a configured policy that is on its
 	// way to the journal.
 	policyPending map[string]bool
 
 	// Each backend object with outstanding work has a [writer].
-	writers    map[Object]*writer
-	writeCount map[string]int                      // number of running writes, by target
-	queues     map[string]*indexheap.Heap[*writer] // writers in the state queued, by target
-	sleepers   []*writer                           // writers in the state sleeping
+	writers         map[Object]*writer
+	writesInFlight  map[string]int                      // number of running writes, by target
+	writerQueues    map[string]*indexheap.Heap[*writer] // writers in the state queued, by target
+	sleepingWriters []*writer                           // writers in the state sleeping
 
-	// Writers in the state awaitingLogEnd. needLogEnd has those for which
-	// the end of the log must still be requested, and awaitBarrier those
-	// that wait for the answer.
-	needLogEnd   []*writer
-	awaitBarrier []*writer
+	// After a failed write, a writer must learn the log's newest sequence
+	// before it retries. These writers have yet to ask for it, or are waiting
+	// for the answer.
+	writersNeedingLogEnd  []*writer
+	writersAwaitingLogEnd []*writer
 }
 
 // pendingBatch identifies the group or writer that is waiting for a batch to be
@@ -178,7 +177,7 @@ type pendingBatch struct {
 // NewCore returns a core that starts with the given view. Until Lead is called,
 // it only applies records.
 func NewCore(opts Options) *Core {
-	c := &Core{opts: opts, source: "projector/" + opts.Instance, view: opts.View}
+	c := &Core{opts: opts, eventSource: "projector/" + opts.Instance, view: opts.View}
 	if c.view == nil {
 		c.view = view.New()
 	}
@@ -192,21 +191,21 @@ func NewCore(opts Options) *Core {
 func (c *Core) reset() {
 	c.leases.reset()
 	*c = Core{
-		opts:             c.opts,
-		source:           c.source,
-		view:             c.view,
-		leases:           c.leases,
-		nextID:           c.nextID,
-		pendingBatches:   map[uint64]pendingBatch{},
-		storedBatches:    map[uint64]uint64{},
-		pendingDecisions: map[string]bool{},
-		policyPending:    map[string]bool{},
-		policyToCompare:  map[string]bool{},
-		resumeAt:         map[string]time.Time{},
-		decisionsApplied: map[string]uint64{},
-		writers:          map[Object]*writer{},
-		queues:           map[string]*indexheap.Heap[*writer]{},
-		writeCount:       map[string]int{},
+		opts:                c.opts,
+		eventSource:         c.eventSource,
+		view:                c.view,
+		leases:              c.leases,
+		nextID:              c.nextID,
+		pendingBatches:      map[uint64]pendingBatch{},
+		storedBatches:       map[uint64]uint64{},
+		pendingDecisions:    map[string]bool{},
+		policyPending:       map[string]bool{},
+		needsPolicyCheck:    map[string]bool{},
+		groupBackoffUntil:   map[string]time.Time{},
+		lastAppliedDecision: map[string]uint64{},
+		writers:             map[Object]*writer{},
+		writerQueues:        map[string]*indexheap.Heap[*writer]{},
+		writesInFlight:      map[string]int{},
 	}
 }
 
@@ -221,7 +220,7 @@ func (c *Core) Active() bool { return c.active }
 // takeover.
 func (c *Core) Lead(sequence uint64) {
 	c.reset()
-	c.takeover = sequence
+	c.takeoverSequence = sequence
 	c.activate()
 }
 
@@ -232,7 +231,7 @@ func (c *Core) Resign() { c.reset() }
 func (c *Core) Configure(s Settings) {
 	c.opts.Settings = s
 	if c.active {
-		c.compareSettings()
+		c.schedulePolicyChecks()
 	}
 }
 
@@ -246,7 +245,7 @@ func (c *Core) Apply(r *journal.Record) view.Result {
 	}
 
 	if result.Verdict == view.Applied && c.isPendingDecision(r) {
-		c.decisionsApplied[r.Event.Group] = r.Sequence
+		c.lastAppliedDecision[r.Event.Group] = r.Sequence
 	}
 	if id, ok := c.storedBatches[r.Sequence]; ok {
 		delete(c.storedBatches, r.Sequence)
@@ -262,7 +261,7 @@ func (c *Core) Apply(r *journal.Record) view.Result {
 // isPendingDecision reports whether r is part of a decision that this core has
 // made and is waiting for.
 func (c *Core) isPendingDecision(r *journal.Record) bool {
-	return r.Event.Source == c.source &&
+	return r.Event.Source == c.eventSource &&
 		c.pendingDecisions[r.Event.Group] &&
 		r.Event.Data.Kind() != "push"
 }
@@ -270,10 +269,10 @@ func (c *Core) isPendingDecision(r *journal.Record) bool {
 // takeoverApplied makes the core active at its own takeover, and inactive at
 // that of another instance.
 func (c *Core) takeoverApplied(sequence uint64) {
-	if c.takeover == 0 {
+	if c.takeoverSequence == 0 {
 		return
 	}
-	if sequence > c.takeover {
+	if sequence > c.takeoverSequence {
 		c.reset()
 		return
 	}
@@ -284,18 +283,18 @@ func (c *Core) takeoverApplied(sequence uint64) {
 // unless a newer takeover has replaced it. The record may arrive before or
 // after the call of Lead, so both paths end here.
 func (c *Core) activate() {
-	if epoch, _ := c.view.Projector(); epoch > c.takeover {
+	if epoch, _ := c.view.Projector(); epoch > c.takeoverSequence {
 		c.reset()
 		return
 	}
-	if c.active || c.view.Sequence() < c.takeover {
+	if c.active || c.view.Sequence() < c.takeoverSequence {
 		return
 	}
 
 	// The previous instance may have stopped at any point, so check every
 	// policy, decision and object again.
 	c.active = true
-	c.compareSettings()
+	c.schedulePolicyChecks()
 	for name, g := range c.view.Groups() {
 		c.view.RequeueGroup(name)
 		c.verifyGroup(g)
@@ -303,14 +302,14 @@ func (c *Core) activate() {
 	c.leases.restart()
 }
 
-// compareSettings makes the next Poll compare the configuration of every group
-// with its policy in the journal.
-func (c *Core) compareSettings() {
+// schedulePolicyChecks makes the next Poll compare the configuration of every
+// group with its policy in the journal.
+func (c *Core) schedulePolicyChecks() {
 	for name := range c.opts.Settings.Groups {
-		c.policyToCompare[name] = true
+		c.needsPolicyCheck[name] = true
 	}
 	for name := range c.view.Groups() {
-		c.policyToCompare[name] = true
+		c.needsPolicyCheck[name] = true
 	}
 }
 
@@ -322,7 +321,7 @@ func (c *Core) verifyGroup(g *view.Group) {
 	}
 	if c.opts.Leaders {
 		for name := range g.Components {
-			c.wakeWriter(Object{Group: g.Name, Component: name}).verifyObject = true
+			c.wakeWriter(Object{Group: g.Name, Component: name}).mustVerifyObject = true
 		}
 	}
 }
@@ -332,18 +331,18 @@ func (c *Core) verifyGroup(g *view.Group) {
 func (c *Core) verifyTarget(g *view.Group, spec *journal.Target) {
 	for name, component := range g.Components {
 		if g.ForcedElection(component, spec) != nil {
-			c.wakeWriter(c.object(g, spec, name))
+			c.wakeWriter(c.targetObjectFor(g, spec, name))
 		}
 		if component.Intent != nil && spec.Shows(name) && !spec.Guarded && !spec.Observe {
-			w := c.wakeWriter(c.object(g, spec, name))
-			w.verifyObject = true
-			w.reread = true
+			w := c.wakeWriter(c.targetObjectFor(g, spec, name))
+			w.mustVerifyObject = true
+			w.bypassCache = true
 		}
 	}
 }
 
-// object returns the object that shows a component in a target.
-func (c *Core) object(g *view.Group, spec *journal.Target, component string) Object {
+// targetObjectFor returns the object that shows a component in a target.
+func (c *Core) targetObjectFor(g *view.Group, spec *journal.Target, component string) Object {
 	o := Object{Group: g.Name, Target: spec.Name}
 	if c.opts.PerComponent(g.Name, *spec) {
 		o.Component = component
@@ -356,7 +355,7 @@ func (c *Core) reactToRecord(r *journal.Record, result view.Result) {
 	g := result.Group
 	if g.Configured == 0 {
 		// The group has no policy record yet.
-		c.policyToCompare[g.Name] = true
+		c.needsPolicyCheck[g.Name] = true
 	}
 
 	if _, ok := r.Event.Data.(*journal.Policy); ok && result.Verdict == view.Applied {
@@ -366,7 +365,7 @@ func (c *Core) reactToRecord(r *journal.Record, result view.Result) {
 	}
 
 	if d, ok := r.Event.Data.(*journal.Watch); ok && d.Gap && result.Verdict == view.Applied {
-		c.targetReturned(g, d.Target, r.Event.Component)
+		c.retryAfterReconnect(g, d.Target, r.Event.Component)
 	}
 	c.leases.recordApplied(r, result)
 	if result.Component != nil {
@@ -374,10 +373,10 @@ func (c *Core) reactToRecord(r *journal.Record, result view.Result) {
 	}
 }
 
-// targetReturned is called when a watch of a target has started again, which
-// shows that the target can be reached. Failed writes are repeated at once
-// instead of after their backoff, spread over a second.
-func (c *Core) targetReturned(g *view.Group, target, component string) {
+// retryAfterReconnect is called when a watch of a target has started again,
+// which shows that the target can be reached. Failed writes are repeated at
+// once instead of after their backoff, spread over a second.
+func (c *Core) retryAfterReconnect(g *view.Group, target, component string) {
 	spec := g.TargetSpec(target)
 	if spec == nil {
 		return
@@ -388,8 +387,9 @@ func (c *Core) targetReturned(g *view.Group, target, component string) {
 		names = slices.Sorted(maps.Keys(g.Components))
 	}
 	for _, name := range names {
-		if w := c.writers[c.object(g, spec, name)]; w != nil && w.failures > 0 && !w.keepWait {
-			delay := time.Duration(c.opts.Random.Int64N(int64(returnSpread)))
+		w := c.writers[c.targetObjectFor(g, spec, name)]
+		if w != nil && w.failures > 0 && !w.keepBackoffOnReconnect {
+			delay := time.Duration(c.opts.Random.Int64N(int64(reconnectRetryJitter)))
 			w.retryBy(c.view.Time().Add(delay))
 		}
 	}
@@ -407,7 +407,7 @@ func (c *Core) wakeWriters(g *view.Group, component *view.Component, sequence ui
 		state := component.Targets[spec.Name]
 		needsPush := state != nil && state.Due && !spec.Guarded
 		if g.ForcedElection(component, spec) != nil || needsPush {
-			c.objectChanged(c.object(g, spec, component.Name))
+			c.objectChanged(c.targetObjectFor(g, spec, component.Name))
 		}
 	}
 }
@@ -434,18 +434,18 @@ func (c *Core) HeartbeatWatchLost() { c.leases.watchLost() }
 
 // NeedsPoll reports whether a heartbeat may lead to new work, so that Poll must
 // be called. This is not the case for a normal renewal.
-func (c *Core) NeedsPoll() bool { return c.active && len(c.leases.toCheck) > 0 }
+func (c *Core) NeedsPoll() bool { return c.active && len(c.leases.leasesToCheck) > 0 }
 
 // HeartbeatReceived passes a heartbeat to the core. The parameter at is the
 // time of its arrival, by this instance's own clock. The core ignores it if it
 // already has a newer revision of the key.
 func (c *Core) HeartbeatReceived(h Heartbeat, at time.Duration) { c.leases.heartbeatReceived(h, at) }
 
-// Expired is the answer to an [Expiry]. The parameter written tells whether the
-// key now has the tombstone; false means that the key has another revision. If
-// the outcome is unknown, write the tombstone again: a key that already has it
-// counts as written.
-func (c *Core) Expired(e Expiry, written bool) { c.leases.expiryAnswered(e, written) }
+// Expired tells the core the result of writing a tombstone for an [Expiry]. The
+// parameter written tells whether the key now has the tombstone; false means
+// that the key has another revision. If the outcome is unknown, write the
+// tombstone again: a key that already has it counts as written.
+func (c *Core) Expired(e Expiry, written bool) { c.leases.handleTombstoneResult(e, written) }
 
 // Poll returns the work that is due.
 //
@@ -458,14 +458,14 @@ func (c *Core) Poll(now time.Time, at time.Duration) Work {
 		return work
 	}
 
-	c.resumeGroups(now, &work)
+	c.updateGroupBackoffs(now, &work)
 	c.appendPolicies(now)
 
 	// Decisions depend on the leases, so update those first.
 	nextLease := c.leases.update(now, at)
-	for _, p := range c.view.Decide(now, c.leases.liveness, c.isBusy) {
+	for _, p := range c.view.Decide(now, c.leases.liveness, c.isGroupBusy) {
 		c.pendingDecisions[p.Group] = true
-		events := p.Events(c.source, c.takeover, now)
+		events := p.Events(c.eventSource, c.takeoverSequence, now)
 		c.queueBatch(pendingBatch{group: p.Group, groupVersion: p.Basis}, events)
 	}
 	if deadline, ok := c.view.Wake(); ok {
@@ -477,29 +477,31 @@ func (c *Core) Poll(now time.Time, at time.Duration) Work {
 	work.Batches, c.newBatches = c.newBatches, nil
 	work.Expiries, c.leases.expiries = c.leases.expiries, nil
 	work.Timeout = work.Wake
-	if nextLease != never {
+	if nextLease != noDeadline {
 		work.wakeAt(now.Add(nextLease - at))
 	}
 	return work
 }
 
-// isBusy reports whether a group must wait before it makes another decision.
-func (c *Core) isBusy(group string) bool {
-	_, paused := c.resumeAt[group]
-	return paused || c.pendingDecisions[group] || c.policyToCompare[group]
+// isGroupBusy reports whether a group must wait before it makes another
+// decision.
+func (c *Core) isGroupBusy(group string) bool {
+	_, paused := c.groupBackoffUntil[group]
+	return paused || c.pendingDecisions[group] || c.needsPolicyCheck[group]
 }
 
-// resumeGroups starts and ends the one-second backoffs in c.resumeAt.
-func (c *Core) resumeGroups(now time.Time, work *Work) {
-	for group, until := range c.resumeAt {
+// updateGroupBackoffs starts and ends the one-second backoffs in
+// c.groupBackoffUntil.
+func (c *Core) updateGroupBackoffs(now time.Time, work *Work) {
+	for group, until := range c.groupBackoffUntil {
 		switch {
 		case until.IsZero():
-			c.resumeAt[group] = now.Add(time.Second)
+			c.groupBackoffUntil[group] = now.Add(time.Second)
 			work.wakeAt(now.Add(time.Second))
 		case until.After(now):
 			work.wakeAt(until)
 		default:
-			delete(c.resumeAt, group)
+			delete(c.groupBackoffUntil, group)
 		}
 	}
 }
@@ -508,11 +510,11 @@ func (c *Core) resumeGroups(now time.Time, work *Work) {
 // configuration has changed since a projector last did so. An operator's policy
 // that is newer than the configuration stays in effect.
 func (c *Core) appendPolicies(now time.Time) {
-	for _, name := range slices.Sorted(maps.Keys(c.policyToCompare)) {
+	for _, name := range slices.Sorted(maps.Keys(c.needsPolicyCheck)) {
 		if c.pendingDecisions[name] {
 			continue
 		}
-		delete(c.policyToCompare, name)
+		delete(c.needsPolicyCheck, name)
 
 		want, configured := c.opts.Settings.Groups[name]
 		if !configured {
@@ -543,7 +545,7 @@ func (c *Core) appendPolicies(now time.Time) {
 		p := view.Proposal{Group: name, Basis: basis, Data: []journal.Data{data}}
 		c.pendingDecisions[name] = true
 		c.policyPending[name] = true
-		events := p.Events(c.source, c.takeover, now)
+		events := p.Events(c.eventSource, c.takeoverSequence, now)
 		c.queueBatch(pendingBatch{group: name, groupVersion: basis}, events)
 	}
 }
@@ -578,8 +580,8 @@ func (c *Core) batchApplied(id, sequence uint64) {
 	if b.group != "" {
 		delete(c.pendingDecisions, b.group)
 		delete(c.policyPending, b.group)
-		applied := c.decisionsApplied[b.group] == sequence
-		delete(c.decisionsApplied, b.group)
+		applied := c.lastAppliedDecision[b.group] == sequence
+		delete(c.lastAppliedDecision, b.group)
 
 		g := c.view.Group(b.group)
 		groupUnchanged := g == nil || g.Version == b.groupVersion
@@ -588,7 +590,7 @@ func (c *Core) batchApplied(id, sequence uint64) {
 			// log took its ID for a repeated one. The rules would
 			// make the same decision again at once, so pause the
 			// group.
-			c.resumeAt[b.group] = time.Time{}
+			c.groupBackoffUntil[b.group] = time.Time{}
 		}
 	}
 

@@ -48,7 +48,7 @@ func (h *harness) start(settings Settings) *testCore {
 	})}
 	h.cores = append(h.cores, core)
 	sequence := h.append(journal.Event{
-		ID: core.opts.Instance, Source: core.source, Group: "_", Data: &journal.Takeover{Instance: core.opts.Instance, Rules: view.Rules},
+		ID: core.opts.Instance, Source: core.eventSource, Group: "_", Data: &journal.Takeover{Instance: core.opts.Instance, Rules: view.Rules},
 	})
 	core.Lead(sequence)
 	h.run()
@@ -253,15 +253,15 @@ func TestObjectPerComponentHasItsOwnWriter(t *testing.T) {
 func TestConcurrentWritesPerTargetAreLimited(t *testing.T) {
 	h := newHarness(t)
 	core := h.start(settings(journal.Target{Name: "lease", Kind: "test", Object: "x-{component}"}))
-	for i := range maxWrites + 10 {
+	for i := range maxConcurrentWrites + 10 {
 		h.confirm(fmt.Sprint("c", i), "S1", "http://a")
 	}
-	require.Len(t, core.writes, maxWrites)
-	for range maxWrites + 10 {
+	require.Len(t, core.writes, maxConcurrentWrites)
+	for range maxConcurrentWrites + 10 {
 		h.finishPush(core, Receipt{Revision: 1, Wrote: true}, nil)
 	}
 	require.Empty(t, core.writes)
-	require.Len(t, h.pushRecords(), maxWrites+10)
+	require.Len(t, h.pushRecords(), maxConcurrentWrites+10)
 }
 
 // TestLongestWaitingObjectIsWrittenFirst has more objects than a target takes
@@ -269,11 +269,11 @@ func TestConcurrentWritesPerTargetAreLimited(t *testing.T) {
 func TestLongestWaitingObjectIsWrittenFirst(t *testing.T) {
 	h := newHarness(t)
 	core := h.start(settings(journal.Target{Name: "lease", Kind: "test", Object: "x-{component}"}))
-	for i := range maxWrites {
+	for i := range maxConcurrentWrites {
 		h.confirm(fmt.Sprint("a", i), "S1", "http://a")
 	}
 	h.confirm("z", "S1", "http://z")
-	for i := range maxWrites {
+	for i := range maxConcurrentWrites {
 		h.confirm(fmt.Sprint("a", i), "S2", "http://b")
 	}
 	h.finishPush(core, Receipt{Revision: 1, Wrote: true}, nil)
@@ -301,16 +301,16 @@ func TestChangeIsWrittenBeforeComparisons(t *testing.T) {
 	target := configMap("cm")
 	target.Object = "leader-{component}"
 	first := h.start(settings(target))
-	for i := range 3 * maxWrites {
+	for i := range 3 * maxConcurrentWrites {
 		h.confirm(fmt.Sprintf("c-%03d", i), "s", "old")
 		h.finishPush(first, Receipt{Wrote: true, Revision: 1}, nil)
 	}
 	second := h.start(settings(target))
-	require.Len(t, second.writes, maxWrites)
-	last := fmt.Sprintf("c-%03d", 3*maxWrites-1)
+	require.Len(t, second.writes, maxConcurrentWrites)
+	last := fmt.Sprintf("c-%03d", 3*maxConcurrentWrites-1)
 	h.report(last, &journal.Confirm{Session: "s", Candidate: "jm-1", Address: "new", Attempt: uint64(len(h.log))})
 	h.finishPush(second, Receipt{Revision: 1}, nil)
-	require.Equal(t, last, second.writes[maxWrites-1].Object.Component)
+	require.Equal(t, last, second.writes[maxConcurrentWrites-1].Object.Component)
 }
 
 func TestPolicyChangesObjectLayout(t *testing.T) {
@@ -416,14 +416,14 @@ func TestWriteIsRetriedWhenTargetReturns(t *testing.T) {
 			h := newHarness(t)
 			core := h.start(settings(c.target))
 			h.confirm("rest", "S1", "http://a")
-			w := core.writers[core.object(core.view.Group("g"), &c.target, "rest")]
+			w := core.writers[core.targetObjectFor(core.view.Group("g"), &c.target, "rest")]
 			for range 8 {
 				h.finishPush(core, Receipt{}, c.err)
 				h.advance(w.retryAt.Sub(h.now))
 			}
 			h.finishPush(core, Receipt{}, c.err)
 			h.report(c.component, &journal.Watch{Target: "cm", Gap: true})
-			h.advance(returnSpread)
+			h.advance(reconnectRetryJitter)
 			require.Equal(t, c.soon, len(core.writes) == 1)
 			if c.soon {
 				h.finishPush(core, Receipt{}, c.err)
@@ -623,13 +623,13 @@ func TestRecordOfReplacedInstanceIsVoid(t *testing.T) {
 	h := newHarness(t)
 	first := h.start(settings(configMap("cm")))
 	h.confirm("rest", "S1", "http://a")
-	epoch := first.takeover
+	epoch := first.takeoverSequence
 	second := h.start(settings(configMap("cm")))
 	late := &journal.Push{
 		Target: "cm", Intent: first.writes[0].Document.Sequence, Attempt: 1, Outcome: journal.OK,
 		Decision: journal.Decision{Projector: epoch},
 	}
-	h.append(journal.Event{ID: "late", Source: first.source, Group: "g", Component: "rest", Data: late})
+	h.append(journal.Event{ID: "late", Source: first.eventSource, Group: "g", Component: "rest", Data: late})
 	h.run()
 	require.NotEqual(t, view.InSync, h.target(second, "rest", "cm").State)
 }
@@ -760,7 +760,7 @@ func TestAnswerFromEarlierTakeoverIsIgnored(t *testing.T) {
 	h.start(settings(configMap("cm")))
 	h.report("rest", &journal.Confirm{Session: "S1", Candidate: "jm-1", Address: "http://b", Attempt: 99})
 	first.Lead(h.append(journal.Event{
-		ID: "again", Source: first.source, Group: "_", Data: &journal.Takeover{Instance: first.opts.Instance},
+		ID: "again", Source: first.eventSource, Group: "_", Data: &journal.Takeover{Instance: first.opts.Instance},
 	}))
 	h.run()
 	require.Len(t, first.writes, 1)
@@ -777,5 +777,5 @@ func TestIdleWriterIsDropped(t *testing.T) {
 	h.confirm("rest", "S1", "http://a")
 	h.finishPush(core, Receipt{Revision: 1, Wrote: true}, nil)
 	require.Empty(t, core.writers)
-	require.Zero(t, core.writeCount["cm"])
+	require.Zero(t, core.writesInFlight["cm"])
 }

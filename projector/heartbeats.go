@@ -113,11 +113,11 @@ func (p *Projector) applyHeartbeats(ctx context.Context, u heartbeatUpdate) bool
 	return u.watchStarted || p.core.NeedsPoll()
 }
 
-// expire writes a tombstone and reports the outcome to the core. It retries
-// until the outcome is known, or until one of two contexts ends: acting, when
-// this instance steps down, or watch, when the heartbeat watch is lost or
-// restarted.
-func (p *Projector) expire(acting, watch context.Context, e Expiry) {
+// writeTombstone writes a tombstone and reports the outcome to the core. It
+// retries until the outcome is known, or until one of two contexts ends:
+// acting, when this instance steps down, or watch, when the heartbeat watch is
+// lost or restarted.
+func (p *Projector) writeTombstone(acting, watch context.Context, e Expiry) {
 	ctx, cancel := context.WithCancel(acting)
 	defer cancel()
 	stop := context.AfterFunc(watch, cancel)

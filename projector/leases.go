@@ -70,16 +70,16 @@ type Expiry struct {
 //  3. The last renewal has expired. The terms have ended, which the tracker
 //     reports in Liveness.Ended.
 //
-// Records and heartbeats only note facts and queue the lease in toCheck. The
-// update method then evaluates the queued leases and those that have reached a
-// deadline.
+// Records and heartbeats only note facts and queue the lease in leasesToCheck.
+// The update method then evaluates the queued leases and those that have
+// reached a deadline.
 type leaseTracker struct {
-	view     *view.View
-	watching bool // heartbeats are reported; while they are not, no lease expires
+	view              *view.View
+	watchesHeartbeats bool // heartbeats are reported; while they are not, no lease expires
 
-	// restarted is set after a takeover and after the start of a heartbeat
-	// watch, until the next update.
-	restarted bool
+	// trackingRestarted is set after a takeover and after the start of a
+	// heartbeat watch, until the next update.
+	trackingRestarted bool
 
 	// heartbeats has the newest heartbeat of each candidate. It is also
 	// updated while another instance acts.
@@ -87,11 +87,11 @@ type leaseTracker struct {
 
 	// leases has one lease for each incarnation of a candidate. After a restart
 	// there can be several, while the old process still holds a term.
-	leases    map[candidateKey][]*candidateLease
-	deadlines indexheap.Heap[*candidateLease] // ordered by the time of the next check
-	toCheck   []*candidateLease               // leases that the next update checks
-	liveness  view.Liveness                   // the result, on which decisions are based
-	expiries  []Expiry                        // tombstones that the next Poll requests
+	leases        map[candidateKey][]*candidateLease
+	deadlines     indexheap.Heap[*candidateLease] // ordered by the time of the next check
+	leasesToCheck []*candidateLease               // leases that the next update checks
+	liveness      view.Liveness                   // the result, on which decisions are based
+	expiries      []Expiry                        // tombstones that the next Poll requests
 }
 
 type candidateKey struct{ group, name string }
@@ -109,40 +109,40 @@ type candidateLease struct {
 	// may have changed since.
 	duration time.Duration
 
-	expired  bool          // the lease was not renewed in time
-	lastSeen time.Duration // time of the last heartbeat, health report or join
-	ownsKey  bool          // the key has had a heartbeat of this incarnation
+	expired          bool          // the lease was not renewed in time
+	lastSeen         time.Duration // time of the last heartbeat, health report or join
+	ownsHeartbeatKey bool          // the key has had a heartbeat of this incarnation
 
-	cutoff        *cutoff // nil while the holder can still renew the lease
-	pendingExpiry *Expiry // a requested tombstone without an answer
+	renewalCutoff *renewalCutoff // nil while the holder can still renew the lease
+	pendingExpiry *Expiry        // a requested tombstone without an answer
 
-	// earlierCutoffs has the ends of the lease for older terms that have not
-	// ended yet.
-	earlierCutoffs []cutoff
+	// earlierRenewalCutoffs records when renewals were blocked for the holder's
+	// older terms, until those terms have ended.
+	earlierRenewalCutoffs []renewalCutoff
 
-	// keyChanged is set if a tombstone was refused because the key has
-	// changed. It is reset when the new revision arrives.
-	keyChanged bool
+	// awaitsNewerHeartbeat is set if a tombstone was refused because the key
+	// has changed. It is reset when the new revision arrives.
+	awaitsNewerHeartbeat bool
 
-	// renewedNow and seenNow ask the next update to set renewedAt and lastSeen
-	// to the current time. The tracker is not told the time when it handles a
-	// record or the start of a watch.
-	renewedNow bool
-	seenNow    bool
+	// refreshRenewedAt and refreshLastSeen ask the next update to set renewedAt
+	// and lastSeen to the current time. The tracker is not told the time when
+	// it handles a record or the start of a watch.
+	refreshRenewedAt bool
+	refreshLastSeen  bool
 
-	queued  bool          // in leaseTracker.toCheck
-	checkAt time.Duration // time of the next check, or never
+	queuedForCheck bool          // in leaseTracker.leasesToCheck
+	nextCheckAt    time.Duration // time of the next check, or noDeadline
 
 	indexheap.Position // in leaseTracker.deadlines
 }
 
-// never is the deadline of a lease that needs no check.
-const never = time.Duration(-1)
+// noDeadline is the deadline of a lease that needs no check.
+const noDeadline = time.Duration(-1)
 
-// cutoff states that a lease can't be renewed any more. The terms with an epoch
-// up to the sequence end when the last renewal has expired.
-type cutoff struct {
-	sequence    uint64 // newest record when the lease was ended
+// renewalCutoff states that a lease can't be renewed any more. The terms with
+// an epoch up to the sequence end when the last renewal has expired.
+type renewalCutoff struct {
+	upToEpoch   uint64 // newest record when the lease was ended
 	lastRenewal time.Duration
 }
 
@@ -154,7 +154,7 @@ func newLeaseTracker(v *view.View) *leaseTracker {
 func (l *leaseTracker) reset() {
 	l.leases = map[candidateKey][]*candidateLease{}
 	l.deadlines = indexheap.Heap[*candidateLease]{}
-	l.toCheck = nil
+	l.leasesToCheck = nil
 	l.expiries = nil
 	l.liveness = view.Liveness{
 		Stale:  map[view.Holder]time.Time{},
@@ -166,7 +166,7 @@ func (l *leaseTracker) reset() {
 // restart starts to track the leases of all groups, after a takeover or the
 // start of a heartbeat watch.
 func (l *leaseTracker) restart() {
-	l.restarted = true
+	l.trackingRestarted = true
 	for _, g := range l.view.Groups() {
 		l.trackGroup(g)
 	}
@@ -175,7 +175,7 @@ func (l *leaseTracker) restart() {
 // trackGroup starts to track the leases of a group: those of all candidates,
 // and of all holders of managed terms.
 func (l *leaseTracker) trackGroup(g *view.Group) {
-	if !l.watching {
+	if !l.watchesHeartbeats {
 		return
 	}
 
@@ -212,13 +212,13 @@ func (l *leaseTracker) leaseOf(g *view.Group, name, incarnation string) *candida
 	}
 
 	lease := &candidateLease{
-		holder:     view.Holder{Group: g.Name, Candidate: name, Incarnation: incarnation},
-		renewedNow: true,
-		seenNow:    true,
-		checkAt:    never,
+		holder:           view.Holder{Group: g.Name, Candidate: name, Incarnation: incarnation},
+		refreshRenewedAt: true,
+		refreshLastSeen:  true,
+		nextCheckAt:      noDeadline,
 	}
 	if h, ok := l.heartbeats[key]; ok && h.Incarnation == incarnation {
-		lease.ownsKey = true
+		lease.ownsHeartbeatKey = true
 		lease.duration = h.Lease
 	}
 	l.leases[key] = append(l.leases[key], lease)
@@ -228,16 +228,16 @@ func (l *leaseTracker) leaseOf(g *view.Group, name, incarnation string) *candida
 
 // checkSoon queues a lease for the next update.
 func (l *leaseTracker) checkSoon(lease *candidateLease) {
-	if !lease.queued {
-		lease.queued = true
-		l.toCheck = append(l.toCheck, lease)
+	if !lease.queuedForCheck {
+		lease.queuedForCheck = true
+		l.leasesToCheck = append(l.leasesToCheck, lease)
 	}
 }
 
 // recordApplied updates the leases after a record was applied.
 func (l *leaseTracker) recordApplied(r *journal.Record, result view.Result) {
 	g := result.Group
-	if !l.watching || result.Verdict != view.Applied {
+	if !l.watchesHeartbeats || result.Verdict != view.Applied {
 		return
 	}
 
@@ -250,7 +250,7 @@ func (l *leaseTracker) recordApplied(r *journal.Record, result view.Result) {
 		// A holder's first term begins with a full lease. Another one
 		// must not prolong the lease of a holder that has crashed.
 		lease := l.holderLease(g, result.Component.Term)
-		lease.renewedNow = lease.renewedNow || len(g.LedBy(lease.holder.Candidate)) == 1
+		lease.refreshRenewedAt = lease.refreshRenewedAt || len(g.LedBy(lease.holder.Candidate)) == 1
 	case *journal.Yield:
 		l.holderLease(g, result.Component.Term)
 	case *journal.Stale:
@@ -283,8 +283,8 @@ func (l *leaseTracker) candidateSeen(g *view.Group, name, incarnation string) {
 	}
 
 	lease := l.leaseOf(g, name, incarnation)
-	lease.seenNow = true
-	lease.renewedNow = lease.renewedNow || l.newestEpoch(lease) == 0
+	lease.refreshLastSeen = true
+	lease.refreshRenewedAt = lease.refreshRenewedAt || l.newestEpoch(lease) == 0
 	l.checkSoon(lease)
 	if _, ended := l.liveness.Ended[lease.holder]; ended {
 		l.view.Requeue(g.Name, name)
@@ -316,19 +316,19 @@ func (l *leaseTracker) newestEpoch(lease *candidateLease) (epoch uint64) {
 // watchStarted starts every lease again, because heartbeats may have been
 // missed or lost. Leases that were ended stay ended.
 func (l *leaseTracker) watchStarted() {
-	l.watching = true
-	l.restarted = true
+	l.watchesHeartbeats = true
+	l.trackingRestarted = true
 	clear(l.heartbeats)
 
 	for _, leases := range l.leases {
 		for _, lease := range leases {
-			lease.renewedNow = true
-			lease.seenNow = true
-			lease.ownsKey = false
-			lease.cutoff = nil
-			lease.earlierCutoffs = nil
+			lease.refreshRenewedAt = true
+			lease.refreshLastSeen = true
+			lease.ownsHeartbeatKey = false
+			lease.renewalCutoff = nil
+			lease.earlierRenewalCutoffs = nil
 			lease.pendingExpiry = nil
-			lease.keyChanged = false
+			lease.awaitsNewerHeartbeat = false
 			l.checkSoon(lease)
 		}
 	}
@@ -337,7 +337,7 @@ func (l *leaseTracker) watchStarted() {
 // watchLost suspends all expiries. Without a watch, a missing heartbeat says
 // nothing about its sender.
 func (l *leaseTracker) watchLost() {
-	l.watching = false
+	l.watchesHeartbeats = false
 	l.expiries = nil
 }
 
@@ -352,39 +352,42 @@ func (l *leaseTracker) heartbeatReceived(h Heartbeat, at time.Duration) {
 
 	for _, lease := range l.leases[key] {
 		if lease.holder.Incarnation == h.Incarnation {
-			l.holderSent(lease, h, at)
+			l.handleHolderHeartbeat(lease, h, at)
 		} else {
-			l.otherSent(lease, h, previous, at)
+			l.handleOtherIncarnationHeartbeat(lease, h, previous, at)
 		}
-		lease.keyChanged = false
+		lease.awaitsNewerHeartbeat = false
 	}
 }
 
-// holderSent handles a heartbeat of the incarnation that holds the lease.
-func (l *leaseTracker) holderSent(lease *candidateLease, h Heartbeat, at time.Duration) {
-	if lease.keyChanged || !lease.ownsKey || lease.duration != h.Lease {
-		// A tombstone may be possible now, or the lease may end at
-		// another time.
+// handleHolderHeartbeat handles a heartbeat of the incarnation that holds the
+// lease.
+func (l *leaseTracker) handleHolderHeartbeat(lease *candidateLease, h Heartbeat, at time.Duration) {
+	if lease.awaitsNewerHeartbeat || !lease.ownsHeartbeatKey || lease.duration != h.Lease {
+		// Check the lease again: a refused tombstone can be retried at this
+		// revision, or the lease's duration may have changed.
 		l.checkSoon(lease)
 	}
 
-	lease.ownsKey = true
+	lease.ownsHeartbeatKey = true
 	lease.duration = h.Lease
 	if h.Until == 0 {
 		l.leaseRenewed(lease, at)
 	} else {
-		l.cutOff(lease, cutoff{sequence: h.Until, lastRenewal: at})
+		l.blockRenewals(lease, renewalCutoff{upToEpoch: h.Until, lastRenewal: at})
 	}
 }
 
-// otherSent handles a heartbeat from another incarnation of the same candidate.
-// If it has taken the key from the holder, it acts like a tombstone: the
-// holder's next renewal fails.
-func (l *leaseTracker) otherSent(lease *candidateLease, h, previous Heartbeat, at time.Duration) {
-	if lease.keyChanged {
+// handleOtherIncarnationHeartbeat handles a heartbeat from another incarnation
+// of the same candidate. If it has taken the key from the holder, it acts like
+// a tombstone: the holder's next renewal fails.
+func (l *leaseTracker) handleOtherIncarnationHeartbeat(
+	lease *candidateLease, h, previous Heartbeat, at time.Duration,
+) {
+	if lease.awaitsNewerHeartbeat {
 		l.checkSoon(lease) // a tombstone may be possible now
 	}
-	if !lease.ownsKey {
+	if !lease.ownsHeartbeatKey {
 		return
 	}
 
@@ -392,10 +395,10 @@ func (l *leaseTracker) otherSent(lease *candidateLease, h, previous Heartbeat, a
 	// just now, unless h directly replaces the last revision that was seen.
 	lastRenewal := at
 	followsDirectly := h.Replaces != 0 && h.Replaces == previous.Revision
-	if followsDirectly && !lease.renewedNow {
+	if followsDirectly && !lease.refreshRenewedAt {
 		lastRenewal = lease.renewedAt
 	}
-	l.cutOff(lease, cutoff{sequence: l.view.Sequence(), lastRenewal: lastRenewal})
+	l.blockRenewals(lease, renewalCutoff{upToEpoch: l.view.Sequence(), lastRenewal: lastRenewal})
 }
 
 // leaseRenewed handles a renewal. The lease needs a check only if it had
@@ -403,8 +406,8 @@ func (l *leaseTracker) otherSent(lease *candidateLease, h, previous Heartbeat, a
 func (l *leaseTracker) leaseRenewed(lease *candidateLease, at time.Duration) {
 	lease.renewedAt = at
 	lease.lastSeen = at
-	lease.renewedNow = false
-	lease.seenNow = false
+	lease.refreshRenewedAt = false
+	lease.refreshLastSeen = false
 	lease.expired = false
 
 	_, lapsed := l.liveness.Lapsed[lease.holder]
@@ -414,28 +417,30 @@ func (l *leaseTracker) leaseRenewed(lease *candidateLease, at time.Duration) {
 	}
 }
 
-// cutOff records that a holder can't renew its lease any more. If an earlier
-// cutoff already ends the newest term, it stays, but may get an earlier time.
-func (l *leaseTracker) cutOff(lease *candidateLease, c cutoff) {
+// blockRenewals records that a holder can't renew its lease any more. If an
+// earlier cutoff already ends the newest term, it stays, but may get an earlier
+// time.
+func (l *leaseTracker) blockRenewals(lease *candidateLease, c renewalCutoff) {
 	switch {
-	case lease.cutoff != nil && lease.cutoff.sequence == c.sequence:
-		lease.cutoff.lastRenewal = min(lease.cutoff.lastRenewal, c.lastRenewal)
-	case lease.cutoff == nil, !lease.isCutOff(l.newestEpoch(lease)):
-		lease.setCutoff(c)
+	case lease.renewalCutoff != nil && lease.renewalCutoff.upToEpoch == c.upToEpoch:
+		lease.renewalCutoff.lastRenewal = min(lease.renewalCutoff.lastRenewal, c.lastRenewal)
+	case lease.renewalCutoff == nil, !lease.isRenewalBlocked(l.newestEpoch(lease)):
+		lease.setRenewalCutoff(c)
 	}
 	l.checkSoon(lease)
 }
 
-// setCutoff sets the cutoff for the newest term. Older terms keep theirs.
-func (lease *candidateLease) setCutoff(c cutoff) {
-	if lease.cutoff != nil {
-		lease.earlierCutoffs = append(lease.earlierCutoffs, *lease.cutoff)
+// setRenewalCutoff sets the cutoff for the newest term. Older terms keep
+// theirs.
+func (lease *candidateLease) setRenewalCutoff(c renewalCutoff) {
+	if lease.renewalCutoff != nil {
+		lease.earlierRenewalCutoffs = append(lease.earlierRenewalCutoffs, *lease.renewalCutoff)
 	}
-	lease.cutoff = &c
+	lease.renewalCutoff = &c
 }
 
-// expiryAnswered handles the result of a request to write a tombstone.
-func (l *leaseTracker) expiryAnswered(e Expiry, written bool) {
+// handleTombstoneResult handles the result of a request to write a tombstone.
+func (l *leaseTracker) handleTombstoneResult(e Expiry, written bool) {
 	key := candidateKey{e.Holder.Group, e.Holder.Candidate}
 	for _, lease := range l.leases[key] {
 		if lease.pendingExpiry == nil || *lease.pendingExpiry != e {
@@ -444,71 +449,73 @@ func (l *leaseTracker) expiryAnswered(e Expiry, written bool) {
 		lease.pendingExpiry = nil
 		if written {
 			// The tombstone has replaced the last renewal.
-			l.cutOff(lease, cutoff{sequence: e.Until, lastRenewal: lease.renewedAt})
+			l.blockRenewals(lease, renewalCutoff{upToEpoch: e.Until, lastRenewal: lease.renewedAt})
 			continue
 		}
 
 		// The key has a newer revision. Until the watch delivers it, another
 		// tombstone would be refused too.
-		lease.keyChanged = l.heartbeats[key].Revision == e.Revision
+		lease.awaitsNewerHeartbeat = l.heartbeats[key].Revision == e.Revision
 		l.checkSoon(lease)
 	}
 }
 
-// isCutOff reports whether the lease was ended for the term with this epoch.
-func (lease *candidateLease) isCutOff(epoch uint64) bool {
-	return lease.cutoff != nil && lease.cutoff.sequence >= epoch
+// isRenewalBlocked reports whether the lease was ended for the term with this
+// epoch.
+func (lease *candidateLease) isRenewalBlocked(epoch uint64) bool {
+	return lease.renewalCutoff != nil && lease.renewalCutoff.upToEpoch >= epoch
 }
 
 // update updates the liveness, on which decisions depend. It returns the time
-// of the next update, or never if only an event can change the result.
+// of the next update, or noDeadline if only an event can change the result.
 func (l *leaseTracker) update(now time.Time, at time.Duration) time.Duration {
-	if !l.watching || l.restarted {
+	if !l.watchesHeartbeats || l.trackingRestarted {
 		l.liveness.Since = now
-		l.restarted = false
+		l.trackingRestarted = false
 	}
-	if !l.watching {
-		return never
+	if !l.watchesHeartbeats {
+		return noDeadline
 	}
 
-	toCheck := l.toCheck
-	l.toCheck = nil
+	toCheck := l.leasesToCheck
+	l.leasesToCheck = nil
 	for _, lease := range toCheck {
-		if lease.renewedNow {
+		if lease.refreshRenewedAt {
 			lease.renewedAt = at
 		}
-		if lease.seenNow {
+		if lease.refreshLastSeen {
 			lease.lastSeen = at
 		}
-		lease.renewedNow = false
-		lease.seenNow = false
-		lease.queued = false
+		lease.refreshRenewedAt = false
+		lease.refreshLastSeen = false
+		lease.queuedForCheck = false
 		l.check(lease, now, at)
 	}
 
-	// Each check moves the deadline into the future or removes it.
-	for l.deadlines.Len() > 0 && l.deadlines.First().checkAt <= at {
+	// The loop ends because checking a lease moves its deadline into the future
+	// or removes it.
+	for l.deadlines.Len() > 0 && l.deadlines.First().nextCheckAt <= at {
 		l.check(l.deadlines.First(), now, at)
 	}
 	if l.deadlines.Len() == 0 {
-		return never
+		return noDeadline
 	}
-	return l.deadlines.First().checkAt
+	return l.deadlines.First().nextCheckAt
 }
 
 // check updates the liveness of one incarnation, and sets the time of its next
 // check. Incarnations that have left are checked too, so that they are removed.
 func (l *leaseTracker) check(lease *candidateLease, now time.Time, at time.Duration) {
-	lease.checkAt = never
+	lease.nextCheckAt = noDeadline
 	if g := l.view.Group(lease.holder.Group); l.mustTrack(g, lease) {
 		l.checkExpiry(g, lease, now, at)
-		l.checkCutoff(g, lease, now, at)
+		l.endUnrenewableTerms(g, lease, now, at)
 		l.checkSilence(g, lease, now, at)
 	} else {
 		l.drop(lease)
 	}
 
-	if lease.checkAt == never {
+	if lease.nextCheckAt == noDeadline {
 		l.deadlines.Remove(lease)
 	} else {
 		l.deadlines.Update(lease)
@@ -551,7 +558,7 @@ func (l *leaseTracker) checkExpiry(
 	end := lease.renewedAt + l.duration(g, lease)
 	lease.expired = end <= at
 	if !lease.expired {
-		lease.checkBy(end)
+		lease.scheduleCheckBy(end)
 	}
 	overdue := !lease.expired && l.isReleaseOverdue(g, lease, now, at)
 
@@ -562,10 +569,10 @@ func (l *leaseTracker) checkExpiry(
 	case overdue:
 		lapsesAt = now.Add(end - at)
 		delete(l.liveness.Lapsed, lease.holder) // a renewal may have changed the time
-	case lease.cutoff != nil:
-		lapsesAt = now.Add(lease.cutoff.lastRenewal + l.duration(g, lease) - at)
+	case lease.renewalCutoff != nil:
+		lapsesAt = now.Add(lease.renewalCutoff.lastRenewal + l.duration(g, lease) - at)
 	}
-	lapsed := lease.expired || overdue || l.hasLostKey(lease)
+	lapsed := lease.expired || overdue || l.hasLostHeartbeatKey(lease)
 	l.setLivenessTime(l.liveness.Lapsed, lease, lapsed, lapsesAt)
 
 	if lease.expired || overdue {
@@ -579,20 +586,20 @@ func (l *leaseTracker) checkExpiry(
 // that the group ever had.
 func (l *leaseTracker) duration(g *view.Group, lease *candidateLease) time.Duration {
 	current := time.Duration(g.Policy.Lease.Duration)
-	if !lease.ownsKey {
+	if !lease.ownsHeartbeatKey {
 		return max(current, time.Duration(g.LongestLease))
 	}
 	return max(current, lease.duration)
 }
 
-// hasLostKey reports whether the key of an incarnation has a tombstone, or the
-// heartbeat of another incarnation.
-func (l *leaseTracker) hasLostKey(lease *candidateLease) bool {
+// hasLostHeartbeatKey reports whether the key of an incarnation has a
+// tombstone, or the heartbeat of another incarnation.
+func (l *leaseTracker) hasLostHeartbeatKey(lease *candidateLease) bool {
 	h := l.heartbeats[candidateKey{lease.holder.Group, lease.holder.Candidate}]
 	if h.Incarnation == lease.holder.Incarnation {
 		return h.Until != 0
 	}
-	return lease.ownsKey
+	return lease.ownsHeartbeatKey
 }
 
 // isReleaseOverdue reports whether a holder was told to yield and has not
@@ -605,14 +612,14 @@ func (l *leaseTracker) isReleaseOverdue(
 ) bool {
 	for _, c := range g.LedBy(lease.holder.Candidate) {
 		t := c.Term
-		if !g.MustYield(t) || t.Incarnation != lease.holder.Incarnation || lease.isCutOff(t.Epoch) {
+		if !g.MustYield(t) || t.Incarnation != lease.holder.Incarnation || lease.isRenewalBlocked(t.Epoch) {
 			continue
 		}
 		left := t.Yield.Since.Add(time.Duration(g.Policy.Lease.ReleaseWithin)).Sub(now)
 		if left <= 0 {
 			return true
 		}
-		lease.checkBy(at + left)
+		lease.scheduleCheckBy(at + left)
 	}
 	return false
 }
@@ -620,22 +627,22 @@ func (l *leaseTracker) isReleaseOverdue(
 // requestExpiry requests a tombstone for an incarnation that holds a term.
 func (l *leaseTracker) requestExpiry(g *view.Group, lease *candidateLease) {
 	epoch := l.newestEpoch(lease)
-	if epoch == 0 || lease.isCutOff(epoch) {
+	if epoch == 0 || lease.isRenewalBlocked(epoch) {
 		return // there is no term left to end
 	}
-	if lease.pendingExpiry != nil || lease.keyChanged {
+	if lease.pendingExpiry != nil || lease.awaitsNewerHeartbeat {
 		return // the previous attempt is not resolved yet
 	}
 
 	h := l.heartbeats[candidateKey{lease.holder.Group, lease.holder.Candidate}]
-	if h.Revision != 0 && isSuccessor(g, lease, h) {
+	if h.Revision != 0 && isFromNewerIncarnation(g, lease, h) {
 		// A newer incarnation has the key already. A tombstone would
 		// end its lease instead.
 		lastRenewal := lease.renewedAt
-		if lease.cutoff != nil {
-			lastRenewal = max(lastRenewal, lease.cutoff.lastRenewal)
+		if lease.renewalCutoff != nil {
+			lastRenewal = max(lastRenewal, lease.renewalCutoff.lastRenewal)
 		}
-		lease.setCutoff(cutoff{sequence: l.view.Sequence(), lastRenewal: lastRenewal})
+		lease.setRenewalCutoff(renewalCutoff{upToEpoch: l.view.Sequence(), lastRenewal: lastRenewal})
 		return
 	}
 	if !lease.expired && h.Incarnation != lease.holder.Incarnation {
@@ -655,45 +662,46 @@ func (l *leaseTracker) requestExpiry(g *view.Group, lease *candidateLease) {
 	l.expiries = append(l.expiries, *lease.pendingExpiry)
 }
 
-// isSuccessor reports whether a heartbeat is from a newer incarnation of the
-// same candidate. This is certain if it has taken the key from this
-// incarnation, or has joined after it. Otherwise it may be an older one.
-func isSuccessor(g *view.Group, lease *candidateLease, h Heartbeat) bool {
+// isFromNewerIncarnation reports whether a heartbeat is from a newer
+// incarnation of the same candidate. This is certain if it has taken the key
+// from this incarnation, or has joined after it. Otherwise it may be an older
+// one.
+func isFromNewerIncarnation(g *view.Group, lease *candidateLease, h Heartbeat) bool {
 	candidate := g.Candidates[lease.holder.Candidate]
 	joinedLater := candidate != nil && candidate.Incarnation == h.Incarnation
-	return h.Incarnation != lease.holder.Incarnation && (lease.ownsKey || joinedLater)
+	return h.Incarnation != lease.holder.Incarnation && (lease.ownsHeartbeatKey || joinedLater)
 }
 
-// checkCutoff ends the terms of an incarnation if its lease was ended, and its
-// last renewal has expired.
-func (l *leaseTracker) checkCutoff(
+// endUnrenewableTerms ends the terms of an incarnation if its lease was ended,
+// and its last renewal has expired.
+func (l *leaseTracker) endUnrenewableTerms(
 	g *view.Group, lease *candidateLease, now time.Time, at time.Duration,
 ) {
-	lease.earlierCutoffs = slices.DeleteFunc(lease.earlierCutoffs, func(c cutoff) bool {
+	lease.earlierRenewalCutoffs = slices.DeleteFunc(lease.earlierRenewalCutoffs, func(c renewalCutoff) bool {
 		return l.endTerms(g, lease, c, now, at)
 	})
-	if lease.cutoff != nil {
-		l.endTerms(g, lease, *lease.cutoff, now, at)
+	if lease.renewalCutoff != nil {
+		l.endTerms(g, lease, *lease.renewalCutoff, now, at)
 	}
 }
 
 // endTerms ends the terms of a cutoff if the last renewal has expired. It
 // reports whether they have ended.
 func (l *leaseTracker) endTerms(
-	g *view.Group, lease *candidateLease, c cutoff, now time.Time, at time.Duration,
+	g *view.Group, lease *candidateLease, c renewalCutoff, now time.Time, at time.Duration,
 ) bool {
-	if l.liveness.Ended[lease.holder].Sequence >= c.sequence {
+	if l.liveness.Ended[lease.holder].Sequence >= c.upToEpoch {
 		return true
 	}
 	if end := c.lastRenewal + l.duration(g, lease); end > at {
-		lease.checkBy(end)
+		lease.scheduleCheckBy(end)
 		return false
 	}
 
 	l.liveness.Ended[lease.holder] = view.Ending{
 		Since:    now,
 		Renewed:  now.Add(c.lastRenewal - at).UTC(),
-		Sequence: c.sequence,
+		Sequence: c.upToEpoch,
 	}
 	l.view.Requeue(lease.holder.Group, lease.holder.Candidate)
 	return true
@@ -706,10 +714,10 @@ func (l *leaseTracker) checkSilence(
 ) {
 	end := lease.lastSeen + time.Duration(g.Policy.Health.StaleAfter)
 	if end > at {
-		lease.checkBy(end)
+		lease.scheduleCheckBy(end)
 	}
 	l.setLivenessTime(l.liveness.Stale, lease, end <= at, now.Add(lease.lastSeen-at))
-	lease.checkBy(at + time.Duration(g.Policy.Health.StaleAfter))
+	lease.scheduleCheckBy(at + time.Duration(g.Policy.Health.StaleAfter))
 }
 
 // setLivenessTime adds an incarnation to one of the maps in [view.Liveness], or
@@ -730,14 +738,14 @@ func (l *leaseTracker) setLivenessTime(
 	l.view.Requeue(lease.holder.Group, lease.holder.Candidate)
 }
 
-// checkBy makes the next check happen at this time or earlier.
-func (lease *candidateLease) checkBy(at time.Duration) {
-	if lease.checkAt == never || at < lease.checkAt {
-		lease.checkAt = at
+// scheduleCheckBy makes the next check happen at this time or earlier.
+func (lease *candidateLease) scheduleCheckBy(at time.Duration) {
+	if lease.nextCheckAt == noDeadline || at < lease.nextCheckAt {
+		lease.nextCheckAt = at
 	}
 }
 
 // Before reports whether this lease must be checked before another one.
 func (lease *candidateLease) Before(other *candidateLease) bool {
-	return lease.checkAt < other.checkAt
+	return lease.nextCheckAt < other.nextCheckAt
 }

@@ -262,7 +262,7 @@ func TestHeartbeatsBeforeTakeoverAreKept(t *testing.T) {
 	h.cores = append(h.cores, second)
 	h.startWatch(second)
 	h.advance(10 * time.Second)
-	second.Lead(h.append(journal.Event{ID: "t", Source: second.source, Group: "_", Data: &journal.Takeover{Instance: "x"}}))
+	second.Lead(h.append(journal.Event{ID: "t", Source: second.eventSource, Group: "_", Data: &journal.Takeover{Instance: "x"}}))
 	h.run()
 	h.renew("k2")
 	h.advance(leaseDuration - 1)
@@ -547,7 +547,7 @@ func TestGrantToPreviousIncarnation(t *testing.T) {
 	h.put(Heartbeat{Candidate: "k1", Incarnation: "2"})
 	h.health("k1", "pass", 1)
 	// As if the grant had been folded later.
-	core.leases.leases[candidateKey{"g", "k1"}][0].cutoff.sequence = 0
+	core.leases.leases[candidateKey{"g", "k1"}][0].renewalCutoff.upToEpoch = 0
 	h.advance(leaseDuration)
 	h.advance(leaseDuration)
 	h.renew("k2")
@@ -1027,7 +1027,7 @@ func TestTakeoverEndsNoAlert(t *testing.T) {
 	before := len(h.log)
 	h.startWatch(h.start(core.opts.Settings))
 	renewForMinutes()
-	core.Lead(h.append(journal.Event{ID: "again", Source: core.source, Group: "_", Data: &journal.Takeover{Instance: core.opts.Instance}}))
+	core.Lead(h.append(journal.Event{ID: "again", Source: core.eventSource, Group: "_", Data: &journal.Takeover{Instance: core.opts.Instance}}))
 	h.run()
 	renewForMinutes()
 	require.NotContains(t, h.kinds(before), "clear")

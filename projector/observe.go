@@ -36,8 +36,8 @@ type activeScope struct {
 // observedTarget identifies the watch of a target. It includes the sequence of
 // the group's policy, so that a new policy restarts the group's watches.
 type observedTarget struct {
-	group, name string
-	configured  uint64 // sequence of the policy record that describes the target
+	group, name    string
+	policySequence uint64 // sequence of the policy record that describes the target
 }
 
 func newActiveScope(parent context.Context) *activeScope {
@@ -95,7 +95,7 @@ func (p *Projector) observedTargets() map[observedTarget]journal.Target {
 	p.Read(func(v *view.View) {
 		for name, g := range v.Groups() {
 			for _, spec := range g.Targets {
-				key := observedTarget{group: name, name: spec.Name, configured: g.Configured}
+				key := observedTarget{group: name, name: spec.Name, policySequence: g.Configured}
 				wanted[key] = spec
 			}
 		}
@@ -187,7 +187,7 @@ func (p *Projector) reportObservation(
 		Group:     group,
 		Component: o.Component,
 		Time:      time.Now().UTC(),
-		Data:      o.data(target),
+		Data:      o.toEventData(target),
 	}
 
 	if err = event.Validate(); err == nil {

@@ -33,10 +33,10 @@ type Positions = observer.Positions
 // To cover restarts of journald too, savePositions periodically stores the time
 // up to which the watch was working.
 type observedTerms struct {
-	group    string
-	recorder *observer.Recorder
-	logger   *slog.Logger
-	started  bool // the initial gap of the watch has been handled
+	group        string
+	recorder     *observer.Recorder
+	logger       *slog.Logger
+	watchStarted bool // the initial gap of the watch has been handled
 
 	// writtenTargets are the group's targets that are not merely observed.
 	// Their components get no terms here, because journald would then publish a
@@ -44,9 +44,9 @@ type observedTerms struct {
 	writtenTargets []journal.Target
 
 	// mu is needed because savePositions runs on its own goroutine.
-	mu       sync.Mutex
-	watching bool      // there was an observation since the last gap
-	lostAt   time.Time // start of the latest interruption, or zero if unknown
+	mu          sync.Mutex
+	watching    bool      // there was an observation since the last gap
+	watchLostAt time.Time // start of the latest interruption, or zero if unknown
 }
 
 func (p *Projector) newObservedTerms(group, target string) *observedTerms {
@@ -134,12 +134,12 @@ func leaderIn(o *Observation) *journal.LeaderInfo {
 
 // interrupt handles a gap: it records that changes may be missing from now on.
 func (t *observedTerms) interrupt(ctx context.Context) error {
-	if !t.started {
+	if !t.watchStarted {
 		// This is the gap with which every watch begins. Changes may be missing
 		// since the last position that any instance has stored.
-		t.started = true
+		t.watchStarted = true
 		last, err := t.recorder.Resume(ctx)
-		t.lostAt = last.At
+		t.watchLostAt = last.At
 		return err
 	}
 
@@ -149,8 +149,8 @@ func (t *observedTerms) interrupt(ctx context.Context) error {
 		return nil // already interrupted
 	}
 	t.watching = false
-	t.lostAt = time.Now()
-	return t.recorder.Interrupted(ctx, t.lostAt, time.Time{})
+	t.watchLostAt = time.Now()
+	return t.recorder.Interrupted(ctx, t.watchLostAt, time.Time{})
 }
 
 // resume records the end of an interruption, if there was one.
@@ -162,8 +162,8 @@ func (t *observedTerms) resume(ctx context.Context) error {
 		return nil
 	}
 	t.watching = true
-	if t.lostAt.IsZero() {
+	if t.watchLostAt.IsZero() {
 		return nil
 	}
-	return t.recorder.Interrupted(ctx, t.lostAt, time.Now())
+	return t.recorder.Interrupted(ctx, t.watchLostAt, time.Now())
 }

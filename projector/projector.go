@@ -120,9 +120,9 @@ type Status struct {
 // A single goroutine, the loop, changes the core. Work that can block runs on
 // other goroutines, which send their results to the loop:
 //
-//	follow            records of the journal
+//	followLog         records of the journal
 //	followHeartbeats  heartbeats of the candidates
-//	contend           start and end of this instance's active period
+//	contendForLease   start and end of this instance's active period
 //	startWork         results of the appends and writes that the core asked for
 //
 // An instance is active while it holds the [Lease] and its takeover record is
@@ -134,23 +134,24 @@ type Projector struct {
 	pushFailures *pushFailureLog
 	anomalies    *anomalyLog
 
-	// mu protects the fields up to logEnd. Only the loop changes the core.
+	// mu protects the fields up to logEndAtStart. Only the loop changes the
+	// core.
 	mu                 sync.RWMutex
 	core               *Core
 	status             Status
 	takeoverErrorEpoch uint64 // epoch at which status.TakeoverError was set
 	verdicts           verdictLog
-	taps               []func(*journal.Record, view.Result)
-	changed            chan struct{} // closed and replaced after each batch of records
-	logEnd             uint64        // newest sequence in the log when Run began
+	recordListeners    []func(*journal.Record, view.Result)
+	viewChanged        chan struct{} // closed and replaced after each batch of records
+	logEndAtStart      uint64        // newest sequence in the log when Run began
 
-	firstSequence  uint64    // sequence of the first record to read from the log
-	startedAt      time.Time // start of this instance's own clock
-	receivedAt     time.Time // time at which the newest record arrived
-	targetsChanged bool      // a policy has changed the targets, so the observers must be updated
+	firstSequence        uint64    // sequence of the first record to read from the log
+	startedAt            time.Time // start of this instance's own clock
+	lastRecordReceivedAt time.Time // time at which the newest record arrived
+	targetsChanged       bool      // a policy has changed the targets, so the observers must be updated
 
 	settings       chan Settings
-	callbacks      chan func() // see postToLoop
+	loopCallbacks  chan func() // see postToLoop
 	heartbeats     chan heartbeatUpdate
 	heartbeatWatch heartbeatWatch // used only by the loop
 	tasks          sync.WaitGroup
@@ -180,11 +181,11 @@ func New(cfg Config) (*Projector, error) {
 		anomalies:     newAnomalyLog(cfg.Logger),
 		core:          core,
 		status:        Status{Instance: cfg.Instance},
-		changed:       make(chan struct{}),
+		viewChanged:   make(chan struct{}),
 		firstSequence: core.View().Sequence() + 1,
 		startedAt:     time.Now(),
 		settings:      make(chan Settings),
-		callbacks:     make(chan func(), 256),
+		loopCallbacks: make(chan func(), 256),
 		heartbeats:    make(chan heartbeatUpdate),
 	}, nil
 }
@@ -205,7 +206,7 @@ func (p *Projector) Status() Status {
 	s := p.status
 	s.Active = p.core.Active()
 	s.Applied = p.core.View().Sequence()
-	s.CaughtUp = !s.Ticked.IsZero() && s.Applied >= p.logEnd
+	s.CaughtUp = !s.Ticked.IsZero() && s.Applied >= p.logEndAtStart
 
 	epoch, instance := p.core.View().Projector()
 	s.Epoch = epoch
@@ -226,14 +227,14 @@ func (p *Projector) Status() Status {
 func (p *Projector) Tap(f func(*journal.Record, view.Result)) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.taps = append(p.taps, f)
+	p.recordListeners = append(p.recordListeners, f)
 }
 
 // Changed returns a channel that is closed when the next records are applied.
 func (p *Projector) Changed() <-chan struct{} {
 	p.mu.RLock()
 	defer p.mu.RUnlock()
-	return p.changed
+	return p.viewChanged
 }
 
 // Wait waits until the record with this sequence is applied.
@@ -290,7 +291,7 @@ func (p *Projector) Run(ctx context.Context) error {
 		return err
 	}
 	p.mu.Lock()
-	p.logEnd = logEnd
+	p.logEndAtStart = logEnd
 	p.mu.Unlock()
 
 	ctx, cancel := context.WithCancelCause(ctx)
@@ -298,8 +299,8 @@ func (p *Projector) Run(ctx context.Context) error {
 	defer cancel(nil)
 
 	records := make(chan []journal.Record)
-	p.spawn(func() { cancel(p.follow(ctx, records)) })
-	p.spawn(func() { p.contend(ctx, logEnd) })
+	p.spawn(func() { cancel(p.followLog(ctx, records)) })
+	p.spawn(func() { p.contendForLease(ctx, logEnd) })
 	if p.cfg.Alive != nil {
 		p.spawn(func() { p.followHeartbeats(ctx) })
 	}
@@ -359,8 +360,8 @@ func (p *Projector) spawn(f func()) {
 	}()
 }
 
-// follow passes the records of the log to the loop.
-func (p *Projector) follow(ctx context.Context, records chan<- []journal.Record) error {
+// followLog passes the records of the log to the loop.
+func (p *Projector) followLog(ctx context.Context, records chan<- []journal.Record) error {
 	err := p.cfg.Log.Follow(ctx, p.firstSequence, func(batch []journal.Record) error {
 		select {
 		case records <- batch:
@@ -389,7 +390,7 @@ func (p *Projector) loop(ctx context.Context, records <-chan []journal.Record) {
 		select {
 		case batch := <-records:
 			p.apply(batch)
-		case callback := <-p.callbacks:
+		case callback := <-p.loopCallbacks:
 			p.withLock(callback)
 			p.drainCallbacks()
 		case update := <-p.heartbeats:
@@ -418,7 +419,7 @@ func (p *Projector) withLock(f func()) {
 func (p *Projector) drainCallbacks() {
 	for {
 		select {
-		case callback := <-p.callbacks:
+		case callback := <-p.loopCallbacks:
 			p.withLock(callback)
 		default:
 			return
@@ -440,7 +441,7 @@ func (p *Projector) fold(batch []journal.Record) (logAnomalies []func()) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 
-	p.receivedAt = time.Now()
+	p.lastRecordReceivedAt = time.Now()
 	unreadableBefore := p.unreadableCount()
 	defer p.logUnreadable(unreadableBefore)
 
@@ -448,7 +449,7 @@ func (p *Projector) fold(batch []journal.Record) (logAnomalies []func()) {
 		r := &batch[i]
 		result := p.core.Apply(r)
 		if p.core.Active() {
-			messages := p.anomalies.messagesFor(r, result, p.receivedAt)
+			messages := p.anomalies.messagesFor(r, result, p.lastRecordReceivedAt)
 			logAnomalies = append(logAnomalies, messages...)
 		}
 		p.verdicts.add(r.Sequence, result)
@@ -458,13 +459,13 @@ func (p *Projector) fold(batch []journal.Record) (logAnomalies []func()) {
 		if p.cfg.Meter != nil {
 			p.cfg.Meter.Applied(r, result)
 		}
-		for _, tap := range p.taps {
+		for _, tap := range p.recordListeners {
 			tap(r, result)
 		}
 	}
 
-	close(p.changed)
-	p.changed = make(chan struct{})
+	close(p.viewChanged)
+	p.viewChanged = make(chan struct{})
 	return logAnomalies
 }
 
@@ -491,10 +492,10 @@ func (p *Projector) logUnreadable(before uint64) {
 // plus the time since it arrived. The caller must hold p.mu.
 func (p *Projector) now() time.Time {
 	t := p.core.View().Time()
-	if p.receivedAt.IsZero() {
+	if p.lastRecordReceivedAt.IsZero() {
 		return t
 	}
-	return t.Add(time.Since(p.receivedAt))
+	return t.Add(time.Since(p.lastRecordReceivedAt))
 }
 
 // Limits for the time between two calls of Poll. There is a deadline for each
@@ -547,7 +548,7 @@ func (p *Projector) startWork(ctx context.Context, work Work) {
 	}
 	watch := p.heartbeatWatch.ctx
 	for _, e := range work.Expiries {
-		p.spawn(func() { p.expire(ctx, watch, e) })
+		p.spawn(func() { p.writeTombstone(ctx, watch, e) })
 	}
 	if work.Barrier {
 		p.spawn(func() { p.readLogEnd(ctx) })
@@ -558,7 +559,7 @@ func (p *Projector) startWork(ctx context.Context, work Work) {
 // locked. It does nothing if ctx has ended.
 func (p *Projector) postToLoop(ctx context.Context, f func()) {
 	select {
-	case p.callbacks <- f:
+	case p.loopCallbacks <- f:
 	case <-ctx.Done():
 	}
 }
@@ -654,11 +655,13 @@ func (p *Projector) readLogEnd(ctx context.Context) {
 	}
 }
 
-// contend acquires the lease and acts while it holds it, until ctx ends.
+// contendForLease acquires the lease and acts while it holds it, until ctx
+// ends.
 //
-// It starts when the records up to logEnd are applied. Otherwise an instance
-// that is far behind, or can't read the log, could prevent others from acting.
-func (p *Projector) contend(ctx context.Context, logEnd uint64) {
+// It starts when the records up to logEndAtStart are applied. Otherwise an
+// instance that is far behind, or can't read the log, could prevent others from
+// acting.
+func (p *Projector) contendForLease(ctx context.Context, logEnd uint64) {
 	if p.Wait(ctx, logEnd) != nil {
 		return // ctx has ended
 	}

@@ -13,8 +13,8 @@ import (
 //
 // When a backend goes down, thousands of objects can fail with the same error,
 // and each of them is retried. Failures are therefore grouped by target and by
-// kind, which is the normalized error text (see kindOf). Only the start and the
-// end of a kind are logged above debug level:
+// kind, which is the normalized error text (see failureKindOf). Only the start
+// and the end of a kind are logged above debug level:
 //
 //	object a fails      WARN   push failed     first of its kind
 //	object b fails      DEBUG  push failed
@@ -37,15 +37,15 @@ type targetFailures struct {
 	// whole object that several components share.
 	failures map[string]*pushFailure
 
-	// kinds counts the same failures by kind. It has no entry with a count of
-	// zero.
+	// kinds counts the target's current failures by their error text. It has no
+	// entry with a count of zero.
 	kinds map[string]*failureKind
 }
 
 // failureKind counts the objects that fail for the same reason.
 type failureKind struct {
-	objects int
-	logged  bool // a warning was logged, so the recovery is logged too
+	objectCount int
+	logged      bool // a warning was logged, so the recovery is logged too
 }
 
 // pushFailure is the failure of one object, or of one component that the target
@@ -56,10 +56,10 @@ type pushFailure struct {
 	attempts int
 }
 
-// maxLoggedKinds is the maximum number of kinds that are logged for a target.
-// An error may contain the name of an object, and then each object has its own
-// kind.
-const maxLoggedKinds = 8
+// maxLoggedFailureKinds is the maximum number of kinds that are logged for a
+// target. An error may contain the name of an object, and then each object has
+// its own kind.
+const maxLoggedFailureKinds = 8
 
 func newPushFailureLog(logger *slog.Logger) *pushFailureLog {
 	return &pushFailureLog{logger: logger, targets: map[targetKey]*targetFailures{}}
@@ -93,28 +93,28 @@ func (l *pushFailureLog) log(
 		// Losing a race against another client is normal, not a failure.
 		withComponent(logger, push.Object.Component).Debug("push conflicted", "error", err)
 	case err != nil:
-		l.failed(logger, key, push.Object.Component, err, now)
+		l.logFailure(logger, key, push.Object.Component, err, now)
 	default:
-		l.succeeded(logger.With("revision", receipt.Revision), key, push, receipt, now)
+		l.logSuccess(logger.With("revision", receipt.Revision), key, push, receipt, now)
 	}
 }
 
-// succeeded logs a write that returned no error. Components that the target
+// logSuccess logs a write that returned no error. Components that the target
 // rejected still count as failures. The caller must hold l.mu.
-func (l *pushFailureLog) succeeded(
+func (l *pushFailureLog) logSuccess(
 	logger *slog.Logger, key targetKey, push Push, receipt Receipt, now time.Time,
 ) {
 	withComponent(logger, push.Object.Component).Debug("push succeeded",
 		"wrote", receipt.Wrote, "changed", receipt.Changed)
 	if receipt.Rejected[push.Object.Component] == nil {
-		l.recovered(logger, key, push.Object.Component, now)
+		l.logRecovery(logger, key, push.Object.Component, now)
 	}
 
 	for name := range push.Document.Entries {
 		if reason := receipt.Rejected[name]; reason != nil {
-			l.failed(logger, key, name, reason, now)
+			l.logFailure(logger, key, name, reason, now)
 		} else {
-			l.recovered(logger, key, name, now)
+			l.logRecovery(logger, key, name, now)
 		}
 	}
 }
@@ -128,8 +128,8 @@ func withComponent(logger *slog.Logger, component string) *slog.Logger {
 	return logger.With("component", component)
 }
 
-// failed counts and logs a failed attempt. The caller must hold l.mu.
-func (l *pushFailureLog) failed(
+// logFailure counts and logs a failed attempt. The caller must hold l.mu.
+func (l *pushFailureLog) logFailure(
 	logger *slog.Logger, key targetKey, component string, err error, now time.Time,
 ) {
 	target := l.targets[key]
@@ -146,7 +146,7 @@ func (l *pushFailureLog) failed(
 	failure.attempts++
 
 	log := withComponent(logger, component).Debug
-	firstOfKind := target.setKind(failure, kindOf(err))
+	firstOfKind := target.setKind(failure, failureKindOf(err))
 	if firstOfKind {
 		log = withComponent(logger, component).Warn
 	}
@@ -164,12 +164,12 @@ func (t *targetFailures) setKind(failure *pushFailure, kind string) bool {
 
 	k := t.kinds[kind]
 	if k != nil {
-		k.objects++
+		k.objectCount++
 		return false
 	}
 
-	logged := len(t.kinds) < maxLoggedKinds
-	t.kinds[kind] = &failureKind{objects: 1, logged: logged}
+	logged := len(t.kinds) < maxLoggedFailureKinds
+	t.kinds[kind] = &failureKind{objectCount: 1, logged: logged}
 	return logged
 }
 
@@ -181,17 +181,17 @@ func (t *targetFailures) clear(failure *pushFailure) bool {
 		return false
 	}
 
-	k.objects--
-	if k.objects > 0 {
+	k.objectCount--
+	if k.objectCount > 0 {
 		return false
 	}
 	delete(t.kinds, failure.kind)
 	return k.logged
 }
 
-// recovered forgets the failure of an object or component, if there is one, and
-// logs the recovery. The caller must hold l.mu.
-func (l *pushFailureLog) recovered(
+// logRecovery forgets the failure of an object or component, if there is one,
+// and logs the recovery. The caller must hold l.mu.
+func (l *pushFailureLog) logRecovery(
 	logger *slog.Logger, key targetKey, component string, now time.Time,
 ) {
 	target := l.targets[key]
@@ -214,15 +214,15 @@ func (l *pushFailureLog) recovered(
 		"stillFailing", len(target.failures))
 }
 
-// kindOf returns the text of an error without its digits. Otherwise the same
-// failure would look different because of ports and revisions.
-func kindOf(err error) string {
+// failureKindOf returns the text of an error without its digits. Otherwise the
+// same failure would look different because of ports and revisions.
+func failureKindOf(err error) string {
 	return strings.Map(func(r rune) rune {
 		if '0' <= r && r <= '9' {
 			return -1
 		}
 		return r
-	}, boundedText(err.Error()))
+	}, shortErrorText(err.Error()))
 }
 
 // targetName returns the name of a target for log messages.

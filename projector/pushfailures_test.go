@@ -104,11 +104,11 @@ func TestLoggedKindsAreLimited(t *testing.T) {
 	for i := range 600 {
 		p.push(name(i), errors.New("no such object as "+name(i)), nil)
 	}
-	require.Equal(t, maxLoggedKinds, strings.Count(p.out.String(), "WARN"))
+	require.Equal(t, maxLoggedFailureKinds, strings.Count(p.out.String(), "WARN"))
 	for i := range 600 {
 		p.push(name(i), nil, nil)
 	}
-	require.Equal(t, maxLoggedKinds, strings.Count(p.out.String(), "INFO"))
+	require.Equal(t, maxLoggedFailureKinds, strings.Count(p.out.String(), "INFO"))
 	require.Empty(t, p.targets, "recovered failures are dropped")
 }
 

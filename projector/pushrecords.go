@@ -15,24 +15,33 @@ import (
 	"github.com/leadership-journal/journald/view"
 )
 
+// The leader info that a target must show for a component is its intent. It is
+// identified by the sequence of the record that set it. A push is one attempt
+// to write intents to an object of the target, such as a ConfigMap, and a push
+// record reports the outcome to the journal. For example:
+//
+//	record 40  confirm  the leader's address becomes intent 40
+//	record 41  push     intent 40, attempt 1: failed, retry after 1s
+//	record 42  push     intent 40, attempt 2: ok
+
 // maxBatchRecords is the maximum number of push records in a batch.
 const maxBatchRecords = 500
 
-// appendPushRecords queues the journal records that describe w's finished
+// queuePushRecords queues the journal records that describe w's finished
 // write. The view learns the state of a target from these records, and they
 // give each component a history of when it was published.
 //
 // One write can cover many components, but a record is about a single one; see
-// recordedComponents. receipt and err are the result of the write, and wait is
-// the delay before the next attempt.
+// componentsNeedingPushRecord. receipt and err are the result of the write, and
+// wait is the delay before the next attempt.
 //
 // It reports whether it queued any records. If so, w must not write again until
 // they are applied, because they number the attempts.
-func (c *Core) appendPushRecords(
+func (c *Core) queuePushRecords(
 	w *writer, receipt Receipt, err error, wait time.Duration, now time.Time,
 ) bool {
 	var events []journal.Event
-	for _, name := range c.recordedComponents(w, receipt, err) {
+	for _, name := range c.componentsNeedingPushRecord(w, receipt, err) {
 		// A successful write may still have rejected single entries.
 		failure := err
 		reason := receipt.Rejected[name]
@@ -41,7 +50,7 @@ func (c *Core) appendPushRecords(
 			failure = fmt.Errorf("%w: %w", ErrPermanent, reason)
 		}
 
-		p := c.pushRecord(w, name, failure)
+		p := c.newPushRecord(w, name, failure)
 		if p == nil {
 			continue
 		}
@@ -50,13 +59,14 @@ func (c *Core) appendPushRecords(
 		if willRetry {
 			p.RetryAfter = policy.Duration(wait)
 		}
-		events = append(events, c.pushEvent(w.object.Group, name, p, now))
+		events = append(events, c.newPushEvent(w.object.Group, name, p, now))
 	}
 	if len(events) == 0 {
 		return false
 	}
 
-	// The writer waits only for the last batch.
+	// Split the push records into batches. The writer resumes when the last
+	// batch has been applied.
 	for len(events) > maxBatchRecords {
 		c.queueBatch(pendingBatch{}, events[:maxBatchRecords])
 		events = events[maxBatchRecords:]
@@ -65,30 +75,31 @@ func (c *Core) appendPushRecords(
 	return true
 }
 
-// recordedComponents returns the sorted names of the components that get a push
-// record: mainly those that were due, changed or newly rejected. Recording all
-// components of the object would turn one change into many records.
-func (c *Core) recordedComponents(w *writer, receipt Receipt, err error) []string {
-	names := slices.Concat(w.dueComponents, receipt.Changed)
+// componentsNeedingPushRecord returns the sorted names of the components that
+// get a push record: mainly those that the write was started for, and those
+// with an entry that it changed or that the target newly rejected. Recording
+// all components of the object would turn one change into many records.
+func (c *Core) componentsNeedingPushRecord(w *writer, receipt Receipt, err error) []string {
+	names := slices.Concat(w.componentsToPush, receipt.Changed)
 	for name := range receipt.Rejected {
 		if !w.isRejected(name, w.document.Entries[name].Sequence) {
 			names = append(names, name)
 		}
 	}
 
+	// A successful write sets all entries of the object, so it also repairs
+	// those that journald had given up on. The view needs a record to see that.
 	for name := range w.document.Entries {
 		t := c.view.Group(w.object.Group).Components[name].Targets[w.object.Target]
-		if err == nil && t != nil && t.State == view.Drifted && !t.Due {
-			// An earlier write was refused, so a change by somebody
-			// else was kept. The new entry of another component has
-			// now replaced it.
+		if err == nil && isLeftOutOfSync(t) {
 			names = append(names, name)
 		}
 	}
 
 	if err != nil && len(names) == 0 && !errors.Is(err, ErrSuperseded) {
-		// Nothing was due, so the write was a check of the object, as after a
-		// takeover. It failed, which leaves the state of every entry unknown.
+		// The write had no new leader info and only verified the object, as
+		// after a takeover. It failed, so none of the entries is known to be
+		// right.
 		names = slices.Collect(maps.Keys(w.document.Entries))
 	}
 
@@ -96,9 +107,16 @@ func (c *Core) recordedComponents(w *writer, receipt Receipt, err error) []strin
 	return slices.Compact(names)
 }
 
-// pushRecord returns the record of w's last write for one component, or nil if
-// the component has no leader info to publish.
-func (c *Core) pushRecord(w *writer, component string, err error) *journal.Push {
+// isLeftOutOfSync reports whether a target shows a wrong entry and no write is
+// scheduled to repair it. This happens when the target refuses a write because
+// its object already carries a higher journal sequence. t may be nil.
+func isLeftOutOfSync(t *view.Target) bool {
+	return t != nil && t.State == view.Drifted && !t.Due
+}
+
+// newPushRecord returns the record of w's last write for one component, or nil
+// if the component has no leader info to publish.
+func (c *Core) newPushRecord(w *writer, component string, err error) *journal.Push {
 	g := c.view.Group(w.object.Group)
 	state := g.Components[component]
 	if state == nil || state.Intent == nil {
@@ -110,28 +128,29 @@ func (c *Core) pushRecord(w *writer, component string, err error) *journal.Push 
 		Target:  w.object.Target,
 		Intent:  entry.Sequence,
 		Attempt: 1,
-		Outcome: outcomeOf(err),
+		Outcome: pushOutcomeOf(err),
 		Decision: journal.Decision{
-			Projector: c.takeover,
-			Basis:     g.Version,
+			Projector: c.takeoverSequence, // the record is void after a newer takeover
+			Basis:     g.Version,          // the version of the group's state at this time
 			Cause:     []uint64{entry.Sequence},
 		},
 	}
 
-	// Attempts are counted per intent. If a newer intent arrived during the
-	// write, the count in the view belongs to that one.
+	// The view counts the attempts to publish the current intent. If a newer
+	// intent arrived during the write, that count is not about this write.
 	if t := state.Targets[p.Target]; t != nil && state.Intent.Sequence == entry.Sequence {
 		p.Attempt = t.Attempts + 1
 	}
 	if err != nil {
-		p.Error = boundedText(err.Error())
+		p.Error = shortErrorText(err.Error())
 		p.Permanent = errors.Is(err, ErrPermanent)
 	}
 	return p
 }
 
-// outcomeOf maps the error of [Target.Push] to the outcome in a push record.
-func outcomeOf(err error) string {
+// pushOutcomeOf maps the error of [Target.Push] to the outcome in a push
+// record.
+func pushOutcomeOf(err error) string {
 	switch {
 	case err == nil:
 		return journal.OK
@@ -143,9 +162,9 @@ func outcomeOf(err error) string {
 	return journal.Failed
 }
 
-// boundedText returns the text of a backend's error in one line of at most 1
+// shortErrorText returns the text of a backend's error in one line of at most 1
 // KiB, so that an event can contain it.
-func boundedText(s string) string {
+func shortErrorText(s string) string {
 	const maxBytes = 1024
 
 	controlToSpace := func(r rune) rune {
@@ -157,22 +176,23 @@ func boundedText(s string) string {
 	s = strings.ToValidUTF8(strings.Map(controlToSpace, s), "?")
 
 	if len(s) > maxBytes {
-		// The cut may fall inside a character.
+		// Truncating may split a UTF-8 character, so drop its remains.
 		s = strings.ToValidUTF8(s[:maxBytes], "") + "…"
 	}
 	return s
 }
 
-// pushEvent wraps a push record in an event. The ID is derived from the
+// newPushEvent wraps a push record in an event. The ID is derived from the
 // content, so that the log can deduplicate a repeated append. It includes the
 // sequence of the policy, because attempts count from 1 again when a policy
 // changes the target.
-func (c *Core) pushEvent(group, component string, p *journal.Push, now time.Time) journal.Event {
+func (c *Core) newPushEvent(group, component string, p *journal.Push, now time.Time) journal.Event {
+	policySequence := c.view.Group(group).Configured
 	sum := sha256.Sum256(fmt.Appendf(nil, "%s\x00%s\x00%s\x00%d\x00%d\x00%d\x00%d",
-		group, component, p.Target, p.Intent, p.Attempt, c.takeover, c.view.Group(group).Configured))
+		group, component, p.Target, p.Intent, p.Attempt, c.takeoverSequence, policySequence))
 	return journal.Event{
 		ID:        "push-" + hex.EncodeToString(sum[:16]),
-		Source:    c.source,
+		Source:    c.eventSource,
 		Group:     group,
 		Component: component,
 		Time:      now,

@@ -15,8 +15,8 @@ import (
 const BuiltIn = "kv"
 
 const (
-	readTimeout = 5 * time.Second // timeout for reading one object
-	maxReads    = 8               // maximum number of concurrent reads of a target
+	readTimeout        = 5 * time.Second // timeout for reading one object
+	maxConcurrentReads = 8               // maximum number of concurrent reads of a target
 )
 
 var errNoTarget = errors.New("the group has no target of this name any more")
@@ -52,9 +52,9 @@ func (p *Projector) ReadTarget(
 	t, err := p.targetByName(group, target)
 	switch {
 	case err != nil:
-		setError(readings, err)
+		failReadings(readings, err)
 	case t.PerComponent():
-		readEach(ctx, t, readings)
+		readEachObject(ctx, t, readings)
 	default:
 		readObject(ctx, t, readings)
 	}
@@ -80,20 +80,20 @@ func (p *Projector) targetByName(group, name string) (Target, error) {
 	return p.targets.get(group, spec)
 }
 
-// readEach fills in readings from a target that has one object per component.
-// It reads at most maxReads objects at a time. An error for one object doesn't
-// affect the others.
-func readEach(ctx context.Context, t Target, readings []Reading) {
+// readEachObject fills in readings from a target that has one object per
+// component. It reads at most maxConcurrentReads objects at a time. An error
+// for one object doesn't affect the others.
+func readEachObject(ctx context.Context, t Target, readings []Reading) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 
-	// If the backend is down, each round of maxReads objects would wait for its
-	// own timeout. Give up on all of them once no read has succeeded for that
-	// long.
+	// If the backend is down, each round of maxConcurrentReads objects would
+	// wait for its own timeout. Give up on all of them once no read has
+	// succeeded for that long.
 	noProgress := time.AfterFunc(readTimeout, func() { cancel(errReadTimeout) })
 	defer noProgress.Stop()
 
-	slots := make(chan struct{}, maxReads)
+	slots := make(chan struct{}, maxConcurrentReads)
 	var reads sync.WaitGroup
 	for i := range readings {
 		slots <- struct{}{}
@@ -127,7 +127,7 @@ func readObject(ctx context.Context, t Target, readings []Reading) {
 		err = fmt.Errorf("%w: %w", cause, err)
 	}
 	if err != nil {
-		setError(readings, err)
+		failReadings(readings, err)
 		return
 	}
 
@@ -136,9 +136,9 @@ func readObject(ctx context.Context, t Target, readings []Reading) {
 	}
 }
 
-// setError marks all readings as failed.
-func setError(readings []Reading, err error) {
+// failReadings marks all readings as failed.
+func failReadings(readings []Reading, err error) {
 	for i := range readings {
-		readings[i].Error = boundedText(err.Error())
+		readings[i].Error = shortErrorText(err.Error())
 	}
 }

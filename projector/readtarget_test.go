@@ -77,7 +77,7 @@ func TestFailedReadDoesNotAffectOthers(t *testing.T) {
 func TestSlowObjectsAreAllRead(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := &fakeTarget{delay: 4 * time.Second}
-		names := make([]string, 10*maxReads)
+		names := make([]string, 10*maxConcurrentReads)
 		for _, r := range l.read(t, names...) {
 			require.Empty(t, r.Error)
 		}
@@ -90,7 +90,7 @@ func TestHangingObjectsShareOneTimeout(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := &fakeTarget{}
 		began := time.Now()
-		hanging := make([]string, 10*maxReads)
+		hanging := make([]string, 10*maxConcurrentReads)
 		for i := range hanging {
 			hanging[i] = "hangs"
 		}
@@ -112,7 +112,7 @@ func TestConcurrentReadsAreLimited(t *testing.T) {
 			require.Equal(t, names[i], r.Component)
 			require.Empty(t, r.Error)
 		}
-		require.Equal(t, maxReads, l.peak)
+		require.Equal(t, maxConcurrentReads, l.peak)
 	})
 }
 

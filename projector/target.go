@@ -143,9 +143,10 @@ type Observation struct {
 	Renewed bool
 }
 
-// data returns the observation as the data of an event. It shortens texts that
-// are too long or invalid, because others can write anything to a target.
-func (o *Observation) data(target string) *journal.Watch {
+// toEventData returns the observation as the data of an event. It shortens
+// texts that are too long or invalid, because others can write anything to a
+// target.
+func (o *Observation) toEventData(target string) *journal.Watch {
 	d := &journal.Watch{
 		Target:       target,
 		Revision:     o.Revision,

@@ -11,8 +11,8 @@ import "github.com/leadership-journal/journald/view"
 //
 // The zero value is an empty log. It is not safe for concurrent use.
 type verdictLog struct {
-	first uint64 // sequence of codes[0]
-	codes []byte // indexes into allVerdicts, one for each record
+	firstSequence uint64 // sequence of codes[0]
+	codes         []byte // indexes into allVerdicts, one for each record
 
 	// reasons is a ring buffer, indexed by sequence modulo its length. Each
 	// slot names its record, since a later record may have overwritten it.
@@ -25,7 +25,7 @@ type verdictLog struct {
 // add appends the verdict on a record. Sequences must be consecutive.
 func (l *verdictLog) add(sequence uint64, r view.Result) {
 	if len(l.codes) == 0 {
-		l.first = sequence
+		l.firstSequence = sequence
 	}
 	l.codes = append(l.codes, verdictCode(r.Verdict))
 
@@ -38,14 +38,14 @@ func (l *verdictLog) add(sequence uint64, r view.Result) {
 // get returns the verdict on a record, with its reason if that is still stored.
 // If the log doesn't have the record, ok is false.
 func (l *verdictLog) get(sequence uint64) (verdict view.Verdict, reason string, ok bool) {
-	if sequence < l.first || sequence-l.first >= uint64(len(l.codes)) {
+	if sequence < l.firstSequence || sequence-l.firstSequence >= uint64(len(l.codes)) {
 		return "", "", false
 	}
 
 	if slot := &l.reasons[sequence%uint64(len(l.reasons))]; slot.sequence == sequence {
 		reason = slot.reason
 	}
-	code := l.codes[sequence-l.first]
+	code := l.codes[sequence-l.firstSequence]
 	return allVerdicts()[code], reason, true
 }
 

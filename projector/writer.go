@@ -23,7 +23,7 @@ import (
 //
 //	state           event                                    next state
 //	idle            the object is due                        queued
-//	queued          maxWrites are under way at the target    queued
+//	queued          the target is at its limit for writes    queued
 //	queued          nothing to write                         idle, dropped
 //	queued          due later, or backing off                sleeping
 //	queued          the last write failed                    awaitingLogEnd
@@ -46,21 +46,21 @@ type writer struct {
 	object Object
 	state  writerState
 
-	// Tasks for the next write:
-	verifyObject bool // compare the object even if nothing is due
-	reread       bool // read the object from the backend, not from the target's cache
-	dueAgain     bool // the object has become due since the last write started
+	// These flags tell the next write to the object how much it has to do.
+	mustVerifyObject  bool // compare the object even if nothing is due
+	bypassCache       bool // read the object from the backend, not from the target's cache
+	needsAnotherWrite bool // the object has become due since the last write started
 
 	// hasChange is set if the object has to show a change. After a takeover
 	// or a new policy every object is compared, and those with a change go
 	// first.
 	hasChange bool
 
-	// Conditions for the next write:
-	queuedSince  uint64    // newest record when the writer was queued
-	needsLogEnd  bool      // the end of the log must be known first
-	viewSequence uint64    // this record must be applied first
-	retryAt      time.Time // end of the backoff, or zero if there is none
+	// These fields decide when the next write to the object may start.
+	queuedAtSequence uint64    // newest record when the writer was queued
+	needsLogEnd      bool      // the end of the log must be known first
+	minViewSequence  uint64    // this record must be applied first
+	retryAt          time.Time // end of the backoff, or zero if there is none
 
 	// failures is the number of failed writes in a row.
 	failures int
@@ -69,36 +69,36 @@ type writer struct {
 	// leader info has to wait too.
 	throttled bool
 
-	// keepWait is set after the backend has stated when to retry, and after
-	// a permanent error. Then the wait does not end early when the target
-	// can be reached again.
-	keepWait bool
+	// keepBackoffOnReconnect prevents an early retry when the target becomes
+	// reachable again. It is set after a permanent error, and if the backend
+	// has stated when to retry.
+	keepBackoffOnReconnect bool
 
-	pushID        uint64    // ID of the running write
-	document      *Document // document of the running or last write
-	dueComponents []string  // components that the last document was written for
+	pushID           uint64    // ID of the running write
+	document         *Document // document of the running or last write
+	componentsToPush []string  // components that the last document was written for
 
-	// rejected has the components that the target can't store, with the
+	// rejectedIntents has the components that the target can't store, with the
 	// sequence of the rejected leader info.
-	rejected map[string]uint64
+	rejectedIntents map[string]uint64
 
-	// reelectedFor is the value of Document.ReelectCause at the last forced
-	// election.
-	reelectedFor time.Time
+	// lastReelectionCause is the time of the change for which the writer last
+	// forced an election. It prevents a second election for the same change.
+	lastReelectionCause time.Time
 }
 
 type writerState int
 
 const (
-	idle writerState = iota
-	queued
-	sleeping
-	awaitingLogEnd
-	writing
-	recording
+	writerIdle writerState = iota
+	writerQueued
+	writerSleeping
+	writerAwaitingLogEnd
+	writerWriting
+	writerRecordingPush
 )
 
-// Waits after a failed write.
+// Delays before a failed write to a target is retried.
 const (
 	minRetryWait       = time.Second
 	maxRetryWait       = 30 * time.Second
@@ -110,23 +110,23 @@ const (
 	maxConflictWait = time.Second
 
 	// When a target can be reached again, the retries of its objects are
-	// spread over returnSpread.
-	returnSpread = time.Second
+	// spread over reconnectRetryJitter.
+	reconnectRetryJitter = time.Second
 )
 
 // Maximum number of concurrent writes to a target, and to the built-in
 // key-value bucket. The latter is higher, because NATS commits concurrent
 // writes together.
 const (
-	maxWrites        = 64
-	maxBuiltInWrites = 1000
+	maxConcurrentWrites       = 64
+	maxConcurrentBucketWrites = 1000
 )
 
 func (c *Core) atWriteLimit(target string) bool {
 	if target == "" {
-		return c.writeCount[target] >= maxBuiltInWrites
+		return c.writesInFlight[target] >= maxConcurrentBucketWrites
 	}
-	return c.writeCount[target] >= maxWrites
+	return c.writesInFlight[target] >= maxConcurrentWrites
 }
 
 // Before reports whether this writer has to write before another one of the
@@ -137,7 +137,7 @@ func (w *writer) Before(other *writer) bool {
 	if w.hasChange != other.hasChange {
 		return w.hasChange
 	}
-	byAge := cmp.Compare(w.queuedSince, other.queuedSince)
+	byAge := cmp.Compare(w.queuedAtSequence, other.queuedAtSequence)
 	return cmp.Or(byAge, compareObjects(w.object, other.object)) < 0
 }
 
@@ -145,8 +145,8 @@ func (w *writer) Before(other *writer) bool {
 func (c *Core) objectChanged(o Object) {
 	w := c.wakeWriter(o)
 	w.hasChange = true
-	if w.state == queued {
-		c.queues[o.Target].Update(w)
+	if w.state == writerQueued {
+		c.writerQueues[o.Target].Update(w)
 	}
 }
 
@@ -157,70 +157,70 @@ func (c *Core) wakeWriter(o Object) *writer {
 		w = &writer{object: o}
 		c.writers[o] = w
 	}
-	w.dueAgain = true
-	if w.state == idle || w.state == sleeping {
-		c.enqueue(w)
+	w.needsAnotherWrite = true
+	if w.state == writerIdle || w.state == writerSleeping {
+		c.enqueueWriter(w)
 	}
 	return w
 }
 
-// enqueue puts w in the queue of its target. A writer that was already waiting
-// for its turn keeps its place.
-func (c *Core) enqueue(w *writer) {
-	if w.state != queued && w.state != awaitingLogEnd {
-		w.queuedSince = c.view.Sequence()
+// enqueueWriter puts w in the queue of its target. A writer that was already
+// waiting for its turn keeps its place.
+func (c *Core) enqueueWriter(w *writer) {
+	if w.state != writerQueued && w.state != writerAwaitingLogEnd {
+		w.queuedAtSequence = c.view.Sequence()
 	}
-	w.state = queued
+	w.state = writerQueued
 
-	queue := c.queues[w.object.Target]
+	queue := c.writerQueues[w.object.Target]
 	if queue == nil {
 		queue = &indexheap.Heap[*writer]{}
-		c.queues[w.object.Target] = queue
+		c.writerQueues[w.object.Target] = queue
 	}
 	queue.Update(w)
 }
 
 func (c *Core) sleepUntilRetry(w *writer, until time.Time) {
-	w.state = sleeping
+	w.state = writerSleeping
 	w.retryAt = until
-	c.sleepers = append(c.sleepers, w)
+	c.sleepingWriters = append(c.sleepingWriters, w)
 }
 
 // stepWriters starts all writes that can start now.
 func (c *Core) stepWriters(now time.Time, work *Work) {
 	// Wake the writers that have slept long enough, and drop those from the
 	// list that were woken by a change.
-	c.sleepers = slices.DeleteFunc(c.sleepers, func(w *writer) bool {
-		if w.state == sleeping && !w.retryAt.After(now) {
-			c.enqueue(w)
+	c.sleepingWriters = slices.DeleteFunc(c.sleepingWriters, func(w *writer) bool {
+		if w.state == writerSleeping && !w.retryAt.After(now) {
+			c.enqueueWriter(w)
 		}
-		return w.state != sleeping
+		return w.state != writerSleeping
 	})
 
-	for _, target := range slices.Sorted(maps.Keys(c.queues)) {
-		c.stepQueue(target, now, work)
+	for _, target := range slices.Sorted(maps.Keys(c.writerQueues)) {
+		c.startQueuedWrites(target, now, work)
 	}
-	for _, w := range c.sleepers {
+	for _, w := range c.sleepingWriters {
 		work.wakeAt(w.retryAt)
 	}
 
 	// One request for the end of the log runs at a time. A writer can't join a
 	// running request, because the answer might predate its failed write.
-	if len(c.needLogEnd) > 0 && len(c.awaitBarrier) == 0 {
+	if len(c.writersNeedingLogEnd) > 0 && len(c.writersAwaitingLogEnd) == 0 {
 		work.Barrier = true
-		c.awaitBarrier, c.needLogEnd = c.needLogEnd, nil
+		c.writersAwaitingLogEnd, c.writersNeedingLogEnd = c.writersNeedingLogEnd, nil
 	}
 }
 
-// stepQueue starts writes to a target until the maximum number is running. A
-// writer that is queued in the meantime waits for the next call.
-func (c *Core) stepQueue(target string, now time.Time, work *Work) {
-	queue := c.queues[target]
+// startQueuedWrites starts writes to a target until the maximum number is
+// running. A writer that is queued in the meantime waits for the next call.
+func (c *Core) startQueuedWrites(target string, now time.Time, work *Work) {
+	queue := c.writerQueues[target]
 	var blocked []*writer // writers that need a record to be applied first
 	for n := queue.Len(); n > 0 && queue.Len() > 0 && !c.atWriteLimit(target); n-- {
 		w := queue.First()
 		queue.Remove(w)
-		if c.view.Sequence() < w.viewSequence || c.isReconfigured(w.object.Group) {
+		if c.view.Sequence() < w.minViewSequence || c.awaitsNewPolicy(w.object.Group) {
 			blocked = append(blocked, w)
 			continue
 		}
@@ -228,37 +228,37 @@ func (c *Core) stepQueue(target string, now time.Time, work *Work) {
 	}
 
 	for _, w := range blocked {
-		c.enqueue(w)
+		c.enqueueWriter(w)
 	}
 }
 
-// isReconfigured reports whether the configured policy of a group differs from
+// awaitsNewPolicy reports whether the configured policy of a group differs from
 // the one in the journal, and will replace it. Nothing is written in the
 // meantime, because the targets may have changed with the configuration.
-func (c *Core) isReconfigured(group string) bool {
-	return c.policyToCompare[group] || c.policyPending[group]
+func (c *Core) awaitsNewPolicy(group string) bool {
+	return c.needsPolicyCheck[group] || c.policyPending[group]
 }
 
 // stepWriter moves a queued writer to its next state.
 func (c *Core) stepWriter(w *writer, now time.Time, work *Work) {
-	if c.layoutChanged(w.object) {
-		c.makeIdle(w)
+	if c.handleTargetLayoutChange(w.object) {
+		c.makeWriterIdle(w)
 		work.wakeAt(now)
 		return
 	}
 
-	doc, due, dueAt := c.compose(w, now)
-	needsWrite := len(due) > 0 || w.verifyObject
+	doc, due, dueAt := c.buildDocument(w, now)
+	needsWrite := len(due) > 0 || w.mustVerifyObject
 	switch {
 	case doc == nil, !needsWrite && dueAt.IsZero():
-		c.makeIdle(w)
+		c.makeWriterIdle(w)
 	case !needsWrite:
 		c.sleepUntilRetry(w, dueAt)
 	case w.mustBackOff(doc, now):
 		c.sleepUntilRetry(w, w.retryAt)
 	case w.needsLogEnd:
-		w.state = awaitingLogEnd
-		c.needLogEnd = append(c.needLogEnd, w)
+		w.state = writerAwaitingLogEnd
+		c.writersNeedingLogEnd = append(c.writersNeedingLogEnd, w)
 	default:
 		c.startWrite(w, doc, due, work)
 	}
@@ -270,11 +270,11 @@ func (w *writer) mustBackOff(doc *Document, now time.Time) bool {
 	return w.retryAt.After(now) && (w.throttled || !w.hasNewerIntent(doc))
 }
 
-// layoutChanged is called for a writer after a change of the policy. It reports
-// whether the target now has separate objects for the components instead of a
-// common one, or the reverse. In this case it wakes the writers of the new
-// objects.
-func (c *Core) layoutChanged(o Object) bool {
+// handleTargetLayoutChange is called for a writer after a change of the policy.
+// It reports whether the target now has separate objects for the components
+// instead of a common one, or the reverse. In this case it wakes the writers of
+// the new objects.
+func (c *Core) handleTargetLayoutChange(o Object) bool {
 	g := c.view.Group(o.Group)
 	spec := g.TargetSpec(o.Target)
 	wasPerComponent := o.Component != ""
@@ -285,11 +285,11 @@ func (c *Core) layoutChanged(o Object) bool {
 	return true
 }
 
-// makeIdle makes a writer idle. It removes the writer, unless that has to
+// makeWriterIdle makes a writer idle. It removes the writer, unless that has to
 // remember a rejected entry or an election.
-func (c *Core) makeIdle(w *writer) {
-	w.state = idle
-	if len(w.rejected) == 0 && w.reelectedFor.IsZero() {
+func (c *Core) makeWriterIdle(w *writer) {
+	w.state = writerIdle
+	if len(w.rejectedIntents) == 0 && w.lastReelectionCause.IsZero() {
 		delete(c.writers, w.object)
 	}
 }
@@ -308,23 +308,23 @@ func (w *writer) hasNewerIntent(doc *Document) bool {
 // startWrite makes the next Poll return a write. It resets the flags first, so
 // that a change during the write leads to another one.
 func (c *Core) startWrite(w *writer, doc *Document, due []string, work *Work) {
-	doc.Fresh = doc.Fresh || w.reread
+	doc.Fresh = doc.Fresh || w.bypassCache
 	if w.hasNewerIntent(doc) {
 		w.failures = 0
 	}
 
 	c.nextID++
-	w.state = writing
-	w.verifyObject = false
-	w.reread = false
-	w.dueAgain = false
+	w.state = writerWriting
+	w.mustVerifyObject = false
+	w.bypassCache = false
+	w.needsAnotherWrite = false
 	w.hasChange = false
 	w.throttled = false
 	w.retryAt = time.Time{}
 	w.pushID = c.nextID
 	w.document = doc
-	w.dueComponents = due
-	c.writeCount[w.object.Target]++
+	w.componentsToPush = due
+	c.writesInFlight[w.object.Target]++
 
 	push := Push{ID: w.pushID, Object: w.object, Document: doc}
 	if spec := c.view.Group(w.object.Group).TargetSpec(w.object.Target); spec != nil {
@@ -333,41 +333,42 @@ func (c *Core) startWrite(w *writer, doc *Document, due []string, work *Work) {
 	work.Pushes = append(work.Pushes, push)
 }
 
-// Last is the answer to [Work.Barrier]: the newest sequence of the log, read
-// after the request.
+// Last answers [Work.Barrier] by telling the core the newest sequence of the
+// log, read after the request.
 func (c *Core) Last(sequence uint64) {
-	for _, w := range c.awaitBarrier {
+	for _, w := range c.writersAwaitingLogEnd {
 		w.needsLogEnd = false
-		w.viewSequence = sequence
-		c.enqueue(w)
+		w.minViewSequence = sequence
+		c.enqueueWriter(w)
 	}
-	c.awaitBarrier = nil
+	c.writersAwaitingLogEnd = nil
 }
 
-// Pushed is the answer to a [Push]. The parameter now is the time by the log's
-// clock.
+// Pushed tells the core the result of a write that it requested with a [Push].
+// The parameter now is the time by the log's clock.
 func (c *Core) Pushed(p Push, receipt Receipt, err error, now time.Time) {
 	o := p.Object
 	w := c.writers[o]
-	if w == nil || w.state != writing || w.pushID != p.ID {
+	if w == nil || w.state != writerWriting || w.pushID != p.ID {
 		return // the write is from an earlier period in which this instance was active
 	}
-	c.writeCount[o.Target]--
+	c.writesInFlight[o.Target]--
 
-	w.setConditions(err)
+	w.updateRetryState(err)
 	wait := retryWait(w.failures, err, c.opts.jitter)
 	if err == nil && !receipt.Wrote {
-		// If the object is still due after a successful write, the
-		// target and the view disagree. Wait, instead of writing again
-		// at once.
+		// If the view still asks for a push after one that found nothing to
+		// change, the target and the view disagree. Wait, instead of writing
+		// again at once.
 		wait = minRetryWait
 	}
 	w.retryAt = now.Add(wait)
 
 	if w.document.Reelect != "" && err == nil {
-		// The record of the next observation will show the outcome.
-		w.reelectedFor = w.document.ReelectCause
-		c.enqueue(w)
+		// A forced election needs no push record: the next observation of the
+		// target shows its outcome.
+		w.lastReelectionCause = w.document.ReelectCause
+		c.enqueueWriter(w)
 		return
 	}
 
@@ -375,37 +376,39 @@ func (c *Core) Pushed(p Push, receipt Receipt, err error, now time.Time) {
 	isJournaled := o.Target != "" && !p.Spec.Observe
 	hasRecords := false
 	if isJournaled {
-		hasRecords = c.appendPushRecords(w, receipt, err, wait, now)
+		hasRecords = c.queuePushRecords(w, receipt, err, wait, now)
 	}
 	if err == nil {
 		w.rememberRejected(receipt)
 	}
 	if hasRecords {
-		w.state = recording
+		w.state = writerRecordingPush
 		return
 	}
-	c.enqueue(w)
+	c.enqueueWriter(w)
 }
 
-// setConditions prepares the next write according to the error of the last one.
-func (w *writer) setConditions(err error) {
+// updateRetryState prepares the next write according to the error of the last
+// one.
+func (w *writer) updateRetryState(err error) {
 	if err == nil || errors.Is(err, ErrSuperseded) {
 		// A higher fence is a definite answer and needs no backoff, but it
 		// shows that another client has written the object.
-		w.reread = w.reread || err != nil
+		w.bypassCache = w.bypassCache || err != nil
 		w.failures = 0
 		return
 	}
 
 	w.failures++
-	w.reread = true
+	w.bypassCache = true
 	w.needsLogEnd = true
 
-	// If nothing was due, the write was a check of the object. The view will
-	// not ask for it again, so the writer has to remember it.
-	w.verifyObject = w.verifyObject || len(w.dueComponents) == 0
+	// A push without new leader info only verifies the object, as after a
+	// takeover. The view does not ask for such a push again when it fails, so
+	// the writer schedules the retry itself.
+	w.mustVerifyObject = w.mustVerifyObject || len(w.componentsToPush) == 0
 	_, w.throttled = errors.AsType[*RetryAfter](err)
-	w.keepWait = w.throttled || errors.Is(err, ErrPermanent)
+	w.keepBackoffOnReconnect = w.throttled || errors.Is(err, ErrPermanent)
 }
 
 // retryWait returns the time until the next write after this number of failed
@@ -448,18 +451,18 @@ func (w *writer) retryBy(at time.Time) {
 // rememberRejected remembers entries that the target can't store, so that they
 // are not written again and again.
 func (w *writer) rememberRejected(receipt Receipt) {
-	w.rejected = nil
+	w.rejectedIntents = nil
 	for name := range receipt.Rejected {
-		if w.rejected == nil {
-			w.rejected = map[string]uint64{}
+		if w.rejectedIntents == nil {
+			w.rejectedIntents = map[string]uint64{}
 		}
-		w.rejected[name] = w.document.Entries[name].Sequence
+		w.rejectedIntents[name] = w.document.Entries[name].Sequence
 	}
 }
 
 // isRejected reports whether the last write has rejected this intent.
 func (w *writer) isRejected(component string, sequence uint64) bool {
-	rejected, ok := w.rejected[component]
+	rejected, ok := w.rejectedIntents[component]
 	return ok && rejected == sequence
 }
 
@@ -469,18 +472,18 @@ func (c *Core) pushRecordsApplied(w *writer) {
 	if c.writers[w.object] != w {
 		return
 	}
-	w.state = idle
-	c.enqueue(w)
+	w.state = writerIdle
+	c.enqueueWriter(w)
 }
 
-// compose builds the desired content of w's object from the current view, and
-// lists the components that are due. If a write only becomes due later, dueAt
-// is that time; otherwise it is zero. doc is nil if there is nothing to write,
-// for example because the target was removed from the policy.
-func (c *Core) compose(w *writer, now time.Time) (doc *Document, due []string, dueAt time.Time) {
+// buildDocument builds the desired content of w's object from the current view,
+// and lists the components that are due. If a write only becomes due later,
+// dueAt is that time; otherwise it is zero. doc is nil if there is nothing to
+// write, for example because the target was removed from the policy.
+func (c *Core) buildDocument(w *writer, now time.Time) (doc *Document, due []string, dueAt time.Time) {
 	g := c.view.Group(w.object.Group)
 	if w.object.Target == "" {
-		doc, due = c.composeBuiltIn(g, w)
+		doc, due = c.buildBucketDocument(g, w)
 		return doc, due, dueAt
 	}
 	spec := g.TargetSpec(w.object.Target)
@@ -488,13 +491,13 @@ func (c *Core) compose(w *writer, now time.Time) (doc *Document, due []string, d
 		return nil, nil, dueAt
 	}
 	if spec.Guarded || spec.Observe {
-		return c.composeReelection(g, spec, w, now)
+		return c.buildReelectionDocument(g, spec, w, now)
 	}
 
 	doc = &Document{
 		Group:     g.Name,
 		Component: w.object.Component,
-		Projector: c.takeover,
+		Projector: c.takeoverSequence,
 		Entries:   map[string]Entry{},
 	}
 	for name, component := range componentsOf(g, w.object) {
@@ -519,16 +522,16 @@ func (c *Core) compose(w *writer, now time.Time) (doc *Document, due []string, d
 	return doc, due, dueAt
 }
 
-// composeReelection returns a document that makes an external system elect
-// again, if the view requires that. This is the only case in which journald
-// changes an object that belongs to another system.
-func (c *Core) composeReelection(
+// buildReelectionDocument returns a document that makes an external system
+// elect again, if the view requires that. This is the only case in which
+// journald changes an object that belongs to another system.
+func (c *Core) buildReelectionDocument(
 	g *view.Group, spec *journal.Target, w *writer, now time.Time,
 ) (doc *Document, due []string, dueAt time.Time) {
 	doc = &Document{
 		Group:     g.Name,
 		Component: w.object.Component,
-		Projector: c.takeover,
+		Projector: c.takeoverSequence,
 		Guarded:   true,
 		Fresh:     true,
 		Entries:   map[string]Entry{},
@@ -536,7 +539,7 @@ func (c *Core) composeReelection(
 
 	for name, component := range componentsOf(g, w.object) {
 		election := g.ForcedElection(component, spec)
-		if election == nil || !election.Cause.After(w.reelectedFor) {
+		if election == nil || !election.Cause.After(w.lastReelectionCause) {
 			continue // not needed, or already forced for this cause
 		}
 		if election.From.After(now) {
@@ -580,12 +583,12 @@ func componentsOf(g *view.Group, o Object) map[string]*view.Component {
 	return nil
 }
 
-// composeBuiltIn returns the document for a component in the built-in key-value
-// bucket. The view does not track what the bucket shows. So the component is
-// due whenever the writer is woken, and after each failure.
-func (c *Core) composeBuiltIn(g *view.Group, w *writer) (doc *Document, due []string) {
+// buildBucketDocument returns the document for a component in the built-in
+// key-value bucket. The view does not track what the bucket shows. So the
+// component is due whenever the writer is woken, and after each failure.
+func (c *Core) buildBucketDocument(g *view.Group, w *writer) (doc *Document, due []string) {
 	component := g.Components[w.object.Component]
-	isDue := w.dueAgain || w.failures > 0
+	isDue := w.needsAnotherWrite || w.failures > 0
 	if component == nil || component.Shown == 0 || !isDue {
 		return nil, nil
 	}
@@ -593,7 +596,7 @@ func (c *Core) composeBuiltIn(g *view.Group, w *writer) (doc *Document, due []st
 	doc = &Document{
 		Group:     g.Name,
 		Component: component.Name,
-		Projector: c.takeover,
+		Projector: c.takeoverSequence,
 		Sequence:  component.Shown,
 		Entries: map[string]Entry{component.Name: {
 			Sequence: component.Shown,

@@ -24,7 +24,7 @@ func readChecks() map[string]func(*fixture) {
 		"returns the fence":           checkReadFence,
 		"keeps the order":             checkReadOrder,
 		"writes nothing":              checkReadWritesNothing,
-		"survives broken connections": checkReadDrop,
+		"survives broken connections": checkReadAfterDisconnect,
 		"ends with its context":       checkReadEnds,
 	}
 }
@@ -159,9 +159,9 @@ func checkReadWritesNothing(f *fixture) {
 	require.False(f, f.push(doc).Wrote)
 }
 
-// checkReadDrop breaks the connection before a read. The read may fail, but
-// must not return a wrong state.
-func checkReadDrop(f *fixture) {
+// checkReadAfterDisconnect breaks the connection before a read. The read may
+// fail, but must not return a wrong state.
+func checkReadAfterDisconnect(f *fixture) {
 	f.push(f.firstDoc(5, leader(1)))
 	for i := range 3 {
 		f.object.Drop(f)

@@ -103,7 +103,7 @@ type Change struct {
 // Fault is the way in which writes fail.
 type Fault int
 
-// The faults.
+// The ways in which the suite can make a write to the backend fail.
 const (
 	NoFault    Fault = iota
 	NotApplied       // the backend does not carry out the write, and returns an error
