@@ -15,43 +15,43 @@ import (
 // The methods in this file model the rules under "Candidates" in
 // docs/decisions.md. Those that apply an event return its verdict.
 type candidate struct {
-	name          string
-	incarnation   string
-	joined        uint64 // sequence of its join, or 0 if it is not a member
-	left          bool
-	components    []string
-	priority      int
-	excluded      bool
-	excludedUntil time.Time
-	checks        map[string]*check
-	rank          string    // overall health: "pass", "fail", or "" if unknown
-	lastReport    uint64    // sequence of its latest join or health report
-	lastReportAt  time.Time // time of that record
-	expired       uint64    // the journal's last sequence when its lease expired
-	silentSince   time.Time // zero unless it has stopped reporting
-	heldDown      *holdDown
-	replaced      map[string]bool // older incarnations
+	name                 string
+	incarnation          string
+	joinSequence         uint64 // sequence of its join, or 0 if it is not a member
+	hasLeft              bool
+	components           []string
+	priority             int
+	excluded             bool
+	excludedUntil        time.Time
+	checks               map[string]*healthCheck
+	health               string    // overall health: "pass", "fail", or "" if unknown
+	lastReportSequence   uint64    // sequence of its latest join or health report
+	lastReportAt         time.Time // time of that record
+	leaseExpirySequence  uint64    // the journal's last sequence when its lease expired
+	silentSince          time.Time // zero unless it has stopped reporting
+	heldDown             *holdDown
+	replacedIncarnations map[string]bool // older incarnations
 }
 
-// check is the state of one health check of a candidate.
-type check struct {
-	run           uint64 // number of the latest run
+// healthCheck is the state of one health check of a candidate.
+type healthCheck struct {
+	lastRun       uint64 // number of the latest run
 	fails, passes int    // consecutive results
-	failed        bool   // the latest run failed
+	lastRunFailed bool   // the latest run failed
 }
 
 // holdDown is the waiting period before a former leader may lead again.
 type holdDown struct {
-	since  time.Time
-	byTime bool // waiting is enough; it need not pass its checks
-	passed bool // it has passed its checks since
+	since                 time.Time
+	endsWithoutHealthPass bool // waiting is enough; it need not pass its checks
+	passedHealthChecks    bool // it has passed its checks since
 }
 
 // candidate returns the named candidate, and creates it if necessary.
 func (m *Model) candidate(name string) *candidate {
 	k := m.candidates[name]
 	if k == nil {
-		k = &candidate{name: name, checks: map[string]*check{}, replaced: map[string]bool{}}
+		k = &candidate{name: name, checks: map[string]*healthCheck{}, replacedIncarnations: map[string]bool{}}
 		m.candidates[name] = k
 	}
 	return k
@@ -63,7 +63,7 @@ func (k *candidate) process() Process {
 }
 
 func (k *candidate) joinedFor(component string) bool {
-	return k.joined != 0 && slices.Contains(k.components, component)
+	return k.joinSequence != 0 && slices.Contains(k.components, component)
 }
 
 // candidatesFor returns the candidates that have joined for a component.
@@ -73,14 +73,14 @@ func (m *Model) candidatesFor(c *component) (candidates []*candidate) {
 			candidates = append(candidates, k)
 		}
 	}
-	if len(candidates) > 0 || c.term == nil || m.managed() {
+	if len(candidates) > 0 || c.term == nil || m.isManaged() {
 		return candidates
 	}
 
 	// In an external election, a component that nobody has joined for borrows
 	// the candidates of its holder's first component.
 	holder := m.candidate(c.term.Candidate)
-	if holder.joined == 0 {
+	if holder.joinSequence == 0 {
 		return nil
 	}
 	first := m.component(holder.components[0])
@@ -90,10 +90,10 @@ func (m *Model) candidatesFor(c *component) (candidates []*candidate) {
 	return m.candidatesFor(first)
 }
 
-// lastFailed reports whether the last run of a check failed.
-func (k *candidate) lastFailed() bool {
+// lastHealthRunFailed reports whether the last run of a check failed.
+func (k *candidate) lastHealthRunFailed() bool {
 	for _, c := range k.checks {
-		if c.failed {
+		if c.lastRunFailed {
 			return true
 		}
 	}
@@ -101,40 +101,40 @@ func (k *candidate) lastFailed() bool {
 }
 
 // isHealthy reports whether a candidate passes its checks.
-func (k *candidate) isHealthy() bool { return k.rank == "pass" && !k.lastFailed() }
+func (k *candidate) isHealthy() bool { return k.health == "pass" && !k.lastHealthRunFailed() }
 
-// held reports whether a candidate holds or held a term.
-func (k *candidate) held(t *term) bool { return t.Candidate == k.name }
+// isHolderOf reports whether a candidate holds or held a term.
+func (k *candidate) isHolderOf(t *term) bool { return t.Candidate == k.name }
 
 // join adds a candidate to the group, or updates it (rule Join).
 func (m *Model) join(d *journal.Join) string {
 	k := m.candidate(d.Candidate)
 	switch {
-	case k.replaced[d.Incarnation]:
+	case k.replacedIncarnations[d.Incarnation]:
 		return "stale"
 	case k.incarnation != d.Incarnation:
 		// This is a new process, so the state of the previous one is discarded.
 		if k.incarnation != "" {
-			k.replaced[k.incarnation] = true
+			k.replacedIncarnations[k.incarnation] = true
 		}
 		k.incarnation = d.Incarnation
-		k.left = false
-		k.joined = m.sequence
-		k.checks = map[string]*check{}
-		k.rank = ""
+		k.hasLeft = false
+		k.joinSequence = m.sequence
+		k.checks = map[string]*healthCheck{}
+		k.health = ""
 		k.heldDown = nil
 		k.silentSince = time.Time{}
 		for _, c := range m.components {
-			c.overlaps = slices.DeleteFunc(c.overlaps, k.held)
+			c.overlappingTerms = slices.DeleteFunc(c.overlappingTerms, k.isHolderOf)
 		}
-	case k.joined == 0:
-		k.joined = m.sequence
-		k.left = false
+	case k.joinSequence == 0:
+		k.joinSequence = m.sequence
+		k.hasLeft = false
 	}
 
 	// By joining, a candidate shows that it has stopped its superseded terms.
 	for _, c := range m.components {
-		c.stopping = slices.DeleteFunc(c.stopping, k.held)
+		c.unreleasedTerms = slices.DeleteFunc(c.unreleasedTerms, k.isHolderOf)
 	}
 	k.components = d.Components
 	k.priority = d.Priority
@@ -162,7 +162,7 @@ func (k *candidate) noteReport(m *Model) {
 	if !m.anyOpenTerm(func(t *term) bool { return t.Process == p && !t.released }) {
 		m.lastContact[p] = m.now
 	}
-	k.lastReport = m.sequence
+	k.lastReportSequence = m.sequence
 	k.lastReportAt = m.now
 }
 
@@ -170,43 +170,43 @@ func (k *candidate) noteReport(m *Model) {
 // this releases its terms.
 func (m *Model) leave(d *journal.Leave) string {
 	k := m.candidate(d.Candidate)
-	if k.incarnation != d.Incarnation || k.joined == 0 {
+	if k.incarnation != d.Incarnation || k.joinSequence == 0 {
 		return "stale"
 	}
 
-	k.joined = 0
-	k.left = true
+	k.joinSequence = 0
+	k.hasLeft = true
 	p := k.process()
 	for _, c := range m.components {
-		delete(c.unconfirmed, p)
-		if m.managed() && c.term != nil && c.term.Process == p {
+		delete(c.failedToConfirm, p)
+		if m.isManaged() && c.term != nil && c.term.Process == p {
 			c.term.released = true
 		}
 	}
 	return "applied"
 }
 
-// health counts a run of a health check, and updates the candidate's rank
-// (rule HealthRank).
-func (m *Model) health(d *journal.Health) string {
+// applyHealthRun counts a run of a health check, and updates the candidate's
+// overall health (rule HealthRank).
+func (m *Model) applyHealthRun(d *journal.Health) string {
 	k := m.candidate(d.Candidate)
 	if k.incarnation != d.Incarnation {
 		return "stale"
 	}
 	c := k.checks[d.Check]
 	if c == nil {
-		c = &check{}
+		c = &healthCheck{}
 		k.checks[d.Check] = c
 	}
-	if d.Run <= c.run {
+	if d.Run <= c.lastRun {
 		return "stale"
 	}
 
 	k.noteReport(m)
 	k.silentSince = time.Time{}
-	c.run = d.Run
-	c.failed = d.Status == "fail"
-	if c.failed {
+	c.lastRun = d.Run
+	c.lastRunFailed = d.Status == "fail"
+	if c.lastRunFailed {
 		c.fails++
 		c.passes = 0
 	} else {
@@ -220,22 +220,22 @@ func (m *Model) health(d *journal.Health) string {
 	}
 	switch {
 	case c.fails >= m.policy.Health.FailureThreshold:
-		k.rank = "fail"
+		k.health = "fail"
 	case allPass:
-		k.rank = "pass"
+		k.health = "pass"
 	}
 
 	// Clear the flags that last only until the candidate has recovered.
 	if k.heldDown != nil && k.isHealthy() {
-		k.heldDown.passed = true
+		k.heldDown.passedHealthChecks = true
 	}
 	for _, c := range m.components {
-		if t := c.term; t != nil && t.Candidate == k.name && !k.lastFailed() {
-			t.unfit = false
-			if k.rank == "pass" {
-				t.forced = false
-				t.sole = false
-				t.held = false
+		if t := c.term; t != nil && t.Candidate == k.name && !k.lastHealthRunFailed() {
+			t.grantedWhileUnfit = false
+			if k.health == "pass" {
+				t.forcedByOperator = false
+				t.electedWhileFailing = false
+				t.yieldBlocked = false
 			}
 		}
 	}
@@ -246,7 +246,7 @@ func (m *Model) health(d *journal.Health) string {
 // health unknown.
 func (k *candidate) fallSilent(since time.Time) {
 	k.silentSince = since
-	k.rank = ""
+	k.health = ""
 	for _, c := range k.checks {
 		c.fails = 0
 		c.passes = 0
@@ -255,7 +255,7 @@ func (k *candidate) fallSilent(since time.Time) {
 
 // isFailing reports whether a candidate counts as failing.
 func (m *Model) isFailing(k *candidate) bool {
-	if k.rank == "fail" {
+	if k.health == "fail" {
 		return true
 	}
 	silenceIsFailure := m.policy.Health.SilentLeader == policy.Yield
@@ -265,8 +265,8 @@ func (m *Model) isFailing(k *candidate) bool {
 // isSilent reports whether a candidate that used to report health has not been
 // heard from for too long (rule CandidateSilent).
 func (m *Model) isSilent(k *candidate) bool {
-	lastHeard := latest(m.lastSeen(k.process()), k.lastReportAt)
-	return k.joined != 0 && len(k.checks) > 0 && m.hasElapsed(lastHeard, m.policy.Health.StaleAfter)
+	lastHeard := latestTime(m.lastHeartbeatAt(k.process()), k.lastReportAt)
+	return k.joinSequence != 0 && len(k.checks) > 0 && m.hasElapsed(lastHeard, m.policy.Health.StaleAfter)
 }
 
 // allSilent reports whether all candidates that report health, and at least
@@ -275,7 +275,7 @@ func (m *Model) allSilent() bool {
 	var first, last time.Time
 	n := 0
 	for _, k := range m.candidates {
-		if k.joined == 0 || len(k.checks) == 0 {
+		if k.joinSequence == 0 || len(k.checks) == 0 {
 			continue
 		}
 		since := k.silentSince
@@ -301,8 +301,8 @@ func (m *Model) allSilent() bool {
 // term (rule StopTimeout).
 func (m *Model) isStopping(c *component, k *candidate) bool {
 	wait := time.Duration(m.policy.Lease.ReleaseWithin + m.policy.Lease.Duration)
-	return slices.ContainsFunc(c.stopping, func(t *term) bool {
-		return t.Candidate == k.name && m.now.Before(t.ended.Add(wait))
+	return slices.ContainsFunc(c.unreleasedTerms, func(t *term) bool {
+		return t.Candidate == k.name && m.now.Before(t.endedAt.Add(wait))
 	})
 }
 
@@ -313,18 +313,18 @@ func (m *Model) isHeldDown(k *candidate) bool {
 	if h == nil {
 		return false
 	}
-	needsPass := !h.byTime && !h.passed
+	needsPass := !h.endsWithoutHealthPass && !h.passedHealthChecks
 	return needsPass || !m.hasElapsed(h.since, m.policy.Health.HoldDown)
 }
 
-// isLastResort reports whether the leader is failing and no candidate but k
+// isOnlySuccessor reports whether the leader is failing and no candidate but k
 // could replace it. A hold-down doesn't count then.
-func (m *Model) isLastResort(c *component, k *candidate) bool {
+func (m *Model) isOnlySuccessor(c *component, k *candidate) bool {
 	if c.term == nil || !m.isFailing(m.candidate(c.term.Candidate)) {
 		return false
 	}
 	return !slices.ContainsFunc(m.candidatesFor(c), func(other *candidate) bool {
-		return other != k && !other.excluded && other.rank == "pass"
+		return other != k && !other.excluded && other.health == "pass"
 	})
 }
 
@@ -335,10 +335,10 @@ func (m *Model) isFit(c *component, k *candidate, ordered bool) bool {
 	if !healthy || k.excluded || !k.silentSince.IsZero() {
 		return false
 	}
-	if m.isHeldDown(k) && !m.isLastResort(c, k) {
+	if m.isHeldDown(k) && !m.isOnlySuccessor(c, k) {
 		return false
 	}
-	return !m.isStopping(c, k) && k.lastReport > k.expired
+	return !m.isStopping(c, k) && k.lastReportSequence > k.leaseExpirySequence
 }
 
 // successors returns the candidates to which the holder can yield, best first.
@@ -354,7 +354,8 @@ func (m *Model) successors(c *component, order *transfer) (candidates []*candida
 	return candidates
 }
 
-// byPriority sorts by priority, and equals by their joins.
+// byPriority sorts candidates by descending priority, and then in the order in
+// which they joined.
 func byPriority(a, b *candidate) int {
-	return cmp.Or(cmp.Compare(b.priority, a.priority), cmp.Compare(a.joined, b.joined))
+	return cmp.Or(cmp.Compare(b.priority, a.priority), cmp.Compare(a.joinSequence, b.joinSequence))
 }

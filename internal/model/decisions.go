@@ -57,7 +57,7 @@ func (m *Model) termDecisions(c *component) (due []string) {
 	if to, ok := m.yieldDue(c); ok {
 		due = append(due, fmt.Sprintf("yield %s to %s", t.session, to))
 	}
-	if !m.managed() {
+	if !m.isManaged() {
 		return due
 	}
 
@@ -72,15 +72,15 @@ func (m *Model) termDecisions(c *component) (due []string) {
 
 // grantDecisions returns the grant that is due for a vacant component, if any.
 func (m *Model) grantDecisions(c *component) []string {
-	if !m.managed() {
+	if !m.isManaged() {
 		return nil
 	}
 
 	k := m.elect(c, nil, "")
-	if c.last != nil && c.last.replacedBy == m.sequence {
+	if c.lastEndedTerm != nil && c.lastEndedTerm.revokeSequence == m.sequence {
 		// The last record was journald's revoke. The grant is in the same
 		// batch, so its candidate was chosen before that revoke was applied.
-		k = c.last.successor
+		k = c.lastEndedTerm.successor
 	}
 	if k == nil {
 		return nil
@@ -91,13 +91,13 @@ func (m *Model) grantDecisions(c *component) []string {
 // revokeReason returns the reason to end the open term, or "" if there is none.
 func (m *Model) revokeReason(c *component) string {
 	t := c.term
-	hasTransfer := m.pendingTransfer(c) != nil || (t.yield != nil && t.yield.order != nil)
+	hasTransfer := m.pendingTransfer(c) != nil || (t.yield != nil && t.yield.transfer != nil)
 	switch {
-	case m.hasExpired(t):
+	case m.hasLeaseExpired(t):
 		return "expired"
-	case m.hasStopped(t):
+	case m.hasHolderStopped(t):
 		return "released"
-	case !t.confirmed && !hasTransfer && m.hasElapsed(t.began, m.policy.ConfirmWithin):
+	case !t.confirmed && !hasTransfer && m.hasElapsed(t.beganAt, m.policy.ConfirmWithin):
 		return "confirm-timeout"
 	}
 	return ""
@@ -109,7 +109,7 @@ func (m *Model) revokeReason(c *component) string {
 func (m *Model) yieldDue(c *component) (to string, due bool) {
 	t := c.term
 	if order := m.pendingTransfer(c); order != nil {
-		if successors := m.alive(m.successors(c, order)); len(successors) > 0 {
+		if successors := m.aliveCandidates(m.successors(c, order)); len(successors) > 0 {
 			return successors[0].name, true
 		}
 		if order.force && m.isAlive(m.candidate(order.to)) {
@@ -121,30 +121,32 @@ func (m *Model) yieldDue(c *component) (to string, due bool) {
 	}
 
 	holder := m.candidate(t.Candidate)
-	rateLimited := m.countInWindow(c.yields) >= m.policy.Health.MaxYields
-	mustYield := (t.unfit && !m.paused) || (m.isFailing(holder) && !rateLimited)
-	successors := m.alive(m.successors(c, nil))
-	if len(successors) > 0 && mustYield && !t.forced {
+	rateLimited := m.countInHealthWindow(c.yieldTimes) >= m.policy.Health.MaxYields
+	mustYield := (t.grantedWhileUnfit && !m.paused) || (m.isFailing(holder) && !rateLimited)
+	successors := m.aliveCandidates(m.successors(c, nil))
+	if len(successors) > 0 && mustYield && !t.forcedByOperator {
 		return successors[0].name, true
 	}
 	return "", false
 }
 
-// alive returns the candidates that have not missed their heartbeat.
-func (m *Model) alive(all []*candidate) []*candidate {
+// aliveCandidates returns the candidates that have not missed their heartbeat.
+func (m *Model) aliveCandidates(all []*candidate) []*candidate {
 	return slices.DeleteFunc(all, func(k *candidate) bool { return !m.isAlive(k) })
 }
 
 // alertDecisions works out which alerts should be active, and returns the
-// decisions that make it so. It includes the hold that goes with YieldBlocked.
+// decisions that make it so. With the alert YieldBlocked comes the decision to
+// keep the unhealthy leader.
 func (m *Model) alertDecisions(c *component) (due []string) {
-	isRecent := func(t *term) bool { return !m.hasTimedOut(t.ended, m.policy.Health.Window) }
+	isRecent := func(t *term) bool { return !m.hasTimedOut(t.endedAt, m.policy.Health.Window) }
 	want := map[string]bool{
-		"NoLeader":         m.wantsNoLeader(c),
-		"LeaderFlapping":   m.countInWindow(c.termStarts) > m.policy.Flapping,
-		"OverlappingTerms": slices.ContainsFunc(c.overlaps, isRecent),
+		"NoLeader":         m.needsNoLeaderAlert(c),
+		"LeaderFlapping":   m.countInHealthWindow(c.termStarts) > m.policy.Flapping,
+		"OverlappingTerms": slices.ContainsFunc(c.overlappingTerms, isRecent),
 
-		// These require an open term, and must be cleared if there is none.
+		// These alerts require an open term, and must be cleared if there is
+		// none.
 		"GrantedUnconfirmed": false,
 		"YieldBlocked":       false,
 		"YieldIgnored":       false,
@@ -158,24 +160,25 @@ func (m *Model) alertDecisions(c *component) (due []string) {
 
 	holder := m.candidate(t.Candidate)
 	_, canYield := m.yieldDue(c)
-	shouldYield := m.isFailing(holder) && t.yield == nil && !t.forced
-	if shouldYield && !canYield && !t.held {
+	shouldYield := m.isFailing(holder) && t.yield == nil && !t.forcedByOperator
+	if shouldYield && !canYield && !t.yieldBlocked {
 		due = append(due, "hold "+t.session)
 	}
 
-	// Once a yield becomes possible, an active alert stays until that yield is
-	// recorded. In a paused group it won't be, so the alert ends at once.
+	// Once a yield becomes possible, an active YieldBlocked alert stays until
+	// that yield is recorded. In a paused group it won't be, so the alert ends
+	// at once.
 	awaitsYield := c.alerts["YieldBlocked"] != 0 && !m.paused
 	want["YieldBlocked"] = shouldYield && (!canYield || awaitsYield)
-	want["YieldIgnored"] = m.wantsYieldIgnored(c)
-	want["GrantedUnconfirmed"] = !t.confirmed && m.hasTimedOut(t.began, m.policy.ConfirmWithin)
-	want["SoleUnhealthy"] = t.sole
-	want["LeaderSilent"] = !holder.silentSince.IsZero() && !holder.left && !m.allSilent()
+	want["YieldIgnored"] = m.needsYieldIgnoredAlert(c)
+	want["GrantedUnconfirmed"] = !t.confirmed && m.hasTimedOut(t.beganAt, m.policy.ConfirmWithin)
+	want["SoleUnhealthy"] = t.electedWhileFailing
+	want["LeaderSilent"] = !holder.silentSince.IsZero() && !holder.hasLeft && !m.allSilent()
 	return append(due, alertChanges(c.alerts, want)...)
 }
 
-// wantsNoLeader reports whether the alert NoLeader should be active.
-func (m *Model) wantsNoLeader(c *component) bool {
+// needsNoLeaderAlert reports whether the alert NoLeader should be active.
+func (m *Model) needsNoLeaderAlert(c *component) bool {
 	raisedSinceGrant := c.alerts["NoLeader"] > c.epoch()
 	if !raisedSinceGrant {
 		return m.hasTimedOut(c.leaderlessSince, m.policy.LeaderlessAfter)
@@ -183,25 +186,25 @@ func (m *Model) wantsNoLeader(c *component) bool {
 
 	// An instance that has just taken over needs one lease duration to learn
 	// whether the holder is alive. The alert stays until then.
-	isKnown := c.term == nil || !m.managed() || m.hasTimedOut(m.takeover, m.policy.Lease.Duration)
+	isKnown := c.term == nil || !m.isManaged() || m.hasTimedOut(m.takeoverAt, m.policy.Lease.Duration)
 	return !isKnown || !c.leaderlessSince.IsZero()
 }
 
-// wantsYieldIgnored reports whether the holder of the open term still leads
-// long after it was told to step down.
-func (m *Model) wantsYieldIgnored(c *component) bool {
+// needsYieldIgnoredAlert reports whether the holder of the open term still
+// leads long after it was told to step down.
+func (m *Model) needsYieldIgnoredAlert(c *component) bool {
 	t := c.term
 	if t.yield == nil || t.released {
 		return false
 	}
 
 	grace := m.policy.ConfirmWithin
-	if m.managed() {
+	if m.isManaged() {
 		grace = m.policy.Lease.Duration
 	}
-	// If the lease expires at this very moment, journald may still raise the
-	// alert before it notices.
-	expired := m.hasExpired(t) && (c.alerts["YieldIgnored"] != 0 || m.leaseEnd(t).Before(m.now))
+	// If the lease expires at this very moment, journald may still raise
+	// YieldIgnored before it notices the expiry.
+	expired := m.hasLeaseExpired(t) && (c.alerts["YieldIgnored"] != 0 || m.leaseEnd(t).Before(m.now))
 	return !expired && m.hasTimedOut(t.yield.at, m.policy.Lease.ReleaseWithin+grace)
 }
 

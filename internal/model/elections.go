@@ -15,7 +15,7 @@ import (
 func (m *Model) Tick(now time.Time) {
 	m.now = now
 	for _, c := range m.components {
-		if t := c.term; t != nil && !t.released && m.managed() {
+		if t := c.term; t != nil && !t.released && m.isManaged() {
 			m.endLeaseIfDue(t)
 		}
 		m.updateLeaderless(c)
@@ -29,12 +29,12 @@ func (m *Model) endLeaseIfDue(t *term) {
 		return // it has ended already
 	}
 	expiry := m.leaseUntil(t.Process)
-	if !expiry.After(m.now) || m.mustStop(t) {
-		m.ended[t.Process] = leaseEnd{
-			at:       expiry,
-			cutOffAt: m.now,
-			revision: m.Revision(t.Process),
-			sequence: m.sequence,
+	if !expiry.After(m.now) || m.isReleaseOverdue(t) {
+		m.endedLeases[t.Process] = leaseEnd{
+			expiresAt:         expiry,
+			renewalBlockedAt:  m.now,
+			heartbeatRevision: m.Revision(t.Process),
+			upToEpoch:         m.sequence,
 		}
 	}
 }
@@ -43,7 +43,7 @@ func (m *Model) endLeaseIfDue(t *term) {
 // leader and had none.
 func (m *Model) updateLeaderless(c *component) {
 	since := m.now
-	if c.term != nil && m.hasExpired(c.term) {
+	if c.term != nil && m.hasLeaseExpired(c.term) {
 		since = m.leaseEnd(c.term)
 	}
 	switch was := c.leaderlessSince; {
@@ -54,46 +54,46 @@ func (m *Model) updateLeaderless(c *component) {
 	}
 }
 
-// lastSeen returns the last heartbeat, as the acting instance knows it.
-func (m *Model) lastSeen(p Process) time.Time {
-	return latest(m.Renewed(p), m.takeover)
+// lastHeartbeatAt returns the last heartbeat, as the acting instance knows it.
+func (m *Model) lastHeartbeatAt(p Process) time.Time {
+	return latestTime(m.Renewed(p), m.takeoverAt)
 }
 
 // leaseUntil returns the end of a lease if it is not renewed.
 func (m *Model) leaseUntil(p Process) time.Time {
-	return latest(m.lastSeen(p), m.lastContact[p]).Add(time.Duration(m.policy.Lease.Duration))
+	return latestTime(m.lastHeartbeatAt(p), m.lastContact[p]).Add(time.Duration(m.policy.Lease.Duration))
 }
 
-func latest(times ...time.Time) time.Time { return slices.MaxFunc(times, time.Time.Compare) }
+func latestTime(times ...time.Time) time.Time { return slices.MaxFunc(times, time.Time.Compare) }
 
 // leaseEnd returns the end of a term's lease if it can't be renewed any more.
 func (m *Model) leaseEnd(t *term) time.Time {
-	if end, ok := m.ended[t.Process]; ok && t.epoch <= end.sequence {
-		return end.at
+	if end, ok := m.endedLeases[t.Process]; ok && t.epoch <= end.upToEpoch {
+		return end.expiresAt
 	}
 	return time.Time{}
 }
 
-// hasExpired reports whether the lease of an open term has expired.
-func (m *Model) hasExpired(t *term) bool {
+// hasLeaseExpired reports whether the lease of an open term has expired.
+func (m *Model) hasLeaseExpired(t *term) bool {
 	end := m.leaseEnd(t)
-	return m.managed() && !end.IsZero() && !m.now.Before(end)
+	return m.isManaged() && !end.IsZero() && !m.now.Before(end)
 }
 
-// mustStop reports whether a leader loses its lease for not stepping down in
-// time (rule ReleaseTimeout). After an unforced transfer, only a failing leader
-// does.
-func (m *Model) mustStop(t *term) bool {
+// isReleaseOverdue reports whether a leader loses its lease for not stepping
+// down in time (rule ReleaseTimeout). After an unforced transfer, only a
+// failing leader does.
+func (m *Model) isReleaseOverdue(t *term) bool {
 	y := t.yield
 	if y == nil || t.released || !m.hasElapsed(y.at, m.policy.Lease.ReleaseWithin) {
 		return false
 	}
-	return y.order == nil || y.order.force || m.isFailing(m.candidate(t.Candidate))
+	return y.transfer == nil || y.transfer.force || m.isFailing(m.candidate(t.Candidate))
 }
 
 // isAlive reports whether a candidate's heartbeat is not overdue.
 func (m *Model) isAlive(k *candidate) bool {
-	if !m.managed() {
+	if !m.isManaged() {
 		return true
 	}
 	p := k.process()
@@ -101,25 +101,25 @@ func (m *Model) isAlive(k *candidate) bool {
 		return false
 	}
 
-	end, ended := m.ended[p]
-	if ended && m.now.Before(end.at) {
-		// The lease was cut off but has not run out yet. A newer heartbeat
-		// shows that the process knows about it.
-		return m.Revision(p) > end.revision
+	end, ended := m.endedLeases[p]
+	if ended && m.now.Before(end.expiresAt) {
+		// journald has blocked the renewal of the lease, which has not run out
+		// yet. A newer heartbeat shows that the process knows about it.
+		return m.Revision(p) > end.heartbeatRevision
 	}
 	// After an expiry, the candidate must have joined or reported again.
-	return k.lastReport > k.expired && (!ended || k.lastReport > end.sequence)
+	return k.lastReportSequence > k.leaseExpirySequence && (!ended || k.lastReportSequence > end.upToEpoch)
 }
 
-// hasStopped reports whether the holder of an open term leads no more.
-func (m *Model) hasStopped(t *term) bool {
-	return t.released || m.hasExpired(t)
+// hasHolderStopped reports whether the holder of an open term leads no more.
+func (m *Model) hasHolderStopped(t *term) bool {
+	return t.released || m.hasLeaseExpired(t)
 }
 
 // isLeaderless reports whether a component needs a leader and has no working
 // one (rule NoLeader).
 func (m *Model) isLeaderless(c *component) bool {
-	if c.term != nil && !m.hasStopped(c.term) && !m.candidate(c.term.Candidate).left {
+	if c.term != nil && !m.hasHolderStopped(c.term) && !m.candidate(c.term.Candidate).hasLeft {
 		return false
 	}
 	return c.intent != nil || m.hasCandidate(c)
@@ -141,21 +141,21 @@ func (m *Model) elect(c *component, old *term, reason string) *candidate {
 
 	var eligible []*candidate
 	for _, k := range m.candidates {
-		forced := c.forcedTo() == k.name
+		forced := c.forcedSuccessor() == k.name
 		if !k.joinedFor(c.name) || (k.excluded && !forced) || !m.isAlive(k) || m.isStopping(c, k) {
 			continue
 		}
 		// Each candidate gets only one chance to confirm a term.
-		if afterTimeout && (isHolder(k, old) || c.unconfirmed[k.process()]) {
+		if afterTimeout && (isHolder(k, old) || c.failedToConfirm[k.process()]) {
 			continue
 		}
 
 		// A designated successor wins regardless of the ranking.
 		namedByYield := old != nil && old.yield != nil && old.yield.to == k.name
-		if forced || (namedByYield && m.isFit(c, k, old.yield.order != nil)) {
+		if forced || (namedByYield && m.isFit(c, k, old.yield.transfer != nil)) {
 			return k
 		}
-		if afterTimeout && (k.rank == "fail" || k.lastFailed()) {
+		if afterTimeout && (k.health == "fail" || k.lastHealthRunFailed()) {
 			continue
 		}
 		eligible = append(eligible, k)
@@ -164,23 +164,24 @@ func (m *Model) elect(c *component, old *term, reason string) *candidate {
 		return nil
 	}
 
-	// The criteria are in order of importance, and the lower value wins.
+	// The criteria for ranking the candidates are in order of importance, and
+	// the lower value wins.
 	return slices.MinFunc(eligible, func(a, b *candidate) int {
 		return cmp.Or(
-			cmp.Compare(comesLast(a, old), comesLast(b, old)),
-			cmp.Compare(healthOrder(a), healthOrder(b)),
-			cmp.Compare(toInt(isHolder(a, old)), toInt(isHolder(b, old))),
-			cmp.Compare(toInt(m.isHeldDown(a)), toInt(m.isHeldDown(b))),
+			cmp.Compare(formerHolderPenalty(a, old), formerHolderPenalty(b, old)),
+			cmp.Compare(healthSortKey(a), healthSortKey(b)),
+			cmp.Compare(boolToInt(isHolder(a, old)), boolToInt(isHolder(b, old))),
+			cmp.Compare(boolToInt(m.isHeldDown(a)), boolToInt(m.isHeldDown(b))),
 			byPriority(a, b))
 	})
 }
 
-// healthOrder ranks passing candidates first, and failing ones last.
-func healthOrder(k *candidate) int {
+// healthSortKey ranks passing candidates first, and failing ones last.
+func healthSortKey(k *candidate) int {
 	switch {
-	case k.rank == "fail" || k.lastFailed():
+	case k.health == "fail" || k.lastHealthRunFailed():
 		return 2
-	case k.rank == "":
+	case k.health == "":
 		return 1
 	}
 	return 0
@@ -189,12 +190,14 @@ func healthOrder(k *candidate) int {
 // isHolder reports whether a candidate held the term.
 func isHolder(k *candidate, t *term) bool { return t != nil && t.Candidate == k.name }
 
-// comesLast is 1 for a former holder that neither yielded nor was restarted.
-func comesLast(k *candidate, old *term) int {
-	return toInt(isHolder(k, old) && old.yield == nil && old.Incarnation == k.incarnation)
+// formerHolderPenalty is a sort key for elections, in which lower values win.
+// It is 1 for the holder of the old term, unless that has yielded or was
+// restarted, and 0 for all other candidates.
+func formerHolderPenalty(k *candidate, old *term) int {
+	return boolToInt(isHolder(k, old) && old.yield == nil && old.Incarnation == k.incarnation)
 }
 
-func toInt(b bool) int {
+func boolToInt(b bool) int {
 	if b {
 		return 1
 	}

@@ -31,84 +31,84 @@ type Model struct {
 	// Renewed returns the time of a process's last heartbeat, or zero.
 	Renewed func(Process) time.Time
 
-	// Revision returns the revision of that heartbeat, or 0 if another process
-	// has overwritten it.
+	// Revision returns the revision of a process's last heartbeat, or 0 if
+	// another process has overwritten it.
 	Revision func(Process) uint64
 
-	policy      policy.Policy
-	now         time.Time
-	sequence    uint64
-	takeover    time.Time // when the acting instance began to watch heartbeats
-	acted       uint64    // sequence of the latest record that journald wrote
-	paused      bool
-	pausedUntil time.Time
-	candidates  map[string]*candidate
-	components  map[string]*component
-	alerts      map[string]uint64     // active group alerts, with the records that raised them
-	lastContact map[Process]time.Time // the latest record that counts as a heartbeat
-	ended       map[Process]leaseEnd  // leases that can't be renewed
+	policy              policy.Policy
+	now                 time.Time
+	sequence            uint64
+	takeoverAt          time.Time // when the acting instance began to watch heartbeats
+	lastProjectorRecord uint64    // sequence of the latest record that journald wrote
+	paused              bool
+	pausedUntil         time.Time
+	candidates          map[string]*candidate
+	components          map[string]*component
+	alerts              map[string]uint64     // active group alerts, with the records that raised them
+	lastContact         map[Process]time.Time // the latest record that counts as a heartbeat
+	endedLeases         map[Process]leaseEnd  // leases that can't be renewed
 }
 
 // leaseEnd describes a lease that can no longer be renewed.
 type leaseEnd struct {
-	at       time.Time // when it expires
-	cutOffAt time.Time // when renewing it became impossible
-	revision uint64    // revision of the last heartbeat before that
-	sequence uint64    // terms with an epoch up to this one end with the lease
+	expiresAt         time.Time // when it expires
+	renewalBlockedAt  time.Time // when renewing it became impossible
+	heartbeatRevision uint64    // revision of the last heartbeat before that
+	upToEpoch         uint64    // terms with an epoch up to this one end with the lease
 }
 
 // component is a role that has one leader at a time.
 type component struct {
-	name            string
-	term            *term               // the open term, or nil
-	last            *term               // the term that ended most recently
-	sessions        map[string]*term    // every session that was granted
-	refused         map[string]bool     // sessions that can't be granted any more
-	lock            map[string]uint64   // highest revision of each kind of lock
-	intent          *journal.LeaderInfo // the leader that clients should see
-	termStarts      []time.Time
-	yields          []time.Time      // times of the yields that count for maxYields
-	stopping        []*term          // superseded terms without a release
-	overlaps        []*term          // superseded terms of rule OverlappingTerms
-	transfer        *transfer        // an order that has not been carried out yet
-	unconfirmed     map[Process]bool // processes that were elected and never confirmed
-	leaderlessSince time.Time
-	alerts          map[string]uint64
+	name             string
+	term             *term               // the open term, or nil
+	lastEndedTerm    *term               // the term that ended most recently
+	sessions         map[string]*term    // every session that was granted
+	refusedSessions  map[string]bool     // sessions that can't be granted any more
+	lockRevisions    map[string]uint64   // highest revision of each kind of lock
+	intent           *journal.LeaderInfo // the leader that clients should see
+	termStarts       []time.Time
+	yieldTimes       []time.Time      // times of the yields that count for maxYields
+	unreleasedTerms  []*term          // superseded terms without a release
+	overlappingTerms []*term          // superseded terms of rule OverlappingTerms
+	transfer         *transfer        // an order that has not been carried out yet
+	failedToConfirm  map[Process]bool // processes that were elected and never confirmed
+	leaderlessSince  time.Time
+	alerts           map[string]uint64
 }
 
 // term is one process's period as the leader of a component.
 type term struct {
 	Process
-	session    string
-	epoch      uint64 // sequence of the grant
-	began      time.Time
-	ended      time.Time
-	end        string     // the reason why it ended
-	replacedBy uint64     // sequence of the revoke, if journald decided it
-	successor  *candidate // the candidate to be granted right after that revoke
-	attempt    uint64     // highest attempt number of its confirmations
-	confirmed  bool
-	released   bool
-	unfit      bool // granted after a failed health run, with no pass since
-	forced     bool // forced in by an operator, and exempt from health yields
-	sole       bool // elected while failing, for lack of a better candidate
-	held       bool // the holder is failing, but its yield is blocked
-	yield      *yield
+	session             string
+	epoch               uint64 // sequence of the grant
+	beganAt             time.Time
+	endedAt             time.Time
+	endReason           string     // the reason why it ended
+	revokeSequence      uint64     // sequence of the revoke, if journald decided it
+	successor           *candidate // the candidate to be granted right after that revoke
+	lastConfirmAttempt  uint64     // highest attempt number of its confirmations
+	confirmed           bool
+	released            bool
+	grantedWhileUnfit   bool // granted after a failed health run, with no pass since
+	forcedByOperator    bool // forced in by an operator, and exempt from health yields
+	electedWhileFailing bool // elected while failing, for lack of a better candidate
+	yieldBlocked        bool // the holder is failing, but its yield is blocked
+	yield               *yield
 }
 
 // yield is journald's order to a leader to step down.
 type yield struct {
-	at    time.Time
-	to    string
-	order *transfer // nil if the reason is the leader's health
+	at       time.Time
+	to       string
+	transfer *transfer // nil if the reason is the leader's health
 }
 
 // transfer is an operator's order to move leadership.
 type transfer struct {
-	to       string
-	force    bool
-	sequence uint64
-	until    time.Time // its expiry, which applies to managed elections only
+	to        string
+	force     bool
+	sequence  uint64
+	expiresAt time.Time // its expiry, which applies to managed elections only
 }
 
 // New returns the state before the first record.
@@ -118,7 +118,7 @@ func New(p policy.Policy) *Model {
 		candidates:  map[string]*candidate{},
 		components:  map[string]*component{},
 		alerts:      map[string]uint64{},
-		ended:       map[Process]leaseEnd{},
+		endedLeases: map[Process]leaseEnd{},
 		lastContact: map[Process]time.Time{},
 	}
 }
@@ -128,19 +128,19 @@ func (m *Model) component(name string) *component {
 	c := m.components[name]
 	if c == nil {
 		c = &component{
-			name:        name,
-			sessions:    map[string]*term{},
-			refused:     map[string]bool{},
-			lock:        map[string]uint64{},
-			alerts:      map[string]uint64{},
-			unconfirmed: map[Process]bool{},
+			name:            name,
+			sessions:        map[string]*term{},
+			refusedSessions: map[string]bool{},
+			lockRevisions:   map[string]uint64{},
+			alerts:          map[string]uint64{},
+			failedToConfirm: map[Process]bool{},
 		}
 		m.components[name] = c
 	}
 	return c
 }
 
-func (m *Model) managed() bool { return m.policy.Election == policy.Managed }
+func (m *Model) isManaged() bool { return m.policy.Election == policy.Managed }
 
 // hasElapsed reports whether at least wait has passed since start.
 func (m *Model) hasElapsed(start time.Time, wait policy.Duration) bool {
@@ -161,14 +161,14 @@ func (m *Model) Apply(r *journal.Record) string {
 		return "invalid"
 	}
 
-	verdict := m.fold(&r.Event, m.component(r.Event.Component))
+	verdict := m.applyEvent(&r.Event, m.component(r.Event.Component))
 	if strings.HasPrefix(r.Event.Source, "projector/") {
-		m.acted = r.Sequence
+		m.lastProjectorRecord = r.Sequence
 	}
 
 	// Drop the transfers that this record has made impossible.
 	for _, c := range m.components {
-		if c.transfer != nil && !m.isPossible(c, c.transfer) {
+		if c.transfer != nil && !m.isTransferPossible(c, c.transfer) {
 			c.transfer = nil
 		}
 	}
@@ -176,8 +176,8 @@ func (m *Model) Apply(r *journal.Record) string {
 	return verdict
 }
 
-// fold applies the rule for the event's kind, and returns the verdict.
-func (m *Model) fold(e *journal.Event, c *component) string {
+// applyEvent applies the rule for the event's kind, and returns the verdict.
+func (m *Model) applyEvent(e *journal.Event, c *component) string {
 	switch d := e.Data.(type) {
 	case *journal.Takeover:
 		m.takeOver()
@@ -198,15 +198,15 @@ func (m *Model) fold(e *journal.Event, c *component) string {
 	case *journal.Leave:
 		return m.leave(d)
 	case *journal.Health:
-		return m.health(d)
+		return m.applyHealthRun(d)
 	case *journal.Stale:
 		m.candidates[d.Candidate].fallSilent(m.now)
 	case *journal.Yield:
 		m.yield(c, d)
 	case *journal.Hold:
-		c.term.held = true
+		c.term.yieldBlocked = true
 	case *journal.Transfer:
-		return m.order(c, d)
+		return m.applyTransfer(c, d)
 	case *journal.Exclude:
 		k := m.candidate(d.Candidate)
 		k.excluded = true
@@ -230,12 +230,12 @@ func (m *Model) fold(e *journal.Event, c *component) string {
 	case *journal.Alert:
 		m.alertsOf(e.Component)[d.Name] = m.sequence
 		if d.Name == "YieldIgnored" { // it does not count for maxYields
-			c.yields = slices.DeleteFunc(c.yields, c.term.yield.at.Equal)
+			c.yieldTimes = slices.DeleteFunc(c.yieldTimes, c.term.yield.at.Equal)
 		}
 	case *journal.Clear:
 		delete(m.alertsOf(e.Component), d.Name)
 		if d.Name == "YieldBlocked" && c.term != nil {
-			c.term.held = false
+			c.term.yieldBlocked = false
 		}
 	}
 	return "applied"
@@ -245,19 +245,19 @@ func (m *Model) fold(e *journal.Event, c *component) string {
 // earlier heartbeats, so it gives every lease its full duration again. It does
 // the same for transfers that no instance has had a chance to carry out.
 func (m *Model) takeOver() {
-	m.takeover = m.now
+	m.takeoverAt = m.now
 	deadline := m.now.Add(time.Duration(m.policy.Lease.Duration))
 
-	for p, end := range m.ended {
-		end.at = deadline
-		m.ended[p] = end
-		if !m.Renewed(p).Before(end.cutOffAt) {
-			delete(m.ended, p)
+	for p, end := range m.endedLeases {
+		end.expiresAt = deadline
+		m.endedLeases[p] = end
+		if !m.Renewed(p).Before(end.renewalBlockedAt) {
+			delete(m.endedLeases, p)
 		}
 	}
 	for _, c := range m.components {
-		if order := c.transfer; order != nil && order.sequence > m.acted {
-			order.until = deadline
+		if order := c.transfer; order != nil && order.sequence > m.lastProjectorRecord {
+			order.expiresAt = deadline
 		}
 	}
 }

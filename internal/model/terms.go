@@ -17,30 +17,31 @@ import (
 // grant opens a term (rule Grant).
 func (m *Model) grant(c *component, d *journal.Grant) string {
 	switch {
-	case m.managed() && d.Decision == nil:
+	case m.isManaged() && d.Decision == nil:
 		return "invalid"
 	case c.term != nil && c.term.session == d.Session:
 		return "duplicate"
-	case c.sessions[d.Session] != nil || c.refused[d.Session]:
+	case c.sessions[d.Session] != nil || c.refusedSessions[d.Session]:
 		return "stale"
 	}
-	// A lower revision of the lock shows that a later grant has overtaken this.
+	// A lower revision of the lock shows that a later grant has overtaken this
+	// one.
 	if l := d.Lock; l != nil {
-		if l.Revision < c.lock[l.Kind] {
-			c.refused[d.Session] = true
+		if l.Revision < c.lockRevisions[l.Kind] {
+			c.refusedSessions[d.Session] = true
 			return "stale"
 		}
-		c.lock[l.Kind] = l.Revision
+		c.lockRevisions[l.Kind] = l.Revision
 	}
 
 	k := m.candidate(d.Candidate)
 	if old := c.term; old != nil {
 		// The old leader may not know that it was replaced (rule Supersede).
-		m.end(c, "superseded")
+		m.endTerm(c, "superseded")
 		if old.Candidate != d.Candidate {
-			c.overlaps = append(c.overlaps, old)
+			c.overlappingTerms = append(c.overlappingTerms, old)
 			if !old.released {
-				c.stopping = append(c.stopping, old)
+				c.unreleasedTerms = append(c.unreleasedTerms, old)
 			}
 		}
 	}
@@ -49,30 +50,31 @@ func (m *Model) grant(c *component, d *journal.Grant) string {
 		Process: k.process(),
 		session: d.Session,
 		epoch:   m.sequence,
-		began:   m.now,
+		beganAt: m.now,
 	}
-	t.forced = !k.isHealthy() && c.forcedTo() == k.name
-	t.sole = d.Decision != nil && !t.forced && (k.lastFailed() || k.rank == "fail")
-	if !m.anyOpenTerm(k.held) {
+	t.forcedByOperator = !k.isHealthy() && c.forcedSuccessor() == k.name
+	t.electedWhileFailing = d.Decision != nil && !t.forcedByOperator &&
+		(k.lastHealthRunFailed() || k.health == "fail")
+	if !m.anyOpenTerm(k.isHolderOf) {
 		m.lastContact[t.Process] = m.now // the first term begins with a full lease
 	}
 
 	c.transfer = nil
 	c.term = t
 	c.sessions[d.Session] = t
-	t.unfit = k.lastFailed() && len(m.successors(c, nil)) > 0
+	t.grantedWhileUnfit = k.lastHealthRunFailed() && len(m.successors(c, nil)) > 0
 	c.termStarts = append(c.termStarts, m.now)
 	return "applied"
 }
 
-// forcedTo returns the candidate that an operator has forced to be the next
-// holder, or "".
-func (c *component) forcedTo() string {
+// forcedSuccessor returns the candidate that an operator has forced to be the
+// next holder, or "".
+func (c *component) forcedSuccessor() string {
 	t := c.term
 	if t == nil {
-		t = c.last
+		t = c.lastEndedTerm
 	}
-	if t != nil && t.yield != nil && t.yield.order != nil && t.yield.order.force {
+	if t != nil && t.yield != nil && t.yield.transfer != nil && t.yield.transfer.force {
 		return t.yield.to
 	}
 	return ""
@@ -83,31 +85,35 @@ func (c *component) epoch() uint64 {
 	switch {
 	case c.term != nil:
 		return c.term.epoch
-	case c.last != nil:
-		return c.last.epoch
+	case c.lastEndedTerm != nil:
+		return c.lastEndedTerm.epoch
 	}
 	return 0
 }
 
-// end closes the open term. A holder that was told to yield, or that failed to
-// confirm, has to wait before it may lead again.
-func (m *Model) end(c *component, reason string) {
+// endTerm closes the open term. A holder that was told to yield, or that failed
+// to confirm, has to wait before it may lead again.
+func (m *Model) endTerm(c *component, reason string) {
 	t := c.term
-	t.ended = m.now
-	t.end = reason
+	t.endedAt = m.now
+	t.endReason = reason
 	c.term = nil
-	c.last = t
+	c.lastEndedTerm = t
 
 	k := m.candidate(t.Candidate)
 	if k.incarnation != t.Incarnation {
 		return // the process that held the term is gone
 	}
 	if t.yield != nil {
-		k.heldDown = &holdDown{since: m.now, byTime: t.yield.order != nil, passed: k.isHealthy()}
+		k.heldDown = &holdDown{
+			since:                 m.now,
+			endsWithoutHealthPass: t.yield.transfer != nil,
+			passedHealthChecks:    k.isHealthy(),
+		}
 	}
 	if reason == "confirm-timeout" {
-		k.heldDown = &holdDown{since: m.now, byTime: true}
-		c.unconfirmed[t.Process] = true
+		k.heldDown = &holdDown{since: m.now, endsWithoutHealthPass: true}
+		c.failedToConfirm[t.Process] = true
 	}
 }
 
@@ -120,11 +126,11 @@ func (m *Model) confirm(c *component, d *journal.Confirm) string {
 		return "unknown-session"
 	case granted != c.term || granted.Candidate != d.Candidate:
 		return "stale"
-	case d.Attempt <= granted.attempt:
+	case d.Attempt <= granted.lastConfirmAttempt:
 		return "duplicate"
 	}
 
-	granted.attempt = d.Attempt
+	granted.lastConfirmAttempt = d.Attempt
 	info := &journal.LeaderInfo{
 		Session:    d.Session,
 		Candidate:  d.Candidate,
@@ -137,7 +143,7 @@ func (m *Model) confirm(c *component, d *journal.Confirm) string {
 
 	granted.confirmed = true
 	c.intent = info
-	clear(c.unconfirmed)
+	clear(c.failedToConfirm)
 	return "applied"
 }
 
@@ -149,7 +155,7 @@ func (m *Model) release(c *component, d *journal.Release) string {
 	case granted == nil:
 		return "unknown-session"
 	case granted != c.term:
-		c.stopping = slices.DeleteFunc(c.stopping, func(t *term) bool { return t == granted })
+		c.unreleasedTerms = slices.DeleteFunc(c.unreleasedTerms, func(t *term) bool { return t == granted })
 		return "stale"
 	case granted.released:
 		return "duplicate"
@@ -164,23 +170,23 @@ func (m *Model) revoke(c *component, d *journal.Revoke) string {
 		// The revoke has either overtaken its grant, which must then be
 		// refused, or it proves that an earlier term is over.
 		if c.sessions[d.Session] == nil {
-			c.refused[d.Session] = true
+			c.refusedSessions[d.Session] = true
 		}
 		isRevoked := func(t *term) bool { return t.session == d.Session }
-		c.stopping = slices.DeleteFunc(c.stopping, isRevoked)
-		c.overlaps = slices.DeleteFunc(c.overlaps, isRevoked)
+		c.unreleasedTerms = slices.DeleteFunc(c.unreleasedTerms, isRevoked)
+		c.overlappingTerms = slices.DeleteFunc(c.overlappingTerms, isRevoked)
 		return "stale"
 	}
 
 	if k := m.candidate(c.term.Candidate); d.Lease != nil && k.incarnation == c.term.Incarnation {
-		k.expired = d.Lease.Sequence
+		k.leaseExpirySequence = d.Lease.Sequence
 	}
 	if d.Decision != nil {
 		// journald chooses the successor while the old term is still open.
-		c.term.replacedBy = m.sequence
+		c.term.revokeSequence = m.sequence
 		c.term.successor = m.elect(c, c.term, d.Reason)
 	}
-	m.end(c, d.Reason)
+	m.endTerm(c, d.Reason)
 
 	if d.Lease != nil {
 		c.leaderlessSince = d.Lease.Renewed
@@ -204,7 +210,7 @@ func (m *Model) withdraw(c *component, d *journal.Withdraw) string {
 
 // pendingTransfer returns the order that is still to be carried out, or nil.
 func (m *Model) pendingTransfer(c *component) *transfer {
-	if order := c.transfer; order != nil && (!m.managed() || m.now.Before(order.until)) {
+	if order := c.transfer; order != nil && (!m.isManaged() || m.now.Before(order.expiresAt)) {
 		return order
 	}
 	return nil
@@ -218,34 +224,35 @@ func (m *Model) yield(c *component, d *journal.Yield) {
 		order = nil
 	}
 
-	c.term.yield = &yield{at: m.now, to: d.To, order: order}
-	if order == nil && !c.term.unfit {
-		c.yields = append(c.yields, m.now)
+	c.term.yield = &yield{at: m.now, to: d.To, transfer: order}
+	if order == nil && !c.term.grantedWhileUnfit {
+		c.yieldTimes = append(c.yieldTimes, m.now)
 	}
 	c.transfer = nil
-	c.term.held = false
+	c.term.yieldBlocked = false
 }
 
-// order accepts an operator's transfer if it can be carried out
+// applyTransfer accepts an operator's transfer if it can be carried out
 // (rule Transfer). It can replace an earlier yield only if the leader has
 // ignored that one.
-func (m *Model) order(c *component, d *journal.Transfer) string {
+func (m *Model) applyTransfer(c *component, d *journal.Transfer) string {
 	order := &transfer{
-		to:       d.To,
-		force:    d.Force,
-		sequence: m.sequence,
-		until:    m.now.Add(time.Duration(m.policy.Lease.Duration)),
+		to:        d.To,
+		force:     d.Force,
+		sequence:  m.sequence,
+		expiresAt: m.now.Add(time.Duration(m.policy.Lease.Duration)),
 	}
 	ignored := c.alerts["YieldIgnored"] != 0
-	if !m.isPossible(c, order) || (c.term.yield != nil && !ignored) {
+	if !m.isTransferPossible(c, order) || (c.term.yield != nil && !ignored) {
 		return "invalid"
 	}
 	c.transfer = order
 	return "applied"
 }
 
-// isPossible reports whether an order can be carried out, by the records alone.
-func (m *Model) isPossible(c *component, order *transfer) bool {
+// isTransferPossible reports whether a transfer can be carried out, regardless
+// of heartbeats.
+func (m *Model) isTransferPossible(c *component, order *transfer) bool {
 	switch {
 	case m.paused, c.term == nil, order.to == c.term.Candidate:
 		return false
@@ -255,8 +262,9 @@ func (m *Model) isPossible(c *component, order *transfer) bool {
 	return (order.force && order.to != "") || len(m.successors(c, order)) > 0
 }
 
-// countInWindow counts the times in the policy's window.
-func (m *Model) countInWindow(times []time.Time) (n int) {
+// countInHealthWindow counts the times that are less than the policy's
+// health.window ago.
+func (m *Model) countInHealthWindow(times []time.Time) (n int) {
 	for _, at := range times {
 		if m.now.Before(at.Add(time.Duration(m.policy.Health.Window))) {
 			n++
