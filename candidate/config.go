@@ -110,14 +110,15 @@ type Callbacks struct {
 
 // Validate returns nil if [Run] accepts the configuration, else the error that
 // Run would return.
-func (c Config) Validate(callbacks Callbacks) error { return c.complete(&callbacks) }
+func (c Config) Validate(callbacks Callbacks) error { return c.setDefaultsAndValidate(&callbacks) }
 
 const defaultStopWithin = 15 * time.Second
 
-// complete sets the defaults. Its error lists all invalid settings.
-func (c *Config) complete(cb *Callbacks) error {
+// setDefaultsAndValidate fills in the defaults of the configuration. Its error
+// lists all invalid settings.
+func (c *Config) setDefaultsAndValidate(cb *Callbacks) error {
 	c.setDefaults()
-	if err := errors.Join(c.checkSettings(cb), c.checkEvents()); err != nil {
+	if err := errors.Join(c.checkSettings(cb), c.validateEventFields()); err != nil {
 		return fmt.Errorf("candidate: the configuration can't be used: %w", err)
 	}
 	return nil
@@ -148,10 +149,10 @@ func (c *Config) checkSettings(cb *Callbacks) error {
 	return errors.Join(append(errs, err)...)
 }
 
-// checkEvents validates the names and the address by building the events that
-// will carry them. An invalid value is thus reported at startup, instead of
-// when the candidate first wins an election.
-func (c *Config) checkEvents() error {
+// validateEventFields validates the names and the address by building the
+// events that will carry them. An invalid value is thus reported at startup,
+// instead of when the candidate first wins an election.
+func (c *Config) validateEventFields() error {
 	if c.Client == nil {
 		return nil // events need the client's group; checkSettings reports this
 	}

@@ -26,6 +26,6 @@
 // The elector alone decides about leadership, also while journald is
 // unreachable.
 //
-// A candidate keeps one connection open to follow its standing in the journal,
+// A candidate keeps one connection open to follow its state in the journal,
 // and renews its heartbeat every few seconds. Heartbeats leave no records.
 package candidate

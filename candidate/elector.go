@@ -55,8 +55,8 @@ const minElectionWait = time.Second
 // it has lost the election. The maximum limits the time for which a real leader
 // stays invisible to clients.
 const (
-	minReportWait = 15 * time.Second
-	maxReportWait = 5 * time.Minute
+	minGrantResendWait = 15 * time.Second
+	maxGrantResendWait = 5 * time.Minute
 )
 
 // runElector contends for a component by calling the Elector in a loop until
@@ -94,13 +94,13 @@ func (c *candidate) runElected(
 
 	t := c.newTermRun(ctx, component, won.Session, 0)
 	defer t.closeTerm(nil)
-	c.post(func(c *candidate) { c.terms[won.Session] = t })
+	c.postToLoop(func(c *candidate) { c.terms[won.Session] = t })
 	c.tasks.Go(func() { t.reportTerm(won.Lock) })
 
 	err = t.work()
 	endedByItself := t.term.ctx.Err() == nil // nobody has asked the work to stop
 	if endedByItself {
-		t.waitForReport()
+		t.waitForGrantAck()
 	}
 
 	t.revokeReason = releaseReason(err)
@@ -113,11 +113,11 @@ func (c *candidate) runElected(
 	return nextRestartDelay(previousDelay, t.workDuration), err
 }
 
-// waitForReport is called when the leader's work has returned by itself. It
+// waitForGrantAck is called when the leader's work has returned by itself. It
 // waits up to a second for the grant to be acknowledged, so that the journal
 // has a record of this short term. After the end of the term the grant is not
 // sent any more.
-func (t *termRun) waitForReport() {
+func (t *termRun) waitForGrantAck() {
 	ctx, cancel := context.WithTimeout(t.term.ctx, time.Second)
 	defer cancel()
 	_ = t.term.waitForGrant(ctx) // the result doesn't matter: the term ends anyway
@@ -136,16 +136,16 @@ func (t *termRun) waitForReport() {
 // late one can't displace the next leader.
 func (t *termRun) reportTerm(lock *journal.Lock) {
 	c, session := t.candidate, t.term.Session
-	wait := minReportWait
+	wait := minGrantResendWait
 	for {
 		if t.reportGrant(session, lock) {
-			wait = minReportWait
+			wait = minGrantResendWait
 			t.waitUntilClosed(session)
 		}
 		if !sleep.For(t.term.ctx, wait) {
 			break
 		}
-		wait = min(2*wait, maxReportWait)
+		wait = min(2*wait, maxGrantResendWait)
 		session = t.newSession(session)
 	}
 
@@ -158,7 +158,7 @@ func (t *termRun) reportTerm(lock *journal.Lock) {
 			"component", t.term.Component, "session", session, "error", err)
 	}
 
-	c.post(func(c *candidate) {
+	c.postToLoop(func(c *candidate) {
 		delete(c.terms, session)
 		c.finishTerm(t, ErrTermOver, true)
 	})
@@ -183,7 +183,7 @@ func (t *termRun) newSession(previous string) string {
 	// c.terms belongs to the event loop. Wait until the loop knows the term by
 	// its new session, before the journal can mention that session.
 	replaced := make(chan struct{})
-	t.candidate.post(func(c *candidate) {
+	t.candidate.postToLoop(func(c *candidate) {
 		defer close(replaced)
 		delete(c.terms, previous)
 		c.terms[session] = t
@@ -233,6 +233,6 @@ func (t *termRun) reportGrant(session string, lock *journal.Lock) bool {
 	}
 
 	t.term.epoch.set(acks[0].Sequence)
-	c.post(func(*candidate) { t.grantSequence = acks[0].Sequence })
+	c.postToLoop(func(*candidate) { t.grantSequence = acks[0].Sequence })
 	return true
 }

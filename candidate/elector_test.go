@@ -179,7 +179,7 @@ func TestClosedTermIsReportedAgainSoon(t *testing.T) {
 				session = g.Components["web"].Term.Session
 				return true
 			})
-			require.Less(t, time.Since(before), 2*minReportWait)
+			require.Less(t, time.Since(before), 2*minGrantResendWait)
 			sim.publish("web", &journal.Revoke{Candidate: "a", Session: session, Reason: "lost"})
 			synctest.Wait()
 		}

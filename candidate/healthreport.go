@@ -52,10 +52,11 @@ type reportFilter struct {
 	// lastReport is the sequence of the newest report in the journal, or 0
 	// if there is none since the last reset.
 	lastReport uint64
-	// resetAfterSending is set if there was an outage while reports were
-	// pending. The reset then waits until they are stored.
+	// resetAfterSending postpones the filter's reset until the pending health
+	// reports are stored. After an outage the journal may have lost reports,
+	// and the reset makes the filter report passing runs again.
 	resetAfterSending bool
-	// reconnects is the client's reconnect count at the newest run.
+	// reconnects is the client's reconnect count at the newest health run.
 	reconnects uint64
 }
 
@@ -68,8 +69,8 @@ func (f *reportFilter) Reset() {
 }
 
 // handleOutage is called after an outage, because the journal may have lost
-// reports. If there are pending reports, it delays the reset until they are
-// sent.
+// reports. If there are pending reports, it delays the filter's reset until
+// they are sent.
 func (f *reportFilter) handleOutage(hasPending bool) {
 	if hasPending {
 		f.resetAfterSending = true
@@ -78,7 +79,7 @@ func (f *reportFilter) handleOutage(hasPending bool) {
 	f.Reset()
 }
 
-// handleReconnects is called at each run with the number of the client's
+// handleReconnects is called at each health run with the number of the client's
 // reconnects. If the number has changed, there was an outage, which other
 // requests may not have noticed.
 func (f *reportFilter) handleReconnects(count uint64, hasPending bool) {
@@ -128,11 +129,11 @@ func (r *healthReporter) run(ctx context.Context) {
 	sender.Wait()
 }
 
-// setStanding tells the reporter the newest state of this candidate in the
+// setJournalState tells the reporter the newest state of this candidate in the
 // journal. The parameter hasJoin is false if the journal doesn't have this
 // incarnation's join yet. Then the health in that state is that of an earlier
 // incarnation.
-func (r *healthReporter) setStanding(s *client.Standing, hasJoin bool) {
+func (r *healthReporter) setJournalState(s *client.Standing, hasJoin bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.filter.SetThreshold(s.Policy.Health.SuccessThreshold)
@@ -153,9 +154,9 @@ func (r *healthReporter) noteOutage() {
 func (r *healthReporter) handleResult(result health.Result) {
 	c := r.candidate
 	allPass := r.runner.Passing()
-	c.holdDown.setPassing(allPass)
+	c.holdDown.setChecksPassing(allPass)
 	if allPass {
-		c.lease.setPassingRun(result.Run)
+		c.lease.setLastPassingHealthRun(result.Run)
 	}
 
 	r.mu.Lock()

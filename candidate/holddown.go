@@ -27,8 +27,8 @@ type holdDown struct {
 	// duration and staleAfter are copied from the group's health policy.
 	duration   time.Duration
 	staleAfter time.Duration
-	// lastContact is the time of the journal's last response.
-	lastContact time.Duration
+	// lastJournalContact is the time of the journal's last response.
+	lastJournalContact time.Duration
 	// replaceableComponents are those that another candidate can take over.
 	replaceableComponents []string
 	// checksFail is set while not all health checks pass.
@@ -52,23 +52,23 @@ func (h *holdDown) update(change func()) {
 	h.changed = make(chan struct{})
 }
 
-// setStanding takes the policy and the replaceable components from the
+// setJournalState takes the policy and the replaceable components from the
 // journal's newest report on this candidate.
-func (h *holdDown) setStanding(s *client.Standing) {
+func (h *holdDown) setJournalState(s *client.Standing) {
 	h.update(func() {
 		h.duration = time.Duration(s.Policy.Health.HoldDown)
 		h.staleAfter = time.Duration(s.Policy.Health.StaleAfter)
 		h.replaceableComponents = s.Covered
-		h.lastContact = h.clock()
+		h.lastJournalContact = h.clock()
 	})
 }
 
-// noteContact records that the journal has responded. It doesn't wake waiting
-// calls, because the hold-down can't end earlier for that reason.
-func (h *holdDown) noteContact() {
+// noteJournalContact records that the journal has responded. It doesn't wake
+// waiting calls, because the hold-down can't end earlier for that reason.
+func (h *holdDown) noteJournalContact() {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	h.lastContact = h.clock()
+	h.lastJournalContact = h.clock()
 }
 
 // start starts the hold-down of a component.
@@ -76,7 +76,7 @@ func (h *holdDown) start(component string) {
 	h.update(func() { h.startedAt[component] = h.clock() })
 }
 
-func (h *holdDown) setPassing(allChecksPass bool) {
+func (h *holdDown) setChecksPassing(allChecksPass bool) {
 	h.update(func() { h.checksFail = !allChecksPass })
 }
 
@@ -109,8 +109,9 @@ func (h *holdDown) remaining(component string) (remaining time.Duration, changed
 
 	startedAt, isHeldDown := h.startedAt[component]
 	if isHeldDown && slices.Contains(h.replaceableComponents, component) {
-		// While checks fail, only losing contact with the journal sets a limit.
-		remaining = h.lastContact + h.staleAfter - h.clock()
+		// While health checks fail, the hold-down ends only if the journal has
+		// been unreachable for staleAfter.
+		remaining = h.lastJournalContact + h.staleAfter - h.clock()
 		if !h.checksFail {
 			remaining = min(remaining, startedAt+h.duration-h.clock())
 		}

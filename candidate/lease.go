@@ -38,9 +38,9 @@ type lease struct {
 	clock       clock
 	logger      *slog.Logger
 
-	// noteContact is called after each renewal, and told whether the
+	// noteJournalContact is called after each renewal, and told whether the
 	// journal has responded.
-	noteContact func(responded bool)
+	noteJournalContact func(responded bool)
 	// requestRejoin tells the candidate to join the group again.
 	requestRejoin func()
 
@@ -57,15 +57,16 @@ type lease struct {
 	// leaseStart is the time from which the first lease counts: that of the
 	// first join, or of the last heartbeat that asked for no lease.
 	leaseStart time.Duration
-	// endedEpoch is the epoch up to which all terms have ended.
-	endedEpoch uint64
-	// isNewest is set when the journal shows that no newer process has the
-	// candidate's name.
-	isNewest bool
-	// keyLosses counts the times that the heartbeat key may have been lost
-	// along with journald's notice that the lease had ended. Each time, the
-	// candidate gives up all terms and joins again. See checkKeyLoss.
-	keyLosses uint64
+	// endedUpToEpoch is the epoch up to which all terms have ended.
+	endedUpToEpoch uint64
+	// isNewestIncarnation is set when the journal shows that no newer process
+	// has the candidate's name.
+	isNewestIncarnation bool
+	// heartbeatKeyLosses counts the times that the heartbeat key may have been
+	// lost along with journald's notice that the lease had ended. Each time,
+	// the candidate gives up all terms and joins again. See
+	// checkHeartbeatKeyLoss.
+	heartbeatKeyLosses uint64
 
 	// renewed is closed and replaced when terms that wait for the lease may
 	// try again.
@@ -79,24 +80,24 @@ type lease struct {
 	// The fields below are used only by renewLoop and the renewal in
 	// progress.
 	revision          uint64 // revision of the heartbeat key, or 0 if there is none
-	ownsKey           bool   // the key holds a heartbeat of this process
+	ownsHeartbeatKey  bool   // the key holds a heartbeat of this process
 	lastRenewalFailed bool   // suppresses repeated warnings
 	probe             probe
 }
 
 func newLease(cfg *Config, noteContact func(responded bool)) *lease {
 	return &lease{
-		client:          cfg.Client,
-		key:             alive.Key{Group: cfg.Client.Group(), Candidate: cfg.Name},
-		incarnation:     cfg.Incarnation,
-		clock:           cfg.clock,
-		logger:          cfg.Logger,
-		noteContact:     noteContact,
-		terms:           map[*Term]*termLease{},
-		renewed:         make(chan struct{}),
-		settingsChanged: make(chan struct{}, 1),
-		noSuccessor:     make(chan struct{}),
-		probe:           probe{call: cfg.Probe},
+		client:             cfg.Client,
+		key:                alive.Key{Group: cfg.Client.Group(), Candidate: cfg.Name},
+		incarnation:        cfg.Incarnation,
+		clock:              cfg.clock,
+		logger:             cfg.Logger,
+		noteJournalContact: noteContact,
+		terms:              map[*Term]*termLease{},
+		renewed:            make(chan struct{}),
+		settingsChanged:    make(chan struct{}, 1),
+		noSuccessor:        make(chan struct{}),
+		probe:              probe{call: cfg.Probe},
 	}
 }
 
@@ -118,7 +119,7 @@ type termLease struct {
 	stopWork context.CancelCauseFunc
 }
 
-func errExpired() error {
+func errLeaseExpired() error {
 	return fmt.Errorf("no renewal succeeded in time: %w", ErrLeaseLost)
 }
 
@@ -166,24 +167,24 @@ func (l *lease) setPolicy(p *policy.Policy) {
 	}
 }
 
-// setPassingRun puts the number of the last passing health run into the next
-// heartbeats.
-func (l *lease) setPassingRun(run uint64) {
+// setLastPassingHealthRun puts the number of the last passing health run into
+// the next heartbeats.
+func (l *lease) setLastPassingHealthRun(run uint64) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.heartbeat.Run = max(l.heartbeat.Run, run)
 }
 
-// allEpochs is at least as high as any epoch. As the value of endedEpoch it
+// allEpochs is at least as high as any epoch. As the value of endedUpToEpoch it
 // keeps every term from acquiring the lease until the candidate has rejoined.
 const allEpochs = ^uint64(0)
 
-// keyLossCount returns the value of keyLosses. Read it before a join is sent,
-// and pass it to joinStored.
-func (l *lease) keyLossCount() uint64 {
+// heartbeatKeyLossCount returns the value of heartbeatKeyLosses. Read it before
+// a join is sent, and pass it to joinStored.
+func (l *lease) heartbeatKeyLossCount() uint64 {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return l.keyLosses
+	return l.heartbeatKeyLosses
 }
 
 // startJoin is called before a join is sent. The time of a first lease starts
@@ -203,11 +204,11 @@ func (l *lease) joinStored(keyLosses, sequence uint64) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 
-	if keyLosses != l.keyLosses {
+	if keyLosses != l.heartbeatKeyLosses {
 		return false
 	}
-	if l.endedEpoch == allEpochs {
-		l.endedEpoch = sequence
+	if l.endedUpToEpoch == allEpochs {
+		l.endedUpToEpoch = sequence
 		l.wakeTerms()
 	}
 	return true
@@ -218,7 +219,7 @@ func (l *lease) joinStored(keyLosses, sequence uint64) bool {
 func (l *lease) confirmIncarnation() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.isNewest = true
+	l.isNewestIncarnation = true
 }
 
 // wakeTerms makes the terms that wait for the lease try again. The caller must
@@ -232,8 +233,8 @@ func (l *lease) wakeTerms() {
 // enough, because timers stop while the machine is suspended, and the lease
 // does not.
 const (
-	heldCheckInterval   = time.Second
-	unheldCheckInterval = time.Hour
+	heldLeaseCheckInterval = time.Second
+	idleLeaseCheckInterval = time.Hour
 )
 
 // nextExpiryCheck returns the time until the next call of expireIfDue.
@@ -241,9 +242,9 @@ func (l *lease) nextExpiryCheck() time.Duration {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.workDeadline == 0 {
-		return unheldCheckInterval
+		return idleLeaseCheckInterval
 	}
-	return min(max(l.workDeadline-l.clock(), 0), heldCheckInterval)
+	return min(max(l.workDeadline-l.clock(), 0), heldLeaseCheckInterval)
 }
 
 // expireIfDue stops the work of all terms if the lease was not renewed in time.
@@ -252,12 +253,12 @@ func (l *lease) expireIfDue() time.Duration {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if remaining := l.workDeadline - l.clock(); remaining > 0 {
-		return min(remaining, heldCheckInterval)
+		return min(remaining, heldLeaseCheckInterval)
 	}
 
 	l.workDeadline = 0
-	l.stopTerms(allEpochs, errExpired())
-	return unheldCheckInterval // the next renewal shortens the wait
+	l.stopTerms(allEpochs, errLeaseExpired())
+	return idleLeaseCheckInterval // the next renewal shortens the wait
 }
 
 // stopTerms cancels the work of all terms up to and including an epoch. The
@@ -282,7 +283,7 @@ func (l *lease) addTerm(t *Term, stopWork context.CancelCauseFunc) {
 func (l *lease) removeTerm(t *Term) (lost bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	lost = l.terms[t].state == leaseExpired || t.epoch.get() <= l.endedEpoch
+	lost = l.terms[t].state == leaseExpired || t.epoch.get() <= l.endedUpToEpoch
 	delete(l.terms, t)
 	return lost
 }
@@ -295,12 +296,12 @@ func (l *lease) isHeld(t *Term) bool {
 	if entry == nil || entry.state != leaseHeld {
 		return false
 	}
-	return t.epoch.get() > l.endedEpoch && l.clock() < l.expiry
+	return t.epoch.get() > l.endedUpToEpoch && l.clock() < l.expiry
 }
 
-// isWaiting reports whether a term still waits for the lease, so that its work
-// has not started.
-func (l *lease) isWaiting(t *Term) bool {
+// isTermWaiting reports whether a term still waits for the lease, so that its
+// work has not started.
+func (l *lease) isTermWaiting(t *Term) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	entry := l.terms[t]
@@ -331,9 +332,9 @@ func (l *lease) tryAcquire(t *Term) (renewed <-chan struct{}, err error) {
 	defer l.mu.Unlock()
 
 	switch {
-	case l.endedEpoch == allEpochs, l.clock() >= l.workDeadline:
+	case l.endedUpToEpoch == allEpochs, l.clock() >= l.workDeadline:
 		return l.renewed, nil
-	case t.epoch.get() <= l.endedEpoch:
+	case t.epoch.get() <= l.endedUpToEpoch:
 		return nil, fmt.Errorf("the term was over before the candidate received it: %w", ErrLeaseLost)
 	}
 	l.terms[t].state = leaseHeld

@@ -70,12 +70,12 @@ func TestRenewalThatOverwritesATombstone(t *testing.T) {
 	test.startJoin()
 	test.confirmIncarnation()
 	test.renewNow()
-	before := test.keyLossCount()
+	before := test.heartbeatKeyLossCount()
 	test.now = time.Minute
 	test.renewNow()
-	require.Greater(t, test.keyLossCount(), before)
+	require.Greater(t, test.heartbeatKeyLossCount(), before)
 	term := test.newTerm(t.Context(), 35)
 	test.addTerm(term, func(error) {})
-	require.True(t, test.joinStored(test.keyLossCount(), 40))
+	require.True(t, test.joinStored(test.heartbeatKeyLossCount(), 40))
 	require.ErrorIs(t, test.acquire(t.Context(), term), ErrLeaseLost)
 }

@@ -65,17 +65,17 @@ func (t *termRun) reportRevoke() {
 		c.logger.Error("the journal rejected the revoke",
 			"component", t.term.Component, "session", t.term.Session, "error", err)
 	}
-	c.post(func(c *candidate) { c.finishTerm(t, ErrTermOver, true) })
+	c.postToLoop(func(c *candidate) { c.finishTerm(t, ErrTermOver, true) })
 }
 
 // notifyFitAfterJoin calls OnFit once for each component that the other process
 // does not lead. This is necessary if an earlier run of the candidate has ended
 // between OnYield and OnFit.
 func (c *candidate) notifyFitAfterJoin(s *client.Standing) {
-	if !c.cfg.OtherProcess || c.fitNotified {
+	if !c.cfg.OtherProcess || c.initialOnFitStarted {
 		return
 	}
-	c.fitNotified = true
+	c.initialOnFitStarted = true
 
 	for _, component := range c.cfg.Components {
 		leads := slices.ContainsFunc(s.Terms, func(t client.Term) bool {

@@ -159,7 +159,7 @@ func TestEndedTermsOfAnotherProcessAreDropped(t *testing.T) {
 		cfg := testConfig(&testClient{simulation: sim}, "a")
 		cfg.OtherProcess = true
 		callbacks := Callbacks{OnYield: func(context.Context, *Term, client.Yield) error { return nil }}
-		require.NoError(t, cfg.complete(&callbacks))
+		require.NoError(t, cfg.setDefaultsAndValidate(&callbacks))
 		c, err := newCandidate(ctx, cfg, callbacks)
 		require.NoError(t, err)
 		done := make(chan error)
@@ -173,7 +173,7 @@ func TestEndedTermsOfAnotherProcessAreDropped(t *testing.T) {
 			synctest.Wait()
 		}
 		terms := make(chan int, 1)
-		c.post(func(c *candidate) { terms <- len(c.terms) })
+		c.postToLoop(func(c *candidate) { terms <- len(c.terms) })
 		require.Zero(t, <-terms)
 		cancel()
 		require.NoError(t, <-done)

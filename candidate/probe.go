@@ -22,20 +22,21 @@ import (
 type probe struct {
 	// call is Config.Probe. If nil, every renewal is allowed.
 	call func(context.Context) error
-	// result receives the result of the outstanding call. It is nil if there is
+	// result receives the result of the running probe. It is nil if there is
 	// none.
 	result chan error
-	// failureIgnored is set once an ignored failure has been logged, until the
-	// probe succeeds again.
+	// failureIgnored is set once an ignored failure of the probe has been
+	// logged, until the probe succeeds again.
 	failureIgnored bool
 }
 
 var errProbeHangs = errors.New("it hangs")
 
-// start starts a call, unless the previous one is still running.
+// start calls the probe in the background, unless the previous one is still
+// running.
 func (p *probe) start(ctx context.Context, timeout time.Duration) (started bool) {
 	if len(p.result) > 0 {
-		// The previous call returned after its renewal had given up on it.
+		// The previous probe returned after its renewal had given up on it.
 		// Discard the stale result.
 		p.result = nil
 	}
@@ -64,8 +65,9 @@ func (l *lease) runProbe(ctx context.Context, interval time.Duration) error {
 		return nil
 	}
 
-	// A new call gets half of the interval before the lack of a successor can
-	// end the wait. A call that still hangs from an earlier renewal gets none.
+	// A candidate without a successor renews its lease even if the probe hangs.
+	// It first gives a new probe half of the renewal interval, but doesn't wait
+	// for one that hangs from an earlier renewal.
 	graceTimer := time.NewTimer(0)
 	defer graceTimer.Stop()
 	if p.start(ctx, interval) {
@@ -79,20 +81,20 @@ func (l *lease) runProbe(ctx context.Context, interval time.Duration) error {
 		select {
 		case err := <-p.result:
 			p.result = nil
-			return l.ignoreWithoutSuccessor(err)
+			return l.ignoreProbeErrorIfNoSuccessor(err)
 		case <-graceTimer.C:
 			noSuccessor = l.noSuccessorChannel()
 		case <-noSuccessor:
-			return l.ignoreWithoutSuccessor(errProbeHangs)
+			return l.ignoreProbeErrorIfNoSuccessor(errProbeHangs)
 		case <-ctx.Done():
 			return context.Cause(ctx)
 		}
 	}
 }
 
-// ignoreWithoutSuccessor returns the error of the probe. If no other candidate
-// can take over, it returns nil.
-func (l *lease) ignoreWithoutSuccessor(err error) error {
+// ignoreProbeErrorIfNoSuccessor returns the error of the probe. If no other
+// candidate can take over, it returns nil.
+func (l *lease) ignoreProbeErrorIfNoSuccessor(err error) error {
 	if err == nil {
 		l.probe.failureIgnored = false
 		return nil

@@ -50,7 +50,7 @@ func (c *candidate) append(ctx context.Context, pending func() []journal.Event) 
 		acks, err := c.appendOnce(ctx, pending())
 		switch {
 		case err == nil:
-			c.noteContact(true)
+			c.noteJournalContact(true)
 			return acks, nil
 		case ctx.Err() != nil:
 			return nil, context.Cause(ctx)
@@ -58,7 +58,7 @@ func (c *candidate) append(ctx context.Context, pending func() []journal.Event) 
 			return nil, err
 		}
 
-		c.noteContact(false)
+		c.noteJournalContact(false)
 		c.logger.Debug("the journal did not acknowledge events", "error", err, "retryIn", wait)
 	}
 	return nil, context.Cause(ctx)

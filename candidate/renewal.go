@@ -47,7 +47,7 @@ func (l *lease) renewLoop(ctx context.Context) error {
 	results := make(chan renewalResult, 1)
 	renewTimer := time.NewTimer(0)
 	defer renewTimer.Stop()
-	expiryTimer := time.NewTimer(unheldCheckInterval)
+	expiryTimer := time.NewTimer(idleLeaseCheckInterval)
 	defer expiryTimer.Stop()
 
 	inProgress := false
@@ -62,12 +62,12 @@ func (l *lease) renewLoop(ctx context.Context) error {
 
 		case result := <-results:
 			inProgress = false
-			keyLosses := l.keyLossCount()
+			keyLosses := l.heartbeatKeyLossCount()
 			wait, err := l.handleResult(result)
 			if err != nil {
 				return err
 			}
-			if l.keyLossCount() != keyLosses {
+			if l.heartbeatKeyLossCount() != keyLosses {
 				l.requestRejoin()
 			}
 			if renewAgain {
@@ -108,7 +108,7 @@ func (l *lease) nextRenewal() renewal {
 		heartbeat: l.heartbeat,
 		interval:  l.renewInterval,
 		revision:  l.revision,
-		isNewKey:  !l.ownsKey || l.revision == 0,
+		isNewKey:  !l.ownsHeartbeatKey || l.revision == 0,
 	}
 }
 
@@ -133,11 +133,11 @@ func (l *lease) renew(ctx context.Context, r renewal) renewalResult {
 	}
 	result.revision, result.err = l.client.Renew(ctx, l.key, r.heartbeat, r.revision)
 
-	// A conflict is a response too. But if the key is gone, the bucket was
-	// lost, and that counts as an outage.
+	// A revision conflict shows that the journal is reachable. But if the key
+	// is gone, the bucket was lost, and that counts as an outage.
 	conflict, isConflict := errors.AsType[*alive.Conflict](result.err)
 	foundKey := isConflict && conflict.Found != nil
-	l.noteContact(result.err == nil || foundKey)
+	l.noteJournalContact(result.err == nil || foundKey)
 	return result
 }
 
@@ -151,8 +151,8 @@ func (l *lease) handleResult(result renewalResult) (time.Duration, error) {
 	switch {
 	case result.err == nil:
 		l.revision = result.revision
-		l.ownsKey = true
-		l.checkKeyLoss(result)
+		l.ownsHeartbeatKey = true
+		l.checkHeartbeatKeyLoss(result)
 		l.extend(result)
 		l.logRecovery()
 		return l.renewInterval, nil
@@ -179,17 +179,17 @@ func (l *lease) resolveConflict(found *alive.Entry, result renewalResult) (time.
 		// Either the response to an earlier renewal was lost, or
 		// journald has ended the lease.
 		l.revision = found.Revision
-		l.ownsKey = true
-		l.checkKeyLoss(result)
-		if found.Until > l.endedEpoch {
-			l.endedEpoch = found.Until
+		l.ownsHeartbeatKey = true
+		l.checkHeartbeatKeyLoss(result)
+		if found.Until > l.endedUpToEpoch {
+			l.endedUpToEpoch = found.Until
 			l.stopTerms(found.Until, fmt.Errorf("journald received no heartbeat in time and ended the terms up to record %d: %w",
 				found.Until, ErrLeaseLost))
 		}
-	case l.ownsKey:
+	case l.ownsHeartbeatKey:
 		// Another process has overwritten our heartbeat.
 		return 0, fmt.Errorf("the heartbeat now has incarnation %s: %w", found.Incarnation, ErrReplaced)
-	case !l.isNewest:
+	case !l.isNewestIncarnation:
 		// The key may belong to a newer process with the same name.
 		// That one must keep it.
 		return l.retryInterval(), nil
@@ -200,7 +200,8 @@ func (l *lease) resolveConflict(found *alive.Entry, result renewalResult) (time.
 	return 0, nil
 }
 
-// checkKeyLoss ends all terms if journald may have ended the lease unnoticed.
+// checkHeartbeatKeyLoss ends all terms if journald may have ended the lease
+// unnoticed.
 //
 // To end a lease, journald replaces the heartbeat by a tombstone, which the
 // next renewal finds. There are two cases in which the renewal misses it: the
@@ -211,7 +212,7 @@ func (l *lease) resolveConflict(found *alive.Entry, result renewalResult) (time.
 // So if the lease had expired when the key was created or renewed, the
 // candidate gives up every term that is granted before it has joined again. The
 // caller must hold l.mu.
-func (l *lease) checkKeyLoss(result renewalResult) {
+func (l *lease) checkHeartbeatKeyLoss(result renewalResult) {
 	// If the renewal ran into a key that this process already owned, nothing
 	// was overwritten, and resolveConflict sees any tombstone in it.
 	foundOwnKey := result.err != nil && !result.isNewKey
@@ -219,8 +220,8 @@ func (l *lease) checkKeyLoss(result renewalResult) {
 		return
 	}
 
-	l.keyLosses++
-	l.endedEpoch = allEpochs
+	l.heartbeatKeyLosses++
+	l.endedUpToEpoch = allEpochs
 	for _, t := range l.terms {
 		if t.state != leaseWaiting {
 			t.stopWork(fmt.Errorf("the heartbeat was lost, and with it whether journald had ended the lease: %w",
@@ -245,7 +246,7 @@ func (l *lease) extend(result renewalResult) {
 		for _, t := range l.terms {
 			if t.state != leaseWaiting {
 				t.state = leaseExpired
-				t.stopWork(errExpired())
+				t.stopWork(errLeaseExpired())
 			}
 		}
 	}

@@ -26,7 +26,7 @@ import (
 // An unreachable journal is not an error. A leader in a managed group stops in
 // time, and becomes a candidate again when the journal is back.
 func Run(ctx context.Context, cfg Config, callbacks Callbacks) error {
-	if err := cfg.complete(&callbacks); err != nil {
+	if err := cfg.setDefaultsAndValidate(&callbacks); err != nil {
 		return err
 	}
 	if ctx.Err() != nil {
@@ -40,7 +40,7 @@ func Run(ctx context.Context, cfg Config, callbacks Callbacks) error {
 }
 
 // candidate is the state of one call of Run. It announces itself to the journal
-// with a join event, follows its standing there (its open terms, its health and
+// with a join event, follows its state there (its open terms, its health and
 // the group's policy), and starts or stops the leader's work to match.
 //
 // An event loop on the goroutine of Run owns the mutable state. Everything that
@@ -64,7 +64,7 @@ type candidate struct {
 	mailbox chan func(*candidate)
 
 	// The fields below are used only by the event loop.
-	standing       client.Standing     // newest report of the journal; zero before the first
+	journalState   client.Standing     // newest report of the journal; zero before the first
 	joinSequence   uint64              // journal sequence of the newest stored join, or 0
 	joinInProgress bool                // a join was sent and is not acknowledged yet
 	rejoinNeeded   bool                // join again as soon as no work is running
@@ -80,8 +80,9 @@ type candidate struct {
 	// electionMismatch is set if the group's policy has the other kind of
 	// election, so that the candidate can't lead.
 	electionMismatch bool
-	// fitNotified is set when notifyFitAfterJoin has finished.
-	fitNotified bool
+	// initialOnFitStarted is set once the OnFit calls that follow the first
+	// join have been scheduled.
+	initialOnFitStarted bool
 }
 
 func newCandidate(ctx context.Context, cfg Config, callbacks Callbacks) (c *candidate, err error) {
@@ -99,9 +100,9 @@ func newCandidate(ctx context.Context, cfg Config, callbacks Callbacks) (c *cand
 		return nil, fmt.Errorf("candidate: %w", err)
 	}
 
-	c.lease = newLease(&cfg, c.noteContact)
+	c.lease = newLease(&cfg, c.noteJournalContact)
 	c.lease.requestRejoin = func() {
-		c.post(func(c *candidate) {
+		c.postToLoop(func(c *candidate) {
 			c.rejoinNeeded = true
 			c.rejoinIfIdle()
 		})
@@ -111,11 +112,11 @@ func newCandidate(ctx context.Context, cfg Config, callbacks Callbacks) (c *cand
 	return c, nil
 }
 
-// noteContact is called after each request, and told whether the journal has
-// responded.
-func (c *candidate) noteContact(responded bool) {
+// noteJournalContact is called after each request, and told whether the journal
+// has responded.
+func (c *candidate) noteJournalContact(responded bool) {
 	if responded {
-		c.holdDown.noteContact()
+		c.holdDown.noteJournalContact()
 	} else {
 		c.health.noteOutage()
 	}
@@ -125,7 +126,7 @@ func (c *candidate) noteContact(responded bool) {
 // fails, and then shuts the candidate down.
 func (c *candidate) run(ctx context.Context) error {
 	c.startTask(func() error { return c.lease.renewLoop(c.ctx) })
-	c.startTask(c.followStanding)
+	c.startTask(c.followJournalState)
 	c.tasks.Go(func() { c.health.run(c.ctx) })
 	c.join()
 
@@ -161,11 +162,12 @@ func (c *candidate) startTask(task func() error) {
 	})
 }
 
-// retryRejected makes a request that the journal may reject for good. Normally
-// such an error is returned, and stops the candidate. But a service with its
-// own elector must keep leading regardless of the journal, so for it the
-// request is retried, unless the journal has lost records ([journal.ErrHole]).
-func (c *candidate) retryRejected(call func() error) error {
+// retryRejectedRequest makes a request that the journal may reject for good.
+// Normally such an error is returned, and stops the candidate. But a service
+// with its own elector must keep leading regardless of the journal, so for it
+// the request is retried, unless the journal has lost records
+// ([journal.ErrHole]).
+func (c *candidate) retryRejectedRequest(call func() error) error {
 	for wait := range retry.Backoff(c.ctx, time.Second, time.Minute) {
 		err := call()
 		if err == nil || c.cfg.Elector == nil || c.ctx.Err() != nil || errors.Is(err, journal.ErrHole) {
@@ -177,9 +179,9 @@ func (c *candidate) retryRejected(call func() error) error {
 	return nil
 }
 
-// post queues f to be called by the event loop. Once c.ctx has ended, f may be
-// dropped.
-func (c *candidate) post(f func(*candidate)) {
+// postToLoop queues f to be called by the event loop. Once c.ctx has ended, f
+// may be dropped.
+func (c *candidate) postToLoop(f func(*candidate)) {
 	select {
 	case c.mailbox <- f:
 	case <-c.ctx.Done():
@@ -205,11 +207,11 @@ func (c *candidate) join() {
 	c.joinInProgress = true
 	c.rejoinNeeded = false
 	c.lease.startJoin()
-	keyLosses := c.lease.keyLossCount()
+	keyLosses := c.lease.heartbeatKeyLossCount()
 
 	c.startTask(func() error {
 		var ack client.Ack
-		err := c.retryRejected(func() (err error) {
+		err := c.retryRejectedRequest(func() (err error) {
 			ack, err = c.publish(c.ctx, "", c.cfg.joinData())
 			return err
 		})
@@ -217,7 +219,7 @@ func (c *candidate) join() {
 			return err
 		}
 
-		c.post(func(c *candidate) {
+		c.postToLoop(func(c *candidate) {
 			c.joinInProgress = false
 			c.joinSequence = ack.Sequence
 			if !c.rejoinNeeded {
@@ -226,7 +228,7 @@ func (c *candidate) join() {
 			}
 			// The candidate's state after the join may have arrived
 			// before the acknowledgement.
-			c.applyStanding(c.standing)
+			c.applyJournalState(c.journalState)
 		})
 		return nil
 	})
@@ -257,7 +259,7 @@ func (c *candidate) finishTerm(t *termRun, cause error, released bool) {
 // join tells the journal that all earlier work has stopped.
 func (c *candidate) rejoinIfIdle() {
 	working := slices.ContainsFunc(c.activeTerms(), func(t *termRun) bool {
-		return !c.lease.isWaiting(t.term)
+		return !c.lease.isTermWaiting(t.term)
 	})
 	if c.rejoinNeeded && !c.joinInProgress && !c.stopping && !working {
 		c.join()
@@ -279,7 +281,7 @@ func (c *candidate) activeTerms() (active []*termRun) {
 // term. After a release, journald could elect the same candidate again.
 func (c *candidate) isLastTerm(t *termRun) bool {
 	answer := make(chan bool, 1)
-	c.post(func(c *candidate) {
+	c.postToLoop(func(c *candidate) {
 		active := c.activeTerms()
 		answer <- c.stopping && len(active) == 1 && active[0] == t
 	})
@@ -367,9 +369,9 @@ func (c *candidate) leave(ctx context.Context) {
 	}
 }
 
-// minTaskTimeout is the minimum time that the other tasks have for stopping,
-// even if the leader's work took long to stop.
-const minTaskTimeout = 2 * time.Second
+// minTaskStopTimeout is the minimum time that the other tasks have for
+// stopping, even if the leader's work took long to stop.
+const minTaskStopTimeout = 2 * time.Second
 
 // waitForTasks waits for the tasks, and reports whether all have ended in time.
 func (c *candidate) waitForTasks(ctx context.Context) bool {
@@ -377,7 +379,7 @@ func (c *candidate) waitForTasks(ctx context.Context) bool {
 	go func() { c.tasks.Wait(); close(done) }()
 
 	deadline, _ := ctx.Deadline()
-	timer := time.NewTimer(max(time.Until(deadline), minTaskTimeout))
+	timer := time.NewTimer(max(time.Until(deadline), minTaskStopTimeout))
 	defer timer.Stop()
 	select {
 	case <-done:

@@ -8,45 +8,46 @@ import (
 	"github.com/leadership-journal/journald/policy"
 )
 
-// followStanding watches the candidate's standing, and passes each update to
-// the event loop. A standing is the journal's complete view of this candidate
-// at one sequence: the process (incarnation) that last joined under its name,
-// its open terms, any orders to yield them, and the group's policy.
+// followJournalState watches the candidate's standing, and passes each update
+// to the event loop. A standing is the journal's complete view of this
+// candidate at one sequence: the process (incarnation) that last joined under
+// its name, its open terms, any orders to yield them, and the group's policy.
 //
 // The other functions in this file run on the event loop, and reconcile the
 // local state with the standing.
-func (c *candidate) followStanding() error {
-	return c.retryRejected(func() error {
+func (c *candidate) followJournalState() error {
+	return c.retryRejectedRequest(func() error {
 		return c.cfg.Client.Follow(c.ctx, c.cfg.Name, func(s client.Standing) error {
-			c.post(func(c *candidate) { c.applyStanding(s) })
+			c.postToLoop(func(c *candidate) { c.applyJournalState(s) })
 			return nil
 		})
 	})
 }
 
-// applyStanding starts and ends terms to match a standing, and joins again if
-// necessary. It may be applied to the same standing more than once.
-func (c *candidate) applyStanding(s client.Standing) {
-	c.standing = s
+// applyJournalState starts and ends terms to match the candidate's state in the
+// journal, and joins again if necessary. It may be applied to the same state
+// more than once.
+func (c *candidate) applyJournalState(s client.Standing) {
+	c.journalState = s
 	if s.Sequence == 0 {
 		return // nothing has arrived from the journal yet
 	}
 
 	c.lease.setPolicy(&s.Policy)
 	c.lease.setSuccessors(s.Terms)
-	c.holdDown.setStanding(&s)
+	c.holdDown.setJournalState(&s)
 
-	// A standing from before our own join may describe an earlier process with
-	// the same name. Only a later one shows whether we were replaced.
+	// A journal state from before our own join may describe an earlier process
+	// with the same name. Only a later one shows whether we were replaced.
 	includesOurJoin := c.joinSequence != 0 && !c.joinInProgress && s.Sequence >= c.joinSequence
-	c.health.setStanding(&s, includesOurJoin)
+	c.health.setJournalState(&s, includesOurJoin)
 	if includesOurJoin && s.Incarnation != c.cfg.Incarnation {
 		c.cancel(fmt.Errorf("incarnation %s has joined since: %w", s.Incarnation, ErrReplaced))
 		return
 	}
 	if includesOurJoin {
 		c.lease.confirmIncarnation()
-		c.checkElection(&s.Policy)
+		c.warnOnElectionMismatch(&s.Policy)
 		c.notifyFitAfterJoin(&s)
 	}
 	if includesOurJoin && !s.Joined && !c.stopping && !c.rejoinNeeded {
@@ -58,9 +59,9 @@ func (c *candidate) applyStanding(s client.Standing) {
 	c.rejoinIfIdle()
 }
 
-// checkElection logs a warning if the candidate can't lead, because the group's
-// policy has the other kind of election. It logs it once.
-func (c *candidate) checkElection(p *policy.Policy) {
+// warnOnElectionMismatch logs a warning if the candidate can't lead, because
+// the group's policy has the other kind of election. It logs it once.
+func (c *candidate) warnOnElectionMismatch(p *policy.Policy) {
 	managed := c.cfg.Elector == nil && !c.cfg.OtherProcess
 	mismatch := managed != (p.Election == policy.Managed)
 	if mismatch && !c.electionMismatch {
@@ -87,7 +88,8 @@ func (c *candidate) reconcileTerms(s *client.Standing) {
 		isNewerThanStanding := t.grantSequence == 0 || s.Sequence < t.grantSequence
 		switch {
 		case openSessions[session] || isNewerThanStanding:
-			// The term is open, or the standing is too old to include it.
+			// The term is open, or this update from the journal is too old to
+			// include it.
 		case c.cfg.Elector != nil:
 			// The journal can't end an external leadership. Have the term
 			// reported again, unless the journal still shows us as the holder.
@@ -99,8 +101,8 @@ func (c *candidate) reconcileTerms(s *client.Standing) {
 			t.closeTerm(ErrTermOver)
 			delete(c.terms, session)
 		default:
-			// Stop the work. A later standing removes the term once it has
-			// ended.
+			// Stop the leader's work. Once it has returned, a later update from
+			// the journal removes the term.
 			t.closeTerm(ErrTermOver)
 		}
 	}
@@ -158,8 +160,8 @@ func (c *candidate) startTerm(granted *client.Term, p *policy.Policy) *termRun {
 	}
 
 	t.term.managed = true
-	t.term.attempt.Store(granted.Attempt)
-	t.previousWork = c.lastWorkDone[granted.Component]
+	t.term.confirmAttempt.Store(granted.Attempt)
+	t.previousWorkDone = c.lastWorkDone[granted.Component]
 	t.startDelay = c.restartDelays[granted.Component]
 	c.lastWorkDone[granted.Component] = t.workDone
 	c.tasks.Go(t.runManaged)

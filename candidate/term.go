@@ -25,20 +25,20 @@ type Term struct {
 	Component string
 	Session   string // id of the grant; see [Leadership.Session] for external elections
 
-	candidate *candidate
-	ctx       context.Context // context of the leader's work
-	managed   bool            // journald has granted the term, and it depends on the lease
-	epoch     *epoch
-	attempt   atomic.Uint64 // number of the last confirmation
+	candidate      *candidate
+	ctx            context.Context // context of the leader's work
+	managed        bool            // journald has granted the term, and it depends on the lease
+	epoch          *epoch
+	confirmAttempt atomic.Uint64 // number of the last confirmation
 
 	mu sync.Mutex // guards the fields below
 	// session is the id under which the journal currently knows the term. It
 	// differs from Session once an external term had to be reported again.
 	session string
-	// confirmed and ready are the last address and readiness that were
-	// published, or nil. They are repeated under a new session.
-	confirmed *journal.Confirm
-	ready     *journal.Ready
+	// lastConfirm and lastReadiness are the last address and readiness that
+	// were published, or nil. They are repeated under a new session.
+	lastConfirm   *journal.Confirm
+	lastReadiness *journal.Ready
 }
 
 // epoch is the fencing token of a term. In an external election it is unknown
@@ -84,7 +84,8 @@ func (t *Term) Epoch(ctx context.Context) (uint64, error) {
 // waitForGrant waits until the journal has accepted or rejected the term's
 // grant.
 func (t *Term) waitForGrant(ctx context.Context) error {
-	// A known result takes precedence over contexts that have ended.
+	// If the journal has answered the grant, succeed even if a context has
+	// ended.
 	if isClosed(t.epoch.isKnown) {
 		return nil
 	}
@@ -119,8 +120,8 @@ func (t *Term) Held() bool {
 // goroutine if the work must not wait.
 func (t *Term) Ready(ctx context.Context, ready bool, reason string) error {
 	_, err := t.publish(ctx, func() journal.Data {
-		t.ready = &journal.Ready{Session: t.session, Ready: ready, Reason: reason}
-		return t.ready
+		t.lastReadiness = &journal.Ready{Session: t.session, Ready: ready, Reason: reason}
+		return t.lastReadiness
 	})
 	return err
 }
@@ -141,14 +142,14 @@ func (t *Term) Confirm(ctx context.Context, address string, properties map[strin
 // newConfirm returns the next confirmation event, and remembers it. The caller
 // must hold t.mu.
 func (t *Term) newConfirm(address string, properties map[string]string) *journal.Confirm {
-	t.confirmed = &journal.Confirm{
+	t.lastConfirm = &journal.Confirm{
 		Session:    t.session,
 		Candidate:  t.candidate.cfg.Name,
 		Address:    address,
 		Properties: properties,
-		Attempt:    t.attempt.Add(1),
+		Attempt:    t.confirmAttempt.Add(1),
 	}
-	return t.confirmed
+	return t.lastConfirm
 }
 
 // grantEvents returns the events that report a term of an external election:
@@ -159,8 +160,8 @@ func (t *Term) grantEvents(session string, lock *journal.Lock) []journal.Data {
 
 	cfg := &t.candidate.cfg
 	address, properties := cfg.Address, cfg.Properties
-	if t.confirmed != nil {
-		address, properties = t.confirmed.Address, t.confirmed.Properties
+	if t.lastConfirm != nil {
+		address, properties = t.lastConfirm.Address, t.lastConfirm.Properties
 	}
 
 	t.session = session
@@ -168,9 +169,13 @@ func (t *Term) grantEvents(session string, lock *journal.Lock) []journal.Data {
 		&journal.Grant{Candidate: cfg.Name, Session: session, Lock: lock},
 		t.newConfirm(address, properties),
 	}
-	if t.ready != nil {
-		t.ready = &journal.Ready{Session: session, Ready: t.ready.Ready, Reason: t.ready.Reason}
-		events = append(events, t.ready)
+	if t.lastReadiness != nil {
+		t.lastReadiness = &journal.Ready{
+			Session: session,
+			Ready:   t.lastReadiness.Ready,
+			Reason:  t.lastReadiness.Reason,
+		}
+		events = append(events, t.lastReadiness)
 	}
 	return events
 }

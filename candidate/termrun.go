@@ -51,9 +51,9 @@ type termRun struct {
 	closeTerm context.CancelCauseFunc
 	stopWork  context.CancelCauseFunc
 
-	// previousWork is closed when the component's previous work has ended.
+	// previousWorkDone is closed when the component's previous work has ended.
 	// It is nil if there was none.
-	previousWork <-chan struct{}
+	previousWorkDone <-chan struct{}
 	// startDelay delays the work if the previous work has returned by
 	// itself.
 	startDelay   time.Duration
@@ -111,7 +111,7 @@ func (t *termRun) runManaged() {
 		released = t.release(releaseReason(err))
 	}
 	t.closeTerm(nil)
-	t.candidate.post(func(c *candidate) { c.finishTerm(t, cause, released && !leaseLost) })
+	t.candidate.postToLoop(func(c *candidate) { c.finishTerm(t, cause, released && !leaseLost) })
 }
 
 // confirmAndWork runs the leader's work. Before that, it waits until the
@@ -119,8 +119,8 @@ func (t *termRun) runManaged() {
 // applied the confirmation.
 func (t *termRun) confirmAndWork() error {
 	ctx := t.term.ctx
-	if t.previousWork != nil {
-		<-t.previousWork
+	if t.previousWorkDone != nil {
+		<-t.previousWorkDone
 	}
 	if !sleep.For(ctx, t.startDelay) {
 		return context.Cause(ctx)
