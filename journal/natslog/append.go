@@ -48,7 +48,7 @@ func (l *Log) Append(ctx context.Context, events ...journal.Event) ([]journal.Ac
 
 // append queues the events for the next commit, and waits for the result.
 func (l *Log) append(ctx context.Context, events []journal.Event) ([]journal.Ack, error) {
-	r, err := newRequest(ctx, events)
+	r, err := newAppendRequest(ctx, events)
 	if err == nil {
 		err = l.queue.add(r, l.commit)
 	}
@@ -72,29 +72,29 @@ func (l *Log) append(ctx context.Context, events []journal.Event) ([]journal.Ack
 	return r.acks(), nil
 }
 
-// item is one message to store, and its acknowledgement.
-type item struct {
+// outgoingMessage is one message to store, and its acknowledgement.
+type outgoingMessage struct {
 	id  string // the message id, by which JetStream detects duplicates
 	msg *nats.Msg
 	ack journal.Ack // its sequence is 0 until the event is stored
 }
 
-// request is one call of Append on its way through the queue. From
-// queue.nextCommit until done is closed it belongs to the sending goroutine,
-// and the caller must not read the results.
-type request struct {
+// appendRequest is one call of Append on its way through the queue. From
+// commitQueue.nextCommit until done is closed it belongs to the sending
+// goroutine, and the caller must not read the results.
+type appendRequest struct {
 	// ctx is the caller's context. Once it ends, nobody waits for the result.
 	ctx context.Context
-	// items has one message for each distinct event id.
-	items []*item
-	// events maps the caller's events, in their order, to items.
-	events []eventItem
-	// size is the total size of the items in bytes.
+	// messages has one message for each distinct event id.
+	messages []*outgoingMessage
+	// events maps the caller's events, in their order, to messages.
+	events []messageRef
+	// size is the total size of the messages in bytes.
 	size int
 
-	// newestBefore is the newest sequence known before the first attempt. Any
-	// record that an attempt has stored comes after it.
-	newestBefore uint64
+	// sequenceBeforeSend is the newest sequence known before the first attempt.
+	// Any record that an attempt has stored comes after it.
+	sequenceBeforeSend uint64
 	// outcomeUnknown is set once an attempt may or may not have stored the
 	// events, as after a timeout.
 	outcomeUnknown bool
@@ -103,35 +103,35 @@ type request struct {
 	done chan struct{} // closed when the result is final
 }
 
-// eventItem refers to the item of an event.
-type eventItem struct {
-	item     int  // index in request.items
-	repeated bool // the item belongs to an earlier event of the same call, with the same id
+// messageRef refers to the message that stores an event.
+type messageRef struct {
+	index         int  // index in appendRequest.messages
+	isDuplicateID bool // an earlier event of the same call has the same id
 }
 
-// newRequest encodes the events. Events with the same id share one item, so
-// they are stored once.
-func newRequest(ctx context.Context, events []journal.Event) (*request, error) {
+// newAppendRequest encodes the events. Events with the same id share one
+// message, so they are stored once.
+func newAppendRequest(ctx context.Context, events []journal.Event) (*appendRequest, error) {
 	if len(events) > maxBatch {
 		return nil, fmt.Errorf("%w: %d events at once; at most %d are stored together",
 			journal.ErrInvalid, len(events), maxBatch)
 	}
 
-	r := &request{ctx: ctx, items: make([]*item, 0, len(events)), done: make(chan struct{})}
+	r := &appendRequest{ctx: ctx, messages: make([]*outgoingMessage, 0, len(events)), done: make(chan struct{})}
 	byID := make(map[string]int, len(events))
 	for i := range events {
-		it, err := newItem(&events[i])
+		it, err := newOutgoingMessage(&events[i])
 		if err != nil {
 			return nil, fmt.Errorf("event %d of %d: %w", i+1, len(events), err)
 		}
 		index, repeated := byID[it.id]
 		if !repeated {
-			index = len(r.items)
+			index = len(r.messages)
 			byID[it.id] = index
-			r.items = append(r.items, it)
+			r.messages = append(r.messages, it)
 			r.size += it.msg.Size()
 		}
-		r.events = append(r.events, eventItem{item: index, repeated: repeated})
+		r.events = append(r.events, messageRef{index: index, isDuplicateID: repeated})
 	}
 
 	if r.size > maxRequestSize {
@@ -141,7 +141,7 @@ func newRequest(ctx context.Context, events []journal.Event) (*request, error) {
 	return r, nil
 }
 
-func newItem(e *journal.Event) (*item, error) {
+func newOutgoingMessage(e *journal.Event) (*outgoingMessage, error) {
 	data, err := e.Encode()
 	if err != nil {
 		return nil, err
@@ -159,7 +159,7 @@ func newItem(e *journal.Event) (*item, error) {
 		Data:    data,
 		Header:  nats.Header{jetstream.MsgIDHeader: {id}},
 	}
-	return &item{id: id, msg: msg}, nil
+	return &outgoingMessage{id: id, msg: msg}, nil
 }
 
 // escapeHeader percent-encodes spaces, control characters and %. A header would
@@ -186,27 +186,27 @@ func escapeHeader(id string) string {
 }
 
 // acks returns the acknowledgement of each event, in the caller's order.
-func (r *request) acks() []journal.Ack {
+func (r *appendRequest) acks() []journal.Ack {
 	acks := make([]journal.Ack, len(r.events))
 	for i, e := range r.events {
-		acks[i] = r.items[e.item].ack
-		acks[i].Duplicate = acks[i].Duplicate || e.repeated
+		acks[i] = r.messages[e.index].ack
+		acks[i].Duplicate = acks[i].Duplicate || e.isDuplicateID
 	}
 	return acks
 }
 
-// pendingItems returns the messages that may not be stored yet.
-func (r *request) pendingItems() []*item {
+// pendingMessages returns the messages that may not be stored yet.
+func (r *appendRequest) pendingMessages() []*outgoingMessage {
 	// Avoid an allocation in the common case of a single event.
-	if len(r.items) == 1 {
-		if r.items[0].ack.Sequence != 0 {
+	if len(r.messages) == 1 {
+		if r.messages[0].ack.Sequence != 0 {
 			return nil
 		}
-		return r.items
+		return r.messages
 	}
 
-	var items []*item
-	for _, it := range r.items {
+	var items []*outgoingMessage
+	for _, it := range r.messages {
 		if it.ack.Sequence == 0 {
 			items = append(items, it)
 		}
@@ -216,4 +216,4 @@ func (r *request) pendingItems() []*item {
 
 // isDone reports whether the request has failed or all of its messages are
 // stored.
-func (r *request) isDone() bool { return r.err != nil || len(r.pendingItems()) == 0 }
+func (r *appendRequest) isDone() bool { return r.err != nil || len(r.pendingMessages()) == 0 }

@@ -22,7 +22,7 @@ import (
 func forgetIDs(l *Log) {
 	l.queue.mu.Lock()
 	defer l.queue.mu.Unlock()
-	l.queue.recent = newRecent()
+	l.queue.recentlyStored = newRecentIDs()
 }
 
 func TestAppendOfNothing(t *testing.T) {
@@ -207,7 +207,7 @@ func TestCallersShareCommits(t *testing.T) {
 	ctx := bounded(t, time.Minute)
 	started, proceed := make(chan struct{}), make(chan struct{})
 	var sizes []int
-	commit := func(batch []*request) {
+	commit := func(batch []*appendRequest) {
 		sizes = append(sizes, len(batch))
 		if len(sizes) == 1 {
 			close(started)
@@ -215,9 +215,9 @@ func TestCallersShareCommits(t *testing.T) {
 		}
 		l.commit(batch)
 	}
-	var requests []*request
+	var requests []*appendRequest
 	for i := range 256 {
-		r, err := newRequest(ctx, []journal.Event{confirm(fmt.Sprint(i))})
+		r, err := newAppendRequest(ctx, []journal.Event{confirm(fmt.Sprint(i))})
 		require.NoError(t, err)
 		require.NoError(t, l.queue.add(r, commit))
 		requests = append(requests, r)
@@ -240,9 +240,9 @@ func TestCallersShareCommits(t *testing.T) {
 func TestFewRequestsShareBatch(t *testing.T) {
 	l := open(t, embedded(t.TempDir()))
 	for name, callers := range map[string][]int{"separate": {1, 1, 1}, "together": {1, 2, 1, 3}} {
-		var requests []*request
+		var requests []*appendRequest
 		for i, events := range callers {
-			r, err := newRequest(t.Context(), confirms(fmt.Sprint(name, i), events))
+			r, err := newAppendRequest(t.Context(), confirms(fmt.Sprint(name, i), events))
 			require.NoError(t, err)
 			requests = append(requests, r)
 		}
@@ -250,7 +250,7 @@ func TestFewRequestsShareBatch(t *testing.T) {
 		batches := map[string]bool{}
 		for _, r := range requests {
 			require.NoError(t, r.err)
-			for _, it := range r.items {
+			for _, it := range r.messages {
 				batches[it.msg.Header.Get(jetstreamext.BatchIDHeader)] = true
 			}
 		}
@@ -262,9 +262,9 @@ func TestFewRequestsShareBatch(t *testing.T) {
 func TestCancelBeforeSend(t *testing.T) {
 	l := open(t, embedded(t.TempDir()))
 	started, proceed := make(chan struct{}), make(chan struct{})
-	first, err := newRequest(t.Context(), []journal.Event{confirm("first")})
+	first, err := newAppendRequest(t.Context(), []journal.Event{confirm("first")})
 	require.NoError(t, err)
-	require.NoError(t, l.queue.add(first, func(batch []*request) {
+	require.NoError(t, l.queue.add(first, func(batch []*appendRequest) {
 		if batch[0] == first {
 			close(started)
 			<-proceed
@@ -331,9 +331,9 @@ func TestRefusedRequestInCommit(t *testing.T) {
 	require.NoError(t, err)
 	large := confirm("large")
 	large.Data.(*journal.Confirm).Address = strings.Repeat("x", 65_000)
-	var batch []*request
+	var batch []*appendRequest
 	for _, e := range []journal.Event{confirm("a"), large, confirm("b")} {
-		r, err := newRequest(ctx, []journal.Event{e})
+		r, err := newAppendRequest(ctx, []journal.Event{e})
 		require.NoError(t, err)
 		batch = append(batch, r)
 	}
@@ -372,7 +372,7 @@ func TestForeignMessages(t *testing.T) {
 			_, err := l.JetStream().PublishMsg(ctx, m)
 			require.NoError(t, err)
 		}
-		_, err = l.JetStream().PublishMsg(ctx, &nats.Msg{Subject: "leadership.big", Data: make([]byte, maxMessage+1)})
+		_, err = l.JetStream().PublishMsg(ctx, &nats.Msg{Subject: "leadership.big", Data: make([]byte, maxMessageSize+1)})
 		code, _ := natsconn.Code(err)
 		require.Equal(t, jetstream.JSErrCodeStreamMessageExceedsMaximum, code)
 		_, err = l.Append(ctx, confirm("ours"))

@@ -84,7 +84,7 @@ func rawBatches(b *testing.B, l *Log, n int) float64 {
 		if i%rawBatch == 0 {
 			batches = append(batches, nil)
 		}
-		it, err := newItem(new(confirm(fmt.Sprintf("%s-%d", salt, i))))
+		it, err := newOutgoingMessage(new(confirm(fmt.Sprintf("%s-%d", salt, i))))
 		require.NoError(b, err)
 		batches[len(batches)-1] = append(batches[len(batches)-1], it.msg)
 	}
@@ -157,7 +157,7 @@ func replay(b *testing.B, l *Log, n int) float64 {
 
 func bareConsumer(b *testing.B, l *Log, n int) float64 {
 	b.Helper()
-	cons, err := l.bulkJS.OrderedConsumer(b.Context(), Name, jetstream.OrderedConsumerConfig{})
+	cons, err := l.consumerJS.OrderedConsumer(b.Context(), Name, jetstream.OrderedConsumerConfig{})
 	require.NoError(b, err)
 	start := time.Now()
 	done := make(chan struct{})

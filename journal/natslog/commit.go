@@ -31,10 +31,10 @@ import (
 //
 //   - readBack searches the stream, and only the missing events are resent;
 //   - confirmAcks checks later acknowledgements against the stored records.
-func (l *Log) commit(batch []*request) {
+func (l *Log) commit(batch []*appendRequest) {
 	newest := l.newestStored.Load()
 	for _, r := range batch {
-		r.newestBefore = newest
+		r.sequenceBeforeSend = newest
 	}
 	var err error
 	for attempt := 0; ; attempt++ {
@@ -78,8 +78,8 @@ func (l *Log) backOff(attempt, requests int, err error) {
 // unfinishedRequests returns the requests that still have to be sent. It first
 // fails those that the caller has abandoned, or all of them if the log is
 // closed.
-func (l *Log) unfinishedRequests(batch []*request) []*request {
-	var rest []*request
+func (l *Log) unfinishedRequests(batch []*appendRequest) []*appendRequest {
+	var rest []*appendRequest
 	for _, r := range batch {
 		if r.isDone() {
 			continue
@@ -96,42 +96,42 @@ func (l *Log) unfinishedRequests(batch []*request) []*request {
 	return rest
 }
 
-// maxSeparate is the number of requests up to which a single server stores them
-// faster one by one than in an atomic batch.
+// maxUnbatchedRequests is the number of requests up to which a single server
+// stores them faster one by one than in an atomic batch.
 //
 // An atomic batch takes 2 to 10 ms there, because its messages are first
 // written to temporary files. A single sync takes 0.3 ms. Replicated streams
 // keep the messages of a batch in memory.
-const maxSeparate = 8
+const maxUnbatchedRequests = 8
 
-// fasterSeparately reports whether the requests should be sent one by one. This
-// is faster for a few requests on a single server. If one of them needs an
+// isFasterUnbatched reports whether the requests should be sent one by one.
+// This is faster for a few requests on a single server. If one of them needs an
 // atomic batch anyway, the others are sent with it.
-func fasterSeparately(batch []*request) bool {
-	needsAtomicBatch := func(r *request) bool { return len(r.pendingItems()) > 1 }
-	return len(batch) <= maxSeparate && !slices.ContainsFunc(batch, needsAtomicBatch)
+func isFasterUnbatched(batch []*appendRequest) bool {
+	needsAtomicBatch := func(r *appendRequest) bool { return len(r.pendingMessages()) > 1 }
+	return len(batch) <= maxUnbatchedRequests && !slices.ContainsFunc(batch, needsAtomicBatch)
 }
 
 // attemptCommit sends the requests once, in one commit if possible. If the
 // server refuses the commit, it sends them one by one, since the reason may
 // concern only one of them. If they are too many at once, it sends them in
 // halves. It returns an error if some must be sent again.
-func (l *Log) attemptCommit(batch []*request) error {
+func (l *Log) attemptCommit(batch []*appendRequest) error {
 	if len(batch) == 1 {
 		return l.commitSeparately(batch)
 	}
 	unreplicated := l.stream.CachedInfo().Config.Replicas == 1
-	if unreplicated && fasterSeparately(batch) {
+	if unreplicated && isFasterUnbatched(batch) {
 		return l.commitSeparately(batch)
 	}
 
-	var items []*item
+	var items []*outgoingMessage
 	for _, r := range batch {
-		items = append(items, r.pendingItems()...)
+		items = append(items, r.pendingMessages()...)
 	}
 
 	err := l.publish(items)
-	switch outcomeOf(err) {
+	switch publishOutcomeOf(err) {
 	case outcomeStored:
 		return l.confirmAcks(batch)
 	case outcomeUnknown:
@@ -139,8 +139,8 @@ func (l *Log) attemptCommit(batch []*request) error {
 			r.outcomeUnknown = true
 		}
 		return err
-	case outcomeTooMany:
-		l.queue.lowerLimit(len(items) / 2)
+	case outcomeBatchTooLarge:
+		l.queue.lowerMaxMessages(len(items) / 2)
 		half := len(batch) / 2
 		if err := l.attemptCommit(batch[:half]); err != nil {
 			return err
@@ -152,7 +152,7 @@ func (l *Log) attemptCommit(batch []*request) error {
 
 // commitSeparately sends the requests one by one. It stops at the first one
 // that must be sent again.
-func (l *Log) commitSeparately(batch []*request) error {
+func (l *Log) commitSeparately(batch []*appendRequest) error {
 	for _, r := range batch {
 		if err := l.commitRequest(r); err != nil {
 			return err
@@ -164,15 +164,15 @@ func (l *Log) commitSeparately(batch []*request) error {
 // commitRequest sends the events of one request atomically. A permanent refusal
 // is recorded in r.err. A returned error means that the request must be sent
 // again.
-func (l *Log) commitRequest(r *request) error {
-	err := l.publish(r.pendingItems())
-	switch outcomeOf(err) {
+func (l *Log) commitRequest(r *appendRequest) error {
+	err := l.publish(r.pendingMessages())
+	switch publishOutcomeOf(err) {
 	case outcomeStored:
-		return l.confirmAcks([]*request{r})
+		return l.confirmAcks([]*appendRequest{r})
 	case outcomeRefused:
 		r.err = err
 		return nil
-	case outcomeTooMany:
+	case outcomeBatchTooLarge:
 		r.err = fmt.Errorf("%w: %d events at once are more than limits.batch.max_msgs of the NATS server allows: %w",
 			journal.ErrInvalid, len(r.events), err)
 		return nil
@@ -189,17 +189,17 @@ func (l *Log) commitRequest(r *request) error {
 	return err
 }
 
-// minRate is the slowest rate, in bytes a second, at which a commit does not
-// time out.
-const minRate = 4 << 20
+// minCommitBytesPerSecond is the slowest rate, in bytes a second, at which a
+// commit does not time out.
+const minCommitBytesPerSecond = 4 << 20
 
-// publish sends the items in one commit, and waits for the acknowledgement.
-func (l *Log) publish(items []*item) error {
+// publish sends the messages in one commit, and waits for the acknowledgement.
+func (l *Log) publish(items []*outgoingMessage) error {
 	size := 0
 	for _, it := range items {
 		size += it.msg.Size()
 	}
-	timeout := attemptTimeout + time.Duration(size)*time.Second/minRate
+	timeout := attemptTimeout + time.Duration(size)*time.Second/minCommitBytesPerSecond
 	ctx, cancel := context.WithTimeout(l.lifetime, timeout)
 	defer cancel()
 
@@ -234,8 +234,8 @@ type permissionDenial struct {
 
 // explainTimeout returns the server's permission error instead of a timeout, if
 // the server has reported one for these subjects since start.
-func (l *Log) explainTimeout(start time.Time, items []*item, err error) error {
-	denial := l.lastDenial.Load()
+func (l *Log) explainTimeout(start time.Time, items []*outgoingMessage, err error) error {
+	denial := l.lastPermissionDenial.Load()
 	if err == nil || denial == nil || denial.at.Before(start) {
 		return err
 	}
@@ -247,8 +247,8 @@ func (l *Log) explainTimeout(start time.Time, items []*item, err error) error {
 	return err
 }
 
-// publishOne sends an item as a plain message, outside of a batch.
-func (l *Log) publishOne(ctx context.Context, it *item) error {
+// publishOne sends a single message outside of a batch.
+func (l *Log) publishOne(ctx context.Context, it *outgoingMessage) error {
 	// An earlier attempt may have sent the message as part of a batch.
 	it.msg.Header.Del(jetstreamext.BatchIDHeader)
 	it.msg.Header.Del(jetstreamext.BatchSeqHeader)
@@ -265,24 +265,24 @@ func (l *Log) publishOne(ctx context.Context, it *item) error {
 // confirmAcks accepts the acknowledgements of a commit. After an attempt with
 // an unknown outcome, an acknowledgement doesn't prove that the event is stored
 // at that sequence, so the record is read and compared.
-func (l *Log) confirmAcks(batch []*request) error {
+func (l *Log) confirmAcks(batch []*appendRequest) error {
 	for _, r := range batch {
-		for _, it := range r.items {
-			if r.outcomeUnknown && it.ack.Sequence > r.newestBefore {
+		for _, it := range r.messages {
+			if r.outcomeUnknown && it.ack.Sequence > r.sequenceBeforeSend {
 				if err := l.confirmAck(it); err != nil {
 					return err
 				}
 			}
-			l.noteStored(it.ack.Sequence)
+			l.noteStoredSequence(it.ack.Sequence)
 		}
 	}
 	return nil
 }
 
-// confirmAck keeps the acknowledgement of an item only if the stream's leader
-// has the item's message at that sequence. Otherwise the item becomes pending
-// again, and confirmAck returns an error.
-func (l *Log) confirmAck(it *item) error {
+// confirmAck keeps the acknowledgement of a message only if the stream's leader
+// has it at that sequence. Otherwise the message becomes pending again, and
+// confirmAck returns an error.
+func (l *Log) confirmAck(it *outgoingMessage) error {
 	ctx, cancel := context.WithTimeout(l.lifetime, attemptTimeout)
 	defer cancel()
 	sequence := it.ack.Sequence
@@ -295,8 +295,8 @@ func (l *Log) confirmAck(it *item) error {
 		return fmt.Errorf("record %d was acknowledged for %s, and is %s", sequence, it.id, got)
 	}
 
-	// The server may call it a duplicate, but an earlier attempt of the
-	// same append has stored it.
+	// The server may report the event as a duplicate, but an earlier attempt of
+	// the same append has stored it.
 	it.ack = journal.Ack{Sequence: sequence}
 	return nil
 }
@@ -305,17 +305,17 @@ func (l *Log) confirmAck(it *item) error {
 // stored, and acknowledges them. It asks the stream's leader for the records
 // since the first attempt, so it doesn't depend on the server remembering the
 // message ids.
-func (l *Log) readBack(batch []*request) error {
-	missing := map[string]map[string]*item{} // items by subject and message id
+func (l *Log) readBack(batch []*appendRequest) error {
+	missing := map[string]map[string]*outgoingMessage{} // items by subject and message id
 	after := uint64(math.MaxUint64)
 	for _, r := range batch {
 		if !r.outcomeUnknown {
 			continue
 		}
-		after = min(after, r.newestBefore)
-		for _, it := range r.pendingItems() {
+		after = min(after, r.sequenceBeforeSend)
+		for _, it := range r.pendingMessages() {
 			if missing[it.msg.Subject] == nil {
-				missing[it.msg.Subject] = map[string]*item{}
+				missing[it.msg.Subject] = map[string]*outgoingMessage{}
 			}
 			missing[it.msg.Subject][it.id] = it
 		}
@@ -330,8 +330,8 @@ func (l *Log) readBack(batch []*request) error {
 }
 
 // findOnSubject scans the records of a subject after the given sequence. It
-// acknowledges each item that it finds, and removes it from items.
-func (l *Log) findOnSubject(subject string, after uint64, items map[string]*item) error {
+// acknowledges each message that it finds, and removes it from the map.
+func (l *Log) findOnSubject(subject string, after uint64, items map[string]*outgoingMessage) error {
 	for len(items) > 0 {
 		m, err := l.nextOnSubject(subject, after+1)
 		if errors.Is(err, jetstream.ErrMsgNotFound) {
@@ -345,7 +345,7 @@ func (l *Log) findOnSubject(subject string, after uint64, items map[string]*item
 		id := m.Header.Get(jetstream.MsgIDHeader)
 		if it := items[id]; it != nil {
 			it.ack.Sequence = m.Sequence
-			l.noteStored(m.Sequence)
+			l.noteStoredSequence(m.Sequence)
 			delete(items, id)
 		}
 	}
@@ -360,22 +360,23 @@ func (l *Log) nextOnSubject(subject string, from uint64) (*jetstream.RawStreamMs
 	return l.stream.GetMsg(ctx, from, jetstream.WithGetMsgSubject(subject))
 }
 
-// outcome is the result of an attempt to store events.
-type outcome int
+// publishOutcome is the result of an attempt to store events.
+type publishOutcome int
 
 const (
-	outcomeStored    outcome = iota
-	outcomeRefused           // not stored; another attempt would be refused too
-	outcomeTooMany           // not stored: more messages than the server takes at once
-	outcomeFull              // not stored: the journal or the disk is full
-	outcomeDuplicate         // not stored: the server already has an event with one of the ids
-	outcomeBusy              // not stored: the server is busy, or elects a leader
-	outcomeUnknown           // unknown: read the stream before another attempt
+	outcomeStored        publishOutcome = iota
+	outcomeRefused                      // not stored; another attempt would be refused too
+	outcomeBatchTooLarge                // not stored: more messages than the server takes at once
+	outcomeFull                         // not stored: the journal or the disk is full
+	outcomeDuplicate                    // not stored: the server already has an event with one of the ids
+	outcomeBusy                         // not stored: the server is busy, or elects a leader
+	outcomeUnknown                      // unknown: read the stream before another attempt
 )
 
-// outcomeOf classifies the error of a publish. Without an answer from JetStream
-// the outcome is unknown, unless the message can't have reached the stream.
-func outcomeOf(err error) outcome {
+// publishOutcomeOf classifies the error of a publish. Without an answer from
+// JetStream the outcome is unknown, unless the message can't have reached the
+// stream.
+func publishOutcomeOf(err error) publishOutcome {
 	if err == nil {
 		return outcomeStored
 	}
@@ -393,7 +394,7 @@ func outcomeOf(err error) outcome {
 	case codeDuplicate:
 		return outcomeDuplicate
 	case codeTooLargeBatch:
-		return outcomeTooMany
+		return outcomeBatchTooLarge
 	case codeAccountFull, codeServerFull, codeStorageFull:
 		return outcomeFull
 	case codeStoreFailed:
@@ -401,8 +402,8 @@ func outcomeOf(err error) outcome {
 			return outcomeFull
 		}
 		return outcomeUnknown
-	case codeIDInProcess, codeTooManyRequests, codeTooManyBatches,
-		codeIncomplete, codeNotAvailable, codeNotLeader:
+	case codeDuplicateIDInFlight, codeTooManyRequests, codeTooManyBatches,
+		codeBatchIncomplete, codeNotAvailable, codeNotLeader:
 		return outcomeBusy
 	}
 	return outcomeRefused

@@ -19,8 +19,8 @@ const (
 	subjects = "leadership.>"
 	// duplicateWindow is how long JetStream remembers a message id.
 	duplicateWindow = 2 * time.Minute
-	// maxMessage is the size of the largest event, plus room for headers.
-	maxMessage = journal.MaxSize + 4<<10
+	// maxMessageSize is the size of the largest event, plus room for headers.
+	maxMessageSize = journal.MaxSize + 4<<10
 	// unlimited turns off a limit of a stream.
 	unlimited = -1
 )
@@ -41,7 +41,7 @@ func (o *Options) streamConfig() jetstream.StreamConfig {
 		MaxMsgs:            unlimited,
 		MaxMsgsPerSubject:  unlimited,
 		MaxConsumers:       unlimited,
-		MaxMsgSize:         maxMessage,
+		MaxMsgSize:         maxMessageSize,
 		DenyDelete:         true,
 		DenyPurge:          true,
 		AllowAtomicPublish: true,
@@ -73,7 +73,7 @@ func (l *Log) openStream(ctx context.Context) error {
 
 		have := l.stream.CachedInfo().Config
 		if unmet := unmetRequirements(&have, &want); len(unmet) > 0 {
-			return &unmetError{unmet: unmet}
+			return &unmetRequirementsError{unmet: unmet}
 		}
 
 		if have.MaxBytes > want.MaxBytes {
@@ -107,25 +107,26 @@ func (l *Log) findStream(ctx context.Context) error {
 	have := l.stream.CachedInfo().Config
 	want := l.opts.streamConfig()
 	if unmet := unmetRequirements(&have, &want); len(unmet) > 0 {
-		return &unmetError{unmet: unmet}
+		return &unmetRequirementsError{unmet: unmet}
 	}
 	return nil
 }
 
-// unmetError lists the requirements of the journal that a stream does not meet.
-type unmetError struct{ unmet []requirement }
+// unmetRequirementsError lists the requirements of the journal that a stream
+// does not meet.
+type unmetRequirementsError struct{ unmet []streamRequirement }
 
 // Error lists all unmet requirements. It contains a single command that changes
 // all settings that can be changed, because some are valid only together.
-func (e *unmetError) Error() string {
+func (e *unmetRequirementsError) Error() string {
 	var text, flags, immutable strings.Builder
 	text.WriteString("stream " + Name + " is weaker than the journal needs:")
 	for _, r := range e.unmet {
 		fmt.Fprintf(&text, "\n  %s is %v, must be %v: %s", r.field, r.have, r.want, r.consequence)
-		if r.flag == "" {
+		if r.repairFlag == "" {
 			immutable.WriteString(" " + r.field)
 		} else {
-			flags.WriteString(" " + r.flag)
+			flags.WriteString(" " + r.repairFlag)
 		}
 	}
 
@@ -137,29 +138,30 @@ func (e *unmetError) Error() string {
 }
 
 // unmetRequirements returns the requirements that a stream does not meet.
-func unmetRequirements(have, want *jetstream.StreamConfig) []requirement {
-	return slices.DeleteFunc(requirements(have, want), func(r requirement) bool { return r.isMet })
+func unmetRequirements(have, want *jetstream.StreamConfig) []streamRequirement {
+	return slices.DeleteFunc(streamRequirements(have, want), func(r streamRequirement) bool { return r.isMet })
 }
 
-// requirement is a property that the stream must have.
-type requirement struct {
+// streamRequirement is a property that the stream must have.
+type streamRequirement struct {
 	field       string // name of the field in the stream's JSON configuration
 	isMet       bool
 	have        any    // the stream's value, for the error message
 	want        any    // the required value
 	consequence string // why the stream's value is not acceptable
 
-	// flag is the option of `nats stream edit` that repairs the setting. It is
-	// empty if the setting can't be changed on an existing stream.
-	flag string
+	// repairFlag is the option of `nats stream edit` that repairs the setting.
+	// It is empty if the setting can't be changed on an existing stream.
+	repairFlag string
 }
 
 // minConsumers is the number of consumers for three instances and their
 // readers.
 const minConsumers = 10
 
-// requirements compares a stream's configuration with the needs of the journal.
-func requirements(have, want *jetstream.StreamConfig) []requirement {
+// streamRequirements compares a stream's configuration with the needs of the
+// journal.
+func streamRequirements(have, want *jetstream.StreamConfig) []streamRequirement {
 	return slices.Concat(
 		retentionRequirements(have, want),
 		deletionRequirements(have),
@@ -169,12 +171,12 @@ func requirements(have, want *jetstream.StreamConfig) []requirement {
 }
 
 // retentionRequirements make sure that the server keeps every event.
-func retentionRequirements(have, want *jetstream.StreamConfig) []requirement {
+func retentionRequirements(have, want *jetstream.StreamConfig) []streamRequirement {
 	retentionFlag := "--retention=limits"
 	if have.Retention == jetstream.WorkQueuePolicy {
 		retentionFlag = "" // a work queue can't be converted
 	}
-	return []requirement{
+	return []streamRequirement{
 		{
 			field:       "storage",
 			isMet:       have.Storage == jetstream.FileStorage,
@@ -187,78 +189,78 @@ func retentionRequirements(have, want *jetstream.StreamConfig) []requirement {
 			have:        have.Retention,
 			want:        jetstream.LimitsPolicy,
 			consequence: "others drop what was read",
-			flag:        retentionFlag,
+			repairFlag:  retentionFlag,
 		}, {
 			field:       "num_replicas",
 			isMet:       have.Replicas >= want.Replicas,
 			have:        have.Replicas,
 			want:        want.Replicas,
 			consequence: "the configuration asks for them",
-			flag:        fmt.Sprintf("--replicas=%d", want.Replicas),
+			repairFlag:  fmt.Sprintf("--replicas=%d", want.Replicas),
 		}, {
 			field:       "max_age",
 			isMet:       have.MaxAge == 0,
 			have:        have.MaxAge,
 			want:        0,
 			consequence: "old events would be dropped",
-			flag:        "--max-age=0s",
+			repairFlag:  "--max-age=0s",
 		}, {
 			field:       "max_msgs",
 			isMet:       have.MaxMsgs <= 0,
 			have:        have.MaxMsgs,
 			want:        unlimited,
 			consequence: "the size is bounded by max_bytes alone",
-			flag:        "--max-msgs=-1",
+			repairFlag:  "--max-msgs=-1",
 		}, {
 			field:       "max_msgs_per_subject",
 			isMet:       have.MaxMsgsPerSubject <= 0,
 			have:        have.MaxMsgsPerSubject,
 			want:        unlimited,
 			consequence: "old events of a component would be dropped",
-			flag:        "--max-msgs-per-subject=-1",
+			repairFlag:  "--max-msgs-per-subject=-1",
 		}, {
 			field:       "max_bytes",
 			isMet:       have.MaxBytes > 0,
 			have:        have.MaxBytes,
 			want:        want.MaxBytes,
 			consequence: "a full disk can damage the stream",
-			flag:        fmt.Sprintf("--max-bytes=%d", want.MaxBytes),
+			repairFlag:  fmt.Sprintf("--max-bytes=%d", want.MaxBytes),
 		}, {
 			field:       "discard",
 			isMet:       have.Discard == jetstream.DiscardNew,
 			have:        have.Discard,
 			want:        jetstream.DiscardNew,
 			consequence: "a full journal would drop its oldest events",
-			flag:        "--discard=new",
+			repairFlag:  "--discard=new",
 		},
 	}
 }
 
 // deletionRequirements make sure that no client can remove an event, and that a
 // crash doesn't lose an acknowledged one.
-func deletionRequirements(have *jetstream.StreamConfig) []requirement {
-	return []requirement{
+func deletionRequirements(have *jetstream.StreamConfig) []streamRequirement {
+	return []streamRequirement{
 		{
 			field:       "deny_delete",
 			isMet:       have.DenyDelete,
 			have:        have.DenyDelete,
 			want:        true,
 			consequence: "events could be deleted",
-			flag:        "--deny-delete",
+			repairFlag:  "--deny-delete",
 		}, {
 			field:       "deny_purge",
 			isMet:       have.DenyPurge,
 			have:        have.DenyPurge,
 			want:        true,
 			consequence: "events could be purged",
-			flag:        "--deny-purge",
+			repairFlag:  "--deny-purge",
 		}, {
 			field:       "allow_rollup_hdrs",
 			isMet:       !have.AllowRollup,
 			have:        have.AllowRollup,
 			want:        false,
 			consequence: "a message could replace all before it",
-			flag:        "--no-allow-rollup",
+			repairFlag:  "--no-allow-rollup",
 		}, {
 			field:       "allow_msg_ttl",
 			isMet:       !have.AllowMsgTTL,
@@ -282,50 +284,50 @@ func deletionRequirements(have *jetstream.StreamConfig) []requirement {
 }
 
 // appendRequirements are the fields that Append and readers rely on.
-func appendRequirements(have, want *jetstream.StreamConfig) []requirement {
-	return []requirement{
+func appendRequirements(have, want *jetstream.StreamConfig) []streamRequirement {
+	return []streamRequirement{
 		{
 			field:       "subjects",
 			isMet:       slices.Equal(have.Subjects, want.Subjects),
 			have:        have.Subjects,
 			want:        want.Subjects,
 			consequence: "events would be missing, or be others'",
-			flag:        "--subjects='" + subjects + "'",
+			repairFlag:  "--subjects='" + subjects + "'",
 		}, {
 			field:       "allow_atomic",
 			isMet:       have.AllowAtomicPublish,
 			have:        have.AllowAtomicPublish,
 			want:        true,
 			consequence: "batches are all or nothing",
-			flag:        "--allow-batch",
+			repairFlag:  "--allow-batch",
 		}, {
 			field:       "duplicate_window",
 			isMet:       have.Duplicates >= want.Duplicates,
 			have:        have.Duplicates,
 			want:        want.Duplicates,
 			consequence: "a repeated event would be stored twice",
-			flag:        "--dupe-window=" + want.Duplicates.String(),
+			repairFlag:  "--dupe-window=" + want.Duplicates.String(),
 		}, {
 			field:       "max_msg_size",
 			isMet:       have.MaxMsgSize <= 0 || have.MaxMsgSize >= want.MaxMsgSize,
 			have:        have.MaxMsgSize,
 			want:        want.MaxMsgSize,
 			consequence: "valid events would be refused",
-			flag:        fmt.Sprintf("--max-msg-size=%d", want.MaxMsgSize),
+			repairFlag:  fmt.Sprintf("--max-msg-size=%d", want.MaxMsgSize),
 		}, {
 			field:       "max_consumers",
 			isMet:       have.MaxConsumers <= 0 || have.MaxConsumers >= minConsumers,
 			have:        have.MaxConsumers,
 			want:        unlimited,
 			consequence: "readers would be refused",
-			flag:        "--max-consumers=0",
+			repairFlag:  "--max-consumers=0",
 		}, {
 			field:       "no_ack",
 			isMet:       !have.NoAck,
 			have:        have.NoAck,
 			want:        false,
 			consequence: "appends must be acknowledged",
-			flag:        "--ack",
+			repairFlag:  "--ack",
 		}, {
 			field:       "sealed",
 			isMet:       !have.Sealed,
@@ -338,43 +340,43 @@ func appendRequirements(have, want *jetstream.StreamConfig) []requirement {
 			have:        have.AllowDirect,
 			want:        false,
 			consequence: "reads that decide must be answered by the leader",
-			flag:        "--no-allow-direct",
+			repairFlag:  "--no-allow-direct",
 		},
 	}
 }
 
 // contentRequirements make sure that the stream holds exactly the appended
 // events, unchanged.
-func contentRequirements(have *jetstream.StreamConfig) []requirement {
-	return []requirement{
+func contentRequirements(have *jetstream.StreamConfig) []streamRequirement {
+	return []streamRequirement{
 		{
 			field:       "mirror",
 			isMet:       have.Mirror == nil,
 			have:        "set",
 			want:        "unset",
 			consequence: "a mirror takes no event",
-			flag:        "--no-mirror",
+			repairFlag:  "--no-mirror",
 		}, {
 			field:       "sources",
 			isMet:       len(have.Sources) == 0,
 			have:        "set",
 			want:        "unset",
 			consequence: "events would come in past the checks",
-			flag:        "--interactive",
+			repairFlag:  "--interactive",
 		}, {
 			field:       "subject_transform",
 			isMet:       have.SubjectTransform == nil,
 			have:        "set",
 			want:        "unset",
 			consequence: "events would be stored elsewhere than they say",
-			flag:        "--no-transform",
+			repairFlag:  "--no-transform",
 		}, {
 			field:       "republish",
 			isMet:       have.RePublish == nil,
 			have:        "set",
 			want:        "unset",
 			consequence: "events could be seen before they are decided on",
-			flag:        "--no-republish",
+			repairFlag:  "--no-republish",
 		}, {
 			field:       "allow_msg_counter",
 			isMet:       !have.AllowMsgCounter,

@@ -138,7 +138,7 @@ func TestAllWeaknessesAreNamed(t *testing.T) {
 		Mirror: &jetstream.StreamSource{}, AllowDirect: true, MaxMsgSize: 1, NoAck: true,
 	}
 	require.Len(t, unmetRequirements(&weak, &want), 16)
-	for _, r := range requirements(&weak, &want) {
+	for _, r := range streamRequirements(&weak, &want) {
 		require.NotEmpty(t, r.consequence, r.field)
 	}
 }
@@ -174,7 +174,7 @@ func TestSyncSettingOfServers(t *testing.T) {
 		nc, err := nats.Connect(srv.ClientURL(), nats.UserInfo("operator", "secret"))
 		require.NoError(t, err)
 		t.Cleanup(nc.Close)
-		answers, err := askSync(t.Context(), nc, []string{"n1"})
+		answers, err := askFsyncSettings(t.Context(), nc, []string{"n1"})
 		require.NoError(t, err)
 		require.Equal(t, map[string]bool{"n1": always}, answers)
 	}
@@ -183,22 +183,22 @@ func TestSyncSettingOfServers(t *testing.T) {
 // Only the servers that store the stream count, and all of them must answer.
 func TestEvaluateSync(t *testing.T) {
 	answers := map[string]bool{"n1": true, "n2": true, "elsewhere": false}
-	d, err := evaluateSync([]string{"n1", "n2"}, answers)
+	d, err := checkFsyncSettings([]string{"n1", "n2"}, answers)
 	require.NoError(t, err)
 	require.Equal(t, Durability{true, "the stream's servers sync every write: n1, n2"}, d)
-	_, err = evaluateSync([]string{"n1", "elsewhere"}, answers)
+	_, err = checkFsyncSettings([]string{"n1", "elsewhere"}, answers)
 	require.ErrorContains(t, err, "server elsewhere acknowledges")
-	d, err = evaluateSync([]string{"n1", "n2", "n3"}, answers)
+	d, err = checkFsyncSettings([]string{"n1", "n2", "n3"}, answers)
 	require.NoError(t, err)
 	require.Equal(t, Durability{false, "not verified: no answer to the system account from n3"}, d)
 }
 
 func TestPeersOfStream(t *testing.T) {
-	peers, err := openThree(t)[0].peers(bounded(t, time.Minute))
+	peers, err := openThree(t)[0].streamPeers(bounded(t, time.Minute))
 	require.NoError(t, err)
 	require.ElementsMatch(t, []string{"n0", "n1", "n2"}, peers)
 	_, opts := external(t)
-	peers, err = open(t, opts).peers(bounded(t, time.Minute))
+	peers, err = open(t, opts).streamPeers(bounded(t, time.Minute))
 	require.NoError(t, err)
 	require.Equal(t, []string{"n1"}, peers)
 }

@@ -43,7 +43,7 @@ func (l *Log) externalDurability(ctx context.Context) (Durability, error) {
 	if l.opts.TLS != nil {
 		opts = append(opts, nats.Secure(l.opts.TLS))
 	}
-	peers, err := l.peers(ctx)
+	peers, err := l.streamPeers(ctx)
 	if err != nil {
 		return Durability{}, err
 	}
@@ -52,15 +52,15 @@ func (l *Log) externalDurability(ctx context.Context) (Durability, error) {
 		return Durability{}, fmt.Errorf("ask how the servers sync: %w", err)
 	}
 
-	answers, err := askSync(ctx, nc, peers)
+	answers, err := askFsyncSettings(ctx, nc, peers)
 	if err != nil {
 		return Durability{}, fmt.Errorf("ask how the servers sync: %w", err)
 	}
-	return evaluateSync(peers, answers)
+	return checkFsyncSettings(peers, answers)
 }
 
-// peers returns the names of the servers that store the stream.
-func (l *Log) peers(ctx context.Context) (names []string, err error) {
+// streamPeers returns the names of the servers that store the stream.
+func (l *Log) streamPeers(ctx context.Context) (names []string, err error) {
 	err = l.retry(ctx, "ask which servers store the stream", func(ctx context.Context) error {
 		info, err := l.stream.Info(ctx)
 		switch {
@@ -82,9 +82,9 @@ func (l *Log) peers(ctx context.Context) (names []string, err error) {
 	return names, err
 }
 
-// serverSync is the relevant part of a server's answer to JSZ, the monitoring
-// request for JetStream.
-type serverSync struct {
+// fsyncSettingReply is the relevant part of a server's answer to JSZ, the
+// monitoring request for JetStream.
+type fsyncSettingReply struct {
 	Server struct {
 		Name string `json:"name"`
 	} `json:"server"`
@@ -95,15 +95,15 @@ type serverSync struct {
 	} `json:"data"`
 }
 
-// answerTimeout is the time to wait for another server's answer. After it, the
-// remaining servers are considered silent.
-const answerTimeout = 2 * time.Second
+// serverReplyTimeout is the time to wait for another server's answer. After it,
+// the remaining servers are considered silent.
+const serverReplyTimeout = 2 * time.Second
 
-// askSync asks all servers whether they sync every write, and returns the
-// answers by server name. It stops when all peers have answered, or after
-// answerTimeout without an answer. The request is a broadcast, so the result
-// may include other servers too.
-func askSync(ctx context.Context, nc *nats.Conn, peers []string) (map[string]bool, error) {
+// askFsyncSettings asks all servers whether they sync every write, and returns
+// the answers by server name. It stops when all peers have answered, or after
+// serverReplyTimeout without an answer. The request is a broadcast, so the
+// result may include other servers too.
+func askFsyncSettings(ctx context.Context, nc *nats.Conn, peers []string) (map[string]bool, error) {
 	inbox := nc.NewRespInbox()
 	sub, err := nc.SubscribeSync(inbox)
 	if err != nil {
@@ -119,14 +119,14 @@ func askSync(ctx context.Context, nc *nats.Conn, peers []string) (map[string]boo
 		return !answered
 	}
 	for slices.ContainsFunc(peers, isUnanswered) {
-		answerCtx, cancel := context.WithTimeout(ctx, answerTimeout)
+		answerCtx, cancel := context.WithTimeout(ctx, serverReplyTimeout)
 		m, err := sub.NextMsgWithContext(answerCtx)
 		cancel()
 		if errors.Is(err, context.DeadlineExceeded) && ctx.Err() == nil {
 			break
 		}
 
-		var answer serverSync
+		var answer fsyncSettingReply
 		if err == nil {
 			err = json.Unmarshal(m.Data, &answer)
 		}
@@ -138,9 +138,9 @@ func askSync(ctx context.Context, nc *nats.Conn, peers []string) (map[string]boo
 	return syncsAlways, sub.Unsubscribe()
 }
 
-// evaluateSync returns an error if a peer does not sync every write. Otherwise
-// durability is verified if all peers have answered.
-func evaluateSync(peers []string, syncsAlways map[string]bool) (Durability, error) {
+// checkFsyncSettings returns an error if a peer does not sync every write.
+// Otherwise durability is verified if all peers have answered.
+func checkFsyncSettings(peers []string, syncsAlways map[string]bool) (Durability, error) {
 	var silent []string
 	for _, name := range peers {
 		switch syncs, answered := syncsAlways[name]; {

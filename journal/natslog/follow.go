@@ -26,9 +26,9 @@ const (
 	// has not missed a record.
 	idleCheckInterval = 2 * time.Second
 
-	// maxSkips is the number of consumers in a row that may skip a record that
-	// the stream's leader has, before Follow fails.
-	maxSkips = 3
+	// maxFailedDeliveries is the number of consumers in a row that may skip a
+	// record that the stream's leader has, before Follow fails.
+	maxFailedDeliveries = 3
 )
 
 // Follow implements [journal.Log]. It passes every record from a sequence on to
@@ -42,28 +42,28 @@ const (
 // Otherwise, and after an outage, Follow resumes after the last record that it
 // has passed to fn.
 func (l *Log) Follow(ctx context.Context, from uint64, fn func([]journal.Record) error) error {
-	next, err := l.checkStart(ctx, from)
+	next, err := l.checkStartSequence(ctx, from)
 	if err != nil {
 		return contextError(ctx, err)
 	}
-	f := &follower{log: l, nextSequence: next, fn: fn}
-	return l.runSessions(ctx, func() uint64 { return f.nextSequence }, f.readSession)
+	f := &follower{log: l, nextSequence: next, onRecords: fn}
+	return l.readWithRestarts(ctx, func() uint64 { return f.nextSequence }, f.readFromConsumer)
 }
 
-// runSessions calls session with backoff until ctx ends or it returns a
-// finalError. A session reads through one JetStream consumer until something
-// goes wrong. position returns the reader's place in the journal; a session
-// that has advanced it resets the backoff.
-func (l *Log) runSessions(
-	ctx context.Context, position func() uint64, session func(context.Context) error,
+// readWithRestarts calls read with backoff until ctx ends or it returns a
+// permanentError. Each call reads through one JetStream consumer until
+// something goes wrong. position returns the reader's place in the journal; a
+// call that has advanced it resets the backoff.
+func (l *Log) readWithRestarts(
+	ctx context.Context, position func() uint64, read func(context.Context) error,
 ) error {
 	for attempt := 0; ; attempt++ {
 		start := position()
-		err := session(ctx)
+		err := read(ctx)
 		if ctx.Err() != nil {
 			return ctx.Err()
 		}
-		if final, ok := errors.AsType[*finalError](err); ok {
+		if final, ok := errors.AsType[*permanentError](err); ok {
 			return final.err
 		}
 		if l.lifetime.Err() != nil {
@@ -89,10 +89,10 @@ func contextError(ctx context.Context, err error) error {
 	return err
 }
 
-// checkStart returns the first sequence to read. It returns an error if the
-// journal has lost records at its beginning, or records at its end that the
+// checkStartSequence returns the first sequence to read. It returns an error if
+// the journal has lost records at its beginning, or records at its end that the
 // caller has already seen.
-func (l *Log) checkStart(ctx context.Context, from uint64) (uint64, error) {
+func (l *Log) checkStartSequence(ctx context.Context, from uint64) (uint64, error) {
 	from = max(from, 1)
 
 	// A newly elected leader may briefly lack the newest records, so a journal
@@ -124,36 +124,36 @@ func streamGoneError(err error) error {
 // follower is the state of one call of Follow. Only the goroutine of that call
 // uses it.
 type follower struct {
-	log             *Log
-	fn              func([]journal.Record) error
-	nextSequence    uint64 // sequence of the next record that fn expects
-	skippedSessions int    // number of sessions in which a replica did not send this record
+	log              *Log
+	onRecords        func([]journal.Record) error
+	nextSequence     uint64 // sequence of the next record that fn expects
+	failedDeliveries int    // consumers in a row that have skipped this record
 
-	// overdueSequence is nextSequence at the last idle check, if the
-	// stream's leader had that record then.
+	// overdueSequence is a record that the stream's leader had at the last idle
+	// check, but that the consumer had not delivered.
 	overdueSequence uint64
 }
 
-// finalError is an error that ends Follow. After any other error, Follow starts
-// a new session.
-type finalError struct{ err error }
+// permanentError is an error that ends Follow. After any other error, Follow
+// creates a new consumer.
+type permanentError struct{ err error }
 
-func (e *finalError) Error() string { return e.err.Error() }
+func (e *permanentError) Error() string { return e.err.Error() }
 
-// readSession reads records with one consumer, until an error. It uses three
-// goroutines: for the network, for the decoder and for fn.
-func (f *follower) readSession(ctx context.Context) error {
+// readFromConsumer reads records with one consumer, until an error. It uses
+// three goroutines: for the network, for the decoder and for fn.
+func (f *follower) readFromConsumer(ctx context.Context) error {
 	r := &reader{}
-	selection := fromSequence(f.nextSequence)
+	selection := consumerConfigFrom(f.nextSequence)
 	deliver := func(ctx context.Context, _ *jetstream.ConsumerInfo) error {
 		return f.deliver(ctx, r)
 	}
-	return f.log.readWith(ctx, r, heartbeatInterval, selection, deliver)
+	return f.log.runConsumer(ctx, r, heartbeatInterval, selection, deliver)
 }
 
-// fromSequence selects the records from a sequence on. Without filters it
+// consumerConfigFrom selects the records from a sequence on. Without filters it
 // selects those on all subjects.
-func fromSequence(sequence uint64, filters ...string) jetstream.ConsumerConfig {
+func consumerConfigFrom(sequence uint64, filters ...string) jetstream.ConsumerConfig {
 	return jetstream.ConsumerConfig{
 		DeliverPolicy:  jetstream.DeliverByStartSequencePolicy,
 		OptStartSeq:    sequence,
@@ -162,13 +162,14 @@ func fromSequence(sequence uint64, filters ...string) jetstream.ConsumerConfig {
 	}
 }
 
-// readWith passes the selected records to a reader while deliver runs, which
-// takes the batches.
+// runConsumer creates a consumer for the selected records and feeds them to r.
+// It calls deliver to process the reader's batches, and removes the consumer
+// when deliver returns.
 //
 // It uses a push consumer. In a cluster the first request to a pull consumer
 // may get no answer, because the client's server does not know yet which server
 // has the consumer.
-func (l *Log) readWith(
+func (l *Log) runConsumer(
 	ctx context.Context, r *reader, heartbeat time.Duration, selection jetstream.ConsumerConfig,
 	deliver func(context.Context, *jetstream.ConsumerInfo) error,
 ) error {
@@ -180,8 +181,8 @@ func (l *Log) readWith(
 	r.ctx = ctx
 	r.fail = cancel
 	r.batches = make(chan []journal.Record, 2)
-	r.imported = l.Imported()
-	inbox, unsubscribe, err := r.subscribe(l.bulkJS.Conn())
+	r.lastImportedSequence = l.Imported()
+	inbox, unsubscribe, err := r.subscribe(l.consumerJS.Conn())
 	if err != nil {
 		return fmt.Errorf("read the journal: %w", err)
 	}
@@ -211,11 +212,12 @@ func (l *Log) createConsumer(
 
 	requestCtx, cancel := context.WithTimeout(ctx, attemptTimeout)
 	defer cancel()
-	consumer, err := l.bulkJS.CreatePushConsumer(requestCtx, Name, config)
+	consumer, err := l.consumerJS.CreatePushConsumer(requestCtx, Name, config)
 	if errors.Is(err, jetstream.ErrStreamNotFound) {
-		// This may be temporary. Info waits a while for the stream to appear.
+		// The stream may be missing only temporarily. Info waits a while for
+		// the stream to appear.
 		if _, err := l.Info(ctx); errors.Is(err, jetstream.ErrStreamNotFound) {
-			return nil, &finalError{streamGoneError(err)}
+			return nil, &permanentError{streamGoneError(err)}
 		}
 	}
 	if err != nil {
@@ -232,18 +234,18 @@ func (l *Log) deleteConsumer(ctx context.Context, name string) {
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), attemptTimeout)
 	defer cancel()
-	if err := l.bulkJS.DeleteConsumer(ctx, Name, name); err != nil {
+	if err := l.consumerJS.DeleteConsumer(ctx, Name, name); err != nil {
 		l.logger.Debug("consumer left to expire", "error", err)
 	}
 }
 
-// deliver passes batches of records to fn, until the session fails.
+// deliver passes batches of records to fn, until the consumer fails.
 func (f *follower) deliver(ctx context.Context, r *reader) error {
 	check := time.NewTicker(idleCheckInterval)
 	defer check.Stop()
 
 	sequenceAtCheck := f.nextSequence
-	receivedAtCheck := r.received.Load()
+	receivedAtCheck := r.messagesReceived.Load()
 	for {
 		select {
 		case batch := <-r.batches:
@@ -253,13 +255,13 @@ func (f *follower) deliver(ctx context.Context, r *reader) error {
 		case <-check.C:
 			idle := len(r.batches) == 0 && f.nextSequence == sequenceAtCheck
 			if idle {
-				gotHeartbeat := r.received.Load() != receivedAtCheck
+				gotHeartbeat := r.messagesReceived.Load() != receivedAtCheck
 				if err := f.checkIdle(ctx, gotHeartbeat); err != nil {
 					return err
 				}
 			}
 			sequenceAtCheck = f.nextSequence
-			receivedAtCheck = r.received.Load()
+			receivedAtCheck = r.messagesReceived.Load()
 		case <-ctx.Done():
 			return context.Cause(ctx)
 		}
@@ -269,7 +271,7 @@ func (f *follower) deliver(ctx context.Context, r *reader) error {
 // passBatch checks that no record is missing, and passes a batch to fn.
 func (f *follower) passBatch(ctx context.Context, batch []journal.Record) error {
 	for len(batch) > 0 && batch[0].Sequence < f.nextSequence {
-		batch = batch[1:] // records that an earlier session has already passed to fn
+		batch = batch[1:] // records that an earlier consumer has already passed to fn
 	}
 
 	// Pass on the records up to the first gap, if there is one.
@@ -278,11 +280,11 @@ func (f *follower) passBatch(ctx context.Context, batch []journal.Record) error 
 		consecutive++
 	}
 	if consecutive > 0 {
-		if err := f.fn(batch[:consecutive]); err != nil {
-			return &finalError{err}
+		if err := f.onRecords(batch[:consecutive]); err != nil {
+			return &permanentError{err}
 		}
 		f.nextSequence += uint64(consecutive)
-		f.skippedSessions = 0
+		f.failedDeliveries = 0
 	}
 	if consecutive < len(batch) && ctx.Err() == nil {
 		return f.gapError(ctx, batch[consecutive].Sequence)
@@ -298,32 +300,33 @@ func (f *follower) gapError(ctx context.Context, got uint64) error {
 	if err != nil {
 		return err
 	}
-	if err := f.checkNext(ctx, got-1, info.Last); err != nil {
+	if err := f.checkNextRecordExists(ctx, got-1, info.Last); err != nil {
 		return err
 	}
 
 	// The leader has the record, so a new consumer may deliver it.
-	f.skippedSessions++
-	if f.skippedSessions >= maxSkips {
-		return &finalError{fmt.Errorf("a replica leaves out records that the leader, %s, has: %w",
+	f.failedDeliveries++
+	if f.failedDeliveries >= maxFailedDeliveries {
+		return &permanentError{fmt.Errorf("a replica leaves out records that the leader, %s, has: %w",
 			info.Leader, holeError(f.nextSequence, got-1, info.Last))}
 	}
 	return fmt.Errorf("record %d came instead of %d", got, f.nextSequence)
 }
 
-// checkNext returns a finalError if the stream's leader doesn't have the next
-// record. The error reports all records up to the sequence last as missing.
-func (f *follower) checkNext(ctx context.Context, last, newest uint64) error {
+// checkNextRecordExists returns a permanentError if the stream's leader doesn't
+// have the next record. The error reports all records up to the sequence last
+// as missing.
+func (f *follower) checkNextRecordExists(ctx context.Context, last, newest uint64) error {
 	_, err := f.log.getMessage(ctx, f.nextSequence)
 	if errors.Is(err, jetstream.ErrMsgNotFound) {
-		return &finalError{holeError(f.nextSequence, last, newest)}
+		return &permanentError{holeError(f.nextSequence, last, newest)}
 	}
 	return err
 }
 
 var (
-	errSilent = errors.New("the server sends neither records nor heartbeats")
-	errBehind = errors.New("the replica that was asked has not caught up")
+	errServerSilent  = errors.New("the server sends neither records nor heartbeats")
+	errReplicaBehind = errors.New("the replica that was asked has not caught up")
 )
 
 // checkIdle is called when no record has arrived for a while. It returns an
@@ -332,14 +335,14 @@ var (
 // its way.
 func (f *follower) checkIdle(ctx context.Context, gotHeartbeat bool) error {
 	if !gotHeartbeat {
-		return errSilent
+		return errServerSilent
 	}
 
 	info, err := f.log.Info(ctx)
 	if err != nil || info.Last < f.nextSequence {
 		return err
 	}
-	if err := f.checkNext(ctx, info.Last, info.Last); err != nil {
+	if err := f.checkNextRecordExists(ctx, info.Last, info.Last); err != nil {
 		return err
 	}
 
@@ -347,5 +350,5 @@ func (f *follower) checkIdle(ctx context.Context, gotHeartbeat bool) error {
 		f.overdueSequence = f.nextSequence
 		return nil
 	}
-	return errBehind
+	return errReplicaBehind
 }

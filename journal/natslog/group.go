@@ -21,11 +21,11 @@ import (
 const (
 	// groupHeartbeatInterval is how often an idle server sends a heartbeat.
 	groupHeartbeatInterval = time.Second
-	// groupCheckInterval is how often a follower checks that messages arrive.
-	groupCheckInterval = 2500 * time.Millisecond
-	// groupLeaderInterval is how often an idle follower asks the stream's
+	// stallCheckInterval is how often a follower checks that messages arrive.
+	stallCheckInterval = 2500 * time.Millisecond
+	// streamLeaderPollInterval is how often an idle follower asks the stream's
 	// leader whether it has missed a record.
-	groupLeaderInterval = 20 * time.Second
+	streamLeaderPollInterval = 20 * time.Second
 )
 
 // FollowGroup calls fn with the records that determine a group's state: those
@@ -44,72 +44,73 @@ func (l *Log) FollowGroup(
 	ctx context.Context, group string, fn func(records []journal.Record, current bool) error,
 ) error {
 	f := &groupFollower{
-		log:      l,
-		fn:       fn,
-		subjects: []string{journal.Subjects(group), journal.Subject("_", "", "takeover")},
+		log:       l,
+		onRecords: fn,
+		subjects:  []string{journal.Subjects(group), journal.Subject("_", "", "takeover")},
 	}
-	return l.runSessions(ctx, func() uint64 { return f.lastSequence }, f.readSession)
+	return l.readWithRestarts(ctx, func() uint64 { return f.lastSequence }, f.readFromConsumer)
 }
 
 // groupFollower is the state of one call of FollowGroup. Only the goroutine of
 // that call uses it.
 //
-// It reads in sessions, each with a JetStream consumer that filters by subject.
-// When a session fails, the next one resumes after lastSequence. Because of the
-// filter, gaps in the sequences are normal, and so are long times without a
+// It reads through a JetStream consumer that filters by subject.
+// When a consumer fails, the next one resumes after lastSequence. Because of
+// the filter, gaps in the sequences are normal, and so are long times without a
 // record. The follower therefore asks the stream's leader for the newest
 // matching record to learn whether it has caught up, or is stalled.
 type groupFollower struct {
 	log          *Log
-	fn           func([]journal.Record, bool) error
+	onRecords    func([]journal.Record, bool) error
 	subjects     []string
 	lastSequence uint64 // sequence of the last record that fn has received
-	isCurrent    bool   // fn was told that it is up to date
+	caughtUp     bool   // fn was told that it is up to date
 }
 
-// readSession reads records with one consumer, until an error.
-func (f *groupFollower) readSession(ctx context.Context) error {
+// readFromConsumer reads records with one consumer, until an error.
+func (f *groupFollower) readFromConsumer(ctx context.Context) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
-	if conn := f.log.bulkJS.Conn(); conn.IsClosed() {
+	if conn := f.log.consumerJS.Conn(); conn.IsClosed() {
 		cause := cmp.Or(conn.LastError(), nats.ErrConnectionClosed)
-		return &finalError{fmt.Errorf("the connection to NATS is closed for good: %w", cause)}
+		return &permanentError{fmt.Errorf("the connection to NATS is closed for good: %w", cause)}
 	}
-	defer natsconn.CancelOnDisconnect(f.log.bulkJS.Conn(), cancel)()
+	defer natsconn.CancelOnDisconnect(f.log.consumerJS.Conn(), cancel)()
 
-	newest, err := f.checkNewest(ctx)
+	newest, err := f.checkNewestSequence(ctx)
 	if err != nil {
 		return err
 	}
 
-	r := &reader{filtered: true}
-	selection := fromSequence(f.lastSequence+1, f.subjects...)
+	r := &reader{hasSubjectFilter: true}
+	selection := consumerConfigFrom(f.lastSequence+1, f.subjects...)
 	deliver := func(ctx context.Context, _ *jetstream.ConsumerInfo) error {
 		return f.deliver(ctx, r, newest)
 	}
-	return f.log.readWith(ctx, r, groupHeartbeatInterval, selection, deliver)
+	return f.log.runConsumer(ctx, r, groupHeartbeatInterval, selection, deliver)
 }
 
-// checkNewest returns the sequence of the newest record. It returns an error
-// if the journal has lost records that fn has received. After an election, the
-// new leader of the stream may need a while until it has all records.
-func (f *groupFollower) checkNewest(ctx context.Context) (uint64, error) {
+// checkNewestSequence returns the sequence of the newest record. It returns an
+// error if the journal has lost records that fn has received. After an
+// election, the new leader of the stream may need a while until it has all
+// records.
+func (f *groupFollower) checkNewestSequence(ctx context.Context) (uint64, error) {
 	deadline := time.Now().Add(catchUpTimeout)
 	for range retry.Backoff(ctx, minRetryWait, maxRetryWait) {
-		newest, err := f.askNewest(ctx)
+		newest, err := f.askNewestSequence(ctx)
 		switch {
 		case err != nil, newest >= f.lastSequence:
 			return newest, err
 		case time.Now().After(deadline):
-			return 0, &finalError{holeError(newest+1, f.lastSequence, newest)}
+			return 0, &permanentError{holeError(newest+1, f.lastSequence, newest)}
 		}
 	}
 	return 0, context.Cause(ctx)
 }
 
-// askNewest asks the stream's leader for the newest record on the group's
-// subjects. It returns its sequence, or 0 if there is none.
-func (f *groupFollower) askNewest(ctx context.Context) (newest uint64, err error) {
+// askNewestSequence asks the stream's leader for the newest record on the
+// group's subjects. It returns its sequence, or 0 if there is none.
+func (f *groupFollower) askNewestSequence(ctx context.Context) (newest uint64, err error) {
 	for _, subject := range f.subjects {
 		err := f.log.retry(ctx, "ask the stream's leader", func(ctx context.Context) error {
 			m, err := f.log.stream.GetLastMsgForSubject(ctx, subject)
@@ -122,7 +123,7 @@ func (f *groupFollower) askNewest(ctx context.Context) (newest uint64, err error
 			return err
 		})
 		if errors.Is(err, jetstream.ErrStreamNotFound) {
-			return 0, &finalError{streamGoneError(err)}
+			return 0, &permanentError{streamGoneError(err)}
 		}
 		if err != nil {
 			return 0, err
@@ -131,8 +132,8 @@ func (f *groupFollower) askNewest(ctx context.Context) (newest uint64, err error
 	return newest, nil
 }
 
-// deliver passes batches of records to fn, until the session fails. The
-// parameter newest is the newest record when the session started. Once fn has
+// deliver passes batches of records to fn, until the consumer fails. The
+// parameter newest is the newest record when the consumer started. Once fn has
 // received it, fn is up to date.
 func (f *groupFollower) deliver(ctx context.Context, r *reader, newest uint64) error {
 	if f.lastSequence >= newest {
@@ -141,9 +142,9 @@ func (f *groupFollower) deliver(ctx context.Context, r *reader, newest uint64) e
 		}
 	}
 
-	ticker := time.NewTicker(groupCheckInterval)
+	ticker := time.NewTicker(stallCheckInterval)
 	defer ticker.Stop()
-	last := &groupCheck{askedAt: time.Now()}
+	last := &stallCheck{streamLeaderAskedAt: time.Now()}
 	for {
 		select {
 		case batch := <-r.batches:
@@ -155,7 +156,7 @@ func (f *groupFollower) deliver(ctx context.Context, r *reader, newest uint64) e
 				return err
 			}
 		case <-ticker.C:
-			if err := f.check(ctx, last, r); err != nil {
+			if err := f.checkStalled(ctx, last, r); err != nil {
 				return err
 			}
 		case <-ctx.Done():
@@ -170,51 +171,51 @@ func (f *groupFollower) passBatch(batch []journal.Record, newest uint64) error {
 	if len(batch) > 0 {
 		f.lastSequence = batch[len(batch)-1].Sequence
 	}
-	wasCurrent := f.isCurrent
-	f.isCurrent = wasCurrent || f.lastSequence >= newest
+	wasCurrent := f.caughtUp
+	f.caughtUp = wasCurrent || f.lastSequence >= newest
 	if len(batch) == 0 && wasCurrent {
 		return nil
 	}
 
-	if err := f.fn(batch, f.isCurrent); err != nil {
-		return &finalError{err}
+	if err := f.onRecords(batch, f.caughtUp); err != nil {
+		return &permanentError{err}
 	}
 	return nil
 }
 
-// groupCheck is the state of a session when it was last checked.
-type groupCheck struct {
-	received         uint64    // count of received messages, including heartbeats
-	lastSequence     uint64    // sequence of the last record passed to fn
-	expectedSequence uint64    // sequence that must arrive before the next check, or 0
-	askedAt          time.Time // when the leader was last asked, or progress was last seen
+// stallCheck is a consumer's progress at the last check for a stall.
+type stallCheck struct {
+	messagesReceived    uint64    // count of received messages, including heartbeats
+	lastSequence        uint64    // sequence of the last record passed to fn
+	expectedSequence    uint64    // sequence that must arrive before the next check, or 0
+	streamLeaderAskedAt time.Time // when the leader was last asked, or progress was last seen
 }
 
-// check returns an error if the session has missed records or messages.
+// checkStalled returns an error if the consumer has missed records or messages.
 //
 // If no message has arrived since the last check, the connection or the server
 // has failed. If no record has arrived for a while, it asks the stream's leader
 // for the newest one.
-func (f *groupFollower) check(ctx context.Context, last *groupCheck, r *reader) (err error) {
-	received := r.received.Load()
-	silent := received == last.received         // not even a heartbeat has arrived
+func (f *groupFollower) checkStalled(ctx context.Context, last *stallCheck, r *reader) (err error) {
+	received := r.messagesReceived.Load()
+	silent := received == last.messagesReceived // not even a heartbeat has arrived
 	idle := f.lastSequence == last.lastSequence // no record was passed to fn
-	last.received = received
+	last.messagesReceived = received
 	last.lastSequence = f.lastSequence
 
-	jitter := rand.N(groupLeaderInterval / 4) //nolint:gosec // spreads load, nothing else
+	jitter := rand.N(streamLeaderPollInterval / 4) //nolint:gosec // spreads load, nothing else
 	switch {
 	case len(r.batches) > 0 || !idle:
 		last.expectedSequence = 0
-		last.askedAt = time.Now()
+		last.streamLeaderAskedAt = time.Now()
 	case silent:
-		return errSilent
+		return errServerSilent
 	case last.expectedSequence > f.lastSequence:
 		return fmt.Errorf("record %d does not come, which the stream's leader has",
 			last.expectedSequence)
-	case time.Since(last.askedAt) > groupLeaderInterval+jitter:
-		last.askedAt = time.Now()
-		last.expectedSequence, err = f.askNewest(ctx)
+	case time.Since(last.streamLeaderAskedAt) > streamLeaderPollInterval+jitter:
+		last.streamLeaderAskedAt = time.Now()
+		last.expectedSequence, err = f.askNewestSequence(ctx)
 	}
 	return err
 }

@@ -160,7 +160,7 @@ func TestLostMessageIsNoticed(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			ctx, cancel := context.WithCancelCause(t.Context())
-			r := &reader{ctx: t.Context(), fail: cancel, batches: make(chan []journal.Record, 10), filtered: true, sub: &nats.Subscription{}}
+			r := &reader{ctx: t.Context(), fail: cancel, batches: make(chan []journal.Record, 10), hasSubjectFilter: true, sub: &nats.Subscription{}}
 			for _, m := range c.messages {
 				r.handle(m)
 			}
@@ -185,8 +185,8 @@ func TestFollowGroupAfterEnd(t *testing.T) {
 	_, err := l.Append(t.Context(), confirmOf("flink", "a"))
 	require.NoError(t, err)
 	f := &groupFollower{log: l, lastSequence: 9, subjects: []string{journal.Subjects("flink")}}
-	err = f.readSession(t.Context())
-	final, ok := errors.AsType[*finalError](err)
+	err = f.readFromConsumer(t.Context())
+	final, ok := errors.AsType[*permanentError](err)
 	require.True(t, ok, err)
 	require.ErrorIs(t, final.err, journal.ErrHole)
 }
@@ -222,7 +222,7 @@ func TestExistingStreamIsNotChanged(t *testing.T) {
 func TestAppendWithoutPermission(t *testing.T) {
 	srv, err := server.NewServer(&server.Options{
 		Port: server.RANDOM_PORT, Host: "127.0.0.1", JetStream: true, StoreDir: t.TempDir(), NoLog: true, NoSigs: true, SyncAlways: true,
-		MaxPayload: 2 * maxMessage,
+		MaxPayload: 2 * maxMessageSize,
 		Users: []*server.User{{Username: "all", Password: "x"}, {Username: "reader", Password: "x", Permissions: &server.Permissions{
 			Publish: &server.SubjectPermission{Deny: []string{subjects}},
 		}}},

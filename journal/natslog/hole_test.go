@@ -24,7 +24,7 @@ func openWithHole(t *testing.T, lost ...uint64) *Log {
 	s, err := js.CreateStream(t.Context(), cfg)
 	require.NoError(t, err)
 	for _, e := range confirms("a", 10) {
-		it, err := newItem(&e)
+		it, err := newOutgoingMessage(&e)
 		require.NoError(t, err)
 		_, err = js.PublishMsg(t.Context(), it.msg)
 		require.NoError(t, err)
@@ -187,12 +187,12 @@ func TestCloseEndsFollow(t *testing.T) {
 }
 
 func TestParseReply(t *testing.T) {
-	sequence, count, at, ok := parseReply("$JS.ACK.LEADERSHIP.cons.1.42.7.1700000000123456789.0")
+	sequence, count, at, ok := parseReplySubject("$JS.ACK.LEADERSHIP.cons.1.42.7.1700000000123456789.0")
 	require.True(t, ok)
 	require.EqualValues(t, 42, sequence)
 	require.EqualValues(t, 7, count)
 	require.Equal(t, time.Unix(1700000000, 123456789).UTC(), at)
-	sequence, count, at, ok = parseReply("$JS.ACK._.acchash.LEADERSHIP.cons.1.43.7.1700000000123456789.0.word")
+	sequence, count, at, ok = parseReplySubject("$JS.ACK._.acchash.LEADERSHIP.cons.1.43.7.1700000000123456789.0.word")
 	require.True(t, ok)
 	require.EqualValues(t, 43, sequence)
 	require.EqualValues(t, 7, count)
@@ -201,14 +201,14 @@ func TestParseReply(t *testing.T) {
 		"", "_INBOX.x", "$JS.ACK.", "$JS.ACK.a.b.c", "$JS.ACK.a.b.1.x.1.1.1", "$JS.ACK.a.b.1.0.1.1.1", "$JS.ACK.a.b.1..1.1.1",
 		"$JS.ACK.a.b.1.5", "$JS.ACK.a.b.1.5.6", "$JS.ACK.a.b.1.5.6.x.1", "$JS.ACK.a.b.1.123456789012345678901.6.1.1",
 	} {
-		_, _, _, ok := parseReply(bad)
+		_, _, _, ok := parseReplySubject(bad)
 		require.False(t, ok, bad)
 	}
 }
 
 func TestParseReplyOfAnyText(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		sequence, _, _, ok := parseReply("$JS.ACK." + rapid.StringMatching(`[0-9.a]{0,60}`).Draw(t, "reply"))
+		sequence, _, _, ok := parseReplySubject("$JS.ACK." + rapid.StringMatching(`[0-9.a]{0,60}`).Draw(t, "reply"))
 		require.Equal(t, ok, sequence != 0)
 	})
 }
@@ -223,7 +223,7 @@ func TestPassKeepsOrder(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		f := &follower{log: l, nextSequence: 1}
 		want := uint64(1)
-		f.fn = func(batch []journal.Record) error {
+		f.onRecords = func(batch []journal.Record) error {
 			for _, r := range batch {
 				require.Equal(t, want, r.Sequence)
 				want++
@@ -252,12 +252,12 @@ func TestRecordDuringIdleCheck(t *testing.T) {
 	require.NoError(t, err)
 	f := &follower{log: l, nextSequence: 1}
 	require.NoError(t, f.checkIdle(t.Context(), true))
-	require.ErrorIs(t, f.checkIdle(t.Context(), true), errBehind)
+	require.ErrorIs(t, f.checkIdle(t.Context(), true), errReplicaBehind)
 	f.nextSequence = 2
 	require.NoError(t, f.checkIdle(t.Context(), true))
 	f.nextSequence = 3
 	require.NoError(t, f.checkIdle(t.Context(), true))
-	require.ErrorIs(t, f.checkIdle(t.Context(), false), errSilent)
+	require.ErrorIs(t, f.checkIdle(t.Context(), false), errServerSilent)
 }
 
 // A record that the leader has and a replica skips is a hole after some
@@ -266,14 +266,14 @@ func TestReplicaSkipsRecord(t *testing.T) {
 	l := open(t, embedded(t.TempDir()))
 	_, err := l.Append(t.Context(), confirms("a", 3)...)
 	require.NoError(t, err)
-	f := &follower{log: l, nextSequence: 2, fn: func([]journal.Record) error { return nil }}
-	for range maxSkips - 1 {
+	f := &follower{log: l, nextSequence: 2, onRecords: func([]journal.Record) error { return nil }}
+	for range maxFailedDeliveries - 1 {
 		err := f.passBatch(t.Context(), []journal.Record{{Sequence: 3}})
 		require.Error(t, err)
 		require.NotErrorIs(t, err, journal.ErrHole)
 	}
 	err = f.passBatch(t.Context(), []journal.Record{{Sequence: 3}})
-	var final *finalError
+	var final *permanentError
 	require.ErrorAs(t, err, &final)
 	require.ErrorIs(t, final.err, journal.ErrHole)
 	require.ErrorContains(t, final.err, "a replica leaves out records")

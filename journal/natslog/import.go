@@ -82,21 +82,22 @@ func (l *Log) importAll(
 			journal.ErrFull, need, info.MaxBytes, room, advisedSize)
 	}
 
-	// The first pass may have taken long enough for a journald to start.
+	// Validating the records may have taken long enough for a journald to
+	// start.
 	if err := l.checkNoProjector(ctx); err != nil {
 		return err
 	}
-	if err := l.setImported(ctx, last); err != nil {
+	if err := l.setLastImportedSequence(ctx, last); err != nil {
 		return err
 	}
 
-	im := &importer{log: l, ctx: ctx, next: info.Last + 1, limit: maxBatch}
+	im := &importer{log: l, ctx: ctx, nextSequence: info.Last + 1, maxBatchRecords: maxBatch}
 	err = im.storeAll(records, progress)
-	if errors.Is(err, journal.ErrOccupied) && im.next == 1 {
+	if errors.Is(err, journal.ErrOccupied) && im.nextSequence == 1 {
 		// Another program has written to the journal, so nothing was
 		// imported. Without this reset the journal would count as an
 		// unfinished import, and open only with [Options.Importing].
-		err = errors.Join(err, l.setImported(ctx, 0))
+		err = errors.Join(err, l.setLastImportedSequence(ctx, 0))
 	}
 	return err
 }
@@ -166,8 +167,8 @@ func (l *Log) checkRecords(
 	return need, err
 }
 
-// errStop ends Follow early, without an error for the caller.
-var errStop = errors.New("no more records are needed")
+// errStopReading ends Follow early, without an error for the caller.
+var errStopReading = errors.New("no more records are needed")
 
 // storedRecords iterates over the records in the journal, from the first one up
 // to the sequence last.
@@ -179,12 +180,12 @@ func (l *Log) storedRecords(ctx context.Context, last uint64) iter.Seq2[*journal
 		err := l.Follow(ctx, 1, func(batch []journal.Record) error {
 			for i := range batch {
 				if !yield(&batch[i], nil) || batch[i].Sequence == last {
-					return errStop
+					return errStopReading
 				}
 			}
 			return nil
 		})
-		if !errors.Is(err, errStop) {
+		if !errors.Is(err, errStopReading) {
 			yield(nil, err)
 		}
 	}
@@ -224,11 +225,11 @@ func storedSize(r *journal.Record) uint64 {
 	return uint64(messageOverhead + maxImportHeaders + len(r.Subject) + len(r.Raw)) //nolint:gosec // lengths
 }
 
-// setImported stores the sequence of the last record to import in the stream's
-// metadata. This happens before the first record is stored. 0 removes the
-// entry.
-func (l *Log) setImported(ctx context.Context, last uint64) error {
-	if l.imported.Load() == last {
+// setLastImportedSequence stores the sequence of the last record to import in
+// the stream's metadata. This happens before the first record is stored. 0
+// removes the entry.
+func (l *Log) setLastImportedSequence(ctx context.Context, last uint64) error {
+	if l.lastImportedSequence.Load() == last {
 		return nil
 	}
 	return l.retry(ctx, "note in the stream what is imported", func(ctx context.Context) error {
@@ -250,7 +251,7 @@ func (l *Log) setImported(ctx context.Context, last uint64) error {
 		s, err := l.js.UpdateStream(ctx, config)
 		if err == nil {
 			l.stream = s
-			l.imported.Store(last)
+			l.lastImportedSequence.Store(last)
 		}
 		return err
 	})
@@ -261,24 +262,24 @@ func (l *Log) setImported(ctx context.Context, last uint64) error {
 // sequence. A record therefore gets its original sequence or is not stored at
 // all, which makes retries and concurrent imports safe.
 type importer struct {
-	log   *Log
-	ctx   context.Context
-	next  uint64           // sequence of the next record to store
-	batch []journal.Record // buffered records; the first one has the sequence next
-	size  int              // bytes buffered since the batch was last empty
-	limit int              // most records to send at once; lowered if the server refuses
+	log             *Log
+	ctx             context.Context
+	nextSequence    uint64           // sequence of the next record to store
+	batch           []journal.Record // buffered records; the first one has nextSequence
+	batchBytes      int              // bytes buffered since the batch was last empty
+	maxBatchRecords int              // most records to send at once; lowered if the server refuses
 }
 
-// storeAll stores all records from the sequence next on.
+// storeAll stores all records from im.nextSequence on.
 func (im *importer) storeAll(records Records, progress func(stored bool, sequence uint64)) error {
-	err := records.Each(im.ctx, im.next, func(batch []journal.Record) error {
+	err := records.Each(im.ctx, im.nextSequence, func(batch []journal.Record) error {
 		err := im.add(batch)
-		progress(true, im.next-1)
+		progress(true, im.nextSequence-1)
 		return err
 	})
 	if err == nil {
 		err = im.flush()
-		progress(true, im.next-1)
+		progress(true, im.nextSequence-1)
 	}
 	return err
 }
@@ -286,12 +287,12 @@ func (im *importer) storeAll(records Records, progress func(stored bool, sequenc
 // add buffers records, and flushes whenever the batch is full.
 func (im *importer) add(records []journal.Record) error {
 	for i := range records {
-		if records[i].Sequence < im.next {
+		if records[i].Sequence < im.nextSequence {
 			continue // another process has stored it
 		}
 		im.batch = append(im.batch, records[i])
-		im.size += len(records[i].Raw) + maxImportHeaders
-		if len(im.batch) == maxBatch || im.size >= maxCommitSize {
+		im.batchBytes += len(records[i].Raw) + maxImportHeaders
+		if len(im.batch) == maxBatch || im.batchBytes >= maxCommitSize {
 			if err := im.flush(); err != nil {
 				return err
 			}
@@ -308,36 +309,36 @@ func (im *importer) flush() error {
 			return context.Cause(im.ctx)
 		}
 
-		n := min(len(im.batch), im.limit)
+		n := min(len(im.batch), im.maxBatchRecords)
 		err := im.send(im.batch[:n])
-		switch outcome := outcomeOf(err); {
+		switch outcome := publishOutcomeOf(err); {
 		case outcome == outcomeStored:
 			im.removeStored(n)
 			failures = 0
 			continue
-		case outcome == outcomeTooMany:
-			im.limit = max(n/2, 1)
+		case outcome == outcomeBatchTooLarge:
+			im.maxBatchRecords = max(n/2, 1)
 			failures = 0
 			continue
 		case outcome == outcomeFull:
-			return fmt.Errorf("record %d: %w: %w", im.next, journal.ErrFull, err)
+			return fmt.Errorf("record %d: %w: %w", im.nextSequence, journal.ErrFull, err)
 		case outcome == outcomeRefused && !isWrongLastSequence(err):
-			return fmt.Errorf("store record %d and those after it: %w", im.next, err)
+			return fmt.Errorf("store record %d and those after it: %w", im.nextSequence, err)
 		}
 
 		// The server was busy, its answer was lost, or another process wrote
 		// first. Some of the records may be in the stream by now.
 		failures++
 		im.log.logger.Warn("import failed, retrying",
-			"attempt", failures, "record", im.next, "error", err)
+			"attempt", failures, "record", im.nextSequence, "error", err)
 		if err := waitToRetry(im.ctx, failures); err != nil {
 			return err
 		}
-		before := im.next
+		before := im.nextSequence
 		if err := im.skipStored(); err != nil {
 			return err
 		}
-		if im.next > before {
+		if im.nextSequence > before {
 			failures = 0
 		}
 	}
@@ -347,29 +348,29 @@ func (im *importer) flush() error {
 // removeStored removes the first n records from the batch after they were
 // stored.
 func (im *importer) removeStored(n int) {
-	im.next += uint64(n) //nolint:gosec // a length
+	im.nextSequence += uint64(n) //nolint:gosec // a length
 	im.batch = im.batch[n:]
 	if len(im.batch) == 0 {
-		im.batch, im.size = nil, 0
+		im.batch, im.batchBytes = nil, 0
 	}
 }
 
 // send tries once to store the first records of the batch.
 func (im *importer) send(records []journal.Record) error {
-	items := make([]*item, len(records))
+	items := make([]*outgoingMessage, len(records))
 	for i := range records {
 		r := &records[i]
 		header := nats.Header{timeHeader: {strconv.FormatInt(r.Time.UnixNano(), 10)}}
 		if i == 0 {
-			header.Set(jetstream.ExpectedLastSeqHeader, strconv.FormatUint(im.next-1, 10))
+			header.Set(jetstream.ExpectedLastSeqHeader, strconv.FormatUint(im.nextSequence-1, 10))
 		}
-		items[i] = &item{msg: &nats.Msg{Subject: r.Subject, Data: r.Raw, Header: header}}
+		items[i] = &outgoingMessage{msg: &nats.Msg{Subject: r.Subject, Data: r.Raw, Header: header}}
 	}
 
 	if err := im.log.publish(items); err != nil {
 		return err
 	}
-	im.log.noteStored(items[len(items)-1].ack.Sequence)
+	im.log.noteStoredSequence(items[len(items)-1].ack.Sequence)
 	return nil
 }
 
@@ -377,24 +378,24 @@ func (im *importer) send(records []journal.Record) error {
 // process, has stored.
 func (im *importer) skipStored() error {
 	last, err := im.log.Last(im.ctx)
-	if err != nil || last < im.next {
+	if err != nil || last < im.nextSequence {
 		return err
 	}
 
-	err = im.log.Follow(im.ctx, im.next, func(found []journal.Record) error {
+	err = im.log.Follow(im.ctx, im.nextSequence, func(found []journal.Record) error {
 		for i := range found {
 			if !sameRecord(&found[i], &im.batch[0]) {
 				return fmt.Errorf("%w: somebody else has stored another record %d",
-					journal.ErrOccupied, im.next)
+					journal.ErrOccupied, im.nextSequence)
 			}
 			im.removeStored(1)
-			if len(im.batch) == 0 || im.next > last {
-				return errStop
+			if len(im.batch) == 0 || im.nextSequence > last {
+				return errStopReading
 			}
 		}
 		return nil
 	})
-	if errors.Is(err, errStop) {
+	if errors.Is(err, errStopReading) {
 		return nil
 	}
 	return err

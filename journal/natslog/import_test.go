@@ -97,7 +97,7 @@ func TestImport(t *testing.T) {
 // Publishers can't choose the time of a record by its header.
 func TestTimeHeaderOfNewRecordIsIgnored(t *testing.T) {
 	l := open(t, embedded(t.TempDir()))
-	it, err := newItem(new(confirm("a")))
+	it, err := newOutgoingMessage(new(confirm("a")))
 	require.NoError(t, err)
 	it.msg.Header.Set(timeHeader, "1000")
 	_, err = l.js.PublishMsg(t.Context(), it.msg)
@@ -279,10 +279,10 @@ func TestConcurrentImports(t *testing.T) {
 
 func TestImportAfterUnknownOutcome(t *testing.T) {
 	l, k := open(t, embedded(t.TempDir())), foreign(t, 40)
-	im := &importer{log: l, ctx: t.Context(), next: 1, batch: k.records[:20], limit: maxBatch}
-	require.NoError(t, l.setImported(t.Context(), 40))
+	im := &importer{log: l, ctx: t.Context(), nextSequence: 1, batch: k.records[:20], maxBatchRecords: maxBatch}
+	require.NoError(t, l.setLastImportedSequence(t.Context(), 40))
 	require.NoError(t, im.send(im.batch)) // the importer does not note that it is stored
-	require.EqualValues(t, 1, im.next)
+	require.EqualValues(t, 1, im.nextSequence)
 	im.batch = k.records[:30]
 	require.NoError(t, im.flush())
 	require.NoError(t, im.add(k.records[15:]))
@@ -324,11 +324,11 @@ func exported(t *testing.T, each func(fn func([]journal.Record) error) error, la
 		}
 		require.NoError(t, w.Write(batch))
 		if w.Done() {
-			return errStop
+			return errStopReading
 		}
 		return nil
 	})
-	require.True(t, err == nil || errors.Is(err, errStop), err)
+	require.True(t, err == nil || errors.Is(err, errStopReading), err)
 	require.NoError(t, w.Close())
 	return out.String(), hashes
 }

@@ -19,9 +19,9 @@ import (
 const LeaseBucket = "journald-lease"
 
 const (
-	leaseKey    = "projector"
-	minLeaseTTL = 500 * time.Millisecond
-	leaseSize   = 1 << 20 // bytes of the bucket, if the account requires a limit
+	leaseKey         = "projector"
+	minLeaseTTL      = 500 * time.Millisecond
+	leaseBucketBytes = 1 << 20 // bytes of the bucket, if the account requires a limit
 )
 
 // ErrLeaseLost is the cause of the context that Acquire returns, if it ends
@@ -115,7 +115,7 @@ func (l *Lease) tryAcquire(ctx context.Context, token string) (uint64, error) {
 	ctx, cancel := context.WithTimeout(ctx, l.ttl)
 	defer cancel()
 	if l.bucket == nil {
-		err := natsconn.WithRequiredSize(leaseSize, func(maxBytes int64) (err error) {
+		err := natsconn.WithRequiredSize(leaseBucketBytes, func(maxBytes int64) (err error) {
 			l.bucket, err = l.js.CreateOrUpdateKeyValue(ctx, jetstream.KeyValueConfig{
 				Bucket:      LeaseBucket,
 				Description: "which journald is the projector",
@@ -174,7 +174,7 @@ func (l *Lease) renew(ctx context.Context, h *heldLease, expires time.Time) erro
 		case err == nil:
 			expires = sentAt.Add(l.ttl)
 			wait = l.renewInterval()
-		case errors.Is(err, errTaken) || !time.Now().Before(expires):
+		case errors.Is(err, errLeaseTaken) || !time.Now().Before(expires):
 			return fmt.Errorf("%w: %w", ErrLeaseLost, err)
 		default:
 			wait = min(l.retryInterval(), time.Until(expires))
@@ -183,9 +183,9 @@ func (l *Lease) renew(ctx context.Context, h *heldLease, expires time.Time) erro
 }
 
 var (
-	errTaken           = errors.New("another instance holds it, or may")
+	errLeaseTaken      = errors.New("another instance holds it, or may")
 	errRevisionChanged = errors.New("its revision has changed") // see readRevision
-	errReleased        = errors.New("lease released")
+	errLeaseReleased   = errors.New("lease released")
 )
 
 // renewOnce renews the lease, if the key still has the expected revision.
@@ -211,11 +211,11 @@ func (l *Lease) readRevision(ctx context.Context, h *heldLease) error {
 	entry, err := l.bucket.Get(ctx, leaseKey)
 	switch {
 	case errors.Is(err, jetstream.ErrKeyNotFound):
-		return errTaken
+		return errLeaseTaken
 	case err != nil:
 		return err
 	case string(entry.Value()) != h.token:
-		return errTaken
+		return errLeaseTaken
 	}
 	h.revision = entry.Revision()
 	return errRevisionChanged
@@ -231,7 +231,7 @@ func (l *Lease) Release(ctx context.Context) error {
 	}
 
 	l.current = nil
-	h.cancel(errReleased)
+	h.cancel(errLeaseReleased)
 	h.renewing.Wait()
 	if errors.Is(context.Cause(h.ctx), ErrLeaseLost) {
 		return nil
@@ -246,7 +246,7 @@ func (l *Lease) Release(ctx context.Context) error {
 			err = l.bucket.Delete(ctx, leaseKey, jetstream.LastRevision(h.revision))
 		}
 	}
-	if err != nil && !errors.Is(err, errTaken) && !isWrongLastSequence(err) {
+	if err != nil && !errors.Is(err, errLeaseTaken) && !isWrongLastSequence(err) {
 		return fmt.Errorf("release the lease, which ends by itself after %s: %w", l.ttl, err)
 	}
 	return nil

@@ -37,7 +37,7 @@ func TestLease(t *testing.T) {
 		require.NoError(t, held.Err())
 
 		release(t, first)
-		require.ErrorIs(t, context.Cause(held), errReleased)
+		require.ErrorIs(t, context.Cause(held), errLeaseReleased)
 		_, err = second.Acquire(ctx)
 		require.NoError(t, err)
 		release(t, second)

@@ -29,9 +29,9 @@ func openLimited(t *testing.T) *Log {
 func TestServerWithLimits(t *testing.T) {
 	l := openLimited(t)
 	ctx := bounded(t, 30*time.Second)
-	var batch []*request
+	var batch []*appendRequest
 	for _, e := range confirms("a", 300) {
-		r, err := newRequest(ctx, []journal.Event{e})
+		r, err := newAppendRequest(ctx, []journal.Event{e})
 		require.NoError(t, err)
 		batch = append(batch, r)
 	}

@@ -23,9 +23,9 @@ const clockSkew = 30 * time.Second
 //
 // Any replica may serve the scan. If it is behind and lacks a record, the
 // server refuses the request again, and the scan is repeated.
-func (l *Log) acknowledgeStored(r *request) error {
-	missing := map[string]*item{} // by id
-	for _, it := range r.pendingItems() {
+func (l *Log) acknowledgeStored(r *appendRequest) error {
+	missing := map[string]*outgoingMessage{} // by id
+	for _, it := range r.pendingMessages() {
 		missing[it.id] = it
 	}
 

@@ -80,9 +80,10 @@ type Server interface {
 	// nil. It wraps [journal.ErrNoSpace] if the disk is full.
 	Obstacle() error
 
-	// AwaitRoom returns an error that wraps [journal.ErrNoSpace] when the
-	// server has to be restarted after its disk was full, and nil when ctx
-	// ends.
+	// AwaitRoom blocks until the disk has filled up and then has free space
+	// again. The server must be restarted at that point, which AwaitRoom
+	// signals with an error that wraps [journal.ErrNoSpace]. It returns nil if
+	// ctx ends first.
 	AwaitRoom(ctx context.Context) error
 }
 
@@ -105,15 +106,15 @@ type Log struct {
 	// nc and js serve appends, and reads that must see the newest records.
 	nc *nats.Conn
 	js jetstream.JetStream
-	// bulkJS serves consumers. It may be the same as js; see connectServer.
-	bulkJS jetstream.JetStream
-	stream jetstream.Stream
+	// consumerJS serves consumers. It may be the same as js; see connectServer.
+	consumerJS jetstream.JetStream
+	stream     jetstream.Stream
 
-	lifetime     context.Context // context of background work; Close ends it
-	queue        queue           // appends that wait for the next commit
-	newestStored atomic.Uint64   // highest sequence that is known to be stored
-	imported     atomic.Uint64   // sequence of the last imported record, or 0
-	lastDenial   atomic.Pointer[permissionDenial]
+	lifetime             context.Context // context of background work; Close ends it
+	queue                commitQueue     // appends that wait for the next commit
+	newestStored         atomic.Uint64   // highest sequence that is known to be stored
+	lastImportedSequence atomic.Uint64   // sequence of the last imported record, or 0
+	lastPermissionDenial atomic.Pointer[permissionDenial]
 
 	cleanup   []func(context.Context) error // functions that Close calls, the last one first
 	closeOnce sync.Once
@@ -127,13 +128,13 @@ var _ journal.Log = (*Log)(nil)
 // error lists every difference and its remedy. Open waits while a cluster
 // forms, until ctx ends.
 func Open(ctx context.Context, opts Options) (*Log, error) {
-	opts, err := opts.complete()
+	opts, err := opts.validatedWithDefaults()
 	if err != nil {
 		return nil, fmt.Errorf("open the journal: %w", err)
 	}
 
 	lifetime, end := context.WithCancel(context.WithoutCancel(ctx))
-	l := &Log{opts: opts, logger: opts.Logger, lifetime: lifetime, queue: newQueue()}
+	l := &Log{opts: opts, logger: opts.Logger, lifetime: lifetime, queue: newCommitQueue()}
 	l.onClose(func(context.Context) error { end(); return nil })
 
 	if err := l.start(ctx); err != nil {
@@ -144,8 +145,8 @@ func Open(ctx context.Context, opts Options) (*Log, error) {
 	return l, nil
 }
 
-// complete checks the options, and sets the defaults.
-func (o Options) complete() (Options, error) {
+// validatedWithDefaults checks the options, and sets the defaults.
+func (o Options) validatedWithDefaults() (Options, error) {
 	var errs []error
 	if (o.Server == nil) == (o.URL == "") {
 		errs = append(errs, errors.New("exactly one of an embedded server and a URL is needed"))
@@ -197,8 +198,8 @@ func (l *Log) start(ctx context.Context) error {
 		}
 	}
 
-	l.noteStored(l.stream.CachedInfo().State.LastSeq)
-	return l.loadImported()
+	l.noteStoredSequence(l.stream.CachedInfo().State.LastSeq)
+	return l.loadLastImportedSequence()
 }
 
 func (l *Log) onClose(cleanup func(context.Context) error) { l.cleanup = append(l.cleanup, cleanup) }
@@ -232,7 +233,7 @@ func (l *Log) connectServer(ctx context.Context) error {
 		return fmt.Errorf("use JetStream: %w", err)
 	}
 
-	l.bulkJS = l.js
+	l.consumerJS = l.js
 	loopback, err := srv.LoopbackURL()
 	if err != nil || loopback == "" {
 		return err
@@ -241,7 +242,7 @@ func (l *Log) connectServer(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if l.bulkJS, err = jetstream.New(bulk); err != nil {
+	if l.consumerJS, err = jetstream.New(bulk); err != nil {
 		return fmt.Errorf("use JetStream: %w", err)
 	}
 	return nil
@@ -274,14 +275,14 @@ func (l *Log) connectURL(ctx context.Context) error {
 	if l.nc, err = l.connect(ctx, l.opts.URL, opts...); err != nil {
 		return err
 	}
-	if have, want := l.nc.MaxPayload(), int64(maxMessage); have < want {
+	if have, want := l.nc.MaxPayload(), int64(maxMessageSize); have < want {
 		return fmt.Errorf("max_payload of %s is %d bytes; events need %d",
 			redact.Servers(l.nc.ConnectedUrl()), have, want)
 	}
 	if l.js, err = jetstream.New(l.nc); err != nil {
 		return fmt.Errorf("use JetStream: %w", err)
 	}
-	l.bulkJS = l.js
+	l.consumerJS = l.js
 	return nil
 }
 
@@ -312,7 +313,7 @@ func (l *Log) connect(ctx context.Context, url string, more ...nats.Option) (*na
 		}),
 		nats.ErrorHandler(func(_ *nats.Conn, _ *nats.Subscription, err error) {
 			if errors.Is(err, nats.ErrPermissionViolation) {
-				l.lastDenial.Store(&permissionDenial{at: time.Now(), err: err})
+				l.lastPermissionDenial.Store(&permissionDenial{at: time.Now(), err: err})
 			}
 			if errors.Is(err, nats.ErrAuthorization) && authErrorLogged.Swap(true) {
 				return // the first refused attempt was logged
@@ -387,8 +388,9 @@ func (l *Log) HasGateway() bool { return l.hasGateway }
 // listen.
 func (l *Log) ClientURL() string { return l.url }
 
-// noteStored raises newestStored to sequence, unless it is already higher.
-func (l *Log) noteStored(sequence uint64) {
+// noteStoredSequence raises newestStored to sequence, unless it is already
+// higher.
+func (l *Log) noteStoredSequence(sequence uint64) {
 	for {
 		old := l.newestStored.Load()
 		if sequence <= old || l.newestStored.CompareAndSwap(old, sequence) {

@@ -51,9 +51,9 @@ func testUnknownOutcome(t *testing.T, fault string, callers []int, forgets bool)
 		require.NoError(t, err)
 	}
 
-	var batch []*request
+	var batch []*appendRequest
 	for i, n := range callers {
-		r, err := newRequest(ctx, confirms(fmt.Sprint(i), n))
+		r, err := newAppendRequest(ctx, confirms(fmt.Sprint(i), n))
 		require.NoError(t, err)
 		batch = append(batch, r)
 	}
@@ -202,14 +202,14 @@ func TestWrongAcknowledgement(t *testing.T) {
 	ctx := bounded(t, time.Minute)
 	_, err := l.Append(ctx, confirm("other"), confirm("mine"))
 	require.NoError(t, err)
-	r, err := newRequest(ctx, []journal.Event{confirm("mine")})
+	r, err := newAppendRequest(ctx, []journal.Event{confirm("mine")})
 	require.NoError(t, err)
 	r.outcomeUnknown = true
-	r.items[0].ack = journal.Ack{Sequence: 1, Duplicate: true}
-	require.ErrorContains(t, l.confirmAcks([]*request{r}), "record 1 was acknowledged for candidate/jm-1|mine, and is candidate/jm-1|other")
-	require.Zero(t, r.items[0].ack)
-	r.items[0].ack = journal.Ack{Sequence: 2}
-	require.NoError(t, l.confirmAcks([]*request{r}))
+	r.messages[0].ack = journal.Ack{Sequence: 1, Duplicate: true}
+	require.ErrorContains(t, l.confirmAcks([]*appendRequest{r}), "record 1 was acknowledged for candidate/jm-1|mine, and is candidate/jm-1|other")
+	require.Zero(t, r.messages[0].ack)
+	r.messages[0].ack = journal.Ack{Sequence: 2}
+	require.NoError(t, l.confirmAcks([]*appendRequest{r}))
 	require.Equal(t, []journal.Ack{{Sequence: 2}}, r.acks())
 }
 
@@ -312,15 +312,15 @@ func TestOutcomeOf(t *testing.T) {
 	}
 	for _, c := range []struct {
 		err  error
-		want outcome
+		want publishOutcome
 	}{
 		{nil, outcomeStored},
 		{api(codeDuplicate, ""), outcomeDuplicate},
 		{api(codeStoreFailed, "maximum bytes exceeded"), outcomeFull},
 		{api(codeStoreFailed, "disk on fire"), outcomeUnknown},
 		{api(codeServerFull, ""), outcomeFull},
-		{api(codeIncomplete, ""), outcomeBusy},
-		{api(codeIDInProcess, ""), outcomeBusy},
+		{api(codeBatchIncomplete, ""), outcomeBusy},
+		{api(codeDuplicateIDInFlight, ""), outcomeBusy},
 		{api(jetstream.JSErrCodeStreamMessageExceedsMaximum, ""), outcomeRefused},
 		{nats.ErrBadSubject, outcomeRefused},
 		{nats.ErrTimeout, outcomeUnknown},
@@ -329,13 +329,13 @@ func TestOutcomeOf(t *testing.T) {
 		{context.DeadlineExceeded, outcomeUnknown},
 		{&json.SyntaxError{}, outcomeUnknown},
 	} {
-		require.Equal(t, c.want, outcomeOf(c.err), "%v", c.err)
+		require.Equal(t, c.want, publishOutcomeOf(c.err), "%v", c.err)
 	}
 }
 
 func TestRecentExpires(t *testing.T) {
 	now := time.Unix(0, 0)
-	r := newRecent()
+	r := newRecentIDs()
 	r.now = func() time.Time { return now }
 	for i := range 10 {
 		r.add(fmt.Sprint(i), uint64(i))
@@ -349,12 +349,12 @@ func TestRecentExpires(t *testing.T) {
 		require.Equal(t, i >= 5, ok, i)
 		require.True(t, !ok || sequence == uint64(i))
 	}
-	for i := range 3 * maxRecent {
+	for i := range 3 * maxRecentIDs {
 		r.add(fmt.Sprint("x", i), 1)
 	}
-	require.Len(t, r.sequences, maxRecent)
-	require.LessOrEqual(t, len(r.order), 2*maxRecent)
-	_, ok := r.find(fmt.Sprint("x", 3*maxRecent-1))
+	require.Len(t, r.sequences, maxRecentIDs)
+	require.LessOrEqual(t, len(r.order), 2*maxRecentIDs)
+	_, ok := r.find(fmt.Sprint("x", 3*maxRecentIDs-1))
 	require.True(t, ok)
 	now = now.Add(2 * duplicateWindow)
 	r.expire()

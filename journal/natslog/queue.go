@@ -10,9 +10,9 @@ import (
 	"github.com/leadership-journal/journald/journal"
 )
 
-// queue implements group commit. Each commit costs a disk sync, so the Append
-// calls (requests) that arrive while one commit runs are collected, and share
-// the next one:
+// commitQueue implements group commit. Each commit costs a disk sync, so the
+// Append calls (requests) that arrive while one commit runs are collected, and
+// share the next one:
 //
 //	add -> waiting -> nextCommit -> commit -> completeRequests
 //
@@ -22,31 +22,31 @@ import (
 //
 // The server refuses a whole commit if it repeats a message id, so the queue
 // also keeps duplicates out of commits.
-type queue struct {
-	mu        sync.Mutex          // guards all fields except sender
-	waiting   []*request          // not yet in a commit, oldest first
-	commitIDs map[string]struct{} // message ids of the commit that nextCommit assembles
-	recent    recentIDs           // message ids that earlier commits have stored
-	limit     int                 // maximum number of messages in a commit
-	isSending bool                // the sending goroutine is running
-	closed    bool                // new requests are refused
-	sender    sync.WaitGroup
+type commitQueue struct {
+	mu             sync.Mutex          // guards all fields except sender
+	waiting        []*appendRequest    // not yet in a commit, oldest first
+	commitIDs      map[string]struct{} // message ids of the commit that nextCommit assembles
+	recentlyStored recentIDs           // message ids that earlier commits have stored
+	maxMessages    int                 // maximum number of messages in a commit
+	isSending      bool                // the sending goroutine is running
+	closed         bool                // new requests are refused
+	sender         sync.WaitGroup
 }
 
-func newQueue() queue {
-	return queue{commitIDs: map[string]struct{}{}, recent: newRecent(), limit: maxBatch}
+func newCommitQueue() commitQueue {
+	return commitQueue{commitIDs: map[string]struct{}{}, recentlyStored: newRecentIDs(), maxMessages: maxBatch}
 }
 
-// lowerLimit is called after the server has refused a commit because of its
-// number of messages.
-func (q *queue) lowerLimit(limit int) {
+// lowerMaxMessages is called after the server has refused a commit because of
+// its number of messages.
+func (q *commitQueue) lowerMaxMessages(limit int) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	q.limit = max(min(q.limit, limit), 1)
+	q.maxMessages = max(min(q.maxMessages, limit), 1)
 }
 
 // add queues a request. It starts the sending goroutine if that is not running.
-func (q *queue) add(r *request, commit func([]*request)) error {
+func (q *commitQueue) add(r *appendRequest, commit func([]*appendRequest)) error {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	if q.closed {
@@ -63,7 +63,7 @@ func (q *queue) add(r *request, commit func([]*request)) error {
 
 // remove takes a request out of the queue. It returns false if the request is
 // already in a commit.
-func (q *queue) remove(r *request) bool {
+func (q *commitQueue) remove(r *appendRequest) bool {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	i := slices.Index(q.waiting, r)
@@ -74,7 +74,7 @@ func (q *queue) remove(r *request) bool {
 }
 
 // send commits requests until the queue is empty.
-func (q *queue) send(commit func([]*request)) {
+func (q *commitQueue) send(commit func([]*appendRequest)) {
 	for {
 		batch := q.nextCommit()
 		if len(batch) == 0 {
@@ -89,29 +89,29 @@ func (q *queue) send(commit func([]*request)) {
 // nextCommit removes the requests for the next commit from the queue. A request
 // stays behind if it doesn't fit, or shares a message id with one that was
 // taken. If the result is empty, the sending goroutine must exit.
-func (q *queue) nextCommit() []*request {
+func (q *commitQueue) nextCommit() []*appendRequest {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	q.recent.expire()
+	q.recentlyStored.expire()
 	clear(q.commitIDs)
 
-	batch := make([]*request, 0, min(len(q.waiting), maxBatch))
+	batch := make([]*appendRequest, 0, min(len(q.waiting), maxBatch))
 	rest := q.waiting[:0] // filters in place
 	size := 0
 	for _, r := range q.waiting {
-		if q.completeEarly(r) {
+		if q.completeWithoutCommit(r) {
 			continue
 		}
 
 		// The first request is taken even if it exceeds the limits on its own,
 		// or it would wait forever.
-		overLimit := len(q.commitIDs)+len(r.items) > q.limit || size+r.size > maxCommitSize
+		overLimit := len(q.commitIDs)+len(r.messages) > q.maxMessages || size+r.size > maxCommitSize
 		if (overLimit && len(batch) > 0) || q.repeatsID(r) {
 			rest = append(rest, r)
 			continue
 		}
 
-		for _, it := range r.items {
+		for _, it := range r.messages {
 			q.commitIDs[it.id] = struct{}{}
 		}
 		size += r.size
@@ -124,14 +124,14 @@ func (q *queue) nextCommit() []*request {
 	return batch
 }
 
-// completeEarly completes a request that needs no commit: the caller has given
-// up, or all of its events are stored already. It reports whether it did. The
-// caller must hold q.mu.
-func (q *queue) completeEarly(r *request) bool {
+// completeWithoutCommit completes a request that needs no commit: the caller
+// has given up, or all of its events are stored already. It reports whether it
+// did. The caller must hold q.mu.
+func (q *commitQueue) completeWithoutCommit(r *appendRequest) bool {
 	r.err = context.Cause(r.ctx)
 	if r.err == nil {
-		for _, it := range r.items {
-			if sequence, ok := q.recent.find(it.id); ok {
+		for _, it := range r.messages {
+			if sequence, ok := q.recentlyStored.find(it.id); ok {
 				it.ack = journal.Ack{Sequence: sequence, Duplicate: true}
 			}
 		}
@@ -146,8 +146,8 @@ func (q *queue) completeEarly(r *request) bool {
 
 // repeatsID reports whether an earlier request of the commit has one of this
 // request's message ids. The caller must hold q.mu.
-func (q *queue) repeatsID(r *request) bool {
-	for _, it := range r.items {
+func (q *commitQueue) repeatsID(r *appendRequest) bool {
+	for _, it := range r.messages {
 		if _, ok := q.commitIDs[it.id]; ok {
 			return true
 		}
@@ -157,12 +157,12 @@ func (q *queue) repeatsID(r *request) bool {
 
 // completeRequests remembers the ids of the stored events, and returns the
 // results to the callers.
-func (q *queue) completeRequests(batch []*request) {
+func (q *commitQueue) completeRequests(batch []*appendRequest) {
 	q.mu.Lock()
 	for _, r := range batch {
-		for _, it := range r.items {
+		for _, it := range r.messages {
 			if it.ack.Sequence != 0 {
-				q.recent.add(it.id, it.ack.Sequence)
+				q.recentlyStored.add(it.id, it.ack.Sequence)
 			}
 		}
 	}
@@ -174,7 +174,7 @@ func (q *queue) completeRequests(batch []*request) {
 }
 
 // close refuses new requests and waits for the others.
-func (q *queue) close(ctx context.Context) error {
+func (q *commitQueue) close(ctx context.Context) error {
 	q.mu.Lock()
 	q.closed = true
 	q.mu.Unlock()

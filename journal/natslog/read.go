@@ -180,19 +180,19 @@ func waitToRetry(ctx context.Context, attempt int) error {
 
 // Error codes of JetStream that have no name in nats.go.
 const (
-	codeAccountFull     jetstream.ErrorCode = 10002
-	codeNotAvailable    jetstream.ErrorCode = 10008
-	codeNotLeader       jetstream.ErrorCode = 10009
-	codeServerFull      jetstream.ErrorCode = 10023
-	codeStorageFull     jetstream.ErrorCode = 10047
-	codeStoreFailed     jetstream.ErrorCode = 10077
-	codeTooManyPending  jetstream.ErrorCode = 10121
-	codeIDInProcess     jetstream.ErrorCode = 10158
-	codeTooManyRequests jetstream.ErrorCode = 10167
-	codeIncomplete      jetstream.ErrorCode = 10176
-	codeTooLargeBatch   jetstream.ErrorCode = 10199
-	codeDuplicate       jetstream.ErrorCode = 10201
-	codeTooManyBatches  jetstream.ErrorCode = 10210
+	codeAccountFull         jetstream.ErrorCode = 10002
+	codeNotAvailable        jetstream.ErrorCode = 10008
+	codeNotLeader           jetstream.ErrorCode = 10009
+	codeServerFull          jetstream.ErrorCode = 10023
+	codeStorageFull         jetstream.ErrorCode = 10047
+	codeStoreFailed         jetstream.ErrorCode = 10077
+	codeTooManyPending      jetstream.ErrorCode = 10121
+	codeDuplicateIDInFlight jetstream.ErrorCode = 10158
+	codeTooManyRequests     jetstream.ErrorCode = 10167
+	codeBatchIncomplete     jetstream.ErrorCode = 10176
+	codeTooLargeBatch       jetstream.ErrorCode = 10199
+	codeDuplicate           jetstream.ErrorCode = 10201
+	codeTooManyBatches      jetstream.ErrorCode = 10210
 )
 
 // isWrongLastSequence reports whether JetStream refused a conditional write:

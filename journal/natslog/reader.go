@@ -17,8 +17,9 @@ import (
 // maxReadBatch is the maximum number of records in a batch.
 const maxReadBatch = 512
 
-// statusControl is the Status header of heartbeats and flow control requests.
-const statusControl = "100"
+// controlMessageStatus is the Status header of heartbeats and flow control
+// requests.
+const controlMessageStatus = "100"
 
 // reader turns the messages of a JetStream push consumer into batches of
 // records. It is the middle stage of a pipeline of three goroutines, so that
@@ -33,19 +34,19 @@ const statusControl = "100"
 // Each message has two numbers: its sequence in the stream, and a consumer
 // sequence that counts the messages sent to this reader.
 type reader struct {
-	ctx      context.Context         // when it has ended, messages are dropped
-	fail     context.CancelCauseFunc // cancels ctx with an error
-	batches  chan []journal.Record
-	imported uint64        // sequence of the last imported record; see Log.Imported
-	received atomic.Uint64 // count of all messages, including heartbeats
+	ctx                  context.Context         // when it has ended, messages are dropped
+	fail                 context.CancelCauseFunc // cancels ctx with an error
+	batches              chan []journal.Record
+	lastImportedSequence uint64        // sequence of the last imported record; see Log.Imported
+	messagesReceived     atomic.Uint64 // count of all messages, including heartbeats
 
 	conn *nats.Conn
 	sub  *nats.Subscription
 
-	// filtered is set if the consumer sends only some subjects. Then the
-	// sequences have gaps, and only the numbers that the consumer gives its
+	// hasSubjectFilter is set if the consumer sends only some subjects. Then
+	// the sequences have gaps, and only the numbers that the consumer gives its
 	// messages show that one was lost.
-	filtered bool
+	hasSubjectFilter bool
 
 	// idsOnly is set if the consumer sends only headers. Then Record.Raw is
 	// the message id.
@@ -54,7 +55,7 @@ type reader struct {
 	// The fields below are used only on the goroutine of the subscription.
 	batch        []journal.Record
 	decoder      journal.Decoder
-	messageCount uint64 // number of messages that the consumer has sent, if filtered is set
+	messageCount uint64 // number of messages that the consumer has sent, if it filters
 }
 
 // subscribe starts to read messages on a new inbox. The returned function stop
@@ -85,10 +86,10 @@ func (r *reader) subscribe(conn *nats.Conn) (inbox string, stop func(), err erro
 // handle decodes a message. It sends the batch on if that is full, or if no
 // other message has arrived.
 func (r *reader) handle(m *nats.Msg) {
-	r.received.Add(1)
+	r.messagesReceived.Add(1)
 	waiting := r.waitingMessages()
 
-	if len(m.Data) == 0 && m.Header.Get("Status") == statusControl {
+	if len(m.Data) == 0 && m.Header.Get("Status") == controlMessageStatus {
 		r.answerFlowControl(m)
 		r.checkHeartbeat(m.Header.Get("Nats-Last-Consumer"))
 	} else {
@@ -109,7 +110,7 @@ func (r *reader) handle(m *nats.Msg) {
 // addRecord decodes a message into the current batch. waiting is the number of
 // messages behind it, and determines the capacity of a new batch.
 func (r *reader) addRecord(m *nats.Msg, waiting int) {
-	sequence, consumerSeq, at, ok := parseReply(m.Reply)
+	sequence, consumerSeq, at, ok := parseReplySubject(m.Reply)
 	if !ok || !r.checkMessageNumber(consumerSeq) {
 		return
 	}
@@ -119,7 +120,7 @@ func (r *reader) addRecord(m *nats.Msg, waiting int) {
 	}
 	r.batch = append(r.batch, journal.Record{
 		Sequence: sequence,
-		Time:     recordTime(r.imported, sequence, at, m),
+		Time:     recordTime(r.lastImportedSequence, sequence, at, m),
 		Raw:      m.Data,
 	})
 
@@ -135,7 +136,7 @@ func (r *reader) addRecord(m *nats.Msg, waiting int) {
 // consumer has sent, and fails the reader if not. Without a filter there is
 // nothing to check, because the caller sees a loss in the stream sequences.
 func (r *reader) checkMessageNumber(consumerSeq uint64) bool {
-	if !r.filtered {
+	if !r.hasSubjectFilter {
 		return true
 	}
 	if consumerSeq != r.messageCount+1 {
@@ -149,7 +150,7 @@ func (r *reader) checkMessageNumber(consumerSeq uint64) bool {
 // checkHeartbeat ends the reader if the last message before a heartbeat was
 // lost. The parameter last is the number of that message, or empty.
 func (r *reader) checkHeartbeat(last string) {
-	if consumerSeq, _, ok := parseNumber(last); ok && r.filtered && consumerSeq > r.messageCount {
+	if consumerSeq, _, ok := parseNumber(last); ok && r.hasSubjectFilter && consumerSeq > r.messageCount {
 		r.fail(fmt.Errorf("message %d of the consumer did not come, %d did",
 			consumerSeq, r.messageCount))
 	}
@@ -182,14 +183,14 @@ func (r *reader) answerFlowControl(m *nats.Msg) {
 	}
 }
 
-// parseReply reads a message's stream sequence, its number at the consumer, and
-// its time from the reply subject:
+// parseReplySubject reads a message's stream sequence, its number at the
+// consumer, and its time from the reply subject:
 //
 //	$JS.ACK.<stream>.<consumer>.<delivered>.<sequence>.<consumer's number>.<ns>.<pending>
 //
 // Newer servers have domain and account before the stream, and a token at the
 // end (NATS ADR-15).
-func parseReply(reply string) (sequence, consumerSeq uint64, at time.Time, ok bool) {
+func parseReplySubject(reply string) (sequence, consumerSeq uint64, at time.Time, ok bool) {
 	rest, ok := strings.CutPrefix(reply, "$JS.ACK.")
 	if !ok {
 		return 0, 0, time.Time{}, false

@@ -2,17 +2,17 @@ package natslog
 
 import "time"
 
-// maxRecent limits the number of ids, which take some 150 bytes each. The
-// server still knows the older ones. It refuses a commit that repeats one of
-// them, and then its requests are sent one by one.
-const maxRecent = 1 << 17
+// maxRecentIDs limits the number of cached message ids, which take some 150
+// bytes each. The server still knows the older ones. It refuses a commit that
+// repeats one of them, and then its requests are sent one by one.
+const maxRecentIDs = 1 << 17
 
 // recentIDs remembers the sequences of recently stored events by message id.
 // When a client repeats an event, it can then be acknowledged without asking
 // the server, which would refuse the whole commit that contains the duplicate.
 //
 // It is only a cache. Ids leave in the order in which they came, after
-// duplicateWindow or when there are maxRecent of them. order[head:] always
+// duplicateWindow or when there are maxRecentIDs of them. order[head:] always
 // holds exactly the keys of sequences.
 //
 // recentIDs is not safe for concurrent use; the queue's mutex guards it.
@@ -28,7 +28,7 @@ type recentID struct {
 	addedAt time.Time
 }
 
-func newRecent() recentIDs { return recentIDs{sequences: map[string]uint64{}, now: time.Now} }
+func newRecentIDs() recentIDs { return recentIDs{sequences: map[string]uint64{}, now: time.Now} }
 
 func (r *recentIDs) find(id string) (uint64, bool) {
 	sequence, ok := r.sequences[id]
@@ -40,7 +40,7 @@ func (r *recentIDs) add(id string, sequence uint64) {
 	if _, ok := r.sequences[id]; ok {
 		return
 	}
-	if len(r.sequences) == maxRecent {
+	if len(r.sequences) == maxRecentIDs {
 		r.dropOldest()
 	}
 	r.sequences[id] = sequence

@@ -28,9 +28,9 @@ type Selection struct {
 	Page int
 }
 
-// maxPage is the largest page. It is also JetStream's default for messages
-// without an acknowledgement.
-const maxPage = 1000
+// maxPageSize is the most records that Select fetches at once. It is also
+// JetStream's default for messages without an acknowledgement.
+const maxPageSize = 1000
 
 // Select passes the selected records that are stored now to fn, in order, until
 // fn returns false.
@@ -39,16 +39,16 @@ const maxPage = 1000
 // records that are lost between the server and here, but none that the server
 // has lost.
 func (l *Log) Select(ctx context.Context, selection Selection, fn func(*journal.Record) bool) error {
-	config := fromSequence(max(selection.From, 1), selection.Subjects...)
+	config := consumerConfigFrom(max(selection.From, 1), selection.Subjects...)
 	if !selection.Since.IsZero() {
 		config.DeliverPolicy = jetstream.DeliverByStartTimePolicy
 		config.OptStartSeq = 0
 		config.OptStartTime = &selection.Since
 	}
 
-	config.MaxAckPending = maxPage
+	config.MaxAckPending = maxPageSize
 	if selection.Page > 0 {
-		config.MaxAckPending = min(selection.Page, maxPage)
+		config.MaxAckPending = min(selection.Page, maxPageSize)
 	}
 	return l.selectRecords(ctx, config, fn)
 }
@@ -63,7 +63,7 @@ func (l *Log) selectRecords(
 	ctx context.Context, config jetstream.ConsumerConfig, fn func(*journal.Record) bool,
 ) error {
 	config.AckPolicy = jetstream.AckAllPolicy
-	s := &selector{log: l, fn: fn}
+	s := &selector{log: l, onRecord: fn}
 	emptyAttempts := 0 // failures in a row that have delivered no record
 	for {
 		before := s.lastSequence
@@ -82,10 +82,10 @@ func (l *Log) selectRecords(
 			emptyAttempts++
 		}
 
-		if final, ok := errors.AsType[*finalError](err); ok {
+		if final, ok := errors.AsType[*permanentError](err); ok {
 			return final.err
 		}
-		if ctx.Err() != nil || emptyAttempts == maxEmptyAttempts {
+		if ctx.Err() != nil || emptyAttempts == maxReadsWithoutProgress {
 			return contextError(ctx, err)
 		}
 
@@ -97,14 +97,14 @@ func (l *Log) selectRecords(
 	}
 }
 
-// maxEmptyAttempts is the number of successive attempts without a record after
-// which Select fails.
-const maxEmptyAttempts = 2
+// maxReadsWithoutProgress is the number of successive attempts without a record
+// after which Select fails.
+const maxReadsWithoutProgress = 2
 
 // selector is one call of Select. Only that call's goroutine uses it.
 type selector struct {
 	log          *Log
-	fn           func(*journal.Record) bool
+	onRecord     func(*journal.Record) bool
 	lastSequence uint64 // sequence of the last record that fn has received
 	done         bool   // fn has received all records, or wants no more
 }
@@ -112,7 +112,7 @@ type selector struct {
 // readPage passes one page of records to fn, and sets s.done if it was the
 // last.
 func (s *selector) readPage(ctx context.Context, config jetstream.ConsumerConfig) error {
-	r := &reader{filtered: true, idsOnly: config.HeadersOnly}
+	r := &reader{hasSubjectFilter: true, idsOnly: config.HeadersOnly}
 	deliver := func(ctx context.Context, info *jetstream.ConsumerInfo) error {
 		// The consumer may have begun to send before it reported its state.
 		matching := info.Delivered.Consumer + info.NumPending
@@ -125,7 +125,7 @@ func (s *selector) readPage(ctx context.Context, config jetstream.ConsumerConfig
 		}
 		return nil
 	}
-	return s.log.readWith(ctx, r, heartbeatInterval, config, deliver)
+	return s.log.runConsumer(ctx, r, heartbeatInterval, config, deliver)
 }
 
 // deliver passes the remaining records of a page to fn. It fails if none
@@ -143,7 +143,7 @@ func (s *selector) deliver(ctx context.Context, r *reader, remaining uint64) err
 			}
 			for i := 0; i < len(batch) && !s.done; i++ {
 				s.lastSequence = batch[i].Sequence
-				s.done = !s.fn(&batch[i])
+				s.done = !s.onRecord(&batch[i])
 			}
 			remaining -= min(remaining, uint64(len(batch)))
 			idle = false

@@ -47,7 +47,7 @@ func recordTime(lastImported, sequence uint64, storedAt time.Time, m *nats.Msg) 
 // Imported returns the sequence of the last imported record, or 0 if the
 // journal was not imported. While an import is running, the last record may not
 // be stored yet.
-func (l *Log) Imported() uint64 { return l.imported.Load() }
+func (l *Log) Imported() uint64 { return l.lastImportedSequence.Load() }
 
 // readImportedMetadata reads the sequence of the last imported record from the
 // stream's metadata.
@@ -64,16 +64,16 @@ func readImportedMetadata(config *jetstream.StreamConfig) (uint64, error) {
 	return n, nil
 }
 
-// loadImported reads the sequence of the last imported record from the stream.
-// It returns an error if an import is unfinished, because new events would take
-// the sequences of the missing records.
-func (l *Log) loadImported() error {
+// loadLastImportedSequence reads the sequence of the last imported record from
+// the stream. It returns an error if an import is unfinished, because new
+// events would take the sequences of the missing records.
+func (l *Log) loadLastImportedSequence() error {
 	info := l.stream.CachedInfo()
 	imported, err := readImportedMetadata(&info.Config)
 	if err != nil {
 		return err
 	}
-	l.imported.Store(imported)
+	l.lastImportedSequence.Store(imported)
 
 	if imported > info.State.LastSeq && !l.opts.Importing {
 		return fmt.Errorf("an import has stored %d of %d records; finish it first: the same `journald import` command goes on where it stopped",
