@@ -17,10 +17,10 @@ import (
 const (
 	accountPrefix = "journald-client-"
 
-	// reuseDelay is how long an account must be without connections before it
-	// passes to another identity. By then the gateway has read its last
-	// message, which would otherwise be attributed to the new identity.
-	reuseDelay = time.Minute
+	// accountReuseDelay is how long an account must be without connections
+	// before it passes to another identity. By then the gateway has read its
+	// last message, which would otherwise be attributed to the new identity.
+	accountReuseDelay = time.Minute
 )
 
 // accounts gives each client identity a NATS account of its own, so that the
@@ -33,7 +33,7 @@ const (
 // account is a new identity with the same name. To keep accounts from piling
 // up, an unused one is passed on to another identity of that name.
 type accounts struct {
-	realm string // distinguishes these accounts from those of other servers
+	namePrefix string // distinguishes these accounts from those of other servers
 
 	mu     sync.Mutex            // guards the maps and the accounts in them
 	byKey  map[string]*account   // never shrinks, so its size is the next free key
@@ -49,13 +49,15 @@ type account struct {
 }
 
 func newAccounts(realm string) *accounts {
-	return &accounts{realm: realm, byKey: map[string]*account{}, byName: map[string][]*account{}}
+	return &accounts{namePrefix: realm, byKey: map[string]*account{}, byName: map[string][]*account{}}
 }
 
-// Realm implements [natsgateway.Senders].
-func (all *accounts) Realm() string { return all.realm }
+// Realm returns the prefix that distinguishes this server's client accounts
+// from those of other servers. It implements [natsgateway.Senders].
+func (all *accounts) Realm() string { return all.namePrefix }
 
-// Identity implements [natsgateway.Senders].
+// Identity returns the client that uses the account with this key, or nil. It
+// implements [natsgateway.Senders].
 func (all *accounts) Identity(key string) *access.Identity {
 	all.mu.Lock()
 	defer all.mu.Unlock()
@@ -97,7 +99,7 @@ func (all *accounts) find(id *access.Identity, now time.Time) (unused *account) 
 		if isSameIdentity(a.identity, id) {
 			return a
 		}
-		if a.connections == 0 && now.Sub(a.releasedAt) > reuseDelay {
+		if a.connections == 0 && now.Sub(a.releasedAt) > accountReuseDelay {
 			unused = a
 		}
 	}
@@ -114,7 +116,7 @@ func (all *accounts) release(a *account, now time.Time) {
 // register creates an account on the server. Its only links to the journal's
 // account are the identity's inbox and the gateway's services.
 func (all *accounts) register(srv *server.Server, key, identity string) (*server.Account, error) {
-	a, err := srv.RegisterAccount(accountPrefix + all.realm + "-" + key)
+	a, err := srv.RegisterAccount(accountPrefix + all.namePrefix + "-" + key)
 	if err != nil {
 		return nil, err
 	}
@@ -122,7 +124,7 @@ func (all *accounts) register(srv *server.Server, key, identity string) (*server
 	journal := srv.GlobalAccount()
 	err = a.AddStreamImport(journal, natsgateway.Inbox(identity)+".>", "")
 	for _, subject := range natsgateway.Services() {
-		prefixed := natsgateway.ServiceSubject(all.realm, key, subject)
+		prefixed := natsgateway.ServiceSubject(all.namePrefix, key, subject)
 		err = errors.Join(err, a.AddServiceImport(journal, subject, prefixed))
 	}
 	return a, err

@@ -23,24 +23,25 @@ import (
 	"github.com/leadership-journal/journald/internal/tlsfile"
 )
 
-// recheckInterval is the time between two checks of a connection's credentials.
-const recheckInterval = time.Second
+// credentialRecheckInterval is the time between two checks of a connection's
+// credentials.
+const credentialRecheckInterval = time.Second
 
 // Clients are the network clients of a server that requires identities. They
 // reach the journal only through a [natsgateway.Gateway].
 type Clients struct {
 	*accounts
 	*refusals
-	access func() *access.Control
+	accessControl func() *access.Control
 }
 
 // NewClients returns the clients for one server. While control returns nil, no
 // client can connect.
 func NewClients(control func() *access.Control, logger *slog.Logger) *Clients {
 	return &Clients{
-		accounts: newAccounts(rand.Text()),
-		refusals: newRefusals(logger),
-		access:   control,
+		accounts:      newAccounts(rand.Text()),
+		refusals:      newRefusals(logger),
+		accessControl: control,
 	}
 }
 
@@ -49,44 +50,44 @@ func NewClients(control func() *access.Control, logger *slog.Logger) *Clients {
 //
 // A NATS connection presents its credentials once and may then stay open for
 // days, during which tokens expire and rules change. So every accepted
-// connection gets a goroutine that repeats the check (see supervise), and
-// closes the connection if the result differs. The client can then reconnect
-// with its current credentials and permissions.
+// connection gets a goroutine that repeats the check (see superviseConnection),
+// and closes the connection if the result differs. The client can then
+// reconnect with its current credentials and permissions.
 type authenticator struct {
 	*Clients
-	ctx        context.Context // ends when the server stops
-	stop       context.CancelFunc
-	server     *server.Server
-	tls        *tls.Config
-	ownerToken string   // token of this process's own connections; grants everything
-	connected  sync.Map // ids of the supervised connections
+	ctx            context.Context // ends when the server stops
+	stop           context.CancelFunc
+	server         *server.Server
+	tls            *tls.Config
+	inProcessToken string   // token of this process's own connections; grants everything
+	connectionIDs  sync.Map // ids of the supervised connections
 }
 
 func newAuthenticator(ctx context.Context, opts *Options) *authenticator {
 	ctx, stop := context.WithCancel(context.WithoutCancel(ctx))
 	return &authenticator{
-		Clients:    opts.Clients,
-		ctx:        ctx,
-		stop:       stop,
-		tls:        opts.TLS,
-		ownerToken: rand.Text(),
+		Clients:        opts.Clients,
+		ctx:            ctx,
+		stop:           stop,
+		tls:            opts.TLS,
+		inProcessToken: rand.Text(),
 	}
 }
 
 // connection is the state of a client's connection at its last check.
 type connection struct {
-	id          uint64
-	credentials *http.Request
-	clientCAs   *x509.CertPool
-	control     *access.Control
-	identity    *access.Identity
-	permissions *natsgateway.Permissions
+	id            uint64
+	credentials   *http.Request
+	clientCAs     *x509.CertPool
+	accessControl *access.Control
+	identity      *access.Identity
+	permissions   *natsgateway.Permissions
 }
 
 var (
 	errNoCredentials = fmt.Errorf("%w: send a token or a client certificate", access.ErrRefused)
 	errNoRole        = errors.New("no rule of auth.rules gives it a role")
-	errChanged       = errors.New("the rights have changed")
+	errRightsChanged = errors.New("the rights have changed")
 )
 
 // isRefusal reports whether a client was definitely rejected, as opposed to a
@@ -95,12 +96,12 @@ func isRefusal(err error) bool { return errors.Is(err, access.ErrRefused) || err
 
 // Check reports whether a client may connect, and assigns its account.
 func (a *authenticator) Check(client server.ClientAuthentication) bool {
-	if _, ok := a.connected.Load(client.GetID()); ok {
+	if _, ok := a.connectionIDs.Load(client.GetID()); ok {
 		return false // a connection keeps its first identity
 	}
 
 	token := cmp.Or(client.GetOpts().Token, client.GetOpts().Password)
-	if subtle.ConstantTimeCompare([]byte(token), []byte(a.ownerToken)) == 1 {
+	if subtle.ConstantTimeCompare([]byte(token), []byte(a.inProcessToken)) == 1 {
 		client.RegisterUser(&server.User{Username: "journald", Account: a.server.GlobalAccount()})
 		return true
 	}
@@ -139,15 +140,15 @@ func (a *authenticator) Check(client server.ClientAuthentication) bool {
 			Subscribe: &server.SubjectPermission{Allow: c.permissions.Subscribe},
 		},
 	})
-	a.connected.Store(c.id, nil)
-	go a.supervise(c, acc)
+	a.connectionIDs.Store(c.id, nil)
+	go a.superviseConnection(c, acc)
 	return true
 }
 
 // verify checks the credentials, and sets the identity and its permissions. It
-// returns errChanged if they differ from those of an earlier call.
+// returns errRightsChanged if they differ from those of an earlier call.
 func (a *authenticator) verify(c *connection) error {
-	control := a.access()
+	control := a.accessControl()
 	if control == nil {
 		return errors.New("this process serves no clients")
 	}
@@ -162,8 +163,8 @@ func (a *authenticator) verify(c *connection) error {
 	case id == nil:
 		return errNoCredentials
 	case c.identity != nil && !isSameIdentity(c.identity, id):
-		return errChanged
-	case control == c.control:
+		return errRightsChanged
+	case control == c.accessControl:
 		return nil // same identity and same rules, so the same permissions
 	}
 
@@ -172,10 +173,10 @@ func (a *authenticator) verify(c *connection) error {
 		return fmt.Errorf("%s: %w", id.Name, errNoRole)
 	}
 	if c.permissions != nil && !slices.Equal(c.permissions.Publish, permissions.Publish) {
-		return errChanged
+		return errRightsChanged
 	}
 
-	c.control = control
+	c.accessControl = control
 	c.identity = id
 	c.permissions = permissions
 	return nil
@@ -200,22 +201,23 @@ func (a *authenticator) verifyCertificate(c *connection) error {
 	return tlsfile.VerifyChain(state.PeerCertificates, config.ClientCAs, x509.ExtKeyUsageClientAuth)
 }
 
-// supervise closes a connection when its credentials become invalid, or its
-// permissions change. Credentials that can't be verified keep their connection:
-// an outage of Kubernetes must not end the leases of all candidates.
-func (a *authenticator) supervise(c *connection, acc *account) {
-	for sleep.For(a.ctx, recheckInterval) && a.server.GetClient(c.id) != nil {
+// superviseConnection closes a connection when its credentials become invalid,
+// or its permissions change. Credentials that can't be verified keep their
+// connection: an outage of Kubernetes must not end the leases of all
+// candidates.
+func (a *authenticator) superviseConnection(c *connection, acc *account) {
+	for sleep.For(a.ctx, credentialRecheckInterval) && a.server.GetClient(c.id) != nil {
 		switch err := a.verify(c); {
 		case isRefusal(err):
 			a.noteConnection(c.credentials.RemoteAddr, fmt.Errorf("disconnect %s: %w",
 				c.identity.Name, err))
 			a.disconnect(c)
-		case errors.Is(err, errChanged):
+		case errors.Is(err, errRightsChanged):
 			a.disconnect(c)
 		}
 	}
 
-	a.connected.Delete(c.id)
+	a.connectionIDs.Delete(c.id)
 	a.release(acc, time.Now())
 }
 

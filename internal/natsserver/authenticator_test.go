@@ -66,7 +66,7 @@ func TestAccountsPassToLaterPods(t *testing.T) {
 	s.auth.release(first, now)
 	s.auth.release(second, now)
 	require.NotSame(t, first, acquire("web", "web-3"), "its messages may be unread")
-	now = now.Add(2 * reuseDelay)
+	now = now.Add(2 * accountReuseDelay)
 	require.NotSame(t, first, acquire("db", "db-1"))
 	require.Same(t, first, acquire("web", "web-4"))
 	require.Equal(t, []string{"web-4"}, s.auth.Identity("0").Candidates)

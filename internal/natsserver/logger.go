@@ -12,60 +12,61 @@ import (
 // nats-server reports some failures only in its log, such as a failed start or
 // a full disk. So serverLogger also passes such messages on to the Server.
 type serverLogger struct {
-	logger    *slog.Logger
-	fatal     chan<- string     // receives the first fatal message
-	onFailure func(text string) // receives warnings and errors
-	clients   *Clients          // logs refused clients itself; nil without identities
+	logger        *slog.Logger
+	fatalMessages chan<- string     // receives the first fatal message
+	onFailure     func(text string) // receives warnings and errors
+	clients       *Clients          // logs refused clients itself; nil without identities
 }
 
-// logMessage is the constant slog message. The server's text is an attribute.
-const logMessage = "nats server"
+// natsServerLogMessage is the slog message of every line that nats-server logs.
+// The server's own text follows as an attribute.
+const natsServerLogMessage = "nats server"
 
 // Messages of nats-server that are no cause for concern here.
 const (
 	// The routes are verified by tls.Config.VerifyConnection.
-	unverifiedRoutes = "solicited routes will not be verified"
+	unverifiedRoutesWarning = "solicited routes will not be verified"
 
 	// In a cluster only a client's own server needs its account.
-	unknownAccount = `Unknown account "` + accountPrefix
+	unknownAccountLogText = `Unknown account "` + accountPrefix
 )
 
 func (l *serverLogger) Noticef(format string, v ...any) {
-	l.logger.Debug(logMessage, "text", fmt.Sprintf(format, v...))
+	l.logger.Debug(natsServerLogMessage, "text", fmt.Sprintf(format, v...))
 }
 
 func (l *serverLogger) Warnf(format string, v ...any) {
 	text := fmt.Sprintf(format, v...)
-	if strings.Contains(text, unverifiedRoutes) {
+	if strings.Contains(text, unverifiedRoutesWarning) {
 		return
 	}
 	l.onFailure(text)
-	l.logger.Warn(logMessage, "text", text)
+	l.logger.Warn(natsServerLogMessage, "text", text)
 }
 
 func (l *serverLogger) Errorf(format string, v ...any) {
 	text := fmt.Sprintf(format, v...)
-	handled := l.clients != nil && l.clients.filterLog(text)
-	if handled || strings.Contains(text, unknownAccount) {
+	handled := l.clients != nil && l.clients.extractFromServerLog(text)
+	if handled || strings.Contains(text, unknownAccountLogText) {
 		return
 	}
 	l.onFailure(text)
-	l.logger.Error(logMessage, "text", text)
+	l.logger.Error(natsServerLogMessage, "text", text)
 }
 
 func (l *serverLogger) Debugf(format string, v ...any) {
-	l.logger.Debug(logMessage, "text", fmt.Sprintf(format, v...))
+	l.logger.Debug(natsServerLogMessage, "text", fmt.Sprintf(format, v...))
 }
 
 func (l *serverLogger) Tracef(format string, v ...any) {
-	l.logger.Debug(logMessage, "text", fmt.Sprintf(format, v...))
+	l.logger.Debug(natsServerLogMessage, "text", fmt.Sprintf(format, v...))
 }
 
 func (l *serverLogger) Fatalf(format string, v ...any) {
 	text := fmt.Sprintf(format, v...)
-	l.logger.Error(logMessage, "text", text)
+	l.logger.Error(natsServerLogMessage, "text", text)
 	select {
-	case l.fatal <- text:
+	case l.fatalMessages <- text:
 	default: // drop later messages: they are consequences of the first one
 	}
 }

@@ -13,14 +13,15 @@ import (
 const (
 	gib = 1 << 30
 
-	// Bounds of the default size. A configured size may lie outside of them.
+	// Bounds of the default size of the JetStream store. A configured size may
+	// lie outside of them.
 	minDefaultStore = 1 * gib
 	maxDefaultStore = 64 * gib
 
 	// maxStoreFile, in the data directory, has one line: the size in bytes, a
-	// space, and maxStoreComment.
-	maxStoreFile    = "max-store"
-	maxStoreComment = "bytes that the embedded server may store; raise it by configuration, never lower it"
+	// space, and maxStoreFileComment.
+	maxStoreFile        = "max-store"
+	maxStoreFileComment = "bytes that the embedded server may store; raise it by configuration, never lower it"
 )
 
 // resolveMaxStore returns the limit on the total size of the server's streams.
@@ -87,7 +88,7 @@ func writeMaxStore(dir string, n int64) error {
 		return fmt.Errorf("keep MaxStore: %w", err)
 	}
 
-	_, err = fmt.Fprintf(f, "%d %s\n", n, maxStoreComment)
+	_, err = fmt.Fprintf(f, "%d %s\n", n, maxStoreFileComment)
 	err = errors.Join(err, f.Sync(), f.Close())
 	if err == nil {
 		err = os.Rename(f.Name(), filepath.Join(dir, maxStoreFile))

@@ -13,35 +13,36 @@ import (
 )
 
 const (
-	// minFree is the number of free bytes below which the disk counts as full.
-	minFree = 1 << 20
-	// recoverFree is the number of free bytes at which a full disk counts as
-	// usable again.
-	recoverFree = 16 << 20
+	// minFreeDiskBytes is the number of free bytes below which the disk counts
+	// as full.
+	minFreeDiskBytes = 1 << 20
+	// freeDiskBytesToRecover is the number of free bytes at which a full disk
+	// counts as usable again.
+	freeDiskBytesToRecover = 16 << 20
 	// diskPollInterval is how often AwaitRoom checks a full disk.
 	diskPollInterval = time.Second
 
-	// fileShortageWindow is how long a lack of file descriptors is reported
-	// after it was last seen. It comes and goes with the connections, so a
-	// single check could miss it.
-	fileShortageWindow = time.Minute
+	// descriptorShortageWindow is how long a lack of file descriptors is
+	// reported after it was last seen. It comes and goes with the connections,
+	// so a single check could miss it.
+	descriptorShortageWindow = time.Minute
 )
 
-var errNoFiles = errors.New("no file descriptor is free: raise the limit of the process, ulimit -n or LimitNOFILE of systemd")
+var errNoFileDescriptors = errors.New("no file descriptor is free: raise the limit of the process, ulimit -n or LimitNOFILE of systemd")
 
 // Obstacle returns the reason why the server can't store events now, or nil if
 // none is known. It wraps [journal.ErrNoSpace] if the disk is full.
 //
 // When nats-server runs out of disk space or file descriptors, its clients just
 // get no answer. Obstacle lets them explain the timeout. It draws on the
-// server's log (see noteFailure), and also checks the system itself, because
-// the server doesn't log such errors for atomic batches.
+// server's log (see detectResourceShortage), and also checks the system itself,
+// because the server doesn't log such errors for atomic batches.
 func (s *Server) Obstacle() error {
 	// After one write to a full disk the server writes nothing more until it is
 	// restarted, even if there is room again.
 	free, err := freeDisk(s.opts.Dir)
-	fullNow := err == nil && free < minFree
-	wasFull := s.fullAt.Load() != nil
+	fullNow := err == nil && free < minFreeDiskBytes
+	wasFull := s.diskFullAt.Load() != nil
 	if fullNow || wasFull {
 		return journal.ErrNoSpace
 	}
@@ -53,27 +54,27 @@ func (s *Server) Obstacle() error {
 	}
 	now := time.Now()
 	if errors.Is(err, syscall.EMFILE) || errors.Is(err, syscall.ENFILE) {
-		s.noFilesAt.Store(&now)
+		s.outOfDescriptorsAt.Store(&now)
 	}
-	if at := s.noFilesAt.Load(); at != nil && now.Sub(*at) < fileShortageWindow {
-		return errNoFiles
+	if at := s.outOfDescriptorsAt.Load(); at != nil && now.Sub(*at) < descriptorShortageWindow {
+		return errNoFileDescriptors
 	}
 	return nil
 }
 
-// noteFailure looks for an obstacle in the text of a warning or an error of
-// nats-server.
-func (s *Server) noteFailure(text string) {
+// detectResourceShortage looks for a full disk or a lack of file descriptors in
+// the text of a warning or an error of nats-server.
+func (s *Server) detectResourceShortage(text string) {
 	now := time.Now()
 	switch {
 	case strings.Contains(text, " - cid:"):
 		// A message about a connection may quote the client, which must not be
 		// able to fake a full disk.
 	case strings.Contains(text, syscall.ENOSPC.Error()):
-		s.fullAt.Store(&now)
+		s.diskFullAt.Store(&now)
 	case strings.Contains(text, syscall.EMFILE.Error()),
 		strings.Contains(text, syscall.ENFILE.Error()):
-		s.noFilesAt.Store(&now)
+		s.outOfDescriptorsAt.Store(&now)
 	}
 }
 
@@ -90,10 +91,10 @@ func (s *Server) AwaitRoom(ctx context.Context) error {
 		case <-ticker.C:
 		}
 
-		if s.fullAt.Load() == nil {
+		if s.diskFullAt.Load() == nil {
 			continue
 		}
-		if free, err := freeDisk(s.opts.Dir); err == nil && free >= recoverFree {
+		if free, err := freeDisk(s.opts.Dir); err == nil && free >= freeDiskBytesToRecover {
 			return fmt.Errorf("%w no more, but the embedded NATS server writes again only once it is started anew",
 				journal.ErrNoSpace)
 		}

@@ -10,16 +10,17 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 )
 
-// Values of the metric's reason label.
+// Values of the reason label of journald_nats_refusals_total.
 const (
-	reasonCredentials = "credentials" // missing or invalid credentials, or no role
-	reasonUnverified  = "unverified"  // the credentials could not be checked
-	reasonSubject     = "subject"     // the client may not use a subject
-	reasonTLS         = "tls"         // the TLS handshake failed
+	refusedCredentials  = "credentials" // missing or invalid credentials, or no role
+	refusedUnverified   = "unverified"  // the credentials could not be checked
+	refusedSubject      = "subject"     // the client may not use a subject
+	refusedTLSHandshake = "tls"         // the TLS handshake failed
 )
 
-// maxLogged is the number of refusals that are logged in a minute.
-const maxLogged = 100
+// maxRefusalLogsPerMinute is the number of refusals that are logged in a
+// minute.
+const maxRefusalLogsPerMinute = 100
 
 // refusals shows operators the connections and subjects that the NATS server
 // has refused. Requests that get past the server and are refused later are
@@ -27,14 +28,14 @@ const maxLogged = 100
 //
 // A misconfigured client may retry many times a second. So every refusal is
 // counted in a metric, but each distinct text is logged only once a minute, and
-// at most maxLogged of them.
+// at most maxRefusalLogsPerMinute of them.
 type refusals struct {
 	logger *slog.Logger
 	total  *prometheus.CounterVec
 
 	mu          sync.Mutex      // guards the fields below
 	windowStart time.Time       // start of the current minute
-	logged      map[string]bool // texts that were logged since windowStart
+	loggedTexts map[string]bool // texts that were logged since windowStart
 }
 
 func newRefusals(logger *slog.Logger) *refusals {
@@ -44,7 +45,7 @@ func newRefusals(logger *slog.Logger) *refusals {
 	}, []string{"reason"})
 
 	// Export every series from the start, with a value of 0.
-	for _, reason := range []string{reasonCredentials, reasonUnverified, reasonSubject, reasonTLS} {
+	for _, reason := range []string{refusedCredentials, refusedUnverified, refusedSubject, refusedTLSHandshake} {
 		total.WithLabelValues(reason)
 	}
 	return &refusals{logger: logger, total: total}
@@ -56,28 +57,28 @@ func (r *refusals) Metrics() prometheus.Collector { return r.total }
 // noteConnection records that a connection was refused or closed because of
 // err.
 func (r *refusals) noteConnection(address string, err error) {
-	reason := reasonUnverified
+	reason := refusedUnverified
 	if isRefusal(err) {
-		reason = reasonCredentials
+		reason = refusedCredentials
 	}
-	r.note(reason, address, err.Error())
+	r.countAndLog(reason, address, err.Error())
 }
 
-// filterLog picks refusals out of the error log of nats-server. It returns true
-// if the message has been dealt with, and the caller must not log it. Messages
-// about a client have the form
+// extractFromServerLog picks refusals out of the error log of nats-server. It
+// returns true if the message has been dealt with, and the caller must not log
+// it. Messages about a client have the form
 //
 //	ADDRESS - cid:NUMBER - DETAIL
-func (r *refusals) filterLog(text string) bool {
+func (r *refusals) extractFromServerLog(text string) bool {
 	address, rest, _ := strings.Cut(text, " - ")
 	connection, detail, _ := strings.Cut(rest, " - ")
 	switch {
 	case !strings.HasPrefix(connection, "cid:"):
 		return false
 	case strings.Contains(detail, " Violation - Subject "):
-		r.note(reasonSubject, address, detail)
+		r.countAndLog(refusedSubject, address, detail)
 	case strings.Contains(detail, "TLS handshake error"):
-		r.note(reasonTLS, address, detail)
+		r.countAndLog(refusedTLSHandshake, address, detail)
 	default:
 		// Drop authentication errors. authenticator.Check has logged the cause,
 		// and this text includes the user name, in which a client may have sent
@@ -87,18 +88,19 @@ func (r *refusals) filterLog(text string) bool {
 	return true
 }
 
-// note counts a refusal, and logs it unless that would exceed the rate limit.
-func (r *refusals) note(reason, address, detail string) {
+// countAndLog counts a refusal, and logs it unless that would exceed the rate
+// limit.
+func (r *refusals) countAndLog(reason, address, detail string) {
 	r.total.WithLabelValues(reason).Inc()
 
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if time.Since(r.windowStart) > time.Minute {
 		r.windowStart = time.Now()
-		r.logged = map[string]bool{}
+		r.loggedTexts = map[string]bool{}
 	}
-	if !r.logged[detail] && len(r.logged) < maxLogged {
-		r.logged[detail] = true
+	if !r.loggedTexts[detail] && len(r.loggedTexts) < maxRefusalLogsPerMinute {
+		r.loggedTexts[detail] = true
 		r.logger.Warn("NATS client refused", "address", address, "reason", reason, "detail", detail)
 	}
 }

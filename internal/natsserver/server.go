@@ -86,14 +86,14 @@ const (
 //
 // Call Start before any other method, and Shutdown at the end.
 type Server struct {
-	opts      Options
-	users     users
-	auth      *authenticator // nil without Options.Clients
-	unlock    func() error   // unlocks the data directory; nil until it is locked
-	server    *server.Server
-	maxStore  int64
-	fullAt    atomic.Pointer[time.Time] // time of the last write that failed for lack of space
-	noFilesAt atomic.Pointer[time.Time] // time of the last lack of a file descriptor
+	opts               Options
+	users              users
+	auth               *authenticator // nil without Options.Clients
+	unlockDataDir      func() error   // unlocks the data directory; nil until it is locked
+	server             *server.Server
+	maxStore           int64
+	diskFullAt         atomic.Pointer[time.Time] // time of the last write that failed for lack of space
+	outOfDescriptorsAt atomic.Pointer[time.Time] // time of the last lack of a file descriptor
 }
 
 // New returns a server, if the options are valid. Start starts it.
@@ -171,7 +171,7 @@ func (s *Server) Start(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	s.unlock = sync.OnceValue(unlock) // Shutdown may be called again
+	s.unlockDataDir = sync.OnceValue(unlock) // Shutdown may be called again
 	if s.opts.Check != nil {
 		if err := s.opts.Check(ctx); err != nil {
 			return err
@@ -194,10 +194,10 @@ func (s *Server) Start(ctx context.Context) error {
 	}
 	fatal := make(chan string, 1)
 	logger := &serverLogger{
-		logger:    s.opts.Logger,
-		fatal:     fatal,
-		onFailure: s.noteFailure,
-		clients:   s.opts.Clients,
+		logger:        s.opts.Logger,
+		fatalMessages: fatal,
+		onFailure:     s.detectResourceShortage,
+		clients:       s.opts.Clients,
 	}
 	srv.SetLogger(logger, false, false) // neither debug nor trace messages
 	s.server = srv
@@ -243,9 +243,9 @@ func (s *Server) serverOptions() *server.Options {
 		SyncAlways:         true,
 		SyncInterval:       2 * time.Minute,
 		Nkeys: []*server.NkeyUser{
-			{Nkey: s.users.owner},
+			{Nkey: s.users.inProcessPublicKey},
 			{
-				Nkey:        s.users.network,
+				Nkey:        s.users.networkPublicKey,
 				Permissions: &server.Permissions{Publish: &server.SubjectPermission{Deny: s.opts.Deny}},
 			},
 		},
@@ -253,7 +253,7 @@ func (s *Server) serverOptions() *server.Options {
 
 	switch {
 	case s.opts.Listen != "":
-		opts.NoAuthUser = s.users.network
+		opts.NoAuthUser = s.users.networkPublicKey
 		opts.Host, opts.Port, _ = hostPort(s.opts.Listen) // validated
 	case s.opts.Cluster != nil: // nats-server opens the cluster port only if it has a client port
 		opts.Host, opts.Port = "127.0.0.1", server.RANDOM_PORT
@@ -289,18 +289,18 @@ func (s *Server) Shutdown(ctx context.Context) error {
 	if s.auth != nil {
 		s.auth.stop()
 	}
-	if s.unlock == nil {
+	if s.unlockDataDir == nil {
 		return nil
 	}
 	if s.server == nil {
-		return s.unlock()
+		return s.unlockDataDir()
 	}
 
 	stopped := make(chan error, 1)
 	go func() {
 		s.server.Shutdown()
 		s.server.WaitForShutdown()
-		stopped <- s.unlock()
+		stopped <- s.unlockDataDir()
 	}()
 	select {
 	case err := <-stopped:
@@ -320,9 +320,9 @@ func (s *Server) InProcessConn() (net.Conn, error) { return s.server.InProcessCo
 // permissions.
 func (s *Server) User() nats.Option {
 	if s.auth != nil {
-		return nats.Token(s.auth.ownerToken)
+		return nats.Token(s.auth.inProcessToken)
 	}
-	return nats.Nkey(s.users.owner, s.users.sign)
+	return nats.Nkey(s.users.inProcessPublicKey, s.users.signNonce)
 }
 
 // ClientURL returns the URL for network clients, or "" if Options.Listen is

@@ -11,13 +11,14 @@ import (
 // network clients without restricting this process. Their keys are generated at
 // every start and never stored.
 type users struct {
-	// owner is the public key of this process's user, which may do everything.
-	owner string
-	// sign answers the server's challenge with the owner's private key.
-	sign func(nonce []byte) ([]byte, error)
-	// network is the public key of the user that the server assigns to clients
-	// without credentials. Its private key is not needed.
-	network string
+	// inProcessPublicKey is the public key of this process's user, which may do
+	// everything.
+	inProcessPublicKey string
+	// signNonce answers the server's challenge with this process's private key.
+	signNonce func(nonce []byte) ([]byte, error)
+	// networkPublicKey is the public key of the user that the server assigns to
+	// clients without credentials. Its private key is not needed.
+	networkPublicKey string
 }
 
 func newUsers() (users, error) {
@@ -30,10 +31,10 @@ func newUsers() (users, error) {
 		return users{}, fmt.Errorf("make a key for network clients: %w", err)
 	}
 
-	u := users{sign: owner.Sign}
-	u.owner, err = owner.PublicKey()
+	u := users{signNonce: owner.Sign}
+	u.inProcessPublicKey, err = owner.PublicKey()
 	if err == nil {
-		u.network, err = network.PublicKey()
+		u.networkPublicKey, err = network.PublicKey()
 	}
 	if err != nil {
 		return users{}, fmt.Errorf("make keys of users: %w", err)
