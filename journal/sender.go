@@ -43,7 +43,8 @@ func (e *Event) Attribute(name string) string {
 
 // SetAttribute sets a CloudEvents extension, and keeps the others.
 func (e *Event) SetAttribute(name, text string) error {
-	// A lone principal that needs no escaping can be written directly.
+	// Fast path: if the principal is the event's only extension and needs no
+	// escaping, build the JSON object without the encoder.
 	isLonePrincipal := len(e.Extensions) == 0 && name == PrincipalAttribute
 	if isLonePrincipal && jsonscan.PlainLength([]byte(text)) == len(text) {
 		e.Extensions = jsontext.Value("{" + principalMember + text + `"}`)
