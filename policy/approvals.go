@@ -17,7 +17,8 @@ const defaultApprovalTime = 15 * time.Minute
 // has no effect until a second identity approves it. The zero value requires no
 // approvals.
 type Approvals struct {
-	// Orders has kinds of orders, or [ForcedTransfer].
+	// Orders lists the operator's orders that need the approval of a second
+	// identity, such as "pause", "transfer" or [ForcedTransfer].
 	Orders []string `json:"orders,omitempty"`
 	// Within is the time limit for the approval. 0 means 15 minutes.
 	Within Duration `json:"within,omitzero"`

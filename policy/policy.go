@@ -18,7 +18,8 @@ const (
 	Managed  = "managed"  // journald elects
 )
 
-// Values of Policy.Authority.
+// Values of Policy.Authority, which names the source of truth for a group's
+// published leaders.
 const (
 	Journal = "journal" // backends must show the leader that the journal has
 	Backend = "backend" // the system publishes its leader in the backend itself
