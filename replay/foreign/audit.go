@@ -381,6 +381,7 @@ func (a *auditLog) buildLog() (*Log, error) {
 		l := &lockState{journalBuilder: builder, name: name, flinkEntries: map[string]*flinkEntry{}}
 		for _, write := range a.objects[name].writes {
 			for component := range write.leaders {
+				l.kind = flinkLock
 				l.flinkEntries[component] = &flinkEntry{}
 			}
 		}

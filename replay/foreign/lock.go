@@ -26,24 +26,51 @@ import (
 type lockState struct {
 	*journalBuilder
 	name      lockName
-	holder    string        // empty if the lock is free
+	holder    string        // noHolder if the lock is free
 	renewedAt time.Time     // time of the last write
 	revision  uint64        // revision after the last write, or 0 if unknown
-	duration  time.Duration // lease duration, or 0 if unknown
+	duration  time.Duration // lease duration, or unknownDuration
 	hadTerm   bool          // at least one term has been granted
+	kind      lockKind
 
-	session      string                 // id of a plain lock's open term, if any
+	session      string                 // id of a plain lock's open term, or noSession
 	flinkEntries map[string]*flinkEntry // by component; empty for a plain lock
 	confirmCount uint64                 // numbers the confirms
 }
 
+// lockKind tells how a lock object maps to components.
+type lockKind uint8
+
+const (
+	plainLock lockKind = iota // the lock is one component
+	flinkLock                 // each entry of the ConfigMap is a component
+)
+
+const (
+	noHolder        = "" // the lock is free
+	noSession       = "" // there is no such term
+	unknownDuration = 0  // the log does not show the lease duration
+)
+
+func (l *lockState) isHeld() bool { return l.holder != noHolder }
+
+// hasPlainTerm reports whether l is a plain lock with an open term.
+func (l *lockState) hasPlainTerm() bool { return l.session != noSession }
+
 // flinkEntry is the state of one of Flink's leaders in a ConfigMap.
 type flinkEntry struct {
 	value            string // empty if the entry does not exist
-	session          string // session of the open term, or empty
-	confirmedSession string // session of the last confirm
+	session          string // session of the open term, or noSession
+	confirmedSession string // session of the last confirm, or noSession
 	confirmedBy      string // holder of the lock at the last confirm
 }
+
+// hasTerm reports whether the entry's component has an open term.
+func (e *flinkEntry) hasTerm() bool { return e.session != noSession }
+
+// wasConfirmed reports whether any leader has published its address in the
+// entry.
+func (e *flinkEntry) wasConfirmed() bool { return e.confirmedSession != noSession }
 
 // jobPrefix starts the names of Flink's components that exist only while a job
 // runs.
@@ -53,7 +80,7 @@ const jobPrefix = "job-"
 func (l *lockState) apply(write *observation) {
 	holder := validname.Of(write.lock.Holder)
 	if write.lock.Holder == lockrecord.Taken {
-		holder = "" // journald has freed the lock to force an election
+		holder = noHolder // journald has freed the lock to force an election
 	}
 
 	// If the log lacks writes, the lease may have been renewed unseen.
@@ -68,9 +95,9 @@ func (l *lockState) apply(write *observation) {
 		l.endTerms(write.at, "not known when: the log lacks writes of the lock")
 	case write.deleted:
 		l.endTerms(write.at, "the object was deleted by "+write.writer)
-	case holder == "":
+	case holder == noHolder:
 		l.endTerms(write.at, "released")
-	case holder != l.holder && l.holder != "" && l.duration == 0:
+	case holder != l.holder && l.isHeld() && l.duration == unknownDuration:
 		// The lease may or may not have expired. If its duration is known and
 		// it has not, the old term is left open, to show as an overlap.
 		l.endTerms(write.at, "another holder has taken the lock")
@@ -81,14 +108,14 @@ func (l *lockState) apply(write *observation) {
 	l.duration = write.lock.Duration
 	if holder != l.holder {
 		l.holder = holder
-		l.session = ""
+		l.session = noSession
 		for _, entry := range l.flinkEntries {
-			entry.session = ""
+			entry.session = noSession
 		}
 	}
 
-	if holder != "" && !write.deleted {
-		l.beginLockTerm(write)
+	if l.kind == plainLock && l.isHeld() && !write.deleted {
+		l.beginPlainTerm(write)
 	}
 	l.updateEntries(write)
 }
@@ -96,29 +123,30 @@ func (l *lockState) apply(write *observation) {
 // expire ends the holder's terms if its lease had expired at this time.
 func (l *lockState) expire(now time.Time) {
 	expiry := l.renewedAt.Add(l.duration)
-	if l.holder != "" && l.duration > 0 && expiry.Before(now) {
+	if l.isHeld() && l.duration > 0 && expiry.Before(now) {
 		l.endTerms(expiry, "expired")
 	}
 }
 
 // endTerms ends all terms that depend on the lock.
 func (l *lockState) endTerms(at time.Time, reason string) {
-	if l.session != "" {
+	if l.hasPlainTerm() {
 		l.addEvent(at, l.name.namespace, l.component(), &journal.Revoke{
 			Session: l.session,
 			Reason:  reason,
 		})
 	}
 	for _, name := range slices.Sorted(maps.Keys(l.flinkEntries)) {
-		if entry := l.flinkEntries[name]; entry.session != "" {
+		if entry := l.flinkEntries[name]; entry.hasTerm() {
 			l.addEvent(at, l.name.namespace, l.entryComponent(name), &journal.Revoke{
 				Session: entry.session,
 				Reason:  reason,
 			})
-			entry.session = ""
+			entry.session = noSession
 		}
 	}
-	l.holder, l.session = "", ""
+	l.holder = noHolder
+	l.session = noSession
 }
 
 // component returns the name of the component that the lock stands for.
@@ -132,10 +160,10 @@ func (l *lockState) entryComponent(name string) string {
 	return validname.Shorten(l.component()+"/"+name, "-")
 }
 
-// beginLockTerm opens a term of the lock's holder. For a lock with entries of
-// Flink it does nothing: there the entries are the components.
-func (l *lockState) beginLockTerm(write *observation) {
-	if l.session != "" || len(l.flinkEntries) > 0 {
+// beginPlainTerm opens and confirms a term for the holder of a plain lock,
+// unless one is open already.
+func (l *lockState) beginPlainTerm(write *observation) {
+	if l.hasPlainTerm() {
 		return
 	}
 	l.session = l.grant(write.at, l.component())
@@ -192,8 +220,9 @@ func (l *lockState) updateEntry(write *observation, name, value string) {
 
 	// The holder leads every component, but a job only while it has an
 	// entry.
+	componentExists := hasEntry || !isJob
 	confirmAgain := false
-	if l.holder != "" && entry.session == "" && (hasEntry || !isJob) {
+	if l.isHeld() && componentExists && !entry.hasTerm() {
 		entry.session = l.grant(write.at, component)
 		// If the same holder lost the lock and regained it, its old entry may
 		// still be in place. That entry confirms the new term.
@@ -204,25 +233,25 @@ func (l *lockState) updateEntry(write *observation, name, value string) {
 	}
 
 	switch {
-	case !hasEntry && entry.confirmedSession != "":
+	case !hasEntry && entry.wasConfirmed():
 		l.addEvent(write.at, l.name.namespace, component, &journal.Withdraw{
 			Session: entry.confirmedSession,
 			Reason:  "the entry was taken away by " + write.writer,
 		})
-	case hasEntry && entry.session != "":
+	case hasEntry && entry.hasTerm():
 		_, address, _ := strings.Cut(value, ",")
 		l.confirm(write.at, component, entry.session, cmp.Or(address, value))
 		entry.confirmedSession = entry.session
 		entry.confirmedBy = l.holder
 	}
 
-	if isJob && !hasEntry && entry.session != "" {
+	if isJob && !hasEntry && entry.hasTerm() {
 		l.addEvent(write.at, l.name.namespace, component, &journal.Revoke{
 			Session: entry.session,
 			Reason:  "the job has no entry any more",
 		})
 		l.removeComponent(write.at, l.name.namespace, component)
-		entry.session = ""
+		entry.session = noSession
 	}
 	entry.value = value
 }

@@ -90,8 +90,9 @@ func (u *unwrapper) readObject(object []byte) error {
 
 // readValue searches the value of an envelope's member for events.
 func (u *unwrapper) readValue(name string, value jsontext.Value) error {
-	// The rest of a partial event need not mention auditGroup. It is in a
-	// string with the same name as before, at any depth.
+	// Docker splits a long audit event over several log lines. The later pieces
+	// need not contain "audit.k8s.io", so they are recognized by having the
+	// same JSON key as the first piece, at any depth.
 	mayContinue := u.hasPartialEvent() && (value.Kind() != '"' || name == u.currentMember)
 	if !isAudit(value) && !mayContinue {
 		return nil
