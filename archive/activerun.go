@@ -13,14 +13,14 @@ import (
 
 // activeRun is the state of a [Keeper] during one period in which its instance
 // is the active one. It applies the journal to a private view, passes the
-// records on to the sealer, and stores a snapshot of the view now and then.
+// records on to the sealer, and saves a snapshot of the view now and then.
 //
-// Reading the journal and uploading a snapshot both block, so each has a
-// goroutine of its own:
+// Reading the journal and saving a snapshot both block, so each has a goroutine
+// of its own:
 //
-//	follow --batches--> run <--saveResult-- storeSnapshot
+//	follow --batches--> run <--saveResult-- saveSnapshot
 //
-// At most one upload is in flight. There is no lock: only the goroutine that
+// At most one save is in flight. There is no lock: only the goroutine that
 // calls run and then finish may modify the fields.
 type activeRun struct {
 	*Keeper
@@ -33,11 +33,11 @@ type activeRun struct {
 	newRecords       uint64    // number of records since the last snapshot
 	newRecordBytes   uint64    // size of these records
 	lastSnapshotSize uint64    // size of the last snapshot
-	hasSnapshot      bool      // a snapshot has been stored, by any instance
-	retryAt          time.Time // after an error, time of the next attempt to store a snapshot
+	hasSnapshot      bool      // a snapshot has been saved, by any instance
+	retryAt          time.Time // after an error, time of the next attempt to save a snapshot
 
-	isSaving   bool       // a snapshot is being stored
-	saveResult chan error // receives the result of storing the snapshot
+	isSaving   bool       // a snapshot is being saved
+	saveResult chan error // receives the result of saving the snapshot
 
 	// storeCtx is the context for writes. It outlives the program's context
 	// by shutdownTimeout, so that a write in flight can finish.
@@ -143,7 +143,7 @@ func (r *activeRun) isSnapshotDue() bool {
 	return !r.isSaving && hasEnoughRecords && hasEnoughBytes && time.Now().After(r.retryAt)
 }
 
-// takeSnapshot copies the view, and stores the copy in the background.
+// takeSnapshot copies the view, and saves the copy in the background.
 func (r *activeRun) takeSnapshot() error {
 	snapshot, err := compressView(r.view)
 	if err != nil {
@@ -156,22 +156,23 @@ func (r *activeRun) takeSnapshot() error {
 	r.newRecordBytes = 0
 
 	isFirst := !r.hasSnapshot
-	go func() { r.saveResult <- r.storeSnapshot(r.storeCtx, snapshot, isFirst) }()
+	go func() { r.saveResult <- r.saveSnapshot(r.storeCtx, snapshot, isFirst) }()
 	r.opts.Logger.DebugContext(r.storeCtx, "storing a snapshot",
 		"sequence", snapshot.Sequence, "bytes", snapshot.Bytes)
 	return nil
 }
 
-func (r *activeRun) storeSnapshot(ctx context.Context, snapshot *packedSnapshot, isFirst bool) error {
+func (r *activeRun) saveSnapshot(ctx context.Context, snapshot *packedSnapshot, isFirst bool) error {
 	if err := r.opts.Store.put(ctx, snapshot, isFirst); err != nil {
 		return fmt.Errorf("store the snapshot at %d: %w", snapshot.Sequence, err)
 	}
 	return nil
 }
 
-// handleSaveResult updates the run after a snapshot was stored, or could not be
-// stored. After an error the next attempt waits for the usual number of
-// records, and for at least a minute.
+// handleSaveResult updates the run after an attempt to save a snapshot. It
+// returns errStoreLost, which ends the run. Any other error is only logged, and
+// the next attempt waits for the usual number of records, and for at least a
+// minute.
 func (r *activeRun) handleSaveResult(ctx context.Context, err error) error {
 	r.isSaving = false
 	switch {
@@ -188,7 +189,7 @@ func (r *activeRun) handleSaveResult(ctx context.Context, err error) error {
 
 // finish cleans up after run has returned. If run ended without an error
 // (orderly), it seals the remaining records. In either case it waits for the
-// upload in flight.
+// save in flight.
 func (r *activeRun) finish(ctx context.Context, orderly bool) {
 	if orderly {
 		if err := r.sealRest(); err != nil {
@@ -197,7 +198,9 @@ func (r *activeRun) finish(ctx context.Context, orderly bool) {
 	}
 
 	if r.isSaving {
-		_ = r.handleSaveResult(ctx, <-r.saveResult) // handleSaveResult has logged the error
+		// The only error returned is errStoreLost, which asks to end the run.
+		// The run has ended already, so it is dropped without being logged.
+		_ = r.handleSaveResult(ctx, <-r.saveResult)
 	}
 
 	// A last snapshot at shutdown speeds up the next start. It is taken
