@@ -68,8 +68,9 @@ type NATS struct {
 	// write to disk.
 	SystemCredentials string `json:"systemCredentials"`
 	TLS               TLS    `json:"tls"`
-	// Identities means that the servers have the accounts that `journald
-	// nats permissions` prints, and that journald serves their clients.
+	// Identities enables access control for the clients of external NATS
+	// servers. The servers need the accounts that `journald nats permissions`
+	// prints.
 	Identities bool `json:"identities"`
 
 	Replicas int `json:"replicas"` // number of copies of the journal
