@@ -45,7 +45,8 @@ func (w *world) hasSettled() bool {
 
 	staleAfter := time.Duration(policy.Health.StaleAfter)
 	if time.Duration(policy.Lease.RenewEvery) >= staleAfter {
-		// Candidates go stale between renewals, so every renewal matters.
+		// Heartbeats are so rare that a candidate counts as silent between two
+		// of them. Each can then change a decision, so none may be skipped.
 		return false
 	}
 

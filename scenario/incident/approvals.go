@@ -31,9 +31,9 @@ func (t *translator) omitUnapproved(r *journal.Record) bool {
 	effect, err := t.view.DryRun(&r.Event, r.Time, view.Liveness{})
 	switch {
 	case err != nil:
-		t.omit("record %d: %s", r.Sequence, err)
+		t.noteOmission("record %d: %s", r.Sequence, err)
 	case effect.Verdict != view.Applied:
-		t.omit("record %d, an order without effect: %s", r.Sequence, effect.Reason)
+		t.noteOmission("record %d, an order without effect: %s", r.Sequence, effect.Reason)
 	default:
 		return false
 	}

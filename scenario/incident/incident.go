@@ -45,7 +45,8 @@ type File struct {
 	// Weakened counts the expectations that were reduced or removed because
 	// this version of journald does not meet them.
 	Weakened int
-	// Expectations counts all expectations, including the weakened ones.
+	// Expectations counts all expectations, including those that were reduced
+	// or removed.
 	Expectations int
 }
 
@@ -53,9 +54,9 @@ type File struct {
 // checking the invariants copies the view at every step.
 const maxRecords = 2000
 
-// maxRuns is the number of runs after which the search settles for the best
-// plan so far.
-const maxRuns = 60
+// maxTrialRuns is the number of runs after which the search settles for the
+// best plan so far.
+const maxTrialRuns = 60
 
 // Write turns the journal of an incident into a regression test: a scenario
 // file that replays the events of one group, and expects the decisions that
@@ -86,22 +87,22 @@ func Write(ctx context.Context, records []journal.Record, opts Options) (*File, 
 	}
 
 	w := &scenarioWriter{
-		opts:           opts,
-		earlierRecords: earlier,
-		records:        selected,
-		variant:        newVariant(),
+		opts:               opts,
+		recordsBeforeRange: earlier,
+		records:            selected,
+		interpretation:     newInterpretation(),
 	}
-	best, err := w.search(ctx)
+	best, err := w.findBestPlan(ctx)
 	if err != nil {
 		return nil, err
 	}
-	if best, err = w.strengthen(ctx, best); err != nil {
+	if best, err = w.addHealthExpectations(ctx, best); err != nil {
 		return nil, err
 	}
-	if err := w.weaken(ctx, best); err != nil {
+	if err := w.dropFailedExpectations(ctx, best); err != nil {
 		return nil, err
 	}
-	return w.file(best.plan), nil
+	return w.buildFile(best.plan), nil
 }
 
 // recordsOf returns the records of a group, and the takeovers, which affect all
@@ -145,19 +146,20 @@ func groupPrefix(group string) string {
 // scenarioWriter holds the state of the search for the scenario that matches
 // the journal best. Each round of the search goes through three forms:
 //
-//	variant  one interpretation of the ambiguous records
-//	plan     the scenario that follows from the records and the variant
-//	trial    the result of running that plan
+//	interpretation  one reading of the ambiguous records
+//	plan            the scenario that follows from that reading
+//	trialRun        the result of running that plan
 type scenarioWriter struct {
-	opts           Options
-	earlierRecords []journal.Record // before the range
-	records        []journal.Record // in the range
-	variant        variant          // the interpretation being tried
-	runs           int              // counts toward maxRuns
+	opts               Options
+	recordsBeforeRange []journal.Record // before the range
+	records            []journal.Record // in the range
+	interpretation     interpretation   // the interpretation being tried
+	trialRunCount      int              // counts toward maxTrialRuns
 }
 
-// translate builds the plan for the current variant. It also returns the number
-// of interpretations of each ambiguous record, by sequence.
+// translate builds the plan for the current interpretation of the records. It
+// also returns the number of interpretations of each ambiguous record, by
+// sequence.
 func (w *scenarioWriter) translate() (*plan, map[uint64]int) {
 	about := w.opts.About
 	if about == "" {
@@ -165,25 +167,25 @@ func (w *scenarioWriter) translate() (*plan, map[uint64]int) {
 		about = fmt.Sprintf("What the journal says of group %s, records %d to %d.",
 			w.opts.Group, first, last)
 	}
-	p := &plan{name: w.opts.Name, about: about}
-	t := translate(p, w.opts.Group, w.earlierRecords, w.records, w.variant)
-	return p, t.alternatives
+	p := &plan{name: w.opts.Name, description: about}
+	t := translate(p, w.opts.Group, w.recordsBeforeRange, w.records, w.interpretation)
+	return p, t.interpretationCounts
 }
 
-// attempt is a plan together with the result of running it.
-type attempt struct {
-	plan  *plan
-	trial *trial
-	// alternatives counts the interpretations of each ambiguous record, by
-	// sequence.
-	alternatives  map[uint64]int
-	failedRecords []uint64 // records with a failed expectation
+// testedPlan is a plan together with the result of running it.
+type testedPlan struct {
+	plan      *plan
+	runResult *trialRun
+	// interpretationCounts counts the interpretations of each ambiguous record,
+	// by sequence.
+	interpretationCounts map[uint64]int
+	failedRecords        []uint64 // records with a failed expectation
 }
 
 // isBetterThan reports whether a follows the journal further than other. The
 // number of failures only breaks ties, because one divergence tends to cause
 // many later ones.
-func (a *attempt) isBetterThan(other *attempt) bool {
+func (a *testedPlan) isBetterThan(other *testedPlan) bool {
 	if len(a.failedRecords) == 0 || len(other.failedRecords) == 0 {
 		return len(a.failedRecords) < len(other.failedRecords)
 	}
@@ -193,94 +195,97 @@ func (a *attempt) isBetterThan(other *attempt) bool {
 	return len(a.failedRecords) < len(other.failedRecords)
 }
 
-// maxMatchings limits the runs of one attempt. Moving an expectation changes
-// the next run, so matching may take several rounds.
-const maxMatchings = 4
+// maxMatchingRounds limits how often one plan is run to align its expectations
+// with the simulated decisions. Moving an expectation changes the next run, so
+// that may take several rounds.
+const maxMatchingRounds = 4
 
-// attempt translates, runs and matches the current variant until the
-// expectations stop moving.
-func (w *scenarioWriter) attempt(ctx context.Context) (*attempt, error) {
+// testInterpretation translates, runs and matches the current interpretation of
+// the records, until no expectation has to be moved to another step.
+func (w *scenarioWriter) testInterpretation(ctx context.Context) (*testedPlan, error) {
 	for n := 1; ; n++ {
 		p, alternatives := w.translate()
-		w.runs++
-		result, err := w.run(ctx, p)
+		w.trialRunCount++
+		result, err := w.runTrial(ctx, p)
 		if err != nil {
 			return nil, err
 		}
 
-		rerun := p.matchDecisions(result, &w.variant)
-		if !rerun || n == maxMatchings {
-			return &attempt{
-				plan:          p,
-				trial:         result,
-				alternatives:  alternatives,
-				failedRecords: p.failedRecords(result),
+		rerun := p.matchDecisions(result, &w.interpretation)
+		if !rerun || n == maxMatchingRounds {
+			return &testedPlan{
+				plan:                 p,
+				runResult:            result,
+				interpretationCounts: alternatives,
+				failedRecords:        p.failedRecords(result),
 			}, nil
 		}
 	}
 }
 
-// search returns the best attempt that it finds. Trying every combination would
-// take exponential time, so it is greedy: it reinterprets one ambiguous record
-// at a time, and keeps the change only if the result improves.
-func (w *scenarioWriter) search(ctx context.Context) (*attempt, error) {
-	best, err := w.attempt(ctx)
+// findBestPlan returns the plan that follows the journal furthest, among those
+// that it tries. Trying every combination would take exponential time, so it is
+// greedy: it reinterprets one ambiguous record at a time, and keeps the change
+// only if the result improves.
+func (w *scenarioWriter) findBestPlan(ctx context.Context) (*testedPlan, error) {
+	best, err := w.testInterpretation(ctx)
 	if err != nil {
 		return nil, err
 	}
 
 	tried := map[uint64]bool{}
-	for w.runs < maxRuns {
-		sequence := best.nextAlternative(tried)
+	for w.trialRunCount < maxTrialRuns {
+		sequence := best.nextAmbiguousRecord(tried)
 		if sequence == 0 {
 			break
 		}
 		tried[sequence] = true
 
-		saved := w.variant.clone()
-		w.variant.choices[sequence] = alternativeChoice
-		other, err := w.attempt(ctx)
+		saved := w.interpretation.clone()
+		w.interpretation.choiceByRecord[sequence] = alternativeChoice
+		other, err := w.testInterpretation(ctx)
 		if err != nil {
 			return nil, err
 		}
 		if other.isBetterThan(best) {
 			best = other
 		} else {
-			w.variant = saved
+			w.interpretation = saved
 		}
 	}
 	return best, nil
 }
 
-// strengthen adds an expectation after each failed health run, provided that
-// the scenario still passes. This pins the failure threshold: a lower one leads
-// to the same decisions, only earlier, and would otherwise go unnoticed.
-func (w *scenarioWriter) strengthen(ctx context.Context, best *attempt) (*attempt, error) {
-	saved := w.variant.clone()
+// addHealthExpectations adds an expectation after each failed health run,
+// provided that the scenario still passes. This pins the failure threshold: a
+// lower one leads to the same decisions, only earlier, and would otherwise go
+// unnoticed.
+func (w *scenarioWriter) addHealthExpectations(ctx context.Context, best *testedPlan) (*testedPlan, error) {
+	saved := w.interpretation.clone()
 	for i := range w.records {
 		if d, ok := w.records[i].Event.Data.(*journal.Health); ok && d.Status == "fail" {
-			w.variant.expectAfter[w.records[i].Sequence] = true
+			w.interpretation.expectationAfterRecord[w.records[i].Sequence] = true
 		}
 	}
-	nothingAdded := len(w.variant.expectAfter) == len(saved.expectAfter)
+	nothingAdded := len(w.interpretation.expectationAfterRecord) == len(saved.expectationAfterRecord)
 	if len(best.failedRecords) > 0 || nothingAdded {
-		w.variant = saved
+		w.interpretation = saved
 		return best, nil
 	}
 
-	stronger, err := w.attempt(ctx)
+	stronger, err := w.testInterpretation(ctx)
 	if err != nil || len(stronger.failedRecords) == 0 {
 		return stronger, err
 	}
-	w.variant = saved
+	w.interpretation = saved
 	return best, nil
 }
 
-// nextAlternative returns the sequence of the next ambiguous record to
+// nextAmbiguousRecord returns the sequence of the next ambiguous record to
 // reinterpret, or 0 if none is left. It works backward from each failure in
 // turn, since the nearest record is the likeliest cause.
-func (a *attempt) nextAlternative(tried map[uint64]bool) uint64 {
-	alternatives := slices.Sorted(maps.Keys(a.alternatives))
+func (a *testedPlan) nextAmbiguousRecord(tried map[uint64]bool) uint64 {
+	alternatives := slices.Sorted(maps.Keys(a.interpretationCounts))
 	for _, failed := range a.failedRecords {
 		for _, sequence := range slices.Backward(alternatives) {
 			if sequence <= failed && !tried[sequence] {
@@ -291,28 +296,28 @@ func (a *attempt) nextAlternative(tried map[uint64]bool) uint64 {
 	return 0
 }
 
-// weaken removes the failed expectations until the scenario passes, and lists
-// them in the file.
-func (w *scenarioWriter) weaken(ctx context.Context, a *attempt) error {
+// dropFailedExpectations removes the failed expectations until the scenario
+// passes, and lists them in the file.
+func (w *scenarioWriter) dropFailedExpectations(ctx context.Context, a *testedPlan) error {
 	for len(a.failedRecords) > 0 {
 		// Removing expectations does not help if a step has aborted the run.
-		if a.trial.failedStep >= 0 {
+		if a.runResult.failedStep >= 0 {
 			return fmt.Errorf("%w: at record %d: %w",
-				ErrInexpressible, a.plan.steps[a.trial.failedStep].sequence, a.trial.err)
+				ErrInexpressible, a.plan.steps[a.runResult.failedStep].sequence, a.runResult.err)
 		}
 
-		a.plan.weaken(a.trial)
-		result, err := w.run(ctx, a.plan)
+		a.plan.dropFailedExpectations(a.runResult)
+		result, err := w.runTrial(ctx, a.plan)
 		if err != nil {
 			return err
 		}
-		a.trial = result
+		a.runResult = result
 		a.failedRecords = a.plan.failedRecords(result)
 	}
 	return w.verify(ctx, a.plan)
 }
 
-func (w *scenarioWriter) file(p *plan) *File {
-	weak, all := p.expectations()
-	return &File{Text: p.text(), Omitted: p.omitted, Weakened: weak, Expectations: all}
+func (w *scenarioWriter) buildFile(p *plan) *File {
+	weak, all := p.countExpectations()
+	return &File{Text: p.toYAML(), Omitted: p.omissionNotes, Weakened: weak, Expectations: all}
 }

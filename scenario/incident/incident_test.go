@@ -71,7 +71,7 @@ func describeDecisions(records []journal.Record) []string {
 	for i := range records {
 		r := &records[i]
 		if v.Apply(r).Verdict != view.Applied || r.Err != nil || !isFromProjector(r) ||
-			!isExpectedKind(r.Event.Data) {
+			!isCheckedDecisionKind(r.Event.Data) {
 			continue
 		}
 		about := ""
@@ -265,7 +265,7 @@ func TestQuotingInYAML(t *testing.T) {
 		"yes", "null", "1", "1e3", "a: b", "#", "", "~", "- x", "\"quoted\"", "back\\slash",
 		"new\nline", "ümlaut", "0x1f", "12:30", "a#b", "on",
 	} {
-		s := step{verb: "leave", value: object{{"candidate", "k"}, {"reason", word}}}
+		s := step{verb: "leave", arguments: yamlMap{{"candidate", "k"}, {"reason", word}}}
 		var b strings.Builder
 		s.write(&b)
 		var read []map[string]map[string]any
@@ -429,7 +429,7 @@ func TestNumberOfRunsIsSmall(t *testing.T) {
 	}})
 	require.NoError(t, err)
 	require.Greater(t, f.Weakened, 3)
-	require.LessOrEqual(t, runs, maxMatchings+3)
+	require.LessOrEqual(t, runs, maxMatchingRounds+3)
 }
 
 // A health report renews no lease. The holder's agent was silent before.

@@ -7,10 +7,10 @@ import (
 	"github.com/leadership-journal/journald/view"
 )
 
-// addWatch converts record i, an observation of a backend object, to scenario
-// steps. The journal only says which state was seen, while a scenario must
-// reproduce the cause. addWatch finds it by comparing the observation with the
-// known state of the target:
+// translateObservation converts record i, an observation of a backend object,
+// to scenario steps. The journal only says which state was seen, while a
+// scenario must reproduce the cause. translateObservation finds it by comparing
+// the observation with the known state of the target:
 //
 //	cause                               step
 //	another client changed an entry     write
@@ -20,7 +20,7 @@ import (
 //	journald's own write                none, since the run repeats it
 //
 // One change may span several records; consumed counts those after record i.
-func (t *translator) addWatch(i int, d *journal.Watch) (consumed int) {
+func (t *translator) translateObservation(i int, d *journal.Watch) (consumed int) {
 	r := &t.records[i]
 	state := t.targetStates[d.Target]
 	isInterruption := !d.Since.IsZero()
@@ -30,7 +30,7 @@ func (t *translator) addWatch(i int, d *journal.Watch) (consumed int) {
 		return 0
 	}
 	if state == nil {
-		t.omit("what is seen of target %s, which the scenario does not have", d.Target)
+		t.noteOmission("what is seen of target %s, which the scenario does not have", d.Target)
 		return 0
 	}
 
@@ -38,18 +38,18 @@ func (t *translator) addWatch(i int, d *journal.Watch) (consumed int) {
 		return t.addObserverGap(i, d.Target, state)
 	}
 	if d.Gap {
-		t.moveTo(r.Time)
-		o := object{}.addIfSet("component", r.Event.Component).
+		t.flushAndAdvanceClock(r.Time)
+		o := yamlMap{}.addIfSet("component", r.Event.Component).
 			append("target", d.Target).
 			append("gap", true)
 		t.addEventStep("watch", o, r)
 		return 0
 	}
-	if d.Renewed || expiredLock(t.view.Group(t.group), r.Event.Component, d) != "" {
+	if d.Renewed || expiredLockHolder(t.view.Group(t.group), r.Event.Component, d) != "" {
 		return 0 // a run adds this observation itself
 	}
 
-	before := t.target(r.Event.Component, d.Target)
+	before := t.targetInView(r.Event.Component, d.Target)
 	if spec := t.view.Group(t.group).TargetSpec(d.Target); spec != nil && spec.Observe {
 		t.addObservation(r, d, "new")
 		return 0
@@ -68,16 +68,17 @@ func (t *translator) addWatch(i int, d *journal.Watch) (consumed int) {
 		state.fence = max(state.fence, d.Sequence)
 		return 0
 	case entry.Equal(d.Entry) && d.Sequence == state.fence:
-		t.addObservation(r, d, t.revision(before, d))
+		t.addObservation(r, d, t.revisionKeyword(before, d))
 		state.revision = d.Revision
 		return 0
 	}
 	return t.addForeignWrite(i, d, state, before)
 }
 
-// addObserverEvent converts an interruption, or the state of an observed lock.
+// addObserverEvent converts the interruption of an observer, or the state of an
+// observed lock.
 func (t *translator) addObserverEvent(r *journal.Record, d *journal.Watch) {
-	o := object{}.addIfSet("component", r.Event.Component).append("observer", d.Target)
+	o := yamlMap{}.addIfSet("component", r.Event.Component).append("observer", d.Target)
 	if !d.Since.IsZero() {
 		o = o.append("since", ageText(r, d.Since))
 	}
@@ -85,14 +86,14 @@ func (t *translator) addObserverEvent(r *journal.Record, d *journal.Watch) {
 		o = o.append("until", ageText(r, d.Until))
 	}
 	if e := d.Entry; e != nil {
-		o = o.append("entry", object{
+		o = o.append("entry", yamlMap{
 			{"session", e.Session},
 			{"candidate", e.Candidate},
 			{"address", e.Address},
 		})
 	}
 
-	t.moveTo(r.Time)
+	t.flushAndAdvanceClock(r.Time)
 	t.addEventStep("watch", o, r)
 }
 
@@ -104,14 +105,14 @@ func ageText(r *journal.Record, at time.Time) string {
 // addObserverGap converts a gap in the observations. If the observations after
 // it show other entries, these have changed during the gap.
 func (t *translator) addObserverGap(i int, target string, state *targetState) (consumed int) {
-	t.moveTo(t.records[i].Time)
-	t.add("deaf", target, t.records[i].Sequence)
+	t.flushAndAdvanceClock(t.records[i].Time)
+	t.addStep("deaf", target, t.records[i].Sequence)
 
 	for j := i + 1; j < len(t.records); j++ {
 		r := &t.records[j]
 		d, ok := r.Event.Data.(*journal.Watch)
 		if !ok || r.Err != nil || d.Target != target || d.Gap ||
-			r.Time.Sub(t.records[i].Time) > reactionTime {
+			r.Time.Sub(t.records[i].Time) > maxProjectorReactionTime {
 			break
 		}
 		consumed = j - i
@@ -121,21 +122,21 @@ func (t *translator) addObserverGap(i int, target string, state *targetState) (c
 		state.revision = d.Revision
 	}
 
-	t.add("hear", target, t.records[i+consumed].Sequence)
+	t.addStep("hear", target, t.records[i+consumed].Sequence)
 	return consumed
 }
 
-// revision returns the revision for an observation in the scenario: the current
-// one or a new one.
-func (t *translator) revision(before view.Target, d *journal.Watch) string {
+// revisionKeyword returns the revision for an observation in the scenario: the
+// current one or a new one.
+func (t *translator) revisionKeyword(before view.Target, d *journal.Watch) string {
 	if before.Revision == 0 || d.Revision == t.targetStates[d.Target].revision {
 		return "current"
 	}
 	return "new"
 }
 
-// target returns the state of a target in the view.
-func (t *translator) target(component, name string) view.Target {
+// targetInView returns the state of a target in the view.
+func (t *translator) targetInView(component, name string) view.Target {
 	g := t.view.Group(t.group)
 	if g == nil || g.Components[component] == nil || g.Components[component].Targets[name] == nil {
 		return view.Target{}
@@ -157,8 +158,8 @@ func (t *translator) isOwnWrite(r *journal.Record, d *journal.Watch, before view
 
 // addObservation adds an observation, without a change of the target.
 func (t *translator) addObservation(r *journal.Record, d *journal.Watch, revision string) {
-	t.moveTo(r.Time)
-	o := object{}.addIfSet("component", r.Event.Component).append("target", d.Target)
+	t.flushAndAdvanceClock(r.Time)
+	o := yamlMap{}.addIfSet("component", r.Event.Component).append("target", d.Target)
 	o = o.append("entry", d.Entry).append("revision", revision).addIfSet("holder", d.Holder)
 	if len(d.Participants) > 0 {
 		o = o.append("participants", d.Participants)
@@ -176,17 +177,17 @@ func (t *translator) addForeignWrite(
 	i int, d *journal.Watch, state *targetState, before view.Target,
 ) (consumed int) {
 	r := &t.records[i]
-	t.alternatives[r.Sequence] = choiceCount
-	if t.choices[r.Sequence] == alternativeChoice {
-		t.addObservation(r, d, t.revision(before, d))
+	t.interpretationCounts[r.Sequence] = choiceCount
+	if t.choiceByRecord[r.Sequence] == alternativeChoice {
+		t.addObservation(r, d, t.revisionKeyword(before, d))
 		return 0
 	}
 
-	t.moveTo(r.Time)
+	t.flushAndAdvanceClock(r.Time)
 	fenceLost := d.Sequence == 0 && state.fence != 0
 	if fenceLost && d.Entry == nil {
 		if n, gone := t.isTargetRemoved(i, d.Target); gone {
-			t.add("drop", d.Target, r.Sequence)
+			t.addStep("drop", d.Target, r.Sequence)
 			t.targetStates[d.Target] = &targetState{
 				entries:  map[string]*journal.LeaderInfo{},
 				revision: d.Revision,
@@ -195,7 +196,7 @@ func (t *translator) addForeignWrite(
 		}
 	}
 	if fenceLost && d.Entry != nil {
-		t.omit("that the fence of %s was gone with record %d: a scenario can take it away only with the whole target",
+		t.noteOmission("that the fence of %s was gone with record %d: a scenario can take it away only with the whole target",
 			d.Target, r.Sequence)
 	}
 
@@ -207,7 +208,7 @@ func (t *translator) addForeignWrite(
 // addWrite adds the step in which a third party writes the observed entry, and
 // updates state to match.
 func (t *translator) addWrite(r *journal.Record, d *journal.Watch, state *targetState) {
-	o := object{
+	o := yamlMap{
 		{"target", d.Target},
 		{"component", r.Event.Component},
 		{"entry", d.Entry},
@@ -217,7 +218,7 @@ func (t *translator) addWrite(r *journal.Record, d *journal.Watch, state *target
 		o = o.append("sequence", d.Sequence)
 		state.fence = d.Sequence
 	}
-	t.add("write", o, r.Sequence)
+	t.addStep("write", o, r.Sequence)
 	state.entries[r.Event.Component] = d.Entry
 }
 

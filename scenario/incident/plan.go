@@ -32,62 +32,62 @@ import (
 //	      view: {c: {phase: granted, candidate: k}}
 //	      without: [yield, hold, grant, revoke, stale, clear]
 //
-// The expected decisions and alerts have become remarks. In place of the
+// The expected decisions and alerts have become comments. In place of the
 // decisions, "without" lists the kinds that neither the journal nor the run has
 // since the previous expectation: here all but alert.
 
 // step is one step of a plan: an action with its value, or an expectation if
 // the verb is "expect".
 type step struct {
-	verb     string
-	value    any
-	sequence uint64   // sequence of the record from which the step was made
-	remarks  []string // comments above the step in the file
-	expect   object   // expected values of an expect step, instead of value
-	weak     bool     // some expected values were removed
+	verb                   string
+	arguments              any
+	sequence               uint64   // sequence of the record from which the step was made
+	comments               []string // comments above the step in the file
+	expectedValues         yamlMap  // for an expect step, instead of arguments
+	hasDroppedExpectations bool     // some expected values were removed
 
 	// decisions are the journal's decisions since the previous expectation.
 	decisions []decision
-	// lostDecisions has those of these decisions that the run makes at
-	// another step, where no expectation includes them. The file mentions
-	// them in a comment; see [matching.noteLostDecisions].
-	lostDecisions list
-	at            time.Duration // time of an expectation, from the start of the scenario
+	// uncheckedDecisions has the journal's decisions that the run makes at
+	// another step, where no expectation includes them. The file mentions them
+	// in a comment; see [decisionMatcher.noteUncheckedDecisions].
+	uncheckedDecisions yamlList
+	at                 time.Duration // time of an expectation, from the start of the scenario
 }
 
 // plan is a scenario under construction. Unlike a parsed scenario, it links
 // each step to its record, so that a failure can be traced to the journal.
 type plan struct {
-	name, about string
-	policy      policy.Policy
-	targets     []journal.Target
-	steps       []step
-	omitted     []string // records and details that are missing in the scenario
+	name, description string
+	policy            policy.Policy
+	targets           []journal.Target
+	steps             []step
+	omissionNotes     []string // records and details that are missing in the scenario
 }
 
-// text returns the scenario as the text of a file.
-func (p *plan) text() []byte {
+// toYAML returns the scenario as the text of a file.
+func (p *plan) toYAML() []byte {
 	var b strings.Builder
-	for _, line := range p.omitted {
+	for _, line := range p.omissionNotes {
 		fmt.Fprintf(&b, "# Left out: %s\n", oneLine(line))
 	}
-	if weak, total := p.expectations(); weak > 0 {
+	if weak, total := p.countExpectations(); weak > 0 {
 		fmt.Fprintf(&b, "# %d of %d expectations say less than the journal, "+
 			"since this version does not bring the rest about; each says what.\n",
 			weak, total)
 	}
 
 	fmt.Fprintf(&b, "name: %s\n", quoteIfNeeded(p.name))
-	fmt.Fprintf(&b, "about: %s\n", quoteIfNeeded(p.about))
+	fmt.Fprintf(&b, "about: %s\n", quoteIfNeeded(p.description))
 	if rules := nonDefaultPolicy(p.policy); len(rules) > 0 {
-		fmt.Fprintf(&b, "policy: %s\n", formatFlow(rules))
+		fmt.Fprintf(&b, "policy: %s\n", formatInlineYAML(rules))
 	}
 	if len(p.targets) > 0 {
-		var targets object
+		var targets yamlMap
 		for _, t := range p.targets {
-			targets = append(targets, field{t.Name, targetOptions(&t)})
+			targets = append(targets, yamlField{t.Name, targetOptions(&t)})
 		}
-		fmt.Fprintf(&b, "targets: %s\n", formatFlow(targets))
+		fmt.Fprintf(&b, "targets: %s\n", formatInlineYAML(targets))
 	}
 
 	b.WriteString("steps:\n")
@@ -98,8 +98,8 @@ func (p *plan) text() []byte {
 }
 
 // targetOptions returns the declaration of t in the header of the file.
-func targetOptions(t *journal.Target) object {
-	o := object{}.addIfSet("components", t.Components)
+func targetOptions(t *journal.Target) yamlMap {
+	o := yamlMap{}.addIfSet("components", t.Components)
 	if t.Observe && t.Kind == "k8s/election" {
 		o = o.append("lock", true)
 	} else if t.Observe {
@@ -108,13 +108,14 @@ func targetOptions(t *journal.Target) object {
 	return o
 }
 
-// expectations counts the weakened expectations and the total.
-func (p *plan) expectations() (weak, total int) {
+// countExpectations counts the expect steps from which failed values were
+// removed, and all expect steps.
+func (p *plan) countExpectations() (weak, total int) {
 	for i := range p.steps {
 		if p.steps[i].verb == "expect" {
 			total++
 		}
-		if p.steps[i].weak {
+		if p.steps[i].hasDroppedExpectations {
 			weak++
 		}
 	}
@@ -123,20 +124,20 @@ func (p *plan) expectations() (weak, total int) {
 
 // write appends the step to b as an item of a YAML list.
 func (s *step) write(b *strings.Builder) {
-	for _, r := range s.remarks {
+	for _, r := range s.comments {
 		fmt.Fprintf(b, "  # %s\n", oneLine(r))
 	}
 	if s.verb != "expect" {
-		fmt.Fprintf(b, "  - %s: %s\n", s.verb, formatFlow(s.value))
+		fmt.Fprintf(b, "  - %s: %s\n", s.verb, formatInlineYAML(s.arguments))
 		return
 	}
 
-	if len(s.expect) == 0 {
+	if len(s.expectedValues) == 0 {
 		return
 	}
 	b.WriteString("  - expect:\n")
-	for _, f := range s.expect {
-		fmt.Fprintf(b, "      %s: %s\n", f.key, formatFlow(f.value))
+	for _, f := range s.expectedValues {
+		fmt.Fprintf(b, "      %s: %s\n", f.key, formatInlineYAML(f.value))
 	}
 }
 
@@ -152,22 +153,22 @@ func oneLine(s string) string {
 	}, s)
 }
 
-// writtenSteps returns the indexes of the steps that the file contains. Empty
-// expectations are left out.
-func (p *plan) writtenSteps() []int {
+// nonEmptyStepIndexes returns the indexes of the steps that the file contains.
+// Empty expectations are left out.
+func (p *plan) nonEmptyStepIndexes() []int {
 	var indexes []int
 	for i := range p.steps {
-		if p.steps[i].verb != "expect" || len(p.steps[i].expect) > 0 {
+		if p.steps[i].verb != "expect" || len(p.steps[i].expectedValues) > 0 {
 			indexes = append(indexes, i)
 		}
 	}
 	return indexes
 }
 
-// weaken removes the expected values that a run does not meet, and adds a
-// comment for each. It replaces failed decisions by "without"; see the example
-// above.
-func (p *plan) weaken(result *trial) {
+// dropFailedExpectations removes the expected values that a run does not meet,
+// and adds a comment for each. If the decisions differ, the step only forbids
+// the kinds that neither the journal nor the run has.
+func (p *plan) dropFailedExpectations(result *trialRun) {
 	previous := 0 // step of the previous expectation
 	for i := range p.steps {
 		s := &p.steps[i]
@@ -175,29 +176,30 @@ func (p *plan) weaken(result *trial) {
 			continue
 		}
 
-		passed, failed := result.split(part{step: i}, s.expect)
-		if len(s.lostDecisions) > 0 {
-			s.noteDifference(field{"decisions", s.lostDecisions})
-			s.lostDecisions = nil
+		passed, failed := result.splitPassedAndFailed(expectationPart{step: i}, s.expectedValues)
+		if len(s.uncheckedDecisions) > 0 {
+			s.noteDifference(yamlField{"decisions", s.uncheckedDecisions})
+			s.uncheckedDecisions = nil
 		}
 		for _, f := range failed {
 			s.noteDifference(f)
 			if f.key == "decisions" {
-				madeKinds := append(s.kinds(), result.kindsBetween(previous, i)...)
-				passed = passed.addIfSet("without", kindsExcept(madeKinds))
+				madeKinds := append(s.decisionKinds(), result.decisionKindsBetween(previous, i)...)
+				passed = passed.addIfSet("without", decisionKindsExcept(madeKinds))
 			}
 		}
 
-		s.expect = passed
+		s.expectedValues = passed
 		previous = i
 	}
 }
 
-// kindsBetween returns the kinds of the decisions made in steps [from, before).
-func (tr *trial) kindsBetween(from, before int) []string {
+// decisionKindsBetween returns the kinds of the decisions made in steps [from,
+// before).
+func (tr *trialRun) decisionKindsBetween(from, before int) []string {
 	var kinds []string
 	for _, d := range tr.decisions {
-		if from <= d.step && d.step < before {
+		if from <= d.stepIndex && d.stepIndex < before {
 			kinds = append(kinds, d.kind)
 		}
 	}
@@ -206,15 +208,15 @@ func (tr *trial) kindsBetween(from, before int) []string {
 
 // noteDifference adds a comment with a value from the journal that the run does
 // not have.
-func (s *step) noteDifference(f field) {
-	s.weak = true
+func (s *step) noteDifference(f yamlField) {
+	s.hasDroppedExpectations = true
 	remark := fmt.Sprintf("This version differs from the journal, which has: %s: %s",
-		f.key, formatFlow(f.value))
-	s.remarks = append(s.remarks, remark)
+		f.key, formatInlineYAML(f.value))
+	s.comments = append(s.comments, remark)
 }
 
-// kinds returns the kinds of the decisions in the journal.
-func (s *step) kinds() []string {
+// decisionKinds returns the kinds of the decisions in the journal.
+func (s *step) decisionKinds() []string {
 	var kinds []string
 	for _, d := range s.decisions {
 		kinds = append(kinds, d.kind)
@@ -222,18 +224,18 @@ func (s *step) kinds() []string {
 	return kinds
 }
 
-// kindsExcept returns the kinds of decisions that are not in a list.
-func kindsExcept(kinds []string) []string {
+// decisionKindsExcept returns the kinds of decisions that are not in a list.
+func decisionKindsExcept(kinds []string) []string {
 	return slices.DeleteFunc(decisionKinds(), func(kind string) bool {
 		return slices.Contains(kinds, kind)
 	})
 }
 
-// omit remembers that something is missing in the scenario, for the comment in
-// the file. It ignores repetitions.
-func (p *plan) omit(format string, args ...any) {
-	if line := fmt.Sprintf(format, args...); !slices.Contains(p.omitted, line) {
-		p.omitted = append(p.omitted, line)
+// noteOmission remembers that something is missing in the scenario, for the
+// comment in the file. It ignores repetitions.
+func (p *plan) noteOmission(format string, args ...any) {
+	if line := fmt.Sprintf(format, args...); !slices.Contains(p.omissionNotes, line) {
+		p.omissionNotes = append(p.omissionNotes, line)
 	}
 }
 

@@ -26,8 +26,8 @@ func (t *translator) addInitialState() {
 	if g == nil {
 		return
 	}
-	t.hasProjector = true
-	t.omit("how it came to what the first steps set up, from before record %d",
+	t.sawTakeover = true
+	t.noteOmission("how it came to what the first steps set up, from before record %d",
 		t.records[0].Sequence)
 
 	// Restore the candidates, in the order in which they joined.
@@ -47,7 +47,7 @@ func (t *translator) addInitialState() {
 	}
 	for _, candidate := range joined {
 		if candidate.Excluded {
-			o := withUntil(object{{"candidate", candidate.Name}}, candidate.ExcludedUntil,
+			o := withOrderExpiry(yamlMap{{"candidate", candidate.Name}}, candidate.ExcludedUntil,
 				&t.records[0])
 			t.addInitialOrder("exclude", o)
 		}
@@ -62,15 +62,16 @@ func (t *translator) addInitialState() {
 		t.addConfirms(g.Components[name])
 	}
 	if g.Paused {
-		t.addInitialOrder("pause", withUntil(object{}, g.PausedTill, &t.records[0]))
+		t.addInitialOrder("pause", withOrderExpiry(yamlMap{}, g.PausedTill, &t.records[0]))
 	}
 
-	// Assert that the prologue has reached the intended state.
-	if e := t.expectView(object{}, components, false); len(e) > 0 {
+	// Assert that the setup steps have recreated the state from before the
+	// range.
+	if e := t.expectView(yamlMap{}, components, false); len(e) > 0 {
 		t.steps = append(t.steps, step{
-			verb:    "expect",
-			expect:  e,
-			remarks: []string{"So far for what stood before."},
+			verb:           "expect",
+			expectedValues: e,
+			comments:       []string{"So far for what stood before."},
 		})
 	}
 	for _, name := range components {
@@ -85,20 +86,20 @@ func (t *translator) addRelease(c *view.Component) {
 		return
 	}
 	if name, ok := t.sessionName(c.Name, c.Term.Session); ok {
-		t.add("release", object{{"component", c.Name}, {"session", name}, {"reason", "yielded"}}, 0)
+		t.addStep("release", yamlMap{{"component", c.Name}, {"session", name}, {"reason", "yielded"}}, 0)
 	}
 }
 
 // addInitialOrder adds an order that was in force before the range. Orders need
 // an actor and a reason, so it supplies placeholders.
-func (t *translator) addInitialOrder(verb string, o object) {
+func (t *translator) addInitialOrder(verb string, o yamlMap) {
 	order := journal.Order{Actor: "journald", Reason: "the state before the range"}
-	t.add(verb, withOrder(o, order), 0)
+	t.addStep(verb, withActorAndReason(o, order), 0)
 }
 
 // addJoin makes a candidate join for the given components.
 func (t *translator) addJoin(candidate *view.Candidate, components []string) {
-	t.add("join", joinValue(&journal.Join{
+	t.addStep("join", joinArguments(&journal.Join{
 		Candidate:   candidate.Name,
 		Incarnation: candidate.Incarnation,
 		Components:  components,
@@ -114,7 +115,7 @@ func (t *translator) addHealthOf(g *view.Group, candidate *view.Candidate) {
 	for _, name := range slices.Sorted(maps.Keys(candidate.Checks)) {
 		check := candidate.Checks[name]
 		addRun := func(status, reason string, run uint64) {
-			t.add("health", t.healthValue(&journal.Health{
+			t.addStep("health", t.healthArguments(&journal.Health{
 				Candidate:   candidate.Name,
 				Incarnation: candidate.Incarnation,
 				Check:       name,
@@ -124,8 +125,8 @@ func (t *translator) addHealthOf(g *view.Group, candidate *view.Candidate) {
 			}), 0)
 		}
 
-		// Number the runs so that the last one is check.Run and none is below
-		// 1.
+		// Number the health runs so that the last one is check.Run and none is
+		// below 1.
 		failed := min(check.Fails, g.Policy.Health.FailureThreshold)
 		if candidate.Rank != "fail" && failed > 0 { // the check has passed before
 			addRun("pass", "", max(check.Run, uint64(failed)+1)-uint64(failed))
@@ -164,16 +165,16 @@ func (t *translator) addGrants(c *view.Component) {
 	if leader != nil && (term == nil || term.Session != leader.Session) {
 		// A leader stays published after its term has ended. Replay that term
 		// to publish it.
-		o := object{{"component", c.Name}}
-		t.add("grant", o.append("candidate", leader.Candidate).append("session", leader.Session), 0)
-		t.add("confirm", o.append("session", leader.Session).
+		o := yamlMap{{"component", c.Name}}
+		t.addStep("grant", o.append("candidate", leader.Candidate).append("session", leader.Session), 0)
+		t.addStep("confirm", o.append("session", leader.Session).
 			append("candidate", leader.Candidate).
 			append("address", leader.Address), 0)
-		t.add("revoke", o.append("session", leader.Session).append("reason", "lost"), 0)
+		t.addStep("revoke", o.append("session", leader.Session).append("reason", "lost"), 0)
 	}
 
 	if term != nil {
-		t.add("grant", object{
+		t.addStep("grant", yamlMap{
 			{"component", c.Name},
 			{"candidate", term.Candidate},
 			{"session", term.Session},
@@ -191,7 +192,7 @@ func (t *translator) addConfirms(c *view.Component) {
 
 	key := sessionKey{c.Name, term.Session}
 	for _, a := range term.Attempts {
-		t.attempts[key] = max(t.attempts[key], a.Attempt)
+		t.confirmAttempts[key] = max(t.confirmAttempts[key], a.Attempt)
 	}
 
 	if leader != nil && leader.Session == term.Session {
@@ -199,7 +200,7 @@ func (t *translator) addConfirms(c *view.Component) {
 		if !ok {
 			return
 		}
-		o := object{
+		o := yamlMap{
 			{"component", c.Name},
 			{"session", name},
 			{"candidate", leader.Candidate},
@@ -208,11 +209,11 @@ func (t *translator) addConfirms(c *view.Component) {
 		if len(leader.Properties) > 0 {
 			o = o.append("properties", anyMap(leader.Properties))
 		}
-		t.add("confirm", o.append("attempt", max(t.attempts[key], 1)), 0)
+		t.addStep("confirm", o.append("attempt", max(t.confirmAttempts[key], 1)), 0)
 	}
 
 	if yield := term.Yield; yield != nil && yield.Ordered {
-		o := object{{"component", c.Name}, {"to", yield.To}}
+		o := yamlMap{{"component", c.Name}, {"to", yield.To}}
 		if yield.Forced {
 			o = o.append("force", true)
 		}
@@ -249,15 +250,16 @@ func splitRange(records []journal.Record, o *Options) (before, within []journal.
 			ErrInexpressible, o.Group)
 	}
 
-	if isOpening(records[:first]) {
+	if hasOnlyStartupRecords(records[:first]) {
 		first = 0
 	}
 	return records[:first], records[first:last], nil
 }
 
-// isOpening reports whether records holds only the projector's takeovers and
-// policies. Every run begins with those, so they need no prologue.
-func isOpening(records []journal.Record) bool {
+// hasOnlyStartupRecords reports whether records holds only the projector's
+// takeovers and policies. Every run begins with those, so no setup steps are
+// needed for them.
+func hasOnlyStartupRecords(records []journal.Record) bool {
 	return !slices.ContainsFunc(records, func(r journal.Record) bool {
 		return !isFromProjector(&r) ||
 			!slices.Contains([]string{"takeover", "policy"}, r.Event.Data.Kind())

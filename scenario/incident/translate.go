@@ -32,23 +32,23 @@ type translator struct {
 	*plan
 	group   string
 	records []journal.Record
-	variant
-	// alternatives counts the interpretations of each ambiguous record, by
-	// sequence.
-	alternatives map[uint64]int
+	interpretation
+	// interpretationCounts counts the interpretations of each ambiguous record,
+	// by sequence.
+	interpretationCounts map[uint64]int
 
-	view    *view.View             // state after the records converted so far
-	start   time.Time              // journal time at which the scenario starts
-	clock   time.Duration          // scenario time after the last step
-	inserts map[int][]insertedStep // inferred steps, by index of the next record
+	view          *view.View             // state after the records converted so far
+	startTime     time.Time              // journal time at which the scenario starts
+	clock         time.Duration          // scenario time after the last step
+	inferredSteps map[int][]inferredStep // inferred steps, by index of the next record
 
-	eventIDs     []string              // events sent so far, to detect redelivery
-	attempts     map[sessionKey]uint64 // highest confirm attempt
-	healthRuns   map[checkKey]uint64   // highest run number
-	sessionNames map[sessionKey]string // see sessionName
-	targetStates map[string]*targetState
-	hasProjector bool // a takeover was already converted
-	startsLater  bool // the range starts after the first record of the group
+	eventIDs         []string              // events sent so far, to detect redelivery
+	confirmAttempts  map[sessionKey]uint64 // highest confirm attempt
+	healthRuns       map[checkKey]uint64   // highest run number
+	sessionNames     map[sessionKey]string // see sessionName
+	targetStates     map[string]*targetState
+	sawTakeover      bool // a takeover was already converted
+	startsMidJournal bool // the range starts after the first record of the group
 
 	// hasSeveralComponents is set if the records concern more than one
 	// component.
@@ -56,15 +56,15 @@ type translator struct {
 
 	// Pending changes, which the next expectation will cover.
 
-	verdict      view.Verdict // verdict on the last event, if it had no effect
-	decided      []decision
-	changed      map[string]bool            // components with a decision
-	hasAlerts    bool                       // alerts were raised or cleared
-	written      map[string]map[string]bool // pushed components, by target
-	lastChange   time.Duration              // scenario time of the last decision or push
-	wasRetried   bool                       // a push has succeeded after a failure
-	lastSequence uint64                     // sequence of the last record that was converted
-	lastAdvance  time.Duration              // length of the last "advance" step
+	verdict           view.Verdict // verdict on the last event, if it had no effect
+	pendingDecisions  []decision
+	changedComponents map[string]bool            // components with a decision
+	alertsChanged     bool                       // alerts were raised or cleared
+	pushedEntries     map[string]map[string]bool // pushed components, by target
+	lastChangeTime    time.Duration              // scenario time of the last decision or push
+	pushWasRetried    bool                       // a push has succeeded after a failure
+	lastSequence      uint64                     // sequence of the last record that was converted
+	lastClockAdvance  time.Duration              // length of the last "advance" step
 }
 
 // sessionKey identifies a session within the group.
@@ -73,19 +73,20 @@ type sessionKey struct{ component, session string }
 // checkKey identifies a health check of one process.
 type checkKey struct{ candidate, incarnation, check string }
 
-// variant holds the parameters that the search varies. The records and a
-// variant together determine a plan. All maps are keyed by record sequence.
-type variant struct {
-	// choices selects the interpretation of an ambiguous record. A record
-	// without an entry gets the default one.
-	choices map[uint64]int
+// interpretation holds the choices that the journal leaves open. Together with
+// the records, it determines the generated scenario. All maps are keyed by
+// record sequence.
+type interpretation struct {
+	// choiceByRecord selects the interpretation of an ambiguous record. A
+	// record without an entry gets the default one.
+	choiceByRecord map[uint64]int
 
-	// delays postpones an expectation, where the run decides later than the
-	// real projector did.
-	delays map[uint64]time.Duration
+	// expectationDelays postpones an expectation, where the run decides later
+	// than the real projector did.
+	expectationDelays map[uint64]time.Duration
 
-	// expectAfter forces an expectation after a record.
-	expectAfter map[uint64]bool
+	// expectationAfterRecord forces an expectation after a record.
+	expectationAfterRecord map[uint64]bool
 }
 
 // An ambiguous record has two interpretations: the default and one alternative.
@@ -94,19 +95,19 @@ const (
 	choiceCount       = 2
 )
 
-func newVariant() variant {
-	return variant{
-		choices:     map[uint64]int{},
-		delays:      map[uint64]time.Duration{},
-		expectAfter: map[uint64]bool{},
+func newInterpretation() interpretation {
+	return interpretation{
+		choiceByRecord:         map[uint64]int{},
+		expectationDelays:      map[uint64]time.Duration{},
+		expectationAfterRecord: map[uint64]bool{},
 	}
 }
 
-func (v variant) clone() variant {
-	return variant{
-		choices:     maps.Clone(v.choices),
-		delays:      maps.Clone(v.delays),
-		expectAfter: maps.Clone(v.expectAfter),
+func (v interpretation) clone() interpretation {
+	return interpretation{
+		choiceByRecord:         maps.Clone(v.choiceByRecord),
+		expectationDelays:      maps.Clone(v.expectationDelays),
+		expectationAfterRecord: maps.Clone(v.expectationAfterRecord),
 	}
 }
 
@@ -117,8 +118,8 @@ type targetState struct {
 	revision uint64
 }
 
-// insertedStep is an inferred step, which has no record of its own.
-type insertedStep struct {
+// inferredStep is an inferred step, which has no record of its own.
+type inferredStep struct {
 	at    time.Time
 	verb  string
 	value any
@@ -126,20 +127,20 @@ type insertedStep struct {
 
 // translate fills p with the steps for records. The records before the range
 // only contribute the initial state.
-func translate(p *plan, group string, before, records []journal.Record, v variant) *translator {
+func translate(p *plan, group string, before, records []journal.Record, v interpretation) *translator {
 	t := &translator{
-		plan:         p,
-		group:        group,
-		records:      records,
-		variant:      v,
-		alternatives: map[uint64]int{},
-		view:         view.New(),
-		attempts:     map[sessionKey]uint64{},
-		healthRuns:   map[checkKey]uint64{},
-		sessionNames: map[sessionKey]string{},
-		targetStates: map[string]*targetState{},
-		changed:      map[string]bool{},
-		written:      map[string]map[string]bool{},
+		plan:                 p,
+		group:                group,
+		records:              records,
+		interpretation:       v,
+		interpretationCounts: map[uint64]int{},
+		view:                 view.New(),
+		confirmAttempts:      map[sessionKey]uint64{},
+		healthRuns:           map[checkKey]uint64{},
+		sessionNames:         map[sessionKey]string{},
+		targetStates:         map[string]*targetState{},
+		changedComponents:    map[string]bool{},
+		pushedEntries:        map[string]map[string]bool{},
 	}
 
 	for i := range before {
@@ -147,11 +148,11 @@ func translate(p *plan, group string, before, records []journal.Record, v varian
 	}
 	t.hasSeveralComponents = hasSeveralComponents(records)
 	t.setInitialPolicy(before)
-	t.inserts = infer(t, before)
+	t.inferredSteps = inferFaultSteps(t, before)
 	if len(before) > 0 {
-		t.startsLater = true
+		t.startsMidJournal = true
 		t.addInitialState()
-		t.startAtFirstInsert()
+		t.startAtFirstInferredStep()
 		t.copyTargetStates(t.view.Group(group))
 	}
 
@@ -162,13 +163,13 @@ func translate(p *plan, group string, before, records []journal.Record, v varian
 	return t
 }
 
-// startAtFirstInsert moves the start of the scenario to the first inferred
-// step, such as a silence that began before the range.
-func (t *translator) startAtFirstInsert() {
-	for _, inserts := range t.inserts {
+// startAtFirstInferredStep moves the start of the scenario to the first
+// inferred step, such as a silence that began before the range.
+func (t *translator) startAtFirstInferredStep() {
+	for _, inserts := range t.inferredSteps {
 		for _, ins := range inserts {
-			if ins.at.Before(t.start) {
-				t.start = ins.at
+			if ins.at.Before(t.startTime) {
+				t.startTime = ins.at
 			}
 		}
 	}
@@ -191,7 +192,7 @@ func hasSeveralComponents(records []journal.Record) bool {
 // before the range, or the first one from the configuration of the projector,
 // or the default.
 func (t *translator) setInitialPolicy(before []journal.Record) {
-	t.start = t.records[0].Time
+	t.startTime = t.records[0].Time
 	t.policy = policy.Default()
 	if g := t.view.Group(t.group); g != nil && len(before) > 0 {
 		t.policy = g.Policy
@@ -221,12 +222,13 @@ func (t *translator) useConfiguredPolicy() {
 	}
 }
 
-// addTargets adds the targets that a scenario can have. With the authority
-// backend all of them are guarded, otherwise none is.
+// addTargets adds the targets that a scenario can have. If the policy says that
+// another system publishes the leaders (authority: backend), all of them are
+// guarded. Otherwise none is.
 func (t *translator) addTargets(all []journal.Target) {
 	for _, spec := range all {
 		if !spec.Observe && spec.Guarded != (t.policy.Authority == policy.Backend) {
-			t.omit("target %s: in a scenario all targets of a group "+
+			t.noteOmission("target %s: in a scenario all targets of a group "+
 				"that are not observed are guarded, or none", spec.Name)
 			continue
 		}
@@ -239,11 +241,11 @@ func (t *translator) addTargets(all []journal.Target) {
 // the record. consumed counts the following records that it converted as well.
 func (t *translator) translateRecord(i int) (consumed int) {
 	r := &t.records[i]
-	inserts := t.inserts[i]
-	slices.SortStableFunc(inserts, func(a, b insertedStep) int { return a.at.Compare(b.at) })
+	inserts := t.inferredSteps[i]
+	slices.SortStableFunc(inserts, func(a, b inferredStep) int { return a.at.Compare(b.at) })
 	for _, ins := range inserts {
-		t.moveTo(ins.at)
-		t.add(ins.verb, ins.value, r.Sequence)
+		t.flushAndAdvanceClock(ins.at)
+		t.addStep(ins.verb, ins.value, r.Sequence)
 	}
 
 	t.lastSequence = r.Sequence
@@ -254,7 +256,7 @@ func (t *translator) translateRecord(i int) (consumed int) {
 
 	stepsBefore := len(t.steps)
 	if w, ok := r.Event.Data.(*journal.Watch); ok && r.Err == nil {
-		consumed = t.addWatch(i, w)
+		consumed = t.translateObservation(i, w)
 	} else {
 		t.addEvent(r)
 	}
@@ -269,8 +271,8 @@ func (t *translator) translateRecord(i int) (consumed int) {
 		}
 		t.lastSequence = t.records[j].Sequence
 	}
-	if t.expectAfter[t.lastSequence] {
-		t.expect()
+	if t.expectationAfterRecord[t.lastSequence] {
+		t.addExpectation()
 	}
 	return consumed
 }
@@ -296,66 +298,67 @@ func isFromProjector(r *journal.Record) bool {
 	return d != nil
 }
 
-// add adds a step at the current time.
-func (t *translator) add(verb string, value any, sequence uint64) {
-	t.steps = append(t.steps, step{verb: verb, value: value, sequence: sequence})
+// addStep adds a step at the current time.
+func (t *translator) addStep(verb string, value any, sequence uint64) {
+	t.steps = append(t.steps, step{verb: verb, arguments: value, sequence: sequence})
 }
 
 // addEventStep adds a step that sends r's event. It remembers the event,
 // because a "redeliver" step refers to one by counting back.
-func (t *translator) addEventStep(verb string, value object, r *journal.Record) {
-	t.add(verb, value, r.Sequence)
+func (t *translator) addEventStep(verb string, value yamlMap, r *journal.Record) {
+	t.addStep(verb, value, r.Sequence)
 	t.eventIDs = append(t.eventIDs, r.Event.MessageID())
 }
 
-// advance moves the scenario's clock to a time in the journal. It rounds up to
-// whole milliseconds, so that timeouts that had passed in the journal have also
-// passed here.
-func (t *translator) advance(at time.Time) {
-	elapsed := at.Sub(t.start)
+// advanceClock moves the scenario's clock to a time in the journal. It rounds
+// up to whole milliseconds, so that timeouts that had passed in the journal
+// have also passed here.
+func (t *translator) advanceClock(at time.Time) {
+	elapsed := at.Sub(t.startTime)
 	if rest := elapsed % time.Millisecond; rest > 0 {
 		elapsed += time.Millisecond - rest
 	}
-	t.advanceTo(elapsed)
+	t.advanceClockToOffset(elapsed)
 }
 
-// advanceTo moves the clock forward, merging consecutive "advance" steps.
-func (t *translator) advanceTo(elapsed time.Duration) {
+// advanceClockToOffset moves the clock forward, merging consecutive "advance"
+// steps.
+func (t *translator) advanceClockToOffset(elapsed time.Duration) {
 	if elapsed <= t.clock {
 		return
 	}
 	if n := len(t.steps); n > 0 && t.steps[n-1].verb == "advance" {
 		t.steps = t.steps[:n-1]
-		t.clock -= t.lastAdvance
+		t.clock -= t.lastClockAdvance
 	}
-	t.lastAdvance = elapsed - t.clock
-	t.add("advance", durationText(t.lastAdvance), t.lastSequence)
+	t.lastClockAdvance = elapsed - t.clock
+	t.addStep("advance", durationText(t.lastClockAdvance), t.lastSequence)
 	t.clock = elapsed
 }
 
 // addEvent adds an event by a service, an observer or an operator.
 func (t *translator) addEvent(r *journal.Record) {
-	t.moveTo(r.Time)
+	t.flushAndAdvanceClock(r.Time)
 	if r.Err != nil {
 		// The record could not be decoded, so replay its raw text.
 		if !utf8.Valid(r.Raw) {
-			t.omit("record %d, which is not text and had no effect", r.Sequence)
+			t.noteOmission("record %d, which is not text and had no effect", r.Sequence)
 			return
 		}
-		t.add("append", string(r.Raw), r.Sequence)
+		t.addStep("append", string(r.Raw), r.Sequence)
 		t.eventIDs = append(t.eventIDs, "")
 		return
 	}
 
 	if n := slices.Index(t.eventIDs, r.Event.MessageID()); n >= 0 {
-		t.add("redeliver", len(t.eventIDs)-n, r.Sequence)
+		t.addStep("redeliver", len(t.eventIDs)-n, r.Sequence)
 		return
 	}
 	if t.omitUnapproved(r) {
 		return
 	}
 
-	value, ok := t.eventValue(r)
+	value, ok := t.eventArguments(r)
 	if !ok {
 		return
 	}
@@ -387,29 +390,30 @@ func (t *translator) noteDecision(r *journal.Record) {
 		t.notePush(r, d, result)
 		return
 	}
-	if result.Verdict == view.Void || !isExpectedKind(r.Event.Data) {
+	if result.Verdict == view.Void || !isCheckedDecisionKind(r.Event.Data) {
 		return
 	}
 
-	kind, at := r.Event.Data.Kind(), r.Time.Sub(t.start)
-	t.decided = append(t.decided, decision{
-		kind:      kind,
-		value:     object{{kind, t.decisionValue(r)}},
-		signature: signatureOf(r),
-		at:        at,
+	kind, at := r.Event.Data.Kind(), r.Time.Sub(t.startTime)
+	t.pendingDecisions = append(t.pendingDecisions, decision{
+		kind:           kind,
+		expectedFields: yamlMap{{kind, t.expectedDecisionFields(r)}},
+		matchKey:       decisionMatchKey(r),
+		at:             at,
 	})
-	t.lastChange = max(t.lastChange, at)
+	t.lastChangeTime = max(t.lastChangeTime, at)
 	if r.Event.Component != "" {
-		t.changed[r.Event.Component] = true
+		t.changedComponents[r.Event.Component] = true
 	}
 	switch r.Event.Data.(type) {
 	case *journal.Alert, *journal.Clear:
-		t.hasAlerts = true
+		t.alertsChanged = true
 	}
 }
 
-// isExpectedKind reports whether expectations include this kind of decision.
-func isExpectedKind(data journal.Data) bool {
+// isCheckedDecisionKind reports whether expectations include this kind of
+// decision.
+func isCheckedDecisionKind(data journal.Data) bool {
 	return slices.Contains(decisionKinds(), data.Kind())
 }
 
@@ -423,9 +427,9 @@ func (t *translator) addPolicy(r *journal.Record, d *journal.Policy) {
 	if result := t.view.Apply(r); result.Verdict != view.Applied {
 		return
 	}
-	t.moveTo(r.Time)
-	t.addEventStep("policy", object{
-		{"policy", policyTree(d.Policy)},
+	t.flushAndAdvanceClock(r.Time)
+	t.addEventStep("policy", yamlMap{
+		{"policy", policyAsMap(d.Policy)},
 		{"actor", "journald"},
 		{"reason", d.Reason},
 	}, r)
@@ -435,18 +439,18 @@ func (t *translator) addPolicy(r *journal.Record, d *journal.Policy) {
 // starts a projector. A later one is ambiguous: it is a restart by default, and
 // alternatively a second active instance.
 func (t *translator) addTakeover(r *journal.Record) {
-	if !t.hasProjector {
-		t.hasProjector = true
+	if !t.sawTakeover {
+		t.sawTakeover = true
 		return
 	}
 
-	t.alternatives[r.Sequence] = choiceCount
-	t.moveTo(r.Time)
+	t.interpretationCounts[r.Sequence] = choiceCount
+	t.flushAndAdvanceClock(r.Time)
 	action := "restart"
-	if t.choices[r.Sequence] == alternativeChoice {
+	if t.choiceByRecord[r.Sequence] == alternativeChoice {
 		action = "second"
 	}
-	t.add("projector", action, r.Sequence)
+	t.addStep("projector", action, r.Sequence)
 }
 
 // notePush stores the content of a target after a push.
@@ -463,27 +467,27 @@ func (t *translator) notePush(r *journal.Record, d *journal.Push, result view.Re
 	state.entries[c.Name] = c.Intent.Leader
 	state.fence = max(state.fence, d.Intent)
 	state.revision = d.Revision
-	t.markWritten(d.Target, c.Name)
-	t.lastChange = max(t.lastChange, r.Time.Sub(t.start))
-	t.wasRetried = t.wasRetried || d.Attempt > 1
+	t.markEntryPushed(d.Target, c.Name)
+	t.lastChangeTime = max(t.lastChangeTime, r.Time.Sub(t.startTime))
+	t.pushWasRetried = t.pushWasRetried || d.Attempt > 1
 }
 
-// markWritten includes an entry of a target in the next expectation.
-func (t *translator) markWritten(target, component string) {
-	if t.written[target] == nil {
-		t.written[target] = map[string]bool{}
+// markEntryPushed includes an entry of a target in the next expectation.
+func (t *translator) markEntryPushed(target, component string) {
+	if t.pushedEntries[target] == nil {
+		t.pushedEntries[target] = map[string]bool{}
 	}
-	t.written[target][component] = true
+	t.pushedEntries[target][component] = true
 }
 
-// moveTo adds the expectations that are due, and moves the clock to the time of
-// the next step.
-func (t *translator) moveTo(at time.Time) {
-	t.flush(at)
-	t.advance(at)
+// flushAndAdvanceClock adds the expectations that are due, and moves the clock
+// to the time of the next step.
+func (t *translator) flushAndAdvanceClock(at time.Time) {
+	t.flushExpectation(at)
+	t.advanceClock(at)
 }
 
-// withOrder adds the actor and the reason of an operator's order.
-func withOrder(o object, d journal.Order) object {
-	return append(o, field{"actor", strings.TrimSpace(d.Actor)}, field{"reason", d.Reason})
+// withActorAndReason adds the actor and the reason of an operator's order.
+func withActorAndReason(o yamlMap, d journal.Order) yamlMap {
+	return append(o, yamlField{"actor", strings.TrimSpace(d.Actor)}, yamlField{"reason", d.Reason})
 }

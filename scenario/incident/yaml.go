@@ -16,22 +16,22 @@ import (
 //
 //	{component: rest, session: S1, address: "http://jm-1:8081"}
 
-// field is a member of an object.
-type field struct {
+// yamlField is a member of an object.
+type yamlField struct {
 	key   string
 	value any
 }
 
-// object is a YAML mapping in flow style. It is a slice rather than a map so
+// yamlMap is a YAML mapping in flow style. It is a slice rather than a map so
 // that the keys appear in a fixed, readable order.
-type object []field
+type yamlMap []yamlField
 
 // append returns o with another member. Like the built-in append, it may reuse
 // the storage of o.
-func (o object) append(key string, value any) object { return append(o, field{key, value}) }
+func (o yamlMap) append(key string, value any) yamlMap { return append(o, yamlField{key, value}) }
 
 // set replaces the value of an existing member.
-func (o object) set(key string, value any) {
+func (o yamlMap) set(key string, value any) {
 	for i := range o {
 		if o[i].key == key {
 			o[i].value = value
@@ -41,7 +41,7 @@ func (o object) set(key string, value any) {
 
 // addIfSet is like append, but skips an empty string, a zero int or uint64, and
 // an empty slice of strings.
-func (o object) addIfSet(key string, value any) object {
+func (o yamlMap) addIfSet(key string, value any) yamlMap {
 	switch v := value.(type) {
 	case string:
 		if v == "" {
@@ -60,44 +60,44 @@ func (o object) addIfSet(key string, value any) object {
 			return o
 		}
 	}
-	return append(o, field{key, value})
+	return append(o, yamlField{key, value})
 }
 
-// list is a list in YAML, written on one line.
-type list []any
+// yamlList is a list in YAML, written on one line.
+type yamlList []any
 
-// formatFlow returns a value as YAML on one line.
-func formatFlow(value any) string {
+// formatInlineYAML returns a value as YAML on one line.
+func formatInlineYAML(value any) string {
 	switch v := value.(type) {
-	case object:
+	case yamlMap:
 		parts := make([]string, 0, len(v))
 		for _, f := range v {
-			parts = append(parts, quoteIfNeeded(f.key)+": "+formatFlow(f.value))
+			parts = append(parts, quoteIfNeeded(f.key)+": "+formatInlineYAML(f.value))
 		}
 		return "{" + strings.Join(parts, ", ") + "}"
-	case list:
+	case yamlList:
 		parts := make([]string, 0, len(v))
 		for _, item := range v {
-			parts = append(parts, formatFlow(item))
+			parts = append(parts, formatInlineYAML(item))
 		}
 		return "[" + strings.Join(parts, ", ") + "]"
 	case []string:
-		var parts list
+		var parts yamlList
 		for _, item := range v {
 			parts = append(parts, item)
 		}
-		return formatFlow(parts)
+		return formatInlineYAML(parts)
 	case map[string]any:
-		return formatFlow(sortedObject(v))
+		return formatInlineYAML(sortedYAMLMap(v))
 	case []any:
-		return formatFlow(list(v))
+		return formatInlineYAML(yamlList(v))
 	case string:
 		return quoteIfNeeded(v)
 	case *journal.LeaderInfo:
 		if v == nil {
 			return "null"
 		}
-		return formatFlow(entryValue(v))
+		return formatInlineYAML(leaderInfoYAML(v))
 	}
 
 	// JSON is valid YAML, so it serves for numbers, booleans and structs.
@@ -108,22 +108,22 @@ func formatFlow(value any) string {
 	return string(text)
 }
 
-// sortedObject converts m to an object, sorted by key for a stable output.
-func sortedObject(m map[string]any) object {
-	var o object
+// sortedYAMLMap converts m to an object, sorted by key for a stable output.
+func sortedYAMLMap(m map[string]any) yamlMap {
+	var o yamlMap
 	for key, value := range m {
-		o = append(o, field{key, value})
+		o = append(o, yamlField{key, value})
 	}
-	slices.SortFunc(o, func(a, b field) int { return strings.Compare(a.key, b.key) })
+	slices.SortFunc(o, func(a, b yamlField) int { return strings.Compare(a.key, b.key) })
 	return o
 }
 
-var simpleWord = regexp.MustCompile(`^[A-Za-z][A-Za-z0-9_./-]*$`)
+var unquotedYAMLPattern = regexp.MustCompile(`^[A-Za-z][A-Za-z0-9_./-]*$`)
 
 // quoteIfNeeded returns s as a YAML scalar. Only simple words stay unquoted,
 // and only if YAML would not read them as a boolean or null.
 func quoteIfNeeded(s string) string {
-	bare := simpleWord.MatchString(s)
+	bare := unquotedYAMLPattern.MatchString(s)
 	switch strings.ToLower(s) {
 	case "true", "false", "null", "yes", "no", "on", "off", "y", "n":
 		bare = false
@@ -134,17 +134,17 @@ func quoteIfNeeded(s string) string {
 	return strconv.Quote(s) // YAML has the same escapes
 }
 
-// entryValue returns a leader info in the notation of scenarios.
-func entryValue(l *journal.LeaderInfo) object {
-	o := object{{"session", l.Session}}.addIfSet("candidate", l.Candidate)
-	o = append(o, field{"address", l.Address})
+// leaderInfoYAML returns a leader info in the notation of scenarios.
+func leaderInfoYAML(l *journal.LeaderInfo) yamlMap {
+	o := yamlMap{{"session", l.Session}}.addIfSet("candidate", l.Candidate)
+	o = append(o, yamlField{"address", l.Address})
 	if len(l.Properties) > 0 {
-		o = append(o, field{"properties", anyMap(l.Properties)})
+		o = append(o, yamlField{"properties", anyMap(l.Properties)})
 	}
 	return o
 }
 
-// anyMap converts m to the map type that formatFlow supports.
+// anyMap converts m to the map type that formatInlineYAML supports.
 func anyMap(m map[string]string) map[string]any {
 	converted := make(map[string]any, len(m))
 	for key, value := range m {
