@@ -15,16 +15,17 @@ import (
 //
 // The record alone does not tell the whole story. A single grant, for example,
 // may end the previous term, begin a new one, and close a gap (a period without
-// a leader). Such changes are found by comparing t.stateBefore with the view.
-// Events that speak for themselves, such as an alert, go to reportApplied.
+// a leader). Such changes are found by comparing t.stateBeforeRecord with the
+// view. Events that speak for themselves, such as an alert, go to
+// reportApplied.
 //
 // Records before the requested range pass through here too, to keep the state
 // current, so every total is guarded by t.inRange.
 func (t *Timeline) reportRecord(r *journal.Record, result view.Result) {
-	// Some records change no group.
+	// Takeovers and refusals are applied without changing a group.
 	if result.Group == nil && result.Verdict == view.Applied {
 		if d, ok := r.Event.Data.(*journal.Takeover); ok {
-			t.sharedFields.Group = ""
+			t.entryTemplate.Group = ""
 			t.emitEntry(kindTakeover, Entry{Name: d.Instance})
 		}
 		if d, ok := r.Event.Data.(*journal.Refusal); ok {
@@ -82,7 +83,7 @@ func (t *Timeline) reportIgnored(r *journal.Record, state *componentState, resul
 // leader info that clients should see.
 func (t *Timeline) reportTerm(r *journal.Record, state *componentState, c *view.Component) {
 	if isConfirmOf(c.Term, r) {
-		state.attempts++
+		state.confirmAttempts++
 	}
 
 	before := &t.stateBefore
@@ -140,20 +141,20 @@ func (t *Timeline) reportTermEnded(r *journal.Record, state *componentState) {
 		Session:   term.Session,
 		Epoch:     term.Epoch,
 		Reason:    reason,
-		Causes:    t.stateBefore.causes,
+		Causes:    t.stateBefore.decisionCauses,
 		Since:     term.Since,
-		Lasted:    policy.Duration(max(t.occurredAt.Sub(term.Since), 0)),
+		Lasted:    policy.Duration(max(t.eventOccurredAt.Sub(term.Since), 0)),
 	})
 }
 
 func (t *Timeline) reportTermBegan(state *componentState, term *view.Term) {
-	state.attempts = 0
+	state.confirmAttempts = 0
 	t.addToTotal(&state.Terms)
 	t.emitEntry(kindTermBegan, Entry{
 		Candidate: term.Candidate,
 		Session:   term.Session,
 		Epoch:     term.Epoch,
-		Causes:    t.stateBefore.causes,
+		Causes:    t.stateBefore.decisionCauses,
 	})
 }
 
@@ -172,15 +173,15 @@ func (t *Timeline) reportConfirmed(state *componentState, c *view.Component) {
 	if !wasConfirmed {
 		if !c.FromObserver() { // an observer backdates both grant and confirmation
 			t.reportUnconfirmed(state, term)
-			confirmed.Lasted = t.lastedSince(term.Since)
+			confirmed.Lasted = t.elapsedSince(term.Since)
 		}
 		t.addToTotal(&state.Confirmed)
-		confirmed.Attempts = max(state.attempts, 1)
+		confirmed.Attempts = max(state.confirmAttempts, 1)
 		confirmed.Since = term.Since
 	}
 
 	t.emitEntry(kindConfirmed, confirmed)
-	state.attempts = 0
+	state.confirmAttempts = 0
 }
 
 // reportOverlaps reports that a term began before the previous holder had
@@ -190,11 +191,11 @@ func (t *Timeline) reportOverlaps(r *journal.Record, state *componentState, resu
 	if h := result.Component.Handover; h != nil {
 		overlaps = h.Overlaps
 	}
-	if slices.Equal(overlaps, state.overlaps) {
+	if slices.Equal(overlaps, state.termOverlaps) {
 		return
 	}
 
-	if n := len(overlaps); n > 0 && !slices.Contains(state.overlaps, overlaps[n-1]) {
+	if n := len(overlaps); n > 0 && !slices.Contains(state.termOverlaps, overlaps[n-1]) {
 		t.addToTotal(&state.Overlaps)
 		t.emitEntry(kindOverlap, Entry{
 			Candidate: t.stateBefore.term.Candidate,
@@ -205,19 +206,19 @@ func (t *Timeline) reportOverlaps(r *journal.Record, state *componentState, resu
 	}
 
 	if d, ok := r.Event.Data.(*journal.Revoke); ok {
-		for _, o := range state.overlaps {
+		for _, o := range state.termOverlaps {
 			if o.Session == d.Session {
 				t.emitEntry(kindOverlapEnded, Entry{
 					Candidate: d.Candidate,
 					Session:   d.Session,
 					Reason:    d.Reason,
 					Since:     o.Since,
-					Lasted:    t.lastedSince(o.Since),
+					Lasted:    t.elapsedSince(o.Since),
 				})
 			}
 		}
 	}
-	state.overlaps = slices.Clone(overlaps)
+	state.termOverlaps = slices.Clone(overlaps)
 }
 
 // updateGap reports a gap that ended with the record, and starts one that began
@@ -237,14 +238,14 @@ func (t *Timeline) updateGap(state *componentState, c *view.Component) {
 // The gap is reported later, when its length is known.
 func (t *Timeline) beginGap(state *componentState, c *view.Component, since time.Time) {
 	state.gapCause = t.gapCause(state, c)
-	state.gapAfterTerm = c.Term != nil || t.stateBefore.term != nil
+	state.gapFollowsTerm = c.Term != nil || t.stateBefore.term != nil
 	state.gapBeforeFirstLeader = c.Epoch == 0
 
 	// If journald itself has just ended the term, the next record may be
 	// the successor's grant from the same batch; see endGap.
 	state.gapEndSequence = 0
-	if t.stateBefore.isDecision && !since.Before(t.sharedFields.Time) {
-		state.gapEndSequence = t.sharedFields.Sequence + 1
+	if t.stateBefore.isDecision && !since.Before(t.entryTemplate.Time) {
+		state.gapEndSequence = t.entryTemplate.Sequence + 1
 	}
 }
 
@@ -253,37 +254,38 @@ func (t *Timeline) beginGap(state *componentState, c *view.Component, since time
 // The projector stores a revoke and the next grant in one batch. They have
 // slightly different times in the log, but there is no gap between them.
 func (t *Timeline) endGap(state *componentState, c *view.Component) {
-	isSameBatch := t.stateBefore.isDecision && state.gapEndSequence == t.sharedFields.Sequence
+	isSameBatch := t.stateBefore.isDecision && state.gapEndSequence == t.entryTemplate.Sequence
 	if isSameBatch || state.gapBeforeFirstLeader {
 		return
 	}
 
-	isObserved := strings.HasPrefix(t.sharedFields.Source, "observer/")
-	if t.inRange && state.gapAfterTerm && state.gapSince.Equal(t.sharedFields.Time) && isObserved {
+	isObserved := strings.HasPrefix(t.entryTemplate.Source, "observer/")
+	if t.inRange && state.gapFollowsTerm && state.gapSince.Equal(t.entryTemplate.Time) && isObserved {
 		// A log converted from another system may have only the start
 		// of the next term.
 		state.Unmeasured++
 	}
 
 	endText := "nobody is there to lead any more"
-	endTime := t.sharedFields.Time
+	endTime := t.entryTemplate.Time
 	if c.Term != nil {
 		endText = c.Term.Candidate + " leads"
-		endTime = t.startOf(c.Term)
+		endTime = t.termStartTime(c.Term)
 	} else if c.FromObserver() {
-		endTime = t.occurredAt // the election was deleted
+		endTime = t.eventOccurredAt // the election was deleted
 	}
 	t.reportGap(state, endTime, endText)
 }
 
-// startOf returns the time from which the holder of a term counts as leading.
-// For a term that the current record opened, that is the term's own start,
-// which an observer may have backdated. Otherwise it is the record's time.
-func (t *Timeline) startOf(term *view.Term) time.Time {
-	if term.Epoch == t.sharedFields.Sequence {
+// termStartTime returns the time from which the holder of a term counts as
+// leading. For a term that the current record opened, that is the term's own
+// start, which an observer may have backdated. Otherwise it is the record's
+// time.
+func (t *Timeline) termStartTime(term *view.Term) time.Time {
+	if term.Epoch == t.entryTemplate.Sequence {
 		return term.Since
 	}
-	return t.sharedFields.Time
+	return t.entryTemplate.Time
 }
 
 // leaderlessSince returns the time at which the component lost its leader, or
@@ -292,8 +294,9 @@ func (t *Timeline) leaderlessSince(state *componentState, c *view.Component) tim
 	since := c.LeaderlessSince
 	leaseExpired := LeaseExpiredSince(t.group, c)
 
-	// The expiry can be derived only while the term is open. Remember it
-	// until there is a leader again, so that the gap keeps its start.
+	// The expiry of the lease can be derived only while the term is open.
+	// Remember it until there is a leader again, so that the gap keeps its
+	// start.
 	switch {
 	case since.IsZero() && leaseExpired.IsZero():
 		state.leaseExpiredSince = time.Time{}
@@ -330,7 +333,7 @@ func (t *Timeline) updateGaps(g *view.Group, candidate string, components []stri
 	for _, c := range g.LedBy(candidate) {
 		t.updateGap(t.stateOf(g.Name, c.Name), c)
 	}
-	for _, names := range [][]string{t.stateBefore.components, components} {
+	for _, names := range [][]string{t.stateBefore.candidateComponents, components} {
 		for _, name := range names {
 			if c := g.Components[name]; c != nil {
 				t.updateGap(t.stateOf(g.Name, name), c)
@@ -362,12 +365,12 @@ func (t *Timeline) reportAnomaly(result view.Result) {
 func (t *Timeline) reportApplied(r *journal.Record, state *componentState, result view.Result) {
 	switch d := r.Event.Data.(type) {
 	case *journal.Retry:
-		state.attempts++
+		state.confirmAttempts++
 		t.addToTotal(&state.Retries)
 		t.emitEntry(kindRetry, Entry{
 			Candidate: result.Component.Term.Candidate,
 			Session:   d.Session,
-			Attempts:  state.attempts,
+			Attempts:  state.confirmAttempts,
 			Reason:    d.Error,
 			Lasted:    d.After,
 		})
@@ -391,7 +394,7 @@ func (t *Timeline) reportApplied(r *journal.Record, state *componentState, resul
 	case *journal.Health:
 		t.reportHealth(d, result.Group)
 	case *journal.Watch:
-		t.reportWatch(state, d, result)
+		t.reportObservation(state, d, result)
 	case *journal.Push:
 		t.reportPush(state, d, result.Component)
 	default:
@@ -417,7 +420,7 @@ func (t *Timeline) reportDecision(r *journal.Record, state *componentState) {
 			Session:   d.Session,
 			To:        d.To,
 			Reason:    d.Reason,
-			Causes:    t.stateBefore.causes,
+			Causes:    t.stateBefore.decisionCauses,
 		})
 	case *journal.Hold:
 		t.addToTotal(&state.Holds)
@@ -425,22 +428,22 @@ func (t *Timeline) reportDecision(r *journal.Record, state *componentState) {
 			Candidate: t.stateBefore.term.Candidate,
 			Session:   d.Session,
 			Reason:    d.Reason,
-			Causes:    t.stateBefore.causes,
+			Causes:    t.stateBefore.decisionCauses,
 		})
 	case *journal.Stale:
 		t.emitEntry(kindSilent, Entry{
 			Candidate: d.Candidate,
 			Since:     d.Since,
-			Causes:    t.stateBefore.causes,
+			Causes:    t.stateBefore.decisionCauses,
 		})
 	case *journal.Alert:
 		t.addToTotal(&state.Alerts)
-		t.emitEntry(kindAlert, Entry{Name: d.Name, Reason: d.Reason, Causes: t.stateBefore.causes})
+		t.emitEntry(kindAlert, Entry{Name: d.Name, Reason: d.Reason, Causes: t.stateBefore.decisionCauses})
 	case *journal.Clear:
 		t.emitEntry(kindAlertCleared, Entry{
 			Name:   d.Name,
 			Reason: d.Reason,
-			Causes: t.stateBefore.causes,
+			Causes: t.stateBefore.decisionCauses,
 		})
 	case *journal.Transfer, *journal.Exclude, *journal.Include, *journal.Pause,
 		*journal.Resume, *journal.Policy, *journal.Reject:
@@ -472,7 +475,7 @@ func (t *Timeline) addToTotal(total *int) {
 // reportHealth reports a health run that failed, or that changed the status of
 // its check or the health of the candidate.
 func (t *Timeline) reportHealth(d *journal.Health, g *view.Group) {
-	if !t.needsEntries() {
+	if !t.shouldEmitEntries() {
 		return
 	}
 	candidate := g.Candidates[d.Candidate]
@@ -480,7 +483,7 @@ func (t *Timeline) reportHealth(d *journal.Health, g *view.Group) {
 		return
 	}
 	stillPasses := d.Status == "pass" && t.stateBefore.checkStatus == d.Status
-	healthChanged := candidate.Rank != t.stateBefore.candidateRank
+	healthChanged := candidate.Rank != t.stateBefore.candidateHealth
 	if stillPasses && !healthChanged {
 		return
 	}
@@ -492,10 +495,10 @@ func (t *Timeline) reportHealth(d *journal.Health, g *view.Group) {
 	t.emitEntry(kindHealthRun, run)
 }
 
-// reportWatch reports an observation of a target if it brings news: the
+// reportObservation reports an observation of a target if it brings news: the
 // observer was interrupted, or the target was changed by another writer, lost
 // its leader, or is correct again.
-func (t *Timeline) reportWatch(state *componentState, d *journal.Watch, result view.Result) {
+func (t *Timeline) reportObservation(state *componentState, d *journal.Watch, result view.Result) {
 	switch {
 	case !d.Since.IsZero():
 		t.reportUnobserved(state, d)
@@ -520,21 +523,21 @@ func (t *Timeline) reportWatch(state *componentState, d *journal.Watch, result v
 			drift.Address = d.Entry.Address
 		}
 		t.emitEntry(kindDrift, drift)
-	case !target.ErasedAt.IsZero() && !target.ErasedAt.Equal(t.stateBefore.target.erasedAt):
+	case !target.ErasedAt.IsZero() && !target.ErasedAt.Equal(t.stateBefore.target.entryErasedAt):
 		t.emitEntry(kindUnpublished, Entry{Target: d.Target, Candidate: d.Holder})
-	case target.State == view.InSync && needsRepair(t.stateBefore.target.state):
+	case target.State == view.InSync && targetNeedsRepair(t.stateBefore.target.state):
 		outOfSyncSince := t.stateBefore.target.outOfSyncSince
 		t.emitEntry(kindRepaired, Entry{
 			Target: d.Target,
 			Since:  outOfSyncSince,
-			Lasted: t.lastedSince(outOfSyncSince),
+			Lasted: t.elapsedSince(outOfSyncSince),
 		})
 	}
 }
 
-// needsRepair reports whether a target in this state may differ from the
+// targetNeedsRepair reports whether a target in this state may differ from the
 // intent.
-func needsRepair(state string) bool {
+func targetNeedsRepair(state string) bool {
 	return state == view.Drifted || state == view.Failing || state == view.Unclear
 }
 
@@ -555,13 +558,13 @@ func (t *Timeline) reportPush(state *componentState, d *journal.Push, c *view.Co
 	}
 
 	kind := kindPublished
-	if needsRepair(t.stateBefore.target.state) {
+	if targetNeedsRepair(t.stateBefore.target.state) {
 		kind = kindRepaired
 	}
 	push := Entry{Target: d.Target, Attempts: d.Attempt}
 	if outOfSyncSince := t.stateBefore.target.outOfSyncSince; !outOfSyncSince.IsZero() {
 		push.Since = outOfSyncSince
-		push.Lasted = t.lastedSince(outOfSyncSince)
+		push.Lasted = t.elapsedSince(outOfSyncSince)
 	}
 	if target := c.Targets[d.Target]; target != nil && target.Shows != nil {
 		push.Candidate = target.Shows.Candidate

@@ -54,7 +54,7 @@ var ErrRangeEnded = errors.New("the range is over")
 //
 //	before From  updates the state
 //	From to To   also emits entries and counts toward the summary
-//	after To     is only searched for late reports; see lookahead
+//	after To     is only searched for late reports; see lateOutageSearch
 //
 // Memory use grows with the number of components, not with the length of the
 // journal. A Timeline is not safe for concurrent use.
@@ -64,12 +64,13 @@ type Timeline struct {
 	clock      monotoneClock
 	components map[componentKey]*componentState
 
-	// unobserved holds the start of each ongoing interruption, a period in
+	// unobservedSince holds the start of each ongoing interruption, a period in
 	// which journald can't see the elections of another system.
-	unobserved map[unobservedKey]time.Time
-	// pendingGaps holds the gaps that ended during one, by group.
-	pendingGaps map[string][]pendingGap
-	lookahead   lookahead
+	unobservedSince map[observerKey]time.Time
+	// pendingGaps holds the gaps that ended while an observer was interrupted,
+	// by group.
+	pendingGaps      map[string][]pendingGap
+	lateOutageSearch lateOutageSearch
 
 	emitErr error // first error that Emit returned
 
@@ -77,13 +78,13 @@ type Timeline struct {
 	rangeStart time.Time
 	summary    Summary
 
-	// The fields below belong to the current record of Add.
+	// The fields below describe the record that Add is processing.
 
-	adjustedRecord journal.Record // copy of it, if its time needed correcting
-	group          *view.Group    // its group, or nil if the view has none
-	sharedFields   Entry          // fields common to all its entries
-	occurredAt     time.Time      // time of the change, which may be recorded late
-	stateBefore    stateBefore
+	timeCorrectedRecord journal.Record // copy of it, if its time needed correcting
+	group               *view.Group    // its group, or nil if the view has none
+	entryTemplate       Entry          // fields common to all its entries
+	eventOccurredAt     time.Time      // time of the change, which may be recorded late
+	stateBefore         stateBeforeRecord
 }
 
 // componentKey identifies a component, or a group if the component is empty.
@@ -96,7 +97,7 @@ type componentState struct {
 
 	gapSince             time.Time // start of the current gap, or zero
 	gapCause             string
-	gapAfterTerm         bool // the gap began because a leader stopped or a term ended
+	gapFollowsTerm       bool // the gap began because a leader stopped or a term ended
 	gapBeforeFirstLeader bool // the gap began before the component's first leader
 
 	// gapEndSequence is set if a decision of journald opened the gap, and
@@ -108,37 +109,37 @@ type componentState struct {
 	// lost its lease, if no other candidate has taken over since.
 	leaseExpiredSince time.Time
 
-	attempts int // number of confirms and retries in the open term
-	overlaps []view.Overlap
+	confirmAttempts int // number of confirms and retries in the open term
+	termOverlaps    []view.Overlap
 }
 
-// stateBefore is the state that the current record may change. It is read
+// stateBeforeRecord is the state that the current record may change. It is read
 // before the view applies the record.
-type stateBefore struct {
+type stateBeforeRecord struct {
 	// term is the open term. The view may change it in place, but never its
 	// candidate, session, epoch or start.
 	term          *view.Term
 	termConfirmed bool
 
-	intent        *view.Intent
-	target        targetBefore
-	components    []string // components of the candidate that joins or leaves
-	candidateRank string   // health of the candidate before its health run: pass, fail or empty
-	checkStatus   string   // previous status of the check that ran
+	intent              *view.Intent
+	target              targetBeforeRecord
+	candidateComponents []string // components of the candidate that joins or leaves
+	candidateHealth     string   // health of the candidate before its health run: pass, fail or empty
+	checkStatus         string   // previous status of the check that ran
 
 	// isDecision is set if the record is a grant or a revoke by the
 	// projector.
-	isDecision bool
-	causes     []Cause
+	isDecision     bool
+	decisionCauses []Cause
 }
 
-// targetBefore is the state of a target before a push or an observation. It
-// decides which entry the record causes.
-type targetBefore struct {
+// targetBeforeRecord is the state of a target before a push or an observation.
+// It decides which entry the record causes.
+type targetBeforeRecord struct {
 	state          string
 	drifts         int
 	outOfSyncSince time.Time
-	erasedAt       time.Time
+	entryErasedAt  time.Time
 }
 
 // NewTimeline returns a timeline that starts before the first record of a
@@ -148,11 +149,11 @@ func NewTimeline(o Options) *Timeline {
 		o.Kinds = o.Only
 	}
 	return &Timeline{
-		options:     o,
-		view:        view.New(),
-		components:  map[componentKey]*componentState{},
-		unobserved:  map[unobservedKey]time.Time{},
-		pendingGaps: map[string][]pendingGap{},
+		options:         o,
+		view:            view.New(),
+		components:      map[componentKey]*componentState{},
+		unobservedSince: map[observerKey]time.Time{},
+		pendingGaps:     map[string][]pendingGap{},
 	}
 }
 
@@ -164,40 +165,40 @@ func (t *Timeline) View() *view.View { return t.view }
 // ErrRangeEnded when it needs no more records. Other errors are those of Emit.
 func (t *Timeline) Add(r *journal.Record) error {
 	at := t.clock.timeOf(r)
-	if t.options.To.After(r.Sequence, at) || t.lookahead.hasBegun() {
-		return t.lookAhead(r, at)
+	if t.options.To.After(r.Sequence, at) || t.lateOutageSearch.hasBegun() {
+		return t.searchForLateOutage(r, at)
 	}
 
 	t.clock.now = at
 	t.countRecord(r.Sequence, at)
-	if t.isOtherGroup(r) {
+	if t.isUnselectedGroup(r) {
 		return nil
 	}
 
 	if !r.Time.Equal(at) {
-		t.adjustedRecord = *r
-		t.adjustedRecord.Time = at
-		r = &t.adjustedRecord
+		t.timeCorrectedRecord = *r
+		t.timeCorrectedRecord.Time = at
+		r = &t.timeCorrectedRecord
 	}
-	t.sharedFields = Entry{
+	t.entryTemplate = Entry{
 		Sequence:  r.Sequence,
 		Time:      at,
 		Source:    r.Event.Source,
 		Group:     r.Event.Group,
 		Component: r.Event.Component,
 	}
-	if t.needsEntries() && (r.Event.Principal() != "" || journal.OrderOf(r.Event.Data) != nil) {
-		t.sharedFields.Sender = r.Event.Sender()
+	if t.shouldEmitEntries() && (r.Event.Principal() != "" || journal.OrderOf(r.Event.Data) != nil) {
+		t.entryTemplate.Sender = r.Event.Sender()
 	}
 
-	t.captureBefore(r)
+	t.captureStateBefore(r)
 	result := t.view.Apply(r)
 	t.group = result.Group
-	t.occurredAt = at
+	t.eventOccurredAt = at
 	if result.Component != nil && result.Component.FromObserver() {
-		t.occurredAt = view.OccurredAt(r)
+		t.eventOccurredAt = view.OccurredAt(r)
 	}
-	t.lookahead.isNeeded = t.lookahead.isNeeded || isObservedGrant(r)
+	t.lateOutageSearch.isNeeded = t.lateOutageSearch.isNeeded || isObservedGrant(r)
 
 	t.reportRecord(r, result)
 	return t.emitErr
@@ -224,9 +225,9 @@ func (t *Timeline) countRecord(sequence uint64, at time.Time) {
 	}
 }
 
-// isOtherGroup reports whether a record concerns only groups that are not
+// isUnselectedGroup reports whether a record concerns only groups that are not
 // selected. A takeover concerns all groups.
-func (t *Timeline) isOtherGroup(r *journal.Record) bool {
+func (t *Timeline) isUnselectedGroup(r *journal.Record) bool {
 	if t.options.Group == "" || r.Event.Group == t.options.Group {
 		return false
 	}
@@ -238,16 +239,16 @@ func (t *Timeline) isKindSelected(kind string) bool {
 	return len(t.options.Kinds) == 0 || slices.Contains(t.options.Kinds, kind)
 }
 
-func (t *Timeline) isSelected(component string) bool {
+func (t *Timeline) isComponentSelected(component string) bool {
 	return t.options.Component == "" || component == t.options.Component
 }
 
-// captureBefore stores the state that the current record may change. The view
-// replaces some parts instead of modifying them. For those, a pointer is
+// captureStateBefore stores the state that the current record may change. The
+// view replaces some parts instead of modifying them. For those, a pointer is
 // enough.
-func (t *Timeline) captureBefore(r *journal.Record) {
-	previousCauses := t.stateBefore.causes
-	t.stateBefore = stateBefore{}
+func (t *Timeline) captureStateBefore(r *journal.Record) {
+	previousCauses := t.stateBefore.decisionCauses
+	t.stateBefore = stateBeforeRecord{}
 	g, c := t.view.Lookup(r)
 	t.group = g
 	if g == nil || r.Err != nil {
@@ -265,28 +266,28 @@ func (t *Timeline) captureBefore(r *journal.Record) {
 	case *journal.Revoke:
 		t.stateBefore.isDecision = d.Decision != nil
 	case *journal.Join:
-		t.stateBefore.components = componentsOf(g, d.Candidate)
+		t.stateBefore.candidateComponents = componentsOf(g, d.Candidate)
 	case *journal.Leave:
-		t.stateBefore.components = componentsOf(g, d.Candidate)
+		t.stateBefore.candidateComponents = componentsOf(g, d.Candidate)
 	case *journal.Watch:
 		t.stateBefore.target = captureTarget(c, d.Target)
 	}
 
-	if t.needsEntries() {
-		t.stateBefore.causes = causesOf(g, r, previousCauses)
-		t.captureForEntries(r, g, c)
+	if t.shouldEmitEntries() {
+		t.stateBefore.decisionCauses = causesOf(g, r, previousCauses)
+		t.captureTargetAndHealth(r, g, c)
 	}
 }
 
-// captureForEntries stores the state that is needed only for entries, not for
-// totals.
-func (t *Timeline) captureForEntries(r *journal.Record, g *view.Group, c *view.Component) {
+// captureTargetAndHealth saves the state of a target before a push, or of a
+// candidate before a health run. Only emitted entries need it, not the totals.
+func (t *Timeline) captureTargetAndHealth(r *journal.Record, g *view.Group, c *view.Component) {
 	switch d := r.Event.Data.(type) {
 	case *journal.Push:
 		t.stateBefore.target = captureTarget(c, d.Target)
 	case *journal.Health:
 		if k := g.Candidates[d.Candidate]; k != nil && k.Incarnation == d.Incarnation {
-			t.stateBefore.candidateRank = k.Rank
+			t.stateBefore.candidateHealth = k.Rank
 			if check := k.Checks[d.Check]; check != nil {
 				t.stateBefore.checkStatus = check.Status
 			}
@@ -294,16 +295,16 @@ func (t *Timeline) captureForEntries(r *journal.Record, g *view.Group, c *view.C
 	}
 }
 
-func captureTarget(c *view.Component, name string) targetBefore {
+func captureTarget(c *view.Component, name string) targetBeforeRecord {
 	if c == nil || c.Targets[name] == nil {
-		return targetBefore{}
+		return targetBeforeRecord{}
 	}
 	target := c.Targets[name]
-	return targetBefore{
+	return targetBeforeRecord{
 		state:          target.State,
 		drifts:         target.DriftTotal,
 		outOfSyncSince: target.OutSince,
-		erasedAt:       target.ErasedAt,
+		entryErasedAt:  target.ErasedAt,
 	}
 }
 
@@ -326,36 +327,36 @@ func (t *Timeline) stateOf(group, component string) *componentState {
 	return state
 }
 
-// needsEntries reports whether entries of the current record are wanted.
-func (t *Timeline) needsEntries() bool { return t.inRange && t.options.Emit != nil }
+// shouldEmitEntries reports whether entries of the current record are wanted.
+func (t *Timeline) shouldEmitEntries() bool { return t.inRange && t.options.Emit != nil }
 
 // emitEntry sets the fields that all entries of the record share, and passes
 // the entry to Options.Emit if its kind is selected.
 func (t *Timeline) emitEntry(kind string, details Entry) {
 	// An unobserved period concerns every component of its group.
-	isSelected := t.isSelected(t.sharedFields.Component) || kind == Unobserved
-	if !t.needsEntries() || t.emitErr != nil || !isSelected || !t.isKindSelected(kind) {
+	isSelected := t.isComponentSelected(t.entryTemplate.Component) || kind == Unobserved
+	if !t.shouldEmitEntries() || t.emitErr != nil || !isSelected || !t.isKindSelected(kind) {
 		return
 	}
 
 	e := details // copy the entry to the heap only if it is emitted
 	e.What = kind
-	e.Sequence = t.sharedFields.Sequence
-	e.Time = t.sharedFields.Time
-	e.Source = t.sharedFields.Source
+	e.Sequence = t.entryTemplate.Sequence
+	e.Time = t.entryTemplate.Time
+	e.Source = t.entryTemplate.Source
 	if kind != Gap && kind != Unconfirmed { // these are derived, not sent
-		e.Sender = t.sharedFields.Sender
+		e.Sender = t.entryTemplate.Sender
 	}
-	e.Group = t.sharedFields.Group
-	e.Component = t.sharedFields.Component
-	e.Open = t.sharedFields.Open
+	e.Group = t.entryTemplate.Group
+	e.Component = t.entryTemplate.Component
+	e.Open = t.entryTemplate.Open
 	e.Says = e.sentence()
 	t.emitErr = t.options.Emit(&e)
 }
 
-// lastedSince returns the duration from a time to the current record.
-func (t *Timeline) lastedSince(since time.Time) policy.Duration {
-	return policy.Duration(t.sharedFields.Time.Sub(since))
+// elapsedSince returns the duration from a time to the current record.
+func (t *Timeline) elapsedSince(since time.Time) policy.Duration {
+	return policy.Duration(t.entryTemplate.Time.Sub(since))
 }
 
 // clampToRange returns the given time, or the start of the range if that is
@@ -371,15 +372,16 @@ func (t *Timeline) clampToRange(at time.Time) time.Time {
 // or at the time of the newest record if that is later. End emits an entry for
 // each gap and each term that has not ended.
 func (t *Timeline) End(at time.Time) (*Summary, error) {
-	if t.lookahead.hasBegun() {
+	if t.lateOutageSearch.hasBegun() {
 		at = t.options.To.Time
 	}
 	if at.Before(t.clock.now) {
 		at = t.clock.now
 	}
 
-	// The view has not seen the interruptions that the lookahead found.
-	interruptions := t.openInterruptions()
+	// The view lacks the interruptions of observers that began in the range,
+	// but were recorded after it.
+	interruptions := t.ongoingObserverOutages()
 	undo := t.view.AssumeInterrupted(interruptions)
 	defer undo()
 
@@ -393,9 +395,9 @@ func (t *Timeline) End(at time.Time) (*Summary, error) {
 	}
 	t.summary.From, t.summary.To = t.rangeStart, at
 
-	for _, key := range t.sortedKeys() {
+	for _, key := range t.sortedComponentKeys() {
 		state := t.components[key]
-		t.sharedFields = Entry{
+		t.entryTemplate = Entry{
 			Sequence:  t.view.Sequence(),
 			Time:      at,
 			Group:     key.group,
@@ -403,18 +405,18 @@ func (t *Timeline) End(at time.Time) (*Summary, error) {
 			Open:      true,
 		}
 		t.reportPendingGaps(key.group)
-		t.reportOpen(state, at)
-		t.reportOpenUnobserved(state, interruptions[key.group], at)
-		if (t.isSelected(key.component) || state.Unobserved > 0) && !state.isEmpty() {
+		t.reportOpenGapAndTerm(state, at)
+		t.reportOngoingObserverOutages(state, interruptions[key.group], at)
+		if (t.isComponentSelected(key.component) || state.Unobserved > 0) && !state.isEmpty() {
 			t.summary.Components = append(t.summary.Components, state.Totals)
 		}
 	}
 	return &t.summary, t.emitErr
 }
 
-// reportOpen reports a component's gap and its term if they have not ended at
-// the end of the range.
-func (t *Timeline) reportOpen(state *componentState, at time.Time) {
+// reportOpenGapAndTerm reports a component's gap and its term if they have not
+// ended at the end of the range.
+func (t *Timeline) reportOpenGapAndTerm(state *componentState, at time.Time) {
 	hasGap := !state.gapSince.IsZero()
 	if hasGap {
 		t.reportGap(state, at, "nobody leads yet")
@@ -438,13 +440,13 @@ func (t *Timeline) reportOpen(state *componentState, at time.Time) {
 			Session:   term.Session,
 			Epoch:     term.Epoch,
 			Since:     term.Since,
-			Lasted:    t.lastedSince(term.Since),
+			Lasted:    t.elapsedSince(term.Since),
 		})
 	}
 }
 
-// sortedKeys returns the keys of all components by group and name.
-func (t *Timeline) sortedKeys() []componentKey {
+// sortedComponentKeys returns the keys of all components by group and name.
+func (t *Timeline) sortedComponentKeys() []componentKey {
 	keys := make([]componentKey, 0, len(t.components))
 	for key := range t.components {
 		keys = append(keys, key)
@@ -468,7 +470,7 @@ func (t *Timeline) reportGap(state *componentState, endTime time.Time, ending st
 		period: view.Period{Since: t.clampToRange(state.gapSince), Until: endTime},
 		cause:  state.gapCause,
 		ending: ending,
-		isOpen: t.sharedFields.Open,
+		isOpen: t.entryTemplate.Open,
 	}
 
 	g := t.view.Group(state.Group)
@@ -487,14 +489,15 @@ func (t *Timeline) emitGap(gap *pendingGap) {
 		parts = g.KnownParts(g.Components[gap.state.Component], gap.period)
 	}
 
-	// The gap may belong to another component than the current record, so
-	// the shared fields are overridden here and restored below.
-	savedComponent, savedOpen := t.sharedFields.Component, t.sharedFields.Open
+	// The gap may belong to another component than the current record, so the
+	// entry template is overridden here and restored below.
+	savedComponent, savedOpen := t.entryTemplate.Component, t.entryTemplate.Open
 	for _, part := range parts {
 		lasted := part.Until.Sub(part.Since)
 
 		// A gap of length zero counts only if it has just begun at the end of
-		// the range, and is not the first half of a direct handover.
+		// the range, and not by a revoke that the successor's grant may follow
+		// at once.
 		mayGrow := gap.isOpen && gap.state.gapEndSequence == 0
 		isEmpty := lasted < 0 || (lasted == 0 && !mayGrow)
 		isTooShort := t.options.LongerThan > 0 && lasted <= t.options.LongerThan
@@ -508,23 +511,23 @@ func (t *Timeline) emitGap(gap *pendingGap) {
 			Reason: gap.cause,
 			Name:   gap.ending,
 		}
-		t.sharedFields.Component = gap.state.Component
-		t.sharedFields.Open = gap.isOpen
+		t.entryTemplate.Component = gap.state.Component
+		t.entryTemplate.Open = gap.isOpen
 		if part.Until.Before(gap.period.Until) {
 			e.Name = "the observation was interrupted"
-			t.sharedFields.Open = false
+			t.entryTemplate.Open = false
 		}
 		gap.state.addGap(part.Since, lasted)
 		t.emitEntry(Gap, e)
 	}
-	t.sharedFields.Component, t.sharedFields.Open = savedComponent, savedOpen
+	t.entryTemplate.Component, t.entryTemplate.Open = savedComponent, savedOpen
 }
 
 // reportUnconfirmed reports a period in which the holder of a term had not
 // confirmed its address.
 func (t *Timeline) reportUnconfirmed(state *componentState, term *view.Term) {
 	since := t.clampToRange(term.Since)
-	lasted := t.lastedSince(since)
+	lasted := t.elapsedSince(since)
 	if !t.inRange || lasted <= 0 {
 		return
 	}

@@ -20,31 +20,32 @@ import (
 //	interruption               |------------|
 //	reported as         | gap  | unobserved | gap  |
 
-// unobservedKey identifies the elections that one observer finds in a group.
-type unobservedKey struct{ group, observer string }
+// observerKey identifies the elections that one observer finds in a group.
+type observerKey struct{ group, observer string }
 
-// reportUnobserved handles the record of an interruption. If it has no end yet,
-// only its start is remembered. Otherwise it is reported, along with the gaps
-// that were waiting for it.
+// reportUnobserved handles a record that reports the interruption of an
+// observer. If it has no end yet, only its start is remembered. Otherwise it is
+// reported, along with the gaps that were waiting for it.
 func (t *Timeline) reportUnobserved(state *componentState, d *journal.Watch) {
-	key := unobservedKey{group: state.Group, observer: d.Target}
+	key := observerKey{group: state.Group, observer: d.Target}
 	if d.Until.IsZero() {
-		if _, known := t.unobserved[key]; !known {
-			t.unobserved[key] = d.Since
-			// End visits only existing states, so create that of the group.
+		if _, known := t.unobservedSince[key]; !known {
+			t.unobservedSince[key] = d.Since
+			// Timeline.End reports only groups and components that have a
+			// state, so create the group's.
 			t.stateOf(key.group, "")
 		}
 		return
 	}
 
-	delete(t.unobserved, key)
+	delete(t.unobservedSince, key)
 	t.reportPendingGaps(state.Group)
 	t.addUnobserved(state, d.Target, d.Since, d.Until)
 }
 
-// reportOpenUnobserved reports a group's interruptions that have not ended at
-// the end of the range.
-func (t *Timeline) reportOpenUnobserved(
+// reportOngoingObserverOutages reports a group's interruptions that have not
+// ended at the end of the range.
+func (t *Timeline) reportOngoingObserverOutages(
 	state *componentState, open []view.Interruption, at time.Time,
 ) {
 	if state.Component != "" {
@@ -77,7 +78,8 @@ type pendingGap struct {
 	isOpen        bool   // it lasts to the end of the range
 }
 
-// reportPendingGaps reports the gaps that ended during an interruption.
+// reportPendingGaps reports the gaps that ended while an observer was
+// interrupted.
 func (t *Timeline) reportPendingGaps(group string) {
 	for i := range t.pendingGaps[group] {
 		t.emitGap(&t.pendingGaps[group][i])
@@ -85,11 +87,11 @@ func (t *Timeline) reportPendingGaps(group string) {
 	delete(t.pendingGaps, group)
 }
 
-// openInterruptions returns the interruptions without an end, by group. Each
-// list is sorted by observer.
-func (t *Timeline) openInterruptions() map[string][]view.Interruption {
+// ongoingObserverOutages returns the interruptions of observers that have not
+// ended, by group. Each list is sorted by observer.
+func (t *Timeline) ongoingObserverOutages() map[string][]view.Interruption {
 	open := map[string][]view.Interruption{}
-	for key, since := range t.unobserved {
+	for key, since := range t.unobservedSince {
 		open[key.group] = append(open[key.group], view.Interruption{
 			Observer: key.observer,
 			Since:    since,
@@ -103,39 +105,42 @@ func (t *Timeline) openInterruptions() map[string][]view.Interruption {
 	return open
 }
 
-// lookahead is the search for interruptions that began in the range and were
-// recorded after it. journald records its own downtime when it starts again.
-type lookahead struct {
+// lateOutageSearch is the search for interruptions of observers that began in
+// the range and were recorded after it. journald records its own downtime when
+// it starts again.
+type lateOutageSearch struct {
 	isNeeded bool      // the journal has observed elections
-	until    time.Time // end of the search
+	deadline time.Time // end of the search
 }
 
-// lookaheadTime is the time that the search covers, from the first record after
-// the range. An observer records an interruption well within it.
-const lookaheadTime = time.Minute
+// lateOutageSearchWindow is how long after the first record beyond the range a
+// replay keeps looking for interruptions of observers. An observer records an
+// interruption well within it.
+const lateOutageSearchWindow = time.Minute
 
-func (l *lookahead) hasBegun() bool { return !l.until.IsZero() }
+func (l *lateOutageSearch) hasBegun() bool { return !l.deadline.IsZero() }
 
-// lookAhead searches a record after the range for an interruption that began in
-// it. It returns ErrRangeEnded once the search is over, or if there is no need
-// for one.
-func (t *Timeline) lookAhead(r *journal.Record, at time.Time) error {
+// searchForLateOutage searches a record after the range for an interruption
+// that began in it. It returns ErrRangeEnded once the search is over, or if
+// there is no need for one.
+func (t *Timeline) searchForLateOutage(r *journal.Record, at time.Time) error {
 	end := t.options.To.Time
-	if !t.lookahead.isNeeded || end.IsZero() {
+	if !t.lateOutageSearch.isNeeded || end.IsZero() {
 		return ErrRangeEnded
 	}
 
-	if !t.lookahead.hasBegun() {
-		t.lookahead.until = at.Add(lookaheadTime)
+	if !t.lateOutageSearch.hasBegun() {
+		t.lateOutageSearch.deadline = at.Add(lateOutageSearchWindow)
 	}
-	if at.After(t.lookahead.until) {
+	if at.After(t.lateOutageSearch.deadline) {
 		return ErrRangeEnded
 	}
 
 	d, ok := r.Event.Data.(*journal.Watch)
 	isInterruption := ok && r.Err == nil && !d.Since.IsZero()
-	if isInterruption && d.Since.Before(end) && !t.isOtherGroup(r) {
-		// Leave out its end, so that it lasts to the end of the range.
+	if isInterruption && d.Since.Before(end) && !t.isUnselectedGroup(r) {
+		// Leave out the end of the interruption, so that it lasts to the end of
+		// the range.
 		ongoing := &journal.Watch{Target: d.Target, Since: d.Since}
 		t.reportUnobserved(t.stateOf(r.Event.Group, ""), ongoing)
 	}

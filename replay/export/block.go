@@ -23,24 +23,24 @@ const maxLineSize = 64<<20/3*4 + 64<<10
 // their checksum.
 //
 // A block passes through three stages. The blockReader fills in the text. One
-// worker then calls parse, which closes parsed. Finally the checker verifies
+// worker then calls parse, which closes parseDone. Finally the checker verifies
 // the blocks in file order.
 type block struct {
-	offset        int64  // offset of the first line in the file
-	line          int    // number of the first line, from 1
-	firstSequence uint64 // sequence of the first record
-	text          []byte
-	lineEnds      []int // end of each line in text
-	isLast        bool  // the file ends after this block
-	err           error // error of the read that ended the block, or nil
+	offset          int64  // offset of the first line in the file
+	firstLineNumber int    // number of the first line, from 1
+	firstSequence   uint64 // sequence of the first record
+	text            []byte
+	lineEnds        []int // end of each line in text
+	isLast          bool  // the file ends after this block
+	err             error // error of the read that ended the block, or nil
 
-	parsed chan struct{} // closed when the fields below are valid
+	parseDone chan struct{} // closed when the fields below are valid
 
-	records    []journal.Record
-	checksum   uint32      // checksum of the records' lines
-	leafHashes []tlog.Hash // leaf hashes of the records
-	redacted   [][]byte    // lines of redacted records, which no leaf hash covers
-	fault      *Fault      // the first invalid record, or nil
+	records       []journal.Record
+	checksum      uint32      // checksum of the records' lines
+	leafHashes    []tlog.Hash // leaf hashes of the records
+	redactedLines [][]byte    // lines of redacted records, which no leaf hash covers
+	fault         *Fault      // the first invalid record, or nil
 }
 
 // blockReader splits a file into blocks. It looks only at line breaks and at
@@ -50,11 +50,11 @@ type blockReader struct {
 	closed   bool       // next has closed its channel
 	sizeHint int        // expected size of the next block's text
 
-	input        io.Reader
-	pendingText  []byte // text that was read past the end of the last block
-	offset       int64  // file offset of the next block
-	line         int    // line number of the next block
-	nextSequence uint64 // sequence of the next record
+	input          io.Reader
+	pendingText    []byte // text that was read past the end of the last block
+	offset         int64  // file offset of the next block
+	nextLineNumber int    // line number of the next block
+	nextSequence   uint64 // sequence of the next record
 
 	// freeBlocks supplies buffers for reuse. If it is nil or empty, new
 	// ones are allocated.
@@ -62,17 +62,17 @@ type blockReader struct {
 }
 
 func newBlockReader(in io.Reader) *blockReader {
-	return &blockReader{input: in, line: 1, nextSequence: 1, sizeHint: initialBlockSize}
+	return &blockReader{input: in, nextLineNumber: 1, nextSequence: 1, sizeHint: initialBlockSize}
 }
 
 // newBlock starts a block with the text left over from the previous one. If it
 // has to allocate, it reserves size bytes.
 func (r *blockReader) newBlock(size int) *block {
 	b := &block{
-		offset:        r.offset,
-		line:          r.line,
-		firstSequence: r.nextSequence,
-		parsed:        make(chan struct{}),
+		offset:          r.offset,
+		firstLineNumber: r.nextLineNumber,
+		firstSequence:   r.nextSequence,
+		parseDone:       make(chan struct{}),
 	}
 	select {
 	case old := <-r.freeBlocks:
@@ -91,8 +91,8 @@ func (r *blockReader) newBlock(size int) *block {
 // minReadSize is the minimum size of the buffer for each Read.
 const minReadSize = 16 << 10
 
-// fill reads more text into a block, and reports whether there was any.
-func (r *blockReader) fill(b *block) bool {
+// readMoreText reads more text into a block, and reports whether there was any.
+func (r *blockReader) readMoreText(b *block) bool {
 	b.text = slices.Grow(b.text, minReadSize)
 	n, err := io.ReadAtLeast(r.input, b.text[len(b.text):cap(b.text)], 1)
 	b.text = b.text[:len(b.text)+n]
@@ -112,7 +112,7 @@ func (r *blockReader) readLine(b *block) bool {
 			return true
 		}
 		searched = len(b.text)
-		if searched-start > maxLineSize || !r.fill(b) {
+		if searched-start > maxLineSize || !r.readMoreText(b) {
 			break
 		}
 	}
@@ -129,7 +129,7 @@ func (r *blockReader) readLine(b *block) bool {
 func (r *blockReader) nextIsRecord(b *block) bool {
 	start := lastLineEnd(b.lineEnds)
 	for len(b.text)-start < len(recordStart) {
-		if !r.fill(b) {
+		if !r.readMoreText(b) {
 			break
 		}
 	}
@@ -179,7 +179,7 @@ func (r *blockReader) readBlock() *block {
 			records++
 		} else {
 			otherLines++
-			if otherLines > maxOtherLines {
+			if otherLines > maxLinesBetweenRecords {
 				break
 			}
 		}
@@ -206,18 +206,19 @@ func (r *blockReader) finishBlock(b *block) *block {
 	r.pendingText = append(r.pendingText[:0], b.text[end:]...)
 	b.text = b.text[:end]
 	r.offset += int64(end)
-	r.line += len(b.lineEnds)
+	r.nextLineNumber += len(b.lineEnds)
 	return b
 }
 
-// maxOtherLines limits the lines between two records: at most one tile of each
-// level, a tail, a checksum and the end.
-const maxOtherLines = 16
+// maxLinesBetweenRecords limits the lines between two records: at most one line
+// of hashes for each level of the Merkle tree, one for the remaining hashes, a
+// checksum and the file's last line.
+const maxLinesBetweenRecords = 16
 
 // parse decodes the records of a block and computes their checksum. Unless only
 // checksums are checked, it computes the leaf hashes too.
 func (b *block) parse(decoder *journal.Decoder, m Manifest, checksumsOnly bool) {
-	defer close(b.parsed)
+	defer close(b.parseDone)
 	b.parseRecords(decoder, m)
 	b.checksum = checksum(0, b.text[:b.endOfRecords()])
 	if checksumsOnly {
@@ -253,7 +254,7 @@ func (b *block) parseRecords(decoder *journal.Decoder, m Manifest) {
 		b.records = b.records[:len(b.records)+1]
 		r := &b.records[len(b.records)-1]
 		*r = journal.Record{Sequence: sequence}
-		s.record(r, decoder, m.Redacted)
+		s.readRecord(r, decoder, m.Redacted)
 		if s.problem != "" {
 			b.records = b.records[:len(b.records)-1]
 			b.fault = b.faultAt(start+s.pos, s.problem)
@@ -261,7 +262,7 @@ func (b *block) parseRecords(decoder *journal.Decoder, m Manifest) {
 		}
 
 		if r.Redacted != nil {
-			b.redacted = append(b.redacted, s.text)
+			b.redactedLines = append(b.redactedLines, s.text)
 		}
 		start = end
 	}
@@ -292,8 +293,8 @@ func (b *block) checksumStart() int {
 
 // faultAt returns a fault at an offset in the block's text.
 func (b *block) faultAt(offset int, problem string) *Fault {
-	// Find the line. The end of an unterminated last line still belongs to
-	// that line.
+	// Find the line that contains the offset. The end of an unterminated last
+	// line still belongs to that line.
 	terminatedLines := len(b.lineEnds)
 	if !bytes.HasSuffix(b.text, []byte("\n")) {
 		terminatedLines--
@@ -306,7 +307,7 @@ func (b *block) faultAt(offset int, problem string) *Fault {
 	if b.isLast && b.err == nil && offset >= len(b.text) {
 		problem = "the file ends here: " + problem
 	}
-	f := &Fault{Offset: b.offset + int64(offset), Line: b.line + line, Problem: problem}
+	f := &Fault{Offset: b.offset + int64(offset), Line: b.firstLineNumber + line, Problem: problem}
 
 	// If parsing stopped at a record's line, name that record.
 	if line == len(b.records) && isRecord(b.text[lastLineEnd(b.lineEnds[:line]):]) {

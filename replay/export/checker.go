@@ -13,66 +13,67 @@ import (
 	"github.com/leadership-journal/journald/replay/seal"
 )
 
-// checker computes the lines that protect the records of an exported file. Each
-// run of 256 records is followed by their leaf hashes in the journal's Merkle
-// tree (a tile) and by a checksum. A shorter last run has a tail instead of a
-// tile, and the last line states the root of the tree.
+// integrityChecker computes the lines that protect the records of an exported
+// file. Each run of 256 records is followed by their leaf hashes in the
+// journal's Merkle tree (a tile) and by a checksum. A shorter last run has a
+// tail instead of a tile, and the last line states the root of the tree.
 //
 // These lines follow from the records, byte for byte. So the writer and the
 // reader share this type: one writes its output, and the other compares the
 // file with it. Records must be added in order, by one goroutine.
-type checker struct {
-	manifest      Manifest
-	checksumsOnly bool   // verify the checksums, but not the leaf hashes
-	lastSequence  uint64 // sequence of the newest record
-	tree          *seal.Tree
-	lines         []byte    // buffer for the result of add
-	digest        hash.Hash // SHA-256 of the lines that no leaf hash covers
+type integrityChecker struct {
+	manifest       Manifest
+	checksumsOnly  bool   // verify the checksums, but not the leaf hashes
+	lastSequence   uint64 // sequence of the newest record
+	merkleTree     *seal.Tree
+	hashLineBuffer []byte    // buffer for the result of addLeafHashes
+	digest         hash.Hash // SHA-256 of the lines that no leaf hash covers
 }
 
-func newChecker(m Manifest, checksumsOnly bool) *checker {
-	c := &checker{manifest: m, checksumsOnly: checksumsOnly && m.hasChecksums(), digest: sha256.New()}
-	c.tree = seal.NewTree(func(t seal.Tile) { c.lines = appendTile(c.lines, t) })
+func newChecker(m Manifest, checksumsOnly bool) *integrityChecker {
+	c := &integrityChecker{manifest: m, checksumsOnly: checksumsOnly && m.hasChecksums(), digest: sha256.New()}
+	c.merkleTree = seal.NewTree(func(t seal.Tile) { c.hashLineBuffer = appendMerkleTile(c.hashLineBuffer, t) })
 	c.digest.Write(m.append(nil))
 	return c
 }
 
-// add adds the next records, given by their leaf hashes, and returns the lines
-// that must follow them. These are valid until the next call. sum is the
-// checksum of all records' lines since the last checksum line.
-func (c *checker) add(sum uint32, leaves ...tlog.Hash) []byte {
-	c.lines = c.lines[:0]
+// addLeafHashes adds the next records, given by their leaf hashes, and returns
+// the lines that must follow them. These are valid until the next call. sum is
+// the checksum of all records' lines since the last checksum line.
+func (c *integrityChecker) addLeafHashes(sum uint32, leaves ...tlog.Hash) []byte {
+	c.hashLineBuffer = c.hashLineBuffer[:0]
 	for _, leaf := range leaves {
-		c.tree.Append(leaf) // appends the lines of complete tiles
+		c.merkleTree.Append(leaf) // appends the lines of complete tiles
 	}
 	c.lastSequence += uint64(len(leaves))
 
-	if c.isComplete() && c.lastSequence%seal.TileWidth > 0 {
-		c.lines = appendTail(c.lines, c.lastSequence, c.tree.Tail())
+	if c.hasAllRecords() && c.lastSequence%seal.TileWidth > 0 {
+		c.hashLineBuffer = appendTrailingHashes(c.hashLineBuffer, c.lastSequence, c.merkleTree.Tail())
 	}
-	if len(c.lines) > 0 && c.manifest.hasChecksums() {
-		c.lines = appendChecksum(c.lines, checksum(sum, c.lines))
+	if len(c.hashLineBuffer) > 0 && c.manifest.hasChecksums() {
+		c.hashLineBuffer = appendChecksum(c.hashLineBuffer, checksum(sum, c.hashLineBuffer))
 	}
-	return c.lines
+	return c.hashLineBuffer
 }
 
-func (c *checker) isComplete() bool { return c.lastSequence == c.manifest.Last }
+func (c *integrityChecker) hasAllRecords() bool { return c.lastSequence == c.manifest.Last }
 
-// finish adds the last line to the digest, and returns it with the digest.
-func (c *checker) finish(e *End) []byte {
+// encodeLastLine adds the last line to the digest, and returns it with the
+// digest.
+func (c *integrityChecker) encodeLastLine(e *Trailer) []byte {
 	line := e.append(nil)
 	c.digest.Write(line)
 	line = hex.AppendEncode(line, c.digest.Sum(nil))
 	return append(line, "\"}\n"...)
 }
 
-// check verifies the next block. If that completes the file, it returns the
-// parsed last line. For any other valid block both results are nil.
-func (c *checker) check(b *block) (*End, *Fault) {
+// checkBlock verifies the next block. If that completes the file, it returns
+// the parsed last line. For any other valid block both results are nil.
+func (c *integrityChecker) checkBlock(b *block) (*Trailer, *Fault) {
 	if b.fault != nil {
 		return nil, b.fault
 	}
-	for _, line := range b.redacted {
+	for _, line := range b.redactedLines {
 		c.digest.Write(line)
 	}
 
@@ -84,8 +85,8 @@ func (c *checker) check(b *block) (*End, *Fault) {
 	switch {
 	case fault != nil:
 		return nil, fault
-	case c.isComplete():
-		return c.checkEnd(b, end)
+	case c.hasAllRecords():
+		return c.checkLastLine(b, end)
 	case end < len(b.text) || b.isLast:
 		problem := fmt.Sprintf("expected record %d of %d", c.lastSequence+1, c.manifest.Last)
 		return nil, b.faultAt(end, problem)
@@ -95,9 +96,9 @@ func (c *checker) check(b *block) (*End, *Fault) {
 
 // checkHashes verifies the records of a block by their leaf hashes, and the
 // lines after them. It returns the end of these lines.
-func (c *checker) checkHashes(b *block) (end int, fault *Fault) {
+func (c *integrityChecker) checkHashes(b *block) (end int, fault *Fault) {
 	end = b.endOfRecords()
-	for line := range bytes.Lines(c.add(b.checksum, b.leafHashes...)) {
+	for line := range bytes.Lines(c.addLeafHashes(b.checksum, b.leafHashes...)) {
 		if fault := b.compareLine(end, line); fault != nil {
 			return 0, fault
 		}
@@ -109,11 +110,11 @@ func (c *checker) checkHashes(b *block) (end int, fault *Fault) {
 // checkChecksum verifies only the checksum of a block, and returns the end of
 // its line. It is faster than checkHashes, but misses a hash that does not
 // belong to its record.
-func (c *checker) checkChecksum(b *block) (end int, fault *Fault) {
+func (c *integrityChecker) checkChecksum(b *block) (end int, fault *Fault) {
 	recordsEnd := b.endOfRecords()
 	c.lastSequence += uint64(len(b.records))
 	endsTile := c.lastSequence%seal.TileWidth == 0
-	hasChecksum := len(b.records) > 0 && (endsTile || c.isComplete())
+	hasChecksum := len(b.records) > 0 && (endsTile || c.hasAllRecords())
 	if !hasChecksum {
 		return recordsEnd, nil
 	}
@@ -136,9 +137,9 @@ func (b *block) findDamage(checksumStart int, checksumLine []byte) *Fault {
 	}
 
 	last := b.records[len(b.records)-1].Sequence
-	line := appendTail(nil, last, hashes)
+	line := appendTrailingHashes(nil, last, hashes)
 	if last%seal.TileWidth == 0 {
-		line = appendTile(nil, seal.Tile{Index: last/seal.TileWidth - 1, Hashes: hashes})
+		line = appendMerkleTile(nil, seal.Tile{Index: last/seal.TileWidth - 1, Hashes: hashes})
 	}
 
 	if fault := b.compareLine(b.endOfRecords(), line); fault != nil {
@@ -151,7 +152,7 @@ func (b *block) findDamage(checksumStart int, checksumLine []byte) *Fault {
 // If a leaf hash in it differs, the fault names the record.
 func (b *block) compareLine(start int, expected []byte) *Fault {
 	found := b.text[start:]
-	matched := commonPrefix(found, expected)
+	matched := commonPrefixLength(found, expected)
 	if matched == len(expected) {
 		return nil
 	}
@@ -164,17 +165,18 @@ func (b *block) compareLine(start int, expected []byte) *Fault {
 		case bytes.HasPrefix(expected, []byte(checksumPrefix)):
 			return b.faultAt(start+matched, "wrong checksum: this line or one before it was changed")
 		case bytes.HasPrefix(expected, []byte(leafTilePrefix)), bytes.HasPrefix(expected, []byte(tailPrefix)):
-			equalBytes := commonPrefix(decodeHashes(found[valueStart:]), decodeHashes(expected[valueStart:]))
+			equalBytes := commonPrefixLength(decodeHashes(found[valueStart:]), decodeHashes(expected[valueStart:]))
 			if record := equalBytes / tlog.HashSize; record < len(b.records) {
-				return b.leafFault(record)
+				return b.leafHashMismatch(record)
 			}
 		}
 	}
-	return b.faultAt(start+matched, expectedText(string(expected[matched:])))
+	return b.faultAt(start+matched, describeMissingText(string(expected[matched:])))
 }
 
-// leafFault returns the fault of a record that differs from its leaf hash.
-func (b *block) leafFault(record int) *Fault {
+// leafHashMismatch returns the fault of a record that differs from its leaf
+// hash.
+func (b *block) leafHashMismatch(record int) *Fault {
 	f := b.faultAt(lastLineEnd(b.lineEnds[:record]),
 		"the record and its leaf hash in the file differ: one of them was changed")
 	f.Record = b.records[record].Sequence
@@ -188,8 +190,8 @@ func decodeHashes(text []byte) []byte {
 	return hashes[:n]
 }
 
-// commonPrefix returns the length of the common prefix of two texts.
-func commonPrefix(a, b []byte) int {
+// commonPrefixLength returns the length of the common prefix of two texts.
+func commonPrefixLength(a, b []byte) int {
 	n := min(len(a), len(b))
 	if bytes.Equal(a[:n], b[:n]) {
 		return n
@@ -202,22 +204,22 @@ func commonPrefix(a, b []byte) int {
 	return n
 }
 
-// checkEnd verifies the last line, and that no text follows it.
-func (c *checker) checkEnd(b *block, start int) (*End, *Fault) {
+// checkLastLine verifies the last line, and that no text follows it.
+func (c *integrityChecker) checkLastLine(b *block, start int) (*Trailer, *Fault) {
 	found := bytes.SplitAfterN(b.text[start:], []byte("\n"), 2)[0]
 	var root *tlog.Hash
 	if !c.checksumsOnly {
-		root = new(c.tree.Root())
+		root = new(c.merkleTree.Root())
 	}
 
 	s := &scanner{text: found}
-	e := s.endLine(c.manifest.Last, root)
+	e := s.readLastLine(c.manifest.Last, root)
 	if s.problem != "" {
 		return nil, b.faultAt(start+s.pos, s.problem)
 	}
 
-	expected := c.finish(&e)
-	if matched := commonPrefix(found, expected); matched < len(expected) {
+	expected := c.encodeLastLine(&e)
+	if matched := commonPrefixLength(found, expected); matched < len(expected) {
 		return nil, b.faultAt(start+matched,
 			"wrong digest: the last line, the first line or a redacted record was changed")
 	}

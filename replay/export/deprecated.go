@@ -28,3 +28,8 @@ func ReadPart(name string, in io.Reader) (PartialFile, error) { return ReadParti
 func (r *Reader) Pass(ctx context.Context, from uint64, fn func([]journal.Record) error) error {
 	return r.EachFast(ctx, from, fn)
 }
+
+// End is the old name of [Trailer].
+//
+// Deprecated: use [Trailer].
+type End = Trailer

@@ -89,7 +89,7 @@ func TestRoundTrip(t *testing.T) {
 				v.Apply(&got[i])
 			}
 			end := r.End()
-			require.Equal(t, export.End{
+			require.Equal(t, export.Trailer{
 				Last: uint64(n), Root: tree.Root(), ViewHash: v.Hash(), Checkpoint: end.Checkpoint, Key: end.Key,
 			}, *end)
 			if n == 0 {

@@ -46,9 +46,9 @@ const (
 	digestField    = `,"sha256":"`
 )
 
-// version is the version of the format that a Writer writes. Version 1 had no
-// checksums.
-const version = 2
+// formatVersion is the version of the format that a Writer writes. Version 1
+// had no checksums.
+const formatVersion = 2
 
 // Manifest is the first line of a file.
 type Manifest struct {
@@ -57,7 +57,7 @@ type Manifest struct {
 	Redacted bool   // addresses were replaced
 }
 
-// hasChecksums reports whether a checksum follows the records of each tile.
+// hasChecksums reports whether a checksum follows each block of 256 records.
 func (m Manifest) hasChecksums() bool { return m.Version > 1 }
 
 // append appends the line of the manifest.
@@ -70,23 +70,23 @@ func (m Manifest) append(b []byte) []byte {
 	return append(b, "}\n"...)
 }
 
-// manifest reads the first line.
-func (s *scanner) manifest() (m Manifest) {
+// readManifest reads the first line.
+func (s *scanner) readManifest() (m Manifest) {
 	if !s.accept(versionPrefix) {
 		s.fail("is this an exported journal? The first line of one begins with " + versionPrefix)
 	}
 
 	start := s.pos
-	m.Version = s.number()
-	if s.problem == "" && (m.Version < 1 || m.Version > version) {
+	m.Version = s.readNumber()
+	if s.problem == "" && (m.Version < 1 || m.Version > formatVersion) {
 		s.pos = start
 		s.fail(fmt.Sprintf("the file is of version %d of the format, "+
 			"and this journald reads versions 1 to %d: "+
-			"read it with the journald that wrote it, or a later one", m.Version, version))
+			"read it with the journald that wrote it, or a later one", m.Version, formatVersion))
 	}
 
 	s.expect(firstField)
-	m.Last = s.number()
+	m.Last = s.readNumber()
 	m.Redacted = s.accept(`,"redacted":["address"]`)
 	s.expect("}\n")
 	return m
@@ -103,7 +103,7 @@ func appendRecord(b []byte, r *journal.Record, leaf *tlog.Hash) []byte {
 		b = append(b, '"')
 	}
 
-	if canInline(r) {
+	if canEmbedAsJSON(r) {
 		b = append(b, `,"event":`...)
 		b = append(b, r.Raw...)
 		return append(b, "}\n"...)
@@ -112,12 +112,13 @@ func appendRecord(b []byte, r *journal.Record, leaf *tlog.Hash) []byte {
 	return append(b, "\"}\n"...)
 }
 
-// isPlain reports whether text can be written as a JSON string without escapes.
-func isPlain(text []byte) bool { return jsonscan.PlainLength(text) == len(text) }
+// needsNoEscaping reports whether text can be written as a JSON string without
+// escapes.
+func needsNoEscaping(text []byte) bool { return jsonscan.PlainLength(text) == len(text) }
 
 // appendSubject appends a record's NATS subject, in base64 unless it is plain.
 func appendSubject(b []byte, subject string) []byte {
-	if isPlain([]byte(subject)) {
+	if needsNoEscaping([]byte(subject)) {
 		b = append(b, `"subject":"`...)
 		b = append(b, subject...)
 		return append(b, '"')
@@ -126,9 +127,9 @@ func appendSubject(b []byte, subject string) []byte {
 	return append(base64.StdEncoding.AppendEncode(b, []byte(subject)), '"')
 }
 
-// canInline reports whether the stored message can be embedded in its line
+// canEmbedAsJSON reports whether the stored message can be embedded in its line
 // unchanged: it is JSON and has no line break.
-func canInline(r *journal.Record) bool {
+func canEmbedAsJSON(r *journal.Record) bool {
 	return bytes.IndexByte(r.Raw, '\n') < 0 && bytes.IndexByte(r.Raw, '\r') < 0 && isJSON(r)
 }
 
@@ -142,27 +143,28 @@ func isJSON(r *journal.Record) bool {
 	return len(r.Raw) > 0 && !jsonscan.TooDeep(r.Raw) && jsontext.Value(r.Raw).IsValid()
 }
 
-// record parses a line into r. The caller sets r.Sequence to the sequence that
-// it expects. Only a redacted file may state the hash of an original message.
-func (s *scanner) record(r *journal.Record, decoder *journal.Decoder, redacted bool) {
+// readRecord parses a line into r. The caller sets r.Sequence to the sequence
+// that it expects. Only a redacted file may state the hash of an original
+// message.
+func (s *scanner) readRecord(r *journal.Record, decoder *journal.Decoder, redacted bool) {
 	s.expect(recordPrefix)
 	start := s.pos
-	if n := s.number(); n != r.Sequence && s.problem == "" {
+	if n := s.readNumber(); n != r.Sequence && s.problem == "" {
 		s.pos = start
 		s.fail(fmt.Sprintf("found record %d, expected record %d", n, r.Sequence))
 	}
 
 	s.expect(`,"time":"`)
-	r.Time = s.time()
-	subject := s.subject()
+	r.Time = s.readTime()
+	subject := s.readSubject()
 	if redacted && s.accept(`,"leaf":"`) {
-		leaf := s.hash()
+		leaf := s.readHash()
 		r.Redacted = (*[32]byte)(&leaf)
 	}
 
 	isInline := s.accept(`,"event":`)
 	messageStart := s.pos
-	r.Raw = s.message(isInline)
+	r.Raw = s.readMessage(isInline)
 	if s.problem != "" {
 		return
 	}
@@ -171,29 +173,29 @@ func (s *scanner) record(r *journal.Record, decoder *journal.Decoder, redacted b
 	s.checkEncoding(r, isInline, messageStart)
 }
 
-// subject reads a record's subject, in ASCII or in base64.
-func (s *scanner) subject() []byte {
+// readSubject reads a record's subject, in ASCII or in base64.
+func (s *scanner) readSubject() []byte {
 	s.expect(`,`)
 	if s.accept(`"subject":"`) {
-		return s.plainString()
+		return s.readUnescapedString()
 	}
 
 	s.expect(`"subject64":"`)
 	start := s.pos
-	subject := s.base64()
-	if s.problem == "" && isPlain(subject) {
+	subject := s.readBase64()
+	if s.problem == "" && needsNoEscaping(subject) {
 		s.pos = start
 		s.fail("a plain subject must not be in base64")
 	}
 	return subject
 }
 
-// message reads the stored message, as JSON or in base64, and the rest of the
-// line.
-func (s *scanner) message(isInline bool) (raw []byte) {
+// readMessage reads the stored message, as JSON or in base64, and the rest of
+// the line.
+func (s *scanner) readMessage(isInline bool) (raw []byte) {
 	if !isInline {
 		s.expect(`,"raw":"`)
-		raw = s.base64()
+		raw = s.readBase64()
 		s.expect("}\n")
 		return raw
 	}
@@ -217,7 +219,7 @@ func (s *scanner) message(isInline bool) (raw []byte) {
 // reverse. So each record has exactly one valid line.
 func (s *scanner) checkEncoding(r *journal.Record, isInline bool, messageStart int) {
 	switch {
-	case !isInline && canInline(r):
+	case !isInline && canEmbedAsJSON(r):
 		s.pos = messageStart
 		s.fail("a message that is JSON must not be in base64")
 	case isInline && (bytes.IndexByte(r.Raw, '\r') >= 0 || !isJSON(r)):
@@ -227,10 +229,10 @@ func (s *scanner) checkEncoding(r *journal.Record, isInline bool, messageStart i
 	}
 }
 
-// hash reads the rest of a string as a hash.
-func (s *scanner) hash() (h tlog.Hash) {
+// readHash reads the rest of a string as a hash.
+func (s *scanner) readHash() (h tlog.Hash) {
 	start := s.pos
-	raw := s.base64()
+	raw := s.readBase64()
 	if s.problem == "" && len(raw) != len(h) {
 		s.pos = start
 		s.fail("not a hash")
@@ -240,14 +242,14 @@ func (s *scanner) hash() (h tlog.Hash) {
 	return h
 }
 
-func appendTile(b []byte, t seal.Tile) []byte {
+func appendMerkleTile(b []byte, t seal.Tile) []byte {
 	b = strconv.AppendInt(append(b, tilePrefix...), int64(t.Level), 10)
 	b = strconv.AppendUint(append(b, `,"index":`...), t.Index, 10)
 	b = base64.StdEncoding.AppendEncode(append(b, `,"hashes":"`...), t.Hashes)
 	return append(b, "\"}\n"...)
 }
 
-func appendTail(b []byte, last uint64, hashes []byte) []byte {
+func appendTrailingHashes(b []byte, last uint64, hashes []byte) []byte {
 	b = strconv.AppendUint(append(b, tailPrefix...), last, 10)
 	b = base64.StdEncoding.AppendEncode(append(b, `,"hashes":"`...), hashes)
 	return append(b, "\"}\n"...)
@@ -264,8 +266,8 @@ func appendChecksum(b []byte, sum uint32) []byte {
 	return append(b, "\"}\n"...)
 }
 
-// End is the last line of an exported file.
-type End struct {
+// Trailer is the last line of an exported file.
+type Trailer struct {
 	Last uint64 // sequence of the last record, which is the size of the tree
 
 	// Root is the root hash of the tree of all records, as they were
@@ -287,7 +289,7 @@ type End struct {
 }
 
 // append appends the last line without its digest, which covers this text.
-func (e *End) append(b []byte) []byte {
+func (e *Trailer) append(b []byte) []byte {
 	b = strconv.AppendUint(append(b, endPrefix...), e.Last, 10)
 	b = strconv.AppendUint(append(b, `,"treeSize":`...), e.Last, 10)
 	b = append(b, `,"rootHash":"`...)
@@ -311,37 +313,37 @@ func appendQuoted(b []byte, text string) []byte {
 	return append(b, '"')
 }
 
-// endLine reads the last line of a file with this number of records. The root
-// is nil if the caller has not computed it.
-func (s *scanner) endLine(last uint64, root *tlog.Hash) (e End) {
-	// Everything before the root hash follows from last. Encode a line with
-	// a zero root to obtain that prefix.
+// readLastLine reads the last line of a file with this number of records. The
+// root is nil if the caller has not computed it.
+func (s *scanner) readLastLine(last uint64, root *tlog.Hash) (e Trailer) {
+	// Everything before the root hash follows from the number of records.
+	// Encode a line with a zero root to obtain that prefix.
 	e.Last = last
 	prefix, _, _ := strings.Cut(string(e.append(nil)), e.Root.String())
 	s.expect(prefix)
 
 	if root == nil {
-		e.Root = s.hash()
+		e.Root = s.readHash()
 	} else {
 		e.Root = *root
 		s.expect(root.String() + `"`)
 	}
 
 	s.expect(`,"viewHash":"`)
-	e.ViewHash = s.viewHash()
+	e.ViewHash = s.readViewHash()
 	if s.accept(`,"checkpoint":"`) {
-		e.Checkpoint = s.quoted()
+		e.Checkpoint = s.readEscapedString()
 		s.expect(`,"key":"`)
-		e.Key = s.quoted()
+		e.Key = s.readEscapedString()
 	}
 	return e
 }
 
-// viewHash reads the rest of a string as the hash of a view, computed by any
-// version of journald.
-func (s *scanner) viewHash() string {
+// readViewHash reads the rest of a string as the hash of a view, computed by
+// any version of journald.
+func (s *scanner) readViewHash() string {
 	start := s.pos
-	text := string(s.plainString())
+	text := string(s.readUnescapedString())
 	if s.problem == "" && view.HashVersion(text) == 0 {
 		s.pos = start
 		s.fail("not the hash of a view")
@@ -349,8 +351,8 @@ func (s *scanner) viewHash() string {
 	return text
 }
 
-// quoted reads the rest of a string written by appendQuoted.
-func (s *scanner) quoted() string {
+// readEscapedString reads the rest of a string written by appendQuoted.
+func (s *scanner) readEscapedString() string {
 	start := s.pos
 	for s.problem == "" && s.pos < len(s.text) {
 		switch c := s.text[s.pos]; {

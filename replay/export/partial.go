@@ -25,7 +25,7 @@ func (r *Reader) readManifest(file io.Reader) (Manifest, error) {
 	if err != nil {
 		return Manifest{}, r.readError(0, err)
 	}
-	m, _, err := r.start(in)
+	m, _, err := r.readHeader(in)
 	return m, err
 }
 
@@ -54,7 +54,7 @@ func ReadPartial(name string, in io.Reader) (PartialFile, error) {
 	}
 
 	line := &scanner{text: first.text}
-	m := line.manifest()
+	m := line.readManifest()
 	if line.problem != "" {
 		return PartialFile{}, &Fault{
 			Name:    name,
@@ -63,7 +63,7 @@ func ReadPartial(name string, in io.Reader) (PartialFile, error) {
 			Problem: line.problem,
 		}
 	}
-	if m.Version != version {
+	if m.Version != formatVersion {
 		return PartialFile{}, ErrNotResumable
 	}
 
@@ -77,7 +77,7 @@ func ReadPartial(name string, in io.Reader) (PartialFile, error) {
 			line := &scanner{text: b.text[start:end]}
 			isComplete := b.text[end-1] == '\n'
 			if isComplete && line.accept(recordPrefix) {
-				partial.Next = line.number() + 1
+				partial.Next = line.readNumber() + 1
 				partial.Size = b.offset + int64(end)
 			}
 			start = end

@@ -29,7 +29,7 @@ type Reader struct {
 	open func(context.Context) (io.ReadCloser, error)
 
 	lastSequence atomic.Uint64
-	end          atomic.Pointer[End]
+	lastLine     atomic.Pointer[Trailer]
 }
 
 var _ replay.Source = (*Reader)(nil)
@@ -46,11 +46,11 @@ func (r *Reader) Last() uint64 { return r.lastSequence.Load() }
 
 // End returns the file's last line, or nil until the file was read to its end
 // without an error.
-func (r *Reader) End() *End { return r.end.Load() }
+func (r *Reader) End() *Trailer { return r.lastLine.Load() }
 
 // Each implements [replay.Source]. It also checks the records before from.
 func (r *Reader) Each(ctx context.Context, from uint64, fn func([]journal.Record) error) error {
-	return r.read(ctx, readMode{}, skipBefore(from, fn))
+	return r.read(ctx, readMode{}, skipRecordsBefore(from, fn))
 }
 
 // EachFast is a faster [Reader.Each] that checks the checksums, but no hashes.
@@ -60,11 +60,12 @@ func (r *Reader) Each(ctx context.Context, from uint64, fn func([]journal.Record
 // The records have no Leaf. After fn has returned, the batch and the Raw of its
 // records are overwritten. Their events stay valid.
 func (r *Reader) EachFast(ctx context.Context, from uint64, fn func([]journal.Record) error) error {
-	return r.read(ctx, readMode{reuseBlocks: true, checksumsOnly: true}, skipBefore(from, fn))
+	return r.read(ctx, readMode{reuseBlocks: true, checksumsOnly: true}, skipRecordsBefore(from, fn))
 }
 
-// skipBefore wraps fn so that it receives no records before sequence from.
-func skipBefore(from uint64, fn func([]journal.Record) error) func([]journal.Record) error {
+// skipRecordsBefore wraps fn so that it receives no records before sequence
+// from.
+func skipRecordsBefore(from uint64, fn func([]journal.Record) error) func([]journal.Record) error {
 	return func(records []journal.Record) error {
 		if n := uint64(len(records)); n == 0 || records[n-1].Sequence < from {
 			return nil
@@ -131,7 +132,7 @@ func (r *Reader) readFile(
 	if err != nil {
 		return r.readError(0, err)
 	}
-	manifest, source, err := r.start(in)
+	manifest, source, err := r.readHeader(in)
 	if err != nil {
 		return err
 	}
@@ -176,8 +177,8 @@ func decompress(file io.Reader) (io.Reader, error) {
 	return gzip.NewReader(in)
 }
 
-// start reads the first line and returns a reader of the following blocks.
-func (r *Reader) start(in io.Reader) (Manifest, *blockReader, error) {
+// readHeader reads the first line and returns a reader of the following blocks.
+func (r *Reader) readHeader(in io.Reader) (Manifest, *blockReader, error) {
 	source := newBlockReader(in)
 	b := source.readFirstLine()
 	if b.err != nil {
@@ -185,19 +186,19 @@ func (r *Reader) start(in io.Reader) (Manifest, *blockReader, error) {
 	}
 
 	line := &scanner{text: b.text}
-	manifest := line.manifest()
+	manifest := line.readManifest()
 	if manifest.Last == math.MaxUint64 {
 		line.fail("the number of records is too large")
 	}
 	if line.problem != "" {
-		return manifest, nil, r.errorWithName(b.faultAt(line.pos, line.problem))
+		return manifest, nil, r.withFileName(b.faultAt(line.pos, line.problem))
 	}
 
 	r.lastSequence.Store(manifest.Last)
 	return manifest, source, nil
 }
 
-func (r *Reader) errorWithName(f *Fault) error {
+func (r *Reader) withFileName(f *Fault) error {
 	f.Name = r.name
 	return f
 }
@@ -206,14 +207,14 @@ func (r *Reader) errorWithName(f *Fault) error {
 // goroutine parses the blocks that it has read, since their text is still in
 // its processor's cache.
 func (r *Reader) readBlocks(
-	ctx context.Context, cancel func(), c *checker, source *blockReader, fn func([]journal.Record) error,
+	ctx context.Context, cancel func(), c *integrityChecker, source *blockReader, fn func([]journal.Record) error,
 ) error {
 	var workers sync.WaitGroup
 	defer workers.Wait()
 	defer cancel()
 
-	// A block is queued as soon as it is read, before it is parsed. That
-	// keeps the queue in file order, and deliver waits for the parsing.
+	// A block is queued as soon as it is read, before it is parsed. That keeps
+	// the queue in file order, and deliverBlock waits for the parsing.
 	blocks := make(chan *block, maxBlocksAhead)
 	for range runtime.GOMAXPROCS(0) {
 		workers.Go(func() {
@@ -225,7 +226,7 @@ func (r *Reader) readBlocks(
 	}
 
 	for b := range blocks {
-		if err := r.deliver(ctx, c, b, fn); err != nil {
+		if err := r.deliverBlock(ctx, c, b, fn); err != nil {
 			return err
 		}
 		select {
@@ -236,12 +237,12 @@ func (r *Reader) readBlocks(
 	return ctx.Err()
 }
 
-// deliver verifies a block and passes its records to fn.
-func (r *Reader) deliver(
-	ctx context.Context, c *checker, b *block, fn func([]journal.Record) error,
+// deliverBlock verifies a block and passes its records to fn.
+func (r *Reader) deliverBlock(
+	ctx context.Context, c *integrityChecker, b *block, fn func([]journal.Record) error,
 ) error {
 	select {
-	case <-b.parsed:
+	case <-b.parseDone:
 	case <-ctx.Done():
 		return context.Cause(ctx)
 	}
@@ -249,16 +250,16 @@ func (r *Reader) deliver(
 		return r.readError(b.offset+int64(len(b.text)), b.err)
 	}
 
-	end, fault := c.check(b)
+	end, fault := c.checkBlock(b)
 	if fault != nil {
-		return r.errorWithName(fault)
+		return r.withFileName(fault)
 	}
 
 	if err := fn(b.records); err != nil {
 		return err
 	}
 	if end != nil {
-		r.end.Store(end)
+		r.lastLine.Store(end)
 	}
 	return nil
 }

@@ -30,23 +30,23 @@ import (
 // or hosts, because records refer to each other by them. A message that is not
 // JSON could have an address anywhere, so it is emptied.
 type redactor struct {
-	placeholders map[string]string // by address
-	hosts        map[string]bool   // hosts that are replaced in free text, in lower case
-	// names has the groups, components, candidates and holders. They are
+	placeholders  map[string]string // by address
+	hostsToRedact map[string]bool   // hosts that are replaced in free text, in lower case
+	// namesToKeep has the groups, components, candidates and holders. They are
 	// not replaced in free text.
-	names map[string]bool
+	namesToKeep map[string]bool
 
-	hostPattern   *regexp.Regexp // matches a word that may be a host
-	lookupPattern *regexp.Regexp // matches Go's error text for a failed DNS lookup
+	hostPattern     *regexp.Regexp // matches a word that may be a host
+	dnsErrorPattern *regexp.Regexp // matches Go's error text for a failed DNS lookup
 }
 
 func newRedactor() *redactor {
 	return &redactor{
-		placeholders:  map[string]string{},
-		hosts:         map[string]bool{},
-		names:         map[string]bool{},
-		hostPattern:   regexp.MustCompile(`[\pL\pN_](?:[\pL\pN_.-]*[\pL\pN_])?`),
-		lookupPattern: regexp.MustCompile(`\blookup (?:([^\s:]+)(?: on \S+:\d+:|: no such host)|([^\s:]+\.[^\s:]+):)`),
+		placeholders:    map[string]string{},
+		hostsToRedact:   map[string]bool{},
+		namesToKeep:     map[string]bool{},
+		hostPattern:     regexp.MustCompile(`[\pL\pN_](?:[\pL\pN_.-]*[\pL\pN_])?`),
+		dnsErrorPattern: regexp.MustCompile(`\blookup (?:([^\s:]+)(?: on \S+:\d+:|: no such host)|([^\s:]+\.[^\s:]+):)`),
 	}
 }
 
@@ -55,8 +55,8 @@ func (d *redactor) redactRecord(r *journal.Record) *journal.Record {
 	var raw []byte
 	changed := len(r.Raw) > 0 // a message that is not JSON is emptied
 	if isJSON(r) {
-		d.names[r.Event.Group] = true
-		d.names[r.Event.Component] = true
+		d.namesToKeep[r.Event.Group] = true
+		d.namesToKeep[r.Event.Component] = true
 		raw, changed = d.redactJSON(r.Raw)
 	}
 	if !changed {
@@ -80,7 +80,7 @@ func (d *redactor) redactJSON(text []byte) (out []byte, changed bool) {
 		if err != nil {
 			break // the end of the text; it is valid JSON
 		}
-		if !isName(dec, token) {
+		if !isMemberName(dec, token) {
 			continue
 		}
 		name := token.String() // copy the name: the next call of the decoder overwrites it
@@ -92,7 +92,7 @@ func (d *redactor) redactJSON(text []byte) (out []byte, changed bool) {
 			continue
 		}
 
-		if redacted := d.replacement(name, value); redacted != nil {
+		if redacted := d.redactedValue(name, value); redacted != nil {
 			end := int(dec.InputOffset())
 			out = append(out, text[copied:end-len(value)]...)
 			out = append(out, redacted...)
@@ -103,8 +103,9 @@ func (d *redactor) redactJSON(text []byte) (out []byte, changed bool) {
 	return append(out, text[copied:]...), changed
 }
 
-// isName reports whether a token that was just read is the name of a member.
-func isName(dec *jsontext.Decoder, token jsontext.Token) bool {
+// isMemberName reports whether a token that was just read is the name of a
+// member.
+func isMemberName(dec *jsontext.Decoder, token jsontext.Token) bool {
 	// Names and values alternate, so a name leaves an odd number of tokens.
 	parent, length := dec.StackIndex(dec.StackDepth())
 	return token.Kind() == jsontext.KindString && parent == jsontext.KindBeginObject && length%2 == 1
@@ -121,9 +122,9 @@ func mayHaveAddress(text []byte) bool {
 	return false
 }
 
-// replacement returns the redacted value of a member as JSON, or nil if the
+// redactedValue returns the redacted value of a member as JSON, or nil if the
 // value needs no change. It also learns the names and hosts that it sees.
-func (d *redactor) replacement(name string, value jsontext.Value) []byte {
+func (d *redactor) redactedValue(name string, value jsontext.Value) []byte {
 	switch name {
 	case "address", "reason", "error", "candidate", "holder":
 	default:
@@ -141,7 +142,7 @@ func (d *redactor) replacement(name string, value jsontext.Value) []byte {
 	case text == "":
 		return nil
 	case name == "candidate", name == "holder":
-		d.names[text] = true
+		d.namesToKeep[text] = true
 		return nil
 	case name == "address":
 		d.addHost(text)
@@ -161,7 +162,7 @@ func (d *redactor) replacement(name string, value jsontext.Value) []byte {
 }
 
 // addHost adds the host of an address to those that redactText replaces.
-func (d *redactor) addHost(address string) { d.hosts[strings.ToLower(hostOf(address))] = true }
+func (d *redactor) addHost(address string) { d.hostsToRedact[strings.ToLower(hostOf(address))] = true }
 
 // hostOf returns the host of a URL or of a host with an optional port and path.
 // It returns no useful host for an IPv6 address; isAddress recognizes that by
@@ -187,7 +188,7 @@ func (d *redactor) placeholder(address string) string {
 
 // redactText replaces the addresses and hosts in free text.
 func (d *redactor) redactText(text string) string {
-	for _, match := range d.lookupPattern.FindAllStringSubmatch(text, -1) {
+	for _, match := range d.dnsErrorPattern.FindAllStringSubmatch(text, -1) {
 		d.addHost(match[1] + match[2]) // only one of the two groups matches
 	}
 
@@ -209,7 +210,7 @@ func (d *redactor) redactText(text string) string {
 				d.addHost(word)
 			}
 			word = d.placeholder(word)
-		case !d.names[word]:
+		case !d.namesToKeep[word]:
 			word = d.hostPattern.ReplaceAllStringFunc(word, d.redactHost)
 		}
 		out.WriteString(word)
@@ -221,7 +222,7 @@ func (d *redactor) redactText(text string) string {
 // redactHost returns the placeholder of a word if the word is a known host,
 // else the word itself.
 func (d *redactor) redactHost(word string) string {
-	if host := strings.ToLower(word); d.hosts[host] && !d.names[word] {
+	if host := strings.ToLower(word); d.hostsToRedact[host] && !d.namesToKeep[word] {
 		return d.placeholder(host)
 	}
 	return word
@@ -232,7 +233,7 @@ func (d *redactor) redactHost(word string) string {
 // an address before. A bare host name is not an address.
 func (d *redactor) isAddress(word string) bool {
 	_, hasPlaceholder := d.placeholders[word]
-	isKnown := hasPlaceholder && !d.names[word] && strings.ContainsAny(word, ".:")
+	isKnown := hasPlaceholder && !d.namesToKeep[word] && strings.ContainsAny(word, ".:")
 	if isKnown || strings.Contains(word, "://") {
 		return true
 	}

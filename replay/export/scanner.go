@@ -18,7 +18,7 @@ import (
 // so a caller can parse a whole line and check once at the end:
 //
 //	s.expect(`{"sequence":`)
-//	n := s.number()
+//	n := s.readNumber()
 //	if s.problem != "" { ... } // s.pos is the offending byte
 //
 // The methods that read a string expect its opening quote to be consumed
@@ -56,16 +56,17 @@ func (s *scanner) expect(word string) {
 		return
 	}
 
-	n := commonPrefix(s.text[s.pos:], []byte(word))
+	n := commonPrefixLength(s.text[s.pos:], []byte(word))
 	s.pos += n
 	if word[n:] == "\n" && bytes.HasPrefix(s.text[s.pos:], []byte("\r\n")) {
 		s.fail("the line ends with CRLF, as Windows or git saves it: convert the file with dos2unix")
 	}
-	s.fail(expectedText(word[n:]))
+	s.fail(describeMissingText(word[n:]))
 }
 
-// expectedText describes the problem of a line in which this text is missing.
-func expectedText(text string) string {
+// describeMissingText describes the problem of a line in which this text is
+// missing.
+func describeMissingText(text string) string {
 	if line, _, _ := strings.Cut(text, "\n"); line != "" {
 		return "expected " + line[:min(len(line), 60)]
 	}
@@ -77,8 +78,8 @@ const maxDigits = 19
 
 func isDigit(c byte) bool { return '0' <= c && c <= '9' }
 
-// number reads a decimal number without leading zeros.
-func (s *scanner) number() uint64 {
+// readNumber reads a decimal number without leading zeros.
+func (s *scanner) readNumber() uint64 {
 	var n uint64
 	start := s.pos
 	for s.problem == "" && s.pos < len(s.text) && isDigit(s.text[s.pos]) {
@@ -97,9 +98,9 @@ func (s *scanner) number() uint64 {
 	return n
 }
 
-// plainString reads the rest of a string without escapes, and its closing
-// quote.
-func (s *scanner) plainString() []byte {
+// readUnescapedString reads the rest of a string without escapes, and its
+// closing quote.
+func (s *scanner) readUnescapedString() []byte {
 	if s.problem != "" {
 		return nil
 	}
@@ -118,10 +119,10 @@ func (s *scanner) plainString() []byte {
 	return s.text[start : s.pos-1]
 }
 
-// base64 reads the rest of a string as bytes in base64.
-func (s *scanner) base64() []byte {
+// readBase64 reads the rest of a string as bytes in base64.
+func (s *scanner) readBase64() []byte {
 	start := s.pos
-	text := s.plainString()
+	text := s.readUnescapedString()
 	raw := make([]byte, base64.StdEncoding.DecodedLen(len(text)))
 	n, err := base64.StdEncoding.Strict().Decode(raw, text)
 	if s.problem == "" && err != nil {
@@ -131,10 +132,11 @@ func (s *scanner) base64() []byte {
 	return raw[:n]
 }
 
-// time reads the rest of a string as a time in the exact form of appendTime.
-func (s *scanner) time() time.Time {
+// readTime reads the rest of a string as a time in the exact form of
+// appendTime.
+func (s *scanner) readTime() time.Time {
 	start := s.pos
-	text := s.plainString()
+	text := s.readUnescapedString()
 	if s.problem != "" {
 		return time.Time{}
 	}

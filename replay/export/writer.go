@@ -35,38 +35,38 @@ type Options struct {
 type Writer struct {
 	output  io.Writer
 	options Options
-	checker *checker // computes the lines of hashes and checksums
+	checker *integrityChecker // computes the lines of hashes and checksums
 
 	// view is built from the records as they are written.
 	view *view.View
-	// originalView is built from the records before redaction, since a
+	// unredactedView is built from the records before redaction, since a
 	// signed checkpoint must describe the real journal. It is the same
 	// object as view unless the file is both redacted and signed.
-	originalView *view.View
-	redactor     *redactor // nil unless Options.Redact is set
+	unredactedView *view.View
+	redactor       *redactor // nil unless Options.Redact is set
 
-	lines        []byte // output that has not been flushed yet
-	omitLines    bool   // output is discarded until Options.From is reached
-	lineChecksum uint32 // covers the records since the last checksum line
+	unflushedLines      []byte // output that has not been flushed yet
+	isBeforeResumePoint bool   // output is discarded until Options.From is reached
+	lineChecksum        uint32 // covers the records since the last checksum line
 }
 
 // NewWriter returns a Writer for out. It does not write anything yet.
 func NewWriter(out io.Writer, o Options) *Writer {
-	manifest := Manifest{Version: version, Last: o.Last, Redacted: o.Redact}
+	manifest := Manifest{Version: formatVersion, Last: o.Last, Redacted: o.Redact}
 	w := &Writer{
-		output:    out,
-		options:   o,
-		checker:   newChecker(manifest, false),
-		view:      view.New(),
-		lines:     manifest.append(nil),
-		omitLines: o.From > 1,
+		output:              out,
+		options:             o,
+		checker:             newChecker(manifest, false),
+		view:                view.New(),
+		unflushedLines:      manifest.append(nil),
+		isBeforeResumePoint: o.From > 1,
 	}
 
-	w.originalView = w.view
+	w.unredactedView = w.view
 	if o.Redact {
 		w.redactor = newRedactor()
 		if o.Key != nil {
-			w.originalView = view.New()
+			w.unredactedView = view.New()
 		}
 	}
 	return w
@@ -74,7 +74,7 @@ func NewWriter(out io.Writer, o Options) *Writer {
 
 // Done reports whether all records were written. [Writer.Close] completes the
 // file.
-func (w *Writer) Done() bool { return w.checker.isComplete() }
+func (w *Writer) Done() bool { return w.checker.hasAllRecords() }
 
 // Write writes the next records and ignores those after the last one. A missing
 // sequence is an error that wraps [journal.ErrHole].
@@ -87,65 +87,65 @@ func (w *Writer) Write(records []journal.Record) error {
 			return fmt.Errorf("export record %d: %w: record %d came in its place",
 				want, journal.ErrHole, records[i].Sequence)
 		}
-		w.add(&records[i])
+		w.addRecord(&records[i])
 	}
 	return w.flush()
 }
 
-// add appends the line of a record and the lines that must follow it.
-func (w *Writer) add(r *journal.Record) {
+// addRecord appends the line of a record and the lines that must follow it.
+func (w *Writer) addRecord(r *journal.Record) {
 	leaf := seal.Leaf(r)
-	start := len(w.lines)
+	start := len(w.unflushedLines)
 	if w.redactor == nil {
-		w.lines = appendRecord(w.lines, r, nil)
+		w.unflushedLines = appendRecord(w.unflushedLines, r, nil)
 		w.view.Apply(r)
 	} else {
 		w.addRedacted(r, w.redactor.redactRecord(r), leaf)
 	}
 
-	w.lineChecksum = checksum(w.lineChecksum, w.lines[start:])
-	hashLines := w.checker.add(w.lineChecksum, leaf)
+	w.lineChecksum = checksum(w.lineChecksum, w.unflushedLines[start:])
+	hashLines := w.checker.addLeafHashes(w.lineChecksum, leaf)
 	if len(hashLines) > 0 {
 		w.lineChecksum = 0
 	}
 
 	// A resumed file ends with this record's line, so the output starts
 	// here, including any hashes that follow the record.
-	if w.omitLines && r.Sequence == w.options.From-1 {
-		w.lines = w.lines[:0]
-		w.omitLines = false
+	if w.isBeforeResumePoint && r.Sequence == w.options.From-1 {
+		w.unflushedLines = w.unflushedLines[:0]
+		w.isBeforeResumePoint = false
 	}
-	w.lines = append(w.lines, hashLines...)
+	w.unflushedLines = append(w.unflushedLines, hashLines...)
 }
 
 // addRedacted appends the line of a record, or of its redacted version if that
 // is not nil. The leaf hash is that of the original message.
 func (w *Writer) addRedacted(r, redacted *journal.Record, leaf tlog.Hash) {
-	if w.originalView != w.view {
-		w.originalView.Apply(r)
+	if w.unredactedView != w.view {
+		w.unredactedView.Apply(r)
 	}
 	if redacted == nil {
-		w.lines = appendRecord(w.lines, r, nil)
+		w.unflushedLines = appendRecord(w.unflushedLines, r, nil)
 		w.view.Apply(r)
 		return
 	}
 
 	// The leaf hash does not cover the redacted text, so the digest in the
 	// last line has to.
-	start := len(w.lines)
-	w.lines = appendRecord(w.lines, redacted, &leaf)
-	w.checker.digest.Write(w.lines[start:])
+	start := len(w.unflushedLines)
+	w.unflushedLines = appendRecord(w.unflushedLines, redacted, &leaf)
+	w.checker.digest.Write(w.unflushedLines[start:])
 	w.view.Apply(redacted)
 }
 
 // flush writes the finished lines, unless they come before Options.From.
 func (w *Writer) flush() error {
-	if !w.omitLines && len(w.lines) > 0 {
-		if _, err := w.output.Write(w.lines); err != nil {
+	if !w.isBeforeResumePoint && len(w.unflushedLines) > 0 {
+		if _, err := w.output.Write(w.unflushedLines); err != nil {
 			return fmt.Errorf("export: %w", err)
 		}
 	}
-	w.lines = w.lines[:0]
+	w.unflushedLines = w.unflushedLines[:0]
 	return nil
 }
 
@@ -157,11 +157,11 @@ func (w *Writer) Close() error {
 		return fmt.Errorf("export: the records ended with %d, before %d", last, w.options.Last)
 	}
 
-	end := End{Last: last, Root: w.checker.tree.Root(), ViewHash: w.view.Hash()}
+	end := Trailer{Last: last, Root: w.checker.merkleTree.Root(), ViewHash: w.view.Hash()}
 	if w.options.Key != nil && last > 0 {
 		checkpoint := seal.Checkpoint{Size: last, Root: end.Root, View: end.ViewHash}
-		if w.originalView != w.view {
-			checkpoint.View = w.originalView.Hash()
+		if w.unredactedView != w.view {
+			checkpoint.View = w.unredactedView.Hash()
 		}
 		signed, err := w.options.Key.Sign(checkpoint)
 		if err != nil {
@@ -171,6 +171,6 @@ func (w *Writer) Close() error {
 		end.Key = strings.TrimSpace(w.options.Key.Verifier())
 	}
 
-	w.lines = append(w.lines, w.checker.finish(&end)...)
+	w.unflushedLines = append(w.unflushedLines, w.checker.encodeLastLine(&end)...)
 	return w.flush()
 }

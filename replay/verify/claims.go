@@ -11,11 +11,11 @@ import (
 	"github.com/leadership-journal/journald/view"
 )
 
-// minLookahead is the number of records that are read ahead of the record that
-// is applied next. A checkpoint record states the hashes of the journal up to
-// an earlier record. To compare them, the checker must find the checkpoint
-// before it applies that earlier record.
-const minLookahead = 1 << 14
+// minReadAheadRecords is the number of records that are read ahead of the
+// record that is applied next. A checkpoint record states the hashes of the
+// journal up to an earlier record. To compare them, the checker must find the
+// checkpoint before it applies that earlier record.
+const minReadAheadRecords = 1 << 14
 
 // claimChecker verifies claims, statements of the form "after record N, the
 // journal had this Merkle root and this view hash". It replays the journal and
@@ -36,19 +36,19 @@ type claimChecker struct {
 	// ignoreCheckpointRecords is set in the second pass, which compares
 	// only the claims that it is given.
 	ignoreCheckpointRecords bool
-	// redacted is set once a redacted record has been applied. From then
-	// on, the view's hash differs from the original one.
-	redacted bool
+	// sawRedactedRecord is set once a redacted record has been applied. From
+	// then on, the view's hash differs from the original one.
+	sawRedactedRecord bool
 
 	view            *view.View
 	applyToView     func(*journal.Record)
 	tree            *seal.Tree
 	appliedSequence uint64 // sequence of the newest applied record
 
-	queue         [][]journal.Record // batches that are not applied yet
-	queuedRecords int                // number of records in the queue
-	claims        []Claim            // waiting for their record, sorted by sequence
-	lateClaims    []Claim            // found after their record had been passed
+	queuedBatches    [][]journal.Record // batches that are not applied yet
+	queuedRecords    int                // number of records in the queue
+	claims           []Claim            // waiting for their record, sorted by sequence
+	secondPassClaims []Claim            // found after their record had been passed
 
 	comparedClaims     int // see Summary.Claims
 	uncheckedClaims    int // see Summary.Unchecked
@@ -60,8 +60,8 @@ type claimChecker struct {
 // claimHistory remembers whether the journal matched the previous claims about
 // its Merkle root, or about its view hash.
 type claimHistory struct {
-	lastMatch  uint64 // sequence of the newest claim that matched
-	mismatched bool   // the newest claim didn't match
+	lastMatchedSequence uint64 // sequence of the newest claim that matched
+	lastClaimMismatched bool   // the newest claim didn't match
 }
 
 func newClaimChecker(
@@ -85,9 +85,9 @@ func (c *claimChecker) addBatch(batch []journal.Record) error {
 		}
 	}
 
-	c.queue = append(c.queue, batch)
+	c.queuedBatches = append(c.queuedBatches, batch)
 	c.queuedRecords += len(batch)
-	c.applyUntil(minLookahead)
+	c.applyQueuedBatches(minReadAheadRecords)
 	return nil
 }
 
@@ -120,7 +120,7 @@ func (c *claimChecker) addClaim(claim Claim) {
 		return // an empty journal has nothing to compare
 	}
 	if claim.Sequence < c.appliedSequence {
-		c.lateClaims = append(c.lateClaims, claim)
+		c.secondPassClaims = append(c.secondPassClaims, claim)
 		return
 	}
 
@@ -133,13 +133,13 @@ func (c *claimChecker) addClaim(claim Claim) {
 	c.compareClaims()
 }
 
-// applyUntil applies the oldest batches, as long as at least minQueued records
-// remain in the queue.
-func (c *claimChecker) applyUntil(minQueued int) {
-	for len(c.queue) > 0 && c.queuedRecords-len(c.queue[0]) >= minQueued {
-		batch := c.queue[0]
-		c.queue[0] = nil // let the batch be garbage collected
-		c.queue = c.queue[1:]
+// applyQueuedBatches applies the oldest batches, as long as at least minQueued
+// records remain in the queue.
+func (c *claimChecker) applyQueuedBatches(minQueued int) {
+	for len(c.queuedBatches) > 0 && c.queuedRecords-len(c.queuedBatches[0]) >= minQueued {
+		batch := c.queuedBatches[0]
+		c.queuedBatches[0] = nil // let the batch be garbage collected
+		c.queuedBatches = c.queuedBatches[1:]
 		c.queuedRecords -= len(batch)
 
 		for i := range batch {
@@ -147,7 +147,7 @@ func (c *claimChecker) applyUntil(minQueued int) {
 			c.tree.Append(leafHash(r))
 			c.applyToView(r)
 			c.appliedSequence = r.Sequence
-			c.redacted = c.redacted || r.Redacted != nil
+			c.sawRedactedRecord = c.sawRedactedRecord || r.Redacted != nil
 			c.compareClaims()
 		}
 	}
@@ -162,7 +162,8 @@ func leafHash(r *journal.Record) tlog.Hash {
 	return seal.Leaf(r)
 }
 
-// compareClaims compares and removes the claims that have become due.
+// compareClaims compares and removes the claims about records that have been
+// applied.
 func (c *claimChecker) compareClaims() {
 	n := 0
 	for n < len(c.claims) && c.claims[n].Sequence <= c.appliedSequence {
@@ -182,9 +183,9 @@ func (c *claimChecker) compareClaim(claim *Claim) {
 
 	switch {
 	case claim.View == "":
-	case c.isOtherView(claim.View):
+	case c.isHashOfOtherVersion(claim.View):
 		c.otherVersionClaims++
-	case c.redacted:
+	case c.sawRedactedRecord:
 		c.uncheckedClaims++
 	default:
 		c.comparedClaims++
@@ -192,9 +193,9 @@ func (c *claimChecker) compareClaim(claim *Claim) {
 	}
 }
 
-// isOtherView reports whether another version of the view computed this hash.
-// Such hashes can't be compared.
-func (c *claimChecker) isOtherView(hash string) bool {
+// isHashOfOtherVersion reports whether another version of the view computed
+// this hash. Such hashes can't be compared.
+func (c *claimChecker) isHashOfOtherVersion(hash string) bool {
 	version := view.HashVersion(hash)
 	return version != 0 && version != view.HashVersion(c.view.Hash())
 }
@@ -203,22 +204,22 @@ func (c *claimChecker) isOtherView(hash string) bool {
 // reports only the first one in a row, since all later claims mismatch too.
 func (h *claimHistory) addResult(out *reporter, claim *Claim, rule string, matches bool) {
 	if matches {
-		h.lastMatch = claim.Sequence
-		h.mismatched = false
+		h.lastMatchedSequence = claim.Sequence
+		h.lastClaimMismatched = false
 		return
 	}
-	if h.mismatched {
+	if h.lastClaimMismatched {
 		return
 	}
-	h.mismatched = true
+	h.lastClaimMismatched = true
 
 	mismatch := "the records up to here are not those that " + claim.By + " sealed"
 	if rule == Hash {
 		mismatch = "the view up to here is not the one that " + claim.By + " states"
 	}
 	previous := "no claim before it was there to compare with"
-	if h.lastMatch > 0 {
-		previous = fmt.Sprintf("all was the same up to %d", h.lastMatch)
+	if h.lastMatchedSequence > 0 {
+		previous = fmt.Sprintf("all was the same up to %d", h.lastMatchedSequence)
 	}
 	out.report(Violation{Sequence: claim.Sequence, Rule: rule, Detail: mismatch + "; " + previous})
 }
@@ -231,7 +232,7 @@ func (c *claimChecker) finish(finalClaims func() []Claim) {
 			c.addClaim(claim)
 		}
 	}
-	c.applyUntil(0)
+	c.applyQueuedBatches(0)
 
 	for _, claim := range c.claims {
 		c.reporter.report(Violation{

@@ -26,11 +26,11 @@ const maxClockSkew = 10 * time.Second
 //
 //   - the current state of the component, or a recent one from the same version
 //     of its group (recentStates);
-//   - any state of the heartbeats that explains it (possibleLiveness);
+//   - any state of the heartbeats that explains it (possibleHeartbeatStates);
 //   - the time that the decision states, within limits (decisionTime).
 //
-// For each record, call missingFollower and checkDecision, then apply the
-// record to the view, and then call recordApplied.
+// For each record, call checkRequiredNextDecision and checkDecision, then apply
+// the record to the view, and then call recordApplied.
 type decisionChecker struct {
 	view          *view.View
 	takeoverTime  time.Time // time at which the current projector took over
@@ -38,17 +38,17 @@ type decisionChecker struct {
 	recentStates  recentStates
 
 	// Some decisions are stored as a pair, such as a revoke and the
-	// successor's grant. After the first, requiredFollower describes the
+	// successor's grant. After the first, requiredNextDecision describes the
 	// second, which must be the very next record.
-	requiredFollower struct {
+	requiredNextDecision struct {
 		sequence  uint64
 		events    []journal.Event // the acceptable alternatives
 		violation Violation       // reported if the next record has none of them
 	}
 
-	// possibleFollowers are the decisions that the rules make after the
+	// possibleNextDecisions are the decisions that the rules make after the
 	// decision that is being checked, in the same batch.
-	possibleFollowers []journal.Event
+	possibleNextDecisions []journal.Event
 }
 
 // groupVersion is the current version of a group, and the time at which it
@@ -78,7 +78,7 @@ func decisionOf(data journal.Data) *journal.Decision {
 // the record is a decision that can take effect and, if the rules don't allow
 // that decision, describes the violation.
 func (dc *decisionChecker) checkDecision(r *journal.Record) (violation string, isEffective bool) {
-	dc.possibleFollowers = nil
+	dc.possibleNextDecisions = nil
 	if r.Err != nil {
 		return "", false
 	}
@@ -89,26 +89,27 @@ func (dc *decisionChecker) checkDecision(r *journal.Record) (violation string, i
 	case d == nil:
 		dc.recentStates.add(g, r)
 		return "", false
-	case dc.isVoid(g, d):
+	case dc.isOutdatedDecision(g, d):
 		return "", false
 	case g == nil:
 		return "nothing is known of its group", true
 	}
 
-	if dc.requiredFollower.sequence == r.Sequence && dc.isRequiredFollower(&r.Event) {
+	if dc.requiredNextDecision.sequence == r.Sequence && dc.isRequiredNextDecision(&r.Event) {
 		return "", true // checked together with the previous record
 	}
 	return dc.explainViolation(g, &r.Event, r.Time), true
 }
 
-// isVoid reports whether a decision lost a race: another projector took over,
-// or the group changed, before it was stored. The view ignores such a decision.
-func (dc *decisionChecker) isVoid(g *view.Group, d *journal.Decision) bool {
+// isOutdatedDecision reports whether a decision lost a race: another projector
+// took over, or the group changed, before it was stored. The view ignores such
+// a decision.
+func (dc *decisionChecker) isOutdatedDecision(g *view.Group, d *journal.Decision) bool {
 	var version uint64
 	if g != nil {
 		version = g.Version
 	}
-	return d.Projector != dc.epoch() || d.Basis != version
+	return d.Projector != dc.projectorEpoch() || d.Basis != version
 }
 
 // explainViolation returns the reason why the rules don't allow a decision, or
@@ -134,7 +135,7 @@ func (dc *decisionChecker) explainViolation(
 		}
 	}
 	return fmt.Sprintf("no rule has it decided at %s: %s",
-		now.UTC().Format(time.RFC3339Nano), dc.describeProposals(g, c, now))
+		now.UTC().Format(time.RFC3339Nano), dc.describeExpectedDecisions(g, c, now))
 }
 
 // decisionTime returns the time at which to evaluate the rules. That is the
@@ -161,40 +162,42 @@ func (dc *decisionChecker) decisionTime(g *view.Group, e *journal.Event, storedA
 	return e.Time
 }
 
-// isAllowed reports whether the rules make this decision on this state, for any
-// possible liveness. It sets possibleFollowers.
+// isAllowed reports whether the rules make this decision on this state, for
+// some plausible state of the heartbeats. If they make it only as the first of
+// a pair, such as a revoke and a grant, it stores the acceptable second
+// decisions in possibleNextDecisions.
 func (dc *decisionChecker) isAllowed(
 	g *view.Group, c *view.Component, e *journal.Event, now time.Time,
 ) bool {
 	found := false
-	for live := range possibleLiveness(g, c, e) {
+	for live := range possibleHeartbeatStates(g, c, e) {
 		for _, p := range g.Proposals(c, now, live) {
-			events := p.Events(e.Source, dc.epoch(), e.Time)
+			events := p.Events(e.Source, dc.projectorEpoch(), e.Time)
 			if !isSameDecision(&events[0], e) {
 				continue
 			}
 			found = true
 			if len(events) == 1 {
 				// The decision is valid by itself, so nothing has to follow it.
-				dc.possibleFollowers = nil
+				dc.possibleNextDecisions = nil
 				return true
 			}
-			dc.possibleFollowers = append(dc.possibleFollowers, events[1])
+			dc.possibleNextDecisions = append(dc.possibleNextDecisions, events[1])
 		}
 	}
 	return found
 }
 
-// epoch returns the sequence at which the current projector took over.
-func (dc *decisionChecker) epoch() uint64 {
+// projectorEpoch returns the sequence at which the current projector took over.
+func (dc *decisionChecker) projectorEpoch() uint64 {
 	epoch, _ := dc.view.Projector()
 	return epoch
 }
 
 // isSameDecision reports whether a decision is the one that a rule makes. The
-// event's id covers the kind, the subject, the session or name, the basis and
-// the projector. The other fields are compared here, but not the reason: its
-// wording may change between versions.
+// event's id covers the kind, the subject, the session or name, the group's
+// version and the projector. The other fields are compared here, but not the
+// reason: its wording may change between versions.
 func isSameDecision(want, got *journal.Event) bool {
 	if want.ID != got.ID || want.Group != got.Group || want.Component != got.Component ||
 		want.Data.Kind() != got.Data.Kind() {
@@ -228,9 +231,9 @@ func isSameDecision(want, got *journal.Event) bool {
 	return true // a resume has no other fields to compare
 }
 
-// describeProposals describes the decisions that the rules would make at that
-// time. It is part of the violation's text.
-func (dc *decisionChecker) describeProposals(g *view.Group, c *view.Component, now time.Time) string {
+// describeExpectedDecisions describes the decisions that the rules would make
+// at that time. It is part of the violation's text.
+func (dc *decisionChecker) describeExpectedDecisions(g *view.Group, c *view.Component, now time.Time) string {
 	var descriptions []string
 	for _, p := range g.Proposals(c, now, view.Liveness{}) {
 		for _, data := range p.Data {
@@ -263,11 +266,11 @@ func (dc *decisionChecker) recordApplied(r *journal.Record, result view.Result) 
 		dc.takeoverTime = dc.view.Time()
 	}
 
-	if len(dc.possibleFollowers) > 0 && result.Verdict == view.Applied {
-		dc.requiredFollower.sequence = r.Sequence + 1
-		dc.requiredFollower.events = dc.possibleFollowers
-		dc.requiredFollower.violation = newViolation(r, Batch,
-			"the "+dc.possibleFollowers[0].Data.Kind()+" that was decided with it does not follow")
+	if len(dc.possibleNextDecisions) > 0 && result.Verdict == view.Applied {
+		dc.requiredNextDecision.sequence = r.Sequence + 1
+		dc.requiredNextDecision.events = dc.possibleNextDecisions
+		dc.requiredNextDecision.violation = newViolation(r, Batch,
+			"the "+dc.possibleNextDecisions[0].Data.Kind()+" that was decided with it does not follow")
 	}
 
 	g := result.Group
@@ -285,24 +288,24 @@ func (dc *decisionChecker) recordApplied(r *journal.Record, result view.Result) 
 	}
 }
 
-// missingFollower returns a violation if the previous decision required another
-// one in this record, and the record has none.
-func (dc *decisionChecker) missingFollower(r *journal.Record) []Violation {
-	wasRequired := dc.requiredFollower.events != nil && r.Sequence == dc.requiredFollower.sequence
-	isMissing := wasRequired && (r.Err != nil || !dc.isRequiredFollower(&r.Event))
-	if r.Sequence > dc.requiredFollower.sequence {
-		dc.requiredFollower.events = nil
+// checkRequiredNextDecision returns a violation if the previous decision
+// required another one in this record, and the record has none.
+func (dc *decisionChecker) checkRequiredNextDecision(r *journal.Record) []Violation {
+	wasRequired := dc.requiredNextDecision.events != nil && r.Sequence == dc.requiredNextDecision.sequence
+	isMissing := wasRequired && (r.Err != nil || !dc.isRequiredNextDecision(&r.Event))
+	if r.Sequence > dc.requiredNextDecision.sequence {
+		dc.requiredNextDecision.events = nil
 	}
 	if !isMissing {
 		return nil
 	}
-	return []Violation{dc.requiredFollower.violation}
+	return []Violation{dc.requiredNextDecision.violation}
 }
 
-// isRequiredFollower reports whether an event is one of the decisions that the
-// previous record requires.
-func (dc *decisionChecker) isRequiredFollower(e *journal.Event) bool {
-	return slices.ContainsFunc(dc.requiredFollower.events, func(want journal.Event) bool {
+// isRequiredNextDecision reports whether an event is one of the decisions that
+// the previous record requires.
+func (dc *decisionChecker) isRequiredNextDecision(e *journal.Event) bool {
+	return slices.ContainsFunc(dc.requiredNextDecision.events, func(want journal.Event) bool {
 		return isSameDecision(&want, e)
 	})
 }

@@ -10,8 +10,8 @@ import (
 	"github.com/leadership-journal/journald/view"
 )
 
-// possibleLiveness yields the states of the candidates' heartbeats that could
-// explain the decision e.
+// possibleHeartbeatStates yields the states of the candidates' heartbeats that
+// could explain the decision e.
 //
 // To verify a decision, the rules are run again. But they depend on heartbeats,
 // which the journal does not record. Rather than try every combination, this
@@ -21,9 +21,10 @@ import (
 // candidate.
 //
 // The yielded values share a map, and are valid for only one iteration.
-func possibleLiveness(g *view.Group, c *view.Component, e *journal.Event) iter.Seq[view.Liveness] {
+func possibleHeartbeatStates(g *view.Group, c *view.Component, e *journal.Event) iter.Seq[view.Liveness] {
 	return func(yield func(view.Liveness) bool) {
-		// A report of a silent candidate states the relevant heartbeat itself.
+		// The decision that a candidate is silent includes the time since which
+		// it has been, so nothing has to be guessed.
 		if d, ok := e.Data.(*journal.Stale); ok {
 			h := view.Holder{Group: g.Name, Candidate: d.Candidate, Incarnation: d.Incarnation}
 			yield(view.Liveness{Stale: map[view.Holder]time.Time{h: d.Since}})
@@ -36,22 +37,22 @@ func possibleLiveness(g *view.Group, c *view.Component, e *journal.Event) iter.S
 			return
 		}
 
-		leases := &expiredLeases{group: g, component: c, expired: map[view.Holder]time.Time{}}
+		leases := &expiredLeases{group: g, component: c, expiryByHolder: map[view.Holder]time.Time{}}
 		leases.expireAll()
-		leases.tryDecision(e.Data, yield)
+		leases.enumerateForDecision(e.Data, yield)
 	}
 }
 
-// unknownExpiry returns a nonzero time in the distant past, as a stand-in for
-// an expiry that was not recorded.
-func unknownExpiry() time.Time { return time.Unix(1, 0).UTC() }
+// placeholderLeaseExpiry returns a nonzero time in the distant past, as a
+// stand-in for an expiry that was not recorded.
+func placeholderLeaseExpiry() time.Time { return time.Unix(1, 0).UTC() }
 
 // expiredLeases generates the possible states of a component's leases: all have
 // expired, or all but one.
 type expiredLeases struct {
-	group     *view.Group
-	component *view.Component
-	expired   map[view.Holder]time.Time
+	group          *view.Group
+	component      *view.Component
+	expiryByHolder map[view.Holder]time.Time
 }
 
 // expireAll marks the leases of all candidates and of the current holder as
@@ -59,11 +60,11 @@ type expiredLeases struct {
 func (l *expiredLeases) expireAll() {
 	for _, candidate := range l.group.Candidates {
 		if candidate.Joined != 0 {
-			l.expired[l.holderOf(candidate)] = unknownExpiry()
+			l.expiryByHolder[l.holderOf(candidate)] = placeholderLeaseExpiry()
 		}
 	}
 	if l.component.Term != nil {
-		l.expired[l.termHolder()] = unknownExpiry()
+		l.expiryByHolder[l.termHolder()] = placeholderLeaseExpiry()
 	}
 }
 
@@ -83,63 +84,63 @@ func (l *expiredLeases) termHolder() view.Holder {
 	}
 }
 
-// tryDecision yields the lease states that may explain a decision.
-func (l *expiredLeases) tryDecision(data journal.Data, yield func(view.Liveness) bool) {
+// enumerateForDecision yields the lease states that may explain a decision.
+func (l *expiredLeases) enumerateForDecision(data journal.Data, yield func(view.Liveness) bool) {
 	switch d := data.(type) {
 	case *journal.Yield:
-		l.tryLiveCandidate(d.To, nil, yield)
+		l.assumeOnlyAlive(d.To, nil, yield)
 	case *journal.Grant:
-		l.tryLiveCandidate(d.Candidate, nil, yield)
+		l.assumeOnlyAlive(d.Candidate, nil, yield)
 	case *journal.Revoke:
-		l.tryRevoke(d, yield)
+		l.enumerateForRevoke(d, yield)
 	default:
 		// The decision names no successor. Try with all leases valid, with all
-		// expired, and with the holder's expired for good.
-		if yield(view.Liveness{}) && yield(view.Liveness{Lapsed: l.expired}) {
-			yield(view.Liveness{Lapsed: l.expired, Ended: l.endOfTerm()})
+		// expired, and with a tombstone for the holder.
+		if yield(view.Liveness{}) && yield(view.Liveness{Lapsed: l.expiryByHolder}) {
+			yield(view.Liveness{Lapsed: l.expiryByHolder, Ended: l.holderTombstone()})
 		}
 	}
 }
 
-// tryLiveCandidate yields the state in which only the named candidate is alive,
-// and returns the result of yield. It leaves l.expired unchanged.
-func (l *expiredLeases) tryLiveCandidate(
+// assumeOnlyAlive yields the state in which only the named candidate is alive,
+// and returns the result of yield. It leaves l.expiryByHolder unchanged.
+func (l *expiredLeases) assumeOnlyAlive(
 	name string, ended map[view.Holder]view.Ending, yield func(view.Liveness) bool,
 ) bool {
 	candidate := l.group.Candidates[name]
 	if candidate == nil {
-		return yield(view.Liveness{Lapsed: l.expired, Ended: ended})
+		return yield(view.Liveness{Lapsed: l.expiryByHolder, Ended: ended})
 	}
 
 	holder := l.holderOf(candidate)
-	since, wasExpired := l.expired[holder]
-	delete(l.expired, holder)
-	wantsMore := yield(view.Liveness{Lapsed: l.expired, Ended: ended})
+	since, wasExpired := l.expiryByHolder[holder]
+	delete(l.expiryByHolder, holder)
+	wantsMore := yield(view.Liveness{Lapsed: l.expiryByHolder, Ended: ended})
 	if wasExpired {
-		l.expired[holder] = since
+		l.expiryByHolder[holder] = since
 	}
 	return wantsMore
 }
 
-// endOfTerm returns the entry that marks the lease of the current holder as
-// expired for good, or nil if there is no holder.
-func (l *expiredLeases) endOfTerm() map[view.Holder]view.Ending {
+// holderTombstone returns a simulated tombstone that ends the current holder's
+// term, or nil if there is no holder.
+func (l *expiredLeases) holderTombstone() map[view.Holder]view.Ending {
 	if l.component.Term == nil {
 		return nil
 	}
 	return map[view.Holder]view.Ending{l.termHolder(): {
-		Since:    unknownExpiry(),
+		Since:    placeholderLeaseExpiry(),
 		Sequence: l.component.Term.Epoch,
 	}}
 }
 
-// tryRevoke yields the lease states that may explain a revoke: one for each
-// possible successor, and one without a successor. Only the grant after the
-// revoke names the successor.
-func (l *expiredLeases) tryRevoke(d *journal.Revoke, yield func(view.Liveness) bool) {
+// enumerateForRevoke yields the lease states that may explain a revoke: one for
+// each possible successor, and one without a successor. Only the grant after
+// the revoke names the successor.
+func (l *expiredLeases) enumerateForRevoke(d *journal.Revoke, yield func(view.Liveness) bool) {
 	var ended map[view.Holder]view.Ending
 	if d.Reason == "expired" {
-		ended = l.endOfTerm()
+		ended = l.holderTombstone()
 	}
 
 	for name, candidate := range l.group.Candidates {
@@ -148,9 +149,9 @@ func (l *expiredLeases) tryRevoke(d *journal.Revoke, yield func(view.Liveness) b
 		if !isPossibleSuccessor {
 			continue
 		}
-		if !l.tryLiveCandidate(name, ended, yield) {
+		if !l.assumeOnlyAlive(name, ended, yield) {
 			return
 		}
 	}
-	yield(view.Liveness{Lapsed: l.expired, Ended: ended})
+	yield(view.Liveness{Lapsed: l.expiryByHolder, Ended: ended})
 }

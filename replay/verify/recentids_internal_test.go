@@ -11,12 +11,12 @@ import (
 func TestRecentIDsAreBounded(t *testing.T) {
 	at := time.Date(2026, 8, 1, 3, 0, 0, 0, time.UTC)
 	s := newRecentIDs()
-	const all = 5 * minRecentIDs / 2
+	const all = 5 * idsPerGeneration / 2
 	for i := range all {
 		require.False(t, s.add("", strconv.Itoa(i), at))
 	}
-	require.LessOrEqual(t, len(s.currentTimes)+len(s.previousTimes), 2*minRecentIDs)
-	require.True(t, s.add("", strconv.Itoa(all-minRecentIDs), at), "the newest are always kept")
+	require.LessOrEqual(t, len(s.currentGeneration)+len(s.previousGeneration), 2*idsPerGeneration)
+	require.True(t, s.add("", strconv.Itoa(all-idsPerGeneration), at), "the newest are always kept")
 	require.False(t, s.add("", "0", at))
 }
 
@@ -29,5 +29,5 @@ func TestRecentIDsAfterClockWentBack(t *testing.T) {
 	for i := range 3600 {
 		s.add("", strconv.Itoa(i), at.Add(time.Duration(i-3600)*time.Second))
 	}
-	require.LessOrEqual(t, len(s.currentTimes)+len(s.previousTimes), int(2*duplicateWindow/time.Second))
+	require.LessOrEqual(t, len(s.currentGeneration)+len(s.previousGeneration), int(2*duplicateWindow/time.Second))
 }

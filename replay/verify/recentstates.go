@@ -22,8 +22,8 @@ const maxRecentStates = 1 << 12
 //
 // All components share one ring buffer, which overwrites its oldest state.
 type recentStates struct {
-	states   []componentState // grows to maxRecentStates
-	nextSlot int              // index that add writes next
+	states         []componentState // grows to maxRecentStates
+	nextWriteIndex int              // index that add writes next
 }
 
 // componentState is a copy of a component at some version of its group.
@@ -48,8 +48,8 @@ func (rs *recentStates) add(g *view.Group, r *journal.Record) {
 	if len(rs.states) < maxRecentStates {
 		rs.states = append(rs.states, componentState{})
 	}
-	state := &rs.states[rs.nextSlot]
-	rs.nextSlot = (rs.nextSlot + 1) % maxRecentStates
+	state := &rs.states[rs.nextWriteIndex]
+	rs.nextWriteIndex = (rs.nextWriteIndex + 1) % maxRecentStates
 
 	state.group = g.Name
 	state.version = g.Version
@@ -103,7 +103,7 @@ func copyTargets(dst, src map[string]*view.Target) map[string]*view.Target {
 // version, the newest first.
 func (rs *recentStates) find(g *view.Group, component string) []*view.Component {
 	var matches []*view.Component
-	newest := rs.nextSlot + len(rs.states) - 1
+	newest := rs.nextWriteIndex + len(rs.states) - 1
 	for age := range rs.states {
 		state := &rs.states[(newest-age)%len(rs.states)]
 		if state.group == g.Name && state.version == g.Version && state.component.Name == component {

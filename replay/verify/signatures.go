@@ -19,7 +19,7 @@ func (v *verifier) checkSignature(r *journal.Record) {
 	switch {
 	case err != nil:
 		v.reportf(Signature, "%s", err)
-	case len(v.authors) > 0 && !slices.Contains(v.authors, key):
+	case len(v.trustedAuthorKeys) > 0 && !slices.Contains(v.trustedAuthorKeys, key):
 		v.reportf(Signature, "it is signed with a key that is not trusted: %.300s", key)
 	default:
 		v.summary.Signed++

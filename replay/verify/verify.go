@@ -49,15 +49,15 @@ type Violation struct {
 
 // The rules that a journal must follow.
 const (
-	Sequence  = "sequence"  // no record is missing or out of order
-	Place     = "place"     // each record has a valid subject and time
-	Author    = "author"    // only the active instance writes decisions
-	Decision  = "decision"  // the election rules allow each decision
-	Batch     = "batch"     // decisions of one batch are adjacent
-	Root      = "root"      // the Merkle root matches each Claim
-	Hash      = "view"      // the hash of the view matches each Claim
-	End       = "end"       // the journal has all records that a Claim covers
-	Signature = "signature" // signatures are valid and by trusted keys
+	Sequence       = "sequence"  // no record is missing or out of order
+	SubjectAndTime = "place"     // each record has a valid subject and time
+	Author         = "author"    // only the active instance writes decisions
+	Decision       = "decision"  // the election rules allow each decision
+	Batch          = "batch"     // decisions of one batch are adjacent
+	Root           = "root"      // the Merkle root matches each Claim
+	Hash           = "view"      // the hash of the view matches each Claim
+	End            = "end"       // the journal has all records that a Claim covers
+	Signature      = "signature" // signatures are valid and by trusted keys
 )
 
 // Claim is a Merkle root or a view hash of the journal up to a record, as a
@@ -136,21 +136,21 @@ type Summary struct {
 func Run(ctx context.Context, source replay.Source, o Options) (Summary, error) {
 	out := &reporter{onViolation: o.Report}
 	v := newVerifier(out)
-	v.authors = o.Authors
+	v.trustedAuthorKeys = o.Authors
 	claims := newClaimChecker(out, o, v.view, v.checkRecord)
 
 	err := readAll(ctx, source, claims)
 	if err == nil {
 		claims.finish(o.End)
 	} else {
-		claims.applyUntil(0)
+		claims.applyQueuedBatches(0)
 	}
 	v.summarize(claims)
 
 	// A claim can be compared only at the record that it describes. Claims
 	// that were found after that point need a second pass.
-	if err == nil && len(claims.lateClaims) > 0 && !o.Once {
-		o.Claims = claims.lateClaims
+	if err == nil && len(claims.secondPassClaims) > 0 && !o.Once {
+		o.Claims = claims.secondPassClaims
 		secondView := view.New()
 		secondPass := newClaimChecker(out, o, secondView, func(r *journal.Record) {
 			secondView.Apply(r)
@@ -210,15 +210,15 @@ func (r *reporter) report(v Violation) {
 
 // verifier checks the records one by one, and applies them to a view.
 type verifier struct {
-	reporter     *reporter
-	view         *view.View
-	authors      []string
-	nextSequence uint64
-	newestTime   time.Time // time of the newest record
-	recentIDs    *recentIDs
-	decisions    *decisionChecker
-	summary      Summary
-	record       *journal.Record // the record that is being checked
+	reporter          *reporter
+	view              *view.View
+	trustedAuthorKeys []string
+	nextSequence      uint64
+	newestTime        time.Time // time of the newest record
+	recentIDs         *recentIDs
+	decisions         *decisionChecker
+	summary           Summary
+	record            *journal.Record // the record that is being checked
 }
 
 func newVerifier(out *reporter) *verifier {
@@ -254,12 +254,12 @@ func (v *verifier) checkRecord(r *journal.Record) {
 	if r.Err != nil {
 		v.summary.Invalid++
 	} else {
-		v.countRepeated(r)
+		v.countRepeatedID(r)
 		v.checkAuthor(r)
 		v.checkSignature(r)
 	}
 
-	for _, missing := range v.decisions.missingFollower(r) {
+	for _, missing := range v.decisions.checkRequiredNextDecision(r) {
 		v.reporter.report(missing)
 	}
 
@@ -295,7 +295,7 @@ func (v *verifier) checkSequenceAndSubject(r *journal.Record) {
 
 	// For a valid event, the decoder has already checked the subject.
 	if r.Err != nil && !strings.HasPrefix(r.Subject, "leadership.") {
-		v.reportf(Place, "its subject %q is not valid in a journal", r.Subject)
+		v.reportf(SubjectAndTime, "its subject %q is not valid in a journal", r.Subject)
 	}
 
 	if v.summary.Records == 0 {
@@ -317,7 +317,7 @@ func missingRecordsText(from, to uint64) string {
 // only counted, since that may happen when the log changes its leader.
 func (v *verifier) checkTime(r *journal.Record) {
 	if year := r.Time.Year(); year < 2000 || year > 9999 {
-		v.reportf(Place, "its time %s is not plausible", r.Time.Format(time.RFC3339))
+		v.reportf(SubjectAndTime, "its time %s is not plausible", r.Time.Format(time.RFC3339))
 	}
 	if r.Time.Before(v.newestTime) {
 		v.summary.Backwards++
@@ -327,11 +327,11 @@ func (v *verifier) checkTime(r *journal.Record) {
 	v.summary.Until = r.Time
 }
 
-// countRepeated counts records with the id of a recent record. That is not a
+// countRepeatedID counts records with the id of a recent record. That is not a
 // violation: the log removes duplicates only if the publisher sets a message
 // id, and not among imported records. The ids of effective decisions are
 // verified by the decision checker.
-func (v *verifier) countRepeated(r *journal.Record) {
+func (v *verifier) countRepeatedID(r *journal.Record) {
 	if v.recentIDs.add(r.Event.Source, r.Event.ID, r.Time) {
 		v.summary.Repeated++
 	}
@@ -359,11 +359,11 @@ func (v *verifier) checkAuthor(r *journal.Record) {
 
 	if want := "projector/" + instance; r.Event.Source != want {
 		v.reportf(Author, "it is by %s, and %s is the projector%s",
-			r.Event.Source, want, sinceText(epoch))
+			r.Event.Source, want, describeTakeoverSequence(epoch))
 	}
 }
 
-func sinceText(epoch uint64) string {
+func describeTakeoverSequence(epoch uint64) string {
 	if epoch == 0 {
 		return ""
 	}
@@ -374,6 +374,6 @@ func (v *verifier) summarize(claims *claimChecker) {
 	v.summary.Root = claims.tree.Root().String()
 	v.summary.View = claims.view.Hash()
 	v.summary.Claims = claims.comparedClaims
-	v.summary.Unchecked = len(claims.lateClaims) + claims.uncheckedClaims
+	v.summary.Unchecked = len(claims.secondPassClaims) + claims.uncheckedClaims
 	v.summary.OtherView = claims.otherVersionClaims
 }

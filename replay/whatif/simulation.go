@@ -523,8 +523,9 @@ func (s *simulation) finish() { s.gapTimes.finish(s.view, s.now) }
 const yieldIgnored = "YieldIgnored"
 
 // comparableDecision returns the decision in a record. It returns nil if the
-// record has no effect, or if its kind is not compared. A stale is not
-// compared, since it reports an observation.
+// record has no effect, or if its kind is not compared. The report that a
+// candidate has gone silent is not compared, since it only states an
+// observation.
 func comparableDecision(e *journal.Event, result view.Result) *namedDecision {
 	if result.Group == nil || result.Verdict != view.Applied {
 		return nil
