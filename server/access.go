@@ -12,24 +12,24 @@ import (
 	"github.com/leadership-journal/journald/internal/access"
 )
 
-// right is the permission that a route requires: a verb, such as read, and the
-// part of the journal for which the sender must hold it. The zero value marks a
-// public route.
-type right struct {
+// requiredRight is the permission that a route requires: a verb, such as read,
+// and the part of the journal for which the sender must hold it. The zero value
+// marks a public route.
+type requiredRight struct {
 	verb  access.Verb
-	scope scope
+	scope accessScope
 }
 
-// scope is the part of the journal that a request concerns.
-type scope int
+// accessScope is the part of the journal that a request concerns.
+type accessScope int
 
 const (
 	// wholeJournal is the scope of requests that are not limited to a group.
-	wholeJournal scope = iota
+	wholeJournal accessScope = iota
 
-	// named is the scope of requests that name a group, and possibly a
+	// namedGroup is the scope of requests that name a group, and possibly a
 	// component, in their path or query.
-	named
+	namedGroup
 
 	// ownCandidate is the scope of requests about the candidate in the path.
 	// That candidate may make them itself. Any other sender needs the right for
@@ -37,26 +37,26 @@ const (
 	ownCandidate
 
 	// eachEvent means that the handler checks the right for each event
-	// that it stores or returns; see attestEvents.
+	// that it stores or returns; see authorizeAndStampEvents.
 	eachEvent
 )
 
-// recheckInterval is the time after which the sender of a stream is verified
-// again.
-const recheckInterval = 10 * time.Second
+// accessRecheckInterval is the time after which the sender of a stream is
+// verified again.
+const accessRecheckInterval = 10 * time.Second
 
-// guard wraps the handler of a route with access control. It authenticates the
-// sender (401), applies its rate limit (429) and checks its rights (403), in
-// this order. Public routes skip these checks, and so do all routes if no
-// identities are configured.
+// withAccessControl wraps the handler of a route with access control. It
+// authenticates the sender (401), applies its rate limit (429) and checks its
+// rights (403), in this order. Public routes skip these checks, and so do all
+// routes if no identities are configured.
 //
 // A stream may outlive the credentials and rules that admitted it. It is
 // therefore checked again periodically, and counts against the sender's limit
 // of watchers while it is open.
-func (s *Server) guard(rt route) func(http.ResponseWriter, *http.Request) error {
+func (s *Server) withAccessControl(rt route) func(http.ResponseWriter, *http.Request) error {
 	return func(w http.ResponseWriter, r *http.Request) (err error) {
 		var id *access.Identity
-		defer func() { s.traceRefusal(r, id, err) }()
+		defer func() { s.auditRefusal(r, id, err) }()
 
 		control := s.opts.Access()
 		if control == nil || rt.right.verb == "" {
@@ -84,12 +84,12 @@ func (s *Server) guard(rt route) func(http.ResponseWriter, *http.Request) error 
 
 		release, err := s.limiter.Watch(id, control.Limits.For(id).Watchers)
 		if err != nil {
-			return limitProblem(err)
+			return rateLimitProblem(err)
 		}
 		defer release()
 		streamCtx, endStream := context.WithCancel(ctx)
 		defer endStream()
-		s.recheckLater(streamCtx, rt.right, r.Clone(r.Context()), endStream)
+		s.scheduleAccessRecheck(streamCtx, rt.right, r.Clone(r.Context()), endStream)
 		return rt.handle(w, r.WithContext(streamCtx))
 	}
 }
@@ -99,7 +99,7 @@ func (s *Server) guard(rt route) func(http.ResponseWriter, *http.Request) error 
 func (s *Server) authorize(
 	control *access.Control, id *access.Identity, rt *route, r *http.Request,
 ) error {
-	if err := checkSession(id, r); err != nil {
+	if err := checkCSRFHeader(id, r); err != nil {
 		return err
 	}
 	if err := s.admitRequest(control, id, rt); err != nil {
@@ -113,9 +113,9 @@ func (s *Server) authorize(
 	if rt.right.scope != wholeJournal {
 		resource = requestScope(r)
 	}
-	p := forbidden(id, rt.right.verb, resource)
+	p := forbiddenProblem(id, rt.right.verb, resource)
 	if rt.right.verb == access.Order {
-		p.order = &refusedOrder{
+		p.refusedOrder = &refusedOrder{
 			kind:      path.Base(rt.path),
 			group:     r.PathValue("group"),
 			component: r.PathValue("component"),
@@ -124,15 +124,15 @@ func (s *Server) authorize(
 	return p
 }
 
-// recheckLater authenticates and authorizes the request of a stream again every
-// s.recheckInterval, until streamCtx ends. It calls endStream if the
-// credentials have become invalid, or the sender has lost the right.
+// scheduleAccessRecheck authenticates and authorizes the request of a stream
+// again every s.accessRecheckInterval, until streamCtx ends. It calls endStream
+// if the credentials have become invalid, or the sender has lost the right.
 // Credentials that merely can't be verified pass, so that an outage of their
 // issuer does not disconnect the watchers.
-func (s *Server) recheckLater(
-	streamCtx context.Context, need right, r *http.Request, endStream func(),
+func (s *Server) scheduleAccessRecheck(
+	streamCtx context.Context, need requiredRight, r *http.Request, endStream func(),
 ) {
-	time.AfterFunc(s.recheckInterval, func() {
+	time.AfterFunc(s.accessRecheckInterval, func() {
 		if streamCtx.Err() != nil {
 			return
 		}
@@ -140,17 +140,17 @@ func (s *Server) recheckLater(
 		control := s.opts.Access()
 		id, err := control.Identify(r)
 		stillAllowed := id != nil && need.allows(control.Rules, id, r)
-		if stillAllowed || isUnverified(err) {
-			s.recheckLater(streamCtx, need, r, endStream)
+		if stillAllowed || isVerificationOutage(err) {
+			s.scheduleAccessRecheck(streamCtx, need, r, endStream)
 			return
 		}
 		endStream()
 	})
 }
 
-// isUnverified reports whether err means that credentials could not be checked,
-// as opposed to being found invalid.
-func isUnverified(err error) bool { return err != nil && !errors.Is(err, access.ErrRefused) }
+// isVerificationOutage reports whether err means that credentials could not be
+// checked, as opposed to being found invalid.
+func isVerificationOutage(err error) bool { return err != nil && !errors.Is(err, access.ErrRefused) }
 
 // askForCredentials answers a request without a verified sender. A browser that
 // opens the web page is redirected to the sign-in, if there is one. All other
@@ -161,7 +161,7 @@ func askForCredentials(
 	// A sign-in does not help a request that has other credentials.
 	hasOtherCredentials := r.Header.Get("Authorization") != "" ||
 		(r.TLS != nil && len(r.TLS.VerifiedChains) > 0)
-	signInHelps := !hasOtherCredentials && !isUnverified(err)
+	signInHelps := !hasOtherCredentials && !isVerificationOutage(err)
 	if r.URL.Path == "/" && control.SignIn() != nil && signInHelps {
 		redirect(w, signInPath+"?next="+url.QueryEscape(r.URL.RequestURI()))
 		return nil
@@ -172,7 +172,7 @@ func askForCredentials(
 // credentialsProblem returns the response for the error of an authenticator. A
 // nil error means that there are no credentials.
 func credentialsProblem(w http.ResponseWriter, control *access.Control, err error) *problemError {
-	if isUnverified(err) {
+	if isVerificationOutage(err) {
 		// The cause names internal addresses, so it is only logged.
 		p := newProblem(http.StatusServiceUnavailable, "unavailable",
 			"the credentials can't be verified now, since a call to their issuer has failed; "+
@@ -198,8 +198,8 @@ func credentialsProblem(w http.ResponseWriter, control *access.Control, err erro
 	return newProblem(http.StatusUnauthorized, "unauthorized", detail)
 }
 
-// forbidden returns the error for a sender that lacks a right.
-func forbidden(id *access.Identity, verb access.Verb, resource string) *problemError {
+// forbiddenProblem returns the error for a sender that lacks a right.
+func forbiddenProblem(id *access.Identity, verb access.Verb, resource string) *problemError {
 	return newProblem(http.StatusForbidden, "forbidden", fmt.Sprintf("%s lacks the right %s for %s; "+
 		"a rule of auth.rules can give it", id.Name, verb, resource))
 }
@@ -229,14 +229,14 @@ func namedComponent(r *http.Request) (group, component string) {
 // allows reports whether the rules give id this right for the part of the
 // journal that r concerns. A right for the whole journal satisfies every scope.
 // The scope eachEvent always passes, since the handler does the checking.
-func (need right) allows(rules access.Rules, id *access.Identity, r *http.Request) bool {
+func (need requiredRight) allows(rules access.Rules, id *access.Identity, r *http.Request) bool {
 	if need.scope == eachEvent || rules.Allow(id, need.verb, "", "") != nil {
 		return true
 	}
 
 	group, component := namedComponent(r)
 	switch need.scope {
-	case named:
+	case namedGroup:
 		return rules.Allow(id, need.verb, group, component) != nil
 	case ownCandidate:
 		isSelf := id.MayBe(r.PathValue("candidate")) &&

@@ -15,11 +15,12 @@ import (
 	"github.com/leadership-journal/journald/view"
 )
 
-// attestEvents authorizes the events of a request, and stamps each with the
-// verified name of the sender. One request may mix groups and kinds of events,
-// so the route alone cannot decide this. If any event is refused, the whole
-// request is. Without authentication, only the events themselves are checked.
-func (s *Server) attestEvents(ctx context.Context, events []journal.Event) error {
+// authorizeAndStampEvents authorizes the events of a request, and stamps each
+// with the verified name of the sender. One request may mix groups and kinds of
+// events, so the route alone cannot decide this. If any event is refused, the
+// whole request is. Without authentication, only the events themselves are
+// checked.
+func (s *Server) authorizeAndStampEvents(ctx context.Context, events []journal.Event) error {
 	control, id := s.opts.Access(), access.FromContext(ctx)
 	if control != nil && id != nil {
 		if err := s.authorizeEvents(ctx, control.Rules, id, events); err != nil {
@@ -28,17 +29,17 @@ func (s *Server) attestEvents(ctx context.Context, events []journal.Event) error
 	}
 
 	for i := range events {
-		if err := attest(&events[i], id); err != nil {
+		if err := stampSender(&events[i], id); err != nil {
 			return invalidEvents(indexedError{i, err})
 		}
 	}
 	return nil
 }
 
-// attest records id as the principal of e and, if e is an operator's order, as
-// its actor. It then verifies the author's signature, if there is one. id is
-// nil if authentication is disabled.
-func attest(e *journal.Event, id *access.Identity) error {
+// stampSender records id as the principal of e and, if e is an operator's
+// order, as its actor. It then verifies the author's signature, if there is
+// one. id is nil if authentication is disabled.
+func stampSender(e *journal.Event, id *access.Identity) error {
 	// Readers of the journal trust the principal, so a client must not set it.
 	if len(e.Extensions) > 0 {
 		var extensions map[string]jsontext.Value
@@ -107,18 +108,18 @@ func (s *Server) authorizeEvents(
 
 		isCandidateEvent := verb == access.Publish && !hasPrivilegedSource(e)
 		if isCandidateEvent && rules.AllowSome(id, access.Speak, e.Group) != nil {
-			candidate, err := holders.speakerOf(ctx, e, events[:i])
+			candidate, err := holders.candidateOfEvent(ctx, e, events[:i])
 			if err != nil {
 				return err
 			}
-			if candidate != "" && id.MayBe(candidate) && maySpeakOn(rules, id, e) {
+			if candidate != "" && id.MayBe(candidate) && maySpeakForComponents(rules, id, e) {
 				continue
 			}
 		}
 
-		p := forbidden(id, verb, fmt.Sprintf("the %s of %s", e.Data.Kind(), eventScope(e)))
+		p := forbiddenProblem(id, verb, fmt.Sprintf("the %s of %s", e.Data.Kind(), eventScope(e)))
 		if isOrder(e.Data) {
-			p.order = refusedEvent(e)
+			p.refusedOrder = newRefusedOrder(e)
 		}
 		return p
 	}
@@ -133,8 +134,8 @@ func eventScope(e *journal.Event) string {
 	return e.Group + "/" + e.Component
 }
 
-// journaldOnly is the right for journald's own decisions. Nobody has it.
-const journaldOnly access.Verb = "decide"
+// journaldOnlyRight is the right for journald's own decisions. Nobody has it.
+const journaldOnlyRight access.Verb = "decide"
 
 // rightForEvent returns the right that is needed to send an event. Several
 // kinds can be either sent by a client or decided by journald. The latter carry
@@ -143,11 +144,11 @@ func rightForEvent(data journal.Data) access.Verb {
 	switch d := data.(type) {
 	case *journal.Grant:
 		if d.Decision != nil {
-			return journaldOnly
+			return journaldOnlyRight
 		}
 	case *journal.Revoke:
 		if d.Decision != nil {
-			return journaldOnly
+			return journaldOnlyRight
 		}
 	case *journal.Withdraw:
 		if d.Actor != "" || d.Session == "" {
@@ -162,19 +163,19 @@ func rightForEvent(data journal.Data) access.Verb {
 		if d.Decision == nil {
 			return access.Order
 		}
-		return journaldOnly
+		return journaldOnlyRight
 	case *journal.Resume:
 		if d.Decision == nil {
 			return access.Order
 		}
-		return journaldOnly
+		return journaldOnlyRight
 	case *journal.Policy:
 		if d.Decision == nil {
 			return access.Admin
 		}
-		return journaldOnly
+		return journaldOnlyRight
 	default:
-		return journaldOnly
+		return journaldOnlyRight
 	}
 	return access.Publish
 }
@@ -185,9 +186,9 @@ func hasPrivilegedSource(e *journal.Event) bool {
 	return strings.HasPrefix(e.Source, "observer/") || strings.HasPrefix(e.Source, "operator/")
 }
 
-// maySpeakOn reports whether a candidate may speak for all components that its
-// event names.
-func maySpeakOn(rules access.Rules, id *access.Identity, e *journal.Event) bool {
+// maySpeakForComponents reports whether a candidate may speak for all
+// components that its event names.
+func maySpeakForComponents(rules access.Rules, id *access.Identity, e *journal.Event) bool {
 	isDenied := func(component string) bool {
 		return rules.Allow(id, access.Speak, e.Group, component) == nil
 	}
@@ -201,13 +202,13 @@ func maySpeakOn(rules access.Rules, id *access.Identity, e *journal.Event) bool 
 // a revoke name only a session, the ID of a grant, so the candidate has to be
 // looked up. It waits for the view to catch up at most once.
 type sessionHolders struct {
-	server   *Server
-	caughtUp bool // the view has all records from before the request
+	server       *Server
+	viewCaughtUp bool // the view has all records from before the request
 }
 
-// speakerOf returns the candidate that an event is about, or "". The earlier
-// events are those before it in the request.
-func (h *sessionHolders) speakerOf(
+// candidateOfEvent returns the candidate that an event is about, or "". The
+// earlier events are those before it in the request.
+func (h *sessionHolders) candidateOfEvent(
 	ctx context.Context, e *journal.Event, earlier []journal.Event,
 ) (string, error) {
 	var session string
@@ -237,13 +238,13 @@ func (h *sessionHolders) speakerOf(
 		return "", nil
 	}
 
-	holder := h.inView(e, session)
+	holder := h.holderInView(e, session)
 	// The grant may be in the journal already, but not yet in the view.
-	if holder == "" && !h.caughtUp {
+	if holder == "" && !h.viewCaughtUp {
 		if err := h.server.awaitJournalEnd(ctx); err != nil {
 			return "", err
 		}
-		holder, h.caughtUp = h.inView(e, session), true
+		holder, h.viewCaughtUp = h.holderInView(e, session), true
 	}
 
 	// The grant may also be part of this request. This is the last resort:
@@ -259,8 +260,8 @@ func (h *sessionHolders) speakerOf(
 	return holder, nil
 }
 
-// inView returns the candidate of an open or ended session, or "".
-func (h *sessionHolders) inView(e *journal.Event, session string) (candidate string) {
+// holderInView returns the candidate of an open or ended session, or "".
+func (h *sessionHolders) holderInView(e *journal.Event, session string) (candidate string) {
 	h.server.opts.Projector.Read(func(v *view.View) {
 		g := v.Group(e.Group)
 		if g == nil || g.Components[e.Component] == nil {

@@ -11,9 +11,9 @@ import (
 	"github.com/leadership-journal/journald/view"
 )
 
-// limitProblem converts an [access.LimitError] into a 429 response. It returns
-// any other error, including nil, unchanged.
-func limitProblem(err error) error {
+// rateLimitProblem converts an [access.LimitError] into a 429 response. It
+// returns any other error, including nil, unchanged.
+func rateLimitProblem(err error) error {
 	limit, ok := errors.AsType[*access.LimitError](err)
 	if !ok {
 		return err
@@ -31,7 +31,7 @@ func (s *Server) admitRequest(control *access.Control, id *access.Identity, rt *
 	if rt.isHeartbeat() {
 		demand.Resource = "heartbeats"
 	}
-	return limitProblem(s.limiter.Take(id, demand))
+	return rateLimitProblem(s.limiter.Take(id, demand))
 }
 
 // admitEvents charges events to two rate limits of their sender: one on events,
@@ -46,12 +46,13 @@ func (s *Server) admitEvents(ctx context.Context, events []journal.Event) error 
 
 	limit := control.Limits.For(id)
 	created := access.Demand{Resource: "new components", PerSecond: limit.NewComponents}
-	// Counting locks the view, so skip it if there is no such limit.
+	// Counting new components locks the view, so skip it if they are not
+	// limited.
 	if created.PerSecond > 0 {
 		created.Amount = s.countNewComponents(events)
 	}
 	sent := access.Demand{Resource: "events", Amount: len(events), PerSecond: limit.Events}
-	return limitProblem(s.limiter.Take(id, sent, created))
+	return rateLimitProblem(s.limiter.Take(id, sent, created))
 }
 
 // countNewComponents returns the number of components that the events name and

@@ -29,7 +29,7 @@ func (s *Server) AdmitRead(ctx context.Context, group, component string) *api.Pr
 	r := natsRequest(ctx)
 	r.SetPathValue("group", group)
 	r.SetPathValue("component", component)
-	read := &route{right: right{access.Read, named}}
+	read := &route{right: requiredRight{access.Read, namedGroup}}
 	return s.natsRefusal(r, s.authorize(s.opts.Access(), access.FromContext(ctx), read, r))
 }
 
@@ -39,7 +39,7 @@ func (s *Server) AdmitRead(ctx context.Context, group, component string) *api.Pr
 func (s *Server) AdmitWatcher(ctx context.Context) (release func(), refusal *api.Problem) {
 	id := access.FromContext(ctx)
 	release, err := s.limiter.Watch(id, s.opts.Access().Limits.For(id).Watchers)
-	return release, s.natsRefusal(natsRequest(ctx), limitProblem(err))
+	return release, s.natsRefusal(natsRequest(ctx), rateLimitProblem(err))
 }
 
 // natsRequest returns a placeholder for a read over NATS, because the code that
@@ -55,6 +55,6 @@ func (s *Server) natsRefusal(r *http.Request, err error) *api.Problem {
 	if err == nil {
 		return nil
 	}
-	s.traceRefusal(r, access.FromContext(r.Context()), err)
+	s.auditRefusal(r, access.FromContext(r.Context()), err)
 	return &toProblem(r.Context(), s.log, err).Problem
 }

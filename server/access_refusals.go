@@ -20,14 +20,14 @@ import (
 // for an operator's order, a record in the journal. Any client can provoke
 // refusals, so the traces are rate-limited to protect the log and the journal.
 const (
-	// Each sender may cause refusalBurst traces at once, and then one in each
-	// refusalInterval.
+	// Each sender may cause refusalBurst log messages or records at once, and
+	// then one in each refusalInterval.
 	refusalBurst    = 10
 	refusalInterval = time.Minute
-	// totalBudgetFactor is the budget of all senders together, as a multiple
+	// totalRefusalFactor is the budget of all senders together, as a multiple
 	// of the budget of one.
-	totalBudgetFactor = 10
-	maxTrackedSenders = 1000
+	totalRefusalFactor = 10
+	maxTrackedSenders  = 1000
 
 	// maxPercentForRefusals is the fill level of the journal at which refusals
 	// are no longer stored. A rate limit alone would let them fill it
@@ -35,21 +35,23 @@ const (
 	maxPercentForRefusals = 50
 )
 
-// traceBudget rate-limits one kind of trace, both for each sender and in total.
-// The zero value is ready to use, and it is safe for concurrent use.
-type traceBudget struct {
-	mu       sync.Mutex
-	total    *rate.Limiter
-	bySender map[string]*rate.Limiter
+// refusalLimiter rate-limits the log messages or the records about refusals,
+// both for each sender and in total. The zero value is ready to use, and it is
+// safe for concurrent use.
+type refusalLimiter struct {
+	mu         sync.Mutex
+	allSenders *rate.Limiter
+	bySender   map[string]*rate.Limiter
 }
 
-// allow reports whether sender may cause another trace, and charges it if so.
-func (b *traceBudget) allow(sender string, now time.Time) bool {
+// allow reports whether sender may cause another log message or record about a
+// refusal, and charges it if so.
+func (b *refusalLimiter) allow(sender string, now time.Time) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if b.total == nil {
-		b.total = rate.NewLimiter(totalBudgetFactor*rate.Every(refusalInterval),
-			totalBudgetFactor*refusalBurst)
+	if b.allSenders == nil {
+		b.allSenders = rate.NewLimiter(totalRefusalFactor*rate.Every(refusalInterval),
+			totalRefusalFactor*refusalBurst)
 	}
 
 	// Bound the memory by forgetting all senders. Each then gets a new burst,
@@ -60,13 +62,13 @@ func (b *traceBudget) allow(sender string, now time.Time) bool {
 	if b.bySender[sender] == nil {
 		b.bySender[sender] = rate.NewLimiter(rate.Every(refusalInterval), refusalBurst)
 	}
-	return b.bySender[sender].AllowN(now, 1) && b.total.AllowN(now, 1)
+	return b.bySender[sender].AllowN(now, 1) && b.allSenders.AllowN(now, 1)
 }
 
 // refusedOrder is an order that deserves a record of its refusal.
 type refusedOrder struct{ kind, group, component string }
 
-func refusedEvent(e *journal.Event) *refusedOrder {
+func newRefusedOrder(e *journal.Event) *refusedOrder {
 	return &refusedOrder{kind: e.Data.Kind(), group: e.Group, component: e.Component}
 }
 
@@ -78,19 +80,19 @@ func (p *problemError) isRefusal() bool {
 		"cross-origin", "foreign-host", "projector-only":
 		return true
 	}
-	return p.order != nil
+	return p.refusedOrder != nil
 }
 
 // refuse answers a request that has not reached its route.
 func (s *Server) refuse(w http.ResponseWriter, r *http.Request, p *problemError) {
-	s.traceRefusal(r, nil, p)
+	s.auditRefusal(r, nil, p)
 	p.write(w)
 }
 
-// traceRefusal counts and logs err if it is a refusal, and ignores it
+// auditRefusal counts and logs err if it is a refusal, and ignores it
 // otherwise. A refused order from a known sender is also stored in the journal,
 // unless it was a dry run. id is nil if the sender is unknown.
-func (s *Server) traceRefusal(r *http.Request, id *access.Identity, err error) {
+func (s *Server) auditRefusal(r *http.Request, id *access.Identity, err error) {
 	p, ok := errors.AsType[*problemError](err)
 	if !ok || !p.isRefusal() {
 		return
@@ -103,7 +105,7 @@ func (s *Server) traceRefusal(r *http.Request, id *access.Identity, err error) {
 	// Log the route's pattern, because the path and query may contain secrets.
 	route := routeLabel(r.Pattern)
 	s.opts.Metrics.countRefusal(name, route, p.code)
-	if s.refusalLogs.allow(name+" "+p.code, s.now()) {
+	if s.refusalLogLimiter.allow(name+" "+p.code, s.now()) {
 		detail := p.Detail
 		if p.cause != nil {
 			detail = p.cause.Error()
@@ -113,10 +115,11 @@ func (s *Server) traceRefusal(r *http.Request, id *access.Identity, err error) {
 	}
 
 	isDryRun, _ := parseBool(r.URL.Query(), "dryRun") // false if invalid
-	if id == nil || p.order == nil || isDryRun {
+	if id == nil || p.refusedOrder == nil || isDryRun {
 		return
 	}
-	// The sender must not be able to avoid the record by disconnecting.
+	// The sender must not be able to avoid the record of its refusal by
+	// disconnecting.
 	if err := s.recordRefusal(context.WithoutCancel(r.Context()), id, p); err != nil {
 		s.log.WarnContext(r.Context(), "refusal not stored", "identity", name, "error", err)
 	}
@@ -125,7 +128,7 @@ func (s *Server) traceRefusal(r *http.Request, id *access.Identity, err error) {
 // recordRefusal appends a record of a refused order to the journal. It silently
 // does nothing if the budget for such records is used up.
 func (s *Server) recordRefusal(ctx context.Context, id *access.Identity, p *problemError) error {
-	if !s.refusalRecords.allow(id.Name, s.now()) {
+	if !s.refusalRecordLimiter.allow(id.Name, s.now()) {
 		return nil
 	}
 
@@ -139,11 +142,11 @@ func (s *Server) recordRefusal(ctx context.Context, id *access.Identity, p *prob
 		return fmt.Errorf("the journal is more than %d %% full", maxPercentForRefusals)
 	}
 
-	data := &journal.Refusal{Order: p.order.kind, Actor: id.Name, Reason: p.Detail}
+	data := &journal.Refusal{Order: p.refusedOrder.kind, Actor: id.Name, Reason: p.Detail}
 	e := journal.Event{
 		Source:    "journald/access",
-		Group:     p.order.group,
-		Component: p.order.component,
+		Group:     p.refusedOrder.group,
+		Component: p.refusedOrder.component,
 		Time:      s.now().UTC(),
 		Data:      data,
 	}
@@ -166,9 +169,9 @@ const maxIdentityLabels = 100
 func (m *Metrics) countRefusal(identity, route, reason string) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if !slices.Contains(m.identities, identity) {
-		if len(m.identities) < maxIdentityLabels {
-			m.identities = append(m.identities, identity)
+	if !slices.Contains(m.identityLabels, identity) {
+		if len(m.identityLabels) < maxIdentityLabels {
+			m.identityLabels = append(m.identityLabels, identity)
 		} else {
 			identity = otherLabel
 		}

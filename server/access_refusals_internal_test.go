@@ -9,7 +9,7 @@ import (
 )
 
 func TestTraceBudget(t *testing.T) {
-	var b traceBudget
+	var b refusalLimiter
 	now := time.Now()
 	allowed := func(senders int) (n int) {
 		for i := range 5000 {

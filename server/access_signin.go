@@ -24,7 +24,7 @@ func (s *Server) getIdentity(w http.ResponseWriter, r *http.Request) error {
 	// control is nil if authentication is disabled. SignIn and Allows accept a
 	// nil receiver.
 	control := s.opts.Access()
-	answer := api.Identity{Authentication: control != nil}
+	answer := api.Identity{AuthEnabled: control != nil}
 	var id *access.Identity
 	if control != nil {
 		if id, err = control.Identify(r); err != nil {
@@ -35,10 +35,10 @@ func (s *Server) getIdentity(w http.ResponseWriter, r *http.Request) error {
 	if id != nil {
 		answer.Name = id.Name
 		answer.Aliases = id.Aliases
-		answer.Session = id.Session
+		answer.HasSessionCookie = id.Session
 	}
 	if control.SignIn() != nil {
-		answer.SignIn = signInPath
+		answer.SignInPath = signInPath
 	}
 	for _, verb := range access.Verbs() {
 		if control.Allows(id, verb, query.Get("group"), query.Get("component")) {
@@ -50,9 +50,10 @@ func (s *Server) getIdentity(w http.ResponseWriter, r *http.Request) error {
 	return nil
 }
 
-// withProvider turns a step of the sign-in into a handler. The handler passes
-// the configured provider to step, or responds with 404 if there is none.
-func (s *Server) withProvider(
+// withOIDCProvider turns a step of the sign-in into a handler. The handler
+// passes the configured provider to step, or responds with 404 if there is
+// none.
+func (s *Server) withOIDCProvider(
 	step func(*access.OIDC, http.ResponseWriter, *http.Request) error,
 ) handlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) error {
@@ -99,14 +100,14 @@ func redirect(w http.ResponseWriter, location string) {
 	w.WriteHeader(http.StatusSeeOther)
 }
 
-// checkSession protects against cross-site request forgery. A browser may
+// checkCSRFHeader protects against cross-site request forgery. A browser may
 // attach the session cookie to a form that another site submits, so a request
 // that changes something must also have the header X-Requested-With.
 //
 // Another site cannot add that header, because journald approves no CORS
 // preflight. Unlike a check of Origin and Sec-Fetch-Site, this still works if a
 // proxy drops those headers.
-func checkSession(id *access.Identity, r *http.Request) error {
+func checkCSRFHeader(id *access.Identity, r *http.Request) error {
 	isSafe := r.Method == http.MethodGet || r.Method == http.MethodHead || r.Method == http.MethodOptions
 	if !id.Session || isSafe || r.Header.Get("X-Requested-With") != "" {
 		return nil

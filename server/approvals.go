@@ -40,7 +40,7 @@ func (s *Server) getApprovals(w http.ResponseWriter, r *http.Request) error {
 	for i := range pending {
 		sequences[i] = pending[i].Sequence
 	}
-	records, err := s.readMany(r.Context(), sequences)
+	records, err := s.readRecordsBySequence(r.Context(), sequences)
 	if err != nil {
 		return err
 	}
@@ -74,7 +74,7 @@ func (s *Server) pendingOrders(group string) (all []api.PendingOrder) {
 						Group:     name,
 						Component: p.Component,
 						Actor:     p.Actor,
-						Until:     p.Until,
+						ExpiresAt: p.Until,
 					})
 				}
 			}
@@ -84,10 +84,10 @@ func (s *Server) pendingOrders(group string) (all []api.PendingOrder) {
 	return all
 }
 
-// answerHandler returns the handler for POST /v1/approvals/{sequence}/{verb},
+// approvalHandler returns the handler for POST /v1/approvals/{sequence}/{verb},
 // where verb is approve or reject. The answer is itself an order, so giveOrder
 // authorizes and stores it like any other.
-func (s *Server) answerHandler(verb string) handlerFunc {
+func (s *Server) approvalHandler(verb string) handlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) error {
 		params, err := parseOrderParameters(r.URL.RawQuery)
 		if err != nil {
@@ -97,7 +97,7 @@ func (s *Server) answerHandler(verb string) handlerFunc {
 		if err != nil {
 			return err
 		}
-		var answer api.Answer
+		var answer api.ApprovalRequest
 		if err := json.Unmarshal(body, &answer, json.RejectUnknownMembers(true)); err != nil {
 			return invalidBody("is not a JSON object with no more than the texts " +
 				"actor, reason and id, and a signature")
@@ -108,7 +108,7 @@ func (s *Server) answerHandler(verb string) handlerFunc {
 			return err
 		}
 		event := answer.Event(order.Sequence, &order.Event, verb == "approve")
-		if err := completeOrder(r.Context(), &event, answer.Signature, s.now()); err != nil {
+		if err := fillOrderEnvelope(r.Context(), &event, answer.Signature, s.now()); err != nil {
 			return err
 		}
 		batch := &eventBatch{events: []journal.Event{event}, size: len(order.Raw) + len(body)}

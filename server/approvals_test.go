@@ -106,8 +106,8 @@ func TestApprovalRoutes(t *testing.T) {
 
 func TestRefusalsLeaveTrace(t *testing.T) {
 	var used atomic.Uint64
-	m := startTeam(t, options{size: func(context.Context) (server.Size, error) {
-		return server.Size{Bytes: used.Load() << 20, MaxBytes: 100 << 20}, nil
+	m := startTeam(t, options{size: func(context.Context) (server.JournalSize, error) {
+		return server.JournalSize{Bytes: used.Load() << 20, MaxBytes: 100 << 20}, nil
 	}})
 	const pause = "POST /v1/groups/shop/pause"
 	m.expect(401, "nobody", pause, "")

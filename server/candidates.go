@@ -28,30 +28,30 @@ func candidateRow(g *view.Group, candidate *view.Candidate, now time.Time) api.C
 		ExcludedUntil: candidate.ExcludedUntil,
 		Components:    candidate.Components,
 		Address:       candidate.Address,
-		LastRun:       candidate.Reported,
+		LastHealthRun: candidate.Reported,
 	}
 
 	for _, c := range g.LedBy(candidate.Name) {
-		row.Leads = append(row.Leads, c.Name)
+		row.LedComponents = append(row.LedComponents, c.Name)
 		if c.Term.Yield != nil {
-			row.Yields = append(row.Yields, c.Name)
+			row.YieldingComponents = append(row.YieldingComponents, c.Name)
 		}
 	}
 	// A former leader may still be working for a while after its term ended.
 	for _, c := range g.FormerlyLedBy(candidate.Name) {
 		if g.StoppingUntil(c, candidate).After(now) {
-			row.Stopping = append(row.Stopping, c.Name)
+			row.StoppingComponents = append(row.StoppingComponents, c.Name)
 		}
 	}
-	slices.Sort(row.Leads)
-	slices.Sort(row.Yields)
-	slices.Sort(row.Stopping)
+	slices.Sort(row.LedComponents)
+	slices.Sort(row.YieldingComponents)
+	slices.Sort(row.StoppingComponents)
 
 	row.HeldDownUntil, row.HeldDown = g.HeldDownAt(candidate, now)
 	if name, worst := candidate.WorstCheck(); worst != nil {
-		row.Check = name
-		row.Failures = worst.Fails
-		row.Reason = worst.Reason
+		row.FailingCheck = name
+		row.CheckFailures = worst.Fails
+		row.FailureReason = worst.Reason
 	}
 	if candidate.Silent != nil {
 		row.SilentSince = candidate.Silent.Since

@@ -26,13 +26,14 @@ type candidateSubscriptions struct {
 // groupSubscribers are the subscribers for the candidates of a group.
 type groupSubscribers struct {
 	subscribers map[string]map[*candidateSubscriber]struct{} // by candidate
-	// holders maps a component to its last known leader. When a term ends, the
-	// view no longer names the leader, which still has to be notified.
-	holders map[string]string
-	// yielded has the candidates that have yielded while they had
+	// holderByComponent maps a component to its last known leader. When a term
+	// ends, the view no longer names the leader, which still has to be
+	// notified.
+	holderByComponent map[string]string
+	// yieldedCandidates has the candidates that have yielded while they had
 	// subscribers. Their state also changes with the health of other
 	// candidates.
-	yielded map[string]bool
+	yieldedCandidates map[string]bool
 }
 
 // candidateSubscriber is a subscription for one candidate.
@@ -56,9 +57,9 @@ func (s *candidateSubscriptions) subscribe(v *view.View, group, candidate string
 	gs := s.groups[group]
 	if gs == nil {
 		gs = &groupSubscribers{
-			subscribers: map[string]map[*candidateSubscriber]struct{}{},
-			holders:     map[string]string{},
-			yielded:     map[string]bool{},
+			subscribers:       map[string]map[*candidateSubscriber]struct{}{},
+			holderByComponent: map[string]string{},
+			yieldedCandidates: map[string]bool{},
 		}
 		s.groups[group] = gs
 	}
@@ -71,7 +72,7 @@ func (s *candidateSubscriptions) subscribe(v *view.View, group, candidate string
 
 	if g := v.Group(group); g != nil {
 		for _, c := range g.LedBy(candidate) {
-			gs.holders[c.Name] = candidate
+			gs.holderByComponent[c.Name] = candidate
 		}
 		gs.trackYield(g, candidate)
 	}
@@ -87,7 +88,7 @@ func (s *candidateSubscriptions) unsubscribe(sub *candidateSubscriber) {
 	delete(gs.subscribers[sub.candidate], sub)
 	if len(gs.subscribers[sub.candidate]) == 0 {
 		delete(gs.subscribers, sub.candidate)
-		delete(gs.yielded, sub.candidate)
+		delete(gs.yieldedCandidates, sub.candidate)
 	}
 	if len(gs.subscribers) == 0 {
 		delete(s.groups, sub.group)
@@ -127,17 +128,17 @@ func (s *candidateSubscriptions) recordApplied(r *journal.Record, result view.Re
 		gs.notify(d.Candidate)
 	}
 
-	// Notify the candidates that it affects indirectly.
+	// Notify the candidates that the record affects indirectly.
 	if result.Component != nil {
 		gs.notifyHolders(result.Group, result.Component)
 	}
-	for name := range gs.yielded {
+	for name := range gs.yieldedCandidates {
 		gs.notify(name)
 	}
 	if result.Group.Policy.Election == policy.Managed {
 		for _, c := range result.Concerned {
 			// The candidates that could succeed the leader may have changed.
-			gs.notify(gs.holders[c.Name])
+			gs.notify(gs.holderByComponent[c.Name])
 		}
 	}
 }
@@ -153,23 +154,23 @@ func (gs *groupSubscribers) trackYield(g *view.Group, candidate string) {
 		return c.Term.Yield != nil
 	})
 	if isYielding || isHeldDown {
-		gs.yielded[candidate] = true
+		gs.yieldedCandidates[candidate] = true
 	}
 }
 
 // notifyHolders notifies the subscribers of the previous and the current leader
 // of a component.
 func (gs *groupSubscribers) notifyHolders(g *view.Group, c *view.Component) {
-	previous := gs.holders[c.Name]
+	previous := gs.holderByComponent[c.Name]
 	gs.notify(previous)
 	gs.trackYield(g, previous)
-	delete(gs.holders, c.Name)
+	delete(gs.holderByComponent, c.Name)
 
 	if c.Term == nil {
 		return
 	}
 	if current := c.Term.Candidate; current == previous || gs.subscribers[current] != nil {
-		gs.holders[c.Name] = current
+		gs.holderByComponent[c.Name] = current
 		if current != previous {
 			gs.notify(current)
 		}

@@ -181,7 +181,7 @@ func TestYieldedCandidateIsNotifiedOfSuccessors(t *testing.T) {
 	w.apply("g", "", &journal.Health{Candidate: "a", Incarnation: "1", Check: "disk", Run: 1, Status: "pass"})
 	require.False(t, b.refresh(w.v), "it did not yield")
 	w.subscriptions.unsubscribe(a.candidateSubscriber)
-	require.Empty(t, w.subscriptions.groups["g"].yielded)
+	require.Empty(t, w.subscriptions.groups["g"].yieldedCandidates)
 }
 
 // In a managed group the leader is notified of its possible successors. Others

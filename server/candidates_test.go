@@ -24,13 +24,13 @@ func (h *harness) candidates() map[string]*api.CandidateRow {
 func TestCandidateRemarks(t *testing.T) {
 	h := startWithCandidates(t)
 	all := h.candidates()
-	require.Equal(t, []string{"rest"}, all["jm-1"].Leads)
+	require.Equal(t, []string{"rest"}, all["jm-1"].LedComponents)
 	require.Empty(t, all["jm-1"].Remarks())
 	require.Equal(t, "pass", all["jm-1"].Health)
 	k := all["jm-4"]
-	require.Equal(t, "unknown (1 failed)", k.Condition())
+	require.Equal(t, "unknown (1 failed)", k.HealthSummary())
 	require.Equal(t, []string{"disk: full"}, k.Remarks())
-	require.WithinDuration(t, time.Now(), k.LastRun, time.Minute)
+	require.WithinDuration(t, time.Now(), k.LastHealthRun, time.Minute)
 
 	h.appendAll(`{"kind":"exclude","group":"flink","candidate":"jm-2","until":"2100-01-01T00:00:00Z",` + byAlice + `}`)
 	k = h.candidates()["jm-2"]

@@ -42,7 +42,8 @@ func (s *Server) streamCandidate(
 	var subscriber *candidateSubscriber
 	var lastSent standing.Candidate
 	s.opts.Projector.Read(func(v *view.View) {
-		// Do both under one lock of the view, so that no change falls between.
+		// Subscribe and read the state under one lock of the view, so that no
+		// change is missed.
 		subscriber = s.subscriptions.subscribe(v, group, candidate)
 		lastSent = standing.StateOf(v, group, candidate)
 	})
@@ -50,7 +51,7 @@ func (s *Server) streamCandidate(
 
 	out := s.newEventStream(w)
 	defer out.release()
-	if out.sendStanding(lastSent) != nil {
+	if out.sendCandidateState(lastSent) != nil {
 		return nil // the client has disconnected
 	}
 
@@ -60,16 +61,16 @@ func (s *Server) streamCandidate(
 		select {
 		case <-subscriber.changed:
 			// A notification means only that the state may have changed.
-			current := s.standing(group, candidate)
+			current := s.currentCandidateState(group, candidate)
 			if standing.Same(current, lastSent) {
 				continue
 			}
 			lastSent = current
-			if out.sendStanding(current) != nil {
+			if out.sendCandidateState(current) != nil {
 				return nil
 			}
 		case <-keepAlive.C:
-			if s.staleError() != nil || out.send(keepAliveComment) != nil {
+			if s.staleViewError() != nil || out.send(keepAliveComment) != nil {
 				return nil
 			}
 		case <-ctx.Done():
@@ -78,15 +79,15 @@ func (s *Server) streamCandidate(
 	}
 }
 
-// standing returns the current state of a candidate: whether it has joined, and
-// which terms it holds.
-func (s *Server) standing(group, candidate string) (current standing.Candidate) {
+// currentCandidateState returns the current state of a candidate: whether it
+// has joined, and which terms it holds.
+func (s *Server) currentCandidateState(group, candidate string) (current standing.Candidate) {
 	s.opts.Projector.Read(func(v *view.View) { current = standing.StateOf(v, group, candidate) })
 	return current
 }
 
-// sendStanding sends the state as one event.
-func (e *eventStream) sendStanding(current standing.Candidate) error {
+// sendCandidateState sends the state as one event.
+func (e *eventStream) sendCandidateState(current standing.Candidate) error {
 	text, err := json.Marshal(&current, json.Deterministic(true))
 	if err != nil {
 		return fmt.Errorf("write a standing as JSON: %w", err)

@@ -105,7 +105,9 @@ func TestReconnectBeyondTheJournal(t *testing.T) {
 // An instance that can't reach the journal sends no standing, so that clients
 // connect to another one.
 func TestNoStandingWithoutTheJournal(t *testing.T) {
-	h := start(t, options{size: func(context.Context) (server.Size, error) { return server.Size{}, errors.New("no servers") }})
+	h := start(t, options{size: func(context.Context) (server.JournalSize, error) {
+		return server.JournalSize{}, errors.New("no servers")
+	}})
 	h.until(func() bool { return h.do("GET", "/readyz", "", "").status == http.StatusServiceUnavailable })
 	require.Equal(t, http.StatusServiceUnavailable, h.do("GET", jm1+"/watch", "", "").status)
 }

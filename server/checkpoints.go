@@ -73,19 +73,19 @@ func (s *Server) getCheckpoint(w http.ResponseWriter, r *http.Request) error {
 	}
 
 	out := api.Checkpoint{
-		Note:     string(newest.Note),
-		Key:      newest.Key,
-		Origin:   newest.Origin,
-		Size:     newest.Size,
-		RootHash: newest.Root,
-		ViewHash: newest.View,
+		SignedNote: string(newest.Note),
+		Key:        newest.Key,
+		Origin:     newest.Origin,
+		Size:       newest.Size,
+		RootHash:   newest.Root,
+		ViewHash:   newest.View,
 	}
 	if from > 0 {
 		hashes, err := s.opts.Seals.ProveTree(r.Context(), newest, from)
 		if err != nil {
 			return s.proofError(r.Context(), err)
 		}
-		out.Consistency = &api.Consistency{From: from, Hashes: hashes}
+		out.Consistency = &api.ConsistencyProof{OldTreeSize: from, Hashes: hashes}
 	}
 	writeJSON(w, http.StatusOK, &out)
 	return nil
@@ -114,12 +114,12 @@ func (s *Server) getProof(w http.ResponseWriter, r *http.Request) error {
 		return err
 	}
 
-	out := api.Proof{
+	out := api.InclusionProof{
 		Sequence: record.Sequence,
 		Time:     record.Time,
 		Subject:  record.Subject,
 		Raw:      record.Raw,
-		Size:     size,
+		TreeSize: size,
 	}
 	switch {
 	case size > 0 && record.Sequence > size:
@@ -129,12 +129,12 @@ func (s *Server) getProof(w http.ResponseWriter, r *http.Request) error {
 		return notSealed(fmt.Sprintf("record %d is not sealed yet; the newest checkpoint has %d records",
 			record.Sequence, newest.Size))
 	case size == 0 || size == newest.Size:
-		out.Size = newest.Size
-		out.Note = string(newest.Note)
+		out.TreeSize = newest.Size
+		out.SignedCheckpoint = string(newest.Note)
 		out.Key = newest.Key
 	}
 
-	out.Hashes, err = s.opts.Seals.ProveRecord(r.Context(), newest, out.Size, out.Sequence)
+	out.Hashes, err = s.opts.Seals.ProveRecord(r.Context(), newest, out.TreeSize, out.Sequence)
 	if err != nil {
 		return s.proofError(r.Context(), err)
 	}

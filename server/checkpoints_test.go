@@ -56,29 +56,29 @@ func TestCheckpointAndProofs(t *testing.T) {
 	h.seal(key)
 	var first, second api.Checkpoint
 	h.get("/v1/checkpoint", &first)
-	older, err := seal.Open([]byte(first.Note), first.Key)
+	older, err := seal.Open([]byte(first.SignedNote), first.Key)
 	require.NoError(t, err)
 	require.Equal(t, key.Verifier(), first.Key)
 	require.Equal(t, seal.Checkpoint{Origin: first.Origin, Size: first.Size, Root: first.RootHash, View: first.ViewHash}, older)
 	note := h.do("GET", "/v1/checkpoint", "", "", "Accept", "text/plain")
-	require.Equal(t, first.Note, note.body)
+	require.Equal(t, first.SignedNote, note.body)
 	require.Equal(t, "text/plain; charset=utf-8", note.header.Get("Content-Type"))
 
 	h.appendAll(revokeS1)
 	h.seal(key)
 	h.get("/v1/checkpoint?from="+strconv.FormatUint(first.Size, 10), &second)
-	newer, err := seal.Open([]byte(second.Note), key.Verifier())
+	newer, err := seal.Open([]byte(second.SignedNote), key.Verifier())
 	require.NoError(t, err)
 	require.Greater(t, newer.Size, older.Size)
 	require.NoError(t, newer.Extends(older, second.Consistency.Hashes))
 
 	for _, checkpoint := range []seal.Checkpoint{older, newer} {
-		var p api.Proof
+		var p api.InclusionProof
 		sequence := acks[1].Sequence
 		h.get("/v1/events/"+strconv.FormatUint(sequence, 10)+"/proof?size="+strconv.FormatUint(checkpoint.Size, 10), &p)
 		leaf := seal.Leaf(&journal.Record{Sequence: p.Sequence, Time: p.Time, Subject: p.Subject, Raw: p.Raw})
 		require.NoError(t, checkpoint.Includes(sequence, leaf, p.Hashes))
-		require.Equal(t, checkpoint.Size == newer.Size, p.Note == second.Note)
+		require.Equal(t, checkpoint.Size == newer.Size, p.SignedCheckpoint == second.SignedNote)
 	}
 	h.until(func() bool { return h.projector.Status().Applied > newer.Size })
 	h.awaitSample()

@@ -74,7 +74,7 @@ func componentState(g *view.Group, c *view.Component, now time.Time, live view.L
 		}
 		out.TargetSpecs = append(out.TargetSpecs, spec)
 		if !g.KeepsInSync(&spec) {
-			out.Observed = append(out.Observed, spec.Name)
+			out.ObservedTargets = append(out.ObservedTargets, spec.Name)
 		}
 	}
 	return out
@@ -82,8 +82,8 @@ func componentState(g *view.Group, c *view.Component, now time.Time, live view.L
 
 // componentRow summarizes a component for a list. The row is a copy, so it
 // stays valid after the view is unlocked.
-func componentRow(g *view.Group, c *view.Component, live view.Liveness) api.Row {
-	row := api.Row{
+func componentRow(g *view.Group, c *view.Component, live view.Liveness) api.ComponentRow {
+	row := api.ComponentRow{
 		Group:     g.Name,
 		Component: c.Name,
 		Phase:     c.Phase(),
@@ -96,9 +96,9 @@ func componentRow(g *view.Group, c *view.Component, live view.Liveness) api.Row 
 		row.Session = t.Session
 		row.Since = t.Since
 		row.Ready = readiness(c)
-		row.Released = hasStopped(g, t)
-		row.Lapsed = leaseExpired(g, c, live)
-		row.Forced = t.Forced
+		row.Released = holderHasStopped(g, t)
+		row.LeaseExpired = leaseExpired(g, c, live)
+		row.ForcedTransfer = t.Forced
 		if t.Yield != nil {
 			yield := *t.Yield
 			row.Yield = &yield
@@ -168,7 +168,7 @@ func findComponent(v *view.View, r *http.Request) (*view.Group, *view.Component,
 	}
 	c := g.Components[r.PathValue("component")]
 	if c == nil {
-		return nil, nil, componentNotFound(g, r.PathValue("component")).asOf(r)
+		return nil, nil, componentNotFound(g, r.PathValue("component")).withRequestedTime(r)
 	}
 	return g, c, nil
 }
@@ -178,18 +178,18 @@ func componentNotFound(g *view.Group, name string) *problemError {
 	problem := newProblem(http.StatusNotFound, "no-component",
 		"the group has no component of this name; /v1/groups/"+g.Name+" lists those it has"+
 			nearest.Question(similar))
-	problem.Unknown = &api.Unknown{Group: g.Name, Component: name, Similar: similar}
+	problem.UnknownName = &api.UnknownName{Group: g.Name, Component: name, Similar: similar}
 	return problem
 }
 
-// maxComparedNames limits the names that an unknown one is compared with.
-const maxComparedNames = 1000
+// maxNamesForSuggestion limits the names that an unknown one is compared with.
+const maxNamesForSuggestion = 1000
 
 // similarName returns the known name that is closest to a mistyped one, or "".
 // It gives up if there are many names, because the caller holds the view's
 // lock.
 func similarName[T any](name string, known map[string]T) string {
-	if len(known) > maxComparedNames {
+	if len(known) > maxNamesForSuggestion {
 		return ""
 	}
 	return nearest.Word(name, slices.Sorted(maps.Keys(known)))

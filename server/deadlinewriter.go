@@ -30,8 +30,8 @@ type deadlineWriter struct {
 
 	// mu orders changes of the deadline, since onShutdown runs in its own
 	// goroutine.
-	mu      sync.Mutex
-	isFinal bool // the deadline must not change any more
+	mu              sync.Mutex
+	isDeadlineFinal bool // the deadline must not change any more
 }
 
 // newDeadlineWriter returns a writer for a response. The caller must call
@@ -48,15 +48,15 @@ func (d *deadlineWriter) release() {
 	d.cancelShutdownHook()
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	d.isFinal = true
+	d.isDeadlineFinal = true
 }
 
 // onShutdown sets the last deadline when the server stops.
 func (d *deadlineWriter) onShutdown() {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if !d.isFinal {
-		d.isFinal = true
+	if !d.isDeadlineFinal {
+		d.isDeadlineFinal = true
 		_ = d.controller.SetWriteDeadline(time.Now().Add(shutdownWriteTimeout))
 	}
 }
@@ -72,7 +72,7 @@ func (d *deadlineWriter) Write(text []byte) (int, error) {
 func (d *deadlineWriter) extend() {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if !d.isFinal {
+	if !d.isDeadlineFinal {
 		_ = d.controller.SetWriteDeadline(time.Now().Add(d.timeout))
 	}
 }

@@ -17,8 +17,8 @@ import (
 )
 
 const (
-	// maxDiffs limits concurrent comparisons. Others wait.
-	maxDiffs = 2
+	// maxConcurrentDiffs limits concurrent comparisons. Others wait.
+	maxConcurrentDiffs = 2
 	// maxTargetReads limits the targets that one comparison reads at once.
 	maxTargetReads = 8
 	// awaitPushesTimeout limits the wait before a target is read again.
@@ -43,8 +43,8 @@ func (s *Server) getDiff(w http.ResponseWriter, r *http.Request) error {
 	defer stop()
 
 	select {
-	case s.diffSlots <- struct{}{}:
-		defer func() { <-s.diffSlots }()
+	case s.diffSemaphore <- struct{}{}:
+		defer func() { <-s.diffSemaphore }()
 	case <-ctx.Done():
 		refusal := newProblem(http.StatusServiceUnavailable, "busy",
 			"too many comparisons are in progress; try again")
@@ -63,7 +63,7 @@ func (s *Server) getDiff(w http.ResponseWriter, r *http.Request) error {
 // diffScope selects the targets to compare.
 type diffScope struct {
 	group, component string // if empty, all are selected
-	after            string // if no group is selected: the last group of the previous page
+	afterGroup       string // if no group is selected: the last group of the previous page
 	limit            int
 }
 
@@ -80,7 +80,7 @@ func parseDiffScope(raw string) (scope diffScope, timeout time.Duration, err err
 	if scope.limit, err = parseLimit(query); err != nil {
 		return scope, 0, err
 	}
-	if scope.after, err = decodeCursor(query); err != nil {
+	if scope.afterGroup, err = decodeCursor(query); err != nil {
 		return scope, 0, err
 	}
 	timeout, err = parseTimeout(query)
@@ -102,10 +102,10 @@ func (s *Server) diff(ctx context.Context, scope diffScope) (*api.Diff, error) {
 		return nil, err
 	}
 
-	rows := s.compare(ctx, reads, page)
+	rows := s.compareTargets(ctx, reads, page)
 	if rereads := differingTargets(rows); len(rereads) > 0 {
 		s.awaitPushes(ctx, rereads, highestSequence(rows))
-		rows = replaceRows(rows, s.compare(ctx, rereads, page))
+		rows = mergeRereadRows(rows, s.compareTargets(ctx, rereads, page))
 	}
 
 	slices.SortStableFunc(rows, func(a, b api.DiffRow) int {
@@ -132,7 +132,7 @@ func (s *Server) targetReads(scope diffScope, page *api.Diff) (reads []targetRea
 	s.opts.Projector.Read(func(v *view.View) {
 		names := []string{scope.group}
 		if scope.group == "" {
-			names, page.Next = groupsAfter(v, scope.after, scope.limit)
+			names, page.Next = groupsAfter(v, scope.afterGroup, scope.limit)
 		}
 		for _, name := range names {
 			var components []string
@@ -178,9 +178,9 @@ func (s *Server) targetReadsOf(g *view.Group, components []string) []targetRead 
 	return reads
 }
 
-// compare reads targets, and compares each with the view. It reads the view
-// after the targets, so the view is never older than they are.
-func (s *Server) compare(ctx context.Context, reads []targetRead, page *api.Diff) []api.DiffRow {
+// compareTargets reads targets, and compares each with the view. It reads the
+// view after the targets, so the view is never older than they are.
+func (s *Server) compareTargets(ctx context.Context, reads []targetRead, page *api.Diff) []api.DiffRow {
 	readings := make([][]projector.Reading, len(reads))
 	slots := make(chan struct{}, maxTargetReads)
 	var wg sync.WaitGroup
@@ -292,9 +292,9 @@ func (read *targetRead) isPushPending(v *view.View) bool {
 	})
 }
 
-// replaceRows replaces the results of the first comparison by those of the
+// mergeRereadRows replaces the results of the first comparison by those of the
 // second, except for targets that could not be read.
-func replaceRows(rows, newRows []api.DiffRow) []api.DiffRow {
+func mergeRereadRows(rows, newRows []api.DiffRow) []api.DiffRow {
 	type key struct{ group, component, target, kind string }
 	keyOf := func(r *api.DiffRow) key { return key{r.Group, r.Component, r.Target, r.Kind} }
 	second := map[key]*api.DiffRow{}

@@ -40,7 +40,7 @@ func diffRow(v *view.View, read *targetRead, reading *projector.Reading) (row ap
 
 	row.State, row.Reason = finding.State, finding.Reason
 	if finding.State != compare.Observed {
-		row.Expected = &api.Standing{Sequence: finding.Sequence, Leader: finding.Leader}
+		row.Expected = &api.TargetContent{Sequence: finding.Sequence, Leader: finding.Leader}
 	}
 
 	// If the read failed, the comparison is meaningless. The expected content
@@ -52,7 +52,7 @@ func diffRow(v *view.View, read *targetRead, reading *projector.Reading) (row ap
 		return row, true
 	}
 
-	row.Actual = &api.Standing{
+	row.Actual = &api.TargetContent{
 		Sequence:     reading.Sequence,
 		Revision:     reading.Revision,
 		Leader:       reading.Entry,
@@ -69,14 +69,14 @@ func pushState(t *view.Target, diffState string) *api.PushState {
 		return nil
 	}
 	return &api.PushState{
-		State:          cmp.Or(t.State, view.Pending),
-		Due:            t.Due,
-		OutOfSyncSince: t.OutSince,
-		Attempts:       t.Attempts,
-		Error:          t.Error,
-		Permanent:      t.Permanent,
-		FailedAt:       t.FailedAt,
-		RetryAfter:     t.RetryAfter,
-		Drifts:         t.DriftTotal,
+		State:            cmp.Or(t.State, view.Pending),
+		Due:              t.Due,
+		OutOfSyncSince:   t.OutSince,
+		Attempts:         t.Attempts,
+		Error:            t.Error,
+		ErrorIsPermanent: t.Permanent,
+		FailedAt:         t.FailedAt,
+		RetryAfter:       t.RetryAfter,
+		Drifts:           t.DriftTotal,
 	}
 }

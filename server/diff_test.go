@@ -84,7 +84,7 @@ func TestDiff(t *testing.T) {
 	for i, target := range []string{"cm", "kv"} {
 		require.Equal(t, target, rows[i].Target)
 		require.Equal(t, compare.Same, rows[i].State, rows[i])
-		require.Equal(t, &api.Standing{Sequence: sequence, Leader: one}, rows[i].Expected)
+		require.Equal(t, &api.TargetContent{Sequence: sequence, Leader: one}, rows[i].Expected)
 		require.Equal(t, one, rows[i].Actual.Leader)
 		require.Equal(t, sequence, rows[i].Actual.Sequence)
 		require.NotZero(t, rows[i].Actual.Revision)
@@ -109,7 +109,7 @@ func TestDiff(t *testing.T) {
 		require.Equal(t, c.reason, got.Reason)
 		require.Equal(t, c.leader, got.Actual.Leader)
 		require.Equal(t, c.sequence, got.Actual.Sequence)
-		require.Equal(t, &api.Standing{Sequence: sequence, Leader: one}, got.Expected)
+		require.Equal(t, &api.TargetContent{Sequence: sequence, Leader: one}, got.Expected)
 	}
 	require.Equal(t, compare.Same, row(t, h.diff(""), "kv").State)
 }

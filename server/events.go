@@ -107,7 +107,7 @@ func (s *Server) getEvents(w http.ResponseWriter, r *http.Request) error {
 	q.Subjects = filter.subjects()
 	q.Page = limit + 1 // the extra record becomes the cursor of the next page
 
-	release, err := acquireSlot(r.Context(), s.pageSlots)
+	release, err := acquireRequestSlot(r.Context(), s.recordPageSemaphore)
 	if err != nil {
 		return err
 	}
@@ -234,7 +234,7 @@ func apiRecord(r *journal.Record, verdict view.Verdict, reason string) api.Recor
 	if value := jsontext.Value(r.Raw); !jsonscan.TooDeep(r.Raw) && value.IsValid() {
 		out.Event = value
 	} else {
-		out.Text = strings.ToValidUTF8(string(r.Raw), "\uFFFD")
+		out.RawText = strings.ToValidUTF8(string(r.Raw), "\uFFFD")
 	}
 	return out
 }
@@ -255,13 +255,14 @@ func (s *Server) sequenceAt(ctx context.Context, at time.Time) (uint64, error) {
 	return last + 1, err
 }
 
-// parallelReads is the number of records that a request reads at the same time.
-const parallelReads = 8
+// maxParallelRecordReads is the number of records that a request reads at the
+// same time.
+const maxParallelRecordReads = 8
 
-// readMany reads the records with the given sequences concurrently, and returns
-// them by sequence. It skips duplicates, and also 0, which the view uses for
-// "no such record".
-func (s *Server) readMany(ctx context.Context, sequences []uint64) (map[uint64]journal.Record, error) {
+// readRecordsBySequence reads the records with the given sequences
+// concurrently, and returns them by sequence. It skips duplicates, and also 0,
+// which the view uses for "no such record".
+func (s *Server) readRecordsBySequence(ctx context.Context, sequences []uint64) (map[uint64]journal.Record, error) {
 	wanted := slices.Compact(slices.Sorted(slices.Values(sequences)))
 	if len(wanted) > 0 && wanted[0] == 0 {
 		wanted = wanted[1:]
@@ -270,7 +271,7 @@ func (s *Server) readMany(ctx context.Context, sequences []uint64) (map[uint64]j
 		return nil, nil
 	}
 
-	release, err := acquireSlot(ctx, s.readManySlots)
+	release, err := acquireRequestSlot(ctx, s.recordReadSemaphore)
 	if err != nil {
 		return nil, err
 	}
@@ -278,11 +279,11 @@ func (s *Server) readMany(ctx context.Context, sequences []uint64) (map[uint64]j
 
 	// Each worker writes only its own elements, so no lock is needed.
 	batches := make([][]journal.Record, len(wanted))
-	errs := make([]error, parallelReads)
+	errs := make([]error, maxParallelRecordReads)
 	var wg sync.WaitGroup
-	for worker := range parallelReads {
+	for worker := range maxParallelRecordReads {
 		wg.Go(func() {
-			for n := worker; n < len(wanted) && errs[worker] == nil; n += parallelReads {
+			for n := worker; n < len(wanted) && errs[worker] == nil; n += maxParallelRecordReads {
 				batches[n], errs[worker] = s.opts.Log.Read(ctx, wanted[n], 1)
 			}
 		})

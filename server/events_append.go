@@ -14,7 +14,7 @@ import (
 	"github.com/leadership-journal/journald/view"
 )
 
-// Values of the parameter wait.
+// Values of the query parameter wait, which selects when an append is answered.
 const (
 	waitNone      = ""          // respond once the events are on disk
 	waitApplied   = "applied"   // also wait until the view has applied them
@@ -51,7 +51,7 @@ func (s *Server) postEvents(w http.ResponseWriter, r *http.Request) error {
 		return nil
 	}
 
-	if err := s.attestEvents(r.Context(), batch.events); err != nil {
+	if err := s.authorizeAndStampEvents(r.Context(), batch.events); err != nil {
 		return err
 	}
 	acks, err := s.appendEvents(r.Context(), batch)
@@ -59,9 +59,9 @@ func (s *Server) postEvents(w http.ResponseWriter, r *http.Request) error {
 		return err
 	}
 
-	if params.wait != waitNone {
+	if params.waitMode != waitNone {
 		extendWriteDeadline(w, params.timeout+writeTimeout)
-		if err := s.awaitEffect(r.Context(), params.wait, params.timeout, batch.events, acks); err != nil {
+		if err := s.awaitEffect(r.Context(), params.waitMode, params.timeout, batch.events, acks); err != nil {
 			return err
 		}
 	}
@@ -81,7 +81,7 @@ func (s *Server) postEvents(w http.ResponseWriter, r *http.Request) error {
 
 // appendParameters are the query parameters of POST /v1/events.
 type appendParameters struct {
-	wait           string
+	waitMode       string
 	timeout        time.Duration
 	requireApplied bool // fail if an event has no effect
 }
@@ -95,8 +95,8 @@ func parseAppendParameters(raw string) (params appendParameters, err error) {
 		return params, err
 	}
 
-	params.wait = query.Get("wait")
-	if params.wait != waitNone && params.wait != waitApplied && params.wait != waitPublished {
+	params.waitMode = query.Get("wait")
+	if params.waitMode != waitNone && params.waitMode != waitApplied && params.waitMode != waitPublished {
 		return params, badQuery("wait", "is neither applied nor published")
 	}
 	if query.Has("require") {
@@ -104,7 +104,7 @@ func parseAppendParameters(raw string) (params appendParameters, err error) {
 			return params, badQuery("require", "is not applied, the only value that can be required")
 		}
 		params.requireApplied = true
-		params.wait = cmp.Or(params.wait, waitApplied)
+		params.waitMode = cmp.Or(params.waitMode, waitApplied)
 	}
 
 	params.timeout, err = parseTimeout(query)
@@ -135,12 +135,12 @@ func notAppliedError(events []journal.Event, acks []api.Ack) error {
 
 // appendEvents stores a batch if it is within the sender's rate limits, the
 // free space of the journal, and the limit on new groups. The caller must have
-// authorized it with attestEvents.
+// authorized it with authorizeAndStampEvents.
 func (s *Server) appendEvents(ctx context.Context, batch *eventBatch) ([]api.Ack, error) {
 	if err := s.admitEvents(ctx, batch.events); err != nil {
 		return nil, err
 	}
-	if err := s.sampler.admit(ctx, batch); err != nil {
+	if err := s.sizeSampler.admit(ctx, batch); err != nil {
 		return nil, err
 	}
 	if err := s.groupLimiter.admit(batch.events, s.now()); err != nil {
@@ -163,14 +163,14 @@ func (s *Server) appendEvents(ctx context.Context, batch *eventBatch) ([]api.Ack
 // the view has a new record, because this shows that another instance can store
 // events.
 type appendOutage struct {
-	since   time.Time
-	applied uint64 // newest record in the view when the outage began
+	since               time.Time
+	viewSequenceAtStart uint64 // newest record in the view when the outage began
 }
 
 // currentAppendOutage returns the current outage, or nil.
 func (s *Server) currentAppendOutage() *appendOutage {
 	outage := s.appendOutage.Load()
-	if outage != nil && s.opts.Projector.Status().Applied <= outage.applied {
+	if outage != nil && s.opts.Projector.Status().Applied <= outage.viewSequenceAtStart {
 		return outage
 	}
 	return nil
@@ -189,7 +189,7 @@ func (s *Server) storeEvents(ctx context.Context, events []journal.Event) ([]jou
 		s.appendOutage.Store(nil)
 		s.opts.Metrics.observeAppend(s.now().Sub(start))
 	case errors.Is(ctx.Err(), context.DeadlineExceeded) && s.currentAppendOutage() == nil:
-		s.appendOutage.Store(&appendOutage{since: start, applied: s.opts.Projector.Status().Applied})
+		s.appendOutage.Store(&appendOutage{since: start, viewSequenceAtStart: s.opts.Projector.Status().Applied})
 	}
 	return stored, err
 }

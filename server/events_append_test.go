@@ -274,8 +274,8 @@ func TestNearlyFullJournal(t *testing.T) {
 		96: {moves, []string{health, retry, watch, "[" + join + "," + health + "]"}},
 		99: {nil, append([]string{health}, moves...)},
 	} {
-		full := server.Size{Bytes: percent * 10_000, MaxBytes: 1_000_000}
-		h := start(t, options{size: func(context.Context) (server.Size, error) { return full, nil }})
+		full := server.JournalSize{Bytes: percent * 10_000, MaxBytes: 1_000_000}
+		h := start(t, options{size: func(context.Context) (server.JournalSize, error) { return full, nil }})
 		h.awaitSample()
 		for _, event := range c.taken {
 			a := h.post(event)
@@ -292,8 +292,8 @@ func TestNearlyFullJournal(t *testing.T) {
 // The estimated size of new events refuses nothing: the server first reads the
 // true size.
 func TestEstimatedSizeRefusesNothing(t *testing.T) {
-	h := start(t, options{size: func(context.Context) (server.Size, error) {
-		return server.Size{Bytes: 600_000, MaxBytes: 1_000_000}, nil
+	h := start(t, options{size: func(context.Context) (server.JournalSize, error) {
+		return server.JournalSize{Bytes: 600_000, MaxBytes: 1_000_000}, nil
 	}})
 	h.awaitSample()
 	health := `{"kind":"health","group":"flink","candidate":"jm-1","incarnation":"1","check":"disk","status":"pass","run":1}`

@@ -22,12 +22,12 @@ func isBinaryMode(h http.Header) bool {
 	return h.Get("Ce-Specversion") != "" || h.Get("Ce-Type") != "" || h.Get("Ce-Id") != ""
 }
 
-// binaryEvent converts a CloudEvent from binary mode to structured mode, which
-// is one JSON object, so that a single decoder serves both. For example, the
-// header "Ce-Id: 7" and the body {"a":1} become
+// binaryToStructuredEvent converts a CloudEvent from binary mode to structured
+// mode, which is one JSON object, so that a single decoder serves both. For
+// example, the header "Ce-Id: 7" and the body {"a":1} become
 //
 //	{"data":{"a":1},"id":"7"}
-func binaryEvent(h http.Header, data []byte) ([]byte, error) {
+func binaryToStructuredEvent(h http.Header, data []byte) ([]byte, error) {
 	data, err := utf8text.Clean(data)
 	if err != nil {
 		return nil, invalidData(err.Error())
@@ -36,7 +36,7 @@ func binaryEvent(h http.Header, data []byte) ([]byte, error) {
 	members := map[string]any{}
 	for name, values := range h {
 		if attribute, ok := strings.CutPrefix(name, "Ce-"); ok {
-			members[strings.ToLower(attribute)] = headerText(values[0])
+			members[strings.ToLower(attribute)] = decodeHeaderValue(values[0])
 		}
 	}
 	if at, ok := members["time"].(string); ok {
@@ -53,12 +53,12 @@ func binaryEvent(h http.Header, data []byte) ([]byte, error) {
 }
 
 func invalidData(problem string) error {
-	return invalidEvents(indexedError{noIndex, &journal.FieldError{Field: "data", Problem: problem}})
+	return invalidEvents(indexedError{noEventIndex, &journal.FieldError{Field: "data", Problem: problem}})
 }
 
-// headerText decodes the value of an attribute: it may be quoted, and is
+// decodeHeaderValue decodes the value of an attribute: it may be quoted, and is
 // percent-encoded (HTTP Protocol Binding for CloudEvents 1.0.2, 3.1.3.2).
-func headerText(value string) string {
+func decodeHeaderValue(value string) string {
 	if len(value) > 1 && value[0] == '"' && value[len(value)-1] == '"' {
 		var b strings.Builder
 		escaped := false
@@ -80,10 +80,10 @@ func headerText(value string) string {
 	return value
 }
 
-// withPlainData replaces the member data_base64 of a CloudEvent with the
+// decodeBase64Data replaces the member data_base64 of a CloudEvent with the
 // decoded JSON in data. SDKs use data_base64 if they were given the payload as
 // bytes. An event without that member is returned unchanged.
-func withPlainData(text []byte) ([]byte, error) {
+func decodeBase64Data(text []byte) ([]byte, error) {
 	var members map[string]jsontext.Value
 	if err := json.Unmarshal(text, &members); err != nil || members["data_base64"] == nil {
 		return text, nil //nolint:nilerr // decoding the event reports the error

@@ -18,7 +18,7 @@ import (
 )
 
 const (
-	maxBody             = 16 << 20 // bytes
+	maxBodyBytes        = 16 << 20 // bytes
 	maxEventsPerRequest = 1000
 )
 
@@ -67,7 +67,7 @@ func readEvents(w http.ResponseWriter, r *http.Request, now time.Time) (*eventBa
 	}
 
 	if isBinaryMode(r.Header) {
-		text, err := binaryEvent(r.Header, body)
+		text, err := binaryToStructuredEvent(r.Header, body)
 		if err != nil {
 			return nil, err
 		}
@@ -100,11 +100,11 @@ func bodyFormat(contentType string) (int, error) {
 	return format, nil
 }
 
-// readBody reads a body of up to maxBody bytes. If the length is known, it
+// readBody reads a body of up to maxBodyBytes bytes. If the length is known, it
 // allocates the buffer only once.
 func readBody(w http.ResponseWriter, r *http.Request) ([]byte, error) {
-	limited := http.MaxBytesReader(w, r.Body, maxBody)
-	if n := r.ContentLength; n > 0 && n <= maxBody {
+	limited := http.MaxBytesReader(w, r.Body, maxBodyBytes)
+	if n := r.ContentLength; n > 0 && n <= maxBodyBytes {
 		body := make([]byte, n)
 		if _, err := io.ReadFull(limited, body); err != nil {
 			return nil, incompleteBody(err)
@@ -144,7 +144,7 @@ func splitBody(body []byte, format int) (texts [][]byte, isList bool, err error)
 			"the body is empty; send an event")
 	case format == formatArray, format == formatAuto && body[0] == '[':
 		texts, err = splitArray(body)
-	case format == formatLines, format == formatAuto && hasMoreValues(body):
+	case format == formatLines, format == formatAuto && hasSeveralJSONValues(body):
 		texts, err = splitLines(body)
 	default:
 		return [][]byte{body}, false, nil
@@ -157,9 +157,9 @@ func splitBody(body []byte, format int) (texts [][]byte, isList bool, err error)
 	return texts, true, err
 }
 
-// hasMoreValues reports whether a body of several lines continues after its
-// first JSON value. This tells JSON Lines from one indented object.
-func hasMoreValues(body []byte) bool {
+// hasSeveralJSONValues reports whether a body of several lines continues after
+// its first JSON value. This tells JSON Lines from one indented object.
+func hasSeveralJSONValues(body []byte) bool {
 	if bytes.IndexByte(body, '\n') < 0 {
 		return false
 	}
@@ -210,7 +210,7 @@ func splitLines(body []byte) ([][]byte, error) {
 }
 
 func invalidBody(problem string) *problemError {
-	return invalidEvents(indexedError{noIndex, &journal.FieldError{Field: "body", Problem: problem}})
+	return invalidEvents(indexedError{noEventIndex, &journal.FieldError{Field: "body", Problem: problem}})
 }
 
 func tooManyEvents() *problemError {
@@ -227,7 +227,7 @@ func decodeEvents(texts [][]byte, isList bool, format int, now time.Time) (*even
 	var invalid []indexedError
 	for i, text := range texts {
 		event, err := decodeEvent(text, format == formatCloudEvent, now)
-		if refusal := checkReserved(&event); refusal != nil {
+		if refusal := rejectReservedEvent(&event); refusal != nil {
 			if isList {
 				refusal.Detail = fmt.Sprintf("nothing was stored; event %d: %s", i, refusal.Detail)
 			}
@@ -236,7 +236,7 @@ func decodeEvents(texts [][]byte, isList bool, format int, now time.Time) (*even
 		if err != nil {
 			index := i
 			if !isList {
-				index = noIndex
+				index = noEventIndex
 			}
 			invalid = append(invalid, indexedError{index, err})
 		}
@@ -259,21 +259,23 @@ func decodeEvent(text []byte, mustBeCloudEvent bool, now time.Time) (journal.Eve
 	}
 	if bytes.Contains(text, []byte(`"data_base64"`)) {
 		var err error
-		if text, err = withPlainData(text); err != nil {
+		if text, err = decodeBase64Data(text); err != nil {
 			return journal.Event{}, err
 		}
 	}
 
 	event, err := journal.Decode(text)
-	// The guess is wrong if a short form has that word somewhere in its data.
+	// An event in the short form is mistaken for a CloudEvent if its data
+	// contains "specversion".
 	if err != nil && !mustBeCloudEvent && !shortform.IsCloudEvent(text) {
 		return shortform.Decode(text, now)
 	}
 	return event, err
 }
 
-// checkReserved returns an error if only the projector may report this event.
-func checkReserved(e *journal.Event) *problemError {
+// rejectReservedEvent returns an error if only the projector may report this
+// event.
+func rejectReservedEvent(e *journal.Event) *problemError {
 	switch d := e.Data.(type) {
 	case *journal.Takeover, *journal.Push, *journal.Yield, *journal.Hold,
 		*journal.Stale, *journal.Alert, *journal.Clear, *journal.Checkpoint:

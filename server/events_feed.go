@@ -22,20 +22,20 @@ const (
 // watch the journal. Without it, every stream would read each record from NATS
 // and encode it separately.
 //
-// It holds the consecutive sequences [first, next), with sequence n at
-// records[n%maxFeedRecords]. The feed never waits for a reader. Each stream
-// keeps its own position, and falls back to the journal if that position has
-// been evicted. The feed is safe for concurrent use.
+// It holds the consecutive sequences [firstSequence, nextSequence), with
+// sequence n at records[n%maxFeedRecords]. The feed never waits for a reader.
+// Each stream keeps its own position, and falls back to the journal if that
+// position has been evicted. The feed is safe for concurrent use.
 type recordFeed struct {
-	mu          sync.Mutex
-	first, next uint64 // sequences of the oldest record, and of the next one
-	bytes       int    // size of all records
-	records     [maxFeedRecords]*feedRecord
+	mu                          sync.Mutex
+	firstSequence, nextSequence uint64 // sequences of the oldest record, and of the next one
+	bytes                       int    // size of all records
+	records                     [maxFeedRecords]*feedRecord
 }
 
 func newRecordFeed(v *view.View) *recordFeed {
 	next := v.Sequence() + 1
-	return &recordFeed{first: next, next: next}
+	return &recordFeed{firstSequence: next, nextSequence: next}
 }
 
 // recordApplied adds a record. The projector calls it for each record, with the
@@ -44,18 +44,18 @@ func (f *recordFeed) recordApplied(r *journal.Record, result view.Result) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 
-	if r.Sequence != f.next {
+	if r.Sequence != f.nextSequence {
 		// The journal has a hole. Start over to keep the sequences consecutive.
 		clear(f.records[:])
-		f.first, f.next = r.Sequence, r.Sequence
+		f.firstSequence, f.nextSequence = r.Sequence, r.Sequence
 		f.bytes = 0
 	}
 
 	for !f.hasRoomFor(len(r.Raw)) {
-		oldest := f.first % maxFeedRecords
+		oldest := f.firstSequence % maxFeedRecords
 		f.bytes -= len(f.records[oldest].record.Raw)
 		f.records[oldest] = nil
-		f.first++
+		f.firstSequence++
 	}
 
 	f.records[r.Sequence%maxFeedRecords] = &feedRecord{
@@ -64,36 +64,36 @@ func (f *recordFeed) recordApplied(r *journal.Record, result view.Result) {
 		reason:  result.Reason,
 	}
 	f.bytes += len(r.Raw)
-	f.next = r.Sequence + 1
+	f.nextSequence = r.Sequence + 1
 }
 
 // hasRoomFor reports whether a record of the given size fits without evicting
 // another. An empty feed accepts any size. The caller must hold f.mu.
 func (f *recordFeed) hasRoomFor(size int) bool {
-	count := f.next - f.first
+	count := f.nextSequence - f.firstSequence
 	return count == 0 || (count < maxFeedRecords && f.bytes+size <= maxFeedBytes)
 }
 
-// from returns the records from sequence on, which are none if the caller is up
-// to date. ok is false if sequence is older than the feed.
-func (f *recordFeed) from(sequence uint64) (records []*feedRecord, ok bool) {
+// recordsFrom returns the records from sequence on, which are none if the
+// caller is up to date. ok is false if sequence is older than the feed.
+func (f *recordFeed) recordsFrom(sequence uint64) (records []*feedRecord, ok bool) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if sequence < f.first {
+	if sequence < f.firstSequence {
 		return nil, false
 	}
-	for ; sequence < f.next; sequence++ {
+	for ; sequence < f.nextSequence; sequence++ {
 		records = append(records, f.records[sequence%maxFeedRecords])
 	}
 	return records, true
 }
 
-// has reports whether a stream can continue from the feed at sequence. That
-// includes sequences that have not arrived yet.
-func (f *recordFeed) has(sequence uint64) bool {
+// canResumeAt reports whether a stream can continue from the feed at sequence.
+// That includes sequences that have not arrived yet.
+func (f *recordFeed) canResumeAt(sequence uint64) bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	return sequence >= f.first
+	return sequence >= f.firstSequence
 }
 
 // feedRecord is a record with its verdict.
@@ -102,21 +102,21 @@ type feedRecord struct {
 	verdict view.Verdict
 	reason  string
 
-	// encode guards text and err, the cached results of event.
-	encode sync.Once
-	text   []byte
-	err    error
+	// encodeOnce ensures that the record is encoded once for all streams.
+	encodeOnce sync.Once
+	encoded    []byte
+	encodeErr  error
 }
 
-// event returns the record as a server-sent event. Only the first call encodes
-// it.
-func (r *feedRecord) event() ([]byte, error) {
-	r.encode.Do(func() { r.text, r.err = recordEvent(&r.record, r.verdict, r.reason) })
-	return r.text, r.err
+// serverSentEvent returns the record as a server-sent event. Only the first
+// call encodes it.
+func (r *feedRecord) serverSentEvent() ([]byte, error) {
+	r.encodeOnce.Do(func() { r.encoded, r.encodeErr = encodeServerSentRecord(&r.record, r.verdict, r.reason) })
+	return r.encoded, r.encodeErr
 }
 
-// recordEvent encodes a record as a server-sent event.
-func recordEvent(r *journal.Record, verdict view.Verdict, reason string) ([]byte, error) {
+// encodeServerSentRecord encodes a record as a server-sent event.
+func encodeServerSentRecord(r *journal.Record, verdict view.Verdict, reason string) ([]byte, error) {
 	record := apiRecord(r, verdict, reason)
 	text, err := json.Marshal(&record, json.Deterministic(true))
 	if err != nil {

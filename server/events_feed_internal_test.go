@@ -25,14 +25,14 @@ func feedOf(tb testing.TB, records, size int) *recordFeed {
 // All streams share one encoding of a record.
 func TestFeedEncodesOnce(t *testing.T) {
 	f := feedOf(t, 3, 10)
-	records, ok := f.from(2)
+	records, ok := f.recordsFrom(2)
 	require.True(t, ok)
 	require.Len(t, records, 2)
-	first, err := records[0].event()
+	first, err := records[0].serverSentEvent()
 	require.NoError(t, err)
 	require.Regexp(t, `^id: 2\ndata: {.*"verdict":"applied".*}\n\n$`, string(first))
-	again, _ := f.from(2)
-	second, err := again[0].event()
+	again, _ := f.recordsFrom(2)
+	second, err := again[0].serverSentEvent()
 	require.NoError(t, err)
 	require.Same(t, &first[0], &second[0])
 }
@@ -46,15 +46,15 @@ func TestFeedIsLimited(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			f := feedOf(t, c.records, c.size)
 			oldest := uint64(c.records - c.kept + 1) //nolint:gosec // positive
-			require.False(t, f.has(oldest-1))
-			_, ok := f.from(oldest - 1)
+			require.False(t, f.canResumeAt(oldest-1))
+			_, ok := f.recordsFrom(oldest - 1)
 			require.False(t, ok)
-			require.True(t, f.has(oldest))
-			records, ok := f.from(oldest)
+			require.True(t, f.canResumeAt(oldest))
+			records, ok := f.recordsFrom(oldest)
 			require.True(t, ok)
 			require.Len(t, records, c.kept)
 			require.Equal(t, oldest, records[0].record.Sequence)
-			records, ok = f.from(uint64(c.records) + 1) //nolint:gosec // positive
+			records, ok = f.recordsFrom(uint64(c.records) + 1) //nolint:gosec // positive
 			require.True(t, ok, "the next one is awaited")
 			require.Empty(t, records)
 		})

@@ -10,9 +10,9 @@ import (
 	"github.com/leadership-journal/journald/view"
 )
 
-// maxReplayed is the maximum number of records that are applied again to find
-// the verdicts for a page.
-const maxReplayed = 500_000
+// maxReplayedRecords is the maximum number of records that are applied again to
+// find the verdicts for a page.
+const maxReplayedRecords = 500_000
 
 // replayedVerdict is the result of applying a record again.
 type replayedVerdict struct {
@@ -28,28 +28,28 @@ type replayedVerdict struct {
 // from which it started. Applying is deterministic, so the missing verdicts can
 // be found by restoring an earlier view and applying the records again.
 type verdictReplay struct {
-	view *view.View
-	last uint64 // the projector knows the verdicts on later records
+	view         *view.View
+	lastSequence uint64 // the projector knows the verdicts on later records
 }
 
 // apply returns the verdict on the next record. It returns false if the
 // projector knows the verdict itself, and if the receiver is nil.
 func (vr *verdictReplay) apply(r *journal.Record) (replayedVerdict, bool) {
-	if vr == nil || r.Sequence > vr.last {
+	if vr == nil || r.Sequence > vr.lastSequence {
 		return replayedVerdict{}, false
 	}
 	result := vr.view.Apply(r)
 	return replayedVerdict{Verdict: result.Verdict, Reason: result.Reason}, true
 }
 
-// lastUnknownVerdict returns the newest record that was applied before this
-// instance started.
-func (s *Server) lastUnknownVerdict() uint64 { return s.opts.Projector.InitialSequence() }
+// lastSequenceWithoutVerdict returns the newest record that was applied before
+// this instance started.
+func (s *Server) lastSequenceWithoutVerdict() uint64 { return s.opts.Projector.InitialSequence() }
 
 // newVerdictReplay returns a replay that begins at a sequence. If the projector
 // knows all verdicts from there on, it returns nil.
 func (s *Server) newVerdictReplay(ctx context.Context, from uint64) (*verdictReplay, error) {
-	lastUnknown := s.lastUnknownVerdict()
+	lastUnknown := s.lastSequenceWithoutVerdict()
 	if from > lastUnknown {
 		return nil, nil
 	}
@@ -57,7 +57,7 @@ func (s *Server) newVerdictReplay(ctx context.Context, from uint64) (*verdictRep
 	if err != nil {
 		return nil, err
 	}
-	return &verdictReplay{view: v, last: lastUnknown}, nil
+	return &verdictReplay{view: v, lastSequence: lastUnknown}, nil
 }
 
 // replayVerdicts returns the verdicts on those records of a page that the
@@ -65,7 +65,7 @@ func (s *Server) newVerdictReplay(ctx context.Context, from uint64) (*verdictRep
 func (s *Server) replayVerdicts(
 	ctx context.Context, page []journal.Record,
 ) (map[uint64]replayedVerdict, error) {
-	lastUnknown := s.lastUnknownVerdict()
+	lastUnknown := s.lastSequenceWithoutVerdict()
 	for len(page) > 0 && page[len(page)-1].Sequence > lastUnknown {
 		page = page[:len(page)-1]
 	}
@@ -73,7 +73,8 @@ func (s *Server) replayVerdicts(
 		return nil, nil
 	}
 
-	// These placeholders remain if the replay stops at maxReplayed.
+	// Start with "unknown" for each verdict. It remains for the records that
+	// the replay does not reach within its limit.
 	verdicts := make(map[uint64]replayedVerdict, len(page))
 	for i := range page {
 		verdicts[page[i].Sequence] = replayedVerdict{
@@ -85,7 +86,7 @@ func (s *Server) replayVerdicts(
 	if err != nil {
 		return nil, err
 	}
-	last, remaining := page[len(page)-1].Sequence, maxReplayed
+	last, remaining := page[len(page)-1].Sequence, maxReplayedRecords
 	isComplete, err := s.replayRange(ctx, page, func(r *journal.Record) bool {
 		verdict, _ := replay.apply(r)
 		if _, isOnPage := verdicts[r.Sequence]; isOnPage {
@@ -125,8 +126,8 @@ func (s *Server) replayRange(
 	// takeovers, which change the active instance.
 	if group := commonGroup(page); group != "" {
 		subjects := []string{records.Subject(group, "", "")}
-		// The subjects of the group _ include those of takeovers, and
-		// NATS refuses subjects that overlap.
+		// Takeovers are stored under the group name "_". For that group the two
+		// filters would overlap, which NATS refuses.
 		if group != "_" {
 			subjects = append(subjects, journal.Subject("_", "", "takeover"))
 		}
@@ -137,7 +138,8 @@ func (s *Server) replayRange(
 		}, yield)
 	}
 
-	// Otherwise, read everything from the first record of the page on.
+	// The page is not limited to one group, so read every record from its first
+	// one on.
 	err = s.opts.Log.Follow(ctx, first, func(batch []journal.Record) error {
 		for i := range batch {
 			if !yield(&batch[i]) {

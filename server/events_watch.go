@@ -34,7 +34,7 @@ func (s *Server) watchEvents(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	if err := s.staleError(); err != nil {
+	if err := s.staleViewError(); err != nil {
 		return err
 	}
 	from, err := s.firstSequence(r, query.Get("from"))
@@ -86,18 +86,18 @@ var errDisconnected = errors.New("the client has disconnected")
 // recordStream sends the journal to one client, in order and without gaps. It
 // alternates between two sources:
 //
-//   - sendNew follows the feed, a buffer of the newest records that all streams
-//     share.
-//   - sendStored reads the journal, if the client started in the past or has
-//     fallen behind the feed.
+//   - sendFromFeed follows the feed, a buffer of the newest records that all
+//     streams share.
+//   - sendFromJournal reads the journal, if the client started in the past or
+//     has fallen behind the feed.
 //
-// Each returns nil when the other should continue at next.
+// Each returns nil when the other should continue at nextSequence.
 type recordStream struct {
-	server    *Server
-	out       *eventStream
-	filter    recordFilter
-	next      uint64 // sequence of the next record
-	keepAlive *time.Ticker
+	server       *Server
+	out          *eventStream
+	filter       recordFilter
+	nextSequence uint64 // sequence of the next record
+	keepAlive    *time.Ticker
 }
 
 // streamRecords writes records until the client disconnects or the server
@@ -113,19 +113,19 @@ func (s *Server) streamRecords(
 	}
 
 	stream := &recordStream{
-		server:    s,
-		out:       out,
-		filter:    filter,
-		next:      from,
-		keepAlive: time.NewTicker(recordKeepAliveInterval),
+		server:       s,
+		out:          out,
+		filter:       filter,
+		nextSequence: from,
+		keepAlive:    time.NewTicker(recordKeepAliveInterval),
 	}
 	defer stream.keepAlive.Stop()
 	var err error
 	for err == nil {
-		if s.feed.has(stream.next) {
-			err = stream.sendNew(ctx)
+		if s.recordFeed.canResumeAt(stream.nextSequence) {
+			err = stream.sendFromFeed(ctx)
 		} else {
-			err = stream.sendStored(ctx)
+			err = stream.sendFromJournal(ctx)
 		}
 	}
 	if !errors.Is(err, errDisconnected) {
@@ -133,13 +133,13 @@ func (s *Server) streamRecords(
 	}
 }
 
-// sendNew writes records from the feed. It returns nil if the client is too
-// slow for the feed.
-func (r *recordStream) sendNew(ctx context.Context) error {
+// sendFromFeed writes records from the feed. It returns nil if the client is
+// too slow for the feed.
+func (r *recordStream) sendFromFeed(ctx context.Context) error {
 	for {
 		// Get the channel before reading the feed, so that no record is missed.
 		changed := r.server.opts.Projector.Changed()
-		records, ok := r.server.feed.from(r.next)
+		records, ok := r.server.recordFeed.recordsFrom(r.nextSequence)
 		if !ok {
 			return nil
 		}
@@ -164,8 +164,9 @@ func (r *recordStream) sendNew(ctx context.Context) error {
 	}
 }
 
-// sendStored writes records from the journal until the feed has the next one.
-func (r *recordStream) sendStored(ctx context.Context) error {
+// sendFromJournal writes records from the journal until the feed has the next
+// one.
+func (r *recordStream) sendFromJournal(ctx context.Context) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 
@@ -175,11 +176,11 @@ func (r *recordStream) sendStored(ctx context.Context) error {
 	failed, done := make(chan error, 1), make(chan struct{})
 	go func() {
 		defer close(done)
-		failed <- r.server.followView(ctx, r.next, batches)
+		failed <- r.server.followView(ctx, r.nextSequence, batches)
 	}()
 	defer func() { cancel(); <-done }()
 
-	replay, err := r.server.newVerdictReplay(ctx, r.next)
+	replay, err := r.server.newVerdictReplay(ctx, r.nextSequence)
 	if err != nil {
 		return err
 	}
@@ -189,7 +190,7 @@ func (r *recordStream) sendStored(ctx context.Context) error {
 			if _, err := r.write(r.server.withVerdicts(batch, replay)); err != nil {
 				return err
 			}
-			if r.server.feed.has(r.next) {
+			if r.server.recordFeed.canResumeAt(r.nextSequence) {
 				return nil
 			}
 		case <-r.keepAlive.C:
@@ -215,15 +216,15 @@ func (s *Server) withVerdicts(batch []journal.Record, replay *verdictReplay) []*
 	return records
 }
 
-// write sends the records that match the filter, and advances r.next past all
-// records. isWritten reports whether any matched.
+// write sends the records that match the filter, and advances r.nextSequence
+// past all records. isWritten reports whether any matched.
 func (r *recordStream) write(records []*feedRecord) (isWritten bool, err error) {
 	for _, entry := range records {
-		r.next = entry.record.Sequence + 1
+		r.nextSequence = entry.record.Sequence + 1
 		if !r.filter.matches(&entry.record) {
 			continue
 		}
-		text, err := entry.event()
+		text, err := entry.serverSentEvent()
 		if err != nil {
 			return false, err
 		}
@@ -241,7 +242,7 @@ func (r *recordStream) write(records []*feedRecord) (isWritten bool, err error) 
 
 // sendKeepAlive writes a comment, unless the server has lost the journal.
 func (r *recordStream) sendKeepAlive() error {
-	if err := r.server.staleError(); err != nil {
+	if err := r.server.staleViewError(); err != nil {
 		return err
 	}
 	if r.out.send(keepAliveComment) != nil {

@@ -30,7 +30,8 @@ type catchUpMode int
 const (
 	// catchUpWithClient waits for the last sequence that the client has seen.
 	catchUpWithClient catchUpMode = iota
-	// catchUpWithJournal also waits for the end of the journal; see lastStored.
+	// catchUpWithJournal also waits for the end of the journal; see
+	// lastStoredSequence.
 	catchUpWithJournal
 )
 
@@ -64,7 +65,7 @@ func (s *Server) beginStream(
 
 	if mode == catchUpWithJournal {
 		var stored uint64
-		stored, err = s.lastStored(ctx)
+		stored, err = s.lastStoredSequence(ctx)
 		sequence = max(sequence, stored)
 	}
 	if err == nil {
@@ -112,10 +113,10 @@ func (s *Server) awaitSequence(ctx context.Context, sequence uint64) error {
 	return err
 }
 
-// lastStored returns the newest sequence in the journal. It may be a second
-// old.
-func (s *Server) lastStored(ctx context.Context) (uint64, error) {
-	if size, err := s.sampler.latest(); err == nil {
+// lastStoredSequence returns the newest sequence in the journal. It may be a
+// second old.
+func (s *Server) lastStoredSequence(ctx context.Context) (uint64, error) {
+	if size, err := s.sizeSampler.latest(); err == nil {
 		return size.Last, nil
 	}
 	return s.opts.Log.Last(ctx)

@@ -14,9 +14,9 @@ import (
 	"github.com/leadership-journal/journald/replay/export"
 )
 
-// maxExports limits concurrent exports. Each one reads and replays the whole
-// journal.
-const maxExports = 4
+// maxConcurrentExports limits concurrent exports. Each one reads and replays
+// the whole journal.
+const maxConcurrentExports = 4
 
 // getExport serves GET /v1/export. It streams the journal as a file in the
 // format of package export, from the first record to the newest one or to a
@@ -33,7 +33,7 @@ func (s *Server) getExport(w http.ResponseWriter, r *http.Request) error {
 		return err
 	}
 
-	release, err := acquireStreamSlot(s.exportSlots)
+	release, err := acquireStreamSlot(s.exportSemaphore)
 	if err != nil {
 		return err
 	}
@@ -83,7 +83,8 @@ func (s *Server) parseExportOptions(
 		return opts, err
 	}
 
-	// from continues an earlier export, so it must be an exact sequence.
+	// The parameter from resumes an earlier export, so it must be an exact
+	// sequence.
 	from, err := parsePosition("from", query.Get("from"), s.now())
 	if err != nil {
 		return opts, err
@@ -118,8 +119,9 @@ func (s *Server) lastSequenceAt(ctx context.Context, to replay.Position) (uint64
 	return min(after-1, last), err
 }
 
-// errExported stops Log.Follow, which would otherwise wait for new records.
-var errExported = errors.New("export is complete")
+// errExportComplete stops Log.Follow, which would otherwise wait for new
+// records.
+var errExportComplete = errors.New("export is complete")
 
 // export feeds the journal to out, from the first record until out has all that
 // it needs, and then writes the trailer. A slow client slows the reading down.
@@ -133,11 +135,11 @@ func (s *Server) export(ctx context.Context, out *export.Writer) error {
 			return err
 		}
 		if out.Done() {
-			return errExported
+			return errExportComplete
 		}
 		return nil
 	})
-	if !errors.Is(err, errExported) {
+	if !errors.Is(err, errExportComplete) {
 		return err
 	}
 	return out.Close()

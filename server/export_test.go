@@ -20,7 +20,7 @@ func (s *Server) SetAppendTimeout(d time.Duration) { s.appendTimeout = d }
 func (s *Server) SetCatchUpTimeout(d time.Duration) { s.catchUpTimeout = d }
 
 // SetRecheckInterval shortens the time between two checks of a stream's sender.
-func (s *Server) SetRecheckInterval(d time.Duration) { s.recheckInterval = d }
+func (s *Server) SetRecheckInterval(d time.Duration) { s.accessRecheckInterval = d }
 
 // SetAccess replaces Options.Access.
 func (s *Server) SetAccess(control func() *access.Control) { s.opts.Access = control }

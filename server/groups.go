@@ -35,18 +35,18 @@ func (s *Server) getGroup(w http.ResponseWriter, r *http.Request) error {
 func findGroup(v *view.View, r *http.Request) (*view.Group, error) {
 	g := v.Group(r.PathValue("group"))
 	if g == nil {
-		return nil, groupNotFound(v, r.PathValue("group")).asOf(r)
+		return nil, groupNotFound(v, r.PathValue("group")).withRequestedTime(r)
 	}
 	return g, nil
 }
 
-// asOf adds the request's ?at= to a not-found error, because a name that was
-// unknown then may well exist now. The error must come from groupNotFound or
-// componentNotFound.
-func (p *problemError) asOf(request *http.Request) *problemError {
+// withRequestedTime adds the request's ?at= to a not-found error, because a
+// name that was unknown then may well exist now. The error must come from
+// groupNotFound or componentNotFound.
+func (p *problemError) withRequestedTime(request *http.Request) *problemError {
 	if at := request.URL.Query().Get("at"); at != "" {
 		p.Detail = "as of " + at + ": " + p.Detail
-		p.Unknown.At = at
+		p.UnknownName.RequestedTime = at
 	}
 	return p
 }
@@ -57,6 +57,6 @@ func groupNotFound(v *view.View, name string) *problemError {
 	problem := newProblem(http.StatusNotFound, "no-group",
 		"the journal has no record of a group of this name; /v1/groups lists all"+
 			nearest.Question(similar))
-	problem.Unknown = &api.Unknown{Group: name, Similar: similar}
+	problem.UnknownName = &api.UnknownName{Group: name, Similar: similar}
 	return problem
 }

@@ -11,9 +11,9 @@ import (
 	"github.com/leadership-journal/journald/view"
 )
 
-// maxNewGroups is the maximum number of groups that clients can create in a
-// minute. The view keeps each group forever.
-const maxNewGroups = 1000
+// maxNewGroupsPerMinute is the maximum number of groups that clients can create
+// in a minute. The view keeps each group forever.
+const maxNewGroupsPerMinute = 1000
 
 // groupLimiter limits the rate at which groups are created. Any event with a
 // new group name creates one, so a faulty client that generates names could
@@ -26,15 +26,15 @@ type groupLimiter struct {
 	projector *projector.Projector
 
 	mu sync.Mutex
-	// known holds the groups that were found in the view, and those that were
-	// admitted and may not have reached it yet.
-	known       map[string]struct{}
-	remaining   int // new groups still allowed in this window
-	windowStart time.Time
+	// knownGroups holds the groups that were found in the view, and those that
+	// were admitted and may not have reached it yet.
+	knownGroups       map[string]struct{}
+	remainingInWindow int // new groups still allowed in this window
+	windowStart       time.Time
 }
 
 func newGroupLimiter(p *projector.Projector) *groupLimiter {
-	return &groupLimiter{projector: p, known: map[string]struct{}{}, remaining: maxNewGroups}
+	return &groupLimiter{projector: p, knownGroups: map[string]struct{}{}, remainingInWindow: maxNewGroupsPerMinute}
 }
 
 // admit counts the new groups that the events name. If they do not all fit into
@@ -46,7 +46,7 @@ func (l *groupLimiter) admit(events []journal.Event, now time.Time) error {
 	var newNames map[string]struct{}
 	for i := range events {
 		name := events[i].Group
-		if _, known := l.known[name]; known || l.isInView(name) {
+		if _, known := l.knownGroups[name]; known || l.isInView(name) {
 			continue
 		}
 		if newNames == nil {
@@ -59,30 +59,31 @@ func (l *groupLimiter) admit(events []journal.Event, now time.Time) error {
 	}
 
 	if now.Sub(l.windowStart) >= time.Minute {
-		l.windowStart, l.remaining = now, maxNewGroups
+		l.windowStart, l.remainingInWindow = now, maxNewGroupsPerMinute
 	}
-	if len(newNames) > l.remaining {
+	if len(newNames) > l.remainingInWindow {
 		problem := newProblem(http.StatusTooManyRequests, "too-many-groups",
 			fmt.Sprintf("more than %d new groups "+
 				"would be created within a minute; nothing was stored; check the names of the groups, or wait",
-				maxNewGroups))
+				maxNewGroupsPerMinute))
 		problem.retryAfter = max(l.windowStart.Add(time.Minute).Sub(now), time.Second)
 		return problem
 	}
 
-	l.remaining -= len(newNames)
+	l.remainingInWindow -= len(newNames)
 	for name := range newNames {
-		l.known[name] = struct{}{}
+		l.knownGroups[name] = struct{}{}
 	}
 	return nil
 }
 
-// isInView reports whether the view has the group. It caches a hit in l.known,
-// so that later events need not lock the view. The caller must hold l.mu.
+// isInView reports whether the view has the group. It caches a hit in
+// l.knownGroups, so that later events need not lock the view. The caller must
+// hold l.mu.
 func (l *groupLimiter) isInView(name string) (known bool) {
 	l.projector.Read(func(v *view.View) { known = v.Group(name) != nil })
 	if known {
-		l.known[name] = struct{}{}
+		l.knownGroups[name] = struct{}{}
 	}
 	return known
 }

@@ -49,7 +49,7 @@ func (s *Server) getGroups(w http.ResponseWriter, r *http.Request) error {
 	}
 	page, notFound := s.listGroups(reader, scope)
 	if notFound != nil {
-		return notFound.asOf(r)
+		return notFound.withRequestedTime(r)
 	}
 	writeJSON(w, http.StatusOK, &page)
 	return nil
@@ -58,7 +58,7 @@ func (s *Server) getGroups(w http.ResponseWriter, r *http.Request) error {
 // groupsScope selects the groups of a page.
 type groupsScope struct {
 	group, component string // if empty, all are selected
-	after            groupsPosition
+	cursor           groupsPosition
 	limit            int // number of groups
 }
 
@@ -70,10 +70,10 @@ func parseGroupsScope(query url.Values) (scope groupsScope, err error) {
 	if scope.limit, err = parseLimit(query); err != nil {
 		return scope, err
 	}
-	if scope.after, err = parseGroupsPosition(query); err != nil {
+	if scope.cursor, err = parseGroupsPosition(query); err != nil {
 		return scope, err
 	}
-	if scope.group != "" && scope.after.group != "" && scope.after.group != scope.group {
+	if scope.group != "" && scope.cursor.group != "" && scope.cursor.group != scope.group {
 		return scope, badQuery("cursor", "is from a list of another group")
 	}
 	return scope, nil
@@ -82,8 +82,8 @@ func parseGroupsScope(query url.Values) (scope groupsScope, err error) {
 // groupsPosition is a decoded cursor: the position at which a page ended. The
 // zero value is the beginning of the list.
 type groupsPosition struct {
-	group     string // last group on the page
-	continues bool   // the group has more rows
+	group            string // last group on the page
+	groupHasMoreRows bool   // the group has more rows
 	// If the group continues, these are the last candidate and component that
 	// were listed. Each is empty if there was none yet.
 	candidate, component string
@@ -99,17 +99,17 @@ func parseGroupsPosition(query url.Values) (groupsPosition, error) {
 		return groupsPosition{group: names[0]}, nil
 	case 3:
 		return groupsPosition{
-			group:     names[0],
-			continues: true,
-			candidate: names[1],
-			component: names[2],
+			group:            names[0],
+			groupHasMoreRows: true,
+			candidate:        names[1],
+			component:        names[2],
 		}, nil
 	}
 	return groupsPosition{}, badCursor()
 }
 
 func (p groupsPosition) cursor() string {
-	if !p.continues {
+	if !p.groupHasMoreRows {
 		return encodeCursor(p.group)
 	}
 	return encodeCursor(p.group + "\x00" + p.candidate + "\x00" + p.component)
@@ -122,20 +122,20 @@ func (s *Server) listGroups(
 	page = api.Groups{AsOf: reader.asOf, Groups: []api.GroupRow{}}
 	reader.read(func(v *view.View, now time.Time, live view.Liveness) {
 		page.Sequence = v.Sequence()
-		l := &groupsList{
-			sorted:   s.componentNames,
-			now:      now,
-			live:     live,
-			page:     &page,
-			rowsLeft: maxPageRows,
+		l := &groupsPageBuilder{
+			componentNames: s.componentNames,
+			now:            now,
+			liveness:       live,
+			page:           &page,
+			rowsLeft:       maxPageRows,
 		}
 		switch g := v.Group(scope.group); {
 		case scope.group == "":
-			l.addAll(v, scope)
+			l.addAllGroups(v, scope)
 		case g == nil:
 			notFound = groupNotFound(v, scope.group)
 		case scope.component == "":
-			l.add(g, scope.after)
+			l.addGroup(g, scope.cursor)
 		case g.Components[scope.component] == nil:
 			notFound = componentNotFound(g, scope.component)
 		default:
@@ -148,26 +148,26 @@ func (s *Server) listGroups(
 	return page, notFound
 }
 
-// groupsList fills a page of groups.
-type groupsList struct {
-	sorted   *sortedNames
-	now      time.Time
-	live     view.Liveness
-	page     *api.Groups
-	rowsLeft int
+// groupsPageBuilder fills a page of groups.
+type groupsPageBuilder struct {
+	componentNames *componentNameCache
+	now            time.Time
+	liveness       view.Liveness
+	page           *api.Groups
+	rowsLeft       int
 }
 
-// addAll adds groups from the cursor on until the page is full. Only the first
-// group of a page is ever split; a later one that does not fit is left for the
-// next page.
-func (l *groupsList) addAll(v *view.View, scope groupsScope) {
+// addAllGroups adds groups from the cursor on until the page is full. Only the
+// first group of a page is ever split; a later one that does not fit is left
+// for the next page.
+func (l *groupsPageBuilder) addAllGroups(v *view.View, scope groupsScope) {
 	names := slices.Sorted(maps.Keys(v.Groups()))
-	first, found := slices.BinarySearch(names, scope.after.group)
-	if found && !scope.after.continues {
+	first, found := slices.BinarySearch(names, scope.cursor.group)
+	if found && !scope.cursor.groupHasMoreRows {
 		first++
 	}
 
-	after := scope.after
+	after := scope.cursor
 	for i, name := range names[first:] {
 		g := v.Group(name)
 		if i == scope.limit || (i > 0 && rowCount(g) > l.rowsLeft) {
@@ -178,7 +178,7 @@ func (l *groupsList) addAll(v *view.View, scope groupsScope) {
 		if after.group != name {
 			after = groupsPosition{}
 		}
-		l.add(g, after)
+		l.addGroup(g, after)
 		if l.page.Next != "" {
 			return
 		}
@@ -198,19 +198,19 @@ func candidateRowCount(g *view.Group, candidate *view.Candidate) int {
 	return 1 + (len(candidate.Components)+len(g.LedBy(candidate.Name)))/namesPerRow
 }
 
-// add adds the rows of g that follow the position after. If they do not all
-// fit, it sets the cursor of the next page.
-func (l *groupsList) add(g *view.Group, after groupsPosition) {
+// addGroup adds the rows of g that follow the position after. If they do not
+// all fit, it sets the cursor of the next page.
+func (l *groupsPageBuilder) addGroup(g *view.Group, after groupsPosition) {
 	row := groupRow(g)
-	if !after.continues {
+	if !after.groupHasMoreRows {
 		row.Alerts = slices.Clone(g.Alerts) // only on the group's first page
 	}
 
 	end := groupsPosition{
-		group:     g.Name,
-		continues: true,
-		candidate: after.candidate,
-		component: after.component,
+		group:            g.Name,
+		groupHasMoreRows: true,
+		candidate:        after.candidate,
+		component:        after.component,
 	}
 	if !l.addCandidates(g, &row, &end) || !l.addComponents(g, &row, &end) {
 		l.page.Next = end.cursor()
@@ -220,7 +220,7 @@ func (l *groupsList) add(g *view.Group, after groupsPosition) {
 
 // addCandidates adds the candidates that follow end, and advances end past
 // them. It returns false if some did not fit.
-func (l *groupsList) addCandidates(g *view.Group, row *api.GroupRow, end *groupsPosition) bool {
+func (l *groupsPageBuilder) addCandidates(g *view.Group, row *api.GroupRow, end *groupsPosition) bool {
 	for _, name := range namesAfter(slices.Sorted(maps.Keys(g.Candidates)), end.candidate) {
 		if l.rowsLeft <= 0 {
 			return false
@@ -233,13 +233,13 @@ func (l *groupsList) addCandidates(g *view.Group, row *api.GroupRow, end *groups
 }
 
 // addComponents is like addCandidates for components.
-func (l *groupsList) addComponents(g *view.Group, row *api.GroupRow, end *groupsPosition) bool {
-	for _, name := range namesAfter(l.sorted.components(g), end.component) {
+func (l *groupsPageBuilder) addComponents(g *view.Group, row *api.GroupRow, end *groupsPosition) bool {
+	for _, name := range namesAfter(l.componentNames.components(g), end.component) {
 		if l.rowsLeft <= 0 {
 			return false
 		}
 		l.rowsLeft--
-		row.Components = append(row.Components, componentRow(g, g.Components[name], l.live))
+		row.Components = append(row.Components, componentRow(g, g.Components[name], l.liveness))
 		end.component = name
 	}
 	return true
@@ -254,7 +254,7 @@ func groupRow(g *view.Group) api.GroupRow {
 		Paused:     g.Paused,
 		PausedTill: g.PausedTill,
 		Candidates: []api.CandidateRow{},
-		Components: []api.Row{},
+		Components: []api.ComponentRow{},
 	}
 }
 
@@ -278,9 +278,9 @@ func namesAfter(sorted []string, after string) []string {
 	return sorted[i:]
 }
 
-// sortedNames keeps the sorted names of the components of large groups, so that
-// not every page of a group sorts them.
-type sortedNames struct {
+// componentNameCache keeps the sorted names of the components of large groups,
+// so that not every page of a group sorts them.
+type componentNameCache struct {
 	mu     sync.Mutex
 	groups map[string][]string
 }
@@ -288,7 +288,7 @@ type sortedNames struct {
 // components returns the sorted names of a group's components. The caller must
 // not modify them. Components are never removed from a group, so the cached
 // list is valid exactly if it has the right length.
-func (s *sortedNames) components(g *view.Group) []string {
+func (s *componentNameCache) components(g *view.Group) []string {
 	if len(g.Components) <= maxPageRows {
 		return slices.Sorted(maps.Keys(g.Components))
 	}

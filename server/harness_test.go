@@ -49,12 +49,12 @@ type options struct {
 	settings           projector.Settings
 	connect            projector.Connect
 	bucket             chan struct{} // the built-in bucket can be written once it is closed; nil: at once
-	size               func(context.Context) (server.Size, error)
+	size               func(context.Context) (server.JournalSize, error)
 	initialView        func(*harness) *view.View // initial view of the projector; nil: empty
 	reload             func(context.Context) error
 	access             *access.Control
 	setUp              func(*server.Server) // called before it serves; may be nil
-	alive              server.Alive
+	alive              server.HeartbeatStore
 	writeTimeout       time.Duration // see SetWriteTimeout
 	streamWriteTimeout time.Duration // see SetStreamWriteTimeout
 	appendTimeout      time.Duration // see SetAppendTimeout
@@ -161,9 +161,9 @@ func start(tb testing.TB, o options) *harness {
 	})
 	require.NoError(tb, err)
 	if o.size == nil {
-		o.size = func(ctx context.Context) (server.Size, error) {
+		o.size = func(ctx context.Context) (server.JournalSize, error) {
 			info, err := h.log.Info(ctx)
-			return server.Size{Last: info.Last, Bytes: info.Bytes, MaxBytes: info.MaxBytes}, err
+			return server.JournalSize{Last: info.Last, Bytes: info.Bytes, MaxBytes: info.MaxBytes}, err
 		}
 	}
 	h.seals = ledger.New(h.log.JetStream(), 1)

@@ -58,8 +58,8 @@ func (s *Server) readyz(w http.ResponseWriter, r *http.Request) error {
 	checks := []readinessCheck{
 		s.checkLog(),
 		s.checkAppends(),
-		s.checkFold(),
-		s.checkRole(),
+		s.checkViewCaughtUp(),
+		s.checkProjectorRole(),
 		s.checkDurability(),
 		s.checkTargets(),
 	}
@@ -79,14 +79,14 @@ func (s *Server) readyz(w http.ResponseWriter, r *http.Request) error {
 	}
 	var b strings.Builder
 	for _, c := range append(checks, s.checkRecords(), s.checkView()) {
-		fmt.Fprintf(&b, "%s %s: %s\n", c.mark(), c.name, c.detail)
+		fmt.Fprintf(&b, "%s %s: %s\n", c.statusSymbol(), c.name, c.detail)
 	}
 	b.WriteString(summary + "\n")
 	writeText(w, status, b.String())
 	return nil
 }
 
-func (c *readinessCheck) mark() string {
+func (c *readinessCheck) statusSymbol() string {
 	switch {
 	case c.ok:
 		return "[+]"
@@ -99,7 +99,7 @@ func (c *readinessCheck) mark() string {
 // checkLog fails if the journal is unreachable. A journal that is nearly full
 // only degrades the instance.
 func (s *Server) checkLog() readinessCheck {
-	size, err := s.sampler.latest()
+	size, err := s.sizeSampler.latest()
 	if err != nil {
 		s.log.Debug("the log can't be reached", "error", err)
 		return readinessCheck{name: "log", detail: "can't be reached"}
@@ -124,8 +124,8 @@ func (s *Server) checkLog() readinessCheck {
 // optional, because the instance can still answer queries, and because it must
 // keep receiving events to notice that the outage is over.
 func (s *Server) checkAppends() readinessCheck {
-	if s.opts.Obstacle != nil {
-		if err := s.opts.Obstacle(); err != nil {
+	if s.opts.AppendObstacle != nil {
+		if err := s.opts.AppendObstacle(); err != nil {
 			return readinessCheck{
 				name:       "appends",
 				isOptional: true,
@@ -155,9 +155,9 @@ func fullDiskAdvice(err error) string {
 	return ""
 }
 
-// checkFold fails if the view has not caught up with the journal since the
-// start, or has been behind it for more than maxViewAge.
-func (s *Server) checkFold() readinessCheck {
+// checkViewCaughtUp fails if the view has not caught up with the journal since
+// the start, or has been behind it for more than maxViewAge.
+func (s *Server) checkViewCaughtUp() readinessCheck {
 	status := s.opts.Projector.Status()
 	if !status.CaughtUp {
 		return readinessCheck{
@@ -165,7 +165,7 @@ func (s *Server) checkFold() readinessCheck {
 			detail: fmt.Sprintf("catching up, at record %d", status.Applied),
 		}
 	}
-	if age := s.viewClock.age(status.Applied); age > maxViewAge {
+	if age := s.viewAge.age(status.Applied); age > maxViewAge {
 		detail := fmt.Sprintf("at record %d, without newer ones for %s", status.Applied,
 			age.Round(time.Second))
 		return readinessCheck{name: "fold", detail: detail}
@@ -211,9 +211,9 @@ func (s *Server) checkRecords() readinessCheck {
 	}
 }
 
-// checkRole reports whether this instance is the active one or a standby. Both
-// are healthy; only a failed attempt to take over is not.
-func (s *Server) checkRole() readinessCheck {
+// checkProjectorRole reports whether this instance is the active one or a
+// standby. Both are healthy; only a failed attempt to take over is not.
+func (s *Server) checkProjectorRole() readinessCheck {
 	status := s.opts.Projector.Status()
 	switch {
 	case status.Active:
@@ -248,7 +248,7 @@ func (s *Server) checkDurability() readinessCheck {
 // published.
 func (s *Server) checkTargets() readinessCheck {
 	n := s.targetTallies.outOfSync()
-	if n == (stateCounts{}) {
+	if n == (targetStateCounts{}) {
 		return readinessCheck{name: "targets", ok: true, isOptional: true, detail: "none fails"}
 	}
 	return readinessCheck{

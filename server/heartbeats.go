@@ -21,8 +21,9 @@ import (
 	"github.com/leadership-journal/journald/policy"
 )
 
-// Alive stores the heartbeats of candidates; [alive.Bucket] implements it.
-type Alive interface {
+// HeartbeatStore stores the heartbeats of candidates; [alive.Bucket] implements
+// it.
+type HeartbeatStore interface {
 	// Renew writes a heartbeat, if the stored one has this revision. If it
 	// has another one, the error is an [*alive.Conflict]. If the heartbeat
 	// may have been written, the error wraps [alive.ErrUnknownOutcome].
@@ -34,7 +35,7 @@ const (
 	maxLease         = policy.Duration(24 * time.Hour)
 )
 
-// putAlive serves PUT …/candidates/{candidate}/alive, by which a candidate
+// putHeartbeat serves PUT …/candidates/{candidate}/alive, by which a candidate
 // shows that it is alive and renews its lease.
 //
 // Heartbeats go to a key-value bucket rather than the journal. Each write is a
@@ -45,7 +46,7 @@ const (
 //
 // With ?standing=true the response also has the candidate's state, for clients
 // that poll instead of watching a stream.
-func (s *Server) putAlive(w http.ResponseWriter, r *http.Request) error {
+func (s *Server) putHeartbeat(w http.ResponseWriter, r *http.Request) error {
 	query, err := parseQuery(r.URL.RawQuery, "standing")
 	if err != nil {
 		return err
@@ -71,9 +72,9 @@ func (s *Server) putAlive(w http.ResponseWriter, r *http.Request) error {
 
 	renewed := api.HeartbeatResult{Revision: revision}
 	// Omit the state if the view is stale: it might show a term that has ended.
-	if withStanding && s.sampler.isCurrent(s.opts.Projector.Status()) {
-		current := s.standing(key.Group, key.Candidate)
-		renewed.Standing = &current
+	if withStanding && s.sizeSampler.isCurrent(s.opts.Projector.Status()) {
+		current := s.currentCandidateState(key.Group, key.Candidate)
+		renewed.CandidateState = &current
 	}
 	writeJSON(w, http.StatusOK, &renewed)
 	return nil
@@ -154,7 +155,7 @@ func checkLease(lease policy.Duration) error {
 }
 
 func invalidHeartbeat(err error) *problemError {
-	return invalidFields("invalid-heartbeat", indexedError{noIndex, err})
+	return invalidFields("invalid-heartbeat", indexedError{noEventIndex, err})
 }
 
 // renewError returns the answer for a heartbeat that was not written. It is not

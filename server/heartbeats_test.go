@@ -76,8 +76,8 @@ func TestHeartbeatWithStanding(t *testing.T) {
 	require.NoError(t, json.Unmarshal([]byte(a.body), &got))
 	var want standing.Candidate
 	h.get(jm1, &want)
-	require.True(t, standing.Same(want, *got.Standing), "%+v", got.Standing) // its sequence may differ
-	require.Equal(t, "S1", got.Standing.Terms[0].Session)
+	require.True(t, standing.Same(want, *got.CandidateState), "%+v", got.CandidateState) // its sequence may differ
+	require.Equal(t, "S1", got.CandidateState.Terms[0].Session)
 
 	a = h.do("PUT", path, "", heartbeat("1", got.Revision))
 	require.NotContains(t, a.body, "standing", "not requested")

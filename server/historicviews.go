@@ -57,22 +57,22 @@ const (
 //
 // It is safe for concurrent use.
 type historicViews struct {
-	log         Log
-	archive     Archive // if nil, replays start at the first record
-	logger      *slog.Logger
-	replaySlots chan struct{} // limits the number of replays at the same time
+	log             Log
+	archive         Archive // if nil, replays start at the first record
+	logger          *slog.Logger
+	replaySemaphore chan struct{} // limits the number of replays at the same time
 
-	mu       sync.Mutex
-	cached   []*historicView // for at, the least recently used first
-	reusable []*view.View    // for borrow, the oldest first
+	mu            sync.Mutex
+	cached        []*historicView // for at, the least recently used first
+	reusableViews []*view.View    // for borrow, the oldest first
 }
 
 func newHistoricViews(opts *Options) *historicViews {
 	return &historicViews{
-		log:         opts.Log,
-		archive:     opts.Archive,
-		logger:      opts.Logger,
-		replaySlots: make(chan struct{}, maxReplays),
+		log:             opts.Log,
+		archive:         opts.Archive,
+		logger:          opts.Logger,
+		replaySemaphore: make(chan struct{}, maxReplays),
 	}
 }
 
@@ -81,8 +81,8 @@ type historicView struct {
 	sequence uint64
 	// time of the newest record in the view. It never decreases from one
 	// record to the next.
-	time     time.Time
-	nextTime time.Time // time of the next record, if known
+	time           time.Time
+	nextRecordTime time.Time // time of the next record, if known
 
 	mu   sync.Mutex // reading a view changes its internal caches
 	view *view.View
@@ -96,14 +96,14 @@ func (hv *historicView) isAt(position replay.Position, last uint64) bool {
 	}
 
 	// The view is valid from its newest record until the next one, if any.
-	return !hv.time.After(position.Time) && (hv.sequence == last || position.Time.Before(hv.nextTime))
+	return !hv.time.After(position.Time) && (hv.sequence == last || position.Time.Before(hv.nextRecordTime))
 }
 
 // viewReader lets a handler read the current view and a historic one in the
 // same way.
 type viewReader struct {
-	// asOf and newestRecord are the time and the sequence of a historic view.
-	// Both are zero for the current view.
+	// withRequestedTime and newestRecord are the time and the sequence of a
+	// historic view. Both are zero for the current view.
 	asOf         time.Time
 	newestRecord uint64
 
@@ -122,7 +122,7 @@ func (s *Server) requestedView(ctx context.Context, query url.Values) (*viewRead
 	if !query.Has("at") {
 		return s.currentView(), s.awaitCurrentView(ctx)
 	}
-	if err := s.staleError(); err != nil {
+	if err := s.staleViewError(); err != nil {
 		return nil, err // the journal can't be read
 	}
 
@@ -137,7 +137,7 @@ func (s *Server) requestedView(ctx context.Context, query url.Values) (*viewRead
 
 	hv, err := s.historicViews.at(ctx, position, now)
 	if err == nil && hv.sequence == 0 {
-		err = s.historicViews.beforeFirstError(ctx)
+		err = s.historicViews.beforeFirstRecordError(ctx)
 	}
 	if err != nil {
 		return nil, err
@@ -145,14 +145,14 @@ func (s *Server) requestedView(ctx context.Context, query url.Values) (*viewRead
 	if position.Time.IsZero() {
 		return hv.reader(hv.time), nil
 	}
-	return s.withInterruptions(hv.reader(position.Time.UTC())), nil
+	return s.withObserverOutages(hv.reader(position.Time.UTC())), nil
 }
 
-// withInterruptions corrects a historic view with later knowledge. That an
+// withObserverOutages corrects a historic view with later knowledge. That an
 // election could not be observed may be recorded only afterwards, so the view
 // of that moment would show a leader that was in fact unknown. The correction
 // is undone after each read, because the view is shared.
-func (s *Server) withInterruptions(reader *viewReader) *viewReader {
+func (s *Server) withObserverOutages(reader *viewReader) *viewReader {
 	var open map[string][]view.Interruption
 	s.opts.Projector.Read(func(v *view.View) { open = v.InterruptionsAt(reader.asOf) })
 
@@ -189,13 +189,13 @@ func (h *historicViews) at(
 		return nil, err
 	}
 	if position.Sequence > last || position.Time.After(now) {
-		return nil, h.futureError(ctx, position, last)
+		return nil, h.futurePositionError(ctx, position, last)
 	}
 	if hv := h.lookup(position, last); hv != nil {
 		return hv, nil
 	}
 
-	release, err := acquireSlot(ctx, h.replaySlots)
+	release, err := acquireRequestSlot(ctx, h.replaySemaphore)
 	if err != nil {
 		return nil, err
 	}
@@ -212,9 +212,9 @@ func (h *historicViews) at(
 	return hv, nil
 }
 
-// futureError returns the error for a position that the journal has not reached
-// yet.
-func (h *historicViews) futureError(ctx context.Context, position replay.Position, last uint64) error {
+// futurePositionError returns the error for a position that the journal has not
+// reached yet.
+func (h *historicViews) futurePositionError(ctx context.Context, position replay.Position, last uint64) error {
 	if last == 0 {
 		return badQuery("at", "is after the end: the journal is empty")
 	}
@@ -234,9 +234,9 @@ func (h *historicViews) futureError(ctx context.Context, position replay.Positio
 	return badQuery("at", "is in the future; "+text)
 }
 
-// beforeFirstError returns the error for a time before the first record. If the
-// journal is empty, it returns nil.
-func (h *historicViews) beforeFirstError(ctx context.Context) error {
+// beforeFirstRecordError returns the error for a time before the first record.
+// If the journal is empty, it returns nil.
+func (h *historicViews) beforeFirstRecordError(ctx context.Context) error {
 	first, err := h.log.Read(ctx, 1, 1)
 	if err != nil || len(first) == 0 {
 		return err
@@ -345,7 +345,7 @@ func (h *historicViews) replay(
 func (hv *historicView) apply(batch []journal.Record, position replay.Position, end uint64) error {
 	for i := range batch {
 		if position.Sequence == 0 && batch[i].Time.After(position.Time) {
-			hv.nextTime = batch[i].Time
+			hv.nextRecordTime = batch[i].Time
 			return errStopReading
 		}
 		hv.view.Apply(&batch[i])
@@ -363,7 +363,7 @@ func (h *historicViews) borrow(ctx context.Context, sequence uint64) (*view.View
 	if sequence == 0 {
 		return view.New(), nil
 	}
-	release, err := acquireSlot(ctx, h.replaySlots)
+	release, err := acquireRequestSlot(ctx, h.replaySemaphore)
 	if err != nil {
 		return nil, err
 	}
@@ -395,14 +395,14 @@ const (
 func (h *historicViews) takeReusable(sequence uint64) *view.View {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	i := slices.IndexFunc(h.reusable, func(v *view.View) bool {
+	i := slices.IndexFunc(h.reusableViews, func(v *view.View) bool {
 		return v.Sequence() <= sequence && sequence-v.Sequence() < maxReuseDistance
 	})
 	if i < 0 {
 		return nil
 	}
-	v := h.reusable[i]
-	h.reusable = slices.Delete(h.reusable, i, i+1)
+	v := h.reusableViews[i]
+	h.reusableViews = slices.Delete(h.reusableViews, i, i+1)
 	return v
 }
 
@@ -411,9 +411,9 @@ func (h *historicViews) takeReusable(sequence uint64) *view.View {
 func (h *historicViews) giveBack(v *view.View) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	h.reusable = append(h.reusable, v)
-	if len(h.reusable) > maxReusableViews {
-		h.reusable = slices.Delete(h.reusable, 0, 1)
+	h.reusableViews = append(h.reusableViews, v)
+	if len(h.reusableViews) > maxReusableViews {
+		h.reusableViews = slices.Delete(h.reusableViews, 0, 1)
 	}
 }
 

@@ -209,7 +209,7 @@ func serverOf(tb testing.TB, l *stream.Log, store *archive.Store) http.Handler {
 	require.NoError(tb, err)
 	s, err := server.New(tb.Context(), server.Options{
 		Log: l, Reader: records.New(l), Projector: p, Alive: keys, Archive: store, Metrics: metrics, Gatherer: registry, Logger: logger,
-		Size:       func(context.Context) (server.Size, error) { return server.Size{}, nil },
+		Size:       func(context.Context) (server.JournalSize, error) { return server.JournalSize{}, nil },
 		Durability: func() (bool, string) { return true, "test" },
 	})
 	require.NoError(tb, err)

@@ -51,7 +51,7 @@ func (s *Server) getHistory(w http.ResponseWriter, r *http.Request) error {
 	}
 	reader.read(func(v *view.View, _ time.Time, _ view.Liveness) {
 		if g, c, err := findComponent(v, r); err == nil {
-			page.Unknown = g.UnknownPeriods(c)
+			page.UnobservedPeriods = g.UnknownPeriods(c)
 		}
 	})
 
@@ -92,7 +92,8 @@ func (s *Server) termsBefore(
 	}
 	terms, hasOlder = older.reader(older.time).rememberedTerms(leader, before)
 	if len(terms) > 0 && terms[0].Ended == 0 {
-		// The term was still open then, so that grant has ended it.
+		// The newest term of the older view was still open, so the grant at the
+		// cursor has ended it.
 		terms[0].Ended = before
 	}
 	return terms, hasOlder, nil
@@ -123,7 +124,7 @@ func (s *Server) describeTerms(ctx context.Context, terms []view.Session) ([]api
 	for _, t := range terms {
 		wanted = append(wanted, t.Epoch, t.Confirmed, t.Intent, t.Ended)
 	}
-	found, err := s.readMany(ctx, wanted)
+	found, err := s.readRecordsBySequence(ctx, wanted)
 	if err != nil {
 		return nil, err
 	}

@@ -11,8 +11,8 @@ import (
 	"github.com/leadership-journal/journald/journal"
 )
 
-// Size is the size of the journal, and its limit.
-type Size struct {
+// JournalSize is the size of the journal, and its limit.
+type JournalSize struct {
 	Last     uint64 // last sequence
 	Bytes    uint64
 	MaxBytes uint64 // 0 if unknown
@@ -20,7 +20,7 @@ type Size struct {
 
 // isFull reports whether the journal uses at least this percentage of its
 // limit.
-func (s *Size) isFull(percent uint64) bool {
+func (s *JournalSize) isFull(percent uint64) bool {
 	return s.MaxBytes > 0 && s.Bytes*100 >= s.MaxBytes*percent
 }
 
@@ -40,30 +40,30 @@ const (
 	recordOverhead = 256 // minimum size of a record's metadata in bytes
 )
 
-// sizeSampler keeps clients from filling the journal completely, which would
-// leave no room to record a failover.
+// journalSizeSampler keeps clients from filling the journal completely, which
+// would leave no room to record a failover.
 //
 // Asking NATS for the size on every request would add a round trip. So the
 // sampler reads it once a second, and in between adds an estimate for the
 // events that it admits. The samples also serve as a probe of whether the
 // journal is reachable. It is safe for concurrent use.
-type sizeSampler struct {
-	read      func(context.Context) (Size, error)
-	viewClock *viewClock // is told the last sequence of each sample
+type journalSizeSampler struct {
+	readSize func(context.Context) (JournalSize, error)
+	viewAge  *viewAgeTracker // is told the last sequence of each sample
 
-	mu        sync.Mutex
-	size      Size
-	sampledAt time.Time // time of the last successful read
-	err       error     // error of the last read
-	admitted  uint64    // estimated bytes admitted since sampledAt
+	mu               sync.Mutex
+	size             JournalSize
+	sampledAt        time.Time // time of the last successful read
+	err              error     // error of the last read
+	bytesSinceSample uint64    // estimated bytes admitted since sampledAt
 }
 
-func newSizeSampler(read func(context.Context) (Size, error), clock *viewClock) *sizeSampler {
-	return &sizeSampler{read: read, viewClock: clock}
+func newSizeSampler(read func(context.Context) (JournalSize, error), clock *viewAgeTracker) *journalSizeSampler {
+	return &journalSizeSampler{readSize: read, viewAge: clock}
 }
 
 // run takes a sample every sampleInterval until ctx ends.
-func (s *sizeSampler) run(ctx context.Context) {
+func (s *journalSizeSampler) run(ctx context.Context) {
 	ticker := time.NewTicker(sampleInterval)
 	defer ticker.Stop()
 	for {
@@ -77,13 +77,13 @@ func (s *sizeSampler) run(ctx context.Context) {
 }
 
 // sample reads the size once. If that fails, the previous size is kept.
-func (s *sizeSampler) sample(ctx context.Context) {
+func (s *journalSizeSampler) sample(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, sampleTimeout)
 	defer cancel()
 	requestedAt := time.Now()
-	size, err := s.read(ctx)
+	size, err := s.readSize(ctx)
 	if err == nil {
-		s.viewClock.add(requestedAt, size.Last)
+		s.viewAge.addSample(requestedAt, size.Last)
 	}
 
 	s.mu.Lock()
@@ -94,12 +94,12 @@ func (s *sizeSampler) sample(ctx context.Context) {
 	}
 	s.size = size
 	s.sampledAt = time.Now()
-	s.admitted = 0
+	s.bytesSinceSample = 0
 }
 
 // latest returns the last successful sample. It also returns an error if there
 // is none yet, or if the journal is unreachable.
-func (s *sizeSampler) latest() (Size, error) {
+func (s *journalSizeSampler) latest() (JournalSize, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.sampledAt.IsZero() && s.err == nil {
@@ -110,7 +110,7 @@ func (s *sizeSampler) latest() (Size, error) {
 
 // isUnreachable reports whether the journal has not answered for
 // unreachableAfter.
-func (s *sizeSampler) isUnreachable() bool {
+func (s *journalSizeSampler) isUnreachable() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.unreachableErr() != nil
@@ -118,7 +118,7 @@ func (s *sizeSampler) isUnreachable() bool {
 
 // unreachableErr returns the error of the last attempt if the journal is
 // unreachable, else nil. The caller must hold mu.
-func (s *sizeSampler) unreachableErr() error {
+func (s *journalSizeSampler) unreachableErr() error {
 	if s.err != nil && time.Since(s.sampledAt) > unreachableAfter {
 		return s.err
 	}
@@ -128,39 +128,40 @@ func (s *sizeSampler) unreachableErr() error {
 // admit returns an error if the journal is too full for these events. The last
 // part of the space is reserved for changes of leaders, and the very last for
 // decisions by the projector.
-func (s *sizeSampler) admit(ctx context.Context, batch *eventBatch) error {
+func (s *journalSizeSampler) admit(ctx context.Context, batch *eventBatch) error {
 	err := s.tryAdmit(batch)
-	if err != nil && s.hasEstimate() {
-		// The estimate errs on the high side, which matters in a small journal.
-		// Measure again before refusing.
+	if err != nil && s.hasUnsampledBytes() {
+		// The estimate of the journal's size errs on the high side, which
+		// matters in a small journal. Measure again before refusing.
 		s.sample(ctx)
 		err = s.tryAdmit(batch)
 	}
 	return err
 }
 
-// hasEstimate reports whether events were admitted since the last sample.
-func (s *sizeSampler) hasEstimate() bool {
+// hasUnsampledBytes reports whether events were admitted since the last sample.
+func (s *journalSizeSampler) hasUnsampledBytes() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.admitted > 0
+	return s.bytesSinceSample > 0
 }
 
-// tryAdmit adds the batch to the estimate if it fits, and otherwise returns a
-// 507. While the journal's limit is unknown, everything fits.
-func (s *sizeSampler) tryAdmit(batch *eventBatch) error {
+// tryAdmit adds the batch to the estimated size of the journal if it fits, and
+// otherwise returns a 507. While the journal's limit is unknown, everything
+// fits.
+func (s *journalSizeSampler) tryAdmit(batch *eventBatch) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
 	percent, reservedFor := uint64(maxPercentForEvents), "decisions"
-	if slices.ContainsFunc(batch.events, isDeferrable) {
+	if slices.ContainsFunc(batch.events, isDeferrableEvent) {
 		percent, reservedFor = maxPercentForReports, "changes of leadership"
 	}
 
 	bytes := uint64(batch.size + len(batch.events)*recordOverhead)
-	projected := s.size.Bytes + s.admitted + bytes
+	projected := s.size.Bytes + s.bytesSinceSample + bytes
 	if s.size.MaxBytes == 0 || projected*100 < s.size.MaxBytes*percent {
-		s.admitted += bytes
+		s.bytesSinceSample += bytes
 		return nil
 	}
 	return newProblem(http.StatusInsufficientStorage, "journal-filling", fmt.Sprintf(
@@ -168,10 +169,10 @@ func (s *sizeSampler) tryAdmit(batch *eventBatch) error {
 		s.size.Bytes, s.size.MaxBytes, reservedFor))
 }
 
-// isDeferrable reports whether an event can be sent later without harm, because
-// neither an election nor a client waits for it. This is not so for ready: load
-// balancers send no requests to a leader that is not ready.
-func isDeferrable(e journal.Event) bool {
+// isDeferrableEvent reports whether an event can be sent later without harm,
+// because neither an election nor a client waits for it. This is not so for
+// ready: load balancers send no requests to a leader that is not ready.
+func isDeferrableEvent(e journal.Event) bool {
 	switch e.Data.(type) {
 	case *journal.Health, *journal.Retry, *journal.Watch:
 		return true

@@ -18,7 +18,7 @@ const (
 	leaderLapsed    = "lapsed"    // its lease has expired
 	leaderUnknown   = "unknown"   // the external election cannot be observed
 
-	// These occur only if the request names a candidate.
+	// The following states occur only if the request names a candidate.
 	leaderIsOther  = "other-leader" // another candidate leads
 	leaderReleased = "released"     // it has stopped its work as leader
 	leaderNotReady = "not-ready"    // it has not reported that it is ready
@@ -117,9 +117,9 @@ func leaseExpired(g *view.Group, c *view.Component, live view.Liveness) bool {
 	})
 }
 
-// hasStopped reports whether the holder of an open term has released it, or has
-// left.
-func hasStopped(g *view.Group, t *view.Term) bool { return t.Released || g.HolderLeft(t) != 0 }
+// holderHasStopped reports whether the holder of an open term has released it,
+// or has left.
+func holderHasStopped(g *view.Group, t *view.Term) bool { return t.Released || g.HolderLeft(t) != 0 }
 
 // leaderOf returns the leader as the journal records it. Unlike currentLeader,
 // it considers neither leases nor interrupted observation.
@@ -135,7 +135,7 @@ func leaderOf(g *view.Group, c *view.Component) *api.Leader {
 		leader.Epoch = t.Epoch
 		leader.Candidate = t.Candidate
 		leader.Session = t.Session
-		leader.Released = hasStopped(g, t)
+		leader.Released = holderHasStopped(g, t)
 	}
 	if leader.State == leaderConfirmed && leader.Leader == nil {
 		leader.State = leaderWithdrawn

@@ -66,7 +66,7 @@ func (s *Server) streamLeader(ctx context.Context, w http.ResponseWriter, key co
 			}
 		case <-keepAlive.C:
 			s.refreshLeader(key, topic)
-			if s.staleError() != nil || out.send(keepAliveComment) != nil {
+			if s.staleViewError() != nil || out.send(keepAliveComment) != nil {
 				return
 			}
 		case <-ctx.Done():
@@ -194,7 +194,8 @@ func (l *leaderTopics) update(r *journal.Record, g *view.Group, c *view.Componen
 	}
 
 	// Heartbeats are not available here, so a leader with an expired lease may
-	// look confirmed. Keep it lapsed until refreshLeader sees a renewal.
+	// look confirmed. Keep reporting the expiry until refreshLeader sees a
+	// renewal.
 	leader := currentLeader(g, c, view.Liveness{})
 	wasLapsed := t.leader.State == leaderLapsed && t.leader.Epoch == leader.Epoch
 	if wasLapsed && leader.State == leaderConfirmed {

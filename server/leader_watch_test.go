@@ -80,7 +80,9 @@ func TestWatchLeaderReportsExpiredLease(t *testing.T) {
 }
 
 func TestWatchLeaderWithoutTheJournal(t *testing.T) {
-	h := start(t, options{size: func(context.Context) (server.Size, error) { return server.Size{}, errors.New("no servers") }})
+	h := start(t, options{size: func(context.Context) (server.JournalSize, error) {
+		return server.JournalSize{}, errors.New("no servers")
+	}})
 	h.until(func() bool { return h.do("GET", "/readyz", "", "").status == http.StatusServiceUnavailable })
 	require.Equal(t, http.StatusServiceUnavailable, h.do("GET", restLeader+"/watch", "", "").status)
 

@@ -43,45 +43,46 @@ type Metrics struct {
 	pushes         *prometheus.CounterVec
 	pushDuration   *prometheus.HistogramVec
 	publishLag     *prometheus.HistogramVec
-	terms          *prometheus.CounterVec
+	endedTerms     *prometheus.CounterVec
 	refusals       *prometheus.CounterVec
-	build          *prometheus.GaugeVec
+	buildInfo      *prometheus.GaugeVec
 	requests       *requestMetrics
 
 	// mu guards the fields below. It is taken after the view's lock.
-	mu     sync.Mutex
-	sealed uint64 // number of records that the newest checkpoint covers
+	mu            sync.Mutex
+	sealedRecords uint64 // number of records that the newest checkpoint covers
 
 	// The label values that have their own series.
-	targets      map[string]struct{}
-	identities   []string
-	groupTargets map[targetKey]struct{}
-	components   map[componentKey]*componentStats
+	targetLabels        map[string]struct{}
+	identityLabels      []string
+	labeledGroupTargets map[targetKey]struct{}
+	components          map[componentKey]*componentStats
 
-	// An intent is leader info that the targets must show. intents maps the
-	// sequences of recent ones to their times, for publishLag. intentOrder is a
-	// ring buffer of its keys, in which oldestIntent is evicted next.
-	intents      map[uint64]time.Time
-	intentOrder  [maxTrackedIntents]uint64
-	oldestIntent int
+	// An intent is leader info that the targets must show. intentTimes maps the
+	// sequences of recent ones to their times, for publishLag.
+	// intentEvictionRing is a ring buffer of its keys, in which oldestIntent is
+	// evicted next.
+	intentTimes        map[uint64]time.Time
+	intentEvictionRing [maxTrackedIntents]uint64
+	oldestIntent       int
 
-	// otherAlerts has the names of the alerts of components without series
-	// of their own, and otherAlertCounts their numbers.
-	otherAlerts      map[componentKey][]string
-	otherAlertCounts map[string]int
+	// overflowAlertsByComponent has the names of the alerts of components
+	// without series of their own, and overflowAlertCounts their numbers.
+	overflowAlertsByComponent map[componentKey][]string
+	overflowAlertCounts       map[string]int
 
-	// These are nil until attach is called.
+	// The sources of the gauges. They are nil until setStateSources is called.
 	projector     *projector.Projector
-	sampler       *sizeSampler
+	sizeSampler   *journalSizeSampler
 	targetTallies *targetTallies
 }
 
 // componentStats are the counters of one component.
 type componentStats struct {
-	epoch           uint64        // epoch of the open term
-	leaderlessSince time.Time     // start of the current gap, or zero
-	leaderlessTotal time.Duration // sum of the gaps that have ended
-	leaderlessShown time.Duration // value in the last scrape
+	epoch                  uint64        // epoch of the open term
+	leaderlessSince        time.Time     // start of the current gap, or zero
+	leaderlessTotal        time.Duration // sum of the gaps that have ended
+	leaderlessAtLastScrape time.Duration // value in the last scrape
 }
 
 const (
@@ -94,45 +95,45 @@ const (
 func NewMetrics(registerer prometheus.Registerer, opts MetricsOptions) (*Metrics, error) {
 	buckets := prometheus.ExponentialBuckets(0.0002, 2.5, 12)
 	m := &Metrics{
-		opts:             opts,
-		sealed:           opts.Sealed,
-		targets:          map[string]struct{}{},
-		groupTargets:     map[targetKey]struct{}{},
-		components:       map[componentKey]*componentStats{},
-		intents:          map[uint64]time.Time{},
-		otherAlerts:      map[componentKey][]string{},
-		otherAlertCounts: map[string]int{},
-		appendedTotal: counter("events_appended_total",
+		opts:                      opts,
+		sealedRecords:             opts.Sealed,
+		targetLabels:              map[string]struct{}{},
+		labeledGroupTargets:       map[targetKey]struct{}{},
+		components:                map[componentKey]*componentStats{},
+		intentTimes:               map[uint64]time.Time{},
+		overflowAlertsByComponent: map[componentKey][]string{},
+		overflowAlertCounts:       map[string]int{},
+		appendedTotal: newCounterVec("events_appended_total",
 			"Events stored in the journal since this process started, by kind.", "kind"),
 		appendDuration: prometheus.NewHistogram(prometheus.HistogramOpts{
 			Name:    "journald_append_duration_seconds",
 			Help:    "Time from accepting a request until its events were on disk.",
 			Buckets: buckets,
 		}),
-		verdicts: counter("verdicts_total",
+		verdicts: newCounterVec("verdicts_total",
 			"Records applied to the view since this process started, by verdict.", "kind", "verdict"),
-		pushes: counter("pushes_total", "Attempts to write a target, by outcome.",
+		pushes: newCounterVec("pushes_total", "Attempts to write a target, by outcome.",
 			"target", "outcome"),
-		pushDuration: histogram("push_duration_seconds",
+		pushDuration: newTargetHistogram("push_duration_seconds",
 			"Duration of one attempt to write a target.", buckets),
-		publishLag: histogram("publish_lag_seconds",
+		publishLag: newTargetHistogram("publish_lag_seconds",
 			"Time from storing a new leader in the journal until the target showed it.", buckets),
 		requests: newRequestMetrics(buckets),
-		terms: counter("terms_total", "Terms that have ended, by reason.",
+		endedTerms: newCounterVec("terms_total", "Terms that have ended, by reason.",
 			"group", "component", "reason"),
-		refusals: counter("refusals_total",
+		refusals: newCounterVec("refusals_total",
 			"Requests refused for their credentials, rights or limits.", "identity", "route", "reason"),
-		build: prometheus.NewGaugeVec(prometheus.GaugeOpts{
+		buildInfo: prometheus.NewGaugeVec(prometheus.GaugeOpts{
 			Name: "journald_build_info",
 			Help: "Always 1; the labels have the version.",
 		}, []string{"version", "revision"}),
 	}
-	m.build.WithLabelValues(opts.Version, opts.Revision).Set(1)
+	m.buildInfo.WithLabelValues(opts.Version, opts.Revision).Set(1)
 
 	collectors := []prometheus.Collector{
 		m.appendedTotal, m.appendDuration, m.verdicts,
 		m.pushes, m.pushDuration, m.publishLag,
-		m.terms, m.build, newStateCollector(m),
+		m.endedTerms, m.buildInfo, newStateCollector(m),
 		m.requests.total, m.requests.duration, m.refusals,
 	}
 	var errs []error
@@ -142,14 +143,14 @@ func NewMetrics(registerer prometheus.Registerer, opts MetricsOptions) (*Metrics
 	return m, errors.Join(errs...)
 }
 
-func counter(name, help string, labels ...string) *prometheus.CounterVec {
+func newCounterVec(name, help string, labels ...string) *prometheus.CounterVec {
 	return prometheus.NewCounterVec(prometheus.CounterOpts{
 		Name: "journald_" + name,
 		Help: help,
 	}, labels)
 }
 
-func histogram(name, help string, buckets []float64) *prometheus.HistogramVec {
+func newTargetHistogram(name, help string, buckets []float64) *prometheus.HistogramVec {
 	return prometheus.NewHistogramVec(prometheus.HistogramOpts{
 		Name:    "journald_" + name,
 		Help:    help,
@@ -157,18 +158,18 @@ func histogram(name, help string, buckets []float64) *prometheus.HistogramVec {
 	}, []string{"target"})
 }
 
-// attach sets the sources of the state to collect.
-func (m *Metrics) attach(p *projector.Projector, s *sizeSampler, t *targetTallies) {
+// setStateSources sets the sources of the state to collect.
+func (m *Metrics) setStateSources(p *projector.Projector, s *journalSizeSampler, t *targetTallies) {
 	p.Read(func(v *view.View) {
 		m.mu.Lock()
 		defer m.mu.Unlock()
 
 		m.projector = p
-		m.sampler = s
+		m.sizeSampler = s
 		m.targetTallies = t
 		for _, g := range v.Groups() {
 			for _, c := range g.Components {
-				m.track(g, c)
+				m.trackComponent(g, c)
 			}
 		}
 	})
@@ -192,11 +193,11 @@ func (m *Metrics) Applied(r *journal.Record, result view.Result) {
 		m.verdicts.WithLabelValues(kind, string(result.Verdict)).Inc()
 	}
 	if d, ok := r.Event.Data.(*journal.Checkpoint); ok && result.Verdict == view.Applied {
-		m.sealed = max(m.sealed, d.Sequence)
+		m.sealedRecords = max(m.sealedRecords, d.Sequence)
 	}
 	m.observePublishLag(r, result)
 	for _, c := range result.Concerned {
-		m.track(result.Group, c)
+		m.trackComponent(result.Group, c)
 	}
 	if result.Component != nil {
 		m.countTerms(r, result)
@@ -211,12 +212,12 @@ func (m *Metrics) observePublishLag(r *journal.Record, result view.Result) {
 		if c := result.Component; c == nil || c.Intent == nil || c.Intent.Sequence != r.Sequence {
 			return // the record did not change the leader info
 		}
-		delete(m.intents, m.intentOrder[m.oldestIntent])
-		m.intents[r.Sequence] = r.Time
-		m.intentOrder[m.oldestIntent] = r.Sequence
+		delete(m.intentTimes, m.intentEvictionRing[m.oldestIntent])
+		m.intentTimes[r.Sequence] = r.Time
+		m.intentEvictionRing[m.oldestIntent] = r.Sequence
 		m.oldestIntent = (m.oldestIntent + 1) % maxTrackedIntents
 	case *journal.Push:
-		storedAt, isTracked := m.intents[d.Intent]
+		storedAt, isTracked := m.intentTimes[d.Intent]
 		succeeded := d.Outcome == journal.OK && result.Verdict == view.Applied
 		if isTracked && succeeded && r.Sequence > m.opts.Since {
 			m.publishLag.WithLabelValues(m.targetLabel(d.Target)).Observe(r.Time.Sub(storedAt).Seconds())
@@ -230,30 +231,30 @@ func (m *Metrics) targetLabel(name string) string {
 	if name == "" {
 		return projector.BuiltIn
 	}
-	if _, known := m.targets[name]; !known {
-		if len(m.targets) >= maxTargetNames {
+	if _, known := m.targetLabels[name]; !known {
+		if len(m.targetLabels) >= maxTargetNames {
 			return otherLabel
 		}
-		m.targets[name] = struct{}{}
+		m.targetLabels[name] = struct{}{}
 	}
 	return name
 }
 
 // groupTargetLabels is like targetLabel for a pair of group and target.
 func (m *Metrics) groupTargetLabels(key targetKey) targetKey {
-	if _, known := m.groupTargets[key]; !known {
-		if len(m.groupTargets) >= m.opts.MaxSeries {
+	if _, known := m.labeledGroupTargets[key]; !known {
+		if len(m.labeledGroupTargets) >= m.opts.MaxSeries {
 			return targetKey{otherLabel, otherLabel}
 		}
-		m.groupTargets[key] = struct{}{}
+		m.labeledGroupTargets[key] = struct{}{}
 	}
 	return key
 }
 
-// track gives a component its own series if the limit allows. Otherwise it
-// keeps the component's alerts counted in otherAlertCounts, so that a scrape
-// need not visit the component. The caller must hold m.mu.
-func (m *Metrics) track(g *view.Group, c *view.Component) {
+// trackComponent gives a component its own series if the limit allows.
+// Otherwise it keeps the component's alerts counted in overflowAlertCounts, so
+// that a scrape need not visit the component. The caller must hold m.mu.
+func (m *Metrics) trackComponent(g *view.Group, c *view.Component) {
 	key := componentKey{g.Name, c.Name}
 	if m.components[key] != nil {
 		return
@@ -264,16 +265,16 @@ func (m *Metrics) track(g *view.Group, c *view.Component) {
 	}
 
 	// Replace the component's previous alerts with its current ones.
-	for _, name := range m.otherAlerts[key] {
-		m.otherAlertCounts[name]--
-		if m.otherAlertCounts[name] == 0 {
-			delete(m.otherAlertCounts, name)
+	for _, name := range m.overflowAlertsByComponent[key] {
+		m.overflowAlertCounts[name]--
+		if m.overflowAlertCounts[name] == 0 {
+			delete(m.overflowAlertCounts, name)
 		}
 	}
-	delete(m.otherAlerts, key)
+	delete(m.overflowAlertsByComponent, key)
 	for _, a := range c.Alerts {
-		m.otherAlerts[key] = append(m.otherAlerts[key], a.Name)
-		m.otherAlertCounts[a.Name]++
+		m.overflowAlertsByComponent[key] = append(m.overflowAlertsByComponent[key], a.Name)
+		m.overflowAlertCounts[a.Name]++
 	}
 }
 
@@ -293,14 +294,14 @@ func (m *Metrics) countTerms(r *journal.Record, result view.Result) {
 	}
 	hasEnded := stats.epoch != 0 && stats.epoch != openEpoch
 	if hasEnded && r.Sequence > m.opts.Since {
-		m.terms.WithLabelValues(group, c.Name, endLabel(r)).Inc()
+		m.endedTerms.WithLabelValues(group, c.Name, termEndReasonLabel(r)).Inc()
 	}
 	stats.epoch = openEpoch
 }
 
-// endLabel returns the reason for which a term has ended, as one of a few fixed
-// words.
-func endLabel(r *journal.Record) string {
+// termEndReasonLabel returns the reason for which a term has ended, as one of a
+// few fixed words.
+func termEndReasonLabel(r *journal.Record) string {
 	revoke, ok := r.Event.Data.(*journal.Revoke)
 	if !ok {
 		return "superseded"

@@ -20,7 +20,7 @@ type requestMetrics struct {
 
 func newRequestMetrics(buckets []float64) *requestMetrics {
 	return &requestMetrics{
-		total: counter("http_requests_total", "HTTP requests, by the status code of the answer.",
+		total: newCounterVec("http_requests_total", "HTTP requests, by the status code of the answer.",
 			"route", "method", "code"),
 		duration: prometheus.NewHistogramVec(prometheus.HistogramOpts{
 			Name:    "journald_http_request_duration_seconds",
@@ -33,9 +33,9 @@ func newRequestMetrics(buckets []float64) *requestMetrics {
 // measure wraps h so that each request is recorded exactly once.
 func (m *requestMetrics) measure(h http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		measured := &measuredWriter{ResponseWriter: w, metrics: m, request: r, began: time.Now()}
+		measured := &measuredWriter{ResponseWriter: w, metrics: m, request: r, startedAt: time.Now()}
 		h.ServeHTTP(measured, r)
-		measured.observe(http.StatusOK) // in case the handler wrote nothing
+		measured.recordMetrics(http.StatusOK) // in case the handler wrote nothing
 	})
 }
 
@@ -44,38 +44,38 @@ func (m *requestMetrics) measure(h http.Handler) http.Handler {
 // and distort the latencies.
 type measuredWriter struct {
 	http.ResponseWriter
-	metrics    *requestMetrics
-	request    *http.Request
-	began      time.Time
-	isObserved bool
+	metrics         *requestMetrics
+	request         *http.Request
+	startedAt       time.Time
+	metricsRecorded bool
 }
 
 // Unwrap lets [http.ResponseController] find the methods of the connection.
 func (w *measuredWriter) Unwrap() http.ResponseWriter { return w.ResponseWriter }
 
 func (w *measuredWriter) WriteHeader(status int) {
-	w.observe(status)
+	w.recordMetrics(status)
 	w.ResponseWriter.WriteHeader(status)
 }
 
 func (w *measuredWriter) Write(text []byte) (int, error) {
-	w.observe(http.StatusOK)
+	w.recordMetrics(http.StatusOK)
 	return w.ResponseWriter.Write(text)
 }
 
-// observe records the request. Only the first call has an effect.
-func (w *measuredWriter) observe(status int) {
-	if w.isObserved {
+// recordMetrics records the request. Only the first call has an effect.
+func (w *measuredWriter) recordMetrics(status int) {
+	if w.metricsRecorded {
 		return
 	}
-	w.isObserved = true
+	w.metricsRecorded = true
 
 	route, method := routeLabel(w.request.Pattern), w.request.Method
 	if !slices.Contains([]string{"GET", "HEAD", "OPTIONS", "POST", "PUT"}, method) {
 		method = otherLabel
 	}
 	w.metrics.total.WithLabelValues(route, method, strconv.Itoa(status)).Inc()
-	w.metrics.duration.WithLabelValues(route, method).Observe(time.Since(w.began).Seconds())
+	w.metrics.duration.WithLabelValues(route, method).Observe(time.Since(w.startedAt).Seconds())
 }
 
 // routeLabel returns the path of an [http.ServeMux] pattern, such as /v1/events

@@ -16,24 +16,24 @@ import (
 // view, the state that follows from the journal. The values are thus consistent
 // with each other, and a series disappears together with its subject.
 type stateCollector struct {
-	metrics *Metrics
-	table   []stateMetric
-	targets *targetCollector
+	metrics     *Metrics
+	definitions []stateMetric
+	targets     *targetCollector
 }
 
 func newStateCollector(m *Metrics) *stateCollector {
-	return &stateCollector{metrics: m, table: stateMetrics(), targets: newTargetCollector()}
+	return &stateCollector{metrics: m, definitions: stateMetrics(), targets: newTargetCollector()}
 }
 
 // stateMetric is a metric with the function that sends its values at a scrape.
 type stateMetric struct {
 	desc    *prometheus.Desc
 	kind    prometheus.ValueType
-	collect func(s *scrape, send sendFunc)
+	collect func(s *scrape, send sendSampleFunc)
 }
 
-// sendFunc sends a value with the values of the metric's labels.
-type sendFunc func(value float64, labels ...string)
+// sendSampleFunc sends a value with the values of the metric's labels.
+type sendSampleFunc func(value float64, labels ...string)
 
 // stateMetrics returns the metrics of the state, except those of targets. A new
 // metric needs only an entry in one of the two tables.
@@ -45,36 +45,36 @@ func stateMetrics() []stateMetric {
 func instanceMetrics() []stateMetric {
 	return []stateMetric{
 		stateGauge("log_last_sequence", "Last sequence in the journal.",
-			ofSize(func(size *Size) uint64 { return size.Last })),
+			journalSizeCollector(func(size *JournalSize) uint64 { return size.Last })),
 		stateGauge("log_bytes", "Size of the journal in bytes.",
-			ofSize(func(size *Size) uint64 { return size.Bytes })),
+			journalSizeCollector(func(size *JournalSize) uint64 { return size.Bytes })),
 		stateGauge("log_max_bytes",
 			"Size limit of the journal in bytes. A full journal accepts no events.",
-			ofSize(func(size *Size) uint64 { return size.MaxBytes })),
+			journalSizeCollector(func(size *JournalSize) uint64 { return size.MaxBytes })),
 		stateGauge("applied_sequence", "Last sequence in the view of this instance.",
-			func(s *scrape, send sendFunc) { send(float64(s.status.Applied)) }),
+			func(s *scrape, send sendSampleFunc) { send(float64(s.projectorStatus.Applied)) }),
 		stateGauge("parked_records",
 			"Records that can't be decoded. They stay in the journal and have no effect.",
-			func(s *scrape, send sendFunc) {
+			func(s *scrape, send sendSampleFunc) {
 				total, _ := s.view.Parked()
 				send(float64(total))
 			}),
 		stateGauge("checkpoint_sequence",
 			"Last sequence in a signed checkpoint, 0 before the first one.",
-			func(s *scrape, send sendFunc) { send(float64(s.sealed)) }),
+			func(s *scrape, send sendSampleFunc) { send(float64(s.sealedSequence)) }),
 		stateGauge("projector_active",
 			"1 if this instance is the active one, which decides and writes the targets, else 0.",
-			func(s *scrape, send sendFunc) { send(boolValue(s.status.Active)) }),
+			func(s *scrape, send sendSampleFunc) { send(boolToFloat(s.projectorStatus.Active)) }),
 		{
 			desc: prometheus.NewDesc("leader_election_master_status",
 				"1 if this instance is the active one, else 0; same name as in client-go.",
 				[]string{"name"}, nil),
 			kind:    prometheus.GaugeValue,
-			collect: func(s *scrape, send sendFunc) { send(boolValue(s.status.Active), "journald") },
+			collect: func(s *scrape, send sendSampleFunc) { send(boolToFloat(s.projectorStatus.Active), "journald") },
 		},
 		stateGauge("projector_lag_seconds",
 			"Age of the last record in the view, 0 if the view has caught up with the journal.",
-			func(s *scrape, send sendFunc) { send(projectorLag(s.view, s.size.Last)) }),
+			func(s *scrape, send sendSampleFunc) { send(projectorLag(s.view, s.journalSize.Last)) }),
 	}
 }
 
@@ -85,7 +85,7 @@ func electionMetrics() []stateMetric {
 			collectLeaders, "group", "component", "candidate"),
 		stateGauge("observer_interrupted",
 			"1 for each observer that can't observe the elections of a group.",
-			collectInterruptions, "group", "observer"),
+			collectObserverOutages, "group", "observer"),
 		stateGauge("leader_epoch", "Epoch of the newest term.",
 			collectEpochs, "group", "component"),
 		{
@@ -104,7 +104,7 @@ func electionMetrics() []stateMetric {
 	}
 }
 
-func stateGauge(name, help string, collect func(*scrape, sendFunc), labels ...string) stateMetric {
+func stateGauge(name, help string, collect func(*scrape, sendSampleFunc), labels ...string) stateMetric {
 	return stateMetric{
 		desc:    newDesc(name, help, labels...),
 		kind:    prometheus.GaugeValue,
@@ -118,17 +118,17 @@ func newDesc(name, help string, labels ...string) *prometheus.Desc {
 
 // scrape is the state from which the values of one scrape are read.
 type scrape struct {
-	status  projector.Status
-	size    Size
-	hasSize bool   // the journal responded
-	sealed  uint64 // newest sequence that a signed checkpoint covers
-	view    *view.View
+	projectorStatus projector.Status
+	journalSize     JournalSize
+	hasJournalSize  bool   // the journal responded
+	sealedSequence  uint64 // newest sequence that a signed checkpoint covers
+	view            *view.View
 
-	isCurrent bool // the view is recent enough to name leaders
+	viewIsCurrent bool // the view is recent enough to name leaders
 
-	maxSeries   int               // limit on the series of candidates
-	components  []scrapeComponent // components with their own time series
-	otherAlerts map[string]int    // number of alerts of all other components, by name
+	maxSeries           int               // limit on the series of candidates
+	components          []scrapeComponent // components with their own time series
+	overflowAlertCounts map[string]int    // number of alerts of all other components, by name
 }
 
 // scrapeComponent is a component with its own time series.
@@ -140,7 +140,7 @@ type scrapeComponent struct {
 
 // Describe implements [prometheus.Collector].
 func (s *stateCollector) Describe(ch chan<- *prometheus.Desc) {
-	for _, m := range s.table {
+	for _, m := range s.definitions {
 		ch <- m.desc
 	}
 	s.targets.describe(ch)
@@ -150,8 +150,8 @@ func (s *stateCollector) Describe(ch chan<- *prometheus.Desc) {
 func (s *stateCollector) Collect(ch chan<- prometheus.Metric) {
 	s.metrics.mu.Lock()
 	p := s.metrics.projector
-	sampler := s.metrics.sampler
-	sealed := s.metrics.sealed
+	sampler := s.metrics.sizeSampler
+	sealed := s.metrics.sealedRecords
 	s.metrics.mu.Unlock()
 	if p == nil {
 		return // the server isn't created yet
@@ -159,13 +159,13 @@ func (s *stateCollector) Collect(ch chan<- prometheus.Metric) {
 
 	size, err := sampler.latest()
 	state := &scrape{
-		status:    p.Status(),
-		size:      size,
-		hasSize:   err == nil,
-		sealed:    sealed,
-		maxSeries: s.metrics.opts.MaxSeries,
+		projectorStatus: p.Status(),
+		journalSize:     size,
+		hasJournalSize:  err == nil,
+		sealedSequence:  sealed,
+		maxSeries:       s.metrics.opts.MaxSeries,
 	}
-	state.isCurrent = sampler.isCurrent(state.status)
+	state.viewIsCurrent = sampler.isCurrent(state.projectorStatus)
 
 	// The view's lock must be taken before that of the metrics, as it is when
 	// the projector reports a record.
@@ -174,7 +174,7 @@ func (s *stateCollector) Collect(ch chan<- prometheus.Metric) {
 		defer s.metrics.mu.Unlock()
 		state.view = v
 		state.addComponents(s.metrics)
-		for _, m := range s.table {
+		for _, m := range s.definitions {
 			m.collect(state, func(value float64, labels ...string) {
 				ch <- prometheus.MustNewConstMetric(m.desc, m.kind, value, labels...)
 			})
@@ -186,7 +186,7 @@ func (s *stateCollector) Collect(ch chan<- prometheus.Metric) {
 // addComponents finds the components that have their own series. The caller
 // must hold m.mu.
 func (s *scrape) addComponents(m *Metrics) {
-	s.otherAlerts = m.otherAlertCounts
+	s.overflowAlertCounts = m.overflowAlertCounts
 	for key, stats := range m.components {
 		if g := s.view.Group(key.group); g != nil && g.Components[key.component] != nil {
 			s.components = append(s.components, scrapeComponent{
@@ -198,16 +198,17 @@ func (s *scrape) addComponents(m *Metrics) {
 	}
 }
 
-// ofSize sends a value of the journal's size, if the journal responded.
-func ofSize(value func(*Size) uint64) func(*scrape, sendFunc) {
-	return func(s *scrape, send sendFunc) {
-		if s.hasSize {
-			send(float64(value(&s.size)))
+// journalSizeCollector sends a value of the journal's size, if the journal
+// responded.
+func journalSizeCollector(value func(*JournalSize) uint64) func(*scrape, sendSampleFunc) {
+	return func(s *scrape, send sendSampleFunc) {
+		if s.hasJournalSize {
+			send(float64(value(&s.journalSize)))
 		}
 	}
 }
 
-func boolValue(is bool) float64 {
+func boolToFloat(is bool) float64 {
 	if is {
 		return 1
 	}
@@ -223,28 +224,28 @@ func projectorLag(v *view.View, last uint64) float64 {
 
 // collectLeaders sends the holder of each open term. It omits leaders that may
 // be out of date, because the view is stale or the election is not observed.
-func collectLeaders(s *scrape, send sendFunc) {
+func collectLeaders(s *scrape, send sendSampleFunc) {
 	for _, c := range s.components {
-		if c.Term != nil && s.isCurrent && s.view.Group(c.group).UnobservedSince(c.Component).IsZero() {
+		if c.Term != nil && s.viewIsCurrent && s.view.Group(c.group).UnobservedSince(c.Component).IsZero() {
 			send(1, c.group, c.Name, c.Term.Candidate)
 		}
 	}
 }
 
-func collectEpochs(s *scrape, send sendFunc) {
+func collectEpochs(s *scrape, send sendSampleFunc) {
 	for _, c := range s.components {
 		send(float64(c.Epoch), c.group, c.Name)
 	}
 }
 
-func collectLeaderless(s *scrape, send sendFunc) {
+func collectLeaderless(s *scrape, send sendSampleFunc) {
 	for _, c := range s.components {
 		total := c.stats.leaderlessAt(s.view.Group(c.group), c.Component, time.Now())
 		send(total.Seconds(), c.group, c.Name)
 	}
 }
 
-func collectInterruptions(s *scrape, send sendFunc) {
+func collectObserverOutages(s *scrape, send sendSampleFunc) {
 	for _, g := range s.view.Groups() {
 		for _, i := range g.Unobserved {
 			send(1, g.Name, i.Observer)
@@ -254,7 +255,7 @@ func collectInterruptions(s *scrape, send sendFunc) {
 
 // collectHealth sends the health of up to maxSeries candidates in the order of
 // their names. The selection changes only when candidates join or leave.
-func collectHealth(s *scrape, send sendFunc) {
+func collectHealth(s *scrape, send sendSampleFunc) {
 	left := s.maxSeries
 	groups := s.view.Groups()
 	for _, group := range slices.Sorted(maps.Keys(groups)) {
@@ -282,7 +283,7 @@ func healthValue(rank string) float64 {
 	return -1
 }
 
-func collectAlerts(s *scrape, send sendFunc) {
+func collectAlerts(s *scrape, send sendSampleFunc) {
 	for _, g := range s.view.Groups() {
 		for _, a := range g.Alerts {
 			send(1, a.Name, g.Name, "")
@@ -293,7 +294,7 @@ func collectAlerts(s *scrape, send sendFunc) {
 			send(1, a.Name, c.group, c.Name)
 		}
 	}
-	for name, n := range s.otherAlerts {
+	for name, n := range s.overflowAlertCounts {
 		send(float64(n), name, otherLabel, otherLabel)
 	}
 }
@@ -307,6 +308,6 @@ func (s *componentStats) leaderlessAt(g *view.Group, c *view.Component, now time
 	}
 	// The end of a gap is the time of a record, which may be before the
 	// last scrape. But a counter must never decrease.
-	s.leaderlessShown = max(s.leaderlessShown, total)
-	return s.leaderlessShown
+	s.leaderlessAtLastScrape = max(s.leaderlessAtLastScrape, total)
+	return s.leaderlessAtLastScrape
 }

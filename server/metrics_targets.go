@@ -16,7 +16,7 @@ import (
 // target. A target that journald only observes cannot be out of sync, so only
 // its revision is exported.
 type targetCollector struct {
-	state, shown, revision, drift, attempts, failed, outOfSync *prometheus.Desc
+	state, pushedSequence, revision, drift, attempts, lastFailureTime, outOfSync *prometheus.Desc
 }
 
 // targetKey names a target. Several groups may have targets of the same name.
@@ -26,7 +26,7 @@ func newTargetCollector() *targetCollector {
 	return &targetCollector{
 		state: newDesc("target_state",
 			"Number of components for which the target is in this state.", "group", "target", "state"),
-		shown: newDesc("target_shown_sequence",
+		pushedSequence: newDesc("target_shown_sequence",
 			"Newest intent that was written to the target, as its sequence in the journal.",
 			"group", "target"),
 		revision: newDesc("target_revision",
@@ -38,7 +38,7 @@ func newTargetCollector() *targetCollector {
 			"Attempts to write the newest intent while the target is out of sync; "+
 				"the highest number of any component.",
 			"group", "target"),
-		failed: newDesc("target_last_error_timestamp_seconds",
+		lastFailureTime: newDesc("target_last_error_timestamp_seconds",
 			"Time of the last failed attempt to write an intent that the target does not show yet, "+
 				"for any component; 0 if there is none.",
 			"group", "target"),
@@ -49,7 +49,10 @@ func newTargetCollector() *targetCollector {
 }
 
 func (s *targetCollector) describe(ch chan<- *prometheus.Desc) {
-	for _, d := range []*prometheus.Desc{s.state, s.shown, s.revision, s.drift, s.attempts, s.failed, s.outOfSync} {
+	descs := []*prometheus.Desc{
+		s.state, s.pushedSequence, s.revision, s.drift, s.attempts, s.lastFailureTime, s.outOfSync,
+	}
+	for _, d := range descs {
 		ch <- d
 	}
 }
@@ -63,14 +66,14 @@ func targetStateNames() []string {
 // single target, except under the label "other". Counts are summed; the other
 // fields are maxima.
 type targetStats struct {
-	isKeptInSync bool // false if the targets are only observed
-	states       map[string]int
-	shown        uint64
-	revision     uint64
-	drifts       int
-	attempts     int
-	lastFailure  time.Time
-	outOfSync    time.Duration
+	isKeptInSync      bool // false if the targets are only observed
+	componentsByState map[string]int
+	pushedSequence    uint64
+	revision          uint64
+	drifts            int
+	maxPushAttempts   int
+	lastFailure       time.Time
+	longestOutOfSync  time.Duration
 }
 
 // collect sends the metrics of all targets. label maps a target to the labels
@@ -87,7 +90,7 @@ func (s *targetCollector) collect(
 		for name, tally := range targets {
 			key := label(targetKey{group, name})
 			if byLabels[key] == nil {
-				byLabels[key] = &targetStats{states: map[string]int{}}
+				byLabels[key] = &targetStats{componentsByState: map[string]int{}}
 			}
 			byLabels[key].add(tally, now)
 		}
@@ -105,18 +108,18 @@ func (t *targetStats) add(tally *targetTally, now time.Time) {
 	}
 
 	t.isKeptInSync = true
-	for state, n := range tally.states {
-		t.states[state] += n
+	for state, n := range tally.componentsByState {
+		t.componentsByState[state] += n
 	}
-	t.shown = max(t.shown, tally.pushed)
+	t.pushedSequence = max(t.pushedSequence, tally.pushedSequence)
 	t.drifts += tally.drifts
-	for _, delay := range tally.delays {
-		t.attempts = max(t.attempts, delay.attempts)
+	for _, delay := range tally.outOfSyncEntries {
+		t.maxPushAttempts = max(t.maxPushAttempts, delay.pushAttempts)
 		if delay.failedAt.After(t.lastFailure) {
 			t.lastFailure = delay.failedAt
 		}
-		if !delay.outSince.IsZero() {
-			t.outOfSync = max(t.outOfSync, now.Sub(delay.outSince))
+		if !delay.outOfSyncSince.IsZero() {
+			t.longestOutOfSync = max(t.longestOutOfSync, now.Sub(delay.outOfSyncSince))
 		}
 	}
 }
@@ -133,15 +136,15 @@ func (s *targetCollector) send(ch chan<- prometheus.Metric, key targetKey, t *ta
 	}
 
 	for _, state := range targetStateNames() {
-		send(s.state, prometheus.GaugeValue, float64(t.states[state]), state)
+		send(s.state, prometheus.GaugeValue, float64(t.componentsByState[state]), state)
 	}
-	send(s.shown, prometheus.GaugeValue, float64(t.shown))
+	send(s.pushedSequence, prometheus.GaugeValue, float64(t.pushedSequence))
 	send(s.drift, prometheus.CounterValue, float64(t.drifts))
-	send(s.attempts, prometheus.GaugeValue, float64(t.attempts))
+	send(s.attempts, prometheus.GaugeValue, float64(t.maxPushAttempts))
 	failed := 0.0
 	if !t.lastFailure.IsZero() {
 		failed = float64(t.lastFailure.UnixMilli()) / 1000
 	}
-	send(s.failed, prometheus.GaugeValue, failed)
-	send(s.outOfSync, prometheus.GaugeValue, t.outOfSync.Seconds())
+	send(s.lastFailureTime, prometheus.GaugeValue, failed)
+	send(s.outOfSync, prometheus.GaugeValue, t.longestOutOfSync.Seconds())
 }

@@ -21,10 +21,10 @@ import (
 	"github.com/leadership-journal/journald/view"
 )
 
-// waitDone waits until the order is carried out. For a transfer, the targets
-// must show the new leader. For all other orders, it is enough that they are
-// applied.
-const waitDone = "done"
+// waitOrderDone waits until the order is carried out. For a transfer, the
+// targets must show the new leader. For all other orders, it is enough that
+// they are applied.
+const waitOrderDone = "done"
 
 // orderHandler returns the handler for POST …/{kind}, which accepts an order.
 // An order is an operator's command, such as a transfer of leadership or a
@@ -58,7 +58,7 @@ func (s *Server) giveOrder(
 	w http.ResponseWriter, r *http.Request, batch *eventBatch, params orderParameters,
 ) error {
 	extendWriteDeadline(w, params.timeout+appendTimeout+writeTimeout)
-	if err := s.attestEvents(r.Context(), batch.events); err != nil {
+	if err := s.authorizeAndStampEvents(r.Context(), batch.events); err != nil {
 		return err
 	}
 
@@ -85,9 +85,9 @@ func (s *Server) giveOrder(
 
 // orderParameters are the query parameters of an order.
 type orderParameters struct {
-	dryRun  bool
-	wait    string
-	timeout time.Duration
+	dryRun   bool
+	waitMode string
+	timeout  time.Duration
 }
 
 func parseOrderParameters(raw string) (params orderParameters, err error) {
@@ -99,11 +99,11 @@ func parseOrderParameters(raw string) (params orderParameters, err error) {
 		return params, err
 	}
 
-	params.wait = query.Get("wait")
-	switch params.wait {
+	params.waitMode = query.Get("wait")
+	switch params.waitMode {
 	case waitNone:
-		params.wait = waitApplied
-	case waitApplied, waitDone:
+		params.waitMode = waitApplied
+	case waitApplied, waitOrderDone:
 	default:
 		return params, badQuery("wait", "is neither applied nor done")
 	}
@@ -146,14 +146,14 @@ func readOrder(w http.ResponseWriter, r *http.Request, kind string, now time.Tim
 
 	var order orderBody
 	if err := json.Unmarshal(body, &order); err != nil {
-		return nil, invalidEvents(indexedError{noIndex, shortform.MemberError(err)})
+		return nil, invalidEvents(indexedError{noEventIndex, shortform.MemberError(err)})
 	}
 	if len(order.Data) == 0 {
 		order.Data = jsontext.Value("{}")
 	}
 	data, err := journal.DecodeData(kind, order.Data, json.RejectUnknownMembers(true))
 	if err != nil {
-		return nil, invalidEvents(indexedError{noIndex, shortform.RenameFields(err)})
+		return nil, invalidEvents(indexedError{noEventIndex, shortform.RenameFields(err)})
 	}
 
 	event := journal.Event{
@@ -162,16 +162,17 @@ func readOrder(w http.ResponseWriter, r *http.Request, kind string, now time.Tim
 		Component: r.PathValue("component"),
 		Data:      data,
 	}
-	if err := completeOrder(r.Context(), &event, order.Signature, now); err != nil {
+	if err := fillOrderEnvelope(r.Context(), &event, order.Signature, now); err != nil {
 		return nil, err
 	}
 	return &eventBatch{events: []journal.Event{event}, size: len(body)}, nil
 }
 
-// completeOrder adds the sender and the envelope to an order, and validates it.
-func completeOrder(ctx context.Context, e *journal.Event, signed api.Signature, now time.Time) (err error) {
-	if until := endOfOrder(e.Data); !until.IsZero() && !until.After(now) {
-		return invalidEvents(indexedError{noIndex, &journal.FieldError{
+// fillOrderEnvelope adds the sender and the envelope to an order, and validates
+// it.
+func fillOrderEnvelope(ctx context.Context, e *journal.Event, signed api.Signature, now time.Time) (err error) {
+	if until := orderExpiry(e.Data); !until.IsZero() && !until.After(now) {
+		return invalidEvents(indexedError{noEventIndex, &journal.FieldError{
 			Field:   "until",
 			Problem: fmt.Sprintf("has passed already: it is %s", now.UTC().Format(time.RFC3339)),
 		}})
@@ -197,8 +198,8 @@ func completeOrder(ctx context.Context, e *journal.Event, signed api.Signature, 
 	return cmp.Or(err, shortform.SetDefaults(e), shortform.RenameFields(e.Validate()))
 }
 
-// endOfOrder returns the time at which an order expires, or the zero time.
-func endOfOrder(data journal.Data) time.Time {
+// orderExpiry returns the time at which an order expires, or the zero time.
+func orderExpiry(data journal.Data) time.Time {
 	switch d := data.(type) {
 	case *journal.Exclude:
 		return d.Until
@@ -219,7 +220,7 @@ func (s *Server) dryRun(ctx context.Context, e *journal.Event) (*api.DryRun, err
 	var result *view.DryRun
 	var err error
 	s.opts.Projector.ReadLive(func(v *view.View, now time.Time, live view.Liveness) {
-		if err = checkSubject(v, e); err == nil {
+		if err = checkGroupAndComponent(v, e); err == nil {
 			asOf = v.Sequence()
 			result, err = v.DryRun(e, now, live)
 		}
@@ -243,7 +244,7 @@ func (s *Server) dryRun(ctx context.Context, e *journal.Event) (*api.DryRun, err
 		preview.Decisions = append(preview.Decisions,
 			decisionsOf(&result.Decided[i], result.Prospects)...)
 	}
-	s.advise(e, preview)
+	s.addOrderAdvice(e, preview)
 	return preview, nil
 }
 
@@ -264,9 +265,9 @@ func (s *Server) awaitJournalEnd(ctx context.Context) error {
 	return problem
 }
 
-// checkSubject returns an error if the group, or the component of a transfer,
-// is unknown. It is most likely a typing error.
-func checkSubject(v *view.View, e *journal.Event) error {
+// checkGroupAndComponent returns an error if the group, or the component of a
+// transfer, is unknown. It is most likely a typing error.
+func checkGroupAndComponent(v *view.View, e *journal.Event) error {
 	g := v.Group(e.Group)
 	if g == nil {
 		return groupNotFound(v, e.Group)
@@ -293,7 +294,7 @@ func decisionsOf(p *view.Proposal, prospects []view.Outcome) (decisions []api.De
 		switch e := data.(type) {
 		case *journal.Yield:
 			d.Candidate = holder
-			d.To = e.To
+			d.Successor = e.To
 			d.Reason = e.Reason
 		case *journal.Hold:
 			d.Candidate, d.Reason = holder, e.Reason
@@ -302,9 +303,9 @@ func decisionsOf(p *view.Proposal, prospects []view.Outcome) (decisions []api.De
 		case *journal.Revoke:
 			d.Candidate, d.Reason = e.Candidate, e.Reason
 		case *journal.Alert:
-			d.Name, d.Reason = e.Name, e.Reason
+			d.AlertName, d.Reason = e.Name, e.Reason
 		case *journal.Clear:
-			d.Name, d.Reason = e.Name, e.Reason
+			d.AlertName, d.Reason = e.Name, e.Reason
 		case *journal.Include:
 			d.Candidate, d.Reason = e.Candidate, e.Reason
 		case *journal.Resume:
@@ -324,9 +325,9 @@ func (s *Server) storeOrder(
 ) (*api.Order, error) {
 	event := &batch.events[0]
 	if preview.Verdict == view.Invalid && journal.OrderOf(event.Data).Approves != 0 {
-		// A failed approval is recorded for auditing; see traceRefusal.
+		// A failed approval is recorded for auditing; see auditRefusal.
 		refusal := orderRefused("not approved: ", preview)
-		refusal.order = refusedEvent(event)
+		refusal.refusedOrder = newRefusedOrder(event)
 		return nil, refusal
 	}
 	if preview.Verdict == view.Invalid {
@@ -378,7 +379,7 @@ func (s *Server) storeOrder(
 // advice for the operator.
 func orderRefused(outcome string, preview *api.DryRun) *problemError {
 	detail := outcome + preview.Reason
-	for _, hint := range []string{remedyText(preview), preview.Advice} {
+	for _, hint := range []string{describeOrderRemedy(preview), preview.Advice} {
 		if hint != "" {
 			detail += "; " + hint
 		}

@@ -13,9 +13,9 @@ import (
 	"github.com/leadership-journal/journald/view"
 )
 
-// advise completes the dry run of an operator's order. If the order would be
-// refused, it adds advice (a sentence for the operator) and a remedy (a code
-// for a request that may succeed instead).
+// addOrderAdvice completes the dry run of an operator's order. If the order
+// would be refused, it adds advice (a sentence for the operator) and a remedy
+// (a code for a request that may succeed instead).
 //
 // It also refuses two kinds of orders that the view would accept, but that are
 // almost certainly mistakes:
@@ -23,7 +23,7 @@ import (
 //   - A transfer of leadership that would cause no decision.
 //   - An order about an unknown candidate, which is probably a typo. To exclude
 //     a candidate before it joins, a program can append the event itself.
-func (s *Server) advise(e *journal.Event, preview *api.DryRun) {
+func (s *Server) addOrderAdvice(e *journal.Event, preview *api.DryRun) {
 	s.opts.Projector.Read(func(v *view.View) {
 		g := v.Group(e.Group)
 		switch d := e.Data.(type) {
@@ -35,8 +35,8 @@ func (s *Server) advise(e *journal.Event, preview *api.DryRun) {
 				preview.Reason = "the transfer would fail: no possible successor sends heartbeats"
 			}
 
-			// Advice is of no use for an approval, which cannot change the
-			// order.
+			// Suggest no alternative to an approver, since an approval cannot
+			// change the order.
 			if preview.Verdict == view.Invalid && d.Approves == 0 {
 				preview.Remedy, preview.Advice = transferAdvice(g, g.Components[e.Component], d.To,
 					preview.PossibleLeaders)
@@ -76,7 +76,7 @@ func rejectUnknownCandidate(g *view.Group, candidate string, preview *api.DryRun
 // unless forcing the transfer could help.
 func transferAdvice(
 	g *view.Group, component *view.Component, to string, prospects []view.Outcome,
-) (api.Remedy, string) {
+) (api.RefusalRemedy, string) {
 	term := component.Term
 	switch {
 	case g.Paused:
@@ -100,9 +100,9 @@ func transferAdvice(
 	for _, p := range prospects {
 		for _, c := range p.Chances {
 			names = append(names, c.Candidate)
-			reasons = append(reasons, c.Candidate+": "+obstacleText(c.Obstacles))
+			reasons = append(reasons, c.Candidate+": "+describeElectionObstacles(c.Obstacles))
 			if c.Candidate == to {
-				return api.RemedyForce, "reasons: " + obstacleText(c.Obstacles)
+				return api.RemedyForce, "reasons: " + describeElectionObstacles(c.Obstacles)
 			}
 		}
 	}
@@ -115,8 +115,9 @@ func transferAdvice(
 	return "", "candidates that may lead it: " + joinWords(names) + nearest.Hint(to, names)
 }
 
-// remedyText words the remedy for a client of the HTTP API.
-func remedyText(preview *api.DryRun) string {
+// describeOrderRemedy tells an HTTP client which request may succeed instead of
+// its refused order.
+func describeOrderRemedy(preview *api.DryRun) string {
 	switch preview.Remedy {
 	case api.RemedyForce:
 		return "to and force transfer anyway"
@@ -128,8 +129,9 @@ func remedyText(preview *api.DryRun) string {
 	return ""
 }
 
-// obstacleText lists the reasons for which a candidate can't take over.
-func obstacleText(obstacles []view.Obstacle) string {
+// describeElectionObstacles lists the reasons for which a candidate can't take
+// over.
+func describeElectionObstacles(obstacles []view.Obstacle) string {
 	var texts []string
 	for _, o := range obstacles {
 		texts = append(texts, o.String())

@@ -242,7 +242,7 @@ func TestDryRun(t *testing.T) {
 	}
 	r := rehearse(transferPath, `{`+byAlice+`}`)
 	require.Equal(t, view.Applied, r.Verdict)
-	require.Equal(t, []api.Decision{{Kind: "yield", Component: "rest", Candidate: "jm-1", To: "jm-2", Reason: "upgrade"}}, r.Decisions)
+	require.Equal(t, []api.Decision{{Kind: "yield", Component: "rest", Candidate: "jm-1", Successor: "jm-2", Reason: "upgrade"}}, r.Decisions)
 	require.Equal(t, "jm-1", r.PossibleLeaders[0].Holder)
 	require.Equal(t, "jm-2", r.PossibleLeaders[0].Next)
 	r = rehearse(transferPath, `{"to":"jm-3",`+byAlice+`}`)
@@ -283,11 +283,11 @@ func TestRepeatedOrder(t *testing.T) {
 // A nearly full journal still accepts orders.
 func TestOrdersInNearlyFullJournal(t *testing.T) {
 	full := false
-	h, _ := startWithLeader(t, options{size: func(context.Context) (server.Size, error) {
+	h, _ := startWithLeader(t, options{size: func(context.Context) (server.JournalSize, error) {
 		if full {
-			return server.Size{Bytes: 960_000, MaxBytes: 1_000_000}, nil
+			return server.JournalSize{Bytes: 960_000, MaxBytes: 1_000_000}, nil
 		}
-		return server.Size{}, nil
+		return server.JournalSize{}, nil
 	}})
 	full = true
 	require.Equal(t, http.StatusCreated, h.order("/v1/groups/flink/pause", `{`+byAlice+`}`).status)

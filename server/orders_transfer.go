@@ -29,9 +29,9 @@ type transferProgress struct {
 	sequence uint64 // of the order
 	// previousHolder is the leader at the time of the order. If it is
 	// unknown, as for a repeated order, it is empty.
-	previousHolder string
-	to             string // requested successor; if empty, any other candidate
-	isNew          bool   // false if the order is a repeated one
+	previousHolder     string
+	requestedSuccessor string // requested successor; if empty, any other candidate
+	isNewOrder         bool   // false if the order is a repeated one
 }
 
 // awaitTransfer adds the leader to the response. With wait=done it first waits
@@ -40,12 +40,12 @@ func (s *Server) awaitTransfer(
 	ctx context.Context, batch *eventBatch, preview *api.DryRun, params orderParameters, order *api.Order,
 ) error {
 	progress := &transferProgress{
-		event:    &batch.events[0],
-		sequence: order.Sequence,
-		isNew:    order.Verdict == view.Applied,
+		event:      &batch.events[0],
+		sequence:   order.Sequence,
+		isNewOrder: order.Verdict == view.Applied,
 	}
-	progress.to = progress.event.Data.(*journal.Transfer).To
-	if progress.isNew && !order.Duplicate && len(preview.PossibleLeaders) > 0 {
+	progress.requestedSuccessor = progress.event.Data.(*journal.Transfer).To
+	if progress.isNewOrder && !order.Duplicate && len(preview.PossibleLeaders) > 0 {
 		progress.previousHolder = preview.PossibleLeaders[0].Holder
 	}
 
@@ -54,7 +54,7 @@ func (s *Server) awaitTransfer(
 		var waitingFor string
 		var err error
 		s.opts.Projector.Read(func(v *view.View) { waitingFor, err = progress.update(v, order) })
-		if params.wait != waitDone {
+		if params.waitMode != waitOrderDone {
 			return nil
 		}
 		if err != nil || waitingFor == "" {
@@ -94,12 +94,12 @@ func (tp *transferProgress) update(v *view.View, result *api.Order) (waitingFor 
 		return "the former holder has released; the component has no holder yet", nil
 	case isOldTerm && term.Yield != nil:
 		return yieldProgress(term), nil
-	case isOldTerm && tp.isNew:
+	case isOldTerm && tp.isNewOrder:
 		// The projector has handled the order without ordering a yield.
-		return "", tp.noEffect(result,
+		return "", tp.failureProblem(result,
 			"the state had changed when the projector decided; see ?dryRun=true")
 	case !tp.isExpectedLeader(term.Candidate):
-		return "", tp.noEffect(result,
+		return "", tp.failureProblem(result,
 			term.Candidate+" holds the term, as epoch "+strconv.FormatUint(term.Epoch, 10)+
 				"; the election chose it; repeat the order, or exclude candidates that must not lead")
 	case !term.Confirmed || c.Intent == nil || c.Intent.Epoch != term.Epoch:
@@ -121,14 +121,14 @@ func (tp *transferProgress) isPending(c *view.Component) bool {
 	if c.Handover == nil || c.Handover.Transfer == nil {
 		return false
 	}
-	return !tp.isNew || c.Handover.Transfer.Sequence == tp.sequence
+	return !tp.isNewOrder || c.Handover.Transfer.Sequence == tp.sequence
 }
 
 func (tp *transferProgress) isExpectedLeader(candidate string) bool {
-	if tp.to == "" {
+	if tp.requestedSuccessor == "" {
 		return candidate != tp.previousHolder
 	}
-	return candidate == tp.to
+	return candidate == tp.requestedSuccessor
 }
 
 func yieldProgress(term *view.Term) string {
@@ -143,8 +143,8 @@ func yieldProgress(term *view.Term) string {
 	return text + ", and has not released yet"
 }
 
-// noEffect returns the error for a transfer that has failed.
-func (tp *transferProgress) noEffect(result *api.Order, why string) error {
+// failureProblem returns the error for a transfer that has failed.
+func (tp *transferProgress) failureProblem(result *api.Order, why string) error {
 	problem := newProblem(http.StatusConflict, "overtaken",
 		fmt.Sprintf("the order of record %d failed: %s", tp.sequence, why))
 	problem.Events = []api.Ack{result.Ack}

@@ -52,8 +52,8 @@ func TestTransferInNearlyFullJournal(t *testing.T) {
 	rules.Election = policy.Managed
 	h := start(t, options{
 		settings: projector.Settings{Defaults: rules, Groups: map[string]projector.Group{}},
-		size: func(context.Context) (server.Size, error) {
-			return server.Size{Bytes: 960_000, MaxBytes: 1_000_000}, nil
+		size: func(context.Context) (server.JournalSize, error) {
+			return server.JournalSize{Bytes: 960_000, MaxBytes: 1_000_000}, nil
 		},
 	})
 	h.awaitSample()

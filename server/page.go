@@ -18,16 +18,16 @@ import (
 //go:embed assets
 var assets embed.FS
 
-// page is the web interface at /. Its files are embedded in the binary. With
+// webPage is the web interface at /. Its files are embedded in the binary. With
 // JavaScript, the browser draws the interface from the API and updates it live.
 // The server also renders the content as plain tables, so that the page works
 // without JavaScript.
-type page struct {
+type webPage struct {
 	template *template.Template
 	scripts  []string // preloaded, to save a round trip for each level of imports
 }
 
-func newPage() (*page, error) {
+func newPage() (*webPage, error) {
 	// Names and reasons come from clients. html/template escapes markup, but
 	// not control and bidirectional characters, which could break a line, or
 	// hide or reverse other text. The function "text" makes them visible.
@@ -45,18 +45,18 @@ func newPage() (*page, error) {
 	if err != nil {
 		return nil, fmt.Errorf("list the scripts of the web page: %w", err)
 	}
-	return &page{template: t, scripts: scripts}, nil
+	return &webPage{template: t, scripts: scripts}, nil
 }
 
-// contentPolicy lets the page load only the server's own script, style and
-// image.
-const contentPolicy = "default-src 'none'; script-src 'self'; style-src 'self'; " +
+// contentSecurityPolicy lets the page load only the server's own script, style
+// and image.
+const contentSecurityPolicy = "default-src 'none'; script-src 'self'; style-src 'self'; " +
 	"connect-src 'self'; img-src 'self'; base-uri 'none'; form-action 'self'; frame-ancestors 'none'"
 
-// index serves GET /, the web page. If the tables cannot be filled, it shows
-// the error within the page rather than failing the request, so that the
+// getWebPage serves GET /, the web page. If the tables cannot be filled, it
+// shows the error within the page rather than failing the request, so that the
 // scripts still load and can wait for the end of an outage.
-func (s *Server) index(w http.ResponseWriter, r *http.Request) error {
+func (s *Server) getWebPage(w http.ResponseWriter, r *http.Request) error {
 	query := r.URL.Query()
 	// Forms submit their empty fields too. Treat those as absent.
 	maps.DeleteFunc(query, func(_ string, values []string) bool { return values[0] == "" })
@@ -65,27 +65,27 @@ func (s *Server) index(w http.ResponseWriter, r *http.Request) error {
 		return err
 	}
 
-	data := pageData{Query: query, Scripts: s.page.scripts, Title: "Leaders"}
+	data := pageData{Query: query, Scripts: s.webPage.scripts, Title: "Leaders"}
 	reader, err := s.requestedView(r.Context(), query)
 	if err != nil {
 		// Fall back to the latest state known here, with a warning.
-		data.Stale = toProblem(r.Context(), s.log, err).Detail
+		data.StaleWarning = toProblem(r.Context(), s.log, err).Detail
 		reader = s.currentView()
 		query.Del("at")
 	}
 	scope := groupsScope{
 		group:     query.Get("group"),
 		component: query.Get("component"),
-		after:     after,
+		cursor:    after,
 		limit:     maxPageGroups,
 	}
-	if err := s.fillTables(r, reader, scope, &data); err != nil {
+	if err := s.fillPageTables(r, reader, scope, &data); err != nil {
 		data.Problem = toProblem(r.Context(), s.log, err).Detail
 	}
 
 	// Render into a buffer, so that a failure can still set the status.
 	var b bytes.Buffer
-	if err := s.page.template.Execute(&b, &data); err != nil {
+	if err := s.webPage.template.Execute(&b, &data); err != nil {
 		return fmt.Errorf("render the web page: %w", err)
 	}
 	setPageHeaders(w, "text/html; charset=utf-8")
@@ -96,14 +96,14 @@ func (s *Server) index(w http.ResponseWriter, r *http.Request) error {
 func setPageHeaders(w http.ResponseWriter, contentType string) {
 	h := w.Header()
 	h.Set("Content-Type", contentType)
-	h.Set("Content-Security-Policy", contentPolicy)
+	h.Set("Content-Security-Policy", contentSecurityPolicy)
 	h.Set("X-Content-Type-Options", "nosniff")
 	h.Set("Referrer-Policy", "no-referrer")
 	h.Set("Cache-Control", "no-cache")
 }
 
-// asset serves GET /assets/{name}, the files of the web page.
-func (s *Server) asset(w http.ResponseWriter, r *http.Request) error {
+// getAsset serves GET /assets/{name}, the files of the web page.
+func (s *Server) getAsset(w http.ResponseWriter, r *http.Request) error {
 	types := map[string]string{
 		".js":  "text/javascript; charset=utf-8",
 		".css": "text/css; charset=utf-8",

@@ -17,8 +17,8 @@ import (
 	"github.com/leadership-journal/journald/view"
 )
 
-// Limits of the tables. They are small because browsers with JavaScript wait
-// for the tables too.
+// Limits of the HTML tables that the server renders. They are small because
+// browsers with JavaScript wait for the tables too.
 const (
 	maxPageGroups     = 200
 	maxTableLanes     = 10  // components in the timeline
@@ -32,25 +32,26 @@ const (
 // screens, and only the fields for that screen are filled:
 //
 //	?record=N            one record: Record
-//	?group=G&component=C one component: Rows, Candidates, Why, Lanes
-//	?view=timeline       recent terms of many components: Lanes
+//	?group=G&component=C one component: Rows, Candidates, TermTables,
+//	                       LeaderExplanation
+//	?view=timeline       recent terms of many components: TermTables
 //	otherwise            the overview: Groups, Rows, Candidates
 type pageData struct {
-	Query    url.Values // without empty parameters
-	Scripts  []string
-	Title    string
-	Sequence uint64
-	Stale    string // reason for which the page may be out of date
-	Problem  string // reason for which the tables are missing
-	Empty    string // reason for which there are no rows
+	Query        url.Values // without empty parameters
+	Scripts      []string
+	Title        string
+	Sequence     uint64
+	StaleWarning string // reason for which the page may be out of date
+	Problem      string // reason for which the tables are missing
+	EmptyMessage string // reason for which there are no rows
 
-	Groups     []api.GroupRow // those with remarks
-	Rows       []api.Row
-	Candidates []api.CandidateRow
-	Why        *why.Answer
-	Lanes      []termsTable
-	Record     *api.Record
-	Next       string // cursor of the next page, if there is one
+	Groups            []api.GroupRow // those with remarks
+	Rows              []api.ComponentRow
+	Candidates        []api.CandidateRow
+	LeaderExplanation *why.Answer
+	TermTables        []termsTable
+	Record            *api.Record
+	NextCursor        string // cursor of the next page, if there is one
 }
 
 // termsTable has the newest terms of a component.
@@ -60,8 +61,8 @@ type termsTable struct {
 	HasOlder         bool
 }
 
-// Keep returns a copy of the query with only the named parameters.
-func (d *pageData) Keep(names ...string) url.Values {
+// QueryWithOnly returns a copy of the query with only the named parameters.
+func (d *pageData) QueryWithOnly(names ...string) url.Values {
 	kept := maps.Clone(d.Query)
 	maps.DeleteFunc(kept, func(name string, _ []string) bool { return !slices.Contains(names, name) })
 	return kept
@@ -70,38 +71,38 @@ func (d *pageData) Keep(names ...string) url.Values {
 // Link returns the URL of another screen, given as pairs of parameter names and
 // values. It preserves ?at=, so that the reader stays at the same moment.
 func (d *pageData) Link(namesAndValues ...string) string {
-	query := d.Keep("at")
+	query := d.QueryWithOnly("at")
 	for pair := range slices.Chunk(namesAndValues, 2) {
 		query.Set(pair[0], pair[1])
 	}
 	return "/?" + query.Encode()
 }
 
-// Change returns the URL of this screen with one parameter changed.
-func (d *pageData) Change(name, value string) string {
+// LinkWithParameter returns the URL of this screen with one parameter changed.
+func (d *pageData) LinkWithParameter(name, value string) string {
 	query := maps.Clone(d.Query)
 	query.Set(name, value)
 	return "/?" + query.Encode()
 }
 
-// fillTables fills d for the screen that the query selects.
-func (s *Server) fillTables(r *http.Request, reader *viewReader, scope groupsScope, d *pageData) error {
+// fillPageTables fills d for the screen that the query selects.
+func (s *Server) fillPageTables(r *http.Request, reader *viewReader, scope groupsScope, d *pageData) error {
 	reader.read(func(v *view.View, _ time.Time, _ view.Liveness) { d.Sequence = v.Sequence() })
 	switch {
 	case d.Query.Has("record"):
-		return s.fillRecord(r, d)
+		return s.fillRecordPage(r, d)
 	case scope.group != "" && scope.component != "":
-		return s.fillComponent(r.Context(), reader, scope, d)
+		return s.fillComponentPage(r.Context(), reader, scope, d)
 	case d.Query.Get("view") == "timeline":
-		return s.fillTimeline(r.Context(), reader, scope, d)
+		return s.fillTimelinePage(r.Context(), reader, scope, d)
 	}
-	return s.fillOverview(reader, scope, d)
+	return s.fillOverviewPage(reader, scope, d)
 }
 
-// fillOverview lists components and candidates, with the most urgent components
-// first. A search may match little on one page of groups, so it continues
-// through further pages.
-func (s *Server) fillOverview(reader *viewReader, scope groupsScope, d *pageData) (err error) {
+// fillOverviewPage lists components and candidates, with the most urgent
+// components first. A search may match little on one page of groups, so it
+// continues through further pages.
+func (s *Server) fillOverviewPage(reader *viewReader, scope groupsScope, d *pageData) (err error) {
 	f := rowFilter{
 		words: strings.Fields(strings.ToLower(d.Query.Get("q"))),
 		state: d.Query.Get("state"),
@@ -115,25 +116,25 @@ func (s *Server) fillOverview(reader *viewReader, scope groupsScope, d *pageData
 			d.addGroup(g, f)
 		}
 
-		d.Next = page.Next
-		if d.Next == "" || f.isEmpty() || len(d.Rows)+len(d.Candidates) >= minSearchMatch {
+		d.NextCursor = page.Next
+		if d.NextCursor == "" || f.isEmpty() || len(d.Rows)+len(d.Candidates) >= minSearchMatch {
 			break
 		}
-		if scope.after, err = parseGroupsPosition(url.Values{"cursor": {d.Next}}); err != nil {
+		if scope.cursor, err = parseGroupsPosition(url.Values{"cursor": {d.NextCursor}}); err != nil {
 			return err
 		}
 	}
 
-	slices.SortStableFunc(d.Rows, func(a, b api.Row) int {
+	slices.SortStableFunc(d.Rows, func(a, b api.ComponentRow) int {
 		return cmp.Compare(urgencyOf(&b), urgencyOf(&a))
 	})
 	switch {
-	case len(d.Rows)+len(d.Candidates) > 0 || d.Next != "":
+	case len(d.Rows)+len(d.Candidates) > 0 || d.NextCursor != "":
 	case f.isEmpty():
-		d.Empty = "The journal has no components yet. " +
+		d.EmptyMessage = "The journal has no components yet. " +
 			"Try: journald publish grant demo/web candidate=web-1 session=S1"
 	default:
-		d.Empty = "Nothing matches the search."
+		d.EmptyMessage = "Nothing matches the search."
 	}
 	return nil
 }
@@ -169,7 +170,7 @@ func (f rowFilter) matches(text string) bool {
 	})
 }
 
-func (f rowFilter) selects(row *api.Row) bool {
+func (f rowFilter) selects(row *api.ComponentRow) bool {
 	switch {
 	case f.state == "look" && urgencyOf(row) == rowFine,
 		f.state == "leaderless" && urgencyOf(row) != rowLeaderless,
@@ -191,7 +192,7 @@ const (
 	rowLeaderless
 )
 
-func urgencyOf(row *api.Row) int {
+func urgencyOf(row *api.ComponentRow) int {
 	switch state := row.DisplayState(); {
 	case state == "vacant", state == "released", state == "lapsed":
 		return rowLeaderless
@@ -201,14 +202,14 @@ func urgencyOf(row *api.Row) int {
 	return rowFine
 }
 
-// fillComponent shows one component with its candidates, the explanation of its
-// leader, and its recent terms. If the view is stale, the journal may be
+// fillComponentPage shows one component with its candidates, the explanation of
+// its leader, and its recent terms. If the view is stale, the journal may be
 // unreachable, so it shows only the component's row.
-func (s *Server) fillComponent(
+func (s *Server) fillComponentPage(
 	ctx context.Context, reader *viewReader, scope groupsScope, d *pageData,
 ) (err error) {
 	d.Title = scope.group + "/" + scope.component
-	if err := s.fillOverview(reader, scope, d); err != nil || d.Stale != "" {
+	if err := s.fillOverviewPage(reader, scope, d); err != nil || d.StaleWarning != "" {
 		return err
 	}
 
@@ -217,45 +218,45 @@ func (s *Server) fillComponent(
 		d.Candidates = componentState(g, g.Components[scope.component], now, live).Candidates
 	})
 	key := componentKey{scope.group, scope.component}
-	if d.Why, err = s.explain(ctx, reader, key, ""); err != nil {
+	if d.LeaderExplanation, err = s.explainLeader(ctx, reader, key, ""); err != nil {
 		return err
 	}
-	return s.addTerms(ctx, reader, key, maxComponentTerms, d)
+	return s.addTermsTable(ctx, reader, key, maxComponentTerms, d)
 }
 
-// fillTimeline lists the recent terms of a page of components.
-func (s *Server) fillTimeline(
+// fillTimelinePage lists the recent terms of a page of components.
+func (s *Server) fillTimelinePage(
 	ctx context.Context, reader *viewReader, scope groupsScope, d *pageData,
 ) (err error) {
 	d.Title = "Timeline"
 	q := &timelineQuery{
 		group:          scope.group,
-		afterGroup:     scope.after.group,
-		afterComponent: scope.after.component,
+		afterGroup:     scope.cursor.group,
+		afterComponent: scope.cursor.component,
 		limit:          maxTableLanes,
 	}
-	var lanes []api.Lane
-	reader.read(func(v *view.View, _ time.Time, _ view.Liveness) { lanes, err = s.emptyLanes(v, q) })
-	if err != nil || d.Stale != "" {
+	var lanes []api.ComponentTimeline
+	reader.read(func(v *view.View, _ time.Time, _ view.Liveness) { lanes, err = s.emptyTimelineRows(v, q) })
+	if err != nil || d.StaleWarning != "" {
 		return err
 	}
 
 	if len(lanes) > maxTableLanes {
 		lanes = lanes[:maxTableLanes]
 		last := lanes[maxTableLanes-1]
-		d.Next = groupsPosition{group: last.Group, continues: true, component: last.Component}.cursor()
+		d.NextCursor = groupsPosition{group: last.Group, groupHasMoreRows: true, component: last.Component}.cursor()
 	}
 	for _, lane := range lanes {
-		if err := s.addTerms(ctx, reader, componentKey{lane.Group, lane.Component}, maxTableTerms, d); err != nil {
+		if err := s.addTermsTable(ctx, reader, componentKey{lane.Group, lane.Component}, maxTableTerms, d); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// addTerms adds a table with up to limit of a component's newest terms. It
+// addTermsTable adds a table with up to limit of a component's newest terms. It
 // reads the journal only if the timeline index lacks some of them.
-func (s *Server) addTerms(
+func (s *Server) addTermsTable(
 	ctx context.Context, reader *viewReader, key componentKey, limit int, d *pageData,
 ) (err error) {
 	all, hasOlder := reader.rememberedTerms(&api.Leader{Group: key.group, Component: key.component}, 0)
@@ -270,7 +271,7 @@ func (s *Server) addTerms(
 	if table.Terms == nil {
 		table.Terms, err = s.describeTerms(ctx, newest)
 	}
-	d.Lanes = append(d.Lanes, table)
+	d.TermTables = append(d.TermTables, table)
 	return err
 }
 
@@ -284,7 +285,7 @@ func (s *Server) indexedTerms(key componentKey, terms []view.Session) (out []api
 	var r timeline.Range
 	r.From.Sequence = terms[len(terms)-1].Epoch // terms has the newest first
 	r.To.Sequence = terms[0].Epoch
-	lane := api.Lane{Group: key.group, Component: key.component}
+	lane := api.ComponentTimeline{Group: key.group, Component: key.component}
 	s.timelines.live.FillLane(&lane, r)
 	if len(lane.Terms) < len(terms) {
 		return nil
@@ -303,7 +304,7 @@ func (s *Server) indexedTerms(key componentKey, terms []view.Session) (out []api
 	return out
 }
 
-func (s *Server) fillRecord(r *http.Request, d *pageData) error {
+func (s *Server) fillRecordPage(r *http.Request, d *pageData) error {
 	d.Title = "Record " + d.Query.Get("record")
 	r.SetPathValue("sequence", d.Query.Get("record"))
 	found, err := s.readRecord(r)

@@ -22,10 +22,10 @@ import (
 // writing them; toProblem converts any error into a problemError.
 type problemError struct {
 	api.Problem
-	code       string        // short name of the problem, such as bad-query
-	retryAfter time.Duration // if positive, sent as Retry-After
-	cause      error         // never sent to the client
-	order      *refusedOrder // if set, the refusal is recorded in the journal
+	code         string        // short name of the problem, such as bad-query
+	retryAfter   time.Duration // if positive, sent as Retry-After
+	cause        error         // never sent to the client
+	refusedOrder *refusedOrder // if set, the refusal is recorded in the journal
 }
 
 func (p *problemError) Error() string { return p.code + ": " + p.Detail }
@@ -73,7 +73,7 @@ func invalidFields(code string, errs ...indexedError) *problemError {
 			if field, ok := errors.AsType[*journal.FieldError](err); ok {
 				f.Field, f.Problem = field.Field, field.Problem
 			}
-			if e.index != noIndex {
+			if e.index != noEventIndex {
 				f.Index = &e.index
 			}
 			p.Errors = append(p.Errors, f)
@@ -95,8 +95,8 @@ func invalidFields(code string, errs ...indexedError) *problemError {
 // maxFieldErrors limits the errors that one answer lists.
 const maxFieldErrors = 20
 
-// noIndex is the index of an error that is not about one event of a list.
-const noIndex = -1
+// noEventIndex is the index of an error that is not about one event of a list.
+const noEventIndex = -1
 
 // indexedError is an error with the position of its event in the request.
 type indexedError struct {
@@ -112,13 +112,13 @@ func toProblem(ctx context.Context, logger *slog.Logger, err error) *problemErro
 	}
 	if _, ok := errors.AsType[*http.MaxBytesError](err); ok {
 		return newProblem(http.StatusRequestEntityTooLarge, "too-large",
-			"the body has more than "+strconv.Itoa(maxBody>>20)+
+			"the body has more than "+strconv.Itoa(maxBodyBytes>>20)+
 				" MiB; nothing was stored; send it in parts")
 	}
 
 	switch {
 	case errors.Is(err, journal.ErrInvalid):
-		return invalidEvents(indexedError{noIndex, err})
+		return invalidEvents(indexedError{noEventIndex, err})
 	case errors.Is(err, journal.ErrFull):
 		return newProblem(http.StatusInsufficientStorage, "journal-full",
 			"the journal is full; raise nats.maxBytes")
@@ -126,18 +126,18 @@ func toProblem(ctx context.Context, logger *slog.Logger, err error) *problemErro
 		logger.ErrorContext(ctx, "the journal has a hole", "error", err)
 		return newProblem(http.StatusInternalServerError, "journal-hole", err.Error())
 	case errors.Is(err, journal.ErrNoSpace):
-		return unavailable("the journal's disk is full: make room; journald then exits and has to be restarted")
+		return unavailableProblem("the journal's disk is full: make room; journald then exits and has to be restarted")
 	case ctx.Err() != nil:
 		return newProblem(http.StatusGatewayTimeout, "timeout",
 			"the request ended before its result was known; "+resendAdvice)
 	}
 
 	logger.ErrorContext(ctx, "request failed", "error", err)
-	return unavailable("the journal can't be reached")
+	return unavailableProblem("the journal can't be reached")
 }
 
-// unavailable returns a 503 that asks the client to retry.
-func unavailable(reason string) *problemError {
+// unavailableProblem returns a 503 that asks the client to retry.
+func unavailableProblem(reason string) *problemError {
 	p := newProblem(http.StatusServiceUnavailable, "unavailable", reason+"; "+resendAdvice)
 	p.retryAfter = time.Second
 	return p

@@ -144,7 +144,7 @@ func parseBool(query url.Values, name string) (value bool, err error) {
 // none.
 func invalidName(errs ...error) error {
 	if err := errors.Join(errs...); err != nil {
-		return invalidFields("invalid-name", indexedError{noIndex, err})
+		return invalidFields("invalid-name", indexedError{noEventIndex, err})
 	}
 	return nil
 }

@@ -18,7 +18,7 @@ type handlerFunc = func(http.ResponseWriter, *http.Request) error
 type route struct {
 	method, path string
 	handle       handlerFunc
-	right        right
+	right        requiredRight
 }
 
 func (rt *route) isStream() bool { return strings.HasSuffix(rt.path, "/watch") }
@@ -31,61 +31,61 @@ func (s *Server) routes() []route {
 	const component = "/v1/groups/{group}/components/{component}"
 	return []route{
 		// The journal's records, and proofs of their integrity.
-		{"POST", "/v1/events", s.postEvents, right{access.Publish, eachEvent}},
-		{"GET", "/v1/events", s.getEvents, right{access.Read, named}},
-		{"GET", "/v1/events/{sequence}", s.getEvent, right{access.Read, wholeJournal}},
-		{"GET", "/v1/events/{sequence}/proof", s.getProof, right{access.Audit, wholeJournal}},
-		{"GET", "/v1/checkpoint", s.getCheckpoint, right{access.Audit, wholeJournal}},
+		{"POST", "/v1/events", s.postEvents, requiredRight{access.Publish, eachEvent}},
+		{"GET", "/v1/events", s.getEvents, requiredRight{access.Read, namedGroup}},
+		{"GET", "/v1/events/{sequence}", s.getEvent, requiredRight{access.Read, wholeJournal}},
+		{"GET", "/v1/events/{sequence}/proof", s.getProof, requiredRight{access.Audit, wholeJournal}},
+		{"GET", "/v1/checkpoint", s.getCheckpoint, requiredRight{access.Audit, wholeJournal}},
 
 		// Groups, their candidates and their components.
-		{"GET", "/v1/groups", s.getGroups, right{access.Read, named}},
-		{"GET", "/v1/groups/{group}", s.getGroup, right{access.Read, named}},
-		{"PUT", "/v1/groups/{group}/candidates/{candidate}/alive", s.putAlive, right{access.Publish, ownCandidate}},
-		{"GET", "/v1/groups/{group}/candidates/{candidate}", s.getCandidate, right{access.Read, ownCandidate}},
-		{"GET", "/v1/groups/{group}/candidates/{candidate}/watch", s.watchCandidate, right{access.Read, ownCandidate}},
-		{"GET", component, s.getComponent, right{access.Read, named}},
-		{"GET", component + "/leader", s.getLeader, right{access.Read, named}},
-		{"OPTIONS", component + "/leader", sameAsGet(s.getLeader), right{access.Read, named}},
-		{"GET", component + "/leader/watch", s.watchLeader, right{access.Read, named}},
-		{"GET", component + "/history", s.getHistory, right{access.Read, named}},
-		{"GET", component + "/why", s.getWhy, right{access.Read, named}},
+		{"GET", "/v1/groups", s.getGroups, requiredRight{access.Read, namedGroup}},
+		{"GET", "/v1/groups/{group}", s.getGroup, requiredRight{access.Read, namedGroup}},
+		{"PUT", "/v1/groups/{group}/candidates/{candidate}/alive", s.putHeartbeat, requiredRight{access.Publish, ownCandidate}},
+		{"GET", "/v1/groups/{group}/candidates/{candidate}", s.getCandidate, requiredRight{access.Read, ownCandidate}},
+		{"GET", "/v1/groups/{group}/candidates/{candidate}/watch", s.watchCandidate, requiredRight{access.Read, ownCandidate}},
+		{"GET", component, s.getComponent, requiredRight{access.Read, namedGroup}},
+		{"GET", component + "/leader", s.getLeader, requiredRight{access.Read, namedGroup}},
+		{"OPTIONS", component + "/leader", answerOptionsLikeGet(s.getLeader), requiredRight{access.Read, namedGroup}},
+		{"GET", component + "/leader/watch", s.watchLeader, requiredRight{access.Read, namedGroup}},
+		{"GET", component + "/history", s.getHistory, requiredRight{access.Read, namedGroup}},
+		{"GET", component + "/why", s.getWhy, requiredRight{access.Read, namedGroup}},
 
 		// Orders of operators.
-		{"POST", component + "/transfer", s.orderHandler("transfer"), right{access.Order, named}},
-		{"POST", "/v1/groups/{group}/exclude", s.orderHandler("exclude"), right{access.Order, named}},
-		{"POST", "/v1/groups/{group}/include", s.orderHandler("include"), right{access.Order, named}},
-		{"POST", "/v1/groups/{group}/pause", s.orderHandler("pause"), right{access.Order, named}},
-		{"POST", "/v1/groups/{group}/resume", s.orderHandler("resume"), right{access.Order, named}},
-		{"GET", "/v1/approvals", s.getApprovals, right{access.Read, eachEvent}},
-		{"POST", "/v1/approvals/{sequence}/approve", s.answerHandler("approve"), right{access.Order, eachEvent}},
-		{"POST", "/v1/approvals/{sequence}/reject", s.answerHandler("reject"), right{access.Order, eachEvent}},
+		{"POST", component + "/transfer", s.orderHandler("transfer"), requiredRight{access.Order, namedGroup}},
+		{"POST", "/v1/groups/{group}/exclude", s.orderHandler("exclude"), requiredRight{access.Order, namedGroup}},
+		{"POST", "/v1/groups/{group}/include", s.orderHandler("include"), requiredRight{access.Order, namedGroup}},
+		{"POST", "/v1/groups/{group}/pause", s.orderHandler("pause"), requiredRight{access.Order, namedGroup}},
+		{"POST", "/v1/groups/{group}/resume", s.orderHandler("resume"), requiredRight{access.Order, namedGroup}},
+		{"GET", "/v1/approvals", s.getApprovals, requiredRight{access.Read, eachEvent}},
+		{"POST", "/v1/approvals/{sequence}/approve", s.approvalHandler("approve"), requiredRight{access.Order, eachEvent}},
+		{"POST", "/v1/approvals/{sequence}/reject", s.approvalHandler("reject"), requiredRight{access.Order, eachEvent}},
 
 		// Signing in.
-		{"GET", "/v1/identity", s.getIdentity, right{}},
-		{"GET", "/auth/login", s.withProvider(beginSignIn), right{}},
-		{"GET", "/auth/callback", s.withProvider(finishSignIn), right{}},
-		{"POST", "/auth/logout", s.withProvider(signOut), right{}},
+		{"GET", "/v1/identity", s.getIdentity, requiredRight{}},
+		{"GET", "/auth/login", s.withOIDCProvider(beginSignIn), requiredRight{}},
+		{"GET", "/auth/callback", s.withOIDCProvider(finishSignIn), requiredRight{}},
+		{"POST", "/auth/logout", s.withOIDCProvider(signOut), requiredRight{}},
 
 		// Investigation and audit.
-		{"GET", "/v1/snapshots", s.getSnapshots, right{access.Audit, wholeJournal}},
-		{"GET", "/v1/snapshots/{sequence}", s.getSnapshot, right{access.Audit, wholeJournal}},
-		{"GET", "/v1/diff", s.getDiff, right{access.Read, named}},
-		{"GET", "/v1/timeline", s.getTimeline, right{access.Read, named}},
-		{"GET", "/v1/watch", s.watchEvents, right{access.Read, named}},
-		{"GET", "/v1/export", s.getExport, right{access.Audit, wholeJournal}},
+		{"GET", "/v1/snapshots", s.getSnapshots, requiredRight{access.Audit, wholeJournal}},
+		{"GET", "/v1/snapshots/{sequence}", s.getSnapshot, requiredRight{access.Audit, wholeJournal}},
+		{"GET", "/v1/diff", s.getDiff, requiredRight{access.Read, namedGroup}},
+		{"GET", "/v1/timeline", s.getTimeline, requiredRight{access.Read, namedGroup}},
+		{"GET", "/v1/watch", s.watchEvents, requiredRight{access.Read, namedGroup}},
+		{"GET", "/v1/export", s.getExport, requiredRight{access.Audit, wholeJournal}},
 
 		// Operating this instance.
-		{"GET", "/livez", s.livez, right{}},
-		{"OPTIONS", "/livez", sameAsGet(s.livez), right{}},
-		{"GET", "/readyz", s.readyz, right{}},
-		{"OPTIONS", "/readyz", sameAsGet(s.readyz), right{}},
-		{"GET", "/metrics", s.metrics, right{access.Read, wholeJournal}},
-		{"GET", "/openapi.json", s.openAPI, right{}},
-		{"POST", "/-/reload", s.reload, right{access.Admin, wholeJournal}},
+		{"GET", "/livez", s.livez, requiredRight{}},
+		{"OPTIONS", "/livez", answerOptionsLikeGet(s.livez), requiredRight{}},
+		{"GET", "/readyz", s.readyz, requiredRight{}},
+		{"OPTIONS", "/readyz", answerOptionsLikeGet(s.readyz), requiredRight{}},
+		{"GET", "/metrics", s.metrics, requiredRight{access.Read, wholeJournal}},
+		{"GET", "/openapi.json", s.openAPI, requiredRight{}},
+		{"POST", "/-/reload", s.reload, requiredRight{access.Admin, wholeJournal}},
 
 		// The web page.
-		{"GET", "/assets/{name}", s.asset, right{}},
-		{"GET", "/{$}", s.index, right{access.Read, wholeJournal}},
+		{"GET", "/assets/{name}", s.getAsset, requiredRight{}},
+		{"GET", "/{$}", s.getWebPage, requiredRight{access.Read, wholeJournal}},
 	}
 }
 
@@ -95,7 +95,7 @@ func (s *Server) mux() http.Handler {
 	mux := http.NewServeMux()
 	methods := map[string][]string{}
 	for _, r := range s.routes() {
-		mux.Handle(r.method+" "+r.path, s.toHTTPHandler(s.guard(r)))
+		mux.Handle(r.method+" "+r.path, s.toHTTPHandler(s.withAccessControl(r)))
 		methods[r.path] = append(methods[r.path], r.method)
 	}
 
@@ -110,11 +110,11 @@ func (s *Server) mux() http.Handler {
 	return mux
 }
 
-// sameAsGet returns a handler for OPTIONS requests. The response is the same as
-// for GET, with the allowed methods in addition. The load balancer HAProxy
-// sends OPTIONS by default ("option httpchk"), and treats a server as up if the
-// status is below 400.
-func sameAsGet(get handlerFunc) handlerFunc {
+// answerOptionsLikeGet returns a handler for OPTIONS requests. The response is
+// the same as for GET, with the allowed methods in addition. The load balancer
+// HAProxy sends OPTIONS by default ("option httpchk"), and treats a server as
+// up if the status is below 400.
+func answerOptionsLikeGet(get handlerFunc) handlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) error {
 		w.Header().Set("Allow", "GET, HEAD, OPTIONS")
 		return get(w, r)

@@ -144,7 +144,7 @@ func TestEventsArePaged(t *testing.T) {
 	h.get("/v1/events?group=flink&component=rest&limit=3&cursor="+next, &page)
 	require.Len(t, page.Records, 1)
 	require.Equal(t, view.Invalid, page.Records[0].Verdict)
-	require.Equal(t, "no event", page.Records[0].Text)
+	require.Equal(t, "no event", page.Records[0].RawText)
 	require.NotEmpty(t, page.Records[0].Reason)
 	require.Empty(t, page.Next)
 
@@ -288,7 +288,7 @@ func TestHealth(t *testing.T) {
 // The journal's size is sampled once a second. The answer takes newer records
 // in the view into account.
 func TestReadinessHasTheNewestRecord(t *testing.T) {
-	h := start(t, options{size: func(context.Context) (server.Size, error) { return server.Size{Last: 1}, nil }})
+	h := start(t, options{size: func(context.Context) (server.JournalSize, error) { return server.JournalSize{Last: 1}, nil }})
 	h.awaitSample()
 	h.appendAll(grantS1, confirmS1)
 	applied := h.projector.Status().Applied // more may be applied meanwhile
@@ -352,7 +352,9 @@ func answerOf(status int, body string) shortAnswer { return shortAnswer{status, 
 func (a answer) short() shortAnswer { return shortAnswer{a.status, a.body} }
 
 func TestNotReadyWithoutTheLog(t *testing.T) {
-	h := start(t, options{size: func(context.Context) (server.Size, error) { return server.Size{}, errors.New("secret host name") }})
+	h := start(t, options{size: func(context.Context) (server.JournalSize, error) {
+		return server.JournalSize{}, errors.New("secret host name")
+	}})
 	a := h.do("GET", "/readyz?verbose", "", "")
 	require.Equal(t, http.StatusServiceUnavailable, a.status)
 	require.Contains(t, a.body, "[-] log: can't be reached")
@@ -361,7 +363,9 @@ func TestNotReadyWithoutTheLog(t *testing.T) {
 }
 
 func TestReadinessOfNearlyFullJournal(t *testing.T) {
-	h := start(t, options{size: func(context.Context) (server.Size, error) { return server.Size{Bytes: 96, MaxBytes: 100}, nil }})
+	h := start(t, options{size: func(context.Context) (server.JournalSize, error) {
+		return server.JournalSize{Bytes: 96, MaxBytes: 100}, nil
+	}})
 	h.awaitSample()
 	a := h.do("GET", "/readyz?verbose", "", "")
 	require.Equal(t, http.StatusOK, a.status, "reads still work")

@@ -42,7 +42,7 @@ type Options struct {
 	Log       Log
 	Reader    Reader
 	Projector *projector.Projector
-	Alive     Alive
+	Alive     HeartbeatStore
 	Archive   Archive   // if nil, past states are replayed from record 1
 	Seals     Seals     // if nil, there are no checkpoints or proofs
 	Key       *seal.Key // signs exports; if nil, they are unsigned
@@ -52,7 +52,7 @@ type Options struct {
 
 	// Size returns the size of the journal. The server calls it every
 	// second.
-	Size func(context.Context) (Size, error)
+	Size func(context.Context) (JournalSize, error)
 
 	// Reload reloads the configuration. It is nil if there is no file.
 	Reload func(context.Context) error
@@ -69,9 +69,9 @@ type Options struct {
 	// beside localhost and addresses.
 	Hosts []string
 
-	// Obstacle returns a known reason why no event can be stored now, or
+	// AppendObstacle returns a known reason why no event can be stored now, or
 	// nil. Optional.
-	Obstacle func() error
+	AppendObstacle func() error
 }
 
 func (o *Options) validate() error {
@@ -102,41 +102,41 @@ type Server struct {
 	now       func() time.Time
 	startedAt time.Time
 	handler   http.Handler
-	page      *page
+	webPage   *webPage
 
-	sampler        *sizeSampler
-	viewClock      *viewClock
-	groupLimiter   *groupLimiter
-	historicViews  *historicViews
-	timelines      *timelineIndexes
-	subscriptions  *candidateSubscriptions
-	leaderTopics   *leaderTopics
-	feed           *recordFeed
-	targetTallies  *targetTallies
-	componentNames *sortedNames
-	limiter        access.Limiter
-	refusalLogs    traceBudget
-	refusalRecords traceBudget
-	appendOutage   atomic.Pointer[appendOutage] // see currentAppendOutage
+	sizeSampler          *journalSizeSampler
+	viewAge              *viewAgeTracker
+	groupLimiter         *groupLimiter
+	historicViews        *historicViews
+	timelines            *timelineIndexes
+	subscriptions        *candidateSubscriptions
+	leaderTopics         *leaderTopics
+	recordFeed           *recordFeed
+	targetTallies        *targetTallies
+	componentNames       *componentNameCache
+	limiter              access.Limiter
+	refusalLogLimiter    refusalLimiter
+	refusalRecordLimiter refusalLimiter
+	appendOutage         atomic.Pointer[appendOutage] // see currentAppendOutage
 
-	// These are fields so that tests can shorten them.
-	writeTimeout       time.Duration
-	streamWriteTimeout time.Duration
-	appendTimeout      time.Duration
-	catchUpTimeout     time.Duration
-	recheckInterval    time.Duration
+	// The timeouts and intervals are fields so that tests can shorten them.
+	writeTimeout          time.Duration
+	streamWriteTimeout    time.Duration
+	appendTimeout         time.Duration
+	catchUpTimeout        time.Duration
+	accessRecheckInterval time.Duration
 
 	streamsCtx context.Context // ends when the server stops
 	endStreams context.CancelFunc
 
 	// Each channel limits the number of concurrent requests of one kind.
-	recordStreams    chan struct{}
-	candidateStreams chan struct{}
-	leaderStreams    chan struct{}
-	diffSlots        chan struct{}
-	exportSlots      chan struct{}
-	pageSlots        chan struct{}
-	readManySlots    chan struct{}
+	recordStreams       chan struct{}
+	candidateStreams    chan struct{}
+	leaderStreams       chan struct{}
+	diffSemaphore       chan struct{}
+	exportSemaphore     chan struct{}
+	recordPageSemaphore chan struct{}
+	recordReadSemaphore chan struct{}
 }
 
 // Limits of concurrent streams.
@@ -164,29 +164,29 @@ func New(ctx context.Context, opts Options) (*Server, error) {
 		log:            opts.Logger,
 		now:            time.Now,
 		startedAt:      time.Now(),
-		page:           page,
-		viewClock:      &viewClock{completeAt: time.Now()},
+		webPage:        page,
+		viewAge:        &viewAgeTracker{lastCaughtUpAt: time.Now()},
 		groupLimiter:   newGroupLimiter(opts.Projector),
 		historicViews:  newHistoricViews(&opts),
 		subscriptions:  newCandidateSubscriptions(),
 		leaderTopics:   newLeaderTopics(),
-		componentNames: &sortedNames{groups: map[string][]string{}},
+		componentNames: &componentNameCache{groups: map[string][]string{}},
 
-		writeTimeout:       writeTimeout,
-		streamWriteTimeout: streamWriteTimeout,
-		appendTimeout:      appendTimeout,
-		catchUpTimeout:     catchUpTimeout,
-		recheckInterval:    recheckInterval,
+		writeTimeout:          writeTimeout,
+		streamWriteTimeout:    streamWriteTimeout,
+		appendTimeout:         appendTimeout,
+		catchUpTimeout:        catchUpTimeout,
+		accessRecheckInterval: accessRecheckInterval,
 
-		recordStreams:    make(chan struct{}, maxRecordStreams),
-		candidateStreams: make(chan struct{}, maxCandidateStreams),
-		leaderStreams:    make(chan struct{}, maxLeaderStreams),
-		diffSlots:        make(chan struct{}, maxDiffs),
-		exportSlots:      make(chan struct{}, maxExports),
-		pageSlots:        make(chan struct{}, maxPageRequests),
-		readManySlots:    make(chan struct{}, maxReadManyRequests),
+		recordStreams:       make(chan struct{}, maxRecordStreams),
+		candidateStreams:    make(chan struct{}, maxCandidateStreams),
+		leaderStreams:       make(chan struct{}, maxLeaderStreams),
+		diffSemaphore:       make(chan struct{}, maxConcurrentDiffs),
+		exportSemaphore:     make(chan struct{}, maxConcurrentExports),
+		recordPageSemaphore: make(chan struct{}, maxPageRequests),
+		recordReadSemaphore: make(chan struct{}, maxReadManyRequests),
 	}
-	s.sampler = newSizeSampler(opts.Size, s.viewClock)
+	s.sizeSampler = newSizeSampler(opts.Size, s.viewAge)
 	s.streamsCtx, s.endStreams = context.WithCancel(ctx)
 	s.handler = s.withMiddleware(s.mux())
 
@@ -195,12 +195,12 @@ func New(ctx context.Context, opts Options) (*Server, error) {
 	opts.Projector.Tap(s.leaderTopics.recordApplied)
 	opts.Projector.Read(func(v *view.View) {
 		s.targetTallies = newTargetTallies(v)
-		s.feed = newRecordFeed(v)
+		s.recordFeed = newRecordFeed(v)
 	})
 	opts.Projector.Tap(s.targetTallies.recordApplied)
-	opts.Projector.Tap(s.feed.recordApplied)
+	opts.Projector.Tap(s.recordFeed.recordApplied)
 	s.timelines = newTimelineIndexes(opts.Projector, s.historicViews)
-	opts.Metrics.attach(opts.Projector, s.sampler, s.targetTallies)
+	opts.Metrics.setStateSources(opts.Projector, s.sizeSampler, s.targetTallies)
 	return s, nil
 }
 
@@ -241,7 +241,7 @@ func (s *Server) Serve(ctx context.Context, listener net.Listener) error {
 	defer background.Wait()
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	background.Go(func() { s.sampler.run(ctx) })
+	background.Go(func() { s.sizeSampler.run(ctx) })
 	background.Go(func() { s.timelines.warmUp(ctx) })
 
 	failed := make(chan error, 1)

@@ -16,19 +16,20 @@ const (
 	maxReadManyRequests = 16
 )
 
-// slotTimeout is the longest wait for a slot. After it there is still time to
-// write the answer within [writeTimeout].
-const slotTimeout = 10 * time.Second
+// requestQueueTimeout is the longest that a request waits while too many of its
+// kind are in progress. After it there is still time to write the answer within
+// [writeTimeout].
+const requestQueueTimeout = 10 * time.Second
 
-// acquireSlot takes a slot from a semaphore, which is a channel with one
+// acquireRequestSlot takes a slot from a semaphore, which is a channel with one
 // element for each request in progress. Each kind of expensive request has its
 // own, so that a burst of them cannot exhaust the server or block other kinds.
 //
-// It waits for up to slotTimeout, and then returns a 503 while the connection's
-// deadline still allows a response. On success, the caller must call release
-// exactly once.
-func acquireSlot(ctx context.Context, slots chan struct{}) (release func(), err error) {
-	timeout := time.NewTimer(slotTimeout)
+// It waits for up to requestQueueTimeout, and then returns a 503 while the
+// connection's deadline still allows a response. On success, the caller must
+// call release exactly once.
+func acquireRequestSlot(ctx context.Context, slots chan struct{}) (release func(), err error) {
+	timeout := time.NewTimer(requestQueueTimeout)
 	defer timeout.Stop()
 
 	select {
@@ -40,13 +41,13 @@ func acquireSlot(ctx context.Context, slots chan struct{}) (release func(), err 
 		busy := newProblem(http.StatusServiceUnavailable, "busy",
 			fmt.Sprintf("more than %d requests of this kind are in progress; "+
 				"try again later", cap(slots)))
-		busy.retryAfter = slotTimeout
+		busy.retryAfter = requestQueueTimeout
 		return nil, busy
 	}
 }
 
-// acquireStreamSlot is like acquireSlot, but fails at once if no slot is free.
-// Streams hold their slots for a long time, so waiting would rarely help.
+// acquireStreamSlot is like acquireRequestSlot, but fails at once if no slot is
+// free. Streams hold their slots for a long time, so waiting would rarely help.
 func acquireStreamSlot(slots chan struct{}) (release func(), err error) {
 	select {
 	case slots <- struct{}{}:

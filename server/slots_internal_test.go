@@ -19,15 +19,18 @@ func TestSlotTimeout(t *testing.T) {
 		"a page": func(ctx context.Context, s *Server) error {
 			return s.getEvents(httptest.NewRecorder(), httptest.NewRequestWithContext(ctx, http.MethodGet, "/v1/events", http.NoBody))
 		},
-		"single records": func(ctx context.Context, s *Server) error { _, err := s.readMany(ctx, []uint64{1}); return err },
-		"the past":       func(ctx context.Context, s *Server) error { _, err := s.historicViews.borrow(ctx, 1); return err },
+		"single records": func(ctx context.Context, s *Server) error {
+			_, err := s.readRecordsBySequence(ctx, []uint64{1})
+			return err
+		},
+		"the past": func(ctx context.Context, s *Server) error { _, err := s.historicViews.borrow(ctx, 1); return err },
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				full := make(chan struct{}, 1)
 				full <- struct{}{}
 				began := time.Now()
-				err := ask(t.Context(), &Server{pageSlots: full, readManySlots: full, historicViews: &historicViews{replaySlots: full}, now: time.Now})
+				err := ask(t.Context(), &Server{recordPageSemaphore: full, recordReadSemaphore: full, historicViews: &historicViews{replaySemaphore: full}, now: time.Now})
 				r, ok := errors.AsType[*problemError](err)
 				require.True(t, ok)
 				require.Equal(t, http.StatusServiceUnavailable, r.Status)
@@ -40,11 +43,11 @@ func TestSlotTimeout(t *testing.T) {
 
 func TestReleasedSlotIsReused(t *testing.T) {
 	places := make(chan struct{}, 1)
-	leave, err := acquireSlot(t.Context(), places)
+	leave, err := acquireRequestSlot(t.Context(), places)
 	require.NoError(t, err)
 	next := make(chan error)
 	go func() {
-		_, err := acquireSlot(t.Context(), places)
+		_, err := acquireRequestSlot(t.Context(), places)
 		next <- err
 	}()
 	leave()

@@ -23,7 +23,7 @@ const (
 	firstViewPoll    = 10 * time.Millisecond
 )
 
-// viewClock measures how stale the view, this instance's copy of the state, may
+// viewAge measures how stale the view, this instance's copy of the state, may
 // be. An instance that is cut off from the journal must stop naming leaders,
 // because others may have been elected since.
 //
@@ -37,64 +37,65 @@ const (
 //
 // A view at sequence 10 has everything that was stored by 10:00:02. Its age
 // grows both if it falls behind and if sampling fails.
-type viewClock struct {
+type viewAgeTracker struct {
 	mu sync.Mutex
-	// completeAt is the last time at which the view had all records of the
+	// lastCaughtUpAt is the last time at which the view had all records of the
 	// journal. At first it is the start time of the server.
-	completeAt time.Time
-	samples    []endSample // taken after completeAt, the oldest first
+	lastCaughtUpAt time.Time
+	samples        []journalEndSample // taken after lastCaughtUpAt, the oldest first
 }
 
-// endSample is the newest sequence of the journal at a time.
-type endSample struct {
-	at   time.Time
-	last uint64
+// journalEndSample is the newest sequence of the journal at a time.
+type journalEndSample struct {
+	at           time.Time
+	lastSequence uint64
 }
 
-// maxEndSamples is the maximum number of samples while the view lacks records.
-const maxEndSamples = 64
+// maxJournalEndSamples is the maximum number of samples while the view lacks
+// records.
+const maxJournalEndSamples = 64
 
-// add records that the journal ended at last at the given time.
-func (c *viewClock) add(at time.Time, last uint64) {
+// addSample records that the journal ended at last at the given time.
+func (c *viewAgeTracker) addSample(at time.Time, last uint64) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 
 	// Overwrite the previous sample if it has the same sequence, or if the list
-	// is full. The new one must not be dropped: only age empties the list, so
-	// after a time without requests a current view would look old.
+	// is full. The new one must not be dropped: only the method age empties the
+	// list, so after a time without requests a current view would look old.
 	n := len(c.samples)
-	if n > 0 && (n == maxEndSamples || c.samples[n-1].last == last) {
-		c.samples[n-1] = endSample{at, last}
+	if n > 0 && (n == maxJournalEndSamples || c.samples[n-1].lastSequence == last) {
+		c.samples[n-1] = journalEndSample{at, last}
 		return
 	}
-	c.samples = append(c.samples, endSample{at, last})
+	c.samples = append(c.samples, journalEndSample{at, last})
 }
 
 // age returns the age of a view that has applied the records up to a sequence.
 // It discards the samples that the view has reached.
-func (c *viewClock) age(applied uint64) time.Duration {
+func (c *viewAgeTracker) age(applied uint64) time.Duration {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	for len(c.samples) > 0 && c.samples[0].last <= applied {
-		c.completeAt = c.samples[0].at
+	for len(c.samples) > 0 && c.samples[0].lastSequence <= applied {
+		c.lastCaughtUpAt = c.samples[0].at
 		c.samples = c.samples[1:]
 	}
-	return time.Since(c.completeAt)
+	return time.Since(c.lastCaughtUpAt)
 }
 
-// isCurrent reports whether the view can be trusted to name leaders: it has
+// viewIsCurrent reports whether the view can be trusted to name leaders: it has
 // caught up since the start, it is not too old, and the journal is reachable.
-func (s *sizeSampler) isCurrent(status projector.Status) bool {
-	return status.CaughtUp && s.viewClock.age(status.Applied) <= maxViewAge && !s.isUnreachable()
+func (s *journalSizeSampler) isCurrent(status projector.Status) bool {
+	return status.CaughtUp && s.viewAge.age(status.Applied) <= maxViewAge && !s.isUnreachable()
 }
 
-// staleError returns a 503 if the view is too old or the journal is
+// staleViewError returns a 503 if the view is too old or the journal is
 // unreachable, so that the client asks another instance. Otherwise it returns
 // nil.
-func (s *Server) staleError() error {
+func (s *Server) staleViewError() error {
 	status := s.opts.Projector.Status()
-	age := s.viewClock.age(status.Applied)
-	if age <= maxViewAge && !s.sampler.isUnreachable() {
+	age := s.viewAge.age(status.Applied)
+	if age <= maxViewAge && !s.sizeSampler.isUnreachable() {
 		return nil
 	}
 
@@ -103,12 +104,12 @@ func (s *Server) staleError() error {
 		fmt.Sprintf("this instance can't reach the journal for %s, "+
 			"and doesn't know who leads; its newest record is %d; ask another instance",
 			age, status.Applied))
-	problem.Age = age.String()
+	problem.ViewAge = age.String()
 	problem.retryAfter = time.Second
 	return problem
 }
 
-// awaitCurrentView is like staleError, but first gives an instance that has
+// awaitCurrentView is like staleViewError, but first gives an instance that has
 // just started up to firstViewTimeout to catch up with the journal.
 func (s *Server) awaitCurrentView(ctx context.Context) error {
 	for start := time.Now(); !s.opts.Projector.Status().CaughtUp; {
@@ -118,7 +119,7 @@ func (s *Server) awaitCurrentView(ctx context.Context) error {
 				fmt.Sprintf("this instance has read the journal for %s, up to "+
 					"record %d, and doesn't know yet who leads; ask another instance", age,
 					s.opts.Projector.Status().Applied))
-			problem.Age = age.String()
+			problem.ViewAge = age.String()
 			problem.retryAfter = time.Second
 			return problem
 		}
@@ -126,5 +127,5 @@ func (s *Server) awaitCurrentView(ctx context.Context) error {
 			return fmt.Errorf("wait for the view: %w", context.Cause(ctx))
 		}
 	}
-	return s.staleError()
+	return s.staleViewError()
 }

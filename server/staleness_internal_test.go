@@ -12,13 +12,13 @@ import (
 func TestAgeAfterQuietTime(t *testing.T) {
 	for name, step := range map[string]uint64{"idle": 0, "written": 1} {
 		start := time.Now().Add(-time.Hour)
-		c := &viewClock{completeAt: start}
+		c := &viewAgeTracker{lastCaughtUpAt: start}
 		last := uint64(1)
 		for at := start; at.Before(time.Now()); at = at.Add(time.Second) {
-			c.add(at, last)
+			c.addSample(at, last)
 			last += step
 		}
-		require.LessOrEqual(t, len(c.samples), maxEndSamples)
+		require.LessOrEqual(t, len(c.samples), maxJournalEndSamples)
 		require.Less(t, c.age(last), time.Minute, name)
 	}
 }
@@ -27,9 +27,9 @@ func TestAgeAfterQuietTime(t *testing.T) {
 // had all.
 func TestAgeOfViewBehind(t *testing.T) {
 	start := time.Now().Add(-time.Hour)
-	c := &viewClock{completeAt: start}
-	c.add(start.Add(10*time.Minute), 7)
-	c.add(start.Add(20*time.Minute), 7)
-	c.add(start.Add(30*time.Minute), 8)
+	c := &viewAgeTracker{lastCaughtUpAt: start}
+	c.addSample(start.Add(10*time.Minute), 7)
+	c.addSample(start.Add(20*time.Minute), 7)
+	c.addSample(start.Add(30*time.Minute), 8)
 	require.InDelta(t, 40*time.Minute, c.age(7), float64(time.Minute))
 }

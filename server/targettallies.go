@@ -15,8 +15,8 @@ import (
 //
 // /readyz and /metrics need these totals, and must be fast however many
 // components there are. So each record updates the totals incrementally: a
-// tally remembers the share that each component has contributed, subtracts it,
-// and adds the new one. mu guards all tallies.
+// tally remembers the amounts that each component has contributed, subtracts
+// them, and adds the new ones. mu guards all tallies.
 type targetTallies struct {
 	mu     sync.Mutex
 	groups map[string]map[string]*targetTally // by group and target
@@ -57,10 +57,10 @@ func (t *targetTallies) addGroup(g *view.Group) {
 	targets := make(map[string]*targetTally, len(g.Targets))
 	for i := range g.Targets {
 		targets[g.Targets[i].Name] = &targetTally{
-			isKeptInSync: g.KeepsInSync(&g.Targets[i]),
-			states:       map[string]int{},
-			shares:       map[string]targetShare{},
-			delays:       map[string]targetDelay{},
+			isKeptInSync:           g.KeepsInSync(&g.Targets[i]),
+			componentsByState:      map[string]int{},
+			componentContributions: map[string]componentTargetStats{},
+			outOfSyncEntries:       map[string]outOfSyncEntry{},
 		}
 	}
 	t.groups[g.Name] = targets
@@ -69,7 +69,8 @@ func (t *targetTallies) addGroup(g *view.Group) {
 	}
 }
 
-// update refreshes the share of c in each target of its group.
+// update refreshes the contribution of c to the totals of each target of its
+// group.
 func (t *targetTallies) update(g *view.Group, c *view.Component) {
 	for name, tally := range t.groups[g.Name] {
 		if target := c.Targets[name]; target != nil {
@@ -78,65 +79,65 @@ func (t *targetTallies) update(g *view.Group, c *view.Component) {
 	}
 }
 
-// outOfSync counts the pairs of target and component in each bad state.
-func (t *targetTallies) outOfSync() (n stateCounts) {
+// longestOutOfSync counts the pairs of target and component in each bad state.
+func (t *targetTallies) outOfSync() (n targetStateCounts) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	for _, targets := range t.groups {
 		for _, tally := range targets {
-			n.failing += tally.states[view.Failing]
-			n.drifted += tally.states[view.Drifted]
-			n.unclear += tally.states[view.Unclear]
+			n.failing += tally.componentsByState[view.Failing]
+			n.drifted += tally.componentsByState[view.Drifted]
+			n.unclear += tally.componentsByState[view.Unclear]
 		}
 	}
 	return n
 }
 
-// stateCounts counts the targets in each bad state.
-type stateCounts struct{ failing, drifted, unclear int }
+// targetStateCounts counts the targets in each bad state.
+type targetStateCounts struct{ failing, drifted, unclear int }
 
 // targetTally has the sums over the components of one target.
 type targetTally struct {
-	isKeptInSync bool           // false if the target is only observed
-	states       map[string]int // number of components in each state
-	drifts       int            // changes by somebody other than journald
-	pushed       uint64         // highest journal sequence written
-	revision     uint64         // highest revision of the backend
+	isKeptInSync      bool           // false if the target is only observed
+	componentsByState map[string]int // number of components in each state
+	drifts            int            // changes by somebody other than journald
+	pushedSequence    uint64         // highest journal sequence written
+	revision          uint64         // highest revision of the backend
 
-	shares map[string]targetShare // by component
-	delays map[string]targetDelay // of the components that are out of sync
+	componentContributions map[string]componentTargetStats // by component
+	outOfSyncEntries       map[string]outOfSyncEntry       // of the components that are out of sync
 }
 
-// targetShare is the contribution of one component to a tally.
-type targetShare struct {
-	state            string // empty if unknown, or if there is nothing to publish
-	drifts           int32
-	pushed, revision uint64
+// componentTargetStats is the contribution of one component to a tally.
+type componentTargetStats struct {
+	state                    string // empty if unknown, or if there is nothing to publish
+	drifts                   int32
+	pushedSequence, revision uint64
 }
 
-// targetDelay is the state of a component that is out of sync.
-type targetDelay struct {
-	attempts           int
-	failedAt, outSince time.Time
+// outOfSyncEntry is the state of a component that is out of sync.
+type outOfSyncEntry struct {
+	pushAttempts             int
+	failedAt, outOfSyncSince time.Time
 }
 
-// update replaces the share of a component.
+// update replaces a component's contribution to the totals of the target.
 func (t *targetTally) update(c *view.Component, target *view.Target) {
-	before := t.shares[c.Name]
-	after := targetShare{revision: target.Revision}
-	delete(t.delays, c.Name)
+	before := t.componentContributions[c.Name]
+	after := componentTargetStats{revision: target.Revision}
+	delete(t.outOfSyncEntries, c.Name)
 	switch {
 	case !t.isKeptInSync:
 		after.state = target.State
 	case c.Intent != nil:
 		after.state = cmp.Or(target.State, view.Pending)
 		after.drifts = int32(target.DriftTotal) //nolint:gosec // a count
-		after.pushed = target.Pushed
+		after.pushedSequence = target.Pushed
 		if after.state != view.InSync {
-			t.delays[c.Name] = targetDelay{
-				attempts: target.Attempts,
-				failedAt: target.FailedAt,
-				outSince: target.OutSince,
+			t.outOfSyncEntries[c.Name] = outOfSyncEntry{
+				pushAttempts:   target.Attempts,
+				failedAt:       target.FailedAt,
+				outOfSyncSince: target.OutSince,
 			}
 		}
 	}
@@ -144,20 +145,21 @@ func (t *targetTally) update(c *view.Component, target *view.Target) {
 		return
 	}
 
-	t.shares[c.Name] = after
-	t.states[before.state]--
-	t.states[after.state]++
+	t.componentContributions[c.Name] = after
+	t.componentsByState[before.state]--
+	t.componentsByState[after.state]++
 	t.drifts += int(after.drifts - before.drifts)
 
 	// A maximum cannot be lowered incrementally. If a value has gone down, as
-	// after a backend was restored from a backup, recompute it from all shares.
-	if before.pushed > after.pushed || before.revision > after.revision {
-		t.pushed, t.revision = 0, 0
-		for _, share := range t.shares {
-			t.pushed = max(t.pushed, share.pushed)
+	// after a backend was restored from a backup, recompute it from all
+	// components.
+	if before.pushedSequence > after.pushedSequence || before.revision > after.revision {
+		t.pushedSequence, t.revision = 0, 0
+		for _, share := range t.componentContributions {
+			t.pushedSequence = max(t.pushedSequence, share.pushedSequence)
 			t.revision = max(t.revision, share.revision)
 		}
 	}
-	t.pushed = max(t.pushed, after.pushed)
+	t.pushedSequence = max(t.pushedSequence, after.pushedSequence)
 	t.revision = max(t.revision, after.revision)
 }

@@ -17,8 +17,8 @@ import (
 	"github.com/leadership-journal/journald/view"
 )
 
-// maxTimelineEntries is the number of terms, spans and marks at which a page of
-// the timeline ends. The last component of a page may exceed it.
+// maxTimelineEntries is the number of terms, target states and events at which
+// a page of the timeline ends. The last component of a page may exceed it.
 const maxTimelineEntries = 20_000
 
 // getTimeline serves GET /v1/timeline, the data for a chart of leadership over
@@ -45,7 +45,7 @@ func (s *Server) getTimeline(w http.ResponseWriter, r *http.Request) error {
 	page := &api.Timeline{}
 	s.opts.Projector.Read(func(v *view.View) {
 		page.Sequence = v.Sequence()
-		page.Lanes, err = s.emptyLanes(v, q)
+		page.Components, err = s.emptyTimelineRows(v, q)
 	})
 	if err != nil {
 		return err
@@ -55,12 +55,12 @@ func (s *Server) getTimeline(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	if extent := index.Extent(); !extent.Reaches(q.From) {
+	if extent := index.Extent(); !extent.StartsBefore(q.From) {
 		page.CompleteFrom = extent.StartTime
-		page.Indexing = !extent.IsFull
+		page.IsStillIndexing = !extent.IsFull
 	}
 
-	q.fill(page, index)
+	q.fillPage(page, index)
 	streamJSON(w, page)
 	return nil
 }
@@ -113,10 +113,10 @@ func (s *Server) parseTimelineQuery(query url.Values) (q *timelineQuery, err err
 	return q, err
 }
 
-// emptyLanes returns a lane without history for each component on the page,
-// ordered by group and name. If more components follow, it returns one lane
-// beyond q.limit.
-func (s *Server) emptyLanes(v *view.View, q *timelineQuery) (lanes []api.Lane, err error) {
+// emptyTimelineRows returns an empty row of the timeline (a lane) for each
+// component on the page, ordered by group and name. If more components follow,
+// it returns one lane beyond q.limit.
+func (s *Server) emptyTimelineRows(v *view.View, q *timelineQuery) (lanes []api.ComponentTimeline, err error) {
 	groups := []string{q.group}
 	switch g := v.Group(q.group); {
 	case q.group == "":
@@ -127,7 +127,7 @@ func (s *Server) emptyLanes(v *view.View, q *timelineQuery) (lanes []api.Lane, e
 	case g.Components[q.component] == nil:
 		return nil, componentNotFound(g, q.component)
 	default:
-		return []api.Lane{emptyLane(g, q.component)}, nil
+		return []api.ComponentTimeline{emptyTimelineRow(g, q.component)}, nil
 	}
 
 	first, _ := slices.BinarySearch(groups, q.afterGroup)
@@ -138,7 +138,7 @@ func (s *Server) emptyLanes(v *view.View, q *timelineQuery) (lanes []api.Lane, e
 			names = namesAfter(names, q.afterComponent)
 		}
 		for _, name := range names {
-			lanes = append(lanes, emptyLane(g, name))
+			lanes = append(lanes, emptyTimelineRow(g, name))
 			if len(lanes) > q.limit {
 				return lanes, nil
 			}
@@ -147,36 +147,38 @@ func (s *Server) emptyLanes(v *view.View, q *timelineQuery) (lanes []api.Lane, e
 	return lanes, nil
 }
 
-func emptyLane(g *view.Group, component string) api.Lane {
+func emptyTimelineRow(g *view.Group, component string) api.ComponentTimeline {
 	c := g.Components[component]
-	return api.Lane{
+	return api.ComponentTimeline{
 		Group:           g.Name,
 		Component:       c.Name,
-		Observed:        g.IsOnlyObserved(c),
+		IsOnlyObserved:  g.IsOnlyObserved(c),
 		UnobservedSince: g.UnobservedSince(c),
 	}
 }
 
-// fill adds the history to the lanes of a page. When the page is full, it drops
-// the remaining lanes and sets the cursor. The first lane always fits.
-func (q *timelineQuery) fill(page *api.Timeline, index *timeline.Index) {
+// fillPage adds the history of each component to a page of the timeline. When
+// the page is full, it drops the remaining components and sets the cursor. The
+// first component always fits.
+func (q *timelineQuery) fillPage(page *api.Timeline, index *timeline.Index) {
 	entries := 0
-	for i := range page.Lanes {
-		lane := &page.Lanes[i]
+	for i := range page.Components {
+		lane := &page.Components[i]
 		if i == q.limit || entries+len(page.Marks) >= maxTimelineEntries {
-			last := page.Lanes[i-1]
-			page.Lanes = page.Lanes[:i]
+			last := page.Components[i-1]
+			page.Components = page.Components[:i]
 			page.Next = encodeCursor(last.Group + "\x00" + last.Component)
 			break
 		}
 
-		// Add the entries of the group itself once, with its first lane.
-		if i == 0 || page.Lanes[i-1].Group != lane.Group {
+		// Add the events and unobserved periods of the group itself once, with
+		// its first component.
+		if i == 0 || page.Components[i-1].Group != lane.Group {
 			page.Marks = append(page.Marks, index.Marks(lane.Group, "", q.Range)...)
 			page.Unobserved = append(page.Unobserved, index.Unobserved(lane.Group, q.Range)...)
 		}
 		page.Marks = append(page.Marks, index.Marks(lane.Group, lane.Component, q.Range)...)
 		entries += index.FillLane(lane, q.Range)
 	}
-	slices.SortFunc(page.Marks, func(a, b api.Mark) int { return cmp.Compare(a.Sequence, b.Sequence) })
+	slices.SortFunc(page.Marks, func(a, b api.TimelineMark) int { return cmp.Compare(a.Sequence, b.Sequence) })
 }

@@ -84,13 +84,13 @@ func readDay(b *testing.B, address string) (day dayRead) {
 		require.Equal(b, http.StatusOK, response.StatusCode, "%.200s", body)
 		var page api.Timeline
 		require.NoError(b, json.Unmarshal(body, &page))
-		if page.Indexing {
+		if page.IsStillIndexing {
 			continue
 		}
 		require.Zero(b, page.CompleteFrom)
 		day.bytes += len(body)
 		day.marks += len(page.Marks)
-		for _, lane := range page.Lanes {
+		for _, lane := range page.Components {
 			day.terms += len(lane.Terms)
 			for _, target := range lane.Targets {
 				day.spans += len(target.Spans)
@@ -134,7 +134,9 @@ func serveFromSnapshot(b *testing.B, l *stream.Log) string {
 	require.NoError(b, err)
 	opts := server.Options{
 		Log: l, Reader: records.New(l), Projector: p, Archive: store, Gatherer: registry, Logger: logger,
-		Size:       func(context.Context) (server.Size, error) { return server.Size{Last: p.Status().Applied}, nil },
+		Size: func(context.Context) (server.JournalSize, error) {
+			return server.JournalSize{Last: p.Status().Applied}, nil
+		},
 		Durability: func() (bool, string) { return true, "test" },
 	}
 	opts.Metrics, err = server.NewMetrics(registry, server.MetricsOptions{MaxSeries: 100, Version: "test", Revision: "none"})

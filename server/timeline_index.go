@@ -42,14 +42,14 @@ const (
 //
 // Only the most recently created past index is kept.
 type timelineIndexes struct {
-	views     *historicViews
-	live      *timeline.Index                // ends with the current view
-	past      atomic.Pointer[timeline.Index] // nil until a query needs it
-	extending chan struct{}                  // serializes extend; waiting can be canceled
+	views      *historicViews
+	live       *timeline.Index                // ends with the current view
+	past       atomic.Pointer[timeline.Index] // nil until a query needs it
+	extendLock chan struct{}                  // a channel, so that waiting can be canceled
 }
 
 func newTimelineIndexes(p *projector.Projector, views *historicViews) *timelineIndexes {
-	t := &timelineIndexes{views: views, extending: make(chan struct{}, 1)}
+	t := &timelineIndexes{views: views, extendLock: make(chan struct{}, 1)}
 	p.Read(func(v *view.View) { t.live = timeline.New(v, maxIndexEntries) })
 	p.Tap(t.live.Add)
 	return t
@@ -59,22 +59,23 @@ func newTimelineIndexes(p *projector.Projector, views *historicViews) *timelineI
 func (t *timelineIndexes) warmUp(ctx context.Context) {
 	from := replay.Position{Time: time.Now().Add(-warmUpRange)}
 	pause := warmUpDelay
-	for needsExtension(t.live.Extent(), from) && sleep.For(ctx, pause) {
+	for needsOlderRecords(t.live.Extent(), from) && sleep.For(ctx, pause) {
 		began := time.Now()
-		if err := t.extend(ctx, t.live, from); err != nil && ctx.Err() == nil {
+		if err := t.extendBackward(ctx, t.live, from); err != nil && ctx.Err() == nil {
 			t.views.logger.WarnContext(ctx,
 				"can't index older records, the timeline will read them on demand", "error", err)
 			return
 		}
-		// Rest as long as the step took, to leave time for elections.
+		// Pause for as long as the indexing step took, to leave time for
+		// elections.
 		pause = time.Since(began)
 	}
 }
 
-// needsExtension reports whether an index starts too late for from, and still
-// has room to grow.
-func needsExtension(e timeline.Extent, from replay.Position) bool {
-	return !e.IsFull && !e.Reaches(from)
+// needsOlderRecords reports whether an index starts too late for from, and
+// still has room to grow.
+func needsOlderRecords(e timeline.Extent, from replay.Position) bool {
+	return !e.IsFull && !e.StartsBefore(from)
 }
 
 // forRange returns an index with the end of a range, and with as much of the
@@ -82,20 +83,20 @@ func needsExtension(e timeline.Extent, from replay.Position) bool {
 func (t *timelineIndexes) forRange(
 	ctx context.Context, r timeline.Range, now time.Time,
 ) (*timeline.Index, error) {
-	index, err := t.containing(ctx, r.To, now)
+	index, err := t.indexContaining(ctx, r.To, now)
 	began := time.Now()
-	for err == nil && needsExtension(index.Extent(), r.From) && time.Since(began) < indexingTime {
-		err = t.extend(ctx, index, r.From)
+	for err == nil && needsOlderRecords(index.Extent(), r.From) && time.Since(began) < indexingTime {
+		err = t.extendBackward(ctx, index, r.From)
 	}
 	return index, err
 }
 
-// containing returns an index that covers the position p, or a new past index
-// that ends there. The zero position means the present.
-func (t *timelineIndexes) containing(
+// indexContaining returns an index that covers the position p, or a new past
+// index that ends there. The zero position means the present.
+func (t *timelineIndexes) indexContaining(
 	ctx context.Context, p replay.Position, now time.Time,
 ) (*timeline.Index, error) {
-	if p == (replay.Position{}) || t.live.Extent().Reaches(p) {
+	if p == (replay.Position{}) || t.live.Extent().StartsBefore(p) {
 		return t.live, nil
 	}
 
@@ -117,20 +118,20 @@ func (t *timelineIndexes) containing(
 	return index, nil
 }
 
-// extend grows an index backward by one step. It loads the last snapshot before
-// the start of the index, replays the records in between into a new index, and
-// prepends that.
-func (t *timelineIndexes) extend(ctx context.Context, index *timeline.Index, from replay.Position) error {
+// extendBackward grows an index backward by one step. It loads the last
+// snapshot before the start of the index, replays the records in between into a
+// new index, and prepends that.
+func (t *timelineIndexes) extendBackward(ctx context.Context, index *timeline.Index, from replay.Position) error {
 	select {
-	case t.extending <- struct{}{}:
-		defer func() { <-t.extending }()
+	case t.extendLock <- struct{}{}:
+		defer func() { <-t.extendLock }()
 	case <-ctx.Done():
 		return context.Cause(ctx)
 	}
 
-	// Another request may have done the work while this one waited.
+	// Another request may have extended the index while this one waited.
 	extent := index.Extent()
-	if !needsExtension(extent, from) {
+	if !needsOlderRecords(extent, from) {
 		return nil
 	}
 

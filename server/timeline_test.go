@@ -25,30 +25,30 @@ func TestTimeline(t *testing.T) {
 
 	var all api.Timeline
 	h.get("/v1/timeline", &all)
-	require.Len(t, all.Lanes, 2)
-	a, b := all.Lanes[0], all.Lanes[1]
+	require.Len(t, all.Components, 2)
+	a, b := all.Components[0], all.Components[1]
 	require.Equal(t, []string{"a", "z", "y", "x"}, []string{a.Component, a.Terms[0].Candidate, a.Terms[1].Candidate, a.Terms[2].Candidate})
 	require.True(t, a.Terms[0].Ended.IsZero())
 	require.Equal(t, a.Terms[1].Since, a.Terms[2].Ended)
 	require.Equal(t, "lost", b.Terms[0].Reason)
-	require.True(t, a.Observed)
+	require.True(t, a.IsOnlyObserved)
 	since := time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
-	require.Equal(t, []api.Unobserved{{Group: "g", Since: since, Until: since.Add(time.Minute)}}, all.Unobserved)
+	require.Equal(t, []api.UnobservedPeriod{{Group: "g", Since: since, Until: since.Add(time.Minute)}}, all.Unobserved)
 
 	var late, early, one, rest api.Timeline
 	h.get("/v1/timeline?group=g&component=a&from="+at(5), &late)
-	require.Len(t, late.Lanes, 1)
-	require.Len(t, late.Lanes[0].Terms, 2, "the term that ended with the first record, and the open one")
+	require.Len(t, late.Components, 1)
+	require.Len(t, late.Components[0].Terms, 2, "the term that ended with the first record, and the open one")
 	h.get("/v1/timeline?to="+at(0), &early)
-	require.Len(t, early.Lanes[0].Terms, 1)
-	require.Empty(t, early.Lanes[1].Terms)
-	require.Equal(t, "x", early.Lanes[0].Terms[0].Candidate)
+	require.Len(t, early.Components[0].Terms, 1)
+	require.Empty(t, early.Components[1].Terms)
+	require.Equal(t, "x", early.Components[0].Terms[0].Candidate)
 	require.Empty(t, early.Unobserved)
 
 	h.get("/v1/timeline?limit=1", &one)
-	require.Len(t, one.Lanes, 1)
+	require.Len(t, one.Components, 1)
 	h.get("/v1/timeline?limit=1&cursor="+one.Next, &rest)
-	require.Equal(t, "b", rest.Lanes[0].Component)
+	require.Equal(t, "b", rest.Components[0].Component)
 	require.Empty(t, rest.Next)
 
 	for query, status := range map[string]int{
@@ -90,7 +90,7 @@ func TestTimelineBeforeTheSnapshot(t *testing.T) {
 	require.Greater(t, len(history), 300)
 	for _, r := range [][2]uint64{{800, 1500}, {10, 1200}, {1600, 1700}, {2500, last + 1}, {1, last + 1}} {
 		var page api.Timeline
-		for page.Lanes == nil || page.Indexing {
+		for page.Components == nil || page.IsStillIndexing {
 			page = api.Timeline{}
 			h.get(fmt.Sprintf("/v1/timeline?group=past&component=web&from=seq:%d&to=seq:%d", r[0], r[1]), &page)
 		}
@@ -101,7 +101,7 @@ func TestTimelineBeforeTheSnapshot(t *testing.T) {
 				want = append(want, fmt.Sprint(one.Epoch, one.Candidate, one.Since))
 			}
 		}
-		for _, one := range page.Lanes[0].Terms {
+		for _, one := range page.Components[0].Terms {
 			got = append(got, fmt.Sprint(one.Epoch, one.Candidate, one.Since))
 		}
 		require.Equal(t, want, got, r)
@@ -117,7 +117,7 @@ func TestTimelineTables(t *testing.T) {
 	for isIndexing := true; isIndexing; {
 		var page api.Timeline
 		h.get("/v1/timeline", &page)
-		isIndexing = page.Indexing
+		isIndexing = page.IsStillIndexing
 	}
 	require.Equal(t, fromRecords, h.do("GET", path, "", "").body)
 }

@@ -37,7 +37,7 @@ func (s *Server) getWhy(w http.ResponseWriter, r *http.Request) error {
 	}
 
 	key := componentKey{leader.Group, leader.Component}
-	answer, err := s.explain(r.Context(), reader, key, candidate)
+	answer, err := s.explainLeader(r.Context(), reader, key, candidate)
 	if err != nil {
 		return err
 	}
@@ -45,12 +45,13 @@ func (s *Server) getWhy(w http.ResponseWriter, r *http.Request) error {
 	return nil
 }
 
-// explain explains a component's leader, or why a candidate is not the leader.
+// explainLeader explains a component's leader, or why a candidate is not the
+// leader.
 //
 // The explanation needs both the view and some records, but the journal should
 // not be read while the view is locked. So the inquiry alternates: it tries to
 // explain from the view, reads the records that it missed, and tries again.
-func (s *Server) explain(
+func (s *Server) explainLeader(
 	ctx context.Context, reader *viewReader, key componentKey, candidate string,
 ) (*why.Answer, error) {
 	inquiry := why.New(key.group, key.component)
@@ -65,7 +66,7 @@ func (s *Server) explain(
 		return answer, err
 	}
 	readRecords := func(sequences []uint64) (map[uint64]journal.Record, error) {
-		return s.readMany(ctx, sequences)
+		return s.readRecordsBySequence(ctx, sequences)
 	}
 
 	answer, err := inquiry.Ask(tryExplain, readRecords)

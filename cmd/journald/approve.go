@@ -87,7 +87,7 @@ func (o *operatorCommand) answerEvent(ctx context.Context, sequence uint64) (jou
 			sequence),
 			err))
 	}
-	answer := api.Answer{ID: o.id, Actor: o.actor, Reason: o.reason}
+	answer := api.ApprovalRequest{ID: o.id, Actor: o.actor, Reason: o.reason}
 	return answer.Event(sequence, &order, o.kind == "approve"), nil
 }
 
@@ -111,7 +111,7 @@ func (o *operatorCommand) listPending(ctx context.Context) error {
 		}},
 		{header: "ACTOR", cell: func(p *api.PendingOrder) string { return p.Actor }},
 		{header: "UNTIL", cell: func(p *api.PendingOrder) string {
-			return p.Until.UTC().Format(time.RFC3339)
+			return p.ExpiresAt.UTC().Format(time.RFC3339)
 		}},
 		{header: "DETAILS", cell: orderDetails},
 	}, sequence)

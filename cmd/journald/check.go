@@ -230,7 +230,7 @@ func (r *checkReport) addAlerts(about string, alerts []view.Alert) {
 func (r *checkReport) addForced(g *api.GroupRow) {
 	for _, candidate := range g.Candidates {
 		for _, c := range g.Components {
-			if c.Forced && c.Candidate == candidate.Name && candidate.Health == "fail" {
+			if c.ForcedTransfer && c.Candidate == candidate.Name && candidate.Health == "fail" {
 				r.Concerns = append(r.Concerns, concern{
 					Name:  "ForcedTransfer",
 					About: g.Name + "/" + c.Component,

@@ -116,7 +116,7 @@ func sealedText(n uint64) string {
 // writeCheckpoint prints c or, if path is set, writes it to a new file. It
 // never overwrites a file, which may hold the only copy of an older checkpoint.
 func (r *checkpointReader) writeCheckpoint(c *api.Checkpoint, path string) error {
-	text := []byte(c.Note)
+	text := []byte(c.SignedNote)
 	if r.format == "json" {
 		var b bytes.Buffer
 		if err := (&printer{out: &b, format: "json"}).json(c); err != nil {
@@ -175,7 +175,7 @@ func (r *checkpointReader) fetchNewest(
 		return nil, seal.Checkpoint{}, err
 	}
 
-	c, err := r.verifyNote([]byte(response.Note), response.Key)
+	c, err := r.verifyNote([]byte(response.SignedNote), response.Key)
 	if err != nil || older == nil {
 		return &response, c, err
 	}
@@ -196,7 +196,7 @@ func (r *checkpointReader) fetchNewest(
 	}
 
 	// The second response may carry a newer checkpoint than the first.
-	c, err = r.verifyNote([]byte(response.Note), response.Key)
+	c, err = r.verifyNote([]byte(response.SignedNote), response.Key)
 	return &response, c, err
 }
 
@@ -234,7 +234,7 @@ func (r *checkpointReader) readCheckpoint(ctx context.Context, file string) (*se
 		if err := json.Unmarshal(text, &saved); err != nil {
 			return nil, usageError(fmt.Errorf("%s is not a checkpoint: %w", file, err))
 		}
-		text = []byte(saved.Note)
+		text = []byte(saved.SignedNote)
 	}
 
 	if saved.Key == "" && len(r.keys) == 0 {

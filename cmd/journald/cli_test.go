@@ -172,7 +172,7 @@ func TestPublishAndGet(t *testing.T) {
 	require.NotContains(t, table, "SESSION")
 	require.Contains(t, s.must("get", "leaders", "demo/web", "-o", "wide"), "123")
 	require.Equal(t, "demo/web\n", s.must("get", "leaders", "demo/web", "-o", "name"))
-	var rows []api.Row
+	var rows []api.ComponentRow
 	require.NoError(t, json.Unmarshal([]byte(s.must("get", "leaders", "demo/web", "-o", "json")), &rows))
 	require.Equal(t, "a", rows[0].Leader.Properties["zone"])
 	require.Contains(t, s.must("get", "leaders", "-o", "yaml"), "phase: confirmed")

@@ -120,7 +120,7 @@ func completeTo(r *remote) completion {
 		}
 		group, component, _ := strings.Cut(args[0], "/")
 		return r.candidateNames(contextOf(c), group, component, prefix, func(k *api.CandidateRow) bool {
-			return !slices.Contains(k.Leads, component)
+			return !slices.Contains(k.LedComponents, component)
 		}), noFileCompletion
 	}
 }

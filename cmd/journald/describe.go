@@ -177,7 +177,7 @@ func pauseText(till time.Time) string {
 // candidateText returns the health of a candidate, and the reasons why it can't
 // take over.
 func candidateText(k *api.CandidateRow, eligibility []view.Eligibility, now time.Time) string {
-	health := k.Condition()
+	health := k.HealthSummary()
 	obstacles := ""
 
 	isCandidate := func(e view.Eligibility) bool { return e.Candidate == k.Name }
@@ -191,8 +191,8 @@ func candidateText(k *api.CandidateRow, eligibility []view.Eligibility, now time
 			obstacles = ": " + reasons
 		}
 	}
-	if !k.LastRun.IsZero() {
-		health += ", last run " + formatAge(k.LastRun, now) + " ago"
+	if !k.LastHealthRun.IsZero() {
+		health += ", last run " + formatAge(k.LastHealthRun, now) + " ago"
 	}
 	return health + obstacles
 }

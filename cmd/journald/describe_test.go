@@ -18,7 +18,7 @@ func TestDescribeTargets(t *testing.T) {
 	before := &journal.LeaderInfo{Session: "S0", Address: "http://old"}
 	leader := &journal.LeaderInfo{Session: "S1", Candidate: "jm-1", Address: "http://jm-1"}
 	c := &api.Component{
-		Sequence: 20, Group: "g", Phase: "vacant", Observed: []string{"druid", "late"},
+		Sequence: 20, Group: "g", Phase: "vacant", ObservedTargets: []string{"druid", "late"},
 		TargetSpecs: []journal.Target{
 			{Name: "cm", Kind: "k8s/configmap"}, {Name: "zk", Kind: "zk"}, {Name: "new", Kind: "zk"}, {Name: "gap", Kind: "zk"},
 			{Name: "druid", Kind: "zk"}, {Name: "late", Kind: "zk"},

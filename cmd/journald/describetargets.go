@@ -25,7 +25,7 @@ func describeTargets(line lineWriter, c *api.Component, now time.Time) {
 	for i := range c.TargetSpecs {
 		spec := &c.TargetSpecs[i]
 		t := c.Targets[spec.Name]
-		switch observed := slices.Contains(c.Observed, spec.Name); {
+		switch observed := slices.Contains(c.ObservedTargets, spec.Name); {
 		case t == nil && observed:
 			line("Target "+spec.Name, "%s, observed only, not read yet", spec.Kind)
 		case t == nil:
@@ -115,7 +115,7 @@ func unwrittenText(c *api.Component) string {
 	for i := range c.TargetSpecs {
 		spec := &c.TargetSpecs[i]
 		t := c.Targets[spec.Name]
-		writtenByJournald := !spec.Guarded && !slices.Contains(c.Observed, spec.Name)
+		writtenByJournald := !spec.Guarded && !slices.Contains(c.ObservedTargets, spec.Name)
 		if writtenByJournald && (t == nil || isUnwritten(t)) {
 			names = append(names, spec.Name)
 		}

@@ -174,7 +174,7 @@ func outOfSyncText(r *api.DiffRow, now time.Time) string {
 // view.
 func diffSequences(r *api.DiffRow) string {
 	var sequences []string
-	for _, s := range []*api.Standing{r.Actual, r.Expected} {
+	for _, s := range []*api.TargetContent{r.Actual, r.Expected} {
 		if s != nil {
 			sequences = append(sequences, strconv.FormatUint(s.Sequence, 10))
 		}
@@ -206,7 +206,7 @@ func diffError(r *api.DiffRow) string {
 
 // addressOf returns the address of the leader in s, or its name if it has no
 // address. If s is nil, it returns placeholder.
-func addressOf(s *api.Standing, placeholder string) string {
+func addressOf(s *api.TargetContent, placeholder string) string {
 	switch {
 	case s == nil:
 		return placeholder

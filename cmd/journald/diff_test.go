@@ -104,14 +104,14 @@ func TestDiffWithoutCluster(t *testing.T) {
 
 func TestDifferenceText(t *testing.T) {
 	now := time.Date(2026, 12, 1, 12, 0, 0, 0, time.UTC)
-	must := &api.Standing{Sequence: 12, Leader: &journal.LeaderInfo{Session: "S1", Address: "http://a"}}
-	nobody := &api.Standing{Sequence: 12}
+	must := &api.TargetContent{Sequence: 12, Leader: &journal.LeaderInfo{Session: "S1", Address: "http://a"}}
+	nobody := &api.TargetContent{Sequence: 12}
 	failing := api.PushState{
 		State: "failing", Due: true, Attempts: 3, Error: "refused", FailedAt: now.Add(-10 * time.Second),
 		RetryAfter: policy.Duration(30 * time.Second), OutOfSyncSince: now.Add(-time.Minute),
 	}
 	forGood, before, late := failing, failing, failing
-	forGood.Permanent, before.Attempts, late.RetryAfter = true, 0, policy.Duration(time.Second)
+	forGood.ErrorIsPermanent, before.Attempts, late.RetryAfter = true, 0, policy.Duration(time.Second)
 	for name, c := range map[string]struct {
 		row  api.DiffRow
 		says string
@@ -142,16 +142,16 @@ func TestDifferenceText(t *testing.T) {
 			"It was changed just now, or the watch of the target is broken",
 		},
 		"the sequence": {
-			api.DiffRow{Reason: compare.LowerSequence, Actual: &api.Standing{Sequence: 8, Leader: must.Leader}, Expected: must},
+			api.DiffRow{Reason: compare.LowerSequence, Actual: &api.TargetContent{Sequence: 8, Leader: must.Leader}, Expected: must},
 			"it shows http://a (session S1), as expected, but with sequence 8 instead of 12 or higher.",
 		},
 		"another journal": {
-			api.DiffRow{Reason: compare.Ahead, Actual: &api.Standing{Sequence: 99}, Expected: must, Push: &failing},
+			api.DiffRow{Reason: compare.Ahead, Actual: &api.TargetContent{Sequence: 99}, Expected: must, Push: &failing},
 			"it shows nobody with sequence 99, which is higher than that of this journal; expected is http://a (session S1)." +
 				" Out of sync for 1m0s. journald does not overwrite it",
 		},
 		"a foreign entry": {
-			api.DiffRow{Reason: compare.Foreign, Actual: must, Expected: &api.Standing{}},
+			api.DiffRow{Reason: compare.Foreign, Actual: must, Expected: &api.TargetContent{}},
 			"it shows http://a (session S1), expected is nobody. journald did not write it, and leaves it unchanged",
 		},
 		"a guarded object's": {

@@ -83,7 +83,7 @@ func nextStepText(r *api.DiffRow, now time.Time) string {
 		return "A write is pending."
 	case writeDue:
 		return fmt.Sprintf("Attempt %d failed%s: %s.",
-			push.Attempts, retryText(push.Permanent, push.FailedAt, push.RetryAfter, now),
+			push.Attempts, retryText(push.ErrorIsPermanent, push.FailedAt, push.RetryAfter, now),
 			printable(push.Error))
 	case r.Guarded:
 		return "Another system owns this object, and must publish its leader itself."

@@ -188,8 +188,8 @@ func (p *problem) commandText(text string) string {
 			return "--" + p.Errors[0].Field + " " + p.Errors[0].Problem
 		}
 	case "no-group", "no-component":
-		if p.Unknown != nil {
-			return unknownNameText(p.Unknown)
+		if p.UnknownName != nil {
+			return unknownNameText(p.UnknownName)
 		}
 	}
 	return text
@@ -197,14 +197,14 @@ func (p *problem) commandText(text string) string {
 
 // unknownNameText returns the message for a group or component that does not
 // exist, with the command that lists the existing ones.
-func unknownNameText(u *api.Unknown) string {
+func unknownNameText(u *api.UnknownName) string {
 	text := "the journal has no record of a group of this name; `journald get groups` lists all"
 	if u.Component != "" {
 		command := commandLine("journald", "get", "leaders", u.Group)
 		text = "the group has no component of this name; `" + command + "` lists those it has"
 	}
-	if u.At != "" {
-		text = "as of " + u.At + ": " + text
+	if u.RequestedTime != "" {
+		text = "as of " + u.RequestedTime + ": " + text
 	}
 	return text + nearest.Question(u.Similar)
 }

@@ -180,12 +180,12 @@ func (g *getCommand) readGroups(ctx context.Context, query url.Values) ([]api.Gr
 
 // componentRows returns the components of a group, or only the named one. An
 // empty group means all groups.
-func (g *getCommand) componentRows(ctx context.Context, group, component string) ([]api.Row, error) {
+func (g *getCommand) componentRows(ctx context.Context, group, component string) ([]api.ComponentRow, error) {
 	groups, err := g.readGroups(ctx, filterQuery(group, component, ""))
 	if err != nil {
 		return nil, err
 	}
-	var all []api.Row
+	var all []api.ComponentRow
 	for _, groupRow := range groups {
 		all = append(all, groupRow.Components...)
 	}
@@ -199,7 +199,7 @@ func (g *getCommand) listLeaders(ctx context.Context, group, component string) (
 	}
 	leaders := make([]leaderRow, len(rows))
 	for i, r := range rows {
-		leaders[i] = leaderRow{About: r.Group + "/" + r.Component, State: r.DisplayState(), Row: r}
+		leaders[i] = leaderRow{About: r.Group + "/" + r.Component, State: r.DisplayState(), ComponentRow: r}
 	}
 	l := newListing(leaders, g.leaderColumns(g.at.now()), func(r *leaderRow) string { return r.About })
 	l.emptyText = "There is no component yet. " +
@@ -212,7 +212,7 @@ func (g *getCommand) listLeaders(ctx context.Context, group, component string) (
 type leaderRow struct {
 	About string `json:"about"` // GROUP/COMPONENT
 	State string `json:"state"`
-	api.Row
+	api.ComponentRow
 }
 
 func (g *getCommand) leaderColumns(now time.Time) []column[leaderRow] {
@@ -220,10 +220,10 @@ func (g *getCommand) leaderColumns(now time.Time) []column[leaderRow] {
 		{header: "COMPONENT", cell: func(r *leaderRow) string { return r.About }},
 		{header: "STATE", minWidth: 9, cell: func(r *leaderRow) string { return r.State }},
 		{header: "HOLDER", minWidth: 12, cell: func(r *leaderRow) string {
-			return orDash(holderText(&r.Row))
+			return orDash(holderText(&r.ComponentRow))
 		}},
 		{header: "ADDRESS", minWidth: 24, cell: func(r *leaderRow) string {
-			return orDash(addressText(&r.Row))
+			return orDash(addressText(&r.ComponentRow))
 		}},
 		{header: "EPOCH", minWidth: 6, cell: func(r *leaderRow) string { return epochText(r.Epoch) }},
 		{header: "AGE", minWidth: 6, timeDependent: true, cell: func(r *leaderRow) string {
@@ -238,23 +238,23 @@ func (g *getCommand) leaderColumns(now time.Time) []column[leaderRow] {
 			return orDash(targetText(r.Targets))
 		}},
 		{header: "YIELD", wide: true, cell: func(r *leaderRow) string {
-			return orDash(yieldText(&r.Row))
+			return orDash(yieldText(&r.ComponentRow))
 		}},
 	}
 }
 
 // holderText returns the name of the leader. If the leader is known only from
 // an object that journald observes, the name is taken from there.
-func holderText(r *api.Row) string {
-	if t := r.Watched(); t != nil {
+func holderText(r *api.ComponentRow) string {
+	if t := r.ObservedTarget(); t != nil {
 		return firstNonEmpty(t.Leader.Candidate, t.Leader.Address)
 	}
 	return r.Candidate
 }
 
 // addressText returns the address of the leader that clients see.
-func addressText(r *api.Row) string {
-	if t := r.Watched(); t != nil {
+func addressText(r *api.ComponentRow) string {
+	if t := r.ObservedTarget(); t != nil {
 		return t.Leader.Address
 	}
 	if r.Leader != nil {
@@ -287,7 +287,7 @@ func alertText(alerts []view.Alert, withReasons bool) string {
 }
 
 // yieldText returns the state of an order to yield.
-func yieldText(r *api.Row) string {
+func yieldText(r *api.ComponentRow) string {
 	switch {
 	case r.Released:
 		return "released"
@@ -372,7 +372,7 @@ func (g *getCommand) listCandidates(ctx context.Context, group, component string
 	for _, groupRow := range groups {
 		for _, k := range groupRow.Candidates {
 			takesPart := slices.Contains(k.Components, component) ||
-				slices.Contains(k.Leads, component)
+				slices.Contains(k.LedComponents, component)
 			if component == "" || takesPart {
 				rows = append(rows, k)
 			}
@@ -399,9 +399,9 @@ func candidateColumns() []column[api.CandidateRow] {
 		{header: "GROUP", cell: func(k *api.CandidateRow) string { return k.Group }},
 		{header: "CANDIDATE", cell: func(k *api.CandidateRow) string { return k.Name }},
 		{header: "JOINED", cell: func(k *api.CandidateRow) string { return yesNo(k.Joined) }},
-		{header: "HEALTH", cell: (*api.CandidateRow).Condition},
+		{header: "HEALTH", cell: (*api.CandidateRow).HealthSummary},
 		{header: "LEADS", cell: func(k *api.CandidateRow) string {
-			return orDash(strings.Join(k.Leads, ","))
+			return orDash(strings.Join(k.LedComponents, ","))
 		}},
 		{header: "COMPONENTS", cell: func(k *api.CandidateRow) string {
 			return orDash(strings.Join(k.Components, ","))
@@ -410,7 +410,7 @@ func candidateColumns() []column[api.CandidateRow] {
 			return orDash(strings.Join(k.Remarks(), "; "))
 		}},
 		{header: "LAST RUN", wide: true, cell: func(k *api.CandidateRow) string {
-			return lastRunText(k.LastRun)
+			return lastRunText(k.LastHealthRun)
 		}},
 		{header: "PRIORITY", wide: true, cell: func(k *api.CandidateRow) string {
 			return strconv.Itoa(k.Priority)

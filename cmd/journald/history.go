@@ -176,11 +176,11 @@ func (g *getCommand) readTerms(ctx context.Context, group, component string) ([]
 // warnIfIncomplete prints a warning if there are periods for which the terms
 // are unknown.
 func (g *getCommand) warnIfIncomplete(h *api.History) {
-	if len(h.Unknown) == 0 {
+	if len(h.UnobservedPeriods) == 0 {
 		return
 	}
 	fmt.Fprintf(g.err,
 		"%s: terms are unknown for %s, the last from %s; `journald replay --gaps` lists them.\n",
-		printable(h.Group+"/"+h.Component), plural(len(h.Unknown), "period"),
-		h.Unknown[len(h.Unknown)-1].Since.Format(time.RFC3339))
+		printable(h.Group+"/"+h.Component), plural(len(h.UnobservedPeriods), "period"),
+		h.UnobservedPeriods[len(h.UnobservedPeriods)-1].Since.Format(time.RFC3339))
 }

@@ -205,21 +205,21 @@ func (n *node) newServer(
 	ctx context.Context, registry *prometheus.Registry, metrics *server.Metrics,
 ) (err error) {
 	options := server.Options{
-		Log:        n.log,
-		Reader:     records.New(n.log),
-		Projector:  n.projector,
-		Archive:    n.archive,
-		Seals:      ledger.NewProver(n.seals.store),
-		Key:        n.seals.signingKey,
-		Alive:      n.heartbeats,
-		Metrics:    metrics,
-		Gatherer:   registry,
-		Size:       n.size,
-		Durability: n.durability,
-		Obstacle:   n.log.Obstacle,
-		Logger:     n.logger,
-		Access:     n.access.Load,
-		Hosts:      n.effective.Hosts,
+		Log:            n.log,
+		Reader:         records.New(n.log),
+		Projector:      n.projector,
+		Archive:        n.archive,
+		Seals:          ledger.NewProver(n.seals.store),
+		Key:            n.seals.signingKey,
+		Alive:          n.heartbeats,
+		Metrics:        metrics,
+		Gatherer:       registry,
+		Size:           n.size,
+		Durability:     n.durability,
+		AppendObstacle: n.log.Obstacle,
+		Logger:         n.logger,
+		Access:         n.access.Load,
+		Hosts:          n.effective.Hosts,
 	}
 	if n.sources.File != "" {
 		options.Reload = n.reload
@@ -228,9 +228,9 @@ func (n *node) newServer(
 	return err
 }
 
-func (n *node) size(ctx context.Context) (server.Size, error) {
+func (n *node) size(ctx context.Context) (server.JournalSize, error) {
 	info, err := n.log.Info(ctx)
-	return server.Size{Last: info.Last, Bytes: info.Bytes, MaxBytes: info.MaxBytes}, err
+	return server.JournalSize{Last: info.Last, Bytes: info.Bytes, MaxBytes: info.MaxBytes}, err
 }
 
 func (n *node) durability() (verified bool, detail string) {

@@ -99,7 +99,7 @@ func decisionText(d *api.Decision) string {
 	switch d.Kind {
 	case "yield":
 		return fmt.Sprintf("%s is ordered to yield %s to %s: %s",
-			d.Candidate, d.Component, orDash(d.To), d.Reason)
+			d.Candidate, d.Component, orDash(d.Successor), d.Reason)
 	case "grant":
 		return fmt.Sprintf("%s is granted %s", d.Candidate, d.Component)
 	case "revoke":
@@ -107,7 +107,7 @@ func decisionText(d *api.Decision) string {
 	}
 
 	var words []string
-	for _, w := range []string{d.Kind, d.Component, d.Name, d.Candidate} {
+	for _, w := range []string{d.Kind, d.Component, d.AlertName, d.Candidate} {
 		if w != "" {
 			words = append(words, w)
 		}

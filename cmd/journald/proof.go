@@ -85,13 +85,13 @@ func (p *proofCommand) run(ctx context.Context, sequence uint64) error {
 		query = "?size=" + strconv.FormatUint(c.Size, 10)
 	}
 
-	var proof api.Proof
+	var proof api.InclusionProof
 	path := "/v1/events/" + strconv.FormatUint(sequence, 10) + "/proof" + query
 	if err := p.get(ctx, path, &proof); err != nil {
 		return missingRecordError(err)
 	}
 	if c == nil {
-		newest, err := p.verifyNote([]byte(proof.Note), proof.Key)
+		newest, err := p.verifyNote([]byte(proof.SignedCheckpoint), proof.Key)
 		if err != nil {
 			return err
 		}
@@ -211,7 +211,7 @@ type fileRecord struct {
 
 // checkSealed returns an error if the checkpoint does not cover the record, or
 // the record has changed.
-func (f *fileRecord) checkSealed(c *seal.Checkpoint, sequence uint64, end *export.End) error {
+func (f *fileRecord) checkSealed(c *seal.Checkpoint, sequence uint64, end *export.Trailer) error {
 	// The file's own checkpoint comes last, so readRecord did not know its
 	// size. It covers the whole file, and the reader has verified that root.
 	if c.Size == end.Last {
@@ -274,7 +274,7 @@ func (p *proofCommand) readRecord(
 }
 
 // fileCheckpoint returns the checkpoint of a file.
-func (p *proofCommand) fileCheckpoint(end *export.End) (*seal.Checkpoint, error) {
+func (p *proofCommand) fileCheckpoint(end *export.Trailer) (*seal.Checkpoint, error) {
 	if end.Checkpoint == "" {
 		return nil, usageError(errors.New("the file has no checkpoint; use --checkpoint"))
 	}

@@ -37,7 +37,8 @@ type replayCommand struct {
 	scenario         string // group to write as a scenario
 	name             string // name of the scenario
 
-	// These are collected while the journal is read.
+	// Facts that are collected while the journal is read, to explain an empty
+	// result.
 	hasRecords  bool            // the journal has records in the range or before it
 	otherGroups map[string]bool // suggestions in case the group is misspelled
 }

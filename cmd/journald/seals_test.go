@@ -123,9 +123,9 @@ func TestProofWithLyingServer(t *testing.T) {
 	key := s.newestCheckpoint().Key
 	note := filepath.Join(t.TempDir(), "kept.note")
 	s.must("checkpoint", "--save", note)
-	edit := func(change func(*api.Proof)) func(string, string) string {
+	edit := func(change func(*api.InclusionProof)) func(string, string) string {
 		return func(path, body string) string {
-			var p api.Proof
+			var p api.InclusionProof
 			if !strings.HasSuffix(path, "/proof") || json.Unmarshal([]byte(body), &p) != nil {
 				return body
 			}
@@ -135,10 +135,10 @@ func TestProofWithLyingServer(t *testing.T) {
 		}
 	}
 	for name, change := range map[string]func(string, string) string{
-		"another byte":   edit(func(p *api.Proof) { p.Raw[5] ^= 1 }),
-		"another time":   edit(func(p *api.Proof) { p.Time = p.Time.Add(1) }),
-		"another record": edit(func(p *api.Proof) { p.Sequence++ }),
-		"another proof":  edit(func(p *api.Proof) { p.Hashes[0][0] ^= 1 }),
+		"another byte":   edit(func(p *api.InclusionProof) { p.Raw[5] ^= 1 }),
+		"another time":   edit(func(p *api.InclusionProof) { p.Time = p.Time.Add(1) }),
+		"another record": edit(func(p *api.InclusionProof) { p.Sequence++ }),
+		"another proof":  edit(func(p *api.InclusionProof) { p.Hashes[0][0] ^= 1 }),
 	} {
 		for _, args := range [][]string{{"proof", "2"}, {"proof", "2", "--key", key}, {"proof", "2", "--checkpoint", note}} {
 			r := call(t.Context(), "", s.lyingServer(change), args...)
@@ -146,7 +146,9 @@ func TestProofWithLyingServer(t *testing.T) {
 			require.Contains(t, r.err, "record 2 has CHANGED since it was sealed")
 		}
 	}
-	forged := edit(func(p *api.Proof) { p.Note = strings.Replace(p.Note, "view ", "view 00", 1) })
+	forged := edit(func(p *api.InclusionProof) {
+		p.SignedCheckpoint = strings.Replace(p.SignedCheckpoint, "view ", "view 00", 1)
+	})
 	r := call(t.Context(), "", s.lyingServer(forged), "proof", "2", "--key", key)
 	require.Equal(t, exitNegative, r.code)
 	require.Contains(t, r.err, "it was edited after it was signed")

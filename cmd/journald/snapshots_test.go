@@ -17,7 +17,7 @@ func TestPastState(t *testing.T) {
 	s := serve(t, "--data", t.TempDir())
 	s.must("publish", "grant", "demo/web", "candidate=web-1", "session=S1")
 	s.must("publish", "confirm", "demo/web", "candidate=web-1", "session=S1", "address=http://web-1", "--wait", "published")
-	var rows []api.Row
+	var rows []api.ComponentRow
 	require.NoError(t, json.Unmarshal([]byte(s.must("get", "leaders", "-o", "json")), &rows))
 	then := fmt.Sprintf("seq:%d", rows[0].Leader.Sequence)
 	s.must("publish", "grant", "demo/web", "candidate=web-2", "session=S2")

@@ -113,7 +113,7 @@ func newWhoami(r *remote) *cobra.Command {
 			switch {
 			case err != nil:
 				return err
-			case !id.Authentication:
+			case !id.AuthEnabled:
 				return negativeAnswer(errors.New(
 					"the server has no identities: everybody may do everything"))
 			case id.Name == "":

@@ -74,7 +74,7 @@ func (v *verifyCommand) newestClaims(ctx context.Context) ([]verify.Claim, error
 		return nil, fmt.Errorf("read the newest checkpoint: %w", err)
 	}
 	v.signer = strings.TrimSpace(c.Key)
-	return v.noteClaims(claimant, c.Size, c.Note, c.Key), nil
+	return v.noteClaims(claimant, c.Size, c.SignedNote, c.Key), nil
 }
 
 // noteClaims returns the claims of a signed checkpoint. If no trusted key has
@@ -100,7 +100,7 @@ func (v *verifyCommand) noteClaims(
 // The last line of a server's export also has the server's key. It shows
 // whether somebody has signed the newest checkpoint with another key of the
 // same name.
-func (v *verifyCommand) endClaims(end *export.End) []verify.Claim {
+func (v *verifyCommand) endClaims(end *export.Trailer) []verify.Claim {
 	if v.source.file == "" {
 		v.compareSigner(end)
 		return nil
@@ -128,7 +128,7 @@ func (v *verifyCommand) endClaims(end *export.End) []verify.Claim {
 
 // compareSigner reports a violation if the newest checkpoint has the name of
 // the server's key, but was signed with another key.
-func (v *verifyCommand) compareSigner(end *export.End) {
+func (v *verifyCommand) compareSigner(end *export.Trailer) {
 	// A public key has the form NAME+HASH+BASE64.
 	serverKeyName, _, _ := strings.Cut(end.Key, "+")
 	signerName, _, _ := strings.Cut(v.signer, "+")

@@ -12,13 +12,13 @@ import (
 // Identity is the response of GET /v1/identity. It tells a client under which
 // name the server knows it, and which rights it has.
 type Identity struct {
-	// Authentication is false if the configuration has no identities.
-	Authentication bool     `json:"authentication"`
-	Name           string   `json:"name,omitzero"`     // empty without credentials
-	Aliases        []string `json:"aliases,omitempty"` // other names that access rules match
-	Session        bool     `json:"session,omitzero"`  // signed in by a cookie
-	SignIn         string   `json:"signIn,omitzero"`   // path at which browsers sign in
-	Rights         []string `json:"rights"`            // for the group and component of the query
+	// AuthEnabled is false if the configuration has no identities.
+	AuthEnabled      bool     `json:"authentication"`
+	Name             string   `json:"name,omitzero"`     // empty without credentials
+	Aliases          []string `json:"aliases,omitempty"` // other names that access rules match
+	HasSessionCookie bool     `json:"session,omitzero"`  // signed in by a cookie
+	SignInPath       string   `json:"signIn,omitzero"`   // path at which browsers sign in
+	Rights           []string `json:"rights"`            // for the group and component of the query
 }
 
 // Approvals has the pending orders, the oldest first.
@@ -28,16 +28,17 @@ type Approvals struct {
 
 // PendingOrder is an operator's order, such as a transfer of leadership, that
 // is stored but has no effect until a second identity approves it. It expires
-// at Until.
+// unless it is answered in time.
 type PendingOrder struct {
 	Sequence  uint64         `json:"sequence"`
 	Kind      string         `json:"kind"`
 	Group     string         `json:"group"`
 	Component string         `json:"component,omitzero"`
 	Actor     string         `json:"actor"`
-	Until     time.Time      `json:"until"`
+	ExpiresAt time.Time      `json:"until"`
 	Event     jsontext.Value `json:"event"`
-	// MayApprove and MayReject tell how the requesting client may answer.
+	// MayApprove and MayReject tell whether the requesting client may approve
+	// or reject the order.
 	MayApprove bool `json:"mayApprove"`
 	MayReject  bool `json:"mayReject"`
 }
@@ -50,8 +51,8 @@ type Signature struct {
 	AuthorSig string    `json:"authorsig,omitzero"`
 }
 
-// Answer is the request to approve or reject a pending order.
-type Answer struct {
+// ApprovalRequest is the request to approve or reject a pending order.
+type ApprovalRequest struct {
 	ID     string `json:"id,omitzero"`
 	Actor  string `json:"actor,omitzero"`
 	Reason string `json:"reason,omitzero"`
@@ -63,7 +64,7 @@ type Answer struct {
 // A rejection is an event of its own kind. An approval is a copy of the order
 // in the name of the approver, with Approves pointing at the original. It keeps
 // the original's reason unless the answer gives one.
-func (a *Answer) Event(sequence uint64, order *journal.Event, approves bool) journal.Event {
+func (a *ApprovalRequest) Event(sequence uint64, order *journal.Event, approves bool) journal.Event {
 	o := journal.Order{Actor: a.Actor, Reason: cmp.Or(a.Reason, "rejected")}
 	var data journal.Data = &journal.Reject{Sequence: sequence, Order: o}
 	if approves {

@@ -67,29 +67,29 @@ type DryRun struct {
 // Refusal is the reason for which an order would have no effect. The texts are
 // the same for the HTTP API and the command line.
 type Refusal struct {
-	Reason string `json:"reason,omitzero"`
-	Remedy Remedy `json:"remedy,omitzero"`
-	Advice string `json:"advice,omitzero"` // advice for the operator
+	Reason string        `json:"reason,omitzero"`
+	Remedy RefusalRemedy `json:"remedy,omitzero"`
+	Advice string        `json:"advice,omitzero"` // advice for the operator
 }
 
-// Remedy is a request that may succeed instead of the refused order. The HTTP
-// API and the command line each describe it in their own words.
-type Remedy string
+// RefusalRemedy identifies a request that may succeed instead of the refused
+// order. The HTTP API and the command line each describe it in their own words.
+type RefusalRemedy string
 
 // Requests that may succeed instead of a refused order.
 const (
-	RemedyForce  Remedy = "force"     // force the transfer, and name the candidate
-	RemedyEvent  Remedy = "event"     // send an event, which may name candidates that are not known yet
-	RemedyDryRun Remedy = "rehearsal" // repeat the dry run, because the state has changed
+	RemedyForce  RefusalRemedy = "force"     // force the transfer, and name the candidate
+	RemedyEvent  RefusalRemedy = "event"     // send an event, which may name candidates that are not known yet
+	RemedyDryRun RefusalRemedy = "rehearsal" // repeat the dry run, because the state has changed
 )
 
 // Decision is a record that the projector would write.
 type Decision struct {
 	Kind      string `json:"kind"`
 	Component string `json:"component,omitzero"` // empty if the decision is about the whole group
-	Name      string `json:"name,omitzero"`      // name of an alert
+	AlertName string `json:"name,omitzero"`      // name of an alert
 	Candidate string `json:"candidate,omitzero"` // the holder that is told to yield, or the new leader
-	To        string `json:"to,omitzero"`        // the candidate that should lead next after a yield
+	Successor string `json:"to,omitzero"`        // the candidate that should lead next after a yield
 	Reason    string `json:"reason,omitzero"`
 }
 
@@ -102,7 +102,7 @@ type Record struct {
 	Verdict  view.Verdict   `json:"verdict,omitzero"` // missing if the view doesn't have the record yet
 	Reason   string         `json:"reason,omitzero"`
 	Event    jsontext.Value `json:"event,omitzero"` // the stored event
-	Text     string         `json:"text,omitzero"`  // the stored text, if it is not JSON
+	RawText  string         `json:"text,omitzero"`  // the stored text, if it is not JSON
 }
 
 // Records is a page of records.
@@ -111,9 +111,9 @@ type Records struct {
 	Next    string   `json:"next,omitzero"` // cursor for the next page
 }
 
-// Row summarizes a component for a list: its open term, if any, and the state
-// of its targets. [Component] has the complete state.
-type Row struct {
+// ComponentRow summarizes a component for a list: its open term, if any, and
+// the state of its targets. [Component] has the complete state.
+type ComponentRow struct {
 	Group     string    `json:"group"`
 	Component string    `json:"component"`
 	Phase     string    `json:"phase"`
@@ -124,20 +124,20 @@ type Row struct {
 	Ready     string    `json:"ready,omitzero"`
 	// Leader is the leader info that clients see. It may still be that of an
 	// earlier term.
-	Leader   *Intent `json:"leader,omitzero"`
-	Released bool    `json:"released,omitzero"` // the holder has stopped its work or left
-	Lapsed   bool    `json:"lapsed,omitzero"`   // the holder's lease has expired
+	Leader       *Intent `json:"leader,omitzero"`
+	Released     bool    `json:"released,omitzero"` // the holder has stopped its work or left
+	LeaseExpired bool    `json:"lapsed,omitzero"`   // the holder's lease has expired
 
 	// UnobservedSince is the time since which the leader is not known,
 	// because the election can't be observed.
 	UnobservedSince time.Time `json:"unobservedSince,omitzero"`
 
 	Yield *view.Yield `json:"yield,omitzero"` // the holder was told to yield
-	// Forced is set if the holder got the term by a forced transfer, and has
-	// not passed its health checks since.
-	Forced  bool          `json:"forced,omitzero"`
-	Targets []TargetState `json:"targets,omitempty"`
-	Alerts  []view.Alert  `json:"alerts,omitempty"`
+	// ForcedTransfer is set if the holder got the term by a forced transfer,
+	// and has not passed its health checks since.
+	ForcedTransfer bool          `json:"forced,omitzero"`
+	Targets        []TargetState `json:"targets,omitempty"`
+	Alerts         []view.Alert  `json:"alerts,omitempty"`
 }
 
 // Intent is the leader info that the targets must show.
@@ -153,13 +153,13 @@ type Intent struct {
 // State returns the phase of the component. If the holder no longer leads
 // although its term is open, it returns released or lapsed. If its election
 // can't be observed, it returns unknown.
-func (r *Row) State() string {
+func (r *ComponentRow) State() string {
 	switch {
 	case !r.UnobservedSince.IsZero():
 		return "unknown"
 	case r.Released:
 		return "released"
-	case r.Lapsed:
+	case r.LeaseExpired:
 		return "lapsed"
 	}
 	return r.Phase
@@ -167,16 +167,17 @@ func (r *Row) State() string {
 
 // DisplayState returns the state of the component, or that of its observed
 // target.
-func (r *Row) DisplayState() string {
-	if t := r.Watched(); t != nil {
+func (r *ComponentRow) DisplayState() string {
+	if t := r.ObservedTarget(); t != nil {
 		return t.State
 	}
 	return r.State()
 }
 
-// Watched returns the observed target that shows a leader, if the component has
-// no term in the journal. This happens if a system reports no events itself.
-func (r *Row) Watched() *TargetState {
+// ObservedTarget returns the observed target that shows a leader, if the
+// component has no term in the journal. This happens if a system reports no
+// events itself.
+func (r *ComponentRow) ObservedTarget() *TargetState {
 	for i := range r.Targets {
 		if t := &r.Targets[i]; r.Epoch == 0 && t.Leader != nil {
 			return t
@@ -200,37 +201,37 @@ type GroupRow struct {
 	Paused     bool           `json:"paused,omitzero"`
 	PausedTill time.Time      `json:"pausedTill,omitzero"` // zero if paused indefinitely
 	Candidates []CandidateRow `json:"candidates"`
-	Components []Row          `json:"components"`
+	Components []ComponentRow `json:"components"`
 	Alerts     []view.Alert   `json:"alerts,omitempty"` // excludes those of the components
 }
 
 // CandidateRow is the state of a candidate in a list.
 type CandidateRow struct {
-	Group       string   `json:"group"`
-	Name        string   `json:"name"`
-	Incarnation string   `json:"incarnation,omitzero"`
-	Joined      bool     `json:"joined"`
-	Health      string   `json:"health"` // pass, fail or unknown
-	Priority    int      `json:"priority"`
-	Excluded    bool     `json:"excluded,omitzero"`
-	Components  []string `json:"components,omitempty"`
-	Address     string   `json:"address,omitzero"`
-	Leads       []string `json:"leads,omitempty"`  // components that it leads
-	Yields      []string `json:"yields,omitempty"` // components for which it was told to yield
-	// Stopping has the components that it led before, and for which it has
-	// not reported the end of its work.
-	Stopping []string `json:"stopping,omitempty"`
+	Group              string   `json:"group"`
+	Name               string   `json:"name"`
+	Incarnation        string   `json:"incarnation,omitzero"`
+	Joined             bool     `json:"joined"`
+	Health             string   `json:"health"` // pass, fail or unknown
+	Priority           int      `json:"priority"`
+	Excluded           bool     `json:"excluded,omitzero"`
+	Components         []string `json:"components,omitempty"`
+	Address            string   `json:"address,omitzero"`
+	LedComponents      []string `json:"leads,omitempty"`  // components that it leads
+	YieldingComponents []string `json:"yields,omitempty"` // components for which it was told to yield
+	// StoppingComponents has the components that it led before, and for which
+	// it has not reported the end of its work.
+	StoppingComponents []string `json:"stopping,omitempty"`
 
 	ExcludedUntil time.Time `json:"excludedUntil,omitzero"` // zero if excluded indefinitely
 	HeldDown      bool      `json:"heldDown,omitzero"`      // it yielded before and can't be elected yet
 	HeldDownUntil time.Time `json:"heldDownUntil,omitzero"` // zero if there is no fixed end
 
-	// Check is the health check with the most consecutive failures, Failures
-	// their number, and Reason the cause of the last one.
-	Check    string    `json:"check,omitzero"`
-	Failures int       `json:"failures,omitzero"`
-	Reason   string    `json:"reason,omitzero"`
-	LastRun  time.Time `json:"lastRun,omitzero"` // time of the last health run
+	// The health check with the most consecutive failures, their number, and
+	// the cause of the last one.
+	FailingCheck  string    `json:"check,omitzero"`
+	CheckFailures int       `json:"failures,omitzero"`
+	FailureReason string    `json:"reason,omitzero"`
+	LastHealthRun time.Time `json:"lastRun,omitzero"` // time of the last health run
 	// SilentSince is the time of the last health report, if the next one is
 	// overdue.
 	SilentSince time.Time `json:"silentSince,omitzero"`
@@ -253,17 +254,17 @@ type Group struct {
 
 // Component is the complete state of a component.
 type Component struct {
-	Sequence    uint64           `json:"sequence"`
-	AsOf        time.Time        `json:"asOf,omitzero"` // set only for a past state
-	Group       string           `json:"group"`
-	Phase       string           `json:"phase"`
-	State       string           `json:"state"` // see [Row.DisplayState]
-	Ready       string           `json:"ready"` // true, false or unknown
-	TargetSpecs []journal.Target `json:"targetSpecs,omitempty"`
-	Observed    []string         `json:"observed,omitempty"`   // targets that are only read
-	Paused      bool             `json:"paused,omitzero"`      // elections are paused for the group
-	PausedTill  time.Time        `json:"pausedTill,omitzero"`  // zero if paused indefinitely
-	Candidates  []CandidateRow   `json:"candidates,omitempty"` // candidates that may lead the component
+	Sequence        uint64           `json:"sequence"`
+	AsOf            time.Time        `json:"asOf,omitzero"` // set only for a past state
+	Group           string           `json:"group"`
+	Phase           string           `json:"phase"`
+	State           string           `json:"state"` // see [ComponentRow.DisplayState]
+	Ready           string           `json:"ready"` // true, false or unknown
+	TargetSpecs     []journal.Target `json:"targetSpecs,omitempty"`
+	ObservedTargets []string         `json:"observed,omitempty"`   // targets that are only read
+	Paused          bool             `json:"paused,omitzero"`      // elections are paused for the group
+	PausedTill      time.Time        `json:"pausedTill,omitzero"`  // zero if paused indefinitely
+	Candidates      []CandidateRow   `json:"candidates,omitempty"` // candidates that may lead the component
 
 	// Eligibility tells whether each candidate can be elected, the best first.
 	Eligibility []view.Eligibility `json:"chances,omitempty"`
@@ -318,8 +319,8 @@ type History struct {
 	Terms     []Term `json:"terms"`
 	Next      string `json:"next,omitzero"`
 
-	// Unknown has the newest periods for which terms may be missing.
-	Unknown []view.Interruption `json:"unknown,omitempty"`
+	// UnobservedPeriods has the newest periods for which terms may be missing.
+	UnobservedPeriods []view.Interruption `json:"unknown,omitempty"`
 
 	// Sequence and AsOf are set only if the request asked for a past state.
 	// They are the newest record in that state, and the moment that it shows.
@@ -354,14 +355,14 @@ type DiffRow struct {
 
 	// Expected is the content that the target should have. It is nil if
 	// journald only observes the target.
-	Expected *Standing `json:"should,omitzero"`
-	Actual   *Standing `json:"shows,omitzero"` // content of the target; missing if unknown
+	Expected *TargetContent `json:"should,omitzero"`
+	Actual   *TargetContent `json:"shows,omitzero"` // content of the target; missing if unknown
 	// Push is nil if the journal tracks no writes to the target.
 	Push *PushState `json:"push,omitzero"`
 }
 
-// Standing is the content of a target for one component.
-type Standing struct {
+// TargetContent is the content of a target for one component.
+type TargetContent struct {
 	Sequence     uint64              `json:"sequence,omitzero"`
 	Revision     uint64              `json:"revision,omitzero"`
 	Leader       *journal.LeaderInfo `json:"leader,omitzero"` // nil if there is no leader
@@ -371,15 +372,15 @@ type Standing struct {
 
 // PushState is the state of the writes to a target.
 type PushState struct {
-	State          string          `json:"state"`
-	Due            bool            `json:"due,omitzero"`
-	OutOfSyncSince time.Time       `json:"outSince,omitzero"` // when the target began to differ
-	Attempts       int             `json:"attempts,omitzero"` // number of attempts for the newest intent
-	Error          string          `json:"error,omitzero"`    // error of the last attempt
-	Permanent      bool            `json:"permanent,omitzero"`
-	FailedAt       time.Time       `json:"failedAt,omitzero"`
-	RetryAfter     policy.Duration `json:"retryAfter,omitzero"`
-	Drifts         int             `json:"drifts,omitzero"` // number of changes by others
+	State            string          `json:"state"`
+	Due              bool            `json:"due,omitzero"`
+	OutOfSyncSince   time.Time       `json:"outSince,omitzero"` // when the target began to differ
+	Attempts         int             `json:"attempts,omitzero"` // number of attempts for the newest intent
+	Error            string          `json:"error,omitzero"`    // error of the last attempt
+	ErrorIsPermanent bool            `json:"permanent,omitzero"`
+	FailedAt         time.Time       `json:"failedAt,omitzero"`
+	RetryAfter       policy.Duration `json:"retryAfter,omitzero"`
+	Drifts           int             `json:"drifts,omitzero"` // number of changes by others
 }
 
 // Heartbeat is a request to renew a candidate's heartbeat. The write is a
@@ -399,10 +400,10 @@ type Heartbeat struct {
 type HeartbeatResult struct {
 	Revision uint64 `json:"revision"` // revision for the next request
 
-	// Standing is the candidate's state in the journal, if the request had
-	// standing=true. It is missing if this instance can't reach the
+	// CandidateState is the candidate's state in the journal, if the request
+	// had standing=true. It is missing if this instance can't reach the
 	// journal, because its own state may be too old.
-	Standing *standing.Candidate `json:"standing,omitzero"`
+	CandidateState *standing.Candidate `json:"standing,omitzero"`
 }
 
 // Problem is an error response (RFC 9457).
@@ -420,12 +421,12 @@ type Problem struct {
 	// It is missing if there is no heartbeat.
 	Found *alive.Entry `json:"found,omitzero"`
 
-	Refusal *Refusal `json:"refusal,omitzero"` // reason for which an order was refused
-	Unknown *Unknown `json:"unknown,omitzero"` // group or component that does not exist
+	Refusal     *Refusal     `json:"refusal,omitzero"` // reason for which an order was refused
+	UnknownName *UnknownName `json:"unknown,omitzero"` // group or component that does not exist
 
-	// Age is the time since this instance last had the whole journal, such
+	// ViewAge is the time since this instance last had the whole journal, such
 	// as 12s.
-	Age string `json:"age,omitzero"`
+	ViewAge string `json:"age,omitzero"`
 }
 
 // FieldError is a problem with one member of the request.
@@ -435,12 +436,12 @@ type FieldError struct {
 	Problem string `json:"problem"`
 }
 
-// Unknown is a group, or a component of a group, that does not exist.
-type Unknown struct {
-	Group     string `json:"group"`
-	Component string `json:"component,omitzero"`
-	Similar   string `json:"similar,omitzero"` // the most similar name that exists
-	At        string `json:"at,omitzero"`      // the moment that was asked about
+// UnknownName is a group, or a component of a group, that does not exist.
+type UnknownName struct {
+	Group         string `json:"group"`
+	Component     string `json:"component,omitzero"`
+	Similar       string `json:"similar,omitzero"` // the most similar name that exists
+	RequestedTime string `json:"at,omitzero"`      // the moment that was asked about
 }
 
 // ProblemPrefix is the prefix of all problem types.

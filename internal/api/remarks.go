@@ -10,7 +10,7 @@ import (
 // an operator's attention: alerts, a leader that is stepping down, and targets
 // that are out of sync. The command line and the web page show them beside the
 // row. A healthy component has none.
-func (r *Row) Remarks() []string {
+func (r *ComponentRow) Remarks() []string {
 	var remarks []string
 	for _, a := range r.Alerts {
 		remarks = append(remarks, a.Name+": "+a.Reason)
@@ -33,7 +33,7 @@ func (r *Row) Remarks() []string {
 func (g *GroupRow) Remarks() []string {
 	var remarks []string
 	if g.Paused {
-		remarks = append(remarks, "paused"+untilText(g.PausedTill, "it is resumed"))
+		remarks = append(remarks, "paused"+formatUntil(g.PausedTill, "it is resumed"))
 	}
 	for _, a := range g.Alerts {
 		remarks = append(remarks, a.Name+": "+a.Reason)
@@ -52,27 +52,27 @@ func (c *CandidateRow) Remarks() []string {
 	}
 
 	addIf(!c.Joined, "not joined")
-	addIf(c.Excluded, "excluded%s", untilText(c.ExcludedUntil, "it is included"))
-	addIf(c.HeldDown, "held down%s", untilText(c.HeldDownUntil, "it passes"))
+	addIf(c.Excluded, "excluded%s", formatUntil(c.ExcludedUntil, "it is included"))
+	addIf(c.HeldDown, "held down%s", formatUntil(c.HeldDownUntil, "it passes"))
 	addIf(!c.SilentSince.IsZero(), "silent since %s", formatTime(c.SilentSince))
-	addIf(len(c.Yields) > 0, "ordered to yield %s", strings.Join(c.Yields, ","))
-	addIf(len(c.Stopping) > 0, "has not reported that it stopped %s", strings.Join(c.Stopping, ","))
-	addIf(c.Failures > 0, "%s: %s", c.Check, c.Reason)
+	addIf(len(c.YieldingComponents) > 0, "ordered to yield %s", strings.Join(c.YieldingComponents, ","))
+	addIf(len(c.StoppingComponents) > 0, "has not reported that it stopped %s", strings.Join(c.StoppingComponents, ","))
+	addIf(c.CheckFailures > 0, "%s: %s", c.FailingCheck, c.FailureReason)
 	return remarks
 }
 
-// Condition describes the candidate's health, with the number of failures in a
-// row.
-func (c *CandidateRow) Condition() string {
-	if c.Failures == 0 {
+// HealthSummary describes the candidate's health, with the number of failures
+// in a row.
+func (c *CandidateRow) HealthSummary() string {
+	if c.CheckFailures == 0 {
 		return c.Health
 	}
-	return fmt.Sprintf("%s (%d failed)", c.Health, c.Failures)
+	return fmt.Sprintf("%s (%d failed)", c.Health, c.CheckFailures)
 }
 
-// untilText describes when a state ends: at the given time or, if that is zero,
-// with the given event.
-func untilText(at time.Time, event string) string {
+// formatUntil describes when a state ends: at the given time or, if that is
+// zero, with the given event.
+func formatUntil(at time.Time, event string) string {
 	if at.IsZero() {
 		return " until " + event
 	}

@@ -12,39 +12,40 @@ import "time"
 //	target    |---- web-1 -------|---- web-2 ------
 //	marks               ^ yield
 type Timeline struct {
-	Sequence   uint64       `json:"sequence"` // newest record in the view
-	Lanes      []Lane       `json:"lanes"`    // ordered by group and component
-	Marks      []Mark       `json:"marks"`    // of these lanes and their groups, the oldest first
-	Unobserved []Unobserved `json:"unobserved,omitempty"`
-	Next       string       `json:"next,omitzero"`
+	Sequence   uint64              `json:"sequence"` // newest record in the view
+	Components []ComponentTimeline `json:"lanes"`    // ordered by group and component
+	Marks      []TimelineMark      `json:"marks"`    // of these lanes and their groups, the oldest first
+	Unobserved []UnobservedPeriod  `json:"unobserved,omitempty"`
+	Next       string              `json:"next,omitzero"`
 
 	// CompleteFrom is set if the server has not indexed the whole range.
 	// Entries before this time may be missing.
 	CompleteFrom time.Time `json:"completeFrom,omitzero"`
-	// Indexing reports whether repeating the request will cover more of the
-	// range.
-	Indexing bool `json:"indexing,omitzero"`
+	// IsStillIndexing reports whether repeating the request will cover more of
+	// the range.
+	IsStillIndexing bool `json:"indexing,omitzero"`
 }
 
-// Lane has the terms of a component, the newest first.
-type Lane struct {
-	Group     string       `json:"group"`
-	Component string       `json:"component"`
-	Terms     []LaneTerm   `json:"terms"`
-	Targets   []TargetLane `json:"targets,omitempty"`
-	// LedBefore reports whether a term began before the range.
-	LedBefore bool `json:"ledBefore,omitzero"`
-	// HasOlder reports whether Terms was truncated. To get the older terms,
-	// request a range that ends earlier.
-	HasOlder bool `json:"hasOlder,omitzero"`
-	// Observed reports whether the leaders are only known from an observer.
-	Observed bool `json:"observed,omitzero"`
+// ComponentTimeline has the terms of a component, the newest first.
+type ComponentTimeline struct {
+	Group     string           `json:"group"`
+	Component string           `json:"component"`
+	Terms     []TimelineTerm   `json:"terms"`
+	Targets   []TargetTimeline `json:"targets,omitempty"`
+	// HadLeaderBeforeRange reports whether a term began before the range.
+	HadLeaderBeforeRange bool `json:"ledBefore,omitzero"`
+	// HasOlderSpans reports whether Terms was truncated. To get the older
+	// terms, request a range that ends earlier.
+	HasOlderTerms bool `json:"hasOlder,omitzero"`
+	// IsOnlyObserved reports whether the leaders are only known from an
+	// observer.
+	IsOnlyObserved bool `json:"observed,omitzero"`
 	// UnobservedSince is set while the election cannot be observed.
 	UnobservedSince time.Time `json:"unobservedSince,omitzero"`
 }
 
-// LaneTerm is a term in the timeline.
-type LaneTerm struct {
+// TimelineTerm is a term in the timeline.
+type TimelineTerm struct {
 	Epoch       uint64    `json:"epoch"`
 	Candidate   string    `json:"candidate"`
 	Since       time.Time `json:"since"`
@@ -55,9 +56,10 @@ type LaneTerm struct {
 	Reason      string    `json:"reason,omitzero"`      // reason in the revoke, or "superseded"
 }
 
-// Mark is a notable event: an order to yield, an alert, a failed health run, or
-// a drift, which is a change of a target by somebody other than journald.
-type Mark struct {
+// TimelineMark is a notable event: an order to yield, an alert, a failed health
+// run, or a drift, which is a change of a target by somebody other than
+// journald.
+type TimelineMark struct {
 	Sequence  uint64    `json:"sequence"`
 	Time      time.Time `json:"time"`
 	Group     string    `json:"group"`
@@ -69,23 +71,25 @@ type Mark struct {
 	Reason    string    `json:"reason,omitzero"`
 }
 
-// Unobserved is a period in which journald could not watch the external
+// UnobservedPeriod is a period in which journald could not watch the external
 // elections of a group, so that terms may be missing.
-type Unobserved struct {
+type UnobservedPeriod struct {
 	Group string    `json:"group"`
 	Since time.Time `json:"since"`
 	Until time.Time `json:"until"`
 }
 
-// TargetLane has the contents of a target for a component, the newest first.
-type TargetLane struct {
-	Name     string `json:"name"`
-	Spans    []Span `json:"spans"`
-	HasOlder bool   `json:"hasOlder,omitzero"` // as in [Lane]
+// TargetTimeline has the contents of a target for a component, the newest
+// first.
+type TargetTimeline struct {
+	Name          string         `json:"name"`
+	Spans         []TargetPeriod `json:"spans"`
+	HasOlderSpans bool           `json:"hasOlder,omitzero"` // as in [ComponentTimeline]
 }
 
-// Span is a time in which the content and the state of a target did not change.
-type Span struct {
+// TargetPeriod is a time in which the content and the state of a target did not
+// change.
+type TargetPeriod struct {
 	Since     time.Time `json:"since"`
 	Ended     time.Time `json:"ended,omitzero"` // missing if it has not ended
 	State     string    `json:"state"`

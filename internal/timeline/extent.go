@@ -33,9 +33,9 @@ func (x *Index) Extent() Extent {
 	}
 }
 
-// Reaches reports whether the extent begins before a position. The zero
+// StartsBefore reports whether the extent begins before a position. The zero
 // position is the beginning of the journal.
-func (e Extent) Reaches(p replay.Position) bool {
+func (e Extent) StartsBefore(p replay.Position) bool {
 	return e.Start == 0 || p.Sequence > e.Start || p.Time.After(e.StartTime)
 }
 
@@ -53,7 +53,7 @@ func (x *Index) Prepend(older *Index) {
 		x.lane(k.group, k.component).prepend(l, x.start.sequence)
 	}
 	x.start, x.isFull = older.start, older.isFull
-	x.size += older.size
+	x.entryCount += older.entryCount
 	x.trim()
 }
 
@@ -69,8 +69,9 @@ func (l *lane) prepend(older *lane, boundary uint64) {
 		l.firstGrant = older.firstGrant
 	}
 
-	// Keep l's copy of the shared term, which knows how it ended. Only the
-	// older copy has the time of a confirmation before the boundary.
+	// A term that was open where the two histories meet is in both. Keep the
+	// newer copy, which has the term's end. If the leader had already confirmed
+	// its address, only the older copy has the time of that.
 	if open := older.openTerm(); open != nil && len(l.terms) > 0 {
 		if open.confirmed.isSet() {
 			l.terms[0].confirmed = open.confirmed
@@ -81,7 +82,8 @@ func (l *lane) prepend(older *lane, boundary uint64) {
 	l.marks = concat(older.marks, l.marks)
 	l.gaps = concat(older.gaps, l.gaps)
 
-	// Keep the older copy of a shared span, which knows when it began.
+	// The state of a target where the two histories meet is in both. Keep the
+	// older copy, which has the time at which that state began.
 	for _, old := range older.targets {
 		t := l.target(old.name)
 		if len(t.spans) > 0 && t.spans[0].since.sequence == boundary {
@@ -103,14 +105,15 @@ func concat[T any](older, newer []T) []T {
 // every lane, so it shrinks the index to three quarters of the limit in order
 // to run rarely. The caller must hold x.mu.
 func (x *Index) trim() {
-	if x.size <= x.limit {
+	if x.entryCount <= x.maxEntries {
 		return
 	}
 
 	x.isFull = true
-	for x.size > x.limit*3/4 && x.start.sequence < x.end.sequence {
-		// Entries are not ordered across lanes, so the right cut is unknown.
-		// Give up a quarter of the covered records at a time.
+	for x.entryCount > x.maxEntries*3/4 && x.start.sequence < x.end.sequence {
+		// Each component has its own lists, so the sequence at which enough
+		// entries are freed is unknown. Drop the oldest quarter of the covered
+		// records at a time.
 		x.start.sequence += (x.end.sequence-x.start.sequence)/4 + 1
 		for _, l := range x.lanes {
 			x.trimLane(l)
@@ -119,43 +122,43 @@ func (x *Index) trim() {
 }
 
 func (x *Index) trimLane(l *lane) {
-	l.terms = dropEnded(x, l.terms, func(i int) point { return l.terms[i].ended })
-	l.marks = dropEnded(x, l.marks, func(i int) point { return l.marks[i].at })
-	l.gaps = dropEnded(x, l.gaps, func(i int) point { return l.gaps[i].until })
+	l.terms = dropEndedEntries(x, l.terms, func(i int) journalPoint { return l.terms[i].ended })
+	l.marks = dropEndedEntries(x, l.marks, func(i int) journalPoint { return l.marks[i].at })
+	l.gaps = dropEndedEntries(x, l.gaps, func(i int) journalPoint { return l.gaps[i].until })
 	for _, t := range l.targets {
-		t.spans = dropEnded(x, t.spans, t.spanEnd)
+		t.spans = dropEndedEntries(x, t.spans, t.spanEnd)
 	}
 }
 
-// dropEnded removes the leading entries that ended at or before x.start, and
-// subtracts them from x.size. endOf returns the end of entry i, which is unset
-// if the entry is still open.
+// dropEndedEntries removes the leading entries that ended at or before x.start,
+// and subtracts them from x.entryCount. endOf returns the end of entry i, which
+// is unset if the entry is still open.
 //
-// Since trim advances only the sequence of x.start, dropEnded also advances its
-// time, to the end of the last dropped entry.
-func dropEnded[T any](x *Index, entries []T, endOf func(int) point) []T {
+// Since trim advances only the sequence of x.start, dropEndedEntries also
+// advances its time, to the end of the last dropped entry.
+func dropEndedEntries[T any](x *Index, entries []T, endOf func(int) journalPoint) []T {
 	n := 0
 	for ; n < len(entries); n++ {
 		end := endOf(n)
 		if !end.isSet() || end.sequence > x.start.sequence {
 			break
 		}
-		x.start.nanos = max(x.start.nanos, min(end.nanos, x.end.nanos))
+		x.start.unixNanos = max(x.start.unixNanos, min(end.unixNanos, x.end.unixNanos))
 	}
 	if n == 0 {
 		return entries
 	}
 
-	x.size -= n
+	x.entryCount -= n
 	// Copy the rest, because reslicing would keep the old array alive.
 	return append([]T(nil), entries[n:]...)
 }
 
-// spanEnd returns the end of span i, which is the beginning of the next one. It
-// is unset for the current span.
-func (t *target) spanEnd(i int) point {
+// spanEnd returns the end of the target's i-th span of unchanged content, which
+// is the beginning of the next one. It is unset for the current span.
+func (t *targetHistory) spanEnd(i int) journalPoint {
 	if i+1 == len(t.spans) {
-		return point{}
+		return journalPoint{}
 	}
 	return t.spans[i+1].since
 }

@@ -34,61 +34,63 @@ import (
 type Index struct {
 	mu sync.RWMutex
 	// The index covers the records in (start, end].
-	start point
-	end   point
-	lanes map[key]*lane
-	// size counts the entries that can be dropped, which excludes open terms
-	// and the current span of each target. trim keeps it within limit.
-	size   int
-	limit  int
-	isFull bool // old entries were dropped, so Prepend has no effect
+	start journalPoint
+	end   journalPoint
+	lanes map[componentKey]*lane
+	// entryCount counts the entries that can be dropped, which excludes open
+	// terms and the current span of each target. trim keeps it within
+	// maxEntries.
+	entryCount int
+	maxEntries int
+	isFull     bool // old entries were dropped, so Prepend has no effect
 }
 
-// key names a component, or a group if component is empty.
-type key struct{ group, component string }
+// componentKey names a component, or a group if component is empty.
+type componentKey struct{ group, component string }
 
 // lane has the entries of a component or a group, the oldest first.
 type lane struct {
 	// firstGrant is the beginning of the first term. If that lies before the
 	// index, it is the start of the index.
-	firstGrant point
+	firstGrant journalPoint
 	terms      []term
-	targets    []*target
-	marks      []mark
-	gaps       []gap
+	targets    []*targetHistory
+	marks      []eventMark
+	gaps       []observationGap
 }
 
-// point is the sequence and the time of a record. The time is kept as Unix
-// nanoseconds, a third of the size of a time.Time.
-type point struct {
-	sequence uint64
-	nanos    int64
+// journalPoint is the sequence and the time of a record. The time is kept as
+// Unix nanoseconds, a third of the size of a time.Time.
+type journalPoint struct {
+	sequence  uint64
+	unixNanos int64
 }
 
-func pointAt(sequence uint64, t time.Time) point {
+func pointAt(sequence uint64, t time.Time) journalPoint {
 	if t.IsZero() {
-		return point{sequence: sequence}
+		return journalPoint{sequence: sequence}
 	}
-	return point{sequence: sequence, nanos: t.UnixNano()}
+	return journalPoint{sequence: sequence, unixNanos: t.UnixNano()}
 }
 
 // isSet reports whether p refers to a record. Sequences start at 1.
-func (p point) isSet() bool { return p.sequence != 0 }
+func (p journalPoint) isSet() bool { return p.sequence != 0 }
 
-func (p point) time() time.Time {
-	if p.nanos == 0 {
+func (p journalPoint) time() time.Time {
+	if p.unixNanos == 0 {
 		return time.Time{}
 	}
-	return time.Unix(0, p.nanos).UTC()
+	return time.Unix(0, p.unixNanos).UTC()
 }
 
-// text is an interned string, since names and reasons repeat.
-type text = unique.Handle[string]
+// internedString is an interned string, since names and reasons repeat.
+type internedString = unique.Handle[string]
 
-// maxReasonBytes limits the reasons in the index. The record has the rest.
+// maxReasonBytes is the length at which the index truncates the reason of an
+// event. The journal has the full text.
 const maxReasonBytes = 256
 
-func reasonText(s string) text {
+func internReason(s string) internedString {
 	if len(s) > maxReasonBytes {
 		s = strings.ToValidUTF8(s[:maxReasonBytes], "") + "…"
 	}
@@ -98,42 +100,44 @@ func reasonText(s string) text {
 // term is one period of leadership. The sequence of granted is its epoch. While
 // the term is open, ended and reason are unset.
 type term struct {
-	granted, confirmed, ended point
-	candidate, reason         text
+	granted, confirmed, ended journalPoint
+	candidate, reason         internedString
 }
 
-// target is the history of one component's entry in one target.
-type target struct {
+// targetHistory is the history of one component's entry in one target.
+type targetHistory struct {
 	name   string
-	drifts int    // the view's DriftTotal at the last update
-	spans  []span // each lasts until the next one
+	drifts int          // the view's DriftTotal at the last update
+	spans  []targetSpan // each lasts until the next one
 }
 
-type span struct {
-	since                     point
-	state, candidate, address text
+type targetSpan struct {
+	since                     journalPoint
+	state, candidate, address internedString
 }
 
-type mark struct {
-	at     point
-	label  unique.Handle[label]
-	reason text
+type eventMark struct {
+	at       journalPoint
+	identity unique.Handle[markIdentity]
+	reason   internedString
 }
 
-// label is the part of a mark that its repetitions share.
-type label struct{ kind, name, candidate string }
+// markIdentity is equal for repetitions of one event, such as the failures of a
+// health check.
+type markIdentity struct{ kind, name, candidate string }
 
-// gap is a time without observation.
-type gap struct{ since, until point }
+// observationGap is a period in which a group's elections could not be
+// observed.
+type observationGap struct{ since, until journalPoint }
 
-// removed is the state of a target that no longer shows a component.
-const removed = "removed"
+// stateRemoved is the state of a target that no longer shows a component.
+const stateRemoved = "removed"
 
 // New returns an index that begins with the state of a view. With more than
 // limit entries it drops the oldest ones.
 func New(v *view.View, limit int) *Index {
 	at := pointAt(v.Sequence(), v.Time())
-	x := &Index{start: at, end: at, lanes: map[key]*lane{}, limit: limit}
+	x := &Index{start: at, end: at, lanes: map[componentKey]*lane{}, maxEntries: limit}
 	for _, g := range v.Groups() {
 		for _, c := range g.Components {
 			l := x.lane(g.Name, c.Name)
@@ -154,13 +158,13 @@ func newTerm(t *view.Term) term {
 	return term{granted: pointAt(t.Epoch, t.Since), candidate: unique.Make(t.Candidate)}
 }
 
-// lane returns the lane of a component, creating it if necessary. The caller
-// must hold x.mu for writing.
+// lane returns the indexed history of a component, creating it if necessary.
+// The caller must hold x.mu for writing.
 func (x *Index) lane(group, component string) *lane {
-	l := x.lanes[key{group, component}]
+	l := x.lanes[componentKey{group, component}]
 	if l == nil {
 		l = &lane{}
-		x.lanes[key{group, component}] = l
+		x.lanes[componentKey{group, component}] = l
 	}
 	return l
 }
@@ -170,7 +174,7 @@ func (x *Index) Add(r *journal.Record, result view.Result) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 
-	x.end = point{sequence: r.Sequence, nanos: max(x.end.nanos, r.Time.UnixNano())}
+	x.end = journalPoint{sequence: r.Sequence, unixNanos: max(x.end.unixNanos, r.Time.UnixNano())}
 	g := result.Group
 	if g == nil {
 		return
@@ -201,14 +205,14 @@ func (l *lane) openTerm() *term {
 func (x *Index) updateTerms(l *lane, c *view.Component, r *journal.Record) {
 	// An observer dates its events itself. Clamp the time, so that a term is
 	// never confirmed or ended before it began.
-	recordPoint := func(t *term) point {
-		return point{sequence: r.Sequence, nanos: max(t.granted.nanos, view.OccurredAt(r).UnixNano())}
+	recordPoint := func(t *term) journalPoint {
+		return journalPoint{sequence: r.Sequence, unixNanos: max(t.granted.unixNanos, view.OccurredAt(r).UnixNano())}
 	}
 
 	if t := l.openTerm(); t != nil && (c.Term == nil || c.Term.Epoch != t.granted.sequence) {
 		t.ended = recordPoint(t)
-		t.reason = reasonText(EndReason(r.Event.Data))
-		x.size++
+		t.reason = internReason(EndReason(r.Event.Data))
+		x.entryCount++
 	}
 	if c.Term == nil {
 		return
@@ -237,8 +241,8 @@ func EndReason(data journal.Data) string {
 // updateTargets starts a new span for each target of c that has changed, and
 // adds a mark if somebody other than journald changed it (a drift).
 func (x *Index) updateTargets(l *lane, g *view.Group, c *view.Component) {
-	// Register new targets first. The loop below then visits both these and the
-	// ones that have been removed from the view.
+	// Register new targets first, so that the loop below visits them as well as
+	// the ones that have been removed from the view.
 	for name := range c.Targets {
 		l.target(name)
 	}
@@ -246,7 +250,7 @@ func (x *Index) updateTargets(l *lane, g *view.Group, c *view.Component) {
 	for _, t := range l.targets {
 		spec, current := g.TargetSpec(t.name), c.Targets[t.name]
 		if spec == nil || current == nil || !spec.Shows(c.Name) {
-			x.addSpan(t, removed, nil)
+			x.addSpan(t, stateRemoved, nil)
 			continue
 		}
 
@@ -256,33 +260,34 @@ func (x *Index) updateTargets(l *lane, g *view.Group, c *view.Component) {
 		}
 		x.addSpan(t, state, current.Entry)
 
-		// The drifts that New finds in the view happened before the index.
+		// Drifts that the view already has when the index is created happened
+		// before its range, so they are not shown as events.
 		isInitialState := x.end == x.start
 		if current.DriftTotal > t.drifts && !isInitialState {
 			address := "nothing"
 			if current.Entry != nil {
 				address = current.Entry.Address
 			}
-			x.addMark(l, label{kind: "drift", name: t.name}, "it shows "+address)
+			x.addMark(l, markIdentity{kind: "drift", name: t.name}, "it shows "+address)
 		}
 		t.drifts = current.DriftTotal
 	}
 }
 
 // target returns the named target, creating it if necessary.
-func (l *lane) target(name string) *target {
+func (l *lane) target(name string) *targetHistory {
 	for _, t := range l.targets {
 		if t.name == name {
 			return t
 		}
 	}
-	t := &target{name: name}
+	t := &targetHistory{name: name}
 	l.targets = append(l.targets, t)
 	return t
 }
 
 // addSpan records the content of a target, if it has changed.
-func (x *Index) addSpan(t *target, state string, entry *journal.LeaderInfo) {
+func (x *Index) addSpan(t *targetHistory, state string, entry *journal.LeaderInfo) {
 	var candidate, address string
 	if entry != nil {
 		candidate, address = entry.Candidate, entry.Address
@@ -294,9 +299,9 @@ func (x *Index) addSpan(t *target, state string, entry *journal.LeaderInfo) {
 			last.address.Value() == address {
 			return
 		}
-		x.size++
+		x.entryCount++
 	}
-	t.spans = append(t.spans, span{
+	t.spans = append(t.spans, targetSpan{
 		since:     x.end,
 		state:     unique.Make(state),
 		candidate: unique.Make(candidate),
@@ -304,17 +309,17 @@ func (x *Index) addSpan(t *target, state string, entry *journal.LeaderInfo) {
 	})
 }
 
-// addEvent indexes the effects of an applied event that updateTerms and
-// updateTargets do not cover for the components that it concerns.
+// addEvent indexes yields, alerts, failed health runs, interruptions of an
+// observer, and changes of the targets by a new policy.
 func (x *Index) addEvent(g *view.Group, e *journal.Event) {
 	switch d := e.Data.(type) {
 	case *journal.Yield:
-		x.addMark(x.lane(g.Name, e.Component), label{kind: d.Kind()}, d.Reason)
+		x.addMark(x.lane(g.Name, e.Component), markIdentity{kind: d.Kind()}, d.Reason)
 	case *journal.Alert:
-		x.addMark(x.lane(g.Name, e.Component), label{kind: d.Kind(), name: d.Name}, d.Reason)
+		x.addMark(x.lane(g.Name, e.Component), markIdentity{kind: d.Kind(), name: d.Name}, d.Reason)
 	case *journal.Health:
 		if d.Status != "pass" {
-			x.addMark(x.lane(g.Name, ""), label{
+			x.addMark(x.lane(g.Name, ""), markIdentity{
 				kind:      d.Kind(),
 				name:      d.Check,
 				candidate: d.Candidate,
@@ -323,11 +328,11 @@ func (x *Index) addEvent(g *view.Group, e *journal.Event) {
 	case *journal.Watch:
 		if !d.Until.IsZero() {
 			l := x.lane(g.Name, "")
-			l.gaps = append(l.gaps, gap{
+			l.gaps = append(l.gaps, observationGap{
 				since: pointAt(x.end.sequence, d.Since),
 				until: pointAt(x.end.sequence, d.Until),
 			})
-			x.size++
+			x.entryCount++
 		}
 	case *journal.Policy: // may change the targets of all components
 		for _, c := range g.Components {
@@ -336,11 +341,11 @@ func (x *Index) addEvent(g *view.Group, e *journal.Event) {
 	}
 }
 
-func (x *Index) addMark(l *lane, markLabel label, reason string) {
-	l.marks = append(l.marks, mark{
-		at:     x.end,
-		label:  unique.Make(markLabel),
-		reason: reasonText(reason),
+func (x *Index) addMark(l *lane, markLabel markIdentity, reason string) {
+	l.marks = append(l.marks, eventMark{
+		at:       x.end,
+		identity: unique.Make(markLabel),
+		reason:   internReason(reason),
 	})
-	x.size++
+	x.entryCount++
 }

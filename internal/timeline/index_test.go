@@ -30,8 +30,8 @@ func fold(t *testing.T, each func(*view.View, *journal.Record, view.Result)) *vi
 	return v
 }
 
-func laneOf(x *Index, group, component string, r Range) api.Lane {
-	out := api.Lane{Group: group, Component: component}
+func laneOf(x *Index, group, component string, r Range) api.ComponentTimeline {
+	out := api.ComponentTimeline{Group: group, Component: component}
 	x.FillLane(&out, r)
 	return out
 }
@@ -59,7 +59,7 @@ func TestIndexAgreesWithView(t *testing.T) {
 			return
 		}
 		lane := laneOf(x, result.Group.Name, c.Name, Range{at, at})
-		open := slices.DeleteFunc(lane.Terms, func(one api.LaneTerm) bool { return one.EndSequence == r.Sequence })
+		open := slices.DeleteFunc(lane.Terms, func(one api.TimelineTerm) bool { return one.EndSequence == r.Sequence })
 		require.Equal(t, c.Term != nil, len(open) == 1)
 		if c.Term != nil {
 			require.Equal(t, c.Term.Candidate, open[0].Candidate)
@@ -102,11 +102,11 @@ func TestPrependedPartsEqualTheWhole(t *testing.T) {
 		}
 	})
 	for _, older := range parts[1:] {
-		require.False(t, parts[0].Extent().Reaches(replay.Position{}))
+		require.False(t, parts[0].Extent().StartsBefore(replay.Position{}))
 		parts[0].Prepend(older)
 	}
 	require.Equal(t, whole.Extent(), parts[0].Extent())
-	require.Equal(t, whole.size, parts[0].size)
+	require.Equal(t, whole.entryCount, parts[0].entryCount)
 	requireSame(t, whole, parts[0], Range{})
 }
 
@@ -116,12 +116,12 @@ func TestFullIndexIsCompleteWithinItsExtent(t *testing.T) {
 	fold(t, func(_ *view.View, r *journal.Record, result view.Result) {
 		whole.Add(r, result)
 		small.Add(r, result)
-		require.LessOrEqual(t, small.size, limit)
+		require.LessOrEqual(t, small.entryCount, limit)
 	})
 	e := small.Extent()
 	require.True(t, e.IsFull)
-	require.Greater(t, small.size, limit/3)
-	require.False(t, e.Reaches(replay.Position{Time: e.StartTime}))
+	require.Greater(t, small.entryCount, limit/3)
+	require.False(t, e.StartsBefore(replay.Position{Time: e.StartTime}))
 	requireSame(t, whole, small, Range{From: replay.Position{Sequence: e.Start + 1}})
 	requireSame(t, whole, small, Range{From: replay.Position{Time: e.StartTime.Add(1)}})
 }
@@ -139,7 +139,7 @@ func TestDenseLaneIsLimited(t *testing.T) {
 		add("", &journal.Health{Candidate: "a", Incarnation: "1", Check: "disk", Status: "fail", Reason: strings.Repeat("€", 100), Run: run + 1})
 	}
 	lane := laneOf(x, "g", "c", Range{})
-	require.True(t, lane.HasOlder)
+	require.True(t, lane.HasOlderTerms)
 	require.Len(t, lane.Terms, maxLaneEntries)
 	require.Zero(t, lane.Terms[0].Ended)
 
@@ -154,13 +154,13 @@ func TestDenseLaneIsLimited(t *testing.T) {
 }
 
 func TestOnlyRoutineWritesAreLeftOut(t *testing.T) {
-	x, one := New(view.New(), noLimit), &target{}
-	x.end = point{1, 1}
+	x, one := New(view.New(), noLimit), &targetHistory{}
+	x.end = journalPoint{1, 1}
 	add := func(state string, lasts time.Duration) {
 		x.addSpan(one, state, nil)
-		x.end = point{x.end.sequence + 1, x.end.nanos + int64(lasts)}
+		x.end = journalPoint{x.end.sequence + 1, x.end.unixNanos + int64(lasts)}
 	}
-	for range manySpans {
+	for range maxDetailedSpans {
 		add(view.InSync, time.Minute)
 		add(view.Pending, time.Millisecond)
 	}
@@ -168,10 +168,10 @@ func TestOnlyRoutineWritesAreLeftOut(t *testing.T) {
 	add(view.Pending, time.Minute)
 	add(view.InSync, time.Minute)
 	add(view.Pending, 0)
-	spans := one.describe(Range{}).Spans
-	require.Len(t, spans, manySpans+4)
+	spans := one.spansInRange(Range{}).Spans
+	require.Len(t, spans, maxDetailedSpans+4)
 	for i := range spans[1:] {
 		require.Equal(t, spans[i].Since, spans[i+1].Ended)
 	}
-	require.Len(t, one.describe(Range{To: replay.Position{Sequence: 10}}).Spans, 10)
+	require.Len(t, one.spansInRange(Range{To: replay.Position{Sequence: 10}}).Spans, 10)
 }

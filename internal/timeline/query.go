@@ -16,14 +16,17 @@ import (
 // long range can hold far more entries than can be drawn, so results are
 // truncated or thinned out at these limits.
 const (
-	// maxLaneEntries limits the terms of a lane, and the spans of a target.
+	// maxLaneEntries limits the terms that a query returns for a component, and
+	// the states that it returns for a target.
 	maxLaneEntries = 5000
-	// markSlots is the number of marks of a lane above which repetitions are
-	// combined, and the number of time slots into which they are combined.
+	// markSlots limits the detail of a component's events, such as alerts. If a
+	// query finds more, their time range is divided into this many slots, and
+	// repetitions within a slot are merged.
 	markSlots = 500
-	// manySpans is the number of spans above which routine writes are left
-	// out. They are half of the spans, and too short to be drawn.
-	manySpans = 200
+	// maxDetailedSpans is the number of states of a target above which a query
+	// omits the brief ones in which a push was pending. They are half of all
+	// states, and too short to be drawn.
+	maxDetailedSpans = 200
 )
 
 // Range is a part of the journal, including both ends. A zero position leaves
@@ -32,13 +35,13 @@ type Range struct{ From, To replay.Position }
 
 // startsAfter reports whether p lies before the range. It is false for an unset
 // p, such as the end of a term that is still open.
-func (r Range) startsAfter(p point) bool {
+func (r Range) startsAfter(p journalPoint) bool {
 	return p.isSet() && (p.sequence < r.From.Sequence || p.time().Before(r.From.Time))
 }
 
 // overlaps reports whether a period intersects the range. If until is unset,
 // the period has not ended.
-func (r Range) overlaps(since, until point) bool {
+func (r Range) overlaps(since, until journalPoint) bool {
 	return !r.startsAfter(until) && !r.To.After(since.sequence, since.time())
 }
 
@@ -46,39 +49,39 @@ func (r Range) overlaps(since, until point) bool {
 // leadership and, for each target, the spans in which the target's content did
 // not change. It adds those that overlap r, the newest first, and returns their
 // number.
-func (x *Index) FillLane(out *api.Lane, r Range) int {
+func (x *Index) FillLane(out *api.ComponentTimeline, r Range) int {
 	x.mu.RLock()
 	defer x.mu.RUnlock()
-	l := x.lanes[key{out.Group, out.Component}]
+	l := x.lanes[componentKey{out.Group, out.Component}]
 	if l == nil {
 		return 0
 	}
 
-	out.LedBefore = r.startsAfter(l.firstGrant)
+	out.HadLeaderBeforeRange = r.startsAfter(l.firstGrant)
 	for _, t := range slices.Backward(l.terms) {
 		if !r.overlaps(t.granted, t.ended) {
 			continue
 		}
 		if len(out.Terms) == maxLaneEntries {
-			out.HasOlder = true
+			out.HasOlderTerms = true
 			break
 		}
-		out.Terms = append(out.Terms, t.describe())
+		out.Terms = append(out.Terms, t.toAPI())
 	}
 
 	count := len(out.Terms)
 	for _, t := range l.targets {
-		if targetLane := t.describe(r); len(targetLane.Spans) > 0 {
+		if targetLane := t.spansInRange(r); len(targetLane.Spans) > 0 {
 			out.Targets = append(out.Targets, targetLane)
 			count += len(targetLane.Spans)
 		}
 	}
-	slices.SortFunc(out.Targets, func(a, b api.TargetLane) int { return cmp.Compare(a.Name, b.Name) })
+	slices.SortFunc(out.Targets, func(a, b api.TargetTimeline) int { return cmp.Compare(a.Name, b.Name) })
 	return count
 }
 
-func (t *term) describe() api.LaneTerm {
-	out := api.LaneTerm{
+func (t *term) toAPI() api.TimelineTerm {
+	out := api.TimelineTerm{
 		Epoch:       t.granted.sequence,
 		Candidate:   t.candidate.Value(),
 		Since:       t.granted.time(),
@@ -93,29 +96,31 @@ func (t *term) describe() api.LaneTerm {
 	return out
 }
 
-// describe returns the spans of t that overlap r, the newest first.
-func (t *target) describe(r Range) api.TargetLane {
-	out := api.TargetLane{Name: t.name}
+// spansInRange returns the target's periods of unchanged content that overlap
+// r, the newest first.
+func (t *targetHistory) spansInRange(r Range) api.TargetTimeline {
+	out := api.TargetTimeline{Name: t.name}
 
 	// Spans are in chronological order; t.spans[first:end] overlap the range.
 	first := sort.Search(len(t.spans), func(i int) bool { return !r.startsAfter(t.spanEnd(i)) })
-	end := sort.Search(len(t.spans), func(i int) bool { return !r.overlaps(t.spans[i].since, point{}) })
+	end := sort.Search(len(t.spans), func(i int) bool { return !r.overlaps(t.spans[i].since, journalPoint{}) })
 	if end-first > maxLaneEntries {
-		first, out.HasOlder = end-maxLaneEntries, true
+		first, out.HasOlderSpans = end-maxLaneEntries, true
 	}
 
-	out.Spans = make([]api.Span, 0, max(end-first, 0))
+	out.Spans = make([]api.TargetPeriod, 0, max(end-first, 0))
 	for i := end - 1; i >= first; i-- {
 		until := t.spanEnd(i)
-		if end-first > manySpans && i > first && t.isRoutineWrite(i) {
-			// Omit the write, and stretch the previous span over its time.
+		if end-first > maxDetailedSpans && i > first && t.isBriefPendingPush(i) {
+			// This span is only the moment in which a push was pending, too
+			// short to draw. Merge it into the previous span.
 			i--
 		}
 		s := &t.spans[i]
-		if s.state.Value() == removed {
+		if s.state.Value() == stateRemoved {
 			continue
 		}
-		out.Spans = append(out.Spans, api.Span{
+		out.Spans = append(out.Spans, api.TargetPeriod{
 			Since:     s.since.time(),
 			Ended:     until.time(),
 			State:     s.state.Value(),
@@ -126,12 +131,12 @@ func (t *target) describe(r Range) api.TargetLane {
 	return out
 }
 
-// isRoutineWrite reports whether span i is only the normal delay between a
+// isBriefPendingPush reports whether span i is only the normal delay between a
 // change of leader and its publication: a write was pending for less than a
 // second, while the target kept its previous address. i must be positive.
-func (t *target) isRoutineWrite(i int) bool {
+func (t *targetHistory) isBriefPendingPush(i int) bool {
 	s, until := &t.spans[i], t.spanEnd(i)
-	isBrief := until.isSet() && time.Duration(until.nanos-s.since.nanos) < time.Second
+	isBrief := until.isSet() && time.Duration(until.unixNanos-s.since.unixNanos) < time.Second
 	return isBrief && s.state.Value() == view.Pending && s.address == t.spans[i-1].address
 }
 
@@ -139,26 +144,26 @@ func (t *target) isRoutineWrite(i int) bool {
 // the oldest first. If component is empty, it returns those of the group.
 //
 // A health check that keeps failing adds a mark with every run. So if there are
-// more than markSlots marks, those with the same label within one time slot are
-// merged into the first, which counts them in Repeats.
-func (x *Index) Marks(group, component string, r Range) []api.Mark {
-	marks := x.marksIn(key{group, component}, r)
+// more than markSlots marks, those with the same identity within one time slot
+// are merged into the first, which counts them in Repeats.
+func (x *Index) Marks(group, component string, r Range) []api.TimelineMark {
+	marks := x.marksIn(componentKey{group, component}, r)
 	var slotNanos int64 // if 0, nothing is merged
 	if len(marks) > markSlots {
-		slotNanos = (marks[len(marks)-1].at.nanos-marks[0].at.nanos)/markSlots + 1
+		slotNanos = (marks[len(marks)-1].at.unixNanos-marks[0].at.unixNanos)/markSlots + 1
 	}
 
-	out := make([]api.Mark, 0, min(len(marks), markSlots))
-	newest := map[unique.Handle[label]]int{} // index in out of each label's last mark
+	out := make([]api.TimelineMark, 0, min(len(marks), markSlots))
+	newest := map[unique.Handle[markIdentity]]int{} // index in out of each label's last mark
 	for _, m := range marks {
-		if i, ok := newest[m.label]; ok && m.at.nanos-out[i].Time.UnixNano() < slotNanos {
+		if i, ok := newest[m.identity]; ok && m.at.unixNanos-out[i].Time.UnixNano() < slotNanos {
 			out[i].Repeats++
 			continue
 		}
 
-		newest[m.label] = len(out)
-		markLabel := m.label.Value()
-		out = append(out, api.Mark{
+		newest[m.identity] = len(out)
+		markLabel := m.identity.Value()
+		out = append(out, api.TimelineMark{
 			Sequence:  m.at.sequence,
 			Time:      m.at.time(),
 			Group:     group,
@@ -172,10 +177,10 @@ func (x *Index) Marks(group, component string, r Range) []api.Mark {
 	return out
 }
 
-// marksIn returns the marks of a lane that lie in r. The result shares memory
-// with the index, but can be read without the lock, because marks are never
-// changed in place.
-func (x *Index) marksIn(k key, r Range) []mark {
+// marksIn returns the marks (notable events) of a component that lie in r. The
+// result shares memory with the index, but can be read without the lock,
+// because marks are never changed in place.
+func (x *Index) marksIn(k componentKey, r Range) []eventMark {
 	x.mu.RLock()
 	defer x.mu.RUnlock()
 	l := x.lanes[k]
@@ -191,17 +196,17 @@ func (x *Index) marksIn(k key, r Range) []mark {
 
 // Unobserved returns the times in a range in which the elections of a group
 // could not be observed.
-func (x *Index) Unobserved(group string, r Range) (out []api.Unobserved) {
+func (x *Index) Unobserved(group string, r Range) (out []api.UnobservedPeriod) {
 	x.mu.RLock()
 	defer x.mu.RUnlock()
-	l := x.lanes[key{group: group}]
+	l := x.lanes[componentKey{group: group}]
 	if l == nil {
 		return nil
 	}
 
 	for _, g := range l.gaps {
 		if r.overlaps(g.since, g.until) {
-			out = append(out, api.Unobserved{
+			out = append(out, api.UnobservedPeriod{
 				Group: group,
 				Since: g.since.time(),
 				Until: g.until.time(),
