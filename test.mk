@@ -1,17 +1,22 @@
-# make check and make test. docs/testing.md describes them.
+# make check, make test and make test-faults. docs/testing.md describes them.
 #
 # make test runs three lanes at once, so that tests that wait for leases and elections
 # leave the processors to tests that compute:
 #
 #   test-processes    journald and other programs, as processes
 #   test-concurrent   packages with goroutines, under the race detector
-#   test-sequential   packages without goroutines, at the lowest priority
+#   test-sequential   packages without goroutines, at a lower priority
 #
 # A package that no list names runs under the race detector. Each list begins with its
 # longest packages.
 
-PROCESSES := ./test/outage ./test/interop ./test/crash ./test/browser ./internal/testenv/... \
-	./test/deploy ./test/flink ./test/docs ./test/audit ./test/latency
+PROCESSES := ./test/browser ./test/deploy ./test/flink ./test/docs ./test/audit ./test/latency
+
+# These kill and freeze servers, and wait in real time for leases, sessions and alerts.
+# They need idle processors, so make test-faults runs them apart from the others.
+FAULT_PROCESSES := ./test/outage ./test/crash ./test/interop ./internal/testenv/...
+FAULT_CONCURRENT := ./test/managed
+ZOOKEEPER_FAULTS := 'DuringOutagesOf(Server|Ensemble)$$'
 
 # These run Flink, Druid and other Java programs with the jars of java/.
 PLUGINS := ./test/druidha ./test/flinkha ./test/javaclient
@@ -30,8 +35,9 @@ CONCURRENT_TESTS := '^Test(ConcurrentHash|ScenariosOfTheProject|EachFast|ReadEnd
 # These have only benchmarks, or tests for make interop.
 BENCHMARKS := ./test/handover ./test/heartbeats ./test/observe
 
-CONCURRENT = ./journal/natslog ./adapters/zk ./adapters/k8s ./cmd/journald ./test/managed ./server \
-	$$(go list ./... | grep -vxF "$$(go list $(PROCESSES) $(PLUGINS) $(BACKENDS) $(SEQUENTIAL) $(BENCHMARKS))")
+CONCURRENT = ./journal/natslog ./adapters/k8s ./cmd/journald ./server ./adapters/zk \
+	$$(go list ./... | grep -vxF "$$(go list $(PROCESSES) $(PLUGINS) $(BACKENDS) $(SEQUENTIAL) \
+		$(FAULT_PROCESSES) $(FAULT_CONCURRENT) $(BENCHMARKS))")
 
 # test/bulk.txt has the tests of these packages that run without the race detector.
 BULK_PACKAGES = $(shell awk '/^\./ {print $$1}' test/bulk.txt | uniq)
@@ -52,8 +58,9 @@ check test-%: export JOURNALD_SCENARIOS = $(abspath $(SCENARIO_FILES))
 GOTEST := go test -vet=off -timeout 20m $(TESTFLAGS)
 PLAINTEST := env CGO_ENABLED=0 $(GOTEST)
 
-# Tests start the journald and the plug-ins that were built before them.
+# Tests start the programs and the plug-ins that were built before them.
 test-%: export JOURNALD_PROGRAM = $(abspath bin/journald)
+test-%: export JOURNALD_ELECTOR = $(abspath bin/elector)
 test-processes: export JOURNALD_PLUGINS = $(abspath java)
 
 .PHONY: check
@@ -62,26 +69,38 @@ check: scenarios ## run vet, the fast tests and the scenarios, in two minutes
 	go test $(TESTFLAGS) $(FAST)
 
 .PHONY: test
-test: testenv build scenarios ## run every test, against real servers, and the scenarios
+test: testenv build elector scenarios ## run the tests against real servers, and the scenarios
 	@go list -export -test -deps $(RACE) $(CONCURRENT) >/dev/null # compiles before any lease runs
 	@$(MAKE) --no-print-directory --jobs=3 --keep-going test-processes test-concurrent test-sequential 2>&1 | \
 		tee bin/test.log || \
 		{ echo 'Failed (bin/test.log has all):'; grep -E '^ *--- FAIL|^FAIL.|^panic:|^\[ERROR\]' bin/test.log; exit 1; }
 
 .PHONY: test-processes
-test-processes: build java
-	@$(PLAINTEST) -p 2 $(PROCESSES) $(PLUGINS) $(BACKENDS)
+test-processes: build elector java
+	@$(PLAINTEST) -p 1 $(PLUGINS) $(PROCESSES) $(BACKENDS)
 
 .PHONY: test-concurrent
-test-concurrent: build
+test-concurrent: build elector
 	@failed=0; \
-	$(GOTEST) -p 2 $(RACE) -skip $(BULK_TESTS) $(CONCURRENT) || failed=1; \
+	$(GOTEST) -p 2 $(RACE) -skip $(BULK_TESTS)'|'$(ZOOKEEPER_FAULTS) $(CONCURRENT) || failed=1; \
 	$(PLAINTEST) -p 2 -run $(BULK_TESTS) $(BULK_PACKAGES) || failed=1; \
 	exit $$failed
 
 .PHONY: test-sequential
 test-sequential:
 	@failed=0; \
-	nice $(PLAINTEST) -p 1 $(SEQUENTIAL) || failed=1; \
-	nice $(GOTEST) -p 1 $(RACE) -run $(CONCURRENT_TESTS) || failed=1; \
+	nice -n 5 $(PLAINTEST) -p 1 $(SEQUENTIAL) || failed=1; \
+	nice -n 5 $(GOTEST) -p 1 $(RACE) -run $(CONCURRENT_TESTS) || failed=1; \
 	exit $$failed
+
+.PHONY: test-faults
+test-faults: testenv build elector ## run the tests with long outages, kills and freezes
+	@failed=0; \
+	$(PLAINTEST) -p 2 $(FAULT_PROCESSES) || failed=1; \
+	$(GOTEST) $(RACE) $(FAULT_CONCURRENT) || failed=1; \
+	$(GOTEST) $(RACE) -run $(ZOOKEEPER_FAULTS) ./adapters/zk || failed=1; \
+	exit $$failed
+
+.PHONY: elector
+elector:
+	@CGO_ENABLED=0 go build -buildvcs=false -ldflags=-s -o bin/elector ./internal/testenv/cmd/elector

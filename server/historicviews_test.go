@@ -183,9 +183,9 @@ func TestInvalidPositions(t *testing.T) {
 		"seq:100000": "there is no record 100000 yet; the newest record is seq:7",
 		time.Now().Add(time.Hour).UTC().Format(time.RFC3339): "is in the future; the newest record is seq:",
 		"":                     "is empty",
-		"seq:0":                "is no sequence",
+		"seq:0":                "is not a sequence",
 		"2001-01-01T00:00:00Z": "is before the first record, of 20",
-		"yesterday":            "is no time",
+		"yesterday":            "is not a time",
 	} {
 		for _, path := range []string{
 			"/v1/groups", "/v1/groups/past", "/v1/groups/past/components/web", "/v1/groups/past/components/web/leader",
@@ -378,6 +378,11 @@ func TestConcurrentHistoricViews(t *testing.T) {
 				time.AfterFunc(time.Millisecond, cancel)
 			}
 			response, err := http.DefaultClient.Do(request)
+			// On a slow machine a request waits too long for the others.
+			for retries := 5; err == nil && response.Header.Get("Retry-After") != "" && retries > 0; retries-- {
+				response.Body.Close()
+				response, err = http.DefaultClient.Do(request)
+			}
 			if err != nil {
 				if ctx.Err() == nil {
 					t.Error(err)

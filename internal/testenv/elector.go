@@ -19,15 +19,7 @@ import (
 // it.
 func StartElector(tb testing.TB, config *rest.Config, namespace, lease, identity string) (stop func()) {
 	tb.Helper()
-	program := filepath.Join(tb.TempDir(), "elector")
-	build := exec.Command("go", "build", "-ldflags=-s", "-o", program,
-		"github.com/leadership-journal/journald/internal/testenv/cmd/elector")
-	build.Env = append(os.Environ(), "CGO_ENABLED=0")
-	if output, err := build.CombinedOutput(); err != nil {
-		tb.Fatalf("building an elector: %v\n%s", err, output)
-	}
-
-	command := exec.Command(program, Kubeconfig(tb, config), namespace, lease, identity)
+	command := exec.Command(electorProgram(tb), Kubeconfig(tb, config), namespace, lease, identity)
 	command.Stderr = tb.Output()
 	input, err := command.StdinPipe()
 	if err == nil {
@@ -48,4 +40,22 @@ func StartElector(tb testing.TB, config *rest.Config, namespace, lease, identity
 	})
 	tb.Cleanup(stop)
 	return stop
+}
+
+// electorProgram returns the program in JOURNALD_ELECTOR, which make builds once
+// for all tests. Without that variable it builds one, which takes seconds.
+func electorProgram(tb testing.TB) string {
+	tb.Helper()
+	if program := os.Getenv("JOURNALD_ELECTOR"); program != "" {
+		return program
+	}
+
+	program := filepath.Join(tb.TempDir(), "elector")
+	build := exec.Command("go", "build", "-ldflags=-s", "-o", program,
+		"github.com/leadership-journal/journald/internal/testenv/cmd/elector")
+	build.Env = append(os.Environ(), "CGO_ENABLED=0")
+	if output, err := build.CombinedOutput(); err != nil {
+		tb.Fatalf("building an elector: %v\n%s", err, output)
+	}
+	return program
 }
