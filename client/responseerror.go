@@ -45,7 +45,7 @@ func readError(server string, response *http.Response) error {
 
 func (e *responseError) Error() string {
 	if !e.fromJournald {
-		return fmt.Sprintf("%s answered %d %s, which is no answer of journald; "+
+		return fmt.Sprintf("%s answered %d %s, which is not an answer of journald; "+
 			"check the server's URL, and the proxies in front of it",
 			e.server, e.problem.Status, http.StatusText(e.problem.Status))
 	}

@@ -109,9 +109,9 @@ func (srv *testServer) start() {
 	api, err := server.New(ctx, server.Options{
 		Log: r.log, Reader: records.New(r.log), Projector: r.projector, Alive: keys, Metrics: metrics, Access: getControl,
 		Gatherer: registry, Logger: logger(t), Durability: func() (bool, string) { return true, "test" },
-		Size: func(ctx context.Context) (server.Size, error) {
+		Size: func(ctx context.Context) (server.JournalSize, error) {
 			info, err := r.log.Info(ctx)
-			return server.Size{Last: info.Last, Bytes: info.Bytes, MaxBytes: info.MaxBytes}, err
+			return server.JournalSize{Last: info.Last, Bytes: info.Bytes, MaxBytes: info.MaxBytes}, err
 		},
 	})
 	require.NoError(t, err)

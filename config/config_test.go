@@ -143,7 +143,7 @@ func TestProblems(t *testing.T) {
 			"journald.yaml:4: defaults.policy.flapping", "journald.yaml:4: defaults.policy.confirmWithin",
 		}},
 		"durations and sizes": {"nats: {maxBytes: lots}\ndefaults: {policy: {confirmWithin: 30}}\n", []string{
-			`journald.yaml:1: nats.maxBytes: "lots" is not a size`, `journald.yaml:2: defaults.policy.confirmWithin: "30" is no duration`,
+			`journald.yaml:1: nats.maxBytes: "lots" is not a size`, `journald.yaml:2: defaults.policy.confirmWithin: "30" is not a duration`,
 		}},
 		"groups": {"groups:\n- name: a\n- name: a\n- name: b c\n- name: d\n  targets: [{name: t, kind: zk}, {name: t, kind: k8s/configmap, guarded: true}]\n", []string{
 			`journald.yaml:3: groups[1].name: there are two groups named "a"`, `journald.yaml:4: groups[2].name: the group "b c"`,

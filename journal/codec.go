@@ -182,7 +182,7 @@ func DecodeData(kind string, text []byte, opts ...json.Options) (Data, error) {
 	if data == nil {
 		return nil, &FieldError{
 			Field:   "type",
-			Problem: quote(kind) + " is no kind of event" + nearest.Choice(kind, Kinds()),
+			Problem: quote(kind) + " is not a kind of event" + nearest.Choice(kind, Kinds()),
 		}
 	}
 	if len(text) == 0 {

@@ -30,12 +30,12 @@ func TestDecodeNamesTheWrongMember(t *testing.T) {
 		{"confirm", `"id":"01978d60-0d1c-7a52-9f0e-0d3c5a3d5b11"`, `"id":7`, "id", "is a number where a string is wanted"},
 		{"confirm", `"source":"candidate/jm-1"`, `"source":null`, "source", "is missing"},
 		{"confirm", `"source":"candidate/jm-1"`, `"source":{}`, "source", "is an object where a string is wanted"},
-		{"confirm", `leadership.confirm.v1`, `leadership.confirn.v1`, "type", `"confirn" is no kind of event; did you mean "confirm"?`},
-		{"confirm", `leadership.confirm.v1`, `leadership.zzzzzzzz.v1`, "type", `"zzzzzzzz" is no kind of event`},
+		{"confirm", `leadership.confirm.v1`, `leadership.confirn.v1`, "type", `"confirn" is not a kind of event; did you mean "confirm"?`},
+		{"confirm", `leadership.confirm.v1`, `leadership.zzzzzzzz.v1`, "type", `"zzzzzzzz" is not a kind of event`},
 		{"confirm", `leadership.confirm.v1`, `leadership.confirm.v2`, "type", "is version 2 of confirm; this journald reads versions up to 1"},
 		{"confirm", `leadership.confirm.v1`, `confirm`, "type", "leadership.<kind>.v1"},
 		{"confirm", `leadership.confirm.v1`, `leadership.v1`, "type", "leadership.<kind>.v1"},
-		{"confirm", `leadership.confirm.v1`, `leadership..v1`, "type", `"" is no kind`},
+		{"confirm", `leadership.confirm.v1`, `leadership..v1`, "type", `"" is not a kind`},
 		{"confirm", `leadership.confirm.v1`, `leadership.Confirm.v1`, "type", `did you mean "confirm"?`},
 		{"confirm", `"subject":"flink-1/restserver"`, `"subject":"flink-1"`, "subject", "the component is missing"},
 		{"confirm", `"subject":"flink-1/restserver"`, `"subject":"flink-1/"`, "subject", "has nothing after the /"},
@@ -44,7 +44,7 @@ func TestDecodeNamesTheWrongMember(t *testing.T) {
 		{"join", `"subject":"flink-1"`, `"subject":"flink-1/"`, "subject", "has nothing after the /"},
 		{"takeover", `"subject":"_"`, `"subject":"_/"`, "subject", "has nothing after the /"},
 		{"takeover", `"subject":"_"`, `"subject":"_/_"`, "subject", `is "_" for a takeover`},
-		{"confirm", `"time":"2026-08-01T10:00:00Z"`, `"time":"2026-08-01 10:00:00"`, "time", "is no time; write it like 2026-08-01T10:00:00Z"},
+		{"confirm", `"time":"2026-08-01T10:00:00Z"`, `"time":"2026-08-01 10:00:00"`, "time", "is not a time; write it like 2026-08-01T10:00:00Z"},
 		{"confirm", `"time":"2026-08-01T10:00:00Z"`, `"time":1785578400`, "time", "is a number where an RFC 3339 time is wanted"},
 		{"confirm", `"data":{`, `"dato":{`, "data", "is missing"},
 		{"confirm", `"candidate":"jm-1"`, `"candidate":["jm-1"]`, "data.candidate", "is an array where a string is wanted"},
@@ -67,7 +67,7 @@ func TestDecodeNamesTheWrongMember(t *testing.T) {
 		{"ready", `"ready":true,`, ``, "data.ready", "is missing; it is true or false"},
 		{"ready", `"ready":true`, `"ready":null`, "data.ready", "is missing; it is true or false"},
 		{"retry", `"after":"1.5s"`, `"after":30`, "data.after", `is a number where a duration such as "30s" is wanted`},
-		{"retry", `"after":"1.5s"`, `"after":"30"`, "data.after", `"30" is no duration; write it like 30s`},
+		{"retry", `"after":"1.5s"`, `"after":"30"`, "data.after", `"30" is not a duration; write it like 30s`},
 		{"grant", `"lock":{"kind":"k8s/configmap","revision":77}`, `"lock":7`, "data.lock", "is a number where an object is wanted"},
 		{"grant", `"revision":77`, `"revision":"77"`, "data.lock.revision", "is a string where a whole number from 0 is wanted"},
 		{"grant", `"cause":[39,40]`, `"cause":[39,"40"]`, "data.cause[1]", "is a string where"},
@@ -277,7 +277,7 @@ func TestDecodeDataRefusesUnknownMembersOnRequest(t *testing.T) {
 
 func TestDecodeData(t *testing.T) {
 	_, err := journal.DecodeData("grnt", []byte(`{}`))
-	requireFieldError(t, err, "type", `"grnt" is no kind of event; did you mean "grant"?`)
+	requireFieldError(t, err, "type", `"grnt" is not a kind of event; did you mean "grant"?`)
 	_, err = journal.DecodeData("grant", nil)
 	requireFieldError(t, err, "data", "is missing")
 	_, err = journal.DecodeData("grant", []byte(`[]`))

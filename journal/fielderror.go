@@ -58,7 +58,7 @@ func toFieldError(parent string, err error) error {
 func semanticProblem(e *json.SemanticError) string {
 	switch {
 	case e.GoType == reflect.TypeFor[time.Time]() && e.JSONKind == jsontext.KindString:
-		return "is no time; write it like 2026-08-01T10:00:00Z"
+		return "is not a time; write it like 2026-08-01T10:00:00Z"
 	case hasOwnError(e):
 		return shorten(e.Err.Error())
 	}

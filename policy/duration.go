@@ -29,7 +29,7 @@ func (d Duration) MarshalText() ([]byte, error) { return []byte(d.String()), nil
 func (d *Duration) UnmarshalText(text []byte) error {
 	v, err := time.ParseDuration(string(text))
 	if err != nil {
-		return fmt.Errorf("%.40q is no duration; write it like 30s or 10m", text)
+		return fmt.Errorf("%.40q is not a duration; write it like 30s or 10m", text)
 	}
 	*d = Duration(v)
 	return nil

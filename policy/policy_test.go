@@ -135,7 +135,7 @@ func TestDurationRoundTrip(t *testing.T) {
 func TestDurationNeedsUnit(t *testing.T) {
 	for _, text := range []string{"", "30", "30 s", "s", "1d", "abc", "1h-1m", "9999999h", "∞"} {
 		d := policy.Duration(7)
-		require.ErrorContains(t, d.UnmarshalText([]byte(text)), "is no duration; write it like 30s or 10m")
+		require.ErrorContains(t, d.UnmarshalText([]byte(text)), "is not a duration; write it like 30s or 10m")
 		require.Equal(t, policy.Duration(7), d)
 	}
 	var d policy.Duration

@@ -224,7 +224,7 @@ type Observer = observer.Source
 func (p *Projector) runObservers(ctx context.Context) {
 	access := &observer.Journal{Log: p.cfg.Log, Read: p.Read}
 	for _, o := range p.cfg.Observers {
-		recorder := observer.NewRecorder(o.Name(), access, p.cfg.Positions, o.Earlier()...)
+		recorder := observer.NewRecorder(o.Name(), access, p.cfg.Positions, o.Predecessors()...)
 		p.spawn(func() {
 			for wait := range retry.Backoff(ctx, time.Second, time.Minute) {
 				if err := o.Observe(ctx, recorder); ctx.Err() == nil {

@@ -33,7 +33,7 @@ func ParsePosition(text string, now time.Time) (Position, error) {
 	if digits, ok := strings.CutPrefix(text, "seq:"); ok {
 		n, err := strconv.ParseUint(digits, 10, 64)
 		if err != nil || n == 0 {
-			return Position{}, fmt.Errorf("%q is no sequence; they count from seq:1", text)
+			return Position{}, fmt.Errorf("%q is not a sequence; they count from seq:1", text)
 		}
 		return Position{Sequence: n}, nil
 	}
@@ -45,7 +45,7 @@ func ParsePosition(text string, now time.Time) (Position, error) {
 		at = now.Add(offset)
 	}
 	if err != nil {
-		return Position{}, fmt.Errorf("%q is no time; write RFC 3339 (2026-08-01T10:00:00Z), -15m, or seq:N",
+		return Position{}, fmt.Errorf("%q is not a time; write RFC 3339 (2026-08-01T10:00:00Z), -15m, or seq:N",
 			text)
 	}
 	return Position{Time: clampRecordTime(at)}, nil

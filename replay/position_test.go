@@ -30,6 +30,6 @@ func TestParsePlace(t *testing.T) {
 	}
 	for _, text := range []string{"seq:", "seq:0", "seq:-1", "seq:18446744073709551616", "15m", "--15m", "-", "now", "10000-01-01T00:00:00Z"} {
 		_, err := replay.ParsePosition(text, now)
-		require.ErrorContains(t, err, "is no ", text)
+		require.ErrorContains(t, err, "is not a ", text)
 	}
 }

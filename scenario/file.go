@@ -130,7 +130,7 @@ func (s *Scenario) readSteps() error {
 		}
 		for verb, value := range m {
 			if !slices.Contains(verbs(), verb) {
-				return s.stepError(i+1, "%q is no verb%s", verb, nearest.Hint(verb, verbs()))
+				return s.stepError(i+1, "%q is not a verb%s", verb, nearest.Hint(verb, verbs()))
 			}
 			s.steps = append(s.steps, step{number: i + 1, verb: verb, value: value})
 			addNames(names, componentsOf(verb, value)...)

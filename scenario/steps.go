@@ -120,7 +120,7 @@ func (w *world) injectFault(value jsontext.Value) error {
 	case o == nil:
 		return w.noTarget(args.Target)
 	case !slices.Contains(errorNames, args.Error):
-		return fmt.Errorf("%q is no error%s", args.Error, nearest.Hint(args.Error, errorNames))
+		return fmt.Errorf("%q is not an error%s", args.Error, nearest.Hint(args.Error, errorNames))
 	case args.Applied && args.Error != "timeout":
 		return errors.New("only a timeout can have been applied")
 	}

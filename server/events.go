@@ -43,7 +43,7 @@ func parseFilter(query url.Values) (recordFilter, error) {
 	}
 	if f.kind != "" && !slices.Contains(journal.Kinds(), f.kind) {
 		return f, badQuery("kind",
-			strconv.Quote(f.kind)+" is no kind of event"+nearest.Choice(f.kind, journal.Kinds()))
+			strconv.Quote(f.kind)+" is not a kind of event"+nearest.Choice(f.kind, journal.Kinds()))
 	}
 	if f.component != "" && f.group == "" {
 		return f, badQuery("component", "requires group")

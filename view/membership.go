@@ -104,16 +104,16 @@ type HoldDown struct {
 // healthBeforeJoin has the health runs of an incarnation that has not joined
 // yet.
 type healthBeforeJoin struct {
-	Incarnation   string            `json:"incarnation"`
-	OverallHealth string            `json:"rank,omitzero"`
-	Checks        map[string]*Check `json:"checks"`
-	ReportedAt    time.Time         `json:"reported"`
+	Incarnation string            `json:"incarnation"`
+	Rank        string            `json:"rank,omitzero"`
+	Checks      map[string]*Check `json:"checks"`
+	Reported    time.Time         `json:"reported"`
 }
 
 // replacedIncarnation is an old incarnation of a candidate.
 type replacedIncarnation struct {
-	Incarnation      string `json:"incarnation"`
-	HighestHealthRun uint64 `json:"run,omitzero"` // highest number of its health runs
+	Incarnation string `json:"incarnation"`
+	Run         uint64 `json:"run,omitzero"` // highest number of its health runs
 }
 
 // findOrAddCandidate returns the candidate with this name. If the group doesn't
@@ -208,7 +208,7 @@ func (f *recordApplier) endOverlappingTermsOf(k *Candidate) {
 // startIncarnation resets the state that belongs to the previous incarnation.
 func (k *Candidate) startIncarnation(incarnation string) {
 	if k.Incarnation != "" {
-		previous := replacedIncarnation{Incarnation: k.Incarnation, HighestHealthRun: k.highestHealthRun()}
+		previous := replacedIncarnation{Incarnation: k.Incarnation, Run: k.highestHealthRun()}
 		k.Replaced = keepNewest(append(k.Replaced, previous), maxReplacedIncarnations)
 	}
 	k.Incarnation = incarnation
@@ -222,9 +222,9 @@ func (k *Candidate) startIncarnation(incarnation string) {
 		early = k.Early[i]
 		k.Early = slices.Delete(k.Early, i, i+1)
 	}
-	k.Rank = early.OverallHealth
+	k.Rank = early.Rank
 	k.Checks = early.Checks
-	k.Reported = early.ReportedAt
+	k.Reported = early.Reported
 	k.updateLastRunFailed()
 }
 
@@ -266,8 +266,8 @@ func (f *recordApplier) applyHealthRun(d *journal.Health) Result {
 	if old := k.findReplacedIncarnation(d.Incarnation); old != nil {
 		// A run that is new, not just redelivered, suggests that two processes
 		// are running under the same name.
-		if d.Run > old.HighestHealthRun {
-			old.HighestHealthRun = d.Run
+		if d.Run > old.Run {
+			old.Run = d.Run
 			f.addAnomaly(&f.group.Anomalies, "duplicate-identity",
 				fmt.Sprintf("%s still reports as incarnation %s, which %s replaced",
 					d.Candidate, d.Incarnation, k.Incarnation))
@@ -330,10 +330,10 @@ func (f *recordApplier) addHealthBeforeJoin(k *Candidate, d *journal.Health) Res
 	}
 
 	e := &k.Early[i]
-	if why := f.countHealthRun(&e.Checks, &e.OverallHealth, d); why != "" {
+	if why := f.countHealthRun(&e.Checks, &e.Rank, d); why != "" {
 		return f.result(Stale, why)
 	}
-	e.ReportedAt = f.view.time
+	e.Reported = f.view.time
 	k.Heard = f.record.Sequence
 	return f.appliedWithoutVersionBump()
 }

@@ -81,7 +81,7 @@ groups: [{name: shop, policy: {approvals: {orders: [pause], within: 1h}}}]`, pro
 	require.Contains(t, verify(0, "\uFEFF# team\r\n"+rootPublic+"\r\n\r\n"+alicePublic), "6 records signed")
 	require.Contains(t, verify(exitNegative, rootPublic), "not trusted: oidc:alice")
 	require.Contains(t, verify(exitUsage, "\n"), "has no public key")
-	require.Contains(t, run(exitUsage, "root", "verify", "--authors", rootKey), "root.key:1 is no public key")
+	require.Contains(t, run(exitUsage, "root", "verify", "--authors", rootKey), "root.key:1 is not a public key")
 
 	run(0, "root", "config", "show", "--config", a.config)
 	metrics := a.signInAndGet(t, "/metrics")

@@ -65,7 +65,7 @@ func negativeAnswer(err error) error { return &exitError{code: exitNegative, err
 // reached. If another journald uses the data directory, it gives the exit code
 // for a conflict.
 func unreachableError(err error) error {
-	if errors.Is(err, stream.ErrOccupied) {
+	if errors.Is(err, stream.ErrJournalInUse) {
 		return &exitError{code: exitConflict, err: err}
 	}
 	return &exitError{code: exitUnreachable, err: err}

@@ -159,7 +159,7 @@ func (p *process) openForImport(
 // importError gives the error of an import the right exit code.
 func importError(err error) error {
 	switch {
-	case errors.Is(err, stream.ErrOccupied):
+	case errors.Is(err, stream.ErrJournalInUse):
 		return &exitError{code: exitConflict, err: err}
 	case errors.Is(err, journal.ErrFull):
 		return usageError(err)

@@ -213,7 +213,7 @@ func TestOrdersExitCodes(t *testing.T) {
 		"both":              {[]string{"pause", "demo", "--reason", "x", "--for", "1h", "--until", "2100-01-01T00:00:00Z"}, 2, "exclude each other"},
 		"past":              {[]string{"pause", "demo", "--reason", "x", "--until", "2020-01-01T00:00:00Z"}, 2, "has passed"},
 		"negative":          {[]string{"pause", "demo", "--reason", "x", "--for", "-1h"}, 2, "must be above 0"},
-		"no time":           {[]string{"pause", "demo", "--reason", "x", "--until", "soon"}, 2, `"soon" is no time; write yesterday, 02:00`},
+		"no time":           {[]string{"pause", "demo", "--reason", "x", "--until", "soon"}, 2, `"soon" is not a time; write yesterday, 02:00`},
 		"no format":         {[]string{"pause", "demo", "--reason", "x", "-o", "xml"}, 2, "-o xml"},
 		"unknown group":     {[]string{"resume", "dmo", "--reason", "x"}, 1, "has no record of a group"},
 		"unknown component": {[]string{"transfer", "demo/wb", "--reason", "x"}, 1, "no component"},

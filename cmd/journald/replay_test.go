@@ -193,7 +193,7 @@ func TestReplayFormats(t *testing.T) {
 
 func TestReplayInvalidFlags(t *testing.T) {
 	for want, args := range map[string][]string{
-		"is no time":             {"replay", "--from", "noon"},
+		"is not a time":          {"replay", "--from", "noon"},
 		"after --to":             {"replay", "--from", "seq:5", "--to", "seq:2"},
 		"--only yeld is not one": {"replay", "--only", "yeld"},
 		"not one of table, json": {"replay", "-o", "wide"},

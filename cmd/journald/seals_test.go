@@ -95,7 +95,7 @@ func TestProof(t *testing.T) {
 	const other = "journald/x+2e0728b4+AQOhB7/zzhC+HXDdGOdLwJln5NYwm6UNXx3chmQSVTG4"
 	for want, args := range map[string][]string{
 		"not signed with a key that is trusted": {"proof", "2", "--key", strings.Replace(other, "/x", "/j-1", 1)},
-		"is no public key":                      {"proof", "2", "--key", other},
+		"is not a public key":                   {"proof", "2", "--key", other},
 		"has no record 9999":                    {"proof", "9999"},
 		"\"x\" is not a sequence":               {"proof", "x"},
 		"is newer than the checkpoint in":       {"proof", "9999", "--checkpoint", note},
@@ -203,7 +203,7 @@ func TestDamagedSigningKey(t *testing.T) {
 	r := call(t.Context(), "", nil, "serve", "--listen", "127.0.0.1:0", "--data", data)
 	require.Equal(t, exitUsage, r.code, r.err)
 	require.Contains(t, r.err, key)
-	require.Contains(t, r.err, "no signing key")
+	require.Contains(t, r.err, "not a signing key")
 }
 
 // After a change of its signing key an instance logs a warning at each start,

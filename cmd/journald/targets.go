@@ -40,7 +40,7 @@ func checkTarget(group string, spec journal.Target) error {
 // writtenObjects returns the objects that a target writes. No other target may
 // write them.
 func writtenObjects(spec journal.Target) []string {
-	return slices.Concat(k8s.Writes(spec), zk.Writes(spec))
+	return slices.Concat(k8s.Writes(spec), zk.WrittenPaths(spec))
 }
 
 // targetConnector opens targets, the objects in Kubernetes or ZooKeeper to

@@ -170,7 +170,7 @@ func (p *process) newCanI() *cobra.Command {
 func (p *process) answerCanI(c *config.Effective, id *access.Identity, args []string) error {
 	verb := access.Verb(args[0])
 	if !access.IsVerb(verb) {
-		return usageError(fmt.Errorf("%q is no verb; known are %s", verb, access.VerbNames()))
+		return usageError(fmt.Errorf("%q is not a verb; known are %s", verb, access.VerbNames()))
 	}
 
 	group, component := "", ""

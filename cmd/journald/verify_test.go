@@ -129,7 +129,7 @@ func TestVerifyInvalidFlags(t *testing.T) {
 	}{
 		{[]string{"--file", file, "-o", "yaml"}, "-o yaml is not one of table, json, jsonl"},
 		{[]string{"--file", file, "--checkpoint", kept}, "--checkpoint with --file needs --key"},
-		{[]string{"--file", file, "--checkpoint", kept, "--key", "nonsense"}, `"nonsense" is no public key`},
+		{[]string{"--file", file, "--checkpoint", kept, "--key", "nonsense"}, `"nonsense" is not a public key`},
 		{[]string{"--file", "nowhere.jsonl"}, "nowhere.jsonl"},
 		{[]string{"--file", file, "--checkpoint", "nowhere.note", "--key", l.key.Verifier()}, "nowhere.note"},
 		{[]string{"--file", file, "--checkpoint", file, "--key", l.key.Verifier()}, "is not a checkpoint"},

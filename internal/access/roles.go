@@ -160,17 +160,6 @@ func match(pattern, name string) bool {
 // request that spans all groups.
 type Rules []Rule
 
-// Of returns the rules that name an identity or one of its aliases.
-func (rules Rules) Of(id *Identity) Rules {
-	var matching Rules
-	for i := range rules {
-		if slices.ContainsFunc(rules[i].To, id.matches) {
-			matching = append(matching, rules[i])
-		}
-	}
-	return matching
-}
-
 func (rules Rules) find(allows func(*Rule) bool) *Rule {
 	for i := range rules {
 		if allows(&rules[i]) {
@@ -198,4 +187,15 @@ func (r *Rule) allowsInGroup(id *Identity, v Verb, group string) bool {
 	return r.Role.Allows(v) &&
 		slices.ContainsFunc(r.To, id.matches) &&
 		covers(r.Groups, cmp.Or(group, All))
+}
+
+// Of returns the rules that name an identity or one of its aliases.
+func (rules Rules) Of(id *Identity) Rules {
+	var matching Rules
+	for i := range rules {
+		if slices.ContainsFunc(rules[i].To, id.matches) {
+			matching = append(matching, rules[i])
+		}
+	}
+	return matching
 }

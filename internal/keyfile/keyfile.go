@@ -41,7 +41,7 @@ func ReadPublicKeys(path string) ([]string, error) {
 		// Don't wrap the parser's error. It quotes the line, which may
 		// be a secret key that was put here by mistake.
 		if seal.CheckVerifiers(line) != nil {
-			return nil, fmt.Errorf("%s:%d is no public key of the form name+hash+base64", path, i+1)
+			return nil, fmt.Errorf("%s:%d is not a public key of the form name+hash+base64", path, i+1)
 		}
 		keys = append(keys, line)
 	}

@@ -67,9 +67,9 @@ type Source interface {
 	// Name is the name of the source in the journal, such as kubernetes.
 	Name() string
 
-	// Earlier returns the names of other sources that may have recorded the
+	// Predecessors returns the names of other sources that may have recorded the
 	// same elections before, such as a log that was imported.
-	Earlier() []string
+	Predecessors() []string
 
 	// Observe reports all elections, and then each change, until ctx ends. It
 	// retries after a failure of the backend, and returns early only if another

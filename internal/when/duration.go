@@ -21,7 +21,7 @@ func ParseDuration(text string) (time.Duration, error) {
 	for rest := strings.TrimSpace(text); ; {
 		part := durationPart.FindStringSubmatch(rest)
 		if part == nil {
-			return 0, fmt.Errorf("%q is no duration; write it like 90s, 2h30m or 1d", text)
+			return 0, fmt.Errorf("%q is not a duration; write it like 90s, 2h30m or 1d", text)
 		}
 		d, err := parsePart(part[1], part[2])
 		switch {

@@ -56,7 +56,7 @@ func Parse(text string, now time.Time, direction Direction) (Moment, error) {
 		if at := time.Unix(n, 0).UTC(); err == nil && n >= 0 && at.Year() <= maxYear {
 			return Moment{Time: at}, nil
 		}
-		return Moment{}, fmt.Errorf("%q is no time; @ is for seconds since 1970", text)
+		return Moment{}, fmt.Errorf("%q is not a time; @ is for seconds since 1970", text)
 	}
 	if match := calendar.FindStringSubmatch(text); match != nil {
 		return parseCalendar(match, now, direction)
@@ -78,7 +78,7 @@ func parseRelative(text string, now time.Time, direction Direction) (Moment, err
 	}
 
 	if duration == "" || duration[0] < '0' || duration[0] > '9' {
-		return Moment{}, fmt.Errorf("%q is no time; %s", text, Forms)
+		return Moment{}, fmt.Errorf("%q is not a time; %s", text, Forms)
 	}
 	d, err := ParseDuration(duration)
 	if err != nil {
@@ -112,7 +112,7 @@ func parseCalendar(match []string, now time.Time, direction Direction) (Moment, 
 	date, clock := match[2], match[3]
 	zone := match[4] + match[5] // an offset or a name; at most one is set
 	if date == "" && clock == "" {
-		return Moment{}, fmt.Errorf("%q is no time; %s", text, Forms)
+		return Moment{}, fmt.Errorf("%q is not a time; %s", text, Forms)
 	}
 
 	location, abbreviation, err := parseZone(zone, now)
@@ -245,7 +245,7 @@ func addClock(day time.Time, text string) (time.Time, error) {
 				clock.Hour(), clock.Minute(), clock.Second(), clock.Nanosecond(), time.UTC), nil
 		}
 	}
-	return day, errors.New(text + " is no time of day; the last one is 23:59:59")
+	return day, errors.New(text + " is not a time of day; the last one is 23:59:59")
 }
 
 // instants returns the times at which the clocks of a location show the same as

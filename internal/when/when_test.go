@@ -65,14 +65,14 @@ func TestParse(t *testing.T) {
 func TestParseRefuses(t *testing.T) {
 	now := time.Date(2026, time.December, 24, 16, 48, 40, 0, location(t, "Europe/Berlin"))
 	for text, why := range map[string]string{
-		"":                          "is no time",
-		"soon":                      "is no time",
-		"yesterday02:00":            "is no time",
-		"CET":                       "is no time",
-		"-":                         "is no time",
-		"--15m":                     "is no time",
+		"":                          "is not a time",
+		"soon":                      "is not a time",
+		"yesterday02:00":            "is not a time",
+		"CET":                       "is not a time",
+		"-":                         "is not a time",
+		"--15m":                     "is not a time",
 		"18:00":                     `18:00 of today is still to come; write "yesterday 18:00", or the date`,
-		"24:00":                     "is no time of day",
+		"24:00":                     "is not a time of day",
 		"2026-02-30":                "there is no day 2026-02-30",
 		"12-11-23":                  "may have its year first or last",
 		"Fri 2026-12-24":            "2026-12-24 is a Thursday",
@@ -128,8 +128,8 @@ func TestParseDuration(t *testing.T) {
 		require.Equal(t, want, got, text)
 	}
 	for text, why := range map[string]string{
-		"": "is no duration", " ": "is no duration", "90": "90 has no unit", "1h30": "30 has no unit", "2 years": "differ in length", "1x": `"x" is not a unit`,
-		"1d-1h": "is no duration", "9999999999999999h": "longer than 292 years", "200000d": "longer than 292 years", "100000d 100000d": "longer than 292 years",
+		"": "is not a duration", " ": "is not a duration", "90": "90 has no unit", "1h30": "30 has no unit", "2 years": "differ in length", "1x": `"x" is not a unit`,
+		"1d-1h": "is not a duration", "9999999999999999h": "longer than 292 years", "200000d": "longer than 292 years", "100000d 100000d": "longer than 292 years",
 	} {
 		_, err := when.ParseDuration(text)
 		require.ErrorContains(t, err, why, text)

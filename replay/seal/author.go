@@ -70,7 +70,7 @@ func VerifyEvent(e *journal.Event, encoded []byte) (publicKey string, err error)
 	publicKey = e.Attribute(AuthorKeyAttribute)
 	verifier, err := note.NewVerifier(publicKey)
 	if err != nil {
-		return "", errors.New(AuthorKeyAttribute + " is no public key of the form name+hash+base64")
+		return "", errors.New(AuthorKeyAttribute + " is not a public key of the form name+hash+base64")
 	}
 
 	text, err := signedText(encoded)

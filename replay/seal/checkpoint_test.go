@@ -39,7 +39,7 @@ func TestOpenSignedCheckpoint(t *testing.T) {
 	_, err = seal.Open(signed)
 	require.ErrorIs(t, err, seal.ErrUnknownKey)
 	_, err = seal.Open(signed, "nonsense")
-	require.ErrorContains(t, err, `"nonsense" is no public key`)
+	require.ErrorContains(t, err, `"nonsense" is not a public key`)
 }
 
 func TestOpenEditedCheckpoint(t *testing.T) {
@@ -98,7 +98,7 @@ func TestParseDamagedKeyHidesSecret(t *testing.T) {
 	secret := newKey(t, "j-1").Secret()
 	for _, damaged := range []string{"", "x", secret[:40], secret + "\n", " " + secret, strings.Replace(secret, "PRIVATE", "PUBLIC", 1), secret[1:]} {
 		_, err := seal.ParseKey(damaged)
-		require.ErrorContains(t, err, "no signing key", "%q", damaged)
+		require.ErrorContains(t, err, "not a signing key", "%q", damaged)
 		require.NotContains(t, err.Error(), secret[len(secret)-20:])
 	}
 	for at := range len(secret) - 1 {

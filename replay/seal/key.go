@@ -59,7 +59,7 @@ func ParseKey(text string) (*Key, error) {
 	secret := strings.TrimSuffix(text, "\n")
 	signer, err := note.NewSigner(secret)
 	if err != nil || strings.ContainsAny(secret, "\r\n") {
-		return nil, errors.New("this is no signing key: " +
+		return nil, errors.New("this is not a signing key: " +
 			"one is a line PRIVATE+KEY+name+hash+base64, with a hash that fits")
 	}
 
@@ -68,13 +68,13 @@ func ParseKey(text string) (*Key, error) {
 	encoded := strings.SplitN(secret, "+", 5)[4]
 	seed, err := base64.StdEncoding.DecodeString(encoded)
 	if err != nil {
-		return nil, errors.New("this is no signing key: its last part is not base64")
+		return nil, errors.New("this is not a signing key: its last part is not base64")
 	}
 	private := ed25519.NewKeyFromSeed(seed[1:]) // byte 0 names the algorithm
 	public := ed25519.PublicKey(private[ed25519.SeedSize:])
 	verifier, err := note.NewEd25519VerifierKey(signer.Name(), public)
 	if err != nil {
-		return nil, errors.New("this is no signing key: it has no public part")
+		return nil, errors.New("this is not a signing key: it has no public part")
 	}
 	return &Key{secret: secret, verifier: verifier, signer: signer}, nil
 }
@@ -154,7 +154,7 @@ func readVerifiers(texts []string) ([]note.Verifier, error) {
 	for _, text := range slices.Compact(texts) {
 		v, err := note.NewVerifier(text)
 		if err != nil {
-			return nil, fmt.Errorf("%.200q is no public key: one is a line name+hash+base64: %w",
+			return nil, fmt.Errorf("%.200q is not a public key: one is a line name+hash+base64: %w",
 				text, err)
 		}
 		known = append(known, v)

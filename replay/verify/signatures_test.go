@@ -47,7 +47,7 @@ func TestSignatures(t *testing.T) {
 		"other id":      {old: `"id":"1"`, changed: `"id":"2"`, want: "does not match"},
 		"swapped key":   {old: key.Verifier(), changed: other.Verifier(), want: "does not match"},
 		"no signature":  {old: "authorsig", changed: "other", want: "does not match"},
-		"no key":        {old: "authorkey", changed: "other", want: "no public key"},
+		"no key":        {old: "authorkey", changed: "other", want: "not a public key"},
 		"other sender":  {old: `"token:a"`, changed: `"token:b"`, want: "the sender is token:b"},
 	} {
 		require.Contains(t, string(signed), c.old, name)

@@ -31,7 +31,7 @@ metadata:
 		"cluster":    namespace + s.Run(template+"--set replicas=3"),
 		"monitoring": s.Run(template + "--set monitoring.enabled=true -s templates/monitoring.yaml"),
 	} {
-		docpage.Generated(t, root+"deploy/kubernetes/"+base+"/journald.yaml", header+noise.ReplaceAllString(text, ""))
+		docpage.CheckGeneratedFile(t, root+"deploy/kubernetes/"+base+"/journald.yaml", header+noise.ReplaceAllString(text, ""))
 	}
 }
 

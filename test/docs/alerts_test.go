@@ -40,7 +40,7 @@ func TestGeneratedAlerts(t *testing.T) {
 		}
 	}
 	label := regexp.MustCompile(`{{ \$labels\.(\w+) }}`)
-	docpage.Generated(t, root+"docs/reference/alerts.md", label.ReplaceAllStringFunc(b.String(), func(match string) string {
+	docpage.CheckGeneratedFile(t, root+"docs/reference/alerts.md", label.ReplaceAllStringFunc(b.String(), func(match string) string {
 		return strings.ToUpper(label.FindStringSubmatch(match)[1])
 	}))
 }

@@ -45,7 +45,7 @@ func TestGeneratedConfiguration(t *testing.T) {
 			fmt.Fprintf(&sections, head+"%s", keyOf(field), rows)
 		}
 	}
-	docpage.Generated(t, root+"docs/reference/configuration.md", b.String()+sections.String())
+	docpage.CheckGeneratedFile(t, root+"docs/reference/configuration.md", b.String()+sections.String())
 }
 
 type keyReference struct {

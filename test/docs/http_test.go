@@ -68,7 +68,7 @@ func TestGeneratedHTTP(t *testing.T) {
 	}
 	require.Empty(t, examples, "these routes don't exist")
 	bodies := regexp.MustCompile("(?s)```text\n.*?```") // have times and random ids
-	docpage.Generated(t, root+"docs/reference/http.md", b.String(), bodies)
+	docpage.CheckGeneratedFile(t, root+"docs/reference/http.md", b.String(), bodies)
 }
 
 func (o operation) String() string {

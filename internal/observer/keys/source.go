@@ -41,8 +41,8 @@ type Source struct {
 // Name implements [observer.Source].
 func (s *Source) Name() string { return s.Title }
 
-// Earlier implements [observer.Source].
-func (s *Source) Earlier() []string { return s.PredecessorSources }
+// Predecessors implements [observer.Source].
+func (s *Source) Predecessors() []string { return s.PredecessorSources }
 
 // arrival is a report with the time at which it arrived. Handling it may have
 // to wait for the journal, and that delay must not distort the recorded times.

@@ -101,9 +101,9 @@ func New(config *rest.Config, selection Selection, logger *slog.Logger) (*Source
 // Name implements [observer.Source].
 func (s *Source) Name() string { return Name }
 
-// Earlier implements [observer.Source]. This source continues the terms that
+// Predecessors implements [observer.Source]. This source continues the terms that
 // were imported from a Kubernetes audit log.
-func (s *Source) Earlier() []string { return []string{auditLogSourceName} }
+func (s *Source) Predecessors() []string { return []string{auditLogSourceName} }
 
 // tickInterval is the interval of the search for expired locks, and of the
 // checks for interruptions.

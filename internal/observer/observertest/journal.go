@@ -95,7 +95,7 @@ func (j *Journal) Run(s observer.Source) (stop func()) {
 	ctx, cancel := context.WithCancel(j.tb.Context())
 	var running sync.WaitGroup
 	running.Go(func() {
-		if err := s.Observe(ctx, j.Recorder(s.Name(), s.Earlier()...)); ctx.Err() == nil {
+		if err := s.Observe(ctx, j.Recorder(s.Name(), s.Predecessors()...)); ctx.Err() == nil {
 			j.tb.Errorf("the source %s ended: %v", s.Name(), err)
 		}
 	})

@@ -97,10 +97,10 @@ func matches(want, output string) bool {
 	return regexp.MustCompile(pattern).MatchString(output)
 }
 
-// Generated fails the test if a generated file differs from content. Text that
+// CheckGeneratedFile fails the test if a generated file differs from content. Text that
 // matches a volatile pattern is ignored on both sides. Under `make generate` it
 // rewrites an outdated or missing file instead of failing.
-func Generated(tb testing.TB, file, content string, volatile ...*regexp.Regexp) {
+func CheckGeneratedFile(tb testing.TB, file, content string, volatile ...*regexp.Regexp) {
 	tb.Helper()
 	stored, readErr := os.ReadFile(file)
 	want, got := content, string(stored)
