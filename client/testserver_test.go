@@ -88,7 +88,7 @@ func (srv *testServer) start() {
 			Authenticators: []access.Authenticator{everybody{}},
 			Rules:          access.Rules{{Role: "admin", To: []string{"token:jm-1"}}},
 		}
-		embedded.Clients = natsserver.NewClients(getControl, logger(t))
+		embedded.Clients = natsserver.NewClientRegistry(getControl, logger(t))
 	}
 	var err error
 	r.log, err = stream.Open(openCtx, stream.Options{

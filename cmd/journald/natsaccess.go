@@ -28,7 +28,7 @@ func (n *node) secureEmbedded(e *stream.Embedded) (err error) {
 		}
 	}
 	if acceptsClients && c.HasIdentities() {
-		n.natsClients = natsserver.NewClients(n.access.Load, n.logger)
+		n.natsClients = natsserver.NewClientRegistry(n.access.Load, n.logger)
 		e.Clients = n.natsClients
 	}
 

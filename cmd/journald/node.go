@@ -68,8 +68,8 @@ type node struct {
 	keeper     *archive.Keeper
 	server     *server.Server
 
-	natsClients *natsserver.Clients  // nil unless the embedded server asks for identities
-	gateway     *natsgateway.Gateway // nil unless NATS clients have identities
+	natsClients *natsserver.ClientRegistry // nil unless the embedded server asks for identities
+	gateway     *natsgateway.Gateway       // nil unless NATS clients have identities
 }
 
 const (

@@ -35,21 +35,25 @@ const (
 type accounts struct {
 	namePrefix string // distinguishes these accounts from those of other servers
 
-	mu     sync.Mutex            // guards the maps and the accounts in them
-	byKey  map[string]*account   // never shrinks, so its size is the next free key
-	byName map[string][]*account // by the name of the identity
+	mu             sync.Mutex            // guards the maps and the accounts in them
+	byAccountKey   map[string]*account   // never shrinks, so its size is the next free key
+	byIdentityName map[string][]*account // by the name of the identity
 }
 
 // account is a NATS account and the identity that currently uses it.
 type account struct {
 	*server.Account
-	identity    *access.Identity
-	connections int       // number of open connections
-	releasedAt  time.Time // when a connection was last closed
+	identity            *access.Identity
+	openConnectionCount int       // number of open connections
+	lastDisconnectAt    time.Time // when a connection was last closed
 }
 
 func newAccounts(realm string) *accounts {
-	return &accounts{namePrefix: realm, byKey: map[string]*account{}, byName: map[string][]*account{}}
+	return &accounts{
+		namePrefix:     realm,
+		byAccountKey:   map[string]*account{},
+		byIdentityName: map[string][]*account{},
+	}
 }
 
 // Realm returns the prefix that distinguishes this server's client accounts
@@ -61,7 +65,7 @@ func (all *accounts) Realm() string { return all.namePrefix }
 func (all *accounts) Identity(key string) *access.Identity {
 	all.mu.Lock()
 	defer all.mu.Unlock()
-	if a := all.byKey[key]; a != nil {
+	if a := all.byAccountKey[key]; a != nil {
 		return a.identity
 	}
 	return nil
@@ -73,33 +77,33 @@ func (all *accounts) acquire(srv *server.Server, id *access.Identity, now time.T
 	all.mu.Lock()
 	defer all.mu.Unlock()
 
-	a := all.find(id, now)
+	a := all.findOwnOrReusable(id, now)
 	if a == nil {
-		key := strconv.Itoa(len(all.byKey))
+		key := strconv.Itoa(len(all.byAccountKey))
 		a = &account{}
-		all.byKey[key] = a
+		all.byAccountKey[key] = a
 		var err error
 		if a.Account, err = all.register(srv, key, id.Name); err != nil {
 			return nil, fmt.Errorf("create the NATS account of %s: %w", id.Name, err)
 		}
-		all.byName[id.Name] = append(all.byName[id.Name], a)
+		all.byIdentityName[id.Name] = append(all.byIdentityName[id.Name], a)
 	}
 
-	// Copy only the lasting parts of the identity: the account outlives the
-	// credentials of any one connection.
+	// Copy only the identity's name, aliases and candidates: the account
+	// outlives the credentials of any one connection.
 	a.identity = &access.Identity{Name: id.Name, Aliases: id.Aliases, Candidates: id.Candidates}
-	a.connections++
+	a.openConnectionCount++
 	return a, nil
 }
 
-// find returns the account of an identity, or else one that it may reuse, or
-// nil. The caller must hold all.mu.
-func (all *accounts) find(id *access.Identity, now time.Time) (unused *account) {
-	for _, a := range all.byName[id.Name] {
+// findOwnOrReusable returns the account of an identity, or else one that it may
+// reuse, or nil. The caller must hold all.mu.
+func (all *accounts) findOwnOrReusable(id *access.Identity, now time.Time) (unused *account) {
+	for _, a := range all.byIdentityName[id.Name] {
 		if isSameIdentity(a.identity, id) {
 			return a
 		}
-		if a.connections == 0 && now.Sub(a.releasedAt) > accountReuseDelay {
+		if a.openConnectionCount == 0 && now.Sub(a.lastDisconnectAt) > accountReuseDelay {
 			unused = a
 		}
 	}
@@ -109,8 +113,8 @@ func (all *accounts) find(id *access.Identity, now time.Time) (unused *account) 
 func (all *accounts) release(a *account, now time.Time) {
 	all.mu.Lock()
 	defer all.mu.Unlock()
-	a.connections--
-	a.releasedAt = now
+	a.openConnectionCount--
+	a.lastDisconnectAt = now
 }
 
 // register creates an account on the server. Its only links to the journal's
@@ -130,8 +134,10 @@ func (all *accounts) register(srv *server.Server, key, identity string) (*server
 	return a, err
 }
 
-// exportGateway lets the accounts of clients import the gateway's subjects.
-func exportGateway(srv *server.Server) error {
+// exportSubjectsToClientAccounts adds NATS exports to the journal's account, so
+// that the accounts of clients can import the subjects on which journald serves
+// their requests.
+func exportSubjectsToClientAccounts(srv *server.Server) error {
 	journal := srv.GlobalAccount()
 	return errors.Join(
 		journal.AddServiceExport(natsgateway.ServiceExport, nil),

@@ -27,18 +27,20 @@ import (
 // credentials.
 const credentialRecheckInterval = time.Second
 
-// Clients are the network clients of a server that requires identities. They
-// reach the journal only through a [natsgateway.Gateway].
-type Clients struct {
+// ClientRegistry holds the NATS accounts, access rules and refusal counts for
+// the network clients of a server that requires identities. These clients reach
+// the journal only through a [natsgateway.Gateway].
+type ClientRegistry struct {
 	*accounts
 	*refusals
 	accessControl func() *access.Control
 }
 
-// NewClients returns the clients for one server. While control returns nil, no
-// client can connect.
-func NewClients(control func() *access.Control, logger *slog.Logger) *Clients {
-	return &Clients{
+// NewClientRegistry returns an empty registry for one server. The function
+// control supplies the current identities and access rules. While it returns
+// nil, no network client can connect.
+func NewClientRegistry(control func() *access.Control, logger *slog.Logger) *ClientRegistry {
+	return &ClientRegistry{
 		accounts:      newAccounts(rand.Text()),
 		refusals:      newRefusals(logger),
 		accessControl: control,
@@ -54,19 +56,19 @@ func NewClients(control func() *access.Control, logger *slog.Logger) *Clients {
 // and closes the connection if the result differs. The client can then
 // reconnect with its current credentials and permissions.
 type authenticator struct {
-	*Clients
-	ctx            context.Context // ends when the server stops
-	stop           context.CancelFunc
-	server         *server.Server
-	tls            *tls.Config
-	inProcessToken string   // token of this process's own connections; grants everything
-	connectionIDs  sync.Map // ids of the supervised connections
+	*ClientRegistry
+	ctx                     context.Context // ends when the server stops
+	stop                    context.CancelFunc
+	server                  *server.Server
+	tls                     *tls.Config
+	inProcessToken          string   // token of this process's own connections; grants everything
+	supervisedConnectionIDs sync.Map // ids of the supervised connections
 }
 
 func newAuthenticator(ctx context.Context, opts *Options) *authenticator {
 	ctx, stop := context.WithCancel(context.WithoutCancel(ctx))
 	return &authenticator{
-		Clients:        opts.Clients,
+		ClientRegistry: opts.Clients,
 		ctx:            ctx,
 		stop:           stop,
 		tls:            opts.TLS,
@@ -96,7 +98,7 @@ func isRefusal(err error) bool { return errors.Is(err, access.ErrRefused) || err
 
 // Check reports whether a client may connect, and assigns its account.
 func (a *authenticator) Check(client server.ClientAuthentication) bool {
-	if _, ok := a.connectionIDs.Load(client.GetID()); ok {
+	if _, ok := a.supervisedConnectionIDs.Load(client.GetID()); ok {
 		return false // a connection keeps its first identity
 	}
 
@@ -106,8 +108,8 @@ func (a *authenticator) Check(client server.ClientAuthentication) bool {
 		return true
 	}
 
-	// Package access identifies HTTP requests, so present the credentials as
-	// one.
+	// Package access can authenticate only HTTP requests, so wrap the NATS
+	// client's token and certificate in one.
 	credentials := &http.Request{Header: http.Header{}, TLS: client.GetTLSConnectionState()}
 	if token != "" {
 		credentials.Header.Set("Authorization", "Bearer "+token)
@@ -118,12 +120,12 @@ func (a *authenticator) Check(client server.ClientAuthentication) bool {
 	}
 
 	var acc *account
-	err := a.verify(c)
+	err := a.verifyCredentials(c)
 	if err == nil {
 		acc, err = a.acquire(a.server, c.identity, time.Now())
 	}
 	if err != nil {
-		a.noteConnection(c.credentials.RemoteAddr, err)
+		a.recordRefusedConnection(c.credentials.RemoteAddr, err)
 		if !isRefusal(err) {
 			// The failure may be temporary, but clients give up after an
 			// authorization error. Hang up before the server can send one.
@@ -140,14 +142,15 @@ func (a *authenticator) Check(client server.ClientAuthentication) bool {
 			Subscribe: &server.SubjectPermission{Allow: c.permissions.Subscribe},
 		},
 	})
-	a.connectionIDs.Store(c.id, nil)
+	a.supervisedConnectionIDs.Store(c.id, nil)
 	go a.superviseConnection(c, acc)
 	return true
 }
 
-// verify checks the credentials, and sets the identity and its permissions. It
-// returns errRightsChanged if they differ from those of an earlier call.
-func (a *authenticator) verify(c *connection) error {
+// verifyCredentials checks the credentials, and sets the identity and its
+// permissions. It returns errRightsChanged if they differ from those of an
+// earlier call.
+func (a *authenticator) verifyCredentials(c *connection) error {
 	control := a.accessControl()
 	if control == nil {
 		return errors.New("this process serves no clients")
@@ -182,8 +185,8 @@ func (a *authenticator) verify(c *connection) error {
 	return nil
 }
 
-// verifyCertificate repeats the check of the handshake if the certificate has
-// expired, or the CAs have changed.
+// verifyCertificate repeats the TLS handshake's check of a client certificate
+// if it has expired, or the CAs have changed.
 func (a *authenticator) verifyCertificate(c *connection) error {
 	state := c.credentials.TLS
 	if state == nil || len(state.VerifiedChains) == 0 {
@@ -207,9 +210,9 @@ func (a *authenticator) verifyCertificate(c *connection) error {
 // candidates.
 func (a *authenticator) superviseConnection(c *connection, acc *account) {
 	for sleep.For(a.ctx, credentialRecheckInterval) && a.server.GetClient(c.id) != nil {
-		switch err := a.verify(c); {
+		switch err := a.verifyCredentials(c); {
 		case isRefusal(err):
-			a.noteConnection(c.credentials.RemoteAddr, fmt.Errorf("disconnect %s: %w",
+			a.recordRefusedConnection(c.credentials.RemoteAddr, fmt.Errorf("disconnect %s: %w",
 				c.identity.Name, err))
 			a.disconnect(c)
 		case errors.Is(err, errRightsChanged):
@@ -217,7 +220,7 @@ func (a *authenticator) superviseConnection(c *connection, acc *account) {
 		}
 	}
 
-	a.connectionIDs.Delete(c.id)
+	a.supervisedConnectionIDs.Delete(c.id)
 	a.release(acc, time.Now())
 }
 

@@ -14,6 +14,6 @@ func lockDir(dir string) (func() error, error) {
 		dir, errors.ErrUnsupported)
 }
 
-func freeDisk(dir string) (int64, error) {
+func freeDiskBytes(dir string) (int64, error) {
 	return 0, fmt.Errorf("ask for the free space of %s: %w", dir, errors.ErrUnsupported)
 }

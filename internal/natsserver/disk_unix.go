@@ -30,9 +30,9 @@ func lockDir(dir string) (unlock func() error, err error) {
 	return f.Close, nil
 }
 
-// freeDisk returns the number of bytes that this process can still write to the
-// file system of a directory.
-func freeDisk(dir string) (int64, error) {
+// freeDiskBytes returns the number of bytes that this process can still write
+// to the file system of a directory.
+func freeDiskBytes(dir string) (int64, error) {
 	var s unix.Statfs_t
 	if err := unix.Statfs(dir, &s); err != nil {
 		return 0, fmt.Errorf("ask for the free space of %s: %w", dir, err)

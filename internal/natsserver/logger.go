@@ -12,10 +12,10 @@ import (
 // nats-server reports some failures only in its log, such as a failed start or
 // a full disk. So serverLogger also passes such messages on to the Server.
 type serverLogger struct {
-	logger        *slog.Logger
-	fatalMessages chan<- string     // receives the first fatal message
-	onFailure     func(text string) // receives warnings and errors
-	clients       *Clients          // logs refused clients itself; nil without identities
+	logger           *slog.Logger
+	fatalMessages    chan<- string     // receives the first fatal message
+	onWarningOrError func(text string) // receives warnings and errors
+	clients          *ClientRegistry   // logs refused clients itself; nil without identities
 }
 
 // natsServerLogMessage is the slog message of every line that nats-server logs.
@@ -24,10 +24,12 @@ const natsServerLogMessage = "nats server"
 
 // Messages of nats-server that are no cause for concern here.
 const (
-	// The routes are verified by tls.Config.VerifyConnection.
+	// nats-server warns that it doesn't verify the certificates of its cluster
+	// peers, but tls.Config.VerifyConnection does that instead.
 	unverifiedRoutesWarning = "solicited routes will not be verified"
 
-	// In a cluster only a client's own server needs its account.
+	// Cluster peers log a client's account as unknown. That is harmless,
+	// because only the server that the client is connected to needs it.
 	unknownAccountLogText = `Unknown account "` + accountPrefix
 )
 
@@ -40,17 +42,17 @@ func (l *serverLogger) Warnf(format string, v ...any) {
 	if strings.Contains(text, unverifiedRoutesWarning) {
 		return
 	}
-	l.onFailure(text)
+	l.onWarningOrError(text)
 	l.logger.Warn(natsServerLogMessage, "text", text)
 }
 
 func (l *serverLogger) Errorf(format string, v ...any) {
 	text := fmt.Sprintf(format, v...)
-	handled := l.clients != nil && l.clients.extractFromServerLog(text)
+	handled := l.clients != nil && l.clients.recordRefusalFromServerLog(text)
 	if handled || strings.Contains(text, unknownAccountLogText) {
 		return
 	}
-	l.onFailure(text)
+	l.onWarningOrError(text)
 	l.logger.Error(natsServerLogMessage, "text", text)
 }
 

@@ -24,7 +24,8 @@ const (
 	maxStoreFileComment = "bytes that the embedded server may store; raise it by configuration, never lower it"
 )
 
-// resolveMaxStore returns the limit on the total size of the server's streams.
+// resolveStorageLimit returns the limit on the total size of the server's
+// streams.
 //
 // The limit must never shrink, because the server refuses streams that are
 // larger than its store. But the default depends on the free disk space, which
@@ -33,8 +34,8 @@ const (
 //
 // If requested is 0, the saved limit is used, or the default at the first
 // start.
-func resolveMaxStore(dir string, requested int64) (int64, error) {
-	saved, err := readMaxStore(dir)
+func resolveStorageLimit(dir string, requested int64) (int64, error) {
+	saved, err := readStorageLimit(dir)
 	if err != nil {
 		return 0, err
 	}
@@ -46,23 +47,24 @@ func resolveMaxStore(dir string, requested int64) (int64, error) {
 		return 0, fmt.Errorf("MaxStore of %s is %d bytes and can't be lowered to %d: streams there may be larger",
 			dir, saved, requested)
 	case requested == 0:
-		free, err := freeDisk(dir)
+		free, err := freeDiskBytes(dir)
 		if err != nil {
 			return 0, err
 		}
-		requested = defaultMaxStore(free)
+		requested = defaultStorageLimit(free)
 	}
-	return requested, writeMaxStore(dir, requested)
+	return requested, writeStorageLimit(dir, requested)
 }
 
-// defaultMaxStore returns half of the free disk space, in whole GiB, from 1 to
-// 64.
-func defaultMaxStore(free int64) int64 {
+// defaultStorageLimit returns half of the free disk space, in whole GiB, from 1
+// to 64.
+func defaultStorageLimit(free int64) int64 {
 	return min(max(free/2/gib*gib, minDefaultStore), maxDefaultStore)
 }
 
-// readMaxStore returns the saved limit, or 0 if there is none yet.
-func readMaxStore(dir string) (int64, error) {
+// readStorageLimit returns the storage limit saved in the data directory, or 0
+// if there is none yet.
+func readStorageLimit(dir string) (int64, error) {
 	text, err := os.ReadFile(filepath.Join(dir, maxStoreFile)) //nolint:gosec // our own directory
 	if errors.Is(err, fs.ErrNotExist) {
 		return 0, nil
@@ -80,9 +82,9 @@ func readMaxStore(dir string) (int64, error) {
 	return n, nil
 }
 
-// writeMaxStore writes the size to its file. After a crash the file has either
-// the old or the new size.
-func writeMaxStore(dir string, n int64) error {
+// writeStorageLimit saves the limit on the size of all streams in the data
+// directory. After a crash the file has either the old or the new size.
+func writeStorageLimit(dir string, n int64) error {
 	f, err := os.CreateTemp(dir, maxStoreFile+"-*")
 	if err != nil {
 		return fmt.Errorf("keep MaxStore: %w", err)

@@ -40,7 +40,7 @@ var errNoFileDescriptors = errors.New("no file descriptor is free: raise the lim
 func (s *Server) Obstacle() error {
 	// After one write to a full disk the server writes nothing more until it is
 	// restarted, even if there is room again.
-	free, err := freeDisk(s.opts.Dir)
+	free, err := freeDiskBytes(s.opts.Dir)
 	fullNow := err == nil && free < minFreeDiskBytes
 	wasFull := s.diskFullAt.Load() != nil
 	if fullNow || wasFull {
@@ -94,7 +94,7 @@ func (s *Server) AwaitRoom(ctx context.Context) error {
 		if s.diskFullAt.Load() == nil {
 			continue
 		}
-		if free, err := freeDisk(s.opts.Dir); err == nil && free >= freeDiskBytesToRecover {
+		if free, err := freeDiskBytes(s.opts.Dir); err == nil && free >= freeDiskBytesToRecover {
 			return fmt.Errorf("%w no more, but the embedded NATS server writes again only once it is started anew",
 				journal.ErrNoSpace)
 		}

@@ -33,9 +33,9 @@ type refusals struct {
 	logger *slog.Logger
 	total  *prometheus.CounterVec
 
-	mu          sync.Mutex      // guards the fields below
-	windowStart time.Time       // start of the current minute
-	loggedTexts map[string]bool // texts that were logged since windowStart
+	mu                 sync.Mutex      // guards the fields below
+	logRateWindowStart time.Time       // start of the current minute
+	loggedTexts        map[string]bool // texts that were logged since logRateWindowStart
 }
 
 func newRefusals(logger *slog.Logger) *refusals {
@@ -54,9 +54,9 @@ func newRefusals(logger *slog.Logger) *refusals {
 // Metrics returns the counter of refusals.
 func (r *refusals) Metrics() prometheus.Collector { return r.total }
 
-// noteConnection records that a connection was refused or closed because of
-// err.
-func (r *refusals) noteConnection(address string, err error) {
+// recordRefusedConnection records that a connection was refused or closed
+// because of err.
+func (r *refusals) recordRefusedConnection(address string, err error) {
 	reason := refusedUnverified
 	if isRefusal(err) {
 		reason = refusedCredentials
@@ -64,12 +64,12 @@ func (r *refusals) noteConnection(address string, err error) {
 	r.countAndLog(reason, address, err.Error())
 }
 
-// extractFromServerLog picks refusals out of the error log of nats-server. It
-// returns true if the message has been dealt with, and the caller must not log
-// it. Messages about a client have the form
+// recordRefusalFromServerLog picks refusals out of the error log of
+// nats-server. It returns true if the message has been dealt with, and the
+// caller must not log it. Messages about a client have the form
 //
 //	ADDRESS - cid:NUMBER - DETAIL
-func (r *refusals) extractFromServerLog(text string) bool {
+func (r *refusals) recordRefusalFromServerLog(text string) bool {
 	address, rest, _ := strings.Cut(text, " - ")
 	connection, detail, _ := strings.Cut(rest, " - ")
 	switch {
@@ -95,8 +95,8 @@ func (r *refusals) countAndLog(reason, address, detail string) {
 
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if time.Since(r.windowStart) > time.Minute {
-		r.windowStart = time.Now()
+	if time.Since(r.logRateWindowStart) > time.Minute {
+		r.logRateWindowStart = time.Now()
 		r.loggedTexts = map[string]bool{}
 	}
 	if !r.loggedTexts[detail] && len(r.loggedTexts) < maxRefusalLogsPerMinute {

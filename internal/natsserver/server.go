@@ -40,20 +40,20 @@ type Options struct {
 	// half of the free disk space.
 	MaxStore int64
 
-	Cluster *Cluster // if nil, the server runs on its own
-	Deny    []string // subjects that network clients may not publish to
-	Logger  *slog.Logger
+	Cluster        *Cluster // if nil, the server runs on its own
+	DeniedSubjects []string // subjects that network clients may not publish to
+	Logger         *slog.Logger
 
 	// TLS encrypts the connections of network clients, if it is set.
 	TLS *tls.Config
 	// Clients authenticates network clients. If it is nil, anybody may connect,
-	// and is restricted only by Deny.
-	Clients *Clients
+	// and is restricted only by DeniedSubjects.
+	Clients *ClientRegistry
 
-	// Check is called before the server reads the data directory, which is
-	// locked by then. If it returns an error, the server does not start. It
+	// CheckDataDir is called before the server reads the data directory, which
+	// is locked by then. If it returns an error, the server does not start. It
 	// is optional.
-	Check func(ctx context.Context) error
+	CheckDataDir func(ctx context.Context) error
 }
 
 // Cluster connects the embedded servers of several processes to one NATS
@@ -66,7 +66,7 @@ type Cluster struct {
 }
 
 // maxMemory is the maximum size of all buckets in memory. They contain the
-// lease and the heartbeats, with some 200 bytes each.
+// projector's lease and the candidates' heartbeats, with some 200 bytes each.
 const maxMemory = 1 << 30
 
 const (
@@ -74,7 +74,8 @@ const (
 	// credentials. After a restart all clients connect at once.
 	handshakeTimeout = 10 * time.Second
 
-	// maxControlLine leaves room for an OIDC token with many groups.
+	// maxControlLine limits the length of a NATS protocol line, such as
+	// CONNECT. It leaves room for an OIDC token with many groups.
 	maxControlLine = 32 << 10
 )
 
@@ -82,7 +83,8 @@ const (
 //
 // It has two kinds of clients. This process connects with the credentials from
 // [Server.User], which are generated at each start and permit everything.
-// Network clients are restricted by [Options.Clients] or [Options.Deny].
+// Network clients are restricted by [Options.Clients] or
+// [Options.DeniedSubjects].
 //
 // Call Start before any other method, and Shutdown at the end.
 type Server struct {
@@ -91,7 +93,7 @@ type Server struct {
 	auth               *authenticator // nil without Options.Clients
 	unlockDataDir      func() error   // unlocks the data directory; nil until it is locked
 	server             *server.Server
-	maxStore           int64
+	maxStoreBytes      int64
 	diskFullAt         atomic.Pointer[time.Time] // time of the last write that failed for lack of space
 	outOfDescriptorsAt atomic.Pointer[time.Time] // time of the last lack of a file descriptor
 }
@@ -115,24 +117,24 @@ func (o *Options) validate() error {
 	if o.MaxStore < 0 {
 		errs = append(errs, fmt.Errorf("MaxStore of %d bytes", o.MaxStore))
 	}
-	if _, _, err := hostPort(o.Listen); o.Listen != "" && err != nil {
+	if _, _, err := splitHostPort(o.Listen); o.Listen != "" && err != nil {
 		errs = append(errs, fmt.Errorf("nats.listen: %w", err))
 	}
 	if c := o.Cluster; c != nil {
-		if _, _, err := hostPort(c.Listen); err != nil {
+		if _, _, err := splitHostPort(c.Listen); err != nil {
 			errs = append(errs, fmt.Errorf("nats.cluster.listen: %w", err))
 		}
 		if c.Name == "" {
 			errs = append(errs, errors.New("nats.cluster.name is missing"))
 		}
-		if _, err := c.routes(); err != nil {
+		if _, err := c.parseRouteURLs(); err != nil {
 			errs = append(errs, fmt.Errorf("nats.cluster.routes: %w", err))
 		}
 	}
 	return errors.Join(errs...)
 }
 
-func (c *Cluster) routes() ([]*url.URL, error) {
+func (c *Cluster) parseRouteURLs() ([]*url.URL, error) {
 	routes := make([]*url.URL, 0, len(c.Routes))
 	for _, r := range c.Routes {
 		u, err := url.Parse(r)
@@ -144,9 +146,9 @@ func (c *Cluster) routes() ([]*url.URL, error) {
 	return routes, nil
 }
 
-// hostPort splits an address. It converts port 0 to nats-server's value for
-// "any free port".
-func hostPort(address string) (string, int, error) {
+// splitHostPort splits an address. It converts port 0 to nats-server's value
+// for "any free port".
+func splitHostPort(address string) (string, int, error) {
 	host, text, err := net.SplitHostPort(address)
 	if err != nil {
 		return "", 0, err
@@ -172,13 +174,13 @@ func (s *Server) Start(ctx context.Context) error {
 		return err
 	}
 	s.unlockDataDir = sync.OnceValue(unlock) // Shutdown may be called again
-	if s.opts.Check != nil {
-		if err := s.opts.Check(ctx); err != nil {
+	if s.opts.CheckDataDir != nil {
+		if err := s.opts.CheckDataDir(ctx); err != nil {
 			return err
 		}
 	}
 
-	if s.maxStore, err = resolveMaxStore(s.opts.Dir, s.opts.MaxStore); err != nil {
+	if s.maxStoreBytes, err = resolveStorageLimit(s.opts.Dir, s.opts.MaxStore); err != nil {
 		return err
 	}
 	if s.users, err = newUsers(); err != nil {
@@ -194,16 +196,16 @@ func (s *Server) Start(ctx context.Context) error {
 	}
 	fatal := make(chan string, 1)
 	logger := &serverLogger{
-		logger:        s.opts.Logger,
-		fatalMessages: fatal,
-		onFailure:     s.detectResourceShortage,
-		clients:       s.opts.Clients,
+		logger:           s.opts.Logger,
+		fatalMessages:    fatal,
+		onWarningOrError: s.detectResourceShortage,
+		clients:          s.opts.Clients,
 	}
 	srv.SetLogger(logger, false, false) // neither debug nor trace messages
 	s.server = srv
 	if s.auth != nil {
 		s.auth.server = srv
-		if err := exportGateway(srv); err != nil {
+		if err := exportSubjectsToClientAccounts(srv); err != nil {
 			return fmt.Errorf("configure the embedded server: %w", err)
 		}
 	}
@@ -238,7 +240,7 @@ func (s *Server) serverOptions() *server.Options {
 		NoLog:              true,
 		JetStream:          true,
 		StoreDir:           s.opts.Dir,
-		JetStreamMaxStore:  s.maxStore,
+		JetStreamMaxStore:  s.maxStoreBytes,
 		JetStreamMaxMemory: maxMemory,
 		SyncAlways:         true,
 		SyncInterval:       2 * time.Minute,
@@ -246,7 +248,7 @@ func (s *Server) serverOptions() *server.Options {
 			{Nkey: s.users.inProcessPublicKey},
 			{
 				Nkey:        s.users.networkPublicKey,
-				Permissions: &server.Permissions{Publish: &server.SubjectPermission{Deny: s.opts.Deny}},
+				Permissions: &server.Permissions{Publish: &server.SubjectPermission{Deny: s.opts.DeniedSubjects}},
 			},
 		},
 	}
@@ -254,7 +256,7 @@ func (s *Server) serverOptions() *server.Options {
 	switch {
 	case s.opts.Listen != "":
 		opts.NoAuthUser = s.users.networkPublicKey
-		opts.Host, opts.Port, _ = hostPort(s.opts.Listen) // validated
+		opts.Host, opts.Port, _ = splitHostPort(s.opts.Listen) // validated
 	case s.opts.Cluster != nil: // nats-server opens the cluster port only if it has a client port
 		opts.Host, opts.Port = "127.0.0.1", server.RANDOM_PORT
 	default:
@@ -264,7 +266,8 @@ func (s *Server) serverOptions() *server.Options {
 	opts.TLSConfig = s.opts.TLS
 	opts.TLSTimeout = handshakeTimeout.Seconds()
 	if s.auth != nil {
-		// The authenticator replaces the two built-in users.
+		// The authenticator checks every connection, so drop the fixed NATS
+		// users for this process and for anonymous clients.
 		opts.Nkeys = nil
 		opts.NoAuthUser = ""
 		opts.CustomClientAuthentication = s.auth
@@ -276,8 +279,8 @@ func (s *Server) serverOptions() *server.Options {
 		opts.Cluster.Name = c.Name
 		opts.Cluster.TLSConfig = c.TLS
 		opts.Cluster.TLSTimeout = handshakeTimeout.Seconds()
-		opts.Cluster.Host, opts.Cluster.Port, _ = hostPort(c.Listen) // validated
-		opts.Routes, _ = c.routes()                                  // validated
+		opts.Cluster.Host, opts.Cluster.Port, _ = splitHostPort(c.Listen) // validated
+		opts.Routes, _ = c.parseRouteURLs()                               // validated
 	}
 	return opts
 }
@@ -311,7 +314,7 @@ func (s *Server) Shutdown(ctx context.Context) error {
 }
 
 // MaxStore returns the maximum size of all streams together, in bytes.
-func (s *Server) MaxStore() int64 { return s.maxStore }
+func (s *Server) MaxStore() int64 { return s.maxStoreBytes }
 
 // InProcessConn implements [nats.InProcessConnProvider].
 func (s *Server) InProcessConn() (net.Conn, error) { return s.server.InProcessConn() }

@@ -63,7 +63,7 @@ type Embedded struct {
 
 	// Clients verifies the identities of network clients. If it is nil,
 	// everybody may connect.
-	Clients *natsserver.Clients
+	Clients *natsserver.ClientRegistry
 }
 
 // Cluster connects the embedded servers of several processes to one NATS
@@ -94,16 +94,18 @@ func Open(ctx context.Context, opts Options) (*Log, error) {
 	if embedded := opts.Embedded; embedded != nil {
 		logger := cmp.Or(opts.Logger, slog.New(slog.DiscardHandler))
 		srv, err := natsserver.New(natsserver.Options{
-			Name:     cmp.Or(embedded.ServerName, opts.Instance, "journald"),
-			Dir:      embedded.Dir,
-			Listen:   embedded.Listen,
-			MaxStore: embedded.MaxStore,
-			Cluster:  (*natsserver.Cluster)(embedded.Cluster),
-			Deny:     deniedSubjects(),
-			TLS:      embedded.TLS,
-			Clients:  embedded.Clients,
-			Logger:   opts.Logger,
-			Check:    func(ctx context.Context) error { return journalfiles.Check(ctx, embedded.Dir, logger) },
+			Name:           cmp.Or(embedded.ServerName, opts.Instance, "journald"),
+			Dir:            embedded.Dir,
+			Listen:         embedded.Listen,
+			MaxStore:       embedded.MaxStore,
+			Cluster:        (*natsserver.Cluster)(embedded.Cluster),
+			DeniedSubjects: deniedSubjects(),
+			TLS:            embedded.TLS,
+			Clients:        embedded.Clients,
+			Logger:         opts.Logger,
+			CheckDataDir: func(ctx context.Context) error {
+				return journalfiles.Check(ctx, embedded.Dir, logger)
+			},
 		})
 		if err != nil {
 			return nil, fmt.Errorf("open the journal: %w", err)
