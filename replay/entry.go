@@ -15,16 +15,17 @@ type Entry struct {
 	// What is the kind of the entry, one of [EntryKinds].
 	What string `json:"what"`
 
-	// Sequence identifies the record that caused the entry. If Open is set,
-	// it is the sequence of the newest record.
+	// Sequence identifies the record that caused the entry. For a period that
+	// is still open at the end of the range, it is the sequence of the newest
+	// record.
 	Sequence uint64 `json:"sequence"`
 
 	// Time is the record's time. It never decreases from entry to entry.
 	Time   time.Time `json:"time"`
 	Source string    `json:"source,omitzero"`
 
-	// Sender is the result of [journal.Event.Sender]. It is set only for
-	// verified senders and for the orders of operators.
+	// Sender names the sender of the event; see [journal.Event.Sender]. It is
+	// set only for verified senders and for the orders of operators.
 	Sender string `json:"sender,omitzero"`
 
 	// Answers is the sequence of the pending order that this order approves
@@ -37,21 +38,22 @@ type Entry struct {
 	Session   string `json:"session,omitzero"`
 	Epoch     uint64 `json:"epoch,omitzero"`
 
-	// To is the candidate that a yield or a transfer names as the
-	// successor. For a health run it is the status of the check.
+	// To is the candidate that a yield or a transfer names as the successor.
+	// Entries of health runs reuse the field for the result, "pass" or "fail".
 	To string `json:"to,omitzero"`
 
 	// Name is the name of an alert, an anomaly or a check. For an order and
 	// an ignored record it is the event's kind.
 	Name string `json:"name,omitzero"`
 
-	// Address is the address of a leader or candidate. For a health run
-	// that changed the candidate's overall health, it holds the new value.
+	// Address is the network address of a leader or candidate. Entries of
+	// health runs have no address and reuse the field: it is "pass" or "fail"
+	// if the run changed the candidate's overall health.
 	Address string `json:"address,omitzero"`
 	Target  string `json:"target,omitzero"`
 
-	// Attempts counts the confirms and retries of a term until this one, or
-	// the attempts of a push.
+	// Attempts is how many times the leader has tried to confirm its address so
+	// far, or journald to write a target.
 	Attempts int `json:"attempts,omitzero"`
 
 	// Since is the start of a period that ends with this entry. For a gap
@@ -63,7 +65,7 @@ type Entry struct {
 	Verdict view.Verdict `json:"verdict,omitzero"` // verdict of an ignored record or a pending order
 	Reason  string       `json:"reason,omitzero"`
 	Causes  []Cause      `json:"causes,omitempty"` // records that led to a decision
-	Says    string       `json:"says"`             // the entry in words, as a sentence
+	Says    string       `json:"says"`             // the whole entry as an English sentence
 }
 
 // Cause is a record that led to a decision.

@@ -17,10 +17,10 @@ import (
 // may end the previous term, begin a new one, and close a gap (a period without
 // a leader). Such changes are found by comparing t.stateBeforeRecord with the
 // view. Events that speak for themselves, such as an alert, go to
-// reportApplied.
+// reportAppliedRecord.
 //
 // Records before the requested range pass through here too, to keep the state
-// current, so every total is guarded by t.inRange.
+// current, so every total is guarded by t.hasReachedRange.
 func (t *Timeline) reportRecord(r *journal.Record, result view.Result) {
 	// Takeovers and refusals are applied without changing a group.
 	if result.Group == nil && result.Verdict == view.Applied {
@@ -38,9 +38,9 @@ func (t *Timeline) reportRecord(r *journal.Record, result view.Result) {
 		return
 	}
 
-	state := t.stateOf(r.Event.Group, r.Event.Component)
+	state := t.componentStateOf(r.Event.Group, r.Event.Component)
 	if result.Verdict != view.Applied {
-		t.reportIgnored(r, state, result)
+		t.reportIgnoredRecord(r, state, result)
 	}
 	if result.Group == nil {
 		return
@@ -48,11 +48,11 @@ func (t *Timeline) reportRecord(r *journal.Record, result view.Result) {
 
 	if c := result.Component; c != nil {
 		t.reportTerm(r, state, c)
-		t.reportOverlaps(r, state, result)
+		t.reportTermOverlaps(r, state, result)
 		t.updateGap(state, c)
 	}
 	if result.Verdict == view.Applied {
-		t.reportApplied(r, state, result)
+		t.reportAppliedRecord(r, state, result)
 	}
 	t.reportAnomaly(result)
 
@@ -66,10 +66,10 @@ func (t *Timeline) reportRecord(r *journal.Record, result view.Result) {
 	}
 }
 
-// reportIgnored reports a record without effect.
-func (t *Timeline) reportIgnored(r *journal.Record, state *componentState, result view.Result) {
-	if t.inRange {
-		state.addIgnored(result.Verdict)
+// reportIgnoredRecord reports a record without effect.
+func (t *Timeline) reportIgnoredRecord(r *journal.Record, state *componentState, result view.Result) {
+	if t.hasReachedRange {
+		state.countIgnoredRecord(result.Verdict)
 	}
 	ignored := Entry{Verdict: result.Verdict, Reason: result.Reason}
 	if r.Event.Data != nil {
@@ -105,7 +105,7 @@ func (t *Timeline) reportTerm(r *journal.Record, state *componentState, c *view.
 		t.emitEntry(kindWithdrawn, Entry{Reason: reasonOf(r.Event.Data)})
 		return
 	}
-	t.reportConfirmed(state, c)
+	t.reportTermConfirmed(state, c)
 }
 
 // isConfirmOf reports whether r is a confirm by the holder of term.
@@ -125,14 +125,14 @@ func (t *Timeline) reportTermEnded(r *journal.Record, state *componentState) {
 		reason = d.Reason
 	}
 	if !t.stateBefore.termConfirmed {
-		t.reportUnconfirmed(state, term)
+		t.reportUnconfirmedPeriod(state, term)
 	}
 
 	// The holder stopped leading some time before journald revoked its
 	// expired lease. Older versions did not record the last renewal, so the
 	// length of that gap is unknown.
-	revokedOnExpiry := reason == "expired" && t.stateBefore.isDecision
-	if t.inRange && revokedOnExpiry && r.Event.Data.(*journal.Revoke).Lease == nil {
+	revokedOnExpiry := reason == "expired" && t.stateBefore.isProjectorGrantOrRevoke
+	if t.hasReachedRange && revokedOnExpiry && r.Event.Data.(*journal.Revoke).Lease == nil {
 		state.Unmeasured++
 	}
 
@@ -149,7 +149,7 @@ func (t *Timeline) reportTermEnded(r *journal.Record, state *componentState) {
 
 func (t *Timeline) reportTermBegan(state *componentState, term *view.Term) {
 	state.confirmAttempts = 0
-	t.addToTotal(&state.Terms)
+	t.incrementIfInRange(&state.Terms)
 	t.emitEntry(kindTermBegan, Entry{
 		Candidate: term.Candidate,
 		Session:   term.Session,
@@ -158,9 +158,9 @@ func (t *Timeline) reportTermBegan(state *componentState, term *view.Term) {
 	})
 }
 
-// reportConfirmed reports that the holder has confirmed its address, so that
-// the targets must show it.
-func (t *Timeline) reportConfirmed(state *componentState, c *view.Component) {
+// reportTermConfirmed reports that the holder has confirmed its address, so
+// that the targets must show it.
+func (t *Timeline) reportTermConfirmed(state *componentState, c *view.Component) {
 	term := c.Term
 	confirmed := Entry{
 		Candidate: term.Candidate,
@@ -172,10 +172,10 @@ func (t *Timeline) reportConfirmed(state *componentState, c *view.Component) {
 	wasConfirmed := isSameTerm(t.stateBefore.term, term) && t.stateBefore.termConfirmed
 	if !wasConfirmed {
 		if !c.FromObserver() { // an observer backdates both grant and confirmation
-			t.reportUnconfirmed(state, term)
+			t.reportUnconfirmedPeriod(state, term)
 			confirmed.Lasted = t.elapsedSince(term.Since)
 		}
-		t.addToTotal(&state.Confirmed)
+		t.incrementIfInRange(&state.Confirmed)
 		confirmed.Attempts = max(state.confirmAttempts, 1)
 		confirmed.Since = term.Since
 	}
@@ -184,9 +184,9 @@ func (t *Timeline) reportConfirmed(state *componentState, c *view.Component) {
 	state.confirmAttempts = 0
 }
 
-// reportOverlaps reports that a term began before the previous holder had
+// reportTermOverlaps reports that a term began before the previous holder had
 // stopped its work, and later the end of this overlap.
-func (t *Timeline) reportOverlaps(r *journal.Record, state *componentState, result view.Result) {
+func (t *Timeline) reportTermOverlaps(r *journal.Record, state *componentState, result view.Result) {
 	var overlaps []view.Overlap
 	if h := result.Component.Handover; h != nil {
 		overlaps = h.Overlaps
@@ -196,7 +196,7 @@ func (t *Timeline) reportOverlaps(r *journal.Record, state *componentState, resu
 	}
 
 	if n := len(overlaps); n > 0 && !slices.Contains(state.termOverlaps, overlaps[n-1]) {
-		t.addToTotal(&state.Overlaps)
+		t.incrementIfInRange(&state.Overlaps)
 		t.emitEntry(kindOverlap, Entry{
 			Candidate: t.stateBefore.term.Candidate,
 			Session:   overlaps[n-1].Session,
@@ -238,14 +238,15 @@ func (t *Timeline) updateGap(state *componentState, c *view.Component) {
 // The gap is reported later, when its length is known.
 func (t *Timeline) beginGap(state *componentState, c *view.Component, since time.Time) {
 	state.gapCause = t.gapCause(state, c)
-	state.gapFollowsTerm = c.Term != nil || t.stateBefore.term != nil
+	state.gapBeganWithLeaderLoss = c.Term != nil || t.stateBefore.term != nil
 	state.gapBeforeFirstLeader = c.Epoch == 0
 
-	// If journald itself has just ended the term, the next record may be
-	// the successor's grant from the same batch; see endGap.
-	state.gapEndSequence = 0
-	if t.stateBefore.isDecision && !since.Before(t.entryTemplate.Time) {
-		state.gapEndSequence = t.entryTemplate.Sequence + 1
+	// If journald itself has just ended the term, the next record may be the
+	// successor's grant from the same batch. Remember its sequence, so that
+	// such a direct handover is not reported as a gap.
+	state.directHandoverGrantSequence = 0
+	if t.stateBefore.isProjectorGrantOrRevoke && !since.Before(t.entryTemplate.Time) {
+		state.directHandoverGrantSequence = t.entryTemplate.Sequence + 1
 	}
 }
 
@@ -254,15 +255,18 @@ func (t *Timeline) beginGap(state *componentState, c *view.Component, since time
 // The projector stores a revoke and the next grant in one batch. They have
 // slightly different times in the log, but there is no gap between them.
 func (t *Timeline) endGap(state *componentState, c *view.Component) {
-	isSameBatch := t.stateBefore.isDecision && state.gapEndSequence == t.entryTemplate.Sequence
+	isSameBatch := t.stateBefore.isProjectorGrantOrRevoke &&
+		state.directHandoverGrantSequence == t.entryTemplate.Sequence
 	if isSameBatch || state.gapBeforeFirstLeader {
 		return
 	}
 
 	isObserved := strings.HasPrefix(t.entryTemplate.Source, "observer/")
-	if t.inRange && state.gapFollowsTerm && state.gapSince.Equal(t.entryTemplate.Time) && isObserved {
-		// A log converted from another system may have only the start
-		// of the next term.
+	if t.hasReachedRange && state.gapBeganWithLeaderLoss &&
+		state.gapSince.Equal(t.entryTemplate.Time) && isObserved {
+		// A history imported from another system may state only when the next
+		// term began, not when the last leader stopped. The length of the gap
+		// is then unknown.
 		state.Unmeasured++
 	}
 
@@ -294,9 +298,9 @@ func (t *Timeline) leaderlessSince(state *componentState, c *view.Component) tim
 	since := c.LeaderlessSince
 	leaseExpired := LeaseExpiredSince(t.group, c)
 
-	// The expiry of the lease can be derived only while the term is open.
-	// Remember it until there is a leader again, so that the gap keeps its
-	// start.
+	// The view shows when the holder's lease expired only while its term is
+	// open. Remember that time until there is a leader again, because it is the
+	// start of the leaderless period.
 	switch {
 	case since.IsZero() && leaseExpired.IsZero():
 		state.leaseExpiredSince = time.Time{}
@@ -326,17 +330,17 @@ func (t *Timeline) gapCause(state *componentState, c *view.Component) string {
 	return "nobody led before"
 }
 
-// updateGaps calls updateGap for the components that a record about a candidate
-// may affect: those that the candidate leads, can lead now, or could lead
-// before.
+// updateGaps begins or ends the leaderless periods of the components that a
+// record about a candidate may affect: those that the candidate leads, can lead
+// now, or could lead before.
 func (t *Timeline) updateGaps(g *view.Group, candidate string, components []string) {
 	for _, c := range g.LedBy(candidate) {
-		t.updateGap(t.stateOf(g.Name, c.Name), c)
+		t.updateGap(t.componentStateOf(g.Name, c.Name), c)
 	}
 	for _, names := range [][]string{t.stateBefore.candidateComponents, components} {
 		for _, name := range names {
 			if c := g.Components[name]; c != nil {
-				t.updateGap(t.stateOf(g.Name, name), c)
+				t.updateGap(t.componentStateOf(g.Name, name), c)
 			}
 		}
 	}
@@ -360,13 +364,13 @@ func (t *Timeline) reportAnomaly(result view.Result) {
 	}
 }
 
-// reportApplied reports a record with an effect. It leaves out the changes of
-// terms, overlaps and gaps, which have their own entries.
-func (t *Timeline) reportApplied(r *journal.Record, state *componentState, result view.Result) {
+// reportAppliedRecord reports a record with an effect. It leaves out the
+// changes of terms, overlaps and gaps, which have their own entries.
+func (t *Timeline) reportAppliedRecord(r *journal.Record, state *componentState, result view.Result) {
 	switch d := r.Event.Data.(type) {
 	case *journal.Retry:
 		state.confirmAttempts++
-		t.addToTotal(&state.Retries)
+		t.incrementIfInRange(&state.Retries)
 		t.emitEntry(kindRetry, Entry{
 			Candidate: result.Component.Term.Candidate,
 			Session:   d.Session,
@@ -414,7 +418,7 @@ func readinessText(ready bool) string {
 func (t *Timeline) reportDecision(r *journal.Record, state *componentState) {
 	switch d := r.Event.Data.(type) {
 	case *journal.Yield:
-		t.addToTotal(&state.Yields)
+		t.incrementIfInRange(&state.Yields)
 		t.emitEntry(kindYield, Entry{
 			Candidate: t.stateBefore.term.Candidate,
 			Session:   d.Session,
@@ -423,7 +427,7 @@ func (t *Timeline) reportDecision(r *journal.Record, state *componentState) {
 			Causes:    t.stateBefore.decisionCauses,
 		})
 	case *journal.Hold:
-		t.addToTotal(&state.Holds)
+		t.incrementIfInRange(&state.Holds)
 		t.emitEntry(kindHold, Entry{
 			Candidate: t.stateBefore.term.Candidate,
 			Session:   d.Session,
@@ -437,7 +441,7 @@ func (t *Timeline) reportDecision(r *journal.Record, state *componentState) {
 			Causes:    t.stateBefore.decisionCauses,
 		})
 	case *journal.Alert:
-		t.addToTotal(&state.Alerts)
+		t.incrementIfInRange(&state.Alerts)
 		t.emitEntry(kindAlert, Entry{Name: d.Name, Reason: d.Reason, Causes: t.stateBefore.decisionCauses})
 	case *journal.Clear:
 		t.emitEntry(kindAlertCleared, Entry{
@@ -465,9 +469,9 @@ func (t *Timeline) reportOrder(data journal.Data, verdict view.Verdict) {
 	t.emitEntry(kindOrder, e)
 }
 
-// addToTotal increments a total if the record is in the range.
-func (t *Timeline) addToTotal(total *int) {
-	if t.inRange {
+// incrementIfInRange increments a total if the record is in the range.
+func (t *Timeline) incrementIfInRange(total *int) {
+	if t.hasReachedRange {
 		*total++
 	}
 }
@@ -482,7 +486,7 @@ func (t *Timeline) reportHealth(d *journal.Health, g *view.Group) {
 	if candidate == nil {
 		return
 	}
-	stillPasses := d.Status == "pass" && t.stateBefore.checkStatus == d.Status
+	stillPasses := d.Status == "pass" && t.stateBefore.healthCheckStatus == d.Status
 	healthChanged := candidate.Rank != t.stateBefore.candidateHealth
 	if stillPasses && !healthChanged {
 		return
@@ -501,7 +505,7 @@ func (t *Timeline) reportHealth(d *journal.Health, g *view.Group) {
 func (t *Timeline) reportObservation(state *componentState, d *journal.Watch, result view.Result) {
 	switch {
 	case !d.Since.IsZero():
-		t.reportUnobserved(state, d)
+		t.reportObserverInterruption(state, d)
 		return
 	case d.Gap:
 		t.emitEntry(kindObserverGap, Entry{Target: d.Target})
@@ -514,8 +518,8 @@ func (t *Timeline) reportObservation(state *componentState, d *journal.Watch, re
 	target := result.Component.Targets[d.Target]
 	switch {
 	case target == nil:
-	case target.DriftTotal > t.stateBefore.target.drifts:
-		t.addToTotal(&state.Drifts)
+	case target.DriftTotal > t.stateBefore.target.driftCount:
+		t.incrementIfInRange(&state.Drifts)
 		drift := Entry{Target: d.Target, To: d.Holder}
 		if d.Entry != nil {
 			drift.Candidate = d.Entry.Candidate
@@ -545,7 +549,7 @@ func targetNeedsRepair(state string) bool {
 func (t *Timeline) reportPush(state *componentState, d *journal.Push, c *view.Component) {
 	if d.Outcome != journal.OK {
 		if d.Outcome != journal.Superseded {
-			t.addToTotal(&state.PushFailures)
+			t.incrementIfInRange(&state.PushFailures)
 		}
 		t.emitEntry(kindPushFailed, Entry{
 			Target:   d.Target,

@@ -51,7 +51,7 @@ func (e *Entry) sentence() string {
 	case kindAnomaly:
 		return e.Name + ": " + e.Reason
 	case kindIgnored:
-		return e.ignoredSentence()
+		return e.ignoredRecordSentence()
 	}
 	return e.What
 }
@@ -67,7 +67,7 @@ func (e *Entry) termSentence() (string, bool) {
 		}
 		return e.Candidate + " was granted leadership", true
 	case kindConfirmed:
-		return e.confirmedSentence(), true
+		return e.termConfirmedSentence(), true
 	case kindRetry:
 		return fmt.Sprintf("%s could not confirm, and tries again in %s: %s",
 			e.Candidate, e.durationText(), e.Reason), true
@@ -106,7 +106,7 @@ func (e *Entry) termSentence() (string, bool) {
 	return "", false
 }
 
-func (e *Entry) confirmedSentence() string {
+func (e *Entry) termConfirmedSentence() string {
 	if e.Attempts == 0 { // the term had been confirmed before
 		return fmt.Sprintf("%s said anew where it is: %s", e.Candidate, e.Address)
 	}
@@ -227,7 +227,7 @@ func (e *Entry) healthSentence() string {
 	return s
 }
 
-func (e *Entry) ignoredSentence() string {
+func (e *Entry) ignoredRecordSentence() string {
 	subject := "a message that is not a valid event"
 	if e.Name != "" {
 		subject = e.Name + " of " + cmp.Or(e.Candidate, e.Source)
@@ -309,13 +309,13 @@ func reasonOf(data journal.Data) string {
 	return ""
 }
 
-// causesOf describes the records that led to a decision, as they appear in the
-// view that the decision was based on.
+// describeDecisionCauses describes the records that led to a decision, as they
+// appear in the view that the decision was based on.
 //
 // A revoke and the grant after it have the same causes. The view has already
 // changed when the grant is described, so the grant gets the texts of the
 // revoke.
-func causesOf(g *view.Group, r *journal.Record, previous []Cause) []Cause {
+func describeDecisionCauses(g *view.Group, r *journal.Record, previous []Cause) []Cause {
 	d, _ := journal.DecisionOf(r.Event.Data)
 	if _, isPush := r.Event.Data.(*journal.Push); isPush || d == nil || len(d.Cause) == 0 {
 		return nil // a push follows from its intent, which the entry already shows

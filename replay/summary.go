@@ -85,7 +85,7 @@ func (t *Totals) addGap(since time.Time, lasted time.Duration) {
 	}
 }
 
-func (t *Totals) addIgnored(v view.Verdict) {
+func (t *Totals) countIgnoredRecord(v view.Verdict) {
 	if t.Ignored == nil {
 		t.Ignored = map[view.Verdict]int{}
 	}

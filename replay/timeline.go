@@ -54,7 +54,7 @@ var ErrRangeEnded = errors.New("the range is over")
 //
 //	before From  updates the state
 //	From to To   also emits entries and counts toward the summary
-//	after To     is only searched for late reports; see lateOutageSearch
+//	after To     is only searched; see interruptionLookahead
 //
 // Memory use grows with the number of components, not with the length of the
 // journal. A Timeline is not safe for concurrent use.
@@ -67,16 +67,16 @@ type Timeline struct {
 	// unobservedSince holds the start of each ongoing interruption, a period in
 	// which journald can't see the elections of another system.
 	unobservedSince map[observerKey]time.Time
-	// pendingGaps holds the gaps that ended while an observer was interrupted,
-	// by group.
-	pendingGaps      map[string][]pendingGap
-	lateOutageSearch lateOutageSearch
+	// deferredGapsByGroup holds the gaps that ended while an observer was
+	// interrupted, by group.
+	deferredGapsByGroup   map[string][]unreportedGap
+	interruptionLookahead interruptionLookahead
 
 	emitErr error // first error that Emit returned
 
-	inRange    bool // the start of the range has been reached
-	rangeStart time.Time
-	summary    Summary
+	hasReachedRange bool // the start of the range has been reached
+	rangeStart      time.Time
+	summary         Summary
 
 	// The fields below describe the record that Add is processing.
 
@@ -95,15 +95,15 @@ type componentKey struct{ group, component string }
 type componentState struct {
 	Totals
 
-	gapSince             time.Time // start of the current gap, or zero
-	gapCause             string
-	gapFollowsTerm       bool // the gap began because a leader stopped or a term ended
-	gapBeforeFirstLeader bool // the gap began before the component's first leader
+	gapSince               time.Time // start of the current gap, or zero
+	gapCause               string
+	gapBeganWithLeaderLoss bool // the gap began because a leader stopped or a term ended
+	gapBeforeFirstLeader   bool // the gap began before the component's first leader
 
-	// gapEndSequence is set if a decision of journald opened the gap, and
-	// is the sequence right after that decision. A grant there completes a
-	// direct handover, which does not count as a gap.
-	gapEndSequence uint64
+	// directHandoverGrantSequence is set if a decision of journald opened the
+	// gap, and is the sequence right after that decision. A grant there
+	// completes a direct handover, which does not count as a gap.
+	directHandoverGrantSequence uint64
 
 	// leaseExpiredSince is the time at which the holder of the open term
 	// lost its lease, if no other candidate has taken over since.
@@ -125,19 +125,19 @@ type stateBeforeRecord struct {
 	target              targetBeforeRecord
 	candidateComponents []string // components of the candidate that joins or leaves
 	candidateHealth     string   // health of the candidate before its health run: pass, fail or empty
-	checkStatus         string   // previous status of the check that ran
+	healthCheckStatus   string   // previous status of the check that ran
 
-	// isDecision is set if the record is a grant or a revoke by the
-	// projector.
-	isDecision     bool
-	decisionCauses []Cause
+	// isProjectorGrantOrRevoke is set if the record is a grant or a revoke by
+	// the projector.
+	isProjectorGrantOrRevoke bool
+	decisionCauses           []Cause
 }
 
 // targetBeforeRecord is the state of a target before a push or an observation.
-// It decides which entry the record causes.
+// Comparing it with the state afterwards reveals a drift or a repair.
 type targetBeforeRecord struct {
 	state          string
-	drifts         int
+	driftCount     int
 	outOfSyncSince time.Time
 	entryErasedAt  time.Time
 }
@@ -149,11 +149,11 @@ func NewTimeline(o Options) *Timeline {
 		o.Kinds = o.Only
 	}
 	return &Timeline{
-		options:         o,
-		view:            view.New(),
-		components:      map[componentKey]*componentState{},
-		unobservedSince: map[observerKey]time.Time{},
-		pendingGaps:     map[string][]pendingGap{},
+		options:             o,
+		view:                view.New(),
+		components:          map[componentKey]*componentState{},
+		unobservedSince:     map[observerKey]time.Time{},
+		deferredGapsByGroup: map[string][]unreportedGap{},
 	}
 }
 
@@ -165,8 +165,8 @@ func (t *Timeline) View() *view.View { return t.view }
 // ErrRangeEnded when it needs no more records. Other errors are those of Emit.
 func (t *Timeline) Add(r *journal.Record) error {
 	at := t.clock.timeOf(r)
-	if t.options.To.After(r.Sequence, at) || t.lateOutageSearch.hasBegun() {
-		return t.searchForLateOutage(r, at)
+	if t.options.To.After(r.Sequence, at) || t.interruptionLookahead.hasBegun() {
+		return t.lookPastRangeForInterruption(r, at)
 	}
 
 	t.clock.now = at
@@ -198,7 +198,8 @@ func (t *Timeline) Add(r *journal.Record) error {
 	if result.Component != nil && result.Component.FromObserver() {
 		t.eventOccurredAt = view.OccurredAt(r)
 	}
-	t.lateOutageSearch.isNeeded = t.lateOutageSearch.isNeeded || isObservedGrant(r)
+	t.interruptionLookahead.journalHasObservedElections =
+		t.interruptionLookahead.journalHasObservedElections || isObservedGrant(r)
 
 	t.reportRecord(r, result)
 	return t.emitErr
@@ -207,8 +208,8 @@ func (t *Timeline) Add(r *journal.Record) error {
 // countRecord counts a record in the range. The first one sets the start of the
 // range.
 func (t *Timeline) countRecord(sequence uint64, at time.Time) {
-	if !t.inRange && !t.options.From.Before(sequence, at) {
-		t.inRange = true
+	if !t.hasReachedRange && !t.options.From.Before(sequence, at) {
+		t.hasReachedRange = true
 		t.rangeStart = at
 		// Start at the requested time, unless it is before the journal's first
 		// record, where the state is unknown.
@@ -219,7 +220,7 @@ func (t *Timeline) countRecord(sequence uint64, at time.Time) {
 		t.summary.First = sequence
 	}
 
-	if t.inRange {
+	if t.hasReachedRange {
 		t.summary.Last = sequence
 		t.summary.Records++
 	}
@@ -262,19 +263,19 @@ func (t *Timeline) captureStateBefore(r *journal.Record) {
 	}
 	switch d := r.Event.Data.(type) {
 	case *journal.Grant:
-		t.stateBefore.isDecision = d.Decision != nil
+		t.stateBefore.isProjectorGrantOrRevoke = d.Decision != nil
 	case *journal.Revoke:
-		t.stateBefore.isDecision = d.Decision != nil
+		t.stateBefore.isProjectorGrantOrRevoke = d.Decision != nil
 	case *journal.Join:
 		t.stateBefore.candidateComponents = componentsOf(g, d.Candidate)
 	case *journal.Leave:
 		t.stateBefore.candidateComponents = componentsOf(g, d.Candidate)
 	case *journal.Watch:
-		t.stateBefore.target = captureTarget(c, d.Target)
+		t.stateBefore.target = copyTargetState(c, d.Target)
 	}
 
 	if t.shouldEmitEntries() {
-		t.stateBefore.decisionCauses = causesOf(g, r, previousCauses)
+		t.stateBefore.decisionCauses = describeDecisionCauses(g, r, previousCauses)
 		t.captureTargetAndHealth(r, g, c)
 	}
 }
@@ -284,25 +285,25 @@ func (t *Timeline) captureStateBefore(r *journal.Record) {
 func (t *Timeline) captureTargetAndHealth(r *journal.Record, g *view.Group, c *view.Component) {
 	switch d := r.Event.Data.(type) {
 	case *journal.Push:
-		t.stateBefore.target = captureTarget(c, d.Target)
+		t.stateBefore.target = copyTargetState(c, d.Target)
 	case *journal.Health:
 		if k := g.Candidates[d.Candidate]; k != nil && k.Incarnation == d.Incarnation {
 			t.stateBefore.candidateHealth = k.Rank
 			if check := k.Checks[d.Check]; check != nil {
-				t.stateBefore.checkStatus = check.Status
+				t.stateBefore.healthCheckStatus = check.Status
 			}
 		}
 	}
 }
 
-func captureTarget(c *view.Component, name string) targetBeforeRecord {
+func copyTargetState(c *view.Component, name string) targetBeforeRecord {
 	if c == nil || c.Targets[name] == nil {
 		return targetBeforeRecord{}
 	}
 	target := c.Targets[name]
 	return targetBeforeRecord{
 		state:          target.State,
-		drifts:         target.DriftTotal,
+		driftCount:     target.DriftTotal,
 		outOfSyncSince: target.OutSince,
 		entryErasedAt:  target.ErasedAt,
 	}
@@ -315,9 +316,9 @@ func componentsOf(g *view.Group, candidate string) []string {
 	return nil
 }
 
-// stateOf returns the state of a component. It creates the state for a new
-// component.
-func (t *Timeline) stateOf(group, component string) *componentState {
+// componentStateOf returns the state of a component. It creates the state for a
+// new component.
+func (t *Timeline) componentStateOf(group, component string) *componentState {
 	key := componentKey{group: group, component: component}
 	state := t.components[key]
 	if state == nil {
@@ -328,7 +329,7 @@ func (t *Timeline) stateOf(group, component string) *componentState {
 }
 
 // shouldEmitEntries reports whether entries of the current record are wanted.
-func (t *Timeline) shouldEmitEntries() bool { return t.inRange && t.options.Emit != nil }
+func (t *Timeline) shouldEmitEntries() bool { return t.hasReachedRange && t.options.Emit != nil }
 
 // emitEntry sets the fields that all entries of the record share, and passes
 // the entry to Options.Emit if its kind is selected.
@@ -372,7 +373,7 @@ func (t *Timeline) clampToRange(at time.Time) time.Time {
 // or at the time of the newest record if that is later. End emits an entry for
 // each gap and each term that has not ended.
 func (t *Timeline) End(at time.Time) (*Summary, error) {
-	if t.lateOutageSearch.hasBegun() {
+	if t.interruptionLookahead.hasBegun() {
 		at = t.options.To.Time
 	}
 	if at.Before(t.clock.now) {
@@ -381,13 +382,14 @@ func (t *Timeline) End(at time.Time) (*Summary, error) {
 
 	// The view lacks the interruptions of observers that began in the range,
 	// but were recorded after it.
-	interruptions := t.ongoingObserverOutages()
-	undo := t.view.AssumeInterrupted(interruptions)
+	interruptions := t.ongoingObserverInterruptions()
+	undo := t.view.OverrideObserverInterruptions(interruptions)
 	defer undo()
 
-	// Even a range without records may lie within a gap or a term.
-	if !t.inRange {
-		t.inRange = true
+	// Begin the range now if no record fell into it. A gap or a term that spans
+	// it must still be reported.
+	if !t.hasReachedRange {
+		t.hasReachedRange = true
 		t.rangeStart = at
 		if from := t.options.From.Time; !from.IsZero() && from.Before(at) {
 			t.rangeStart = from
@@ -404,9 +406,9 @@ func (t *Timeline) End(at time.Time) (*Summary, error) {
 			Component: key.component,
 			Open:      true,
 		}
-		t.reportPendingGaps(key.group)
+		t.reportDeferredGaps(key.group)
 		t.reportOpenGapAndTerm(state, at)
-		t.reportOngoingObserverOutages(state, interruptions[key.group], at)
+		t.reportOngoingObserverInterruptions(state, interruptions[key.group], at)
 		if (t.isComponentSelected(key.component) || state.Unobserved > 0) && !state.isEmpty() {
 			t.summary.Components = append(t.summary.Components, state.Totals)
 		}
@@ -432,7 +434,7 @@ func (t *Timeline) reportOpenGapAndTerm(state *componentState, at time.Time) {
 	}
 
 	if !term.Confirmed {
-		t.reportUnconfirmed(state, term)
+		t.reportUnconfirmedPeriod(state, term)
 	}
 	if !hasGap {
 		t.emitEntry(kindTermBegan, Entry{
@@ -460,22 +462,22 @@ func (t *Timeline) sortedComponentKeys() []componentKey {
 // reportGap reports the component's current gap. If the election is not being
 // observed, the report is deferred: only the end of the interruption tells
 // whether leaders were missed in the meantime.
-func (t *Timeline) reportGap(state *componentState, endTime time.Time, ending string) {
-	if !t.inRange {
+func (t *Timeline) reportGap(state *componentState, endTime time.Time, endDescription string) {
+	if !t.hasReachedRange {
 		return
 	}
 
-	gap := pendingGap{
-		state:  state,
-		period: view.Period{Since: t.clampToRange(state.gapSince), Until: endTime},
-		cause:  state.gapCause,
-		ending: ending,
-		isOpen: t.entryTemplate.Open,
+	gap := unreportedGap{
+		state:          state,
+		period:         view.Period{Since: t.clampToRange(state.gapSince), Until: endTime},
+		cause:          state.gapCause,
+		endDescription: endDescription,
+		isOpen:         t.entryTemplate.Open,
 	}
 
 	g := t.view.Group(state.Group)
 	if c := g.Components[state.Component]; c != nil && !gap.isOpen && !g.UnobservedSince(c).IsZero() {
-		t.pendingGaps[g.Name] = append(t.pendingGaps[g.Name], gap)
+		t.deferredGapsByGroup[g.Name] = append(t.deferredGapsByGroup[g.Name], gap)
 		return
 	}
 	t.emitGap(&gap)
@@ -483,10 +485,10 @@ func (t *Timeline) reportGap(state *componentState, endTime time.Time, ending st
 
 // emitGap reports a gap, except for the parts in which the election was not
 // observed and may have had a leader. One gap can thus yield several entries.
-func (t *Timeline) emitGap(gap *pendingGap) {
+func (t *Timeline) emitGap(gap *unreportedGap) {
 	parts := []view.Period{gap.period}
 	if g := t.view.Group(gap.state.Group); g.Components[gap.state.Component] != nil {
-		parts = g.KnownParts(g.Components[gap.state.Component], gap.period)
+		parts = g.ObservedPeriods(g.Components[gap.state.Component], gap.period)
 	}
 
 	// The gap may belong to another component than the current record, so the
@@ -495,10 +497,11 @@ func (t *Timeline) emitGap(gap *pendingGap) {
 	for _, part := range parts {
 		lasted := part.Until.Sub(part.Since)
 
-		// A gap of length zero counts only if it has just begun at the end of
-		// the range, and not by a revoke that the successor's grant may follow
-		// at once.
-		mayGrow := gap.isOpen && gap.state.gapEndSequence == 0
+		// A leaderless period of length zero is reported only if it is still
+		// open at the end of the range. Even then it is skipped if journald's
+		// own revoke began it, because the successor's grant may be the next
+		// record.
+		mayGrow := gap.isOpen && gap.state.directHandoverGrantSequence == 0
 		isEmpty := lasted < 0 || (lasted == 0 && !mayGrow)
 		isTooShort := t.options.LongerThan > 0 && lasted <= t.options.LongerThan
 		if isEmpty || isTooShort {
@@ -509,7 +512,7 @@ func (t *Timeline) emitGap(gap *pendingGap) {
 			Since:  part.Since,
 			Lasted: policy.Duration(lasted),
 			Reason: gap.cause,
-			Name:   gap.ending,
+			Name:   gap.endDescription,
 		}
 		t.entryTemplate.Component = gap.state.Component
 		t.entryTemplate.Open = gap.isOpen
@@ -523,12 +526,12 @@ func (t *Timeline) emitGap(gap *pendingGap) {
 	t.entryTemplate.Component, t.entryTemplate.Open = savedComponent, savedOpen
 }
 
-// reportUnconfirmed reports a period in which the holder of a term had not
-// confirmed its address.
-func (t *Timeline) reportUnconfirmed(state *componentState, term *view.Term) {
+// reportUnconfirmedPeriod reports a period in which the holder of a term had
+// not confirmed its address.
+func (t *Timeline) reportUnconfirmedPeriod(state *componentState, term *view.Term) {
 	since := t.clampToRange(term.Since)
 	lasted := t.elapsedSince(since)
-	if !t.inRange || lasted <= 0 {
+	if !t.hasReachedRange || lasted <= 0 {
 		return
 	}
 

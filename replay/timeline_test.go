@@ -291,7 +291,7 @@ func TestSummaryMatchesEntries(t *testing.T) {
 					require.Equal(t, openEpochs[e.Component], e.Epoch)
 					delete(openEpochs, e.Component)
 				case e.What == kindIgnored:
-					totalsOf(e).addIgnored(e.Verdict)
+					totalsOf(e).countIgnoredRecord(e.Verdict)
 				}
 				return nil
 			}})

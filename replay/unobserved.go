@@ -23,73 +23,73 @@ import (
 // observerKey identifies the elections that one observer finds in a group.
 type observerKey struct{ group, observer string }
 
-// reportUnobserved handles a record that reports the interruption of an
-// observer. If it has no end yet, only its start is remembered. Otherwise it is
-// reported, along with the gaps that were waiting for it.
-func (t *Timeline) reportUnobserved(state *componentState, d *journal.Watch) {
+// reportObserverInterruption handles a record that reports the interruption of
+// an observer. If it has no end yet, only its start is remembered. Otherwise it
+// is reported, along with the gaps that were waiting for it.
+func (t *Timeline) reportObserverInterruption(state *componentState, d *journal.Watch) {
 	key := observerKey{group: state.Group, observer: d.Target}
 	if d.Until.IsZero() {
 		if _, known := t.unobservedSince[key]; !known {
 			t.unobservedSince[key] = d.Since
-			// Timeline.End reports only groups and components that have a
-			// state, so create the group's.
-			t.stateOf(key.group, "")
+			// Add the group to t.components, so that Timeline.End visits it and
+			// reports the observer's interruption.
+			t.componentStateOf(key.group, "")
 		}
 		return
 	}
 
 	delete(t.unobservedSince, key)
-	t.reportPendingGaps(state.Group)
-	t.addUnobserved(state, d.Target, d.Since, d.Until)
+	t.reportDeferredGaps(state.Group)
+	t.addUnobservedPeriod(state, d.Target, d.Since, d.Until)
 }
 
-// reportOngoingObserverOutages reports a group's interruptions that have not
-// ended at the end of the range.
-func (t *Timeline) reportOngoingObserverOutages(
+// reportOngoingObserverInterruptions reports a group's interruptions that have
+// not ended at the end of the range.
+func (t *Timeline) reportOngoingObserverInterruptions(
 	state *componentState, open []view.Interruption, at time.Time,
 ) {
 	if state.Component != "" {
 		return
 	}
 	for _, interruption := range open {
-		t.addUnobserved(state, interruption.Observer, interruption.Since, at)
+		t.addUnobservedPeriod(state, interruption.Observer, interruption.Since, at)
 	}
 }
 
-// addUnobserved counts and emits the part of an interruption that lies in the
-// range.
-func (t *Timeline) addUnobserved(state *componentState, observer string, since, until time.Time) {
+// addUnobservedPeriod counts and emits the part of an interruption that lies in
+// the range.
+func (t *Timeline) addUnobservedPeriod(state *componentState, observer string, since, until time.Time) {
 	since = t.clampToRange(since)
 	lasted := policy.Duration(until.Sub(since))
-	if !t.inRange || lasted <= 0 {
+	if !t.hasReachedRange || lasted <= 0 {
 		return
 	}
 	state.Unobserved += lasted
 	t.emitEntry(Unobserved, Entry{Target: observer, Since: since, Lasted: lasted})
 }
 
-// pendingGap is a gap that has not been reported yet. A gap that ends during an
-// interruption has to wait, because the observer may still recover the terms
-// that it missed.
-type pendingGap struct {
-	state         *componentState
-	period        view.Period
-	cause, ending string // why it began and how it ended, in words
-	isOpen        bool   // it lasts to the end of the range
+// unreportedGap is a gap that has not been reported yet. A gap that ends during
+// an interruption has to wait, because the interrupted observer may still
+// report terms that it missed, which would fill the gap.
+type unreportedGap struct {
+	state                 *componentState
+	period                view.Period
+	cause, endDescription string // why it began and how it ended, in words
+	isOpen                bool   // it lasts to the end of the range
 }
 
-// reportPendingGaps reports the gaps that ended while an observer was
+// reportDeferredGaps reports the gaps that ended while an observer was
 // interrupted.
-func (t *Timeline) reportPendingGaps(group string) {
-	for i := range t.pendingGaps[group] {
-		t.emitGap(&t.pendingGaps[group][i])
+func (t *Timeline) reportDeferredGaps(group string) {
+	for i := range t.deferredGapsByGroup[group] {
+		t.emitGap(&t.deferredGapsByGroup[group][i])
 	}
-	delete(t.pendingGaps, group)
+	delete(t.deferredGapsByGroup, group)
 }
 
-// ongoingObserverOutages returns the interruptions of observers that have not
-// ended, by group. Each list is sorted by observer.
-func (t *Timeline) ongoingObserverOutages() map[string][]view.Interruption {
+// ongoingObserverInterruptions returns the interruptions of observers that have
+// not ended, by group. Each list is sorted by observer.
+func (t *Timeline) ongoingObserverInterruptions() map[string][]view.Interruption {
 	open := map[string][]view.Interruption{}
 	for key, since := range t.unobservedSince {
 		open[key.group] = append(open[key.group], view.Interruption{
@@ -105,34 +105,35 @@ func (t *Timeline) ongoingObserverOutages() map[string][]view.Interruption {
 	return open
 }
 
-// lateOutageSearch is the search for interruptions of observers that began in
-// the range and were recorded after it. journald records its own downtime when
+// interruptionLookahead is the state of reading past the end of the replayed
+// range, to find interruptions of observers that began in the range but were
+// recorded after it. For example, journald records its own downtime only when
 // it starts again.
-type lateOutageSearch struct {
-	isNeeded bool      // the journal has observed elections
-	deadline time.Time // end of the search
+type interruptionLookahead struct {
+	journalHasObservedElections bool      // the journal has observed elections
+	deadline                    time.Time // end of the search
 }
 
-// lateOutageSearchWindow is how long after the first record beyond the range a
-// replay keeps looking for interruptions of observers. An observer records an
-// interruption well within it.
-const lateOutageSearchWindow = time.Minute
+// interruptionLookaheadWindow is how long after the first record beyond the
+// range a replay keeps looking for interruptions of observers. An observer
+// records an interruption well within it.
+const interruptionLookaheadWindow = time.Minute
 
-func (l *lateOutageSearch) hasBegun() bool { return !l.deadline.IsZero() }
+func (l *interruptionLookahead) hasBegun() bool { return !l.deadline.IsZero() }
 
-// searchForLateOutage searches a record after the range for an interruption
-// that began in it. It returns ErrRangeEnded once the search is over, or if
-// there is no need for one.
-func (t *Timeline) searchForLateOutage(r *journal.Record, at time.Time) error {
+// lookPastRangeForInterruption searches a record after the range for an
+// interruption that began in it. It returns ErrRangeEnded once the search is
+// over, or if there is no need for one.
+func (t *Timeline) lookPastRangeForInterruption(r *journal.Record, at time.Time) error {
 	end := t.options.To.Time
-	if !t.lateOutageSearch.isNeeded || end.IsZero() {
+	if !t.interruptionLookahead.journalHasObservedElections || end.IsZero() {
 		return ErrRangeEnded
 	}
 
-	if !t.lateOutageSearch.hasBegun() {
-		t.lateOutageSearch.deadline = at.Add(lateOutageSearchWindow)
+	if !t.interruptionLookahead.hasBegun() {
+		t.interruptionLookahead.deadline = at.Add(interruptionLookaheadWindow)
 	}
-	if at.After(t.lateOutageSearch.deadline) {
+	if at.After(t.interruptionLookahead.deadline) {
 		return ErrRangeEnded
 	}
 
@@ -142,7 +143,7 @@ func (t *Timeline) searchForLateOutage(r *journal.Record, at time.Time) error {
 		// Leave out the end of the interruption, so that it lasts to the end of
 		// the range.
 		ongoing := &journal.Watch{Target: d.Target, Since: d.Since}
-		t.reportUnobserved(t.stateOf(r.Event.Group, ""), ongoing)
+		t.reportObserverInterruption(t.componentStateOf(r.Event.Group, ""), ongoing)
 	}
 	return nil
 }

@@ -159,7 +159,7 @@ func (s *Server) withObserverOutages(reader *viewReader) *viewReader {
 	readRecorded := reader.read
 	reader.read = func(read func(*view.View, time.Time, view.Liveness)) {
 		readRecorded(func(v *view.View, now time.Time, live view.Liveness) {
-			undo := v.AssumeInterrupted(open)
+			undo := v.OverrideObserverInterruptions(open)
 			defer undo()
 			read(v, now, live)
 		})

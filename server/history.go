@@ -51,7 +51,7 @@ func (s *Server) getHistory(w http.ResponseWriter, r *http.Request) error {
 	}
 	reader.read(func(v *view.View, _ time.Time, _ view.Liveness) {
 		if g, c, err := findComponent(v, r); err == nil {
-			page.UnobservedPeriods = g.UnknownPeriods(c)
+			page.UnobservedPeriods = g.UnobservedPeriods(c)
 		}
 	})
 

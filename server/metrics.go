@@ -317,11 +317,11 @@ func termEndReasonLabel(r *journal.Record) string {
 func (s *componentStats) updateLeaderless(g *view.Group, c *view.Component, now time.Time) {
 	since := c.LeaderlessSince
 	if !s.leaderlessSince.IsZero() && !s.leaderlessSince.Equal(since) {
-		end := c.GapEnd(now)
+		end := c.LeaderlessUntil(now)
 		if !since.IsZero() {
 			end = since // the next gap has already begun
 		}
-		s.leaderlessTotal += g.KnownDuration(c, view.Period{Since: s.leaderlessSince, Until: end})
+		s.leaderlessTotal += g.ObservedDuration(c, view.Period{Since: s.leaderlessSince, Until: end})
 	}
 	s.leaderlessSince = since
 }

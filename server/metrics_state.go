@@ -304,7 +304,7 @@ func (s *componentStats) leaderlessAt(g *view.Group, c *view.Component, now time
 	s.updateLeaderless(g, c, now)
 	total := s.leaderlessTotal
 	if !s.leaderlessSince.IsZero() {
-		total += g.KnownDuration(c, view.Period{Since: s.leaderlessSince, Until: now})
+		total += g.ObservedDuration(c, view.Period{Since: s.leaderlessSince, Until: now})
 	}
 	// The end of a gap is the time of a record, which may be before the
 	// last scrape. But a counter must never decrease.

@@ -90,7 +90,7 @@ func transferAdvice(
 		return "", "name another candidate, or none for the best one"
 	case !g.CanChooseSuccessor(component, to):
 		return "", "leave the candidate out"
-	case to == "" && g.MovesByLock(component):
+	case to == "" && g.YieldsByLockSeizure(component):
 		return "", "an order with force is carried out all the same"
 	}
 

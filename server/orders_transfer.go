@@ -114,9 +114,9 @@ func (tp *transferProgress) update(v *view.View, result *api.Order) (waitingFor 
 	return "", nil
 }
 
-// isPending reports whether the projector has yet to act on the order. A
-// repeated order waits for any pending transfer, since that has the sequence of
-// the original.
+// isPending reports whether the projector has yet to act on the order. If the
+// request is a retry, the view has the transfer under the sequence of the first
+// attempt. The sequences can't be matched then, so any pending transfer counts.
 func (tp *transferProgress) isPending(c *view.Component) bool {
 	if c.Handover == nil || c.Handover.Transfer == nil {
 		return false

@@ -121,8 +121,8 @@ func (f *recordApplier) approveOrder(sequence uint64) Result {
 			sequence))
 	}
 
-	// An order that can't be carried out now stays pending, because it may
-	// become possible again before it expires.
+	// An approved order that can't be carried out now stays pending, because it
+	// may become possible again before it expires.
 	result := f.dispatchOrder()
 	if result.Verdict != Invalid {
 		f.group.Pending = slices.Delete(f.group.Pending, i, i+1)
@@ -140,8 +140,8 @@ func (f *recordApplier) rejectOrder(d *journal.Reject) Result {
 	return f.appliedWithoutVersionBump()
 }
 
-// findPendingOrder returns the index of a pending order with the subject of the
-// current record, or the reason why there is none.
+// findPendingOrder returns the index of a pending order with this sequence, for
+// the same component as the current record, or the reason why there is none.
 func (f *recordApplier) findPendingOrder(sequence uint64) (index int, why string) {
 	for i, p := range f.group.Pending {
 		if p.Sequence != sequence || p.Component != f.record.Event.Component {
@@ -157,7 +157,8 @@ func (f *recordApplier) findPendingOrder(sequence uint64) (index int, why string
 		"record %d is not pending: it was answered, has expired, or needed no approval", sequence)
 }
 
-// orderSender returns the principal of an order, or else its claimed actor.
+// orderSender returns the verified identity that sent an order, or else the
+// unverified name that the order itself states.
 func orderSender(e *journal.Event) (name string, verified bool) {
 	if name := e.Principal(); name != "" {
 		return name, true
@@ -170,13 +171,13 @@ func orderSender(e *journal.Event) (name string, verified bool) {
 func orderDigest(data journal.Data) string {
 	sum := sha256.New()
 	sum.Write([]byte(data.Kind()))
-	writeJSON(sum, journal.WithOrder(data, journal.Order{}))
+	hashJSON(sum, journal.WithOrder(data, journal.Order{}))
 	return hex.EncodeToString(sum.Sum(nil))
 }
 
-// assumeApproval applies a pending order as if it had been approved, for a dry
-// run.
-func (v *View) assumeApproval(r *journal.Record) {
+// applyOrderAsIfApproved applies a pending order as if it had been approved,
+// for a dry run.
+func (v *View) applyOrderAsIfApproved(r *journal.Record) {
 	f := v.newRecordApplier(r)
 	f.dispatchOrder()
 	f.finishRecord()

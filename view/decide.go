@@ -24,9 +24,10 @@ type Proposal struct {
 	Cause     []uint64       // sequences of the records that led to the decision
 	Data      []journal.Data // the events, which must be stored in one atomic batch
 
-	// replacedTransfer is set only for a yield that replaces an earlier one. It
-	// is the sequence of the operator's transfer that asked for it.
-	replacedTransfer uint64
+	// repeatedYieldTransferSequence is set only for a yield that replaces an
+	// earlier one. It is the sequence of the operator's transfer that asked for
+	// it.
+	repeatedYieldTransferSequence uint64
 }
 
 // Decide returns the decisions that are due, at most one for each group,
@@ -46,7 +47,7 @@ type Proposal struct {
 func (v *View) Decide(now time.Time, live Liveness, busy func(group string) bool) []Proposal {
 	v.queue.addExpiredTimers(now)
 	var proposals []Proposal
-	for _, g := range v.queue.readyGroups(busy) {
+	for _, g := range v.queue.groupsReadyForDecision(busy) {
 		if p := v.decideGroup(g, now, live); p != nil {
 			proposals = append(proposals, *p)
 		}
@@ -89,7 +90,7 @@ func (v *View) decideGroup(g *Group, now time.Time, live Liveness) *Proposal {
 		if d.decidedEvents != nil {
 			return d.proposal()
 		}
-		v.queue.done(g, c, d.nextEvaluation)
+		v.queue.finishEvaluation(g, c, d.nextEvaluation)
 	}
 	return nil
 }
@@ -97,10 +98,10 @@ func (v *View) decideGroup(g *Group, now time.Time, live Liveness) *Proposal {
 // decider evaluates the decision rules for one component, or for the group
 // itself if component is nil.
 //
-// Each rule is a method that reads the state, and sets decidedEvents and cause
-// if a decision is due. Rules check their deadlines with deadlinePassed, which
-// remembers the earliest one still ahead. That tells the view when to evaluate
-// the rules again, so it never has to poll.
+// Each rule is a method that reads the state, and sets decidedEvents and
+// causeSequences if a decision is due. Rules check their deadlines with
+// deadlinePassed, which remembers the earliest one still ahead. That tells the
+// view when to evaluate the rules again, so it never has to poll.
 type decider struct {
 	group     *Group
 	component *Component
@@ -109,9 +110,9 @@ type decider struct {
 
 	// The decision that a rule has made, as in Proposal. decidedEvents is nil
 	// until a rule has decided.
-	decidedEvents    []journal.Data
-	cause            []uint64
-	replacedTransfer uint64
+	decidedEvents                 []journal.Data
+	causeSequences                []uint64
+	repeatedYieldTransferSequence uint64
 
 	// nextEvaluation is the next time at which the rules may give another
 	// result without a new record. Zero means never.
@@ -120,11 +121,11 @@ type decider struct {
 
 func (d *decider) proposal() *Proposal {
 	p := &Proposal{
-		Group:            d.group.Name,
-		Basis:            d.group.Version,
-		Cause:            d.cause,
-		Data:             d.decidedEvents,
-		replacedTransfer: d.replacedTransfer,
+		Group:                         d.group.Name,
+		Basis:                         d.group.Version,
+		Cause:                         d.causeSequences,
+		Data:                          d.decidedEvents,
+		repeatedYieldTransferSequence: d.repeatedYieldTransferSequence,
 	}
 	if d.component != nil {
 		p.Component = d.component.Name
@@ -178,9 +179,9 @@ func groupRules() []func(*decider) {
 // [Rules].
 func componentRules(version int) []func(*decider) {
 	rules := []func(*decider){
-		(*decider).managedElection,
-		(*decider).yieldRules,
-		(*decider).clearYieldBlocked,
+		(*decider).decideManagedElection,
+		(*decider).decideYield,
+		(*decider).clearYieldBlockedAlert,
 		(*decider).updateLeaderSilentAlert,
 		(*decider).updateNoLeaderAlert,
 		(*decider).updateUnconfirmedGrantAlert,
@@ -204,7 +205,7 @@ func componentRules(version int) []func(*decider) {
 // OrderExpiry).
 func (d *decider) expireOrders() {
 	if d.group.Paused && !d.group.PausedTill.IsZero() && d.deadlinePassed(d.group.PausedTill) {
-		order := expiryOrder("the pause was until " + formatTime(d.group.PausedTill))
+		order := newOrderFromJournald("the pause was until " + formatTime(d.group.PausedTill))
 		d.decidedEvents = []journal.Data{&journal.Resume{Order: order, Decision: &journal.Decision{}}}
 		return
 	}
@@ -219,7 +220,7 @@ func (d *decider) expireOrders() {
 		}
 	}
 	if expired != nil {
-		order := expiryOrder("the exclusion was until " + formatTime(expired.ExcludedUntil))
+		order := newOrderFromJournald("the exclusion was until " + formatTime(expired.ExcludedUntil))
 		include := &journal.Include{
 			Candidate: expired.Name,
 			Order:     order,
@@ -229,7 +230,7 @@ func (d *decider) expireOrders() {
 	}
 }
 
-func expiryOrder(reason string) journal.Order {
+func newOrderFromJournald(reason string) journal.Order {
 	return journal.Order{Actor: "journald", Reason: reason}
 }
 
@@ -276,8 +277,8 @@ func (d *decider) updateNoLeaderAlert() {
 	case !isLeaderless && (grantedSinceAlert || d.isLeaseRenewed()):
 		d.clearAlert(alertNoLeader, "somebody leads, or nobody is there to", 0)
 	case !isLeaderless:
-	// This instance has just taken over, and can't tell yet whether the
-	// holder is renewing its lease. The alert stays until it can.
+	// This instance has just taken over, and can't tell yet whether the holder
+	// is renewing its lease. The alert NoLeader stays until it can.
 	case grantedSinceAlert:
 		d.clearAlert(alertNoLeader, "somebody led in between", c.Epoch)
 	case since.Before(alert.Since), since.Equal(alert.Since) && g.usesLegacyRules():
@@ -310,9 +311,10 @@ func (d *decider) leaderlessSince() time.Time {
 // a managed group, rule ConfirmTimeout may replace the holder in addition.
 func (d *decider) updateUnconfirmedGrantAlert() {
 	t := d.component.Term
-	// Terms that an observer reports never raise GrantedUnconfirmed. Their
-	// confirmation is in the same batch as the grant, but a backdated grant
-	// would look overdue in between.
+	// Terms that an observer reports never raise the alert GrantedUnconfirmed.
+	// The observer stores grant and confirmation together, but may give the
+	// grant a past time, so the confirmation would look overdue between the two
+	// records.
 	if t == nil || t.Confirmed || d.component.FromObserver() {
 		d.clearAlert(alertGrantedUnconfirmed, "the term is confirmed, or over", 0)
 	} else if d.deadlinePassed(t.Since.Add(time.Duration(d.group.Policy.ConfirmWithin))) {
@@ -330,7 +332,8 @@ func (d *decider) updateFlappingAlert() {
 	limit, window := d.group.Policy.Flapping, d.group.Policy.Health.Window
 	starts := d.component.Terms
 
-	// Leadership is flapping if the last limit+1 terms all began in the window.
+	// Leadership is flapping if more terms than the policy allows began within
+	// its health window.
 	first := len(starts) - limit - 1
 	if first >= 0 && !d.deadlinePassed(starts[first].time().Add(time.Duration(window))) {
 		d.raiseAlert(alertLeaderFlapping, d.component.Epoch, func() string {
@@ -356,8 +359,8 @@ func (d *decider) updateOverlappingTermsAlert() {
 	d.clearAlert(alertOverlappingTerms, "the older session was revoked, or is long past", 0)
 }
 
-// driftTimeout is the time after which a wrong target raises PublishedDrift,
-// and a right one clears it.
+// driftTimeout is how long a target must be out of sync to raise the alert
+// PublishedDrift, and how long it must be in sync again to clear it.
 const driftTimeout = time.Minute
 
 // updateDriftAlert raises the alert PublishedDrift when a target has been wrong
@@ -457,7 +460,7 @@ func (d *decider) intentSequence() uint64 {
 func (d *decider) raiseAlert(name string, cause uint64, reason func() string) {
 	if !isAlertActive(d.alerts(), name) {
 		d.decidedEvents = []journal.Data{&journal.Alert{Name: name, Reason: reason()}}
-		d.cause = causesOf(cause)
+		d.causeSequences = sequenceAsCauseList(cause)
 	}
 }
 
@@ -465,7 +468,7 @@ func (d *decider) raiseAlert(name string, cause uint64, reason func() string) {
 func (d *decider) clearAlert(name, reason string, cause uint64) {
 	if isAlertActive(d.alerts(), name) {
 		d.decidedEvents = []journal.Data{&journal.Clear{Name: name, Reason: reason}}
-		d.cause = causesOf(cause)
+		d.causeSequences = sequenceAsCauseList(cause)
 	}
 }
 
@@ -478,7 +481,7 @@ func (d *decider) alerts() []Alert {
 	return d.component.Alerts
 }
 
-func causesOf(sequence uint64) []uint64 {
+func sequenceAsCauseList(sequence uint64) []uint64 {
 	if sequence == 0 {
 		return nil
 	}
@@ -503,9 +506,9 @@ func (d *decider) reevaluateAt(at time.Time) {
 	}
 }
 
-// Events returns the decision as the events that a projector must store. The
-// second event is based on the group's version after the first (rule
-// PairedDecision).
+// Events returns the decision as the events that a projector must store.
+// Applying an event raises the group's version, so each further event expects a
+// version that is one higher (rule PairedDecision).
 //
 // The ids of the events depend only on their content and the projector's epoch
 // (rule DecisionId). So if a projector makes the same decision twice, the log
@@ -517,7 +520,7 @@ func (p *Proposal) Events(source string, projector uint64, at time.Time) []journ
 		d := journal.Decision{Projector: projector, Basis: p.Basis + uint64(i), Cause: p.Cause}
 		discriminator := setDecision(data, d)
 		events = append(events, journal.Event{
-			ID:        p.id(data.Kind(), discriminator, d),
+			ID:        p.eventID(data.Kind(), discriminator, d),
 			Source:    source,
 			Group:     p.Group,
 			Component: p.Component,
@@ -568,12 +571,14 @@ func setDecision(data journal.Data, d journal.Decision) string {
 	return ""
 }
 
-// id returns the id of a decision's event. If a yield replaces another one, the
-// version of the group stays the same. So the id also contains the operator's
-// transfer.
-func (p *Proposal) id(kind, discriminator string, d journal.Decision) string {
-	if p.replacedTransfer != 0 {
-		discriminator = fmt.Sprintf("%s\x00%d", discriminator, p.replacedTransfer)
+// eventID returns the id of a decision's event: a hash of its kind, its
+// subject, the group's version and the projector's epoch. A yield that replaces
+// an ignored one may agree with an earlier yield in all of these. To keep the
+// log from dropping it as a duplicate, its hash also covers the sequence of the
+// operator's transfer that asked for it.
+func (p *Proposal) eventID(kind, discriminator string, d journal.Decision) string {
+	if p.repeatedYieldTransferSequence != 0 {
+		discriminator = fmt.Sprintf("%s\x00%d", discriminator, p.repeatedYieldTransferSequence)
 	}
 	sum := sha256.Sum256(fmt.Appendf(nil, "%s\x00%s\x00%s\x00%s\x00%d\x00%d", kind, p.Group,
 		p.Component, discriminator, d.Basis, d.Projector))

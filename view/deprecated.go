@@ -21,12 +21,12 @@ type Prospect = Outcome
 // Deprecated: use [Eligibility].
 type Chance = Eligibility
 
-// Attend queues a candidate's group and components.
+// Attend makes the next Decide examine a candidate's group and components.
 //
 // Deprecated: use [View.Requeue].
 func (v *View) Attend(group, candidate string) { v.Requeue(group, candidate) }
 
-// Reconsider queues a group and all its components.
+// Reconsider makes the next Decide examine a group and all its components.
 //
 // Deprecated: use [View.RequeueGroup].
 func (v *View) Reconsider(group string) { v.RequeueGroup(group) }

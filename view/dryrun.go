@@ -55,12 +55,12 @@ func (v *View) DryRun(e *journal.Event, now time.Time, live Liveness) (*DryRun, 
 	if err != nil {
 		return nil, fmt.Errorf("dry run of a %s: %w", e.Data.Kind(), err)
 	}
-	holders := sandbox.holders(e.Group)
+	holders := sandbox.holdersByComponent(e.Group)
 
 	record := &journal.Record{Sequence: v.sequence + 1, Time: now, Event: *e}
 	result := sandbox.Apply(record)
 	if result.Verdict == PendingApproval {
-		sandbox.assumeApproval(record)
+		sandbox.applyOrderAsIfApproved(record)
 	}
 
 	decided := sandbox.decideAll(now, live)
@@ -81,7 +81,7 @@ func (v *View) copyGroup(group string) (*View, error) {
 		projectorEpoch: v.projectorEpoch,
 		actingInstance: v.actingInstance,
 		rulesVersion:   v.rulesVersion,
-		version:        v.version,
+		stateVersion:   v.stateVersion,
 		groups:         map[string]*Group{},
 		queue:          newWorkQueue(),
 	}
@@ -105,8 +105,8 @@ func (v *View) copyGroup(group string) (*View, error) {
 	return sandbox, nil
 }
 
-// holders returns the current leaders in the group, by component.
-func (v *View) holders(group string) map[string]string {
+// holdersByComponent returns the current leaders in the group, by component.
+func (v *View) holdersByComponent(group string) map[string]string {
 	holders := map[string]string{}
 	if g := v.groups[group]; g != nil {
 		for name, c := range g.Components {
@@ -220,7 +220,8 @@ func (g *Group) RankCandidates(c *Component, now time.Time, live Liveness) []Eli
 	return ranking
 }
 
-// compare implements the order that RankCandidates describes.
+// compare sorts the candidates that can take over first, by priority and then
+// by the order of their joins. The others follow by name.
 func (a Eligibility) compare(b Eligibility) int {
 	aFit, bFit := len(a.Obstacles) == 0, len(b.Obstacles) == 0
 	switch {

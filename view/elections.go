@@ -10,8 +10,8 @@ import (
 	"github.com/leadership-journal/journald/policy"
 )
 
-// managedElection decides on the next leader in a managed group, where journald
-// itself elects instead of recording another system's election.
+// decideManagedElection decides on the next leader in a managed group, where
+// journald itself elects instead of recording another system's election.
 //
 // Two candidates must never work as leader at the same time. Telling the holder
 // of a term to yield is therefore not enough to replace it. One of these must
@@ -23,7 +23,7 @@ import (
 //
 // The old term is revoked in the same batch that grants the next one, unless no
 // candidate is left (invariant NoVacancy). A paused group has no elections.
-func (d *decider) managedElection() {
+func (d *decider) decideManagedElection() {
 	if d.group.Policy.Election != policy.Managed || d.group.Paused {
 		return
 	}
@@ -46,7 +46,7 @@ func (d *decider) managedElection() {
 }
 
 // hasTransfer reports whether an operator has ordered a transfer of the open
-// term. The legacy rules only check for a yield, regardless of its reason.
+// term. Under the legacy rules, any yield counts as a transfer.
 func (d *decider) hasTransfer() bool {
 	y := d.component.Term.Yield
 	if d.group.usesLegacyRules() {
@@ -64,12 +64,12 @@ func (d *decider) hasTransfer() bool {
 func (d *decider) electLeader() {
 	next := d.bestCandidate(d.isEligible)
 	// The candidate that a forced transfer has named takes precedence.
-	if k := d.requestedCandidate(d.component.handoverState().ForcedTo, true); k != nil {
+	if k := d.requestedSuccessor(d.component.handoverState().ForcedTo, true); k != nil {
 		next = k
 	}
 	if next != nil {
 		d.decidedEvents = []journal.Data{d.newGrant(next, d.component.LeaderlessSince)}
-		d.cause = []uint64{next.Joined}
+		d.causeSequences = []uint64{next.Joined}
 	}
 }
 
@@ -83,7 +83,7 @@ func (d *decider) replaceHolder(reason string, cause ...uint64) {
 		return
 	}
 	d.endTerm(reason, next)
-	d.cause = cause
+	d.causeSequences = cause
 }
 
 // replaceUnconfirmedHolder replaces a leader that has not confirmed its address
@@ -100,13 +100,13 @@ func (d *decider) replaceUnconfirmedHolder() {
 			d.isEligible(k)
 	})
 	if y := t.Yield; y != nil && y.To != t.Candidate {
-		if k := d.requestedCandidate(y.To, y.Forced); k != nil && !d.component.hasFailedToConfirm(k) {
+		if k := d.requestedSuccessor(y.To, y.Forced); k != nil && !d.component.hasFailedToConfirm(k) {
 			next = k
 		}
 	}
 	if next != nil {
 		d.endTerm(reasonConfirmTimeout, next)
-		d.cause = []uint64{t.Epoch}
+		d.causeSequences = []uint64{t.Epoch}
 	}
 }
 
@@ -134,21 +134,21 @@ func (d *decider) endTerm(reason string, next *Candidate) {
 	}
 }
 
-// successor returns the next holder: the candidate of the yield if it can still
-// take over, else the best other one. The old holder follows itself only if
-// there is no other candidate, or if the others are in worse health and it has
-// yielded or was restarted.
+// successor returns the next leader: the candidate that the yield names if it
+// can still take over, or else the best other one. The old leader is reelected
+// in two cases only: no other candidate is eligible, or it has yielded or
+// restarted and is now healthier than all of them.
 func (d *decider) successor() *Candidate {
 	t := d.component.Term
 	if y := t.Yield; y != nil && y.To != t.Candidate {
-		if k := d.requestedCandidate(y.To, y.Forced); k != nil {
+		if k := d.requestedSuccessor(y.To, y.Forced); k != nil {
 			return k
 		}
 	}
 
 	next := d.bestCandidate(func(k *Candidate) bool { return !d.isFormerHolder(k) && d.isEligible(k) })
 	holder := d.bestCandidate(func(k *Candidate) bool {
-		return d.isFormerHolder(k) && d.reportedSinceExpiry(k) && d.isEligible(k)
+		return d.isFormerHolder(k) && d.hasReportedSinceLeaseExpiry(k) && d.isEligible(k)
 	})
 	if next == nil {
 		return holder
@@ -168,12 +168,12 @@ func (d *decider) isFormerHolder(k *Candidate) bool {
 	return k.Name == t.Candidate && (k.Incarnation == t.Incarnation || !d.group.usesLegacyRules())
 }
 
-// requestedCandidate returns the candidate that an operator's transfer or a
+// requestedSuccessor returns the candidate that an operator's transfer or a
 // yield names, or nil if it can't take over. If force is set, the candidate
 // need not be fit, and may be excluded.
-func (d *decider) requestedCandidate(name string, force bool) *Candidate {
+func (d *decider) requestedSuccessor(name string, force bool) *Candidate {
 	k := d.group.Candidates[name]
-	if k == nil || !d.group.mayLead(d.component, k) || !d.isReachable(k) {
+	if k == nil || !d.group.mayLead(d.component, k) || !d.isAliveWithOldWorkStopped(k) {
 		return nil
 	}
 
@@ -187,10 +187,10 @@ func (d *decider) requestedCandidate(name string, force bool) *Candidate {
 	return k
 }
 
-// reportedSinceExpiry reports whether a candidate has joined or reported its
-// health after its lease expired. If the lease has not expired, it returns
-// true.
-func (d *decider) reportedSinceExpiry(k *Candidate) bool {
+// hasReportedSinceLeaseExpiry reports whether a candidate has joined or
+// reported its health after its lease expired. If the lease has not expired, it
+// returns true.
+func (d *decider) hasReportedSinceLeaseExpiry(k *Candidate) bool {
 	t := d.component.Term
 	if k.Incarnation != t.Incarnation {
 		return true // the lease belonged to an earlier run of the process
@@ -199,12 +199,13 @@ func (d *decider) reportedSinceExpiry(k *Candidate) bool {
 }
 
 // isEligible reports whether a candidate may be elected (rule Eligibility).
-func (d *decider) isEligible(k *Candidate) bool { return !k.Excluded && d.isReachable(k) }
+func (d *decider) isEligible(k *Candidate) bool { return !k.Excluded && d.isAliveWithOldWorkStopped(k) }
 
-// isReachable reports whether a candidate is alive, and has stopped the work of
-// its earlier terms.
-func (d *decider) isReachable(k *Candidate) bool {
-	return d.isAlive(k) && !k.hasLostLease() && d.deadlinePassed(d.component.stopDeadline(d.group, k))
+// isAliveWithOldWorkStopped reports whether a candidate is alive, and has
+// stopped the work of its earlier terms.
+func (d *decider) isAliveWithOldWorkStopped(k *Candidate) bool {
+	return d.isAlive(k) && !k.hasLostLease() &&
+		d.deadlinePassed(d.component.formerLeaderStopDeadline(d.group, k))
 }
 
 // bestCandidate returns the best of the candidates for which the function
@@ -229,7 +230,7 @@ func (d *decider) isBetterCandidate(a, b *Candidate) bool {
 	if order != 0 {
 		return order < 0
 	}
-	return a.outranks(b)
+	return a.precedesInElection(b)
 }
 
 // healthSortKey returns a number for sorting candidates by health: first those
@@ -272,10 +273,10 @@ func (c *Component) hasFailedToConfirm(k *Candidate) bool {
 	return false
 }
 
-// newGrant returns the event that makes a candidate the leader. The id of its
-// session depends only on the arguments and the version of the group (rule
-// DecisionId). The parameter since makes it different in two journals with the
-// same version.
+// newGrant returns the event that makes a candidate the leader. The session id
+// is a hash, so that repeating the decision gives the same id (rule
+// DecisionId). The hash covers the time since, so that two journals with
+// otherwise equal states get different ids.
 func (d *decider) newGrant(k *Candidate, since time.Time) *journal.Grant {
 	seed := fmt.Appendf(nil, "%s\x00%s\x00%s\x00%s\x00%d\x00%d",
 		d.group.Name, d.component.Name, k.Name, k.Incarnation, d.group.Version, since.UnixNano())

@@ -23,8 +23,8 @@ func (g *Group) checkDerived() error {
 		if k.Joined != 0 {
 			joined++
 		}
-		was := k.lastRunFailed
-		if k.updateLastRunFailed(); was != k.lastRunFailed {
+		was := k.lastHealthRunFailed
+		if k.updateLastHealthRunFailed(); was != k.lastHealthRunFailed {
 			return fmt.Errorf("candidate %s: failed is %t", k.Name, was)
 		}
 	}
@@ -36,7 +36,7 @@ func (g *Group) checkDerived() error {
 			return fmt.Errorf("component %s: %w", c.Name, err)
 		}
 	}
-	for name, all := range g.index.byHolder {
+	for name, all := range g.index.componentsByHolder {
 		if all.candidate != name || len(all.components) == 0 {
 			return fmt.Errorf("the list of %s has the name %s and %d components", name, all.candidate, len(all.components))
 		}
@@ -60,7 +60,7 @@ func (g *Group) checkComponent(c *Component) error {
 	for _, former := range c.handoverState().Stopping {
 		stopping = append(stopping, former.Candidate)
 	}
-	for name := range g.index.byStoppingLeader {
+	for name := range g.index.componentsByStoppingLeader {
 		if slices.Contains(g.FormerlyLedBy(name), c) {
 			indexed = append(indexed, name)
 		}
@@ -70,7 +70,7 @@ func (g *Group) checkComponent(c *Component) error {
 	if !slices.Equal(slices.Compact(stopping), indexed) {
 		return fmt.Errorf("%q may still work, and %q are in the index", stopping, indexed)
 	}
-	led := slices.Collect(maps.Values(g.index.byHolder))
+	led := slices.Collect(maps.Values(g.index.componentsByHolder))
 	times := 0
 	for _, l := range led {
 		for i, other := range l.components {
@@ -78,7 +78,7 @@ func (g *Group) checkComponent(c *Component) error {
 				continue
 			}
 			times++
-			if c.Term == nil || l.candidate != c.Term.Candidate || int(c.indexInHolderTerms) != i || c.holderTerms != l {
+			if c.Term == nil || l.candidate != c.Term.Candidate || int(c.indexInLedByHolder) != i || c.ledByHolder != l {
 				return fmt.Errorf("it stands at %d in the list of %s", i, l.candidate)
 			}
 		}

@@ -20,46 +20,48 @@ import (
 //     again, so that leadership doesn't bounce back and forth.
 //   - Not stopping: it isn't still winding down an earlier term.
 //
-// The last two conditions can come true just by waiting; see fitFrom.
+// The last two conditions can come true just by waiting; see earliestFitTime.
 func (g *Group) isFit(c *Component, k *Candidate, now time.Time) bool {
-	at, ok := g.fitFrom(c, k)
+	at, ok := g.earliestFitTime(c, k)
 	return ok && !at.After(now)
 }
 
-// fitFrom returns the time at which a candidate becomes fit if nothing else
-// changes. If waiting is not enough, ok is false.
-func (g *Group) fitFrom(c *Component, k *Candidate) (from time.Time, ok bool) {
+// earliestFitTime returns the time at which a candidate becomes fit if nothing
+// else changes. If waiting is not enough, ok is false.
+func (g *Group) earliestFitTime(c *Component, k *Candidate) (from time.Time, ok bool) {
 	if !k.isHealthy() {
 		return time.Time{}, false
 	}
-	return g.availableFrom(c, k)
+	return g.earliestAvailableTime(c, k)
 }
 
 // isFitForTransfer reports whether a candidate may take over if an operator
 // orders it. It must be fit, or at least have no health checks and no other
 // obstacle.
 func (g *Group) isFitForTransfer(c *Component, k *Candidate, now time.Time) bool {
-	if g.isAvailableWithoutChecks(k) {
-		at, ok := g.availableFrom(c, k)
+	if g.isAvailableWithoutHealthChecks(k) {
+		at, ok := g.earliestAvailableTime(c, k)
 		return ok && !at.After(now)
 	}
 	return g.isFit(c, k, now)
 }
 
-// isAvailableWithoutChecks reports whether a candidate has no health checks,
-// and is available.
-func (g *Group) isAvailableWithoutChecks(k *Candidate) bool {
+// isAvailableWithoutHealthChecks reports whether a candidate has no health
+// checks, and is available.
+func (g *Group) isAvailableWithoutHealthChecks(k *Candidate) bool {
 	return !g.usesLegacyRules() && k.Rank == healthUnknown && len(k.Checks) == 0 && k.isAvailable()
 }
 
-// availableFrom is like fitFrom, but ignores the candidate's health.
-func (g *Group) availableFrom(c *Component, k *Candidate) (from time.Time, ok bool) {
+// earliestAvailableTime returns the time at which a candidate's hold-down is
+// over and the work of its earlier terms counts as stopped. If waiting is not
+// enough for it to take over, ok is false.
+func (g *Group) earliestAvailableTime(c *Component, k *Candidate) (from time.Time, ok bool) {
 	isYielding := c.Term != nil && c.Term.Candidate == k.Name && c.Term.Yield != nil
-	if isYielding || !g.participates(c, k) {
+	if isYielding || !g.takesPartInElection(c, k) {
 		return time.Time{}, false
 	}
 
-	at := c.stopDeadline(g, k)
+	at := c.formerLeaderStopDeadline(g, k)
 	if h := k.HeldDown; h != nil && !g.isHoldDownWaived(c, k) {
 		if !h.Passed && !h.ByTime {
 			return at, false // it has to pass its checks first
@@ -72,8 +74,8 @@ func (g *Group) availableFrom(c *Component, k *Candidate) (from time.Time, ok bo
 // isHealthy reports whether a candidate passes its checks, and is available.
 func (k *Candidate) isHealthy() bool { return k.Rank == healthPass && k.isAvailable() }
 
-// isAvailable reports whether a candidate can take over as soon as its health
-// is known and its timeouts are over.
+// isAvailable reports whether a candidate is not excluded, silent or failing,
+// and has not lost its lease.
 func (k *Candidate) isAvailable() bool {
 	return !k.Excluded && k.Silent == nil && !k.isFailing() && !k.hasLostLease()
 }
@@ -89,7 +91,7 @@ func (g *Group) HasNoSuccessor(c *Component) bool {
 		return true
 	}
 	return !slices.ContainsFunc(c.candidates, func(k *Candidate) bool {
-		return k.Name != c.Term.Candidate && k.isAvailable() && g.participates(c, k)
+		return k.Name != c.Term.Candidate && k.isAvailable() && g.takesPartInElection(c, k)
 	})
 }
 
@@ -127,11 +129,12 @@ func (g *Group) CanSkipElection(c *Component, k *Candidate) bool {
 		}
 
 		// An operator's order also accepts a successor without health checks.
-		canTakeOver := other.isHealthy() || (yieldsByOrder && g.isAvailableWithoutChecks(other))
-		// Two held-down candidates must not both stay out, each relying on the
-		// other. Only the one that yielded later may do so.
+		canTakeOver := other.isHealthy() || (yieldsByOrder && g.isAvailableWithoutHealthChecks(other))
+		// Two held-down candidates must not both stay out of the election, each
+		// relying on the other to lead. Only the one that yielded later may do
+		// so.
 		mayRelyOnOther := k.Name == holder || !other.yieldedAfter(k)
-		return canTakeOver && g.participates(c, other) && mayRelyOnOther
+		return canTakeOver && g.takesPartInElection(c, other) && mayRelyOnOther
 	})
 }
 
@@ -141,10 +144,10 @@ func (k *Candidate) yieldedAfter(other *Candidate) bool {
 	return k.HeldDown != nil && other.HeldDown != nil && k.HeldDown.Since.After(other.HeldDown.Since)
 }
 
-// stopDeadline returns the time at which a former leader is considered to have
-// stopped its work, even without a release (rule StopTimeout). It returns zero
-// if it has stopped already.
-func (c *Component) stopDeadline(g *Group, k *Candidate) (at time.Time) {
+// formerLeaderStopDeadline returns the time at which a former leader is
+// considered to have stopped its work, even without a release (rule
+// StopTimeout). It returns zero if it has stopped already.
+func (c *Component) formerLeaderStopDeadline(g *Group, k *Candidate) (at time.Time) {
 	for _, s := range c.handoverState().Stopping {
 		if s.Candidate == k.Name && k.JoinedAnew < s.Sequence {
 			releaseBy := s.Closed.Add(time.Duration(g.Policy.Lease.ReleaseWithin))
@@ -157,7 +160,9 @@ func (c *Component) stopDeadline(g *Group, k *Candidate) (at time.Time) {
 // StoppingUntil returns the time at which a former leader of the component is
 // considered to have stopped its work, even without a release. It returns zero
 // if it has stopped already.
-func (g *Group) StoppingUntil(c *Component, k *Candidate) time.Time { return c.stopDeadline(g, k) }
+func (g *Group) StoppingUntil(c *Component, k *Candidate) time.Time {
+	return c.formerLeaderStopDeadline(g, k)
+}
 
 // HeldDownAt reports whether a candidate that has yielded can't be elected yet
 // at a time. The result until is the end of this hold-down, or zero if the
@@ -183,8 +188,9 @@ func (g *Group) HeldDownAt(k *Candidate, now time.Time) (until time.Time, held b
 // it has lost the lease.
 func (k *Candidate) hasLostLease() bool {
 	if k.ExpiredUntil != 0 {
-		// Only a join or health report after the end of the lease counts. The
-		// record ExpiredUntil was stored before that end.
+		// The lease counts as lost until the candidate joins or reports its
+		// health in a record after ExpiredUntil, which was the journal's newest
+		// record when the lease ended.
 		return k.ExpiredUntil >= k.Spoke
 	}
 	return k.Expired > k.Spoke
@@ -192,7 +198,7 @@ func (k *Candidate) hasLostLease() bool {
 
 // isFailing reports whether a candidate is unhealthy, or has failed the newest
 // run of a check.
-func (k *Candidate) isFailing() bool { return k.Rank == healthFail || k.lastRunFailed }
+func (k *Candidate) isFailing() bool { return k.Rank == healthFail || k.lastHealthRunFailed }
 
 func minTime(a, b time.Time) time.Time {
 	if b.Before(a) {
@@ -232,8 +238,8 @@ func (g *Group) successorForTransfer(c *Component, now time.Time, allowed func(*
 	})
 }
 
-// bestCandidateExceptLeader returns the first candidate for which the function
-// allowed returns true, except the current leader.
+// bestCandidateExceptLeader returns the name of the highest-priority candidate
+// for which the function allowed returns true, except the current leader.
 func (g *Group) bestCandidateExceptLeader(c *Component, allowed func(*Candidate) bool) string {
 	var best *Candidate
 	for _, k := range g.candidatesFor(c) {
@@ -241,7 +247,7 @@ func (g *Group) bestCandidateExceptLeader(c *Component, allowed func(*Candidate)
 		if isLeader || !allowed(k) {
 			continue
 		}
-		if best == nil || k.outranks(best) {
+		if best == nil || k.precedesInElection(best) {
 			best = k
 		}
 	}
@@ -251,8 +257,9 @@ func (g *Group) bestCandidateExceptLeader(c *Component, allowed func(*Candidate)
 	return best.Name
 }
 
-// outranks decides which of two equally healthy candidates comes first.
-func (k *Candidate) outranks(other *Candidate) bool {
+// precedesInElection decides which of two equally healthy candidates comes
+// first.
+func (k *Candidate) precedesInElection(other *Candidate) bool {
 	if k.Priority != other.Priority {
 		return k.Priority > other.Priority
 	}

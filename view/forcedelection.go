@@ -22,8 +22,9 @@ const Reelection = "ended-by-journald"
 type ForcedElection struct {
 	Holder string // name of the lock's holder
 
-	// Cause is the time of the change that needs the election. It
-	// identifies the election: there is only one for each cause.
+	// Cause is the time of the yield, or of the loss of the published leader,
+	// that calls for the forced election. It serves as an id: journald forces
+	// one election for each such time.
 	Cause time.Time
 
 	// From is the time from which journald may take the lock.
@@ -44,8 +45,8 @@ func (g *Group) ForcedElection(c *Component, spec *journal.Target) *ForcedElecti
 	case g.Paused || !isContentKnown:
 		return nil
 	case spec.Guarded:
-		return g.reelection(c, t)
-	case g.MovesByLock(c) && isElectionLock(spec):
+		return g.forcedElectionForErasedEntry(c, t)
+	case g.YieldsByLockSeizure(c) && isElectionLock(spec):
 		return c.forcedElectionForYield(t)
 	}
 	return nil
@@ -65,9 +66,10 @@ func (c *Component) forcedElectionForYield(t *Target) *ForcedElection {
 	return &ForcedElection{Holder: t.Entry.Candidate, Cause: yieldedAt, From: yieldedAt}
 }
 
-// MovesByLock reports whether journald takes the Kubernetes lock of a component
-// when its leader must yield. Then the leader needs no client of journald.
-func (g *Group) MovesByLock(c *Component) bool {
+// YieldsByLockSeizure reports whether journald takes the Kubernetes lock of a
+// component when its leader must yield. Then the leader needs no client of
+// journald.
+func (g *Group) YieldsByLockSeizure(c *Component) bool {
 	if g.usesLegacyRules() || g.Policy.Handover != policy.Lock || g.Policy.Election == policy.Managed {
 		return false
 	}
@@ -84,7 +86,7 @@ func isElectionLock(spec *journal.Target) bool { return spec.Observe && spec.Kin
 // Kubernetes lock goes to any of its participants, so there the name must be
 // that of the only other candidate.
 func (g *Group) CanChooseSuccessor(c *Component, to string) bool {
-	if to == "" || !g.MovesByLock(c) {
+	if to == "" || !g.YieldsByLockSeizure(c) {
 		return true
 	}
 	others := g.otherCandidates(c)
@@ -96,7 +98,7 @@ func (g *Group) CanChooseSuccessor(c *Component, to string) bool {
 // order is forced or the other participants have not joined, so that journald
 // knows nothing about their health.
 func (g *Group) mayYieldToAnyone(c *Component, force bool) bool {
-	return g.MovesByLock(c) && (force || len(g.otherCandidates(c)) == 0)
+	return g.YieldsByLockSeizure(c) && (force || len(g.otherCandidates(c)) == 0)
 }
 
 // otherCandidates returns the candidates of a component except its leader.

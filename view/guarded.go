@@ -17,8 +17,9 @@ import (
 //   - The lock is released or expires. The system has stopped, and journald
 //     ends the term (endTermOfStoppedSystem).
 //   - The lock is still being renewed. The system is running, but clients can't
-//     find its leader. journald raises an alert (updateLeaderUnpublishedAlert), and can
-//     force a new election (reelection).
+//     find its leader. journald raises an alert
+//     (updateLeaderUnpublishedAlert), and can force a new election
+//     (forcedElectionForErasedEntry).
 
 // observeErasedEntry handles an observation in which the guarded system shows
 // no leader. The parameter previousHolder held the system's lock before.
@@ -26,12 +27,14 @@ func (f *recordApplier) observeErasedEntry(t *Target, d *journal.Watch, previous
 	t.Due = false
 	switch {
 	case !f.component.ExpectsLeader(), d.Holder == "", d.Holder == Reelection:
-		// No entry is expected, or the system doesn't hold its lock.
+		// The missing entry is not a fault: no leader is expected, or the
+		// guarded system doesn't hold its lock.
 		t.cancelWrites()
 		t.Renewed = false
 	case t.ErasedAt.IsZero(), d.Holder != previousHolder:
-		// The entry has just disappeared, or the lock has a new holder. The
-		// grace period starts now.
+		// The guarded target's entry has just disappeared, or its lock has a
+		// new holder. The grace period before the alert LeaderUnpublished
+		// starts now.
 		t.markOutOfSync(f.view.time, Drifted)
 		t.ErasedAt = f.view.time
 		t.Renewed = false
@@ -55,11 +58,11 @@ func (c *Component) ExpectsLeader() bool {
 	return hasStopped && !policy.IsTemporary(c.Name)
 }
 
-// updateVacantSince records the time since which a guarded system has no
+// updateLeaderlessSince records the time since which a guarded system has no
 // leader, because it has released its lock, or has removed the entry of a job.
 // The parameters previous and previousHolder are the entry and the lock holder
 // before the observation.
-func (t *Target) updateVacantSince(
+func (t *Target) updateLeaderlessSince(
 	c *Component, now time.Time, previous *journal.LeaderInfo, previousHolder string,
 ) {
 	released := t.Holder == "" && previousHolder != ""
@@ -119,7 +122,7 @@ func (d *decider) endTermOfStoppedSystem() {
 				Reason:    t.revokeReason(),
 				Decision:  &journal.Decision{},
 			}}
-			d.cause = []uint64{term.Epoch}
+			d.causeSequences = []uint64{term.Epoch}
 			return
 		case t.Entry == nil && d.component.Leader() != nil:
 			d.decidedEvents = []journal.Data{&journal.Withdraw{
@@ -132,9 +135,10 @@ func (d *decider) endTermOfStoppedSystem() {
 	}
 }
 
-// isErasedWhileRunning reports whether the entry is missing although the system
-// has renewed its lock since it disappeared.
-func (t *Target) isErasedWhileRunning() bool { return t.Renewed && !t.ErasedAt.IsZero() }
+// isEntryErasedWhileLockRenewed reports whether a guarded target's entry is
+// missing although the guarded system has renewed its lock since it
+// disappeared.
+func (t *Target) isEntryErasedWhileLockRenewed() bool { return t.Renewed && !t.ErasedAt.IsZero() }
 
 // revokeReason returns the reason for revoking the term of a stopped system.
 func (t *Target) revokeReason() string {
@@ -154,7 +158,7 @@ func (t *Target) revokeReason() string {
 // gets the policy's confirmWithin for that.
 func (d *decider) updateLeaderUnpublishedAlert() {
 	for spec, t := range d.guardedTargets {
-		if !t.isErasedWhileRunning() {
+		if !t.isEntryErasedWhileLockRenewed() {
 			continue
 		}
 
@@ -164,7 +168,7 @@ func (d *decider) updateLeaderUnpublishedAlert() {
 		}
 		if d.deadlinePassed(t.ErasedAt.Add(time.Duration(grace))) {
 			d.raiseAlert(alertLeaderUnpublished, t.Trouble, func() string {
-				return d.group.unpublishedReason(d.component, spec, t)
+				return d.group.leaderUnpublishedAlertText(d.component, spec, t)
 			})
 		}
 		return
@@ -173,9 +177,9 @@ func (d *decider) updateLeaderUnpublishedAlert() {
 		d.intentSequence())
 }
 
-// unpublishedReason describes the cause and the remedy, for the text of the
-// alert.
-func (g *Group) unpublishedReason(c *Component, spec *journal.Target, t *Target) string {
+// leaderUnpublishedAlertText returns the text of the alert LeaderUnpublished,
+// with its cause and a remedy.
+func (g *Group) leaderUnpublishedAlertText(c *Component, spec *journal.Target, t *Target) string {
 	remedy := "Add the plug-in journald-flink to Flink's lib folder, " +
 		"set onErase: reelect, or restart the JobManager"
 	if g.Policy.OnErase.For(c.Name) == policy.Reelect {
@@ -186,11 +190,11 @@ func (g *Group) unpublishedReason(c *Component, spec *journal.Target, t *Target)
 		spec.Name, c.Name, formatTime(t.ErasedAt), truncate(t.Holder), c.Name, remedy)
 }
 
-// reelection returns the new election that a guarded system needs (rule
-// Reelection), or nil.
-func (g *Group) reelection(c *Component, t *Target) *ForcedElection {
+// forcedElectionForErasedEntry returns the new election that a guarded system
+// needs (rule Reelection), or nil.
+func (g *Group) forcedElectionForErasedEntry(c *Component, t *Target) *ForcedElection {
 	isEnabled := g.Policy.Authority == policy.Backend && g.Policy.OnErase.For(c.Name) == policy.Reelect
-	if !isEnabled || !t.isErasedWhileRunning() {
+	if !isEnabled || !t.isEntryErasedWhileLockRenewed() {
 		return nil
 	}
 	from := t.ErasedAt.Add(time.Duration(max(g.Policy.GraceAfterErase, g.Policy.ConfirmWithin)))
@@ -204,9 +208,9 @@ func (g *Group) reelection(c *Component, t *Target) *ForcedElection {
 	return &ForcedElection{Holder: t.Holder, Cause: t.ErasedAt, From: from}
 }
 
-// countReelection counts an election that journald has forced. It counts like a
-// yield for health reasons, which the policy limits.
-func (f *recordApplier) countReelection(d *journal.Watch, previousHolder string) {
+// countForcedElection counts an election that journald has forced. It counts
+// like a yield for health reasons, which the policy limits.
+func (f *recordApplier) countForcedElection(d *journal.Watch, previousHolder string) {
 	if d.Holder == Reelection && previousHolder != Reelection {
 		f.countYield()
 	}

@@ -21,21 +21,21 @@ import (
 // change a single component. So the hash is a tree of three levels (view,
 // groups, components), and only the branches that changed are hashed again.
 type hashCache struct {
-	// mu guards these fields and the digests of all groups, because several
+	// mu guards these fields and the hash caches of all groups, because several
 	// readers of the view may call Hash at once.
 	mu     sync.Mutex
 	groups []*Group  // sorted by name
 	hasher hash.Hash // reset before each use
 }
 
-// groupDigest caches the hash of a group and those of its components. Code that
-// changes a group must clear valid. Code that changes a component must clear
-// Component.hashValid as well.
-type groupDigest struct {
-	valid         bool
-	sum           [sha256.Size]byte
-	components    []*Component        // sorted by name
-	componentSums [][sha256.Size]byte // in the order of components
+// groupHashCache caches the hash of a group and those of its components. Code
+// that changes a group must clear valid. Code that changes a component must
+// clear Component.isCachedHashValid as well.
+type groupHashCache struct {
+	valid           bool
+	sum             [sha256.Size]byte
+	components      []*Component        // sorted by name
+	componentHashes [][sha256.Size]byte // in the order of components
 }
 
 // Hash returns the hash of the view in hexadecimal, with its version (see
@@ -60,7 +60,8 @@ func (v *View) Hash() string {
 		h.hasher = sha256.New()
 	}
 
-	// Groups are never removed, so the list is current if its length matches.
+	// Groups are never removed from the view, so the cached list of them is
+	// current if its length matches.
 	if len(h.groups) != len(v.groups) {
 		h.groups = h.groups[:0]
 		for _, g := range v.groups {
@@ -69,20 +70,20 @@ func (v *View) Hash() string {
 		slices.SortFunc(h.groups, func(a, b *Group) int { return cmp.Compare(a.Name, b.Name) })
 	}
 	for _, g := range h.groups {
-		g.updateDigest(h.hasher)
+		g.updateCachedHash(h.hasher)
 	}
 
 	h.hasher.Reset()
-	writeJSON(h.hasher, &snapshot{
-		Version:        v.version,
+	hashJSON(h.hasher, &snapshot{
+		Version:        v.stateVersion,
 		ProjectorEpoch: v.projectorEpoch,
 		Instance:       v.actingInstance,
 		RulesVersion:   v.rulesVersion,
 	})
 	for _, g := range h.groups {
-		h.hasher.Write(g.digest.sum[:])
+		h.hasher.Write(g.hashCache.sum[:])
 	}
-	return formatHash(v.version, h.hasher.Sum(nil))
+	return formatHash(v.stateVersion, h.hasher.Sum(nil))
 }
 
 // formatHash returns a hash as text, in the form VERSION-HASH. For version 1
@@ -115,67 +116,67 @@ func HashVersion(hash string) int {
 	return version
 }
 
-// updateDigest rehashes the parts of a group that have changed. The caller must
-// hold hashCache.mu.
-func (g *Group) updateDigest(sum hash.Hash) {
-	d := &g.digest
+// updateCachedHash rehashes the parts of a group that have changed. The caller
+// must hold hashCache.mu.
+func (g *Group) updateCachedHash(sum hash.Hash) {
+	d := &g.hashCache
 	if d.valid {
 		return
 	}
 
 	d.addComponents(g)
 	for i, c := range d.components {
-		if c.hashValid {
+		if c.isCachedHashValid {
 			continue
 		}
 		sum.Reset()
-		writeJSON(sum, c)
-		sum.Sum(d.componentSums[i][:0])
-		c.hashValid = true
+		hashJSON(sum, c)
+		sum.Sum(d.componentHashes[i][:0])
+		c.isCachedHashValid = true
 	}
 
 	withoutComponents := *g
 	withoutComponents.Components = nil
 	sum.Reset()
-	writeJSON(sum, &withoutComponents)
-	for i := range d.componentSums {
-		sum.Write(d.componentSums[i][:])
+	hashJSON(sum, &withoutComponents)
+	for i := range d.componentHashes {
+		sum.Write(d.componentHashes[i][:])
 	}
 	sum.Sum(d.sum[:0])
 	d.valid = true
 }
 
-// addComponents adds the new components of a group to the digest. They are
-// never removed from it. The view removes a component only if its first record
-// had no effect, and the digest doesn't have such a component yet.
-func (d *groupDigest) addComponents(g *Group) {
+// addComponents adds a group's new components to its cache of component hashes.
+// The cache only grows, because a component that outlasts its first record is
+// never deleted.
+func (d *groupHashCache) addComponents(g *Group) {
 	if len(d.components) == len(g.Components) {
 		return
 	}
 
 	var fresh []*Component
 	for _, c := range g.Components {
-		if !c.inGroupDigest {
-			c.inGroupDigest = true
+		if !c.inGroupHashCache {
+			c.inGroupHashCache = true
 			fresh = append(fresh, c)
 		}
 	}
 	slices.SortFunc(fresh, func(a, b *Component) int { return cmp.Compare(a.Name, b.Name) })
-	d.insert(fresh)
+	d.insertComponents(fresh)
 }
 
-// insert merges the sorted list fresh into d.components, keeping
-// d.componentSums aligned. It merges from the back, so it needs no temporary
-// list.
-func (d *groupDigest) insert(fresh []*Component) {
+// insertComponents merges new components, sorted by name, into the sorted list
+// of the hash cache, and keeps each cached hash at the index of its component.
+// It merges from the back, so it needs no temporary list.
+func (d *groupHashCache) insertComponents(fresh []*Component) {
 	lastOld := len(d.components) - 1
 	d.components = append(d.components, fresh...)
-	d.componentSums = append(d.componentSums, make([][sha256.Size]byte, len(fresh))...)
+	d.componentHashes = append(d.componentHashes, make([][sha256.Size]byte, len(fresh))...)
 
 	for dst, lastFresh := len(d.components)-1, len(fresh)-1; lastFresh >= 0; dst-- {
 		if lastOld >= 0 && d.components[lastOld].Name > fresh[lastFresh].Name {
 			d.components[dst] = d.components[lastOld]
-			d.componentSums[dst] = d.componentSums[lastOld]
+			d.componentHashes[dst] = d.componentHashes[lastOld]
 			lastOld--
 			continue
 		}
@@ -184,8 +185,8 @@ func (d *groupDigest) insert(fresh []*Component) {
 	}
 }
 
-// writeJSON adds the JSON form of a value to a hash.
-func writeJSON(sum hash.Hash, part any) {
+// hashJSON adds the JSON form of a value to a hash.
+func hashJSON(sum hash.Hash, part any) {
 	// An error is possible only for a type that has no JSON form, which is
 	// a bug in this program.
 	err := json.MarshalWrite(sum, part, json.Deterministic(true), jsontext.AllowInvalidUTF8(true))

@@ -31,22 +31,24 @@ const maxInterruptions = 64
 // Period is the time from Since up to Until.
 type Period struct{ Since, Until time.Time }
 
-// applyInterruption handles the start or the end of an interruption (rule
-// Interruption).
-func (f *recordApplier) applyInterruption(d *journal.Watch) {
+// applyObserverInterruption handles the start or the end of an interruption
+// (rule Interruption).
+func (f *recordApplier) applyObserverInterruption(d *journal.Watch) {
 	g := f.group
 	if f.component == nil {
-		f.queueAllComponents = true
+		f.allComponentsNeedEvaluation = true
 	} else {
-		// By naming a component, the observer states that it continues a
-		// history of terms that was imported.
+		// An interruption names a component if the observer continues terms
+		// that were imported from another system's history. From now on, the
+		// component's terms count as observed.
 		f.component.mutableHandover().FromObserver = true
 	}
 
 	current := Interruption{Observer: d.Target, Since: d.Since.UTC()}
 	sameObserver := func(i Interruption) bool { return i.Observer == d.Target }
 
-	// A record without an end starts an interruption, unless one is ongoing.
+	// A record without an end time starts an interruption of the observer,
+	// unless one is ongoing.
 	if d.Until.IsZero() {
 		if !slices.ContainsFunc(g.Unobserved, sameObserver) {
 			g.Unobserved = keepNewest(append(g.Unobserved, current), maxShortListLength)
@@ -99,9 +101,9 @@ func (g *Group) IsOnlyObserved(c *Component) bool {
 	return c.FromObserver() || !hasService
 }
 
-// UnknownPeriods returns the newest interruptions during which terms of a
+// UnobservedPeriods returns the newest interruptions during which terms of a
 // component may be missing.
-func (g *Group) UnknownPeriods(c *Component) []Interruption {
+func (g *Group) UnobservedPeriods(c *Component) []Interruption {
 	if !g.IsOnlyObserved(c) {
 		return nil
 	}
@@ -110,11 +112,11 @@ func (g *Group) UnknownPeriods(c *Component) []Interruption {
 	})
 }
 
-// KnownParts returns the parts of a period for which the journal has all terms
-// of a component, oldest first.
-func (g *Group) KnownParts(c *Component, p Period) []Period {
+// ObservedPeriods returns the parts of a period for which the journal has all
+// terms of a component, oldest first.
+func (g *Group) ObservedPeriods(c *Component, p Period) []Period {
 	parts := []Period{p}
-	for _, i := range g.UnknownPeriods(c) {
+	for _, i := range g.UnobservedPeriods(c) {
 		if i.overlaps(p) {
 			parts = i.subtractFromPeriods(parts)
 		}
@@ -122,9 +124,10 @@ func (g *Group) KnownParts(c *Component, p Period) []Period {
 	return parts
 }
 
-// KnownDuration returns the total length of [Group.KnownParts].
-func (g *Group) KnownDuration(c *Component, p Period) (total time.Duration) {
-	for _, part := range g.KnownParts(c, p) {
+// ObservedDuration returns the length of a period, minus the interruptions in
+// which an observer may have missed terms of the component.
+func (g *Group) ObservedDuration(c *Component, p Period) (total time.Duration) {
+	for _, part := range g.ObservedPeriods(c, p) {
 		total += max(part.Until.Sub(part.Since), 0)
 	}
 	return total
@@ -150,7 +153,7 @@ func (i *Interruption) subtractFromPeriods(periods []Period) (rest []Period) {
 // lastUnobservedTime returns the end of the newest period for which terms of a
 // component may be missing, or the zero time.
 func (g *Group) lastUnobservedTime(c *Component) (until time.Time) {
-	for _, i := range g.UnknownPeriods(c) {
+	for _, i := range g.UnobservedPeriods(c) {
 		until = maxTime(until, i.Until)
 	}
 	return until
@@ -171,10 +174,10 @@ func (v *View) InterruptionsAt(at time.Time) map[string][]Interruption {
 	return open
 }
 
-// AssumeInterrupted temporarily replaces the ongoing interruptions of a
-// historical view with those that [View.InterruptionsAt] found in a later one.
-// The caller must call undo before the next Apply or Hash.
-func (v *View) AssumeInterrupted(open map[string][]Interruption) (undo func()) {
+// OverrideObserverInterruptions temporarily replaces the ongoing interruptions
+// of a historical view with those that [View.InterruptionsAt] found in a later
+// one. The caller must call undo before the next Apply or Hash.
+func (v *View) OverrideObserverInterruptions(open map[string][]Interruption) (undo func()) {
 	original := map[*Group][]Interruption{}
 	for name, interruptions := range open {
 		if g := v.groups[name]; g != nil {

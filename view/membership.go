@@ -60,7 +60,7 @@ type Candidate struct {
 	Expired      uint64 `json:"expired,omitzero"`
 	ExpiredUntil uint64 `json:"expiredUntil,omitzero"`
 
-	lastRunFailed bool // one of its checks has failed the last run; derived from Checks
+	lastHealthRunFailed bool // one of its checks has failed the last run; derived from Checks
 
 	// Early has health runs of incarnations that have not joined yet.
 	// Replaced has the incarnations that newer ones have replaced.
@@ -138,7 +138,7 @@ func (g *Group) evictOldestAbsentCandidate() {
 
 	var oldest *Candidate
 	for _, k := range g.Candidates {
-		isRemovable := k.Joined == 0 && !k.Excluded && g.index.byHolder[k.Name] == nil
+		isRemovable := k.Joined == 0 && !k.Excluded && g.index.componentsByHolder[k.Name] == nil
 		if isRemovable && (oldest == nil || k.Heard < oldest.Heard) {
 			oldest = k
 		}
@@ -156,9 +156,10 @@ func (f *recordApplier) applyJoin(d *journal.Join) Result {
 		return f.result(Stale, "the incarnation was replaced by a newer one")
 	}
 
-	// The join may change the candidate's components. Queue the old ones here,
-	// and the new ones at the end.
-	f.queueCandidate(k)
+	// The join may change the candidate's components. The decision rules must
+	// run again for both sets, so queue the old ones here, and the new ones at
+	// the end.
+	f.queueComponentsOfCandidate(k)
 	reportedHealth := k.reportsHealth()
 	if k.Joined != 0 {
 		f.group.removeCandidate(k)
@@ -181,10 +182,10 @@ func (f *recordApplier) applyJoin(d *journal.Join) Result {
 	k.Labels = d.Labels
 
 	// Rule ObserversSilent depends on the set of candidates that report health.
-	f.queueGroup = isAlertActive(f.group.Alerts, alertObserversSilent) ||
+	f.groupNeedsEvaluation = isAlertActive(f.group.Alerts, alertObserversSilent) ||
 		reportedHealth != k.reportsHealth()
 	f.group.addCandidate(k)
-	f.queueCandidate(k)
+	f.queueComponentsOfCandidate(k)
 	return f.appliedResult()
 }
 
@@ -208,7 +209,7 @@ func (f *recordApplier) endOverlappingTermsOf(k *Candidate) {
 // startIncarnation resets the state that belongs to the previous incarnation.
 func (k *Candidate) startIncarnation(incarnation string) {
 	if k.Incarnation != "" {
-		previous := replacedIncarnation{Incarnation: k.Incarnation, Run: k.highestHealthRun()}
+		previous := replacedIncarnation{Incarnation: k.Incarnation, Run: k.highestHealthRunNumber()}
 		k.Replaced = keepNewest(append(k.Replaced, previous), maxReplacedIncarnations)
 	}
 	k.Incarnation = incarnation
@@ -225,7 +226,7 @@ func (k *Candidate) startIncarnation(incarnation string) {
 	k.Rank = early.Rank
 	k.Checks = early.Checks
 	k.Reported = early.Reported
-	k.updateLastRunFailed()
+	k.updateLastHealthRunFailed()
 }
 
 // applyLeave handles a leave: the candidate takes no part in elections any more
@@ -242,8 +243,8 @@ func (f *recordApplier) applyLeave(d *journal.Leave) Result {
 	k.Heard = f.record.Sequence
 	f.releaseTerms(k)
 
-	f.queueCandidate(k)
-	f.queueGroup = true
+	f.queueComponentsOfCandidate(k)
+	f.groupNeedsEvaluation = true
 	return f.appliedResult()
 }
 
@@ -253,7 +254,7 @@ func (f *recordApplier) releaseTerms(k *Candidate) {
 	if f.group.Policy.Election != policy.Managed {
 		return
 	}
-	for _, c := range f.group.index.heldBy(k.Name) {
+	for _, c := range f.group.index.componentsLedBy(k.Name) {
 		if c.Term.Incarnation == k.Incarnation {
 			c.Term.markReleased(f.record.Sequence)
 		}
@@ -264,8 +265,9 @@ func (f *recordApplier) releaseTerms(k *Candidate) {
 func (f *recordApplier) applyHealthRun(d *journal.Health) Result {
 	k := f.findOrAddCandidate(d.Candidate)
 	if old := k.findReplacedIncarnation(d.Incarnation); old != nil {
-		// A run that is new, not just redelivered, suggests that two processes
-		// are running under the same name.
+		// A new health run from a replaced incarnation, as opposed to a
+		// redelivered one, suggests that two processes are running under the
+		// same name.
 		if d.Run > old.Run {
 			old.Run = d.Run
 			f.addAnomaly(&f.group.Anomalies, "duplicate-identity",
@@ -282,12 +284,12 @@ func (f *recordApplier) applyHealthRun(d *journal.Health) Result {
 	if why := f.countHealthRun(&k.Checks, &k.Rank, d); why != "" {
 		return f.result(Stale, why)
 	}
-	if k.lastRunFailed || d.Status != healthPass {
-		k.updateLastRunFailed()
+	if k.lastHealthRunFailed || d.Status != healthPass {
+		k.updateLastHealthRunFailed()
 	}
 
 	// If the report ends a silence, the group's rules have to run again.
-	f.queueGroup = k.Silent != nil || isAlertActive(f.group.Alerts, alertObserversSilent)
+	f.groupNeedsEvaluation = k.Silent != nil || isAlertActive(f.group.Alerts, alertObserversSilent)
 	k.Reported = f.view.time
 	k.Heard = f.record.Sequence
 	k.Spoke = f.record.Sequence
@@ -298,7 +300,7 @@ func (f *recordApplier) applyHealthRun(d *journal.Health) Result {
 
 	// Most health reports change nothing, and need no evaluation of the rules.
 	if k.healthState() != before {
-		f.queueCandidate(k)
+		f.queueComponentsOfCandidate(k)
 	}
 	return f.appliedResult()
 }
@@ -306,17 +308,17 @@ func (f *recordApplier) applyHealthRun(d *journal.Health) Result {
 // healthState has those parts of a candidate's health on which decisions
 // depend.
 type healthState struct {
-	overall                                    string
-	lastRunFailed, silent, heldDown, lostLease bool
+	overall                                          string
+	lastHealthRunFailed, silent, heldDown, lostLease bool
 }
 
 func (k *Candidate) healthState() healthState {
 	return healthState{
-		overall:       k.Rank,
-		lastRunFailed: k.lastRunFailed,
-		silent:        k.Silent != nil,
-		heldDown:      k.HeldDown != nil && !k.HeldDown.Passed,
-		lostLease:     k.hasLostLease(),
+		overall:             k.Rank,
+		lastHealthRunFailed: k.lastHealthRunFailed,
+		silent:              k.Silent != nil,
+		heldDown:            k.HeldDown != nil && !k.HeldDown.Passed,
+		lostLease:           k.hasLostLease(),
 	}
 }
 
@@ -338,8 +340,8 @@ func (f *recordApplier) addHealthBeforeJoin(k *Candidate, d *journal.Health) Res
 	return f.appliedWithoutVersionBump()
 }
 
-// healthBeforeJoinIndex returns the index of an incarnation in the field Early,
-// or -1.
+// healthBeforeJoinIndex returns the index in Candidate.Early of the health runs
+// that an incarnation sent before its join, or -1.
 func (k *Candidate) healthBeforeJoinIndex(incarnation string) int {
 	return slices.IndexFunc(k.Early, func(e healthBeforeJoin) bool { return e.Incarnation == incarnation })
 }
@@ -416,17 +418,18 @@ func (f *recordApplier) noteHealthPassed(k *Candidate) {
 		k.HeldDown.Passed = true
 	}
 
-	for _, c := range f.group.index.heldBy(k.Name) {
+	for _, c := range f.group.index.componentsLedBy(k.Name) {
 		t := c.Term
 		if t.Unfit || t.Forced || t.Sole || t.Held != 0 {
-			// A passing run may clear the term's flags, even if the candidate's
-			// health stays the same.
+			// The term is marked as having an unhealthy leader. A passing run
+			// may clear that mark even if the overall health stays the same, so
+			// the decision rules must run again.
 			f.affectedComponents = append(f.affectedComponents, c)
 		}
-		if !k.lastRunFailed {
+		if !k.lastHealthRunFailed {
 			t.Unfit = false
 		}
-		if passes && !k.lastRunFailed {
+		if passes && !k.lastHealthRunFailed {
 			t.Forced = false
 			t.Sole = false
 		}
@@ -455,15 +458,16 @@ func (f *recordApplier) applySilence(d *journal.Stale) Result {
 	for _, c := range k.Checks {
 		failed := !f.group.usesLegacyRules() && c.Status == healthFail
 		*c = Check{Run: c.Run, Reason: c.Reason}
-		// Silence must not hide a failed run from rules Fit and UnfitGrant.
+		// Keep the failed status of the check, so that a candidate can't shed a
+		// failure by going silent (rules Fit and UnfitGrant).
 		if failed {
 			c.Status = healthFail
 		}
 	}
-	k.updateLastRunFailed()
+	k.updateLastHealthRunFailed()
 
-	f.queueCandidate(k)
-	f.queueGroup = true
+	f.queueComponentsOfCandidate(k)
+	f.groupNeedsEvaluation = true
 	return f.appliedResult()
 }
 
@@ -476,7 +480,7 @@ func (k *Candidate) findReplacedIncarnation(incarnation string) *replacedIncarna
 	return nil
 }
 
-func (k *Candidate) highestHealthRun() uint64 {
+func (k *Candidate) highestHealthRunNumber() uint64 {
 	var high uint64
 	for _, c := range k.Checks {
 		high = max(high, c.Run)
@@ -484,9 +488,9 @@ func (k *Candidate) highestHealthRun() uint64 {
 	return high
 }
 
-func (k *Candidate) updateLastRunFailed() {
-	k.lastRunFailed = false
+func (k *Candidate) updateLastHealthRunFailed() {
+	k.lastHealthRunFailed = false
 	for _, c := range k.Checks {
-		k.lastRunFailed = k.lastRunFailed || c.Status == healthFail
+		k.lastHealthRunFailed = k.lastHealthRunFailed || c.Status == healthFail
 	}
 }

@@ -24,7 +24,7 @@ import (
 // in either order. The backend's revision tells which of them is newer.
 func (f *recordApplier) applyObservation(d *journal.Watch) Result {
 	if !d.Since.IsZero() && !f.group.usesLegacyRules() {
-		f.applyInterruption(d)
+		f.applyObserverInterruption(d)
 		return f.appliedWithoutVersionBump()
 	}
 	if d.Gap {
@@ -106,7 +106,7 @@ func (f *recordApplier) compareEntry(t *Target, d *journal.Watch, previous *jour
 	// The right entry is not enough. The object must also still carry the
 	// sequence that fences off older writes.
 	fenced := d.Sequence != 0 && d.Sequence >= t.Pushed
-	if equalIgnoringUnset(d.Entry, intent.Leader) && fenced {
+	if equalIgnoringUnsetFields(d.Entry, intent.Leader) && fenced {
 		t.observeExpectedEntry(f.view.time, intent)
 		return
 	}
@@ -127,9 +127,10 @@ func (f *recordApplier) compareEntry(t *Target, d *journal.Watch, previous *jour
 	f.repairDrift(t, d.Target)
 }
 
-// observeUnwrittenTarget handles an observation of a target that journald could
-// not write. Its object has a higher sequence, from another journal. This is
-// not a drift. journald writes the entry when the object has a lower sequence.
+// observeUnwrittenTarget handles an observation of a target that has refused
+// journald's writes, because another journal left a higher fence on it. This is
+// not counted as a drift. journald writes again once the fence is below the
+// intent's sequence.
 func (f *recordApplier) observeUnwrittenTarget(t *Target, d *journal.Watch) {
 	if d.Sequence < f.component.Intent.Sequence {
 		t.markPending(f.view.time)
@@ -141,11 +142,10 @@ func (f *recordApplier) observeUnwrittenTarget(t *Target, d *journal.Watch) {
 // showsOlderIntent reports whether a target still shows older leader info,
 // because the newest one has not been written yet.
 //
-// The view knows the entry that was written last, and the previous leader info.
-// It recognizes even older ones by the object's fence, which is lower than the
-// sequence of the previous leader info (Replaced). If the fence is not lower,
-// this proves nothing, because an object with several components may have got
-// it from another one.
+// The view compares the entry with the one written last and with the previous
+// intent. It doesn't keep earlier intents, and recognizes them by a fence below
+// the previous intent's sequence. A higher fence proves nothing: components
+// that share an object also share its fence.
 func (f *recordApplier) showsOlderIntent(i *Intent, t *Target, d *journal.Watch) bool {
 	oldest := i.Sequence
 	if !f.group.usesLegacyRules() {
@@ -153,8 +153,8 @@ func (f *recordApplier) showsOlderIntent(i *Intent, t *Target, d *journal.Watch)
 	}
 	hasOlderFence := t.Pushed < d.Sequence && d.Sequence < oldest
 	return hasOlderFence ||
-		equalIgnoringUnset(d.Entry, t.Shows) ||
-		equalIgnoringUnset(d.Entry, i.Before)
+		equalIgnoringUnsetFields(d.Entry, t.Shows) ||
+		equalIgnoringUnsetFields(d.Entry, i.Before)
 }
 
 // compareWithEmptyIntent handles an observation of a target that must not show
@@ -173,19 +173,21 @@ func (f *recordApplier) compareWithEmptyIntent(t *Target, d *journal.Watch, prev
 		}
 	case t.Foreign && d.Entry.Equal(previous):
 	// Another writer's entry has already been reported as an anomaly.
-	case intent != nil && (t.Due || t.showsOlderSequence(intent)):
+	case intent != nil && (t.Due || t.hasFenceBelowIntent(intent)):
 		// journald wrote the entry before the withdrawal, and must remove it.
 		t.Foreign = false
 		t.markPending(f.view.time)
 	case !d.Entry.Equal(previous):
-		// Report the entry once, not each time the rest of the object changes.
+		// Report another writer's entry as an anomaly once, not each time the
+		// rest of the object changes.
 		f.addForeignEntry(t, d.Target)
 	}
 }
 
 // observeExpectedEntry handles an observation of a target that shows the right
-// entry. If a higher sequence had prevented the write before and is gone now,
-// the entry is written again, with its sequence.
+// entry. If journald's own write was refused earlier and the target's fence is
+// now below the intent's sequence, the entry is written again to raise the
+// fence.
 func (t *Target) observeExpectedEntry(now time.Time, i *Intent) {
 	switch {
 	case t.Pushed == i.Sequence:
@@ -195,9 +197,9 @@ func (t *Target) observeExpectedEntry(now time.Time, i *Intent) {
 	}
 }
 
-// showsOlderSequence reports whether the object's fence belongs to older leader
-// info.
-func (t *Target) showsOlderSequence(i *Intent) bool { return t.Fence != 0 && t.Fence < i.Sequence }
+// hasFenceBelowIntent reports whether the object's fence belongs to older
+// leader info.
+func (t *Target) hasFenceBelowIntent(i *Intent) bool { return t.Fence != 0 && t.Fence < i.Sequence }
 
 // addForeignEntry records that a target shows an entry that somebody else
 // wrote. journald never removes it, even if the object's sequence changes.
@@ -216,7 +218,7 @@ func (f *recordApplier) handleOverwrittenPush(t *Target, target string) {
 	switch {
 	case intent.Leader != nil && t.State != Drifted:
 		f.repairDrift(t, target)
-	case intent.Leader == nil && !t.showsOlderSequence(intent):
+	case intent.Leader == nil && !t.hasFenceBelowIntent(intent):
 		t.Due = false
 		t.markInSync(f.view.time)
 		f.addForeignEntry(t, target)
@@ -258,8 +260,8 @@ func (f *recordApplier) observeGuardedTarget(
 	t *Target, d *journal.Watch, previous *journal.LeaderInfo, previousHolder string,
 ) Result {
 	if !f.group.usesLegacyRules() {
-		t.updateVacantSince(f.component, f.view.time, previous, previousHolder)
-		f.countReelection(d, previousHolder)
+		t.updateLeaderlessSince(f.component, f.view.time, previous, previousHolder)
+		f.countForcedElection(d, previousHolder)
 	}
 
 	switch {
@@ -309,10 +311,10 @@ func (t *Target) cancelWrites() {
 	t.SyncSince = time.Time{}
 }
 
-// cancelEntryRestores cancels writes to guarded targets after a change of the
-// term, if another process holds their lock. Such writes exist only with
+// cancelPushesOfErasedEntries cancels writes to guarded targets after a change
+// of the term, if another process holds their lock. Such writes exist only with
 // version 1 of the rules.
-func (f *recordApplier) cancelEntryRestores() {
+func (f *recordApplier) cancelPushesOfErasedEntries() {
 	if !f.group.usesLegacyRules() {
 		return
 	}
@@ -344,10 +346,10 @@ func (f *recordApplier) observePublishedEntry(
 	open := c.Term != nil && c.Term.Session == e.Session
 	switch {
 	case d.Holder == "", e.Candidate != "" && e.Candidate != d.Holder:
-		// somebody without the lock has written it
+		// Ignore the entry: its writer doesn't hold the election lock.
 	case open && d.Holder != c.Term.Candidate, !open && c.endedSession(e.Session) != nil:
-		// a former leader has published it
-	case c.Intent != nil && c.Intent.Leader == nil && equalIgnoringUnset(e, c.Intent.Before):
+		// Ignore the entry: a former leader has published it.
+	case c.Intent != nil && c.Intent.Leader == nil && equalIgnoringUnsetFields(e, c.Intent.Before):
 		// the old entry is still there after it was withdrawn
 	case !f.isEntryComplete(d):
 	// the entry is incomplete or malformed
@@ -360,8 +362,8 @@ func (f *recordApplier) observePublishedEntry(
 	// reports the difference, but leaves it to the system to correct it.
 	switch {
 	case c.Leader() == nil:
-	// there is no leader info to differ from
-	case t.Pushed < c.Intent.Sequence && equalIgnoringUnset(e, c.Intent.Before):
+	// The view has no leader info, so the target's entry is not a drift.
+	case t.Pushed < c.Intent.Sequence && equalIgnoringUnsetFields(e, c.Intent.Before):
 		t.markOutOfSync(f.view.time, Drifted) // until the system publishes the new leader
 	case t.State != Drifted || !e.Equal(previous):
 		f.recordDrift(t, d.Target)
@@ -396,7 +398,7 @@ func (f *recordApplier) adoptLeader(t *Target, d *journal.Watch, open bool) {
 	if !open {
 		f.supersedeTerm(d.Holder, true)
 		f.openTerm(d.Holder, e.Session)
-		f.cancelEntryRestores()
+		f.cancelPushesOfErasedEntries()
 	}
 	c.Term.markConfirmed(f.record.Sequence)
 	f.setIntent(&journal.LeaderInfo{

@@ -31,8 +31,8 @@ func (c *Component) observedLock() *ObservedLock {
 	return c.Handover.ObservedLock
 }
 
-// isLockObservation reports whether a watch is about the lock of an election
-// instead of a target.
+// isLockObservation reports whether an observation is about the lock of an
+// election instead of a target.
 func (f *recordApplier) isLockObservation(d *journal.Watch) bool {
 	return !f.group.usesLegacyRules() && d.Revision == 0 && f.group.TargetSpec(d.Target) == nil &&
 		f.record.Event.Source == "observer/"+d.Target
@@ -63,21 +63,21 @@ func (v *View) forgetObservedLocks() {
 		for _, c := range g.Components {
 			if c.observedLock() != nil {
 				c.mutableHandover().ObservedLock = nil
-				c.hashValid = false
+				c.isCachedHashValid = false
 				changed = true
 			}
 		}
 		if changed {
-			g.digest.valid = false
+			g.hashCache.valid = false
 			v.RequeueGroup(g.Name)
 		}
 	}
 }
 
-// agreesWith reports whether the lock has the holder of the component's term.
-// A service may have another name in the lock than in its events, so the pod,
-// the session and the address identify it too.
-func (l *ObservedLock) agreesWith(c *Component) bool {
+// matchesTermHolder reports whether the lock has the holder of the component's
+// term. A service may have another name in the lock than in its events, so the
+// pod, the session and the address identify it too.
+func (l *ObservedLock) matchesTermHolder(c *Component) bool {
 	isVacant := c.Term == nil || c.Term.Released
 	if isVacant || l.Holder == nil {
 		return isVacant && l.Holder == nil
@@ -97,7 +97,7 @@ func (l *ObservedLock) agreesWith(c *Component) bool {
 // its observed lock. The text is empty until it has lasted for driftTimeout.
 func (d *decider) describeLockMismatch() (text string, differs bool) {
 	c, l := d.component, d.component.observedLock()
-	if l == nil || l.agreesWith(c) {
+	if l == nil || l.matchesTermHolder(c) {
 		return "", false
 	}
 

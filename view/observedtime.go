@@ -7,7 +7,7 @@ import (
 	"github.com/leadership-journal/journald/journal"
 )
 
-// observedTime returns the time at which the term in the current record began
+// termChangeTime returns the time at which the term in the current record began
 // or ended (rule ObservedTime).
 //
 // Normally that is the time of the record. But an observer, which watches
@@ -15,7 +15,7 @@ import (
 // restart. Its event then carries the time that the backend states. That time
 // comes from another clock, so it is clamped to lie between the component's
 // previous change and the record.
-func (f *recordApplier) observedTime(previousChange time.Time) time.Time {
+func (f *recordApplier) termChangeTime(previousChange time.Time) time.Time {
 	// A term that is adopted from the content of a target is never backdated.
 	_, isAdoption := f.record.Event.Data.(*journal.Watch)
 	if isAdoption || f.group.usesLegacyRules() {
@@ -35,10 +35,10 @@ func OccurredAt(r *journal.Record) time.Time {
 
 func isFromObserver(source string) bool { return strings.HasPrefix(source, "observer/") }
 
-// GapEnd returns the time at which a leaderless period ended, given the time of
-// the record that ended it. The result is earlier than that record if an
-// observer reported the new term late.
-func (c *Component) GapEnd(now time.Time) time.Time {
+// LeaderlessUntil returns the time at which a leaderless period ended, given
+// the time of the record that ended it. The result is earlier than that record
+// if an observer reported the new term late.
+func (c *Component) LeaderlessUntil(now time.Time) time.Time {
 	if c.FromObserver() && c.Term != nil {
 		return c.Term.Since
 	}

@@ -61,7 +61,7 @@ func (g *Group) Obstacles(c *Component, k *Candidate, now time.Time, live Livene
 	if !g.mayLead(c, k) {
 		add(Obstacle{Name: obstacleNotJoined})
 	}
-	if !g.participates(c, k) {
+	if !g.takesPartInElection(c, k) {
 		const detail = "the observed election does not list it: is its process running?"
 		add(Obstacle{Name: obstacleNoParticipant, Detail: detail})
 	}
@@ -72,11 +72,11 @@ func (g *Group) Obstacles(c *Component, k *Candidate, now time.Time, live Livene
 	// Check the candidate's health and liveness.
 	switch {
 	case k.Rank == healthFail:
-		add(Obstacle{Name: obstacleFailing, Detail: k.failureText()})
+		add(Obstacle{Name: obstacleFailing, Detail: k.failedCheckText()})
 	case k.Rank == healthUnknown:
 		add(Obstacle{Name: obstacleHealthUnknown, Detail: k.unknownHealthText()})
-	case k.Rank == healthPass && k.lastRunFailed:
-		add(Obstacle{Name: obstacleLastRunFailed, Detail: k.failureText()})
+	case k.Rank == healthPass && k.lastHealthRunFailed:
+		add(Obstacle{Name: obstacleLastRunFailed, Detail: k.failedCheckText()})
 	}
 	if k.Silent != nil {
 		detail := "its agent has not been heard since " + formatTime(k.Silent.Since)
@@ -89,7 +89,7 @@ func (g *Group) Obstacles(c *Component, k *Candidate, now time.Time, live Livene
 	}
 
 	// Check whether the candidate still has to wait after an earlier term.
-	if until := c.stopDeadline(g, k); until.After(now) {
+	if until := c.formerLeaderStopDeadline(g, k); until.After(now) {
 		const detail = "it was the leader, and has not confirmed that it stopped"
 		add(Obstacle{Name: obstacleStopping, Detail: detail, Until: until})
 	}
@@ -99,9 +99,9 @@ func (g *Group) Obstacles(c *Component, k *Candidate, now time.Time, live Livene
 	return obstacles
 }
 
-// failureText describes the failed check with the most failures in a row. It is
-// empty if none has failed.
-func (k *Candidate) failureText() string {
+// failedCheckText describes the failed check with the most failures in a row.
+// It is empty if none has failed.
+func (k *Candidate) failedCheckText() string {
 	name, worst := k.WorstCheck()
 	if worst == nil {
 		return ""
@@ -122,7 +122,7 @@ func (k *Candidate) WorstCheck() (name string, worst *Check) {
 
 // unknownHealthText explains why the health of a candidate is unknown.
 func (k *Candidate) unknownHealthText() string {
-	if text := k.failureText(); text != "" {
+	if text := k.failedCheckText(); text != "" {
 		return text
 	}
 	if len(k.Checks) == 0 {

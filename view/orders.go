@@ -19,11 +19,11 @@ import (
 // leader to step down, and applying that yield removes the order.
 func (f *recordApplier) applyTransfer(d *journal.Transfer) Result {
 	if why := f.group.transferRejection(f.component, d.To, d.Force, f.view.time); why != "" {
-		f.raisesGroupVersion = f.isAcceptedByOldRules(d)
+		f.raisesGroupVersion = f.legacyRulesAcceptTransfer(d)
 		return f.result(Invalid, why)
 	}
 
-	isRejectedByOldRules := !f.group.usesLegacyRules() && !f.isAcceptedByOldRules(d)
+	isRejectedByOldRules := !f.group.usesLegacyRules() && !f.legacyRulesAcceptTransfer(d)
 	order := &Transfer{Sequence: f.record.Sequence, To: d.To, Force: d.Force, Reason: d.Reason}
 	if f.group.Policy.Election == policy.Managed {
 		order.Until = f.view.time.Add(time.Duration(f.group.Policy.Lease.Duration))
@@ -33,18 +33,18 @@ func (f *recordApplier) applyTransfer(d *journal.Transfer) Result {
 
 	// A transfer that an older journald would reject must not raise the group's
 	// version, so that both programs agree on that version; see
-	// isAcceptedByOldRules.
+	// legacyRulesAcceptTransfer.
 	if f.component.Term.Yield != nil || isRejectedByOldRules {
 		return f.appliedWithoutVersionBump()
 	}
 	return f.appliedResult()
 }
 
-// isAcceptedByOldRules reports whether version 1 of the rules accepts a
-// transfer. Only then does the transfer change the group's version. So the
-// version is the same as in an older journald, and both agree on which
-// decisions are void.
-func (f *recordApplier) isAcceptedByOldRules(d *journal.Transfer) bool {
+// legacyRulesAcceptTransfer reports whether the legacy rules would accept a
+// transfer. Only such a transfer raises the group's version. An older journald
+// that reads the same journal thus counts the same version, and ignores the
+// same decisions as outdated.
+func (f *recordApplier) legacyRulesAcceptTransfer(d *journal.Transfer) bool {
 	t := f.component.Term
 	if f.group.usesLegacyRules() || t == nil || t.Yield != nil {
 		return false
@@ -65,9 +65,8 @@ func (g *Group) transferRejection(c *Component, to string, force bool, now time.
 }
 
 // transferObstacle returns the reason for which a transfer can't be carried
-// out, or "". It ignores an open yield. Otherwise a transfer that was accepted
-// while the alert YieldIgnored was active would become invalid with the end of
-// the alert.
+// out, or "". A yield in progress is not such a reason, because a transfer may
+// have been accepted in order to replace a yield that the leader ignores.
 func (g *Group) transferObstacle(c *Component, to string, force bool, now time.Time) string {
 	k := g.Candidates[to]
 	switch {
@@ -88,7 +87,7 @@ func (g *Group) transferObstacle(c *Component, to string, force bool, now time.T
 		return ""
 	case k == nil || !g.mayLead(c, k):
 		return to + " has not joined for this component"
-	case !g.participates(c, k):
+	case !g.takesPartInElection(c, k):
 		return to +
 			" does not take part in the election: it is not among the participants that are observed"
 	case !force && !g.isFitForTransfer(c, k, now):
@@ -108,8 +107,9 @@ func (c *Component) pendingTransfer(now time.Time) *Transfer {
 	return o
 }
 
-// pendingTransfers has the components with a transfer that a takeover may have
-// to postpone. Some of these transfers may have been carried out already.
+// pendingTransfers has the components with an operator's transfer, so that a
+// takeover can extend the deadlines of these orders. Some of these transfers
+// may have been carried out already.
 type pendingTransfers map[*Component]*Group
 
 func (v *View) addPendingTransfer(g *Group, c *Component) {
@@ -119,11 +119,10 @@ func (v *View) addPendingTransfer(g *Group, c *Component) {
 	v.transfers[c] = g
 }
 
-// postponeTransfers is called after a takeover. If no instance acted for a
-// while, transfers that were ordered in that time could not be carried out, so
-// their timeout starts again. The parameter acted is the newest record by an
-// instance that acted before the takeover.
-func (v *View) postponeTransfers(acted uint64) {
+// extendTransferDeadlines restarts, at a takeover, the timeout of the transfers
+// that were ordered while no projector was acting. These are the transfers
+// after the sequence acted, the previous projector's last record.
+func (v *View) extendTransferDeadlines(acted uint64) {
 	for c, g := range v.transfers {
 		order := c.handoverState().Transfer
 		if order == nil {
@@ -132,8 +131,8 @@ func (v *View) postponeTransfers(acted uint64) {
 		}
 		if order.Sequence > acted && !order.Until.IsZero() {
 			order.Until = v.time.Add(time.Duration(g.Policy.Lease.Duration))
-			c.hashValid = false
-			g.digest.valid = false
+			c.isCachedHashValid = false
+			g.hashCache.valid = false
 			v.queue.add(g, c)
 		}
 	}
@@ -148,8 +147,8 @@ func (f *recordApplier) applyExclude(d *journal.Exclude) Result {
 	k.ExcludedBy = f.record.Sequence
 	k.Heard = f.record.Sequence
 
-	f.queueCandidate(k)
-	f.queueGroup = true
+	f.queueComponentsOfCandidate(k)
+	f.groupNeedsEvaluation = true
 	return f.appliedResult()
 }
 
@@ -168,8 +167,8 @@ func (f *recordApplier) applyInclude(d *journal.Include) Result {
 	k.ExcludedUntil = time.Time{}
 	k.ExcludedBy = 0
 
-	f.queueCandidate(k)
-	f.queueGroup = true
+	f.queueComponentsOfCandidate(k)
+	f.groupNeedsEvaluation = true
 	return f.appliedResult()
 }
 
@@ -178,8 +177,8 @@ func (f *recordApplier) applyPause(d *journal.Pause) Result {
 	f.group.Paused = true
 	f.group.PausedTill = d.Until.UTC()
 	f.group.PausedBy = f.record.Sequence
-	f.queueAllComponents = true
-	f.queueGroup = true
+	f.allComponentsNeedEvaluation = true
+	f.groupNeedsEvaluation = true
 	return f.appliedResult()
 }
 
@@ -195,8 +194,8 @@ func (f *recordApplier) applyResume(d *journal.Resume) Result {
 	f.group.Paused = false
 	f.group.PausedTill = time.Time{}
 	f.group.PausedBy = 0
-	f.queueAllComponents = true
-	f.queueGroup = true
+	f.allComponentsNeedEvaluation = true
+	f.groupNeedsEvaluation = true
 	return f.appliedResult()
 }
 
@@ -235,7 +234,7 @@ func (f *recordApplier) applyPolicy(d *journal.Policy) Result {
 		}
 	}
 
-	f.queueAllComponents = true
+	f.allComponentsNeedEvaluation = true
 	return f.appliedResult()
 }
 
@@ -281,11 +280,11 @@ func (f *recordApplier) setTargets(targets []journal.Target) {
 	}
 }
 
-// pushToNewTargets makes targets without a state show the leader info.
+// pushToNewTargets schedules a push of the leader info to the targets that a
+// policy has added or changed.
 //
-// The object of such a target may have a higher sequence, from another
-// component. This must not prevent the write, unless it is the first policy of
-// the group.
+// Another component may have left a higher fence on the target's object. The
+// push is allowed in spite of that, except for the group's first policy.
 func (f *recordApplier) pushToNewTargets(c *Component) {
 	if c.Intent == nil {
 		return
@@ -337,7 +336,7 @@ func (f *recordApplier) applyYield(d *journal.Yield) Result {
 	}
 	if order != nil {
 		t.Yield.Forced = order.Force
-	} else if !t.Unfit || f.group.MovesByLock(c) {
+	} else if !t.Unfit || f.group.YieldsByLockSeizure(c) {
 		// Correcting a grant to an unfit candidate is exempt from the rate
 		// limit, unless it means taking the lock away (rule LockHandover).
 		f.countYield()
@@ -346,7 +345,8 @@ func (f *recordApplier) applyYield(d *journal.Yield) Result {
 	t.Unfit = false
 	t.Held = 0
 
-	// Like the transfer behind it, a repeated yield keeps the group's version.
+	// A yield that replaces an ignored one doesn't raise the group's version.
+	// Neither did the operator's transfer that asked for it.
 	if replaced {
 		return f.appliedWithoutVersionBump()
 	}
@@ -400,7 +400,7 @@ func (f *recordApplier) applyAlert(d *journal.Alert) Result {
 		return f.result(Void, "nobody holds on to a term: the hold decided with it had no force")
 	}
 	if d.Name == alertYieldIgnored && c != nil {
-		c.refundIgnoredYield()
+		c.exemptIgnoredYieldFromRateLimit()
 	}
 
 	*list = append(*list, Alert{
@@ -410,7 +410,7 @@ func (f *recordApplier) applyAlert(d *journal.Alert) Result {
 		Since:    f.view.time,
 	})
 	if c == nil {
-		f.queueAllComponents = true // the rules of every component read the group's alerts
+		f.allComponentsNeedEvaluation = true // the rules of every component read the group's alerts
 	}
 	return f.appliedResult()
 }
@@ -427,17 +427,17 @@ func (f *recordApplier) applyClearAlert(d *journal.Clear) Result {
 
 	*list = slices.DeleteFunc(*list, func(a Alert) bool { return a.Name == d.Name })
 	if f.component == nil {
-		f.queueAllComponents = true
+		f.allComponentsNeedEvaluation = true
 	} else {
-		f.component.resetAlertInput(d.Name)
+		f.component.resetStateBehindAlert(d.Name)
 	}
 	return f.appliedResult()
 }
 
-// resetAlertInput resets the state that has led to an alert, when the alert is
-// cleared. For PublishedDrift two drifts stay in the list, so that a single one
-// raises the alert again.
-func (c *Component) resetAlertInput(alert string) {
+// resetStateBehindAlert resets the state that has led to an alert, when the
+// alert is cleared. PublishedDrift takes three drifts, so each target keeps its
+// last two, and one more can raise the alert again.
+func (c *Component) resetStateBehindAlert(alert string) {
 	switch {
 	case alert == alertPublishedDrift:
 		for _, t := range c.Targets {

@@ -25,7 +25,8 @@ type parkedRecords struct {
 	Newest []Parked `json:"newest,omitempty"`
 }
 
-// maxParked limits the length of parkedRecords.Newest.
+// maxParked is the number of undecodable records that the view keeps a
+// description of.
 const maxParked = 32
 
 // Parked returns the number of records that could not be decoded, and the most

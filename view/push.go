@@ -54,9 +54,9 @@ func (f *recordApplier) applyPush(d *journal.Push) Result {
 
 	switch d.Outcome {
 	case journal.OK:
-		f.pushSucceeded(spec, t, d)
+		f.applySuccessfulPush(spec, t, d)
 	case journal.Superseded:
-		t.pushRefused(f.view.time, d.Revision)
+		t.applyFencedOffPush(f.view.time, d.Revision)
 		return f.result(Superseded, "the target shows a higher sequence")
 	case journal.Failed:
 		t.markOutOfSync(f.view.time, Failing)
@@ -68,10 +68,10 @@ func (f *recordApplier) applyPush(d *journal.Push) Result {
 	return f.appliedWithoutVersionBump()
 }
 
-// pushSucceeded handles a successful write of the newest leader info. The
+// applySuccessfulPush handles a successful write of the newest leader info. The
 // target is right now, unless a later revision was observed that has other
 // content.
-func (f *recordApplier) pushSucceeded(spec *journal.Target, t *Target, d *journal.Push) {
+func (f *recordApplier) applySuccessfulPush(spec *journal.Target, t *Target, d *journal.Push) {
 	intent := f.component.Intent
 	t.Pushed = d.Intent
 	t.Shows = intent.Leader
@@ -94,13 +94,13 @@ func (f *recordApplier) pushSucceeded(spec *journal.Target, t *Target, d *journa
 	}
 }
 
-// pushRefused handles a write that the target has refused, because its object
-// has a higher sequence.
+// applyFencedOffPush handles a write that the target has refused, because its
+// object has a higher sequence.
 //
 // journald then leaves the target alone until it changes. If an observation
 // shows a lower sequence, the write is repeated once. If that is refused too,
 // the observation was wrong.
-func (t *Target) pushRefused(now time.Time, revision uint64) {
+func (t *Target) applyFencedOffPush(now time.Time, revision uint64) {
 	t.markOutOfSync(now, Drifted)
 
 	changedSinceRefusal := revision != 0 && revision < t.Revision
@@ -114,7 +114,7 @@ func (t *Target) pushRefused(now time.Time, revision uint64) {
 // showsIntent reports whether the target shows the right entry, according to
 // its last known content.
 func (t *Target) showsIntent(i *Intent) bool {
-	return equalIgnoringUnset(t.Entry, i.Leader) && (i.Leader == nil || t.Fence >= i.Sequence)
+	return equalIgnoringUnsetFields(t.Entry, i.Leader) && (i.Leader == nil || t.Fence >= i.Sequence)
 }
 
 // recordWrite records the content of a target after a write, unless a newer

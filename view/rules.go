@@ -34,25 +34,26 @@ func (v *View) setRulesVersion(version int) {
 	}
 	v.rulesVersion = version
 	if version > 1 {
-		v.version = Version
+		v.stateVersion = Version
 	}
 
 	// The versions of the rules differ on when a component counts as
 	// leaderless, so work that out again and drop the cached hashes.
 	for _, g := range v.groups {
 		g.rulesVersion = version
-		g.digest.valid = false
+		g.hashCache.valid = false
 		for _, c := range g.Components {
-			c.hashValid = false
+			c.isCachedHashValid = false
 			c.updateLeaderless(g, v.time)
 		}
 	}
 }
 
-// participates reports whether a candidate takes part in an observed election,
-// which may list it by its name or its address. If the list has none of the
-// candidates, the system uses other names. Then the result is true for all.
-func (g *Group) participates(c *Component, k *Candidate) bool {
+// takesPartInElection reports whether a candidate takes part in an observed
+// election, which may list it by its name or its address. If the list has none
+// of the candidates, the system uses other names. Then the result is true for
+// all.
+func (g *Group) takesPartInElection(c *Component, k *Candidate) bool {
 	if g.usesLegacyRules() || g.Policy.Election == policy.Managed {
 		return true
 	}

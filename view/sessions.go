@@ -59,13 +59,14 @@ func (c *Component) addEndedSession(s Session) {
 // records that ended it.
 func (c *Component) recordEndedTerm(ended uint64) {
 	t := c.Term
-	c.addEndedSession(t.summary(c, ended))
+	c.addEndedSession(t.asEndedSession(c, ended))
 
 	var yieldedBy uint64
 	if t.Yield != nil {
 		yieldedBy = t.Yield.Sequence
 	}
-	// Don't allocate a Handover for a term without a yield or a release.
+	// Remember the yield and the release of the ended term. If it had neither,
+	// avoid allocating a Handover just to store zeros.
 	if c.Handover != nil || yieldedBy != 0 || t.ReleasedBy != 0 {
 		h := c.mutableHandover()
 		h.Told = yieldedBy
@@ -73,9 +74,9 @@ func (c *Component) recordEndedTerm(ended uint64) {
 	}
 }
 
-// summary returns the term as an ended session. The parameter ended is the
-// sequence of the record that ends it.
-func (t *Term) summary(c *Component, ended uint64) Session {
+// asEndedSession returns the term as an ended session. The parameter ended is
+// the sequence of the record that ends it.
+func (t *Term) asEndedSession(c *Component, ended uint64) Session {
 	s := Session{
 		ID:        t.Session,
 		Candidate: t.Candidate,
@@ -122,7 +123,7 @@ func (c *Component) leadershipLossSequence() uint64 {
 // terms that the view doesn't have any more.
 func (c *Component) TermHistory() (terms []Session, older bool) {
 	if c.Term != nil {
-		terms = append(terms, c.Term.summary(c, 0))
+		terms = append(terms, c.Term.asEndedSession(c, 0))
 	}
 	for _, s := range slices.Backward(c.Sessions) {
 		if s.hadTerm() {

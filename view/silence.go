@@ -39,7 +39,7 @@ func (d *decider) reportSilentCandidates() {
 			Incarnation: k.Incarnation,
 			Since:       since,
 		})
-		d.cause = append(d.cause, k.Spoke)
+		d.causeSequences = append(d.causeSequences, k.Spoke)
 	}
 }
 
@@ -60,7 +60,7 @@ func (k *Candidate) reportsHealth() bool { return k.Joined != 0 && !k.Reported.I
 func (d *decider) updateAllSilentAlert() {
 	if d.group.areAllSilent() {
 		d.raiseAlert(alertObserversSilent, 0, func() string {
-			n, spread := d.group.silenceStartSpread()
+			n, spread := d.group.timeBetweenFirstAndLastSilence()
 			return fmt.Sprintf("all %d agents went silent within %s, as by a common cause", n, spread)
 		})
 		return
@@ -71,14 +71,14 @@ func (d *decider) updateAllSilentAlert() {
 // areAllSilent reports whether at least two candidates report health, and all
 // of them fell silent within one staleAfter period of each other.
 func (g *Group) areAllSilent() bool {
-	n, spread := g.silenceStartSpread()
+	n, spread := g.timeBetweenFirstAndLastSilence()
 	return n >= 2 && spread <= time.Duration(g.Policy.Health.StaleAfter)
 }
 
-// silenceStartSpread returns the number of candidates that report their health,
-// and the time between the first and the last of them becoming silent. If one
-// of them is not silent, n is 0.
-func (g *Group) silenceStartSpread() (n int, spread time.Duration) {
+// timeBetweenFirstAndLastSilence returns the number of candidates that report
+// their health, and the time between the first and the last of them becoming
+// silent. If one of them is not silent, n is 0.
+func (g *Group) timeBetweenFirstAndLastSilence() (n int, spread time.Duration) {
 	var first, last time.Time
 	for _, k := range g.Candidates {
 		switch {

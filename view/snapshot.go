@@ -50,7 +50,7 @@ func (v *View) Snapshot(w io.Writer) error {
 
 func (v *View) toSnapshot() *snapshot {
 	return &snapshot{
-		Version:             v.version,
+		Version:             v.stateVersion,
 		Sequence:            v.sequence,
 		Time:                v.time,
 		ProjectorEpoch:      v.projectorEpoch,
@@ -87,7 +87,7 @@ func Restore(r io.Reader) (*View, error) {
 		projectorEpoch:      s.ProjectorEpoch,
 		actingInstance:      s.Instance,
 		rulesVersion:        s.RulesVersion,
-		version:             s.Version,
+		stateVersion:        s.Version,
 		groups:              s.Groups,
 		parked:              s.Parked,
 		queue:               newWorkQueue(),

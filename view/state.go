@@ -61,12 +61,13 @@ type Group struct {
 	// RepeatedEvent).
 	Recent []string `json:"recent,omitempty"`
 
-	// The fields below are derived from those above.
+	// The group's unexported fields are indexes and caches. Snapshots leave
+	// them out, because they can be derived.
 
 	rulesVersion int // the same as in the view
 	index        termIndex
 	queue        groupQueue
-	digest       groupDigest
+	hashCache    groupHashCache
 }
 
 // FromFile is the policy and the targets of a group in the projector's
@@ -74,8 +75,8 @@ type Group struct {
 type FromFile struct {
 	Policy  policy.Policy    `json:"policy"`
 	Targets []journal.Target `json:"targets,omitempty"`
-	// Basis is the version of the group when the configuration was read. A
-	// record with an older configuration has no effect.
+	// Basis is the group's version when the configuration file was read. A
+	// policy record from an earlier reading of the file has no effect.
 	Basis uint64 `json:"basis"`
 }
 
@@ -109,17 +110,17 @@ type Component struct {
 	Alerts    []Alert   `json:"alerts,omitempty"`
 	Anomalies []Anomaly `json:"anomalies,omitempty"`
 
-	// The fields below are derived from those above, and from those of the
-	// group.
+	// The component's unexported fields are indexes and caches. Snapshots leave
+	// them out, because they can be derived from the rest of the group.
 
-	candidates          []*Candidate // candidates that have joined for this component
-	decisionTimer       *timer       // time at which the rules must be applied again without a record
-	holderTerms         *heldTerms   // all open terms of the same leader
-	indexInHolderTerms  int32        // index of this component in holderTerms
-	inWorkQueue         bool         // the rules must be applied to this component
-	inGroupDigest       bool         // the digest of the group has this component
-	hashValid           bool         // the hash in the digest is up to date
-	inFormerLeaderIndex bool         // the group's index of former leaders has this component
+	candidates          []*Candidate   // candidates that have joined for this component
+	decisionTimer       *timer         // time at which the rules must be applied again without a record
+	ledByHolder         *ledComponents // all open terms of the same leader
+	indexInLedByHolder  int32          // index of this component in ledByHolder
+	inWorkQueue         bool           // the rules must be applied to this component
+	inGroupHashCache    bool           // the hash cache of the group has this component
+	isCachedHashValid   bool           // the hash in the group's cache is up to date
+	inFormerLeaderIndex bool           // the group's index of former leaders has this component
 }
 
 // Handover has the state of the change from one leader to the next: open
@@ -309,8 +310,9 @@ const (
 type Target struct {
 	State string `json:"state,omitzero"`
 	Due   bool   `json:"due,omitzero"` // the leader info must be written to the target
-	// Ordered is the policy record, if any, that allows a write even though the
-	// object carries a higher sequence than the leader info.
+	// Ordered is the sequence of the policy record that added or changed this
+	// target, or 0. It allows a push even though the target's fence is higher
+	// than the intent's sequence.
 	Ordered uint64 `json:"ordered,omitzero"`
 
 	// Pushed is the sequence that was written last, and Shows the leader
@@ -322,7 +324,8 @@ type Target struct {
 	// Holder are its sequence, its leader info, and the holder of its lock
 	// at that revision.
 	Revision uint64 `json:"revision,omitzero"`
-	// Retried is the revision at which a refused write was repeated.
+	// Retried is the target's revision when journald last retried a push that
+	// the fence had refused. It limits retries to one per revision.
 	Retried      uint64              `json:"retried,omitzero"`
 	Fence        uint64              `json:"fence,omitzero"`
 	Entry        *journal.LeaderInfo `json:"entry,omitzero"`
@@ -365,7 +368,7 @@ type Target struct {
 // IsOverwritten reports whether somebody else is known to have changed the
 // target since journald last wrote it.
 func (t *Target) IsOverwritten() bool {
-	return t.Revision != 0 && (t.Fence < t.Pushed || !equalIgnoringUnset(t.Entry, t.Shows))
+	return t.Revision != 0 && (t.Fence < t.Pushed || !equalIgnoringUnsetFields(t.Entry, t.Shows))
 }
 
 // Phase returns the state of the term: vacant, granted or confirmed.
@@ -396,8 +399,8 @@ func (c *Component) Leader() *journal.LeaderInfo {
 	return c.Intent.Leader
 }
 
-// handoverState returns the field Handover for reading. If it is nil, the
-// result is empty.
+// handoverState returns a copy of the component's state of leader changes, or
+// the zero value if it has none.
 func (c *Component) handoverState() Handover {
 	if c.Handover == nil {
 		return Handover{}
@@ -405,8 +408,8 @@ func (c *Component) handoverState() Handover {
 	return *c.Handover
 }
 
-// mutableHandover returns the field Handover for writing. If it is nil, it
-// creates the value.
+// mutableHandover returns the component's state of leader changes for writing,
+// and allocates it on first use.
 func (c *Component) mutableHandover() *Handover {
 	if c.Handover == nil {
 		c.Handover = &Handover{}
@@ -415,7 +418,9 @@ func (c *Component) mutableHandover() *Handover {
 }
 
 // Shown reports whether an entry in a target shows this leader info.
-func (i *Intent) Shown(entry *journal.LeaderInfo) bool { return equalIgnoringUnset(entry, i.Leader) }
+func (i *Intent) Shown(entry *journal.LeaderInfo) bool {
+	return equalIgnoringUnsetFields(entry, i.Leader)
+}
 
 // Outdated reports whether an entry in a target shows older leader info: the
 // previous one, or the one that was last written to this target.
@@ -423,7 +428,7 @@ func (i *Intent) Outdated(entry *journal.LeaderInfo, t *Target) bool {
 	if entry == nil || i.Shown(entry) {
 		return false
 	}
-	return equalIgnoringUnset(entry, i.Before) || (t != nil && equalIgnoringUnset(entry, t.Shows))
+	return equalIgnoringUnsetFields(entry, i.Before) || (t != nil && equalIgnoringUnsetFields(entry, t.Shows))
 }
 
 // KeepsInSync reports whether journald tracks if a target matches the leader
@@ -497,10 +502,10 @@ func (f *recordApplier) addAnomaly(list *[]Anomaly, name, detail string, sequenc
 	*list = keepNewest(append(*list, anomaly), maxAnomalies)
 }
 
-// equalIgnoringUnset compares two entries. It ignores the candidate and the
-// properties if only one of them has them, because some layouts can't store
+// equalIgnoringUnsetFields compares two entries. It ignores the candidate and
+// the properties if only one of them has them, because some layouts can't store
 // these.
-func equalIgnoringUnset(a, b *journal.LeaderInfo) bool {
+func equalIgnoringUnsetFields(a, b *journal.LeaderInfo) bool {
 	if a == nil || b == nil {
 		return a == b
 	}
@@ -508,7 +513,7 @@ func equalIgnoringUnset(a, b *journal.LeaderInfo) bool {
 	return equalLeaderAddress(a, b) && (ignoreProperties || maps.Equal(a.Properties, b.Properties))
 }
 
-// equalLeaderAddress is like equalIgnoringUnset, but also ignores the
+// equalLeaderAddress is like equalIgnoringUnsetFields, but also ignores the
 // properties.
 func equalLeaderAddress(a, b *journal.LeaderInfo) bool {
 	if a.Session != b.Session || a.Address != b.Address {

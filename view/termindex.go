@@ -14,12 +14,12 @@ import (
 // components for each of them would be slow. The index is not part of
 // snapshots; rebuildIndex derives it from the state.
 type termIndex struct {
-	joinedCandidateCount int                   // number of candidates that have joined
-	byHolder             map[string]*heldTerms // by candidate
+	joinedCandidateCount int                       // number of candidates that have joined
+	componentsByHolder   map[string]*ledComponents // by candidate
 
-	// byStoppingLeader has the components that each former leader may still be
-	// working for, as in [Handover.Stopping].
-	byStoppingLeader map[string]map[*Component]struct{}
+	// componentsByStoppingLeader has the components that each former leader may
+	// still be working for, as in [Handover.Stopping].
+	componentsByStoppingLeader map[string]map[*Component]struct{}
 
 	// overlapsByCandidate holds, for each candidate, the components in which
 	// its term was superseded without a revoke. It may include components where
@@ -27,12 +27,12 @@ type termIndex struct {
 	overlapsByCandidate map[string]map[*Component]bool
 }
 
-// heldTerms lists the components that a candidate leads, in no particular
+// ledComponents lists the components that a candidate leads, in no particular
 // order. Each component knows its own position, so that it can be removed in
 // constant time. For every component c with an open term:
 //
-//	c.holderTerms.components[c.indexInHolderTerms] == c
-type heldTerms struct {
+//	c.ledByHolder.components[c.indexInLedByHolder] == c
+type ledComponents struct {
 	candidate  string
 	components []*Component
 }
@@ -70,43 +70,44 @@ func (g *Group) setTerm(c *Component, t *Term) {
 	}
 }
 
-// add lists c under the holder of its open term.
+// add indexes a component under the holder of its open term.
 func (x *termIndex) add(c *Component) {
-	if x.byHolder == nil {
-		x.byHolder = map[string]*heldTerms{}
+	if x.componentsByHolder == nil {
+		x.componentsByHolder = map[string]*ledComponents{}
 	}
-	held := x.byHolder[c.Term.Candidate]
+	held := x.componentsByHolder[c.Term.Candidate]
 	if held == nil {
-		held = &heldTerms{candidate: c.Term.Candidate}
-		x.byHolder[held.candidate] = held
+		held = &ledComponents{candidate: c.Term.Candidate}
+		x.componentsByHolder[held.candidate] = held
 	}
 
 	c.Term.Candidate = held.candidate // all its terms share one copy of the name
-	c.holderTerms = held
-	c.indexInHolderTerms = int32(len(held.components))
+	c.ledByHolder = held
+	c.indexInLedByHolder = int32(len(held.components))
 	held.components = append(held.components, c)
 }
 
-// remove takes c out of its holder's list.
+// remove takes a component out of the list of those that its holder leads.
 func (x *termIndex) remove(c *Component) {
-	held := c.holderTerms
-	c.holderTerms = nil
+	held := c.ledByHolder
+	c.ledByHolder = nil
 
 	// Move the last component into the position that becomes free.
 	last := len(held.components) - 1
 	moved := held.components[last]
-	moved.indexInHolderTerms = c.indexInHolderTerms
-	held.components[c.indexInHolderTerms] = moved
+	moved.indexInLedByHolder = c.indexInLedByHolder
+	held.components[c.indexInLedByHolder] = moved
 	held.components[last] = nil
 	held.components = held.components[:last]
 
 	if len(held.components) == 0 {
-		delete(x.byHolder, held.candidate)
+		delete(x.componentsByHolder, held.candidate)
 	}
 }
 
-// addOverlap notes an overlap of a candidate's superseded term.
-func (x *termIndex) addOverlap(candidate string, c *Component) {
+// addTermOverlap notes that a candidate's term of a component was still open
+// when another candidate was granted the next one.
+func (x *termIndex) addTermOverlap(candidate string, c *Component) {
 	if x.overlapsByCandidate == nil {
 		x.overlapsByCandidate = map[string]map[*Component]bool{}
 	}
@@ -116,9 +117,9 @@ func (x *termIndex) addOverlap(candidate string, c *Component) {
 	x.overlapsByCandidate[candidate][c] = true
 }
 
-// heldBy returns the components that a candidate leads.
-func (x *termIndex) heldBy(candidate string) []*Component {
-	if held := x.byHolder[candidate]; held != nil {
+// componentsLedBy returns the components that a candidate leads.
+func (x *termIndex) componentsLedBy(candidate string) []*Component {
+	if held := x.componentsByHolder[candidate]; held != nil {
 		return held.components
 	}
 	return nil
@@ -126,39 +127,38 @@ func (x *termIndex) heldBy(candidate string) []*Component {
 
 // LedBy returns the components that a candidate leads, in no particular order.
 // The caller must not change the slice.
-func (g *Group) LedBy(candidate string) []*Component { return g.index.heldBy(candidate) }
+func (g *Group) LedBy(candidate string) []*Component { return g.index.componentsLedBy(candidate) }
 
-// updateStoppingLeaders brings x.byStoppingLeader in line with
-// c.Handover.Stopping, by removing all entries for c and adding the current
-// ones.
+// updateStoppingLeaders reindexes a component under its former leaders that may
+// not have stopped their work yet.
 func (x *termIndex) updateStoppingLeaders(c *Component) {
 	if c.Handover == nil || (len(c.Handover.Stopping) == 0 && !c.inFormerLeaderIndex) {
 		return
 	}
 
-	for candidate, components := range x.byStoppingLeader {
+	for candidate, components := range x.componentsByStoppingLeader {
 		delete(components, c)
 		if len(components) == 0 {
-			delete(x.byStoppingLeader, candidate)
+			delete(x.componentsByStoppingLeader, candidate)
 		}
 	}
 
 	c.inFormerLeaderIndex = len(c.Handover.Stopping) > 0
 	for _, former := range c.Handover.Stopping {
-		if x.byStoppingLeader == nil {
-			x.byStoppingLeader = map[string]map[*Component]struct{}{}
+		if x.componentsByStoppingLeader == nil {
+			x.componentsByStoppingLeader = map[string]map[*Component]struct{}{}
 		}
-		if x.byStoppingLeader[former.Candidate] == nil {
-			x.byStoppingLeader[former.Candidate] = map[*Component]struct{}{}
+		if x.componentsByStoppingLeader[former.Candidate] == nil {
+			x.componentsByStoppingLeader[former.Candidate] = map[*Component]struct{}{}
 		}
-		x.byStoppingLeader[former.Candidate][c] = struct{}{}
+		x.componentsByStoppingLeader[former.Candidate][c] = struct{}{}
 	}
 }
 
 // FormerlyLedBy returns the components of which a candidate was the holder and
 // has not reported that it stopped, unordered. See [Group.StoppingUntil].
 func (g *Group) FormerlyLedBy(candidate string) []*Component {
-	return slices.Collect(maps.Keys(g.index.byStoppingLeader[candidate]))
+	return slices.Collect(maps.Keys(g.index.componentsByStoppingLeader[candidate]))
 }
 
 // componentsOf returns the components that a candidate leads or may lead.
@@ -172,7 +172,7 @@ func (g *Group) componentsOf(candidate string) []*Component {
 			}
 		}
 	}
-	return append(components, g.index.heldBy(candidate)...)
+	return append(components, g.index.componentsLedBy(candidate)...)
 }
 
 // componentsSharingCandidates returns the components that borrow the candidates
@@ -187,7 +187,7 @@ func (g *Group) componentsSharingCandidates(c *Component) (sharing []*Component)
 		return nil
 	}
 
-	for _, other := range g.index.heldBy(c.Term.Candidate) {
+	for _, other := range g.index.componentsLedBy(c.Term.Candidate) {
 		if len(other.candidates) == 0 {
 			sharing = append(sharing, other)
 		}
@@ -210,13 +210,13 @@ func (g *Group) rebuildIndex() {
 		g.index.updateStoppingLeaders(c)
 		for _, o := range c.handoverState().Overlaps {
 			if s := c.endedSession(o.Session); s != nil {
-				g.index.addOverlap(s.Candidate, c)
+				g.index.addTermOverlap(s.Candidate, c)
 			}
 		}
 	}
 
 	for _, k := range g.Candidates {
-		k.updateLastRunFailed()
+		k.updateLastHealthRunFailed()
 		if k.Joined != 0 {
 			g.addCandidate(k)
 		}

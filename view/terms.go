@@ -62,9 +62,9 @@ func (f *recordApplier) applyGrant(d *journal.Grant) Result {
 		c.mutableHandover().FromObserver = observed
 	}
 	if d.Decision != nil {
-		f.markElected()
+		f.markElectedByJournald()
 	}
-	f.cancelEntryRestores()
+	f.cancelPushesOfErasedEntries()
 	return f.appliedResult()
 }
 
@@ -75,7 +75,7 @@ func (f *recordApplier) openTerm(candidate, session string) {
 		Epoch:     f.record.Sequence,
 		Candidate: candidate,
 		Session:   session,
-		Since:     f.observedTime(c.LeaderlessSince),
+		Since:     f.termChangeTime(c.LeaderlessSince),
 	}
 	f.group.setTerm(c, term)
 	f.affectedComponents = append(f.affectedComponents, f.group.componentsSharingCandidates(c)...)
@@ -84,12 +84,12 @@ func (f *recordApplier) openTerm(candidate, session string) {
 	if holder != nil {
 		term.Candidate = holder.Name
 		term.Incarnation = holder.Incarnation
-		term.Unfit = holder.lastRunFailed && f.group.bestSuccessor(c, f.view.time) != ""
+		term.Unfit = holder.lastHealthRunFailed && f.group.bestSuccessor(c, f.view.time) != ""
 	}
 	if h := c.Handover; h != nil {
 		// If an operator has forced an unhealthy candidate to lead, it must not
 		// be told to yield again right away.
-		passes := holder != nil && holder.Rank == healthPass && !holder.lastRunFailed
+		passes := holder != nil && holder.Rank == healthPass && !holder.lastHealthRunFailed
 		term.Forced = h.ForcedTo == candidate && !passes
 		h.Transfer = nil
 		h.ForcedTo = ""
@@ -100,8 +100,9 @@ func (f *recordApplier) openTerm(candidate, session string) {
 	f.recordTermStart()
 }
 
-// markElected records that journald has elected the leader of the new term.
-func (f *recordApplier) markElected() {
+// markElectedByJournald records that journald has elected the leader of the new
+// term.
+func (f *recordApplier) markElectedByJournald() {
 	k := f.group.Candidates[f.component.Term.Candidate]
 	if k == nil {
 		return
@@ -158,7 +159,7 @@ func (f *recordApplier) supersedeTerm(successor string, adopted bool) {
 	h := c.mutableHandover()
 	overlap := Overlap{Session: old.Session, Since: f.view.time}
 	h.Overlaps = keepNewest(append(h.Overlaps, overlap), maxShortListLength)
-	f.group.index.addOverlap(old.Candidate, c)
+	f.group.index.addTermOverlap(old.Candidate, c)
 	f.addAnomaly(&c.Anomalies, "overlapping-terms",
 		fmt.Sprintf("%s was granted leadership while %s had not let go",
 			successor, old.Candidate), old.Epoch)
@@ -183,7 +184,7 @@ func (f *recordApplier) closeTerm() {
 	holder := f.group.Candidates[t.Candidate]
 	if holder != nil && (t.Incarnation == "" || t.Incarnation == holder.Incarnation) {
 		// The leader may have recovered between the yield and now.
-		passes := holder.Rank == healthPass && !holder.lastRunFailed
+		passes := holder.Rank == healthPass && !holder.lastHealthRunFailed
 		holder.HeldDown = &HoldDown{
 			Since:  f.view.time,
 			Passed: passes,
@@ -191,7 +192,7 @@ func (f *recordApplier) closeTerm() {
 			By:     f.record.Sequence,
 			Yield:  y.Sequence,
 		}
-		f.queueCandidate(holder)
+		f.queueComponentsOfCandidate(holder)
 	}
 }
 
@@ -212,8 +213,8 @@ func (f *recordApplier) applyConfirm(d *journal.Confirm) Result {
 		return f.result(Duplicate, "the attempt is not above the last one seen")
 	}
 
-	// Use the strings of the term. This saves memory, because all
-	// confirmations share them.
+	// Take session and candidate from the term, not from the event. They are
+	// equal, and this keeps only one copy of each string in memory.
 	info := &journal.LeaderInfo{
 		Session:    t.Session,
 		Candidate:  t.Candidate,
@@ -256,9 +257,9 @@ func (f *recordApplier) rejectStaleConfirm(d *journal.Confirm, newer bool, why s
 	return f.result(Stale, why)
 }
 
-// recordConfirmAttempt stores the number of a candidate's confirmation, and
-// reports whether it is the highest one in this session. The leader's number is
-// always kept, even if many others try to confirm its session.
+// recordConfirmAttempt stores the attempt number of a candidate's confirmation,
+// and reports whether it is the highest one in this session. The leader's
+// number is always kept, even if many others try to confirm its session.
 func recordConfirmAttempt(attempts *[]lastConfirmAttempt, holder string, d *journal.Confirm) bool {
 	for i := range *attempts {
 		if a := &(*attempts)[i]; a.Candidate == d.Candidate {
@@ -325,7 +326,7 @@ func (f *recordApplier) setIntent(info *journal.LeaderInfo) {
 
 // applyReadiness records whether the leader is able to serve requests.
 func (f *recordApplier) applyReadiness(d *journal.Ready) Result {
-	result := f.checkSession(d.Session)
+	result := f.requireOpenSession(d.Session)
 	if result.Verdict == Applied {
 		f.component.Term.Ready = strconv.FormatBool(d.Ready)
 		f.component.Term.ReadyReason = d.Reason
@@ -333,9 +334,9 @@ func (f *recordApplier) applyReadiness(d *journal.Ready) Result {
 	return result
 }
 
-// checkSession returns the verdict on an event that only the current leader may
-// send.
-func (f *recordApplier) checkSession(session string) Result {
+// requireOpenSession returns the verdict on an event that only the current
+// leader may send.
+func (f *recordApplier) requireOpenSession(session string) Result {
 	if f.component.Term != nil && f.component.Term.Session == session {
 		return f.appliedWithoutVersionBump()
 	}
@@ -348,7 +349,7 @@ func (f *recordApplier) checkSession(session string) Result {
 // applyRelease handles a release: the leader has stopped its work
 // (rule Release).
 func (f *recordApplier) applyRelease(d *journal.Release) Result {
-	result := f.checkSession(d.Session)
+	result := f.requireOpenSession(d.Session)
 	if result.Verdict != Applied {
 		// A late release still proves that a former leader has stopped.
 		f.component.markFormerLeaderStopped(d.Session)
@@ -390,14 +391,14 @@ func (f *recordApplier) applyRevoke(d *journal.Revoke) Result {
 		if c.endedSession(d.Session) == nil {
 			c.addEndedSession(Session{ID: d.Session, Candidate: d.Candidate})
 		}
-		c.removeOverlap(d.Session)
+		c.removeTermOverlap(d.Session)
 		return f.result(Stale, "the session is not the open one")
 	}
-	f.recordEndReason(d)
+	f.penalizeRevokedHolder(d)
 
 	// Leadership may have ended before this record: an observer can report
 	// late, and an expired holder was last seen at its last renewal.
-	ended := f.observedTime(c.Term.Since)
+	ended := f.termChangeTime(c.Term.Since)
 	if d.Lease != nil && !f.group.usesLegacyRules() {
 		ended = minTime(d.Lease.Renewed, f.view.time)
 	}
@@ -406,7 +407,7 @@ func (f *recordApplier) applyRevoke(d *journal.Revoke) Result {
 	}
 
 	f.closeTerm()
-	f.cancelEntryRestores()
+	f.cancelPushesOfErasedEntries()
 	if f.group.Policy.OnRevoke == policy.Clear && c.Leader() != nil && c.Leader().Session == d.Session {
 		f.setIntent(nil)
 	}
@@ -425,9 +426,9 @@ const (
 	reasonConfirmTimeout = "confirm-timeout"
 )
 
-// recordEndReason stores the reason for which journald ends the open term, if
-// the candidate can't be elected again because of it.
-func (f *recordApplier) recordEndReason(d *journal.Revoke) {
+// penalizeRevokedHolder stores the reason for which journald ends the open
+// term, if the candidate can't be elected again because of it.
+func (f *recordApplier) penalizeRevokedHolder(d *journal.Revoke) {
 	c, t := f.component, f.component.Term
 	k := f.group.Candidates[t.Candidate]
 	if d.Decision == nil || k == nil || k.Incarnation != t.Incarnation {
@@ -450,7 +451,7 @@ func (f *recordApplier) recordEndReason(d *journal.Revoke) {
 		h.InVain = append(slices.DeleteFunc(h.InVain, f.group.hasLeft), tried)
 		k.HeldDown = &HoldDown{Since: f.view.time, ByTime: true, By: f.record.Sequence}
 	}
-	f.queueCandidate(k)
+	f.queueComponentsOfCandidate(k)
 }
 
 // hasLeft reports whether an incarnation has left the group since its term, or
@@ -472,9 +473,9 @@ func (c *Component) markFormerLeaderStopped(session string) {
 	}
 }
 
-// removeOverlap records that an old term which overlapped with the next one has
-// ended.
-func (c *Component) removeOverlap(session string) {
+// removeTermOverlap records that an old term which overlapped with the next one
+// has ended.
+func (c *Component) removeTermOverlap(session string) {
 	c.markFormerLeaderStopped(session)
 	if h := c.Handover; h != nil {
 		h.Overlaps = slices.DeleteFunc(h.Overlaps, func(o Overlap) bool { return o.Session == session })
@@ -499,7 +500,8 @@ func (f *recordApplier) applyWithdraw(d *journal.Withdraw) Result {
 	}
 
 	f.setIntent(nil)
-	// journald itself withdraws only by rule SystemStopped.
+	// The projector withdraws leader info only when a guarded system has
+	// stopped (rule SystemStopped).
 	c.Intent.Ended = strings.HasPrefix(f.record.Event.Source, "projector/")
 	return f.appliedResult()
 }

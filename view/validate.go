@@ -45,7 +45,7 @@ func (g *Group) validate(name string) error {
 }
 
 func (k *Candidate) validate(name string) error {
-	if k == nil || k.Name != name || !hasNoNil(k.Checks) || slices.Contains(k.Components, "") {
+	if k == nil || k.Name != name || !hasNoNilValues(k.Checks) || slices.Contains(k.Components, "") {
 		return errIncompleteSnapshot
 	}
 	// A join names at least one component.
@@ -53,7 +53,7 @@ func (k *Candidate) validate(name string) error {
 		return errIncompleteSnapshot
 	}
 	for i := range k.Early {
-		if !hasNoNil(k.Early[i].Checks) {
+		if !hasNoNilValues(k.Early[i].Checks) {
 			return errIncompleteSnapshot
 		}
 	}
@@ -61,7 +61,7 @@ func (k *Candidate) validate(name string) error {
 }
 
 func (c *Component) validate(name string) error {
-	if c == nil || c.Name != name || !hasNoNil(c.Targets) {
+	if c == nil || c.Name != name || !hasNoNilValues(c.Targets) {
 		return errIncompleteSnapshot
 	}
 	// An open term is always the component's newest one.
@@ -71,7 +71,7 @@ func (c *Component) validate(name string) error {
 	return nil
 }
 
-func hasNoNil[T any](values map[string]*T) bool {
+func hasNoNilValues[T any](values map[string]*T) bool {
 	for _, value := range values {
 		if value == nil {
 			return false

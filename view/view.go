@@ -67,13 +67,14 @@ type View struct {
 	projectorEpoch uint64 // epoch of the newest takeover
 	actingInstance string // instance that has taken over
 	rulesVersion   int    // version of the decision rules, see Rules
-	version        int    // version of the state, see Version
+	stateVersion   int    // version of the state, see Version
 	groups         map[string]*Group
 	parked         parkedRecords
 
 	// lastProjectorRecord is the sequence of the latest record that an acting
 	// projector wrote. No projector may have seen the transfers ordered after
-	// it, so the next takeover extends their deadlines; see postponeTransfers.
+	// it, so the next takeover extends their deadlines; see
+	// extendTransferDeadlines.
 	lastProjectorRecord uint64
 	transfers           pendingTransfers
 
@@ -84,7 +85,7 @@ type View struct {
 
 // New returns the view of an empty journal.
 func New() *View {
-	return &View{groups: map[string]*Group{}, queue: newWorkQueue(), version: oldestSnapshotVersion}
+	return &View{groups: map[string]*Group{}, queue: newWorkQueue(), stateVersion: oldestSnapshotVersion}
 }
 
 // Sequence returns the sequence of the newest record.
@@ -124,7 +125,7 @@ func (v *View) Apply(r *journal.Record) Result {
 		v.forgetObservedLocks()
 		v.setRulesVersion(d.Rules)
 		if v.rulesVersion > 1 {
-			v.postponeTransfers(v.lastProjectorRecord)
+			v.extendTransferDeadlines(v.lastProjectorRecord)
 			v.lastProjectorRecord = r.Sequence
 		}
 		return Result{Verdict: Applied}
@@ -175,9 +176,9 @@ type recordApplier struct {
 	// The following fields select the parts of the group for which the decision
 	// rules run again after the record.
 
-	queueGroup         bool         // the group itself
-	affectedComponents []*Component // these components
-	queueAllComponents bool         // all components of the group
+	groupNeedsEvaluation        bool         // the group itself
+	affectedComponents          []*Component // these components
+	allComponentsNeedEvaluation bool         // all components of the group
 }
 
 // Lookup returns the group and the component that a record is about, before it
@@ -229,7 +230,7 @@ func (v *View) dispatch(f *recordApplier) Result {
 	case *journal.Ready:
 		return f.applyReadiness(d)
 	case *journal.Retry:
-		return f.checkSession(d.Session)
+		return f.requireOpenSession(d.Session)
 	case *journal.Release:
 		return f.applyRelease(d)
 	case *journal.Revoke:
@@ -331,7 +332,7 @@ func (f *recordApplier) voidReasonIfDecision(d *journal.Decision) string {
 // changed components for decisions. If the record was the first one about a
 // component and had no effect, it removes the component again.
 func (f *recordApplier) finishRecord() {
-	f.group.digest.valid = false
+	f.group.hashCache.valid = false
 	if f.raisesGroupVersion {
 		f.group.Version++
 	}
@@ -343,10 +344,10 @@ func (f *recordApplier) finishRecord() {
 		f.affectedComponents = append(f.affectedComponents, f.component)
 	}
 
-	if f.queueGroup {
+	if f.groupNeedsEvaluation {
 		f.view.queue.add(f.group, nil)
 	}
-	if f.queueAllComponents {
+	if f.allComponentsNeedEvaluation {
 		for _, c := range f.group.Components {
 			f.refreshComponent(c)
 		}
@@ -359,7 +360,7 @@ func (f *recordApplier) finishRecord() {
 // refreshComponent updates the derived fields of a component after a change,
 // and queues it for decisions.
 func (f *recordApplier) refreshComponent(c *Component) {
-	c.hashValid = false
+	c.isCachedHashValid = false
 	f.group.index.updateStoppingLeaders(c)
 	c.updateLeaderless(f.group, f.view.time)
 	if c.Handover != nil && c.Handover.Transfer != nil && f.isTransferObsolete(c) {
@@ -382,8 +383,9 @@ func (f *recordApplier) isTransferObsolete(c *Component) bool {
 	return !awaitsTakeover
 }
 
-// queueCandidate queues the components that a candidate leads or may lead.
-func (f *recordApplier) queueCandidate(k *Candidate) {
+// queueComponentsOfCandidate queues the components that a candidate leads or
+// may lead.
+func (f *recordApplier) queueComponentsOfCandidate(k *Candidate) {
 	f.affectedComponents = append(f.affectedComponents, f.group.componentsOf(k.Name)...)
 }
 
@@ -402,7 +404,8 @@ func (v *View) isRepeatedEvent(f *recordApplier) bool {
 }
 
 // isDeduplicatedByID reports whether a repeated event of this kind must be
-// detected by its id. Other kinds have a session or a number that shows it.
+// detected by its id. For other kinds, the session or the number of the attempt
+// or run reveals a duplicate.
 func (f *recordApplier) isDeduplicatedByID() bool {
 	switch f.record.Event.Data.(type) {
 	case *journal.Withdraw, *journal.Join, *journal.Leave, *journal.Ready:
@@ -435,9 +438,9 @@ const (
 const (
 	maxSessions = 256 // sessions that have ended or were refused
 
-	// Start times of terms, and times of yields. If a policy allows more
-	// than maxTimestamps, they have no limit. At least minTimestamps are
-	// stored, because a later policy may need them.
+	// Bounds on how many term starts and yields a component remembers for the
+	// policy's rate limits. A rate limit above maxTimestamps is never reached.
+	// At least minTimestamps are kept, because a later policy may need them.
 	maxTimestamps = 1024
 	minTimestamps = 16
 )

@@ -48,9 +48,9 @@ func (q *workQueue) add(g *Group, c *Component) {
 	q.groups[g] = struct{}{}
 }
 
-// next returns the first element: a component, or nil for the group itself. The
-// element stays in the queue until done is called. If the queue is empty, ok is
-// false.
+// next returns the first element that awaits the decision rules: a component,
+// or nil for the group itself. The element stays in the queue until
+// finishEvaluation is called. If the queue is empty, ok is false.
 func (q *groupQueue) next() (c *Component, ok bool) {
 	if q.isGroupQueued {
 		return nil, true
@@ -61,9 +61,10 @@ func (q *groupQueue) next() (c *Component, ok bool) {
 	return q.components[0], true
 }
 
-// done removes the element that next has returned. If wake is not zero, the
-// element is queued again at that time.
-func (q *workQueue) done(g *Group, c *Component, wake time.Time) {
+// finishEvaluation removes a group's first element from the work queue, after
+// the rules found nothing to decide for it. If wake is not zero, the element is
+// queued again at that time.
+func (q *workQueue) finishEvaluation(g *Group, c *Component, wake time.Time) {
 	slot := &g.queue.timer
 	if c == nil {
 		g.queue.isGroupQueued = false
@@ -112,9 +113,9 @@ func (q *workQueue) addExpiredTimers(now time.Time) {
 	}
 }
 
-// readyGroups returns the groups in the queue, by name, except those for which
-// busy returns true.
-func (q *workQueue) readyGroups(busy func(group string) bool) []*Group {
+// groupsReadyForDecision returns the groups in the queue, by name, except those
+// for which busy returns true.
+func (q *workQueue) groupsReadyForDecision(busy func(group string) bool) []*Group {
 	var groups []*Group
 	for g := range q.groups {
 		if !busy(g.Name) {

@@ -11,14 +11,14 @@ import (
 	"github.com/leadership-journal/journald/policy"
 )
 
-// yieldRules decides whether the leader must yield, that is, step down.
+// decideYield decides whether the leader must yield, that is, step down.
 //
 // There are two reasons for a yield: an operator has ordered a transfer, or the
 // leader is unhealthy. The transfer takes precedence. A yield for health needs
 // a fit successor and is rate limited, so that a fault that all candidates
 // share doesn't pass leadership around forever. If it is blocked, the decision
 // is a hold instead: the leader stays, and an alert is raised.
-func (d *decider) yieldRules() {
+func (d *decider) decideYield() {
 	t := d.component.Term
 	if t == nil {
 		return
@@ -60,7 +60,7 @@ func (d *decider) carryOutTransfer(order *Transfer) {
 		return
 	}
 
-	if d.group.Policy.Election != policy.Managed || d.isReachable(d.group.Candidates[successor]) {
+	if d.group.Policy.Election != policy.Managed || d.isAliveWithOldWorkStopped(d.group.Candidates[successor]) {
 		d.orderYield(successor, order.Reason, order.Sequence)
 	}
 }
@@ -75,29 +75,29 @@ func (d *decider) yieldIfUnhealthy() {
 
 	successor := d.bestSuccessor()
 	switch {
-	case t.Unfit && successor != "" && d.mayCorrectUnfitGrant():
+	case t.Unfit && successor != "" && d.mayReplaceLeaderElectedUnfit():
 		reason := t.Candidate + "'s last health check had failed when it was granted leadership"
-		d.orderYield(successor, reason, d.failureRecords(failuresSinceLastPass)...)
+		d.orderYield(successor, reason, d.healthFailureSequences(failuresSinceLastPass)...)
 	case !d.isHolderFailing():
 	// The leader has failed a health run, but not enough in a row to count as
 	// unhealthy.
 	case successor != "" && d.isYieldAllowed():
-		reason := t.Candidate + " fails its health checks: " + d.failureReason()
-		d.orderYield(successor, reason, d.failureRecords(failuresThatMadeUnhealthy)...)
+		reason := t.Candidate + " fails its health checks: " + d.healthFailureReason()
+		d.orderYield(successor, reason, d.healthFailureSequences(failuresThatMadeUnhealthy)...)
 	case t.Held == 0: // the hold has not been recorded yet
-		d.decideHold(d.yieldBlockedReason(successor))
+		d.decideToKeepUnhealthyLeader(d.yieldBlockedReason(successor))
 	}
 }
 
-// mayCorrectUnfitGrant reports whether a leader that was elected right after a
-// failed health check may be told to yield now. The rate limit applies only if
-// journald has to take the lock away, because that leaves the component without
-// a leader for the duration of a lease.
-func (d *decider) mayCorrectUnfitGrant() bool {
+// mayReplaceLeaderElectedUnfit reports whether a leader that was elected right
+// after a failed health check may be told to yield now. The rate limit applies
+// only if journald has to take the lock away, because that leaves the component
+// without a leader for the duration of a lease.
+func (d *decider) mayReplaceLeaderElectedUnfit() bool {
 	if d.group.Paused && !d.group.usesLegacyRules() {
 		return false
 	}
-	return !d.group.MovesByLock(d.component) || d.isYieldAllowed()
+	return !d.group.YieldsByLockSeizure(d.component) || d.isYieldAllowed()
 }
 
 // orderYield decides that the leader must yield, unless the group is paused.
@@ -111,20 +111,20 @@ func (d *decider) orderYield(successor, reason string, cause ...uint64) {
 
 	yield := &journal.Yield{Session: d.component.Term.Session, Reason: reason, To: successor}
 	d.decidedEvents = []journal.Data{yield}
-	d.cause = cause
+	d.causeSequences = cause
 	if d.component.Term.Yield != nil {
-		d.replacedTransfer = cause[0]
+		d.repeatedYieldTransferSequence = cause[0]
 	}
 }
 
-// decideHold decides that an unhealthy leader keeps its term. It raises the
-// alert YieldBlocked, unless it is active already.
-func (d *decider) decideHold(reason string) {
+// decideToKeepUnhealthyLeader decides that an unhealthy leader keeps its term.
+// It raises the alert YieldBlocked, unless it is active already.
+func (d *decider) decideToKeepUnhealthyLeader(reason string) {
 	d.decidedEvents = []journal.Data{&journal.Hold{Session: d.component.Term.Session, Reason: reason}}
 	if !isAlertActive(d.component.Alerts, alertYieldBlocked) {
 		d.decidedEvents = append(d.decidedEvents, &journal.Alert{Name: alertYieldBlocked, Reason: reason})
 	}
-	d.cause = d.failureRecords(failuresThatMadeUnhealthy)
+	d.causeSequences = d.healthFailureSequences(failuresThatMadeUnhealthy)
 }
 
 // bestSuccessor returns the best fit candidate to follow the leader. If another
@@ -134,7 +134,7 @@ func (d *decider) bestSuccessor() string {
 		if k.Name == d.component.Term.Candidate {
 			continue
 		}
-		if at, ok := d.group.fitFrom(d.component, k); ok {
+		if at, ok := d.group.earliestFitTime(d.component, k); ok {
 			d.reevaluateAt(at)
 		}
 	}
@@ -154,9 +154,10 @@ func failuresSinceLastPass(c *Check) []uint64 { return c.Failed }
 // the candidate unhealthy.
 func failuresThatMadeUnhealthy(c *Check) []uint64 { return c.Cause }
 
-// failureRecords returns the records that show that the leader is unhealthy:
-// its grant, the report of its silence, and the failed runs of each check.
-func (d *decider) failureRecords(runs func(*Check) []uint64) []uint64 {
+// healthFailureSequences returns the records that show that the leader is
+// unhealthy: its grant, the report of its silence, and the failed runs of each
+// check.
+func (d *decider) healthFailureSequences(runs func(*Check) []uint64) []uint64 {
 	k := d.group.Candidates[d.component.Term.Candidate]
 	sequences := []uint64{d.component.Epoch}
 	if k.Silent != nil {
@@ -169,8 +170,9 @@ func (d *decider) failureRecords(runs func(*Check) []uint64) []uint64 {
 	return sequences
 }
 
-// failureReason describes the first check that makes the leader unhealthy.
-func (d *decider) failureReason() string {
+// healthFailureReason describes the first check that makes the leader
+// unhealthy.
+func (d *decider) healthFailureReason() string {
 	k := d.group.Candidates[d.component.Term.Candidate]
 	for _, name := range slices.Sorted(maps.Keys(k.Checks)) {
 		check := k.Checks[name]
@@ -216,19 +218,19 @@ func (d *decider) yieldBlockedReason(successor string) string {
 		d.group.Policy.Health.MaxYields, d.group.Policy.Health.Window)
 }
 
-// clearYieldBlocked clears the alert YieldBlocked when the leader is healthy,
-// was told to yield, or has lost its term.
-func (d *decider) clearYieldBlocked() {
+// clearYieldBlockedAlert clears the alert YieldBlocked when the leader is
+// healthy, was told to yield, or has lost its term.
+func (d *decider) clearYieldBlockedAlert() {
 	t := d.component.Term
-	if t == nil || t.Yield != nil || t.Forced || !d.isHolderFailing() || d.isYieldPostponed() {
+	if t == nil || t.Yield != nil || t.Forced || !d.isHolderFailing() || d.isYieldPreventedByPause() {
 		d.clearAlert(alertYieldBlocked,
 			"the leader does not fail any more, was told to yield, or leads no more", 0)
 	}
 }
 
-// isYieldPostponed reports whether the leader should yield, and only the pause
-// of the group prevents it.
-func (d *decider) isYieldPostponed() bool {
+// isYieldPreventedByPause reports whether the leader should yield, and only the
+// pause of the group prevents it.
+func (d *decider) isYieldPreventedByPause() bool {
 	wasBlocked := isAlertActive(d.component.Alerts, alertYieldBlocked)
 	return !d.group.usesLegacyRules() && d.group.Paused && wasBlocked && d.isYieldAllowed() &&
 		d.bestSuccessor() != ""
@@ -250,9 +252,9 @@ func (g *Group) MustYield(t *Term) bool {
 // rejected.
 func (c *Component) hasNewTransfer(now time.Time) bool { return c.pendingTransfer(now) != nil }
 
-// refundIgnoredYield removes a yield that the leader has ignored from the list
-// for maxYields.
-func (c *Component) refundIgnoredYield() {
+// exemptIgnoredYieldFromRateLimit stops counting a yield that the leader has
+// ignored against the policy's rate limit, maxYields.
+func (c *Component) exemptIgnoredYieldFromRateLimit() {
 	if c.Term == nil || c.Term.Yield == nil || c.Handover == nil {
 		return
 	}
@@ -262,10 +264,10 @@ func (c *Component) refundIgnoredYield() {
 	})
 }
 
-// updateYieldIgnoredAlert raises or clears the alert YieldIgnored. In a managed
-// group the alert follows when the lease has expired. In an external election
-// the leader gets the policy's confirmWithin in addition, because it may have
-// to restart and wait for the end of its session.
+// updateYieldIgnoredAlert raises or clears the alert YieldIgnored. The leader
+// has the policy's releaseWithin to step down, plus one lease duration in a
+// managed group. In an external election the extra time is confirmWithin,
+// because it may have to restart and wait for the end of its session.
 func (d *decider) updateYieldIgnoredAlert() {
 	t := d.component.Term
 	if t == nil || t.Yield == nil || t.Released || d.isLeaseEnded() {
@@ -285,7 +287,7 @@ func (d *decider) updateYieldIgnoredAlert() {
 
 	d.raiseAlert(alertYieldIgnored, t.Yield.Sequence, func() string {
 		remedy := "Look at its log and, if it has an agent, at the onYield hook"
-		if d.group.MovesByLock(d.component) {
+		if d.group.YieldsByLockSeizure(d.component) {
 			remedy = "Look at journald's log: it needs the right to update the lock"
 		}
 		return fmt.Sprintf(

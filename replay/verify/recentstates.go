@@ -99,8 +99,9 @@ func copyTargets(dst, src map[string]*view.Target) map[string]*view.Target {
 	return dst
 }
 
-// find returns the earlier states of a component that have the group's current
-// version, the newest first.
+// find returns the saved states of a component, newest first, since the last
+// record that raised the group's version. A decision that is still valid may
+// have been made on any of them.
 func (rs *recentStates) find(g *view.Group, component string) []*view.Component {
 	var matches []*view.Component
 	newest := rs.nextWriteIndex + len(rs.states) - 1

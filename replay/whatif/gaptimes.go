@@ -91,8 +91,8 @@ func (t *gapTimes) updateComponent(g *view.Group, c *view.Component, now time.Ti
 		}
 		t.openSince[name] = since
 	case !hasGap && hadGap:
-		t.lastEnd[name] = c.GapEnd(now)
-		t.totalGap[name] += g.KnownDuration(c, view.Period{Since: start, Until: t.lastEnd[name]})
+		t.lastEnd[name] = c.LeaderlessUntil(now)
+		t.totalGap[name] += g.ObservedDuration(c, view.Period{Since: start, Until: t.lastEnd[name]})
 		delete(t.openSince, name)
 	}
 }
@@ -103,7 +103,7 @@ func (t *gapTimes) finish(v *view.View, now time.Time) {
 		for _, c := range g.Components {
 			name := g.Name + "/" + c.Name
 			if since, isOpen := t.openSince[name]; isOpen {
-				t.totalGap[name] += g.KnownDuration(c, view.Period{Since: since, Until: now})
+				t.totalGap[name] += g.ObservedDuration(c, view.Period{Since: since, Until: now})
 			}
 		}
 	}
