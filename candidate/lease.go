@@ -62,10 +62,10 @@ type lease struct {
 	// isNewestIncarnation is set when the journal shows that no newer process
 	// has the candidate's name.
 	isNewestIncarnation bool
-	// heartbeatKeyLosses counts the times that the heartbeat key may have been
-	// lost along with journald's notice that the lease had ended. Each time,
-	// the candidate gives up all terms and joins again. See
-	// checkHeartbeatKeyLoss.
+	// heartbeatKeyLosses counts the times that the candidate wrote its
+	// heartbeat key after its lease had expired. A tombstone in that key may
+	// then have been lost or overwritten unseen. Each time, the candidate gives
+	// up all terms and joins again. See checkHeartbeatKeyLoss.
 	heartbeatKeyLosses uint64
 
 	// renewed is closed and replaced when terms that wait for the lease may

@@ -685,8 +685,8 @@ func (l *leaseTracker) endUnrenewableTerms(
 	}
 }
 
-// endTerms ends the terms of a cutoff if the last renewal has expired. It
-// reports whether they have ended.
+// endTerms ends the terms held under a lease that can't be renewed any more,
+// once its last renewal has expired. It reports whether they have ended.
 func (l *leaseTracker) endTerms(
 	g *view.Group, lease *candidateLease, c renewalCutoff, now time.Time, at time.Duration,
 ) bool {

@@ -11,8 +11,8 @@ import (
 	gozk "github.com/go-zookeeper/zk"
 )
 
-// parentACLCheck warns if anybody can delete the znodes of a target despite
-// their ACL.
+// openParentACLWarning warns if anybody can delete the znodes of a target
+// despite their ACL.
 //
 // In ZooKeeper, the right to delete a znode comes from the ACL of its parent.
 // The parents that journald creates are protected, but one that already existed
@@ -20,15 +20,15 @@ import (
 //
 // Each parent is checked once, and each target warns at most once. The zero
 // value is ready for use.
-type parentACLCheck struct {
+type openParentACLWarning struct {
 	mu           sync.Mutex
 	checkedPaths map[string]bool // by path
 	warned       bool
 }
 
-// markChecked marks a parent znode as checked, and reports whether it is up to
-// the caller to check its ACL.
-func (p *parentACLCheck) markChecked(parent string) bool {
+// markACLChecked marks a parent znode as checked, and reports whether it is up
+// to the caller to check its ACL.
+func (p *openParentACLWarning) markACLChecked(parent string) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.warned || p.checkedPaths[parent] {
@@ -41,9 +41,9 @@ func (p *parentACLCheck) markChecked(parent string) bool {
 	return true
 }
 
-// unmarkChecked undoes markChecked after a parent's ACL could not be read, so
-// that the check is repeated.
-func (p *parentACLCheck) unmarkChecked(parent string) {
+// allowACLRecheck undoes markACLChecked after a parent's ACL could not be read,
+// so that the check is repeated.
+func (p *openParentACLWarning) allowACLRecheck(parent string) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	delete(p.checkedPaths, parent)
@@ -51,7 +51,7 @@ func (p *parentACLCheck) unmarkChecked(parent string) {
 
 // markWarned reports whether the warning about a parent znode with an open ACL
 // is still due, and marks it as given.
-func (p *parentACLCheck) markWarned() bool {
+func (p *openParentACLWarning) markWarned() bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	first := !p.warned
@@ -70,14 +70,14 @@ func (o *object) checkParentACL(ctx context.Context, s *session) error {
 
 	parents := &o.target.parentACLs
 	parent := path.Dir(o.entryPath())
-	needsCheck := parents.markChecked(parent)
+	needsCheck := parents.markACLChecked(parent)
 	if !needsCheck {
 		return nil
 	}
 
 	open, err := s.allowsAnonymousDelete(ctx, parent)
 	if err != nil {
-		parents.unmarkChecked(parent)
+		parents.allowACLRecheck(parent)
 		return err
 	}
 	if open && parents.markWarned() {

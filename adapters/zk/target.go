@@ -20,7 +20,7 @@ type target struct {
 	group  string
 	spec   journal.Target
 
-	parentACLs parentACLCheck
+	parentACLs openParentACLWarning
 
 	mu          sync.Mutex
 	objects     map[string]*object // by component

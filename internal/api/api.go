@@ -76,7 +76,8 @@ type Refusal struct {
 // order. The HTTP API and the command line each describe it in their own words.
 type RefusalRemedy string
 
-// Requests that may succeed instead of a refused order.
+// The alternatives that journald suggests to an operator when it refuses an
+// order.
 const (
 	RemedyForce  RefusalRemedy = "force"     // force the transfer, and name the candidate
 	RemedyEvent  RefusalRemedy = "event"     // send an event, which may name candidates that are not known yet
@@ -197,7 +198,7 @@ type TargetState struct {
 // GroupRow is the state of a group in a list.
 type GroupRow struct {
 	Name       string         `json:"name"`
-	Version    uint64         `json:"version"`
+	Version    uint64         `json:"version"` // the group's version; see [view.Group]
 	Paused     bool           `json:"paused,omitzero"`
 	PausedTill time.Time      `json:"pausedTill,omitzero"` // zero if paused indefinitely
 	Candidates []CandidateRow `json:"candidates"`

@@ -103,8 +103,10 @@ func (m *Model) isAlive(k *candidate) bool {
 
 	end, ended := m.endedLeases[p]
 	if ended && m.now.Before(end.expiresAt) {
-		// journald has blocked the renewal of the lease, which has not run out
-		// yet. A newer heartbeat shows that the process knows about it.
+		// journald has replaced the heartbeat by a tombstone, but the lease has
+		// not run out yet. The process must read the tombstone to write over
+		// it, so a newer heartbeat shows that it is alive and knows that its
+		// terms have ended.
 		return m.Revision(p) > end.heartbeatRevision
 	}
 	// After an expiry, the candidate must have joined or reported again.

@@ -264,10 +264,10 @@ func (w *scenarioWriter) addHealthExpectations(ctx context.Context, best *tested
 	saved := w.interpretation.clone()
 	for i := range w.records {
 		if d, ok := w.records[i].Event.Data.(*journal.Health); ok && d.Status == "fail" {
-			w.interpretation.expectationAfterRecord[w.records[i].Sequence] = true
+			w.interpretation.needsExpectStepAfterRecord[w.records[i].Sequence] = true
 		}
 	}
-	nothingAdded := len(w.interpretation.expectationAfterRecord) == len(saved.expectationAfterRecord)
+	nothingAdded := len(w.interpretation.needsExpectStepAfterRecord) == len(saved.needsExpectStepAfterRecord)
 	if len(best.failedRecords) > 0 || nothingAdded {
 		w.interpretation = saved
 		return best, nil

@@ -89,7 +89,7 @@ func (inf *faultInference) inspectRecord(i int, r *journal.Record, v *view.View)
 		}
 	case *journal.Watch:
 		if holder := expiredLockHolder(g, r.Event.Component, d); holder != "" {
-			inf.addMissedRenewal(i, holder, r.Time.Add(-lockDuration))
+			inf.stopLockHolderHeartbeats(i, holder, r.Time.Add(-lockDuration))
 		}
 	case *journal.Alert:
 		if g != nil && d.Name == "NoLeader" {
@@ -317,8 +317,10 @@ func expiredLockHolder(g *view.Group, component string, d *journal.Watch) string
 	return t.Holder
 }
 
-// addMissedRenewal makes the holder of a lock silent from this time on.
-func (inf *faultInference) addMissedRenewal(evidence int, holder string, since time.Time) {
+// stopLockHolderHeartbeats explains an expired lock by inserting the scenario
+// step "silent", which stops all heartbeats and health runs of the holder from
+// the given time on.
+func (inf *faultInference) stopLockHolderHeartbeats(evidence int, holder string, since time.Time) {
 	if inf.silentCandidates[holder] {
 		return
 	}

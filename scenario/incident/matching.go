@@ -203,8 +203,8 @@ func (m *decisionMatcher) splitMixedExpectation(i int, v *interpretation) (rerun
 
 		sequence := m.plan.lastEventBetween(m.runResult.decisions[before].stepIndex,
 			m.runResult.decisions[after].stepIndex)
-		if sequence != 0 && !v.expectationAfterRecord[sequence] {
-			v.expectationAfterRecord[sequence] = true
+		if sequence != 0 && !v.needsExpectStepAfterRecord[sequence] {
+			v.needsExpectStepAfterRecord[sequence] = true
 			rerun = true
 		}
 	}

@@ -85,8 +85,8 @@ type interpretation struct {
 	// than the real projector did.
 	expectationDelays map[uint64]time.Duration
 
-	// expectationAfterRecord forces an expectation after a record.
-	expectationAfterRecord map[uint64]bool
+	// needsExpectStepAfterRecord forces an expectation after a record.
+	needsExpectStepAfterRecord map[uint64]bool
 }
 
 // An ambiguous record has two interpretations: the default and one alternative.
@@ -97,17 +97,17 @@ const (
 
 func newInterpretation() interpretation {
 	return interpretation{
-		choiceByRecord:         map[uint64]int{},
-		expectationDelays:      map[uint64]time.Duration{},
-		expectationAfterRecord: map[uint64]bool{},
+		choiceByRecord:             map[uint64]int{},
+		expectationDelays:          map[uint64]time.Duration{},
+		needsExpectStepAfterRecord: map[uint64]bool{},
 	}
 }
 
 func (v interpretation) clone() interpretation {
 	return interpretation{
-		choiceByRecord:         maps.Clone(v.choiceByRecord),
-		expectationDelays:      maps.Clone(v.expectationDelays),
-		expectationAfterRecord: maps.Clone(v.expectationAfterRecord),
+		choiceByRecord:             maps.Clone(v.choiceByRecord),
+		expectationDelays:          maps.Clone(v.expectationDelays),
+		needsExpectStepAfterRecord: maps.Clone(v.needsExpectStepAfterRecord),
 	}
 }
 
@@ -271,7 +271,7 @@ func (t *translator) translateRecord(i int) (consumed int) {
 		}
 		t.lastSequence = t.records[j].Sequence
 	}
-	if t.expectationAfterRecord[t.lastSequence] {
+	if t.needsExpectStepAfterRecord[t.lastSequence] {
 		t.addExpectation()
 	}
 	return consumed

@@ -88,15 +88,15 @@ func (b *Backend) Open(_ context.Context, group string, spec journal.Target) (sc
 	spec.Layout = k8s.Flink
 	spec.Namespace = b.namespace
 	spec.Object = "scenario-" + strings.ToLower(spec.Name) + "-" + id.String()
-	return &targetConfigMap{Backend: b, group: group, spec: spec, sessionNames: sessions.Names{}}, nil
+	return &targetConfigMap{Backend: b, group: group, spec: spec, sessionsByUUID: sessions.Names{}}, nil
 }
 
 // targetConfigMap is the ConfigMap behind one target of a scenario.
 type targetConfigMap struct {
 	*Backend
-	group        string
-	spec         journal.Target
-	sessionNames sessions.Names
+	group          string
+	spec           journal.Target
+	sessionsByUUID sessions.Names
 
 	lockHolder string // holder of the lock, as the last foreign write set it
 }
@@ -114,7 +114,7 @@ func (o *targetConfigMap) Target() (projector.Target, error) {
 	if err != nil {
 		return nil, err
 	}
-	return o.sessionNames.Target(target), nil
+	return o.sessionsByUUID.Target(target), nil
 }
 
 // Show implements [scenario.Object]. It reads the published state from the
@@ -152,7 +152,7 @@ func (o *targetConfigMap) Show(ctx context.Context, _ string) (scenario.State, e
 			if err != nil {
 				return state, fmt.Errorf("read %s of %s: %w", key, o.spec.Object, err)
 			}
-			state.Entries[component] = &journal.LeaderInfo{Session: o.sessionNames[id], Address: address}
+			state.Entries[component] = &journal.LeaderInfo{Session: o.sessionsByUUID[id], Address: address}
 		}
 	}
 	return state, nil
@@ -209,7 +209,7 @@ func (o *targetConfigMap) applyChange(cm *corev1.ConfigMap, c scenario.Change) {
 	case c.Entry == nil:
 		delete(cm.Data, leaderKeyPrefix+c.Component)
 	default:
-		cm.Data[leaderKeyPrefix+c.Component] = o.sessionNames.UUID(c.Entry.Session).String() + "," + c.Entry.Address
+		cm.Data[leaderKeyPrefix+c.Component] = o.sessionsByUUID.UUID(c.Entry.Session).String() + "," + c.Entry.Address
 	}
 
 	if c.Sequence != 0 {

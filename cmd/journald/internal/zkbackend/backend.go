@@ -109,12 +109,12 @@ func (b *Backend) Open(
 		return nil, err
 	}
 	return &targetSubtree{
-		directClient:  b.directClient,
-		adapterClient: client,
-		rootPath:      base,
-		group:         group,
-		spec:          asZooKeeperTarget(spec),
-		sessionNames:  sessions.Names{},
+		directClient:   b.directClient,
+		adapterClient:  client,
+		rootPath:       base,
+		group:          group,
+		spec:           asZooKeeperTarget(spec),
+		sessionsByUUID: sessions.Names{},
 	}, nil
 }
 
@@ -125,12 +125,12 @@ func (b *Backend) Open(
 //	BASE/leader/COMPONENT/connection_info           entry
 //	BASE/leadership-journal/GROUP/TARGET/COMPONENT  fence
 type targetSubtree struct {
-	directClient  *directClient
-	adapterClient *zk.Client // its chroot is rootPath
-	rootPath      string
-	group         string
-	spec          journal.Target
-	sessionNames  sessions.Names
+	directClient   *directClient
+	adapterClient  *zk.Client // its chroot is rootPath
+	rootPath       string
+	group          string
+	spec           journal.Target
+	sessionsByUUID sessions.Names
 }
 
 func (o *targetSubtree) entryPath(component string) string {
@@ -160,7 +160,7 @@ func (o *targetSubtree) Target() (projector.Target, error) {
 	if err != nil {
 		return nil, err
 	}
-	return o.sessionNames.Target(target), nil
+	return o.sessionsByUUID.Target(target), nil
 }
 
 // Show implements [scenario.Object]. It reads the published state from the
@@ -193,7 +193,7 @@ func (o *targetSubtree) Show(ctx context.Context, component string) (scenario.St
 	if err != nil {
 		return state, fmt.Errorf("read the entry of %s: %w", component, err)
 	}
-	state.Entries[component] = &journal.LeaderInfo{Session: o.sessionNames[session], Address: address}
+	state.Entries[component] = &journal.LeaderInfo{Session: o.sessionsByUUID[session], Address: address}
 	return state, nil
 }
 
@@ -222,7 +222,7 @@ func (o *targetSubtree) writeRequests(ctx context.Context, c scenario.Change) ([
 		}
 		data = current.data
 	case c.Entry != nil:
-		data = encodeFlinkLeader(c.Entry.Address, o.sessionNames.UUID(c.Entry.Session))
+		data = encodeFlinkLeader(c.Entry.Address, o.sessionsByUUID.UUID(c.Entry.Session))
 	}
 
 	entry, err := o.directClient.newUpsertRequest(ctx, o.entryPath(c.Component), data)
