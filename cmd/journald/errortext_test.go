@@ -10,8 +10,8 @@ import (
 )
 
 // publishAgainst publishes to a server that times out with these members in its
-// problem, and returns the command's standard error.
-func publishAgainst(t *testing.T, members string) string {
+// problem, and returns the exit code and the standard error.
+func publishAgainst(t *testing.T, members string) (int, string) {
 	t.Helper()
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("Content-Type", "application/problem+json")
@@ -20,15 +20,16 @@ func publishAgainst(t *testing.T, members string) string {
 	}))
 	defer server.Close()
 	r := call(t.Context(), "", nil, "--server", server.URL, "publish", "grant", "demo/web", "candidate=a", "session=1")
-	require.NotZero(t, r.code)
-	return r.err
+	return r.code, r.err
 }
 
 func TestBadVerdictDoesNotHideATimeout(t *testing.T) {
-	printed := publishAgainst(t, `"detail": "cm is behind", "events": [{"sequence": 1, "id": "1", "verdict": "stale"}]`)
+	code, printed := publishAgainst(t, `"detail": "cm is behind", "events": [{"sequence": 1, "id": "1", "verdict": "stale"}]`)
 	require.Contains(t, printed, "cm is behind")
+	require.Equal(t, exitConflict, code)
 }
 
 func TestErrorsHaveNoEscapeSequences(t *testing.T) {
-	require.Contains(t, publishAgainst(t, `"detail": "a\u001b[2Jb"`), "a?[2Jb")
+	_, printed := publishAgainst(t, `"detail": "a\u001b[2Jb"`)
+	require.Contains(t, printed, "a?[2Jb")
 }

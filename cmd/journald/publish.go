@@ -266,10 +266,12 @@ func (p *publishCommand) post(ctx context.Context, contentType string, body []by
 	response, err := p.do(ctx, http.MethodPost, path, contentType, body)
 	if refusal, ok := errors.AsType[*problem](err); ok && len(refusal.Events) > 0 {
 		// The events were stored despite the error, so print their sequences.
-		// errReported, from a bad verdict, would suppress the error's message.
-		if reportErr := p.report(refusal.Events); !errors.Is(reportErr, errReported) {
-			err = errors.Join(err, reportErr)
+		reportErr := p.report(refusal.Events)
+		if errors.Is(reportErr, errReported) {
+			// A bad verdict decides the exit code, but must not silence err.
+			return &exitError{code: exitCode(ctx, reportErr), err: err}
 		}
+		return errors.Join(err, reportErr)
 	}
 	if err != nil {
 		return err
