@@ -16,7 +16,6 @@ PROCESSES := ./test/browser ./test/deploy ./test/flink ./test/docs ./test/audit 
 # They need idle processors, so make test-faults runs them apart from the others.
 FAULT_PROCESSES := ./test/outage ./test/crash ./test/interop ./internal/testenv/...
 FAULT_CONCURRENT := ./test/managed
-ZOOKEEPER_FAULTS := 'DuringOutagesOf(Server|Ensemble)$$'
 
 # These run Flink, Druid and other Java programs with the jars of java/.
 PLUGINS := ./test/druidha ./test/flinkha ./test/javaclient
@@ -35,13 +34,14 @@ CONCURRENT_TESTS := '^Test(ConcurrentHash|ScenariosOfTheProject|EachFast|ReadEnd
 # These have only benchmarks, or tests for make interop.
 BENCHMARKS := ./test/handover ./test/heartbeats ./test/observe
 
-CONCURRENT = ./journal/natslog ./adapters/k8s ./cmd/journald ./server ./adapters/zk \
+CONCURRENT = ./journal/natslog ./adapters/k8s ./cmd/journald ./server ./adapters/zk ./projector \
 	$$(go list ./... | grep -vxF "$$(go list $(PROCESSES) $(PLUGINS) $(BACKENDS) $(SEQUENTIAL) \
 		$(FAULT_PROCESSES) $(FAULT_CONCURRENT) $(BENCHMARKS))")
 
-# test/bulk.txt has the tests of these packages that run without the race detector.
-BULK_PACKAGES = $(shell awk '/^\./ {print $$1}' test/bulk.txt | uniq)
-BULK_TESTS = '^($(shell awk '/^\./ {print $$2}' test/bulk.txt | paste -sd '|' -))$$'
+# test/bulk.txt and test/faults.txt list single tests of these packages that run apart.
+packages_in = $(shell awk '/^\./ {print $$1}' $(1) | uniq)
+tests_in = '^($(shell awk '/^\./ {print $$2}' $(1) | paste -sd '|' -))$$'
+listed_in = -run $(call tests_in,$(1)) $(call packages_in,$(1))
 
 # Packages with fast tests that need only Go, and no root.
 FAST := $(SEQUENTIAL) ./alive ./candidate ./client ./projector ./server
@@ -77,14 +77,14 @@ test: testenv build elector scenarios ## run the tests against real servers, and
 
 .PHONY: test-processes
 test-processes: build elector java
-	@$(PLAINTEST) -p 1 $(PLUGINS) $(PROCESSES) $(BACKENDS)
+	@failed=0; \
+	$(PLAINTEST) -p 1 $(PLUGINS) $(PROCESSES) $(BACKENDS) || failed=1; \
+	$(PLAINTEST) -p 2 $(call listed_in,test/bulk.txt) || failed=1; \
+	exit $$failed
 
 .PHONY: test-concurrent
 test-concurrent: build elector
-	@failed=0; \
-	$(GOTEST) -p 2 $(RACE) -skip $(BULK_TESTS)'|'$(ZOOKEEPER_FAULTS) $(CONCURRENT) || failed=1; \
-	$(PLAINTEST) -p 2 -run $(BULK_TESTS) $(BULK_PACKAGES) || failed=1; \
-	exit $$failed
+	@$(GOTEST) -p 2 $(RACE) -skip $(call tests_in,test/bulk.txt test/faults.txt) $(CONCURRENT)
 
 .PHONY: test-sequential
 test-sequential:
@@ -98,7 +98,7 @@ test-faults: testenv build elector ## run the tests with long outages, kills and
 	@failed=0; \
 	$(PLAINTEST) -p 2 $(FAULT_PROCESSES) || failed=1; \
 	$(GOTEST) $(RACE) $(FAULT_CONCURRENT) || failed=1; \
-	$(GOTEST) $(RACE) -run $(ZOOKEEPER_FAULTS) ./adapters/zk || failed=1; \
+	$(GOTEST) -p 1 $(RACE) $(call listed_in,test/faults.txt) || failed=1; \
 	exit $$failed
 
 .PHONY: elector

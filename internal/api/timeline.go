@@ -34,7 +34,7 @@ type ComponentTimeline struct {
 	Targets   []TargetTimeline `json:"targets,omitempty"`
 	// HadLeaderBeforeRange reports whether a term began before the range.
 	HadLeaderBeforeRange bool `json:"ledBefore,omitzero"`
-	// HasOlderSpans reports whether Terms was truncated. To get the older
+	// HasOlderTerms reports whether Terms was truncated. To get the older
 	// terms, request a range that ends earlier.
 	HasOlderTerms bool `json:"hasOlder,omitzero"`
 	// IsOnlyObserved reports whether the leaders are only known from an

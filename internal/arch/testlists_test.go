@@ -12,11 +12,17 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// make test skips the names in test/bulk.txt in all packages, and then runs them
-// in the listed ones. A test with the same name elsewhere would never run.
-func TestBulkListIsExact(t *testing.T) {
+// make skips the names of these lists in all packages, and then runs them in the
+// listed ones. A test with the same name elsewhere would never run.
+func TestListsOfTestsAreExact(t *testing.T) {
+	requireExactList(t, "test/bulk.txt")
+	requireExactList(t, "test/faults.txt")
+}
+
+func requireExactList(t *testing.T, file string) {
+	t.Helper()
 	tree := os.DirFS("../..")
-	list, err := fs.ReadFile(tree, "test/bulk.txt")
+	list, err := fs.ReadFile(tree, file)
 	require.NoError(t, err)
 	listed := regexp.MustCompile(`(?m)^\./.*`).FindAllString(string(list), -1)
 	require.NotEmpty(t, listed)
@@ -38,5 +44,5 @@ func TestBulkListIsExact(t *testing.T) {
 		}
 		return err
 	}))
-	require.ElementsMatch(t, listed, found)
+	require.ElementsMatch(t, listed, found, file)
 }
