@@ -30,7 +30,7 @@ type PendingOrder struct {
 	Actor     string    `json:"actor"`              // the sender
 	Verified  bool      `json:"verified,omitzero"`  // whether the sender was authenticated
 	Until     time.Time `json:"until"`              // the deadline for the approval
-	Digest    string    `json:"digest"`             // see orderDigest
+	Digest    string    `json:"digest"`             // hash of the order; see orderDigest
 }
 
 // applyOrder applies an order, unless it has to wait for its approval.

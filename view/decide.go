@@ -19,8 +19,8 @@ import (
 // if the version has changed by the time they are applied.
 type Proposal struct {
 	Group     string
-	Component string // empty if the decision is about the group itself
-	Basis     uint64
+	Component string         // empty if the decision is about the group itself
+	Basis     uint64         // the Group.Version on which the decision is based
 	Cause     []uint64       // sequences of the records that led to the decision
 	Data      []journal.Data // the events, which must be stored in one atomic batch
 
@@ -518,7 +518,7 @@ func (p *Proposal) Events(source string, projector uint64, at time.Time) []journ
 	events := make([]journal.Event, 0, len(p.Data))
 	for i, data := range p.Data {
 		d := journal.Decision{Projector: projector, Basis: p.Basis + uint64(i), Cause: p.Cause}
-		discriminator := setDecision(data, d)
+		discriminator := attachDecisionToEvent(data, d)
 		events = append(events, journal.Event{
 			ID:        p.eventID(data.Kind(), discriminator, d),
 			Source:    source,
@@ -531,10 +531,10 @@ func (p *Proposal) Events(source string, projector uint64, at time.Time) []journ
 	return events
 }
 
-// setDecision stores a decision's projector, group version and cause in an
-// event. It returns the text that distinguishes the event from other decisions
-// of the same kind, for its id.
-func setDecision(data journal.Data, d journal.Decision) string {
+// attachDecisionToEvent stores a decision's projector, group version and cause
+// in an event. It returns the text that distinguishes the event from other
+// decisions of the same kind, for its id.
+func attachDecisionToEvent(data journal.Data, d journal.Decision) (discriminator string) {
 	switch e := data.(type) {
 	case *journal.Alert:
 		e.Decision = d

@@ -20,6 +20,10 @@ import (
 // applies the event, and then each decision that follows from it. It stops
 // where a candidate would have to act, for example by releasing its term. An
 // order that needs approval is treated as if it had been approved.
+//
+// For example, if a leads a component and b is fit to take over, the dry run of
+// a transfer to b has a yield in Decided, and an [Outcome] with Holder a and
+// Next b in Prospects.
 type DryRun struct {
 	Verdict   Verdict
 	Reason    string
@@ -30,11 +34,15 @@ type DryRun struct {
 // Outcome is the expected leader of a component after an event.
 type Outcome struct {
 	Component string `json:"component"`
-	// Holder is the leader before the event. Next is the leader after it,
-	// and after the yield that it may cause.
-	Holder  string        `json:"holder,omitzero"`
-	Next    string        `json:"next,omitzero"`
-	Chances []Eligibility `json:"chances"` // see RankCandidates
+	// Holder is the name of the leader before the event, or empty.
+	Holder string `json:"holder,omitzero"`
+	// Next is the name of the leader after the event and any yield that it
+	// causes. It is empty if there is no leader, or the yield names no
+	// successor.
+	Next string `json:"next,omitzero"`
+	// Chances lists the candidates, each with the obstacles that keep it from
+	// taking over, in the order of [Group.RankCandidates].
+	Chances []Eligibility `json:"chances"`
 }
 
 // Eligibility tells whether a candidate can take over a component. It can if
@@ -121,9 +129,11 @@ func (v *View) holdersByComponent(group string) map[string]string {
 // decideAll makes and applies all decisions, until there are none left or one
 // has no effect.
 func (v *View) decideAll(now time.Time, live Liveness) []Proposal {
+	neverBusy := func(string) bool { return false } // decisions are applied at once
+
 	var decided []Proposal
 	for {
-		next := v.Decide(now, live, func(string) bool { return false })
+		next := v.Decide(now, live, neverBusy)
 		if len(next) == 0 {
 			return decided
 		}

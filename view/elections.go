@@ -63,8 +63,10 @@ func (d *decider) hasTransfer() bool {
 // electLeader elects a leader if the component has none (rule Election).
 func (d *decider) electLeader() {
 	next := d.bestCandidate(d.isEligible)
-	// The candidate that a forced transfer has named takes precedence.
-	if k := d.requestedSuccessor(d.component.handoverState().ForcedTo, true); k != nil {
+	// The candidate that a forced transfer has named takes precedence, even if
+	// it is unfit or excluded.
+	const force = true
+	if k := d.requestedSuccessor(d.component.handoverState().ForcedTo, force); k != nil {
 		next = k
 	}
 	if next != nil {

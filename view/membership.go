@@ -29,42 +29,61 @@ const (
 // Comparing two of them tells which event came first.
 type Candidate struct {
 	Name        string `json:"name"`
-	Incarnation string `json:"incarnation,omitzero"`
+	Incarnation string `json:"incarnation,omitzero"` // id of the process run that joined last
 
-	// Joined is the join that made this incarnation a member, and breaks ties
-	// in elections. It is 0 after a leave. JoinedAnew is the latest join.
-	Joined     uint64            `json:"joined,omitzero"`
-	JoinedAnew uint64            `json:"joinedAnew,omitzero"`
-	Heard      uint64            `json:"heard,omitzero"` // newest record about the candidate
-	Left       uint64            `json:"left,omitzero"`  // the leave; 0 after a join
+	// Joined is the sequence of the join record that made this incarnation a
+	// member, or 0 if it is not a member. The lower sequence wins a tie in an
+	// election.
+	Joined uint64 `json:"joined,omitzero"`
+	// JoinedAnew is the sequence of the candidate's latest join record. A
+	// member may join again without leaving, for example to change its
+	// priority. That advances JoinedAnew, but not Joined.
+	JoinedAnew uint64 `json:"joinedAnew,omitzero"`
+	// Heard is the sequence of the candidate's latest join, leave, health run
+	// or exclusion.
+	Heard uint64 `json:"heard,omitzero"`
+	// Left is the sequence of the candidate's leave record. A join resets it to
+	// 0.
+	Left uint64 `json:"left,omitzero"`
+
 	Components []string          `json:"components,omitempty"`
 	Address    string            `json:"address,omitzero"`
 	Priority   int               `json:"priority,omitzero"`
 	Labels     map[string]string `json:"labels,omitempty"`
 
-	Excluded      bool      `json:"excluded,omitzero"`
+	// Excluded is true while an operator bars the candidate from leading.
+	Excluded bool `json:"excluded,omitzero"`
+	// ExcludedUntil is the time at which the exclusion ends, or zero if it has
+	// no deadline.
 	ExcludedUntil time.Time `json:"excludedUntil,omitzero"`
-	ExcludedBy    uint64    `json:"excludedBy,omitzero"`
+	// ExcludedBy is the sequence of the record that excluded the candidate, or
+	// 0.
+	ExcludedBy uint64 `json:"excludedBy,omitzero"`
 
-	Rank     string            `json:"rank,omitzero"` // overall health; see overallHealth
+	// Rank is the candidate's overall health: "pass", "fail", or empty if
+	// unknown. See overallHealth.
+	Rank     string            `json:"rank,omitzero"`
 	Checks   map[string]*Check `json:"checks,omitempty"`
 	Reported time.Time         `json:"reported,omitzero"` // time of the last accepted health run
 	Silent   *Silence          `json:"silent,omitzero"`   // nil unless it has stopped reporting
-	HeldDown *HoldDown         `json:"heldDown,omitzero"`
+	HeldDown *HoldDown         `json:"heldDown,omitzero"` // delays its reelection; may be nil
 
-	// Spoke is the latest sign of life: a join or an accepted health run.
+	// Spoke is the sequence of the candidate's latest sign of life: a join or
+	// an accepted health run.
 	Spoke uint64 `json:"spoke,omitzero"`
-	// Expired is the record that revoked the candidate's term after its lease
-	// had expired. ExpiredUntil is the newest record when the lease ended. The
-	// candidate may have joined again between the two.
-	Expired      uint64 `json:"expired,omitzero"`
+	// Expired is the sequence of the record that revoked the candidate's term
+	// after its lease had expired, or 0.
+	Expired uint64 `json:"expired,omitzero"`
+	// ExpiredUntil is a sequence, not a time: that of the journal's newest
+	// record when the lease ended. The candidate may have joined again between
+	// that record and the revoke.
 	ExpiredUntil uint64 `json:"expiredUntil,omitzero"`
 
 	lastHealthRunFailed bool // one of its checks has failed the last run; derived from Checks
 
-	// Early has health runs of incarnations that have not joined yet.
-	// Replaced has the incarnations that newer ones have replaced.
-	Early    []healthBeforeJoin    `json:"early,omitempty"`
+	// Early holds the health runs of incarnations that have not joined yet.
+	Early []healthBeforeJoin `json:"early,omitempty"`
+	// Replaced lists the incarnations that newer ones have replaced.
 	Replaced []replacedIncarnation `json:"replaced,omitempty"`
 }
 
@@ -94,7 +113,7 @@ type Silence struct {
 // HoldDown prevents a candidate that has yielded from being elected again too
 // soon (rule HoldDown).
 type HoldDown struct {
-	Since  time.Time `json:"since"`
+	Since  time.Time `json:"since"`           // time at which its term ended
 	Passed bool      `json:"passed,omitzero"` // it has passed its checks since then
 	ByTime bool      `json:"byTime,omitzero"` // waiting is enough; it need not pass its checks
 	By     uint64    `json:"by"`              // sequence of the record that ended its term
@@ -450,7 +469,7 @@ func (f *recordApplier) applySilence(d *journal.Stale) Result {
 		return f.result(Stale, "that incarnation is not the newest")
 	}
 	if k.Silent != nil {
-		return f.result(Duplicate, "")
+		return f.duplicateResult()
 	}
 
 	k.Silent = &Silence{Sequence: f.record.Sequence, Since: f.view.time}

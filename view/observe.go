@@ -386,17 +386,17 @@ func (f *recordApplier) isEntryComplete(d *journal.Watch) bool {
 }
 
 // adoptLeader makes the leader that a guarded target shows the leader in the
-// view, as a grant and a confirmation would. The parameter open is set if the
-// entry has the session of the open term.
-func (f *recordApplier) adoptLeader(t *Target, d *journal.Watch, open bool) {
+// view, as a grant and a confirmation would. If the entry has the session of
+// the open term, that term continues.
+func (f *recordApplier) adoptLeader(t *Target, d *journal.Watch, isOpenSession bool) {
 	c, e := f.component, d.Entry
-	if old := c.Leader(); open && old != nil && old.Session == e.Session {
+	if old := c.Leader(); isOpenSession && old != nil && old.Session == e.Session {
 		detail := fmt.Sprintf("from %s to %s under one session", old.Address, e.Address)
 		f.addAnomaly(&c.Anomalies, "address-changed", detail, c.Intent.Sequence)
 	}
 
-	if !open {
-		f.supersedeTerm(d.Holder, true)
+	if !isOpenSession {
+		f.supersedeTerm(d.Holder, originGuardedTarget)
 		f.openTerm(d.Holder, e.Session)
 		f.cancelPushesOfErasedEntries()
 	}

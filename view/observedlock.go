@@ -42,7 +42,7 @@ func (f *recordApplier) isLockObservation(d *journal.Watch) bool {
 func (f *recordApplier) observeLock(d *journal.Watch) Result {
 	known := f.component.observedLock()
 	if known != nil && known.Observer == d.Target && known.Holder.Equal(d.Entry) {
-		return f.result(Duplicate, "")
+		return f.duplicateResult()
 	}
 
 	f.component.mutableHandover().ObservedLock = &ObservedLock{

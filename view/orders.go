@@ -390,7 +390,7 @@ func (f *recordApplier) applyAlert(d *journal.Alert) Result {
 	}
 	list := f.alerts()
 	if isAlertActive(*list, d.Name) {
-		return f.result(Duplicate, "")
+		return f.duplicateResult()
 	}
 
 	// The alert YieldBlocked accompanies the decision to keep an unhealthy
@@ -422,7 +422,7 @@ func (f *recordApplier) applyClearAlert(d *journal.Clear) Result {
 	}
 	list := f.alerts()
 	if !isAlertActive(*list, d.Name) {
-		return f.result(Duplicate, "")
+		return f.duplicateResult()
 	}
 
 	*list = slices.DeleteFunc(*list, func(a Alert) bool { return a.Name == d.Name })

@@ -39,9 +39,14 @@ type Group struct {
 	// FromFile is the group's entry in the configuration file, or nil.
 	FromFile *FromFile `json:"fromFile,omitzero"`
 
-	Paused     bool                  `json:"paused,omitzero"`
-	PausedTill time.Time             `json:"pausedTill,omitzero"`
-	PausedBy   uint64                `json:"pausedBy,omitzero"` // the pause in effect
+	// Paused is true while an operator has suspended elections and yields.
+	Paused bool `json:"paused,omitzero"`
+	// PausedTill is the time at which the pause ends, or zero if it has no
+	// deadline.
+	PausedTill time.Time `json:"pausedTill,omitzero"`
+	// PausedBy is the sequence of the record that paused the group, or 0.
+	PausedBy uint64 `json:"pausedBy,omitzero"`
+
 	Candidates map[string]*Candidate `json:"candidates"`
 	Components map[string]*Component `json:"components"`
 	Alerts     []Alert               `json:"alerts,omitempty"`
@@ -143,9 +148,11 @@ type Handover struct {
 	// address in time (rule ConfirmTimeout).
 	InVain []unconfirmedCandidate `json:"inVain,omitempty"`
 
-	// Told and Released are the sequences of the yield and the release of the
-	// last term that ended, if it had them.
-	Told     uint64 `json:"told,omitzero"`
+	// Told is the sequence of the yield that told the previous leader to step
+	// down, or 0.
+	Told uint64 `json:"told,omitzero"`
+	// Released is the sequence of the record with which the previous leader
+	// released its term, or 0.
 	Released uint64 `json:"released,omitzero"`
 
 	// ObservedLock is the state of the election's lock, as an observer last saw
@@ -165,24 +172,32 @@ type Term struct {
 	// the term.
 	Incarnation string    `json:"incarnation,omitzero"`
 	Session     string    `json:"session"`
-	Since       time.Time `json:"since"`
+	Since       time.Time `json:"since"` // start of the term
 	// Ready is "true" or "false" once the leader has reported whether it can
 	// serve requests.
-	Ready       string               `json:"ready,omitzero"`
-	ReadyReason string               `json:"readyReason,omitzero"`
-	Attempts    []lastConfirmAttempt `json:"attempts,omitempty"`
-	Yield       *Yield               `json:"yield,omitzero"` // nil unless it was told to step down
+	Ready       string `json:"ready,omitzero"`
+	ReadyReason string `json:"readyReason,omitzero"`
+	// Attempts holds, for each candidate that has tried to confirm this
+	// session, its highest attempt number.
+	Attempts []lastConfirmAttempt `json:"attempts,omitempty"`
+	Yield    *Yield               `json:"yield,omitzero"` // nil unless it was told to step down
 
-	// The sequences of records about the term, or 0.
+	// Held is the sequence of the decision to keep the leader although it is
+	// unhealthy, or 0.
+	Held uint64 `json:"held,omitzero"`
+	// ConfirmedBy is the sequence of the term's first confirmation, or 0.
+	ConfirmedBy uint64 `json:"confirmedBy,omitzero"`
+	// ReleasedBy is the sequence of the record that released the term (a
+	// release, or the leader's leave), or 0.
+	ReleasedBy uint64 `json:"releasedBy,omitzero"`
 
-	Held        uint64 `json:"held,omitzero"`        // the decision to keep a failing leader
-	ConfirmedBy uint64 `json:"confirmedBy,omitzero"` // the first confirmation
-	ReleasedBy  uint64 `json:"releasedBy,omitzero"`  // the release, or the leave of the candidate
-
+	// Confirmed is true once the leader has announced its address.
 	Confirmed bool `json:"confirmed,omitzero"`
-	Released  bool `json:"released,omitzero"`
-	// Unfit is set if the leader had just failed a health check when it was
-	// elected, although a fit candidate existed (rule UnfitGrant).
+	// Released is true once the leader has reported that its work has stopped.
+	Released bool `json:"released,omitzero"`
+	// Unfit is true if the term was granted to a candidate that had failed its
+	// latest health run, although a fit candidate existed (rule UnfitGrant). It
+	// is cleared once the latest run of each of the leader's checks has passed.
 	Unfit bool `json:"unfit,omitzero"`
 	// Forced is set after a forced transfer, until the leader passes its
 	// checks.
@@ -211,10 +226,10 @@ type lastConfirmAttempt struct {
 type Yield struct {
 	Sequence uint64    `json:"sequence"`
 	Reason   string    `json:"reason"`
-	To       string    `json:"to,omitzero"`
-	Since    time.Time `json:"since"`
-	Ordered  bool      `json:"ordered,omitzero"` // by an operator
-	Forced   bool      `json:"forced,omitzero"`
+	To       string    `json:"to,omitzero"`      // name of the successor, if one was chosen
+	Since    time.Time `json:"since"`            // time of the yield record
+	Ordered  bool      `json:"ordered,omitzero"` // true if an operator's transfer caused it
+	Forced   bool      `json:"forced,omitzero"`  // true if that transfer was forced
 }
 
 // Intent is the leader info that every target must show. It stays in effect
@@ -224,9 +239,11 @@ type Intent struct {
 	Epoch    uint64              `json:"epoch"`
 	Leader   *journal.LeaderInfo `json:"leader,omitzero"` // nil after a withdrawal
 
-	// Before is the previous leader info, and Replaced its sequence.
-	Before   *journal.LeaderInfo `json:"before,omitzero"`
-	Replaced uint64              `json:"replaced,omitzero"`
+	// Before is the previous leader info, or nil.
+	Before *journal.LeaderInfo `json:"before,omitzero"`
+	// Replaced is the sequence of the record that set the previous leader info,
+	// or 0.
+	Replaced uint64 `json:"replaced,omitzero"`
 
 	// Ended is set if the leader info was removed because a guarded system
 	// has stopped (rule SystemStopped).
@@ -237,31 +254,37 @@ type Intent struct {
 type Session struct {
 	ID        string               `json:"id"`
 	Candidate string               `json:"candidate,omitzero"`
-	Attempts  []lastConfirmAttempt `json:"attempts,omitempty"`
+	Attempts  []lastConfirmAttempt `json:"attempts,omitempty"` // see Term.Attempts
 
-	// Sequences of the records that began the term, confirmed it, set its
-	// newest leader info, and ended it. For a refused session all are 0.
-	Epoch     uint64 `json:"epoch,omitzero"`
-	Confirmed uint64 `json:"confirmed,omitzero"` // first confirmation
-	Intent    uint64 `json:"intent,omitzero"`    // newest leader info
-	Ended     uint64 `json:"ended,omitzero"`
+	// Epoch is the sequence of the grant. Like the sequences below, it is 0 for
+	// a refused session.
+	Epoch uint64 `json:"epoch,omitzero"`
+	// Confirmed is the sequence of the term's first confirmation, or 0.
+	Confirmed uint64 `json:"confirmed,omitzero"`
+	// Intent is the sequence of the record that set the term's newest leader
+	// info, or 0.
+	Intent uint64 `json:"intent,omitzero"`
+	// Ended is the sequence of the record that ended the term.
+	Ended uint64 `json:"ended,omitzero"`
 
 	idSuffix uint64 // last bytes of the id, see sessionIDSuffix; derived from ID
 }
 
 // Stopping is a former leader that may not have stopped its work yet.
 type Stopping struct {
-	Session   string    `json:"session"`
-	Candidate string    `json:"candidate"`
-	Sequence  uint64    `json:"sequence"` // sequence of the record that ended its term
-	Closed    time.Time `json:"closed"`
+	Session   string `json:"session"`
+	Candidate string `json:"candidate"`
+	Sequence  uint64 `json:"sequence"` // sequence of the record that ended its term
+	// Closed is the time at which the former leader's term ended. From then on,
+	// it has lease.releaseWithin to stop its work.
+	Closed time.Time `json:"closed"`
 }
 
 // Overlap is an old term that had not ended when another candidate was granted
 // the next one. Both may have led at the same time.
 type Overlap struct {
-	Session string    `json:"session"`
-	Since   time.Time `json:"since"`
+	Session string    `json:"session"` // session id of the old term
+	Since   time.Time `json:"since"`   // time at which the next term was granted
 }
 
 // Transfer is an operator's order to move leadership to another candidate.
@@ -271,8 +294,8 @@ type Transfer struct {
 	// set it. If no instance of journald was acting in the meantime, the
 	// next takeover postpones it.
 	Until  time.Time `json:"until,omitzero"`
-	To     string    `json:"to,omitzero"` // if empty, the best candidate is chosen
-	Force  bool      `json:"force,omitzero"`
+	To     string    `json:"to,omitzero"`    // if empty, the best candidate is chosen
+	Force  bool      `json:"force,omitzero"` // true if the successor need not be fit
 	Reason string    `json:"reason"`
 }
 
@@ -308,38 +331,49 @@ const (
 // a failed write. A successful write resets it. The target is in sync if it
 // shows the right entry and Due is not set.
 type Target struct {
-	State string `json:"state,omitzero"`
-	Due   bool   `json:"due,omitzero"` // the leader info must be written to the target
+	State string `json:"state,omitzero"` // InSync, Pending, Failing, Drifted or Unclear
+	Due   bool   `json:"due,omitzero"`   // the leader info must be written to the target
 	// Ordered is the sequence of the policy record that added or changed this
 	// target, or 0. It allows a push even though the target's fence is higher
 	// than the intent's sequence.
 	Ordered uint64 `json:"ordered,omitzero"`
 
-	// Pushed is the sequence that was written last, and Shows the leader
-	// info that was written with it.
-	Pushed uint64              `json:"pushed,omitzero"`
-	Shows  *journal.LeaderInfo `json:"shows,omitzero"`
+	// Pushed is the sequence of the leader info that was written last.
+	Pushed uint64 `json:"pushed,omitzero"`
+	// Shows is the leader info that was written last. See Entry for the last
+	// known content of the target.
+	Shows *journal.LeaderInfo `json:"shows,omitzero"`
 
-	// Revision is the newest known revision of the object. Fence, Entry and
-	// Holder are its sequence, its leader info, and the holder of its lock
-	// at that revision.
+	// Revision is the newest known revision of the backend object.
 	Revision uint64 `json:"revision,omitzero"`
 	// Retried is the target's revision when journald last retried a push that
 	// the fence had refused. It limits retries to one per revision.
-	Retried      uint64              `json:"retried,omitzero"`
-	Fence        uint64              `json:"fence,omitzero"`
-	Entry        *journal.LeaderInfo `json:"entry,omitzero"`
-	Holder       string              `json:"holder,omitzero"`
-	Participants []string            `json:"participants,omitempty"`
+	Retried uint64 `json:"retried,omitzero"`
+	// Fence is the journal sequence stored in the object at Revision. The
+	// target refuses writes with a lower one.
+	Fence uint64 `json:"fence,omitzero"`
+	// Entry is the leader info in the object at Revision, or nil.
+	Entry *journal.LeaderInfo `json:"entry,omitzero"`
+	// Holder is the name of the holder of the object's lock at Revision.
+	Holder string `json:"holder,omitzero"`
+	// Participants lists the candidates of an observed election, by name or
+	// address.
+	Participants []string `json:"participants,omitempty"`
 	// Foreign is set if somebody else has written the entry, although the
 	// target must show no leader.
 	Foreign bool `json:"foreign,omitzero"`
 
 	// Attempts is the number of writes of the newest leader info.
-	Attempts   int             `json:"attempts,omitzero"`
-	Error      string          `json:"error,omitzero"`
-	Permanent  bool            `json:"permanent,omitzero"`
-	FailedAt   time.Time       `json:"failedAt,omitzero"`
+	Attempts int `json:"attempts,omitzero"`
+	// Error is the error message of the last write, or empty.
+	Error string `json:"error,omitzero"`
+	// Permanent is true if the last write failed, and an immediate retry would
+	// fail too.
+	Permanent bool `json:"permanent,omitzero"`
+	// FailedAt is the time at which the failure of the last write was recorded,
+	// or zero.
+	FailedAt time.Time `json:"failedAt,omitzero"`
+	// RetryAfter is the delay before the failed write is retried.
 	RetryAfter policy.Duration `json:"retryAfter,omitzero"`
 
 	// OutSince and SyncSince are the times since which the target has been out
@@ -358,8 +392,10 @@ type Target struct {
 
 	// Drifts has the times of the last changes by others, see
 	// driftAlertThreshold.
-	Drifts     []timestamp `json:"drifts,omitempty"`
-	DriftTotal int         `json:"driftTotal,omitzero"`
+	Drifts []timestamp `json:"drifts,omitempty"`
+	// DriftTotal counts all changes by others, including those that Drifts no
+	// longer holds.
+	DriftTotal int `json:"driftTotal,omitzero"`
 	// Trouble is the sequence of the newest record that shows a drift or a
 	// failed write.
 	Trouble uint64 `json:"trouble,omitzero"`

@@ -55,7 +55,7 @@ func (f *recordApplier) applyGrant(d *journal.Grant) Result {
 			d.Lock.Revision))
 	}
 
-	f.supersedeTerm(d.Candidate, false)
+	f.supersedeTerm(d.Candidate, originGrant)
 	f.openTerm(d.Candidate, d.Session)
 	observed := !f.group.usesLegacyRules() && isFromObserver(f.record.Event.Source)
 	if observed != c.FromObserver() {
@@ -131,10 +131,24 @@ func (c *Component) isFlapping(g *Group, now time.Time) bool {
 	return n >= 0 && now.Sub(c.Terms[n].time()) < time.Duration(g.Policy.Health.Window)
 }
 
-// supersedeTerm ends the open term because another candidate was granted the
-// next one (rule Supersede). If adopted is set, a guarded system has changed
-// its leader itself, and the two terms do not overlap.
-func (f *recordApplier) supersedeTerm(successor string, adopted bool) {
+// termOrigin tells how the view has learned of a new term. It determines
+// whether a term that is still open counts as overlapping with the new one.
+type termOrigin int
+
+const (
+	// originGrant is a grant record. The old term should have been revoked
+	// first, so two candidates may be leading at once.
+	originGrant termOrigin = iota
+
+	// originGuardedTarget is a new leader in a target that another system
+	// writes. That system has changed its leader itself, so the terms do not
+	// overlap.
+	originGuardedTarget
+)
+
+// supersedeTerm ends the open term, if there is one, because the next one
+// begins without a revoke in between (rule Supersede).
+func (f *recordApplier) supersedeTerm(successor string, origin termOrigin) {
 	c, old := f.component, f.component.Term
 	if old == nil {
 		return
@@ -152,7 +166,7 @@ func (f *recordApplier) supersedeTerm(successor string, adopted bool) {
 		}
 		h.Stopping = keepNewest(append(h.Stopping, former), maxShortListLength)
 	}
-	if old.Candidate == successor || adopted {
+	if old.Candidate == successor || origin == originGuardedTarget {
 		return
 	}
 
@@ -222,7 +236,7 @@ func (f *recordApplier) applyConfirm(d *journal.Confirm) Result {
 		Properties: d.Properties,
 	}
 	if t.Confirmed && c.Leader().Equal(info) {
-		return f.result(Duplicate, "")
+		return f.duplicateResult()
 	}
 	if old := c.Leader(); old != nil && old.Session == d.Session && old.Address != d.Address {
 		detail := fmt.Sprintf("from %s to %s under one session, which Flink's readers ignore",
@@ -356,7 +370,7 @@ func (f *recordApplier) applyRelease(d *journal.Release) Result {
 		return result
 	}
 	if f.component.Term.Released {
-		return f.result(Duplicate, "")
+		return f.duplicateResult()
 	}
 	f.component.Term.markReleased(f.record.Sequence)
 	return f.appliedResult()

@@ -302,6 +302,10 @@ func (f *recordApplier) appliedResult() Result {
 // the same.
 func (f *recordApplier) appliedWithoutVersionBump() Result { return f.result(Applied, "") }
 
+// duplicateResult returns the result of a record that only repeats the current
+// state. That verdict needs no reason.
+func (f *recordApplier) duplicateResult() Result { return f.result(Duplicate, "") }
+
 func (f *recordApplier) result(v Verdict, reason string) Result {
 	return Result{Verdict: v, Reason: reason, Group: f.group, Component: f.component}
 }

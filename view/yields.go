@@ -55,7 +55,8 @@ func (d *decider) carryOutTransfer(order *Transfer) {
 	}
 	if successor == "" {
 		if d.group.mayYieldToAnyone(d.component, order.Force) {
-			d.orderYield("", order.Reason, order.Sequence)
+			const anySuccessor = ""
+			d.orderYield(anySuccessor, order.Reason, order.Sequence)
 		}
 		return
 	}

@@ -40,13 +40,13 @@ type Term struct {
 	Session     string    `json:"session"`
 	Incarnation string    `json:"incarnation,omitzero"` // the process run that got the grant
 	Since       time.Time `json:"since"`                // time of the grant in the journal
-	Confirmed   bool      `json:"confirmed,omitzero"`
+	Confirmed   bool      `json:"confirmed,omitzero"`   // true once the leader has announced its address
 	// Ready tells whether the leader can serve requests: true, false or
 	// unknown.
 	Ready    string `json:"ready"`
-	Attempt  uint64 `json:"attempt,omitzero"` // highest number of the leader's confirmations
-	Released bool   `json:"released,omitzero"`
-	Yield    *Yield `json:"yield,omitzero"` // nil unless it was told to step down
+	Attempt  uint64 `json:"attempt,omitzero"`  // highest number of the leader's confirmations
+	Released bool   `json:"released,omitzero"` // true once the leader has stopped its work
+	Yield    *Yield `json:"yield,omitzero"`    // nil unless it was told to step down
 
 	// Alone is set if no other candidate can take over. Then the leader
 	// must keep its lease in any case. It is for managed elections.
