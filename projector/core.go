@@ -486,8 +486,8 @@ func (c *Core) Poll(now time.Time, at time.Duration) Work {
 // isGroupBusy reports whether a group must wait before it makes another
 // decision.
 func (c *Core) isGroupBusy(group string) bool {
-	_, paused := c.groupBackoffUntil[group]
-	return paused || c.pendingDecisions[group] || c.needsPolicyCheck[group]
+	_, isBackingOff := c.groupBackoffUntil[group]
+	return isBackingOff || c.pendingDecisions[group] || c.needsPolicyCheck[group]
 }
 
 // updateGroupBackoffs starts and ends the one-second backoffs in
@@ -588,8 +588,7 @@ func (c *Core) batchApplied(id, sequence uint64) {
 		if !applied && groupUnchanged {
 			// The decision had no effect, for example because the
 			// log took its ID for a repeated one. The rules would
-			// make the same decision again at once, so pause the
-			// group.
+			// make the same decision again at once, so back off.
 			c.groupBackoffUntil[b.group] = time.Time{}
 		}
 	}

@@ -29,8 +29,8 @@ type activeScope struct {
 	cancel context.CancelFunc
 	active bool // state of the core at the last update
 
-	// observers holds the function that stops each running watch.
-	observers map[observedTarget]context.CancelFunc
+	// watches holds the function that stops each running watch.
+	watches map[observedTarget]context.CancelFunc
 }
 
 // observedTarget identifies the watch of a target. It includes the sequence of
@@ -49,7 +49,7 @@ func newActiveScope(parent context.Context) *activeScope {
 // reset prepares the scope for the next active period.
 func (s *activeScope) reset() {
 	s.ctx, s.cancel = context.WithCancel(s.parent)
-	s.observers = map[observedTarget]context.CancelFunc{}
+	s.watches = map[observedTarget]context.CancelFunc{}
 }
 
 // update starts or ends the scope after the core may have become active or
@@ -68,22 +68,22 @@ func (s *activeScope) update(active bool) (ctx context.Context, tookOver bool) {
 // stop cancels the current context, which reset may have replaced.
 func (s *activeScope) stop() { s.cancel() }
 
-// updateObservers reconciles the running watches with the targets in the
+// reconcileTargetWatches starts and stops watches to match the targets in the
 // current policies. Watches are how journald learns that another client has
 // changed a target.
-func (p *Projector) updateObservers(ctx context.Context, scope *activeScope) {
+func (p *Projector) reconcileTargetWatches(ctx context.Context, scope *activeScope) {
 	wanted := p.observedTargets()
-	for key, cancel := range scope.observers {
+	for key, cancel := range scope.watches {
 		if _, ok := wanted[key]; !ok {
 			cancel()
-			delete(scope.observers, key)
+			delete(scope.watches, key)
 		}
 	}
 
 	for key, spec := range wanted {
-		if scope.observers[key] == nil {
+		if scope.watches[key] == nil {
 			ctx, cancel := context.WithCancel(ctx)
-			scope.observers[key] = cancel
+			scope.watches[key] = cancel
 			p.spawn(func() { p.observe(ctx, key.group, spec) })
 		}
 	}

@@ -148,7 +148,7 @@ type Projector struct {
 	firstSequence        uint64    // sequence of the first record to read from the log
 	startedAt            time.Time // start of this instance's own clock
 	lastRecordReceivedAt time.Time // time at which the newest record arrived
-	targetsChanged       bool      // a policy has changed the targets, so the observers must be updated
+	targetsChanged       bool      // a policy has changed the targets, so their watches must be updated
 
 	settings       chan Settings
 	loopCallbacks  chan func() // see postToLoop
@@ -430,14 +430,15 @@ func (p *Projector) drainCallbacks() {
 // apply applies records to the core. After it has unlocked the view, it logs
 // their anomalies.
 func (p *Projector) apply(batch []journal.Record) {
-	for _, logAnomaly := range p.fold(batch) {
+	for _, logAnomaly := range p.applyAndNotify(batch) {
 		logAnomaly()
 	}
 }
 
-// fold applies a batch of records under p.mu and wakes the goroutines that wait
-// for a change. It returns the log calls to make once the lock is released.
-func (p *Projector) fold(batch []journal.Record) (logAnomalies []func()) {
+// applyAndNotify applies a batch of records under p.mu and wakes the goroutines
+// that wait for a change. It returns the log calls to make once the lock is
+// released.
+func (p *Projector) applyAndNotify(batch []journal.Record) (logAnomalies []func()) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 
@@ -524,7 +525,7 @@ func (p *Projector) poll(scope *activeScope, timer *time.Timer) {
 	}
 	p.startWork(ctx, work)
 	if active && (p.targetsChanged || tookOver) {
-		p.updateObservers(ctx, scope)
+		p.reconcileTargetWatches(ctx, scope)
 		p.targetsChanged = false
 	}
 
@@ -658,7 +659,7 @@ func (p *Projector) readLogEnd(ctx context.Context) {
 // contendForLease acquires the lease and acts while it holds it, until ctx
 // ends.
 //
-// It starts when the records up to logEndAtStart are applied. Otherwise an
+// It starts when the records up to logEnd are applied. Otherwise an
 // instance that is far behind, or can't read the log, could prevent others from
 // acting.
 func (p *Projector) contendForLease(ctx context.Context, logEnd uint64) {
@@ -675,15 +676,16 @@ func (p *Projector) contendForLease(ctx context.Context, logEnd uint64) {
 			sleep.For(ctx, time.Second)
 			continue
 		}
-		p.takeOver(ctx, held)
+		p.actUntilReplaced(ctx, held)
 		p.releaseLease(ctx)
 	}
 }
 
-// takeOver makes this instance the active one by appending a takeover record.
-// The sequence of that record is its epoch. takeOver returns when held ends,
-// which means that the lease is lost, or when another instance has taken over.
-func (p *Projector) takeOver(ctx, held context.Context) {
+// actUntilReplaced makes this instance the active one by appending a takeover
+// record. The sequence of that record is its epoch. It steps down and returns
+// when held ends, which means that the lease is lost, or when another instance
+// has taken over.
+func (p *Projector) actUntilReplaced(ctx, held context.Context) {
 	id, err := uuid.NewV7()
 	if err != nil {
 		p.cfg.Logger.Error("failed to make an id for the takeover", "error", err)

@@ -55,10 +55,10 @@ func faultChecks() map[string]func(*fixture) {
 			return f.pushWithFault(Applied, doc)
 		},
 		"timed out, never landed": func(f *fixture, doc *projector.Document) error {
-			return f.pushWithTimeout(doc, false)
+			return f.pushWithTimeout(doc, writeNeverLands)
 		},
 		"timed out, landed after it": func(f *fixture, doc *projector.Document) error {
-			return f.pushWithTimeout(doc, true)
+			return f.pushWithTimeout(doc, writeLandsLate)
 		},
 	}
 
@@ -117,9 +117,17 @@ func (f *fixture) pushWithFault(fault Fault, doc *projector.Document) error {
 	return err
 }
 
-// pushWithTimeout makes a push, and cancels it during its write. The parameter
-// lands tells whether the backend still carries out the write later.
-func (f *fixture) pushWithTimeout(doc *projector.Document, lands bool) error {
+// writeFate tells whether the backend still carries out a write after the
+// client has given up on it. The client can't tell the two cases apart.
+type writeFate int
+
+const (
+	writeNeverLands writeFate = iota
+	writeLandsLate
+)
+
+// pushWithTimeout makes a push, and cancels it during its write.
+func (f *fixture) pushWithTimeout(doc *projector.Document, fate writeFate) error {
 	held := f.object.Hold(f)
 	ctx, cancel := context.WithCancel(f.boundedContext())
 	defer cancel()
@@ -130,7 +138,7 @@ func (f *fixture) pushWithTimeout(doc *projector.Document, lands bool) error {
 	err := (<-pushed).err
 	require.ErrorIs(f, err, projector.ErrUnknownOutcome)
 
-	if lands {
+	if fate == writeLandsLate {
 		held.Let()
 		f.requireShows(doc)
 	}

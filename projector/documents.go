@@ -1,0 +1,166 @@
+package projector
+
+import (
+	"slices"
+	"time"
+
+	"github.com/leadership-journal/journald/journal"
+	"github.com/leadership-journal/journald/view"
+)
+
+// buildDocument builds the desired content of w's object from the current view,
+// and lists the components that are due. If a write only becomes due later,
+// dueAt is that time; otherwise it is zero. doc is nil if there is nothing to
+// write, for example because the target was removed from the policy.
+func (c *Core) buildDocument(w *writer, now time.Time) (doc *Document, due []string, dueAt time.Time) {
+	g := c.view.Group(w.object.Group)
+	if w.object.Target == "" {
+		doc, due = c.buildBucketDocument(g, w)
+		return doc, due, dueAt
+	}
+	spec := g.TargetSpec(w.object.Target)
+	if spec == nil {
+		return nil, nil, time.Time{}
+	}
+	if spec.Guarded || spec.Observe {
+		return c.buildReelectionDocument(g, spec, w, now)
+	}
+
+	doc = &Document{
+		Group:     g.Name,
+		Component: w.object.Component,
+		Projector: c.takeoverSequence,
+		Entries:   map[string]Entry{},
+	}
+	for name, component := range componentsOf(g, w.object) {
+		if component.Intent == nil || !spec.Shows(name) {
+			continue
+		}
+		t := component.Targets[spec.Name]
+		if t != nil && t.Due && !w.isRejected(name, component.Intent.Sequence) {
+			due = append(due, name)
+
+			// The target caches the result of its own last write, which would
+			// hide a change by another client.
+			doc.Fresh = doc.Fresh || t.IsOverwritten()
+		}
+		doc.addEntry(component, t)
+	}
+
+	if len(doc.Entries) == 0 {
+		return nil, nil, time.Time{}
+	}
+	slices.Sort(due)
+	return doc, due, dueAt
+}
+
+// buildReelectionDocument returns a document that makes an external system
+// elect again, if the view requires that. This is the only case in which
+// journald changes an object that belongs to another system.
+func (c *Core) buildReelectionDocument(
+	g *view.Group, spec *journal.Target, w *writer, now time.Time,
+) (doc *Document, due []string, dueAt time.Time) {
+	doc = &Document{
+		Group:     g.Name,
+		Component: w.object.Component,
+		Projector: c.takeoverSequence,
+		Guarded:   true,
+		Fresh:     true,
+		Entries:   map[string]Entry{},
+	}
+
+	for name, component := range componentsOf(g, w.object) {
+		election := g.ForcedElection(component, spec)
+		if election == nil || !election.Cause.After(w.lastReelectionCause) {
+			continue // not needed, or already forced for this cause
+		}
+		if election.From.After(now) {
+			if dueAt.IsZero() || election.From.Before(dueAt) {
+				dueAt = election.From
+			}
+			continue
+		}
+
+		due = append(due, name)
+		doc.Reelect = election.Holder
+		doc.ReelectCause = laterTime(doc.ReelectCause, election.Cause)
+		doc.Entries[name] = Entry{}
+		if component.Intent != nil {
+			doc.Entries[name] = Entry{Sequence: component.Intent.Sequence}
+		}
+	}
+
+	if len(due) == 0 && dueAt.IsZero() {
+		return nil, nil, time.Time{}
+	}
+	slices.Sort(due)
+	return doc, due, dueAt
+}
+
+func laterTime(a, b time.Time) time.Time {
+	if a.After(b) {
+		return a
+	}
+	return b
+}
+
+// componentsOf returns the components that an object shows.
+func componentsOf(g *view.Group, o Object) map[string]*view.Component {
+	if o.Component == "" {
+		return g.Components
+	}
+	if component := g.Components[o.Component]; component != nil {
+		return map[string]*view.Component{o.Component: component}
+	}
+	return nil
+}
+
+// buildBucketDocument returns the document for a component in the built-in
+// key-value bucket. The view does not track what the bucket shows. So the
+// component is due whenever the writer is woken, and after each failure.
+func (c *Core) buildBucketDocument(g *view.Group, w *writer) (doc *Document, due []string) {
+	component := g.Components[w.object.Component]
+	isDue := w.needsAnotherWrite || w.failures > 0
+	if component == nil || component.Shown == 0 || !isDue {
+		return nil, nil
+	}
+
+	doc = &Document{
+		Group:     g.Name,
+		Component: component.Name,
+		Projector: c.takeoverSequence,
+		Sequence:  component.Shown,
+		Entries: map[string]Entry{component.Name: {
+			Sequence: component.Shown,
+			Epoch:    component.Epoch,
+			Phase:    component.Phase(),
+			Leader:   component.Leader(),
+		}},
+	}
+	return doc, []string{component.Name}
+}
+
+// addEntry adds a component to the document.
+//
+// The sequence of the document is not lower than that of the policy which has
+// added the component to the target. Before that policy, the object may have
+// shown other components with a higher sequence. If the object shows an entry
+// by somebody else that has to stay, the document leaves it out.
+func (d *Document) addEntry(c *view.Component, t *view.Target) {
+	if t == nil || !t.Foreign {
+		alreadyPushed := t != nil && !t.Due && t.Pushed >= c.Intent.Sequence
+		d.Entries[c.Name] = Entry{
+			Sequence: c.Intent.Sequence,
+			Epoch:    c.Intent.Epoch,
+			Granted:  c.GrantedAt(c.Intent.Epoch),
+			Phase:    c.Phase(),
+			Leader:   c.Intent.Leader,
+			Settled:  c.Intent.Leader == nil && alreadyPushed,
+		}
+	}
+
+	d.Sequence = max(d.Sequence, c.Intent.Sequence)
+	if t != nil {
+		d.Sequence = max(d.Sequence, t.Ordered)
+	}
+}
