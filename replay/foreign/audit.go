@@ -140,16 +140,24 @@ func lockResources() []string { return []string{"leases", "configmaps", "endpoin
 // members are in lower camel case.
 func ignoreCase() json.Options { return json.MatchCaseInsensitiveNames(true) }
 
-// readLine reads one audit event and skips those without a lock. The items of
-// an EventList have no kind.
-func (a *auditLog) readLine(text []byte, isItem bool) error {
+// eventForm tells how an audit event appears in the log, and so whether its
+// kind and apiVersion can be checked.
+type eventForm uint8
+
+const (
+	standalone eventForm = iota // must state its kind and apiVersion
+	listItem                    // in an EventList, which states them for all items
+)
+
+// readLine reads one audit event, and records it if it changed a lock.
+func (a *auditLog) readLine(text []byte, form eventForm) error {
 	a.noteTime(text)
 
 	// Avoid decoding an event that can't be about a lock.
 	mentionsLock := slices.ContainsFunc(lockResources(), func(name string) bool {
 		return bytes.Contains(text, []byte(`"`+name+`"`))
 	})
-	if !mentionsLock && jsontext.Value(text).IsValid() && (isItem || isAudit(text)) {
+	if !mentionsLock && jsontext.Value(text).IsValid() && (form == listItem || isAudit(text)) {
 		a.events++
 		return nil
 	}
@@ -158,7 +166,7 @@ func (a *auditLog) readLine(text []byte, isItem bool) error {
 	if err := json.Unmarshal(text, &e, ignoreCase()); err != nil {
 		return fmt.Errorf("it is not an audit event: %w", err)
 	}
-	if !isItem && (e.Kind != "Event" || !strings.HasPrefix(e.APIVersion, auditGroup+"/")) {
+	if form == standalone && (e.Kind != "Event" || !strings.HasPrefix(e.APIVersion, auditGroup+"/")) {
 		return fmt.Errorf("it is a %q of %q, not an Event of audit.k8s.io/v1", e.Kind, e.APIVersion)
 	}
 
@@ -371,7 +379,7 @@ func (a *auditLog) addObservation(write observation) {
 func (a *auditLog) buildLog() (*Log, error) {
 	builder := newJournalBuilder("k8s-audit")
 	names := slices.SortedFunc(maps.Keys(a.objects), lockName.compare)
-	a.sortWrites(names)
+	a.sortAndMarkGaps(names)
 
 	// A lock must know from the start whether it will have entries of
 	// Flink, since that determines its components.
@@ -414,9 +422,9 @@ func (a *auditLog) buildLog() (*Log, error) {
 	return builder.build(a.notes())
 }
 
-// sortWrites sorts the writes of each object, and finds the places where the
-// log lacks some.
-func (a *auditLog) sortWrites(names []lockName) {
+// sortAndMarkGaps sorts the writes of each object, and marks the places where
+// the log lacks some.
+func (a *auditLog) sortAndMarkGaps(names []lockName) {
 	for _, list := range a.deletions {
 		slices.SortFunc(list, func(x, y observation) int { return x.at.Compare(y.at) })
 	}
@@ -430,7 +438,7 @@ func (a *auditLog) sortWrites(names []lockName) {
 				a.restarts++
 			}
 		}
-		if first := list.markMissing(true); first != nil {
+		if first := list.markMissing(assumeComplete); first != nil {
 			a.incompleteObjects++
 			if a.firstMissing == nil || first.at.Before(a.firstMissing.at) {
 				a.firstMissing = first
@@ -447,7 +455,7 @@ func (a *auditLog) sortWrites(names []lockName) {
 	missing := *a.firstMissing
 	a.firstMissing = &missing
 	for _, name := range names {
-		a.objects[name].markMissing(false)
+		a.objects[name].markMissing(assumeIncomplete)
 		a.objects[name].useAcquireTimes()
 	}
 }
@@ -488,4 +496,17 @@ func (a *auditLog) notes() []string {
 			"have the audit policy log at level RequestResponse, not Request.")
 	}
 	return notes
+}
+
+// noteOther describes the first entry without an audit event, for the error
+// message in case the whole log has none.
+func (a *auditLog) noteOther(members map[string]jsontext.Value) {
+	if a.otherEntry != "" {
+		return
+	}
+	names := slices.Sorted(maps.Keys(members))
+	a.otherEntry = "JSON objects with the members " + strings.Join(names[:min(len(names), 8)], ", ")
+	if members["protoPayload"] != nil {
+		a.otherEntry = "entries of Google Cloud Logging (GKE), which have another format"
+	}
 }

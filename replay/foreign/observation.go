@@ -184,18 +184,27 @@ func (list *observations) compact() {
 	list.writes = compacted
 }
 
+// assumption tells whether a log counts as complete between two writes that
+// have no revisions to compare. A log is trusted until it shows a gap anywhere.
+type assumption uint8
+
+const (
+	assumeComplete assumption = iota
+	assumeIncomplete
+)
+
 // markMissing sets afterMissingWrites. Each update names the revision that it
 // replaced, so a write is missing if that is newer than the last logged one.
-// Where the revisions are unknown, assumeComplete decides. It returns the first
+// Where the revisions are unknown, the fallback decides. It returns the first
 // observation that proves a write to be missing, or nil.
-func (list *observations) markMissing(assumeComplete bool) (first *observation) {
+func (list *observations) markMissing(fallback assumption) (first *observation) {
 	for i := 1; i < len(list.writes); i++ {
 		write, previous := &list.writes[i], &list.writes[i-1]
 		switch {
 		case write.restarted:
 			write.afterMissingWrites = false // the revisions are not comparable
 		case write.baseRevision == 0 || previous.newestRevision == 0:
-			write.afterMissingWrites = !assumeComplete
+			write.afterMissingWrites = fallback == assumeIncomplete
 		default:
 			write.afterMissingWrites = write.baseRevision > previous.newestRevision
 			if write.afterMissingWrites && first == nil {

@@ -49,7 +49,7 @@ func (u *unwrapper) hasPartialEvent() bool {
 func (u *unwrapper) readObject(object []byte) error {
 	// Fast path for an event exactly as the API server writes it.
 	if bytes.HasPrefix(object, []byte(`{"kind":"Event","apiVersion":"`+auditGroup+`/`)) {
-		return u.log.readLine(object, false)
+		return u.log.readLine(object, standalone)
 	}
 
 	var members map[string]jsontext.Value
@@ -65,14 +65,14 @@ func (u *unwrapper) readObject(object []byte) error {
 			return fmt.Errorf("the items of the EventList can't be read: %w", err)
 		}
 		for _, item := range items {
-			if err := u.log.readLine(item, true); err != nil {
+			if err := u.log.readLine(item, listItem); err != nil {
 				return err
 			}
 		}
 		return nil
 	case kind != "" && version != "":
 		// A Kubernetes object. readLine rejects it unless it is an audit event.
-		return u.log.readLine(object, false)
+		return u.log.readLine(object, standalone)
 	case textOf(members["stream"]) == "stderr": // the API server writes its audit log to stdout
 		return nil
 	case !u.hasPartialEvent() && !isAudit(object):
@@ -156,17 +156,4 @@ func textOf(value jsontext.Value) (text string) {
 		return ""
 	}
 	return text
-}
-
-// noteOther describes the first entry without an audit event, for the error
-// message in case the whole log has none.
-func (a *auditLog) noteOther(members map[string]jsontext.Value) {
-	if a.otherEntry != "" {
-		return
-	}
-	names := slices.Sorted(maps.Keys(members))
-	a.otherEntry = "JSON objects with the members " + strings.Join(names[:min(len(names), 8)], ", ")
-	if members["protoPayload"] != nil {
-		a.otherEntry = "entries of Google Cloud Logging (GKE), which have another format"
-	}
 }

@@ -60,8 +60,8 @@ func ParseCheckpoint(text string) (Checkpoint, error) {
 	lines := strings.Split(text, "\n")
 	// The text ends with a newline, so the last element must be empty.
 	if len(lines) <= requiredLines || lines[len(lines)-1] != "" {
-		return Checkpoint{}, errors.New("read a checkpoint: it has three lines or more, " +
-			"each with an end: an origin, a size, a root")
+		return Checkpoint{}, errors.New("read a checkpoint: expected three lines or more, " +
+			"each ending in a newline: an origin, a size, a root")
 	}
 
 	c := Checkpoint{Origin: lines[0]}

@@ -60,7 +60,7 @@ func ParseKey(text string) (*Key, error) {
 	signer, err := note.NewSigner(secret)
 	if err != nil || strings.ContainsAny(secret, "\r\n") {
 		return nil, errors.New("this is not a signing key: " +
-			"one is a line PRIVATE+KEY+name+hash+base64, with a hash that fits")
+			"expected a line PRIVATE+KEY+name+hash+base64, with a matching hash")
 	}
 
 	// A note.Signer does not expose its public key, so derive that from the
@@ -154,7 +154,7 @@ func readVerifiers(texts []string) ([]note.Verifier, error) {
 	for _, text := range slices.Compact(texts) {
 		v, err := note.NewVerifier(text)
 		if err != nil {
-			return nil, fmt.Errorf("%.200q is not a public key: one is a line name+hash+base64: %w",
+			return nil, fmt.Errorf("%.200q is not a public key: expected a line name+hash+base64: %w",
 				text, err)
 		}
 		known = append(known, v)

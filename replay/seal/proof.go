@@ -36,7 +36,7 @@ func (t *Tree) ProveRecord(size, sequence uint64, tiles Tiles) (tlog.RecordProof
 func (t *Tree) ProveTree(size, olderSize uint64, tiles Tiles) (tlog.TreeProof, error) {
 	if olderSize < 1 || olderSize > size || size > t.size {
 		return nil, fmt.Errorf("prove that the first %d records begin with the first %d, "+
-			"of %d: there are no such",
+			"of %d: there is no such pair of trees",
 			size, olderSize, t.size)
 	}
 

@@ -125,7 +125,7 @@ func (s *simulation) advance(r *journal.Record, applied bool) ([]namedDecision, 
 		s.decideAt(deadline)
 	}
 
-	s.updateExpired(r.Event.Group, r.Event.Component, at)
+	s.copyLeaseState(r.Event.Group, r.Event.Component, at)
 	adapted := r // an invalid event has no effect
 	if r.Err == nil {
 		var err error
@@ -201,9 +201,9 @@ func (s *simulation) adaptRecord(r *journal.Record, applied bool) (*journal.Reco
 			return nil, nil
 		}
 	case *journal.Include:
-		return omitDecisions(d.Decision, r), nil
+		return dropIfDecided(d.Decision, r), nil
 	case *journal.Resume:
-		return omitDecisions(d.Decision, r), nil
+		return dropIfDecided(d.Decision, r), nil
 	case *journal.Withdraw:
 		if d.Decision != nil && !applied {
 			return nil, nil
@@ -260,9 +260,9 @@ func copyWithData(r *journal.Record, data journal.Data) *journal.Record {
 	return &copied
 }
 
-// omitDecisions returns nil for a record by the projector, since the simulation
+// dropIfDecided returns nil for a record by the projector, since the simulation
 // makes its own decisions. It returns all other records unchanged.
-func omitDecisions(d *journal.Decision, r *journal.Record) *journal.Record {
+func dropIfDecided(d *journal.Decision, r *journal.Record) *journal.Record {
 	if d != nil {
 		return nil
 	}
@@ -355,9 +355,9 @@ func (s *simulation) noteSilence(g *view.Group, d *journal.Stale) {
 	}
 }
 
-// updateExpired carries the state of the holder's lease over from the real
+// copyLeaseState carries the state of the holder's lease over from the real
 // journal to the simulation.
-func (s *simulation) updateExpired(group, component string, now time.Time) {
+func (s *simulation) copyLeaseState(group, component string, now time.Time) {
 	g := s.recordedView.Group(group)
 	if g == nil || g.Components[component] == nil {
 		return

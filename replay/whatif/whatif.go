@@ -278,7 +278,7 @@ func (c *comparison) compareDecisions(was, would []namedDecision) {
 // isSimultaneous reports whether both simulations made the same decision at the
 // same time.
 func (d namedDecision) isSimultaneous(other namedDecision) bool {
-	return d.componentName == other.componentName && d.isSame(other.Decision) &&
+	return d.componentName == other.componentName && d.hasSameKey(other.Decision) &&
 		d.Time.Equal(other.Time)
 }
 
@@ -377,7 +377,7 @@ func (cd *componentDecisions) pairDifferences() []Difference {
 	unpaired := slices.Clone(cd.onlyAlternative.list)
 	for i := range cd.onlyBaseline.list {
 		d := Difference{Was: &cd.onlyBaseline.list[i]}
-		if match := slices.IndexFunc(unpaired, d.Was.isSame); match >= 0 {
+		if match := slices.IndexFunc(unpaired, d.Was.hasSameKey); match >= 0 {
 			would := unpaired[match]
 			d.Would = &would
 			unpaired = slices.Delete(unpaired, match, match+1)
@@ -395,9 +395,9 @@ func (cd *componentDecisions) pairDifferences() []Difference {
 	return differences
 }
 
-// isSame reports whether two decisions are equal, apart from their time and
+// hasSameKey reports whether two decisions are equal, apart from their time and
 // reason.
-func (d Decision) isSame(other Decision) bool {
+func (d Decision) hasSameKey(other Decision) bool {
 	return d.key() == other.key()
 }
 

@@ -64,7 +64,7 @@ func (q *Inquiry) newTermEnd(c *view.Component) *termEnd {
 		e.yieldRecord = c.Handover.Told
 		e.releaseRecord = c.Handover.Released
 	}
-	record, _ := q.event(e.endRecord)
+	record, _ := q.getOrRequest(e.endRecord)
 	if d, ok := record.event.Data.(*journal.Revoke); ok {
 		e.reason = d.Reason
 	}
@@ -132,10 +132,10 @@ func (q *Inquiry) newBuilder(v *view.View) (*answerBuilder, error) {
 // addPoint adds a fact to the answer, and the records that show it to the
 // chain. It omits records that don't exist. If two facts cite the same record,
 // the chain has the effect that the first one states.
-func (b *answerBuilder) addPoint(about string, cited []citation, format string, args ...any) {
+func (b *answerBuilder) addPoint(topic string, cited []citation, format string, args ...any) {
 	var records []uint64
 	for _, c := range cited {
-		if _, ok := b.inquiry.event(c.sequence); !ok {
+		if _, ok := b.inquiry.getOrRequest(c.sequence); !ok {
 			continue
 		}
 		if b.links[c.sequence] == "" {
@@ -147,7 +147,7 @@ func (b *answerBuilder) addPoint(about string, cited []citation, format string, 
 
 	slices.Sort(records)
 	b.Points = append(b.Points, Point{
-		About:   about,
+		About:   topic,
 		Says:    fmt.Sprintf(format, args...),
 		Records: slices.Compact(records),
 	})
@@ -160,14 +160,14 @@ func (b *answerBuilder) linkApproved(approval uint64) {
 	if o == nil {
 		return
 	}
-	if _, ok := b.inquiry.event(o.Approves); ok {
+	if _, ok := b.inquiry.getOrRequest(o.Approves); ok {
 		b.links[o.Approves] = fmt.Sprintf("pending until record %d approved it", approval)
 	}
 }
 
 // recordName returns the name of a record for use in a sentence.
 func (b *answerBuilder) recordName(sequence uint64) string {
-	if _, ok := b.inquiry.event(sequence); !ok {
+	if _, ok := b.inquiry.getOrRequest(sequence); !ok {
 		return "in no record"
 	}
 	return strconv.FormatUint(sequence, 10)
@@ -267,7 +267,7 @@ func (b *answerBuilder) grantCitations(term *view.Term) []citation {
 // isAdopted reports whether a term was opened by an observation: the target
 // already showed a leader, and the journal took it over.
 func (b *answerBuilder) isAdopted(sequence uint64) bool {
-	record, _ := b.inquiry.event(sequence)
+	record, _ := b.inquiry.getOrRequest(sequence)
 	_, ok := record.event.Data.(*journal.Watch)
 	return ok
 }
@@ -357,7 +357,7 @@ type decisionCause struct {
 
 // yieldCause returns the cause of the yield with this sequence.
 func (b *answerBuilder) yieldCause(yield uint64) decisionCause {
-	record, _ := b.inquiry.event(yield)
+	record, _ := b.inquiry.getOrRequest(yield)
 	return b.findCause(causesOf(record.event.Data), reasonOf(record.event.Data))
 }
 
@@ -366,7 +366,7 @@ func (b *answerBuilder) yieldCause(yield uint64) decisionCause {
 func (b *answerBuilder) findCause(records []uint64, reason string) decisionCause {
 	c := decisionCause{reason: reason, failedRuns: map[string][]uint64{}}
 	for _, sequence := range records {
-		record, _ := b.inquiry.event(sequence)
+		record, _ := b.inquiry.getOrRequest(sequence)
 		switch d := record.event.Data.(type) {
 		case *journal.Transfer:
 			c.transfer, c.orderRecord = d, sequence
@@ -450,7 +450,7 @@ func (b *answerBuilder) addPublishedLeader() {
 // addWithdrawn adds the reason why clients no longer see a leader.
 func (b *answerBuilder) addWithdrawn(sequence uint64) {
 	cited := []citation{{sequence, "it took the leader info down"}}
-	record, _ := b.inquiry.event(sequence)
+	record, _ := b.inquiry.getOrRequest(sequence)
 	if d, ok := record.event.Data.(*journal.Withdraw); ok {
 		b.addPoint("shown", cited,
 			"Clients are shown nobody since record %s: %s took the leader info down: %s.",
@@ -537,7 +537,7 @@ func (b *answerBuilder) addHold() {
 	if term == nil || term.Held == 0 {
 		return
 	}
-	record, _ := b.inquiry.event(term.Held)
+	record, _ := b.inquiry.getOrRequest(term.Held)
 	d, ok := record.event.Data.(*journal.Hold)
 	if !ok {
 		return
@@ -561,9 +561,9 @@ func (b *answerBuilder) addPause() {
 func (b *answerBuilder) addAlerts() {
 	for _, a := range slices.Concat(b.component.Alerts, b.group.Alerts) {
 		cited := []citation{{a.Sequence, "it raised the alert"}}
-		raised, _ := b.inquiry.event(a.Sequence)
+		raised, _ := b.inquiry.getOrRequest(a.Sequence)
 		for _, cause := range causesOf(raised.event.Data) {
-			record, _ := b.inquiry.event(cause)
+			record, _ := b.inquiry.getOrRequest(cause)
 			if _, isGrant := record.event.Data.(*journal.Grant); !isGrant {
 				cited = append(cited, citation{cause, "the alert " + a.Name + " followed from it"})
 			}

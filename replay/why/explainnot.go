@@ -105,7 +105,7 @@ func (b *answerBuilder) addObstacle(cand *view.Candidate, obstacle view.Obstacle
 	case "not-joined":
 		b.addNotJoined(cand)
 	case "excluded":
-		record, _ := b.inquiry.event(cand.ExcludedBy)
+		record, _ := b.inquiry.getOrRequest(cand.ExcludedBy)
 		if d, ok := record.event.Data.(*journal.Exclude); ok {
 			cited := []citation{{cand.ExcludedBy, "it may not be chosen"}}
 			b.addPoint(obstacle.Name, cited, "%s excluded %s (%s)%s: %s.",
@@ -130,7 +130,7 @@ func (b *answerBuilder) addNotJoined(cand *view.Candidate) {
 			cand.Name, b.recordName(cand.JoinedAnew), strings.Join(cand.Components, ", "))
 	case cand.Left != 0:
 		reason := ""
-		record, _ := b.inquiry.event(cand.Left)
+		record, _ := b.inquiry.getOrRequest(cand.Left)
 		if d, ok := record.event.Data.(*journal.Leave); ok {
 			reason = reasonSuffix(d.Reason)
 		}
@@ -162,7 +162,7 @@ func (b *answerBuilder) addStopping(cand *view.Candidate, until string) {
 func (b *answerBuilder) addHeldDown(cand *view.Candidate, obstacle view.Obstacle, until string) {
 	cited := []citation{{cand.HeldDown.By, "since then it is held down"}}
 	endedBy := b.recordName(cand.HeldDown.By)
-	if _, ok := b.inquiry.event(cand.HeldDown.Yield); !ok {
+	if _, ok := b.inquiry.getOrRequest(cand.HeldDown.Yield); !ok {
 		b.addPoint(obstacle.Name, cited, "%s is held down since its term was ended (%s)%s.",
 			cand.Name, endedBy, until)
 		return
@@ -170,7 +170,7 @@ func (b *answerBuilder) addHeldDown(cand *view.Candidate, obstacle view.Obstacle
 
 	// The hold-down may stem from another component of the group.
 	lead := "the lead"
-	record, ok := b.inquiry.event(cand.HeldDown.By)
+	record, ok := b.inquiry.getOrRequest(cand.HeldDown.By)
 	if ok && record.event.Component != b.component.Name {
 		lead += " of " + record.event.Component
 	}

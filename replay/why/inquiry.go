@@ -55,8 +55,11 @@ func (q *Inquiry) Ask(
 ) (*Answer, error) {
 	for {
 		a, err := answer()
-		if err != nil || len(q.missingRecords) == 0 {
+		if err != nil {
 			return a, err
+		}
+		if len(q.missingRecords) == 0 {
+			return a, nil
 		}
 
 		wanted := slices.Sorted(maps.Keys(q.missingRecords))
@@ -75,10 +78,10 @@ func (q *Inquiry) Ask(
 	}
 }
 
-// event returns the event with this sequence, and whether it is available. If
-// it has not been fetched yet, it is noted as missing. Sequence 0 stands for no
-// record.
-func (q *Inquiry) event(sequence uint64) (record knownEvent, ok bool) {
+// getOrRequest returns the event with this sequence, and whether it is
+// available. If it has not been fetched yet, it is queued for the next round of
+// [Inquiry.Ask]. Sequence 0 stands for no record.
+func (q *Inquiry) getOrRequest(sequence uint64) (record knownEvent, ok bool) {
 	record, isFetched := q.events[sequence]
 	if !isFetched && sequence != 0 {
 		q.missingRecords[sequence] = true
