@@ -155,15 +155,18 @@ func (r *activeRun) takeSnapshot() error {
 	r.newRecords = 0
 	r.newRecordBytes = 0
 
-	isFirst := !r.hasSnapshot
-	go func() { r.saveResult <- r.saveSnapshot(r.storeCtx, snapshot, isFirst) }()
+	bucket := bucketMayBeNew
+	if r.hasSnapshot {
+		bucket = bucketShouldExist
+	}
+	go func() { r.saveResult <- r.saveSnapshot(r.storeCtx, snapshot, bucket) }()
 	r.opts.Logger.DebugContext(r.storeCtx, "storing a snapshot",
 		"sequence", snapshot.Sequence, "bytes", snapshot.Bytes)
 	return nil
 }
 
-func (r *activeRun) saveSnapshot(ctx context.Context, snapshot *packedSnapshot, isFirst bool) error {
-	if err := r.opts.Store.put(ctx, snapshot, isFirst); err != nil {
+func (r *activeRun) saveSnapshot(ctx context.Context, snapshot *packedSnapshot, bucket bucketState) error {
+	if err := r.opts.Store.put(ctx, snapshot, bucket); err != nil {
 		return fmt.Errorf("store the snapshot at %d: %w", snapshot.Sequence, err)
 	}
 	return nil
@@ -188,10 +191,10 @@ func (r *activeRun) handleSaveResult(ctx context.Context, err error) error {
 }
 
 // finish cleans up after run has returned. If run ended without an error
-// (orderly), it seals the remaining records. In either case it waits for the
+// (runErr), it seals the remaining records. In either case it waits for the
 // save in flight.
-func (r *activeRun) finish(ctx context.Context, orderly bool) {
-	if orderly {
+func (r *activeRun) finish(ctx context.Context, runErr error) {
+	if runErr == nil {
 		if err := r.sealRest(); err != nil {
 			r.opts.Logger.WarnContext(ctx, "sealing the newest records failed", "error", err)
 		}

@@ -148,7 +148,7 @@ func (k *Keeper) runWhileActive(ctx context.Context) error {
 	// has not started yet, so finish needs a deadline of its own.
 	deadline := time.AfterFunc(shutdownTimeout, cancelGrace)
 	defer deadline.Stop()
-	r.finish(ctx, err == nil)
+	r.finish(ctx, err)
 	return err
 }
 

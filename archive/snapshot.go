@@ -128,7 +128,7 @@ func (s *Snapshot) restore(stored io.Reader) (v *view.View, err error) {
 
 	switch {
 	case v.Sequence() != s.Sequence, !v.Time().Equal(s.Time):
-		return nil, fmt.Errorf("%w: it is of record %d at %s",
+		return nil, fmt.Errorf("%w: it ends with record %d at %s",
 			ErrDamaged, v.Sequence(), v.Time().Format(time.RFC3339Nano))
 	case v.Hash() != s.ViewHash:
 		return nil, fmt.Errorf("%w: the hash of its view is %s", ErrDamaged, v.Hash())

@@ -203,18 +203,24 @@ var errOtherJournal = errors.New("the journal has another record at its sequence
 // or if the journal was restored from a backup that is older than the snapshot.
 func (s *Store) checkJournal(ctx context.Context, snapshot Snapshot) error {
 	leaf, err := s.leafOf(ctx, snapshot.Sequence)
-	if err == nil && leaf != "" && leaf != snapshot.leafHash {
+	if err != nil {
+		return err
+	}
+	if hasRecord := leaf != ""; hasRecord && leaf != snapshot.leafHash {
 		return errOtherJournal
 	}
-	return err
+	return nil
 }
 
 // leafOf returns the leaf hash of a record, or "" if the journal doesn't have
 // it.
 func (s *Store) leafOf(ctx context.Context, sequence uint64) (string, error) {
 	found, err := s.opts.Records.Read(ctx, sequence, 1)
-	if err != nil || len(found) == 0 {
+	if err != nil {
 		return "", err
+	}
+	if len(found) == 0 {
+		return "", nil
 	}
 	hash := seal.Leaf(&found[0])
 	return hex.EncodeToString(hash[:]), nil
@@ -294,7 +300,7 @@ func (s *Store) openObject(ctx context.Context, name string) (jetstream.ObjectRe
 func (s *Store) Save(ctx context.Context, v *view.View) (Snapshot, error) {
 	p, err := compressView(v)
 	if err == nil {
-		err = s.put(ctx, p, true)
+		err = s.put(ctx, p, bucketMayBeNew)
 	}
 	if err != nil {
 		return Snapshot{}, fmt.Errorf("save a snapshot at %d: %w", v.Sequence(), err)
@@ -306,11 +312,19 @@ func (s *Store) Save(ctx context.Context, v *view.View) (Snapshot, error) {
 var errStoreLost = errors.New("the snapshot store was lost; " +
 	"snapshots start again from the beginning of the journal")
 
-// put stores a snapshot, creating the object store if necessary. The store is
-// expected to be missing only if isFirst is set. Otherwise the earlier
-// snapshots are lost, and put returns errStoreLost so that the keeper rebuilds
-// them.
-func (s *Store) put(ctx context.Context, p *packedSnapshot, isFirst bool) error {
+// bucketState is the caller's knowledge of the object store. It lets put tell a
+// first use from the loss of all earlier snapshots.
+type bucketState uint8
+
+const (
+	bucketMayBeNew    bucketState = iota
+	bucketShouldExist             // a snapshot has been saved before
+)
+
+// put stores a snapshot, creating the object store if necessary. If the store
+// should have existed, put returns errStoreLost instead of storing the
+// snapshot, so that the keeper rebuilds the earlier ones.
+func (s *Store) put(ctx context.Context, p *packedSnapshot, bucket bucketState) error {
 	ctx, cancel := context.WithTimeout(ctx, saveTimeout)
 	defer cancel()
 
@@ -326,7 +340,7 @@ func (s *Store) put(ctx context.Context, p *packedSnapshot, isFirst bool) error 
 	if err != nil {
 		return err
 	}
-	if created && !isFirst {
+	if created && bucket == bucketShouldExist {
 		return errStoreLost
 	}
 

@@ -127,8 +127,11 @@ var errAllChecked = errors.New("all sealed records were checked")
 
 // check compares all sealed records with the stored hashes, once.
 func (c *Checker) check(ctx context.Context) error {
-	if err := c.prepare(ctx); err != nil || c.sealedSize == 0 {
+	if err := c.prepare(ctx); err != nil {
 		return err
+	}
+	if c.sealedSize == 0 {
+		return nil // nothing has been sealed yet
 	}
 
 	start := time.Now()
@@ -207,7 +210,7 @@ func (c *Checker) checkRecord(ctx context.Context, r *journal.Record) error {
 	}
 
 	c.tree.Append(seal.Leaf(r))
-	if err := c.compareTile(ctx); err != nil {
+	if err := c.checkOrRestoreTile(ctx); err != nil {
 		return err
 	}
 	if c.checkpoint != nil && c.checkpoint.Size == c.tree.Size() {
@@ -222,9 +225,9 @@ func (c *Checker) checkRecord(ctx context.Context, r *journal.Record) error {
 	return nil
 }
 
-// compareTile compares a complete tile of the tree with the stored one. If the
-// store has no such tile, it stores it again.
-func (c *Checker) compareTile(ctx context.Context) error {
+// checkOrRestoreTile compares a complete tile of the tree with the stored one.
+// If the store has no such tile, it stores it again.
+func (c *Checker) checkOrRestoreTile(ctx context.Context) error {
 	t := c.lastTile
 	if t == nil {
 		return nil

@@ -96,11 +96,11 @@ func createKey(file, instance string) error {
 
 	dir := filepath.Dir(file)
 	if err := os.MkdirAll(dir, 0o750); err != nil {
-		return fmt.Errorf("%w; seal.key names another place", err)
+		return fmt.Errorf("%w; set seal.key to another path", err)
 	}
 	f, err := os.CreateTemp(dir, ".seal-*") // mode 0600
 	if err != nil {
-		return fmt.Errorf("%w; seal.key names another place", err)
+		return fmt.Errorf("%w; set seal.key to another path", err)
 	}
 	defer func() { _ = os.Remove(f.Name()) }() // the link stays
 	_, err = f.WriteString(key.Secret())

@@ -303,7 +303,7 @@ func (s *Sealer) appendCheckpoint(ctx context.Context, c seal.Checkpoint) error 
 	_, err = s.opts.Log.Append(ctx, journal.Event{
 		ID:     id.String(),
 		Source: "projector/" + s.opts.Instance,
-		Group:  "_",
+		Group:  "_", // concerns all groups
 		Time:   time.Now().UTC(),
 		Data:   c.Record(),
 	})

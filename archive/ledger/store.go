@@ -129,8 +129,11 @@ func (s *Store) findStream(ctx context.Context) (jetstream.Stream, error) {
 // meantime.
 var errWrongRevision = errors.New("it was written meanwhile")
 
-// put writes a key if its revision is the given one. Revision 0 means that the
-// key must not exist. When put returns, the value is on disk.
+// mustNotExist is the revision with which put only creates a key.
+const mustNotExist = 0
+
+// put writes a key if its revision is the given one, and otherwise returns
+// errWrongRevision. When put succeeds, the value is on disk.
 func (s *Store) put(ctx context.Context, key string, value []byte, revision uint64) error {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()

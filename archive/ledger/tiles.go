@@ -30,7 +30,7 @@ func (s *Store) Tiles(ctx context.Context) seal.Tiles {
 // storeTile stores a tile, if the store doesn't have it yet. The error wraps
 // [seal.ErrAltered] if the store has other hashes for it.
 func (s *Store) storeTile(ctx context.Context, t seal.Tile) error {
-	err := s.put(ctx, tileKey(t.Level, t.Index), t.Hashes, 0)
+	err := s.put(ctx, tileKey(t.Level, t.Index), t.Hashes, mustNotExist)
 	if !errors.Is(err, errWrongRevision) {
 		return err
 	}
