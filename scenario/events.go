@@ -59,7 +59,7 @@ func (w *world) appendStep(s step) error {
 	if _, err := w.appendEvent(event); err != nil {
 		return err
 	}
-	w.noteJoin(data, w.verdicts[w.lastFileEvent].Verdict)
+	w.startAgentOnJoin(data, w.verdicts[w.lastFileEvent].Verdict)
 	return nil
 }
 

@@ -92,11 +92,11 @@ func Parse(file []byte) (*Scenario, error) {
 		return nil, fmt.Errorf("not YAML: %w", err)
 	}
 	s := &Scenario{text: file}
-	if err := decodeStrict("", text, s); err != nil {
+	if err := decodeStrict(noPrefix, text, s); err != nil {
 		return nil, err
 	}
 	if s.Name == "" || len(s.Steps) == 0 {
-		return nil, errors.New("a scenario has a name and steps")
+		return nil, errors.New("a scenario must have a name and steps")
 	}
 
 	s.policy = policy.Default()
@@ -232,6 +232,9 @@ func worldVerbs() []string {
 }
 
 func verbs() []string { return slices.Concat(eventVerbs(), worldVerbs(), []string{"expect"}) }
+
+// noPrefix makes decodeStrict report paths relative to the decoded value.
+const noPrefix = ""
 
 // decodeStrict decodes JSON and rejects unknown keys, suggesting the most
 // similar known one. Errors name the path of the value, starting with prefix.

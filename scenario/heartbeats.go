@@ -81,9 +81,9 @@ func (w *world) lease() policy.Lease {
 	return w.scenario.policy.Lease
 }
 
-// noteJoin starts an agent if data is a join that the view did not reject as
+// startAgentOnJoin starts an agent if data is a join that was not rejected as
 // stale. A new incarnation replaces the candidate's previous agent.
-func (w *world) noteJoin(data journal.Data, v view.Verdict) {
+func (w *world) startAgentOnJoin(data journal.Data, v view.Verdict) {
 	d, ok := data.(*journal.Join)
 	if !ok || v == view.Stale {
 		return

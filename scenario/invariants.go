@@ -33,7 +33,7 @@ func (w *world) violated(format string, args ...any) {
 // checkInvariants runs the checks that are due after a step, and returns all
 // violations so far as an error.
 func (w *world) checkInvariants() error {
-	if w.restored.Sequence() < w.view.Sequence() && w.countCheck("snapshot") {
+	if w.restored.Sequence() < w.view.Sequence() && w.sampleCheck("snapshot") {
 		w.checkSnapshots()
 	}
 	w.checkLeases()
@@ -72,7 +72,7 @@ func (w *world) checkIdempotent(r *journal.Record, result view.Result) {
 	if _, ok := r.Event.Data.(*journal.Takeover); ok {
 		return // its sequence is its epoch, so a duplicate is a new takeover
 	}
-	if kind := path.Ext(r.Subject); !w.countCheck(kind) {
+	if kind := path.Ext(r.Subject); !w.sampleCheck(kind) {
 		return
 	}
 
@@ -90,11 +90,11 @@ func (w *world) checkIdempotent(r *journal.Record, result view.Result) {
 	}
 }
 
-// countCheck samples the checks that copy the whole view, and reports whether
+// sampleCheck samples the checks that copy the whole view, and reports whether
 // to run this one. Running all of them would take time quadratic in the size of
 // the group. Up to [fullyChecked] components and candidates, every check of a
 // kind runs. Up to twice as many, every second one runs, and so on.
-func (w *world) countCheck(kind string) bool {
+func (w *world) sampleCheck(kind string) bool {
 	if w.skipSlowInvariants {
 		return false
 	}

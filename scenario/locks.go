@@ -30,12 +30,15 @@ type lock struct {
 	nextChange time.Time // next renewal or expiry; zero if free or expired
 }
 
+// noHolder is the holder of a free lock.
+const noHolder = ""
+
 // setLockHolder gives an object's lock to holder, or frees it if holder is
 // empty. Locks are simulated only if the policy makes the backend the
 // authority.
 func (w *world) setLockHolder(o *object, holder string) {
 	o.lock = lock{}
-	if holder != "" && w.scenario.policy.Authority == policy.Backend {
+	if holder != noHolder && w.scenario.policy.Authority == policy.Backend {
 		o.lock = lock{holder: holder, renewedAt: w.now, nextChange: w.now.Add(lockRenewPeriod)}
 	}
 }
@@ -86,7 +89,7 @@ func (w *world) updateLocks() error {
 }
 
 // expired reports whether the lock has expired because its holder was silent.
-func (l *lock) expired() bool { return l.holder != "" && l.nextChange.IsZero() }
+func (l *lock) expired() bool { return l.holder != noHolder && l.nextChange.IsZero() }
 
 // reportRenewal appends an observation of a renewal for each component that has
 // lost its entry under the current holder, unless the journal already has one.

@@ -24,7 +24,7 @@ func TestRandomElections(t *testing.T) {
 			g.step()
 		}
 		g.w.heartbeats.hiddenCandidate = ""
-		require.NoError(t, g.w.recover(), g.out.String())
+		require.NoError(t, g.w.healAndConverge(), g.out.String())
 		requireVerified(t.Context(), t, g.w.log, g.out.String())
 	})
 }

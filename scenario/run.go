@@ -102,7 +102,7 @@ func Run(ctx context.Context, s *Scenario, o Options) (err error) {
 
 	// The records from here on are not caused by the scenario's steps.
 	w.onRecord = nil
-	if err := w.recover(); err != nil {
+	if err := w.healAndConverge(); err != nil {
 		return fmt.Errorf("after the last step: %w", err)
 	}
 	return nil
@@ -138,9 +138,9 @@ func (w *world) run(s step) error {
 // target must show the right leader.
 const convergeTimeout = 15 * time.Minute
 
-// recover ends all faults, and waits until every target shows the right leader
-// (invariant Convergence).
-func (w *world) recover() error {
+// healAndConverge ends all faults, and waits until every target shows the right
+// leader (invariant Convergence).
+func (w *world) healAndConverge() error {
 	w.journalOutput = nil
 	for _, name := range sortedKeys(w.objects) {
 		o := w.objects[name]

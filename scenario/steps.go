@@ -108,7 +108,7 @@ func (w *world) injectFault(value jsontext.Value) error {
 		Times   int    `json:"times"`
 		Applied bool   `json:"applied"`
 	}{Times: 1}
-	if err := decodeStrict("", value, &args); err != nil {
+	if err := decodeStrict(noPrefix, value, &args); err != nil {
 		return err
 	}
 
@@ -212,7 +212,7 @@ func (w *world) foreignWrite(value jsontext.Value) error {
 		Holder    string              `json:"holder"`
 		Sequence  uint64              `json:"sequence"`
 	}
-	if err := decodeStrict("", value, &args); err != nil {
+	if err := decodeStrict(noPrefix, value, &args); err != nil {
 		return err
 	}
 	o := w.objects[args.Target]
@@ -281,8 +281,11 @@ func (w *world) reportLoweredFence(o *object, component string, oldFence uint64)
 
 	for _, name := range w.scenario.names {
 		state, err := o.backend.Show(w.ctx, component)
-		if err != nil || state.Sequence >= oldFence || o.perComponent {
+		if err != nil {
 			return err
+		}
+		if state.Sequence >= oldFence || o.perComponent {
+			return nil
 		}
 		if name == component {
 			continue
@@ -336,7 +339,7 @@ func (w *world) drop(o *object) error {
 	if err := o.backend.Drop(w.ctx); err != nil {
 		return err
 	}
-	w.setLockHolder(o, "")
+	w.setLockHolder(o, noHolder)
 
 	for _, component := range w.objectComponents(o) {
 		if err := w.reportChanges(o, component, before[component]); err != nil {
@@ -499,8 +502,11 @@ func (w *world) resumePush(run *runningPush) error {
 	}
 
 	close(run.resumed)
-	if err := w.awaitPush(run); err != nil || !w.isReplaced(run.instance) {
+	if err := w.awaitPush(run); err != nil {
 		return err
+	}
+	if !w.isReplaced(run.instance) {
+		return nil // the instance records the result itself
 	}
 	return w.reportChanges(run.object, component, before)
 }

@@ -70,7 +70,7 @@ type world struct {
 	epochs        map[string]uint64 // highest epoch of each component
 	withdrawn     map[string]bool   // components that had a withdrawal at any time
 	violations    []error           // violated invariants
-	skippedChecks map[string]int    // see countCheck
+	skippedChecks map[string]int    // see sampleCheck
 	lastExpect    int               // length of log at the last expect step
 }
 
@@ -294,8 +294,11 @@ func (w *world) runUntilIdle() error {
 			return err
 		}
 		busy, err := w.runOnce()
-		if err != nil || !busy {
+		if err != nil {
 			return err
+		}
+		if !busy {
+			return nil
 		}
 	}
 	return errors.New("the world does not come to rest: something is decided or written without end")
