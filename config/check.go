@@ -20,7 +20,7 @@ import (
 // check returns all problems that can be found without a network connection.
 func (e *Effective) check(s Sources) Problems {
 	c := &checker{e: e, sources: s}
-	c.listen("listen", e.Listen, false)
+	c.listen("listen", e.Listen)
 	c.require("instance", !strings.ContainsFunc(e.Instance, unicode.IsSpace),
 		"has white space, which the name of a NATS server must not have")
 	c.require("data", e.Data != "" || !e.NATS.Embedded, "is empty; it is the directory of the journal")
@@ -57,7 +57,7 @@ type checker struct {
 // fail records a problem with key, at the place where the key was set.
 func (c *checker) fail(key, format string, args ...any) {
 	c.problems = append(c.problems, &Problem{
-		From: line(c.e.origins, key),
+		From: locate(c.e.origins, key),
 		Key:  key,
 		Text: fmt.Sprintf(format, args...),
 	})
@@ -82,11 +82,7 @@ func (c *checker) oneOf(key, value string, allowed ...string) {
 
 // listen validates a listen address. An address that other machines can reach
 // must have TLS and authentication, unless insecure is set.
-func (c *checker) listen(key, address string, optional bool) {
-	if address == "" && optional {
-		return
-	}
-
+func (c *checker) listen(key, address string) {
 	host, port, err := net.SplitHostPort(address)
 	if err == nil {
 		_, err = strconv.ParseUint(port, 10, 16)
@@ -189,7 +185,9 @@ func (c *checker) embedded(n *NATS) {
 	c.require("nats.credentials", n.Credentials == "", "is for nats.url only")
 	c.require("nats.systemCredentials", n.SystemCredentials == "", "is for nats.url only")
 	c.require("nats.tls", n.TLS == TLS{}, "is for nats.url only")
-	c.listen("nats.listen", n.Listen, true)
+	if n.Listen != "" {
+		c.listen("nats.listen", n.Listen)
+	}
 
 	if n.Cluster.empty() {
 		c.require("nats.replicas", n.Replicas == 1,
@@ -201,7 +199,7 @@ func (c *checker) embedded(n *NATS) {
 		"is missing; it lists the other servers as nats://host:port")
 	c.require("nats.cluster.ca", n.Cluster.CA == "" || c.e.TLS.Cert != "",
 		"needs tls.cert, which the servers show each other")
-	c.listen("nats.cluster.listen", n.Cluster.Listen, false)
+	c.listen("nats.cluster.listen", n.Cluster.Listen)
 }
 
 func (c *Cluster) empty() bool {

@@ -365,8 +365,12 @@ func fieldsOf(t reflect.Type) fields {
 	return f
 }
 
+// rootKey is the key of the whole document.
+const rootKey = ""
+
+// join returns the key of the entry name in the section at key.
 func join(key, name string) string {
-	if key == "" {
+	if key == rootKey {
 		return name
 	}
 	return key + "." + name

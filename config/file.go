@@ -39,7 +39,7 @@ func Read(name, example string, into any) (*File, error) {
 		return nil, err
 	}
 	if body != nil {
-		d.value(body, "", reflect.ValueOf(into).Elem())
+		d.value(body, rootKey, reflect.ValueOf(into).Elem())
 	}
 	return &File{decoder: d, body: body}, nil
 }
@@ -48,7 +48,7 @@ func Read(name, example string, into any) (*File, error) {
 // Other fields stay unchanged. The file must have no problems.
 func (f *File) Into(into any) {
 	if f.body != nil {
-		newDecoder(f.decoder.file).value(f.body, "", reflect.ValueOf(into).Elem())
+		newDecoder(f.decoder.file).value(f.body, rootKey, reflect.ValueOf(into).Elem())
 	}
 }
 
@@ -62,7 +62,7 @@ func (f *File) IsSet(key string) bool {
 // Fail adds a problem with the value of a key, or with a missing key.
 func (f *File) Fail(key, format string, args ...any) {
 	f.decoder.problems = append(f.decoder.problems, &Problem{
-		From: line(f.decoder.origins, key),
+		From: locate(f.decoder.origins, key),
 		Key:  key,
 		Text: fmt.Sprintf(format, args...),
 	})
@@ -85,9 +85,9 @@ func newDecoder(file string) *decoder {
 	}
 }
 
-// line returns the place where key was set, such as journald.yaml:7. For a key
+// locate returns the place where key was set, such as journald.yaml:7. For a key
 // that is not set, it falls back to the nearest enclosing section, or "".
-func line(origins map[string]Origin, key string) string {
+func locate(origins map[string]Origin, key string) string {
 	for k := key; k != ""; k = parent(k) {
 		if o, ok := origins[k]; ok {
 			return o.Detail

@@ -170,7 +170,7 @@ func unquotedStar(text []byte, line int) string {
 func (d *decoder) config(body ast.Node, s Sources, c *Config) {
 	rest, groups := splitGroups(body)
 	if rest != nil {
-		d.value(rest, "", reflect.ValueOf(c).Elem())
+		d.value(rest, rootKey, reflect.ValueOf(c).Elem())
 	}
 	d.override(c, s)
 
@@ -204,7 +204,7 @@ func splitGroups(body ast.Node) (rest, groups ast.Node) {
 // precedence over the file.
 func (d *decoder) override(c *Config, s Sources) {
 	env := environmentVariables(s.Env)
-	eachValue("", reflect.ValueOf(c).Elem(), func(key string, v reflect.Value) {
+	eachValue(rootKey, reflect.ValueOf(c).Elem(), func(key string, v reflect.Value) {
 		if value, ok := env[Variable(key)]; ok {
 			d.set(key, v, value, Origin{Kind: FromEnvironment, Detail: Variable(key)})
 		}

@@ -44,7 +44,7 @@ type Value struct {
 // Values returns all values that are in effect, in the order of the file.
 func (e *Effective) Values() []Value {
 	var all []Value
-	eachValue("", reflect.ValueOf(&e.Config).Elem(), func(key string, v reflect.Value) {
+	eachValue(rootKey, reflect.ValueOf(&e.Config).Elem(), func(key string, v reflect.Value) {
 		all = append(all, Value{
 			Key:    key,
 			Value:  hidePasswords(key, formatValue(v)),
@@ -59,12 +59,12 @@ func (e *Effective) Values() []Value {
 func (e *Effective) RestartKeys(inForce *Effective) []string {
 	// Values can't be used here, because it would hide a changed password.
 	old := map[string]string{}
-	eachValue("", reflect.ValueOf(&inForce.Config).Elem(), func(key string, v reflect.Value) {
+	eachValue(rootKey, reflect.ValueOf(&inForce.Config).Elem(), func(key string, v reflect.Value) {
 		old[key] = formatValue(v)
 	})
 
 	var keys []string
-	eachValue("", reflect.ValueOf(&e.Config).Elem(), func(key string, v reflect.Value) {
+	eachValue(rootKey, reflect.ValueOf(&e.Config).Elem(), func(key string, v reflect.Value) {
 		if !isReloadable(key) && old[key] != formatValue(v) {
 			keys = append(keys, key)
 		}

@@ -177,5 +177,5 @@ func (e *Effective) warnOnErase(key string, p *policy.Policy) Problems {
 }
 
 func (e *Effective) problem(key, format string, args ...any) *Problem {
-	return &Problem{From: line(e.origins, key), Key: key, Text: fmt.Sprintf(format, args...)}
+	return &Problem{From: locate(e.origins, key), Key: key, Text: fmt.Sprintf(format, args...)}
 }
