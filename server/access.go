@@ -190,7 +190,7 @@ func credentialsProblem(w http.ResponseWriter, control *access.Control, err erro
 			`Basic realm="journald: any user, and a token as the password"`)
 	}
 
-	detail := "journald wants to know its clients: " +
+	detail := "authentication is required: " +
 		"send a token (Authorization: Bearer), or a client certificate"
 	if err != nil {
 		detail = err.Error()
@@ -230,7 +230,7 @@ func namedComponent(r *http.Request) (group, component string) {
 // journal that r concerns. A right for the whole journal satisfies every scope.
 // The scope eachEvent always passes, since the handler does the checking.
 func (need requiredRight) allows(rules access.Rules, id *access.Identity, r *http.Request) bool {
-	if need.scope == eachEvent || rules.Allow(id, need.verb, "", "") != nil {
+	if need.scope == eachEvent || rules.Allow(id, need.verb, allGroups, allComponents) != nil {
 		return true
 	}
 
@@ -241,7 +241,7 @@ func (need requiredRight) allows(rules access.Rules, id *access.Identity, r *htt
 	case ownCandidate:
 		isSelf := id.MayBe(r.PathValue("candidate")) &&
 			rules.AllowSome(id, access.Speak, group) != nil
-		return isSelf || rules.Allow(id, need.verb, group, "") != nil
+		return isSelf || rules.Allow(id, need.verb, group, allComponents) != nil
 	}
 	return false
 }

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
-	"slices"
 	"sync"
 	"time"
 
@@ -160,21 +159,4 @@ func (s *Server) recordRefusal(ctx context.Context, id *access.Identity, p *prob
 	}
 	_, err = s.storeEvents(ctx, []journal.Event{e})
 	return err
-}
-
-// maxIdentityLabels bounds the cardinality of the label identity. Further
-// identities are counted as "other".
-const maxIdentityLabels = 100
-
-func (m *Metrics) countRefusal(identity, route, reason string) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	if !slices.Contains(m.identityLabels, identity) {
-		if len(m.identityLabels) < maxIdentityLabels {
-			m.identityLabels = append(m.identityLabels, identity)
-		} else {
-			identity = otherLabel
-		}
-	}
-	m.refusals.WithLabelValues(identity, route, reason).Inc()
 }

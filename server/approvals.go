@@ -85,8 +85,8 @@ func (s *Server) pendingOrders(group string) (all []api.PendingOrder) {
 }
 
 // approvalHandler returns the handler for POST /v1/approvals/{sequence}/{verb},
-// where verb is approve or reject. The answer is itself an order, so giveOrder
-// authorizes and stores it like any other.
+// where verb is approve or reject. The answer is itself an order, so
+// submitOrder authorizes and stores it like any other.
 func (s *Server) approvalHandler(verb string) handlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) error {
 		params, err := parseOrderParameters(r.URL.RawQuery)
@@ -112,7 +112,7 @@ func (s *Server) approvalHandler(verb string) handlerFunc {
 			return err
 		}
 		batch := &eventBatch{events: []journal.Event{event}, size: len(order.Raw) + len(body)}
-		return s.giveOrder(w, r, batch, params)
+		return s.submitOrder(w, r, batch, params)
 	}
 }
 

@@ -90,7 +90,7 @@ func (s *Server) currentCandidateState(group, candidate string) (current standin
 func (e *eventStream) sendCandidateState(current standing.Candidate) error {
 	text, err := json.Marshal(&current, json.Deterministic(true))
 	if err != nil {
-		return fmt.Errorf("write a standing as JSON: %w", err)
+		return fmt.Errorf("encode the state of the candidate: %w", err)
 	}
 	return e.send("id: " + strconv.FormatUint(current.Sequence, 10) + "\ndata: " + string(text) + "\n\n")
 }

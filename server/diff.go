@@ -37,7 +37,7 @@ func (s *Server) getDiff(w http.ResponseWriter, r *http.Request) error {
 
 	extendWriteDeadline(w, timeout+writeTimeout)
 	ctx, cancel := context.WithTimeoutCause(r.Context(), timeout,
-		fmt.Errorf("not read within %s", timeout))
+		fmt.Errorf("read timed out after %s", timeout))
 	defer cancel()
 	ctx, stop := mergeContexts(ctx, s.streamsCtx)
 	defer stop()

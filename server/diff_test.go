@@ -247,7 +247,7 @@ func TestUnreachableTargets(t *testing.T) {
 	rows := h.diff("?timeout=500ms")
 	require.Equal(t, compare.Same, row(t, rows, "cm").State, "a hanging target doesn't delay the others")
 	for target, why := range map[string]string{
-		"hangs": "not read within 500ms", "refuses": "403 [31m forbidden", "stranger": "no cluster is known",
+		"hangs": "read timed out after 500ms", "refuses": "403 [31m forbidden", "stranger": "no cluster is known",
 	} {
 		got := row(t, rows, target)
 		require.Equal(t, api.Unreachable, got.State)

@@ -28,6 +28,16 @@ import (
 // long, and the NATS server would close the connection.
 const maxNameLength = 128
 
+// An empty name is a wildcard, in record filters and in checks of rights.
+const (
+	allGroups     = ""
+	allComponents = ""
+	allKinds      = ""
+)
+
+// noComponent is the component of a record or alert about the group itself.
+const noComponent = ""
+
 // recordFilter selects records by group, component and kind of event. An empty
 // field matches everything.
 //
@@ -247,8 +257,11 @@ func (s *Server) sequenceAt(ctx context.Context, at time.Time) (uint64, error) {
 		sequence = r.Sequence
 		return false
 	})
-	if err != nil || sequence > 0 {
+	if err != nil {
 		return sequence, err
+	}
+	if sequence > 0 {
+		return sequence, nil
 	}
 
 	last, err := s.opts.Log.Last(ctx)

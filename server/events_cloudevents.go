@@ -100,10 +100,10 @@ func decodeBase64Data(text []byte) ([]byte, error) {
 	case members["data"] != nil:
 		return nil, &journal.FieldError{
 			Field:   "data_base64",
-			Problem: "stands beside data; send one of them",
+			Problem: "cannot be combined with data; send one of them",
 		}
 	case !jsontext.Value(data).IsValid():
-		return nil, &journal.FieldError{Field: "data_base64", Problem: "has no JSON"}
+		return nil, &journal.FieldError{Field: "data_base64", Problem: "does not contain JSON"}
 	}
 
 	delete(members, "data_base64")

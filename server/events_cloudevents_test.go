@@ -53,8 +53,8 @@ func TestCloudEventWithBase64(t *testing.T) {
 	for data, problem := range map[string]string{
 		`"data_base64":"?"`:                         "data_base64: is not base64",
 		`"data_base64":1`:                           "data_base64: is not a text",
-		`"data_base64":"YQ=="`:                      "data_base64: has no JSON",
-		`"data":{},"data_base64":"` + encoded + `"`: "data_base64: stands beside data; send one of them",
+		`"data_base64":"YQ=="`:                      "data_base64: does not contain JSON",
+		`"data":{},"data_base64":"` + encoded + `"`: "data_base64: cannot be combined with data; send one of them",
 	} {
 		a := h.do("POST", "/v1/events", "application/cloudevents+json", event(data))
 		require.Equal(t, problem, problemOf(t, a).Detail)

@@ -71,7 +71,8 @@ func readEvents(w http.ResponseWriter, r *http.Request, now time.Time) (*eventBa
 		if err != nil {
 			return nil, err
 		}
-		return decodeEvents([][]byte{text}, false, formatCloudEvent, now)
+		const isList = false // binary mode carries exactly one event
+		return decodeEvents([][]byte{text}, isList, formatCloudEvent, now)
 	}
 	texts, isList, err := splitBody(body, format)
 	if err != nil {

@@ -125,11 +125,11 @@ func (s *Server) replayRange(
 	// Groups are independent, so one group needs only its own records and the
 	// takeovers, which change the active instance.
 	if group := commonGroup(page); group != "" {
-		subjects := []string{records.Subject(group, "", "")}
+		subjects := []string{records.Subject(group, allComponents, allKinds)}
 		// Takeovers are stored under the group name "_". For that group the two
 		// filters would overlap, which NATS refuses.
 		if group != "_" {
-			subjects = append(subjects, journal.Subject("_", "", "takeover"))
+			subjects = append(subjects, journal.Subject("_", noComponent, "takeover"))
 		}
 		return false, s.opts.Reader.Each(ctx, records.Query{
 			From:     first,

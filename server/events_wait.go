@@ -37,7 +37,7 @@ func (s *Server) awaitEffect(
 	}
 	return waitError(err, acks,
 		"the events are stored, but they were not "+wait+" within "+timeout.String(),
-		"the events are stored, but this instance stops; ask another one whether they were "+wait)
+		"the events are stored, but this instance is stopping; ask another one whether they were "+wait)
 }
 
 // waitError returns the response for a failed wait: 504 after a timeout, and

@@ -52,7 +52,10 @@ func (s *Server) getExport(w http.ResponseWriter, r *http.Request) error {
 	}
 
 	err = s.export(ctx, export.NewWriter(out, opts))
-	if err == nil || !out.hasWritten {
+	if err == nil {
+		return nil
+	}
+	if !out.hasWritten {
 		return err
 	}
 

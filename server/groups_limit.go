@@ -46,7 +46,7 @@ func (l *groupLimiter) admit(events []journal.Event, now time.Time) error {
 	var newNames map[string]struct{}
 	for i := range events {
 		name := events[i].Group
-		if _, known := l.knownGroups[name]; known || l.isInView(name) {
+		if _, known := l.knownGroups[name]; known || l.rememberIfInView(name) {
 			continue
 		}
 		if newNames == nil {
@@ -77,10 +77,10 @@ func (l *groupLimiter) admit(events []journal.Event, now time.Time) error {
 	return nil
 }
 
-// isInView reports whether the view has the group. It caches a hit in
+// rememberIfInView reports whether the view has the group. It caches a hit in
 // l.knownGroups, so that later events need not lock the view. The caller must
 // hold l.mu.
-func (l *groupLimiter) isInView(name string) (known bool) {
+func (l *groupLimiter) rememberIfInView(name string) (known bool) {
 	l.projector.Read(func(v *view.View) { known = v.Group(name) != nil })
 	if known {
 		l.knownGroups[name] = struct{}{}

@@ -78,7 +78,7 @@ func (s *Server) readyz(w http.ResponseWriter, r *http.Request) error {
 		return nil
 	}
 	var b strings.Builder
-	for _, c := range append(checks, s.checkRecords(), s.checkView()) {
+	for _, c := range append(checks, s.checkRecords(), s.reportViewHash()) {
 		fmt.Fprintf(&b, "%s %s: %s\n", c.statusSymbol(), c.name, c.detail)
 	}
 	b.WriteString(summary + "\n")
@@ -173,10 +173,10 @@ func (s *Server) checkViewCaughtUp() readinessCheck {
 	return readinessCheck{name: "fold", ok: true, detail: fmt.Sprintf("at record %d", status.Applied)}
 }
 
-// checkView reports the sequence and the hash of the view, so that they can be
-// compared with a replay of the journal. It runs only with ?verbose, because
-// nobody can use the view while the hash is computed.
-func (s *Server) checkView() readinessCheck {
+// reportViewHash reports the sequence and the hash of the view, so that they
+// can be compared with a replay of the journal. It runs only with ?verbose,
+// because nobody can use the view while the hash is computed.
+func (s *Server) reportViewHash() readinessCheck {
 	var sequence uint64
 	var hash string
 	s.opts.Projector.Read(func(v *view.View) { sequence, hash = v.Sequence(), v.Hash() })

@@ -348,3 +348,20 @@ func pushOutcome(err error) string {
 	}
 	return journal.Failed
 }
+
+// maxIdentityLabels bounds the cardinality of the label identity. Further
+// identities are counted as "other".
+const maxIdentityLabels = 100
+
+func (m *Metrics) countRefusal(identity, route, reason string) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if !slices.Contains(m.identityLabels, identity) {
+		if len(m.identityLabels) < maxIdentityLabels {
+			m.identityLabels = append(m.identityLabels, identity)
+		} else {
+			identity = otherLabel
+		}
+	}
+	m.refusals.WithLabelValues(identity, route, reason).Inc()
+}

@@ -286,7 +286,7 @@ func healthValue(rank string) float64 {
 func collectAlerts(s *scrape, send sendSampleFunc) {
 	for _, g := range s.view.Groups() {
 		for _, a := range g.Alerts {
-			send(1, a.Name, g.Name, "")
+			send(1, a.Name, g.Name, noComponent)
 		}
 	}
 	for _, c := range s.components {

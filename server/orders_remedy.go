@@ -13,9 +13,9 @@ import (
 	"github.com/leadership-journal/journald/view"
 )
 
-// addOrderAdvice completes the dry run of an operator's order. If the order
-// would be refused, it adds advice (a sentence for the operator) and a remedy
-// (a code for a request that may succeed instead).
+// refuseMistakesAndAdvise completes the dry run of an operator's order. If the
+// order would be refused, it adds advice (a sentence for the operator) and a
+// remedy (a code for a request that may succeed instead).
 //
 // It also refuses two kinds of orders that the view would accept, but that are
 // almost certainly mistakes:
@@ -23,7 +23,7 @@ import (
 //   - A transfer of leadership that would cause no decision.
 //   - An order about an unknown candidate, which is probably a typo. To exclude
 //     a candidate before it joins, a program can append the event itself.
-func (s *Server) addOrderAdvice(e *journal.Event, preview *api.DryRun) {
+func (s *Server) refuseMistakesAndAdvise(e *journal.Event, preview *api.DryRun) {
 	s.opts.Projector.Read(func(v *view.View) {
 		g := v.Group(e.Group)
 		switch d := e.Data.(type) {
@@ -73,9 +73,11 @@ func rejectUnknownCandidate(g *view.Group, candidate string, preview *api.DryRun
 
 // transferAdvice explains how to proceed after a refused transfer. to is the
 // requested successor, or empty if journald should choose. The remedy is empty
-// unless forcing the transfer could help.
+// unless forcing the transfer could help. Each outcome lists the possible
+// successors in Chances, with the obstacles to their election. For example, if
+// to is one of them, the result is RemedyForce and a list of its obstacles.
 func transferAdvice(
-	g *view.Group, component *view.Component, to string, prospects []view.Outcome,
+	g *view.Group, component *view.Component, to string, outcomes []view.Outcome,
 ) (api.RefusalRemedy, string) {
 	term := component.Term
 	switch {
@@ -97,7 +99,7 @@ func transferAdvice(
 	// The component could be transferred, so the problem is the successor.
 	// Explain the obstacles of the requested one, or else of all candidates.
 	var names, reasons []string
-	for _, p := range prospects {
+	for _, p := range outcomes {
 		for _, c := range p.Chances {
 			names = append(names, c.Candidate)
 			reasons = append(reasons, c.Candidate+": "+describeElectionObstacles(c.Obstacles))

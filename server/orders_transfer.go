@@ -57,8 +57,11 @@ func (s *Server) awaitTransfer(
 		if params.waitMode != waitOrderDone {
 			return nil
 		}
-		if err != nil || waitingFor == "" {
+		if err != nil {
 			return err
+		}
+		if waitingFor == "" {
+			return nil // the transfer is complete
 		}
 
 		select {
@@ -66,7 +69,7 @@ func (s *Server) awaitTransfer(
 		case <-ctx.Done():
 			return waitError(ctx.Err(), []api.Ack{order.Ack},
 				"the order is stored, but not done within "+params.timeout.String()+": "+waitingFor,
-				"the order is stored, but this instance stops; ask another one for its progress: "+
+				"the order is stored, but this instance is stopping; ask another one for its progress: "+
 					waitingFor)
 		}
 	}

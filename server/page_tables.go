@@ -209,8 +209,11 @@ func (s *Server) fillComponentPage(
 	ctx context.Context, reader *viewReader, scope groupsScope, d *pageData,
 ) (err error) {
 	d.Title = scope.group + "/" + scope.component
-	if err := s.fillOverviewPage(reader, scope, d); err != nil || d.StaleWarning != "" {
+	if err := s.fillOverviewPage(reader, scope, d); err != nil {
 		return err
+	}
+	if d.StaleWarning != "" {
+		return nil // the rest needs the journal, which may be unreachable
 	}
 
 	reader.read(func(v *view.View, now time.Time, live view.Liveness) {
@@ -218,7 +221,7 @@ func (s *Server) fillComponentPage(
 		d.Candidates = componentState(g, g.Components[scope.component], now, live).Candidates
 	})
 	key := componentKey{scope.group, scope.component}
-	if d.LeaderExplanation, err = s.explainLeader(ctx, reader, key, ""); err != nil {
+	if d.LeaderExplanation, err = s.explainLeader(ctx, reader, key, noCandidate); err != nil {
 		return err
 	}
 	return s.addTermsTable(ctx, reader, key, maxComponentTerms, d)
@@ -237,8 +240,11 @@ func (s *Server) fillTimelinePage(
 	}
 	var lanes []api.ComponentTimeline
 	reader.read(func(v *view.View, _ time.Time, _ view.Liveness) { lanes, err = s.emptyTimelineRows(v, q) })
-	if err != nil || d.StaleWarning != "" {
+	if err != nil {
 		return err
+	}
+	if d.StaleWarning != "" {
+		return nil // the rest needs the journal, which may be unreachable
 	}
 
 	if len(lanes) > maxTableLanes {

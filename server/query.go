@@ -62,8 +62,8 @@ func parseTimeout(query url.Values) (time.Duration, error) {
 	return timeout, nil
 }
 
-// parsePosition returns the position in the journal that a query parameter states:
-// an RFC 3339 time, a duration before now (-15m) or a sequence (seq:N).
+// parsePosition returns the position in the journal that a query parameter
+// states: an RFC 3339 time, a duration before now (-15m) or a sequence (seq:N).
 func parsePosition(name, text string, now time.Time) (replay.Position, error) {
 	position, err := replay.ParsePosition(text, now)
 	if err != nil && strings.Contains(text, " ") {
@@ -97,8 +97,11 @@ func decodeCursor(query url.Values) (string, error) {
 // for the first page.
 func sequenceCursor(query url.Values) (uint64, error) {
 	position, err := decodeCursor(query)
-	if err != nil || position == "" {
+	if err != nil {
 		return 0, err
+	}
+	if position == "" {
+		return 0, nil
 	}
 	n, err := strconv.ParseUint(position, 10, 64)
 	if err != nil {

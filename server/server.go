@@ -255,7 +255,7 @@ func (s *Server) Serve(ctx context.Context, listener net.Listener) error {
 	shutdownCtx, stop := context.WithTimeout(context.WithoutCancel(ctx), shutdownTimeout)
 	defer stop()
 	if err := httpServer.Shutdown(shutdownCtx); err != nil {
-		return errors.Join(fmt.Errorf("shut HTTP down: %w", err), httpServer.Close())
+		return errors.Join(fmt.Errorf("shut down the HTTP server: %w", err), httpServer.Close())
 	}
 	return nil
 }

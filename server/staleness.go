@@ -23,9 +23,9 @@ const (
 	firstViewPoll    = 10 * time.Millisecond
 )
 
-// viewAge measures how stale the view, this instance's copy of the state, may
-// be. An instance that is cut off from the journal must stop naming leaders,
-// because others may have been elected since.
+// viewAgeTracker measures how stale the view, this instance's copy of the
+// state, may be. An instance that is cut off from the journal must stop naming
+// leaders, because others may have been elected since.
 //
 // The time of the last applied record is no measure, since an idle journal has
 // no new records either. Instead, the journal's last sequence is sampled
@@ -83,7 +83,7 @@ func (c *viewAgeTracker) age(applied uint64) time.Duration {
 	return time.Since(c.lastCaughtUpAt)
 }
 
-// viewIsCurrent reports whether the view can be trusted to name leaders: it has
+// isCurrent reports whether the view can be trusted to name leaders: it has
 // caught up since the start, it is not too old, and the journal is reachable.
 func (s *journalSizeSampler) isCurrent(status projector.Status) bool {
 	return status.CaughtUp && s.viewAge.age(status.Applied) <= maxViewAge && !s.isUnreachable()

@@ -2,7 +2,6 @@ package server
 
 import (
 	"context"
-	"crypto/tls"
 	"errors"
 	"fmt"
 	"net"
@@ -106,7 +105,7 @@ func (s *Startup) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	case <-r.Context().Done():
 	case <-timeout.C:
 		starting := newProblem(http.StatusServiceUnavailable, "starting",
-			"journald starts; it is "+reason)
+			"journald is starting; it is "+reason)
 		starting.retryAfter = time.Second
 		starting.write(w)
 	}
@@ -129,21 +128,6 @@ func (s *Startup) stopAccepting() error {
 	err := startupListener{s.listener}.Close()
 	s.serving.Wait()
 	return err
-}
-
-// TLSListener encrypts the connections of a TCP listener.
-type TLSListener struct {
-	*net.TCPListener
-	Config *tls.Config
-}
-
-// Accept implements [net.Listener].
-func (l TLSListener) Accept() (net.Conn, error) {
-	conn, err := l.TCPListener.Accept()
-	if err != nil {
-		return nil, err
-	}
-	return tls.Server(conn, l.Config), nil
 }
 
 // Close ends the requests that are still waiting. It may be called after

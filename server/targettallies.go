@@ -79,7 +79,7 @@ func (t *targetTallies) update(g *view.Group, c *view.Component) {
 	}
 }
 
-// longestOutOfSync counts the pairs of target and component in each bad state.
+// outOfSync counts the pairs of target and component in each bad state.
 func (t *targetTallies) outOfSync() (n targetStateCounts) {
 	t.mu.Lock()
 	defer t.mu.Unlock()

@@ -174,7 +174,7 @@ func (q *timelineQuery) fillPage(page *api.Timeline, index *timeline.Index) {
 		// Add the events and unobserved periods of the group itself once, with
 		// its first component.
 		if i == 0 || page.Components[i-1].Group != lane.Group {
-			page.Marks = append(page.Marks, index.Marks(lane.Group, "", q.Range)...)
+			page.Marks = append(page.Marks, index.Marks(lane.Group, noComponent, q.Range)...)
 			page.Unobserved = append(page.Unobserved, index.Unobserved(lane.Group, q.Range)...)
 		}
 		page.Marks = append(page.Marks, index.Marks(lane.Group, lane.Component, q.Range)...)

@@ -45,6 +45,9 @@ func (s *Server) getWhy(w http.ResponseWriter, r *http.Request) error {
 	return nil
 }
 
+// noCandidate makes explainLeader explain the current leader.
+const noCandidate = ""
+
 // explainLeader explains a component's leader, or why a candidate is not the
 // leader.
 //
@@ -57,7 +60,7 @@ func (s *Server) explainLeader(
 	inquiry := why.New(key.group, key.component)
 	tryExplain := func() (answer *why.Answer, err error) {
 		reader.read(func(v *view.View, now time.Time, _ view.Liveness) {
-			if candidate == "" {
+			if candidate == noCandidate {
 				answer, err = inquiry.Explain(v)
 			} else {
 				answer, err = inquiry.ExplainNot(v, candidate, now)

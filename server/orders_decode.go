@@ -1,0 +1,146 @@
+package server
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"time"
+
+	"github.com/go-json-experiment/json"
+	"github.com/go-json-experiment/json/jsontext"
+
+	"github.com/leadership-journal/journald/internal/access"
+	"github.com/leadership-journal/journald/internal/api"
+	"github.com/leadership-journal/journald/internal/shortform"
+	"github.com/leadership-journal/journald/journal"
+	"github.com/leadership-journal/journald/replay/seal"
+)
+
+// orderParameters are the query parameters of an order.
+type orderParameters struct {
+	dryRun   bool
+	waitMode string
+	timeout  time.Duration
+}
+
+func parseOrderParameters(raw string) (params orderParameters, err error) {
+	query, err := parseQuery(raw, "dryRun", "wait", "timeout")
+	if err != nil {
+		return params, err
+	}
+	if params.timeout, err = parseTimeout(query); err != nil {
+		return params, err
+	}
+
+	params.waitMode = query.Get("wait")
+	switch params.waitMode {
+	case waitNone:
+		params.waitMode = waitApplied
+	case waitApplied, waitOrderDone:
+	default:
+		return params, badQuery("wait", "is neither applied nor done")
+	}
+	params.dryRun, err = parseBool(query, "dryRun")
+	return params, err
+}
+
+// readOrderBody reads the JSON object of a request.
+func readOrderBody(w http.ResponseWriter, r *http.Request) ([]byte, error) {
+	format, err := bodyFormat(r.Header.Get("Content-Type"))
+	if err != nil {
+		return nil, err
+	}
+	if format != formatAuto {
+		return nil, newProblem(http.StatusUnsupportedMediaType, "media-type",
+			"an order is one JSON object; send it as application/json")
+	}
+
+	body, err := readBody(w, r)
+	if len(bytes.TrimSpace(body)) == 0 {
+		body = []byte("{}") // validation then names the missing members
+	}
+	return body, err
+}
+
+// orderBody is the request body of an order.
+type orderBody struct {
+	ID string `json:"id"`
+	api.Signature
+	Data jsontext.Value `json:",embed"` // all other members
+}
+
+// readOrder reads the body: the members of the event's data, and an optional
+// id and signature.
+func readOrder(w http.ResponseWriter, r *http.Request, kind string, now time.Time) (*eventBatch, error) {
+	body, err := readOrderBody(w, r)
+	if err != nil {
+		return nil, err
+	}
+
+	var order orderBody
+	if err := json.Unmarshal(body, &order); err != nil {
+		return nil, invalidEvents(indexedError{noEventIndex, shortform.MemberError(err)})
+	}
+	if len(order.Data) == 0 {
+		order.Data = jsontext.Value("{}")
+	}
+	data, err := journal.DecodeData(kind, order.Data, json.RejectUnknownMembers(true))
+	if err != nil {
+		return nil, invalidEvents(indexedError{noEventIndex, shortform.RenameFields(err)})
+	}
+
+	event := journal.Event{
+		ID:        order.ID,
+		Group:     r.PathValue("group"),
+		Component: r.PathValue("component"),
+		Data:      data,
+	}
+	if err := fillOrderEnvelope(r.Context(), &event, order.Signature, now); err != nil {
+		return nil, err
+	}
+	return &eventBatch{events: []journal.Event{event}, size: len(body)}, nil
+}
+
+// fillOrderEnvelope adds the sender and the envelope to an order, and validates
+// it.
+func fillOrderEnvelope(ctx context.Context, e *journal.Event, signed api.Signature, now time.Time) (err error) {
+	if until := orderExpiry(e.Data); !until.IsZero() && !until.After(now) {
+		return invalidEvents(indexedError{noEventIndex, &journal.FieldError{
+			Field:   "until",
+			Problem: fmt.Sprintf("has passed already: it is %s", now.UTC().Format(time.RFC3339)),
+		}})
+	}
+
+	if id := access.FromContext(ctx); id != nil {
+		e.SetActor(id.Name)
+	}
+	// Without an actor there is no source. The placeholder lets validation
+	// report the missing actor, which is the actual mistake.
+	e.Source = cmp.Or(journal.SourceOf(e.Data), "operator/unnamed")
+	e.Time = now.UTC()
+
+	if signed.AuthorKey != "" || signed.AuthorSig != "" {
+		// The signature covers the time, so the client's time must be kept.
+		e.Time = signed.Time.UTC()
+		err = errors.Join(
+			e.SetAttribute(seal.AuthorKeyAttribute, signed.AuthorKey),
+			e.SetAttribute(seal.AuthorSignatureAttribute, signed.AuthorSig))
+	} else if !signed.Time.IsZero() {
+		err = &journal.FieldError{Field: "time", Problem: "is only for a signed order"}
+	}
+	return cmp.Or(err, shortform.SetDefaults(e), shortform.RenameFields(e.Validate()))
+}
+
+// orderExpiry returns the time at which an order expires, or the zero time.
+func orderExpiry(data journal.Data) time.Time {
+	switch d := data.(type) {
+	case *journal.Exclude:
+		return d.Until
+	case *journal.Pause:
+		return d.Until
+	}
+	return time.Time{}
+}
