@@ -122,7 +122,7 @@ func transferAdvice(
 func describeOrderRemedy(preview *api.DryRun) string {
 	switch preview.Remedy {
 	case api.RemedyForce:
-		return "to and force transfer anyway"
+		return "set to and force to transfer anyway"
 	case api.RemedyEvent:
 		return "POST /v1/events takes an " + preview.Kind + " about an unknown candidate"
 	case api.RemedyDryRun:

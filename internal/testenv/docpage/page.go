@@ -66,19 +66,30 @@ func parse(text string) (steps []Step) {
 	return steps
 }
 
-// parseCommands splits a code block into commands, after joining the lines that
-// end in a backslash. If hasPrompts is true, a line without a prompt is
-// expected output of the preceding command.
+// parseCommands splits a code block into commands. A command continues after a
+// backslash, and within single quotes. If hasPrompts is true, any other line
+// without a prompt is expected output of the preceding command.
 func parseCommands(body string, hasPrompts bool) (steps []Step) {
 	for line := range strings.Lines(strings.ReplaceAll(body, "\\\n", "")) {
 		command, isCommand := strings.CutPrefix(line, "$ ")
-		if isCommand || !hasPrompts || len(steps) == 0 {
+		last := len(steps) - 1
+		switch {
+		case last >= 0 && hasOpenQuote(steps[last].Command):
+			steps[last].Command += "\n" + strings.TrimSuffix(line, "\n")
+		case isCommand || !hasPrompts || last < 0:
 			steps = append(steps, Step{Command: strings.TrimSpace(command)})
-		} else {
-			steps[len(steps)-1].Text += line
+		default:
+			steps[last].Text += line
 		}
 	}
 	return steps
+}
+
+// hasOpenQuote reports whether a command ends within single quotes. An
+// apostrophe in a trailing comment does not count.
+func hasOpenQuote(command string) bool {
+	command, _, _ = strings.Cut(command, " # ")
+	return strings.Count(command, "'")%2 == 1
 }
 
 // matches reports whether output contains the lines of want, in order. Other

@@ -15,6 +15,11 @@ func TestParse(t *testing.T) {
 	}, parse(page))
 }
 
+func TestQuotesSpanLines(t *testing.T) {
+	require.Equal(t, []Step{{Command: "echo 'a\n b'"}, {Command: "id # the user's"}, {Command: "pwd"}},
+		parse("```sh\necho 'a\n b'\nid # the user's\npwd\n```\n"))
+}
+
 func TestMatches(t *testing.T) {
 	const output = "NAME   AGE\nweb-1  3s\nweb-2  1s\n"
 	require.True(t, matches("NAME AGE\nweb-2 …\n", output))
