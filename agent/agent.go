@@ -215,11 +215,14 @@ func (a *Agent) callbacks() candidate.Callbacks {
 	}
 	if a.opts.OnFit != nil {
 		c.OnFit = func(ctx context.Context, component string) error {
-			return a.opts.OnFit(ctx, a.newNotice("onFit", component, ""))
+			return a.opts.OnFit(ctx, a.newNotice("onFit", component, noReason))
 		}
 	}
 	return c
 }
+
+// noReason is passed for a notice or a report that needs no explanation.
+const noReason = ""
 
 func (a *Agent) newNotice(hook, component, reason string) Notice {
 	return Notice{
@@ -246,6 +249,12 @@ const (
 	maxStartAttempts = 3
 	minRetryWait     = 100 * time.Millisecond
 	maxRetryWait     = 5 * time.Second
+)
+
+// Whether the leader can serve requests, as reported to the journal.
+const (
+	leaderReady    = true
+	leaderNotReady = false
 )
 
 // lead runs during a term of a managed election. It makes the process lead
@@ -275,7 +284,7 @@ func (a *Agent) lead(ctx context.Context, t *candidate.Term) error {
 
 	err := a.startLeading(ctx, t, reportReady)
 	if err == nil {
-		reportReady(true, "")
+		reportReady(leaderReady, noReason)
 		<-ctx.Done()
 		err = context.Cause(ctx)
 	}
@@ -325,7 +334,7 @@ func (a *Agent) stopTerm(n Notice, leaseLost bool) error {
 func (a *Agent) startLeading(
 	ctx context.Context, t *candidate.Term, reportReady func(ready bool, reason string),
 ) error {
-	n := a.newNoticeOfTerm("onGranted", t, "")
+	n := a.newNoticeOfTerm("onGranted", t, noReason)
 	attempt := 0
 	for range retry.Backoff(ctx, minRetryWait, maxRetryWait) {
 		attempt++
@@ -339,7 +348,7 @@ func (a *Agent) startLeading(
 		if attempt == maxStartAttempts {
 			return err
 		}
-		reportReady(false, errtext.Reason(err))
+		reportReady(leaderNotReady, errtext.Reason(err))
 	}
 	return context.Cause(ctx)
 }

@@ -51,10 +51,14 @@ func (n *Notice) environment() []string {
 
 // Do sends the request or runs the program, once. It can be used as a [Hook].
 // It returns after its timeout at the latest.
-func (a Action) Do(ctx context.Context, n Notice) error { return a.do(ctx, n, false) }
+func (a Action) Do(ctx context.Context, n Notice) error {
+	const omitOutput = false
+	return a.do(ctx, n, omitOutput)
+}
 
 // do does the work of Do. If omitOutput is set, errors contain no output of the
-// program or the server.
+// program or the server. That output may hold secrets, and the errors of hooks
+// end up in the log and the journal.
 func (a *Action) do(ctx context.Context, n Notice, omitOutput bool) error {
 	timeout := cmp.Or(a.Timeout, defaultHookTimeout)
 	errTimeout := fmt.Errorf("it was not done within %s", timeout)

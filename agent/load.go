@@ -241,7 +241,7 @@ func (l *loader) checkAction(key string, a *Action) {
 	u, err := url.Parse(a.HTTP.URL)
 	isHTTP := err == nil && u.Host != "" && (u.Scheme == "http" || u.Scheme == "https")
 	l.require(key+".http.url", isHTTP,
-		"%q is no URL such as http://127.0.0.1:8090/yield", redact.Secrets(redact.Servers(a.HTTP.URL)))
+		"%q is not a URL such as http://127.0.0.1:8090/yield", redact.Secrets(redact.Servers(a.HTTP.URL)))
 	if a.HTTP.Method == "" {
 		a.HTTP.Method = "POST"
 	}

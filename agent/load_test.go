@@ -118,10 +118,10 @@ func TestProblems(t *testing.T) {
 			"agent.yaml:3: checks[1].settings: there are no paths to look at",
 			"agent.yaml:3: checks[1].settings: free space of at least 101 percent",
 			"agent.yaml:3: checks[1].settings.url: is for checks of kind http, and this one is of kind disk",
-			"agent.yaml:4: checks[2]: it has no name", `agent.yaml:4: checks[2].settings: "x" is no URL`, `checks[2].settings: method "PUT"`,
+			"agent.yaml:4: checks[2]: it has no name", `agent.yaml:4: checks[2].settings: "x" is not a URL`, `checks[2].settings: method "PUT"`,
 			`agent.yaml:5: checks[3].settings: "x" is not host:port`,
 			"agent.yaml:5: checks[3]: its deadline 2s is longer than its period 1s",
-			"agent.yaml:6: checks[4].settings: set either number,", "agent.yaml:7: checks[5].settings: 0 runs without progress are less than 1",
+			"agent.yaml:6: checks[4].settings: set either number,", "agent.yaml:7: checks[5].settings: 0 is too few runs without progress; the minimum is 1",
 			"agent.yaml:8: checks[6].settings: exec:",
 		}},
 		"hooks of an external election": {`hooks:
@@ -130,7 +130,7 @@ func TestProblems(t *testing.T) {
   onGranted: {command: [/bin/true]}
   onRevoked: {command: [no-such-program]}
 `, []string{
-			"agent.yaml:2: hooks.onYield: has http and command", `agent.yaml:2: hooks.onYield.http.url: "x" is no URL`,
+			"agent.yaml:2: hooks.onYield: has http and command", `agent.yaml:2: hooks.onYield.http.url: "x" is not a URL`,
 			`agent.yaml:2: hooks.onYield.http.method: "GET" is none of POST, PUT`, "agent.yaml:2: hooks.onYield.timeout: 0s is not between",
 			"agent.yaml:3: hooks.onFit: has neither http nor command",
 			"agent.yaml:4: hooks.onGranted: has no use where election is external", "agent.yaml:5: hooks.onRevoked: has no use",
