@@ -160,7 +160,7 @@ func (t *termRun) reportTerm(lock *journal.Lock) {
 
 	c.postToLoop(func(c *candidate) {
 		delete(c.terms, session)
-		c.finishTerm(t, ErrTermOver, true)
+		c.finishTerm(t, ErrTermOver, termReleased)
 	})
 }
 

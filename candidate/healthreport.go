@@ -171,7 +171,7 @@ func (r *healthReporter) handleResult(result health.Result) {
 	if !result.Pass {
 		status = "fail"
 	}
-	r.pending = append(r.pending, c.newEvent("", &journal.Health{
+	r.pending = append(r.pending, c.newEvent(wholeGroup, &journal.Health{
 		Candidate:   c.cfg.Name,
 		Incarnation: c.cfg.Incarnation,
 		Check:       result.Check,

@@ -65,7 +65,7 @@ type lease struct {
 	// heartbeatKeyLosses counts the times that the candidate wrote its
 	// heartbeat key after its lease had expired. A tombstone in that key may
 	// then have been lost or overwritten unseen. Each time, the candidate gives
-	// up all terms and joins again. See checkHeartbeatKeyLoss.
+	// up all terms and joins again. See endTermsOnKeyLoss.
 	heartbeatKeyLosses uint64
 
 	// renewed is closed and replaced when terms that wait for the lease may
@@ -313,9 +313,13 @@ func (l *lease) isTermWaiting(t *Term) bool {
 func (l *lease) acquire(ctx context.Context, t *Term) error {
 	for {
 		renewed, err := l.tryAcquire(t)
-		if renewed == nil {
+		if err != nil {
 			return err
 		}
+		if renewed == nil {
+			return nil // the term holds the lease
+		}
+
 		select {
 		case <-renewed:
 		case <-ctx.Done():

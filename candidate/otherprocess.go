@@ -65,7 +65,7 @@ func (t *termRun) reportRevoke() {
 		c.logger.Error("the journal rejected the revoke",
 			"component", t.term.Component, "session", t.term.Session, "error", err)
 	}
-	c.postToLoop(func(c *candidate) { c.finishTerm(t, ErrTermOver, true) })
+	c.postToLoop(func(c *candidate) { c.finishTerm(t, ErrTermOver, termReleased) })
 }
 
 // notifyFitAfterJoin calls OnFit once for each component that the other process

@@ -19,8 +19,11 @@ const (
 	appendTimeout = 15 * time.Second
 )
 
-// publish appends an event to the journal, as [candidate.append] does. An empty
-// component means that the event concerns the whole group.
+// wholeGroup replaces the component in an event that concerns all of them, such
+// as a join or a health report.
+const wholeGroup = ""
+
+// publish appends an event to the journal, as [candidate.append] does.
 func (c *candidate) publish(
 	ctx context.Context, component string, data journal.Data,
 ) (client.Ack, error) {
@@ -50,7 +53,7 @@ func (c *candidate) append(ctx context.Context, pending func() []journal.Event) 
 		acks, err := c.appendOnce(ctx, pending())
 		switch {
 		case err == nil:
-			c.noteJournalContact(true)
+			c.noteJournalContact(journalResponded)
 			return acks, nil
 		case ctx.Err() != nil:
 			return nil, context.Cause(ctx)
@@ -58,7 +61,7 @@ func (c *candidate) append(ctx context.Context, pending func() []journal.Event) 
 			return nil, err
 		}
 
-		c.noteJournalContact(false)
+		c.noteJournalContact(journalUnreachable)
 		c.logger.Debug("the journal did not acknowledge events", "error", err, "retryIn", wait)
 	}
 	return nil, context.Cause(ctx)

@@ -152,7 +152,7 @@ func (l *lease) handleResult(result renewalResult) (time.Duration, error) {
 	case result.err == nil:
 		l.revision = result.revision
 		l.ownsHeartbeatKey = true
-		l.checkHeartbeatKeyLoss(result)
+		l.endTermsOnKeyLoss(result)
 		l.extend(result)
 		l.logRecovery()
 		return l.renewInterval, nil
@@ -180,7 +180,7 @@ func (l *lease) resolveConflict(found *alive.Entry, result renewalResult) (time.
 		// journald has ended the lease.
 		l.revision = found.Revision
 		l.ownsHeartbeatKey = true
-		l.checkHeartbeatKeyLoss(result)
+		l.endTermsOnKeyLoss(result)
 		if found.Until > l.endedUpToEpoch {
 			l.endedUpToEpoch = found.Until
 			l.stopTerms(found.Until, fmt.Errorf("journald received no heartbeat in time and ended the terms up to record %d: %w",
@@ -200,7 +200,7 @@ func (l *lease) resolveConflict(found *alive.Entry, result renewalResult) (time.
 	return 0, nil
 }
 
-// checkHeartbeatKeyLoss ends all terms if journald may have ended the lease
+// endTermsOnKeyLoss ends all terms if journald may have ended the lease
 // unnoticed.
 //
 // To end a lease, journald replaces the heartbeat by a tombstone, which the
@@ -212,7 +212,7 @@ func (l *lease) resolveConflict(found *alive.Entry, result renewalResult) (time.
 // So if the lease had expired when the key was created or renewed, the
 // candidate gives up every term that is granted before it has joined again. The
 // caller must hold l.mu.
-func (l *lease) checkHeartbeatKeyLoss(result renewalResult) {
+func (l *lease) endTermsOnKeyLoss(result renewalResult) {
 	// If the renewal ran into a key that this process already owned, nothing
 	// was overwritten, and resolveConflict sees any tombstone in it.
 	foundOwnKey := result.err != nil && !result.isNewKey

@@ -112,6 +112,12 @@ func newCandidate(ctx context.Context, cfg Config, callbacks Callbacks) (c *cand
 	return c, nil
 }
 
+// The outcomes of a request, for noteJournalContact.
+const (
+	journalResponded   = true
+	journalUnreachable = false
+)
+
 // noteJournalContact is called after each request, and told whether the journal
 // has responded.
 func (c *candidate) noteJournalContact(responded bool) {
@@ -212,11 +218,14 @@ func (c *candidate) join() {
 	c.startTask(func() error {
 		var ack client.Ack
 		err := c.retryRejectedRequest(func() (err error) {
-			ack, err = c.publish(c.ctx, "", c.cfg.joinData())
+			ack, err = c.publish(c.ctx, wholeGroup, c.cfg.joinData())
 			return err
 		})
-		if err != nil || ack.Sequence == 0 {
+		if err != nil {
 			return err
+		}
+		if ack.Sequence == 0 {
+			return nil // the candidate stopped before the join was acknowledged
 		}
 
 		c.postToLoop(func(c *candidate) {
@@ -233,6 +242,10 @@ func (c *candidate) join() {
 		return nil
 	})
 }
+
+// termReleased tells finishTerm that the end of the term needs no further
+// report, so the candidate does not have to join again.
+const termReleased = true
 
 // finishTerm marks a term as ended. cause is the reason why its work was
 // stopped, or nil if the work returned by itself. In that case the component's
@@ -362,7 +375,7 @@ func (c *candidate) leave(ctx context.Context) {
 	}
 
 	leave := &journal.Leave{Candidate: c.cfg.Name, Incarnation: c.cfg.Incarnation, Reason: "shutdown"}
-	_, err := c.publish(ctx, "", leave)
+	_, err := c.publish(ctx, wholeGroup, leave)
 	if err != nil {
 		c.logger.Warn("the candidate could not leave the group; it counts as silent after a while",
 			"error", err)
