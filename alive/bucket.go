@@ -114,13 +114,13 @@ func (b *Bucket) ensureStream(ctx context.Context) (jetstream.Stream, error) {
 	case b.ensureLock <- struct{}{}:
 		defer func() { <-b.ensureLock }()
 	case <-ctx.Done():
-		return nil, fmt.Errorf("make the key-value bucket %s: %w", Name, context.Cause(ctx))
+		return nil, fmt.Errorf("create the key-value bucket %s: %w", Name, context.Cause(ctx))
 	}
 
 	if b.opts.Existing {
 		stream, err := b.js.Stream(ctx, streamName)
 		if err != nil {
-			return nil, fmt.Errorf("find the key-value bucket %s, which a journald makes: %w",
+			return nil, fmt.Errorf("find the key-value bucket %s, which journald creates: %w",
 				Name, err)
 		}
 		return stream, nil
@@ -136,7 +136,7 @@ func (b *Bucket) ensureStream(ctx context.Context) (jetstream.Stream, error) {
 		stream, err = b.correctConfig(ctx, stream)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("make the key-value bucket %s: %w", Name, err)
+		return nil, fmt.Errorf("create the key-value bucket %s: %w", Name, err)
 	}
 	return stream, nil
 }

@@ -337,7 +337,7 @@ func TestExistingBucketIsNotCreated(t *testing.T) {
 	require.NoError(t, err)
 	key := alive.Key{Group: "g", Candidate: "c"}
 	_, err = b.Renew(t.Context(), key, heartbeat("1"), 0)
-	require.ErrorContains(t, err, "which a journald makes")
+	require.ErrorContains(t, err, "which journald creates")
 	require.NotErrorIs(t, err, alive.ErrUnknownOutcome)
 	_, err = js.Stream(t.Context(), "KV_"+alive.Name)
 	require.ErrorIs(t, err, jetstream.ErrStreamNotFound, "no bucket is created")

@@ -76,8 +76,11 @@ func (b *Bucket) Get(ctx context.Context, key Key) (*Entry, error) {
 		entry, isDeleted, err = b.read(ctx, key)
 		return err
 	})
-	if isDeleted || err != nil {
+	if err != nil {
 		return nil, err
+	}
+	if isDeleted {
+		return nil, nil
 	}
 	return entry, nil
 }
@@ -147,7 +150,7 @@ func (b *Bucket) withStream(ctx context.Context, request func() error) error {
 func (b *Bucket) write(ctx context.Context, key Key, beat Heartbeat, revision uint64) (uint64, error) {
 	value, err := json.Marshal(&beat)
 	if err != nil {
-		return 0, fmt.Errorf("write it as JSON: %w", err)
+		return 0, fmt.Errorf("encode the heartbeat: %w", err)
 	}
 
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
@@ -215,7 +218,7 @@ func (b *Bucket) resolveConflict(
 	found, isDeleted, err := b.read(ctx, key)
 	switch {
 	case err != nil:
-		return 0, fmt.Errorf("%w; what it has is not known: %w", errWrongRevision, err)
+		return 0, fmt.Errorf("%w; its current revision is not known: %w", errWrongRevision, err)
 	case isDeleted && revision == 0:
 		// The caller rightly expects no key, but the deletion has left a marker
 		// with a revision of its own. Write over the marker.
