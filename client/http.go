@@ -315,7 +315,7 @@ func (c *httpClient) send(
 ) (*http.Response, error) {
 	request, err := http.NewRequestWithContext(ctx, method, target, bytes.NewReader(body))
 	if err != nil {
-		return nil, fmt.Errorf("make a request for %s: %w", target, err)
+		return nil, fmt.Errorf("create a request for %s: %w", target, err)
 	}
 	request.Header = header
 	request.Header.Set("User-Agent", c.userAgent)

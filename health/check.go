@@ -99,7 +99,7 @@ func validateChecks(checks []Check) error {
 			errs = append(errs, fmt.Errorf("%s: %w", label, err))
 		}
 		if c.Name != "" && names[c.Name] {
-			errs = append(errs, fmt.Errorf("%s: there are two of this name", label))
+			errs = append(errs, fmt.Errorf("%s: another check has the same name", label))
 		}
 		names[c.Name] = true
 	}

@@ -60,7 +60,7 @@ func (h HTTP) validate() error {
 
 	return errors.Join(
 		errorUnless(isURL,
-			"%q is no URL such as http://127.0.0.1:8080/health", redact.Secrets(redact.Servers(h.URL))),
+			"%q is not a URL such as http://127.0.0.1:8080/health", redact.Secrets(redact.Servers(h.URL))),
 		errorUnless(h.CA == "" || !isURL || u.Scheme == "https", "a CA is for https:// only"),
 		errorUnless(validMethod, "method %q is neither GET nor HEAD", h.Method),
 		errorUnless(validStatus, "status %d is not between 100 and 599", h.Status),

@@ -88,7 +88,7 @@ func TestHTTPS(t *testing.T) {
 func TestInvalidHTTP(t *testing.T) {
 	_, err := health.HTTP{URL: "localhost:80", Method: "POST", Status: 99, CA: "/none"}.Probe()
 	require.EqualError(t, err, "read the CA: open /none: no such file or directory\n"+
-		`"localhost:80" is no URL such as http://127.0.0.1:8080/health`+"\n"+
+		`"localhost:80" is not a URL such as http://127.0.0.1:8080/health`+"\n"+
 		`method "POST" is neither GET nor HEAD`+"\n"+
 		"status 99 is not between 100 and 599")
 	_, err = health.HTTP{URL: "http://h", Method: "HEAD", Contains: "x"}.Probe()
@@ -218,5 +218,5 @@ func TestProgressOfAFunction(t *testing.T) {
 		require.NoError(t, p(t.Context()))
 	}
 	_, err = health.Progress[int](nil, 0)
-	require.EqualError(t, err, "there is nothing to read\n0 runs without progress are less than 1")
+	require.EqualError(t, err, "there is nothing to read\n0 is too few runs without progress; the minimum is 1")
 }

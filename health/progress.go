@@ -20,7 +20,7 @@ import (
 func Progress[T comparable](read func(context.Context) (T, error), maxRuns int) (Probe, error) {
 	if err := errors.Join(
 		errorUnless(read != nil, "there is nothing to read"),
-		errorUnless(maxRuns >= 1, "%d runs without progress are less than 1", maxRuns),
+		errorUnless(maxRuns >= 1, "%d is too few runs without progress; the minimum is 1", maxRuns),
 	); err != nil {
 		return nil, err
 	}

@@ -255,7 +255,7 @@ func TestInvalidChecks(t *testing.T) {
 		"check 1: its period 0s is not between 10ms and 24h0m0s",
 		"check 1: its deadline 0s is less than 1ms",
 		"check 1: it has no probe",
-		`check "twice": there are two of this name`,
+		`check "twice": another check has the same name`,
 		`check "_": "_" alone is not a name`,
 		`check "ä": its name "ä" has a character that is not printable ASCII`,
 		`check "` + strings.Repeat("x", 40) + `": its name has 129 characters; at most 128 are allowed`,
