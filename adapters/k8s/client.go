@@ -154,7 +154,7 @@ func (c *Client) Connect(group string, spec journal.Target) (projector.Target, e
 			t.object(component)
 		}
 	} else {
-		t.object("")
+		t.object(allComponents)
 	}
 	return t, nil
 }

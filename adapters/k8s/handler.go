@@ -61,7 +61,7 @@ func (h *eventHandler) handleList(listed *objectVersion) {
 	h.lock.setListedTimes(before, &current)
 	h.last = current
 
-	for _, component := range h.components(before, current) {
+	for _, component := range h.trackComponents(before, current) {
 		h.reportComponent(component, current)
 	}
 }
@@ -92,17 +92,17 @@ func (h *eventHandler) handleEvent(v *objectVersion) {
 	// A new lock holder concerns all components. So does a lower sequence,
 	// which means that the object was deleted or set back.
 	affectsAll := before.holder != current.holder || current.sequence < before.sequence
-	for _, component := range h.components(before, current) {
+	for _, component := range h.trackComponents(before, current) {
 		if affectsAll || !before.entries[component].Equal(current.entries[component]) {
 			h.reportComponent(component, current)
 		}
 	}
 }
 
-// components returns the sorted components that have an entry in either
+// trackComponents returns the sorted components that have an entry in either
 // version, or are expected to have one. For an object that another system
 // publishes (a guarded one), it also adds them to the expected components.
-func (h *eventHandler) components(before, current leadership) []string {
+func (h *eventHandler) trackComponents(before, current leadership) []string {
 	all := map[string]bool{}
 	for _, l := range []leadership{before, current} {
 		for component := range l.entries {

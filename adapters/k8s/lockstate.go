@@ -151,7 +151,7 @@ func (h *eventHandler) expireLock(record string) {
 // hold h.mu.
 func (h *eventHandler) expire() {
 	h.lock.expiredRecord = h.last.lockRecord
-	components := h.components(h.last, h.last)
+	components := h.trackComponents(h.last, h.last)
 	h.last.expire(h.lock.renewedAt.Add(leaseOf(h.last.lockRecord)))
 	for _, component := range components {
 		h.reportComponent(component, h.last)

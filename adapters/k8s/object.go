@@ -29,7 +29,7 @@ import (
 type object struct {
 	resource
 	target    *target
-	component string // component of the object; "" if the object shows all components
+	component string // component of the object, or allComponents
 	reader    entryReader
 	layout    layout // layout for writing; nil if journald never writes the object
 	subject   string // its SubjectAnnotation
@@ -64,7 +64,7 @@ func newObject(t *target, component string) *object {
 	}
 
 	o.layout, _ = o.reader.(layout)
-	if component != "" {
+	if component != allComponents {
 		o.subject += "/" + component
 		o.expected[component] = true
 	} else {
@@ -256,7 +256,7 @@ func (o *object) leadershipAfter(before leadership, v *objectVersion) leadership
 	}
 	l.entries = map[string]*journal.LeaderInfo{}
 	for component, leader := range o.reader.entries(&v.Object) {
-		if o.target.spec.Shows(component) && (o.component == "" || o.component == component) {
+		if o.target.spec.Shows(component) && (o.component == allComponents || o.component == component) {
 			l.entries[component] = leader
 		}
 	}

@@ -34,7 +34,7 @@ func (t *target) Read(ctx context.Context, components []string) ([]projector.Obs
 // the target, so reading it does not start a watch.
 func (t *target) uncachedObject(component string) *object {
 	if !t.PerComponent() {
-		component = ""
+		component = allComponents
 	}
 	return newObject(t, component)
 }

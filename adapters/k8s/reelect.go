@@ -71,7 +71,8 @@ func (o *object) reelect(ctx context.Context, doc *projector.Document) (projecto
 	}
 
 	// Bypass o.replace, which would hide the write from the watch's reports.
-	written, err := o.write(ctx, text, false)
+	const creating = false
+	written, err := o.write(ctx, text, creating)
 	if err != nil {
 		return projector.Receipt{}, fmt.Errorf("take the lock for a new election: %w", err)
 	}

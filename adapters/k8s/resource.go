@@ -136,7 +136,8 @@ func (r *resource) write(ctx context.Context, body []byte, creating bool) (*obje
 	v, err := newObjectVersion(response)
 	if err != nil {
 		// The request was sent, but its response is unreadable.
-		return nil, classifyWrite(fmt.Errorf("%s %s: %w", verb, r, err), true, false)
+		const wasSent = true
+		return nil, classifyWrite(fmt.Errorf("%s %s: %w", verb, r, err), wasSent, creating)
 	}
 	return v, nil
 }

@@ -126,9 +126,11 @@ func Writes(spec journal.Target) []string {
 	if !perComponent(spec) {
 		return []string{address(spec.Object)}
 	}
+
+	const anyGroup = "" // the group is part of the name only without spec.Object
 	var all []string
 	for _, component := range spec.Components {
-		all = append(all, address(objectName("", spec, component)))
+		all = append(all, address(objectName(anyGroup, spec, component)))
 	}
 	return all
 }

@@ -11,6 +11,10 @@ import (
 	"github.com/leadership-journal/journald/projector"
 )
 
+// allComponents takes the place of a component's name for an object that holds
+// the leaders of all components.
+const allComponents = ""
+
 // target implements [projector.Target] for Kubernetes. It publishes the leaders
 // of a group in one ConfigMap, or in a separate object for each component.
 //
@@ -23,7 +27,7 @@ type target struct {
 	spec   journal.Target
 
 	mu      sync.Mutex
-	objects map[string]*object // by component, or under "" if one object has all
+	objects map[string]*object // by component, or a single one under allComponents
 	added   chan struct{}      // closed and replaced when an object is added
 }
 
@@ -34,7 +38,7 @@ func (t *target) PerComponent() bool { return perComponent(t.spec) }
 // adds it.
 func (t *target) object(component string) *object {
 	if !t.PerComponent() {
-		component = ""
+		component = allComponents
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()

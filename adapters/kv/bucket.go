@@ -94,13 +94,19 @@ func openStream(
 	ctx context.Context, js jetstream.JetStream, want jetstream.StreamConfig,
 ) (jetstream.Stream, error) {
 	stream, created, err := natsconn.OpenStream(ctx, js, want)
-	if err != nil || created {
+	if err != nil {
 		return stream, err
+	}
+	if created {
+		return stream, nil
 	}
 
 	existing := stream.CachedInfo().Config
-	if err := checkDurable(existing); err != nil || existing.AllowAtomicPublish {
+	if err := checkDurable(existing); err != nil {
 		return stream, err
+	}
+	if existing.AllowAtomicPublish {
+		return stream, nil
 	}
 
 	existing.AllowAtomicPublish = true
@@ -186,8 +192,11 @@ func (b *Bucket) Newest(ctx context.Context) (uint64, error) {
 	for natsconn.IsTemporary(err) && sleep.For(ctx, electionRetryInterval) {
 		e, err = b.read(ctx, anyKey)
 	}
-	if err != nil || !e.valid {
+	if err != nil {
 		return 0, err
+	}
+	if !e.valid {
+		return 0, nil
 	}
 	return e.leader.Sequence, nil
 }
