@@ -215,7 +215,7 @@ func (o *observation) update(
 		}
 
 		// The term really ended when the key was lost.
-		if err := o.record(ctx, election, &end.state, true, end.at); err != nil {
+		if err := o.recordEnd(ctx, election, &end); err != nil {
 			return false, err
 		}
 	case known && !s.Deleted && last.matches(s):
@@ -234,12 +234,19 @@ func (o *observation) recordDueEnds(ctx context.Context) error {
 			continue
 		}
 		delete(o.pendingEnds, election)
-		if err := o.record(ctx, election, &end.state, true, end.at); err != nil {
+		if err := o.recordEnd(ctx, election, &end); err != nil {
 			return err
 		}
 		o.rememberLeader(election, &end.state)
 	}
 	return nil
+}
+
+// recordEnd records the end of a term that was held back. It is dated to the
+// report of the lost key, not to the end of the grace period.
+func (o *observation) recordEnd(ctx context.Context, election string, end *pendingEnd) error {
+	const late = true
+	return o.record(ctx, election, &end.state, late, end.at)
 }
 
 // record records the state of an election. The parameter late is set if the
