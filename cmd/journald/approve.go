@@ -59,7 +59,8 @@ func (o *operatorCommand) answer(ctx context.Context, argument string) error {
 			"%q is not a sequence; `journald approve` lists the pending orders", argument))
 	}
 	path := fmt.Sprintf("/v1/approvals/%d/%s", sequence, o.kind)
-	return o.give(ctx, path, "", func([]byte) (journal.Event, error) {
+	const noScope = "" // the pending order already names its group
+	return o.submit(ctx, path, noScope, func([]byte) (journal.Event, error) {
 		return o.answerEvent(ctx, sequence)
 	})
 }
@@ -83,9 +84,8 @@ func (o *operatorCommand) answerEvent(ctx context.Context, sequence uint64) (jou
 
 	order, err := journal.Decode(pending.Approvals[i].Event)
 	if err != nil || journal.OrderOf(order.Data) == nil {
-		return order, unreachableError(errors.Join(fmt.Errorf("record %d is not a valid order",
-			sequence),
-			err))
+		invalid := fmt.Errorf("record %d is not a valid order", sequence)
+		return order, unreachableError(errors.Join(invalid, err))
 	}
 	answer := api.ApprovalRequest{ID: o.id, Actor: o.actor, Reason: o.reason}
 	return answer.Event(sequence, &order, o.kind == "approve"), nil

@@ -128,7 +128,7 @@ func completeTo(r *remote) completion {
 // groupNames returns the groups with a prefix, for completion in a shell.
 func (r *remote) groupNames(ctx context.Context, prefix string) []string {
 	var names []string
-	for _, g := range r.knownGroups(ctx, "") {
+	for _, g := range r.knownGroups(ctx, anyGroup) {
 		if strings.HasPrefix(g.Name, prefix) {
 			names = append(names, g.Name)
 		}

@@ -83,7 +83,7 @@ func (e *exportCommand) query() url.Values {
 }
 
 func (e *exportCommand) runToOutput(ctx context.Context) error {
-	last, err := e.download(ctx, e.query(), nil, e.out, "")
+	last, err := e.download(ctx, e.query(), nil, e.out, notResumable)
 	if err == nil {
 		fmt.Fprintf(e.err, "Exported: %s.\n", plural(last, "record"))
 	}
@@ -118,7 +118,7 @@ func (e *exportCommand) download(
 
 	bar := e.newProgress("export", r.Last)
 	err := r.Check(ctx, bar.update)
-	return r.Last(), bar.interrupted(ctx, e.explainExportError(ctx, err, bar.done), resumeCommand)
+	return r.Last(), bar.finish(ctx, e.explainExportError(ctx, err, bar.done), resumeCommand)
 }
 
 // runToFile writes an export to a new file, or continues an incomplete one.

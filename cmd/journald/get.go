@@ -147,7 +147,7 @@ func (g *getCommand) checkFlags(resource, group, component string) error {
 
 // groups returns all groups, or only the named one.
 func (g *getCommand) groups(ctx context.Context, name string) ([]api.GroupRow, error) {
-	return g.readGroups(ctx, filterQuery(name, "", ""))
+	return g.readGroups(ctx, filterQuery(name, anyComponent, anyKind))
 }
 
 // readGroups fetches all pages of the groups that query selects. The server may
@@ -181,7 +181,7 @@ func (g *getCommand) readGroups(ctx context.Context, query url.Values) ([]api.Gr
 // componentRows returns the components of a group, or only the named one. An
 // empty group means all groups.
 func (g *getCommand) componentRows(ctx context.Context, group, component string) ([]api.ComponentRow, error) {
-	groups, err := g.readGroups(ctx, filterQuery(group, component, ""))
+	groups, err := g.readGroups(ctx, filterQuery(group, component, anyKind))
 	if err != nil {
 		return nil, err
 	}

@@ -52,7 +52,7 @@ func (o *operatorCommand) transferAndWait(ctx context.Context, name, path string
 	var watcher sync.WaitGroup
 	watcher.Go(func() {
 		// If the watch fails, printMissed catches up below.
-		_ = o.watchRecords(watchCtx, filterQuery(group, component, ""), p.lastSequence, nil,
+		_ = o.watchRecords(watchCtx, filterQuery(group, component, anyKind), p.lastSequence, nil,
 			p.printRecord)
 	})
 

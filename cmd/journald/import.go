@@ -184,9 +184,9 @@ func (im *importRun) total() uint64 { return im.last }
 func (im *importRun) run(ctx context.Context, log *stream.Log, records stream.Records) error {
 	err := log.Import(ctx, records, im.last, im.reportProgress)
 	if im.storeProgress == nil {
-		return im.checkProgress.interrupted(ctx, err, im.resumeCommand)
+		return im.checkProgress.finish(ctx, err, im.resumeCommand)
 	}
-	return im.storeProgress.interrupted(ctx, err, im.resumeCommand)
+	return im.storeProgress.finish(ctx, err, im.resumeCommand)
 }
 
 // reportProgress is the callback for [stream.Log.Import]. The first call with

@@ -82,7 +82,7 @@ func (p *replayCommand) readGroup(ctx context.Context, group string) ([]journal.
 	})
 
 	err = p.explainExportError(ctx, err, progress.done)
-	if err := progress.interrupted(ctx, err, ""); err != nil {
+	if err := progress.finish(ctx, err, notResumable); err != nil {
 		return nil, err
 	}
 	progress.clear()

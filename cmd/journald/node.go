@@ -136,7 +136,7 @@ func (n *node) open(ctx context.Context) error {
 		Revision:  revision,
 	})
 	if err != nil {
-		return fmt.Errorf("make the metrics: %w", err)
+		return fmt.Errorf("create the metrics: %w", err)
 	}
 
 	// A record that was published or sealed once must still exist. If the
@@ -166,7 +166,7 @@ func (n *node) openBuckets(ctx context.Context, replicas int) (err error) {
 
 	n.heartbeats, err = alive.Open(ctx, js, alive.Options{Replicas: replicas, Logger: n.logger})
 	if err != nil {
-		return unreachableError(fmt.Errorf("open the bucket of heartbeats: %w", err))
+		return unreachableError(fmt.Errorf("open the heartbeat bucket: %w", err))
 	}
 	return nil
 }

@@ -19,6 +19,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/leadership-journal/journald/internal/api"
+	"github.com/leadership-journal/journald/internal/shortform"
 	"github.com/leadership-journal/journald/internal/when"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/view"
@@ -153,24 +154,47 @@ func (o *operatorCommand) addUntilFlags(c *cobra.Command) {
 }
 
 func (o *operatorCommand) run(ctx context.Context, args []string) error {
-	path, err := o.path(args)
+	path, err := o.parseArgs(args)
 	if err != nil {
 		return err
 	}
-	return o.give(ctx, path, args[0], func(body []byte) (journal.Event, error) {
+	return o.submit(ctx, path, args[0], func(body []byte) (journal.Event, error) {
 		return orderEvent(o.kind, args[0], body)
 	})
 }
 
-// give submits the order to path and prints the result. about is the order's
-// GROUP or GROUP/COMPONENT. eventOf is called only if the order is signed.
-func (o *operatorCommand) give(ctx context.Context, path, about string, eventOf eventFunc) error {
+// orderEvent builds the event that the server will store for an order, so that
+// it can be signed. scope is the GROUP or GROUP/COMPONENT that the order
+// applies to, and body is the request body.
+func orderEvent(kind, scope string, body []byte) (journal.Event, error) {
+	group, component, _ := strings.Cut(scope, "/")
+	text, err := json.Marshal(&shortform.Event{
+		Kind:      kind,
+		Group:     group,
+		Component: component,
+		Data:      body,
+	})
+	if err != nil {
+		return journal.Event{}, usageError(err)
+	}
+
+	e, err := shortform.Decode(text, time.Now())
+	if err != nil {
+		return e, usageError(err)
+	}
+	return e, nil
+}
+
+// submit sends the order to path and prints the result. scope is the order's
+// GROUP or GROUP/COMPONENT, which only --wait needs. eventOf is called only if
+// the order is signed.
+func (o *operatorCommand) submit(ctx context.Context, path, scope string, eventOf eventFunc) error {
 	// Reject an invalid -o before the order takes effect.
 	if _, err := newPrinter(o.out, o.format); err != nil {
 		return err
 	}
 
-	author, err := o.loadAuthor(ctx)
+	author, err := loadAuthor(ctx, o.remote)
 	if err != nil {
 		return err
 	}
@@ -180,19 +204,22 @@ func (o *operatorCommand) give(ctx context.Context, path, about string, eventOf 
 		o.actor = cmp.Or(author.identity, o.actor)
 	}
 
-	body, err := o.body()
-	if err == nil && author != nil {
-		body, err = author.signOrder(body, eventOf)
-	}
+	body, err := o.prepareBody()
 	if err != nil {
 		return err
+	}
+	if author != nil {
+		body, err = author.signOrder(body, eventOf)
+		if err != nil {
+			return err
+		}
 	}
 
 	switch {
 	case o.dryRun:
 		return o.preview(ctx, path, body)
 	case o.wait:
-		return o.transferAndWait(ctx, about, path, body)
+		return o.transferAndWait(ctx, scope, path, body)
 	}
 
 	result, err := o.send(ctx, path, body, "applied")
@@ -202,9 +229,9 @@ func (o *operatorCommand) give(ctx context.Context, path, about string, eventOf 
 	return o.report(result)
 }
 
-// path validates the arguments, stores the group and candidate in o, and
+// parseArgs validates the arguments, stores the group and candidate in o, and
 // returns the URL path for the order.
-func (o *operatorCommand) path(args []string) (string, error) {
+func (o *operatorCommand) parseArgs(args []string) (string, error) {
 	if strings.TrimSpace(o.reason) == "" {
 		return "", usageError(errors.New(
 			"--reason is missing; the journal keeps the reason of each order"))
@@ -227,9 +254,9 @@ func (o *operatorCommand) path(args []string) (string, error) {
 	return "/v1/groups/" + url.PathEscape(args[0]) + "/" + o.kind, nil
 }
 
-// body returns the request body. It stores the default values in the command,
-// so that a later message can mention them.
-func (o *operatorCommand) body() ([]byte, error) {
+// prepareBody returns the request body. It first fills in the actor, end time
+// and id in o, so that a later message can mention them.
+func (o *operatorCommand) prepareBody() ([]byte, error) {
 	if o.actor == "" {
 		o.actor = o.currentUser()
 	}

@@ -33,9 +33,9 @@ func (o *operatorCommand) preview(ctx context.Context, path string, body []byte)
 // printPreview prints whether the order would be accepted, the decisions that
 // it would trigger, and the resulting leader of each affected component.
 func (o *operatorCommand) printPreview(r *api.DryRun) error {
-	about := r.Group
+	scope := r.Group
 	if r.Component != "" {
-		about += "/" + r.Component
+		scope += "/" + r.Component
 	}
 
 	out, err := newPrinter(o.out, o.format)
@@ -45,12 +45,12 @@ func (o *operatorCommand) printPreview(r *api.DryRun) error {
 
 	switch o.format {
 	case "json", "jsonl", "yaml", "name":
-		return out.print(&listing{rows: []row{{name: about, value: r}}})
+		return out.print(&listing{rows: []row{{name: scope, value: r}}})
 	}
 
 	w := tabwriter.NewWriter(o.out, 0, 0, 2, ' ', 0)
 	line := newLineWriter(w)
-	line("Order", "%s %s, by %s", r.Kind, about, r.Actor)
+	line("Order", "%s %s, by %s", r.Kind, scope, r.Actor)
 	if o.candidate != "" {
 		line("Candidate", "%s", o.candidate)
 	}

@@ -229,3 +229,9 @@ func firstNonEmpty(words ...string) string {
 	}
 	return ""
 }
+
+// addSigningFlag adds --signing-key to a command that submits events.
+func (r *remote) addSigningFlag(c *cobra.Command) {
+	c.Flags().StringVar(&r.signingKey, "signing-key", r.env("JOURNALD_SIGNING_KEY"),
+		"sign with the key in `FILE` (JOURNALD_SIGNING_KEY)")
+}

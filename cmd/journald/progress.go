@@ -119,11 +119,14 @@ func (p *progress) clear() {
 	}
 }
 
-// interrupted ends the report, and returns the error that the task should
+// notResumable is the resume command of a task that can only start over.
+const notResumable = ""
+
+// finish ends the report, and returns the error that the task should
 // return. That is err itself, unless the task failed after ctx was canceled. In
 // that case it prints how far the task got and resumeCommand, if not empty, and
 // returns a cancellation that is marked as already reported.
-func (p *progress) interrupted(ctx context.Context, err error, resumeCommand string) error {
+func (p *progress) finish(ctx context.Context, err error, resumeCommand string) error {
 	p.clear()
 	if err == nil || ctx.Err() == nil {
 		return err

@@ -266,7 +266,7 @@ func (p *proofCommand) readRecord(
 	progress.clear()
 	switch {
 	case ctx.Err() != nil:
-		return nil, progress.interrupted(ctx, err, "")
+		return nil, progress.finish(ctx, err, notResumable)
 	case errors.Is(err, export.ErrDamaged):
 		return nil, negativeAnswer(err)
 	}

@@ -417,3 +417,16 @@ func (f *eventFile) readBatch() (batch []byte, lines []int, err error) {
 	}
 	return batch, lines, nil
 }
+
+// signEvents turns the event on each line into a signed CloudEvent. Without
+// --signing-key it returns the lines unchanged.
+func (p *publishCommand) signEvents(ctx context.Context, lines []byte) ([]byte, error) {
+	author, err := loadAuthor(ctx, p.remote)
+	if err != nil {
+		return nil, err
+	}
+	if author == nil {
+		return lines, nil
+	}
+	return author.signLines(lines)
+}

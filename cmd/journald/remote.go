@@ -88,11 +88,18 @@ func componentPath(group, component string) string {
 func (r *remote) get(ctx context.Context, path string, into any) error {
 	ctx, cancel := context.WithTimeout(ctx, r.timeout)
 	defer cancel()
-	response, err := r.do(ctx, http.MethodGet, path, "", nil)
+	response, err := r.getStream(ctx, path)
 	if err != nil {
 		return err
 	}
 	return r.decode(response, into)
+}
+
+// getStream sends a GET request without a timeout, and leaves the response body
+// unread. The caller must close it.
+func (r *remote) getStream(ctx context.Context, path string) (*http.Response, error) {
+	const noContentType = ""
+	return r.do(ctx, http.MethodGet, path, noContentType, nil)
 }
 
 // do sends a request, and returns an error response as a [problem]. It sets no
@@ -230,7 +237,7 @@ func responseError(response *http.Response) error {
 func (r *remote) decode(response *http.Response, into any) error {
 	defer response.Body.Close()
 	if err := json.UnmarshalRead(io.LimitReader(response.Body, maxResponseSize), into); err != nil {
-		return unreachableError(fmt.Errorf("invalid answer from %s: %w", r.server, err))
+		return unreachableError(fmt.Errorf("invalid response from %s: %w", r.server, err))
 	}
 	return nil
 }

@@ -241,7 +241,7 @@ func (p *replayCommand) readTimeline(
 	}
 
 	err = p.explainExportError(ctx, err, progress.done)
-	if err := progress.interrupted(ctx, err, p.resumeCommand(o, progress.done)); err != nil {
+	if err := progress.finish(ctx, err, p.resumeCommand(o, progress.done)); err != nil {
 		return nil, err
 	}
 	progress.clear()

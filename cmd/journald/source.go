@@ -96,7 +96,7 @@ func (r *remote) openExport(ctx context.Context, query url.Values) (io.ReadClose
 	if len(query) > 0 {
 		path += "?" + query.Encode()
 	}
-	response, err := r.do(ctx, http.MethodGet, path, "", nil) //nolint:bodyclose // closed by the reader
+	response, err := r.getStream(ctx, path) //nolint:bodyclose // closed by the reader
 	if err != nil {
 		return nil, err
 	}

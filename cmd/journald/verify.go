@@ -151,7 +151,7 @@ func (v *verifyCommand) readJournal(
 	progress.clear()
 	switch {
 	case ctx.Err() != nil:
-		return summary, progress.interrupted(ctx, err, "")
+		return summary, progress.finish(ctx, err, notResumable)
 	case errors.Is(err, errExportInterrupted), errors.Is(err, export.ErrDamaged) && v.source.file == "":
 		// A broken stream from a server is not yet evidence of a damaged
 		// journal.
@@ -205,7 +205,7 @@ func (v *verifyCommand) compareTargets(ctx context.Context) (compared, unread in
 	}
 
 	d := &diffCommand{remote: v.remote}
-	rows, err := d.rows(ctx, "")
+	rows, err := d.rows(ctx, anyGroup)
 	if err != nil {
 		return 0, 0, fmt.Errorf("compare the targets with the view: %w", err)
 	}

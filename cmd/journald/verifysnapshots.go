@@ -73,7 +73,7 @@ func (v *verifyCommand) snapshotClaims(ctx context.Context) ([]verify.Claim, err
 func (v *verifyCommand) restoredHash(ctx context.Context, s *api.Snapshot) (string, error) {
 	sequence := s.Sequence
 	path := fmt.Sprintf("/v1/snapshots/%d?viewHash=%s", sequence, url.QueryEscape(s.ViewHash))
-	response, err := v.do(ctx, http.MethodGet, path, "", nil)
+	response, err := v.getStream(ctx, path)
 	p, isProblem := errors.AsType[*problem](err)
 	if isProblem && p.Status == http.StatusNotFound {
 		return "", nil

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net/http"
 	"net/url"
 	"slices"
 	"strconv"
@@ -14,6 +13,13 @@ import (
 
 	"github.com/leadership-journal/journald/internal/api"
 	"github.com/leadership-journal/journald/internal/sse"
+)
+
+// An empty filter matches everything.
+const (
+	anyGroup     = ""
+	anyComponent = ""
+	anyKind      = ""
 )
 
 // filterQuery returns the parameters that select records or groups.
@@ -83,7 +89,7 @@ func (r *remote) watchOnce(
 		query.Set("from", "seq:"+strconv.FormatUint(*last+1, 10))
 	}
 
-	response, err := r.do(ctx, http.MethodGet, "/v1/watch?"+query.Encode(), "", nil)
+	response, err := r.getStream(ctx, "/v1/watch?"+query.Encode())
 	if err != nil {
 		return err
 	}
@@ -161,7 +167,7 @@ func (g *getCommand) watch(
 	// missed, so also update on connecting.
 	onConnect := func() error { return update(time.Now()) }
 	onRecord := func(r *api.Record) error { return update(r.Time) }
-	return g.watchRecords(ctx, filterQuery(group, "", ""), 0, onConnect, onRecord)
+	return g.watchRecords(ctx, filterQuery(group, anyComponent, anyKind), 0, onConnect, onRecord)
 }
 
 // stableCells returns the cells of a row, except those that change with the

@@ -83,7 +83,7 @@ func (w *whatifCommand) run(ctx context.Context, group string) error {
 		return negativeAnswer(err)
 	}
 	if err != nil {
-		return progress.interrupted(ctx, w.explainExportError(ctx, err, progress.done), "")
+		return progress.finish(ctx, w.explainExportError(ctx, err, progress.done), notResumable)
 	}
 
 	if err := w.print(&report); err != nil {

@@ -126,7 +126,7 @@ func (w *whyCommand) fromFile(ctx context.Context, group, component string) (*wh
 		progress.print()
 		return nil
 	})
-	if err := progress.interrupted(ctx, err, ""); err != nil {
+	if err := progress.finish(ctx, err, notResumable); err != nil {
 		return nil, err
 	}
 	progress.clear()

@@ -19,8 +19,9 @@ import (
 //	- d: 2
 //	  e: []
 func toYAML(value jsontext.Value) ([]byte, error) {
+	const noIndent = ""
 	w := &yamlWriter{in: jsontext.NewDecoder(bytes.NewReader(value))}
-	err := w.value(false, "")
+	err := w.value(documentStart, noIndent)
 	return w.out.Bytes(), err
 }
 
@@ -30,10 +31,19 @@ type yamlWriter struct {
 	out bytes.Buffer
 }
 
-// value translates the next JSON value, and ends the line. afterKey is true if
-// the output so far ends in "key:", and false after "- " or at the start of the
-// document. indent is the indentation of the enclosing block.
-func (w *yamlWriter) value(afterKey bool, indent string) error {
+// yamlPosition is the place where a value begins. It decides the layout: a
+// nested block starts on a new line only after a key.
+type yamlPosition int
+
+const (
+	documentStart yamlPosition = iota
+	afterDash                  // the output ends in "- "
+	afterKey                   // the output ends in "key:"
+)
+
+// value translates the next JSON value, and ends the line. indent is the
+// indentation of the enclosing block.
+func (w *yamlWriter) value(at yamlPosition, indent string) error {
 	t, err := w.in.ReadToken()
 	if err != nil {
 		return err
@@ -43,7 +53,7 @@ func (w *yamlWriter) value(afterKey bool, indent string) error {
 	switch t.Kind() {
 	case '{', '[':
 		if !w.atEnd() {
-			return w.members(t.Kind() == '{', afterKey, indent)
+			return w.members(t.Kind() == '{', at, indent)
 		}
 		// An empty object or list has no block form.
 		text = map[jsontext.Kind]string{'{': "{}", '[': "[]"}[t.Kind()]
@@ -54,7 +64,7 @@ func (w *yamlWriter) value(afterKey bool, indent string) error {
 		text = yamlString(text)
 	}
 
-	if afterKey {
+	if at == afterKey {
 		text = " " + text
 	}
 	w.out.WriteString(text + "\n")
@@ -70,23 +80,23 @@ func (w *yamlWriter) atEnd() bool {
 
 // members writes the members of an object or a list, each on its own line. The
 // first one stays on the line of a dash.
-func (w *yamlWriter) members(isObject, afterKey bool, indent string) error {
-	if afterKey {
+func (w *yamlWriter) members(isObject bool, at yamlPosition, indent string) error {
+	if at == afterKey {
 		w.out.WriteString("\n")
 	}
 
 	// An object is indented below its key, while a list stays level with it.
-	if afterKey && isObject {
+	if at == afterKey && isObject {
 		indent += "  "
 	}
 
-	for sameLine := !afterKey; !w.atEnd(); sameLine = false {
+	for sameLine := at != afterKey; !w.atEnd(); sameLine = false {
 		if !sameLine {
 			w.out.WriteString(indent)
 		}
 		if !isObject {
 			w.out.WriteString("- ")
-			if err := w.value(false, indent+"  "); err != nil {
+			if err := w.value(afterDash, indent+"  "); err != nil {
 				return err
 			}
 			continue
@@ -98,7 +108,7 @@ func (w *yamlWriter) members(isObject, afterKey bool, indent string) error {
 		}
 
 		w.out.WriteString(yamlString(key.String()) + ":")
-		if err := w.value(true, indent); err != nil {
+		if err := w.value(afterKey, indent); err != nil {
 			return err
 		}
 	}
