@@ -55,7 +55,7 @@ checks:
 hooks:
   onYield: {http: {url: "http://127.0.0.1:8090/yield", method: POST}, timeout: 10s}
   # onFit: {command: [/usr/bin/druidctl, rejoin], timeout: 10s}     # external: contend again; also called when the agent starts
-  # onGranted: {command: [/usr/bin/druidctl, lead]}                 # managed: start leading
+  # onGranted: {command: [/usr/bin/druidctl, lead]}                 # managed: start leading; three failures end the term
   # onRevoked: {command: [/usr/bin/druidctl, follow]}               # managed: stop leading; also called when the agent starts
 
 # The reason of a failed check is kept in the journal for good. It has the last 256 bytes that the
