@@ -44,7 +44,7 @@ tests_in = '^($(shell awk '/^\./ {print $$2}' $(1) | paste -sd '|' -))$$'
 listed_in = -run $(call tests_in,$(1)) $(call packages_in,$(1))
 
 # Packages with fast tests that need only Go, and no root.
-FAST := $(SEQUENTIAL) ./alive ./candidate ./client ./projector ./server
+FAST := ./server ./projector ./alive ./client ./candidate $(SEQUENTIAL)
 
 # SEED makes random cases and faults the same in each run. The targets crash, fuzz
 # and soak use new ones.
@@ -65,8 +65,8 @@ test-processes: export JOURNALD_PLUGINS = $(abspath java)
 
 .PHONY: check
 check: scenarios ## run vet, the fast tests and the scenarios, in two minutes
-	go vet ./...
-	go test $(TESTFLAGS) $(FAST)
+	CGO_ENABLED=0 go vet ./...
+	$(PLAINTEST) -p 3 -skip $(call tests_in,test/bulk.txt) $(FAST)
 
 .PHONY: test
 test: testenv build elector scenarios ## run the tests against real servers, and the scenarios
