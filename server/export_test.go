@@ -24,3 +24,9 @@ func (s *Server) SetRecheckInterval(d time.Duration) { s.accessRecheckInterval =
 
 // SetAccess replaces Options.Access.
 func (s *Server) SetAccess(control func() *access.Control) { s.opts.Access = control }
+
+// SetWarmUpDelay shortens the wait before older records are indexed.
+func (s *Server) SetWarmUpDelay(d time.Duration) { s.warmUpDelay = d }
+
+// TimelineStart returns the sequence after which the timeline's index begins.
+func (s *Server) TimelineStart() uint64 { return s.timelines.live.Extent().Start }

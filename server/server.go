@@ -125,6 +125,7 @@ type Server struct {
 	appendTimeout         time.Duration
 	catchUpTimeout        time.Duration
 	accessRecheckInterval time.Duration
+	warmUpDelay           time.Duration
 
 	streamsCtx context.Context // ends when the server stops
 	endStreams context.CancelFunc
@@ -177,6 +178,7 @@ func New(ctx context.Context, opts Options) (*Server, error) {
 		appendTimeout:         appendTimeout,
 		catchUpTimeout:        catchUpTimeout,
 		accessRecheckInterval: accessRecheckInterval,
+		warmUpDelay:           warmUpDelay,
 
 		recordStreams:       make(chan struct{}, maxRecordStreams),
 		candidateStreams:    make(chan struct{}, maxCandidateStreams),
@@ -242,7 +244,7 @@ func (s *Server) Serve(ctx context.Context, listener net.Listener) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	background.Go(func() { s.sizeSampler.run(ctx) })
-	background.Go(func() { s.timelines.warmUp(ctx) })
+	background.Go(func() { s.timelines.warmUp(ctx, s.warmUpDelay) })
 
 	failed := make(chan error, 1)
 	background.Go(func() { failed <- httpServer.Serve(listener) })

@@ -55,20 +55,22 @@ func newTimelineIndexes(p *projector.Projector, views *historicViews) *timelineI
 	return t
 }
 
-// warmUp extends the live index, so that the first request need not.
-func (t *timelineIndexes) warmUp(ctx context.Context) {
+// warmUp extends the live index, so that the first request need not. It waits
+// for delay before it begins, and after each failure.
+func (t *timelineIndexes) warmUp(ctx context.Context, delay time.Duration) {
 	from := replay.Position{Time: time.Now().Add(-warmUpRange)}
-	pause := warmUpDelay
+	pause := delay
 	for needsOlderRecords(t.live.Extent(), from) && sleep.For(ctx, pause) {
 		began := time.Now()
-		if err := t.extendBackward(ctx, t.live, from); err != nil && ctx.Err() == nil {
-			t.views.logger.WarnContext(ctx,
-				"can't index older records, the timeline will read them on demand", "error", err)
-			return
-		}
+		err := t.extendBackward(ctx, t.live, from)
+
 		// Pause for as long as the indexing step took, to leave time for
 		// elections.
 		pause = time.Since(began)
+		if err != nil && ctx.Err() == nil {
+			t.views.logger.WarnContext(ctx, "can't index older records for the timeline, retrying", "error", err)
+			pause += delay
+		}
 	}
 }
 

@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/leadership-journal/journald/internal/api"
+	"github.com/leadership-journal/journald/server"
 	"github.com/leadership-journal/journald/view"
 )
 
@@ -120,4 +121,17 @@ func TestTimelineTables(t *testing.T) {
 		isIndexing = page.IsStillIndexing
 	}
 	require.Equal(t, fromRecords, h.do("GET", path, "", "").body)
+}
+
+func TestTimelineIsIndexedWithoutARequest(t *testing.T) {
+	var started *server.Server
+	h := start(t, options{
+		initialView: func(h *harness) *view.View { return h.journalOf(30, 10, 20) },
+		setUp: func(s *server.Server) {
+			require.GreaterOrEqual(t, s.TimelineStart(), uint64(20))
+			s.SetWarmUpDelay(time.Millisecond)
+			started = s
+		},
+	})
+	h.until(func() bool { return started.TimelineStart() == 0 })
 }
