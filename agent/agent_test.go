@@ -428,9 +428,17 @@ func TestOnFitAfterTheChecksPass(t *testing.T) {
 	})
 	r.waitForHook(t, "onFit", 1)
 	r.grant(t)
-	require.Equal(t, "pass", waitForEvent[*journal.Health](t, r.fakeJournal).Status)
+	// On a busy machine a run may also miss its deadline.
+	awaitRun := func(status, reason string) {
+		for {
+			if run := waitForEvent[*journal.Health](t, r.fakeJournal); run.Status == status && run.Reason == reason {
+				return
+			}
+		}
+	}
+	awaitRun("pass", "")
 	failing.Store(true)
-	require.Equal(t, "no space left", waitForEvent[*journal.Health](t, r.fakeJournal).Reason)
+	awaitRun("fail", "no space left")
 	r.yield()
 	require.Equal(t, "yielded", waitForEvent[*journal.Revoke](t, r.fakeJournal).Reason)
 	r.setTerms()

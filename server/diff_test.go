@@ -40,11 +40,6 @@ func startWithLeader(t *testing.T, o options) (*harness, uint64) {
 	}
 	h := start(t, o)
 	close(h.target.open)
-	h.until(func() bool {
-		configured := false
-		h.projector.Read(func(v *view.View) { configured = v.Group("flink") != nil && v.Group("flink").Configured > 0 })
-		return configured
-	})
 	acks := h.appendAll(grantS1, confirmS1)
 	a := h.do("POST", "/v1/events?wait=published", "application/json", confirmS1)
 	require.Equal(t, http.StatusCreated, a.status, a.body)

@@ -207,7 +207,19 @@ func start(tb testing.TB, o options) *harness {
 		require.NoError(tb, h.log.Close(ending))
 	})
 	h.until(func() bool { s := h.projector.Status(); return s.CaughtUp && (s.Active || s.TakeoverError != nil) })
+	for group := range o.settings.Groups {
+		h.awaitPolicy(group)
+	}
 	return h
+}
+
+// awaitPolicy waits until the projector has stored the settings of a group.
+func (h *harness) awaitPolicy(group string) {
+	h.tb.Helper()
+	h.until(func() (stored bool) {
+		h.projector.Read(func(v *view.View) { stored = v.Group(group) != nil && v.Group(group).Configured > 0 })
+		return stored
+	})
 }
 
 // until waits for a condition. It checks it after each record.
