@@ -93,6 +93,8 @@ func serveSealing(t *testing.T, within time.Duration, args ...string) *testServe
 			fmt.Fprintln(s.log, lines.Text())
 			if rest, ok := strings.CutPrefix(lines.Text(), "journald listens on "); ok {
 				listens <- rest[:strings.IndexByte(rest, ',')]
+			} else if _, rest, ok := strings.Cut(lines.Text(), `"msg":"listening","url":"`); ok {
+				listens <- rest[:strings.IndexByte(rest, '"')]
 			}
 		}
 		close(listens)

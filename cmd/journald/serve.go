@@ -153,7 +153,7 @@ func (p *process) serve(
 	if err := n.startup.HandOver(n.server.Handler()); err != nil {
 		return err
 	}
-	p.printWelcome(n)
+	p.printWelcome(ctx, n)
 	return n.run(ctx)
 }
 
@@ -182,24 +182,34 @@ func parseLevel(name string) slog.Level {
 	return level
 }
 
-// printWelcome prints the address, and some commands to try.
-func (p *process) printWelcome(n *node) {
-	serverFlag := ""
+// printWelcome prints the address, and some commands to try. A log in JSON gets
+// only the addresses, as a record.
+func (p *process) printWelcome(ctx context.Context, n *node) {
 	url := "http://" + n.listener.Addr().String()
 	if n.effective.TLS.Cert != "" {
 		url = "https://" + n.listener.Addr().String()
 	}
-	if url != "http://127.0.0.1:8086" {
-		serverFlag = " --server " + url
+	natsURL := redact.Servers(n.log.ClientURL())
+	if n.effective.Log.Format == "json" {
+		n.logger.InfoContext(ctx, "listening", "url", url, "nats", natsURL)
+		return
 	}
 
+	command := os.Args[0]
+	if url != "http://127.0.0.1:8086" {
+		command += " --server " + url
+	}
 	fmt.Fprintf(p.err, "journald listens on %s, with the journal %s.\n", url, n.location())
-	fmt.Fprintf(p.err, "Try this in another terminal:\n"+
-		"  %[1]s publish grant demo/web candidate=web-1 session=S1\n"+
-		"  %[1]s publish confirm demo/web candidate=web-1 session=S1 address=http://web-1:8080\n"+
-		"  %[1]s get leaders\n", os.Args[0]+serverFlag)
-	if client := n.log.ClientURL(); client != "" {
-		fmt.Fprintf(p.err, "NATS clients: %s\n", redact.Servers(client))
+	fmt.Fprintln(p.err, "Try this in another terminal:")
+
+	// Records are never deleted, so a journal of real elections gets no examples.
+	if len(n.effective.Groups) == 0 && len(n.effective.Observe.Sources) == 0 {
+		fmt.Fprintf(p.err, "  %[1]s publish grant demo/web candidate=web-1 session=S1\n"+
+			"  %[1]s publish confirm demo/web candidate=web-1 session=S1 address=http://web-1:8080\n", command)
+	}
+	fmt.Fprintf(p.err, "  %s get leaders\n", command)
+	if natsURL != "" {
+		fmt.Fprintf(p.err, "NATS clients: %s\n", natsURL)
 	}
 }
 
