@@ -20,6 +20,14 @@ test-release: ## build a release for this machine, and install it in a container
 	@test/release/install-tools
 	CGO_ENABLED=0 go test -tags release -vet=off -count=1 -timeout 60m $(TESTFLAGS) ./test/release
 
+.PHONY: test-cluster
+test-cluster: export IMAGE = 10.200.0.254:5000/journald
+test-cluster: build ## run the image and the manifests on a cluster of three nodes (Debian, as root, with micromamba)
+	@test/cluster/install-tools '$(abspath bin/cluster/tools)'
+	@$(MAKE) --no-print-directory image VERSION=0.1.0 DIST=bin/cluster/dist PLATFORMS=linux/$$(go env GOARCH)
+	PATH="$(abspath bin/cluster/tools/bin):$$PATH" CGO_ENABLED=0 go test -tags release -vet=off -count=1 \
+		-timeout 30m -exec '$(abspath test/cluster/isolate)' $(TESTFLAGS) ./test/cluster
+
 .PHONY: generate
 generate: build ## write docs/reference from the code, and deploy/kubernetes from the chart
 	JOURNALD_PROGRAM='$(abspath bin/journald)' JOURNALD_GENERATE=1 CGO_ENABLED=0 \

@@ -19,7 +19,8 @@ config:
 
 tls:
   # A Secret with tls.crt and tls.key. Three replicas also need ca.crt, and a
-  # certificate with their names: NAME-0.NAME-peers and so on.
+  # certificate with their names: NAME-0.NAME-peers and so on. Add localhost for
+  # a port-forward.
   secretName: ""
 
 # Secrets to mount at /etc/leader-journald/secrets/NAME, as for auth.tokens.

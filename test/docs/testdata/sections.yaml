@@ -3,7 +3,7 @@
 README.md:
   Install: [test/release.testReadme]
   See a failover: [test/docs.TestReadme]
-  See every election of a Kubernetes cluster: [test/deploy.TestReadme]
+  See every election of a Kubernetes cluster: [test/deploy.TestReadme, test/cluster.TestCluster]
 api.md:
   Events: [test/javaclient.TestExamples]
   Orders: [test/javaclient.TestExamples]
@@ -58,10 +58,11 @@ install.md:
   Image: [test/release.TestRelease]
   From a git URL: [test/release.TestRelease]
 kubernetes.md:
-  One manifest: [test/deploy.TestManifestAndKustomize]
-  Kustomize: [test/deploy.TestManifestAndKustomize]
-  Helm: [test/deploy.TestHelm]
-  TLS and identities: [test/deploy.TestHelmWithIdentities]
+  One manifest: [test/deploy.TestManifestAndKustomize, test/cluster.TestCluster]
+  Kustomize: [test/deploy.TestManifestAndKustomize, test/cluster.TestCluster]
+  Helm: [test/deploy.TestHelm, test/cluster.TestCluster]
+  TLS and identities: [test/deploy.TestHelmWithIdentities, test/cluster.TestCluster]
+  A port-forward with TLS: [test/cluster.TestCluster]
 nats.md:
   Servers of your own: [test/docs.TestSecurity]
 observe.md:

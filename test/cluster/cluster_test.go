@@ -1,0 +1,199 @@
+//go:build release
+
+// Package cluster_test follows docs/kubernetes.md on a cluster of three nodes,
+// with the image and the manifests of a release. `make test-cluster` runs it.
+package cluster_test
+
+import (
+	"os"
+	"os/exec"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/leadership-journal/journald/internal/testenv/docpage"
+)
+
+const (
+	root      = "../../"
+	guide     = root + "docs/kubernetes.md"
+	scheduler = "kube-system/leases/kube-scheduler"
+)
+
+// newShell returns the shell of the cluster's administrator. The network is the
+// test's own, so journald has its default port.
+func newShell(t *testing.T) *docpage.Shell {
+	s := docpage.NewShell(t, os.Getenv("JOURNALD_PROGRAM"))
+	s.Env = append(s.Env,
+		"JOURNALD_LISTEN=127.0.0.1:8086", "JOURNALD_SERVER=http://127.0.0.1:8086",
+		"KUBECONFIG=/run/cluster/kubeconfig", "SSL_CERT_FILE=/run/cluster/crt",
+		"IMAGE="+os.Getenv("IMAGE"), "JOURNALD_ISOLATED="+os.Getenv("JOURNALD_ISOLATED"))
+	for _, dir := range []string{"deploy", "test", "bin/cluster/dist"} {
+		s.Link(root + dir)
+	}
+	t.Cleanup(func() {
+		if t.Failed() {
+			logState(t)
+		}
+	})
+	return s
+}
+
+func logState(t *testing.T) {
+	output, err := exec.Command("bash", "-c", `tail -n 5 /run/cluster/*.log
+		export KUBECONFIG=/run/cluster/kubeconfig
+		kubectl get pods,events --all-namespaces
+		for namespace in leader-journald journald leaders; do
+			kubectl logs -n $namespace -l app.kubernetes.io/name=leader-journald --prefix --tail 30
+		done`).CombinedOutput()
+	t.Logf("state of the cluster (error: %v):\n%s", err, output)
+}
+
+func TestCluster(t *testing.T) {
+	s := newShell(t)
+	s.Run("bash test/cluster/testdata/cluster.sh")
+	s.StandIns["make image"] = func(string) {} // make has run it, with a network
+	s.Follow(docpage.Read(t, root+"docs/install.md", "Image"))
+	s.Run("kubectl apply -f test/deploy/testdata/monitoring.yaml")
+	s.Await("kubectl run client --image $IMAGE:0.1.0", "")
+
+	t.Run("readme", testReadme)
+	t.Run("one replica", testOneReplica)
+	t.Run("three replicas", testThreeReplicas)
+	t.Run("helm", testHelm)
+	t.Run("identities", testIdentities)
+}
+
+func testReadme(t *testing.T) {
+	s := newShell(t)
+	s.Follow(docpage.Read(t, root+"README.md", "See every election of a Kubernetes cluster"))
+	require.Equal(t, "kube-system/leases/kube-controller-manager\n"+scheduler+"\n",
+		s.Run(`journald get leaders | awk 'NR > 1 {print $1}'`), "heartbeats of nodes are no elections")
+
+	first := holder(s)
+	s.Run("kill -KILL $(cat /run/cluster/scheduler.pid)")
+	s.Await("journald history "+scheduler, "… "+first+" … expired…")
+	s.Await("journald get leaders | grep -v "+first, scheduler+" confirmed …")
+	s.Await("journald why "+scheduler, holder(s)+" leads …")
+	s.Await("journald replay --gaps || test $? = 1", scheduler+": no leader for … in 1 gap.")
+}
+
+func holder(s *docpage.Shell) string {
+	return s.Run("kubectl -n kube-system get lease kube-scheduler -o jsonpath={.spec.holderIdentity}")
+}
+
+// installation is a StatefulSet of journald and its Service. Both have the name
+// of their namespace.
+type installation struct {
+	*docpage.Shell
+	name string
+}
+
+func (i installation) kubectl(args string) string {
+	return i.Run("kubectl -n " + i.name + " " + args)
+}
+
+func (i installation) awaitRollout() { i.kubectl("rollout status --timeout 5m statefulset/" + i.name) }
+
+// journald returns a command that runs the program of the image in a replica.
+func (i installation) journald(replica, args string) string {
+	return "kubectl -n " + i.name + " exec " + i.name + "-" + replica + " -- journald " + args
+}
+
+// awaitLeader waits until a pod in another namespace reads a leader from the
+// Service.
+func (i installation) awaitLeader(candidate string) {
+	url := "http://" + i.name + "." + i.name + ":8086"
+	i.Await("kubectl exec client -- journald get leaders --server "+url, "demo/… "+candidate+" …")
+}
+
+func (i installation) requireNoCrash(t *testing.T) {
+	restarts := i.kubectl("get pods -o jsonpath={..restartCount}")
+	require.Regexp(t, `^0( 0)*$`, restarts)
+}
+
+func testOneReplica(t *testing.T) {
+	i := installation{newShell(t), "leader-journald"}
+	i.Follow(docpage.Read(t, guide, "One manifest"))
+	i.Run("journald publish grant demo/web candidate=web-1 session=1")
+
+	// The journal and its signing key outlive the pod.
+	i.kubectl("rollout restart statefulset")
+	i.awaitRollout()
+	i.awaitLeader("web-1")
+	i.Run(i.journald("0", "verify"))
+	i.requireNoCrash(t)
+
+	i.Replace = []string{"YOUR-IMAGE", os.Getenv("IMAGE")}
+	i.Follow(docpage.Read(t, guide, "Kustomize"))
+	i.awaitRollout()
+	i.Run("kubectl delete -k .")
+}
+
+func testThreeReplicas(t *testing.T) {
+	i := installation{newShell(t), "leader-journald"}
+	i.Run("kubectl apply -f dist/leader-journald-cluster.yaml")
+	i.awaitRollout()
+	i.Run(i.journald("0", "publish grant demo/web candidate=web-1 session=1"))
+
+	// The budget allows the drain of one node, and the others keep the journal.
+	node := func(replica string) string {
+		return i.kubectl("get pod -o jsonpath={.spec.nodeName} " + i.name + "-" + replica)
+	}
+	const drain = "kubectl drain --delete-emptydir-data --pod-selector app.kubernetes.io/name "
+	i.Run(drain + node("0"))
+	_, err := i.Try(drain + node("1") + " --timeout 3s")
+	require.ErrorContains(t, err, "disruption budget")
+	i.Await(i.journald("1", "publish grant demo/cart candidate=cart-1 session=2"), "")
+	i.awaitLeader("cart-1")
+
+	i.Run("kubectl uncordon node-1 node-2 node-3")
+	i.awaitRollout()
+	i.Await(i.journald("0", "get leaders demo"), "demo/cart … cart-1 …\ndemo/web … web-1 …")
+	i.Run(i.journald("0", "verify"))
+	i.requireNoCrash(t)
+	i.Run("kubectl delete -f dist/leader-journald-cluster.yaml")
+}
+
+// testHelm changes the configuration. The leader keeps its term while the pods
+// restart.
+func testHelm(t *testing.T) {
+	i := installation{newShell(t), "journald"}
+	steps := docpage.Read(t, guide, "Helm")
+	i.Follow(steps)
+	i.awaitRollout()
+
+	i.Run("kubectl apply -f <(sed s,IMAGE,$IMAGE, test/cluster/testdata/agent.yaml)")
+	i.Await("kubectl get lease shop-billing", "shop-billing host-1 …")
+	const term = "kubectl get lease shop-billing -o 'jsonpath={.spec.holderIdentity} {.spec.acquireTime}'"
+	before := i.Run(term)
+
+	i.Run(steps[len(steps)-1].Command + " --set config.log.format=text")
+	i.awaitRollout()
+	require.Contains(t, i.kubectl("logs journald-0"), "journald listens on")
+	require.Equal(t, before, i.Run(term))
+	i.requireNoCrash(t)
+	i.Run("kubectl delete pod agent && helm uninstall journald -n journald")
+}
+
+func testIdentities(t *testing.T) {
+	s := newShell(t)
+	names := []string{
+		"localhost", "journald.leaders",
+		"journald-0.journald-peers", "journald-1.journald-peers", "journald-2.journald-peers",
+	}
+	s.Run("openssl req -x509 -nodes -keyout tls.key -out tls.crt -subj /CN=journald " +
+		"-addext subjectAltName=DNS:" + strings.Join(names, ",DNS:") + " && cp tls.crt ca.crt")
+	s.Follow(docpage.Read(t, guide, "TLS and identities"))
+	s.Run("kubectl -n leaders rollout status --timeout 5m statefulset/journald")
+
+	s.Run("kubectl create configmap authority --from-file ca.crt")
+	s.Run("kubectl apply -f <(sed s,IMAGE,$IMAGE, test/cluster/testdata/join.yaml)")
+	s.Run("kubectl wait --timeout 3m --for jsonpath={.status.phase}=Succeeded pod/join")
+
+	s.Follow(docpage.Read(t, guide, "A port-forward with TLS"))
+	const curl = "curl -s --cacert ca.crt https://localhost:8086/v1/events?group=shop"
+	s.Await(curl, `…"status":401…`)
+	s.Await(curl+" --oauth2-bearer $(cat admin.token)", "…kubernetes:default/default…")
+}
