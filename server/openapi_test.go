@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync/atomic"
 	"testing"
 
 	"github.com/go-json-experiment/json"
@@ -29,11 +30,18 @@ type description struct {
 	} `json:"components"`
 }
 
+// servedDescription is the same for all servers, and slow to decode.
+var servedDescription atomic.Pointer[description]
+
 func described(tb testing.TB, h *harness) *description {
 	tb.Helper()
+	if d := servedDescription.Load(); d != nil {
+		return d
+	}
 	var d description
 	h.get("/openapi.json", &d)
 	require.Equal(tb, "3.1.0", d.OpenAPI)
+	servedDescription.Store(&d)
 	return &d
 }
 

@@ -15,6 +15,7 @@ import (
 
 	"github.com/leadership-journal/journald/adapters/k8s"
 	"github.com/leadership-journal/journald/internal/testenv"
+	"github.com/leadership-journal/journald/internal/testenv/clientset"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/projector"
 )
@@ -53,7 +54,7 @@ type workspace struct {
 	*testing.T
 	config    *rest.Config
 	namespace string
-	clientset *testenv.Clientset
+	clientset *clientset.Clientset
 }
 
 func newWorkspace(t *testing.T) *workspace { return newWorkspaceIn(t, kube.Config(t)) }
@@ -61,7 +62,7 @@ func newWorkspace(t *testing.T) *workspace { return newWorkspaceIn(t, kube.Confi
 // newWorkspaceIn uses the API server of config.
 func newWorkspaceIn(t *testing.T, config *rest.Config) *workspace {
 	t.Helper()
-	return &workspace{T: t, config: config, namespace: testenv.Namespace(t, config), clientset: testenv.NewClientset(t, config)}
+	return &workspace{T: t, config: config, namespace: testenv.Namespace(t, config), clientset: clientset.New(t, config)}
 }
 
 func (w *workspace) flink() journal.Target {

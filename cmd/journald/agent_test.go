@@ -49,7 +49,7 @@ func awaitLine(t *testing.T, file, line string) {
 	require.Eventually(t, func() bool {
 		text, err := os.ReadFile(file)
 		return err == nil && strings.Contains("\n"+string(text), "\n"+line+"\n")
-	}, time.Minute, time.Millisecond, line)
+	}, time.Minute, 50*time.Millisecond, line)
 }
 
 const managedHooks = `
@@ -120,7 +120,7 @@ func (s *testServer) natsURL() (server string) {
 		_, rest, ok := strings.Cut(s.log.String(), "NATS clients: ")
 		server, _, _ = strings.Cut(rest, "\n")
 		return ok
-	}, time.Minute, time.Millisecond)
+	}, time.Minute, 50*time.Millisecond)
 	return server
 }
 
@@ -175,12 +175,12 @@ hooks: {onYield: {command: [/bin/sh, -c, "echo yield $JOURNALD_SESSION to $JOURN
 	s.must("publish", "join", "g", "candidate=b", "incarnation=1", "components=web")
 	s.must("publish", "health", "g", "candidate=b", "incarnation=1", "check=c", "status=pass", "run=1", "--wait", "applied")
 	s.must("publish", "grant", "g/web", "candidate=a", "session=S1", "--wait", "applied")
-	require.Eventually(t, func() bool { return strings.Contains(s.must("get", "candidates", "g"), "a ") }, time.Minute, time.Millisecond)
+	require.Eventually(t, func() bool { return strings.Contains(s.must("get", "candidates", "g"), "a ") }, time.Minute, 50*time.Millisecond)
 	s.must("publish", "transfer", "g/web", "to=b", "reason=a drill", "actor=alice", "--wait", "applied")
 	awaitLine(t, log, "yield S1 to b")
 	require.Eventually(t, func() bool {
 		return strings.Contains(s.must("get", "events", "g/web", "--kind", "revoke"), "reason=yielded")
-	}, time.Minute, time.Millisecond)
+	}, time.Minute, 50*time.Millisecond)
 	require.Zero(t, a.end(errTerminated).code)
 }
 

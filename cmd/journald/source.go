@@ -9,6 +9,7 @@ import (
 	"net/http"
 	"net/url"
 	"os"
+	"sync"
 
 	"github.com/spf13/cobra"
 
@@ -23,14 +24,15 @@ import (
 // streams the same format as the file has, so one reader serves both.
 type source struct {
 	*remote
-	file      string // "-" for standard input; if empty, the server is read
-	gcBallast []byte // see gcBallastSize
+	file string // "-" for standard input; if empty, the server is read
 }
 
-// gcBallastSize is the size of a block of memory that is never used. It makes
-// the garbage collector run less often. While a command reads a journal, most
-// of the memory is garbage, so this saves time.
-const gcBallastSize = 64 << 20
+// gcBallast allocates a block of memory that is never used, once for each
+// process. It makes the garbage collector run less often. While a command reads
+// a journal, most of the memory is garbage, so this saves time.
+//
+//nolint:gochecknoglobals // the garbage collector is global too
+var gcBallast = sync.OnceValue(func() []byte { return make([]byte, 64<<20) })
 
 // addSource adds the flag --file.
 func addSource(c *cobra.Command, r *remote) *source {
@@ -43,7 +45,7 @@ func addSource(c *cobra.Command, r *remote) *source {
 // reader returns a reader of the file, or of an export by the server. It
 // verifies the records while it reads.
 func (s *source) reader() *export.Reader {
-	s.gcBallast = make([]byte, gcBallastSize) // nobody writes to it, so it takes no physical memory
+	gcBallast() // nobody writes to it, so it takes no physical memory
 	if s.file != "" {
 		return s.readerOf(s.file)
 	}

@@ -2,16 +2,17 @@ package testenv
 
 import (
 	"context"
+	"crypto/rand"
 	"errors"
 	"fmt"
 	"io"
+	"net/http"
 	"strings"
 	"sync"
 	"syscall"
 	"testing"
 
-	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"github.com/stretchr/testify/require"
 	"k8s.io/client-go/rest"
 )
 
@@ -155,13 +156,17 @@ func (s *SharedKubernetes) Run(tests interface{ Run() int }) int { return s.shar
 // Namespace creates a namespace with a unique name.
 func Namespace(tb testing.TB, config *rest.Config) string {
 	tb.Helper()
-	template := &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{GenerateName: "test-"}}
-	namespaces := NewClientset(tb, config).CoreV1().Namespaces()
-	namespace, err := namespaces.Create(tb.Context(), template, metav1.CreateOptions{})
-	if err != nil {
-		tb.Fatalf("creating a namespace: %v", err)
-	}
-	return namespace.Name
+	client, err := rest.HTTPClientFor(config)
+	require.NoError(tb, err)
+	name := "test-" + strings.ToLower(rand.Text()[:8])
+	response, err := client.Post(config.Host+"/api/v1/namespaces", "application/json",
+		strings.NewReader(`{"metadata": {"name": "`+name+`"}}`))
+	require.NoError(tb, err)
+	defer response.Body.Close()
+	body, err := io.ReadAll(response.Body)
+	require.NoError(tb, err)
+	require.Equal(tb, http.StatusCreated, response.StatusCode, "creating a namespace: %s", body)
+	return name
 }
 
 // tail is a buffer that keeps the last 8 KiB written to it.

@@ -14,7 +14,7 @@ import (
 const (
 	startTimeout     = 2 * time.Minute // other tests may run beside this one
 	stopTimeout      = 2 * time.Minute // a busy API server ends its requests first
-	kubePollInterval = 20 * time.Millisecond
+	kubePollInterval = 100 * time.Millisecond
 	kubeAttempts     = 5
 )
 
@@ -84,15 +84,18 @@ func newAPIServer(
 	}
 	if binaries.Version == PrebuiltKubernetesVersion {
 		// A watch without a resource version would wait for etcd's
-		// progress reports, which etcd 3.4 does not send, and fail.
-		s.args = append(s.args, "--feature-gates=WatchList=false")
+		// progress reports, which etcd 3.4 does not send, and fail. So
+		// would the periodic estimates of object sizes.
+		s.args = append(s.args, "--feature-gates=WatchList=false,SizeBasedListCostEstimate=false")
 	}
 	return s, nil
 }
 
 // start starts the process, and waits until the server is ready.
 func (s *kubeServer) start(r *reaper) (err error) {
-	if s.process, err = r.start(s.name, &s.output, s.program, s.args...); err != nil {
+	// Fewer garbage collections save a quarter of the processor time.
+	command := append([]string{"GOGC=400", s.program}, s.args...)
+	if s.process, err = r.start(s.name, &s.output, "env", command...); err != nil {
 		return err
 	}
 

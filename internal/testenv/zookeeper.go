@@ -13,7 +13,7 @@ import (
 
 const (
 	zooKeeperTimeout      = time.Minute // other tests may run beside this one
-	zooKeeperPollInterval = 10 * time.Millisecond
+	zooKeeperPollInterval = 50 * time.Millisecond
 	zooKeeperAttempts     = 5
 	zooKeeperPortsPerNode = 3 // for clients, replication and leader election
 
@@ -26,8 +26,8 @@ var errPortTaken = errors.New("another program has taken the port")
 // process of its own, which can be killed, frozen and restarted. Nodes are
 // numbered from 0. Its methods must not be called concurrently.
 type ZooKeeperNodes struct {
-	java   string  // path of the java program
-	reaper *reaper // nil after Stop
+	java   []string // the java program and its first options
+	reaper *reaper  // nil after Stop
 	nodes  []*zooKeeperNode
 }
 
@@ -36,7 +36,11 @@ type ZooKeeperNodes struct {
 // caller has to stop them. They are killed if the calling process dies. ctx
 // limits only the start. settings are more lines of the servers' zoo.cfg.
 func StartZooKeeper(ctx context.Context, size int, settings ...string) (*ZooKeeperNodes, error) {
-	z, err := startZooKeeper(ctx, size, freePorts, settings...)
+	java, err := zooKeeperProgram(ctx)
+	if err != nil {
+		return nil, fmt.Errorf("starting ZooKeeper: %w", err)
+	}
+	z, err := startZooKeeper(ctx, java, size, freePorts, settings...)
 	if err != nil {
 		return nil, fmt.Errorf("starting ZooKeeper: %w", err)
 	}
@@ -45,13 +49,8 @@ func StartZooKeeper(ctx context.Context, size int, settings ...string) (*ZooKeep
 
 // startZooKeeper retries with other ports if another program has taken one.
 func startZooKeeper(
-	ctx context.Context, size int, ports func(n int) ([]int, error), settings ...string,
+	ctx context.Context, java []string, size int, ports func(n int) ([]int, error), settings ...string,
 ) (z *ZooKeeperNodes, err error) {
-	java, err := zooKeeperProgram()
-	if err != nil {
-		return nil, err
-	}
-
 	for range zooKeeperAttempts {
 		var p []int
 		if p, err = ports(zooKeeperPortsPerNode * size); err != nil {
@@ -66,7 +65,7 @@ func startZooKeeper(
 }
 
 // startOnPorts starts a node for every three ports.
-func startOnPorts(ctx context.Context, java string, ports []int, settings ...string) (*ZooKeeperNodes, error) {
+func startOnPorts(ctx context.Context, java []string, ports []int, settings ...string) (*ZooKeeperNodes, error) {
 	reaper, err := startReaper()
 	if err != nil {
 		return nil, err

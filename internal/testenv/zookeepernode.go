@@ -10,6 +10,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -62,18 +63,19 @@ type zooKeeperNode struct {
 	dir  string
 }
 
-// zooKeeperProgram returns the path of java, after checking that ZooKeeper is
-// installed.
-func zooKeeperProgram() (string, error) {
+// zooKeeperProgram returns the java program and its first options, after
+// checking that ZooKeeper is installed.
+func zooKeeperProgram(ctx context.Context) ([]string, error) {
 	java, err := exec.LookPath("java")
 	for _, jar := range []string{zooKeeperJar, zooKeeperLoggerJar} {
 		_, statErr := os.Stat(jar)
 		err = errors.Join(err, statErr)
 	}
 	if err != nil {
-		return "", fmt.Errorf("finding ZooKeeper (install it with `%s`): %w", zooKeeperInstall, err)
+		return nil, fmt.Errorf("finding ZooKeeper (install it with `%s`): %w", zooKeeperInstall, err)
 	}
-	return java, nil
+	classes, err := zooKeeperClasses(ctx, java)
+	return []string{java, "-XX:SharedArchiveFile=" + classes}, err
 }
 
 func (n *zooKeeperNode) addr() string { return net.JoinHostPort(loopback, strconv.Itoa(n.port)) }
@@ -95,12 +97,13 @@ func leads(mode string) bool { return mode == "leader" || mode == "standalone" }
 
 // start launches the JVM, and does not wait until the node serves. The options
 // give a fast start, a small heap, and no files that remain after a kill.
-func (n *zooKeeperNode) start(r *reaper, java string) (err error) {
-	n.process, err = r.start(n.name, &n.output, java,
-		"-Xmx128m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-XX:-UsePerfData",
+func (n *zooKeeperNode) start(r *reaper, java []string) (err error) {
+	args := append(slices.Clone(java[1:]),
+		"-Xmx128m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-XX:CompileThresholdScaling=5", "-XX:-UsePerfData",
 		"-Djava.net.preferIPv4Stack=true", "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn",
 		"-cp", zooKeeperJar+string(os.PathListSeparator)+zooKeeperLoggerJar,
 		zooKeeperMain, filepath.Join(n.dir, "zoo.cfg"))
+	n.process, err = r.start(n.name, &n.output, java[0], args...)
 	return err
 }
 

@@ -65,7 +65,9 @@ func takenPort(t *testing.T) int {
 
 func TestZooKeeperTakesOtherPortsWhereOneIsTaken(t *testing.T) {
 	asked := 0
-	z, err := startZooKeeper(t.Context(), 1, func(n int) ([]int, error) {
+	java, err := zooKeeperProgram(t.Context())
+	require.NoError(t, err)
+	z, err := startZooKeeper(t.Context(), java, 1, func(n int) ([]int, error) {
 		asked++
 		ports, err := freePorts(n)
 		if asked == 1 && err == nil {
@@ -79,7 +81,7 @@ func TestZooKeeperTakesOtherPortsWhereOneIsTaken(t *testing.T) {
 }
 
 func TestZooKeeperSaysThatAPortIsTaken(t *testing.T) {
-	java, err := zooKeeperProgram()
+	java, err := zooKeeperProgram(t.Context())
 	require.NoError(t, err)
 	for name, test := range map[string]struct{ size, port int }{
 		"of clients":  {size: 1, port: 0},

@@ -117,6 +117,7 @@ func TestLeaseSurvivesLostAnswer(t *testing.T) {
 		if entry.Revision() >= 8 {
 			break
 		}
+		nextPoll(ctx, t)
 	}
 	require.True(t, proxy.fired())
 	require.NoError(t, held.Err())

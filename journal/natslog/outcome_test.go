@@ -14,6 +14,7 @@ import (
 	"github.com/nats-io/nats.go/jetstream"
 	"github.com/stretchr/testify/require"
 
+	"github.com/leadership-journal/journald/internal/sleep"
 	"github.com/leadership-journal/journald/internal/testenv"
 	"github.com/leadership-journal/journald/journal"
 )
@@ -303,7 +304,14 @@ func awaitLast(ctx context.Context, t *testing.T, l *Log, sequence uint64) {
 		if last >= sequence {
 			return
 		}
+		nextPoll(ctx, t)
 	}
+}
+
+// nextPoll paces a loop that polls a server. It fails the test when ctx ends.
+func nextPoll(ctx context.Context, t *testing.T) {
+	t.Helper()
+	require.True(t, sleep.For(ctx, 50*time.Millisecond), "the condition never held")
 }
 
 func TestOutcomeOf(t *testing.T) {
@@ -372,7 +380,7 @@ func TestAnswerWithoutLeader(t *testing.T) {
 	nodes.StopNode("n3")
 	ctx := bounded(t, time.Minute)
 	for answer := (*jetstream.StreamInfo)(nil); answer == nil || answer.Cluster.Leader != ""; { // it notices after ten seconds
-		require.NoError(t, ctx.Err())
+		nextPoll(ctx, t)
 		attemptCtx, cancel := context.WithTimeout(ctx, attemptTimeout)
 		answer, _ = l.stream.Info(attemptCtx)
 		cancel()

@@ -39,7 +39,7 @@ func flipBit(t *testing.T, replica, text string) {
 func moveLeader(ctx context.Context, t *testing.T, l *Log, nodes *testenv.NATSNodes, node string) {
 	t.Helper()
 	options := server.HealthzOptions{Account: "$G", Stream: Name}
-	for leaderOf(ctx, t, l) != node {
+	for ; leaderOf(ctx, t, l) != node; nextPoll(ctx, t) {
 		if nodes.Node(node).Healthz(&options).Error != "" {
 			continue
 		}

@@ -14,6 +14,7 @@ import (
 	"k8s.io/client-go/rest"
 
 	"github.com/leadership-journal/journald/internal/testenv"
+	"github.com/leadership-journal/journald/internal/testenv/clientset"
 	"github.com/leadership-journal/journald/internal/testenv/docpage"
 	"github.com/leadership-journal/journald/internal/testenv/journald"
 )
@@ -66,7 +67,7 @@ func (c *cluster) apply(namespace, file string) {
 // request sends a request as the administrator, at less cost than kubectl.
 func (c *cluster) request(method, path string, in, out any) {
 	c.t.Helper()
-	r := testenv.NewClientset(c.t, c.config).CoreV1().RESTClient().Verb(method).RequestURI(path).
+	r := clientset.New(c.t, c.config).CoreV1().RESTClient().Verb(method).RequestURI(path).
 		SetHeader("Accept", "application/json").SetHeader("Content-Type", "application/json")
 	if in != nil {
 		body, err := json.Marshal(in)

@@ -23,6 +23,7 @@ import (
 	"k8s.io/client-go/rest"
 
 	"github.com/leadership-journal/journald/internal/testenv"
+	"github.com/leadership-journal/journald/internal/testenv/clientset"
 )
 
 // task is the work for which the chart creates a role.
@@ -188,7 +189,7 @@ func (c *cluster) recordRefusals() (*rest.Config, <-chan string) {
 // withConflicts changes an object just before every third update. Only after a
 // conflict does journald need to get a target.
 func (c *cluster) withConflicts(next http.Handler) http.Handler {
-	admin := testenv.NewClientset(c.t, c.config).CoreV1().RESTClient()
+	admin := clientset.New(c.t, c.config).CoreV1().RESTClient()
 	var updates atomic.Int64
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.Method == http.MethodPut && updates.Add(1)%3 == 1 {

@@ -24,6 +24,7 @@ import (
 
 	"github.com/leadership-journal/journald/internal/api"
 	"github.com/leadership-journal/journald/internal/testenv"
+	"github.com/leadership-journal/journald/internal/testenv/clientset"
 	"github.com/leadership-journal/journald/internal/testenv/docpage"
 	"github.com/leadership-journal/journald/internal/testenv/journald"
 )
@@ -45,7 +46,7 @@ func kubernetesStore(t *testing.T) store {
 	config := testenv.NewKubernetes(t).Config
 	namespace := testenv.Namespace(t, config)
 	for _, name := range []string{"pg1", "pg2"} {
-		_, err := testenv.NewClientset(t, config).CoreV1().Pods(namespace).Create(t.Context(), &corev1.Pod{
+		_, err := clientset.New(t, config).CoreV1().Pods(namespace).Create(t.Context(), &corev1.Pod{
 			ObjectMeta: metav1.ObjectMeta{Name: name, Labels: map[string]string{"app": "pg", "cluster-name": "batman"}},
 			Spec:       corev1.PodSpec{Containers: []corev1.Container{{Name: "pg", Image: "pg"}}},
 		}, metav1.CreateOptions{})

@@ -20,6 +20,7 @@ import (
 	"github.com/leadership-journal/journald/internal/observer/kubernetes"
 	"github.com/leadership-journal/journald/internal/observer/observertest"
 	"github.com/leadership-journal/journald/internal/testenv"
+	"github.com/leadership-journal/journald/internal/testenv/clientset"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/view"
 )
@@ -42,12 +43,12 @@ type cluster struct {
 	*testing.T
 	config    *rest.Config
 	namespace string
-	clients   *testenv.Clientset
+	clients   *clientset.Clientset
 }
 
 func newCluster(t *testing.T, config *rest.Config) *cluster {
 	t.Helper()
-	return &cluster{T: t, config: config, namespace: testenv.Namespace(t, config), clients: testenv.NewClientset(t, config)}
+	return &cluster{T: t, config: config, namespace: testenv.Namespace(t, config), clients: clientset.New(t, config)}
 }
 
 // source returns a source for the elections in this namespace. It fails the

@@ -1,4 +1,6 @@
-package testenv
+// Package clientset has typed Kubernetes clients for tests. It is apart from
+// testenv, because the types of the API double the time to link a test.
+package clientset
 
 import (
 	"testing"
@@ -16,8 +18,8 @@ type Clientset struct {
 	coordination *coordination.CoordinationV1Client
 }
 
-// NewClientset returns clients for the API server of config.
-func NewClientset(tb testing.TB, config *rest.Config) *Clientset {
+// New returns clients for the API server of config.
+func New(tb testing.TB, config *rest.Config) *Clientset {
 	tb.Helper()
 	coreClient, err := core.NewForConfig(config)
 	if err != nil {
