@@ -152,7 +152,7 @@ func TestCancelledWriteIsAnUnknownOutcome(t *testing.T) {
 // journald's. At the end its last edit is complete, and no read has found the
 // entry missing or a lower sequence.
 func TestPushesBesideAnEditor(t *testing.T) {
-	const pushes = 100
+	const pushes = 300
 	w := newWorkspace(t)
 	w.create(&corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Name: "leaders"}, BinaryData: map[string][]byte{"bin": {0, 1, 2, 255}}})
 	target := connect(t, w.config, w.flink())
