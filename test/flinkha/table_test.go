@@ -44,6 +44,7 @@ func table() []row {
 		{"rolling restart", func(t *testing.T) { t.Parallel(); rollingRestart(t) }},
 		{"transfer", func(t *testing.T) { t.Parallel(); transfer(t) }},
 		{"lock handover", lockHandover},
+		{"reelect", reelection},
 		{"ZooKeeper", func(t *testing.T) { forEachVersion(t, zooKeeper) }},
 		{"journald away", func(t *testing.T) { t.Parallel(); journaldOutage(t) }},
 	}
