@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -28,7 +29,7 @@ func TestTransferOfDruidsElector(t *testing.T) {
 groups:
 - name: druid
   policy: {handover: lock}
-  targets: [{name: lock, kind: k8s/election, layout: configmap, namespace: %s, object: overlord, components: [overlord], observe: true}]
+  targets: [{name: lock, kind: k8s/election, layout: configmap, namespace: %s, object: druid-leaderelection-overlord, components: [overlord], observe: true}]
 `, namespace)))
 
 	ctx, cancel := context.WithTimeout(t.Context(), timeout)
@@ -57,7 +58,9 @@ groups:
 	first := awaitLeader()
 	run(t, server, "transfer", "druid/overlord", "--reason", "test")
 	require.Equal(t, first, next("stopped"))
+	stopped := time.Now()
 	awaitLeader()
+	t.Logf("FIGURE %s: no leader for %s", t.Name(), time.Since(stopped).Round(time.Second))
 	require.Contains(t, run(t, server, "history", "druid/overlord"), "journald took its lock")
 	require.NoError(t, input.Close())
 	require.NoError(t, java.Wait())
