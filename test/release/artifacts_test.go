@@ -35,17 +35,6 @@ func testArchive(t *testing.T, s *docpage.Shell) {
 	}
 }
 
-// The scripts are those of the deb, and don't run here.
-func testRPM(t *testing.T, s *docpage.Shell) {
-	dir := t.TempDir()
-	s.Replace = append(s.Replace, "rpm --upgrade", "rpm --upgrade --nodeps --noscripts --root "+dir)
-	s.Follow(docpage.Read(t, install, "Fedora and RHEL"))
-	require.Contains(t, s.Run(dir+"/usr/bin/journald version"), "v0.1.0")
-	require.FileExists(t, dir+"/usr/lib/systemd/system/leader-journald.service")
-	require.Contains(t, s.Run("rpm -qp --scripts "+prefix+".rpm"), "useradd")
-	require.Equal(t, "/etc/leader-journald/config.yaml\n", s.Run("rpm -qp --configfiles "+prefix+".rpm"))
-}
-
 func testJars(t *testing.T, s *docpage.Shell) {
 	s.Run("mkdir -p opt/flink/lib")
 	s.Replace = append(s.Replace, " /opt/", " opt/")
@@ -61,7 +50,25 @@ func testJars(t *testing.T, s *docpage.Shell) {
 func testImage(t *testing.T, s *docpage.Shell) {
 	s.Replace = append(s.Replace, "docker://$IMAGE", "oci:registry") // a directory
 	s.Follow(docpage.Read(t, install, "Image"))
-	s.Run("skopeo copy oci:registry:0.1.0 oci:pulled:image && umoci unpack --image pulled:image bundle")
+	dir := t.TempDir()
+	s.Run("skopeo copy oci:registry:0.1.0 oci:" + dir + "/pulled:image")
+	s.Dir = dir
+	runImage(t, s, "pulled:image")
+}
+
+func testDockerfile(t *testing.T, s *docpage.Shell) {
+	dir := t.TempDir()
+	s.Run("unshare --mount bash test/release/testdata/dockerfile.sh " + dir)
+	s.Dir = dir
+	runImage(t, s, "built:image")
+}
+
+// runImage runs the default command of an image, as its user and on a read-only
+// root.
+func runImage(t *testing.T, s *docpage.Shell, image string) {
+	s.Run("umoci unpack --image " + image + " bundle")
+	require.Contains(t, s.Run("bundle/rootfs/usr/bin/journald version"), "journald v0.1.0")
+	require.FileExists(t, s.Dir+"/bundle/rootfs/etc/ssl/certs/ca-certificates.crt")
 	var bundle struct {
 		Process struct {
 			User struct{ UID, GID int }
@@ -78,7 +85,7 @@ func testImage(t *testing.T, s *docpage.Shell) {
 		mount --bind volume bundle/rootfs/data
 		exec chroot --userspec %d:%d bundle/rootfs %s`, user.UID, user.GID, strings.Join(bundle.Process.Args, " ")))
 	s.Start("unshare --mount sh -e container.sh")
-	s.Await("unpacked/journald publish grant demo/web candidate=a session=1", "")
+	s.Await("bundle/rootfs/usr/bin/journald publish grant demo/web candidate=a session=1", "")
 	require.FileExists(t, s.Dir+"/volume/seal.key")
 	s.Run(`chroot bundle/rootfs /usr/bin/journald pause demo --reason zones --until "2100-01-01 02:00 Europe/Berlin"`)
 }

@@ -55,13 +55,15 @@ func TestRelease(t *testing.T) {
 	s.Follow(docpage.Read(t, root+"docs/releasing.md", "Build"))
 	require.Empty(t, s.Run("git status --porcelain"))
 	s.Run("git tag v0.1.0 && mkdir unpacked && tar -C unpacked -xf " + prefix + ".tar.gz")
+	s.Run(`. /etc/os-release && unshare --mount mmdebstrap --quiet --variant=essential \
+		--include=systemd,passwd,rpm,ca-certificates "$VERSION_CODENAME" debian.tar`)
 	checkout := s.Dir
 
 	for _, test := range []struct {
 		name string
 		run  func(*testing.T, *docpage.Shell)
 	}{
-		{"archive", testArchive}, {"deb", testDeb}, {"rpm", testRPM}, {"jars", testJars},
+		{"archive", testArchive}, {"packages", testPackages}, {"jars", testJars}, {"Dockerfile", testDockerfile},
 		{"reproducible", testReproducible}, {"image", testImage}, {"chart", testChart},
 		{"arguments", testArguments}, {"readme", testReadme},
 	} {

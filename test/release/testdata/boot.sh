@@ -5,8 +5,7 @@ set -euo pipefail
 
 mkdir machine
 mount -t tmpfs -o mode=755 tmpfs machine
-. /etc/os-release
-mmdebstrap --quiet --variant=essential --include=systemd,passwd "$VERSION_CODENAME" machine
+tar -C machine -xf debian.tar
 
 cat >machine/etc/systemd/system/test.service <<UNIT
 [Unit]

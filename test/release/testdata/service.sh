@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# The life of the deb, under systemd.
+# The life of the deb and of the rpm, under systemd.
 set -euxo pipefail
 unit=leader-journald
 config=/etc/$unit/config.yaml
@@ -7,7 +7,7 @@ trap 'journalctl --unit $unit' ERR
 property() { systemctl show --value --property "$1" $unit; }
 fails() { ! "$@"; }
 
-. ./install.sh
+. ./deb.sh
 test "$(property Type)" = notify
 test "$(stat -c %U "/proc/$(property MainPID)")" = $unit
 test -e /usr/share/man/man1/journald-serve.1.gz
@@ -41,5 +41,23 @@ dpkg --purge $unit
 test "$(property ActiveState)" = inactive
 fails test -e $config
 fails test -L /etc/systemd/system/multi-user.target.wants/$unit.service
+test -e /var/lib/$unit/seal.key
+
+# The rpm creates the user too.
+rm -r /var/lib/$unit
+userdel $unit
+. ./rpm.sh
+test "$(stat -c %U "/proc/$(property MainPID)")" = $unit
+test "$(rpm --query --configfiles $unit)" = $config
+journald publish grant demo/web candidate=web-1 session=S1
+
+before=$(property MainPID)
+rpm --reinstall --nodeps dist/*.rpm
+test "$(property MainPID)" != "$before"
+systemctl is-enabled $unit
+systemctl is-active $unit
+
+rpm --erase $unit
+test "$(property ActiveState)" = inactive
 test -e /var/lib/$unit/seal.key
 touch /passed
