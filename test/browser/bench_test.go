@@ -7,6 +7,8 @@ import (
 
 	"github.com/go-json-experiment/json"
 	"github.com/stretchr/testify/require"
+
+	"github.com/leadership-journal/journald/internal/testenv"
 )
 
 // BenchmarkPage measures the page with bench.mjs. The baseline of the frame
@@ -25,13 +27,27 @@ func BenchmarkPage(b *testing.B) {
 				}
 			}
 			server := program.Start(b, "--data", h.imported())
-			var figures map[string]float64
-			for b.Loop() {
-				require.NoError(b, json.Unmarshal([]byte(runScript(b, "bench.mjs", server.URL(), c.view)), &figures))
-			}
-			for unit, value := range figures {
-				b.ReportMetric(value, unit)
-			}
+			reportScript(b, "bench.mjs", server.URL(), c.view)
 		})
+	}
+}
+
+// BenchmarkQuestion measures with question.mjs the time from opening the page
+// to the reason of a past change. The baseline is a page without delays.
+func BenchmarkQuestion(b *testing.B) {
+	start := time.Now().Add(-24 * time.Hour).UTC().Truncate(time.Minute)
+	config := writeFile(b, "zookeeper: {servers: [%q]}", testenv.ZooKeeper(b).Addr(0))
+	server := program.Start(b, "--data", dayWithIncidents(b, start).imported(), "--config", config)
+	reportScript(b, "question.mjs", server.URL(), start.Add(10*time.Hour).Format("15:04"))
+}
+
+// reportScript runs a script, and reports the figures that it prints.
+func reportScript(b *testing.B, args ...string) {
+	var figures map[string]float64
+	for b.Loop() {
+		require.NoError(b, json.Unmarshal([]byte(runScript(b, args...)), &figures))
+	}
+	for unit, value := range figures {
+		b.ReportMetric(value, unit)
 	}
 }

@@ -70,9 +70,9 @@ groups:
 	runScript(t, "identities.mjs", server.URL(), token("admins"), token("guests"))
 }
 
-func writeFile(t *testing.T, format string, args ...any) string {
-	name := filepath.Join(t.TempDir(), "file")
-	require.NoError(t, os.WriteFile(name, fmt.Appendf(nil, format, args...), 0o600))
+func writeFile(tb testing.TB, format string, args ...any) string {
+	name := filepath.Join(tb.TempDir(), "file")
+	require.NoError(tb, os.WriteFile(name, fmt.Appendf(nil, format, args...), 0o600))
 	return name
 }
 
