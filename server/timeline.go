@@ -109,8 +109,22 @@ func (s *Server) parseTimelineQuery(query url.Values) (q *timelineQuery, err err
 	if q.From, err = parsePosition("from", query.Get("from"), s.now()); err != nil {
 		return nil, err
 	}
-	q.To, err = parsePosition("to", query.Get("to"), s.now())
-	return q, err
+	if q.To, err = parsePosition("to", query.Get("to"), s.now()); err != nil {
+		return nil, err
+	}
+	if q.isReversed() {
+		return nil, badQuery("to", "is before from")
+	}
+	return q, nil
+}
+
+// isReversed reports whether the range ends before it begins. It does not
+// compare a time with a sequence.
+func (q *timelineQuery) isReversed() bool {
+	if q.To.Sequence > 0 {
+		return q.To.Sequence < q.From.Sequence
+	}
+	return !q.To.Time.IsZero() && q.To.Time.Before(q.From.Time)
 }
 
 // emptyTimelineRows returns an empty row of the timeline (a lane) for each

@@ -54,6 +54,7 @@ func TestTimeline(t *testing.T) {
 
 	for query, status := range map[string]int{
 		"group=none": 404, "group=g&component=none": 404, "component=a": 400, "cursor=YQ": 400, "group=g&cursor=YgAA": 400,
+		"from=seq:3&to=seq:2": 400, "from=-1s&to=-1h": 400, "from=seq:2&to=seq:2": 200, "from=-1h&to=seq:2": 200,
 	} {
 		require.Equal(t, status, h.do("GET", "/v1/timeline?"+query, "", "").status, query)
 	}
