@@ -1,5 +1,5 @@
 // Package clientset has typed Kubernetes clients for tests. It is apart from
-// testenv, because the types of the API double the time to link a test.
+// testenv, because the types of the API make each test slow to link.
 package clientset
 
 import (
