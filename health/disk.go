@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"os"
+
+	"github.com/leadership-journal/journald/internal/disk"
 )
 
 // Disk detects storage on which a process can no longer work, because it is
@@ -97,22 +99,24 @@ func (d *directory) checkSpace() error {
 		return nil
 	}
 
-	free, err := readFreeSpace(d.path)
-	if err != nil {
-		return fmt.Errorf("ask for the free space of %s: %w", d.path, err)
+	usage, err := disk.Stat(d.path)
+	if errors.Is(err, errors.ErrUnsupported) {
+		return fmt.Errorf("%w; set both percentages to 0", err)
 	}
+	if err != nil {
+		return err
+	}
+
+	space := percentOf(usage.Available, usage.Used+usage.Available)
+	inodes := percentOf(usage.FreeInodes, usage.Inodes)
 	return errors.Join(
-		errorUnless(free.space >= d.FreePercent,
-			"%s has %.1f %% of its space free, less than %v %%", d.path, free.space, d.FreePercent),
-		errorUnless(free.inodes >= d.FreeInodesPercent,
+		errorUnless(space >= d.FreePercent,
+			"%s has %.1f %% of its space free, less than %v %%", d.path, space, d.FreePercent),
+		errorUnless(inodes >= d.FreeInodesPercent,
 			"%s has %.1f %% of its inodes free, less than %v %%",
-			d.path, free.inodes, d.FreeInodesPercent),
+			d.path, inodes, d.FreeInodesPercent),
 	)
 }
-
-// freeSpace has the free space and the free inodes of a file system, in
-// percent.
-type freeSpace struct{ space, inodes float64 }
 
 // percentOf returns a part of a total in percent. A total of 0 means that the
 // file system has no limit, so 100 % are free.

@@ -4,7 +4,7 @@ import "github.com/leadership-journal/journald/internal/program"
 
 // Exec checks that a program exits with status 0. It runs the program without a
 // shell. At the deadline it kills the program and all processes that the
-// program has started in its process group.
+// program has started in its process group, or its job on Windows.
 type Exec struct {
 	Command []string // the program, followed by its arguments
 	Dir     string   // working directory; defaults to that of this process

@@ -11,6 +11,8 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+
+	"github.com/leadership-journal/journald/internal/disk"
 )
 
 const (
@@ -32,10 +34,11 @@ const (
 // its open descriptor.
 func (d *directory) probeWrite(ctx context.Context) (err error) {
 	if d.hasLeftovers {
+		d.hasLeftovers = false
 		if err := d.deleteLeftovers(ctx); err != nil {
+			d.hasLeftovers = true
 			return fmt.Errorf("delete what earlier write probes left: %w", err)
 		}
-		d.hasLeftovers = false
 	}
 
 	path := filepath.Join(d.path, probePrefix+rand.Text())
@@ -44,10 +47,9 @@ func (d *directory) probeWrite(ctx context.Context) (err error) {
 		return fmt.Errorf("write probe: %w", err)
 	}
 	defer func() {
-		removeErr := ignoreNotExist(os.Remove(path))
-		d.hasLeftovers = removeErr != nil
-		err = errors.Join(err, f.Close(), removeErr)
+		err = errors.Join(err, f.Close(), d.remove(path))
 		if err != nil {
+			d.hasLeftovers = true
 			err = fmt.Errorf("write probe: %w", err)
 		}
 	}()
@@ -108,7 +110,7 @@ func (d *directory) deleteLeftovers(ctx context.Context) error {
 			if !strings.HasPrefix(name, probePrefix) {
 				continue
 			}
-			err := ignoreNotExist(os.Remove(filepath.Join(d.path, name)))
+			err := d.remove(filepath.Join(d.path, name))
 			if err != nil && !errors.Is(err, fs.ErrPermission) {
 				return err
 			}
@@ -117,11 +119,14 @@ func (d *directory) deleteLeftovers(ctx context.Context) error {
 	return context.Cause(ctx)
 }
 
-// ignoreNotExist returns nil if the error says that a file does not exist, else
-// the error.
-func ignoreNotExist(err error) error {
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil
+// remove deletes a test file, if it exists. On Windows, another probe or a
+// virus scanner may have it open. The file is then left for the next run.
+func (d *directory) remove(path string) error {
+	switch err := os.Remove(path); {
+	case errors.Is(err, disk.ErrInUse):
+		d.hasLeftovers = true
+	case !errors.Is(err, fs.ErrNotExist):
+		return err
 	}
-	return err
+	return nil
 }

@@ -10,6 +10,7 @@ import (
 	"runtime"
 	"strings"
 
+	"github.com/leadership-journal/journald/internal/disk"
 	"github.com/leadership-journal/journald/replay/seal"
 )
 
@@ -117,14 +118,5 @@ func createKey(file, instance string) error {
 	if err != nil {
 		return err
 	}
-	return syncDir(dir)
-}
-
-// syncDir makes the entries of a directory durable.
-func syncDir(dir string) error {
-	d, err := os.Open(dir)
-	if err != nil {
-		return err
-	}
-	return errors.Join(d.Sync(), d.Close())
+	return disk.SyncDir(dir)
 }

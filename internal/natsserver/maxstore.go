@@ -8,6 +8,8 @@ import (
 	"path/filepath"
 	"strconv"
 	"strings"
+
+	"github.com/leadership-journal/journald/internal/disk"
 )
 
 const (
@@ -47,11 +49,11 @@ func resolveStorageLimit(dir string, requested int64) (int64, error) {
 		return 0, fmt.Errorf("MaxStore of %s is %d bytes and can't be lowered to %d: streams there may be larger",
 			dir, saved, requested)
 	case requested == 0:
-		free, err := freeDiskBytes(dir)
+		usage, err := disk.Stat(dir)
 		if err != nil {
 			return 0, err
 		}
-		requested = defaultStorageLimit(free)
+		requested = defaultStorageLimit(int64(usage.Available))
 	}
 	return requested, writeStorageLimit(dir, requested)
 }
@@ -96,7 +98,7 @@ func writeStorageLimit(dir string, n int64) error {
 		err = os.Rename(f.Name(), filepath.Join(dir, maxStoreFile))
 	}
 	if err == nil {
-		err = syncDir(dir)
+		err = disk.SyncDir(dir)
 	}
 	if err != nil {
 		return fmt.Errorf("keep MaxStore: %w", errors.Join(err, removeIfExists(f.Name())))
@@ -109,13 +111,4 @@ func removeIfExists(name string) error {
 		return err
 	}
 	return nil
-}
-
-// syncDir makes a rename within dir durable.
-func syncDir(dir string) error {
-	d, err := os.Open(dir) //nolint:gosec // our own directory
-	if err != nil {
-		return err
-	}
-	return errors.Join(d.Sync(), d.Close())
 }

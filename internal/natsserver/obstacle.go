@@ -9,6 +9,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/leadership-journal/journald/internal/disk"
 	"github.com/leadership-journal/journald/journal"
 )
 
@@ -40,8 +41,8 @@ var errNoFileDescriptors = errors.New("no file descriptor is free: raise the lim
 func (s *Server) Obstacle() error {
 	// After one write to a full disk the server writes nothing more until it is
 	// restarted, even if there is room again.
-	free, err := freeDiskBytes(s.opts.Dir)
-	fullNow := err == nil && free < minFreeDiskBytes
+	usage, err := disk.Stat(s.opts.Dir)
+	fullNow := err == nil && usage.Available < minFreeDiskBytes
 	wasFull := s.diskFullAt.Load() != nil
 	if fullNow || wasFull {
 		return journal.ErrNoSpace
@@ -70,7 +71,7 @@ func (s *Server) detectResourceShortage(text string) {
 	case strings.Contains(text, " - cid:"):
 		// A message about a connection may quote the client, which must not be
 		// able to fake a full disk.
-	case strings.Contains(text, syscall.ENOSPC.Error()):
+	case strings.Contains(text, disk.ErrFull.Error()):
 		s.diskFullAt.Store(&now)
 	case strings.Contains(text, syscall.EMFILE.Error()),
 		strings.Contains(text, syscall.ENFILE.Error()):
@@ -94,7 +95,7 @@ func (s *Server) AwaitRoom(ctx context.Context) error {
 		if s.diskFullAt.Load() == nil {
 			continue
 		}
-		if free, err := freeDiskBytes(s.opts.Dir); err == nil && free >= freeDiskBytesToRecover {
+		if usage, err := disk.Stat(s.opts.Dir); err == nil && usage.Available >= freeDiskBytesToRecover {
 			return fmt.Errorf("%w no more, but the embedded NATS server writes again only once it is started anew",
 				journal.ErrNoSpace)
 		}

@@ -1,0 +1,42 @@
+// Package disk has the operations on file systems that differ between Unix and
+// Windows.
+package disk
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"runtime"
+)
+
+// Usage describes the space of a file system. As in df, space that is reserved
+// for root counts as neither used nor available.
+type Usage struct {
+	Used, Available uint64 // in bytes
+
+	// Inodes is 0 if the file system does not limit the number of files.
+	Inodes, FreeInodes uint64
+}
+
+// Stat returns the usage of the file system that contains dir. It succeeds on a
+// frozen file system. It may hang if the device or the file server does.
+func Stat(dir string) (Usage, error) {
+	usage, err := stat(dir)
+	if err != nil {
+		return Usage{}, fmt.Errorf("read the free space of %s: %w", dir, err)
+	}
+	return usage, nil
+}
+
+// SyncDir makes the entries of a directory durable. It does nothing on Windows,
+// which refuses to flush a handle from [os.Open].
+func SyncDir(dir string) error {
+	if runtime.GOOS == "windows" {
+		return nil
+	}
+	d, err := os.Open(dir)
+	if err != nil {
+		return err
+	}
+	return errors.Join(d.Sync(), d.Close())
+}

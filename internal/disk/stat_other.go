@@ -1,0 +1,7 @@
+//go:build !(darwin || dragonfly || freebsd || linux || windows)
+
+package disk
+
+import "errors"
+
+func stat(string) (Usage, error) { return Usage{}, errors.ErrUnsupported }
