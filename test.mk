@@ -27,7 +27,7 @@ BACKENDS := ./cmd/journald/internal/k8sbackend ./cmd/journald/internal/zkbackend
 # Only the tests in CONCURRENT_TESTS start goroutines here.
 SEQUENTIAL := ./scenario ./scenario/incident ./view/... ./replay/... ./config ./journal ./policy \
 	./internal/arch ./internal/blockfile ./internal/errtext ./internal/generate ./internal/jsonscan \
-	./internal/lockrecord ./internal/nearest ./internal/program ./internal/records ./internal/sse ./internal/utc
+	./internal/lockrecord ./internal/nearest ./internal/records ./internal/sse ./internal/utc
 CONCURRENT_TESTS := '^Test(ConcurrentHash|ScenariosOfTheProject|EachFast|ReadEnds.*|SourceErrorAndPartialSummary)$$' \
 	./view ./scenario ./replay/export ./replay/verify
 

@@ -1,9 +1,11 @@
-//go:build !unix
+//go:build !unix && !windows
 
 package program
 
 import "os/exec"
 
-// useProcessGroup does nothing on this system: only the program is killed, not
-// the processes that it has started.
-func useProcessGroup(*exec.Cmd) {}
+// startGroup starts the program. On this system Cancel does not kill its
+// children.
+func startGroup(cmd *exec.Cmd) (release func() error, err error) {
+	return func() error { return nil }, cmd.Start()
+}

@@ -9,9 +9,9 @@ import (
 	"syscall"
 )
 
-// useProcessGroup starts the program in a new process group, and makes Cancel
-// kill the whole group.
-func useProcessGroup(cmd *exec.Cmd) {
+// startGroup starts the program in a new process group, and makes Cancel kill
+// the whole group. There is nothing to release on this system.
+func startGroup(cmd *exec.Cmd) (release func() error, err error) {
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	killWithParent(cmd.SysProcAttr)
 	cmd.Cancel = func() error {
@@ -21,4 +21,5 @@ func useProcessGroup(cmd *exec.Cmd) {
 		}
 		return err
 	}
+	return func() error { return nil }, cmd.Start()
 }

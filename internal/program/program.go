@@ -55,9 +55,9 @@ func Find(command []string) error {
 // output when the program has exited, Run waits for a quarter of a second, and
 // then returns an error.
 //
-// On Linux the program is killed if this process dies, so that it can't act
-// after a successor of this process has started. That does not hold for the
-// processes that the program has started.
+// On Linux and Windows the program is killed if this process dies, so that it
+// can't act after a successor of this process has started. Only Windows also
+// kills the program's children then.
 func (p Program) Run(ctx context.Context) error {
 	output := &tailBuffer{size: maxScanned}
 	cmd := exec.CommandContext(ctx, p.Command[0], p.Command[1:]...)
@@ -71,32 +71,36 @@ func (p Program) Run(ctx context.Context) error {
 	if len(p.Env) > 0 {
 		cmd.Env = append(cmd.Environ(), p.Env...)
 	}
-	useProcessGroup(cmd)
 
 	// The program is killed when the thread that has started it ends; see
 	// killWithParent. So keep this goroutine on its thread.
 	runtime.LockOSThread()
 	defer runtime.UnlockOSThread()
-	err := cmd.Run()
+	release, err := startGroup(cmd)
+	if err != nil {
+		return fmt.Errorf("%s: %w", p.Command[0], err)
+	}
+	err = cmd.Wait()
 	if errors.Is(err, exec.ErrWaitDelay) {
 		err = fmt.Errorf("it ended, and what it left behind holds its output: %w", err)
 	}
 
-	// Kill any children that the program left behind. useProcessGroup has
-	// made Cancel signal the whole group.
-	if err != nil && cmd.Process != nil {
+	// Kill any children that the program left behind. startGroup has made
+	// Cancel signal the whole group.
+	if err != nil {
 		if killErr := cmd.Cancel(); killErr != nil && !errors.Is(killErr, os.ErrProcessDone) {
 			err = fmt.Errorf("%w; killing what it left behind: %w", err, killErr)
 		}
 	}
 
-	switch {
+	switch err := errors.Join(err, release()); {
 	case err == nil:
 		return nil
 	case p.OmitOutput:
 		return fmt.Errorf("%s: %w", p.Command[0], err)
+	default:
+		return fmt.Errorf("%s: %w: %s", p.Command[0], err, output)
 	}
-	return fmt.Errorf("%s: %w: %s", p.Command[0], err, output)
 }
 
 // tailBuffer keeps the last size bytes that were written to it. It keeps more
