@@ -122,11 +122,7 @@ func (p *process) serve(
 	logger := p.newLogger(effective.Log, level)
 	listener, err := new(net.ListenConfig).Listen(ctx, "tcp", effective.Listen)
 	if err != nil {
-		advice := "--listen sets another address"
-		if errors.Is(err, syscall.EADDRINUSE) {
-			advice = "is another journald running? " + advice
-		}
-		return usageError(fmt.Errorf("listen on %s: %w; %s", effective.Listen, err, advice))
+		return listenError(effective.Listen, err)
 	}
 
 	logWarnings(ctx, logger, effective)
@@ -254,4 +250,18 @@ func (g *taskGroup) wait() error {
 	g.tasks.Wait()
 	g.cancel(nil)
 	return errors.Join(g.errs...)
+}
+
+// listenError adds advice to the error of listening on address.
+func listenError(address string, err error) error {
+	const inUseOnWindows = syscall.Errno(10048) // WSAEADDRINUSE
+
+	advice := "--listen sets another address"
+	if errors.Is(err, syscall.EADDRINUSE) || errors.Is(err, inUseOnWindows) {
+		advice = "is another journald running? " + advice
+	}
+	if op, ok := errors.AsType[*net.OpError](err); ok {
+		err = op.Err // without a second copy of the address
+	}
+	return usageError(fmt.Errorf("listen on %s: %w; %s", address, err, advice))
 }

@@ -64,10 +64,27 @@ func fill(s *docpage.Shell, thousands int) {
 }
 
 func TestReadme(t *testing.T) {
-	newShell(t).Follow(docpage.Read(t, root+"README.md", "See a failover"))
+	s := newShell(t)
+	s.Follow(docpage.Read(t, root+"README.md", "See a failover"))
+	require.Contains(t, s.Run("journald demo flink"), "jm-1 leads since record")
+	require.Contains(t, s.Run("journald demo druid"), "overlord-1 leads since record")
 }
 
 func TestGettingStarted(t *testing.T) { newShell(t).Follow(page(t, "getting-started")) }
+
+// A reader may start the server of a guide while make run is still running.
+func TestSecondServer(t *testing.T) {
+	s := newShell(t)
+	serve(s)
+	_, err := s.Try("journald serve --data other")
+	require.ErrorContains(t, err, s.Expand("listen on 127.0.0.1:8086: bind: "))
+	require.ErrorContains(t, err, "is another journald running?")
+	_, err = s.Try("journald serve --listen 127.0.0.1:8087")
+	require.ErrorContains(t, err, "in use by another process")
+
+	follow(s, "kill -9 %1", "journald serve &")
+	s.Await("journald get leaders", "demo/web confirmed web-1 …")
+}
 
 func TestCluster(t *testing.T) { newShell(t).Follow(page(t, "cluster")) }
 
