@@ -14,6 +14,7 @@ import (
 	"golang.org/x/mod/sumdb/tlog"
 
 	"github.com/leadership-journal/journald/internal/jsonscan"
+	"github.com/leadership-journal/journald/internal/utf8text"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/replay/seal"
 	"github.com/leadership-journal/journald/view"
@@ -72,6 +73,10 @@ func (m Manifest) append(b []byte) []byte {
 
 // readManifest reads the first line.
 func (s *scanner) readManifest() (m Manifest) {
+	if clean, err := utf8text.Clean(s.text); err != nil || len(clean) < len(s.text) {
+		s.fail("the file is UTF-16 or has a byte order mark, as PowerShell saves it: " +
+			"use `journald export -f FILE` instead of >")
+	}
 	if !s.accept(versionPrefix) {
 		s.fail("is this an exported journal? The first line of one begins with " + versionPrefix)
 	}
