@@ -3,7 +3,6 @@
 package release_test
 
 import (
-	"debug/elf"
 	"encoding/json"
 	"fmt"
 	"strings"
@@ -17,22 +16,9 @@ import (
 
 func testArchive(t *testing.T, s *docpage.Shell) {
 	s.Follow(docpage.Read(t, install, "Archive"))
-	program, err := elf.Open(s.Dir + "/journald")
-	require.NoError(t, err)
-	require.Nil(t, program.Section(".interp"), "the program is static")
-	require.NoError(t, program.Close())
-
 	require.Empty(t, s.Run("for page in unpacked/man/*; do zcat $page | groff -man -Tutf8 -ww -z 2>&1; done"))
 	require.Contains(t, s.Run("zcat unpacked/man/journald-serve.1.gz | groff -man -Tascii -P-cbou"), "--observe")
 	s.Run(". unpacked/completions/journald.bash && complete -p journald")
-
-	bom, licenses := s.Run("cat "+prefix+".cdx.json"), s.Run("cat unpacked/THIRD_PARTY_LICENSES")
-	require.Contains(t, bom, strings.Fields(s.Run("sha256sum journald"))[0])
-	for line := range strings.Lines(s.Run("go version -m journald | grep -w dep")) {
-		module := strings.Fields(line)[1]
-		require.Contains(t, bom, "pkg:golang/"+module+"@v")
-		require.Contains(t, licenses, "==== "+module+"\n")
-	}
 }
 
 func testJars(t *testing.T, s *docpage.Shell) {

@@ -1,8 +1,7 @@
 //go:build release
 
-// Package release_test builds a release for this machine from a copy of the
-// checkout, and installs it as the documentation says. `make test-release` runs
-// it.
+// Package release_test builds a release from a copy of the checkout, and
+// installs it as the documentation says. `make test-release` runs it.
 package release_test
 
 import (
@@ -39,8 +38,8 @@ func newShell(t *testing.T, programs ...string) *docpage.Shell {
 		"GOENV="+settings+"/go", "GIT_CONFIG_GLOBAL="+settings+"/git", "GOBIN="+s.Dir+"/bin",
 		"GOFLAGS=-trimpath -modcacherw", // so that all builds share their packages
 		"MAVEN_OPTS=-XX:TieredStopAtLevel=1 -XX:+UseSerialGC "+os.Getenv("MAVEN_OPTS"),
-		"MAKEFLAGS=", "PLATFORMS=linux/"+runtime.GOARCH, "IMAGE=team/journald")
-	s.Replace = []string{"amd64", runtime.GOARCH}
+		"MAKEFLAGS=", "IMAGE=team/journald")
+	s.Replace = []string{"_amd64", "_" + runtime.GOARCH}
 	return s
 }
 
@@ -63,6 +62,7 @@ func TestRelease(t *testing.T) {
 		name string
 		run  func(*testing.T, *docpage.Shell)
 	}{
+		{"platforms", testPlatforms},
 		{"archive", testArchive}, {"packages", testPackages}, {"jars", testJars}, {"Dockerfile", testDockerfile},
 		{"reproducible", testReproducible}, {"image", testImage}, {"chart", testChart},
 		{"arguments", testArguments}, {"readme", testReadme},

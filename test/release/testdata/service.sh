@@ -2,6 +2,7 @@
 # The life of the deb and of the rpm, under systemd.
 set -euxo pipefail
 unit=leader-journald
+arch=$(dpkg --print-architecture)
 config=/etc/$unit/config.yaml
 trap 'journalctl --unit $unit' ERR
 property() { systemctl show --value --property "$1" $unit; }
@@ -31,7 +32,7 @@ until [[ "$(property NRestarts) $(property ActiveState)" == '1 active' ]]; do sl
 
 # An upgrade restarts the server, and keeps configuration and journal.
 before=$(property MainPID)
-dpkg --install dist/*.deb
+dpkg --install dist/*_"$arch".deb
 test "$(property MainPID)" != "$before"
 systemctl is-enabled $unit
 grep edited $config
@@ -52,7 +53,7 @@ test "$(rpm --query --configfiles $unit)" = $config
 journald publish grant demo/web candidate=web-1 session=S1
 
 before=$(property MainPID)
-rpm --reinstall --nodeps dist/*.rpm
+rpm --reinstall --nodeps dist/*_"$arch".rpm
 test "$(property MainPID)" != "$before"
 systemctl is-enabled $unit
 systemctl is-active $unit
