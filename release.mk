@@ -16,9 +16,18 @@ image: ARTIFACTS = image kubernetes
 image: release ## build only the image, the manifests and the chart of VERSION, named IMAGE
 
 .PHONY: test-release
-test-release: ## build a release for this machine, and install it in a container (Debian, as root)
+test-release: ## build a release, and install it in a container (Debian, as root)
 	@test/release/install-tools
 	CGO_ENABLED=0 go test -tags release -vet=off -count=1 -timeout 60m $(TESTFLAGS) ./test/release
+
+.PHONY: test-emulated
+test-emulated: EMULATED = '$(abspath bin/emulated)' -vet=off -count=1 -timeout 30m $(TESTFLAGS)
+test-emulated: testenv ## run the Windows program under Wine, and the arm64 one under QEMU (Debian, as root)
+	@test/release/install-tools qemu-user
+	@$(MAKE) --no-print-directory release VERSION=0.1.0 DIST=bin/emulated ARTIFACTS=archives \
+		PLATFORMS='linux/arm64 windows/amd64'
+	CGO_ENABLED=0 unshare --mount test/emulated/windows $(EMULATED)
+	CGO_ENABLED=0 test/emulated/arm64 $(EMULATED)
 
 .PHONY: test-cluster
 test-cluster: export IMAGE = 10.200.0.254:5000/journald

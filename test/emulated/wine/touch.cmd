@@ -1,0 +1,2 @@
+@rem touch FILE, for the hooks of the guides
+@echo.>%1
