@@ -60,7 +60,8 @@ func newAgent(r *remote) *cobra.Command {
 				}
 				return nil
 			}
-			return r.runAgent(c.Context(), settings)
+			err = r.runAgent(c.Context(), settings)
+			return r.logFailure(c.Context(), settings.Log, err)
 		},
 	}
 
@@ -84,9 +85,7 @@ func (r *remote) serverOverride(c *cobra.Command) string {
 // agent fails. The returned error carries the exit code.
 func (r *remote) runAgent(ctx context.Context, settings *agent.LoadedConfig) (err error) {
 	logger := r.newLogger(settings.Log, new(slog.LevelVar))
-	fmt.Fprintf(r.err, "Agent of %s, for %s in group %s. The journal is at %s.\n",
-		settings.Candidate, strings.Join(settings.Components, ", "), settings.Group,
-		redact.Servers(settings.Server))
+	r.printAgentWelcome(ctx, logger, settings)
 
 	// If an earlier agent was killed, its process may still be acting as the
 	// leader. Make it step down first, because connecting can take a long time.
@@ -135,4 +134,17 @@ func (r *remote) runAgent(ctx context.Context, settings *agent.LoadedConfig) (er
 		return &exitError{code: exitTimeout, err: err}
 	}
 	return err
+}
+
+// printAgentWelcome prints the candidate and its journal. A log in JSON gets
+// them as a record.
+func (r *remote) printAgentWelcome(ctx context.Context, logger *slog.Logger, s *agent.LoadedConfig) {
+	server := redact.Servers(s.Server)
+	if s.Log.Format == "json" {
+		logger.InfoContext(ctx, "starting",
+			"group", s.Group, "candidate", s.Candidate, "components", s.Components, "server", server)
+		return
+	}
+	fmt.Fprintf(r.err, "Agent of %s, for %s in group %s. The journal is at %s.\n",
+		s.Candidate, strings.Join(s.Components, ", "), s.Group, server)
 }

@@ -100,7 +100,8 @@ func (p *process) newServe() *cobra.Command {
 			if err != nil {
 				return fmt.Errorf("invalid configuration: %w", err)
 			}
-			return p.serve(c.Context(), sources, effective)
+			err = p.serve(c.Context(), sources, effective)
+			return p.logFailure(c.Context(), effective.Log, err)
 		},
 	}
 	addConfigFlags(c, &file)
@@ -159,23 +160,6 @@ func logWarnings(ctx context.Context, logger *slog.Logger, effective *config.Eff
 		logger.WarnContext(ctx, "a setting has no effect, or another one than expected",
 			"from", problem.From, "key", problem.Key, "problem", problem.Text)
 	}
-}
-
-func (p *process) newLogger(l config.Log, level *slog.LevelVar) *slog.Logger {
-	level.Set(parseLevel(l.Level))
-	opts := &slog.HandlerOptions{Level: level}
-	if l.Format == "json" {
-		return slog.New(slog.NewJSONHandler(p.err, opts))
-	}
-	return slog.New(slog.NewTextHandler(p.err, opts))
-}
-
-func parseLevel(name string) slog.Level {
-	var level slog.Level
-	if level.UnmarshalText([]byte(name)) != nil {
-		return slog.LevelInfo // no error is possible: the configuration was checked
-	}
-	return level
 }
 
 // printWelcome prints the address, and some commands to try. A log in JSON gets

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
 	"github.com/stretchr/testify/require"
 )
@@ -14,6 +15,34 @@ func TestLogInJSONHasNoOtherLines(t *testing.T) {
 	s := serve(t, "--data", t.TempDir(), "--log-format", "json")
 	require.Contains(t, s.log.String(), s.url)
 	for line := range strings.Lines(s.log.String()) {
+		require.True(t, jsontext.Value(line).IsValid(), line)
+	}
+}
+
+func TestLogInJSONHasTheFatalError(t *testing.T) {
+	data := t.TempDir()
+	serve(t, "--data", data)
+	r := call(t.Context(), "", nil, "serve", "--data", data, "--listen", "127.0.0.1:0", "--log-format", "json")
+	require.Equal(t, exitConflict, r.code)
+
+	var record map[string]string
+	require.NoError(t, json.Unmarshal([]byte(r.err), &record), r.err)
+	require.Equal(t, "ERROR", record["level"])
+	require.Contains(t, record["error"], "in use by another process")
+}
+
+func TestAgentLogInJSON(t *testing.T) {
+	s := serve(t, "--config", managedConfig(t))
+	file, log := agentFile(t, t.TempDir(), managedHooks+"log: {format: json}")
+	replaced := s.startAgent(file)
+	awaitLine(t, log, "lead")
+	s.startAgent(file)
+	r := <-replaced.ended
+	replaced.ended <- r
+
+	require.Equal(t, exitConflict, r.code)
+	require.Contains(t, r.err, "another process has joined by this name")
+	for line := range strings.Lines(r.err) {
 		require.True(t, jsontext.Value(line).IsValid(), line)
 	}
 }
