@@ -89,6 +89,23 @@ func TestServeWithTokens(t *testing.T) {
 	require.Equal(t, exitNegative, can("order", "shop/web").code)
 }
 
+// The agent's file has no TLS settings, and the agent has no client certificate.
+func TestAgentWithCAAndToken(t *testing.T) {
+	a := newAccessTest(t, `  rules: [{role: admin, to: ["token:root"]}]
+groups: [{name: g, policy: {election: managed}}]`)
+	file, log := agentFile(t, t.TempDir(), managedHooks)
+	a.startAgent(file, "--ca-file", a.dir+"/tls.crt", "--token-file", a.dir+"/root.token")
+	awaitLine(t, log, "lead")
+}
+
+func TestAgentWithoutTLSIgnoresCA(t *testing.T) {
+	s := serve(t, "--config", managedConfig(t))
+	s.environ = append(s.environ, "JOURNALD_CA_FILE="+testenv.NewAuthority(t).File)
+	file, log := agentFile(t, t.TempDir(), managedHooks)
+	s.startAgent(file)
+	awaitLine(t, log, "lead")
+}
+
 // TestServeWithServiceAccounts uses the token that a pod has for journald.
 func TestServeWithServiceAccounts(t *testing.T) {
 	cluster := kube.Config(t)

@@ -94,9 +94,12 @@ func (r *remote) runAgent(ctx context.Context, settings *agent.LoadedConfig) (er
 		return context.Cause(ctx)
 	}
 
-	// The TLS flags apply only if the file has no client certificate.
+	// The file takes precedence over the flags. As in all commands, a server
+	// without TLS ignores --ca-file: JOURNALD_CA_FILE may be set for another.
+	if settings.TLS.CA == "" && !strings.HasPrefix(settings.Server, "http://") {
+		settings.TLS.CA = r.caFile
+	}
 	if r.certFile != "" && settings.TLS.Cert == "" {
-		settings.TLS.CA = cmp.Or(settings.TLS.CA, r.caFile)
 		settings.TLS.Cert = r.certFile
 		settings.TLS.Key = r.keyFile
 	}
