@@ -480,16 +480,16 @@ func (b *answerBuilder) addClientLeader(intent *view.Intent) {
 				"and does not publish a leader. Before, they were shown %s (%s).",
 			formatTime(since), target.Holder, intent.Leader.Address, setBy)
 	case term != nil && term.Session == intent.Leader.Session:
-		b.addPoint("shown", cited, "Clients are shown %s since record %s, by the word of %s.",
+		b.addPoint("shown", cited, "Clients are shown %s since record %s, as reported by %s.",
 			intent.Leader.Address, setBy, intent.Leader.Candidate)
 	case term != nil:
 		b.addPoint("shown", cited,
-			"Clients are shown %s since record %s, by the word of %s, "+
+			"Clients are shown %s since record %s, as reported by %s, "+
 				"whose term is over: it stays until %s confirms.",
 			intent.Leader.Address, setBy, intent.Leader.Candidate, term.Candidate)
 	default:
 		b.addPoint("shown", cited,
-			"Clients are shown %s since record %s, by the word of %s, "+
+			"Clients are shown %s since record %s, as reported by %s, "+
 				"whose term is over: only a withdraw takes it down.",
 			intent.Leader.Address, setBy, intent.Leader.Candidate)
 	}

@@ -51,41 +51,41 @@ func explainCases() []explainCase {
 		}},
 		{"first to lead", withLeader, "", []string{
 			"leader: jm-1 leads since record 7: nobody had led before.",
-			"shown: Clients are shown jm-1:1 since record 8, by the word of jm-1.",
+			"shown: Clients are shown jm-1:1 since record 8, as reported by jm-1.",
 		}},
 		{"lost and won by another", withLeader + `  - revoke:  {component: rest, session: S1, reason: lost}
   - grant:   {component: rest, candidate: jm-2, session: S2}
 `, "", []string{
 			"leader: jm-2 was granted leadership by record 11, and has not confirmed yet: the session of jm-1 ended (10): lost.",
-			"shown: Clients are shown jm-1:1 since record 8, by the word of jm-1, whose term is over: it stays until jm-2 confirms.",
+			"shown: Clients are shown jm-1:1 since record 8, as reported by jm-1, whose term is over: it stays until jm-2 confirms.",
 		}},
 		{"left with its term open", withLeader + "  - leave:   {candidate: jm-1}\n", "", []string{
 			"leader: jm-1 holds the term of record 7, and has left (10).",
-			"shown: Clients are shown jm-1:1 since record 8, by the word of jm-1.",
+			"shown: Clients are shown jm-1:1 since record 8, as reported by jm-1.",
 		}},
 		{"told to yield for its health", withLeader + failingRuns, "", []string{
 			"leader: jm-1 leads since record 7: nobody had led before.",
-			"shown: Clients are shown jm-1:1 since record 8, by the word of jm-1.",
+			"shown: Clients are shown jm-1:1 since record 8, as reported by jm-1.",
 			"yield: jm-1 was told (13) to give the lead to jm-2, after 3 failing runs of disk (10, 11, 12).",
 		}},
 		{"yielded for its health", managed(withLeader + failingRuns + `  - release: {component: rest, session: S1, reason: yielded}
   - confirm: {component: rest, session: S2, address: "jm-2:1"}
 `), "", []string{
 			"leader: jm-2 leads since record 16: jm-1 was told to yield (13) after 3 failing runs of disk (10, 11, 12), and released (14).",
-			"shown: Clients are shown jm-2:1 since record 17, by the word of jm-2.",
+			"shown: Clients are shown jm-2:1 since record 17, as reported by jm-2.",
 		}},
 		{"moved by order", managed(withLeader + `  - transfer: {component: rest, to: jm-2, actor: alice, reason: node drain}
   - release: {component: rest, session: S1, reason: yielded}
   - confirm: {component: rest, session: S2, address: "jm-2:1"}
 `), "", []string{
 			"leader: jm-2 leads since record 14: jm-1 was told to yield (11) by order of alice (10): node drain, and released (12).",
-			"shown: Clients are shown jm-2:1 since record 15, by the word of jm-2.",
+			"shown: Clients are shown jm-2:1 since record 15, as reported by jm-2.",
 		}},
 		{"moved by force", managed(withLeader + `  - health: {candidate: jm-2, status: fail, reason: disk full}
   - transfer: {component: rest, to: jm-2, force: true, actor: alice, reason: node drain}
 `), "", []string{
 			"leader: jm-1 leads since record 4: nobody had led before.",
-			"shown: Clients are shown jm-1:1 since record 8, by the word of jm-1.",
+			"shown: Clients are shown jm-1:1 since record 8, as reported by jm-1.",
 			"yield: jm-1 was told (12) to give the lead to jm-2, by forced order of alice (11): node drain.",
 		}},
 		{"vanished", managed(withLeader + `  - silent:  jm-1
@@ -93,7 +93,7 @@ func explainCases() []explainCase {
   - confirm: {component: rest, session: S2, address: "jm-2:1"}
 `), "", []string{
 			"leader: jm-2 leads since record 11: the lease of jm-1 had lapsed (10).",
-			"shown: Clients are shown jm-2:1 since record 12, by the word of jm-2.",
+			"shown: Clients are shown jm-2:1 since record 12, as reported by jm-2.",
 		}},
 		{"withdrawn by an operator", withLeader + `  - withdraw: {component: rest, reason: fenced by hand}
 `, "", []string{
@@ -103,26 +103,26 @@ func explainCases() []explainCase {
 		{"two at once", withLeader + `  - grant:   {component: rest, candidate: jm-2, session: S2}
 `, "", []string{
 			"leader: jm-2 was granted leadership by record 10, and has not confirmed yet: the term of jm-1 was superseded (10).",
-			"shown: Clients are shown jm-1:1 since record 8, by the word of jm-1, whose term is over: it stays until jm-2 confirms.",
+			"shown: Clients are shown jm-1:1 since record 8, as reported by jm-1, whose term is over: it stays until jm-2 confirms.",
 			"alert: OverlappingTerms is raised since record 11: session S1 was superseded by another holder's and never revoked.",
 		}},
 		{"nobody fit", withLeader + `  - exclude: {candidate: jm-2, actor: bob, reason: flaky memory}
 ` + failingRuns, "", []string{
 			"leader: jm-1 leads since record 7: nobody had led before.",
-			"shown: Clients are shown jm-1:1 since record 8, by the word of jm-1.",
+			"shown: Clients are shown jm-1:1 since record 8, as reported by jm-1.",
 			"hold: jm-1 should give the lead up after 3 failing runs of disk (11, 12, 13), and stays (14): nobody fit is there to take over.",
 			"alert: YieldBlocked is raised since record 15: nobody fit is there to take over.",
 		}},
 		{"told to yield once somebody is fit", withLeader + fitTooLate, "", []string{
 			"leader: jm-1 leads since record 7: nobody had led before.",
-			"shown: Clients are shown jm-1:1 since record 8, by the word of jm-1.",
+			"shown: Clients are shown jm-1:1 since record 8, as reported by jm-1.",
 			"yield: jm-1 was told (19) to give the lead to jm-2, after 3 failing runs of http (11, 12, 13).",
 		}},
 		{"a target that fails", withLeader + `  - fail:    {target: cm, error: forbidden, times: 9}
   - confirm: {component: rest, session: S1, address: "jm-1:2"}
 `, "", []string{
 			"leader: jm-1 leads since record 7: nobody had led before.",
-			"shown: Clients are shown jm-1:2 since record 10, by the word of jm-1.",
+			"shown: Clients are shown jm-1:2 since record 10, as reported by jm-1.",
 			"alert: TargetFailing is raised since record 12: cm: the write is refused: injected: forbidden.",
 			"target: cm is failing (11): the write is refused: injected: forbidden.",
 		}},
@@ -132,7 +132,7 @@ steps:
   - write:   {target: cm, component: rest, entry: {session: S1, address: "jm-1:1"}, holder: jm-1, by: flink}
 `, "", []string{
 			"leader: jm-1 leads since record 3: nobody had led before.",
-			"shown: Clients are shown jm-1:1 since record 3, by the word of jm-1.",
+			"shown: Clients are shown jm-1:1 since record 3, as reported by jm-1.",
 		}},
 		{"a guarded system that publishes nobody", `
 policy: {authority: backend}
@@ -150,7 +150,7 @@ steps:
 		}},
 		{"an order that nobody follows", withLeader + failingRuns + "  - advance: 80s\n", "", []string{
 			"leader: jm-1 leads since record 7: nobody had led before.",
-			"shown: Clients are shown jm-1:1 since record 8, by the word of jm-1.",
+			"shown: Clients are shown jm-1:1 since record 8, as reported by jm-1.",
 			"yield: jm-1 was told (13) to give the lead to jm-2, after 3 failing runs of disk (10, 11, 12).",
 			"alert: YieldIgnored is raised since record 14: jm-1 was told to yield at 2026-01-01T00:00:00Z and still leads. " +
 				"Look at its log and, if it has an agent, at the onYield hook. A new transfer replaces the order.",
@@ -158,7 +158,7 @@ steps:
 		{"paused", withLeader + `  - pause:   {actor: bob, reason: change window}
 `, "", []string{
 			"leader: jm-1 leads since record 7: nobody had led before.",
-			"shown: Clients are shown jm-1:1 since record 8, by the word of jm-1.",
+			"shown: Clients are shown jm-1:1 since record 8, as reported by jm-1.",
 			"paused: The group is paused (10): no yields and no elections.",
 		}},
 		{"why not: excluded", withLeader + `  - exclude: {candidate: jm-2, actor: bob, reason: flaky memory}

@@ -54,7 +54,8 @@ func (s *stepPrinter) printExplanation(
 	if err != nil {
 		return err
 	}
-	fmt.Fprintf(s.out, "\nThe journal of this demo explains the leader, as `journald why` does:\n\n")
+	fmt.Fprint(s.out, "\nThe journal of this demo explains the leader, as `journald why` does.\n"+
+		"Numbers in parentheses are its records.\n\n")
 	for _, p := range points {
 		s.printText("%s", p.Says)
 	}
