@@ -36,12 +36,7 @@ func TestManifestAndKustomize(t *testing.T) {
 	c.Follow(steps[:1])
 	c.rollOut(name, name)
 	c.reportRunning(name, name)
-
-	// The reader's port is not the pod's, so all requests pass through kubectl.
-	forwarded := c.Expand("127.0.0.1:9086")
-	_, port, _ := strings.Cut(forwarded, ":")
-	c.Env = append(c.Env, "JOURNALD_SERVER=http://"+forwarded)
-	c.Replace = append(c.Replace, " 8086 ", " "+port+":8086 ")
+	c.useForwardedPort()
 	c.Follow(steps[1:])
 
 	require.Contains(t, c.statefulSet(name, name).Spec.Template.Spec.Containers[0].Image, "YOUR-IMAGE:")
@@ -72,6 +67,7 @@ func TestHelmWithIdentities(t *testing.T) {
 	c.Write("tls.crt", string(c.config.CertData)) // self-signed, for loopback
 	c.Write("tls.key", string(c.config.KeyData))
 	c.Write("ca.crt", string(c.config.CertData))
+	c.apply("kube-system", "scheduler.yaml")
 	c.Follow(docpage.Read(t, guide, "TLS and identities"))
 	c.rollOut("leaders", "journald")
 
@@ -81,6 +77,12 @@ func TestHelmWithIdentities(t *testing.T) {
 	c.Await(client+"--token-file pod.token publish join shop candidate=billing incarnation=1 components=billing --wait stored", "")
 	c.Await(client+"--token-file admin.token get candidates shop", "…billing…")
 	c.Await("curl -s --cacert ca.crt https://127.0.0.1:8086/v1/groups", `…"status":401…`)
+
+	// The guide's certificate has no IP address.
+	require.Contains(t, c.Run("helm get notes journald -n leaders"), "https://localhost:8086")
+	c.reportRunning("leaders", "journald")
+	c.useForwardedPort()
+	c.Follow(docpage.Read(t, guide, "A port-forward with TLS"))
 }
 
 // The tests of a release build and copy the jars.

@@ -5,6 +5,7 @@ import (
 	"net"
 	"net/http"
 	"net/http/httptest"
+	"strings"
 
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
@@ -13,7 +14,16 @@ import (
 	"k8s.io/streaming/pkg/httpstream/spdy"
 )
 
-// reportRunning tells the API server about the single pod that rollOut has
+// useForwardedPort gives the reader another port than the pod's, so that all
+// requests of a guide pass through kubectl.
+func (c *cluster) useForwardedPort() {
+	forwarded := c.Expand("127.0.0.1:9086")
+	_, port, _ := strings.Cut(forwarded, ":")
+	c.Env = append(c.Env, "JOURNALD_SERVER=http://"+forwarded)
+	c.Replace = append(c.Replace, " 8086 ", " "+port+":8086 ", "localhost:8086", "localhost:"+port)
+}
+
+// reportRunning tells the API server about the first pod that rollOut has
 // started, as the controller and the kubelet would. Then kubectl can see the
 // end of the rollout, and reach the pod through its Service.
 func (c *cluster) reportRunning(namespace, name string) {

@@ -62,7 +62,7 @@ kubernetes.md:
   Kustomize: [test/deploy.TestManifestAndKustomize, test/cluster.TestCluster]
   Helm: [test/deploy.TestHelm, test/cluster.TestCluster]
   TLS and identities: [test/deploy.TestHelmWithIdentities, test/cluster.TestCluster]
-  A port-forward with TLS: [test/cluster.TestCluster]
+  A port-forward with TLS: [test/deploy.TestHelmWithIdentities, test/cluster.TestCluster]
 nats.md:
   Servers of your own: [test/docs.TestSecurity]
 observe.md:
