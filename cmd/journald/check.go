@@ -196,6 +196,11 @@ func (k *checkCommand) failedReadiness(ctx context.Context) (concerns []concern,
 		return nil, unreachableError(fmt.Errorf("read the answer of %s: %w", k.server, err))
 	}
 
+	// A server that is starting has no checks yet.
+	if reason, ok := strings.CutPrefix(string(text), "not ready: waiting for "); ok {
+		return nil, unreachableError(fmt.Errorf("starting, and waiting for %s", strings.TrimSpace(reason)))
+	}
+
 	// The check named fold tells journald from other servers with a /readyz.
 	if !strings.Contains(string(text), "] fold: ") {
 		return nil, unreachableError(fmt.Errorf(

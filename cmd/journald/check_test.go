@@ -1,6 +1,7 @@
 package main
 
 import (
+	"net"
 	"os"
 	"path/filepath"
 	"slices"
@@ -11,6 +12,8 @@ import (
 	"github.com/go-json-experiment/json"
 	"github.com/goccy/go-yaml"
 	"github.com/stretchr/testify/require"
+
+	"github.com/leadership-journal/journald/server"
 )
 
 func TestCheck(t *testing.T) {
@@ -101,4 +104,17 @@ func TestAlertSeverity(t *testing.T) {
 		}
 	}
 	require.Equal(t, 12, compared)
+}
+
+func TestCheckOfAStartingServer(t *testing.T) {
+	listener, err := new(net.ListenConfig).Listen(t.Context(), "tcp", "127.0.0.1:0")
+	require.NoError(t, err)
+	defer listener.Close()
+	startup, err := server.NewStartup(listener)
+	require.NoError(t, err)
+	defer func() { require.NoError(t, startup.Close(t.Context())) }()
+	startup.WaitFor("a majority")
+
+	r := call(t.Context(), "", nil, "check", "--server", "http://"+listener.Addr().String())
+	require.Equal(t, result{checkCritical, "CRITICAL - journald: starting, and waiting for a majority\n", ""}, r)
 }
