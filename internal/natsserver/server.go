@@ -281,6 +281,10 @@ func (s *Server) serverOptions() *server.Options {
 		opts.Cluster.TLSTimeout = handshakeTimeout.Seconds()
 		opts.Cluster.Host, opts.Cluster.Port, _ = splitHostPort(c.Listen) // validated
 		opts.Routes, _ = c.parseRouteURLs()                               // validated
+
+		// Each of four routes dials a lost peer once a second. Log the first
+		// failure, and then one a minute.
+		opts.ReconnectErrorReports = 60
 	}
 	return opts
 }
