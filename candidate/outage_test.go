@@ -400,3 +400,18 @@ func TestElectorInAManagedGroup(t *testing.T) {
 		require.Contains(t, log.String(), "the group's election is managed: the projector grants; change the candidate's configuration")
 	})
 }
+
+// A candidate without an elector joins a group that the server's configuration
+// lacks.
+func TestManagedCandidateInAnExternalGroup(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		sim := newSimulation(t, policy.Default())
+		var log bytes.Buffer
+		a := startService(t, sim, "a", func(c *Config, _ *Callbacks) {
+			c.Logger = slog.New(slog.NewTextHandler(&log, nil))
+		})
+		advance(time.Minute)
+		a.stop()
+		require.Contains(t, log.String(), "set election: managed in the group's policy")
+	})
+}

@@ -65,9 +65,12 @@ func (c *candidate) warnOnElectionMismatch(p *policy.Policy) {
 	managed := c.cfg.Elector == nil && !c.cfg.OtherProcess
 	mismatch := managed != (p.Election == policy.Managed)
 	if mismatch && !c.electionMismatch {
+		advice := "for a managed group set no Elector, or in an agent's file election: managed"
+		if managed {
+			advice = "set election: managed in the group's policy, in the configuration of journald"
+		}
 		c.logger.Warn("the candidate can't lead: its configuration and the group's policy have different elections",
-			"election", p.Election,
-			"advice", "for a managed group set no Elector, or in an agent's file election: managed")
+			"election", p.Election, "advice", advice)
 	}
 	c.electionMismatch = mismatch
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/leadership-journal/journald/internal/retry"
 	"github.com/leadership-journal/journald/internal/sleep"
 	"github.com/leadership-journal/journald/journal"
+	"github.com/leadership-journal/journald/policy"
 	"github.com/leadership-journal/journald/view"
 )
 
@@ -448,13 +449,19 @@ func (p *Projector) applyAndNotify(batch []journal.Record) (logAnomalies []func(
 
 	for i := range batch {
 		r := &batch[i]
+		_, isPolicy := r.Event.Data.(*journal.Policy)
+		endsManaged := isPolicy && p.isManaged(r.Event.Group)
 		result := p.core.Apply(r)
+		endsManaged = endsManaged && !p.isManaged(r.Event.Group)
 		if p.core.Active() {
 			messages := p.anomalies.messagesFor(r, result, p.lastRecordReceivedAt)
 			logAnomalies = append(logAnomalies, messages...)
+			if endsManaged {
+				logAnomalies = append(logAnomalies, func() { p.logEndOfManagedElection(r) })
+			}
 		}
 		p.verdicts.add(r.Sequence, result)
-		if _, ok := r.Event.Data.(*journal.Policy); ok {
+		if isPolicy {
 			p.targetsChanged = true
 		}
 		if p.cfg.Meter != nil {
@@ -468,6 +475,21 @@ func (p *Projector) applyAndNotify(batch []journal.Record) (logAnomalies []func(
 	close(p.viewChanged)
 	p.viewChanged = make(chan struct{})
 	return logAnomalies
+}
+
+// isManaged reports whether journald elects in a group. The caller must hold
+// p.mu.
+func (p *Projector) isManaged(group string) bool {
+	g := p.core.View().Group(group)
+	return g != nil && g.Policy.Election == policy.Managed
+}
+
+// logEndOfManagedElection warns of a policy record after which no lease expires
+// and nobody is elected. A start without the configuration file writes one.
+func (p *Projector) logEndOfManagedElection(r *journal.Record) {
+	p.cfg.Logger.Warn("the group's election is no longer managed; "+
+		"if that is a mistake, start journald with its configuration file",
+		"group", r.Event.Group, "sequence", r.Sequence)
 }
 
 // unreadableCount returns the number of records that this version of journald

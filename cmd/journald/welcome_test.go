@@ -5,6 +5,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
@@ -53,4 +54,16 @@ func TestConfiguredServerSuggestsNoExampleEvents(t *testing.T) {
 	s := serve(t, "--data", t.TempDir(), "--config", file)
 	require.Contains(t, s.log.String(), " get leaders")
 	require.NotContains(t, s.log.String(), "demo/web")
+}
+
+func TestStartWithoutTheConfigurationWarns(t *testing.T) {
+	const warning = "no longer managed"
+	data := t.TempDir()
+	s := serve(t, "--data", data, "--config", managedConfig(t))
+	s.awaitText("/v1/groups/g", `"election":"managed"`)
+	require.Zero(t, s.end(errTerminated))
+	require.NotContains(t, s.log.String(), warning)
+
+	s = serve(t, "--data", data)
+	require.Eventually(t, func() bool { return strings.Contains(s.log.String(), warning) }, time.Minute, 10*time.Millisecond)
 }
