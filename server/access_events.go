@@ -106,6 +106,7 @@ func (s *Server) authorizeEvents(
 			continue
 		}
 
+		isOtherCandidate := false
 		isCandidateEvent := verb == access.Publish && !hasPrivilegedSource(e)
 		if isCandidateEvent && rules.AllowSome(id, access.Speak, e.Group) != nil {
 			candidate, err := holders.candidateOfEvent(ctx, e, events[:i])
@@ -115,9 +116,13 @@ func (s *Server) authorizeEvents(
 			if candidate != "" && id.MayBe(candidate) && maySpeakForComponents(rules, id, e) {
 				continue
 			}
+			isOtherCandidate = candidate != "" && !id.MayBe(candidate)
 		}
 
 		p := forbiddenProblem(id, verb, fmt.Sprintf("the %s of %s", e.Data.Kind(), eventScope(e)))
+		if isOtherCandidate {
+			p.Detail += "; the role candidate requires the identity's own name as the candidate"
+		}
 		if isOrder(e.Data) {
 			p.refusedOrder = newRefusedOrder(e)
 		}

@@ -144,6 +144,8 @@ func TestServeWithServiceAccounts(t *testing.T) {
 			require.Zero(t, confirmed.code, confirmed.err)
 			require.Contains(t, a.as("pod.token", "publish", "grant", "shop/db", "candidate=web", "session=S1").err,
 				"kubernetes:"+namespace+"/web lacks the right publish for the grant of shop/db")
+			require.Contains(t, a.as("pod.token", "publish", "grant", "shop/web", "candidate=db", "session=S3").err,
+				"requires the identity's own name")
 			require.Contains(t, a.as("other.token", "get", "leaders", "shop/web").err, "for the audience leader-journald")
 
 			confirm := func(about, candidate string) result {
