@@ -57,6 +57,7 @@ func TestServeWithFlippedBit(t *testing.T) {
 	require.Equal(t, exitUnreachable, code, out.String())
 	require.Regexp(t, `JournalHole: the journal has a hole: (\d+) to (\d+) are missing, the newest is \d+; don't go on from here`, out.String())
 	require.Contains(t, out.String(), "restore a backup")
+	require.Contains(t, out.String(), "docs/backup.md has the next steps")
 }
 
 // A damaged journal is exported without a server, and continues in a new data
