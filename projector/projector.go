@@ -192,7 +192,7 @@ func New(cfg Config) (*Projector, error) {
 }
 
 // Read calls a function with the current view. The function must not keep the
-// view.
+// view. It runs under the projector's lock, so it must not call the projector.
 func (p *Projector) Read(read func(*view.View)) {
 	p.mu.RLock()
 	defer p.mu.RUnlock()

@@ -14,7 +14,7 @@ import (
 // as alive.
 //
 // read runs under the projector's read lock. It must not modify or retain v or
-// live.
+// live, and must not call the projector.
 func (p *Projector) ReadLive(read func(v *view.View, now time.Time, live view.Liveness)) {
 	p.mu.RLock()
 	defer p.mu.RUnlock()

@@ -2,11 +2,14 @@ package demo
 
 import (
 	"strings"
+	"sync"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/policy"
+	"github.com/leadership-journal/journald/view"
 )
 
 func TestFlink(t *testing.T) {
@@ -40,6 +43,25 @@ func TestOutcomeIsChecked(t *testing.T) {
 	f := &flinkIncident{stepPrinter{out: t.Output()}, r, newFlinkDriver(false), newFlinkDriver(false)}
 	require.NoError(t, f.winLock(t.Context()))
 	require.ErrorIs(t, f.winLockAgain(t.Context()), ErrOutcome)
+}
+
+// A nested read lock deadlocks if a writer arrives in between. Tap is a writer.
+func TestWaitBesideAWriter(t *testing.T) {
+	r, err := startJournal(t.Context(), policy.Default())
+	require.NoError(t, err)
+	defer func() { require.NoError(t, r.close(t.Context())) }()
+
+	const rounds = 100_000
+	var writer sync.WaitGroup
+	defer writer.Wait()
+	writer.Go(func() {
+		for range rounds {
+			r.projector.Tap(func(*journal.Record, view.Result) {})
+		}
+	})
+	for range rounds {
+		require.NoError(t, r.waitUntilActive(t.Context()))
+	}
 }
 
 func TestMove(t *testing.T) {

@@ -91,21 +91,31 @@ func (j *localJournal) start(ctx context.Context, rules policy.Policy) (err erro
 	j.stop = stop
 	j.stopped = make(chan error, 1)
 	go func() { j.stopped <- j.projector.Run(runCtx) }()
-	return j.waitFor(ctx, func(*view.View) bool { return j.projector.Status().Active })
+	return j.waitUntilActive(ctx)
+}
+
+func (j *localJournal) waitUntilActive(ctx context.Context) error {
+	return j.waitUntil(ctx, func() bool { return j.projector.Status().Active })
 }
 
 func refuseTarget(group string, target journal.Target) (projector.Target, error) {
 	return nil, fmt.Errorf("target %s of group %s: a demo has none", target.Name, group)
 }
 
-// waitFor waits until the view meets a condition.
+// waitFor waits until the view meets a condition, which must not call the
+// projector.
 func (j *localJournal) waitFor(ctx context.Context, condition func(*view.View) bool) error {
+	return j.waitUntil(ctx, func() (done bool) {
+		j.projector.Read(func(v *view.View) { done = condition(v) })
+		return done
+	})
+}
+
+func (j *localJournal) waitUntil(ctx context.Context, done func() bool) error {
 	for {
 		// Subscribe before reading, so that no change is missed in between.
 		changed := j.projector.Changed()
-		done := false
-		j.projector.Read(func(v *view.View) { done = condition(v) })
-		if done {
+		if done() {
 			return nil
 		}
 
