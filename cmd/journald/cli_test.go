@@ -544,6 +544,7 @@ func TestCompletion(t *testing.T) {
 	require.Contains(t, s.must("__complete", "publish", ""), "confirm\n")
 	require.Contains(t, s.must("__complete", "get", "leaders", "demo/"), "demo/web\n")
 	require.Contains(t, s.must("completion", "bash"), "journald")
+	require.Equal(t, exitUsage, s.run("completion", "tcsh").code)
 	began := time.Now()
 	r := call(t.Context(), "", nil, "__complete", "describe", "", "--server", "http://127.0.0.1:1")
 	require.Zero(t, r.code)

@@ -178,3 +178,15 @@ func contextOf(c *cobra.Command) context.Context {
 	}
 	return c.Root().Context()
 }
+
+// addCompletion adds cobra's `completion`. By itself that command answers an
+// unknown shell with its help, which a redirection would save as the script.
+func addCompletion(root *cobra.Command) {
+	root.InitDefaultCompletionCmd()
+	for _, c := range root.Commands() {
+		if c.Name() == "completion" {
+			c.Args = rejectUnknownCommand
+			c.RunE = func(c *cobra.Command, _ []string) error { return c.Help() }
+		}
+	}
+}

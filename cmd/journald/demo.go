@@ -7,7 +7,9 @@ import (
 	"io"
 	"maps"
 	"os"
+	"os/signal"
 	"slices"
+	"syscall"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -38,17 +40,52 @@ func (p *process) newDemo() *cobra.Command {
 		Args:      cobra.MatchAll(cobra.ExactArgs(1), cobra.OnlyValidArgs),
 		ValidArgs: slices.Sorted(maps.Keys(demos)),
 		RunE: func(c *cobra.Command, args []string) error {
-			ctx, cancel := context.WithTimeout(c.Context(), demoTimeout)
-			defer cancel()
-			err := demos[args[0]](ctx, p.out)
-			if errors.Is(err, demo.ErrOutcome) {
-				return negativeAnswer(err)
-			}
-			return err
+			return p.runDemo(c.Context(), demos[args[0]])
 		},
 	}
 	c.AddCommand(p.newDemoWorker())
 	return c
+}
+
+// runDemo runs a demo, and stops it when its output fails.
+func (p *process) runDemo(ctx context.Context, run func(context.Context, io.Writer) error) error {
+	// SIGPIPE would end the process before it removes the demo's directory.
+	brokenPipes := make(chan os.Signal, 1)
+	signal.Notify(brokenPipes, syscall.SIGPIPE)
+	defer signal.Stop(brokenPipes)
+
+	demoCtx, cancel := context.WithTimeout(ctx, demoTimeout)
+	defer cancel()
+	out := &demoOutput{w: p.out, stop: cancel}
+	err := run(demoCtx, out)
+	switch {
+	case errors.Is(out.err, syscall.EPIPE):
+		return &exitError{code: exitBrokenPipe, err: errReported}
+	case out.err != nil:
+		return out.err
+	case err != nil && ctx.Err() != nil:
+		return context.Cause(ctx) // Ctrl-C also ends the workers, which is no failure
+	case errors.Is(err, demo.ErrOutcome):
+		return negativeAnswer(err)
+	}
+	return err
+}
+
+// demoOutput keeps the error of a failed write, and stops the demo.
+type demoOutput struct {
+	w    io.Writer
+	stop func()
+	err  error
+}
+
+// Write implements [io.Writer].
+func (o *demoOutput) Write(text []byte) (int, error) {
+	n, err := o.w.Write(text)
+	if err != nil {
+		o.err = err
+		o.stop()
+	}
+	return n, err
 }
 
 // demoFailover runs the failover demo. The demo kills a leader, so its

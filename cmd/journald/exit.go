@@ -30,6 +30,7 @@ const (
 	exitConflict    = 5   // the request conflicts with the current state, or awaits approval
 	exitBug         = 70  // internal error
 	exitInterrupted = 130 // 128 + SIGINT
+	exitBrokenPipe  = 141 // 128 + SIGPIPE
 	exitTerminated  = 143 // 128 + SIGTERM
 )
 

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"os/signal"
 	"strings"
 	"time"
 	"unicode"
@@ -23,7 +24,7 @@ type process struct {
 	in       io.Reader
 	out, err io.Writer
 	environ  []string
-	hangups  <-chan os.Signal
+	hangups  chan os.Signal
 
 	// sealInterval is the longest time until a new record is covered by a
 	// signed checkpoint. If zero, it is one minute.
@@ -45,8 +46,7 @@ func (p *process) execute(ctx context.Context, args []string) int {
 	code := exitCode(ctx, err)
 	// SIGTERM is the normal way to stop a daemon. Any other command that it
 	// ends has not finished its work, and must not report success.
-	isDaemon := called.Name() == "serve" || called.Name() == "agent"
-	if isDaemon && code == exitTerminated {
+	if isDaemon(called) && code == exitTerminated {
 		code = exitOK
 	}
 	if err != nil && code != exitOK && !errors.Is(err, errReported) && !isInterruption(ctx, err) {
@@ -54,6 +54,8 @@ func (p *process) execute(ctx context.Context, args []string) int {
 	}
 	return code
 }
+
+func isDaemon(c *cobra.Command) bool { return c.Name() == "serve" || c.Name() == "agent" }
 
 // hideControl replaces a character that could start an escape sequence. Errors
 // quote text from servers and files, and may span several lines.
@@ -102,6 +104,10 @@ func (p *process) newRoot(parsed *bool) *cobra.Command {
 		Args:          rejectUnknownCommand,
 		RunE:          func(c *cobra.Command, _ []string) error { return c.Help() },
 		PersistentPreRunE: func(c *cobra.Command, _ []string) error {
+			if !isDaemon(c) {
+				signal.Stop(p.hangups) // it ends with its terminal
+			}
+
 			// cobra would check for mutually exclusive flags only after this
 			// hook, too late to count as a usage error.
 			err := c.ValidateFlagGroups()
@@ -125,6 +131,7 @@ func (p *process) newRoot(parsed *bool) *cobra.Command {
 
 	addConnectionFlags(root, remote)
 	p.addSubcommands(root, remote)
+	addCompletion(root)
 	explainArguments(root)
 	wrapHelp(root)
 	return root
