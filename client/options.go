@@ -41,6 +41,10 @@ type Options struct {
 	Logger   *slog.Logger
 }
 
+// ErrOptions is returned by [Open] for invalid options, and for TLS files that
+// can't be loaded.
+var ErrOptions = errors.New("invalid options")
+
 // Open returns a client for the server in [Options.Server].
 //
 // The HTTP client connects when it is first used, so Open succeeds even if no
@@ -49,7 +53,7 @@ type Options struct {
 func Open(ctx context.Context, opts Options) (Client, error) {
 	servers, err := opts.complete()
 	if err != nil {
-		return nil, fmt.Errorf("open a client of the journal: %w", err)
+		return nil, fmt.Errorf("open a client of the journal: %w: %w", ErrOptions, err)
 	}
 	if servers.isNATS {
 		return openNATS(ctx, opts, servers)

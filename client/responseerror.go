@@ -1,6 +1,7 @@
 package client
 
 import (
+	"bytes"
 	"fmt"
 	"io"
 	"net/http"
@@ -22,6 +23,7 @@ type responseError struct {
 	server       string
 	problem      api.Problem // the decoded body; has only Status unless fromJournald
 	fromJournald bool        // false if a proxy or another server responded
+	needsTLS     bool        // the request was HTTP, and the port is one for HTTPS
 }
 
 const maxErrorBody = 1 << 20
@@ -38,12 +40,16 @@ func readError(server string, response *http.Response) error {
 	e.fromJournald = decodeErr == nil && strings.HasPrefix(e.problem.Type, api.ProblemPrefix)
 	if !e.fromJournald {
 		e.problem = api.Problem{}
+		e.needsTLS = bytes.HasPrefix(body, []byte("Client sent an HTTP request to an HTTPS server"))
 	}
 	e.problem.Status = response.StatusCode
 	return e
 }
 
 func (e *responseError) Error() string {
+	if e.needsTLS {
+		return e.server + " has TLS; use https:// in the server's URL"
+	}
 	if !e.fromJournald {
 		return fmt.Sprintf("%s answered %d %s, which is not an answer of journald; "+
 			"check the server's URL, and the proxies in front of it",

@@ -72,10 +72,7 @@ func TestServeWithTokens(t *testing.T) {
 	// A new token counts at once, a new rule after a reload.
 	token := call(t.Context(), "", nil, "token", "create", "bob", "--file", filepath.Join(a.dir, "tokens"))
 	a.write(t, "bob.token", token.out)
-	require.Eventually(t, func() bool {
-		return strings.Contains(a.as("bob.token", "get", "leaders").err, "token:bob lacks the right read")
-	},
-		time.Minute, 10*time.Millisecond)
+	require.Contains(t, a.as("bob.token", "get", "leaders").err, "token:bob lacks the right read")
 	text, err := os.ReadFile(a.config)
 	require.NoError(t, err)
 	a.write(t, "journald.yaml", strings.Replace(string(text), "rules: [", `rules: [{role: observer, to: ["token:bob"], groups: [shop]}, `, 1))
@@ -96,6 +93,15 @@ groups: [{name: g, policy: {election: managed}}]`)
 	file, log := agentFile(t, t.TempDir(), managedHooks)
 	a.startAgent(file, "--ca-file", a.dir+"/tls.crt", "--token-file", a.dir+"/root.token")
 	awaitLine(t, log, "lead")
+}
+
+func TestAgentWithHalfAKeyPair(t *testing.T) {
+	file, _ := agentFile(t, t.TempDir(), managedHooks)
+	for _, flag := range []string{"--cert-file", "--key-file"} {
+		r := call(t.Context(), "", nil, "agent", "--config", file, "--server", "https://127.0.0.1:1", flag, file)
+		require.Equal(t, exitUsage, r.code, r.err)
+		require.Contains(t, r.err, "a certificate and its key go together")
+	}
 }
 
 func TestAgentWithoutTLSIgnoresCA(t *testing.T) {

@@ -99,7 +99,7 @@ func (r *remote) runAgent(ctx context.Context, settings *agent.LoadedConfig) (er
 	if settings.TLS.CA == "" && !strings.HasPrefix(settings.Server, "http://") {
 		settings.TLS.CA = r.caFile
 	}
-	if r.certFile != "" && settings.TLS.Cert == "" {
+	if settings.TLS.Cert == "" {
 		settings.TLS.Cert = r.certFile
 		settings.TLS.Key = r.keyFile
 	}
@@ -115,6 +115,9 @@ func (r *remote) runAgent(ctx context.Context, settings *agent.LoadedConfig) (er
 		Instance:    settings.Candidate,
 		Logger:      logger,
 	})
+	if errors.Is(err, client.ErrOptions) {
+		return usageError(err)
+	}
 	if err != nil {
 		return cmp.Or(context.Cause(ctx), err)
 	}

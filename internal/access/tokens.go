@@ -33,7 +33,8 @@ const hashPrefix = "sha256:"
 //	alice sha256:HEX  # authenticates as token:alice
 //
 // Tokens can be added and revoked without a restart: requests check the file
-// for changes, at most once every checkInterval. It is safe for concurrent use.
+// for changes once every checkInterval, and before an unknown token is refused.
+// It is safe for concurrent use.
 type Tokens struct {
 	path   string
 	logger *slog.Logger
@@ -75,7 +76,7 @@ func hashToken(token string) string {
 	return hashPrefix + hex.EncodeToString(sum[:])
 }
 
-// checkInterval is the minimum time between two checks of the file.
+// checkInterval is the longest time for which a removed token stays valid.
 const checkInterval = time.Second
 
 // Authenticate implements [Authenticator].
@@ -86,11 +87,16 @@ func (t *Tokens) Authenticate(r *http.Request) (*Identity, error) {
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if time.Since(t.checkedAt) > checkInterval {
+
+	// An unknown token may have just been added. An invalid file is not parsed
+	// again for each such request.
+	hash := sha256.Sum256([]byte(token))
+	mayBeNew := t.owners[hash] == nil && t.loggedError == ""
+	if mayBeNew || time.Since(t.checkedAt) > checkInterval {
 		t.reloadOrLog(r.Context())
 	}
 
-	id, ok := t.owners[sha256.Sum256([]byte(token))]
+	id, ok := t.owners[hash]
 	if !ok {
 		return nil, fmt.Errorf("%w: the token is unknown, or was removed", ErrRefused)
 	}
