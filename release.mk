@@ -8,7 +8,7 @@ ARTIFACTS ?=
 
 .PHONY: release
 release: ## build archives, packages, image, chart and jars of VERSION into DIST (default dist)
-	CGO_ENABLED=0 go -C tools/release run . -source '$(CURDIR)' -out '$(abspath $(DIST))' \
+	CGO_ENABLED=0 go -C tools/release run . -source '$(CURDIR)' -out '$(DIST)' \
 		-version '$(VERSION)' -image '$(IMAGE)' -platforms '$(PLATFORMS)' $(ARTIFACTS)
 
 .PHONY: image

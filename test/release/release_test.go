@@ -87,6 +87,7 @@ func testArguments(t *testing.T, s *docpage.Shell) {
 		"VERSION=":                               "set it to a version",
 		"VERSION=1.0":                            "set it to a version",
 		"IMAGE=journald:1":                       "without a tag",
+		"IMAGE=https://localhost/journald":       "without a scheme",
 		"PLATFORMS=linux":                        "not OS/ARCH",
 		"ARTIFACTS=deb":                          "known are archives",
 		"ARTIFACTS=image PLATFORMS=darwin/arm64": "needs linux",

@@ -29,7 +29,7 @@ func run() error {
 	r := &release{}
 	source := flag.String("source", ".", "directory of the checkout")
 	platforms := flag.String("platforms", "", "list of OS/ARCH, separated by spaces")
-	flag.StringVar(&r.out, "out", "dist", "directory for the release")
+	flag.StringVar(&r.out, "out", "dist", "directory for the release, relative to the checkout")
 	flag.StringVar(&r.version, "version", "", "version, such as 0.1.0")
 	flag.StringVar(&r.image, "image", project, "name of the image, without a tag")
 	flag.Parse()

@@ -66,6 +66,9 @@ func (r *release) configure(platforms, artifacts []string) error {
 	if _, err := name.NewRepository(r.image); err != nil {
 		return fmt.Errorf("IMAGE must be a name without a tag: %w", err)
 	}
+	if slices.Contains(strings.Split(r.image, "/"), "") {
+		return fmt.Errorf("IMAGE is %q; set it without a scheme or a final slash", r.image)
+	}
 
 	if len(platforms) == 0 {
 		return errors.New("PLATFORMS is empty")
