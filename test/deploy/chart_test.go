@@ -38,11 +38,34 @@ metadata:
 func TestValues(t *testing.T) {
 	s := newShell(t)
 	s.Run("helm lint --strict " + chart)
-	for value, name := range map[string]string{"replicas=2": "replicas", "storage.sise=1Gi": "sise"} {
-		_, err := s.Try(template + "--set " + value)
-		require.ErrorContains(t, err, "schema")
-		require.Greater(t, strings.Count(err.Error(), name), 1, "the error names the value")
+	for values, name := range map[string]string{
+		"replicas: 2":                                         "replicas",
+		"storage: {sise: 1Gi}":                                "sise",
+		"storage: {size: 10GB}":                               "size",
+		`image: {repository: ""}`:                             "repository",
+		"image: {repository: team/journald:1.2}":              "repository",
+		"image: {repository: https://localhost/journald}":     "repository",
+		"image: {tag: sha256:abc}":                            "tag",
+		"secrets: [a, a]":                                     "secrets",
+		"podAnnotations: {port: 8086}":                        "podAnnotations",
+		"config:":                                             "config",
+		"config: {observe: {sources: kubernetes}}":            "sources",
+		"config: {groups: [{name: a, targets: [{name: b}]}]}": "kind",
+	} {
+		s.Write("values.yaml", values)
+		_, err := s.Try(template + "-f values.yaml")
+		require.ErrorContains(t, err, "schema", values)
+		require.ErrorContains(t, err, name)
 	}
+	_, err := s.Try("helm template 1st " + chart)
+	require.ErrorContains(t, err, "begin it with a letter")
+
+	tag := "1.2@sha256:" + strings.Repeat("a", 64)
+	s.Write("values.yaml", `replicas: 3
+image: {repository: "localhost:5000/journald", tag: "`+tag+`"}
+config: {tls: null, auth: null, nats: null, defaults: {policy: null}, groups: [{name: a}]}`)
+	require.Contains(t, s.Run(template+"-f values.yaml"), " image: localhost:5000/journald:"+tag+"\n")
+
 	policy := s.Run(template + "--set-json 'networkPolicy.clients=[]' -s templates/networkpolicy.yaml")
 	require.NotContains(t, policy, "8086", "a rule without peers would admit all")
 }

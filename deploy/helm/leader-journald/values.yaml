@@ -3,8 +3,8 @@
 replicas: 1
 
 image:
-  repository: leader-journald
-  tag: "" # default: the chart's appVersion
+  repository: leader-journald # without a tag
+  tag: "" # default: the chart's appVersion. To pin a digest: TAG@sha256:DIGEST
   pullPolicy: IfNotPresent
 imagePullSecrets: []
 

@@ -1,6 +1,9 @@
 {{/* A StatefulSet's name has at most 52 characters. */}}
 {{- define "journald.name" -}}
 {{- $name := ternary .Release.Name (printf "%s-journald" .Release.Name) (contains "journald" .Release.Name) -}}
+{{- if not (regexMatch "^[a-z][-a-z0-9]*$" $name) -}}
+  {{- fail "the release's name becomes that of a Service: begin it with a letter, and use no dot" -}}
+{{- end -}}
 {{- $name | trunc 52 | trimSuffix "-" -}}
 {{- end }}
 
@@ -17,7 +20,7 @@ labels:
 {{- end }}
 
 {{- define "journald.scheme" -}}
-{{- if or .Values.tls.secretName (dig "tls" "cert" "" .Values.config) }}https{{ else }}http{{ end -}}
+{{- if or .Values.tls.secretName (.Values.config.tls).cert }}https{{ else }}http{{ end -}}
 {{- end }}
 
 {{- define "journald.config" -}}
@@ -26,13 +29,13 @@ labels:
 {{- if .Values.tls.secretName -}}
   {{- $_ := set $fixed "tls" (dict "cert" "/etc/leader-journald/tls/tls.crt" "key" "/etc/leader-journald/tls/tls.key") -}}
 {{- end -}}
-{{- if and (gt (int .Values.replicas) 1) (not (dig "nats" "url" "" .Values.config)) -}}
+{{- if and (gt (int .Values.replicas) 1) (not (.Values.config.nats).url) -}}
   {{- $routes := list -}}
   {{- range until (int .Values.replicas) -}}
     {{- $routes = append $routes (printf "nats://%s-%d.%s-peers:6222" $name . $name) -}}
   {{- end -}}
   {{- $cluster := dict "name" $name "listen" "0.0.0.0:6222" "routes" $routes -}}
-  {{- if and .Values.tls.secretName (not (dig "nats" "cluster" "ca" "" .Values.config)) -}}
+  {{- if and .Values.tls.secretName (not ((.Values.config.nats).cluster).ca) -}}
     {{- $_ := set $cluster "ca" "/etc/leader-journald/tls/ca.crt" -}}
   {{- end -}}
   {{- $_ := set $fixed "nats" (dict "replicas" (int .Values.replicas) "cluster" $cluster) -}}

@@ -9,7 +9,7 @@
   {{- end }}
 {{- end }}
 
-{{- $accounts := dig "auth" "kubernetes" dict $config }}
+{{- $accounts := ($config.auth).kubernetes | default dict }}
 {{- if and $accounts.audience (ne (toString $accounts.verify) "keys") }}
   {{- $rules := "- {apiGroups: [authentication.k8s.io], resources: [tokenreviews], verbs: [create]}" }}
   {{- include "journald.role" (dict "root" $ "purpose" "tokens" "rules" $rules) }}
@@ -17,7 +17,7 @@
 
 {{- $byNamespace := dict }}
 {{- range $group := $config.groups }}
-  {{- $policy := mergeOverwrite (dig "defaults" "policy" dict $config | deepCopy) (.policy | default dict) }}
+  {{- $policy := mergeOverwrite (($config.defaults).policy | default dict | deepCopy) (.policy | default dict) }}
   {{- range .targets }}
     {{- if hasPrefix "k8s/" .kind }}
       {{- $namespace := required (printf "target %s needs a namespace" .name) .namespace }}

@@ -2,7 +2,7 @@
 {{- $scheme := include "journald.scheme" . | upper }}
 {{- with lookup "apps/v1" "StatefulSet" .Release.Namespace $name }}
   {{- $changes := not (has (int .spec.replicas) (list 0 (int $.Values.replicas))) }}
-  {{- if and $changes (not (dig "nats" "url" "" $.Values.config)) }}
+  {{- if and $changes (not ($.Values.config.nats).url) }}
     {{- fail "replicas can't change: export the journal, and import it into a new installation" }}
   {{- end }}
 {{- end }}
