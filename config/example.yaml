@@ -1,6 +1,7 @@
 # Configuration of journald. Every key is optional; commented keys show their default values.
 # Flags override JOURNALD_ variables (JOURNALD_NATS_LISTEN for nats.listen), and both override this file.
-# `journald config validate --config FILE` lists all problems. SIGHUP reloads groups, defaults and log.level.
+# `journald config validate --config FILE` lists all problems.
+# SIGHUP reloads groups, defaults, auth.rules, auth.limits and log.level.
 
 # Address of the HTTP API. An address that other machines can reach needs tls and auth, or insecure: true.
 # listen: 127.0.0.1:8086

@@ -102,10 +102,12 @@ func TestBackup(t *testing.T) {
 	s := newShell(t)
 	serve(s)
 	s.Follow(page(t, "backup", "Back up"))
-	follow(s, "kill %1")
-	s.Follow(page(t, "backup", "Restore a backup"))
-	follow(s, "kill %2")
-	s.Follow(page(t, "backup", "Damaged files"))
+	s.Write("journald.yaml", "groups: [{name: shop, policy: {election: managed}}]")
+	for i, section := range []string{"Restore a backup", "Damaged files"} {
+		follow(s, fmt.Sprintf("kill %%%d", i+1))
+		s.Follow(page(t, "backup", section))
+		s.Await(`curl -fsS "$JOURNALD_SERVER/v1/groups/shop"`, `…"election":"managed"…`)
+	}
 }
 
 func TestAudit(t *testing.T) {
@@ -199,8 +201,8 @@ func TestSecurity(t *testing.T) {
 
 	s.Env = append(s.Env, s.Expand("JOURNALD_SERVER=https://127.0.0.1:8086"),
 		"JOURNALD_CA_FILE=tls.crt", "JOURNALD_TOKEN_FILE=alice.token")
-	follow(s, "journald publish grant shop/web candidate=web-1 session=S1")
-	s.Follow(page(t, "security", "Verified senders"))
+	s.Follow(page(t, "security", "An agent", "Verified senders"))
+	require.Contains(t, s.Run("cat journal.jsonl"), `"principal":"token:web-1"`)
 	require.Contains(t, s.Run("cat journal.jsonl"), `"authorkey":"token:alice+`)
 
 	s.Follow(page(t, "nats", "Servers of your own"))

@@ -47,7 +47,7 @@ func runExamples(t *testing.T, page string) {
 		require.NotNil(t, end, "the example shows no output: %s", command)
 		command, want := command[:end[0]], command[end[0]:]
 		run := exec.CommandContext(t.Context(), "bash", "-c", command)
-		run.Env = append(os.Environ(), "JOURNALD="+j.URL())
+		run.Env = append(os.Environ(), "JOURNALD_SERVER="+j.URL())
 		run.Stderr = t.Output()
 		got, err := run.Output()
 		require.NoError(t, err, command)

@@ -82,6 +82,7 @@ scenarios.md:
   Scenarios: [test/docs.TestScenarios]
 security.md:
   Start: [test/docs.TestSecurity]
+  An agent: [test/docs.TestSecurity]
   Roles: [test/docs.TestSecurity]
   Verified senders: [test/docs.TestSecurity]
 service.md:
