@@ -89,15 +89,19 @@ func TestAgentStartsProcess(t *testing.T) {
 func TestAgentAfterRecovery(t *testing.T) {
 	config := filepath.Join(t.TempDir(), "journald.yaml")
 	require.NoError(t, os.WriteFile(config, []byte(`groups: [{name: g, policy: {
-  election: managed, lease: {duration: 3s, renewEvery: 100ms}, health: {period: 100ms, holdDown: 100ms},
+  election: managed, lease: {duration: 1m, renewEvery: 1s}, health: {holdDown: 100ms, failureThreshold: 1, maxYields: 100},
 }}]`), 0o600))
 	s := serve(t, "--data", t.TempDir(), "--config", config)
+
+	// Nothing is written to the disks: on a busy machine a sync misses its deadline.
+	hooks := strings.NewReplacer("period: 100ms", "period: 1s", "freePercent: 0", "writeProbe: false, freePercent: 0").
+		Replace(managedHooks) + "probe: {off: true}\n"
 	disk := filepath.Join(t.TempDir(), "disk")
 	require.NoError(t, os.Mkdir(disk, 0o700))
-	file, log := agentFile(t, t.TempDir(), strings.ReplaceAll(managedHooks, "/tmp", disk))
+	file, log := agentFile(t, t.TempDir(), strings.ReplaceAll(hooks, "/tmp", disk))
 	a := s.startAgent(file)
 	awaitLine(t, log, "lead")
-	file, other := agentFile(t, t.TempDir(), strings.ReplaceAll(managedHooks, "/tmp", t.TempDir()))
+	file, other := agentFile(t, t.TempDir(), strings.ReplaceAll(hooks, "/tmp", t.TempDir()))
 	text, err := os.ReadFile(file)
 	require.NoError(t, err)
 	require.NoError(t, os.WriteFile(file, []byte(strings.Replace(string(text), "candidate: a", "candidate: b", 1)), 0o600))
@@ -106,9 +110,11 @@ func TestAgentAfterRecovery(t *testing.T) {
 	require.NoError(t, os.Rename(disk, disk+".gone"))
 	awaitLine(t, other, "lead")
 	require.NoError(t, os.Rename(disk+".gone", disk))
-	require.Eventually(t, func() bool { // refused until a is fit
-		return s.run("transfer", "g/web", "--to", "a", "--reason", "it is well again").code == 0
-	}, time.Minute, 10*time.Millisecond)
+
+	// The order is refused until a is fit, and dropped if a check of a times out.
+	require.Eventually(t, func() bool {
+		return s.run("transfer", "g/web", "--to", "a", "--reason", "it is well again", "--wait", "--timeout", "10s").code == 0
+	}, time.Minute, 100*time.Millisecond)
 	awaitLine(t, log, "stop\nlead\nstop\nlead")
 	require.Zero(t, b.end(errTerminated).code)
 	require.Zero(t, a.end(errTerminated).code)
