@@ -109,7 +109,7 @@ func TestAlertSeverity(t *testing.T) {
 func TestCheckOfAStartingServer(t *testing.T) {
 	listener, err := new(net.ListenConfig).Listen(t.Context(), "tcp", "127.0.0.1:0")
 	require.NoError(t, err)
-	defer listener.Close()
+	defer func() { require.NoError(t, listener.Close()) }()
 	startup, err := server.NewStartup(listener)
 	require.NoError(t, err)
 	defer func() { require.NoError(t, startup.Close(t.Context())) }()

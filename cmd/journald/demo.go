@@ -49,10 +49,10 @@ func (p *process) newDemo() *cobra.Command {
 
 // runDemo runs a demo, and stops it when its output fails.
 func (p *process) runDemo(ctx context.Context, run func(context.Context, io.Writer) error) error {
-	// SIGPIPE would end the process before it removes the demo's directory.
-	brokenPipes := make(chan os.Signal, 1)
-	signal.Notify(brokenPipes, syscall.SIGPIPE)
-	defer signal.Stop(brokenPipes)
+	// These would end the process before it removes the demo's directory.
+	ignored := make(chan os.Signal, 1)
+	signal.Notify(ignored, syscall.SIGPIPE, syscall.SIGHUP)
+	defer signal.Stop(ignored)
 
 	demoCtx, cancel := context.WithTimeout(ctx, demoTimeout)
 	defer cancel()
