@@ -270,8 +270,9 @@ class JournaldLeaderSelectorTest {
       }
     }
 
+    /** Moves the directory away. A probe's file in it would make a deletion fail. */
     void breakDisk() throws IOException {
-      Files.delete(disk);
+      Files.move(disk, Files.createTempDirectory(disk.getParent(), "broken").resolve("disk"));
     }
 
     void mendDisk() throws IOException {
