@@ -48,6 +48,7 @@ getting-started.md:
 history.md:
   History: [test/docs.TestHistory]
   What happened: [test/docs.TestHistory]
+  Records: [test/docs.TestHistory]
   Why: [test/docs.TestHistory]
   Another policy: [test/docs.TestHistory]
   Incidents as scenarios: [test/docs.TestHistory]
