@@ -429,17 +429,17 @@ func (p *Projector) drainCallbacks() {
 }
 
 // apply applies records to the core. After it has unlocked the view, it logs
-// their anomalies.
+// their anomalies, and the end of a managed election.
 func (p *Projector) apply(batch []journal.Record) {
-	for _, logAnomaly := range p.applyAndNotify(batch) {
-		logAnomaly()
+	for _, log := range p.applyAndNotify(batch) {
+		log()
 	}
 }
 
 // applyAndNotify applies a batch of records under p.mu and wakes the goroutines
 // that wait for a change. It returns the log calls to make once the lock is
 // released.
-func (p *Projector) applyAndNotify(batch []journal.Record) (logAnomalies []func()) {
+func (p *Projector) applyAndNotify(batch []journal.Record) (logCalls []func()) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 
@@ -455,9 +455,9 @@ func (p *Projector) applyAndNotify(batch []journal.Record) (logAnomalies []func(
 		endsManaged = endsManaged && !p.isManaged(r.Event.Group)
 		if p.core.Active() {
 			messages := p.anomalies.messagesFor(r, result, p.lastRecordReceivedAt)
-			logAnomalies = append(logAnomalies, messages...)
+			logCalls = append(logCalls, messages...)
 			if endsManaged {
-				logAnomalies = append(logAnomalies, func() { p.logEndOfManagedElection(r) })
+				logCalls = append(logCalls, func() { p.logEndOfManagedElection(r) })
 			}
 		}
 		p.verdicts.add(r.Sequence, result)
@@ -474,7 +474,7 @@ func (p *Projector) applyAndNotify(batch []journal.Record) (logAnomalies []func(
 
 	close(p.viewChanged)
 	p.viewChanged = make(chan struct{})
-	return logAnomalies
+	return logCalls
 }
 
 // isManaged reports whether journald elects in a group. The caller must hold

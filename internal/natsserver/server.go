@@ -282,8 +282,8 @@ func (s *Server) serverOptions() *server.Options {
 		opts.Cluster.Host, opts.Cluster.Port, _ = splitHostPort(c.Listen) // validated
 		opts.Routes, _ = c.parseRouteURLs()                               // validated
 
-		// Each of four routes dials a lost peer once a second. Log the first
-		// failure, and then one a minute.
+		// Each of four routes dials a lost peer once a second. Each logs its
+		// first failure, and then one a minute.
 		opts.ReconnectErrorReports = 60
 	}
 	return opts
