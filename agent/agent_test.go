@@ -8,7 +8,6 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"slices"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -21,6 +20,7 @@ import (
 	"github.com/leadership-journal/journald/candidate"
 	"github.com/leadership-journal/journald/client"
 	"github.com/leadership-journal/journald/health"
+	"github.com/leadership-journal/journald/internal/testenv"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/policy"
 	"github.com/leadership-journal/journald/view"
@@ -450,28 +450,10 @@ func TestOnFitAfterTheChecksPass(t *testing.T) {
 	r.waitForHook(t, "onFit", 2)
 }
 
-// logBuffer is a log that can be read while it is written.
-type logBuffer struct {
-	mu   sync.Mutex
-	text strings.Builder
-}
-
-func (s *logBuffer) Write(text []byte) (int, error) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return s.text.Write(text)
-}
-
-func (s *logBuffer) String() string {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return s.text.String()
-}
-
 // The lease is lost, and OnRevoked hangs until the lease has expired. It is
 // cancelled and called again, and an error is logged.
 func TestLeaseExpiresBeforeTheProcessHasStopped(t *testing.T) {
-	j, log := newFakeJournal(policy.Managed), &logBuffer{}
+	j, log := newFakeJournal(policy.Managed), &testenv.LogBuffer{}
 	j.standing.Policy.Lease.Duration = policy.Duration(300 * time.Millisecond)
 	granted, stops, tries := make(chan Notice, 1), make(chan error, 10), 0
 	a, err := New(Options{

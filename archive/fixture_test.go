@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -15,35 +14,18 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/leadership-journal/journald/archive"
+	"github.com/leadership-journal/journald/internal/testenv"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/journal/stream"
 	"github.com/leadership-journal/journald/view"
 )
-
-// logBuffer collects log messages of level warn and above.
-type logBuffer struct {
-	mu   sync.Mutex
-	text strings.Builder
-}
-
-func (l *logBuffer) Write(p []byte) (int, error) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return l.text.Write(p)
-}
-
-func (l *logBuffer) String() string {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return l.text.String()
-}
 
 // testArchive is a journal on a server of its own, with its archive.
 type testArchive struct {
 	tb     testing.TB
 	log    *stream.Log
 	store  *archive.Store
-	logs   *logBuffer
+	logs   *testenv.LogBuffer
 	logger *slog.Logger
 
 	options stream.Options
@@ -56,7 +38,7 @@ func newTestArchive(tb testing.TB) *testArchive {
 
 func newTestArchiveOn(tb testing.TB, o stream.Options) *testArchive {
 	tb.Helper()
-	w := &testArchive{tb: tb, logs: &logBuffer{}, options: o}
+	w := &testArchive{tb: tb, logs: &testenv.LogBuffer{}, options: o}
 	w.logger = slog.New(slog.NewTextHandler(io.MultiWriter(w.logs, tb.Output()), &slog.HandlerOptions{Level: slog.LevelWarn}))
 	w.open()
 	tb.Cleanup(w.close)

@@ -14,6 +14,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/leadership-journal/journald/internal/testenv"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/journal/stream"
 	"github.com/leadership-journal/journald/policy"
@@ -115,24 +116,6 @@ func (m *memoryTarget) await(t *testing.T, component, address string) {
 			require.Failf(t, "not shown in time", "%s at %s; it shows %+v", component, address, e.Leader)
 		}
 	}
-}
-
-// logBuffer holds the output of a logger.
-type logBuffer struct {
-	mu sync.Mutex
-	b  strings.Builder
-}
-
-func (l *logBuffer) Write(text []byte) (int, error) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return l.b.Write(text)
-}
-
-func (l *logBuffer) String() string {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return l.b.String()
 }
 
 func openLog(t *testing.T) *stream.Log {
@@ -347,7 +330,7 @@ func TestInvalidDriftIsRepaired(t *testing.T) {
 func TestFaultsAreLogged(t *testing.T) {
 	l, m := openLog(t), newMemoryTarget()
 	m.refusal = errors.New("refused")
-	var out logBuffer
+	var out testenv.LogBuffer
 	p := startLogging(t, l, "journald-0", map[string]projector.Target{"cm": m}, slog.New(slog.NewTextHandler(&out, nil)))
 	sequence := lead(t, l, "rest", "S1", "http://a")
 	state := func(want string) {

@@ -14,7 +14,6 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
-	"sync"
 	"testing"
 	"time"
 
@@ -24,6 +23,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/leadership-journal/journald/internal/api"
+	"github.com/leadership-journal/journald/internal/testenv"
 )
 
 // result is the outcome of a command.
@@ -48,24 +48,7 @@ type testServer struct {
 	stop    context.CancelCauseFunc
 	hangups chan os.Signal
 	ended   chan int
-	log     *lockedBuffer
-}
-
-type lockedBuffer struct {
-	mu sync.Mutex
-	b  bytes.Buffer
-}
-
-func (l *lockedBuffer) Write(p []byte) (int, error) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return l.b.Write(p)
-}
-
-func (l *lockedBuffer) String() string {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return l.b.String()
+	log     *testenv.LogBuffer
 }
 
 // serve starts a journald and waits until it acts.
@@ -78,7 +61,7 @@ func serve(t *testing.T, args ...string) *testServer {
 func serveSealing(t *testing.T, within time.Duration, args ...string) *testServer {
 	t.Helper()
 	ctx, stop := context.WithCancelCause(t.Context())
-	s := &testServer{t: t, stop: stop, hangups: make(chan os.Signal), ended: make(chan int, 1), log: &lockedBuffer{}}
+	s := &testServer{t: t, stop: stop, hangups: make(chan os.Signal), ended: make(chan int, 1), log: &testenv.LogBuffer{}}
 	reader, writer := io.Pipe()
 	p := &process{in: strings.NewReader(""), out: io.Discard, err: writer, hangups: s.hangups, sealInterval: within}
 	args = append([]string{"serve", "--listen", "127.0.0.1:0", "--data", t.TempDir()}, args...) // a later --data overrides this one

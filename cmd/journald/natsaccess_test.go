@@ -302,7 +302,7 @@ func TestNATSFollowsItsFiles(t *testing.T) {
 func TestNATSClusterWithTLS(t *testing.T) {
 	n, addresses := prepareNATSTest(t), testenv.FreeAddresses(t, 6)
 	routes, ports := addresses[:3], addresses[3:]
-	n.testServer = &testServer{t: t, log: &lockedBuffer{}}
+	n.testServer = &testServer{t: t, log: &testenv.LogBuffer{}}
 	n.replace(t, "journald.yaml", "auth:", fmt.Sprintf("nats: {replicas: 3, cluster: {name: c, ca: %s, routes: ['nats://%s']}}\nauth:",
 		n.ca.File, strings.Join(routes, "', 'nats://")))
 	for i := range routes {

@@ -1,11 +1,9 @@
 package natsserver
 
 import (
-	"bytes"
 	"context"
 	"log/slog"
 	"strings"
-	"sync"
 	"testing"
 	"time"
 
@@ -14,34 +12,9 @@ import (
 	"github.com/leadership-journal/journald/internal/testenv"
 )
 
-type lockedLog struct {
-	mu   sync.Mutex
-	text bytes.Buffer
-}
-
-func (l *lockedLog) Write(text []byte) (int, error) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return l.text.Write(text)
-}
-
-func (l *lockedLog) reset() {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	l.text.Reset()
-}
-
-func (l *lockedLog) contains(text string) func() bool {
-	return func() bool {
-		l.mu.Lock()
-		defer l.mu.Unlock()
-		return strings.Contains(l.text.String(), text)
-	}
-}
-
 func TestLostPeerDoesNotFloodTheLog(t *testing.T) {
 	addresses := testenv.FreeAddresses(t, 2)
-	log := &lockedLog{}
+	log := &testenv.LogBuffer{}
 	start := func(name, listen, peer string) *Server {
 		s, err := New(Options{
 			Name: name, Dir: t.TempDir(), MaxStore: 1 << 20,
@@ -57,8 +30,11 @@ func TestLostPeerDoesNotFloodTheLog(t *testing.T) {
 	a := start("a", addresses[0], addresses[1]) // second, so that its own dial succeeds
 	require.Eventually(t, func() bool { return a.server.NumRemotes() == 1 }, time.Minute, 10*time.Millisecond)
 
-	log.reset()
+	before := len(log.String())
+	logged := func(text string) func() bool {
+		return func() bool { return strings.Contains(log.String()[before:], text) }
+	}
 	require.NoError(t, b.Shutdown(t.Context()))
-	require.Eventually(t, log.contains("(attempt 1)"), time.Minute, 10*time.Millisecond)
-	require.Never(t, log.contains("(attempt 2)"), 3*time.Second, 10*time.Millisecond)
+	require.Eventually(t, logged("(attempt 1)"), time.Minute, 10*time.Millisecond)
+	require.Never(t, logged("(attempt 2)"), 3*time.Second, 10*time.Millisecond)
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/leadership-journal/journald/internal/lockrecord"
 	"github.com/leadership-journal/journald/internal/observer/kubernetes"
 	"github.com/leadership-journal/journald/internal/observer/observertest"
+	"github.com/leadership-journal/journald/internal/testenv"
 )
 
 // flink creates the ConfigMap of a Flink cluster with a leader.
@@ -38,7 +39,7 @@ func TestEachFlinkClusterIsAGroup(t *testing.T) {
 		c.flink(fmt.Sprint("flink-", n), fmt.Sprint("jm-", n), time.Now())
 	}
 	selection := kubernetes.Selection{Namespaces: []string{c.namespace, other.namespace}, Selector: "type=flink-native-kubernetes"}
-	j, log := observertest.InMemory(t), &logText{}
+	j, log := observertest.InMemory(t), &testenv.LogBuffer{}
 	source, err := kubernetes.New(c.config, selection, slog.New(slog.NewTextHandler(log, nil)))
 	require.NoError(t, err)
 	j.Run(source)
@@ -47,6 +48,6 @@ func TestEachFlinkClusterIsAGroup(t *testing.T) {
 	}
 
 	other.flink("flink-7", "namesake", time.Now())
-	require.Eventually(t, func() bool { return log.contains("another one has the same name", "flink-7") }, time.Minute, 10*time.Millisecond)
+	require.Eventually(t, func() bool { return log.Contains("another one has the same name", "flink-7") }, time.Minute, 10*time.Millisecond)
 	require.Len(t, j.Terms(), clusters)
 }

@@ -4,8 +4,6 @@ import (
 	"bytes"
 	"log/slog"
 	"slices"
-	"strings"
-	"sync"
 	"testing"
 	"time"
 
@@ -18,25 +16,8 @@ import (
 
 	"github.com/leadership-journal/journald/internal/observer/kubernetes"
 	"github.com/leadership-journal/journald/internal/observer/observertest"
+	"github.com/leadership-journal/journald/internal/testenv"
 )
-
-// logText is a log that a test searches.
-type logText struct {
-	mu   sync.Mutex
-	text strings.Builder
-}
-
-func (l *logText) Write(p []byte) (int, error) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return l.text.Write(p)
-}
-
-func (l *logText) contains(words ...string) bool {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return !slices.ContainsFunc(words, func(word string) bool { return !strings.Contains(l.text.String(), word) })
-}
 
 // TestRights observes with exactly the printed rights, and with one less.
 func TestRights(t *testing.T) {
@@ -60,13 +41,13 @@ func TestRights(t *testing.T) {
 
 	config := rest.CopyConfig(c.config)
 	config.Impersonate.UserName = "system:serviceaccount:monitoring:" + c.namespace
-	run := func(log *logText) (stop func()) {
+	run := func(log *testenv.LogBuffer) (stop func()) {
 		s, err := kubernetes.New(config, selection, slog.New(slog.NewTextHandler(log, nil)))
 		require.NoError(t, err)
 		s.Hasten()
 		return j.Run(s)
 	}
-	stop := run(&logText{})
+	stop := run(&testenv.LogBuffer{})
 	j.AwaitLeader(c.namespace, "leases/operator", "a")
 	awaitPosition(t, j, time.Time{}) // all objects are observed
 	stop()
@@ -75,11 +56,11 @@ func TestRights(t *testing.T) {
 	role.Rules[leases].Verbs = []string{"get", "watch"}
 	_, err = rights.Roles(c.namespace).Update(t.Context(), role, metav1.UpdateOptions{})
 	require.NoError(t, err)
-	log := &logText{}
+	log := &testenv.LogBuffer{}
 	run(log)
 	// The API server may apply the change a moment later.
 	require.Eventually(t, func() bool {
-		return log.contains("a right is missing", `cannot list resource \"leases\"`)
+		return log.Contains("a right is missing", `cannot list resource \"leases\"`)
 	}, time.Minute, 10*time.Millisecond)
 }
 
