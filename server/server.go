@@ -37,6 +37,21 @@ type Reader interface {
 	Each(ctx context.Context, q records.Query, yield func(*journal.Record) bool) error
 }
 
+// Cluster is the embedded NATS cluster of which this instance is a member.
+type Cluster interface {
+	// Members returns each voting member by its instance name, including this
+	// one, and whether this instance hears it now. It does not block.
+	Members() map[string]bool
+
+	// CopiesError returns nil once every local copy has caught up since the
+	// start, and from then on. Until then it says what it waits for.
+	CopiesError() error
+
+	// RemoveMember takes a member out of the cluster. Its error wraps
+	// [api.ErrNoSuchMember] or [api.ErrRemovalRefused] if it declines to.
+	RemoveMember(ctx context.Context, name string) error
+}
+
 // Options configure a [Server].
 type Options struct {
 	Log       Log
@@ -72,6 +87,9 @@ type Options struct {
 	// AppendObstacle returns a known reason why no event can be stored now, or
 	// nil. Optional.
 	AppendObstacle func() error
+
+	// Cluster is nil for a single instance, and on other NATS servers.
+	Cluster Cluster
 }
 
 func (o *Options) validate() error {
