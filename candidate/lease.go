@@ -74,6 +74,8 @@ type lease struct {
 	// settingsChanged signals renewLoop that the heartbeat or the renewal
 	// interval has changed.
 	settingsChanged chan struct{}
+	// firstTermAdded signals renewLoop that a standby has become a holder.
+	firstTermAdded chan struct{}
 	// noSuccessor is closed while no other candidate can take over.
 	noSuccessor chan struct{}
 
@@ -96,6 +98,7 @@ func newLease(cfg *Config, noteContact func(responded bool)) *lease {
 		terms:              map[*Term]*termLease{},
 		renewed:            make(chan struct{}),
 		settingsChanged:    make(chan struct{}, 1),
+		firstTermAdded:     make(chan struct{}, 1),
 		noSuccessor:        make(chan struct{}),
 		probe:              probe{call: cfg.Probe},
 	}
@@ -276,6 +279,12 @@ func (l *lease) addTerm(t *Term, stopWork context.CancelCauseFunc) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.terms[t] = &termLease{stopWork: stopWork}
+	if len(l.terms) == 1 {
+		select {
+		case l.firstTermAdded <- struct{}{}:
+		default:
+		}
+	}
 }
 
 // removeTerm removes a term when its work has ended. It reports whether the

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/leadership-journal/journald/alive"
+	"github.com/leadership-journal/journald/policy"
 )
 
 // renewal is one request to renew the lease: a compare-and-swap of the
@@ -19,7 +20,7 @@ import (
 // bucket is kept in memory, so the key may also vanish at any time.
 type renewal struct {
 	heartbeat alive.Heartbeat
-	interval  time.Duration // time until the next renewal
+	interval  time.Duration // the policy's time between renewals, which bounds this one
 	revision  uint64        // expected revision of the key, or 0 if it must not exist
 	isNewKey  bool          // the key does not have a heartbeat of this incarnation yet
 }
@@ -87,10 +88,41 @@ func (l *lease) renewLoop(ctx context.Context) error {
 				renewTimer.Reset(0)
 			}
 
+		case <-l.firstTermAdded:
+			if !inProgress { // otherwise its result sets the timer
+				renewTimer.Reset(l.timeToRenewalOfNewHolder())
+			}
+
 		case <-ctx.Done():
 			return nil
 		}
 	}
+}
+
+// timeToNextRenewal returns the wait after a renewal. The caller must hold l.mu.
+//
+// An outage of the journal costs a holder its terms if it outlasts the work
+// deadline, so the age of the last renewal comes off what the holder can bear.
+// A standby has the whole lease, and loses nothing but a join. So a holder
+// renews sooner than the policy's interval, and a standby later: by default
+// after 3 and 7.5 s. With one holder among three candidates the load is the
+// same as if all renewed every 5 s.
+func (l *lease) timeToNextRenewal() time.Duration {
+	switch {
+	case l.heartbeat.Lease == 0:
+		return l.renewInterval
+	case len(l.terms) > 0:
+		return policy.HolderInterval(l.renewInterval)
+	}
+	return l.renewInterval / 2 * 3
+}
+
+// timeToRenewalOfNewHolder returns the wait of a standby that was granted a term.
+func (l *lease) timeToRenewalOfNewHolder() time.Duration {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	renewedAt := l.workDeadline - workDuration(time.Duration(l.heartbeat.Lease))
+	return max(renewedAt+l.timeToNextRenewal()-l.clock(), 0)
 }
 
 // nextRenewal returns the next request. If it asks for a shorter lease than
@@ -155,7 +187,7 @@ func (l *lease) handleResult(result renewalResult) (time.Duration, error) {
 		l.endTermsOnKeyLoss(result)
 		l.extend(result)
 		l.logRecovery()
-		return l.renewInterval, nil
+		return l.timeToNextRenewal(), nil
 	case isConflict:
 		return l.resolveConflict(conflict.Found, result)
 	}
@@ -164,8 +196,13 @@ func (l *lease) handleResult(result renewalResult) (time.Duration, error) {
 }
 
 // retryInterval returns the time until the next attempt after a failed renewal.
+// The caller must hold l.mu.
 func (l *lease) retryInterval() time.Duration {
-	return max(min(l.renewInterval/4, time.Second), minRenewInterval)
+	longest := time.Second
+	if len(l.terms) > 0 {
+		longest /= 4
+	}
+	return max(min(l.renewInterval/4, longest), minRenewInterval)
 }
 
 // resolveConflict handles a renewal that found the key at an unexpected

@@ -236,14 +236,14 @@ func (c *checker) policy(key string, p *policy.Policy) {
 	if isShort && p.Election == policy.Managed && c.e.NATS.clustered() {
 		c.fail(key+".lease.duration",
 			"%s is shorter than %s, the minimum with a cluster of NATS servers or nats.url: "+
-				"after the loss of a stream's leader no lease can be renewed for 4.3 to 7.5 s",
+				"after the loss of a stream's leader no lease can be renewed for several seconds",
 			lease, shortestLease)
 	}
 }
 
 // shortestLease is the minimum lease in a managed group if the journal is on a
-// NATS cluster. The election of a new stream leader takes up to 7.5 s (measured
-// with NATS 2.15), and the renewal of the lease needs some time after that.
+// NATS cluster. A shorter one would rarely outlast the election of a new stream
+// leader. See also warnOnLease.
 const shortestLease = policy.Duration(10 * time.Second)
 
 // clustered reports whether the journal may be replicated. An external server

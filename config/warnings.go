@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/policy"
@@ -110,11 +111,17 @@ func isFlinkTarget(t *journal.Target) bool { return t.Layout == "flink" && (t.Gu
 // Warnings returns the settings that are valid but probably mistakes: they have
 // no effect, or not the effect that their names suggest.
 func (e *Effective) Warnings() Problems {
-	problems := e.warnOnErase("defaults.policy", &e.Defaults.Policy)
+	problems := slices.Concat(e.warnOnErase("defaults.policy", &e.Defaults.Policy),
+		e.warnOnLease("defaults.policy", &e.Defaults.Policy))
+	if e.NATS.Cluster.Name != "" && e.NATS.Replicas < 3 {
+		problems = append(problems, e.problem("nats.replicas",
+			"is %d, so the loss of one member of the cluster can stop or lose the journal. Set it to 3", e.NATS.Replicas))
+	}
 	for i := range e.Groups {
 		g := &e.Groups[i]
 		key := fmt.Sprintf("groups[%d]", i)
 		problems = append(problems, e.warnOnErase(key+".policy", &g.Policy)...)
+		problems = append(problems, e.warnOnLease(key+".policy", &g.Policy)...)
 
 		isHandoverSet := e.origins[key+".policy.handover"].Kind != ""
 		if isHandoverSet && g.Policy.Handover == policy.Lock && !canTakeLock(g) {
@@ -139,6 +146,38 @@ func (e *Effective) Warnings() Problems {
 		}
 	}
 	return problems
+}
+
+// The longest times without a renewal after the loss of one NATS server. Embedded
+// servers elect early; others wait for NATS's timeout of up to 9 s.
+const (
+	embeddedElection = 6 * time.Second
+	externalElection = 10 * time.Second
+)
+
+// warnOnLease returns a warning if the loss of one NATS server can end the terms
+// of healthy leaders. Their work stops two thirds of a lease after the last
+// renewal, which is not new when the server is lost.
+func (e *Effective) warnOnLease(key string, p *policy.Policy) Problems {
+	if p.Election != policy.Managed || e.NATS.Replicas == 1 {
+		return nil
+	}
+	election := embeddedElection
+	if !e.NATS.Embedded {
+		election = externalElection
+	}
+
+	lease := time.Duration(p.Lease.Duration)
+	interval := policy.HolderInterval(min(time.Duration(p.Lease.RenewEvery), time.Duration(p.Health.StaleAfter)/3, lease/3))
+	bearable := lease/3*2 - interval
+	if bearable >= election {
+		return nil
+	}
+	enough := ((election+policy.HolderInterval(time.Duration(p.Lease.RenewEvery)))/2*3 + time.Second - 1).Truncate(time.Second)
+	return Problems{e.problem(key+".lease.duration",
+		"%s lets a leader outlast %s without a renewal, but after the loss of a NATS server an election can take %s, "+
+			"so healthy leaders may lose their terms. Set it to %s or more",
+		lease, bearable.Round(100*time.Millisecond), election, enough)}
 }
 
 // canTakeLock reports whether the group has an external election with a lock

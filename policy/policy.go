@@ -144,6 +144,10 @@ func Default() Policy {
 	}
 }
 
+// HolderInterval returns the time between two renewals of a candidate that holds
+// a term, for a policy that renews at this interval.
+func HolderInterval(renewEvery time.Duration) time.Duration { return renewEvery / 5 * 3 }
+
 // Validate returns one joined error that names every invalid field.
 func (p *Policy) Validate() error {
 	return errors.Join(
