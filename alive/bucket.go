@@ -126,7 +126,14 @@ func (b *Bucket) ensureStream(ctx context.Context) (jetstream.Stream, error) {
 		return stream, nil
 	}
 
-	stream, created, err := natsconn.OpenStream(ctx, b.js, b.config())
+	var stream jetstream.Stream
+	var created bool
+	config := b.config()
+	err := natsconn.WithAvailableReplicas(config.Replicas, config.Replicas/2+1, func(replicas int) (err error) {
+		config.Replicas = replicas
+		stream, created, err = natsconn.OpenStream(ctx, b.js, config)
+		return err
+	})
 	if created {
 		b.restartWatch()
 		b.opts.Logger.InfoContext(ctx, "heartbeat bucket created",
@@ -142,26 +149,33 @@ func (b *Bucket) ensureStream(ctx context.Context) (jetstream.Stream, error) {
 }
 
 // correctConfig changes those settings of an existing bucket that would make
-// leases unsafe: too few replicas, not exactly one value for each key, a short
-// maximum age, and reads from replicas.
+// leases unsafe: not exactly one value for each key, a short maximum age, and
+// reads from replicas. It adds replicas if there are servers for them.
 func (b *Bucket) correctConfig(ctx context.Context, stream jetstream.Stream) (jetstream.Stream, error) {
 	have := stream.CachedInfo().Config
 	want := have
-	want.Replicas = max(have.Replicas, b.opts.Replicas)
 	want.MaxMsgsPerSubject = 1
 	want.AllowDirect = false
 	if have.MaxAge != 0 {
 		want.MaxAge = max(have.MaxAge, maxKeyAge)
 	}
 
-	unchanged := want.Replicas == have.Replicas &&
-		want.MaxMsgsPerSubject == have.MaxMsgsPerSubject &&
+	isSafe := want.MaxMsgsPerSubject == have.MaxMsgsPerSubject &&
 		want.AllowDirect == have.AllowDirect &&
 		want.MaxAge == have.MaxAge
-	if unchanged {
-		return stream, nil
-	}
-	return b.js.UpdateStream(ctx, want)
+
+	err := natsconn.WithAvailableReplicas(max(have.Replicas, b.opts.Replicas), have.Replicas, func(replicas int) error {
+		if isSafe && replicas == have.Replicas {
+			return nil
+		}
+		want.Replicas = replicas
+		updated, err := b.js.UpdateStream(ctx, want)
+		if err == nil {
+			stream = updated
+		}
+		return err
+	})
+	return stream, err
 }
 
 // restartWatch makes [Bucket.Follow] start again from the beginning, because

@@ -186,7 +186,9 @@ func (c *natsClient) Renew(
 		return 0, fmt.Errorf("renew the heartbeat of %s in %s: %w", key.Candidate, key.Group, err)
 	}
 	defer done()
-	return c.heartbeats.Renew(ctx, key, heartbeat, revision)
+	revision, err = c.heartbeats.Renew(ctx, key, heartbeat, revision)
+	c.log.CheckServerAfter(err)
+	return revision, err
 }
 
 // Follow implements [Client].

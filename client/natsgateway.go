@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"net/url"
 
+	"github.com/leadership-journal/journald/alive"
 	"github.com/leadership-journal/journald/internal/natsapi"
 	"github.com/leadership-journal/journald/journal/natslog"
 )
@@ -30,6 +31,15 @@ func newGatewayClient(
 	c.token = "" // the connection is already authenticated
 	c.http = &http.Client{Transport: natsapi.Transport{Conn: log.JetStream().Conn()}}
 	return &gatewayClient{httpClient: c, log: log}
+}
+
+// Renew implements [Client].
+func (c *gatewayClient) Renew(
+	ctx context.Context, key alive.Key, heartbeat alive.Heartbeat, revision uint64,
+) (uint64, error) {
+	revision, err := c.httpClient.Renew(ctx, key, heartbeat, revision)
+	c.log.CheckServerAfter(err)
+	return revision, err
 }
 
 // Close implements [Client].

@@ -64,12 +64,7 @@ func (r *reader) add(e *blockfile.Entry) {
 		return
 	}
 
-	m := &nats.Msg{Subject: string(e.Subject), Data: e.Data}
-	if e.Header != nil {
-		m.Header, _ = nats.DecodeHeadersMsg(e.Header) // no error is possible: the checksum was correct
-	}
-	record := natslog.Record(r.files.streamInfo.imported, e.Sequence, time.Unix(0, e.Time), m)
-
+	record := r.files.record(e)
 	if r.lastTime.IsZero() {
 		r.lastTime = record.Time // the records before the first readable one get its time
 	}
@@ -77,6 +72,15 @@ func (r *reader) add(e *blockfile.Entry) {
 	r.batch = append(r.batch, record)
 	r.nextSequence = e.Sequence + 1
 	r.lastTime = record.Time
+}
+
+// record converts an entry that holds a message.
+func (f *Files) record(e *blockfile.Entry) journal.Record {
+	m := &nats.Msg{Subject: string(e.Subject), Data: e.Data}
+	if e.Header != nil {
+		m.Header, _ = nats.DecodeHeadersMsg(e.Header) // no error is possible: the checksum was correct
+	}
+	return natslog.Record(f.streamInfo.imported, e.Sequence, time.Unix(0, e.Time), m)
 }
 
 // fillUpTo appends placeholders with the given time, up to but not including

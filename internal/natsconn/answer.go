@@ -30,6 +30,15 @@ func Code(err error) (code jetstream.ErrorCode, ok bool) {
 	return 0, false
 }
 
+// IsWrongLastSequence reports whether JetStream refused a conditional write:
+// the stream has another last sequence than expected, or the key another
+// revision. JetStream has two codes for it.
+func IsWrongLastSequence(err error) bool {
+	code, _ := Code(err)
+	return code == jetstream.JSErrCodeStreamWrongLastSequence ||
+		code == jetstream.JSErrCodeStreamWrongLastSequenceConstant
+}
+
 // IsTemporary reports whether a failed request is worth repeating, because the
 // server or cluster is starting, electing a leader, overloaded or unreachable.
 // It does not imply that the request had no effect.

@@ -56,6 +56,17 @@ func WithRequiredSize(size int64, create func(maxBytes int64) error) error {
 	return err
 }
 
+// WithAvailableReplicas calls create with the wanted number of replicas. While
+// the cluster has too few servers for it, it tries fewer, down to least. NATS
+// places no replica on a server that it has not seen since its own start.
+func WithAvailableReplicas(wanted, least int, create func(replicas int) error) error {
+	err := create(wanted)
+	if code, _ := Code(err); code == codeNoPeers && wanted > least {
+		return WithAvailableReplicas(wanted-1, least, create)
+	}
+	return err
+}
+
 // OpenStream returns a stream. If the stream doesn't exist, OpenStream creates
 // it. It does not change an existing stream.
 func OpenStream(

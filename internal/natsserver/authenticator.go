@@ -13,6 +13,7 @@ import (
 	"net/http"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/nats-io/nats-server/v2/server"
@@ -48,7 +49,8 @@ func NewClientRegistry(control func() *access.Control, logger *slog.Logger) *Cli
 }
 
 // authenticator implements [server.Authentication] with the identities and
-// rules of the HTTP API.
+// rules of the HTTP API. In a cluster without identities it only decides when
+// network clients may connect.
 //
 // A NATS connection presents its credentials once and may then stay open for
 // days, during which tokens expire and rules change. So every accepted
@@ -56,24 +58,34 @@ func NewClientRegistry(control func() *access.Control, logger *slog.Logger) *Cli
 // and closes the connection if the result differs. The client can then
 // reconnect with its current credentials and permissions.
 type authenticator struct {
-	*ClientRegistry
+	*ClientRegistry                             // nil without identities
+	anonymous               *server.Permissions // of network clients without identities; if nil, there are none
+	admitsClients           atomic.Bool
 	ctx                     context.Context // ends when the server stops
 	stop                    context.CancelFunc
 	server                  *server.Server
 	tls                     *tls.Config
 	inProcessToken          string   // token of this process's own connections; grants everything
+	systemToken             string   // the same for the system account
+	ownConnectionIDs        sync.Map // ids of the connections with one of these tokens
 	supervisedConnectionIDs sync.Map // ids of the supervised connections
 }
 
 func newAuthenticator(ctx context.Context, opts *Options) *authenticator {
 	ctx, stop := context.WithCancel(context.WithoutCancel(ctx))
-	return &authenticator{
+	a := &authenticator{
 		ClientRegistry: opts.Clients,
 		ctx:            ctx,
 		stop:           stop,
 		tls:            opts.TLS,
 		inProcessToken: rand.Text(),
+		systemToken:    rand.Text(),
 	}
+	a.admitsClients.Store(opts.Cluster == nil)
+	if opts.Listen != "" {
+		a.anonymous = &server.Permissions{Publish: &server.SubjectPermission{Deny: opts.DeniedSubjects}}
+	}
+	return a
 }
 
 // connection is the state of a client's connection at its last check.
@@ -103,11 +115,36 @@ func (a *authenticator) Check(client server.ClientAuthentication) bool {
 	}
 
 	token := cmp.Or(client.GetOpts().Token, client.GetOpts().Password)
-	if subtle.ConstantTimeCompare([]byte(token), []byte(a.inProcessToken)) == 1 {
-		client.RegisterUser(&server.User{Username: "journald", Account: a.server.GlobalAccount()})
+	switch own := a.ownAccount(token); {
+	case own != nil:
+		a.ownConnectionIDs.Store(client.GetID(), nil)
+		client.RegisterUser(&server.User{Username: "journald", Account: own})
+		return true
+	case !a.admitsClients.Load():
+		a.disconnect(client.GetID()) // clients give up after an authorization error
+		return false
+	case a.ClientRegistry != nil:
+		return a.identify(client, token)
+	case a.anonymous != nil:
+		client.RegisterUser(&server.User{Account: a.server.GlobalAccount(), Permissions: a.anonymous})
 		return true
 	}
+	return false
+}
 
+// ownAccount returns the account for a token of this process, or nil.
+func (a *authenticator) ownAccount(token string) *server.Account {
+	switch {
+	case subtle.ConstantTimeCompare([]byte(token), []byte(a.inProcessToken)) == 1:
+		return a.server.GlobalAccount()
+	case subtle.ConstantTimeCompare([]byte(token), []byte(a.systemToken)) == 1:
+		return a.server.SystemAccount()
+	}
+	return nil
+}
+
+// identify is Check for a client that needs an identity.
+func (a *authenticator) identify(client server.ClientAuthentication, token string) bool {
 	// Package access can authenticate only HTTP requests, so wrap the NATS
 	// client's token and certificate in one.
 	credentials := &http.Request{Header: http.Header{}, TLS: client.GetTLSConnectionState()}
@@ -129,7 +166,7 @@ func (a *authenticator) Check(client server.ClientAuthentication) bool {
 		if !isRefusal(err) {
 			// The failure may be temporary, but clients give up after an
 			// authorization error. Hang up before the server can send one.
-			a.disconnect(c)
+			a.disconnect(c.id)
 		}
 		return false
 	}
@@ -214,9 +251,9 @@ func (a *authenticator) superviseConnection(c *connection, acc *account) {
 		case isRefusal(err):
 			a.recordRefusedConnection(c.credentials.RemoteAddr, fmt.Errorf("disconnect %s: %w",
 				c.identity.Name, err))
-			a.disconnect(c)
+			a.disconnect(c.id)
 		case errors.Is(err, errRightsChanged):
-			a.disconnect(c)
+			a.disconnect(c.id)
 		}
 	}
 
@@ -224,6 +261,6 @@ func (a *authenticator) superviseConnection(c *connection, acc *account) {
 	a.release(acc, time.Now())
 }
 
-func (a *authenticator) disconnect(c *connection) {
-	_ = a.server.DisconnectClientByID(c.id) // fails only if the client is gone
+func (a *authenticator) disconnect(id uint64) {
+	_ = a.server.DisconnectClientByID(id) // fails only if the client is gone
 }

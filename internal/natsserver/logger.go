@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"log/slog"
 	"strings"
+
+	"github.com/nats-io/nats-server/v2/server"
 )
 
 // serverLogger adapts the logger interface of nats-server to slog. Notices are
@@ -15,6 +17,7 @@ type serverLogger struct {
 	logger           *slog.Logger
 	fatalMessages    chan<- string     // receives the first fatal message
 	onWarningOrError func(text string) // receives warnings and errors
+	hangsUp          func() bool       // reports whether all network clients are turned away for now
 	clients          *ClientRegistry   // logs refused clients itself; nil without identities
 }
 
@@ -50,6 +53,9 @@ func (l *serverLogger) Errorf(format string, v ...any) {
 	text := fmt.Sprintf(format, v...)
 	handled := l.clients != nil && l.clients.recordRefusalFromServerLog(text)
 	if handled || strings.Contains(text, unknownAccountLogText) {
+		return
+	}
+	if l.hangsUp() && strings.Contains(text, server.ErrAuthentication.Error()) {
 		return
 	}
 	l.onWarningOrError(text)

@@ -85,30 +85,11 @@ func readStorageLimit(dir string) (int64, error) {
 }
 
 // writeStorageLimit saves the limit on the size of all streams in the data
-// directory. After a crash the file has either the old or the new size.
+// directory.
 func writeStorageLimit(dir string, n int64) error {
-	f, err := os.CreateTemp(dir, maxStoreFile+"-*")
-	if err != nil {
+	line := fmt.Appendf(nil, "%d %s\n", n, maxStoreFileComment)
+	if err := disk.WriteFile(filepath.Join(dir, maxStoreFile), line); err != nil {
 		return fmt.Errorf("keep MaxStore: %w", err)
-	}
-
-	_, err = fmt.Fprintf(f, "%d %s\n", n, maxStoreFileComment)
-	err = errors.Join(err, f.Sync(), f.Close())
-	if err == nil {
-		err = os.Rename(f.Name(), filepath.Join(dir, maxStoreFile))
-	}
-	if err == nil {
-		err = disk.SyncDir(dir)
-	}
-	if err != nil {
-		return fmt.Errorf("keep MaxStore: %w", errors.Join(err, removeIfExists(f.Name())))
-	}
-	return nil
-}
-
-func removeIfExists(name string) error {
-	if err := os.Remove(name); !errors.Is(err, fs.ErrNotExist) {
-		return err
 	}
 	return nil
 }

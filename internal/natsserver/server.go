@@ -12,6 +12,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"math"
 	"net"
 	"net/url"
 	"os"
@@ -50,10 +51,11 @@ type Options struct {
 	// and is restricted only by DeniedSubjects.
 	Clients *ClientRegistry
 
-	// CheckDataDir is called before the server reads the data directory, which
-	// is locked by then. If it returns an error, the server does not start. It
+	// PrepareDataDir is called before the server reads the data directory, which
+	// is locked by then. If it returns an error, the server does not start. The
+	// other servers of a cluster see the tags in every answer of this one. It
 	// is optional.
-	CheckDataDir func(ctx context.Context) error
+	PrepareDataDir func(ctx context.Context) (tags []string, err error)
 }
 
 // Cluster connects the embedded servers of several processes to one NATS
@@ -90,7 +92,7 @@ const (
 type Server struct {
 	opts               Options
 	users              users
-	auth               *authenticator // nil without Options.Clients
+	auth               *authenticator // nil for a single server without Options.Clients
 	unlockDataDir      func() error   // unlocks the data directory; nil until it is locked
 	server             *server.Server
 	maxStoreBytes      int64
@@ -174,8 +176,9 @@ func (s *Server) Start(ctx context.Context) error {
 		return err
 	}
 	s.unlockDataDir = sync.OnceValue(unlock) // Shutdown may be called again
-	if s.opts.CheckDataDir != nil {
-		if err := s.opts.CheckDataDir(ctx); err != nil {
+	var tags []string
+	if s.opts.PrepareDataDir != nil {
+		if tags, err = s.opts.PrepareDataDir(ctx); err != nil {
 			return err
 		}
 	}
@@ -186,11 +189,11 @@ func (s *Server) Start(ctx context.Context) error {
 	if s.users, err = newUsers(); err != nil {
 		return err
 	}
-	if s.opts.Clients != nil {
+	if s.opts.Clients != nil || s.opts.Cluster != nil {
 		s.auth = newAuthenticator(ctx, &s.opts)
 	}
 
-	srv, err := server.NewServer(s.serverOptions())
+	srv, err := server.NewServer(s.serverOptions(tags))
 	if err != nil {
 		return fmt.Errorf("configure the embedded server: %w", err)
 	}
@@ -199,12 +202,15 @@ func (s *Server) Start(ctx context.Context) error {
 		logger:           s.opts.Logger,
 		fatalMessages:    fatal,
 		onWarningOrError: s.detectResourceShortage,
+		hangsUp:          func() bool { return s.auth != nil && !s.auth.admitsClients.Load() },
 		clients:          s.opts.Clients,
 	}
 	srv.SetLogger(logger, false, false) // neither debug nor trace messages
 	s.server = srv
 	if s.auth != nil {
 		s.auth.server = srv
+	}
+	if s.opts.Clients != nil {
 		if err := exportSubjectsToClientAccounts(srv); err != nil {
 			return fmt.Errorf("configure the embedded server: %w", err)
 		}
@@ -233,9 +239,10 @@ func awaitReady(ctx context.Context, srv *server.Server, fatal <-chan string) er
 
 // serverOptions translates the options for nats-server. New has validated the
 // addresses, so parsing them can't fail here.
-func (s *Server) serverOptions() *server.Options {
+func (s *Server) serverOptions(tags []string) *server.Options {
 	opts := &server.Options{
 		ServerName:         s.opts.Name,
+		Tags:               tags,
 		NoSigs:             true,
 		NoLog:              true,
 		JetStream:          true,
@@ -285,6 +292,12 @@ func (s *Server) serverOptions() *server.Options {
 		// Each of four routes dials a lost peer once a second. Each logs its
 		// first failure, and then one a minute.
 		opts.ReconnectErrorReports = 60
+
+		// Close the routes to a frozen or cut-off peer after about 4 s instead
+		// of 90. Until then NATS places new consumers there, and after the
+		// fault TCP would wait out its backoff.
+		opts.Cluster.PingInterval = time.Second
+		opts.Cluster.MaxPingsOut = 3
 	}
 	return opts
 }
@@ -330,6 +343,34 @@ func (s *Server) User() nats.Option {
 		return nats.Token(s.auth.inProcessToken)
 	}
 	return nats.Nkey(s.users.inProcessPublicKey, s.users.signNonce)
+}
+
+// SystemUser returns the credentials of the system account, or nil if the server
+// is in no cluster.
+func (s *Server) SystemUser() nats.Option {
+	if s.opts.Cluster == nil {
+		return nil
+	}
+	return nats.Token(s.auth.systemToken)
+}
+
+// AdmitClients lets network clients connect to a server in a cluster. Until
+// then they are hung up on, and try another server.
+func (s *Server) AdmitClients() { s.auth.admitsClients.Store(true) }
+
+// DropClients closes the connections of the network clients of a server in a
+// cluster, so that they move to another one.
+func (s *Server) DropClients() error {
+	list, err := s.server.Connz(&server.ConnzOptions{Limit: math.MaxInt32})
+	if err != nil {
+		return fmt.Errorf("list the NATS clients: %w", err)
+	}
+	for _, c := range list.Conns {
+		if _, isOwn := s.auth.ownConnectionIDs.Load(c.Cid); !isOwn {
+			s.auth.disconnect(c.Cid)
+		}
+	}
+	return nil
 }
 
 // ClientURL returns the URL for network clients, or "" if Options.Listen is

@@ -25,6 +25,10 @@ const (
 	unlimited = -1
 )
 
+// ErrMissing means that the servers have no journal, although one is
+// [Options.Known] to exist.
+var ErrMissing = errors.New("the journal is missing")
+
 // streamConfig returns the configuration for a new journal: an append-only
 // stream on disk that never drops a record, and refuses new ones when it is
 // full.
@@ -61,17 +65,28 @@ func (l *Log) openStream(ctx context.Context) error {
 		return l.findStream(ctx)
 	}
 
+	mayCreate := !l.opts.Known || l.opts.Importing
+	if l.opts.Known {
+		want.Metadata = map[string]string{ImportedMetadata: "1"} // at least
+	}
+
 	return l.retry(ctx, "open the stream", func(ctx context.Context) error {
 		var err error
 		l.stream, err = l.js.Stream(ctx, Name)
 		if errors.Is(err, jetstream.ErrStreamNotFound) {
+			if !mayCreate {
+				return fmt.Errorf("%w: %w", ErrMissing, err)
+			}
 			l.stream, err = l.js.CreateStream(ctx, want)
 		}
 		if err != nil {
 			return err
 		}
 
-		have := l.stream.CachedInfo().Config
+		have, want := l.stream.CachedInfo().Config, want
+		if l.opts.Server != nil {
+			want.Replicas = 1 // an embedded cluster adds replicas when it has the members
+		}
 		if unmet := unmetRequirements(&have, &want); len(unmet) > 0 {
 			return &unmetRequirementsError{unmet: unmet}
 		}

@@ -52,6 +52,12 @@ func (l *Log) externalDurability(ctx context.Context) (Durability, error) {
 		return Durability{}, fmt.Errorf("ask how the servers sync: %w", err)
 	}
 
+	if len(peers) > 1 {
+		if err := l.useSystemAccount(ctx, nc); err != nil {
+			l.logger.Warn("reads can't be confirmed by a majority", "error", err)
+		}
+	}
+
 	answers, err := askFsyncSettings(ctx, nc, peers)
 	if err != nil {
 		return Durability{}, fmt.Errorf("ask how the servers sync: %w", err)

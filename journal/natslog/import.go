@@ -12,6 +12,7 @@ import (
 	"github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"
 
+	"github.com/leadership-journal/journald/internal/natsconn"
 	"github.com/leadership-journal/journald/journal"
 )
 
@@ -42,6 +43,13 @@ func (l *Log) Import(
 		return fmt.Errorf("import into the journal: %w", err)
 	}
 	return nil
+}
+
+// Compare returns an error that wraps [journal.ErrOccupied] unless the journal
+// begins with the records 1 to last. It must have that many.
+func (l *Log) Compare(ctx context.Context, records Records, last uint64) error {
+	_, err := l.checkRecords(ctx, records, last, func(uint64) {})
+	return err
 }
 
 const (
@@ -322,7 +330,7 @@ func (im *importer) flush() error {
 			continue
 		case outcome == outcomeFull:
 			return fmt.Errorf("record %d: %w: %w", im.nextSequence, journal.ErrFull, err)
-		case outcome == outcomeRefused && !isWrongLastSequence(err):
+		case outcome == outcomeRefused && !natsconn.IsWrongLastSequence(err):
 			return fmt.Errorf("store record %d and those after it: %w", im.nextSequence, err)
 		}
 

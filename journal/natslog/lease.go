@@ -2,12 +2,13 @@ package natslog
 
 import (
 	"context"
-	"crypto/rand"
 	"errors"
 	"fmt"
+	"strings"
 	"sync"
 	"time"
 
+	"github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"
 
 	"github.com/leadership-journal/journald/internal/natsconn"
@@ -22,6 +23,12 @@ const (
 	leaseKey         = "projector"
 	minLeaseTTL      = 500 * time.Millisecond
 	leaseBucketBytes = 1 << 20 // bytes of the bucket, if the account requires a limit
+
+	maxRenewInterval = 500 * time.Millisecond
+
+	// abandonedAfter is the time without a renewal after which a standby asks
+	// whether the holder is still connected.
+	abandonedAfter = 3 * maxRenewInterval
 )
 
 // ErrLeaseLost is the cause of the context that Acquire returns, if it ends
@@ -36,9 +43,15 @@ var ErrLeaseLost = errors.New("lease lost")
 // the holder dies, the key expires. Its value is unique to each acquisition, so
 // an instance can recognize its own write after a lost answer.
 //
+// The TTL can be long enough for an overloaded holder, because a dead one is
+// replaced sooner. The value names a subject that the holder subscribes to. If
+// the renewals have stopped, and NATS knows of no subscriber, a standby takes
+// the key. One sign is not enough: a slow holder misses renewals, and one behind
+// a single cut link seems to have no subscription.
+//
 // A Lease ensures progress, not mutual exclusion: an instance that was
-// suspended may believe for a moment that it still holds the lease. Everything
-// that must not happen twice is protected by fencing tokens.
+// suspended or cut off may believe for a moment that it still holds the lease.
+// Everything that must not happen twice is protected by fencing tokens.
 //
 // A Lease is not safe for concurrent use.
 type Lease struct {
@@ -49,18 +62,26 @@ type Lease struct {
 
 	bucket  jetstream.KeyValue // nil until tryAcquire has opened it
 	current *heldLease         // nil unless the lease is acquired
+
+	// The revision of another instance's key, and when it was first seen.
+	seenRevision uint64
+	seenAt       time.Time
 }
 
-// renewInterval is the time between renewals, and the timeout of each.
-func (l *Lease) renewInterval() time.Duration { return l.ttl / 4 }
+// renewInterval is the time between renewals.
+func (l *Lease) renewInterval() time.Duration { return min(l.ttl/4, maxRenewInterval) }
+
+// requestTimeout is the timeout of one attempt to acquire or renew.
+func (l *Lease) requestTimeout() time.Duration { return min(l.ttl/4, attemptTimeout) }
 
 // retryInterval is the wait after a failed attempt to acquire or renew.
-func (l *Lease) retryInterval() time.Duration { return l.ttl / 20 }
+func (l *Lease) retryInterval() time.Duration { return l.renewInterval() / 5 }
 
 // heldLease is a lease that this instance holds, from Acquire to Release. Until
 // the renewing goroutine has ended, only that one may use the field revision.
 type heldLease struct {
-	token    string // value of the key: the instance and a random text
+	token    string // value of the key: the instance and the subject of presence
+	presence *nats.Subscription
 	revision uint64 // of the key
 	ctx      context.Context
 	cancel   context.CancelCauseFunc
@@ -68,15 +89,14 @@ type heldLease struct {
 }
 
 // NewLease returns the lease for this instance. It expires ttl after the last
-// renewal. 2 s is usual; Acquire refuses less than 500 ms.
+// renewal. 10 s is usual; Acquire refuses less than 500 ms.
 func (l *Log) NewLease(ttl time.Duration) *Lease {
-	return &Lease{js: l.js, holder: l.opts.Instance, ttl: ttl, replicas: l.opts.Replicas}
+	return &Lease{js: l.js, holder: l.opts.Instance, ttl: ttl, replicas: l.replicas}
 }
 
 // Acquire blocks until this instance holds the lease or ctx ends. The returned
-// context ends with ctx, or with the cause [ErrLeaseLost] before another
-// instance can hold the lease, by this process's clock. Call Release before the
-// next Acquire.
+// context ends with ctx, or with the cause [ErrLeaseLost] before the lease
+// expires, by this process's clock. Call Release before the next Acquire.
 func (l *Lease) Acquire(ctx context.Context) (context.Context, error) {
 	if l.current != nil {
 		return nil, errors.New("acquire the lease: it was not released")
@@ -86,21 +106,34 @@ func (l *Lease) Acquire(ctx context.Context) (context.Context, error) {
 			l.ttl, minLeaseTTL)
 	}
 
-	token := l.holder + " " + rand.Text()
+	presence, err := l.js.Conn().Subscribe(nats.NewInbox(), func(m *nats.Msg) { _ = m.Respond(nil) })
+	if err != nil {
+		return nil, fmt.Errorf("acquire the lease: %w", err)
+	}
+	held, err := l.acquire(ctx, presence)
+	if err != nil {
+		return nil, errors.Join(err, presence.Unsubscribe())
+	}
+	return held, nil
+}
+
+func (l *Lease) acquire(ctx context.Context, presence *nats.Subscription) (context.Context, error) {
+	token := l.holder + " " + presence.Subject
 	for {
 		// Count the TTL from before the request, so that the lease expires here
 		// no later than on the server.
 		sentAt := time.Now()
 		revision, err := l.tryAcquire(ctx, token)
 		if err == nil {
-			held := &heldLease{token: token, revision: revision}
+			held := &heldLease{token: token, presence: presence, revision: revision}
 			return l.startRenewing(ctx, held, sentAt.Add(l.ttl)), nil
 		}
 
 		if ctx.Err() != nil {
 			return nil, fmt.Errorf("acquire the lease: %w", context.Cause(ctx))
 		}
-		if !errors.Is(err, jetstream.ErrKeyExists) && !isTemporary(err) {
+		isTaken := errors.Is(err, jetstream.ErrKeyExists) || natsconn.IsWrongLastSequence(err)
+		if !isTaken && !isTemporary(err) {
 			return nil, fmt.Errorf("acquire the lease: %w", err)
 		}
 		if !sleep.For(ctx, l.retryInterval()) {
@@ -109,28 +142,17 @@ func (l *Lease) Acquire(ctx context.Context) (context.Context, error) {
 	}
 }
 
-// tryAcquire creates the key, if there is none. If the key has our token, an
-// earlier attempt with an unknown outcome has created it.
+// tryAcquire creates the key, if there is none or its holder is gone. If the key
+// has our token, an earlier attempt with an unknown outcome has created it.
 func (l *Lease) tryAcquire(ctx context.Context, token string) (uint64, error) {
-	ctx, cancel := context.WithTimeout(ctx, l.ttl)
+	ctx, cancel := context.WithTimeout(ctx, min(l.ttl, attemptTimeout))
 	defer cancel()
 	if l.bucket == nil {
-		err := natsconn.WithRequiredSize(leaseBucketBytes, func(maxBytes int64) (err error) {
-			l.bucket, err = l.js.CreateOrUpdateKeyValue(ctx, jetstream.KeyValueConfig{
-				Bucket:      LeaseBucket,
-				Description: "which journald is the projector",
-				MaxBytes:    maxBytes,
-				TTL:         l.ttl,
-				History:     1,
-				Storage:     jetstream.MemoryStorage,
-				Replicas:    l.replicas,
-			})
-			return err
-		})
+		bucket, err := l.openBucket(ctx)
 		if err != nil {
-			l.bucket = nil
 			return 0, fmt.Errorf("make bucket %s: %w", LeaseBucket, err)
 		}
+		l.bucket = bucket
 	}
 
 	revision, err := l.bucket.Create(ctx, leaseKey, []byte(token))
@@ -141,12 +163,61 @@ func (l *Lease) tryAcquire(ctx context.Context, token string) (uint64, error) {
 		return revision, err
 	}
 
+	// Our own key may be about to expire, so it is renewed too.
 	entry, getErr := l.bucket.Get(ctx, leaseKey)
-	if getErr == nil && string(entry.Value()) == token {
-		// The lease may be about to expire, so renew it.
+	if getErr == nil && (string(entry.Value()) == token || l.isAbandoned(ctx, entry)) {
 		return l.bucket.Update(ctx, leaseKey, []byte(token), entry.Revision())
 	}
 	return 0, err
+}
+
+// openBucket creates the bucket, or gives it this lease's TTL. An existing
+// bucket keeps its replicas, since the cluster may have grown.
+func (l *Lease) openBucket(ctx context.Context) (bucket jetstream.KeyValue, err error) {
+	wanted, least := l.replicas, l.replicas/2+1
+	switch existing, err := l.js.Stream(ctx, "KV_"+LeaseBucket); {
+	case errors.Is(err, jetstream.ErrStreamNotFound):
+	case err != nil:
+		return nil, err
+	case existing.CachedInfo().Config.MaxAge == l.ttl && existing.CachedInfo().Config.Replicas >= wanted:
+		return l.js.KeyValue(ctx, LeaseBucket)
+	default:
+		least = existing.CachedInfo().Config.Replicas
+		wanted = max(wanted, least)
+	}
+
+	err = natsconn.WithAvailableReplicas(wanted, least, func(replicas int) error {
+		return natsconn.WithRequiredSize(leaseBucketBytes, func(maxBytes int64) (err error) {
+			bucket, err = l.js.CreateOrUpdateKeyValue(ctx, jetstream.KeyValueConfig{
+				Bucket:      LeaseBucket,
+				Description: "which journald is the projector",
+				MaxBytes:    maxBytes,
+				TTL:         l.ttl,
+				History:     1,
+				Storage:     jetstream.MemoryStorage,
+				Replicas:    replicas,
+			})
+			return err
+		})
+	})
+	return bucket, err
+}
+
+// isAbandoned reports whether the holder of the key has neither renewed it for a
+// while, nor a connection.
+func (l *Lease) isAbandoned(ctx context.Context, entry jetstream.KeyValueEntry) bool {
+	if entry.Revision() != l.seenRevision {
+		l.seenRevision, l.seenAt = entry.Revision(), time.Now()
+	}
+	_, subject, _ := strings.Cut(string(entry.Value()), " ")
+	if time.Since(l.seenAt) < abandonedAfter || !strings.HasPrefix(subject, nats.InboxPrefix) {
+		return false // an earlier release names no subject
+	}
+
+	ctx, cancel := context.WithTimeout(ctx, maxRenewInterval)
+	defer cancel()
+	_, err := l.js.Conn().RequestWithContext(ctx, subject, nil)
+	return errors.Is(err, nats.ErrNoResponders)
 }
 
 // startRenewing starts to renew the lease. It returns a context that ends when
@@ -190,7 +261,7 @@ var (
 
 // renewOnce renews the lease, if the key still has the expected revision.
 func (l *Lease) renewOnce(ctx context.Context, h *heldLease, expires time.Time) error {
-	ctx, cancel := context.WithTimeout(ctx, min(l.renewInterval(), time.Until(expires)))
+	ctx, cancel := context.WithTimeout(ctx, min(l.requestTimeout(), time.Until(expires)))
 	defer cancel()
 
 	revision, err := l.bucket.Update(ctx, leaseKey, []byte(h.token), h.revision)
@@ -198,7 +269,7 @@ func (l *Lease) renewOnce(ctx context.Context, h *heldLease, expires time.Time) 
 		h.revision = revision
 		return nil
 	}
-	if !isWrongLastSequence(err) {
+	if !natsconn.IsWrongLastSequence(err) {
 		return err
 	}
 	return errors.Join(err, l.readRevision(ctx, h))
@@ -233,20 +304,21 @@ func (l *Lease) Release(ctx context.Context) error {
 	l.current = nil
 	h.cancel(errLeaseReleased)
 	h.renewing.Wait()
+	_ = h.presence.Unsubscribe() // fails only if the connection has ended
 	if errors.Is(context.Cause(h.ctx), ErrLeaseLost) {
 		return nil
 	}
 
 	// The delete is conditional, so that it never removes a successor's key.
 	err := l.bucket.Delete(ctx, leaseKey, jetstream.LastRevision(h.revision))
-	if isWrongLastSequence(err) {
+	if natsconn.IsWrongLastSequence(err) {
 		// The renewal that was just canceled may have changed the revision.
 		err = l.readRevision(ctx, h)
 		if errors.Is(err, errRevisionChanged) {
 			err = l.bucket.Delete(ctx, leaseKey, jetstream.LastRevision(h.revision))
 		}
 	}
-	if err != nil && !errors.Is(err, errLeaseTaken) && !isWrongLastSequence(err) {
+	if err != nil && !errors.Is(err, errLeaseTaken) && !natsconn.IsWrongLastSequence(err) {
 		return fmt.Errorf("release the lease, which ends by itself after %s: %w", l.ttl, err)
 	}
 	return nil

@@ -52,6 +52,11 @@ type Options struct {
 	// [Log.Import].
 	Importing bool
 
+	// Known tells that a journal exists somewhere, so that Open must not create
+	// an empty one. If there is no stream, the error wraps [ErrMissing]. With
+	// Importing the stream is created, and counts as an unfinished import.
+	Known bool
+
 	// MaxBytes is the size of the journal. It can only be raised. It is
 	// required with URL; the default for Server is 70 % of its store.
 	MaxBytes int64
@@ -97,11 +102,13 @@ type Server interface {
 //
 // A Log is safe for concurrent use.
 type Log struct {
-	opts       Options
-	logger     *slog.Logger
-	durability Durability
-	url        string // URL for network clients, or ""
-	hasGateway bool
+	opts             Options
+	logger           *slog.Logger
+	durability       Durability
+	url              string // URL for network clients, or ""
+	hasGateway       bool
+	isCheckingServer atomic.Bool // see CheckServerAfter
+	replicas         int
 
 	// nc and js serve appends, and reads that must see the newest records.
 	nc *nats.Conn
@@ -109,6 +116,11 @@ type Log struct {
 	// consumerJS serves consumers. It may be the same as js; see connectServer.
 	consumerJS jetstream.JetStream
 	stream     jetstream.Stream
+
+	// See ConfirmedInfo. system is nil without access to the system account.
+	system    *nats.Conn
+	account   string
+	raftGroup atomic.Pointer[string]
 
 	lifetime             context.Context // context of background work; Close ends it
 	queue                commitQueue     // appends that wait for the next commit
@@ -199,6 +211,11 @@ func (l *Log) start(ctx context.Context) error {
 	}
 
 	l.noteStoredSequence(l.stream.CachedInfo().State.LastSeq)
+	l.noteRaftGroup(l.stream.CachedInfo())
+	l.replicas = min(l.opts.Replicas, l.stream.CachedInfo().Config.Replicas)
+	if c := l.stream.CachedInfo().Cluster; c != nil && len(c.Replicas) > 0 {
+		l.replicas = min(l.replicas, len(c.Replicas)+1) // a member may have been removed
+	}
 	return l.loadLastImportedSequence()
 }
 
@@ -233,6 +250,13 @@ func (l *Log) connectServer(ctx context.Context) error {
 		return fmt.Errorf("use JetStream: %w", err)
 	}
 
+	if member, ok := srv.(interface{ SystemUser() nats.Option }); ok && member.SystemUser() != nil {
+		l.account = "$G" // NATS's default account
+		if l.system, err = l.connect(ctx, nats.DefaultURL, nats.InProcessServer(srv), member.SystemUser()); err != nil {
+			return err
+		}
+	}
+
 	l.consumerJS = l.js
 	loopback, err := srv.LoopbackURL()
 	if err != nil || loopback == "" {
@@ -251,6 +275,9 @@ func (l *Log) connectServer(ctx context.Context) error {
 // connectURL connects to external servers.
 func (l *Log) connectURL(ctx context.Context) error {
 	var opts []nats.Option
+	if l.opts.Existing {
+		opts = append(opts, nats.SetCustomDialer(impatientDialer{}))
+	}
 	if l.opts.Credentials != "" {
 		opts = append(opts, nats.UserCredentials(l.opts.Credentials))
 	}
@@ -379,6 +406,13 @@ func (l *Log) Obstacle() error {
 // JetStream returns a JetStream context for the buckets that are on the same
 // servers as the journal.
 func (l *Log) JetStream() jetstream.JetStream { return l.js }
+
+// Server returns the embedded server, or nil.
+func (l *Log) Server() Server { return l.opts.Server }
+
+// Replicas returns the number of replicas for a new bucket beside the journal:
+// as many as configured, unless the journal had fewer when it was opened.
+func (l *Log) Replicas() int { return l.replicas }
 
 // HasGateway reports whether journald answers in place of JetStream, as it does
 // for clients with identities. Such clients must use package client.

@@ -25,6 +25,10 @@ type Info struct {
 	MaxBytes uint64    // size at which the journal is full
 	LastTime time.Time // time of the newest record
 	Leader   string    // name of the stream's leader; empty on a single server
+
+	// MajorityAge is the time since that leader last heard a majority of the
+	// replicas. Another leader may have stored records since.
+	MajorityAge time.Duration
 }
 
 // errLeaderless reports an answer that does not come from the stream's leader.
@@ -55,7 +59,9 @@ func (l *Log) Info(ctx context.Context) (Info, error) {
 		}
 		if s.Cluster != nil {
 			info.Leader = s.Cluster.Leader
+			info.MajorityAge = majorityAge(s.Cluster)
 		}
+		l.noteRaftGroup(s)
 		return nil
 	})
 	return info, err
@@ -194,12 +200,3 @@ const (
 	codeDuplicate           jetstream.ErrorCode = 10201
 	codeTooManyBatches      jetstream.ErrorCode = 10210
 )
-
-// isWrongLastSequence reports whether JetStream refused a conditional write:
-// the stream has another last sequence than expected, or the key another
-// revision. JetStream has two codes for it.
-func isWrongLastSequence(err error) bool {
-	code, _ := natsconn.Code(err)
-	return code == jetstream.JSErrCodeStreamWrongLastSequence ||
-		code == jetstream.JSErrCodeStreamWrongLastSequenceConstant
-}

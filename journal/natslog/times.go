@@ -75,9 +75,18 @@ func (l *Log) loadLastImportedSequence() error {
 	}
 	l.lastImportedSequence.Store(imported)
 
-	if imported > info.State.LastSeq && !l.opts.Importing {
-		return fmt.Errorf("an import has stored %d of %d records; finish it first: the same `journald import` command goes on where it stopped",
-			info.State.LastSeq, imported)
+	if !IsBeingImported(info) || l.opts.Importing {
+		return nil
 	}
-	return nil
+	stored := fmt.Sprintf("%d of %d records", info.State.LastSeq, imported)
+	if info.State.LastSeq == 0 && imported == 1 {
+		stored = "no record" // their number may not be known yet
+	}
+	return fmt.Errorf("an import has stored %s; finish it first: the same `journald import` command goes on where it stopped", stored)
+}
+
+// IsBeingImported reports whether the journal's stream has an unfinished import.
+func IsBeingImported(info *jetstream.StreamInfo) bool {
+	imported, _ := readImportedMetadata(&info.Config) // Open reports an invalid value
+	return imported > info.State.LastSeq
 }

@@ -5,6 +5,7 @@ import (
 
 	"github.com/nats-io/nats.go"
 
+	"github.com/leadership-journal/journald/internal/datadir"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/journal/natslog"
 )
@@ -53,6 +54,9 @@ var ErrJournalInUse = journal.ErrOccupied
 //
 // Deprecated: use [ErrJournalInUse].
 var ErrOccupied = ErrJournalInUse
+
+// ErrWrongDataDir means that the options contradict what the data directory is.
+var ErrWrongDataDir = datadir.ErrContradiction
 
 // ErrLeaseLost means that this instance has lost its [Lease].
 var ErrLeaseLost = natslog.ErrLeaseLost

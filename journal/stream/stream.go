@@ -10,9 +10,12 @@ import (
 	"cmp"
 	"context"
 	"crypto/tls"
+	"errors"
 	"fmt"
 	"log/slog"
 
+	"github.com/leadership-journal/journald/internal/cluster"
+	"github.com/leadership-journal/journald/internal/datadir"
 	"github.com/leadership-journal/journald/internal/journalfiles"
 	"github.com/leadership-journal/journald/internal/natsserver"
 	"github.com/leadership-journal/journald/journal/natslog"
@@ -28,6 +31,10 @@ type Options struct {
 	Credentials       string      // for URL: file with the user's JWT and key
 	SystemCredentials string      // for URL: such a file of the system account
 	TLS               *tls.Config // for URL
+
+	// DataDir is a directory for URL, in which Open notes that the journal
+	// exists. It then creates no empty one. It is optional.
+	DataDir string
 
 	Existing  bool  // for URL: neither create nor change the stream
 	Importing bool  // also open a journal with an unfinished import
@@ -64,6 +71,9 @@ type Embedded struct {
 	// Clients verifies the identities of network clients. If it is nil,
 	// everybody may connect.
 	Clients *natsserver.ClientRegistry
+
+	// Progress is told what a member of a cluster waits for. It is optional.
+	Progress interface{ WaitFor(reason string) }
 }
 
 // Cluster connects the embedded servers of several processes to one NATS
@@ -77,6 +87,11 @@ type Cluster struct {
 
 // Open starts the embedded server, if there is one, and opens the journal as
 // [natslog.Open] does. Closing the log also shuts down the server.
+//
+// A data directory records whether it is that of a single server or of a member
+// of a cluster. If the options contradict that, or would replace a journal by an
+// empty one, the error wraps [ErrWrongDataDir]. A single server that is given a
+// cluster copies its journal there.
 func Open(ctx context.Context, opts Options) (*Log, error) {
 	logOpts := natslog.Options{
 		URL:               opts.URL,
@@ -91,29 +106,99 @@ func Open(ctx context.Context, opts Options) (*Log, error) {
 		Logger:            opts.Logger,
 	}
 
-	if embedded := opts.Embedded; embedded != nil {
-		logger := cmp.Or(opts.Logger, slog.New(slog.DiscardHandler))
-		srv, err := natsserver.New(natsserver.Options{
-			Name:           cmp.Or(embedded.ServerName, opts.Instance, "journald"),
-			Dir:            embedded.Dir,
-			Listen:         embedded.Listen,
-			MaxStore:       embedded.MaxStore,
-			Cluster:        (*natsserver.Cluster)(embedded.Cluster),
-			DeniedSubjects: deniedSubjects(),
-			TLS:            embedded.TLS,
-			Clients:        embedded.Clients,
-			Logger:         opts.Logger,
-			CheckDataDir: func(ctx context.Context) error {
-				return journalfiles.Check(ctx, embedded.Dir, logger)
-			},
-		})
-		if err != nil {
-			return nil, fmt.Errorf("open the journal: %w", err)
+	switch {
+	case opts.Embedded == nil:
+		return openExternal(ctx, logOpts, opts.DataDir)
+	case opts.Embedded.Cluster == nil:
+		return openSingle(ctx, logOpts, serverOptions(&opts))
+	}
+	return openMember(ctx, logOpts, serverOptions(&opts), opts.Embedded)
+}
+
+func serverOptions(opts *Options) natsserver.Options {
+	embedded := opts.Embedded
+	return natsserver.Options{
+		Name:           cmp.Or(embedded.ServerName, opts.Instance, "journald"),
+		Dir:            embedded.Dir,
+		Listen:         embedded.Listen,
+		MaxStore:       embedded.MaxStore,
+		Cluster:        (*natsserver.Cluster)(embedded.Cluster),
+		DeniedSubjects: deniedSubjects(),
+		TLS:            embedded.TLS,
+		Clients:        embedded.Clients,
+		Logger:         cmp.Or(opts.Logger, slog.New(slog.DiscardHandler)),
+	}
+}
+
+func openSingle(ctx context.Context, opts natslog.Options, server natsserver.Options) (*Log, error) {
+	// An import that is to replace a lost journal must not leave an empty one.
+	dir, err := datadir.Read(server.Dir)
+	if err != nil {
+		return nil, fmt.Errorf("open the journal: %w", err)
+	}
+	opts.Known = opts.Importing && dir.HasJournal()
+
+	server.PrepareDataDir = func(ctx context.Context) (_ []string, err error) {
+		if dir, err = datadir.Claim(server.Dir, datadir.Role{Mode: datadir.Single}, opts.Importing); err != nil {
+			return nil, err
 		}
-		logOpts.Server = srv
+		return nil, journalfiles.Check(ctx, server.Dir, server.Logger)
+	}
+	if opts.Server, err = natsserver.New(server); err != nil {
+		return nil, fmt.Errorf("open the journal: %w", err)
+	}
+	return openThen(ctx, opts, func() error { return dir.NoteJournal() })
+}
+
+func openMember(ctx context.Context, opts natslog.Options, server natsserver.Options, embedded *Embedded) (*Log, error) {
+	opts.Known = opts.Importing // the other members wait until the import has ended
+	options := cluster.Options{Server: server, Log: opts}
+	if embedded.Progress != nil {
+		options.WaitFor = embedded.Progress.WaitFor
+	}
+	member, err := cluster.New(options)
+	if err != nil {
+		return nil, fmt.Errorf("open the journal: %w", err)
+	}
+	opts.Server = member
+	return openThen(ctx, opts, member.Opened)
+}
+
+func openExternal(ctx context.Context, opts natslog.Options, dataDir string) (*Log, error) {
+	if dataDir == "" {
+		return natslog.Open(ctx, opts)
+	}
+	dir, err := datadir.Read(dataDir)
+	if err != nil {
+		return nil, fmt.Errorf("open the journal: %w", err)
 	}
 
-	return natslog.Open(ctx, logOpts)
+	opts.Known = dir.HasJournal()
+	log, err := natslog.Open(ctx, opts)
+	if errors.Is(err, natslog.ErrMissing) {
+		return nil, fmt.Errorf("open the journal: %w: %s has had a journal, and the servers of nats.url have none. "+
+			"A new one would assign all epochs again. Check nats.url and its account, "+
+			"bring the journal there with `journald import`, or take another directory for a new journal", ErrWrongDataDir, dataDir)
+	}
+	if err == nil && !opts.Known {
+		// With external servers a writable directory is not required.
+		if err := dir.NoteJournal(); err != nil && opts.Logger != nil {
+			opts.Logger.WarnContext(ctx, "a loss of the journal would not be noticed at the next start", "error", err)
+		}
+	}
+	return log, err
+}
+
+// openThen opens the log and calls opened. If that fails, it closes the log.
+func openThen(ctx context.Context, opts natslog.Options, opened func() error) (*Log, error) {
+	log, err := natslog.Open(ctx, opts)
+	if err != nil {
+		return nil, err
+	}
+	if err := opened(); err != nil {
+		return nil, errors.Join(fmt.Errorf("open the journal: %w", err), log.Close(context.WithoutCancel(ctx)))
+	}
+	return log, nil
 }
 
 // deniedSubjects returns the JetStream API subjects that network clients may
@@ -128,7 +213,7 @@ func deniedSubjects() []string {
 		denied = append(denied, "$JS.API.STREAM."+verb+"."+Name)
 	}
 
-	for _, bucket := range []string{"KV_leaders", "KV_alive", "KV_seals", "OBJ_snapshots", "KV_" + LeaseBucket} {
+	for _, bucket := range cluster.Buckets() {
 		denied = append(denied, "$JS.API.STREAM.DELETE."+bucket, "$JS.API.STREAM.PURGE."+bucket)
 	}
 	return denied

@@ -1,0 +1,94 @@
+package natsserver
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	_ "unsafe" // for go:linkname
+
+	"github.com/nats-io/nats-server/v2/server"
+)
+
+// The accounts of an embedded server, and the Raft group in the system account
+// that holds the list of members and streams.
+const (
+	JournalAccount = server.DEFAULT_GLOBAL_ACCOUNT
+	SystemAccount  = server.DEFAULT_SYSTEM_ACCOUNT
+	MetaGroup      = "_meta_"
+)
+
+// Group is this server's part of a Raft group. Servers are named by their peer
+// ids.
+type Group struct {
+	Peers    []string // including this server
+	Leader   string   // empty if this server knows of none
+	Majority int
+	IsCopied bool // this server has a log, and fetches no older entries
+}
+
+// Groups returns the Raft groups of an account in which this server takes part.
+// It waits while one of them writes to the disk.
+func (s *Server) Groups(account string) map[string]Group {
+	groups := map[string]Group{}
+	status := s.server.Raftz(&server.RaftzOptions{AccountFilter: account})
+	for name, g := range (*status)[account] {
+		groups[name] = Group{
+			Peers:    append(slices.Collect(maps.Keys(g.Peers)), g.ID),
+			Leader:   g.Leader,
+			Majority: g.QuorumNeeded,
+			IsCopied: g.PIndex > 0 && !g.CatchingUp,
+		}
+	}
+	return groups
+}
+
+// GroupOf returns the name of the Raft group of a stream, or "" if this server
+// has no replica of it.
+func (s *Server) GroupOf(stream string) (string, error) {
+	account, err := s.server.JszAccount(&server.JSzOptions{Account: JournalAccount, Streams: true, RaftGroups: true})
+	if err != nil {
+		return "", fmt.Errorf("list the streams of this server: %w", err)
+	}
+	for _, detail := range account.Streams {
+		if detail.Name == stream {
+			return detail.RaftGroup, nil
+		}
+	}
+	return "", nil
+}
+
+// Campaign lets the election timer of a Raft group run out within a second,
+// unless its leader is heard first. Raft's safety does not depend on timers.
+func (s *Server) Campaign(group string) {
+	if node := lookupRaftNode(s.server, group); node != nil {
+		_ = node.Campaign() // fails only if this server leads by now
+	}
+}
+
+// nats-server exports RaftNode with its method Campaign, but no way to get one,
+// and its election timeout is no option. If a later version drops this method,
+// the program does not link. See docs/adr/027-early-elections.md.
+//
+//go:linkname lookupRaftNode github.com/nats-io/nats-server/v2/server.(*Server).lookupRaftNode
+func lookupRaftNode(s *server.Server, group string) server.RaftNode
+
+// CopiesError returns nil if this server has all that it was assigned: the list
+// of streams, and its replicas with a leader each.
+func (s *Server) CopiesError() error {
+	for _, e := range s.server.Healthz(&server.HealthzOptions{Details: true}).Errors {
+		if e.Type != server.HealthzErrorConsumer {
+			return errors.New(e.Error)
+		}
+	}
+	for _, g := range s.Groups(JournalAccount) {
+		if g.Leader == "" || !g.IsCopied {
+			return errors.New("a stream has no leader, or is still being copied")
+		}
+	}
+	return nil
+}
+
+// IsRemoved reports whether the server has shut its JetStream down, as it does
+// when it learns of its removal from the cluster.
+func (s *Server) IsRemoved() bool { return !s.server.JetStreamEnabled() }
