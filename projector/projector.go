@@ -144,7 +144,8 @@ type Projector struct {
 	verdicts           verdictLog
 	recordListeners    []func(*journal.Record, view.Result)
 	viewChanged        chan struct{} // closed and replaced after each batch of records
-	logEndAtStart      uint64        // newest sequence in the log when Run began
+	renewals           renewalLog
+	logEndAtStart      uint64 // newest sequence in the log when Run began
 
 	firstSequence        uint64    // sequence of the first record to read from the log
 	startedAt            time.Time // start of this instance's own clock
@@ -182,6 +183,7 @@ func New(cfg Config) (*Projector, error) {
 		anomalies:     newAnomalyLog(cfg.Logger),
 		core:          core,
 		status:        Status{Instance: cfg.Instance},
+		renewals:      renewalLog{},
 		viewChanged:   make(chan struct{}),
 		firstSequence: core.View().Sequence() + 1,
 		startedAt:     time.Now(),
@@ -461,6 +463,7 @@ func (p *Projector) applyAndNotify(batch []journal.Record) (logCalls []func()) {
 			}
 		}
 		p.verdicts.add(r.Sequence, result)
+		p.renewals.recordApplied(r, result, p.lastRecordReceivedAt)
 		if isPolicy {
 			p.targetsChanged = true
 		}

@@ -16,6 +16,10 @@ type JournalSize struct {
 	Last     uint64 // last sequence
 	Bytes    uint64
 	MaxBytes uint64 // 0 if unknown
+
+	// Age is how long before the request Last was known to be the end of the
+	// journal. It is 0 if a majority has confirmed it.
+	Age time.Duration
 }
 
 // isFull reports whether the journal uses at least this percentage of its
@@ -26,7 +30,7 @@ func (s *JournalSize) isFull(percent uint64) bool {
 
 const (
 	sampleInterval = time.Second
-	sampleTimeout  = 2 * time.Second
+	sampleTimeout  = 5 * time.Second
 	// unreachableAfter is the time without an answer after which the
 	// journal counts as unreachable.
 	unreachableAfter = 10 * time.Second
@@ -83,7 +87,7 @@ func (s *journalSizeSampler) sample(ctx context.Context) {
 	requestedAt := time.Now()
 	size, err := s.readSize(ctx)
 	if err == nil {
-		s.viewAge.addSample(requestedAt, size.Last)
+		s.viewAge.addSample(requestedAt.Add(-size.Age), size.Last)
 	}
 
 	s.mu.Lock()

@@ -1,7 +1,9 @@
 package server
 
 import (
+	"context"
 	"net/http"
+	"net/url"
 	"slices"
 	"time"
 
@@ -16,7 +18,7 @@ const (
 	leaderConfirmed = "confirmed" // elected, and has announced its address
 	leaderWithdrawn = "withdrawn" // its address has been withdrawn
 	leaderLapsed    = "lapsed"    // its lease has expired
-	leaderUnknown   = "unknown"   // the external election cannot be observed
+	leaderUnknown   = "unknown"   // the external election, or the renewals, cannot be observed
 
 	// The following states occur only if the request names a candidate.
 	leaderIsOther  = "other-leader" // another candidate leads
@@ -30,8 +32,11 @@ const (
 // With ?candidate= it answers 200 only if that candidate is the leader, is
 // ready, and has not released leadership. Load balancers use it as a health
 // check, also with OPTIONS.
+//
+// With ?consistency=strong it answers only after a majority has confirmed that
+// this instance has the newest record.
 func (s *Server) getLeader(w http.ResponseWriter, r *http.Request) error {
-	query, err := parseQuery(r.URL.RawQuery, "candidate", "at")
+	query, err := parseQuery(r.URL.RawQuery, "candidate", "at", "consistency")
 	if err != nil {
 		return err
 	}
@@ -39,13 +44,20 @@ func (s *Server) getLeader(w http.ResponseWriter, r *http.Request) error {
 		return badQuery("candidate", "is empty; omit it to get any leader")
 	}
 
-	reader, err := s.requestedView(r.Context(), query)
+	reader, err := s.viewWithConsistency(r.Context(), query)
 	if err != nil {
 		return err
 	}
 	leader, err := reader.leader(r)
 	if err != nil {
 		return err
+	}
+	// Only the active instance ends leases, and the others learn of it from the
+	// journal. One that is cut off would name a leader after its successor has
+	// begun, and all would while nobody is active.
+	isCurrent := leader.State == leaderConfirmed && !query.Has("at")
+	if isCurrent && s.opts.Projector.LeaseMayHaveExpired(leader.Group, leader.Component) {
+		leader.State = leaderUnknown
 	}
 	if query.Has("candidate") && leader.State == leaderConfirmed {
 		leader.State = candidateState(leader, query.Get("candidate"))
@@ -57,6 +69,20 @@ func (s *Server) getLeader(w http.ResponseWriter, r *http.Request) error {
 	}
 	writeJSON(w, status, leader)
 	return nil
+}
+
+// viewWithConsistency is requestedView for a route with the parameter
+// consistency.
+func (s *Server) viewWithConsistency(ctx context.Context, query url.Values) (*viewReader, error) {
+	switch {
+	case !query.Has("consistency"):
+		return s.requestedView(ctx, query)
+	case query.Get("consistency") != "strong":
+		return nil, badQuery("consistency", "is not strong; omit it for an answer that may be up to 10 s old")
+	case query.Has("at"):
+		return nil, badQuery("consistency", "is for the present leader; omit it, or omit at")
+	}
+	return s.currentView(), s.awaitConfirmedView(ctx)
 }
 
 // candidateState returns confirmed if the candidate leads and is ready, else

@@ -69,6 +69,11 @@ type Options struct {
 	// second.
 	Size func(context.Context) (JournalSize, error)
 
+	// ConfirmedEnd returns a sequence at or after each append that was
+	// acknowledged before the call. If it is nil, or its error wraps
+	// [errors.ErrUnsupported], there are no strongly consistent reads.
+	ConfirmedEnd func(context.Context) (uint64, error)
+
 	// Reload reloads the configuration. It is nil if there is no file.
 	Reload func(context.Context) error
 

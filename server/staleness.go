@@ -2,6 +2,7 @@ package server
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net/http"
 	"sync"
@@ -36,7 +37,8 @@ const (
 //	last sequence   7         9         12
 //
 // A view at sequence 10 has everything that was stored by 10:00:02. Its age
-// grows both if it falls behind and if sampling fails.
+// grows both if it falls behind and if sampling fails. A sample counts only if a
+// majority is behind it: a cut-off leader of the stream would vouch for itself.
 type viewAgeTracker struct {
 	mu sync.Mutex
 	// lastCaughtUpAt is the last time at which the view had all records of the
@@ -106,6 +108,37 @@ func (s *Server) staleViewError() error {
 			age, status.Applied))
 	problem.ViewAge = age.String()
 	problem.retryAfter = time.Second
+	return problem
+}
+
+// strongReadTimeout limits the wait for a majority, and for the view to follow.
+// It outlasts an early election.
+const strongReadTimeout = 5 * time.Second
+
+// awaitConfirmedView waits until the view has each record that was acknowledged
+// before the call, by whichever instance.
+func (s *Server) awaitConfirmedView(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, strongReadTimeout)
+	defer cancel()
+
+	var last uint64
+	err := errors.ErrUnsupported
+	if s.opts.ConfirmedEnd != nil {
+		last, err = s.opts.ConfirmedEnd(ctx)
+	}
+	if errors.Is(err, errors.ErrUnsupported) {
+		return badQuery("consistency", "can't be strong on this instance: "+err.Error())
+	}
+	if err == nil {
+		err = s.opts.Projector.Wait(ctx, last)
+	}
+	if err == nil {
+		return nil
+	}
+
+	problem := newProblem(http.StatusServiceUnavailable, "stale",
+		"no majority has confirmed that this instance has the newest record, so it doesn't know who leads; ask another instance")
+	problem.retryAfter, problem.cause = time.Second, err
 	return problem
 }
 

@@ -64,8 +64,12 @@ func negativeAnswer(err error) error { return &exitError{code: exitNegative, err
 
 // unreachableError gives an error the exit code for something that can't be
 // reached. If another journald uses the data directory, it gives the exit code
-// for a conflict.
+// for a conflict, and if the directory is another kind, that for the
+// configuration.
 func unreachableError(err error) error {
+	if errors.Is(err, stream.ErrWrongDataDir) {
+		return usageError(err)
+	}
 	if errors.Is(err, stream.ErrJournalInUse) {
 		return &exitError{code: exitConflict, err: err}
 	}

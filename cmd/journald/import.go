@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/leadership-journal/journald/config"
+	"github.com/leadership-journal/journald/internal/cluster"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/journal/stream"
 	"github.com/leadership-journal/journald/replay/export"
@@ -28,7 +29,8 @@ func (p *process) newImport() *cobra.Command {
 		Short: "Fill an empty journal from a file, or from other systems' logs",
 		Long: "Store the records of an exported file in an empty journal, with the same sequences and\n" +
 			"times. The journal is the one that `journald serve` uses with the same flags and\n" +
-			"configuration. No journald may serve it.\n\n" +
+			"configuration. No journald may serve it. In a cluster, import on one member while\n" +
+			"the others run `journald serve` on empty directories: they wait, and copy it.\n\n" +
 			"The file is read twice: it is checked completely before anything is stored. After an\n" +
 			"interruption the same command continues. No journald serves the journal before it is\n" +
 			"complete.\n\n" +
@@ -127,7 +129,13 @@ func (im *importRun) store(
 		err = errors.Join(err, log.Close(closeCtx))
 	}()
 	im.checkProgress = im.newProgress("check", im.total)
-	return importError(im.run(ctx, log, records))
+	if err := im.run(ctx, log, records); err != nil {
+		return importError(err)
+	}
+	if member, ok := log.Server().(*cluster.Member); ok {
+		return member.FinishImport(ctx)
+	}
+	return nil
 }
 
 // openForImport opens the journal that `journald serve` would use. Unlike the
@@ -146,14 +154,7 @@ func (p *process) openForImport(
 	}
 
 	options.Importing = true
-	openCtx, cancel := context.WithTimeout(ctx, openTimeout)
-	defer cancel()
-
-	log, err := stream.Open(openCtx, options)
-	if err != nil {
-		return nil, unreachableError(err)
-	}
-	return log, nil
+	return openJournal(ctx, options)
 }
 
 // importError gives the error of an import the right exit code.

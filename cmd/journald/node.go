@@ -22,11 +22,13 @@ import (
 	"github.com/leadership-journal/journald/archive/ledger"
 	"github.com/leadership-journal/journald/config"
 	"github.com/leadership-journal/journald/internal/access"
+	"github.com/leadership-journal/journald/internal/cluster"
 	"github.com/leadership-journal/journald/internal/natsgateway"
 	"github.com/leadership-journal/journald/internal/natsserver"
 	"github.com/leadership-journal/journald/internal/observer"
 	"github.com/leadership-journal/journald/internal/records"
 	"github.com/leadership-journal/journald/internal/tlsfile"
+	"github.com/leadership-journal/journald/journal/natslog"
 	"github.com/leadership-journal/journald/journal/stream"
 	"github.com/leadership-journal/journald/projector"
 	"github.com/leadership-journal/journald/server"
@@ -74,32 +76,35 @@ type node struct {
 
 const (
 	// openTimeout is the maximum time until an embedded server has read its
-	// files and its cluster has formed.
+	// files, or external servers have answered.
 	openTimeout = time.Minute
 
 	// leaseDuration is the duration of the lease that makes one of several
-	// journald instances the active one.
-	leaseDuration = 2 * time.Second
+	// journald instances the active one. It outlasts an election in NATS and the
+	// pauses of an overloaded machine. A dead holder is replaced sooner.
+	leaseDuration = 10 * time.Second
 )
 
 // open connects to the journal and creates the other parts in dependency order.
 // Meanwhile n.startup tells readiness probes which step is in progress.
 func (n *node) open(ctx context.Context) error {
-	openCtx, cancel := context.WithTimeout(ctx, openTimeout)
-	defer cancel()
-
 	options, err := n.streamOptions()
 	if err != nil {
 		return err
 	}
-
-	n.startup.WaitFor(n.journalServers())
-	if n.log, err = stream.Open(openCtx, options); err != nil {
-		return unreachableError(err)
+	if options.Embedded != nil {
+		options.Embedded.Progress = n.startup
 	}
 
+	n.startup.WaitFor(n.journalServers())
+	if n.log, err = openJournal(ctx, options); err != nil {
+		return err
+	}
+	openCtx, cancel := context.WithTimeout(ctx, openTimeout)
+	defer cancel()
+
 	n.startup.WaitFor("the key-value buckets")
-	if err := n.openBuckets(openCtx, options.Replicas); err != nil {
+	if err := n.openBuckets(openCtx, n.log.Replicas()); err != nil {
 		return err
 	}
 
@@ -109,12 +114,12 @@ func (n *node) open(ctx context.Context) error {
 		return unreachableError(fmt.Errorf("read the journal: %w", err))
 	}
 
-	snapshot, err := n.openArchive(openCtx, options.Replicas)
+	snapshot, err := n.openArchive(openCtx, n.log.Replicas())
 	if err != nil {
 		return err
 	}
 
-	lastSealed, err := n.openSeals(openCtx, options.Replicas)
+	lastSealed, err := n.openSeals(openCtx, n.log.Replicas())
 	if err != nil {
 		return err
 	}
@@ -156,6 +161,21 @@ func (n *node) open(ctx context.Context) error {
 	return n.startGateway(ctx, registry)
 }
 
+// openJournal opens the journal. A member of a cluster waits for the others
+// without a limit, since they need it for their majority.
+func openJournal(ctx context.Context, options stream.Options) (*stream.Log, error) {
+	if options.Embedded == nil || options.Embedded.Cluster == nil {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, openTimeout)
+		defer cancel()
+	}
+	log, err := stream.Open(ctx, options)
+	if err != nil {
+		return nil, unreachableError(err)
+	}
+	return log, nil
+}
+
 // openBuckets opens the key-value buckets for leaders and heartbeats.
 func (n *node) openBuckets(ctx context.Context, replicas int) (err error) {
 	js := n.log.JetStream()
@@ -183,7 +203,7 @@ func (n *node) newProjector(ctx context.Context, c projector.Config) (err error)
 		return err
 	}
 
-	c.Positions = observer.NewPositions(n.log.JetStream(), n.effective.NATS.Replicas)
+	c.Positions = observer.NewPositions(n.log.JetStream(), n.log.Replicas())
 	c.Instance = n.effective.Instance
 	c.Log = n.log
 	c.Lease = n.log.NewLease(leaseDuration)
@@ -215,11 +235,15 @@ func (n *node) newServer(
 		Metrics:        metrics,
 		Gatherer:       registry,
 		Size:           n.size,
+		ConfirmedEnd:   n.confirmedEnd,
 		Durability:     n.durability,
 		AppendObstacle: n.log.Obstacle,
 		Logger:         n.logger,
 		Access:         n.access.Load,
 		Hosts:          n.effective.Hosts,
+	}
+	if member, ok := n.log.Server().(*cluster.Member); ok {
+		options.Cluster = member
 	}
 	if n.sources.File != "" {
 		options.Reload = n.reload
@@ -229,8 +253,19 @@ func (n *node) newServer(
 }
 
 func (n *node) size(ctx context.Context) (server.JournalSize, error) {
-	info, err := n.log.Info(ctx)
-	return server.JournalSize{Last: info.Last, Bytes: info.Bytes, MaxBytes: info.MaxBytes}, err
+	info, err := n.log.ConfirmedInfo(ctx)
+	if errors.Is(err, natslog.ErrUnconfirmable) {
+		info, err = n.log.Info(ctx)
+	}
+	return server.JournalSize{Last: info.Last, Age: info.MajorityAge, Bytes: info.Bytes, MaxBytes: info.MaxBytes}, err
+}
+
+func (n *node) confirmedEnd(ctx context.Context) (uint64, error) {
+	info, err := n.log.ConfirmedInfo(ctx)
+	if errors.Is(err, natslog.ErrUnconfirmable) {
+		err = fmt.Errorf("%w: %w", errors.ErrUnsupported, err)
+	}
+	return info.Last, err
 }
 
 func (n *node) durability() (verified bool, detail string) {
@@ -255,6 +290,7 @@ func (n *node) run(ctx context.Context) error {
 	serving.start("the HTTP API failed", func(ctx context.Context) error {
 		return n.server.Serve(ctx, n.listener)
 	})
+	serving.start("journald needs a restart", n.awaitCluster)
 	serving.start("reloading failed", n.reloadOnHangup)
 	serving.start("notifying systemd failed", n.notifySystemd)
 	serving.start("journald needs a restart", n.awaitDiskSpace)
@@ -387,6 +423,7 @@ func (n *node) streamOptions() (stream.Options, error) {
 	}
 	if !c.Embedded {
 		o.URL = c.URL
+		o.DataDir = n.effective.Data
 		o.Credentials = c.Credentials
 		o.SystemCredentials = c.SystemCredentials
 		var err error

@@ -96,12 +96,15 @@ func (p *process) newServe() *cobra.Command {
 		Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
 			sources := p.configSources(c, file)
-			effective, err := config.Load(sources)
-			if err != nil {
-				return fmt.Errorf("invalid configuration: %w", err)
+			for {
+				effective, err := config.Load(sources)
+				if err != nil {
+					return fmt.Errorf("invalid configuration: %w", err)
+				}
+				if err = p.serve(c.Context(), sources, effective); !errors.Is(err, errJoinsCluster) {
+					return p.logFailure(c.Context(), effective.Log, err)
+				}
 			}
-			err = p.serve(c.Context(), sources, effective)
-			return p.logFailure(c.Context(), effective.Log, err)
 		},
 	}
 	addConfigFlags(c, &file)
