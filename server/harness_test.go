@@ -23,6 +23,7 @@ import (
 	"github.com/leadership-journal/journald/internal/access"
 	"github.com/leadership-journal/journald/internal/api"
 	"github.com/leadership-journal/journald/internal/records"
+	"github.com/leadership-journal/journald/internal/status"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/journal/stream"
 	"github.com/leadership-journal/journald/policy"
@@ -55,13 +56,14 @@ type options struct {
 	access             *access.Control
 	setUp              func(*server.Server) // called before it serves; may be nil
 	alive              server.HeartbeatStore
-	writeTimeout       time.Duration // see SetWriteTimeout
-	streamWriteTimeout time.Duration // see SetStreamWriteTimeout
-	appendTimeout      time.Duration // see SetAppendTimeout
-	catchUpTimeout     time.Duration // see SetCatchUpTimeout
-	lag                *sync.Mutex   // while it is locked the projector gets no records; may be nil
-	muted              *atomic.Bool  // while it is true the server's appends get no answer; may be nil
-	full               bool          // the projector can't append
+	writeTimeout       time.Duration  // see SetWriteTimeout
+	streamWriteTimeout time.Duration  // see SetStreamWriteTimeout
+	appendTimeout      time.Duration  // see SetAppendTimeout
+	catchUpTimeout     time.Duration  // see SetCatchUpTimeout
+	lag                *sync.Mutex    // while it is locked the projector gets no records; may be nil
+	muted              *atomic.Bool   // while it is true the server's appends get no answer; may be nil
+	cluster            server.Cluster // if set, the server also has a sampler without grace
+	full               bool           // the projector can't append
 }
 
 // mutedLog is a journal whose appends get no answer while mute is true.
@@ -167,7 +169,15 @@ func start(tb testing.TB, o options) *harness {
 		}
 	}
 	h.seals = ledger.New(h.log.JetStream(), 1)
+	var sampler *status.Sampler
+	if o.cluster != nil {
+		sampler = status.New(status.Options{
+			JetStream: h.log.JetStream(), Instance: "test", Version: "v2", Members: o.cluster.Members,
+			Progress: func() status.Progress { return status.Progress{Active: h.projector.Status().Active} },
+		})
+	}
 	s, err := server.New(ctx, server.Options{
+		Cluster: o.cluster, Status: sampler,
 		Seals: ledger.NewProver(h.seals),
 		Log:   &mutedLog{h.log, o.muted}, Reader: records.New(h.log), Projector: h.projector, Alive: o.alive, Archive: h.archive, Metrics: metrics, Gatherer: h.registry,
 		Access: func() *access.Control { return o.access },

@@ -8,6 +8,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/leadership-journal/journald/internal/api"
+	"github.com/leadership-journal/journald/internal/status"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/view"
 )
@@ -15,6 +17,9 @@ import (
 // projectorTimeout is the time after which the projector is considered to hang
 // if its loop makes no progress.
 const projectorTimeout = 15 * time.Second
+
+// usualEventBytes is the size of an ordinary record, rounded up.
+const usualEventBytes = 1 << 10
 
 // livez serves GET /livez, the liveness probe. It fails only if the projector,
 // the loop that applies the journal's records to the view, has stalled. It
@@ -37,12 +42,17 @@ func (s *Server) livez(w http.ResponseWriter, _ *http.Request) error {
 // readinessCheck is the result of one check, and a line of /readyz?verbose:
 //
 //	[+] passed
-//	[!] failed, but optional: the instance is degraded and stays ready
-//	[-] failed: the instance is not ready
+//	[!] a warning: the instance is degraded and stays ready
+//	[-] critical: the instance is not ready, unless the check is optional
+//
+// Every version of `journald check` takes its severity from these marks. A fault
+// that all instances share is critical and yet optional, because a load balancer
+// would otherwise drop them all.
 type readinessCheck struct {
 	name       string
 	ok         bool
 	isOptional bool
+	isCritical bool // although it is optional
 	detail     string
 }
 
@@ -55,14 +65,8 @@ func (s *Server) readyz(w http.ResponseWriter, r *http.Request) error {
 		return err
 	}
 
-	checks := []readinessCheck{
-		s.checkLog(),
-		s.checkAppends(),
-		s.checkViewCaughtUp(),
-		s.checkProjectorRole(),
-		s.checkDurability(),
-		s.checkTargets(),
-	}
+	report := reportOf(s.opts.Status)
+	checks := s.readinessChecks(&report)
 	status, summary := http.StatusOK, "ready"
 	for _, c := range checks {
 		switch {
@@ -86,14 +90,49 @@ func (s *Server) readyz(w http.ResponseWriter, r *http.Request) error {
 	return nil
 }
 
-func (c *readinessCheck) statusSymbol() string {
+func (s *Server) readinessChecks(report *status.Report) []readinessCheck {
+	checks := []readinessCheck{
+		s.checkLog(),
+		s.checkAppends(),
+		s.checkViewCaughtUp(),
+		s.checkProjectorRole(),
+		s.checkDurability(),
+		s.checkTargets(),
+	}
+	if s.opts.Cluster != nil {
+		checks = append(checks, s.checkLocalCopies())
+	}
+	for _, c := range report.Checks {
+		checks = append(checks, readinessCheck{
+			name: c.Name, detail: c.Detail,
+			ok: c.Severity == "", isOptional: true, isCritical: c.Severity == api.Critical,
+		})
+	}
+	return checks
+}
+
+// severity is empty if the check has passed.
+func (c *readinessCheck) severity() string {
 	switch {
 	case c.ok:
-		return "[+]"
-	case c.isOptional:
-		return "[!]"
+		return ""
+	case c.isOptional && !c.isCritical:
+		return api.Warning
 	}
-	return "[-]"
+	return api.Critical
+}
+
+func (c *readinessCheck) statusSymbol() string {
+	return map[string]string{"": "[+]", api.Warning: "[!]", api.Critical: "[-]"}[c.severity()]
+}
+
+// checkLocalCopies fails until this member's copies have caught up after the
+// start. A rollout that went on earlier would leave too few current copies.
+func (s *Server) checkLocalCopies() readinessCheck {
+	if err := s.opts.Cluster.CopiesError(); err != nil {
+		return readinessCheck{name: "catch-up", detail: err.Error()}
+	}
+	return readinessCheck{name: "catch-up", ok: true, detail: "the local copies have caught up since the start"}
 }
 
 // checkLog fails if the journal is unreachable. A journal that is nearly full
@@ -113,7 +152,14 @@ func (s *Server) checkLog() readinessCheck {
 		ok:     true,
 		detail: fmt.Sprintf("newest record %d, %d of %d bytes", newest, size.Bytes, size.MaxBytes),
 	}
-	if size.isFull(maxPercentForReports) {
+	// Events are refused before they would pass the limit, so the size itself
+	// may never reach it.
+	withEvent := JournalSize{Bytes: size.Bytes + usualEventBytes, MaxBytes: size.MaxBytes}
+	switch {
+	case withEvent.isFull(maxPercentForEvents):
+		c.ok, c.isOptional, c.isCritical = false, true, true
+		c.detail += ": full, it refuses changes of leadership; raise nats.maxBytes"
+	case size.isFull(maxPercentForReports):
 		c.ok, c.isOptional = false, true
 		c.detail += ": nearly full, it refuses events; raise nats.maxBytes"
 	}

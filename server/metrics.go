@@ -8,6 +8,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/leadership-journal/journald/internal/status"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/projector"
 	"github.com/leadership-journal/journald/view"
@@ -75,6 +76,7 @@ type Metrics struct {
 	projector     *projector.Projector
 	sizeSampler   *journalSizeSampler
 	targetTallies *targetTallies
+	statusSampler *status.Sampler
 }
 
 // componentStats are the counters of one component.
@@ -159,7 +161,9 @@ func newTargetHistogram(name, help string, buckets []float64) *prometheus.Histog
 }
 
 // setStateSources sets the sources of the state to collect.
-func (m *Metrics) setStateSources(p *projector.Projector, s *journalSizeSampler, t *targetTallies) {
+func (m *Metrics) setStateSources(
+	p *projector.Projector, s *journalSizeSampler, t *targetTallies, own *status.Sampler,
+) {
 	p.Read(func(v *view.View) {
 		m.mu.Lock()
 		defer m.mu.Unlock()
@@ -167,6 +171,7 @@ func (m *Metrics) setStateSources(p *projector.Projector, s *journalSizeSampler,
 		m.projector = p
 		m.sizeSampler = s
 		m.targetTallies = t
+		m.statusSampler = own
 		for _, g := range v.Groups() {
 			for _, c := range g.Components {
 				m.trackComponent(g, c)

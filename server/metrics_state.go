@@ -7,6 +7,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/leadership-journal/journald/internal/status"
 	"github.com/leadership-journal/journald/projector"
 	"github.com/leadership-journal/journald/view"
 )
@@ -36,9 +37,9 @@ type stateMetric struct {
 type sendSampleFunc func(value float64, labels ...string)
 
 // stateMetrics returns the metrics of the state, except those of targets. A new
-// metric needs only an entry in one of the two tables.
+// metric needs only an entry in one of the tables.
 func stateMetrics() []stateMetric {
-	return slices.Concat(instanceMetrics(), electionMetrics())
+	return slices.Concat(instanceMetrics(), statusMetrics(), electionMetrics())
 }
 
 // instanceMetrics describe the journal, and this instance's progress in it.
@@ -123,6 +124,7 @@ type scrape struct {
 	hasJournalSize  bool   // the journal responded
 	sealedSequence  uint64 // newest sequence that a signed checkpoint covers
 	view            *view.View
+	report          status.Report
 
 	viewIsCurrent bool // the view is recent enough to name leaders
 
@@ -151,6 +153,7 @@ func (s *stateCollector) Collect(ch chan<- prometheus.Metric) {
 	s.metrics.mu.Lock()
 	p := s.metrics.projector
 	sampler := s.metrics.sizeSampler
+	statusSampler := s.metrics.statusSampler
 	sealed := s.metrics.sealedRecords
 	s.metrics.mu.Unlock()
 	if p == nil {
@@ -163,6 +166,7 @@ func (s *stateCollector) Collect(ch chan<- prometheus.Metric) {
 		journalSize:     size,
 		hasJournalSize:  err == nil,
 		sealedSequence:  sealed,
+		report:          reportOf(statusSampler),
 		maxSeries:       s.metrics.opts.MaxSeries,
 	}
 	state.viewIsCurrent = sampler.isCurrent(state.projectorStatus)

@@ -74,6 +74,10 @@ func (s *Server) routes() []route {
 		{"GET", "/v1/watch", s.watchEvents, requiredRight{access.Read, namedGroup}},
 		{"GET", "/v1/export", s.getExport, requiredRight{access.Audit, wholeJournal}},
 
+		// journald itself.
+		{"GET", "/v1/status", s.getStatus, requiredRight{access.Read, wholeJournal}},
+		{"DELETE", "/v1/members/{name}", s.deleteMember, requiredRight{access.Admin, wholeJournal}},
+
 		// Operating this instance.
 		{"GET", "/livez", s.livez, requiredRight{}},
 		{"OPTIONS", "/livez", answerOptionsLikeGet(s.livez), requiredRight{}},

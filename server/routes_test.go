@@ -364,7 +364,7 @@ func TestNotReadyWithoutTheLog(t *testing.T) {
 
 func TestReadinessOfNearlyFullJournal(t *testing.T) {
 	h := start(t, options{size: func(context.Context) (server.JournalSize, error) {
-		return server.JournalSize{Bytes: 96, MaxBytes: 100}, nil
+		return server.JournalSize{Bytes: 96 << 20, MaxBytes: 100 << 20}, nil
 	}})
 	h.awaitSample()
 	a := h.do("GET", "/readyz?verbose", "", "")

@@ -15,6 +15,7 @@ import (
 
 	"github.com/leadership-journal/journald/internal/access"
 	"github.com/leadership-journal/journald/internal/records"
+	"github.com/leadership-journal/journald/internal/status"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/projector"
 	"github.com/leadership-journal/journald/replay/seal"
@@ -95,6 +96,10 @@ type Options struct {
 
 	// Cluster is nil for a single instance, and on other NATS servers.
 	Cluster Cluster
+
+	// Status knows the members and the copies. The server runs it. If it is
+	// nil, they are not known.
+	Status *status.Sampler
 }
 
 func (o *Options) validate() error {
@@ -225,7 +230,7 @@ func New(ctx context.Context, opts Options) (*Server, error) {
 	opts.Projector.Tap(s.targetTallies.recordApplied)
 	opts.Projector.Tap(s.recordFeed.recordApplied)
 	s.timelines = newTimelineIndexes(opts.Projector, s.historicViews)
-	opts.Metrics.setStateSources(opts.Projector, s.sizeSampler, s.targetTallies)
+	opts.Metrics.setStateSources(opts.Projector, s.sizeSampler, s.targetTallies, opts.Status)
 	return s, nil
 }
 
@@ -268,6 +273,9 @@ func (s *Server) Serve(ctx context.Context, listener net.Listener) error {
 	defer cancel()
 	background.Go(func() { s.sizeSampler.run(ctx) })
 	background.Go(func() { s.timelines.warmUp(ctx, s.warmUpDelay) })
+	if s.opts.Status != nil {
+		background.Go(func() { s.opts.Status.Run(ctx) })
+	}
 
 	failed := make(chan error, 1)
 	background.Go(func() { failed <- httpServer.Serve(listener) })

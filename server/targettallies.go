@@ -57,6 +57,7 @@ func (t *targetTallies) addGroup(g *view.Group) {
 	targets := make(map[string]*targetTally, len(g.Targets))
 	for i := range g.Targets {
 		targets[g.Targets[i].Name] = &targetTally{
+			kind:                   g.Targets[i].Kind,
 			isKeptInSync:           g.KeepsInSync(&g.Targets[i]),
 			componentsByState:      map[string]int{},
 			componentContributions: map[string]componentTargetStats{},
@@ -98,6 +99,7 @@ type targetStateCounts struct{ failing, drifted, unclear int }
 
 // targetTally has the sums over the components of one target.
 type targetTally struct {
+	kind              string
 	isKeptInSync      bool           // false if the target is only observed
 	componentsByState map[string]int // number of components in each state
 	drifts            int            // changes by somebody other than journald

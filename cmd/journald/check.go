@@ -62,6 +62,8 @@ func newCheck(r *remote) *cobra.Command {
 		Use:   "check [GROUP]",
 		Short: "Report readiness and active alerts, for monitoring",
 		Long: "Report whether journald is ready, and the active alerts of a group or of all groups.\n" +
+			"A member that is away and a missing copy are warnings. It is critical if no instance\n" +
+			"is active, if no lease can be renewed, or if the journal is full.\n" +
 			"The severity of an alert is that of the rules for Prometheus in deploy/.\n\n" +
 			"Exit codes, as for a Nagios plugin:\n" +
 			"  0  OK\n" +
@@ -169,7 +171,7 @@ func (k *checkCommand) collect(ctx context.Context, group string) (*checkReport,
 }
 
 // failedReadiness returns the failed checks in the server's /readyz output.
-// Each line there has the form "MARK name: detail", where "[-]" marks a failure
+// Each line there has the form "MARK name: detail", where "[-]" marks a critical fault
 // and "[!]" a warning. The check of the targets is skipped, because alerts
 // already report failing targets.
 func (k *checkCommand) failedReadiness(ctx context.Context) (concerns []concern, err error) {

@@ -218,7 +218,7 @@ func TestExitCodes(t *testing.T) {
 		"no noun":          {[]string{"get", "things"}, 2, "is not one of leaders"},
 		"singular":         {[]string{"get", "leader"}, 2, `did you mean "leaders"?`},
 		"swapped letters":  {[]string{"gte", "leaders"}, 2, `did you mean "get"?`},
-		"another's word":   {[]string{"status"}, 2, `did you mean "check"?`},
+		"another's word":   {[]string{"health"}, 2, `did you mean "check"?`},
 		"a subcommand":     {[]string{"config", "valdate"}, 2, `did you mean "validate"?`},
 		"path in server":   {[]string{"get", "leaders", "--server", s.url + "/v1"}, 2, "journald does not serve its API below /v1"},
 		"query in server":  {[]string{"get", "leaders", "--server", s.url + "/?a=b"}, 2, "leave out what follows ? and #"},

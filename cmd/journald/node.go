@@ -66,6 +66,7 @@ type node struct {
 	targets    *targetConnector
 	archive    *archive.Store // snapshots
 	seals      seals
+	observers  []projector.Observer
 	projector  *projector.Projector
 	keeper     *archive.Keeper
 	server     *server.Server
@@ -203,6 +204,7 @@ func (n *node) newProjector(ctx context.Context, c projector.Config) (err error)
 		return err
 	}
 
+	n.observers = c.Observers
 	c.Positions = observer.NewPositions(n.log.JetStream(), n.log.Replicas())
 	c.Instance = n.effective.Instance
 	c.Log = n.log
@@ -248,6 +250,7 @@ func (n *node) newServer(
 	if n.sources.File != "" {
 		options.Reload = n.reload
 	}
+	options.Status = n.newStatusSampler(options.Cluster)
 	n.server, err = server.New(context.WithoutCancel(ctx), options)
 	return err
 }

@@ -171,11 +171,11 @@ func (p *process) addSubcommands(root *cobra.Command, remote *remote) {
 
 	addCommands("run", p.newServe(), newAgent(remote), p.newDemo(), p.newTest())
 	addCommands("query", newPublish(remote), newGet(remote), newDescribe(remote),
-		newHistory(remote), newWhy(remote), newDiff(remote), newCheck(remote))
+		newHistory(remote), newWhy(remote), newDiff(remote), newCheck(remote), newStatus(remote))
 	addCommands("audit", newReplay(remote), newVerify(remote), newWhatif(remote),
 		newCheckpoint(remote), newProof(remote), newExport(remote), p.newImport())
 	addCommands("operate", newTransfer(remote), newExclude(remote), newInclude(remote),
-		newPause(remote), newResume(remote), newApprove(remote), newReject(remote))
+		newPause(remote), newResume(remote), newApprove(remote), newReject(remote), newMember(remote))
 	addCommands("other", p.newConfig(), p.newObserve(), p.newToken(), newAuth(remote), p.newNATS(),
 		newMan(), p.newVersion())
 
@@ -203,7 +203,7 @@ func rejectUnknownCommand(parent *cobra.Command, args []string) error {
 // returns "" if there is no suggestion.
 func commandFor(word string) string {
 	return map[string]string{
-		"status":     "check",
+		"members":    "status",
 		"health":     "check",
 		"alerts":     "check",
 		"list":       "get leaders",

@@ -1,9 +1,133 @@
 package api
 
-import "errors"
+import (
+	"errors"
+	"time"
+)
 
 // Reasons for which a member of the embedded cluster is not removed.
 var (
 	ErrNoSuchMember   = errors.New("no such member")
 	ErrRemovalRefused = errors.New("the removal is refused")
 )
+
+// Status is the state of journald itself, as one instance sees it.
+type Status struct {
+	Instance string   `json:"instance"` // the instance that answers
+	Members  []Member `json:"members"`  // ordered by name
+
+	// Active is true if an instance is active, false if none is, or unknown.
+	Active string `json:"active"`
+	// Renewable is true if leases can be renewed through this instance, false
+	// if they can't, or unknown.
+	Renewable string `json:"renewable"`
+
+	Streams   []Stream        `json:"streams"`       // the journal, then the buckets
+	Size      *Size           `json:"size,omitzero"` // missing if it is not known
+	Observers []ObserverState `json:"observers"`
+	Targets   []TargetSummary `json:"targets"`
+	Concerns  []Concern       `json:"concerns"`
+}
+
+// The answers to a question whose answer may not be known.
+const (
+	True    = "true"
+	False   = "false"
+	Unknown = "unknown"
+)
+
+// Member is an instance of journald.
+type Member struct {
+	Name      string `json:"name"`
+	Reachable bool   `json:"reachable"`
+	Active    bool   `json:"active"`
+
+	// Version and Applied are missing if the member does not report them.
+	Version string  `json:"version,omitzero"`
+	Applied *uint64 `json:"applied,omitzero"` // newest record in its view
+}
+
+// Stream is the journal or a bucket, with its copies.
+type Stream struct {
+	Name   string `json:"name"`
+	Wanted int    `json:"wanted"` // number of copies that it should have
+
+	// Copies is empty if no leader with a majority answers for the stream.
+	Copies []Copy `json:"copies"`
+}
+
+// Copy is the copy of a stream on one NATS server.
+type Copy struct {
+	Server string `json:"server"`
+	State  string `json:"state"`
+	// Lag is the number of writes that it lacks. It is missing if it is away.
+	Lag *uint64 `json:"lag,omitzero"`
+}
+
+// States of a copy.
+const (
+	CopyLeader  = "leader"
+	CopyCurrent = "current"
+	CopyBehind  = "behind"
+	CopyAway    = "away"
+)
+
+// Reachable returns the number of copies that are not away.
+func (s *Stream) Reachable() (n int) {
+	for _, c := range s.Copies {
+		if c.State != CopyAway {
+			n++
+		}
+	}
+	return n
+}
+
+// Size is the size of the journal.
+type Size struct {
+	Sequence uint64 `json:"sequence"` // newest record
+	Bytes    uint64 `json:"bytes"`
+	MaxBytes uint64 `json:"maxBytes,omitzero"` // missing if no limit is known
+}
+
+// ObserverState tells whether journald sees the elections of another system.
+type ObserverState struct {
+	Name  string `json:"name"`
+	State string `json:"state"`
+	// Since is the start of the interruption.
+	Since time.Time `json:"since,omitzero"`
+}
+
+// States of an observer, beside Unknown.
+const (
+	Observing   = "observing"
+	Interrupted = "interrupted"
+)
+
+// TargetSummary sums up the targets that have the same name and kind.
+type TargetSummary struct {
+	Name   string `json:"name"`
+	Kind   string `json:"kind"`
+	Groups int    `json:"groups"` // number of groups with such a target
+	// State is the worst state of any component, observed if journald only
+	// reads the target, unused if there is no leader to show, or unknown.
+	State      string         `json:"state"`
+	Components map[string]int `json:"components"` // their number in each state
+}
+
+// Concern is a fault of journald itself.
+type Concern struct {
+	Name     string `json:"name"` // that of the line in /readyz?verbose
+	Severity string `json:"severity"`
+	Detail   string `json:"detail"`
+}
+
+// Severities of a concern.
+const (
+	Warning  = "warning"
+	Critical = "critical"
+)
+
+// Removal is the response to the removal of a member.
+type Removal struct {
+	Removed string `json:"removed"`
+}

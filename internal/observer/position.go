@@ -71,7 +71,8 @@ func (p *Positions) openBucket(ctx context.Context) (jetstream.KeyValue, error) 
 // NATS does not allow in keys.
 func bucketKey(source string) string { return base64.RawURLEncoding.EncodeToString([]byte(source)) }
 
-func (p *Positions) load(ctx context.Context, source string) (position Position, err error) {
+// Load returns the position of a source, which is zero if none was saved.
+func (p *Positions) Load(ctx context.Context, source string) (position Position, err error) {
 	bucket, err := p.openBucket(ctx)
 	if err != nil {
 		return position, err
@@ -104,7 +105,7 @@ func (p *Positions) save(ctx context.Context, source string, position Position) 
 // another one. It is zero if there is none.
 func (r *Recorder) Position(ctx context.Context) (p Position, err error) {
 	if r.positions != nil {
-		p, err = r.positions.load(ctx, r.sourceName)
+		p, err = r.positions.Load(ctx, r.sourceName)
 	}
 	if err != nil {
 		return p, fmt.Errorf("load the position of the observer %s: %w", r.sourceName, err)

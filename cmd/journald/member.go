@@ -1,0 +1,75 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"net/url"
+
+	"github.com/spf13/cobra"
+
+	"github.com/leadership-journal/journald/internal/api"
+)
+
+func newMember(r *remote) *cobra.Command {
+	c := &cobra.Command{
+		Use:   "member",
+		Short: "Change the members of a cluster",
+		Long:  "Change the members of a cluster. `journald status` lists them.",
+		Args:  rejectUnknownCommand,
+		RunE:  showHelp,
+	}
+	c.AddCommand(&cobra.Command{
+		Use:   "remove NAME",
+		Short: "Take a member out of the cluster",
+		Long: "Take a member out of the cluster, such as one whose machine is lost. It no longer\n" +
+			"counts for the majority. journald refuses if the others would have no majority.\n\n" +
+			"Exit codes:\n" +
+			"  0  removed\n" +
+			"  2  there is no such member\n" +
+			"  3  the outcome is not known: see `journald status`\n" +
+			"  5  refused",
+		Example:           "  journald member remove journald-2",
+		Args:              cobra.ExactArgs(1),
+		ValidArgsFunction: completeMember(r),
+		RunE:              func(c *cobra.Command, args []string) error { return r.removeMember(c.Context(), args[0]) },
+	})
+	return c
+}
+
+func (r *remote) removeMember(ctx context.Context, name string) error {
+	if name == "" || name == "." || name == ".." {
+		return usageError(fmt.Errorf("%q is not the name of a member; `journald status` lists them", name))
+	}
+
+	ctx, cancel := context.WithTimeout(ctx, r.timeout)
+	defer cancel()
+	response, err := r.do(ctx, http.MethodDelete, "/v1/members/"+url.PathEscape(name), "", nil)
+	if p, ok := errors.AsType[*problem](err); ok && p.Type == api.ProblemPrefix+"no-member" {
+		return usageError(err)
+	}
+	if err != nil {
+		return r.explainOldServer(err)
+	}
+
+	var removal api.Removal
+	if err := r.decode(response, &removal); err != nil {
+		return err
+	}
+	_, err = fmt.Fprintf(r.out, "%s is no longer a member.\n", printable(removal.Removed))
+	return err
+}
+
+func completeMember(r *remote) completion {
+	return func(c *cobra.Command, args []string, _ string) (names []string, _ cobra.ShellCompDirective) {
+		ctx, cancel := context.WithTimeout(contextOf(c), completionTimeout)
+		defer cancel()
+		if status, err := r.status(ctx); err == nil && len(args) == 0 {
+			for _, m := range status.Members {
+				names = append(names, m.Name)
+			}
+		}
+		return names, noFileCompletion
+	}
+}

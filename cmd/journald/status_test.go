@@ -1,0 +1,93 @@
+package main
+
+import (
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/leadership-journal/journald/internal/api"
+)
+
+func TestStatusOfASingleInstance(t *testing.T) {
+	s := serve(t, "--instance", "one")
+	s.awaitText("/readyz?verbose", "[+] leases: can be renewed")
+	s.awaitText("/readyz?verbose", "[+] copies: 1 of 1")
+	require.Regexp(t, `(?s)\none +reachable +active .*\nLEADERSHIP +1 of 1 +one leader\n.*Leases: +can be renewed\nSeen by: +one\n$`,
+		s.must("status"))
+	require.Contains(t, s.must("status", "-o", "yaml"), "instance: one\n")
+	require.Equal(t, "one\n", s.must("status", "-o", "name"))
+	require.Contains(t, s.must("__complete", "member", "remove", ""), "one\n")
+
+	r := s.run("member", "remove", "one")
+	require.Equal(t, exitConflict, r.code)
+	require.Contains(t, r.err, "this instance has no nats.cluster")
+}
+
+func TestStatusTable(t *testing.T) {
+	copies := func(ofB string, lag uint64) []api.Copy {
+		return []api.Copy{{Server: "a", State: "leader"}, {Server: "b", State: ofB, Lag: &lag}, {Server: "c", State: "away"}}
+	}
+	var out strings.Builder
+	require.NoError(t, printStatus(&printer{out: &out, format: "table"}, &api.Status{
+		Instance: "a", Active: api.True, Renewable: api.Unknown,
+		Members: []api.Member{
+			{Name: "a", Reachable: true, Version: "v2", Applied: new(uint64(7))}, {Name: "b", Reachable: true, Active: true}, {Name: "c"},
+		},
+		Streams: []api.Stream{
+			{Name: "LEADERSHIP", Wanted: 3, Copies: copies("current", 0)}, {Name: "KV_alive", Wanted: 3},
+			{Name: "KV_seals", Wanted: 3, Copies: copies("current", 0)}, {Name: "KV_leaders", Wanted: 3, Copies: copies("behind", 4)},
+		},
+		Size:      &api.Size{Sequence: 7, Bytes: 1 << 28, MaxBytes: 1 << 30},
+		Observers: []api.ObserverState{{Name: "etcd", State: api.Observing}},
+		Targets:   []api.TargetSummary{{Name: "zk", Kind: "zookeeper/flink", State: "failing", Groups: 2, Components: map[string]int{"failing": 1, "in-sync": 3}}},
+		Concerns:  []api.Concern{{Name: "members", Severity: api.Warning, Detail: "2 of 3 reachable"}},
+	}))
+	require.Equal(t, `MEMBER  STATE      ROLE       VERSION    APPLIED
+a       reachable  standby    v2         7
+b       reachable  active     not known  not known
+c       away       not known  not known  not known
+
+STREAM      COPIES     SERVERS
+LEADERSHIP  2 of 3     a leader, b current, c away
+KV_alive    not known  no leader answers
+KV_leaders  2 of 3     a leader, b behind (lag 4), c away
+
+OBSERVER  STATE
+etcd      observing
+
+TARGET  KIND             STATE    GROUPS  COMPONENTS
+zk      zookeeper/flink  failing  2       1 failing, 3 in-sync
+
+Journal:  7 records, 256.0 MiB of 1.0 GiB (25 %), 768.0 MiB free
+Leases:   not known
+Seen by:  a
+
+warning: members: 2 of 3 reachable
+`, out.String())
+}
+
+func TestExitCodesOfMemberRemove(t *testing.T) {
+	for _, c := range []struct {
+		status     int
+		code, text string
+		exit       int
+	}{
+		{404, "no-member", "the reason", exitUsage},
+		{404, "no-route", "too old for this command", exitUsage},
+		{409, "removal-refused", "the reason", exitConflict},
+		{503, "unavailable", "the reason", exitUnreachable},
+	} {
+		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+			w.WriteHeader(c.status)
+			fmt.Fprintf(w, `{"type": %q, "status": %d, "detail": "the reason"}`, api.ProblemPrefix+c.code, c.status)
+		}))
+		r := call(t.Context(), "", nil, "member", "remove", "c", "--server", server.URL)
+		server.Close()
+		require.Equal(t, c.exit, r.code, c.code)
+		require.Contains(t, r.err, c.text)
+	}
+}

@@ -1,0 +1,34 @@
+package main
+
+import (
+	"github.com/leadership-journal/journald/internal/status"
+	"github.com/leadership-journal/journald/server"
+	"github.com/leadership-journal/journald/view"
+)
+
+// newStatusSampler returns the source of `journald status`. cluster may be nil.
+func (n *node) newStatusSampler(cluster server.Cluster) *status.Sampler {
+	version, _ := versions()
+	options := status.Options{
+		JetStream: n.log.JetStream(),
+		Instance:  n.effective.Instance,
+		Version:   version,
+		Replicas:  n.effective.NATS.Replicas,
+		Progress:  n.progress,
+		Grace:     status.DefaultGrace,
+	}
+	if cluster != nil {
+		options.Members = cluster.Members
+	}
+	for _, o := range n.observers {
+		options.Observers = append(options.Observers, o.Name())
+	}
+	return status.New(options)
+}
+
+func (n *node) progress() status.Progress {
+	s := n.projector.Status()
+	p := status.Progress{Active: s.Active, Applied: s.Applied, Epoch: s.Epoch}
+	n.projector.Read(func(v *view.View) { _, p.Acting = v.Projector() })
+	return p
+}

@@ -1,0 +1,166 @@
+package status
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/leadership-journal/journald/internal/api"
+	"github.com/leadership-journal/journald/internal/observer"
+)
+
+// observingWithin is the age up to which a position shows that its observer
+// works.
+const observingWithin = 6 * observer.SaveInterval
+
+// Report has the parts of an [api.Status] that a [Sampler] knows.
+type Report struct {
+	Members   []api.Member
+	Active    string
+	Renewable string
+	Streams   []api.Stream
+	Observers []api.ObserverState // observing or unknown; the journal has the interruptions
+
+	// Checks judge the members, the copies, the active instance and the
+	// leases. One that passes has no severity.
+	Checks []api.Concern
+}
+
+// Report returns the present state. It waits for no request.
+func (s *Sampler) Report() Report {
+	r := Report{Members: s.members(), Active: api.Unknown, Renewable: api.Unknown}
+	// Three members with one copy would lose the journal with one disk.
+	wanted := max(s.opts.Replicas, 1)
+	if len(s.voters()) >= 3 {
+		wanted = max(wanted, 3)
+	}
+
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	switch {
+	case activeMember(r.Members) != nil:
+		r.Active = api.True
+	case s.leaseRead && s.holder == "" && s.renewal.ok, s.leaseRead && s.holder == s.opts.Instance:
+		r.Active = api.False
+	}
+	switch {
+	case s.renewal.ok:
+		r.Renewable = api.True
+	case s.renewal.hasFailedFor(s.opts.Grace):
+		r.Renewable = api.False
+	}
+
+	for _, name := range streamNames() {
+		if sample := s.streams[name]; !sample.isAbsent {
+			r.Streams = append(r.Streams, api.Stream{Name: name, Wanted: wanted, Copies: sample.copies})
+		}
+	}
+	for _, name := range s.opts.Observers {
+		o := api.ObserverState{Name: name, State: api.Unknown}
+		if r.Active == api.True && time.Since(s.observedAt[name]) < observingWithin {
+			o.State = api.Observing
+		}
+		r.Observers = append(r.Observers, o)
+	}
+
+	r.Checks = []api.Concern{checkMembers(r.Members), s.checkCopies(&r), s.checkActive(&r), s.checkLeases(&r)}
+	return r
+}
+
+func checkMembers(members []api.Member) api.Concern {
+	var away []string
+	for _, m := range members {
+		if !m.Reachable {
+			away = append(away, m.Name)
+		}
+	}
+	c := api.Concern{
+		Name:   "members",
+		Detail: fmt.Sprintf("%d of %d reachable", len(members)-len(away), len(members)),
+	}
+	if len(away) > 0 {
+		c.Severity = api.Warning
+		c.Detail += "; start " + strings.Join(away, " and ") + " again, or check the network"
+	}
+	return c
+}
+
+func (s *Sampler) checkCopies(r *Report) api.Concern {
+	var faults []string
+	streamsByFault := map[string][]string{}
+	for i := range r.Streams {
+		stream := &r.Streams[i]
+		if fault := s.faultOf(stream); fault != "" {
+			if !slices.Contains(faults, fault) {
+				faults = append(faults, fault)
+			}
+			streamsByFault[fault] = append(streamsByFault[fault], stream.Name)
+		}
+	}
+
+	c := api.Concern{Name: "copies", Detail: "not known"}
+	if journal := &r.Streams[0]; len(journal.Copies) > 0 {
+		c.Detail = fmt.Sprintf("%d of %d reachable", journal.Reachable(), len(journal.Copies))
+	}
+	for i, fault := range faults {
+		names := strings.Join(streamsByFault[fault], ", ")
+		if len(streamsByFault[fault]) == len(r.Streams) {
+			names = "the journal and its buckets"
+		}
+		faults[i] = fmt.Sprintf("for %s, %s", names, fault)
+		c.Severity, c.Detail = api.Warning, strings.Join(faults[:i+1], "; ")
+	}
+	return c
+}
+
+// faultOf says what is wrong with the copies of a stream. A copy that is behind
+// is no fault, since that is normal for a moment after each write.
+func (s *Sampler) faultOf(stream *api.Stream) string {
+	switch n := len(stream.Copies); {
+	case s.streams[stream.Name].hasFailedFor(s.opts.Grace):
+		return "no leader with a majority answers: bring back the servers that are away"
+	case n == 0:
+		return ""
+	case n < stream.Wanted && s.opts.Replicas < stream.Wanted:
+		return fmt.Sprintf("%d of %d copies exist: set nats.replicas to %[2]d", n, stream.Wanted)
+	case n < stream.Wanted:
+		return fmt.Sprintf("%d of %d copies exist: each needs a running server", n, stream.Wanted)
+	case stream.Reachable() < n:
+		return fmt.Sprintf("%d of %d copies are reachable", stream.Reachable(), n)
+	}
+	return ""
+}
+
+func (s *Sampler) checkActive(r *Report) api.Concern {
+	if m := activeMember(r.Members); m != nil {
+		return api.Concern{Name: "active", Detail: m.Name}
+	}
+	c := api.Concern{Name: "active", Detail: "no instance is known to be active"}
+	if r.Active == api.False {
+		c.Detail = "no instance is active"
+	}
+	if s.activity.hasFailedFor(s.opts.Grace) {
+		c.Severity = api.Critical
+		c.Detail += since(s.activity) + "; without one nobody is elected and no target is written; " +
+			"see `journald status` and the instances' logs"
+	}
+	return c
+}
+
+func (s *Sampler) checkLeases(r *Report) api.Concern {
+	switch r.Renewable {
+	case api.True:
+		return api.Concern{Name: "leases", Detail: "can be renewed"}
+	case api.Unknown:
+		return api.Concern{Name: "leases", Detail: "it is not known whether they can be renewed"}
+	}
+	return api.Concern{
+		Name:     "leases",
+		Severity: api.Critical,
+		Detail: "none can be renewed through this instance" + since(s.renewal) +
+			", so managed leaders that reach no other one stop; bring back a majority of the NATS servers",
+	}
+}
+
+func since(o outcome) string { return " since " + o.failingSince.UTC().Format(time.RFC3339) }
