@@ -120,7 +120,8 @@ func TestAlertRules(t *testing.T) {
 			require.Equal(t, r.Alert, raised[1])
 		}
 	}
-	require.ElementsMatch(t, append(own, "JournalHole", "SealingStalled", "ProjectorStale", "JournalFilling", "RecordParked"), rules)
+	require.ElementsMatch(t, append(own, "JournalHole", "SealingStalled", "ProjectorStale", "JournalFilling", "RecordParked",
+		"JournalFull", "MemberAway", "CopiesMissing", "CopyBehind", "StreamLeaderless", "LeasesNotRenewable"), rules)
 }
 
 func TestDashboard(t *testing.T) {

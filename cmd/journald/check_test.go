@@ -95,7 +95,10 @@ func TestAlertSeverity(t *testing.T) {
 		} `json:"groups"`
 	}
 	require.NoError(t, yaml.Unmarshal(text, &file))
-	own := []string{"JournalHole", "SealingStalled", "ProjectorStale", "JournalFilling", "RecordParked"} // alerts of metrics only
+	own := []string{ // alerts of metrics only
+		"JournalHole", "SealingStalled", "ProjectorStale", "JournalFilling", "RecordParked",
+		"JournalFull", "MemberAway", "CopiesMissing", "CopyBehind", "StreamLeaderless", "LeasesNotRenewable",
+	}
 	compared := 0
 	for _, r := range file.Groups[0].Rules {
 		if !slices.Contains(own, r.Alert) {

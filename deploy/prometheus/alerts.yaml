@@ -149,3 +149,57 @@ groups:
           description: >-
             From 95 % on the API accepts no health reports, from 99 % on no new leader can be elected. Raise nats.maxBytes,
             and restart.
+      - alert: JournalFull
+        expr: max(journald_log_bytes) + 1024 >= 0.99 * max(journald_log_max_bytes > 0)
+        labels: {severity: critical}
+        annotations:
+          summary: "The journal is full and refuses changes of leadership"
+          description: >-
+            Leaders go on, but none can be replaced, and the alerts about components may be missing because they can't
+            be stored. Raise nats.maxBytes, and restart the instances one at a time.
+      - alert: MemberAway
+        expr: min by (member) (journald_member_reachable) == 0
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "The member {{ $labels.member }} is away"
+          description: >-
+            At least one instance does not hear it, so the next failure may cost the majority. Start it again, or repair
+            the network. If its machine is lost, take it out with `journald member remove {{ $labels.member }}` and
+            start a new one. `journald status` shows whom each instance hears.
+      - alert: CopiesMissing
+        expr: min by (stream) (journald_copies_reachable - journald_copies_wanted) < 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.stream }} has fewer copies than it should"
+          description: >-
+            A server with a copy is away, or the copy was never made. `journald status` lists the copies. Bring the
+            server back, and in a cluster of three set nats.replicas to 3.
+      - alert: CopyBehind
+        expr: max by (stream, server) (journald_copy_lag) > 100
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The copy of {{ $labels.stream }} on {{ $labels.server }} does not keep up"
+          description: >-
+            It has lacked more than 100 writes for five minutes. That is normal while a new member copies a large
+            journal. Otherwise check the disk and the network of this server, and restart no other one meanwhile.
+      - alert: StreamLeaderless
+        expr: max by (stream) (journald_stream_has_leader) == 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "No NATS server leads {{ $labels.stream }}"
+          description: >-
+            Nothing can be written to it until a majority of the servers with its copies run and reach each other.
+            `journald status` shows which members are away.
+      - alert: LeasesNotRenewable
+        expr: max(journald_leases_renewable) == 0
+        labels: {severity: critical}
+        annotations:
+          summary: "No lease can be renewed"
+          description: >-
+            No instance has been able to write a heartbeat for 20 s, which is longer than an election of NATS takes.
+            The leaders of managed elections stop. Bring back a majority of the NATS servers; `journald status` shows
+            which members are away.

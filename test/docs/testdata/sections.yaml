@@ -71,6 +71,7 @@ observe.md:
   Kubernetes: [test/deploy.TestObserveGuide]
 operations.md:
   Move leadership: [test/docs.TestOperations]
+  Monitoring: [test/docs.TestOperations]
 page.md:
   Figures: [test/browser.BenchmarkPage, server.BenchmarkTimelineOfADay]
 patroni.md:
