@@ -11,6 +11,7 @@ import { mayOrder } from "./identity.js";
 import { Changes, isRoutineRun, subjectOf } from "./live.js";
 import { candidateOrders, pauseButton } from "./order-dialog.js";
 import { matcher } from "./search.js";
+import { concernFindings, readStatus } from "./status.js";
 import { age } from "./time.js";
 
 /** @typedef {import("./api.js").Group} Group */
@@ -35,6 +36,8 @@ export class Overview {
   groups;
   /** @type {import("./approvals.js").Approval[]} */
   approvals = [];
+  /** @type {import("./status.js").Status["concerns"]} faults of journald itself */
+  concerns = [];
   /** @type {Map<string, boolean>} sections that the user has opened or closed */
   opened = new Map();
   /** @type {Map<string, number>} number of items by list */
@@ -73,11 +76,13 @@ export class Overview {
   async read(all) {
     const scopes = this.changes.take();
     const { signal } = this.host;
-    const [sequence, approvals, may] = await Promise.all([
+    const [sequence, approvals, may, status] = await Promise.all([
       all || !scopes ? this.readAll() : this.readChanged(scopes),
       readApprovals(this.only, signal),
       all ? !place().at && mayOrder({ group: this.only }, signal) : this.mayOrder,
+      all && readStatus(signal),
     ]);
+    if (status) this.concerns = status.concerns.filter((c) => c.name !== "targets"); // their components are listed
     this.approvals = approvals;
     this.mayOrder = may;
     this.render();
@@ -162,14 +167,17 @@ export class Overview {
       ...groupFindings(group).map((finding) => ({ ...finding, group: group.name, component: "" })),
       ...rows.flatMap((row) => findingsOf(row).map((finding) => ({ ...finding, group: group.name, component: row.component }))),
     ]);
-    const rank = (/** @type {typeof all[0]} */ f) => Number(f.bad) + Number(f.what === "No leader");
+    if (!at) all.push(...concernFindings(this.concerns).map((finding) => ({ ...finding, group: "", component: "" })));
+    const rank = (/** @type {typeof all[0]} */ f) => Number(f.bad) + Number(f.what === "No leader") + 2 * Number(!f.group);
     const since = (/** @type {typeof all[0]} */ f) => (f.since ? Date.parse(f.since) : 0);
     const [first, more] = this.limited("findings", all.sort((a, b) => rank(b) - rank(a) || since(b) - since(a)), 12);
     return h("section", { "aria-label": "Needs a look", "data-key": "findings" },
       h("h2", {}, "Needs a look", all.length > 0 && h("span", { class: "count" }, all.length)),
       all.length
         ? h("ul", { class: "findings" }, first.map(({ group, component, ...finding }) =>
-          findingItem(finding, h("a", { href: link({ group, component, at }) }, name(component ? `${group}/${component}` : group)))))
+          findingItem(finding, group
+            ? h("a", { href: link({ group, component, at }) }, name(component ? `${group}/${component}` : group))
+            : h("a", { href: link({ view: "status" }) }, "journald"))))
         : h("p", { class: "good" }, h("span", { "aria-hidden": true }, "✓ "), nothing),
       more);
   }

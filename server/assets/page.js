@@ -11,6 +11,7 @@ import { follow, outageOf, probe, sleep } from "./live.js";
 import { openOrder } from "./order-dialog.js";
 import { Overview } from "./overview.js";
 import { RecordView } from "./record.js";
+import { StatusView } from "./status.js";
 import { formatTime, parseMoment, parseTime, renewAges } from "./time.js";
 import { TimelineView } from "./timeline.js";
 
@@ -56,7 +57,8 @@ class Visit {
     /** @type {View} */
     this.view = record ? new RecordView(host, record)
       : group && component ? new ComponentView(host, group, component)
-        : view === "timeline" ? new TimelineView(host) : new Overview(host);
+        : view === "timeline" ? new TimelineView(host)
+          : view === "status" ? new StatusView(host) : new Overview(host);
     document.title = this.view.title + " · journald";
   }
 
@@ -166,6 +168,8 @@ function showControls() {
     byId(id).setAttribute("href", link({ view, at: here.at, q: here.q, group: isList ? here.group : undefined, from: here.from, to: here.to }));
     byId(id).ariaCurrent = isList && here.view === view ? "page" : null;
   }
+  byId("status-link").setAttribute("href", link({ view: "status" }));
+  byId("status-link").ariaCurrent = visit.view instanceof StatusView ? "page" : null;
 }
 
 function changeFilter() {

@@ -289,6 +289,23 @@ await step(page, "the browser checks the proof of a record", async () => {
   await open("/?record=30");
   await has("✕ The record does not match");
 });
+
+await step(page, "the status shows journald itself", async () => {
+  await link("Status").click();
+  await has("active", region("Members"));
+  await has("LEADERSHIP", region("Copies"));
+  await has("can be renewed");
+  await check(page, "status");
+  assert.match(await runCommands(), /reachable +active/);
+
+  const status = await read("/v1/status");
+  status.members.push({ name: "lost", reachable: false, active: false });
+  status.concerns.push({ name: "members", severity: "warning", detail: "1 of 2 reachable" });
+  await page.route("**/v1/status", (route) => route.fulfill({ json: status }));
+  await has("away", region("Members"));
+  await link("Overview").click();
+  await has("1 of 2 reachable", region("Needs a look"));
+});
 await page.close();
 
 const plain = await newPage({ javaScriptEnabled: false });
