@@ -187,7 +187,7 @@ func (t *termRun) newSession(previous string) string {
 		defer close(replaced)
 		delete(c.terms, previous)
 		c.terms[session] = t
-		t.grantSequence = 0
+		t.grantSequence, t.predatesRestore = 0, false
 		select {
 		case <-t.closedByJournal: // the notice was about the previous session
 		default:

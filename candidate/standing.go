@@ -1,10 +1,12 @@
 package candidate
 
 import (
+	"errors"
 	"fmt"
 	"time"
 
 	"github.com/leadership-journal/journald/client"
+	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/policy"
 )
 
@@ -17,10 +19,16 @@ import (
 // local state with the standing.
 func (c *candidate) followJournalState() error {
 	return c.retryRejectedRequest(func() error {
-		return c.cfg.Client.Follow(c.ctx, c.cfg.Name, func(s client.Standing) error {
-			c.postToLoop(func(c *candidate) { c.applyJournalState(s) })
-			return nil
-		})
+		for {
+			err := c.cfg.Client.Follow(c.ctx, c.cfg.Name, func(s client.Standing) error {
+				c.postToLoop(func(c *candidate) { c.applyJournalState(s) })
+				return nil
+			})
+			if !errors.Is(err, journal.ErrRestored) {
+				return err
+			}
+			c.postToLoop(func(c *candidate) { c.forgetJournal(err) })
+		}
 	})
 }
 
@@ -88,7 +96,7 @@ func (c *candidate) reconcileTerms(s *client.Standing) {
 	}
 
 	for session, t := range c.terms {
-		isNewerThanStanding := t.grantSequence == 0 || s.Sequence < t.grantSequence
+		isNewerThanStanding := !t.predatesRestore && (t.grantSequence == 0 || s.Sequence < t.grantSequence)
 		switch {
 		case openSessions[session] || isNewerThanStanding:
 			// The term is open, or this update from the journal is too old to
@@ -96,7 +104,7 @@ func (c *candidate) reconcileTerms(s *client.Standing) {
 		case c.cfg.Elector != nil:
 			// The journal can't end an external leadership. Have the term
 			// reported again, unless the journal still shows us as the holder.
-			if !heldComponents[t.term.Component] {
+			if !heldComponents[t.term.Component] || t.predatesRestore {
 				t.notifyClosed()
 			}
 		case t.state == termEnded, c.cfg.OtherProcess:

@@ -68,8 +68,9 @@ type termRun struct {
 	revokeReason string
 
 	// The fields below are used only by the event loop.
-	state         termState
-	grantSequence uint64 // journal sequence of the grant, or 0 until it is acknowledged
+	state           termState
+	grantSequence   uint64 // journal sequence of the grant, or 0 until it is acknowledged
+	predatesRestore bool   // grantSequence is from before a restore of the journal
 }
 
 func (c *candidate) newTermRun(ctx context.Context, component, session string, epoch uint64) *termRun {

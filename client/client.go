@@ -53,7 +53,9 @@ type Client interface {
 	//
 	// It returns when ctx ends, with the cause; when notify returns an
 	// error, with that error; or with an error for which [IsPermanent] is
-	// true.
+	// true. It also returns if the journal was restored from a backup, with an
+	// error that wraps [journal.ErrRestored]. The caller must then forget all
+	// sequences, and can call Follow again.
 	Follow(ctx context.Context, candidate string, notify func(Standing) error) error
 
 	// Reconnects returns the number of times that a lost connection to the

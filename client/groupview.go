@@ -3,6 +3,7 @@ package client
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"sync"
@@ -110,7 +111,7 @@ func (g *groupView) waitVerdict(ctx context.Context, sequence uint64) (Ack, erro
 		g.mu.Unlock()
 
 		switch {
-		case applied:
+		case applied && !errors.Is(readErr, journal.ErrRestored):
 			return ack, nil
 		case readErr != nil:
 			return Ack{}, readErr

@@ -13,6 +13,7 @@ import (
 
 	"github.com/leadership-journal/journald/internal/redact"
 	"github.com/leadership-journal/journald/internal/sse"
+	"github.com/leadership-journal/journald/journal"
 )
 
 // defaultStreamTimeout is the time without any data after which a stream is
@@ -45,7 +46,7 @@ func (c *httpClient) Follow(
 		if callCtx.Err() != nil {
 			return context.Cause(callCtx)
 		}
-		if IsPermanent(err) {
+		if IsPermanent(err) || errors.Is(err, journal.ErrRestored) {
 			return fmt.Errorf("follow %s in %s: %w", candidate, c.group, err)
 		}
 
@@ -70,10 +71,11 @@ type follower struct {
 	candidate string
 	notify    func(Standing) error
 
-	notified        bool   // notify has been called
-	lastSequence    uint64 // sequence of the state in the last call of notify
-	everConnected   bool   // an earlier stream was opened successfully
-	streamDelivered bool   // the current stream has delivered a state
+	notified        bool      // notify has been called
+	lastSequence    uint64    // sequence of the state in the last call of notify
+	lastTime        time.Time // time of that state; zero if the server is too old to tell
+	everConnected   bool      // an earlier stream was opened successfully
+	streamDelivered bool      // the current stream has delivered a state
 }
 
 // notifyError marks an error from the caller's callback. Follow returns such an
@@ -99,6 +101,9 @@ func (f *follower) readStream(ctx context.Context, server *url.URL) error {
 		// The server may not have this record yet. Then it waits for
 		// it, or responds with 503.
 		header.Set("Last-Event-ID", strconv.FormatUint(f.lastSequence, 10))
+	}
+	if !f.lastTime.IsZero() {
+		header.Set("Last-Event-Time", f.lastTime.Format(time.RFC3339Nano))
 	}
 	target := candidateURL(server, f.client.group, f.candidate) + "/watch"
 	response, err := f.client.send(ctx, http.MethodGet, target, nil, header)
@@ -147,6 +152,6 @@ func (f *follower) handle(e sse.Event) error {
 		return &notifyError{err}
 	}
 	f.notified = true
-	f.lastSequence = s.Sequence
+	f.lastSequence, f.lastTime = s.Sequence, s.Time
 	return nil
 }

@@ -8,6 +8,7 @@ import (
 	"io"
 	"os"
 	"strings"
+	"sync/atomic"
 
 	"github.com/nats-io/nats.go"
 
@@ -27,7 +28,8 @@ type natsClient struct {
 	*callTracker
 	log        *natslog.Log
 	heartbeats *alive.Bucket
-	view       *groupView
+	group      string
+	view       atomic.Pointer[groupView] // replaced after a restore of the journal
 }
 
 // openNATS connects to NATS. It returns a [natsClient], or a [gatewayClient] if
@@ -59,8 +61,9 @@ func openNATS(ctx context.Context, opts Options, servers serverList) (Client, er
 		callTracker: newCallTracker(ctx),
 		log:         log,
 		heartbeats:  heartbeats,
-		view:        newGroupView(opts.Group),
+		group:       opts.Group,
 	}
+	c.view.Store(newGroupView(opts.Group))
 
 	// The reader counts as a call, so that Close stops it and waits for it.
 	callCtx, done, err := c.startCall(c.callTracker.ctx)
@@ -69,10 +72,24 @@ func openNATS(ctx context.Context, opts Options, servers serverList) (Client, er
 	}
 	go func() {
 		defer done()
-		err := log.FollowGroup(callCtx, opts.Group, c.view.apply)
-		c.view.fail(cmp.Or(context.Cause(callCtx), err))
+		c.readGroup(callCtx)
 	}()
 	return c, nil
+}
+
+// readGroup feeds the view until ctx ends or reading fails. After a restore of
+// the journal it fails the calls that use the view, and builds a new one.
+func (c *natsClient) readGroup(ctx context.Context) {
+	for {
+		view := c.view.Load()
+		err := c.log.FollowGroup(ctx, c.group, view.apply)
+		if !errors.Is(err, journal.ErrRestored) {
+			view.fail(cmp.Or(context.Cause(ctx), err))
+			return
+		}
+		c.view.Store(newGroupView(c.group))
+		view.fail(err)
+	}
 }
 
 // openLog opens the journal. While no server responds, it tries again until ctx
@@ -122,7 +139,7 @@ func closeLog(ctx context.Context, log *natslog.Log) error {
 }
 
 // Group implements [Client].
-func (c *natsClient) Group() string { return c.view.group }
+func (c *natsClient) Group() string { return c.group }
 
 // Reconnects implements [Client].
 func (c *natsClient) Reconnects() uint64 { return c.log.JetStream().Conn().Stats().Reconnects }
@@ -134,7 +151,7 @@ func (c *natsClient) Close() error {
 
 // Append implements [Client].
 func (c *natsClient) Append(ctx context.Context, events ...journal.Event) ([]Ack, error) {
-	if err := validateEvents(c.view.group, events); err != nil {
+	if err := validateEvents(c.group, events); err != nil {
 		return nil, fmt.Errorf("append to the journal: %w", err)
 	}
 
@@ -146,6 +163,7 @@ func (c *natsClient) Append(ctx context.Context, events ...journal.Event) ([]Ack
 	ctx, cancel := context.WithTimeout(ctx, appendTimeout)
 	defer cancel()
 
+	view := c.view.Load()
 	stored, err := c.log.Append(ctx, events...)
 	if err != nil {
 		return nil, err
@@ -153,7 +171,7 @@ func (c *natsClient) Append(ctx context.Context, events ...journal.Event) ([]Ack
 
 	acks := make([]Ack, len(stored))
 	for i, a := range stored {
-		acks[i], err = c.view.waitVerdict(ctx, a.Sequence)
+		acks[i], err = view.waitVerdict(ctx, a.Sequence)
 		if err != nil {
 			return nil, fmt.Errorf("append to the journal: %w", err)
 		}
@@ -197,8 +215,8 @@ func (c *natsClient) Follow(
 ) error {
 	callCtx, done, err := c.startCall(ctx)
 	if err != nil {
-		return fmt.Errorf("follow %s in %s: %w", candidate, c.view.group, err)
+		return fmt.Errorf("follow %s in %s: %w", candidate, c.group, err)
 	}
 	defer done()
-	return c.view.follow(callCtx, candidate, notify)
+	return c.view.Load().follow(callCtx, candidate, notify)
 }

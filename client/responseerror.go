@@ -65,6 +65,9 @@ func (e *responseError) Unwrap() error {
 	if !e.fromJournald {
 		return nil
 	}
+	if e.problem.Type == api.ProblemPrefix+"restored" {
+		return journal.ErrRestored
+	}
 	switch e.problem.Status {
 	case http.StatusBadRequest, http.StatusRequestEntityTooLarge:
 		return journal.ErrInvalid

@@ -46,6 +46,10 @@ var (
 	// The text begins with the name of the alert.
 	ErrHole = errors.New("JournalHole: the journal has a hole")
 
+	// ErrRestored means that the journal lacks records that the reader has
+	// seen, and was continued without them. Their sequences now name others.
+	ErrRestored = errors.New("the journal was restored from a backup or lost")
+
 	// ErrFull means that the journal has reached its size limit.
 	ErrFull = errors.New("the journal is full")
 

@@ -169,3 +169,18 @@ func TestExpiredLeaseIsNoLeader(t *testing.T) {
 	})
 	require.Contains(t, h.do("GET", "/v1/groups", "", "").body, `"lapsed":true`, "the list of groups agrees")
 }
+
+// Only a record that is younger than the client's state shows a restore.
+func TestLagIsNoRestore(t *testing.T) {
+	h := start(t, options{catchUpTimeout: 50 * time.Millisecond})
+	h.appendAll(grantS1)
+	for _, c := range []struct{ sequence, time, code string }{
+		{"999", "2100-01-01T00:00:00Z", "behind"},
+		{"999", "2000-01-01T00:00:00Z", "restored"},
+		{"1", "2000-01-01T00:00:00Z", "restored"},
+		{"1", "yesterday", "bad-query"},
+	} {
+		a := h.do("GET", "/v1/groups/flink/candidates/jm-1/watch", "", "", "Last-Event-ID", c.sequence, "Last-Event-Time", c.time)
+		require.Equal(t, "urn:journald:problem:"+c.code, problemOf(t, a).Type)
+	}
+}

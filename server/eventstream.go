@@ -67,6 +67,8 @@ func (s *Server) beginStream(
 		var stored uint64
 		stored, err = s.lastStoredSequence(ctx)
 		sequence = max(sequence, stored)
+	} else {
+		err = s.checkNotRestored(ctx, r, sequence)
 	}
 	if err == nil {
 		err = s.awaitSequence(ctx, sequence)

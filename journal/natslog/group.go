@@ -12,7 +12,6 @@ import (
 	"github.com/nats-io/nats.go/jetstream"
 
 	"github.com/leadership-journal/journald/internal/natsconn"
-	"github.com/leadership-journal/journald/internal/retry"
 	"github.com/leadership-journal/journald/journal"
 )
 
@@ -39,7 +38,8 @@ const (
 // call fn without records.
 //
 // FollowGroup detects records that are lost on the way from the server. Only
-// [Log.Follow] detects records that the server itself has lost.
+// [Log.Follow] detects records that the server itself has lost. If the journal
+// was restored from a backup meanwhile, the error wraps [journal.ErrRestored].
 func (l *Log) FollowGroup(
 	ctx context.Context, group string, fn func(records []journal.Record, current bool) error,
 ) error {
@@ -63,8 +63,9 @@ type groupFollower struct {
 	log          *Log
 	onRecords    func([]journal.Record, bool) error
 	subjects     []string
-	lastSequence uint64 // sequence of the last record that fn has received
-	caughtUp     bool   // fn was told that it is up to date
+	lastSequence uint64    // sequence of the last record that fn has received
+	lastTime     time.Time // latest time of the records that fn has received
+	caughtUp     bool      // fn was told that it is up to date
 }
 
 // readFromConsumer reads records with one consumer, until an error.
@@ -90,22 +91,61 @@ func (f *groupFollower) readFromConsumer(ctx context.Context) error {
 	return f.log.runConsumer(ctx, r, groupHeartbeatInterval, selection, deliver)
 }
 
-// checkNewestSequence returns the sequence of the newest record. It returns an
-// error if the journal has lost records that fn has received. After an
-// election, the new leader of the stream may need a while until it has all
-// records.
+// checkNewestSequence returns the sequence of the newest record. It returns a
+// permanent error if the journal was restored since fn has received records.
+//
+// A journal that is too short proves nothing: the server may be cut off, or a
+// new leader of the stream may not have all records yet. But a restored journal
+// is continued later, with a takeover. So a record up to lastSequence that is
+// younger than all received ones must have taken the place of another.
 func (f *groupFollower) checkNewestSequence(ctx context.Context) (uint64, error) {
-	deadline := time.Now().Add(catchUpTimeout)
-	for range retry.Backoff(ctx, minRetryWait, maxRetryWait) {
-		newest, err := f.askNewestSequence(ctx)
-		switch {
-		case err != nil, newest >= f.lastSequence:
-			return newest, err
-		case time.Now().After(deadline):
-			return 0, &permanentError{holeError(newest+1, f.lastSequence, newest)}
+	newest, err := f.askNewestSequence(ctx)
+	if err != nil || f.lastSequence == 0 {
+		return newest, err
+	}
+
+	if newest > 0 {
+		// The records may have been imported into a new stream, with their times.
+		if err := f.log.reloadImported(ctx); err != nil {
+			return 0, err
+		}
+		m, err := f.log.getMessage(ctx, min(newest, f.lastSequence))
+		if err != nil {
+			return 0, err
+		}
+		if recordTime(f.log.Imported(), m.Sequence, m.Time, &nats.Msg{Header: m.Header}).After(f.lastTime) {
+			f.log.forgetSequences()
+			return 0, &permanentError{fmt.Errorf("%w: it lacks the record %d that was read before",
+				journal.ErrRestored, f.lastSequence)}
 		}
 	}
-	return 0, context.Cause(ctx)
+	if newest < f.lastSequence {
+		return 0, fmt.Errorf("the server has the records up to %d, and %d was read before: "+
+			"it lags, or the journal was restored and journald has not started yet", newest, f.lastSequence)
+	}
+	return newest, nil
+}
+
+func (l *Log) reloadImported(ctx context.Context) error {
+	return l.retry(ctx, "ask the stream's leader", func(ctx context.Context) error {
+		info, err := l.stream.Info(ctx)
+		if err != nil {
+			return err
+		}
+		imported, err := readImportedMetadata(&info.Config)
+		if err == nil {
+			l.lastImportedSequence.Store(imported)
+		}
+		return err
+	})
+}
+
+// forgetSequences drops what appends remember of the journal before a restore.
+func (l *Log) forgetSequences() {
+	l.newestStored.Store(0)
+	l.queue.mu.Lock()
+	defer l.queue.mu.Unlock()
+	l.queue.recentlyStored = newRecentIDs()
 }
 
 // askNewestSequence asks the stream's leader for the newest record on the
@@ -168,8 +208,11 @@ func (f *groupFollower) deliver(ctx context.Context, r *reader, newest uint64) e
 // passBatch passes records to fn. An empty batch is passed only to tell fn for
 // the first time that it is up to date.
 func (f *groupFollower) passBatch(batch []journal.Record, newest uint64) error {
-	if len(batch) > 0 {
-		f.lastSequence = batch[len(batch)-1].Sequence
+	for i := range batch {
+		f.lastSequence = batch[i].Sequence
+		if batch[i].Time.After(f.lastTime) {
+			f.lastTime = batch[i].Time
+		}
 	}
 	wasCurrent := f.caughtUp
 	f.caughtUp = wasCurrent || f.lastSequence >= newest

@@ -184,11 +184,18 @@ func TestFollowGroupAfterEnd(t *testing.T) {
 	l := open(t, embedded(t.TempDir()))
 	_, err := l.Append(t.Context(), confirmOf("flink", "a"))
 	require.NoError(t, err)
-	f := &groupFollower{log: l, lastSequence: 9, subjects: []string{journal.Subjects("flink")}}
+	f := &groupFollower{log: l, lastSequence: 9, lastTime: time.Now(), subjects: []string{journal.Subjects("flink")}}
+	err = f.readFromConsumer(t.Context())
+	require.ErrorContains(t, err, "it lags")
+	_, isFinal := errors.AsType[*permanentError](err)
+	require.False(t, isFinal, "a server that lags must end no term")
+
+	_, err = l.Append(t.Context(), confirmOf("flink", "b"))
+	require.NoError(t, err)
 	err = f.readFromConsumer(t.Context())
 	final, ok := errors.AsType[*permanentError](err)
 	require.True(t, ok, err)
-	require.ErrorIs(t, final.err, journal.ErrHole)
+	require.ErrorIs(t, final.err, journal.ErrRestored)
 }
 
 func TestExistingStreamIsNotChanged(t *testing.T) {

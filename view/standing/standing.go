@@ -27,6 +27,10 @@ type Candidate struct {
 	Policy      policy.Policy `json:"policy"`               // the group's policy
 	Terms       []Term        `json:"terms,omitempty"`      // its open terms, sorted by component
 
+	// Time is the latest time of any record that the state includes. Together
+	// with Sequence it tells a restored journal from a server that lags.
+	Time time.Time `json:"time,omitzero"`
+
 	// Covered has the components that another candidate can take over. If
 	// this candidate has yielded, or must yield, it need not take part in
 	// their elections. It is for external elections.
@@ -71,7 +75,7 @@ const unknown = "unknown"
 // doesn't have is treated as a candidate that has not joined. The time depends
 // on the number of the candidate's terms, not on the size of the group.
 func StateOf(v *view.View, group, candidate string) Candidate {
-	s := Candidate{Sequence: v.Sequence(), Candidate: candidate, Health: unknown}
+	s := Candidate{Sequence: v.Sequence(), Time: v.Time(), Candidate: candidate, Health: unknown}
 	g := v.Group(group)
 	if g == nil {
 		s.Policy = policy.Default()
@@ -153,9 +157,8 @@ func newTerm(g *view.Group, c *view.Component) Term {
 	return term
 }
 
-// Same reports whether two states are equal. It ignores their sequence.
+// Same reports whether two states are equal. It ignores their sequence and time.
 func Same(a, b Candidate) bool {
-	a.Sequence = 0
-	b.Sequence = 0
+	a.Sequence, a.Time = b.Sequence, b.Time
 	return reflect.DeepEqual(a, b)
 }
