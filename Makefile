@@ -65,21 +65,23 @@ scenarios: build ## run the scenario files of the project, and those beside the 
 	@bin/journald test $(SCENARIO_FILES)
 	@echo '$(words $(OWN_SCENARIOS)) scenarios from scenarios/ and $(words $(SHARED_SCENARIOS)) from ../shared/scenarios/ have passed'
 
-# Since this commit, exported Go names are only added.
-API_BASE := d4b58ec
+# Since each of these commits, exported Go names are only added.
+API_BASE := d4b58ec bca89ea
 
 .PHONY: compat
-compat: ## check that the exported Go API is compatible with API_BASE
-	@if git cat-file -e '$(API_BASE)^{commit}'; then \
-		$(MAKE) --no-print-directory bin/.api-$(API_BASE) && \
-		CGO_ENABLED=0 go -C tools run ./compat '$(CURDIR)/bin/.api-$(API_BASE)' '$(CURDIR)' incompatible.txt; \
+compat: $(API_BASE:%=compat-%) ## check that the exported Go API is compatible with each API_BASE
+
+compat-%:
+	@if git cat-file -e '$*^{commit}'; then \
+		$(MAKE) --no-print-directory bin/.api-$* && \
+		CGO_ENABLED=0 go -C tools run ./compat '$(CURDIR)/bin/.api-$*' '$(CURDIR)' incompatible.txt; \
 	else \
-		echo 'The API is not compared: git finds no commit $(API_BASE) in this clone.' >&2; \
+		echo 'The API is not compared: git finds no commit $* in this clone.' >&2; \
 	fi
 
-bin/.api-$(API_BASE):
+bin/.api-%:
 	@rm -rf $@.new && mkdir -p $@.new
-	@git archive $(API_BASE) | tar -x -C $@.new
+	@git archive $* | tar -x -C $@.new
 	@mv $@.new $@
 
 .PHONY: types
