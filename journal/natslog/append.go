@@ -91,6 +91,8 @@ type appendRequest struct {
 	events []messageRef
 	// size is the total size of the messages in bytes.
 	size int
+	// isUrgent is set for the projector's own records, which pass the queue.
+	isUrgent bool
 
 	// sequenceBeforeSend is the newest sequence known before the first attempt.
 	// Any record that an attempt has stored comes after it.
@@ -124,6 +126,7 @@ func newAppendRequest(ctx context.Context, events []journal.Event) (*appendReque
 		if err != nil {
 			return nil, fmt.Errorf("event %d of %d: %w", i+1, len(events), err)
 		}
+		r.isUrgent = r.isUrgent || isProjectorRecord(&events[i])
 		index, repeated := byID[it.id]
 		if !repeated {
 			index = len(r.messages)
@@ -139,6 +142,12 @@ func newAppendRequest(ctx context.Context, events []journal.Event) (*appendReque
 			journal.ErrInvalid, r.size, maxRequestSize)
 	}
 	return r, nil
+}
+
+func isProjectorRecord(e *journal.Event) bool {
+	_, isTakeover := e.Data.(*journal.Takeover)
+	decision, _ := journal.DecisionOf(e.Data)
+	return isTakeover || decision != nil
 }
 
 func newOutgoingMessage(e *journal.Event) (*outgoingMessage, error) {

@@ -53,7 +53,7 @@ func (l *Log) commit(batch []*appendRequest) {
 		if len(batch) == 0 {
 			return
 		}
-		if err = l.attemptCommit(batch); err == nil {
+		if err = l.attemptCommit(batch, l.commitWithoutDuplicates); err == nil {
 			return
 		}
 	}
@@ -113,11 +113,12 @@ func isFasterUnbatched(batch []*appendRequest) bool {
 }
 
 // attemptCommit sends the requests once, in one commit if possible. If the
-// server refuses the commit, it sends them one by one, since the reason may
-// concern only one of them. If they are too many at once, it sends them in
-// halves. It returns an error if some must be sent again.
-func (l *Log) attemptCommit(batch []*appendRequest) error {
-	if len(batch) == 1 {
+// server refuses the commit for a repeated id, it calls onDuplicate. If they are
+// too many at once, it sends them in halves. After any other refusal it sends
+// them one by one, since the reason may concern only one of them. It returns an
+// error if some must be sent again.
+func (l *Log) attemptCommit(batch []*appendRequest, onDuplicate func([]*appendRequest) error) error {
+	if len(batch) <= 1 {
 		return l.commitSeparately(batch)
 	}
 	unreplicated := l.stream.CachedInfo().Config.Replicas == 1
@@ -141,13 +142,39 @@ func (l *Log) attemptCommit(batch []*appendRequest) error {
 		return err
 	case outcomeBatchTooLarge:
 		l.queue.lowerMaxMessages(len(items) / 2)
-		half := len(batch) / 2
-		if err := l.attemptCommit(batch[:half]); err != nil {
-			return err
-		}
-		return l.attemptCommit(batch[half:])
+		return l.commitHalves(batch)
+	case outcomeDuplicate:
+		return onDuplicate(batch)
 	}
 	return l.commitSeparately(batch)
+}
+
+// commitWithoutDuplicates stores a commit that was refused for a repeated id,
+// with few syncs. After an outage many clients repeat events that another
+// instance has stored, and a sync for each request would prolong the outage.
+func (l *Log) commitWithoutDuplicates(batch []*appendRequest) error {
+	// The projector's requests come first, and don't wait for the search.
+	urgent := 0
+	for urgent < len(batch) && batch[urgent].isUrgent {
+		urgent++
+	}
+	if err := l.attemptCommit(batch[:urgent], l.commitHalves); err != nil {
+		return err
+	}
+
+	// The search is only a shortcut. Halving isolates what it has not found.
+	if err := l.acknowledgeNewest(batch[urgent:]); err != nil {
+		l.logger.Debug("repeated events were not found", "error", err)
+	}
+	return l.attemptCommit(l.unfinishedRequests(batch), l.commitHalves)
+}
+
+func (l *Log) commitHalves(batch []*appendRequest) error {
+	half := len(batch) / 2
+	if err := l.attemptCommit(batch[:half], l.commitHalves); err != nil {
+		return err
+	}
+	return l.attemptCommit(batch[half:], l.commitHalves)
 }
 
 // commitSeparately sends the requests one by one. It stops at the first one

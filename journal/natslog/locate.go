@@ -1,6 +1,7 @@
 package natslog
 
 import (
+	"context"
 	"fmt"
 	"time"
 
@@ -24,11 +25,6 @@ const clockSkew = 30 * time.Second
 // Any replica may serve the scan. If it is behind and lacks a record, the
 // server refuses the request again, and the scan is repeated.
 func (l *Log) acknowledgeStored(r *appendRequest) error {
-	missing := map[string]*outgoingMessage{} // by id
-	for _, it := range r.pendingMessages() {
-		missing[it.id] = it
-	}
-
 	info, err := l.Info(l.lifetime)
 	if err != nil {
 		return err
@@ -37,16 +33,59 @@ func (l *Log) acknowledgeStored(r *appendRequest) error {
 	recent := jetstream.ConsumerConfig{
 		DeliverPolicy: jetstream.DeliverByStartTimePolicy,
 		OptStartTime:  &start,
-		HeadersOnly:   true,
+	}
+	ctx, cancel := context.WithCancel(l.lifetime)
+	defer cancel()
+	defer context.AfterFunc(r.ctx, cancel)()
+	return l.acknowledgeSelected(ctx, recent, r.pendingMessages())
+}
+
+// newestRecordsSearched limits a search that delays other callers. Most repeated
+// events are among the newest, because they were stored just before an outage.
+const newestRecordsSearched = 2 * maxPageSize
+
+// acknowledgeNewest is like acknowledgeStored for several requests, but looks
+// only at the newest records, and only for a short time.
+func (l *Log) acknowledgeNewest(batch []*appendRequest) error {
+	var items []*outgoingMessage
+	for _, r := range batch {
+		// After an unknown outcome, the record may be this request's own.
+		if !r.outcomeUnknown {
+			items = append(items, r.pendingMessages()...)
+		}
+	}
+	if len(items) == 0 {
+		return nil
 	}
 
-	err = l.selectRecords(l.lifetime, recent, func(record *journal.Record) bool {
+	ctx, cancel := context.WithTimeout(l.lifetime, 2*attemptTimeout)
+	defer cancel()
+	info, err := l.Info(ctx)
+	if err != nil {
+		return err
+	}
+	from := info.Last - min(info.Last, newestRecordsSearched) + 1
+	return l.acknowledgeSelected(ctx, consumerConfigFrom(from), items)
+}
+
+// acknowledgeSelected acknowledges the messages whose ids are among the selected
+// records as duplicates.
+func (l *Log) acknowledgeSelected(
+	ctx context.Context, selection jetstream.ConsumerConfig, items []*outgoingMessage,
+) error {
+	missing := map[string]*outgoingMessage{} // by id
+	for _, it := range items {
+		missing[it.id] = it
+	}
+
+	selection.HeadersOnly = true
+	err := l.selectRecords(ctx, selection, func(record *journal.Record) bool {
 		id := record.Raw // with HeadersOnly, Raw holds the message id
 		if it := missing[string(id)]; it != nil {
 			it.ack = journal.Ack{Sequence: record.Sequence, Duplicate: true}
 			delete(missing, it.id)
 		}
-		return len(missing) > 0 && r.ctx.Err() == nil
+		return len(missing) > 0
 	})
 	if err != nil {
 		return fmt.Errorf("look for stored ids: %w", err)

@@ -24,7 +24,7 @@ import (
 // also keeps duplicates out of commits.
 type commitQueue struct {
 	mu             sync.Mutex          // guards all fields except sender
-	waiting        []*appendRequest    // not yet in a commit, oldest first
+	waiting        []*appendRequest    // not yet in a commit; the urgent ones, then the others
 	commitIDs      map[string]struct{} // message ids of the commit that nextCommit assembles
 	recentlyStored recentIDs           // message ids that earlier commits have stored
 	maxMessages    int                 // maximum number of messages in a commit
@@ -53,7 +53,16 @@ func (q *commitQueue) add(r *appendRequest, commit func([]*appendRequest)) error
 		return errClosed
 	}
 
-	q.waiting = append(q.waiting, r)
+	// Nobody is elected until the projector's records are stored, so they go
+	// ahead of the clients' events. Among themselves they keep their order.
+	at := len(q.waiting)
+	if r.isUrgent {
+		at = 0
+		for at < len(q.waiting) && q.waiting[at].isUrgent {
+			at++
+		}
+	}
+	q.waiting = slices.Insert(q.waiting, at, r)
 	if !q.isSending {
 		q.isSending = true
 		q.sender.Go(func() { q.send(commit) })

@@ -4,7 +4,7 @@ import "time"
 
 // maxRecentIDs limits the number of cached message ids, which take some 150
 // bytes each. The server still knows the older ones. It refuses a commit that
-// repeats one of them, and then its requests are sent one by one.
+// repeats one of them, which then has to be searched or split.
 const maxRecentIDs = 1 << 17
 
 // recentIDs remembers the sequences of recently stored events by message id.

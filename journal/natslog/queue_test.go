@@ -1,0 +1,67 @@
+package natslog
+
+import (
+	"fmt"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/leadership-journal/journald/journal"
+)
+
+func requestOf(t *testing.T, e journal.Event) *appendRequest {
+	t.Helper()
+	r, err := newAppendRequest(t.Context(), []journal.Event{e})
+	require.NoError(t, err)
+	return r
+}
+
+// Every other event of a commit was stored before, as after an outage.
+func TestRepeatedIDsCostOneCommit(t *testing.T) {
+	t.Parallel()
+	l := open(t, embedded(t.TempDir()))
+	var batch []*appendRequest
+	var stored []journal.Event
+	for i := range 100 {
+		e := confirmOf("flink", fmt.Sprint(i))
+		batch = append(batch, requestOf(t, e))
+		if i%2 == 0 {
+			stored = append(stored, e)
+		}
+	}
+	_, err := l.Append(t.Context(), stored...)
+	require.NoError(t, err)
+
+	l.commit(batch)
+	commits := map[string]bool{}
+	for i, r := range batch {
+		require.NoError(t, r.err)
+		ack := r.acks()[0]
+		require.Equal(t, journal.Ack{Sequence: uint64(1 + i/2 + i%2*50), Duplicate: i%2 == 0}, ack)
+		if !ack.Duplicate {
+			m, err := l.getMessage(t.Context(), ack.Sequence)
+			require.NoError(t, err)
+			commits[m.Header.Get("Nats-Batch-Id")] = true
+		}
+	}
+	require.Len(t, commits, 1)
+	require.NotContains(t, commits, "", "they were sent one by one")
+}
+
+func TestProjectorPassesTheQueue(t *testing.T) {
+	t.Parallel()
+	q := newCommitQueue()
+	q.isSending = true // a commit is in progress
+	for i := range 2 * maxBatch {
+		require.NoError(t, q.add(requestOf(t, confirmOf("flink", fmt.Sprint(i))), nil))
+	}
+	var takeovers []*appendRequest
+	for _, id := range []string{"1", "2"} {
+		r := requestOf(t, journal.Event{ID: id, Source: "projector/a", Group: "_", Data: &journal.Takeover{Instance: "a"}})
+		require.NoError(t, q.add(r, nil))
+		takeovers = append(takeovers, r)
+	}
+	next := q.nextCommit()
+	require.Same(t, takeovers[0], next[0])
+	require.Same(t, takeovers[1], next[1])
+}
