@@ -53,7 +53,7 @@ func TestWatchCandidate(t *testing.T) {
 	h := start(t, options{})
 	r := h.watchStanding(jm1, "")
 	first := r.standing()
-	require.Equal(t, standing.Candidate{Sequence: first.Sequence, Candidate: "jm-1", Health: "unknown", Policy: policy.Default()}, first,
+	require.Equal(t, standing.Candidate{Sequence: first.Sequence, Time: first.Time, Candidate: "jm-1", Health: "unknown", Policy: policy.Default()}, first,
 		"the first event comes at once, also for an unknown candidate")
 
 	h.appendAll(joinJM1)

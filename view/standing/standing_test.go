@@ -45,6 +45,7 @@ func TestUnknownCandidate(t *testing.T) {
 	want := standing.Candidate{Candidate: "jm-1", Health: "unknown", Policy: policy.Default()}
 	require.Equal(t, want, s.standingOf("jm-1"))
 	want.Sequence = s.append("", &journal.Join{Candidate: "jm-2", Incarnation: "a", Components: []string{"rest"}})
+	want.Time = s.v.Time()
 	require.Equal(t, want, s.standingOf("jm-1"), "its group exists")
 }
 
@@ -63,6 +64,7 @@ func TestStandingOfLeader(t *testing.T) {
 			{Component: "rest", Epoch: rest, Session: "S1", Incarnation: "a", Since: recordTime(rest), Confirmed: true, Ready: "true", Attempt: 3},
 		},
 	}
+	want.Time = s.v.Time()
 	require.Equal(t, want, s.standingOf("jm-1"))
 	require.Empty(t, s.standingOf("jm-2").Terms)
 
@@ -70,6 +72,7 @@ func TestStandingOfLeader(t *testing.T) {
 	s.append("dispatcher", &journal.Revoke{Session: "S2", Reason: "lost"})
 	want.Sequence, want.Terms = s.v.Sequence(), want.Terms[1:]
 	want.Terms[0].Released = true
+	want.Time = s.v.Time()
 	require.Equal(t, want, s.standingOf("jm-1"))
 
 	s.append("", &journal.Leave{Candidate: "jm-1", Incarnation: "a", Reason: "shutdown"})
