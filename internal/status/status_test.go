@@ -2,6 +2,7 @@ package status_test
 
 import (
 	"context"
+	"runtime"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -10,7 +11,6 @@ import (
 	"github.com/nats-io/nats-server/v2/server"
 	"github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"
-	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"github.com/leadership-journal/journald/internal/api"
@@ -57,9 +57,27 @@ func run(t *testing.T, opts status.Options, progress status.Progress) (_ *status
 	return s, stop
 }
 
-func await(t *testing.T, s *status.Sampler, holds func(*assert.CollectT, status.Report)) {
+// attempt runs assertions that may fail yet.
+type attempt struct{}
+
+func (attempt) Errorf(string, ...any) {}
+func (attempt) FailNow()              { runtime.Goexit() }
+
+// await repeats assertions until they hold, and after a minute fails with them.
+func await(t *testing.T, s *status.Sampler, holds func(require.TestingT, status.Report)) {
 	t.Helper()
-	require.EventuallyWithT(t, func(c *assert.CollectT) { holds(c, s.Report()) }, time.Minute, 20*time.Millisecond)
+	ticker := time.NewTicker(20 * time.Millisecond)
+	defer ticker.Stop()
+	for start := time.Now(); time.Since(start) < time.Minute; <-ticker.C {
+		var passed bool
+		var running sync.WaitGroup
+		running.Go(func() { holds(attempt{}, s.Report()); passed = true })
+		running.Wait()
+		if passed {
+			return
+		}
+	}
+	holds(t, s.Report())
 }
 
 // concerns returns the severity and detail of each failed check.
@@ -82,7 +100,7 @@ func TestInstancesFindEachOther(t *testing.T) {
 	run(t, status.Options{JetStream: ofB, Instance: "b"}, status.Progress{Active: true, Applied: 9, Epoch: 3})
 	// c has not noticed that it was deposed.
 	_, stopC := run(t, status.Options{JetStream: connect(t, url), Instance: "c"}, status.Progress{Active: true, Applied: 2, Epoch: 1})
-	await(t, a, func(c *assert.CollectT, r status.Report) {
+	await(t, a, func(c require.TestingT, r status.Report) {
 		require.Equal(c, []api.Member{
 			{Name: "a", Reachable: true, Version: "v2", Applied: new(uint64(7))},
 			{Name: "b", Reachable: true, Version: "v2", Applied: new(uint64(9)), Active: true},
@@ -96,7 +114,7 @@ func TestInstancesFindEachOther(t *testing.T) {
 
 	stopC()
 	ofB.Conn().Close()
-	await(t, a, func(c *assert.CollectT, r status.Report) {
+	await(t, a, func(c require.TestingT, r status.Report) {
 		require.Equal(c, []api.Member{{Name: "b"}}, r.Members[1:], "c has left in order, b has not")
 		require.Equal(c, api.False, r.Active)
 		require.Contains(c, concerns(r)["members"], "warning: 1 of 2 reachable; start b again")
@@ -113,7 +131,7 @@ func TestMembersOfAnEarlierVersionRaiseNoAlarm(t *testing.T) {
 	s, _ := run(t, status.Options{
 		JetStream: js, Instance: "new", Members: func() map[string]bool { return map[string]bool{"new": true, "old": true} },
 	}, status.Progress{Epoch: 3, Acting: "old"})
-	await(t, s, func(c *assert.CollectT, r status.Report) {
+	await(t, s, func(c require.TestingT, r status.Report) {
 		require.Equal(c, api.Member{Name: "old", Reachable: true, Active: true}, r.Members[1])
 		require.Equal(c, api.True, r.Renewable)
 		require.Empty(c, concerns(r))
@@ -131,7 +149,7 @@ func TestTooFewCopies(t *testing.T) {
 		"each needs a running server": {JetStream: js, Instance: "n1", Replicas: 3},
 	} {
 		s, _ := run(t, opts, status.Progress{})
-		await(t, s, func(c *assert.CollectT, r status.Report) {
+		await(t, s, func(c require.TestingT, r status.Report) {
 			require.Equal(c, "warning: for the journal and its buckets, 1 of 3 copies exist: "+remedy, concerns(r)["copies"])
 		})
 	}
@@ -144,26 +162,26 @@ func TestLossOfServers(t *testing.T) {
 	createStreams(t, js, 3)
 	s, _ := run(t, status.Options{JetStream: js, Instance: "a", Replicas: 3}, status.Progress{})
 	patient, _ := run(t, status.Options{JetStream: js, Instance: "b", Replicas: 3, Grace: time.Hour}, status.Progress{})
-	await(t, s, func(c *assert.CollectT, r status.Report) {
+	await(t, s, func(c require.TestingT, r status.Report) {
 		require.Equal(c, 3, r.Streams[0].Reachable())
 		require.NotContains(c, concerns(r), "copies")
 	})
 
 	cluster.StopNode("n3")
-	await(t, s, func(c *assert.CollectT, r status.Report) {
+	await(t, s, func(c require.TestingT, r status.Report) {
 		require.Contains(c, r.Streams[0].Copies, api.Copy{Server: "n3", State: api.CopyAway})
 		require.Equal(c, "warning: for the journal and its buckets, 2 of 3 copies are reachable", concerns(r)["copies"])
 		require.Equal(c, api.True, r.Renewable)
 	})
 
 	cluster.StopNode("n2")
-	await(t, s, func(c *assert.CollectT, r status.Report) {
+	await(t, s, func(c require.TestingT, r status.Report) {
 		require.Empty(c, r.Streams[0].Copies)
 		require.Equal(c, api.Unknown, r.Active, "the others may have a majority")
 		require.Contains(c, concerns(r)["copies"], "no leader with a majority")
 		require.Contains(c, concerns(r)["leases"], "critical: none can be renewed")
 	})
-	await(t, patient, func(c *assert.CollectT, r status.Report) {
+	await(t, patient, func(c require.TestingT, r status.Report) {
 		require.Equal(c, api.Unknown, r.Renewable)
 		require.NotContains(c, concerns(r), "leases", "it may be an election")
 		require.NotContains(c, concerns(r), "active")
@@ -185,7 +203,7 @@ func TestDeniedSubjectsAreNoFault(t *testing.T) {
 	require.NoError(t, err)
 
 	s, _ := run(t, status.Options{JetStream: js, Instance: "a"}, status.Progress{Acting: "b"})
-	await(t, s, func(c *assert.CollectT, r status.Report) {
+	await(t, s, func(c require.TestingT, r status.Report) {
 		require.Len(c, r.Streams, 3)
 		require.Equal(c, api.True, r.Active)
 		require.Equal(c, api.Unknown, r.Renewable)
@@ -200,7 +218,7 @@ func TestProbeIsNoCandidate(t *testing.T) {
 	js := connect(t, url)
 	createStreams(t, js, 1)
 	s, _ := run(t, status.Options{JetStream: js, Instance: "a"}, status.Progress{})
-	await(t, s, func(c *assert.CollectT, r status.Report) { require.Equal(c, api.True, r.Renewable) })
+	await(t, s, func(c require.TestingT, r status.Report) { require.Equal(c, api.True, r.Renewable) })
 
 	bucket, err := js.KeyValue(t.Context(), "alive")
 	require.NoError(t, err)
@@ -221,7 +239,7 @@ func TestObserverWorksIfItsPositionAdvances(t *testing.T) {
 	}
 	s, _ := run(t, status.Options{JetStream: js, Instance: "a", Observers: []string{"consul", "patroni", "etcd"}},
 		status.Progress{Active: true})
-	await(t, s, func(c *assert.CollectT, r status.Report) {
+	await(t, s, func(c require.TestingT, r status.Report) {
 		require.Equal(c, []api.ObserverState{
 			{Name: "consul", State: api.Unknown}, {Name: "patroni", State: api.Unknown}, {Name: "etcd", State: api.Observing},
 		}, r.Observers)
