@@ -77,6 +77,11 @@ func newAPIServer(
 			"--authorization-mode=RBAC",
 			"--allow-privileged",
 
+			// By default it takes the address of the default route, and
+			// fails without one. Endpoints can't have a loopback address.
+			"--advertise-address=" + loopback,
+			"--endpoint-reconciler-type=none",
+
 			// This plug-in rejects pods without a service account,
 			// and there is no controller to create one.
 			"--disable-admission-plugins=ServiceAccount",
