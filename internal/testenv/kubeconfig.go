@@ -17,6 +17,7 @@ func Kubeconfig(tb testing.TB, config *rest.Config) string {
 	out := clientcmdapi.NewConfig()
 	out.Clusters[name] = &clientcmdapi.Cluster{
 		Server:                   config.Host,
+		TLSServerName:            config.ServerName,
 		CertificateAuthorityData: config.CAData,
 	}
 	out.AuthInfos[name] = &clientcmdapi.AuthInfo{

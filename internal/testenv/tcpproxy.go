@@ -60,7 +60,13 @@ const (
 // StartTCPProxy listens on a free loopback port until ctx ends or Close is
 // called.
 func StartTCPProxy(ctx context.Context, upstream string) (*TCPProxy, error) {
-	listener, err := (&net.ListenConfig{}).Listen(ctx, "tcp", loopback+":0")
+	return StartTCPProxyOn(ctx, loopback, upstream)
+}
+
+// StartTCPProxyOn is StartTCPProxy for another address of this host. It lets a
+// test's own network namespaces reach a server on loopback.
+func StartTCPProxyOn(ctx context.Context, ip, upstream string) (*TCPProxy, error) {
+	listener, err := (&net.ListenConfig{}).Listen(ctx, "tcp", net.JoinHostPort(ip, "0"))
 	if err != nil {
 		return nil, fmt.Errorf("starting a TCP proxy to %s: %w", upstream, err)
 	}
