@@ -3,7 +3,7 @@
 version: "2"
 
 run:
-  build-tags: [release]
+  build-tags: [release, chaos]
   allow-serial-runners: true # wait for a concurrent run instead of failing
 
 linters:

@@ -104,3 +104,42 @@ test-faults: testenv build elector ## run the tests with long outages, kills and
 .PHONY: elector
 elector:
 	@CGO_ENABLED=0 go build -buildvcs=false -ldflags=-s -o bin/elector ./internal/testenv/cmd/elector
+
+# make chaos runs the most telling scenarios of test/chaos. CHAOS=full runs all of them with
+# the full counts, and CHAOS=etcd those for etcd. docs/testing.md explains the variables.
+ifeq ($(CHAOS),)
+CHAOS_RUN ?= Loss|Mix|Growth|Fault/isolate-journal|Replacement/new|Majority|RollingRestart/identities|Upgrade|Import|Slip|SingleRestart/open
+CHAOS_LOSSES ?= 6
+CHAOS_RESTARTS ?= 3
+CHAOS_ROUNDS ?= 1
+CHAOS_MIX ?= 60
+else ifeq ($(CHAOS),etcd)
+CHAOS_RUN ?= Etcd
+else ifneq ($(CHAOS),full)
+$(error CHAOS is full, etcd or empty)
+endif
+CHAOS_RUN ?= Loss|Mix|Growth|Fault|Replacement|Majority|Restart|Upgrade|Import|Slip
+CHAOS_LOSSES ?= 50
+CHAOS_RESTARTS ?= 20
+CHAOS_ROUNDS ?= 6
+CHAOS_MIX ?= 3600
+CHAOS_PARALLEL ?= 5
+CHAOS_PROGRAM ?= bin/journald
+
+# The release from which an upgrade must end no term.
+CHAOS_BASE := bca89ea
+CHAOS_RELEASE ?= bin/journald-$(CHAOS_BASE)
+
+.PHONY: chaos
+chaos: testenv $(if $(filter bin/journald,$(CHAOS_PROGRAM)),build) $(CHAOS_RELEASE) ## inject faults into clusters in network namespaces, for five minutes (as root)
+	@CHAOS_PROGRAM='$(abspath $(CHAOS_PROGRAM))' CHAOS_RELEASE='$(abspath $(CHAOS_RELEASE))' CHAOS_SEED='$(SEED)' \
+		CHAOS_LOSSES='$(CHAOS_LOSSES)' CHAOS_RESTARTS='$(CHAOS_RESTARTS)' CHAOS_ROUNDS='$(CHAOS_ROUNDS)' CHAOS_MIX='$(CHAOS_MIX)' \
+		CGO_ENABLED=0 go test -tags chaos -vet=off -count=1 -timeout 12h -v -parallel '$(CHAOS_PARALLEL)' \
+		-run '$(CHAOS_RUN)' $(TESTFLAGS) ./test/chaos
+
+bin/journald-$(CHAOS_BASE):
+	@git cat-file -e '$(CHAOS_BASE)^{commit}' || { echo 'This clone lacks $(CHAOS_BASE): run git fetch --unshallow.' >&2; exit 1; }
+	@rm -rf $@.source && mkdir -p $@.source
+	@git archive $(CHAOS_BASE) | tar -x -C $@.source
+	CGO_ENABLED=0 go -C $@.source build -buildvcs=false -ldflags '-s -w' -o '$(abspath $@)' ./cmd/journald
+	@rm -rf $@.source

@@ -1,0 +1,122 @@
+//go:build chaos
+
+package chaos_test
+
+import (
+	"fmt"
+	"testing"
+	"time"
+)
+
+// lossShows is the length of a fault that outlasts any leader without renewals:
+// work stops 10 s after the last one.
+const lossShows = 11
+
+func TestLoss(t *testing.T) {
+	withAndWithoutIdentities(t, setup{size: 3}, func(j *journald) { loseOne(j.cluster) })
+}
+
+// loseOne takes one member away, in each way and with each role in turn.
+func loseOne(c *cluster) {
+	ways := []string{"kill", "freeze", "isolate", "unplug"}
+	for i := range setting[int](c.t, "CHAOS_LOSSES") {
+		b := blow{ways[i%len(ways)], roles[i/len(ways)%len(roles)], lossShows}
+		c.harmless(b.String(), c.inject(b))
+	}
+}
+
+func TestRollingRestart(t *testing.T) {
+	withAndWithoutIdentities(t, setup{size: 3}, func(j *journald) { restartAll(j.cluster) })
+}
+
+func restartAll(c *cluster) {
+	for range setting[int](c.t, "CHAOS_RESTARTS") {
+		c.harmless("rolling restart", func() { c.restart(c.shuffled(c.members)...) })
+	}
+}
+
+var majorityFaults = []string{"two-down-one-back", "all-down-two-back", "one-away-one-restarted"}
+
+func TestMajority(t *testing.T) {
+	t.Parallel()
+	for i, fault := range majorityFaults {
+		t.Run(fault, func(t *testing.T) {
+			withJournald(t, setup{size: 3, identities: i != 1}, func(j *journald) { loseMajority(j.cluster, fault) })
+		})
+	}
+}
+
+// loseMajority alternates outages in which all leases expire with shorter ones,
+// in which the leaders stop and their leases still run.
+func loseMajority(c *cluster, fault string) {
+	for i := range setting[int](c.t, "CHAOS_ROUNDS") {
+		b := blow{fault, roles[i%len(roles)], []int{30, lossShows, 2}[i%3]}
+		c.episode(b.String(), c.inject(b))
+	}
+}
+
+func TestSingleRestart(t *testing.T) {
+	withAndWithoutIdentities(t, setup{size: 1}, func(j *journald) {
+		for range setting[int](j.t, "CHAOS_ROUNDS") {
+			for _, b := range []blow{{"terminate", active, 5}, {"kill", active, 5}} {
+				j.harmless(b.String(), j.inject(b))
+			}
+		}
+	})
+}
+
+// table has the faults that must be safe, whichever terms they end.
+var table = []blow{
+	{"kill", follower, 15}, {"kill", journal, 15}, {"kill", active, 15}, {"kill", heartbeats, 15},
+	{"terminate", follower, 15}, {"terminate", journal, 15}, {"terminate", active, 15}, {"terminate", heartbeats, 15},
+	{"restart-all", active, 0},
+	{"freeze", heartbeats, 5}, {"freeze", heartbeats, 20}, {"freeze", heartbeats, 60}, {"freeze", follower, 20},
+	{"isolate", follower, 30}, {"isolate", heartbeats, 30}, {"isolate", journal, 30}, {"isolate", active, 30},
+	{"unplug", heartbeats, 30}, {"deafen", heartbeats, 30}, {"flap", heartbeats, 60},
+	{"cut-link", heartbeats, 60}, {"cut-link", journal, 40},
+	{"kill-two", active, 30}, {"kill-two", active, 180}, {"kill-all", active, 0},
+	{"two-down-one-back", active, 30}, {"all-down-two-back", active, 0},
+}
+
+// lostDisks are for journald only: a member of etcd can't return without data.
+var lostDisks = []blow{{"wipe", heartbeats, 2}, {"amnesia", journal, 20}}
+
+func TestFault(t *testing.T) {
+	t.Parallel()
+	run := func(prefix string, members int, blows []blow) {
+		for _, b := range blows {
+			t.Run(prefix+b.String(), func(t *testing.T) {
+				withJournald(t, setup{size: members, identities: true, targets: true}, func(j *journald) {
+					j.episode(b.String(), j.inject(b))
+				})
+			})
+		}
+	}
+	run("", 3, table)
+	run("", 3, lostDisks)
+	run("single-", 1, []blow{{"terminate", active, 5}, {"terminate", active, 12}, {"terminate", active, 30}})
+}
+
+func TestMix(t *testing.T) {
+	withJournald(t, setup{size: 3, identities: true, targets: true}, func(j *journald) { mix(j.cluster) })
+}
+
+// mix injects random faults, also while the cluster recovers from the last one.
+func mix(c *cluster) {
+	kinds := []string{
+		"kill", "kill", "terminate", "freeze", "freeze", "isolate", "isolate", "unplug",
+		"deafen", "cut-link", "flap", "kill-two", "kill-all", "restart-all",
+	}
+	end := time.Now().Add(seconds(setting[int](c.t, "CHAOS_MIX")))
+	for round := 1; time.Now().Before(end); round++ {
+		c.episode(fmt.Sprint("mix ", round), func() {
+			for i := 0; i < 5 && time.Now().Before(end); i++ {
+				b := blow{kinds[c.random.IntN(len(kinds))], roles[c.random.IntN(len(roles))], 2 + c.random.IntN(22)}
+				c.log.Printf("  %s", b)
+				c.inject(b)()
+				c.repair()
+				c.pause(c.upTo(15 * time.Second))
+			}
+		})
+	}
+}

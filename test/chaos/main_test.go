@@ -1,0 +1,76 @@
+//go:build chaos
+
+// Package chaos_test injects faults into real journald processes, each in a
+// network namespace of its own, while candidates lead and clients write and
+// read. The workers themselves record when they lead, so the checks do not rely
+// on journald's account of it.
+//
+// Every scenario checks safety, and most also set a limit on availability.
+// `make chaos` runs them, and docs/testing.md lists them.
+package chaos_test
+
+import (
+	"fmt"
+	"io"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/leadership-journal/journald/internal/testenv"
+)
+
+// scenarioDirectory is set in the process that runs one scenario. It names the
+// directory for logs and data.
+const scenarioDirectory = "CHAOS_SCENARIO_DIRECTORY"
+
+// isolated runs the scenario in a copy of this process, with its own network,
+// mounts and process ids. The network has no route out, and the kernel ends
+// all processes of the scenario with that copy.
+func isolated(t *testing.T, scenario func()) {
+	if os.Getenv(scenarioDirectory) != "" {
+		require.Equal(t, 1, os.Getpid(), "%s is not for users to set", scenarioDirectory)
+		scenario()
+		return
+	}
+
+	t.Parallel()
+	require.Zero(t, os.Geteuid(), "network namespaces need root")
+	for _, tool := range []string{"ip", "mount", "nsenter", "unshare"} {
+		_, err := exec.LookPath(tool)
+		require.NoError(t, err, "install it with `apt-get install -y iproute2 mount util-linux`")
+	}
+	name := "chaos-" + strings.ReplaceAll(t.Name(), "/", "-") + "-"
+	dir, err := os.MkdirTemp(os.Getenv("CHAOS_DIR"), name) //nolint:usetesting // it outlives a failed test
+	require.NoError(t, err)
+	report, err := os.Create(filepath.Join(dir, "scenario.log"))
+	require.NoError(t, err)
+
+	pattern := "^" + strings.ReplaceAll(regexp.QuoteMeta(t.Name()), "/", "$/^") + "$"
+	cmd := exec.CommandContext(t.Context(), "unshare", "--net", "--pid", "--kill-child", "--mount-proc",
+		os.Args[0], "-test.run", pattern)
+	cmd.Env = append(os.Environ(), scenarioDirectory+"="+dir, "TMPDIR="+dir)
+	cmd.Stdout = io.MultiWriter(t.Output(), report)
+	cmd.Stderr = cmd.Stdout
+	testenv.Leash(cmd)
+	err = cmd.Run()
+	require.NoError(t, report.Close())
+	if err != nil {
+		t.Fatalf("%v with SEED=%s; logs and data are in %s", err, os.Getenv("CHAOS_SEED"), dir)
+	}
+	require.NoError(t, os.RemoveAll(dir))
+}
+
+// setting returns the value of a variable that test.mk sets.
+func setting[T string | int](t *testing.T, name string) (value T) {
+	_, err := fmt.Sscan(os.Getenv(name), &value)
+	require.NoError(t, err, "%s is not set: run `make chaos`", name)
+	return value
+}
+
+func seconds(n int) time.Duration { return time.Duration(n) * time.Second }
