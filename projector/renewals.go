@@ -45,21 +45,19 @@ func (l renewalLog) recordApplied(r *journal.Record, result view.Result, at time
 	}
 }
 
-// LeaseMayHaveExpired reports whether a component has a managed term whose holder
-// this instance has not seen renew for nine tenths of its lease. The holder has
-// stopped its work by then, unless only this instance misses the renewals. The
-// last tenth allows for a heartbeat that the active instance received sooner.
-func (p *Projector) LeaseMayHaveExpired(group, component string) bool {
+// LeaseUsed returns the part of its lease that has passed since this instance saw
+// the holder of a component renew it. It is 0 without a managed term.
+func (p *Projector) LeaseUsed(group, component string) float64 {
 	p.mu.RLock()
 	defer p.mu.RUnlock()
 
 	g := p.core.View().Group(group)
 	if p.cfg.Alive == nil || g == nil || g.Policy.Election != policy.Managed {
-		return false
+		return 0
 	}
 	c := g.Components[component]
 	if c == nil || c.Term == nil {
-		return false
+		return 0
 	}
 
 	last, ok := p.renewals[alive.Key{Group: group, Candidate: c.Term.Candidate}]
@@ -67,5 +65,5 @@ func (p *Projector) LeaseMayHaveExpired(group, component string) bool {
 		last.at = p.startedAt
 	}
 	lease := max(time.Duration(g.Policy.Lease.Duration), last.lease)
-	return time.Since(last.at) > lease/10*9
+	return float64(time.Since(last.at)) / float64(lease)
 }

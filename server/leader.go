@@ -52,11 +52,7 @@ func (s *Server) getLeader(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	// Only the active instance ends leases, and the others learn of it from the
-	// journal. One that is cut off would name a leader after its successor has
-	// begun, and all would while nobody is active.
-	isCurrent := leader.State == leaderConfirmed && !query.Has("at")
-	if isCurrent && s.opts.Projector.LeaseMayHaveExpired(leader.Group, leader.Component) {
+	if leader.State == leaderConfirmed && !query.Has("at") && !s.vouchesForLease(leader) {
 		leader.State = leaderUnknown
 	}
 	if query.Has("candidate") && leader.State == leaderConfirmed {
@@ -83,6 +79,35 @@ func (s *Server) viewWithConsistency(ctx context.Context, query url.Values) (*vi
 		return nil, badQuery("consistency", "is for the present leader; omit it, or omit at")
 	}
 	return s.currentView(), s.awaitConfirmedView(ctx)
+}
+
+// vouchesForLease reports whether this instance has seen a managed leader renew
+// recently enough to name it.
+//
+// Only the active instance ends leases, and the others learn of it from the
+// journal. One that is cut off would name a leader after its successor has begun,
+// and all would while nobody is active.
+func (s *Server) vouchesForLease(leader *api.Leader) bool {
+	const (
+		workEnds  = 2.0 / 3 // the holder stops, and may release its term through another instance
+		leaseEnds = 0.9     // with a margin, since the active instance may have seen the renewal sooner
+	)
+	used := s.opts.Projector.LeaseUsed(leader.Group, leader.Component)
+	return used < workEnds || (used < leaseEnds && s.hearsMajority())
+}
+
+// hearsMajority is false if this instance is known to be cut off from its cluster.
+func (s *Server) hearsMajority() bool {
+	if s.opts.Cluster == nil {
+		return true
+	}
+	members, heard := s.opts.Cluster.Members(), 0
+	for _, isHeard := range members {
+		if isHeard {
+			heard++
+		}
+	}
+	return heard > len(members)/2
 }
 
 // candidateState returns confirmed if the candidate leads and is ready, else
