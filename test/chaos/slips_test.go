@@ -27,7 +27,9 @@ func TestSlip(t *testing.T) {
 				j.refuses(h, "without its cluster", j.config(h, nil))
 				j.refuses(h, "in another cluster", strings.Replace(config, "name: journal", "name: other", 1))
 				j.refuses(h, "under another name", strings.Replace(config, "instance: ", "instance: other-", 1))
-				j.refusesWithoutJournal(h)
+
+				// Without its files it fetches the journal from the others.
+				require.NoError(j.t, os.RemoveAll(filepath.Join(j.data(h), "jetstream")))
 			})
 		})
 	})

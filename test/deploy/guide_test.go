@@ -59,7 +59,7 @@ func TestHelm(t *testing.T) {
 	c.Await("journald get leaders shop --server http://127.0.0.1:8088", "shop/billing confirmed host-1 …")
 
 	_, err := c.Try("helm upgrade journald -n journald --set replicas=1 " + chart)
-	require.ErrorContains(t, err, "replicas can't change")
+	require.ErrorContains(t, err, "replicas can't be lowered")
 }
 
 func TestHelmWithIdentities(t *testing.T) {

@@ -1,5 +1,5 @@
-# 1, or 3 for a journal that survives the loss of a node. It is fixed at the
-# first installation.
+# 1, or 3 for a journal that survives the loss of a node, or 5 for two. It can be
+# raised later, and not lowered.
 replicas: 1
 
 image:

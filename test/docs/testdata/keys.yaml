@@ -35,7 +35,7 @@ Policy.Handover: A leader that must yield gets an `order` (default), or also los
 Health.MaxYields: Limit of a component's yields for health reasons within `window`.
 Health.Window: The time in which yields and terms are counted.
 Health.SilentLeader: A silent leader may `hold` its term, or must `yield`.
-Lease.RenewEvery: Time between two heartbeats.
+Lease.RenewEvery: Time between two heartbeats. In a managed group a leader renews after 0.6 of it, and a standby after 1.5.
 Group.Name: Name of the group.
 Target.Kind: One of the [kinds](../backends.md), such as `k8s/lease`.
 Target.Layout: Format of the entries, such as `json`, if the kind has several.

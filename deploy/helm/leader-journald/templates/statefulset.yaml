@@ -1,9 +1,8 @@
 {{- $name := include "journald.name" . }}
 {{- $scheme := include "journald.scheme" . | upper }}
 {{- with lookup "apps/v1" "StatefulSet" .Release.Namespace $name }}
-  {{- $changes := not (has (int .spec.replicas) (list 0 (int $.Values.replicas))) }}
-  {{- if and $changes (not ($.Values.config.nats).url) }}
-    {{- fail "replicas can't change: export the journal, and import it into a new installation" }}
+  {{- if and (gt (int .spec.replicas) (int $.Values.replicas)) (not ($.Values.config.nats).url) }}
+    {{- fail "replicas can't be lowered: export the journal, and import it into a new installation" }}
   {{- end }}
 {{- end }}
 apiVersion: apps/v1
