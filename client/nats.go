@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net"
 	"os"
 	"strings"
 	"sync/atomic"
@@ -124,10 +125,12 @@ func hasCredentials(opts *natslog.Options) bool {
 }
 
 // isUnreachable reports whether connecting failed for a reason that may pass.
-// This includes io.EOF, because a server hangs up while it is unable to verify
-// credentials.
+// This includes io.EOF and a reset, because a server hangs up while it starts, or
+// is unable to verify credentials.
 func isUnreachable(err error) bool {
-	return errors.Is(err, nats.ErrNoServers) || errors.Is(err, nats.ErrTimeout) ||
+	op, ok := errors.AsType[*net.OpError](err)
+	isBroken := ok && (op.Op == "read" || op.Op == "write")
+	return isBroken || errors.Is(err, nats.ErrConnectionClosed) || errors.Is(err, nats.ErrNoServers) || errors.Is(err, nats.ErrTimeout) ||
 		errors.Is(err, io.EOF) || errors.Is(err, os.ErrDeadlineExceeded)
 }
 

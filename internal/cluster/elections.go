@@ -20,7 +20,7 @@ const (
 	// seconds, and further pushes would start it over again and again.
 	maxPushes = 2
 
-	// dropInterval is how often a member without a majority drops its clients.
+	// dropInterval is how often a member without a majority withdraws.
 	dropInterval = 4 * time.Second
 )
 
@@ -56,7 +56,7 @@ func (e *elections) step(ctx context.Context) error {
 	}
 	e.pending = pending
 
-	if err := e.dropClientsWithoutMajority(ctx, meta); err != nil {
+	if err := e.withdrawWithoutMajority(ctx, groups); err != nil {
 		return err
 	}
 	if names := e.peers.setMembers(meta.Peers); len(names) == len(meta.Peers) && meta.Leader != "" {
@@ -81,9 +81,14 @@ func (e *elections) push(group, lostLeader string) pendingElection {
 	return p
 }
 
-// dropClientsWithoutMajority sends NATS clients to the other members. They stay
-// with a server for as long as it answers their pings, even if it is cut off.
-func (e *elections) dropClientsWithoutMajority(ctx context.Context, meta natsserver.Group) error {
+// withdrawWithoutMajority makes a member that is cut off stop leading, and sends
+// its NATS clients to the others.
+//
+// Clients stay with a server for as long as it answers their pings. And a leader
+// would go on adding entries to its log for 10 to 20 s, which NATS later takes
+// back at a rate of one in each round trip.
+func (e *elections) withdrawWithoutMajority(ctx context.Context, groups map[string]natsserver.Group) error {
+	meta := groups[natsserver.MetaGroup]
 	hasMajority := e.peers.countHeard(meta.Peers) >= meta.Majority
 	if e.hadMajority && !hasMajority {
 		e.logger.WarnContext(ctx, "this member hears no majority of its cluster, and sends its NATS clients away")
@@ -96,5 +101,10 @@ func (e *elections) dropClientsWithoutMajority(ctx context.Context, meta natsser
 		return nil
 	}
 	e.droppedAt = time.Now()
+	for name, g := range groups {
+		if e.peers.countHeard(g.Peers) < g.Majority {
+			e.StepDown(name)
+		}
+	}
 	return e.DropClients()
 }

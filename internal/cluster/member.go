@@ -7,8 +7,8 @@
 //     a single instance brings its journal along (growth.go).
 //   - The members notice the loss of one within seconds (peers.go), and elect
 //     new leaders at once (elections.go).
-//   - Every stream gets its copies, and those in memory work with any majority
-//     (streams.go).
+//   - Every stream gets its copies (streams.go), and those in memory work with
+//     any majority (rescue.go).
 //   - An operator can take a member out (remove.go).
 package cluster
 

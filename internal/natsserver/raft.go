@@ -25,6 +25,11 @@ type Group struct {
 	Leader   string   // empty if this server knows of none
 	Majority int
 	IsCopied bool // this server has a log, and fetches no older entries
+
+	// Committed is the newest entry that this server knows to be committed, and
+	// IsBehind tells that it has or awaits later ones.
+	Committed uint64
+	IsBehind  bool
 }
 
 // Groups returns the Raft groups of an account in which this server takes part.
@@ -34,10 +39,12 @@ func (s *Server) Groups(account string) map[string]Group {
 	status := s.server.Raftz(&server.RaftzOptions{AccountFilter: account})
 	for name, g := range (*status)[account] {
 		groups[name] = Group{
-			Peers:    append(slices.Collect(maps.Keys(g.Peers)), g.ID),
-			Leader:   g.Leader,
-			Majority: g.QuorumNeeded,
-			IsCopied: g.PIndex > 0 && !g.CatchingUp,
+			Peers:     append(slices.Collect(maps.Keys(g.Peers)), g.ID),
+			Leader:    g.Leader,
+			Majority:  g.QuorumNeeded,
+			IsCopied:  g.PIndex > 0 && !g.CatchingUp,
+			Committed: g.Committed,
+			IsBehind:  g.PIndex > g.Committed || g.CatchingUp,
 		}
 	}
 	return groups
@@ -63,6 +70,13 @@ func (s *Server) GroupOf(stream string) (string, error) {
 func (s *Server) Campaign(group string) {
 	if node := lookupRaftNode(s.server, group); node != nil {
 		_ = node.Campaign() // fails only if this server leads by now
+	}
+}
+
+// StepDown ends this server's leadership of a Raft group, if it has it.
+func (s *Server) StepDown(group string) {
+	if node := lookupRaftNode(s.server, group); node != nil {
+		_ = node.StepDown() // fails only if this server does not lead
 	}
 }
 

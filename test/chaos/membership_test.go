@@ -6,6 +6,8 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/http"
+	"os"
+	"path/filepath"
 	"syscall"
 	"testing"
 	"time"
@@ -87,7 +89,12 @@ func TestImport(t *testing.T) {
 		j.change("import on one member", func() {
 			j.stop(syscall.SIGTERM, importer)
 			j.succeeds(j.execute("export", "--data", j.data(importer), "-f", j.path("backup.jsonl")))
+			keyFile := filepath.Join(j.data(importer), "seal.key")
+			key, err := os.ReadFile(keyFile)
+			require.NoError(j.t, err)
 			j.wipe(importer)
+			require.NoError(j.t, os.MkdirAll(j.data(importer), 0o700))
+			require.NoError(j.t, os.WriteFile(keyFile, key, 0o600)) // the journal moves, and loses nothing
 			j.members = j.hosts[:3]
 			config := j.writeFile("import.yaml", j.config(importer, j.members))
 			startImport := func() {

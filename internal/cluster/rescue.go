@@ -1,0 +1,119 @@
+package cluster
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/leadership-journal/journald/internal/natsconn"
+	"github.com/leadership-journal/journald/internal/natsserver"
+)
+
+const (
+	rescueInterval = 500 * time.Millisecond
+
+	// stuckFor is how long a bucket must make no progress before it is replaced.
+	// A leader tells its followers of a commit within a second.
+	stuckFor = 2 * time.Second
+)
+
+// rescue replaces a bucket in memory that does not work with every majority.
+// Leases survive the loss of their bucket: see package alive. NATS has two ways
+// into that state.
+//
+// A restarted server has an empty Raft log for such a bucket, and an empty
+// server's vote counts only if all servers vote. With one member away, the
+// restart of another would stop all renewals until the first is back. On disk
+// the buckets would not have this fault, but each renewal would wait for a
+// sync, and a slow disk would end every lease.
+//
+// And a leader that was cut off has entries that were never committed. It takes
+// them back one at a time, which takes minutes for a busy bucket. Meanwhile the
+// loss of another member would stop all renewals too.
+type rescue struct {
+	*Member
+	stuck map[string]stuckGroup // by Raft group
+}
+
+type stuckGroup struct {
+	since     time.Time
+	committed uint64
+}
+
+func (r *rescue) step(ctx context.Context) error {
+	before := r.stuck
+	r.stuck = map[string]stuckGroup{}
+	groups, meta := r.Groups(natsserver.JournalAccount), r.meta()
+	if meta.Leader == "" || r.peers.countHeard(meta.Peers) < meta.Majority {
+		return nil
+	}
+
+	for _, bucket := range memoryBuckets() {
+		name, err := r.GroupOf(bucket)
+		if err != nil {
+			return err
+		}
+		g, ok := groups[name]
+		if !ok || !r.isStuck(ctx, name, g) {
+			continue
+		}
+
+		s, known := before[name]
+		if !known || s.committed != g.Committed {
+			s = stuckGroup{since: time.Now(), committed: g.Committed}
+		}
+		if time.Since(s.since) < stuckFor {
+			r.stuck[name] = s
+		} else if err := r.remove(ctx, bucket); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// isStuck reports whether this member should replace a group, if the group stays
+// as it is.
+func (r *rescue) isStuck(ctx context.Context, name string, g natsserver.Group) bool {
+	// The absent servers must be too few for a majority. Otherwise they could go
+	// on renewing leases in the old bucket, unseen by the others.
+	heard := r.peers.countHeard(g.Peers)
+	absent := len(g.Peers) - heard
+	if absent >= g.Majority {
+		return false
+	}
+
+	followsAnother := g.Leader != natsconn.PeerID(r.name) && r.peers.answered(g.Leader, suspectedAfter)
+	return (followsAnother && g.IsBehind) || (absent > 0 && r.lacksVoters(ctx, name, heard))
+}
+
+// lacksVoters reports whether too few of the servers that are present have a log.
+// It is true only on the first of them, so that a bucket is replaced once.
+func (r *rescue) lacksVoters(ctx context.Context, group string, heard int) bool {
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
+	defer cancel()
+
+	var present []string
+	var voters, majority int
+	err := natsconn.AskRaft(ctx, r.system, natsserver.JournalAccount, group, func(s natsconn.RaftState) bool {
+		if s.Majority > 0 {
+			present, majority = append(present, s.Server), s.Majority
+		}
+		if s.LastIndex > 0 {
+			voters++
+		}
+		return len(present) >= max(heard, 1)
+	})
+	return err == nil && voters < majority && slices.Min(present) == r.name
+}
+
+// remove deletes a bucket, which its users then create again. It waits for no
+// answer, since only the bucket's leader would give one.
+func (r *rescue) remove(ctx context.Context, bucket string) error {
+	r.logger.WarnContext(ctx, "replacing a bucket in memory that makes no progress; leases stay valid", "stream", bucket)
+	conn := r.js.Conn()
+	if err := conn.PublishRequest("$JS.API.STREAM.DELETE."+bucket, conn.NewInbox(), nil); err != nil {
+		return fmt.Errorf("replace %s: %w", bucket, err)
+	}
+	return nil
+}
