@@ -318,3 +318,30 @@ func TestOnYieldThatHangs(t *testing.T) {
 		require.True(t, b.isLeading())
 	})
 }
+
+// A leader and two standbys renew as often as three candidates with the policy's
+// interval. The leader outlasts an outage of 6 s, whenever it begins.
+func TestHolderRenewsSoonerAtTheSameLoad(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		sim := newSimulation(t, managedPolicy())
+		leader := startService(t, sim, "a")
+		advance(time.Second)
+		startService(t, sim, "b")
+		startService(t, sim, "c")
+		advance(time.Second)
+
+		var before uint64
+		sim.update(func() { before = sim.revision })
+		advance(5 * time.Minute)
+		sim.update(func() { require.InDelta(t, 3*60, sim.revision-before, 2) })
+
+		for phase := time.Duration(0); phase < 5*time.Second; phase += 300 * time.Millisecond {
+			leader.client.disconnect()
+			advance(6 * time.Second)
+			leader.client.reconnect()
+			advance(15*time.Second + phase)
+		}
+		require.True(t, leader.isLeading())
+		require.Len(t, leader.terms, 1)
+	})
+}

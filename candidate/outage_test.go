@@ -221,7 +221,7 @@ func TestPolicyThatChangesDuringARenewal(t *testing.T) {
 		advance(time.Second)
 		a.client.delayResponses(100 * time.Millisecond)
 		// Until a renewal is in progress.
-		advance(time.Duration(managedPolicy().Lease.RenewEvery) - 950*time.Millisecond)
+		advance(policy.HolderInterval(time.Duration(managedPolicy().Lease.RenewEvery)) - 950*time.Millisecond)
 		p := managedPolicy()
 		p.Lease.Duration, p.Lease.RenewEvery = policy.Duration(time.Minute), policy.Duration(20*time.Second)
 		sim.publish("", &journal.Policy{Policy: p, Order: journal.Order{Actor: "alice", Reason: "test"}})
@@ -242,7 +242,7 @@ func TestLeaseExpiresWhileTheMachineIsSuspended(t *testing.T) {
 			c.clock = func() time.Duration { return running() + time.Duration(suspended.Load()) }
 		})
 		sim.waitFor(t, "a leads", isLedBy("a"))
-		advance(5*time.Second + 100*time.Millisecond) // after a renewal
+		advance(3*time.Second + 100*time.Millisecond) // after a renewal
 		term := a.lastTerm(t)
 		suspended.Store(int64(time.Hour))
 		require.False(t, term.Held())

@@ -112,7 +112,7 @@ func (l *lease) timeToNextRenewal() time.Duration {
 	case l.heartbeat.Lease == 0:
 		return l.renewInterval
 	case len(l.terms) > 0:
-		return policy.HolderInterval(l.renewInterval)
+		return max(policy.HolderInterval(l.renewInterval), minRenewInterval)
 	}
 	return l.renewInterval / 2 * 3
 }

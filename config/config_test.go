@@ -446,3 +446,24 @@ func TestObservedSystems(t *testing.T) {
 	_, err = load(t, "observe: {sources: [nomad]}")
 	require.ErrorContains(t, err, `observe.sources: "nomad" is none of`)
 }
+
+func TestLeaseThatCannotOutlastAnElection(t *testing.T) {
+	const (
+		embedded = "nats: {replicas: 3, cluster: {name: c, listen: 127.0.0.1:6222, routes: ['nats://b:6222']}}\n"
+		external = "nats: {replicas: 3, url: nats://a:4222, maxBytes: 1GB}\n"
+	)
+	warnings := func(nats, lease string) string {
+		e, err := load(t, nats+"groups: [{name: a, policy: {election: managed, lease: {"+lease+"}}}]\n")
+		require.NoError(t, err)
+		if problems := e.Warnings(); len(problems) > 0 {
+			return problems[0].Key + ": " + problems[0].Text
+		}
+		return ""
+	}
+	require.Empty(t, warnings("", "duration: 10s"))
+	require.Empty(t, warnings(embedded, ""))
+	require.Contains(t, warnings(embedded, "duration: 10s, renewEvery: 3s"), "lease.duration: 10s lets a leader outlast 4.9s")
+	require.Contains(t, warnings(external, ""), "Set it to 20s or more")
+	require.Empty(t, warnings(external, "duration: 20s"))
+	require.Contains(t, warnings("nats: {cluster: {name: c, listen: 127.0.0.1:6222, routes: ['nats://b:6222']}}\n", ""), "nats.replicas: is 1")
+}

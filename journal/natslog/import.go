@@ -72,6 +72,9 @@ func (l *Log) importAll(
 	if err != nil {
 		return err
 	}
+	if err := l.reloadImported(ctx); err != nil { // another import may have stored them
+		return err
+	}
 	if info.Last > last {
 		return fmt.Errorf("%w: it has %d records, more than the %d that are to be imported",
 			journal.ErrOccupied, info.Last, last)

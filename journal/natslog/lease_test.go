@@ -162,3 +162,25 @@ func TestLeaseMisuse(t *testing.T) {
 	_, err = lease.Acquire(ctx)
 	require.ErrorIs(t, err, context.Canceled)
 }
+
+// A long lease bears a holder that misses its renewals. One that is gone is
+// replaced long before the lease would expire.
+func TestLeaseOfSlowAndOfDeadHolder(t *testing.T) {
+	const ttl = 10 * time.Minute
+	_, url := testenv.NATS(t)
+	holder, standby := open(t, Options{URL: url, MaxBytes: 64 << 20}), open(t, Options{URL: url, MaxBytes: 64 << 20})
+	renewing, stopRenewing := context.WithCancel(t.Context())
+	defer stopRenewing()
+	_, err := holder.NewLease(ttl).Acquire(renewing)
+	require.NoError(t, err)
+	stopRenewing()
+
+	lease := standby.NewLease(ttl)
+	_, err = lease.Acquire(bounded(t, 2*abandonedAfter))
+	require.ErrorIs(t, err, context.DeadlineExceeded)
+
+	closeLog(t, holder)
+	_, err = lease.Acquire(bounded(t, time.Minute))
+	require.NoError(t, err)
+	release(t, lease)
+}

@@ -4,7 +4,9 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -32,5 +34,45 @@ nats:
 	}
 	for _, p := range started {
 		p.AwaitListening()
+	}
+}
+
+// A StatefulSet does not restart its first pod before the new ones are ready. So
+// a single instance joins the cluster that appears in its file.
+func TestSingleInstanceJoinsTheClusterInItsFile(t *testing.T) {
+	servers := testenv.FreeAddresses(t, 3)
+	api := testenv.FreeAddresses(t, 1)[0]
+	dir := t.TempDir()
+	configure := func(i int, cluster bool) []string {
+		text := fmt.Sprintf("instance: n%d\nnats:\n  maxStore: 256MiB\n", i)
+		if cluster {
+			text += fmt.Sprintf("  replicas: 3\n  cluster: {name: journal, listen: %s, routes: [nats://%s, nats://%s, nats://%s]}\n",
+				servers[i], servers[0], servers[1], servers[2])
+		}
+		file := filepath.Join(dir, fmt.Sprint(i, ".yaml"))
+		require.NoError(t, os.WriteFile(file, []byte(text), 0o600))
+		return []string{"--config", file, "--data", filepath.Join(dir, fmt.Sprint(i))}
+	}
+	first := bin.Start(t, append(configure(0, false), "--listen", api)...)
+	client := journald.NewClient()
+	_, err := client.Do(t.Context(), "POST", first.URL()+"/v1/events?wait=applied", []byte(`[
+		{"kind":"grant","group":"g","component":"c","candidate":"a","session":"s"},
+		{"kind":"confirm","group":"g","component":"c","candidate":"a","session":"s","address":"a:1","attempt":1}]`))
+	require.NoError(t, err)
+
+	configure(0, true)
+	second := bin.Launch(t, configure(1, true)...)
+	bin.Launch(t, configure(2, true)...)
+	second.AwaitListening()
+	leader := second.URL() + "/v1/groups/g/components/c/leader?consistency="
+	require.Eventually(t, func() bool {
+		text, err := client.Do(t.Context(), "GET", leader+"strong", nil)
+		return err == nil && strings.Contains(string(text), `"address":"a:1"`)
+	}, time.Minute, 50*time.Millisecond)
+	require.False(t, first.HasEnded())
+
+	for query, problem := range map[string]string{"weak": "is not strong", "strong&at=seq:1": "is for the present leader"} {
+		_, err = client.Do(t.Context(), "GET", leader+query, nil)
+		require.ErrorContains(t, err, problem)
 	}
 }

@@ -1,0 +1,218 @@
+package stream_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/nats-io/nats.go"
+	"github.com/nats-io/nats.go/jetstream"
+	"github.com/stretchr/testify/require"
+
+	"github.com/leadership-journal/journald/internal/api"
+	"github.com/leadership-journal/journald/internal/cluster"
+	"github.com/leadership-journal/journald/internal/testenv"
+	"github.com/leadership-journal/journald/journal"
+	"github.com/leadership-journal/journald/journal/stream"
+)
+
+// three returns the options of the members a, b and c, with empty directories.
+func three(t *testing.T) []stream.Options {
+	addresses := testenv.FreeAddresses(t, 3)
+	members := make([]stream.Options, 3)
+	for i := range members {
+		members[i] = embedded(t.TempDir())
+		members[i].Instance, members[i].Replicas = string(rune('a'+i)), 3
+		members[i].Logger = slog.New(slog.DiscardHandler)
+		members[i].Embedded.Cluster = &stream.Cluster{
+			Name: "journal", Listen: addresses[i],
+			Routes: []string{"nats://" + addresses[(i+1)%3], "nats://" + addresses[(i+2)%3]},
+		}
+	}
+	return members
+}
+
+// openAll opens members side by side.
+func openAll(t *testing.T, members ...stream.Options) []*stream.Log {
+	t.Helper()
+	ctx := bounded(t, 2*time.Minute)
+	logs, errs := make([]*stream.Log, len(members)), make([]error, len(members))
+	var opening sync.WaitGroup
+	for i := range members {
+		opening.Go(func() {
+			if logs[i], errs[i] = stream.Open(ctx, members[i]); errs[i] == nil {
+				t.Cleanup(func() { closeLog(t, logs[i]) })
+			}
+		})
+	}
+	opening.Wait()
+	require.NoError(t, errors.Join(errs...))
+	return logs
+}
+
+func memberOf(l *stream.Log) *cluster.Member { return l.Server().(*cluster.Member) }
+
+func eventually(t *testing.T, holds func() bool) {
+	t.Helper()
+	require.Eventually(t, holds, time.Minute, 20*time.Millisecond)
+}
+
+func TestSingleServerGrowsIntoACluster(t *testing.T) {
+	t.Parallel()
+	ctx := bounded(t, 3*time.Minute)
+	dir := filled(t, "a", 300)
+	single := open(t, embedded(dir))
+	want := all(t, single)
+	leaders, err := single.JetStream().CreateKeyValue(ctx, jetstream.KeyValueConfig{Bucket: "leaders"})
+	require.NoError(t, err)
+	var revision uint64
+	for i := range 200 {
+		revision, err = leaders.PutString(ctx, fmt.Sprint("k", i%100), fmt.Sprint(i))
+		require.NoError(t, err)
+	}
+	closeLog(t, single)
+	require.NoError(t, os.Remove(filepath.Join(dir, "role.json")), "as in an earlier release")
+
+	// The others never come, and the operator goes back.
+	members := three(t)
+	members[0].Embedded.Dir = dir
+	_, err = stream.Open(bounded(t, 2*time.Second), members[0])
+	require.ErrorIs(t, err, context.DeadlineExceeded)
+	single = open(t, embedded(dir))
+	require.Equal(t, want, all(t, single))
+	closeLog(t, single)
+
+	logs := openAll(t, members...)
+	require.Equal(t, want, all(t, logs[1]))
+	leaders, err = logs[2].JetStream().KeyValue(ctx, "leaders")
+	require.NoError(t, err)
+	entry, err := leaders.Get(ctx, "k99")
+	require.NoError(t, err)
+	require.Equal(t, "199", string(entry.Value()))
+	require.Greater(t, entry.Revision(), revision)
+
+	closeLog(t, logs[0])
+	acks, err := logs[1].Append(ctx, confirm("b"))
+	require.NoError(t, err)
+	require.EqualValues(t, 301, acks[0].Sequence)
+	requireRefused(t, embedded(dir), "nats.cluster is not set")
+	require.Equal(t, want, all(t, open(t, embedded(filepath.Join(dir, "single")))))
+}
+
+func TestMemberRefusesAnotherRole(t *testing.T) {
+	t.Parallel()
+	members := three(t)
+	logs := openAll(t, members...)
+	_, err := logs[0].Append(bounded(t, time.Minute), confirms("a", 5)...)
+	require.NoError(t, err)
+	require.NoError(t, memberOf(logs[0]).FinishImport(bounded(t, time.Minute)), "all copies have the records")
+	c, dir := members[2], members[2].Embedded.Dir
+	closeLog(t, logs[2])
+
+	renamed := c
+	renamed.Instance = "d"
+	requireRefused(t, renamed, "Set instance: c")
+	c.Embedded.Cluster.Name = "other"
+	requireRefused(t, c, "Set it to journal")
+	c.Embedded.Cluster.Name = "journal"
+
+	require.NoError(t, os.Remove(filepath.Join(dir, "role.json")), "as in an earlier release")
+	requireRefused(t, embedded(dir), "nats.cluster is not set")
+	requireRefused(t, renamed, "without a member named d")
+
+	// A single server with another journal keeps it.
+	c.Embedded.Dir = filled(t, "other", 3)
+	requireRefused(t, c, "the cluster has another one")
+	require.Len(t, all(t, open(t, embedded(c.Embedded.Dir))), 3)
+}
+
+// The cluster was set up anew under the same names, and an old member returns.
+func TestCopyOutlivesAnotherCluster(t *testing.T) {
+	t.Parallel()
+	var members []stream.Options
+	var dirs []string
+	for _, prefix := range []string{"old", "new"} {
+		members = three(t)
+		logs := openAll(t, members...)
+		_, err := logs[2].Append(bounded(t, time.Minute), confirms(prefix, 5)...)
+		require.NoError(t, err)
+		dirs = append(dirs, members[2].Embedded.Dir)
+		eventually(t, func() bool {
+			block, _ := os.ReadFile(filepath.Join(dirs[len(dirs)-1], "jetstream/$G/streams/LEADERSHIP/msgs/1.blk"))
+			return len(block) > 0
+		})
+		closeLog(t, logs[2])
+	}
+
+	members[2].Embedded.Dir = dirs[0]
+	requireRefused(t, members[2], "It is another cluster")
+	block, err := os.ReadFile(filepath.Join(dirs[0], "unverified/jetstream/$G/streams/LEADERSHIP/msgs/1.blk"))
+	require.NoError(t, err)
+	require.Contains(t, string(block), "old-0")
+}
+
+func TestLossOfMembers(t *testing.T) {
+	t.Parallel()
+	ctx := bounded(t, 3*time.Minute)
+	logs := openAll(t, three(t)...)
+	a := memberOf(logs[0])
+	eventually(t, func() bool { return a.Members()["b"] && a.Members()["c"] && a.CopiesError() == nil })
+
+	// The port that NATS needs for its routes is not open to clients.
+	_, err := nats.Connect(logs[0].JetStream().Conn().DiscoveredServers()[0])
+	require.ErrorIs(t, err, nats.ErrAuthorization)
+
+	require.ErrorIs(t, a.RemoveMember(ctx, "x"), api.ErrNoSuchMember)
+	require.ErrorContains(t, a.RemoveMember(ctx, "c"), "stop it first")
+	closeLog(t, logs[2])
+	eventually(t, func() bool { return !a.Members()["c"] })
+	require.ErrorContains(t, a.RemoveMember(ctx, "b"), "no majority")
+
+	acks, err := logs[1].Append(ctx, confirm("a"))
+	require.NoError(t, err)
+	info, err := logs[0].ConfirmedInfo(ctx)
+	require.NoError(t, err)
+	require.Equal(t, acks[0].Sequence, info.Last)
+
+	closeLog(t, logs[1])
+	_, err = logs[0].ConfirmedInfo(bounded(t, 3*time.Second))
+	require.Error(t, err)
+}
+
+type records []journal.Record
+
+func (r records) Each(_ context.Context, from uint64, fn func([]journal.Record) error) error {
+	if from > uint64(len(r)) {
+		return nil
+	}
+	return fn(r[from-1:])
+}
+
+// Those that are done first must not take the majority from the last one.
+func TestImportOnAllMembers(t *testing.T) {
+	t.Parallel()
+	ctx := bounded(t, 3*time.Minute)
+	source := records(all(t, open(t, embedded(filled(t, "a", 50)))))
+	members := three(t)
+	for i := range members {
+		members[i].Importing = true
+	}
+	logs := openAll(t, members...)
+	importOn := func(l *stream.Log) { require.NoError(t, l.Import(ctx, source, 50, func(bool, uint64) {})) }
+
+	importOn(logs[0])
+	require.ErrorContains(t, memberOf(logs[0]).FinishImport(bounded(t, 5*time.Second)), "context deadline exceeded")
+	importOn(logs[1])
+	importOn(logs[2])
+	done := make(chan error)
+	for _, l := range logs {
+		go func() { done <- memberOf(l).FinishImport(ctx) }()
+	}
+	require.NoError(t, errors.Join(<-done, <-done, <-done))
+}
