@@ -247,7 +247,7 @@ func TestLeaseExpiresWhileTheMachineIsSuspended(t *testing.T) {
 		suspended.Store(int64(time.Hour))
 		require.False(t, term.Held())
 		advance(time.Second)
-		require.False(t, a.isLeading())
+		require.False(t, term.Held())
 		require.ErrorIs(t, a.lastCause(t), ErrLeaseLost)
 	})
 }

@@ -20,7 +20,8 @@ import (
 // bucket is kept in memory, so the key may also vanish at any time.
 type renewal struct {
 	heartbeat alive.Heartbeat
-	interval  time.Duration // the policy's time between renewals, which bounds this one
+	interval  time.Duration // the policy's time between renewals, which bounds the probe
+	timeout   time.Duration // of the request
 	revision  uint64        // expected revision of the key, or 0 if it must not exist
 	isNewKey  bool          // the key does not have a heartbeat of this incarnation yet
 }
@@ -102,7 +103,7 @@ func (l *lease) renewLoop(ctx context.Context) error {
 // timeToNextRenewal returns the wait after a renewal. The caller must hold l.mu.
 //
 // An outage of the journal costs a holder its terms if it outlasts the work
-// deadline, so the age of the last renewal comes off what the holder can bear.
+// deadline, so the age of the last renewal shortens the outage that it can bear.
 // A standby has the whole lease, and loses nothing but a join. So a holder
 // renews sooner than the policy's interval, and a standby later: by default
 // after 3 and 7.5 s. With one holder among three candidates the load is the
@@ -136,7 +137,15 @@ func (l *lease) nextRenewal() renewal {
 		l.workDeadline = min(l.workDeadline, l.clock()+workDuration(duration))
 		l.expiry = min(l.expiry, l.clock()+duration)
 	}
+
+	// A request may hang if the server's machine has died. The timeout is short
+	// enough for another attempt before the leader's work has to stop.
+	timeout := l.renewInterval / 2
+	if left := l.workDeadline - l.clock(); left > 0 && len(l.terms) > 0 {
+		timeout = min(timeout, left/2)
+	}
 	return renewal{
+		timeout:   max(timeout, minRenewTimeout),
 		heartbeat: l.heartbeat,
 		interval:  l.renewInterval,
 		revision:  l.revision,
@@ -153,10 +162,7 @@ func (l *lease) renew(ctx context.Context, r renewal) renewalResult {
 		return renewalResult{err: fmt.Errorf("the probe before the renewal: %w", err)}
 	}
 
-	// A request may hang if the server's machine has died. The timeout is
-	// short enough for another attempt before the leader's work has to
-	// stop.
-	ctx, cancel := context.WithTimeout(ctx, max(r.interval/2, minRenewTimeout))
+	ctx, cancel := context.WithTimeout(ctx, r.timeout)
 	defer cancel()
 	result := renewalResult{
 		sentAt:   l.clock(),

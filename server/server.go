@@ -45,7 +45,7 @@ type Cluster interface {
 	Members() map[string]bool
 
 	// CopiesError returns nil once every local copy has caught up since the
-	// start, and from then on. Until then it says what it waits for.
+	// start, and from then on. Until then it names the reason.
 	CopiesError() error
 
 	// RemoveMember takes a member out of the cluster. Its error wraps

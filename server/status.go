@@ -27,7 +27,7 @@ func (s *Server) getStatus(w http.ResponseWriter, r *http.Request) error {
 
 	report := reportOf(s.opts.Status)
 	progress := s.opts.Projector.Status()
-	// Only the active instance records what happens to observers and targets.
+	// Only the active instance records the state of observers and targets.
 	isKnown := report.Active == api.True && s.sizeSampler.isCurrent(progress)
 	answer := api.Status{
 		Instance:  progress.Instance,

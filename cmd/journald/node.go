@@ -256,10 +256,7 @@ func (n *node) newServer(
 }
 
 func (n *node) size(ctx context.Context) (server.JournalSize, error) {
-	info, err := n.log.ConfirmedInfo(ctx)
-	if errors.Is(err, natslog.ErrUnconfirmable) {
-		info, err = n.log.Info(ctx)
-	}
+	info, err := n.log.BestInfo(ctx)
 	return server.JournalSize{Last: info.Last, Age: info.MajorityAge, Bytes: info.Bytes, MaxBytes: info.MaxBytes}, err
 }
 

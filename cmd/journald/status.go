@@ -129,7 +129,7 @@ func memberListing(s *api.Status) *listing {
 	}, name)
 }
 
-// streamListing lists the journal, and the buckets whose copies are elsewhere or
+// streamListing lists the journal, and the buckets with copies that are elsewhere or
 // in another state.
 func streamListing(streams []api.Stream, all bool) *listing {
 	isAlike := func(a, b api.Copy) bool {

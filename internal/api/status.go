@@ -29,7 +29,7 @@ type Status struct {
 	Concerns  []Concern       `json:"concerns"`
 }
 
-// The answers to a question whose answer may not be known.
+// The answers to a question that may have no known answer.
 const (
 	True    = "true"
 	False   = "false"

@@ -27,7 +27,7 @@ const (
 // elections shortens the time without a leader after the loss of a member.
 //
 // NATS waits 4 to 9 s for a silent leader, since it can't tell a dead one from
-// one that waits for its disk. That is most of what a leader's lease can bear.
+// one that waits for its disk. That is most of the time that a lease can bear.
 // The pings can tell, so a member that hears a majority starts the election
 // itself. NATS's timeout remains for everything that the pings don't show.
 type elections struct {

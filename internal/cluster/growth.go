@@ -83,7 +83,7 @@ type running struct{ *natsserver.Server }
 func (running) Start(context.Context) error    { return nil }
 func (running) Shutdown(context.Context) error { return nil }
 
-// copyJournal copies what the cluster lacks, and verifies the result.
+// copyJournal copies the part that the cluster lacks, and verifies the result.
 func (m *Member) copyJournal(ctx context.Context, single, log *natslog.Log, last uint64) error {
 	records := firstRecords{single, last}
 	stored, err := log.Last(ctx)

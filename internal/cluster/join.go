@@ -16,7 +16,7 @@ import (
 	"github.com/leadership-journal/journald/journal/natslog"
 )
 
-// knowsJournalTag marks a server whose member has had a journal, or brings one.
+// knowsJournalTag marks the server of a member that has had a journal, or brings one.
 // Unlike a message, a tag is there before the server can vote.
 const knowsJournalTag = "journald-knows-journal"
 
@@ -91,7 +91,7 @@ func (m *Member) awaitedMajority(context.Context) (string, error) {
 }
 
 // journal returns the journal's stream as its leader has it, or nil if there is
-// none. If the first result is not empty, it is what to wait for.
+// none. If the first result is not empty, it is a reason to wait.
 func (m *Member) journal(ctx context.Context) (awaited string, s jetstream.Stream, err error) {
 	if awaited, _ := m.awaitedMajority(ctx); awaited != "" {
 		return awaited, nil, nil

@@ -1,7 +1,7 @@
 // Package cluster runs the embedded NATS server as a member of a cluster.
 //
 // NATS replicates the journal, and elects a leader for each stream. This
-// package adds what a store of leases needs beyond that:
+// package adds the rest that a store of leases needs:
 //
 //   - A member opens the journal only when it is the right one (join.go), and
 //     a single instance brings its journal along (growth.go).
@@ -39,7 +39,7 @@ type Options struct {
 	Server natsserver.Options // with a Cluster and a Logger
 	Log    natslog.Options    // those with which the journal will be opened
 
-	// WaitFor is told what the start waits for. It is optional.
+	// WaitFor is told the reason for each wait of the start. It is optional.
 	WaitFor func(reason string)
 }
 

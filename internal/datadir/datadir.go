@@ -1,7 +1,7 @@
 // Package datadir keeps a data directory from being started as something that it
 // is not.
 //
-// NATS takes its role from its options, whatever its files say. A single server
+// NATS takes its role from its options, and not from its files. A single server
 // that joins a cluster deletes its streams, since the cluster does not know
 // them. A member that runs alone stores records under sequences that the
 // cluster assigns too. So the directory records its role, and [Claim] compares
@@ -50,7 +50,7 @@ const (
 	External Mode = "external" // on the servers of nats.url
 )
 
-// Role is what a directory is, or what a configuration wants it to be.
+// Role is the use of a directory, as recorded or as configured.
 type Role struct {
 	Mode    Mode   `json:"mode"`
 	Cluster string `json:"cluster,omitzero"` // only for a member

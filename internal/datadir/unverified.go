@@ -47,7 +47,7 @@ func (d *Dir) NewestKept(ctx context.Context) (*journal.Record, error) {
 // records.
 func (d *Dir) ReleaseCopy() error { return os.RemoveAll(d.join(unverifiedDir)) }
 
-// ForeignClusterError returns the error for a cluster whose journal lacks a
+// ForeignClusterError returns the error for a cluster that lacks a
 // record of the kept copy.
 func (d *Dir) ForeignClusterError(sequence uint64) error {
 	return d.refuse(fmt.Sprintf("has record %d of a journal, and the cluster at nats.cluster.routes does not. "+

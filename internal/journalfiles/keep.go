@@ -23,7 +23,7 @@ func Exists(dataDir string) bool {
 
 // Keep makes the journal of one data directory appear in a new one, where it
 // stays if the server removes it from the first. Full blocks are linked, so
-// this takes little time and space whatever the size of the journal. The last
+// this takes little time and space even for a large journal. The last
 // block is copied, because the server goes on writing to it.
 func Keep(dataDir, newDir string) error {
 	f, err := find(dataDir)

@@ -21,7 +21,7 @@ func PeerID(name string) string {
 	return string(id)
 }
 
-// RaftState is what one server knows of a Raft group.
+// RaftState is one server's view of a Raft group.
 type RaftState struct {
 	Server string   `json:"-"` // name of the server
 	Tags   []string `json:"-"` // of the server

@@ -20,14 +20,14 @@ const (
 	silentAfter = 5 * time.Second
 
 	// forgetAfter is the time for which a silent instance is listed as away,
-	// unless an embedded cluster says who belongs. On other NATS servers an
+	// unless an embedded cluster lists the members. On other NATS servers an
 	// instance may be replaced by one of another name without notice.
 	forgetAfter = 15 * time.Minute
 
 	maxPeers = 100
 )
 
-// announcement is what an instance tells the others.
+// announcement is an instance's message to the others.
 type announcement struct {
 	Instance string `json:"instance"`
 	Version  string `json:"version"`

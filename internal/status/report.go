@@ -114,7 +114,7 @@ func (s *Sampler) checkCopies(r *Report) api.Concern {
 	return c
 }
 
-// faultOf says what is wrong with the copies of a stream. A copy that is behind
+// faultOf describes the fault of the copies of a stream. A copy that is behind
 // is no fault, since that is normal for a moment after each write.
 func (s *Sampler) faultOf(stream *api.Stream) string {
 	switch n := len(stream.Copies); {

@@ -23,7 +23,7 @@ func streamNames() []string {
 
 func infoSubject(stream string) string { return jetstream.DefaultAPIPrefix + "STREAM.INFO." + stream }
 
-// streamSample is what the last request has found out about a stream.
+// streamSample is the result of the last request about a stream.
 type streamSample struct {
 	outcome             // whether a leader with a majority has answered
 	copies   []api.Copy // nil unless it has

@@ -162,7 +162,7 @@ func (l *Log) commitWithoutDuplicates(batch []*appendRequest) error {
 		return err
 	}
 
-	// The search is only a shortcut. Halving isolates what it has not found.
+	// The search is only a shortcut. Halving isolates the ids that it missed.
 	if err := l.acknowledgeNewest(batch[urgent:]); err != nil {
 		l.logger.Debug("repeated events were not found", "error", err)
 	}

@@ -25,7 +25,7 @@ var errNoMajority = errors.New("no majority follows the server that has answered
 // acknowledged before the call. It retries until ctx ends.
 //
 // A leader that is cut off answers for up to 20 s, while its successor stores
-// records. So ConfirmedInfo first asks the replicas whom they follow, and accepts
+// records. So ConfirmedInfo first asks the replicas for their leader, and accepts
 // only an answer of the one that a majority names. A newer leader needs a
 // majority too, and one replica of both would have named it. This is Raft's
 // ReadIndex (Ongaro's thesis, section 6.4).
@@ -55,6 +55,15 @@ func (l *Log) ConfirmedInfo(ctx context.Context) (Info, error) {
 		err = errNoMajority
 	}
 	return Info{}, fmt.Errorf("confirm the end of the journal: %w", err)
+}
+
+// BestInfo is [Log.ConfirmedInfo] if that is possible, and else [Log.Info].
+func (l *Log) BestInfo(ctx context.Context) (Info, error) {
+	info, err := l.ConfirmedInfo(ctx)
+	if errors.Is(err, ErrUnconfirmable) {
+		return l.Info(ctx)
+	}
+	return info, err
 }
 
 // leaderOfMajority returns the peer id of the leader that a majority of a Raft

@@ -99,7 +99,7 @@ func (l *Log) checkStartSequence(ctx context.Context, from uint64) (uint64, erro
 	// that seems too short gets some time to catch up.
 	deadline := time.Now().Add(catchUpTimeout)
 	for range retry.Backoff(ctx, minRetryWait, maxRetryWait) {
-		info, err := l.Info(ctx)
+		info, err := l.BestInfo(ctx)
 		switch {
 		case errors.Is(err, jetstream.ErrStreamNotFound):
 			return 0, streamGoneError(err)
@@ -296,9 +296,12 @@ func (f *follower) passBatch(ctx context.Context, batch []journal.Record) error 
 // f.nextSequence. It asks the stream's leader whether the records are lost, or
 // only did not arrive.
 func (f *follower) gapError(ctx context.Context, got uint64) error {
-	info, err := f.log.Info(ctx)
+	info, err := f.log.BestInfo(ctx)
 	if err != nil {
 		return err
+	}
+	if info.Last < got {
+		return fmt.Errorf("record %d came, and %s ends at %d: it no longer leads the stream", got, info.Leader, info.Last)
 	}
 	if err := f.checkNextRecordExists(ctx, got-1, info.Last); err != nil {
 		return err

@@ -140,7 +140,7 @@ func (l *Log) reloadImported(ctx context.Context) error {
 	})
 }
 
-// forgetSequences drops what appends remember of the journal before a restore.
+// forgetSequences drops the sequences that appends remember from before a restore.
 func (l *Log) forgetSequences() {
 	l.newestStored.Store(0)
 	l.queue.mu.Lock()

@@ -124,10 +124,21 @@ const Remedy = "don't go on from here: on a cluster stop the server, remove its 
 // answer, since the stream has no allow_direct.
 func (l *Log) getMessage(ctx context.Context, sequence uint64) (*jetstream.RawStreamMsg, error) {
 	var m *jetstream.RawStreamMsg
-	err := l.retry(ctx, "ask the stream's leader", func(ctx context.Context) (err error) {
+	get := func(ctx context.Context) (err error) {
 		m, err = l.stream.GetMsg(ctx, sequence)
 		return err
-	})
+	}
+	err := l.retry(ctx, "ask the stream's leader", get)
+	if !errors.Is(err, jetstream.ErrMsgNotFound) {
+		return m, err
+	}
+
+	// A missing record ends the process. But a leader that was frozen or cut off
+	// lacks the newest ones, and answers until it hears of its successor.
+	if _, err := l.BestInfo(ctx); err != nil {
+		return nil, err
+	}
+	err = l.retry(ctx, "ask the stream's leader", get)
 	return m, err
 }
 

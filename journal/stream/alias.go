@@ -55,7 +55,7 @@ var ErrJournalInUse = journal.ErrOccupied
 // Deprecated: use [ErrJournalInUse].
 var ErrOccupied = ErrJournalInUse
 
-// ErrWrongDataDir means that the options contradict what the data directory is.
+// ErrWrongDataDir means that the options contradict the data directory's role.
 var ErrWrongDataDir = datadir.ErrContradiction
 
 // ErrLeaseLost means that this instance has lost its [Lease].

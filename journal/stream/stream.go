@@ -72,7 +72,7 @@ type Embedded struct {
 	// everybody may connect.
 	Clients *natsserver.ClientRegistry
 
-	// Progress is told what a member of a cluster waits for. It is optional.
+	// Progress is told why a member of a cluster waits. It is optional.
 	Progress interface{ WaitFor(reason string) }
 }
 
