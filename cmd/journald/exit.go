@@ -14,6 +14,7 @@ import (
 	"github.com/leadership-journal/journald/config"
 	"github.com/leadership-journal/journald/internal/api"
 	"github.com/leadership-journal/journald/internal/nearest"
+	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/journal/stream"
 	"github.com/leadership-journal/journald/replay/export"
 )
@@ -67,7 +68,7 @@ func negativeAnswer(err error) error { return &exitError{code: exitNegative, err
 // for a conflict, and if the directory is another kind, that for the
 // configuration.
 func unreachableError(err error) error {
-	if errors.Is(err, stream.ErrWrongDataDir) {
+	if errors.Is(err, stream.ErrWrongDataDir) && !errors.Is(err, journal.ErrHole) {
 		return usageError(err)
 	}
 	if errors.Is(err, stream.ErrJournalInUse) {

@@ -29,6 +29,7 @@ import (
 	"github.com/leadership-journal/journald/internal/disk"
 	"github.com/leadership-journal/journald/internal/journalfiles"
 	"github.com/leadership-journal/journald/internal/natsconn"
+	"github.com/leadership-journal/journald/journal"
 )
 
 const (
@@ -185,9 +186,9 @@ func (d *Dir) checkJournalIsHere() error {
 		return d.refuse("belongs to a journal on other NATS servers, and nats.url is not set. " +
 			"Start it with its configuration, or take another directory for a new journal")
 	}
-	return d.refuse("had a journal, and its files in " + d.join(natsFiles) + " are gone. " +
-		"A new journal would assign all epochs again. Put the files back, " +
-		"restore a backup with `journald import`, or take another directory for a new journal")
+	return fmt.Errorf("%w: %w", journal.ErrHole, d.refuse("had a journal, and its files in "+d.join(natsFiles)+" are gone. "+
+		"A new journal would assign all epochs again. Put the files back, "+
+		"restore a backup with `journald import`, or take another directory for a new journal"))
 }
 
 // raftPeersFile returns the file in which a member of a NATS cluster lists the

@@ -2,8 +2,8 @@
 // which one is active, where the copies are, and whether leases can be renewed.
 //
 // These questions are asked most urgently when NATS gives no answers. So a
-// [Sampler] asks in the background, and a [Report] is made from memory. What
-// the last round could not find out is reported as not known.
+// [Sampler] asks in the background, and a [Report] is made from memory. A fact
+// that the last round could not find out is reported as not known.
 package status
 
 import (

@@ -28,7 +28,7 @@ const (
 
 	// abandonedAfter is the time without a renewal after which a standby asks
 	// whether the holder is still connected.
-	abandonedAfter = 3 * maxRenewInterval
+	abandonedAfter = 4 * maxRenewInterval
 )
 
 // ErrLeaseLost is the cause of the context that Acquire returns, if it ends

@@ -136,6 +136,7 @@ func TestMemberRefusesAnotherRole(t *testing.T) {
 func TestCopyOutlivesAnotherCluster(t *testing.T) {
 	t.Parallel()
 	var members []stream.Options
+	const firstBlock = "/jetstream/$G/streams/LEADERSHIP/msgs/1.blk"
 	var dirs []string
 	for _, prefix := range []string{"old", "new"} {
 		members = three(t)
@@ -144,7 +145,7 @@ func TestCopyOutlivesAnotherCluster(t *testing.T) {
 		require.NoError(t, err)
 		dirs = append(dirs, members[2].Embedded.Dir)
 		eventually(t, func() bool {
-			block, _ := os.ReadFile(filepath.Join(dirs[len(dirs)-1], "jetstream/$G/streams/LEADERSHIP/msgs/1.blk"))
+			block, _ := os.ReadFile(dirs[len(dirs)-1] + firstBlock)
 			return len(block) > 0
 		})
 		closeLog(t, logs[2])
@@ -152,7 +153,7 @@ func TestCopyOutlivesAnotherCluster(t *testing.T) {
 
 	members[2].Embedded.Dir = dirs[0]
 	requireRefused(t, members[2], "It is another cluster")
-	block, err := os.ReadFile(filepath.Join(dirs[0], "unverified/jetstream/$G/streams/LEADERSHIP/msgs/1.blk"))
+	block, err := os.ReadFile(filepath.Join(dirs[0], "unverified") + firstBlock)
 	require.NoError(t, err)
 	require.Contains(t, string(block), "old-0")
 }
