@@ -23,7 +23,7 @@ type renewal struct {
 
 func (l renewalLog) heartbeatReceived(c *alive.Change) {
 	// A new watch repeats the heartbeats of the last one.
-	if c.Until == 0 && c.Lease > 0 && c.Revision != l[c.Key].revision {
+	if c.Until == 0 && c.Revision != l[c.Key].revision {
 		l[c.Key] = renewal{at: c.Received, revision: c.Revision, lease: time.Duration(c.Lease)}
 	}
 }
