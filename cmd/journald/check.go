@@ -148,6 +148,11 @@ func (k *checkCommand) collect(ctx context.Context, group string) (*checkReport,
 	}
 
 	groups, err := (&getCommand{remote: k.remote}).groups(ctx, group)
+	if err != nil && slices.ContainsFunc(concerns, func(c concern) bool { return c.code == checkCritical }) {
+		// The instance's own faults tell why it can't list the groups.
+		unlisted := concern{Name: "journald", Says: redact.URLs(err.Error()), code: checkCodeOf(ctx, err)}
+		return &checkReport{Concerns: append([]concern{unlisted}, concerns...)}, nil
+	}
 	if err != nil {
 		return nil, err
 	}

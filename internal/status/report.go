@@ -64,11 +64,13 @@ func (s *Sampler) Report() Report {
 		r.Observers = append(r.Observers, o)
 	}
 
-	r.Checks = []api.Concern{checkMembers(r.Members), s.checkCopies(&r), s.checkActive(&r), s.checkLeases(&r)}
+	r.Checks = []api.Concern{
+		checkMembers(r.Members, s.opts.Members != nil, wanted), s.checkCopies(&r), s.checkActive(&r), s.checkLeases(&r),
+	}
 	return r
 }
 
-func checkMembers(members []api.Member) api.Concern {
+func checkMembers(members []api.Member, isCluster bool, wanted int) api.Concern {
 	var away []string
 	for _, m := range members {
 		if !m.Reachable {
@@ -82,6 +84,11 @@ func checkMembers(members []api.Member) api.Concern {
 	if len(away) > 0 {
 		c.Severity = api.Warning
 		c.Detail += "; start " + strings.Join(away, " and ") + " again, or check the network"
+		if running := len(members) - len(away); isCluster && running <= len(members)/2 {
+			c.Detail += "; until then there is no majority, and nothing is stored"
+		} else if isCluster && len(members) > wanted {
+			c.Detail += "; take one that was replaced out with `journald member remove`"
+		}
 	}
 	return c
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/leadership-journal/journald/alive"
 	"github.com/leadership-journal/journald/internal/api"
+	"github.com/leadership-journal/journald/internal/natsconn"
 	"github.com/leadership-journal/journald/journal/natslog"
 )
 
@@ -60,6 +61,12 @@ func copiesOf(info *jetstream.ClusterInfo, connectedServer string, voters map[st
 
 	stream := api.Stream{Copies: []api.Copy{{Server: info.Leader, State: api.CopyLeader, Lag: new(uint64)}}}
 	for _, p := range info.Replicas {
+		// NATS forgets the name of a server that is away when it restarts.
+		for name := range voters {
+			if natsconn.PeerID(name) == p.Peer {
+				p.Name = name
+			}
+		}
 		isHeard, isVoter := voters[p.Name]
 		wasNeverSeen := p.Active == 0 && !p.Current
 		c := api.Copy{Server: p.Name, State: api.CopyCurrent, Lag: &p.Lag}

@@ -92,3 +92,5 @@ service.md:
   Go: [test/release.testGitURL]
   HTTP: [test/docs.TestService]
   Agent: [test/docs.TestService]
+testing.md:
+  Faults in a cluster: [test/chaos.TestLoss, test/chaos.TestEtcd]
