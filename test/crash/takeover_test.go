@@ -21,7 +21,7 @@ import (
 )
 
 const (
-	// from the end of the acting instance to the takeover, after a lease of 2 s
+	// from the end of the acting instance to the takeover, which is due after 2 s
 	maxTakeoverTime = 8 * time.Second
 	journalSize     = 256 << 20
 	natsSize        = "nats: {maxBytes: 256MiB}\n"

@@ -43,7 +43,7 @@ nats:
 	await(t, stepTimeout, "readyz reports the missing majority", func() bool {
 		status, text := probe("/readyz")
 		return status == http.StatusServiceUnavailable &&
-			text == "not ready: waiting for a majority of the servers of the NATS cluster demo\n"
+			text == "not ready: waiting for a majority of the servers of the NATS cluster demo, or for all of them if it is new\n"
 	})
 	status, text := probe("/v1/groups")
 	require.Equal(t, http.StatusServiceUnavailable, status)
