@@ -128,7 +128,7 @@ func (m *Member) Start(ctx context.Context) (err error) {
 	m.every(lifetime, pingInterval, m.peers.ping)
 	m.every(lifetime, pingInterval, (&elections{Member: m}).step)
 	m.every(lifetime, pingInterval, m.checkCopies)
-	m.every(lifetime, rescueInterval, (&rescue{Member: m}).step)
+	m.every(lifetime, rescueInterval, (&rescue{Member: m, groups: map[string]bucketGroup{}}).step)
 
 	if err := m.join(ctx); err != nil {
 		return err

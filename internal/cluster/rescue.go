@@ -16,6 +16,10 @@ const (
 	// stuckFor is how long a bucket must make no progress before it is replaced.
 	// A leader tells its followers of a commit within a second.
 	stuckFor = 2 * time.Second
+
+	// firstElection is the time that a new bucket gets to elect a leader. All of
+	// its logs are empty until then, and NATS may have preferred an absent server.
+	firstElection = 5 * time.Second
 )
 
 // rescue replaces a bucket in memory that does not work with every majority.
@@ -33,7 +37,15 @@ const (
 // loss of another member would stop all renewals too.
 type rescue struct {
 	*Member
-	stuck map[string]stuckGroup // by Raft group
+	stuck  map[string]stuckGroup  // by Raft group
+	groups map[string]bucketGroup // by bucket
+}
+
+// bucketGroup is the newest Raft group of a bucket. For the first one that this
+// member has seen, createdAt is zero.
+type bucketGroup struct {
+	name      string
+	createdAt time.Time
 }
 
 type stuckGroup struct {
@@ -55,7 +67,7 @@ func (r *rescue) step(ctx context.Context) error {
 			return err
 		}
 		g, ok := groups[name]
-		if !ok || !r.isStuck(ctx, name, g) {
+		if !ok || r.isNew(bucket, name) || !r.isStuck(ctx, name, g) {
 			continue
 		}
 
@@ -70,6 +82,17 @@ func (r *rescue) step(ctx context.Context) error {
 		}
 	}
 	return nil
+}
+
+// isNew reports whether a group has just taken the place of another one.
+func (r *rescue) isNew(bucket, group string) bool {
+	switch last, known := r.groups[bucket]; {
+	case !known:
+		r.groups[bucket] = bucketGroup{name: group}
+	case last.name != group:
+		r.groups[bucket] = bucketGroup{name: group, createdAt: time.Now()}
+	}
+	return time.Since(r.groups[bucket].createdAt) < firstElection
 }
 
 // isStuck reports whether this member should replace a group, if the group stays

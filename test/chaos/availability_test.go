@@ -55,8 +55,10 @@ func loseMajority(c *cluster, fault string) {
 	}
 }
 
+// TestSingleRestart has the machine to itself. A leader bears 7 s, so the start
+// itself must not take two.
 func TestSingleRestart(t *testing.T) {
-	withAndWithoutIdentities(t, setup{size: 1}, func(j *journald) {
+	withBothKinds(t, setup{size: 1}, func(j *journald) {
 		for range setting[int](j.t, "CHAOS_ROUNDS") {
 			for _, b := range []blow{{"terminate", active, 5}, {"kill", active, 5}} {
 				j.harmless(b.String(), j.inject(b))

@@ -80,6 +80,12 @@ func withJournald(t *testing.T, s setup, story func(*journald)) {
 // path in each case.
 func withAndWithoutIdentities(t *testing.T, s setup, story func(*journald)) {
 	t.Parallel()
+	withBothKinds(t, s, story)
+}
+
+// withBothKinds runs a story with and without identities. Unless the test calls
+// Parallel, nothing else runs meanwhile.
+func withBothKinds(t *testing.T, s setup, story func(*journald)) {
 	for _, name := range []string{"identities", "open"} {
 		s := s
 		s.identities = name == "identities"
