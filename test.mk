@@ -118,7 +118,7 @@ CHAOS_RUN ?= Etcd
 else ifneq ($(CHAOS),full)
 $(error CHAOS is full, etcd or empty)
 endif
-CHAOS_RUN ?= Loss|Mix|Growth|Fault|Replacement|Majority|Restart|Upgrade|Import|Slip
+CHAOS_RUN ?= Loss|Mix|Growth|Fault|Replacement|Majority|Restart|Upgrade|Import|Slip|Slowness
 CHAOS_LOSSES ?= 50
 CHAOS_RESTARTS ?= 20
 CHAOS_ROUNDS ?= 6

@@ -43,25 +43,25 @@ func TestReadinessDuringAppendOutage(t *testing.T) {
 		})
 		require.NoError(t, err)
 		s := &Server{opts: Options{Log: log, Metrics: metrics, Projector: fold}, now: time.Now, appendTimeout: appendTimeout}
-		require.True(t, s.checkAppends().ok)
+		require.True(t, s.checkAppends(nil).ok)
 
 		gone, cancel := context.WithCancel(t.Context())
 		cancel()
 		_, err = s.storeEvents(gone, nil)
 		require.ErrorIs(t, err, context.Canceled)
-		require.True(t, s.checkAppends().ok, "a canceled request is no outage")
+		require.True(t, s.checkAppends(nil).ok, "a canceled request is no outage")
 
 		began := time.Now().UTC().Format(time.RFC3339)
 		for range 2 {
 			_, err = s.storeEvents(t.Context(), nil)
 			require.ErrorIs(t, err, context.DeadlineExceeded)
-			require.False(t, s.checkAppends().ok)
-			require.Contains(t, s.checkAppends().detail, began)
+			require.False(t, s.checkAppends(nil).ok)
+			require.Contains(t, s.checkAppends(nil).detail, began)
 		}
 		log.full = false
 		_, err = s.storeEvents(t.Context(), nil)
 		require.NoError(t, err)
-		require.True(t, s.checkAppends().ok)
+		require.True(t, s.checkAppends(nil).ok)
 	})
 }
 

@@ -93,7 +93,7 @@ func (s *Server) readyz(w http.ResponseWriter, r *http.Request) error {
 func (s *Server) readinessChecks(report *status.Report) []readinessCheck {
 	checks := []readinessCheck{
 		s.checkLog(),
-		s.checkAppends(),
+		s.checkAppends(report),
 		s.checkViewCaughtUp(),
 		s.checkProjectorRole(),
 		s.checkDurability(),
@@ -169,7 +169,7 @@ func (s *Server) checkLog() readinessCheck {
 // checkAppends reports whether the journal can store events. The check is
 // optional, because the instance can still answer queries, and because it must
 // keep receiving events to notice that the outage is over.
-func (s *Server) checkAppends() readinessCheck {
+func (s *Server) checkAppends(report *status.Report) readinessCheck {
 	if s.opts.AppendObstacle != nil {
 		if err := s.opts.AppendObstacle(); err != nil {
 			return readinessCheck{
@@ -184,14 +184,26 @@ func (s *Server) checkAppends() readinessCheck {
 	if outage == nil {
 		return readinessCheck{name: "appends", ok: true, detail: "none has timed out"}
 	}
+	cause := "is a disk full, or has the cluster no majority? See journald's log. " +
+		"Once there is space on the disk, journald exits and has to be restarted"
+	if s.opts.Cluster != nil && !hasMajority(report.Members) {
+		cause = "the cluster has no majority"
+	}
 	return readinessCheck{
 		name:       "appends",
 		isOptional: true,
-		detail: "nothing could be stored since " +
-			outage.since.UTC().Format(time.RFC3339) +
-			": is a disk full, or has the cluster no majority? See journald's log. " +
-			"Once there is space on the disk, journald exits and has to be restarted",
+		detail:     "nothing could be stored since " + outage.since.UTC().Format(time.RFC3339) + ": " + cause,
 	}
+}
+
+func hasMajority(members []api.Member) bool {
+	reachable := 0
+	for _, m := range members {
+		if m.Reachable {
+			reachable++
+		}
+	}
+	return reachable > len(members)/2
 }
 
 func fullDiskAdvice(err error) string {

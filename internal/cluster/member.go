@@ -13,6 +13,7 @@
 package cluster
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -190,7 +191,22 @@ func (m *Member) CopiesError() error { return *m.copiesError.Load() }
 
 func (m *Member) checkCopies(context.Context) error {
 	if m.CopiesError() != nil {
-		m.copiesError.Store(new(m.Server.CopiesError()))
+		m.copiesError.Store(new(cmp.Or(m.Server.CopiesError(), m.missingCopyError())))
+	}
+	return nil
+}
+
+// missingCopyError names a bucket that was replaced while this member was away,
+// until it has a copy again. The next member must not stop before that.
+func (m *Member) missingCopyError() error {
+	members := m.peers.memberIDs()
+	if len(members) > m.opts.Log.Replicas || m.peers.countHeard(members) < m.opts.Log.Replicas {
+		return nil // no copy is due, or none can be added yet
+	}
+	for _, bucket := range memoryBuckets() {
+		if group, err := m.GroupOf(bucket); err != nil || group == "" {
+			return cmp.Or(err, fmt.Errorf("this member has no copy of %s yet", bucket))
+		}
 	}
 	return nil
 }

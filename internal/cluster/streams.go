@@ -4,10 +4,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
+	"slices"
 	"time"
 
 	"github.com/nats-io/nats.go/jetstream"
 
+	"github.com/leadership-journal/journald/internal/natsserver"
 	"github.com/leadership-journal/journald/journal/natslog"
 )
 
@@ -22,7 +25,7 @@ func diskBuckets() []string {
 func memoryBuckets() []string { return []string{"KV_alive", "KV_" + natslog.LeaseBucket} }
 
 // replicationInterval is the time between two checks of the number of copies,
-// while the same members are there.
+// while the members and the streams stay the same.
 const replicationInterval = 30 * time.Second
 
 // replication adds copies to the streams as soon as there are members for them.
@@ -31,12 +34,16 @@ const replicationInterval = 30 * time.Second
 type replication struct {
 	*Member
 	checkedAt time.Time
-	heard     int // members at the last check
+	heard     int      // members at the last check
+	groups    []string // Raft groups at the last check
 }
 
 func (r *replication) step(ctx context.Context) error {
 	heard := r.peers.countHeard(r.peers.memberIDs())
-	if heard == r.heard && time.Since(r.checkedAt) < replicationInterval {
+	// A replaced bucket is a new group. It may lack a copy although all members
+	// are there, since NATS takes some seconds to notice one that has returned.
+	groups := slices.Sorted(maps.Keys(r.Groups(natsserver.JournalAccount)))
+	if heard == r.heard && slices.Equal(groups, r.groups) && time.Since(r.checkedAt) < replicationInterval {
 		return nil
 	}
 
@@ -53,7 +60,7 @@ func (r *replication) step(ctx context.Context) error {
 			want = max(want, have)
 		}
 	}
-	r.checkedAt, r.heard = time.Now(), heard
+	r.checkedAt, r.heard, r.groups = time.Now(), heard, groups
 	return nil
 }
 

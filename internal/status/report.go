@@ -31,8 +31,8 @@ type Report struct {
 func (s *Sampler) Report() Report {
 	r := Report{Members: s.members(), Active: api.Unknown, Renewable: api.Unknown}
 	// Three members with one copy would lose the journal with one disk.
-	wanted := max(s.opts.Replicas, 1)
-	if len(s.voters()) >= 3 {
+	wanted, voters := max(s.opts.Replicas, 1), s.voters()
+	if len(voters) >= 3 {
 		wanted = max(wanted, 3)
 	}
 
@@ -65,14 +65,19 @@ func (s *Sampler) Report() Report {
 	}
 
 	r.Checks = []api.Concern{
-		checkMembers(r.Members, s.opts.Members != nil, wanted), s.checkCopies(&r), s.checkActive(&r), s.checkLeases(&r),
+		checkMembers(r.Members, voters, wanted), s.checkCopies(&r), s.checkActive(&r), s.checkLeases(&r),
 	}
 	return r
 }
 
-func checkMembers(members []api.Member, isCluster bool, wanted int) api.Concern {
+func checkMembers(members []api.Member, voters map[string]bool, wanted int) api.Concern {
+	isCluster := len(voters) > 0
 	var away []string
 	for _, m := range members {
+		if _, votes := voters[m.Name]; isCluster && !votes {
+			return api.Concern{Name: "members", Severity: api.Warning, Detail: m.Name +
+				" runs, but is no member of the cluster and keeps no copy; stop it, or start it with an empty data directory"}
+		}
 		if !m.Reachable {
 			away = append(away, m.Name)
 		}

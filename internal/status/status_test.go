@@ -155,6 +155,19 @@ func TestTooFewCopies(t *testing.T) {
 	}
 }
 
+func TestRemovedMemberThatRuns(t *testing.T) {
+	t.Parallel()
+	_, url := testenv.NATS(t)
+	js := connect(t, url)
+	createStreams(t, js, 1)
+	s, _ := run(t, status.Options{JetStream: js, Instance: "a", Members: func() map[string]bool { return map[string]bool{"a": true} }},
+		status.Progress{})
+	run(t, status.Options{JetStream: js, Instance: "b"}, status.Progress{})
+	await(t, s, func(c require.TestingT, r status.Report) {
+		require.Contains(c, concerns(r)["members"], "warning: b runs, but is no member")
+	})
+}
+
 func TestLossOfServers(t *testing.T) {
 	t.Parallel()
 	cluster := testenv.NATSCluster(t, 3)

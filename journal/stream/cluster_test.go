@@ -19,6 +19,7 @@ import (
 	"github.com/leadership-journal/journald/internal/cluster"
 	"github.com/leadership-journal/journald/internal/testenv"
 	"github.com/leadership-journal/journald/journal"
+	"github.com/leadership-journal/journald/journal/natslog"
 	"github.com/leadership-journal/journald/journal/stream"
 )
 
@@ -163,7 +164,7 @@ func TestLossOfMembers(t *testing.T) {
 	ctx := bounded(t, 3*time.Minute)
 	logs := openAll(t, three(t)...)
 	a := memberOf(logs[0])
-	eventually(t, func() bool { return a.Members()["b"] && a.Members()["c"] && a.CopiesError() == nil })
+	eventually(t, func() bool { return a.Members()["b"] && a.Members()["c"] })
 
 	// The port that NATS needs for its routes is not open to clients.
 	_, err := nats.Connect(logs[0].JetStream().Conn().DiscoveredServers()[0])
@@ -184,6 +185,35 @@ func TestLossOfMembers(t *testing.T) {
 	closeLog(t, logs[1])
 	_, err = logs[0].ConfirmedInfo(bounded(t, 3*time.Second))
 	require.Error(t, err)
+}
+
+// NATS places no copy on a member that has only just returned.
+func TestReplacedBucketGetsAllCopies(t *testing.T) {
+	t.Parallel()
+	ctx := bounded(t, 3*time.Minute)
+	logs := openAll(t, three(t)...)
+	js := logs[0].JetStream()
+	create := func(bucket string) jetstream.Stream {
+		_, err := js.CreateKeyValue(ctx, jetstream.KeyValueConfig{Bucket: bucket, Storage: jetstream.MemoryStorage, Replicas: 2})
+		require.NoError(t, err)
+		s, err := js.Stream(ctx, "KV_"+bucket)
+		require.NoError(t, err)
+		return s
+	}
+	eventually(t, func() bool { return len(memberOf(logs[0]).Members()) == 3 })
+	require.Error(t, memberOf(logs[0]).CopiesError())
+
+	// The second one comes after all checks of the start, and long before the periodic one.
+	for _, bucket := range []string{"alive", natslog.LeaseBucket} {
+		s := create(bucket)
+		require.Eventually(t, func() bool {
+			info, err := s.Info(ctx)
+			return err == nil && info.Config.Replicas == 3
+		}, 20*time.Second, 20*time.Millisecond, bucket)
+	}
+	for _, l := range logs {
+		eventually(t, func() bool { return memberOf(l).CopiesError() == nil })
+	}
 }
 
 type records []journal.Record

@@ -21,6 +21,8 @@ const patience = 90 * time.Second
 type system interface {
 	command(h *host) []string
 	isReady(h *host) bool
+	// isWhole reports whether every member has its copies.
+	isWhole() bool
 	// holder returns the running member with a role, or nil.
 	holder(r role) *host
 	// write reports whether the nth write through h was acknowledged.
@@ -110,6 +112,7 @@ func (c *cluster) episode(name string, fault func()) (f figures) {
 
 // harmless is an episode that must cost no healthy leader its term.
 func (c *cluster) harmless(name string, fault func()) {
+	c.await("the last fault has left no copy missing", c.system.isWhole)
 	if f := c.episode(name, fault); f.lost > 0 {
 		c.missf("%s: %d healthy leaders lost their term", name, f.lost)
 	}

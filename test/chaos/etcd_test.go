@@ -118,6 +118,8 @@ func (e *etcd) write(h *host, _ int) bool {
 
 func (e *etcd) compare() {}
 
+func (e *etcd) isWhole() bool { return true }
+
 // etcdWorker leads while the key of its component has its lease.
 type etcdWorker struct {
 	*etcd

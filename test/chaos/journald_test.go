@@ -7,12 +7,14 @@ import (
 	"context"
 	"crypto/tls"
 	"crypto/x509"
+	"encoding/json"
 	"fmt"
 	"log/slog"
 	"net"
 	"net/http"
 	"os"
 	"os/exec"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -22,6 +24,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/leadership-journal/journald/internal/access"
+	"github.com/leadership-journal/journald/internal/api"
 	"github.com/leadership-journal/journald/internal/testenv"
 	"github.com/leadership-journal/journald/internal/tlsfile"
 )
@@ -197,6 +200,16 @@ func (j *journald) command(h *host) []string {
 func (j *journald) isReady(h *host) bool {
 	status, _ := j.get(h, "/readyz")
 	return status == http.StatusOK
+}
+
+func (j *journald) isWhole() bool {
+	code, body := j.get(j.members[0], "/v1/status")
+	if code == http.StatusNotFound {
+		return true // a release without the route
+	}
+	var status api.Status
+	return code == http.StatusOK && json.Unmarshal(body, &status) == nil &&
+		!slices.ContainsFunc(status.Streams, func(s api.Stream) bool { return s.Reachable() < s.Wanted })
 }
 
 // holder finds the leader of a stream in the logs. With identities no client

@@ -33,10 +33,11 @@ import (
 
 const (
 	candidates    = 10_000
-	components    = 100
-	renewInterval = 5 * time.Second
-	warmup        = 2 * renewInterval // until journald has seen every key
-	measured      = 4 * renewInterval
+	components    = candidates / 3
+	holderRenews  = 3 * time.Second // as package candidate does with renewEvery: 5s
+	standbyRenews = 7500 * time.Millisecond
+	warmup        = 2 * standbyRenews // until journald has seen every key
+	measured      = 4 * standbyRenews
 	maxCores      = 0.5
 	connections   = 500 // shared, for NATS; HTTP uses one per candidate
 )
@@ -53,8 +54,8 @@ groups:
 
 // BenchmarkHeartbeats measures the processor time that journald, including its
 // NATS server, needs while 10,000 candidates of a managed group renew their
-// heartbeat keys every 5 s. It fails above half a core, or if the renewals add
-// records to the journal. It runs for 20 s, independent of b.N.
+// heartbeat keys, a third of them as leaders. It fails above half a core, or if
+// the renewals add records to the journal. It runs for 30 s, independent of b.N.
 func BenchmarkHeartbeats(b *testing.B) {
 	b.Run("http", func(b *testing.B) { measure(b, overHTTP) })
 	b.Run("nats", func(b *testing.B) { measure(b, overNATS) })
@@ -69,26 +70,30 @@ func measure(b *testing.B, connect func(*testing.B, *journald.Process) func(i in
 	require.NoError(b, os.WriteFile(file, []byte(configuration), 0o600))
 	p := bin.Start(b, "--config", file, "--data", filepath.Join(dir, "data"),
 		"--nats-listen", "127.0.0.1:0")
-	join(b, p)
 	renewals := connect(b, p)
 	var all renewers
 	ctx, cancel := context.WithCancel(b.Context())
 	began := time.Now()
 	for i := range candidates {
+		interval := standbyRenews
+		if i < components {
+			interval = holderRenews
+		}
 		all.ended.Go(func() {
-			all.run(ctx, began.Add(renewInterval*time.Duration(i)/candidates), renewals(i))
+			all.run(ctx, began.Add(interval*time.Duration(i%components)/components), interval, renewals(i))
 		})
 	}
-	sleepUntil(ctx, began.Add(warmup))
+	join(b, p)
+	sleepUntil(ctx, time.Now().Add(warmup))
 	all.takeLatencies()
 	records, cpu, start := lastSequence(b, p), p.CPU(), time.Now()
-	sleepUntil(ctx, began.Add(warmup+measured))
+	sleepUntil(ctx, start.Add(measured))
 	took, cores := all.takeLatencies(), (p.CPU()-cpu).Seconds()/time.Since(start).Seconds()
 	require.Equal(b, records, lastSequence(b, p), "heartbeats must not add records")
 	cancel()
 	all.ended.Wait()
 	require.NoError(b, errors.Join(all.errs...))
-	require.InDelta(b, candidates*int(measured/renewInterval), len(took), candidates/10, "renewals")
+	require.InDelta(b, components*int(measured/holderRenews+2*measured/standbyRenews), len(took), candidates/10, "renewals")
 	slices.Sort(took)
 	b.ReportMetric(cores, "cores")
 	b.ReportMetric(float64(len(took))/measured.Seconds(), "renewals/s")
@@ -100,7 +105,7 @@ func measure(b *testing.B, connect func(*testing.B, *journald.Process) func(i in
 	}
 }
 
-// join adds a hundred candidates per component and waits for the leaders.
+// join adds three candidates per component and waits for the leaders.
 func join(b *testing.B, p *journald.Process) {
 	b.Helper()
 	client := journald.NewClient()
@@ -166,9 +171,9 @@ type renewers struct {
 }
 
 // run renews one key periodically, starting at the given time.
-func (l *renewers) run(ctx context.Context, at time.Time, renew renew) {
+func (l *renewers) run(ctx context.Context, at time.Time, interval time.Duration, renew renew) {
 	revision := uint64(0)
-	for ; sleepUntil(ctx, at); at = at.Add(renewInterval) {
+	for ; sleepUntil(ctx, at); at = at.Add(interval) {
 		sent := time.Now()
 		newer, err := renew(ctx, revision)
 		if ctx.Err() != nil {
