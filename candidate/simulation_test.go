@@ -75,7 +75,7 @@ func (sim *simulation) startCore() {
 		Source: "projector/journald-0",
 		Group:  "_",
 		Time:   time.Now(),
-		Data:   &journal.Takeover{Instance: "journald-0"},
+		Data:   &journal.Takeover{Instance: "journald-0", Rules: view.Rules},
 	})
 	sim.core.Lead(epoch)
 	sim.core.HeartbeatWatchStarted()

@@ -760,7 +760,7 @@ func TestAnswerFromEarlierTakeoverIsIgnored(t *testing.T) {
 	h.start(settings(configMap("cm")))
 	h.report("rest", &journal.Confirm{Session: "S1", Candidate: "jm-1", Address: "http://b", Attempt: 99})
 	first.Lead(h.append(journal.Event{
-		ID: "again", Source: first.eventSource, Group: "_", Data: &journal.Takeover{Instance: first.opts.Instance},
+		ID: "again", Source: first.eventSource, Group: "_", Data: &journal.Takeover{Instance: first.opts.Instance, Rules: view.Rules},
 	}))
 	h.run()
 	require.Len(t, first.writes, 1)

@@ -262,7 +262,7 @@ func TestHeartbeatsBeforeTakeoverAreKept(t *testing.T) {
 	h.cores = append(h.cores, second)
 	h.startWatch(second)
 	h.advance(10 * time.Second)
-	second.Lead(h.append(journal.Event{ID: "t", Source: second.eventSource, Group: "_", Data: &journal.Takeover{Instance: "x"}}))
+	second.Lead(h.append(journal.Event{ID: "t", Source: second.eventSource, Group: "_", Data: &journal.Takeover{Instance: "x", Rules: view.Rules}}))
 	h.run()
 	h.renew("k2")
 	h.advance(leaseDuration - 1)
@@ -758,7 +758,7 @@ func BenchmarkHeartbeats(b *testing.B) {
 		require.NoError(b, r.Err)
 		c.Apply(&r)
 	}
-	record(1, journal.Event{ID: "t", Source: "projector/x", Group: "_", Data: &journal.Takeover{Instance: "x"}})
+	record(1, journal.Event{ID: "t", Source: "projector/x", Group: "_", Data: &journal.Takeover{Instance: "x", Rules: view.Rules}})
 	c.Lead(1)
 	for i := range many {
 		record(uint64(i+2), journal.Event{ID: fmt.Sprint(i), Source: "candidate/k", Group: "g", Data: &journal.Join{
@@ -1027,7 +1027,7 @@ func TestTakeoverEndsNoAlert(t *testing.T) {
 	before := len(h.log)
 	h.startWatch(h.start(core.opts.Settings))
 	renewForMinutes()
-	core.Lead(h.append(journal.Event{ID: "again", Source: core.eventSource, Group: "_", Data: &journal.Takeover{Instance: core.opts.Instance}}))
+	core.Lead(h.append(journal.Event{ID: "again", Source: core.eventSource, Group: "_", Data: &journal.Takeover{Instance: core.opts.Instance, Rules: view.Rules}}))
 	h.run()
 	renewForMinutes()
 	require.NotContains(t, h.kinds(before), "clear")

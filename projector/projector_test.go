@@ -416,7 +416,7 @@ func TestNewerTakeoverStopsInstance(t *testing.T) {
 	p.waitActive(t)
 	old := p.Status().Epoch
 	_, err := l.Append(t.Context(), journal.Event{
-		ID: "other", Source: "projector/other", Group: "_", Time: time.Now().UTC(), Data: &journal.Takeover{Instance: "other"},
+		ID: "other", Source: "projector/other", Group: "_", Time: time.Now().UTC(), Data: &journal.Takeover{Instance: "other", Rules: view.Rules},
 	})
 	require.NoError(t, err)
 	// The other instance does not exist. This one releases the lease,

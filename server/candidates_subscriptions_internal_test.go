@@ -135,7 +135,7 @@ func (f *testSubscriber) refresh(v *view.View) bool {
 func TestSubscribersSeeEveryChange(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		w := &world{t: t, v: view.New(), subscriptions: newCandidateSubscriptions()}
-		w.apply("_", "", &journal.Takeover{Instance: "journald-0"})
+		w.apply("_", "", &journal.Takeover{Instance: "journald-0", Rules: view.Rules})
 		var subscribers []*testSubscriber
 		for range rapid.IntRange(1, 60).Draw(t, "records") {
 			switch rapid.IntRange(0, 5).Draw(t, "subscribe or leave") {
@@ -164,7 +164,7 @@ func TestSubscribersSeeEveryChange(t *testing.T) {
 // its last subscriber has left.
 func TestYieldedCandidateIsNotifiedOfSuccessors(t *testing.T) {
 	w := &world{v: view.New(), subscriptions: newCandidateSubscriptions()}
-	w.apply("_", "", &journal.Takeover{Instance: "journald-0"})
+	w.apply("_", "", &journal.Takeover{Instance: "journald-0", Rules: view.Rules})
 	for _, name := range []string{"a", "b"} {
 		w.apply("g", "", &journal.Join{Candidate: name, Incarnation: "1", Components: []string{"x"}})
 	}
@@ -188,7 +188,7 @@ func TestYieldedCandidateIsNotifiedOfSuccessors(t *testing.T) {
 // are not.
 func TestLeaderIsNotifiedOfSuccessors(t *testing.T) {
 	w := &world{v: view.New(), subscriptions: newCandidateSubscriptions()}
-	w.apply("_", "", &journal.Takeover{Instance: "journald-0"})
+	w.apply("_", "", &journal.Takeover{Instance: "journald-0", Rules: view.Rules})
 	managed := policy.Default()
 	managed.Election = policy.Managed
 	w.apply("g", "", &journal.Policy{Policy: managed, Order: journal.Order{Actor: "ada", Reason: "r"}})

@@ -96,7 +96,7 @@ func TestRecordsOfAllGroupsBeforeASnapshot(t *testing.T) {
 		for i := range 3 {
 			instance := fmt.Sprint("journald-", i)
 			events = append(events, journal.Event{
-				ID: instance, Source: "projector/" + instance, Group: "_", Data: &journal.Takeover{Instance: instance},
+				ID: instance, Source: "projector/" + instance, Group: "_", Data: &journal.Takeover{Instance: instance, Rules: view.Rules},
 			}, turns(i, 1)[0])
 		}
 		_, err := h.log.Append(h.tb.Context(), events...)

@@ -16,7 +16,7 @@ import (
 func TestWatchersSeeEveryChange(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		w := &world{t: t, v: view.New(), subscriptions: newCandidateSubscriptions(), leaders: newLeaderTopics()}
-		w.apply("_", "", &journal.Takeover{Instance: "journald-0"})
+		w.apply("_", "", &journal.Takeover{Instance: "journald-0", Rules: view.Rules})
 		keys := []componentKey{{"g", "x"}, {"g", "y"}, {"other", "x"}}
 		for _, key := range keys {
 			w.leaders.subscribe(key).publish(w.leader(key))

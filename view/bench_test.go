@@ -22,7 +22,7 @@ type recordBuilder struct {
 
 func newRecordBuilder(targets []journal.Target) *recordBuilder {
 	l := &recordBuilder{at: epoch}
-	l.add("", &journal.Takeover{Instance: "journald-0"})
+	l.add("", &journal.Takeover{Instance: "journald-0", Rules: view.Rules})
 	l.add("", &journal.Policy{Policy: defaultPolicy(), Targets: &targets, Order: newOrder()})
 	return l
 }

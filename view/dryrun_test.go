@@ -72,7 +72,7 @@ type dryRunTest struct {
 
 func newDryRunTest(t *testing.T, change func(*policy.Policy)) *dryRunTest {
 	s := &dryRunTest{t, view.New(), epoch}
-	s.append("projector/p", "_", &journal.Takeover{Instance: "p"})
+	s.append("projector/p", "_", &journal.Takeover{Instance: "p", Rules: view.Rules})
 	p := defaultPolicy()
 	change(&p)
 	s.append("operator/alice", "g", &journal.Policy{Policy: p, Order: newOrder()})
@@ -146,7 +146,7 @@ func TestDryRunTransfer(t *testing.T) {
 	require.Equal(t, s.now.Add(time.Hour), p.Chances[3].Obstacles[0].Until)
 	require.Equal(t, "disk failed 1 times in a row: full", p.Chances[4].Obstacles[0].Detail)
 
-	refused := s.dryRun("g/a", &journal.Transfer{To: "k6", Order: newOrder()})
+	refused := s.dryRun("g/a", &journal.Transfer{To: "k5", Order: newOrder()})
 	require.Equal(t, view.Invalid, refused.Verdict)
 	require.Contains(t, refused.Reason, "not fit")
 	require.Empty(t, refused.Decided)

@@ -37,8 +37,11 @@ func (g *generator) requireSafe(p *view.Proposal) {
 			ordered := c.Handover != nil && c.Handover.Transfer != nil
 			require.True(g.t, ordered || g.view.Fit(p.Group, p.Component, d.To, g.now), "%+v", d)
 		case *journal.Revoke:
-			require.Equal(g.t, policy.Managed, group.Policy.Election)
 			require.Equal(g.t, c.Term.Session, d.Session)
+			if group.Policy.Authority == policy.Backend {
+				continue // rule SystemStopped
+			}
+			require.Equal(g.t, policy.Managed, group.Policy.Election)
 			if hasCandidate(group, p.Component) {
 				require.IsType(g.t, &journal.Grant{}, p.Data[i+1])
 			}

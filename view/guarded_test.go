@@ -11,7 +11,7 @@ import (
 )
 
 func TestLateWithdrawalOfAStoppedSystemIsVoid(t *testing.T) {
-	s := newStoryPlayer(t)
+	s := newStoryPlayer(t, view.Rules)
 	s.append(journal.Event{Source: "projector/p", Group: "_", Data: &journal.Takeover{Instance: "p", Rules: view.Rules}})
 	for _, line := range []string{
 		"policy authority=backend targets=cm:guarded",

@@ -44,10 +44,11 @@ type groupHashCache struct {
 // It depends only on the records (invariant DeterministicView). A record
 // without an effect does not change it, because the hash does not cover the
 // sequence and time of the newest record, nor the records that can't be
-// decoded.
+// decoded. Nor does it cover the sequence of the projector's last record, which
+// each checkpoint advances. The deadlines that depend on it are covered.
 //
 // The hash is the SHA-256 of two parts: the JSON of the snapshot without
-// sequence, time, parked and groups, and the hash of each group, by name. The
+// sequence, time, acted, parked and groups, and the hash of each group, by name. The
 // hash of a group is the SHA-256 of its JSON without components, followed by
 // the SHA-256 of each component's JSON, by name.
 //

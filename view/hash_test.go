@@ -63,7 +63,7 @@ func TestHashCoversState(t *testing.T) {
 }
 
 func TestConcurrentHash(t *testing.T) {
-	v := populatedView(t)
+	v := populatedView(t, view.Rules)
 	want := restoreCopy(t, v).Hash()
 	var all sync.WaitGroup
 	hashes := make([]string, 8)

@@ -19,9 +19,11 @@ type testJournal struct {
 	sequence uint64
 }
 
-func newTestJournal(t *testing.T) *testJournal {
+func newTestJournal(t *testing.T) *testJournal { return newTestJournalWithRules(t, view.Rules) }
+
+func newTestJournalWithRules(t *testing.T, rules int) *testJournal {
 	f := &testJournal{t: t, view: view.New(), now: epoch}
-	f.append("_", "", "projector/p", &journal.Takeover{Instance: "p"})
+	f.append("_", "", "projector/p", &journal.Takeover{Instance: "p", Rules: rules})
 	return f
 }
 

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"fmt"
 	"slices"
+	"regexp"
 	"testing"
 	"time"
 
@@ -31,7 +32,7 @@ func stateOf(t require.TestingT, v *view.View) string {
 	// The sequence and the time come before the projector.
 	_, text, found := bytes.Cut(b.Bytes(), []byte(`"projector":`))
 	require.True(t, found)
-	return string(text)
+	return regexp.MustCompile(`"acted":\d+,`).ReplaceAllString(string(text), "")
 }
 
 // TestMonotonicEpoch checks invariant MonotonicEpoch.

@@ -22,6 +22,7 @@ type generator struct {
 	now     time.Time
 	records []journal.Record
 
+	rules       int      // of the last takeover
 	epochs      []uint64 // of takeovers
 	runs        uint64   // last health run
 	revisions   uint64   // last revision of a target
@@ -142,7 +143,15 @@ func (g *generator) changeHeartbeat() {
 }
 
 func (g *generator) takeover() {
-	g.add(journal.Event{Source: "projector/p", Group: "_", Data: &journal.Takeover{Instance: "p"}})
+	g.add(journal.Event{Source: "projector/p", Group: "_", Data: g.newTakeover()})
+}
+
+// newTakeover mostly keeps the version of the rules.
+func (g *generator) newTakeover() *journal.Takeover {
+	if g.rules == 0 || g.chance("other rules", 20) {
+		g.rules = view.Rules - g.below("rules", view.Rules)
+	}
+	return &journal.Takeover{Instance: "p", Rules: g.rules}
 }
 
 func (g *generator) group() string {
@@ -200,7 +209,7 @@ func (g *generator) event() journal.Event {
 		e.Data = &journal.Leave{Candidate: "unknown", Incarnation: "1"}
 	case "takeover", "checkpoint":
 		e.Source, e.Group = "projector/p", "_"
-		e.Data = &journal.Takeover{Instance: "p"}
+		e.Data = g.newTakeover()
 		if kind == "checkpoint" {
 			e.Data = &journal.Checkpoint{Sequence: 1, ViewHash: "h", TreeSize: 1, RootHash: "r"}
 		}

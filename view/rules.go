@@ -46,6 +46,7 @@ func (v *View) setRulesVersion(version int) {
 			c.isCachedHashValid = false
 			c.updateLeaderless(g, v.time)
 		}
+		v.RequeueGroup(g.Name)
 	}
 }
 

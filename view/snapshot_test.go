@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"maps"
+	"fmt"
 	"os"
 	"slices"
 	"strings"
@@ -20,8 +21,8 @@ import (
 )
 
 // populatedView returns a view that has most fields of the state set.
-func populatedView(t *testing.T) *view.View {
-	f := newTestJournal(t)
+func populatedView(t *testing.T, version int) *view.View {
+	f := newTestJournalWithRules(t, version)
 	operator := func(component string, data journal.Data) { f.append("g", component, "operator/alice", data) }
 	projector := func(component string, data journal.Data) {
 		require.Equal(t, view.Applied, f.append("g", component, "projector/p", data).Verdict, "%+v", data)
@@ -76,16 +77,21 @@ func populatedView(t *testing.T) *view.View {
 	return f.view
 }
 
-// TestSnapshotIsFrozen holds what stands on disk in snapshots of this version:
-// a change here needs a new one.
+// TestSnapshotGolden freezes the snapshot and the hash of each version of the rules.
 func TestSnapshotGolden(t *testing.T) {
-	v := populatedView(t)
+	checkSnapshot(t, populatedView(t, 0), "testdata/snapshot")
+	for version := 2; version <= view.Rules; version++ {
+		checkSnapshot(t, populatedView(t, version), fmt.Sprint("testdata/snapshot-rules-", version))
+	}
+}
+
+func checkSnapshot(t *testing.T, v *view.View, name string) {
 	var got bytes.Buffer
 	require.NoError(t, v.Snapshot(&got))
-	want := checkGolden(t, "testdata/snapshot.json", got.Bytes())
+	want := checkGolden(t, name+".json", got.Bytes())
 	require.JSONEq(t, string(want), got.String())
 	require.Equal(t, string(want), got.String(), "the same bytes")
-	hash := checkGolden(t, "testdata/snapshot.hash.golden", []byte(v.Hash()))
+	hash := checkGolden(t, name+".hash.golden", []byte(v.Hash()))
 	require.Equal(t, string(hash), v.Hash(), "the hash stands in checkpoints: it is as frozen as the snapshot")
 	again, err := view.Restore(bytes.NewReader(want))
 	require.NoError(t, err)
@@ -107,7 +113,7 @@ func checkGolden(t *testing.T, file string, got []byte) []byte {
 // TestARestoredViewGoesOn holds that a restored view folds and decides as the
 // one it was taken of.
 func TestRestoredViewContinues(t *testing.T) {
-	one := populatedView(t)
+	one := populatedView(t, view.Rules)
 	other := restoreCopy(t, one)
 	epoch, instance := one.Projector()
 	restoredEpoch, restoredInstance := other.Projector()
@@ -132,7 +138,7 @@ func TestRestoredViewContinues(t *testing.T) {
 // TestRestoreRefuses tells what is no snapshot.
 func TestRestoreRefuses(t *testing.T) {
 	var b bytes.Buffer
-	require.NoError(t, populatedView(t).Snapshot(&b))
+	require.NoError(t, populatedView(t, 1).Snapshot(&b))
 	whole := b.String()
 	for what, c := range map[string]struct{ from, to string }{
 		"another version":            {`"version":6,"sequence"`, `"version":2,"sequence"`},
@@ -170,7 +176,7 @@ var errWrite = errors.New("no space left")
 func (failingWriter) Write([]byte) (int, error) { return 0, errWrite }
 
 func TestSnapshotWriteError(t *testing.T) {
-	err := populatedView(t).Snapshot(failingWriter{})
+	err := populatedView(t, view.Rules).Snapshot(failingWriter{})
 	require.ErrorIs(t, err, errWrite)
 	require.ErrorContains(t, err, "write a snapshot of the view at ")
 }

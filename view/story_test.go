@@ -45,36 +45,64 @@ func TestStories(t *testing.T) {
 	}
 }
 
-// playStory returns the text of a story with the actual results.
+// playStory returns the text of a story with the actual results, under each
+// version of the rules.
 func playStory(t *testing.T, text []byte) []byte {
 	var out bytes.Buffer
-	s := newStoryPlayer(t)
+	players := make([]*storyPlayer, view.Rules)
+	restart := func() {
+		for i := range players {
+			players[i] = newStoryPlayer(t, i+1)
+		}
+	}
+	restart()
 	lines := bufio.NewScanner(bytes.NewReader(text))
 	for lines.Scan() {
 		line := lines.Text()
-		switch {
-		case strings.HasPrefix(line, "  "): // the recorded output
-			continue
-		case line == "" || strings.HasPrefix(line, "#"):
-			fmt.Fprintln(&out, line)
-			if strings.HasPrefix(line, "# ---") {
-				s = newStoryPlayer(t)
-			}
+		if strings.HasPrefix(line, "  ") { // the recorded output
 			continue
 		}
 		fmt.Fprintln(&out, line)
-		for _, output := range s.playLine(line) {
-			fmt.Fprintln(&out, "  "+output)
+		if strings.HasPrefix(line, "# ---") {
+			restart()
 		}
+		if line == "" || strings.HasPrefix(line, "#") {
+			continue
+		}
+		outputs := make([][]string, len(players))
+		for i, s := range players {
+			outputs[i] = s.playLine(line)
+		}
+		printOutputs(&out, outputs)
 	}
 	require.NoError(t, lines.Err())
 	return out.Bytes()
+}
+
+// printOutputs prints the output of the newest rules, and before it that of each
+// older version that differs from the next.
+func printOutputs(out *bytes.Buffer, outputs [][]string) {
+	for i, output := range outputs {
+		prefix := ""
+		if i+1 < len(outputs) {
+			if slices.Equal(output, outputs[i+1]) {
+				continue
+			}
+			if prefix = fmt.Sprintf("up to v%d: ", i+1); len(output) == 0 {
+				output = []string{"nothing"}
+			}
+		}
+		for _, line := range output {
+			fmt.Fprintln(out, "  "+prefix+line)
+		}
+	}
 }
 
 // storyPlayer turns the lines of a story into records, and describes their
 // effect.
 type storyPlayer struct {
 	t         *testing.T
+	rules     int
 	view      *view.View
 	now       time.Time
 	sequence  uint64
@@ -86,9 +114,10 @@ type storyPlayer struct {
 }
 
 // newStoryPlayer starts with a takeover at sequence 1.
-func newStoryPlayer(t *testing.T) *storyPlayer {
-	s := &storyPlayer{t: t, view: view.New(), now: epoch, lastState: map[string]string{}, counters: map[string]uint64{}, live: emptyLiveness()}
-	s.append(journal.Event{Source: "projector/p", Group: "_", Data: &journal.Takeover{Instance: "p"}})
+func newStoryPlayer(t *testing.T, rules int) *storyPlayer {
+	s := &storyPlayer{t: t, rules: rules, view: view.New(), now: epoch, live: emptyLiveness()}
+	s.lastState, s.counters = map[string]string{}, map[string]uint64{}
+	s.append(journal.Event{Source: "projector/p", Group: "_", Data: &journal.Takeover{Instance: "p", Rules: rules}})
 	return s
 }
 
@@ -567,7 +596,7 @@ func (s *storyPlayer) decisionEvent(verb string, w *wordReader, e *journal.Event
 	switch verb {
 	case "takeover":
 		e.Group = "_"
-		return &journal.Takeover{Instance: w.next()}
+		return &journal.Takeover{Instance: w.next(), Rules: s.rules}
 	case "stale":
 		return &journal.Stale{Candidate: w.next(), Incarnation: "1", Since: s.now, Decision: d}
 	}

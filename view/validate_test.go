@@ -10,7 +10,7 @@ import (
 )
 
 func TestRestoreRefusesAMemberWithoutComponents(t *testing.T) {
-	v := populatedView(t)
+	v := populatedView(t, view.Rules)
 	member := v.Group("g").Candidates["jm-1"]
 	require.NotZero(t, member.Joined)
 	member.Components = nil

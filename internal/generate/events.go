@@ -8,6 +8,7 @@ import (
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/policy"
 	"github.com/leadership-journal/journald/projector"
+	"github.com/leadership-journal/journald/view"
 )
 
 // nextEvent advances the simulation by one step: it picks a random component,
@@ -20,7 +21,7 @@ import (
 func (w *world) nextEvent() error {
 	// The projector acts only after its takeover record.
 	if w.sequence == 0 {
-		err := w.append(w.event("projector/"+instance, "_", "", &journal.Takeover{Instance: instance}))
+		err := w.append(w.event("projector/"+instance, "_", "", &journal.Takeover{Instance: instance, Rules: view.Rules}))
 		w.core.Lead(w.sequence)
 		return err
 	}

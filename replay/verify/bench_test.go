@@ -83,7 +83,7 @@ func (w *journalWriter) addDecision(component string) {
 // generateJournal returns about n records. One in twelve is a decision.
 func generateJournal(tb testing.TB, n int) testJournal {
 	w := &journalWriter{tb: tb, view: view.New(), at: time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)}
-	w.add("projector/j-0", "", &journal.Takeover{Instance: "j-0"})
+	w.add("projector/j-0", "", &journal.Takeover{Instance: "j-0", Rules: view.Rules})
 	w.add("operator/alice", "", &journal.Policy{
 		Policy: policy.Default(), Order: journal.Order{Actor: "alice", Reason: "test"},
 		Targets: &[]journal.Target{{Name: "cm", Kind: "k8s/configmap", Layout: "flink", Namespace: "n", Object: "o"}},

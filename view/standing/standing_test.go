@@ -82,7 +82,7 @@ func TestStandingOfLeader(t *testing.T) {
 
 func TestStandingWithYield(t *testing.T) {
 	s := &testJournal{t, view.New()}
-	epoch := s.append("", &journal.Takeover{Instance: "journald-0"})
+	epoch := s.append("", &journal.Takeover{Instance: "journald-0", Rules: view.Rules})
 	for _, name := range []string{"jm-1", "jm-2"} {
 		s.append("", &journal.Join{Candidate: name, Incarnation: "a", Components: []string{"rest"}})
 	}
@@ -112,7 +112,7 @@ func TestSameIgnoresSequence(t *testing.T) {
 // other than the holder, can take it over.
 func TestCovered(t *testing.T) {
 	s := &testJournal{t, view.New()}
-	epoch := s.append("", &journal.Takeover{Instance: "journald-0"})
+	epoch := s.append("", &journal.Takeover{Instance: "journald-0", Rules: view.Rules})
 	for _, name := range []string{"a", "b", "c"} {
 		s.append("", &journal.Join{Candidate: name, Incarnation: "1", Components: []string{"rest"}})
 		s.append("", &journal.Health{Candidate: name, Incarnation: "1", Check: "disk", Run: 1, Status: "pass"})
@@ -193,7 +193,7 @@ func TestCoveredWithoutChecks(t *testing.T) {
 // A leader is alone if no other candidate is better than a failing one.
 func TestAlone(t *testing.T) {
 	s := &testJournal{t, view.New()}
-	epoch := s.append("", &journal.Takeover{Instance: "journald-0"})
+	epoch := s.append("", &journal.Takeover{Instance: "journald-0", Rules: view.Rules})
 	managed := policy.Default()
 	managed.Election = policy.Managed
 	s.append("", &journal.Policy{Policy: managed, Order: journal.Order{Actor: "ada", Reason: "test"}})
@@ -228,7 +228,7 @@ func TestAlone(t *testing.T) {
 // A forced transfer covers a component even if the new leader is not fit.
 func TestCoveredByForcedTransfer(t *testing.T) {
 	s := &testJournal{t, view.New()}
-	epoch := s.append("", &journal.Takeover{Instance: "journald-0"})
+	epoch := s.append("", &journal.Takeover{Instance: "journald-0", Rules: view.Rules})
 	for _, name := range []string{"a", "b"} {
 		s.append("", &journal.Join{Candidate: name, Incarnation: "1", Components: []string{"rest"}})
 	}
