@@ -84,6 +84,9 @@ type Stale struct {
 type Alert struct {
 	Name   string `json:"name"`
 	Reason string `json:"reason"`
+	// Renewed is the holder's last renewal, if NoLeader is raised for an open
+	// term with an expired lease.
+	Renewed time.Time `json:"renewed,omitzero"`
 	Decision
 	unknownMembers
 }

@@ -101,6 +101,7 @@ func (d *Leave) validate(c *checker) {
 func (d *Grant) validate(c *checker) {
 	c.candidate(d.Candidate)
 	c.session(d.Session)
+	c.optionalName("continues", d.Continues)
 	if d.Lock != nil {
 		c.singleLine("lock.kind", d.Lock.Kind, 1, maxNameLength)
 	}
@@ -111,7 +112,14 @@ func (d *Revoke) validate(c *checker) {
 	c.session(d.Session)
 	c.optionalName("candidate", d.Candidate)
 	c.reason(d.Reason, required)
+	c.end("end", d.End)
 	d.Decision.validate(c)
+}
+
+func (c *checker) end(field, value string) {
+	if value != "" {
+		c.oneOf(field, value, EndLapsed, EndUnmeasured, EndReleased, EndFinished, EndAbandoned, EndDeleted)
+	}
 }
 
 func (d *Confirm) validate(c *checker) {
@@ -125,6 +133,7 @@ func (d *Confirm) validate(c *checker) {
 func (d *Ready) validate(c *checker) {
 	c.session(d.Session)
 	c.reason(d.Reason, optional)
+	c.text("unfitStandbys", d.UnfitStandbys, 0, maxTextLength)
 }
 
 func (d *Release) validate(c *checker) {
@@ -160,6 +169,8 @@ func (d *Watch) validate(c *checker) {
 	c.safeInteger("sequence", d.Sequence)
 	c.time("since", d.Since)
 	c.time("until", d.Until)
+	c.reason(d.Reason, optional)
+	c.end("vacant", d.Vacant)
 
 	// Other systems write to targets too, so only the length of their text
 	// is checked.
@@ -286,6 +297,7 @@ func (d *Stale) validate(c *checker) {
 }
 
 func (d *Alert) validate(c *checker) {
+	c.time("renewed", d.Renewed)
 	c.name("name", d.Name, printable)
 	c.reason(d.Reason, required)
 	d.Decision.validate(c)

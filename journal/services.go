@@ -39,6 +39,9 @@ type Grant struct {
 	Candidate string `json:"candidate"`
 	Session   string `json:"session"`
 	Lock      *Lock  `json:"lock,omitzero"`
+	// Continues is the session of the open term, if this is the same holding
+	// under another name.
+	Continues string `json:"continues,omitzero"`
 	*Decision        // set if journald itself elected the candidate
 	unknownMembers
 	lockUnknown unknownMembers // unknown members inside Lock
@@ -51,12 +54,25 @@ type Revoke struct {
 	Reason    string `json:"reason"` // lost, yielded, shutdown, expired, …
 	*Decision
 
-	// Lease is set if journald ends the term because the holder's lease has
-	// expired.
+	// Lease is set if the term ends because the holder's lease has expired.
 	Lease *LeaseEnd `json:"lease,omitzero"`
+
+	// End tells whether a successor is overdue, see [EndLapsed].
+	End string `json:"end,omitzero"`
 
 	unknownMembers
 }
+
+// The ways in which an election can lose its leader. Only the first two raise
+// the alert NoLeader.
+const (
+	EndLapsed     = "lapsed"     // a successor is needed; the same as no value
+	EndUnmeasured = "unmeasured" // the same, and the holder may have stopped earlier
+	EndReleased   = "released"   // the holder gave up a lock that still exists
+	EndFinished   = "finished"   // it took the lock along, so the election may be over
+	EndAbandoned  = "abandoned"  // the lock had lapsed long before it was first seen
+	EndDeleted    = "deleted"    // the election is over
+)
 
 // LeaseEnd is the end of a holder's lease.
 type LeaseEnd struct {
@@ -86,6 +102,9 @@ type Ready struct {
 	Session string `json:"session"`
 	Ready   bool   `json:"ready"`
 	Reason  string `json:"reason,omitzero"`
+	// UnfitStandbys describes the standbys that can't take over, in a system
+	// that journald only observes.
+	UnfitStandbys string `json:"unfitStandbys,omitzero"`
 	unknownMembers
 }
 
@@ -102,6 +121,8 @@ type Withdraw struct {
 	Session string `json:"session,omitzero"`
 	Actor   string `json:"actor,omitzero"`
 	Reason  string `json:"reason"`
+	// Ends is set if the election is over, until its next grant or join.
+	Ends bool `json:"ends,omitzero"`
 	*Decision
 	unknownMembers
 }
@@ -149,6 +170,14 @@ type Watch struct {
 	// set only with Gap.
 	Since time.Time `json:"since,omitzero"`
 	Until time.Time `json:"until,omitzero"`
+
+	// Reason limits Since and Until to the event's component, and tells why its
+	// leader is not known.
+	Reason string `json:"reason,omitzero"`
+
+	// Vacant states that the component has had no leader since the time Since,
+	// although the journal has no term to end. See [EndLapsed] for the values.
+	Vacant string `json:"vacant,omitzero"`
 
 	// Renewed is set if the holder has renewed its lock after the entry was
 	// removed. A process that shuts down removes its entry and stops

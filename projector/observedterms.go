@@ -106,6 +106,7 @@ func (t *observedTerms) record(ctx context.Context, o Observation) error {
 		// journald itself took the lock, to force a new election.
 		election.Reason = observer.ReasonTaken
 	}
+	election.IsUnpublished = o.Holder != ""
 
 	err := t.recorder.Record(ctx, election)
 	if errors.Is(err, journal.ErrInvalid) {

@@ -78,6 +78,10 @@ type Config struct {
 	// ends before it.
 	Known uint64
 
+	// CommonRules returns the newest version of the rules that all instances
+	// know. If it is nil, that is [view.Rules].
+	CommonRules func() int
+
 	Meter  Meter // if nil, no metrics are recorded
 	Logger *slog.Logger
 	Seed   uint64 // seeds the jitter of retries
@@ -701,7 +705,9 @@ func (p *Projector) contendForLease(ctx context.Context, logEnd uint64) {
 			sleep.For(ctx, time.Second)
 			continue
 		}
-		p.actUntilReplaced(ctx, held)
+		for p.actUntilReplaced(ctx, held) {
+			p.cfg.Logger.Info("all instances know newer rules, which begin with another takeover")
+		}
 		p.releaseLease(ctx)
 	}
 }
@@ -709,35 +715,53 @@ func (p *Projector) contendForLease(ctx context.Context, logEnd uint64) {
 // actUntilReplaced makes this instance the active one by appending a takeover
 // record. The sequence of that record is its epoch. It steps down and returns
 // when held ends, which means that the lease is lost, or when another instance
-// has taken over.
-func (p *Projector) actUntilReplaced(ctx, held context.Context) {
+// has taken over. It returns true if it should take over again, with newer rules.
+func (p *Projector) actUntilReplaced(ctx, held context.Context) (hasNewerRules bool) {
 	id, err := uuid.NewV7()
 	if err != nil {
 		p.cfg.Logger.Error("failed to make an id for the takeover", "error", err)
-		return
+		return false
 	}
 
+	rules := p.rules()
 	acks, err := p.cfg.Log.Append(ctx, journal.Event{
 		ID:     id.String(),
 		Source: "projector/" + p.cfg.Instance,
 		Group:  "_",
 		Time:   time.Now().UTC(),
-		Data:   &journal.Takeover{Instance: p.cfg.Instance, Rules: view.Rules},
+		Data:   &journal.Takeover{Instance: p.cfg.Instance, Rules: rules},
 	})
 	p.setTakeoverError(err)
 	if err != nil {
 		p.cfg.Logger.Error("failed to append the takeover", "error", err)
 		sleep.For(ctx, time.Second)
-		return
+		return false
 	}
 
 	epoch := acks[0].Sequence
 	p.cfg.Logger.Info("took over", "instance", p.cfg.Instance, "epoch", epoch)
 	p.postToLoop(ctx, func() { p.core.Lead(epoch) })
 
-	p.waitUntilReplaced(held, epoch)
+	hasNewerRules = p.waitUntilReplaced(held, epoch, rules)
 	p.postToLoop(ctx, func() { p.core.Resign() })
 	p.cfg.Logger.Info("stepped down", "instance", p.cfg.Instance, "epoch", epoch)
+	return hasNewerRules
+}
+
+// rules returns the version of the rules for a takeover (rule RulesVersion). A
+// journal never goes back because an instance is away, and a new one has no
+// older instances.
+func (p *Projector) rules() (rules int) {
+	p.Read(func(v *view.View) {
+		rules = v.Rules()
+		if v.Sequence() == 0 {
+			rules = view.Rules
+		}
+	})
+	if p.cfg.CommonRules == nil || rules >= view.Rules {
+		return view.Rules
+	}
+	return max(rules, p.cfg.CommonRules())
 }
 
 // setTakeoverError sets [Status.TakeoverError] after an attempt to take over.
@@ -750,17 +774,23 @@ func (p *Projector) setTakeoverError(err error) {
 }
 
 // waitUntilReplaced waits until a takeover with a higher epoch is applied, or
-// the context held ends.
-func (p *Projector) waitUntilReplaced(held context.Context, epoch uint64) {
+// the context held ends. It returns true once newer rules can begin.
+func (p *Projector) waitUntilReplaced(held context.Context, epoch uint64, rules int) (hasNewerRules bool) {
+	ticker := time.NewTicker(time.Second)
+	defer ticker.Stop()
 	for {
 		changed := p.Changed()
 		if p.Status().Epoch > epoch {
-			return
+			return false
 		}
 		select {
 		case <-changed:
+		case <-ticker.C:
+			if rules < view.Rules && p.rules() > rules {
+				return true
+			}
 		case <-held.Done():
-			return
+			return false
 		}
 	}
 }

@@ -62,6 +62,12 @@ type Entry struct {
 	Lasted policy.Duration `json:"lasted,omitzero"` // duration from Since to Time
 	Open   bool            `json:"open,omitzero"`   // the period has not ended at the end of the range
 
+	// BoundedUntil is set for a gap that begins with the old leader's last
+	// renewal. That leader may have worked on until this time.
+	BoundedUntil time.Time `json:"boundedUntil,omitzero"`
+	// AtLeast is set for a gap that may have begun earlier, by an unknown time.
+	AtLeast bool `json:"atLeast,omitzero"`
+
 	Verdict view.Verdict `json:"verdict,omitzero"` // verdict of an ignored record or a pending order
 	Reason  string       `json:"reason,omitzero"`
 	Causes  []Cause      `json:"causes,omitempty"` // records that led to a decision

@@ -1,6 +1,7 @@
 package replay
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"time"
@@ -87,7 +88,11 @@ func (t *Timeline) reportTerm(r *journal.Record, state *componentState, c *view.
 	}
 
 	before := &t.stateBefore
-	if !isSameTerm(before.term, c.Term) {
+	isRenamed := before.term != nil && c.Term != nil && c.Term.Continues(before.term.Epoch)
+	if isRenamed && before.termConfirmed && t.hasReachedRange {
+		state.Confirmed-- // the same holding is confirmed again
+	}
+	if !isSameTerm(before.term, c.Term) && !isRenamed {
 		if before.term != nil {
 			t.reportTermEnded(r, state)
 		}
@@ -136,6 +141,11 @@ func (t *Timeline) reportTermEnded(r *journal.Record, state *componentState) {
 		state.Unmeasured++
 	}
 
+	ended := t.eventOccurredAt
+	if stopped := term.StoppedAt(); !stopped.IsZero() {
+		ended = stopped
+		t.countUnmeasured(r, state, term)
+	}
 	t.emitEntry(kindTermEnded, Entry{
 		Candidate: term.Candidate,
 		Session:   term.Session,
@@ -143,8 +153,23 @@ func (t *Timeline) reportTermEnded(r *journal.Record, state *componentState) {
 		Reason:    reason,
 		Causes:    t.stateBefore.decisionCauses,
 		Since:     term.Since,
-		Lasted:    policy.Duration(max(t.eventOccurredAt.Sub(term.Since), 0)),
+		Lasted:    policy.Duration(max(ended.Sub(term.Since), 0)),
 	})
+}
+
+// countUnmeasured counts a term if its holder has stopped at an unknown time: the
+// store does not tell, or only the successor has reported.
+func (t *Timeline) countUnmeasured(r *journal.Record, state *componentState, term *view.Term) {
+	switch d := r.Event.Data.(type) {
+	case *journal.Revoke:
+		if d.End == journal.EndUnmeasured || state.gapVacancy.End == journal.EndUnmeasured {
+			t.incrementIfInRange(&state.Unmeasured)
+		}
+	case *journal.Grant:
+		if !term.Released && d.Candidate != term.Candidate {
+			t.incrementIfInRange(&state.Unmeasured)
+		}
+	}
 }
 
 func (t *Timeline) reportTermBegan(state *componentState, term *view.Term) {
@@ -232,6 +257,28 @@ func (t *Timeline) updateGap(state *componentState, c *view.Component) {
 		t.endGap(state, c)
 	}
 	state.gapSince = since
+	t.countLed(state, c)
+	if v := c.Vacancy(); since.IsZero() || v != (view.Vacancy{}) {
+		state.gapVacancy = v
+	}
+}
+
+// countLed adds the time in which a leader has worked, when that time ends.
+func (t *Timeline) countLed(state *componentState, c *view.Component) {
+	switch isLed := c.Term != nil && state.gapSince.IsZero() && !c.HasEnded(); {
+	case isLed && state.ledSince.IsZero():
+		state.ledSince = c.LeaderlessUntil(t.entryTemplate.Time)
+	case !isLed && !state.ledSince.IsZero():
+		t.addLed(state, c, cmp.Or(state.gapSince, t.eventOccurredAt))
+	}
+}
+
+func (t *Timeline) addLed(state *componentState, c *view.Component, until time.Time) {
+	if t.hasReachedRange {
+		led := view.Period{Since: t.clampToRange(state.ledSince), Until: until}
+		state.Led += policy.Duration(t.view.Group(state.Group).ObservedDuration(c, led))
+	}
+	state.ledSince = time.Time{}
 }
 
 // beginGap remembers the circumstances in which a component lost its leader.
@@ -239,7 +286,7 @@ func (t *Timeline) updateGap(state *componentState, c *view.Component) {
 func (t *Timeline) beginGap(state *componentState, c *view.Component, since time.Time) {
 	state.gapCause = t.gapCause(state, c)
 	state.gapBeganWithLeaderLoss = c.Term != nil || t.stateBefore.term != nil
-	state.gapBeforeFirstLeader = c.Epoch == 0
+	state.gapBeforeFirstLeader = c.Epoch == 0 && !c.FromObserver()
 
 	// If journald itself has just ended the term, the next record may be the
 	// successor's grant from the same batch. Remember its sequence, so that
@@ -263,7 +310,7 @@ func (t *Timeline) endGap(state *componentState, c *view.Component) {
 
 	isObserved := strings.HasPrefix(t.entryTemplate.Source, "observer/")
 	if t.hasReachedRange && state.gapBeganWithLeaderLoss &&
-		state.gapSince.Equal(t.entryTemplate.Time) && isObserved {
+		state.gapSince.Equal(t.entryTemplate.Time) && isObserved && state.gapVacancy.End != journal.EndUnmeasured {
 		// A history imported from another system may state only when the next
 		// term began, not when the last leader stopped. The length of the gap
 		// is then unknown.
@@ -274,8 +321,13 @@ func (t *Timeline) endGap(state *componentState, c *view.Component) {
 	endTime := t.entryTemplate.Time
 	if c.Term != nil {
 		endText = c.Term.Candidate + " leads"
+	}
+	switch {
+	case t.view.Rules() >= 3:
+		endTime = c.LeaderlessUntil(endTime)
+	case c.Term != nil:
 		endTime = t.termStartTime(c.Term)
-	} else if c.FromObserver() {
+	case c.FromObserver():
 		endTime = t.eventOccurredAt // the election was deleted
 	}
 	t.reportGap(state, endTime, endText)
@@ -296,6 +348,10 @@ func (t *Timeline) termStartTime(term *view.Term) time.Time {
 // the zero time.
 func (t *Timeline) leaderlessSince(state *componentState, c *view.Component) time.Time {
 	since := c.LeaderlessSince
+	if t.view.Rules() >= 3 {
+		state.leaseExpiredSince = time.Time{}
+		return since
+	}
 	leaseExpired := LeaseExpiredSince(t.group, c)
 
 	// The view shows when the holder's lease expired only while its term is
@@ -318,12 +374,24 @@ func (t *Timeline) gapCause(state *componentState, c *view.Component) string {
 	switch {
 	case !state.leaseExpiredSince.IsZero():
 		return "the lease of " + c.Term.Candidate + " had run out"
+	case c.Term != nil && c.Term.HasLapsed():
+		return "the lease of " + c.Term.Candidate + " had run out"
+	case c.Term != nil && c.Term.Released && t.stateBefore.releasesLostLease:
+		return c.Term.Candidate + " could not renew its lease"
 	case c.Term != nil && c.Term.Released:
 		return c.Term.Candidate + " released it"
+	case c.Term != nil && c.Term.Ready == "false" && c.FromObserver():
+		return c.Term.Candidate + " held the lock, but " + c.Term.ReadyReason
+	case c.Term != nil && t.group.HolderLeft(c.Term) == 0:
+		return c.Term.Candidate + " had not confirmed yet"
 	case c.Term != nil:
 		return c.Term.Candidate + " left"
+	case t.stateBefore.term != nil && !c.Vacancy().StoppedBy.IsZero():
+		return t.stateBefore.term.Candidate + " stopped renewing"
 	case t.stateBefore.term != nil:
 		return "the term of " + t.stateBefore.term.Candidate + " ended"
+	case c.FromObserver():
+		return "the lock was free at the first look"
 	case c.Epoch > 0:
 		return "nobody was there to lead before"
 	}

@@ -142,6 +142,9 @@ func (e *Entry) targetSentence() (string, bool) {
 	case kindUnpublished:
 		return fmt.Sprintf("%s shows no leader, and %s holds its lock", e.Target, e.Candidate), true
 	case Unobserved:
+		if e.Reason != "" {
+			return fmt.Sprintf("the leader was not known for %s: %s", e.durationText(), e.Reason), true
+		}
 		return fmt.Sprintf("%s was not observed for %s, so its leaders are not known",
 			e.Target, e.durationText()), true
 	case kindObserverGap:

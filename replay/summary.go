@@ -51,8 +51,15 @@ type Totals struct {
 	LongestGap  policy.Duration `json:"longestGap"`           // duration of the longest gap
 	LongestFrom time.Time       `json:"longestFrom,omitzero"` // start of the longest gap
 
+	// Led is the time in which a leader is known to have worked.
+	Led policy.Duration `json:"led,omitzero"`
+
+	// Uncertain is the part of Leaderless in which an old leader may still have
+	// worked, after its last renewal.
+	Uncertain policy.Duration `json:"uncertain,omitzero"`
+
 	// Unconfirmed is the total time in which a leader had been elected but
-	// had not announced its address yet. It is not part of the gaps.
+	// had not announced its address yet. In a managed group it is part of the gaps.
 	Unconfirmed policy.Duration `json:"unconfirmed"`
 
 	// Overlaps counts the terms that began before the previous leader had
@@ -105,5 +112,5 @@ func (t *Totals) IgnoredTotal() (total int) {
 func (t *Totals) isEmpty() bool {
 	events := t.Terms + t.Confirmed + t.Unmeasured + t.Gaps + t.Overlaps +
 		t.Retries + t.Yields + t.Holds + t.Drifts + t.PushFailures + t.Alerts
-	return events == 0 && t.Unconfirmed == 0 && t.Unobserved == 0 && len(t.Ignored) == 0
+	return events == 0 && t.Led == 0 && t.Unconfirmed == 0 && t.Unobserved == 0 && len(t.Ignored) == 0
 }

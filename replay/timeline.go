@@ -96,7 +96,9 @@ type componentState struct {
 	Totals
 
 	gapSince               time.Time // start of the current gap, or zero
+	ledSince               time.Time // start of the current work of leaders, or zero
 	gapCause               string
+	gapVacancy             view.Vacancy
 	gapBeganWithLeaderLoss bool // the gap began because a leader stopped or a term ended
 	gapBeforeFirstLeader   bool // the gap began before the component's first leader
 
@@ -121,6 +123,8 @@ type stateBeforeRecord struct {
 	term          *view.Term
 	termConfirmed bool
 
+	interruption *view.Interruption // a copy of the component's ongoing one, before a watch
+
 	intent              *view.Intent
 	target              targetBeforeRecord
 	candidateComponents []string // components of the candidate that joins or leaves
@@ -130,6 +134,7 @@ type stateBeforeRecord struct {
 	// isProjectorGrantOrRevoke is set if the record is a grant or a revoke by
 	// the projector.
 	isProjectorGrantOrRevoke bool
+	releasesLostLease        bool // the record is a release with the reason lost
 	decisionCauses           []Cause
 }
 
@@ -195,7 +200,9 @@ func (t *Timeline) Add(r *journal.Record) error {
 	result := t.view.Apply(r)
 	t.group = result.Group
 	t.eventOccurredAt = at
-	if result.Component != nil && result.Component.FromObserver() {
+	if t.view.Rules() >= 3 {
+		t.eventOccurredAt = result.OccurredAt
+	} else if result.Component != nil && result.Component.FromObserver() {
 		t.eventOccurredAt = view.OccurredAt(r)
 	}
 	t.interruptionLookahead.journalHasObservedElections =
@@ -266,12 +273,17 @@ func (t *Timeline) captureStateBefore(r *journal.Record) {
 		t.stateBefore.isProjectorGrantOrRevoke = d.Decision != nil
 	case *journal.Revoke:
 		t.stateBefore.isProjectorGrantOrRevoke = d.Decision != nil
+	case *journal.Release:
+		t.stateBefore.releasesLostLease = d.Reason == "lost"
 	case *journal.Join:
 		t.stateBefore.candidateComponents = componentsOf(g, d.Candidate)
 	case *journal.Leave:
 		t.stateBefore.candidateComponents = componentsOf(g, d.Candidate)
 	case *journal.Watch:
 		t.stateBefore.target = copyTargetState(c, d.Target)
+		if c != nil && c.OpenInterruption() != nil {
+			t.stateBefore.interruption = new(*c.OpenInterruption())
+		}
 	}
 
 	if t.shouldEmitEntries() {
@@ -334,8 +346,8 @@ func (t *Timeline) shouldEmitEntries() bool { return t.hasReachedRange && t.opti
 // emitEntry sets the fields that all entries of the record share, and passes
 // the entry to Options.Emit if its kind is selected.
 func (t *Timeline) emitEntry(kind string, details Entry) {
-	// An unobserved period concerns every component of its group.
-	isSelected := t.isComponentSelected(t.entryTemplate.Component) || kind == Unobserved
+	// An unobserved period of a group concerns each of its components.
+	isSelected := t.isComponentSelected(t.entryTemplate.Component) || (kind == Unobserved && t.entryTemplate.Component == "")
 	if !t.shouldEmitEntries() || t.emitErr != nil || !isSelected || !t.isKindSelected(kind) {
 		return
 	}
@@ -409,7 +421,7 @@ func (t *Timeline) End(at time.Time) (*Summary, error) {
 		t.reportDeferredGaps(key.group)
 		t.reportOpenGapAndTerm(state, at)
 		t.reportOngoingObserverInterruptions(state, interruptions[key.group], at)
-		if (t.isComponentSelected(key.component) || state.Unobserved > 0) && !state.isEmpty() {
+		if (t.isComponentSelected(key.component) || (key.component == "" && state.Unobserved > 0)) && !state.isEmpty() {
 			t.summary.Components = append(t.summary.Components, state.Totals)
 		}
 	}
@@ -433,6 +445,9 @@ func (t *Timeline) reportOpenGapAndTerm(state *componentState, at time.Time) {
 		return
 	}
 
+	if !state.ledSince.IsZero() {
+		t.addLed(state, g.Components[state.Component], at)
+	}
 	if !term.Confirmed {
 		t.reportUnconfirmedPeriod(state, term)
 	}
@@ -471,6 +486,7 @@ func (t *Timeline) reportGap(state *componentState, endTime time.Time, endDescri
 		state:          state,
 		period:         view.Period{Since: t.clampToRange(state.gapSince), Until: endTime},
 		cause:          state.gapCause,
+		vacancy:        state.gapVacancy,
 		endDescription: endDescription,
 		isOpen:         t.entryTemplate.Open,
 	}
@@ -520,6 +536,11 @@ func (t *Timeline) emitGap(gap *unreportedGap) {
 			e.Name = "the observation was interrupted"
 			t.entryTemplate.Open = false
 		}
+		if stoppedBy := gap.vacancy.StoppedBy; stoppedBy.After(part.Since) {
+			e.BoundedUntil = slices.MinFunc([]time.Time{stoppedBy, part.Until}, time.Time.Compare)
+			gap.state.Uncertain += policy.Duration(e.BoundedUntil.Sub(part.Since))
+		}
+		e.AtLeast = gap.vacancy.End == journal.EndUnmeasured
 		gap.state.addGap(part.Since, lasted)
 		t.emitEntry(Gap, e)
 	}

@@ -27,6 +27,11 @@ type observerKey struct{ group, observer string }
 // an observer. If it has no end yet, only its start is remembered. Otherwise it
 // is reported, along with the gaps that were waiting for it.
 func (t *Timeline) reportObserverInterruption(state *componentState, d *journal.Watch) {
+	if d.Reason != "" || d.Vacant != "" {
+		t.reportUnknownLeader(state, d)
+		return
+	}
+
 	key := observerKey{group: state.Group, observer: d.Target}
 	if d.Until.IsZero() {
 		if _, known := t.unobservedSince[key]; !known {
@@ -40,7 +45,21 @@ func (t *Timeline) reportObserverInterruption(state *componentState, d *journal.
 
 	delete(t.unobservedSince, key)
 	t.reportDeferredGaps(state.Group)
-	t.addUnobservedPeriod(state, d.Target, d.Since, d.Until)
+	t.addUnobservedPeriod(state, &view.Interruption{Observer: d.Target, Since: d.Since}, d.Until)
+}
+
+// reportUnknownLeader reports a period in which the leader of one component was
+// not known, when it ends.
+func (t *Timeline) reportUnknownLeader(state *componentState, d *journal.Watch) {
+	if d.Until.IsZero() || d.Vacant != "" || t.stateBefore.interruption == nil {
+		return
+	}
+	if len(t.group.Unobserved) == 0 {
+		t.reportDeferredGaps(state.Group)
+	}
+	if d.Until.After(d.Since) {
+		t.addUnobservedPeriod(state, t.stateBefore.interruption, d.Until)
+	}
 }
 
 // reportOngoingObserverInterruptions reports a group's interruptions that have
@@ -48,24 +67,27 @@ func (t *Timeline) reportObserverInterruption(state *componentState, d *journal.
 func (t *Timeline) reportOngoingObserverInterruptions(
 	state *componentState, open []view.Interruption, at time.Time,
 ) {
-	if state.Component != "" {
-		return
-	}
-	for _, interruption := range open {
-		t.addUnobservedPeriod(state, interruption.Observer, interruption.Since, at)
+	if state.Component == "" {
+		for i := range open {
+			t.addUnobservedPeriod(state, &open[i], at)
+		}
+	} else if g := t.view.Group(state.Group); g != nil && g.Components[state.Component] != nil {
+		if i := g.Components[state.Component].OpenInterruption(); i != nil {
+			t.addUnobservedPeriod(state, i, at)
+		}
 	}
 }
 
 // addUnobservedPeriod counts and emits the part of an interruption that lies in
 // the range.
-func (t *Timeline) addUnobservedPeriod(state *componentState, observer string, since, until time.Time) {
-	since = t.clampToRange(since)
+func (t *Timeline) addUnobservedPeriod(state *componentState, i *view.Interruption, until time.Time) {
+	since := t.clampToRange(i.Since)
 	lasted := policy.Duration(until.Sub(since))
 	if !t.hasReachedRange || lasted <= 0 {
 		return
 	}
 	state.Unobserved += lasted
-	t.emitEntry(Unobserved, Entry{Target: observer, Since: since, Lasted: lasted})
+	t.emitEntry(Unobserved, Entry{Target: i.Observer, Reason: i.Reason, Since: since, Lasted: lasted})
 }
 
 // unreportedGap is a gap that has not been reported yet. A gap that ends during
@@ -75,7 +97,8 @@ type unreportedGap struct {
 	state                 *componentState
 	period                view.Period
 	cause, endDescription string // why it began and how it ended, in words
-	isOpen                bool   // it lasts to the end of the range
+	vacancy               view.Vacancy
+	isOpen                bool // it lasts to the end of the range
 }
 
 // reportDeferredGaps reports the gaps that ended while an observer was
@@ -138,7 +161,7 @@ func (t *Timeline) lookPastRangeForInterruption(r *journal.Record, at time.Time)
 	}
 
 	d, ok := r.Event.Data.(*journal.Watch)
-	isInterruption := ok && r.Err == nil && !d.Since.IsZero()
+	isInterruption := ok && r.Err == nil && !d.Since.IsZero() && d.Reason == "" && d.Vacant == ""
 	if isInterruption && d.Since.Before(end) && !t.isUnselectedGroup(r) {
 		// Leave out the end of the interruption, so that it lasts to the end of
 		// the range.

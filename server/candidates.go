@@ -16,7 +16,7 @@ import (
 // components that it leads or is giving up, and anything that keeps it from
 // being elected. now is the time at which the view is evaluated, which lies in
 // the past for a historic view.
-func candidateRow(g *view.Group, candidate *view.Candidate, now time.Time) api.CandidateRow {
+func candidateRow(g *view.Group, candidate *view.Candidate, now time.Time, live view.Liveness) api.CandidateRow {
 	row := api.CandidateRow{
 		Group:         g.Name,
 		Name:          candidate.Name,
@@ -53,6 +53,8 @@ func candidateRow(g *view.Group, candidate *view.Candidate, now time.Time) api.C
 		row.CheckFailures = worst.Fails
 		row.FailureReason = worst.Reason
 	}
+	_, lapsed := live.Lapsed[view.Holder{Group: g.Name, Candidate: candidate.Name, Incarnation: candidate.Incarnation}]
+	row.Lapsed = row.Joined && (lapsed || candidate.Expired > candidate.Spoke)
 	if candidate.Silent != nil {
 		row.SilentSince = candidate.Silent.Since
 	}

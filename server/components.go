@@ -45,7 +45,7 @@ func (s *Server) getComponent(w http.ResponseWriter, r *http.Request) error {
 // The result shares memory with the view, so it must be encoded before the view
 // is unlocked.
 func componentState(g *view.Group, c *view.Component, now time.Time, live view.Liveness) *api.Component {
-	row := componentRow(g, c, live)
+	row := componentRow(g, c, now, live)
 	out := &api.Component{
 		Group:       g.Name,
 		Phase:       c.Phase(),
@@ -65,7 +65,7 @@ func componentState(g *view.Group, c *view.Component, now time.Time, live view.L
 	}
 	slices.Sort(names)
 	for _, name := range names {
-		out.Candidates = append(out.Candidates, candidateRow(g, g.Candidates[name], now))
+		out.Candidates = append(out.Candidates, candidateRow(g, g.Candidates[name], now, live))
 	}
 
 	for _, spec := range g.Targets {
@@ -82,7 +82,7 @@ func componentState(g *view.Group, c *view.Component, now time.Time, live view.L
 
 // componentRow summarizes a component for a list. The row is a copy, so it
 // stays valid after the view is unlocked.
-func componentRow(g *view.Group, c *view.Component, live view.Liveness) api.ComponentRow {
+func componentRow(g *view.Group, c *view.Component, now time.Time, live view.Liveness) api.ComponentRow {
 	row := api.ComponentRow{
 		Group:     g.Name,
 		Component: c.Name,
@@ -99,6 +99,8 @@ func componentRow(g *view.Group, c *view.Component, live view.Liveness) api.Comp
 		row.Released = holderHasStopped(g, t)
 		row.LeaseExpired = leaseExpired(g, c, live)
 		row.ForcedTransfer = t.Forced
+		row.Unhealthy = holderFault(g, c)
+		row.UnfitStandbys = t.UnfitStandbys()
 		if t.Yield != nil {
 			yield := *t.Yield
 			row.Yield = &yield
@@ -106,8 +108,40 @@ func componentRow(g *view.Group, c *view.Component, live view.Liveness) api.Comp
 	}
 
 	row.UnobservedSince = g.UnobservedSince(c)
+	if i := c.OpenInterruption(); i != nil && !row.UnobservedSince.IsZero() {
+		row.UnobservedReason = i.Reason
+	}
+	if row.UnobservedSince.IsZero() && !c.LeaderlessSince.IsZero() {
+		row.LeaderlessSince, row.Vacancy = c.LeaderlessSince, c.Vacancy().End
+		row.Overdue = now.Sub(c.LeaderlessSince) >= time.Duration(g.Policy.LeaderlessAfter)
+	}
+	if last := c.LastEndedTerm(); last != nil && c.Term == nil {
+		row.LastHolder = last.Candidate
+	}
+	row.Ended, row.OnlyObserved = c.HasEnded(), takesNoOrders(g, c)
 	row.Targets = targetStatesOf(g, c)
 	return row
+}
+
+// holderFault tells why the holder of c's term, which must be open, can't do its
+// work. It is empty if nothing says so.
+func holderFault(g *view.Group, c *view.Component) string {
+	if c.FromObserver() && c.Term.Ready == "false" {
+		return cmp.Or(c.Term.ReadyReason, "is not ready")
+	}
+	if k := g.Candidates[c.Term.Candidate]; k != nil && k.Rank == "fail" {
+		if name, worst := k.WorstCheck(); worst != nil {
+			return name + ": " + worst.Reason
+		}
+		return "its health checks fail"
+	}
+	return ""
+}
+
+// takesNoOrders reports whether journald only reads an election: no candidate
+// listens to it, and it may not take the lock.
+func takesNoOrders(g *view.Group, c *view.Component) bool {
+	return c.FromObserver() && g.IsOnlyObserved(c) && !g.YieldsByLockSeizure(c) && !c.HasCandidates()
 }
 
 // targetStatesOf returns the known states of a component in its targets.

@@ -34,7 +34,7 @@ const (
 //	page 2: group c (all candidates, the first components)
 //	page 3: group c (the remaining components), group d
 func (s *Server) getGroups(w http.ResponseWriter, r *http.Request) error {
-	query, err := parseQuery(r.URL.RawQuery, "group", "component", "limit", "cursor", "at")
+	query, err := parseQuery(r.URL.RawQuery, "group", "component", "limit", "cursor", "at", "ended")
 	if err != nil {
 		return err
 	}
@@ -59,13 +59,17 @@ func (s *Server) getGroups(w http.ResponseWriter, r *http.Request) error {
 type groupsScope struct {
 	group, component string // if empty, all are selected
 	cursor           groupsPosition
-	limit            int // number of groups
+	limit            int  // number of groups
+	withEnded        bool // also the elections that have ended
 }
 
 func parseGroupsScope(query url.Values) (scope groupsScope, err error) {
 	scope.group, scope.component = query.Get("group"), query.Get("component")
 	if scope.component != "" && scope.group == "" {
 		return scope, badQuery("component", "requires group")
+	}
+	if scope.withEnded, err = parseBool(query, "ended"); err != nil {
+		return scope, err
 	}
 	if scope.limit, err = parseLimit(query); err != nil {
 		return scope, err
@@ -128,6 +132,7 @@ func (s *Server) listGroups(
 			liveness:       live,
 			page:           &page,
 			rowsLeft:       maxPageRows,
+			withEnded:      scope.withEnded,
 		}
 		switch g := v.Group(scope.group); {
 		case scope.group == "":
@@ -141,7 +146,7 @@ func (s *Server) listGroups(
 		default:
 			row := groupRow(g)
 			row.Components = append(row.Components,
-				componentRow(g, g.Components[scope.component], live))
+				componentRow(g, g.Components[scope.component], now, live))
 			page.Groups = append(page.Groups, row)
 		}
 	})
@@ -155,6 +160,7 @@ type groupsPageBuilder struct {
 	liveness       view.Liveness
 	page           *api.Groups
 	rowsLeft       int
+	withEnded      bool
 }
 
 // addAllGroups adds groups from the cursor on until the page is full. Only the
@@ -226,7 +232,7 @@ func (l *groupsPageBuilder) addCandidates(g *view.Group, row *api.GroupRow, end 
 			return false
 		}
 		l.rowsLeft -= candidateRowCount(g, g.Candidates[name])
-		row.Candidates = append(row.Candidates, candidateRow(g, g.Candidates[name], l.now))
+		row.Candidates = append(row.Candidates, candidateRow(g, g.Candidates[name], l.now, l.liveness))
 		end.candidate = name
 	}
 	return true
@@ -238,8 +244,10 @@ func (l *groupsPageBuilder) addComponents(g *view.Group, row *api.GroupRow, end 
 		if l.rowsLeft <= 0 {
 			return false
 		}
-		l.rowsLeft--
-		row.Components = append(row.Components, componentRow(g, g.Components[name], l.liveness))
+		if c := g.Components[name]; l.withEnded || !c.HasEnded() {
+			l.rowsLeft--
+			row.Components = append(row.Components, componentRow(g, c, l.now, l.liveness))
+		}
 		end.component = name
 	}
 	return true

@@ -3,6 +3,7 @@ package server
 import (
 	"cmp"
 	"context"
+	"maps"
 	"net/http"
 	"strconv"
 	"time"
@@ -129,6 +130,11 @@ func (s *Server) describeTerms(ctx context.Context, terms []view.Session) ([]api
 		return nil, err
 	}
 
+	causes, err := s.readCauses(ctx, terms, found)
+	if err != nil {
+		return nil, err
+	}
+
 	// A step that has not happened has the sequence 0. It maps to the zero
 	// record, and so to the zero time.
 	timeOf := func(sequence uint64) time.Time {
@@ -148,13 +154,73 @@ func (s *Server) describeTerms(ctx context.Context, terms []view.Session) ([]api
 			Ended:       timeOf(t.Ended),
 			EndSequence: t.Ended,
 		}
+		if p := t.Period(); !p.Since.IsZero() {
+			described[i].Since, described[i].Ended = p.Since, p.Until
+			if t.Confirmed != 0 && p.Since.Before(timeOf(t.Epoch)) { // both were reported late
+				described[i].ConfirmedAt = p.Since.Add(max(found[t.Confirmed].Event.Time.Sub(found[t.Epoch].Event.Time), 0))
+			}
+		}
+		if t.Ended == 0 {
+			described[i].Ended, described[i].Stopped = time.Time{}, described[i].Ended
+		}
 		grant, confirm := found[t.Epoch].Event, found[t.Confirmed].Event
 		described[i].Sender = cmp.Or(grant.Sender(), confirm.Sender())
 		if t.Ended != 0 {
 			described[i].Reason = timeline.EndReason(found[t.Ended].Event.Data)
+			described[i].Cause = endCause(found[t.Ended].Event.Data, causes)
 		}
 	}
 	return described, nil
+}
+
+// readCauses reads the records that led to the ends of terms, and those that led
+// to them.
+func (s *Server) readCauses(
+	ctx context.Context, terms []view.Session, found map[uint64]journal.Record,
+) (map[uint64]journal.Record, error) {
+	var wanted []uint64
+	for _, t := range terms {
+		if d, ok := found[t.Ended].Event.Data.(*journal.Revoke); ok && d.Decision != nil {
+			wanted = append(wanted, d.Cause...)
+		}
+	}
+	causes, err := s.readRecordsBySequence(ctx, wanted)
+	if err != nil {
+		return nil, err
+	}
+	wanted = nil
+	for _, r := range causes {
+		if d, ok := r.Event.Data.(*journal.Yield); ok && len(d.Cause) == 1 {
+			wanted = append(wanted, d.Cause...)
+		}
+	}
+	orders, err := s.readRecordsBySequence(ctx, wanted)
+	maps.Copy(causes, orders)
+	return causes, err
+}
+
+// endCause tells why journald has ended a term, if the reason alone does not.
+func endCause(end journal.Data, causes map[uint64]journal.Record) string {
+	revoke, ok := end.(*journal.Revoke)
+	if !ok || revoke.Decision == nil {
+		return ""
+	}
+	for _, sequence := range revoke.Cause {
+		switch d := causes[sequence].Event.Data.(type) {
+		case *journal.Yield:
+			for _, cause := range d.Cause {
+				if order, ok := causes[cause].Event.Data.(*journal.Transfer); ok {
+					return "transfer by " + order.Actor
+				}
+			}
+			return d.Reason
+		case *journal.Release:
+			if d.Reason == "lost" {
+				return "it could not renew its lease"
+			}
+		}
+	}
+	return ""
 }
 
 // publishedAddress returns the leader's address: from its confirm, or from an

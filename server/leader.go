@@ -161,11 +161,8 @@ func leaseExpired(g *view.Group, c *view.Component, live view.Liveness) bool {
 		return false
 	}
 
-	holder := view.Holder{Group: g.Name, Candidate: c.Term.Candidate, Incarnation: c.Term.Incarnation}
-	_, hasExpired := live.Lapsed[holder]
-	return hasExpired || slices.ContainsFunc(c.Alerts, func(a view.Alert) bool {
-		return a.Name == "NoLeader"
-	})
+	isOverdue := slices.ContainsFunc(c.Alerts, func(a view.Alert) bool { return a.Name == "NoLeader" })
+	return live.HasLapsed(g, c.Term) || isOverdue || (c.Term.Stopped != 0 && !holderHasStopped(g, c.Term))
 }
 
 // holderHasStopped reports whether the holder of an open term has released it,

@@ -203,6 +203,9 @@ func (m *Metrics) Applied(r *journal.Record, result view.Result) {
 	m.observePublishLag(r, result)
 	for _, c := range result.Concerned {
 		m.trackComponent(result.Group, c)
+		if stats := m.components[componentKey{result.Group.Name, c.Name}]; stats != nil {
+			stats.updateLeaderless(result.Group, c, r.Time)
+		}
 	}
 	if result.Component != nil {
 		m.countTerms(r, result)
@@ -291,13 +294,12 @@ func (m *Metrics) countTerms(r *journal.Record, result view.Result) {
 	if stats == nil {
 		return
 	}
-	stats.updateLeaderless(result.Group, c, r.Time)
 
 	openEpoch := uint64(0)
 	if c.Term != nil {
 		openEpoch = c.Term.Epoch
 	}
-	hasEnded := stats.epoch != 0 && stats.epoch != openEpoch
+	hasEnded := stats.epoch != 0 && stats.epoch != openEpoch && (c.Term == nil || !c.Term.Continues(stats.epoch))
 	if hasEnded && r.Sequence > m.opts.Since {
 		m.endedTerms.WithLabelValues(group, c.Name, termEndReasonLabel(r)).Inc()
 	}

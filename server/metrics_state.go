@@ -230,7 +230,7 @@ func projectorLag(v *view.View, last uint64) float64 {
 // be out of date, because the view is stale or the election is not observed.
 func collectLeaders(s *scrape, send sendSampleFunc) {
 	for _, c := range s.components {
-		if c.Term != nil && s.viewIsCurrent && s.view.Group(c.group).UnobservedSince(c.Component).IsZero() {
+		if c.Term != nil && c.Term.Stopped == 0 && s.viewIsCurrent && s.view.Group(c.group).UnobservedSince(c.Component).IsZero() {
 			send(1, c.group, c.Name, c.Term.Candidate)
 		}
 	}
@@ -253,6 +253,14 @@ func collectObserverOutages(s *scrape, send sendSampleFunc) {
 	for _, g := range s.view.Groups() {
 		for _, i := range g.Unobserved {
 			send(1, g.Name, i.Observer)
+		}
+	}
+}
+
+func collectUnknownLeaders(s *scrape, send sendSampleFunc) {
+	for _, c := range s.components {
+		if !c.HasEnded() && !s.view.Group(c.group).UnobservedSince(c.Component).IsZero() {
+			send(1, c.group, c.Name)
 		}
 	}
 }

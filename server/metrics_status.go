@@ -27,6 +27,14 @@ func statusMetrics() []stateMetric {
 					send(boolToFloat(s.report.Renewable == api.True))
 				}
 			}),
+		stateGauge("observer_blind", "1 if a configured observer can't see its elections, or has found none, else 0.",
+			func(s *scrape, send sendSampleFunc) {
+				for _, o := range s.report.Observers {
+					send(boolToFloat(o.State != api.Observing), o.Name)
+				}
+			}, "observer"),
+		stateGauge("leader_unknown", "1 for each component with a leader that is not known.",
+			collectUnknownLeaders, "group", "component"),
 		stateGauge("stream_has_leader",
 			"1 if a leader with a majority answers for the journal or bucket, else 0.",
 			eachStream(func(s *api.Stream, send sendSampleFunc) { send(boolToFloat(len(s.Copies) > 0), s.Name) }),

@@ -26,6 +26,9 @@ import (
 func (s *Server) refuseMistakesAndAdvise(e *journal.Event, preview *api.DryRun) {
 	s.opts.Projector.Read(func(v *view.View) {
 		g := v.Group(e.Group)
+		if refuseIfOnlyObserved(g, e, preview) {
+			return
+		}
 		switch d := e.Data.(type) {
 		case *journal.Transfer:
 			isAccepted := preview.Verdict == view.Applied || preview.Verdict == view.PendingApproval
@@ -52,6 +55,24 @@ func (s *Server) refuseMistakesAndAdvise(e *journal.Event, preview *api.DryRun) 
 			rejectUnknownCandidate(g, d.Candidate, preview)
 		}
 	})
+}
+
+// refuseIfOnlyObserved refuses a transfer or a pause that nobody would carry out.
+func refuseIfOnlyObserved(g *view.Group, e *journal.Event, preview *api.DryRun) bool {
+	if kind := e.Data.Kind(); (kind != "transfer" && kind != "pause") || len(g.Components) == 0 {
+		return false
+	}
+	for name, c := range g.Components {
+		if (e.Component == "" || name == e.Component) && !takesNoOrders(g, c) {
+			return false
+		}
+	}
+	preview.Verdict, preview.Decisions, preview.PossibleLeaders = view.Invalid, []api.Decision{}, nil
+	preview.Refusal = api.Refusal{
+		Reason: "journald only observes the elections of " + g.Name + ", and can't carry out a " + e.Data.Kind(),
+		Advice: "use the tools of the system that holds the election",
+	}
+	return true
 }
 
 // rejectUnknownCandidate refuses an order if the group doesn't know the

@@ -194,7 +194,7 @@ const (
 
 func urgencyOf(row *api.ComponentRow) int {
 	switch state := row.DisplayState(); {
-	case state == "vacant", state == "released", state == "lapsed":
+	case state == "vacant", state == "released", state == "lapsed", state == "unhealthy":
 		return rowLeaderless
 	case state == "unknown", len(row.Remarks()) > 0:
 		return rowNeedsAttention

@@ -72,7 +72,7 @@ func (s *Server) observerStates(configured []api.ObserverState, isKnown bool) []
 		for _, g := range v.Groups() {
 			for _, i := range g.Unobserved {
 				if since := byName[i.Observer].Since; since.IsZero() || i.Since.Before(since) {
-					byName[i.Observer] = api.ObserverState{Name: i.Observer, State: api.Interrupted, Since: i.Since}
+					byName[i.Observer] = api.ObserverState{Name: i.Observer, State: api.Interrupted, Since: i.Since, Fault: byName[i.Observer].Fault}
 				}
 			}
 		}

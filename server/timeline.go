@@ -189,9 +189,10 @@ func (q *timelineQuery) fillPage(page *api.Timeline, index *timeline.Index) {
 		// its first component.
 		if i == 0 || page.Components[i-1].Group != lane.Group {
 			page.Marks = append(page.Marks, index.Marks(lane.Group, noComponent, q.Range)...)
-			page.Unobserved = append(page.Unobserved, index.Unobserved(lane.Group, q.Range)...)
+			page.Unobserved = append(page.Unobserved, index.Unobserved(lane.Group, noComponent, q.Range)...)
 		}
 		page.Marks = append(page.Marks, index.Marks(lane.Group, lane.Component, q.Range)...)
+		page.Unobserved = append(page.Unobserved, index.Unobserved(lane.Group, lane.Component, q.Range)...)
 		entries += index.FillLane(lane, q.Range)
 	}
 	slices.SortFunc(page.Marks, func(a, b api.TimelineMark) int { return cmp.Compare(a.Sequence, b.Sequence) })

@@ -59,21 +59,20 @@ func (s *Server) requestedView(ctx context.Context, query url.Values) (*viewRead
 	if position.Time.IsZero() {
 		return hv.reader(hv.time), nil
 	}
-	return s.withObserverOutages(hv.reader(position.Time.UTC())), nil
+	return s.withHindsight(hv.reader(position.Time.UTC())), nil
 }
 
-// withObserverOutages corrects a historic view with later knowledge. That an
-// election could not be observed may be recorded only afterwards, so the view
-// of that moment would show a leader that was in fact unknown. The correction
+// withHindsight corrects a historic view with later knowledge. That a leader had
+// stopped, or that an election could not be observed, is recorded only afterwards. The correction
 // is undone after each read, because the view is shared.
-func (s *Server) withObserverOutages(reader *viewReader) *viewReader {
-	var open map[string][]view.Interruption
-	s.opts.Projector.Read(func(v *view.View) { open = v.InterruptionsAt(reader.asOf) })
+func (s *Server) withHindsight(reader *viewReader) *viewReader {
+	var hindsight *view.Hindsight
+	s.opts.Projector.Read(func(v *view.View) { hindsight = v.Hindsight(reader.newestRecord, reader.asOf) })
 
 	readRecorded := reader.read
 	reader.read = func(read func(*view.View, time.Time, view.Liveness)) {
 		readRecorded(func(v *view.View, now time.Time, live view.Liveness) {
-			undo := v.OverrideObserverInterruptions(open)
+			undo := v.Correct(hindsight)
 			defer undo()
 			read(v, now, live)
 		})

@@ -59,7 +59,8 @@ func (s *Server) explainLeader(
 ) (*why.Answer, error) {
 	inquiry := why.New(key.group, key.component)
 	tryExplain := func() (answer *why.Answer, err error) {
-		reader.read(func(v *view.View, now time.Time, _ view.Liveness) {
+		reader.read(func(v *view.View, now time.Time, live view.Liveness) {
+			inquiry.Liveness = live
 			if candidate == noCandidate {
 				answer, err = inquiry.Explain(v)
 			} else {

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/leadership-journal/journald/journal"
+	"github.com/leadership-journal/journald/policy"
 )
 
 // Proposal is a decision, such as a grant or an alert, that is not in the
@@ -198,6 +199,9 @@ func componentRules(version int) []func(*decider) {
 			(*decider).updateYieldIgnoredAlert,
 		)
 	}
+	if version > 2 {
+		rules = append(rules, (*decider).endFinishedElection, (*decider).updateLockAbandonedAlert)
+	}
 	return rules
 }
 
@@ -248,7 +252,10 @@ const (
 	alertSoleUnhealthy      = "SoleUnhealthy"
 	alertLeaderUnpublished  = "LeaderUnpublished"
 	alertYieldIgnored       = "YieldIgnored"
+	alertLockAbandoned      = "LockAbandoned"
 )
+
+const somebodyLeads = "somebody leads, or nobody is there to"
 
 // updateNoLeaderAlert raises the alert NoLeader once a component has been
 // without a leader for longer than the policy allows, and clears it afterwards.
@@ -261,9 +268,7 @@ func (d *decider) updateNoLeaderAlert() {
 	since := d.leaderlessSince()
 	isLeaderless := !since.IsZero()
 	if isLeaderless && d.deadlinePassed(since.Add(time.Duration(g.Policy.LeaderlessAfter))) {
-		d.raiseAlert(alertNoLeader, c.leadershipLossSequence(), func() string {
-			return "nobody has led since " + formatTime(since)
-		})
+		d.raiseNoLeaderAlert(since)
 		return
 	}
 
@@ -275,7 +280,7 @@ func (d *decider) updateNoLeaderAlert() {
 	grantedSinceAlert := c.Epoch > alert.Sequence
 	switch {
 	case !isLeaderless && (grantedSinceAlert || d.isLeaseRenewed()):
-		d.clearAlert(alertNoLeader, "somebody leads, or nobody is there to", 0)
+		d.clearAlert(alertNoLeader, somebodyLeads, 0)
 	case !isLeaderless:
 	// This instance has just taken over, and can't tell yet whether the holder
 	// is renewing its lease. The alert NoLeader stays until it can.
@@ -286,11 +291,41 @@ func (d *decider) updateNoLeaderAlert() {
 	}
 }
 
+// lateReportsWithin is the time in which the rest of a series of late reports
+// arrives. An alert that the first of them makes overdue waits for that long.
+const lateReportsWithin = 2 * time.Second
+
+func (d *decider) raiseNoLeaderAlert(since time.Time) {
+	c, v := d.component, d.component.Vacancy()
+	isManaged := d.group.Policy.Election == policy.Managed
+	if isAlertActive(c.Alerts, alertNoLeader) || (!isManaged && !d.deadlinePassed(v.RecordedAt.Add(lateReportsWithin))) {
+		return
+	}
+
+	alert := &journal.Alert{Name: alertNoLeader}
+	if t := c.Term; t != nil && d.group.datesWork() && isManaged && t.Stopped == 0 {
+		// A lease that has ended knows its last renewal.
+		alert.Renewed = since.Add(-time.Duration(d.group.Policy.Lease.Duration))
+		if end := d.liveness.Ended[t.holderKey(d.group)]; d.isLeaseEnded() && !end.Renewed.IsZero() {
+			alert.Renewed = end.Renewed
+		}
+		since = alert.Renewed
+	}
+	alert.Reason = "nobody has led since " + formatTime(since)
+	if t := c.Term; t != nil && c.FromObserver() && t.Ready == "false" {
+		alert.Reason += ": " + t.Candidate + " holds the lock, but " + truncate(t.ReadyReason)
+	}
+	d.decidedEvents, d.causeSequences = []journal.Data{alert}, sequenceAsCauseList(c.leadershipLossSequence())
+}
+
 // leaderlessSince returns the time since which the component is known to have
 // lacked a leader, or zero if it has one or needs none.
 func (d *decider) leaderlessSince() time.Time {
 	c := d.component
 	since := c.LeaderlessSince
+	if !d.group.isSuccessorOverdue(c) {
+		since = time.Time{}
+	}
 
 	// The journal doesn't show an expired lease until the term is revoked.
 	if c.Term != nil && c.needsLeader() {
@@ -315,9 +350,9 @@ func (d *decider) updateUnconfirmedGrantAlert() {
 	// The observer stores grant and confirmation together, but may give the
 	// grant a past time, so the confirmation would look overdue between the two
 	// records.
-	if t == nil || t.Confirmed || d.component.FromObserver() {
+	if t == nil || t.Confirmed || d.component.FromObserver() || d.component.HasEnded() {
 		d.clearAlert(alertGrantedUnconfirmed, "the term is confirmed, or over", 0)
-	} else if d.deadlinePassed(t.Since.Add(time.Duration(d.group.Policy.ConfirmWithin))) {
+	} else if d.deadlinePassed(maxTime(t.Since, t.notes().RecordedAt).Add(time.Duration(d.group.Policy.ConfirmWithin))) {
 		d.raiseAlert(alertGrantedUnconfirmed, t.Epoch, func() string {
 			return t.Candidate + " was granted leadership and has not confirmed since " +
 				formatTime(t.Since)
@@ -335,7 +370,7 @@ func (d *decider) updateFlappingAlert() {
 	// Leadership is flapping if more terms than the policy allows began within
 	// its health window.
 	first := len(starts) - limit - 1
-	if first >= 0 && !d.deadlinePassed(starts[first].time().Add(time.Duration(window))) {
+	if first >= 0 && !d.component.HasEnded() && !d.deadlinePassed(starts[first].time().Add(time.Duration(window))) {
 		d.raiseAlert(alertLeaderFlapping, d.component.Epoch, func() string {
 			return fmt.Sprintf("more than %d terms within %s", limit, window)
 		})

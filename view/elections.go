@@ -63,6 +63,11 @@ func (d *decider) hasTransfer() bool {
 // electLeader elects a leader if the component has none (rule Election).
 func (d *decider) electLeader() {
 	next := d.bestCandidate(d.isEligible)
+
+	// The holder may have ended its term with a revoke in place of a release.
+	if y := d.component.handoverState().Successor; y != nil && d.group.datesWork() {
+		next = cmp.Or(d.requestedSuccessor(y.To, false), next)
+	}
 	// The candidate that a forced transfer has named takes precedence, even if
 	// it is unfit or excluded.
 	const force = true
@@ -128,6 +133,11 @@ func (d *decider) endTerm(reason string, next *Candidate) {
 	end := d.liveness.Ended[t.holderKey(d.group)]
 	if reason == reasonExpired && !d.group.usesLegacyRules() && !end.Renewed.IsZero() {
 		revoke.Lease = &journal.LeaseEnd{Renewed: end.Renewed, Sequence: end.Sequence}
+
+		// After a takeover, the last renewal may be older than it looks.
+		if d.group.datesWork() && end.Renewed.Sub(d.liveness.Since) < clockTolerance {
+			revoke.End = journal.EndUnmeasured
+		}
 	}
 
 	d.decidedEvents = []journal.Data{revoke}
@@ -180,7 +190,11 @@ func (d *decider) requestedSuccessor(name string, force bool) *Candidate {
 	}
 
 	isFit := d.group.isFit
-	if t := d.component.Term; t != nil && t.Yield != nil && t.Yield.Ordered {
+	yield := d.component.handoverState().Successor
+	if t := d.component.Term; t != nil {
+		yield = t.Yield
+	}
+	if yield != nil && yield.Ordered {
 		isFit = d.group.isFitForTransfer
 	}
 	if !force && !isFit(d.component, k, d.now) {

@@ -322,27 +322,12 @@ func (g *Group) candidatesFor(c *Component) []*Candidate {
 	return first.candidates
 }
 
+// HasCandidates reports whether a candidate has joined for the component.
+func (c *Component) HasCandidates() bool { return len(c.candidates) > 0 }
+
 // mayLead reports whether a candidate may lead a component.
 func (g *Group) mayLead(c *Component, k *Candidate) bool {
 	return slices.Contains(g.candidatesFor(c), k)
-}
-
-// updateLeaderless sets or resets the time since which a component has no
-// leader, for rule NoLeader.
-func (c *Component) updateLeaderless(g *Group, now time.Time) {
-	if !c.isLeaderless(g) {
-		c.LeaderlessSince = time.Time{}
-	} else if c.LeaderlessSince.IsZero() {
-		c.LeaderlessSince = now
-	}
-}
-
-// isLeaderless reports whether a component needs a leader and has none.
-func (c *Component) isLeaderless(g *Group) bool {
-	if t := c.Term; t != nil && !t.Released && g.HolderLeft(t) == 0 {
-		return false
-	}
-	return c.needsLeader() && !g.hasObservedLeader(c)
 }
 
 // HolderLeft returns the sequence of the record with which the leader of an
@@ -352,11 +337,4 @@ func (g *Group) HolderLeft(t *Term) uint64 {
 		return holder.Left
 	}
 	return 0
-}
-
-// needsLeader reports whether a component needs a leader: a candidate has
-// joined for it, or clients still see its last leader. An observed election
-// that was deleted needs none.
-func (c *Component) needsLeader() bool {
-	return c.Leader() != nil || (len(c.candidates) > 0 && !c.FromObserver())
 }

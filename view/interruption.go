@@ -23,6 +23,9 @@ type Interruption struct {
 	// Recovered is set if the observer later recorded all leader changes that
 	// happened during the interruption.
 	Recovered bool `json:"recovered,omitzero"`
+
+	// Reason is set if the interruption concerns a single component.
+	Reason string `json:"reason,omitzero"`
 }
 
 // maxInterruptions is the number of ended interruptions that a group keeps.
@@ -75,12 +78,57 @@ func (f *recordApplier) applyObserverInterruption(d *journal.Watch) {
 	g.Interruptions = keepNewest(append(g.Interruptions, current), maxInterruptions)
 }
 
+// applyObserverNote handles an observer's word on one component: that its leader
+// is not known (rule UnknownLeader), or that it has none (rule FirstLook).
+func (f *recordApplier) applyObserverNote(d *journal.Watch) {
+	c := f.component
+	h := c.mutableHandover()
+	h.FromObserver = h.FromObserver || c.Epoch == 0
+	since, open := minTime(d.Since.UTC(), f.view.time), c.OpenInterruption()
+	switch {
+	case d.Vacant != "" && c.Term != nil:
+	case d.Vacant == journal.EndDeleted:
+		f.endElection()
+	case d.Vacant != "":
+		if h.Vacancy == nil {
+			f.reopen(c)
+			h.Vacancy, c.LeaderlessSince = &Vacancy{End: d.Vacant, Observer: d.Target, RecordedAt: f.view.time}, since
+		}
+	case d.Until.IsZero() && open == nil:
+		i := Interruption{Observer: d.Target, Since: since, Reason: d.Reason}
+		h.Interruptions = keepNewest(append(h.Interruptions, i), maxInterruptions)
+	case open == nil:
+	case d.Until.IsZero():
+		open.Reason = d.Reason
+	case d.Until.After(d.Since):
+		open.Until = maxTime(d.Until.UTC(), open.Since)
+	default: // the journal has all that happened meanwhile
+		h.Interruptions = h.Interruptions[:len(h.Interruptions)-1]
+	}
+}
+
+func (c *Component) hasObserverNotes() bool {
+	return c.Handover != nil && (c.Handover.Vacancy != nil || len(c.Handover.Interruptions) > 0)
+}
+
+// OpenInterruption returns the ongoing period in which the leader of this
+// component alone is not known, or nil.
+func (c *Component) OpenInterruption() *Interruption {
+	if h := c.Handover; h != nil && len(h.Interruptions) > 0 && h.Interruptions[len(h.Interruptions)-1].Until.IsZero() {
+		return &h.Interruptions[len(h.Interruptions)-1]
+	}
+	return nil
+}
+
 // UnobservedSince returns the time since which the leader of a component is not
 // known, because its election can't be observed. Otherwise it returns the zero
 // time.
 func (g *Group) UnobservedSince(c *Component) (since time.Time) {
 	if !g.IsOnlyObserved(c) {
 		return since
+	}
+	if i := c.OpenInterruption(); i != nil {
+		since = i.Since
 	}
 	for _, i := range g.Unobserved {
 		if since.IsZero() || i.Since.Before(since) {
@@ -107,9 +155,8 @@ func (g *Group) UnobservedPeriods(c *Component) []Interruption {
 	if !g.IsOnlyObserved(c) {
 		return nil
 	}
-	return slices.DeleteFunc(slices.Concat(g.Interruptions, g.Unobserved), func(i Interruption) bool {
-		return i.Recovered
-	})
+	all := slices.Concat(g.Interruptions, c.handoverState().Interruptions, g.Unobserved)
+	return slices.DeleteFunc(all, func(i Interruption) bool { return i.Recovered })
 }
 
 // ObservedPeriods returns the parts of a period for which the journal has all

@@ -51,6 +51,12 @@ type Ending struct {
 	Sequence uint64    // terms with an epoch up to this sequence have ended
 }
 
+// HasLapsed reports whether the lease of an open term has expired.
+func (l Liveness) HasLapsed(g *Group, t *Term) bool {
+	_, lapsed := l.Lapsed[t.holderKey(g)]
+	return lapsed && g.Policy.Election == policy.Managed
+}
+
 // holderKey returns the incarnation that holds the term.
 func (t *Term) holderKey(g *Group) Holder {
 	return Holder{Group: g.Name, Candidate: t.Candidate, Incarnation: t.Incarnation}

@@ -79,6 +79,9 @@ type Candidate struct {
 	// that record and the revoke.
 	ExpiredUntil uint64 `json:"expiredUntil,omitzero"`
 
+	// Clock is nil while the candidate's reports arrive at the times they state.
+	Clock *senderClock `json:"clock,omitzero"`
+
 	lastHealthRunFailed bool // one of its checks has failed the last run; derived from Checks
 
 	// Early holds the health runs of incarnations that have not joined yet.
@@ -194,6 +197,7 @@ func (f *recordApplier) applyJoin(d *journal.Join) Result {
 	k.JoinedAnew = f.record.Sequence
 	k.Spoke = f.record.Sequence
 	k.Heard = f.record.Sequence
+	f.resumeTermsAfterLeave(k)
 	k.Left = 0
 	k.Components = slices.Clone(d.Components)
 	k.Address = d.Address
@@ -204,6 +208,9 @@ func (f *recordApplier) applyJoin(d *journal.Join) Result {
 	f.groupNeedsEvaluation = isAlertActive(f.group.Alerts, alertObserversSilent) ||
 		reportedHealth != k.reportsHealth()
 	f.group.addCandidate(k)
+	for _, name := range k.Components {
+		f.reopen(f.group.Components[name])
+	}
 	f.queueComponentsOfCandidate(k)
 	return f.appliedResult()
 }
@@ -261,6 +268,9 @@ func (f *recordApplier) applyLeave(d *journal.Leave) Result {
 	k.Left = f.record.Sequence
 	k.Heard = f.record.Sequence
 	f.releaseTerms(k)
+	for _, c := range f.group.index.componentsLedBy(k.Name) {
+		f.stopWork(c, f.occurredAt)
+	}
 
 	f.queueComponentsOfCandidate(k)
 	f.groupNeedsEvaluation = true

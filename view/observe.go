@@ -23,6 +23,10 @@ import (
 // Observations and the results of journald's own writes can reach the journal
 // in either order. The backend's revision tells which of them is newer.
 func (f *recordApplier) applyObservation(d *journal.Watch) Result {
+	if f.component != nil && f.group.datesWork() && !d.Since.IsZero() && (d.Reason != "" || d.Vacant != "") {
+		f.applyObserverNote(d)
+		return f.appliedWithoutVersionBump()
+	}
 	if !d.Since.IsZero() && !f.group.usesLegacyRules() {
 		f.applyObserverInterruption(d)
 		return f.appliedWithoutVersionBump()

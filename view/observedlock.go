@@ -83,14 +83,55 @@ func (l *ObservedLock) matchesTermHolder(c *Component) bool {
 		return isVacant && l.Holder == nil
 	}
 
-	host, _, _ := strings.Cut(l.Holder.Candidate, "_") // client-go uses <host>_<id>
-	names := []string{l.Holder.Candidate, host, l.Holder.Properties["pod"]}
-	if slices.Contains(names, c.Term.Candidate) || l.Holder.Session == c.Term.Session {
+	if l.Holder.Session == c.Term.Session || HoldsLock(c.Term.Candidate, l.Holder) {
 		return true
 	}
-
 	address := cmp.Or(l.Holder.Address, l.Holder.Candidate)
 	return c.Term.Confirmed && c.Leader() != nil && c.Leader().Address == address
+}
+
+// HoldsLock reports whether a service's name for itself identifies the holder of
+// a lock.
+func HoldsLock(candidate string, holder *journal.LeaderInfo) bool {
+	host, _, _ := strings.Cut(holder.Candidate, "_") // client-go uses <host>_<id>
+	return slices.Contains([]string{holder.Candidate, host, holder.Properties["pod"]}, candidate)
+}
+
+// SameHoldingWithin is the longest time between a service's grant and the
+// acquisition of its lock, for which the two are one holding under any names.
+const SameHoldingWithin = 3 * time.Second
+
+// continuesHolding reports whether a grant is about the same holding as the open
+// term (rule OneHolding).
+func (f *recordApplier) continuesHolding(d *journal.Grant, observed bool) bool {
+	c, t := f.component, f.component.Term
+	switch {
+	case !f.group.datesWork() || t == nil || t.Stopped != 0 || d.Decision != nil:
+		return false
+	case d.Continues == t.Session:
+		return true
+	case observed || !c.FromObserver():
+		return false
+	}
+	holder := c.Leader()
+	isNamed := holder != nil && holder.Session == t.Session && HoldsLock(d.Candidate, holder)
+	return isNamed || f.occurredAt.Sub(t.Since).Abs() <= SameHoldingWithin
+}
+
+// renameTerm continues the open term under the names of a grant. The history
+// keeps one term, with the grant's epoch.
+func (f *recordApplier) renameTerm(d *journal.Grant) {
+	c, old := f.component, *f.component.Term
+	before, leaderlessSince := c.handoverState(), c.LeaderlessSince
+	f.supersedeTerm(d.Candidate, originGuardedTarget)
+	c.Sessions[len(c.Sessions)-1] = Session{ID: old.Session, Candidate: old.Candidate, idSuffix: sessionIDSuffix(old.Session)}
+	c.mutableHandover().Told, c.Handover.Released = before.Told, before.Released
+	c.Terms, c.LeaderlessSince = c.Terms[:len(c.Terms)-1], leaderlessSince
+
+	f.openTerm(d.Candidate, d.Session)
+	c.Term.Since, c.Term.Began = old.Since, timestampOf(old.Since)
+	c.Term.mutableNotes().Continues, c.Term.Notes.RecordedAt = old.Epoch, f.view.time
+	c.Terms[len(c.Terms)-1] = timestampOf(old.Since)
 }
 
 // describeLockMismatch describes the difference between a component's term and

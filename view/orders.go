@@ -402,6 +402,13 @@ func (f *recordApplier) applyAlert(d *journal.Alert) Result {
 	if d.Name == alertYieldIgnored && c != nil {
 		c.exemptIgnoredYieldFromRateLimit()
 	}
+	if !d.Renewed.IsZero() && c != nil && c.Term != nil && c.Term.Stopped == 0 && f.group.datesWork() {
+		f.stopWork(c, d.Renewed)
+		c.Term.mutableNotes().Lapsed = true
+		c.mutableHandover().Vacancy = &Vacancy{
+			End: journal.EndLapsed, RecordedAt: f.view.time, StoppedBy: d.Renewed.Add(time.Duration(f.group.Policy.Lease.Duration)).UTC(),
+		}
+	}
 
 	*list = append(*list, Alert{
 		Name:     d.Name,
@@ -430,6 +437,9 @@ func (f *recordApplier) applyClearAlert(d *journal.Clear) Result {
 		f.allComponentsNeedEvaluation = true
 	} else {
 		f.component.resetStateBehindAlert(d.Name)
+		if t := f.component.Term; d.Reason == somebodyLeads && t != nil && t.HasLapsed() && !t.Released && !f.component.HasEnded() {
+			f.beginWork(f.component, f.view.time) // it has renewed its lease after all
+		}
 	}
 	return f.appliedResult()
 }

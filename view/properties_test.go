@@ -3,8 +3,8 @@ package view_test
 import (
 	"bytes"
 	"fmt"
-	"slices"
 	"regexp"
+	"slices"
 	"testing"
 	"time"
 
@@ -14,6 +14,7 @@ import (
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/policy"
 	"github.com/leadership-journal/journald/view"
+	"github.com/leadership-journal/journald/view/standing"
 )
 
 // restoreCopy returns a copy by way of a snapshot. Everything is queued in it.
@@ -108,6 +109,49 @@ func TestDeterministicView(t *testing.T) {
 		require.Equal(t, one.Hash(), other.Hash())
 		require.Equal(t, one.Sequence(), other.Sequence())
 		require.True(t, one.Time().Equal(other.Time()))
+	})
+}
+
+// TestReleasedClientsAgree folds a journal as well by version 2 of the rules, as
+// a released client over NATS does with any later version.
+func TestReleasedClientsAgree(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		current, released := view.New(), view.New()
+		for _, r := range newGenerator(t).journal() {
+			result := current.Apply(&r)
+			if d, ok := r.Event.Data.(*journal.Takeover); ok {
+				r.Event.Data = &journal.Takeover{Instance: d.Instance, Rules: min(d.Rules, 2)}
+			}
+			old := released.Apply(&r)
+			require.Equal(t, old.Verdict == view.Applied, result.Verdict == view.Applied, "record %d", r.Sequence)
+			if result.Group == nil {
+				continue
+			}
+			require.Equal(t, old.Group.Version, result.Group.Version)
+			for name := range result.Group.Candidates {
+				want, got := standing.StateOf(released, r.Event.Group, name), standing.StateOf(current, r.Event.Group, name)
+				require.Len(t, got.Terms, len(want.Terms))
+				for i := range got.Terms {
+					got.Terms[i].Since = want.Terms[i].Since
+				}
+				require.Equal(t, want, got)
+			}
+		}
+	})
+}
+
+// TestHindsightIsUndone corrects the views of past moments with the newest one.
+func TestHindsightIsUndone(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		g, past := newGenerator(t), view.New()
+		records := g.journal()
+		for i := range records[:1+g.below("moment", len(records))] {
+			past.Apply(&records[i])
+		}
+		before := stateOf(t, past)
+		past.Correct(g.view.Hindsight(past.Sequence(), past.Time()))()
+		require.Equal(t, before, stateOf(t, past))
+		require.NoError(t, past.CheckDerived())
 	})
 }
 

@@ -98,6 +98,9 @@ func (g *generator) add(e journal.Event) (*journal.Record, view.Result) {
 		e.ID = fmt.Sprintf("id-%d", len(g.records)+1)
 	}
 	e.Time = g.now
+	if g.chance("late, or a wrong clock", 15) {
+		e.Time = g.now.Add([]time.Duration{-time.Hour, -20 * time.Second, -3 * time.Second, time.Minute}[g.below("lag", 4)])
+	}
 	r := newRecord(g.t, uint64(len(g.records))+1, g.now, e)
 	return g.apply(r)
 }
@@ -168,6 +171,11 @@ func (g *generator) address() string { return g.pick("address", "http://one", "h
 
 func (g *generator) incarnation() string {
 	return g.pick("incarnation", "1", "1", "1", "1", "1", "2", "3")
+}
+
+func (g *generator) end() string {
+	return g.pick("end", journal.EndLapsed, journal.EndUnmeasured, journal.EndReleased, journal.EndFinished,
+		journal.EndAbandoned, journal.EndDeleted)
 }
 
 func (g *generator) target() string { return g.pick("target", "cm", "cm", "zk", "mirror", "nowhere") }
@@ -254,9 +262,12 @@ func (g *generator) sessionEvent(kind string, e *journal.Event) {
 	if t := g.componentOf(e).Term; t != nil && kind != "grant" && g.chance("the open one", 60) {
 		session, candidate = t.Session, t.Candidate
 	}
+	if g.chance("an observer", 20) {
+		e.Source = "observer/o"
+	}
 	switch kind {
 	case "grant":
-		d := &journal.Grant{Candidate: candidate, Session: session}
+		d := &journal.Grant{Candidate: candidate, Session: session, Continues: g.pick("continues", "", "", g.session())}
 		if g.chance("lock", 20) {
 			d.Lock = &journal.Lock{Kind: "lease", Revision: g.number("lock revision", 4)}
 		}
@@ -271,7 +282,10 @@ func (g *generator) sessionEvent(kind string, e *journal.Event) {
 		}
 		e.Data = d
 	case "revoke":
-		d := &journal.Revoke{Session: session, Reason: "lost"}
+		d := &journal.Revoke{Session: session, Reason: "lost", End: g.pick("end", "", g.end())}
+		if g.chance("expired", 20) {
+			d.Lease = &journal.LeaseEnd{Renewed: g.now.Add(-15 * time.Second)}
+		}
 		if g.chance("the projector revokes", 10) {
 			e.Source, d.Decision = "projector/p", g.newDecision(e.Group)
 		}
@@ -283,7 +297,7 @@ func (g *generator) sessionEvent(kind string, e *journal.Event) {
 	case "retry":
 		e.Data = &journal.Retry{Session: session, Attempt: 1, Error: "503"}
 	case "withdraw":
-		d := &journal.Withdraw{Session: session, Reason: "test"}
+		d := &journal.Withdraw{Session: session, Reason: "test", Ends: g.chance("ends", 30)}
 		if g.chance("an operator withdraws", 30) {
 			e.Source, d.Session = "operator/alice", ""
 		}
@@ -319,6 +333,16 @@ func (g *generator) candidateEvent(kind, group string) journal.Data {
 
 func (g *generator) watch(e *journal.Event) journal.Data {
 	d := &journal.Watch{Target: g.target(), Gap: !g.fixed && g.chance("gap", 10)}
+	if d.Gap && g.chance("a note", 50) {
+		e.Component, d.Since, d.Reason = g.component(), g.now.Add(-time.Second), "paused"
+		switch g.pick("note", "begins", "ends", "vacant") {
+		case "ends":
+			d.Until = g.now
+		case "vacant":
+			d.Vacant = g.end()
+		}
+		return d
+	}
 	if d.Gap && g.chance("bare gap", 50) {
 		return d
 	}

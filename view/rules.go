@@ -20,7 +20,22 @@ import (
 //   - It ends the terms of such a system when the system has stopped.
 //   - It records the leader of an election that it only observes.
 //   - In such an election, a leader yields only to a participant.
-const Rules = 2
+//
+// Version 3 dates a change of leader by the work and not by its record, and
+// knows elections that have ended (gap.go).
+//
+// Released clients over NATS fold their group themselves, by version 2. So a
+// later version may decide differently and keep more facts. But it must give
+// each record the same effect on the group's version and on the standing of the
+// candidates, which TestReleasedClientsAgree checks.
+const Rules = 3
+
+// datesWork reports whether the current part of the journal was written under
+// version 3 of the [Rules], or a later one.
+func (g *Group) datesWork() bool { return g.rulesVersion >= 3 }
+
+// Rules returns the version of the rules that the newest takeover states.
+func (v *View) Rules() int { return v.rulesVersion }
 
 // usesLegacyRules reports whether the current part of the journal was written
 // under version 1 of the [Rules]. Takeovers of that time state no version, so
@@ -33,9 +48,7 @@ func (v *View) setRulesVersion(version int) {
 		return
 	}
 	v.rulesVersion = version
-	if version > 1 {
-		v.stateVersion = Version
-	}
+	v.stateVersion = max(v.stateVersion, min(oldestSnapshotVersion+version-1, Version))
 
 	// The versions of the rules differ on when a component counts as
 	// leaderless, so work that out again and drop the cached hashes.

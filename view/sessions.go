@@ -24,6 +24,13 @@ func (c *Component) endedSession(id string) *Session {
 // hadTerm reports whether the session was granted rather than refused.
 func (s Session) hadTerm() bool { return s.Epoch != 0 }
 
+// Period returns the start of the term, and the time at which its holder is last
+// known to have worked, if it has stopped. Both are zero for a term from before
+// version 3 of the rules, which only its records can date.
+func (s Session) Period() Period {
+	return Period{Since: s.Since.timeOrZero(), Until: s.Until.timeOrZero()}
+}
+
 // sessionIDSuffix returns the last eight bytes of an id as a number. Comparing
 // these numbers first makes the search for a session several times as fast.
 // Every grant needs this search.
@@ -85,6 +92,9 @@ func (t *Term) asEndedSession(c *Component, ended uint64) Session {
 		Confirmed: t.ConfirmedBy,
 		Ended:     ended,
 	}
+	if t.Began != 0 || t.Stopped != 0 {
+		s.Since, s.Until = timestampOf(t.Since), t.Stopped
+	}
 
 	// Find the record that last published a leader's address. After a
 	// withdrawal, that is the one that the withdrawal replaced.
@@ -110,12 +120,20 @@ func (c *Component) leadershipLossSequence() uint64 {
 	if c.Handover != nil && c.Handover.Released != 0 {
 		return c.Handover.Released
 	}
-	for _, s := range slices.Backward(c.Sessions) {
-		if s.hadTerm() {
-			return s.Ended
-		}
+	if last := c.LastEndedTerm(); last != nil {
+		return last.Ended
 	}
 	return 0
+}
+
+// LastEndedTerm returns the newest term that has ended, or nil.
+func (c *Component) LastEndedTerm() *Session {
+	for i := range slices.Backward(c.Sessions) {
+		if c.Sessions[i].hadTerm() {
+			return &c.Sessions[i]
+		}
+	}
+	return nil
 }
 
 // TermHistory returns the terms of the component, the newest first. An open

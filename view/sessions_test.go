@@ -31,14 +31,21 @@ func TestEndedTermsNameTheirRecords(t *testing.T) {
 	f.publish("rest", &journal.Grant{Candidate: "k", Session: "S2"})
 	second := view.Session{ID: "S2", Candidate: "k", Epoch: f.sequence}
 	terms, older := f.component("rest").TermHistory()
-	require.Equal(t, []view.Session{second, first}, terms, "what the first one showed is not the second one's")
+	require.Equal(t, []view.Session{second, first}, undated(terms), "what the first one showed is not the second one's")
 	require.False(t, older)
 
 	f.publish("rest", &journal.Grant{Candidate: "l", Session: "S3"})
 	second.Ended = f.sequence
 	terms, _ = f.component("rest").TermHistory()
-	require.Equal(t, []view.Session{{ID: "S3", Candidate: "l", Epoch: f.sequence}, second, first}, terms)
+	require.Equal(t, []view.Session{{ID: "S3", Candidate: "l", Epoch: f.sequence}, second, first}, undated(terms))
 	require.Zero(t, f.component("rest").Handover.Released, "the newest one that ended was not released")
+}
+
+func undated(terms []view.Session) []view.Session {
+	for i := range terms {
+		terms[i].Since, terms[i].Until = 0, 0
+	}
+	return terms
 }
 
 // The end of the last term is kept, however many sessions are refused after it.
@@ -53,7 +60,7 @@ func TestLastEndedTermIsKept(t *testing.T) {
 		f.publish("rest", &journal.Revoke{Session: fmt.Sprintf("x-%d", i), Reason: "lost"})
 	}
 	terms, older := f.component("rest").TermHistory()
-	require.Equal(t, []view.Session{{ID: "S2", Candidate: "k", Epoch: ended - 1, Ended: ended}}, terms)
+	require.Equal(t, []view.Session{{ID: "S2", Candidate: "k", Epoch: ended - 1, Ended: ended}}, undated(terms))
 	require.True(t, older)
 	require.Len(t, f.component("rest").Sessions, 257, "beside the newest that were refused")
 }

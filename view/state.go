@@ -104,8 +104,8 @@ type Component struct {
 	Targets map[string]*Target `json:"targets,omitempty"`
 
 	// LeaderlessSince is the time since which the component has no leader,
-	// although it needs one (rule NoLeader). Otherwise it is zero. If the
-	// lease of the leader has expired, it is the time of the last renewal.
+	// although it needs one (rule NoLeader). Otherwise it is zero. It is
+	// the time at which the old leader is last known to have worked.
 	LeaderlessSince time.Time `json:"leaderlessSince,omitzero"`
 	// Terms has the start times of the last terms.
 	Terms []timestamp `json:"terms,omitempty"`
@@ -161,6 +161,16 @@ type Handover struct {
 	ObservedLock *ObservedLock `json:"observedLock,omitzero"`
 	// FromObserver is set if an observer records the terms.
 	FromObserver bool `json:"fromObserver,omitzero"`
+
+	// Successor is the yield of the previous term, until the next one begins.
+	Successor *Yield `json:"successor,omitzero"`
+	// Vacancy tells how the last leader was lost, until the next one works.
+	Vacancy *Vacancy `json:"vacancy,omitzero"`
+	// EndedAt is the time at which the election has ended, or zero.
+	EndedAt time.Time `json:"endedAt,omitzero"`
+	// Interruptions has the latest periods in which the leader of this
+	// component alone was not known. The last one may be ongoing.
+	Interruptions []Interruption `json:"interruptions,omitempty"`
 }
 
 // Term is the open term of a component: the time since a grant, without a
@@ -190,6 +200,14 @@ type Term struct {
 	// ReleasedBy is the sequence of the record that released the term (a
 	// release, or the leader's leave), or 0.
 	ReleasedBy uint64 `json:"releasedBy,omitzero"`
+
+	// Began is the time at which the leader began to work, or resumed its work.
+	// Stopped is set once it is known to work no more, to the last time at
+	// which it is known to have worked.
+	Began   timestamp `json:"began,omitzero"`
+	Stopped timestamp `json:"stopped,omitzero"`
+	// Notes has rare facts about the term, or is nil.
+	Notes *TermNotes `json:"notes,omitzero"`
 
 	// Confirmed is true once the leader has announced its address.
 	Confirmed bool `json:"confirmed,omitzero"`
@@ -266,6 +284,11 @@ type Session struct {
 	Intent uint64 `json:"intent,omitzero"`
 	// Ended is the sequence of the record that ended the term.
 	Ended uint64 `json:"ended,omitzero"`
+
+	// Since and Until are the start of the term and the end of its work, see
+	// [Session.Period].
+	Since timestamp `json:"since,omitzero"`
+	Until timestamp `json:"until,omitzero"`
 
 	idSuffix uint64 // last bytes of the id, see sessionIDSuffix; derived from ID
 }
@@ -527,7 +550,7 @@ func (c *Component) target(spec *journal.Target) *Target {
 // isEmpty reports whether the component has no state, so that it can be
 // removed.
 func (c *Component) isEmpty() bool {
-	return c.Epoch == 0 && c.Intent == nil && c.observedLock() == nil &&
+	return c.Epoch == 0 && c.Intent == nil && c.observedLock() == nil && !c.hasObserverNotes() &&
 		len(c.Sessions)+len(c.Locks)+len(c.Targets)+len(c.Alerts)+len(c.Anomalies) == 0
 }
 

@@ -55,9 +55,17 @@ func (f *recordApplier) applyGrant(d *journal.Grant) Result {
 			d.Lock.Revision))
 	}
 
-	f.supersedeTerm(d.Candidate, originGrant)
-	f.openTerm(d.Candidate, d.Session)
 	observed := !f.group.usesLegacyRules() && isFromObserver(f.record.Event.Source)
+	switch {
+	case f.continuesHolding(d, observed):
+		f.renameTerm(d)
+	case f.group.datesWork() && c.FromObserver() && !observed: // the observer lags
+		f.supersedeTerm(d.Candidate, originGuardedTarget)
+		f.openTerm(d.Candidate, d.Session)
+	default:
+		f.supersedeTerm(d.Candidate, originGrant)
+		f.openTerm(d.Candidate, d.Session)
+	}
 	if observed != c.FromObserver() {
 		c.mutableHandover().FromObserver = observed
 	}
@@ -75,9 +83,16 @@ func (f *recordApplier) openTerm(candidate, session string) {
 		Epoch:     f.record.Sequence,
 		Candidate: candidate,
 		Session:   session,
-		Since:     f.termChangeTime(c.LeaderlessSince),
+		Since:     f.termChangeTime(f.group.lastChange(c)),
 	}
 	f.group.setTerm(c, term)
+	f.reopen(c)
+	if f.group.Policy.Election != policy.Managed {
+		f.beginWork(c, term.Since)
+	}
+	if f.group.datesWork() && f.view.time.Sub(term.Since) > clockTolerance {
+		term.mutableNotes().RecordedAt = f.view.time
+	}
 	f.affectedComponents = append(f.affectedComponents, f.group.componentsSharingCandidates(c)...)
 
 	holder := f.group.Candidates[candidate]
@@ -93,6 +108,7 @@ func (f *recordApplier) openTerm(candidate, session string) {
 		term.Forced = h.ForcedTo == candidate && !passes
 		h.Transfer = nil
 		h.ForcedTo = ""
+		h.Successor = nil
 	}
 
 	c.Epoch = f.record.Sequence
@@ -183,6 +199,7 @@ func (f *recordApplier) supersedeTerm(successor string, origin termOrigin) {
 // can't be elected again for some time (rule HoldDown).
 func (f *recordApplier) closeTerm() {
 	c, t := f.component, f.component.Term
+	f.stopWork(c, f.occurredAt)
 	c.recordEndedTerm(f.record.Sequence)
 	f.affectedComponents = append(f.affectedComponents, f.group.componentsSharingCandidates(c)...)
 	f.group.setTerm(c, nil)
@@ -194,6 +211,9 @@ func (f *recordApplier) closeTerm() {
 	}
 	if y.Forced {
 		c.mutableHandover().ForcedTo = y.To
+	}
+	if f.group.datesWork() && y.To != "" && y.To != t.Candidate {
+		c.mutableHandover().Successor = y
 	}
 	holder := f.group.Candidates[t.Candidate]
 	if holder != nil && (t.Incarnation == "" || t.Incarnation == holder.Incarnation) {
@@ -244,6 +264,9 @@ func (f *recordApplier) applyConfirm(d *journal.Confirm) Result {
 		f.addAnomaly(&c.Anomalies, "address-changed", detail, c.Intent.Sequence)
 	}
 
+	if !t.Confirmed && t.Began == 0 && t.Stopped == 0 {
+		f.beginWork(c, f.occurredAt)
+	}
 	t.markConfirmed(f.record.Sequence)
 	if c.Handover != nil {
 		c.Handover.InVain = nil // candidates that failed to confirm get another chance
@@ -344,6 +367,7 @@ func (f *recordApplier) applyReadiness(d *journal.Ready) Result {
 	if result.Verdict == Applied {
 		f.component.Term.Ready = strconv.FormatBool(d.Ready)
 		f.component.Term.ReadyReason = d.Reason
+		f.applyObservedState(d)
 	}
 	return result
 }
@@ -373,6 +397,7 @@ func (f *recordApplier) applyRelease(d *journal.Release) Result {
 		return f.duplicateResult()
 	}
 	f.component.Term.markReleased(f.record.Sequence)
+	f.stopWork(f.component, f.occurredAt)
 	return f.appliedResult()
 }
 
@@ -416,7 +441,10 @@ func (f *recordApplier) applyRevoke(d *journal.Revoke) Result {
 	if d.Lease != nil && !f.group.usesLegacyRules() {
 		ended = minTime(d.Lease.Renewed, f.view.time)
 	}
-	if ended.Before(f.view.time) {
+	if f.group.datesWork() {
+		f.stopWork(c, ended)
+		f.noteVacancy(d)
+	} else if ended.Before(f.view.time) {
 		c.LeaderlessSince = ended
 	}
 
@@ -517,6 +545,11 @@ func (f *recordApplier) applyWithdraw(d *journal.Withdraw) Result {
 	// The projector withdraws leader info only when a guarded system has
 	// stopped (rule SystemStopped).
 	c.Intent.Ended = strings.HasPrefix(f.record.Event.Source, "projector/")
+
+	isFinishedJob := c.Intent.Ended && policy.IsTemporary(c.Name)
+	if d.Ends || (c.Term == nil && (c.FromObserver() || isFinishedJob)) {
+		f.endElection()
+	}
 	return f.appliedResult()
 }
 

@@ -10,6 +10,13 @@ func timestampOf(t time.Time) timestamp { return timestamp(t.UnixNano()) }
 
 func (m timestamp) time() time.Time { return time.Unix(0, int64(m)).UTC() }
 
+func (m timestamp) timeOrZero() time.Time {
+	if m == 0 {
+		return time.Time{}
+	}
+	return m.time()
+}
+
 // MarshalText returns the time in RFC 3339.
 func (m timestamp) MarshalText() ([]byte, error) { return m.time().MarshalText() }
 

@@ -55,6 +55,9 @@ type Result struct {
 	Component *Component // nil if the record is about the whole group
 	Anomaly   bool       // the record added an anomaly to the component or group
 
+	// OccurredAt is the time of the change that the record reports.
+	OccurredAt time.Time
+
 	// Concerned has the components that the record may have changed. The
 	// next Apply uses the same slice again.
 	Concerned []*Component
@@ -139,7 +142,10 @@ func (v *View) Apply(r *journal.Record) Result {
 	f := v.newRecordApplier(r)
 	result := f.result(Duplicate, "the same event of the same source came before")
 	if !v.isRepeatedEvent(f) {
-		result = v.dispatch(f)
+		clock := f.dateRecord()
+		if result = v.dispatch(f); result.Verdict == Applied {
+			f.keepSenderClock(clock)
+		}
 	}
 	// A void or repeated record doesn't prove that its writer is still acting.
 	if result.Verdict != Void && result.Verdict != Duplicate {
@@ -149,6 +155,7 @@ func (v *View) Apply(r *journal.Record) Result {
 	f.finishRecord()
 	result.Concerned = f.affectedComponents
 	result.Anomaly = f.hasAnomaly
+	result.OccurredAt = f.occurredAt
 	return result
 }
 
@@ -168,6 +175,8 @@ type recordApplier struct {
 	record    *journal.Record
 	group     *Group
 	component *Component // nil if the record is about the whole group
+
+	occurredAt time.Time // time of the change that the record reports
 
 	createdComponent   bool // the record is the first one about the component
 	raisesGroupVersion bool // the record changed the input of the group's decisions
@@ -206,7 +215,7 @@ func (v *View) newRecordApplier(r *journal.Record) *recordApplier {
 	g, c := v.Lookup(r)
 	f := &v.applier
 	clear(f.affectedComponents)
-	*f = recordApplier{view: v, record: r, group: g, component: c, affectedComponents: f.affectedComponents[:0]}
+	*f = recordApplier{view: v, record: r, group: g, component: c, occurredAt: v.time, affectedComponents: f.affectedComponents[:0]}
 
 	if f.group == nil {
 		f.group = newGroup(r.Event.Group)

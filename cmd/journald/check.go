@@ -14,6 +14,7 @@ import (
 
 	"github.com/leadership-journal/journald/internal/api"
 	"github.com/leadership-journal/journald/internal/redact"
+	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/view"
 )
 
@@ -62,7 +63,8 @@ func newCheck(r *remote) *cobra.Command {
 		Use:   "check [GROUP]",
 		Short: "Report readiness and active alerts, for monitoring",
 		Long: "Report whether journald is ready, and the active alerts of a group or of all groups.\n" +
-			"A member that is away and a missing copy are warnings. It is critical if no instance\n" +
+			"It warns of a member that is away, a missing copy, a blind observer, a paused group, and\n" +
+			"a leader or a standby that can't work. It is critical if no instance\n" +
 			"is active, if no lease can be renewed, or if the journal is full.\n" +
 			"The severity of an alert is that of the rules for Prometheus in deploy/.\n\n" +
 			"Exit codes, as for a Nagios plugin:\n" +
@@ -166,11 +168,13 @@ func (k *checkCommand) collect(ctx context.Context, group string) (*checkReport,
 		for j := range g.Components {
 			c := &g.Components[j]
 			report.Components++
-			if c.State() == "confirmed" {
+			if c.State() == "confirmed" && c.LeaderlessSince.IsZero() {
 				report.Led++
 			}
 			report.addAlerts(g.Name+"/"+c.Component, c.Alerts)
+			report.addUnalerted(c)
 		}
+		report.addStandbys(g)
 	}
 	return report, nil
 }
@@ -259,10 +263,11 @@ func (r *checkReport) addForced(g *api.GroupRow) {
 func (r *checkReport) addUnobserved(g *api.GroupRow) {
 	var unobserved int
 	var since time.Time
+	var reason string
 	for i := range g.Components {
 		if at := g.Components[i].UnobservedSince; !at.IsZero() {
 			unobserved++
-			since = at
+			since, reason = at, g.Components[i].UnobservedReason
 		}
 	}
 
@@ -271,9 +276,64 @@ func (r *checkReport) addUnobserved(g *api.GroupRow) {
 			Name:  "NotObserved",
 			About: g.Name,
 			code:  checkWarning,
-			Says: fmt.Sprintf("the leaders of %s are not known since %s",
-				plural(unobserved, "component"), since.UTC().Format(time.RFC3339)),
+			Says: strings.TrimSuffix(fmt.Sprintf("the leaders of %s are not known since %s: %s",
+				plural(unobserved, "component"), since.UTC().Format(time.RFC3339), reason), ": "),
 		})
+	}
+}
+
+func (r *checkReport) warn(name, about, says string) {
+	r.Concerns = append(r.Concerns, concern{Name: name, About: about, Says: says, code: checkWarning})
+}
+
+// addUnalerted warns of a component without a working leader, if no alert does.
+func (r *checkReport) addUnalerted(c *api.ComponentRow) {
+	about := c.Group + "/" + c.Component
+	isCovered := slices.ContainsFunc(c.Alerts, func(a view.Alert) bool {
+		return alertSeverity(a.Name) == checkCritical || a.Name == "LockAbandoned" || a.Name == "GrantedUnconfirmed"
+	})
+	switch since := c.LeaderlessSince.UTC().Format(time.RFC3339); {
+	case isCovered || c.State() == "unknown":
+	case c.LeaseExpired:
+		r.warn("LeaseExpired", about, c.Candidate+" has stopped renewing, and nobody has taken over")
+	case c.Unhealthy != "" && !c.ForcedTransfer:
+		r.warn("LeaderUnhealthy", about, c.Candidate+" is unhealthy: "+c.Unhealthy)
+	case c.Overdue && c.Vacancy == journal.EndReleased:
+		r.warn("NoSuccessor", about, "its lock has been free since "+since+"; if nobody should lead, `journald forget` ends the election")
+	case c.Overdue && c.Vacancy != journal.EndFinished:
+		r.warn("NoSuccessor", about, "nobody has led since "+since)
+	}
+	if c.UnfitStandbys != "" && c.State() != "unknown" {
+		r.warn("StandbyUnfit", about, c.UnfitStandbys)
+	}
+}
+
+// addStandbys warns of a pause, and of standbys that could not take over. One
+// that is dead may have been replaced, so it counts only if no other is left.
+func (r *checkReport) addStandbys(g *api.GroupRow) {
+	if g.Paused {
+		r.warn("Paused", g.Name, "nobody is elected or told to yield until it is resumed")
+	}
+	hasStandby, dead := map[string]bool{}, map[string]string{}
+	for _, k := range g.Candidates {
+		standsBy := slices.DeleteFunc(slices.Clone(k.Components), func(c string) bool { return slices.Contains(k.LedComponents, c) })
+		if !k.Joined || k.Excluded || len(standsBy) == 0 {
+			continue
+		}
+		isDead := k.Lapsed || !k.SilentSince.IsZero()
+		if k.Health == "fail" && !isDead {
+			r.warn("StandbyUnfit", g.Name, fmt.Sprintf("%s can't take over: %s: %s", k.Name, k.FailingCheck, k.FailureReason))
+		}
+		for _, component := range standsBy {
+			if hasStandby[component] = hasStandby[component] || !isDead; isDead {
+				dead[component] = k.Name
+			}
+		}
+	}
+	for _, c := range g.Components {
+		if name := dead[c.Component]; name != "" && !hasStandby[c.Component] && c.State() == "confirmed" {
+			r.warn("StandbyUnfit", g.Name+"/"+c.Component, "no standby is left, since "+name+" has stopped reporting")
+		}
 	}
 }
 

@@ -100,7 +100,7 @@ func describe(out io.Writer, c *api.Component, now time.Time) error {
 	w := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
 	line := newLineWriter(w)
 	line("Component", "%s/%s", c.Group, c.Name)
-	line("State", "%s, as of record %d%s", c.Phase, c.Sequence, asOfText(c.AsOf))
+	line("State", "%s, as of record %d%s", firstNonEmpty(c.State, c.Phase), c.Sequence, asOfText(c.AsOf))
 	if c.Paused {
 		line("Paused", "no elections and no yields %s", pauseText(c.PausedTill))
 	}

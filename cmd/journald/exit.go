@@ -29,6 +29,7 @@ const (
 	exitUnreachable = 3 // journald or a backend can't be reached
 	exitTimeout     = 4
 	exitConflict    = 5   // the request conflicts with the current state, or awaits approval
+	exitUnknown     = 6   // the answer is not known
 	exitBug         = 70  // internal error
 	exitInterrupted = 130 // 128 + SIGINT
 	exitBrokenPipe  = 141 // 128 + SIGPIPE

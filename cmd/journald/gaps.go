@@ -1,10 +1,12 @@
 package main
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 	"time"
 
+	"github.com/leadership-journal/journald/policy"
 	"github.com/leadership-journal/journald/replay"
 )
 
@@ -36,8 +38,13 @@ func (t *timelinePrinter) printGap(e *replay.Entry) error {
 		roundDuration(e.Lasted),
 		strings.TrimSuffix(e.Group+"/"+e.Component, "/"))
 	cause := e.Reason + "; " + e.Name
-	if e.What == replay.Unobserved {
-		cause = "not known: " + e.Target + " was not observed"
+	switch {
+	case e.What == replay.Unobserved:
+		cause = "not known: " + cmp.Or(e.Reason, e.Target+" was not observed")
+	case !e.BoundedUntil.IsZero():
+		cause += "; it may have worked for another " + roundDuration(policy.Duration(e.BoundedUntil.Sub(e.Since))).String()
+	case e.AtLeast:
+		cause += "; the gap may have begun earlier"
 	}
 
 	if _, err := fmt.Fprintln(t.command.out, "  "+printable(cause)); err != nil {
@@ -59,8 +66,7 @@ func (t *timelinePrinter) printGapTotals(s *replay.Summary) error {
 		}
 		if c.Unobserved > 0 {
 			fmt.Fprintf(t.command.out, "%s: not observed for %s in total.\n",
-				c.Group, roundDuration(c.Unobserved))
-			continue
+				totalsName(&c), roundDuration(c.Unobserved))
 		}
 		if c.Gaps > 0 || c.Unconfirmed > 0 || c.Unmeasured > 0 {
 			fmt.Fprintln(t.command.out, wrapText(gapSummary(&c), helpWidth))

@@ -26,6 +26,7 @@ type getCommand struct {
 	*remote
 	format string
 	follow bool // --watch
+	ended  bool // also list the elections that have ended
 	at     asOfFlag
 	from   whenFlag // events only
 	to     whenFlag // events only
@@ -60,6 +61,7 @@ func newGet(r *remote) *cobra.Command {
 	c.Flags().BoolVarP(&g.follow, "watch", "w", false,
 		"continue with changes until interrupted; events end at --to or --limit")
 	addAtFlag(c, &g.at)
+	c.Flags().BoolVar(&g.ended, "ended", false, "leaders: also the elections that have ended")
 	c.Flags().Var(&g.from, "from", "events: since `WHEN`: "+whenForms)
 	c.Flags().Var(&g.to, "to", "events: until `WHEN`, inclusive")
 	c.Flags().StringVar(&g.kind, "kind", "", "events: only this `KIND`")
@@ -99,9 +101,13 @@ func (g *getCommand) run(ctx context.Context, resource, name string) error {
 			nearest.Hint(resource, resourceNames())))
 	}
 
+	g.ended = g.ended || resource == "terms"
 	l, err := list(ctx, group, component)
 	if err != nil {
 		return err
+	}
+	if resource == "leaders" && !g.at.isSet() && g.warnOfBlindObservers(ctx) {
+		l.emptyText = "No component is known."
 	}
 	if g.follow {
 		out.streaming = true
@@ -123,6 +129,17 @@ func (g *getCommand) run(ctx context.Context, resource, name string) error {
 		fmt.Fprintln(g.err, l.emptyText)
 	}
 	return nil
+}
+
+// warnOfBlindObservers reports whether a list of leaders may lack elections. It is
+// silent if the status can't be had, as from an older server.
+func (g *getCommand) warnOfBlindObservers(ctx context.Context) (warned bool) {
+	status, err := g.status(ctx)
+	if i := slices.IndexFunc(status.Concerns, func(c api.Concern) bool { return c.Name == "observers" }); err == nil && i >= 0 {
+		fmt.Fprintln(g.err, "Elections may be missing. "+printable(status.Concerns[i].Detail)+".")
+		return true
+	}
+	return false
 }
 
 // checkFlags returns an error for flags that exclude each other, or that have
@@ -155,6 +172,9 @@ func (g *getCommand) groups(ctx context.Context, name string) ([]api.GroupRow, e
 func (g *getCommand) readGroups(ctx context.Context, query url.Values) ([]api.GroupRow, error) {
 	var all []api.GroupRow
 	query.Set("limit", "500")
+	if g.ended && !query.Has("component") {
+		query.Set("ended", "true")
+	}
 	for {
 		var page api.Groups
 		if err := g.get(ctx, g.at.addTo("/v1/groups?"+query.Encode()), &page); err != nil {
@@ -249,6 +269,9 @@ func holderText(r *api.ComponentRow) string {
 	if t := r.ObservedTarget(); t != nil {
 		return firstNonEmpty(t.Leader.Candidate, t.Leader.Address)
 	}
+	if r.LastHolder != "" {
+		return "(was " + r.LastHolder + ")"
+	}
 	return r.Candidate
 }
 
@@ -339,7 +362,7 @@ func groupColumns() []column[api.GroupRow] {
 func countConfirmed(r *api.GroupRow) int {
 	n := 0
 	for _, c := range r.Components {
-		if c.Phase == "confirmed" {
+		if c.DisplayState() == "confirmed" {
 			n++
 		}
 	}

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"net/url"
@@ -120,10 +121,7 @@ func termColumns(now time.Time) []column[componentTerm] {
 
 // length returns the duration of the term. An open term is measured up to now.
 func (t *componentTerm) length(now time.Time) string {
-	if !t.Ended.IsZero() {
-		now = t.Ended
-	}
-	return formatDuration(now.Sub(t.Since))
+	return formatDuration(cmp.Or(t.Ended, t.Stopped, now).Sub(t.Since))
 }
 
 // confirmationDelay returns how long the leader took, after its election, to
@@ -138,6 +136,9 @@ func (t *componentTerm) confirmationDelay() string {
 func (t *componentTerm) endReason() string {
 	if t.Ended.IsZero() {
 		return "open"
+	}
+	if t.Cause != "" {
+		return t.Reason + ": " + t.Cause
 	}
 	return t.Reason
 }

@@ -27,6 +27,7 @@ import (
 	"github.com/leadership-journal/journald/internal/natsserver"
 	"github.com/leadership-journal/journald/internal/observer"
 	"github.com/leadership-journal/journald/internal/records"
+	"github.com/leadership-journal/journald/internal/status"
 	"github.com/leadership-journal/journald/internal/tlsfile"
 	"github.com/leadership-journal/journald/journal/natslog"
 	"github.com/leadership-journal/journald/journal/stream"
@@ -70,6 +71,7 @@ type node struct {
 	projector  *projector.Projector
 	keeper     *archive.Keeper
 	server     *server.Server
+	status     *status.Sampler
 
 	natsClients *natsserver.ClientRegistry // nil unless the embedded server asks for identities
 	gateway     *natsgateway.Gateway       // nil unless NATS clients have identities
@@ -214,6 +216,7 @@ func (n *node) newProjector(ctx context.Context, c projector.Config) (err error)
 	c.Alive = n.heartbeats
 	c.Settings = n.effective.Settings()
 	c.Logger = n.logger
+	c.CommonRules = func() int { return n.status.CommonRules() }
 	c.Seed = rand.Uint64()
 	if n.projector, err = projector.New(c); err != nil {
 		return err
@@ -250,7 +253,8 @@ func (n *node) newServer(
 	if n.sources.File != "" {
 		options.Reload = n.reload
 	}
-	options.Status = n.newStatusSampler(options.Cluster)
+	n.status = n.newStatusSampler(options.Cluster)
+	options.Status = n.status
 	n.server, err = server.New(context.WithoutCancel(ctx), options)
 	return err
 }

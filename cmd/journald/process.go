@@ -175,7 +175,7 @@ func (p *process) addSubcommands(root *cobra.Command, remote *remote) {
 	addCommands("audit", newReplay(remote), newVerify(remote), newWhatif(remote),
 		newCheckpoint(remote), newProof(remote), newExport(remote), p.newImport())
 	addCommands("operate", newTransfer(remote), newExclude(remote), newInclude(remote),
-		newPause(remote), newResume(remote), newApprove(remote), newReject(remote), newMember(remote))
+		newPause(remote), newResume(remote), newForget(remote), newApprove(remote), newReject(remote), newMember(remote))
 	addCommands("other", p.newConfig(), p.newObserve(), p.newToken(), newAuth(remote), p.newNATS(),
 		newMan(), p.newVersion())
 

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -50,8 +51,9 @@ func newReplay(r *remote) *cobra.Command {
 		Short: "List past events: terms, gaps without a leader, yields, drift",
 		Long: "List the events of a journal or a part of it, with totals for each component.\n\n" +
 			"--gaps lists each time without a leader, although a candidate was there or clients were\n" +
-			"shown a leader. The exit code is 1 if there was one. The time before the first leader\n" +
-			"of a component is no gap. Open terms that were not confirmed\n" +
+			"shown a leader. A gap begins when the old leader is last known to have worked. The exit\n" +
+			"code is 1 if one lasted for more than a second, or else 6 if a time is not known. The\n" +
+			"time before the first leader is no gap once that leader has come. Open terms that were not confirmed\n" +
 			"are listed apart: the leader was elected, and had not reported its address. Less than a\n" +
 			"second of that is left out, except for a single component.\n\n" +
 			"--as-scenario writes the events of a group as a scenario for `journald test`. The\n" +
@@ -80,7 +82,7 @@ func newReplay(r *remote) *cobra.Command {
 	f.Uint64Var(&p.after, "after", 0, "continue an interrupted replay after record `N`")
 	f.StringSliceVar(&p.only, "only", nil,
 		"only these entries: "+strings.Join(replay.EntryKinds(), ", "))
-	f.BoolVar(&p.gaps, "gaps", false, "list the times without a leader; exit with 1 if there are any")
+	f.BoolVar(&p.gaps, "gaps", false, "list the times without a leader; exit with 1 after an outage")
 	addDurationFlag(f, &p.longerThan, "longer-than", 0,
 		"leave out gaps that are not longer, such as 1s")
 	f.BoolVar(&p.summary, "summary", false, "print only the totals for each component")
@@ -135,10 +137,25 @@ func (p *replayCommand) run(ctx context.Context, args []string) error {
 	if nameErr != nil {
 		return nameErr
 	}
-	if p.gaps && out.entries > 0 {
-		return negativeAnswer(fmt.Errorf("%d gaps: %w", out.entries, errReported))
+	return p.gapsVerdict(summary)
+}
+
+// handoverWithin is the longest gap that is no outage, unless --longer-than
+// names another limit.
+const handoverWithin = time.Second
+
+// gapsVerdict returns the error that sets the exit code of --gaps.
+func (p *replayCommand) gapsVerdict(s *replay.Summary) (err error) {
+	for i := range s.Components {
+		switch c := &s.Components[i]; {
+		case !p.gaps:
+		case time.Duration(c.LongestGap) > cmp.Or(p.longerThan, handoverWithin):
+			return negativeAnswer(errReported)
+		case c.Unobserved > 0:
+			err = &exitError{code: exitUnknown, err: errReported}
+		}
 	}
-	return nil
+	return err
 }
 
 // unknownNameError returns an error if the journal has no record of the group

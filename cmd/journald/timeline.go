@@ -3,6 +3,7 @@ package main
 import (
 	"fmt"
 	"io"
+	"math"
 	"slices"
 	"strconv"
 	"strings"
@@ -200,12 +201,17 @@ func (t *timelinePrinter) printTotals(s *replay.Summary) error {
 	}
 
 	w := tabwriter.NewWriter(t.command.out, 0, 0, 2, ' ', 0)
-	fmt.Fprintln(w, "COMPONENT\tTERMS\tGAPS\tLEADERLESS\tYIELDS\tDRIFT\tALERTS")
+	fmt.Fprintln(w, "COMPONENT\tTERMS\tGAPS\tLEADERLESS\tYIELDS\tDRIFT\tALERTS\tUNKNOWN\tAVAILABILITY")
+	unknownInGroup := map[string]policy.Duration{}
 	for i := range s.Components {
 		c := &s.Components[i]
-		fmt.Fprintf(w, "%s\t%d\t%d\t%s\t%d\t%d\t%d\n",
+		if c.Component == "" {
+			unknownInGroup[c.Group] = c.Unobserved
+		}
+		unknown := max(c.Unobserved, unknownInGroup[c.Group])
+		fmt.Fprintf(w, "%s\t%d\t%d\t%s\t%d\t%d\t%d\t%s\t%s\n",
 			totalsName(c), c.Terms, c.Gaps, roundDuration(c.Leaderless),
-			c.Yields, c.Drifts, c.Alerts)
+			c.Yields, c.Drifts, c.Alerts, roundDuration(unknown), availability(c))
 	}
 
 	if err := w.Flush(); err != nil {
@@ -218,6 +224,16 @@ func (t *timelinePrinter) printTotals(s *replay.Summary) error {
 		}
 	}
 	return nil
+}
+
+// availability returns the share of the known time in which somebody led.
+func availability(c *replay.Totals) string {
+	if c.Led+c.Leaderless == 0 {
+		return "-"
+	}
+	const thousandthsOfPercent = 100_000
+	share := math.Floor(thousandthsOfPercent * float64(c.Led) / float64(c.Led+c.Leaderless))
+	return fmt.Sprintf("%.3f%%", share/1000)
 }
 
 func totalsName(c *replay.Totals) string { return strings.Trim(c.Group+"/"+c.Component, "/") }

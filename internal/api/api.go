@@ -132,6 +132,25 @@ type ComponentRow struct {
 	// UnobservedSince is the time since which the leader is not known,
 	// because the election can't be observed.
 	UnobservedSince time.Time `json:"unobservedSince,omitzero"`
+	// UnobservedReason tells why, if that concerns this component alone.
+	UnobservedReason string `json:"unobservedReason,omitzero"`
+
+	// LeaderlessSince is set while the component needs a leader and has none.
+	// Overdue tells that this has lasted for the policy's leaderlessAfter.
+	LeaderlessSince time.Time `json:"leaderlessSince,omitzero"`
+	Overdue         bool      `json:"overdue,omitzero"`
+	// Vacancy tells how the last leader was lost, as end does in a revoke.
+	Vacancy string `json:"vacancy,omitzero"`
+	// LastHolder is the holder of the last term, if none is open.
+	LastHolder string `json:"lastHolder,omitzero"`
+	Ended      bool   `json:"ended,omitzero"` // the election is over
+
+	// Unhealthy tells why the holder can't do its work, and UnfitStandbys why
+	// the standbys of an observed system can't take over.
+	Unhealthy     string `json:"unhealthy,omitzero"`
+	UnfitStandbys string `json:"unfitStandbys,omitzero"`
+	// OnlyObserved is set if journald only reads the election, and takes no orders.
+	OnlyObserved bool `json:"onlyObserved,omitzero"`
 
 	Yield *view.Yield `json:"yield,omitzero"` // the holder was told to yield
 	// ForcedTransfer is set if the holder got the term by a forced transfer,
@@ -156,6 +175,8 @@ type Intent struct {
 // can't be observed, it returns unknown.
 func (r *ComponentRow) State() string {
 	switch {
+	case r.Ended:
+		return "ended"
 	case !r.UnobservedSince.IsZero():
 		return "unknown"
 	case r.Released:
@@ -167,10 +188,13 @@ func (r *ComponentRow) State() string {
 }
 
 // DisplayState returns the state of the component, or that of its observed
-// target.
+// target. A confirmed leader that can't do its work is unhealthy.
 func (r *ComponentRow) DisplayState() string {
 	if t := r.ObservedTarget(); t != nil {
 		return t.State
+	}
+	if r.Unhealthy != "" && r.State() == "confirmed" {
+		return "unhealthy"
 	}
 	return r.State()
 }
@@ -233,6 +257,9 @@ type CandidateRow struct {
 	CheckFailures int       `json:"failures,omitzero"`
 	FailureReason string    `json:"reason,omitzero"`
 	LastHealthRun time.Time `json:"lastRun,omitzero"` // time of the last health run
+	// Lapsed is set if the candidate of a managed group has stopped renewing.
+	Lapsed bool `json:"lapsed,omitzero"`
+
 	// SilentSince is the time of the last health report, if the next one is
 	// overdue.
 	SilentSince time.Time `json:"silentSince,omitzero"`
@@ -307,6 +334,13 @@ type Term struct {
 	Ended       time.Time `json:"ended,omitzero"`   // missing if the term has not ended
 	EndSequence uint64    `json:"endedBy,omitzero"` // sequence of the record that ended it
 	Reason      string    `json:"reason,omitzero"`  // reason in the revoke, or "superseded"
+
+	// Cause tells why journald has ended the term, such as "transfer by ana".
+	Cause string `json:"cause,omitzero"`
+
+	// Stopped is set if the term is open, although its holder works no more. Like
+	// Ended, it is the time at which the holder is last known to have worked.
+	Stopped time.Time `json:"stopped,omitzero"`
 
 	// Sender is the verified or claimed sender of the grant. If journald has
 	// granted the term, it is that of the confirmation.

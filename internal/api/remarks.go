@@ -21,6 +21,18 @@ func (r *ComponentRow) Remarks() []string {
 	if r.Released {
 		remarks = append(remarks, "released: the holder has stopped")
 	}
+	if r.UnobservedReason != "" {
+		remarks = append(remarks, "not known: "+r.UnobservedReason)
+	}
+	if r.Unhealthy != "" {
+		remarks = append(remarks, r.Candidate+" is unhealthy: "+r.Unhealthy)
+	}
+	if r.UnfitStandbys != "" {
+		remarks = append(remarks, r.UnfitStandbys)
+	}
+	if r.LastHolder != "" {
+		remarks = append(remarks, "last held by "+r.LastHolder)
+	}
 	for _, t := range r.Targets {
 		if t.State != "in-sync" && t.State != "observed" {
 			remarks = append(remarks, t.Name+" "+t.State)
@@ -52,6 +64,7 @@ func (c *CandidateRow) Remarks() []string {
 	}
 
 	addIf(!c.Joined, "not joined")
+	addIf(c.Lapsed, "lapsed")
 	addIf(c.Excluded, "excluded%s", formatUntil(c.ExcludedUntil, "it is included"))
 	addIf(c.HeldDown, "held down%s", formatUntil(c.HeldDownUntil, "it passes"))
 	addIf(!c.SilentSince.IsZero(), "silent since %s", formatTime(c.SilentSince))

@@ -95,12 +95,15 @@ type ObserverState struct {
 	State string `json:"state"`
 	// Since is the start of the interruption.
 	Since time.Time `json:"since,omitzero"`
+	// Fault tells why it sees nothing, or not everything.
+	Fault string `json:"fault,omitzero"`
 }
 
 // States of an observer, beside Unknown.
 const (
 	Observing   = "observing"
 	Interrupted = "interrupted"
+	Blind       = "blind"
 )
 
 // TargetSummary sums up the targets that have the same name and kind.

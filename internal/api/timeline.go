@@ -32,6 +32,10 @@ type ComponentTimeline struct {
 	Component string           `json:"component"`
 	Terms     []TimelineTerm   `json:"terms"`
 	Targets   []TargetTimeline `json:"targets,omitempty"`
+	// Gaps has the times without a leader, the newest first. They include the
+	// parts in which the election was not observed.
+	Gaps []TimelineGap `json:"gaps,omitempty"`
+
 	// HadLeaderBeforeRange reports whether a term began before the range.
 	HadLeaderBeforeRange bool `json:"ledBefore,omitzero"`
 	// HasOlderTerms reports whether Terms was truncated. To get the older
@@ -42,6 +46,12 @@ type ComponentTimeline struct {
 	IsOnlyObserved bool `json:"observed,omitzero"`
 	// UnobservedSince is set while the election cannot be observed.
 	UnobservedSince time.Time `json:"unobservedSince,omitzero"`
+}
+
+// TimelineGap is a time in which a component needed a leader and had none.
+type TimelineGap struct {
+	Since time.Time `json:"since"`
+	Until time.Time `json:"until,omitzero"` // missing if it has not ended
 }
 
 // TimelineTerm is a term in the timeline.
@@ -74,9 +84,10 @@ type TimelineMark struct {
 // UnobservedPeriod is a period in which journald could not watch the external
 // elections of a group, so that terms may be missing.
 type UnobservedPeriod struct {
-	Group string    `json:"group"`
-	Since time.Time `json:"since"`
-	Until time.Time `json:"until"`
+	Group     string    `json:"group"`
+	Component string    `json:"component,omitzero"` // empty if it concerns the whole group
+	Since     time.Time `json:"since"`
+	Until     time.Time `json:"until"`
 }
 
 // TargetTimeline has the contents of a target for a component, the newest

@@ -33,6 +33,18 @@ func (o *Object) Lock(k Kind) (lockrecord.Record, bool) {
 	return r, err == nil
 }
 
+// HasLock reports whether an object other than a Lease has the annotations of a
+// lock, which may be unreadable.
+func (o *Object) HasLock() bool {
+	return o.Metadata.Annotations[lockrecord.Annotation] != "" || o.IsPatronis()
+}
+
+// IsPatronis reports whether the object is a lock of Patroni.
+func (o *Object) IsPatronis() bool {
+	a := o.Metadata.Annotations
+	return a[lockrecord.Annotation] == "" && a["ttl"] != "" && a["renewTime"] != "" && a["transitions"] != ""
+}
+
 // patroniLock returns the lock of a PostgreSQL cluster. Patroni has an
 // annotation for each field of the record.
 func patroniLock(annotations map[string]string) (lockrecord.Record, bool) {

@@ -6,8 +6,8 @@
 // has acquired a lock, and a revoke when the lock is free again. An unchanged
 // state adds no record, however often it is reported.
 //
-// If a service publishes the terms of a component itself, these count. Only
-// the holder of the lock is recorded then, for comparison.
+// If a service reports a holding itself, its term counts, and the holder of the
+// lock is recorded for comparison (service.go).
 //
 // Sources write nothing to their backend.
 package observer

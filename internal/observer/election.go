@@ -60,6 +60,33 @@ type Election struct {
 	// Reason tells why nobody holds the lock: released, expired or another
 	// short text.
 	Reason string
+
+	// End tells how the previous leader has lost the lock, see
+	// [journal.EndLapsed]. Renewed is its last renewal, if its lease expired.
+	End     string
+	Renewed time.Time
+
+	// LastHolder is the holder of a lock that has lapsed, and HeldSince the time
+	// at which it took it. Its term is recorded if the journal lacks it.
+	LastHolder *journal.LeaderInfo
+	HeldSince  time.Time
+
+	// IsUnpublished is set if there is no leader to name, although the holder
+	// has not lost its lock.
+	IsUnpublished bool
+
+	// NameIsHolding is set if the term continues for as long as the holder's name
+	// stays the same, under any session.
+	NameIsHolding bool
+
+	// State is the system's own word on its members, or nil.
+	State *MemberState
+}
+
+// MemberState tells which members of an observed system can't work.
+type MemberState struct {
+	Leader   string // why the leader can't work, such as "is stopping"; empty if it can
+	Standbys string // see [journal.Ready.UnfitStandbys]
 }
 
 // Source finds and observes the elections of a system.

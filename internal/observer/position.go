@@ -26,6 +26,9 @@ type Position struct {
 	// At is the time of the last observation. If the backend can't replay the
 	// changes after Revision, the leaders after this time are unknown.
 	At time.Time `json:"at"`
+
+	// HasFound is set if the source has ever found an election.
+	HasFound bool `json:"hasFound,omitzero"`
 }
 
 // SaveInterval is how often a source should call [Recorder.SavePosition].
@@ -73,30 +76,44 @@ func bucketKey(source string) string { return base64.RawURLEncoding.EncodeToStri
 
 // Load returns the position of a source, which is zero if none was saved.
 func (p *Positions) Load(ctx context.Context, source string) (position Position, err error) {
-	bucket, err := p.openBucket(ctx)
-	if err != nil {
-		return position, err
-	}
-
-	entry, err := bucket.Get(ctx, bucketKey(source))
-	if errors.Is(err, jetstream.ErrKeyNotFound) {
-		return position, nil
-	}
-	if err == nil {
-		err = json.Unmarshal(entry.Value(), &position)
-	}
+	err = p.load(ctx, bucketKey(source), &position)
 	return position, err
 }
 
-func (p *Positions) save(ctx context.Context, source string, position Position) error {
+// faultSuffix follows the key of a source in that of its fault.
+const faultSuffix = ".fault"
+
+// LoadFault returns the reason for which a source can't see its elections, or "".
+func (p *Positions) LoadFault(ctx context.Context, source string) (fault string, err error) {
+	err = p.load(ctx, bucketKey(source)+faultSuffix, &fault)
+	return fault, err
+}
+
+func (p *Positions) load(ctx context.Context, key string, into any) error {
 	bucket, err := p.openBucket(ctx)
 	if err != nil {
 		return err
 	}
 
-	text, err := json.Marshal(position)
+	entry, err := bucket.Get(ctx, key)
+	if errors.Is(err, jetstream.ErrKeyNotFound) {
+		return nil
+	}
 	if err == nil {
-		_, err = bucket.Put(ctx, bucketKey(source), text)
+		err = json.Unmarshal(entry.Value(), into)
+	}
+	return err
+}
+
+func (p *Positions) save(ctx context.Context, key string, value any) error {
+	bucket, err := p.openBucket(ctx)
+	if err != nil {
+		return err
+	}
+
+	text, err := json.Marshal(value)
+	if err == nil {
+		_, err = bucket.Put(ctx, key, text)
 	}
 	return err
 }
@@ -120,8 +137,22 @@ func (r *Recorder) SavePosition(ctx context.Context, p Position) error {
 	if r.positions == nil {
 		return nil
 	}
-	if err := r.positions.save(ctx, r.sourceName, p); err != nil {
+	if err := r.positions.save(ctx, bucketKey(r.sourceName), p); err != nil {
 		return fmt.Errorf("save the position of the observer %s: %w", r.sourceName, err)
 	}
+	return nil
+}
+
+// SetFault tells all instances why the source can't see its elections, or with
+// "" that it can. Anybody may read the text, so it must have no address or secret.
+// Calls must not overlap, and one that has failed must be repeated.
+func (r *Recorder) SetFault(ctx context.Context, fault string) error {
+	if r.positions == nil || (r.fault != nil && *r.fault == fault) {
+		return nil
+	}
+	if err := r.positions.save(ctx, bucketKey(r.sourceName)+faultSuffix, fault); err != nil {
+		return fmt.Errorf("save the state of the observer %s: %w", r.sourceName, err)
+	}
+	r.fault = &fault
 	return nil
 }

@@ -41,21 +41,27 @@ type Recorder struct {
 	journal            *Journal
 	positions          *Positions
 
-	mu             sync.Mutex             // guards both maps
+	fault *string // as last saved
+
+	mu             sync.Mutex             // guards the maps
+	unknownSince   map[Key]time.Time      // cache, see unknown
 	electionStates map[Key]*electionState // cache, see loadElectionState
 	lockSessions   map[Key]string         // last session written by recordLockHolder
 }
 
 // electionState is the state of an election according to the journal.
 type electionState struct {
-	epoch             uint64    // journal sequence of the newest term's grant
-	hasOtherPublisher bool      // another publisher, such as the service itself, wrote that grant
-	session           string    // session of the open term, or "" if there is none
-	candidate         string    // holder of the open term
-	lastChangeAt      time.Time // start of the open term, or end of the last one
-	fromImportedLog   bool      // the term comes from a log, and no observer has continued it
-	advertisedSession string    // session that clients are given; it outlives its term
-	endedSession      string    // session that the last recorded change replaced, if any
+	epoch             uint64       // journal sequence of the newest term's grant
+	hasOtherPublisher bool         // another publisher, such as the service itself, wrote that grant
+	session           string       // session of the open term, or "" if there is none
+	candidate         string       // holder of the open term
+	lastChangeAt      time.Time    // start of the open term, or end of the last one
+	fromImportedLog   bool         // the term comes from a log, and no observer has continued it
+	advertisedSession string       // session that clients are given; it outlives its term
+	state             *MemberState // as last recorded in the open term
+	isService         bool         // a service has reported the newest term
+	isVacancyRecorded bool         // the journal knows of the election, although it has no term
+	endedSession      string       // session that the last recorded change replaced, if any
 
 	// lockSession is the source's name for the open term. It differs from
 	// session if the term was imported, or if uniqueSession added a suffix.
@@ -75,26 +81,53 @@ func NewRecorder(source string, j *Journal, p *Positions, predecessors ...string
 		positions:          p,
 		electionStates:     map[Key]*electionState{},
 		lockSessions:       map[Key]string{},
+		unknownSince:       map[Key]time.Time{},
 	}
 }
 
 // Record brings the journal in line with the reported state of an election. It
 // appends nothing if the two already agree.
 func (r *Recorder) Record(ctx context.Context, e Election) error {
-	last, err := r.loadElectionState(ctx, e.Key)
-	if err != nil {
+	last, isOurs, err := r.yieldToOthers(ctx, &e)
+	if err != nil || !isOurs {
 		return err
-	}
-	if last.hasOtherPublisher {
-		return r.recordLockHolder(ctx, &e)
 	}
 
 	last.adoptImportedTerm(&e)
-	if last.matchesReport(&e) || (e.Replayed && r.isChangeRecorded(&e, last)) {
-		return nil
+	if e.NameIsHolding && e.Leader != nil && last.session != "" && e.Leader.Candidate == last.candidate && !e.Replayed {
+		last.lockSession = e.Leader.Session
 	}
+	switch {
+	case e.Replayed && r.isChangeRecorded(&e, last) && !last.matchesReport(&e):
+		return nil
+	case !last.matchesReport(&e) || r.isRenamed(&e, last):
+		err = r.recordChange(ctx, &e, last)
+	case e.Leader == nil && !e.Replayed:
+		err = r.recordMissedVacancy(ctx, &e, last)
+	}
+	if err != nil || e.State == nil || e.Leader == nil {
+		return err
+	}
+	return r.recordState(ctx, &e)
+}
 
-	at := r.changeTime(&e, last)
+// isRenamed reports whether the holder has only now written its name into the
+// lock. Until then the store's id for it was its name.
+func (r *Recorder) isRenamed(e *Election, last *electionState) bool {
+	return e.Leader != nil && last.matchesReport(e) && e.Leader.Candidate != last.candidate &&
+		strings.HasPrefix(e.Leader.Session, last.candidate+"-") && r.hasRules3()
+}
+
+// hasRules3 reports whether the journal's rules know notes on single components.
+// They don't while an older instance runs.
+func (r *Recorder) hasRules3() (has bool) {
+	r.journal.Read(func(v *view.View) { has = v.Rules() >= 3 })
+	return has
+}
+
+// recordChange ends the open term, if there is one, and begins that of the leader.
+func (r *Recorder) recordChange(ctx context.Context, e *Election, last *electionState) error {
+	at := r.changeTime(e, last)
 	next := &electionState{
 		epoch:             last.epoch,
 		lastChangeAt:      at,
@@ -105,31 +138,25 @@ func (r *Recorder) Record(ctx context.Context, e Election) error {
 	// A preempted holder may still be working. It gets no revoke, so that the
 	// journal shows the two terms as overlapping.
 	var data []journal.Data
-	if last.session != "" && !e.Preempted {
-		data = append(data, &journal.Revoke{
-			Session:   last.session,
-			Candidate: last.candidate,
-			Reason:    revokeReason(&e),
-		})
-	}
-
-	if e.Leader != nil {
-		leader := *e.Leader
-		if e.FillLeaderInfo != nil {
-			e.FillLeaderInfo(ctx, &leader)
+	isRenamed := r.isRenamed(e, last)
+	if last.session != "" && !e.Preempted && !isRenamed {
+		revoke := newRevoke(e, last.session, last.candidate)
+		if revoke.End == journal.EndAbandoned {
+			revoke.End = journal.EndLapsed // it was seen to lead
 		}
-		next.lockSession = leader.Session
-		next.session = r.uniqueSession(e.Key, last, leader.Session)
-		next.candidate = leader.Candidate
-		next.advertisedSession = next.session
-
-		grant := &journal.Grant{Candidate: leader.Candidate, Session: next.session}
-		confirm := &journal.Confirm{
-			Session:    next.session,
-			Candidate:  leader.Candidate,
-			Address:    cmp.Or(leader.Address, leader.Candidate),
-			Properties: leader.Properties,
-			Attempt:    1,
+		data = append(data, revoke)
+		if e.End == journal.EndDeleted && e.Leader == nil && last.advertisedSession != "" {
+			data = append(data, &journal.Withdraw{Session: last.advertisedSession, Reason: revoke.Reason})
+			next.advertisedSession = ""
+		}
+	}
+	if e.Leader != nil {
+		next.lockSession = e.Leader.Session
+		next.session = r.uniqueSession(e.Key, last, e.Leader.Session)
+		next.candidate, next.advertisedSession = e.Leader.Candidate, next.session
+		grant, confirm := newTerm(e.filledLeader(ctx), next.session)
+		if isRenamed {
+			grant.Continues = last.session
 		}
 		data = append(data, grant, confirm)
 	}
@@ -139,11 +166,38 @@ func (r *Recorder) Record(ctx context.Context, e Election) error {
 		return err
 	}
 	if e.Leader != nil {
-		grantAck := acks[len(acks)-2]
-		next.epoch = grantAck.Sequence
+		next.epoch = acks[len(acks)-2].Sequence
 	}
 	r.cacheState(e.Key, next)
 	return nil
+}
+
+// filledLeader returns the leader with its address and properties.
+func (e *Election) filledLeader(ctx context.Context) *journal.LeaderInfo {
+	if e.Leader != nil && e.FillLeaderInfo != nil {
+		leader := *e.Leader
+		e.FillLeaderInfo(ctx, &leader)
+		e.Leader, e.FillLeaderInfo = &leader, nil
+	}
+	return e.Leader
+}
+
+func newTerm(leader *journal.LeaderInfo, session string) (*journal.Grant, *journal.Confirm) {
+	return &journal.Grant{Candidate: leader.Candidate, Session: session}, &journal.Confirm{
+		Session:    session,
+		Candidate:  leader.Candidate,
+		Address:    cmp.Or(leader.Address, leader.Candidate),
+		Properties: leader.Properties,
+		Attempt:    1,
+	}
+}
+
+func newRevoke(e *Election, session, candidate string) *journal.Revoke {
+	revoke := &journal.Revoke{Session: session, Candidate: candidate, Reason: revokeReason(e), End: e.End}
+	if !e.Renewed.IsZero() {
+		revoke.Lease = &journal.LeaseEnd{Renewed: e.Renewed.UTC()}
+	}
+	return revoke
 }
 
 // changeTime returns the time with which a change is recorded.
@@ -154,7 +208,7 @@ func (r *Recorder) changeTime(e *Election, last *electionState) time.Time {
 
 	// If a session leads for a second time, its lock still states the first
 	// acquisition. The new term must not begin before the old one ended.
-	if e.Since.Before(last.lastChangeAt) && e.Leader != nil &&
+	if e.Since.Before(last.lastChangeAt) && e.Leader != nil && !last.matchesReport(e) &&
 		r.hasSessionEnded(e.Key, last, e.Leader.Session) {
 		return time.Now()
 	}
@@ -167,42 +221,12 @@ func revokeReason(e *Election) string {
 	switch {
 	case e.Leader == nil:
 		return cmp.Or(e.Reason, reasonReleased)
+	case !e.Renewed.IsZero():
+		return ReasonExpired
 	case !e.Since.IsZero() && !e.NoChangesMissed:
 		return reasonUnobserved
 	}
 	return reasonReplaced
-}
-
-// recordLockHolder records only the holder of a lock, for an election in which
-// somebody else publishes the terms. An alert is raised if the two keep
-// disagreeing (rule LockComparison).
-func (r *Recorder) recordLockHolder(ctx context.Context, e *Election) error {
-	lock := &journal.Watch{Target: r.sourceName}
-	session := ""
-	if e.Leader != nil {
-		holder := *e.Leader
-		lock.Entry = &holder
-		session = holder.Session
-	}
-
-	r.mu.Lock()
-	recorded, ok := r.lockSessions[e.Key]
-	r.mu.Unlock()
-	if ok && recorded == session {
-		return nil
-	}
-
-	if lock.Entry != nil && e.FillLeaderInfo != nil {
-		e.FillLeaderInfo(ctx, lock.Entry)
-	}
-	if _, err := r.appendEvents(ctx, e.Key, time.Now(), lock); err != nil {
-		return err
-	}
-
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	r.lockSessions[e.Key] = session
-	return nil
 }
 
 // reusedSessionSeparator begins the suffix that makes a session id unique when
@@ -232,7 +256,7 @@ func (r *Recorder) hasSessionEnded(key Key, last *electionState, session string)
 			})
 		}
 	})
-	return ended || trimSessionSuffix(last.endedSession) == session
+	return ended || trimSessionSuffix(last.endedSession) == session || trimSessionSuffix(last.session) == session
 }
 
 // trimSessionSuffix strips the suffix that makes a reused session id unique, as
@@ -265,19 +289,27 @@ func (r *Recorder) isChangeRecorded(e *Election, last *electionState) bool {
 // is zero. Its last leader is withdrawn, so that nobody waits for the next one.
 func (r *Recorder) Remove(ctx context.Context, key Key, at time.Time) error {
 	const reason = "the election was deleted"
-	if err := r.Record(ctx, Election{Key: key, Since: at, Reason: reason}); err != nil {
+	if err := r.Record(ctx, Election{Key: key, Since: at, Reason: reason, End: journal.EndDeleted}); err != nil {
 		return err
 	}
 
 	last, err := r.loadElectionState(ctx, key)
-	if err != nil || last.hasOtherPublisher || last.advertisedSession == "" {
+	if err != nil || last.hasOtherPublisher {
 		return err
 	}
-	withdraw := &journal.Withdraw{Session: last.advertisedSession, Reason: reason}
-	if _, err := r.appendEvents(ctx, key, cmp.Or(at, time.Now()), withdraw); err != nil {
+
+	at = cmp.Or(at, time.Now())
+	switch {
+	case last.advertisedSession != "":
+		_, err = r.appendEvents(ctx, key, at, &journal.Withdraw{Session: last.advertisedSession, Reason: reason})
+	case last.epoch == 0 && (last.isVacancyRecorded || !r.unknown(key).IsZero()):
+		err = r.appendVacancy(ctx, key, at, journal.EndDeleted)
+	}
+	if err != nil {
 		return err
 	}
-	last.advertisedSession = ""
+	last.advertisedSession, last.isVacancyRecorded = "", false
+	r.setUnknown(key, time.Time{})
 	return nil
 }
 
@@ -309,7 +341,7 @@ func (r *Recorder) activeElections() []Key {
 				continue
 			}
 			for _, c := range g.Components {
-				if c.Term != nil || c.Leader() != nil {
+				if c.Term != nil || c.Leader() != nil || r.hasOnlyNoted(c) {
 					keys = append(keys, Key{Group: g.Name, Component: c.Name})
 				}
 			}
@@ -364,6 +396,7 @@ func (r *Recorder) loadElectionState(ctx context.Context, key Key) (*electionSta
 	r.mu.Unlock()
 
 	var inView electionState
+	var isContinued bool // the view's term is the cached one under the service's names
 	r.journal.Read(func(v *view.View) {
 		g := v.Group(key.Group)
 		if g == nil || g.Components[key.Component] == nil {
@@ -371,9 +404,10 @@ func (r *Recorder) loadElectionState(ctx context.Context, key Key) (*electionSta
 		}
 		c := g.Components[key.Component]
 		inView = electionState{
-			epoch:           c.Epoch,
-			lastChangeAt:    c.LeaderlessSince,
-			fromImportedLog: c.Epoch != 0 && !c.FromObserver(),
+			epoch:             c.Epoch,
+			lastChangeAt:      c.LeaderlessSince,
+			fromImportedLog:   c.Epoch != 0 && !c.FromObserver(),
+			isVacancyRecorded: c.Vacancy().End != "" || c.HasEnded(),
 		}
 		if c.Leader() != nil {
 			inView.advertisedSession = c.Leader().Session
@@ -382,9 +416,17 @@ func (r *Recorder) loadElectionState(ctx context.Context, key Key) (*electionSta
 			inView.session = t.Session
 			inView.candidate = t.Candidate
 			inView.lastChangeAt = t.Since
+			isContinued = last != nil && t.Continues(last.epoch)
+			if t.Ready != "" {
+				inView.state = &MemberState{Leader: t.ReadyReason, Standbys: t.UnfitStandbys()}
+			}
 		}
 	})
 	if last != nil && inView.epoch <= last.epoch {
+		if last.isService && last.session != "" && inView.epoch == last.epoch {
+			last.session, last.lastChangeAt = inView.session, inView.lastChangeAt // it may have ended its term
+			last.advertisedSession = inView.advertisedSession
+		}
 		return last, nil
 	}
 
@@ -401,6 +443,10 @@ func (r *Recorder) loadElectionState(ctx context.Context, key Key) (*electionSta
 		inView.fromImportedLog = inView.fromImportedLog && !inView.hasOtherPublisher
 		if name == r.sourceName {
 			inView.lockSession = trimSessionSuffix(inView.session)
+		}
+		inView.isService = !isObserver && !strings.HasPrefix(publisher, "projector/")
+		if isContinued {
+			inView.lockSession = last.lockSession
 		}
 	}
 	r.cacheState(key, &inView)
@@ -444,6 +490,9 @@ const maxClockSkew = 2 * time.Second
 // ReasonTaken is the reason for the end of a term if journald took the lock.
 const ReasonTaken = "journald took its lock"
 
+// ReasonExpired is the reason for the end of a term if its lease has expired.
+const ReasonExpired = "expired"
+
 // Other reasons for the end of a term.
 const (
 	reasonReleased = "released"
@@ -465,6 +514,13 @@ const minRetryDelay, maxRetryDelay = 50 * time.Millisecond, 5 * time.Second
 func (r *Recorder) appendEvents(
 	ctx context.Context, key Key, at time.Time, data ...journal.Data,
 ) (acks []journal.Ack, err error) {
+	return r.appendDated(ctx, key, slices.Repeat([]time.Time{at}, len(data)), data...)
+}
+
+// appendDated is like appendEvents, with a time for each event.
+func (r *Recorder) appendDated(
+	ctx context.Context, key Key, times []time.Time, data ...journal.Data,
+) (acks []journal.Ack, err error) {
 	events := make([]journal.Event, len(data))
 	for i := range data {
 		id, err := uuid.NewV7()
@@ -476,7 +532,7 @@ func (r *Recorder) appendEvents(
 			Source:    eventSourcePrefix + r.sourceName,
 			Group:     key.Group,
 			Component: key.Component,
-			Time:      at.UTC(),
+			Time:      times[i].UTC(),
 			Data:      data[i],
 		}
 	}

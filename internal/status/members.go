@@ -9,6 +9,7 @@ import (
 	"github.com/nats-io/nats.go"
 
 	"github.com/leadership-journal/journald/internal/api"
+	"github.com/leadership-journal/journald/view"
 )
 
 const (
@@ -31,6 +32,7 @@ const (
 type announcement struct {
 	Instance string `json:"instance"`
 	Version  string `json:"version"`
+	Rules    int    `json:"rules"`            // the newest version of the rules that it knows
 	Leaving  bool   `json:"leaving,omitzero"` // it shuts down
 	Progress
 }
@@ -68,7 +70,7 @@ func (s *Sampler) announce(leaving bool) {
 }
 
 func (s *Sampler) ownAnnouncement() announcement {
-	return announcement{Instance: s.opts.Instance, Version: s.opts.Version, Progress: s.opts.Progress()}
+	return announcement{Instance: s.opts.Instance, Version: s.opts.Version, Rules: view.Rules, Progress: s.opts.Progress()}
 }
 
 func (s *Sampler) hear(m *nats.Msg) {
@@ -139,6 +141,22 @@ func (s *Sampler) members() []api.Member {
 		members = append(members, byName[name])
 	}
 	return members
+}
+
+// CommonRules returns the newest version of the rules that all instances are
+// known to know. One that does not answer the roll call may be of a release
+// without it, which knows version 2.
+func (s *Sampler) CommonRules() int {
+	const beforeRollCall = 2
+	members, rules := s.members(), view.Rules
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, m := range members {
+		if m.Name != s.opts.Instance {
+			rules = min(rules, max(s.peers[m.Name].Rules, beforeRollCall))
+		}
+	}
+	return rules
 }
 
 // voters returns the members of the embedded cluster, if there is one.

@@ -1,6 +1,7 @@
 package status
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -20,7 +21,7 @@ type Report struct {
 	Active    string
 	Renewable string
 	Streams   []api.Stream
-	Observers []api.ObserverState // observing or unknown; the journal has the interruptions
+	Observers []api.ObserverState // observing, blind or unknown; the journal has the interruptions
 
 	// Checks judge the members, the copies, the active instance and the
 	// leases. One that passes has no severity.
@@ -58,7 +59,11 @@ func (s *Sampler) Report() Report {
 	}
 	for _, name := range s.opts.Observers {
 		o := api.ObserverState{Name: name, State: api.Unknown}
-		if r.Active == api.True && time.Since(s.observedAt[name]) < observingWithin {
+		switch seen := s.observers[name]; {
+		case r.Active != api.True:
+		case seen.fault != "":
+			o.State, o.Fault = api.Blind, seen.fault
+		case time.Since(seen.at) < observingWithin:
 			o.State = api.Observing
 		}
 		r.Observers = append(r.Observers, o)
@@ -67,7 +72,23 @@ func (s *Sampler) Report() Report {
 	r.Checks = []api.Concern{
 		checkMembers(r.Members, voters, wanted), s.checkCopies(&r), s.checkActive(&r), s.checkLeases(&r),
 	}
+	if len(r.Observers) > 0 {
+		r.Checks = append(r.Checks, checkObservers(r.Observers))
+	}
 	return r
+}
+
+func checkObservers(observers []api.ObserverState) api.Concern {
+	var faults []string
+	for _, o := range observers {
+		if o.State != api.Observing {
+			faults = append(faults, o.Name+" is not observed: "+cmp.Or(o.Fault, "it has not been read yet, or not lately"))
+		}
+	}
+	if len(faults) == 0 {
+		return api.Concern{Name: "observers", Detail: "all see their elections"}
+	}
+	return api.Concern{Name: "observers", Severity: api.Warning, Detail: strings.Join(faults, "; ")}
 }
 
 func checkMembers(members []api.Member, voters map[string]bool, wanted int) api.Concern {

@@ -76,15 +76,15 @@ type Sampler struct {
 	positions *observer.Positions
 	lease     jetstream.KeyValue // nil until readHolder has opened it
 
-	mu         sync.Mutex
-	denied     map[string]time.Time // by subject
-	peers      map[string]peer      // the other instances that have announced themselves
-	streams    map[string]*streamSample
-	observedAt map[string]time.Time // the position of each observer
-	renewal    outcome
-	activity   outcome // fails while no instance is known to be active
-	holder     string  // of the active instance's lease; empty if it is free
-	leaseRead  bool    // holder is known
+	mu        sync.Mutex
+	denied    map[string]time.Time // by subject
+	peers     map[string]peer      // the other instances that have announced themselves
+	streams   map[string]*streamSample
+	observers map[string]observerSample
+	renewal   outcome
+	activity  outcome // fails while no instance is known to be active
+	holder    string  // of the active instance's lease; empty if it is free
+	leaseRead bool    // holder is known
 }
 
 // outcome is the result of the last attempt of a repeated test. The zero value
@@ -110,12 +110,12 @@ func (o *outcome) hasFailedFor(d time.Duration) bool {
 // New returns a sampler. [Sampler.Run] starts it.
 func New(opts Options) *Sampler {
 	s := &Sampler{
-		opts:       opts,
-		positions:  observer.NewPositions(opts.JetStream, opts.Replicas),
-		denied:     map[string]time.Time{},
-		peers:      map[string]peer{},
-		streams:    map[string]*streamSample{},
-		observedAt: map[string]time.Time{},
+		opts:      opts,
+		positions: observer.NewPositions(opts.JetStream, opts.Replicas),
+		denied:    map[string]time.Time{},
+		peers:     map[string]peer{},
+		streams:   map[string]*streamSample{},
+		observers: map[string]observerSample{},
 	}
 	for _, name := range streamNames() {
 		s.streams[name] = &streamSample{}
@@ -148,7 +148,7 @@ func (s *Sampler) Run(ctx context.Context) {
 		repeat(sampleInterval, func(ctx context.Context) { s.sampleStream(ctx, name) })
 	}
 	for _, name := range s.opts.Observers {
-		repeat(sampleInterval, func(ctx context.Context) { s.sampleObserver(ctx, name) })
+		repeat(announceInterval/2, func(ctx context.Context) { s.sampleObserver(ctx, name) })
 	}
 }
 
@@ -255,10 +255,18 @@ func (s *Sampler) readHolder(ctx context.Context) (instance string, err error) {
 	return instance, nil
 }
 
+// observerSample is the last word of an observer, which runs on the active instance.
+type observerSample struct {
+	at    time.Time // of its position
+	fault string
+}
+
 func (s *Sampler) sampleObserver(ctx context.Context, name string) {
-	if position, err := s.positions.Load(ctx, name); err == nil {
+	position, err := s.positions.Load(ctx, name)
+	fault, faultErr := s.positions.LoadFault(ctx, name)
+	if err == nil && faultErr == nil {
 		s.mu.Lock()
 		defer s.mu.Unlock()
-		s.observedAt[name] = position.At
+		s.observers[name] = observerSample{position.At, fault}
 	}
 }

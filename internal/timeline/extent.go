@@ -81,6 +81,7 @@ func (l *lane) prepend(older *lane, boundary uint64) {
 	l.terms = concat(older.terms, l.terms)
 	l.marks = concat(older.marks, l.marks)
 	l.gaps = concat(older.gaps, l.gaps)
+	l.vacancies = concat(older.vacancies, l.vacancies)
 
 	// The state of a target where the two histories meet is in both. Keep the
 	// older copy, which has the time at which that state began.
@@ -125,6 +126,7 @@ func (x *Index) trimLane(l *lane) {
 	l.terms = dropEndedEntries(x, l.terms, func(i int) journalPoint { return l.terms[i].ended })
 	l.marks = dropEndedEntries(x, l.marks, func(i int) journalPoint { return l.marks[i].at })
 	l.gaps = dropEndedEntries(x, l.gaps, func(i int) journalPoint { return l.gaps[i].until })
+	l.vacancies = dropEndedEntries(x, l.vacancies, func(i int) journalPoint { return l.vacancies[i].until })
 	for _, t := range l.targets {
 		t.spans = dropEndedEntries(x, t.spans, t.spanEnd)
 	}

@@ -57,6 +57,9 @@ type lane struct {
 	targets    []*targetHistory
 	marks      []eventMark
 	gaps       []observationGap
+
+	vacancies       []observationGap // times without a leader that have ended
+	leaderlessSince time.Time
 }
 
 // journalPoint is the sequence and the time of a record. The time is kept as
@@ -141,6 +144,7 @@ func New(v *view.View, limit int) *Index {
 	for _, g := range v.Groups() {
 		for _, c := range g.Components {
 			l := x.lane(g.Name, c.Name)
+			l.leaderlessSince = c.LeaderlessSince
 			if c.Epoch != 0 {
 				l.firstGrant = at
 			}
@@ -183,6 +187,7 @@ func (x *Index) Add(r *journal.Record, result view.Result) {
 	for _, c := range result.Concerned {
 		l := x.lane(g.Name, c.Name)
 		x.updateTerms(l, c, r)
+		x.updateVacancies(l, c)
 		x.updateTargets(l, g, c)
 	}
 	if result.Verdict == view.Applied {
@@ -209,8 +214,13 @@ func (x *Index) updateTerms(l *lane, c *view.Component, r *journal.Record) {
 		return journalPoint{sequence: r.Sequence, unixNanos: max(t.granted.unixNanos, view.OccurredAt(r).UnixNano())}
 	}
 
-	if t := l.openTerm(); t != nil && (c.Term == nil || c.Term.Epoch != t.granted.sequence) {
+	if t := l.openTerm(); t != nil && c.Term != nil && c.Term.Continues(t.granted.sequence) {
+		*t = newTerm(c.Term)
+	} else if t != nil && (c.Term == nil || c.Term.Epoch != t.granted.sequence) {
 		t.ended = recordPoint(t)
+		if n := len(c.Sessions); n > 0 && c.Sessions[n-1].Until != 0 {
+			t.ended = pointAt(r.Sequence, c.Sessions[n-1].Period().Until)
+		}
 		t.reason = internReason(EndReason(r.Event.Data))
 		x.entryCount++
 	}
@@ -227,7 +237,23 @@ func (x *Index) updateTerms(l *lane, c *view.Component, r *journal.Record) {
 	}
 	if c.Term.ConfirmedBy == r.Sequence {
 		t.confirmed = recordPoint(t)
+		if c.Term.Notes != nil && c.Term.Notes.RecordedAt.After(c.Term.Since) {
+			t.confirmed.unixNanos = t.granted.unixNanos // both were reported late
+		}
 	}
+}
+
+// updateVacancies adds a time without a leader that has just ended.
+func (x *Index) updateVacancies(l *lane, c *view.Component) {
+	if since := l.leaderlessSince; !since.IsZero() && c.LeaderlessSince.IsZero() {
+		until := c.LeaderlessUntil(x.end.time())
+		if isFirstLeader := len(l.terms) == 1 && l.firstGrant == l.terms[0].granted && since.Before(l.firstGrant.time()); until.After(since) &&
+			(c.FromObserver() || (l.firstGrant.isSet() && !isFirstLeader)) {
+			l.vacancies = append(l.vacancies, observationGap{pointAt(x.end.sequence, since), pointAt(x.end.sequence, until)})
+			x.entryCount++
+		}
+	}
+	l.leaderlessSince = c.LeaderlessSince
 }
 
 // EndReason returns the reason for which an event has ended a term.
@@ -326,8 +352,11 @@ func (x *Index) addEvent(g *view.Group, e *journal.Event) {
 			}, d.Reason)
 		}
 	case *journal.Watch:
-		if !d.Until.IsZero() {
+		if !d.Until.IsZero() && d.Vacant == "" {
 			l := x.lane(g.Name, "")
+			if d.Reason != "" {
+				l = x.lane(g.Name, e.Component)
+			}
 			l.gaps = append(l.gaps, observationGap{
 				since: pointAt(x.end.sequence, d.Since),
 				until: pointAt(x.end.sequence, d.Until),

@@ -69,7 +69,15 @@ func (x *Index) FillLane(out *api.ComponentTimeline, r Range) int {
 		out.Terms = append(out.Terms, t.toAPI())
 	}
 
-	count := len(out.Terms)
+	for _, v := range slices.Backward(l.vacancies) {
+		if r.overlaps(v.since, v.until) && len(out.Gaps) < maxLaneEntries {
+			out.Gaps = append(out.Gaps, api.TimelineGap{Since: v.since.time(), Until: v.until.time()})
+		}
+	}
+	if since := l.leaderlessSince; !since.IsZero() && !r.To.After(0, since) {
+		out.Gaps = slices.Insert(out.Gaps, 0, api.TimelineGap{Since: since})
+	}
+	count := len(out.Terms) + len(out.Gaps)
 	for _, t := range l.targets {
 		if targetLane := t.spansInRange(r); len(targetLane.Spans) > 0 {
 			out.Targets = append(out.Targets, targetLane)
@@ -194,12 +202,12 @@ func (x *Index) marksIn(k componentKey, r Range) []eventMark {
 	return marks[:end]
 }
 
-// Unobserved returns the times in a range in which the elections of a group
-// could not be observed.
-func (x *Index) Unobserved(group string, r Range) (out []api.UnobservedPeriod) {
+// Unobserved returns the times in a range in which the elections of a group could
+// not be observed, or with a component those that concern it alone.
+func (x *Index) Unobserved(group, component string, r Range) (out []api.UnobservedPeriod) {
 	x.mu.RLock()
 	defer x.mu.RUnlock()
-	l := x.lanes[componentKey{group: group}]
+	l := x.lanes[componentKey{group, component}]
 	if l == nil {
 		return nil
 	}
@@ -207,9 +215,10 @@ func (x *Index) Unobserved(group string, r Range) (out []api.UnobservedPeriod) {
 	for _, g := range l.gaps {
 		if r.overlaps(g.since, g.until) {
 			out = append(out, api.UnobservedPeriod{
-				Group: group,
-				Since: g.since.time(),
-				Until: g.until.time(),
+				Group:     group,
+				Component: component,
+				Since:     g.since.time(),
+				Until:     g.until.time(),
 			})
 		}
 	}

@@ -13,6 +13,7 @@ import (
 // It uses only the event itself. The event's effect on the answer is described
 // separately, in [Link.Matters].
 func describeEvent(e *journal.Event) string {
+	isObserved := strings.HasPrefix(e.Source, "observer/")
 	switch d := e.Data.(type) {
 	case *journal.Join:
 		return fmt.Sprintf("%s joined for %s%s",
@@ -20,11 +21,23 @@ func describeEvent(e *journal.Event) string {
 	case *journal.Leave:
 		return d.Candidate + " left" + reasonSuffix(d.Reason)
 	case *journal.Grant:
+		if isObserved {
+			return fmt.Sprintf("%s saw that %s holds the lock", e.Source, d.Candidate)
+		}
 		return fmt.Sprintf("%s granted leadership to %s, session %s",
 			sourceName(e), d.Candidate, d.Session)
 	case *journal.Revoke:
+		if isObserved {
+			return fmt.Sprintf("%s saw that %s holds the lock no more: %s", e.Source, d.Candidate, d.Reason)
+		}
 		return fmt.Sprintf("%s ended session %s: %s", sourceName(e), d.Session, d.Reason)
 	case *journal.Confirm:
+		if isObserved && d.Address == d.Candidate {
+			return "the lock has no address for " + d.Candidate + ", so clients get its name"
+		}
+		if isObserved {
+			return fmt.Sprintf("%s found the address %s for %s", e.Source, d.Address, d.Candidate)
+		}
 		return fmt.Sprintf("%s confirmed that it can be reached at %s, session %s",
 			d.Candidate, d.Address, d.Session)
 	case *journal.Release:

@@ -54,7 +54,7 @@ type termEnd struct {
 
 // newTermEnd returns the end of the component's newest ended term, or nil.
 func (q *Inquiry) newTermEnd(c *view.Component) *termEnd {
-	last := lastEnded(c)
+	last := c.LastEndedTerm()
 	if last == nil {
 		return nil
 	}
@@ -71,16 +71,6 @@ func (q *Inquiry) newTermEnd(c *view.Component) *termEnd {
 	return e
 }
 
-// lastEnded returns the newest ended term, or nil.
-func lastEnded(c *view.Component) *view.Session {
-	terms, _ := c.TermHistory()
-	i := slices.IndexFunc(terms, func(s view.Session) bool { return s.Ended != 0 })
-	if i < 0 {
-		return nil
-	}
-	return &terms[i]
-}
-
 // Explain explains the component's state in a view. If the view has no such
 // component, the error wraps [ErrUnknown].
 func (q *Inquiry) Explain(v *view.View) (*Answer, error) {
@@ -91,6 +81,7 @@ func (q *Inquiry) Explain(v *view.View) (*Answer, error) {
 
 	b.addInterruption()
 	b.addLeader()
+	b.addDowntime()
 	b.addPublishedLeader()
 	b.addYield()
 	b.addHold()
@@ -224,6 +215,8 @@ func (b *answerBuilder) finishAnswer() *Answer {
 func (b *answerBuilder) addLeader() {
 	term := b.component.Term
 	switch {
+	case term == nil && b.lastTerm == nil && b.component.FromObserver():
+		b.addPoint("leader", nil, "journald has not seen a leader of this election.")
 	case term == nil && b.lastTerm == nil:
 		b.addPoint("leader", nil, "Nobody leads: nobody ever did%s.", b.observedLeaders())
 	case term == nil:
@@ -240,6 +233,13 @@ func (b *answerBuilder) addLeader() {
 		cited := append(b.grantCitations(term), citation{b.group.HolderLeft(term), "the holder leads no more"})
 		b.addPoint("leader", cited, "%s holds the term of record %d, and has left (%s).",
 			term.Candidate, term.Epoch, b.recordName(b.group.HolderLeft(term)))
+	case term.HasLapsed() || b.inquiry.Liveness.HasLapsed(b.group, term):
+		b.addPoint("leader", b.grantCitations(term), "%s holds the term of record %d, but its lease has lapsed.",
+			term.Candidate, term.Epoch)
+	case term.Stopped != 0 && term.Ready == "false":
+		b.addPoint("leader", b.grantCitations(term), "%s holds the lock, but %s.", term.Candidate, term.ReadyReason)
+	case term.Stopped != 0:
+		b.addPoint("leader", b.grantCitations(term), "%s holds the term of record %d, but works no more.", term.Candidate, term.Epoch)
 	case !term.Confirmed:
 		cited := append(b.grantCitations(term), b.endCitations()...)
 		b.addPoint("leader", cited,
@@ -274,6 +274,9 @@ func (b *answerBuilder) isAdopted(sequence uint64) bool {
 
 // previousTermText describes how the term before the current one ended.
 func (b *answerBuilder) previousTermText() string {
+	if b.lastTerm == nil && b.component.FromObserver() {
+		return ", and has held the lock since " + formatTime(b.component.Term.Since) + "; journald did not see the earlier terms"
+	}
 	if b.lastTerm == nil {
 		return ": nobody had led before"
 	}
@@ -307,7 +310,10 @@ func (b *answerBuilder) endText() string {
 	}
 
 	closedBy := b.recordName(end.endRecord)
-	switch {
+	release, _ := b.inquiry.getOrRequest(end.releaseRecord)
+	switch d, _ := release.event.Data.(*journal.Release); {
+	case d != nil && d.Reason == "lost":
+		return fmt.Sprintf("%s could not renew its lease, and stopped (%s)", end.candidate, b.recordName(end.releaseRecord))
 	case end.releaseRecord != 0:
 		return fmt.Sprintf("%s released by itself (%s)", end.candidate, b.recordName(end.releaseRecord))
 	case end.reason == "":

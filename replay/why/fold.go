@@ -142,7 +142,7 @@ func componentRecords(c *view.Component) []uint64 {
 			roots = append(roots, t.Yield.Sequence)
 		}
 	}
-	if last := lastEnded(c); last != nil {
+	if last := c.LastEndedTerm(); last != nil {
 		roots = append(roots, last.Ended)
 	}
 	if h := c.Handover; h != nil {

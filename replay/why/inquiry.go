@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/leadership-journal/journald/journal"
+	"github.com/leadership-journal/journald/view"
 )
 
 // ErrUnknown is wrapped by errors about groups, components and candidates that
@@ -23,6 +24,9 @@ var ErrUnknown = errors.New("the journal knows nothing of it")
 //
 // An Inquiry is not safe for concurrent use.
 type Inquiry struct {
+	// Liveness has the leases that are known to have expired. It may be zero.
+	Liveness view.Liveness
+
 	group, component string
 
 	events         map[uint64]knownEvent // records fetched so far, by sequence

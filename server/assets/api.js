@@ -16,6 +16,14 @@
  * @property {boolean} [released]
  * @property {boolean} [lapsed]
  * @property {string} [unobservedSince]
+ * @property {string} [unobservedReason]
+ * @property {string} [leaderlessSince]
+ * @property {string} [vacancy]
+ * @property {string} [lastHolder]
+ * @property {boolean} [ended]
+ * @property {string} [unhealthy]
+ * @property {string} [unfitStandbys]
+ * @property {boolean} [onlyObserved]
  * @property {{reason: string, to?: string, since: string}} [yield]
  * @property {TargetState[]} [targets]
  * @property {Alert[]} [alerts]
@@ -31,6 +39,7 @@
  * @property {boolean} [heldDown]
  * @property {string} [heldDownUntil]
  * @property {string} [silentSince]
+ * @property {boolean} [lapsed]
  * @property {string[]} [leads]
  * @property {string[]} [yields]
  * @property {string[]} [stopping]
@@ -106,7 +115,7 @@
  * @property {string} component
  * @property {LaneTerm[]} terms
  * @property {{name: string, spans: Span[], hasOlder?: boolean}[]} [targets]
- * @property {boolean} [ledBefore]
+ * @property {{since: string, until?: string}[]} [gaps]
  * @property {boolean} [hasOlder]
  * @property {boolean} [observed]
  * @property {string} [unobservedSince]
@@ -123,7 +132,7 @@
  * @property {string} [reason]
  * @property {number} [repeats]
  */
-/** @typedef {{group: string, since: string, until: string}} Unobserved */
+/** @typedef {{group: string, component?: string, since: string, until: string}} Unobserved */
 /**
  * @typedef {object} Timeline
  * @property {Lane[]} lanes

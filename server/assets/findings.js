@@ -20,9 +20,11 @@ export const observedTarget = (row) => (row.epoch ? undefined : row.targets?.fin
  */
 export function stateOf(row) {
   if (observedTarget(row)) return "observed";
+  if (row.ended) return "ended";
   if (row.unobservedSince) return "unknown";
   if (row.released) return "released";
-  return row.lapsed ? "lapsed" : row.phase;
+  if (row.lapsed) return "lapsed";
+  return row.unhealthy && row.phase === "confirmed" ? "unhealthy" : row.phase;
 }
 
 /** @type {Record<string, {sign: string, tone: string}>} */
@@ -46,10 +48,12 @@ export const states = {
   vacant: { sign: "✕", tone: "bad" },
   released: { sign: "✕", tone: "bad" },
   lapsed: { sign: "✕", tone: "bad" },
+  unhealthy: { sign: "✕", tone: "bad" },
+  blind: { sign: "✕", tone: "bad" },
 };
 
 /** @param {Row} row */
-export const isLeaderless = (row) => states[stateOf(row)]?.tone === "bad";
+export const isLeaderless = (row) => states[stateOf(row)]?.tone === "bad" && (stateOf(row) !== "unhealthy" || Boolean(row.leaderlessSince));
 
 /**
  * Returns the facts about a component that need a look, the worst first.
@@ -62,12 +66,17 @@ export function findingsOf(row) {
   if (isLeaderless(row)) {
     const details = /** @type {Record<string, string>} */ ({
       released: `${row.candidate} has stopped`, lapsed: `the lease of ${row.candidate} has expired`,
+      vacant: row.lastHolder ? `last held by ${row.lastHolder}` : "",
     });
     const alert = row.alerts?.find((a) => a.name === "NoLeader");
-    all.push({ bad: true, what: "No leader", detail: alert?.reason ?? details[state] ?? "", since: alert?.since });
+    const bad = !["released", "finished", "abandoned"].includes(row.vacancy ?? "");
+    all.push({ bad, what: "No leader", detail: alert?.reason ?? details[state] ?? "", since: row.leaderlessSince ?? alert?.since });
   }
+  if (row.unhealthy) all.push({ bad: true, what: "Unhealthy leader", detail: `${row.candidate} is unhealthy: ${row.unhealthy}` });
+  if (row.unfitStandbys) all.push({ bad: false, what: "Unfit standby", detail: row.unfitStandbys });
   if (row.unobservedSince) {
-    all.push({ bad: false, what: "Not observed", detail: "the election can't be observed, so the leader is unknown", since: row.unobservedSince });
+    const cause = row.unobservedReason ?? "the election can't be observed";
+    all.push({ bad: false, what: "Not observed", detail: `${cause}, so the leader is unknown`, since: row.unobservedSince });
   }
   for (const alert of row.alerts ?? []) {
     if (alert.name === "NoLeader" && isLeaderless(row)) continue;
@@ -115,6 +124,7 @@ export function candidateRemarks(k) {
   const until = (/** @type {string | undefined} */ at) => (at ? " until " + exact(Date.parse(at)) : "");
   return [
     !k.joined && "not joined",
+    k.lapsed && "lapsed",
     k.excluded && "excluded" + until(k.excludedUntil),
     k.heldDown && "held down" + until(k.heldDownUntil),
     k.silentSince && "silent since " + exact(Date.parse(k.silentSince)),

@@ -62,9 +62,8 @@ export async function* readLanes(scope, { from, to }, allRuns, signal) {
     /** @type {import("./api.js").Timeline} */
     const page = await get("/v1/timeline", { ...query, cursor, limit: cursor ? 1000 : 50 }, signal); // the first screen first
     const marks = Map.groupBy(page.marks.map((m) => ({ ...m, at: Date.parse(m.time) })), (m) => `${m.group}/${m.component ?? ""}`);
-    const start = page.completeFrom ? Date.parse(page.completeFrom) : from;
     yield { ...page, lanes: page.lanes.map((data) => {
-      const lane = toLane(data, start, to, page.unobserved ?? []);
+      const lane = toLane(data, page.unobserved ?? []);
       const shared = marks.get(data.group + "/")?.filter((m) => allRuns || !m.candidate || itemAt(lane.bars, m.at)?.candidate === m.candidate);
       lane.marks = [...shared ?? [], ...marks.get(lane.key) ?? []];
       return lane;
@@ -75,12 +74,10 @@ export async function* readLanes(scope, { from, to }, allRuns, signal) {
 
 /**
  * @param {import("./api.js").Lane} data
- * @param {number} from
- * @param {number} to
  * @param {import("./api.js").Unobserved[]} gaps
  * @returns {Lane}
  */
-function toLane(data, from, to, gaps) {
+function toLane(data, gaps) {
   const { group, component } = data;
   const bars = data.terms.toReversed().map((term) => Object.assign(term, interval(term.since, term.ended), {
     confirmation: term.confirmedAt ? Date.parse(term.confirmedAt) : term.confirmed ? -Infinity : Infinity,
@@ -94,13 +91,9 @@ function toLane(data, from, to, gaps) {
       return Object.assign(span, time, { color: holder ? colorOf(group, holder) : -1 });
     }),
   }));
-  const vacancies = [];
-  let last = data.ledBefore && !data.hasOlder ? from : Infinity;
-  for (const bar of [...bars, { start: to, end: to }]) {
-    if (last < bar.start) vacancies.push({ start: last, end: bar.start });
-    last = bar.end;
-  }
-  const unobserved = data.observed ? gaps.filter((gap) => gap.group === group).map((gap) => interval(gap.since, gap.until)) : [];
+  const vacancies = (data.gaps ?? []).toReversed().map((gap) => interval(gap.since, gap.until));
+  const isOwn = (/** @type {import("./api.js").Unobserved} */ gap) => gap.group === group && (gap.component ?? component) === component;
+  const unobserved = data.observed ? gaps.filter(isOwn).map((gap) => interval(gap.since, gap.until)).sort((a, b) => a.start - b.start) : [];
   if (data.unobservedSince) unobserved.push(interval(data.unobservedSince));
   const hasOlder = Boolean(data.hasOlder || data.targets?.some((t) => t.hasOlder));
   return { key: `${group}/${component}`, group, component, bars, targets, marks: [], vacancies, unobserved, hasOlder };
@@ -113,5 +106,5 @@ function toLane(data, from, to, gaps) {
  */
 export function leaderAt(lane, at) {
   if (itemAt(lane.unobserved, at)) return "not observed";
-  return itemAt(lane.bars, at)?.candidate ?? (itemAt(lane.vacancies, at) ? "no leader" : "");
+  return itemAt(lane.vacancies, at) ? "no leader" : itemAt(lane.bars, at)?.candidate ?? "";
 }

@@ -132,7 +132,7 @@ export class Overview {
     update(this.host.root,
       this.only && h("p", { class: "crumbs" }, h("a", { href: link({ at, q, state }) }, "All groups")),
       h("div", { class: "title" }, h("h1", {}, name(this.title)), !this.isComplete && h("small", {}, "Reading more groups…"),
-        this.only && this.mayOrder && pauseButton(this.only, groups[0].paused)),
+        this.only && this.mayOrder && takesOrders(groups[0]) && pauseButton(this.only, groups[0].paused)),
       tiles(groups),
       approvalsCard(this.approvals),
       this.findings(shown, q || state || !this.isComplete ? "Nothing needs a look here." : "Nothing needs a look."),
@@ -298,3 +298,8 @@ function componentRow(row, at) {
 const noGroups = (groups) => groups.length
   ? h("p", {}, "Nothing matches the search.")
   : h("p", {}, "The journal has no components yet. Try: ", h("code", {}, "journald publish grant demo/web candidate=web-1 session=S1"));
+
+/** @param {import("./api.js").Group} group */
+function takesOrders(group) {
+  return group.paused || group.components.length === 0 || group.components.some((row) => !row.onlyObserved);
+}

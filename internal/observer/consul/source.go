@@ -4,6 +4,7 @@ import (
 	"log/slog"
 
 	"github.com/leadership-journal/journald/internal/observer/keys"
+	"github.com/leadership-journal/journald/journal"
 )
 
 // NewSource returns the source for the locks below a prefix. Without a group,
@@ -38,7 +39,13 @@ func (layout) Election(name string, k *keys.Key) string {
 // State implements [keys.Layout].
 func (layout) State(all map[string]*keys.Key) keys.State {
 	if holder := keys.Oldest(all); holder != nil {
-		return keys.State{Leader: keys.Holder(holder)}
+		return keys.Led(holder)
 	}
-	return keys.State{Reason: "no session holds the lock"}
+	state := keys.State{Reason: "no session holds the lock"}
+	for _, k := range all {
+		if len(k.Value) > 0 { // else it is a free mutex
+			state.Vacant = journal.EndReleased
+		}
+	}
+	return state
 }

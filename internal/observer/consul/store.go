@@ -1,6 +1,7 @@
 package consul
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"encoding/json"
@@ -8,7 +9,9 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
+	"strconv"
 	"strings"
+	"time"
 
 	"github.com/leadership-journal/journald/internal/observer/httpstore"
 	"github.com/leadership-journal/journald/internal/observer/keys"
@@ -26,7 +29,10 @@ type Store struct {
 	client *httpstore.Client
 	header http.Header
 	prefix string
-	nodes  map[string]string // cache of node names, by session
+
+	// These are kept from one report to the next.
+	locks    map[string]*keys.Key // by Consul's name of the key
+	sessions map[string]session   // of the held ones
 }
 
 // NewStore returns the store of the keys below a prefix. If the prefix is
@@ -39,7 +45,7 @@ func NewStore(opts Options, prefix string) (*Store, error) {
 	if prefix = strings.Trim(prefix, "/"); prefix != "" {
 		prefix += "/"
 	}
-	s := &Store{client: client, header: http.Header{}, prefix: prefix, nodes: map[string]string{}}
+	s := &Store{client: client, header: http.Header{}, prefix: prefix}
 	if opts.Token != "" {
 		s.header.Set("X-Consul-Token", opts.Token)
 	}
@@ -51,7 +57,9 @@ type keyValue struct {
 	Key         string
 	Value       []byte
 	Session     string
+	Flags       uint64
 	CreateIndex uint64
+	ModifyIndex uint64
 	LockIndex   uint64 // number of acquisitions since the creation
 }
 
@@ -76,10 +84,8 @@ func (s *Store) Watch(ctx context.Context, _ string, report func(*keys.Report) e
 		// If the index is unchanged, the empty report serves as a heartbeat.
 		r := &keys.Report{Revision: next, Changed: map[string]*keys.Key{}}
 		if next != index {
-			r.Complete = true
-			s.pruneNodes(all)
-			for i := range all {
-				r.Changed[strings.TrimPrefix(all[i].Key, s.prefix)] = s.key(ctx, &all[i])
+			if err := s.fill(ctx, r, all, index != ""); err != nil {
+				return err
 			}
 		}
 		if err := report(r); err != nil {
@@ -89,48 +95,118 @@ func (s *Store) Watch(ctx context.Context, _ string, report func(*keys.Report) e
 	}
 }
 
-// key converts a Consul key. The value names the leader, so a held key without
-// a value gets the name of its session's node.
-func (s *Store) key(ctx context.Context, k *keyValue) *keys.Key {
-	// A plain write can reset the LockIndex of a key that is still held.
-	if k.LockIndex == 0 && k.Session == "" {
-		return &keys.Key{Value: k.Value} // not a lock
+// semaphoreFlags marks the keys of a semaphore, as in Consul's package api. Each
+// contender holds one, so they name no leader.
+const semaphoreFlags = 0xe0f69a2baa414de0
+
+// session is a session in Consul's JSON. It is zero if it is gone, or may not be read.
+type session struct{ Node, Behavior, TTL string }
+
+// fill makes a complete report of all keys. isLive tells that the previous
+// report was the last state before it.
+func (s *Store) fill(ctx context.Context, r *keys.Report, all []keyValue, isLive bool) error {
+	r.Complete, r.Losses = true, map[string]keys.Loss{}
+	locks, sessions, byName := map[string]*keys.Key{}, map[string]session{}, map[string]*keyValue{}
+	for i := range all {
+		if k := &all[i]; k.Flags != semaphoreFlags {
+			key := s.key(ctx, k, sessions)
+			r.Changed[strings.TrimPrefix(k.Key, s.prefix)], byName[k.Key] = key, k
+			if key.Acquired != 0 {
+				locks[k.Key] = key
+			}
+		}
 	}
 
-	value := k.Value
-	if len(value) == 0 && k.Session != "" {
-		value = []byte(s.node(ctx, k.Session))
+	for name, was := range s.locks {
+		k := byName[name]
+		if k == nil {
+			if err := s.checkRight(ctx, name); err != nil {
+				return err
+			}
+		}
+		if isLive && was.Owner != "" && (k == nil || k.Session != was.Owner) {
+			r.Losses[was.Owner] = s.loss(ctx, was.Owner, k, r.Revision)
+		}
+		if k == nil && (was.Owner == "" || r.Losses[was.Owner].IsOrderly) {
+			r.Removed = append(r.Removed, strings.TrimPrefix(name, s.prefix))
+		}
+	}
+	if len(all) == 0 {
+		if err := s.checkRight(ctx, cmp.Or(s.prefix, "any")); err != nil {
+			return err
+		}
+	}
+	s.locks, s.sessions = locks, sessions
+	return nil
+}
+
+// checkRight returns an error if a key may not be read. A list just leaves such a
+// key out, as if it did not exist.
+func (s *Store) checkRight(ctx context.Context, name string) error {
+	if _, err := s.get(ctx, "kv/"+name, nil, new([]keyValue)); err != nil {
+		return fmt.Errorf("read a key: %w", err)
+	}
+	return nil
+}
+
+// key converts a Consul key, and adds its session to sessions. A held key without
+// a value gets the name of its session's node.
+func (s *Store) key(ctx context.Context, k *keyValue, sessions map[string]session) *keys.Key {
+	was := s.locks[k.Key]
+	if k.LockIndex == 0 && k.Session == "" && was == nil {
+		return &keys.Key{Value: k.Value} // not a lock
 	}
 
 	// LockIndex alone does not identify an acquisition. Patroni deletes its key
 	// and creates it again with the same session, which resets LockIndex.
-	// Adding CreateIndex gives a number that keeps rising.
-	return &keys.Key{Value: value, Owner: k.Session, Acquired: k.CreateIndex + k.LockIndex}
+	key := &keys.Key{Value: k.Value, Owner: k.Session, Acquired: k.CreateIndex + k.LockIndex}
+	if k.Session == "" {
+		return key
+	}
+	// A plain write resets it too, although the key stays held.
+	if was != nil && was.Owner == k.Session && k.LockIndex == 0 && key.Acquired < was.Acquired {
+		key.Acquired = was.Acquired
+	}
+	if sessions[k.Session] = s.sessions[k.Session]; sessions[k.Session] == (session{}) {
+		sessions[k.Session], _ = s.session(ctx, k.Session)
+	}
+	key.OwnerName = sessions[k.Session].Node
+	return key
 }
 
-// node returns the node of a session. If it is not known, the result is empty.
-func (s *Store) node(ctx context.Context, session string) string {
-	if node, known := s.nodes[session]; known {
-		return node
+// session returns a session, and the index of the last change of any session.
+func (s *Store) session(ctx context.Context, id string) (_ session, index string) {
+	var found []session
+	index, err := s.get(ctx, "session/info/"+id, nil, &found)
+	if err != nil || len(found) == 0 {
+		return session{}, index // the token may not have the right
 	}
-
-	var found []struct{ Node string }
-	if _, err := s.get(ctx, "session/info/"+session, nil, &found); err != nil || len(found) == 0 {
-		return "" // the token may not have the right
-	}
-	s.nodes[session] = found[0].Node
-	return found[0].Node
+	return found[0], index
 }
 
-// pruneNodes drops the cached nodes of sessions that hold none of the keys.
-func (s *Store) pruneNodes(all []keyValue) {
-	kept := map[string]string{}
-	for i := range all {
-		if node, known := s.nodes[all[i].Session]; known {
-			kept[all[i].Session] = node
-		}
+// loss tells how a session has lost a key, which is nil if it was deleted.
+//
+// Consul releases or deletes the keys of a session in the same step in which it
+// invalidates it, twice its TTL after the last renewal. A client that lets go
+// does these in two steps.
+func (s *Store) loss(ctx context.Context, id string, k *keyValue, index string) keys.Loss {
+	was := s.sessions[id]
+	now, sessionsIndex := s.session(ctx, id)
+	if k != nil {
+		index = strconv.FormatUint(k.ModifyIndex, 10)
 	}
-	s.nodes = kept
+	ttl, _ := time.ParseDuration(was.TTL)
+	switch {
+	case was == (session{}) || sessionsIndex == "":
+	case now != (session{}), k == nil && was.Behavior != "delete":
+		return keys.Loss{IsOrderly: true}
+	case k != nil && k.Session != "": // the next holder has come in between
+	case sessionsIndex != index:
+		return keys.Loss{IsOrderly: true}
+	case ttl > 0:
+		return keys.Loss{Renewed: time.Now().Add(-2 * ttl)}
+	}
+	return keys.Loss{}
 }
 
 // get decodes the response to a GET request into target, and returns its index.
@@ -154,7 +230,7 @@ func (s *Store) get(
 		return index, nil
 	case response.StatusCode != http.StatusOK:
 		status, text := httpstore.ErrorText(response)
-		return "", fmt.Errorf("%s: %s", status, text)
+		return "", &httpstore.ResponseError{Status: status, Text: text}
 	}
 
 	if err := json.NewDecoder(response.Body).Decode(target); err != nil {

@@ -47,9 +47,9 @@ func TestStore(t *testing.T) {
 
 	t.Run("ended sessions are forgotten", func(t *testing.T) {
 		currentKeys(t, store)
-		require.Len(t, store.nodes, 1)
+		require.Len(t, store.sessions, 1)
 		put("session/destroy/"+session.ID, "")
 		currentKeys(t, store)
-		require.Empty(t, store.nodes)
+		require.Empty(t, store.sessions)
 	})
 }

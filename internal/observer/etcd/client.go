@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"strings"
 	"sync"
 
 	"github.com/leadership-journal/journald/internal/observer/httpstore"
@@ -66,6 +67,15 @@ type statusError struct {
 
 func (e *statusError) Error() string { return e.Message }
 
+// Refusal implements [keys.Refusal].
+func (e *statusError) Refusal() string { return e.Message }
+
+// needsNewToken reports whether etcd does not know a token any more. A JWT is also
+// outdated by any change of users or roles.
+func needsNewToken(err error) bool {
+	return hasCode(err, codeUnauthenticated) || (err != nil && strings.Contains(err.Error(), "revision of auth store is old"))
+}
+
 func hasCode(err error, code int) bool {
 	r, ok := errors.AsType[*statusError](err)
 	return ok && r.Code == code
@@ -100,7 +110,7 @@ func (c *client) open(ctx context.Context, method string, request any) (io.ReadC
 	}
 
 	body, err := c.send(ctx, method, token, request)
-	if hasCode(err, codeUnauthenticated) {
+	if needsNewToken(err) {
 		if token, err = c.authenticate(ctx, token); err != nil {
 			return nil, err
 		}
@@ -155,7 +165,10 @@ func (c *client) send(ctx context.Context, method, token string, request any) (i
 	status, body := httpstore.ErrorText(response)
 	r := &statusError{}
 	if json.Unmarshal([]byte(body), r) != nil || r.Message == "" {
-		return nil, fmt.Errorf("%s: %s", status, body)
+		if response.StatusCode == http.StatusNotFound {
+			body += "; set enable-grpc-gateway, which is off in a --config-file unless it is named"
+		}
+		return nil, &httpstore.ResponseError{Status: status, Text: body}
 	}
 	return nil, r
 }

@@ -40,7 +40,11 @@ type layout struct {
 // Election implements [keys.Layout].
 func (l layout) Election(name string, k *keys.Key) string {
 	if k.Owner == "" {
-		return ""
+		// A holder may have written its key without the lease. It still blocks the others.
+		if k.Owner = path.Base(name); strings.Trim(k.Owner, "0123456789abcdef") != "" || len(k.Owner) > 16 {
+			return ""
+		}
+		k.IsForever = true
 	}
 	if name == k.Owner { // the prefix is that of a single election
 		return l.base
@@ -53,8 +57,11 @@ func (l layout) Election(name string, k *keys.Key) string {
 
 // State implements [keys.Layout]. The oldest key leads.
 func (layout) State(all map[string]*keys.Key) keys.State {
-	if first := keys.Oldest(all); first != nil {
-		return keys.State{Leader: keys.Holder(first)}
+	const minLeaseDigits = 12 // of the ids that etcd chooses
+	for _, k := range all {
+		if !k.IsForever || len(k.Owner) >= minLeaseDigits {
+			return keys.Led(keys.Oldest(all))
+		}
 	}
 	return keys.State{Reason: "its key was deleted"}
 }

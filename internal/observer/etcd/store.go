@@ -92,9 +92,10 @@ type watchResponse struct {
 type watch struct {
 	*Store
 	report   func(*keys.Report) error
-	cluster  string          // id of the cluster to which the revisions belong
-	revision int64           // all changes up to this revision were reported
-	names    map[string]bool // keys that exist at that revision
+	cluster  string           // id of the cluster to which the revisions belong
+	revision int64            // all changes up to this revision were reported
+	names    map[string]int64 // keys that exist at that revision, with their leases
+	leases   leases
 
 	// awaitedRevision is the revision that the stream must reach to catch up
 	// with a probe. It is 0 if the stream is not known to be behind.
@@ -111,7 +112,7 @@ func (s *Store) Watch(ctx context.Context, since string, report func(*keys.Repor
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 
-	w := &watch{Store: s, report: report, names: map[string]bool{}}
+	w := &watch{Store: s, report: report, names: map[string]int64{}, leases: leases{client: s.client, byID: map[int64]*lease{}}}
 	if err := w.list(ctx, since); err != nil {
 		return err
 	}
@@ -135,9 +136,10 @@ func (s *Store) Watch(ctx context.Context, since string, report func(*keys.Repor
 	for err == nil {
 		select {
 		case r := <-responses:
-			err = w.handle(r)
+			err = w.handle(ctx, r)
 		case <-probe.C:
 			err = w.probe(ctx)
+			w.leases.refresh(ctx)
 		case err = <-ended:
 		}
 	}
@@ -197,13 +199,16 @@ func (w *watch) newReport() *keys.Report {
 	return &keys.Report{
 		Revision: fmt.Sprintf("%d@%s", w.revision, w.cluster),
 		Changed:  map[string]*keys.Key{},
+		Losses:   map[string]keys.Loss{},
 	}
 }
 
 // put adds a created or modified key to a report.
 func (w *watch) put(r *keys.Report, k *keyValue) {
 	name := strings.TrimPrefix(string(k.Key), w.prefix)
-	w.names[name] = true
+	w.leases.add(k.Lease)
+	w.leases.remove(w.names[name])
+	w.names[name] = k.Lease
 	key := &keys.Key{Value: k.Value, Acquired: uint64(k.Created)}
 	if k.Lease != 0 {
 		key.Owner = strconv.FormatInt(k.Lease, 16)
@@ -213,7 +218,7 @@ func (w *watch) put(r *keys.Report, k *keyValue) {
 
 // handle reports the changes in a message. Each revision has a report of its
 // own, so that no leader is missed.
-func (w *watch) handle(r *watchResponse) error {
+func (w *watch) handle(ctx context.Context, r *watchResponse) error {
 	switch {
 	case r.Error != nil:
 		return fmt.Errorf("the watch has ended: %w", r.Error)
@@ -237,6 +242,10 @@ func (w *watch) handle(r *watchResponse) error {
 
 		if event.Type == "DELETE" {
 			name := strings.TrimPrefix(string(event.Key.Key), w.prefix)
+			if id := w.names[name]; id != 0 {
+				next.Losses[strconv.FormatInt(id, 16)] = w.leases.loss(ctx, id)
+				w.leases.remove(id)
+			}
 			delete(w.names, name)
 			next.Changed[name] = nil
 		} else {
@@ -260,7 +269,7 @@ func (w *watch) handle(r *watchResponse) error {
 // reportCaughtUp sends an empty report, which tells the receiver that it has
 // all changes up to the last probe.
 func (w *watch) reportCaughtUp() error {
-	w.awaitedRevision = 0
+	w.awaitedRevision, w.leases.isLive = 0, true
 	return w.report(w.newReport())
 }
 

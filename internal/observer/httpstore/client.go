@@ -113,6 +113,14 @@ func (c *Client) Do(
 	return response, nil
 }
 
+// ResponseError is a response with an error status.
+type ResponseError struct{ Status, Text string }
+
+func (e *ResponseError) Error() string { return e.Status + ": " + e.Text }
+
+// Refusal implements the interface of package keys.
+func (e *ResponseError) Refusal() string { return e.Error() }
+
 // ErrorText returns the status and the beginning of the body of a response that
 // has an error. It closes the body.
 func ErrorText(response *http.Response) (status, text string) {

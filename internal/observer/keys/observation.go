@@ -1,6 +1,7 @@
 package keys
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"time"
@@ -41,6 +42,15 @@ type observation struct {
 	// is nil after the first complete report.
 	inherited []observer.Key
 
+	// isReplaying is set from a report of the keys at an earlier revision until
+	// the store has caught up. The journal may have the changes in between.
+	isReplaying bool
+
+	fault      string // as last logged
+	hasInvalid bool   // an election could not be recorded
+	hasFound   bool   // there has been an election in this scope
+	failure    string // why the last attempt to watch has failed, until the next report
+
 	// rescoped is set if that run observed a different part of the store.
 	rescoped bool
 
@@ -58,6 +68,10 @@ func (o *observation) handle(ctx context.Context, a arrival) error {
 	// After a reconnect, a store may begin with its keys at the revision where
 	// we left off. The journal has that state, and later changes will follow.
 	resumed := a.Complete && a.Revision == o.revision
+	if a.Complete {
+		o.isReplaying = resumed
+	}
+	o.failure = ""
 	late := !o.syncedAt.IsZero() && a.at.Sub(o.syncedAt) > maxDelay
 	isHeartbeat := !a.Complete && len(a.Changed) == 0
 
@@ -74,8 +88,9 @@ func (o *observation) handle(ctx context.Context, a arrival) error {
 	changed := false
 	for _, election := range o.elections.apply(a.Report) {
 		state := o.elections.state(election)
+		o.hasFound = o.hasFound || state.Leader != nil || state.Vacant != ""
 		if !resumed {
-			recorded, err := o.update(ctx, election, &state, late, a.at)
+			recorded, err := o.update(ctx, election, &state, late, a)
 			if err != nil {
 				return err
 			}
@@ -88,7 +103,7 @@ func (o *observation) handle(ctx context.Context, a arrival) error {
 		if _, known := o.leaders[election]; known {
 			o.leaders[election] = leader{}
 			delete(o.pendingEnds, election)
-			if _, err := o.update(ctx, election, &State{Deleted: true}, late, a.at); err != nil {
+			if _, err := o.update(ctx, election, &State{Deleted: true}, late, a); err != nil {
 				return err
 			}
 			delete(o.leaders, election)
@@ -96,8 +111,13 @@ func (o *observation) handle(ctx context.Context, a arrival) error {
 	}
 
 	if resumed {
-		o.inherited = nil // the journal has this state
-		return nil
+		return nil // the journal should have this state; reconcile makes sure
+	}
+
+	if isHeartbeat && o.isReplaying {
+		if err := o.reconcile(ctx, a.at); err != nil {
+			return err
+		}
 	}
 	if a.Complete {
 		if err := o.endUnlisted(ctx, a.at); err != nil {
@@ -121,6 +141,26 @@ func (o *observation) handle(ctx context.Context, a arrival) error {
 		return o.save(ctx)
 	}
 	return nil
+}
+
+// reconcile records the present state of all elections after a replay. The
+// store may have another past than the journal, as after a restore.
+func (o *observation) reconcile(ctx context.Context, at time.Time) error {
+	o.isReplaying = false
+	for election := range o.leaders {
+		var err error
+		switch state := o.elections.state(election); {
+		case !o.pendingEnds[election].at.IsZero():
+		case state.Unknown != "" && state.Grace == 0:
+			_, err = o.update(ctx, election, &state, false, arrival{Report: &Report{}, at: at})
+		default:
+			err = o.record(ctx, election, &state, false, at, Loss{})
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return o.endUnlisted(ctx, at)
 }
 
 // markSynced records that all changes up to a time were reported. This ends an
@@ -154,19 +194,23 @@ type leader struct {
 	// journalSession is the session with which the term began. It differs from
 	// session if the leader got its key back within a grace period.
 	journalSession string
+
+	owner, orderly string // see State
+	members        observer.MemberState
 }
 
 // matches reports whether s has the same leader, or both have none.
 func (l leader) matches(s *State) bool {
 	if s.Leader == nil {
-		return l == leader{}
+		return l == leader{} && s.Vacant == ""
 	}
-	return s.Leader.Session == l.session
+	return s.Leader.Session == l.session && s.Leader.Candidate == l.candidate && (s.Members == nil || *s.Members == l.members)
 }
 
 // pendingEnd is the end of a term that is held back during a grace period.
 type pendingEnd struct {
 	state    State
+	loss     Loss
 	at       time.Time // when the loss of the key was reported
 	deadline time.Time // end of the grace period
 }
@@ -184,8 +228,13 @@ func (o *observation) rememberLeader(election string, s *State) {
 			candidate:      s.Leader.Candidate,
 			session:        s.Leader.Session,
 			journalSession: s.Leader.Session,
+			owner:          s.Owner,
+			orderly:        s.Orderly,
 		}
-		if last := o.leaders[election]; last.session == next.session {
+		if s.Members != nil {
+			next.members = *s.Members
+		}
+		if last := o.leaders[election]; last.session == next.session || (s.NameIsHolding && last.candidate == next.candidate) {
 			next.journalSession = last.journalSession
 		}
 	}
@@ -196,41 +245,37 @@ func (o *observation) rememberLeader(election string, s *State) {
 }
 
 // update records the state of an election if it has changed.
-func (o *observation) update(
-	ctx context.Context, election string, s *State, late bool, at time.Time,
-) (recorded bool, err error) {
+func (o *observation) update(ctx context.Context, election string, s *State, late bool, a arrival) (recorded bool, err error) {
 	last, known := o.leaders[election]
 	end, isPending := o.pendingEnds[election]
-
+	loss := a.Losses[last.owner]
 	switch {
-	case isPending && s.Leader == nil && !s.Deleted:
+	case isPending && s.Leader == nil && !s.Deleted && s.Unknown != "":
 		return false, nil // the grace period continues
 	case isPending:
 		delete(o.pendingEnds, election)
-		if s.Leader != nil && s.Leader.Candidate == last.candidate {
-			// The leader got its key back, and its term continues.
-			last.session = s.Leader.Session
-			o.leaders[election] = last
-			return false, nil
+		isBack := s.Leader != nil && s.Leader.Candidate == last.candidate
+		if !isBack { // the term really ended when the key was lost
+			err = o.recordEnd(ctx, election, &end)
+		} else {
+			err = o.recorder.Known(ctx, o.key(election), false)
 		}
-
-		// The term really ended when the key was lost.
-		if err := o.recordEnd(ctx, election, &end); err != nil {
+		if err != nil {
 			return false, err
 		}
-	case known && !s.Deleted && last.matches(s):
+	case known && !s.Deleted && last.matches(s) && s.Unknown == "":
 		return false, nil
-	case s.Grace > 0 && last != leader{}:
-		o.pendingEnds[election] = pendingEnd{state: *s, at: at, deadline: at.Add(s.Grace)}
-		return false, nil
+	case s.Unknown != "" && (last != leader{} || s.Grace == 0):
+		o.pendingEnds[election] = pendingEnd{state: *s, loss: loss, at: a.at, deadline: a.at.Add(s.Grace)}
+		return false, o.skipInvalid(election, o.recorder.Unknown(ctx, o.key(election), cmp.Or(loss.Renewed, a.at), s.Unknown))
 	}
-	return true, o.record(ctx, election, s, late, at)
+	return true, o.record(ctx, election, s, late, a.at, loss)
 }
 
 // recordDueEnds records the pending ends that are past their deadline.
 func (o *observation) recordDueEnds(ctx context.Context) error {
 	for election, end := range o.pendingEnds {
-		if time.Now().Before(end.deadline) {
+		if end.state.Grace == 0 || time.Now().Before(end.deadline) {
 			continue
 		}
 		delete(o.pendingEnds, election)
@@ -246,13 +291,18 @@ func (o *observation) recordDueEnds(ctx context.Context) error {
 // report of the lost key, not to the end of the grace period.
 func (o *observation) recordEnd(ctx context.Context, election string, end *pendingEnd) error {
 	const late = true
-	return o.record(ctx, election, &end.state, late, end.at)
+	// Only a grace period that has passed shows that nobody led in it.
+	isSettled := end.state.Grace > 0
+	if err := o.record(ctx, election, &end.state, late, end.at, end.loss); err != nil {
+		return err
+	}
+	return o.recorder.Known(ctx, o.key(election), isSettled)
 }
 
 // record records the state of an election. The parameter late is set if the
 // change may have happened long before its report.
 func (o *observation) record(
-	ctx context.Context, election string, s *State, late bool, at time.Time,
+	ctx context.Context, election string, s *State, late bool, at time.Time, loss Loss,
 ) error {
 	last, known := o.leaders[election]
 	e := observer.Election{
@@ -263,7 +313,23 @@ func (o *observation) record(
 
 		// After a restart, changes since the saved position are reported again.
 		// Let the recorder check each change that names a session.
-		Replayed: s.Leader != nil || last.journalSession != "",
+		Replayed: o.isReplaying && (s.Leader != nil || last.journalSession != ""),
+
+		End:           s.Vacant,
+		NameIsHolding: s.NameIsHolding,
+		State:         s.Members,
+	}
+	switch {
+	case last.session == "" && known || !known && s.Leader == nil:
+	case !loss.Renewed.IsZero():
+		e.End, e.Renewed, e.Reason = journal.EndLapsed, loss.Renewed, observer.ReasonExpired
+	case loss.IsOrderly:
+		e.End = last.orderly
+		if e.End == journal.EndFinished && s.Vacant != "" {
+			e.End = journal.EndReleased
+		}
+	default:
+		e.End = journal.EndUnmeasured
 	}
 
 	// A leader that is found at the start may have led for a long time, so use
@@ -281,7 +347,11 @@ func (o *observation) record(
 	if s.Deleted {
 		return o.skipInvalid(election, o.recorder.Remove(ctx, e.Key, e.Since))
 	}
-	return o.skipInvalid(election, o.recorder.Record(ctx, e))
+	err := o.recorder.Record(ctx, e)
+	if err == nil && s.Unknown == "" && !o.isReplaying {
+		err = o.recorder.Known(ctx, e.Key, false) // an earlier run may have left it unknown
+	}
+	return o.skipInvalid(election, err)
 }
 
 // skipInvalid logs and drops the error if the journal rejected an election as
@@ -290,6 +360,7 @@ func (o *observation) skipInvalid(election string, err error) error {
 	if errors.Is(err, journal.ErrInvalid) {
 		o.Logger.Warn("an election can't be recorded",
 			"observer", o.Title, "election", election, "error", err)
+		o.hasInvalid = true
 		return nil
 	}
 	return err
@@ -314,7 +385,7 @@ func (o *observation) endUnlisted(ctx context.Context, at time.Time) error {
 		if state.Deleted || o.rescoped {
 			err = o.recorder.Remove(ctx, key, at)
 		} else {
-			err = o.recorder.Record(ctx, observer.Election{Key: key, Since: at, Reason: state.Reason})
+			err = o.recorder.Record(ctx, observer.Election{Key: key, Since: at, Reason: state.Reason, End: journal.EndUnmeasured})
 		}
 		if err := o.skipInvalid(key.Component, err); err != nil {
 			return err
@@ -330,6 +401,7 @@ func (o *observation) tick(ctx context.Context) error {
 	if err := o.recordDueEnds(ctx); err != nil {
 		return err
 	}
+	o.saveFault(ctx)
 
 	if !o.interrupted && !o.syncedAt.IsZero() && time.Since(o.lastContact) > outageAfter {
 		o.interrupted = true
@@ -343,18 +415,43 @@ func (o *observation) tick(ctx context.Context) error {
 	return nil
 }
 
+// saveFault tells the other instances whether the elections can be seen.
+func (o *observation) saveFault(ctx context.Context) {
+	fault, hasSynced := "", o.lastContact.Equal(o.syncedAt)
+	switch isSilent := time.Since(o.lastContact) > outageAfter; {
+	case o.failure != "" && (isSilent || !hasSynced):
+		fault = o.failure
+	case isSilent:
+		fault = "its store does not answer"
+	case hasSynced && !o.hasFound:
+		fault = "no election was found below " + cmp.Or(o.Scope, "the root") + o.EmptyHint
+	case o.hasInvalid:
+		fault = "an election has a name that can't be recorded; see the log"
+	}
+	if fault != o.fault && fault != "" {
+		o.Logger.Warn("elections are not observed", "observer", o.Title, "reason", fault)
+	}
+	o.fault = fault
+	if err := o.recorder.SetFault(ctx, fault); err != nil && ctx.Err() == nil {
+		o.Logger.Warn("failed to save the state of an observer", "observer", o.Title, "error", err)
+	}
+}
+
 // save saves the position, and only logs a failure. Pending ends exist only in
-// memory, so the position does not advance while there are any: after a restart
-// the store must report them again.
+// memory, so the position does not advance while one has a deadline: after a
+// restart the store must report it again.
 func (o *observation) save(ctx context.Context) error {
-	if len(o.pendingEnds) > 0 {
-		return nil
+	for _, end := range o.pendingEnds {
+		if end.state.Grace > 0 {
+			return nil
+		}
 	}
 
 	o.savedAt = time.Now()
 	err := o.recorder.SavePosition(ctx, observer.Position{
 		Revision: o.revision + " " + o.scope(),
 		At:       o.syncedAt.UTC(),
+		HasFound: o.hasFound,
 	})
 	if err != nil && ctx.Err() == nil {
 		o.Logger.Warn("failed to save the position of an observer", "observer", o.Title, "error", err)

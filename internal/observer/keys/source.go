@@ -3,6 +3,8 @@ package keys
 import (
 	"cmp"
 	"context"
+	"errors"
+	"fmt"
 	"log/slog"
 	"strings"
 	"time"
@@ -33,6 +35,9 @@ type Source struct {
 	// change of it, the source starts again with the current keys.
 	Scope string
 
+	// EmptyHint follows the message that no election was found.
+	EmptyHint string
+
 	Store  Store
 	Layout Layout
 	Logger *slog.Logger
@@ -49,6 +54,8 @@ func (s *Source) Predecessors() []string { return s.PredecessorSources }
 type arrival struct {
 	*Report
 	at time.Time
+
+	failure error // in place of a report
 }
 
 // Observe implements [observer.Source]. A background goroutine watches the
@@ -75,7 +82,11 @@ func (s *Source) Observe(ctx context.Context, recorder *observer.Recorder) error
 	for err == nil {
 		select {
 		case a := <-arrivals:
-			err = o.handle(ctx, a)
+			if a.failure != nil {
+				o.failure = describeFailure(a.failure)
+			} else {
+				err = o.handle(ctx, a)
+			}
 		case <-ticker.C:
 			err = o.tick(ctx)
 		case <-ctx.Done():
@@ -83,6 +94,19 @@ func (s *Source) Observe(ctx context.Context, recorder *observer.Recorder) error
 		}
 	}
 	return err
+}
+
+// Refusal is an error in which a store that answers tells why it does not serve
+// a request.
+type Refusal interface{ Refusal() string }
+
+// describeFailure returns the cause of a failure without the store's address.
+func describeFailure(err error) string {
+	var r Refusal
+	if errors.As(err, &r) {
+		return fmt.Sprintf("its store refuses: %.200s", r.Refusal())
+	}
+	return "its store can't be reached; see the log"
 }
 
 // resume continues at the position of the last observation.
@@ -108,12 +132,13 @@ func (s *Source) resume(ctx context.Context, recorder *observer.Recorder) (*obse
 		// The saved text is "<revision> <scope>". A revision that was saved for
 		// another scope says nothing about the keys in this one.
 		if revision, scope, _ := strings.Cut(last.Revision, " "); scope == s.scope() {
-			o.revision = revision
+			o.revision, o.hasFound = revision, last.HasFound
 		} else {
 			o.rescoped = last.Revision != ""
 		}
 		o.interrupted = !last.At.IsZero() // Resume has opened an interruption
 		o.inherited, err = recorder.RecordedElections(ctx)
+		o.hasFound = o.hasFound || (len(o.inherited) > 0 && !o.rescoped)
 		return o, err
 	}
 	return nil, context.Cause(ctx)
@@ -152,6 +177,10 @@ func (s *Source) watch(ctx context.Context, revision string, arrivals chan<- arr
 
 			s.Logger.Warn("failed to observe elections",
 				"observer", s.Title, "retryIn", wait, "error", redact.Error(err))
+			select {
+			case arrivals <- arrival{failure: err}:
+			case <-ctx.Done():
+			}
 			if connected {
 				break // reset the backoff
 			}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/leadership-journal/journald/internal/observer"
 	"github.com/leadership-journal/journald/internal/validname"
 	"github.com/leadership-journal/journald/journal"
 )
@@ -18,6 +19,10 @@ type Key struct {
 
 	// Owner is the lease or session that holds the key, or "" if none does.
 	Owner string
+	// IsForever is set if the key is named after its owner, but not tied to it.
+	IsForever bool
+	// OwnerName names the leader if the key has no value. It may be empty.
+	OwnerName string
 
 	// Acquired orders acquisitions: a later acquisition of the same key has a
 	// higher number. In etcd, for example, it is the creation revision.
@@ -49,6 +54,17 @@ type Report struct {
 	// Removed lists the elections that were explicitly deleted. Losing all keys
 	// is not the same: such an election may just have no candidates for now.
 	Removed []string
+
+	// Losses tells how the owners that have lost a key did so, as far as the
+	// store knows.
+	Losses map[string]Loss
+}
+
+// Loss is the way in which an owner has lost its key. The zero value means that
+// it is not known.
+type Loss struct {
+	IsOrderly bool      // it gave the key up
+	Renewed   time.Time // its last renewal, if its lease has expired
 }
 
 // ReportInterval is the maximum time between two reports of a store.
@@ -74,8 +90,22 @@ type State struct {
 	// earlier one. It is zero if the store does not state it.
 	Since time.Time
 
+	// Owner holds the leader's key. Orderly is the end of its term if it gives
+	// that key up, see [journal.EndLapsed].
+	Owner, Orderly string
+
+	// NameIsHolding and Members are as in [observer.Election].
+	NameIsHolding bool
+	Members       *observer.MemberState
+
 	// Reason tells why nobody leads.
 	Reason string
+
+	// Vacant is set if the election exists without a leader, to its end.
+	Vacant string
+
+	// Unknown tells why the last leader may work on without its key.
+	Unknown string
 
 	// Grace is the time in which the last leader may acquire the lock again
 	// without having stopped its work. If it does, its term continues.
@@ -107,12 +137,22 @@ func Oldest(all map[string]*Key) *Key {
 	return first
 }
 
+// Led returns the state of an election in which a key leads. A key without a
+// value is a mutex, which needs no holder once it is free.
+func Led(k *Key) State {
+	s := State{Leader: Holder(k), Since: k.Since, Owner: k.Owner, Orderly: journal.EndFinished}
+	if len(k.Value) == 0 {
+		s.Orderly = journal.EndDeleted
+	}
+	return s
+}
+
 // Holder describes the owner of a key as a leader. The candidate is the key's
 // value or, if that is empty, the owner's id. Each acquisition yields a
 // different session.
 func Holder(k *Key) *journal.LeaderInfo {
 	return &journal.LeaderInfo{
 		Session:   validname.Of(fmt.Sprintf("%s-%d", k.Owner, k.Acquired)),
-		Candidate: validname.Of(cmp.Or(string(k.Value), k.Owner)),
+		Candidate: validname.Of(cmp.Or(string(k.Value), k.OwnerName, k.Owner)),
 	}
 }

@@ -8,6 +8,8 @@ import (
 	"sync"
 	"time"
 
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+
 	"github.com/leadership-journal/journald/internal/kubeclient"
 )
 
@@ -37,6 +39,7 @@ type watchHealth struct {
 	revision          uint64    // resourceVersion of that event or list
 	interruptedAt     time.Time // start of the interruption; zero if there is none
 	changesMissed     bool      // changes since interruptedAt can't be recovered
+	failure           string    // cause of the last failure, until a watch is opened
 	caughtUp          bool      // all changes during a restart of journald have arrived
 }
 
@@ -45,6 +48,7 @@ type watchHealth struct {
 func (c *watchHealth) watchOpened(at time.Time) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	c.failure = ""
 	if c.openedAt.IsZero() || c.changesMissed {
 		c.openedAt = at
 		c.hasDeliveredEvent = false
@@ -92,6 +96,7 @@ func (c *watchHealth) watchFailed(err error, t kubeclient.Timeouts) (wasStable b
 	c.mu.Lock()
 	defer c.mu.Unlock()
 
+	c.failure = describeFailure(err)
 	wasOpen := !c.openedAt.IsZero()
 	wasStable = wasOpen && time.Since(c.openedAt) >= minStableWatchAge
 	if wasOpen && c.interruptedAt.IsZero() {
@@ -107,6 +112,23 @@ func (c *watchHealth) watchFailed(err error, t kubeclient.Timeouts) (wasStable b
 	}
 	c.openedAt = time.Time{}
 	return wasStable
+}
+
+func (c *watchHealth) failureText() string {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.failure
+}
+
+// describeFailure returns the cause of a failure without the server's address.
+func describeFailure(err error) string {
+	switch {
+	case apierrors.IsUnauthorized(err):
+		return "the API server refuses the credentials"
+	case apierrors.IsForbidden(err):
+		return "a right is missing; `journald observe rights` prints the needed ones"
+	}
+	return "the API server can't be read; see the log"
 }
 
 // isConnectionTimeout reports whether a connection failed because nothing

@@ -1,6 +1,7 @@
 package kubernetes
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"log/slog"
@@ -22,6 +23,7 @@ type resumePosition struct {
 	// FlinkNamespaces has the namespace of each observed Flink cluster.
 	FlinkNamespaces map[string]string `json:"clusters,omitempty"`
 
+	hasFound       bool
 	lastObservedAt time.Time // when the cluster was last observed; zero on the first start
 }
 
@@ -34,7 +36,7 @@ func loadPosition(
 	if err != nil {
 		return p, err
 	}
-	p.lastObservedAt = saved.At
+	p.lastObservedAt, p.hasFound = saved.At, saved.HasFound
 	if saved.Revision == "" {
 		return p, nil
 	}
@@ -99,6 +101,22 @@ func (c *outageRecorder) beginInterruption(ctx context.Context, minimum time.Dur
 	return c.recorder.Interrupted(ctx, since, time.Time{})
 }
 
+// saveFault tells the other instances whether the elections can be seen.
+func (c *outageRecorder) saveFault(ctx context.Context) {
+	fault := ""
+	for _, f := range c.feeds {
+		if down := f.watchHealth.interruptionDuration(); down == 0 || down >= c.source.outageReportDelay {
+			fault = cmp.Or(fault, f.watchHealth.failureText())
+		}
+	}
+	if c.allWatchesWorking() && !c.lockTracker.hasFoundLock() {
+		fault = "no election was found; check the cluster, and namespaces, selector and exclude"
+	}
+	if err := c.recorder.SetFault(ctx, fault); err != nil && ctx.Err() == nil {
+		c.source.logger.WarnContext(ctx, "failed to save the state of an observer", "observer", Name, "error", err)
+	}
+}
+
 // update records the start or the end of an interruption, and saves the position
 // if it is time.
 func (c *outageRecorder) update(ctx context.Context) error {
@@ -120,6 +138,8 @@ func (c *outageRecorder) update(ctx context.Context) error {
 			return err
 		}
 		c.deletedElectionsPruned = true
+		c.source.logger.InfoContext(ctx, "observing elections", "observer", Name, "server", c.source.host,
+			"elections", len(c.lockTracker.electionKeys()))
 	}
 	if err := c.endInterruption(ctx); err != nil {
 		return err
@@ -179,7 +199,7 @@ func (c *outageRecorder) savePosition(ctx context.Context, p resumePosition) err
 	}
 	c.positionSavedAt = time.Now()
 	return c.recorder.SavePosition(ctx,
-		observer.Position{Revision: string(text), At: c.positionSavedAt.UTC()})
+		observer.Position{Revision: string(text), At: c.positionSavedAt.UTC(), HasFound: c.lockTracker.hasFoundLock()})
 }
 
 // resumePosition returns the position up to which changes have reached the

@@ -5,6 +5,8 @@ import (
 	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+
+	"github.com/leadership-journal/journald/journal"
 )
 
 // reportExpired ends the terms of holders that have stopped renewing their
@@ -36,6 +38,22 @@ func (t *lockTracker) reportExpired(ctx context.Context) {
 	}
 }
 
+// verifyWithin is the time in which an overdue lock is normally read again.
+const verifyWithin = 3 * tickInterval
+
+// markUnverified tells the journal of the overdue locks that could not be read.
+func (t *lockTracker) markUnverified() {
+	overdue := t.overdueLocks()
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	for l := range overdue {
+		if !l.unverified && !l.isUnknown && time.Since(l.renewalArrivedAt) > l.record.Duration+verifyWithin {
+			l.unverified = true
+			t.markUnknown(l, l.renewedAt, "its lock is overdue, and the API server does not answer")
+		}
+	}
+}
+
 // overdueLocks returns the locks for which no renewal has arrived within their
 // duration although their watch is working, each with its revision.
 func (t *lockTracker) overdueLocks() map[*lock]uint64 {
@@ -45,7 +63,7 @@ func (t *lockTracker) overdueLocks() map[*lock]uint64 {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	for _, l := range t.locks {
-		canExpire := !l.expiresAt().IsZero()
+		canExpire := !l.expiresAt().IsZero() && !l.unreadable
 		if canExpire && now.Sub(l.renewalArrivedAt) > l.record.Duration &&
 			l.feed.watchHealth.isObserving() {
 			overdue[l] = l.revision
@@ -57,11 +75,23 @@ func (t *lockTracker) overdueLocks() map[*lock]uint64 {
 // expire reports that a lock was not renewed for its duration. The caller must
 // hold t.mu.
 func (t *lockTracker) expire(l *lock, how deliveryMode) {
-	end := l.expiresAt()
-	l.lapsed = true
-	l.maybeExpired = false
-	t.reportLeaderChanges(l, holderChange{at: end, reason: reasonExpired, deliveryMode: how})
+	c := holderChange{at: l.expiresAt(), renewed: l.renewedAt, reason: reasonExpired, end: journal.EndLapsed, deliveryMode: how}
+	if l.maybeExpired && l.patroni == nil && time.Since(c.at) > abandonedAfter {
+		c.end = journal.EndAbandoned
+	}
+	l.lapsed, l.maybeExpired = true, false
+	if t.holdBack(l, c) {
+		return
+	}
+	t.reportLeaderChanges(l, c)
+	if l.isUnknown {
+		t.markKnown(l, true)
+	}
 }
+
+// abandonedAfter is the age from which a lapse that is found at the first look is
+// taken for the end of a retired service, and not for an outage.
+const abandonedAfter = 15 * time.Minute
 
 // expireBeforeInterruption reports the locks that expired shortly before the
 // watch of f failed, too late for reportExpired to verify them. It must run

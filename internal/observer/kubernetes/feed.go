@@ -103,7 +103,11 @@ func (f *watchFeed) logFailure(ctx context.Context, err error, wait time.Duratio
 	}
 	f.failureLoggedAt = time.Now()
 
-	if apierrors.IsForbidden(err) || apierrors.IsUnauthorized(err) {
+	if apierrors.IsUnauthorized(err) {
+		f.source.logger.ErrorContext(ctx, "elections are not observed, since the API server refuses the credentials", "error", err)
+		return
+	}
+	if apierrors.IsForbidden(err) {
 		f.source.logger.ErrorContext(ctx,
 			"a right is missing to observe elections; `journald observe rights` prints the needed ones",
 			"objects", f.query.String(), "error", err)

@@ -40,6 +40,15 @@ type lock struct {
 	// may be dead, or may just have a slow clock. Nothing is reported until a
 	// renewal arrives, or a whole duration passes without one.
 	maybeExpired bool
+	createdAt    time.Time // when it was seen to be created with an old renewal, or zero
+
+	isPrompt   bool // the last renewal has arrived without a delay
+	isMutex    bool // its last holder stated no duration
+	unverified bool // it is overdue, and could not be read
+	unreadable bool // its newest version could not be parsed
+	isUnknown  bool // the journal was told that its leaders are not known
+
+	patroni *patroniLock // nil for the locks of other systems
 
 	flinkCluster       string                // name of the Flink cluster; empty for an ordinary lock
 	keepsAuditLogNames bool                  // the cluster keeps the names that it has from an audit log

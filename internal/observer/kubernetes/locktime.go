@@ -47,12 +47,52 @@ func (l *lock) expiredBeforeWrite(next *lockrecord.Record, written time.Time) bo
 	return true
 }
 
+// isUnrenewedBy reports whether a write leaves the holder and its renewal as they
+// are, or only erases the renewal, as when a dead holder is marked.
+func (l *lock) isUnrenewedBy(next *lockrecord.Record) bool {
+	isSameHolder := next.Holder == l.record.Holder && l.record.Renewed != ""
+	if !isSameHolder || next.Duration != l.record.Duration && !l.lapsed {
+		return false
+	}
+	return next.Renewed == "" || next.Renewed == l.record.Renewed
+}
+
+// absorbLateRenewal reports whether a renewal of an overdue lock was stored long
+// after it was made. It then shows only that the holder worked at that time.
+func (l *lock) absorbLateRenewal(next *lockrecord.Record, arrived time.Time) bool {
+	stated := l.statedRenewalInterval(next)
+	isLate := arrived.Sub(l.renewalArrivedAt)-l.record.Duration/2 > stated
+	if (!l.lapsed && !l.unverified) || !isSameTerm(&l.record, next) || !isLate {
+		return false
+	}
+	if l.record = *next; l.lapsed {
+		l.renewalArrivedAt = arrived // the next renewal tells whether the holder is back
+	} else {
+		l.renewedAt, l.renewalArrivedAt = l.renewedAt.Add(max(stated, 0)), l.renewalArrivedAt.Add(max(stated, 0))
+	}
+	return true
+}
+
+// arrivesPromptly reports whether a version has arrived when it was written: at
+// the time that it states, or with a wrong clock as long after the last one.
+func (l *lock) arrivesPromptly(next *lockrecord.Record, arrived time.Time) bool {
+	const tolerance = 1500 * time.Millisecond
+	stated, ok := lockrecord.ParseTime(next.Renewed)
+	if !ok || arrived.Sub(stated).Abs() < tolerance {
+		return ok
+	}
+	interval, spacing := l.statedRenewalInterval(next), arrived.Sub(l.renewalArrivedAt)
+	return next.Holder == l.record.Holder && spacing >= interval/2 && (spacing-interval).Abs() < tolerance
+}
+
 // isPreemptedBy reports whether the holder changed in the first half of the
-// lease, when the old one may still be working. This raises an alert, so every
-// way of measuring the age of the lease must agree.
-func (l *lock) isPreemptedBy(next *lockrecord.Record, written, arrived time.Time) bool {
-	age := max(written.Sub(l.renewedAt), arrived.Sub(l.renewalArrivedAt),
-		l.statedRenewalInterval(next).Abs())
+// lease, when the old one may still be working. This raises an alert, so the
+// stated times must agree unless the watch is known to be prompt.
+func (l *lock) isPreemptedBy(next *lockrecord.Record, written, arrived time.Time, how deliveryMode) bool {
+	age := max(written.Sub(l.renewedAt), arrived.Sub(l.renewalArrivedAt))
+	if !l.isPrompt || how != liveEvent {
+		age = max(age, l.statedRenewalInterval(next).Abs())
+	}
 	return l.isHeld() && next.Holder != l.record.Holder && age < l.record.Duration/2
 }
 
@@ -116,6 +156,8 @@ func (l *lock) acquiredAt(next *lockrecord.Record, written time.Time, how delive
 	case next.Holder == "", how == liveEvent && !l.maybeExpired:
 		// This write acquired or released the lock, so its time is the answer.
 		return written
+	case sameTerm && !l.createdAt.IsZero():
+		return l.createdAt // its clock is slow
 	case sameTerm && l.lapsed:
 		// A renewal after the expiry begins a new term, although the record
 		// still states the original acquisition.

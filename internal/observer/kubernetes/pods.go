@@ -40,32 +40,36 @@ func (p *podFinder) addPodToLeader(
 	}
 
 	for _, name := range []string{host, lock + "-" + host} {
-		ip, found := p.findPodIP(ctx, namespace, name)
+		pod, found := p.findPod(ctx, namespace, name)
 		if !found {
 			continue
 		}
 		leader.Properties = map[string]string{podProperty: name}
 		if leader.Address == "" {
-			leader.Address = ip
+			leader.Address = pod.Status.PodIP
 		}
 		return
 	}
 }
 
-// findPodIP returns the address of a pod.
-func (p *podFinder) findPodIP(ctx context.Context, namespace, name string) (ip string, found bool) {
+// podState has the parts of a pod that are read.
+type podState struct {
+	Metadata struct {
+		Annotations map[string]string `json:"annotations"`
+	} `json:"metadata"`
+	Status struct {
+		PodIP string `json:"podIP"`
+	} `json:"status"`
+}
+
+func (p *podFinder) findPod(ctx context.Context, namespace, name string) (pod podState, found bool) {
 	p.mu.Lock()
 	forbidden := p.forbiddenNamespaces[namespace]
 	p.mu.Unlock()
 	if forbidden || len(validation.IsDNS1123Subdomain(name)) > 0 {
-		return "", false
+		return pod, false
 	}
 
-	var pod struct {
-		Status struct {
-			PodIP string `json:"podIP"`
-		} `json:"status"`
-	}
 	request := p.source.clients[coreAPIGroup()].Get().
 		Namespace(namespace).Resource("pods").Name(name).MaxRetries(0)
 	err := p.source.getJSON(ctx, request, &pod)
@@ -75,7 +79,7 @@ func (p *podFinder) findPodIP(ctx context.Context, namespace, name string) (ip s
 		p.source.logger.DebugContext(ctx, "reading the pod of a leader failed",
 			"namespace", namespace, "pod", name, "error", err)
 	}
-	return pod.Status.PodIP, err == nil
+	return pod, err == nil
 }
 
 // markNamespaceForbidden stops further lookups in a namespace, and logs this

@@ -16,6 +16,7 @@ import (
 	"github.com/leadership-journal/journald/internal/kubeclient"
 	"github.com/leadership-journal/journald/internal/kubewire"
 	"github.com/leadership-journal/journald/internal/observer"
+	"github.com/leadership-journal/journald/internal/redact"
 	"github.com/leadership-journal/journald/internal/sleep"
 )
 
@@ -50,6 +51,7 @@ func (s *Selection) Validate() error {
 // objects that serve as their locks, and records each change of a leader. It
 // never writes to the cluster. It implements [observer.Source].
 type Source struct {
+	host            string // of the API server, for the log
 	selection       Selection
 	logger          *slog.Logger
 	timeouts        kubeclient.Timeouts
@@ -72,6 +74,7 @@ func New(config *rest.Config, selection Selection, logger *slog.Logger) (*Source
 	}
 
 	s := &Source{
+		host:                 redact.URLs(config.Host),
 		selection:            selection,
 		logger:               logger,
 		timeouts:             timeouts,
@@ -157,6 +160,8 @@ func (s *Source) Observe(ctx context.Context, recorder *observer.Recorder) error
 	})
 
 	for sleep.For(ctx, tickInterval) {
+		t.markUnverified()
+		c.saveFault(ctx)
 		if err := c.update(ctx); err != nil {
 			return err
 		}

@@ -1,6 +1,7 @@
 package kubernetes
 
 import (
+	"cmp"
 	"context"
 	"maps"
 	"path"
@@ -45,6 +46,8 @@ type lockTracker struct {
 	mu                     sync.Mutex
 	locks                  map[objectID]*lock
 	flinkNamespaces        map[string]string // namespace of each Flink cluster
+	pausedClusters         map[objectID]bool // Patroni's objects of configuration that say so
+	hasFound               bool              // there has been a lock
 	duplicateFlinkClusters map[objectID]bool // Flink clusters that are ignored because their name is taken
 }
 
@@ -56,6 +59,8 @@ func newTracker(s *Source, q *queue, saved *resumePosition) *lockTracker {
 		locks:                  map[objectID]*lock{},
 		flinkNamespaces:        map[string]string{},
 		duplicateFlinkClusters: map[objectID]bool{},
+		pausedClusters:         map[objectID]bool{},
+		hasFound:               saved.hasFound,
 	}
 	maps.Copy(t.flinkNamespaces, saved.FlinkNamespaces)
 	return t
@@ -125,29 +130,68 @@ func (t *lockTracker) handleUpdate(f *watchFeed, o *kubewire.Object, how deliver
 
 	t.mu.Lock()
 	defer t.mu.Unlock()
+	t.notePatroniConfig(id, o)
 	l := t.locks[id]
+	isUnreadable := !hasLock && o.HasLock()
 	switch {
-	case !hasLock && l != nil:
+	case !hasLock && !isUnreadable && l != nil:
 		t.removeLock(l, arrived, how)
 		return
-	case !hasLock, l == nil && !t.isSelected(id, o):
+	case !hasLock && !isUnreadable, l == nil && !t.isSelected(id, o):
 		return
 	case l == nil:
 		l = &lock{id: id, feed: f, reportedSessions: map[observer.Key]string{}}
 		if f.query.selectsFlink && !t.reserveFlinkClusterName(l, o) {
 			return
 		}
-		t.locks[id] = l
+		t.locks[id], t.hasFound = l, true
 	case revisionOf(o) == l.revision:
 		return // a list has repeated a known version
 	}
+	if isUnreadable {
+		l.revision, l.unreadable = revisionOf(o), true
+		t.markUnknown(l, arrived, "its lock can't be read")
+		return
+	}
+	if l.unreadable { // nothing is known of the time before, as after a list
+		l.unreadable, l.record.Renewed, how = false, "", currentList
+		t.markKnown(l, false)
+	}
+	t.updatePatroni(l, o, &record, how)
 	t.applyVersion(l, o, &record, how)
+	t.readPatroniMember(l, how)
+}
+
+// markUnknown tells the journal that the leaders of a lock are not known. The
+// caller must hold t.mu.
+func (t *lockTracker) markUnknown(l *lock, since time.Time, reason string) {
+	l.isUnknown = true
+	holder := l.record.Leader()
+	for key := range l.leaders() {
+		t.queue.add(key, func(ctx context.Context, r *observer.Recorder) error {
+			if reason == reasonLooksExpired && r.HasEnded(ctx, key, holder) {
+				return nil
+			}
+			return r.Unknown(ctx, key, since, reason)
+		})
+	}
+}
+
+// markKnown ends the time in which the leaders of a lock were not known, also one
+// that an earlier run began. isSettled tells that the journal has all of it now.
+func (t *lockTracker) markKnown(l *lock, isSettled bool) {
+	l.isUnknown = false
+	for key := range l.leaders() {
+		t.queue.add(key, func(ctx context.Context, r *observer.Recorder) error { return r.Known(ctx, key, isSettled) })
+	}
 }
 
 // holderChange describes a change of a lock's holder.
 type holderChange struct {
 	at           time.Time
 	reason       string // for a lock that is free now
+	end          string // see [observer.Election]
+	renewed      time.Time
 	deliveryMode deliveryMode
 
 	renewedAfterExpiry, preempted bool // see [observer.Election]
@@ -160,7 +204,7 @@ func (t *lockTracker) applyVersion(
 ) {
 	arrived := time.Now()
 	l.revision = revisionOf(o)
-	if l.record == *next && next.Renewed != "" {
+	if l.isUnrenewedBy(next) {
 		// The lock was not renewed, but Flink's entries may have changed.
 		if l.flinkCluster != "" {
 			l.updateFlinkEntries(o)
@@ -173,6 +217,10 @@ func (t *lockTracker) applyVersion(
 		return
 	}
 
+	if how == liveEvent && l.absorbLateRenewal(next, arrived) {
+		return
+	}
+
 	// If the lock expired between the two versions, end that term first. A list
 	// proves no such thing, because it skips the renewals in between.
 	written := l.writtenAt(next, arrived, how)
@@ -181,22 +229,29 @@ func (t *lockTracker) applyVersion(
 	}
 
 	sameTerm := isSameTerm(&l.record, next)
-	isRenewal := sameTerm && l.isHeld()
+	isRenewal, isNew := sameTerm && l.isHeld(), l.renewalArrivedAt.IsZero()
 	c := holderChange{
 		at:                 l.acquiredAt(next, written, how),
 		reason:             reasonReleased,
 		deliveryMode:       how,
 		renewedAfterExpiry: sameTerm && l.lapsed,
-		preempted:          how != currentList && l.isPreemptedBy(next, written, arrived),
+		preempted:          how != currentList && l.isPreemptedBy(next, written, arrived, how),
 	}
-
+	if l.record.Holder != "" || isNew {
+		l.isMutex = cmp.Or(l.record.Duration, next.Duration) == 0 || (!isNew && l.record.Duration == 0)
+	}
+	c.end = l.orderlyEnd(next.Holder != "")
+	l.isPrompt = how == liveEvent && l.arrivesPromptly(next, arrived)
 	l.record = *next
 	l.renewalArrivedAt = arrived
 	l.renewedAt = written
 	l.lapsed = false
-	l.maybeExpired = false
+	l.maybeExpired, l.unverified, l.createdAt = false, false, time.Time{}
 	if l.flinkCluster != "" {
 		l.updateFlinkEntries(o)
+	}
+	if stated, ok := lockrecord.ParseTime(next.Renewed); ok && isNew && how == liveEvent && arrived.Sub(stated) > maxEventDelay+next.Duration {
+		l.renewedAt, l.createdAt = stated, arrived
 	}
 
 	switch {
@@ -206,19 +261,45 @@ func (t *lockTracker) applyVersion(
 				l.reportedSessions[key] = leader.Session
 			}
 		}
-	case how == currentList && l.hasExpired(arrived):
-		// The holder is dead, or its clock is slow. Wait to see if it renews.
-		l.maybeExpired = true
+	case (how == currentList || !l.createdAt.IsZero()) && l.hasExpired(arrived):
+		t.awaitRenewal(l)
+		return
 	case !isRenewal || l.flinkCluster != "":
 		t.reportLeaderChanges(l, c)
 	}
+	if l.isUnknown {
+		t.markKnown(l, true)
+	}
+}
+
+// awaitRenewal waits to see whether the holder of a lock that looks expired is
+// dead, or has a slow clock. The caller must hold t.mu.
+func (t *lockTracker) awaitRenewal(l *lock) {
+	l.maybeExpired = true
+	t.markUnknown(l, time.Now(), reasonLooksExpired)
+}
+
+// orderlyEnd returns the end of a term with a holder that has let go.
+func (l *lock) orderlyEnd(hasSuccessor bool) string {
+	switch {
+	case l.isMutex:
+		return journal.EndDeleted
+	case hasSuccessor:
+		return ""
+	case l.patroni != nil || l.flinkCluster != "":
+		return journal.EndLapsed // other members should take over
+	}
+	return journal.EndReleased
 }
 
 // Reasons for the end of a term.
 const (
 	reasonReleased = "released"
-	reasonExpired  = "expired"
+	reasonExpired  = observer.ReasonExpired
 )
+
+// reasonLooksExpired is the reason for which a leader is not known at first.
+const reasonLooksExpired = "its lock looks expired, unless the holder's clock is slow"
 
 // reconcile reports the current state of all locks of a feed that has caught
 // up, in case the journal lacks it. Clearing l.reportedSessions forces each
@@ -237,11 +318,15 @@ func (t *lockTracker) reconcile(f *watchFeed) {
 			// before a period in which the watch lost changes. Any other may be
 			// due to the holder's slow clock.
 			isPlausible := missed && !lostAt.IsZero() && !l.hasExpired(lostAt.Add(-l.record.Duration))
-			l.maybeExpired = !isPlausible
 			if isPlausible {
 				clear(l.reportedSessions)
 				t.expire(l, liveEvent)
+			} else {
+				t.awaitRenewal(l)
 			}
+			continue
+		}
+		if l.unreadable || l.isHeldBack() {
 			continue
 		}
 
@@ -250,7 +335,8 @@ func (t *lockTracker) reconcile(f *watchFeed) {
 		if l.isHeld() {
 			since = parseAndClampTime(l.record.Acquired, time.Time{}, l.renewedAt)
 		}
-		t.reportLeaderChanges(l, holderChange{at: since, reason: reasonReleased, deliveryMode: liveEvent})
+		t.reportLeaderChanges(l, holderChange{at: since, reason: reasonReleased, end: l.orderlyEnd(l.isHeld()), deliveryMode: liveEvent})
+		t.markKnown(l, false)
 	}
 }
 
@@ -280,17 +366,25 @@ func (t *lockTracker) reportLeaderChanges(l *lock, c holderChange) {
 		l.reportedSessions[key] = session
 
 		e := observer.Election{
-			Key:                key,
-			Leader:             leader,
-			Since:              c.at,
-			Reason:             c.reason,
-			EndedSession:       before,
-			NoChangesMissed:    c.deliveryMode != currentList,
-			Replayed:           c.deliveryMode == replayedEvent,
-			RenewedAfterExpiry: c.renewedAfterExpiry && leader != nil,
+			Key:             key,
+			Leader:          leader,
+			Since:           c.at,
+			Reason:          c.reason,
+			EndedSession:    before,
+			NoChangesMissed: c.deliveryMode != currentList,
+			Replayed:        c.deliveryMode == replayedEvent,
+			// The coordinator of Kubernetes states no acquisition, so its sessions repeat too.
+			RenewedAfterExpiry: (c.renewedAfterExpiry || (l.record.Acquired == "" && l.record.Renewed != "")) && leader != nil,
+			End:                c.end,
+			Renewed:            c.renewed,
+			NameIsHolding:      l.patroni != nil,
 			Preempted:          c.preempted && leader != nil,
 		}
+		if l.lapsed && l.flinkCluster == "" {
+			e.LastHolder, e.HeldSince = l.record.Leader(), parseAndClampTime(l.record.Acquired, time.Time{}, l.renewedAt)
+		}
 		if leader == nil && l.isHeld() {
+			e.End, e.IsUnpublished = "", true
 			// Either journald took the lock to force an election, or Flink's
 			// holder has not published this component.
 			if l.record.Holder == lockrecord.Taken {
@@ -344,6 +438,7 @@ func (t *lockTracker) handleDeletion(f *watchFeed, o *kubewire.Object, how deliv
 	defer t.mu.Unlock()
 	id := f.objectID(o)
 	delete(t.duplicateFlinkClusters, id)
+	delete(t.pausedClusters, id)
 	l := t.locks[id]
 	if l == nil {
 		return
@@ -360,6 +455,12 @@ func (t *lockTracker) removeLock(l *lock, at time.Time, how deliveryMode) {
 	if l.flinkCluster != "" && !t.hasFlinkCluster(l.flinkCluster) {
 		delete(t.flinkNamespaces, l.flinkCluster)
 	}
+}
+
+func (t *lockTracker) hasFoundLock() bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.hasFound
 }
 
 // electionKeys returns all elections that exist.

@@ -2,11 +2,15 @@ package patroni
 
 import (
 	"encoding/json"
+	"fmt"
 	"log/slog"
+	"maps"
 	"path"
+	"slices"
 	"strings"
 	"time"
 
+	"github.com/leadership-journal/journald/internal/observer"
 	"github.com/leadership-journal/journald/internal/observer/keys"
 	"github.com/leadership-journal/journald/journal"
 )
@@ -24,6 +28,7 @@ func NewSource(store keys.Store, prefix, group string, logger *slog.Logger) *key
 		Group:              group,
 		GroupPerElection:   true,
 		Scope:              prefix,
+		EmptyHint:          "; check Patroni's namespace, and that it uses etcd3, since journald does not read the keys of its section etcd",
 		Store:              store,
 		Layout:             layout{},
 		Logger:             logger,
@@ -87,9 +92,42 @@ func (layout) State(all map[string]*keys.Key) keys.State {
 	}
 
 	if k := c[leaderKey]; k != nil && k.Owner != "" {
-		return keys.State{Leader: c.leader(k), Since: c.promotedAt(string(k.Value))}
+		return keys.State{
+			Leader: c.leader(k), Since: c.promotedAt(string(k.Value)), Owner: k.Owner, Orderly: journal.EndLapsed,
+			NameIsHolding: true, Members: c.members(string(k.Value)),
+		}
 	}
-	return keys.State{Reason: c.reason(), Grace: c.grace()}
+
+	s := keys.State{Reason: c.reason(), Grace: c.grace(), Vacant: journal.EndAbandoned}
+	for name := range c {
+		if strings.HasPrefix(name, memberKeys+"/") {
+			s.Vacant = journal.EndUnmeasured
+		}
+	}
+	if config := c[configKey]; config != nil && IsPaused(config.Value) {
+		s.Grace, s.Unknown = 0, Paused
+	} else if s.Grace > 0 {
+		s.Unknown = Failsafe
+	}
+	return s
+}
+
+// members describes the members that can't work, by their own keys.
+func (c clusterKeys) members(leader string) *observer.MemberState {
+	var state observer.MemberState
+	var standbys []string
+	for _, key := range slices.Sorted(maps.Keys(c)) {
+		name, isMember := strings.CutPrefix(key, memberKeys+"/")
+		switch fault := Fault(c[key].Value); {
+		case !isMember || fault == "":
+		case name == leader:
+			state.Leader = fault
+		default:
+			standbys = append(standbys, name+" can't take over: it "+fault)
+		}
+	}
+	state.Standbys = fmt.Sprintf("%.1000s", strings.Join(standbys, "; "))
+	return &state
 }
 
 // leader describes the holder of the leader key k, with the URLs from its

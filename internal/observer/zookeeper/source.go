@@ -50,7 +50,7 @@ func (l layout) Election(name string, k *keys.Key) string {
 // leads.
 func (layout) State(all map[string]*keys.Key) keys.State {
 	if first := keys.Oldest(all); first != nil {
-		return keys.State{Leader: keys.Holder(first), Since: first.Since}
+		return keys.Led(first)
 	}
 	return keys.State{Reason: "its znode was deleted"}
 }

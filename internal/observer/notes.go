@@ -1,0 +1,131 @@
+package observer
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"time"
+
+	"github.com/leadership-journal/journald/journal"
+	"github.com/leadership-journal/journald/view"
+)
+
+// This file records the facts about an election that are no change of its leader.
+
+// Unknown records that the leader of an election is not known, from a time until
+// [Recorder.Known] is called.
+func (r *Recorder) Unknown(ctx context.Context, key Key, since time.Time, reason string) error {
+	last, err := r.loadElectionState(ctx, key)
+	if err != nil || last.hasOtherPublisher || !r.hasRules3() || !r.unknown(key).IsZero() {
+		return err
+	}
+	note := &journal.Watch{Target: r.sourceName, Gap: true, Since: since.UTC(), Reason: reason}
+	if _, err := r.appendEvents(ctx, key, time.Now(), note); err != nil {
+		return err
+	}
+	r.setUnknown(key, since)
+	return nil
+}
+
+// Known ends the time in which the leader of an election was not known, if there
+// is one. isSettled tells that the journal has all changes of that time by now.
+func (r *Recorder) Known(ctx context.Context, key Key, isSettled bool) error {
+	since := r.unknown(key)
+	if since.IsZero() {
+		return nil
+	}
+	note := &journal.Watch{Target: r.sourceName, Gap: true, Since: since.UTC(), Until: time.Now().UTC(), Reason: "it is known again"}
+	if isSettled {
+		note.Until = note.Since
+	}
+	if _, err := r.appendEvents(ctx, key, time.Now(), note); err != nil {
+		return err
+	}
+	r.setUnknown(key, time.Time{})
+	return nil
+}
+
+// unknown returns the time since which a leader is not known, or zero. The view
+// may lag, so it counts only until the recorder has its own word.
+func (r *Recorder) unknown(key Key) time.Time {
+	r.mu.Lock()
+	since, isCached := r.unknownSince[key]
+	r.mu.Unlock()
+	if !isCached {
+		r.journal.Read(func(v *view.View) {
+			if g := v.Group(key.Group); g != nil && g.Components[key.Component] != nil {
+				if i := g.Components[key.Component].OpenInterruption(); i != nil {
+					since = i.Since
+				}
+			}
+		})
+	}
+	return since
+}
+
+func (r *Recorder) setUnknown(key Key, since time.Time) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.unknownSince[key] = since
+}
+
+// HasEnded reports whether the journal has the end of this holder's term, and no
+// open one. The holder may be nil.
+func (r *Recorder) HasEnded(ctx context.Context, key Key, holder *journal.LeaderInfo) bool {
+	last, err := r.loadElectionState(ctx, key)
+	return err == nil && holder != nil && last.session == "" && r.hasSessionEnded(key, last, holder.Session)
+}
+
+// hasOnlyNoted reports whether this source has found an election, but no leader.
+func (r *Recorder) hasOnlyNoted(c *view.Component) bool {
+	if c.Epoch != 0 || c.HasEnded() {
+		return false
+	}
+	i := c.OpenInterruption()
+	return c.Vacancy().Observer == r.sourceName || (i != nil && i.Observer == r.sourceName)
+}
+
+// recordMissedVacancy records an election that has lost its leader unseen (rule
+// FirstLook): the last holder's whole term if the lock still names it.
+func (r *Recorder) recordMissedVacancy(ctx context.Context, e *Election, last *electionState) error {
+	switch {
+	case e.End == "" || e.End == journal.EndDeleted || !r.hasRules3():
+		return nil
+	case e.LastHolder != nil && !r.hasSessionEnded(e.Key, last, e.LastHolder.Session) && e.Renewed.After(last.lastChangeAt):
+		grant, confirm := newTerm(e.LastHolder, e.LastHolder.Session)
+		times := slices.Concat(slices.Repeat([]time.Time{e.HeldSince}, 2), []time.Time{e.Since})
+		acks, err := r.appendDated(ctx, e.Key, times, grant, confirm, newRevoke(e, grant.Session, grant.Candidate))
+		if err == nil {
+			r.cacheState(e.Key, &electionState{
+				epoch: acks[0].Sequence, lastChangeAt: e.Since, advertisedSession: grant.Session, endedSession: grant.Session,
+			})
+		}
+		return err
+	case last.epoch == 0 && !last.isVacancyRecorded:
+		err := r.appendVacancy(ctx, e.Key, cmp.Or(e.Since, time.Now()), e.End)
+		last.isVacancyRecorded = err == nil
+		return err
+	}
+	return nil
+}
+
+func (r *Recorder) appendVacancy(ctx context.Context, key Key, since time.Time, end string) error {
+	// With an end, older rules read the record as an interruption of no length.
+	note := &journal.Watch{Target: r.sourceName, Gap: true, Since: since.UTC(), Until: since.UTC(), Vacant: end}
+	_, err := r.appendEvents(ctx, key, since, note)
+	return err
+}
+
+// recordState records the system's own word on its members, if it has changed.
+func (r *Recorder) recordState(ctx context.Context, e *Election) error {
+	last, err := r.loadElectionState(ctx, e.Key)
+	if err != nil || e.Replayed || *e.State == *cmp.Or(last.state, &MemberState{}) {
+		return err
+	}
+	ready := &journal.Ready{Session: last.session, Ready: e.State.Leader == "", Reason: e.State.Leader, UnfitStandbys: e.State.Standbys}
+	if _, err := r.appendEvents(ctx, e.Key, time.Now(), ready); err != nil {
+		return err
+	}
+	last.state = e.State
+	return nil
+}

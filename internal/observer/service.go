@@ -1,0 +1,109 @@
+package observer
+
+import (
+	"cmp"
+	"context"
+	"time"
+
+	"github.com/leadership-journal/journald/internal/sleep"
+	"github.com/leadership-journal/journald/journal"
+	"github.com/leadership-journal/journald/policy"
+	"github.com/leadership-journal/journald/view"
+)
+
+// A service may report the same holdings that an observer sees. Each gets one
+// term, with the service's names (rule OneHolding):
+//
+//	the service is first    the recorder links the term to the lock's session
+//	the observer is first   the view continues its term with the service's grant
+//	the holder is silent    the recorder ends the linked term, and goes on alone
+
+const (
+	// serviceHeadStart is how long a change waits for the service's own report.
+	serviceHeadStart = 500 * time.Millisecond
+	pollInterval     = 10 * time.Millisecond
+)
+
+// yieldToOthers returns the state of an election, and whether the report is the
+// recorder's to write. It is not if somebody else has the holding in the journal.
+func (r *Recorder) yieldToOthers(ctx context.Context, e *Election) (last *electionState, isOurs bool, err error) {
+	if last, err = r.loadElectionState(ctx, e.Key); err != nil {
+		return nil, false, err
+	}
+	hasService, mayReplace := r.findService(e.Key)
+	if !hasService && !last.hasOtherPublisher {
+		return last, true, nil
+	}
+
+	isFirstLook, err := r.recordLockHolder(ctx, e, last.hasOtherPublisher)
+	isLive := !e.Replayed && !isFirstLook && (e.Since.IsZero() || time.Since(e.Since) < view.SameHoldingWithin)
+	for end := time.Now().Add(serviceHeadStart); err == nil; last, err = r.loadElectionState(ctx, e.Key) {
+		switch {
+		case last.hasOtherPublisher && (!last.isService || !mayReplace || e.Replayed || last.covers(ctx, e, isFirstLook)):
+			return last, false, nil
+		case !isLive || last.matchesReport(e) || time.Now().After(end):
+			return last, true, nil
+		case !sleep.For(ctx, pollInterval):
+			return nil, false, context.Cause(ctx)
+		}
+	}
+	return nil, false, err
+}
+
+// findService reports whether a service takes part in an election, and whether
+// the recorder may end its terms.
+func (r *Recorder) findService(key Key) (found, mayReplace bool) {
+	r.journal.Read(func(v *view.View) {
+		if g := v.Group(key.Group); g != nil && g.Components[key.Component] != nil {
+			c := g.Components[key.Component]
+			found = c.HasCandidates() || (c.Handover != nil && c.Handover.ObservedLock != nil)
+			mayReplace = v.Rules() >= 3 && g.Policy.Election != policy.Managed && g.Policy.Authority != policy.Backend
+		}
+	})
+	return found, mayReplace
+}
+
+// covers reports whether a service's newest term accounts for the state of the
+// lock. It links the term to the lock's session if they are the same holding.
+func (s *electionState) covers(ctx context.Context, e *Election, isFirstLook bool) bool {
+	changedAt := cmp.Or(e.Since, time.Now())
+	if e.Leader == nil {
+		isSameHolding := s.lockSession != "" || e.Renewed.After(s.lastChangeAt)
+		return s.session == "" || e.IsUnpublished || !isSameHolding || changedAt.Before(s.lastChangeAt)
+	}
+
+	isNamed := s.session != "" && (s.session == e.Leader.Session || view.HoldsLock(s.candidate, e.filledLeader(ctx)))
+	latest := s.lastChangeAt // the end of the term
+	if s.session != "" {
+		latest = latest.Add(view.SameHoldingWithin)
+	}
+	isAsOld := !changedAt.After(latest) || (isFirstLook && e.Since.IsZero() && s.session != "")
+	if isNamed || (s.lockSession == "" && isAsOld) {
+		s.lockSession = e.Leader.Session
+	}
+	return s.lockSession == e.Leader.Session
+}
+
+// recordLockHolder records the holder of a lock beside a service's terms. An alert
+// is raised if the two keep disagreeing (rule LockComparison). Unless isNeeded is
+// set, it only keeps an earlier record up to date.
+func (r *Recorder) recordLockHolder(ctx context.Context, e *Election, isNeeded bool) (isFirstLook bool, err error) {
+	session := ""
+	if e.Leader != nil {
+		session = e.Leader.Session
+	}
+	r.mu.Lock()
+	recorded, ok := r.lockSessions[e.Key]
+	r.mu.Unlock()
+	if ok && recorded == session || !ok && !isNeeded {
+		return !ok && isNeeded, nil
+	}
+
+	if _, err := r.appendEvents(ctx, e.Key, time.Now(), &journal.Watch{Target: r.sourceName, Entry: e.filledLeader(ctx)}); err != nil {
+		return false, err
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.lockSessions[e.Key] = session
+	return !ok, nil
+}

@@ -1,0 +1,286 @@
+package view
+
+import (
+	"time"
+
+	"github.com/leadership-journal/journald/journal"
+	"github.com/leadership-journal/journald/policy"
+)
+
+// This file has the one meaning of a gap, the time in which a component needs a
+// leader and has none (rule Downtime). A gap begins when the old leader is last
+// known to have worked, and ends when the next one works:
+//
+//	records   grant  confirm            revoke  grant  confirm
+//	work             |------- last renewal             |-------
+//	gap                                  |-------------|
+//
+// Component.LeaderlessSince is its start, and [Component.LeaderlessUntil] its
+// end. Everything that reports downtime reads these two.
+
+// Vacancy tells how a component has lost its leader.
+type Vacancy struct {
+	End        string    `json:"end"` // see [journal.EndLapsed]
+	RecordedAt time.Time `json:"recordedAt"`
+	// Observer is set if it has found the election without a leader.
+	Observer string `json:"observer,omitzero"`
+	// StoppedBy is set if only the old leader's last renewal is known. It may
+	// have worked until this time.
+	StoppedBy time.Time `json:"stoppedBy,omitzero"`
+}
+
+// TermNotes has the facts that few terms have.
+type TermNotes struct {
+	// RecordedAt is the time of the grant's record, if that is late.
+	RecordedAt time.Time `json:"recordedAt,omitzero"`
+	// Continues is the epoch under which the same holding was recorded before.
+	Continues uint64 `json:"continues,omitzero"`
+	// Lapsed is set if the holder's lease has expired, and nobody could follow.
+	Lapsed bool `json:"lapsed,omitzero"`
+	// UnfitStandbys is that of the last [journal.Ready].
+	UnfitStandbys string `json:"unfitStandbys,omitzero"`
+	// Clock is that of a holder that has not joined.
+	Clock *senderClock `json:"clock,omitzero"`
+}
+
+func (t *Term) notes() TermNotes {
+	if t.Notes == nil {
+		return TermNotes{}
+	}
+	return *t.Notes
+}
+
+func (t *Term) mutableNotes() *TermNotes {
+	if t.Notes == nil {
+		t.Notes = &TermNotes{}
+	}
+	return t.Notes
+}
+
+// HasLapsed reports whether the journal shows that the holder's lease has expired.
+func (t *Term) HasLapsed() bool { return t.notes().Lapsed }
+
+// Continues reports whether the term is the same holding as the one with this
+// epoch, under other names.
+func (t *Term) Continues(epoch uint64) bool { return epoch != 0 && t.notes().Continues == epoch }
+
+// UnfitStandbys describes the standbys that an observed system reports as unable
+// to take over.
+func (t *Term) UnfitStandbys() string { return t.notes().UnfitStandbys }
+
+// StoppedAt returns the time at which the holder is last known to have worked,
+// or zero unless it has stopped.
+func (t *Term) StoppedAt() time.Time { return t.Stopped.timeOrZero() }
+
+// Vacancy returns how the component has lost its leader. It is zero if nothing
+// is known beyond Component.LeaderlessSince.
+func (c *Component) Vacancy() Vacancy {
+	if c.Handover == nil || c.Handover.Vacancy == nil {
+		return Vacancy{}
+	}
+	return *c.Handover.Vacancy
+}
+
+// beginWork notes that the holder of the open term works from a time on.
+func (f *recordApplier) beginWork(c *Component, at time.Time) {
+	if !f.group.datesWork() {
+		return
+	}
+	t := c.Term
+	t.Began, t.Stopped = timestampOf(maxTime(at, maxTime(t.Since, c.LeaderlessSince))), 0
+	if t.Notes != nil {
+		t.Notes.Lapsed = false
+	}
+	if c.Handover != nil {
+		c.Handover.Vacancy = nil
+	}
+}
+
+// stopWork notes the last time at which the holder of the open term is known to
+// have worked, unless that is noted already.
+func (f *recordApplier) stopWork(c *Component, at time.Time) {
+	t := c.Term
+	if !f.group.datesWork() || t.Stopped != 0 {
+		return
+	}
+	at = minTime(maxTime(at, maxTime(t.Since, t.Began.timeOrZero())), f.view.time).UTC()
+	t.Stopped = timestampOf(at)
+	if c.LeaderlessSince.IsZero() {
+		c.LeaderlessSince = at
+	}
+}
+
+// resumeTermsAfterLeave handles the join of a candidate that has left with open
+// terms. In an external election it may still hold them.
+func (f *recordApplier) resumeTermsAfterLeave(k *Candidate) {
+	for _, c := range f.group.index.componentsLedBy(k.Name) {
+		if k.Left != 0 && !c.Term.Released && !c.Term.HasLapsed() {
+			f.beginWork(c, f.occurredAt)
+		}
+	}
+}
+
+// applyObservedState handles an observer's report on the state of a lock's
+// holder. One that can't work leaves a gap, although it keeps the lock.
+func (f *recordApplier) applyObservedState(d *journal.Ready) {
+	c := f.component
+	if !f.group.datesWork() || !isFromObserver(f.record.Event.Source) {
+		return
+	}
+	c.Term.mutableNotes().UnfitStandbys = d.UnfitStandbys
+	if !d.Ready {
+		f.stopWork(c, f.occurredAt)
+		c.mutableHandover().Vacancy = &Vacancy{End: journal.EndUnmeasured, RecordedAt: f.view.time}
+	} else if c.Term.Stopped != 0 && !c.Term.Released {
+		f.beginWork(c, f.occurredAt)
+	}
+}
+
+// noteVacancy keeps the facts of a revoke that later rules and reports need.
+func (f *recordApplier) noteVacancy(d *journal.Revoke) {
+	c := f.component
+	v := Vacancy{End: d.End, RecordedAt: f.view.time, StoppedBy: c.Vacancy().StoppedBy}
+	if d.Lease != nil && !c.Term.HasLapsed() && !c.Term.Released {
+		v.StoppedBy = f.occurredAt
+		if d.Decision != nil {
+			v.StoppedBy = minTime(v.StoppedBy, d.Lease.Renewed.Add(time.Duration(f.group.Policy.Lease.Duration)).UTC())
+		}
+	}
+	if c.Vacancy().End == journal.EndUnmeasured { // the holder had stopped before, with the lock
+		v.End, v.StoppedBy = journal.EndUnmeasured, time.Time{}
+	}
+	isLate := d.Decision == nil && c.Term.StoppedAt().Before(f.view.time)
+	if v.End != "" || !v.StoppedBy.IsZero() || isLate || c.FromObserver() {
+		c.mutableHandover().Vacancy = &v
+	}
+	if v.End == journal.EndDeleted {
+		f.endElection()
+	}
+}
+
+// lastChange returns the time before which the next term can't have begun.
+func (g *Group) lastChange(c *Component) time.Time {
+	if !g.datesWork() {
+		return c.LeaderlessSince
+	}
+	if c.Epoch == 0 && !c.FromObserver() {
+		return time.Time{} // the joins may be as late as the grant
+	}
+	return maxTime(c.LeaderlessSince, c.handoverState().EndedAt)
+}
+
+// updateLeaderless sets or resets the time since which a component has no
+// leader.
+func (c *Component) updateLeaderless(g *Group, now time.Time) {
+	if !c.isLeaderless(g) {
+		c.LeaderlessSince = time.Time{}
+	} else if c.LeaderlessSince.IsZero() {
+		c.LeaderlessSince = now
+	}
+}
+
+// isLeaderless reports whether a component needs a leader and has none.
+func (c *Component) isLeaderless(g *Group) bool {
+	if t := c.Term; t != nil && !t.Released && g.HolderLeft(t) == 0 && (!g.datesWork() || g.isWorking(t)) {
+		return false
+	}
+	return c.needsLeader() && !g.hasObservedLeader(c)
+}
+
+// isWorking reports whether a holder has begun its work, and not stopped it. In
+// a managed group it begins with its confirmation.
+func (g *Group) isWorking(t *Term) bool {
+	return t.Stopped == 0 && (t.Began != 0 || t.Confirmed || g.Policy.Election != policy.Managed)
+}
+
+// needsLeader reports whether a component needs a leader: a candidate has
+// joined for it, clients still see its last leader, or an observer has found it.
+func (c *Component) needsLeader() bool {
+	switch {
+	case c.HasEnded():
+		return false
+	case c.FromObserver():
+		return c.Leader() != nil || c.Handover.Vacancy != nil
+	}
+	return c.Leader() != nil || len(c.candidates) > 0
+}
+
+// LeaderlessUntil returns the time at which a gap ended, given the time of the
+// record that ended it. The result is earlier if that record was late.
+func (c *Component) LeaderlessUntil(now time.Time) time.Time {
+	switch t := c.Term; {
+	case c.HasEnded():
+		return c.Handover.EndedAt
+	case t != nil && t.Began != 0 && t.Stopped == 0:
+		return t.Began.time()
+	case t != nil && c.FromObserver():
+		return t.Since
+	}
+	return now
+}
+
+// isSuccessorOverdue reports whether a gap counts for rule NoLeader. The open
+// term of a managed group is left to its lease and to rule GrantedUnconfirmed.
+func (g *Group) isSuccessorOverdue(c *Component) bool {
+	if t := c.Term; t != nil && g.Policy.Election == policy.Managed && !t.Released && g.HolderLeft(t) == 0 {
+		return false
+	}
+	switch c.Vacancy().End {
+	case journal.EndReleased, journal.EndFinished, journal.EndAbandoned:
+		return false
+	}
+	return true
+}
+
+// HasEnded reports whether the election is over. It then needs no leader, and
+// lists leave it out (rule ElectionEnd).
+func (c *Component) HasEnded() bool { return c.Handover != nil && !c.Handover.EndedAt.IsZero() }
+
+func (f *recordApplier) endElection() {
+	c := f.component
+	if !f.group.datesWork() || c.HasEnded() {
+		return
+	}
+	h := c.mutableHandover()
+	h.EndedAt, h.Vacancy = maxTime(f.occurredAt, c.LeaderlessSince), nil
+	if i := c.OpenInterruption(); i != nil {
+		i.Until = f.view.time
+	}
+}
+
+// reopen continues an election that has ended. The terms before its end don't
+// count for rule LeaderFlapping, since a mutex has one for each use.
+func (f *recordApplier) reopen(c *Component) {
+	if c != nil && c.HasEnded() {
+		c.Handover.EndedAt = time.Time{}
+		c.Terms = keepNewest(c.Terms, 1)
+	}
+}
+
+// endFinishedElection ends an election that nobody has taken up again, after
+// its last holder has taken the lock along.
+func (d *decider) endFinishedElection() {
+	c := d.component
+	if c.Vacancy().End != journal.EndFinished || c.Term != nil || c.Leader() == nil || !d.group.UnobservedSince(c).IsZero() {
+		return
+	}
+	if d.deadlinePassed(c.Vacancy().RecordedAt.Add(time.Duration(d.group.Policy.LeaderlessAfter))) {
+		d.decidedEvents = []journal.Data{&journal.Withdraw{
+			Session: c.Leader().Session, Reason: "its last holder has finished", Ends: true, Decision: &journal.Decision{},
+		}}
+		d.causeSequences = sequenceAsCauseList(c.leadershipLossSequence())
+	}
+}
+
+// updateLockAbandonedAlert keeps the alert LockAbandoned active until somebody
+// takes the lock or ends its election.
+func (d *decider) updateLockAbandonedAlert() {
+	c := d.component
+	if c.Vacancy().End != journal.EndAbandoned || c.LeaderlessSince.IsZero() {
+		d.clearAlert(alertLockAbandoned, "somebody leads, or the election has ended", 0)
+		return
+	}
+	d.raiseAlert(alertLockAbandoned, c.leadershipLossSequence(), func() string {
+		return "nobody has led since " + formatTime(c.LeaderlessSince) + "; if nobody should, `journald forget` ends the election"
+	})
+}

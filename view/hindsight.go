@@ -1,0 +1,113 @@
+package view
+
+import (
+	"slices"
+	"time"
+)
+
+// Hindsight has the facts about a past moment that were recorded after it: that
+// a leader had stopped, that another one had begun, or that none was known.
+type Hindsight struct {
+	interruptions map[string][]Interruption
+	components    map[[2]string]pastComponent // by group and name
+}
+
+// pastComponent is the state of a component at the moment.
+type pastComponent struct {
+	terms         []Session // those that had begun, oldest first; nil if the past view has them right
+	intent        *Intent   // of the last one, if that is still known
+	interruptions []Interruption
+}
+
+// Hindsight returns the corrections for the view of a past moment, which has the
+// records up to a sequence. It covers the terms that this view remembers.
+func (v *View) Hindsight(sequence uint64, at time.Time) *Hindsight {
+	h := &Hindsight{interruptions: v.InterruptionsAt(at), components: map[[2]string]pastComponent{}}
+	for _, g := range v.groups {
+		for _, c := range g.Components {
+			if p := c.lookBack(sequence, at); p.terms != nil || p.interruptions != nil {
+				h.components[[2]string{g.Name, c.Name}] = p
+			}
+		}
+	}
+	return h
+}
+
+func (c *Component) lookBack(sequence uint64, at time.Time) (p pastComponent) {
+	for _, i := range c.handoverState().Interruptions {
+		if i.overlaps(Period{Since: at, Until: at}) {
+			p.interruptions = []Interruption{{Observer: i.Observer, Since: i.Since, Reason: i.Reason}}
+		}
+	}
+	if c.Shown <= sequence && (c.Term == nil || c.Term.Stopped == 0) {
+		return p
+	}
+
+	terms, _ := c.TermHistory()
+	i := slices.IndexFunc(terms, func(s Session) bool { return !s.Period().Since.After(at) })
+	if i < 0 || terms[i].Since == 0 {
+		return p
+	}
+	last := &terms[i]
+	if last.Period().Until.After(at) {
+		last.Until, last.Ended = 0, 0
+	}
+	if last.Epoch <= sequence && (last.Until == 0 || (last.Ended != 0 && last.Ended <= sequence)) {
+		return p
+	}
+	if l := c.Leader(); l != nil && l.Session == last.ID {
+		p.intent = c.Intent
+	}
+	p.terms = terms[i:]
+	slices.Reverse(p.terms)
+	return p
+}
+
+// Correct temporarily applies the hindsight to the view of its moment. The
+// caller must call undo before the next Apply or Hash.
+func (v *View) Correct(h *Hindsight) (undo func()) {
+	undos := []func(){v.OverrideObserverInterruptions(h.interruptions)}
+	for key, past := range h.components {
+		if g := v.groups[key[0]]; g != nil && g.Components[key[1]] != nil {
+			undos = append(undos, g.correct(g.Components[key[1]], past))
+		}
+	}
+	return func() {
+		for _, undo := range undos {
+			undo()
+		}
+	}
+}
+
+func (g *Group) correct(c *Component, past pastComponent) (undo func()) {
+	was, handover := *c, c.handoverState()
+	c.Handover = &handover
+	if past.interruptions != nil {
+		handover.Interruptions = past.interruptions
+	}
+	if past.terms != nil {
+		g.setPastTerms(c, past)
+	}
+	return func() {
+		g.setTerm(c, was.Term)
+		c.Handover, c.Sessions, c.Epoch, c.Intent, c.LeaderlessSince = was.Handover, was.Sessions, was.Epoch, was.Intent, was.LeaderlessSince
+	}
+}
+
+func (g *Group) setPastTerms(c *Component, past pastComponent) {
+	last := past.terms[len(past.terms)-1]
+	if c.Epoch != last.Epoch {
+		c.Intent = past.intent
+	}
+	c.Epoch, c.Sessions, c.LeaderlessSince = last.Epoch, past.terms, last.Period().Until
+	c.Handover.Told, c.Handover.Released = 0, 0
+	if last.Ended != 0 {
+		g.setTerm(c, nil)
+		return
+	}
+	c.Sessions = past.terms[:len(past.terms)-1]
+	g.setTerm(c, &Term{
+		Epoch: last.Epoch, Candidate: last.Candidate, Session: last.ID, Since: last.Since.time(),
+		Began: last.Since, Stopped: last.Until, Confirmed: last.Confirmed != 0, ConfirmedBy: last.Confirmed,
+	})
+}

@@ -1,0 +1,146 @@
+package view
+
+import (
+	"strings"
+	"time"
+
+	"github.com/leadership-journal/journald/journal"
+	"github.com/leadership-journal/journald/policy"
+)
+
+// termChangeTime returns the time at which the term in the current record began
+// or ended (rule ObservedTime).
+//
+// Normally that is the time of the record. But an observer may learn of a change
+// late, and a service may report it late. The time that they state comes from
+// another clock, so it is clamped to lie between the component's previous change
+// and the record.
+func (f *recordApplier) termChangeTime(previousChange time.Time) time.Time {
+	return minTime(maxTime(f.occurredAt, previousChange), f.view.time)
+}
+
+const (
+	// clockTolerance is the difference between the times of a report and of its
+	// record up to which the report counts as prompt.
+	clockTolerance = time.Second
+
+	// maxReportDelay is the age above which a report is taken for a wrong clock.
+	maxReportDelay = 24 * time.Hour
+)
+
+// senderClock tells a service's late reports from a wrong clock. Reports from a
+// buffer arrive together, with different lags. Those of a wrong clock arrive at
+// different times, with the same lag.
+type senderClock struct {
+	Lag     policy.Duration `json:"lag"` // from the time in the last report to its record
+	HeardAt time.Time       `json:"heardAt"`
+	Behind  policy.Duration `json:"behind,omitzero"` // how far the clock is known to be behind
+}
+
+// after returns the state after a report that can't be from before earliest.
+func (previous *senderClock) after(stated, now, earliest time.Time) *senderClock {
+	lag := now.Sub(stated)
+	if lag.Abs() <= clockTolerance || lag.Abs() > maxReportDelay {
+		return nil
+	}
+
+	next := &senderClock{Lag: policy.Duration(lag), HeardAt: now, Behind: policy.Duration(min(lag, 0))}
+	isSteady := false
+	if previous != nil {
+		next.Behind = min(previous.Behind, next.Lag)
+		isSteady = time.Duration(previous.Lag-next.Lag).Abs() <= clockTolerance && now.Sub(previous.HeardAt) > 2*clockTolerance
+	}
+	if isSteady || earliest.Sub(now.Add(-next.delay())) > clockTolerance {
+		next.Behind = next.Lag
+	}
+	return next
+}
+
+// delay returns how late the last report was.
+func (c *senderClock) delay() time.Duration {
+	if c == nil || time.Duration(c.Lag-c.Behind) <= clockTolerance {
+		return 0
+	}
+	return time.Duration(c.Lag - c.Behind)
+}
+
+// reportedClock is the state of a candidate's clock after the current record.
+type reportedClock struct {
+	candidate string // empty if the record is no report of a service
+	clock     *senderClock
+}
+
+// dateRecord sets f.occurredAt (rules ObservedTime and ReportedTime).
+func (f *recordApplier) dateRecord() (r reportedClock) {
+	e := &f.record.Event
+	_, isWatch := e.Data.(*journal.Watch) // a term that is adopted from a target is never backdated
+	switch {
+	case isWatch || f.group.usesLegacyRules():
+		return r
+	case isFromObserver(e.Source) || !f.group.datesWork():
+		f.occurredAt = minTime(OccurredAt(f.record), f.view.time)
+		return r
+	case isFromOperator(e) || strings.HasPrefix(e.Source, "projector/"):
+		return r
+	}
+
+	var previous *senderClock
+	r.candidate, previous = f.reportingCandidate()
+	if r.candidate != "" {
+		var earliest time.Time
+		if c := f.component; c != nil && len(c.Terms) > 0 {
+			earliest = c.Terms[len(c.Terms)-1].time()
+		}
+		r.clock = previous.after(e.Time, f.view.time, earliest)
+		f.occurredAt = f.view.time.Add(-r.clock.delay())
+	}
+	return r
+}
+
+// reportingCandidate returns the candidate that has sent a report about its
+// membership or its term, and the state of its clock.
+func (f *recordApplier) reportingCandidate() (name string, clock *senderClock) {
+	switch d := f.record.Event.Data.(type) {
+	case *journal.Join:
+		return d.Candidate, nil // it may be another process
+	case *journal.Leave:
+		name = d.Candidate
+	case *journal.Grant:
+		name = d.Candidate
+	case *journal.Confirm, *journal.Release, *journal.Revoke:
+		if t := f.component.Term; t != nil {
+			name, clock = t.Candidate, t.notes().Clock
+		}
+	}
+	if k := f.group.Candidates[name]; k != nil {
+		clock = k.Clock
+	}
+	return name, clock
+}
+
+// keepSenderClock stores the state of a clock with its candidate or, if that has
+// never joined, with its term.
+func (f *recordApplier) keepSenderClock(r reportedClock) {
+	if r.candidate == "" {
+		return
+	}
+	if k := f.group.Candidates[r.candidate]; k != nil {
+		k.Clock = r.clock
+	} else if c := f.component; c != nil && c.Term != nil && c.Term.notes().Clock != r.clock {
+		c.Term.mutableNotes().Clock = r.clock
+	}
+}
+
+// OccurredAt returns the time of the change that a record reports. For an
+// observer's event that is the event's own time, if the record is later.
+func OccurredAt(r *journal.Record) time.Time {
+	if r.Err != nil || !isFromObserver(r.Event.Source) || r.Event.Time.After(r.Time) {
+		return r.Time
+	}
+	return r.Event.Time.UTC()
+}
+
+func isFromObserver(source string) bool { return strings.HasPrefix(source, "observer/") }
+
+// FromObserver reports whether an observer records the component's terms.
+func (c *Component) FromObserver() bool { return c.Handover != nil && c.Handover.FromObserver }
