@@ -1,7 +1,7 @@
 // Package lockrecord parses the records with which Kubernetes clients elect a
 // leader. A record is the spec of a Lease, or the [Annotation] of another
 // object. The libraries write it in different formats: client-go, fabric8 (used
-// by Flink), and the official Java client (used by Druid).
+// by Flink), and the official clients for Java (used by Druid) and Python.
 package lockrecord
 
 import (
@@ -63,8 +63,13 @@ func Parse(record []byte) (Record, error) {
 
 // ParseTime parses a time of a record. It returns false if the record has none,
 // or one in an unknown format.
+//
+// The Python client writes its local time without a zone. Such a time is read
+// as UTC, so a holder in another zone looks like one with a wrong clock.
 func ParseTime(text string) (time.Time, bool) {
-	for _, layout := range []string{time.RFC3339Nano, "20060102T150405.000Z"} {
+	// Each layout also accepts a fraction of a second.
+	layouts := []string{time.RFC3339, "20060102T150405Z", time.DateTime, time.DateTime + "Z07:00", "2006-01-02T15:04:05"}
+	for _, layout := range layouts {
 		if at, err := time.Parse(layout, text); err == nil {
 			return at.UTC(), true
 		}
@@ -73,15 +78,19 @@ func ParseTime(text string) (time.Time, bool) {
 }
 
 // parseDuration parses the duration of a lease. It is a number of seconds,
-// which may have a fraction (fabric8 before 6.13), or a duration in ISO 8601
-// (fabric8 since 6.13).
+// which may have a fraction (fabric8 before 6.13) or be a string (Python), or a
+// duration in ISO 8601 (fabric8 since 6.13).
 func parseDuration(value string) (time.Duration, error) {
+	value = strings.Trim(value, `"`)
 	if value == "" || value == "null" {
 		return 0, nil
 	}
-	if iso, ok := strings.CutPrefix(strings.Trim(value, `"`), "PT"); ok {
+	if iso, ok := strings.CutPrefix(value, "PT"); ok {
 		// PT1M30S becomes 1m30s.
 		return time.ParseDuration(strings.ToLower(iso))
+	}
+	if strings.Trim(value, "-.0123456789") != "" {
+		return 0, fmt.Errorf("%.40q is not a number of seconds", value)
 	}
 	return time.ParseDuration(value + "s")
 }

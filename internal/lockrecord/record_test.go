@@ -44,6 +44,10 @@ func TestParse(t *testing.T) {
 				`"renewTime":"20260101T000005.123Z","leaderTransitions":0}`,
 			lockrecord.Record{Holder: "http://10.0.0.1:8290", Acquired: "20260101T000000.000Z", Renewed: "20260101T000005.123Z", Duration: time.Minute},
 		},
+		"Python": {
+			`{"holderIdentity": "py-1", "leaseDurationSeconds": "17", "acquireTime": "2026-01-01 00:00:00", "renewTime": "2026-01-01 00:00:05.274695"}`,
+			lockrecord.Record{Holder: "py-1", Acquired: "2026-01-01 00:00:00", Renewed: "2026-01-01 00:00:05.274695", Duration: 17 * time.Second},
+		},
 		"nulls": {`{"holderIdentity":null,"leaseDurationSeconds":null,"acquireTime":null}`, lockrecord.Record{}},
 	} {
 		r, err := lockrecord.Parse([]byte(c.text))
@@ -58,13 +62,32 @@ func TestParseInvalidRecord(t *testing.T) {
 		`[]`:                            "not a lock record",
 		`{"holderIdentity":7}`:          "holderIdentity",
 		`{"leaseDuration":"P1D"}`:       "how long it lasts",
-		`{"leaseDuration":"15"}`:        "how long it lasts",
+		`{"leaseDuration":"1m"}`:        "how long it lasts",
 		`{"leaseDuration":{}}`:          "how long it lasts",
 		`{"leaseDurationSeconds":"PT"}`: "how long it lasts",
 	} {
 		_, err := lockrecord.Parse([]byte(text))
 		require.ErrorContains(t, err, want, text)
 	}
+}
+
+func TestParseTime(t *testing.T) {
+	second := time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)
+	for text, fraction := range map[string]time.Duration{
+		"2026-01-02T03:04:05Z":             0,
+		"2026-01-02T04:04:05.250000+01:00": 250 * time.Millisecond,
+		"20260102T030405.250Z":             250 * time.Millisecond,
+		"2026-01-02 03:04:05":              0,
+		"2026-01-02 03:04:05.250000":       250 * time.Millisecond,
+		"2026-01-02 04:04:05+01:00":        0,
+		"2026-01-02T03:04:05":              0,
+	} {
+		at, ok := lockrecord.ParseTime(text)
+		require.True(t, ok, text)
+		require.Equal(t, second.Add(fraction), at, text)
+	}
+	_, ok := lockrecord.ParseTime("None")
+	require.False(t, ok)
 }
 
 func FuzzParse(f *testing.F) {
