@@ -15,6 +15,7 @@ import (
 	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
 
+	"github.com/leadership-journal/journald/internal/kubewire"
 	"github.com/leadership-journal/journald/internal/lockrecord"
 )
 
@@ -26,10 +27,11 @@ func Audit(file io.Reader) (*Log, error) { return AuditFiles(file) }
 // holds a lock, an object that it rewrites every few seconds, so the logged
 // writes show each change of leader.
 //
-// Locks are Leases, and ConfigMaps and Endpoints with the annotation of
-// client-go, fabric8 or Druid. The leaders that Flink writes to its ConfigMap
+// Locks are Leases, and ConfigMaps and Endpoints with the annotations of a
+// client library or of Patroni. The leaders that Flink writes to its ConfigMap
 // are used too. The writes must be logged at level RequestResponse. Events may
-// be wrapped in the entries of other logs, of at most 128 MiB each.
+// be wrapped in the entries of other logs, of at most 128 MiB each. A lock with
+// a write that can't be read is left out, and named in [Log.Notes].
 //
 // A namespace is a group. A component has the name of its lock: leases/<name>,
 // configmaps/<name>, and configmaps/<name>/<component> for Flink's leaders.
@@ -52,7 +54,11 @@ func Audit(file io.Reader) (*Log, error) { return AuditFiles(file) }
 // Lines may be in any order. Memory grows with the number of changes, not of
 // renewals. Each error wraps [ErrUnreadable] and names the line.
 func AuditFiles(files ...io.Reader) (*Log, error) {
-	a := &auditLog{objects: map[lockName]*observations{}, deletions: map[lockName][]observation{}}
+	a := &auditLog{
+		objects:    map[lockName]*observations{},
+		deletions:  map[lockName][]observation{},
+		unreadable: map[lockName]error{},
+	}
 	for i, file := range files {
 		text, err := openText(file)
 		if err != nil {
@@ -111,6 +117,10 @@ type auditLog struct {
 	// deletions are requests that deleted several objects, and were logged
 	// without their names.
 	deletions map[lockName][]observation
+
+	// unreadable has the first error of each object that is left out. Its
+	// other writes alone would show a holder that did not renew.
+	unreadable map[lockName]error
 }
 
 // lockName identifies an object that can have a lock.
@@ -177,7 +187,8 @@ func (a *auditLog) readLine(text []byte, form eventForm) error {
 	if e.StageTimestamp.IsZero() {
 		return errors.New("it has no stageTimestamp")
 	}
-	return a.observe(&e)
+	a.observe(&e)
+	return nil
 }
 
 // noteTime reads the time of a line without parsing the whole line. The time is
@@ -210,7 +221,7 @@ func (e *auditEvent) changesLock() bool {
 }
 
 // observe records the state of an object after a request.
-func (a *auditLog) observe(e *auditEvent) error {
+func (a *auditLog) observe(e *auditEvent) {
 	write := observation{
 		object: lockName{
 			namespace: e.ObjectRef.Namespace,
@@ -229,11 +240,11 @@ func (a *auditLog) observe(e *auditEvent) error {
 
 	if e.Verb == deleteCollection {
 		a.deleteObjects(write, e)
-		return nil
+		return
 	}
 	if write.deleted {
 		a.addObservation(write)
-		return nil
+		return
 	}
 
 	// Without a response, the request shows the new state, unless it is
@@ -247,9 +258,11 @@ func (a *auditLog) observe(e *auditEvent) error {
 		if len(e.RequestObject) > 0 {
 			a.patchesWithoutObject++
 		}
-		return nil
+		return
 	}
-	return a.readObject(write, text)
+	if err := a.readObject(&write, text); err != nil && a.unreadable[write.object] == nil {
+		a.unreadable[write.object] = fmt.Errorf("its write at %s can't be read: %w", write.at.Format(time.RFC3339), err)
+	}
 }
 
 // parseRevision parses a resource version. The API defines them as opaque. If
@@ -321,19 +334,14 @@ func (a *auditLog) addDeletions(name lockName, list *observations) {
 }
 
 // readObject reads the lock and Flink's leaders from an object.
-func (a *auditLog) readObject(write observation, text jsontext.Value) error {
+func (a *auditLog) readObject(write *observation, text jsontext.Value) (err error) {
 	var object struct {
-		Metadata struct {
-			Name            string            `json:"name"`
-			ResourceVersion string            `json:"resourceVersion"`
-			Annotations     map[string]string `json:"annotations"`
-			Labels          map[string]string `json:"labels"`
-		} `json:"metadata"`
-		Spec jsontext.Value    `json:"spec"`
-		Data map[string]string `json:"data"`
+		Metadata kubewire.ObjectMeta `json:"metadata"`
+		Spec     jsontext.Value      `json:"spec"`
+		Data     map[string]string   `json:"data"`
 	}
 	if err := json.Unmarshal(text, &object); err != nil {
-		return fmt.Errorf("the %s that it names can't be read: %w", write.object.resource, err)
+		return err
 	}
 	if object.Metadata.Labels[lockrecord.APIServerLabel] != "" {
 		return nil // this Lease identifies an API server and elects no leader
@@ -343,18 +351,23 @@ func (a *auditLog) readObject(write observation, text jsontext.Value) error {
 	write.object.name = cmp.Or(write.object.name, object.Metadata.Name)
 	write.revision = parseRevision(object.Metadata.ResourceVersion)
 
-	lock := []byte(object.Metadata.Annotations[lockrecord.Annotation])
-	if write.object.resource == "leases" {
-		lock = object.Spec
-	}
-	if len(lock) > 0 {
-		var err error
-		if write.lock, err = lockrecord.Parse(lock); err != nil {
-			return fmt.Errorf("the lock on %s/%s can't be read: %w",
-				write.object.namespace, write.object.name, err)
+	annotations := object.Metadata.Annotations
+	switch {
+	case write.object.resource == "leases" && len(object.Spec) > 0:
+		write.lock, err = lockrecord.Parse(object.Spec)
+	case annotations[lockrecord.Annotation] != "":
+		write.lock, err = lockrecord.Parse([]byte(annotations[lockrecord.Annotation]))
+	case annotations["renewTime"] != "":
+		var ok bool
+		write.lock, ok = (&kubewire.Object{Metadata: object.Metadata}).Lock(kubewire.ConfigMap)
+		if !ok && annotations["leader"] != "" {
+			err = errors.New("the annotations are not those of Patroni")
 		}
-		write.lock.Renewed = "" // so that renewals compare equal and can be merged
 	}
+	if err != nil {
+		return err
+	}
+	write.lock.Renewed = "" // so that renewals compare equal and can be merged
 
 	for key, value := range object.Data {
 		if component, ok := strings.CutPrefix(key, lockrecord.FlinkPrefix); ok {
@@ -364,7 +377,7 @@ func (a *auditLog) readObject(write observation, text jsontext.Value) error {
 			write.leaders[component] = value
 		}
 	}
-	a.addObservation(write)
+	a.addObservation(*write)
 	return nil
 }
 
@@ -378,6 +391,9 @@ func (a *auditLog) addObservation(write observation) {
 // buildLog converts the observations to a journal.
 func (a *auditLog) buildLog() (*Log, error) {
 	builder := newJournalBuilder("k8s-audit")
+	for name := range a.unreadable {
+		delete(a.objects, name)
+	}
 	names := slices.SortedFunc(maps.Keys(a.objects), lockName.compare)
 	a.sortAndMarkGaps(names)
 
@@ -471,6 +487,10 @@ func (n lockName) compare(other lockName) int {
 // notes describes the lines that could not be used.
 func (a *auditLog) notes() []string {
 	var notes []string
+	for _, name := range slices.SortedFunc(maps.Keys(a.unreadable), lockName.compare) {
+		notes = append(notes, fmt.Sprintf("The lock %s/%s/%s is left out: %v.",
+			name.namespace, name.resource, name.name, a.unreadable[name]))
+	}
 	if write := a.firstMissing; write != nil {
 		notes = append(notes, fmt.Sprintf(
 			"The log is incomplete: it lacks writes of %s, the first before %s, of %s/%s/%s. "+

@@ -288,8 +288,6 @@ func TestInvalidLines(t *testing.T) {
 		good[:len(good)-40]: "line 2: it is not an audit event",
 		"{{{":               "line 2: it is not an audit event",
 		strings.Replace(good, `"audit.k8s.io/v1"`, `"v1"`, 1):                                  `line 2: it is a "Event" of "v1"`,
-		strings.Replace(good, `"leaseDurationSeconds":15`, `"leaseDurationSeconds":"x"`, 1):    "line 2: the lock on web/sched can't be read",
-		strings.Replace(good, `"spec":{`, `"spec":7,"x":{`, 1):                                 "line 2: the lock on web/sched can't be read",
 		strings.Replace(good, `"stageTimestamp"`, `"x"`, 1):                                    "line 2: it has no stageTimestamp",
 		strings.ReplaceAll(good, `"namespace":"web"`, `"namespace":"a namespace with blanks"`): "is not valid in a journal",
 	} {
@@ -297,6 +295,41 @@ func TestInvalidLines(t *testing.T) {
 		require.ErrorIs(t, err, foreign.ErrUnreadable, text)
 		require.ErrorContains(t, err, want)
 	}
+}
+
+func annotatedObject(revision int, annotations string) string {
+	return fmt.Sprintf(`{"metadata":{"resourceVersion":"%d","annotations":{%s}}}`, revision, annotations)
+}
+
+func TestUnreadableLockIsLeftOut(t *testing.T) {
+	for _, object := range []string{
+		annotatedObject(2, `"control-plane.alpha.kubernetes.io/leader":"jm-1"`),
+		annotatedObject(2, `"control-plane.alpha.kubernetes.io/leader":"{\"leaseDurationSeconds\":\"x\"}"`),
+		annotatedObject(2, `"leader":"pg-0","renewTime":"2026-08-01T03:00:00Z","ttl":"long"`),
+		`{"data":7}`,
+	} {
+		l := convertAudit(t,
+			auditLine(0, "create", "configmaps/odd", flinkConfigMap(1, "jm-1", "")),
+			auditLine(1, "update", "configmaps/odd", object),
+			auditLine(2, "create", "leases/sched", leaseObject(3, "a")))
+		require.Equal(t, []string{"2 join a", "2 grant leases/sched to a", "2 confirm leases/sched at a"}, describeRecords(t, l))
+		require.Len(t, l.Notes(), 1)
+		require.Contains(t, l.Notes()[0], "The lock web/configmaps/odd is left out: its write at 2026-08-01T03:00:01Z can't be read")
+	}
+}
+
+func TestLockOfPatroni(t *testing.T) {
+	const times = `"ttl":"30","transitions":"0","acquireTime":"2026-08-01T03:00:00+00:00","renewTime":"2026-08-01T03:00:00+00:00"`
+	require.Equal(t, []string{
+		"0 join pg-0", "0 grant endpoints/pg to pg-0", "0 confirm endpoints/pg at pg-0", "10 revoke endpoints/pg: released",
+		"12 join pg-1", "12 grant endpoints/pg to pg-1", "12 confirm endpoints/pg at pg-1",
+		"42 revoke endpoints/pg: expired", "60 watch endpoints/pg of ",
+	}, describeRecords(t, convertAudit(t,
+		auditLine(0, "patch", "endpoints/pg", annotatedObject(1, `"leader":"pg-0",`+times)),
+		auditLine(10, "patch", "endpoints/pg", annotatedObject(2, times)),
+		auditLine(12, "patch", "endpoints/pg", annotatedObject(3, `"leader":"pg-1",`+times)),
+		auditLine(60, "patch", "endpoints/pg-sync", annotatedObject(4, `"leader":"pg-1"`)),
+	)))
 }
 
 // Names of holders may have any length and any characters.
