@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+	appsv1 "k8s.io/api/apps/v1"
 	rbacv1 "k8s.io/api/rbac/v1"
 	"sigs.k8s.io/yaml"
 
@@ -68,6 +69,33 @@ config: {tls: null, auth: null, nats: null, defaults: {policy: null}, groups: [{
 
 	policy := s.Run(template + "--set-json 'networkPolicy.clients=[]' -s templates/networkpolicy.yaml")
 	require.NotContains(t, policy, "8086", "a rule without peers would admit all")
+}
+
+func TestValuesOfThePod(t *testing.T) {
+	s := newShell(t)
+	s.Write("values.yaml", `podSecurityContext: {runAsUser: null, runAsGroup: null, fsGroup: null}
+securityContext: {runAsUser: 1000680000}
+podLabels: {team: db, app.kubernetes.io/name: other}
+extraEnv: [{name: HTTPS_PROXY, value: "http://proxy:3128"}]
+serviceAccount: {name: leaders, annotations: {role: reader}}`)
+	manifest := s.Run(template + "-f values.yaml")
+	require.NotContains(t, manifest, "65532")
+	require.Contains(t, manifest, "- kind: ServiceAccount\n    name: \"leaders\"\n")
+	require.Regexp(t, `kind: ServiceAccount\nmetadata:\n  name: "leaders"\n( .*\n)+    role: reader\n`, manifest)
+
+	var set appsv1.StatefulSet
+	require.NoError(t, yaml.UnmarshalStrict([]byte(s.Run(template+"-f values.yaml -s templates/statefulset.yaml")), &set))
+	pod := set.Spec.Template
+	require.Equal(t, "db", pod.Labels["team"])
+	require.Subset(t, pod.Labels, set.Spec.Selector.MatchLabels)
+	require.Equal(t, "leaders", pod.Spec.ServiceAccountName)
+	require.True(t, *pod.Spec.SecurityContext.RunAsNonRoot)
+	container := pod.Spec.Containers[0]
+	require.EqualValues(t, 1000680000, *container.SecurityContext.RunAsUser)
+	require.True(t, *container.SecurityContext.ReadOnlyRootFilesystem)
+	require.Equal(t, "HTTPS_PROXY", container.Env[1].Name)
+
+	require.NotContains(t, s.Run(template+"-f values.yaml --set serviceAccount.create=false"), "\nkind: ServiceAccount")
 }
 
 // rules returns the rules of all roles in a manifest.

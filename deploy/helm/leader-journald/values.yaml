@@ -30,6 +30,11 @@ storage:
   size: 10Gi
   className: "" # default: that of the cluster
 
+serviceAccount:
+  create: true
+  name: "" # default: that of the StatefulSet
+  annotations: {}
+
 rbac:
   create: true
 
@@ -48,6 +53,22 @@ monitoring:
 
 resources:
   requests: {cpu: 100m, memory: 256Mi}
+
+# null removes a key. OpenShift needs that for runAsUser, runAsGroup and fsGroup.
+podSecurityContext:
+  runAsNonRoot: true
+  runAsUser: 65532
+  runAsGroup: 65532
+  fsGroup: 65532
+  fsGroupChangePolicy: OnRootMismatch # journald refuses a signing key that its group can read
+  seccompProfile: {type: RuntimeDefault}
+securityContext: # of the container
+  allowPrivilegeEscalation: false
+  readOnlyRootFilesystem: true
+  capabilities: {drop: [ALL]}
+
+extraEnv: [] # entries of the container's env
+podLabels: {}
 podAnnotations: {}
 priorityClassName: ""
 nodeSelector: {}

@@ -7,6 +7,10 @@
 {{- $name | trunc 52 | trimSuffix "-" -}}
 {{- end }}
 
+{{- define "journald.account" -}}
+{{- with .Values.serviceAccount.name }}{{ quote . }}{{ else }}{{ include "journald.name" . }}{{ end -}}
+{{- end }}
+
 {{- define "journald.labels" -}}
 app.kubernetes.io/name: {{ .Chart.Name }}
 app.kubernetes.io/instance: {{ .Release.Name | quote }}

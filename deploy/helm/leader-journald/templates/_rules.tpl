@@ -47,8 +47,7 @@
 
 {{/* A role with .rules and its binding: in .namespace, or else in the cluster. */}}
 {{- define "journald.role" -}}
-{{- $account := include "journald.name" .root -}}
-{{- $name := printf "%s:%s:%s" .root.Release.Namespace $account .purpose -}}
+{{- $name := printf "%s:%s:%s" .root.Release.Namespace (include "journald.name" .root) .purpose -}}
 {{- $role := ternary "ClusterRole" "Role" (empty .namespace) -}}
 {{- range $kind := list $role (print $role "Binding") }}
 ---
@@ -71,7 +70,7 @@ roleRef:
   name: {{ $name }}
 subjects:
   - kind: ServiceAccount
-    name: {{ $account }}
+    name: {{ include "journald.account" $.root }}
     namespace: {{ $.root.Release.Namespace | quote }}
 {{- end }}
 {{- end }}
