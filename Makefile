@@ -49,7 +49,7 @@ $(NODE_PACKAGES): test/browser/package-lock.json
 	@touch $@
 
 .PHONY: testenv
-testenv: ## install ZooKeeper, HAProxy, Chromium and Java (as root), kube-apiserver and etcd, if missing
+testenv: ## install ZooKeeper, HAProxy, Chromium, Java and promtool (as root), kube-apiserver and etcd, if missing
 	@.ci/install
 	@$(MAKE) --no-print-directory $(NODE_PACKAGES)
 	CGO_ENABLED=0 go run ./internal/testenv/cmd/kubebuild
