@@ -80,6 +80,30 @@ func TestImportPatroniHistory(t *testing.T) {
 	require.Contains(t, oneLine(gaps.out), "the holder of 1 term had stopped before its end was recorded")
 }
 
+func TestImportPatroniHistoryWithoutALeader(t *testing.T) {
+	for entry, since := range map[string]string{
+		`[5,2,"r","2026-03-02T00:00:00Z"]`:    "2026-03-02T00:00:00Z",
+		`[5,2,"r","2026-03-02T00:00:00Z",""]`: "2026-03-02T00:00:00Z",
+		`[5,2,"r"]`:                           "2026-03-01T00:00:00Z",
+	} {
+		out := filepath.Join(t.TempDir(), "leaders.jsonl")
+		history := `[[4,1,"r","2026-03-01T00:00:00Z","pg-a"],` + entry + `,[6,3,"r","2026-03-09T00:00:00Z","pg-a"]]`
+		r := call(t.Context(), history, nil, "import", "--from", "patroni-history", "--group", "pg", "-", "-f", out)
+		require.Zero(t, r.code, r.err)
+		ask := func(args ...string) string {
+			return oneLine(call(t.Context(), "", nil, append(args, "--file", out)...).out)
+		}
+
+		during := ask("why", "pg/leader", "--at", "2026-03-05T00:00:00Z")
+		require.Contains(t, during, "has not been observed since "+since)
+		require.NotContains(t, during, "pg-a leads")
+		require.Regexp(t, "^pg-a leads", ask("why", "pg/leader"))
+		require.NotContains(t, ask("replay", "--gaps", "-o", "jsonl"), `"kind":"gap"`)
+		verified := call(t.Context(), "", nil, "verify", "--file", out)
+		require.Zero(t, verified.code, verified.out)
+	}
+}
+
 func TestImportInvalidLogs(t *testing.T) {
 	dir := t.TempDir()
 	broken := filepath.Join(dir, "audit.log")

@@ -371,8 +371,8 @@ func TestPatroni(t *testing.T) {
 	require.Contains(t, l.Notes()[0], "1 entry does not say when")
 	require.Equal(t, []string{
 		"0 join pg-1", "0 grant leader to pg-1", "0 confirm leader at pg-1",
-		"3600.5 revoke leader: no recovery target specified", "3600.5 join pg-2", "3600.5 grant leader to pg-2", "3600.5 confirm leader at pg-2",
-		"7200 revoke leader: no recovery target specified", "7200 grant leader to pg-1", "7200 confirm leader at pg-1",
+		"3600.5 revoke leader: timeline 3 ended", "3600.5 join pg-2", "3600.5 grant leader to pg-2", "3600.5 confirm leader at pg-2",
+		"7200 revoke leader: timeline 4 ended", "7200 grant leader to pg-1", "7200 confirm leader at pg-1",
 	}, describeRecords(t, l))
 }
 
@@ -404,7 +404,7 @@ func TestFormsOfPatroniHistory(t *testing.T) {
 		require.NoError(t, err, text)
 		require.Equal(t, []string{
 			"0 join a", "0 grant leader to a", "0 confirm leader at a",
-			"0 revoke leader: r", "0 join b", "0 grant leader to b", "0 confirm leader at b",
+			"0 revoke leader: timeline 2 ended: r", "0 join b", "0 grant leader to b", "0 confirm leader at b",
 		}, describeRecords(t, l), text)
 		require.Contains(t, strings.Join(l.Notes(), "\n"), note)
 		require.Equal(t, "patroni-history", foreign.Kind([]byte(text)), text)

@@ -145,6 +145,10 @@ func (b *journalBuilder) build(notes []string) (*Log, error) {
 			Data:      timed.data,
 		}
 
+		if _, ok := e.Data.(*journal.Takeover); ok {
+			e.Source, e.Group = "projector/"+b.source, "_"
+		}
+
 		text, err := e.Encode()
 		if err != nil {
 			return nil, fmt.Errorf("%w: the event of %s/%s at %s is not valid in a journal: %w",

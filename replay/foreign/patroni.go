@@ -2,9 +2,9 @@ package foreign
 
 import (
 	"bytes"
-	"cmp"
 	"fmt"
 	"io"
+	"slices"
 	"strconv"
 	"time"
 
@@ -21,8 +21,9 @@ import (
 //
 //	[timeline, LSN, reason, time, new leader]
 //
-// Old versions of Patroni omit the last two. Such entries are skipped, and
-// mentioned in [Log.Notes].
+// Patroni may omit the last two. Such an entry ends the open term, and the
+// leader is not known until the next complete entry. Without a time, that
+// period begins at the entry before.
 //
 // The cluster is the group, and its component is "leader". The history does not
 // show when a leader stopped. The journal has the revoke at the time of the
@@ -39,8 +40,9 @@ func Patroni(in io.Reader, group string) (*Log, error) {
 	builder := newJournalBuilder("patroni-history")
 	var (
 		session      string    // of the open term
-		previousTime time.Time // of the previous entry
-		skipped      int       // entries without a time or a leader
+		previousTime time.Time // of the previous entry with a time
+		unknownSince time.Time // zero while the leader is known, and before the first term
+		incomplete   int       // entries without a time or a leader
 		outOfOrder   int       // entries with an earlier time than their predecessor
 	)
 	for i, fields := range entries {
@@ -48,24 +50,27 @@ func Patroni(in io.Reader, group string) (*Log, error) {
 		if err != nil {
 			return nil, fmt.Errorf("%w: entry %d: %w", ErrUnreadable, i+1, err)
 		}
-		if change.leader == "" {
-			skipped++
-			continue
-		}
 
 		// The times come from different clocks, so the order of entries wins.
-		if change.at.Before(previousTime) {
+		if !change.at.IsZero() && change.at.Before(previousTime) {
 			outOfOrder++
-			change.at = previousTime
 		}
+		change.at = latest(change.at, previousTime)
 		previousTime = change.at
 
 		if session != "" {
-			builder.addEvent(change.at, group, patroniComponent, &journal.Revoke{
-				Session: session,
-				Reason:  cmp.Or(change.reason, "its timeline ended"),
-			})
+			if change.leader == "" {
+				unknownSince = change.at
+				builder.addInterruption(group, unknownSince, time.Time{})
+			}
+			builder.addEvent(change.at, group, patroniComponent, &journal.Revoke{Session: session, Reason: change.endReason()})
+			session = ""
 		}
+		if change.leader == "" {
+			incomplete++
+			continue
+		}
+
 		change.leader = validname.Of(change.leader)
 		session = builder.beginTerm(change.at, group, patroniComponent, change.leader)
 		builder.addEvent(change.at, group, patroniComponent, &journal.Confirm{
@@ -78,25 +83,42 @@ func Patroni(in io.Reader, group string) (*Log, error) {
 				"lsn":      strconv.FormatUint(change.lsn, 10),
 			},
 		})
+		if !unknownSince.IsZero() {
+			builder.addInterruption(group, unknownSince, change.at)
+			unknownSince = time.Time{}
+		}
 	}
 
 	var notes []string
-	if skipped > 0 {
-		notes = append(notes, countText(skipped, "entry does", "entries do")+
-			" not say when the timeline ended and who led the next one "+
-			"(older versions of Patroni wrote them); nothing can be told of them.")
+	if incomplete > 0 {
+		notes = append(notes, countText(incomplete, "entry does", "entries do")+
+			" not say when the timeline ended or who led the next one: "+
+			"the leader is not known until the next complete entry.")
 	}
 	if outOfOrder > 0 {
 		notes = append(notes, countText(outOfOrder, "entry is", "entries are")+
 			" earlier than the one before, as with different clocks: "+
 			"the order of the timelines counts, and the later time.")
 	}
-	if session != "" {
+	if builder.terms > 0 {
 		notes = append(notes, "Patroni's history says when a leader begins, "+
 			"not when the one before had stopped: "+
 			"times without a leader are not in it.")
 	}
 	return builder.build(notes)
+}
+
+// addInterruption begins a period in which the leader is not known, or ends it
+// if until is set. It has the name of Patroni's observer, so that the observer
+// ends an open one when it continues the journal.
+func (b *journalBuilder) addInterruption(group string, since, until time.Time) {
+	// A journal without a takeover has the legacy rules, which ignore
+	// interruptions.
+	if _, ok := b.events[0].data.(*journal.Takeover); !ok {
+		takeover := &journal.Takeover{Instance: b.source, Rules: 2}
+		b.events = slices.Insert(b.events, 0, timedEvent{at: b.events[0].at, data: takeover})
+	}
+	b.addEvent(latest(since, until), group, "", &journal.Watch{Target: "patroni", Gap: true, Since: since, Until: until})
 }
 
 // readHistory reads the arrays of /history, or the objects that `patronictl
@@ -151,6 +173,16 @@ type timelineChange struct {
 	at            time.Time
 }
 
+// endReason describes the end of the timeline. PostgreSQL writes the same reason
+// for each ordinary promotion, and another one only after a recovery.
+func (c *timelineChange) endReason() string {
+	reason := fmt.Sprintf("timeline %d ended", c.timeline)
+	if c.reason != "" && c.reason != "no recovery target specified" {
+		reason += ": " + c.reason
+	}
+	return reason
+}
+
 // readTimelineChange decodes one entry of the history.
 func readTimelineChange(fields []jsontext.Value) (change timelineChange, err error) {
 	const requiredColumns = 3
@@ -177,7 +209,7 @@ func readTimelineChange(fields []jsontext.Value) (change timelineChange, err err
 	}
 
 	if timeText == "" {
-		change.leader = "" // skip entries without a time, which an event needs
+		change.leader = "" // a term needs a time
 		return change, nil
 	}
 	for _, layout := range []string{time.RFC3339Nano, "2006-01-02T15:04:05.999999999"} {
