@@ -31,6 +31,9 @@ func versions() (version, revision string) {
 // versionLine returns the output of `journald version` and of --version.
 func versionLine() string {
 	version, revision := versions()
+	if revision == "unknown" { // as after go install
+		return fmt.Sprintf("journald %s\n", version)
+	}
 	return fmt.Sprintf("journald %s (%s)\n", version, revision)
 }
 

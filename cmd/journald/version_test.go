@@ -8,6 +8,6 @@ import (
 
 func TestVersion(t *testing.T) {
 	said := call(t.Context(), "", nil, "version")
-	require.Regexp(t, `^journald \S+ \(\S+\)\n$`, said.out)
+	require.Regexp(t, `^journald \S+( \([0-9a-f]+\))?\n$`, said.out)
 	require.Equal(t, said, call(t.Context(), "", nil, "--version"))
 }
