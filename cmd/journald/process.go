@@ -142,7 +142,7 @@ func addConnectionFlags(root *cobra.Command, remote *remote) {
 	flags := root.PersistentFlags()
 	flags.StringVar(&remote.server, "server",
 		firstNonEmpty(remote.env("JOURNALD_SERVER"), "http://127.0.0.1:8086"),
-		"URL of the server (JOURNALD_SERVER)")
+		"URL of the server, or several with commas (JOURNALD_SERVER)")
 	flags.StringVar(&remote.tokenFile, "token-file", remote.env("JOURNALD_TOKEN_FILE"),
 		"file with a token for the server (JOURNALD_TOKEN_FILE); default: that of the pod, if any")
 	flags.StringVar(&remote.caFile, "ca-file", remote.env("JOURNALD_CA_FILE"),

@@ -19,7 +19,6 @@ import (
 	"github.com/go-json-experiment/json"
 
 	"github.com/leadership-journal/journald/internal/api"
-	"github.com/leadership-journal/journald/internal/redact"
 	"github.com/leadership-journal/journald/internal/tlsfile"
 	"github.com/leadership-journal/journald/internal/tokenfile"
 )
@@ -52,6 +51,10 @@ type remote struct {
 	client      *http.Client
 	clientErr   error
 	certificate *x509.Certificate // of certFile; may be nil
+
+	// These are set by the first request, which reduces server to one URL.
+	serverOnce sync.Once
+	serverErr  error
 }
 
 // httpClient returns the client for all requests.
@@ -152,15 +155,9 @@ func (r *remote) explainPath(err error) error {
 func (r *remote) request(
 	ctx context.Context, method, path string, body []byte,
 ) (*http.Request, error) {
-	base, err := url.Parse(r.server)
-	if err != nil || base.Host == "" || base.Scheme != "http" && base.Scheme != "https" {
-		return nil, usageError(fmt.Errorf("--server %q is not a URL such as http://127.0.0.1:8086",
-			redact.Servers(r.server)))
-	}
-	if base.RawQuery != "" || base.Fragment != "" {
-		return nil, usageError(fmt.Errorf(
-			"--server %q has more than host, port and path; leave out what follows ? and #",
-			redact.Servers(r.server)))
+	r.serverOnce.Do(func() { r.serverErr = r.chooseServer(ctx) })
+	if r.serverErr != nil {
+		return nil, r.serverErr
 	}
 
 	request, err := http.NewRequestWithContext(ctx, method, strings.TrimRight(r.server, "/")+path,

@@ -1,0 +1,78 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"net/url"
+	"strings"
+	"time"
+
+	"github.com/leadership-journal/journald/internal/redact"
+)
+
+// probeTimeout limits the wait for one server of a list.
+const probeTimeout = 2 * time.Second
+
+// chooseServer checks --server. Of a list it keeps the first server that is
+// ready, or else the first that answers. All requests of a command go to that
+// one, so its answers fit together, and no order is sent twice.
+func (r *remote) chooseServer(ctx context.Context) error {
+	servers := strings.Split(r.server, ",")
+	for i := range servers {
+		servers[i] = strings.TrimSpace(servers[i])
+		if err := checkServer(servers[i]); err != nil {
+			return usageError(err)
+		}
+	}
+	r.server = servers[0]
+	if len(servers) == 1 {
+		return nil
+	}
+
+	client, err := r.httpClient()
+	if err != nil {
+		return err
+	}
+	timeout := min(probeTimeout, r.timeout/time.Duration(len(servers)+1))
+	hasAnswer := false
+	for _, server := range servers {
+		switch status := readiness(ctx, client, server, timeout); {
+		case status == http.StatusOK:
+			r.server = server
+			return nil
+		case status != 0 && !hasAnswer:
+			r.server, hasAnswer = server, true
+		}
+	}
+	return nil
+}
+
+// readiness returns the status code of a server's /readyz, or 0 without an
+// answer.
+func readiness(ctx context.Context, client *http.Client, server string, timeout time.Duration) int {
+	ctx, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+	request, err := http.NewRequestWithContext(ctx, http.MethodGet, strings.TrimRight(server, "/")+"/readyz", nil)
+	if err != nil {
+		return 0
+	}
+	response, err := client.Do(request)
+	if err != nil {
+		return 0
+	}
+	defer response.Body.Close()
+	return response.StatusCode
+}
+
+func checkServer(server string) error {
+	base, err := url.Parse(server)
+	if err != nil || base.Host == "" || base.Scheme != "http" && base.Scheme != "https" {
+		return fmt.Errorf("--server %q is not a URL such as http://127.0.0.1:8086", redact.Servers(server))
+	}
+	if base.RawQuery != "" || base.Fragment != "" {
+		return fmt.Errorf("--server %q has more than host, port and path; leave out what follows ? and #",
+			redact.Servers(server))
+	}
+	return nil
+}
