@@ -220,13 +220,17 @@ func componentNotFound(g *view.Group, name string) *problemError {
 const maxNamesForSuggestion = 1000
 
 // similarName returns the known name that is closest to a mistyped one, or "".
-// It gives up if there are many names, because the caller holds the view's
-// lock.
+// A name that lacks only its beginning, such as leases/, is the closest. It
+// gives up if there are many names, because the caller holds the view's lock.
 func similarName[T any](name string, known map[string]T) string {
 	if len(known) > maxNamesForSuggestion {
 		return ""
 	}
-	return nearest.Word(name, slices.Sorted(maps.Keys(known)))
+	names := slices.Sorted(maps.Keys(known))
+	if longer := nearest.Endings(name, names); len(longer) > 0 {
+		return longer[0]
+	}
+	return nearest.Word(name, names)
 }
 
 // componentKey names a component of a group.

@@ -96,9 +96,12 @@ func (g *getCommand) run(ctx context.Context, resource, name string) error {
 	}
 	list, known := lists[resource]
 	if !known {
+		similar := nearest.Typo(resource, resourceNames())
+		if command := commandFor(resource); similar == "" && command != "" {
+			similar = "journald " + command
+		}
 		return usageError(fmt.Errorf("%q is not one of %s%s",
-			resource, strings.Join(resourceNames(), ", "),
-			nearest.Hint(resource, resourceNames())))
+			resource, strings.Join(resourceNames(), ", "), nearest.Question(similar)))
 	}
 
 	g.ended = g.ended || resource == "terms"

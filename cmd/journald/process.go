@@ -192,7 +192,7 @@ func rejectUnknownCommand(parent *cobra.Command, args []string) error {
 	for _, c := range parent.Commands() {
 		names = append(names, c.Name())
 	}
-	similar := nearest.Word(args[0], names)
+	similar := nearest.Typo(args[0], names)
 	if !parent.HasParent() {
 		similar = firstNonEmpty(commandFor(args[0]), similar)
 	}
@@ -224,6 +224,8 @@ func commandFor(word string) string {
 		"switchover": "transfer",
 		"move":       "transfer",
 		"drain":      "exclude",
+		"backup":     "export",
+		"restore":    "import",
 	}[word]
 }
 

@@ -155,6 +155,19 @@ func TestUnknownNames(t *testing.T) {
 	}
 }
 
+func TestShortNames(t *testing.T) {
+	s := serve(t, "--data", t.TempDir())
+	for _, name := range []string{"kube-system/leases/kube-scheduler", "a/leases/op", "b/leases/op"} {
+		s.must("publish", "grant", name, "candidate=vm-1", "session=S1", "--wait", "applied")
+	}
+	for _, name := range []string{"kube-scheduler", "leases/kube-scheduler", "kube-system/kube-scheduler", "a/op"} {
+		require.Contains(t, s.must("why", name), "vm-1")
+	}
+	require.Contains(t, s.run("why", "op").err, `fits 2 components, such as "a/leases/op" and "b/leases/op"`)
+	require.Equal(t, exitUsage, s.run("why", "scheduler").code)
+	require.Contains(t, s.run("history", "kube-system/kube-scheduler").err, `did you mean "leases/kube-scheduler"?`)
+}
+
 func TestReplayFormats(t *testing.T) {
 	table := runOnScenario(t, lostOnce, "replay", "g", "--from", "seq:6")
 	require.Equal(t, 0, table.code, table.err)

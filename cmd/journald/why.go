@@ -31,8 +31,10 @@ func newWhy(r *remote) *cobra.Command {
 		Short: "Explain who leads a component, and which records led to it",
 		Long: "Explain who leads a component, and why targets show this leader. The answer is the\n" +
 			"shortest chain of records that led to this state, with the effect of each record. With\n" +
-			"--candidate, explain what keeps that candidate from leading.",
+			"--candidate, explain what keeps that candidate from leading.\n\n" +
+			"With a server, the end of the name is enough if only one component has it.",
 		Example: "  journald why flink-prod/restserver\n" +
+			"  journald why kube-scheduler\n" +
 			"  journald why flink-prod/restserver --at 2026-08-01T03:12:00Z\n" +
 			"  journald why flink-prod/restserver --candidate jm-1\n" +
 			"  journald why flink-prod/restserver --file journal.jsonl.gz --at seq:1200",
@@ -51,20 +53,16 @@ func newWhy(r *remote) *cobra.Command {
 }
 
 func (w *whyCommand) run(ctx context.Context, name string) error {
-	group, component, err := parseComponent(name)
-	if err != nil {
-		return err
-	}
 	if err := checkFormat(w.format, "table", "json", "yaml"); err != nil {
 		return err
 	}
 
-	explain := w.fromServer
-	if w.file != "" {
-		explain = w.fromFile
+	answer, err := w.explain(ctx, name)
+	if err != nil && w.file == "" {
+		if name, err = w.fullName(ctx, name, err); err == nil {
+			answer, err = w.explain(ctx, name)
+		}
 	}
-
-	answer, err := explain(ctx, group, component)
 	if err != nil {
 		return err
 	}
@@ -77,6 +75,46 @@ func (w *whyCommand) run(ctx context.Context, name string) error {
 		return out.yaml(answer)
 	}
 	return w.print(answer)
+}
+
+func (w *whyCommand) explain(ctx context.Context, name string) (*why.Answer, error) {
+	group, component, err := parseComponent(name)
+	switch {
+	case err != nil:
+		return nil, err
+	case w.file != "":
+		return w.fromFile(ctx, group, component)
+	}
+	return w.fromServer(ctx, group, component)
+}
+
+// fullName returns the only component that a short name can stand for: the end
+// of its name, with or without the group. Without any, it returns the error that
+// the short name has caused.
+func (w *whyCommand) fullName(ctx context.Context, short string, cause error) (string, error) {
+	group, end, hasGroup := strings.Cut(short, "/")
+	if p, ok := errors.AsType[*problem](cause); hasGroup && (!ok || p.UnknownName == nil) {
+		return "", cause
+	}
+
+	groups, _ := (&getCommand{remote: w.remote}).groups(ctx, "") // the cause is the better error
+	var names []string
+	for _, g := range groups {
+		for _, c := range g.Components {
+			name := g.Name + "/" + c.Component
+			if strings.HasSuffix(name, "/"+short) || g.Name == group && strings.HasSuffix(c.Component, "/"+end) {
+				names = append(names, name)
+			}
+		}
+	}
+	switch len(names) {
+	case 0:
+		return "", cause
+	case 1:
+		fmt.Fprintf(w.err, "%s is %s.\n", short, printable(names[0]))
+		return names[0], nil
+	}
+	return "", fmt.Errorf("%q fits %d components, such as %q and %q: %w", short, len(names), names[0], names[1], cause)
 }
 
 // fromServer gets the answer from the server.

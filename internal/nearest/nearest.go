@@ -29,9 +29,15 @@ func Question(word string) string {
 // than half the length of the mistyped word. Swapping two adjacent letters
 // counts as one edit, if that is the only difference. The first word wins a
 // tie.
-func Word(word string, known []string) string {
+func Word(word string, known []string) string { return within(len(word)/2, word, known) }
+
+// Typo is a stricter [Word], for a word that may well be spelled correctly and
+// mean something else. It allows one edit for every three letters.
+func Typo(word string, known []string) string { return within(len(word)/3, word, known) }
+
+func within(edits int, word string, known []string) string {
 	best := ""
-	bestDistance := min(len(word)/2, maxDistance) + 1 // just too far to be suggested
+	bestDistance := min(edits, maxDistance) + 1 // just too far to be suggested
 	for _, k := range known {
 		lengthDifference := max(len(word), len(k)) - min(len(word), len(k))
 		if lengthDifference >= bestDistance {
@@ -50,6 +56,16 @@ func Word(word string, known []string) string {
 		}
 	}
 	return best
+}
+
+// Endings returns the known paths that end with a slash and the word.
+func Endings(word string, known []string) (paths []string) {
+	for _, k := range known {
+		if rest, ok := strings.CutSuffix(k, word); ok && strings.HasSuffix(rest, "/") {
+			paths = append(paths, k)
+		}
+	}
+	return paths
 }
 
 // isSwapped reports whether two words differ in the order of two neighboring
