@@ -102,6 +102,7 @@ func TestBackup(t *testing.T) {
 	s := newShell(t)
 	serve(s)
 	s.Follow(page(t, "backup", "Back up"))
+	s.Run("mv backup-*.jsonl backup.jsonl")
 	s.Write("journald.yaml", "groups: [{name: shop, policy: {election: managed}}]")
 	for i, section := range []string{"Restore a backup", "Damaged files"} {
 		follow(s, fmt.Sprintf("kill %%%d", i+1))
