@@ -64,8 +64,8 @@ type NATS struct {
 	URL         string `json:"url"`         // comma-separated
 	Credentials string `json:"credentials"` // file
 	// SystemCredentials is the path of the credentials for the system
-	// account. They are only needed to verify that the servers sync each
-	// write to disk.
+	// account. They are needed to verify that the servers sync each write to
+	// disk, and for strong reads of a replicated journal.
 	SystemCredentials string `json:"systemCredentials"`
 	TLS               TLS    `json:"tls"`
 	// Identities enables access control for the clients of external NATS

@@ -52,13 +52,13 @@ type NATSNodes struct {
 
 // NATSCluster starts size servers (three, for streams of three replicas). It
 // returns when JetStream has a meta leader that all of them follow.
-func NATSCluster(tb testing.TB, size int) *NATSNodes {
+func NATSCluster(tb testing.TB, size int, configure ...func(*server.Options)) *NATSNodes {
 	tb.Helper()
 	dir := tb.TempDir()
 	var errs error
 	for attempt := range natsAttempts { // another program may have taken a free port
 		c := &NATSNodes{tb: tb, nodes: make([]*server.Server, size)}
-		err := c.start(filepath.Join(dir, strconv.Itoa(attempt)))
+		err := c.start(filepath.Join(dir, strconv.Itoa(attempt)), configure)
 		if err == nil {
 			tb.Cleanup(c.stopAll)
 			return c
@@ -70,13 +70,16 @@ func NATSCluster(tb testing.TB, size int) *NATSNodes {
 	return nil
 }
 
-func (c *NATSNodes) start(dir string) error {
+func (c *NATSNodes) start(dir string, configure []func(*server.Options)) error {
 	ports, err := freePorts(2 * len(c.nodes))
 	if err != nil {
 		return err
 	}
 	c.options = clusterOptions(dir, ports)
 	for i, options := range c.options {
+		for _, change := range configure {
+			change(options)
+		}
 		if c.nodes[i], err = startNode(options); err != nil {
 			return err
 		}
