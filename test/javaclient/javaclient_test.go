@@ -1,10 +1,12 @@
 package javaclient_test
 
 import (
+	"fmt"
 	"net/http"
 	"net/http/httptest"
 	"net/http/httputil"
 	"net/url"
+	"path/filepath"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -228,6 +230,40 @@ func TestTwoHostsOfOneName(t *testing.T) {
 
 // After a transfer, the former leader does not contend for the component until
 // its hold-down ends or no other candidate is left.
+// The backup has an earlier process of the host's name. The restored journal
+// grows past all that the host has seen before the host reaches it.
+func TestJournalIsRestored(t *testing.T) {
+	t.Parallel()
+	j := program.Start(t, "--data", t.TempDir())
+	earlier := start(t, j.URL(), "jm-1", "components=rest")
+	earlier.call("confirmed", "rest", "S1", "http://1")
+	awaitLeader(t, j.URL(), "rest", confirmedAt("http://1"))
+	earlier.kill()
+	backup, restored := filepath.Join(t.TempDir(), "backup.jsonl"), t.TempDir()
+	run := func(args ...string) {
+		output, err := program.Command(t.Context(), args...).CombinedOutput()
+		require.NoError(t, err, "%s", output)
+	}
+	run("export", "--server", j.URL(), "-f", backup)
+	run("import", backup, "--data", restored)
+
+	h := start(t, j.URL(), "jm-1", "components=rest", "heartbeat=100")
+	h.call("confirmed", "rest", "S2", "http://2")
+	awaitLeader(t, j.URL(), "rest", confirmedAt("http://2"))
+	elsewhere := program.Start(t, "--data", restored)
+	for n := range 50 {
+		_, err := journald.NewClient().Do(t.Context(), http.MethodPost, elsewhere.URL()+"/v1/events",
+			fmt.Appendf(nil, `{"kind":"grant","group":"other","component":"c","candidate":"a","session":"s%d"}`, n))
+		require.NoError(t, err)
+	}
+	elsewhere.Terminate(stepTimeout)
+	j.Kill()
+
+	program.Start(t, "--data", restored, "--listen", strings.TrimPrefix(j.URL(), "http://"))
+	awaitLeader(t, j.URL(), "rest", confirmedAt("http://2"))
+	h.await("warn\tthe journal was restored")
+}
+
 func TestALeaderYields(t *testing.T) {
 	t.Parallel()
 	j := program.Start(t, "--data", t.TempDir())

@@ -90,19 +90,17 @@ final class HttpClient {
   /**
    * Reads a stream of server-sent events until it ends.
    *
-   * @param lastEventId the last event received; negative if there was none
+   * @param headers those that name the last event received, if any
    * @param timeoutMillis the longest time without data
    */
-  void stream(String path, long lastEventId, int timeoutMillis, DataHandler handler)
+  void stream(String path, Map<String, String> headers, int timeoutMillis, DataHandler handler)
       throws IOException {
     exchange(
         path,
         timeoutMillis,
         connection -> {
           connection.setRequestProperty("Accept", "text/event-stream");
-          if (lastEventId >= 0) {
-            connection.setRequestProperty("Last-Event-ID", Long.toString(lastEventId));
-          }
+          headers.forEach(connection::setRequestProperty);
           checkStatus(connection, deadline(timeoutMillis));
           try (BufferedReader reader =
               new BufferedReader(

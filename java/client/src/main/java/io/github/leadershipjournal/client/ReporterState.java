@@ -68,6 +68,8 @@ final class ReporterState {
   private long ackSequence; // of the newest event acknowledged
   private long lastSequence = -1; // of the newest standing
   private long olderSince = -1; // when servers began to report older ones; -1: they don't
+  private Standing streamed; // the stream's last standing, if it has a time
+  private boolean maybeReplaced; // a heartbeat says so, and the stream does not yet
   private long renewEvery = 5_000;
   private boolean replaced;
   private boolean closing;
@@ -302,6 +304,26 @@ final class ReporterState {
     holdDowns.contacted(clock.getAsLong());
   }
 
+  /** Records that a standing came from the stream, before it is applied. */
+  synchronized void streamed(Standing standing) {
+    streamed = standing.time.isEmpty() ? null : standing;
+  }
+
+  /**
+   * Returns the headers with which the stream continues. They name its own last
+   * standing, since that of a heartbeat may be from a restored journal.
+   */
+  synchronized Map<String, String> streamHeaders() {
+    Map<String, String> headers = new HashMap<>();
+    if (streamed != null) {
+      headers.put("Last-Event-ID", Long.toString(streamed.sequence));
+      headers.put("Last-Event-Time", streamed.time);
+    } else if (lastSequence >= 0) {
+      headers.put("Last-Event-ID", Long.toString(lastSequence));
+    }
+    return headers;
+  }
+
   /**
    * Applies a standing, unless a newer one is known.
    *
@@ -309,6 +331,13 @@ final class ReporterState {
    *     joined under the candidate's name
    */
   synchronized boolean update(Standing standing) {
+    boolean namesOther =
+        !standing.incarnation.isEmpty() && !standing.incarnation.equals(incarnation);
+    if (namesOther && streamed != null && standing != streamed && knowsJoin(standing)) {
+      // A restored journal may name an earlier process. Only the stream can tell.
+      maybeReplaced = true;
+      return false;
+    }
     if (replaced || !isCurrent(standing)) {
       return false;
     }
@@ -316,10 +345,10 @@ final class ReporterState {
     healthFilter.setSuccessThreshold(standing.successThreshold);
     holdDowns.update(standing, clock.getAsLong());
     notifyAll();
-    if (mustJoin || joinSequence == 0 || standing.sequence < joinSequence) {
-      return false; // it does not know of our join yet
+    if (!knowsJoin(standing)) {
+      return false;
     }
-    if (!standing.incarnation.isEmpty() && !standing.incarnation.equals(incarnation)) {
+    if (namesOther) {
       replaced = true;
       return true;
     }
@@ -331,10 +360,14 @@ final class ReporterState {
     return false;
   }
 
+  private boolean knowsJoin(Standing standing) {
+    return !mustJoin && joinSequence != 0 && standing.sequence >= joinSequence;
+  }
+
   /**
    * Returns whether to apply a standing. A server that has just started may
    * report an older one. If all servers do so for 30 s, the journal was
-   * restored from a backup or lost: join again and report all terms.
+   * restored from a backup or lost.
    */
   private boolean isCurrent(Standing standing) {
     long now = clock.getAsLong();
@@ -349,13 +382,27 @@ final class ReporterState {
     if (now - olderSince < RESTORE_MILLIS) {
       return false;
     }
+    forgetJournal();
     lastSequence = standing.sequence;
+    return true;
+  }
+
+  /**
+   * Drops all sequences after a restore, since they now name other records.
+   * Then joins again, and reports all terms.
+   */
+  synchronized void forgetJournal() {
+    lastSequence = -1;
     olderSince = -1;
+    streamed = null;
+    maybeReplaced = false;
     ackSequence = 0;
     joinSequence = 0;
+    orphans.clear();
+    terms.values().forEach(term -> term.yieldSequence = 0);
     mustJoin = !closing;
     reportAgain();
-    return true;
+    notifyAll();
   }
 
   /** Picks up new orders, and revokes terms left open by a previous process. */
@@ -426,7 +473,7 @@ final class ReporterState {
    * Returns whether the journal has this process as the newest under its name.
    */
   synchronized boolean isNewest() {
-    return joinSequence != 0 && lastSequence >= joinSequence && !replaced;
+    return joinSequence != 0 && lastSequence >= joinSequence && !replaced && !maybeReplaced;
   }
 
   /**
@@ -439,11 +486,6 @@ final class ReporterState {
 
   synchronized boolean isClosing() {
     return closing || closed;
-  }
-
-  /** Returns the sequence of the newest standing; -1 if there is none. */
-  synchronized long lastSequence() {
-    return lastSequence;
   }
 
   synchronized long heartbeatMillis() {

@@ -43,6 +43,9 @@ final class Standing {
   /** The last record that it takes into account. */
   final long sequence;
 
+  /** The latest time of those records; empty if the server is too old to tell. */
+  final String time;
+
   /** The process that joined last under the name; empty if none did. */
   final String incarnation;
 
@@ -65,6 +68,7 @@ final class Standing {
   Standing(Object json) throws IOException {
     Map<String, Object> s = Json.object(json);
     sequence = Json.number(s, "sequence");
+    time = Json.text(s, "time");
     incarnation = Json.text(s, "incarnation");
     joined = Boolean.TRUE.equals(s.get("joined"));
     healthUnknown = Json.text(s, "health").equals("unknown");

@@ -26,14 +26,20 @@ final class StandingWatcher extends BackgroundThread {
       try {
         http.stream(
             path,
-            state.lastSequence(),
+            state.streamHeaders(),
             READ_TIMEOUT_MILLIS,
             data -> {
-              update(new Standing(Json.read(data)));
+              Standing standing = new Standing(Json.read(data));
+              state.streamed(standing);
+              update(standing);
               backoff.succeeded();
             });
         state.sleep(backoff.failed()); // the server shuts down
       } catch (IOException e) {
+        if (e instanceof HttpException && ((HttpException) e).hasCode("restored")) {
+          options.log.warn("the journal was restored from a backup or lost; joining again", null);
+          state.forgetJournal();
+        }
         state.sleep(backoff.failed());
       }
     }

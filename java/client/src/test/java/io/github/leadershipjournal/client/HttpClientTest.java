@@ -9,6 +9,7 @@ import java.io.OutputStream;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.Arrays;
+import java.util.HashMap;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -43,7 +44,8 @@ final class HttpClientTest {
       String url = "http://127.0.0.1:" + server.getAddress().getPort();
       HttpClient http = new HttpClient(Options.of(url, "g", "c").components("web").build());
       IOException line =
-          assertThrows(IOException.class, () -> http.stream("/", -1, 20_000, data -> {}));
+          assertThrows(
+              IOException.class, () -> http.stream("/", new HashMap<>(), 20_000, data -> {}));
       assertEquals(url + ": a line of the stream is longer than 4 MiB", line.getMessage());
       IOException answer =
           assertThrows(IOException.class, () -> http.send("POST", "/", "", 20_000));

@@ -58,21 +58,25 @@ final class ReporterStateTest {
 
   private boolean stand(long at, String life, boolean joined, String terms, String covered)
       throws IOException {
-    return state.update(
-        new Standing(
-            Json.read(
-                "{\"sequence\":"
-                    + at
-                    + ",\"incarnation\":\""
-                    + life
-                    + "\",\"joined\":"
-                    + joined
-                    + ",\"health\":\"pass\",\"terms\":["
-                    + terms
-                    + "],\"covered\":["
-                    + covered
-                    + "],\"policy\":{\"health\":{\"successThreshold\":2,\"holdDown\":\"1m\","
-                    + "\"staleAfter\":\"1m30s\"},\"lease\":{\"renewEvery\":\"5s\"}}}")));
+    return state.update(standing(at, life, joined, terms, covered));
+  }
+
+  private static Standing standing(
+      long at, String life, boolean joined, String terms, String covered) throws IOException {
+    return new Standing(
+        Json.read(
+            "{\"sequence\":"
+                + at
+                + ",\"time\":\"2026-01-01T00:00:00Z\",\"incarnation\":\""
+                + life
+                + "\",\"joined\":"
+                + joined
+                + ",\"health\":\"pass\",\"terms\":["
+                + terms
+                + "],\"covered\":["
+                + covered
+                + "],\"policy\":{\"health\":{\"successThreshold\":2,\"holdDown\":\"1m\","
+                + "\"staleAfter\":\"1m30s\"},\"lease\":{\"renewEvery\":\"5s\"}}}"));
   }
 
   private static String term(String component, String session, int yield) {
@@ -182,14 +186,14 @@ final class ReporterStateTest {
     sent();
     stand(100, term("rest", "S1", 0), "");
     stand(50, term("rest", "S0", 7), "");
-    assertEquals(100, state.lastSequence());
+    assertEquals(Long.toString(100), state.streamHeaders().get("Last-Event-ID"));
     now += 29_000;
     stand(51, "", "");
-    assertEquals(100, state.lastSequence());
+    assertEquals(Long.toString(100), state.streamHeaders().get("Last-Event-ID"));
     stand(101, term("rest", "S1", 0), "");
     now += 29_000;
     stand(52, "", "");
-    assertEquals(101, state.lastSequence());
+    assertEquals(Long.toString(101), state.streamHeaders().get("Last-Event-ID"));
   }
 
   /** The journal was lost, or restored to what it was a day ago. */
@@ -203,6 +207,21 @@ final class ReporterStateTest {
     stand(6, "", false, "", "");
     assertEquals(
         Arrays.asList("join", "grant of rest", "confirm of rest"), names(state.nextBatch()));
+  }
+
+  /** The restored journal has grown past the join, and names an earlier process. */
+  @Test
+  void leavesItToTheStreamToTellOfAReplacement() throws Exception {
+    Standing seen = standing(100, state.incarnation, true, "", "");
+    state.streamed(seen);
+    state.update(seen);
+    assertFalse(stand(200, "earlier", true, "", ""));
+    assertFalse(state.isNewest(), "it must not take the key of a successor");
+    assertEquals("100", state.streamHeaders().get("Last-Event-ID"));
+
+    Standing next = standing(150, "later", true, "", "");
+    state.streamed(next);
+    assertTrue(state.update(next));
   }
 
   @Test
