@@ -5,8 +5,10 @@
 package cluster_test
 
 import (
+	"fmt"
 	"os"
 	"os/exec"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -44,7 +46,7 @@ func logState(t *testing.T) {
 	output, err := exec.Command("bash", "-c", `tail -n 5 /run/cluster/*.log
 		export KUBECONFIG=/run/cluster/kubeconfig
 		kubectl get pods,events --all-namespaces
-		for namespace in leader-journald journald leaders; do
+		for namespace in leader-journald journald growing-journald leaders; do
 			kubectl logs -n $namespace -l app.kubernetes.io/name=leader-journald --prefix --tail 30
 		done`).CombinedOutput()
 	t.Logf("state of the cluster (error: %v):\n%s", err, output)
@@ -62,6 +64,7 @@ func TestCluster(t *testing.T) {
 	t.Run("one replica", testOneReplica)
 	t.Run("three replicas", testThreeReplicas)
 	t.Run("helm", testHelm)
+	t.Run("growth", testGrowth)
 	t.Run("identities", testIdentities)
 }
 
@@ -175,6 +178,37 @@ func testHelm(t *testing.T) {
 	require.Equal(t, before, i.Run(term))
 	i.requireNoCrash(t)
 	i.Run("kubectl delete pod agent && helm uninstall journald -n journald")
+}
+
+// testGrowth renders the chart as Argo CD does, without a look at the cluster.
+func testGrowth(t *testing.T) {
+	i := installation{newShell(t), "growing-journald"}
+	i.Run("kubectl create namespace " + i.name)
+	i.Write("values.yaml", "affinity: {nodeAffinity: {}}") // five pods share three nodes
+	apply := func(replicas int) {
+		i.Run(fmt.Sprintf("helm template %s deploy/helm/leader-journald -n %[1]s -f values.yaml "+
+			"--set image.repository=$IMAGE,replicas=%d | kubectl apply -f -", i.name, replicas))
+		i.awaitRollout()
+	}
+	records := func(replica string) string { return i.Run(i.journald(replica, `export | grep '^{"sequence"'`)) }
+	epochs := func(replica string) string {
+		return i.Run(i.journald(replica, "history demo/web -o json | grep epoch"))
+	}
+	apply(1)
+
+	for _, replicas := range []int{3, 5} {
+		i.Run(i.journald("0", fmt.Sprintf("publish grant demo/web candidate=web-%d session=%[1]d", replicas)))
+		recordsBefore, epochsBefore := records("0"), epochs("0")
+
+		apply(replicas)
+		newest := strconv.Itoa(replicas - 1)
+		i.Await(i.journald(newest, "status"), fmt.Sprintf("LEADERSHIP %d of %[1]d …", replicas))
+		require.True(t, strings.HasPrefix(records(newest), recordsBefore), "the records have changed")
+		require.Equal(t, epochsBefore, epochs(newest))
+		i.Run(i.journald(newest, "verify"))
+		i.requireNoCrash(t)
+	}
+	i.Run("kubectl delete namespace --wait=false " + i.name)
 }
 
 func testIdentities(t *testing.T) {
