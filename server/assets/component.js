@@ -56,7 +56,8 @@ export class ComponentView {
 
   /** @param {JournalRecord[]} records */
   addEvents(records) {
-    const all = new Map([...this.events, ...records].map((r) => [r.sequence, r]));
+    const own = records.filter((r) => r.kind !== "health" || this.timeline.candidates.has(r.event?.data?.candidate));
+    const all = new Map([...this.events, ...own].map((r) => [r.sequence, r]));
     this.events = [...all.values()].sort((a, b) => b.sequence - a.sequence).slice(0, eventsLength);
   }
 
@@ -79,6 +80,8 @@ export class ComponentView {
       all && this.readRights(),
     ]);
     this.candidates = details.candidates;
+    this.timeline.candidates = new Set([
+      ...(this.candidates ?? []).map((k) => k.name), .../** @type {History} */ (history).terms.map((t) => t.candidate)]);
     const render = () => this.render(list.groups[0], details, why, history, approvals);
     render();
     await Promise.all([this.timeline.read(all), all && this.readEvents(history)]);

@@ -52,10 +52,10 @@ export const itemAt = (items, at) => items.findLast((one) => one.start <= at && 
  * Yields the pages of a timeline.
  * @param {{group?: string, component?: string}} scope
  * @param {{from: number, to: number}} range to is Infinity for an open end
- * @param {boolean} allRuns whether to mark the failed runs of all candidates, or of the holder only
+ * @param {Set<string>} candidates those with failed runs to mark, besides the holder
  * @param {AbortSignal} signal
  */
-export async function* readLanes(scope, { from, to }, allRuns, signal) {
+export async function* readLanes(scope, { from, to }, candidates, signal) {
   const query = { ...scope, from: formatTime(Math.max(from, 0)), to: to < Infinity ? formatTime(to) : undefined };
   let cursor = "";
   do {
@@ -64,7 +64,8 @@ export async function* readLanes(scope, { from, to }, allRuns, signal) {
     const marks = Map.groupBy(page.marks.map((m) => ({ ...m, at: Date.parse(m.time) })), (m) => `${m.group}/${m.component ?? ""}`);
     yield { ...page, lanes: page.lanes.map((data) => {
       const lane = toLane(data, page.unobserved ?? []);
-      const shared = marks.get(data.group + "/")?.filter((m) => allRuns || !m.candidate || itemAt(lane.bars, m.at)?.candidate === m.candidate);
+      const shared = marks.get(data.group + "/")?.filter((m) =>
+        !m.candidate || candidates.has(m.candidate) || itemAt(lane.bars, m.at)?.candidate === m.candidate);
       lane.marks = [...shared ?? [], ...marks.get(lane.key) ?? []];
       return lane;
     }) };

@@ -97,6 +97,8 @@ export class Timeline {
   limit = firstLanes;
   oldest = 0;
   sequence = 0;
+  /** @type {Set<string>} those of the component, on its own page */
+  candidates = new Set();
   width = 0;
   frame = 0;
   settling = 0; // timer for the end of a movement
@@ -301,7 +303,7 @@ export class Timeline {
    */
   async* pages(scope) {
     const matches = matcher(this.scope.component ? "" : place().q ?? "");
-    for await (const page of readLanes(scope, this.loaded, Boolean(this.scope.component), this.host.signal)) {
+    for await (const page of readLanes(scope, this.loaded, this.candidates, this.host.signal)) {
       this.sequence = page.sequence;
       yield { ...page, lanes: page.lanes.filter((lane) => matches(lane.key, ...lane.bars.map((b) => b.candidate))) };
     }

@@ -306,7 +306,6 @@ await step(page, "the status shows journald itself", async () => {
   await link("Overview").click();
   await has("1 of 2 reachable", region("Needs a look"));
 });
-await page.close();
 
 const plain = await newPage({ javaScriptEnabled: false });
 await step(plain, "tables without JavaScript", async () => {
@@ -326,6 +325,23 @@ await step(plain, "tables without JavaScript", async () => {
   await shows(escaped);
   await follow(plain.locator('a[href*="cursor="]').click());
   await shows("Terms of payments/ledger");
+});
+
+await step(page, "a component has the failed runs of its own candidates only", async () => {
+  const ofBoth = (event) => ["other", "mine"].map((name) => ({ group: "own", candidate: name + "-1", incarnation: "1", ...event(name) }));
+  const fail = (run) => publish(ofBoth((name) => ({ kind: "health", check: "disk-" + name, status: "fail", run, reason: "full" })));
+  await publish(ofBoth((name) => ({ kind: "join", components: [name] })));
+  await fail(1);
+  const [from, at, to] = [-36e5, 0, 6e5].map((offset) => new Date(Date.now() + offset).toISOString());
+  await page.goto("/?" + new URLSearchParams({ group: "own", component: "mine", from, to }));
+  await page.locator("main:not([aria-busy])").waitFor();
+  await has("disk-mine", region("Who could take over"));
+  await pointAt("own/mine", at);
+  await has("disk-mine", hint);
+  assert.doesNotMatch(await hint.textContent(), /disk-other/);
+  await fail(2);
+  await has("disk-mine", region("Events"));
+  assert.doesNotMatch(await region("Events").textContent(), /disk-other/);
 });
 
 await browser.close();
