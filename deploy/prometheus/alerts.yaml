@@ -11,6 +11,23 @@ groups:
           description: >-
             A candidate has joined, or the targets show an address, but no candidate holds the term. `journald describe
             {{ $labels.group }}/{{ $labels.component }}` lists the reason for each candidate.
+      - alert: LeaderNotReady
+        expr: 'max by (namespace, job, group, component) (journald_alerts_active{name="LeaderNotReady"}) > 0'
+        labels: {severity: critical}
+        annotations:
+          summary: "The leader of {{ $labels.group }}/{{ $labels.component }} holds its lock and does not work"
+          description: >-
+            The observed system has said so for longer than leaderlessAfter, as Patroni does of a primary that has
+            crashed. `journald describe {{ $labels.group }}/{{ $labels.component }}` has the reason. Repair the leader,
+            or move leadership with that system's own command.
+      - alert: LockAbandoned
+        expr: 'max by (namespace, job, group, component) (journald_alerts_active{name="LockAbandoned"}) > 0'
+        labels: {severity: warning}
+        annotations:
+          summary: "The lock of {{ $labels.group }}/{{ $labels.component }} lapsed long ago"
+          description: >-
+            It had lapsed long before journald's first look, and nobody has taken it since. Start its service again. If
+            the service is retired, end the election with `journald forget {{ $labels.group }}/{{ $labels.component }}`.
       - alert: GrantedUnconfirmed
         expr: 'max by (namespace, job, group, component) (journald_alerts_active{name="GrantedUnconfirmed"}) > 0'
         labels: {severity: warning}
