@@ -12,9 +12,9 @@ import (
 	"path/filepath"
 	"strconv"
 	"strings"
-	"sync"
 	"syscall"
 	"testing"
+	"time"
 
 	"github.com/go-json-experiment/json"
 	"github.com/stretchr/testify/require"
@@ -107,7 +107,7 @@ func TestPatroni(t *testing.T) {
 			}, timeout, pollInterval)
 			awaitLeader(second)
 			await(first.url + "/replica")
-			second.kill()
+			second.kill(t)
 			awaitLeader(first)
 
 			var terms []api.Term
@@ -135,7 +135,7 @@ func TestPatroniGuide(t *testing.T) {
 
 	second := startMember(t, "pg-2", &s)
 	shell.Await("curl -fsS "+second.url+"/replica", "")
-	first.kill()
+	first.kill(t)
 	shell.Follow(docpage.Read(t, guide, "After a failover"))
 
 	shell.Await("curl -fsS "+second.url+"/history | tee history.json", "…pg-2…")
@@ -147,7 +147,8 @@ func TestPatroniGuide(t *testing.T) {
 type member struct {
 	name, url string
 	postgres  string // host and port
-	kill      func()
+	dir, bin  string // of its files, and of PostgreSQL's programs
+	patroni   *exec.Cmd
 }
 
 const memberConfig = `
@@ -191,14 +192,38 @@ func startMember(t *testing.T, name string, s *store) *member {
 		require.NoError(t, os.Chown(dir, id, -1))
 		command.SysProcAttr = &syscall.SysProcAttr{Credential: &syscall.Credential{Uid: uint32(id), Gid: uint32(id)}}
 	}
-	require.NoError(t, command.Start(), installPatroni)
-	kill := sync.OnceFunc(func() {
-		require.NoError(t, command.Process.Kill())
-		stop := exec.Command(versions[0]+"/pg_ctl", "stop", "--mode=immediate", "--pgdata="+dir+"/data")
-		stop.Dir, stop.SysProcAttr = dir, command.SysProcAttr
-		require.NoError(t, stop.Run(), "stop PostgreSQL")
-		require.ErrorContains(t, command.Wait(), "killed")
-	})
-	t.Cleanup(kill)
-	return &member{name: name, url: "http://" + addresses[0], postgres: addresses[1], kill: kill}
+	m := &member{name: name, url: "http://" + addresses[0], postgres: addresses[1], dir: dir, bin: versions[0], patroni: command}
+	m.start(t)
+	t.Cleanup(func() { m.kill(t) })
+	return m
+}
+
+// start starts Patroni, also after it has ended.
+func (m *member) start(t *testing.T) {
+	old := m.patroni
+	m.patroni = exec.Command(old.Path, old.Args[1:]...)
+	m.patroni.Dir, m.patroni.Env, m.patroni.Stderr, m.patroni.SysProcAttr = old.Dir, old.Env, old.Stderr, old.SysProcAttr
+	m.patroni.WaitDelay = time.Millisecond // PostgreSQL may outlive it, with its output
+	require.NoError(t, m.patroni.Start(), installPatroni)
+}
+
+// kill ends Patroni and PostgreSQL at once, as the loss of their machine does.
+func (m *member) kill(t *testing.T) {
+	if m.patroni.ProcessState == nil {
+		require.NoError(t, m.patroni.Process.Kill())
+		require.ErrorContains(t, m.patroni.Wait(), "killed")
+	}
+	m.crash(t)
+}
+
+// crash ends PostgreSQL without a checkpoint, if it runs.
+func (m *member) crash(t *testing.T) {
+	control := func(args ...string) error {
+		command := exec.Command(m.bin+"/pg_ctl", append(args, "--pgdata="+m.dir+"/data")...)
+		command.Dir, command.SysProcAttr = m.dir, m.patroni.SysProcAttr
+		return command.Run()
+	}
+	if control("status") == nil {
+		require.NoError(t, control("stop", "--mode=immediate"), "stop PostgreSQL")
+	}
 }
