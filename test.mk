@@ -108,21 +108,23 @@ elector:
 # make chaos runs the most telling scenarios of test/chaos. CHAOS=full runs all of them with
 # the full counts, and CHAOS=etcd those for etcd. docs/testing.md explains the variables.
 ifeq ($(CHAOS),)
-CHAOS_RUN ?= Loss|Mix|Growth|Fault/isolate-journal|Replacement/new|Majority|RollingRestart/identities|Upgrade|Import|Slip|SingleRestart/open
+CHAOS_RUN ?= Loss|Mix|Growth|Fault/isolate-journal|Replacement/new|Majority|RollingRestart/identities|Upgrade|Import|Slip|SingleRestart/open|Truth
 CHAOS_LOSSES ?= 6
 CHAOS_RESTARTS ?= 3
 CHAOS_ROUNDS ?= 1
 CHAOS_MIX ?= 60
+CHAOS_TRUTH ?= 0
 else ifeq ($(CHAOS),etcd)
 CHAOS_RUN ?= Etcd
 else ifneq ($(CHAOS),full)
 $(error CHAOS is full, etcd or empty)
 endif
-CHAOS_RUN ?= Loss|Mix|Growth|Fault|Replacement|Majority|Restart|Upgrade|Import|Slip|Slowness
+CHAOS_RUN ?= Loss|Mix|Growth|Fault|Replacement|Majority|Restart|Upgrade|Import|Slip|Slowness|Truth
 CHAOS_LOSSES ?= 50
 CHAOS_RESTARTS ?= 20
 CHAOS_ROUNDS ?= 6
 CHAOS_MIX ?= 3600
+CHAOS_TRUTH ?= 3600
 CHAOS_PARALLEL ?= 5
 CHAOS_PROGRAM ?= bin/journald
 
@@ -131,11 +133,18 @@ CHAOS_BASE := bca89ea
 CHAOS_RELEASE ?= bin/journald-$(CHAOS_BASE)
 
 .PHONY: chaos
-chaos: testenv $(if $(filter bin/journald,$(CHAOS_PROGRAM)),build) $(CHAOS_RELEASE) ## inject faults into clusters in network namespaces, for five minutes (as root)
+chaos: testenv chaos-workers $(if $(filter bin/journald,$(CHAOS_PROGRAM)),build) $(CHAOS_RELEASE) ## inject faults into clusters in network namespaces, for five minutes (as root)
 	@CHAOS_PROGRAM='$(abspath $(CHAOS_PROGRAM))' CHAOS_RELEASE='$(abspath $(CHAOS_RELEASE))' CHAOS_SEED='$(SEED)' \
 		CHAOS_LOSSES='$(CHAOS_LOSSES)' CHAOS_RESTARTS='$(CHAOS_RESTARTS)' CHAOS_ROUNDS='$(CHAOS_ROUNDS)' CHAOS_MIX='$(CHAOS_MIX)' \
+		CHAOS_TRUTH='$(CHAOS_TRUTH)' CHAOS_WORKER='$(abspath bin/worker)' CHAOS_LOCKER='$(abspath bin/locker)' \
 		CGO_ENABLED=0 go test -tags chaos -vet=off -count=1 -timeout 12h -v -parallel '$(CHAOS_PARALLEL)' \
 		-run '$(CHAOS_RUN)' $(TESTFLAGS) ./test/chaos
+
+# The workers of TestTruth. The locker is a module of its own, with the clients of etcd and Consul.
+.PHONY: chaos-workers
+chaos-workers:
+	@CGO_ENABLED=0 go build -buildvcs=false -ldflags=-s -o bin/worker ./test/chaos/cmd/worker
+	@CGO_ENABLED=0 go -C test/chaos/cmd/locker build -buildvcs=false -ldflags=-s -o '$(abspath bin/locker)' .
 
 bin/journald-$(CHAOS_BASE):
 	@git cat-file -e '$(CHAOS_BASE)^{commit}' || { echo 'This clone lacks $(CHAOS_BASE): run git fetch --unshallow.' >&2; exit 1; }

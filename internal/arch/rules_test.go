@@ -26,7 +26,7 @@ func layers() [][]string {
 		{"adapters/k8s", "adapters/kv", "adapters/zk", "client", "health", "scenario", "server", "config"},
 		{"candidate"},
 		{"agent"},
-		{"cmd"},
+		{"cmd", "test/chaos/cmd"},
 	}
 }
 

@@ -1,0 +1,427 @@
+//go:build chaos
+
+package chaos_test
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/leadership-journal/journald/policy"
+)
+
+// These are all the allowances that journald gets. docs/testing.md states them.
+const (
+	// tolerance is the error of a time. Stalls of the machine are added to it.
+	tolerance = time.Second
+	// lastSeenWithin is the age of journald's last note that it observes, when it is killed.
+	lastSeenWithin = 6 * time.Second
+	// findsWithin is the time to find a server again that has returned.
+	findsWithin = 7 * time.Second
+	// blindWithin is the time to notice that a store no longer answers.
+	blindWithin = lockLife + leaderlessAfter
+	// alertWithin is the delay of an alert, and of its end.
+	alertWithin = 2 * time.Second
+
+	compareEvery = 100 * time.Millisecond
+)
+
+// span is a time from its first moment to its last.
+type span struct{ from, to time.Time }
+
+func (s span) length() time.Duration { return s.to.Sub(s.from) }
+func (s span) has(t time.Time) bool  { return !t.Before(s.from) && !t.After(s.to) }
+func (s span) meets(o span) bool     { return !s.from.After(o.to) && !o.from.After(s.to) }
+
+func (s span) widened(before, after time.Duration) span {
+	return span{s.from.Add(-before), s.to.Add(after)}
+}
+
+func (s span) String() string {
+	return fmt.Sprintf("%s to %s (%.1fs)", clock(s.from), clock(s.to), s.length().Seconds())
+}
+
+func clock(t time.Time) string { return t.UTC().Format("15:04:05.000") }
+func moment(t time.Time) span  { return span{t, t} }
+
+// entry is an entry of `journald replay`.
+type entry struct {
+	What, Group, Component, Name string
+	Time, Since, BoundedUntil    time.Time
+	Lasted                       policy.Duration
+	AtLeast                      bool
+}
+
+func (e entry) span() span { return span{e.Since, e.Since.Add(time.Duration(e.Lasted))} }
+
+// shownTerm is a term of `journald history`.
+type shownTerm struct {
+	Candidate    string
+	Since, Ended time.Time
+}
+
+// counts tell how much a run has compared.
+type counts struct {
+	compared, leaderless, bounded, unknown, prolonged, wrong time.Duration
+	holdings, gaps, outages, alerts, checks                  int
+}
+
+func (c counts) String() string {
+	return fmt.Sprintf("compared=%.0fs leaderless=%.0fs bounded=%.0fs unknown=%.0fs prolonged=%.0fs wrong=%.1fs "+
+		"holdings=%d gaps=%d outages=%d alerts=%d checks=%d",
+		c.compared.Seconds(), c.leaderless.Seconds(), c.bounded.Seconds(), c.unknown.Seconds(), c.prolonged.Seconds(), c.wrong.Seconds(),
+		c.holdings, c.gaps, c.outages, c.alerts, c.checks)
+}
+
+// trial compares journald's account of one election with the truth.
+type trial struct {
+	*election
+	total            *counts
+	whole            span
+	terms            []shownTerm
+	gaps, unobserved []entry
+}
+
+// judge ends the run. It keeps journald's answers and the truth in files.
+func (w *world) judge() {
+	whole := span{w.began, time.Now()}
+	w.pause(2 * tolerance) // the work goes on beyond the compared time
+	w.endWorkload()
+
+	var checks, truth strings.Builder
+	for _, c := range w.checks {
+		fmt.Fprintln(&checks, c.span, c.State, c.Concerns)
+	}
+	w.writeFile("checks.log", checks.String())
+	var replay struct{ Entries []entry }
+	w.fetch("gaps.json", &replay, "replay", "--gaps")
+
+	var total counts
+	for _, e := range w.elections {
+		e.read()
+		for _, h := range e.holdings {
+			fmt.Fprintln(&truth, h.worker.name, h.span)
+		}
+		t := &trial{election: e, total: &total, whole: whole}
+		w.fetch(e.name+".history.json", &t.terms, "history", e.String())
+		for _, n := range replay.Entries {
+			switch {
+			case n.Group != e.group || n.Component != "" && n.Component != e.component:
+			case n.What == "gap":
+				t.gaps = append(t.gaps, n)
+			case n.What == "unobserved":
+				t.unobserved = append(t.unobserved, n)
+			}
+		}
+		t.compareTimes()
+		t.compareGaps()
+		t.compareTerms()
+		t.compareChecks()
+	}
+	w.writeFile("truth.log", truth.String())
+	w.compareAlerts(&total)
+	total.checks = len(w.checks)
+	w.log.Printf("TOTAL %s: %s | lateTimer=%.2fs", w.t.Name(), total, w.stalled(whole).Seconds())
+}
+
+func (w *world) fetch(file string, result any, args ...string) {
+	output, err := w.query(result, patience, append(args, "-o", "json")...)
+	w.writeFile(file, string(output))
+	require.NoError(w.t, err)
+}
+
+// stalled returns the longest stall of the machine in or near s.
+func (w *world) stalled(s span) (longest time.Duration) {
+	for _, stall := range w.stalls {
+		if stall.meets(s.widened(lockLife, lockLife)) {
+			longest = max(longest, stall.length())
+		}
+	}
+	return longest
+}
+
+// around returns the times that can't be told from t.
+func (w *world) around(t time.Time) span {
+	d := tolerance + w.stalled(moment(t))
+	return moment(t).widened(d, d)
+}
+
+// wasAway reports whether the server was away in that time, or could not be expected to be found again.
+func (s *server) wasAway(in span) bool {
+	before := 2 * tolerance
+	if s == s.w.journald {
+		before = lastSeenWithin
+	}
+	return slices.ContainsFunc(s.away, func(a absence) bool { return a.widened(before, findsWithin+s.w.stalled(moment(a.to))).meets(in) })
+}
+
+// couldNotKnow reports whether journald may have been blind for the election in s.
+func (e *election) couldNotKnow(s span) bool {
+	return slices.ContainsFunc(e.servers(), func(v *server) bool { return v.wasAway(s) })
+}
+
+// servers returns all that must run for journald to know of the election.
+func (e *election) servers() []*server {
+	switch e.store {
+	case e.w.journald:
+		return []*server{e.store}
+	case e.w.apiServer:
+		return []*server{e.w.journald, e.store, e.w.kubeEtcd}
+	}
+	return []*server{e.w.journald, e.store}
+}
+
+// isProlonged reports whether etcd or Consul may have held a lock at t only
+// because they give each session its full time again when they return. Their own
+// clients then name a holder that has stopped.
+func (e *election) isProlonged(t time.Time) bool {
+	return (e.store == e.w.etcd || e.store == e.w.consul) &&
+		slices.ContainsFunc(e.store.away, func(a absence) bool { return span{a.recalled, a.to.Add(lockLife + tolerance)}.has(t) })
+}
+
+// outages returns the times in which nobody worked.
+func (e *election) outages() (outages []span) {
+	for i := 1; i < len(e.holdings); i++ {
+		outages = append(outages, span{e.holdings[i-1].to, e.holdings[i].from})
+	}
+	return outages
+}
+
+// isFarewell reports whether the last worker was told to stop before or in the outage.
+func (e *election) isFarewell(outage span) bool {
+	return slices.ContainsFunc(e.farewells, outage.widened(tolerance, 0).has)
+}
+
+// isOrderly reports whether journald saw the outage begin with a release that had no successor.
+func (e *election) isOrderly(outage span) bool {
+	return e.isFarewell(outage) && !e.couldNotKnow(moment(outage.from))
+}
+
+// isNamed reports whether a name is that of the worker, or its identity in a Lease.
+func (h *holding) isNamed(name string) bool {
+	return name == h.shownAs || strings.HasPrefix(name, h.shownAs+"_")
+}
+
+// compareTimes compares each tenth of a second, and reports each disagreement with its length.
+func (t *trial) compareTimes() {
+	outages := t.outages()
+	var problem string
+	var since time.Time
+	for at := t.whole.from; ; at = at.Add(compareEvery) {
+		next := ""
+		if t.whole.has(at) {
+			next = t.compareAt(at, outages)
+		}
+		if next != problem {
+			if problem != "" {
+				t.total.wrong += at.Sub(since)
+				t.w.failf("%s, %s: %s", t.election, span{since, at}, problem)
+			}
+			problem, since = next, at
+		}
+		if !t.whole.has(at) {
+			return
+		}
+	}
+}
+
+// compareAt returns the disagreement at a moment, or an empty string.
+func (t *trial) compareAt(at time.Time, outages []span) string {
+	near := t.w.around(at)
+	if slices.ContainsFunc(t.unobserved, func(n entry) bool { return n.span().has(at) }) {
+		if t.total.unknown += compareEvery; !t.couldNotKnow(moment(at)) {
+			return "journald says that it does not know, and could have known"
+		}
+		return ""
+	}
+
+	t.total.compared += compareEvery
+	truth := "nobody works"
+	if i := slices.IndexFunc(t.holdings, func(h *holding) bool { return h.has(at) }); i >= 0 {
+		truth = t.holdings[i].worker.name + " works"
+	} else {
+		t.total.leaderless += compareEvery
+	}
+	outage := slices.IndexFunc(outages, near.meets)
+	works := func(name string) bool {
+		return slices.ContainsFunc(t.holdings, func(h *holding) bool { return h.meets(near) && h.isNamed(name) })
+	}
+	isFree := t.kinds[0] == "mutex" && outage >= 0 && t.isFarewell(outages[outage])
+
+	if i := slices.IndexFunc(t.gaps, func(n entry) bool { return n.span().has(at) }); i >= 0 {
+		switch gap := t.gaps[i]; {
+		case isFree && t.isOrderly(outages[outage]) && outages[outage].has(near.from) && outages[outage].has(near.to):
+			return "journald has a gap, and the mutex is free"
+		case !at.After(gap.BoundedUntil) && (outage >= 0 || works(t.holderBefore(gap.Since))):
+			t.total.bounded += compareEvery
+		case outage < 0:
+			return "journald has a gap, and " + truth
+		}
+		return ""
+	}
+
+	i := slices.IndexFunc(t.terms, func(s shownTerm) bool { return !at.Before(s.Since) && (s.Ended.IsZero() || at.Before(s.Ended)) })
+	switch {
+	case i < 0 && isFree:
+	case i < 0 && outage >= 0 && (!outages[outage].has(near.from) || !outages[outage].has(near.to)):
+	case i < 0:
+		return "journald has neither a term nor a gap, and " + truth
+	case works(t.terms[i].Candidate):
+	case outage >= 0 && slices.ContainsFunc(t.gaps, func(n entry) bool { return n.AtLeast && near.widened(0, lockLife).has(n.Since) }):
+		t.total.bounded += compareEvery
+	case outage >= 0 && t.isProlonged(at):
+		t.total.prolonged += compareEvery
+	default:
+		return fmt.Sprintf("journald says that %s leads, and %s", t.terms[i].Candidate, truth)
+	}
+	return ""
+}
+
+// holderBefore returns the holder of the newest term that began by that time.
+func (t *trial) holderBefore(at time.Time) string {
+	for _, term := range t.terms {
+		if !term.Since.After(at) {
+			return term.Candidate
+		}
+	}
+	return ""
+}
+
+// compareGaps checks that the bounds of a gap are no wider than the lock makes
+// them, and that `history` ends the term at the same time.
+func (t *trial) compareGaps() {
+	for _, gap := range t.gaps {
+		if !t.whole.has(gap.Since) {
+			continue
+		}
+		t.total.gaps++
+		if bounds := (span{gap.Since, gap.BoundedUntil}); bounds.length() > lockLife+t.w.around(gap.Since).length() && !t.couldNotKnow(bounds) {
+			t.w.failf("%s: the bounds of a gap are wider than the life of the lock: %s", t.election, bounds)
+		}
+		isSince := func(at time.Time) bool { return at.Sub(gap.Since).Abs() <= time.Millisecond }
+		if !slices.ContainsFunc(t.terms, func(s shownTerm) bool { return isSince(s.Ended) }) &&
+			!slices.ContainsFunc(t.unobserved, func(n entry) bool { return isSince(n.span().to) }) {
+			t.w.failf("%s: no term of the history ends with the beginning of the gap %s", t.election, gap.span())
+		}
+	}
+}
+
+// compareTerms checks that a holding which journald saw is one term, with the name of the service.
+func (t *trial) compareTerms() {
+	for _, h := range t.holdings {
+		if !h.meets(t.whole) {
+			continue
+		}
+		t.total.holdings++
+		if t.couldNotKnow(h.span) || h.length() < tolerance {
+			continue
+		}
+		var names []string
+		for _, term := range t.terms {
+			if h.isNamed(term.Candidate) && h.widened(tolerance, 0).has(term.Since) {
+				names = append(names, term.Candidate)
+			}
+		}
+		if len(names) > 1 || len(names) == 1 && names[0] != h.shownAs {
+			t.w.failf("%s: %s worked from %s, and has the terms %q", t.election, h.shownAs, h.span, names)
+		}
+	}
+}
+
+// compareChecks demands that `check` names each long outage, and each long
+// absence of the store.
+func (t *trial) compareChecks() {
+	for _, outage := range t.outages() {
+		due := outage.widened(-leaderlessAfter-alertWithin-t.w.stalled(outage), -tolerance)
+		if due.length() > 0 && !t.isFarewell(outage) {
+			t.total.outages++
+			t.demandConcern(due, fmt.Sprint("nobody worked from ", outage), t.mayNotBeDue)
+		}
+	}
+	for _, s := range t.servers() {
+		for _, away := range s.away {
+			due := span{away.from.Add(blindWithin + t.w.stalled(away.span)), away.recalled}
+			t.demandConcern(due, fmt.Sprint(s.name, " was away from ", away), func(time.Time) bool { return false })
+		}
+	}
+}
+
+// demandConcern fails if a run of `check` was silent about the election. A concern
+// about another one does not count, though it keeps the state from being OK.
+func (t *trial) demandConcern(due span, cause string, isExcused func(time.Time) bool) {
+	var missed []check
+	for _, c := range t.w.checks {
+		isNamed := slices.ContainsFunc(c.Concerns, func(n concern) bool { return n.About == "" || t.isAbout(n.About) })
+		if due.has(c.from) && due.has(c.to) && !isNamed && !isExcused(c.from) {
+			missed = append(missed, c)
+		}
+	}
+	if len(missed) > 0 {
+		t.w.failf("%s: %s, and `check` had no concern about it from %s", t.election, cause, span{missed[0].from, missed[len(missed)-1].to})
+	}
+}
+
+// mayNotBeDue reports whether the alert could not be due yet at that time, by the
+// bounds that journald states, or because the store has prolonged the lock.
+func (t *trial) mayNotBeDue(at time.Time) bool {
+	wait := leaderlessAfter + alertWithin
+	return t.isProlonged(at) || t.isProlonged(at.Add(lockLife+tolerance-wait)) || slices.ContainsFunc(t.gaps, func(n entry) bool {
+		return n.AtLeast && moment(n.Since).widened(lockLife, wait).has(at)
+	})
+}
+
+func (e *election) isAbout(subject string) bool { return subject == e.group || subject == e.String() }
+
+// compareAlerts demands a cause for each critical concern of `check`, and for
+// each NoLeader in the journal, however short it was.
+func (w *world) compareAlerts(total *counts) {
+	var replay struct{ Entries []entry }
+	w.fetch("alerts.json", &replay, "replay", "--only", "alert,clear")
+	for _, n := range replay.Entries {
+		if n.What == "alert" && n.Name == "NoLeader" && n.Time.After(w.began) {
+			total.alerts++
+			if c := (concern{Name: n.Name, About: n.Group + "/" + n.Component}); !w.hasCause(c, moment(n.Time)) {
+				w.failf("%s: NoLeader was raised at %s without a cause", c.About, clock(n.Time))
+			}
+		}
+	}
+
+	reported := map[string]time.Time{}
+	for _, c := range w.checks {
+		for _, n := range c.Concerns {
+			if n.State != "critical" || w.hasCause(n, c.span) {
+				continue
+			}
+			if c.from.Sub(reported[n.Name+n.About]) > lockLife {
+				w.failf("%s: `check` is critical at %s without a cause: %s: %s", n.About, clock(c.from), n.Name, n.Says)
+			}
+			reported[n.Name+n.About] = c.from
+		}
+	}
+}
+
+func (w *world) hasCause(n concern, at span) bool {
+	if n.About == "" && w.journald.wasAway(at) {
+		return true
+	}
+	return slices.ContainsFunc(w.elections, func(e *election) bool {
+		if n.Name != "NoLeader" {
+			return (n.About == "" || e.isAbout(n.About)) && e.couldNotKnow(at)
+		}
+		return e.isAbout(n.About) && slices.ContainsFunc(e.outages(), func(outage span) bool {
+			// The time counts from the last renewal. That is up to a third of the lock's
+			// life before the last work, and all of it if the holder could not renew.
+			early, late := lockLife/3+tolerance+w.stalled(outage), alertWithin+w.stalled(outage)
+			if e.couldNotKnow(moment(outage.from)) {
+				early += lockLife
+			}
+			if e.couldNotKnow(moment(outage.to)) {
+				late += findsWithin
+			}
+			return !e.isOrderly(outage) && outage.length() >= leaderlessAfter-early && outage.widened(early-leaderlessAfter, late).meets(at)
+		})
+	})
+}
