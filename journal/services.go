@@ -176,7 +176,8 @@ type Watch struct {
 	Reason string `json:"reason,omitzero"`
 
 	// Vacant states that the component has had no leader since the time Since,
-	// although the journal has no term to end. See [EndLapsed] for the values.
+	// although the journal has no term to end, or has the next one already. See
+	// [EndLapsed] for the values. The old leader may have worked until Until.
 	Vacant string `json:"vacant,omitzero"`
 
 	// Renewed is set if the holder has renewed its lock after the entry was

@@ -51,6 +51,7 @@ func (t *Timeline) reportRecord(r *journal.Record, result view.Result) {
 		t.reportTerm(r, state, c)
 		t.reportTermOverlaps(r, state, result)
 		t.updateGap(state, c)
+		t.reportLateGap(state, result.LateGap)
 	}
 	if result.Verdict == view.Applied {
 		t.reportAppliedRecord(r, state, result)
@@ -260,6 +261,29 @@ func (t *Timeline) updateGap(state *componentState, c *view.Component) {
 	t.countLed(state, c)
 	if v := c.Vacancy(); since.IsZero() || v != (view.Vacancy{}) {
 		state.gapVacancy = v
+	}
+}
+
+// reportLateGap reports a gap that has counted as led so far. It may be nil.
+func (t *Timeline) reportLateGap(state *componentState, gap *view.LateGap) {
+	if gap == nil {
+		return
+	}
+	period := view.Period{Since: t.clampToRange(gap.Since), Until: gap.Until}
+	if state.ledSince.IsZero() || state.ledSince.After(gap.Since) {
+		state.Led -= min(state.Led, policy.Duration(max(period.Until.Sub(period.Since), 0)))
+	} else {
+		if t.hasReachedRange {
+			state.Led += policy.Duration(max(period.Since.Sub(t.clampToRange(state.ledSince)), 0))
+		}
+		state.ledSince = gap.Until
+	}
+	cause := gap.Candidate + " released it"
+	if !gap.StoppedBy.IsZero() {
+		cause = gap.Candidate + " stopped renewing"
+	}
+	if t.hasReachedRange {
+		t.emitGap(&unreportedGap{state: state, period: period, cause: cause, vacancy: gap.Vacancy, endDescription: "the next holder leads"})
 	}
 }
 

@@ -57,12 +57,12 @@ func knownMetrics(t *testing.T) metricNames {
 }
 
 // checkExpression fails if an expression uses unknown metrics or labels.
-// Prometheus adds the label instance.
+// Prometheus adds the labels instance, namespace and job.
 func (m metricNames) checkExpression(t *testing.T, expr string) {
 	t.Helper()
 	names := regexp.MustCompile(`\b(?:journald|leader_election)_\w+`).FindAllString(expr, -1)
 	require.NotEmpty(t, names, expr)
-	labels := []string{"instance"}
+	labels := []string{"instance", "namespace", "job"}
 	for _, name := range names {
 		require.Contains(t, m, name, expr)
 		labels = append(labels, m[name]...)
@@ -121,7 +121,8 @@ func TestAlertRules(t *testing.T) {
 		}
 	}
 	require.ElementsMatch(t, append(own, "JournalHole", "SealingStalled", "ProjectorStale", "JournalFilling", "RecordParked",
-		"JournalFull", "MemberAway", "CopiesMissing", "CopyBehind", "StreamLeaderless", "LeasesNotRenewable"), rules)
+		"JournalFull", "MemberAway", "CopiesMissing", "CopyBehind", "StreamLeaderless", "LeasesNotRenewable",
+		"NotObserved", "StandbyUnhealthy"), rules)
 }
 
 func TestDashboard(t *testing.T) {

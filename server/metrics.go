@@ -205,6 +205,9 @@ func (m *Metrics) Applied(r *journal.Record, result view.Result) {
 		m.trackComponent(result.Group, c)
 		if stats := m.components[componentKey{result.Group.Name, c.Name}]; stats != nil {
 			stats.updateLeaderless(result.Group, c, r.Time)
+			if gap := result.LateGap; gap != nil && c == result.Component {
+				stats.leaderlessTotal += result.Group.ObservedDuration(c, gap.Period)
+			}
 		}
 	}
 	if result.Component != nil {

@@ -261,7 +261,7 @@ const somebodyLeads = "somebody leads, or nobody is there to"
 // without a leader for longer than the policy allows, and clears it afterwards.
 func (d *decider) updateNoLeaderAlert() {
 	g, c := d.group, d.component
-	if !g.UnobservedSince(c).IsZero() {
+	if !g.UnobservedSince(c).IsZero() || (g.datesWork() && g.Policy.Election != policy.Managed && len(g.Unobserved) > 0) {
 		return // the election can't be observed, so there may well be a leader
 	}
 

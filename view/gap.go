@@ -1,6 +1,9 @@
 package view
 
 import (
+	"cmp"
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/leadership-journal/journald/journal"
@@ -149,12 +152,76 @@ func (f *recordApplier) noteVacancy(d *journal.Revoke) {
 	if c.Vacancy().End == journal.EndUnmeasured { // the holder had stopped before, with the lock
 		v.End, v.StoppedBy = journal.EndUnmeasured, time.Time{}
 	}
+	if c.Vacancy().End == journal.EndReleased { // its holder has left before
+		v.End, v.StoppedBy = journal.EndReleased, time.Time{}
+	}
 	isLate := d.Decision == nil && c.Term.StoppedAt().Before(f.view.time)
 	if v.End != "" || !v.StoppedBy.IsZero() || isLate || c.FromObserver() {
 		c.mutableHandover().Vacancy = &v
 	}
 	if v.End == journal.EndDeleted {
 		f.endElection()
+	}
+}
+
+// LateGap is a gap that an observer has found after the next term was recorded.
+type LateGap struct {
+	Period
+	Vacancy
+	Epoch     uint64 // of the term before it
+	Candidate string
+}
+
+// SupersededAfter returns the term that was open at a time, if the journal has
+// nothing but the next grant for its end. Otherwise it returns nil.
+func (c *Component) SupersededAfter(at time.Time) *Session {
+	var nextEpoch uint64
+	if c.Term != nil {
+		nextEpoch = c.Term.Epoch
+	}
+	for i := range slices.Backward(c.Sessions) {
+		s := &c.Sessions[i]
+		if p := s.Period(); s.Since != 0 && s.Ended == nextEpoch && !at.Before(p.Since) && at.Before(p.Until) {
+			return s
+		}
+		nextEpoch = cmp.Or(s.Epoch, nextEpoch)
+	}
+	return nil
+}
+
+// applyLateGap shortens a superseded term to the time at which its lock was lost.
+func (f *recordApplier) applyLateGap(d *journal.Watch) *LateGap {
+	s := f.component.SupersededAfter(d.Since)
+	if s == nil {
+		return nil
+	}
+	gap := &LateGap{
+		Period:  Period{Since: d.Since.UTC(), Until: s.Period().Until},
+		Vacancy: Vacancy{End: d.Vacant, RecordedAt: f.view.time},
+		Epoch:   s.Epoch, Candidate: s.Candidate,
+	}
+	if d.Until.After(d.Since) {
+		gap.StoppedBy = d.Until.UTC()
+	}
+	s.Until = timestampOf(gap.Since)
+	f.component.removeTermOverlap(s.ID)
+	return gap
+}
+
+// noteOrderlyLeave marks the elections of a candidate that has left by itself. If
+// it was the last one, they have ended in order and raise no alert.
+func (f *recordApplier) noteOrderlyLeave(k *Candidate) {
+	if !f.group.datesWork() || strings.HasPrefix(f.record.Event.Source, "projector/") {
+		return
+	}
+	for _, name := range k.Components {
+		c := f.group.Components[name]
+		if c == nil || c.HasCandidates() || c.LeaderlessSince.IsZero() {
+			continue
+		}
+		if v := c.Vacancy(); v.End == "" && v.StoppedBy.IsZero() && (c.Term == nil || c.Term.Candidate == k.Name) {
+			c.mutableHandover().Vacancy = &Vacancy{End: journal.EndReleased, RecordedAt: f.view.time}
+		}
 	}
 }
 
@@ -226,7 +293,9 @@ func (g *Group) isSuccessorOverdue(c *Component) bool {
 		return false
 	}
 	switch c.Vacancy().End {
-	case journal.EndReleased, journal.EndFinished, journal.EndAbandoned:
+	case journal.EndReleased:
+		return c.HasCandidates()
+	case journal.EndFinished, journal.EndAbandoned:
 		return false
 	}
 	return true

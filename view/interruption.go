@@ -80,13 +80,14 @@ func (f *recordApplier) applyObserverInterruption(d *journal.Watch) {
 
 // applyObserverNote handles an observer's word on one component: that its leader
 // is not known (rule UnknownLeader), or that it has none (rule FirstLook).
-func (f *recordApplier) applyObserverNote(d *journal.Watch) {
+func (f *recordApplier) applyObserverNote(d *journal.Watch) *LateGap {
 	c := f.component
 	h := c.mutableHandover()
 	h.FromObserver = h.FromObserver || c.Epoch == 0
 	since, open := minTime(d.Since.UTC(), f.view.time), c.OpenInterruption()
 	switch {
-	case d.Vacant != "" && c.Term != nil:
+	case d.Vacant != "" && (c.Term != nil || c.SupersededAfter(d.Since) != nil):
+		return f.applyLateGap(d)
 	case d.Vacant == journal.EndDeleted:
 		f.endElection()
 	case d.Vacant != "":
@@ -105,6 +106,7 @@ func (f *recordApplier) applyObserverNote(d *journal.Watch) {
 	default: // the journal has all that happened meanwhile
 		h.Interruptions = h.Interruptions[:len(h.Interruptions)-1]
 	}
+	return nil
 }
 
 func (c *Component) hasObserverNotes() bool {

@@ -271,6 +271,7 @@ func (f *recordApplier) applyLeave(d *journal.Leave) Result {
 	for _, c := range f.group.index.componentsLedBy(k.Name) {
 		f.stopWork(c, f.occurredAt)
 	}
+	f.noteOrderlyLeave(k)
 
 	f.queueComponentsOfCandidate(k)
 	f.groupNeedsEvaluation = true

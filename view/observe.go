@@ -24,8 +24,10 @@ import (
 // in either order. The backend's revision tells which of them is newer.
 func (f *recordApplier) applyObservation(d *journal.Watch) Result {
 	if f.component != nil && f.group.datesWork() && !d.Since.IsZero() && (d.Reason != "" || d.Vacant != "") {
-		f.applyObserverNote(d)
-		return f.appliedWithoutVersionBump()
+		gap := f.applyObserverNote(d)
+		result := f.appliedWithoutVersionBump()
+		result.LateGap = gap
+		return result
 	}
 	if !d.Since.IsZero() && !f.group.usesLegacyRules() {
 		f.applyObserverInterruption(d)

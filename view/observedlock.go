@@ -110,8 +110,10 @@ func (f *recordApplier) continuesHolding(d *journal.Grant, observed bool) bool {
 		return false
 	case d.Continues == t.Session:
 		return true
-	case observed || !c.FromObserver():
+	case observed == c.FromObserver():
 		return false
+	case observed: // both have reported at the same moment
+		return HoldsLock(t.Candidate, &journal.LeaderInfo{Candidate: d.Candidate}) && f.occurredAt.Sub(t.Since).Abs() <= SameHoldingWithin
 	}
 	holder := c.Leader()
 	isNamed := holder != nil && holder.Session == t.Session && HoldsLock(d.Candidate, holder)

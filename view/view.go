@@ -49,6 +49,9 @@ const (
 
 // Result is the result of applying a record.
 type Result struct {
+	// LateGap is set if the record has shown a gap in the past.
+	LateGap *LateGap `json:"-"`
+
 	Verdict   Verdict
 	Reason    string     // reason for the verdict, or empty
 	Group     *Group     // nil if the record is not about a group

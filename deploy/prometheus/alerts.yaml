@@ -11,15 +11,6 @@ groups:
           description: >-
             A candidate has joined, or the targets show an address, but no candidate holds the term. `journald describe
             {{ $labels.group }}/{{ $labels.component }}` lists the reason for each candidate.
-      - alert: LeaderNotReady
-        expr: 'max by (namespace, job, group, component) (journald_alerts_active{name="LeaderNotReady"}) > 0'
-        labels: {severity: critical}
-        annotations:
-          summary: "The leader of {{ $labels.group }}/{{ $labels.component }} holds its lock and does not work"
-          description: >-
-            The observed system has said so for longer than leaderlessAfter, as Patroni does of a primary that has
-            crashed. `journald describe {{ $labels.group }}/{{ $labels.component }}` has the reason. Repair the leader,
-            or move leadership with that system's own command.
       - alert: LockAbandoned
         expr: 'max by (namespace, job, group, component) (journald_alerts_active{name="LockAbandoned"}) > 0'
         labels: {severity: warning}
@@ -226,7 +217,7 @@ groups:
             The leaders of managed elections stop. Bring back a majority of the NATS servers; `journald status` shows
             which members are away.
       - alert: NotObserved
-        expr: max by (namespace, job, observer) (journald_observer_interrupted) > 0
+        expr: max by (namespace, job, observer) (journald_observer_blind) > 0
         for: 1m
         labels: {severity: warning}
         annotations:

@@ -157,6 +157,9 @@ func (r *Recorder) recordChange(ctx context.Context, e *Election, last *election
 		grant, confirm := newTerm(e.filledLeader(ctx), next.session)
 		if isRenamed {
 			grant.Continues = last.session
+		} else if hasService, _ := r.findService(e.Key); hasService {
+			next.candidate = r.serviceName(e.Key, e.Leader)
+			grant.Candidate, confirm.Candidate = next.candidate, next.candidate
 		}
 		data = append(data, grant, confirm)
 	}

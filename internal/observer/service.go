@@ -39,8 +39,10 @@ func (r *Recorder) yieldToOthers(ctx context.Context, e *Election) (last *electi
 	isLive := !e.Replayed && !isFirstLook && (e.Since.IsZero() || time.Since(e.Since) < view.SameHoldingWithin)
 	for end := time.Now().Add(serviceHeadStart); err == nil; last, err = r.loadElectionState(ctx, e.Key) {
 		switch {
-		case last.hasOtherPublisher && (!last.isService || !mayReplace || e.Replayed || last.covers(ctx, e, isFirstLook)):
+		case last.hasOtherPublisher && (!last.isService || !mayReplace):
 			return last, false, nil
+		case last.hasOtherPublisher && last.covers(ctx, e, isFirstLook):
+			return last, false, r.recordLateGap(ctx, e)
 		case !isLive || last.matchesReport(e) || time.Now().After(end):
 			return last, true, nil
 		case !sleep.For(ctx, pollInterval):
@@ -48,6 +50,42 @@ func (r *Recorder) yieldToOthers(ctx context.Context, e *Election) (last *electi
 		}
 	}
 	return nil, false, err
+}
+
+// recordLateGap records the loss of a lock, if the next holder's own grant has
+// reached the journal first and has hidden it.
+func (r *Recorder) recordLateGap(ctx context.Context, e *Election) error {
+	if e.Leader != nil || e.End == "" || e.Since.IsZero() {
+		return nil
+	}
+	since, isHidden := cmp.Or(e.Renewed, e.Since), false
+	r.journal.Read(func(v *view.View) {
+		isHidden = v.Group(e.Group).Components[e.Component].SupersededAfter(since) != nil
+	})
+	if !isHidden {
+		return nil
+	}
+	note := &journal.Watch{Target: r.sourceName, Gap: true, Since: since.UTC(), Until: e.Since.UTC(), Vacant: e.End}
+	_, err := r.appendEvents(ctx, e.Key, time.Now(), note)
+	return err
+}
+
+// serviceName returns the name under which the holder of a lock has reported its
+// terms before, or else its name in the lock.
+func (r *Recorder) serviceName(key Key, holder *journal.LeaderInfo) string {
+	name := holder.Candidate
+	r.journal.Read(func(v *view.View) {
+		g := v.Group(key.Group)
+		if v.Rules() < 3 || g == nil || g.Components[key.Component] == nil {
+			return
+		}
+		for _, s := range g.Components[key.Component].Sessions {
+			if s.Candidate != "" && s.Candidate != holder.Candidate && view.HoldsLock(s.Candidate, holder) {
+				name = s.Candidate
+			}
+		}
+	})
+	return name
 }
 
 // findService reports whether a service takes part in an election, and whether
@@ -68,8 +106,12 @@ func (r *Recorder) findService(key Key) (found, mayReplace bool) {
 func (s *electionState) covers(ctx context.Context, e *Election, isFirstLook bool) bool {
 	changedAt := cmp.Or(e.Since, time.Now())
 	if e.Leader == nil {
-		isSameHolding := s.lockSession != "" || e.Renewed.After(s.lastChangeAt)
-		return s.session == "" || e.IsUnpublished || !isSameHolding || changedAt.Before(s.lastChangeAt)
+		isSameHolding := s.lockSession != "" || cmp.Or(e.Renewed, e.Since).After(s.lastChangeAt)
+		return s.session == "" || e.IsUnpublished || !isSameHolding || changedAt.Before(s.lastChangeAt) ||
+			(!e.Renewed.IsZero() && e.Renewed.Before(s.lastChangeAt.Add(-maxClockSkew)))
+	}
+	if e.Replayed && changedAt.Before(s.lastChangeAt.Add(-view.SameHoldingWithin)) {
+		return true // an earlier holding
 	}
 
 	isNamed := s.session != "" && (s.session == e.Leader.Session || view.HoldsLock(s.candidate, e.filledLeader(ctx)))

@@ -7,6 +7,7 @@
 package timeline
 
 import (
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -190,6 +191,9 @@ func (x *Index) Add(r *journal.Record, result view.Result) {
 		x.updateVacancies(l, c)
 		x.updateTargets(l, g, c)
 	}
+	if result.LateGap != nil {
+		x.insertVacancy(x.lane(g.Name, result.Component.Name), result.LateGap)
+	}
 	if result.Verdict == view.Applied {
 		x.addEvent(g, &r.Event)
 	}
@@ -254,6 +258,22 @@ func (x *Index) updateVacancies(l *lane, c *view.Component) {
 		}
 	}
 	l.leaderlessSince = c.LeaderlessSince
+}
+
+// insertVacancy adds a time without a leader that was found late.
+func (x *Index) insertVacancy(l *lane, gap *view.LateGap) {
+	i := slices.IndexFunc(l.terms, func(t term) bool { return t.granted.sequence == gap.Epoch })
+	if i < 0 {
+		return
+	}
+	t := &l.terms[i]
+	t.ended = pointAt(t.ended.sequence, gap.Since)
+	at := len(l.vacancies)
+	for at > 0 && l.vacancies[at-1].since.unixNanos > t.ended.unixNanos {
+		at--
+	}
+	l.vacancies = slices.Insert(l.vacancies, at, observationGap{t.ended, pointAt(t.ended.sequence, gap.Until)})
+	x.entryCount++
 }
 
 // EndReason returns the reason for which an event has ended a term.

@@ -251,6 +251,10 @@ func (o *observation) update(ctx context.Context, election string, s *State, lat
 	loss := a.Losses[last.owner]
 	switch {
 	case isPending && s.Leader == nil && !s.Deleted && s.Unknown != "":
+		if (s.Grace == 0) != (end.state.Grace == 0) {
+			end.state.Grace, end.deadline = s.Grace, a.at.Add(s.Grace)
+			o.pendingEnds[election] = end
+		}
 		return false, nil // the grace period continues
 	case isPending:
 		delete(o.pendingEnds, election)
@@ -404,7 +408,8 @@ func (o *observation) tick(ctx context.Context) error {
 	o.saveFault(ctx)
 
 	if !o.interrupted && !o.syncedAt.IsZero() && time.Since(o.lastContact) > outageAfter {
-		o.interrupted = true
+		// The holders may not reach the store either, and stop although their keys stay.
+		o.interrupted, o.missedChanges = true, true
 		return o.recorder.Interrupted(ctx, o.syncedAt, time.Time{})
 	}
 

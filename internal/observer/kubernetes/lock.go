@@ -32,9 +32,10 @@ type lock struct {
 	revision uint64
 	record   lockrecord.Record // holder, duration and times, as the elector wrote them
 
-	renewalArrivedAt time.Time // when the last renewal arrived, by the local clock
-	renewedAt        time.Time // best estimate of when it was written, see writtenAt
-	lapsed           bool      // the lock was not renewed for its duration
+	renewalArrivedAt time.Time     // when the last renewal arrived, by the local clock
+	renewedAt        time.Time     // best estimate of when it was written, see writtenAt
+	skew             time.Duration // renewedAt minus the time that the holder has stated
+	lapsed           bool          // the lock was not renewed for its duration
 
 	// maybeExpired is set if the lock looked expired when it was loaded. Its holder
 	// may be dead, or may just have a slow clock. Nothing is reported until a

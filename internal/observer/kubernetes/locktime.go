@@ -121,6 +121,9 @@ const (
 	// that stalls for longer is closed by a failed ping.
 	maxEventDelay = 20 * time.Second
 
+	// promptWithin is the delay up to which an event counts as prompt.
+	promptWithin = 500 * time.Millisecond
+
 	// maxWriteDelay is how long a write may take to reach the API server. The
 	// times that different locks state can be out of order by this much.
 	maxWriteDelay = 5 * time.Second
@@ -130,9 +133,25 @@ const (
 // previous version and the arrival of the event. A plausible time in a live
 // event also advances l.feed.newestLockWriteAt.
 func (l *lock) writtenAt(next *lockrecord.Record, arrived time.Time, how deliveryMode) time.Time {
-	stated := parseAndClampTime(next.Renewed, l.renewedAt, arrived)
+	// The skew of a holder's clock is known from its earlier renewals.
+	var skew time.Duration
+	isSameClock := next.Holder == l.record.Holder || next.Holder == ""
+	if isSameClock {
+		skew = l.skew
+	}
+	stated := parseAndClampTime(next.Renewed, l.renewedAt.Add(-skew), arrived.Add(-skew)).Add(skew)
 	if how != liveEvent {
 		return stated // the arrival says nothing about an old change
+	}
+
+	// A write may be stored long after its stamp, and a new holder's clock may be
+	// wrong. So the arrival counts unless there is a sign that the watch lags.
+	if arrived.Sub(stated) > promptWithin {
+		isLagging := l.unverified || arrived.Sub(l.feed.lateEventAt) < promptWithin
+		if isSameClock && l.arrivesPromptly(next, arrived) || !isSameClock && !isLagging {
+			return arrived
+		}
+		l.feed.lateEventAt = arrived
 	}
 
 	inRange := stated.After(l.renewedAt) && stated.Before(arrived)
@@ -146,6 +165,15 @@ func (l *lock) writtenAt(next *lockrecord.Record, arrived time.Time, how deliver
 		l.feed.newestLockWriteAt = stated
 	}
 	return stated
+}
+
+// learnSkew sets l.skew after a renewal. Only a live event shows the skew.
+func (l *lock) learnSkew(isSameHolder bool, how deliveryMode) {
+	if stated, ok := lockrecord.ParseTime(l.record.Renewed); ok && how == liveEvent {
+		l.skew = l.renewedAt.Sub(stated)
+	} else if !isSameHolder {
+		l.skew = 0
+	}
 }
 
 // acquiredAt returns the start of the holder's term, or the time at which the

@@ -242,9 +242,11 @@ func (t *lockTracker) applyVersion(
 	}
 	c.end = l.orderlyEnd(next.Holder != "")
 	l.isPrompt = how == liveEvent && l.arrivesPromptly(next, arrived)
+	isSameHolder := next.Holder == l.record.Holder
 	l.record = *next
 	l.renewalArrivedAt = arrived
 	l.renewedAt = written
+	l.learnSkew(isSameHolder, how)
 	l.lapsed = false
 	l.maybeExpired, l.unverified, l.createdAt = false, false, time.Time{}
 	if l.flinkCluster != "" {

@@ -108,6 +108,9 @@ func (layout) State(all map[string]*keys.Key) keys.State {
 		s.Grace, s.Unknown = 0, Paused
 	} else if s.Grace > 0 {
 		s.Unknown = Failsafe
+		if s.Vacant == journal.EndAbandoned {
+			s.Grace = 0 // no member reaches the store, so the primary could not take its key back
+		}
 	}
 	return s
 }
