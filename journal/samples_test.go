@@ -2,9 +2,11 @@ package journal_test
 
 import (
 	"reflect"
+	"slices"
 	"testing"
 	"time"
 
+	"github.com/go-json-experiment/json"
 	"github.com/stretchr/testify/require"
 
 	"github.com/leadership-journal/journald/journal"
@@ -160,6 +162,24 @@ func TestSamplesAreComplete(t *testing.T) {
 	})
 }
 
+// The golden files are older than these members.
+func TestMembersOfRules3(t *testing.T) {
+	for kind, members := range map[string]string{
+		"grant":    `{"candidate":"a","session":"s","continues":"r"}`,
+		"revoke":   `{"session":"s","reason":"x","end":"released"}`,
+		"ready":    `{"session":"s","ready":true,"unfitStandbys":"b is stopped"}`,
+		"withdraw": `{"session":"s","reason":"x","ends":true}`,
+		"watch":    `{"target":"t","revision":0,"entry":null,"gap":true,"reason":"x","vacant":"lapsed"}`,
+		"alert":    `{"name":"NoLeader","reason":"x","renewed":"2026-08-01T10:00:00Z","projector":7,"basis":40}`,
+	} {
+		data, err := journal.DecodeData(kind, []byte(members), json.RejectUnknownMembers(true))
+		require.NoError(t, err, kind)
+		again, err := json.Marshal(data)
+		require.NoError(t, err)
+		require.JSONEq(t, members, string(again))
+	}
+}
+
 // requireFull fails if an exported field has its zero value.
 func requireFull(t *testing.T, at string, v reflect.Value) {
 	t.Helper()
@@ -168,6 +188,10 @@ func requireFull(t *testing.T, at string, v reflect.Value) {
 		// The golden files are older than approvals: see TestApprovalMembers.
 		if !f.IsExported() || f.Name == "Approves" || f.Name == "Approvals" {
 			continue
+		}
+		if slices.Contains([]string{"Continues", "End", "Ends", "UnfitStandbys", "Vacant"}, f.Name) ||
+			at+f.Name == "watchReason" || at+f.Name == "alertRenewed" {
+			continue // see TestMembersOfRules3
 		}
 		if at == "withdraw" && f.Name == "Decision" {
 			continue // the golden file is from a candidate

@@ -74,7 +74,7 @@ steps:
 `
 	_, open := runTimeline(t, recordsOf(t, lostLeader), Options{Component: "primary", Kinds: []string{Gap}})
 	require.Equal(t, 1, open.Components[0].Gaps)
-	require.Equal(t, 30*time.Second, time.Duration(open.Components[0].Leaderless), "up to the alert, after which nothing came")
+	require.Equal(t, 45*time.Second, time.Duration(open.Components[0].Leaderless), "from the last renewal to the alert, after which nothing came")
 	lines, _ := runTimeline(t, recordsOf(t, lostLeader+`  - join:    {candidate: db-2}
   - confirm: {component: primary, session: second, address: "db-2:5432"}
   - advance: 1m
@@ -99,6 +99,7 @@ func TestHandoverSentences(t *testing.T) {
 		"15 retry db-2 could not confirm, and tries again in 1s: 503",
 		"16 unconfirmed db-2 had the lead for 4s without having confirmed",
 		"16 confirmed db-2 confirmed after 4s: db-2:5432, at attempt 2",
+		"16 gap nobody led for 4s, since 2026-01-01T00:01:07Z: db-1 released it; db-2 leads",
 		"17 published cm shows db-2:5432 after 0s",
 		"18 ignored ignored as stale: confirm of db-1: the session has ended",
 		"18 term db-2 leads at the end of the range, for 4s",
@@ -351,8 +352,8 @@ func TestMemoryDoesNotGrowWithLength(t *testing.T) {
 	timeline := NewTimeline(Options{Emit: func(*Entry) error { entries++; return nil }})
 	var first, last runtime.MemStats
 	n := 0
-	require.NoError(t, generateRecords(60_000, func(r *journal.Record) error {
-		if n++; n == 30_000 {
+	require.NoError(t, generateRecords(135_000, func(r *journal.Record) error {
+		if n++; n == 105_000 { // the view has all the sessions that it keeps
 			runtime.GC()
 			runtime.ReadMemStats(&first)
 		}
@@ -360,7 +361,7 @@ func TestMemoryDoesNotGrowWithLength(t *testing.T) {
 	}))
 	runtime.GC()
 	runtime.ReadMemStats(&last)
-	require.Less(t, last.HeapAlloc, first.HeapAlloc+2<<20, "kept for 30,000 records")
+	require.Less(t, last.HeapAlloc, first.HeapAlloc+1<<20, "kept for 30,000 records")
 	require.Greater(t, entries, 60_000)
 	runtime.KeepAlive(timeline)
 }
@@ -410,11 +411,11 @@ steps:
 	require.Less(t, time.Duration(summary.Components[0].Leaderless), 10*time.Millisecond)
 }
 
-// After a crash nobody leads from the last renewal of the lease on.
+// After a crash nobody leads from the last renewal of the lease until the successor confirms.
 func TestGapAfterCrash(t *testing.T) {
 	lines, summary := runTimeline(t, spread(recordsOf(t, takeoverScenario)), Options{Component: "primary"})
 	text := strings.Join(lines, "\n")
-	require.Contains(t, text, "9 gap nobody led for 15.008s, since 2026-01-01T00:00:00Z: the term of db-1 ended; db-2 leads")
+	require.Contains(t, text, "10 gap nobody led for 40.004s, since 2026-01-01T00:00:00Z: db-1 stopped renewing; db-2 leads")
 	require.Zero(t, summary.Components[0].Unmeasured)
 }
 

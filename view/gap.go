@@ -3,7 +3,6 @@ package view
 import (
 	"cmp"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/leadership-journal/journald/journal"
@@ -113,6 +112,16 @@ func (f *recordApplier) stopWork(c *Component, at time.Time) {
 	}
 }
 
+// stopTermsAtLeave ends the work of a candidate that has left with open terms.
+func (f *recordApplier) stopTermsAtLeave(k *Candidate) {
+	for _, c := range f.group.index.componentsLedBy(k.Name) {
+		f.stopWork(c, f.occurredAt)
+		if f.group.datesWork() && c.Vacancy().End == "" && c.Term.Incarnation == k.Incarnation {
+			c.mutableHandover().Vacancy = &Vacancy{End: journal.EndReleased, RecordedAt: f.view.time}
+		}
+	}
+}
+
 // resumeTermsAfterLeave handles the join of a candidate that has left with open
 // terms. In an external election it may still hold them.
 func (f *recordApplier) resumeTermsAfterLeave(k *Candidate) {
@@ -152,7 +161,8 @@ func (f *recordApplier) noteVacancy(d *journal.Revoke) {
 	if c.Vacancy().End == journal.EndUnmeasured { // the holder had stopped before, with the lock
 		v.End, v.StoppedBy = journal.EndUnmeasured, time.Time{}
 	}
-	if c.Vacancy().End == journal.EndReleased { // its holder has left before
+	hasLetGo := d.Reason == reasonShutdown || (c.Term.Released && f.group.Policy.Election == policy.Managed)
+	if (v.End == "" && d.Lease == nil && hasLetGo) || c.Vacancy().End == journal.EndReleased {
 		v.End, v.StoppedBy = journal.EndReleased, time.Time{}
 	}
 	isLate := d.Decision == nil && c.Term.StoppedAt().Before(f.view.time)
@@ -206,23 +216,6 @@ func (f *recordApplier) applyLateGap(d *journal.Watch) *LateGap {
 	s.Until = timestampOf(gap.Since)
 	f.component.removeTermOverlap(s.ID)
 	return gap
-}
-
-// noteOrderlyLeave marks the elections of a candidate that has left by itself. If
-// it was the last one, they have ended in order and raise no alert.
-func (f *recordApplier) noteOrderlyLeave(k *Candidate) {
-	if !f.group.datesWork() || strings.HasPrefix(f.record.Event.Source, "projector/") {
-		return
-	}
-	for _, name := range k.Components {
-		c := f.group.Components[name]
-		if c == nil || c.HasCandidates() || c.LeaderlessSince.IsZero() {
-			continue
-		}
-		if v := c.Vacancy(); v.End == "" && v.StoppedBy.IsZero() && (c.Term == nil || c.Term.Candidate == k.Name) {
-			c.mutableHandover().Vacancy = &Vacancy{End: journal.EndReleased, RecordedAt: f.view.time}
-		}
-	}
 }
 
 // lastChange returns the time before which the next term can't have begun.

@@ -268,10 +268,7 @@ func (f *recordApplier) applyLeave(d *journal.Leave) Result {
 	k.Left = f.record.Sequence
 	k.Heard = f.record.Sequence
 	f.releaseTerms(k)
-	for _, c := range f.group.index.componentsLedBy(k.Name) {
-		f.stopWork(c, f.occurredAt)
-	}
-	f.noteOrderlyLeave(k)
+	f.stopTermsAtLeave(k)
 
 	f.queueComponentsOfCandidate(k)
 	f.groupNeedsEvaluation = true

@@ -107,7 +107,7 @@ func TestAlertSeverity(t *testing.T) {
 			compared++
 		}
 	}
-	require.Equal(t, 12, compared)
+	require.Equal(t, 13, compared)
 }
 
 func TestCheckOfAStartingServer(t *testing.T) {

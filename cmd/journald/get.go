@@ -109,7 +109,7 @@ func (g *getCommand) run(ctx context.Context, resource, name string) error {
 	if err != nil {
 		return err
 	}
-	if resource == "leaders" && !g.at.isSet() && g.warnOfBlindObservers(ctx) {
+	if resource == "leaders" && !g.at.isSet() && !strings.Contains(name, "/") && g.warnOfBlindObservers(ctx) {
 		l.emptyText = "No component is known."
 	}
 	if g.follow {

@@ -244,7 +244,7 @@ func TestReplayServer(t *testing.T) {
 	s.must("publish", "confirm", "demo/web", "candidate=web-1", "session=S1", "address=http://web-1", "--wait", "applied")
 	require.Contains(t, s.must("replay", "--gaps", "--from", "-24h"), "No time without a leader from ")
 	s.must("publish", "revoke", "demo/web", "session=S1", "reason=lost", "--wait", "applied")
-	gaps := s.run("replay", "--gaps", "--from", "-24h")
+	gaps := s.run("replay", "--gaps", "--from", "-24h", "--longer-than", "1us")
 	require.Equal(t, 1, gaps.code, gaps.err)
 	require.Contains(t, gaps.out, "open")
 	require.Contains(t, s.must("why", "demo/web"), "Nobody leads since record ")

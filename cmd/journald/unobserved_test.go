@@ -20,7 +20,7 @@ func TestUnobservedElection(t *testing.T) {
 	require.Equal(t, checkWarning, check.code)
 	require.Contains(t, check.out, "NotObserved of kube-system: the leaders of 1 component are not known since ")
 	gaps := s.run("replay", "--gaps")
-	require.Equal(t, exitNegative, gaps.code)
+	require.Equal(t, exitUnknown, gaps.code)
 	require.Contains(t, gaps.out, "not known: kubernetes was not observed")
 
 	s.must("publish", "watch", "kube-system", "target=kubernetes", "gap=true", "since="+since, "until="+time.Now().UTC().Format(time.RFC3339Nano))

@@ -179,8 +179,9 @@ func (m *Model) leave(d *journal.Leave) string {
 	p := k.process()
 	for _, c := range m.components {
 		delete(c.failedToConfirm, p)
-		if m.isManaged() && c.term != nil && c.term.Process == p {
-			c.term.released = true
+		if t := c.term; t != nil && t.Process == p {
+			t.released = t.released || m.isManaged()
+			t.hasLetGo = !m.hasLeaseExpired(t) || c.alerts["NoLeader"] <= c.epoch()
 		}
 	}
 	return "applied"

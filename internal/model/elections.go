@@ -124,7 +124,13 @@ func (m *Model) isLeaderless(c *component) bool {
 	if c.term != nil && !m.hasHolderStopped(c.term) && !m.candidate(c.term.Candidate).hasLeft {
 		return false
 	}
-	return c.intent != nil || m.hasCandidate(c)
+	return (c.intent != nil && !m.hasEndedInOrder(c)) || m.hasCandidate(c)
+}
+
+// hasEndedInOrder reports whether the last holder has let go by itself.
+func (m *Model) hasEndedInOrder(c *component) bool {
+	t := cmp.Or(c.term, c.lastEndedTerm)
+	return t != nil && t.hasLetGo
 }
 
 func (m *Model) hasCandidate(c *component) bool {
@@ -141,6 +147,12 @@ func (m *Model) hasCandidate(c *component) bool {
 func (m *Model) elect(c *component, old *term, reason string) *candidate {
 	afterTimeout := reason == "confirm-timeout"
 
+	// A yield still counts if its holder has ended the term with a revoke.
+	ordered := old
+	if old == nil {
+		ordered = c.lastEndedTerm
+	}
+
 	var eligible []*candidate
 	for _, k := range m.candidates {
 		forced := c.forcedSuccessor() == k.name
@@ -153,8 +165,8 @@ func (m *Model) elect(c *component, old *term, reason string) *candidate {
 		}
 
 		// A designated successor wins regardless of the ranking.
-		namedByYield := old != nil && old.yield != nil && old.yield.to == k.name
-		if forced || (namedByYield && m.isFit(c, k, old.yield.transfer != nil)) {
+		namedByYield := ordered != nil && ordered.yield != nil && ordered.yield.to == k.name && (old != nil || ordered.Candidate != k.name)
+		if forced || (namedByYield && m.isFit(c, k, ordered.yield.transfer != nil)) {
 			return k
 		}
 		if afterTimeout && (k.health == "fail" || k.lastHealthRunFailed()) {

@@ -83,6 +83,7 @@ type term struct {
 	epoch               uint64 // sequence of the grant
 	beganAt             time.Time
 	endedAt             time.Time
+	hasLetGo            bool       // its holder has ended it in order
 	endReason           string     // the reason why it ended
 	revokeSequence      uint64     // sequence of the revoke, if journald decided it
 	successor           *candidate // the candidate to be granted right after that revoke

@@ -186,6 +186,9 @@ func (m *Model) revoke(c *component, d *journal.Revoke) string {
 		c.term.revokeSequence = m.sequence
 		c.term.successor = m.elect(c, c.term, d.Reason)
 	}
+	if d.Lease == nil && (d.Reason == "shutdown" || (c.term.released && m.isManaged())) {
+		c.term.hasLetGo = true
+	}
 	m.endTerm(c, d.Reason)
 
 	if d.Lease != nil {

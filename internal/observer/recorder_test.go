@@ -73,8 +73,8 @@ func TestServicePublishesItsTerms(t *testing.T) {
 	})
 	record(t, r, heldBy("b", "2", time.Time{}), free("", time.Time{}))
 	record(t, j.Recorder("kubernetes"), free("", time.Time{}))
-	require.Equal(t, []string{"grant a", "confirm a", "grant b", "lock held by b", "lock free", "lock free"}, j.Events())
-	require.Equal(t, "b", j.Leader(lock.Group, lock.Component))
+	require.Equal(t, []string{"grant a", "confirm a", "grant b", "lock held by b", "lock free", "revoke b: released", "lock free"}, j.Events())
+	require.Empty(t, j.Leader(lock.Group, lock.Component), "the service has not reported the end")
 }
 
 // TestImportedTermContinues observes a lock whose holder has acquired it before

@@ -33,6 +33,7 @@ func (t *gapTimes) updateAfter(r *journal.Record, result view.Result, now time.T
 	if result.Component != nil {
 		t.updateWithdrawn(r)
 		t.updateComponent(result.Group, result.Component, now)
+		t.addLateTime(r, result)
 		return
 	}
 
@@ -41,6 +42,19 @@ func (t *gapTimes) updateAfter(r *journal.Record, result view.Result, now time.T
 		for _, c := range result.Group.Components {
 			t.updateComponent(result.Group, c, now)
 		}
+	}
+}
+
+// addLateTime adds the time without a leader that a record shows in hindsight.
+func (t *gapTimes) addLateTime(r *journal.Record, result view.Result) {
+	name, term := r.Event.Group+"/"+r.Event.Component, result.Component.Term
+	if gap := result.LateGap; gap != nil {
+		t.totalGap[name] += gap.Until.Sub(gap.Since)
+	}
+	isFirstConfirm := term != nil && term.ConfirmedBy == r.Sequence && term.Began != 0
+	if end := t.lastEnd[name]; isFirstConfirm && !end.IsZero() && !end.Before(term.Since) {
+		t.lastEnd[name] = result.Component.LeaderlessUntil(end)
+		t.totalGap[name] += max(t.lastEnd[name].Sub(end), 0)
 	}
 }
 
@@ -67,6 +81,9 @@ func (t *gapTimes) updateComponent(g *view.Group, c *view.Component, now time.Ti
 	// Find the start of the gap, which stays zero if there is none. Two
 	// cases count in addition to those that the view reports.
 	since := c.LeaderlessSince
+	if c.Term != nil && c.Term.Began == 0 && c.Term.Stopped == 0 && !c.Term.Released && g.HolderLeft(c.Term) == 0 {
+		since = time.Time{} // a simulated grant gets no confirmation; a real one adds its delay
+	}
 	if since.IsZero() && c.Term != nil {
 		// The term is open, but its holder's lease may have expired.
 		since = t.expired[view.Holder{

@@ -278,7 +278,7 @@ steps:
 	}
 	summary, err := timeline.End(time.Time{})
 	require.NoError(t, err)
-	require.Equal(t, 10*time.Minute-15*time.Second, time.Duration(summary.Components[0].Leaderless), "since the lease expired")
+	require.Equal(t, 10*time.Minute, time.Duration(summary.Components[0].Leaderless), "since the last renewal")
 
 	r := simulate(t, records, func(p *policy.Policy) { p.LeaderlessAfter = policy.Duration(time.Hour) })
 	require.Len(t, r.Components, 1)

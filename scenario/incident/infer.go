@@ -352,8 +352,7 @@ func (inf *faultInference) endSilence(i int, candidate string) {
 // have been silent.
 func (inf *faultInference) inferFromNoLeader(i int, r *journal.Record, g *view.Group) {
 	c := g.Components[r.Event.Component]
-	if c != nil && c.Term != nil && c.LeaderlessSince.IsZero() &&
-		g.Policy.Election == policy.Managed {
+	if c != nil && c.Term != nil && !c.Term.Released && g.HolderLeft(c.Term) == 0 && g.Policy.Election == policy.Managed {
 		wait := time.Duration(g.Policy.LeaderlessAfter) + time.Duration(g.Policy.Lease.Duration)
 		inf.addSilence(i, c.Term.Candidate, r.Time.Add(-wait))
 	}

@@ -23,6 +23,9 @@ type resumePosition struct {
 	// FlinkNamespaces has the namespace of each observed Flink cluster.
 	FlinkNamespaces map[string]string `json:"clusters,omitempty"`
 
+	// ProvenUntil is the result of lockTracker.provenUntil.
+	ProvenUntil time.Time `json:"provenUntil,omitzero"`
+
 	hasFound       bool
 	lastObservedAt time.Time // when the cluster was last observed; zero on the first start
 }
@@ -67,6 +70,7 @@ type outageRecorder struct {
 
 	mu            sync.Mutex
 	interruptedAt time.Time // start of the journal's open interruption, or zero
+	provenUntil   time.Time // if changes were missed, leaders are not known from then on; may be zero
 }
 
 // allWatchesWorking reports whether all objects are being observed.
@@ -87,6 +91,10 @@ func (c *outageRecorder) markChangesMissed(ctx context.Context, f *watchFeed) er
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	f.watchHealth.markChangesMissed()
+	lostAt, _ := f.watchHealth.interruption()
+	if at := c.lockTracker.provenUntil(lostAt); c.provenUntil.IsZero() || at.Before(c.provenUntil) {
+		c.provenUntil = at
+	}
 	return c.beginInterruption(ctx, 0)
 }
 
@@ -165,12 +173,16 @@ func (c *outageRecorder) endInterruption(ctx context.Context) error {
 
 	// If the watches have recovered all changes, no period remains unknown, and
 	// the interruption is closed with a length of zero.
-	since, until := c.interruptedAt, c.interruptedAt
+	since, until, proven := c.interruptedAt, c.interruptedAt, c.provenUntil
+	c.provenUntil = time.Time{}
 	if since.IsZero() {
 		return nil
 	}
 	if missed {
 		until = time.Now()
+	}
+	if missed && !proven.IsZero() && proven.Before(since) {
+		since = proven
 	}
 	c.source.logger.InfoContext(ctx, "elections are observed again",
 		"since", since, "changesMissed", missed)
@@ -208,6 +220,7 @@ func (c *outageRecorder) resumePosition() resumePosition {
 	p := resumePosition{
 		Revisions:       map[string]uint64{},
 		FlinkNamespaces: c.lockTracker.copyFlinkNamespaces(),
+		ProvenUntil:     c.lockTracker.provenUntil(time.Now()).UTC(),
 	}
 	for _, f := range c.feeds {
 		f.watchHealth.mu.Lock()

@@ -38,6 +38,20 @@ func (t *lockTracker) reportExpired(ctx context.Context) {
 	}
 }
 
+// provenUntil returns the oldest last renewal of the locks that are held at a time,
+// but at most maxEventDelay before it. Their holders may have stopped since then.
+func (t *lockTracker) provenUntil(at time.Time) time.Time {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	oldest := at
+	for _, l := range t.locks {
+		if !l.expiresAt().IsZero() && l.renewedAt.Before(oldest) && at.Sub(l.renewedAt) <= maxEventDelay {
+			oldest = l.renewedAt
+		}
+	}
+	return oldest
+}
+
 // verifyWithin is the time in which an overdue lock is normally read again.
 const verifyWithin = 3 * tickInterval
 

@@ -70,9 +70,6 @@ type watchFeed struct {
 	// older.
 	newestLockWriteAt time.Time
 
-	// lateEventAt is the arrival of the last event that was clearly delayed.
-	lateEventAt time.Time
-
 	failureLoggedAt time.Time // when a failure was last logged
 }
 

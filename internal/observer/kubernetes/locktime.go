@@ -144,14 +144,8 @@ func (l *lock) writtenAt(next *lockrecord.Record, arrived time.Time, how deliver
 		return stated // the arrival says nothing about an old change
 	}
 
-	// A write may be stored long after its stamp, and a new holder's clock may be
-	// wrong. So the arrival counts unless there is a sign that the watch lags.
-	if arrived.Sub(stated) > promptWithin {
-		isLagging := l.unverified || arrived.Sub(l.feed.lateEventAt) < promptWithin
-		if isSameClock && l.arrivesPromptly(next, arrived) || !isSameClock && !isLagging {
-			return arrived
-		}
-		l.feed.lateEventAt = arrived
+	if arrived.Sub(stated) > promptWithin && l.isStampedEarly(next, stated, arrived) {
+		return arrived
 	}
 
 	inRange := stated.After(l.renewedAt) && stated.Before(arrived)
@@ -165,6 +159,18 @@ func (l *lock) writtenAt(next *lockrecord.Record, arrived time.Time, how deliver
 		l.feed.newestLockWriteAt = stated
 	}
 	return stated
+}
+
+// isStampedEarly reports whether the time in a live event is old because of the
+// holder's clock or a slow write, and not because the watch has lagged.
+func (l *lock) isStampedEarly(next *lockrecord.Record, stated, arrived time.Time) bool {
+	if next.Holder == l.record.Holder || next.Holder == "" {
+		spacing := arrived.Sub(l.renewalArrivedAt)
+		return spacing > promptWithin && (spacing-l.statedRenewalInterval(next)).Abs() < promptWithin/2 && l.isPrompt
+	}
+	wasWatched := l.feed.newestLockWriteAt.Sub(stated) > promptWithin
+	expires := l.renewedAt.Add(l.record.Duration)
+	return wasWatched || (l.record.Holder != "" && arrived.After(expires) && expires.Sub(stated) > promptWithin)
 }
 
 // learnSkew sets l.skew after a renewal. Only a live event shows the skew.

@@ -78,7 +78,7 @@ func TestRandomHour(t *testing.T) {
 			sleep.For(t.Context(), length)
 			if fault != delay && random.IntN(3) == 0 {
 				server.dropWatchCache()
-				maxUnknown += length + 10*time.Second // backoff, or the age of the position
+				maxUnknown += length + 10*time.Second + observertest.LeaseDuration // backoff, and the age of renewals
 			}
 			server.setNetwork(connected)
 			if fault == restart {

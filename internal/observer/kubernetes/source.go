@@ -134,7 +134,7 @@ func (s *Source) Observe(ctx context.Context, recorder *observer.Recorder) error
 
 	t := newTracker(s, q, &saved)
 	t.locksFromAuditLog = flinkLocksFromAuditLog(recorded)
-	c := &outageRecorder{source: s, recorder: recorder, lockTracker: t, interruptedAt: saved.lastObservedAt}
+	c := &outageRecorder{provenUntil: saved.ProvenUntil, source: s, recorder: recorder, lockTracker: t, interruptedAt: saved.lastObservedAt}
 	for _, query := range s.queries() {
 		f := &watchFeed{
 			source:         s,

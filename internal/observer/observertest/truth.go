@@ -44,6 +44,7 @@ type Truth struct {
 type term struct {
 	holder string
 	view.Period
+	expiry time.Time // Until is its last write
 }
 
 // Add adds a successful write of a Lease.
@@ -59,17 +60,17 @@ func (t *Truth) Add(lease string, spec *coordinationv1.LeaseSpec) {
 	expiry := at.Add(time.Duration(*spec.LeaseDurationSeconds) * time.Second)
 
 	// A write before the expiry either extends the last term or cuts it short.
-	if terms := t.terms[component]; len(terms) > 0 && !terms[len(terms)-1].Until.Before(at) {
+	if terms := t.terms[component]; len(terms) > 0 && !terms[len(terms)-1].expiry.Before(at) {
 		last := &terms[len(terms)-1]
+		last.Until, last.expiry = at, at
 		if last.holder == holder {
-			last.Until = expiry
+			last.expiry = expiry
 			return
 		}
-		last.Until = at
 	}
 	if holder != "" {
-		period := view.Period{Since: at, Until: expiry}
-		t.terms[component] = append(t.terms[component], term{holder: holder, Period: period})
+		period := view.Period{Since: at, Until: at}
+		t.terms[component] = append(t.terms[component], term{holder: holder, Period: period, expiry: expiry})
 	}
 }
 
