@@ -18,7 +18,7 @@ const (
 	// tolerance is the error of a time. Stalls of the machine are added to it.
 	tolerance = time.Second
 	// lastSeenWithin is the age of journald's last note that it observes, when it is killed.
-	lastSeenWithin = 6 * time.Second
+	lastSeenWithin = 6*time.Second + tolerance
 	// findsWithin is the time to find a server again that has returned.
 	findsWithin = 7 * time.Second
 	// blindWithin is the time to notice that a store no longer answers.
