@@ -94,6 +94,7 @@ lint: compat types ## check style, types, layers and formatting, and that go.mod
 	GOOS=windows "$$($(subst tool -,tool -n -,$(LINTER)))" run ./internal/disk ./internal/program
 	go mod tidy -diff
 	go -C tools/release mod tidy -diff
+	go -C test/chaos/cmd/locker mod tidy -diff
 	bash -n .ci/run
 	bash -n .ci/install
 

@@ -339,7 +339,7 @@ func (d *decider) leaderlessSince() time.Time {
 	}
 
 	// There may have been a leader while the election was not observed.
-	return maxTime(since, d.group.lastUnobservedTime(c))
+	return maxTime(maxTime(since, c.Vacancy().NeededSince), d.group.lastUnobservedTime(c))
 }
 
 // updateUnconfirmedGrantAlert raises or clears the alert GrantedUnconfirmed. In

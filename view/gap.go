@@ -29,6 +29,8 @@ type Vacancy struct {
 	// StoppedBy is set if only the old leader's last renewal is known. It may
 	// have worked until this time.
 	StoppedBy time.Time `json:"stoppedBy,omitzero"`
+	// NeededSince is the join of the first candidate after an orderly end.
+	NeededSince time.Time `json:"neededSince,omitzero"`
 }
 
 // TermNotes has the facts that few terms have.
@@ -112,6 +114,16 @@ func (f *recordApplier) stopWork(c *Component, at time.Time) {
 	}
 }
 
+// noteFirstCandidate starts the time of rule NoLeader for the components that have
+// ended in order, and now get a candidate again.
+func (f *recordApplier) noteFirstCandidate(components []string) {
+	for _, name := range components {
+		if c := f.group.Components[name]; c != nil && !c.HasCandidates() && c.Vacancy().End == journal.EndReleased {
+			c.Handover.Vacancy.NeededSince = f.view.time
+		}
+	}
+}
+
 // stopTermsAtLeave ends the work of a candidate that has left with open terms.
 func (f *recordApplier) stopTermsAtLeave(k *Candidate) {
 	for _, c := range f.group.index.componentsLedBy(k.Name) {
@@ -151,7 +163,7 @@ func (f *recordApplier) applyObservedState(d *journal.Ready) {
 // noteVacancy keeps the facts of a revoke that later rules and reports need.
 func (f *recordApplier) noteVacancy(d *journal.Revoke) {
 	c := f.component
-	v := Vacancy{End: d.End, RecordedAt: f.view.time, StoppedBy: c.Vacancy().StoppedBy}
+	v := Vacancy{End: d.End, RecordedAt: f.view.time, StoppedBy: c.Vacancy().StoppedBy, NeededSince: c.Vacancy().NeededSince}
 	if d.Lease != nil && !c.Term.HasLapsed() && !c.Term.Released {
 		v.StoppedBy = f.occurredAt
 		if d.Decision != nil {

@@ -182,6 +182,7 @@ func (f *recordApplier) applyJoin(d *journal.Join) Result {
 	// run again for both sets, so queue the old ones here, and the new ones at
 	// the end.
 	f.queueComponentsOfCandidate(k)
+	f.noteFirstCandidate(d.Components)
 	reportedHealth := k.reportsHealth()
 	if k.Joined != 0 {
 		f.group.removeCandidate(k)

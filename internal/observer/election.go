@@ -45,6 +45,9 @@ type Election struct {
 	// keeps a replayed release from ending a later term.
 	EndedSession string
 
+	// EndedHolder is the name that its holder had in the lock. It may be empty.
+	EndedHolder string
+
 	// RenewedAfterExpiry is set if the holder has renewed its lock after the
 	// expiry, so that the same session leads again.
 	RenewedAfterExpiry bool

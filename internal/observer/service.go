@@ -3,6 +3,7 @@ package observer
 import (
 	"cmp"
 	"context"
+	"slices"
 	"time"
 
 	"github.com/leadership-journal/journald/internal/sleep"
@@ -70,14 +71,19 @@ func (r *Recorder) recordLateGap(ctx context.Context, e *Election) error {
 	return err
 }
 
-// serviceName returns the name under which the holder of a lock has reported its
-// terms before, or else its name in the lock.
+// serviceName returns the name under which the holder of a lock has joined or
+// reported before, or else its name in the lock.
 func (r *Recorder) serviceName(key Key, holder *journal.LeaderInfo) string {
 	name := holder.Candidate
 	r.journal.Read(func(v *view.View) {
 		g := v.Group(key.Group)
 		if v.Rules() < 3 || g == nil || g.Components[key.Component] == nil {
 			return
+		}
+		for _, k := range g.Candidates {
+			if slices.Contains(k.Components, key.Component) && view.HoldsLock(k.Name, holder) {
+				name = k.Name
+			}
 		}
 		for _, s := range g.Components[key.Component].Sessions {
 			if s.Candidate != "" && s.Candidate != holder.Candidate && view.HoldsLock(s.Candidate, holder) {
@@ -107,6 +113,10 @@ func (s *electionState) covers(ctx context.Context, e *Election, isFirstLook boo
 	changedAt := cmp.Or(e.Since, time.Now())
 	if e.Leader == nil {
 		isSameHolding := s.lockSession != "" || cmp.Or(e.Renewed, e.Since).After(s.lastChangeAt)
+		if e.Replayed { // its time may be wrong, and the term a later one
+			isSameHolding = (s.lockSession != "" && s.lockSession == e.EndedSession) ||
+				view.HoldsLock(s.candidate, &journal.LeaderInfo{Candidate: e.EndedHolder})
+		}
 		return s.session == "" || e.IsUnpublished || !isSameHolding || changedAt.Before(s.lastChangeAt) ||
 			(!e.Renewed.IsZero() && e.Renewed.Before(s.lastChangeAt.Add(-maxClockSkew)))
 	}

@@ -65,14 +65,15 @@ type shownTerm struct {
 
 // counts tell how much a run has compared.
 type counts struct {
-	compared, leaderless, bounded, unknown, prolonged, wrong time.Duration
-	holdings, gaps, outages, alerts, checks                  int
+	compared, leaderless, bounded, unknown, prolonged, undated, wrong time.Duration
+	holdings, gaps, outages, alerts, checks                           int
 }
 
 func (c counts) String() string {
-	return fmt.Sprintf("compared=%.0fs leaderless=%.0fs bounded=%.0fs unknown=%.0fs prolonged=%.0fs wrong=%.1fs "+
+	return fmt.Sprintf("compared=%.0fs leaderless=%.0fs bounded=%.0fs unknown=%.0fs prolonged=%.0fs undated=%.0fs wrong=%.1fs "+
 		"holdings=%d gaps=%d outages=%d alerts=%d checks=%d",
-		c.compared.Seconds(), c.leaderless.Seconds(), c.bounded.Seconds(), c.unknown.Seconds(), c.prolonged.Seconds(), c.wrong.Seconds(),
+		c.compared.Seconds(), c.leaderless.Seconds(), c.bounded.Seconds(), c.unknown.Seconds(), c.prolonged.Seconds(),
+		c.undated.Seconds(), c.wrong.Seconds(),
 		c.holdings, c.gaps, c.outages, c.alerts, c.checks)
 }
 
@@ -238,6 +239,11 @@ func (t *trial) compareAt(at time.Time, outages []span) string {
 		return ""
 	}
 
+	if t.hasUnknownClock(at) {
+		t.total.undated += compareEvery
+		return ""
+	}
+
 	t.total.compared += compareEvery
 	truth := "nobody works"
 	if i := slices.IndexFunc(t.holdings, func(h *holding) bool { return h.has(at) }); i >= 0 {
@@ -266,11 +272,12 @@ func (t *trial) compareAt(at time.Time, outages []span) string {
 	i := slices.IndexFunc(t.terms, func(s shownTerm) bool { return !at.Before(s.Since) && (s.Ended.IsZero() || at.Before(s.Ended)) })
 	switch {
 	case i < 0 && isFree:
+	case i < 0 && t.kinds[0] == "election" && outage >= 0 && t.isFarewell(outages[outage]): // it has ended with its last key
 	case i < 0 && outage >= 0 && (!outages[outage].has(near.from) || !outages[outage].has(near.to)):
 	case i < 0:
 		return "journald has neither a term nor a gap, and " + truth
 	case works(t.terms[i].Candidate):
-	case outage >= 0 && slices.ContainsFunc(t.gaps, func(n entry) bool { return n.AtLeast && near.widened(0, lockLife).has(n.Since) }):
+	case outage >= 0 && slices.ContainsFunc(t.gaps, func(n entry) bool { return t.mayHaveBegunBy(n, near) }):
 		t.total.bounded += compareEvery
 	case outage >= 0 && t.isProlonged(at):
 		t.total.prolonged += compareEvery
@@ -278,6 +285,27 @@ func (t *trial) compareAt(at time.Time, outages []span) string {
 		return fmt.Sprintf("journald says that %s leads, and %s", t.terms[i].Candidate, truth)
 	}
 	return ""
+}
+
+// mayHaveBegunBy reports whether a gap without a known start may reach back to a time.
+// The last renewal of a managed leader is lost with journald.
+func (t *trial) mayHaveBegunBy(gap entry, at span) bool {
+	if t.store == t.w.journald {
+		for _, away := range t.store.away {
+			if away.widened(lockLife, 0).meets(at) {
+				at.to = away.to
+			}
+		}
+	}
+	return gap.AtLeast && at.widened(0, lockLife).has(gap.Since)
+}
+
+// hasUnknownClock reports whether a change of a Lease can only be dated by a clock that
+// is wrong, because journald or the store was away.
+func (t *trial) hasUnknownClock(at time.Time) bool {
+	return strings.HasSuffix(t.name, "skewed") && t.store == t.w.apiServer && slices.ContainsFunc(t.servers(), func(s *server) bool {
+		return slices.ContainsFunc(s.away, func(a absence) bool { return a.widened(lockLife, 2*tolerance).has(at) })
+	})
 }
 
 // holderBefore returns the holder of the newest term that began by that time.

@@ -35,6 +35,14 @@ spec:
             description: >-
               A candidate has joined, or the targets show an address, but no candidate holds the term. `journald describe
               {{ $labels.group }}/{{ $labels.component }}` lists the reason for each candidate.
+        - alert: LockAbandoned
+          expr: 'max by (namespace, job, group, component) (journald_alerts_active{name="LockAbandoned"}) > 0'
+          labels: {severity: warning}
+          annotations:
+            summary: "The lock of {{ $labels.group }}/{{ $labels.component }} lapsed long ago"
+            description: >-
+              It had lapsed long before journald's first look, and nobody has taken it since. Start its service again. If
+              the service is retired, end the election with `journald forget {{ $labels.group }}/{{ $labels.component }}`.
         - alert: GrantedUnconfirmed
           expr: 'max by (namespace, job, group, component) (journald_alerts_active{name="GrantedUnconfirmed"}) > 0'
           labels: {severity: warning}
@@ -233,7 +241,7 @@ spec:
               The leaders of managed elections stop. Bring back a majority of the NATS servers; `journald status` shows
               which members are away.
         - alert: NotObserved
-          expr: max by (namespace, job, observer) (journald_observer_interrupted) > 0
+          expr: max by (namespace, job, observer) (journald_observer_blind) > 0
           for: 1m
           labels: {severity: warning}
           annotations:

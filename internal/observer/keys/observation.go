@@ -407,9 +407,11 @@ func (o *observation) tick(ctx context.Context) error {
 	}
 	o.saveFault(ctx)
 
-	if !o.interrupted && !o.syncedAt.IsZero() && time.Since(o.lastContact) > outageAfter {
-		// The holders may not reach the store either, and stop although their keys stay.
-		o.interrupted, o.missedChanges = true, true
+	// The holders may not reach a silent store either, and stop although their keys stay.
+	isSilent := !o.syncedAt.IsZero() && time.Since(o.lastContact) > outageAfter
+	o.missedChanges = o.missedChanges || isSilent
+	if isSilent && !o.interrupted {
+		o.interrupted = true
 		return o.recorder.Interrupted(ctx, o.syncedAt, time.Time{})
 	}
 

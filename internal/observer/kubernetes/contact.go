@@ -90,6 +90,14 @@ func (c *watchHealth) markChangesMissed() {
 	c.caughtUp = false
 }
 
+// markTimesUnknown keeps the present interruption in the journal, although the watch
+// has recovered its changes.
+func (c *watchHealth) markTimesUnknown() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.changesMissed = c.changesMissed || !c.interruptedAt.IsZero()
+}
+
 // watchFailed notes a failure, and reports whether it ended a watch that had
 // been open for at least minStableWatchAge.
 func (c *watchHealth) watchFailed(err error, t kubeclient.Timeouts) (wasStable bool) {

@@ -88,8 +88,17 @@ func (t *lockTracker) overdueLocks() map[*lock]uint64 {
 
 // expire reports that a lock was not renewed for its duration. The caller must
 // hold t.mu.
-func (t *lockTracker) expire(l *lock, how deliveryMode) {
-	c := holderChange{at: l.expiresAt(), renewed: l.renewedAt, reason: reasonExpired, end: journal.EndLapsed, deliveryMode: how}
+func (t *lockTracker) expire(l *lock, how deliveryMode) { t.expireBy(l, l.expiresAt(), how) }
+
+// expireBy is like expire, for a lock that may have been taken before its expiry.
+func (t *lockTracker) expireBy(l *lock, latest time.Time, how deliveryMode) {
+	c := holderChange{
+		at: l.expiresAt(), renewed: l.renewedAt, reason: reasonExpired, end: journal.EndLapsed,
+		endedHolder: l.record.Holder, deliveryMode: how,
+	}
+	if latest.Before(c.at) {
+		c.at = latest
+	}
 	if l.maybeExpired && l.patroni == nil && time.Since(c.at) > abandonedAfter {
 		c.end = journal.EndAbandoned
 	}

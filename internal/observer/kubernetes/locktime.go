@@ -34,6 +34,11 @@ func (l *lock) hasExpired(at time.Time) bool {
 // expiredBeforeWrite reports whether the lock had expired before its next
 // version was written.
 func (l *lock) expiredBeforeWrite(next *lockrecord.Record, written time.Time) bool {
+	// client-go compares whole seconds. It can miss the last renewal, and then
+	// takes the lock a little before its expiry.
+	if next.Holder != "" && next.Holder != l.record.Holder && next.Holder != lockrecord.Taken {
+		return l.hasExpired(written.Add(min(clockTolerance, l.record.Duration/2)))
+	}
 	if !l.hasExpired(written) {
 		return false
 	}
@@ -61,7 +66,7 @@ func (l *lock) isUnrenewedBy(next *lockrecord.Record) bool {
 // after it was made. It then shows only that the holder worked at that time.
 func (l *lock) absorbLateRenewal(next *lockrecord.Record, arrived time.Time) bool {
 	stated := l.statedRenewalInterval(next)
-	isLate := arrived.Sub(l.renewalArrivedAt)-l.record.Duration/2 > stated
+	isLate := stated <= l.record.Duration && arrived.Sub(l.renewalArrivedAt)-l.record.Duration/2 > stated
 	if (!l.lapsed && !l.unverified) || !isSameTerm(&l.record, next) || !isLate {
 		return false
 	}
@@ -76,13 +81,12 @@ func (l *lock) absorbLateRenewal(next *lockrecord.Record, arrived time.Time) boo
 // arrivesPromptly reports whether a version has arrived when it was written: at
 // the time that it states, or with a wrong clock as long after the last one.
 func (l *lock) arrivesPromptly(next *lockrecord.Record, arrived time.Time) bool {
-	const tolerance = 1500 * time.Millisecond
 	stated, ok := lockrecord.ParseTime(next.Renewed)
-	if !ok || arrived.Sub(stated).Abs() < tolerance {
+	if !ok || arrived.Sub(stated).Abs() < clockTolerance {
 		return ok
 	}
 	interval, spacing := l.statedRenewalInterval(next), arrived.Sub(l.renewalArrivedAt)
-	return next.Holder == l.record.Holder && spacing >= interval/2 && (spacing-interval).Abs() < tolerance
+	return next.Holder == l.record.Holder && spacing >= interval/2 && (spacing-interval).Abs() < clockTolerance
 }
 
 // isPreemptedBy reports whether the holder changed in the first half of the
@@ -120,6 +124,9 @@ const (
 	// maxEventDelay is the longest plausible delay of an event. A connection
 	// that stalls for longer is closed by a failed ping.
 	maxEventDelay = 20 * time.Second
+
+	// clockTolerance is the error of a time that is stated in whole seconds.
+	clockTolerance = 1500 * time.Millisecond
 
 	// promptWithin is the delay up to which an event counts as prompt.
 	promptWithin = 500 * time.Millisecond
@@ -171,6 +178,20 @@ func (l *lock) isStampedEarly(next *lockrecord.Record, stated, arrived time.Time
 	wasWatched := l.feed.newestLockWriteAt.Sub(stated) > promptWithin
 	expires := l.renewedAt.Add(l.record.Duration)
 	return wasWatched || (l.record.Holder != "" && arrived.After(expires) && expires.Sub(stated) > promptWithin)
+}
+
+// hasImpossibleTime reports whether a change that was not seen live states a time
+// at which it can't have been written. Its real time is not known then.
+func (l *lock) hasImpossibleTime(next *lockrecord.Record, arrived time.Time) bool {
+	stated, ok := lockrecord.ParseTime(next.Renewed)
+	if !ok || isSameTerm(&l.record, next) {
+		return false
+	}
+	if next.Holder == "" {
+		stated = stated.Add(l.skew)
+	}
+	lostAt, _ := l.feed.watchHealth.interruption()
+	return stated.Sub(arrived) > clockTolerance || lostAt.Sub(stated) > maxEventDelay
 }
 
 // learnSkew sets l.skew after a renewal. Only a live event shows the skew.

@@ -192,6 +192,7 @@ type holderChange struct {
 	reason       string // for a lock that is free now
 	end          string // see [observer.Election]
 	renewed      time.Time
+	endedHolder  string
 	deliveryMode deliveryMode
 
 	renewedAfterExpiry, preempted bool // see [observer.Election]
@@ -225,7 +226,10 @@ func (t *lockTracker) applyVersion(
 	// proves no such thing, because it skips the renewals in between.
 	written := l.writtenAt(next, arrived, how)
 	if how != currentList && l.expiredBeforeWrite(next, written) {
-		t.expire(l, how)
+		t.expireBy(l, written, how)
+	}
+	if (how == delayedEvent || how == replayedEvent) && l.hasImpossibleTime(next, arrived) {
+		l.feed.watchHealth.markTimesUnknown()
 	}
 
 	sameTerm := isSameTerm(&l.record, next)
@@ -233,6 +237,7 @@ func (t *lockTracker) applyVersion(
 	c := holderChange{
 		at:                 l.acquiredAt(next, written, how),
 		reason:             reasonReleased,
+		endedHolder:        l.record.Holder,
 		deliveryMode:       how,
 		renewedAfterExpiry: sameTerm && l.lapsed,
 		preempted:          how != currentList && l.isPreemptedBy(next, written, arrived, how),
@@ -373,6 +378,7 @@ func (t *lockTracker) reportLeaderChanges(l *lock, c holderChange) {
 			Since:           c.at,
 			Reason:          c.reason,
 			EndedSession:    before,
+			EndedHolder:     c.endedHolder,
 			NoChangesMissed: c.deliveryMode != currentList,
 			Replayed:        c.deliveryMode == replayedEvent,
 			// The coordinator of Kubernetes states no acquisition, so its sessions repeat too.
