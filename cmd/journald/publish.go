@@ -217,7 +217,7 @@ func parseValue(key, text string, isJSON bool) (value any, err error) {
 		err = json.Unmarshal([]byte(text), &value)
 	case isNumeric(key):
 		value, err = strconv.ParseInt(text, 10, 64)
-	case key == "ready" || key == "force" || key == "gap":
+	case key == "ready" || key == "force" || key == "gap" || key == "ends":
 		value, err = strconv.ParseBool(text)
 	case key == "components" || key == "participants":
 		value = strings.Split(text, ",")
