@@ -224,6 +224,11 @@ func (t *Timeline) countRecord(sequence uint64, at time.Time) {
 			t.rangeStart = t.options.From.Time
 		}
 		t.summary.From = t.rangeStart
+
+		// A lock that is found at the first look may have lapsed before the first record.
+		if sequence == 1 {
+			t.rangeStart = t.options.From.Time
+		}
 		t.summary.First = sequence
 	}
 
