@@ -1,0 +1,163 @@
+package main
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/go-json-experiment/json"
+	"github.com/stretchr/testify/require"
+
+	"github.com/leadership-journal/journald/internal/api"
+	"github.com/leadership-journal/journald/policy"
+)
+
+// past publishes events about ns/lock with times that lie some minutes back.
+type past struct {
+	*testServer
+	start time.Time
+	count int
+}
+
+func newPast(t *testing.T) *past {
+	t.Helper()
+	return &past{testServer: serve(t), start: time.Now().UTC().Add(-10 * time.Minute).Truncate(time.Second)}
+}
+
+func (p *past) at(second int) string {
+	return p.start.Add(time.Duration(second) * time.Second).Format(time.RFC3339)
+}
+
+func (p *past) send(source string, second int, kind, data string) {
+	p.t.Helper()
+	p.count++
+	event := fmt.Sprintf(`{"specversion":"1.0","id":"%d","source":%q,"type":"leadership.%s.v1","subject":"ns/lock","time":%q,"data":{%s}}`,
+		p.count, source, kind, p.at(second), data)
+	r := call(p.t.Context(), event+"\n", p.environ, "publish", "-f", "-")
+	require.Zero(p.t, r.code, r.err)
+}
+
+func (p *past) lead(source string, second int, name, session string) {
+	p.t.Helper()
+	term := fmt.Sprintf(`"candidate":%q,"session":%q`, name, session)
+	p.send(source, second, "grant", term)
+	p.send(source, second, "confirm", term+`,"address":"x","attempt":1`)
+}
+
+func (p *past) lapse(renewed, expired int, session, end string) {
+	p.t.Helper()
+	p.send(byObserver, expired, "revoke",
+		fmt.Sprintf(`"session":%q,"reason":"expired","end":%q,"lease":{"renewed":%q}`, session, end, p.at(renewed)))
+}
+
+const byObserver = "observer/kubernetes"
+
+// In each case a works until second 10, and b from second 28.
+func TestOutputsAgreeOnDowntime(t *testing.T) {
+	for name, history := range map[string]func(*past){
+		"an observed holder crashes": func(p *past) {
+			p.lead(byObserver, 0, "a", "1")
+			p.lapse(10, 25, "1", "lapsed")
+			p.lead(byObserver, 28, "b", "2")
+		},
+		"a service reports late": func(p *past) {
+			p.lead("candidate/a", 0, "a", "1")
+			p.send("candidate/a", 10, "revoke", `"session":"1","reason":"lost"`)
+			p.lead("candidate/b", 28, "b", "2")
+		},
+		"the next grant comes before the observer": func(p *past) {
+			p.lead(byObserver, 0, "a", "1")
+			p.lead("candidate/b", 28, "b", "2")
+			p.send(byObserver, 29, "watch",
+				fmt.Sprintf(`"target":"kubernetes","gap":true,"vacant":"lapsed","since":%q,"until":%q`, p.at(10), p.at(25)))
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			p := newPast(t)
+			history(p)
+			since, until := p.start.Add(10*time.Second), p.start.Add(28*time.Second)
+
+			var terms []api.Term
+			require.NoError(t, json.Unmarshal([]byte(p.must("history", "ns/lock", "-o", "json")), &terms))
+			require.Len(t, terms, 2)
+			require.Equal(t, []time.Time{since, until}, []time.Time{terms[1].Ended, terms[0].Since})
+
+			gaps := p.run("replay", "--gaps", "-o", "json")
+			require.Equal(t, exitNegative, gaps.code)
+			var replayed struct {
+				Entries []struct {
+					Since  time.Time       `json:"since"`
+					Lasted policy.Duration `json:"lasted"`
+				} `json:"entries"`
+			}
+			require.NoError(t, json.Unmarshal([]byte(gaps.out), &replayed))
+			require.Len(t, replayed.Entries, 1)
+			require.Equal(t, since, replayed.Entries[0].Since)
+			require.EqualValues(t, 18*time.Second, replayed.Entries[0].Lasted)
+
+			require.Contains(t, oneLine(p.must("why", "ns/lock")), "nobody led for 18s")
+			p.awaitText("/metrics", `journald_leaderless_seconds_total{component="lock",group="ns"} 18`+"\n")
+			p.awaitText("/v1/timeline?from="+p.at(0), fmt.Sprintf(`"gaps":[{"since":%q,"until":%q}]`, p.at(10), p.at(28)))
+		})
+	}
+}
+
+func TestOneHoldingIsOneTerm(t *testing.T) {
+	p := newPast(t)
+	p.lead(byObserver, 0, "pod-a_1234", "lock")
+	p.lead("candidate/pod-a", 1, "pod-a", "own")
+	require.Equal(t, 1, strings.Count(p.must("history", "ns/lock", "-o", "jsonl"), "\n"))
+	require.Regexp(t, `ns/lock +confirmed +pod-a `, p.must("get", "leaders"))
+	require.Zero(t, p.run("check").code)
+}
+
+func TestEndsOfElections(t *testing.T) {
+	for end, want := range map[string]struct {
+		alert string
+		code  int
+	}{
+		"lapsed":    {"NoLeader", checkCritical},
+		"abandoned": {"LockAbandoned", checkWarning},
+		"released":  {"", checkWarning},
+	} {
+		t.Run(end, func(t *testing.T) {
+			p := newPast(t)
+			p.lead(byObserver, 0, "a", "1")
+			require.Equal(t, exitConflict, p.run("forget", "ns/lock").code, "it has a leader")
+			require.Contains(t, p.run("pause", "ns", "--reason", "x").err, "only")
+
+			p.lapse(10, 25, "1", end)
+			if want.alert != "" {
+				p.awaitText("/v1/groups", want.alert)
+			}
+			require.Equal(t, want.code, p.run("check").code)
+			require.Contains(t, p.must("get", "leaders"), "(was a)")
+
+			p.must("forget", "ns/lock")
+			require.NotContains(t, p.must("get", "leaders"), "ns/lock")
+			require.Regexp(t, `ns/lock +ended`, p.must("get", "leaders", "--ended"))
+			require.Eventually(t, func() bool { return p.run("check").code == 0 }, time.Minute, 10*time.Millisecond)
+			require.Contains(t, p.must("history", "ns/lock"), "expired")
+
+			p.lead(byObserver, 600, "b", "2")
+			require.Regexp(t, `ns/lock +confirmed +b `, p.must("get", "leaders"))
+		})
+	}
+}
+
+func TestCheckWarnsBeforeFailover(t *testing.T) {
+	s := serve(t)
+	for _, name := range []string{"a", "b"} {
+		s.must("publish", "join", "g", "candidate="+name, "incarnation=1", "components=c")
+	}
+	s.must("publish", "grant", "g/c", "candidate=a", "session=1")
+	s.must("publish", "confirm", "g/c", "candidate=a", "session=1", "address=a")
+	require.Zero(t, s.run("check").code)
+	for run := range 3 {
+		s.must("publish", "health", "g", "candidate=b", "incarnation=1", "check=disk", "status=fail", "reason=full", fmt.Sprint("run=", run+1))
+	}
+	check := s.run("check")
+	require.Equal(t, checkWarning, check.code)
+	require.Contains(t, check.out, "b can't take over: disk: full")
+}
