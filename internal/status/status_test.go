@@ -136,6 +136,7 @@ func TestMembersOfAnEarlierVersionRaiseNoAlarm(t *testing.T) {
 		require.Equal(c, api.True, r.Renewable)
 		require.Empty(c, concerns(r))
 	})
+	require.Equal(t, 2, s.CommonRules(), "newer rules wait for it")
 }
 
 func TestTooFewCopies(t *testing.T) {
