@@ -87,6 +87,8 @@ type Alert struct {
 	// Renewed is the holder's last renewal, if NoLeader is raised for an open
 	// term with an expired lease.
 	Renewed time.Time `json:"renewed,omitzero"`
+	// End is [EndUnmeasured] if that renewal may have been earlier.
+	End string `json:"end,omitzero"`
 	Decision
 	unknownMembers
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -218,11 +219,30 @@ func (p *Projector) appendObservation(ctx context.Context, event journal.Event) 
 // instance acts.
 type Observer = observer.Source
 
+// interruptFormerObservers records that the leaders are not known for an observer that
+// ran before, and is no longer configured. They would look confirmed for good.
+func (p *Projector) interruptFormerObservers(ctx context.Context, access *observer.Journal) {
+	for _, name := range []string{"kubernetes", "etcd", "consul", "zookeeper", "patroni"} {
+		if slices.ContainsFunc(p.cfg.Observers, func(o Observer) bool { return o.Name() == name }) {
+			continue
+		}
+		recorder := observer.NewRecorder(name, access, p.cfg.Positions)
+		for range retry.Backoff(ctx, time.Second, time.Minute) {
+			err := recorder.Abandon(ctx)
+			if err == nil {
+				break
+			}
+			p.cfg.Logger.Warn("failed to mark the elections of a former observer", "observer", name, "error", err)
+		}
+	}
+}
+
 // runObservers starts the configured observers, which discover elections
 // without a target in any policy. Each is restarted with backoff until ctx
 // ends.
 func (p *Projector) runObservers(ctx context.Context) {
 	access := &observer.Journal{Log: p.cfg.Log, Read: p.Read}
+	p.spawn(func() { p.interruptFormerObservers(ctx, access) })
 	for _, o := range p.cfg.Observers {
 		recorder := observer.NewRecorder(o.Name(), access, p.cfg.Positions, o.Predecessors()...)
 		p.spawn(func() {

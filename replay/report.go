@@ -343,7 +343,7 @@ func (t *Timeline) endGap(state *componentState, c *view.Component) {
 
 	endText := "nobody is there to lead any more"
 	endTime := t.entryTemplate.Time
-	if c.Term != nil {
+	if c.Term != nil && !c.HasEnded() {
 		endText = c.Term.Candidate + " leads"
 	}
 	switch {

@@ -76,6 +76,7 @@ type Timeline struct {
 
 	hasReachedRange bool // the start of the range has been reached
 	rangeStart      time.Time
+	hasWholePast    bool // the range begins with the first record
 	summary         Summary
 
 	// The fields below describe the record that Add is processing.
@@ -226,9 +227,7 @@ func (t *Timeline) countRecord(sequence uint64, at time.Time) {
 		t.summary.From = t.rangeStart
 
 		// A lock that is found at the first look may have lapsed before the first record.
-		if sequence == 1 {
-			t.rangeStart = t.options.From.Time
-		}
+		t.hasWholePast = sequence == 1
 		t.summary.First = sequence
 	}
 
@@ -380,8 +379,12 @@ func (t *Timeline) elapsedSince(since time.Time) policy.Duration {
 // clampToRange returns the given time, or the start of the range if that is
 // later.
 func (t *Timeline) clampToRange(at time.Time) time.Time {
-	if at.Before(t.rangeStart) {
-		return t.rangeStart
+	start := t.rangeStart
+	if t.hasWholePast {
+		start = t.options.From.Time
+	}
+	if at.Before(start) {
+		return start
 	}
 	return at
 }

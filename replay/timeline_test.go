@@ -106,6 +106,8 @@ func TestHandoverSentences(t *testing.T) {
 	}, lines)
 	require.Equal(t, []Totals{{
 		Group: "g", Component: "primary", Terms: 2, Confirmed: 2, Unconfirmed: policy.Duration(9 * time.Second), Retries: 1, Yields: 1,
+		Gaps: 1, Leaderless: policy.Duration(4 * time.Second), LongestGap: policy.Duration(4 * time.Second),
+		LongestFrom: time.Date(2026, 1, 1, 0, 1, 7, 0, time.UTC), Led: policy.Duration(62 * time.Second),
 		Ignored: map[view.Verdict]int{view.Stale: 1},
 	}}, summary.Components)
 }
@@ -416,7 +418,7 @@ func TestGapAfterCrash(t *testing.T) {
 	lines, summary := runTimeline(t, spread(recordsOf(t, takeoverScenario)), Options{Component: "primary"})
 	text := strings.Join(lines, "\n")
 	require.Contains(t, text, "10 gap nobody led for 40.004s, since 2026-01-01T00:00:00Z: db-1 stopped renewing; db-2 leads")
-	require.Zero(t, summary.Components[0].Unmeasured)
+	require.Equal(t, 1, summary.Components[0].Unmeasured, "no renewal was seen since the takeover")
 }
 
 // spread gives each record a time of its own, as a log does.

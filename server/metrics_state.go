@@ -8,6 +8,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/leadership-journal/journald/internal/status"
+	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/projector"
 	"github.com/leadership-journal/journald/view"
 )
@@ -315,7 +316,7 @@ func collectAlerts(s *scrape, send sendSampleFunc) {
 func (s *componentStats) leaderlessAt(g *view.Group, c *view.Component, now time.Time) time.Duration {
 	s.updateLeaderless(g, c, now)
 	total := s.leaderlessTotal
-	if !s.leaderlessSince.IsZero() {
+	if !s.leaderlessSince.IsZero() && c.Vacancy().End != journal.EndFinished { // that counts once a successor comes
 		total += g.ObservedDuration(c, view.Period{Since: s.leaderlessSince, Until: now})
 	}
 	// The end of a gap is the time of a record, which may be before the

@@ -309,7 +309,7 @@ func (d *decider) raiseNoLeaderAlert(since time.Time) {
 		if end := d.liveness.Ended[t.holderKey(d.group)]; d.isLeaseEnded() && !end.Renewed.IsZero() {
 			alert.Renewed = end.Renewed
 		}
-		since = alert.Renewed
+		since, alert.End = alert.Renewed, d.endAfterRenewal(alert.Renewed)
 	}
 	alert.Reason = "nobody has led since " + formatTime(since)
 	if t := c.Term; t != nil && c.FromObserver() && t.Ready == "false" {

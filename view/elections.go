@@ -133,11 +133,7 @@ func (d *decider) endTerm(reason string, next *Candidate) {
 	end := d.liveness.Ended[t.holderKey(d.group)]
 	if reason == reasonExpired && !d.group.usesLegacyRules() && !end.Renewed.IsZero() {
 		revoke.Lease = &journal.LeaseEnd{Renewed: end.Renewed, Sequence: end.Sequence}
-
-		// After a takeover, the last renewal may be older than it looks.
-		if d.group.datesWork() && end.Renewed.Sub(d.liveness.Since) < clockTolerance {
-			revoke.End = journal.EndUnmeasured
-		}
+		revoke.End = d.endAfterRenewal(end.Renewed)
 	}
 
 	d.decidedEvents = []journal.Data{revoke}

@@ -160,6 +160,15 @@ func (f *recordApplier) applyObservedState(d *journal.Ready) {
 	}
 }
 
+// endAfterRenewal returns the end of a term with this last renewal. A takeover counts
+// as a renewal of all leases, so the real one may be older.
+func (d *decider) endAfterRenewal(renewed time.Time) string {
+	if d.group.datesWork() && renewed.Sub(d.liveness.Since) < clockTolerance {
+		return journal.EndUnmeasured
+	}
+	return ""
+}
+
 // noteVacancy keeps the facts of a revoke that later rules and reports need.
 func (f *recordApplier) noteVacancy(d *journal.Revoke) {
 	c := f.component
@@ -316,7 +325,11 @@ func (f *recordApplier) endElection() {
 		return
 	}
 	h := c.mutableHandover()
-	h.EndedAt, h.Vacancy = maxTime(f.occurredAt, c.LeaderlessSince), nil
+	h.EndedAt = maxTime(f.occurredAt, c.LeaderlessSince)
+	if c.Vacancy().End == journal.EndFinished && !c.LeaderlessSince.IsZero() {
+		h.EndedAt = c.LeaderlessSince // the wait for a successor was no downtime
+	}
+	h.Vacancy = nil
 	if i := c.OpenInterruption(); i != nil {
 		i.Until = f.view.time
 	}

@@ -1,6 +1,7 @@
 package view
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"reflect"
@@ -406,7 +407,8 @@ func (f *recordApplier) applyAlert(d *journal.Alert) Result {
 		f.stopWork(c, d.Renewed)
 		c.Term.mutableNotes().Lapsed = true
 		c.mutableHandover().Vacancy = &Vacancy{
-			End: journal.EndLapsed, RecordedAt: f.view.time, StoppedBy: d.Renewed.Add(time.Duration(f.group.Policy.Lease.Duration)).UTC(),
+			End: cmp.Or(d.End, journal.EndLapsed), RecordedAt: f.view.time,
+			StoppedBy: d.Renewed.Add(time.Duration(f.group.Policy.Lease.Duration)).UTC(),
 		}
 	}
 

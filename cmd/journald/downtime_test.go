@@ -2,6 +2,8 @@ package main
 
 import (
 	"fmt"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -10,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/leadership-journal/journald/internal/api"
+	"github.com/leadership-journal/journald/internal/testenv"
 	"github.com/leadership-journal/journald/policy"
 )
 
@@ -96,7 +99,7 @@ func TestOutputsAgreeOnDowntime(t *testing.T) {
 			require.Equal(t, since, replayed.Entries[0].Since)
 			require.EqualValues(t, 18*time.Second, replayed.Entries[0].Lasted)
 
-			require.Contains(t, oneLine(p.must("why", "ns/lock")), "nobody led for 18s")
+			require.Contains(t, oneLine(p.must("why", "ns/lock")), "nobody is known to have led for 18s")
 			p.awaitText("/metrics", `journald_leaderless_seconds_total{component="lock",group="ns"} 18`+"\n")
 			p.awaitText("/v1/timeline?from="+p.at(0), fmt.Sprintf(`"gaps":[{"since":%q,"until":%q}]`, p.at(10), p.at(28)))
 		})
@@ -160,4 +163,25 @@ func TestCheckWarnsBeforeFailover(t *testing.T) {
 	check := s.run("check")
 	require.Equal(t, checkWarning, check.code)
 	require.Contains(t, check.out, "b can't take over: disk: full")
+}
+
+func TestFinishedJobIsNoDowntime(t *testing.T) {
+	p := newPast(t)
+	p.must("publish", "policy", "ns", `policy:={"leaderlessAfter":"1s"}`, "actor=a", "reason=test")
+	p.lead(byObserver, 0, "a", "1")
+	p.send(byObserver, 10, "revoke", `"session":"1","reason":"released","end":"finished"`)
+	p.awaitText("/v1/groups?ended=true", `"ended":true`)
+	require.Contains(t, p.must("replay", "--gaps"), "No time without a leader")
+	p.awaitText("/metrics", `journald_leaderless_seconds_total{component="lock",group="ns"} 0`+"\n")
+}
+
+func TestBlindObserverIsNoAllClear(t *testing.T) {
+	_, other := testenv.NATS(t) // no etcd answers there
+	file := filepath.Join(t.TempDir(), "journald.yaml")
+	text := fmt.Appendf(nil, "observe: {etcd: {servers: [%q], prefix: /apps}}", strings.Replace(other, "nats:", "http:", 1))
+	require.NoError(t, os.WriteFile(file, text, 0o600))
+	s := serve(t, "--data", t.TempDir(), "--config", file)
+	s.awaitText("/v1/status", `"state":"blind"`)
+	require.Equal(t, checkWarning, s.run("check").code)
+	require.Equal(t, exitUnknown, s.run("replay", "--gaps").code)
 }

@@ -41,7 +41,7 @@ func (t *timelinePrinter) printGap(e *replay.Entry) error {
 	switch {
 	case e.What == replay.Unobserved:
 		cause = "not known: " + cmp.Or(e.Reason, e.Target+" was not observed")
-	case !e.BoundedUntil.IsZero():
+	case !e.BoundedUntil.IsZero() && !e.AtLeast:
 		cause += "; it may have worked for another " + roundDuration(policy.Duration(e.BoundedUntil.Sub(e.Since))).String()
 	case e.AtLeast:
 		cause += "; the gap may have begun earlier"

@@ -137,7 +137,29 @@ func (p *replayCommand) run(ctx context.Context, args []string) error {
 	if nameErr != nil {
 		return nameErr
 	}
-	return p.gapsVerdict(summary)
+	if err := p.gapsVerdict(summary); err != nil || !p.gaps || p.file != "" || p.to.text != "" {
+		return err
+	}
+	return p.checkPresent(ctx)
+}
+
+// checkPresent fails if the server knows of a problem that the journal can't show yet:
+// a blind observer, or a lease that has just expired.
+func (p *replayCommand) checkPresent(ctx context.Context) error {
+	g := &getCommand{remote: p.remote}
+	isUnknown := p.group == "" && g.warnOfBlindObservers(ctx)
+	rows, _ := g.componentRows(ctx, p.group, p.component) // an auditor may lack the right to read them
+	for i := range rows {
+		if r := &rows[i]; r.LeaseExpired && r.LeaderlessSince.IsZero() {
+			fmt.Fprintf(p.err, "The lease of %s has just expired, so %s/%s is in a gap that is not listed yet.\n",
+				printable(r.Candidate), r.Group, r.Component)
+			isUnknown = true
+		}
+	}
+	if isUnknown {
+		return &exitError{code: exitUnknown, err: errReported}
+	}
+	return nil
 }
 
 // handoverWithin is the longest gap that is no outage, unless --longer-than

@@ -2,9 +2,11 @@ package observer
 
 import (
 	"context"
+	"errors"
 	"time"
 
 	"github.com/leadership-journal/journald/journal"
+	"github.com/leadership-journal/journald/view"
 )
 
 // RecordedElections returns the elections of this source that are still active
@@ -21,6 +23,46 @@ func (r *Recorder) RecordedElections(ctx context.Context) (keys []Key, err error
 		}
 	}
 	return keys, nil
+}
+
+// Abandon records that the elections of a source that has run before are not observed
+// any more. Its next start, or an operator, ends that state.
+func (r *Recorder) Abandon(ctx context.Context) error {
+	hasObserved := false
+	r.journal.Read(func(v *view.View) {
+		for _, g := range v.Groups() {
+			for _, c := range g.Components {
+				hasObserved = hasObserved || (c.FromObserver() && !c.HasEnded())
+			}
+		}
+	})
+	if !hasObserved {
+		return nil
+	}
+	p, err := r.Position(ctx)
+	if err != nil || p.At.IsZero() {
+		return err
+	}
+	elections, err := r.RecordedElections(ctx)
+	for _, key := range elections {
+		err = errors.Join(err, r.Unknown(ctx, key, p.At, "the observer "+r.sourceName+" is not configured any more"))
+	}
+	return err
+}
+
+// endOfLastInterruption returns the time up to which the journal has the interruptions
+// of this source. The saved position may be older.
+func (r *Recorder) endOfLastInterruption() (end time.Time) {
+	r.journal.Read(func(v *view.View) {
+		for _, g := range v.Groups() {
+			for _, i := range g.Interruptions {
+				if i.Observer == r.sourceName && !i.Recovered && i.Until.After(end) {
+					end = i.Until
+				}
+			}
+		}
+	})
+	return end
 }
 
 // Resume returns the position at which a starting source continues.
@@ -51,6 +93,9 @@ func (r *Recorder) Resume(ctx context.Context) (Position, error) {
 		}
 	}
 
+	if end := r.endOfLastInterruption(); end.After(p.At) {
+		p.At = end
+	}
 	if err := r.Interrupted(ctx, p.At, time.Time{}); err != nil {
 		return p, err
 	}

@@ -95,7 +95,7 @@ func explainCases() []explainCase {
   - confirm: {component: rest, session: S2, address: "jm-2:1"}
 `), "", []string{
 			"leader: jm-2 leads since record 11: the lease of jm-1 had lapsed (10).",
-			"downtime: Before that, nobody led for 16s, since jm-1 was last known to work at 2026-01-01T00:00:00Z.",
+			"downtime: Before that, nobody is known to have led for 16s, from 2026-01-01T00:00:00Z.",
 			"shown: Clients are shown jm-2:1 since record 12, as reported by jm-2.",
 		}},
 		{"withdrawn by an operator", withLeader + `  - withdraw: {component: rest, reason: fenced by hand}

@@ -31,11 +31,10 @@ func (b *answerBuilder) addDowntime() {
 	case c.Term != nil && last != nil && last.Until != 0 && c.Term.Began != 0:
 		gap := view.Period{Since: last.Period().Until, Until: c.LeaderlessUntil(b.AsOf)}
 		known := b.group.ObservedDuration(c, gap).Round(time.Millisecond)
-		if unknown := gap.Until.Sub(gap.Since).Round(time.Millisecond) - known; unknown > 0 {
-			b.addPoint("downtime", nil, "Before that, nobody led for %s, and another %s are not known.", known, unknown)
+		if known < gap.Until.Sub(gap.Since).Round(time.Millisecond) {
+			b.addPoint("downtime", nil, "The downtime before that is not known, since the election was not observed.")
 		} else if known >= time.Second {
-			b.addPoint("downtime", nil, "Before that, nobody led for %s, since %s was last known to work at %s.",
-				known, last.Candidate, formatTime(gap.Since))
+			b.addPoint("downtime", nil, "Before that, nobody is known to have led for %s, from %s.", known, formatTime(gap.Since))
 		}
 	}
 }

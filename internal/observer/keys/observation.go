@@ -114,12 +114,18 @@ func (o *observation) handle(ctx context.Context, a arrival) error {
 		return nil // the journal should have this state; reconcile makes sure
 	}
 
+	// A new scope without elections may be a typo. The old ones stay, as not known.
+	if o.rescoped && !o.hasFound {
+		o.revision, o.lastContact = a.Revision, a.at
+		return nil
+	}
+
 	if isHeartbeat && o.isReplaying {
 		if err := o.reconcile(ctx, a.at); err != nil {
 			return err
 		}
 	}
-	if a.Complete {
+	if a.Complete || o.rescoped {
 		if err := o.endUnlisted(ctx, a.at); err != nil {
 			return err
 		}
@@ -391,6 +397,9 @@ func (o *observation) endUnlisted(ctx context.Context, at time.Time) error {
 		} else {
 			err = o.recorder.Record(ctx, observer.Election{Key: key, Since: at, Reason: state.Reason, End: journal.EndUnmeasured})
 		}
+		if err == nil && state.Unknown == "" {
+			err = o.recorder.Known(ctx, key, false)
+		}
 		if err := o.skipInvalid(key.Component, err); err != nil {
 			return err
 		}
@@ -430,7 +439,7 @@ func (o *observation) saveFault(ctx context.Context) {
 		fault = o.failure
 	case isSilent:
 		fault = "its store does not answer"
-	case hasSynced && !o.hasFound:
+	case (hasSynced || (o.rescoped && o.revision != "")) && !o.hasFound:
 		fault = "no election was found below " + cmp.Or(o.Scope, "the root") + o.EmptyHint
 	case o.hasInvalid:
 		fault = "an election has a name that can't be recorded; see the log"
