@@ -246,7 +246,7 @@ func TestChangesDuringRestart(t *testing.T) {
 	}
 	awaitPosition(t, j, time.Time{})
 	stop()
-	released := time.Now().Add(-30 * time.Second)
+	released := time.Now().Add(-10 * time.Second) // a much earlier time would be impossible
 	c.leaseAt("changes", "", time.Second, released)
 	c.leaseAt("changes", "b", 2*time.Second, released.Add(time.Millisecond))
 	c.leaseAt("changes", "c", time.Hour, released.Add(3*time.Second))
