@@ -12,25 +12,33 @@ import (
 
 // This file records the facts about an election that are no change of its leader.
 
+// unknownLeader tells since when and why a leader is not known. It is zero if it is known.
+type unknownLeader struct {
+	since  time.Time
+	reason string
+}
+
 // Unknown records that the leader of an election is not known, from a time until
-// [Recorder.Known] is called.
+// [Recorder.Known] is called. Until then, another call changes only the reason.
 func (r *Recorder) Unknown(ctx context.Context, key Key, since time.Time, reason string) error {
 	last, err := r.loadElectionState(ctx, key)
-	if err != nil || last.hasOtherPublisher || !r.hasRules3() || !r.unknown(key).IsZero() {
+	open := r.unknown(key)
+	if err != nil || last.hasOtherPublisher || !r.hasRules3() || (!open.since.IsZero() && open.reason == reason) {
 		return err
 	}
+	since = cmp.Or(open.since, since)
 	note := &journal.Watch{Target: r.sourceName, Gap: true, Since: since.UTC(), Reason: reason}
 	if _, err := r.appendEvents(ctx, key, time.Now(), note); err != nil {
 		return err
 	}
-	r.setUnknown(key, since)
+	r.setUnknown(key, unknownLeader{since, reason})
 	return nil
 }
 
 // Known ends the time in which the leader of an election was not known, if there
 // is one. isSettled tells that the journal has all changes of that time by now.
 func (r *Recorder) Known(ctx context.Context, key Key, isSettled bool) error {
-	since := r.unknown(key)
+	since := r.unknown(key).since
 	if since.IsZero() {
 		return nil
 	}
@@ -41,32 +49,35 @@ func (r *Recorder) Known(ctx context.Context, key Key, isSettled bool) error {
 	if _, err := r.appendEvents(ctx, key, time.Now(), note); err != nil {
 		return err
 	}
-	r.setUnknown(key, time.Time{})
+	r.setUnknown(key, unknownLeader{})
 	return nil
 }
 
-// unknown returns the time since which a leader is not known, or zero. The view
-// may lag, so it counts only until the recorder has its own word.
-func (r *Recorder) unknown(key Key) time.Time {
+// IsUnknown reports whether the journal states that a leader is not known.
+func (r *Recorder) IsUnknown(key Key) bool { return !r.unknown(key).since.IsZero() }
+
+// unknown returns the open note on an election's leader. The view may lag, so it
+// counts only until the recorder has its own word.
+func (r *Recorder) unknown(key Key) unknownLeader {
 	r.mu.Lock()
-	since, isCached := r.unknownSince[key]
+	open, isCached := r.unknownLeaders[key]
 	r.mu.Unlock()
 	if !isCached {
 		r.journal.Read(func(v *view.View) {
 			if g := v.Group(key.Group); g != nil && g.Components[key.Component] != nil {
 				if i := g.Components[key.Component].OpenInterruption(); i != nil {
-					since = i.Since
+					open = unknownLeader{i.Since, i.Reason}
 				}
 			}
 		})
 	}
-	return since
+	return open
 }
 
-func (r *Recorder) setUnknown(key Key, since time.Time) {
+func (r *Recorder) setUnknown(key Key, open unknownLeader) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.unknownSince[key] = since
+	r.unknownLeaders[key] = open
 }
 
 // HasEnded reports whether the journal has the end of this holder's term, and no

@@ -44,7 +44,7 @@ type Recorder struct {
 	fault *string // as last saved
 
 	mu             sync.Mutex             // guards the maps
-	unknownSince   map[Key]time.Time      // cache, see unknown
+	unknownLeaders map[Key]unknownLeader  // cache, see unknown
 	electionStates map[Key]*electionState // cache, see loadElectionState
 	lockSessions   map[Key]string         // last session written by recordLockHolder
 }
@@ -81,7 +81,7 @@ func NewRecorder(source string, j *Journal, p *Positions, predecessors ...string
 		positions:          p,
 		electionStates:     map[Key]*electionState{},
 		lockSessions:       map[Key]string{},
-		unknownSince:       map[Key]time.Time{},
+		unknownLeaders:     map[Key]unknownLeader{},
 	}
 }
 
@@ -305,14 +305,14 @@ func (r *Recorder) Remove(ctx context.Context, key Key, at time.Time) error {
 	switch {
 	case last.advertisedSession != "":
 		_, err = r.appendEvents(ctx, key, at, &journal.Withdraw{Session: last.advertisedSession, Reason: reason})
-	case last.epoch == 0 && (last.isVacancyRecorded || !r.unknown(key).IsZero()):
+	case last.epoch == 0 && (last.isVacancyRecorded || r.IsUnknown(key)):
 		err = r.appendVacancy(ctx, key, at, journal.EndDeleted)
 	}
 	if err != nil {
 		return err
 	}
 	last.advertisedSession, last.isVacancyRecorded = "", false
-	r.setUnknown(key, time.Time{})
+	r.setUnknown(key, unknownLeader{})
 	return nil
 }
 

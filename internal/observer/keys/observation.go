@@ -261,7 +261,8 @@ func (o *observation) update(ctx context.Context, election string, s *State, lat
 			end.state.Grace, end.deadline = s.Grace, a.at.Add(s.Grace)
 			o.pendingEnds[election] = end
 		}
-		return false, nil // the grace period continues
+		// The grace period continues, perhaps for another reason.
+		return false, o.skipInvalid(election, o.recorder.Unknown(ctx, o.key(election), a.at, s.Unknown))
 	case isPending:
 		delete(o.pendingEnds, election)
 		isBack := s.Leader != nil && s.Leader.Candidate == last.candidate

@@ -36,8 +36,24 @@ func (t *lockTracker) notePatroniConfig(id objectID, o *kubewire.Object) {
 	}
 	if patroni.IsPaused([]byte(o.Metadata.Annotations["config"])) {
 		t.pausedClusters[id] = true
-	} else {
+	} else if t.pausedClusters[id] {
 		delete(t.pausedClusters, id)
+		t.endPause(id)
+	}
+}
+
+// endPause reports the lapse that a cluster's pause has held back. From now on
+// a primary needs the lock.
+func (t *lockTracker) endPause(config objectID) {
+	for _, l := range t.locks {
+		if !l.isHeldBack() || l.configID() != config {
+			continue
+		}
+		lapse := *l.patroni.heldBack
+		if l.patroni.heldBack = nil; !t.holdBack(l, lapse) {
+			t.reportLeaderChanges(l, lapse)
+			t.markKnown(l, false)
+		}
 	}
 }
 

@@ -169,7 +169,7 @@ func (t *lockTracker) markUnknown(l *lock, since time.Time, reason string) {
 	holder := l.record.Leader()
 	for key := range l.leaders() {
 		t.queue.add(key, func(ctx context.Context, r *observer.Recorder) error {
-			if reason == reasonLooksExpired && r.HasEnded(ctx, key, holder) {
+			if reason == reasonLooksExpired && (r.IsUnknown(key) || r.HasEnded(ctx, key, holder)) {
 				return nil
 			}
 			return r.Unknown(ctx, key, since, reason)

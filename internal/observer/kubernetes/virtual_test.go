@@ -17,21 +17,23 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
-// virtualServer is an API server with Leases for a virtual clock. It is the
-// transport of its clients. test/observe runs the same elections on a real one.
+// virtualServer is an API server with Leases, Endpoints and pods for a virtual
+// clock. It is the transport of its clients. test/observe runs the same elections
+// on a real one.
 type virtualServer struct {
 	mu       sync.Mutex
 	changed  *sync.Cond
 	versions []version      // the revision of each is its index + 2
-	newest   map[string]int // index in versions
+	newest   map[string]int // index in versions, by name
 	oldest   int            // a watch can't begin before this revision
 	network  networkState
 	cuts     int // each cut ends all watches
+	refusal  int // the status of all responses, unless it is 0
 }
 
 type version struct {
-	name string
-	text json.RawMessage
+	resource, name string
+	text           json.RawMessage
 }
 
 type networkState int
@@ -60,10 +62,23 @@ func (s *virtualServer) change(do func()) {
 func (s *virtualServer) revision() int { return len(s.versions) + 1 }
 
 func (s *virtualServer) write(name string, spec *coordinationv1.LeaseSpec) {
+	s.put("leases", name, func(meta metav1.ObjectMeta) any { return &coordinationv1.Lease{ObjectMeta: meta, Spec: *spec} })
+}
+
+// annotate writes an object that has only annotations.
+func (s *virtualServer) annotate(resource, name string, annotations map[string]string) {
+	s.put(resource, name, func(meta metav1.ObjectMeta) any {
+		meta.Annotations = annotations
+		return &metav1.PartialObjectMetadata{ObjectMeta: meta}
+	})
+}
+
+// put writes an object. Objects of different resources need different names.
+func (s *virtualServer) put(resource, name string, object func(metav1.ObjectMeta) any) {
 	s.change(func() {
 		meta := metav1.ObjectMeta{Name: name, Namespace: "default", ResourceVersion: strconv.Itoa(s.revision() + 1)}
 		s.newest[name] = len(s.versions)
-		s.versions = append(s.versions, version{name, mustJSON(&coordinationv1.Lease{ObjectMeta: meta, Spec: *spec})})
+		s.versions = append(s.versions, version{resource, name, mustJSON(object(meta))})
 	})
 }
 
@@ -106,14 +121,16 @@ func (s *virtualServer) RoundTrip(r *http.Request) (*http.Response, error) {
 		revision = s.revision()
 	}
 	status, body := http.StatusOK, io.Reader(http.NoBody)
-	switch index, isLease := s.newest[name]; {
+	switch index, exists := s.newest[name]; {
+	case s.refusal != 0:
+		status = s.refusal
 	case r.URL.Query().Has("watch") && revision < s.oldest:
 		body = bytes.NewBufferString(`{"type":"ERROR","object":{"kind":"Status","status":"Failure","reason":"Expired","code":410}}`)
 	case r.URL.Query().Has("watch"):
-		body = &virtualWatch{server: s, request: r, revision: revision, cuts: s.cuts, hasLeases: name == "leases"}
+		body = &virtualWatch{server: s, request: r, revision: revision, cuts: s.cuts, resource: name}
 	case r.URL.Query().Has("limit"):
 		body = bytes.NewReader(s.list(name, revision))
-	case isLease:
+	case exists:
 		body = bytes.NewReader(s.versions[index].text)
 	default:
 		status = http.StatusNotFound
@@ -123,8 +140,8 @@ func (s *virtualServer) RoundTrip(r *http.Request) (*http.Response, error) {
 
 func (s *virtualServer) list(resource string, revision int) []byte {
 	items := map[string]json.RawMessage{}
-	for i := revision - 2; resource == "leases" && i >= 0 && len(items) < len(s.newest); i-- {
-		if v := s.versions[i]; items[v.name] == nil {
+	for i := revision - 2; i >= 0 && len(items) < len(s.newest); i-- {
+		if v := s.versions[i]; v.resource == resource && items[v.name] == nil {
 			items[v.name] = v.text
 		}
 	}
@@ -136,7 +153,7 @@ type virtualWatch struct {
 	server         *virtualServer
 	request        *http.Request
 	revision, cuts int
-	hasLeases      bool
+	resource       string
 	pending        bytes.Buffer
 }
 
@@ -144,7 +161,13 @@ func (w *virtualWatch) Read(p []byte) (int, error) {
 	if s := w.server; w.pending.Len() == 0 {
 		s.mu.Lock()
 		defer s.mu.Unlock()
-		if err := s.await(w.request.Context(), w.cuts, func() bool { return w.hasLeases && w.revision < s.revision() }); err != nil {
+		hasNext := func() bool {
+			for w.revision < s.revision() && s.versions[w.revision-1].resource != w.resource {
+				w.revision++
+			}
+			return w.revision < s.revision()
+		}
+		if err := s.await(w.request.Context(), w.cuts, hasNext); err != nil {
 			return 0, err
 		}
 		w.pending.WriteString(`{"type":"MODIFIED","object":` + string(s.versions[w.revision-1].text) + "}\n")

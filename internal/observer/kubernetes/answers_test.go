@@ -1,0 +1,314 @@
+package kubernetes_test
+
+import (
+	"fmt"
+	"net/http"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/stretchr/testify/require"
+	coordinationv1 "k8s.io/api/coordination/v1"
+
+	"github.com/leadership-journal/journald/internal/lockrecord"
+	"github.com/leadership-journal/journald/internal/observer/kubernetes"
+	"github.com/leadership-journal/journald/internal/observer/observertest"
+	"github.com/leadership-journal/journald/internal/observer/patroni"
+	"github.com/leadership-journal/journald/internal/sleep"
+	"github.com/leadership-journal/journald/view"
+)
+
+// scene is a virtual API server and a journal.
+type scene struct {
+	*testing.T
+	*virtualServer
+	j *observertest.Journal
+}
+
+func play(t *testing.T, name string, test func(s scene)) {
+	t.Helper()
+	t.Run(name, func(t *testing.T) {
+		synctest.Test(t, func(t *testing.T) { test(scene{t, newVirtualServer(), observertest.InMemory(t)}) })
+	})
+}
+
+// start starts the observer, and returns when it has had its first look.
+func (s scene) start() (stop func()) {
+	stop = s.observe(s.T, s.j)
+	s.wait(2 * time.Second)
+	return stop
+}
+
+func (s scene) wait(d time.Duration) {
+	sleep.For(s.Context(), d)
+	synctest.Wait()
+}
+
+func (s scene) requireState(component, want string) {
+	s.Helper()
+	synctest.Wait()
+	require.Equal(s, want, s.j.State("default", component), "%q", s.j.Events())
+}
+
+func (s scene) requireGapSince(component string, want time.Time) {
+	s.Helper()
+	s.j.Read(func(v *view.View) {
+		require.WithinDuration(s, want, v.Group("default").Components[component].LeaderlessSince, time.Millisecond)
+	})
+}
+
+const looksExpired = "unknown: its lock looks expired, unless the holder's clock is slow"
+
+func TestFirstLook(t *testing.T) {
+	for end, age := range map[string]time.Duration{"lapsed": time.Minute, "abandoned": 2 * time.Hour} {
+		play(t, end, func(s scene) {
+			renewed := time.Now().Add(-age)
+			s.write("lock", heldBy("a", renewed.Add(-time.Hour), renewed))
+			stop := s.start()
+			s.requireState("leases/lock", looksExpired)
+			s.wait(20 * time.Second)
+			s.requireState("leases/lock", "vacant: "+end)
+			s.requireGapSince("leases/lock", renewed)
+
+			stop()
+			s.start()
+			s.requireState("leases/lock", "vacant: "+end)
+			s.wait(20 * time.Second)
+			s.requireState("leases/lock", "vacant: "+end)
+			require.Equal(s, []string{"grant a", "revoke a"}, s.j.Terms())
+		})
+	}
+	play(t, "released", func(s scene) {
+		s.write("lock", heldBy("", time.Now().Add(-time.Hour), time.Now().Add(-time.Hour)))
+		s.start()
+		s.requireState("leases/lock", "vacant: released")
+	})
+	play(t, "slow clock", func(s scene) {
+		const offset = -5 * time.Minute
+		acquired := time.Now().Add(offset)
+		s.write("lock", heldBy("a", acquired, acquired))
+		s.start()
+		s.requireState("leases/lock", looksExpired)
+		for range 20 {
+			s.write("lock", heldBy("a", acquired, time.Now().Add(offset)))
+			s.requireState("leases/lock", "a leads")
+			s.wait(2 * time.Second)
+		}
+		require.Equal(s, []string{"grant a"}, s.j.Terms())
+	})
+}
+
+func TestUnreadableLock(t *testing.T) {
+	write := func(s scene, name, record string) {
+		s.annotate("endpoints", name, map[string]string{lockrecord.Annotation: record})
+	}
+	python := func(holder string) string {
+		now := time.Now().UTC().Format("2006-01-02 15:04:05.000000")
+		return fmt.Sprintf(`{"holderIdentity": %q, "leaseDurationSeconds": "60", "acquireTime": %q, "renewTime": %[2]q}`, holder, now)
+	}
+	const unreadable = "unknown: its lock can't be read"
+
+	play(t, "beside good ones", func(s scene) {
+		write(s, "bad", "{")
+		write(s, "good", python("a"))
+		s.start()
+		s.requireState("endpoints/bad", unreadable)
+		s.requireState("endpoints/good", "a leads")
+		write(s, "bad", python("b"))
+		s.requireState("endpoints/bad", "b leads")
+	})
+	play(t, "for a while", func(s scene) {
+		record := python("a")
+		write(s, "lock", record)
+		s.start()
+		write(s, "lock", "{")
+		s.requireState("endpoints/lock", unreadable)
+		write(s, "lock", record)
+		s.requireState("endpoints/lock", "a leads")
+		require.Equal(s, []string{"grant a"}, s.j.Terms())
+	})
+}
+
+func TestBlindObserver(t *testing.T) {
+	for status, want := range map[int]string{
+		http.StatusUnauthorized: "the API server refuses the credentials",
+		http.StatusForbidden:    "a right is missing; `journald observe rights` prints the needed ones",
+	} {
+		play(t, http.StatusText(status), func(s scene) {
+			s.refusal = status
+			s.start()
+			require.Equal(s, want, s.j.Fault(kubernetes.Name))
+			s.change(func() { s.refusal = 0 })
+			s.wait(time.Minute)
+			require.Contains(s, s.j.Fault(kubernetes.Name), "no election was found")
+			s.hold(s.T, "a", 0)
+			require.Empty(s, s.j.Fault(kubernetes.Name))
+		})
+	}
+}
+
+func TestOverdueLockIsUnknownWhileTheServerStalls(t *testing.T) {
+	play(t, "the holder has stopped", func(s scene) {
+		s.start()
+		s.hold(s.T, "a", 0)
+		renewed := time.Now().Add(-2 * time.Second)
+		s.setNetwork(frozen)
+		s.wait(18 * time.Second)
+		s.requireState("leases/lock", "unknown: its lock is overdue, and the API server does not answer")
+		s.setNetwork(connected)
+		s.wait(5 * time.Second)
+		s.requireState("leases/lock", "vacant: lapsed")
+		s.requireGapSince("leases/lock", renewed)
+	})
+}
+
+func TestImpossibleTimeIsUnknown(t *testing.T) {
+	play(t, "after a restart", func(s scene) {
+		stop := s.start()
+		s.hold(s.T, "a", 0)
+		stop()
+		s.hold(s.T, "b", -time.Hour)
+		s.start()
+		s.hold(s.T, "b", -time.Hour)
+		require.Contains(s, periods(s.T, s.j), "unobserved 1m0s")
+	})
+}
+
+func TestWriteThatIsNoRenewal(t *testing.T) {
+	for name, change := range map[string]func(*coordinationv1.LeaseSpec){
+		"without acquireTime": func(l *coordinationv1.LeaseSpec) { l.AcquireTime = nil },
+		"without times":       func(l *coordinationv1.LeaseSpec) { l.AcquireTime, l.RenewTime = nil, nil },
+		"another duration":    func(l *coordinationv1.LeaseSpec) { l.LeaseDurationSeconds = new(int32(60)) },
+		"stored late":         func(l *coordinationv1.LeaseSpec) { l.RenewTime.Time = l.RenewTime.Add(2 * time.Second) },
+	} {
+		play(t, name, func(s scene) {
+			s.start()
+			spec := heldBy("a", time.Now(), time.Now())
+			s.write("lock", spec)
+			s.wait(30 * time.Second)
+			change(spec)
+			s.write("lock", spec)
+			s.requireState("leases/lock", "vacant: lapsed")
+			s.wait(time.Minute)
+			require.Equal(s, []string{"grant a", "revoke a"}, s.j.Terms())
+		})
+	}
+}
+
+func TestFreeMutexHasEnded(t *testing.T) {
+	play(t, "as Terraform's", func(s scene) {
+		s.write("free", &coordinationv1.LeaseSpec{})
+		s.start()
+		s.requireState("leases/free", "not listed")
+		for _, run := range []string{"run-1", "run-1", "run-2"} {
+			s.write("lock", &coordinationv1.LeaseSpec{HolderIdentity: &run})
+			s.wait(time.Minute)
+			s.requireState("leases/lock", run+" leads")
+			s.write("lock", &coordinationv1.LeaseSpec{})
+			s.requireState("leases/lock", "ended")
+			s.wait(time.Minute)
+		}
+		require.Empty(s, periods(s.T, s.j))
+	})
+}
+
+func TestTakeover(t *testing.T) {
+	// client-go compares whole seconds, so it may take a lock a little before its expiry.
+	play(t, "just before the expiry", func(s scene) {
+		s.start()
+		s.hold(s.T, "a", 0)
+		s.wait(12200 * time.Millisecond)
+		s.hold(s.T, "b", 0)
+		require.Equal(s, []string{"gap 10s"}, periods(s.T, s.j))
+		require.Contains(s, s.j.Events(), "revoke a: expired")
+	})
+	for _, offset := range []time.Duration{time.Hour, -3 * time.Minute} {
+		play(t, fmt.Sprint("of a valid lock with a clock that is off by ", offset), func(s scene) {
+			s.start()
+			s.hold(s.T, "a", 0)
+			s.hold(s.T, "b", offset)
+			require.Equal(s, []string{"overlap 0s"}, periods(s.T, s.j))
+		})
+	}
+}
+
+// renewPatroni writes the lock of the cluster pg as Patroni does, and waits for one loop.
+func (s scene) renewPatroni(leader string, acquired time.Time, ttl, failsafe string) {
+	s.annotate("endpoints", "pg", map[string]string{
+		"leader": leader, "ttl": ttl, "transitions": "0", "failsafe": failsafe,
+		"acquireTime": acquired.Format(time.RFC3339Nano), "renewTime": time.Now().Format(time.RFC3339Nano),
+	})
+	s.wait(10 * time.Second)
+}
+
+func TestPatroniModes(t *testing.T) {
+	for name, mode := range map[string]struct{ config, failsafe, reason, resumed string }{
+		"pause":    {config: `{"pause": true}`, reason: patroni.Paused, resumed: "vacant: lapsed"},
+		"failsafe": {config: `{}`, failsafe: `{"pg-1": "http://pg-1"}`, reason: patroni.Failsafe, resumed: "unknown: " + patroni.Failsafe},
+	} {
+		lapse := func(s scene) (acquired time.Time, stop func()) {
+			s.annotate("endpoints", "pg-config", map[string]string{"config": mode.config})
+			stop = s.start()
+			acquired = time.Now()
+			s.renewPatroni("pg-1", acquired, "30", mode.failsafe)
+			s.wait(time.Minute)
+			s.requireState("endpoints/pg", "unknown: "+mode.reason)
+			return acquired, stop
+		}
+		play(t, name+", and the primary is back", func(s scene) {
+			acquired, _ := lapse(s)
+			s.renewPatroni("pg-1", acquired, "30", mode.failsafe)
+			s.requireState("endpoints/pg", "pg-1 leads")
+			require.Equal(s, []string{"grant pg-1"}, s.j.Terms())
+		})
+		play(t, name+", and journald restarts", func(s scene) {
+			acquired, stop := lapse(s)
+			stop()
+			s.start()
+			s.requireState("endpoints/pg", "unknown: "+mode.reason)
+			s.wait(time.Minute)
+			s.requireState("endpoints/pg", "unknown: "+mode.reason)
+			s.renewPatroni("pg-1", acquired, "30", mode.failsafe)
+			s.requireState("endpoints/pg", "pg-1 leads")
+			require.Equal(s, []string{"grant pg-1"}, s.j.Terms())
+		})
+		play(t, name+", and another member follows", func(s scene) {
+			lapse(s)
+			s.renewPatroni("pg-2", time.Now(), "30", mode.failsafe)
+			s.requireState("endpoints/pg", "pg-2 leads")
+			require.Equal(s, []string{"grant pg-1", "revoke pg-1", "grant pg-2"}, s.j.Terms())
+		})
+		play(t, name+", and then no pause", func(s scene) {
+			lapse(s)
+			s.annotate("endpoints", "pg-config", map[string]string{"config": "{}"})
+			s.requireState("endpoints/pg", mode.resumed)
+		})
+		play(t, name+" at the first look", func(s scene) {
+			s.annotate("endpoints", "pg-config", map[string]string{"config": mode.config})
+			s.renewPatroni("pg-1", time.Now(), "30", mode.failsafe)
+			s.wait(time.Minute)
+			s.start()
+			s.wait(time.Minute)
+			s.requireState("endpoints/pg", "unknown: "+mode.reason)
+		})
+	}
+}
+
+func TestPatroniMember(t *testing.T) {
+	play(t, "with a new ttl and a crash", func(s scene) {
+		s.start()
+		acquired := time.Now()
+		for _, step := range []struct{ ttl, state, want string }{
+			{"30", "running", "pg-1 leads"},
+			{"60", "running", "pg-1 leads"},
+			{"60", "crashed", `pg-1 leads; it is in the state "crashed"`},
+			{"60", "running", "pg-1 leads"},
+		} {
+			s.annotate("pods", "pg-1", map[string]string{"status": fmt.Sprintf(`{"state": %q}`, step.state)})
+			s.renewPatroni("pg-1", acquired, step.ttl, "")
+			s.requireState("endpoints/pg", step.want)
+		}
+		require.Equal(s, []string{"grant pg-1"}, s.j.Terms())
+		require.Equal(s, []string{"gap 10s"}, periods(s.T, s.j))
+	})
+}
