@@ -82,6 +82,10 @@ type Election struct {
 	// stays the same, under any session.
 	NameIsHolding bool
 
+	// SameOwner is set if the lock no longer tells one acquisition from the next.
+	// An open term continues if its session begins with this text.
+	SameOwner string
+
 	// State is the system's own word on its members, or nil.
 	State *MemberState
 }

@@ -94,7 +94,7 @@ func (r *Recorder) Record(ctx context.Context, e Election) error {
 	}
 
 	last.adoptImportedTerm(&e)
-	if e.NameIsHolding && e.Leader != nil && last.session != "" && e.Leader.Candidate == last.candidate && !e.Replayed {
+	if e.Leader != nil && r.continuesTerm(&e, last, e.Leader.Candidate, e.Leader.Session) {
 		last.lockSession = e.Leader.Session
 	}
 	switch {
@@ -109,6 +109,18 @@ func (r *Recorder) Record(ctx context.Context, e Election) error {
 		return err
 	}
 	return r.recordState(ctx, &e)
+}
+
+// continuesTerm reports whether a holder's session belongs to the open term, although
+// that may have begun with another one.
+func (r *Recorder) continuesTerm(e *Election, last *electionState, holder, session string) bool {
+	isSameHolder := (e.NameIsHolding && holder == last.candidate) ||
+		(e.SameOwner != "" && strings.HasPrefix(last.lockSession, e.SameOwner))
+	if last.session == "" || !isSameHolder {
+		return false
+	}
+	// A replayed change may concern an earlier term of the same holder.
+	return !e.Replayed || session == trimSessionSuffix(last.session) || !r.hasSessionEnded(e.Key, last, session)
 }
 
 // isRenamed reports whether the holder has only now written its name into the
@@ -285,7 +297,7 @@ func (r *Recorder) isChangeRecorded(e *Election, last *electionState) bool {
 	if isRepeat && !e.Since.IsZero() && e.Since.Before(last.lastChangeAt) {
 		return true
 	}
-	return last.lockSession != "" && last.lockSession != e.EndedSession
+	return last.lockSession != "" && last.lockSession != e.EndedSession && !r.continuesTerm(e, last, e.EndedHolder, e.EndedSession)
 }
 
 // Remove records that an election was deleted at the given time, or now if that

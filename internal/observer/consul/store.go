@@ -164,7 +164,8 @@ func (s *Store) key(ctx context.Context, k *keyValue, sessions map[string]sessio
 		return key
 	}
 	// A plain write resets it too, although the key stays held.
-	if was != nil && was.Owner == k.Session && k.LockIndex == 0 && key.Acquired < was.Acquired {
+	key.IsRecounted = k.LockIndex == 0
+	if was != nil && was.Owner == k.Session && key.IsRecounted && key.Acquired < was.Acquired {
 		key.Acquired = was.Acquired
 	}
 	if sessions[k.Session] = s.sessions[k.Session]; sessions[k.Session] == (session{}) {

@@ -328,7 +328,11 @@ func (o *observation) record(
 
 		End:           s.Vacant,
 		NameIsHolding: s.NameIsHolding,
+		SameOwner:     s.SameOwner,
 		State:         s.Members,
+	}
+	if s.NameIsHolding {
+		e.EndedHolder = last.candidate
 	}
 	switch {
 	case last.session == "" && known || !known && s.Leader == nil:

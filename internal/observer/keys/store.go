@@ -27,6 +27,8 @@ type Key struct {
 	// Acquired orders acquisitions: a later acquisition of the same key has a
 	// higher number. In etcd, for example, it is the creation revision.
 	Acquired uint64
+	// IsRecounted is set if the store has reset that number while the key was held.
+	IsRecounted bool
 
 	// Since is the time of the acquisition. It is zero if the store does
 	// not state it.
@@ -94,8 +96,9 @@ type State struct {
 	// that key up, see [journal.EndLapsed].
 	Owner, Orderly string
 
-	// NameIsHolding and Members are as in [observer.Election].
+	// NameIsHolding, SameOwner and Members are as in [observer.Election].
 	NameIsHolding bool
+	SameOwner     string
 	Members       *observer.MemberState
 
 	// Reason tells why nobody leads.
@@ -143,6 +146,9 @@ func Led(k *Key) State {
 	s := State{Leader: Holder(k), Since: k.Since, Owner: k.Owner, Orderly: journal.EndFinished}
 	if len(k.Value) == 0 {
 		s.Orderly = journal.EndDeleted
+	}
+	if k.IsRecounted {
+		s.SameOwner = k.Owner + "-"
 	}
 	return s
 }

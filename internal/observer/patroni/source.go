@@ -98,7 +98,7 @@ func (layout) State(all map[string]*keys.Key) keys.State {
 		}
 	}
 
-	s := keys.State{Reason: c.reason(), Grace: c.grace(), Vacant: journal.EndAbandoned}
+	s := keys.State{Reason: c.reason(), Grace: c.grace(), Vacant: journal.EndAbandoned, NameIsHolding: true}
 	for name := range c {
 		if strings.HasPrefix(name, memberKeys+"/") {
 			s.Vacant = journal.EndUnmeasured
