@@ -1,12 +1,14 @@
 package etcd_test
 
 import (
+	"log/slog"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
 
 	"github.com/leadership-journal/journald/internal/observer"
+	"github.com/leadership-journal/journald/internal/observer/etcd"
 	"github.com/leadership-journal/journald/internal/observer/observertest"
 	"github.com/leadership-journal/journald/internal/testenv"
 	"github.com/leadership-journal/journald/view"
@@ -104,4 +106,30 @@ func TestRefusedPassword(t *testing.T) {
 	s.call("auth/enable", nil)
 	j.Run(source(t, "root:wrong@"+s.Addr()))
 	j.AwaitFault("etcd", "its store refuses: etcdserver: authentication failed, invalid user ID or password")
+}
+
+func TestMistakesInTheConfigurationDeleteNothing(t *testing.T) {
+	t.Parallel()
+	s, j := server{T: t, HTTPServer: testenv.Etcd(t)}, observertest.New(t)
+	s.join("scheduler", "1", "a")
+	stop := j.Run(source(t, s.Addr()))
+	j.AwaitState("etcd", "scheduler", "a leads")
+	stop()
+	saved, err := j.Recorder("etcd").Position(t.Context())
+	require.NoError(t, err)
+	require.NotZero(t, saved.At)
+
+	mistyped, err := etcd.NewSource(etcd.Options{Servers: []string{"http://" + s.Addr()}}, "/typo", "", slog.New(slog.DiscardHandler))
+	require.NoError(t, err)
+	stop = j.Run(mistyped)
+	j.AwaitFault("etcd", "no election was found below /typo")
+	j.AwaitState("etcd", "scheduler", "unknown: not observed")
+	stop()
+
+	require.NoError(t, j.Recorder("etcd").Abandon(t.Context()))
+	j.AwaitState("etcd", "scheduler", "unknown: the observer etcd is not configured any more")
+
+	j.Run(source(t, s.Addr()))
+	j.AwaitState("etcd", "scheduler", "a leads")
+	require.Equal(t, []string{"grant a"}, j.Terms())
 }
