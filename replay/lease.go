@@ -14,9 +14,9 @@ import (
 // can take over. The journal shows this only by the alert NoLeader, which
 // follows after the policy's leaderlessAfter. So the result is the time of the
 // alert minus leaderlessAfter. The result is also zero if the view shows the
-// component without a leader.
+// component without a leader for another reason.
 func LeaseExpiredSince(g *view.Group, c *view.Component) time.Time {
-	if c.Term == nil || !c.LeaderlessSince.IsZero() {
+	if c.Term == nil || (!c.LeaderlessSince.IsZero() && !c.Term.HasLapsed()) {
 		return time.Time{}
 	}
 

@@ -194,7 +194,7 @@ const (
 
 func urgencyOf(row *api.ComponentRow) int {
 	switch state := row.DisplayState(); {
-	case state == "vacant", state == "released", state == "lapsed", state == "unhealthy":
+	case state == "vacant", state == "released", state == "lapsed", state == "unhealthy" && !row.LeaderlessSince.IsZero():
 		return rowLeaderless
 	case state == "unknown", len(row.Remarks()) > 0:
 		return rowNeedsAttention

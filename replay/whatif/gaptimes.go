@@ -20,10 +20,11 @@ type gapTimes struct {
 
 	// The maps below are keyed by GROUP/COMPONENT.
 
-	totalGap  map[string]time.Duration // sum of the gaps that have ended
-	openSince map[string]time.Time     // start of the current gap, if any
-	lastEnd   map[string]time.Time     // end of the previous gap
-	withdrawn map[string]bool          // the leader was taken down on purpose
+	totalGap    map[string]time.Duration // sum of the gaps that have ended
+	openSince   map[string]time.Time     // start of the current gap, if any
+	lastEnd     map[string]time.Time     // end of the previous gap
+	withdrawn   map[string]bool          // the leader was taken down on purpose
+	unconfirmed map[string]bool          // the open term counts as led without its confirmation
 }
 
 // updateAfter starts or ends gaps after a record. Most records concern one
@@ -81,8 +82,13 @@ func (t *gapTimes) updateComponent(g *view.Group, c *view.Component, now time.Ti
 	// Find the start of the gap, which stays zero if there is none. Two
 	// cases count in addition to those that the view reports.
 	since := c.LeaderlessSince
-	if c.Term != nil && c.Term.Began == 0 && c.Term.Stopped == 0 && !c.Term.Released && g.HolderLeft(c.Term) == 0 {
+	wasUnconfirmed := t.unconfirmed[name]
+	t.unconfirmed[name] = c.Term != nil && c.Term.Began == 0 && c.Term.Stopped == 0 && !since.IsZero() &&
+		!c.Term.Released && g.HolderLeft(c.Term) == 0
+	if t.unconfirmed[name] {
 		since = time.Time{} // a simulated grant gets no confirmation; a real one adds its delay
+	} else if wasUnconfirmed && !since.IsZero() {
+		since = now
 	}
 	if since.IsZero() && c.Term != nil {
 		// The term is open, but its holder's lease may have expired.
@@ -91,6 +97,9 @@ func (t *gapTimes) updateComponent(g *view.Group, c *view.Component, now time.Ti
 			Candidate:   c.Term.Candidate,
 			Incarnation: c.Term.Incarnation,
 		}]
+		if !since.IsZero() && c.Term.Began != 0 { // these rules count from the last renewal
+			since = since.Add(-time.Duration(g.Policy.Lease.Duration))
+		}
 	}
 	if since.IsZero() && c.Term == nil && c.Intent != nil && !t.withdrawn[name] {
 		// The component has had a leader and still needs one.

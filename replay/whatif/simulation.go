@@ -97,11 +97,12 @@ func newSimulation(o Options, recorded *view.View) *simulation {
 		yieldedSessions:  map[string]string{},
 		unknownEffects:   map[string]bool{},
 		gapTimes: gapTimes{
-			expired:   live.Lapsed,
-			totalGap:  map[string]time.Duration{},
-			lastEnd:   map[string]time.Time{},
-			openSince: map[string]time.Time{},
-			withdrawn: map[string]bool{},
+			expired:     live.Lapsed,
+			totalGap:    map[string]time.Duration{},
+			lastEnd:     map[string]time.Time{},
+			openSince:   map[string]time.Time{},
+			withdrawn:   map[string]bool{},
+			unconfirmed: map[string]bool{},
 		},
 	}
 }

@@ -81,8 +81,8 @@ func (q *Inquiry) Explain(v *view.View) (*Answer, error) {
 
 	b.addInterruption()
 	b.addLeader()
-	b.addDowntime()
 	b.addPublishedLeader()
+	b.addDowntime()
 	b.addYield()
 	b.addHold()
 	b.addPause()

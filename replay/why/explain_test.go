@@ -47,8 +47,8 @@ func explainCases() []explainCase {
 	return []explainCase{
 		{"nobody ever led", twoCandidates, "", []string{
 			"leader: Nobody leads: nobody ever did.",
-			"downtime: Nobody is known to have worked as the leader since 2026-01-01T00:00:00Z.",
 			"shown: Clients are shown nobody: nobody ever confirmed.",
+			"downtime: Nobody is known to have worked as the leader since 2026-01-01T00:00:00Z.",
 		}},
 		{"first to lead", withLeader, "", []string{
 			"leader: jm-1 leads since record 7: nobody had led before.",
@@ -62,8 +62,8 @@ func explainCases() []explainCase {
 		}},
 		{"left with its term open", withLeader + "  - leave:   {candidate: jm-1}\n", "", []string{
 			"leader: jm-1 holds the term of record 7, and has left (10).",
-			"downtime: Nobody is known to have worked as the leader since 2026-01-01T00:00:00Z.",
 			"shown: Clients are shown jm-1:1 since record 8, as reported by jm-1.",
+			"downtime: Nobody is known to have worked as the leader since 2026-01-01T00:00:00Z.",
 		}},
 		{"told to yield for its health", withLeader + failingRuns, "", []string{
 			"leader: jm-1 leads since record 7: nobody had led before.",
@@ -95,8 +95,8 @@ func explainCases() []explainCase {
   - confirm: {component: rest, session: S2, address: "jm-2:1"}
 `), "", []string{
 			"leader: jm-2 leads since record 11: the lease of jm-1 had lapsed (10).",
-			"downtime: Before that, nobody is known to have led for 16s, from 2026-01-01T00:00:00Z.",
 			"shown: Clients are shown jm-2:1 since record 12, as reported by jm-2.",
+			"downtime: Before that, nobody is known to have led for 16s, from 2026-01-01T00:00:00Z.",
 		}},
 		{"withdrawn by an operator", withLeader + `  - withdraw: {component: rest, reason: fenced by hand}
 `, "", []string{
