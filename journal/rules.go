@@ -133,7 +133,7 @@ func (d *Confirm) validate(c *checker) {
 func (d *Ready) validate(c *checker) {
 	c.session(d.Session)
 	c.reason(d.Reason, optional)
-	c.text("unfitStandbys", d.UnfitStandbys, 0, maxTextLength)
+	c.text("unfitStandbys", d.UnfitStandbys, 0)
 }
 
 func (d *Release) validate(c *checker) {
@@ -151,7 +151,7 @@ func (d *Withdraw) validate(c *checker) {
 func (d *Retry) validate(c *checker) {
 	c.session(d.Session)
 	c.positive("attempt", d.Attempt)
-	c.text("error", d.Error, 1, maxTextLength)
+	c.text("error", d.Error, 1)
 	c.notNegative("after", d.After)
 }
 
@@ -268,7 +268,7 @@ func (d *Push) validate(c *checker) {
 		c.fail("attempt", "is missing, or below 1; it counts from 1")
 	}
 	c.oneOf("outcome", d.Outcome, OK, Superseded, Failed, Unknown)
-	c.text("error", d.Error, 0, maxTextLength)
+	c.text("error", d.Error, 0)
 	c.notNegative("retryAfter", d.RetryAfter)
 	d.Decision.validate(c)
 }

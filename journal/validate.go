@@ -204,8 +204,8 @@ func (c *checker) length(field, s string, minLen, maxLen int) {
 
 // text checks the length, and refuses control characters except tabs and
 // newlines.
-func (c *checker) text(field, s string, minLen, maxLen int) {
-	c.length(field, s, minLen, maxLen)
+func (c *checker) text(field, s string, minLen int) {
+	c.length(field, s, minLen, maxTextLength)
 	c.noControl(field, s, "\t\n")
 }
 
@@ -240,7 +240,7 @@ func (c *checker) reason(s string, p presence) {
 	if p == required {
 		minLen = 1
 	}
-	c.text("reason", s, minLen, maxTextLength)
+	c.text("reason", s, minLen)
 }
 
 func (c *checker) address(s string, p presence) {

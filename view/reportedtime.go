@@ -38,7 +38,7 @@ type senderClock struct {
 }
 
 // after returns the state after a report that can't be from before earliest.
-func (previous *senderClock) after(stated, now, earliest time.Time) *senderClock {
+func (c *senderClock) after(stated, now, earliest time.Time) *senderClock {
 	lag := now.Sub(stated)
 	if lag.Abs() <= clockTolerance || lag.Abs() > maxReportDelay {
 		return nil
@@ -46,9 +46,9 @@ func (previous *senderClock) after(stated, now, earliest time.Time) *senderClock
 
 	next := &senderClock{Lag: policy.Duration(lag), HeardAt: now, Behind: policy.Duration(min(lag, 0))}
 	isSteady := false
-	if previous != nil {
-		next.Behind = min(previous.Behind, next.Lag)
-		isSteady = time.Duration(previous.Lag-next.Lag).Abs() <= clockTolerance && now.Sub(previous.HeardAt) > 2*clockTolerance
+	if c != nil {
+		next.Behind = min(c.Behind, next.Lag)
+		isSteady = time.Duration(c.Lag-next.Lag).Abs() <= clockTolerance && now.Sub(c.HeardAt) > 2*clockTolerance
 	}
 	if isSteady || earliest.Sub(now.Add(-next.delay())) > clockTolerance {
 		next.Behind = next.Lag

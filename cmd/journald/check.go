@@ -301,7 +301,8 @@ func (r *checkReport) addUnalerted(c *api.ComponentRow) {
 	case c.LastHolder != "" && !c.Overdue && (c.Vacancy == journal.EndLapsed || c.Vacancy == journal.EndUnmeasured):
 		r.warn("LeaseExpired", about, c.LastHolder+" has lost its lock, and nobody has taken over")
 	case c.Overdue && c.Vacancy == journal.EndReleased:
-		r.warn("NoSuccessor", about, "nobody has led since an orderly stop at "+since+"; if nobody should lead, `journald forget` ends the election")
+		r.warn("NoSuccessor", about, "nobody has led since an orderly stop at "+since+
+			"; if nobody should lead, `journald forget` ends the election")
 	case c.Overdue && c.Vacancy != journal.EndFinished:
 		r.warn("NoSuccessor", about, "nobody has led since "+since)
 	}

@@ -56,7 +56,8 @@ func (p *past) lapse(renewed, expired int, session, end string) {
 
 const byObserver = "observer/kubernetes"
 
-// In each case a works until second 10, and b from second 28.
+// In each case a works until second 10, and b from second 28 (rule Downtime, rule
+// ReportedTime).
 func TestOutputsAgreeOnDowntime(t *testing.T) {
 	for name, history := range map[string]func(*past){
 		"an observed holder crashes": func(p *past) {
@@ -106,6 +107,7 @@ func TestOutputsAgreeOnDowntime(t *testing.T) {
 	}
 }
 
+// See rule OneHolding.
 func TestOneHoldingIsOneTerm(t *testing.T) {
 	p := newPast(t)
 	p.lead(byObserver, 0, "pod-a_1234", "lock")
@@ -115,6 +117,7 @@ func TestOneHoldingIsOneTerm(t *testing.T) {
 	require.Zero(t, p.run("check").code)
 }
 
+// See rule ElectionEnd and rule LockAbandoned.
 func TestEndsOfElections(t *testing.T) {
 	for end, want := range map[string]struct {
 		alert string

@@ -108,6 +108,7 @@ func TestRefusedPassword(t *testing.T) {
 	j.AwaitFault("etcd", "its store refuses: etcdserver: authentication failed, invalid user ID or password")
 }
 
+// See rule UnknownLeader.
 func TestMistakesInTheConfigurationDeleteNothing(t *testing.T) {
 	t.Parallel()
 	s, j := server{T: t, HTTPServer: testenv.Etcd(t)}, observertest.New(t)

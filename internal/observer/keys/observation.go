@@ -160,7 +160,7 @@ func (o *observation) reconcile(ctx context.Context, at time.Time) error {
 		case state.Unknown != "" && state.Grace == 0:
 			_, err = o.update(ctx, election, &state, false, arrival{Report: &Report{}, at: at})
 		default:
-			err = o.record(ctx, election, &state, false, at, Loss{})
+			err = o.record(ctx, election, &state, change{at: at})
 		}
 		if err != nil {
 			return err
@@ -280,7 +280,7 @@ func (o *observation) update(ctx context.Context, election string, s *State, lat
 		o.pendingEnds[election] = pendingEnd{state: *s, loss: loss, at: a.at, deadline: a.at.Add(s.Grace)}
 		return false, o.skipInvalid(election, o.recorder.Unknown(ctx, o.key(election), cmp.Or(loss.Renewed, a.at), s.Unknown))
 	}
-	return true, o.record(ctx, election, s, late, a.at, loss)
+	return true, o.record(ctx, election, s, change{at: a.at, isLate: late, loss: loss})
 }
 
 // recordDueEnds records the pending ends that are past their deadline.
@@ -301,20 +301,24 @@ func (o *observation) recordDueEnds(ctx context.Context) error {
 // recordEnd records the end of a term that was held back. It is dated to the
 // report of the lost key, not to the end of the grace period.
 func (o *observation) recordEnd(ctx context.Context, election string, end *pendingEnd) error {
-	const late = true
 	// Only a grace period that has passed shows that nobody led in it.
 	isSettled := end.state.Grace > 0
-	if err := o.record(ctx, election, &end.state, late, end.at, end.loss); err != nil {
+	if err := o.record(ctx, election, &end.state, change{at: end.at, isLate: true, loss: end.loss}); err != nil {
 		return err
 	}
 	return o.recorder.Known(ctx, o.key(election), isSettled)
 }
 
-// record records the state of an election. The parameter late is set if the
-// change may have happened long before its report.
-func (o *observation) record(
-	ctx context.Context, election string, s *State, late bool, at time.Time, loss Loss,
-) error {
+// change tells how the report of a new state has arrived.
+type change struct {
+	at     time.Time
+	isLate bool // it may have happened long before
+	loss   Loss // of the old leader's key
+}
+
+// record records the state of an election.
+func (o *observation) record(ctx context.Context, election string, s *State, c change) error {
+	at, loss := c.at, c.loss
 	last, known := o.leaders[election]
 	e := observer.Election{
 		Key:          o.key(election),
@@ -355,7 +359,7 @@ func (o *observation) record(
 		if e.Since.Before(o.syncedAt) {
 			e.Since = o.syncedAt // until then there was another leader
 		}
-	} else if late || time.Since(at) > maxDelay {
+	} else if c.isLate || time.Since(at) > maxDelay {
 		e.Since = at
 	}
 

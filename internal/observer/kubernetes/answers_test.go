@@ -59,6 +59,7 @@ func (s scene) requireGapSince(component string, want time.Time) {
 
 const looksExpired = "unknown: its lock looks expired, unless the holder's clock is slow"
 
+// See rule FirstLook.
 func TestFirstLook(t *testing.T) {
 	for end, age := range map[string]time.Duration{"lapsed": time.Minute, "abandoned": 2 * time.Hour} {
 		play(t, end, func(s scene) {

@@ -6,9 +6,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/leadership-journal/journald/internal/sleep"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/view"
 )
@@ -70,5 +70,11 @@ func (j *Journal) AwaitFault(source, want string) {
 
 func (j *Journal) awaitText(want string, get func() string) {
 	j.tb.Helper()
-	require.EventuallyWithT(j.tb, func(c *assert.CollectT) { assert.Equal(c, want, get()) }, awaitTimeout, pollInterval)
+	ctx, cancel := context.WithTimeout(j.tb.Context(), awaitTimeout)
+	defer cancel()
+	got := get()
+	for got != want && sleep.For(ctx, pollInterval) {
+		got = get()
+	}
+	require.Equal(j.tb, want, got)
 }
