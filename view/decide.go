@@ -261,12 +261,15 @@ const somebodyLeads = "somebody leads, or nobody is there to"
 // without a leader for longer than the policy allows, and clears it afterwards.
 func (d *decider) updateNoLeaderAlert() {
 	g, c := d.group, d.component
-	if !g.UnobservedSince(c).IsZero() || (g.datesWork() && g.Policy.Election != policy.Managed && len(g.Unobserved) > 0) {
+	if !g.UnobservedSince(c).IsZero() {
 		return // the election can't be observed, so there may well be a leader
 	}
 
 	since := d.leaderlessSince()
 	isLeaderless := !since.IsZero()
+	if isLeaderless && g.datesWork() && g.Policy.Election != policy.Managed && len(g.Unobserved) > 0 {
+		return // a holder that does not report may have followed the service
+	}
 	if isLeaderless && d.deadlinePassed(since.Add(time.Duration(g.Policy.LeaderlessAfter))) {
 		d.raiseNoLeaderAlert(since)
 		return
