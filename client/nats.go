@@ -129,7 +129,8 @@ func hasCredentials(opts *natslog.Options) bool {
 // is unable to verify credentials.
 func isUnreachable(err error) bool {
 	op, ok := errors.AsType[*net.OpError](err)
-	isBroken := ok && (op.Op == "read" || op.Op == "write")
+	_, isUnknownHost := errors.AsType[*net.DNSError](err)
+	isBroken := ok && !isUnknownHost && (op.Op == "dial" || op.Op == "read" || op.Op == "write")
 	return isBroken || errors.Is(err, nats.ErrConnectionClosed) || errors.Is(err, nats.ErrNoServers) || errors.Is(err, nats.ErrTimeout) ||
 		errors.Is(err, io.EOF) || errors.Is(err, os.ErrDeadlineExceeded)
 }
