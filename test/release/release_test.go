@@ -115,6 +115,6 @@ func testGitURL(t *testing.T, checkout string) {
 		"GOPROXY="+s.Run(`printf file://%s/cache/download,%s "$GOMODCACHE" "$GOPROXY"`),
 		"GOMODCACHE="+t.TempDir(), "GOPRIVATE=", "REPOSITORY=file://"+checkout)
 	s.Follow(docpage.Read(t, install, "From a git URL"))
-	require.Contains(t, s.Run("bin/journald version"), "journald v0.1.0 ")
+	require.Regexp(t, `journald v0\.1\.0\s`, s.Run("bin/journald version"))
 	s.Follow(docpage.Read(t, root+"docs/service.md", "Server", "Go"))
 }
