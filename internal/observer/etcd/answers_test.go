@@ -115,10 +115,11 @@ func TestMistakesInTheConfigurationDeleteNothing(t *testing.T) {
 	s.join("scheduler", "1", "a")
 	stop := j.Run(source(t, s.Addr()))
 	j.AwaitState("etcd", "scheduler", "a leads")
+	require.Eventually(t, func() bool {
+		saved, err := j.Recorder("etcd").Position(t.Context())
+		return err == nil && !saved.At.IsZero()
+	}, time.Minute, 10*time.Millisecond)
 	stop()
-	saved, err := j.Recorder("etcd").Position(t.Context())
-	require.NoError(t, err)
-	require.NotZero(t, saved.At)
 
 	mistyped, err := etcd.NewSource(etcd.Options{Servers: []string{"http://" + s.Addr()}}, "/typo", "", slog.New(slog.DiscardHandler))
 	require.NoError(t, err)
