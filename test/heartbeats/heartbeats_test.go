@@ -114,7 +114,7 @@ func join(b *testing.B, p *journald.Process) {
 		for i := range 1000 {
 			events = append(events,
 				fmt.Sprintf(`{"kind":"join","group":"g","candidate":"k%d","incarnation":"1","components":["c%d"]}`,
-					first+i, i%components))
+					first+i, (first+i)%components))
 		}
 		_, err := client.Do(b.Context(), http.MethodPost, p.URL()+"/v1/events?wait=applied",
 			[]byte("["+strings.Join(events, ",")+"]"))
