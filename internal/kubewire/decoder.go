@@ -38,6 +38,8 @@ const (
 	metaAnnotations     protowire.Number = 12 // field of ObjectMeta: a map
 	metaOwnerReferences protowire.Number = 13 // field of ObjectMeta: a list of OwnerReference
 	ownerKind           protowire.Number = 1  // in OwnerReference
+	metaManagedFields   protowire.Number = 17 // field of ObjectMeta: a list of ManagedFieldsEntry
+	managedTime         protowire.Number = 4  // field of ManagedFieldsEntry: a Time
 
 	configMapData        protowire.Number = 2 // field of ConfigMap: a map
 	leaseSpec            protowire.Number = 2 // field of Lease: a LeaseSpec
@@ -242,6 +244,12 @@ func (m *ObjectMeta) decode(message []byte) error {
 			var kind []byte
 			kind, err = bytesField(value, ownerKind)
 			m.OwnerReferences = append(m.OwnerReferences, OwnerReference{Kind: string(kind)})
+		case metaManagedFields:
+			var at metav1.Time
+			if value, err = bytesField(value, managedTime); err == nil {
+				err = at.Unmarshal(value)
+			}
+			m.ManagedFields = append(m.ManagedFields, ManagedFields{Time: at.UTC()})
 		}
 		return err
 	})

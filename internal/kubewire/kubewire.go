@@ -14,6 +14,8 @@
 package kubewire
 
 import (
+	"time"
+
 	"github.com/go-json-experiment/json/jsontext"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -52,6 +54,23 @@ type ObjectMeta struct {
 	Labels          map[string]string `json:"labels"`
 	Annotations     map[string]string `json:"annotations"`
 	OwnerReferences []OwnerReference  `json:"ownerReferences"`
+	ManagedFields   []ManagedFields   `json:"managedFields"`
+}
+
+// ManagedFields has the time of a client's last write of an object.
+type ManagedFields struct {
+	Time time.Time `json:"time"`
+}
+
+// WrittenAt returns the second in which the API server handled the last write, by
+// its own clock. It is zero for an object without managedFields.
+func (m *ObjectMeta) WrittenAt() (newest time.Time) {
+	for _, f := range m.ManagedFields {
+		if f.Time.After(newest) {
+			newest = f.Time
+		}
+	}
+	return newest
 }
 
 // OwnerReference has the kind of an object's owner.

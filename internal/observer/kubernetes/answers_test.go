@@ -155,7 +155,7 @@ func TestOverdueLockIsUnknownWhileTheServerStalls(t *testing.T) {
 		renewed := time.Now().Add(-2 * time.Second)
 		s.setNetwork(frozen)
 		s.wait(18 * time.Second)
-		s.requireState("leases/lock", "unknown: its lock is overdue, and the API server does not answer")
+		s.requireState("leases/lock", "unknown: its lock is overdue, and the API server has not confirmed that")
 		s.setNetwork(connected)
 		s.wait(5 * time.Second)
 		s.requireState("leases/lock", "vacant: lapsed")
@@ -164,7 +164,8 @@ func TestOverdueLockIsUnknownWhileTheServerStalls(t *testing.T) {
 }
 
 func TestImpossibleTimeIsUnknown(t *testing.T) {
-	play(t, "after a restart", func(s scene) {
+	play(t, "after a restart, without managedFields", func(s scene) {
+		s.isUnstamped = true
 		stop := s.start()
 		s.hold(s.T, "a", 0)
 		stop()
@@ -312,4 +313,57 @@ func TestPatroniMember(t *testing.T) {
 		require.Equal(s, []string{"grant pg-1"}, s.j.Terms())
 		require.Equal(s, []string{"gap 10s"}, periods(s.T, s.j))
 	})
+}
+
+func TestReleaseByAFastClockBeforeARestart(t *testing.T) {
+	play(t, "it does not delay the changes since", func(s scene) {
+		stop := s.start()
+		s.hold(s.T, "a", time.Hour)
+		s.write("lock", heldBy("", time.Now().Add(time.Hour), time.Now().Add(time.Hour)))
+		s.wait(12 * time.Second)
+		stop()
+		s.hold(s.T, "b", 0)
+		s.start()
+		require.Equal(s, []string{"gap 10s"}, periods(s.T, s.j))
+	})
+}
+
+// The journal must have the true times of changes that arrive late, whichever clock is wrong.
+func TestLateChangesWithWrongClocks(t *testing.T) {
+	absences := map[string]func(s scene, stop func()) (end func()){
+		"a restart": func(s scene, stop func()) func() {
+			stop()
+			return func() { s.start() }
+		},
+		"a stall": func(s scene, _ func()) func() {
+			s.setNetwork(frozen)
+			return func() { s.setNetwork(connected) }
+		},
+	}
+	for name, absence := range absences {
+		for _, offsets := range [][3]time.Duration{{-3 * time.Second, time.Hour, 0}, {time.Hour, -3 * time.Second, 0}, {0, 0, -5 * time.Minute}} {
+			play(t, fmt.Sprint(name, offsets), func(s scene) {
+				s.offset = offsets[2]
+				stop := s.start()
+				s.hold(s.T, "a", offsets[0])
+				renewed := time.Now().Add(-2 * time.Second)
+				s.wait(6 * time.Second) // the position has the last renewal
+				end := absence(s, stop)
+				s.wait(10 * time.Second)
+				acquired := time.Now()
+				s.write("lock", heldBy("b", acquired.Add(offsets[1]), acquired.Add(offsets[1])))
+				s.wait(4 * time.Second)
+				end()
+				s.wait(3 * time.Second)
+
+				s.requireState("leases/lock", "b leads")
+				require.Equal(s, []string{"gap 10s"}, periods(s.T, s.j))
+				s.j.Read(func(v *view.View) {
+					terms, _ := v.Group("default").Components["leases/lock"].TermHistory()
+					require.WithinDuration(s, acquired, terms[0].Period().Since, time.Second)
+					require.WithinDuration(s, renewed, terms[1].Period().Until, time.Second)
+				})
+			})
+		}
+	}
 }

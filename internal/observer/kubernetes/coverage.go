@@ -11,6 +11,7 @@ import (
 	"github.com/go-json-experiment/json"
 
 	"github.com/leadership-journal/journald/internal/observer"
+	"github.com/leadership-journal/journald/policy"
 )
 
 // resumePosition is the state that the source saves in order to resume its
@@ -25,6 +26,11 @@ type resumePosition struct {
 
 	// ProvenUntil is the result of lockTracker.provenUntil.
 	ProvenUntil time.Time `json:"provenUntil,omitzero"`
+
+	// ServerOffset and Skews are the result of lockTracker.knownClocks. They date
+	// the changes that happen until the next start.
+	ServerOffset policy.Duration            `json:"serverOffset,omitzero"`
+	Skews        map[string]policy.Duration `json:"skews,omitempty"`
 
 	hasFound       bool
 	lastObservedAt time.Time // when the cluster was last observed; zero on the first start
@@ -222,6 +228,7 @@ func (c *outageRecorder) resumePosition() resumePosition {
 		FlinkNamespaces: c.lockTracker.copyFlinkNamespaces(),
 		ProvenUntil:     c.lockTracker.provenUntil(time.Now()).UTC(),
 	}
+	p.ServerOffset, p.Skews = c.lockTracker.knownClocks()
 	for _, f := range c.feeds {
 		f.watchHealth.mu.Lock()
 		p.Revisions[f.query.name()] = f.watchHealth.revision

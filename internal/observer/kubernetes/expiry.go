@@ -55,15 +55,14 @@ func (t *lockTracker) provenUntil(at time.Time) time.Time {
 // verifyWithin is the time in which an overdue lock is normally read again.
 const verifyWithin = 3 * tickInterval
 
-// markUnverified tells the journal of the overdue locks that could not be read.
+// markUnverified tells the journal of the locks that should have been found expired or
+// renewed by now. The API server does not answer, or their events are late.
 func (t *lockTracker) markUnverified() {
-	overdue := t.overdueLocks()
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	for l := range overdue {
-		if !l.unverified && !l.isUnknown && time.Since(l.renewalArrivedAt) > l.record.Duration+verifyWithin {
-			l.unverified = true
-			t.markUnknown(l, l.renewedAt, "its lock is overdue, and the API server does not answer")
+	for _, l := range t.locks {
+		if !l.isUnknown && l.hasExpired(time.Now().Add(-verifyWithin)) && l.feed.watchHealth.isObserving() {
+			t.markUnknown(l, l.renewedAt, "its lock is overdue, and the API server has not confirmed that")
 		}
 	}
 }

@@ -65,11 +65,6 @@ type watchFeed struct {
 	// or deletedObjectRevision.
 	backlog map[objectID]uint64
 
-	// newestLockWriteAt is the time of the last list, or the newest plausible
-	// time in a lock since. Events arrive in order, so later ones are not
-	// older.
-	newestLockWriteAt time.Time
-
 	failureLoggedAt time.Time // when a failure was last logged
 }
 

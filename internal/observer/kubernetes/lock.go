@@ -17,6 +17,8 @@ import (
 // objectID identifies an object in the cluster.
 type objectID struct{ resource, namespace, name string }
 
+func (id objectID) String() string { return id.resource + "/" + id.namespace + "/" + id.name }
+
 // lock is the last known state of a Lease, ConfigMap or Endpoints object that
 // is used for leader election.
 //
@@ -43,9 +45,8 @@ type lock struct {
 	maybeExpired bool
 	createdAt    time.Time // when it was seen to be created with an old renewal, or zero
 
-	isPrompt   bool // the last renewal has arrived without a delay
+	isStamped  bool // the API server has dated the last renewal
 	isMutex    bool // its last holder stated no duration
-	unverified bool // it is overdue, and could not be read
 	unreadable bool // its newest version could not be parsed
 	isUnknown  bool // the journal was told that its leaders are not known
 

@@ -7,11 +7,11 @@ import (
 	"github.com/leadership-journal/journald/internal/lockrecord"
 )
 
-// This file decides when a change of a lock happened. There are two clocks, and
-// neither is enough alone. The times in the lock's record come from the holder,
-// and its clock may be wrong. The arrival of an event is measured locally, but
-// the event may have been delayed. So the stated time is used where it is
-// plausible, and the arrival otherwise.
+// This file decides when a change of a lock happened. There are three clocks, and
+// none is enough alone. The times in the lock's record come from the holder, and
+// its clock may be wrong. The arrival of an event is measured locally, but the
+// event may have been delayed. The API server's stamp in managedFields has neither
+// fault, but only whole seconds. So the stamp decides which of the others is right.
 //
 // In the methods below, l is the previous version of the lock, and next is the
 // record that replaces it.
@@ -62,40 +62,25 @@ func (l *lock) isUnrenewedBy(next *lockrecord.Record) bool {
 	return next.Renewed == "" || next.Renewed == l.record.Renewed
 }
 
-// absorbLateRenewal reports whether a renewal of an overdue lock was stored long
-// after it was made. It then shows only that the holder worked at that time.
+// absorbLateRenewal reports whether a renewal of a lapsed lock was stored long after
+// it was made. Only the next one tells whether the holder is back.
 func (l *lock) absorbLateRenewal(next *lockrecord.Record, arrived time.Time) bool {
 	stated := l.statedRenewalInterval(next)
 	isLate := stated <= l.record.Duration && arrived.Sub(l.renewalArrivedAt)-l.record.Duration/2 > stated
-	if (!l.lapsed && !l.unverified) || !isSameTerm(&l.record, next) || !isLate {
+	if !l.lapsed || !isSameTerm(&l.record, next) || !isLate {
 		return false
 	}
-	if l.record = *next; l.lapsed {
-		l.renewalArrivedAt = arrived // the next renewal tells whether the holder is back
-	} else {
-		l.renewedAt, l.renewalArrivedAt = l.renewedAt.Add(max(stated, 0)), l.renewalArrivedAt.Add(max(stated, 0))
-	}
+	l.record, l.renewalArrivedAt = *next, arrived
 	return true
-}
-
-// arrivesPromptly reports whether a version has arrived when it was written: at
-// the time that it states, or with a wrong clock as long after the last one.
-func (l *lock) arrivesPromptly(next *lockrecord.Record, arrived time.Time) bool {
-	stated, ok := lockrecord.ParseTime(next.Renewed)
-	if !ok || arrived.Sub(stated).Abs() < clockTolerance {
-		return ok
-	}
-	interval, spacing := l.statedRenewalInterval(next), arrived.Sub(l.renewalArrivedAt)
-	return next.Holder == l.record.Holder && spacing >= interval/2 && (spacing-interval).Abs() < clockTolerance
 }
 
 // isPreemptedBy reports whether the holder changed in the first half of the
 // lease, when the old one may still be working. This raises an alert, so the
-// stated times must agree unless the watch is known to be prompt.
-func (l *lock) isPreemptedBy(next *lockrecord.Record, written, arrived time.Time, how deliveryMode) bool {
-	age := max(written.Sub(l.renewedAt), arrived.Sub(l.renewalArrivedAt))
-	if !l.isPrompt || how != liveEvent {
-		age = max(age, l.statedRenewalInterval(next).Abs())
+// other clocks must agree unless the API server has dated both versions.
+func (l *lock) isPreemptedBy(next *lockrecord.Record, written time.Time, d delivery) bool {
+	age := written.Sub(l.renewedAt)
+	if !l.isStamped || d.stamp.IsZero() {
+		age = max(age, d.arrived.Sub(l.renewalArrivedAt), l.statedRenewalInterval(next).Abs())
 	}
 	return l.isHeld() && next.Holder != l.record.Holder && age < l.record.Duration/2
 }
@@ -130,58 +115,56 @@ const (
 
 	// promptWithin is the delay up to which an event counts as prompt.
 	promptWithin = 500 * time.Millisecond
-
-	// maxWriteDelay is how long a write may take to reach the API server. The
-	// times that different locks state can be out of order by this much.
-	maxWriteDelay = 5 * time.Second
 )
 
+// delivery tells how and when a version of a lock has reached the tracker.
+type delivery struct {
+	mode    deliveryMode
+	arrived time.Time
+	stamp   time.Time // see serverClock.local; zero in a list, which may show any later write
+}
+
 // writtenAt estimates when the next version of a lock was written, between the
-// previous version and the arrival of the event. A plausible time in a live
-// event also advances l.feed.newestLockWriteAt.
-func (l *lock) writtenAt(next *lockrecord.Record, arrived time.Time, how deliveryMode) time.Time {
+// previous version and the arrival of the event.
+func (l *lock) writtenAt(next *lockrecord.Record, d delivery) time.Time {
 	// The skew of a holder's clock is known from its earlier renewals.
 	var skew time.Duration
 	isSameClock := next.Holder == l.record.Holder || next.Holder == ""
-	if isSameClock {
+	if isSameClock || d.mode == savedRevisionList {
 		skew = l.skew
 	}
-	stated := parseAndClampTime(next.Renewed, l.renewedAt.Add(-skew), arrived.Add(-skew)).Add(skew)
-	if how != liveEvent {
-		return stated // the arrival says nothing about an old change
+	latest := d.arrived
+	if savedAt, _ := l.feed.watchHealth.interruption(); d.mode == savedRevisionList && !savedAt.IsZero() {
+		latest = savedAt
 	}
+	stated := parseAndClampTime(next.Renewed, l.renewedAt.Add(-skew), latest.Add(-skew)).Add(skew)
+	lag := d.arrived.Sub(stated)
 
-	if arrived.Sub(stated) > promptWithin && l.isStampedEarly(next, stated, arrived) {
-		return arrived
+	nextSecond := d.stamp.Add(stampPrecision)
+	fitsStamp := stated.After(l.renewedAt) && d.stamp.Sub(stated) < writeLatency && stated.Sub(nextSecond) < writeLatency
+	switch {
+	case d.stamp.IsZero() && d.mode == liveEvent && (lag > maxEventDelay || !stated.After(l.renewedAt)):
+		return d.arrived
+	case d.stamp.IsZero(), isSameTerm(&l.record, next) && l.isStoredLate(stated, d.stamp):
+		return stated
+	case fitsStamp && (lag <= promptWithin || (isSameClock && l.isStamped)):
+		return stated
+	case d.arrived.Sub(nextSecond) < writeLatency:
+		return clampTime(nextSecond, l.renewedAt, d.arrived)
+	case fitsStamp:
+		return stated
 	}
-
-	inRange := stated.After(l.renewedAt) && stated.Before(arrived)
-	isRecent := arrived.Sub(stated) < maxEventDelay
-	inOrder := l.feed.newestLockWriteAt.Sub(stated) < maxWriteDelay
-	if !inRange || !isRecent || !inOrder {
-		return arrived
-	}
-
-	if stated.After(l.feed.newestLockWriteAt) {
-		l.feed.newestLockWriteAt = stated
-	}
-	return stated
+	return clampTime(d.stamp.Add(stampPrecision/2), l.renewedAt, d.arrived)
 }
 
-// isStampedEarly reports whether the time in a live event is old because of the
-// holder's clock or a slow write, and not because the watch has lagged.
-func (l *lock) isStampedEarly(next *lockrecord.Record, stated, arrived time.Time) bool {
-	if next.Holder == l.record.Holder || next.Holder == "" {
-		spacing := arrived.Sub(l.renewalArrivedAt)
-		return spacing > promptWithin && (spacing-l.statedRenewalInterval(next)).Abs() < promptWithin/2 && l.isPrompt
-	}
-	wasWatched := l.feed.newestLockWriteAt.Sub(stated) > promptWithin
-	expires := l.renewedAt.Add(l.record.Duration)
-	return wasWatched || (l.record.Holder != "" && arrived.After(expires) && expires.Sub(stated) > promptWithin)
+// isStoredLate reports whether a renewal that was made in time has reached the API
+// server after the expiry. It shows only that the holder worked when it was made.
+func (l *lock) isStoredLate(stated, stamp time.Time) bool {
+	return l.isStamped && l.hasExpired(stamp) && !l.hasExpired(stated)
 }
 
-// hasImpossibleTime reports whether a change that was not seen live states a time
-// at which it can't have been written. Its real time is not known then.
+// hasImpossibleTime reports whether a change that was neither seen live nor stamped
+// states a time at which it can't have been written. Its real time is not known then.
 func (l *lock) hasImpossibleTime(next *lockrecord.Record, arrived time.Time) bool {
 	stated, ok := lockrecord.ParseTime(next.Renewed)
 	if !ok || isSameTerm(&l.record, next) {
@@ -194,21 +177,21 @@ func (l *lock) hasImpossibleTime(next *lockrecord.Record, arrived time.Time) boo
 	return stated.Sub(arrived) > clockTolerance || lostAt.Sub(stated) > maxEventDelay
 }
 
-// learnSkew sets l.skew after a renewal. Only a live event shows the skew.
-func (l *lock) learnSkew(isSameHolder bool, how deliveryMode) {
-	if stated, ok := lockrecord.ParseTime(l.record.Renewed); ok && how == liveEvent {
+// learnSkew sets l.skew after a renewal, if another clock has dated that.
+func (l *lock) learnSkew(isSameHolder bool, d delivery) {
+	if stated, ok := lockrecord.ParseTime(l.record.Renewed); ok && (d.mode == liveEvent || !d.stamp.IsZero()) {
 		l.skew = l.renewedAt.Sub(stated)
-	} else if !isSameHolder {
+	} else if !isSameHolder && d.mode != savedRevisionList {
 		l.skew = 0
 	}
 }
 
 // acquiredAt returns the start of the holder's term, or the time at which the
 // lock was released.
-func (l *lock) acquiredAt(next *lockrecord.Record, written time.Time, how deliveryMode) time.Time {
+func (l *lock) acquiredAt(next *lockrecord.Record, written time.Time, d delivery) time.Time {
 	sameTerm := isSameTerm(&l.record, next)
 	switch {
-	case next.Holder == "", how == liveEvent && !l.maybeExpired:
+	case next.Holder == "", (d.mode == liveEvent || !d.stamp.IsZero()) && (!sameTerm || !l.maybeExpired):
 		// This write acquired or released the lock, so its time is the answer.
 		return written
 	case sameTerm && !l.createdAt.IsZero():
@@ -225,12 +208,23 @@ func (l *lock) acquiredAt(next *lockrecord.Record, written time.Time, how delive
 	return parseAndClampTime(next.Acquired, l.renewedAt, written)
 }
 
+// heldSince returns the acquisition that the lock states, by the local clock.
+func (l *lock) heldSince() time.Time {
+	return parseAndClampTime(l.record.Acquired, time.Time{}, l.renewedAt.Add(-l.skew)).Add(l.skew)
+}
+
 // parseAndClampTime parses a time and limits it to the range [earliest,
 // latest]. If the text is not a valid time, it returns latest.
 func parseAndClampTime(text string, earliest, latest time.Time) time.Time {
-	at, ok := lockrecord.ParseTime(text)
+	if at, ok := lockrecord.ParseTime(text); ok {
+		return clampTime(at, earliest, latest)
+	}
+	return latest
+}
+
+func clampTime(at, earliest, latest time.Time) time.Time {
 	switch {
-	case !ok || at.After(latest):
+	case at.After(latest):
 		return latest
 	case at.Before(earliest):
 		return earliest

@@ -3,7 +3,6 @@ package kubernetes
 import (
 	"context"
 	"strings"
-	"time"
 
 	"github.com/leadership-journal/journald/internal/kubewire"
 	"github.com/leadership-journal/journald/internal/lockrecord"
@@ -83,7 +82,7 @@ func (t *lockTracker) updatePatroni(l *lock, o *kubewire.Object, next *lockrecor
 		l.patroni = &patroniLock{}
 	}
 	// The next version can show a lapse before reportExpired does.
-	if how != currentList && !l.isUnrenewedBy(next) && l.expiredBeforeWrite(next, l.writtenAt(next, time.Now(), how)) {
+	if how != currentList && !l.isUnrenewedBy(next) && l.expiredBeforeWrite(next, l.writtenAt(next, t.deliveryOf(o, how))) {
 		t.expire(l, how)
 	}
 	failsafe := o.Metadata.Annotations["failsafe"]

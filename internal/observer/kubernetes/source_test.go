@@ -19,6 +19,7 @@ import (
 	"github.com/leadership-journal/journald/internal/lockrecord"
 	"github.com/leadership-journal/journald/internal/observer/kubernetes"
 	"github.com/leadership-journal/journald/internal/observer/observertest"
+	"github.com/leadership-journal/journald/internal/sleep"
 	"github.com/leadership-journal/journald/internal/testenv"
 	"github.com/leadership-journal/journald/internal/testenv/clientset"
 	"github.com/leadership-journal/journald/journal"
@@ -246,10 +247,11 @@ func TestChangesDuringRestart(t *testing.T) {
 	}
 	awaitPosition(t, j, time.Time{})
 	stop()
-	released := time.Now().Add(-10 * time.Second) // a much earlier time would be impossible
-	c.leaseAt("changes", "", time.Second, released)
-	c.leaseAt("changes", "b", 2*time.Second, released.Add(time.Millisecond))
-	c.leaseAt("changes", "c", time.Hour, released.Add(3*time.Second))
+	c.lease("changes", "", time.Second)
+	c.leaseAt("changes", "b", time.Second, time.Now().Add(-time.Hour)) // only the API server dates this write
+	acquired := time.Now()
+	sleep.For(t.Context(), 3*time.Second) // the Lease expires
+	c.lease("changes", "c", time.Hour)
 	c.lease("new", "a", time.Hour)
 	require.NoError(t, c.clients.CoordinationV1().Leases(c.namespace).Delete(t.Context(), "goes", metav1.DeleteOptions{}))
 
@@ -266,7 +268,7 @@ func TestChangesDuringRestart(t *testing.T) {
 	requireNothingMissed(t, j, c.namespace)
 	for _, r := range j.Records() {
 		if d, ok := r.Event.Data.(*journal.Grant); ok && d.Candidate == "b" {
-			require.WithinDuration(t, released, r.Event.Time, 10*time.Millisecond)
+			require.WithinDuration(t, acquired, r.Event.Time, 2*time.Second)
 		}
 	}
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/leadership-journal/journald/internal/lockrecord"
 	"github.com/leadership-journal/journald/internal/observer"
 	"github.com/leadership-journal/journald/journal"
+	"github.com/leadership-journal/journald/policy"
 )
 
 // deliveryMode tells how a version of an object reached the tracker. It
@@ -41,9 +42,11 @@ type lockTracker struct {
 	source            *Source
 	queue             *queue
 	podFinder         *podFinder
-	locksFromAuditLog map[observer.Key]bool // see flinkLocksFromAuditLog
+	locksFromAuditLog map[observer.Key]bool      // see flinkLocksFromAuditLog
+	savedSkews        map[string]policy.Duration // see resumePosition
 
 	mu                     sync.Mutex
+	clock                  serverClock
 	locks                  map[objectID]*lock
 	flinkNamespaces        map[string]string // namespace of each Flink cluster
 	pausedClusters         map[objectID]bool // Patroni's objects of configuration that say so
@@ -61,6 +64,8 @@ func newTracker(s *Source, q *queue, saved *resumePosition) *lockTracker {
 		duplicateFlinkClusters: map[objectID]bool{},
 		pausedClusters:         map[objectID]bool{},
 		hasFound:               saved.hasFound,
+		savedSkews:             saved.Skews,
+		clock:                  savedClock(time.Duration(saved.ServerOffset)),
 	}
 	maps.Copy(t.flinkNamespaces, saved.FlinkNamespaces)
 	return t
@@ -73,7 +78,6 @@ func (t *lockTracker) loadObjects(f *watchFeed, objects []kubewire.Object, how d
 		t.expireBeforeInterruption(f)
 	}
 
-	f.newestLockWriteAt = time.Now()
 	found := map[objectID]bool{}
 	for i := range objects {
 		found[f.objectID(&objects[i])] = true
@@ -141,6 +145,9 @@ func (t *lockTracker) handleUpdate(f *watchFeed, o *kubewire.Object, how deliver
 		return
 	case l == nil:
 		l = &lock{id: id, feed: f, reportedSessions: map[observer.Key]string{}}
+		if how == savedRevisionList {
+			l.skew = time.Duration(t.savedSkews[id.String()])
+		}
 		if f.query.selectsFlink && !t.reserveFlinkClusterName(l, o) {
 			return
 		}
@@ -203,7 +210,8 @@ type holderChange struct {
 func (t *lockTracker) applyVersion(
 	l *lock, o *kubewire.Object, next *lockrecord.Record, how deliveryMode,
 ) {
-	arrived := time.Now()
+	d := t.deliveryOf(o, how)
+	arrived := d.arrived
 	l.revision = revisionOf(o)
 	if l.isUnrenewedBy(next) {
 		// The lock was not renewed, but Flink's entries may have changed.
@@ -224,36 +232,36 @@ func (t *lockTracker) applyVersion(
 
 	// If the lock expired between the two versions, end that term first. A list
 	// proves no such thing, because it skips the renewals in between.
-	written := l.writtenAt(next, arrived, how)
+	written := l.writtenAt(next, d)
 	if how != currentList && l.expiredBeforeWrite(next, written) {
 		t.expireBy(l, written, how)
 	}
-	if (how == delayedEvent || how == replayedEvent) && l.hasImpossibleTime(next, arrived) {
+	if (how == delayedEvent || how == replayedEvent) && d.stamp.IsZero() && l.hasImpossibleTime(next, arrived) {
 		l.feed.watchHealth.markTimesUnknown()
 	}
 
 	sameTerm := isSameTerm(&l.record, next)
 	isRenewal, isNew := sameTerm && l.isHeld(), l.renewalArrivedAt.IsZero()
 	c := holderChange{
-		at:                 l.acquiredAt(next, written, how),
+		at:                 l.acquiredAt(next, written, d),
 		reason:             reasonReleased,
 		endedHolder:        l.record.Holder,
 		deliveryMode:       how,
 		renewedAfterExpiry: sameTerm && l.lapsed,
-		preempted:          how != currentList && l.isPreemptedBy(next, written, arrived, how),
+		preempted:          how != currentList && l.isPreemptedBy(next, written, d),
 	}
 	if l.record.Holder != "" || isNew {
 		l.isMutex = cmp.Or(l.record.Duration, next.Duration) == 0 || (!isNew && l.record.Duration == 0)
 	}
 	c.end = l.orderlyEnd(next.Holder != "")
-	l.isPrompt = how == liveEvent && l.arrivesPromptly(next, arrived)
+	l.isStamped = !d.stamp.IsZero()
 	isSameHolder := next.Holder == l.record.Holder
 	l.record = *next
 	l.renewalArrivedAt = arrived
 	l.renewedAt = written
-	l.learnSkew(isSameHolder, how)
+	l.learnSkew(isSameHolder, d)
 	l.lapsed = false
-	l.maybeExpired, l.unverified, l.createdAt = false, false, time.Time{}
+	l.maybeExpired, l.createdAt = false, time.Time{}
 	if l.flinkCluster != "" {
 		l.updateFlinkEntries(o)
 	}
@@ -274,9 +282,35 @@ func (t *lockTracker) applyVersion(
 	case !isRenewal || l.flinkCluster != "":
 		t.reportLeaderChanges(l, c)
 	}
-	if l.isUnknown {
+	if l.isUnknown && !l.hasExpired(arrived) {
 		t.markKnown(l, true)
 	}
+}
+
+// deliveryOf describes a version that has just arrived. The caller must hold t.mu.
+func (t *lockTracker) deliveryOf(o *kubewire.Object, how deliveryMode) delivery {
+	d := delivery{mode: how, arrived: time.Now()}
+	if how == liveEvent {
+		t.clock.noteLive(o.Metadata.WrittenAt())
+	}
+	if how != currentList && how != savedRevisionList {
+		d.stamp = t.clock.local(o.Metadata.WrittenAt())
+	}
+	return d
+}
+
+// knownClocks returns the offset of the API server's clock, and the skews of the holders
+// with a wrong one.
+func (t *lockTracker) knownClocks() (offset policy.Duration, skews map[string]policy.Duration) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	skews = map[string]policy.Duration{}
+	for id, l := range t.locks {
+		if l.isHeld() && l.skew.Abs() > promptWithin {
+			skews[id.String()] = policy.Duration(l.skew)
+		}
+	}
+	return policy.Duration(t.clock.offset()), skews
 }
 
 // awaitRenewal waits to see whether the holder of a lock that looks expired is
@@ -340,10 +374,10 @@ func (t *lockTracker) reconcile(f *watchFeed) {
 		clear(l.reportedSessions)
 		since := l.renewedAt
 		if l.isHeld() {
-			since = parseAndClampTime(l.record.Acquired, time.Time{}, l.renewedAt)
+			since = l.heldSince()
 		}
 		t.reportLeaderChanges(l, holderChange{at: since, reason: reasonReleased, end: l.orderlyEnd(l.isHeld()), deliveryMode: liveEvent})
-		t.markKnown(l, false)
+		t.markKnown(l, !missed)
 	}
 }
 
@@ -389,7 +423,7 @@ func (t *lockTracker) reportLeaderChanges(l *lock, c holderChange) {
 			Preempted:          c.preempted && leader != nil,
 		}
 		if l.lapsed && l.flinkCluster == "" {
-			e.LastHolder, e.HeldSince = l.record.Leader(), parseAndClampTime(l.record.Acquired, time.Time{}, l.renewedAt)
+			e.LastHolder, e.HeldSince = l.record.Leader(), l.heldSince()
 		}
 		if leader == nil && l.isHeld() {
 			e.End, e.IsUnpublished = "", true

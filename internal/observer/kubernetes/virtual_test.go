@@ -12,6 +12,7 @@ import (
 	"slices"
 	"strconv"
 	"sync"
+	"time"
 
 	coordinationv1 "k8s.io/api/coordination/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -29,6 +30,9 @@ type virtualServer struct {
 	network  networkState
 	cuts     int // each cut ends all watches
 	refusal  int // the status of all responses, unless it is 0
+
+	offset      time.Duration // of its clock
+	isUnstamped bool          // objects have no managedFields
 }
 
 type version struct {
@@ -77,6 +81,9 @@ func (s *virtualServer) annotate(resource, name string, annotations map[string]s
 func (s *virtualServer) put(resource, name string, object func(metav1.ObjectMeta) any) {
 	s.change(func() {
 		meta := metav1.ObjectMeta{Name: name, Namespace: "default", ResourceVersion: strconv.Itoa(s.revision() + 1)}
+		if !s.isUnstamped {
+			meta.ManagedFields = []metav1.ManagedFieldsEntry{{Time: new(metav1.NewTime(time.Now().Add(s.offset)))}}
+		}
 		s.newest[name] = len(s.versions)
 		s.versions = append(s.versions, version{resource, name, mustJSON(object(meta))})
 	})

@@ -1,0 +1,59 @@
+package kubernetes
+
+import "time"
+
+const (
+	// stampPrecision is the unit of the times in managedFields, which are rounded down.
+	stampPrecision = time.Second
+
+	// writeLatency is the usual time from a client's clock to the API server's stamp,
+	// and from there to the watch.
+	writeLatency = 250 * time.Millisecond
+
+	// offsetMemory is the time for which a prompt event counts, at least.
+	offsetMemory = time.Minute
+)
+
+// serverClock converts the API server's times to the local clock. No event arrives
+// before it was written, so the smallest lag of recent events is the offset between
+// the clocks, however late the others are.
+type serverClock struct {
+	leastLag, leastLagBefore time.Duration // since periodStart, and in the period before
+	periodStart              time.Time
+}
+
+// savedClock returns a clock with the offset that an earlier run has found.
+func savedClock(offset time.Duration) serverClock {
+	return serverClock{leastLag: offset, leastLagBefore: offset}
+}
+
+// noteLive learns from an event that a working watch has just delivered.
+func (c *serverClock) noteLive(stamp time.Time) {
+	switch lag := time.Since(stamp); {
+	case stamp.IsZero():
+	case c.periodStart.IsZero():
+		*c = serverClock{leastLag: lag, leastLagBefore: lag, periodStart: time.Now()}
+	case time.Since(c.periodStart) > offsetMemory:
+		*c = serverClock{leastLag: lag, leastLagBefore: c.leastLag, periodStart: time.Now()}
+	default:
+		c.leastLag = min(c.leastLag, lag)
+	}
+}
+
+// offset returns how far the API server's clock is behind, or 0 if the rounding
+// explains the lag.
+func (c *serverClock) offset() time.Duration {
+	lag := min(c.leastLag, c.leastLagBefore)
+	if lag >= 0 && lag < stampPrecision+writeLatency {
+		return 0
+	}
+	return lag
+}
+
+// local returns the start of the stamp's second by the local clock, or zero without a stamp.
+func (c *serverClock) local(stamp time.Time) time.Time {
+	if stamp.IsZero() {
+		return stamp
+	}
+	return stamp.Add(c.offset())
+}
