@@ -37,7 +37,7 @@ func Audit(file io.Reader) (*Log, error) { return AuditFiles(file) }
 // configmaps/<name>, and configmaps/<name>/<component> for Flink's leaders.
 //
 //   - A lock that was not renewed for its lease duration is revoked as expired,
-//     at the time when it expired.
+//     at the time of its last renewal.
 //   - A lock that another holder takes before that is not revoked, so the terms
 //     overlap.
 //   - If one of Flink's entries is removed while the lock keeps its holder, it
@@ -435,7 +435,12 @@ func (a *auditLog) buildLog() (*Log, error) {
 	if last != nil && builder.latestTime().Before(a.newestLine) {
 		last.addWatch(a.newestLine, a.incompleteObjects > 0)
 	}
-	return builder.build(a.notes())
+	notes := a.notes()
+	if builder.longestLapsed > 0 {
+		notes = append(notes, fmt.Sprintf("A term whose lease expired ends at its last renewal. "+
+			"Its holder may have worked for up to %s of the gap that follows.", builder.longestLapsed))
+	}
+	return builder.build(notes)
 }
 
 // sortAndMarkGaps sorts the writes of each object, and marks the places where

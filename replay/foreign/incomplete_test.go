@@ -25,6 +25,8 @@ func leaseUpdate(second float64, base, revision int, spec leaseSpec) string {
 
 const leaseGrantedToA = "0 join a\n0 grant leases/sched to a\n0 confirm leases/sched at a\n"
 
+const boundOfLapse = "A term whose lease expired ends at its last renewal. Its holder may have worked for up to 15s of the gap that follows."
+
 func requireRecords(t *testing.T, want string, lines ...string) (notes string) {
 	t.Helper()
 	l := convertAudit(t, lines...)
@@ -38,7 +40,7 @@ func TestRevisionsFall(t *testing.T) {
 		leaseUpdate(0, 9000, 9001, leaseSpec{"a", 0, 0}), leaseUpdate(2, 9001, 9002, leaseSpec{"a", 0, 0}),
 		leaseUpdate(100, 4000, 4001, leaseSpec{"b", 100, 1}), leaseUpdate(102, 4001, 4002, leaseSpec{"b", 100, 1}), leaseUpdate(112, 4002, 4003, leaseSpec{"b", 100, 1}),
 	}
-	const want = leaseGrantedToA + "17 revoke leases/sched: expired\n100 join b\n100 grant leases/sched to b\n100 confirm leases/sched at b\n" +
+	const want = leaseGrantedToA + "2 revoke leases/sched: expired\n100 join b\n100 grant leases/sched to b\n100 confirm leases/sched at b\n" +
 		"112 watch leases/sched of b"
 	notes := requireRecords(t, want, lines...)
 	require.Contains(t, notes, "Resource versions fell 1 time")
@@ -77,9 +79,9 @@ func TestMissingWritesAreNoGap(t *testing.T) {
 		leaseUpdate(0, 5000, 5001, leaseSpec{"a", 0, 0}), leaseUpdate(5, 5001, 5002, leaseSpec{"", 0, 0}), leaseUpdate(600, 7100, 7101, leaseSpec{"b", 400, 3}))
 
 	// A gap between two writes that follow each other is known.
-	notes = requireRecords(t, leaseGrantedToA+"15 revoke leases/sched: expired\n600 grant leases/sched to a\n600 confirm leases/sched at a",
+	notes = requireRecords(t, leaseGrantedToA+"0 revoke leases/sched: expired\n600 grant leases/sched to a\n600 confirm leases/sched at a",
 		leaseUpdate(0, 5000, 5001, leaseSpec{"a", 0, 0}), leaseUpdate(600, 5001, 7101, leaseSpec{"a", 0, 0}))
-	require.Empty(t, notes)
+	require.Equal(t, boundOfLapse, notes)
 }
 
 // A lease that nobody renews has expired, also if the log has no later write of
@@ -89,8 +91,8 @@ func TestLogEndsWithLastLineOfAnyKind(t *testing.T) {
 		auditLine(600, "get", "pods/web-1", ""),
 		strings.Replace(auditLine(600, "update", "leases/sched", leaseObject(1, "a")), `"code":200`, `"code":409`, 1),
 	} {
-		notes := requireRecords(t, leaseGrantedToA+"15 revoke leases/sched: expired\n600 watch leases/sched of ", leaseUpdate(0, 5000, 5001, leaseSpec{"a", 0, 0}), line)
-		require.Empty(t, notes)
+		notes := requireRecords(t, leaseGrantedToA+"0 revoke leases/sched: expired\n600 watch leases/sched of ", leaseUpdate(0, 5000, 5001, leaseSpec{"a", 0, 0}), line)
+		require.Equal(t, boundOfLapse, notes)
 	}
 }
 

@@ -120,11 +120,13 @@ func (l *lockState) apply(write *observation) {
 	l.updateEntries(write)
 }
 
-// expire ends the holder's terms if its lease had expired at this time.
+// expire ends the holder's terms at its last renewal, if its lease had expired at
+// this time (rule Downtime).
 func (l *lockState) expire(now time.Time) {
 	expiry := l.renewedAt.Add(l.duration)
 	if l.isHeld() && l.duration > 0 && expiry.Before(now) {
-		l.endTerms(expiry, "expired")
+		l.longestLapsed = max(l.longestLapsed, l.duration)
+		l.endTerms(l.renewedAt, "expired")
 	}
 }
 

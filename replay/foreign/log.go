@@ -69,6 +69,8 @@ type journalBuilder struct {
 	events []timedEvent
 	terms  int // number of terms so far; part of the session names
 
+	longestLapsed time.Duration // the longest lease that has expired
+
 	// joined holds the components in each candidate's latest join.
 	joined map[candidateKey][]string
 }
