@@ -54,9 +54,7 @@ func (t *Timeline) reportUnknownLeader(state *componentState, d *journal.Watch) 
 	if d.Until.IsZero() || d.Vacant != "" || t.stateBefore.interruption == nil {
 		return
 	}
-	if len(t.group.Unobserved) == 0 {
-		t.reportDeferredGaps(state.Group)
-	}
+	t.reportDeferredGaps(state.Group)
 	if d.Until.After(d.Since) {
 		t.addUnobservedPeriod(state, t.stateBefore.interruption, d.Until)
 	}
@@ -101,13 +99,18 @@ type unreportedGap struct {
 	isOpen                bool // it lasts to the end of the range
 }
 
-// reportDeferredGaps reports the gaps that ended while an observer was
-// interrupted.
+// reportDeferredGaps reports the gaps that ended while their leaders were not known,
+// unless that still lasts and the range goes on.
 func (t *Timeline) reportDeferredGaps(group string) {
-	for i := range t.deferredGapsByGroup[group] {
-		t.emitGap(&t.deferredGapsByGroup[group][i])
-	}
+	g, gaps := t.view.Group(group), t.deferredGapsByGroup[group]
 	delete(t.deferredGapsByGroup, group)
+	for _, gap := range gaps {
+		if t.entryTemplate.Open || g.UnobservedSince(g.Components[gap.state.Component]).IsZero() {
+			t.emitGap(&gap)
+		} else {
+			t.deferredGapsByGroup[group] = append(t.deferredGapsByGroup[group], gap)
+		}
+	}
 }
 
 // ongoingObserverInterruptions returns the interruptions of observers that have
