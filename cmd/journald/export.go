@@ -52,6 +52,9 @@ func newExport(r *remote) *cobra.Command {
 			"  journald export --data /var/lib/leader-journald -f saved.jsonl",
 		Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
+			if e.file == "-" { // as in the commands that read a file
+				e.file = ""
+			}
 			if e.dataDir != "" {
 				return e.runFromData(c.Context())
 			}

@@ -73,6 +73,7 @@ func TestExportSurvivesImport(t *testing.T) {
 	require.NoError(t, err)
 	to := fmt.Sprintf("seq:%d", last)
 	require.Equal(t, string(text), s.must("export", "--to", to), "the same journal gives the same bytes")
+	require.Equal(t, string(text), s.must("export", "--to", to, "-f", "-"))
 	s.end(errTerminated)
 
 	data := filepath.Join(dir, "data")
