@@ -45,7 +45,7 @@ func (t *lockTracker) provenUntil(at time.Time) time.Time {
 	defer t.mu.Unlock()
 	oldest := at
 	for _, l := range t.locks {
-		if !l.expiresAt().IsZero() && l.renewedAt.Before(oldest) && at.Sub(l.renewedAt) <= maxEventDelay {
+		if !l.expiresAt().IsZero() && !l.hasExpired(at) && l.renewedAt.Before(oldest) && at.Sub(l.renewedAt) <= maxEventDelay {
 			oldest = l.renewedAt
 		}
 	}

@@ -45,7 +45,7 @@ type lock struct {
 	maybeExpired bool
 	createdAt    time.Time // when it was seen to be created with an old renewal, or zero
 
-	isStamped  bool // the API server has dated the last renewal
+	isStamped  bool // renewedAt agrees with the API server's clock
 	isMutex    bool // its last holder stated no duration
 	unreadable bool // its newest version could not be parsed
 	isUnknown  bool // the journal was told that its leaders are not known

@@ -157,10 +157,11 @@ func (l *lock) writtenAt(next *lockrecord.Record, d delivery) time.Time {
 	return clampTime(d.stamp.Add(stampPrecision/2), l.renewedAt, d.arrived)
 }
 
-// isStoredLate reports whether a renewal that was made in time has reached the API
-// server after the expiry. It shows only that the holder worked when it was made.
+// isStoredLate reports whether a renewal that was made in time has waited for the API
+// server. It shows only that the holder worked when it was made. A second one in a row
+// shows that the holder's clock has changed.
 func (l *lock) isStoredLate(stated, stamp time.Time) bool {
-	return l.isStamped && l.hasExpired(stamp) && !l.hasExpired(stated)
+	return l.isStamped && l.isHeld() && stated.After(l.renewedAt) && !l.hasExpired(stated) && stamp.Sub(stated) > writeLatency
 }
 
 // hasImpossibleTime reports whether a change that was neither seen live nor stamped

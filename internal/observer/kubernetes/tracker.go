@@ -254,7 +254,7 @@ func (t *lockTracker) applyVersion(
 		l.isMutex = cmp.Or(l.record.Duration, next.Duration) == 0 || (!isNew && l.record.Duration == 0)
 	}
 	c.end = l.orderlyEnd(next.Holder != "")
-	l.isStamped = !d.stamp.IsZero()
+	l.isStamped = !d.stamp.IsZero() && d.stamp.Sub(written) <= writeLatency
 	isSameHolder := next.Holder == l.record.Holder
 	l.record = *next
 	l.renewalArrivedAt = arrived

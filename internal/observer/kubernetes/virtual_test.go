@@ -134,7 +134,10 @@ func (s *virtualServer) RoundTrip(r *http.Request) (*http.Response, error) {
 	case r.URL.Query().Has("watch") && revision < s.oldest:
 		body = bytes.NewBufferString(`{"type":"ERROR","object":{"kind":"Status","status":"Failure","reason":"Expired","code":410}}`)
 	case r.URL.Query().Has("watch"):
-		body = &virtualWatch{server: s, request: r, revision: revision, cuts: s.cuts, resource: name}
+		seconds, _ := strconv.Atoi(r.URL.Query().Get("timeoutSeconds"))
+		timeout := time.Duration(seconds) * time.Second
+		time.AfterFunc(timeout, func() { s.change(func() {}) })
+		body = &virtualWatch{server: s, request: r, revision: revision, cuts: s.cuts, resource: name, end: time.Now().Add(timeout)}
 	case r.URL.Query().Has("limit"):
 		body = bytes.NewReader(s.list(name, revision))
 	case exists:
@@ -161,6 +164,7 @@ type virtualWatch struct {
 	request        *http.Request
 	revision, cuts int
 	resource       string
+	end            time.Time
 	pending        bytes.Buffer
 }
 
@@ -174,8 +178,11 @@ func (w *virtualWatch) Read(p []byte) (int, error) {
 			}
 			return w.revision < s.revision()
 		}
-		if err := s.await(w.request.Context(), w.cuts, hasNext); err != nil {
+		if err := s.await(w.request.Context(), w.cuts, func() bool { return hasNext() || !time.Now().Before(w.end) }); err != nil {
 			return 0, err
+		}
+		if !hasNext() {
+			return 0, io.EOF
 		}
 		w.pending.WriteString(`{"type":"MODIFIED","object":` + string(s.versions[w.revision-1].text) + "}\n")
 		w.revision++
