@@ -73,3 +73,17 @@ func TestRefusedToken(t *testing.T) {
 	j.Run(source(t, refusing.Listener.Addr().String()))
 	j.AwaitFault("consul", "its store refuses: 403 Forbidden: ACL not found")
 }
+
+// A free key looks the same after a release and after a crash.
+func TestLockThatWasLostUnseenIsNoOrderlyEnd(t *testing.T) {
+	t.Parallel()
+	s, j := server{t, testenv.Consul(t)}, observertest.New(t)
+	a := s.session("release")
+	s.acquire("apps/leader", a, "a")
+	stop := j.Run(source(t, s.Addr()))
+	j.AwaitState("consul", "leader", "a leads")
+	stop()
+	s.put("session/destroy/"+a, "")
+	j.Run(source(t, s.Addr()))
+	j.AwaitState("consul", "leader", "vacant: unmeasured")
+}

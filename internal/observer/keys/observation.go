@@ -8,6 +8,7 @@ import (
 
 	"github.com/leadership-journal/journald/internal/observer"
 	"github.com/leadership-journal/journald/journal"
+	"github.com/leadership-journal/journald/view"
 )
 
 const (
@@ -59,6 +60,9 @@ type observation struct {
 	lastContact time.Time // the later of syncedAt and the start of this run
 	savedAt     time.Time // when the position was last saved
 
+	// absence is the last time without reports after which no key had changed.
+	absence view.Period
+
 	missedChanges bool // changes after syncedAt may be missing, or have unknown times
 	interrupted   bool // the journal has an open interruption
 }
@@ -85,31 +89,10 @@ func (o *observation) handle(ctx context.Context, a arrival) error {
 		}
 	}
 
-	changed := false
-	for _, election := range o.elections.apply(a.Report) {
-		state := o.elections.state(election)
-		o.hasFound = o.hasFound || state.Leader != nil || state.Vacant != ""
-		if !resumed {
-			recorded, err := o.update(ctx, election, &state, late, a)
-			if err != nil {
-				return err
-			}
-			changed = changed || recorded
-		}
-		o.rememberLeader(election, &state)
+	changed, err := o.applyChanges(ctx, a, resumed, late)
+	if err != nil {
+		return err
 	}
-
-	for _, election := range a.Removed {
-		if _, known := o.leaders[election]; known {
-			o.leaders[election] = leader{}
-			delete(o.pendingEnds, election)
-			if _, err := o.update(ctx, election, &State{Deleted: true}, late, a); err != nil {
-				return err
-			}
-			delete(o.leaders, election)
-		}
-	}
-
 	if resumed {
 		return nil // the journal should have this state; reconcile makes sure
 	}
@@ -149,6 +132,34 @@ func (o *observation) handle(ctx context.Context, a arrival) error {
 	return nil
 }
 
+// applyChanges records the elections that a report has changed or removed.
+func (o *observation) applyChanges(ctx context.Context, a arrival, resumed, late bool) (changed bool, err error) {
+	for _, election := range o.elections.apply(a.Report) {
+		state := o.elections.state(election)
+		o.hasFound = o.hasFound || state.Leader != nil || state.Vacant != ""
+		if !resumed {
+			recorded, err := o.update(ctx, election, &state, late, a)
+			if err != nil {
+				return false, err
+			}
+			changed = changed || recorded
+		}
+		o.rememberLeader(election, &state)
+	}
+
+	for _, election := range a.Removed {
+		if _, known := o.leaders[election]; known {
+			o.leaders[election] = leader{}
+			delete(o.pendingEnds, election)
+			if _, err := o.update(ctx, election, &State{Deleted: true}, late, a); err != nil {
+				return false, err
+			}
+			delete(o.leaders, election)
+		}
+	}
+	return changed, nil
+}
+
 // reconcile records the present state of all elections after a replay. The
 // store may have another past than the journal, as after a restore.
 func (o *observation) reconcile(ctx context.Context, at time.Time) error {
@@ -179,6 +190,10 @@ func (o *observation) markSynced(ctx context.Context, at time.Time) error {
 	}
 	if since.IsZero() {
 		since = at
+	}
+
+	if !o.missedChanges && at.Sub(since) > maxDelay {
+		o.absence = view.Period{Since: since, Until: at}
 	}
 
 	wasInterrupted := o.interrupted || o.missedChanges
@@ -339,7 +354,7 @@ func (o *observation) record(ctx context.Context, election string, s *State, c c
 		e.EndedHolder = last.candidate
 	}
 	switch {
-	case last.session == "" && known || !known && s.Leader == nil:
+	case last.session == "" && known || !known && s.Leader == nil && !o.recorder.HasTerm(ctx, e.Key):
 	case !loss.Renewed.IsZero():
 		e.End, e.Renewed, e.Reason = journal.EndLapsed, loss.Renewed, observer.ReasonExpired
 	case loss.IsOrderly:
@@ -366,11 +381,23 @@ func (o *observation) record(ctx context.Context, election string, s *State, c c
 	if s.Deleted {
 		return o.skipInvalid(election, o.recorder.Remove(ctx, e.Key, e.Since))
 	}
-	err := o.recorder.Record(ctx, e)
+	err := o.doubtAbsence(ctx, &e)
+	if err == nil {
+		err = o.recorder.Record(ctx, e)
+	}
 	if err == nil && s.Unknown == "" && !o.isReplaying {
 		err = o.recorder.Known(ctx, e.Key, false) // an earlier run may have left it unknown
 	}
 	return o.skipInvalid(election, err)
+}
+
+// doubtAbsence handles a lock that has lapsed without a renewal since the last absence.
+// The store may have been away too, and then has given each lease its full time again.
+func (o *observation) doubtAbsence(ctx context.Context, e *observer.Election) error {
+	if !e.Renewed.After(o.absence.Since) || e.Renewed.Sub(o.absence.Until) > ReportInterval {
+		return nil
+	}
+	return o.recorder.Unknown(ctx, e.Key, o.absence.Since, "its lock was not renewed after a time without observation")
 }
 
 // skipInvalid logs and drops the error if the journal rejected an election as
@@ -415,6 +442,13 @@ func (o *observation) endUnlisted(ctx context.Context, at time.Time) error {
 	}
 	o.inherited = nil
 	return nil
+}
+
+// noteFailure handles a failed attempt to watch the store. That may have been away
+// ever since the last report, also while journald was.
+func (o *observation) noteFailure(err error) {
+	o.failure = describeFailure(err)
+	o.missedChanges = o.missedChanges || (!o.syncedAt.IsZero() && time.Since(o.syncedAt) > outageAfter)
 }
 
 // tick does the periodic work: it ends grace periods, opens an interruption if

@@ -83,7 +83,7 @@ func (s *Source) Observe(ctx context.Context, recorder *observer.Recorder) error
 		select {
 		case a := <-arrivals:
 			if a.failure != nil {
-				o.failure = describeFailure(a.failure)
+				o.noteFailure(a.failure)
 			} else {
 				err = o.handle(ctx, a)
 			}

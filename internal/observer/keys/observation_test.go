@@ -1,0 +1,63 @@
+package keys_test
+
+import (
+	"context"
+	"log/slog"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/leadership-journal/journald/internal/observer/keys"
+	"github.com/leadership-journal/journald/internal/observer/observertest"
+	"github.com/leadership-journal/journald/internal/sleep"
+	"github.com/leadership-journal/journald/view"
+)
+
+// oneLock is a store with a key that is held until it expires, and its layout.
+type oneLock struct{ renewed, expires time.Time }
+
+func (*oneLock) Election(name string, _ *keys.Key) string { return name }
+
+func (*oneLock) State(all map[string]*keys.Key) keys.State {
+	if k := keys.Oldest(all); k != nil {
+		return keys.Led(k)
+	}
+	return keys.State{}
+}
+
+func (l *oneLock) Watch(ctx context.Context, _ string, report func(*keys.Report) error) error {
+	err := report(&keys.Report{Revision: "1", Complete: true, Changed: map[string]*keys.Key{"lock": {Value: []byte("a"), Owner: "1"}}})
+	for err == nil && sleep.For(ctx, keys.ReportInterval) {
+		r := &keys.Report{Revision: "1"}
+		if time.Now().Equal(l.expires) {
+			r.Changed, r.Losses = map[string]*keys.Key{"lock": nil}, map[string]keys.Loss{"1": {Renewed: l.renewed}}
+		}
+		err = report(r)
+	}
+	return err
+}
+
+// A store that returns gives each lease its full time, also if its holder has died meanwhile.
+func TestUnchangedKeyProvesNoRenewal(t *testing.T) {
+	for renewedAfterReturn, wantUnknown := range map[time.Duration]int{0: 1, 10 * time.Second: 0} {
+		synctest.Test(t, func(t *testing.T) {
+			j, renewed := observertest.InMemory(t), time.Now().Add(2*time.Minute+renewedAfterReturn)
+			l := &oneLock{renewed: renewed, expires: renewed.Add(15 * time.Second)}
+			source := &keys.Source{Title: "store", Store: l, Layout: l, Logger: slog.New(slog.DiscardHandler)}
+			stop := j.Run(source)
+			sleep.For(t.Context(), time.Minute)
+			stop()
+			sleep.For(t.Context(), time.Minute)
+			j.Run(source)
+			sleep.For(t.Context(), time.Minute)
+
+			require.Equal(t, "vacant: lapsed", j.State("store", "lock"))
+			j.Read(func(v *view.View) {
+				g := v.Group("store")
+				require.Len(t, g.UnobservedPeriods(g.Components["lock"]), wantUnknown)
+			})
+		})
+	}
+}
