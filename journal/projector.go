@@ -87,7 +87,9 @@ type Alert struct {
 	// Renewed is the holder's last renewal, if NoLeader is raised for an open
 	// term with an expired lease.
 	Renewed time.Time `json:"renewed,omitzero"`
-	// End is [EndUnmeasured] if that renewal may have been earlier.
+	// Proven is as in [LeaseEnd].
+	Proven time.Time `json:"proven,omitzero"`
+	// End is [EndUnmeasured] if that renewal may have been earlier, by an unknown time.
 	End string `json:"end,omitzero"`
 	Decision
 	unknownMembers

@@ -166,11 +166,11 @@ func TestSamplesAreComplete(t *testing.T) {
 func TestMembersOfRules3(t *testing.T) {
 	for kind, members := range map[string]string{
 		"grant":    `{"candidate":"a","session":"s","continues":"r"}`,
-		"revoke":   `{"session":"s","reason":"x","end":"released"}`,
+		"revoke":   `{"session":"s","reason":"x","end":"released","lease":{"renewed":"2026-08-01T10:00:00Z","proven":"2026-08-01T09:00:00Z","sequence":1}}`,
 		"ready":    `{"session":"s","ready":true,"unfitStandbys":"b is stopped"}`,
 		"withdraw": `{"session":"s","reason":"x","ends":true}`,
 		"watch":    `{"target":"t","revision":0,"entry":null,"gap":true,"reason":"x","vacant":"lapsed"}`,
-		"alert":    `{"name":"NoLeader","reason":"x","renewed":"2026-08-01T10:00:00Z","projector":7,"basis":40}`,
+		"alert":    `{"name":"NoLeader","reason":"x","renewed":"2026-08-01T10:00:00Z","proven":"2026-08-01T09:00:00Z","projector":7,"basis":40}`,
 	} {
 		data, err := journal.DecodeData(kind, []byte(members), json.RejectUnknownMembers(true))
 		require.NoError(t, err, kind)
@@ -189,7 +189,7 @@ func requireFull(t *testing.T, at string, v reflect.Value) {
 		if !f.IsExported() || f.Name == "Approves" || f.Name == "Approvals" {
 			continue
 		}
-		if slices.Contains([]string{"Continues", "End", "Ends", "UnfitStandbys", "Vacant"}, f.Name) ||
+		if slices.Contains([]string{"Continues", "End", "Ends", "Proven", "UnfitStandbys", "Vacant"}, f.Name) ||
 			at+f.Name == "watchReason" || at+f.Name == "alertRenewed" {
 			continue // see TestMembersOfRules3
 		}

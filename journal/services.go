@@ -80,6 +80,10 @@ type LeaseEnd struct {
 	// holder may have stopped at any time after it.
 	Renewed time.Time `json:"renewed"`
 
+	// Proven is set if Renewed is only the latest possible time, because journald
+	// was away or the renewal came late. The holder is known to have run until then.
+	Proven time.Time `json:"proven,omitzero"`
+
 	// Sequence is the cutoff: terms with an epoch up to it end with the
 	// lease.
 	Sequence uint64 `json:"sequence"`

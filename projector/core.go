@@ -126,6 +126,10 @@ type Core struct {
 
 	leases *leaseTracker
 
+	// A Projector sets these, see [view.Liveness].
+	proven    func(view.Holder) time.Time
+	resumedAt time.Time
+
 	// Batches of events that are not in the journal yet, or not applied.
 	nextID         uint64                  // last ID given to a batch or push
 	newBatches     []Batch                 // batches that the next Poll returns
@@ -195,6 +199,7 @@ func (c *Core) reset() {
 		eventSource:         c.eventSource,
 		view:                c.view,
 		leases:              c.leases,
+		proven:              c.proven,
 		nextID:              c.nextID,
 		pendingBatches:      map[uint64]pendingBatch{},
 		storedBatches:       map[uint64]uint64{},
@@ -463,7 +468,7 @@ func (c *Core) Poll(now time.Time, at time.Duration) Work {
 
 	// Decisions depend on the leases, so update those first.
 	nextLease := c.leases.update(now, at)
-	for _, p := range c.view.Decide(now, c.leases.liveness, c.isGroupBusy) {
+	for _, p := range c.view.Decide(now, c.Liveness(), c.isGroupBusy) {
 		c.pendingDecisions[p.Group] = true
 		events := p.Events(c.eventSource, c.takeoverSequence, now)
 		c.queueBatch(pendingBatch{group: p.Group, groupVersion: p.Basis}, events)

@@ -99,7 +99,7 @@ func (p *Projector) applyHeartbeats(ctx context.Context, u heartbeatUpdate) bool
 
 	for i := range u.changes {
 		c := &u.changes[i]
-		p.renewals.heartbeatReceived(c)
+		p.renewals.heartbeatReceived(c, p.core.View().Group(c.Group))
 		receivedAt := c.Received.Sub(p.startedAt) // by this instance's own clock
 		p.core.HeartbeatReceived(Heartbeat{
 			Group:       c.Group,

@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/leadership-journal/journald/alive"
+	"github.com/leadership-journal/journald/internal/observer"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/journal/stream"
 	"github.com/leadership-journal/journald/policy"
@@ -50,7 +51,8 @@ func (w *cluster) run(name string, bucket projector.Heartbeats) *running {
 	w.t.Helper()
 	p, err := projector.New(projector.Config{
 		Instance: name, Log: w.log, Lease: w.log.NewLease(500 * time.Millisecond), Alive: bucket,
-		Logger: slog.New(slog.NewTextHandler(w.t.Output(), nil)),
+		Positions: observer.NewPositions(w.log.JetStream(), 1),
+		Logger:    slog.New(slog.NewTextHandler(w.t.Output(), nil)),
 		Settings: projector.Settings{Groups: map[string]projector.Group{
 			"g": {Policy: groupPolicy(w.election)},
 		}},
@@ -267,6 +269,36 @@ func TestTakeoverWaitsForFullLease(t *testing.T) {
 	second := w.run("p2", w.bucket)
 	second.waitLeader(t, "k2")
 	require.GreaterOrEqual(t, time.Since(began), leaseDuration)
+}
+
+// The new instance must wait a full lease, but that is no time in which the holder worked (rule Downtime).
+func TestCrashWhileNoInstanceRuns(t *testing.T) {
+	w := newCluster(t, policy.Managed)
+	first := w.run("p1", w.bucket)
+	k1 := w.startCandidate("k1")
+	first.waitLeader(t, "k1")
+	var session string
+	first.Read(func(v *view.View) { session = v.Group("g").Components["rest"].Term.Session })
+	w.append("rest", &journal.Confirm{Candidate: "k1", Session: session, Address: "k1", Attempt: 1})
+	w.startCandidate("k2")
+	var saved observer.Position
+	require.Eventually(t, func() bool {
+		saved, _ = observer.NewPositions(w.log.JetStream(), 1).Load(t.Context(), "heartbeats")
+		return !saved.At.IsZero()
+	}, time.Minute, 50*time.Millisecond)
+	first.end(t)
+	k1.waitRenewals(t, 4)
+	k1.stopRenewing()
+	stopped := time.Now()
+
+	second := w.run("p2", w.bucket)
+	second.waitLeader(t, "k2")
+	second.Read(func(v *view.View) {
+		c := v.Group("g").Components["rest"]
+		require.WithinRange(t, c.LeaderlessSince, saved.At, stopped)
+		require.True(t, c.Vacancy().StoppedBy.After(stopped))
+		require.Empty(t, c.Vacancy().End)
+	})
 }
 
 func TestLostBucketExpiresNoLease(t *testing.T) {

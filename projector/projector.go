@@ -64,8 +64,8 @@ type Config struct {
 	Observers []Observer
 
 	// Positions stores the time up to which each observer has watched its
-	// backend. If nil, the downtime of a restart is not recorded as an
-	// interruption.
+	// backend, and managed leaders have run. If nil, the downtime of a restart is
+	// not recorded as an interruption.
 	Positions *Positions
 
 	// View is the initial view, such as a restored snapshot. The projector
@@ -149,7 +149,8 @@ type Projector struct {
 	recordListeners    []func(*journal.Record, view.Result)
 	viewChanged        chan struct{} // closed and replaced after each batch of records
 	renewals           renewalLog
-	logEndAtStart      uint64 // newest sequence in the log when Run began
+	allProvenUntil     time.Time // all holders ran until then, see saveProofs; zero on a standby
+	logEndAtStart      uint64    // newest sequence in the log when Run began
 
 	firstSequence        uint64    // sequence of the first record to read from the log
 	startedAt            time.Time // start of this instance's own clock
@@ -180,7 +181,7 @@ func New(cfg Config) (*Projector, error) {
 		PerComponent: targets.perComponent,
 	})
 
-	return &Projector{
+	p := &Projector{
 		cfg:           cfg,
 		targets:       targets,
 		pushFailures:  newPushFailureLog(cfg.Logger),
@@ -194,7 +195,9 @@ func New(cfg Config) (*Projector, error) {
 		settings:      make(chan Settings),
 		loopCallbacks: make(chan func(), 256),
 		heartbeats:    make(chan heartbeatUpdate),
-	}, nil
+	}
+	core.proven = p.provenUntil
+	return p, nil
 }
 
 // Read calls a function with the current view. The function must not keep the
@@ -535,6 +538,7 @@ func (p *Projector) now() time.Time {
 const (
 	minPollInterval = 5 * time.Millisecond
 	maxPollInterval = time.Second
+	stallAfter      = 2 * maxPollInterval
 )
 
 // poll calls Poll, starts the returned work, and sets the timer for the next
@@ -542,6 +546,9 @@ const (
 func (p *Projector) poll(scope *activeScope, timer *time.Timer) {
 	p.mu.Lock()
 	now := p.now()
+	if !scope.active || time.Since(p.status.Ticked) > stallAfter {
+		p.core.resumedAt = now
+	}
 	work := p.core.Poll(now, time.Since(p.startedAt))
 	active := p.core.Active()
 	p.status.Ticked = time.Now()
@@ -551,6 +558,7 @@ func (p *Projector) poll(scope *activeScope, timer *time.Timer) {
 	if tookOver {
 		p.pushFailures.reset()
 		p.runObservers(ctx)
+		p.spawn(func() { p.saveProofs(ctx) })
 	}
 	p.startWork(ctx, work)
 	if active && (p.targetsChanged || tookOver) {

@@ -24,4 +24,8 @@ func (p *Projector) ReadLive(read func(v *view.View, now time.Time, live view.Li
 // Liveness returns the expired leases and silent candidates, as this core sees
 // them. The caller must not change the result, which is valid until the next
 // Poll.
-func (c *Core) Liveness() view.Liveness { return c.leases.liveness }
+func (c *Core) Liveness() view.Liveness {
+	live := c.leases.liveness
+	live.Proven, live.ResumedAt = c.proven, c.resumedAt
+	return live
+}

@@ -1,9 +1,12 @@
 package projector
 
 import (
+	"context"
 	"time"
 
 	"github.com/leadership-journal/journald/alive"
+	"github.com/leadership-journal/journald/internal/observer"
+	"github.com/leadership-journal/journald/internal/sleep"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/policy"
 	"github.com/leadership-journal/journald/view"
@@ -19,13 +22,39 @@ type renewal struct {
 	at       time.Time
 	revision uint64
 	lease    time.Duration
+
+	proof, formerProof proof // of the newest incarnation, and of the one before
 }
 
-func (l renewalLog) heartbeatReceived(c *alive.Change) {
-	// A new watch repeats the heartbeats of the last one.
-	if c.Until == 0 && c.Revision != l[c.Key].revision {
-		l[c.Key] = renewal{at: c.Received, revision: c.Revision, lease: time.Duration(c.Lease)}
+// proof is the last time at which an incarnation is known to have run.
+type proof struct {
+	incarnation    string
+	heardAt, until time.Time
+}
+
+// Heartbeats with less than minSpacing between them have waited in a queue. So has one
+// that is more than maxLateness behind its interval.
+const minSpacing, maxLateness = 100 * time.Millisecond, 500 * time.Millisecond
+
+// heartbeatReceived notes a heartbeat. Its group is nil if the view lacks it.
+func (l renewalLog) heartbeatReceived(c *alive.Change, g *view.Group) {
+	r := l[c.Key]
+	if c.Until != 0 || c.Revision == r.revision { // a new watch repeats the heartbeats of the last one
+		return
 	}
+	r.at, r.revision, r.lease = c.Received, c.Revision, time.Duration(c.Lease)
+
+	switch spacing := c.Received.Sub(r.proof.heardAt); {
+	case c.Incarnation != r.proof.incarnation:
+		r.formerProof, r.proof = r.proof, proof{incarnation: c.Incarnation} // the heartbeat may be an old one
+	case g == nil || spacing < minSpacing:
+	case spacing > time.Duration(g.Policy.Lease.RenewEvery)+maxLateness:
+		r.proof.until = r.proof.heardAt // it has answered the one before
+	default:
+		r.proof.until = c.Received
+	}
+	r.proof.heardAt = c.Received
+	l[c.Key] = r
 }
 
 // recordApplied starts a lease with a candidate's first term, as the active
@@ -38,11 +67,73 @@ func (l renewalLog) recordApplied(r *journal.Record, result view.Result, at time
 	case *journal.Grant:
 		if g := result.Group; g.Policy.Election == policy.Managed && len(g.LedBy(d.Candidate)) == 1 {
 			key := alive.Key{Group: g.Name, Candidate: d.Candidate}
-			l[key] = renewal{at: at, revision: l[key].revision}
+			last := l[key]
+			last.at, last.lease = at, 0
+			l[key] = last
 		}
 	case *journal.Leave:
 		delete(l, alive.Key{Group: result.Group.Name, Candidate: d.Candidate})
 	}
+}
+
+// provenUntil implements [view.Liveness.Proven]. The caller must hold p.mu.
+func (p *Projector) provenUntil(h view.Holder) time.Time {
+	r := p.renewals[alive.Key{Group: h.Group, Candidate: h.Candidate}]
+	for _, proof := range []proof{r.proof, r.formerProof} {
+		if proof.incarnation == h.Incarnation && !proof.until.IsZero() {
+			return p.now().Add(-time.Since(proof.until))
+		}
+	}
+	return p.allProvenUntil
+}
+
+// proofsPosition is the name under which saveProofs stores its time.
+const proofsPosition = "heartbeats"
+
+// saveProofs periodically stores the time until which all managed leaders are known to
+// have run, while this instance acts. Heartbeats are lost with their servers, so nothing
+// else dates the crash of a leader during journald's own downtime.
+func (p *Projector) saveProofs(ctx context.Context) {
+	if p.cfg.Alive == nil || p.cfg.Positions == nil {
+		return
+	}
+	defer p.withLock(func() { p.allProvenUntil = time.Time{} })
+
+	store, isLoaded, hasFailed := observer.NewRecorder(proofsPosition, nil, p.cfg.Positions), false, false
+	for wait := time.Duration(0); sleep.For(ctx, wait); wait = observer.SaveInterval {
+		oldest, hasHolders := p.oldestProof()
+		position := observer.Position{At: oldest}
+		var err error
+		switch {
+		case hasHolders && !isLoaded:
+			position, err = store.Position(ctx)
+			isLoaded = err == nil
+		case !oldest.IsZero():
+			err = store.SavePosition(ctx, position)
+		}
+		if err != nil && !hasFailed && ctx.Err() == nil {
+			p.cfg.Logger.Warn("failed to keep the time of the last heartbeats", "error", err)
+		}
+		hasFailed = err != nil
+		p.withLock(func() { p.allProvenUntil = position.At })
+	}
+}
+
+// oldestProof returns the time until which all working holders of managed terms are known
+// to have run. It is zero if nothing is known of one.
+func (p *Projector) oldestProof() (oldest time.Time, hasHolders bool) {
+	p.ReadLive(func(v *view.View, _ time.Time, live view.Liveness) {
+		for _, g := range v.Groups() {
+			for _, c := range g.Components {
+				if t := c.Term; t != nil && g.Policy.Election == policy.Managed && t.StoppedAt().IsZero() {
+					if proven := live.ProvenUntil(g, t); !hasHolders || proven.Before(oldest) {
+						oldest, hasHolders = proven, true
+					}
+				}
+			}
+		}
+	})
+	return oldest, hasHolders
 }
 
 // LeaseUsed returns the part of its lease that has passed since this instance saw

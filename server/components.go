@@ -111,6 +111,9 @@ func componentRow(g *view.Group, c *view.Component, now time.Time, live view.Liv
 	if i := c.OpenInterruption(); i != nil && !row.UnobservedSince.IsZero() {
 		row.UnobservedReason = i.Reason
 	}
+	if c.Term != nil && !row.LeaseExpired && !live.UnprovenSince(g, c.Term, now).IsZero() {
+		row.UnobservedSince, row.UnobservedReason = live.UnprovenSince(g, c.Term, now), "this instance has seen no renewal since"
+	}
 	if row.UnobservedSince.IsZero() && !c.LeaderlessSince.IsZero() {
 		row.LeaderlessSince, row.Vacancy = c.LeaderlessSince, c.Vacancy().End
 		row.Overdue = now.Sub(c.LeaderlessSince) >= time.Duration(g.Policy.LeaderlessAfter)

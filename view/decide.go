@@ -1,6 +1,7 @@
 package view
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"encoding/hex"
 	"fmt"
@@ -295,13 +296,15 @@ func (d *decider) updateNoLeaderAlert() {
 }
 
 // lateReportsWithin is the time in which the rest of a series of late reports
-// arrives. An alert that the first of them makes overdue waits for that long.
+// arrives. An alert that the first of them, or journald's own absence, makes overdue
+// waits for that long.
 const lateReportsWithin = 2 * time.Second
 
 func (d *decider) raiseNoLeaderAlert(since time.Time) {
 	c, v := d.component, d.component.Vacancy()
 	isManaged := d.group.Policy.Election == policy.Managed
-	if isAlertActive(c.Alerts, alertNoLeader) || (!isManaged && !d.deadlinePassed(v.RecordedAt.Add(lateReportsWithin))) {
+	complete := maxTime(v.RecordedAt, d.liveness.ResumedAt).Add(lateReportsWithin)
+	if isAlertActive(c.Alerts, alertNoLeader) || (!isManaged && !d.deadlinePassed(complete)) {
 		return
 	}
 
@@ -312,7 +315,8 @@ func (d *decider) raiseNoLeaderAlert(since time.Time) {
 		if end := d.liveness.Ended[t.holderKey(d.group)]; d.isLeaseEnded() && !end.Renewed.IsZero() {
 			alert.Renewed = end.Renewed
 		}
-		since, alert.End = alert.Renewed, d.endAfterRenewal(alert.Renewed)
+		alert.Proven, alert.End = d.dateLapse(alert.Renewed)
+		since = cmp.Or(alert.Proven, alert.Renewed)
 	}
 	alert.Reason = "nobody has led since " + formatTime(since)
 	if t := c.Term; t != nil && c.FromObserver() && t.Ready == "false" {
@@ -388,6 +392,9 @@ func (d *decider) updateFlappingAlert() {
 func (d *decider) updateOverlappingTermsAlert() {
 	for _, o := range d.component.handoverState().Overlaps {
 		if !d.deadlinePassed(o.Since.Add(time.Duration(d.group.Policy.Health.Window))) {
+			if d.mayFindLapse(o.Since) {
+				return
+			}
 			d.raiseAlert(alertOverlappingTerms, d.component.Epoch, func() string {
 				return "session " + o.Session + " was superseded by another holder's and never revoked"
 			})
@@ -395,6 +402,13 @@ func (d *decider) updateOverlappingTermsAlert() {
 		}
 	}
 	d.clearAlert(alertOverlappingTerms, "the older session was revoked, or is long past", 0)
+}
+
+// mayFindLapse reports whether an observer may be about to show that a holder which was
+// superseded at this time had lost its lock before.
+func (d *decider) mayFindLapse(superseded time.Time) bool {
+	isObserved := d.component.observedLock() != nil || len(d.group.Unobserved) > 0
+	return isObserved && d.group.datesWork() && !d.deadlinePassed(maxTime(superseded, d.liveness.ResumedAt).Add(lateReportsWithin))
 }
 
 // driftTimeout is how long a target must be out of sync to raise the alert

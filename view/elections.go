@@ -133,7 +133,7 @@ func (d *decider) endTerm(reason string, next *Candidate) {
 	end := d.liveness.Ended[t.holderKey(d.group)]
 	if reason == reasonExpired && !d.group.usesLegacyRules() && !end.Renewed.IsZero() {
 		revoke.Lease = &journal.LeaseEnd{Renewed: end.Renewed, Sequence: end.Sequence}
-		revoke.End = d.endAfterRenewal(end.Renewed)
+		revoke.Lease.Proven, revoke.End = d.dateLapse(end.Renewed)
 	}
 
 	d.decidedEvents = []journal.Data{revoke}

@@ -160,13 +160,18 @@ func (f *recordApplier) applyObservedState(d *journal.Ready) {
 	}
 }
 
-// endAfterRenewal returns the end of a term with this last renewal. A takeover counts
-// as a renewal of all leases, so the real one may be older.
-func (d *decider) endAfterRenewal(renewed time.Time) string {
-	if d.group.datesWork() && renewed.Sub(d.liveness.Since) < clockTolerance {
-		return journal.EndUnmeasured
+// dateLapse tells how well the latest possible renewal of the open term dates its end.
+// A takeover counts as a renewal of all leases, so the real one may be much older.
+func (d *decider) dateLapse(renewed time.Time) (proven time.Time, end string) {
+	proven = d.liveness.ProvenUntil(d.group, d.component.Term)
+	switch {
+	case !d.group.datesWork():
+	case proven.IsZero() && renewed.Sub(d.liveness.Since) < clockTolerance:
+		return proven, journal.EndUnmeasured
+	case renewed.Sub(proven) > clockTolerance/2:
+		return proven, ""
 	}
-	return ""
+	return time.Time{}, ""
 }
 
 // noteVacancy keeps the facts of a revoke that later rules and reports need.

@@ -41,6 +41,39 @@ type Liveness struct {
 	// Ended has the candidates with an expired lease that they can't renew
 	// any more.
 	Ended map[Holder]Ending
+
+	// Proven returns the last time at which a holder is known to have run, or
+	// zero. It may be nil. A lease must count from the latest possible renewal,
+	// which is later if journald was away.
+	Proven func(Holder) time.Time
+
+	// ResumedAt is the time of the instance's takeover, or of the end of its last
+	// stall. Reports from before it may still be on their way.
+	ResumedAt time.Time
+}
+
+// ProvenUntil returns the last time at which the holder of a managed term is known to
+// have run, or zero.
+func (l Liveness) ProvenUntil(g *Group, t *Term) time.Time {
+	if l.Proven == nil || g.Policy.Election != policy.Managed {
+		return time.Time{}
+	}
+	proven := l.Proven(t.holderKey(g))
+	if proven.IsZero() {
+		return proven
+	}
+	return maxTime(proven, maxTime(t.Since, t.Began.timeOrZero())).UTC()
+}
+
+// UnprovenSince returns the time since which it is not known whether the holder of an
+// open term runs, if that is longer ago than a lease, and the lease has not expired.
+// Otherwise it returns zero.
+func (l Liveness) UnprovenSince(g *Group, t *Term, now time.Time) time.Time {
+	proven := l.ProvenUntil(g, t)
+	if !g.isWorking(t) || l.HasLapsed(g, t) || now.Sub(proven) <= time.Duration(g.Policy.Lease.Duration)+clockTolerance {
+		return time.Time{}
+	}
+	return proven
 }
 
 // Ending describes the final end of a lease. Terms that depended on it have

@@ -404,7 +404,7 @@ func (f *recordApplier) applyAlert(d *journal.Alert) Result {
 		c.exemptIgnoredYieldFromRateLimit()
 	}
 	if !d.Renewed.IsZero() && c != nil && c.Term != nil && c.Term.Stopped == 0 && f.group.datesWork() {
-		f.stopWork(c, d.Renewed)
+		f.stopWork(c, cmp.Or(d.Proven, d.Renewed))
 		c.Term.mutableNotes().Lapsed = true
 		c.mutableHandover().Vacancy = &Vacancy{
 			End: cmp.Or(d.End, journal.EndLapsed), RecordedAt: f.view.time,

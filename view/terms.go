@@ -1,6 +1,7 @@
 package view
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strconv"
@@ -439,7 +440,7 @@ func (f *recordApplier) applyRevoke(d *journal.Revoke) Result {
 	// late, and an expired holder was last seen at its last renewal.
 	ended := f.termChangeTime(c.Term.Since)
 	if d.Lease != nil && !f.group.usesLegacyRules() {
-		ended = minTime(d.Lease.Renewed, f.view.time)
+		ended = minTime(cmp.Or(d.Lease.Proven, d.Lease.Renewed), f.view.time)
 	}
 	if f.group.datesWork() {
 		f.stopWork(c, ended)
