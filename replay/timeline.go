@@ -482,29 +482,20 @@ func (t *Timeline) sortedComponentKeys() []componentKey {
 	return keys
 }
 
-// reportGap reports the component's current gap. If the election is not being
-// observed, the report is deferred: only the end of the interruption tells
-// whether leaders were missed in the meantime.
+// reportGap reports the component's current gap.
 func (t *Timeline) reportGap(state *componentState, endTime time.Time, endDescription string) {
 	if !t.hasReachedRange {
 		return
 	}
 
-	gap := unreportedGap{
+	t.emitOrDeferGap(&unreportedGap{
 		state:          state,
 		period:         view.Period{Since: t.clampToRange(state.gapSince), Until: endTime},
 		cause:          state.gapCause,
 		vacancy:        state.gapVacancy,
 		endDescription: endDescription,
 		isOpen:         t.entryTemplate.Open,
-	}
-
-	g := t.view.Group(state.Group)
-	if c := g.Components[state.Component]; c != nil && !gap.isOpen && !g.UnobservedSince(c).IsZero() {
-		t.deferredGapsByGroup[g.Name] = append(t.deferredGapsByGroup[g.Name], gap)
-		return
-	}
-	t.emitGap(&gap)
+	})
 }
 
 // emitGap reports a gap, except for the parts in which the election was not

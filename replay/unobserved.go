@@ -99,17 +99,23 @@ type unreportedGap struct {
 	isOpen                bool // it lasts to the end of the range
 }
 
-// reportDeferredGaps reports the gaps that ended while their leaders were not known,
-// unless that still lasts and the range goes on.
+// emitOrDeferGap reports a gap, unless its election is not being observed and the range
+// goes on. Only the end of the interruption tells whether leaders were missed meanwhile.
+func (t *Timeline) emitOrDeferGap(gap *unreportedGap) {
+	g := t.view.Group(gap.state.Group)
+	if c := g.Components[gap.state.Component]; c != nil && !t.entryTemplate.Open && !g.UnobservedSince(c).IsZero() {
+		t.deferredGapsByGroup[g.Name] = append(t.deferredGapsByGroup[g.Name], *gap)
+		return
+	}
+	t.emitGap(gap)
+}
+
+// reportDeferredGaps reports the gaps that were waiting for the end of an interruption.
 func (t *Timeline) reportDeferredGaps(group string) {
-	g, gaps := t.view.Group(group), t.deferredGapsByGroup[group]
+	gaps := t.deferredGapsByGroup[group]
 	delete(t.deferredGapsByGroup, group)
-	for _, gap := range gaps {
-		if t.entryTemplate.Open || g.UnobservedSince(g.Components[gap.state.Component]).IsZero() {
-			t.emitGap(&gap)
-		} else {
-			t.deferredGapsByGroup[group] = append(t.deferredGapsByGroup[group], gap)
-		}
+	for i := range gaps {
+		t.emitOrDeferGap(&gaps[i])
 	}
 }
 

@@ -84,6 +84,7 @@ type componentStats struct {
 	epoch                  uint64        // epoch of the open term
 	leaderlessSince        time.Time     // start of the current gap, or zero
 	leaderlessTotal        time.Duration // sum of the gaps that have ended
+	uncountedGaps          []view.Period // those that an interrupted observer may still fill
 	leaderlessAtLastScrape time.Duration // value in the last scrape
 }
 
@@ -204,10 +205,10 @@ func (m *Metrics) Applied(r *journal.Record, result view.Result) {
 	for _, c := range result.Concerned {
 		m.trackComponent(result.Group, c)
 		if stats := m.components[componentKey{result.Group.Name, c.Name}]; stats != nil {
-			stats.updateLeaderless(result.Group, c, r.Time)
 			if gap := result.LateGap; gap != nil && c == result.Component {
-				stats.leaderlessTotal += result.Group.ObservedDuration(c, gap.Period)
+				stats.uncountedGaps = append(stats.uncountedGaps, gap.Period)
 			}
+			stats.updateLeaderless(result.Group, c, r.Time)
 		}
 	}
 	if result.Component != nil {
@@ -331,9 +332,15 @@ func (s *componentStats) updateLeaderless(g *view.Group, c *view.Component, now 
 		if !since.IsZero() {
 			end = since // the next gap has already begun
 		}
-		s.leaderlessTotal += g.ObservedDuration(c, view.Period{Since: s.leaderlessSince, Until: end})
+		s.uncountedGaps = append(s.uncountedGaps, view.Period{Since: s.leaderlessSince, Until: end})
 	}
 	s.leaderlessSince = since
+	if g.UnobservedSince(c).IsZero() {
+		for _, gap := range s.uncountedGaps {
+			s.leaderlessTotal += g.ObservedDuration(c, gap)
+		}
+		s.uncountedGaps = nil
+	}
 }
 
 // Pushed counts one attempt to write a target.

@@ -126,11 +126,11 @@ func (c *Component) OpenInterruption() *Interruption {
 // known, because its election can't be observed. Otherwise it returns the zero
 // time.
 func (g *Group) UnobservedSince(c *Component) (since time.Time) {
+	if i := c.OpenInterruption(); i != nil && g.Policy.Election != policy.Managed {
+		since = i.Since
+	}
 	if !g.IsOnlyObserved(c) {
 		return since
-	}
-	if i := c.OpenInterruption(); i != nil {
-		since = i.Since
 	}
 	for _, i := range g.Unobserved {
 		if since.IsZero() || i.Since.Before(since) {
@@ -155,7 +155,7 @@ func (g *Group) IsOnlyObserved(c *Component) bool {
 // component may be missing.
 func (g *Group) UnobservedPeriods(c *Component) []Interruption {
 	if !g.IsOnlyObserved(c) {
-		return nil
+		return slices.Clone(c.handoverState().Interruptions)
 	}
 	all := slices.Concat(g.Interruptions, c.handoverState().Interruptions, g.Unobserved)
 	return slices.DeleteFunc(all, func(i Interruption) bool { return i.Recovered })

@@ -51,6 +51,10 @@ func (f *recordApplier) observeLock(d *journal.Watch) Result {
 		Since:    f.view.time,
 		Sequence: f.record.Sequence,
 	}
+	if d.Entry != nil && f.group.datesWork() {
+		hasJoined := func(name string) bool { return f.group.Candidates[name] != nil }
+		f.component.Handover.LockHasNames = f.component.Handover.LockHasNames || slices.ContainsFunc(namesOf(d.Entry), hasJoined)
+	}
 	return f.appliedResult()
 }
 
@@ -93,8 +97,12 @@ func (l *ObservedLock) matchesTermHolder(c *Component) bool {
 // HoldsLock reports whether a service's name for itself identifies the holder of
 // a lock.
 func HoldsLock(candidate string, holder *journal.LeaderInfo) bool {
+	return slices.Contains(namesOf(holder), candidate)
+}
+
+func namesOf(holder *journal.LeaderInfo) []string {
 	host, _, _ := strings.Cut(holder.Candidate, "_") // client-go uses <host>_<id>
-	return slices.Contains([]string{holder.Candidate, host, holder.Properties["pod"]}, candidate)
+	return []string{holder.Candidate, host, holder.Properties["pod"]}
 }
 
 // SameHoldingWithin is the longest time between a service's grant and the
@@ -117,7 +125,7 @@ func (f *recordApplier) continuesHolding(d *journal.Grant, observed bool) bool {
 	}
 	holder := c.Leader()
 	isNamed := holder != nil && holder.Session == t.Session && HoldsLock(d.Candidate, holder)
-	return isNamed || f.occurredAt.Sub(t.Since).Abs() <= SameHoldingWithin
+	return isNamed || (!c.Handover.LockHasNames && f.occurredAt.Sub(t.Since).Abs() <= SameHoldingWithin)
 }
 
 // renameTerm continues the open term under the names of a grant. The history

@@ -35,6 +35,7 @@ type senderClock struct {
 	Lag     policy.Duration `json:"lag"` // from the time in the last report to its record
 	HeardAt time.Time       `json:"heardAt"`
 	Behind  policy.Duration `json:"behind,omitzero"` // how far the clock is known to be behind
+	IsJoin  bool            `json:"join,omitzero"`   // the last report was the first of its process
 }
 
 // after returns the state after a report that can't be from before earliest.
@@ -45,15 +46,21 @@ func (c *senderClock) after(stated, now, earliest time.Time) *senderClock {
 	}
 
 	next := &senderClock{Lag: policy.Duration(lag), HeardAt: now, Behind: policy.Duration(min(lag, 0))}
-	isSteady := false
 	if c != nil {
 		next.Behind = min(c.Behind, next.Lag)
-		isSteady = time.Duration(c.Lag-next.Lag).Abs() <= clockTolerance && now.Sub(c.HeardAt) > 2*clockTolerance
 	}
-	if isSteady || earliest.Sub(now.Add(-next.delay())) > clockTolerance {
+	// A join that has arrived alone came from no buffer.
+	if c != nil && now.Sub(c.HeardAt) > 2*clockTolerance && (c.IsJoin || c.hasLag(lag)) {
+		next.Behind = min(c.Lag, next.Lag)
+	}
+	if earliest.Sub(now.Add(-next.delay())) > clockTolerance {
 		next.Behind = next.Lag
 	}
 	return next
+}
+
+func (c *senderClock) hasLag(lag time.Duration) bool {
+	return c != nil && (time.Duration(c.Lag)-lag).Abs() <= clockTolerance
 }
 
 // delay returns how late the last report was.
@@ -85,16 +92,38 @@ func (f *recordApplier) dateRecord() (r reportedClock) {
 	}
 
 	var previous *senderClock
-	r.candidate, previous = f.reportingCandidate()
-	if r.candidate != "" {
-		var earliest time.Time
-		if c := f.component; c != nil && len(c.Terms) > 0 {
-			earliest = c.Terms[len(c.Terms)-1].time()
-		}
-		r.clock = previous.after(e.Time, f.view.time, earliest)
-		f.occurredAt = f.view.time.Add(-r.clock.delay())
+	if r.candidate, previous = f.reportingCandidate(); r.candidate == "" {
+		return r
 	}
+	r.clock = previous.after(e.Time, f.view.time, f.earliestReport(previous))
+	if d, ok := e.Data.(*journal.Join); ok && r.clock != nil {
+		r.clock.IsJoin = !f.group.hasJoined(d)
+	}
+	f.occurredAt = f.view.time.Add(-r.clock.delay())
 	return r
+}
+
+// earliestReport returns the time before which the current report can't have been made.
+func (f *recordApplier) earliestReport(previous *senderClock) time.Time {
+	c := f.component
+	if c == nil || len(c.Terms) == 0 {
+		return time.Time{}
+	}
+	// A grant with the lag of its join may be late, or have a slow clock. If it were
+	// late, a working observer would have recorded the holding.
+	_, isGrant := f.record.Event.Data.(*journal.Grant)
+	lag := f.view.time.Sub(f.record.Event.Time)
+	isObserved := (c.FromObserver() || c.observedLock() != nil) && len(f.group.Unobserved) == 0
+	if isGrant && isObserved && (c.Term == nil || !c.FromObserver()) && previous.hasLag(lag) && previous.IsJoin {
+		return f.view.time
+	}
+	return c.Terms[len(c.Terms)-1].time()
+}
+
+// hasJoined reports whether a join repeats that of the same process.
+func (g *Group) hasJoined(d *journal.Join) bool {
+	k := g.Candidates[d.Candidate]
+	return k != nil && k.Incarnation == d.Incarnation
 }
 
 // reportingCandidate returns the candidate that has sent a report about its
@@ -102,7 +131,9 @@ func (f *recordApplier) dateRecord() (r reportedClock) {
 func (f *recordApplier) reportingCandidate() (name string, clock *senderClock) {
 	switch d := f.record.Event.Data.(type) {
 	case *journal.Join:
-		return d.Candidate, nil // it may be another process
+		if name = d.Candidate; !f.group.hasJoined(d) {
+			return name, nil
+		}
 	case *journal.Leave:
 		name = d.Candidate
 	case *journal.Grant:

@@ -159,6 +159,8 @@ type Handover struct {
 	// it. It is set only if the service also reports its own terms, so that the
 	// two sources can be compared.
 	ObservedLock *ObservedLock `json:"observedLock,omitzero"`
+	// LockHasNames is set once the lock has shown the name of a candidate.
+	LockHasNames bool `json:"lockHasNames,omitzero"`
 	// FromObserver is set if an observer records the terms.
 	FromObserver bool `json:"fromObserver,omitzero"`
 

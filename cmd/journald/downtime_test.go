@@ -65,6 +65,14 @@ func TestOutputsAgreeOnDowntime(t *testing.T) {
 			p.lapse(10, 25, "1", "lapsed")
 			p.lead(byObserver, 28, "b", "2")
 		},
+		"the observer finds the crash afterwards": func(p *past) {
+			p.lead(byObserver, 0, "a", "1")
+			overdue := fmt.Sprintf(`"target":"kubernetes","gap":true,"reason":"overdue","since":%q`, p.at(10))
+			p.send(byObserver, 26, "watch", overdue)
+			p.lapse(10, 25, "1", "lapsed")
+			p.lead(byObserver, 28, "b", "2")
+			p.send(byObserver, 29, "watch", overdue+fmt.Sprintf(`,"until":%q`, p.at(10)))
+		},
 		"a service reports late": func(p *past) {
 			p.lead("candidate/a", 0, "a", "1")
 			p.send("candidate/a", 10, "revoke", `"session":"1","reason":"lost"`)

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/leadership-journal/journald/internal/sleep"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/view"
 )
@@ -28,6 +29,19 @@ type recordReader interface {
 // errStopFollowing is returned from a callback to stop Log.Follow, which would
 // otherwise wait for more records. It is never passed on to callers.
 var errStopFollowing = errors.New("the record was found")
+
+// await waits until the view has the record with this sequence.
+func (j *Journal) await(ctx context.Context, sequence uint64) error {
+	for {
+		var isApplied bool
+		if j.Read(func(v *view.View) { isApplied = v.Sequence() >= sequence }); isApplied {
+			return nil
+		}
+		if !sleep.For(ctx, pollInterval) {
+			return context.Cause(ctx)
+		}
+	}
+}
 
 // recordPublisher returns the source of the event with this sequence.
 func (j *Journal) recordPublisher(ctx context.Context, sequence uint64) (source string, err error) {

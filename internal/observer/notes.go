@@ -23,8 +23,11 @@ type unknownLeader struct {
 func (r *Recorder) Unknown(ctx context.Context, key Key, since time.Time, reason string) error {
 	last, err := r.loadElectionState(ctx, key)
 	open := r.unknown(key)
-	if err != nil || last.hasOtherPublisher || !r.hasRules3() || (!open.since.IsZero() && open.reason == reason) {
+	if err != nil || !r.hasRules3() || (!open.since.IsZero() && open.reason == reason) {
 		return err
+	}
+	if _, mayReplace := r.findService(key); last.hasOtherPublisher && (!last.isService || !mayReplace) {
+		return nil
 	}
 	since = cmp.Or(open.since, since)
 	note := &journal.Watch{Target: r.sourceName, Gap: true, Since: since.UTC(), Reason: reason}
@@ -38,14 +41,18 @@ func (r *Recorder) Unknown(ctx context.Context, key Key, since time.Time, reason
 // Known ends the time in which the leader of an election was not known, if there
 // is one. isSettled tells that the journal has all changes of that time by now.
 func (r *Recorder) Known(ctx context.Context, key Key, isSettled bool) error {
+	if isSettled {
+		return r.endUnknown(ctx, key, r.unknown(key).since)
+	}
+	return r.endUnknown(ctx, key, time.Now())
+}
+
+func (r *Recorder) endUnknown(ctx context.Context, key Key, until time.Time) error {
 	since := r.unknown(key).since
 	if since.IsZero() {
 		return nil
 	}
-	note := &journal.Watch{Target: r.sourceName, Gap: true, Since: since.UTC(), Until: time.Now().UTC(), Reason: "it is known again"}
-	if isSettled {
-		note.Until = note.Since
-	}
+	note := &journal.Watch{Target: r.sourceName, Gap: true, Since: since.UTC(), Until: until.UTC(), Reason: "it is known again"}
 	if _, err := r.appendEvents(ctx, key, time.Now(), note); err != nil {
 		return err
 	}
@@ -85,6 +92,12 @@ func (r *Recorder) setUnknown(key Key, open unknownLeader) {
 func (r *Recorder) HasEnded(ctx context.Context, key Key, holder *journal.LeaderInfo) bool {
 	last, err := r.loadElectionState(ctx, key)
 	return err == nil && holder != nil && last.session == "" && r.hasSessionEnded(key, last, holder.Session)
+}
+
+// HasTerm reports whether the journal has an open term of an election.
+func (r *Recorder) HasTerm(ctx context.Context, key Key) bool {
+	last, err := r.loadElectionState(ctx, key)
+	return err == nil && last.session != ""
 }
 
 // hasOnlyNoted reports whether this source has found an election, but no leader.

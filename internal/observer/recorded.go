@@ -29,13 +29,22 @@ func (r *Recorder) RecordedElections(ctx context.Context) (keys []Key, err error
 // any more. Its next start, or an operator, ends that state.
 func (r *Recorder) Abandon(ctx context.Context) error {
 	hasObserved := false
+	var reported []Key // their services are the only source from now on
 	r.journal.Read(func(v *view.View) {
 		for _, g := range v.Groups() {
 			for _, c := range g.Components {
 				hasObserved = hasObserved || (c.FromObserver() && !c.HasEnded())
+				if i := c.OpenInterruption(); i != nil && i.Observer == r.sourceName && !c.FromObserver() {
+					reported = append(reported, Key{Group: g.Name, Component: c.Name})
+				}
 			}
 		}
 	})
+	for _, key := range reported {
+		if err := r.Known(ctx, key, false); err != nil {
+			return err
+		}
+	}
 	if !hasObserved {
 		return nil
 	}

@@ -184,7 +184,14 @@ func (r *Recorder) recordChange(ctx context.Context, e *Election, last *election
 		next.epoch = acks[len(acks)-2].Sequence
 	}
 	r.cacheState(e.Key, next)
-	return nil
+	if hasService, _ := r.findService(e.Key); !hasService || e.Leader != nil {
+		return nil
+	}
+	// The successor's own grant may have overtaken the revoke.
+	if err := r.journal.await(ctx, acks[0].Sequence); err != nil {
+		return err
+	}
+	return r.recordLateGap(ctx, e)
 }
 
 // filledLeader returns the leader with its address and properties.

@@ -37,7 +37,13 @@ func (r *Recorder) yieldToOthers(ctx context.Context, e *Election) (last *electi
 	}
 
 	isFirstLook, err := r.recordLockHolder(ctx, e, last.hasOtherPublisher)
-	isLive := !e.Replayed && !isFirstLook && (e.Since.IsZero() || time.Since(e.Since) < view.SameHoldingWithin)
+	if err == nil && mayReplace {
+		err = r.recordLateStop(ctx, e)
+	}
+	// A holder that has not reported its grant won't report its end. If that waited,
+	// the successor's grant could be taken for the same holding.
+	mayBeReported := e.Leader != nil || last.hasOtherPublisher
+	isLive := mayBeReported && !e.Replayed && !isFirstLook && (e.Since.IsZero() || time.Since(e.Since) < view.SameHoldingWithin)
 	for end := time.Now().Add(serviceHeadStart); err == nil; last, err = r.loadElectionState(ctx, e.Key) {
 		switch {
 		case last.hasOtherPublisher && (!last.isService || !mayReplace):
@@ -69,6 +75,30 @@ func (r *Recorder) recordLateGap(ctx context.Context, e *Election) error {
 	note := &journal.Watch{Target: r.sourceName, Gap: true, Since: since.UTC(), Until: e.Since.UTC(), Vacant: e.End}
 	_, err := r.appendEvents(ctx, e.Key, time.Now(), note)
 	return err
+}
+
+// recordLateStop handles a lapse that is found after the service has reported a later
+// stop. Such a service may have been frozen, so the time between is not known.
+func (r *Recorder) recordLateStop(ctx context.Context, e *Election) error {
+	if e.Leader != nil || e.Renewed.IsZero() {
+		return nil
+	}
+	var stopped time.Time
+	r.journal.Read(func(v *view.View) {
+		c := v.Group(e.Group).Components[e.Component]
+		terms, _ := c.TermHistory()
+		i := slices.IndexFunc(terms, func(s view.Session) bool { return !s.Period().Since.After(e.Renewed) })
+		if i >= 0 && c.SupersededAfter(e.Renewed) == nil {
+			stopped = terms[i].Period().Until
+		}
+	})
+	if stopped.Sub(e.Since) < time.Second {
+		return nil
+	}
+	if err := r.Unknown(ctx, e.Key, e.Renewed, "its lock had lapsed before the service reported its stop"); err != nil {
+		return err
+	}
+	return r.endUnknown(ctx, e.Key, stopped)
 }
 
 // serviceName returns the name under which the holder of a lock has joined or
@@ -112,7 +142,10 @@ func (r *Recorder) findService(key Key) (found, mayReplace bool) {
 func (s *electionState) covers(ctx context.Context, e *Election, isFirstLook bool) bool {
 	changedAt := cmp.Or(e.Since, time.Now())
 	if e.Leader == nil {
-		isSameHolding := s.lockSession != "" || cmp.Or(e.Renewed, e.Since).After(s.lastChangeAt)
+		isSameHolding := s.lockSession != "" || e.Since.After(s.lastChangeAt)
+		if s.lockSession == "" && !e.Renewed.IsZero() { // its last renewal may be the acquisition, just before the grant
+			isSameHolding = e.Renewed.Add(serviceHeadStart).After(s.lastChangeAt)
+		}
 		if e.Replayed { // its time may be wrong, and the term a later one
 			isSameHolding = (s.lockSession != "" && s.lockSession == e.EndedSession) ||
 				view.HoldsLock(s.candidate, &journal.LeaderInfo{Candidate: e.EndedHolder})

@@ -15,16 +15,19 @@ import (
 	"github.com/leadership-journal/journald/view"
 )
 
+// report appends an event of a service.
+func report(j *observertest.Journal, candidate string, data journal.Data) {
+	e := journal.Event{ID: uuid.NewString(), Source: "candidate/" + candidate, Group: lock.Group, Data: data}
+	if _, isJoin := data.(*journal.Join); !isJoin {
+		e.Component = lock.Component
+	}
+	j.Append(e)
+}
+
 // reportTerm appends the events with which a service begins a term.
 func reportTerm(j *observertest.Journal, candidate string) {
-	for _, data := range []journal.Data{
-		&journal.Grant{Candidate: candidate, Session: "own-" + candidate},
-		&journal.Confirm{Candidate: candidate, Session: "own-" + candidate, Address: "http://" + candidate, Attempt: 1},
-	} {
-		j.Append(journal.Event{
-			ID: uuid.NewString(), Source: "candidate/" + candidate, Group: lock.Group, Component: lock.Component, Data: data,
-		})
-	}
+	report(j, candidate, &journal.Grant{Candidate: candidate, Session: "own-" + candidate})
+	report(j, candidate, &journal.Confirm{Candidate: candidate, Session: "own-" + candidate, Address: "http://" + candidate, Attempt: 1})
 }
 
 // history returns the terms of the lock, the newest first.
@@ -90,5 +93,59 @@ func TestGapThatTheNextGrantHasHidden(t *testing.T) {
 		require.Equal(t, "b leads", j.State(lock.Group, lock.Component))
 		require.Equal(t, "a", history(j)[1].Candidate)
 		require.WithinDuration(t, renewed, history(j)[1].Period().Until, 0)
+	})
+}
+
+func TestShortHoldingKeepsItsName(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		j := observertest.InMemory(t)
+		r := j.Recorder("kubernetes")
+		report(j, "b", &journal.Join{Candidate: "b", Incarnation: "1", Components: []string{lock.Component}})
+		record(t, r, heldBy("silent", "1", time.Now()))
+		sleep.For(t.Context(), time.Second)
+
+		time.AfterFunc(50*time.Millisecond, func() { reportTerm(j, "b") })
+		record(t, r, free("released", time.Now()))
+		sleep.For(t.Context(), time.Second)
+		require.Equal(t, []string{"b", "silent"}, holders(j))
+	})
+}
+
+func TestReportedLeaderIsUnknownWithItsLock(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		j := observertest.InMemory(t)
+		r := j.Recorder("kubernetes")
+		reportTerm(j, "a")
+		record(t, r, heldBy("a", "1", time.Now()))
+		require.NoError(t, r.Unknown(t.Context(), lock, time.Now(), "its lock is overdue"))
+		j.Read(func(v *view.View) {
+			g := v.Group(lock.Group)
+			require.NotZero(t, g.UnobservedSince(g.Components[lock.Component]))
+		})
+
+		require.NoError(t, j.Recorder("kubernetes").Abandon(t.Context()))
+		require.Equal(t, "a leads", j.State(lock.Group, lock.Component))
+	})
+}
+
+// A frozen service reports its stop when it is thawed, which may be before the lapse is found.
+func TestStopAfterTheLapseIsUnknown(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		j := observertest.InMemory(t)
+		r := j.Recorder("kubernetes")
+		reportTerm(j, "a")
+		record(t, r, heldBy("a", "1", time.Now()))
+		renewed := time.Now().Add(10 * time.Second)
+		sleep.For(t.Context(), time.Minute)
+		report(j, "a", &journal.Revoke{Session: "own-a", Reason: "lost"})
+
+		record(t, r, expired(renewed))
+		j.Read(func(v *view.View) {
+			g := v.Group(lock.Group)
+			unknown := g.UnobservedPeriods(g.Components[lock.Component])
+			require.Len(t, unknown, 1)
+			require.WithinDuration(t, renewed, unknown[0].Since, 0)
+			require.WithinDuration(t, time.Now(), unknown[0].Until, 0)
+		})
 	})
 }

@@ -65,15 +65,15 @@ type shownTerm struct {
 
 // counts tell how much a run has compared.
 type counts struct {
-	compared, leaderless, bounded, unknown, prolonged, undated, wrong time.Duration
-	holdings, gaps, outages, alerts, checks                           int
+	compared, leaderless, bounded, unknown, prolonged, wrong time.Duration
+	holdings, gaps, outages, alerts, checks                  int
 }
 
 func (c counts) String() string {
-	return fmt.Sprintf("compared=%.0fs leaderless=%.0fs bounded=%.0fs unknown=%.0fs prolonged=%.0fs undated=%.0fs wrong=%.1fs "+
+	return fmt.Sprintf("compared=%.0fs leaderless=%.0fs bounded=%.0fs unknown=%.0fs prolonged=%.0fs wrong=%.1fs "+
 		"holdings=%d gaps=%d outages=%d alerts=%d checks=%d",
 		c.compared.Seconds(), c.leaderless.Seconds(), c.bounded.Seconds(), c.unknown.Seconds(), c.prolonged.Seconds(),
-		c.undated.Seconds(), c.wrong.Seconds(),
+		c.wrong.Seconds(),
 		c.holdings, c.gaps, c.outages, c.alerts, c.checks)
 }
 
@@ -239,11 +239,6 @@ func (t *trial) compareAt(at time.Time, outages []span) string {
 		return ""
 	}
 
-	if t.hasUnknownClock(at) {
-		t.total.undated += compareEvery
-		return ""
-	}
-
 	t.total.compared += compareEvery
 	truth := "nobody works"
 	if i := slices.IndexFunc(t.holdings, func(h *holding) bool { return h.has(at) }); i >= 0 {
@@ -263,7 +258,7 @@ func (t *trial) compareAt(at time.Time, outages []span) string {
 			return "journald has a gap, and the mutex is free"
 		case !at.After(gap.BoundedUntil) && (outage >= 0 || works(t.holderBefore(gap.Since))):
 			t.total.bounded += compareEvery
-		case outage < 0:
+		case outage < 0 && !t.mayBeReleasedByOther(gap.span()):
 			return "journald has a gap, and " + truth
 		}
 		return ""
@@ -277,7 +272,7 @@ func (t *trial) compareAt(at time.Time, outages []span) string {
 	case i < 0:
 		return "journald has neither a term nor a gap, and " + truth
 	case works(t.terms[i].Candidate):
-	case outage >= 0 && slices.ContainsFunc(t.gaps, func(n entry) bool { return t.mayHaveBegunBy(n, near) }):
+	case outage >= 0 && slices.ContainsFunc(t.gaps, func(n entry) bool { return n.AtLeast && near.widened(0, lockLife).has(n.Since) }):
 		t.total.bounded += compareEvery
 	case outage >= 0 && t.isProlonged(at):
 		t.total.prolonged += compareEvery
@@ -287,24 +282,12 @@ func (t *trial) compareAt(at time.Time, outages []span) string {
 	return ""
 }
 
-// mayHaveBegunBy reports whether a gap without a known start may reach back to a time.
-// The last renewal of a managed leader is lost with journald.
-func (t *trial) mayHaveBegunBy(gap entry, at span) bool {
-	if t.store == t.w.journald {
-		for _, away := range t.store.away {
-			if away.widened(lockLife, 0).meets(at) {
-				at.to = away.to
-			}
-		}
-	}
-	return gap.AtLeast && at.widened(0, lockLife).has(gap.Since)
-}
-
-// hasUnknownClock reports whether a change of a Lease can only be dated by a clock that
-// is wrong, because journald or the store was away.
-func (t *trial) hasUnknownClock(at time.Time) bool {
-	return strings.HasSuffix(t.name, "skewed") && t.store == t.w.apiServer && slices.ContainsFunc(t.servers(), func(s *server) bool {
-		return slices.ContainsFunc(s.away, func(a absence) bool { return a.widened(lockLife, 2*tolerance).has(at) })
+// mayBeReleasedByOther reports whether a short time follows the thaw of a former leader.
+// client-go then releases the Lease although another holds it, which soon takes it again.
+func (t *trial) mayBeReleasedByOther(s span) bool {
+	return t.store == t.w.apiServer && slices.ContainsFunc(t.thaws, func(at time.Time) bool {
+		after := moment(at).widened(0, 2*tolerance)
+		return after.has(s.from) && after.has(s.to)
 	})
 }
 
@@ -349,7 +332,7 @@ func (t *trial) compareTerms() {
 		}
 		var names []string
 		for _, term := range t.terms {
-			if h.isNamed(term.Candidate) && h.widened(tolerance, 0).has(term.Since) {
+			if h.isNamed(term.Candidate) && h.widened(tolerance, 0).has(term.Since) && !t.mayBeReleasedByOther(moment(term.Since)) {
 				names = append(names, term.Candidate)
 			}
 		}
@@ -393,10 +376,12 @@ func (t *trial) demandConcern(due span, cause string, isExcused func(time.Time) 
 }
 
 // mayNotBeDue reports whether the alert could not be due yet at that time, by the
-// bounds that journald states, or because the store has prolonged the lock.
+// bounds that journald states, because it has only just returned, or because the store
+// has prolonged the lock.
 func (t *trial) mayNotBeDue(at time.Time) bool {
 	wait := leaderlessAfter + alertWithin
-	return t.isProlonged(at) || t.isProlonged(at.Add(lockLife+tolerance-wait)) || slices.ContainsFunc(t.gaps, func(n entry) bool {
+	isCatchingUp := slices.ContainsFunc(t.w.journald.away, func(a absence) bool { return a.widened(0, tolerance).has(at) })
+	return isCatchingUp || t.isProlonged(at) || t.isProlonged(at.Add(lockLife+tolerance-wait)) || slices.ContainsFunc(t.gaps, func(n entry) bool {
 		return n.AtLeast && moment(n.Since).widened(lockLife, wait).has(at)
 	})
 }

@@ -220,7 +220,8 @@ type election struct {
 	partial   string // the beginning of a line
 
 	holdings  []*holding
-	lastOther time.Time   // the last work of a leader that had a successor already
+	lastOther time.Time // the last work of a leader that had a successor already
+	thaws     []time.Time
 	farewells []time.Time // when the last worker was told to stop
 }
 
@@ -283,7 +284,7 @@ func (e *election) revive() {
 				e.newest().isOver = true
 			}
 			e.w.log.Printf("  %s is thawed", c.name)
-			c.isFrozen = false
+			c.isFrozen, e.thaws = false, append(e.thaws, time.Now())
 			require.NoError(e.w.t, syscall.Kill(-c.process.cmd.Process.Pid, syscall.SIGCONT))
 		case c.process == nil || c.process.mayExit.Load():
 			e.w.await(c.name+" has ended", func() bool { return !c.process.runs() })

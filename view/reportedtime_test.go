@@ -1,0 +1,90 @@
+package view_test
+
+import (
+	"strconv"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/leadership-journal/journald/journal"
+	"github.com/leadership-journal/journald/view"
+)
+
+// vacantLock is an observed election whose holder has stopped a minute ago.
+type vacantLock struct {
+	*view.View
+	t   *testing.T
+	now time.Time
+}
+
+func newVacantLock(t *testing.T) *vacantLock {
+	t.Helper()
+	l := &vacantLock{View: view.New(), t: t, now: epoch}
+	l.add("projector/p", 0, &journal.Takeover{Instance: "p", Rules: view.Rules})
+	l.add("observer/kubernetes", 0, &journal.Grant{Candidate: "a", Session: "1"})
+	l.add("observer/kubernetes", 0, &journal.Confirm{Candidate: "a", Session: "1", Address: "a", Attempt: 1})
+	l.add("observer/kubernetes", 0, &journal.Revoke{Session: "1", Reason: "expired", End: journal.EndLapsed})
+	l.now = l.now.Add(time.Minute)
+	return l
+}
+
+func (l *vacantLock) add(source string, lag time.Duration, data journal.Data) {
+	l.t.Helper()
+	sequence := l.Sequence() + 1
+	e := journal.Event{ID: strconv.FormatUint(sequence, 10), Source: source, Group: "g", Component: "lock", Time: l.now.Add(-lag), Data: data}
+	if _, isJoin := data.(*journal.Join); isJoin {
+		e.Component = ""
+	}
+	require.Equal(l.t, view.Applied, l.Apply(&journal.Record{Sequence: sequence, Time: l.now, Event: e}).Verdict)
+}
+
+// See rule ReportedTime.
+func TestSlowClockIsNoDelay(t *testing.T) {
+	const s = time.Second
+	for name, c := range map[string]struct{ joinLag, between, grantLag, wantDelay time.Duration }{
+		"a late grant":                     {0, 20 * s, 8 * s, 8 * s},
+		"a late join and grant":            {30 * s, 0, 8 * s, 8 * s},
+		"a late grant with a slow clock":   {3 * s, 20 * s, 11 * s, 8 * s},
+		"a late grant with a fast clock":   {-3 * s, 20 * s, 5 * s, 8 * s},
+		"a prompt grant with a slow clock": {3 * s, s / 5, 3 * s, 0},
+	} {
+		t.Run(name, func(t *testing.T) {
+			l := newVacantLock(t)
+			l.add("candidate/b", c.joinLag, &journal.Join{Candidate: "b", Incarnation: "1", Components: []string{"lock"}})
+			l.now = l.now.Add(c.between)
+			l.add("candidate/b", c.grantLag, &journal.Grant{Candidate: "b", Session: "2"})
+			require.Equal(t, c.wantDelay, l.now.Sub(l.Group("g").Components["lock"].Term.Since))
+		})
+	}
+}
+
+// The successor's grant may wait in a socket or a buffer (rule NoLeader).
+func TestNoLeaderWaitsAfterAStall(t *testing.T) {
+	l := newVacantLock(t)
+	live := view.Liveness{ResumedAt: l.now}
+	require.Empty(t, l.Decide(l.now, live, neverBusy))
+	require.Len(t, l.Decide(l.now.Add(3*time.Second), live, neverBusy), 1)
+}
+
+// A service's grant can be faster than the observer's word on its predecessor (rule OverlappingTerms).
+func TestOverlapWaitsForTheObserver(t *testing.T) {
+	l := newVacantLock(t)
+	l.add("candidate/b", 0, &journal.Grant{Candidate: "b", Session: "2"})
+	l.add("observer/kubernetes", 0, &journal.Watch{Target: "kubernetes", Entry: &journal.LeaderInfo{Candidate: "b", Session: "2"}})
+	l.now = l.now.Add(20 * time.Second)
+	l.add("candidate/c", 0, &journal.Grant{Candidate: "c", Session: "3"})
+	require.Empty(t, l.Decide(l.now, view.Liveness{}, neverBusy))
+	require.Len(t, l.Decide(l.now.Add(3*time.Second), view.Liveness{}, neverBusy), 1)
+}
+
+// See rule OneHolding.
+func TestKnownNamesTellHoldingsApart(t *testing.T) {
+	l := newVacantLock(t)
+	l.add("candidate/b", 0, &journal.Join{Candidate: "b", Incarnation: "1", Components: []string{"lock"}})
+	l.add("observer/kubernetes", 0, &journal.Watch{Target: "kubernetes", Entry: &journal.LeaderInfo{Candidate: "b_17", Session: "2"}})
+	l.add("observer/kubernetes", 0, &journal.Grant{Candidate: "silent", Session: "3"})
+	l.now = l.now.Add(time.Second)
+	l.add("candidate/b", 0, &journal.Grant{Candidate: "b", Session: "4"})
+	require.Equal(t, l.now, l.Group("g").Components["lock"].Term.Since)
+}
