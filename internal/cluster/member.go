@@ -128,12 +128,12 @@ func (m *Member) Start(ctx context.Context) (err error) {
 	m.stop = stop
 	m.every(lifetime, pingInterval, m.peers.ping)
 	m.every(lifetime, pingInterval, (&elections{Member: m}).step)
-	m.every(lifetime, pingInterval, m.checkCopies)
 	m.every(lifetime, rescueInterval, (&rescue{Member: m, groups: map[string]bucketGroup{}}).step)
 
 	if err := m.join(ctx); err != nil {
 		return err
 	}
+	m.every(lifetime, pingInterval, (&copyCheck{Member: m, joinedAt: m.peers.lastPing()}).step)
 	if !m.opts.Log.Importing {
 		m.every(lifetime, time.Second, (&replication{Member: m}).step)
 	}
@@ -189,24 +189,38 @@ func (m *Member) Shutdown(ctx context.Context) error {
 // start. It stays nil, since an election makes all members lag at once.
 func (m *Member) CopiesError() error { return *m.copiesError.Load() }
 
-func (m *Member) checkCopies(context.Context) error {
-	if m.CopiesError() != nil {
-		m.copiesError.Store(new(cmp.Or(m.Server.CopiesError(), m.missingCopyError())))
+// copyCheck sets the result of [Member.CopiesError]. It begins when the member
+// has joined, and so knows the others.
+type copyCheck struct {
+	*Member
+	joinedAt int // number of a ping
+}
+
+func (c *copyCheck) step(context.Context) error {
+	if c.CopiesError() != nil {
+		c.copiesError.Store(new(cmp.Or(c.Server.CopiesError(), c.missingCopyError())))
 	}
 	return nil
 }
 
 // missingCopyError names a bucket that was replaced while this member was away,
 // until it has a copy again. The next member must not stop before that.
-func (m *Member) missingCopyError() error {
-	members := m.peers.memberIDs()
-	if len(members) > m.opts.Log.Replicas || m.peers.countHeard(members) < m.opts.Log.Replicas {
-		return nil // no copy is due, or none can be added yet
+func (c *copyCheck) missingCopyError() error {
+	if !c.isCopyDue(c.meta().Peers) {
+		return nil
 	}
 	for _, bucket := range memoryBuckets() {
-		if group, err := m.GroupOf(bucket); err != nil || group == "" {
+		if group, err := c.GroupOf(bucket); err != nil || group == "" {
 			return cmp.Or(err, fmt.Errorf("this member has no copy of %s yet", bucket))
 		}
 	}
 	return nil
+}
+
+// isCopyDue reports whether each member gets a copy of each bucket. None can be
+// added while a member is away. One that has not answered yet is not away before
+// it has had the time to.
+func (c *copyCheck) isCopyDue(members []string) bool {
+	isTooEarly := c.peers.lastPing()-c.joinedAt <= awayAfter
+	return len(members) == c.opts.Log.Replicas && (isTooEarly || c.peers.countHeard(members) == len(members))
 }

@@ -85,6 +85,13 @@ func (p *peers) ping(context.Context) error {
 	return p.conn.PublishRequest(pingSubject, replyTo, nil)
 }
 
+// lastPing returns the number of the newest ping.
+func (p *peers) lastPing() int {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.pings
+}
+
 func (p *peers) respond(m *nats.Msg) {
 	p.mu.Lock()
 	text, err := json.Marshal(p.ownReply)
