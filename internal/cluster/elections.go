@@ -3,8 +3,10 @@ package cluster
 import (
 	"context"
 	"maps"
+	"slices"
 	"time"
 
+	"github.com/leadership-journal/journald/internal/natsconn"
 	"github.com/leadership-journal/journald/internal/natsserver"
 )
 
@@ -16,9 +18,16 @@ const (
 	suspectedDelay  = 2 * pingInterval
 	leaderlessDelay = 2 * time.Second
 
-	// maxPushes limits the pushes for one election. On a slow disk a vote takes
-	// seconds, and further pushes would start it over again and again.
-	maxPushes = 2
+	// A push comes to nothing if the vote is split, or the server is still
+	// catching up. But on a slow disk a vote takes seconds, and pushes would start
+	// it over again and again. So only blindPushes go by the clock. Any other needs
+	// a group that has been at rest for restDelay, with the same term and with
+	// members that don't wait for their disks.
+	blindPushes = 2
+	restDelay   = 2 * pingInterval
+
+	// campaignDelay is the time within which NATS acts on a push.
+	campaignDelay = time.Second
 
 	// dropInterval is how often a member without a majority withdraws.
 	dropInterval = 4 * time.Second
@@ -37,9 +46,27 @@ type elections struct {
 	droppedAt   time.Time
 }
 
+// pendingElection times the pushes of a group without a working leader.
 type pendingElection struct {
-	pushAt time.Time
-	pushes int
+	pushes  int
+	term    uint64
+	blindAt time.Time // of the next push by the clock
+	retryAt time.Time // of the next push, if the group stays at rest
+}
+
+// advance notes the state of the group, and reports whether a push is due.
+func (p *pendingElection) advance(now time.Time, term uint64, isIdle bool) bool {
+	if restedAt := now.Add(restDelay); (term != p.term || !isIdle) && restedAt.After(p.retryAt) {
+		p.retryAt = restedAt
+	}
+	p.term = term
+
+	isDue := (p.pushes < blindPushes && !now.Before(p.blindAt)) || !now.Before(p.retryAt)
+	if isDue {
+		p.pushes++
+		p.blindAt, p.retryAt = now.Add(leaderlessDelay), now.Add(campaignDelay)
+	}
+	return isDue
 }
 
 func (e *elections) step(ctx context.Context) error {
@@ -51,7 +78,7 @@ func (e *elections) step(ctx context.Context) error {
 	for name, g := range groups {
 		hasLeader := g.Leader != "" && e.peers.answered(g.Leader, suspectedAfter)
 		if !hasLeader && e.peers.countHeard(g.Peers) >= g.Majority {
-			pending[name] = e.push(name, g.Leader)
+			pending[name] = e.push(ctx, name, g)
 		}
 	}
 	e.pending = pending
@@ -66,19 +93,38 @@ func (e *elections) step(ctx context.Context) error {
 }
 
 // push starts the election of a group without a working leader, when it is due.
-func (e *elections) push(group, lostLeader string) pendingElection {
-	now := time.Now()
-	p, known := e.pending[group]
-	switch {
-	case !known && lostLeader != "":
-		p.pushAt = now.Add(suspectedDelay)
-	case !known:
-		p.pushAt = now.Add(leaderlessDelay)
-	case p.pushes < maxPushes && !now.Before(p.pushAt):
-		e.Campaign(group)
-		p = pendingElection{pushAt: now.Add(leaderlessDelay), pushes: p.pushes + 1}
+func (e *elections) push(ctx context.Context, name string, g natsserver.Group) pendingElection {
+	p, known := e.pending[name]
+	if !known {
+		first := time.Now().Add(leaderlessDelay)
+		if g.Leader != "" {
+			first = time.Now().Add(suspectedDelay)
+		}
+		return pendingElection{blindAt: first, retryAt: first}
+	}
+
+	isIdle := p.pushes > 0 && e.isIdle(ctx, name, g)
+	if p.advance(time.Now(), g.Term, isIdle) {
+		e.Campaign(name)
 	}
 	return p
+}
+
+// isIdle reports whether the members of a group tell their state at once, except
+// those that are suspected. A server that writes its vote to the disk does not.
+func (m *Member) isIdle(ctx context.Context, name string, g natsserver.Group) bool {
+	ctx, cancel := context.WithTimeout(ctx, pingInterval)
+	defer cancel()
+
+	account := natsserver.JournalAccount
+	if name == natsserver.MetaGroup {
+		account = natsserver.SystemAccount
+	}
+	awaited := slices.DeleteFunc(slices.Clone(g.Peers), func(id string) bool { return !m.peers.answered(id, suspectedAfter) })
+	return natsconn.AskRaft(ctx, m.system, account, name, func(s natsconn.RaftState) bool {
+		awaited = slices.DeleteFunc(awaited, func(id string) bool { return id == natsconn.PeerID(s.Server) })
+		return len(awaited) == 0
+	}) == nil
 }
 
 // withdrawWithoutMajority makes a member that is cut off stop leading, and sends

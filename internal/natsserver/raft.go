@@ -23,6 +23,7 @@ const (
 type Group struct {
 	Peers    []string // including this server
 	Leader   string   // empty if this server knows of none
+	Term     uint64
 	Majority int
 	IsCopied bool // this server has a log, and fetches no older entries
 
@@ -41,6 +42,7 @@ func (s *Server) Groups(account string) map[string]Group {
 		groups[name] = Group{
 			Peers:     append(slices.Collect(maps.Keys(g.Peers)), g.ID),
 			Leader:    g.Leader,
+			Term:      g.Term,
 			Majority:  g.QuorumNeeded,
 			IsCopied:  g.PIndex > 0 && !g.CatchingUp,
 			Committed: g.Committed,
