@@ -71,7 +71,11 @@ var ErrUnknownOutcome = errors.New("outcome unknown")
 // than expected. Nothing was written.
 type Conflict struct {
 	Key
-	Found *Entry // the current entry, or nil if the key does not exist
+
+	// Found is the current entry, or nil if the key does not exist. If an earlier
+	// attempt of the same renewal was written, it may be that attempt's entry
+	// although a newer one exists. The next renewal then finds the newer one.
+	Found *Entry
 }
 
 // Error describes the current entry.

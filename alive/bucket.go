@@ -21,6 +21,10 @@ const (
 
 	maxKeyAge      = time.Hour // minimum time that the bucket keeps a key without renewals
 	requestTimeout = 2 * time.Second
+
+	// renewalIDWindow is how long the bucket remembers the id of a renewal. It
+	// outlasts NATS's longest election.
+	renewalIDWindow = 20 * time.Second
 )
 
 // Options configure [Open]. Logger is required.
@@ -102,6 +106,7 @@ func (b *Bucket) config() jetstream.StreamConfig {
 	config := natsconn.BucketConfig(Name, "heartbeats of candidates", b.opts.Replicas)
 	config.Storage = jetstream.MemoryStorage
 	config.MaxAge = maxKeyAge
+	config.Duplicates = renewalIDWindow
 	config.FirstSeq = uint64(time.Now().UnixMicro()) //nolint:gosec // after 1970
 	return config
 }

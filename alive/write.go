@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"hash/fnv"
 	"strconv"
 	"strings"
 	"time"
@@ -20,6 +21,8 @@ var (
 	errDisconnected  = errors.New("there is no connection to NATS, nothing was sent")
 	errWriteUnderway = errors.New("another write of the key is under way, nothing was written; try again")
 	errWrongRevision = errors.New("the key has another revision, nothing was written")
+	errStoredBefore  = errors.New("an earlier attempt was written, and this one was not")
+	errIDUnderway    = errors.New("an earlier attempt is under way, nothing was written")
 )
 
 // Renew writes a heartbeat, on condition that its key has the given revision.
@@ -157,45 +160,73 @@ func (b *Bucket) write(ctx context.Context, key Key, beat Heartbeat, revision ui
 	defer cancel()
 	var newRevision uint64
 	err = b.withStream(ctx, func() (err error) {
-		newRevision, err = b.writeOnce(ctx, key, value, revision)
+		newRevision, err = b.writeOnce(ctx, key, value, revision, b.renewalID(key, beat))
+		if errors.Is(err, errIDUnderway) {
+			// The server may keep the id of a write that an election has dropped.
+			newRevision, err = b.writeOnce(ctx, key, value, revision, "")
+		}
 		return err
 	})
-	if errors.Is(err, errWrongRevision) {
+	switch {
+	case errors.Is(err, errStoredBefore):
+		// This is no success: the lease counts from the earlier attempt, and may
+		// have ended. Only a write over that attempt's revision shows it.
+		return 0, &Conflict{Key: key, Found: &Entry{Heartbeat: beat, Revision: newRevision}}
+	case errors.Is(err, errWrongRevision):
 		return b.resolveConflict(ctx, key, value, revision)
 	}
 	return newRevision, err
 }
 
-// writeOnce sends a single write request.
+// renewalID returns the message id that the attempts of one renewal share, or
+// "" if the write needs none.
+//
+// The answer to a renewal may be lost with a server. The next attempt then has
+// to learn the key's revision, and a cluster refuses reads while it elects the
+// leader of its metadata. But the bucket's leader answers a repeated id with the
+// revision that it has got. A write that creates its key has no id, since the
+// key may be created more than once.
+func (b *Bucket) renewalID(key Key, beat Heartbeat) string {
+	if beat.Replaces == 0 || b.js.Conn().ConnectedClusterName() == "" {
+		return ""
+	}
+	writer := fnv.New64a()
+	fmt.Fprintf(writer, "%q%q%q%d", key.Group, key.Candidate, beat.Incarnation, int64(beat.Lease))
+	return strconv.FormatUint(beat.Replaces, 36) + "." + strconv.FormatUint(writer.Sum64(), 36)
+}
+
+// writeOnce sends a single write request. The id is optional. With the error
+// errStoredBefore, the revision is that of the earlier attempt.
 func (b *Bucket) writeOnce(
-	ctx context.Context, key Key, value []byte, revision uint64,
+	ctx context.Context, key Key, value []byte, revision uint64, id string,
 ) (uint64, error) {
 	if !b.js.Conn().IsConnected() {
 		return 0, errDisconnected
 	}
 
-	m, err := b.request(ctx, &nats.Msg{
-		Subject: subjectPrefix + journal.Key(key.Group, key.Candidate),
-		Data:    value,
-		Header:  nats.Header{jetstream.ExpectedLastSubjSeqHeader: {strconv.FormatUint(revision, 10)}},
-	})
+	header := nats.Header{jetstream.ExpectedLastSubjSeqHeader: {strconv.FormatUint(revision, 10)}}
+	if id != "" {
+		header.Set(jetstream.MsgIDHeader, id)
+	}
+	m, err := b.request(ctx, &nats.Msg{Subject: subjectPrefix + journal.Key(key.Group, key.Candidate), Data: value, Header: header})
 	if err != nil {
 		return 0, wrapUnknownOutcome(err)
 	}
 
 	newRevision, err := parseAck(m.Data)
-	if err != nil {
+	if err != nil && !errors.Is(err, errStoredBefore) {
 		return 0, wrapUnknownOutcome(err)
 	}
-	return newRevision, nil
+	return newRevision, err
 }
 
 // parseAck returns the revision in the server's answer to a write.
 func parseAck(answer []byte) (uint64, error) {
 	var ack struct {
-		Stream   string              `json:"stream"`
-		Sequence uint64              `json:"seq"`
-		Error    *jetstream.APIError `json:"error"`
+		Stream    string              `json:"stream"`
+		Sequence  uint64              `json:"seq"`
+		Duplicate bool                `json:"duplicate"`
+		Error     *jetstream.APIError `json:"error"`
 	}
 	if err := json.Unmarshal(answer, &ack); err != nil {
 		return 0, fmt.Errorf("read the server's answer: %w", err)
@@ -206,6 +237,9 @@ func parseAck(answer []byte) (uint64, error) {
 	}
 	if ack.Stream == "" {
 		return 0, errors.New("the answer does not come from a stream")
+	}
+	if ack.Duplicate {
+		return ack.Sequence, errStoredBefore
 	}
 	return ack.Sequence, nil
 }
@@ -222,7 +256,7 @@ func (b *Bucket) resolveConflict(
 	case isDeleted && revision == 0:
 		// The caller rightly expects no key, but the deletion has left a marker
 		// with a revision of its own. Write over the marker.
-		newRevision, err := b.writeOnce(ctx, key, value, found.Revision)
+		newRevision, err := b.writeOnce(ctx, key, value, found.Revision, "")
 		if !errors.Is(err, errWrongRevision) {
 			return newRevision, err
 		}
@@ -247,6 +281,7 @@ func (b *Bucket) resolveConflict(
 const (
 	codeWrongLastSequence = 10071
 	codeStoreFailed       = 10077
+	codeIDInFlight        = 10158
 
 	// codeWrongLastSequenceConstant has the same meaning as
 	// codeWrongLastSequence. The server returns it while another write of
@@ -265,6 +300,8 @@ func wrapUnknownOutcome(err error) error {
 		switch refusal.ErrorCode {
 		case codeWrongLastSequence, codeWrongLastSequenceConstant:
 			return errWrongRevision
+		case codeIDInFlight:
+			return errIDUnderway
 		case codeStoreFailed:
 			return fmt.Errorf("%w: %w", ErrUnknownOutcome, err)
 		}
