@@ -47,6 +47,37 @@ func TestAppendReturnsVerdicts(t *testing.T) {
 	})
 }
 
+// Neither JetStream nor the view remembers the id of the join.
+func TestLateRepetitionOfAJoin(t *testing.T) {
+	forEachProtocol(t, func(t *testing.T, srv *testServer, via protocol) {
+		c := via.open(t, via.address(srv))
+		first := join("jm-1")
+		first.Time = time.Now().Add(-time.Hour)
+		text, err := first.Encode()
+		require.NoError(t, err)
+		stored, err := srv.log.JetStream().Publish(t.Context(), first.Subject(), text)
+		require.NoError(t, err)
+		var others []journal.Event
+		for i := range 100 {
+			others = append(others, join(fmt.Sprint("other-", i)))
+		}
+		last := srv.publish(others...)
+
+		acks, err := c.Append(t.Context(), grant("jm-1", "S1"), first, grant("jm-1", "S2"))
+		require.NoError(t, err)
+		require.Equal(t, client.Ack{Sequence: stored.Sequence, Duplicate: true, Verdict: view.Applied}, acks[1])
+		require.Greater(t, acks[0].Sequence, last)
+		require.Equal(t, acks[0].Sequence+1, acks[2].Sequence)
+
+		anew := first
+		anew.ID = "another"
+		acks, err = c.Append(t.Context(), anew)
+		require.NoError(t, err)
+		require.False(t, acks[0].Duplicate)
+		require.Equal(t, view.Applied, acks[0].Verdict)
+	})
+}
+
 func verdicts(acks []client.Ack) (all []view.Verdict) {
 	for _, a := range acks {
 		all = append(all, a.Verdict)

@@ -86,6 +86,13 @@ func (g *groupView) dropOldVerdicts() {
 	}
 }
 
+// read calls a function with the view, which it must not keep.
+func (g *groupView) read(read func(*view.View)) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	read(g.view)
+}
+
 // fail records why no more records will arrive. Waiting calls return err.
 func (g *groupView) fail(err error) {
 	g.mu.Lock()

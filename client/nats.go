@@ -10,13 +10,16 @@ import (
 	"os"
 	"strings"
 	"sync/atomic"
+	"time"
 
 	"github.com/nats-io/nats.go"
 
 	"github.com/leadership-journal/journald/alive"
+	"github.com/leadership-journal/journald/internal/rejoin"
 	"github.com/leadership-journal/journald/internal/tokenfile"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/journal/natslog"
+	"github.com/leadership-journal/journald/view"
 )
 
 // natsClient is a [Client] that reads and writes the journal directly in NATS.
@@ -82,14 +85,14 @@ func openNATS(ctx context.Context, opts Options, servers serverList) (Client, er
 // the journal it fails the calls that use the view, and builds a new one.
 func (c *natsClient) readGroup(ctx context.Context) {
 	for {
-		view := c.view.Load()
-		err := c.log.FollowGroup(ctx, c.group, view.apply)
+		replica := c.view.Load()
+		err := c.log.FollowGroup(ctx, c.group, replica.apply)
 		if !errors.Is(err, journal.ErrRestored) {
-			view.fail(cmp.Or(context.Cause(ctx), err))
+			replica.fail(cmp.Or(context.Cause(ctx), err))
 			return
 		}
 		c.view.Store(newGroupView(c.group))
-		view.fail(err)
+		replica.fail(err)
 	}
 }
 
@@ -153,6 +156,10 @@ func (c *natsClient) Close() error {
 	return errors.Join(c.closeCalls(), closeLog(c.callTracker.ctx, c.log))
 }
 
+// lateJoin is the age from which a join may be a repetition that JetStream does
+// not recognize. It leaves a margin to JetStream's two minutes.
+const lateJoin = time.Minute
+
 // Append implements [Client].
 func (c *natsClient) Append(ctx context.Context, events ...journal.Event) ([]Ack, error) {
 	if err := validateEvents(c.group, events); err != nil {
@@ -167,15 +174,27 @@ func (c *natsClient) Append(ctx context.Context, events ...journal.Event) ([]Ack
 	ctx, cancel := context.WithTimeout(ctx, appendTimeout)
 	defer cancel()
 
-	view := c.view.Load()
-	stored, err := c.log.Append(ctx, events...)
+	replica := c.view.Load()
+	stored, err := rejoin.Append(ctx, c.log, events, func(join *journal.Event, read func(*view.View)) error {
+		if time.Since(join.Time) < lateJoin {
+			return nil
+		}
+		last, err := c.log.LastOn(ctx, join.Subject())
+		if err == nil {
+			_, err = replica.waitVerdict(ctx, last)
+		}
+		if err == nil {
+			replica.read(read)
+		}
+		return err
+	})
 	if err != nil {
 		return nil, err
 	}
 
 	acks := make([]Ack, len(stored))
 	for i, a := range stored {
-		acks[i], err = view.waitVerdict(ctx, a.Sequence)
+		acks[i], err = replica.waitVerdict(ctx, a.Sequence)
 		if err != nil {
 			return nil, fmt.Errorf("append to the journal: %w", err)
 		}

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/leadership-journal/journald/internal/api"
+	"github.com/leadership-journal/journald/internal/rejoin"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/view"
 )
@@ -183,7 +184,9 @@ func (s *Server) storeEvents(ctx context.Context, events []journal.Event) ([]jou
 	ctx, cancel := context.WithTimeout(ctx, s.appendTimeout)
 	defer cancel()
 
-	stored, err := s.opts.Log.Append(ctx, events...)
+	stored, err := rejoin.Append(ctx, s.opts.Log, events, func(_ *journal.Event, read func(*view.View)) error {
+		return s.readRecentView(ctx, read)
+	})
 	switch {
 	case err == nil:
 		s.appendOutage.Store(nil)
@@ -192,4 +195,19 @@ func (s *Server) storeEvents(ctx context.Context, events []journal.Event) ([]jou
 		s.appendOutage.Store(&appendOutage{since: start, viewSequenceAtStart: s.opts.Projector.Status().Applied})
 	}
 	return stored, err
+}
+
+// readRecentView calls read with a view that lacks at most the last seconds.
+func (s *Server) readRecentView(ctx context.Context, read func(*view.View)) error {
+	if !s.sizeSampler.isCurrent(s.opts.Projector.Status()) {
+		last, err := s.opts.Log.Last(ctx)
+		if err == nil {
+			err = s.opts.Projector.Wait(ctx, last)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	s.opts.Projector.Read(read)
+	return nil
 }

@@ -2,9 +2,11 @@ package server_test
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net/http"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -372,4 +374,21 @@ func TestRequireApplied(t *testing.T) {
 	require.Len(t, p.Events, 2)
 	require.Equal(t, view.Applied, p.Events[0].Verdict)
 	require.Equal(t, 400, h.do("POST", "/v1/events?require=published", "", grantS1).status)
+}
+
+// A stale view may lack the earlier attempt of a join.
+func TestJoinWaitsForAStaleView(t *testing.T) {
+	lag := new(sync.Mutex)
+	h := start(t, options{lag: lag, appendTimeout: time.Second, size: func(context.Context) (server.JournalSize, error) {
+		return server.JournalSize{}, errors.New("no servers")
+	}})
+	h.until(func() bool { return strings.Contains(h.do("GET", restLeader, "", "").body, "problem:stale") })
+	const join = `{"kind":"join","group":"flink","candidate":"jm-1","incarnation":"1","components":["rest"]}`
+
+	lag.Lock()
+	h.until(func() bool { return h.post(grantS1).status == http.StatusCreated })
+	status := h.post(join).status
+	lag.Unlock()
+	require.Equal(t, http.StatusServiceUnavailable, status)
+	h.until(func() bool { return h.post(join).status == http.StatusCreated })
 }

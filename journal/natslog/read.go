@@ -77,6 +77,22 @@ func (l *Log) Last(ctx context.Context) (uint64, error) {
 	return max(info.Last, l.newestStored.Load()), nil
 }
 
+// LastOn returns the sequence of the newest record of a subject, or 0. The
+// stream's leader answers.
+func (l *Log) LastOn(ctx context.Context, subject string) (sequence uint64, err error) {
+	err = l.retry(ctx, "ask the stream's leader", func(ctx context.Context) error {
+		m, err := l.stream.GetLastMsgForSubject(ctx, subject)
+		if err == nil {
+			sequence = m.Sequence
+		}
+		return err
+	})
+	if errors.Is(err, jetstream.ErrMsgNotFound) {
+		return 0, nil
+	}
+	return sequence, err
+}
+
 // Read returns up to limit records from a sequence on, fewer at the end of the
 // journal. 0 means the first record too. The stream's leader answers, so the
 // result has every append that was acknowledged before the call.
