@@ -58,7 +58,8 @@ func TestStatus(t *testing.T) {
 	h.appendAll(grantS1, confirmS1,
 		`{"kind":"watch","group":"locks","target":"etcd","revision":0,"entry":null,"gap":true,"since":"2026-01-02T03:04:05Z"}`)
 	status := h.awaitStatus(func(s *api.Status) bool {
-		return s.Renewable == api.True && s.Streams[0].Reachable() == 1 && s.Targets[0].Components["in-sync"] == 1
+		return s.Size != nil && s.Renewable == api.True && s.Streams[0].Reachable() == 1 &&
+			s.Targets[0].Components["in-sync"] == 1
 	})
 
 	require.Equal(t, []api.Member{{Name: "lost"}, {Name: "old", Reachable: true}}, status.Members[:2])

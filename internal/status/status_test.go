@@ -14,6 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/leadership-journal/journald/internal/api"
+	"github.com/leadership-journal/journald/internal/natsconn"
 	"github.com/leadership-journal/journald/internal/observer"
 	"github.com/leadership-journal/journald/internal/status"
 	"github.com/leadership-journal/journald/internal/testenv"
@@ -35,12 +36,17 @@ func connect(t *testing.T, url string, options ...nats.Option) jetstream.JetStre
 // active instance's lease.
 func createStreams(t *testing.T, js jetstream.JetStream, replicas int) (lease jetstream.KeyValue) {
 	t.Helper()
-	_, err := js.CreateStream(t.Context(), jetstream.StreamConfig{Name: natslog.Name, Replicas: replicas})
-	require.NoError(t, err)
-	for _, name := range []string{"alive", natslog.LeaseBucket} {
-		lease, err = js.CreateKeyValue(t.Context(), jetstream.KeyValueConfig{Bucket: name, Replicas: replicas})
-		require.NoError(t, err)
-	}
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	defer cancel()
+	require.NoError(t, natsconn.Retry(ctx, func(ctx context.Context) error { // a new cluster may drop a request
+		_, err := js.CreateStream(ctx, jetstream.StreamConfig{Name: natslog.Name, Replicas: replicas})
+		for _, name := range []string{"alive", natslog.LeaseBucket} {
+			if err == nil {
+				lease, err = js.CreateKeyValue(ctx, jetstream.KeyValueConfig{Bucket: name, Replicas: replicas})
+			}
+		}
+		return err
+	}))
 	return lease
 }
 
@@ -222,6 +228,7 @@ func TestDeniedSubjectsAreNoFault(t *testing.T) {
 		require.Equal(c, api.True, r.Active)
 		require.Equal(c, api.Unknown, r.Renewable)
 		require.Empty(c, concerns(r))
+		require.GreaterOrEqual(c, int(denials.Load()), len(denied))
 	})
 	require.EqualValues(t, len(denied), denials.Load(), "each subject is tried once")
 }

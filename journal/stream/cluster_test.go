@@ -17,6 +17,8 @@ import (
 
 	"github.com/leadership-journal/journald/internal/api"
 	"github.com/leadership-journal/journald/internal/cluster"
+	"github.com/leadership-journal/journald/internal/natsconn"
+	"github.com/leadership-journal/journald/internal/sleep"
 	"github.com/leadership-journal/journald/internal/testenv"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/journal/natslog"
@@ -91,12 +93,17 @@ func TestSingleServerGrowsIntoACluster(t *testing.T) {
 
 	logs := openAll(t, members...)
 	require.Equal(t, want, all(t, logs[1]))
-	leaders, err = logs[2].JetStream().KeyValue(ctx, "leaders")
-	require.NoError(t, err)
-	entry, err := leaders.Get(ctx, "k99")
-	require.NoError(t, err)
-	require.Equal(t, "199", string(entry.Value()))
-	require.Greater(t, entry.Revision(), revision)
+	var entry *jetstream.RawStreamMsg
+	require.NoError(t, natsconn.Retry(ctx, func(ctx context.Context) error {
+		s, err := logs[2].JetStream().Stream(ctx, "KV_leaders")
+		if err == nil {
+			s.CachedInfo().Config.AllowDirect = false // a replica may lag
+			entry, err = s.GetLastMsgForSubject(ctx, "$KV.leaders.k99")
+		}
+		return err
+	}))
+	require.Equal(t, "199", string(entry.Data))
+	require.Greater(t, entry.Sequence, revision)
 
 	closeLog(t, logs[0])
 	acks, err := logs[1].Append(ctx, confirm("b"))
@@ -167,7 +174,9 @@ func TestLossOfMembers(t *testing.T) {
 	eventually(t, func() bool { return a.Members()["b"] && a.Members()["c"] })
 
 	// The port that NATS needs for its routes is not open to clients.
-	_, err := nats.Connect(logs[0].JetStream().Conn().DiscoveredServers()[0])
+	conn := logs[0].JetStream().Conn()
+	eventually(t, func() bool { return len(conn.DiscoveredServers()) > 0 })
+	_, err := nats.Connect(conn.DiscoveredServers()[0], nats.Timeout(time.Minute))
 	require.ErrorIs(t, err, nats.ErrAuthorization)
 
 	require.ErrorIs(t, a.RemoveMember(ctx, "x"), api.ErrNoSuchMember)
@@ -193,23 +202,28 @@ func TestReplacedBucketGetsAllCopies(t *testing.T) {
 	ctx := bounded(t, 3*time.Minute)
 	logs := openAll(t, three(t)...)
 	js := logs[0].JetStream()
-	create := func(bucket string) jetstream.Stream {
-		_, err := js.CreateKeyValue(ctx, jetstream.KeyValueConfig{Bucket: bucket, Storage: jetstream.MemoryStorage, Replicas: 2})
-		require.NoError(t, err)
-		s, err := js.Stream(ctx, "KV_"+bucket)
-		require.NoError(t, err)
-		return s
-	}
 	eventually(t, func() bool { return len(memberOf(logs[0]).Members()) == 3 })
 	require.Error(t, memberOf(logs[0]).CopiesError())
 
 	// The second one comes after all checks of the start, and long before the periodic one.
 	for _, bucket := range []string{"alive", natslog.LeaseBucket} {
-		s := create(bucket)
-		require.Eventually(t, func() bool {
-			info, err := s.Info(ctx)
-			return err == nil && info.Config.Replicas == 3
-		}, 20*time.Second, 20*time.Millisecond, bucket)
+		config := natsconn.BucketConfig(bucket, "", 2)
+		config.Storage = jetstream.MemoryStorage
+		// NATS drops requests about a stream that is getting a copy.
+		copies := func() (n int) {
+			require.NoError(t, natsconn.Retry(ctx, func(ctx context.Context) error {
+				s, _, err := natsconn.OpenStream(ctx, js, config)
+				if err == nil {
+					n = s.CachedInfo().Config.Replicas
+				}
+				return err
+			}))
+			return n
+		}
+		copies()
+		for deadline := bounded(t, 25*time.Second); copies() != 3; {
+			require.True(t, sleep.For(deadline, 20*time.Millisecond), bucket)
+		}
 	}
 	for _, l := range logs {
 		eventually(t, func() bool { return memberOf(l).CopiesError() == nil })
