@@ -30,6 +30,9 @@ type renewal struct {
 type proof struct {
 	incarnation    string
 	heardAt, until time.Time
+
+	// resumedAt is the first heartbeat after a break, and before the proof up to that break.
+	resumedAt, before time.Time
 }
 
 // Heartbeats with less than minSpacing between them have waited in a queue. So has one
@@ -46,8 +49,10 @@ func (l renewalLog) heartbeatReceived(c *alive.Change, g *view.Group) {
 
 	switch spacing := c.Received.Sub(r.proof.heardAt); {
 	case c.Incarnation != r.proof.incarnation:
-		r.formerProof, r.proof = r.proof, proof{incarnation: c.Incarnation} // the heartbeat may be an old one
+		r.formerProof, r.proof = r.proof, proof{incarnation: c.Incarnation, resumedAt: c.Received} // the heartbeat may be an old one
 	case g == nil || spacing < minSpacing:
+	case spacing > time.Duration(g.Policy.Lease.Duration):
+		r.proof.until, r.proof.resumedAt, r.proof.before = r.proof.heardAt, c.Received, r.proof.heardAt
 	case spacing > time.Duration(g.Policy.Lease.RenewEvery)+maxLateness:
 		r.proof.until = r.proof.heardAt // it has answered the one before
 	default:
@@ -79,12 +84,26 @@ func (l renewalLog) recordApplied(r *journal.Record, result view.Result, at time
 // provenUntil implements [view.Liveness.Proven]. The caller must hold p.mu.
 func (p *Projector) provenUntil(h view.Holder) time.Time {
 	r := p.renewals[alive.Key{Group: h.Group, Candidate: h.Candidate}]
-	for _, proof := range []proof{r.proof, r.formerProof} {
-		if proof.incarnation == h.Incarnation && !proof.until.IsZero() {
-			return p.now().Add(-time.Since(proof.until))
-		}
+	proof := r.proof
+	if proof.incarnation != h.Incarnation {
+		proof = r.formerProof
 	}
-	return p.allProvenUntil
+	if proof.incarnation != h.Incarnation || proof.until.IsZero() {
+		return p.allProvenUntil
+	}
+
+	byLog := func(at time.Time) time.Time { return p.now().Add(-time.Since(at)) }
+	before := p.allProvenUntil
+	if !proof.before.IsZero() {
+		before = byLog(proof.before)
+	}
+	// After a break of more than a lease the holder has stopped its work, although it
+	// renews again. It gets a lease to report that.
+	lease := time.Duration(p.core.View().Group(h.Group).Policy.Lease.Duration)
+	if !before.IsZero() && byLog(proof.resumedAt).Sub(before) > lease && proof.until.Sub(proof.resumedAt) < lease {
+		return before
+	}
+	return byLog(proof.until)
 }
 
 // proofsPosition is the name under which saveProofs stores its time.

@@ -7,6 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/leadership-journal/journald/alive"
+	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/policy"
 	"github.com/leadership-journal/journald/view"
 )
@@ -15,7 +16,7 @@ import (
 func TestOnlyPromptRenewalsProveWork(t *testing.T) {
 	l, g, start := renewalLog{}, &view.Group{Policy: policy.Default()}, time.Now()
 	g.Policy.Lease.RenewEvery = policy.Duration(3 * time.Second)
-	for i, step := range []struct{ arrived, proven int }{{0, 0}, {2, 2}, {30, 2}, {30, 2}, {32, 32}, {37, 32}, {42, 37}} {
+	for i, step := range []struct{ arrived, proven int }{{0, 0}, {2, 2}, {12, 2}, {12, 2}, {14, 14}, {19, 14}, {24, 19}} {
 		c := &alive.Change{Received: start.Add(time.Duration(step.arrived) * time.Second)}
 		c.Incarnation, c.Revision = "1", uint64(i+1)
 		l.heartbeatReceived(c, g)
@@ -25,4 +26,24 @@ func TestOnlyPromptRenewalsProveWork(t *testing.T) {
 			require.Equal(t, time.Duration(step.proven)*time.Second, until.Sub(start), step)
 		}
 	}
+}
+
+// A holder that could not renew for a lease has stopped, whatever it sends afterwards.
+func TestRenewalsAfterABreakProveNoWork(t *testing.T) {
+	v := view.New()
+	v.Apply(&journal.Record{Sequence: 1, Time: time.Now(), Event: journal.Event{
+		Group: "g", Data: &journal.Join{Candidate: "a", Incarnation: "1", Components: []string{"c"}},
+	}})
+	p := &Projector{core: NewCore(Options{View: v}), renewals: renewalLog{}, lastRecordReceivedAt: v.Time()}
+	start := time.Now().Add(-time.Hour)
+	renew := func(seconds ...int) time.Time {
+		for _, second := range seconds {
+			c := &alive.Change{Key: alive.Key{Group: "g", Candidate: "a"}, Received: start.Add(time.Duration(second) * time.Second)}
+			c.Incarnation, c.Revision = "1", uint64(second+1)
+			p.renewals.heartbeatReceived(c, v.Group("g"))
+		}
+		return p.provenUntil(view.Holder{Group: "g", Candidate: "a", Incarnation: "1"})
+	}
+	require.WithinDuration(t, start.Add(3*time.Second), renew(0, 3, 60, 63, 66), time.Second)
+	require.WithinDuration(t, start.Add(78*time.Second), renew(69, 72, 75, 78), time.Second)
 }

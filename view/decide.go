@@ -407,8 +407,11 @@ func (d *decider) updateOverlappingTermsAlert() {
 // mayFindLapse reports whether an observer may be about to show that a holder which was
 // superseded at this time had lost its lock before.
 func (d *decider) mayFindLapse(superseded time.Time) bool {
-	isObserved := d.component.observedLock() != nil || len(d.group.Unobserved) > 0
-	return isObserved && d.group.datesWork() && !d.deadlinePassed(maxTime(superseded, d.liveness.ResumedAt).Add(lateReportsWithin))
+	reported := d.liveness.ResumedAt
+	if d.component.observedLock() != nil || len(d.group.Unobserved) > 0 {
+		reported = maxTime(reported, superseded)
+	}
+	return d.group.datesWork() && !d.deadlinePassed(reported.Add(lateReportsWithin))
 }
 
 // driftTimeout is how long a target must be out of sync to raise the alert

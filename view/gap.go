@@ -128,7 +128,7 @@ func (f *recordApplier) noteFirstCandidate(components []string) {
 func (f *recordApplier) stopTermsAtLeave(k *Candidate) {
 	for _, c := range f.group.index.componentsLedBy(k.Name) {
 		f.stopWork(c, f.occurredAt)
-		if f.group.datesWork() && c.Vacancy().End == "" && c.Term.Incarnation == k.Incarnation {
+		if f.group.datesWork() && c.Vacancy().End == "" && c.Vacancy().StoppedBy.IsZero() && c.Term.Incarnation == k.Incarnation {
 			c.mutableHandover().Vacancy = &Vacancy{End: journal.EndReleased, RecordedAt: f.view.time}
 		}
 	}
@@ -177,6 +177,9 @@ func (d *decider) dateLapse(renewed time.Time) (proven time.Time, end string) {
 // noteVacancy keeps the facts of a revoke that later rules and reports need.
 func (f *recordApplier) noteVacancy(d *journal.Revoke) {
 	c := f.component
+	if c.Term.Began == 0 && !c.Vacancy().StoppedBy.IsZero() {
+		return // this holder never worked, so the gap is still that of the one before
+	}
 	v := Vacancy{End: d.End, RecordedAt: f.view.time, StoppedBy: c.Vacancy().StoppedBy, NeededSince: c.Vacancy().NeededSince}
 	if d.Lease != nil && !c.Term.HasLapsed() && !c.Term.Released {
 		v.StoppedBy = f.occurredAt

@@ -51,7 +51,9 @@ func (c *senderClock) after(stated, now, earliest time.Time) *senderClock {
 	}
 	// A join that has arrived alone came from no buffer.
 	if c != nil && now.Sub(c.HeardAt) > 2*clockTolerance && (c.IsJoin || c.hasLag(lag)) {
-		next.Behind = min(c.Lag, next.Lag)
+		if least := min(c.Lag, next.Lag); next.Behind == 0 || time.Duration(least-next.Behind) > 2*clockTolerance {
+			next.Behind = least
+		}
 	}
 	if earliest.Sub(now.Add(-next.delay())) > clockTolerance {
 		next.Behind = next.Lag

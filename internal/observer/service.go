@@ -101,6 +101,37 @@ func (r *Recorder) recordLateStop(ctx context.Context, e *Election) error {
 	return r.endUnknown(ctx, e.Key, stopped)
 }
 
+// IsDisplaced reports whether a service's grant has superseded the term of a holder that
+// still had the lock at a later time. A former leader sends such a grant when it is thawed.
+func (r *Recorder) IsDisplaced(key Key, holder *journal.LeaderInfo, heldAt time.Time) (isDisplaced bool) {
+	if _, mayReplace := r.findService(key); !mayReplace || holder == nil || holder.Session == "" {
+		return false
+	}
+	r.journal.Read(func(v *view.View) {
+		c := v.Group(key.Group).Components[key.Component]
+		if c.FromObserver() {
+			return
+		}
+		terms, _ := c.TermHistory()
+		isHolder := func(s view.Session) bool {
+			return trimSessionSuffix(s.ID) == holder.Session || view.HoldsLock(s.Candidate, holder)
+		}
+		isDisplaced = len(terms) > 1 && terms[1].Ended == terms[0].Epoch && isHolder(terms[1]) && !isHolder(terms[0]) &&
+			heldAt.Sub(terms[0].Period().Since) > serviceHeadStart
+	})
+	return isDisplaced
+}
+
+// Reassert begins another term of a holder that [Recorder.IsDisplaced] at e.Since.
+func (r *Recorder) Reassert(ctx context.Context, e Election) error {
+	last, err := r.loadElectionState(ctx, e.Key)
+	if err != nil || !last.isService || !r.IsDisplaced(e.Key, e.Leader, e.Since) {
+		return err
+	}
+	e.NoChangesMissed = true
+	return r.recordChange(ctx, &e, last)
+}
+
 // serviceName returns the name under which the holder of a lock has joined or
 // reported before, or else its name in the lock.
 func (r *Recorder) serviceName(key Key, holder *journal.LeaderInfo) string {

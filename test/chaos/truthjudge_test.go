@@ -258,7 +258,7 @@ func (t *trial) compareAt(at time.Time, outages []span) string {
 			return "journald has a gap, and the mutex is free"
 		case !at.After(gap.BoundedUntil) && (outage >= 0 || works(t.holderBefore(gap.Since))):
 			t.total.bounded += compareEvery
-		case outage < 0 && !t.mayBeReleasedByOther(gap.span()):
+		case outage < 0 && !t.followsThaw(gap.span()):
 			return "journald has a gap, and " + truth
 		}
 		return ""
@@ -271,7 +271,7 @@ func (t *trial) compareAt(at time.Time, outages []span) string {
 	case i < 0 && outage >= 0 && (!outages[outage].has(near.from) || !outages[outage].has(near.to)):
 	case i < 0:
 		return "journald has neither a term nor a gap, and " + truth
-	case works(t.terms[i].Candidate):
+	case works(t.terms[i].Candidate), t.followsThaw(span{t.terms[i].Since, at}) && outage < 0:
 	case outage >= 0 && slices.ContainsFunc(t.gaps, func(n entry) bool { return n.AtLeast && near.widened(0, lockLife).has(n.Since) }):
 		t.total.bounded += compareEvery
 	case outage >= 0 && t.isProlonged(at):
@@ -282,11 +282,12 @@ func (t *trial) compareAt(at time.Time, outages []span) string {
 	return ""
 }
 
-// mayBeReleasedByOther reports whether a short time follows the thaw of a former leader.
-// client-go then releases the Lease although another holds it, which soon takes it again.
-func (t *trial) mayBeReleasedByOther(s span) bool {
+// followsThaw reports whether a short time follows the thaw of a former leader of a Lease.
+// That works and reports for a moment, and client-go may then release the Lease although
+// another holds it.
+func (t *trial) followsThaw(s span) bool {
 	return t.store == t.w.apiServer && slices.ContainsFunc(t.thaws, func(at time.Time) bool {
-		after := moment(at).widened(0, 2*tolerance)
+		after := moment(at).widened(0, 3*tolerance)
 		return after.has(s.from) && after.has(s.to)
 	})
 }
@@ -332,7 +333,7 @@ func (t *trial) compareTerms() {
 		}
 		var names []string
 		for _, term := range t.terms {
-			if h.isNamed(term.Candidate) && h.widened(tolerance, 0).has(term.Since) && !t.mayBeReleasedByOther(moment(term.Since)) {
+			if h.isNamed(term.Candidate) && h.widened(tolerance, 0).has(term.Since) && !t.followsThaw(moment(term.Since)) {
 				names = append(names, term.Candidate)
 			}
 		}

@@ -381,7 +381,7 @@ func (o *observation) record(ctx context.Context, election string, s *State, c c
 	if s.Deleted {
 		return o.skipInvalid(election, o.recorder.Remove(ctx, e.Key, e.Since))
 	}
-	err := o.doubtAbsence(ctx, &e)
+	err := o.doubtAbsence(ctx, &e, at)
 	if err == nil {
 		err = o.recorder.Record(ctx, e)
 	}
@@ -391,10 +391,14 @@ func (o *observation) record(ctx context.Context, election string, s *State, c c
 	return o.skipInvalid(election, err)
 }
 
-// doubtAbsence handles a lock that has lapsed without a renewal since the last absence.
-// The store may have been away too, and then has given each lease its full time again.
-func (o *observation) doubtAbsence(ctx context.Context, e *observer.Election) error {
-	if !e.Renewed.After(o.absence.Since) || e.Renewed.Sub(o.absence.Until) > ReportInterval {
+// doubtAbsence handles a lock that was lost right after the last absence, or has lapsed
+// without a renewal since. The store may have been away too. Then it has kept a release
+// waiting, and has given each lease its full time again.
+func (o *observation) doubtAbsence(ctx context.Context, e *observer.Election, at time.Time) error {
+	if !e.Renewed.IsZero() {
+		at = e.Renewed
+	}
+	if e.EndedSession == "" || e.End == "" || !at.After(o.absence.Since) || at.Sub(o.absence.Until) > ReportInterval {
 		return nil
 	}
 	return o.recorder.Unknown(ctx, e.Key, o.absence.Since, "its lock was not renewed after a time without observation")
@@ -457,6 +461,9 @@ func (o *observation) tick(ctx context.Context) error {
 	if err := o.recordDueEnds(ctx); err != nil {
 		return err
 	}
+	if err := o.reassertLeaders(ctx); err != nil {
+		return err
+	}
 	o.saveFault(ctx)
 
 	// The holders may not reach a silent store either, and stop although their keys stay.
@@ -470,6 +477,20 @@ func (o *observation) tick(ctx context.Context) error {
 	syncedInThisRun := o.lastContact.Equal(o.syncedAt)
 	if syncedInThisRun && time.Since(o.savedAt) >= observer.SaveInterval {
 		return o.save(ctx)
+	}
+	return nil
+}
+
+// reassertLeaders records the holders again that a former leader's late grant has displaced.
+func (o *observation) reassertLeaders(ctx context.Context) error {
+	for election, l := range o.leaders {
+		holder := &journal.LeaderInfo{Candidate: l.candidate, Session: l.session}
+		if o.recorder.IsDisplaced(o.key(election), holder, o.syncedAt) && o.pendingEnds[election].at.IsZero() {
+			e := observer.Election{Key: o.key(election), Leader: o.elections.state(election).Leader, Since: o.syncedAt}
+			if err := o.skipInvalid(election, o.recorder.Reassert(ctx, e)); err != nil {
+				return err
+			}
+		}
 	}
 	return nil
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/leadership-journal/journald/internal/observer/observertest"
 	"github.com/leadership-journal/journald/internal/observer/patroni"
 	"github.com/leadership-journal/journald/internal/sleep"
+	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/view"
 )
 
@@ -366,4 +367,22 @@ func TestLateChangesWithWrongClocks(t *testing.T) {
 			})
 		}
 	}
+}
+
+// A former leader that is thawed reports its old term before it finds that it has lost the lock.
+func TestHolderOutlastsALateGrant(t *testing.T) {
+	play(t, "of a service", func(s scene) {
+		s.start()
+		acquired := time.Now()
+		for second := range 10 {
+			s.write("lock", heldBy("b", acquired, time.Now()))
+			if s.wait(time.Second); second == 5 {
+				s.j.Append(journal.Event{
+					ID: "1", Source: "candidate/a", Group: "default", Component: "leases/lock", Data: &journal.Grant{Candidate: "a", Session: "old"},
+				})
+				s.requireState("leases/lock", "a leads")
+			}
+		}
+		require.Equal(s, []string{"grant b", "grant a", "revoke a", "grant b"}, s.j.Terms())
+	})
 }

@@ -110,6 +110,11 @@ func (l *lock) updateFlinkEntries(o *kubewire.Object) {
 // component returns the name of the component that the lock stands for.
 func (l *lock) component() string { return validname.Shorten(l.id.resource+"/"+l.id.name, "-") }
 
+// key returns the election of a lock that is not Flink's.
+func (l *lock) key() observer.Key {
+	return observer.Key{Group: l.id.namespace, Component: l.component()}
+}
+
 // leaders returns the leader of each election that depends on the lock. An
 // election without a leader maps to nil.
 func (l *lock) leaders() map[observer.Key]*journal.LeaderInfo {
@@ -119,7 +124,7 @@ func (l *lock) leaders() map[observer.Key]*journal.LeaderInfo {
 		holder = nil
 	}
 	if l.flinkCluster == "" {
-		all[observer.Key{Group: l.id.namespace, Component: l.component()}] = holder
+		all[l.key()] = holder
 		return all
 	}
 

@@ -47,7 +47,7 @@ func (l *lock) expiredBeforeWrite(next *lockrecord.Record, written time.Time) bo
 	// must confirm the lapse. Otherwise a delayed event could end a term.
 	releasedByHolder := next.Holder == "" && next.Renewed != l.record.Renewed
 	if next.Holder == l.record.Holder || releasedByHolder {
-		return l.statedRenewalInterval(next) > l.record.Duration
+		return l.statedRenewalInterval(next).Abs() > l.record.Duration
 	}
 	return true
 }

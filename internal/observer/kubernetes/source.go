@@ -161,6 +161,7 @@ func (s *Source) Observe(ctx context.Context, recorder *observer.Recorder) error
 
 	for sleep.For(ctx, tickInterval) {
 		t.markUnverified()
+		t.reassertLeaders()
 		c.saveFault(ctx)
 		if err := c.update(ctx); err != nil {
 			return err

@@ -448,6 +448,24 @@ func (t *lockTracker) reportLeaderChanges(l *lock, c holderChange) {
 	}
 }
 
+// reassertLeaders records the holders again that a former leader's late grant has displaced.
+func (t *lockTracker) reassertLeaders() {
+	var held []observer.Election
+	t.mu.Lock()
+	for _, l := range t.locks {
+		if l.isHeld() && l.flinkCluster == "" && l.isStamped {
+			held = append(held, observer.Election{Key: l.key(), Leader: l.record.Leader(), Since: l.renewedAt})
+		}
+	}
+	t.mu.Unlock()
+
+	for _, e := range held {
+		if t.queue.recorder.IsDisplaced(e.Key, e.Leader, e.Since) {
+			t.queue.add(e.Key, func(ctx context.Context, r *observer.Recorder) error { return r.Reassert(ctx, e) })
+		}
+	}
+}
+
 // removeElection queues the deletion of an election. The caller must hold t.mu.
 func (t *lockTracker) removeElection(l *lock, key observer.Key, at time.Time, how deliveryMode) {
 	ended := l.reportedSessions[key]

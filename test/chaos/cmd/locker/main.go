@@ -100,14 +100,24 @@ func (l locker) inEtcd(ctx context.Context) error {
 }
 
 // inConsul lasts for one session.
-func (l locker) inConsul(ctx context.Context) error {
+func (l locker) inConsul(ctx context.Context) (err error) {
 	client, err := consul.NewClient(&consul.Config{Address: l.server})
 	if err != nil {
 		return err
 	}
-	lock, err := client.LockOpts(&consul.LockOptions{
-		Key: l.key, Value: []byte(l.name), SessionTTL: l.ttl.String(), LockDelay: time.Millisecond, LockWaitTime: time.Second,
-	})
+	session, _, err := client.Session().Create(&consul.SessionEntry{TTL: l.ttl.String(), LockDelay: time.Millisecond}, nil)
+	if err != nil {
+		return err
+	}
+	// Lock would end its own session in the background, perhaps after the process.
+	done, ended := make(chan struct{}), make(chan error, 1)
+	go func() { ended <- client.Session().RenewPeriodic(l.ttl.String(), session, nil, done) }()
+	defer func() {
+		close(done)
+		err = errors.Join(err, <-ended)
+	}()
+
+	lock, err := client.LockOpts(&consul.LockOptions{Key: l.key, Value: []byte(l.name), Session: session, LockWaitTime: time.Second})
 	if err != nil {
 		return err
 	}
