@@ -49,6 +49,14 @@ func newCluster(t *testing.T, election string) *cluster {
 // run starts a projector that follows this bucket, and waits until it acts.
 func (w *cluster) run(name string, bucket projector.Heartbeats) *running {
 	w.t.Helper()
+	r := w.start(name, bucket)
+	r.waitActive(w.t)
+	r.waitUntil(w.t, "the group has its policy", func(v *view.View) bool { return v.Group("g") != nil && v.Group("g").Configured != 0 })
+	return r
+}
+
+func (w *cluster) start(name string, bucket projector.Heartbeats) *running {
+	w.t.Helper()
 	p, err := projector.New(projector.Config{
 		Instance: name, Log: w.log, Lease: w.log.NewLease(500 * time.Millisecond), Alive: bucket,
 		Positions: observer.NewPositions(w.log.JetStream(), 1),
@@ -63,8 +71,6 @@ func (w *cluster) run(name string, bucket projector.Heartbeats) *running {
 	r := &running{Projector: p, stop: cancel, done: make(chan error, 1)}
 	go func() { r.done <- p.Run(ctx) }()
 	w.t.Cleanup(func() { r.end(w.t) })
-	r.waitActive(w.t)
-	r.waitUntil(w.t, "the group has its policy", func(v *view.View) bool { return v.Group("g") != nil && v.Group("g").Configured != 0 })
 	return r
 }
 
@@ -291,7 +297,19 @@ func TestCrashWhileNoInstanceRuns(t *testing.T) {
 	k1.stopRenewing()
 	stopped := time.Now()
 
-	second := w.run("p2", w.bucket)
+	other := w.log.NewLease(500 * time.Millisecond)
+	_, err := other.Acquire(t.Context())
+	require.NoError(t, err)
+	second := w.start("p2", w.bucket)
+	require.Eventually(t, func() (isUnknown bool) {
+		second.ReadLive(func(v *view.View, _ time.Time, live view.Liveness) {
+			if g := v.Group("g"); g != nil && g.Components["rest"] != nil && g.Components["rest"].Term != nil {
+				isUnknown = !live.UnprovenSince(g, g.Components["rest"].Term, time.Now()).IsZero()
+			}
+		})
+		return isUnknown
+	}, testTimeout, 20*time.Millisecond, "a standby does not know the leader")
+	require.NoError(t, other.Release(t.Context()))
 	second.waitLeader(t, "k2")
 	second.Read(func(v *view.View) {
 		c := v.Group("g").Components["rest"]

@@ -149,7 +149,7 @@ type Projector struct {
 	recordListeners    []func(*journal.Record, view.Result)
 	viewChanged        chan struct{} // closed and replaced after each batch of records
 	renewals           renewalLog
-	allProvenUntil     time.Time // all holders ran until then, see saveProofs; zero on a standby
+	allProvenUntil     time.Time // all holders ran until then, see shareProofs
 	logEndAtStart      uint64    // newest sequence in the log when Run began
 
 	firstSequence        uint64    // sequence of the first record to read from the log
@@ -313,6 +313,9 @@ func (p *Projector) Run(ctx context.Context) error {
 	p.spawn(func() { p.contendForLease(ctx, logEnd) })
 	if p.cfg.Alive != nil {
 		p.spawn(func() { p.followHeartbeats(ctx) })
+	}
+	if p.cfg.Alive != nil && p.cfg.Positions != nil {
+		p.spawn(func() { p.shareProofs(ctx, logEnd) })
 	}
 
 	p.loop(ctx, records)
@@ -558,7 +561,6 @@ func (p *Projector) poll(scope *activeScope, timer *time.Timer) {
 	if tookOver {
 		p.pushFailures.reset()
 		p.runObservers(ctx)
-		p.spawn(func() { p.saveProofs(ctx) })
 	}
 	p.startWork(ctx, work)
 	if active && (p.targetsChanged || tookOver) {

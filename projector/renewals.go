@@ -93,8 +93,8 @@ func (p *Projector) provenUntil(h view.Holder) time.Time {
 	}
 
 	byLog := func(at time.Time) time.Time { return p.now().Add(-time.Since(at)) }
-	before := p.allProvenUntil
-	if !proof.before.IsZero() {
+	before := p.allProvenUntil // later if only this instance has missed the renewals
+	if !proof.before.IsZero() && byLog(proof.before).After(before) {
 		before = byLog(proof.before)
 	}
 	// After a break of more than a lease the holder has stopped its work, although it
@@ -106,35 +106,34 @@ func (p *Projector) provenUntil(h view.Holder) time.Time {
 	return byLog(proof.until)
 }
 
-// proofsPosition is the name under which saveProofs stores its time.
+// proofsPosition is the name under which shareProofs stores its time.
 const proofsPosition = "heartbeats"
 
-// saveProofs periodically stores the time until which all managed leaders are known to
-// have run, while this instance acts. Heartbeats are lost with their servers, so nothing
-// else dates the crash of a leader during journald's own downtime.
-func (p *Projector) saveProofs(ctx context.Context) {
-	if p.cfg.Alive == nil || p.cfg.Positions == nil {
+// shareProofs keeps the time until which all managed leaders are known to have run. The
+// active instance stores it periodically, and the others load it. Heartbeats are lost with
+// their servers, so nothing else dates the crash of a leader in journald's own downtime.
+func (p *Projector) shareProofs(ctx context.Context, logEnd uint64) {
+	if p.Wait(ctx, logEnd) != nil {
 		return
 	}
-	defer p.withLock(func() { p.allProvenUntil = time.Time{} })
-
 	store, isLoaded, hasFailed := observer.NewRecorder(proofsPosition, nil, p.cfg.Positions), false, false
 	for wait := time.Duration(0); sleep.For(ctx, wait); wait = observer.SaveInterval {
 		oldest, hasHolders := p.oldestProof()
 		position := observer.Position{At: oldest}
 		var err error
 		switch {
-		case hasHolders && !isLoaded:
+		case hasHolders && (!isLoaded || !p.Status().Active):
 			position, err = store.Position(ctx)
 			isLoaded = err == nil
 		case !oldest.IsZero():
 			err = store.SavePosition(ctx, position)
 		}
 		if err != nil && !hasFailed && ctx.Err() == nil {
-			p.cfg.Logger.Warn("failed to keep the time of the last heartbeats", "error", err)
+			p.cfg.Logger.Warn("failed to share the time of the last heartbeats", "error", err)
 		}
-		hasFailed = err != nil
-		p.withLock(func() { p.allProvenUntil = position.At })
+		if hasFailed = err != nil; !hasFailed || !position.At.IsZero() {
+			p.withLock(func() { p.allProvenUntil = position.At })
+		}
 	}
 }
 
@@ -173,6 +172,9 @@ func (p *Projector) LeaseUsed(group, component string) float64 {
 	last, ok := p.renewals[alive.Key{Group: group, Candidate: c.Term.Candidate}]
 	if !ok {
 		last.at = p.startedAt
+	}
+	if proven := p.core.Liveness().ProvenUntil(g, c.Term); last.revision == 0 && !proven.IsZero() {
+		last.at = time.Now().Add(proven.Sub(p.now())) // it has not been heard since the start
 	}
 	lease := max(time.Duration(g.Policy.Lease.Duration), last.lease)
 	return float64(time.Since(last.at)) / float64(lease)

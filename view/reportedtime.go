@@ -26,6 +26,8 @@ const (
 
 	// maxReportDelay is the age above which a report is taken for a wrong clock.
 	maxReportDelay = 24 * time.Hour
+
+	maxHiddenDelay = 10 * time.Second // see senderClock.after
 )
 
 // senderClock tells a service's late reports from a wrong clock. Reports from a
@@ -41,7 +43,9 @@ type senderClock struct {
 // after returns the state after a report that can't be from before earliest.
 func (c *senderClock) after(stated, now, earliest time.Time) *senderClock {
 	lag := now.Sub(stated)
-	if lag.Abs() <= clockTolerance || lag.Abs() > maxReportDelay {
+	// A clock that is slightly fast can hide a delay. One that was far off has been set.
+	mayHideDelay := c != nil && time.Duration(c.Lag) < -clockTolerance && time.Duration(c.Lag) > -maxHiddenDelay
+	if (lag.Abs() <= clockTolerance && !mayHideDelay) || lag.Abs() > maxReportDelay {
 		return nil
 	}
 
@@ -62,7 +66,7 @@ func (c *senderClock) after(stated, now, earliest time.Time) *senderClock {
 }
 
 func (c *senderClock) hasLag(lag time.Duration) bool {
-	return c != nil && (time.Duration(c.Lag)-lag).Abs() <= clockTolerance
+	return c != nil && (time.Duration(c.Lag)-lag).Abs() <= min(clockTolerance, lag.Abs()/10)
 }
 
 // delay returns how late the last report was.
@@ -118,6 +122,9 @@ func (f *recordApplier) earliestReport(previous *senderClock) time.Time {
 	isObserved := (c.FromObserver() || c.observedLock() != nil) && len(f.group.Unobserved) == 0
 	if isGrant && isObserved && (c.Term == nil || !c.FromObserver()) && previous.hasLag(lag) && previous.IsJoin {
 		return f.view.time
+	}
+	if lapsed := c.Vacancy().StoppedBy; isGrant && !lapsed.IsZero() {
+		return lapsed.Add(-clockTolerance) // an older holding has ended with that lock
 	}
 	return c.Terms[len(c.Terms)-1].time()
 }

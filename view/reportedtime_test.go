@@ -47,6 +47,8 @@ func TestSlowClockIsNoDelay(t *testing.T) {
 		"a late join and grant":            {30 * s, 0, 8 * s, 8 * s},
 		"a late grant with a slow clock":   {3 * s, 20 * s, 11 * s, 8 * s},
 		"a late grant with a fast clock":   {-3 * s, 20 * s, 5 * s, 8 * s},
+		"a delay that a fast clock hides":  {-3 * s, 20 * s, 0, 3 * s},
+		"a fast clock that was set":        {-time.Hour, 20 * s, 0, 0},
 		"a prompt grant with a slow clock": {3 * s, s / 5, 3 * s, 0},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -86,5 +88,15 @@ func TestKnownNamesTellHoldingsApart(t *testing.T) {
 	l.add("observer/kubernetes", 0, &journal.Grant{Candidate: "silent", Session: "3"})
 	l.now = l.now.Add(time.Second)
 	l.add("candidate/b", 0, &journal.Grant{Candidate: "b", Session: "4"})
+	require.Equal(t, l.now, l.Group("g").Components["lock"].Term.Since)
+}
+
+// A service that was frozen sends the grant of a holding whose lock has lapsed since.
+func TestLateGrantErasesNoLapse(t *testing.T) {
+	l := newVacantLock(t)
+	l.add("observer/kubernetes", 0, &journal.Grant{Candidate: "b", Session: "2"})
+	l.now = l.now.Add(time.Minute)
+	l.add("observer/kubernetes", 0, &journal.Revoke{Session: "2", Reason: "expired", Lease: &journal.LeaseEnd{Renewed: l.now.Add(-15 * time.Second)}})
+	l.add("candidate/b", time.Minute, &journal.Grant{Candidate: "b", Session: "own"})
 	require.Equal(t, l.now, l.Group("g").Components["lock"].Term.Since)
 }

@@ -144,13 +144,17 @@ func (p *replayCommand) run(ctx context.Context, args []string) error {
 }
 
 // checkPresent fails if the server knows of a problem that the journal can't show yet:
-// a blind observer, or a lease that has just expired.
+// a blind observer, a leader that was not seen to renew, or a lease that has just expired.
 func (p *replayCommand) checkPresent(ctx context.Context) error {
 	g := &getCommand{remote: p.remote}
 	isUnknown := p.group == "" && g.warnOfBlindObservers(ctx)
 	rows, _ := g.componentRows(ctx, p.group, p.component) // an auditor may lack the right to read them
 	for i := range rows {
-		if r := &rows[i]; r.LeaseExpired && r.LeaderlessSince.IsZero() {
+		switch r := &rows[i]; {
+		case !r.UnobservedSince.IsZero():
+			fmt.Fprintf(p.err, "The leader of %s/%s is not known at present.\n", r.Group, r.Component)
+			isUnknown = true
+		case r.LeaseExpired && r.LeaderlessSince.IsZero():
 			fmt.Fprintf(p.err, "The lease of %s has just expired, so %s/%s is in a gap that is not listed yet.\n",
 				printable(r.Candidate), r.Group, r.Component)
 			isUnknown = true

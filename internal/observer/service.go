@@ -77,25 +77,31 @@ func (r *Recorder) recordLateGap(ctx context.Context, e *Election) error {
 	return err
 }
 
-// recordLateStop handles a lapse that is found after the service has reported a later
-// stop. Such a service may have been frozen, so the time between is not known.
+// recordLateStop handles the loss of a lock that is found after the service has reported a
+// later stop. Such a service may have been frozen, so the time between is not known.
 func (r *Recorder) recordLateStop(ctx context.Context, e *Election) error {
-	if e.Leader != nil || e.Renewed.IsZero() {
+	since := cmp.Or(e.Renewed, e.Since)
+	if e.Leader != nil || e.EndedHolder == "" || since.IsZero() {
 		return nil
 	}
 	var stopped time.Time
 	r.journal.Read(func(v *view.View) {
-		c := v.Group(e.Group).Components[e.Component]
+		g := v.Group(e.Group)
+		c := g.Components[e.Component]
 		terms, _ := c.TermHistory()
-		i := slices.IndexFunc(terms, func(s view.Session) bool { return !s.Period().Since.After(e.Renewed) })
-		if i >= 0 && c.SupersededAfter(e.Renewed) == nil {
-			stopped = terms[i].Period().Until
+		i := slices.IndexFunc(terms, func(s view.Session) bool { return !s.Period().Since.After(since) })
+		if i < 0 || c.SupersededAfter(since) != nil {
+			return
+		}
+		until := terms[i].Period().Until
+		if !slices.ContainsFunc(g.UnobservedPeriods(c), func(p view.Interruption) bool { return p.Until.Equal(until) }) {
+			stopped = until // otherwise this is a replay
 		}
 	})
 	if stopped.Sub(e.Since) < time.Second {
 		return nil
 	}
-	if err := r.Unknown(ctx, e.Key, e.Renewed, "its lock had lapsed before the service reported its stop"); err != nil {
+	if err := r.Unknown(ctx, e.Key, since, "the service has reported its stop after it had lost its lock"); err != nil {
 		return err
 	}
 	return r.endUnknown(ctx, e.Key, stopped)

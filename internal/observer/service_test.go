@@ -45,7 +45,7 @@ func holders(j *observertest.Journal) (names []string) {
 
 func expired(renewed time.Time) observer.Election {
 	e := free(observer.ReasonExpired, renewed.Add(15*time.Second))
-	e.End, e.Renewed = journal.EndLapsed, renewed
+	e.End, e.Renewed, e.EndedHolder = journal.EndLapsed, renewed, "a"
 	return e
 }
 

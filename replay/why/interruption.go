@@ -6,8 +6,8 @@ import (
 	"github.com/leadership-journal/journald/view"
 )
 
-// addInterruption warns that the rest of the answer may be outdated, if another
-// system runs the election and journald has lost sight of it.
+// addInterruption warns that the rest of the answer may be outdated, if journald
+// has lost sight of the election or of its leader.
 func (b *answerBuilder) addInterruption() {
 	if since := b.group.UnobservedSince(b.component); !since.IsZero() {
 		cause := "the election has not been observed"
@@ -15,6 +15,10 @@ func (b *answerBuilder) addInterruption() {
 			cause = i.Reason + ","
 		}
 		b.addPoint("leader", nil, "The leader is unknown: %s since %s. The last known state follows.", cause, formatTime(since))
+	} else if t := b.component.Term; t != nil {
+		if since := b.inquiry.Liveness.UnprovenSince(b.group, t, b.AsOf); !since.IsZero() {
+			b.addPoint("leader", nil, "The leader is unknown: no renewal was seen since %s. The last known state follows.", formatTime(since))
+		}
 	}
 }
 

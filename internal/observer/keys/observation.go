@@ -60,7 +60,7 @@ type observation struct {
 	lastContact time.Time // the later of syncedAt and the start of this run
 	savedAt     time.Time // when the position was last saved
 
-	// absence is the last time without reports after which no key had changed.
+	// absence is the last time without reports, less the part that is recorded as not known.
 	absence view.Period
 
 	missedChanges bool // changes after syncedAt may be missing, or have unknown times
@@ -75,8 +75,9 @@ func (o *observation) handle(ctx context.Context, a arrival) error {
 	if a.Complete {
 		o.isReplaying = resumed
 	}
-	o.failure = ""
 	late := !o.syncedAt.IsZero() && a.at.Sub(o.syncedAt) > maxDelay
+	// A store that has failed may have been away since the last report, also for its holders.
+	o.missedChanges, o.failure = o.missedChanges || (late && o.failure != ""), ""
 	isHeartbeat := !a.Complete && len(a.Changed) == 0
 
 	// Late changes may have happened at any time since syncedAt. Open an
@@ -192,8 +193,8 @@ func (o *observation) markSynced(ctx context.Context, at time.Time) error {
 		since = at
 	}
 
-	if !o.missedChanges && at.Sub(since) > maxDelay {
-		o.absence = view.Period{Since: since, Until: at}
+	if at.Sub(since) > maxDelay {
+		o.absence = view.Period{Since: until, Until: at}
 	}
 
 	wasInterrupted := o.interrupted || o.missedChanges
@@ -446,13 +447,6 @@ func (o *observation) endUnlisted(ctx context.Context, at time.Time) error {
 	}
 	o.inherited = nil
 	return nil
-}
-
-// noteFailure handles a failed attempt to watch the store. That may have been away
-// ever since the last report, also while journald was.
-func (o *observation) noteFailure(err error) {
-	o.failure = describeFailure(err)
-	o.missedChanges = o.missedChanges || (!o.syncedAt.IsZero() && time.Since(o.syncedAt) > outageAfter)
 }
 
 // tick does the periodic work: it ends grace periods, opens an interruption if

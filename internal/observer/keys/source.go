@@ -83,7 +83,7 @@ func (s *Source) Observe(ctx context.Context, recorder *observer.Recorder) error
 		select {
 		case a := <-arrivals:
 			if a.failure != nil {
-				o.noteFailure(a.failure)
+				o.failure = describeFailure(a.failure)
 			} else {
 				err = o.handle(ctx, a)
 			}

@@ -306,7 +306,7 @@ func (t *lockTracker) knownClocks() (offset policy.Duration, skews map[string]po
 	defer t.mu.Unlock()
 	skews = map[string]policy.Duration{}
 	for id, l := range t.locks {
-		if l.isHeld() && l.skew.Abs() > promptWithin {
+		if l.skew.Abs() > promptWithin {
 			skews[id.String()] = policy.Duration(l.skew)
 		}
 	}
