@@ -212,7 +212,8 @@ type LateGap struct {
 }
 
 // SupersededAfter returns the term that was open at a time, if the journal has
-// nothing but the next grant for its end. Otherwise it returns nil.
+// nothing but the next grant for its end. Otherwise it returns nil. The time may be
+// that of the acquisition, just before the service's grant.
 func (c *Component) SupersededAfter(at time.Time) *Session {
 	var nextEpoch uint64
 	if c.Term != nil {
@@ -220,7 +221,7 @@ func (c *Component) SupersededAfter(at time.Time) *Session {
 	}
 	for i := range slices.Backward(c.Sessions) {
 		s := &c.Sessions[i]
-		if p := s.Period(); s.Since != 0 && s.Ended == nextEpoch && !at.Before(p.Since) && at.Before(p.Until) {
+		if p := s.Period(); s.Since != 0 && s.Ended == nextEpoch && p.Since.Sub(at) < clockTolerance/2 && at.Before(p.Until) {
 			return s
 		}
 		nextEpoch = cmp.Or(s.Epoch, nextEpoch)
@@ -235,7 +236,7 @@ func (f *recordApplier) applyLateGap(d *journal.Watch) *LateGap {
 		return nil
 	}
 	gap := &LateGap{
-		Period:  Period{Since: d.Since.UTC(), Until: s.Period().Until},
+		Period:  Period{Since: maxTime(d.Since.UTC(), s.Period().Since), Until: s.Period().Until},
 		Vacancy: Vacancy{End: d.Vacant, RecordedAt: f.view.time},
 		Epoch:   s.Epoch, Candidate: s.Candidate,
 	}

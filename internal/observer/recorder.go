@@ -301,7 +301,7 @@ func (r *Recorder) isChangeRecorded(e *Election, last *electionState) bool {
 	// The change is the end of a term. It is recorded already if it concerns an
 	// earlier term of the session that leads now, or a different session.
 	isRepeat := strings.Contains(last.session, reusedSessionSeparator)
-	if isRepeat && !e.Since.IsZero() && e.Since.Before(last.lastChangeAt) {
+	if (isRepeat || !e.Renewed.IsZero()) && !e.Since.IsZero() && e.Since.Before(last.lastChangeAt) {
 		return true
 	}
 	return last.lockSession != "" && last.lockSession != e.EndedSession && !r.continuesTerm(e, last, e.EndedHolder, e.EndedSession)

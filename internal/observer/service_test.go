@@ -149,3 +149,28 @@ func TestStopAfterTheLapseIsUnknown(t *testing.T) {
 		})
 	})
 }
+
+func TestCrashRightAfterTheGrant(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		j := observertest.InMemory(t)
+		r, acquired := j.Recorder("kubernetes"), time.Now()
+		sleep.For(t.Context(), 10*time.Millisecond)
+		reportTerm(j, "a")
+		sleep.For(t.Context(), 16*time.Second)
+		reportTerm(j, "b")
+		record(t, r, expired(acquired))
+		require.WithinDuration(t, acquired, history(j)[1].Period().Until, time.Second)
+	})
+}
+
+// The holder has renewed its lapsed lock, and a restart replays the lapse.
+func TestReplayedLapseEndsNoLaterTerm(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		j, lapse := observertest.InMemory(t), expired(time.Now())
+		sleep.For(t.Context(), time.Minute)
+		record(t, j.Recorder("kubernetes"), heldBy("a", "1", time.Now()))
+		lapse.Replayed, lapse.EndedSession = true, "1"
+		record(t, j.Recorder("kubernetes"), lapse)
+		require.Equal(t, "a leads", j.State(lock.Group, lock.Component))
+	})
+}

@@ -258,7 +258,7 @@ func (t *trial) compareAt(at time.Time, outages []span) string {
 			return "journald has a gap, and the mutex is free"
 		case !at.After(gap.BoundedUntil) && (outage >= 0 || works(t.holderBefore(gap.Since))):
 			t.total.bounded += compareEvery
-		case outage < 0 && !t.followsThaw(gap.span()):
+		case outage < 0 && !t.followsThaw(span{at, gap.span().to}):
 			return "journald has a gap, and " + truth
 		}
 		return ""

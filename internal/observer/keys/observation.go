@@ -78,7 +78,7 @@ func (o *observation) handle(ctx context.Context, a arrival) error {
 	late := !o.syncedAt.IsZero() && a.at.Sub(o.syncedAt) > maxDelay
 	// A store that has failed may have been away since the last report, also for its holders.
 	o.missedChanges, o.failure = o.missedChanges || (late && o.failure != ""), ""
-	isHeartbeat := !a.Complete && len(a.Changed) == 0
+	isHeartbeat := a.isHeartbeat()
 
 	// Late changes may have happened at any time since syncedAt. Open an
 	// interruption first. Otherwise a late grant would make it look certain

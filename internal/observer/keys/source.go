@@ -160,8 +160,14 @@ func (s *Source) scope() string { return s.Group + " " + s.Scope }
 func (s *Source) watch(ctx context.Context, revision string, arrivals chan<- arrival) {
 	for ctx.Err() == nil {
 		for wait := range retry.Backoff(ctx, minWait, maxWait) {
-			connected := false
+			connected, reportedAt := false, time.Time{}
 			err := s.Store.Watch(ctx, revision, func(r *Report) error {
+				// The first heartbeat after a stall may be an answer from before it.
+				if !reportedAt.IsZero() && time.Since(reportedAt) > maxDelay && r.isHeartbeat() {
+					reportedAt = time.Time{}
+					return nil
+				}
+				reportedAt = time.Now()
 				select {
 				case arrivals <- arrival{Report: r, at: time.Now()}:
 					connected = true

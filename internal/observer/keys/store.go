@@ -62,6 +62,8 @@ type Report struct {
 	Losses map[string]Loss
 }
 
+func (r *Report) isHeartbeat() bool { return !r.Complete && len(r.Changed) == 0 }
+
 // Loss is the way in which an owner has lost its key. The zero value means that
 // it is not known.
 type Loss struct {
