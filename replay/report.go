@@ -283,7 +283,9 @@ func (t *Timeline) reportLateGap(state *componentState, gap *view.LateGap) {
 		cause = gap.Candidate + " stopped renewing"
 	}
 	if t.hasReachedRange {
-		t.emitOrDeferGap(&unreportedGap{state: state, period: period, cause: cause, vacancy: gap.Vacancy, endDescription: "the next holder leads"})
+		t.emitOrDeferGap(&unreportedGap{
+			state: state, period: period, cause: cause, vacancy: gap.Vacancy, endDescription: "the next holder leads",
+		})
 	}
 }
 

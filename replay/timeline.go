@@ -516,7 +516,8 @@ func (t *Timeline) emitGap(gap *unreportedGap) {
 		// open at the end of the range. Even then it is skipped if journald's
 		// own revoke began it, because the successor's grant may be the next
 		// record.
-		mayGrow := gap.isOpen && gap.state.directHandoverGrantSequence == 0
+		// One that may have begun earlier is reported too.
+		mayGrow := (gap.isOpen && gap.state.directHandoverGrantSequence == 0) || gap.vacancy.End == journal.EndUnmeasured
 		isEmpty := lasted < 0 || (lasted == 0 && !mayGrow)
 		isTooShort := t.options.LongerThan > 0 && lasted <= t.options.LongerThan
 		if isEmpty || isTooShort {

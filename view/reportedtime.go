@@ -66,7 +66,7 @@ func (c *senderClock) after(stated, now, earliest time.Time) *senderClock {
 }
 
 func (c *senderClock) hasLag(lag time.Duration) bool {
-	return c != nil && (time.Duration(c.Lag)-lag).Abs() <= min(clockTolerance, lag.Abs()/10)
+	return (time.Duration(c.Lag) - lag).Abs() <= min(clockTolerance, lag.Abs()/10)
 }
 
 // delay returns how late the last report was.
@@ -120,7 +120,8 @@ func (f *recordApplier) earliestReport(previous *senderClock) time.Time {
 	_, isGrant := f.record.Event.Data.(*journal.Grant)
 	lag := f.view.time.Sub(f.record.Event.Time)
 	isObserved := (c.FromObserver() || c.observedLock() != nil) && len(f.group.Unobserved) == 0
-	if isGrant && isObserved && (c.Term == nil || !c.FromObserver()) && previous.hasLag(lag) && previous.IsJoin {
+	followsJoin := previous != nil && previous.IsJoin && (time.Duration(previous.Lag)-lag).Abs() <= clockTolerance
+	if isGrant && isObserved && followsJoin && (c.Term == nil || !c.FromObserver()) {
 		return f.view.time
 	}
 	if lapsed := c.Vacancy().StoppedBy; isGrant && !lapsed.IsZero() {

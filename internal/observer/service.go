@@ -48,7 +48,7 @@ func (r *Recorder) yieldToOthers(ctx context.Context, e *Election) (last *electi
 		switch {
 		case last.hasOtherPublisher && (!last.isService || !mayReplace):
 			return last, false, nil
-		case last.hasOtherPublisher && last.covers(ctx, e, isFirstLook):
+		case last.hasOtherPublisher && !r.isOtherHolder(ctx, e, last) && last.covers(ctx, e, isFirstLook):
 			return last, false, r.recordLateGap(ctx, e)
 		case !isLive || last.matchesReport(e) || time.Now().After(end):
 			return last, true, nil
@@ -100,6 +100,9 @@ func (r *Recorder) recordLateStop(ctx context.Context, e *Election) error {
 	})
 	if stopped.Sub(e.Since) < time.Second {
 		return nil
+	}
+	if err := r.Known(ctx, e.Key, true); err != nil { // the lock was overdue, and this is its end
+		return err
 	}
 	if err := r.Unknown(ctx, e.Key, since, "the service has reported its stop after it had lost its lock"); err != nil {
 		return err
@@ -172,6 +175,22 @@ func (r *Recorder) findService(key Key) (found, mayReplace bool) {
 		}
 	})
 	return found, mayReplace
+}
+
+// isOtherHolder reports whether the lock names a holder that can't be that of the newest
+// term, however close their times are.
+func (r *Recorder) isOtherHolder(ctx context.Context, e *Election, last *electionState) (isOther bool) {
+	if e.Leader == nil || e.Leader.Session == last.lockSession || (e.Replayed && e.Since.Before(last.lastChangeAt)) {
+		return false
+	}
+	holder := e.filledLeader(ctx)
+	r.journal.Read(func(v *view.View) {
+		c := v.Group(e.Group).Components[e.Component]
+		terms, _ := c.TermHistory()
+		isOther = c.Handover != nil && c.Handover.LockHasNames && len(terms) > 0 &&
+			terms[0].ID != holder.Session && !view.HoldsLock(terms[0].Candidate, holder)
+	})
+	return isOther
 }
 
 // covers reports whether a service's newest term accounts for the state of the

@@ -174,3 +174,22 @@ func TestReplayedLapseEndsNoLaterTerm(t *testing.T) {
 		require.Equal(t, "a leads", j.State(lock.Group, lock.Component))
 	})
 }
+
+// A thawed service has reported its old term, and ended it, just as another took the lock.
+func TestOtherHolderIsNoEarlierHolding(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		j := observertest.InMemory(t)
+		r := j.Recorder("kubernetes")
+		report(j, "a", &journal.Join{Candidate: "a", Incarnation: "1", Components: []string{lock.Component}})
+		reportTerm(j, "a")
+		record(t, r, heldBy("a_1", "1", time.Now()))
+		sleep.For(t.Context(), time.Minute)
+		acquired := time.Now()
+		report(j, "a", &journal.Grant{Candidate: "a", Session: "again"})
+		sleep.For(t.Context(), time.Second)
+		report(j, "a", &journal.Revoke{Session: "again", Reason: "lost"})
+
+		record(t, r, heldBy("silent", "2", acquired))
+		require.Equal(t, "silent leads", j.State(lock.Group, lock.Component))
+	})
+}

@@ -33,6 +33,8 @@ type Store struct {
 	// These are kept from one report to the next.
 	locks    map[string]*keys.Key // by Consul's name of the key
 	sessions map[string]session   // of the held ones
+
+	resumedAt time.Time // when the watch began, unless it is the very first
 }
 
 // NewStore returns the store of the keys below a prefix. If the prefix is
@@ -67,7 +69,10 @@ type keyValue struct {
 // until the keys have changed since the given index, or the wait time is over.
 // It then returns all keys. Consul keeps no history, so a watch can't resume at
 // an earlier revision.
-func (s *Store) Watch(ctx context.Context, _ string, report func(*keys.Report) error) error {
+func (s *Store) Watch(ctx context.Context, since string, report func(*keys.Report) error) error {
+	if since != "" {
+		s.resumedAt = time.Now()
+	}
 	index := ""
 	for {
 		query := url.Values{
@@ -189,7 +194,8 @@ func (s *Store) session(ctx context.Context, id string) (_ session, index string
 //
 // Consul releases or deletes the keys of a session in the same step in which it
 // invalidates it, twice its TTL after the last renewal. A client that lets go
-// does these in two steps.
+// does these in two steps. After a restart of Consul, sessions that nobody renews
+// expire together, which looks the same.
 func (s *Store) loss(ctx context.Context, id string, k *keyValue, index string) keys.Loss {
 	was := s.sessions[id]
 	now, sessionsIndex := s.session(ctx, id)
@@ -202,7 +208,7 @@ func (s *Store) loss(ctx context.Context, id string, k *keyValue, index string) 
 	case now != (session{}), k == nil && was.Behavior != "delete":
 		return keys.Loss{IsOrderly: true}
 	case k != nil && k.Session != "": // the next holder has come in between
-	case sessionsIndex != index:
+	case sessionsIndex != index && time.Since(s.resumedAt) > 2*ttl+keys.ReportInterval:
 		return keys.Loss{IsOrderly: true}
 	case ttl > 0:
 		return keys.Loss{Renewed: time.Now().Add(-2 * ttl)}
