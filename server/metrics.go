@@ -335,7 +335,7 @@ func (s *componentStats) updateLeaderless(g *view.Group, c *view.Component, now 
 		s.uncountedGaps = append(s.uncountedGaps, view.Period{Since: s.leaderlessSince, Until: end})
 	}
 	s.leaderlessSince = since
-	if g.UnobservedSince(c).IsZero() {
+	if g.HasFinalGaps(c) {
 		for _, gap := range s.uncountedGaps {
 			s.leaderlessTotal += g.ObservedDuration(c, gap)
 		}

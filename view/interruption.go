@@ -140,6 +140,12 @@ func (g *Group) UnobservedSince(c *Component) (since time.Time) {
 	return since
 }
 
+// HasFinalGaps reports whether no observer may yet show that there was a leader in a
+// past gap of a component.
+func (g *Group) HasFinalGaps(c *Component) bool {
+	return g.UnobservedSince(c).IsZero() && (c.observedLock() == nil || len(g.Unobserved) == 0)
+}
+
 // IsOnlyObserved reports whether an observer is the only source of a
 // component's leaders: journald does not elect them, and no service reports
 // them.

@@ -60,6 +60,18 @@ func (r *Recorder) endUnknown(ctx context.Context, key Key, until time.Time) err
 	return nil
 }
 
+// recordUnknownPeriod records a past time in which the leader is not known. It is what has
+// come of a lock that was overdue, if one was.
+func (r *Recorder) recordUnknownPeriod(ctx context.Context, key Key, p view.Period, reason string) error {
+	if err := r.Known(ctx, key, true); err != nil {
+		return err
+	}
+	if err := r.Unknown(ctx, key, p.Since, reason); err != nil {
+		return err
+	}
+	return r.endUnknown(ctx, key, p.Until)
+}
+
 // IsUnknown reports whether the journal states that a leader is not known.
 func (r *Recorder) IsUnknown(key Key) bool { return !r.unknown(key).since.IsZero() }
 

@@ -3,6 +3,7 @@ package observer
 import (
 	"cmp"
 	"context"
+	"errors"
 	"slices"
 	"time"
 
@@ -38,7 +39,7 @@ func (r *Recorder) yieldToOthers(ctx context.Context, e *Election) (last *electi
 
 	isFirstLook, err := r.recordLockHolder(ctx, e, last.hasOtherPublisher)
 	if err == nil && mayReplace {
-		err = r.recordLateStop(ctx, e)
+		err = errors.Join(r.recordLateStop(ctx, e), r.recordOvertakenHolding(ctx, e))
 	}
 	// A holder that has not reported its grant won't report its end. If that waited,
 	// the successor's grant could be taken for the same holding.
@@ -90,24 +91,43 @@ func (r *Recorder) recordLateStop(ctx context.Context, e *Election) error {
 		c := g.Components[e.Component]
 		terms, _ := c.TermHistory()
 		i := slices.IndexFunc(terms, func(s view.Session) bool { return !s.Period().Since.After(since) })
-		if i < 0 || c.SupersededAfter(since) != nil {
-			return
-		}
-		until := terms[i].Period().Until
-		if !slices.ContainsFunc(g.UnobservedPeriods(c), func(p view.Interruption) bool { return p.Until.Equal(until) }) {
-			stopped = until // otherwise this is a replay
+		if i >= 0 && c.SupersededAfter(since) == nil && !isRecordedAsUnknown(g, c, terms[i].Period().Until) {
+			stopped = terms[i].Period().Until
 		}
 	})
 	if stopped.Sub(e.Since) < time.Second {
 		return nil
 	}
-	if err := r.Known(ctx, e.Key, true); err != nil { // the lock was overdue, and this is its end
-		return err
+	return r.recordUnknownPeriod(ctx, e.Key, view.Period{Since: since, Until: stopped},
+		"the service has reported its stop after it had lost its lock")
+}
+
+// recordOvertakenHolding handles a holding that is found after a later one was reported. The
+// journal can't insert its term, so its time is not known.
+func (r *Recorder) recordOvertakenHolding(ctx context.Context, e *Election) error {
+	if e.Leader == nil || e.Since.IsZero() || !e.NoChangesMissed {
+		return nil
 	}
-	if err := r.Unknown(ctx, e.Key, since, "the service has reported its stop after it had lost its lock"); err != nil {
-		return err
+	var next time.Time
+	r.journal.Read(func(v *view.View) {
+		g := v.Group(e.Group)
+		c, at := g.Components[e.Component], e.Since.Add(time.Second)
+		terms, _ := c.TermHistory()
+		i := slices.IndexFunc(terms, func(s view.Session) bool { return !s.Period().Since.After(at) })
+		if i > 0 && terms[i].Period().Until.Before(e.Since) && !isRecordedAsUnknown(g, c, terms[i-1].Period().Since) {
+			next = terms[i-1].Period().Since
+		}
+	})
+	if next.IsZero() {
+		return nil
 	}
-	return r.endUnknown(ctx, e.Key, stopped)
+	return r.recordUnknownPeriod(ctx, e.Key, view.Period{Since: e.Since, Until: next}, "a later holder has reported first")
+}
+
+// isRecordedAsUnknown reports whether a period that is not known ends at this time. A
+// replay finds it again.
+func isRecordedAsUnknown(g *view.Group, c *view.Component, until time.Time) bool {
+	return slices.ContainsFunc(g.UnobservedPeriods(c), func(p view.Interruption) bool { return p.Until.Equal(until) })
 }
 
 // IsDisplaced reports whether a service's grant has superseded the term of a holder that

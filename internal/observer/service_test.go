@@ -193,3 +193,25 @@ func TestOtherHolderIsNoEarlierHolding(t *testing.T) {
 		require.Equal(t, "silent leads", j.State(lock.Group, lock.Component))
 	})
 }
+
+func TestOvertakenHoldingIsUnknown(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		j := observertest.InMemory(t)
+		reportTerm(j, "a")
+		sleep.For(t.Context(), time.Minute)
+		report(j, "a", &journal.Revoke{Session: "own-a", Reason: "lost"})
+		missed := heldBy("silent", "2", time.Now().Add(10*time.Second))
+		sleep.For(t.Context(), time.Minute)
+		reportTerm(j, "b")
+
+		missed.Replayed, missed.NoChangesMissed = true, true
+		record(t, j.Recorder("kubernetes"), missed, missed)
+		j.Read(func(v *view.View) {
+			g := v.Group(lock.Group)
+			unknown := g.UnobservedPeriods(g.Components[lock.Component])
+			require.Len(t, unknown, 1)
+			require.Equal(t, 50*time.Second, unknown[0].Until.Sub(unknown[0].Since))
+		})
+		require.Equal(t, "b leads", j.State(lock.Group, lock.Component))
+	})
+}

@@ -386,3 +386,15 @@ func TestHolderOutlastsALateGrant(t *testing.T) {
 		require.Equal(s, []string{"grant b", "grant a", "revoke a", "grant b"}, s.j.Terms())
 	})
 }
+
+func TestLateReleaseProvesNoWork(t *testing.T) {
+	play(t, "it has waited for the API server", func(s scene) {
+		s.start()
+		s.hold(s.T, "a", 0)
+		renewed := time.Now().Add(-2 * time.Second)
+		s.wait(5 * time.Second)
+		s.write("lock", heldBy("", time.Now(), time.Now()))
+		s.requireState("leases/lock", "vacant: released")
+		s.requireGapSince("leases/lock", renewed)
+	})
+}

@@ -85,6 +85,18 @@ func (l *lock) isPreemptedBy(next *lockrecord.Record, written time.Time, d deliv
 	return l.isHeld() && next.Holder != l.record.Holder && age < l.record.Duration/2
 }
 
+// renewalBeforeLateRelease returns the last renewal if a release is written when the next
+// one was overdue, and otherwise zero. Such a release may have waited for the API server.
+func (l *lock) renewalBeforeLateRelease(next *lockrecord.Record, written time.Time) time.Time {
+	if next.Holder != "" || !l.isHeld() || !l.isStamped || l.patroni != nil || l.interval <= 0 {
+		return time.Time{}
+	}
+	if written.Sub(l.renewedAt) <= l.interval+promptWithin {
+		return time.Time{}
+	}
+	return l.renewedAt
+}
+
 // changedAt dates a change that carries no time, such as a deletion. Unless it
 // was seen live, the last renewal is the only time that is known.
 func (l *lock) changedAt(how deliveryMode) time.Time {

@@ -253,7 +253,10 @@ func (t *lockTracker) applyVersion(
 	if l.record.Holder != "" || isNew {
 		l.isMutex = cmp.Or(l.record.Duration, next.Duration) == 0 || (!isNew && l.record.Duration == 0)
 	}
-	c.end = l.orderlyEnd(next.Holder != "")
+	c.end, c.renewed = l.orderlyEnd(next.Holder != ""), l.renewalBeforeLateRelease(next, written)
+	if l.interval = 0; isRenewal {
+		l.interval = written.Sub(l.renewedAt)
+	}
 	l.isStamped = !d.stamp.IsZero() && d.stamp.Sub(written) <= writeLatency
 	isSameHolder := next.Holder == l.record.Holder
 	l.record = *next
