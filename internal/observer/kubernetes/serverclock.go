@@ -1,6 +1,11 @@
 package kubernetes
 
-import "time"
+import (
+	"time"
+
+	"github.com/leadership-journal/journald/internal/kubewire"
+	"github.com/leadership-journal/journald/policy"
+)
 
 const (
 	// stampPrecision is the unit of the times in managedFields, which are rounded down.
@@ -56,4 +61,30 @@ func (c *serverClock) local(stamp time.Time) time.Time {
 		return stamp
 	}
 	return stamp.Add(c.offset())
+}
+
+// deliveryOf describes a version that has just arrived. The caller must hold t.mu.
+func (t *lockTracker) deliveryOf(o *kubewire.Object, how deliveryMode) delivery {
+	d := delivery{mode: how, arrived: time.Now()}
+	if how == liveEvent {
+		t.clock.noteLive(o.Metadata.WrittenAt())
+	}
+	if how != currentList && how != savedRevisionList {
+		d.stamp = t.clock.local(o.Metadata.WrittenAt())
+	}
+	return d
+}
+
+// knownClocks returns the offset of the API server's clock, and the skews of the holders
+// with a wrong one.
+func (t *lockTracker) knownClocks() (offset policy.Duration, skews map[string]policy.Duration) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	skews = map[string]policy.Duration{}
+	for id, l := range t.locks {
+		if l.skew.Abs() > promptWithin {
+			skews[id.String()] = policy.Duration(l.skew)
+		}
+	}
+	return policy.Duration(t.clock.offset()), skews
 }

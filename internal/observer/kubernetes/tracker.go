@@ -290,32 +290,6 @@ func (t *lockTracker) applyVersion(
 	}
 }
 
-// deliveryOf describes a version that has just arrived. The caller must hold t.mu.
-func (t *lockTracker) deliveryOf(o *kubewire.Object, how deliveryMode) delivery {
-	d := delivery{mode: how, arrived: time.Now()}
-	if how == liveEvent {
-		t.clock.noteLive(o.Metadata.WrittenAt())
-	}
-	if how != currentList && how != savedRevisionList {
-		d.stamp = t.clock.local(o.Metadata.WrittenAt())
-	}
-	return d
-}
-
-// knownClocks returns the offset of the API server's clock, and the skews of the holders
-// with a wrong one.
-func (t *lockTracker) knownClocks() (offset policy.Duration, skews map[string]policy.Duration) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	skews = map[string]policy.Duration{}
-	for id, l := range t.locks {
-		if l.skew.Abs() > promptWithin {
-			skews[id.String()] = policy.Duration(l.skew)
-		}
-	}
-	return policy.Duration(t.clock.offset()), skews
-}
-
 // awaitRenewal waits to see whether the holder of a lock that looks expired is
 // dead, or has a slow clock. The caller must hold t.mu.
 func (t *lockTracker) awaitRenewal(l *lock) {
