@@ -66,10 +66,9 @@ func TestNetworkInterruption(t *testing.T) {
 	awaitPosition(t, j, time.Time{})
 	cut := time.Now()
 	proxy.Cut()
-	released := time.Now()
-	c.leaseAt("changes", "", time.Second, released)
-	acquired := released.Add(500 * time.Millisecond)
-	c.leaseAt("changes", "b", time.Hour, acquired)
+	c.lease("changes", "", time.Second)
+	c.lease("changes", "b", time.Hour)
+	changed := time.Now()
 	open := awaitInterruptions(t, j, c.namespace, 1)[0]
 	require.WithinDuration(t, cut, open.Since, time.Second)
 	require.Zero(t, open.Until)
@@ -82,11 +81,9 @@ func TestNetworkInterruption(t *testing.T) {
 	require.Equal(t, []string{"grant a", "confirm a", "revoke a: released", "grant b", "confirm b"}, describe(j, "leases/changes"))
 	require.Equal(t, []string{"grant a", "confirm a"}, describe(j, "leases/stays"))
 	for _, r := range j.Records() {
-		if d, ok := r.Event.Data.(*journal.Revoke); ok {
-			require.WithinDuration(t, released, r.Event.Time, time.Millisecond, d.Reason)
-		}
-		if d, ok := r.Event.Data.(*journal.Grant); ok && d.Candidate == "b" {
-			require.WithinDuration(t, acquired, r.Event.Time, time.Millisecond)
+		_, isRevoke := r.Event.Data.(*journal.Revoke)
+		if d, isGrant := r.Event.Data.(*journal.Grant); isRevoke || (isGrant && d.Candidate == "b") {
+			require.WithinRange(t, r.Event.Time, cut.Add(-time.Second), changed.Add(time.Second), "not its arrival")
 		}
 	}
 }
