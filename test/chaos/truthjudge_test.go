@@ -356,7 +356,7 @@ func (t *trial) compareChecks() {
 	for _, s := range t.servers() {
 		for _, away := range s.away {
 			due := span{away.from.Add(blindWithin + t.w.stalled(away.span)), away.recalled}
-			t.demandConcern(due, fmt.Sprint(s.name, " was away from ", away), func(time.Time) bool { return false })
+			t.demandConcern(due, fmt.Sprint(s.name, " was away from ", away), t.isCatchingUp)
 		}
 	}
 }
@@ -381,10 +381,14 @@ func (t *trial) demandConcern(due span, cause string, isExcused func(time.Time) 
 // has prolonged the lock.
 func (t *trial) mayNotBeDue(at time.Time) bool {
 	wait := leaderlessAfter + alertWithin
-	isCatchingUp := slices.ContainsFunc(t.w.journald.away, func(a absence) bool { return a.widened(0, tolerance).has(at) })
-	return isCatchingUp || t.isProlonged(at) || t.isProlonged(at.Add(lockLife+tolerance-wait)) || slices.ContainsFunc(t.gaps, func(n entry) bool {
+	return t.isCatchingUp(at) || t.isProlonged(at) || t.isProlonged(at.Add(lockLife+tolerance-wait)) || slices.ContainsFunc(t.gaps, func(n entry) bool {
 		return n.AtLeast && moment(n.Since).widened(lockLife, wait).has(at)
 	})
+}
+
+// isCatchingUp reports whether journald has only just returned.
+func (t *trial) isCatchingUp(at time.Time) bool {
+	return slices.ContainsFunc(t.w.journald.away, func(a absence) bool { return span{a.recalled, a.to.Add(tolerance)}.has(at) })
 }
 
 func (e *election) isAbout(subject string) bool { return subject == e.group || subject == e.String() }

@@ -398,3 +398,21 @@ func TestLateReleaseProvesNoWork(t *testing.T) {
 		s.requireGapSince("leases/lock", renewed)
 	})
 }
+
+func TestLateEventAfterARestartIsNoOffset(t *testing.T) {
+	play(t, "of the API server's clock", func(s scene) {
+		stop := s.start()
+		s.hold(s.T, "a", 0)
+		stop()
+		s.start()
+		s.setNetwork(frozen)
+		acquired := time.Now().Add(time.Hour)
+		s.write("lock", heldBy("b", acquired, acquired))
+		s.wait(10 * time.Second)
+		s.setNetwork(connected)
+		s.wait(20 * time.Second)
+		s.j.Read(func(v *view.View) {
+			require.WithinDuration(s, acquired.Add(-time.Hour), v.Group("default").Components["leases/lock"].LeaderlessSince, time.Second)
+		})
+	})
+}

@@ -153,7 +153,7 @@ func (l *lock) writtenAt(next *lockrecord.Record, d delivery) time.Time {
 	lag := d.arrived.Sub(stated)
 
 	nextSecond := d.stamp.Add(stampPrecision)
-	fitsStamp := stated.After(l.renewedAt) && d.stamp.Sub(stated) < writeLatency/5 && stated.Sub(nextSecond) < writeLatency
+	fitsStamp := stated.After(l.renewedAt) && d.stamp.Sub(stated) < writeLatency/5 && stated.Sub(nextSecond) < writeLatency/5
 	switch {
 	case d.stamp.IsZero() && d.mode == liveEvent && (lag > maxEventDelay || !stated.After(l.renewedAt)):
 		return d.arrived

@@ -27,9 +27,14 @@ type serverClock struct {
 	periodStart              time.Time
 }
 
-// savedClock returns a clock with the offset that an earlier run has found.
-func savedClock(offset time.Duration) serverClock {
-	return serverClock{leastLag: offset, leastLagBefore: offset}
+// savedClock returns a clock with the offset that an earlier run has found, if there was one.
+// The first event after a restart may be late.
+func savedClock(saved *resumePosition) (c serverClock) {
+	if saved.Revisions != nil {
+		offset := time.Duration(saved.ServerOffset)
+		c = serverClock{leastLag: offset, leastLagBefore: offset, periodStart: time.Now()}
+	}
+	return c
 }
 
 // noteLive learns from an event that a working watch has just delivered.

@@ -65,7 +65,7 @@ func newTracker(s *Source, q *queue, saved *resumePosition) *lockTracker {
 		pausedClusters:         map[objectID]bool{},
 		hasFound:               saved.hasFound,
 		savedSkews:             saved.Skews,
-		clock:                  savedClock(time.Duration(saved.ServerOffset)),
+		clock:                  savedClock(saved),
 	}
 	maps.Copy(t.flinkNamespaces, saved.FlinkNamespaces)
 	return t
