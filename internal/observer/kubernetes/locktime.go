@@ -190,6 +190,23 @@ func (l *lock) hasImpossibleTime(next *lockrecord.Record, arrived time.Time) boo
 	return stated.Sub(arrived) > clockTolerance || lostAt.Sub(stated) > maxEventDelay
 }
 
+// storeRenewal makes the next version the current one, with its times.
+func (l *lock) storeRenewal(next *lockrecord.Record, written time.Time, d delivery) {
+	isNew, isSameHolder := l.renewalArrivedAt.IsZero(), next.Holder == l.record.Holder
+	if l.interval = 0; isSameTerm(&l.record, next) && l.isHeld() {
+		l.interval = written.Sub(l.renewedAt)
+	}
+	l.isStamped = !d.stamp.IsZero() && d.stamp.Sub(written) <= writeLatency
+	l.record, l.renewalArrivedAt, l.renewedAt = *next, d.arrived, written
+	l.learnSkew(isSameHolder, d)
+	l.lapsed, l.maybeExpired, l.createdAt = false, false, time.Time{}
+
+	stated, ok := lockrecord.ParseTime(next.Renewed)
+	if ok && isNew && d.mode == liveEvent && d.arrived.Sub(stated) > maxEventDelay+next.Duration {
+		l.renewedAt, l.createdAt = stated, d.arrived
+	}
+}
+
 // learnSkew sets l.skew after a renewal, if another clock has dated that.
 func (l *lock) learnSkew(isSameHolder bool, d delivery) {
 	if stated, ok := lockrecord.ParseTime(l.record.Renewed); ok && (d.mode == liveEvent || !d.stamp.IsZero()) {

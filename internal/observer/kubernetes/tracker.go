@@ -254,22 +254,9 @@ func (t *lockTracker) applyVersion(
 		l.isMutex = cmp.Or(l.record.Duration, next.Duration) == 0 || (!isNew && l.record.Duration == 0)
 	}
 	c.end, c.renewed = l.orderlyEnd(next.Holder != ""), l.renewalBeforeLateRelease(next, written)
-	if l.interval = 0; isRenewal {
-		l.interval = written.Sub(l.renewedAt)
-	}
-	l.isStamped = !d.stamp.IsZero() && d.stamp.Sub(written) <= writeLatency
-	isSameHolder := next.Holder == l.record.Holder
-	l.record = *next
-	l.renewalArrivedAt = arrived
-	l.renewedAt = written
-	l.learnSkew(isSameHolder, d)
-	l.lapsed = false
-	l.maybeExpired, l.createdAt = false, time.Time{}
+	l.storeRenewal(next, written, d)
 	if l.flinkCluster != "" {
 		l.updateFlinkEntries(o)
-	}
-	if stated, ok := lockrecord.ParseTime(next.Renewed); ok && isNew && how == liveEvent && arrived.Sub(stated) > maxEventDelay+next.Duration {
-		l.renewedAt, l.createdAt = stated, arrived
 	}
 
 	switch {
