@@ -102,6 +102,7 @@ func (d *Grant) validate(c *checker) {
 	c.candidate(d.Candidate)
 	c.session(d.Session)
 	c.optionalName("continues", d.Continues)
+	c.optionalName("follows", d.Follows)
 	if d.Lock != nil {
 		c.singleLine("lock.kind", d.Lock.Kind, 1, maxNameLength)
 	}

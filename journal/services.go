@@ -42,10 +42,16 @@ type Grant struct {
 	// Continues is the session of the open term, if this is the same holding
 	// under another name.
 	Continues string `json:"continues,omitzero"`
+	// Follows is the session of the previous leader, or [AnySession]. The elector
+	// guarantees that it is over, although a leader that was killed can't say so.
+	Follows   string `json:"follows,omitzero"`
 	*Decision        // set if journald itself elected the candidate
 	unknownMembers
 	lockUnknown unknownMembers // unknown members inside Lock
 }
+
+// AnySession stands for whichever session is open, in [Grant.Follows].
+const AnySession = "*"
 
 // Revoke records that a session has ended.
 type Revoke struct {

@@ -30,9 +30,9 @@ type groupSubscribers struct {
 	// ends, the view no longer names the leader, which still has to be
 	// notified.
 	holderByComponent map[string]string
-	// yieldedCandidates has the candidates that have yielded while they had
-	// subscribers. Their state also changes with the health of other
-	// candidates.
+	// yieldedCandidates has the candidates that have yielded, or may have had to
+	// stand back, while they had subscribers. Their state also changes with the
+	// health of other candidates.
 	yieldedCandidates map[string]bool
 }
 
@@ -117,9 +117,15 @@ func (s *candidateSubscriptions) recordApplied(r *journal.Record, result view.Re
 	case *journal.Policy:
 		for name := range gs.subscribers {
 			gs.notify(name)
+			gs.trackYield(result.Group, name)
 		}
 	case *journal.Join:
 		gs.notify(d.Candidate)
+		gs.trackYield(result.Group, d.Candidate)
+	case *journal.Exclude:
+		gs.trackYield(result.Group, d.Candidate)
+	case *journal.Yield:
+		gs.trackBystanders(result)
 	case *journal.Leave:
 		gs.notify(d.Candidate)
 	case *journal.Health:
@@ -143,7 +149,17 @@ func (s *candidateSubscriptions) recordApplied(r *journal.Record, result view.Re
 	}
 }
 
-// trackYield remembers a candidate that has yielded, or was told to yield.
+// trackBystanders remembers the candidates that a yield may have told to stand back.
+func (gs *groupSubscribers) trackBystanders(result view.Result) {
+	if result.Group.Policy.Election != policy.Managed && result.Verdict == view.Applied && result.Component.Term.Yield.Ordered {
+		for name := range gs.subscribers {
+			gs.trackYield(result.Group, name)
+		}
+	}
+}
+
+// trackYield remembers a candidate that has yielded, was told to yield, or may
+// have to stand back.
 func (gs *groupSubscribers) trackYield(g *view.Group, candidate string) {
 	if gs.subscribers[candidate] == nil {
 		return
@@ -153,7 +169,7 @@ func (gs *groupSubscribers) trackYield(g *view.Group, candidate string) {
 	isYielding := slices.ContainsFunc(g.LedBy(candidate), func(c *view.Component) bool {
 		return c.Term.Yield != nil
 	})
-	if isYielding || isHeldDown {
+	if isYielding || isHeldDown || (state != nil && g.MayHaveToStandBack(state)) {
 		gs.yieldedCandidates[candidate] = true
 	}
 }

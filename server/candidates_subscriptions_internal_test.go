@@ -52,7 +52,7 @@ func (w *world) step() {
 		w.apply(group, "", w.groupEvent())
 		return
 	}
-	w.apply(group, component, w.componentEvent(group))
+	w.apply(group, component, w.componentEvent(group, component))
 }
 
 func (w *world) groupEvent() journal.Data {
@@ -85,7 +85,7 @@ func (w *world) version(group string) uint64 {
 	return 0
 }
 
-func (w *world) componentEvent(group string) journal.Data {
+func (w *world) componentEvent(group, component string) journal.Data {
 	w.runs++
 	decision := journal.Decision{Basis: w.version(group)}
 	decision.Projector, _ = w.v.Projector()
@@ -100,9 +100,21 @@ func (w *world) componentEvent(group string) journal.Data {
 		&journal.Transfer{To: name, Force: true, Order: journal.Order{Actor: "ada", Reason: "r"}},
 		&journal.Yield{Session: session, Reason: "health", Decision: decision},
 		&journal.Hold{Session: session, Reason: "health", Decision: decision},
+		w.orderedYield(group, component, decision),
 		&journal.Alert{Name: "NoLeader", Reason: "test", Decision: decision},
 		&journal.Clear{Name: "NoLeader", Reason: "test", Decision: decision},
 	}).Draw(w.t, "of the component")
+}
+
+// orderedYield carries out the component's transfer, if it has one.
+func (w *world) orderedYield(group, component string, decision journal.Decision) *journal.Yield {
+	yield := &journal.Yield{Session: "S1", Reason: "order", Decision: decision}
+	if g := w.v.Group(group); g != nil && g.Components[component] != nil {
+		if c := g.Components[component]; c.Term != nil && c.Handover != nil && c.Handover.Transfer != nil {
+			yield.Session, yield.To, yield.Cause = c.Term.Session, c.Handover.Transfer.To, []uint64{c.Handover.Transfer.Sequence}
+		}
+	}
+	return yield
 }
 
 func (w *world) subscribe(group, candidate string) *testSubscriber {
@@ -249,4 +261,21 @@ func TestUnaffectedSubscribersAreNotNotified(t *testing.T) {
 	require.Equal(t, []string{"a", "b", "c"}, notified(), "a policy concerns all candidates")
 	w.apply("other", "x", &journal.Grant{Candidate: "c", Session: "S3"})
 	require.Empty(t, notified())
+}
+
+func TestBystanderIsNotifiedOfATransfer(t *testing.T) {
+	w := &world{v: view.New(), subscriptions: newCandidateSubscriptions()}
+	w.apply("_", "", &journal.Takeover{Instance: "journald-0", Rules: view.Rules})
+	for _, name := range []string{"a", "b", "c"} {
+		w.apply("g", "", &journal.Join{Candidate: name, Incarnation: "1", Components: []string{"x"}})
+	}
+	w.apply("g", "x", &journal.Grant{Candidate: "a", Session: "S1"})
+	b := w.subscribe("g", "b")
+	w.apply("g", "x", &journal.Transfer{To: "c", Order: journal.Order{Actor: "ada", Reason: "r"}})
+	w.apply("g", "x", w.orderedYield("g", "x", journal.Decision{Projector: 1, Basis: w.version("g")}))
+	require.True(t, b.refresh(w.v))
+	require.Contains(t, b.sent.StandBack, "x")
+	w.apply("g", "x", &journal.Grant{Candidate: "c", Session: "S2", Follows: "S1"})
+	require.True(t, b.refresh(w.v))
+	require.Empty(t, b.sent.StandBack)
 }

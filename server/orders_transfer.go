@@ -104,7 +104,7 @@ func (tp *transferProgress) update(v *view.View, result *api.Order) (waitingFor 
 	case !tp.isExpectedLeader(term.Candidate):
 		return "", tp.failureProblem(result,
 			term.Candidate+" holds the term, as epoch "+strconv.FormatUint(term.Epoch, 10)+
-				"; the election chose it; repeat the order, or exclude candidates that must not lead")
+				"; the election chose it, so its elector does not stand back, or did so too late")
 	case !term.Confirmed || c.Intent == nil || c.Intent.Epoch != term.Epoch:
 		return term.Candidate + " holds the term and has not confirmed its address", nil
 	}

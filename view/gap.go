@@ -39,6 +39,10 @@ type TermNotes struct {
 	RecordedAt time.Time `json:"recordedAt,omitzero"`
 	// Continues is the epoch under which the same holding was recorded before.
 	Continues uint64 `json:"continues,omitzero"`
+	// Follows is that of the term's [journal.Grant].
+	Follows string `json:"follows,omitzero"`
+	// Exclusion is the sequence of an exclusion that the elector has not heeded.
+	Exclusion uint64 `json:"exclusion,omitzero"`
 	// Lapsed is set if the holder's lease has expired, and nobody could follow.
 	Lapsed bool `json:"lapsed,omitzero"`
 	// UnfitStandbys is that of the last [journal.Ready].
@@ -67,6 +71,9 @@ func (t *Term) HasLapsed() bool { return t.notes().Lapsed }
 // Continues reports whether the term is the same holding as the one with this
 // epoch, under other names.
 func (t *Term) Continues(epoch uint64) bool { return epoch != 0 && t.notes().Continues == epoch }
+
+// Follows returns the session that the term's grant has named as its predecessor, or "".
+func (t *Term) Follows() string { return t.notes().Follows }
 
 // UnfitStandbys describes the standbys that an observed system reports as unable
 // to take over.

@@ -140,6 +140,9 @@ func (f *recordApplier) renameTerm(d *journal.Grant) {
 
 	f.openTerm(d.Candidate, d.Session)
 	c.Term.Since, c.Term.Began = old.Since, timestampOf(old.Since)
+	if c.Term.notes().Exclusion != 0 && old.notes().Exclusion == 0 && old.Candidate == d.Candidate {
+		c.Term.Notes.Exclusion = 0 // the holding began before the exclusion, or by force
+	}
 	c.Term.mutableNotes().Continues, c.Term.Notes.RecordedAt = old.Epoch, f.view.time
 	c.Terms[len(c.Terms)-1] = timestampOf(old.Since)
 }

@@ -342,6 +342,7 @@ func (f *recordApplier) applyYield(d *journal.Yield) Result {
 		// limit, unless it means taking the lock away (rule LockHandover).
 		f.countYield()
 	}
+	f.steerSharedElection()
 	h.Transfer = nil
 	t.Unfit = false
 	t.Held = 0

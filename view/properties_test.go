@@ -134,6 +134,7 @@ func TestReleasedClientsAgree(t *testing.T) {
 				for i := range got.Terms {
 					got.Terms[i].Since = want.Terms[i].Since
 				}
+				got.StandBack = want.StandBack // which released clients don't have
 				require.Equal(t, want, got)
 			}
 		}

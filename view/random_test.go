@@ -268,6 +268,7 @@ func (g *generator) sessionEvent(kind string, e *journal.Event) {
 	switch kind {
 	case "grant":
 		d := &journal.Grant{Candidate: candidate, Session: session, Continues: g.pick("continues", "", "", g.session())}
+		d.Follows = g.pick("follows", "", "", journal.AnySession, g.session())
 		if g.chance("lock", 20) {
 			d.Lock = &journal.Lock{Kind: "lease", Revision: g.number("lock revision", 4)}
 		}

@@ -57,15 +57,19 @@ func (f *recordApplier) applyGrant(d *journal.Grant) Result {
 	}
 
 	observed := !f.group.usesLegacyRules() && isFromObserver(f.record.Event.Source)
+	follows := c.Term != nil && (d.Follows == c.Term.Session || d.Follows == journal.AnySession)
 	switch {
 	case f.continuesHolding(d, observed):
 		f.renameTerm(d)
-	case f.group.datesWork() && c.FromObserver() && !observed: // the observer lags
+	case f.group.datesWork() && (follows || (c.FromObserver() && !observed)): // or the observer lags
 		f.supersedeTerm(d.Candidate, originGuardedTarget)
 		f.openTerm(d.Candidate, d.Session)
 	default:
 		f.supersedeTerm(d.Candidate, originGrant)
 		f.openTerm(d.Candidate, d.Session)
+	}
+	if f.group.datesWork() && d.Follows != "" {
+		c.Term.mutableNotes().Follows = d.Follows
 	}
 	if observed != c.FromObserver() {
 		c.mutableHandover().FromObserver = observed
@@ -101,6 +105,7 @@ func (f *recordApplier) openTerm(candidate, session string) {
 		term.Candidate = holder.Name
 		term.Incarnation = holder.Incarnation
 		term.Unfit = holder.lastHealthRunFailed && f.group.bestSuccessor(c, f.view.time) != ""
+		f.noteExcludedWinner(holder)
 	}
 	if h := c.Handover; h != nil {
 		// If an operator has forced an unhealthy candidate to lead, it must not
@@ -157,9 +162,9 @@ const (
 	// first, so two candidates may be leading at once.
 	originGrant termOrigin = iota
 
-	// originGuardedTarget is a new leader in a target that another system
-	// writes. That system has changed its leader itself, so the terms do not
-	// overlap.
+	// originGuardedTarget is a change of leaders that another system vouches for,
+	// in a target that it writes, in its lock or in a grant that names the old
+	// session. The terms do not overlap.
 	originGuardedTarget
 )
 

@@ -13,11 +13,11 @@ import (
 
 // decideYield decides whether the leader must yield, that is, step down.
 //
-// There are two reasons for a yield: an operator has ordered a transfer, or the
-// leader is unhealthy. The transfer takes precedence. A yield for health needs
-// a fit successor and is rate limited, so that a fault that all candidates
-// share doesn't pass leadership around forever. If it is blocked, the decision
-// is a hold instead: the leader stays, and an alert is raised.
+// There are three reasons for a yield, in this order: an operator has ordered a
+// transfer, the leader is unhealthy, or it has won in spite of an exclusion. The
+// last two need a fit successor and are rate limited, so that a fault that all
+// candidates share doesn't pass leadership around forever. If a yield for health
+// is blocked, the decision is a hold instead: the leader stays, and an alert is raised.
 func (d *decider) decideYield() {
 	t := d.component.Term
 	if t == nil {
@@ -34,6 +34,9 @@ func (d *decider) decideYield() {
 	// health until it has been healthy once.
 	if d.decidedEvents == nil && !t.Forced && t.Yield == nil {
 		d.yieldIfUnhealthy()
+	}
+	if d.decidedEvents == nil && t.Yield == nil {
+		d.yieldIfExcluded()
 	}
 }
 

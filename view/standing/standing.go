@@ -35,6 +35,10 @@ type Candidate struct {
 	// this candidate has yielded, or must yield, it need not take part in
 	// their elections. It is for external elections.
 	Covered []string `json:"covered,omitempty"`
+
+	// StandBack has the components of an external election for which the
+	// candidate must not contend, each with the operator's order as its reason.
+	StandBack map[string]string `json:"standBack,omitempty"`
 }
 
 // Term is an open term of the candidate.
@@ -88,6 +92,7 @@ func StateOf(v *view.View, group, candidate string) Candidate {
 		s.Joined = k.Joined != 0
 		s.Health = cmp.Or(k.Rank, unknown)
 		s.Covered = coveredComponents(g, k)
+		s.StandBack = standBackReasons(g, k)
 	}
 
 	for _, c := range g.LedBy(candidate) {
@@ -123,6 +128,21 @@ func coveredComponents(g *view.Group, k *view.Candidate) (names []string) {
 
 	slices.Sort(names)
 	return slices.Compact(names)
+}
+
+func standBackReasons(g *view.Group, k *view.Candidate) (reasons map[string]string) {
+	if g.Policy.Election == policy.Managed || k.Joined == 0 {
+		return nil
+	}
+	for _, name := range k.Components {
+		if reason := g.StandBackReason(g.Components[name], k); reason != "" {
+			if reasons == nil {
+				reasons = map[string]string{}
+			}
+			reasons[name] = reason
+		}
+	}
+	return reasons
 }
 
 // newTerm returns the open term of a component.

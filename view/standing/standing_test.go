@@ -108,6 +108,56 @@ func TestSameIgnoresSequence(t *testing.T) {
 	require.False(t, standing.Same(before, s.standingOf("jm-1")))
 }
 
+// TestStandBack checks rule StandBack.
+func TestStandBack(t *testing.T) {
+	s := &testJournal{t, view.New()}
+	epoch := s.append("", &journal.Takeover{Instance: "journald-0", Rules: view.Rules})
+	for _, name := range []string{"a", "b", "c"} {
+		s.append("", &journal.Join{Candidate: name, Incarnation: "1", Components: []string{"rest"}})
+	}
+	requireStandBack := func(names ...string) {
+		t.Helper()
+		for _, name := range []string{"a", "b", "c"} {
+			require.Equal(t, slices.Contains(names, name), s.standingOf(name).StandBack["rest"] != "", name)
+		}
+	}
+	decide := func(cause ...uint64) journal.Decision {
+		return journal.Decision{Projector: epoch, Basis: s.v.Group("flink").Version, Cause: cause}
+	}
+	order := journal.Order{Actor: "ada", Reason: "upgrade"}
+	transfer := func(component, session, to string) {
+		t.Helper()
+		ordered := s.append(component, &journal.Transfer{To: to, Force: true, Order: order})
+		s.append(component, &journal.Yield{Session: session, Reason: "upgrade", To: to, Decision: decide(ordered)})
+	}
+
+	s.append("rest", &journal.Grant{Candidate: "a", Session: "A1"})
+	requireStandBack()
+	transfer("rest", "A1", "c")
+	requireStandBack("b")
+	s.append("rest", &journal.Revoke{Session: "A1", Reason: "yielded"})
+	requireStandBack("a", "b")
+	s.append("rest", &journal.Grant{Candidate: "c", Session: "C1"})
+	requireStandBack()
+
+	s.append("job-1", &journal.Grant{Candidate: "c", Session: "C1"})
+	s.append("", &journal.Health{Candidate: "b", Incarnation: "1", Check: "disk", Run: 1, Status: "pass"})
+	transfer("job-1", "C1", "a") // nobody has joined for a job, and a is held down
+	s.append("rest", &journal.Revoke{Session: "C1", Reason: "yielded"})
+	requireStandBack("b", "c")
+	require.Empty(t, s.standingOf("a").Covered, "or all three would stay out")
+	s.append("", &journal.Leave{Candidate: "a", Incarnation: "1", Reason: "shutdown"})
+	requireStandBack()
+
+	s.append("rest", &journal.Grant{Candidate: "b", Session: "B1"})
+	s.append("", &journal.Exclude{Candidate: "c", Order: order})
+	requireStandBack() // only c could follow b
+	s.append("", &journal.Join{Candidate: "a", Incarnation: "2", Components: []string{"rest"}})
+	requireStandBack("c")
+	s.append("rest", &journal.Alert{Name: "NoLeader", Reason: "test", Decision: decide()})
+	requireStandBack()
+}
+
 // A component is covered for a candidate that yielded while another candidate,
 // other than the holder, can take it over.
 func TestCovered(t *testing.T) {

@@ -1,0 +1,101 @@
+package view
+
+import (
+	"slices"
+
+	"github.com/leadership-journal/journald/policy"
+)
+
+// StandBackReason tells why a candidate must not contend for a component of an
+// external election, or returns "" (rule StandBack). The elector knows nothing
+// of an operator's orders, so they steer it only if the others stay out.
+//
+// The result changes only with records, not with the time.
+func (g *Group) StandBackReason(c *Component, k *Candidate) string {
+	isHolder := func(k *Candidate) bool { return c.Term != nil && c.Term.Candidate == k.Name }
+	if g.Policy.Election == policy.Managed || isHolder(k) || isAlertActive(c.Alerts, alertNoLeader) {
+		return ""
+	}
+
+	if chosen := g.chosenSuccessor(c); chosen == k {
+		return ""
+	} else if chosen != nil {
+		return "leadership is being transferred to " + chosen.Name
+	}
+
+	// The holder does not count: if it crashes, its term stays open until another one wins.
+	canFollow := func(other *Candidate) bool {
+		return !isHolder(other) && other.isAvailable() && g.takesPartInElection(c, other)
+	}
+	if k.Excluded && slices.ContainsFunc(c.candidates, canFollow) {
+		return "an operator has excluded it"
+	}
+	return ""
+}
+
+// MayHaveToStandBack reports whether an order concerns the candidate, so that
+// [Group.StandBackReason] can change with any record of the group.
+func (g *Group) MayHaveToStandBack(k *Candidate) bool {
+	isTransferred := func(name string) bool { return g.Components[name].orderedYield() != nil }
+	return g.Policy.Election != policy.Managed && (k.Excluded || (k.Joined != 0 && slices.ContainsFunc(k.Components, isTransferred)))
+}
+
+// orderedYield returns the yield of an operator's transfer until the next term begins, or nil.
+func (c *Component) orderedYield() *Yield {
+	y := c.handoverState().Successor
+	if c.Term != nil && c.Term.Yield != nil {
+		y = c.Term.Yield
+	}
+	if y == nil || !y.Ordered {
+		return nil
+	}
+	return y
+}
+
+// chosenSuccessor returns the candidate that an operator's transfer is waiting
+// for, or nil if there is none that could still take over.
+func (g *Group) chosenSuccessor(c *Component) *Candidate {
+	y := c.orderedYield()
+	if y == nil {
+		return nil
+	}
+	k := g.Candidates[y.To]
+	if k == nil || !slices.Contains(c.candidates, k) || k.Silent != nil || (!y.Forced && !k.isAvailable()) {
+		return nil
+	}
+	return k
+}
+
+// steerSharedElection notes the yield of a component that nobody has joined for
+// with the one whose candidates it shares, since those are who must stand back.
+func (f *recordApplier) steerSharedElection() {
+	c := f.component
+	if !f.group.datesWork() || c.HasCandidates() || len(f.group.candidatesFor(c)) == 0 || !c.Term.Yield.Ordered {
+		return
+	}
+	first := f.group.Components[f.group.Candidates[c.Term.Candidate].Components[0]]
+	first.mutableHandover().Successor = new(*c.Term.Yield)
+	f.affectedComponents = append(f.affectedComponents, first)
+}
+
+// noteExcludedWinner marks a term that an external elector has granted in spite
+// of an exclusion.
+func (f *recordApplier) noteExcludedWinner(holder *Candidate) {
+	c := f.component
+	if holder.Excluded && f.group.datesWork() && f.group.Policy.Election != policy.Managed && c.handoverState().ForcedTo != holder.Name {
+		c.Term.mutableNotes().Exclusion = holder.ExcludedBy
+	}
+}
+
+// yieldIfExcluded tells a leader to yield that was elected while it was
+// excluded, as soon as another can lead (rule ExcludedGrant).
+func (d *decider) yieldIfExcluded() {
+	t := d.component.Term
+	if k := d.group.Candidates[t.Candidate]; t.notes().Exclusion == 0 || k == nil || !k.Excluded {
+		return
+	}
+	// Taking the lock away would cost a lease of downtime for a leader that works.
+	if successor := d.bestSuccessor(); successor != "" && d.isYieldAllowed() && !d.group.YieldsByLockSeizure(d.component) {
+		d.orderYield(successor, t.Candidate+" was excluded when it was granted leadership", t.notes().Exclusion, t.Epoch)
+	}
+}
