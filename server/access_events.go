@@ -11,6 +11,7 @@ import (
 
 	"github.com/leadership-journal/journald/internal/access"
 	"github.com/leadership-journal/journald/journal"
+	"github.com/leadership-journal/journald/policy"
 	"github.com/leadership-journal/journald/replay/seal"
 	"github.com/leadership-journal/journald/view"
 )
@@ -94,7 +95,7 @@ func isOrder(data journal.Data) bool {
 //
 //   - The sender has the right that the event needs; see rightForEvent.
 //   - The sender is a candidate with the narrower right to speak, and the event
-//     is about that candidate itself.
+//     is about that candidate itself, or ends the session that it follows.
 func (s *Server) authorizeEvents(
 	ctx context.Context, rules access.Rules, id *access.Identity, events []journal.Event,
 ) error {
@@ -113,10 +114,16 @@ func (s *Server) authorizeEvents(
 			if err != nil {
 				return err
 			}
-			if candidate != "" && id.MayBe(candidate) && maySpeakForComponents(rules, id, e) {
+			isOwn := candidate != "" && id.MayBe(candidate)
+			if !isOwn {
+				if isOwn, err = holders.mayRevoke(ctx, id, events[:i+1], candidate); err != nil {
+					return err
+				}
+			}
+			if isOwn && maySpeakForComponents(rules, id, e) {
 				continue
 			}
-			isOtherCandidate = candidate != "" && !id.MayBe(candidate)
+			isOtherCandidate = candidate != "" && !isOwn
 		}
 
 		p := forbiddenProblem(id, verb, fmt.Sprintf("the %s of %s", e.Data.Kind(), eventScope(e)))
@@ -245,11 +252,11 @@ func (h *sessionHolders) candidateOfEvent(
 
 	holder := h.holderInView(e, session)
 	// The grant may be in the journal already, but not yet in the view.
-	if holder == "" && !h.viewCaughtUp {
-		if err := h.server.awaitJournalEnd(ctx); err != nil {
+	if holder == "" {
+		if err := h.catchUp(ctx); err != nil {
 			return "", err
 		}
-		holder, h.viewCaughtUp = h.holderInView(e, session), true
+		holder = h.holderInView(e, session)
 	}
 
 	// The grant may also be part of this request. This is the last resort:
@@ -263,6 +270,46 @@ func (h *sessionHolders) candidateOfEvent(
 		}
 	}
 	return holder, nil
+}
+
+func (h *sessionHolders) catchUp(ctx context.Context) error {
+	if h.viewCaughtUp {
+		return nil
+	}
+	h.viewCaughtUp = true
+	return h.server.awaitJournalEnd(ctx)
+}
+
+// mayRevoke reports whether the last of the events is a revoke that a candidate may send
+// without being the session's holder: of a session that its own grant follows, or of its
+// own, whose grant has not arrived. That holds only in an external election, where its
+// grant could end any term anyway.
+func (h *sessionHolders) mayRevoke(ctx context.Context, id *access.Identity, events []journal.Event, holder string) (may bool, err error) {
+	e := &events[len(events)-1]
+	revoke, ok := e.Data.(*journal.Revoke)
+	if !ok {
+		return false, nil
+	}
+	if err := h.catchUp(ctx); err != nil {
+		return false, err
+	}
+
+	may = (holder == "" && revoke.Candidate != "" && id.MayBe(revoke.Candidate)) ||
+		slices.ContainsFunc(events, func(earlier journal.Event) bool {
+			grant, ok := earlier.Data.(*journal.Grant)
+			return ok && earlier.Group == e.Group && grant.Follows == revoke.Session && id.MayBe(grant.Candidate)
+		})
+	h.server.opts.Projector.Read(func(v *view.View) {
+		g := v.Group(e.Group)
+		if g == nil {
+			return
+		}
+		for _, c := range g.Components {
+			may = may || (c.Term != nil && c.Term.Follows() == revoke.Session && id.MayBe(c.Term.Candidate))
+		}
+		may = may && g.Policy.Election != policy.Managed
+	})
+	return may, nil
 }
 
 // holderInView returns the candidate of an open or ended session, or "".

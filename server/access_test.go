@@ -220,6 +220,27 @@ func TestCandidateSpeaksForItsSessions(t *testing.T) {
 	m.expect(403, "web-1", events, fmt.Sprintf(release, "S2"))
 }
 
+func TestCandidateEndsTheSessionThatItFollows(t *testing.T) {
+	m := startTeam(t, options{})
+	const events = "POST /v1/events?wait=applied"
+	const grant = `{"kind":"grant","group":%q,"component":%q,"candidate":%q,"session":%q,"follows":%q}` + "\n"
+	const revoke = `{"kind":"revoke","group":%q,"component":%q,"session":%q,"candidate":%q,"reason":"expired"}`
+	for _, component := range []string{"web", "job-1", "job-2"} {
+		m.expect(201, "web-1", events, fmt.Sprintf(grant, "shop", component, "web-1", "S1", ""))
+	}
+	m.expect(403, "web-2", events, fmt.Sprintf(revoke, "shop", "job-1", "S1", "web-2"))
+	m.expect(201, "web-2", events, fmt.Sprintf(grant+revoke, "shop", "web", "web-2", "S2", "S1", "shop", "job-1", "S1", ""))
+	m.expect(201, "web-2", events, fmt.Sprintf(revoke, "shop", "job-2", "S1", ""))
+	require.NotContains(t, m.expect(200, "viewer", "GET /v1/groups/shop", ""), "overlap")
+	m.expect(403, "web-1", events, fmt.Sprintf(revoke, "shop", "web", "S2", ""))
+	m.expect(201, "web-1", events, fmt.Sprintf(revoke, "shop", "web", "its-grant-is-late", "web-1"))
+
+	// In a managed group a revoke would let a second leader begin beside the first.
+	m.expect(201, "root", events, `{"kind":"policy","group":"shop","policy":{"election":"managed"},"actor":"root","reason":"x"}`)
+	m.expect(403, "web-1", events, fmt.Sprintf(grant+revoke, "shop", "web", "web-1", "S3", "S2", "shop", "web", "S2", ""))
+	m.expect(403, "web-1", events, fmt.Sprintf(revoke, "shop", "web", "not-yet-granted", "web-1"))
+}
+
 // authenticatorFunc is an [access.Authenticator].
 type authenticatorFunc func() (*access.Identity, error)
 
