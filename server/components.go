@@ -144,7 +144,8 @@ func holderFault(g *view.Group, c *view.Component) string {
 // takesNoOrders reports whether journald only reads an election: no candidate
 // listens to it, and it may not take the lock.
 func takesNoOrders(g *view.Group, c *view.Component) bool {
-	return c.FromObserver() && g.IsOnlyObserved(c) && !g.YieldsByLockSeizure(c) && !c.HasCandidates()
+	holderListens := c.Term != nil && g.Candidates[c.Term.Candidate] != nil && g.Candidates[c.Term.Candidate].Joined != 0
+	return c.FromObserver() && g.IsOnlyObserved(c) && !g.YieldsByLockSeizure(c) && !c.HasCandidates() && !holderListens
 }
 
 // targetStatesOf returns the known states of a component in its targets.

@@ -171,8 +171,9 @@ func (r *Recorder) recordChange(ctx context.Context, e *Election, last *election
 			grant.Continues = last.session
 		} else if hasService, _ := r.findService(e.Key); hasService {
 			next.candidate = r.serviceName(e.Key, e.Leader)
-			grant.Candidate, confirm.Candidate = next.candidate, next.candidate
 		}
+		next.candidate = cmp.Or(r.sessionOwner(e.Key, e.Leader), next.candidate)
+		grant.Candidate, confirm.Candidate = next.candidate, next.candidate
 		data = append(data, grant, confirm)
 	}
 

@@ -33,6 +33,7 @@ func (r *Recorder) yieldToOthers(ctx context.Context, e *Election) (last *electi
 		return nil, false, err
 	}
 	hasService, mayReplace := r.findService(e.Key)
+	hasService = hasService || r.sessionOwner(e.Key, e.Leader) != ""
 	if !hasService && !last.hasOtherPublisher {
 		return last, true, nil
 	}
@@ -77,6 +78,23 @@ func (r *Recorder) serviceName(key Key, holder *journal.LeaderInfo) string {
 		for _, s := range g.Components[key.Component].Sessions {
 			if s.Candidate != "" && s.Candidate != holder.Candidate && view.HoldsLock(s.Candidate, holder) {
 				name = s.Candidate
+			}
+		}
+	})
+	return name
+}
+
+// sessionOwner returns the candidate that has reported the holder's session for another
+// component, or "". Nobody joins for a Flink job, which has the session of its JobManager.
+func (r *Recorder) sessionOwner(key Key, holder *journal.LeaderInfo) (name string) {
+	r.journal.Read(func(v *view.View) {
+		g := v.Group(key.Group)
+		if v.Rules() < 3 || g == nil || holder == nil {
+			return
+		}
+		for _, k := range g.Candidates {
+			if slices.ContainsFunc(g.LedBy(k.Name), func(c *view.Component) bool { return c.Term.Session == holder.Session }) {
+				name = k.Name
 			}
 		}
 	})

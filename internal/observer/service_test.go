@@ -215,3 +215,25 @@ func TestOvertakenHoldingIsUnknown(t *testing.T) {
 		require.Equal(t, "b leads", j.State(lock.Group, lock.Component))
 	})
 }
+
+// A Flink job has the session of its JobManager, and its entry names no holder.
+func TestComponentWithTheSessionOfAService(t *testing.T) {
+	for name, delay := range map[string]time.Duration{"just after the lock": 100 * time.Millisecond, "late": 10 * time.Second} {
+		t.Run("the service reports "+name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				j := observertest.InMemory(t)
+				r := j.Recorder("kubernetes")
+				of := func(component string, data journal.Data) journal.Event {
+					return journal.Event{ID: uuid.NewString(), Source: "candidate/jm-1", Group: lock.Group, Component: component, Data: data}
+				}
+				j.Append(of("", &journal.Join{Candidate: "jm-1", Incarnation: "1", Components: []string{"dispatcher"}}))
+				j.Append(of("dispatcher", &journal.Grant{Candidate: "jm-1", Session: "own-jm-1"}))
+
+				time.AfterFunc(delay, func() { reportTerm(j, "jm-1") })
+				record(t, r, heldBy("c7e991c9", "own-jm-1", time.Now()))
+				sleep.For(t.Context(), time.Minute)
+				require.Equal(t, []string{"jm-1"}, holders(j))
+			})
+		})
+	}
+}
