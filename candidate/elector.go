@@ -2,6 +2,7 @@ package candidate
 
 import (
 	"context"
+	"sync"
 	"time"
 
 	"github.com/google/uuid"
@@ -13,7 +14,8 @@ import (
 // Elector takes part in an external election, such as those of client-go or
 // Curator.
 //
-// It waits until it has won the leadership of a component, or ctx ends. After
+// It waits until it has won the leadership of a component, or ctx ends, as it
+// does when an operator's order tells the candidate to stand back. After
 // winning it calls the function lead, which runs the leader's work. The context
 // that it passes to lead must end before it loses the leadership. The function
 // lead returns soon after that context has ended, when the service has to
@@ -45,6 +47,11 @@ type Leadership struct {
 	// etcd, the Lock needs another Kind. Otherwise the journal rejects the
 	// grants until the revisions are higher than the old ones.
 	Lock *journal.Lock
+
+	// Follows is the session of the previous leader. An elector that doesn't know
+	// it, but guarantees that it is over, sets [journal.AnySession]. Without
+	// it a leader that was killed raises the alert OverlappingTerms.
+	Follows string
 }
 
 // minElectionWait is the minimum time between two calls of an Elector.
@@ -60,13 +67,13 @@ const (
 )
 
 // runElector contends for a component by calling the Elector in a loop until
-// ctx ends. After the candidate was told to yield, it stays out of the election
-// for a while (see [holdDown]). If the leader's work keeps returning without
+// ctx ends. After the candidate was told to yield or to stand back, it stays out of
+// the election for a while (see [holdDown]). If the leader's work keeps returning without
 // being asked to, it backs off.
 func (c *candidate) runElector(ctx context.Context, component string) {
 	var restartDelay time.Duration
 	for c.holdDown.wait(ctx, component) {
-		err := c.cfg.Elector(ctx, component, func(ctx context.Context, won Leadership) (err error) {
+		err := c.contend(ctx, component, func(ctx context.Context, won Leadership) (err error) {
 			restartDelay, err = c.runElected(ctx, component, won, restartDelay)
 			return err
 		})
@@ -77,6 +84,29 @@ func (c *candidate) runElector(ctx context.Context, component string) {
 		}
 		sleep.For(ctx, wait)
 	}
+}
+
+// contend calls the Elector once. An order to stand back ends its context, unless it has won.
+func (c *candidate) contend(ctx context.Context, component string, lead func(context.Context, Leadership) error) error {
+	contending, cancel := context.WithCancel(ctx)
+	defer cancel()
+	var settle sync.Once
+	c.tasks.Go(func() {
+		if c.holdDown.awaitStart(contending, component) {
+			settle.Do(cancel)
+		}
+	})
+
+	err := c.cfg.Elector(contending, component, func(ctx context.Context, won Leadership) error {
+		if settle.Do(func() {}); contending.Err() != nil {
+			return nil
+		}
+		return lead(ctx, won)
+	})
+	if contending.Err() != nil {
+		return nil
+	}
+	return err
 }
 
 // runElected is called when the Elector has won. It runs the leader's work, and
@@ -95,7 +125,7 @@ func (c *candidate) runElected(
 	t := c.newTermRun(ctx, component, won.Session, 0)
 	defer t.closeTerm(nil)
 	c.postToLoop(func(c *candidate) { c.terms[won.Session] = t })
-	c.tasks.Go(func() { t.reportTerm(won.Lock) })
+	c.tasks.Go(func() { t.reportTerm(won) })
 
 	err = t.work()
 	endedByItself := t.term.ctx.Err() == nil // nobody has asked the work to stop
@@ -134,11 +164,11 @@ func (t *termRun) waitForGrantAck() {
 // The revoke is sent even if no grant was acknowledged, because the grant may
 // still be in flight. The journal ignores the grant of a revoked session, so a
 // late one can't displace the next leader.
-func (t *termRun) reportTerm(lock *journal.Lock) {
+func (t *termRun) reportTerm(won Leadership) {
 	c, session := t.candidate, t.term.Session
 	wait := minGrantResendWait
 	for {
-		if t.reportGrant(session, lock) {
+		if t.reportGrant(journal.Grant{Session: session, Lock: won.Lock, Follows: won.Follows}) {
 			wait = minGrantResendWait
 			t.waitUntilClosed(session)
 		}
@@ -146,7 +176,7 @@ func (t *termRun) reportTerm(lock *journal.Lock) {
 			break
 		}
 		wait = min(2*wait, maxGrantResendWait)
-		session = t.newSession(session)
+		session, won.Follows = t.newSession(session), "" // another may really lead by now
 	}
 
 	// The revoke states that the work has stopped, so it has to wait for that.
@@ -211,10 +241,10 @@ func (t *termRun) notifyClosed() {
 
 // reportGrant reports the grant and the leader's address to the journal. It
 // returns false if the journal rejects the grant.
-func (t *termRun) reportGrant(session string, lock *journal.Lock) bool {
-	c := t.candidate
+func (t *termRun) reportGrant(grant journal.Grant) bool {
+	c, session := t.candidate, grant.Session
 	var events []journal.Event
-	for _, data := range t.term.grantEvents(session, lock) {
+	for _, data := range t.term.grantEvents(grant) {
 		events = append(events, c.newEvent(t.term.Component, data))
 	}
 

@@ -64,6 +64,60 @@ func TestElectedLeaderIsRecordedAndYields(t *testing.T) {
 	})
 }
 
+// The latch serves its candidates in turn, so b would follow a.
+func TestOrdersSteerAnElector(t *testing.T) {
+	for name, order := range map[string]func(*simulation){
+		"transfer": func(sim *simulation) { sim.transfer("c") },
+		"exclude": func(sim *simulation) {
+			sim.publish("", &journal.Exclude{Candidate: "b", Order: journal.Order{Actor: "alice", Reason: "maintenance"}})
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				sim, latch := newSimulation(t, policy.Default()), newLatch()
+				a := startService(t, sim, "a", latch.configure, slowToStop)
+				sim.waitFor(t, "a leads", isLedBy("a"))
+				b := startService(t, sim, "b", latch.configure)
+				sim.waitFor(t, "b has joined", hasJoined("b"))
+				c := startService(t, sim, "c", latch.configure)
+				sim.waitFor(t, "c has joined", hasJoined("c"))
+				order(sim)
+				advance(5 * time.Second)
+				a.stop()
+				sim.waitFor(t, "c leads", isLedBy("c"))
+				require.Len(t, sim.recordsOf(t, "grant"), 2)
+
+				c.stop()
+				sim.waitFor(t, "b leads, as nobody else can", isLedBy("b"))
+				synctest.Wait()
+				require.True(t, b.isLeading())
+			})
+		})
+	}
+}
+
+func slowToStop(_ *Config, cb *Callbacks) {
+	cb.OnYield = func(context.Context, *Term, client.Yield) error {
+		advance(100 * time.Millisecond)
+		return nil
+	}
+}
+
+func TestElectorFollowsAKilledLeader(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		sim := newSimulation(t, policy.Default())
+		sim.publish("web", &journal.Grant{Candidate: "killed", Session: "S1"})
+		startService(t, sim, "a", func(c *Config, _ *Callbacks) {
+			c.Elector = func(ctx context.Context, _ string, lead func(context.Context, Leadership) error) error {
+				return lead(ctx, Leadership{Follows: "S1"})
+			}
+		})
+		sim.waitFor(t, "a leads", isLedBy("a"))
+		advance(time.Minute)
+		require.Zero(t, sim.countRecords("alert"))
+	})
+}
+
 // A leader yields because its disk is full. It contends again only when no fit
 // candidate is left.
 func TestUnhealthyCandidateLeadsIfNoOtherIsLeft(t *testing.T) {

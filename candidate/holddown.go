@@ -16,7 +16,7 @@ import (
 // A component's hold-down lasts until the policy's health.holdDown has elapsed
 // and all health checks pass. Since an unhealthy leader is better than none, it
 // ends early if no other candidate can take over, or if the journal has been
-// unreachable for health.staleAfter.
+// unreachable for health.staleAfter. The same limit applies to an order to stand back.
 //
 // holdDown is safe for concurrent use. Points in time are readings of clock.
 type holdDown struct {
@@ -31,6 +31,8 @@ type holdDown struct {
 	lastJournalContact time.Duration
 	// replaceableComponents are those that another candidate can take over.
 	replaceableComponents []string
+	// standBack has the components for which an operator wants another leader.
+	standBack map[string]string
 	// checksFail is set while not all health checks pass.
 	checksFail bool
 	// changed is closed and replaced to wake the callers of wait.
@@ -58,7 +60,7 @@ func (h *holdDown) setJournalState(s *client.Standing) {
 	h.update(func() {
 		h.duration = time.Duration(s.Policy.Health.HoldDown)
 		h.staleAfter = time.Duration(s.Policy.Health.StaleAfter)
-		h.replaceableComponents = s.Covered
+		h.replaceableComponents, h.standBack = s.Covered, s.StandBack
 		h.lastJournalContact = h.clock()
 	})
 }
@@ -120,5 +122,24 @@ func (h *holdDown) remaining(component string) (remaining time.Duration, changed
 	if remaining <= 0 {
 		delete(h.startedAt, component)
 	}
+	if h.standBack[component] != "" {
+		remaining = h.lastJournalContact + h.staleAfter - h.clock()
+	}
 	return remaining, h.changed
+}
+
+// awaitStart waits until the candidate has to stay out of a component's election. It
+// returns false if ctx ends before.
+func (h *holdDown) awaitStart(ctx context.Context, component string) bool {
+	for {
+		remaining, changed := h.remaining(component)
+		if remaining > 0 {
+			return true
+		}
+		select {
+		case <-changed:
+		case <-ctx.Done():
+			return false
+		}
+	}
 }

@@ -154,7 +154,7 @@ func (t *Term) newConfirm(address string, properties map[string]string) *journal
 
 // grantEvents returns the events that report a term of an external election:
 // its grant, and the current address and readiness.
-func (t *Term) grantEvents(session string, lock *journal.Lock) []journal.Data {
+func (t *Term) grantEvents(grant journal.Grant) []journal.Data {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 
@@ -164,14 +164,11 @@ func (t *Term) grantEvents(session string, lock *journal.Lock) []journal.Data {
 		address, properties = t.lastConfirm.Address, t.lastConfirm.Properties
 	}
 
-	t.session = session
-	events := []journal.Data{
-		&journal.Grant{Candidate: cfg.Name, Session: session, Lock: lock},
-		t.newConfirm(address, properties),
-	}
+	t.session, grant.Candidate = grant.Session, cfg.Name
+	events := []journal.Data{&grant, t.newConfirm(address, properties)}
 	if t.lastReadiness != nil {
 		t.lastReadiness = &journal.Ready{
-			Session: session,
+			Session: t.session,
 			Ready:   t.lastReadiness.Ready,
 			Reason:  t.lastReadiness.Reason,
 		}
