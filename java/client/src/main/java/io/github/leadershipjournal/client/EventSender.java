@@ -122,8 +122,14 @@ final class EventSender extends BackgroundThread {
     if (event.kind.equals("join") && e.problem.isEmpty() && e.status != HttpException.TOO_LARGE) {
       throw e;
     }
-    warnOnce("journald refuses the " + event + ", which is dropped: HTTP " + e.status);
-    state.rejected(batch);
+    String refusal = "journald refuses the " + event + ", which is dropped: ";
+    if (e.isForbidden()) {
+      warnOnce(refusal + e.getMessage());
+      state.forbidden(event);
+    } else {
+      warnOnce(refusal + "HTTP " + e.status);
+      state.rejected(batch);
+    }
   }
 
   private void warnOnce(String message) {

@@ -30,7 +30,12 @@ final class HttpException extends IOException {
    * change of the configuration cures, such as 401 and 404, are not final.
    */
   boolean isFinal() {
-    return status == 400 || status == TOO_LARGE || status == 409 || status == 422;
+    return status == 400 || status == TOO_LARGE || status == 409 || status == 422 || isForbidden();
+  }
+
+  /** Returns whether journald itself knows the sender, and finds that it lacks a right. */
+  boolean isForbidden() {
+    return hasCode("forbidden");
   }
 
   /** Returns whether another server may be able to answer. */

@@ -32,10 +32,12 @@ final class OrderDispatcher extends BackgroundThread {
 
   private void deliver(ReporterState.Order order) {
     try {
-      if (order.yield == null) {
-        orders.onContend(order.component);
-      } else {
+      if (order.yield != null) {
         orders.onYield(order.yield);
+      } else if (order.standBack != null) {
+        orders.onStandBack(order.component, order.standBack);
+      } else {
+        orders.onContend(order.component);
       }
     } finally {
       Thread.interrupted(); // a handler may leave it set; this thread must go on

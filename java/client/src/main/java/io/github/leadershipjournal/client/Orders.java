@@ -16,10 +16,19 @@ public interface Orders {
   void onYield(Yield order);
 
   /**
-   * The candidate may contend for a component again, after a yield. The
-   * hold-down has expired and all health checks pass, no other candidate is
-   * able to lead, or journald has not answered for the group's
-   * {@code staleAfter}.
+   * The candidate must not contend for a component before {@link #onContend}:
+   * an operator transfers it to another candidate, or has excluded this one. It
+   * is called only for components of {@link Options.Builder#components} that the
+   * candidate does not lead. The default ignores the order, so that the elector
+   * may choose another leader than the operator has.
+   */
+  default void onStandBack(String component, String reason) {}
+
+  /**
+   * The candidate may contend for a component again, after a yield or after it
+   * has stood back. The hold-down has expired and all health checks pass, the
+   * operator's order is over, no other candidate is able to lead, or journald
+   * has not answered for the group's {@code staleAfter}.
    */
   void onContend(String component);
 }

@@ -22,6 +22,9 @@ import java.util.function.LongSupplier;
  * delay may be null.
  */
 public final class Reporter implements AutoCloseable {
+  /** Stands for whichever session is open, in {@link #granted(String, String, String)}. */
+  public static final String UNKNOWN_SESSION = "*";
+
   static final int CLOSE_TIMEOUT_MILLIS = 2_000;
   private static final Duration MAX_DELAY = Duration.ofDays(365);
 
@@ -61,9 +64,26 @@ public final class Reporter implements AutoCloseable {
 
   /** Reports that the candidate was elected leader of a component. */
   public void granted(String component, String session) {
-    if (isTerm("granted", component, session)) {
-      report(() -> state.granted(component, session));
+    granted(component, session, null);
+  }
+
+  /**
+   * Reports an election, and that the previous leader's session is over. A
+   * leader that was killed can't say so itself, and journald would raise the
+   * alert OverlappingTerms.
+   *
+   * @param follows the previous session; {@link #UNKNOWN_SESSION} if the elector
+   *     guarantees its end without knowing it; null or empty if there was none
+   */
+  public void granted(String component, String session, String follows) {
+    if (!isTerm("granted", component, session)) {
+      return;
     }
+    boolean isNamed =
+        !orEmpty(follows).isEmpty()
+            && !follows.equals(session)
+            && isUsable("granted", Names.problem("follows", follows, null));
+    report(() -> state.granted(component, session, isNamed ? follows : ""));
   }
 
   /**
@@ -101,8 +121,8 @@ public final class Reporter implements AutoCloseable {
   }
 
   /**
-   * Reports the end of a session: the candidate's own, or that of a dead leader
-   * that it replaces. Clients still see the leader's address until the next
+   * Reports the end of a session: the candidate's own, or one that a grant of
+   * the candidate follows. Clients still see the leader's address until the next
    * leader confirms.
    *
    * @param reason {@code lost}, {@code yielded}, {@code shutdown},
@@ -116,7 +136,7 @@ public final class Reporter implements AutoCloseable {
 
   /**
    * Reports that a component no longer exists, such as a finished job. This
-   * ends the session and removes the leader's address.
+   * ends the session and the election, and removes the leader's address.
    */
   public void ended(String component, String session, String reason) {
     if (isTerm("ended", component, session)) {

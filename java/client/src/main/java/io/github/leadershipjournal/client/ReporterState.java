@@ -2,11 +2,14 @@ package io.github.leadershipjournal.client;
 
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Deque;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.UUID;
 import java.util.function.LongSupplier;
 
@@ -23,27 +26,34 @@ final class ReporterState {
    */
   private static final long RESTORE_MILLIS = 30_000;
 
+  /** How long after a refusal the current terms are reported again. */
+  private static final long FORBIDDEN_MILLIS = 30_000;
+
   private static final long CLOSING_PAUSE_MILLIS = 100;
 
   /** A call to {@link Orders}. */
   static final class Order {
-    final Yield yield; // null: the candidate may contend
     final String component;
+    final Yield yield; // null unless it must yield
+    final String standBack; // the reason; if null too, the candidate may contend
 
-    private Order(Yield yield, String component) {
-      this.yield = yield;
+    private Order(String component, Yield yield, String standBack) {
       this.component = component;
+      this.yield = yield;
+      this.standBack = standBack;
     }
   }
 
   /** A term that the candidate holds, according to the host. */
   private static final class Term {
     final String session;
+    final String follows; // empty if the host has not said
     String address = ""; // as confirmed
     long yieldSequence; // of the last order delivered; 0: none
 
-    Term(String session) {
+    Term(String session, String follows) {
       this.session = session;
+      this.follows = follows;
     }
   }
 
@@ -57,6 +67,7 @@ final class ReporterState {
   private final HoldDowns holdDowns;
   private final Map<String, Term> terms = new TreeMap<>(); // by component
   private final Deque<Yield> yields = new ArrayDeque<>();
+  private final Set<String> standingBack = new TreeSet<>(); // components, as the host was told
   private final Map<String, String> orphans = new HashMap<>(); // revoked session by component
   private long lastAttempt;
   private long lastRun;
@@ -70,6 +81,7 @@ final class ReporterState {
   private long olderSince = -1; // when servers began to report older ones; -1: they don't
   private Standing streamed; // the stream's last standing, if it has a time
   private boolean maybeReplaced; // a heartbeat says so, and the stream does not yet
+  private long forbiddenSince = -1; // when journald began to refuse the terms; -1: it doesn't
   private long renewEvery = 5_000;
   private boolean replaced;
   private boolean closing;
@@ -85,11 +97,21 @@ final class ReporterState {
   // Reports of the host
 
   synchronized void granted(String component, String session) {
+    granted(component, session, "");
+  }
+
+  synchronized void granted(String component, String session, String follows) {
     Term term = terms.get(component);
-    if (term == null || !term.session.equals(session)) {
-      terms.put(component, new Term(session));
-      holdDowns.cancel(component);
-      enqueue(grantEvent(component, session));
+    if (term != null && term.session.equals(session)) {
+      return;
+    }
+    term = new Term(session, follows);
+    terms.put(component, term);
+    holdDowns.cancel(component);
+    enqueue(grantEvent(component, term));
+    if (!follows.isEmpty() && !follows.equals(Reporter.UNKNOWN_SESSION)) {
+      // Its grant may still be underway, and journald refuses that after a revoke.
+      enqueue(revokeEvent(component, follows, "expired"));
     }
   }
 
@@ -138,7 +160,8 @@ final class ReporterState {
     enqueue(
         newEvent("withdraw", component)
             .with("session", session)
-            .withText("reason", reason.isEmpty() ? "ended" : reason));
+            .withText("reason", reason.isEmpty() ? "ended" : reason)
+            .with("ends", true));
     revoked(component, session, reason);
   }
 
@@ -185,10 +208,11 @@ final class ReporterState {
     return new Event(options, kind, component);
   }
 
-  private Event grantEvent(String component, String session) {
+  private Event grantEvent(String component, Term term) {
     return newEvent("grant", component)
         .with("candidate", options.candidate)
-        .with("session", session);
+        .with("session", term.session)
+        .with("follows", term.follows);
   }
 
   private Event confirmEvent(String component, Term term) {
@@ -280,6 +304,17 @@ final class ReporterState {
     }
   }
 
+  /**
+   * Removes an event for which the candidate lacks the right. It may get that
+   * later, so its join and its terms are repeated from time to time.
+   */
+  synchronized void forbidden(Event event) {
+    rejected(Collections.singletonList(event));
+    if (forbiddenSince < 0 && event.kind.matches("join|grant|confirm")) {
+      forbiddenSince = clock.getAsLong();
+    }
+  }
+
   /** Records the end of an outage. */
   synchronized void reconnected() {
     healthFilter.reset();
@@ -289,7 +324,7 @@ final class ReporterState {
   private void reportAgain() {
     terms.forEach(
         (component, term) -> {
-          enqueue(grantEvent(component, term.session));
+          enqueue(grantEvent(component, term));
           if (!term.address.isEmpty()) {
             enqueue(confirmEvent(component, term));
           }
@@ -301,7 +336,14 @@ final class ReporterState {
 
   /** Records an answer to a heartbeat. */
   synchronized void contacted() {
-    holdDowns.contacted(clock.getAsLong());
+    long now = clock.getAsLong();
+    holdDowns.contacted(now);
+    if (forbiddenSince >= 0 && now - forbiddenSince >= FORBIDDEN_MILLIS) {
+      forbiddenSince = -1;
+      mustJoin = (mustJoin || joinSequence == 0) && !closing;
+      reportAgain();
+    }
+    notifyAll();
   }
 
   /** Records that a standing came from the stream, before it is applied. */
@@ -432,23 +474,41 @@ final class ReporterState {
       Yield yield = yields.poll();
       if (yield != null) {
         if (holds(yield)) {
-          return new Order(yield, yield.component());
+          return new Order(yield.component(), yield, null);
         }
         continue;
       }
-      long timeout = Long.MAX_VALUE;
+      long now = clock.getAsLong();
+      Order order = nextStandBack(holdDowns.standBack(now));
+      if (order != null) {
+        return order;
+      }
+      long timeout = standingBack.isEmpty() ? Long.MAX_VALUE : holdDowns.untilStale(now);
       for (String component : holdDowns.components()) {
-        long left = holdDowns.remaining(component, healthFilter.allPassing(), clock.getAsLong());
+        long left = holdDowns.remaining(component, healthFilter.allPassing(), now);
         if (left <= 0) {
           holdDowns.cancel(component);
-          return new Order(null, component);
+          return new Order(component, null, null);
         }
         timeout = Math.min(timeout, left);
       }
-      if (timeout == Long.MAX_VALUE) {
-        wait();
-      } else {
-        wait(timeout);
+      wait(timeout == Long.MAX_VALUE ? 0 : timeout);
+    }
+    // A process that was replaced gets no more orders, and goes on as without journald.
+    return isClosing() ? null : nextStandBack(Collections.emptyMap());
+  }
+
+  /** Returns an order that brings the host closer to what is wanted, or null. */
+  private Order nextStandBack(Map<String, String> wanted) {
+    for (String component : wanted.keySet()) {
+      if (!terms.containsKey(component) && standingBack.add(component)) {
+        return new Order(component, null, wanted.get(component));
+      }
+    }
+    for (String component : new ArrayList<>(standingBack)) {
+      boolean isOver = !wanted.containsKey(component) && standingBack.remove(component);
+      if (isOver && (replaced || !holdDowns.components().contains(component))) {
+        return new Order(component, null, null);
       }
     }
     return null;
@@ -456,10 +516,15 @@ final class ReporterState {
 
   /** Returns whether an order still applies. */
   synchronized boolean isValid(Order order) {
-    if (!isActive()) {
-      return false;
+    if (order.yield != null) {
+      return isActive() && holds(order.yield);
     }
-    return order.yield == null ? !terms.containsKey(order.component) : holds(order.yield);
+    if (order.standBack != null) {
+      return isActive()
+          && !terms.containsKey(order.component)
+          && holdDowns.standBack(clock.getAsLong()).containsKey(order.component);
+    }
+    return !isClosing();
   }
 
   private boolean holds(Yield yield) {

@@ -7,6 +7,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -59,6 +60,9 @@ final class Standing {
   /** Components that another candidate is able to lead. */
   final Set<String> covered = new HashSet<>();
 
+  /** Why the candidate must not contend, by component. */
+  final Map<String, String> standBack = new TreeMap<>();
+
   // The group's policy; times in milliseconds.
   final int successThreshold;
   final long holdDown;
@@ -77,6 +81,9 @@ final class Standing {
     }
     for (Object component : Json.list(s.get("covered"))) {
       covered.add(String.valueOf(component));
+    }
+    if (s.get("standBack") != null) {
+      Json.object(s.get("standBack")).forEach((c, why) -> standBack.put(c, String.valueOf(why)));
     }
     Map<String, Object> policy = Json.object(s.get("policy"));
     Map<String, Object> health = Json.object(policy.get("health"));

@@ -57,7 +57,8 @@ final class FakeServer implements AutoCloseable {
     if (answer == 201) {
       accepted.addAll(kinds);
     }
-    answer(exchange, answer, answer == 201 ? Json.write(acks) : "refused");
+    String refusal = answer == 403 ? "{\"type\":\"urn:journald:problem:forbidden\"}" : "refused";
+    answer(exchange, answer, answer == 201 ? Json.write(acks) : refusal);
   }
 
   private static String body(HttpExchange exchange) throws IOException {
@@ -71,6 +72,9 @@ final class FakeServer implements AutoCloseable {
 
   private static void answer(HttpExchange exchange, int status, String body) throws IOException {
     byte[] bytes = body.getBytes(StandardCharsets.UTF_8);
+    if (status == 403) {
+      exchange.getResponseHeaders().set("Content-Type", "application/problem+json");
+    }
     exchange.sendResponseHeaders(status, bytes.length);
     try (OutputStream out = exchange.getResponseBody()) {
       out.write(bytes);

@@ -1,5 +1,6 @@
 package io.github.leadershipjournal.client;
 
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
@@ -147,6 +148,51 @@ final class ReporterStateTest {
     assertEquals(2, state.acknowledged(batch, 1), "they are told of once");
     assertEquals(Arrays.asList("grant of web", "confirm of web"), sent());
     assertEquals(2, state.dropped());
+  }
+
+  @Test
+  void followsAPredecessor() throws Exception {
+    state.granted("rest", "S2", "S1");
+    state.granted("web", "S2", Reporter.UNKNOWN_SESSION);
+    assertEquals("S1", Json.object(state.nextBatch().get(0).json.get("data")).get("follows"));
+    assertEquals(Arrays.asList("grant of rest", "revoke of rest", "grant of web"), sent());
+  }
+
+  @Test
+  void reportsAgainWhatWasForbidden() throws Exception {
+    state.confirmed("rest", "S1", "a");
+    state.nextBatch().forEach(state::forbidden);
+    state.contacted();
+    state.ready("rest", "S1", true, "");
+    assertEquals(Arrays.asList("ready of rest"), sent());
+    now += 30_000;
+    state.contacted();
+    assertEquals(Arrays.asList("grant of rest", "confirm of rest"), sent());
+  }
+
+  private void standBack(String life) throws IOException {
+    Standing standing = standing(++sequence, life, true, "", "");
+    standing.standBack.put("rest", "excluded");
+    state.update(standing);
+    ReporterState.Order order = assertDoesNotThrow(state::nextOrder);
+    assertEquals("rest", order.component);
+    assertEquals(life.equals(state.incarnation) ? "excluded" : null, order.standBack);
+    assertTrue(state.isValid(order));
+  }
+
+  @Test
+  void standsBackOnlyAsLongAsJournaldSaysSo() throws Exception {
+    standBack(state.incarnation);
+    stand(++sequence, "", "");
+    assertNull(state.nextOrder().standBack, "the order is over");
+
+    standBack(state.incarnation);
+    now += 90_000;
+    assertNull(state.nextOrder().standBack, "journald is silent");
+
+    standBack(state.incarnation);
+    standBack("another process");
+    assertNull(state.nextOrder());
   }
 
   @Test

@@ -142,7 +142,7 @@ final class ReporterTest {
   /** One event is refused in any company. The others arrive, in order. */
   @Test
   void refusedEventsAreDropped() throws Exception {
-    for (int status : new int[] {400, 413}) {
+    for (int status : new int[] {400, 403, 413}) {
       server.accepted.clear();
       log.messages.clear();
       server.status = kinds -> 503;
@@ -158,7 +158,8 @@ final class ReporterTest {
       assertEquals(24, server.accepted.size(), () -> server.accepted.toString());
       assertEquals("confirm", server.accepted.get(21));
       String refusal = "journald refuses the ready of web, which is dropped: HTTP " + status;
-      assertEquals(1, Collections.frequency(log.messages, refusal), () -> log.messages.toString());
+      long logged = log.messages.stream().filter(m -> m.startsWith(refusal)).count();
+      assertEquals(1, logged, () -> log.messages.toString());
     }
   }
 
