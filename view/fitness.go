@@ -100,9 +100,8 @@ func (g *Group) HasNoSuccessor(c *Component) bool {
 // another candidate, apart from the current leader, that is able to take over
 // or was named in a forced transfer.
 //
-// While the alert NoLeader is active, nobody may stay out, and neither may the one
-// that a transfer names. The result ignores timeouts, so that it changes
-// only when a record is applied.
+// While the alert NoLeader is active, nobody may stay out. The result ignores
+// timeouts, so that it changes only when a record is applied.
 func (g *Group) CanSkipElection(c *Component, k *Candidate) bool {
 	if isAlertActive(c.Alerts, alertNoLeader) {
 		return false
@@ -121,7 +120,7 @@ func (g *Group) CanSkipElection(c *Component, k *Candidate) bool {
 		}
 	}
 
-	return g.chosenSuccessor(c) != k && slices.ContainsFunc(g.candidatesFor(c), func(other *Candidate) bool {
+	return slices.ContainsFunc(g.candidatesFor(c), func(other *Candidate) bool {
 		switch {
 		case other == k, other.Name == holder:
 			return false

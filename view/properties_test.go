@@ -135,6 +135,9 @@ func TestReleasedClientsAgree(t *testing.T) {
 					got.Terms[i].Since = want.Terms[i].Since
 				}
 				got.StandBack = want.StandBack // which released clients don't have
+				if result.Group.IsChosen(result.Group.Candidates[name]) {
+					got.Covered = want.Covered // they keep to their hold-down
+				}
 				require.Equal(t, want, got)
 			}
 		}

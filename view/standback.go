@@ -10,16 +10,14 @@ import (
 // external election, or returns "" (rule StandBack). The elector knows nothing
 // of an operator's orders, so they steer it only if the others stay out.
 //
-// The result changes only with records, not with the time.
+// The result changes only with records, not with the time. [Group.IsChosen] overrides it.
 func (g *Group) StandBackReason(c *Component, k *Candidate) string {
 	isHolder := func(k *Candidate) bool { return c.Term != nil && c.Term.Candidate == k.Name }
 	if g.Policy.Election == policy.Managed || isHolder(k) || isAlertActive(c.Alerts, alertNoLeader) {
 		return ""
 	}
 
-	if chosen := g.chosenSuccessor(c); chosen == k {
-		return ""
-	} else if chosen != nil {
+	if chosen := g.chosenSuccessor(c); chosen != nil && chosen != k {
 		return "leadership is being transferred to " + chosen.Name
 	}
 
@@ -31,6 +29,12 @@ func (g *Group) StandBackReason(c *Component, k *Candidate) string {
 		return "an operator has excluded it"
 	}
 	return ""
+}
+
+// IsChosen reports whether a transfer is waiting for the candidate. It must then contend
+// for all its components, since one elector may decide them together.
+func (g *Group) IsChosen(k *Candidate) bool {
+	return k.Joined != 0 && slices.ContainsFunc(k.Components, func(name string) bool { return g.chosenSuccessor(g.Components[name]) == k })
 }
 
 // MayHaveToStandBack reports whether an order concerns the candidate, so that

@@ -91,8 +91,9 @@ func StateOf(v *view.View, group, candidate string) Candidate {
 		s.Incarnation = k.Incarnation
 		s.Joined = k.Joined != 0
 		s.Health = cmp.Or(k.Rank, unknown)
-		s.Covered = coveredComponents(g, k)
-		s.StandBack = standBackReasons(g, k)
+		if g.Policy.Election != policy.Managed && !g.IsChosen(k) {
+			s.Covered, s.StandBack = coveredComponents(g, k), standBackReasons(g, k)
+		}
 	}
 
 	for _, c := range g.LedBy(candidate) {
@@ -105,9 +106,6 @@ func StateOf(v *view.View, group, candidate string) Candidate {
 // coveredComponents returns the components that another candidate can take
 // over, if this candidate has yielded or must yield.
 func coveredComponents(g *view.Group, k *view.Candidate) (names []string) {
-	if g.Policy.Election == policy.Managed {
-		return nil
-	}
 	mustYield := func(c *view.Component) bool {
 		return c.Term != nil && c.Term.Candidate == k.Name && c.Term.Yield != nil
 	}
@@ -131,7 +129,7 @@ func coveredComponents(g *view.Group, k *view.Candidate) (names []string) {
 }
 
 func standBackReasons(g *view.Group, k *view.Candidate) (reasons map[string]string) {
-	if g.Policy.Election == policy.Managed || k.Joined == 0 {
+	if k.Joined == 0 {
 		return nil
 	}
 	for _, name := range k.Components {

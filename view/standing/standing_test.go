@@ -113,7 +113,7 @@ func TestStandBack(t *testing.T) {
 	s := &testJournal{t, view.New()}
 	epoch := s.append("", &journal.Takeover{Instance: "journald-0", Rules: view.Rules})
 	for _, name := range []string{"a", "b", "c"} {
-		s.append("", &journal.Join{Candidate: name, Incarnation: "1", Components: []string{"rest"}})
+		s.append("", &journal.Join{Candidate: name, Incarnation: "1", Components: []string{"rest", "web"}})
 	}
 	requireStandBack := func(names ...string) {
 		t.Helper()
