@@ -296,6 +296,7 @@ func TestCrashWhileNoInstanceRuns(t *testing.T) {
 	k1.waitRenewals(t, 4)
 	k1.stopRenewing()
 	stopped := time.Now()
+	require.NoError(t, w.log.JetStream().DeleteStream(t.Context(), "KV_alive")) // as with its servers
 
 	other := w.log.NewLease(500 * time.Millisecond)
 	_, err := other.Acquire(t.Context())
@@ -309,6 +310,11 @@ func TestCrashWhileNoInstanceRuns(t *testing.T) {
 		})
 		return isUnknown
 	}, testTimeout, 20*time.Millisecond, "a standby does not know the leader")
+	require.Positive(t, second.LeaseUsed("g", "rest"))
+	w.append("", &journal.Join{Candidate: "k3", Incarnation: "1", Components: []string{"other"}}) // sets its clock
+	second.waitUntil(t, "k3 has joined", func(v *view.View) bool { return v.Group("g").Candidates["k3"] != nil })
+	sinceStop := time.Since(stopped)
+	require.Greater(t, second.LeaseUsed("g", "rest"), float64(sinceStop+leaseDuration/4)/float64(leaseDuration), "it counts from the saved time")
 	require.NoError(t, other.Release(t.Context()))
 	second.waitLeader(t, "k2")
 	second.Read(func(v *view.View) {

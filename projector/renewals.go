@@ -97,9 +97,10 @@ func (p *Projector) LeaseUsed(group, component string) float64 {
 	if !ok {
 		last.at = p.startedAt
 	}
+	used := time.Since(last.at)
 	if proven := p.core.Liveness().ProvenUntil(g, c.Term); last.revision == 0 && !proven.IsZero() {
-		last.at = time.Now().Add(proven.Sub(p.now())) // it has not been heard since the start
+		// It has not been heard since the start. The journal's clock lags until the next record.
+		used = max(used, p.now().Sub(proven))
 	}
-	lease := max(time.Duration(g.Policy.Lease.Duration), last.lease)
-	return float64(time.Since(last.at)) / float64(lease)
+	return float64(used) / float64(max(time.Duration(g.Policy.Lease.Duration), last.lease))
 }

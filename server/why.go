@@ -60,7 +60,7 @@ func (s *Server) explainLeader(
 	inquiry := why.New(key.group, key.component)
 	tryExplain := func() (answer *why.Answer, err error) {
 		reader.read(func(v *view.View, now time.Time, live view.Liveness) {
-			inquiry.Liveness = live
+			inquiry.Liveness, inquiry.Now = live, now
 			if candidate == noCandidate {
 				answer, err = inquiry.Explain(v)
 			} else {

@@ -196,3 +196,15 @@ func TestBlindObserverIsNoAllClear(t *testing.T) {
 	require.Equal(t, checkWarning, s.run("check").code)
 	require.Equal(t, exitUnknown, s.run("replay", "--gaps").code)
 }
+
+// Nobody joins for a Flink job, and an observer may record its term before the JobManager does.
+func TestObservedComponentOfAServiceTakesOrders(t *testing.T) {
+	p := newPast(t)
+	for _, name := range []string{"a", "b"} {
+		p.must("publish", "join", "ns", "candidate="+name, "incarnation=1", "components=dispatcher")
+	}
+	p.must("publish", "grant", "ns/dispatcher", "candidate=a", "session=1")
+	p.lead(byObserver, 0, "a", "1")
+	p.must("transfer", "ns/lock", "--to", "b", "--reason", "test")
+	p.awaitText("/v1/groups/ns/components/lock", `"to":"b"`)
+}

@@ -134,6 +134,9 @@ func (t *componentTerm) confirmationDelay() string {
 }
 
 func (t *componentTerm) endReason() string {
+	if t.Ended.IsZero() && t.State == "unknown" {
+		return "not known"
+	}
 	if t.Ended.IsZero() {
 		return "open"
 	}

@@ -1,10 +1,17 @@
 package main
 
 import (
+	"fmt"
+	"net/http"
+	"strings"
 	"testing"
 	"time"
 
+	"github.com/go-json-experiment/json"
 	"github.com/stretchr/testify/require"
+
+	"github.com/leadership-journal/journald/internal/api"
+	"github.com/leadership-journal/journald/internal/testenv/journald"
 )
 
 // TestUnobservedElection asks for a leader while nobody can observe it, and
@@ -60,4 +67,42 @@ func TestDowntimeIsUnknown(t *testing.T) {
 	require.Contains(t, s.run("replay", "ns/free", "--gaps").out, "the term of a ended; the observation was interrupted")
 	require.NotContains(t, s.run("replay", "ns/free", "--gaps", "--from", since).out, "the term of a ended")
 	require.Contains(t, s.must("replay", "--as-scenario", "ns"), "observer: kubernetes")
+}
+
+// TestUnprovenLeader asks about a leader that has not renewed for longer than the policy
+// says. Its last renewal was for an hour, so the term stays open all through the test.
+func TestUnprovenLeader(t *testing.T) {
+	s := serve(t)
+	setLease := func(lease string) {
+		s.must("publish", "policy", "g", `policy:={"election":"managed","confirmWithin":"1h","lease":{`+lease+`}}`, "actor=a", "reason=test")
+	}
+	setLease(`"duration":"1h","renewEvery":"5s"`)
+	s.must("publish", "join", "g", "candidate=a", "incarnation=1", "components=c")
+	s.awaitText("/v1/groups/g", `"session"`)
+	var terms []api.Term
+	require.NoError(t, json.Unmarshal([]byte(s.must("history", "g/c", "-o", "json")), &terms))
+	s.must("publish", "confirm", "g/c", "candidate=a", "session="+terms[0].Session, "address=a")
+	revision, renewed := uint64(0), time.Time{}
+	renew := func() {
+		text, err := journald.NewClient().Do(t.Context(), http.MethodPut, s.url+"/v1/groups/g/candidates/a/alive",
+			fmt.Appendf(nil, `{"incarnation":"1","revision":%d,"lease":"1h"}`, revision))
+		require.NoError(t, err)
+		var result api.HeartbeatResult
+		require.NoError(t, json.Unmarshal(text, &result))
+		revision, renewed = result.Revision, time.Now()
+	}
+	renew()
+	setLease(`"duration":"1s","renewEvery":"250ms"`)
+
+	require.Eventually(t, func() bool {
+		isUnknown := strings.Contains(s.must("get", "leaders"), "unknown")
+		if !isUnknown && time.Since(renewed) > 2*time.Second {
+			renew() // only a second heartbeat proves that the first was not an old one
+		}
+		return isUnknown
+	}, time.Minute, 50*time.Millisecond)
+	require.Contains(t, s.must("why", "g/c"), "The leader is unknown: no renewal was seen")
+	require.Contains(t, s.must("history", "g/c"), "not known")
+	require.Equal(t, exitUnknown, s.run("replay", "--gaps").code)
+	require.Equal(t, checkWarning, s.run("check").code)
 }

@@ -26,6 +26,8 @@ var ErrUnknown = errors.New("the journal knows nothing of it")
 type Inquiry struct {
 	// Liveness has the leases that are known to have expired. It may be zero.
 	Liveness view.Liveness
+	// Now is the time of Liveness, by the journal's clock.
+	Now time.Time
 
 	group, component string
 

@@ -16,7 +16,7 @@ func (b *answerBuilder) addInterruption() {
 		}
 		b.addPoint("leader", nil, "The leader is unknown: %s since %s. The last known state follows.", cause, formatTime(since))
 	} else if t := b.component.Term; t != nil {
-		if since := b.inquiry.Liveness.UnprovenSince(b.group, t, b.AsOf); !since.IsZero() {
+		if since := b.inquiry.Liveness.UnprovenSince(b.group, t, b.inquiry.Now); !since.IsZero() {
 			b.addPoint("leader", nil, "The leader is unknown: no renewal was seen since %s. The last known state follows.", formatTime(since))
 		}
 	}
