@@ -75,7 +75,7 @@ func (o *observation) handle(ctx context.Context, a arrival) error {
 	if a.Complete {
 		o.isReplaying = resumed
 	}
-	late := !o.syncedAt.IsZero() && a.at.Sub(o.syncedAt) > maxDelay
+	late := !o.syncedAt.IsZero() && (a.followsStall || a.at.Sub(o.syncedAt) > maxDelay)
 	// A store that has failed may have been away since the last report, also for its holders.
 	o.missedChanges, o.failure = o.missedChanges || (late && o.failure != ""), ""
 	late = late || (o.interrupted && o.isReplaying) // however short the restart was

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"log/slog"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/leadership-journal/journald/internal/observer"
@@ -54,6 +55,8 @@ func (s *Source) Predecessors() []string { return s.PredecessorSources }
 type arrival struct {
 	*Report
 	at time.Time
+
+	followsStall bool // it may have waited for this process
 
 	failure error // in place of a report
 }
@@ -158,18 +161,24 @@ func (s *Source) scope() string { return s.Group + " " + s.Scope }
 // watch passes on the reports of the store until ctx ends. After a failure it
 // connects again, and continues at the last report.
 func (s *Source) watch(ctx context.Context, revision string, arrivals chan<- arrival) {
+	var stalls stallWatch
+	var watching sync.WaitGroup
+	watching.Go(func() { stalls.run(ctx) })
+	defer watching.Wait()
+
 	for ctx.Err() == nil {
 		for wait := range retry.Backoff(ctx, minWait, maxWait) {
 			connected, reportedAt := false, time.Time{}
 			err := s.Store.Watch(ctx, revision, func(r *Report) error {
 				// The first heartbeat after a stall may be an answer from before it.
-				if !reportedAt.IsZero() && time.Since(reportedAt) > maxDelay && r.isHeartbeat() {
+				followsStall := stalls.followsStall(time.Now())
+				if !reportedAt.IsZero() && (followsStall || time.Since(reportedAt) > maxDelay) && r.isHeartbeat() {
 					reportedAt = time.Time{}
 					return nil
 				}
 				reportedAt = time.Now()
 				select {
-				case arrivals <- arrival{Report: r, at: time.Now()}:
+				case arrivals <- arrival{Report: r, at: time.Now(), followsStall: followsStall}:
 					connected = true
 					revision = r.Revision
 					return nil
