@@ -60,6 +60,9 @@ final class Host implements Orders, Log {
       case "granted":
         reporter.granted(w[1], w[2]);
         break;
+      case "follows":
+        reporter.granted(w[1], w[2], w[3]);
+        break;
       case "confirmed":
         reporter.confirmed(w[1], w[2], w[3]);
         break;
@@ -102,6 +105,11 @@ final class Host implements Orders, Log {
   @Override
   public void onYield(Yield order) {
     say("yield\t" + order.component() + "\t" + order.session() + "\t" + order.successor());
+  }
+
+  @Override
+  public void onStandBack(String component, String reason) {
+    say("stand back\t" + component + "\t" + reason);
   }
 
   @Override
