@@ -14,28 +14,39 @@ import (
 	"github.com/leadership-journal/journald/internal/testenv"
 )
 
-const (
+// Each scenario has a process of its own, and sets these first.
+var (
 	// lockLife is the time from the last renewal of any lock to its lapse.
-	lockLife        = 4 * time.Second
-	leaderlessAfter = 6 * time.Second
+	lockLife        time.Duration
+	leaderlessAfter time.Duration
 	// A long outage leaves some seconds in which `check` must not be OK.
-	longOutage = leaderlessAfter + alertWithin + 3*time.Second
+	longOutage time.Duration
 )
 
 // TestTruth compares journald's answers with the log in which the workers of
 // many kinds of elections record their work. It begins with one scene of each
-// kind, and goes on with random ones for CHAOS_TRUTH seconds.
+// kind, and goes on with random ones for CHAOS_TRUTH seconds. The cluster has three
+// members, and each client the least role.
 func TestTruth(t *testing.T) {
 	if os.Getenv(scenarioDirectory) == "" {
 		t.Run("install Consul", func(t *testing.T) { testenv.Consul(t) }) // the scenario has no route out
+		t.Parallel()
 	}
+	t.Run("single", func(t *testing.T) { compareWithTruth(t, 1, 4*time.Second) })
+	t.Run("cluster", func(t *testing.T) { compareWithTruth(t, 3, 10*time.Second) }) // its shortest lease
+}
+
+func compareWithTruth(t *testing.T, size int, life time.Duration) {
 	isolated(t, func() {
-		w := newWorld(t)
+		lockLife, leaderlessAfter = life, life+2*time.Second
+		longOutage = leaderlessAfter + alertWithin + 3*time.Second
+		w := newWorld(t, size)
 		w.play(w.everywhere(killLeader))
 		w.play(w.everywhere(freezeLeader, stopLeader))
 		w.play(w.everywhere(killAll, freezeAll))
 		w.play(w.everywhere(stopAll))
 		w.play(w.everywhere(killLeader, stopLeader, leaveAlone), blackout{w.journald, syscall.SIGKILL, 2 * lockLife})
+		w.play(w.everywhere(stopLeader), blackout{w.journald, syscall.SIGSTOP, 1700 * time.Millisecond})
 		w.play(w.everywhere(leaveAlone),
 			blackout{w.kubeEtcd, syscall.SIGSTOP, longOutage + lockLife},
 			blackout{w.etcd, syscall.SIGSTOP, longOutage + lockLife},

@@ -21,8 +21,6 @@ const (
 	lastSeenWithin = 6*time.Second + tolerance
 	// findsWithin is the time to find a server again that has returned.
 	findsWithin = 7 * time.Second
-	// blindWithin is the time to notice that a store no longer answers.
-	blindWithin = lockLife + leaderlessAfter
 	// alertWithin is the delay of an alert, and of its end.
 	alertWithin = 2 * time.Second
 
@@ -125,6 +123,9 @@ func (w *world) judge() {
 	w.writeFile("truth.log", truth.String())
 	w.compareAlerts(&total)
 	total.checks = len(w.checks)
+	if w.t.Failed() {
+		w.fetch("events.json", new(any), "get", "events")
+	}
 	w.log.Printf("TOTAL %s: %s | lateTimer=%.2fs", w.t.Name(), total, w.stalled(whole).Seconds())
 }
 
@@ -233,7 +234,12 @@ func (t *trial) compareTimes() {
 func (t *trial) compareAt(at time.Time, outages []span) string {
 	near := t.w.around(at)
 	if slices.ContainsFunc(t.unobserved, func(n entry) bool { return n.span().has(at) }) {
-		if t.total.unknown += compareEvery; !t.couldNotKnow(moment(at)) {
+		// A store that may have restarted shows only a lock's life later whether the holder has survived.
+		since := moment(at)
+		if t.store == t.w.etcd || t.store == t.w.consul {
+			since = since.widened(max(lockLife+2*tolerance-findsWithin, 0), 0)
+		}
+		if t.total.unknown += compareEvery; !t.couldNotKnow(since) && t.w.stalled(moment(at)) < tolerance/2 {
 			return "journald says that it does not know, and could have known"
 		}
 		return ""
@@ -346,6 +352,7 @@ func (t *trial) compareTerms() {
 // compareChecks demands that `check` names each long outage, and each long
 // absence of the store.
 func (t *trial) compareChecks() {
+	blindWithin := lockLife + leaderlessAfter // the time to notice that a store no longer answers
 	for _, outage := range t.outages() {
 		due := outage.widened(-leaderlessAfter-alertWithin-t.w.stalled(outage), -tolerance)
 		if due.length() > 0 && !t.isFarewell(outage) {

@@ -28,14 +28,14 @@ import (
 
 // All servers of TestTruth run on the hub.
 const (
-	journaldURL = "http://127.0.0.1:8086"
-	etcdURL     = "http://127.0.0.1:2379"
-	consulURL   = "http://127.0.0.1:8500"
+	etcdURL   = "http://127.0.0.1:2379"
+	consulURL = "http://127.0.0.1:8500"
 )
 
-// world is the state of TestTruth: one journald, the stores and the elections.
+// world is the state of TestTruth: journald, the stores and the elections.
 type world struct {
 	*cluster
+	size       int // the number of journald's members, 1 or 3
 	program    string
 	kubeconfig string
 	web        *http.Client
@@ -48,14 +48,13 @@ type world struct {
 	stalls []span    // in which the machine did not run this process; likewise
 }
 
-func newWorld(t *testing.T) *world {
-	w := &world{cluster: newCluster(t, 0, 0), program: setting[string](t, "CHAOS_PROGRAM"), web: &http.Client{Timeout: time.Second}}
+func newWorld(t *testing.T, size int) *world {
+	w := &world{cluster: newCluster(t, 0, 0), size: size, program: setting[string](t, "CHAOS_PROGRAM"), web: &http.Client{Timeout: time.Second}}
 	t.Chdir(w.dir)
 	t.Cleanup(w.endWorkload)
 	namespace := w.startKubernetes()
 	w.startStores()
-	w.journald = w.startServer("journald", journaldURL+"/readyz", w.program, "serve", "--config", w.writeFile("journald.yaml", fmt.Sprintf(`
-data: journald.data
+	config := fmt.Sprintf(`
 defaults: {policy: {leaderlessAfter: %s, flapping: 1000}}
 groups: [{name: managed, policy: {election: managed, lease: {duration: %s, renewEvery: 1s}}}]
 kubernetes: {kubeconfig: %s}
@@ -63,7 +62,14 @@ observe:
   kubernetes: {namespaces: [%s]}
   etcd: {servers: [%q], prefix: /apps}
   consul: {servers: [%q], prefix: apps}
-`, leaderlessAfter, lockLife, w.kubeconfig, namespace, etcdURL, consulURL)))
+`, leaderlessAfter, lockLife, w.kubeconfig, namespace, etcdURL, consulURL)
+	if size > 1 {
+		config += w.createTokens([]string{
+			"reported-1", "reported-2", "reported-skewed-1", "reported-skewed-2", "half-reported-1",
+			"agent-1", "agent-2", "candidate-skewed-1", "candidate-skewed-2",
+		})
+	}
+	w.startJournald(config)
 
 	for _, e := range []*election{
 		{name: "lease", store: w.apiServer, group: namespace, kinds: [2]string{"lease", "lease"}},
@@ -308,7 +314,8 @@ func (e *election) command(c *contender, skew time.Duration) []string {
 	default:
 		return []string{
 			setting[string](w.t, "CHAOS_WORKER"), "-kind", c.kind, "-name", c.name, "-group", e.group, "-component", e.name,
-			"-server", journaldURL, "-kubeconfig", w.kubeconfig, "-program", w.program, "-lease", lockLife.String(), "-skew", skew.String(),
+			"-server", w.journaldURLs(), "-token-file", w.tokenFile(c.name), "-kubeconfig", w.kubeconfig, "-program", w.program,
+			"-lease", lockLife.String(), "-skew", skew.String(),
 		}
 	}
 }
@@ -368,7 +375,9 @@ func (e *election) isSteady() bool {
 func (w *world) query(result any, timeout time.Duration, args ...string) ([]byte, error) {
 	ctx, cancel := context.WithTimeout(w.t.Context(), patience)
 	defer cancel()
-	cmd := exec.CommandContext(ctx, w.program, append(args, "--server", journaldURL, "--timeout", timeout.String())...)
+	role := map[bool]string{true: "auditor", false: "observer"}[args[0] == "replay"]
+	args = append(args, "--server", w.journaldURLs(), "--token-file", w.tokenFile(role), "--timeout", timeout.String())
+	cmd := exec.CommandContext(ctx, w.program, args...)
 	var messages bytes.Buffer
 	cmd.Env, cmd.Stderr = []string{}, &messages
 	output, _ := cmd.Output()

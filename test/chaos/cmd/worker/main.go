@@ -37,9 +37,9 @@ import (
 const workEvery = 100 * time.Millisecond
 
 type worker struct {
-	name, group, component      string
-	server, kubeconfig, program string
-	lease, skew                 time.Duration
+	name, group, component                 string
+	server, tokenFile, kubeconfig, program string
+	lease, skew                            time.Duration
 }
 
 func main() {
@@ -49,6 +49,7 @@ func main() {
 	flag.StringVar(&w.group, "group", "", "group, and namespace of the Lease")
 	flag.StringVar(&w.component, "component", "", "managed component, or name of the Lease")
 	flag.StringVar(&w.server, "server", "", "URL of journald")
+	flag.StringVar(&w.tokenFile, "token-file", "", "file with the token for journald")
 	flag.StringVar(&w.kubeconfig, "kubeconfig", "", "file with the access to Kubernetes")
 	flag.StringVar(&w.program, "program", "", "journald, for the agent")
 	flag.DurationVar(&w.lease, "lease", 0, "duration of the Lease")
@@ -100,7 +101,7 @@ func (w *worker) elect(ctx context.Context, identity string, lead func(context.C
 	if err != nil {
 		return err
 	}
-	config.Timeout = w.lease / 2
+	config.Timeout = 2 * time.Second // client-go works on while it tries to release a lost Lease
 	leases, err := coordination.NewForConfig(config)
 	if err != nil {
 		return err
@@ -187,7 +188,7 @@ func (l skewedLock) Update(ctx context.Context, r resourcelock.LeaderElectionRec
 // report runs a candidate. Without an elector journald elects.
 func (w *worker) report(ctx context.Context, component string, elector candidate.Elector) error {
 	logger := slog.New(slog.NewTextHandler(os.Stderr, nil)).With("worker", w.name)
-	connection, err := client.Open(ctx, client.Options{Server: w.server, Group: w.group, Logger: logger})
+	connection, err := client.Open(ctx, client.Options{Server: w.server, TokenFile: w.tokenFile, Group: w.group, Logger: logger})
 	if err != nil {
 		return err
 	}
@@ -232,8 +233,9 @@ func (w *worker) followAgent(ctx context.Context) error {
 
 	file := w.name + ".yaml"
 	config := fmt.Appendf(nil, `{server: %q, group: %s, candidate: %s, components: [%s], address: "%[3]s:80", election: managed,
-  probe: {off: true}, stopWithin: %[5]s, hooks: {onGranted: {http: {url: "%[6]s/granted"}}, onRevoked: {http: {url: "%[6]s/revoked"}}}}`,
-		w.server, w.group, w.name, w.component, w.lease, hooks.URL)
+  probe: {off: true}, stopWithin: %[5]s, hooks: {onGranted: {http: {url: "%[6]s/granted"}}, onRevoked: {http: {url: "%[6]s/revoked"}}},
+  tokenFile: %[7]q}`,
+		w.server, w.group, w.name, w.component, w.lease, hooks.URL, w.tokenFile)
 	if err := os.WriteFile(file, config, 0o600); err != nil {
 		return err
 	}
