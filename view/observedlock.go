@@ -109,6 +109,14 @@ func namesOf(holder *journal.LeaderInfo) []string {
 // acquisition of its lock, for which the two are one holding under any names.
 const SameHoldingWithin = 3 * time.Second
 
+// namesObservedHolder reports whether a service's grant has the session of the observer's open
+// term, with another name. Flink's lock has only a random id for its holder.
+func (f *recordApplier) namesObservedHolder(d *journal.Grant) bool {
+	t := f.component.Term
+	return f.group.datesWork() && f.component.FromObserver() && t != nil && t.Stopped == 0 && d.Decision == nil &&
+		t.Session == d.Session && t.Candidate != d.Candidate
+}
+
 // continuesHolding reports whether a grant is about the same holding as the open
 // term (rule OneHolding).
 func (f *recordApplier) continuesHolding(d *journal.Grant, observed bool) bool {
@@ -116,7 +124,7 @@ func (f *recordApplier) continuesHolding(d *journal.Grant, observed bool) bool {
 	switch {
 	case !f.group.datesWork() || t == nil || t.Stopped != 0 || d.Decision != nil:
 		return false
-	case d.Continues == t.Session:
+	case d.Continues == t.Session, d.Session == t.Session:
 		return true
 	case observed == c.FromObserver():
 		return false
@@ -135,6 +143,9 @@ func (f *recordApplier) renameTerm(d *journal.Grant) {
 	before, leaderlessSince := c.handoverState(), c.LeaderlessSince
 	f.supersedeTerm(d.Candidate, originGuardedTarget)
 	c.Sessions[len(c.Sessions)-1] = Session{ID: old.Session, Candidate: old.Candidate, idSuffix: sessionIDSuffix(old.Session)}
+	if d.Session == old.Session {
+		c.Sessions = c.Sessions[:len(c.Sessions)-1]
+	}
 	c.mutableHandover().Told, c.Handover.Released = before.Told, before.Released
 	c.Terms, c.LeaderlessSince = c.Terms[:len(c.Terms)-1], leaderlessSince
 

@@ -123,6 +123,10 @@ func TestReleasedClientsAgree(t *testing.T) {
 				r.Event.Data = &journal.Takeover{Instance: d.Instance, Rules: min(d.Rules, 2)}
 			}
 			old := released.Apply(&r)
+			if _, ok := r.Event.Data.(*journal.Grant); ok && old.Verdict == view.Duplicate && result.Verdict == view.Applied {
+				require.True(t, old.Component.FromObserver(), "ADR 28 has one exception: a service names the holder of an observed session")
+				return
+			}
 			require.Equal(t, old.Verdict == view.Applied, result.Verdict == view.Applied, "record %d", r.Sequence)
 			if result.Group == nil {
 				continue

@@ -44,7 +44,9 @@ func (f *recordApplier) applyGrant(d *journal.Grant) Result {
 
 	// The lock's revision is remembered even if the grant is rejected below.
 	older := c.recordLockRevision(d.Lock)
+	observed := !f.group.usesLegacyRules() && isFromObserver(f.record.Event.Source)
 	switch {
+	case !observed && f.namesObservedHolder(d):
 	case c.Term != nil && c.Term.Session == d.Session:
 		return f.result(Duplicate, "the session is open already, held by "+c.Term.Candidate)
 	case c.endedSession(d.Session) != nil:
@@ -56,7 +58,6 @@ func (f *recordApplier) applyGrant(d *journal.Grant) Result {
 			d.Lock.Revision))
 	}
 
-	observed := !f.group.usesLegacyRules() && isFromObserver(f.record.Event.Source)
 	follows := c.Term != nil && (d.Follows == c.Term.Session || d.Follows == journal.AnySession)
 	switch {
 	case f.continuesHolding(d, observed):

@@ -117,12 +117,15 @@ func TestOutputsAgreeOnDowntime(t *testing.T) {
 
 // See rule OneHolding.
 func TestOneHoldingIsOneTerm(t *testing.T) {
-	p := newPast(t)
-	p.lead(byObserver, 0, "pod-a_1234", "lock")
-	p.lead("candidate/pod-a", 1, "pod-a", "own")
-	require.Equal(t, 1, strings.Count(p.must("history", "ns/lock", "-o", "jsonl"), "\n"))
-	require.Regexp(t, `ns/lock +confirmed +pod-a `, p.must("get", "leaders"))
-	require.Zero(t, p.run("check").code)
+	for holder, session := range map[string]string{"pod-a_1234": "lock", "a-random-id": "own"} {
+		p := newPast(t)
+		p.lead(byObserver, 0, holder, session)
+		p.lead("candidate/pod-a", 60, "pod-a", "own")
+		require.Regexp(t, `ns/lock +confirmed +pod-a `, p.must("get", "leaders"))
+		require.Zero(t, p.run("check").code)
+		p.send("candidate/pod-a", 70, "revoke", `"session":"own","reason":"shutdown"`)
+		require.Equal(t, 1, strings.Count(p.must("history", "ns/lock", "-o", "jsonl"), "\n"))
+	}
 }
 
 // See rule ElectionEnd and rule LockAbandoned.
