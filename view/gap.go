@@ -121,6 +121,14 @@ func (f *recordApplier) stopWork(c *Component, at time.Time) {
 	}
 }
 
+// forgetStopAfter drops a stop that is later than the release of the holder's lock,
+// such as that of its leave.
+func (c *Component) forgetStopAfter(released time.Time) {
+	if stopped := c.Term.StoppedAt(); stopped.After(released) && stopped.Equal(c.LeaderlessSince) {
+		c.Term.Stopped, c.LeaderlessSince = 0, time.Time{}
+	}
+}
+
 // noteFirstCandidate starts the time of rule NoLeader for the components that have
 // ended in order, and now get a candidate again.
 func (f *recordApplier) noteFirstCandidate(components []string) {

@@ -449,6 +449,9 @@ func (f *recordApplier) applyRevoke(d *journal.Revoke) Result {
 		ended = minTime(cmp.Or(d.Lease.Proven, d.Lease.Renewed), f.view.time)
 	}
 	if f.group.datesWork() {
+		if d.Lease == nil && isFromObserver(f.record.Event.Source) {
+			c.forgetStopAfter(ended)
+		}
 		f.stopWork(c, ended)
 		f.noteVacancy(d)
 	} else if ended.Before(f.view.time) {

@@ -35,8 +35,12 @@ func (p *past) at(second int) string {
 func (p *past) send(source string, second int, kind, data string) {
 	p.t.Helper()
 	p.count++
-	event := fmt.Sprintf(`{"specversion":"1.0","id":"%d","source":%q,"type":"leadership.%s.v1","subject":"ns/lock","time":%q,"data":{%s}}`,
-		p.count, source, kind, p.at(second), data)
+	subject := "ns/lock"
+	if kind == "join" || kind == "leave" {
+		subject = "ns"
+	}
+	event := fmt.Sprintf(`{"specversion":"1.0","id":"%d","source":%q,"type":"leadership.%s.v1","subject":%q,"time":%q,"data":{%s}}`,
+		p.count, source, kind, subject, p.at(second), data)
 	r := call(p.t.Context(), event+"\n", p.environ, "publish", "-f", "-")
 	require.Zero(p.t, r.code, r.err)
 }
@@ -72,6 +76,13 @@ func TestOutputsAgreeOnDowntime(t *testing.T) {
 			p.lapse(10, 25, "1", "lapsed")
 			p.lead(byObserver, 28, "b", "2")
 			p.send(byObserver, 29, "watch", overdue+fmt.Sprintf(`,"until":%q`, p.at(10)))
+		},
+		"the observer finds the release after the holder has left": func(p *past) {
+			p.lead(byObserver, 0, "a", "1")
+			p.send("candidate/a", 0, "join", `"candidate":"a","incarnation":"1","components":["lock"]`)
+			p.send("candidate/a", 14, "leave", `"candidate":"a","incarnation":"1"`)
+			p.send(byObserver, 10, "revoke", `"session":"1","reason":"released","end":"released"`)
+			p.lead(byObserver, 28, "b", "2")
 		},
 		"a service reports late": func(p *past) {
 			p.lead("candidate/a", 0, "a", "1")
