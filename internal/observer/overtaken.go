@@ -68,6 +68,9 @@ func (r *Recorder) recordOvertakenHolding(ctx context.Context, e *Election) erro
 		i := slices.IndexFunc(terms, func(s view.Session) bool { return !s.Period().Since.After(at) })
 		if i > 0 && terms[i].Period().Until.Before(e.Since) && !isRecordedAsUnknown(g, c, terms[i-1].Period().Since) {
 			next = terms[i-1].Period().Since
+			if view.HoldsLock(terms[i-1].Candidate, e.Leader) && next.Sub(e.Since) <= view.SameHoldingWithin {
+				next = time.Time{} // that is its own report
+			}
 		}
 	})
 	if next.IsZero() {

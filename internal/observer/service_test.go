@@ -237,3 +237,24 @@ func TestComponentWithTheSessionOfAService(t *testing.T) {
 		})
 	}
 }
+
+// The API server was slow, so the service began its work some time after it had taken the lock.
+func TestOwnLateGrantHidesNoHolding(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		j := observertest.InMemory(t)
+		r := j.Recorder("kubernetes")
+		reportTerm(j, "a")
+		report(j, "a", &journal.Revoke{Session: "own-a", Reason: "shutdown"})
+		sleep.For(t.Context(), time.Minute)
+
+		held := heldBy("b_77aa", "2", time.Now())
+		held.NoChangesMissed = true
+		sleep.For(t.Context(), 2*time.Second)
+		reportTerm(j, "b")
+		record(t, r, held)
+		j.Read(func(v *view.View) {
+			g := v.Group(lock.Group)
+			require.Empty(t, g.UnobservedPeriods(g.Components[lock.Component]))
+		})
+	})
+}
