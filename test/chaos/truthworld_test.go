@@ -234,7 +234,7 @@ type election struct {
 type contender struct {
 	name, kind string
 	process    *process
-	isFrozen   bool
+	frozenAt   time.Time // zero unless it is frozen
 }
 
 // holding is a time in which one worker worked.
@@ -274,7 +274,9 @@ func (e *election) hit(c *contender, a act) {
 	if a == stopAll {
 		e.farewells = append(e.farewells, time.Now())
 	}
-	c.isFrozen = a.signal() == syscall.SIGSTOP
+	if a.signal() == syscall.SIGSTOP {
+		c.frozenAt = time.Now()
+	}
 	signalTo(c.process, a.signal())
 	if a.signal() != syscall.SIGTERM {
 		_ = syscall.Kill(-c.process.cmd.Process.Pid, a.signal()) // fails if there is no agent
@@ -285,12 +287,15 @@ func (e *election) hit(c *contender, a act) {
 func (e *election) revive() {
 	for _, c := range e.workers {
 		switch {
-		case c.isFrozen:
+		case !c.frozenAt.IsZero():
+			if e.working() == nil { // a slow restart of a server may have delayed the freeze
+				e.w.pause(time.Until(c.frozenAt.Add(lockLife + 2*tolerance)))
+			}
 			if e.read(); e.newest().worker == c {
 				e.newest().isOver = true
 			}
 			e.w.log.Printf("  %s is thawed", c.name)
-			c.isFrozen, e.thaws = false, append(e.thaws, time.Now())
+			c.frozenAt, e.thaws = time.Time{}, append(e.thaws, time.Now())
 			require.NoError(e.w.t, syscall.Kill(-c.process.cmd.Process.Pid, syscall.SIGCONT))
 		case c.process == nil || c.process.mayExit.Load():
 			e.w.await(c.name+" has ended", func() bool { return !c.process.runs() })
