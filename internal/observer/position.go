@@ -12,6 +12,7 @@ import (
 	"github.com/nats-io/nats.go/jetstream"
 
 	"github.com/leadership-journal/journald/internal/natsconn"
+	"github.com/leadership-journal/journald/view"
 )
 
 // Position is the point up to which a source has recorded the changes of its
@@ -29,6 +30,10 @@ type Position struct {
 
 	// HasFound is set if the source has ever found an election.
 	HasFound bool `json:"hasFound,omitzero"`
+
+	// Takeover is the epoch of the instance that has saved the position, or 0 for
+	// an older release. The recorder sets it.
+	Takeover uint64 `json:"takeover,omitzero"`
 }
 
 // SaveInterval is how often a source should call [Recorder.SavePosition].
@@ -136,6 +141,9 @@ func (r *Recorder) Position(ctx context.Context) (p Position, err error) {
 func (r *Recorder) SavePosition(ctx context.Context, p Position) error {
 	if r.positions == nil {
 		return nil
+	}
+	if r.journal != nil {
+		r.journal.Read(func(v *view.View) { p.Takeover, _ = v.Projector() })
 	}
 	if err := r.positions.save(ctx, bucketKey(r.sourceName), p); err != nil {
 		return fmt.Errorf("save the position of the observer %s: %w", r.sourceName, err)

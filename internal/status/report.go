@@ -37,6 +37,8 @@ func (s *Sampler) Report() Report {
 		wanted = max(wanted, 3)
 	}
 
+	takeover := s.opts.Progress().Epoch
+
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	switch {
@@ -63,6 +65,7 @@ func (s *Sampler) Report() Report {
 		case r.Active != api.True:
 		case seen.fault != "":
 			o.State, o.Fault = api.Blind, seen.fault
+		case seen.takeover != 0 && seen.takeover < takeover: // it has not caught up on this instance
 		case time.Since(seen.at) < observingWithin:
 			o.State = api.Observing
 		}

@@ -257,8 +257,9 @@ func (s *Sampler) readHolder(ctx context.Context) (instance string, err error) {
 
 // observerSample is the last word of an observer, which runs on the active instance.
 type observerSample struct {
-	at    time.Time // of its position
-	fault string
+	at       time.Time // of its position
+	takeover uint64    // likewise
+	fault    string
 }
 
 func (s *Sampler) sampleObserver(ctx context.Context, name string) {
@@ -267,6 +268,6 @@ func (s *Sampler) sampleObserver(ctx context.Context, name string) {
 	if err == nil && faultErr == nil {
 		s.mu.Lock()
 		defer s.mu.Unlock()
-		s.observers[name] = observerSample{position.At, fault}
+		s.observers[name] = observerSample{position.At, position.Takeover, fault}
 	}
 }

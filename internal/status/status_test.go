@@ -258,10 +258,13 @@ func TestObserverWorksIfItsPositionAdvances(t *testing.T) {
 		recorder := observer.NewRecorder(name, nil, observer.NewPositions(js, 1))
 		require.NoError(t, recorder.SavePosition(t.Context(), observer.Position{At: at}))
 	}
-	s, _ := run(t, status.Options{JetStream: js, Instance: "a", Observers: []string{"consul", "patroni", "etcd"}},
-		status.Progress{Active: true})
+	former := observer.NewRecorder("kubernetes", nil, observer.NewPositions(js, 1))
+	require.NoError(t, former.SavePosition(t.Context(), observer.Position{At: time.Now(), Takeover: 1}))
+	s, _ := run(t, status.Options{JetStream: js, Instance: "a", Observers: []string{"kubernetes", "consul", "patroni", "etcd"}},
+		status.Progress{Active: true, Epoch: 7})
 	await(t, s, func(c require.TestingT, r status.Report) {
 		require.Equal(c, []api.ObserverState{
+			{Name: "kubernetes", State: api.Unknown},
 			{Name: "consul", State: api.Unknown}, {Name: "patroni", State: api.Unknown}, {Name: "etcd", State: api.Observing},
 		}, r.Observers)
 	})
