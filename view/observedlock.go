@@ -131,6 +131,9 @@ func (f *recordApplier) continuesHolding(d *journal.Grant, observed bool) bool {
 	case observed: // both have reported at the same moment
 		return HoldsLock(t.Candidate, &journal.LeaderInfo{Candidate: d.Candidate}) && f.occurredAt.Sub(t.Since).Abs() <= SameHoldingWithin
 	}
+	if unknown := f.group.UnobservedSince(c); !unknown.IsZero() && f.occurredAt.Sub(maxTime(unknown, t.Since)) > SameHoldingWithin {
+		return false // it may have lost the lock, and taken it again
+	}
 	holder := c.Leader()
 	isNamed := holder != nil && holder.Session == t.Session && HoldsLock(d.Candidate, holder)
 	return isNamed || (!c.Handover.LockHasNames && f.occurredAt.Sub(t.Since).Abs() <= SameHoldingWithin)

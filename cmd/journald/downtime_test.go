@@ -84,6 +84,15 @@ func TestOutputsAgreeOnDowntime(t *testing.T) {
 			p.send(byObserver, 10, "revoke", `"session":"1","reason":"released","end":"released"`)
 			p.lead(byObserver, 28, "b", "2")
 		},
+		"the same holder returns, and reports before the observer": func(p *past) {
+			p.lead(byObserver, 0, "a", "1")
+			overdue := fmt.Sprintf(`"target":"kubernetes","gap":true,"reason":"overdue","since":%q`, p.at(10))
+			p.send(byObserver, 26, "watch", overdue)
+			p.lead("candidate/a", 28, "a", "2")
+			p.send(byObserver, 29, "watch",
+				fmt.Sprintf(`"target":"kubernetes","gap":true,"vacant":"lapsed","since":%q,"until":%q`, p.at(10), p.at(25)))
+			p.send(byObserver, 29, "watch", overdue+fmt.Sprintf(`,"until":%q`, p.at(10)))
+		},
 		"a service reports late": func(p *past) {
 			p.lead("candidate/a", 0, "a", "1")
 			p.send("candidate/a", 10, "revoke", `"session":"1","reason":"lost"`)
