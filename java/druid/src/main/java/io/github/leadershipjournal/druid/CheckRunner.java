@@ -27,7 +27,8 @@ final class CheckRunner implements AutoCloseable {
     void add(String check, String failure);
   }
 
-  private final Check check;
+  private final String name;
+  private final LeadershipHealthCheck check;
   private final Duration period;
   private final Duration timeout;
   private final Results results;
@@ -35,13 +36,14 @@ final class CheckRunner implements AutoCloseable {
   private final ExecutorService threads;
   private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
 
-  CheckRunner(Check check, JournaldConfig config, Results results) {
+  CheckRunner(String name, LeadershipHealthCheck check, JournaldConfig config, Results results) {
+    this.name = name;
     this.check = check;
     this.period = Duration.ofMillis(config.checkPeriod.getMillis());
     this.timeout = Duration.ofMillis(config.checkTimeout.getMillis());
     this.results = results;
     this.verdict = new Verdict(config.failureThreshold);
-    this.threads = Executors.newCachedThreadPool(Daemons.named("journald-check-" + check.name()));
+    this.threads = Executors.newCachedThreadPool(Daemons.named("journald-check-" + name));
   }
 
   void start() {
@@ -54,7 +56,7 @@ final class CheckRunner implements AutoCloseable {
   }
 
   String name() {
-    return check.name();
+    return name;
   }
 
   /** Calls the listener when the verdict has changed. It must not block. */
@@ -78,7 +80,7 @@ final class CheckRunner implements AutoCloseable {
   }
 
   private void runOnce() throws InterruptedException {
-    Future<String> run = threads.submit(check::run);
+    Future<String> run = threads.submit(check::getUnhealthyReason);
     long began = System.nanoTime();
     boolean late = false;
     for (Duration wait = timeout; ; wait = SOON) {
@@ -106,7 +108,7 @@ final class CheckRunner implements AutoCloseable {
 
   private void add(String reason) {
     boolean changed = verdict.add(reason);
-    results.add(check.name(), reason);
+    results.add(name, reason);
     if (changed) {
       listeners.forEach(Runnable::run);
     }

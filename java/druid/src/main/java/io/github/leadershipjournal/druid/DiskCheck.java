@@ -16,7 +16,7 @@ import java.util.Locale;
 import java.util.stream.Collectors;
 
 /** Fails if one of the directories has too little space, or takes no writes. */
-final class DiskCheck implements Check {
+final class DiskCheck implements LeadershipHealthCheck {
   private static final int PROBE_BYTES = 4096;
 
   private final List<Path> paths;
@@ -37,12 +37,7 @@ final class DiskCheck implements Check {
   }
 
   @Override
-  public String name() {
-    return "disk";
-  }
-
-  @Override
-  public String run() throws IOException {
+  public String getUnhealthyReason() throws IOException {
     for (Path path : paths) {
       if (!Files.isDirectory(path)) {
         return path + " is not a directory";

@@ -2,6 +2,7 @@ package io.github.leadershipjournal.druid;
 
 import java.time.Duration;
 import java.util.List;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.apache.druid.java.util.common.DateTimes;
 import org.apache.druid.server.coordinator.duty.DutyGroupStatus;
@@ -10,32 +11,45 @@ import org.apache.druid.server.coordinator.duty.DutyGroupStatus;
  * Fails for a Coordinator that leads and assigns no segments. Duties that were paused by an
  * operator still begin.
  */
-final class DutyCheck implements Check {
+final class DutyCheck implements LeadershipHealthCheck {
   private static final String ASSIGNING = "HistoricalManagementDuties";
 
   private final Supplier<List<DutyGroupStatus>> groups;
   private final Supplier<Duration> leading;
   private final Duration timeout;
+  private final Consumer<LinkageError> onUnreadable;
+  private volatile boolean unreadable;
 
   /**
    * Makes a check.
    *
    * @param groups the duties, as the Coordinator's own API shows them
    * @param leading for how long this node has led; zero if it does not
+   * @param onUnreadable hears, once, that this Druid shows its duties in another way
    */
-  DutyCheck(Supplier<List<DutyGroupStatus>> groups, Supplier<Duration> leading, Duration timeout) {
+  DutyCheck(
+      Supplier<List<DutyGroupStatus>> groups,
+      Supplier<Duration> leading,
+      Duration timeout,
+      Consumer<LinkageError> onUnreadable) {
     this.groups = groups;
     this.leading = leading;
     this.timeout = timeout;
+    this.onUnreadable = onUnreadable;
   }
 
   @Override
-  public String name() {
-    return "duties";
+  public String getUnhealthyReason() {
+    try {
+      return unreadable ? null : idleness();
+    } catch (LinkageError e) { // it says nothing about the duties
+      unreadable = true;
+      onUnreadable.accept(e);
+      return null;
+    }
   }
 
-  @Override
-  public String run() {
+  private String idleness() {
     Duration idle = leading.get();
     if (idle.compareTo(timeout) <= 0) {
       return null;

@@ -38,4 +38,17 @@ final class EventLog implements Log {
   void alert(String message, Throwable cause) {
     writer.execute(() -> LOGGER.makeAlert(cause, "%s", message).emit());
   }
+
+  /** Emits an alert, and then runs a task on the same thread, which is one of its own. */
+  void alertThen(String message, Throwable cause, Runnable task) {
+    Runnable both =
+        () -> {
+          try {
+            LOGGER.makeAlert(cause, "%s", message).emit();
+          } finally {
+            task.run();
+          }
+        };
+    Daemons.named("journald-alert").newThread(both).start();
+  }
 }

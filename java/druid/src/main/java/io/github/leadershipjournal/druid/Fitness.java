@@ -11,7 +11,7 @@ final class Fitness {
   private final List<CheckRunner> checks;
   private final Duration startTimeout;
   private final Backoff excuses = new Backoff(FIRST_EXCUSE, LONGEST_EXCUSE);
-  private long excusedAt;
+  private long excusedAt = System.nanoTime();
   private Duration excuse = Duration.ZERO; // from then on
 
   Fitness(List<CheckRunner> checks, Duration startTimeout) {
@@ -19,10 +19,13 @@ final class Fitness {
     this.startTimeout = startTimeout;
   }
 
-  /** Why the node can't lead. Null if it can, or if nothing is known yet. */
-  synchronized String problem(Place place) {
-    Duration starting = place.starting();
-    if (starting.compareTo(startTimeout) > 0) {
+  /**
+   * Says why the node can't lead. Null if it can, or if nothing is known yet.
+   *
+   * @param starting for how long becomeLeader has been running
+   */
+  synchronized String problem(Duration starting) {
+    if (isTooSlow(starting)) {
       return "becomeLeader has been running for " + starting.toSeconds() + " s";
     }
     if (System.nanoTime() - excusedAt < excuse.toNanos()) {
@@ -37,9 +40,13 @@ final class Fitness {
     return null;
   }
 
-  /** Whether every check passes, so that others may give way to this node. */
-  boolean proven(Place place) {
-    return problem(place) == null && checks.stream().allMatch(check -> check.verdict().passes());
+  boolean isTooSlow(Duration starting) {
+    return starting.compareTo(startTimeout) > 0;
+  }
+
+  /** Whether every check has had its first result, or its time for one. */
+  boolean checked() {
+    return checks.stream().allMatch(check -> check.verdict().known());
   }
 
   /** The node could not become leader: it is unfit for a time that doubles with each failure. */
@@ -48,7 +55,9 @@ final class Fitness {
     excuse = excuses.failed();
   }
 
+  /** The node has become leader, which disproves an earlier failure. */
   synchronized void started() {
+    excuse = Duration.ZERO;
     excuses.succeeded();
   }
 }

@@ -36,7 +36,7 @@ public final class JournaldConfig {
   /** A Coordinator whose duties did not begin for so long gives way to a fit one. */
   @JsonProperty Duration dutyTimeout = Duration.standardMinutes(15);
 
-  /** How often this node gives leadership up for its health within an hour. */
+  /** How often this node gives up a term that it began fit, within an hour. */
   @JsonProperty int maxMovesPerHour = 6;
 
   /** URLs of journald, separated by commas. Empty: nothing is reported. */
@@ -44,6 +44,9 @@ public final class JournaldConfig {
 
   /** The group of journald that has this cluster's leaders. */
   @JsonProperty String group = "druid";
+
+  /** The node's name in journald, which its token or certificate bears. Empty: its URL. */
+  @JsonProperty String name = "";
 
   /** Files for journald: a bearer token, authorities, and a certificate with its key, in PEM. */
   @JsonProperty String tokenFile = "";
@@ -85,7 +88,7 @@ public final class JournaldConfig {
 
   private static void require(boolean condition, String name, String rule) {
     if (!condition) {
-      throw new IllegalArgumentException(PREFIX + "." + name + " " + rule);
+      throw new IllegalArgumentException(PropertyNames.describe(name) + " " + rule);
     }
   }
 }

@@ -4,27 +4,26 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.net.URI;
-import java.net.URLEncoder;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.UUID;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.Function;
 import java.util.function.Supplier;
 import org.apache.curator.framework.CuratorFramework;
 import org.apache.druid.discovery.DruidLeaderSelector;
 import org.apache.druid.server.coordinator.duty.DutyGroupStatus;
 
 /**
- * Druid's own election with one rule more: a node that can't work goes to the back of the latch
- * while a fit one stands behind it.
+ * Druid's own election with one rule more: a node that can't work stays out of the latch
+ * while a fit one can lead.
  *
  * <p>Each place in the latch is held by a selector of Druid's own, which is dropped with the place.
+ * If the extension itself fails, one of them takes over for good.
  */
 final class JournaldLeaderSelector implements DruidLeaderSelector, Place.Terms {
   private static final int REACH_MILLIS = 1000;
@@ -37,11 +36,13 @@ final class JournaldLeaderSelector implements DruidLeaderSelector, Place.Terms {
   private final CheckRunner duties; // null: of a Coordinator only
   private final Fitness fitness;
   private final Supervisor supervisor;
-  private final Rehearsal rehearsal;
+  private final Semaphore wake = new Semaphore(0);
   private final ExecutorService threads;
   private final AtomicInteger term = new AtomicInteger();
 
-  private volatile Place place; // null: not registered
+  private volatile Place place; // the newest one; null: none yet
+  private volatile DruidLeaderSelector fallback; // null: the extension works
+  private volatile long wonIn; // the count of sessions when the newest term began
   private Listener druid;
   private boolean closed;
 
@@ -49,7 +50,7 @@ final class JournaldLeaderSelector implements DruidLeaderSelector, Place.Terms {
    * Makes the selector of one role.
    *
    * @param path the latch that Druid uses
-   * @param selectors makes Druid's own selectors for a latch
+   * @param selectors makes Druid's own selectors for that latch
    * @param dutyGroups the duties of a Coordinator; null for other roles
    */
   JournaldLeaderSelector(
@@ -57,45 +58,32 @@ final class JournaldLeaderSelector implements DruidLeaderSelector, Place.Terms {
       String role,
       CuratorFramework curator,
       String path,
-      Function<String, DruidLeaderSelector> selectors,
+      Supplier<DruidLeaderSelector> selectors,
       Supplier<List<DutyGroupStatus>> dutyGroups) {
     this.node = node;
     this.role = role;
-    this.selectors = () -> selectors.apply(path);
-    observer = selectors.apply(path);
+    this.selectors = selectors;
+    observer = selectors.get();
     threads = Executors.newCachedThreadPool(Daemons.named("journald-" + role));
-    String scratch = path + ".rehearsal/" + URLEncoder.encode(node.id, StandardCharsets.UTF_8);
-    rehearsal =
-        new Rehearsal(
-            () -> selectors.apply(scratch),
-            new Latch(curator, scratch, node.id, () -> {}),
-            threads);
-    List<CheckRunner> checks = new ArrayList<>(List.of(node.disk));
-    duties = dutyGroups == null ? null : dutyCheck(dutyGroups);
+    List<CheckRunner> checks = new ArrayList<>(node.checks);
+    duties = dutyGroups == null ? null : node.runner("duties", dutyCheck(dutyGroups));
     if (duties != null) {
       checks.add(duties);
     }
     fitness = new Fitness(checks, millis(node.config.becomeLeaderTimeout));
-    Semaphore wake = new Semaphore(0);
     checks.forEach(check -> check.onChange(wake::release));
-    latch = new Latch(curator, path, node.id, wake::release);
+    latch = new Latch(curator, path, node.id, node.name, wake::release);
     supervisor =
         new Supervisor(
-            role,
-            latch,
-            fitness,
-            new Allowance(node.config.maxMovesPerHour),
-            this::enter,
-            JournaldLeaderSelector::reachable,
-            wake,
-            node.log);
+            node, role, latch, fitness, this::enter, JournaldLeaderSelector::reachable, wake);
   }
 
-  private CheckRunner dutyCheck(Supplier<List<DutyGroupStatus>> dutyGroups) {
-    return new CheckRunner(
-        new DutyCheck(dutyGroups, this::leading, millis(node.config.dutyTimeout)),
-        node.config,
-        node.reports::health);
+  private DutyCheck dutyCheck(Supplier<List<DutyGroupStatus>> dutyGroups) {
+    return new DutyCheck(
+        dutyGroups,
+        this::leading,
+        millis(node.config.dutyTimeout),
+        e -> node.log.alert(role + ": the duties of this Druid can't be checked", e));
   }
 
   private static Duration millis(org.joda.time.Duration duration) {
@@ -119,15 +107,24 @@ final class JournaldLeaderSelector implements DruidLeaderSelector, Place.Terms {
 
   /**
    * Whether this node leads. It does not from the moment in which ZooKeeper is out of reach, nor
-   * when the process stood still for longer than its session lasts.
+   * in a later session, nor when the process stood still for longer than its session lasts.
    */
   @Override
   public boolean isLeader() {
+    if (fallback != null) {
+      return fallback.isLeader();
+    }
     Place place = this.place;
     return place != null
         && place.leads()
         && latch.connected()
-        && System.nanoTime() - supervisor.confirmedAt() < latch.sessionTimeout().toNanos();
+        && latch.sessionCount() == wonIn
+        && System.nanoTime() - confirmedAt() < latch.sessionTimeout().toNanos();
+  }
+
+  /** When the latch was last read, by System.nanoTime. */
+  long confirmedAt() {
+    return supervisor.confirmedAt();
   }
 
   @Override
@@ -141,31 +138,83 @@ final class JournaldLeaderSelector implements DruidLeaderSelector, Place.Terms {
     if (duties != null) {
       duties.start();
     }
-    node.reports.onYield(role, supervisor::onYield);
-    threads.execute(supervisor);
-    threads.execute(this::rehearse);
+    node.reports.sendOrders(role, supervisor);
+    threads.execute(this::supervise);
   }
 
-  private void rehearse() {
+  private void supervise() {
     try {
-      if (!rehearsal.run()) {
-        node.log.info(role + ": ZooKeeper allows no rehearsal, so the first move takes longer");
+      supervisor.run();
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt(); // Druid stops
+    } catch (Throwable e) { // also an Error, such as a class that this Druid lacks
+      fallBack(e);
+    }
+  }
+
+  /** Leaves the election to Druid. A place needs a supervisor, so its term ends first. */
+  private void fallBack(Throwable cause) {
+    if (threads.isShutdown()) {
+      return; // Druid stops, and has closed what the supervisor used
+    }
+    node.log.alert(role + ": journald-druid has failed, and Druid elects as without it", cause);
+    try {
+      while (place != null && place.state() != Place.State.LEFT) {
+        place.awaitNotStopping();
+        place.leave("journald-druid has failed");
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt(); // Druid stops
+    }
+    synchronized (this) {
+      if (!closed) {
+        fallback = selectors.get();
+        fallback.registerListener(new Unsupervised());
+      }
+    }
+  }
+
+  /** Passes the calls of Druid's selector on as they are, and reports the terms. */
+  private final class Unsupervised implements Listener {
+    private String session;
+
+    @Override
+    public void becomeLeader() {
+      session = UUID.randomUUID().toString();
+      began(session);
+      try {
+        druid.becomeLeader();
+      } catch (RuntimeException e) {
+        ended(session, "becomeLeader failed: " + e);
+        throw e;
+      }
+      leads(session);
+    }
+
+    @Override
+    public void stopBeingLeader() {
+      ended(session, "lost");
+      druid.stopBeingLeader();
     }
   }
 
   /** Druid holds the lock that its listener needs: nothing here waits for the listener. */
   @Override
   public synchronized void unregisterListener() {
+    if (closed) {
+      return;
+    }
     closed = true;
+    supervisor.stop();
     if (duties != null) {
       duties.close();
     }
     threads.shutdownNow();
     if (place != null) {
       place.close();
+    }
+    if (fallback != null) {
+      fallback.unregisterListener();
     }
   }
 
@@ -178,15 +227,13 @@ final class JournaldLeaderSelector implements DruidLeaderSelector, Place.Terms {
     return Optional.of(place);
   }
 
-  /** Returns this node's place if it is the first in the latch, as ZooKeeper has it now. */
+  /** Returns this node's place if it may lead. After a failure the supervisor enters anew. */
   private Optional<Latch.Member> first() {
     try {
-      Optional<Latch.Member> first = latch.leads();
-      supervisor.confirm();
-      return first;
+      return supervisor.admit();
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-    } catch (Exception e) {
+    } catch (Throwable e) { // an Error would leave a first node that does nothing
       node.log.warn(role + ": its place in the latch can't be read", e);
     }
     return Optional.empty();
@@ -205,6 +252,7 @@ final class JournaldLeaderSelector implements DruidLeaderSelector, Place.Terms {
 
   @Override
   public void began(String session) {
+    wonIn = latch.sessionCount();
     term.incrementAndGet();
     node.reports.granted(role, session);
     node.log.info(role + ": leads, in session " + session);
@@ -223,7 +271,22 @@ final class JournaldLeaderSelector implements DruidLeaderSelector, Place.Terms {
   }
 
   @Override
-  public void notStopped(String problem, Throwable cause) {
-    node.log.alert(role + ": Druid's stopBeingLeader: " + problem, cause);
+  public void idles() {
+    wake.release();
+  }
+
+  @Override
+  public void stopsSlowly() {
+    long seconds = Place.STOP_TIMEOUT.toSeconds();
+    node.log.alert(role + ": Druid's stopBeingLeader takes longer than " + seconds + " s", null);
+  }
+
+  /** Ends the process, as Druid 37 does. Druid 33 lives on, and never contends again. */
+  @Override
+  public void stopFailed(Throwable cause) {
+    if (!threads.isShutdown()) { // else Druid stops already
+      node.exit(role + ": Druid's stopBeingLeader threw, so the process ends", cause);
+      unregisterListener();
+    }
   }
 }

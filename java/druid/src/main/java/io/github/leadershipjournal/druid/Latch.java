@@ -13,6 +13,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import org.apache.curator.framework.CuratorFramework;
+import org.apache.curator.framework.imps.CuratorFrameworkState;
 import org.apache.zookeeper.CreateMode;
 import org.apache.zookeeper.KeeperException;
 import org.apache.zookeeper.WatchedEvent;
@@ -22,10 +23,10 @@ import org.apache.zookeeper.data.Stat;
 
 /**
  * The latch in which Druid elects the leader of one role, and beside it the marks of the nodes that
- * are fit to lead: {@code _OVERLORD} and {@code _OVERLORD.fit}. A mark is an ephemeral node without
- * data, named by the URL that the node has in the latch.
+ * are fit to lead: {@code _OVERLORD} and {@code _OVERLORD.fit}. A mark is an ephemeral node,
+ * named by the URL that the node has in the latch. Its data is the node's name in journald.
  *
- * <p>Requests are not repeated, so that none outlasts an outage. For one thread.
+ * <p>Requests are not repeated, so that none outlasts an outage. Thread-safe.
  */
 final class Latch {
   private static final long REREAD_NANOS = 10_000_000_000L; // should a watch be lost
@@ -34,6 +35,7 @@ final class Latch {
   private final String path;
   private final String marks;
   private final String self;
+  private final byte[] name;
   private final Runnable changed;
   private final Watcher watcher = this::watched;
 
@@ -49,13 +51,21 @@ final class Latch {
     final String node;
     final String id;
     final long session; // of ZooKeeper
-    final long created; // the transaction, which no other place has
+    final long created; // the transaction
 
     Member(String node, String id, long session, long created) {
       this.node = node;
       this.id = id;
       this.session = session;
       this.created = created;
+    }
+
+    /**
+     * Names the term of this place, as journald's observer does. A new ensemble
+     * repeats the numbers of transactions, but not those of sessions.
+     */
+    String term() {
+      return "0x" + Long.toHexString(session) + "-" + created;
     }
   }
 
@@ -76,8 +86,8 @@ final class Latch {
       return members.stream().findFirst().filter(this::isOwn);
     }
 
-    boolean contains() {
-      return members.stream().anyMatch(this::isOwn);
+    Optional<Member> own() {
+      return members.stream().filter(this::isOwn).findFirst();
     }
 
     /** The others that stand behind this node, in order. */
@@ -103,13 +113,15 @@ final class Latch {
    * Makes a reader.
    *
    * @param self the URL by which Druid enters this node into the latch
+   * @param name the name of this node in journald
    * @param changed is called when a new read would show something else
    */
-  Latch(CuratorFramework curator, String path, String self, Runnable changed) {
+  Latch(CuratorFramework curator, String path, String self, String name, Runnable changed) {
     this.curator = curator;
     this.path = path;
     this.marks = path + ".fit";
     this.self = self;
+    this.name = name.getBytes(StandardCharsets.UTF_8);
     this.changed = changed;
     curator.getConnectionStateListenable().addListener((client, state) -> changed.run());
   }
@@ -118,13 +130,18 @@ final class Latch {
     return curator.getZookeeperClient().isConnected();
   }
 
+  /** Counts this process's sessions of ZooKeeper. It does not block. */
+  long sessionCount() {
+    return curator.getZookeeperClient().getInstanceIndex();
+  }
+
   /** After so long without contact ZooKeeper ends this node's session. */
   Duration sessionTimeout() {
     return Duration.ofMillis(curator.getZookeeperClient().getLastNegotiatedSessionTimeoutMs());
   }
 
   /** Returns the latch as it is, or as it was before a change that has not been heard of yet. */
-  View view() throws Exception {
+  synchronized View view() throws Exception {
     ZooKeeper zk = curator.getZookeeperClient().getZooKeeper();
     if (stale || view.session != zk.getSessionId() || System.nanoTime() - readAt > REREAD_NANOS) {
       read(zk);
@@ -132,16 +149,20 @@ final class Latch {
     return view;
   }
 
-  /** Returns this node's place if it is the first one now. Unlike the rest it is for any thread. */
-  Optional<Member> leads() throws Exception {
-    ZooKeeper zk = curator.getZookeeperClient().getZooKeeper();
-    for (String node : sorted(zk.getChildren(path, false))) {
-      Optional<Member> first = member(zk, node);
-      if (first.isPresent()) {
-        return first.filter(member -> member.session == zk.getSessionId());
-      }
+  /** Returns the latch as it is now. */
+  synchronized View read() throws Exception {
+    read(curator.getZookeeperClient().getZooKeeper());
+    return view;
+  }
+
+  /** Returns the name that a fit node has in journald; for others, their URL. */
+  String nameOf(String id) throws Exception {
+    try {
+      byte[] data = curator.getZookeeperClient().getZooKeeper().getData(markOf(id), false, null);
+      return data == null || data.length == 0 ? id : new String(data, StandardCharsets.UTF_8);
+    } catch (KeeperException.NoNodeException e) {
+      return id;
     }
-    return Optional.empty();
   }
 
   /**
@@ -150,7 +171,7 @@ final class Latch {
    *
    * @return whether there was anything
    */
-  boolean removeRemains() throws Exception {
+  synchronized boolean removeRemains() throws Exception {
     ZooKeeper zk = curator.getZookeeperClient().getZooKeeper();
     boolean found = false;
     for (Member member : view.members) {
@@ -237,26 +258,43 @@ final class Latch {
   }
 
   /** Says that this node is fit, or no longer says so. */
-  void mark(boolean fit) throws Exception {
+  synchronized void mark(boolean fit) throws Exception {
     if (view != null && view.fit.contains(self) == fit && markedIn == view.session) {
       return;
     }
     ZooKeeper zk = curator.getZookeeperClient().getZooKeeper();
-    String mark = marks + "/" + URLEncoder.encode(self, StandardCharsets.UTF_8);
+    String mark = markOf(self);
     Stat stat = zk.exists(mark, false);
-    if (stat != null && (!fit || stat.getEphemeralOwner() != zk.getSessionId())) {
-      delete(zk, mark);
-      stat = null;
-    }
     if (fit && stat == null) {
       curator
           .create()
           .creatingParentsIfNeeded()
           .withMode(CreateMode.EPHEMERAL)
           .inBackground()
-          .forPath(mark, new byte[0]);
+          .forPath(mark, name);
+    } else if (fit && stat.getEphemeralOwner() != zk.getSessionId()) {
+      // In one step: an unfit node would enter the latch between two.
+      curator
+          .transaction()
+          .inBackground()
+          .forOperations(
+              curator.transactionOp().delete().forPath(mark),
+              curator.transactionOp().create().withMode(CreateMode.EPHEMERAL).forPath(mark, name));
+    } else if (!fit && stat != null) {
+      delete(zk, mark);
     }
     stale = true;
     markedIn = zk.getSessionId();
+  }
+
+  /** Removes this node's mark as soon as ZooKeeper answers. It does not block. */
+  void abandonMark() throws Exception {
+    if (curator.getState() == CuratorFrameworkState.STARTED) { // else it ends with the session
+      curator.delete().guaranteed().inBackground().forPath(markOf(self));
+    }
+  }
+
+  private String markOf(String id) {
+    return marks + "/" + URLEncoder.encode(id, StandardCharsets.UTF_8);
   }
 }

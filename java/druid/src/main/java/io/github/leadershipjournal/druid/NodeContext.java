@@ -1,5 +1,11 @@
 package io.github.leadershipjournal.druid;
 
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+
 /** What the selectors of one process share. */
 final class NodeContext implements AutoCloseable {
   final JournaldConfig config;
@@ -7,25 +13,63 @@ final class NodeContext implements AutoCloseable {
   /** The URL by which Druid enters this node into a latch. */
   final String id;
 
-  final EventLog log;
-  final Reports reports;
-  final CheckRunner disk;
+  /** The node's name as a candidate of journald. */
+  final String name;
 
-  NodeContext(JournaldConfig config, String id, String... roles) {
+  final EventLog log = new EventLog();
+  final Reports reports;
+
+  /** The checks that apply to every role. */
+  final List<CheckRunner> checks = new ArrayList<>();
+
+  private final Runnable exit;
+
+  /**
+   * Makes the context.
+   *
+   * @param added the checks of other extensions
+   * @param exit ends the process
+   */
+  NodeContext(
+      JournaldConfig config,
+      String id,
+      Collection<LeadershipHealthCheck> added,
+      Runnable exit,
+      String... roles) {
     this.config = config;
     this.id = id;
-    log = new EventLog();
-    reports = new Reports(config, id, roles, log);
-    disk = new CheckRunner(new DiskCheck(config, id), config, reports::health);
+    this.exit = exit;
+    name = config.name.isEmpty() ? id : config.name;
+    reports = new Reports(config, name, id, roles, log);
+    checks.add(runner("disk", new DiskCheck(config, id)));
+    Set<String> names = new HashSet<>();
+    for (LeadershipHealthCheck check : added) {
+      // Not getSimpleName, which an anonymous class lacks.
+      String type = check.getClass().getName().replaceAll("^.*\\.|\\$\\$.*", "");
+      String unique = type;
+      for (int i = 2; !names.add(unique); i++) {
+        unique = type + "-" + i; // journald keeps one result for each name
+      }
+      checks.add(runner(unique, check));
+    }
+  }
+
+  CheckRunner runner(String name, LeadershipHealthCheck check) {
+    return new CheckRunner(name, check, config, reports::health);
   }
 
   void start() {
-    disk.start();
+    checks.forEach(CheckRunner::start);
+  }
+
+  /** Emits an alert, and then ends the process. It does not block. */
+  void exit(String message, Throwable cause) {
+    log.alertThen(message, cause, exit);
   }
 
   @Override
   public void close() {
-    disk.close();
+    checks.forEach(CheckRunner::close);
     reports.close();
   }
 }

@@ -2,11 +2,9 @@ package io.github.leadershipjournal.druid;
 
 import java.time.Duration;
 import java.util.Optional;
-import java.util.concurrent.ExecutionException;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import java.util.function.Supplier;
 import org.apache.druid.discovery.DruidLeaderSelector;
 
@@ -18,7 +16,7 @@ import org.apache.druid.discovery.DruidLeaderSelector;
  * state     | first in the latch   | becomeLeader ends | ZooKeeper is lost | leave
  * ----------+----------------------+-------------------+-------------------+---------------
  * WAITING   | STARTING, or REFUSED |                   |                   | LEFT
- *           | in an ended session  |                   |                   |
+ *           | if it must not lead  |                   |                   |
  * STARTING  |                      | LEADING, FAILED   | it is interrupted | LEFT, it is too
  * LEADING   |                      |                   | STOPPING          | LEFT
  * FAILED    |                      |                   | STOPPING          | LEFT
@@ -27,10 +25,18 @@ import org.apache.druid.discovery.DruidLeaderSelector;
  * </pre>
  *
  * <p>Whoever goes from STARTING, LEADING or FAILED to another state has Druid stop its work.
+ * Druid's becomeLeader is interrupted only once it has run for {@link #START_GRACE}.
  */
 final class Place implements DruidLeaderSelector.Listener {
   /** After so long the next leader begins, though this one has not stopped. */
   static final Duration STOP_TIMEOUT = Duration.ofSeconds(10);
+
+  /**
+   * Druid's becomeLeader is not written for interrupts, so a start of the usual
+   * length ends by itself. One that waits for a worker takes minutes, and would
+   * then begin to work beside the next leader.
+   */
+  static final Duration START_GRACE = Duration.ofSeconds(5);
 
   enum State {
     WAITING,
@@ -51,8 +57,14 @@ final class Place implements DruidLeaderSelector.Listener {
 
     void ended(String session, String reason);
 
-    /** Druid's stopBeingLeader threw, or takes too long. */
-    void notStopped(String problem, Throwable cause);
+    /** The place is the first one, but REFUSED or FAILED. */
+    void idles();
+
+    /** Druid's stopBeingLeader has taken {@link #STOP_TIMEOUT}, and goes on. */
+    void stopsSlowly();
+
+    /** Druid's stopBeingLeader threw, so some of the work may go on. */
+    void stopFailed(Throwable cause);
   }
 
   private final DruidLeaderSelector selector; // Druid's own, for this place only
@@ -70,7 +82,7 @@ final class Place implements DruidLeaderSelector.Listener {
   /**
    * Makes a place that {@link #enter} takes.
    *
-   * @param first returns this node's place if it is the first of the latch in a session that lasts
+   * @param first returns this node's place if it is the first of the latch, and may lead
    */
   Place(
       DruidLeaderSelector selector,
@@ -97,7 +109,7 @@ final class Place implements DruidLeaderSelector.Listener {
     return state == State.STARTING || state == State.LEADING;
   }
 
-  /** Names the term that this place has, or had last: the latch node's transaction. */
+  /** Names the term that this place has, or had last. */
   synchronized String session() {
     return session;
   }
@@ -124,6 +136,7 @@ final class Place implements DruidLeaderSelector.Listener {
   @Override
   public void becomeLeader() {
     if (!begin(first.get())) {
+      terms.idles();
       return;
     }
     Throwable thrown = null;
@@ -134,6 +147,8 @@ final class Place implements DruidLeaderSelector.Listener {
     }
     if (began(thrown)) {
       terms.leads(session());
+    } else {
+      terms.idles();
     }
   }
 
@@ -145,7 +160,7 @@ final class Place implements DruidLeaderSelector.Listener {
       state = State.REFUSED;
       return false;
     }
-    session = "0x" + Long.toHexString(place.get().created);
+    session = place.get().term();
     starter = Thread.currentThread();
     startedAt = System.nanoTime();
     terms.began(session); // before anybody is told that this node leads
@@ -165,9 +180,9 @@ final class Place implements DruidLeaderSelector.Listener {
     return thrown == null;
   }
 
-  /** Has becomeLeader end, if it runs: it may wait for minutes, and would be in vain. */
-  synchronized void interruptStart() {
-    if (starter != null) {
+  /** Has becomeLeader end, if it has had its time. */
+  synchronized void interruptSlowStart() {
+    if (starting().compareTo(START_GRACE) >= 0) {
       starter.interrupt();
     }
   }
@@ -188,7 +203,17 @@ final class Place implements DruidLeaderSelector.Listener {
       stopDruid();
     }
     synchronized (this) {
-      state = State.WAITING;
+      if (state == State.STOPPING) { // it may have been closed
+        state = State.WAITING;
+      }
+      notifyAll();
+    }
+  }
+
+  /** Returns when Druid's selector is not stopping the work by itself. */
+  synchronized void awaitNotStopping() throws InterruptedException {
+    while (state == State.STOPPING) {
+      wait();
     }
   }
 
@@ -206,33 +231,27 @@ final class Place implements DruidLeaderSelector.Listener {
       }
       works = state != State.WAITING && state != State.REFUSED;
       state = State.LEFT;
-      interruptStart();
     }
     if (!works) {
       selector.unregisterListener();
       return true;
     }
     terms.ended(session(), reason);
-    Future<?> stopped = threads.submit(this::stopDruid);
+    CountDownLatch stopped = new CountDownLatch(1);
     try {
-      stopped.get(STOP_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
-    } catch (TimeoutException e) {
-      terms.notStopped("it takes longer than " + STOP_TIMEOUT.toSeconds() + " s", null);
-    } catch (ExecutionException e) {
-      terms.notStopped("it threw", e.getCause());
+      threads.execute(
+          () -> {
+            stopDruid();
+            stopped.countDown();
+          });
+      if (!stopped.await(STOP_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)) {
+        terms.stopsSlowly();
+      }
     } finally {
       selector.unregisterListener();
     }
-    awaitEnd(stopped);
+    stopped.await();
     return true;
-  }
-
-  private static void awaitEnd(Future<?> stopped) throws InterruptedException {
-    try {
-      stopped.get();
-    } catch (ExecutionException e) {
-      // it has ended, and was told
-    }
   }
 
   /** Gives the place up at once: Druid itself ends the work when its process stops. */
@@ -257,14 +276,20 @@ final class Place implements DruidLeaderSelector.Listener {
       druid.stopBeingLeader();
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-    } catch (RuntimeException e) {
-      terms.notStopped("it threw", e);
+    } catch (Throwable e) {
+      terms.stopFailed(e);
     }
   }
 
   private synchronized void awaitStarted() throws InterruptedException {
     while (starter != null) {
-      wait();
+      long left = START_GRACE.minus(starting()).toNanos();
+      if (left > 0) {
+        TimeUnit.NANOSECONDS.timedWait(this, left);
+      } else {
+        starter.interrupt();
+        wait();
+      }
     }
   }
 }

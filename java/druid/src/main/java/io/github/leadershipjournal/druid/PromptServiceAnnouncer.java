@@ -1,6 +1,9 @@
 package io.github.leadershipjournal.druid;
 
 import com.google.inject.Inject;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -12,18 +15,24 @@ import org.apache.druid.curator.discovery.CuratorServiceAnnouncer;
 import org.apache.druid.server.DruidNode;
 
 /**
- * Druid's announcer, whose withdrawals don't wait for ZooKeeper. The first thing that a node does
+ * Druid's announcer, which waits for ZooKeeper for half a second, and then goes on in the background. The first thing that a node does
  * when it leads no more is to withdraw its service, and only then it ends its work. While ZooKeeper
- * is away that took up to a minute and a half, for half of which another node may lead.
+ * is away that took up to a minute and a half, for half of which another node may lead. An announcement
+ * that an outage has hit pauses for as long, and would hold up the next term.
  */
 @SuppressWarnings("deprecation") // Druid still uses CuratorServiceAnnouncer
 class PromptServiceAnnouncer extends CuratorServiceAnnouncer {
-  private static final long WITHDRAWAL_MILLIS = 500;
+  private static final long WAIT_MILLIS = 500;
 
-  // One thread, so that a service is not announced before it has been withdrawn.
-  private final ExecutorService thread =
-      Executors.newSingleThreadExecutor(Daemons.named("journald-announcer"));
-  private Future<?> withdrawal;
+  // By name. With asOverlord a process has two, which must not wait for each other.
+  private final Map<String, Service> services = new ConcurrentHashMap<>();
+
+  private static final class Service {
+    // One thread, so that it is not announced before it has been withdrawn.
+    final ExecutorService thread =
+        Executors.newSingleThreadExecutor(Daemons.named("journald-announcer"));
+    volatile Future<?> withdrawal = CompletableFuture.completedFuture(null);
+  }
 
   @Inject
   PromptServiceAnnouncer(ServiceDiscovery<Void> discovery) {
@@ -31,32 +40,29 @@ class PromptServiceAnnouncer extends CuratorServiceAnnouncer {
   }
 
   @Override
-  public void announce(DruidNode service) {
-    abandonWithdrawal();
-    await(thread.submit(() -> super.announce(service)), Long.MAX_VALUE);
+  public void announce(DruidNode node) {
+    Service service = service(node);
+    // This ends the pauses between attempts: Curator goes on in the background.
+    service.withdrawal.cancel(true);
+    await(service.thread.submit(() -> super.announce(node)));
   }
 
-  /** Gives up after half a second. What is announced ends with the session, at the latest. */
+  /** What is announced ends with the session, at the latest. */
   @Override
-  public void unannounce(DruidNode service) {
-    Future<?> task = thread.submit(() -> super.unannounce(service));
-    synchronized (this) {
-      withdrawal = task;
-    }
-    await(task, WITHDRAWAL_MILLIS);
+  public void unannounce(DruidNode node) {
+    Service service = service(node);
+    Future<?> withdrawal = service.thread.submit(() -> super.unannounce(node));
+    service.withdrawal = withdrawal;
+    await(withdrawal);
   }
 
-  /** Ends the pauses between attempts: Curator goes on in the background. */
-  private synchronized void abandonWithdrawal() {
-    if (withdrawal != null) {
-      withdrawal.cancel(true);
-      withdrawal = null;
-    }
+  private Service service(DruidNode node) {
+    return services.computeIfAbsent(node.getServiceName(), name -> new Service());
   }
 
-  private static void await(Future<?> task, long millis) {
+  private static void await(Future<?> task) {
     try {
-      task.get(millis, TimeUnit.MILLISECONDS);
+      task.get(WAIT_MILLIS, TimeUnit.MILLISECONDS);
     } catch (TimeoutException e) {
       return; // it goes on
     } catch (InterruptedException e) {

@@ -5,34 +5,38 @@ import io.github.leadershipjournal.client.Orders;
 import io.github.leadershipjournal.client.Reporter;
 import io.github.leadershipjournal.client.Yield;
 import java.nio.file.Path;
+import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.Consumer;
 
 /**
  * What journald is told of this process, and its orders. Without a server nothing is told. No call
  * blocks, and none fails because journald is away.
  */
 final class Reports implements Orders, AutoCloseable {
-  private final Map<String, Consumer<Yield>> roles = new ConcurrentHashMap<>();
+  private final Map<String, Supervisor> roles = new ConcurrentHashMap<>();
+  // By role: an excluded node hears of it as soon as it joins, before it has a supervisor.
+  private final Map<String, String> earlyStandBacks = new HashMap<>();
   private final String address;
   private final Reporter reporter; // null: no server
 
   /**
    * Joins the group, if a server is configured.
    *
-   * @param address the URL that the node has in the latch, which is also its name
+   * @param address the URL that the node has in the latch
    * @param roles what the process may lead
    */
-  Reports(JournaldConfig config, String address, String[] roles, EventLog log) {
+  Reports(JournaldConfig config, String name, String address, String[] roles, EventLog log) {
     this.address = address;
     this.reporter =
-        config.server.isEmpty() ? null : Reporter.start(options(config, address, roles, log), this);
+        config.server.isEmpty()
+            ? null
+            : Reporter.start(options(config, name, address, roles, log), this);
   }
 
   private static Options options(
-      JournaldConfig config, String address, String[] roles, EventLog log) {
-    Options.Builder options = Options.of(config.server, config.group, address);
+      JournaldConfig config, String name, String address, String[] roles, EventLog log) {
+    Options.Builder options = Options.of(config.server, config.group, name);
     options.address(address).components(roles).log(log);
     if (!config.tokenFile.isEmpty()) {
       options.tokenFile(Path.of(config.tokenFile));
@@ -46,14 +50,19 @@ final class Reports implements Orders, AutoCloseable {
     return options.build();
   }
 
-  /** Has orders to yield a role go to its selector. They must not block. */
-  void onYield(String role, Consumer<Yield> selector) {
-    roles.put(role, selector);
+  /** Has the orders for a role go to its supervisor. */
+  synchronized void sendOrders(String role, Supervisor supervisor) {
+    roles.put(role, supervisor);
+    supervisor.onStandBack(earlyStandBacks.remove(role));
   }
 
+  /**
+   * Reports a term. Its place is the first in the latch, so every earlier term
+   * is over, also one whose node was killed before it could say so.
+   */
   void granted(String role, String session) {
     if (reporter != null) {
-      reporter.granted(role, session);
+      reporter.granted(role, session, Reporter.UNKNOWN_SESSION);
     }
   }
 
@@ -78,15 +87,31 @@ final class Reports implements Orders, AutoCloseable {
 
   @Override
   public void onYield(Yield order) {
-    Consumer<Yield> selector = roles.get(order.component());
-    if (selector != null) {
-      selector.accept(order);
+    Supervisor supervisor = roles.get(order.component());
+    if (supervisor != null) {
+      supervisor.onYield(order);
     }
   }
 
-  /** A node never leaves the latch for longer than it takes to enter it again. */
   @Override
-  public void onContend(String role) {}
+  public void onStandBack(String role, String reason) {
+    setStandBack(role, reason);
+  }
+
+  /** Ends a stand-back. A yield alone only sends the node to the back of the latch. */
+  @Override
+  public void onContend(String role) {
+    setStandBack(role, null);
+  }
+
+  private synchronized void setStandBack(String role, String reason) {
+    Supervisor supervisor = roles.get(role);
+    if (supervisor == null) {
+      earlyStandBacks.put(role, reason);
+    } else {
+      supervisor.onStandBack(reason);
+    }
+  }
 
   @Override
   public void close() {

@@ -2,6 +2,7 @@ package io.github.leadershipjournal.druid;
 
 import io.github.leadershipjournal.client.Yield;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
@@ -10,26 +11,29 @@ import java.util.function.Predicate;
 import org.apache.zookeeper.KeeperException;
 
 /**
- * Moves a node within the latch. It looks at the latch, the checks and the leader's work each
- * second, and when the latch changes. The node leaves the latch and enters it again, behind all
- * others, when
+ * Decides whether a node is in the latch. It looks at the latch, the checks and
+ * the leader's work each second, and when one of them changes.
+ *
+ * <p>A standby stays out of the latch while another node {@linkplain Cover can
+ * lead}, if it is unfit or journald has told it to stand back. So somebody leads
+ * even where nobody is fit. A node also gives up its place when
  *
  * <ul>
- *   <li>its place belongs to an ended session of ZooKeeper, or is gone;
+ *   <li>the place belongs to an ended session of ZooKeeper, or is gone;
+ *   <li>it leads, and ZooKeeper is out of reach;
  *   <li>becomeLeader failed;
- *   <li>it can't work, and a node behind it is fit;
- *   <li>journald orders it to yield, and somebody stands behind it.
+ *   <li>it leads and can't work, and a node behind it is fit;
+ *   <li>journald orders it to yield, and its successor stands behind it.
  * </ul>
- *
- * <p>It never stays away for longer than a minute, so somebody leads even where nobody is fit.
  */
-final class Supervisor implements Runnable {
+final class Supervisor {
   private static final Duration LOOK = Duration.ofSeconds(1);
   private static final Duration FIRST_RETRY = Duration.ofSeconds(1);
   private static final Duration LONGEST_RETRY = Duration.ofMinutes(1);
+  private static final int MAX_FAILED_LOOKS = 5;
 
-  /** Longer than Druid's selector stays away after it lost ZooKeeper. */
-  private static final Duration MISSING_TIMEOUT = Duration.ofSeconds(15);
+  /** How long a leader waits for those between it and its successor to leave. */
+  static final Duration MAKE_ROOM = Duration.ofSeconds(5);
 
   /** Has the node enter the latch. */
   interface Entrance {
@@ -40,6 +44,7 @@ final class Supervisor implements Runnable {
   private final Latch latch;
   private final Fitness fitness;
   private final Allowance moves;
+  private final Cover cover;
   private final Entrance entrance;
   private final Predicate<String> reachable;
   private final Semaphore wake;
@@ -48,40 +53,42 @@ final class Supervisor implements Runnable {
   private final Backoff retries = new Backoff(FIRST_RETRY, LONGEST_RETRY);
 
   private final AtomicReference<Yield> order = new AtomicReference<>(); // null: none
+  private volatile String standBack; // the reason of journald's order; null: none
+  private volatile boolean wonFit; // the node was fit when its newest term began
   private volatile long confirmedAt = System.nanoTime();
+  private volatile boolean stopped;
 
   // Of the thread that runs this.
-  private Place place;
-  private long presentAt = System.nanoTime();
-  private long enterAt;
-  private String obstacle; // that was told last
+  private Place place; // null: the node is out of the latch
+  private long presentAt;
+  private long enterAt = System.nanoTime();
+  private Long readySince; // when the leader began to wait for room; null: it does not
+  private Long unawareSince; // since when it leads without ZooKeeper; null: it does not
+  private String told; // what the last alert said of the node; null: it is fit
+  private int failedLooks;
 
   Supervisor(
+      NodeContext node,
       String role,
       Latch latch,
       Fitness fitness,
-      Allowance moves,
       Entrance entrance,
       Predicate<String> reachable,
-      Semaphore wake,
-      EventLog log) {
+      Semaphore wake) {
     this.role = role;
     this.latch = latch;
     this.fitness = fitness;
-    this.moves = moves;
+    this.moves = new Allowance(node.config.maxMovesPerHour);
+    this.cover = new Cover(node.id, System.nanoTime());
     this.entrance = entrance;
     this.reachable = reachable;
     this.wake = wake;
-    this.log = log;
+    this.log = node.log;
   }
 
   /** When the latch was last known to be as this node believes, by System.nanoTime. */
   long confirmedAt() {
     return confirmedAt;
-  }
-
-  void confirm() {
-    confirmedAt = System.nanoTime();
   }
 
   /** Takes an order of journald. It stands until its term has ended. */
@@ -90,124 +97,235 @@ final class Supervisor implements Runnable {
     wake.release();
   }
 
-  /** Runs until its thread is interrupted. */
-  @Override
-  public void run() {
+  /** Takes an order of journald. It stands until a call with null. */
+  void onStandBack(String reason) {
+    standBack = reason;
+    wake.release();
+  }
+
+  /**
+   * Returns this node's place if its term may begin. Druid's selector may be
+   * quicker than the next look, so its thread asks ZooKeeper once more.
+   */
+  Optional<Latch.Member> admit() throws Exception {
+    Latch.View view = latch.read();
+    confirmedAt = System.nanoTime();
+    String problem = fitness.problem(Duration.ZERO);
+    if (view.leads().isEmpty() || reasonToStayOut(problem, view) != null) {
+      return Optional.empty();
+    }
+    wonFit = problem == null;
+    return view.leads();
+  }
+
+  /**
+   * Runs until {@link #stop}, or until its thread is interrupted.
+   *
+   * @throws Exception if ZooKeeper answers, but the latch can't be used
+   */
+  void run() throws Exception {
     try {
-      enter();
-      while (place != null) {
+      while (!stopped) {
         look();
         if (wake.tryAcquire(LOOK.toMillis(), TimeUnit.MILLISECONDS)) {
           wake.drainPermits();
         }
       }
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
+    } finally {
+      latch.abandonMark(); // unfit nodes would wait for this one
     }
   }
 
-  private void look() throws InterruptedException {
+  void stop() {
+    stopped = true;
+  }
+
+  private void look() throws Exception {
+    Duration starting = place == null ? Duration.ZERO : place.starting();
+    boolean checked = fitness.checked(); // first: a verdict may come between the two
+    String problem = fitness.problem(starting);
+    tellFitness(problem);
     if (!latch.connected()) {
-      presentAt = System.nanoTime(); // it has time to enter the latch again
-      place.interruptStart();
+      lookWithoutZooKeeper();
       return;
     }
+    unawareSince = null;
     try {
       Latch.View view = latch.view();
       boolean remains = latch.removeRemains(); // first: others may wait for it
-      confirm();
-      latch.mark(fitness.proven(place));
-      decide(view, remains);
+      confirmedAt = System.nanoTime();
+      latch.mark(checked && problem == null && standBack == null);
+      String stayOut = reasonToStayOut(problem, view);
+      if (place != null) {
+        decide(view, remains, problem, stayOut);
+      } else if (checked && stayOut == null) {
+        enterWhenDue(problem == null && standBack == null);
+      }
+      failedLooks = 0;
     } catch (InterruptedException e) {
       throw e;
     } catch (KeeperException.ConnectionLossException | KeeperException.SessionExpiredException e) {
       return; // Druid's selector hears of it, too
     } catch (Exception e) {
+      if (++failedLooks >= MAX_FAILED_LOOKS) {
+        throw e;
+      }
       log.warn(role + ": the latch can't be read", e);
+      Thread.sleep(LOOK.toMillis()); // so that a burst of changes counts once
     }
   }
 
-  private void decide(Latch.View view, boolean remains) throws Exception {
-    Place.State state = place.state();
-    if (state == Place.State.LEFT) {
-      if (System.nanoTime() - enterAt >= 0) {
-        enter();
-      }
+  private void lookWithoutZooKeeper() throws InterruptedException {
+    long now = System.nanoTime();
+    presentAt = now; // it has time to enter the latch again
+    cover.disconnected(now);
+    if (place == null) {
       return;
     }
-    String misplaced = misplaced(state, view, remains);
-    String problem = fitness.problem(place);
-    if (misplaced != null) {
-      move(misplaced, Duration.ZERO);
-    } else if (state == Place.State.FAILED) {
-      fitness.startFailed();
-      move("becomeLeader failed: " + place.failure(), retries.failed());
-    } else if (ordered() && !view.behind().isEmpty()) {
-      move("yielded", Duration.ZERO);
-    } else if (problem != null) {
-      giveWay(problem, view);
-    } else {
-      obstacle = null;
+    place.interruptSlowStart();
+    // Druid's selector ends the work when Curator tells it of the loss. But Curator
+    // has one thread for that, which another listener may hold for the whole outage.
+    if (place.state() != Place.State.LEADING) {
+      unawareSince = null;
+    } else if (unawareSince == null) {
+      unawareSince = now;
+    } else if (now - unawareSince >= LOOK.toNanos()) {
+      leave("lost");
     }
+  }
+
+  /** Says why a standby leaves the election to others. Null: it contends. */
+  private String reasonToStayOut(String problem, Latch.View view) {
+    boolean fitNode = cover.byFitNode(view, System.nanoTime());
+    String ordered = standBack;
+    if (ordered != null && (fitNode || cover.byLeader(view))) {
+      return "journald has it stand back: " + ordered;
+    }
+    return fitNode ? problem : null;
+  }
+
+  private void enterWhenDue(boolean wanted) {
+    long now = System.nanoTime();
+    if (now - enterAt >= 0 && (wanted || !cover.isEarly(now))) {
+      place = entrance.enter().orElse(null);
+      presentAt = now;
+    }
+  }
+
+  private void decide(Latch.View view, boolean remains, String problem, String stayOut)
+      throws Exception {
+    Place.State state = place.state();
     if (state == Place.State.LEADING) {
       retries.succeeded();
     }
-  }
-
-  /** Says why the place is none. Null: it is one. */
-  private String misplaced(Place.State state, Latch.View view, boolean remains) throws Exception {
-    if (view.contains() || state == Place.State.STOPPING) {
+    if (view.own().isPresent() || state == Place.State.STOPPING) {
       presentAt = System.nanoTime();
     }
     switch (state) {
+      case WAITING:
+        keepWaiting(view, remains, stayOut);
+        break;
       case REFUSED:
-        return "its place belongs to an ended session of ZooKeeper";
+        leave(stayOut != null ? stayOut : "its place is not the first one of its session");
+        break;
+      case FAILED:
+        fitness.startFailed();
+        enterAt = System.nanoTime() + retries.failed().toNanos();
+        leave("becomeLeader failed: " + place.failure());
+        break;
       case STARTING:
       case LEADING:
-        // The view may be older than the place.
-        return view.leads().isPresent() || latch.leads().isPresent()
-            ? null
-            : "the latch does not have it as the leader";
-      case WAITING:
-        boolean missing = System.nanoTime() - presentAt > MISSING_TIMEOUT.toNanos();
-        return !view.contains() && (remains || missing) ? "it has no place in the latch" : null;
-      default:
-        return null;
+        keepLeading(view, problem);
+        break;
+      default: // Druid's selector or its process is stopping
     }
   }
 
-  private boolean ordered() {
-    Yield order = this.order.get();
+  private void keepWaiting(Latch.View view, boolean remains, String stayOut)
+      throws InterruptedException {
+    readySince = null;
+    Optional<Latch.Member> own = view.own();
+    if (own.isEmpty()) {
+      if (remains || System.nanoTime() - presentAt > Cover.ABSENCE.toNanos()) {
+        leave("it has no place in the latch");
+      }
+    } else if (stayOut != null && !own.get().term().equals(place.session())) {
+      // While the znode of its last term is there, Druid's selector pauses. It
+      // would take an interrupt for a fault, and alert "I am a zombie".
+      leave(stayOut);
+    }
+  }
+
+  private void keepLeading(Latch.View view, String problem) throws Exception {
+    // The view may be older than the place.
+    if (view.leads().isEmpty() && latch.read().leads().isEmpty()) {
+      leave("the latch does not have it as the leader");
+      return;
+    }
+    Yield order = standingOrder();
+    String obstacle = problem == null ? null : obstacle(view);
+    if (problem != null && obstacle == null) {
+      if (view.fit.contains(view.behind().get(0)) || hasWaited()) {
+        giveWay(problem);
+      }
+      return;
+    }
+    if (obstacle != null) {
+      tell("leads on though it can't work", problem, obstacle);
+    }
     if (order == null) {
-      return false;
-    }
-    boolean stands = place.leads() && place.session().equals(order.session());
-    if (!stands) {
-      this.order.compareAndSet(order, null);
-    }
-    return stands;
-  }
-
-  private void giveWay(String problem, Latch.View view) throws InterruptedException {
-    boolean leads = place.leads();
-    if (!hasSuccessor(view)) {
-      remain(leads, problem, "no fit node stands behind it");
-    } else if (leads && !moves.left(System.nanoTime())) {
-      remain(true, problem, "it has given way too often within an hour");
-    } else {
-      if (place.state() == Place.State.STARTING) {
-        fitness.startFailed();
-      }
-      if (leads) {
-        moves.use(System.nanoTime());
-      }
-      move(problem, Duration.ZERO);
+      readySince = null;
+    } else if (mayYield(order.successor(), view)) {
+      leave("yielded");
     }
   }
 
   /**
+   * Whether the named node is next or, failing that, a fit one. journald may name
+   * a node that has lost ZooKeeper, and unfit ones would then lead in turns.
+   */
+  private boolean mayYield(String successor, Latch.View view) throws Exception {
+    List<String> behind = view.behind();
+    if (!behind.isEmpty()
+        && (successor.isEmpty() || successor.equals(latch.nameOf(behind.get(0))))) {
+      return true;
+    }
+    return hasWaited() && hasSuccessor(view);
+  }
+
+  private Yield standingOrder() {
+    Yield order = this.order.get();
+    if (order != null && !place.session().equals(order.session())) {
+      this.order.compareAndSet(order, null);
+      return null;
+    }
+    return order;
+  }
+
+  /** Whether others have had their time to make room. One without the extension never does. */
+  private boolean hasWaited() {
+    long now = System.nanoTime();
+    if (readySince == null) {
+      readySince = now;
+    }
+    return now - readySince >= MAKE_ROOM.toNanos();
+  }
+
+  /**
+   * Says why an unfit leader stays. Null: it gives way. The limit on moves is
+   * for checks that flap, so it spares a node that won for lack of a fit one.
+   */
+  private String obstacle(Latch.View view) {
+    if (!hasSuccessor(view)) {
+      return "no fit node stands behind it";
+    }
+    boolean flaps = wonFit && !moves.left(System.nanoTime());
+    return flaps ? "it has given way too often within an hour" : null;
+  }
+
+  /**
    * Whether a fit node would follow at once. A dead one keeps its place, and everybody behind it
-   * waiting, until its session ends. One that is alive and unfit goes to the back by itself.
+   * waiting, until its session ends. One that is alive and unfit leaves by itself.
    */
   private boolean hasSuccessor(Latch.View view) {
     for (String id : view.behind()) {
@@ -221,27 +339,39 @@ final class Supervisor implements Runnable {
     return false;
   }
 
-  /** Tells once that an unfit node leads on, and why. */
-  private void remain(boolean leads, String problem, String reason) {
-    if (leads && !reason.equals(obstacle)) {
-      obstacle = reason;
-      log.alert(role + ": leads on though it can't work (" + problem + "): " + reason, null);
+  private void giveWay(String problem) throws InterruptedException {
+    if (fitness.isTooSlow(place.starting())) {
+      fitness.startFailed();
+    }
+    if (wonFit) {
+      moves.use(System.nanoTime());
+    }
+    leave(problem);
+  }
+
+  private void tellFitness(String problem) {
+    if (problem != null && (place == null || !place.leads())) {
+      tell("is a standby that can't work", problem, "it leads only if no fit node can");
+    } else if (problem == null && told != null) {
+      told = null;
+      log.info(role + ": is fit again");
     }
   }
 
-  private void move(String reason, Duration pause) throws InterruptedException {
-    if (!place.leave(reason)) {
-      return;
-    }
-    log.info(role + ": moved to the back of the latch: " + reason);
-    enterAt = System.nanoTime() + pause.toNanos();
-    if (pause.isZero()) {
-      enter();
+  /** Emits an alert, unless the last one had the same consequence. */
+  private void tell(String state, String problem, String consequence) {
+    if (!consequence.equals(told)) {
+      told = consequence;
+      log.alert(role + ": " + state + " (" + problem + "): " + consequence, null);
     }
   }
 
-  private void enter() {
-    place = entrance.enter().orElse(null);
-    presentAt = System.nanoTime();
+  private void leave(String reason) throws InterruptedException {
+    if (place.leave(reason)) {
+      log.info(role + ": left the latch: " + reason);
+      place = null;
+      readySince = null;
+      wake.release();
+    }
   }
 }

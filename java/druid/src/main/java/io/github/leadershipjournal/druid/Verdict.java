@@ -44,8 +44,8 @@ final class Verdict {
     return known && against == 0;
   }
 
-  synchronized boolean passes() {
-    return known && passes;
+  synchronized boolean known() {
+    return known;
   }
 
   /** Why the check fails. Null if it passes, or has not been run. */

@@ -4,7 +4,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.util.concurrent.BlockingQueue;
-import java.util.concurrent.Callable;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
@@ -47,22 +46,11 @@ class CheckRunnerTest {
     return String.valueOf(results.poll(30, TimeUnit.SECONDS));
   }
 
-  private CheckRunner runner(Callable<String> run) {
-    Check check =
-        new Check() {
-          @Override
-          public String name() {
-            return "test";
-          }
-
-          @Override
-          public String run() throws Exception {
-            return run.call();
-          }
-        };
+  private CheckRunner runner(LeadershipHealthCheck check) {
     JournaldConfig config = new JournaldConfig();
     config.checkTimeout = Duration.millis(20);
-    CheckRunner runner = new CheckRunner(check, config, (name, failure) -> results.add(failure));
+    CheckRunner runner =
+        new CheckRunner("test", check, config, (name, failure) -> results.add(failure));
     runner.start();
     return runner;
   }

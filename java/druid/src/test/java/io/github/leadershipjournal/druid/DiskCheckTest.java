@@ -49,6 +49,6 @@ class DiskCheckTest {
 
   private String run(Path... paths) throws IOException {
     config.diskPaths = Stream.of(paths).map(Path::toString).collect(Collectors.toList());
-    return new DiskCheck(config, "http://127.0.0.1:8090").run();
+    return new DiskCheck(config, "http://127.0.0.1:8090").getUnhealthyReason();
   }
 }

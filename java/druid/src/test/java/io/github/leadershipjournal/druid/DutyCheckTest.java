@@ -4,10 +4,12 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import org.apache.druid.java.util.common.DateTimes;
 import org.apache.druid.server.coordinator.duty.DutyGroupStatus;
 import org.joda.time.DateTime;
+import org.junit.jupiter.api.Assertions;
 import org.junit.jupiter.api.Test;
 
 class DutyCheckTest {
@@ -33,8 +35,26 @@ class DutyCheckTest {
         run(Duration.ofHours(1), group(ASSIGNING, now.minusMinutes(11)), group("Other", now)));
   }
 
+  @Test
+  void aDruidThatShowsItsDutiesInAnotherWayIsNotUnfit() {
+    List<LinkageError> told = new ArrayList<>();
+    DutyCheck check =
+        new DutyCheck(
+            () -> {
+              throw new NoSuchMethodError("getStatusOfDuties");
+            },
+            () -> Duration.ofHours(1),
+            Duration.ofMinutes(10),
+            told::add);
+    assertNull(check.getUnhealthyReason());
+    assertNull(check.getUnhealthyReason());
+    assertEquals(1, told.size());
+  }
+
   private static String run(Duration leading, DutyGroupStatus... groups) {
-    return new DutyCheck(() -> List.of(groups), () -> leading, Duration.ofMinutes(10)).run();
+    return new DutyCheck(
+            () -> List.of(groups), () -> leading, Duration.ofMinutes(10), Assertions::fail)
+        .getUnhealthyReason();
   }
 
   private static DutyGroupStatus group(String name, DateTime begun) {

@@ -1,10 +1,12 @@
 package io.github.leadershipjournal.druid;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.inject.ProvisionException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Properties;
 import javax.validation.Validation;
@@ -17,6 +19,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 class JournaldConfigTest {
   private final Properties properties = new Properties();
+  private final List<String> warnings = new ArrayList<>();
 
   @Test
   void propertiesAreReadAsDruidReadsThem() {
@@ -27,6 +30,50 @@ class JournaldConfigTest {
     assertEquals(List.of("/var/druid", "/var/log"), config.diskPaths);
     assertEquals(2.5, config.minFreeDiskPercent);
     assertEquals(Duration.standardSeconds(30), config.checkPeriod);
+  }
+
+  @Test
+  void theNamesOfDruidsIssueWork() {
+    propose("enabled", "true");
+    propose("paths", "[\"/var/druid\"]");
+    propose("minFreeDiskPercent", "7.0");
+    propose("writeProbe", "false");
+    propose("period", "PT30S");
+    propose("failureThreshold", "5");
+    JournaldConfig config = read();
+    assertEquals(List.of("/var/druid"), config.diskPaths);
+    assertEquals(7, config.minFreeDiskPercent);
+    assertFalse(config.writeProbe);
+    assertEquals(Duration.standardSeconds(30), config.checkPeriod);
+    assertEquals(5, config.failureThreshold);
+    assertEquals(List.of(), warnings);
+  }
+
+  @Test
+  void aNameOfDruidsIssueWithoutEffectIsWarnedOf() {
+    propose("path", "[]");
+    propose("failureThreshold", "5");
+    set("failureThreshold", "2");
+    assertEquals(2, read().failureThreshold);
+    assertEquals(2, warnings.size(), warnings.toString());
+  }
+
+  @Test
+  void aWrongValueIsRefusedByTheNameThatWasUsed() {
+    propose("period", "PT0S");
+    String message = assertThrows(IllegalArgumentException.class, this::read).getMessage();
+    assertTrue(message.contains("druid.leaderSelector.healthCheck.period"), message);
+  }
+
+  @Test
+  void durationsMayBeWrittenAsInTheGuide() {
+    set("becomeLeaderTimeout", "PT3M");
+    set("dutyTimeout", "PT1H");
+    set("checkTimeout", "PT0.5S");
+    JournaldConfig config = read();
+    assertEquals(Duration.standardMinutes(3), config.becomeLeaderTimeout);
+    assertEquals(Duration.standardHours(1), config.dutyTimeout);
+    assertEquals(Duration.millis(500), config.checkTimeout);
   }
 
   @Test
@@ -58,10 +105,17 @@ class JournaldConfigTest {
     properties.setProperty("druid.journald." + name, value);
   }
 
+  private void propose(String name, String value) {
+    properties.setProperty("druid.leaderSelector.healthCheck." + name, value);
+  }
+
   private JournaldConfig read() {
     return new JsonConfigurator(
             new DefaultObjectMapper(), Validation.buildDefaultValidatorFactory().getValidator())
-        .configurate(properties, JournaldConfig.PREFIX, JournaldConfig.class)
+        .configurate(
+            PropertyNames.resolve(properties, warnings::add),
+            JournaldConfig.PREFIX,
+            JournaldConfig.class)
         .validated();
   }
 }

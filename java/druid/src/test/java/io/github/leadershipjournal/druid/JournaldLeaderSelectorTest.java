@@ -4,32 +4,42 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.github.leadershipjournal.client.Yield;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.lang.reflect.Constructor;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.apache.curator.framework.CuratorFramework;
 import org.apache.curator.framework.CuratorFrameworkFactory;
+import org.apache.curator.framework.state.ConnectionState;
 import org.apache.curator.retry.RetryOneTime;
 import org.apache.curator.test.TestingServer;
 import org.apache.druid.curator.discovery.CuratorDruidLeaderSelector;
 import org.apache.druid.discovery.DruidLeaderSelector;
 import org.apache.druid.java.util.emitter.EmittingLogger;
+import org.apache.druid.java.util.emitter.core.Event;
 import org.apache.druid.java.util.emitter.core.NoopEmitter;
 import org.apache.druid.java.util.emitter.service.ServiceEmitter;
 import org.apache.druid.server.DruidNode;
+import org.apache.zookeeper.ZooDefs;
+import org.apache.zookeeper.data.ACL;
+import org.apache.zookeeper.data.Id;
 import org.joda.time.Duration;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -40,18 +50,21 @@ import org.junit.jupiter.api.io.TempDir;
 class JournaldLeaderSelectorTest {
   private static final String LATCH = "/druid/overlord/_OVERLORD";
 
-  private final List<Node> nodes = new ArrayList<>();
+  private final List<Node> nodes = new CopyOnWriteArrayList<>();
+  private final List<String> alerts = new CopyOnWriteArrayList<>();
   private TestingServer zookeeper;
 
   @TempDir Path dir;
 
-  @BeforeAll
-  static void emitter() {
-    EmittingLogger.registerEmitter(new ServiceEmitter("test", "test", new NoopEmitter()));
-  }
-
   @BeforeEach
   void start() throws Exception {
+    EmittingLogger.registerEmitter(
+        new ServiceEmitter("test", "test", new NoopEmitter()) {
+          @Override
+          public void emit(Event event) {
+            alerts.add(String.valueOf(event.toMap().get("description")));
+          }
+        });
     zookeeper = new TestingServer();
   }
 
@@ -92,6 +105,129 @@ class JournaldLeaderSelectorTest {
   }
 
   @Test
+  void anUnfitStandbyAlertsAndDoesNotLeadWhileTheFitLeaderReconnects() throws Exception {
+    Node a = new Node("a").leads();
+    Node b = new Node("b").fit();
+    b.breakDisk();
+    awaitAlert("is a standby that can't work (disk: ");
+    awaitLatch(a);
+    zookeeper.restart();
+    await(() -> a.selector.localTerm() == 2);
+    assertEquals(0, b.selector.localTerm());
+    assertEquals(1, alerts.stream().filter(alert -> alert.contains("standby")).count());
+    b.mendDisk();
+    awaitLatch(a, b);
+  }
+
+  @Test
+  void aNodeThatWonWhileUnfitGivesWayWhateverTheLimit() throws Exception {
+    Node a = new Node("a", config -> config.maxMovesPerHour = 1).leads();
+    a.breakDisk();
+    for (int term = 1; term <= 3; term++) {
+      a.leads();
+      new Node("fit-" + term).leads().close();
+    }
+  }
+
+  @Test
+  void aCheckOfAnotherExtensionThatThrowsMakesTheNodeUnfit() throws Exception {
+    Node a = new Node("a").leads();
+    Node b = new Node("b").fit();
+    a.added.error = new NoClassDefFoundError("Gpu");
+    b.leads();
+    awaitAlert("(JournaldLeaderSelectorTest$Added: java.lang.NoClassDefFoundError: Gpu)");
+  }
+
+  @Test
+  void aNodeThatGaveWayForItsDiskDuringItsStartIsFitOnceThatIsMended() throws Exception {
+    Node a = new Node("a", config -> {}, JournaldLeaderSelectorTest::hang);
+    await(a.selector::isLeader);
+    a.breakDisk();
+    new Node("b").leads();
+    awaitAlert("is a standby that can't work (disk: ");
+    a.mendDisk();
+    a.fit();
+  }
+
+  @Test
+  void theHolderWaitsUntilTheChosenNodeIsNext() throws Exception {
+    Node a = new Node("a").leads();
+    Node b = new Node("b");
+    awaitLatch(a, b);
+    Node c = new Node("c").fit();
+    awaitLatch(a, b, c);
+    a.yieldTo("c");
+    a.awaitLook();
+    b.context.reports.onStandBack("overlord", "transfer to c");
+    c.leads();
+    assertEquals(0, b.selector.localTerm());
+    awaitLatch(c, a);
+    b.context.reports.onContend("overlord");
+    awaitLatch(c, a, b);
+  }
+
+  @Test
+  void anOrderForANodeOutsideTheLatchDoesNotMakeAnUnfitOneLead() throws Exception {
+    Node a = new Node("a").leads();
+    a.breakDisk();
+    Node b = new Node("b", config -> config.diskPaths = List.of(dir.resolve("none").toString()));
+    awaitLatch(a, b);
+    a.yieldTo("cut-off");
+    long ordered = System.nanoTime();
+    await(() -> a.selector.confirmedAt() - ordered > Supervisor.MAKE_ROOM.toNanos());
+    a.awaitLook();
+    assertEquals(0, b.selector.localTerm());
+  }
+
+  @Test
+  void nodesThatStandBackLeadIfNobodyElseIsLeft() throws Exception {
+    Node a = new Node("a").leads();
+    List<Node> excluded = List.of(new Node("b").fit(), new Node("c").fit());
+    excluded.forEach(node -> node.context.reports.onStandBack("overlord", "excluded"));
+    await(() -> excluded.stream().noneMatch(Node::marked));
+    awaitLatch(a);
+    a.close();
+    await(() -> excluded.stream().anyMatch(node -> node.works));
+  }
+
+  @Test
+  void aNodeWhoseWorkDoesNotStopEndsItsProcess() throws Exception {
+    Node a = new Node("a").leads();
+    Node b = new Node("b").fit();
+    a.stopThrows = true;
+    a.yieldTo("b");
+    a.exited.await();
+    awaitAlert("stopBeingLeader threw");
+    b.leads();
+    await(() -> !a.marked());
+    awaitLatch(b);
+  }
+
+  @Test
+  void afterAnErrorInTheExtensionDruidElectsAsWithoutIt() throws Exception {
+    Node a = new Node("a").leads().fit();
+    a.nextSelectorFails = true;
+    Node b = new Node("b").fit();
+    awaitLatch(a, b);
+    a.yieldTo("b");
+    awaitAlert("Druid elects as without it");
+    await(() -> !a.marked());
+    b.leads().close();
+    a.leads();
+    assertEquals(2, a.selector.localTerm());
+  }
+
+  @Test
+  void whereTheMarksCannotBeReadDruidElectsAsWithoutThem() throws Exception {
+    Node a = new Node("a").leads().fit();
+    ACL unreadable = new ACL(ZooDefs.Perms.DELETE, new Id("world", "anyone"));
+    a.zk.setACL().withACL(Collections.singletonList(unreadable)).forPath(LATCH + ".fit");
+    a.close();
+    new Node("b").leads();
+    awaitAlert("Druid elects as without it");
+  }
+
+  @Test
   void aNodeThatCannotBecomeLeaderMakesRoom() throws Exception {
     CountDownLatch tried = new CountDownLatch(1);
     Runnable start =
@@ -105,6 +241,19 @@ class JournaldLeaderSelectorTest {
     b.leads();
     assertFalse(a.selector.isLeader());
     await(() -> !a.marked());
+  }
+
+  @Test
+  @Timeout(30) // less than a failure counts
+  void aNodeThatBecomesLeaderAtItsSecondAttemptIsFit() throws Exception {
+    AtomicBoolean tried = new AtomicBoolean();
+    Runnable start =
+        () -> {
+          if (!tried.getAndSet(true)) {
+            throw new IllegalStateException("Cache has not been started yet");
+          }
+        };
+    new Node("a", config -> {}, start).leads().fit();
   }
 
   @Test
@@ -161,6 +310,23 @@ class JournaldLeaderSelectorTest {
   }
 
   @Test
+  void theWorkEndsAlsoIfCuratorIsTooBusyToTellOfTheLoss() throws Exception {
+    Node a = new Node("a").leads();
+    a.zk
+        .getConnectionStateListenable()
+        .addListener(
+            (client, state) -> {
+              if (state == ConnectionState.RECONNECTED) {
+                hang();
+              }
+            });
+    zookeeper.restart();
+    await(() -> a.selector.localTerm() == 2 && a.works);
+    zookeeper.stop();
+    await(() -> !a.works);
+  }
+
+  @Test
   void afterItStoppedANodeDoesNotComeBack() throws Exception {
     Node a = new Node("a").leads();
     Node b = new Node("b").fit();
@@ -171,6 +337,19 @@ class JournaldLeaderSelectorTest {
 
   private static void await(BooleanSupplier condition) throws InterruptedException {
     while (!condition.getAsBoolean()) {
+      TimeUnit.MILLISECONDS.sleep(5);
+    }
+  }
+
+  private void awaitAlert(String text) throws InterruptedException {
+    await(() -> alerts.stream().anyMatch(alert -> alert.contains(text)));
+  }
+
+  /** Waits until the latch has exactly these nodes, in this order. */
+  private static void awaitLatch(Node... want) throws Exception {
+    List<String> ids = Stream.of(want).map(node -> node.context.id).collect(Collectors.toList());
+    Latch latch = new Latch(want[0].zk, LATCH, "", "", () -> {});
+    while (!latch.read().members.stream().map(m -> m.id).collect(Collectors.toList()).equals(ids)) {
       TimeUnit.MILLISECONDS.sleep(5);
     }
   }
@@ -187,6 +366,18 @@ class JournaldLeaderSelectorTest {
     void apply(JournaldConfig config);
   }
 
+  private static final class Added implements LeadershipHealthCheck {
+    volatile Error error;
+
+    @Override
+    public String getUnhealthyReason() {
+      if (error != null) {
+        throw error;
+      }
+      return null;
+    }
+  }
+
   /** One node of Druid, as far as an election is concerned. */
   private final class Node implements DruidLeaderSelector.Listener {
     final ServerSocket port = new ServerSocket(0, 10, InetAddress.getLoopbackAddress());
@@ -195,7 +386,11 @@ class JournaldLeaderSelectorTest {
     final Path disk;
     final NodeContext context;
     final JournaldLeaderSelector selector;
+    final Added added = new Added();
+    final CountDownLatch exited = new CountDownLatch(1);
     volatile boolean works;
+    volatile boolean stopThrows;
+    volatile boolean nextSelectorFails;
     private final Runnable start; // what becomeLeader does first
     private boolean closed;
 
@@ -216,22 +411,45 @@ class JournaldLeaderSelectorTest {
       config.minFreeDiskPercent = 0;
       config.checkPeriod = Duration.millis(50);
       config.failureThreshold = 1;
+      config.name = name;
       change.apply(config);
       String host = port.getInetAddress().getHostAddress();
       DruidNode self =
           new DruidNode("druid/overlord", host, false, port.getLocalPort(), null, true, false);
-      context = new NodeContext(config, "http://" + self.getHostAndPortToUse(), "overlord");
+      String id = "http://" + self.getHostAndPortToUse();
+      context = new NodeContext(config, id, List.of(added), exited::countDown, "overlord");
       context.start();
       zk.start();
       selector =
-          new JournaldLeaderSelector(
-              context,
-              "overlord",
-              zk,
-              LATCH,
-              latch -> new CuratorDruidLeaderSelector(zk, self, latch),
-              null);
+          new JournaldLeaderSelector(context, "overlord", zk, LATCH, () -> newSelector(self), null);
       selector.registerListener(this);
+    }
+
+    private DruidLeaderSelector newSelector(DruidNode self) {
+      if (nextSelectorFails) {
+        nextSelectorFails = false;
+        throw new NoSuchMethodError("of another Druid");
+      }
+      return new CuratorDruidLeaderSelector(zk, self, LATCH);
+    }
+
+    /** Gives the order as journald's client does, which alone may make one. */
+    void yieldTo(String successor) throws Exception {
+      String session = new Latch(zk, LATCH, "", "", () -> {}).read().members.get(0).term();
+      Constructor<Yield> order =
+          Yield.class.getDeclaredConstructor(
+              String.class, String.class, String.class, String.class);
+      order.setAccessible(true);
+      context.reports.onYield(order.newInstance("overlord", session, "a drill", successor));
+    }
+
+    /** Returns when the supervisor has acted on all that it knows now. */
+    void awaitLook() throws InterruptedException {
+      for (int looks = 0; looks < 2; looks++) {
+        long before = selector.confirmedAt();
+        context.reports.onContend("overlord"); // wakes it
+        await(() -> selector.confirmedAt() != before);
+      }
     }
 
     @Override
@@ -246,6 +464,9 @@ class JournaldLeaderSelectorTest {
     @Override
     public void stopBeingLeader() {
       works = false;
+      if (stopThrows) {
+        throw new IllegalStateException("half stopped");
+      }
     }
 
     Node leads() throws InterruptedException {

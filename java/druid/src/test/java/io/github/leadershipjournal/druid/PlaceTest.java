@@ -45,7 +45,7 @@ class PlaceTest {
     assertTrue(place.leads());
     assertTrue(place.leave("full"));
     assertEquals(
-        List.of("began 0x2a", "become", "leads", "ended full", "stop", "unregister"), done);
+        List.of("began 0x7-42", "become", "leads", "ended full", "stop", "unregister"), done);
     assertEquals(Place.State.LEFT, place.state());
   }
 
@@ -59,11 +59,29 @@ class PlaceTest {
     assertEquals(Place.State.FAILED, place.state());
     assertEquals("no metadata", place.failure().getMessage());
     assertTrue(place.leave("failed"));
-    assertEquals(List.of("began 0x2a", "become", "ended failed", "stop", "unregister"), done);
+    assertEquals(List.of("began 0x7-42", "become", "ended failed", "stop", "unregister"), done);
   }
 
   @Test
-  void becomeLeaderIsInterruptedWhenThePlaceIsLeft() throws InterruptedException {
+  void aStartOfTheUsualLengthIsNotInterrupted() throws Exception {
+    CountDownLatch begun = new CountDownLatch(1);
+    work =
+        () -> {
+          begun.countDown();
+          while (!done.contains("ended full")) {
+            Thread.onSpinWait();
+          }
+          done.add("interrupted: " + Thread.currentThread().isInterrupted());
+        };
+    threads.execute(place::becomeLeader);
+    begun.await();
+    place.interruptSlowStart();
+    assertTrue(place.leave("full"));
+    assertTrue(done.contains("interrupted: false"), done.toString());
+  }
+
+  @Test
+  void aSlowStartIsInterruptedWhenThePlaceIsLeft() throws InterruptedException {
     CountDownLatch begun = new CountDownLatch(1);
     CountDownLatch never = new CountDownLatch(1);
     work =
@@ -80,7 +98,7 @@ class PlaceTest {
     begun.await();
     assertTrue(place.leave("too slow"));
     assertTrue(done.remove("ended too slow"), "the report does not wait for the interrupt");
-    assertEquals(List.of("began 0x2a", "become", "interrupted", "stop", "unregister"), done);
+    assertEquals(List.of("began 0x7-42", "become", "interrupted", "stop", "unregister"), done);
   }
 
   @Test
@@ -88,7 +106,7 @@ class PlaceTest {
     place.becomeLeader();
     place.stopBeingLeader();
     assertEquals(Place.State.WAITING, place.state());
-    assertEquals(List.of("began 0x2a", "become", "leads", "ended lost", "stop"), done);
+    assertEquals(List.of("began 0x7-42", "become", "leads", "ended lost", "stop"), done);
     place.becomeLeader();
     assertTrue(place.leads());
   }
@@ -132,8 +150,16 @@ class PlaceTest {
     }
 
     @Override
-    public void notStopped(String problem, Throwable cause) {
-      done.add("not stopped: " + problem);
+    public void idles() {}
+
+    @Override
+    public void stopsSlowly() {
+      done.add("stops slowly");
+    }
+
+    @Override
+    public void stopFailed(Throwable cause) {
+      done.add("stop failed");
     }
   }
 

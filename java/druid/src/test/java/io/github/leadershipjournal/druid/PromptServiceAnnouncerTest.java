@@ -1,9 +1,12 @@
 package io.github.leadershipjournal.druid;
 
-import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.Proxy;
 import java.time.Duration;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import org.apache.curator.framework.CuratorFramework;
 import org.apache.curator.framework.CuratorFrameworkFactory;
@@ -20,15 +23,58 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 class PromptServiceAnnouncerTest {
+  private static final DruidNode OVERLORD =
+      new DruidNode("druid/overlord", "127.0.0.1", false, 8090, null, true, false);
+
+  private final Semaphore registered = new Semaphore(0);
+  private final Semaphore paused = new Semaphore(0);
+
   @BeforeAll
   static void emitter() {
     EmittingLogger.registerEmitter(new ServiceEmitter("test", "test", new NoopEmitter()));
   }
 
   @Test
+  @Timeout(60)
+  void anAnnouncementThatPausesDoesNotHoldUpATerm() {
+    pausingIn("registerService").announce(OVERLORD);
+  }
+
+  @Test
+  @Timeout(60)
+  void theServicesOfOneProcessDoNotWaitForEachOther() throws InterruptedException {
+    PromptServiceAnnouncer announcer = pausingIn("unregisterService");
+    DruidNode coordinator = OVERLORD.withService("druid/coordinator");
+    announcer.announce(OVERLORD);
+    announcer.announce(coordinator);
+    registered.acquire(2);
+    announcer.unannounce(OVERLORD);
+    paused.acquire();
+    announcer.unannounce(coordinator);
+    announcer.announce(OVERLORD);
+    registered.acquire();
+  }
+
+  /** Returns an announcer for which one call of Curator pauses until it is interrupted. */
+  @SuppressWarnings("unchecked")
+  private PromptServiceAnnouncer pausingIn(String call) {
+    InvocationHandler curator =
+        (proxy, method, arguments) -> {
+          if (method.getName().equals(call)) {
+            paused.release();
+            new CountDownLatch(1).await();
+          }
+          registered.release();
+          return null;
+        };
+    Class<?>[] type = {ServiceDiscovery.class};
+    Object discovery = Proxy.newProxyInstance(getClass().getClassLoader(), type, curator);
+    return new PromptServiceAnnouncer((ServiceDiscovery<Void>) discovery);
+  }
+
+  @Test
   @Timeout(120)
   void aServiceIsWithdrawnWithoutZooKeeperAndAnnouncedWhenItIsBack() throws Exception {
-    DruidNode node = new DruidNode("druid/overlord", "127.0.0.1", false, 8090, null, true, false);
     try (TestingServer server = new TestingServer();
         CuratorFramework zk =
             CuratorFrameworkFactory.newClient(
@@ -39,19 +85,23 @@ class PromptServiceAnnouncerTest {
       zk.blockUntilConnected();
       discovery.start();
       PromptServiceAnnouncer announcer = new PromptServiceAnnouncer(discovery);
-      announcer.announce(node);
-      assertEquals(1, discovery.queryForInstances("druid:overlord").size());
+      announcer.announce(OVERLORD);
+      awaitAnnounced(discovery);
 
       server.stop();
       long began = System.nanoTime();
-      announcer.unannounce(node); // Druid's own one waits for as long as its client tries again
+      announcer.unannounce(OVERLORD); // Druid's own one waits for as long as its client tries again
       assertTrue(System.nanoTime() - began < Duration.ofSeconds(30).toNanos());
 
       server.restart();
-      announcer.announce(node);
-      while (discovery.queryForInstances("druid:overlord").isEmpty()) {
-        TimeUnit.MILLISECONDS.sleep(5); // Curator announces it when it is connected again
-      }
+      announcer.announce(OVERLORD);
+      awaitAnnounced(discovery); // Curator announces it when it is connected again
+    }
+  }
+
+  private static void awaitAnnounced(ServiceDiscovery<Void> discovery) throws Exception {
+    while (discovery.queryForInstances("druid:overlord").isEmpty()) {
+      TimeUnit.MILLISECONDS.sleep(5);
     }
   }
 }

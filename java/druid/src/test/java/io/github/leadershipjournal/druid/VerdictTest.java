@@ -12,7 +12,7 @@ class VerdictTest {
 
   @Test
   void nothingIsKnownBeforeTheFirstRun() {
-    assertFalse(verdict.passes());
+    assertFalse(verdict.known());
     assertNull(verdict.failure());
     assertFalse(verdict.settled());
   }
@@ -26,9 +26,8 @@ class VerdictTest {
   @Test
   void onlyFailuresInARowChangeTheVerdict() {
     add(null, "full", "full", null, "full", "full");
-    assertTrue(verdict.passes());
+    assertNull(verdict.failure());
     verdict.add("fuller");
-    assertFalse(verdict.passes());
     assertEquals("fuller", verdict.failure());
   }
 
@@ -37,7 +36,7 @@ class VerdictTest {
     add("hangs", null, null, "hangs", null, null);
     assertEquals("hangs", verdict.failure());
     verdict.add(null);
-    assertTrue(verdict.passes());
+    assertNull(verdict.failure());
   }
 
   @Test
