@@ -18,9 +18,7 @@ func testAlone(t *testing.T) {
 	disk.Fill()
 	a.start(settings{"druid.journald.diskPaths": `["` + disk.Path() + `"]`})
 	c.awaitLeader(a)
-	c.await("an alert", func() bool {
-		return len(a.log.Containing("leads on though it can't work")) > 0
-	})
+	a.awaitLog(unfitLeaderLog, 1)
 	b.start(settings{})
 	b.awaitFit()
 	b.awaitServing() // a leader does not yield to an unreachable node

@@ -24,6 +24,7 @@ type cluster struct {
 	t            *testing.T
 	zookeeper    *testenv.ZooKeeperNodes
 	proxy        *testenv.TCPProxy // between the nodes and ZooKeeper
+	druid        string            // class path
 	store        string            // JDBC URL; each node has its own database
 	base         string            // base path in ZooKeeper
 	extensions   string            // directory
@@ -40,6 +41,7 @@ func newCluster(t *testing.T) *cluster {
 		t:            t,
 		zookeeper:    zookeeper,
 		proxy:        proxy,
+		druid:        installed.druid,
 		store:        startDerby(t),
 		base:         "/druid",
 		extensions:   t.TempDir(),
@@ -119,6 +121,20 @@ func (c *cluster) awaitLeader(n *node) (found claim) {
 		return leads
 	})
 	return found
+}
+
+// awaitOther waits until a node other than not leads, and returns it.
+func (c *cluster) awaitOther(not *node) (leader *node) {
+	c.t.Helper()
+	c.await("another node leads", func() bool {
+		for _, n := range c.nodes {
+			if _, leads := n.leads(); leads && n != not {
+				leader = n
+			}
+		}
+		return leader != nil
+	})
+	return leader
 }
 
 // requireNoOverlap fails the test if two nodes of a role led at the same time.

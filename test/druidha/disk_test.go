@@ -2,7 +2,6 @@ package druidha_test
 
 import (
 	"net/http"
-	"os"
 	"testing"
 	"time"
 
@@ -13,7 +12,7 @@ import (
 
 const (
 	moveLimit = 10 * time.Second // from the fault to the new leader, with checks every 5 s
-	gapLimit  = 2 * time.Second  // without a leader; 0.03 s on an idle machine
+	gapLimit  = 2 * time.Second  // without a leader
 	maxFreeze = 2 * time.Minute
 	task      = `{"type": "noop", "runTime": 1}`
 )
@@ -57,10 +56,8 @@ func testDisk(t *testing.T, role string, faults ...fault) {
 		t.Logf("%s, disk %s: the healthy node leads after %s, %s of them without a leader; it serves as leader %s later",
 			role, f.name, took.Round(time.Millisecond), gap,
 			next.firstReply.Sub(broken.Add(took)).Round(time.Millisecond))
-		if os.Getenv(interopVariable) != "" { // then no other tests run
-			require.LessOrEqual(t, took, moveLimit)
-			require.LessOrEqual(t, gap, gapLimit)
-		}
+		require.LessOrEqual(t, took, moveLimit)
+		require.LessOrEqual(t, gap, gapLimit)
 		if role == overlord {
 			status, answer := request(t, http.MethodPost, other.api("task"), task)
 			require.Equal(t, http.StatusOK, status, answer)

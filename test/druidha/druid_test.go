@@ -9,13 +9,24 @@ import (
 // single one-minute case runs.
 const interopVariable = "JOURNALD_INTEROP"
 
+// isInterop reports whether all cases run. Only then are times checked, since no
+// other tests run beside them.
+func isInterop() bool { return os.Getenv(interopVariable) != "" }
+
 // TestDruid runs an unmodified Druid release with the extension. The "stock"
 // cases run without it.
 func TestDruid(t *testing.T) {
-	t.Run("disk", func(t *testing.T) { testDisk(t, overlord, full) })
-	if os.Getenv(interopVariable) == "" {
+	t.Run("short", testShort)
+	if !isInterop() {
 		return
 	}
+	t.Run("orders", testOrders)
+	t.Run("short losses", testShortLosses)
+	t.Run("incident", func(t *testing.T) { testIncident(t, installed.druid, overlord) })
+	t.Run("incident asOverlord", func(t *testing.T) { testIncident(t, installed.druid, coordinator) })
+	t.Run("newest incident", func(t *testing.T) { testIncident(t, newestDruid(t), overlord) })
+	t.Run("newest incident asOverlord", func(t *testing.T) { testIncident(t, newestDruid(t), coordinator) })
+	t.Run("added check", testAddedCheck)
 	t.Run("stock disk", func(t *testing.T) { testStockDisk(t, overlord, full, readOnly, hanging) })
 	t.Run("disks of Overlords", func(t *testing.T) {
 		testDisk(t, overlord, readOnly, hanging, full, readOnly, hanging, full)

@@ -11,7 +11,7 @@ import (
 
 var (
 	installed jars
-	bin       journald.Program // built only if interopVariable is set
+	bin       journald.Program
 )
 
 func TestMain(m *testing.M) {
@@ -20,8 +20,5 @@ func TestMain(m *testing.M) {
 		fmt.Fprintln(os.Stderr, err)
 		os.Exit(1)
 	}
-	if os.Getenv(interopVariable) != "" {
-		os.Exit(bin.Run(m))
-	}
-	os.Exit(m.Run())
+	os.Exit(bin.Run(m))
 }

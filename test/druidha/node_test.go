@@ -15,6 +15,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/leadership-journal/journald/internal/testenv"
 	"github.com/leadership-journal/journald/internal/testenv/javalog"
 )
 
@@ -54,6 +55,12 @@ var (
 	lostLeaderLog = "I am no longer the leader"
 )
 
+// The extension's alerts.
+const (
+	unfitStandbyLog = "is a standby that can't work (disk: "
+	unfitLeaderLog  = "leads on though it can't work"
+)
+
 // settings are properties of Druid.
 type settings map[string]string
 
@@ -64,9 +71,10 @@ type node struct {
 	c       *cluster
 	role    string
 	name    string
-	address string // host:port
-	dir     string // configuration
-	disk    string // everything that the node writes
+	address string            // host:port
+	dir     string            // configuration
+	disk    string            // everything that the node writes
+	line    *testenv.TCPProxy // its own way to the cluster's proxy
 	log     javalog.Log
 	process *process // nil before the first start
 }
@@ -82,6 +90,7 @@ func (c *cluster) node(name, role, disk string) *node {
 		address: freeAddress(c.t),
 		dir:     c.t.TempDir(),
 		disk:    disk,
+		line:    testenv.NewTCPProxy(c.t, c.proxy.Addr()),
 	}
 	n.claims = &claims{url: n.api("isLeader")}
 	ctx, cancel := context.WithCancel(context.WithoutCancel(c.t.Context()))
@@ -120,7 +129,7 @@ func (n *node) start(extra settings) {
 		"druid.host":                                  host,
 		"druid.bindOnHost":                            "true",
 		"druid.plaintextPort":                         port,
-		"druid.zk.service.host":                       n.c.proxy.Addr(),
+		"druid.zk.service.host":                       n.line.Addr(),
 		"druid.zk.paths.base":                         n.c.base,
 		"druid.metadata.storage.type":                 "derby",
 		"druid.metadata.storage.connector.connectURI": n.c.store + "/memory:" + n.name + ";create=true",
@@ -153,7 +162,7 @@ func (n *node) start(extra settings) {
 	require.NoError(n.t, os.WriteFile(filepath.Join(n.dir, "log4j2.xml"), []byte(logging), 0o600))
 	args := append(slices.Clone(jvmModuleFlags),
 		"-Xms128m", "-Xmx192m", "-XX:MaxDirectMemorySize=64m",
-		"-Djava.io.tmpdir="+n.disk, "-cp", n.dir+string(filepath.ListSeparator)+installed.druid,
+		"-Djava.io.tmpdir="+n.disk, "-cp", classpath(n.dir, n.c.druid),
 		"org.apache.druid.cli.Main", "server", n.role)
 	n.process = startJava(n.t, n.name, n.dir, &n.log, args...)
 }
@@ -177,12 +186,37 @@ func (n *node) awaitServing() {
 // last returns the time of the last log line that contains text.
 func (n *node) last(text string) time.Time {
 	n.t.Helper()
-	lines := n.log.Containing(text)
-	require.NotEmpty(n.t, lines, "%s never logged %q", n.name, text)
-	stamp, _, _ := strings.Cut(lines[len(lines)-1], " ")
-	at, err := time.Parse(time.RFC3339, stamp)
-	require.NoError(n.t, err)
-	return at
+	times := n.times(text)
+	require.NotEmpty(n.t, times, "%s never logged %q", n.name, text)
+	return times[len(times)-1]
+}
+
+// times returns the times of the log lines that contain text.
+func (n *node) times(text string) (times []time.Time) {
+	n.t.Helper()
+	for _, line := range n.log.Containing(text) {
+		stamp, _, _ := strings.Cut(line, " ")
+		at, err := time.Parse(time.RFC3339, stamp)
+		require.NoError(n.t, err)
+		times = append(times, at)
+	}
+	return times
+}
+
+// awaitLog waits until so many log lines contain text.
+func (n *node) awaitLog(text string, count int) {
+	n.t.Helper()
+	n.c.await(n.name+" logs "+text, func() bool { return len(n.log.Containing(text)) >= count })
+}
+
+// loseZooKeeper breaks the node's connection for a moment. Its session lasts.
+func (n *node) loseZooKeeper() {
+	n.t.Helper()
+	const suspended = "State change: SUSPENDED"
+	count := len(n.log.Containing(suspended))
+	n.line.Cut()
+	n.awaitLog(suspended, count+1)
+	n.line.Resume()
 }
 
 func (n *node) get(path string) (status int, body string) {
