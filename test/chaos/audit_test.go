@@ -43,13 +43,14 @@ func (j *journald) compare() {
 
 // audit ends the workload and the members, and checks all that they have left.
 func (j *journald) audit() {
+	j.await("a ConfigMap and a znode were seen", func() bool {
+		j.backends.mu.Lock()
+		defer j.backends.mu.Unlock()
+		return !j.targets || (j.backends.fences["external"] != 0 && j.backends.fences["/external/clock"] != 0)
+	})
 	j.endWorkload()
 	if j.strongReads.Load() == 0 {
 		j.failf("no read with consistency=strong was answered")
-	}
-	if j.targets {
-		require.NotZero(j.t, j.backends.fences["external"], "no ConfigMap was seen")
-		require.NotZero(j.t, j.backends.fences["/external/clock"], "no znode was seen")
 	}
 	j.await("all targets are in sync", func() bool {
 		code, _ := j.ask(j.members[0], "observer", "diff")
