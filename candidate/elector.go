@@ -104,7 +104,7 @@ func (c *candidate) contend(ctx context.Context, component string, lead func(con
 		return lead(ctx, won)
 	})
 	if contending.Err() != nil {
-		return nil
+		return nil //nolint:nilerr // the Elector was interrupted
 	}
 	return err
 }
