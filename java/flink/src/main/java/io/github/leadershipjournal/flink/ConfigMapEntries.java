@@ -27,10 +27,14 @@ final class ConfigMapEntries implements Entries, WatchCallbackHandler<Kubernetes
 
   private static final Pattern HOLDER = Pattern.compile("\"holderIdentity\"\\s*:\\s*\"([^\"]+)\"");
 
+  /** The key of a job to recover, in Flink 1 and in Flink 2. */
+  private static final Pattern STORED_JOB = Pattern.compile("^(jobGraph|executionPlan)-");
+
   private final ExecutorService executor =
       Executors.newSingleThreadExecutor(Daemons.named("journald-flink-entries"));
   private final KubernetesConfigMapSharedWatcher watcher;
   private final String identity;
+  private final boolean isApplication;
   private final Runnable released;
   private volatile Map<String, UUID> sessions = Collections.emptyMap();
   private String holder = ""; // of the lock; only the executor uses it
@@ -39,9 +43,16 @@ final class ConfigMapEntries implements Entries, WatchCallbackHandler<Kubernetes
    * Follows the ConfigMap.
    *
    * @param identity of this process as a holder of the lock
+   * @param isApplication whether the cluster ends with its job
    * @param released see {@link Entries.Source#open}
    */
-  ConfigMapEntries(FlinkKubeClient client, String configMap, String identity, Runnable released) {
+  ConfigMapEntries(
+      FlinkKubeClient client,
+      String configMap,
+      String identity,
+      boolean isApplication,
+      Runnable released) {
+    this.isApplication = isApplication;
     this.identity = identity;
     this.released = released;
     watcher = client.createConfigMapSharedWatcher(configMap);
@@ -61,8 +72,11 @@ final class ConfigMapEntries implements Entries, WatchCallbackHandler<Kubernetes
   @Override
   public void onModified(List<KubernetesConfigMap> maps) {
     for (KubernetesConfigMap map : maps) {
-      sessions = read(map.getData());
-      hold(map.getAnnotations().get(KubernetesLeaderElector.LEADER_ANNOTATION_KEY));
+      Map<String, UUID> next = new HashMap<>(sessions);
+      next.keySet().removeIf(Components::isJob);
+      next.putAll(read(map.getData()));
+      sessions = next;
+      hold(map);
     }
   }
 
@@ -70,13 +84,21 @@ final class ConfigMapEntries implements Entries, WatchCallbackHandler<Kubernetes
    * A lock that is released has an empty holder or none, by the version of
    * Flink's client.
    */
-  private void hold(String record) {
+  private void hold(KubernetesConfigMap map) {
+    String record = map.getAnnotations().get(KubernetesLeaderElector.LEADER_ANNOTATION_KEY);
     Matcher held = HOLDER.matcher(record == null ? "" : record);
     String last = holder;
     holder = held.find() ? held.group(1) : "";
-    if (holder.isEmpty() && !last.isEmpty() && !last.equals(identity)) {
-      released.run();
+    if (!holder.isEmpty() || last.isEmpty() || last.equals(identity)) {
+      return;
     }
+    // A standby that leads after the end of an application runs it again. It
+    // must not do so earlier than without the plug-in.
+    if (isApplication && map.getData().keySet().stream().noneMatch(STORED_JOB.asPredicate())) {
+      LOG.info("The lock was released, and the application has no job left to recover");
+      return;
+    }
+    released.run();
   }
 
   @Override

@@ -3,6 +3,7 @@ package io.github.leadershipjournal.flink;
 import java.util.Collections;
 import java.util.Map;
 import java.util.UUID;
+import java.util.function.Consumer;
 
 /**
  * The leader entries of a cluster as its backend shows them, also to a process
@@ -11,8 +12,8 @@ import java.util.UUID;
 interface Entries extends AutoCloseable {
   /**
    * The session of each entry, by component as journald calls it. It includes
-   * entries that went away with the process that wrote them, since nobody has
-   * ended their terms.
+   * entries that went away with the process that wrote them, since their terms
+   * may still be open.
    */
   Map<String, UUID> sessions();
 
@@ -39,7 +40,10 @@ interface Entries extends AutoCloseable {
      *
      * @param released is called when another process has released the lock, if
      *     the elector does not notice at once by itself
+     * @param ended is called when Flink is done with the backend, which is after
+     *     the entries are closed. It is told whether Flink has deleted the
+     *     cluster's data, as it does at the end of an application.
      */
-    Entries open(Runnable released) throws Exception;
+    Entries open(Runnable released, Consumer<Boolean> ended) throws Exception;
   }
 }

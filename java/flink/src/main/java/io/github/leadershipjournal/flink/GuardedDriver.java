@@ -1,11 +1,14 @@
 package io.github.leadershipjournal.flink;
 
+import java.lang.reflect.Method;
 import java.time.Duration;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CancellationException;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.ThreadPoolExecutor;
@@ -24,6 +27,7 @@ import org.slf4j.LoggerFactory;
  *
  * <ul>
  *   <li>An entry stays until its component confirms the new session, or ends.
+ *       Only the entries of jobs go, before the ResourceManager's is written.
  *   <li>A read of the lock that fails does not end a confirmation. Writes are
  *       conditional on the lock, so that a process that has lost it changes
  *       nothing.
@@ -37,7 +41,6 @@ import org.slf4j.LoggerFactory;
  * that lock in every method of a {@link Listener}. So no listener is called
  * with a lock of this class held.
  */
-@SuppressWarnings("try") // close throws what Flink's interface lets it throw
 final class GuardedDriver implements LeaderElectionDriver {
   private static final Logger LOG = LoggerFactory.getLogger(GuardedDriver.class);
 
@@ -48,14 +51,19 @@ final class GuardedDriver implements LeaderElectionDriver {
   private final Listener service;
   private final Terms terms;
   private final Entries entries;
+  private final CompletableFuture<?> storesDone;
   private final Duration retryAfter;
   private final ScheduledThreadPoolExecutor retries =
       new ScheduledThreadPoolExecutor(1, Daemons.named("journald-flink-retry"));
 
-  private final CountDownLatch ended = new CountDownLatch(1);
+  /** The session that the process has last written, by component. */
+  private final Map<String, UUID> written = new ConcurrentHashMap<>();
 
-  // Guarded by this.
-  private Contention contention; // null while the process does not contend
+  /** What keeps the lock after {@link #close}. */
+  private final AtomicReference<Contention> lingering = new AtomicReference<>();
+
+  // Changed under the lock of this. Flink's calls don't wait for it.
+  private volatile Contention contention; // null while the process does not contend
   private boolean wanted = true; // whether it should
   private boolean closed;
 
@@ -65,19 +73,22 @@ final class GuardedDriver implements LeaderElectionDriver {
    * @param factory of Flink's own driver; each contention has a driver of its
    *     own
    * @param service Flink's election service
-   * @param entries are closed with the driver, and so are the terms
+   * @param entries are closed with the driver
+   * @param storesDone completes when Flink's stores need the lock no more
    */
   GuardedDriver(
       LeaderElectionDriverFactory factory,
       Listener service,
       Terms terms,
       Entries entries,
+      CompletableFuture<?> storesDone,
       Duration retryAfter)
       throws Exception {
     this.factory = factory;
     this.service = service;
     this.terms = terms;
     this.entries = entries;
+    this.storesDone = storesDone;
     this.retryAfter = retryAfter;
     retries.setRejectedExecutionHandler(new ThreadPoolExecutor.DiscardPolicy()); // closed
     join();
@@ -86,8 +97,12 @@ final class GuardedDriver implements LeaderElectionDriver {
   private synchronized void join() throws Exception {
     if (contention == null && wanted && !closed) {
       Contention next = new Contention();
-      next.driver = factory.create(next);
-      contention = next;
+      contention = next; // it may win before its driver is returned
+      try {
+        next.driver = factory.create(next);
+      } finally {
+        contention = next.driver == null ? null : next;
+      }
     }
   }
 
@@ -101,7 +116,7 @@ final class GuardedDriver implements LeaderElectionDriver {
     }
   }
 
-  /** Takes part in the election again after {@link #release}. */
+  /** Takes part in the election again after a release or a stand-back. */
   void contend() {
     synchronized (this) {
       wanted = true;
@@ -120,26 +135,54 @@ final class GuardedDriver implements LeaderElectionDriver {
       last = detach();
     }
     if (last != null) {
-      last.end("yielded", true);
+      if (last.resign("yielded")) {
+        service.onRevokeLeadership();
+      }
+      last.driver.close();
     }
   }
 
   /**
-   * Releases the lock of a process whose own shutdown hangs. Flink is told
-   * without waiting for it, since the locks that this needs may be held for
-   * ever.
+   * Leaves the election until {@link #contend}, unless the process has won it
+   * meanwhile. Returns whether it has left.
    */
-  void releaseAtShutdown() throws Exception {
+  boolean standBack() {
     Contention last;
     synchronized (this) {
+      if (contention != null && !contention.withdraw()) {
+        return false;
+      }
       wanted = false;
       last = detach();
     }
     if (last != null) {
-      if (last.leads()) {
+      last.closeElector();
+    }
+    return true;
+  }
+
+  /**
+   * Releases the lock of a process whose own shutdown hangs, unless its
+   * dispatcher or a job still runs: they would work beside their successors.
+   * Flink is told without waiting for it, since the locks that this needs may
+   * be held for ever.
+   */
+  void releaseAtShutdown() throws Exception {
+    if (written.keySet().stream().anyMatch(c -> Components.isJob(c) || c.equals("dispatcher"))) {
+      return;
+    }
+    Contention last;
+    synchronized (this) {
+      wanted = false;
+      last = closed ? lingering.getAndSet(null) : detach();
+    }
+    if (last != null) {
+      LOG.warn(
+          "Flink's shutdown hangs after its jobs have stopped: the process leaves the election");
+      if (last.resign("shutdown")) {
         retries.execute(service::onRevokeLeadership);
       }
-      last.end("shutdown", false);
+      last.driver.close();
     }
   }
 
@@ -156,36 +199,45 @@ final class GuardedDriver implements LeaderElectionDriver {
       }
       last = detach();
     }
-    try {
-      last.driver.close();
-    } catch (Exception e) {
-      LOG.warn("An elector did not end in good order: {}", cause(e));
-    }
+    last.closeElector();
     joinAgain();
   }
 
+  /**
+   * Flink closes its driver when the last component has left. A job that has
+   * finished is removed from the store only afterwards, and on Kubernetes that
+   * write needs the lock. It would be repeated for ever. Flink alone gets by,
+   * since it takes the lock again by accident. So a leader keeps the lock until
+   * the stores are done, but no longer than Flink's default lease.
+   */
   @Override
-  public void close() throws Exception {
+  public void close() {
     Contention last;
     synchronized (this) {
       closed = true;
       last = detach();
     }
-    retries.shutdownNow();
-    ended.countDown();
-    try {
-      if (last != null) {
-        last.end("shutdown", false); // Flink has told its components already
-      }
-    } finally {
-      terms.close();
-      entries.close();
+    entries.close();
+    boolean holdsLock = last != null && last.resign("shutdown"); // Flink knows already
+    if (last != null) {
+      lingering.set(last);
+    }
+    if (holdsLock) {
+      ScheduledFuture<?> unusedLimit = retries.schedule(this::leave, 15, TimeUnit.SECONDS);
+      CompletableFuture<?> unused = storesDone.thenRun(this::leave);
+    } else {
+      leave();
     }
   }
 
-  /** Waits for {@link #close}, and returns whether it came. */
-  boolean awaitClose(Duration patience) throws InterruptedException {
-    return ended.await(patience.toMillis(), TimeUnit.MILLISECONDS);
+  private void leave() {
+    synchronized (lingering) { // nobody goes on before the lock is released
+      Contention last = lingering.getAndSet(null);
+      if (last != null) {
+        last.closeElector();
+      }
+      retries.shutdownNow();
+    }
   }
 
   private synchronized Contention detach() {
@@ -199,19 +251,15 @@ final class GuardedDriver implements LeaderElectionDriver {
         retries.schedule(task, retryAfter.toMillis(), TimeUnit.MILLISECONDS);
   }
 
-  private synchronized Contention current() {
-    return contention;
-  }
-
   @Override
   public boolean hasLeadership() {
-    Contention c = current();
+    Contention c = contention;
     return c != null && c.hasLeadership();
   }
 
   @Override
   public void publishLeaderInformation(String component, LeaderInformation information) {
-    Contention c = current();
+    Contention c = contention;
     if (c != null) {
       c.publish(component, information);
     }
@@ -219,7 +267,7 @@ final class GuardedDriver implements LeaderElectionDriver {
 
   @Override
   public void deleteLeaderInformation(String component) {
-    Contention c = current();
+    Contention c = contention;
     if (c != null) {
       c.delete(component);
     }
@@ -227,7 +275,7 @@ final class GuardedDriver implements LeaderElectionDriver {
 
   @Override
   public String toString() {
-    Contention c = current();
+    Contention c = contention;
     return "GuardedDriver{" + (c == null ? "not contending" : c.driver) + "}";
   }
 
@@ -243,6 +291,25 @@ final class GuardedDriver implements LeaderElectionDriver {
     return cause.toString();
   }
 
+  /**
+   * Fails if a later Flink has added to the interfaces, whose new calls would
+   * not be passed on.
+   */
+  static void requireKnownInterfaces() {
+    requireAllMethods(GuardedDriver.class, LeaderElectionDriver.class);
+    requireAllMethods(Contention.class, Listener.class);
+  }
+
+  static void requireAllMethods(Class<?> wrapper, Class<?> flinks) {
+    for (Method method : flinks.getMethods()) {
+      try {
+        Method unused = wrapper.getDeclaredMethod(method.getName(), method.getParameterTypes());
+      } catch (NoSuchMethodException e) {
+        throw new UnsupportedOperationException("the plug-in does not know " + method, e);
+      }
+    }
+  }
+
   private enum State {
     FOLLOWS,
     LEADS,
@@ -254,7 +321,7 @@ final class GuardedDriver implements LeaderElectionDriver {
     private final AtomicReference<State> state = new AtomicReference<>(State.FOLLOWS);
     private final Set<String> unconfirmed = ConcurrentHashMap.newKeySet(); // whose entry was kept
     private final Set<String> removed = ConcurrentHashMap.newKeySet();
-    private volatile LeaderElectionDriver driver;
+    private volatile LeaderElectionDriver driver; // null until Flink has created it
 
     /**
      * Some versions of Flink's Kubernetes client say a grant twice, which Flink
@@ -281,15 +348,13 @@ final class GuardedDriver implements LeaderElectionDriver {
       }
     }
 
-    /** Releases the lock, and revokes what was granted. */
-    void end(String reason, boolean tellFlink) throws Exception {
-      if (state.getAndSet(State.ENDED) == State.LEADS) {
+    /** Ends the contention but for its elector, and returns whether it led. */
+    boolean resign(String reason) {
+      boolean led = state.getAndSet(State.ENDED) == State.LEADS;
+      if (led) {
         terms.revoked(reason);
-        if (tellFlink) {
-          service.onRevokeLeadership();
-        }
       }
-      driver.close();
+      return led;
     }
 
     /** Ends a contention without success so far. */
@@ -297,9 +362,17 @@ final class GuardedDriver implements LeaderElectionDriver {
       return state.compareAndSet(State.FOLLOWS, State.ENDED);
     }
 
+    void closeElector() {
+      try {
+        driver.close();
+      } catch (Exception e) {
+        LOG.warn("An elector did not end in good order: {}", cause(e));
+      }
+    }
+
     boolean hasLeadership() {
       try {
-        return driver.hasLeadership();
+        return driver == null ? leads() : driver.hasLeadership();
       } catch (RuntimeException e) {
         boolean leads = leads();
         LOG.warn(
@@ -320,15 +393,20 @@ final class GuardedDriver implements LeaderElectionDriver {
      */
     void publish(String component, LeaderInformation information) {
       if (information.isEmpty()) {
-        if (unconfirmed.add(component)) {
-          LOG.info("{} has not confirmed yet: its entry is kept (FLINK-40114)", component);
-        }
+        onUnconfirmed(component);
         return;
       }
       removed.remove(component);
-      Throwable failure = write(d -> d.publishLeaderInformation(component, information));
+      written.put(component, information.getLeaderSessionID());
+      terms.publishing(component);
+      Throwable failure = null;
+      if (Components.name(component).equals("resourcemanager")) {
+        failure = eraseFormerJobs(information.getLeaderSessionID());
+      }
       if (failure == null) {
-        terms.confirmed(component, information);
+        failure = write(d -> d.publishLeaderInformation(component, information));
+      }
+      if (failure == null) {
         return;
       }
       LOG.warn("The entry of {} can't be written: {}", component, cause(failure));
@@ -338,8 +416,46 @@ final class GuardedDriver implements LeaderElectionDriver {
       retry(() -> service.onLeaderInformationChange(component, LeaderInformation.empty()));
     }
 
+    private void onUnconfirmed(String component) {
+      if (Components.isJob(component)) {
+        Throwable failure = erase(component);
+        if (failure != null) {
+          LOG.warn("The former entry of {} can't be erased: {}", component, cause(failure));
+        }
+      } else if (unconfirmed.add(component)) {
+        LOG.info("{} has not confirmed yet: its entry is kept (FLINK-40114)", component);
+      }
+    }
+
+    /**
+     * A ResourceManager refuses a JobMaster while the job's entry has another
+     * session, and the JobMaster then pauses for 30 s. Without an entry the
+     * ResourceManager waits for it. JobMasters find the ResourceManager by its
+     * entry, so it is early enough to erase theirs just before that is written.
+     */
+    private Throwable eraseFormerJobs(UUID session) {
+      Map<String, UUID> sessions = new HashMap<>(entries.sessions());
+      sessions.putAll(written); // the watch may lag
+      for (Map.Entry<String, UUID> entry : sessions.entrySet()) {
+        if (Components.isJob(entry.getKey()) && !entry.getValue().equals(session)) {
+          Throwable failure = erase(entry.getKey());
+          if (failure != null) {
+            return failure;
+          }
+          written.remove(entry.getKey());
+        }
+      }
+      return null;
+    }
+
+    /** Unlike a deletion in ZooKeeper, this write is conditional on the lock. */
+    private Throwable erase(String component) {
+      return write(d -> d.publishLeaderInformation(component, LeaderInformation.empty()));
+    }
+
     void delete(String component) {
       removed.add(component);
+      written.remove(component);
       Throwable failure = write(d -> d.deleteLeaderInformation(component));
       if (failure == null) {
         terms.ended(component);
@@ -373,6 +489,9 @@ final class GuardedDriver implements LeaderElectionDriver {
      * report it by onError.
      */
     private Throwable write(Consumer<LeaderElectionDriver> operation) {
+      if (driver == null) {
+        return new IllegalStateException("Flink's driver is still starting");
+      }
       Throwable[] failure = new Throwable[1];
       WRITING.set(failure);
       try {
@@ -397,11 +516,15 @@ final class GuardedDriver implements LeaderElectionDriver {
 
     @Override
     public void onLeaderInformationChange(String component, LeaderInformation information) {
+      terms.shown(component, information);
       service.onLeaderInformationChange(component, information);
     }
 
     @Override
     public void onLeaderInformationChange(LeaderInformationRegister register) {
+      for (String component : register.getRegisteredComponentIds()) {
+        register.forComponentId(component).ifPresent(entry -> terms.shown(component, entry));
+      }
       service.onLeaderInformationChange(register);
     }
   }

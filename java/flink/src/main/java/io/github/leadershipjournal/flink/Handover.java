@@ -2,6 +2,7 @@ package io.github.leadershipjournal.flink;
 
 import io.github.leadershipjournal.client.Orders;
 import io.github.leadershipjournal.client.Yield;
+import java.time.Duration;
 import java.util.HashSet;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -21,7 +22,20 @@ final class Handover implements Orders {
    * Components that the process may not contend for. Only the thread of the
    * orders uses it.
    */
-  private final Set<String> yielded = new HashSet<>();
+  private final Set<String> barred = new HashSet<>();
+
+  private final Duration headStart;
+
+  /**
+   * Follows the orders once it is {@link #ready}.
+   *
+   * @param headStart how long a leader works on after an order that names its
+   *     successor. The other standbys get their orders at the same time, and
+   *     must have left the election when the lock is released.
+   */
+  Handover(Duration headStart) {
+    this.headStart = headStart;
+  }
 
   void ready(GuardedDriver started) {
     driver.complete(started);
@@ -35,8 +49,11 @@ final class Handover implements Orders {
   @Override
   public void onYield(Yield order) {
     LOG.info("journald orders to yield {}", order);
-    yielded.add(order.component());
+    barred.add(order.component());
     try {
+      if (!order.successor().isEmpty()) {
+        Thread.sleep(headStart.toMillis());
+      }
       driver.join().release();
     } catch (Exception e) {
       throw new IllegalStateException("The lock could not be released; its lease will expire", e);
@@ -44,14 +61,17 @@ final class Handover implements Orders {
   }
 
   @Override
-  public void onContend(String component) {
-    if (!yielded.contains(component)) {
-      return;
+  public void onStandBack(String component, String reason) {
+    if (driver.join().standBack() && barred.add(component)) {
+      LOG.info("journald orders to stand back from {}: {}", component, reason);
     }
-    if (yielded.size() == 1) {
+  }
+
+  @Override
+  public void onContend(String component) {
+    if (barred.remove(component) && barred.isEmpty()) {
       driver.join().contend();
       LOG.info("The process contends again");
     }
-    yielded.remove(component);
   }
 }

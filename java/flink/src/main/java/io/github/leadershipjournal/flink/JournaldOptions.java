@@ -51,7 +51,7 @@ final class JournaldOptions {
                 server.get(),
                 configuration.getOptional(GROUP).orElse(cluster),
                 candidate(configuration))
-            .components(Reports.COMPONENTS.toArray(new String[0]))
+            .components(Components.PERMANENT.toArray(new String[0]))
             .log(new ClientLog());
     configuration.getOptional(TOKEN).ifPresent(options::token);
     configuration.getOptional(TOKEN_FILE).map(Paths::get).ifPresent(options::tokenFile);

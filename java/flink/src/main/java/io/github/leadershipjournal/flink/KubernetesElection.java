@@ -1,7 +1,12 @@
 package io.github.leadershipjournal.flink;
 
 import java.lang.reflect.Field;
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Proxy;
+import java.util.concurrent.CompletableFuture;
 import org.apache.flink.configuration.Configuration;
+import org.apache.flink.configuration.DeploymentOptions;
 import org.apache.flink.kubernetes.configuration.KubernetesConfigOptions;
 import org.apache.flink.kubernetes.kubeclient.FlinkKubeClient;
 import org.apache.flink.runtime.highavailability.AbstractHaServices;
@@ -21,9 +26,19 @@ public final class KubernetesElection {
    * Has the services start guarded drivers. It must be called before anybody
    * uses them.
    *
-   * <p>Flink has no option for this, so that three private fields are needed.
-   * In a version that lacks one of them the services stay as they are, and the
-   * log says so.
+   * <p>Flink has no option for this, so that four private fields are needed. In
+   * a version that lacks one of them, or a class that the guard needs, the
+   * services stay as they are, and the log says so.
+   */
+  public static HighAvailabilityServices guard(
+      HighAvailabilityServices services, Configuration configuration) {
+    return guard(services, null, configuration);
+  }
+
+  /**
+   * As {@link #guard(HighAvailabilityServices, Configuration)}.
+   *
+   * @param client watches the cluster's ConfigMap; if null, that of the services
    */
   public static HighAvailabilityServices guard(
       HighAvailabilityServices services, FlinkKubeClient client, Configuration configuration) {
@@ -31,24 +46,69 @@ public final class KubernetesElection {
       Object election = field(AbstractHaServices.class, "leaderElectionService").get(services);
       Field factory = field(DefaultLeaderElectionService.class, "leaderElectionDriverFactory");
       LeaderElectionDriverFactory flink = (LeaderElectionDriverFactory) factory.get(election);
-      String identity = (String) field(services.getClass(), "lockIdentity").get(services);
       String cluster = configuration.get(KubernetesConfigOptions.CLUSTER_ID);
+      CompletableFuture<Void> closing = new CompletableFuture<>();
+      CompletableFuture<Boolean> closed = new CompletableFuture<>();
+      Entries.Source entries = entries(services, client, configuration, closed);
+      HighAvailabilityServices watched = watchClose(services, closing, closed);
       LeaderElectionDriverFactory guarded =
-          service ->
-              GuardedElection.join(
-                  flink,
-                  service,
-                  configuration,
-                  cluster,
-                  released ->
-                      new ConfigMapEntries(
-                          client, cluster + "-cluster-config-map", identity, released));
+          service -> GuardedElection.join(flink, service, configuration, cluster, entries, closing);
       factory.set(election, guarded);
-    } catch (ReflectiveOperationException | RuntimeException e) {
-      LOG.warn(
-          "journald does not guard this version of Flink, which runs unchanged: {}", e.toString());
+      return watched;
+    } catch (ReflectiveOperationException | RuntimeException | Error e) {
+      LOG.warn(GuardedElection.UNGUARDED, e);
+      return services;
     }
-    return services;
+  }
+
+  private static Entries.Source entries(
+      HighAvailabilityServices services,
+      FlinkKubeClient client,
+      Configuration configuration,
+      CompletableFuture<Boolean> closed)
+      throws ReflectiveOperationException {
+    FlinkKubeClient kube =
+        client != null
+            ? client
+            : (FlinkKubeClient) field(services.getClass(), "kubeClient").get(services);
+    String identity = (String) field(services.getClass(), "lockIdentity").get(services);
+    String configMap =
+        configuration.get(KubernetesConfigOptions.CLUSTER_ID) + "-cluster-config-map";
+    boolean isApplication = "embedded".equals(configuration.get(DeploymentOptions.TARGET));
+    return (released, ended) -> {
+      CompletableFuture<Void> unused = closed.thenAccept(ended);
+      return new ConfigMapEntries(kube, configMap, identity, isApplication, released);
+    };
+  }
+
+  /**
+   * Returns the same services, which say when their close begins and when it
+   * is over, and then whether the cluster's data were to be deleted.
+   */
+  private static HighAvailabilityServices watchClose(
+      HighAvailabilityServices services,
+      CompletableFuture<Void> closing,
+      CompletableFuture<Boolean> closed) {
+    InvocationHandler forward =
+        (proxy, method, arguments) -> {
+          boolean mayClean = method.getName().equals("closeWithOptionalClean");
+          boolean closes = mayClean || method.getName().equals("close");
+          if (closes) {
+            closing.complete(null);
+          }
+          try {
+            return method.invoke(services, arguments);
+          } catch (InvocationTargetException e) {
+            throw e.getCause();
+          } finally {
+            if (closes) {
+              closed.complete(mayClean && Boolean.TRUE.equals(arguments[0]));
+            }
+          }
+        };
+    Class<?> type = HighAvailabilityServices.class;
+    return (HighAvailabilityServices)
+        Proxy.newProxyInstance(type.getClassLoader(), new Class<?>[] {type}, forward);
   }
 
   private static Field field(Class<?> owner, String name) throws NoSuchFieldException {

@@ -2,11 +2,7 @@ package io.github.leadershipjournal.flink;
 
 import io.github.leadershipjournal.client.Reporter;
 import java.time.Duration;
-import java.util.Arrays;
-import java.util.Collections;
-import java.util.HashMap;
 import java.util.HashSet;
-import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
@@ -17,18 +13,15 @@ import org.apache.flink.runtime.leaderelection.LeaderInformation;
  * that all of its components have the same session; jobs come and go within it.
  */
 final class Reports implements Terms {
-  /** What every JobManager has. The component of a job is {@code job-<id>}. */
-  static final List<String> COMPONENTS =
-      Collections.unmodifiableList(Arrays.asList("restserver", "resourcemanager", "dispatcher"));
-
   private final Reporter reporter;
   private final Entries entries;
   private final StorageCheck check;
 
   // Guarded by this.
-  private String session; // null while the process does not lead
+  private boolean leads;
+  private String session; // the newest of the process; null before its first
+  private String predecessor; // the session that it follows
   private final Set<String> led = new HashSet<>(); // components of the session
-  private final Set<String> ended = new HashSet<>(); // sessions that journald was told to be over
 
   /** The reporter and its check are closed with the reports. */
   Reports(Reporter reporter, Entries entries, StorageCheck check) {
@@ -38,64 +31,75 @@ final class Reports implements Terms {
   }
 
   /**
-   * A process that was killed has ended no term. Whoever follows it does so
-   * first.
+   * A process that was killed has ended no term. The grants of its successor
+   * end them, by naming the session that they follow.
    */
   @Override
   public synchronized void granted(UUID id) {
-    Map<String, UUID> shown = new HashMap<>(entries.sessions());
-    Set<String> sessions = new HashSet<>();
-    shown.values().forEach(s -> sessions.add(s.toString()));
-    ended.retainAll(sessions);
+    // The REST endpoint confirms first, so its entry has the newest session.
+    Map<String, UUID> shown = entries.sessions();
+    UUID former = shown.get("restserver");
+    predecessor = former == null ? Reporter.UNKNOWN_SESSION : former.toString();
+    if (predecessor.equals(session)) {
+      predecessor = ""; // the process has ended its own terms
+    }
+    leads = true;
+    session = id.toString();
+    Components.PERMANENT.forEach(this::publishing);
+
+    // A job gets its grant when it has recovered, which may be never.
     shown.forEach(
         (component, s) -> {
-          if (!ended.contains(s.toString())) {
-            reporter.revoked(component, s.toString(), "expired");
+          if (Components.isJob(component) && s.toString().equals(predecessor)) {
+            reporter.revoked(component, predecessor, "expired");
           }
         });
-    ended.addAll(sessions);
-    session = id.toString();
-    COMPONENTS.forEach(this::lead);
-  }
-
-  private void lead(String component) {
-    if (led.add(component)) {
-      reporter.granted(component, session);
-    }
   }
 
   @Override
-  public synchronized void confirmed(String id, LeaderInformation information) {
-    if (session != null) {
-      String component = name(id);
-      lead(component);
+  public synchronized void publishing(String id) {
+    String component = Components.name(id);
+    if (leads && led.add(component)) {
+      reporter.granted(component, session, predecessor);
+    }
+  }
+
+  /**
+   * Flink skips a write in silence if the lock is lost. So only an entry that
+   * the backend shows counts as confirmed.
+   */
+  @Override
+  public synchronized void shown(String id, LeaderInformation information) {
+    String component = Components.name(id);
+    if (led.contains(component)
+        && !information.isEmpty()
+        && information.getLeaderSessionID().toString().equals(session)) {
       reporter.confirmed(component, session, information.getLeaderAddress());
     }
   }
 
   @Override
   public synchronized void retrying(String id, String error, Duration after) {
-    if (session != null) {
-      String component = name(id);
-      lead(component);
+    String component = Components.name(id);
+    if (led.contains(component)) {
       reporter.retrying(component, session, error, after);
     }
   }
 
   /**
    * The address of a JobManager that shuts down stays until the next one has
-   * confirmed.
+   * confirmed, or until the cluster turns out to be finished.
    */
   @Override
   public synchronized void ended(String id) {
-    String component = name(id);
-    if (session == null || !led.remove(component)) {
+    String component = Components.name(id);
+    if (!led.remove(component)) {
       return;
     }
-    if (COMPONENTS.contains(component)) {
-      reporter.revoked(component, session, "shutdown");
-    } else {
+    if (Components.isJob(component)) {
       reporter.ended(component, session, "ended");
+    } else {
+      reporter.revoked(component, session, "shutdown");
     }
   }
 
@@ -103,25 +107,21 @@ final class Reports implements Terms {
   public synchronized void revoked(String reason) {
     led.forEach(component -> reporter.revoked(component, session, reason));
     led.clear();
-    ended.add(session);
-    session = null;
+    leads = false;
   }
 
   @Override
-  public void close() {
+  public void close(boolean finished) {
     check.close();
+    if (finished) {
+      endElections();
+    }
     reporter.close();
   }
 
-  /** Flink spells two components differently in ZooKeeper. */
-  static String name(String id) {
-    switch (id) {
-      case "rest_server":
-        return "restserver";
-      case "resource_manager":
-        return "resourcemanager";
-      default:
-        return id;
+  private synchronized void endElections() {
+    if (session != null) {
+      Components.PERMANENT.forEach(component -> reporter.ended(component, session, "finished"));
     }
   }
 }

@@ -36,12 +36,14 @@ final class StorageCheck implements AutoCloseable {
       Executors.newSingleThreadScheduledExecutor(Daemons.named("journald-flink-check"));
   private Future<?> run; // only the clock's thread uses it
 
-  /** Runs at once, and then at every interval. */
+  /** Runs at once, and then at every interval; never if that is zero. */
   StorageCheck(Path probe, Duration interval, Results results) {
     this.probe = probe;
     this.results = results;
-    ScheduledFuture<?> unused =
-        clock.scheduleAtFixedRate(this::start, 0, interval.toMillis(), TimeUnit.MILLISECONDS);
+    if (interval.toMillis() > 0) {
+      ScheduledFuture<?> unused =
+          clock.scheduleAtFixedRate(this::start, 0, interval.toMillis(), TimeUnit.MILLISECONDS);
+    }
   }
 
   private void start() {
@@ -60,7 +62,7 @@ final class StorageCheck implements AutoCloseable {
       }
       storage.delete(probe, false);
       results.accept(NAME, true, "");
-    } catch (IOException | RuntimeException e) {
+    } catch (IOException | RuntimeException | LinkageError e) {
       results.accept(NAME, false, e.toString());
     }
   }

@@ -8,12 +8,15 @@ import org.apache.flink.runtime.leaderelection.LeaderInformation;
  * Hears what becomes of the process's leadership. None of these calls blocks or
  * calls Flink, so that they may come with Flink's locks held.
  */
-interface Terms extends AutoCloseable {
+interface Terms {
   /** The process leads, in a new session. */
   void granted(UUID session);
 
-  /** The entry of a component was written. It may be repeated. */
-  void confirmed(String component, LeaderInformation information);
+  /** The entry of a component is about to be written. It may be repeated. */
+  void publishing(String component);
+
+  /** The backend shows this entry, which may be empty or of another session. */
+  void shown(String component, LeaderInformation information);
 
   /** The entry of a component could not be written. */
   void retrying(String component, String error, Duration after);
@@ -24,9 +27,12 @@ interface Terms extends AutoCloseable {
   /** The process leads no longer. */
   void revoked(String reason);
 
-  /** There is nothing more to hear. It takes 2 s at most. */
-  @Override
-  void close();
+  /**
+   * There is nothing more to hear. It takes 2 s at most, and may be repeated.
+   *
+   * @param finished the cluster has ended for good, and no leader will follow
+   */
+  void close(boolean finished);
 
   /** Hears nothing: there is no journald to tell. */
   Terms IGNORED =
@@ -35,7 +41,10 @@ interface Terms extends AutoCloseable {
         public void granted(UUID session) {}
 
         @Override
-        public void confirmed(String component, LeaderInformation information) {}
+        public void publishing(String component) {}
+
+        @Override
+        public void shown(String component, LeaderInformation information) {}
 
         @Override
         public void retrying(String component, String error, Duration after) {}
@@ -47,6 +56,6 @@ interface Terms extends AutoCloseable {
         public void revoked(String reason) {}
 
         @Override
-        public void close() {}
+        public void close(boolean finished) {}
       };
 }

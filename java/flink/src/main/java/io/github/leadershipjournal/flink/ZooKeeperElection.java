@@ -1,5 +1,6 @@
 package io.github.leadershipjournal.flink;
 
+import java.util.concurrent.CompletableFuture;
 import org.apache.flink.configuration.Configuration;
 import org.apache.flink.configuration.HighAvailabilityOptions;
 import org.apache.flink.runtime.leaderelection.LeaderElectionDriver;
@@ -29,9 +30,7 @@ public final class ZooKeeperElection {
         service,
         configuration,
         cluster,
-        released ->
-            configuration.contains(JournaldOptions.SERVER)
-                ? new ZooKeeperEntries(client)
-                : Entries.NONE);
+        (released, ended) -> new ZooKeeperEntries(client, ended),
+        CompletableFuture.completedFuture(null)); // the stores don't ask for the latch
   }
 }

@@ -5,13 +5,15 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
 import org.apache.flink.runtime.leaderelection.LeaderInformation;
 import org.apache.flink.runtime.util.ZooKeeperUtils;
 import org.apache.flink.shaded.curator5.org.apache.curator.framework.CuratorFramework;
 import org.apache.flink.shaded.curator5.org.apache.curator.framework.recipes.cache.ChildData;
-import org.apache.flink.shaded.curator5.org.apache.curator.framework.recipes.cache.CuratorCache;
-import org.apache.flink.shaded.curator5.org.apache.curator.framework.recipes.cache.CuratorCacheBridge;
-import org.apache.flink.shaded.curator5.org.apache.curator.framework.recipes.cache.CuratorCacheListener;
+import org.apache.flink.shaded.curator5.org.apache.curator.framework.recipes.cache.DefaultTreeCacheSelector;
+import org.apache.flink.shaded.curator5.org.apache.curator.framework.recipes.cache.TreeCacheEvent;
+import org.apache.flink.shaded.zookeeper3.org.apache.zookeeper.WatchedEvent;
+import org.apache.flink.shaded.zookeeper3.org.apache.zookeeper.Watcher;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -20,27 +22,43 @@ import org.slf4j.LoggerFactory;
  * child of its component's znode. It goes with the process that wrote it; the
  * znode goes when the component ends.
  */
+@SuppressWarnings("deprecation") // the successor of TreeCache needs a server of 3.6
 final class ZooKeeperEntries implements Entries {
   private static final Logger LOG = LoggerFactory.getLogger(ZooKeeperEntries.class);
 
-  private final CuratorCacheBridge cache;
+  private final CuratorFramework client;
+  private final Consumer<Boolean> ended;
+  private final org.apache.flink.shaded.curator5.org.apache.curator.framework.recipes.cache
+          .TreeCache
+      cache;
   private final Map<String, UUID> sessions = new ConcurrentHashMap<>();
 
   /**
    * Follows the entries.
    *
    * @param client its namespace is the leader path
+   * @param ended see {@link Entries.Source#open}
    */
-  ZooKeeperEntries(CuratorFramework client) {
-    cache = CuratorCache.bridgeBuilder(client, "/").build();
-    cache
-        .listenable()
-        .addListener(
-            CuratorCacheListener.builder()
-                .forCreatesAndChanges((before, node) -> written(node))
-                .forDeletes(this::removed)
-                .build());
+  ZooKeeperEntries(CuratorFramework client, Consumer<Boolean> ended) throws Exception {
+    this.client = client;
+    this.ended = ended;
+    cache = ZooKeeperUtils.createTreeCache(client, "/", new DefaultTreeCacheSelector());
+    cache.getListenable().addListener((unused, event) -> changed(event));
     cache.start();
+  }
+
+  private void changed(TreeCacheEvent event) {
+    switch (event.getType()) {
+      case NODE_ADDED:
+      case NODE_UPDATED:
+        written(event.getData());
+        break;
+      case NODE_REMOVED:
+        removed(event.getData());
+        break;
+      default:
+        break;
+    }
   }
 
   @Override
@@ -51,13 +69,15 @@ final class ZooKeeperEntries implements Entries {
   private void written(ChildData node) {
     if (ZooKeeperUtils.isConnectionInfoPath(node.getPath())) {
       String[] path = ZooKeeperUtils.splitZooKeeperPath(node.getPath());
-      put(Reports.name(path[path.length - 2]), node.getData());
+      put(Components.name(path[path.length - 2]), node.getData());
     }
   }
 
   private void removed(ChildData node) {
     String component = node.getPath().substring(1);
-    sessions.remove(Reports.name(component)); // an entry, which has another path, stays
+    if (Components.isJob(component)) {
+      sessions.remove(component); // an entry, which has another path, stays
+    }
   }
 
   private void put(String component, byte[] data) {
@@ -65,14 +85,33 @@ final class ZooKeeperEntries implements Entries {
       LeaderInformation information = ZooKeeperUtils.readLeaderInformation(data);
       if (!information.isEmpty()) {
         sessions.put(component, information.getLeaderSessionID());
+      } else if (Components.isJob(component)) {
+        sessions.remove(component);
       }
     } catch (IOException | ClassNotFoundException e) {
       LOG.debug("The entry of {} can't be read", component, e);
     }
   }
 
+  /**
+   * Flink goes on to close its client. At the end of an application it deletes
+   * the leader path first. A watch hears of both, in this order.
+   */
   @Override
   public void close() {
     cache.close();
+    try {
+      client.checkExists().usingWatcher((Watcher) this::onLeaderPath).inBackground().forPath("/");
+    } catch (Exception e) {
+      LOG.warn("It is not known whether the cluster ends for good", e);
+      ended.accept(false);
+    }
+  }
+
+  private void onLeaderPath(WatchedEvent event) {
+    boolean isDeleted = event.getType() == Watcher.Event.EventType.NodeDeleted;
+    if (isDeleted || event.getState() == Watcher.Event.KeeperState.Closed) {
+      ended.accept(isDeleted);
+    }
   }
 }

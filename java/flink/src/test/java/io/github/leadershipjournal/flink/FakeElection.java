@@ -3,11 +3,13 @@ package io.github.leadershipjournal.flink;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
 import org.apache.flink.runtime.leaderelection.LeaderElectionDriver;
 import org.apache.flink.runtime.leaderelection.LeaderElectionDriverFactory;
 import org.apache.flink.runtime.leaderelection.LeaderInformation;
@@ -19,11 +21,13 @@ import org.apache.flink.runtime.leaderelection.LeaderInformationRegister;
  */
 final class FakeElection implements LeaderElectionDriverFactory, LeaderElectionDriver.Listener {
   static final UUID SESSION = new UUID(1, 2);
+  static final CompletableFuture<Void> DONE = CompletableFuture.completedFuture(null);
   private static final long PATIENCE_SECONDS = 20;
 
   final List<Driver> drivers = new CopyOnWriteArrayList<>();
   final Semaphore joined = new Semaphore(0);
   final AtomicInteger away = new AtomicInteger(); // how often the backend can't be reached
+  volatile Consumer<Driver> starting = driver -> {}; // runs before a driver is returned
   private final BlockingQueue<String> heard = new LinkedBlockingQueue<>();
 
   @Override
@@ -33,6 +37,7 @@ final class FakeElection implements LeaderElectionDriverFactory, LeaderElectionD
     }
     Driver driver = new Driver(listener);
     drivers.add(driver);
+    starting.accept(driver);
     joined.release();
     return driver;
   }

@@ -1,6 +1,7 @@
 package io.github.leadershipjournal.flink;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
@@ -19,8 +20,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
-import java.util.Map;
-import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -43,7 +42,8 @@ final class ReportsTest {
           "leadership\\.(grant|confirm|revoke|withdraw)\\.v1\",\"subject\":\"flink/([^\"]+)\""
               + "[^}]*?\"session\":\"[0-9-]*([0-9])\"");
 
-  private final Map<String, UUID> shown = new TreeMap<>();
+  private final FakeEntries entries = new FakeEntries();
+  private final BlockingQueue<String> received = new LinkedBlockingQueue<>();
   private final BlockingQueue<String> told = new LinkedBlockingQueue<>();
   private HttpServer journald;
   private Reports reports;
@@ -64,16 +64,6 @@ final class ReportsTest {
               @Override
               public void onContend(String component) {}
             });
-    Entries entries =
-        new Entries() {
-          @Override
-          public Map<String, UUID> sessions() {
-            return shown;
-          }
-
-          @Override
-          public void close() {}
-        };
     Path probe = new Path(storage.toURI().toString(), "probe");
     StorageCheck check = new StorageCheck(probe, Duration.ofHours(1), reporter::health);
     reports = new Reports(reporter, entries, check);
@@ -81,7 +71,7 @@ final class ReportsTest {
 
   @AfterEach
   void stop() {
-    reports.close();
+    reports.close(false);
     journald.stop(0);
   }
 
@@ -99,7 +89,9 @@ final class ReportsTest {
     for (int b = in.read(); b >= 0; b = in.read()) {
       body.write(b);
     }
-    Matcher events = EVENT.matcher(new String(body.toByteArray(), StandardCharsets.UTF_8));
+    String text = new String(body.toByteArray(), StandardCharsets.UTF_8);
+    received.add(text);
+    Matcher events = EVENT.matcher(text);
     while (events.find()) {
       told.add(events.group(1) + " " + events.group(2) + " " + events.group(3));
     }
@@ -117,34 +109,84 @@ final class ReportsTest {
     assertEquals(Arrays.asList(expected), events);
   }
 
+  private void lead(UUID session) throws InterruptedException {
+    reports.granted(session);
+    long n = session.getLeastSignificantBits();
+    assertTold("grant restserver " + n, "grant resourcemanager " + n, "grant dispatcher " + n);
+  }
+
   @Test
-  void theTermsOfADeadLeaderEndBeforeTheNextOnesBegin() throws Exception {
-    shown.put("job-1", DEAD);
-    shown.put("restserver", DEAD);
+  void aGrantNamesTheSessionThatItFollowsAndEndsItsJobs() throws Exception {
+    entries.shown.put("job-1", DEAD);
+    entries.shown.put("restserver", DEAD);
     reports.granted(FIRST);
-    assertTold("revoke job-1 1", "revoke restserver 1");
-    assertTold("grant restserver 2", "grant resourcemanager 2", "grant dispatcher 2");
+    for (String component : Components.PERMANENT) {
+      assertTold("grant " + component + " 2", "revoke " + component + " 1");
+    }
+    assertTold("revoke job-1 1");
+    assertTrue(received.toString().contains("\"follows\":\"" + DEAD), received.toString());
   }
 
   @Test
   void aTermEndsOnce() throws Exception {
-    reports.granted(FIRST);
-    assertTold("grant restserver 2", "grant resourcemanager 2", "grant dispatcher 2");
-    shown.put("restserver", FIRST);
+    lead(FIRST);
+    entries.shown.put("restserver", FIRST);
+    entries.shown.put("job-1", FIRST);
     reports.ended("resource_manager");
     reports.ended("dispatcher");
     reports.revoked("lost");
-    reports.granted(SECOND);
     assertTold("revoke resourcemanager 2", "revoke dispatcher 2", "revoke restserver 2");
-    assertTold("grant restserver 3", "grant resourcemanager 3", "grant dispatcher 3");
+    lead(SECOND);
+    reports.ended("dispatcher");
+    assertTold("revoke dispatcher 3");
   }
 
   @Test
-  void jobsComeAndGoWithinASession() throws Exception {
-    reports.granted(FIRST);
-    assertTold("grant restserver 2", "grant resourcemanager 2", "grant dispatcher 2");
-    reports.confirmed("job-1", LeaderInformation.known(FIRST, "pekko.tcp://jm/1"));
+  void aJobHasItsGrantBeforeItsEntryAndIsConfirmedWhenThatIsShown() throws Exception {
+    lead(FIRST);
+    reports.publishing("job-1");
+    assertTold("grant job-1 2");
+    reports.shown("dispatcher", LeaderInformation.known(DEAD, "pekko.tcp://dead/1"));
+    reports.shown("job-1", LeaderInformation.empty());
+    reports.shown("job-1", LeaderInformation.known(FIRST, "pekko.tcp://jm/1"));
     reports.ended("job-1");
-    assertTold("grant job-1 2", "confirm job-1 2", "withdraw job-1 2", "revoke job-1 2");
+    assertTold("confirm job-1 2", "withdraw job-1 2", "revoke job-1 2");
+
+    reports.shown("job-1", LeaderInformation.known(FIRST, "pekko.tcp://jm/1"));
+    reports.ended("dispatcher");
+    assertTold("revoke dispatcher 2");
+  }
+
+  @Test
+  void aWriteThatFlinkSkipsIsNoConfirmation() throws Exception {
+    FakeElection flink = new FakeElection();
+    LeaderInformation entry = LeaderInformation.known(FakeElection.SESSION, "http://jm");
+    GuardedDriver driver =
+        new GuardedDriver(flink, flink, reports, entries, FakeElection.DONE, Duration.ofHours(1));
+    flink.last().win();
+    assertTold("grant restserver 2", "grant resourcemanager 2", "grant dispatcher 2");
+    driver.publishLeaderInformation("restserver", entry);
+    driver.publishLeaderInformation("dispatcher", entry);
+    flink.last().listener.onLeaderInformationChange("dispatcher", entry);
+    assertTold("confirm dispatcher 2");
+    driver.close();
+  }
+
+  @Test
+  void aFinishedClusterEndsItsElections() throws Exception {
+    lead(FIRST);
+    Components.PERMANENT.forEach(reports::ended);
+    assertTold("revoke restserver 2", "revoke resourcemanager 2", "revoke dispatcher 2");
+    reports.close(true);
+    told.removeIf(event -> event.startsWith("revoke"));
+    assertTold("withdraw restserver 2", "withdraw resourcemanager 2", "withdraw dispatcher 2");
+  }
+
+  @Test
+  void aShutdownEndsNoElection() throws Exception {
+    lead(FIRST);
+    reports.close(false);
+    assertTold("revoke dispatcher 2", "revoke resourcemanager 2", "revoke restserver 2");
+    assertEquals(0, told.size());
   }
 }

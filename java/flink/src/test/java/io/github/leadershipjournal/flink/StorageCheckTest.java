@@ -40,6 +40,12 @@ final class StorageCheckTest {
     }
   }
 
+  @Test
+  void anIntervalOfZeroSwitchesItOff(@TempDir File storage) {
+    check(storage, Duration.ZERO).close();
+    assertTrue(results.isEmpty());
+  }
+
   private StorageCheck check(File storage, Duration interval) {
     return new StorageCheck(
         new Path(storage.toURI().toString(), "probe"),
