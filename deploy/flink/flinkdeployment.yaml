@@ -12,6 +12,8 @@ spec:
   flinkConfiguration:
     high-availability.type: kubernetes
     high-availability.storageDir: s3://my-bucket/flink-ha
+    # Otherwise the jar's volume replaces the first one of a spec.podTemplate.
+    kubernetes.operator.pod-template.merge-arrays-by-name: "true"
     # journald.server: http://journald:8086 # reports to journald, see journald.yaml
   jobManager:
     replicas: 2

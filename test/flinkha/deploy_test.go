@@ -31,6 +31,8 @@ func TestDeploymentFiles(t *testing.T) {
 	require.NoError(t, yaml.Unmarshal(read(t, "flinkdeployment.yaml"), &flink))
 	require.Equal(t, "kubernetes", flink.Spec.FlinkConfiguration["high-availability.type"],
 		"the operator looks for this value")
+	require.Equal(t, "true", flink.Spec.FlinkConfiguration["kubernetes.operator.pod-template.merge-arrays-by-name"],
+		"otherwise the jar's volume replaces the first one of spec.podTemplate")
 	requireJar(t, flink.Spec.JobManager.PodTemplate.Spec)
 
 	output, err := bin.Command(t.Context(), "config", "validate",

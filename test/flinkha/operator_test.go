@@ -42,6 +42,14 @@ func operator(t *testing.T) {
 	// This version of the operator is the newest in Maven's repository, and
 	// knows Flink up to 1.18.
 	require.NoError(t, unstructured.SetNestedField(example.Object, "v1_18", "spec", "flinkVersion"))
+	// The mount must not replace one that the deployment has for all its pods.
+	var shared map[string]any
+	require.NoError(t, yaml.Unmarshal([]byte(`
+spec:
+  containers: [{name: flink-main-container, volumeMounts: [{name: data, mountPath: /flink-data}]}]
+  volumes: [{name: data, emptyDir: {}}]
+`), &shared))
+	require.NoError(t, unstructured.SetNestedMap(example.Object, shared, "spec", "podTemplate"))
 	deployments := resources.Resource(operatorResource("flinkdeployments")).Namespace(namespace)
 	_, err = deployments.Create(t.Context(), example, metav1.CreateOptions{
 		FieldValidation: metav1.FieldValidationStrict,
@@ -70,6 +78,7 @@ func operator(t *testing.T) {
 		return m.MountPath == "/opt/flink/lib/journald-flink.jar" &&
 			m.SubPath == "journald-flink.jar"
 	}), "%v", pod.Containers[0].VolumeMounts)
+	require.Contains(t, pod.Containers[0].VolumeMounts, corev1.VolumeMount{Name: "data", MountPath: "/flink-data"})
 }
 
 // startOperator starts the operator for one namespace.
