@@ -14,7 +14,8 @@ const install = "apt-get install -y --no-install-recommends default-jdk-headless
 // distribution is a Flink installation, with or without the plug-in.
 type distribution struct {
 	version   string
-	classpath string // Flink's jars, and the programs of java/
+	home      string // of a release; empty: the jars are Maven's
+	classpath string // the programs of java/, and Maven's jars
 	plugin    string // the plug-in's jar; empty: none is in lib/
 }
 

@@ -276,6 +276,9 @@ type access struct {
 
 func (c *cluster) access() access {
 	c.t.Helper()
+	if c.maps == nil { // ZooKeeper
+		return access{options: c.options}
+	}
 	faults := testenv.NewHTTPFaults(c.t, kube.Config(c.t))
 	return access{
 		faults,

@@ -47,9 +47,9 @@ func TestLockLostAndWonAgain(t *testing.T) {
 	})
 }
 
-// TestJobManager starts a real JobManager with the plug-in in its default
+// defaults starts a real JobManager with the plug-in in its default
 // configuration. It must lead, and remove its lock and entries on shutdown.
-func TestJobManager(t *testing.T) {
+func defaults(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t)
 	p := flink(t, "flink-2").withPlugin(t).jobManager(c, "jm",

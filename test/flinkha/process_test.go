@@ -19,7 +19,7 @@ import (
 )
 
 const (
-	stepTimeout = 2 * time.Minute // allows for a busy machine
+	stepTimeout = 5 * time.Minute // allows for a busy machine
 
 	// Pekko's default, 10 s, is not enough on a busy machine. Flink's option
 	// pekko.startup-timeout has no effect on it.
@@ -79,11 +79,17 @@ func (d distribution) start(c *cluster, name string, heap string, program string
 		"-Dorg.slf4j.simpleLogger.log.org.apache.flink.runtime.leaderelection=debug",
 		"-cp", d.path(), program,
 	}
-	p := &process{t: t, c: c, name: name, ended: make(chan struct{})}
 	// The test's context is canceled before cleanup, which is too early.
-	p.cmd = exec.CommandContext(context.WithoutCancel(t.Context()), "java",
-		append(flags, args...)...)
-	p.cmd.Env = append(os.Environ(), "HOSTNAME="+name)
+	cmd := exec.CommandContext(context.WithoutCancel(t.Context()), "java", append(flags, args...)...)
+	cmd.Env = append(os.Environ(), "HOSTNAME="+name)
+	return c.run(name, cmd)
+}
+
+// run starts a command, and kills it when the test ends.
+func (c *cluster) run(name string, cmd *exec.Cmd) *process {
+	t := c.t
+	t.Helper()
+	p := &process{t: t, c: c, name: name, cmd: cmd, ended: make(chan struct{})}
 	testenv.Leash(p.cmd)
 	var err error
 	p.stdin, err = p.cmd.StdinPipe()
@@ -202,6 +208,15 @@ func (p *process) reason() string {
 // the number of the next one.
 func (p *process) await(text string, from int) (found javalog.Line, next int) {
 	p.t.Helper()
+	if found, next = p.find(text, from); next == 0 {
+		require.FailNow(p.t, p.name+" exited before logging: "+text, p.log.Reason(0, true))
+	}
+	return found, next
+}
+
+// find is await for a process that may exit. It then returns zero values.
+func (p *process) find(text string, from int) (found javalog.Line, next int) {
+	p.t.Helper()
 	timeout := time.NewTimer(stepTimeout)
 	defer timeout.Stop()
 	for {
@@ -218,7 +233,7 @@ func (p *process) await(text string, from int) (found javalog.Line, next int) {
 			require.FailNow(p.t, reason)
 		case <-p.ended:
 			if from == p.log.Len() {
-				require.FailNow(p.t, p.name+" exited before logging: "+text, p.log.Reason(0, true))
+				return javalog.Line{}, 0
 			}
 		case <-timeout.C:
 			require.FailNow(p.t, p.name+" did not log: "+text, p.log.Tail())
@@ -287,7 +302,7 @@ func (p *process) saveLog(dir string) {
 		b.WriteString(l.At.UTC().Format("15:04:05.000 ") + l.Text + "\n")
 	}
 	name := strings.ReplaceAll(p.t.Name(), "/", "_") + "_" +
-		p.name + "_" + startStamp(lines) + ".log"
+		p.c.id + "_" + p.name + "_" + startStamp(lines) + ".log"
 	require.NoError(p.t, os.WriteFile(filepath.Join(dir, name), []byte(b.String()), 0o600))
 }
 

@@ -18,7 +18,7 @@ import (
 // rounds is the number of times that a row repeats its fault.
 const rounds = 20
 
-// TestTable reproduces the table in docs/flink.md and logs its figures. It
+// TestTable reproduces the tables in docs/flink.md and logs its figures. It
 // needs JOURNALD_INTEROP=1.
 func TestTable(t *testing.T) {
 	for _, row := range table() {
@@ -35,7 +35,11 @@ func table() []row {
 	if os.Getenv("JOURNALD_INTEROP") == "" {
 		return nil
 	}
-	return []row{
+	rows := []row{
+		{"recovery", func(t *testing.T) { recovery(t, newest, 3, rounds, rounds) }},
+		{"orders on Kubernetes", ordersOnKubernetes},
+		{"orders on ZooKeeper", ordersOnZooKeeper},
+		{"defaults", defaults},
 		{"operator", operator},
 		{"lost and won", func(t *testing.T) { forEachVersion(t, lostAndWon) }},
 		{"refused reads", func(t *testing.T) { forEachVersion(t, refusedReads) }},
@@ -48,6 +52,10 @@ func table() []row {
 		{"ZooKeeper", func(t *testing.T) { forEachVersion(t, zooKeeper) }},
 		{"journald away", func(t *testing.T) { t.Parallel(); journaldOutage(t) }},
 	}
+	for _, version := range []string{"1.19.3", "1.20.5", "2.0.2", "2.1.3", "2.2.1"} {
+		rows = append(rows, row{"version " + version, func(t *testing.T) { recovery(t, version, 1, 0, 1) }})
+	}
+	return rows
 }
 
 // forEachVersion runs a row with each version of Flink, with the plug-in and
@@ -197,9 +205,11 @@ func sigterm(t *testing.T, d distribution) {
 
 // summarize formats the median and the maximum.
 func summarize(all []time.Duration) string {
-	sorted := slices.Sorted(slices.Values(all))
-	return fmt.Sprintf("%.1f s (at most %.1f s)",
-		sorted[len(sorted)/2].Seconds(), sorted[len(sorted)-1].Seconds())
+	return fmt.Sprintf("%.1f s (at most %.1f s)", median(all).Seconds(), slices.Max(all).Seconds())
+}
+
+func median(all []time.Duration) time.Duration {
+	return slices.Sorted(slices.Values(all))[len(all)/2]
 }
 
 // kill9 kills the leader, so that only its successor can report the end of its
@@ -246,7 +256,7 @@ func transfer(t *testing.T) {
 	old := p.leader
 	requested := time.Now()
 	shell := docpage.NewShell(t, bin.Command(t.Context()).Path)
-	shell.Env = append(shell.Env, "JOURNALD_SERVER="+j.url)
+	shell.Env = append(shell.Env, j.environment()...)
 	shell.Replace = []string{"my-flink", p.id, "jobmanager-2", p.standby.name}
 	shell.Follow(docpage.Read(t, "../../docs/flink.md", "Reports to journald"))
 	took := p.awaitFailover(requested)
