@@ -127,7 +127,7 @@ soak: testenv ## test CHECKS new cases of each property (default 5,000), SCHEDUL
 	JOURNALD_FAULTS='$(FAULTS)' go test -count 1 -timeout 2h -v -run '^TestKillsAndFreezes' $(TESTFLAGS) ./test/managed
 
 .PHONY: interop
-interop: testenv ## run every case with Curator, Flink, Druid and Patroni, in two hours; make test has a short one of each
+interop: testenv ## run every case with Curator, Flink, Druid and Patroni, in three hours; make test has a short one of each
 	JOURNALD_INTEROP=1 go test -count 1 -p 1 -timeout 3h -v $(TESTFLAGS) ./test/interop ./test/flinkha ./test/druidha ./test/observe
 
 .PHONY: clean

@@ -114,6 +114,9 @@ func (s *Server) authorize(
 		resource = requestScope(r)
 	}
 	p := forbiddenProblem(id, rt.right.verb, resource)
+	if name := r.PathValue("candidate"); name != "" && !id.MayBe(name) && control.Rules.AllowSome(id, access.Speak, r.PathValue("group")) != nil {
+		p.Detail += otherCandidateHint(name)
+	}
 	if rt.right.verb == access.Order {
 		p.refusedOrder = &refusedOrder{
 			kind:      path.Base(rt.path),
@@ -202,6 +205,11 @@ func credentialsProblem(w http.ResponseWriter, control *access.Control, err erro
 func forbiddenProblem(id *access.Identity, verb access.Verb, resource string) *problemError {
 	return newProblem(http.StatusForbidden, "forbidden", fmt.Sprintf("%s lacks the right %s for %s; "+
 		"a rule of auth.rules can give it", id.Name, verb, resource))
+}
+
+// otherCandidateHint is for a sender with the role candidate, which may have the wrong token.
+func otherCandidateHint(candidate string) string {
+	return fmt.Sprintf("; the role candidate requires the identity's own name as the candidate, and this is %.130q", candidate)
 }
 
 // requestScope describes the part of the journal that a request concerns.

@@ -107,7 +107,7 @@ func (s *Server) authorizeEvents(
 			continue
 		}
 
-		isOtherCandidate := false
+		hint := ""
 		isCandidateEvent := verb == access.Publish && !hasPrivilegedSource(e)
 		if isCandidateEvent && rules.AllowSome(id, access.Speak, e.Group) != nil {
 			candidate, err := holders.candidateOfEvent(ctx, e, events[:i])
@@ -123,13 +123,13 @@ func (s *Server) authorizeEvents(
 			if isOwn && maySpeakForComponents(rules, id, e) {
 				continue
 			}
-			isOtherCandidate = candidate != "" && !isOwn
+			if candidate != "" && !isOwn {
+				hint = otherCandidateHint(candidate)
+			}
 		}
 
 		p := forbiddenProblem(id, verb, fmt.Sprintf("the %s of %s", e.Data.Kind(), eventScope(e)))
-		if isOtherCandidate {
-			p.Detail += "; the role candidate requires the identity's own name as the candidate"
-		}
+		p.Detail += hint
 		if isOrder(e.Data) {
 			p.refusedOrder = newRefusedOrder(e)
 		}

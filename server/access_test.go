@@ -218,6 +218,7 @@ func TestCandidateSpeaksForItsSessions(t *testing.T) {
 	m.expect(201, "web-1", events, fmt.Sprintf(release, "S1"))
 	m.expect(403, "web-2", events, fmt.Sprintf(release, "S1"))
 	m.expect(403, "web-1", events, fmt.Sprintf(release, "S2"))
+	require.Contains(t, m.expect(403, "web-1", "PUT /v1/groups/shop/candidates/web-2/alive", `{"incarnation":"1"}`), "identity's own name")
 }
 
 func TestCandidateEndsTheSessionThatItFollows(t *testing.T) {

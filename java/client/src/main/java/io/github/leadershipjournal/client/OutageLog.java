@@ -48,7 +48,9 @@ final class OutageLog {
       start = now;
       calm = relapse ? Math.min(2 * calm, MAX_CALM_MILLIS) : MIN_CALM_MILLIS;
     }
-    log.warn("journald is unreachable; events are buffered: " + cause.getMessage(), null);
+    boolean forbidden = cause instanceof HttpException && ((HttpException) cause).isForbidden();
+    String state = forbidden ? "refuses this candidate" : "is unreachable; events are buffered";
+    log.warn("journald " + state + ": " + cause.getMessage(), null);
   }
 
   /**

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.io.IOException;
 import java.util.Arrays;
+import java.util.Collections;
 import org.junit.jupiter.api.Test;
 
 final class OutageLogTest {
@@ -29,6 +30,13 @@ final class OutageLogTest {
             "journald is unreachable; events are buffered: HTTP 503",
             "journald is reachable again after 7 s"),
         log.messages);
+  }
+
+  @Test
+  void aMissingRightIsNoOutage() {
+    Object type = "urn:journald:problem:forbidden";
+    outages.failed(EVENTS, new HttpException(403, Collections.singletonMap("type", type)));
+    assertEquals(Arrays.asList("journald refuses this candidate: HTTP 403: "), log.messages);
   }
 
   /** Every second request fails for an hour, whatever their distance. */
