@@ -151,6 +151,25 @@ func TestElectedWorkThatEndsAtOnceIsDelayed(t *testing.T) {
 	})
 }
 
+// A term that waits for the next join must not count as work that holds the join back.
+func TestNewTermDelaysNoRejoin(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		cfg := testConfig(&testClient{simulation: newSimulation(t, managedPolicy())}, "a")
+		callbacks := Callbacks{OnGranted: func(context.Context, *Term) error { return nil }}
+		require.NoError(t, cfg.setDefaultsAndValidate(&callbacks))
+		c, err := newCandidate(t.Context(), cfg, callbacks)
+		require.NoError(t, err)
+		defer c.cancel(nil)
+
+		c.rejoinNeeded = true
+		c.applyJournalState(client.Standing{
+			Sequence: 7, Policy: managedPolicy(),
+			Terms: []client.Term{{Component: "web", Epoch: 7, Session: "S1", Incarnation: cfg.Incarnation}},
+		})
+		require.True(t, c.joinInProgress)
+	})
+}
+
 // The candidate drops the terms of another process that end without a yield.
 func TestEndedTermsOfAnotherProcessAreDropped(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {

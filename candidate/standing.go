@@ -175,6 +175,7 @@ func (c *candidate) startTerm(granted *client.Term, p *policy.Policy) *termRun {
 	t.previousWorkDone = c.lastWorkDone[granted.Component]
 	t.startDelay = c.restartDelays[granted.Component]
 	c.lastWorkDone[granted.Component] = t.workDone
+	c.lease.addTerm(t.term, t.stopWork) // here, so that rejoinIfIdle knows at once that it waits
 	c.tasks.Go(t.runManaged)
 	return t
 }

@@ -95,10 +95,8 @@ func (c *candidate) newTermRun(ctx context.Context, component, session string, e
 // runManaged runs a term of a managed election from beginning to end: it waits
 // for the lease, runs the work, and releases the term.
 func (t *termRun) runManaged() {
-	lease := t.candidate.lease
-	lease.addTerm(t.term, t.stopWork)
 	err := t.confirmAndWork()
-	leaseLost := lease.removeTerm(t.term)
+	leaseLost := t.candidate.lease.removeTerm(t.term)
 
 	// Read the cause before canceling: nil means that the work has returned by
 	// itself.
