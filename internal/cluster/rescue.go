@@ -17,6 +17,11 @@ const (
 	// A leader tells its followers of a commit within a second.
 	stuckFor = 2 * time.Second
 
+	// behindFor takes its place while all members are present, and the bucket works
+	// without this copy. A member's return forces an election, and the holders must
+	// renew their leases before they can bear the next break.
+	behindFor = 10 * time.Second
+
 	// firstElection is the time that a new bucket gets to elect a leader. All of
 	// its logs are empty until then, and NATS may have preferred an absent server.
 	firstElection = 5 * time.Second
@@ -75,7 +80,11 @@ func (r *rescue) step(ctx context.Context) error {
 		if !known || s.committed != g.Committed {
 			s = stuckGroup{since: time.Now(), committed: g.Committed}
 		}
-		if time.Since(s.since) < stuckFor {
+		patience := stuckFor
+		if r.peers.countHeard(g.Peers) == len(g.Peers) {
+			patience = behindFor
+		}
+		if time.Since(s.since) < patience {
 			r.stuck[name] = s
 		} else if err := r.remove(ctx, bucket); err != nil {
 			return err
