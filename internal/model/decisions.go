@@ -105,7 +105,7 @@ func (m *Model) revokeReason(c *component) string {
 
 // yieldDue reports whether the leader must be told to step down, and names the
 // successor. An operator's order (rule Transfer) takes precedence over the
-// leader's health (rule HealthYield and rule UnfitGrant).
+// leader's health (rule HealthYield and rule UnfitGrant), and over rule ExcludedGrant.
 func (m *Model) yieldDue(c *component) (to string, due bool) {
 	t := c.term
 	if order := m.pendingTransfer(c); order != nil {
@@ -124,7 +124,8 @@ func (m *Model) yieldDue(c *component) (to string, due bool) {
 	rateLimited := m.countInHealthWindow(c.yieldTimes) >= m.policy.Health.MaxYields
 	mustYield := (t.grantedWhileUnfit && !m.paused) || (m.isFailing(holder) && !rateLimited)
 	successors := m.aliveCandidates(m.successors(c, nil))
-	if len(successors) > 0 && mustYield && !t.forcedByOperator {
+	isUnwanted := t.grantedWhileExcluded && holder.excluded && !rateLimited && !m.paused
+	if len(successors) > 0 && (mustYield && !t.forcedByOperator || isUnwanted) {
 		return successors[0].name, true
 	}
 	return "", false

@@ -79,22 +79,23 @@ type component struct {
 // term is one process's period as the leader of a component.
 type term struct {
 	Process
-	session             string
-	epoch               uint64 // sequence of the grant
-	beganAt             time.Time
-	endedAt             time.Time
-	hasLetGo            bool       // its holder has ended it in order
-	endReason           string     // the reason why it ended
-	revokeSequence      uint64     // sequence of the revoke, if journald decided it
-	successor           *candidate // the candidate to be granted right after that revoke
-	lastConfirmAttempt  uint64     // highest attempt number of its confirmations
-	confirmed           bool
-	released            bool
-	grantedWhileUnfit   bool // granted after a failed health run, with no pass since
-	forcedByOperator    bool // forced in by an operator, and exempt from health yields
-	electedWhileFailing bool // elected while failing, for lack of a better candidate
-	yieldBlocked        bool // the holder is failing, but its yield is blocked
-	yield               *yield
+	session              string
+	epoch                uint64 // sequence of the grant
+	beganAt              time.Time
+	endedAt              time.Time
+	hasLetGo             bool       // its holder has ended it in order
+	endReason            string     // the reason why it ended
+	revokeSequence       uint64     // sequence of the revoke, if journald decided it
+	successor            *candidate // the candidate to be granted right after that revoke
+	lastConfirmAttempt   uint64     // highest attempt number of its confirmations
+	confirmed            bool
+	released             bool
+	grantedWhileUnfit    bool // granted after a failed health run, with no pass since
+	grantedWhileExcluded bool // by an external elector, and not by force
+	forcedByOperator     bool // forced in by an operator, and exempt from health yields
+	electedWhileFailing  bool // elected while failing, for lack of a better candidate
+	yieldBlocked         bool // the holder is failing, but its yield is blocked
+	yield                *yield
 }
 
 // yield is journald's order to a leader to step down.

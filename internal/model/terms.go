@@ -39,7 +39,9 @@ func (m *Model) grant(c *component, d *journal.Grant) string {
 		// The old leader may not know that it was replaced (rule Supersede).
 		m.endTerm(c, "superseded")
 		if old.Candidate != d.Candidate {
-			c.overlappingTerms = append(c.overlappingTerms, old)
+			if d.Follows != old.session && d.Follows != journal.AnySession {
+				c.overlappingTerms = append(c.overlappingTerms, old)
+			}
 			if !old.released {
 				c.unreleasedTerms = append(c.unreleasedTerms, old)
 			}
@@ -53,6 +55,7 @@ func (m *Model) grant(c *component, d *journal.Grant) string {
 		beganAt: m.now,
 	}
 	t.forcedByOperator = !k.isHealthy() && c.forcedSuccessor() == k.name
+	t.grantedWhileExcluded = d.Decision == nil && k.excluded && c.forcedSuccessor() != k.name
 	t.electedWhileFailing = d.Decision != nil && !t.forcedByOperator &&
 		(k.lastHealthRunFailed() || k.health == "fail")
 	if !m.anyOpenTerm(k.isHolderOf) {

@@ -125,5 +125,6 @@ func TestPositions(t *testing.T) {
 	require.NoError(t, j.Recorder("other").SavePosition(t.Context(), observer.Position{Revision: "1"}))
 	p, err = j.Recorder("kubernetes").Position(t.Context())
 	require.NoError(t, err)
+	saved.Takeover = 1
 	require.Equal(t, saved, p)
 }
