@@ -99,12 +99,12 @@ func (c *candidate) contend(ctx context.Context, component string, lead func(con
 
 	err := c.cfg.Elector(contending, component, func(ctx context.Context, won Leadership) error {
 		if settle.Do(func() {}); contending.Err() != nil {
-			return nil
+			return nil //nolint:nilerr // it has won too late, which is no failure
 		}
 		return lead(ctx, won)
 	})
 	if contending.Err() != nil {
-		return nil //nolint:nilerr // the Elector was interrupted
+		return nil
 	}
 	return err
 }

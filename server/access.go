@@ -114,7 +114,8 @@ func (s *Server) authorize(
 		resource = requestScope(r)
 	}
 	p := forbiddenProblem(id, rt.right.verb, resource)
-	if name := r.PathValue("candidate"); name != "" && !id.MayBe(name) && control.Rules.AllowSome(id, access.Speak, r.PathValue("group")) != nil {
+	name := r.PathValue("candidate")
+	if name != "" && !id.MayBe(name) && control.Rules.AllowSome(id, access.Speak, r.PathValue("group")) != nil {
 		p.Detail += otherCandidateHint(name)
 	}
 	if rt.right.verb == access.Order {

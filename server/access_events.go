@@ -110,15 +110,9 @@ func (s *Server) authorizeEvents(
 		hint := ""
 		isCandidateEvent := verb == access.Publish && !hasPrivilegedSource(e)
 		if isCandidateEvent && rules.AllowSome(id, access.Speak, e.Group) != nil {
-			candidate, err := holders.candidateOfEvent(ctx, e, events[:i])
+			candidate, isOwn, err := holders.ownership(ctx, id, events[:i+1])
 			if err != nil {
 				return err
-			}
-			isOwn := candidate != "" && id.MayBe(candidate)
-			if !isOwn {
-				if isOwn, err = holders.mayRevoke(ctx, id, events[:i+1], candidate); err != nil {
-					return err
-				}
 			}
 			if isOwn && maySpeakForComponents(rules, id, e) {
 				continue
@@ -216,6 +210,18 @@ func maySpeakForComponents(rules access.Rules, id *access.Identity, e *journal.E
 type sessionHolders struct {
 	server       *Server
 	viewCaughtUp bool // the view has all records from before the request
+}
+
+// ownership returns the candidate that the last of the events is about, and whether the
+// sender may speak for it.
+func (h *sessionHolders) ownership(ctx context.Context, id *access.Identity, events []journal.Event) (string, bool, error) {
+	last := len(events) - 1
+	candidate, err := h.candidateOfEvent(ctx, &events[last], events[:last])
+	if err != nil || (candidate != "" && id.MayBe(candidate)) {
+		return candidate, err == nil, err
+	}
+	isOwn, err := h.mayRevoke(ctx, id, events, candidate)
+	return candidate, isOwn, err
 }
 
 // candidateOfEvent returns the candidate that an event is about, or "". The
