@@ -17,10 +17,10 @@ const (
 	// A leader tells its followers of a commit within a second.
 	stuckFor = 2 * time.Second
 
-	// behindFor takes its place while all members are present, and the bucket works
-	// without this copy. A member's return forces an election, and the holders must
-	// renew their leases before they can bear the next break.
-	behindFor = 10 * time.Second
+	// servedFor is how long a leader must have served before a bucket is replaced
+	// that works without this copy. A member's return forces an election, and the
+	// holders must renew their leases before they can bear the next break.
+	servedFor = 5 * time.Second
 
 	// firstElection is the time that a new bucket gets to elect a leader. All of
 	// its logs are empty until then, and NATS may have preferred an absent server.
@@ -53,16 +53,40 @@ type bucketGroup struct {
 	createdAt time.Time
 }
 
+// stuckGroup is a group that has committed nothing since it began to look stuck.
 type stuckGroup struct {
-	since     time.Time
-	committed uint64
+	committed, term  uint64
+	since, termSince time.Time
+
+	// isSure is set after stuckFor. The group then counts as stuck until it commits,
+	// since the loss of its leader only hides the fault.
+	isSure bool
+}
+
+// advance notes the state of the group. The zero value is that of a working one.
+func (s *stuckGroup) advance(now time.Time, g natsserver.Group, looksStuck bool) {
+	switch {
+	case !looksStuck && (!s.isSure || s.committed != g.Committed):
+		*s = stuckGroup{}
+	case s.since.IsZero() || s.committed != g.Committed:
+		*s = stuckGroup{committed: g.Committed, term: g.Term, since: now, termSince: now}
+	case s.term != g.Term:
+		s.term, s.termSince = g.Term, now
+	default:
+		s.isSure = now.Sub(s.since) >= stuckFor
+	}
+}
+
+// isDue reports whether the bucket should be replaced now.
+func (s *stuckGroup) isDue(now time.Time, isMemberAway bool) bool {
+	return s.isSure && (isMemberAway || now.Sub(s.termSince) >= servedFor)
 }
 
 func (r *rescue) step(ctx context.Context) error {
 	before := r.stuck
 	r.stuck = map[string]stuckGroup{}
 	groups, meta := r.Groups(natsserver.JournalAccount), r.meta()
-	if meta.Leader == "" || r.peers.countHeard(meta.Peers) < meta.Majority {
+	if r.peers.countHeard(meta.Peers) < meta.Majority {
 		return nil
 	}
 
@@ -71,20 +95,17 @@ func (r *rescue) step(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
+		// The absent servers must be too few for a majority. Otherwise they could go
+		// on renewing leases in the old bucket, unseen by the others.
 		g, ok := groups[name]
-		if !ok || r.isNew(bucket, name) || !r.isStuck(ctx, name, g) {
+		absent := len(g.Peers) - r.peers.countHeard(g.Peers)
+		if !ok || r.isNew(bucket, name) || absent >= g.Majority {
 			continue
 		}
 
-		s, known := before[name]
-		if !known || s.committed != g.Committed {
-			s = stuckGroup{since: time.Now(), committed: g.Committed}
-		}
-		patience := stuckFor
-		if r.peers.countHeard(g.Peers) == len(g.Peers) {
-			patience = behindFor
-		}
-		if time.Since(s.since) < patience {
+		s := before[name]
+		s.advance(time.Now(), g, r.looksStuck(ctx, name, g, absent))
+		if !s.isDue(time.Now(), absent > 0) || !r.peers.answered(meta.Leader, suspectedAfter) {
 			r.stuck[name] = s
 		} else if err := r.remove(ctx, bucket); err != nil {
 			return err
@@ -104,19 +125,11 @@ func (r *rescue) isNew(bucket, group string) bool {
 	return time.Since(r.groups[bucket].createdAt) < firstElection
 }
 
-// isStuck reports whether this member should replace a group, if the group stays
-// as it is.
-func (r *rescue) isStuck(ctx context.Context, name string, g natsserver.Group) bool {
-	// The absent servers must be too few for a majority. Otherwise they could go
-	// on renewing leases in the old bucket, unseen by the others.
-	heard := r.peers.countHeard(g.Peers)
-	absent := len(g.Peers) - heard
-	if absent >= g.Majority {
-		return false
-	}
-
+// looksStuck reports whether this member should replace a group, if the group
+// stays as it is.
+func (r *rescue) looksStuck(ctx context.Context, name string, g natsserver.Group, absent int) bool {
 	followsAnother := g.Leader != natsconn.PeerID(r.name) && r.peers.answered(g.Leader, suspectedAfter)
-	return (followsAnother && g.IsBehind) || (absent > 0 && r.lacksVoters(ctx, name, heard))
+	return (followsAnother && g.IsBehind) || (absent > 0 && r.lacksVoters(ctx, name, len(g.Peers)-absent))
 }
 
 // lacksVoters reports whether too few of the servers that are present have a log.

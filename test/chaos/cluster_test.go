@@ -112,7 +112,10 @@ func (c *cluster) episode(name string, fault func()) (f figures) {
 
 // harmless is an episode that must cost no healthy leader its term.
 func (c *cluster) harmless(name string, fault func()) {
-	c.await("the last fault has left no copy missing", c.system.isWhole)
+	if !c.system.isWhole() {
+		c.await("the last fault has left no copy missing or behind", c.system.isWhole)
+		c.awaitService(time.Now())
+	}
 	if f := c.episode(name, fault); f.lost > 0 {
 		c.missf("%s: %d healthy leaders lost their term", name, f.lost)
 	}

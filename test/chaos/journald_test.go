@@ -208,8 +208,11 @@ func (j *journald) isWhole() bool {
 		return true // a release without the route
 	}
 	var status api.Status
+	isBehind := func(c api.Copy) bool { return c.State == api.CopyBehind }
 	return code == http.StatusOK && json.Unmarshal(body, &status) == nil &&
-		!slices.ContainsFunc(status.Streams, func(s api.Stream) bool { return s.Reachable() < s.Wanted })
+		!slices.ContainsFunc(status.Streams, func(s api.Stream) bool {
+			return s.Reachable() < s.Wanted || slices.ContainsFunc(s.Copies, isBehind)
+		})
 }
 
 // holder finds the leader of a stream in the logs. With identities no client
