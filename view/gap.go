@@ -121,11 +121,15 @@ func (f *recordApplier) stopWork(c *Component, at time.Time) {
 	}
 }
 
-// forgetStopAfter drops a stop that is later than the release of the holder's lock,
-// such as that of its leave.
-func (c *Component) forgetStopAfter(released time.Time) {
-	if stopped := c.Term.StoppedAt(); stopped.After(released) && stopped.Equal(c.LeaderlessSince) {
-		c.Term.Stopped, c.LeaderlessSince = 0, time.Time{}
+// forgetStopAfter drops a stop that is later than the loss of the holder's lock, such as
+// that of its leave. After a lapse that leave was no orderly end either.
+func (c *Component) forgetStopAfter(lost time.Time, hasLapsed bool) {
+	if stopped := c.Term.StoppedAt(); !stopped.After(lost) || !stopped.Equal(c.LeaderlessSince) {
+		return
+	}
+	c.Term.Stopped, c.LeaderlessSince = 0, time.Time{}
+	if hasLapsed && c.Vacancy().End == journal.EndReleased {
+		c.Handover.Vacancy = nil
 	}
 }
 

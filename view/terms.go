@@ -449,8 +449,8 @@ func (f *recordApplier) applyRevoke(d *journal.Revoke) Result {
 		ended = minTime(cmp.Or(d.Lease.Proven, d.Lease.Renewed), f.view.time)
 	}
 	if f.group.datesWork() {
-		if d.Lease == nil && isFromObserver(f.record.Event.Source) {
-			c.forgetStopAfter(ended)
+		if isFromObserver(f.record.Event.Source) {
+			c.forgetStopAfter(maxTime(ended, f.occurredAt), d.Lease != nil)
 		}
 		f.stopWork(c, ended)
 		f.noteVacancy(d)

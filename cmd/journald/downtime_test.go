@@ -84,6 +84,13 @@ func TestOutputsAgreeOnDowntime(t *testing.T) {
 			p.send(byObserver, 10, "revoke", `"session":"1","reason":"released","end":"released"`)
 			p.lead(byObserver, 28, "b", "2")
 		},
+		"the observer finds the lapse after the holder has left": func(p *past) {
+			p.lead(byObserver, 0, "a", "1")
+			p.send("candidate/a", 0, "join", `"candidate":"a","incarnation":"1","components":["lock"]`)
+			p.send("candidate/a", 27, "leave", `"candidate":"a","incarnation":"1"`)
+			p.lapse(10, 25, "1", "lapsed")
+			p.lead(byObserver, 28, "b", "2")
+		},
 		"the same holder returns, and reports before the observer": func(p *past) {
 			p.lead(byObserver, 0, "a", "1")
 			overdue := fmt.Sprintf(`"target":"kubernetes","gap":true,"reason":"overdue","since":%q`, p.at(10))
