@@ -188,6 +188,7 @@ type Watch struct {
 	// Vacant states that the component has had no leader since the time Since,
 	// although the journal has no term to end, or has the next one already. See
 	// [EndLapsed] for the values. The old leader may have worked until Until.
+	// Without Since it tells that a lock has lapsed at the time of the event.
 	Vacant string `json:"vacant,omitzero"`
 
 	// Renewed is set if the holder has renewed its lock after the entry was

@@ -22,6 +22,7 @@ type ObservedLock struct {
 	Holder   *journal.LeaderInfo `json:"holder,omitzero"` // nil if the lock is free
 	Since    time.Time           `json:"since"`           // when this state was first recorded
 	Sequence uint64              `json:"sequence"`        // the record that reported it
+	LapsedAt time.Time           `json:"lapsedAt,omitzero"`
 }
 
 func (c *Component) observedLock() *ObservedLock {
@@ -50,6 +51,9 @@ func (f *recordApplier) observeLock(d *journal.Watch) Result {
 		Holder:   d.Entry,
 		Since:    f.view.time,
 		Sequence: f.record.Sequence,
+	}
+	if d.Vacant == journal.EndLapsed && f.group.datesWork() {
+		f.component.Handover.ObservedLock.LapsedAt = OccurredAt(f.record)
 	}
 	if d.Entry != nil && f.group.datesWork() {
 		hasJoined := func(name string) bool { return f.group.Candidates[name] != nil }

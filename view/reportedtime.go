@@ -69,9 +69,10 @@ func (c *senderClock) hasLag(lag time.Duration) bool {
 	return (time.Duration(c.Lag) - lag).Abs() <= min(clockTolerance, lag.Abs()/10)
 }
 
-// delay returns how late the last report was.
+// delay returns how late the last report was. Half of the tolerance is left for the error
+// of Behind.
 func (c *senderClock) delay() time.Duration {
-	if c == nil || time.Duration(c.Lag-c.Behind) <= clockTolerance {
+	if c == nil || time.Duration(c.Lag-c.Behind) <= clockTolerance/2 {
 		return 0
 	}
 	return time.Duration(c.Lag - c.Behind)
@@ -124,8 +125,12 @@ func (f *recordApplier) earliestReport(previous *senderClock) time.Time {
 	if isGrant && isObserved && followsJoin && (c.Term == nil || !c.FromObserver()) {
 		return f.view.time
 	}
-	if lapsed := c.Vacancy().StoppedBy; isGrant && !lapsed.IsZero() {
-		return lapsed.Add(-clockTolerance) // an older holding has ended with that lock
+	lost := c.Vacancy().StoppedBy
+	if l := c.observedLock(); l != nil {
+		lost = maxTime(lost, l.LapsedAt)
+	}
+	if isGrant && !lost.IsZero() {
+		return maxTime(lost.Add(-clockTolerance), c.Terms[len(c.Terms)-1].time()) // an older holding has ended with that lock
 	}
 	return c.Terms[len(c.Terms)-1].time()
 }

@@ -48,6 +48,7 @@ func TestSlowClockIsNoDelay(t *testing.T) {
 		"a late grant with a slow clock":   {3 * s, 20 * s, 11 * s, 8 * s},
 		"a late grant with a fast clock":   {-3 * s, 20 * s, 5 * s, 8 * s},
 		"a delay that a fast clock hides":  {-3 * s, 20 * s, 0, 3 * s},
+		"a short delay with a fast clock":  {-3 * s, 20 * s, -2200 * time.Millisecond, 800 * time.Millisecond},
 		"a fast clock that was set":        {-time.Hour, 20 * s, 0, 0},
 		"a prompt grant with a slow clock": {3 * s, s / 5, 3 * s, 0},
 	} {
@@ -99,4 +100,14 @@ func TestLateGrantErasesNoLapse(t *testing.T) {
 	l.add("observer/kubernetes", 0, &journal.Revoke{Session: "2", Reason: "expired", Lease: &journal.LeaseEnd{Renewed: l.now.Add(-15 * time.Second)}})
 	l.add("candidate/b", time.Minute, &journal.Grant{Candidate: "b", Session: "own"})
 	require.Equal(t, l.now, l.Group("g").Components["lock"].Term.Since)
+}
+
+// The same, if the observer had no term to end (rule ReportedTime).
+func TestLateGrantCoversNoLapsedLock(t *testing.T) {
+	for lapsedFor, wantDelay := range map[time.Duration]time.Duration{10 * time.Second: 0, 30 * time.Second: 20 * time.Second} {
+		l := newVacantLock(t)
+		l.add("observer/kubernetes", lapsedFor, &journal.Watch{Target: "kubernetes", Vacant: journal.EndLapsed})
+		l.add("candidate/b", 20*time.Second, &journal.Grant{Candidate: "b", Session: "own"})
+		require.Equal(t, wantDelay, l.now.Sub(l.Group("g").Components["lock"].Term.Since))
+	}
 }

@@ -177,7 +177,11 @@ func (r *Recorder) recordLockHolder(ctx context.Context, e *Election, isNeeded b
 		return !ok && isNeeded, nil
 	}
 
-	if _, err := r.appendEvents(ctx, e.Key, time.Now(), &journal.Watch{Target: r.sourceName, Entry: e.filledLeader(ctx)}); err != nil {
+	at, seen := time.Now(), &journal.Watch{Target: r.sourceName, Entry: e.filledLeader(ctx)}
+	if e.Leader == nil && !e.Renewed.IsZero() && e.End == journal.EndLapsed {
+		at, seen.Vacant = cmp.Or(e.Since, at), e.End
+	}
+	if _, err := r.appendEvents(ctx, e.Key, at, seen); err != nil {
 		return false, err
 	}
 	r.mu.Lock()
