@@ -98,7 +98,9 @@ func (t *lockTracker) expireBy(l *lock, latest time.Time, how deliveryMode) {
 	if latest.Before(c.at) {
 		c.at = latest
 	}
-	if l.maybeExpired && l.patroni == nil && time.Since(c.at) > abandonedAfter {
+	if l.isUndated { // the holder's clock is slow, so it has stopped at some time before the list
+		c.at, c.renewed, c.end = l.renewalArrivedAt, time.Time{}, journal.EndUnmeasured
+	} else if l.maybeExpired && l.patroni == nil && time.Since(c.at) > abandonedAfter {
 		c.end = journal.EndAbandoned
 	}
 	l.lapsed, l.maybeExpired = true, false
@@ -107,7 +109,7 @@ func (t *lockTracker) expireBy(l *lock, latest time.Time, how deliveryMode) {
 	}
 	t.reportLeaderChanges(l, c)
 	if l.isUnknown {
-		t.markKnown(l, true)
+		t.markKnown(l, !l.isUndated)
 	}
 }
 

@@ -197,6 +197,7 @@ func (l *lock) storeRenewal(next *lockrecord.Record, written time.Time, d delive
 		l.interval = written.Sub(l.renewedAt)
 	}
 	l.isStamped = !d.stamp.IsZero() && d.stamp.Sub(written) <= writeLatency
+	l.isUndated = d.mode == currentList && !isSameHolder && !isNew && !written.After(l.renewedAt)
 	l.record, l.renewalArrivedAt, l.renewedAt = *next, d.arrived, written
 	l.learnSkew(isSameHolder, d)
 	l.lapsed, l.maybeExpired, l.createdAt = false, false, time.Time{}

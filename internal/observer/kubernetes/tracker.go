@@ -322,7 +322,7 @@ func (t *lockTracker) reconcile(f *watchFeed) {
 			// Report the lock as expired only if the expiry falls in or just
 			// before a period in which the watch lost changes. Any other may be
 			// due to the holder's slow clock.
-			isPlausible := missed && !lostAt.IsZero() && !l.hasExpired(lostAt.Add(-l.record.Duration))
+			isPlausible := missed && !l.isUndated && !lostAt.IsZero() && !l.hasExpired(lostAt.Add(-l.record.Duration))
 			if isPlausible {
 				clear(l.reportedSessions)
 				t.expire(l, liveEvent)
