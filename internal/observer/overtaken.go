@@ -12,6 +12,28 @@ import (
 
 // This file corrects the history if a service's report has overtaken what its lock shows.
 
+// correctOvertakenRevoke follows the revoke of the term with an epoch. A service's grant
+// may have come first: that of the successor, or the holder's own, which has renamed the term.
+func (r *Recorder) correctOvertakenRevoke(ctx context.Context, e *Election, epoch, revoke uint64) error {
+	if err := r.journal.await(ctx, revoke); err != nil {
+		return err
+	}
+	var renamed *journal.Revoke
+	r.journal.Read(func(v *view.View) {
+		if t := v.Group(e.Group).Components[e.Component].Term; t != nil && t.Continues(epoch) {
+			renamed = newRevoke(e, t.Session, t.Candidate)
+		}
+	})
+	if renamed == nil {
+		return r.recordLateGap(ctx, e)
+	}
+	acks, err := r.appendEvents(ctx, e.Key, cmp.Or(e.Since, time.Now()), renamed)
+	if err != nil {
+		return err
+	}
+	return r.journal.await(ctx, acks[0].Sequence) // the next change must find the term ended
+}
+
 // recordLateGap records the loss of a lock, if the next holder's own grant has
 // reached the journal first and has hidden it.
 func (r *Recorder) recordLateGap(ctx context.Context, e *Election) error {

@@ -188,11 +188,7 @@ func (r *Recorder) recordChange(ctx context.Context, e *Election, last *election
 	if hasService, _ := r.findService(e.Key); !hasService || e.Leader != nil {
 		return nil
 	}
-	// The successor's own grant may have overtaken the revoke.
-	if err := r.journal.await(ctx, acks[0].Sequence); err != nil {
-		return err
-	}
-	return r.recordLateGap(ctx, e)
+	return r.correctOvertakenRevoke(ctx, e, last.epoch, acks[0].Sequence)
 }
 
 // filledLeader returns the leader with its address and properties.

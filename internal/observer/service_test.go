@@ -1,6 +1,7 @@
 package observer_test
 
 import (
+	"context"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -256,5 +257,36 @@ func TestOwnLateGrantHidesNoHolding(t *testing.T) {
 			g := v.Group(lock.Group)
 			require.Empty(t, g.UnobservedPeriods(g.Components[lock.Component]))
 		})
+	})
+}
+
+// overtakingLog lets something happen just before the first revoke is stored.
+type overtakingLog struct {
+	journal.Log
+	first func()
+}
+
+func (l *overtakingLog) Append(ctx context.Context, events ...journal.Event) ([]journal.Ack, error) {
+	if _, isRevoke := events[0].Data.(*journal.Revoke); isRevoke && l.first != nil {
+		l.first()
+		l.first = nil
+	}
+	return l.Log.Append(ctx, events...)
+}
+
+// A thawed service sends the grant of its old holding just as the observer finds the lapse.
+func TestLapseEndsARenamedTerm(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		j := observertest.InMemory(t)
+		log := &overtakingLog{Log: j.Log(), first: func() { reportTerm(j, "a") }}
+		r := observer.NewRecorder("kubernetes", &observer.Journal{Log: log, Read: j.Read}, nil)
+		report(j, "a", &journal.Join{Candidate: "a", Incarnation: "1", Components: []string{lock.Component}})
+		record(t, r, heldBy("a", "1", time.Now()))
+		sleep.For(t.Context(), time.Minute)
+
+		renewed := time.Now().Add(-16 * time.Second)
+		record(t, r, expired(renewed))
+		require.Equal(t, "vacant: lapsed", j.State(lock.Group, lock.Component))
+		require.WithinDuration(t, renewed, history(j)[0].Period().Until, 0)
 	})
 }

@@ -83,6 +83,9 @@ func (j *Journal) Append(events ...journal.Event) {
 	require.NoError(j.tb, err)
 }
 
+// Log returns the log, for a test that wraps it.
+func (j *Journal) Log() journal.Log { return j.log }
+
 // Recorder returns a recorder with empty caches, as after a restart of
 // journald.
 func (j *Journal) Recorder(source string, earlier ...string) *observer.Recorder {
