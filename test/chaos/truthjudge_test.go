@@ -278,6 +278,7 @@ func (t *trial) compareAt(at time.Time, outages []span) string {
 	case i < 0:
 		return "journald has neither a term nor a gap, and " + truth
 	case works(t.terms[i].Candidate), t.followsThaw(span{t.terms[i].Since, at}) && outage < 0:
+	case t.followsThaw(moment(t.terms[i].Since)) && moment(t.terms[i].Since).widened(0, tolerance).has(t.terms[i].Ended):
 	case outage >= 0 && slices.ContainsFunc(t.gaps, func(n entry) bool { return n.AtLeast && near.widened(0, lockLife).has(n.Since) }):
 		t.total.bounded += compareEvery
 	case outage >= 0 && t.isProlonged(at):
@@ -374,7 +375,7 @@ func (t *trial) demandConcern(due span, cause string, isExcused func(time.Time) 
 	var missed []check
 	for _, c := range t.w.checks {
 		isNamed := slices.ContainsFunc(c.Concerns, func(n concern) bool { return n.About == "" || t.isAbout(n.About) })
-		if due.has(c.from) && due.has(c.to) && !isNamed && !isExcused(c.from) {
+		if due.has(c.from) && due.has(c.to) && !isNamed && !isExcused(c.from) && !t.isCatchingUp(c.to) {
 			missed = append(missed, c)
 		}
 	}
