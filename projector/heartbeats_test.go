@@ -452,3 +452,29 @@ func TestNoTombstoneWhileWatchIsLost(t *testing.T) {
 	to.Lost()
 	require.LessOrEqual(t, b.countExpiries(leaseDuration*3/4), 1, "one attempt may have been under way")
 }
+
+// See rule Downtime.
+func TestKilledReporterEndsAtItsLastHeartbeat(t *testing.T) {
+	w := newCluster(t, policy.External)
+	p := w.run("p", w.bucket)
+	running, killed := w.startCandidate("a"), w.startCandidate("b")
+	w.append("rest", &journal.Grant{Candidate: "a", Session: "1"})
+	w.append("rest", &journal.Grant{Candidate: "b", Session: "2", Follows: "1"})
+	awaitRenewals := func(k *candidate, n int) {
+		_, before := k.lastRenewal()
+		require.Eventually(t, func() bool { _, now := k.lastRenewal(); return now >= before+n }, time.Minute, 10*time.Millisecond)
+	}
+	awaitRenewals(killed, 5)
+	killed.stopRenewing()
+	awaitRenewals(running, 3)
+	w.append("rest", &journal.Grant{Candidate: "a", Session: "3", Follows: "2"})
+
+	var terms []view.Session
+	p.waitUntil(t, "a gap follows the second term", func(v *view.View) bool {
+		terms, _ = v.Group("g").Components["rest"].TermHistory()
+		return len(terms) == 3 && terms[1].Period().Until.Before(terms[0].Period().Since)
+	})
+	last, _ := killed.lastRenewal()
+	require.WithinDuration(t, last, terms[1].Period().Until, time.Second)
+	require.Equal(t, terms[1].Period().Since, terms[2].Period().Until, "a holder that runs was only overtaken")
+}

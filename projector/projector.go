@@ -402,7 +402,7 @@ func (p *Projector) loop(ctx context.Context, records <-chan []journal.Record) {
 	for {
 		select {
 		case batch := <-records:
-			p.apply(batch)
+			p.apply(scope.ctx, batch)
 		case callback := <-p.loopCallbacks:
 			p.withLock(callback)
 			p.drainCallbacks()
@@ -442,8 +442,8 @@ func (p *Projector) drainCallbacks() {
 
 // apply applies records to the core. After it has unlocked the view, it logs
 // their anomalies, and the end of a managed election.
-func (p *Projector) apply(batch []journal.Record) {
-	for _, log := range p.applyAndNotify(batch) {
+func (p *Projector) apply(acting context.Context, batch []journal.Record) {
+	for _, log := range p.applyAndNotify(acting, batch) {
 		log()
 	}
 }
@@ -451,7 +451,7 @@ func (p *Projector) apply(batch []journal.Record) {
 // applyAndNotify applies a batch of records under p.mu and wakes the goroutines
 // that wait for a change. It returns the log calls to make once the lock is
 // released.
-func (p *Projector) applyAndNotify(batch []journal.Record) (logCalls []func()) {
+func (p *Projector) applyAndNotify(acting context.Context, batch []journal.Record) (logCalls []func()) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 
@@ -463,7 +463,11 @@ func (p *Projector) applyAndNotify(batch []journal.Record) (logCalls []func()) {
 		r := &batch[i]
 		_, isPolicy := r.Event.Data.(*journal.Policy)
 		endsManaged := isPolicy && p.isManaged(r.Event.Group)
+		superseded := p.openReportedTerm(r)
 		result := p.core.Apply(r)
+		if superseded != nil && result.Verdict == view.Applied {
+			p.spawn(func() { p.dateKill(acting, superseded) })
+		}
 		endsManaged = endsManaged && !p.isManaged(r.Event.Group)
 		if p.core.Active() {
 			messages := p.anomalies.messagesFor(r, result, p.lastRecordReceivedAt)

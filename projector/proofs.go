@@ -16,16 +16,12 @@ import (
 
 // provenUntil implements [view.Liveness.Proven]. The caller must hold p.mu.
 func (p *Projector) provenUntil(h view.Holder) time.Time {
-	r := p.renewals[alive.Key{Group: h.Group, Candidate: h.Candidate}]
-	proof := r.proof
-	if proof.incarnation != h.Incarnation {
-		proof = r.formerProof
-	}
-	if proof.incarnation != h.Incarnation || proof.until.IsZero() {
+	proof := p.renewals[alive.Key{Group: h.Group, Candidate: h.Candidate}].proofOf(h.Incarnation)
+	if proof.until.IsZero() {
 		return p.allProvenUntil
 	}
 
-	byLog := func(at time.Time) time.Time { return p.now().Add(-time.Since(at)) }
+	byLog := p.byLogClock
 	before := p.allProvenUntil // later if only this instance has missed the renewals
 	if !proof.before.IsZero() && byLog(proof.before).After(before) {
 		before = byLog(proof.before)
@@ -38,6 +34,9 @@ func (p *Projector) provenUntil(h view.Holder) time.Time {
 	}
 	return byLog(proof.until)
 }
+
+// byLogClock converts a time of this instance. The caller must hold p.mu.
+func (p *Projector) byLogClock(at time.Time) time.Time { return p.now().Add(-time.Since(at)) }
 
 // proofsPosition is the name under which shareProofs stores its time.
 const proofsPosition = "heartbeats"

@@ -32,6 +32,16 @@ type proof struct {
 	resumedAt, before time.Time
 }
 
+// proofOf returns the proof of an incarnation. It is zero if nothing is known.
+func (r renewal) proofOf(incarnation string) proof {
+	for _, p := range []proof{r.proof, r.formerProof} {
+		if p.incarnation == incarnation {
+			return p
+		}
+	}
+	return proof{}
+}
+
 // Heartbeats with less than minSpacing between them have waited in a queue. So has one
 // that is more than maxLateness behind its interval.
 const minSpacing, maxLateness = 100 * time.Millisecond, 500 * time.Millisecond
