@@ -59,18 +59,20 @@ public final class JournaldConfig {
   @SuppressWarnings("DoNotCallSuggester") // Jackson calls it
   @JsonAnySetter
   void refuse(String name, Object value) {
-    throw new IllegalArgumentException(PREFIX + "." + name + " is no property of journald-druid");
+    throw new IllegalArgumentException("journald-druid has no such property");
   }
 
   /**
    * Returns the configuration.
    *
-   * @throws IllegalArgumentException that names the property that can't be used
+   * @throws Refusal for the first property that can't be used
    */
   JournaldConfig validated() {
     require(!diskPaths.contains(""), "diskPaths", "must not name an empty path");
     require(
-        minFreeDiskPercent >= 0 && minFreeDiskPercent < 100, "minFreeDiskPercent", "is 0 to 100");
+        minFreeDiskPercent >= 0 && minFreeDiskPercent < 100,
+        "minFreeDiskPercent",
+        "must be at least 0 and below 100");
     require(positive(checkPeriod), "checkPeriod", "must be positive");
     require(positive(checkTimeout), "checkTimeout", "must be positive");
     require(failureThreshold > 0, "failureThreshold", "must be positive");
@@ -88,7 +90,19 @@ public final class JournaldConfig {
 
   private static void require(boolean condition, String name, String rule) {
     if (!condition) {
-      throw new IllegalArgumentException(PropertyNames.describe(name) + " " + rule);
+      throw new Refusal(name, rule);
+    }
+  }
+
+  /** Its message is the rule that a property breaks. */
+  static final class Refusal extends IllegalArgumentException {
+    private static final long serialVersionUID = 1;
+
+    final String property;
+
+    Refusal(String property, String rule) {
+      super(rule);
+      this.property = property;
     }
   }
 }

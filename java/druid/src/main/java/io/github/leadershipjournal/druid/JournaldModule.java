@@ -33,8 +33,8 @@ public final class JournaldModule implements DruidModule {
 
   @Override
   public void configure(Binder binder) {
-    Properties own = PropertyNames.resolve(properties, warning -> LOGGER.warn("%s", warning));
-    if (!Boolean.parseBoolean(own.getProperty(JournaldConfig.PREFIX + ".enabled", "true"))) {
+    PropertyNames own = new PropertyNames(properties, warning -> LOGGER.warn("%s", warning));
+    if (!own.enabled()) {
       LOGGER.info("journald-druid is switched off: Druid elects as without it");
       return;
     }

@@ -9,7 +9,6 @@ import com.google.inject.Provider;
 import com.google.inject.Provides;
 import com.google.inject.multibindings.Multibinder;
 import java.util.List;
-import java.util.Properties;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -33,9 +32,9 @@ import org.apache.druid.server.initialization.ZkPathsConfig;
 final class SelectorModule implements Module {
   private static final Logger LOGGER = new Logger(JournaldModule.class);
 
-  private final Properties properties;
+  private final PropertyNames properties;
 
-  SelectorModule(Properties properties) {
+  SelectorModule(PropertyNames properties) {
     this.properties = properties;
   }
 
@@ -67,9 +66,7 @@ final class SelectorModule implements Module {
   @Provides
   @LazySingleton
   JournaldConfig config(JsonConfigurator configurator) {
-    return configurator
-        .configurate(properties, JournaldConfig.PREFIX, JournaldConfig.class)
-        .validated();
+    return properties.read(configurator);
   }
 
   /** Makes what both selectors share; it runs as long as Druid does. */

@@ -5,7 +5,6 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import com.google.inject.ProvisionException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Properties;
@@ -58,11 +57,24 @@ class JournaldConfigTest {
     assertEquals(2, warnings.size(), warnings.toString());
   }
 
-  @Test
-  void aWrongValueIsRefusedByTheNameThatWasUsed() {
-    propose("period", "PT0S");
-    String message = assertThrows(IllegalArgumentException.class, this::read).getMessage();
-    assertTrue(message.contains("druid.leaderSelector.healthCheck.period"), message);
+  @ParameterizedTest
+  @CsvSource({
+    "period, checkPeriod, PT0S",
+    "period, checkPeriod, 30s",
+    "paths, diskPaths, /var/druid",
+    "failureThreshold, failureThreshold, three",
+    "minFreeDiskPercent, minFreeDiskPercent, 5%",
+    "writeProbe, writeProbe, yes",
+  })
+  void aWrongValueIsRefusedByTheNameThatWasUsed(String proposed, String own, String value) {
+    propose(proposed, value);
+    String message = assertThrows(RuntimeException.class, this::read).getMessage();
+    assertTrue(message.startsWith("druid.leaderSelector.healthCheck." + proposed + " "), message);
+    assertFalse(message.matches("(?s).*(checkPeriod|diskPaths|druid\\.journald).*"), message);
+
+    set(own, value);
+    message = assertThrows(RuntimeException.class, this::read).getMessage();
+    assertTrue(message.startsWith("druid.journald." + own + " "), message);
   }
 
   @Test
@@ -79,8 +91,9 @@ class JournaldConfigTest {
   @Test
   void aMisspelledPropertyIsRefusedByName() {
     set("diskPath", "[\"/var/druid\"]");
-    String message = assertThrows(ProvisionException.class, this::read).getMessage();
-    assertTrue(message.contains("druid.journald.diskPath is no property"), message);
+    String message = assertThrows(IllegalArgumentException.class, this::read).getMessage();
+    assertEquals(
+        "druid.journald.diskPath can't be used: journald-druid has no such property", message);
   }
 
   @ParameterizedTest
@@ -110,12 +123,10 @@ class JournaldConfigTest {
   }
 
   private JournaldConfig read() {
-    return new JsonConfigurator(
-            new DefaultObjectMapper(), Validation.buildDefaultValidatorFactory().getValidator())
-        .configurate(
-            PropertyNames.resolve(properties, warnings::add),
-            JournaldConfig.PREFIX,
-            JournaldConfig.class)
-        .validated();
+    return new PropertyNames(properties, warnings::add)
+        .read(
+            new JsonConfigurator(
+                new DefaultObjectMapper(),
+                Validation.buildDefaultValidatorFactory().getValidator()));
   }
 }
