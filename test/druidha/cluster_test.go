@@ -23,6 +23,7 @@ const pollInterval = 10 * time.Millisecond // between isLeader requests
 type cluster struct {
 	t            *testing.T
 	zookeeper    *testenv.ZooKeeperNodes
+	data         string            // ZooKeeper's directory
 	proxy        *testenv.TCPProxy // between the nodes and ZooKeeper
 	druid        string            // class path
 	store        string            // JDBC URL; each node has its own database
@@ -35,11 +36,13 @@ type cluster struct {
 
 func newCluster(t *testing.T) *cluster {
 	t.Helper()
-	zookeeper := testenv.ZooKeeper(t)
+	data := t.TempDir()
+	zookeeper := testenv.ZooKeeper(t, "dataDir="+data)
 	proxy := testenv.NewTCPProxy(t, zookeeper.Addr(0))
 	c := &cluster{
 		t:            t,
 		zookeeper:    zookeeper,
+		data:         data,
 		proxy:        proxy,
 		druid:        installed.druid,
 		store:        startDerby(t),
@@ -51,6 +54,17 @@ func newCluster(t *testing.T) *cluster {
 	require.NoError(t, os.Mkdir(dir, 0o700))
 	require.NoError(t, os.Symlink(installed.extension, filepath.Join(dir, "journald-druid.jar")))
 	return c
+}
+
+// replaceZooKeeper kills the server, and starts an empty one at its address.
+func (c *cluster) replaceZooKeeper() {
+	c.t.Helper()
+	c.connect().Close() // the new server refuses a client that has seen more than it
+	c.client = nil
+	require.NoError(c.t, c.zookeeper.Kill(0))
+	require.NoError(c.t, os.RemoveAll(c.data))
+	require.NoError(c.t, c.zookeeper.Start(0))
+	require.NoError(c.t, c.zookeeper.AwaitQuorum(c.t.Context()))
 }
 
 // withBasePath returns a separate, empty cluster on the same servers.

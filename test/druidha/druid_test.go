@@ -21,6 +21,7 @@ func TestDruid(t *testing.T) {
 		return
 	}
 	t.Run("orders", testOrders)
+	t.Run("three members", testThreeMembers)
 	t.Run("short losses", testShortLosses)
 	t.Run("incident", func(t *testing.T) { testIncident(t, installed.druid, overlord) })
 	t.Run("incident asOverlord", func(t *testing.T) { testIncident(t, installed.druid, coordinator) })

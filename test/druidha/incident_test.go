@@ -13,6 +13,8 @@ import (
 const (
 	shortLosses = 30
 	longLosses  = 8 // more than maxMovesPerHour
+
+	reconnectedLog = "State change: RECONNECTED"
 )
 
 // fillStandbys fills the disks of all nodes but the leader, and waits until they
@@ -96,11 +98,11 @@ func testShortLosses(t *testing.T) {
 }
 
 // testIncident runs the sequence of druid #20838: the standbys' disks are full,
-// and then ZooKeeper is lost. Coordinators are Overlords too.
+// and then ZooKeeper is replaced by an empty one. Coordinators are Overlords too.
 func testIncident(t *testing.T, druid, role string) {
 	c := newTrio(t, role)
 	c.druid = druid
-	c.startJournald()
+	c.startJournald(1)
 	c.start(settings{
 		"druid.coordinator.asOverlord.enabled":         strconv.FormatBool(role == coordinator),
 		"druid.coordinator.asOverlord.overlordService": "druid/overlord",
@@ -115,23 +117,28 @@ func testIncident(t *testing.T, druid, role string) {
 	}
 	awaitAllRoles()
 
-	// All sessions end, and a full node is the first to be back.
+	// A full node is the first to reach the new server. That refuses the nodes
+	// until they give their old sessions up.
 	before := starts(full...)
-	sessions := []int64{healthy.session(), full[0].session(), full[1].session()}
+	replaced := time.Now()
 	healthy.awaitNewTerm(func() {
-		c.proxy.Cut()
-		for _, session := range sessions {
-			require.NoError(t, c.zookeeper.ExpireSession(t.Context(), session))
-		}
+		reconnections := len(full[0].log.Containing(reconnectedLog))
 		healthy.line.Cut()
+		c.proxy.Cut()
+		c.replaceZooKeeper()
+		found, _, err := c.connect().Exists(c.base)
+		require.NoError(t, err)
+		require.False(t, found, "ZooKeeper is not empty")
 		c.proxy.Resume()
-		full[0].session()
+		full[0].awaitLog(reconnectedLog, reconnections+1)
 		healthy.line.Resume()
 	})
 	awaitAllRoles()
-	t.Logf("all sessions ended: full nodes ran becomeLeader %d times", starts(full...)-before)
+	connected, leads := healthy.last(reconnectedLog), healthy.last(becameLeaderLog[overlord])
+	t.Logf("an empty ZooKeeper: the healthy node leads after %s, %s after it has connected; full nodes ran becomeLeader %d times",
+		since(replaced, leads), since(connected, leads), starts(full...)-before)
+	require.LessOrEqual(t, since(connected, leads), moveLimit)
 	for _, n := range full {
-		connected := healthy.last("State change: RECONNECTED")
 		require.False(t, slices.ContainsFunc(n.times(becameLeaderLog[overlord]), connected.Add(historyLimit).Before),
 			"%s ran becomeLeader while the healthy node was connected", n.name)
 	}
@@ -156,6 +163,7 @@ func testIncident(t *testing.T, druid, role string) {
 	require.Equal(t, http.StatusOK, status, answer)
 	if role == overlord { // the log does not tell which role has ended
 		c.requireTrueHistory()
+		t.Log("TEMP", c.server.Run("history", observedElection), c.server.Run("status"))
 	}
 	c.requireNoOverlap()
 }

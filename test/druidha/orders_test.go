@@ -13,7 +13,7 @@ import (
 // the disk of the new leader.
 func testShort(t *testing.T) {
 	c := newTrio(t, overlord)
-	c.startJournald()
+	c.startJournald(1)
 	c.start(settings{})
 	chosen := c.awaitLatch(3)[2]
 	c.transfer(chosen)
@@ -31,7 +31,7 @@ func testShort(t *testing.T) {
 // the history is true, also after a leader was killed.
 func testOrders(t *testing.T) {
 	c := newTrio(t, overlord)
-	c.startJournald()
+	c.startJournald(1)
 	c.start(settings{})
 	var took []time.Duration
 	for range 10 {
@@ -53,6 +53,22 @@ func testOrders(t *testing.T) {
 	c.requireNoOverlap()
 }
 
+// testThreeMembers reports to a cluster of journald, and transfers the lead while
+// each of the members is dead.
+func testThreeMembers(t *testing.T) {
+	c := newTrio(t, overlord)
+	c.startJournald(3)
+	c.start(settings{})
+	c.awaitReported(c.awaitOther(nil))
+	c.server.WithoutEachMember(func() {
+		took := c.transfer(c.awaitLatch(3)[2])
+		t.Logf("the named node leads after %s", took)
+		require.LessOrEqual(t, took, transferLimit)
+	})
+	c.requireTrueHistory()
+	c.requireNoOverlap()
+}
+
 // checkExclusion excludes the next node in the latch. It must not lead after a
 // transfer, a short loss of ZooKeeper or a full disk.
 func (c *trio) checkExclusion() {
@@ -60,7 +76,7 @@ func (c *trio) checkExclusion() {
 	latch := c.awaitLatch(3)
 	leader, excluded := latch[0], latch[1]
 	terms := len(excluded.times(becameLeaderLog[overlord]))
-	c.run("exclude", "druid", excluded.name, "--reason", "a drill")
+	c.server.Run("exclude", "druid", excluded.name, "--reason", "a drill")
 	require.NotContains(c.t, c.awaitLatch(2), excluded)
 
 	for range 3 {
@@ -69,7 +85,7 @@ func (c *trio) checkExclusion() {
 		c.awaitLatch(2)
 	}
 	c.awaitReported(leader)
-	c.run("transfer", reportedElection, "--reason", "a drill", "--wait", "--timeout", "1m")
+	c.server.Run("transfer", reportedElection, "--reason", "a drill", "--wait", "--timeout", "1m")
 	leader = c.awaitOther(leader)
 	c.awaitLatch(2)
 	c.disks[leader].Fill()
@@ -77,7 +93,7 @@ func (c *trio) checkExclusion() {
 	require.Len(c.t, excluded.times(becameLeaderLog[overlord]), terms, "the excluded node has led")
 
 	c.disks[leader].Empty()
-	c.run("include", "druid", excluded.name, "--reason", "the drill is over")
+	c.server.Run("include", "druid", excluded.name, "--reason", "the drill is over")
 }
 
 // transfer orders that a node leads, and returns how long that took. No other
@@ -87,11 +103,11 @@ func (c *trio) transfer(to *node) time.Duration {
 	c.awaitReported(c.awaitOther(to))
 	args := []string{"transfer", reportedElection, "--to", to.name, "--reason", "a drill"}
 	c.await("journald finds "+to.name+" fit", func() bool {
-		_, err := c.try(append(args, "--dry-run")...)
+		_, err := c.server.Try(append(args, "--dry-run")...)
 		return err == nil
 	})
 	before, ordered := len(c.loggedTerms()), time.Now()
-	c.run(append(args, "--wait", "--timeout", "2m")...)
+	c.server.Run(append(args, "--wait", "--timeout", "2m")...)
 	took := since(ordered, c.awaitLeader(to).firstReply)
 	require.Len(c.t, c.loggedTerms(), before+1)
 	return took

@@ -4,19 +4,15 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
-	"os"
-	"path/filepath"
 	"slices"
-	"strings"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
 
 	"github.com/leadership-journal/journald/internal/api"
-	"github.com/leadership-journal/journald/internal/testenv"
-	"github.com/leadership-journal/journald/internal/testenv/journald"
 	"github.com/leadership-journal/journald/internal/testenv/loopdisk"
+	"github.com/leadership-journal/journald/internal/testenv/secured"
 )
 
 const (
@@ -26,15 +22,9 @@ const (
 	historyLimit = time.Second // between a time in the history and that in Druid's log
 )
 
-// secured is journald's configuration: that of deploy, with TLS, the least role
-// for the nodes, the observer, and a short hold-down between transfers.
-const secured = `
-tls: {cert: %q, key: %q}
-auth:
-  tokens: %q
-  rules:
-    - {role: admin, to: ["token:alice"]}
-    - {role: candidate, to: ["token:druid-*"], groups: [druid]}
+// observing is journald's configuration: that of deploy, with the observer, and
+// a short hold-down between transfers.
+const observing = `
 zookeeper: {servers: [%q]}
 observe:
   zookeeper: {path: /druid/overlord}
@@ -49,9 +39,7 @@ groups:
 type trio struct {
 	*cluster
 	disks  map[*node]*loopdisk.Disk
-	server *journald.Process // nil: the nodes report to nobody
-	dir    string            // of journald's configuration and the tokens
-	ca     string
+	server *secured.Journal // nil: the nodes report to nobody
 }
 
 func newTrio(t *testing.T, role string) *trio {
@@ -64,24 +52,12 @@ func newTrio(t *testing.T, role string) *trio {
 	return c
 }
 
-// startJournald starts a journald, to which nodes report if they start later.
-func (c *trio) startJournald() {
+// startJournald starts so many members of journald, to which nodes report if
+// they start later.
+func (c *trio) startJournald(members int) {
 	c.t.Helper()
-	authority := testenv.NewAuthority(c.t)
-	certificate, key := authority.Issue("journald", testenv.ForLoopback)
-	c.dir, c.ca = c.t.TempDir(), authority.File
-	tokens := filepath.Join(c.dir, "tokens")
-	for _, name := range []string{"alice", "druid-a", "druid-b", "druid-c"} {
-		token, err := bin.Command(c.t.Context(), "token", "create", name, "--file", tokens).Output()
-		require.NoError(c.t, err)
-		require.NoError(c.t, os.WriteFile(c.tokenFile(name), token, 0o600))
-	}
-	file := filepath.Join(c.dir, "journald.yaml")
-	require.NoError(c.t, os.WriteFile(file, fmt.Appendf(nil, secured, certificate, key, tokens, c.zookeeper.Addr(0)), 0o600))
-	c.server = bin.Start(c.t, "--data", c.t.TempDir(), "--config", file)
+	c.server = secured.Start(c.t, &bin, members, "druid", "druid-*", fmt.Sprintf(observing, c.zookeeper.Addr(0)))
 }
-
-func (c *trio) tokenFile(name string) string { return filepath.Join(c.dir, name+".token") }
 
 // start starts all nodes with the settings that Druid's issue proposes, and
 // waits until they are fit and serve.
@@ -94,10 +70,10 @@ func (c *trio) start(extra settings) {
 			"druid.journald.checkTimeout":              "PT1M", // a busy machine is no fault
 		}
 		if c.server != nil {
-			all["druid.journald.server"] = c.server.URL()
+			all["druid.journald.server"] = c.server.URLs()
 			all["druid.journald.name"] = n.name
-			all["druid.journald.tokenFile"] = c.tokenFile(n.name)
-			all["druid.journald.caFile"] = c.ca
+			all["druid.journald.tokenFile"] = c.server.CreateToken(n.name)
+			all["druid.journald.caFile"] = c.server.CA
 		}
 		maps.Copy(all, extra)
 		n.start(all)
@@ -108,31 +84,11 @@ func (c *trio) start(extra settings) {
 	}
 }
 
-// try runs a command of journald as an administrator.
-func (c *trio) try(args ...string) (output string, err error) {
-	args = append(args, "--server", c.server.URL(), "--ca-file", c.ca, "--token-file", c.tokenFile("alice"))
-	var stderr strings.Builder
-	cmd := bin.Command(c.t.Context(), args...)
-	cmd.Stderr = &stderr
-	stdout, err := cmd.Output()
-	if err != nil {
-		return "", fmt.Errorf("journald %s: %w: %s", args[0], err, &stderr)
-	}
-	return string(stdout), nil
-}
-
-func (c *trio) run(args ...string) string {
-	c.t.Helper()
-	output, err := c.try(args...)
-	require.NoError(c.t, err)
-	return output
-}
-
 // history returns the terms of an election, the oldest first.
 func (c *trio) history(election string) []api.Term {
 	c.t.Helper()
 	var terms []api.Term
-	require.NoError(c.t, json.Unmarshal([]byte(c.run("history", election, "-o", "json")), &terms))
+	require.NoError(c.t, json.Unmarshal([]byte(c.server.Run("history", election, "-o", "json")), &terms))
 	slices.Reverse(terms)
 	return terms
 }
@@ -179,8 +135,8 @@ func (c *trio) requireTrueHistory() {
 	logged := c.loggedTerms()
 	c.awaitReported(logged[len(logged)-1].node)
 	reported := c.history(reportedElection)
-	require.Len(c.t, reported, len(logged), c.run("history", reportedElection))
-	require.NotContains(c.t, c.run("export"), "OverlappingTerms")
+	require.Len(c.t, reported, len(logged), c.server.Run("history", reportedElection))
+	require.NotContains(c.t, c.server.Run("export"), "OverlappingTerms")
 	var worst time.Duration
 	for i, term := range reported {
 		require.Equal(c.t, logged[i].node.name, term.Candidate, "term %d", i)

@@ -43,20 +43,21 @@ type manager struct {
 // it finish.
 func TestApplication(t *testing.T) {
 	t.Parallel()
-	a := startApplication(newCluster(t), release(t, newest).withPlugin(t), 3, nil)
+	a := startApplication(newCluster(t), release(t, newest).withPlugin(t), 1, nil)
 	a.awaitStart()
 	a.transfers(1)
 	a.finish()
 }
 
-// startApplication starts the processes. On Kubernetes only the first
-// JobManager can take the lock, until the others are admitted.
-func startApplication(c *cluster, d distribution, managers int, more options) *application {
+// startApplication starts three JobManagers, and a journald of so many members.
+// On Kubernetes only the first JobManager can take the lock, until the others
+// are admitted.
+func startApplication(c *cluster, d distribution, members int, more options) *application {
 	t := c.t
 	t.Helper()
 	a := &application{cluster: c, end: filepath.Join(t.TempDir(), "end")}
-	if d.plugin != "" {
-		a.journal = newObservingJournal(c)
+	if members > 0 {
+		a.journal = newObservingJournal(c, members)
 	}
 	common := anyPort().with(more).with(options{
 		"state.checkpoints.dir":            "file://" + t.TempDir(),
@@ -66,7 +67,7 @@ func startApplication(c *cluster, d distribution, managers int, more options) *a
 		"taskmanager.memory.managed.size":  "16m",
 		"taskmanager.registration.timeout": "1 h",
 	})
-	for i := range managers {
+	for i := range 3 {
 		name, access := fmt.Sprint("jm-", i+1), c.access()
 		if i > 0 {
 			access.keepOut()

@@ -21,7 +21,7 @@ func lockHandover(t *testing.T) {
 	p := newPair(t, func(c *cluster, name string) *process {
 		return d.jobManager(c, name, c.access().options.with(anyPort()))
 	})
-	j := startJournal(p.cluster, fmt.Sprintf(`
+	j := startJournal(p.cluster, 1, fmt.Sprintf(`
 kubernetes: {kubeconfig: %[1]s}
 observe: {kubernetes: {selector: "app=%[3]s"}}
 groups:

@@ -1,13 +1,11 @@
 package flinkha_test
 
 import (
-	"context"
 	"crypto/tls"
 	"crypto/x509"
 	"fmt"
 	"net/http"
 	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -17,21 +15,17 @@ import (
 
 	"github.com/leadership-journal/journald/internal/api"
 	"github.com/leadership-journal/journald/internal/testenv"
-	"github.com/leadership-journal/journald/internal/testenv/journald"
+	"github.com/leadership-journal/journald/internal/testenv/secured"
 )
 
 // journal is a journald that a cluster reports to, with TLS. Each JobManager has
 // a token of its name, with the role candidate.
 type journal struct {
+	*secured.Journal
 	t        *testing.T
 	failures <-chan string // of the cluster's processes
 	group    string
-	url      string
-	args     []string
-	server   *journald.Process
 	client   *http.Client
-	dir      string // has the tokens
-	ca       string // the file with the authority of its certificate
 }
 
 // staleAfter is how long a JobManager that has yielded waits for an unreachable
@@ -40,7 +34,7 @@ const staleAfter = 10 * time.Second
 
 func newJournal(c *cluster) *journal {
 	c.t.Helper()
-	return startJournal(c,
+	return startJournal(c, 1,
 		fmt.Sprintf("groups: [{name: %s, policy: {election: external, health: {staleAfter: %s, period: 3s}}}]\n",
 			c.id, staleAfter))
 }
@@ -49,7 +43,7 @@ const holdDown = time.Second
 
 // newObservingJournal also watches the cluster's ConfigMap, if it has one. Its
 // policy allows one transfer after the other.
-func newObservingJournal(c *cluster) *journal {
+func newObservingJournal(c *cluster, members int) *journal {
 	c.t.Helper()
 	config := fmt.Sprintf(
 		"groups: [{name: %s, policy: {election: external, flapping: 100, health: {holdDown: %s}}}]\n", c.id, holdDown)
@@ -57,87 +51,43 @@ func newObservingJournal(c *cluster) *journal {
 		config += fmt.Sprintf("kubernetes: {kubeconfig: %s}\nobserve: {kubernetes: {namespaces: [%s]}}\n",
 			testenv.Kubeconfig(c.t, kube.Config(c.t)), c.options["kubernetes.namespace"])
 	}
-	return startJournal(c, config)
+	return startJournal(c, members, config)
 }
 
-func startJournal(c *cluster, config string) *journal {
+func startJournal(c *cluster, members int, config string) *journal {
 	t := c.t
 	t.Helper()
-	dir := t.TempDir()
-	authority := testenv.NewAuthority(t)
-	certificate, key := authority.Issue("journald", testenv.ForLoopback)
-	config += fmt.Sprintf(`
-tls: {cert: %s, key: %s}
-auth:
-  tokens: %s
-  rules:
-  - {role: admin, to: ["token:operator"]}
-  - {role: candidate, to: ["token:jm*"], groups: [%s]}
-`, certificate, key, filepath.Join(dir, "tokens"), c.id)
-	file := filepath.Join(dir, "journald.yaml")
-	require.NoError(t, os.WriteFile(file, []byte(config), 0o600))
-
-	pem, err := os.ReadFile(authority.File)
+	server := secured.Start(t, &bin, members, c.id, "jm*", config)
+	pem, err := os.ReadFile(server.CA)
 	require.NoError(t, err)
 	trusted := x509.NewCertPool()
 	require.True(t, trusted.AppendCertsFromPEM(pem))
-	address := testenv.FreeAddresses(t, 1)[0]
-	j := &journal{
+	return &journal{
+		Journal:  server,
 		t:        t,
 		failures: c.failures,
 		group:    c.id,
-		url:      "https://" + address,
 		client:   &http.Client{Timeout: stepTimeout, Transport: &http.Transport{TLSClientConfig: &tls.Config{RootCAs: trusted}}},
-		args:     []string{"--listen", address, "--data", filepath.Join(dir, "data"), "--config", file},
-		dir:      dir,
-		ca:       authority.File,
 	}
-	j.createToken("operator")
-	j.start()
-	return j
-}
-
-// createToken returns the file with a new token.
-func (j *journal) createToken(name string) string {
-	j.t.Helper()
-	token, err := bin.Command(j.t.Context(), "token", "create", name, "--file", filepath.Join(j.dir, "tokens")).Output()
-	require.NoError(j.t, err)
-	file := filepath.Join(j.dir, name)
-	require.NoError(j.t, os.WriteFile(file, token, 0o600))
-	return file
-}
-
-// environment returns the variables for an operator's commands.
-func (j *journal) environment() []string {
-	return []string{
-		"JOURNALD_SERVER=" + j.url, "JOURNALD_CA_FILE=" + j.ca,
-		"JOURNALD_TOKEN_FILE=" + filepath.Join(j.dir, "operator"),
-	}
-}
-
-// start starts or restarts journald, with the same address and data.
-func (j *journal) start() {
-	j.t.Helper()
-	j.server = bin.Start(j.t, j.args...)
 }
 
 // reporting returns the options that make a JobManager report to j.
 func (j *journal) reporting(candidate string) options {
 	return options{
-		"journald.server":     j.url,
+		"journald.server":     j.URLs(),
 		"journald.candidate":  candidate,
-		"journald.ca-file":    j.ca,
-		"journald.token-file": j.createToken(candidate),
+		"journald.ca-file":    j.CA,
+		"journald.token-file": j.CreateToken(candidate),
 	}
 }
 
 // get reads a path below the group.
 func (j *journal) get(path string, answer any) error {
-	token, err := os.ReadFile(filepath.Join(j.dir, "operator"))
+	token, err := os.ReadFile(j.OperatorToken())
 	if err != nil {
 		return err
 	}
-	request, err := http.NewRequestWithContext(j.t.Context(), http.MethodGet, j.url+"/v1/groups/"+j.group+path, http.NoBody)
+	request, err := http.NewRequestWithContext(j.t.Context(), http.MethodGet, j.URL()+"/v1/groups/"+j.group+path, http.NoBody)
 	if err != nil {
 		return err
 	}
@@ -244,11 +194,5 @@ func (j *journal) awaitEnd() {
 // order runs a journald command against the server and requires success.
 func (j *journal) order(args ...string) {
 	j.t.Helper()
-	ctx, cancel := context.WithTimeout(j.t.Context(), stepTimeout)
-	defer cancel()
-	cmd := bin.Command(ctx, append(args, "--timeout", stepTimeout.String())...)
-	cmd.Env = j.environment()
-	output, err := cmd.CombinedOutput()
-	require.NoError(j.t, err, "%s", output)
-	j.t.Logf("%s", output)
+	j.t.Log(j.Run(append(args, "--timeout", stepTimeout.String())...))
 }

@@ -42,12 +42,12 @@ type sideBySide struct {
 
 // recovery compares when the job works again: after elections, and after
 // elections in which the API server fails.
-func recovery(t *testing.T, version string, managers, elections, outages int) {
+func recovery(t *testing.T, version string, elections, outages int) {
 	stock := release(t, version)
 	s := sideBySide{
 		t:      t,
-		alone:  startApplication(newCluster(t), stock, managers, longLeases()),
-		plugin: startApplication(newCluster(t), stock.withPlugin(t), managers, longLeases()),
+		alone:  startApplication(newCluster(t), stock, 0, longLeases()),
+		plugin: startApplication(newCluster(t), stock.withPlugin(t), 1, longLeases()),
 	}
 	s.alone.awaitStart()
 	s.plugin.awaitStart()

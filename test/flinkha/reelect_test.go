@@ -38,7 +38,7 @@ func reelect(t *testing.T, d distribution) {
 	var hidden atomic.Value
 	p := d.jobManager(c, "jm", a.options.with(anyPort()).with(a.hidingHolder(t, &hidden)))
 	first, session := c.awaitNewSession("")
-	j := startJournal(c, fmt.Sprintf(`
+	j := startJournal(c, 1, fmt.Sprintf(`
 kubernetes: {kubeconfig: %[1]s}
 groups:
 - name: %[3]s

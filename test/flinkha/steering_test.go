@@ -16,7 +16,7 @@ import (
 // journald's history with the logs.
 func orders(t *testing.T, c *cluster) *application {
 	t.Helper()
-	a := startApplication(c, release(t, newest).withPlugin(t), 3, nil)
+	a := startApplication(c, release(t, newest).withPlugin(t), 1, nil)
 	a.awaitStart()
 	a.transfers(10)
 	a.requireSameTerms()
@@ -46,6 +46,16 @@ func ordersOnZooKeeper(t *testing.T) {
 	c, _ := newZooKeeperCluster(t)
 	a := orders(t, c)
 	a.exclusion()
+	a.requireSameTerms()
+	a.finish()
+}
+
+// threeMembers reports to a cluster of journald, and moves the job while each of
+// the members is dead.
+func threeMembers(t *testing.T) {
+	a := startApplication(newCluster(t), release(t, newest).withPlugin(t), 3, nil)
+	a.awaitStart()
+	a.journal.WithoutEachMember(func() { a.transfers(1) })
 	a.requireSameTerms()
 	a.finish()
 }

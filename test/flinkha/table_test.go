@@ -36,9 +36,10 @@ func table() []row {
 		return nil
 	}
 	rows := []row{
-		{"recovery", func(t *testing.T) { recovery(t, newest, 3, rounds, rounds) }},
+		{"recovery", func(t *testing.T) { recovery(t, newest, rounds, rounds) }},
 		{"orders on Kubernetes", ordersOnKubernetes},
 		{"orders on ZooKeeper", ordersOnZooKeeper},
+		{"three members", threeMembers},
 		{"defaults", defaults},
 		{"operator", operator},
 		{"lost and won", func(t *testing.T) { forEachVersion(t, lostAndWon) }},
@@ -52,8 +53,8 @@ func table() []row {
 		{"ZooKeeper", func(t *testing.T) { forEachVersion(t, zooKeeper) }},
 		{"journald away", func(t *testing.T) { t.Parallel(); journaldOutage(t) }},
 	}
-	for _, version := range []string{"1.19.3", "1.20.5", "2.0.2", "2.1.3", "2.2.1"} {
-		rows = append(rows, row{"version " + version, func(t *testing.T) { recovery(t, version, 1, 0, 1) }})
+	for _, version := range []string{"1.19.3", "1.20.5", "2.0.2", "2.1.3", "2.2.1", newest} {
+		rows = append(rows, row{"version " + version, func(t *testing.T) { recovery(t, version, 0, 1) }})
 	}
 	return rows
 }
@@ -256,7 +257,7 @@ func transfer(t *testing.T) {
 	old := p.leader
 	requested := time.Now()
 	shell := docpage.NewShell(t, bin.Command(t.Context()).Path)
-	shell.Env = append(shell.Env, j.environment()...)
+	shell.Env = append(shell.Env, j.Environment()...)
 	shell.Replace = []string{"my-flink", p.id, "jobmanager-2", p.standby.name}
 	shell.Follow(docpage.Read(t, "../../docs/flink.md", "Reports to journald"))
 	took := p.awaitFailover(requested)
@@ -268,7 +269,7 @@ func transfer(t *testing.T) {
 	require.True(t, p.leader.alive())
 
 	// The former leader must contend again once journald is unreachable.
-	j.server.Kill()
+	j.Kill(0)
 	killed := time.Now()
 	p.leader.kill()
 	p.standby = old
@@ -295,12 +296,12 @@ func journaldOutage(t *testing.T) {
 	job := c.awaitJob(address + "/jobs/" + strings.TrimPrefix(submitted.Text, "The job is "))
 	j.awaitLeader("jm")
 
-	j.server.Kill()
+	j.Kill(0)
 	require.Equal(t, []string{session}, c.awaitEvents(minute).sessions())
 	require.Equal(t, job, c.awaitJob(job.url))
-	j.start()
+	j.Restart(0)
 	j.awaitLeader("jm")
-	j.server.Kill()
+	j.Kill(0)
 	require.Equal(t, []string{session}, c.awaitEvents(minute).sessions())
 	require.Equal(t, job, c.awaitJob(job.url))
 	t.Logf("FIGURE %s: the session and the job are the same after %s",

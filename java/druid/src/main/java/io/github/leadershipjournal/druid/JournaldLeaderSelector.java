@@ -33,7 +33,7 @@ final class JournaldLeaderSelector implements DruidLeaderSelector, Place.Terms {
   private final Supplier<DruidLeaderSelector> selectors;
   private final DruidLeaderSelector observer; // never enters the latch
   private final Latch latch;
-  private final CheckRunner duties; // null: of a Coordinator only
+  private final CheckRunner duties; // null for an Overlord
   private final Fitness fitness;
   private final Supervisor supervisor;
   private final Semaphore wake = new Semaphore(0);

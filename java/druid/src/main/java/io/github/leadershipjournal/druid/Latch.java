@@ -257,7 +257,7 @@ final class Latch {
     changed.run();
   }
 
-  /** Says that this node is fit, or no longer says so. */
+  /** Says that this node is fit and may contend, or no longer says so. */
   synchronized void mark(boolean fit) throws Exception {
     if (view != null && view.fit.contains(self) == fit && markedIn == view.session) {
       return;

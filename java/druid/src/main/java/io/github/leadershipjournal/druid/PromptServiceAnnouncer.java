@@ -15,10 +15,11 @@ import org.apache.druid.curator.discovery.CuratorServiceAnnouncer;
 import org.apache.druid.server.DruidNode;
 
 /**
- * Druid's announcer, which waits for ZooKeeper for half a second, and then goes on in the background. The first thing that a node does
- * when it leads no more is to withdraw its service, and only then it ends its work. While ZooKeeper
- * is away that took up to a minute and a half, for half of which another node may lead. An announcement
- * that an outage has hit pauses for as long, and would hold up the next term.
+ * Druid's announcer, which waits for ZooKeeper for half a second, and then goes
+ * on in the background. A node that leads no more withdraws its service before
+ * it ends its work. While ZooKeeper is away that takes up to a minute and a
+ * half, in which another node may lead. An announcement that an outage has hit
+ * pauses for as long, and would hold up the next term.
  */
 @SuppressWarnings("deprecation") // Druid still uses CuratorServiceAnnouncer
 class PromptServiceAnnouncer extends CuratorServiceAnnouncer {

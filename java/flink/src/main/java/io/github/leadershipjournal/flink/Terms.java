@@ -5,8 +5,8 @@ import java.util.UUID;
 import org.apache.flink.runtime.leaderelection.LeaderInformation;
 
 /**
- * Hears what becomes of the process's leadership. None of these calls blocks or
- * calls Flink, so that they may come with Flink's locks held.
+ * Hears what becomes of the process's leadership. No call goes back to Flink,
+ * and only {@link #close} blocks, so that they may come with Flink's locks held.
  */
 interface Terms {
   /** The process leads, in a new session. */
