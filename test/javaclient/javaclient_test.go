@@ -319,3 +319,35 @@ func orderTransfer(t *testing.T, url, component, to string) {
 		return err == nil
 	}, stepTimeout, 50*time.Millisecond, "%s never became fit for %s", to, component)
 }
+
+// The lead changes twice while journald is away, and the first leader's reports
+// arrive last. They end the term of the second, which must report it again.
+func TestReportsArriveOutOfOrder(t *testing.T) {
+	t.Parallel()
+	j := program.Start(t, "--data", t.TempDir())
+	line := testenv.NewTCPProxy(t, strings.TrimPrefix(j.URL(), "http://"))
+	line.Freeze()
+	first := start(t, "http://"+line.Addr(), "jm-1", "components=rest")
+	second := start(t, j.URL(), "jm-2", "components=rest", "heartbeat=100")
+	first.call("follows", "rest", "S1", "*")
+	first.call("revoked", "rest", "S1", "lost")
+	second.call("follows", "rest", "S2", "*")
+	second.call("confirmed", "rest", "S2", "http://2")
+	awaitLeader(t, j.URL(), "rest", confirmedAt("http://2"))
+
+	line.Thaw()
+	require.Contains(t, second.await("warn"), "journald has closed the term of rest, which goes on as S2~1")
+	leader := awaitLeader(t, j.URL(), "rest", confirmedAt("http://2"))
+	require.Equal(t, "S2~1", leader.Leader.Session)
+
+	// The host still knows the term by its own session.
+	first.call("health", "disk", "pass", "")
+	orderTransfer(t, j.URL(), "rest", "jm-1")
+	require.Equal(t, "yield\trest\tS2\tjm-1", second.await("yield"))
+	second.call("revoked", "rest", "S2", "yielded")
+	awaitLeader(t, j.URL(), "rest", vacant)
+	second.call("close")
+	require.Contains(t, events(t, j.URL()), "grant rest stale")
+	require.NotContains(t, events(t, j.URL()), "revoke rest stale")
+	second.requireNoLogs()
+}

@@ -81,6 +81,11 @@ final class EventSender extends BackgroundThread {
       if (Json.text(ack, "verdict").equals("invalid")) {
         warnOnce("journald ignores the " + batch.get(i) + ": " + Json.text(ack, "reason"));
       }
+      String session = Json.text(ack, "verdict").equals("stale") ? state.stale(batch.get(i)) : null;
+      if (session != null) {
+        String term = "the term of " + batch.get(i).component;
+        options.log.warn("journald has closed " + term + ", which goes on as " + session, null);
+      }
     }
     long dropped = state.acknowledged(batch, sequence);
     if (dropped > 0) {

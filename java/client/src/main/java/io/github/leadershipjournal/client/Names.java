@@ -2,7 +2,7 @@ package io.github.leadershipjournal.client;
 
 /** journald's rules for names, and for text that goes into headers. */
 final class Names {
-  private static final int MAX_LENGTH = 128;
+  static final int MAX_LENGTH = 128;
 
   private Names() {}
 

@@ -29,6 +29,12 @@ final class ReporterState {
   /** How long after a refusal the current terms are reported again. */
   private static final long FORBIDDEN_MILLIS = 30_000;
 
+  /**
+   * For how many heartbeats journald must lack a term before it is reported
+   * again. A leader that was replaced has this time to notice.
+   */
+  private static final int MISSING_HEARTBEATS = 3;
+
   private static final long CLOSING_PAUSE_MILLIS = 100;
 
   /** A call to {@link Orders}. */
@@ -47,12 +53,17 @@ final class ReporterState {
   /** A term that the candidate holds, according to the host. */
   private static final class Term {
     final String session;
-    final String follows; // empty if the host has not said
+    String reported; // its session in the journal
+    String follows; // empty if the host has not said
     String address = ""; // as confirmed
     long yieldSequence; // of the last order delivered; 0: none
+    long missingSince = -1; // when journald began to lack it; -1: it doesn't
+    int repetitions; // of its grant, because journald lacked it
+    Event repeated; // the newest of them
 
     Term(String session, String follows) {
       this.session = session;
+      this.reported = session;
       this.follows = follows;
     }
   }
@@ -129,7 +140,7 @@ final class ReporterState {
     terms.get(component).address = ""; // report the next confirmation in any case
     enqueue(
         newEvent("retry", component)
-            .with("session", session)
+            .with("session", reported(component, session))
             .with("attempt", nextAttempt())
             .withText("error", error.isEmpty() ? "unknown" : error)
             .with("after", Math.max(afterMillis, 0) + "ms"));
@@ -138,13 +149,13 @@ final class ReporterState {
   synchronized void ready(String component, String session, boolean ready, String reason) {
     enqueue(
         newEvent("ready", component)
-            .with("session", session)
+            .with("session", reported(component, session))
             .with("ready", ready)
             .withText("reason", reason));
   }
 
   synchronized void revoked(String component, String session, String reason) {
-    Event event = revokeEvent(component, session, reason);
+    Event event = revokeEvent(component, reported(component, session), reason);
     Term term = terms.get(component);
     if (term != null && term.session.equals(session)) {
       event.with("candidate", options.candidate);
@@ -159,7 +170,7 @@ final class ReporterState {
   synchronized void ended(String component, String session, String reason) {
     enqueue(
         newEvent("withdraw", component)
-            .with("session", session)
+            .with("session", reported(component, session))
             .withText("reason", reason.isEmpty() ? "ended" : reason)
             .with("ends", true));
     revoked(component, session, reason);
@@ -204,6 +215,12 @@ final class ReporterState {
     }
   }
 
+  /** Returns what the journal calls a session of the host. */
+  private String reported(String component, String session) {
+    Term term = terms.get(component);
+    return term != null && term.session.equals(session) ? term.reported : session;
+  }
+
   private Event newEvent(String kind, String component) {
     return new Event(options, kind, component);
   }
@@ -211,14 +228,14 @@ final class ReporterState {
   private Event grantEvent(String component, Term term) {
     return newEvent("grant", component)
         .with("candidate", options.candidate)
-        .with("session", term.session)
+        .with("session", term.reported)
         .with("follows", term.follows);
   }
 
   private Event confirmEvent(String component, Term term) {
     return newEvent("confirm", component)
         .with("candidate", options.candidate)
-        .with("session", term.session)
+        .with("session", term.reported)
         .with("address", term.address)
         .with("attempt", nextAttempt());
   }
@@ -315,6 +332,27 @@ final class ReporterState {
     }
   }
 
+  /**
+   * Records that journald finds an event stale. If that is a repeated grant, the
+   * journal has closed a term that goes on, and never opens its session again.
+   * So the term gets another. Its grant follows nobody: if somebody else claims
+   * the component too, journald must raise OverlappingTerms.
+   *
+   * @return the new session, or null
+   */
+  synchronized String stale(Event event) {
+    Term term = terms.get(event.component);
+    if (term == null || term.repeated != event) {
+      return null;
+    }
+    String suffix = "~" + term.repetitions;
+    int kept = Math.min(term.session.length(), Names.MAX_LENGTH - suffix.length());
+    term.reported = term.session.substring(0, kept) + suffix;
+    term.follows = "";
+    report(event.component, term);
+    return term.reported;
+  }
+
   /** Records the end of an outage. */
   synchronized void reconnected() {
     healthFilter.reset();
@@ -322,14 +360,15 @@ final class ReporterState {
 
   /** Reports all current terms. journald ignores those that it has. */
   private void reportAgain() {
-    terms.forEach(
-        (component, term) -> {
-          enqueue(grantEvent(component, term));
-          if (!term.address.isEmpty()) {
-            enqueue(confirmEvent(component, term));
-          }
-        });
+    terms.forEach(this::report);
     healthFilter.reset();
+  }
+
+  private void report(String component, Term term) {
+    enqueue(grantEvent(component, term));
+    if (!term.address.isEmpty()) {
+      enqueue(confirmEvent(component, term));
+    }
   }
 
   // Standing
@@ -447,19 +486,46 @@ final class ReporterState {
     notifyAll();
   }
 
-  /** Picks up new orders, and revokes terms left open by a previous process. */
+  /**
+   * Picks up new orders, revokes terms left open by a previous process, and
+   * repeats those that journald lacks.
+   */
   private void reconcile(Standing standing) {
     boolean upToDate = queue.isEmpty() && standing.sequence >= ackSequence;
+    Map<String, Term> missing = new TreeMap<>(terms);
     for (Standing.Term open : standing.terms) {
       Term term = terms.get(open.component);
-      if (term != null && term.session.equals(open.session)) {
+      if (term != null && term.reported.equals(open.session)) {
+        missing.remove(open.component);
+        term.missingSince = -1;
         if (open.yieldSequence > term.yieldSequence) {
           term.yieldSequence = open.yieldSequence;
-          yields.add(new Yield(open.component, open.session, open.reason, open.successor));
+          yields.add(new Yield(open.component, term.session, open.reason, open.successor));
         }
       } else if (upToDate && !open.session.equals(orphans.put(open.component, open.session))) {
         enqueue(revokeEvent(open.component, open.session, "lost"));
       }
+    }
+    if (upToDate) {
+      missing.forEach(this::repeatWhenDue);
+    }
+  }
+
+  /**
+   * Repeats the grant of a term that journald lacks. The buffered grant of an
+   * earlier leader may have arrived after it, and ended it. The wait doubles each
+   * time, so that two hosts that both claim to lead take turns ever more slowly.
+   */
+  private void repeatWhenDue(String component, Term term) {
+    long now = clock.getAsLong();
+    long wait = (MISSING_HEARTBEATS * heartbeatMillis()) << Math.min(term.repetitions, 8);
+    if (term.missingSince < 0) {
+      term.missingSince = now;
+    } else if (now - term.missingSince >= wait) {
+      term.missingSince = -1;
+      term.repetitions++;
+      term.repeated = grantEvent(component, term);
+      enqueue(term.repeated);
     }
   }
 

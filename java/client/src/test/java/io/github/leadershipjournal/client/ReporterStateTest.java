@@ -286,6 +286,25 @@ final class ReporterStateTest {
     assertEquals(Arrays.asList("revoke of rest"), sent());
   }
 
+  /** Two hosts that both claim to lead must not take turns quickly. */
+  @Test
+  void waitsEverLongerToReportAClosedTerm() throws Exception {
+    state.confirmed("rest", "S1", "a");
+    assertNull(state.stale(state.nextBatch().get(0)), "its successor may have been quicker");
+    sent();
+    for (int turn = 1; turn <= 3; turn++) {
+      stand(sequence, "", "");
+      now += (15_000 << (turn - 1)) - 1;
+      stand(sequence, "", "");
+      state.ready("rest", "S1", true, "");
+      assertEquals(Arrays.asList("ready of rest"), sent());
+      now++;
+      stand(sequence, "", "");
+      assertEquals("S1~" + turn, state.stale(state.nextBatch().get(0)));
+      assertEquals(Arrays.asList("grant of rest", "grant of rest", "confirm of rest"), sent());
+    }
+  }
+
   @Test
   void givesWayToALaterLife() throws Exception {
     assertFalse(stand(sequence - 1, "earlier", true, "", ""), "it is from before the join");
