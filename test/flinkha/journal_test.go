@@ -57,7 +57,7 @@ func newObservingJournal(c *cluster, members int) *journal {
 func startJournal(c *cluster, members int, config string) *journal {
 	t := c.t
 	t.Helper()
-	server := secured.Start(t, &bin, members, c.id, "jm*", config)
+	server := secured.Start(t, &bin, secured.Setup{Members: members, Group: c.id, Candidates: "jm*", Config: config})
 	pem, err := os.ReadFile(server.CA)
 	require.NoError(t, err)
 	trusted := x509.NewCertPool()
