@@ -163,7 +163,6 @@ func testIncident(t *testing.T, druid, role string) {
 	require.Equal(t, http.StatusOK, status, answer)
 	if role == overlord { // the log does not tell which role has ended
 		c.requireTrueHistory()
-		t.Log("TEMP", c.server.Run("history", observedElection), c.server.Run("status"))
 	}
 	c.requireNoOverlap()
 }

@@ -56,7 +56,9 @@ func newTrio(t *testing.T, role string) *trio {
 // they start later.
 func (c *trio) startJournald(members int) {
 	c.t.Helper()
-	c.server = secured.Start(c.t, &bin, members, "druid", "druid-*", fmt.Sprintf(observing, c.zookeeper.Addr(0)))
+	c.server = secured.Start(c.t, &bin, secured.Setup{
+		Members: members, Group: "druid", Candidates: "druid-*", Config: fmt.Sprintf(observing, c.zookeeper.Addr(0)),
+	})
 }
 
 // start starts all nodes with the settings that Druid's issue proposes, and
