@@ -1,12 +1,15 @@
 package druidha_test
 
 import (
+	"encoding/json"
 	"net/http"
 	"slices"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/leadership-journal/journald/replay"
 )
 
 // testShort transfers the lead past the next node in the latch, and then fills
@@ -44,11 +47,7 @@ func testOrders(t *testing.T) {
 
 	c.checkExclusion()
 
-	c.awaitLatch(3)
-	killed := c.awaitOther(nil)
-	killed.process.kill()
-	killed.end()
-	c.awaitOther(killed)
+	c.checkKill()
 	c.requireTrueHistory()
 	c.requireNoOverlap()
 }
@@ -67,6 +66,42 @@ func testThreeMembers(t *testing.T) {
 	})
 	c.requireTrueHistory()
 	c.requireNoOverlap()
+}
+
+// checkKill kills the leader. Its term must end at its last heartbeat, and the gap
+// must state bounds that have the kill between them.
+func (c *trio) checkKill() {
+	c.t.Helper()
+	const heartbeat = 5 * time.Second
+	leader := c.awaitLatch(3)[0]
+	c.awaitReported(leader)
+	killed := time.Now()
+	leader.process.kill()
+	dead := time.Now()
+	leader.end()
+	next := c.awaitOther(leader)
+	c.awaitReported(next)
+
+	var gap replay.Entry
+	c.await("journald has a gap after the kill", func() bool {
+		output, err := c.server.Try("replay", reportedElection, "--gaps", "-o", "json") // an outage is exit code 1
+		var found struct{ Entries []replay.Entry }
+		require.NoError(c.t, json.Unmarshal([]byte(output), &found), "%v", err)
+		for _, e := range found.Entries {
+			if e.What == "gap" && e.Time.After(dead) {
+				gap = e
+			}
+		}
+		return !gap.BoundedUntil.IsZero()
+	})
+	c.t.Logf("the killed leader's term ends %s before the kill, with a bound %s after it: %s",
+		since(gap.Since, killed), since(killed, gap.BoundedUntil), gap.Says)
+	require.WithinRange(c.t, gap.Since, killed.Add(-heartbeat-historyLimit), dead)
+	end := gap.Since.Add(time.Duration(gap.Lasted))
+	require.WithinRange(c.t, gap.BoundedUntil, dead, end)
+	require.WithinDuration(c.t, next.last(becameLeaderLog[overlord]), end, historyLimit)
+	terms := c.history(reportedElection)
+	require.WithinDuration(c.t, gap.Since, terms[len(terms)-2].Ended, time.Millisecond)
 }
 
 // checkExclusion excludes the next node in the latch. It must not lead after a
