@@ -83,8 +83,9 @@ func testShortLosses(t *testing.T) {
 	full[1].stop()
 	took = nil
 	for range longLosses {
-		session := healthy.session()
+		session, ends := healthy.session(), len(healthy.log.Containing(lostLeaderLog))
 		healthy.line.Cut()
+		healthy.awaitLog(lostLeaderLog, ends+1) // by itself ZooKeeper ends no session so soon
 		require.NoError(t, c.zookeeper.ExpireSession(t.Context(), session))
 		c.awaitLeader(full[0])
 		returned := time.Now()
