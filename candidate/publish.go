@@ -70,5 +70,8 @@ func (c *candidate) append(ctx context.Context, pending func() []journal.Event) 
 func (c *candidate) appendOnce(ctx context.Context, events []journal.Event) ([]client.Ack, error) {
 	ctx, cancel := context.WithTimeout(ctx, appendTimeout)
 	defer cancel()
+	if len(events) == 1 && events[0].Component != wholeGroup {
+		return c.bundler.append(ctx, c.ctx, events[0])
+	}
 	return c.cfg.Client.Append(ctx, events...)
 }

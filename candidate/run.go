@@ -62,6 +62,10 @@ type candidate struct {
 	cancel  context.CancelCauseFunc
 	tasks   sync.WaitGroup
 	mailbox chan func(*candidate)
+	bundler *bundler
+
+	// shuttingDown is closed before the work is stopped at a shutdown, and allWorkDone after it.
+	shuttingDown, allWorkDone chan struct{}
 
 	// The fields below are used only by the event loop.
 	journalState   client.Standing     // newest report of the journal; zero before the first
@@ -92,6 +96,9 @@ func newCandidate(ctx context.Context, cfg Config, callbacks Callbacks) (c *cand
 		logger:        cfg.Logger.With("candidate", cfg.Name, "group", cfg.Client.Group()),
 		holdDown:      newHoldDown(cfg.clock),
 		mailbox:       make(chan func(*candidate), 16),
+		bundler:       &bundler{client: cfg.Client},
+		shuttingDown:  make(chan struct{}),
+		allWorkDone:   make(chan struct{}),
 		terms:         map[string]*termRun{},
 		lastWorkDone:  map[string]<-chan struct{}{},
 		restartDelays: map[string]time.Duration{},
@@ -271,10 +278,8 @@ func (c *candidate) finishTerm(t *termRun, cause error, released bool) {
 // rejoinIfIdle joins again if this is necessary and no work is running. The
 // join tells the journal that all earlier work has stopped.
 func (c *candidate) rejoinIfIdle() {
-	working := slices.ContainsFunc(c.activeTerms(), func(t *termRun) bool {
-		return !c.lease.isTermWaiting(t.term)
-	})
-	if c.rejoinNeeded && !c.joinInProgress && !c.stopping && !working {
+	isWorking := func(t *termRun) bool { return !c.lease.isTermWaiting(t.term) }
+	if c.rejoinNeeded && !c.joinInProgress && !c.stopping && !slices.ContainsFunc(c.activeTerms(), isWorking) {
 		c.join()
 	}
 }
@@ -289,26 +294,42 @@ func (c *candidate) activeTerms() (active []*termRun) {
 	return active
 }
 
-// isLastTerm reports whether the candidate is stopping and has only this term
-// left. Then no release is needed, because the candidate's leave closes the
-// term. After a release, journald could elect the same candidate again.
-func (c *candidate) isLastTerm(t *termRun) bool {
-	answer := make(chan bool, 1)
-	c.postToLoop(func(c *candidate) {
-		active := c.activeTerms()
-		answer <- c.stopping && len(active) == 1 && active[0] == t
-	})
+func (c *candidate) hasActiveTerm() bool {
+	for _, t := range c.terms {
+		if t.state != termEnded && !c.cfg.OtherProcess {
+			return true
+		}
+	}
+	return false
+}
+
+// leaveWithin is how long a term whose work has stopped waits for the others at a shutdown.
+const leaveWithin = 50 * time.Millisecond
+
+// leavesAtOnce reports whether the candidate shuts down, and all of its work has stopped. Then no
+// release is needed, because its leave closes all terms in one record. After a release,
+// journald could elect the same candidate again.
+func (c *candidate) leavesAtOnce() bool {
 	select {
-	case isLast := <-answer:
-		return isLast
-	case <-c.ctx.Done():
+	case <-c.shuttingDown:
+	default:
 		return false
 	}
+	timer := time.NewTimer(leaveWithin)
+	defer timer.Stop()
+	select {
+	case <-c.allWorkDone:
+		return true
+	case <-timer.C:
+	case <-c.ctx.Done():
+	}
+	return false
 }
 
 // stop stops the work of all terms, waits for it, and leaves the group.
 func (c *candidate) stop(ctx context.Context, cause error) error {
 	c.stopping = true
+	close(c.shuttingDown)
 	stopCtx, cancel := context.WithTimeout(context.WithoutCancel(ctx), c.cfg.StopWithin)
 	defer cancel()
 	for _, t := range c.terms {
@@ -319,6 +340,7 @@ func (c *candidate) stop(ctx context.Context, cause error) error {
 	straggler := "leader work"
 	if c.waitForWork(stopCtx) {
 		straggler = "the service's own election"
+		close(c.allWorkDone)
 	}
 	c.leave(stopCtx)
 
@@ -362,7 +384,7 @@ func (c *candidate) leave(ctx context.Context) {
 
 	// A join that is stored after the leave would make the candidate
 	// eligible again.
-	for c.activeTerms() != nil || c.joinInProgress {
+	for c.hasActiveTerm() || c.joinInProgress {
 		select {
 		case f := <-c.mailbox:
 			f(c)

@@ -104,8 +104,8 @@ func (t *termRun) runManaged() {
 	t.stopWork(nil)
 	close(t.workDone)
 
-	// At shutdown, the candidate's leave event closes its last term.
-	released := t.candidate.isLastTerm(t)
+	// At shutdown, the candidate's leave event closes its terms.
+	released := t.candidate.leavesAtOnce()
 	if !released {
 		released = t.release(releaseReason(err))
 	}
