@@ -8,6 +8,8 @@ import (
 	"io"
 	"net"
 	"os"
+	"slices"
+	"strconv"
 	"strings"
 	"sync/atomic"
 	"time"
@@ -19,6 +21,7 @@ import (
 	"github.com/leadership-journal/journald/internal/tokenfile"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/journal/natslog"
+	"github.com/leadership-journal/journald/replay/seal"
 	"github.com/leadership-journal/journald/view"
 )
 
@@ -174,6 +177,10 @@ func (c *natsClient) Append(ctx context.Context, events ...journal.Event) ([]Ack
 	ctx, cancel := context.WithTimeout(ctx, appendTimeout)
 	defer cancel()
 
+	if events, err = withRules(events); err != nil {
+		return nil, fmt.Errorf("append to the journal: %w", err)
+	}
+
 	replica := c.view.Load()
 	stored, err := rejoin.Append(ctx, c.log, events, func(join *journal.Event, read func(*view.View)) error {
 		if time.Since(join.Time) < lateJoin {
@@ -201,6 +208,20 @@ func (c *natsClient) Append(ctx context.Context, events ...journal.Event) ([]Ack
 		acks[i].Duplicate = a.Duplicate
 	}
 	return acks, nil
+}
+
+// withRules returns copies of events in which each join states the rules that this client
+// knows. A signed one can't be changed.
+func withRules(events []journal.Event) ([]journal.Event, error) {
+	events = slices.Clone(events)
+	for i := range events {
+		if _, isJoin := events[i].Data.(*journal.Join); isJoin && !seal.IsSigned(&events[i]) {
+			if err := events[i].SetAttribute(journal.RulesAttribute, strconv.Itoa(view.Rules)); err != nil {
+				return nil, err
+			}
+		}
+	}
+	return events, nil
 }
 
 // validateEvents validates the events of a group before they are sent.

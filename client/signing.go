@@ -3,7 +3,6 @@ package client
 import (
 	"context"
 	"fmt"
-	"slices"
 
 	"github.com/leadership-journal/journald/internal/keyfile"
 	"github.com/leadership-journal/journald/journal"
@@ -31,7 +30,10 @@ type signingClient struct {
 // Append implements [Client].
 func (c *signingClient) Append(ctx context.Context, events ...journal.Event) ([]Ack, error) {
 	// Sign copies, so that the caller's events stay unchanged.
-	events = slices.Clone(events)
+	events, err := withRules(events)
+	if err != nil {
+		return nil, err
+	}
 	for i := range events {
 		if err := c.key.SignEvent(&events[i]); err != nil {
 			return nil, fmt.Errorf("sign event %d: %w", i, err)

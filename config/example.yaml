@@ -137,6 +137,7 @@ groups:
       # graceAfterErase: 5s     # no leader in the target for longer: alert LeaderUnpublished. reelect follows after confirmWithin, if that is longer
       # health: {period: 30s, failureThreshold: 3, successThreshold: 1, staleAfter: 90s, holdDown: 60s, maxYields: 3, window: 10m, silentLeader: hold}
       # lease: {duration: 15s, renewEvery: 5s, releaseWithin: 15s}   # only with election: managed
+      # balance: none           # or even, with election: managed: the candidates lead equally many components
       # approvals: {orders: [], within: 0s}  # orders that wait for a second identity, such as forced-transfer, policy, pause; 0s: for 15m
       # handover: order         # a leader that must yield is only told. Or lock, for leaders without a client of journald: journald takes
       #                         # their Kubernetes lock (a target with kind k8s/election). Nobody leads for the duration of its lease

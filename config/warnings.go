@@ -130,6 +130,10 @@ func (e *Effective) Warnings() Problems {
 					"and a target with kind: k8s/election and observe: true", policy.Lock))
 		}
 
+		if e.origins[key+".policy.balance"].Kind != "" && g.Policy.Balance == policy.Even && g.Policy.Election != policy.Managed {
+			problems = append(problems, e.problem(key+".policy.balance", "has no effect: %s needs election: managed", policy.Even))
+		}
+
 		for j, t := range g.Targets {
 			if writesToFlink(&t) {
 				problems = append(problems, e.problem(fmt.Sprintf("%s.targets[%d]", key, j),

@@ -94,6 +94,10 @@ type Decision struct {
 	// Basis is the version of the group that the decision is based on.
 	Basis uint64 `json:"basis"`
 
+	// Seen takes the place of Basis in a batch of decisions. It is the sequence of the
+	// newest record that the projector had applied.
+	Seen uint64 `json:"seen,omitzero"`
+
 	// Cause has the sequences of the records that led to the decision.
 	Cause []uint64 `json:"cause,omitempty"`
 }

@@ -326,6 +326,7 @@ func (d *Decision) validate(c *checker) {
 	}
 	c.positive("projector", d.Projector)
 	c.safeInteger("basis", d.Basis)
+	c.safeInteger("seen", d.Seen)
 	c.listLength("cause", len(d.Cause))
 	for i, n := range d.Cause {
 		// Test first, so that the field name is only formatted for an error.

@@ -163,10 +163,11 @@ func TestSamplesAreComplete(t *testing.T) {
 }
 
 // The golden files are older than these members.
-func TestMembersOfRules3(t *testing.T) {
+func TestMembersSinceRules3(t *testing.T) {
 	for kind, members := range map[string]string{
 		"grant":    `{"candidate":"a","session":"s","continues":"r","follows":"*"}`,
 		"revoke":   `{"session":"s","reason":"x","end":"released","lease":{"renewed":"2026-08-01T10:00:00Z","proven":"2026-08-01T09:00:00Z","sequence":1}}`,
+		"yield":    `{"session":"s","reason":"x","balances":true,"projector":7,"basis":0,"seen":90}`,
 		"ready":    `{"session":"s","ready":true,"unfitStandbys":"b is stopped"}`,
 		"withdraw": `{"session":"s","reason":"x","ends":true}`,
 		"watch":    `{"target":"t","revision":0,"entry":null,"gap":true,"reason":"x","vacant":"lapsed"}`,
@@ -189,9 +190,9 @@ func requireFull(t *testing.T, at string, v reflect.Value) {
 		if !f.IsExported() || f.Name == "Approves" || f.Name == "Approvals" {
 			continue
 		}
-		if slices.Contains([]string{"Continues", "End", "Ends", "Follows", "Proven", "UnfitStandbys", "Vacant"}, f.Name) ||
+		if slices.Contains([]string{"Balance", "Balances", "Continues", "End", "Ends", "Follows", "Proven", "Seen", "UnfitStandbys", "Vacant"}, f.Name) ||
 			at+f.Name == "watchReason" || at+f.Name == "alertRenewed" {
-			continue // see TestMembersOfRules3
+			continue // see TestMembersSinceRules3
 		}
 		if at == "withdraw" && f.Name == "Decision" {
 			continue // the golden file is from a candidate

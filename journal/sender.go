@@ -67,6 +67,16 @@ func (e *Event) SetAttribute(name, text string) error {
 	return err
 }
 
+// RulesAttribute is the name of the CloudEvents extension with which a join shows that its
+// candidate gets its standing by the current rules. It has their version.
+const RulesAttribute = "rules"
+
+// FollowsNewRules reports whether the sender of a join is known not to be a released client
+// that folds its group itself. One with a principal has asked journald.
+func (e *Event) FollowsNewRules() bool {
+	return e.Principal() != "" || e.Attribute(RulesAttribute) != ""
+}
+
 // Principal returns the sender that journald has verified, or "".
 func (e *Event) Principal() string { return e.Attribute(PrincipalAttribute) }
 

@@ -7,6 +7,7 @@
 package policy
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"time"
@@ -53,6 +54,12 @@ const (
 	Lock  = "lock"  // journald also takes its Kubernetes lock, for one lease
 )
 
+// Values of Policy.Balance.
+const (
+	None = "none" // the best candidate may lead all components; this is the default
+	Even = "even" // candidates that are equally good lead equally many
+)
+
 // Policy has the settings of one group. Start from [Default]: the zero Policy
 // is not valid.
 type Policy struct {
@@ -82,6 +89,9 @@ type Policy struct {
 	// Handover is the way in which a leader that must yield loses its term.
 	// Empty means Order.
 	Handover string `json:"handover,omitzero"`
+
+	// Balance tells how a managed group spreads its components. Empty means None.
+	Balance string `json:"balance,omitzero"`
 
 	// Approvals names the orders that need a second identity.
 	Approvals Approvals `json:"approvals,omitzero"`
@@ -162,6 +172,7 @@ func (p *Policy) Validate() error {
 		p.Lease.validate(),
 		p.OnErase.validate(),
 		p.validateHandover(),
+		validateValue("balance", cmp.Or(p.Balance, None), None, Even),
 		p.Approvals.validate(),
 	)
 }

@@ -127,8 +127,9 @@ type Core struct {
 	leases *leaseTracker
 
 	// A Projector sets these, see [view.Liveness].
-	proven    func(view.Holder) time.Time
-	resumedAt time.Time
+	proven     func(view.Holder) time.Time
+	resumedAt  time.Time
+	redirected bool
 
 	// Batches of events that are not in the journal yet, or not applied.
 	nextID         uint64                  // last ID given to a batch or push
@@ -200,6 +201,7 @@ func (c *Core) reset() {
 		view:                c.view,
 		leases:              c.leases,
 		proven:              c.proven,
+		redirected:          c.redirected,
 		nextID:              c.nextID,
 		pendingBatches:      map[uint64]pendingBatch{},
 		storedBatches:       map[uint64]uint64{},
@@ -325,8 +327,8 @@ func (c *Core) verifyGroup(g *view.Group) {
 		c.verifyTarget(g, &g.Targets[i])
 	}
 	if c.opts.Leaders {
-		for name := range g.Components {
-			c.wakeWriter(Object{Group: g.Name, Component: name}).mustVerifyObject = true
+		for name, component := range g.Components {
+			c.verifyObject(Object{Group: g.Name, Component: name}, component)
 		}
 	}
 }
@@ -339,9 +341,7 @@ func (c *Core) verifyTarget(g *view.Group, spec *journal.Target) {
 			c.wakeWriter(c.targetObjectFor(g, spec, name))
 		}
 		if component.Intent != nil && spec.Shows(name) && !spec.Guarded && !spec.Observe {
-			w := c.wakeWriter(c.targetObjectFor(g, spec, name))
-			w.mustVerifyObject = true
-			w.bypassCache = true
+			c.verifyObject(c.targetObjectFor(g, spec, name), component).bypassCache = true
 		}
 	}
 }
@@ -469,8 +469,13 @@ func (c *Core) Poll(now time.Time, at time.Duration) Work {
 	// Decisions depend on the leases, so update those first.
 	nextLease := c.leases.update(now, at)
 	for _, p := range c.view.Decide(now, c.Liveness(), c.isGroupBusy) {
-		c.pendingDecisions[p.Group] = true
 		events := p.Events(c.eventSource, c.takeoverSequence, now)
+		if c.pendingDecisions[p.Group] { // the decision before it is in the same batch
+			batch := &c.newBatches[len(c.newBatches)-1]
+			batch.Events = append(batch.Events, events...)
+			continue
+		}
+		c.pendingDecisions[p.Group] = true
 		c.queueBatch(pendingBatch{group: p.Group, groupVersion: p.Basis}, events)
 	}
 	if deadline, ok := c.view.Wake(); ok {

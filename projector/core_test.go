@@ -313,6 +313,20 @@ func TestChangeIsWrittenBeforeComparisons(t *testing.T) {
 	require.Equal(t, last, second.writes[maxConcurrentWrites-1].Object.Component)
 }
 
+// The last instance may have stopped before it wrote the newest change.
+func TestNewestChangeIsComparedFirst(t *testing.T) {
+	h := newHarness(t)
+	target := configMap("cm")
+	target.Object = "leader-{component}"
+	first := h.start(settings(target))
+	for i := range 3 * maxConcurrentWrites {
+		h.confirm(fmt.Sprintf("c-%03d", i), "s", "old")
+		h.finishPush(first, Receipt{Wrote: true, Revision: 1}, nil)
+	}
+	h.report("c-100", &journal.Confirm{Session: "s", Candidate: "jm-1", Address: "new", Attempt: uint64(len(h.log))})
+	require.Equal(t, "c-100", h.start(settings(target)).writes[0].Object.Component)
+}
+
 func TestPolicyChangesObjectLayout(t *testing.T) {
 	h := newHarness(t)
 	core := h.start(settings(configMap("cm")))

@@ -82,6 +82,11 @@ type Config struct {
 	// know. If it is nil, that is [view.Rules].
 	CommonRules func() int
 
+	// Redirect makes released clients that connect to NATS ask journald from then on. It is
+	// called once a group needs batches of decisions. If it is nil, only groups with the
+	// policy balance get them.
+	Redirect func(context.Context) error
+
 	Meter  Meter // if nil, no metrics are recorded
 	Logger *slog.Logger
 	Seed   uint64 // seeds the jitter of retries
@@ -558,6 +563,7 @@ func (p *Projector) poll(scope *activeScope, timer *time.Timer) {
 	}
 	work := p.core.Poll(now, time.Since(p.startedAt))
 	active := p.core.Active()
+	needsRedirect := active && !p.core.redirected && p.core.View().NeedsRedirect()
 	p.status.Ticked = time.Now()
 	p.mu.Unlock()
 
@@ -567,6 +573,10 @@ func (p *Projector) poll(scope *activeScope, timer *time.Timer) {
 		p.runObservers(ctx)
 	}
 	p.startWork(ctx, work)
+	if needsRedirect && !scope.isRedirecting && p.cfg.Redirect != nil {
+		scope.isRedirecting = true
+		p.spawn(func() { p.redirect(ctx) })
+	}
 	if active && (p.targetsChanged || tookOver) {
 		p.reconcileTargetWatches(ctx, scope)
 		p.targetsChanged = false
@@ -631,9 +641,23 @@ func (p *Projector) appendBatch(ctx context.Context, b Batch) {
 	}
 }
 
+// redirect calls [Config.Redirect] until it succeeds, or this instance stops acting.
+func (p *Projector) redirect(ctx context.Context) {
+	for wait := range retry.Backoff(ctx, minLogRetry, maxLogRetry) {
+		err := p.cfg.Redirect(ctx)
+		if err == nil {
+			p.postToLoop(ctx, func() { p.core.redirected = true })
+			return
+		}
+		if ctx.Err() == nil {
+			p.cfg.Logger.Warn("failed to prepare batches of decisions", "error", err, "retryIn", wait)
+		}
+	}
+}
+
 // appendAll appends events, and returns the sequence of the last one. The log
 // rejects an oversized batch as invalid, so after that error appendAll tries
-// each half separately.
+// each half separately. A grant stays with the revoke before it, if possible.
 func (p *Projector) appendAll(ctx context.Context, events []journal.Event) (last uint64, err error) {
 	acks, err := p.cfg.Log.Append(ctx, events...)
 	if err == nil {
@@ -641,6 +665,9 @@ func (p *Projector) appendAll(ctx context.Context, events []journal.Event) (last
 	}
 
 	if half := len(events) / 2; half > 0 && errors.Is(err, journal.ErrInvalid) {
+		if half+1 < len(events) && events[half].Component == events[half-1].Component {
+			half++
+		}
 		if _, err := p.appendAll(ctx, events[:half]); err != nil {
 			return 0, err
 		}

@@ -26,6 +26,6 @@ func (p *Projector) ReadLive(read func(v *view.View, now time.Time, live view.Li
 // Poll.
 func (c *Core) Liveness() view.Liveness {
 	live := c.leases.liveness
-	live.Proven, live.ResumedAt = c.proven, c.resumedAt
+	live.Proven, live.ResumedAt, live.Redirected = c.proven, c.resumedAt, c.redirected
 	return live
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/leadership-journal/journald/internal/indexheap"
+	"github.com/leadership-journal/journald/view"
 )
 
 // writer is the state machine that keeps one backend object, such as a
@@ -53,6 +54,9 @@ type writer struct {
 	// or a new policy every object is compared, and those with a change go
 	// first.
 	hasChange bool
+	// changedAt orders the others. A standby can't tell which changes the last
+	// instance has published, but the newest ones are the most likely to be missing.
+	changedAt uint64
 
 	// These fields decide when the next write to the object may start.
 	queuedAtSequence uint64    // newest record when the writer was queued
@@ -135,6 +139,9 @@ func (w *writer) Before(other *writer) bool {
 	if w.hasChange != other.hasChange {
 		return w.hasChange
 	}
+	if !w.hasChange && w.changedAt != other.changedAt {
+		return w.changedAt > other.changedAt
+	}
 	byAge := cmp.Compare(w.queuedAtSequence, other.queuedAtSequence)
 	return cmp.Or(byAge, compareObjects(w.object, other.object)) < 0
 }
@@ -146,6 +153,16 @@ func (c *Core) objectChanged(o Object) {
 	if w.state == writerQueued {
 		c.writerQueues[o.Target].Update(w)
 	}
+}
+
+// verifyObject makes a writer compare an object that shows a component.
+func (c *Core) verifyObject(o Object, shown *view.Component) *writer {
+	w := c.wakeWriter(o)
+	w.mustVerifyObject, w.changedAt = true, max(w.changedAt, shown.Shown)
+	if w.state == writerQueued {
+		c.writerQueues[o.Target].Update(w)
+	}
+	return w
 }
 
 // wakeWriter makes a writer check its object, and returns it.

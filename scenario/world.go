@@ -9,6 +9,7 @@ import (
 	"maps"
 	"math/rand/v2"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -249,6 +250,11 @@ func (w *world) activeInstance() *instance {
 func (w *world) appendEvent(e journal.Event) (uint64, error) {
 	if err := e.Validate(); err != nil {
 		return 0, fmt.Errorf("the %s is not a valid event: %w", e.Data.Kind(), err)
+	}
+	if _, isJoin := e.Data.(*journal.Join); isJoin { // as journald's API does
+		if err := e.SetAttribute(journal.RulesAttribute, strconv.Itoa(view.Rules)); err != nil {
+			return 0, err
+		}
 	}
 	raw, err := e.Encode()
 	if err != nil {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/go-json-experiment/json"
@@ -58,6 +59,11 @@ func stampSender(e *journal.Event, id *access.Identity) error {
 	isSigned := seal.IsSigned(e)
 	if id != nil {
 		if err := e.SetAttribute(journal.PrincipalAttribute, id.Name); err != nil {
+			return err
+		}
+	}
+	if _, isJoin := e.Data.(*journal.Join); isJoin && id == nil && !isSigned {
+		if err := e.SetAttribute(journal.RulesAttribute, strconv.Itoa(view.Rules)); err != nil {
 			return err
 		}
 	}

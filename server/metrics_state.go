@@ -77,6 +77,15 @@ func instanceMetrics() []stateMetric {
 		stateGauge("projector_lag_seconds",
 			"Age of the last record in the view, 0 if the view has caught up with the journal.",
 			func(s *scrape, send sendSampleFunc) { send(projectorLag(s.view, s.journalSize.Last)) }),
+		stateGauge("decision_delay_seconds",
+			"Age of the oldest change that waits for a decision, 0 if none does or this instance is not active.",
+			func(s *scrape, send sendSampleFunc) {
+				var delay time.Duration
+				if since := s.view.OldestDue(); s.projectorStatus.Active && !since.IsZero() {
+					delay = max(s.now.Sub(since), 0)
+				}
+				send(delay.Seconds())
+			}),
 	}
 }
 
@@ -125,6 +134,7 @@ type scrape struct {
 	hasJournalSize  bool   // the journal responded
 	sealedSequence  uint64 // newest sequence that a signed checkpoint covers
 	view            *view.View
+	now             time.Time // by the log's clock
 	report          status.Report
 
 	viewIsCurrent bool // the view is recent enough to name leaders
@@ -174,10 +184,10 @@ func (s *stateCollector) Collect(ch chan<- prometheus.Metric) {
 
 	// The view's lock must be taken before that of the metrics, as it is when
 	// the projector reports a record.
-	p.Read(func(v *view.View) {
+	p.ReadLive(func(v *view.View, now time.Time, _ view.Liveness) {
 		s.metrics.mu.Lock()
 		defer s.metrics.mu.Unlock()
-		state.view = v
+		state.view, state.now = v, now
 		state.addComponents(s.metrics)
 		for _, m := range s.definitions {
 			m.collect(state, func(value float64, labels ...string) {

@@ -397,7 +397,7 @@ func TestMetrics(t *testing.T) {
 		`journald_leader_epoch{component="rest",group="flink"} 2`,
 		`journald_projector_active 1`, `leader_election_master_status{name="journald"} 1`,
 		`journald_build_info{revision="none",version="test"} 1`, `journald_append_duration_seconds_count 1`,
-		`journald_log_last_sequence`, `journald_log_max_bytes`, `journald_projector_lag_seconds`,
+		`journald_log_last_sequence`, `journald_log_max_bytes`, `journald_projector_lag_seconds`, `journald_decision_delay_seconds `,
 	} {
 		require.Contains(t, text, line)
 	}

@@ -18,11 +18,13 @@ import (
 //
 // Other records may be appended in between, so proposals are optimistic. Basis
 // is the group's version at the time of the decision, and the records are void
-// if the version has changed by the time they are applied.
+// if the version has changed by the time they are applied. If Seen is set, they are
+// void only after a later record that has concerned them.
 type Proposal struct {
 	Group     string
 	Component string         // empty if the decision is about the group itself
 	Basis     uint64         // the Group.Version on which the decision is based
+	Seen      uint64         // the newest record at that time, if the decision is part of a batch
 	Cause     []uint64       // sequences of the records that led to the decision
 	Data      []journal.Data // the events, which must be stored in one atomic batch
 
@@ -32,8 +34,8 @@ type Proposal struct {
 	repeatedYieldTransferSequence uint64
 }
 
-// Decide returns the decisions that are due, at most one for each group,
-// because the next one depends on the effect of the first.
+// Decide returns the decisions that are due. A group has one, or a batch of
+// decisions that follow each other in the result and must be stored in that order.
 //
 // It skips a group if the function busy returns true for it. This must be so
 // while the last decision about the group is not in the journal yet.
@@ -47,11 +49,20 @@ type Proposal struct {
 // has passed. It returns the same decision again until a record makes it
 // unnecessary.
 func (v *View) Decide(now time.Time, live Liveness, busy func(group string) bool) []Proposal {
+	v.queue.now = now
 	v.queue.addExpiredTimers(now)
 	var proposals []Proposal
 	for _, g := range v.queue.groupsReadyForDecision(busy) {
-		if p := v.decideGroup(g, now, live); p != nil {
+		first, isBatch := len(proposals), v.decidesInBatches(g, now, live)
+		if alerts := v.decideAlerts(g, now, live, isBatch && !live.Singly); alerts != nil {
+			proposals = append(proposals, alerts...)
+		} else if isBatch {
+			proposals = append(proposals, v.decideBatch(g, now, live)...)
+		} else if p := v.decideGroup(g, now, live); p != nil {
 			proposals = append(proposals, *p)
+		}
+		for i := first; i < len(proposals) && isBatch && !live.Singly; i++ {
+			proposals[i].Seen = v.sequence
 		}
 	}
 	return proposals
@@ -138,9 +149,9 @@ func (d *decider) proposal() *Proposal {
 // Proposals returns the decisions of all rules at a time. Decide returns only
 // the first one. Use it to verify past decisions: it looks at the component
 // even if nothing has changed. If c is nil, it returns the decisions about the
-// group itself.
+// group itself. Of rule Balance it returns the yield that any loads may lead to.
 func (g *Group) Proposals(c *Component, now time.Time, live Liveness) []Proposal {
-	rules := componentRules(g.rulesVersion)
+	rules := append(componentRules(g.rulesVersion), (*decider).yieldForBalance)
 	if c == nil {
 		rules = groupRules()
 	}
@@ -173,6 +184,7 @@ func groupRules() []func(*decider) {
 		(*decider).expireOrders,
 		(*decider).reportSilentCandidates,
 		(*decider).updateAllSilentAlert,
+		(*decider).awaitHoldDowns,
 	}
 }
 
@@ -205,6 +217,9 @@ func componentRules(version int) []func(*decider) {
 	}
 	return rules
 }
+
+// alertRules returns those of the componentRules that neither elect nor order a yield.
+func alertRules(version int) []func(*decider) { return componentRules(version)[2:] }
 
 // expireOrders ends a pause or an exclusion when its time is over (rule
 // OrderExpiry).
@@ -563,7 +578,8 @@ func (d *decider) reevaluateAt(at time.Time) {
 
 // Events returns the decision as the events that a projector must store.
 // Applying an event raises the group's version, so each further event expects a
-// version that is one higher (rule PairedDecision).
+// version that is one higher (rule PairedDecision). Those of a batch state none, so
+// that a released client takes none of them for valid by chance.
 //
 // The ids of the events depend only on their content and the projector's epoch
 // (rule DecisionId). So if a projector makes the same decision twice, the log
@@ -573,6 +589,9 @@ func (p *Proposal) Events(source string, projector uint64, at time.Time) []journ
 	events := make([]journal.Event, 0, len(p.Data))
 	for i, data := range p.Data {
 		d := journal.Decision{Projector: projector, Basis: p.Basis + uint64(i), Cause: p.Cause}
+		if p.Seen != 0 {
+			d.Basis, d.Seen = 0, p.Seen
+		}
 		discriminator := attachDecisionToEvent(data, d)
 		events = append(events, journal.Event{
 			ID:        p.eventID(data.Kind(), discriminator, d),
@@ -634,6 +653,9 @@ func attachDecisionToEvent(data journal.Data, d journal.Decision) (discriminator
 func (p *Proposal) eventID(kind, discriminator string, d journal.Decision) string {
 	if p.repeatedYieldTransferSequence != 0 {
 		discriminator = fmt.Sprintf("%s\x00%d", discriminator, p.repeatedYieldTransferSequence)
+	}
+	if d.Seen != 0 {
+		discriminator = fmt.Sprintf("%s\x00seen %d", discriminator, d.Seen)
 	}
 	sum := sha256.Sum256(fmt.Appendf(nil, "%s\x00%s\x00%s\x00%s\x00%d\x00%d", kind, p.Group,
 		p.Component, discriminator, d.Basis, d.Projector))

@@ -138,12 +138,13 @@ func (v *View) decideAll(now time.Time, live Liveness) []Proposal {
 			return decided
 		}
 
-		p := next[0] // the view is a copy with only one group
-		decided = append(decided, p)
-		for _, e := range p.Events("projector/"+v.actingInstance, v.projectorEpoch, now) {
-			result := v.Apply(&journal.Record{Sequence: v.sequence + 1, Time: now, Event: e})
-			if result.Verdict != Applied {
-				return decided
+		for _, p := range next { // the view is a copy with only one group
+			decided = append(decided, p)
+			for _, e := range p.Events("projector/"+v.actingInstance, v.projectorEpoch, now) {
+				result := v.Apply(&journal.Record{Sequence: v.sequence + 1, Time: now, Event: e})
+				if result.Verdict != Applied {
+					return decided
+				}
 			}
 		}
 	}

@@ -242,7 +242,7 @@ func (d *decider) isBetterCandidate(a, b *Candidate) bool {
 	if order != 0 {
 		return order < 0
 	}
-	return a.precedesInElection(b)
+	return d.group.precedesInElection(a, b)
 }
 
 // healthSortKey returns a number for sorting candidates by health: first those
@@ -290,8 +290,12 @@ func (c *Component) hasFailedToConfirm(k *Candidate) bool {
 // DecisionId). The hash covers the time since, so that two journals with
 // otherwise equal states get different ids.
 func (d *decider) newGrant(k *Candidate, since time.Time) *journal.Grant {
+	state := d.group.Version
+	if d.group.tracksChanges() {
+		state = d.component.Epoch // the version may differ when a batch is stored
+	}
 	seed := fmt.Appendf(nil, "%s\x00%s\x00%s\x00%s\x00%d\x00%d",
-		d.group.Name, d.component.Name, k.Name, k.Incarnation, d.group.Version, since.UnixNano())
+		d.group.Name, d.component.Name, k.Name, k.Incarnation, state, since.UnixNano())
 	return &journal.Grant{Candidate: k.Name, Session: sessionID(seed), Decision: &journal.Decision{}}
 }
 

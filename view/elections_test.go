@@ -107,8 +107,10 @@ func TestElectedSessionID(t *testing.T) {
 	f := managed("g")
 	join(f, "g", "k", "1")
 	grant("first", f)
-	f.publish("", &journal.Join{Candidate: "k", Incarnation: "1", Components: []string{"rest"}})
-	grant("the group has moved", f)
+	p := f.view.Decide(f.now, view.Liveness{}, neverBusy)[0]
+	f.append("g", "rest", "projector/p", p.Events("projector/p", 1, f.now)[0].Data)
+	f.publish("rest", &journal.Release{Session: f.component("rest").Term.Session, Reason: "resigned"})
+	grant("the next term", f)
 
 	f = managed("g")
 	join(f, "g", "k", "2")

@@ -36,6 +36,15 @@ func (g *Group) checkDerived() error {
 			return fmt.Errorf("component %s: %w", c.Name, err)
 		}
 	}
+	var yields termIndex
+	for _, c := range g.Components {
+		if c.Term != nil {
+			yields.countYield(c.Term, 1)
+		}
+	}
+	if !maps.Equal(yields.incoming, g.index.incoming) || !maps.Equal(yields.outgoing, g.index.outgoing) {
+		return fmt.Errorf("the index has the yields %v and %v", g.index.outgoing, g.index.incoming)
+	}
 	for name, all := range g.index.componentsByHolder {
 		if all.candidate != name || len(all.components) == 0 {
 			return fmt.Errorf("the list of %s has the name %s and %d components", name, all.candidate, len(all.components))
@@ -78,7 +87,7 @@ func (g *Group) checkComponent(c *Component) error {
 				continue
 			}
 			times++
-			if c.Term == nil || l.candidate != c.Term.Candidate || int(c.indexInLedByHolder) != i || c.ledByHolder != l {
+			if c.Term == nil || l.candidate != c.Term.Candidate || int(c.indexInLedByHolder) != i {
 				return fmt.Errorf("it stands at %d in the list of %s", i, l.candidate)
 			}
 		}

@@ -247,7 +247,7 @@ func (g *Group) bestCandidateExceptLeader(c *Component, allowed func(*Candidate)
 		if isLeader || !allowed(k) {
 			continue
 		}
-		if best == nil || k.precedesInElection(best) {
+		if best == nil || g.precedesInElection(k, best) {
 			best = k
 		}
 	}
@@ -259,11 +259,11 @@ func (g *Group) bestCandidateExceptLeader(c *Component, allowed func(*Candidate)
 
 // precedesInElection decides which of two equally healthy candidates comes
 // first.
-func (k *Candidate) precedesInElection(other *Candidate) bool {
+func (g *Group) precedesInElection(k, other *Candidate) bool {
 	if k.Priority != other.Priority {
 		return k.Priority > other.Priority
 	}
-	return k.Joined < other.Joined
+	return g.compareLoads(k, other) < 0
 }
 
 // isHoldDownWaived reports whether a held-down candidate may take over as a

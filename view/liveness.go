@@ -50,6 +50,14 @@ type Liveness struct {
 	// ResumedAt is the time of the instance's takeover, or of the end of its last
 	// stall. Reports from before it may still be on their way.
 	ResumedAt time.Time
+
+	// Redirected is set if released clients that connect to NATS from now on ask
+	// journald, and do not fold their group themselves. Batches need that.
+	Redirected bool
+
+	// Singly asks for one decision at a time in all groups. It is for simulations, which
+	// apply each at once.
+	Singly bool
 }
 
 // ProvenUntil returns the last time at which the holder of a managed term is known to

@@ -79,6 +79,11 @@ type Candidate struct {
 	// that record and the revoke.
 	ExpiredUntil uint64 `json:"expiredUntil,omitzero"`
 
+	// KnowsBatches is set if its latest join has shown that it is no released client over
+	// NATS. Otherwise LeftAt has the time of its leave.
+	KnowsBatches bool      `json:"knowsBatches,omitzero"`
+	LeftAt       time.Time `json:"leftAt,omitzero"`
+
 	// Clock is nil while the candidate's reports arrive at the times they state.
 	Clock *senderClock `json:"clock,omitzero"`
 
@@ -199,7 +204,12 @@ func (f *recordApplier) applyJoin(d *journal.Join) Result {
 	k.Spoke = f.record.Sequence
 	k.Heard = f.record.Sequence
 	f.resumeTermsAfterLeave(k)
-	k.Left = 0
+	k.Left, k.LeftAt = 0, time.Time{}
+	k.KnowsBatches = f.group.tracksChanges() && f.record.Event.FollowsNewRules()
+	if f.group.Batched && !k.KnowsBatches {
+		f.addAnomaly(&f.group.Anomalies, "old-client", k.Name+" has joined directly through NATS; "+
+			"if it is a Go client or agent of 0.1.0 or older, it learns of no grant until it is restarted or upgraded")
+	}
 	k.Components = slices.Clone(d.Components)
 	k.Address = d.Address
 	k.Priority = d.Priority
@@ -267,6 +277,9 @@ func (f *recordApplier) applyLeave(d *journal.Leave) Result {
 	f.group.removeCandidate(k)
 	k.Joined = 0
 	k.Left = f.record.Sequence
+	if f.group.tracksChanges() && !k.KnowsBatches {
+		k.LeftAt = f.view.time
+	}
 	k.Heard = f.record.Sequence
 	f.releaseTerms(k)
 	f.stopTermsAtLeave(k)
@@ -318,6 +331,7 @@ func (f *recordApplier) applyHealthRun(d *journal.Health) Result {
 
 	// If the report ends a silence, the group's rules have to run again.
 	f.groupNeedsEvaluation = k.Silent != nil || isAlertActive(f.group.Alerts, alertObserversSilent)
+	f.isRoutine = !f.groupNeedsEvaluation && !k.Reported.IsZero()
 	k.Reported = f.view.time
 	k.Heard = f.record.Sequence
 	k.Spoke = f.record.Sequence
@@ -329,6 +343,7 @@ func (f *recordApplier) applyHealthRun(d *journal.Health) Result {
 	// Most health reports change nothing, and need no evaluation of the rules.
 	if k.healthState() != before {
 		f.queueComponentsOfCandidate(k)
+		f.isRoutine = false
 	}
 	return f.appliedResult()
 }
@@ -479,6 +494,9 @@ func (f *recordApplier) applySilence(d *journal.Stale) Result {
 	}
 	if k.Silent != nil {
 		return f.duplicateResult()
+	}
+	if f.seen != 0 && k.Spoke > f.seen {
+		return f.result(Void, "the candidate has reported since it was decided")
 	}
 
 	k.Silent = &Silence{Sequence: f.record.Sequence, Since: f.view.time}

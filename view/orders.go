@@ -327,17 +327,20 @@ func (f *recordApplier) applyYield(d *journal.Yield) Result {
 		order = nil
 	}
 
-	replaced := t.Yield != nil
+	replaced, balances := t.Yield != nil, d.Balances && f.group.tracksChanges()
+	f.group.index.countYield(t, -1)
 	t.Yield = &Yield{
 		Sequence: f.record.Sequence,
 		Reason:   d.Reason,
 		To:       d.To,
 		Since:    f.view.time,
-		Ordered:  order != nil,
+		Ordered:  order != nil || balances,
+		Balances: balances,
 	}
+	f.group.index.countYield(t, 1)
 	if order != nil {
 		t.Yield.Forced = order.Force
-	} else if !t.Unfit || f.group.YieldsByLockSeizure(c) {
+	} else if !balances && (!t.Unfit || f.group.YieldsByLockSeizure(c)) {
 		// Correcting a grant to an unfit candidate is exempt from the rate
 		// limit, unless it means taking the lock away (rule LockHandover).
 		f.countYield()
@@ -371,6 +374,9 @@ func (f *recordApplier) applyHold(d *journal.Hold) Result {
 	t := f.component.Term
 	if t == nil || t.Session != d.Session || t.Yield != nil {
 		return f.result(Stale, "the session is not open, or was told to yield")
+	}
+	if f.seen != 0 && t.Held > f.seen {
+		return f.duplicateResult()
 	}
 	t.Held = f.record.Sequence
 	return f.appliedResult()

@@ -113,11 +113,11 @@ func TestDeterministicView(t *testing.T) {
 }
 
 // TestReleasedClientsAgree folds a journal as well by version 2 of the rules, as
-// a released client over NATS does with any later version.
+// a released client over NATS does with any later version. Its group has no batches.
 func TestReleasedClientsAgree(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		current, released := view.New(), view.New()
-		for _, r := range newGenerator(t).journal() {
+		for _, r := range newGeneratorWith(t, false).journal() {
 			result := current.Apply(&r)
 			if d, ok := r.Event.Data.(*journal.Takeover); ok {
 				r.Event.Data = &journal.Takeover{Instance: d.Instance, Rules: min(d.Rules, 2)}

@@ -29,16 +29,28 @@ type generator struct {
 	live        view.Liveness
 	fixed       bool // no changes of policy and targets, and no gaps
 	redelivered bool // repeat some records
+	batches     bool // the groups decide in batches, and some are balanced
 }
 
 func newGenerator(t *rapid.T) *generator {
-	g := &generator{t: t, view: view.New(), now: epoch, redelivered: true, live: emptyLiveness()}
+	return newGeneratorWith(t, rapid.SampledFrom([]bool{false, false, true}).Draw(t, "batches"))
+}
+
+func newGeneratorWith(t *rapid.T, batches bool) *generator {
+	g := &generator{t: t, view: view.New(), now: epoch, redelivered: true, live: emptyLiveness(), batches: batches}
 	if rapid.SampledFrom([]bool{true, true, false}).Draw(t, "evenly") {
 		g.random = rand.New(rand.NewPCG(rapid.Uint64().Draw(t, "seed"), 0))
 	}
 	g.takeover()
 	g.add(g.policy("plain"))
 	g.add(g.policy("guarded"))
+	if batches { // any decision of a batch begins them
+		for _, group := range []string{"plain", "guarded"} {
+			first := &journal.Alert{Name: "ObserversSilent", Reason: "test", Decision: journal.Decision{Projector: 1, Seen: g.view.Sequence()}}
+			g.add(journal.Event{Source: "projector/p", Group: group, Data: first})
+			g.view.RequeueGroup(group)
+		}
+	}
 	return g
 }
 
@@ -151,7 +163,9 @@ func (g *generator) takeover() {
 
 // newTakeover mostly keeps the version of the rules.
 func (g *generator) newTakeover() *journal.Takeover {
-	if g.rules == 0 || g.chance("other rules", 20) {
+	if g.batches {
+		g.rules = view.Rules
+	} else if g.rules == 0 || g.chance("other rules", 20) {
 		g.rules = view.Rules - g.below("rules", view.Rules)
 	}
 	return &journal.Takeover{Instance: "p", Rules: g.rules}
@@ -403,6 +417,9 @@ func (g *generator) policy(group string) journal.Event {
 	} else if g.chance("managed", 40) {
 		d.Policy.Election = policy.Managed
 	}
+	if g.batches && g.chance("balance", 50) {
+		d.Policy.Balance = policy.Even
+	}
 	if g.fixed || len(g.records) < 3 || g.chance("targets", 70) {
 		d.Targets = g.targets(group == "guarded")
 	}
@@ -432,6 +449,9 @@ func (g *generator) newDecision(group string) *journal.Decision {
 	if g.chance("wrong basis", 20) {
 		d.Basis += g.number("off by", 3) - 2
 		d.Basis = min(d.Basis, 1000) // below none there is nothing
+	}
+	if g.batches && g.chance("in a batch", 70) {
+		d.Seen = g.view.Sequence() + 1 - g.number("seen", 3)
 	}
 	if g.chance("wrong projector", 15) {
 		d.Projector = append([]uint64{99}, g.epochs...)[g.below("epoch", len(g.epochs)+1)]

@@ -24,11 +24,13 @@ import (
 // Version 3 dates a change of leader by the work and not by its record, and
 // knows elections that have ended (gap.go).
 //
+// Version 4 decides in batches (batches.go), and can spread leadership (balance.go).
+//
 // Released clients over NATS fold their group themselves, by version 2. So a
-// later version may decide differently and keep more facts. But it must give
-// each record the same effect on the group's version and on the standing of the
-// candidates, which TestReleasedClientsAgree checks.
-const Rules = 3
+// later version may decide differently and keep more facts. But until a group's
+// first batch it must give each record the same effect on the group's version and
+// on the standing of the candidates, which TestReleasedClientsAgree checks.
+const Rules = 4
 
 // datesWork reports whether the current part of the journal was written under
 // version 3 of the [Rules], or a later one.

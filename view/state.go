@@ -24,13 +24,18 @@ import (
 type Group struct {
 	Name string `json:"name"`
 	// Version is the number of records that have changed something on which
-	// decisions depend. A decision is void if the version has changed
+	// decisions depend. A single decision is void if the version has changed
 	// since.
 	Version uint64           `json:"version"`
 	Policy  policy.Policy    `json:"policy"`
 	Targets []journal.Target `json:"targets,omitempty"`
 	// Configured is the sequence of the newest policy record.
 	Configured uint64 `json:"configured,omitzero"`
+
+	// Batched is set from the group's first batch of decisions on (rule Batches).
+	Batched bool `json:"batched,omitzero"`
+	// Changed is like that of a [Component], for the decisions about the group itself.
+	Changed uint64 `json:"changed,omitzero"`
 
 	// LongestLease is the longest lease.duration in any policy that the
 	// group ever had. A candidate may still use a lease of this duration.
@@ -96,6 +101,9 @@ type Component struct {
 	// Shown is the sequence of the newest record that changed the epoch,
 	// the phase or the leader info.
 	Shown uint64 `json:"shown,omitzero"`
+	// Changed is the sequence of the newest record that changed the input of the decisions
+	// about the component. See noteChange for those of a batch.
+	Changed uint64 `json:"changed,omitzero"`
 	// Sessions holds the latest ended and refused sessions, oldest first.
 	Sessions []Session `json:"sessions,omitempty"`
 	// Locks has the highest known revision of each kind of lock, to detect
@@ -118,14 +126,13 @@ type Component struct {
 	// The component's unexported fields are indexes and caches. Snapshots leave
 	// them out, because they can be derived from the rest of the group.
 
-	candidates          []*Candidate   // candidates that have joined for this component
-	decisionTimer       *timer         // time at which the rules must be applied again without a record
-	ledByHolder         *ledComponents // all open terms of the same leader
-	indexInLedByHolder  int32          // index of this component in ledByHolder
-	inWorkQueue         bool           // the rules must be applied to this component
-	inGroupHashCache    bool           // the hash cache of the group has this component
-	isCachedHashValid   bool           // the hash in the group's cache is up to date
-	inFormerLeaderIndex bool           // the group's index of former leaders has this component
+	candidates          []*Candidate // candidates that have joined for this component
+	decisionTimer       *timer       // time at which the rules must be applied again without a record
+	indexInLedByHolder  int32        // index of this component among those of its leader
+	inWorkQueue         bool         // the rules must be applied to this component
+	inGroupHashCache    bool         // the hash cache of the group has this component
+	isCachedHashValid   bool         // the hash in the group's cache is up to date
+	inFormerLeaderIndex bool         // the group's index of former leaders has this component
 }
 
 // Handover has the state of the change from one leader to the next: open
@@ -246,10 +253,11 @@ type lastConfirmAttempt struct {
 type Yield struct {
 	Sequence uint64    `json:"sequence"`
 	Reason   string    `json:"reason"`
-	To       string    `json:"to,omitzero"`      // name of the successor, if one was chosen
-	Since    time.Time `json:"since"`            // time of the yield record
-	Ordered  bool      `json:"ordered,omitzero"` // true if an operator's transfer caused it
-	Forced   bool      `json:"forced,omitzero"`  // true if that transfer was forced
+	To       string    `json:"to,omitzero"`       // name of the successor, if one was chosen
+	Since    time.Time `json:"since"`             // time of the yield record
+	Ordered  bool      `json:"ordered,omitzero"`  // true if an operator's transfer caused it, or rule Balance
+	Balances bool      `json:"balances,omitzero"` // true if it was the latter
+	Forced   bool      `json:"forced,omitzero"`   // true if that transfer was forced
 }
 
 // Intent is the leader info that every target must show. It stays in effect

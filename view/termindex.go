@@ -25,13 +25,17 @@ type termIndex struct {
 	// its term was superseded without a revoke. It may include components where
 	// that overlap has been resolved since.
 	overlapsByCandidate map[string]map[*Component]bool
+
+	// The numbers of open yields to and from each candidate, and the change of its load by
+	// the batch that is being decided. See loadOf.
+	incoming, outgoing, plannedLoad map[string]int
 }
 
 // ledComponents lists the components that a candidate leads, in no particular
 // order. Each component knows its own position, so that it can be removed in
 // constant time. For every component c with an open term:
 //
-//	c.ledByHolder.components[c.indexInLedByHolder] == c
+//	componentsByHolder[c.Term.Candidate].components[c.indexInLedByHolder] == c
 type ledComponents struct {
 	candidate  string
 	components []*Component
@@ -82,15 +86,15 @@ func (x *termIndex) add(c *Component) {
 	}
 
 	c.Term.Candidate = held.candidate // all its terms share one copy of the name
-	c.ledByHolder = held
+	x.countYield(c.Term, 1)
 	c.indexInLedByHolder = int32(len(held.components))
 	held.components = append(held.components, c)
 }
 
 // remove takes a component out of the list of those that its holder leads.
 func (x *termIndex) remove(c *Component) {
-	held := c.ledByHolder
-	c.ledByHolder = nil
+	held := x.componentsByHolder[c.Term.Candidate]
+	x.countYield(c.Term, -1)
 
 	// Move the last component into the position that becomes free.
 	last := len(held.components) - 1

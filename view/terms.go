@@ -222,19 +222,22 @@ func (f *recordApplier) closeTerm() {
 	if f.group.datesWork() && y.To != "" && y.To != t.Candidate {
 		c.mutableHandover().Successor = y
 	}
-	holder := f.group.Candidates[t.Candidate]
-	if holder != nil && (t.Incarnation == "" || t.Incarnation == holder.Incarnation) {
-		// The leader may have recovered between the yield and now.
-		passes := holder.Rank == healthPass && !holder.lastHealthRunFailed
-		holder.HeldDown = &HoldDown{
-			Since:  f.view.time,
-			Passed: passes,
-			ByTime: y.Ordered,
-			By:     f.record.Sequence,
-			Yield:  y.Sequence,
-		}
-		f.queueComponentsOfCandidate(holder)
+	if holder := f.group.Candidates[t.Candidate]; holder != nil {
+		f.changeHolder(holder, func() bool { return holder.holdDownAfterYield(t, f.record.Sequence, f.view.time) })
 	}
+}
+
+// holdDownAfterYield holds the candidate down if it was told to yield a term that has ended
+// with this record. It reports whether it has.
+func (k *Candidate) holdDownAfterYield(t *Term, sequence uint64, now time.Time) bool {
+	y := t.Yield
+	if y == nil || y.Balances || (t.Incarnation != "" && t.Incarnation != k.Incarnation) {
+		return false
+	}
+	// The leader may have recovered between the yield and now.
+	passes := k.Rank == healthPass && !k.lastHealthRunFailed
+	k.HeldDown = &HoldDown{Since: now, Passed: passes, ByTime: y.Ordered, By: sequence, Yield: y.Sequence}
+	return true
 }
 
 // applyConfirm handles a confirmation: its address becomes the leader info for
@@ -487,23 +490,32 @@ func (f *recordApplier) penalizeRevokedHolder(d *journal.Revoke) {
 		return
 	}
 
-	switch d.Reason {
-	case reasonExpired:
-		k.Expired = f.record.Sequence
-		k.ExpiredUntil = 0
-		if d.Lease != nil {
-			k.ExpiredUntil = d.Lease.Sequence
-		}
-	case reasonConfirmTimeout:
+	if d.Reason == reasonConfirmTimeout {
 		h := c.mutableHandover()
 		tried := unconfirmedCandidate{Candidate: k.Name, Incarnation: k.Incarnation}
 		if !f.group.usesLegacyRules() {
 			tried.TermEndSequence = f.record.Sequence
 		}
 		h.InVain = append(slices.DeleteFunc(h.InVain, f.group.hasLeft), tried)
-		k.HeldDown = &HoldDown{Since: f.view.time, ByTime: true, By: f.record.Sequence}
 	}
-	f.queueComponentsOfCandidate(k)
+	f.changeHolder(k, func() bool { return k.penalize(t, d, f.record.Sequence, f.view.time) })
+}
+
+// penalize applies journald's revoke of a term to the candidate. It reports whether
+// the term was that of the present incarnation.
+func (k *Candidate) penalize(t *Term, d *journal.Revoke, sequence uint64, now time.Time) bool {
+	switch {
+	case k.Incarnation != t.Incarnation:
+		return false
+	case d.Reason == reasonExpired:
+		k.Expired, k.ExpiredUntil = sequence, 0
+		if d.Lease != nil {
+			k.ExpiredUntil = d.Lease.Sequence
+		}
+	case d.Reason == reasonConfirmTimeout:
+		k.HeldDown = &HoldDown{Since: now, ByTime: true, By: sequence}
+	}
+	return true
 }
 
 // hasLeft reports whether an incarnation has left the group since its term, or

@@ -117,6 +117,7 @@ func (v *View) Apply(r *journal.Record) Result {
 	v.sequence = r.Sequence
 	if r.Time.After(v.time) {
 		v.time = r.Time.UTC()
+		v.queue.now = maxTime(v.queue.now, v.time)
 	}
 	if r.Err != nil {
 		v.recordUnreadable(r)
@@ -154,6 +155,7 @@ func (v *View) Apply(r *journal.Record) Result {
 	if result.Verdict != Void && result.Verdict != Duplicate {
 		v.noteProjectorRecord(r)
 	}
+	f.group.queue.countVoid(r, result.Verdict)
 
 	f.finishRecord()
 	result.Concerned = f.affectedComponents
@@ -180,9 +182,11 @@ type recordApplier struct {
 	component *Component // nil if the record is about the whole group
 
 	occurredAt time.Time // time of the change that the record reports
+	seen       uint64    // that of a decision in a batch, if the decision counts
 
 	createdComponent   bool // the record is the first one about the component
 	raisesGroupVersion bool // the record changed the input of the group's decisions
+	isRoutine          bool // but it is a health report like the one before
 	hasAnomaly         bool // the record has shown an anomaly
 
 	// The following fields select the parts of the group for which the decision
@@ -326,11 +330,18 @@ func (f *recordApplier) result(v Verdict, reason string) Result {
 // valid (rule StaleDecision). This check fences off a replaced projector, and
 // decisions that another record has overtaken.
 func (f *recordApplier) voidReason(d *journal.Decision) string {
-	switch {
-	case d.Projector != f.view.projectorEpoch:
+	if d.Projector != f.view.projectorEpoch {
 		return "its projector is not the one that took over last"
-	case d.Basis != f.group.Version:
+	}
+
+	isInBatch := d.Seen != 0 && f.group.tracksChanges()
+	switch isOutdated := f.group.IsOutdated(f.component, d); {
+	case isOutdated && isInBatch && f.component != nil:
+		return "the component or one of its candidates has changed since it was decided"
+	case isOutdated:
 		return "the group has moved since it was decided"
+	case isInBatch:
+		f.seen = min(d.Seen, f.record.Sequence)
 	}
 	return ""
 }
@@ -351,6 +362,10 @@ func (f *recordApplier) finishRecord() {
 	f.group.hashCache.valid = false
 	if f.raisesGroupVersion {
 		f.group.Version++
+		f.group.Batched = f.group.Batched || f.seen != 0
+	}
+	if !f.isRoutine && (f.component == nil || f.groupNeedsEvaluation) {
+		f.noteChange(nil)
 	}
 
 	if f.component != nil && f.createdComponent && f.component.isEmpty() {
@@ -360,7 +375,7 @@ func (f *recordApplier) finishRecord() {
 		f.affectedComponents = append(f.affectedComponents, f.component)
 	}
 
-	if f.groupNeedsEvaluation {
+	if f.groupNeedsEvaluation || (f.raisesGroupVersion && !f.isRoutine && f.group.isBalanced()) {
 		f.view.queue.add(f.group, nil)
 	}
 	if f.allComponentsNeedEvaluation {
@@ -377,6 +392,7 @@ func (f *recordApplier) finishRecord() {
 // and queues it for decisions.
 func (f *recordApplier) refreshComponent(c *Component) {
 	c.isCachedHashValid = false
+	f.noteChange(c)
 	f.group.index.updateStoppingLeaders(c)
 	c.updateLeaderless(f.group, f.view.time)
 	if c.Handover != nil && c.Handover.Transfer != nil && f.isTransferObsolete(c) {

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/leadership-journal/journald/internal/indexheap"
+	"github.com/leadership-journal/journald/journal"
 )
 
 // workQueue tracks the groups and components that may need a decision, so that
@@ -21,6 +22,9 @@ import (
 type workQueue struct {
 	groups map[*Group]struct{}    // the groups that have items in their groupQueue
 	timers indexheap.Heap[*timer] // at most one per item, earliest first
+	now    time.Time              // of the newest record or Decide
+
+	needsRedirect bool // see [View.NeedsRedirect]
 }
 
 // groupQueue has the queued parts of one group: first the group itself, and
@@ -30,6 +34,27 @@ type groupQueue struct {
 	isGroupQueued bool // the group itself is in the queue
 	components    componentHeap
 	timer         *timer // timer of the group itself
+	groupQueuedAt time.Time
+
+	voidInARow int       // records of decisions that were void
+	alertsAt   time.Time // see decideAlerts
+	hadAlerts  bool
+}
+
+// queued is a component in the queue.
+type queued struct {
+	*Component
+	since timestamp
+}
+
+func (q *groupQueue) countVoid(r *journal.Record, verdict Verdict) {
+	if verdict == Void {
+		q.voidInARow++
+	} else if _, isPush := r.Event.Data.(*journal.Push); q.voidInARow > 0 && !isPush {
+		if d, _ := journal.DecisionOf(r.Event.Data); d != nil {
+			q.voidInARow = 0
+		}
+	}
 }
 
 func newWorkQueue() workQueue { return workQueue{groups: map[*Group]struct{}{}} }
@@ -37,13 +62,13 @@ func newWorkQueue() workQueue { return workQueue{groups: map[*Group]struct{}{}} 
 // add adds a component to the queue, or the group itself if c is nil.
 func (q *workQueue) add(g *Group, c *Component) {
 	switch {
-	case c == nil:
-		g.queue.isGroupQueued = true
-	case c.inWorkQueue:
+	case c == nil && g.queue.isGroupQueued, c != nil && c.inWorkQueue:
 		return
+	case c == nil:
+		g.queue.isGroupQueued, g.queue.groupQueuedAt = true, q.now
 	default:
 		c.inWorkQueue = true
-		heap.Push(&g.queue.components, c)
+		heap.Push(&g.queue.components, queued{c, timestampOf(q.now)})
 	}
 	q.groups[g] = struct{}{}
 }
@@ -58,7 +83,7 @@ func (q *groupQueue) next() (c *Component, ok bool) {
 	if len(q.components) == 0 {
 		return nil, false
 	}
-	return q.components[0], true
+	return q.components[0].Component, true
 }
 
 // finishEvaluation removes a group's first element from the work queue, after
@@ -76,6 +101,7 @@ func (q *workQueue) finishEvaluation(g *Group, c *Component, wake time.Time) {
 
 	if !g.queue.isGroupQueued && len(g.queue.components) == 0 {
 		delete(q.groups, g)
+		g.queue.alertsAt = time.Time{}
 	}
 	q.setTimer(slot, timer{at: wake, group: g, component: c})
 }
@@ -127,20 +153,20 @@ func (q *workQueue) groupsReadyForDecision(busy func(group string) bool) []*Grou
 }
 
 // componentHeap is a heap of components, ordered by name.
-type componentHeap []*Component
+type componentHeap []queued
 
 func (q componentHeap) Len() int           { return len(q) }
 func (q componentHeap) Less(i, j int) bool { return q[i].Name < q[j].Name }
 func (q componentHeap) Swap(i, j int)      { q[i], q[j] = q[j], q[i] }
 
 // Push implements heap.Interface.
-func (q *componentHeap) Push(x any) { *q = append(*q, x.(*Component)) }
+func (q *componentHeap) Push(x any) { *q = append(*q, x.(queued)) }
 
 // Pop implements heap.Interface.
 func (q *componentHeap) Pop() any {
 	last := len(*q) - 1
 	c := (*q)[last]
-	(*q)[last] = nil
+	(*q)[last] = queued{}
 	*q = (*q)[:last]
 	return c
 }

@@ -57,7 +57,7 @@ func (n *node) secureEmbedded(e *stream.Embedded) (err error) {
 // startGateway starts the gateway that hands the requests of authenticated NATS
 // clients to the API server, so that the access rules apply to them. The
 // clients are authenticated either by the embedded NATS server or by external
-// ones. Without authentication no gateway is needed, and none is started.
+// ones. Without authentication only released clients of the embedded server need it.
 func (n *node) startGateway(ctx context.Context, registry *prometheus.Registry) (err error) {
 	options := natsgateway.Options{
 		Conn:   n.log.JetStream().Conn(),
@@ -71,12 +71,24 @@ func (n *node) startGateway(ctx context.Context, registry *prometheus.Registry) 
 		registry.MustRegister(n.natsClients.Metrics())
 	case n.effective.NATS.Identities && !n.effective.NATS.Embedded:
 		options.Senders = natsgateway.External{}
-	default:
+	case !n.effective.NATS.Embedded || n.effective.HasIdentities():
 		return nil
 	}
 
 	if n.gateway, err = natsgateway.Start(ctx, options); err != nil {
 		return unreachableError(err)
+	}
+	return nil
+}
+
+// redirect returns the value for [projector.Config.Redirect]. With external servers journald can't
+// know that every client may reach it, and leaders there outlast all of its instances.
+func (n *node) redirect() func(context.Context) error {
+	switch {
+	case n.effective.NATS.Embedded:
+		return n.log.RedirectReleasedClients
+	case n.effective.NATS.Identities:
+		return func(context.Context) error { return nil } // all clients are behind the gateway
 	}
 	return nil
 }

@@ -74,7 +74,7 @@ type node struct {
 	status     *status.Sampler
 
 	natsClients *natsserver.ClientRegistry // nil unless the embedded server asks for identities
-	gateway     *natsgateway.Gateway       // nil unless NATS clients have identities
+	gateway     *natsgateway.Gateway       // nil if no NATS client needs it
 }
 
 const (
@@ -217,6 +217,7 @@ func (n *node) newProjector(ctx context.Context, c projector.Config) (err error)
 	c.Settings = n.effective.Settings()
 	c.Logger = n.logger
 	c.CommonRules = func() int { return n.status.CommonRules() }
+	c.Redirect = n.redirect()
 	c.Seed = rand.Uint64()
 	if n.projector, err = projector.New(c); err != nil {
 		return err

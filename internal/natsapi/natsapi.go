@@ -25,6 +25,10 @@ const (
 	// when it answers in place of JetStream. It tells a client to use this
 	// protocol instead of accessing the stream directly.
 	GatewayMetadata = "journald-gateway"
+
+	// ForReleasedClients is the value of that key if only clients that fold by older rules
+	// must use this protocol. It is in the stream's own metadata.
+	ForReleasedClients = "for-released-clients"
 )
 
 // Headers of the protocol. All others are those of HTTP.

@@ -47,7 +47,8 @@ type API interface {
 	AdmitWatcher(ctx context.Context) (release func(), refusal *api.Problem)
 }
 
-// Options configure a [Gateway]. All are required.
+// Options configure a [Gateway]. Without Senders it serves only the API, to the anonymous
+// clients of the journal's own account. The others are required.
 type Options struct {
 	// Conn is a connection to the journal's account. The gateway opens
 	// another one like it, so that clients can't delay journald's messages.
@@ -127,8 +128,14 @@ func Start(ctx context.Context, opts Options) (*Gateway, error) {
 // group makes NATS deliver each one to a single gateway.
 func (g *Gateway) subscribe(ctx context.Context) error {
 	dispatch := func(m *nats.Msg) { g.dispatch(ctx, m) }
-	for _, subject := range append(sharedServices(), g.bodyPrefix+"*") {
-		subject = ServiceSubject(g.opts.Senders.Realm(), "*", subject)
+	subjects := []string{natsapi.Subject, g.bodyPrefix + "*"}
+	if g.opts.Senders != nil {
+		subjects = append(sharedServices(), g.bodyPrefix+"*")
+		for i := range subjects {
+			subjects[i] = ServiceSubject(g.opts.Senders.Realm(), "*", subjects[i])
+		}
+	}
+	for _, subject := range subjects {
 		if _, err := g.conn.QueueSubscribe(subject, "journald", dispatch); err != nil {
 			return err
 		}
@@ -150,21 +157,25 @@ func (g *Gateway) Close() {
 // dispatch starts a goroutine for a message. It must not block, since all
 // clients share the subscriptions.
 func (g *Gateway) dispatch(ctx context.Context, m *nats.Msg) {
-	// The subject is journald.gateway.REALM.KEY.SUBJECT. Take the sender from
-	// the key, and restore the subject that the client used.
-	_, rest, _ := strings.Cut(strings.TrimPrefix(m.Subject, servicePrefix), ".")
-	accountKey, subject, _ := strings.Cut(rest, ".")
-	m.Subject = subject
-	r := &request{Msg: m, sender: g.opts.Senders.Identity(accountKey)}
+	r := &request{Msg: m, sender: &access.Identity{Name: "anonymous"}}
+	var accountKey string
+	if g.opts.Senders != nil {
+		// The subject is journald.gateway.REALM.KEY.SUBJECT. Take the sender from
+		// the key, and restore the subject that the client used.
+		_, rest, _ := strings.Cut(strings.TrimPrefix(m.Subject, servicePrefix), ".")
+		accountKey, m.Subject, _ = strings.Cut(rest, ".")
+		r.sender = g.opts.Senders.Identity(accountKey)
+		ctx = access.WithIdentity(ctx, r.sender)
+	}
 
 	switch {
 	case r.sender == nil:
 		g.refuse(r, newProblem(http.StatusUnauthorized, "unauthorized",
 			"the NATS account has no identity"))
-	case strings.HasPrefix(subject, natsapi.BodyPrefix):
+	case strings.HasPrefix(m.Subject, natsapi.BodyPrefix):
 		g.continueResponse(r)
 	default:
-		if refusal := g.enqueue(access.WithIdentity(ctx, r.sender), accountKey, r); refusal != nil {
+		if refusal := g.enqueue(ctx, accountKey, r); refusal != nil {
 			g.refuse(r, refusal)
 		}
 	}

@@ -198,7 +198,8 @@ func (l *Log) start(ctx context.Context) error {
 	if err := l.openStream(ctx); err != nil {
 		return err
 	}
-	l.hasGateway = l.stream.CachedInfo().Config.Metadata[natsapi.GatewayMetadata] != ""
+	gateway := l.stream.CachedInfo().Config.Metadata[natsapi.GatewayMetadata]
+	l.hasGateway = gateway != "" && gateway != natsapi.ForReleasedClients
 	if l.hasGateway && !l.opts.Existing {
 		return errors.New("the NATS user is a client of another journald; it must be in the journal's own account")
 	}
@@ -417,6 +418,29 @@ func (l *Log) Replicas() int { return l.replicas }
 // HasGateway reports whether journald answers in place of JetStream, as it does
 // for clients with identities. Such clients must use package client.
 func (l *Log) HasGateway() bool { return l.hasGateway }
+
+// RedirectReleasedClients notes in the stream that released versions of package client must
+// ask journald, since their own fold of a group would be wrong. They read that when they connect.
+func (l *Log) RedirectReleasedClients(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, attemptTimeout)
+	defer cancel()
+	stream, err := l.js.Stream(ctx, Name)
+	if err != nil {
+		return fmt.Errorf("read the settings of the stream: %w", err)
+	}
+	config := stream.CachedInfo().Config
+	if config.Metadata[natsapi.GatewayMetadata] != "" {
+		return nil
+	}
+	if config.Metadata == nil {
+		config.Metadata = map[string]string{}
+	}
+	config.Metadata[natsapi.GatewayMetadata] = natsapi.ForReleasedClients
+	if _, err := l.js.UpdateStream(ctx, config); err != nil {
+		return fmt.Errorf("change the metadata of the stream: %w", err)
+	}
+	return nil
+}
 
 // ClientURL returns the URL for network clients, or "" if the server does not
 // listen.

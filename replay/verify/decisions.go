@@ -89,7 +89,7 @@ func (dc *decisionChecker) checkDecision(r *journal.Record) (violation string, i
 	case d == nil:
 		dc.recentStates.add(g, r)
 		return "", false
-	case dc.isOutdatedDecision(g, d):
+	case dc.isOutdatedDecision(g, r, d):
 		return "", false
 	case g == nil:
 		return "nothing is known of its group", true
@@ -104,12 +104,16 @@ func (dc *decisionChecker) checkDecision(r *journal.Record) (violation string, i
 // isOutdatedDecision reports whether a decision lost a race: another projector
 // took over, or the group changed, before it was stored. The view ignores such
 // a decision.
-func (dc *decisionChecker) isOutdatedDecision(g *view.Group, d *journal.Decision) bool {
-	var version uint64
-	if g != nil {
-		version = g.Version
+func (dc *decisionChecker) isOutdatedDecision(g *view.Group, r *journal.Record, d *journal.Decision) bool {
+	if g == nil {
+		return d.Projector != dc.projectorEpoch() || d.Basis != 0
 	}
-	return d.Projector != dc.projectorEpoch() || d.Basis != version
+	if stale, ok := r.Event.Data.(*journal.Stale); ok && d.Seen != 0 {
+		if k := g.Candidates[stale.Candidate]; k != nil && k.Spoke > d.Seen {
+			return true
+		}
+	}
+	return d.Projector != dc.projectorEpoch() || g.IsOutdated(g.Components[r.Event.Component], d)
 }
 
 // explainViolation returns the reason why the rules don't allow a decision, or
@@ -129,7 +133,7 @@ func (dc *decisionChecker) explainViolation(
 	if dc.isAllowed(g, c, e, now) {
 		return ""
 	}
-	for _, state := range dc.recentStates.find(g, e.Component) {
+	for _, state := range dc.recentStates.find(g, e.Component, decisionOf(e.Data).Seen) {
 		if dc.isAllowed(g, state, e, now) {
 			return ""
 		}
@@ -140,11 +144,11 @@ func (dc *decisionChecker) explainViolation(
 
 // decisionTime returns the time at which to evaluate the rules. That is the
 // time that the decision states, but no earlier than the projector's takeover
-// or the group's current version, and not much later than its record. A false
+// or, outside a batch, the group's current version, and not much later than its record. A false
 // time could otherwise make any timeout look expired.
 func (dc *decisionChecker) decisionTime(g *view.Group, e *journal.Event, storedAt time.Time) time.Time {
 	earliest := dc.takeoverTime
-	if current := dc.groupVersions[g.Name]; current != nil && current.startTime.After(earliest) {
+	if current := dc.groupVersions[g.Name]; current != nil && current.startTime.After(earliest) && decisionOf(e.Data).Seen == 0 {
 		earliest = current.startTime
 	}
 
@@ -172,6 +176,7 @@ func (dc *decisionChecker) isAllowed(
 	found := false
 	for live := range possibleHeartbeatStates(g, c, e) {
 		for _, p := range g.Proposals(c, now, live) {
+			p.Seen = decisionOf(e.Data).Seen
 			events := p.Events(e.Source, dc.projectorEpoch(), e.Time)
 			if !isSameDecision(&events[0], e) {
 				continue
@@ -207,7 +212,7 @@ func isSameDecision(want, got *journal.Event) bool {
 	switch w := want.Data.(type) {
 	case *journal.Yield:
 		d := got.Data.(*journal.Yield)
-		return d.Session == w.Session && d.To == w.To
+		return d.Session == w.Session && d.To == w.To && d.Balances == w.Balances
 	case *journal.Hold:
 		return got.Data.(*journal.Hold).Session == w.Session
 	case *journal.Stale:

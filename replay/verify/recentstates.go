@@ -30,6 +30,7 @@ type recentStates struct {
 type componentState struct {
 	group     string
 	version   uint64
+	before    uint64 // sequence of the record that may have changed it
 	component view.Component
 }
 
@@ -52,7 +53,7 @@ func (rs *recentStates) add(g *view.Group, r *journal.Record) {
 	rs.nextWriteIndex = (rs.nextWriteIndex + 1) % maxRecentStates
 
 	state.group = g.Name
-	state.version = g.Version
+	state.version, state.before = g.Version, r.Sequence
 	copyComponent(&state.component, g.Components[r.Event.Component])
 }
 
@@ -100,14 +101,15 @@ func copyTargets(dst, src map[string]*view.Target) map[string]*view.Target {
 }
 
 // find returns the saved states of a component, newest first, since the last
-// record that raised the group's version. A decision that is still valid may
-// have been made on any of them.
-func (rs *recentStates) find(g *view.Group, component string) []*view.Component {
+// record that raised the group's version or, in a batch, the one that it has seen.
+// A decision that is still valid may have been made on any of them.
+func (rs *recentStates) find(g *view.Group, component string, seen uint64) []*view.Component {
 	var matches []*view.Component
 	newest := rs.nextWriteIndex + len(rs.states) - 1
 	for age := range rs.states {
 		state := &rs.states[(newest-age)%len(rs.states)]
-		if state.group == g.Name && state.version == g.Version && state.component.Name == component {
+		isCurrent := state.version == g.Version || (seen != 0 && state.before > seen)
+		if state.group == g.Name && isCurrent && state.component.Name == component {
 			matches = append(matches, &state.component)
 		}
 	}

@@ -84,7 +84,7 @@ type pendingElection struct {
 }
 
 func newSimulation(o Options, recorded *view.View) *simulation {
-	live := view.Liveness{Stale: map[view.Holder]time.Time{}, Lapsed: map[view.Holder]time.Time{}}
+	live := view.Liveness{Stale: map[view.Holder]time.Time{}, Lapsed: map[view.Holder]time.Time{}, Singly: true}
 	return &simulation{
 		view:             view.New(),
 		recordedView:     recorded,

@@ -67,8 +67,8 @@ type Yield struct {
 	Reason   string    `json:"reason"`
 	To       string    `json:"to,omitzero"` // the expected successor
 	Since    time.Time `json:"since"`
-	// Ordered is set if an operator asked for the yield. Otherwise the reason
-	// is the leader's health.
+	// Ordered is set if an operator asked for the yield, or it evens out the loads.
+	// Otherwise the reason is the leader's health.
 	Ordered bool `json:"ordered,omitzero"`
 }
 

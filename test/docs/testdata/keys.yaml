@@ -32,6 +32,7 @@ Policy.OnRevoke: "`retain` or `clear` the address at a revoke."
 Policy.Flapping: More terms within `health.window` raise LeaderFlapping.
 Policy.OnErase: "`alert` or `reelect` if a guarded system erases its leader, or a map of them by component. `restore` means `alert`."
 Policy.Handover: A leader that must yield gets an `order` (default), or also loses its Kubernetes `lock`.
+Policy.Balance: With `even`, the candidates of a managed group lead equally many components. The default is `none`.
 Health.MaxYields: Limit of a component's yields for health reasons within `window`.
 Health.Window: The time in which yields and terms are counted.
 Health.SilentLeader: A silent leader may `hold` its term, or must `yield`.

@@ -1,0 +1,100 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"log/slog"
+	"net/http"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/nats-io/nats.go"
+	"github.com/nats-io/nats.go/jetstream"
+	"github.com/stretchr/testify/require"
+
+	"github.com/leadership-journal/journald/candidate"
+	"github.com/leadership-journal/journald/client"
+	"github.com/leadership-journal/journald/internal/natsapi"
+	"github.com/leadership-journal/journald/journal/natslog"
+)
+
+const shards = 100
+
+// startShards runs a candidate for all shards, and returns the number that it leads.
+func startShards(t *testing.T, server, name string) (*atomic.Int32, func()) {
+	ctx, cancel := context.WithCancel(t.Context())
+	config := candidate.Config{Name: name, Address: "http://" + name, Logger: slog.New(slog.DiscardHandler)}
+	for i := range shards {
+		config.Components = append(config.Components, fmt.Sprint("shard-", i))
+	}
+	var err error
+	config.Client, err = client.Open(ctx, client.Options{Server: server, Group: "g", Logger: config.Logger})
+	require.NoError(t, err)
+
+	leads := &atomic.Int32{}
+	ended := make(chan error, 1)
+	go func() {
+		ended <- candidate.Run(ctx, config, candidate.Callbacks{OnGranted: func(ctx context.Context, _ *candidate.Term) error {
+			leads.Add(1)
+			<-ctx.Done()
+			leads.Add(-1)
+			return nil
+		}})
+	}()
+	stop := sync.OnceFunc(func() {
+		cancel()
+		require.NoError(t, <-ended)
+		require.NoError(t, config.Client.Close())
+	})
+	t.Cleanup(stop)
+	return leads, stop
+}
+
+func awaitLoads(t *testing.T, want int32, loads ...*atomic.Int32) {
+	t.Helper()
+	for _, load := range loads {
+		require.Eventually(t, func() bool { return load.Load() == want }, time.Minute, 10*time.Millisecond)
+	}
+}
+
+// See rule Batches and rule Balance.
+func TestShardsAreSpreadInBatches(t *testing.T) {
+	config := filepath.Join(t.TempDir(), "journald.yaml")
+	require.NoError(t, os.WriteFile(config, []byte("groups: [{name: g, policy: {election: managed, balance: even, lease: {duration: 2m}}}]"), 0o600))
+	s := serve(t, "--data", t.TempDir(), "--config", config, "--nats-listen", "127.0.0.1:0")
+	a, stopA := startShards(t, s.url, "a")
+	awaitLoads(t, shards, a)
+	b, _ := startShards(t, s.natsURL(), "b")
+	awaitLoads(t, shards/2, a, b)
+	require.Equal(t, shards/2, strings.Count(s.must("get", "events", "g", "--kind", "yield", "-o", "json"), `"balances"`))
+	stopA()
+	awaitLoads(t, shards, b)
+
+	s.must("verify")
+	require.Contains(t, s.must("history", "g"), "yielded: a leads 100 components, and b leads 0")
+
+	// A released client reads this metadata when it connects, and then asks journald.
+	conn, err := nats.Connect(s.natsURL())
+	require.NoError(t, err)
+	defer conn.Close()
+	js, err := jetstream.New(conn)
+	require.NoError(t, err)
+	stream, err := js.Stream(t.Context(), natslog.Name)
+	require.NoError(t, err)
+	require.NotEmpty(t, stream.CachedInfo().Config.Metadata[natsapi.GatewayMetadata])
+
+	request, err := http.NewRequestWithContext(t.Context(), http.MethodGet, "http://journald/v1/groups/g/components/shard-0/leader", nil)
+	require.NoError(t, err)
+	response, err := natsapi.Transport{Conn: conn}.RoundTrip(request)
+	require.NoError(t, err)
+	defer response.Body.Close()
+	body, err := io.ReadAll(response.Body)
+	require.NoError(t, err)
+	require.Contains(t, string(body), `"candidate":"b"`)
+}

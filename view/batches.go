@@ -1,0 +1,225 @@
+package view
+
+import (
+	"container/heap"
+	"time"
+
+	"github.com/leadership-journal/journald/journal"
+	"github.com/leadership-journal/journald/policy"
+)
+
+// A group begins with one decision at a time, which any change of the group makes void.
+// Released clients over NATS know nothing else. A large or busy group goes over to batches
+// for good once it has no such client (rule Batches). A decision then states the newest
+// record that it has seen, and is void only if a later one has concerned it.
+
+const (
+	// A group needs batches from largeGroup components on, or after manyVoid void
+	// records in a row.
+	largeGroup, manyVoid = 32, 6
+
+	// maxBatchEvents keeps a batch below JetStream's limit of 1,000.
+	maxBatchEvents = 960
+
+	// maxBatchYields is lower. A component has no leader from its release on, so more yields
+	// at once would only make each of them wait longer for the grant.
+	maxBatchYields = 100
+
+	// mayReturnWithin is how long a client that folds the old rules is waited for, when
+	// it has left or fallen silent.
+	mayReturnWithin = time.Hour
+
+	// alertsEvery is how often a backlog of elections is searched for alerts.
+	alertsEvery = time.Second
+)
+
+// tracksChanges reports whether the current part of the journal was written under
+// version 4 of the [Rules], or a later one.
+func (g *Group) tracksChanges() bool { return g.rulesVersion >= 4 }
+
+// NeedsRedirect reports whether Decide has met a group that needs batches, or has them.
+// See [Liveness.Redirected].
+func (v *View) NeedsRedirect() bool { return v.queue.needsRedirect }
+
+// decidesInBatches reports whether the next decisions about a group are a batch.
+func (v *View) decidesInBatches(g *Group, now time.Time, live Liveness) bool {
+	isBalanced := g.isBalanced()
+	needsBatches := g.Batched || isBalanced || len(g.Components) >= largeGroup || g.queue.voidInARow >= manyVoid
+	if !g.tracksChanges() || !needsBatches {
+		return false
+	}
+	v.queue.needsRedirect = true
+	return g.Batched || ((live.Redirected || isBalanced) && !g.mayHaveOldClient(now, live))
+}
+
+func (g *Group) mayHaveOldClient(now time.Time, live Liveness) bool {
+	for _, k := range g.Candidates {
+		goneSince := live.Stale[k.holderKey(g)]
+		if k.Joined == 0 {
+			goneSince = k.LeftAt
+		}
+		isGone := (k.Joined == 0 || !goneSince.IsZero()) && now.Sub(goneSince) > mayReturnWithin
+		if !k.KnowsBatches && !isGone {
+			return true
+		}
+	}
+	return false
+}
+
+// decideBatch returns decisions about a group that don't depend on each other. Their
+// components stay in the queue, like that of a single decision.
+func (v *View) decideBatch(g *Group, now time.Time, live Liveness) (batch []Proposal) {
+	mayMove := g.isBalanced() && g.queue.isGroupQueued
+	var decided []queued
+	for events, yields := 0, 0; events < maxBatchEvents && yields < maxBatchYields; {
+		p := v.decideGroup(g, now, live)
+		if p == nil {
+			break
+		}
+		batch, events = append(batch, *p), events+len(p.Data)
+		if live.Singly || p.Component == "" || g.changesHolder(p, now) {
+			break // it concerns other components
+		}
+		if _, isYield := p.Data[0].(*journal.Yield); isYield {
+			yields++
+		}
+		g.planLoad(p)
+		decided = append(decided, heap.Pop(&g.queue.components).(queued))
+	}
+
+	g.index.plannedLoad = nil
+	if mayMove && batch == nil {
+		batch = v.decideMoves(g, now, live)
+	}
+	if mayMove && batch != nil {
+		v.queue.add(g, nil)
+	}
+	for _, entry := range decided {
+		heap.Push(&g.queue.components, entry)
+		v.queue.groups[g] = struct{}{}
+	}
+	return batch
+}
+
+// electability is the part of a candidate's state that the end of its term can change.
+type electability struct{ isHeldDown, hasPassed, isByTime, hasLostLease bool }
+
+func (g *Group) electabilityOf(k *Candidate, now time.Time) (e electability) {
+	if _, e.isHeldDown = g.HeldDownAt(k, now); e.isHeldDown {
+		e.hasPassed, e.isByTime = k.HeldDown.Passed, k.HeldDown.ByTime
+	}
+	e.hasLostLease = k.hasLostLease()
+	return e
+}
+
+// changesHolder reports whether a decision ends a term in a way that counts for the holder's
+// other components. Of many such decisions only the first does.
+func (g *Group) changesHolder(p *Proposal, now time.Time) bool {
+	revoke, isRevoke := p.Data[0].(*journal.Revoke)
+	if !isRevoke {
+		return false
+	}
+	t := g.Components[p.Component].Term
+	k := g.Candidates[t.Candidate]
+	if k == nil {
+		return false
+	}
+	after, next := *k, k.Spoke+1
+	after.penalize(t, revoke, next, now)
+	after.holdDownAfterYield(t, next, now)
+	return g.electabilityOf(&after, now) != g.electabilityOf(k, now)
+}
+
+// changeHolder makes a change to the holder of a term that ends, and queues the holder's
+// components if it has made one.
+func (f *recordApplier) changeHolder(k *Candidate, change func() bool) {
+	before := f.group.electabilityOf(k, f.view.time)
+	isOneOfMany := f.seen != 0 && f.group.Policy.Election == policy.Managed
+	if change() && (!isOneOfMany || f.group.electabilityOf(k, f.view.time) != before) {
+		f.queueComponentsOfCandidate(k)
+	}
+}
+
+// IsOutdated reports whether a record has overtaken a decision about a component, or about
+// the group itself if c is nil (rule StaleDecision).
+func (g *Group) IsOutdated(c *Component, d *journal.Decision) bool {
+	switch {
+	case d.Seen == 0 || !g.tracksChanges():
+		return d.Basis != g.Version
+	case c == nil:
+		return g.Changed > d.Seen
+	}
+	return c.Changed > d.Seen
+}
+
+// noteChange stores that the record has changed the input of the decisions about a component,
+// or about the group itself if c is nil. A decision that another one may follow in its batch must not
+// outdate that one, so it counts as if it were as old as the batch.
+func (f *recordApplier) noteChange(c *Component) {
+	if !f.raisesGroupVersion || !f.group.tracksChanges() {
+		return
+	}
+	changed := f.record.Sequence
+	switch f.record.Event.Data.(type) {
+	case *journal.Revoke, *journal.Hold, *journal.Stale:
+		if f.seen != 0 && c == f.component {
+			changed = f.seen
+		}
+	}
+	if c == nil {
+		f.group.Changed = changed
+	} else {
+		c.Changed = changed
+	}
+}
+
+// decideAlerts returns alerts that wait behind a backlog of other decisions. If there are
+// some, they take turns with those.
+func (v *View) decideAlerts(g *Group, now time.Time, live Liveness, isBatch bool) (alerts []Proposal) {
+	q := &g.queue
+	switch {
+	case len(q.components) < largeGroup:
+		q.alertsAt = time.Time{}
+		return nil
+	case q.alertsAt.IsZero():
+		q.alertsAt = now.Add(alertsEvery)
+	}
+	if hadTurn := q.hadAlerts; hadTurn || now.Before(q.alertsAt) {
+		q.hadAlerts = false
+		return nil
+	}
+
+	for _, entry := range q.components {
+		d := decider{group: g, component: entry.Component, now: now, liveness: live}
+		if d.applyRules(alertRules(g.rulesVersion)); d.decidedEvents == nil {
+			continue
+		}
+		q.hadAlerts, alerts = true, append(alerts, *d.proposal())
+		if !isBatch || len(alerts) == maxBatchEvents/2 {
+			break
+		}
+	}
+	if !q.hadAlerts {
+		q.alertsAt = now.Add(alertsEvery)
+	}
+	return alerts
+}
+
+// OldestDue returns the time since which the oldest change waits for [View.Decide] and for the
+// record of its decision. It is zero if none does.
+func (v *View) OldestDue() (since time.Time) {
+	note := func(at time.Time) {
+		if since.IsZero() || at.Before(since) {
+			since = at
+		}
+	}
+	for g := range v.queue.groups {
+		if g.queue.isGroupQueued {
+			note(g.queue.groupQueuedAt)
+		}
+		for _, entry := range g.queue.components {
+			note(entry.since.time())
+		}
+	}
+	return since
+}
