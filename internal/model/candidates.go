@@ -351,12 +351,16 @@ func (m *Model) successors(c *component, order *transfer) (candidates []*candida
 			candidates = append(candidates, k)
 		}
 	}
-	slices.SortFunc(candidates, byPriority)
+	slices.SortFunc(candidates, m.byPriority)
 	return candidates
 }
 
-// byPriority sorts candidates by descending priority, and then in the order in
-// which they joined.
-func byPriority(a, b *candidate) int {
-	return cmp.Or(cmp.Compare(b.priority, a.priority), cmp.Compare(a.joinSequence, b.joinSequence))
+// byPriority sorts candidates by descending priority, and then byLoad.
+func (m *Model) byPriority(a, b *candidate) int {
+	return cmp.Or(cmp.Compare(b.priority, a.priority), m.byLoad(a, b))
+}
+
+// byLoad sorts candidates by their loads, and then in the order in which they joined.
+func (m *Model) byLoad(a, b *candidate) int {
+	return cmp.Or(cmp.Compare(m.load(a), m.load(b)), cmp.Compare(a.joinSequence, b.joinSequence))
 }

@@ -56,6 +56,8 @@ func (m *Model) termDecisions(c *component) (due []string) {
 
 	if to, ok := m.yieldDue(c); ok {
 		due = append(due, fmt.Sprintf("yield %s to %s", t.session, to))
+	} else if k := m.moveDue(c); k != nil {
+		due = append(due, fmt.Sprintf("yield %s to %s", t.session, k.name))
 	}
 	if !m.isManaged() {
 		return due

@@ -186,7 +186,7 @@ func (m *Model) elect(c *component, old *term, reason string) *candidate {
 			cmp.Compare(healthSortKey(a), healthSortKey(b)),
 			cmp.Compare(boolToInt(isHolder(a, old)), boolToInt(isHolder(b, old))),
 			cmp.Compare(boolToInt(m.isHeldDown(a)), boolToInt(m.isHeldDown(b))),
-			byPriority(a, b))
+			m.byPriority(a, b))
 	})
 }
 

@@ -103,6 +103,7 @@ type yield struct {
 	at       time.Time
 	to       string
 	transfer *transfer // nil if the reason is the leader's health
+	balances bool      // it counts as a transfer, without a hold-down
 }
 
 // transfer is an operator's order to move leadership.

@@ -107,7 +107,7 @@ func (m *Model) endTerm(c *component, reason string) {
 	if k.incarnation != t.Incarnation {
 		return // the process that held the term is gone
 	}
-	if t.yield != nil {
+	if t.yield != nil && !t.yield.balances {
 		k.heldDown = &holdDown{
 			since:                 m.now,
 			endsWithoutHealthPass: t.yield.transfer != nil,
@@ -230,7 +230,11 @@ func (m *Model) yield(c *component, d *journal.Yield) {
 		order = nil
 	}
 
-	c.term.yield = &yield{at: m.now, to: d.To, transfer: order}
+	if d.Balances {
+		order = &transfer{to: d.To}
+	}
+
+	c.term.yield = &yield{at: m.now, to: d.To, transfer: order, balances: d.Balances}
 	if order == nil && !c.term.grantedWhileUnfit {
 		c.yieldTimes = append(c.yieldTimes, m.now)
 	}
