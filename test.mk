@@ -119,7 +119,7 @@ CHAOS_RUN ?= Etcd
 else ifneq ($(CHAOS),full)
 $(error CHAOS is full, etcd or empty)
 endif
-CHAOS_RUN ?= Loss|Mix|Growth|Fault|Replacement|Majority|Restart|Upgrade|Import|Slip|Slowness|Truth
+CHAOS_RUN ?= Loss|Mix|Growth|Fault|Replacement|Majority|Restart|Upgrade|Import|Slip|Slowness|Truth|Fleet
 CHAOS_LOSSES ?= 50
 CHAOS_RESTARTS ?= 20
 CHAOS_ROUNDS ?= 6
