@@ -59,7 +59,7 @@ type Entry struct {
 	// Since is the start of a period that ends with this entry. For a gap
 	// or an unconfirmed term, it is not before the start of the range.
 	Since  time.Time       `json:"since,omitzero"`
-	Lasted policy.Duration `json:"lasted,omitzero"` // duration from Since to Time
+	Lasted policy.Duration `json:"lasted,omitzero"` // of that period; a gap may be found after its end
 	Open   bool            `json:"open,omitzero"`   // the period has not ended at the end of the range
 
 	// BoundedUntil is set for a gap that begins with the old leader's last

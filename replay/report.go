@@ -131,7 +131,7 @@ func (t *Timeline) reportTermEnded(r *journal.Record, state *componentState) {
 		reason = d.Reason
 	}
 	if !t.stateBefore.termConfirmed {
-		t.reportUnconfirmedPeriod(state, term)
+		t.reportUnconfirmedPeriod(state, term, t.reportTime())
 	}
 
 	// The holder stopped leading some time before journald revoked its
@@ -167,8 +167,9 @@ func (t *Timeline) countUnmeasured(r *journal.Record, state *componentState, ter
 			t.incrementIfInRange(&state.Unmeasured)
 		}
 	case *journal.Grant:
-		if !term.Released && d.Candidate != term.Candidate {
-			t.incrementIfInRange(&state.Unmeasured)
+		if !term.Released && d.Candidate != term.Candidate && t.hasReachedRange {
+			state.Unmeasured++
+			state.unmeasuredEpoch = term.Epoch
 		}
 	}
 }
@@ -198,8 +199,8 @@ func (t *Timeline) reportTermConfirmed(state *componentState, c *view.Component)
 	wasConfirmed := isSameTerm(t.stateBefore.term, term) && t.stateBefore.termConfirmed
 	if !wasConfirmed {
 		if !c.FromObserver() { // an observer backdates both grant and confirmation
-			t.reportUnconfirmedPeriod(state, term)
-			confirmed.Lasted = t.elapsedSince(term.Since)
+			t.reportUnconfirmedPeriod(state, term, t.reportTime())
+			confirmed.Lasted = policy.Duration(max(t.reportTime().Sub(term.Since), 0))
 		}
 		t.incrementIfInRange(&state.Confirmed)
 		confirmed.Attempts = max(state.confirmAttempts, 1)
@@ -268,6 +269,10 @@ func (t *Timeline) updateGap(state *componentState, c *view.Component) {
 func (t *Timeline) reportLateGap(state *componentState, gap *view.LateGap) {
 	if gap == nil {
 		return
+	}
+	if state.unmeasuredEpoch == gap.Epoch {
+		state.Unmeasured--
+		state.unmeasuredEpoch = 0
 	}
 	period := view.Period{Since: t.clampToRange(gap.Since), Until: gap.Until}
 	if state.ledSince.IsZero() || state.ledSince.After(gap.Since) {

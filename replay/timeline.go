@@ -96,6 +96,9 @@ type componentKey struct{ group, component string }
 type componentState struct {
 	Totals
 
+	// unmeasuredEpoch is that of the last superseded term in Unmeasured. A late gap may date its end.
+	unmeasuredEpoch uint64
+
 	gapSince               time.Time // start of the current gap, or zero
 	ledSince               time.Time // start of the current work of leaders, or zero
 	gapCause               string
@@ -457,7 +460,7 @@ func (t *Timeline) reportOpenGapAndTerm(state *componentState, at time.Time) {
 		t.addLed(state, g.Components[state.Component], at)
 	}
 	if !term.Confirmed {
-		t.reportUnconfirmedPeriod(state, term)
+		t.reportUnconfirmedPeriod(state, term, t.entryTemplate.Time)
 	}
 	if !hasGap {
 		t.emitEntry(kindTermBegan, Entry{
@@ -547,11 +550,19 @@ func (t *Timeline) emitGap(gap *unreportedGap) {
 	t.entryTemplate.Component, t.entryTemplate.Open = savedComponent, savedOpen
 }
 
+// reportTime returns the time at which the current record counts for a service (rule ReportedTime).
+func (t *Timeline) reportTime() time.Time {
+	if t.view.Rules() >= 3 {
+		return t.eventOccurredAt
+	}
+	return t.entryTemplate.Time
+}
+
 // reportUnconfirmedPeriod reports a period in which the holder of a term had
 // not confirmed its address.
-func (t *Timeline) reportUnconfirmedPeriod(state *componentState, term *view.Term) {
+func (t *Timeline) reportUnconfirmedPeriod(state *componentState, term *view.Term, until time.Time) {
 	since := t.clampToRange(term.Since)
-	lasted := t.elapsedSince(since)
+	lasted := policy.Duration(until.Sub(since))
 	if !t.hasReachedRange || lasted <= 0 {
 		return
 	}

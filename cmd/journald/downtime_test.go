@@ -135,6 +135,7 @@ func TestOutputsAgreeOnDowntime(t *testing.T) {
 			require.Equal(t, since, replayed.Entries[0].Since)
 			require.EqualValues(t, 18*time.Second, replayed.Entries[0].Lasted)
 
+			require.Contains(t, oneLine(p.run("replay", "--gaps").out), "ns/lock: no leader for 18s in total, in 1 gap.")
 			require.Contains(t, oneLine(p.must("why", "ns/lock")), "nobody is known to have led for 18s")
 			p.awaitText("/metrics", `journald_leaderless_seconds_total{component="lock",group="ns"} 18`+"\n")
 			p.awaitText("/v1/timeline?from="+p.at(0), fmt.Sprintf(`"gaps":[{"since":%q,"until":%q}]`, p.at(10), p.at(28)))

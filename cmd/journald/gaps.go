@@ -87,7 +87,7 @@ func gapSummary(c *replay.Totals) string {
 	switch {
 	case c.Gaps > 0 && c.Unmeasured > 0:
 		text = fmt.Sprintf("%s/%s: no leader for at least %s, in %s",
-			c.Group, c.Component, roundDuration(c.Leaderless),
+			c.Group, c.Component, roundDuration(c.Leaderless-c.Uncertain),
 			plural(c.Gaps, "gap"))
 	case c.Gaps == 0 && c.Unmeasured > 0:
 		text = fmt.Sprintf("%s/%s: no known time without a leader", c.Group, c.Component)
