@@ -460,6 +460,7 @@ func TestKilledReporterEndsAtItsLastHeartbeat(t *testing.T) {
 	running, killed := w.startCandidate("a"), w.startCandidate("b")
 	w.append("rest", &journal.Grant{Candidate: "a", Session: "1"})
 	w.append("rest", &journal.Grant{Candidate: "b", Session: "2", Follows: "1"})
+	w.append("observed", &journal.Grant{Candidate: "b", Session: "2"})
 	awaitRenewals := func(k *candidate, n int) {
 		_, before := k.lastRenewal()
 		require.Eventually(t, func() bool { _, now := k.lastRenewal(); return now >= before+n }, time.Minute, 10*time.Millisecond)
@@ -467,6 +468,12 @@ func TestKilledReporterEndsAtItsLastHeartbeat(t *testing.T) {
 	awaitRenewals(killed, 5)
 	killed.stopRenewing()
 	awaitRenewals(running, 3)
+	w.append("observed", &journal.Grant{Candidate: "a", Session: "3", Follows: "2"})
+	lock := event("lock", "observed", &journal.Watch{Target: "kubernetes"})
+	lock.Source = "observer/kubernetes"
+	_, err := w.log.Append(t.Context(), lock)
+	require.NoError(t, err)
+	awaitRenewals(running, 2)
 	w.append("rest", &journal.Grant{Candidate: "a", Session: "3", Follows: "2"})
 
 	var terms []view.Session
@@ -477,4 +484,6 @@ func TestKilledReporterEndsAtItsLastHeartbeat(t *testing.T) {
 	last, _ := killed.lastRenewal()
 	require.WithinDuration(t, last, terms[1].Period().Until, time.Second)
 	require.Equal(t, terms[1].Period().Since, terms[2].Period().Until, "a holder that runs was only overtaken")
+	p.Read(func(v *view.View) { terms, _ = v.Group("g").Components["observed"].TermHistory() })
+	require.Equal(t, terms[0].Period().Since, terms[1].Period().Until, "an observer dates that end")
 }

@@ -25,8 +25,7 @@ type supersededTerm struct {
 	interval  time.Duration // between two heartbeats
 }
 
-// openReportedTerm returns the term that a record would supersede, or nil. It leaves out
-// those with an observer, which knows their ends better. The caller must hold p.mu.
+// openReportedTerm returns the term that a record would supersede, or nil. The caller must hold p.mu.
 func (p *Projector) openReportedTerm(r *journal.Record) *supersededTerm {
 	d, isGrant := r.Event.Data.(*journal.Grant)
 	if !isGrant || p.cfg.Alive == nil || !p.core.Active() || p.core.View().Rules() < 3 {
@@ -37,8 +36,7 @@ func (p *Projector) openReportedTerm(r *journal.Record) *supersededTerm {
 		return nil
 	}
 	c := g.Components[r.Event.Component]
-	if c == nil || c.Term == nil || c.Term.Session == d.Session || c.Term.Incarnation == "" || !c.Term.StoppedAt().IsZero() ||
-		c.FromObserver() || (c.Handover != nil && c.Handover.ObservedLock != nil) {
+	if c == nil || c.Term == nil || c.Term.Session == d.Session || c.Term.Incarnation == "" || !c.Term.StoppedAt().IsZero() || c.FromObserver() {
 		return nil
 	}
 	return &supersededTerm{
@@ -59,8 +57,11 @@ func (p *Projector) dateKill(ctx context.Context, t *supersededTerm) {
 		if proof.until.IsZero() || !p.byLogClock(proof.heardAt).Before(t.until) {
 			return
 		}
-		since := p.byLogClock(proof.until).UTC()
-		if s := v.Group(t.holder.Group).Components[t.component].SupersededAfter(since); s != nil && s.Epoch == t.epoch {
+		c, since := v.Group(t.holder.Group).Components[t.component], p.byLogClock(proof.until).UTC()
+		if c.Handover != nil && c.Handover.ObservedLock != nil {
+			return // an observer knows the end better
+		}
+		if s := c.SupersededAfter(since); s != nil && s.Epoch == t.epoch {
 			// A holder that is only cut off from journald may have worked until the next grant.
 			gap = &journal.Watch{Target: proofsPosition, Gap: true, Since: since, Until: s.Period().Until, Vacant: journal.EndLapsed}
 		}
