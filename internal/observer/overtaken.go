@@ -3,6 +3,7 @@ package observer
 import (
 	"cmp"
 	"context"
+	"errors"
 	"slices"
 	"time"
 
@@ -14,6 +15,7 @@ import (
 
 // correctOvertakenRevoke follows the revoke of the term with an epoch. A service's grant
 // may have come first: that of the successor, or the holder's own, which has renamed the term.
+// So may the holder's own revoke.
 func (r *Recorder) correctOvertakenRevoke(ctx context.Context, e *Election, epoch, revoke uint64) error {
 	if err := r.journal.await(ctx, revoke); err != nil {
 		return err
@@ -25,7 +27,7 @@ func (r *Recorder) correctOvertakenRevoke(ctx context.Context, e *Election, epoc
 		}
 	})
 	if renamed == nil {
-		return r.recordLateGap(ctx, e)
+		return errors.Join(r.recordLateStop(ctx, e), r.recordLateGap(ctx, e))
 	}
 	acks, err := r.appendEvents(ctx, e.Key, cmp.Or(e.Since, time.Now()), renamed)
 	if err != nil {

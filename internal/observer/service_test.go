@@ -290,3 +290,24 @@ func TestLapseEndsARenamedTerm(t *testing.T) {
 		require.WithinDuration(t, renewed, history(j)[0].Period().Until, 0)
 	})
 }
+
+// A thawed service reports its stop just as the observer finds the lapse.
+func TestStopThatOvertakesTheLapseIsUnknown(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		j := observertest.InMemory(t)
+		log := &overtakingLog{Log: j.Log(), first: func() { report(j, "a", &journal.Revoke{Session: "own-a", Reason: "lost"}) }}
+		r := observer.NewRecorder("kubernetes", &observer.Journal{Log: log, Read: j.Read}, nil)
+		reportTerm(j, "a")
+		record(t, r, heldBy("a", "1", time.Now()))
+		renewed := time.Now().Add(10 * time.Second)
+		sleep.For(t.Context(), time.Minute)
+
+		record(t, r, expired(renewed))
+		j.Read(func(v *view.View) {
+			g := v.Group(lock.Group)
+			unknown := g.UnobservedPeriods(g.Components[lock.Component])
+			require.Len(t, unknown, 1)
+			require.WithinDuration(t, renewed, unknown[0].Since, 0)
+		})
+	})
+}
