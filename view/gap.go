@@ -43,6 +43,8 @@ type TermNotes struct {
 	Follows string `json:"follows,omitzero"`
 	// Exclusion is the sequence of an exclusion that the elector has not heeded.
 	Exclusion uint64 `json:"exclusion,omitzero"`
+	// IsLastResort is set if it has won after the alert NoLeader, since no other did.
+	IsLastResort bool `json:"lastResort,omitzero"`
 	// Lapsed is set if the holder's lease has expired, and nobody could follow.
 	Lapsed bool `json:"lapsed,omitzero"`
 	// UnfitStandbys is that of the last [journal.Ready].

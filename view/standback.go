@@ -88,6 +88,7 @@ func (f *recordApplier) noteExcludedWinner(holder *Candidate) {
 	c := f.component
 	if holder.Excluded && f.group.datesWork() && f.group.Policy.Election != policy.Managed && c.handoverState().ForcedTo != holder.Name {
 		c.Term.mutableNotes().Exclusion = holder.ExcludedBy
+		c.Term.Notes.IsLastResort = isAlertActive(c.Alerts, alertNoLeader)
 	}
 }
 
@@ -99,7 +100,12 @@ func (d *decider) yieldIfExcluded() {
 		return
 	}
 	// Taking the lock away would cost a lease of downtime for a leader that works.
-	if successor := d.bestSuccessor(); successor != "" && d.isYieldAllowed() && !d.group.YieldsByLockSeizure(d.component) {
+	successor := d.bestSuccessor()
+	// One elector may decide several components. If no other candidate has contended, they may all be dead.
+	if slices.ContainsFunc(d.group.LedBy(t.Candidate), func(c *Component) bool { return c.Term.notes().IsLastResort }) {
+		successor = d.group.bestSuccessorIf(d.component, d.now, func(k *Candidate) bool { return k.JoinedAnew > t.Epoch })
+	}
+	if successor != "" && d.isYieldAllowed() && !d.group.YieldsByLockSeizure(d.component) {
 		d.orderYield(successor, t.Candidate+" was excluded when it was granted leadership", t.notes().Exclusion, t.Epoch)
 	}
 }

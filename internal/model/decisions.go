@@ -127,6 +127,9 @@ func (m *Model) yieldDue(c *component) (to string, due bool) {
 	mustYield := (t.grantedWhileUnfit && !m.paused) || (m.isFailing(holder) && !rateLimited)
 	successors := m.aliveCandidates(m.successors(c, nil))
 	isUnwanted := t.grantedWhileExcluded && holder.excluded && !rateLimited && !m.paused
+	if t.grantedAsLastResort && !mustYield {
+		successors = slices.DeleteFunc(successors, func(k *candidate) bool { return k.joinSequence < t.epoch })
+	}
 	if len(successors) > 0 && (mustYield && !t.forcedByOperator || isUnwanted) {
 		return successors[0].name, true
 	}

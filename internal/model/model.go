@@ -92,6 +92,7 @@ type term struct {
 	released             bool
 	grantedWhileUnfit    bool // granted after a failed health run, with no pass since
 	grantedWhileExcluded bool // by an external elector, and not by force
+	grantedAsLastResort  bool // while the alert NoLeader was active
 	forcedByOperator     bool // forced in by an operator, and exempt from health yields
 	electedWhileFailing  bool // elected while failing, for lack of a better candidate
 	yieldBlocked         bool // the holder is failing, but its yield is blocked

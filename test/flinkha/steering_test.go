@@ -40,6 +40,7 @@ func ordersOnKubernetes(t *testing.T) {
 		t.Name(), took.Round(100*time.Millisecond))
 	a.requireNoPause()
 	a.finish()
+	require.Empty(t, a.managers[excluded].log.Containing("was excluded when it was granted"), "nobody else can lead")
 }
 
 func ordersOnZooKeeper(t *testing.T) {
