@@ -94,6 +94,9 @@ func (l *ObservedLock) matchesTermHolder(c *Component) bool {
 	if l.Holder.Session == c.Term.Session || HoldsLock(c.Term.Candidate, l.Holder) {
 		return true
 	}
+	if n := len(c.Sessions); n > 0 && c.Term.notes().Continues != 0 && strings.HasPrefix(c.Sessions[n-1].ID, l.Holder.Session) {
+		return true // the term has had the lock's names
+	}
 	address := cmp.Or(l.Holder.Address, l.Holder.Candidate)
 	return c.Term.Confirmed && c.Leader() != nil && c.Leader().Address == address
 }

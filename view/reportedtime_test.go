@@ -111,3 +111,13 @@ func TestLateGrantCoversNoLapsedLock(t *testing.T) {
 		require.Equal(t, wantDelay, l.now.Sub(l.Group("g").Components["lock"].Term.Since))
 	}
 }
+
+// After a restart the observer reports the lock of a term that a service has renamed (rule LockComparison).
+func TestRenamedTermMatchesItsLock(t *testing.T) {
+	l := newVacantLock(t)
+	l.add("observer/kubernetes", 0, &journal.Grant{Candidate: "pod-2_xyz", Session: "lock"})
+	l.add("candidate/web-2", 0, &journal.Grant{Candidate: "web-2", Session: "own"})
+	l.add("candidate/web-2", 0, &journal.Confirm{Candidate: "web-2", Session: "own", Address: "web-2", Attempt: 1})
+	l.add("observer/kubernetes", 0, &journal.Watch{Target: "kubernetes", Entry: &journal.LeaderInfo{Candidate: "pod-2_xyz", Session: "lock"}})
+	require.Empty(t, l.Decide(l.now.Add(2*time.Minute), view.Liveness{}, neverBusy))
+}
