@@ -18,9 +18,9 @@ func (g *Group) isBalanced() bool {
 	return g.Policy.Balance == policy.Even && g.Policy.Election == policy.Managed && g.tracksChanges()
 }
 
-// loadOf returns the number of components that a candidate leads once all yields, and the
+// Load returns the number of components that a candidate leads once all yields, and the
 // batch that is being decided, are carried out. It is 0 in a group without balance.
-func (g *Group) loadOf(k *Candidate) int {
+func (g *Group) Load(k *Candidate) int {
 	if !g.isBalanced() {
 		return 0
 	}
@@ -95,7 +95,7 @@ func (g *Group) nextMove(now time.Time, live Liveness, moved map[*Component]bool
 	slices.SortFunc(available, func(a, b *Candidate) int { return g.compareLoads(b, a) })
 
 	for _, holder := range available {
-		if g.loadOf(holder) < g.loadOf(available[len(available)-1])+2 {
+		if g.Load(holder) < g.Load(available[len(available)-1])+2 {
 			break
 		}
 		// The oldest term goes first, so that no component moves again and again.
@@ -103,7 +103,7 @@ func (g *Group) nextMove(now time.Time, live Liveness, moved map[*Component]bool
 		for _, c := range led {
 			d := decider{group: g, component: c, now: now, liveness: live}
 			next := d.successorForBalance()
-			if moved[c] || next == nil || g.loadOf(holder) < g.loadOf(next)+2 {
+			if moved[c] || next == nil || g.Load(holder) < g.Load(next)+2 {
 				continue
 			}
 			if g.index.incoming[next.Name] > 0 || g.index.plannedLoad[next.Name] > 0 {
@@ -144,7 +144,7 @@ func (d *decider) yieldForBalance() {
 	}
 	g, t := d.group, d.component.Term
 	reason := fmt.Sprintf("%s leads %d components, and %s leads %d",
-		t.Candidate, g.loadOf(g.Candidates[t.Candidate]), next.Name, g.loadOf(next))
+		t.Candidate, g.Load(g.Candidates[t.Candidate]), next.Name, g.Load(next))
 	d.decidedEvents = []journal.Data{&journal.Yield{Session: t.Session, Reason: reason, To: next.Name, Balances: true}}
 	d.causeSequences = []uint64{min(t.Epoch, next.Joined), max(t.Epoch, next.Joined)}
 }
@@ -162,5 +162,5 @@ func (d *decider) awaitHoldDowns() {
 
 // compareLoads puts the candidate with the lower load first, or else the one that joined first.
 func (g *Group) compareLoads(a, b *Candidate) int {
-	return cmp.Or(cmp.Compare(g.loadOf(a), g.loadOf(b)), cmp.Compare(a.Joined, b.Joined))
+	return cmp.Or(cmp.Compare(g.Load(a), g.Load(b)), cmp.Compare(a.Joined, b.Joined))
 }

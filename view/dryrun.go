@@ -52,7 +52,8 @@ type Eligibility struct {
 	Priority  int        `json:"priority"`
 	Obstacles []Obstacle `json:"obstacles,omitempty"`
 
-	joinSequence uint64 // sequence of the candidate's join, which breaks ties
+	load         int    // these two break ties
+	joinSequence uint64 // sequence of the candidate's join
 }
 
 // DryRun returns the effect that an event would have as the next record, at the
@@ -224,6 +225,7 @@ func (g *Group) RankCandidates(c *Component, now time.Time, live Liveness) []Eli
 			Candidate:    name,
 			Priority:     k.Priority,
 			Obstacles:    g.Obstacles(c, k, now, live),
+			load:         g.Load(k),
 			joinSequence: k.Joined,
 		})
 	}
@@ -231,13 +233,13 @@ func (g *Group) RankCandidates(c *Component, now time.Time, live Liveness) []Eli
 	return ranking
 }
 
-// compare sorts the candidates that can take over first, by priority and then
+// compare sorts the candidates that can take over first, by priority, load and then
 // by the order of their joins. The others follow by name.
 func (a Eligibility) compare(b Eligibility) int {
 	aFit, bFit := len(a.Obstacles) == 0, len(b.Obstacles) == 0
 	switch {
 	case aFit && bFit:
-		return cmp.Or(cmp.Compare(b.Priority, a.Priority), cmp.Compare(a.joinSequence, b.joinSequence))
+		return cmp.Or(cmp.Compare(b.Priority, a.Priority), cmp.Compare(a.load, b.load), cmp.Compare(a.joinSequence, b.joinSequence))
 	case aFit:
 		return -1
 	case bFit:

@@ -27,7 +27,7 @@ type termIndex struct {
 	overlapsByCandidate map[string]map[*Component]bool
 
 	// The numbers of open yields to and from each candidate, and the change of its load by
-	// the batch that is being decided. See loadOf.
+	// the batch that is being decided. See Load.
 	incoming, outgoing, plannedLoad map[string]int
 }
 

@@ -72,12 +72,16 @@ func TestShardsAreSpreadInBatches(t *testing.T) {
 	awaitLoads(t, shards, a)
 	b, _ := startShards(t, s.natsURL(), "b")
 	awaitLoads(t, shards/2, a, b)
-	require.Equal(t, shards/2, strings.Count(s.must("get", "events", "g", "--kind", "yield", "-o", "json"), `"balances"`))
+	yields := s.must("get", "events", "g", "--kind", "yield", "-o", "json")
+	require.Equal(t, shards/2, strings.Count(yields, `"balances"`))
+	require.Contains(t, yields, "a leads 100 components, and b leads 0")
+	s.must("pause", "g", "--reason", "test")
 	stopA()
+	require.Contains(t, oneLine(s.run("why", "g/shard-99", "--candidate", "b").out), "pause")
+	s.must("resume", "g", "--reason", "test")
 	awaitLoads(t, shards, b)
 
 	s.must("verify")
-	require.Contains(t, s.must("history", "g"), "yielded: a leads 100 components, and b leads 0")
 
 	// A released client reads this metadata when it connects, and then asks journald.
 	conn, err := nats.Connect(s.natsURL())

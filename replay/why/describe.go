@@ -95,7 +95,7 @@ func describeWatch(d *journal.Watch) string {
 	if d.Entry == nil {
 		return d.Target + " was seen to show nothing"
 	}
-	s := fmt.Sprintf("%s was seen to show %s, session %s", d.Target, d.Entry.Address, d.Entry.Session)
+	s := fmt.Sprintf("%s was seen to show %s, session %s", d.Target, cmp.Or(d.Entry.Address, d.Entry.Candidate), d.Entry.Session)
 	if d.Holder != "" {
 		s += ", with the lock held by " + d.Holder
 	}

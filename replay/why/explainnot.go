@@ -239,7 +239,9 @@ func (b *answerBuilder) addFit(cand *view.Candidate) {
 	joined := b.recordName(cand.JoinedAnew)
 	cited := []citation{{cand.JoinedAnew, "it may lead"}}
 	switch term := b.component.Term; {
-	case term != nil:
+	case b.group.Paused && b.group.Policy.Election == policy.Managed && (term == nil || term.Released):
+		b.addPoint("fit", cited, "Only the pause keeps %s (joined by %s) from being elected.", cand.Name, joined)
+	case term != nil && !term.Released:
 		cited = append(cited, citation{term.Epoch, "it opened the term"})
 		b.addPoint("fit", cited,
 			"Nothing keeps %s (joined by %s) from taking over, but %s leads since record %d: "+
@@ -266,6 +268,8 @@ func (b *answerBuilder) addFit(cand *view.Candidate) {
 		advantage := "joined earlier"
 		if other.Priority != cand.Priority {
 			advantage = fmt.Sprintf("has priority %d against %d", other.Priority, cand.Priority)
+		} else if b.group.Load(other) != b.group.Load(cand) {
+			advantage = fmt.Sprintf("leads %d components against %d", b.group.Load(other), b.group.Load(cand))
 		}
 		cited := []citation{{other.JoinedAnew, "it comes first"}}
 		b.addPoint("fit", cited, "%s would be chosen before %s: it %s (%s).",
