@@ -36,7 +36,8 @@ func (p *Projector) openReportedTerm(r *journal.Record) *supersededTerm {
 		return nil
 	}
 	c := g.Components[r.Event.Component]
-	if c == nil || c.Term == nil || c.Term.Session == d.Session || c.Term.Incarnation == "" || !c.Term.StoppedAt().IsZero() || c.FromObserver() {
+	if c == nil || c.Term == nil || c.FromObserver() ||
+		c.Term.Session == d.Session || c.Term.Incarnation == "" || !c.Term.StoppedAt().IsZero() {
 		return nil
 	}
 	return &supersededTerm{
