@@ -61,7 +61,8 @@ type observation struct {
 	savedAt     time.Time // when the position was last saved
 
 	// absence is the last time without reports, less the part that is recorded as not known.
-	absence view.Period
+	absence    view.Period
+	blindSince time.Time // its beginning, with that part
 
 	missedChanges bool // changes after syncedAt may be missing, or have unknown times
 	interrupted   bool // the journal has an open interruption
@@ -195,7 +196,7 @@ func (o *observation) markSynced(ctx context.Context, at time.Time) error {
 	}
 
 	if at.Sub(since) > maxDelay {
-		o.absence = view.Period{Since: until, Until: at}
+		o.absence, o.blindSince = view.Period{Since: until, Until: at}, since
 	}
 
 	wasInterrupted := o.interrupted || o.missedChanges
@@ -395,12 +396,17 @@ func (o *observation) record(ctx context.Context, election string, s *State, c c
 
 // doubtAbsence handles a lock that was lost right after the last absence, or has lapsed
 // without a renewal since. The store may have been away too. Then it has kept a release
-// waiting, and has given each lease its full time again.
-func (o *observation) doubtAbsence(ctx context.Context, e *observer.Election, at time.Time) error {
-	if !e.Renewed.IsZero() {
-		at = e.Renewed
+// waiting, and has given each lease its full time again. So the last renewal that is certain
+// is one lease before the absence.
+func (o *observation) doubtAbsence(ctx context.Context, e *observer.Election, found time.Time) error {
+	at := cmp.Or(e.Renewed, found)
+	if e.EndedSession == "" || e.End == "" || at.Sub(o.absence.Until) > ReportInterval {
+		return nil
 	}
-	if e.EndedSession == "" || e.End == "" || !at.After(o.absence.Since) || at.Sub(o.absence.Until) > ReportInterval {
+	if e.Renewed.After(o.blindSince) {
+		e.Renewed = o.blindSince.Add(-found.Sub(e.Renewed))
+	}
+	if !at.After(o.absence.Since) {
 		return nil
 	}
 	return o.recorder.Unknown(ctx, e.Key, o.absence.Since, "its lock was not renewed after a time without observation")

@@ -9,6 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/leadership-journal/journald/internal/observer"
 	"github.com/leadership-journal/journald/internal/observer/keys"
 	"github.com/leadership-journal/journald/internal/observer/observertest"
 	"github.com/leadership-journal/journald/internal/sleep"
@@ -54,8 +55,12 @@ func TestUnchangedKeyProvesNoRenewal(t *testing.T) {
 			sleep.For(t.Context(), time.Minute)
 
 			require.Equal(t, "vacant: lapsed", j.State("store", "lock"))
+			if wantUnknown == 1 {
+				renewed = renewed.Add(-time.Minute - 15*time.Second) // one lease before the absence
+			}
 			j.Read(func(v *view.View) {
 				g := v.Group("store")
+				require.WithinDuration(t, renewed, g.Components["lock"].LeaderlessSince, observer.SaveInterval)
 				require.Len(t, g.UnobservedPeriods(g.Components["lock"]), wantUnknown)
 			})
 		})

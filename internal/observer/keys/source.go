@@ -16,8 +16,11 @@ import (
 	"github.com/leadership-journal/journald/internal/sleep"
 )
 
-// Bounds of the backoff after a failure.
-const minWait, maxWait = 100 * time.Millisecond, 5 * time.Second
+// Bounds of the backoff after a failure. It is short, since the elections are not known meanwhile.
+const minWait, maxWait = 100 * time.Millisecond, time.Second
+
+// warnEvery limits the log while a store stays away.
+const warnEvery = 5 * time.Second
 
 // Source observes the elections in a key-value store. It implements
 // [observer.Source] for etcd, Consul, ZooKeeper and Patroni, which differ only
@@ -166,6 +169,7 @@ func (s *Source) watch(ctx context.Context, revision string, arrivals chan<- arr
 	watching.Go(func() { stalls.run(ctx) })
 	defer watching.Wait()
 
+	var warnedAt time.Time
 	for ctx.Err() == nil {
 		for wait := range retry.Backoff(ctx, minWait, maxWait) {
 			connected, reportedAt := false, time.Time{}
@@ -190,8 +194,11 @@ func (s *Source) watch(ctx context.Context, revision string, arrivals chan<- arr
 				return
 			}
 
-			s.Logger.Warn("failed to observe elections",
-				"observer", s.Title, "retryIn", wait, "error", redact.Error(err))
+			if connected || time.Since(warnedAt) >= warnEvery {
+				warnedAt = time.Now()
+				s.Logger.Warn("failed to observe elections",
+					"observer", s.Title, "retryIn", wait, "error", redact.Error(err))
+			}
 			select {
 			case arrivals <- arrival{failure: err}:
 			case <-ctx.Done():
