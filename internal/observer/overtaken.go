@@ -44,7 +44,8 @@ func (r *Recorder) recordLateGap(ctx context.Context, e *Election) error {
 	}
 	since, isHidden := cmp.Or(e.Renewed, e.Since), false
 	r.journal.Read(func(v *view.View) {
-		isHidden = v.Group(e.Group).Components[e.Component].SupersededAfter(since) != nil
+		s := v.Group(e.Group).Components[e.Component].SupersededAfter(since)
+		isHidden = s != nil && e.Since.After(s.Period().Since) // a restart may replay the end of the term before
 	})
 	if !isHidden {
 		return nil

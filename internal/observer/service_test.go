@@ -164,6 +164,20 @@ func TestCrashRightAfterTheGrant(t *testing.T) {
 	})
 }
 
+// The holder has taken its lock again just after a release, and a restart replays that release.
+func TestReplayedReleaseShortensNoLaterTerm(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		j, release := observertest.InMemory(t), free("released", time.Now())
+		release.End = journal.EndReleased
+		sleep.For(t.Context(), 300*time.Millisecond)
+		record(t, j.Recorder("kubernetes"), heldBy("a", "2", time.Now()))
+		sleep.For(t.Context(), 10*time.Second)
+		reportTerm(j, "b")
+		record(t, j.Recorder("kubernetes"), release)
+		require.WithinDuration(t, time.Now(), history(j)[1].Period().Until, time.Second)
+	})
+}
+
 // The holder has renewed its lapsed lock, and a restart replays the lapse.
 func TestReplayedLapseEndsNoLaterTerm(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
