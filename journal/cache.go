@@ -34,9 +34,8 @@ type cache struct {
 
 func newCache() *cache {
 	c := &cache{seed: maphash.MakeSeed(), kinds: map[string]*kindInfo{}}
-	for i, name := range Kinds() {
+	for _, name := range Kinds() {
 		c.kinds[name] = &kindInfo{
-			index:       i,
 			name:        name,
 			encodedType: `,"type":"` + typeOf(name) + `","subject":"`,
 		}
@@ -46,8 +45,7 @@ func newCache() *cache {
 
 // kindInfo describes a kind of event.
 type kindInfo struct {
-	index int // position in Kinds()
-	name  string
+	name string
 
 	// encodedType is the JSON that [Event.Encode] writes between the value of
 	// "source" and the value of "subject".
@@ -135,12 +133,12 @@ type subjectEntry struct {
 	encodedSubject   string // the envelope's subject, with the closing quote
 	group, component string
 	lastValues       lastValues  // the newest values of its events
-	byKind           []kindEntry // by kindInfo.index
+	kinds            []kindEntry // those that have arrived, which are few
 }
 
 // kindEntry has the cached values of one kind of event on one subject.
 type kindEntry struct {
-	info    *kindInfo // nil until an event of this kind arrives
+	info    *kindInfo
 	subject string
 	source  string // source of the newest event
 }
@@ -152,6 +150,17 @@ type lastValues struct {
 
 	encodedProperties string            // the JSON object without its opening brace
 	decodedProperties map[string]string // the same as a map
+}
+
+// kind returns the entry of a kind, which is valid until the next call.
+func (e *subjectEntry) kind(info *kindInfo, subject []byte) *kindEntry {
+	for i := range e.kinds {
+		if e.kinds[i].info == info {
+			return &e.kinds[i]
+		}
+	}
+	e.kinds = append(e.kinds, kindEntry{info: info, subject: string(subject)})
+	return &e.kinds[len(e.kinds)-1]
 }
 
 func (e *subjectEntry) hasPrefix(prefix []byte) bool { return e != nil && e.prefix == string(prefix) }
@@ -181,6 +190,5 @@ func (c *cache) newSubjectEntry(r *Record) *subjectEntry {
 		encodedSubject: texts[prefixLen:],
 		group:          c.string([]byte(e.Group)),
 		component:      c.string([]byte(e.Component)),
-		byKind:         make([]kindEntry, len(c.kinds)),
 	}
 }

@@ -40,11 +40,7 @@ func (d *Decoder) Read(r *Record, subject []byte) {
 	slot := d.cache.subjectSlot(prefix)
 	if entry := *slot; info != nil && entry.hasPrefix(prefix) {
 		d.subject = entry
-		d.kind = &d.subject.byKind[info.index]
-		if d.kind.info == nil {
-			d.kind.info = info
-			d.kind.subject = string(subject)
-		}
+		d.kind = entry.kind(info, subject)
 		r.Subject = d.kind.subject
 		d.decodeRecord(r)
 		return
