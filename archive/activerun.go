@@ -39,9 +39,9 @@ type activeRun struct {
 	isSaving   bool       // a snapshot is being saved
 	saveResult chan error // receives the result of saving the snapshot
 
-	// storeCtx is the context for writes. It outlives the program's context
-	// by shutdownTimeout, so that a write in flight can finish.
-	storeCtx context.Context
+	// storeCtx is the context for seals. It outlives programCtx by
+	// shutdownTimeout, so that a write in flight can finish.
+	storeCtx, programCtx context.Context
 }
 
 // run applies the records of the journal until ctx ends or the instance is no
@@ -159,13 +159,20 @@ func (r *activeRun) takeSnapshot() error {
 	if r.hasSnapshot {
 		bucket = bucketShouldExist
 	}
-	go func() { r.saveResult <- r.saveSnapshot(r.storeCtx, snapshot, bucket) }()
+	go func() { r.saveResult <- r.saveSnapshot(snapshot, bucket) }()
 	r.opts.Logger.DebugContext(r.storeCtx, "storing a snapshot",
 		"sequence", snapshot.Sequence, "bytes", snapshot.Bytes)
 	return nil
 }
 
-func (r *activeRun) saveSnapshot(ctx context.Context, snapshot *packedSnapshot, bucket bucketState) error {
+// minSaveRate is the lowest rate in bytes a second for which a shutdown waits.
+const minSaveRate = 1 << 20
+
+// saveSnapshot stores a snapshot. At a shutdown it gets a time of its own, because encoding
+// a large view may have taken all of shutdownTimeout.
+func (r *activeRun) saveSnapshot(snapshot *packedSnapshot, bucket bucketState) error {
+	ctx, cancel := withGracePeriod(r.programCtx, shutdownTimeout+time.Duration(len(snapshot.data))*time.Second/minSaveRate)
+	defer cancel()
 	if err := r.opts.Store.put(ctx, snapshot, bucket); err != nil {
 		return fmt.Errorf("store the snapshot at %d: %w", snapshot.Sequence, err)
 	}
@@ -212,7 +219,11 @@ func (r *activeRun) finish(ctx context.Context, runErr error) {
 	if !isShuttingDown || r.newRecords < r.opts.Every/10 {
 		return
 	}
-	if _, err := r.opts.Store.Save(r.storeCtx, r.view); err != nil {
+	snapshot, err := compressView(r.view)
+	if err == nil {
+		err = r.saveSnapshot(snapshot, bucketMayBeNew)
+	}
+	if err != nil {
 		r.opts.Logger.WarnContext(ctx, "storing the last snapshot failed", "error", err)
 	}
 }

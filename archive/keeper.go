@@ -92,14 +92,14 @@ func NewKeeper(opts KeeperOptions) (*Keeper, error) {
 const (
 	// checkInterval is how often KeeperOptions.Active is polled.
 	checkInterval = time.Second
-	// shutdownTimeout limits the time for the final seal and snapshot.
+	// shutdownTimeout limits the time for the final seal, and for storing a small snapshot.
 	shutdownTimeout = 5 * time.Second
 	// maxRetryDelay caps the backoff after an error.
 	maxRetryDelay = time.Minute
 )
 
 // Run works until ctx ends. Then it seals the remaining records, for at most
-// shutdownTimeout, and waits for its goroutines.
+// shutdownTimeout, stores a last snapshot, and waits for its goroutines.
 func (k *Keeper) Run(ctx context.Context) error {
 	ticker := time.NewTicker(checkInterval)
 	defer ticker.Stop()
@@ -133,7 +133,7 @@ func (k *Keeper) Run(ctx context.Context) error {
 }
 
 // runWhileActive works until the instance is no longer active or ctx ends. Then
-// it finishes its work within shutdownTimeout.
+// it finishes its work.
 func (k *Keeper) runWhileActive(ctx context.Context) error {
 	graceCtx, cancelGrace := withGracePeriod(ctx, shutdownTimeout)
 	defer cancelGrace()
@@ -142,6 +142,7 @@ func (k *Keeper) runWhileActive(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	r.programCtx = ctx
 	err = r.run(ctx)
 
 	// If the run ended for a reason other than shutdown, the grace period

@@ -132,6 +132,24 @@ func TestKeeperMakesSnapshotsWhileActive(t *testing.T) {
 	require.NotContains(t, w.logs.String(), "snapshot")
 }
 
+// slowSealer takes all the time that a shutdown gives it, as a large view does.
+type slowSealer struct{ *recordingSealer }
+
+func (slowSealer) End(ctx context.Context, _ *view.View) error {
+	<-ctx.Done()
+	return nil
+}
+
+func TestLastSnapshotHasATimeOfItsOwn(t *testing.T) {
+	w := newTestArchive(t)
+	w.append(500)
+	seal := slowSealer{&recordingSealer{}}
+	k := w.startKeeper(archive.KeeperOptions{Every: 1000, Sealer: seal})
+	w.waitUntil(func() bool { return seal.nextSequence() == 501 })
+	k.stop()
+	require.EqualValues(t, 500, w.newestView().Sequence())
+}
+
 // countingLog counts the running calls of Follow.
 type countingLog struct {
 	archive.Log

@@ -183,7 +183,11 @@ func (s *Store) loadNewest(
 		if ctx.Err() != nil {
 			return nil, err
 		}
-		s.opts.Logger.ErrorContext(ctx, "skipped an invalid snapshot",
+		problem := "skipped an invalid snapshot"
+		if errors.Is(err, context.DeadlineExceeded) {
+			problem = "skipped a snapshot that was not read in time"
+		}
+		s.opts.Logger.ErrorContext(ctx, problem,
 			"sequence", snapshot.Sequence, "viewHash", snapshot.ViewHash, "error", err)
 	}
 	return view.New(), nil
