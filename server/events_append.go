@@ -55,6 +55,9 @@ func (s *Server) postEvents(w http.ResponseWriter, r *http.Request) error {
 	if err := s.authorizeAndStampEvents(r.Context(), batch.events); err != nil {
 		return err
 	}
+	if err := s.checkOrdersHaveAnEffect(batch.events); err != nil {
+		return err
+	}
 	acks, err := s.appendEvents(r.Context(), batch)
 	if err != nil {
 		return err

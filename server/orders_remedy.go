@@ -3,6 +3,7 @@ package server
 import (
 	"fmt"
 	"maps"
+	"net/http"
 	"slices"
 	"strconv"
 	"strings"
@@ -73,6 +74,22 @@ func refuseIfOnlyObserved(g *view.Group, e *journal.Event, preview *api.DryRun) 
 		Advice: "use the tools of the system that holds the election",
 	}
 	return true
+}
+
+// checkOrdersHaveAnEffect applies refuseIfOnlyObserved to orders that are sent as events.
+func (s *Server) checkOrdersHaveAnEffect(events []journal.Event) (err error) {
+	for i := 0; i < len(events) && err == nil; i++ {
+		if journal.OrderOf(events[i].Data) == nil {
+			continue
+		}
+		s.opts.Projector.Read(func(v *view.View) {
+			var preview api.DryRun
+			if g := v.Group(events[i].Group); g != nil && refuseIfOnlyObserved(g, &events[i], &preview) {
+				err = newProblem(http.StatusConflict, "refused", "nothing was stored: "+preview.Reason+"; "+preview.Advice)
+			}
+		})
+	}
+	return err
 }
 
 // rejectUnknownCandidate refuses an order if the group doesn't know the

@@ -303,6 +303,8 @@ func (t *timelinePrinter) emptyText(s *replay.Summary) string {
 		return fmt.Sprintf(
 			"%s known time without a leader from %s to %s, but some ends of terms were recorded late.",
 			prefix, from, to)
+	case t.command.gaps && len(s.Components) == 0:
+		return fmt.Sprintf("The journal has no election from %s to %s, so nothing is known about leaders.", from, to)
 	case t.command.gaps:
 		return fmt.Sprintf("%s time without a leader from %s to %s.", prefix, from, to)
 	}

@@ -69,6 +69,24 @@ func TestDowntimeIsUnknown(t *testing.T) {
 	require.Contains(t, s.must("replay", "--as-scenario", "ns"), "observer: kubernetes")
 }
 
+func TestNoElectionIsNoAnswer(t *testing.T) {
+	s := serve(t)
+	s.must("publish", "pause", "ns", "actor=alice", "reason=test")
+	gaps := s.run("replay", "--gaps")
+	require.Contains(t, oneLine(gaps.out+gaps.err), "nothing is known about leaders")
+}
+
+func TestPauseOfAnObservedElectionIsRefusedAsAnEventToo(t *testing.T) {
+	s := serve(t)
+	s.must("publish", "--source", "observer/kubernetes", "grant", "ns/c", "candidate=a", "session=a")
+	for _, args := range [][]string{{"pause", "ns", "--reason", "test"}, {"publish", "pause", "ns", "actor=alice", "reason=test"}} {
+		refused := s.run(args...)
+		require.NotZero(t, refused.code)
+		require.Contains(t, oneLine(refused.out+refused.err), "only observes the elections of ns")
+	}
+	require.NotContains(t, s.must("get", "events", "ns"), "pause")
+}
+
 // TestUnprovenLeader asks about a leader that has not renewed for longer than the policy
 // says. Its last renewal was for an hour, so the term stays open all through the test.
 func TestUnprovenLeader(t *testing.T) {
