@@ -6,14 +6,17 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
+	"slices"
 	"strconv"
 	"time"
 
 	"github.com/go-json-experiment/json"
 
+	"github.com/leadership-journal/journald/internal/api"
 	"github.com/leadership-journal/journald/internal/redact"
 	"github.com/leadership-journal/journald/internal/sse"
 	"github.com/leadership-journal/journald/journal"
+	"github.com/leadership-journal/journald/view/standing"
 )
 
 // defaultStreamTimeout is the time without any data after which a stream is
@@ -24,7 +27,7 @@ var errStreamTimeout = errors.New("the journald has stopped sending data")
 
 // Follow implements [Client]. It reads the candidate's states from a stream of
 // server-sent events. When the stream breaks, it backs off and resumes on the
-// next server. Each event carries the complete state, so the events missed in
+// next server. A stream begins with the complete state, so the events missed in
 // between need not be replayed.
 func (c *httpClient) Follow(
 	ctx context.Context, candidate string, notify func(Standing) error,
@@ -76,6 +79,7 @@ type follower struct {
 	lastTime        time.Time // time of that state; zero if the server is too old to tell
 	everConnected   bool      // an earlier stream was opened successfully
 	streamDelivered bool      // the current stream has delivered a state
+	streamState     Standing  // the last one of them, to which the next changes apply
 }
 
 // notifyError marks an error from the caller's callback. Follow returns such an
@@ -96,7 +100,7 @@ func (f *follower) readStream(ctx context.Context, server *url.URL) error {
 	idleTimer := time.AfterFunc(f.client.streamTimeout, func() { cancel(errStreamTimeout) })
 	defer idleTimer.Stop()
 
-	header := http.Header{"Accept": {"text/event-stream"}}
+	header := http.Header{"Accept": {"text/event-stream"}, "Prefer": {api.Changes}}
 	if f.notified {
 		// The server may not have this record yet. Then it waits for
 		// it, or responds with 503.
@@ -132,14 +136,19 @@ func (f *follower) readStream(ctx context.Context, server *url.URL) error {
 // handle decodes the state in an event, and passes it to notify if it is newer
 // than the last one reported.
 func (f *follower) handle(e sse.Event) error {
-	if e.Name != "" {
+	if e.Name != "" && (e.Name != api.Changes || !f.streamDelivered) {
 		return nil // a newer version of journald may send other events too
 	}
 
-	var s Standing
-	if err := json.Unmarshal([]byte(e.Data), &s); err != nil {
+	var changes standing.Changes
+	if err := json.Unmarshal([]byte(e.Data), &changes); err != nil {
 		return fmt.Errorf("read the candidate's standing: %w", err)
 	}
+	if e.Name == "" {
+		f.streamState = Standing{}
+	}
+	s := changes.After(f.streamState)
+	f.streamState.Terms = slices.Clone(s.Terms) // notify may change its own
 	if s.Candidate != f.candidate {
 		return fmt.Errorf("the standing is that of candidate %q, not %q", s.Candidate, f.candidate)
 	}

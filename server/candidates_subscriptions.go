@@ -1,7 +1,6 @@
 package server
 
 import (
-	"slices"
 	"sync"
 
 	"github.com/leadership-journal/journald/journal"
@@ -166,10 +165,7 @@ func (gs *groupSubscribers) trackYield(g *view.Group, candidate string) {
 	}
 	state := g.Candidates[candidate]
 	isHeldDown := state != nil && state.HeldDown != nil // after an earlier yield
-	isYielding := slices.ContainsFunc(g.LedBy(candidate), func(c *view.Component) bool {
-		return c.Term.Yield != nil
-	})
-	if isYielding || isHeldDown || (state != nil && g.MayHaveToStandBack(state)) {
+	if g.IsYielding(candidate) || isHeldDown || (state != nil && g.MayHaveToStandBack(state)) {
 		gs.yieldedCandidates[candidate] = true
 	}
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/go-json-experiment/json"
 
+	"github.com/leadership-journal/journald/internal/api"
 	"github.com/leadership-journal/journald/view"
 	"github.com/leadership-journal/journald/view/standing"
 )
@@ -16,7 +17,8 @@ import (
 // watchCandidate serves GET …/candidates/{candidate}/watch. It sends the state
 // of a candidate as server-sent events: first the current one, and then each
 // change. The id of an event is the sequence of the view. If a client sends
-// Last-Event-ID, it gets no older state.
+// Last-Event-ID, it gets no older state. With "Prefer: changes", a state after
+// the first leaves out the terms that are as before.
 func (s *Server) watchCandidate(w http.ResponseWriter, r *http.Request) error {
 	if _, err := parseQuery(r.URL.RawQuery); err != nil {
 		return err
@@ -30,14 +32,14 @@ func (s *Server) watchCandidate(w http.ResponseWriter, r *http.Request) error {
 		return err
 	}
 	defer end()
-	return s.streamCandidate(ctx, w, r.PathValue("group"), r.PathValue("candidate"))
+	return s.streamCandidate(ctx, w, r.PathValue("group"), r.PathValue("candidate"), r.Header.Get("Prefer") == api.Changes)
 }
 
 // streamCandidate sends the state until the client disconnects, the server
 // stops, or the journal is unreachable. In the last case the client should
 // connect to another instance.
 func (s *Server) streamCandidate(
-	ctx context.Context, w http.ResponseWriter, group, candidate string,
+	ctx context.Context, w http.ResponseWriter, group, candidate string, wantsChanges bool,
 ) error {
 	var subscriber *candidateSubscriber
 	var lastSent standing.Candidate
@@ -51,7 +53,7 @@ func (s *Server) streamCandidate(
 
 	out := s.newEventStream(w)
 	defer out.release()
-	if out.sendCandidateState(lastSent) != nil {
+	if out.sendCandidateState("", lastSent.Sequence, &lastSent) != nil {
 		return nil // the client has disconnected
 	}
 
@@ -65,10 +67,14 @@ func (s *Server) streamCandidate(
 			if standing.Same(current, lastSent) {
 				continue
 			}
-			lastSent = current
-			if out.sendCandidateState(current) != nil {
+			name, state := "", any(&current)
+			if wantsChanges {
+				name, state = api.Changes, new(standing.Diff(lastSent, current))
+			}
+			if out.sendCandidateState(name, current.Sequence, state) != nil {
 				return nil
 			}
+			lastSent = current
 		case <-keepAlive.C:
 			if s.staleViewError() != nil || out.send(keepAliveComment) != nil {
 				return nil
@@ -86,11 +92,14 @@ func (s *Server) currentCandidateState(group, candidate string) (current standin
 	return current
 }
 
-// sendCandidateState sends the state as one event.
-func (e *eventStream) sendCandidateState(current standing.Candidate) error {
-	text, err := json.Marshal(&current, json.Deterministic(true))
+// sendCandidateState sends a state or its changes as one event, whose name may be empty.
+func (e *eventStream) sendCandidateState(name string, sequence uint64, state any) error {
+	text, err := json.Marshal(state, json.Deterministic(true))
 	if err != nil {
 		return fmt.Errorf("encode the state of the candidate: %w", err)
 	}
-	return e.send("id: " + strconv.FormatUint(current.Sequence, 10) + "\ndata: " + string(text) + "\n\n")
+	if name != "" {
+		name = "event: " + name + "\n"
+	}
+	return e.send(name + "id: " + strconv.FormatUint(sequence, 10) + "\ndata: " + string(text) + "\n\n")
 }

@@ -28,6 +28,9 @@ func (g *Group) Load(k *Candidate) int {
 	return len(x.componentsLedBy(k.Name)) + x.incoming[k.Name] - x.outgoing[k.Name] + x.plannedLoad[k.Name]
 }
 
+// IsYielding reports whether a candidate has been told to give up one of its open terms.
+func (g *Group) IsYielding(candidate string) bool { return g.index.outgoing[candidate] > 0 }
+
 // countYield adds the yield of a term, if it has one, to the index, or with -1 takes it out.
 func (x *termIndex) countYield(t *Term, n int) {
 	if t.Yield != nil {

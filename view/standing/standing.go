@@ -96,10 +96,12 @@ func StateOf(v *view.View, group, candidate string) Candidate {
 		}
 	}
 
-	for _, c := range g.LedBy(candidate) {
+	led := slices.Clone(g.LedBy(candidate))
+	slices.SortFunc(led, func(a, b *view.Component) int { return strings.Compare(a.Name, b.Name) })
+	s.Terms = slices.Grow(s.Terms, len(led))
+	for _, c := range led {
 		s.Terms = append(s.Terms, newTerm(g, c))
 	}
-	slices.SortFunc(s.Terms, func(a, b Term) int { return strings.Compare(a.Component, b.Component) })
 	return s
 }
 
@@ -177,6 +179,7 @@ func newTerm(g *view.Group, c *view.Component) Term {
 
 // Same reports whether two states are equal. It ignores their sequence and time.
 func Same(a, b Candidate) bool {
-	a.Sequence, a.Time = b.Sequence, b.Time
-	return reflect.DeepEqual(a, b)
+	hasSameTerms := slices.EqualFunc(a.Terms, b.Terms, Term.equal)
+	a.Sequence, a.Time, a.Terms, b.Terms = b.Sequence, b.Time, nil, nil
+	return hasSameTerms && reflect.DeepEqual(a, b)
 }
