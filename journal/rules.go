@@ -107,6 +107,13 @@ func (d *Grant) validate(c *checker) {
 		c.singleLine("lock.kind", d.Lock.Kind, 1, maxNameLength)
 	}
 	d.Decision.validate(c)
+	if d.Revokes == nil {
+		return
+	}
+	if d.Decision == nil || d.Seen == 0 || d.Revokes.Decision != nil {
+		c.fail("revokes", "is only for journald's own batches of decisions; send a revoke and then the grant")
+	}
+	c.nested("revokes.", d.Revokes.validate)
 }
 
 func (d *Revoke) validate(c *checker) {

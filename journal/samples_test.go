@@ -165,7 +165,7 @@ func TestSamplesAreComplete(t *testing.T) {
 // The golden files are older than these members.
 func TestMembersSinceRules3(t *testing.T) {
 	for kind, members := range map[string]string{
-		"grant":    `{"candidate":"a","session":"s","continues":"r","follows":"*"}`,
+		"grant":    `{"candidate":"a","session":"s","continues":"r","follows":"*","revokes":{"session":"r","reason":"x"},"projector":7,"basis":0,"seen":90}`,
 		"revoke":   `{"session":"s","reason":"x","end":"released","lease":{"renewed":"2026-08-01T10:00:00Z","proven":"2026-08-01T09:00:00Z","sequence":1}}`,
 		"yield":    `{"session":"s","reason":"x","balances":true,"projector":7,"basis":0,"seen":90}`,
 		"ready":    `{"session":"s","ready":true,"unfitStandbys":"b is stopped"}`,
@@ -191,7 +191,7 @@ func requireFull(t *testing.T, at string, v reflect.Value) {
 			continue
 		}
 		if slices.Contains([]string{"Balance", "Balances", "Continues", "End", "Ends", "Follows", "Proven", "Seen", "UnfitStandbys", "Vacant"}, f.Name) ||
-			at+f.Name == "watchReason" || at+f.Name == "alertRenewed" {
+			f.Name == "Revokes" || at+f.Name == "watchReason" || at+f.Name == "alertRenewed" {
 			continue // see TestMembersSinceRules3
 		}
 		if at == "withdraw" && f.Name == "Decision" {

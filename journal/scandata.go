@@ -180,6 +180,10 @@ func (s *scanner) optionalDecision() *Decision {
 func (d *Grant) scan(s *scanner) {
 	d.Candidate = s.repeatedString(`{"candidate":"`, &s.lastValues.candidate)
 	d.Session = s.repeatedString(`,"session":"`, &s.lastValues.session)
+	if s.skip(`,"revokes":`) {
+		d.Revokes = &Revoke{Session: s.string(`{"session":"`), Candidate: s.optionalString(`,"candidate":"`), Reason: s.string(`,"reason":"`)}
+		s.expect("}")
+	}
 	d.Decision = s.optionalDecision()
 	if s.skip(`,"lock":{`) {
 		d.Lock = &Lock{Kind: s.string(`"kind":"`), Revision: s.number(`,"revision":`)}

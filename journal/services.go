@@ -44,8 +44,10 @@ type Grant struct {
 	Continues string `json:"continues,omitzero"`
 	// Follows is the session of the previous leader, or [AnySession]. The elector
 	// guarantees that it is over, although a leader that was killed can't say so.
-	Follows   string `json:"follows,omitzero"`
-	*Decision        // set if journald itself elected the candidate
+	Follows string `json:"follows,omitzero"`
+	// Revokes ends the open term first. Only a batch of decisions has it, see [JoinHandOvers].
+	Revokes   *Revoke `json:"revokes,omitzero"`
+	*Decision         // set if journald itself elected the candidate
 	unknownMembers
 	lockUnknown unknownMembers // unknown members inside Lock
 }

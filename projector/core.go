@@ -131,6 +131,9 @@ type Core struct {
 	resumedAt  time.Time
 	redirected bool
 
+	scansBucket bool // a Projector does, after each takeover
+	isNewsFirst bool // the next Poll only starts writes, since deciding on all components takes long
+
 	// Batches of events that are not in the journal yet, or not applied.
 	nextID         uint64                  // last ID given to a batch or push
 	newBatches     []Batch                 // batches that the next Poll returns
@@ -202,6 +205,7 @@ func (c *Core) reset() {
 		leases:              c.leases,
 		proven:              c.proven,
 		redirected:          c.redirected,
+		scansBucket:         c.scansBucket,
 		nextID:              c.nextID,
 		pendingBatches:      map[uint64]pendingBatch{},
 		storedBatches:       map[uint64]uint64{},
@@ -300,11 +304,11 @@ func (c *Core) activate() {
 
 	// The previous instance may have stopped at any point, so check every
 	// policy, decision and object again.
-	c.active = true
+	c.active, c.isNewsFirst = true, c.scansBucket
 	c.schedulePolicyChecks()
 	for name, g := range c.view.Groups() {
 		c.view.RequeueGroup(name)
-		c.verifyGroup(g)
+		c.verifyGroup(g, c.isCheckedAtTakeover)
 	}
 	c.leases.restart()
 }
@@ -321,16 +325,12 @@ func (c *Core) schedulePolicyChecks() {
 }
 
 // verifyGroup makes the writers read every object of a group, and correct those
-// that differ from the view.
-func (c *Core) verifyGroup(g *view.Group) {
+// that differ from the view. inBucket selects the keys of the built-in bucket.
+func (c *Core) verifyGroup(g *view.Group, inBucket func(*view.Component) bool) {
 	for i := range g.Targets {
 		c.verifyTarget(g, &g.Targets[i])
 	}
-	if c.opts.Leaders {
-		for name, component := range g.Components {
-			c.verifyObject(Object{Group: g.Name, Component: name}, component)
-		}
-	}
+	c.verifyBucket(g, inBucket)
 }
 
 // verifyTarget wakes the writers of one target: for each forced election, and
@@ -364,7 +364,7 @@ func (c *Core) reactToRecord(r *journal.Record, result view.Result) {
 	}
 
 	if _, ok := r.Event.Data.(*journal.Policy); ok && result.Verdict == view.Applied {
-		c.verifyGroup(g)
+		c.verifyGroup(g, func(*view.Component) bool { return true })
 		c.leases.recordApplied(r, result)
 		return
 	}
@@ -374,7 +374,7 @@ func (c *Core) reactToRecord(r *journal.Record, result view.Result) {
 	}
 	c.leases.recordApplied(r, result)
 	if result.Component != nil {
-		c.wakeWriters(g, result.Component, r.Sequence)
+		c.wakeWriters(g, result.Component, r)
 	}
 }
 
@@ -401,10 +401,10 @@ func (c *Core) retryAfterReconnect(g *view.Group, target, component string) {
 }
 
 // wakeWriters wakes the writer of each object that must be written after the
-// record with this sequence has changed a component.
-func (c *Core) wakeWriters(g *view.Group, component *view.Component, sequence uint64) {
-	if c.opts.Leaders && component.Shown == sequence {
-		c.objectChanged(Object{Group: g.Name, Component: component.Name})
+// record has changed a component.
+func (c *Core) wakeWriters(g *view.Group, component *view.Component, r *journal.Record) {
+	if c.opts.Leaders && component.Shown == r.Sequence {
+		c.bucketChanged(r, component)
 	}
 
 	for i := range g.Targets {
@@ -468,15 +468,11 @@ func (c *Core) Poll(now time.Time, at time.Duration) Work {
 
 	// Decisions depend on the leases, so update those first.
 	nextLease := c.leases.update(now, at)
-	for _, p := range c.view.Decide(now, c.Liveness(), c.isGroupBusy) {
-		events := p.Events(c.eventSource, c.takeoverSequence, now)
-		if c.pendingDecisions[p.Group] { // the decision before it is in the same batch
-			batch := &c.newBatches[len(c.newBatches)-1]
-			batch.Events = append(batch.Events, events...)
-			continue
-		}
-		c.pendingDecisions[p.Group] = true
-		c.queueBatch(pendingBatch{group: p.Group, groupVersion: p.Basis}, events)
+	if c.isNewsFirst {
+		c.isNewsFirst = false
+		work.wakeAt(now)
+	} else {
+		c.decide(now)
 	}
 	if deadline, ok := c.view.Wake(); ok {
 		work.wakeAt(deadline)
@@ -491,6 +487,20 @@ func (c *Core) Poll(now time.Time, at time.Duration) Work {
 		work.wakeAt(now.Add(nextLease - at))
 	}
 	return work
+}
+
+// decide makes the next Poll return the decisions that are due.
+func (c *Core) decide(now time.Time) {
+	for _, p := range c.view.Decide(now, c.Liveness(), c.isGroupBusy) {
+		events := p.Events(c.eventSource, c.takeoverSequence, now)
+		if c.pendingDecisions[p.Group] { // the decision before it is in the same batch
+			batch := &c.newBatches[len(c.newBatches)-1]
+			batch.Events = append(batch.Events, events...)
+			continue
+		}
+		c.pendingDecisions[p.Group] = true
+		c.queueBatch(pendingBatch{group: p.Group, groupVersion: p.Basis}, events)
+	}
 }
 
 // isGroupBusy reports whether a group must wait before it makes another

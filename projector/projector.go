@@ -53,6 +53,9 @@ type Config struct {
 	// no bucket is written.
 	Leaders Leaders
 
+	// ScanLeaders reads that bucket after a takeover. If it is nil, each key is read by itself.
+	ScanLeaders ScanLeaders
+
 	// Alive gives access to the candidates' heartbeats. If it is nil, no
 	// candidate becomes silent and no lease expires.
 	Alive Heartbeats
@@ -201,7 +204,7 @@ func New(cfg Config) (*Projector, error) {
 		loopCallbacks: make(chan func(), 256),
 		heartbeats:    make(chan heartbeatUpdate),
 	}
-	core.proven = p.provenUntil
+	core.proven, core.scansBucket = p.provenUntil, cfg.ScanLeaders != nil
 	return p, nil
 }
 
@@ -571,6 +574,9 @@ func (p *Projector) poll(scope *activeScope, timer *time.Timer) {
 	if tookOver {
 		p.pushFailures.reset()
 		p.runObservers(ctx)
+		if p.cfg.ScanLeaders != nil {
+			p.spawn(func() { p.scanBucket(ctx) })
+		}
 	}
 	p.startWork(ctx, work)
 	if needsRedirect && !scope.isRedirecting && p.cfg.Redirect != nil {
@@ -627,6 +633,7 @@ const (
 // appendBatch appends a batch of events. It tries again until the batch is
 // stored, or this instance stops acting.
 func (p *Projector) appendBatch(ctx context.Context, b Batch) {
+	b.Events = journal.JoinHandOvers(b.Events)
 	for wait := range retry.Backoff(ctx, minLogRetry, maxLogRetry) {
 		last, err := p.appendAll(ctx, b.Events)
 		if err == nil {

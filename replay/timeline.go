@@ -200,6 +200,13 @@ func (t *Timeline) Add(r *journal.Record) error {
 		t.entryTemplate.Sender = r.Event.Sender()
 	}
 
+	for step := range r.Steps() {
+		t.applyAndReport(step, at)
+	}
+	return t.emitErr
+}
+
+func (t *Timeline) applyAndReport(r *journal.Record, at time.Time) {
 	t.captureStateBefore(r)
 	result := t.view.Apply(r)
 	t.group = result.Group
@@ -213,7 +220,6 @@ func (t *Timeline) Add(r *journal.Record) error {
 		t.interruptionLookahead.journalHasObservedElections || isObservedGrant(r)
 
 	t.reportRecord(r, result)
-	return t.emitErr
 }
 
 // countRecord counts a record in the range. The first one sets the start of the

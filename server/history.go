@@ -180,7 +180,7 @@ func (s *Server) readCauses(
 ) (map[uint64]journal.Record, error) {
 	var wanted []uint64
 	for _, t := range terms {
-		if d, ok := found[t.Ended].Event.Data.(*journal.Revoke); ok && d.Decision != nil {
+		if d := journal.RevokeOf(found[t.Ended].Event.Data); d != nil && d.Decision != nil {
 			wanted = append(wanted, d.Cause...)
 		}
 	}
@@ -201,8 +201,8 @@ func (s *Server) readCauses(
 
 // endCause tells why journald has ended a term, if the reason alone does not.
 func endCause(end journal.Data, causes map[uint64]journal.Record) string {
-	revoke, ok := end.(*journal.Revoke)
-	if !ok || revoke.Decision == nil {
+	revoke := journal.RevokeOf(end)
+	if revoke == nil || revoke.Decision == nil {
 		return ""
 	}
 	for _, sequence := range revoke.Cause {

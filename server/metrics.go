@@ -313,8 +313,8 @@ func (m *Metrics) countTerms(r *journal.Record, result view.Result) {
 // termEndReasonLabel returns the reason for which a term has ended, as one of a
 // few fixed words.
 func termEndReasonLabel(r *journal.Record) string {
-	revoke, ok := r.Event.Data.(*journal.Revoke)
-	if !ok {
+	revoke := journal.RevokeOf(r.Event.Data)
+	if revoke == nil {
 		return "superseded"
 	}
 	if slices.Contains([]string{"lost", "yielded", "shutdown", "expired", "confirm-timeout"}, revoke.Reason) {

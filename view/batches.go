@@ -2,6 +2,7 @@ package view
 
 import (
 	"container/heap"
+	"slices"
 	"time"
 
 	"github.com/leadership-journal/journald/journal"
@@ -21,9 +22,11 @@ const (
 	// maxBatchEvents keeps a batch below JetStream's limit of 1,000.
 	maxBatchEvents = 960
 
-	// maxBatchYields is lower. A component has no leader from its release on, so more yields
-	// at once would only make each of them wait longer for the grant.
-	maxBatchYields = 100
+	// A component has no leader from its release on, so more yields at once would only make each
+	// of them wait longer for the next one. A yield is under way until that has confirmed, but no longer
+	// than yieldPace, so that slow leaders don't hold up the others.
+	maxBatchYields, maxYieldsUnderWay = 100, 200
+	yieldPace                         = 250 * time.Millisecond
 
 	// mayReturnWithin is how long a client that folds the old rules is waited for, when
 	// it has left or fallen silent.
@@ -71,17 +74,20 @@ func (g *Group) mayHaveOldClient(now time.Time, live Liveness) bool {
 func (v *View) decideBatch(g *Group, now time.Time, live Liveness) (batch []Proposal) {
 	mayMove := g.isBalanced() && g.queue.isGroupQueued
 	var decided []queued
-	for events, yields := 0, 0; events < maxBatchEvents && yields < maxBatchYields; {
+	for events, yields := 0, g.queue.yieldsAllowed(now); events < maxBatchEvents; {
 		p := v.decideGroup(g, now, live)
 		if p == nil {
 			break
 		}
+		if _, isYield := p.Data[0].(*journal.Yield); isYield {
+			if yields--; yields < 0 {
+				v.queue.wakeGroup(g, now.Add(yieldPace/5))
+				break
+			}
+		}
 		batch, events = append(batch, *p), events+len(p.Data)
 		if live.Singly || p.Component == "" || g.changesHolder(p, now) {
 			break // it concerns other components
-		}
-		if _, isYield := p.Data[0].(*journal.Yield); isYield {
-			yields++
 		}
 		g.planLoad(p)
 		decided = append(decided, heap.Pop(&g.queue.components).(queued))
@@ -99,6 +105,42 @@ func (v *View) decideBatch(g *Group, now time.Time, live Liveness) (batch []Prop
 		v.queue.groups[g] = struct{}{}
 	}
 	return batch
+}
+
+// yieldUnderWay is a recent yield of a batch.
+type yieldUnderWay struct {
+	component *Component
+	epoch     uint64
+	until     time.Time
+}
+
+// yieldsAllowed returns the number of yields that the next batch may have.
+func (q *groupQueue) yieldsAllowed(now time.Time) int {
+	q.yields = slices.DeleteFunc(q.yields, func(y yieldUnderWay) bool {
+		t := y.component.Term
+		return !y.until.After(now) || (t != nil && t.Epoch != y.epoch && t.Confirmed)
+	})
+	return min(maxBatchYields, maxYieldsUnderWay-len(q.yields))
+}
+
+// noteYieldUnderWay follows a yield that has counted.
+func (f *recordApplier) noteYieldUnderWay() {
+	if q := &f.group.queue; f.seen != 0 {
+		q.yields = keepNewest(append(q.yields, yieldUnderWay{f.component, f.component.Epoch, f.view.time.Add(yieldPace)}), maxYieldsUnderWay)
+	}
+}
+
+// applyHandOver applies a grant that has the revoke of the open term in it (rule HandOverRecord).
+func (v *View) applyHandOver(r *journal.Record) (result Result) {
+	var concerned []*Component
+	for step := range r.Steps() {
+		result = v.Apply(step)
+		if concerned = append(concerned, result.Concerned...); result.Verdict != Applied {
+			break
+		}
+	}
+	result.Concerned = concerned
+	return result
 }
 
 // electability is the part of a candidate's state that the end of its term can change.

@@ -63,7 +63,7 @@ func (f *fleet) decide() (events []journal.Event) {
 	for _, p := range f.view.Decide(f.now, f.live, neverBusy) {
 		events = append(events, p.Events("projector/p", 1, f.now)...)
 	}
-	return events
+	return journal.JoinHandOvers(events)
 }
 
 // effort counts what it took until nothing was left to decide.
@@ -71,7 +71,7 @@ type effort struct{ batches, yields, void int }
 
 // settle stores the decisions, and answers them as candidates do. It calls meanwhile before each batch is stored.
 func (f *fleet) settle(meanwhile func()) (n effort) {
-	for events := f.decide(); events != nil; events = f.decide() {
+	for events := f.decide(); len(events) > 0; events = f.decide() {
 		n.batches++
 		require.Less(f.t, n.batches, 2000)
 		require.LessOrEqual(f.t, len(events), 1000, "JetStream stores no more at once")
@@ -259,7 +259,14 @@ func TestBatchedDecisionIsStillDue(t *testing.T) {
 					q.Seen = p.Seen
 					due = append(due, q.Events("projector/p", projector, g.now)[0].ID)
 				}
-				for i, e := range p.Events("projector/p", projector, g.now) {
+				events := p.Events("projector/p", projector, g.now)
+				if joined := journal.JoinHandOvers(events); len(joined) < len(events) && g.below("joined", 2) == 0 {
+					if _, result := g.add(joined[0]); result.Verdict == view.Applied {
+						require.Contains(t, due, events[0].ID)
+					}
+					continue
+				}
+				for i, e := range events {
 					if _, result := g.add(e); i == 0 && p.Seen != 0 && result.Verdict == view.Applied {
 						require.Contains(t, due, e.ID, "%+v", e.Data)
 					}
@@ -267,6 +274,54 @@ func TestBatchedDecisionIsStillDue(t *testing.T) {
 			}
 		}
 	})
+}
+
+// TestHandOverInOneRecord checks rule HandOverRecord: the record does all that the revoke and the grant
+// would do under its sequence, or nothing.
+func TestHandOverInOneRecord(t *testing.T) {
+	joined, apart := newFleet(t, 40, ""), newFleet(t, 40, "")
+	for _, f := range []*fleet{joined, apart} {
+		f.join("a", "b")
+		f.settle(nothing)
+		f.publish("", &journal.Leave{Candidate: "a", Incarnation: "1"})
+	}
+	events := joined.decide()
+	require.Len(t, events, 40)
+	for _, e := range events[1:] {
+		require.Equal(t, view.Applied, joined.store(e).Verdict)
+		apart.sequence++
+		r := newRecord(t, apart.sequence, apart.now, e)
+		for step := range r.Steps() {
+			require.Equal(t, view.Applied, apart.view.Apply(step).Verdict)
+		}
+	}
+	require.Equal(t, apart.view.Hash(), joined.view.Hash())
+
+	joined.report("b", "fail")
+	require.Equal(t, view.Void, joined.store(events[0]).Verdict)
+	require.Equal(t, map[string]int{"a": 1, "b": 39}, joined.loads())
+}
+
+// See rule Batches.
+func TestYieldsWaitForTheNextLeaders(t *testing.T) {
+	f := newFleet(t, 1000, "")
+	f.join("a", "b")
+	f.settle(nothing)
+	f.report("a", "fail")
+	storeAll := func() (n int) {
+		for events := f.decide(); len(events) > 0; events = f.decide() {
+			for _, e := range events {
+				f.store(e)
+				n++
+			}
+		}
+		return n
+	}
+	require.Equal(t, 200, storeAll())
+	wake, _ := f.view.Wake()
+	require.WithinDuration(t, f.now, wake, 250*time.Millisecond)
+	f.now = f.now.Add(250 * time.Millisecond)
+	require.Equal(t, 200, storeAll(), "although the holder has released none")
 }
 
 // addChanges appends events of services and operators. It reports whether each has raised its

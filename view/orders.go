@@ -338,6 +338,7 @@ func (f *recordApplier) applyYield(d *journal.Yield) Result {
 		Balances: balances,
 	}
 	f.group.index.countYield(t, 1)
+	f.noteYieldUnderWay()
 	if order != nil {
 		t.Yield.Forced = order.Force
 	} else if !balances && (!t.Unfit || f.group.YieldsByLockSeizure(c)) {

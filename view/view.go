@@ -124,8 +124,11 @@ func (v *View) Apply(r *journal.Record) Result {
 		return Result{Verdict: Invalid, Reason: r.Err.Error()}
 	}
 
-	// These kinds of record are not applied to a particular group.
 	switch d := r.Event.Data.(type) {
+	case *journal.Grant:
+		if d.Revokes != nil {
+			return v.applyHandOver(r)
+		}
 	case *journal.Takeover:
 		v.projectorEpoch = r.Sequence
 		v.actingInstance = d.Instance

@@ -39,6 +39,7 @@ type groupQueue struct {
 	voidInARow int       // records of decisions that were void
 	alertsAt   time.Time // see decideAlerts
 	hadAlerts  bool
+	yields     []yieldUnderWay
 }
 
 // queued is a component in the queue.
@@ -104,6 +105,13 @@ func (q *workQueue) finishEvaluation(g *Group, c *Component, wake time.Time) {
 		g.queue.alertsAt = time.Time{}
 	}
 	q.setTimer(slot, timer{at: wake, group: g, component: c})
+}
+
+// wakeGroup has a group looked at again by a time.
+func (q *workQueue) wakeGroup(g *Group, at time.Time) {
+	if g.queue.timer == nil || at.Before(g.queue.timer.at) {
+		q.setTimer(&g.queue.timer, timer{at: at, group: g})
+	}
 }
 
 // setTimer replaces an item's timer with t, or cancels it if t.at is zero. slot

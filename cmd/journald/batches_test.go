@@ -21,6 +21,7 @@ import (
 	"github.com/leadership-journal/journald/candidate"
 	"github.com/leadership-journal/journald/client"
 	"github.com/leadership-journal/journald/internal/natsapi"
+	"github.com/leadership-journal/journald/internal/sse"
 	"github.com/leadership-journal/journald/journal/natslog"
 )
 
@@ -29,7 +30,7 @@ const shards = 100
 // startShards runs a candidate for all shards, and returns the number that it leads.
 func startShards(t *testing.T, server, name string) (*atomic.Int32, func()) {
 	ctx, cancel := context.WithCancel(t.Context())
-	config := candidate.Config{Name: name, Address: "http://" + name, Logger: slog.New(slog.DiscardHandler)}
+	config := candidate.Config{Name: name, Incarnation: "1", Address: "http://" + name, Logger: slog.New(slog.DiscardHandler)}
 	for i := range shards {
 		config.Components = append(config.Components, fmt.Sprint("shard-", i))
 	}
@@ -81,7 +82,31 @@ func TestShardsAreSpreadInBatches(t *testing.T) {
 	s.must("resume", "g", "--reason", "test")
 	awaitLoads(t, shards, b)
 
+	// Each hand-over is one record (rule HandOverRecord), and all readers find the end of the term in it.
+	require.NotContains(t, s.must("get", "events", "g", "--kind", "revoke", "-o", "json"), "leadership.revoke")
+	require.Contains(t, s.must("history", "g/shard-0"), "yielded")
+	require.Contains(t, s.must("replay", "g/shard-0"), "yielded")
+	require.Contains(t, oneLine(s.must("why", "g/shard-0")), "(yielded), and granted leadership to b")
+	s.awaitText("/metrics", `component="shard-0",group="g",reason="yielded"} 1`)
 	s.must("verify")
+
+	// A stream of standings leaves out the terms that stay as they are.
+	request, err := http.NewRequestWithContext(t.Context(), http.MethodGet, s.url+"/v1/groups/g/candidates/b/watch", nil)
+	require.NoError(t, err)
+	request.Header.Set("Prefer", "changes")
+	watch, err := http.DefaultClient.Do(request)
+	require.NoError(t, err)
+	defer watch.Body.Close()
+	standings := sse.NewReader(watch.Body, func() {})
+	first, err := standings.Next()
+	require.NoError(t, err)
+	require.Equal(t, shards, strings.Count(first.Data, `"epoch"`))
+	s.must("publish", "health", "g", "candidate=b", "incarnation=1", "check=disk", "status=pass", "run=1")
+	next, err := standings.Next()
+	require.NoError(t, err)
+	require.Equal(t, "changes", next.Name)
+	require.Contains(t, next.Data, `"health":"pass"`)
+	require.NotContains(t, next.Data, `"terms"`)
 
 	// A released client reads this metadata when it connects, and then asks journald.
 	conn, err := nats.Connect(s.natsURL())
@@ -93,7 +118,7 @@ func TestShardsAreSpreadInBatches(t *testing.T) {
 	require.NoError(t, err)
 	require.NotEmpty(t, stream.CachedInfo().Config.Metadata[natsapi.GatewayMetadata])
 
-	request, err := http.NewRequestWithContext(t.Context(), http.MethodGet, "http://journald/v1/groups/g/components/shard-0/leader", nil)
+	request, err = http.NewRequestWithContext(t.Context(), http.MethodGet, "http://journald/v1/groups/g/components/shard-0/leader", nil)
 	require.NoError(t, err)
 	response, err := natsapi.Transport{Conn: conn}.RoundTrip(request)
 	require.NoError(t, err)

@@ -140,6 +140,9 @@ type recordFields struct {
 		Target    string `json:"target"`
 		Outcome   string `json:"outcome"`
 		Error     string `json:"error"`
+		Revokes   struct {
+			Reason string `json:"reason"`
+		} `json:"revokes"`
 	} `json:"data"`
 }
 
@@ -165,8 +168,12 @@ func (p *handoverProgress) describeRecord(r *api.Record) string {
 	case "revoke":
 		return fmt.Sprintf("%s's term ended: %s", p.holder, d.Reason)
 	case "grant":
+		ended := ""
+		if d.Revokes.Reason != "" {
+			ended = fmt.Sprintf("%s's term ended: %s; ", p.holder, d.Revokes.Reason)
+		}
 		p.holder = d.Candidate
-		return fmt.Sprintf("granted to %s as epoch %d", d.Candidate, r.Sequence)
+		return fmt.Sprintf("%sgranted to %s as epoch %d", ended, d.Candidate, r.Sequence)
 	case "confirm":
 		return fmt.Sprintf("%s confirmed %s", d.Candidate, d.Address)
 	case "push":

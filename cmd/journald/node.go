@@ -212,7 +212,7 @@ func (n *node) newProjector(ctx context.Context, c projector.Config) (err error)
 	c.Log = n.log
 	c.Lease = n.log.NewLease(leaseDuration)
 	c.Connect = n.targets.connect
-	c.Leaders = n.leaders.Target
+	c.Leaders, c.ScanLeaders = n.leaders.Target, n.leaders.Scan
 	c.Alive = n.heartbeats
 	c.Settings = n.effective.Settings()
 	c.Logger = n.logger
@@ -296,6 +296,7 @@ func (n *node) run(ctx context.Context) error {
 		return n.server.Serve(ctx, n.listener)
 	})
 	serving.start("journald needs a restart", n.awaitCluster)
+	serving.start("limiting the heap failed", n.process.limitHeap)
 	serving.start("reloading failed", n.reloadOnHangup)
 	serving.start("notifying systemd failed", n.notifySystemd)
 	serving.start("journald needs a restart", n.awaitDiskSpace)

@@ -278,7 +278,7 @@ func (x *Index) insertVacancy(l *lane, gap *view.LateGap) {
 
 // EndReason returns the reason for which an event has ended a term.
 func EndReason(data journal.Data) string {
-	if d, ok := data.(*journal.Revoke); ok {
+	if d := journal.RevokeOf(data); d != nil {
 		return d.Reason
 	}
 	return "superseded"

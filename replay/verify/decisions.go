@@ -178,6 +178,9 @@ func (dc *decisionChecker) isAllowed(
 		for _, p := range g.Proposals(c, now, live) {
 			p.Seen = decisionOf(e.Data).Seen
 			events := p.Events(e.Source, dc.projectorEpoch(), e.Time)
+			if d, ok := e.Data.(*journal.Grant); ok && d.Revokes != nil {
+				events = journal.JoinHandOvers(events)
+			}
 			if !isSameDecision(&events[0], e) {
 				continue
 			}
@@ -224,16 +227,22 @@ func isSameDecision(want, got *journal.Event) bool {
 		return got.Data.(*journal.Clear).Name == w.Name
 	case *journal.Grant:
 		d := got.Data.(*journal.Grant)
-		return d.Session == w.Session && d.Candidate == w.Candidate
+		return d.Session == w.Session && d.Candidate == w.Candidate && isSameRevoke(w.Revokes, d.Revokes)
 	case *journal.Revoke:
-		d := got.Data.(*journal.Revoke)
-		return d.Session == w.Session && d.Reason == w.Reason
+		return isSameRevoke(w, got.Data.(*journal.Revoke))
 	case *journal.Withdraw:
 		return got.Data.(*journal.Withdraw).Session == w.Session
 	case *journal.Include:
 		return got.Data.(*journal.Include).Candidate == w.Candidate
 	}
 	return true // a resume has no other fields to compare
+}
+
+func isSameRevoke(want, got *journal.Revoke) bool {
+	if want == nil || got == nil {
+		return want == got
+	}
+	return got.Session == want.Session && got.Reason == want.Reason
 }
 
 // describeExpectedDecisions describes the decisions that the rules would make

@@ -90,7 +90,7 @@ func (l *expiredLeases) enumerateForDecision(data journal.Data, yield func(view.
 	case *journal.Yield:
 		l.assumeOnlyAlive(d.To, nil, yield)
 	case *journal.Grant:
-		l.assumeOnlyAlive(d.Candidate, nil, yield)
+		l.assumeOnlyAlive(d.Candidate, l.endedBy(d.Revokes), yield)
 	case *journal.Revoke:
 		l.enumerateForRevoke(d, yield)
 	default:
@@ -134,15 +134,19 @@ func (l *expiredLeases) holderTombstone() map[view.Holder]view.Ending {
 	}}
 }
 
+// endedBy returns the tombstone that a revoke needs. Both may be nil.
+func (l *expiredLeases) endedBy(d *journal.Revoke) map[view.Holder]view.Ending {
+	if d == nil || d.Reason != "expired" {
+		return nil
+	}
+	return l.holderTombstone()
+}
+
 // enumerateForRevoke yields the lease states that may explain a revoke: one for
 // each possible successor, and one without a successor. Only the grant after
 // the revoke names the successor.
 func (l *expiredLeases) enumerateForRevoke(d *journal.Revoke, yield func(view.Liveness) bool) {
-	var ended map[view.Holder]view.Ending
-	if d.Reason == "expired" {
-		ended = l.holderTombstone()
-	}
-
+	ended := l.endedBy(d)
 	for name, candidate := range l.group.Candidates {
 		isPossibleSuccessor := candidate.Joined != 0 &&
 			slices.Contains(candidate.Components, l.component.Name)

@@ -231,12 +231,21 @@ func (cd *componentDecisions) count(kind string) *Count {
 
 // addRecord passes a record to both simulations.
 func (c *comparison) addRecord(r *journal.Record) error {
+	c.records++
+	for step := range r.Steps() {
+		if err := c.addStep(step); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (c *comparison) addStep(r *journal.Record) error {
 	result := c.recordedView.Apply(r)
 	applied := result.Verdict == view.Applied
 	if d := comparableDecision(&r.Event, result); applied && d != nil {
 		c.decisionsOf(d.componentName).count(d.Kind).Recorded++
 	}
-	c.records++
 
 	was, err := c.baseline.advance(r, applied)
 	if err != nil {

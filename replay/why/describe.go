@@ -24,6 +24,10 @@ func describeEvent(e *journal.Event) string {
 		if isObserved {
 			return fmt.Sprintf("%s saw that %s holds the lock", e.Source, d.Candidate)
 		}
+		if old := d.Revokes; old != nil {
+			return fmt.Sprintf("%s ended session %s (%s), and granted leadership to %s, session %s",
+				sourceName(e), old.Session, old.Reason, d.Candidate, d.Session)
+		}
 		return fmt.Sprintf("%s granted leadership to %s, session %s",
 			sourceName(e), d.Candidate, d.Session)
 	case *journal.Revoke:

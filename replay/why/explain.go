@@ -65,7 +65,7 @@ func (q *Inquiry) newTermEnd(c *view.Component) *termEnd {
 		e.releaseRecord = c.Handover.Released
 	}
 	record, _ := q.getOrRequest(e.endRecord)
-	if d, ok := record.event.Data.(*journal.Revoke); ok {
+	if d := journal.RevokeOf(record.event.Data); d != nil {
 		e.reason = d.Reason
 	}
 	return e

@@ -119,7 +119,9 @@ func recordsOf(records []journal.Record, group string) []journal.Record {
 		case isTakeover(r) && !started:
 			selected = []journal.Record{*r}
 		case isTakeover(r), r.Event.Group == group, parked:
-			selected = append(selected, *r)
+			for step := range r.Steps() {
+				selected = append(selected, *step)
+			}
 		}
 	}
 

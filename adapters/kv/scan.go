@@ -1,0 +1,68 @@
+package kv
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/nats-io/nats.go/jetstream"
+
+	"github.com/leadership-journal/journald/journal"
+	"github.com/leadership-journal/journald/projector"
+)
+
+const (
+	scanPortion = 1000             // keys
+	scanTimeout = 15 * time.Second // for each portion
+)
+
+var errScanStalled = errors.New("the server has stopped sending its keys")
+
+// Scan implements [projector.ScanLeaders]. It needs one consumer in place of a request for each key.
+func (b *Bucket) Scan(ctx context.Context, visit func([]projector.StoredEntry)) error {
+	if err := b.scan(ctx, visit); err != nil {
+		return fmt.Errorf("scan the bucket %s: %w", Name, err)
+	}
+	return nil
+}
+
+func (b *Bucket) scan(ctx context.Context, visit func([]projector.StoredEntry)) error {
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	stalled := time.AfterFunc(scanTimeout, func() { cancel(errScanStalled) })
+	defer stalled.Stop()
+
+	bucket, err := b.js.KeyValue(ctx, Name)
+	if err != nil {
+		return err
+	}
+	// The bucket keeps one value for each key, and the server is faster without a search for the last ones.
+	watcher, err := bucket.WatchAll(ctx, jetstream.IncludeHistory())
+	if err != nil {
+		return err
+	}
+	defer func() {
+		cancel(nil)
+		for range watcher.Updates() { //nolint:revive // the watcher ends only when its values are taken
+		}
+	}()
+
+	portion := make([]projector.StoredEntry, 0, scanPortion)
+	for stored := range watcher.Updates() {
+		if stored == nil || len(portion) == scanPortion {
+			visit(portion)
+			portion = portion[:0]
+			stalled.Reset(scanTimeout)
+		}
+		if stored == nil {
+			return nil // all values that were there at the start
+		}
+		if group, component, ok := journal.ParseKey(stored.Key()); ok {
+			l, _ := decode(stored.Value())
+			e := projector.Entry{Sequence: l.Sequence, Epoch: l.Epoch, Phase: l.Phase, Leader: l.Leader}
+			portion = append(portion, projector.StoredEntry{Group: group, Component: component, Entry: e})
+		}
+	}
+	return errors.Join(errScanStalled, context.Cause(ctx))
+}
