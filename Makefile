@@ -95,6 +95,7 @@ lint: compat types ## check style, types, layers and formatting, and that go.mod
 	go mod tidy -diff
 	go -C tools/release mod tidy -diff
 	go -C test/chaos/cmd/locker mod tidy -diff
+	go -C test/failover/cmd/etcd mod tidy -diff
 	bash -n .ci/run
 	bash -n .ci/install
 
@@ -110,7 +111,7 @@ fuzz: ## run each fuzz target for FUZZTIME (default 30s)
 
 .PHONY: bench
 bench: testenv ## run the benchmarks; each prints its ratio to a baseline of the same run
-	go test -p 1 -timeout 60m -run '^$$' -bench . $(TESTFLAGS) \
+	go test -p 1 -timeout 90m -run '^$$' -bench . $(TESTFLAGS) \
 		$$(grep -rlE --include='*_test.go' '^func Benchmark' . | xargs -n 1 dirname | sort -u)
 
 .PHONY: crash

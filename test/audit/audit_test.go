@@ -57,8 +57,8 @@ func generateJournal(tb testing.TB, records uint64) string {
 	return name
 }
 
-// measure runs c on a file and returns its duration and peak memory.
-func measure(tb testing.TB, file string, c command) (took time.Duration, memory int64) {
+// measure runs c on a file and returns its duration, processor time and peak memory.
+func measure(tb testing.TB, file string, c command) (took, cpu time.Duration, memory int64) {
 	tb.Helper()
 	cmd := program.Command(tb.Context(), append(c.args, "--file", file)...)
 	var stderr strings.Builder
@@ -72,7 +72,7 @@ func measure(tb testing.TB, file string, c command) (took time.Duration, memory 
 	require.Equal(tb, c.exitCode, cmd.ProcessState.ExitCode(), "%v: %s", c.args, &stderr)
 	usage, ok := cmd.ProcessState.SysUsage().(*syscall.Rusage)
 	require.True(tb, ok)
-	return took, usage.Maxrss * maxrssUnit()
+	return took, cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime(), usage.Maxrss * maxrssUnit()
 }
 
 // maxrssUnit returns the unit of Rusage.Maxrss in bytes.
@@ -87,7 +87,7 @@ func maxrssUnit() int64 {
 func TestMemoryDoesNotGrowWithTheJournal(t *testing.T) {
 	file := generateJournal(t, 150_000)
 	for name, c := range commands(t) {
-		_, memory := measure(t, file, c)
+		_, _, memory := measure(t, file, c)
 		require.Less(t, memory, int64(maxMemory), name)
 		t.Logf("%s: %d MiB", name, memory>>20)
 	}
@@ -106,12 +106,13 @@ func BenchmarkCommands(b *testing.B) {
 	file := generateJournal(b, records)
 	for name, c := range commands(b) {
 		b.Run(name, func(b *testing.B) {
-			var rate, baseline float64
+			var rate, baseline, cores float64
 			var peakMemory int64
 			for b.Loop() {
 				for round := 0; round < rounds ||
 					rate < minRate[name] && round < 4*rounds; round++ {
-					took, memory := measure(b, file, c)
+					took, cpu, memory := measure(b, file, c)
+					cores = max(cores, cpu.Seconds()/took.Seconds())
 					rate, peakMemory = max(rate, records/took.Seconds()), max(peakMemory, memory)
 					baseline = max(baseline, jsonDecodeRate(b))
 				}
@@ -119,6 +120,7 @@ func BenchmarkCommands(b *testing.B) {
 			b.ReportMetric(rate, "records/s")
 			b.ReportMetric(baseline, "baseline/s")
 			b.ReportMetric(rate/baseline, "ratio")
+			b.ReportMetric(cores, "cores")
 			b.ReportMetric(float64(peakMemory>>20), "MiB")
 			require.GreaterOrEqual(b, rate, minRate[name])
 			require.Less(b, peakMemory, int64(maxMemory))

@@ -1,5 +1,5 @@
 // Package latency measures the time from sending a confirmation until a watcher
-// sees it in the ConfigMap. The baseline is the unavoidable minimum: append,
+// sees it in a ConfigMap or a znode. The baseline is the unavoidable minimum: append,
 // deliver, update.
 package latency
 
@@ -41,10 +41,9 @@ func TestMain(m *testing.M) { os.Exit(kube.Run(m)) }
 
 // watchedMap is a ConfigMap with a watch on its leader key.
 type watchedMap struct {
-	maps      v1.ConfigMapInterface
-	namespace string
-	name      string
-	seen      chan string
+	maps v1.ConfigMapInterface
+	name string
+	seen chan string
 }
 
 func newWatchedMap(b *testing.B, config *rest.Config, namespace, name string) *watchedMap {
@@ -52,10 +51,9 @@ func newWatchedMap(b *testing.B, config *rest.Config, namespace, name string) *w
 	client, err := v1.NewForConfig(config)
 	require.NoError(b, err)
 	p := &watchedMap{
-		maps:      client.ConfigMaps(namespace),
-		namespace: namespace,
-		name:      name,
-		seen:      make(chan string, 1024),
+		maps: client.ConfigMaps(namespace),
+		name: name,
+		seen: make(chan string, 1024),
 	}
 	w, err := p.maps.Watch(b.Context(), metav1.ListOptions{
 		FieldSelector: fields.OneTermEqualSelector("metadata.name", name).String(),
@@ -133,17 +131,17 @@ func confirm(n int) journal.Event {
 }
 
 // barePipeline is the baseline. It appends a record, waits for its delivery,
-// and makes one conditional update of the ConfigMap.
+// and makes one conditional update of the object.
 type barePipeline struct {
-	*watchedMap
 	log       *stream.Log
 	delivered chan struct{}
-	cm        *corev1.ConfigMap
+	update    func(n int) error
+	await     func(n int) // until the watcher sees the update
 }
 
-func newBarePipeline(b *testing.B, p *watchedMap) *barePipeline {
+func newBarePipeline(b *testing.B, update func(n int) error, await func(n int)) *barePipeline {
 	b.Helper()
-	x := &barePipeline{watchedMap: p, log: openLog(b), delivered: make(chan struct{}, 1024)}
+	x := &barePipeline{log: openLog(b), delivered: make(chan struct{}, 1024), update: update, await: await}
 	ctx, cancel := context.WithCancel(b.Context())
 	done := make(chan struct{})
 	go func() {
@@ -156,10 +154,6 @@ func newBarePipeline(b *testing.B, p *watchedMap) *barePipeline {
 		})
 	}()
 	b.Cleanup(func() { cancel(); <-done })
-	var err error
-	x.cm, err = p.maps.Create(b.Context(),
-		&corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Name: p.name}}, metav1.CreateOptions{})
-	require.NoError(b, err)
 	return x
 }
 
@@ -167,43 +161,28 @@ func (x *barePipeline) publishAndWait(b *testing.B, n int) {
 	_, err := x.log.Append(b.Context(), confirm(n))
 	require.NoError(b, err)
 	<-x.delivered
-	x.cm.Data = map[string]string{key: value(n)}
 	updated := make(chan error, 1)
-	go func() {
-		cm, err := x.maps.Update(b.Context(), x.cm, metav1.UpdateOptions{})
-		if err == nil {
-			x.cm = cm
-		}
-		updated <- err
-	}()
-	x.await(b, value(n))
+	go func() { updated <- x.update(n) }()
+	x.await(n)
 	require.NoError(b, <-updated)
 }
 
-// journaldPipeline publishes through the projector and the Kubernetes adapter.
+// journaldPipeline publishes through the projector and an adapter.
 type journaldPipeline struct {
-	*watchedMap
-	log *stream.Log
+	log   *stream.Log
+	await func(n int)
 }
 
-func newJournaldPipeline(b *testing.B, config *rest.Config, p *watchedMap) *journaldPipeline {
+var logger = slog.New(slog.DiscardHandler)
+
+func newJournaldPipeline(b *testing.B, connect projector.Connect, target journal.Target, await func(n int)) *journaldPipeline {
 	b.Helper()
-	x := &journaldPipeline{watchedMap: p, log: openLog(b)}
-	logger := slog.New(slog.DiscardHandler)
-	client, err := k8s.NewClient(config, k8s.Options{Now: time.Now, Logger: logger})
-	require.NoError(b, err)
-	target := journal.Target{
-		Name:      "cm",
-		Kind:      k8s.ConfigMap,
-		Layout:    k8s.Flink,
-		Namespace: p.namespace,
-		Object:    p.name,
-	}
+	x := &journaldPipeline{log: openLog(b), await: await}
 	run, err := projector.New(projector.Config{
 		Instance: "bench",
 		Log:      x.log,
 		Lease:    x.log.NewLease(2 * time.Second),
-		Connect:  client.Connect,
+		Connect:  connect,
 		Logger:   logger,
 		Settings: projector.Settings{Defaults: policy.Default(), Groups: map[string]projector.Group{
 			"g": {Policy: policy.Default(), Targets: []journal.Target{target}},
@@ -222,16 +201,32 @@ func newJournaldPipeline(b *testing.B, config *rest.Config, p *watchedMap) *jour
 func (x *journaldPipeline) publishAndWait(b *testing.B, n int) {
 	_, err := x.log.Append(b.Context(), confirm(n))
 	require.NoError(b, err)
-	x.await(b, value(n))
+	x.await(n)
 }
 
-// BenchmarkPublishLag alternates between the pipelines, so that both see the
-// same load. x-of-bare is the ratio of the medians; the target is 1.3 or less.
+// BenchmarkPublishLag has a ConfigMap as its target. The limit for x-of-bare is 1.3.
 func BenchmarkPublishLag(b *testing.B) {
 	config := kube.Config(b)
 	namespace := testenv.Namespace(b, config)
-	baseline := newBarePipeline(b, newWatchedMap(b, config, namespace, "bare"))
-	journald := newJournaldPipeline(b, config, newWatchedMap(b, config, namespace, "ours"))
+	bare, ours := newWatchedMap(b, config, namespace, "bare"), newWatchedMap(b, config, namespace, "ours")
+	cm, err := bare.maps.Create(b.Context(), &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Name: bare.name}}, metav1.CreateOptions{})
+	require.NoError(b, err)
+	update := func(n int) (err error) {
+		cm.Data = map[string]string{key: value(n)}
+		cm, err = bare.maps.Update(b.Context(), cm, metav1.UpdateOptions{})
+		return err
+	}
+
+	client, err := k8s.NewClient(config, k8s.Options{Now: time.Now, Logger: logger})
+	require.NoError(b, err)
+	target := journal.Target{Name: "cm", Kind: k8s.ConfigMap, Layout: k8s.Flink, Namespace: namespace, Object: ours.name}
+	compare(b, newBarePipeline(b, update, func(n int) { bare.await(b, value(n)) }),
+		newJournaldPipeline(b, client.Connect, target, func(n int) { ours.await(b, value(n)) }))
+}
+
+// compare alternates between the pipelines, so that both see the same load.
+// x-of-bare is the ratio of the medians.
+func compare(b *testing.B, baseline *barePipeline, journald *journaldPipeline) {
 	for n := range 20 { // warm up connections and caches
 		baseline.publishAndWait(b, n)
 		journald.publishAndWait(b, n)
