@@ -183,11 +183,11 @@ func (s *Store) loadNewest(
 		if ctx.Err() != nil {
 			return nil, err
 		}
-		problem := "skipped an invalid snapshot"
 		if errors.Is(err, context.DeadlineExceeded) {
-			problem = "skipped a snapshot that was not read in time"
+			s.opts.Logger.WarnContext(ctx, "skipped a snapshot that was not read in time", "sequence", snapshot.Sequence, "error", err)
+			continue
 		}
-		s.opts.Logger.ErrorContext(ctx, problem,
+		s.opts.Logger.ErrorContext(ctx, "skipped an invalid snapshot",
 			"sequence", snapshot.Sequence, "viewHash", snapshot.ViewHash, "error", err)
 	}
 	return view.New(), nil

@@ -44,7 +44,7 @@ func (b *Bucket) scan(ctx context.Context, visit func([]projector.StoredEntry)) 
 	}
 	defer func() {
 		cancel(nil)
-		for range watcher.Updates() { //nolint:revive // the watcher ends only when its values are taken
+		for range watcher.Updates() { // the watcher ends only when its values are taken
 		}
 	}()
 

@@ -24,7 +24,7 @@ const perCandidate = 1000
 
 var errorLog = slog.New(slog.NewTextHandler(os.Stderr, &slog.HandlerOptions{Level: slog.LevelError}))
 
-func say(fact string, component int) { fmt.Println(fact, component, time.Now().UnixNano()) }
+func say(fact string, component int) { fmt.Fprintln(os.Stdout, fact, component, time.Now().UnixNano()) }
 
 // contend is a process that takes part in many elections, as `etcd contend` does. Its arguments
 // are the servers, its name and the number of components. It reads "stop" or "fail" from its input.
