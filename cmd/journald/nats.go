@@ -25,13 +25,14 @@ func (p *process) newNATS() *cobra.Command {
 
 func (p *process) newNATSPermissions() *cobra.Command {
 	var file, account string
+	var onlyEntries bool
 	c := &cobra.Command{
 		Use:   "permissions [IDENTITY...]",
 		Short: "Print the accounts and permissions for nats-server",
 		Long: "Print the accounts and permissions for the configuration file of nats-server: one account\n" +
 			"for the journal, and one for each identity, with the subjects of its roles. By default\n" +
 			"the identities are those that auth.rules names in full.",
-		Example: "  journald nats permissions --config journald.yaml > accounts.conf\n" +
+		Example: "  journald nats permissions --entries --config journald.yaml > accounts.conf\n" +
 			"  journald nats permissions token:web-1 token:web-2 --config journald.yaml",
 		Args: cobra.ArbitraryArgs,
 		RunE: func(c *cobra.Command, identities []string) error {
@@ -39,12 +40,13 @@ func (p *process) newNATSPermissions() *cobra.Command {
 			if err != nil {
 				return fmt.Errorf("invalid configuration: %w", err)
 			}
-			return p.printNATSPermissions(&effective.Config, account, identities)
+			return p.printNATSPermissions(&effective.Config, account, identities, onlyEntries)
 		},
 	}
 
 	addConfigFlags(c, &file)
 	c.Flags().StringVar(&account, "account", "JOURNALD", "NATS account that has the journal")
+	c.Flags().BoolVar(&onlyEntries, "entries", false, "print only the inside of the block accounts, to include in the server's own")
 	return c
 }
 
@@ -52,7 +54,7 @@ func (p *process) newNATSPermissions() *cobra.Command {
 // server authenticates clients by itself, so journald's access rules have to be
 // translated into its configuration. account is the NATS account that holds the
 // journal. If identities is empty, they are taken from the rules.
-func (p *process) printNATSPermissions(c *config.Config, account string, identities []string) error {
+func (p *process) printNATSPermissions(c *config.Config, account string, identities []string, onlyEntries bool) error {
 	if len(c.Auth.Rules) == 0 {
 		return usageError(errors.New(
 			"the configuration has no auth.rules; name its file with --config"))
@@ -67,8 +69,11 @@ func (p *process) printNATSPermissions(c *config.Config, account string, identit
 
 	slices.Sort(identities)
 	identities = slices.Compact(identities)
-	if err := natsgateway.WriteAccounts(p.out, account, c.Auth.Rules, identities); err != nil {
+	if err := natsgateway.WriteAccounts(p.out, account, c.Auth.Rules, identities, onlyEntries); err != nil {
 		return usageError(err)
+	}
+	if !onlyEntries {
+		fmt.Fprintln(p.err, "This block replaces all other accounts of a server. To keep them, use --entries.")
 	}
 	return nil
 }

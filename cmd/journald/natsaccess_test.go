@@ -347,6 +347,13 @@ func TestNATSClusterWithTLS(t *testing.T) {
 	require.ErrorContains(t, err, "bad certificate")
 }
 
+func TestNATSPermissionsKeepOtherAccounts(t *testing.T) {
+	n := newExternalNATSTest(t)
+	_, err := n.dial(nats.UserInfo("shop", "own"))
+	require.NoError(t, err)
+	require.Contains(t, call(t.Context(), "", nil, "nats", "permissions", "--config", n.config).err, "replaces all other accounts")
+}
+
 func TestNATSPermissionsArguments(t *testing.T) {
 	n := prepareNATSTest(t)
 	n.replace(t, "journald.yaml", `"certificate:a"`, `"certificate:*"`)

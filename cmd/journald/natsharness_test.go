@@ -89,17 +89,23 @@ func newEmbeddedNATSTest(t *testing.T) *natsTest {
 func newExternalNATSTest(t *testing.T) *natsTest {
 	n := prepareNATSTest(t)
 	n.replace(t, "journald.yaml", `, "certificate:a"`, "")
-	printed := call(t.Context(), "", nil, "nats", "permissions", "--config", n.config)
+	printed := call(t.Context(), "", nil, "nats", "permissions", "--entries", "--config", n.config)
 	require.Zero(t, printed.code, printed.err)
-	t.Setenv("NATS_PASSWORD_JOURNALD", "secret")
+	t.Setenv("NATS_PASSWORD_JOURNALD", `"123456"`)
 	for name, token := range n.tokens {
 		t.Setenv("NATS_PASSWORD_TOKEN_"+strings.ToUpper(name), token)
 	}
 	n.write(t, "accounts.conf", printed.out)
-	file := n.write(t, "nats.conf", "include accounts.conf\nauthorization {timeout: 60}\n")
+	file := n.write(t, "nats.conf", `
+accounts {
+  SHOP {users: [{user: shop, password: own}]}
+  include accounts.conf
+}
+authorization {timeout: 60}
+`)
 	_, n.nats = testenv.NATS(t, func(o *natsd.Options) { require.NoError(t, o.ProcessConfigFile(file)) })
 	n.replace(t, "journald.yaml", "auth:", "nats: {identities: true, maxBytes: 64MiB}\nauth:")
-	n.start(t, "--nats-url", strings.Replace(n.nats, "//", "//journald:secret@", 1))
+	n.start(t, "--nats-url", strings.Replace(n.nats, "//", "//journald:123456@", 1))
 	return n
 }
 

@@ -54,9 +54,10 @@ type account struct {
 }
 
 // WriteAccounts writes the block "accounts" of a nats-server configuration: the
-// journal's account, and one for each identity.
+// journal's account, and one for each identity. A second such block would replace
+// the first, so with onlyEntries it writes the inside of the block.
 func WriteAccounts(
-	w io.Writer, journalAccount string, rules access.Rules, identities []string,
+	w io.Writer, journalAccount string, rules access.Rules, identities []string, onlyEntries bool,
 ) error {
 	var accounts []*account
 	names := map[string]bool{journalAccount: true}
@@ -78,8 +79,9 @@ func WriteAccounts(
 		return fmt.Errorf("parse the template: %w", err)
 	}
 	return t.Execute(w, map[string]any{
-		"Journal":  journalAccount,
-		"Accounts": accounts,
+		"Journal":     journalAccount,
+		"Accounts":    accounts,
+		"OnlyEntries": onlyEntries,
 	})
 }
 
