@@ -75,14 +75,14 @@ func (d *pageData) Link(namesAndValues ...string) string {
 	for pair := range slices.Chunk(namesAndValues, 2) {
 		query.Set(pair[0], pair[1])
 	}
-	return "/?" + query.Encode()
+	return "./?" + query.Encode()
 }
 
 // LinkWithParameter returns the URL of this screen with one parameter changed.
 func (d *pageData) LinkWithParameter(name, value string) string {
 	query := maps.Clone(d.Query)
 	query.Set(name, value)
-	return "/?" + query.Encode()
+	return "./?" + query.Encode()
 }
 
 // fillPageTables fills d for the screen that the query selects.

@@ -246,7 +246,7 @@ func TestLargeGroupIsPaged(t *testing.T) {
 		a := h.do("GET", next, "", "")
 		require.Less(t, len(a.body), 400_000)
 		shown += strings.Count(a.body, `data-label="Component">b/`)
-		_, next, _ = strings.Cut(a.body, `<a href="/?cursor=`)
+		_, next, _ = strings.Cut(a.body, `<a href="./?cursor=`)
 		if next, _, _ = strings.Cut(next, `"`); next != "" {
 			next = "/?cursor=" + next
 		}

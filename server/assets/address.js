@@ -1,5 +1,6 @@
 // @ts-check
 // The state of the page is in the address, so that a link shows the same.
+// All addresses are relative, since a proxy may show the page below a path.
 
 const names = /** @type {const} */ (["view", "group", "component", "record", "q", "state", "at", "from", "to"]);
 
@@ -24,7 +25,7 @@ export function place() {
 export function link(to) {
   const query = new URLSearchParams();
   for (const name of names) if (to[name]) query.set(name, /** @type {string} */ (to[name]));
-  return query.size ? "/?" + query : "/";
+  return query.size ? "./?" + query : "./";
 }
 
 /**
@@ -51,6 +52,6 @@ export const momentLink = (at) => link({ ...place(), record: undefined, at });
  * @param {string} address
  */
 export function go(address) {
-  if (address !== location.pathname + location.search) history.pushState(null, "", address);
+  if (address !== "./" + location.search) history.pushState(null, "", address);
   dispatchEvent(new PopStateEvent("popstate"));
 }

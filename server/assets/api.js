@@ -180,7 +180,7 @@ export async function refusalOf(response) {
 export async function get(path, parameters = {}, signal) {
   const query = new URLSearchParams();
   for (const [name, value] of Object.entries(parameters)) if (value !== undefined && value !== "") query.set(name, String(value));
-  const response = await fetch(query.size ? path + "?" + query : path, { signal });
+  const response = await fetch("." + path + (query.size ? "?" + query : ""), { signal });
   if (!response.ok) throw await refusalOf(response);
   return response.json();
 }
@@ -193,7 +193,7 @@ export async function get(path, parameters = {}, signal) {
  */
 export async function post(path, body) {
   const headers = { "Content-Type": "application/json", "X-Requested-With": "journald" };
-  const response = await fetch(path, { method: "POST", headers, body: JSON.stringify(body) });
+  const response = await fetch("." + path, { method: "POST", headers, body: JSON.stringify(body) });
   if (!response.ok) throw await refusalOf(response);
   return response.status === 204 ? undefined : response.json();
 }

@@ -8,7 +8,8 @@ import { h } from "./dom.js";
  * @param {Record<string, string | boolean | undefined>} [flags]
  */
 export function command([verb, ...operands], flags = {}) {
-  const server = location.origin !== "http://127.0.0.1:8086" && location.origin;
+  const base = location.origin + location.pathname.replace(/\/$/, "");
+  const server = base !== "http://127.0.0.1:8086" && base;
   const options = Object.entries(/** @type {typeof flags} */ ({ ...flags, server }))
     .flatMap(([flag, value]) => (!value ? [] : value === true ? ["--" + flag] : ["--" + flag, value]));
   const rest = operands.some((word) => word.startsWith("-")) ? [...options, "--", ...operands] : [...operands, ...options];

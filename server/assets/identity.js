@@ -36,7 +36,7 @@ export async function readIdentity(scope, signal) {
 export const showSignIn = () => update(byId("identity"), signInLink());
 
 const signInLink = () => user?.signIn &&
-  h("a", { class: "button", href: `${user.signIn}?next=${encodeURIComponent(location.pathname + location.search)}` }, "Sign in");
+  h("a", { class: "button", href: `${user.signIn}?next=${encodeURIComponent("/" + location.search)}` }, "Sign in");
 
 /** Ends the session, and reports whether it has ended. */
 export async function signOut() {

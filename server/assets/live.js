@@ -56,7 +56,7 @@ export async function probe(signal, onState) {
   while (!signal.aborted) {
     const since = Date.now();
     try {
-      const response = await fetch("/readyz", { signal: AbortSignal.timeout(probeTimeout), cache: "no-store" });
+      const response = await fetch("./readyz", { signal: AbortSignal.timeout(probeTimeout), cache: "no-store" });
       const isBehind = (await response.text()).startsWith("not ready");
       onState(isBehind ? { since, title: "Behind", why: "this instance is not ready, and may lack records" } : null);
     } catch (err) {
@@ -78,7 +78,7 @@ async function watch(query, signal, onRecord, onOpen) {
   const giveUp = () => silence.abort();
   let timer = setTimeout(giveUp, silenceLimit);
   try {
-    const response = await fetch("/v1/watch?" + new URLSearchParams(query), {
+    const response = await fetch("./v1/watch?" + new URLSearchParams(query), {
       signal: AbortSignal.any([signal, silence.signal]), cache: "no-store",
     });
     if (!response.ok || !response.body) throw await refusalOf(response);

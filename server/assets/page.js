@@ -127,7 +127,7 @@ function showFailure(err) {
   else if (err.status === 401) showSignIn();
   else if (err.status < 500 && err.status !== 429) {
     update(main, h("h1", {}, "This can't be shown"), h("p", { class: "bad" }, name(err.message)),
-      h("p", {}, h("a", { href: "/" }, "Show the present")));
+      h("p", {}, h("a", { href: "./" }, "Show the present")));
     main.removeAttribute("aria-busy");
     showOutage("reading", null);
     return false;
@@ -218,7 +218,7 @@ async function leave() {
 document.addEventListener("click", (e) => {
   if (!(e.target instanceof Element) || e.button !== 0 || e.ctrlKey || e.metaKey || e.shiftKey) return;
   const address = e.target.closest("a:not([target])")?.getAttribute("href");
-  if (address === "/" || address?.startsWith("/?")) {
+  if (address === "./" || address?.startsWith("./?")) {
     e.preventDefault();
     go(address);
   }

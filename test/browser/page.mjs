@@ -319,7 +319,7 @@ await step(plain, "tables without JavaScript", async () => {
   }
   await follow(plain.locator("tbody a").click());
   for (const text of ["This is the past", "no space left on device", "yielded"]) await shows(text);
-  await follow(plain.locator('a[href^="/?record="]').first().click());
+  await follow(plain.locator('a[href^="./?record="]').first().click());
   await shows("applied");
   await plain.goto("/?view=timeline");
   await shows(escaped);
