@@ -10,6 +10,8 @@
 # tls: {ca: "", cert: "", key: ""}
 
 group: druid-prod
+# With the role candidate this must be the name of the token or certificate, such as node-a. No token
+# can be named like a URL, so that needs a certificate with this URI, or the role publisher.
 candidate: http://node-a:8090   # the same after every start, and unique in the group
 components: [overlord]          # that the candidate may lead
 address: http://node-a:8090     # where clients reach the leader
