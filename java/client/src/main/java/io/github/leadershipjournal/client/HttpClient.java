@@ -54,7 +54,7 @@ final class HttpClient {
   HttpClient(Options options) {
     this.servers = options.servers;
     this.options = options;
-    this.tls = new Tls(options.caFile, options.certificateFile, options.keyFile);
+    this.tls = new Tls(options);
   }
 
   /** Returns the number of servers. */
