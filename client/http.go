@@ -18,6 +18,7 @@ import (
 
 	"github.com/leadership-journal/journald/alive"
 	"github.com/leadership-journal/journald/internal/api"
+	"github.com/leadership-journal/journald/internal/tlsfile"
 	"github.com/leadership-journal/journald/internal/tokenfile"
 	"github.com/leadership-journal/journald/journal"
 )
@@ -65,15 +66,14 @@ func newHTTP(ctx context.Context, opts Options, servers serverList) *httpClient 
 		token:         cmp.Or(tokenfile.File(opts.TokenFile), tokenfile.Default()),
 		logger:        opts.Logger,
 		streamTimeout: defaultStreamTimeout,
-		http: &http.Client{Transport: &http.Transport{
+		http: &http.Client{Transport: tlsfile.NewTransport(&http.Transport{
 			Proxy:               http.ProxyFromEnvironment,
-			TLSClientConfig:     servers.tls,
 			Protocols:           &protocols,
 			DialContext:         dialer.DialContext,
 			TLSHandshakeTimeout: dialTimeout,
 			MaxIdleConnsPerHost: 16,
 			IdleConnTimeout:     90 * time.Second,
-		}},
+		}, servers.tls)},
 	}
 }
 

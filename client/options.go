@@ -1,6 +1,7 @@
 package client
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"errors"
@@ -86,7 +87,7 @@ func (o *Options) complete() (serverList, error) {
 	if err == nil {
 		errs = append(errs, o.checkScheme(servers, files))
 	}
-	servers.tls, err = files.Load()
+	servers.tls, err = files.LoadLogged(cmp.Or(o.Logger, slog.New(slog.DiscardHandler)))
 	return servers, errors.Join(append(errs, err)...)
 }
 

@@ -42,8 +42,9 @@ const (
 )
 
 // accessRecheckInterval is the time after which the sender of a stream is
-// verified again.
-const accessRecheckInterval = 10 * time.Second
+// verified again. With the second in which a changed file is noticed, it keeps
+// well within the promised 10 s.
+const accessRecheckInterval = 5 * time.Second
 
 // withAccessControl wraps the handler of a route with access control. It
 // authenticates the sender (401), applies its rate limit (429) and checks its
@@ -187,6 +188,16 @@ func credentialsProblem(w http.ResponseWriter, control *access.Control, err erro
 		return p
 	}
 
+	if errors.Is(err, access.ErrStaleConnection) {
+		// Released clients give up their leases at a 401. They repeat a request
+		// after a 408 (RFC 9110, section 15.5.9), and then show their new
+		// certificate. Under HTTP/2 the header becomes a GOAWAY.
+		w.Header().Set("Connection", "close")
+		p := newProblem(http.StatusRequestTimeout, "stale-connection", err.Error())
+		p.code = "unauthorized" // for the log and the metric
+		return p
+	}
+
 	w.Header().Add("WWW-Authenticate", `Bearer realm="journald"`)
 	if control.SignIn() == nil {
 		// Without a sign-in page, make browsers prompt for a token.
@@ -204,8 +215,9 @@ func credentialsProblem(w http.ResponseWriter, control *access.Control, err erro
 
 // forbiddenProblem returns the error for a sender that lacks a right.
 func forbiddenProblem(id *access.Identity, verb access.Verb, resource string) *problemError {
-	return newProblem(http.StatusForbidden, "forbidden", fmt.Sprintf("%s lacks the right %s for %s; "+
+	p := newProblem(http.StatusForbidden, "forbidden", fmt.Sprintf("%s lacks the right %s for %s; "+
 		"a rule of auth.rules can give it", id.Name, verb, resource))
+	return p
 }
 
 // otherCandidateHint is for a sender with the role candidate, which may have the wrong token.

@@ -122,7 +122,7 @@ func TestAlertRules(t *testing.T) {
 	}
 	require.ElementsMatch(t, append(own, "JournalHole", "SealingStalled", "ProjectorStale", "JournalFilling", "RecordParked",
 		"JournalFull", "MemberAway", "CopiesMissing", "CopyBehind", "StreamLeaderless", "LeasesNotRenewable",
-		"NotObserved", "StandbyUnhealthy"), rules)
+		"NotObserved", "CredentialsUnreadable", "StandbyUnhealthy"), rules)
 }
 
 func TestDashboard(t *testing.T) {

@@ -33,6 +33,12 @@ func statusMetrics() []stateMetric {
 					send(boolToFloat(o.State != api.Observing), o.Name)
 				}
 			}, "observer"),
+		stateGauge("credentials_unreadable", "1 if the files of this configuration key can't be read in full, else 0.",
+			func(s *scrape, send sendSampleFunc) {
+				for key, isUnreadable := range s.report.Unreadable {
+					send(boolToFloat(isUnreadable), key)
+				}
+			}, "key"),
 		stateGauge("leader_unknown", "1 for each component with a leader that is not known.",
 			collectUnknownLeaders, "group", "component"),
 		stateGauge("stream_has_leader",

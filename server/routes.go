@@ -1,12 +1,14 @@
 package server
 
 import (
+	"errors"
 	"net/http"
 	"strings"
 
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
 	"github.com/leadership-journal/journald/internal/access"
+	"github.com/leadership-journal/journald/internal/api"
 )
 
 // handlerFunc is an HTTP handler that returns its error instead of writing it.
@@ -160,8 +162,11 @@ func (s *Server) reload(w http.ResponseWriter, r *http.Request) error {
 			"this instance runs without a configuration file")
 	}
 	if err := s.opts.Reload(r.Context()); err != nil {
-		refusal := newProblem(http.StatusBadRequest, "bad-configuration",
-			"the configuration in force stays: "+err.Error())
+		detail := err.Error()
+		if !errors.Is(err, api.ErrCredentialFiles) {
+			detail = "the configuration in force stays: " + detail
+		}
+		refusal := newProblem(http.StatusBadRequest, "bad-configuration", detail)
 		refusal.cause = err
 		return refusal
 	}

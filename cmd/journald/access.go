@@ -1,15 +1,19 @@
 package main
 
 import (
+	"errors"
 	"fmt"
 	"log/slog"
+	"maps"
 	"net"
 	"net/http"
+	"slices"
 
 	"k8s.io/client-go/rest"
 
 	"github.com/leadership-journal/journald/config"
 	"github.com/leadership-journal/journald/internal/access"
+	"github.com/leadership-journal/journald/internal/api"
 	"github.com/leadership-journal/journald/internal/keyfile"
 	"github.com/leadership-journal/journald/internal/tlsfile"
 	"github.com/leadership-journal/journald/server"
@@ -18,8 +22,17 @@ import (
 // enableTLS wraps the listener of the HTTP API in TLS. It does nothing if no
 // certificate is configured.
 func (n *node) enableTLS() error {
+	if err := n.openTLS(); err != nil || n.tls == nil {
+		return err
+	}
+	n.listener = server.TLSListener{TCPListener: n.listener.(*net.TCPListener), Config: n.tls.Config()}
+	return nil
+}
+
+// openTLS sets n.tls, if a certificate is configured and it is not set yet.
+func (n *node) openTLS() (err error) {
 	settings := &n.effective.TLS
-	if settings.Cert == "" {
+	if settings.Cert == "" || n.tls != nil {
 		return nil
 	}
 
@@ -28,11 +41,41 @@ func (n *node) enableTLS() error {
 		Key:         settings.Key,
 		ClientCA:    settings.ClientCA,
 	}
-	tlsConfig, err := files.Load(n.logger)
-	if err != nil {
+	if n.tls, err = files.Open(n.logger); err != nil {
 		return usageError(fmt.Errorf("tls: %w", err))
 	}
-	n.listener = server.TLSListener{TCPListener: n.listener.(*net.TCPListener), Config: tlsConfig}
+	n.credentials["tls"] = n.tls.Err
+	return nil
+}
+
+// watchClientTLS adds the files with which journald connects to others to
+// n.credentials.
+func (n *node) watchClientTLS() {
+	c := n.effective
+	for key, t := range map[string]config.TLS{
+		"nats.tls":            c.NATS.TLS,
+		"auth.oidc.ca":        {CA: c.Auth.OIDC.CA},
+		"observe.etcd.tls":    c.Observe.Etcd.TLS,
+		"observe.consul.tls":  c.Observe.Consul.TLS,
+		"observe.patroni.tls": c.Observe.Patroni.TLS,
+	} {
+		if t != (config.TLS{}) {
+			n.credentials[key] = tlsfile.Files{CA: t.CA, Certificate: t.Cert, Key: t.Key}.Watch(n.logger)
+		}
+	}
+}
+
+// checkCredentials returns an error if a file with credentials can't be read.
+func (n *node) checkCredentials() error {
+	var errs []error
+	for _, key := range slices.Sorted(maps.Keys(n.credentials)) {
+		if err := n.credentials[key](); err != nil {
+			errs = append(errs, fmt.Errorf("%s: %w", key, err))
+		}
+	}
+	if len(errs) > 0 {
+		return fmt.Errorf("%w: %w", api.ErrCredentialFiles, errors.Join(errs...))
+	}
 	return nil
 }
 
@@ -48,7 +91,7 @@ func (n *node) openAuthenticators() error {
 		return nil
 	}
 	if n.effective.TLS.ClientCA != "" {
-		n.authenticators = append(n.authenticators, access.Certificates{})
+		n.authenticators = append(n.authenticators, access.Certificates{Verify: n.tls.VerifyClient})
 	}
 	if path := n.effective.Auth.Tokens; path != "" {
 		tokens, err := access.OpenTokens(path, n.logger)
@@ -56,6 +99,7 @@ func (n *node) openAuthenticators() error {
 			return usageError(fmt.Errorf("auth.tokens: %w", err))
 		}
 		n.authenticators = append(n.authenticators, tokens)
+		n.credentials["auth.tokens"] = tokens.Err
 	}
 
 	// OIDC must precede Kubernetes. Otherwise the token of a person could be

@@ -98,7 +98,7 @@ func TestAlertSeverity(t *testing.T) {
 	own := []string{ // alerts of metrics only
 		"JournalHole", "SealingStalled", "ProjectorStale", "JournalFilling", "RecordParked",
 		"JournalFull", "MemberAway", "CopiesMissing", "CopyBehind", "StreamLeaderless", "LeasesNotRenewable",
-		"NotObserved", "StandbyUnhealthy",
+		"NotObserved", "CredentialsUnreadable", "StandbyUnhealthy",
 	}
 	compared := 0
 	for _, r := range file.Groups[0].Rules {

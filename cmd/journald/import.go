@@ -144,9 +144,10 @@ func (p *process) openForImport(
 	ctx context.Context, effective *config.Effective,
 ) (*stream.Log, error) {
 	n := &node{
-		process:   p,
-		logger:    p.newLogger(effective.Log, new(slog.LevelVar)),
-		effective: effective,
+		credentials: map[string]func() error{},
+		process:     p,
+		logger:      p.newLogger(effective.Log, new(slog.LevelVar)),
+		effective:   effective,
 	}
 	options, err := n.streamOptions()
 	if err != nil {

@@ -17,15 +17,14 @@ import (
 // secureEmbedded configures TLS and authentication for the embedded NATS
 // server. Its client port is a second way into the journal, so it gets the same
 // certificate and access rules as the HTTP API.
-func (n *node) secureEmbedded(e *stream.Embedded) (err error) {
+func (n *node) secureEmbedded(e *stream.Embedded) error {
 	c := n.effective
-	files := tlsfile.ServerFiles{Certificate: c.TLS.Cert, Key: c.TLS.Key, ClientCA: c.TLS.ClientCA}
-
 	acceptsClients := e.Listen != ""
 	if acceptsClients && c.TLS.Cert != "" {
-		if e.TLS, err = files.Load(n.logger); err != nil {
-			return usageError(fmt.Errorf("tls: %w", err))
+		if err := n.openTLS(); err != nil {
+			return err
 		}
+		e.TLS = n.tls.Config()
 	}
 	if acceptsClients && c.HasIdentities() {
 		n.natsClients = natsserver.NewClientRegistry(n.access.Load, n.logger)
@@ -47,10 +46,12 @@ func (n *node) secureEmbedded(e *stream.Embedded) (err error) {
 		peerHosts = append(peerHosts, u.Hostname())
 	}
 
-	files.ClientCA = c.NATS.Cluster.CA
-	if e.Cluster.TLS, err = files.LoadPeer(peerHosts, n.logger); err != nil {
+	files, err := tlsfile.ServerFiles{Certificate: c.TLS.Cert, Key: c.TLS.Key, ClientCA: c.NATS.Cluster.CA}.Open(n.logger)
+	if err != nil {
 		return usageError(fmt.Errorf("nats.cluster.ca: %w", err))
 	}
+	n.credentials["nats.cluster.ca"] = files.Err
+	e.Cluster.TLS = files.PeerConfig(peerHosts)
 	return nil
 }
 

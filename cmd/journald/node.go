@@ -54,6 +54,8 @@ type node struct {
 	listener net.Listener
 	startup  *server.Startup // answers requests until all parts are open
 
+	tls            *tlsfile.Server         // nil without tls.cert
+	credentials    map[string]func() error // by configuration key: why its files can't be read now
 	authenticators []access.Authenticator
 	access         atomic.Pointer[access.Control] // if nil, all requests are allowed
 
@@ -373,7 +375,8 @@ func (n *node) reloadOnHangup(ctx context.Context) error {
 }
 
 // reload reads the configuration again. If it has an error, the current one
-// stays in effect.
+// stays in effect. A fault in a file with credentials is returned too, but holds
+// up no change of the rules.
 func (n *node) reload(ctx context.Context) error {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -395,6 +398,10 @@ func (n *node) reload(ctx context.Context) error {
 	}
 
 	n.effective = next
+	if err := n.checkCredentials(); err != nil {
+		n.logger.ErrorContext(ctx, "reload incomplete", "error", err)
+		return err
+	}
 	n.logger.InfoContext(ctx, "configuration reloaded", "groups", len(next.Groups))
 	return nil
 }

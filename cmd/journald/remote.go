@@ -75,9 +75,7 @@ func (r *remote) httpClient() (*http.Client, error) {
 			r.certificate = config.Certificates[0].Leaf
 		}
 
-		transport := http.DefaultTransport.(*http.Transport).Clone()
-		transport.TLSClientConfig = config
-		r.client = &http.Client{Transport: transport}
+		r.client = &http.Client{Transport: tlsfile.NewTransport(http.DefaultTransport.(*http.Transport), config)}
 	})
 	return r.client, r.clientErr
 }

@@ -1,13 +1,16 @@
 package main
 
 import (
+	"cmp"
 	"context"
+	"crypto/x509"
 	"errors"
 	"fmt"
 	"log/slog"
 	"net"
 	"os"
 	"slices"
+	"strings"
 	"sync"
 	"syscall"
 	"time"
@@ -137,12 +140,15 @@ func (p *process) serve(
 		sources:   sources,
 		effective: effective,
 		listener:  listener,
+
+		credentials: map[string]func() error{},
 	}
 	defer func() { err = errors.Join(err, n.close(ctx)) }()
 
 	if err := errors.Join(n.enableTLS(), n.openAuthenticators()); err != nil {
 		return err
 	}
+	n.watchClientTLS()
 	if n.startup, err = server.NewStartup(listener); err != nil {
 		return err
 	}
@@ -178,10 +184,7 @@ func (p *process) printWelcome(ctx context.Context, n *node) {
 		return
 	}
 
-	command := os.Args[0]
-	if url != "http://127.0.0.1:8086" {
-		command += " --server " + url
-	}
+	command := n.exampleCommand(url)
 	fmt.Fprintf(p.err, "journald listens on %s, with the journal %s.\n", url, n.location())
 	fmt.Fprintln(p.err, "Try this in another terminal:")
 
@@ -191,9 +194,58 @@ func (p *process) printWelcome(ctx context.Context, n *node) {
 			"  %[1]s publish confirm demo/web candidate=web-1 session=S1 address=http://web-1:8080\n", command)
 	}
 	fmt.Fprintf(p.err, "  %s get leaders\n", command)
+	if tokens := n.effective.Auth.Tokens; tokens != "" {
+		fmt.Fprintf(p.err, "For a name in auth.rules, `%s token create NAME --file %s > NAME.token` makes the token.\n",
+			os.Args[0], shellWord(tokens))
+	}
 	if natsURL != "" {
 		fmt.Fprintf(p.err, "NATS clients: %s\n", natsURL)
 	}
+}
+
+// exampleCommand returns the program with the flags that reach this server at url.
+// The server's own certificate serves as the CA.
+func (n *node) exampleCommand(url string) string {
+	c, command := n.effective, os.Args[0]
+	if n.tls != nil {
+		url = "https://" + addressInCertificate(n.listener.Addr().String(), n.tls.Certificate().Leaf)
+	}
+	if url != "http://127.0.0.1:8086" {
+		command += " --server " + url
+	}
+	if n.tls != nil {
+		command += " --ca-file " + shellWord(c.TLS.Cert)
+	}
+
+	switch {
+	case c.Auth.Tokens == "" && c.TLS.ClientCA != "":
+		command += " --cert-file NAME.crt --key-file NAME.key"
+	case c.HasIdentities():
+		command += " --token-file NAME.token"
+	}
+	return command
+}
+
+// addressInCertificate replaces the host of an address by a name of the
+// certificate, unless the certificate is valid for it.
+func addressInCertificate(address string, certificate *x509.Certificate) string {
+	host, port, err := net.SplitHostPort(address)
+	if err != nil || certificate == nil || certificate.VerifyHostname(host) == nil {
+		return address
+	}
+	names := slices.DeleteFunc(slices.Clone(certificate.DNSNames), func(name string) bool { return strings.Contains(name, "*") })
+	for _, ip := range certificate.IPAddresses {
+		names = append(names, ip.String())
+	}
+	return net.JoinHostPort(cmp.Or(append(names, host)...), port)
+}
+
+// shellWord quotes a path if a shell would split or expand it.
+func shellWord(path string) string {
+	if !strings.ContainsAny(path, " \t'\"$&()*;<>?[]`|") {
+		return path
+	}
+	return "'" + strings.ReplaceAll(path, "'", `'\''`) + "'"
 }
 
 // taskGroup runs goroutines that share their fate. Unlike in an errgroup, the

@@ -16,6 +16,8 @@ func (n *node) newStatusSampler(cluster server.Cluster) *status.Sampler {
 		Replicas:  n.effective.NATS.Replicas,
 		Progress:  n.progress,
 		Grace:     status.DefaultGrace,
+
+		Credentials: n.credentials,
 	}
 	if cluster != nil {
 		options.Members = cluster.Members

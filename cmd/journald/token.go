@@ -73,7 +73,7 @@ func addTokenLine(path, name, line string) (err error) {
 		return fmt.Errorf("read the file of tokens: %w", err)
 	}
 
-	for existing := range strings.Lines(string(text)) {
+	for existing := range strings.Lines(strings.ReplaceAll(string(text), "\r", "\n")) {
 		if fields := strings.Fields(existing); len(fields) > 0 && fields[0] == name {
 			return usageError(fmt.Errorf(
 				"%s has a token for %s already; delete its line to replace it", path, name))

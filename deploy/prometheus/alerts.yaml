@@ -225,6 +225,15 @@ groups:
           description: >-
             Their leaders are not known, and NoLeader is not raised for them meanwhile. Check the observed system, and
             journald's credentials and rights in it. The log of the active instance has the error.
+      - alert: CredentialsUnreadable
+        expr: max by (namespace, job, instance, key) (journald_credentials_unreadable) > 0
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} can't read the files of {{ $labels.key }}"
+          description: >-
+            A new certificate or token may not be in use, and a removed one may still be valid. The next start of this
+            instance will fail. Its log names the file and the fault.
       - alert: StandbyUnhealthy
         expr: >-
           max by (namespace, job, group, candidate) (journald_candidate_health) == 0

@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -69,6 +70,7 @@ func TestTokenFileVariants(t *testing.T) {
 	for name, text := range map[string]string{
 		"as created":    line,
 		"BOM and CRLF":  "\uFEFF" + strings.TrimSpace(line) + "\r\n\r\n",
+		"only CR":       "# people\r" + strings.TrimSpace(line) + "\r",
 		"upper case":    strings.Replace(strings.ToUpper(line), "ALICE", "alice", 1),
 		"comments":      "# people\n\n  " + strings.Replace(strings.TrimSpace(line), " ", "\t", 1) + " # until May",
 		"with neighbor": "bob sha256:" + strings.Repeat("0", 64) + "\n" + line,
@@ -102,21 +104,48 @@ func TestTokenNames(t *testing.T) {
 
 func TestTokenFileChanges(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		token, line, err := access.NewToken("alice")
-		require.NoError(t, err)
+		tokens, lines := map[string]string{}, map[string]string{}
+		for _, name := range []string{"alice", "bob", "carol", "dave"} {
+			var err error
+			tokens[name], lines[name], err = access.NewToken(name)
+			require.NoError(t, err)
+		}
 		path := filepath.Join(t.TempDir(), "tokens")
-		require.NoError(t, os.WriteFile(path, []byte(line), 0o600))
+		write := func(text string) {
+			require.NoError(t, os.WriteFile(path, []byte(text), 0o600))
+			require.NoError(t, os.Chtimes(path, time.Now(), time.Now()))
+		}
+		write(lines["alice"] + lines["bob"] + lines["carol"])
 		var log strings.Builder
 		file, err := access.OpenTokens(path, slog.New(slog.NewTextHandler(&log, nil)))
 		require.NoError(t, err)
-		require.NoError(t, os.WriteFile(path, []byte("broken"), 0o600))
-		for range 3 {
-			advance(2 * time.Second)
-			require.NoError(t, errorOf(file, token))
+		requireValid := func(why string, want ...string) {
+			t.Helper()
+			for name, token := range tokens {
+				require.Equal(t, slices.Contains(want, name), errorOf(file, token) == nil, "%s: %s", name, why)
+			}
 		}
-		require.Equal(t, 1, strings.Count(log.String(), "tokens not read again"))
-		require.NoError(t, os.Truncate(path, 0))
-		advance(2 * time.Second)
-		require.ErrorIs(t, errorOf(file, token), access.ErrRefused)
+
+		advance(time.Minute)
+		write("")
+		requireValid("the file is being written", "alice", "bob", "carol")
+		write("the " + lines["alice"] + "bob has left\n# " + lines["carol"] + lines["dave"])
+		require.Error(t, file.Err())
+		for range 3 {
+			advance(time.Second)
+			requireValid("a typo neither locks out nor holds up a change", "alice", "dave")
+		}
+		require.ErrorContains(t, file.Err(), "line 1 is not NAME HASH")
+		require.Equal(t, 1, strings.Count(log.String(), "credentials not read again"))
+
+		require.NoError(t, os.Remove(path))
+		advance(time.Minute)
+		requireValid("the file is missing", "alice", "dave")
+		require.ErrorIs(t, file.Err(), os.ErrNotExist)
+
+		write("")
+		advance(time.Second)
+		requireValid("the file stays empty")
+		require.NoError(t, file.Err())
 	})
 }

@@ -1,25 +1,39 @@
 package access
 
-import "net/http"
+import (
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"net/http"
+)
 
-// Certificates is the [Authenticator] for TLS client certificates. It relies on
-// the TLS handshake to verify the chain, and ignores unverified certificates.
-type Certificates struct{}
+// Certificates is the [Authenticator] for TLS client certificates. It ignores
+// those that the handshake has not verified.
+type Certificates struct {
+	// Verify repeats the check of the handshake, with the present authorities.
+	Verify func(*tls.ConnectionState) error
+}
+
+// ErrStaleConnection accompanies [ErrRefused] if a connection has outlived its
+// certificate or the authority of that. The client may have a newer one, which
+// it can show only on a new connection.
+var ErrStaleConnection = errors.New("connect again, with a valid certificate")
 
 // Authenticate implements [Authenticator]. It collects the certificate's URIs
 // (such as SPIFFE IDs), DNS names and common name, in this order. The first
 // becomes the name of the identity, and the others its aliases. A certificate
 // without any name counts as no credentials.
-func (Certificates) Authenticate(r *http.Request) (*Identity, error) {
-	if r.TLS == nil || len(r.TLS.VerifiedChains) == 0 {
+func (c Certificates) Authenticate(r *http.Request) (*Identity, error) {
+	if !hasCertificate(r) {
 		return nil, nil
 	}
 	leaf := r.TLS.VerifiedChains[0][0]
 
-	// The handshake checked the expiry too, but a connection may stay open for
-	// longer than its certificate is valid.
 	if err := checkExpiry("certificate", leaf.NotAfter); err != nil {
-		return nil, err
+		return nil, fmt.Errorf("%w; %w", err, ErrStaleConnection)
+	}
+	if err := c.Verify(r.TLS); err != nil {
+		return nil, fmt.Errorf("%w; %w", refused("the certificate is no longer trusted: %v", err), ErrStaleConnection)
 	}
 
 	var names []string
@@ -40,3 +54,5 @@ func (Certificates) Authenticate(r *http.Request) (*Identity, error) {
 	}
 	return id, nil
 }
+
+func hasCertificate(r *http.Request) bool { return r.TLS != nil && len(r.TLS.VerifiedChains) > 0 }

@@ -50,6 +50,9 @@ func (c *Control) Identify(r *http.Request) (*Identity, error) {
 	if bearerToken(r) != "" {
 		return nil, refused("the token is incomplete, or of a kind or an issuer that is not configured")
 	}
+	if hasCertificate(r) {
+		return nil, refused("the certificate has no usable name; it needs a URI, a host name or a common name")
+	}
 	return nil, nil
 }
 

@@ -186,10 +186,11 @@ func TestCertificateExpiresOnOpenConnection(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		leaf := &x509.Certificate{DNSNames: []string{"web-1"}, NotAfter: time.Now().Add(time.Hour)}
 		r := &http.Request{TLS: &tls.ConnectionState{VerifiedChains: [][]*x509.Certificate{{leaf}}}}
-		_, err := access.Certificates{}.Authenticate(r)
+		certificates := access.Certificates{Verify: func(*tls.ConnectionState) error { return nil }}
+		_, err := certificates.Authenticate(r)
 		require.NoError(t, err)
 		advance(time.Hour)
-		_, err = access.Certificates{}.Authenticate(r)
+		_, err = certificates.Authenticate(r)
 		require.ErrorContains(t, err, "the certificate expired at")
 	})
 }

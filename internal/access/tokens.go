@@ -1,22 +1,19 @@
 package access
 
 import (
-	"bufio"
-	"bytes"
-	"context"
+	"cmp"
 	"crypto/rand"
 	"crypto/sha256"
 	"encoding/base64"
 	"encoding/hex"
-	"errors"
 	"fmt"
 	"log/slog"
 	"net/http"
 	"os"
 	"strings"
-	"sync"
 	"time"
 
+	"github.com/leadership-journal/journald/internal/reread"
 	"github.com/leadership-journal/journald/internal/utf8text"
 )
 
@@ -32,30 +29,32 @@ const hashPrefix = "sha256:"
 //
 //	alice sha256:HEX  # authenticates as token:alice
 //
-// Tokens can be added and revoked without a restart: requests check the file
-// for changes once every checkInterval, and before an unknown token is refused.
-// It is safe for concurrent use.
-type Tokens struct {
-	path   string
-	logger *slog.Logger
+// Tokens can be added and removed without a restart. A new one counts at once,
+// and a removed one ends a second after the file was written. It is safe for
+// concurrent use.
+type Tokens struct{ file *reread.File[tokenOwners] }
 
-	mu          sync.Mutex // protects the fields below
-	owners      tokenOwners
-	fileVersion string    // modification time and size at the last successful read
-	checkedAt   time.Time // when the file was last checked for changes
-	loggedError string    // the last error logged; empty after a successful reload
+// tokenOwners maps the SHA-256 hash of a token to its owner.
+type tokenOwners map[[sha256.Size]byte]tokenOwner
+
+type tokenOwner struct {
+	identity *Identity
+	endsAt   time.Time // zero while the file has the token
 }
 
-// tokenOwners maps the SHA-256 hash of a token to its identity.
-type tokenOwners map[[sha256.Size]byte]*Identity
+func (o tokenOwner) isValid() bool {
+	return o.identity != nil && (o.endsAt.IsZero() || time.Now().Before(o.endsAt))
+}
 
 // OpenTokens reads a file with tokens.
 func OpenTokens(path string, logger *slog.Logger) (*Tokens, error) {
-	t := &Tokens{path: path, logger: logger}
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	return t, t.reload()
+	read := func(previous tokenOwners) (tokenOwners, error) { return readTokens(path, previous) }
+	t := &Tokens{reread.New(logger, read, path)}
+	return t, t.Err()
 }
+
+// Err tells why the file can't be read in full now, or returns nil.
+func (t *Tokens) Err() error { return t.file.Err() }
 
 // NewToken returns a new token, and its line for the file.
 func NewToken(name string) (token, line string, err error) {
@@ -76,100 +75,84 @@ func hashToken(token string) string {
 	return hashPrefix + hex.EncodeToString(sum[:])
 }
 
-// checkInterval is the longest time for which a removed token stays valid.
-const checkInterval = time.Second
-
 // Authenticate implements [Authenticator].
 func (t *Tokens) Authenticate(r *http.Request) (*Identity, error) {
 	token := bearerToken(r)
 	if !strings.HasPrefix(token, tokenPrefix) {
 		return nil, nil
 	}
-	t.mu.Lock()
-	defer t.mu.Unlock()
 
-	// An unknown token may have just been added. An invalid file is not parsed
-	// again for each such request.
 	hash := sha256.Sum256([]byte(token))
-	mayBeNew := t.owners[hash] == nil && t.loggedError == ""
-	if mayBeNew || time.Since(t.checkedAt) > checkInterval {
-		t.reloadOrLog(r.Context())
+	owner := t.file.Get()[hash]
+	if !owner.isValid() {
+		owners, _ := t.file.Latest() // it may have just been added; the error is logged
+		owner = owners[hash]
 	}
-
-	id, ok := t.owners[hash]
-	if !ok {
-		return nil, fmt.Errorf("%w: the token is unknown, or was removed", ErrRefused)
+	if !owner.isValid() {
+		return nil, refused("the token is unknown, or was removed")
 	}
-	return id, nil
+	return owner.identity, nil
 }
 
-// reloadOrLog calls reload and logs its error, unless that repeats the previous
-// one. The caller must hold t.mu.
-func (t *Tokens) reloadOrLog(ctx context.Context) {
-	err := t.reload()
-	switch {
-	case err == nil:
-		t.loggedError = ""
-	case err.Error() != t.loggedError:
-		t.loggedError = err.Error()
-		t.logger.ErrorContext(ctx, "tokens not read again; those from before stay valid",
-			"error", err)
-	}
-}
-
-// reload reads the file if it has changed. After an error the previous tokens
-// stay valid, so that a typo locks nobody out. The caller must hold t.mu.
-func (t *Tokens) reload() error {
-	t.checkedAt = time.Now()
-	info, err := os.Stat(t.path)
-	if err != nil {
-		return fmt.Errorf("read the tokens: %w", err)
-	}
-	fileVersion := fmt.Sprint(info.ModTime().UnixNano(), info.Size())
-	if fileVersion == t.fileVersion {
-		return nil
-	}
-
-	text, err := os.ReadFile(t.path)
+// readTokens returns the tokens of a file. A typo neither locks anybody out nor
+// holds up a removal: the other lines count, and a token from before stays valid
+// while its hash is on a malformed line.
+func readTokens(path string, previous tokenOwners) (tokenOwners, error) {
+	text, err := os.ReadFile(path)
 	if err == nil {
 		text, err = utf8text.Clean(text)
 	}
 	if err != nil {
-		return fmt.Errorf("read the tokens: %w", err)
-	}
-	owners, err := parseTokens(text)
-	if err != nil {
-		return fmt.Errorf("read the tokens in %s: %w", t.path, err)
+		return previous, fmt.Errorf("read the tokens: %w", err)
 	}
 
-	t.owners = owners
-	t.fileVersion = fileVersion
-	return nil
+	owners, malformed, err := parseTokens(string(text))
+	if err != nil {
+		err = fmt.Errorf("read the tokens in %s: %w", path, err)
+	}
+	settlesAt := reread.SettlesAt(path)
+	for hash, owner := range previous {
+		switch {
+		case owners[hash].isValid() || !owner.isValid():
+		case strings.Contains(malformed, hex.EncodeToString(hash[:])):
+			owners[hash] = tokenOwner{identity: owner.identity}
+		default:
+			owners[hash] = tokenOwner{owner.identity, cmp.Or(owner.endsAt, settlesAt)}
+		}
+	}
+	return owners, err
 }
 
-// parseTokens parses a token file. One malformed line fails the whole file.
-func parseTokens(text []byte) (tokenOwners, error) {
-	owners := tokenOwners{}
-	lines := bufio.NewScanner(bytes.NewReader(text))
-	for number := 1; lines.Scan(); number++ {
-		line, _, _ := strings.Cut(lines.Text(), "#")
-		fields := strings.Fields(line)
-		if len(fields) == 0 {
-			continue
+// parseTokens returns the tokens of the well-formed lines, the other lines in
+// lower case and without comments, and the fault of the first of those.
+func parseTokens(text string) (owners tokenOwners, malformed string, first error) {
+	owners = tokenOwners{}
+	var others strings.Builder
+	for i, line := range strings.Split(strings.NewReplacer("\r\n", "\n", "\r", "\n").Replace(text), "\n") {
+		line, _, _ = strings.Cut(line, "#")
+		if err := owners.add(i+1, strings.Fields(line)); err != nil {
+			first = cmp.Or(first, err)
+			others.WriteString(strings.ToLower(line) + "\n")
 		}
-		if len(fields) != 2 {
-			return nil, fmt.Errorf("line %d is not NAME HASH, as `journald token create` prints it",
-				number)
-		}
-
-		name, hash := fields[0], strings.ToLower(fields[1])
-		digest, ok := strings.CutPrefix(hash, hashPrefix)
-		sum, err := hex.DecodeString(digest)
-		if !ok || err != nil || len(sum) != sha256.Size {
-			return nil, fmt.Errorf("line %d: the hash of %s is not sha256: and 64 hexadecimal digits",
-				number, name)
-		}
-		owners[[sha256.Size]byte(sum)] = &Identity{Name: "token:" + name, Candidates: fields[:1]}
 	}
-	return owners, errors.Join(lines.Err())
+	return owners, others.String(), first
+}
+
+// add adds the token of a line, if it is not blank.
+func (owners tokenOwners) add(number int, fields []string) error {
+	if len(fields) == 0 {
+		return nil
+	}
+	if len(fields) != 2 {
+		return fmt.Errorf("line %d is not NAME HASH, as `journald token create` prints it", number)
+	}
+
+	name, hash := fields[0], strings.ToLower(fields[1])
+	digest, ok := strings.CutPrefix(hash, hashPrefix)
+	sum, err := hex.DecodeString(digest)
+	if !ok || err != nil || len(sum) != sha256.Size {
+		return fmt.Errorf("line %d: the hash of %s is not sha256: and 64 hexadecimal digits", number, name)
+	}
+	owners[[sha256.Size]byte(sum)] = tokenOwner{identity: &Identity{Name: "token:" + name, Candidates: fields[:1]}}
+	return nil
 }

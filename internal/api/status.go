@@ -11,6 +11,9 @@ var (
 	ErrRemovalRefused = errors.New("the removal is refused")
 )
 
+// ErrCredentialFiles is the error of a reload that has applied the configuration.
+var ErrCredentialFiles = errors.New("the configuration is reloaded, but files with credentials can't be read in full")
+
 // Status is the state of journald itself, as one instance sees it.
 type Status struct {
 	Instance string   `json:"instance"` // the instance that answers

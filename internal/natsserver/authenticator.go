@@ -5,8 +5,6 @@ import (
 	"context"
 	"crypto/rand"
 	"crypto/subtle"
-	"crypto/tls"
-	"crypto/x509"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -21,7 +19,6 @@ import (
 	"github.com/leadership-journal/journald/internal/access"
 	"github.com/leadership-journal/journald/internal/natsgateway"
 	"github.com/leadership-journal/journald/internal/sleep"
-	"github.com/leadership-journal/journald/internal/tlsfile"
 )
 
 // credentialRecheckInterval is the time between two checks of a connection's
@@ -64,7 +61,6 @@ type authenticator struct {
 	ctx                     context.Context // ends when the server stops
 	stop                    context.CancelFunc
 	server                  *server.Server
-	tls                     *tls.Config
 	inProcessToken          string   // token of this process's own connections; grants everything
 	systemToken             string   // the same for the system account
 	ownConnectionIDs        sync.Map // ids of the connections with one of these tokens
@@ -77,7 +73,6 @@ func newAuthenticator(ctx context.Context, opts *Options) *authenticator {
 		ClientRegistry: opts.Clients,
 		ctx:            ctx,
 		stop:           stop,
-		tls:            opts.TLS,
 		inProcessToken: rand.Text(),
 		systemToken:    rand.Text(),
 	}
@@ -92,7 +87,6 @@ func newAuthenticator(ctx context.Context, opts *Options) *authenticator {
 type connection struct {
 	id            uint64
 	credentials   *http.Request
-	clientCAs     *x509.CertPool
 	accessControl *access.Control
 	identity      *access.Identity
 	permissions   *natsgateway.Permissions
@@ -192,9 +186,6 @@ func (a *authenticator) verifyCredentials(c *connection) error {
 	if control == nil {
 		return errors.New("this process serves no clients")
 	}
-	if err := a.verifyCertificate(c); err != nil {
-		return fmt.Errorf("%w: %w", access.ErrRefused, err)
-	}
 
 	id, err := control.Identify(c.credentials)
 	switch {
@@ -220,25 +211,6 @@ func (a *authenticator) verifyCredentials(c *connection) error {
 	c.identity = id
 	c.permissions = permissions
 	return nil
-}
-
-// verifyCertificate repeats the TLS handshake's check of a client certificate
-// if it has expired, or the CAs have changed.
-func (a *authenticator) verifyCertificate(c *connection) error {
-	state := c.credentials.TLS
-	if state == nil || len(state.VerifiedChains) == 0 {
-		return nil
-	}
-
-	config, err := tlsfile.Current(a.tls)
-	if err != nil {
-		return err
-	}
-	if config.ClientCAs == c.clientCAs && time.Now().Before(state.PeerCertificates[0].NotAfter) {
-		return nil
-	}
-	c.clientCAs = config.ClientCAs
-	return tlsfile.VerifyChain(state.PeerCertificates, config.ClientCAs, x509.ExtKeyUsageClientAuth)
 }
 
 // superviseConnection closes a connection when its credentials become invalid,

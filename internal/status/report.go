@@ -3,6 +3,7 @@ package status
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -23,8 +24,12 @@ type Report struct {
 	Streams   []api.Stream
 	Observers []api.ObserverState // observing, blind or unknown; the journal has the interruptions
 
-	// Checks judge the members, the copies, the active instance and the
-	// leases. One that passes has no severity.
+	// Unreadable has each configuration key with files of credentials. It is
+	// true if this instance can't read them in full.
+	Unreadable map[string]bool
+
+	// Checks judge the members, the copies, the active instance, the leases, the
+	// observers and the credentials. One that passes has no severity.
 	Checks []api.Concern
 }
 
@@ -38,6 +43,10 @@ func (s *Sampler) Report() Report {
 	}
 
 	takeover := s.opts.Progress().Epoch
+	r.Unreadable = map[string]bool{}
+	for key, fault := range s.opts.Credentials {
+		r.Unreadable[key] = fault() != nil
+	}
 
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -78,7 +87,21 @@ func (s *Sampler) Report() Report {
 	if len(r.Observers) > 0 {
 		r.Checks = append(r.Checks, checkObservers(r.Observers))
 	}
+	if len(r.Unreadable) > 0 {
+		r.Checks = append(r.Checks, checkCredentials(r.Unreadable))
+	}
 	return r
+}
+
+// checkCredentials names keys only. Anybody may read the text, and the errors
+// have paths and the names of tokens.
+func checkCredentials(unreadable map[string]bool) api.Concern {
+	keys := slices.DeleteFunc(slices.Sorted(maps.Keys(unreadable)), func(key string) bool { return !unreadable[key] })
+	if len(keys) == 0 {
+		return api.Concern{Name: "credentials", Detail: "all files can be read"}
+	}
+	return api.Concern{Name: "credentials", Severity: api.Warning, Detail: "the files of " + strings.Join(keys, " and ") +
+		" can't be read in full, so a change there may have no effect; this instance's log has the cause"}
 }
 
 func checkObservers(observers []api.ObserverState) api.Concern {

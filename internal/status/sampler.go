@@ -50,6 +50,9 @@ type Options struct {
 	Replicas  int      // nats.replicas
 	Observers []string // names of the configured observers
 
+	// Credentials tell why the files of a configuration key can't be read.
+	Credentials map[string]func() error
+
 	// Progress returns the state of this instance's projector.
 	Progress func() Progress
 

@@ -5,39 +5,25 @@ import (
 	"crypto/x509"
 	"errors"
 	"fmt"
-	"log/slog"
 	"slices"
 	"strings"
 )
 
-// LoadPeer returns a mutual TLS configuration for the connections between the
-// members of a cluster. It serves both to dial and to accept, and reloads the
-// files when they change.
+// PeerConfig returns a mutual TLS configuration for the connections between the
+// members of a cluster. It serves both to dial and to accept.
 //
 // A certificate from ClientCA does not prove membership, because the same CA
 // may sign the certificates of ordinary clients. So a peer must present a
 // server certificate that is valid for one of hosts, even if it is the one that
 // dials.
-func (f ServerFiles) LoadPeer(hosts []string, logger *slog.Logger) (*tls.Config, error) {
-	reloading, err := f.Load(logger)
-	if err != nil {
-		return nil, err
-	}
-	certificate := func() (*tls.Certificate, error) {
-		config, err := Current(reloading)
-		if err != nil {
-			return nil, err
-		}
-		return &config.Certificates[0], nil
-	}
-
+func (s *Server) PeerConfig(hosts []string) *tls.Config {
 	return &tls.Config{
 		MinVersion: tls.VersionTLS13,
 		GetCertificate: func(*tls.ClientHelloInfo) (*tls.Certificate, error) {
-			return certificate()
+			return s.Certificate(), nil
 		},
 		GetClientCertificate: func(*tls.CertificateRequestInfo) (*tls.Certificate, error) {
-			return certificate()
+			return s.Certificate(), nil
 		},
 
 		// VerifyConnection replaces the standard checks, because
@@ -45,17 +31,13 @@ func (f ServerFiles) LoadPeer(hosts []string, logger *slog.Logger) (*tls.Config,
 		ClientAuth:         tls.RequireAnyClientCert,
 		InsecureSkipVerify: true,
 		VerifyConnection: func(state tls.ConnectionState) error {
-			config, err := Current(reloading)
-			if err != nil {
-				return err
-			}
-			return verifyPeer(state.PeerCertificates, config.ClientCAs, hosts)
+			return verifyPeer(state.PeerCertificates, s.file.Get().pool, hosts)
 		},
-	}, nil
+	}
 }
 
 func verifyPeer(chain []*x509.Certificate, roots *x509.CertPool, hosts []string) error {
-	if err := VerifyChain(chain, roots, x509.ExtKeyUsageServerAuth); err != nil {
+	if err := verifyChain(chain, roots, x509.ExtKeyUsageServerAuth); err != nil {
 		return err
 	}
 
@@ -67,10 +49,10 @@ func verifyPeer(chain []*x509.Certificate, roots *x509.CertPool, hosts []string)
 	return nil
 }
 
-// VerifyChain checks that chain, which has the leaf first, leads to one of
+// verifyChain checks that chain, which has the leaf first, leads to one of
 // roots and permits usage. It does not check the host name. Nil roots are an
 // error; they do not stand for the system's CAs.
-func VerifyChain(chain []*x509.Certificate, roots *x509.CertPool, usage x509.ExtKeyUsage) error {
+func verifyChain(chain []*x509.Certificate, roots *x509.CertPool, usage x509.ExtKeyUsage) error {
 	if len(chain) == 0 || roots == nil {
 		return errors.New("the certificate or its CA is missing")
 	}
@@ -85,12 +67,4 @@ func VerifyChain(chain []*x509.Certificate, roots *x509.CertPool, usage x509.Ext
 	}
 	_, err := chain[0].Verify(opts)
 	return err
-}
-
-// Current returns the configuration that a server would use for a handshake now.
-func Current(config *tls.Config) (*tls.Config, error) {
-	if config.GetConfigForClient == nil {
-		return config, nil
-	}
-	return config.GetConfigForClient(&tls.ClientHelloInfo{})
 }

@@ -35,9 +35,9 @@ func TestPeers(t *testing.T) {
 	ca, other := testenv.NewAuthority(t), testenv.NewAuthority(t)
 	load := func(certificate, key string) *tls.Config {
 		files := tlsfile.ServerFiles{Certificate: certificate, Key: key, ClientCA: ca.File}
-		config, err := files.LoadPeer([]string{"127.0.0.1"}, slog.New(slog.DiscardHandler))
+		opened, err := files.Open(slog.New(slog.DiscardHandler))
 		require.NoError(t, err)
-		return config
+		return opened.PeerConfig([]string{"127.0.0.1"})
 	}
 	certificate, key := ca.Issue("a", testenv.ForLoopback)
 	member, stranger := load(certificate, key), load(other.Issue("b", testenv.ForLoopback))
@@ -66,8 +66,9 @@ func TestClientReadsItsRenewedCertificate(t *testing.T) {
 	ca := testenv.NewAuthority(t)
 	files := tlsfile.ServerFiles{ClientCA: ca.File}
 	files.Certificate, files.Key = ca.Issue("server", testenv.ForLoopback)
-	server, err := files.Load(slog.New(slog.DiscardHandler))
+	opened, err := files.Open(slog.New(slog.DiscardHandler))
 	require.NoError(t, err)
+	server := opened.Config()
 	certificate, key := ca.Issue("a", func(c *x509.Certificate) { c.NotAfter = time.Now().Add(-time.Minute) })
 	client, err := tlsfile.Files{CA: ca.File, Certificate: certificate, Key: key}.Load()
 	require.NoError(t, err)

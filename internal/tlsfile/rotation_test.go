@@ -3,7 +3,6 @@
 package tlsfile_test
 
 import (
-	"crypto/tls"
 	"log/slog"
 	"os"
 	"path/filepath"
@@ -18,8 +17,8 @@ import (
 	"github.com/leadership-journal/journald/internal/tlsfile"
 )
 
-// The client CA is a named pipe, which holds Load up after it has read the
-// certificate.
+// The client CA is a named pipe, which holds Open up after it has looked at
+// the files.
 func TestRotationDuringLoad(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		dir := t.TempDir()
@@ -31,11 +30,11 @@ func TestRotationDuringLoad(t *testing.T) {
 		require.NoError(t, err)
 		require.NoError(t, syscall.Mkfifo(files.ClientCA, 0o600))
 
-		var config *tls.Config
+		var server *tlsfile.Server
 		loaded := make(chan error, 1)
 		go func() {
 			var err error
-			config, err = files.Load(slog.New(slog.DiscardHandler))
+			server, err = files.Open(slog.New(slog.DiscardHandler))
 			loaded <- err
 		}()
 		pipe, err := os.OpenFile(files.ClientCA, os.O_WRONLY, 0)
@@ -49,8 +48,6 @@ func TestRotationDuringLoad(t *testing.T) {
 		require.NoError(t, <-loaded)
 
 		sleep.For(t.Context(), time.Minute)
-		current, err := config.GetConfigForClient(nil)
-		require.NoError(t, err)
-		require.Equal(t, "rotated", current.Certificates[0].Leaf.Subject.CommonName)
+		require.Equal(t, "rotated", server.Certificate().Leaf.Subject.CommonName)
 	})
 }

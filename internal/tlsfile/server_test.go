@@ -51,14 +51,14 @@ type identityTest struct {
 
 func newIdentityTest(t *testing.T, files tlsfile.ServerFiles) *identityTest {
 	t.Helper()
-	config, err := files.Load(slog.New(slog.DiscardHandler))
+	opened, err := files.Open(slog.New(slog.DiscardHandler))
 	require.NoError(t, err)
 	server := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if id, _ := (access.Certificates{}).Authenticate(r); id != nil {
+		if id, _ := (access.Certificates{Verify: opened.VerifyClient}).Authenticate(r); id != nil {
 			w.Header().Set("Identity", id.Name)
 		}
 	}))
-	server.TLS = config
+	server.TLS = opened.Config()
 	server.Config.ErrorLog = slog.NewLogLogger(slog.DiscardHandler, slog.LevelInfo) // clients refuse certificates on purpose
 	server.StartTLS()
 	t.Cleanup(server.Close)

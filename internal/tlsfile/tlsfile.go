@@ -1,12 +1,19 @@
-// Package tlsfile loads TLS configurations from files.
+// Package tlsfile loads TLS configurations from files, and reads the files again
+// when they change.
+//
+// TLS shows a certificate once for each connection, and a connection may last
+// for days. So a server checks it again with [Server.VerifyClient], and a client
+// with a [Transport] connects anew when it is refused.
 package tlsfile
 
 import (
 	"crypto/tls"
 	"errors"
-	"fmt"
-	"sync/atomic"
+	"log/slog"
+	"sync"
 	"time"
+
+	"github.com/leadership-journal/journald/internal/reread"
 )
 
 // Files has the paths of a client's PEM files. All are optional.
@@ -16,9 +23,14 @@ type Files struct {
 	Key         string // private key of Certificate
 }
 
-// Load returns the TLS configuration, or nil if no path is set. The certificate
-// is read for each handshake, since a client may outlive it.
-func (f Files) Load() (*tls.Config, error) {
+// Load is [Files.LoadLogged] without a log.
+func (f Files) Load() (*tls.Config, error) { return f.LoadLogged(slog.New(slog.DiscardHandler)) }
+
+// LoadLogged returns the TLS configuration, or nil if no path is set. Each
+// handshake shows the certificate that the files have then. Package tls has no
+// such callback for the authorities, so [Current] returns a configuration with
+// the present ones.
+func (f Files) LoadLogged(logger *slog.Logger) (*tls.Config, error) {
 	if f == (Files{}) {
 		return nil, nil
 	}
@@ -26,49 +38,61 @@ func (f Files) Load() (*tls.Config, error) {
 		return nil, errors.New("a certificate and its key go together: name both files, or none")
 	}
 
-	config := &tls.Config{MinVersion: tls.VersionTLS12}
-	if f.CA != "" {
-		var err error
-		if config.RootCAs, err = readCA(f.CA); err != nil {
-			return nil, err
-		}
+	c := &clientConfig{file: f.watch(logger)}
+	if err := c.file.Err(); err != nil {
+		return nil, err
 	}
-	if f.Certificate != "" {
-		pair, err := tls.LoadX509KeyPair(f.Certificate, f.Key)
-		if err != nil {
-			return nil, fmt.Errorf("read the certificate and its key: %w", err)
-		}
-		config.Certificates = []tls.Certificate{pair}
-		config.GetClientCertificate = f.reloadCertificate(&pair)
+	return c.current(nil)
+}
+
+// Watch returns a function that tells why the files can't be read now, or nil.
+func (f Files) Watch(logger *slog.Logger) func() error { return f.watch(logger).Err }
+
+// Current returns the configuration for a handshake now. For a client it is the
+// same pointer until the files change.
+func Current(config *tls.Config) (*tls.Config, error) {
+	if config == nil || config.GetConfigForClient == nil {
+		return config, nil
 	}
+	return config.GetConfigForClient(&tls.ClientHelloInfo{})
+}
+
+type clientConfig struct {
+	file *reread.File[*material]
+
+	mu     sync.Mutex
+	source *material // of config
+	config *tls.Config
+}
+
+func (c *clientConfig) current(*tls.ClientHelloInfo) (*tls.Config, error) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	m, _ := c.file.Latest() // the error is logged, and the files from before stay in use
+	if m == c.source {
+		return c.config, nil
+	}
+
+	// A client never calls GetConfigForClient, so it is free for Current.
+	config := &tls.Config{MinVersion: tls.VersionTLS12, RootCAs: m.pool, GetConfigForClient: c.current}
+	if len(m.pair.Certificate) > 0 {
+		config.Certificates = []tls.Certificate{m.pair}
+		config.GetClientCertificate = c.certificate
+	}
+	c.source, c.config = m, config
 	return config, nil
 }
 
-// reloadCertificate returns a GetClientCertificate callback that reads the
-// files at each handshake. That can fail during a rotation, when only one of
-// the two files has been replaced. The callback then uses the last good
-// certificate, unless it has expired.
-func (f Files) reloadCertificate(first *tls.Certificate) func(*tls.CertificateRequestInfo) (*tls.Certificate, error) {
-	var lastGood atomic.Pointer[tls.Certificate]
-	lastGood.Store(first)
-
-	return func(request *tls.CertificateRequestInfo) (*tls.Certificate, error) {
-		pair, err := tls.LoadX509KeyPair(f.Certificate, f.Key)
-		if err == nil {
-			lastGood.Store(&pair)
-		}
-		current := lastGood.Load()
-		if err != nil && mayHaveExpired(current) {
-			return nil, fmt.Errorf("read the certificate and its key: %w", err)
-		}
-
-		if request.SupportsCertificate(current) != nil {
-			current = &tls.Certificate{} // send none, as crypto/tls does
-		}
-		return current, nil
+// certificate returns the last pair that could be read. Once that has expired,
+// the reason for which there is no newer one is the better error.
+func (c *clientConfig) certificate(request *tls.CertificateRequestInfo) (*tls.Certificate, error) {
+	m, err := c.file.Latest()
+	if err != nil && (m.pair.Leaf == nil || time.Now().After(m.pair.Leaf.NotAfter)) {
+		return nil, err
 	}
-}
-
-func mayHaveExpired(c *tls.Certificate) bool {
-	return c.Leaf == nil || time.Now().After(c.Leaf.NotAfter)
+	pair := &m.pair
+	if request.SupportsCertificate(pair) != nil {
+		pair = &tls.Certificate{} // send none, as crypto/tls does
+	}
+	return pair, nil
 }

@@ -41,7 +41,7 @@ func (l *Log) externalDurability(ctx context.Context) (Durability, error) {
 
 	opts := []nats.Option{nats.UserCredentials(l.opts.SystemCredentials)}
 	if l.opts.TLS != nil {
-		opts = append(opts, nats.Secure(l.opts.TLS))
+		opts = append(opts, secure(l.opts.TLS))
 	}
 	peers, err := l.streamPeers(ctx)
 	if err != nil {

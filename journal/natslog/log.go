@@ -283,7 +283,7 @@ func (l *Log) connectURL(ctx context.Context) error {
 		opts = append(opts, nats.UserCredentials(l.opts.Credentials))
 	}
 	if l.opts.TLS != nil {
-		opts = append(opts, nats.Secure(l.opts.TLS))
+		opts = append(opts, secure(l.opts.TLS))
 	}
 	if file := tokenfile.File(l.opts.TokenFile); file != "" {
 		if _, err := file.Read(); err != nil {

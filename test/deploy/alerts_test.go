@@ -80,6 +80,8 @@ func faults() []fault {
 		{series{`leases_renewable instance="1"`: "0x30"}, ""},
 		{onBoth(`observer_blind observer="etcd"`, "1x30"), "NotObserved"},
 		{onBoth(`observer_blind observer="etcd"`, "_x30 1"), ""},
+		{series{`credentials_unreadable instance="1",key="tls"`: "1x30"}, "CredentialsUnreadable"},
+		{series{`credentials_unreadable instance="1",key="tls"`: "0x29 1"}, ""},
 		{onBoth(`candidate_health group="g",candidate="standby"`, "0x30"), "StandbyUnhealthy"},
 		{onBoth(`candidate_health group="g",candidate="standby"`, "-1x30"), ""},
 		{onBoth(`candidate_health group="g",candidate="leader"`, "0x30"), ""},

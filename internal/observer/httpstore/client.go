@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/leadership-journal/journald/internal/redact"
+	"github.com/leadership-journal/journald/internal/tlsfile"
 )
 
 // Timeout is the maximum time until a response.
@@ -59,10 +60,9 @@ func New(store string, servers []string, config *tls.Config) (*Client, error) {
 	return c, nil
 }
 
-func newTransport(config *tls.Config) *http.Transport {
+func newTransport(config *tls.Config) http.RoundTripper {
 	t := &http.Transport{
 		Proxy:                 http.ProxyFromEnvironment,
-		TLSClientConfig:       config,
 		ResponseHeaderTimeout: Timeout,
 		IdleConnTimeout:       time.Minute,
 	}
@@ -71,7 +71,7 @@ func newTransport(config *tls.Config) *http.Transport {
 	// HTTP/2 would send the next request over the same hung connection.
 	t.Protocols = &http.Protocols{}
 	t.Protocols.SetHTTP1(true)
-	return t
+	return tlsfile.NewTransport(t, config)
 }
 
 // User returns the user and the password in the URLs, or nil.

@@ -1,0 +1,201 @@
+package main
+
+import (
+	"context"
+	"crypto/x509"
+	"fmt"
+	"io"
+	"net/http"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/leadership-journal/journald/internal/testenv"
+	"github.com/leadership-journal/journald/internal/tlsfile"
+)
+
+// overwrite gives a file the content of others.
+func overwrite(t *testing.T, path string, from ...string) {
+	t.Helper()
+	var all []byte
+	for _, name := range from {
+		text, err := os.ReadFile(name)
+		require.NoError(t, err)
+		all = append(all, text...)
+	}
+	require.NoError(t, os.WriteFile(path, all, 0o600))
+}
+
+// fetch returns the status and the body of an answer.
+func fetch(t *testing.T, client *http.Client, method, url string, header ...string) (status int, body string) {
+	t.Helper()
+	request, err := http.NewRequestWithContext(t.Context(), method, url, http.NoBody)
+	require.NoError(t, err)
+	if len(header) > 0 {
+		request.Header.Set(header[0], header[1])
+	}
+	response, err := client.Do(request)
+	require.NoError(t, err)
+	defer response.Body.Close()
+	text, err := io.ReadAll(response.Body)
+	require.NoError(t, err)
+	return response.StatusCode, string(text)
+}
+
+// The agent's certificate, the server's and their authority are all replaced.
+func TestRotationCostsNoLease(t *testing.T) {
+	for _, protocol := range []string{"HTTP", "NATS"} {
+		t.Run(protocol, func(t *testing.T) {
+			n := newEmbeddedNATSTest(t)
+			certificate, key := n.ca.Issue("a")
+			disk := t.TempDir()
+			file, log := agentFile(t, t.TempDir(), strings.Replace(managedHooks, "/tmp", disk, 1))
+			server := map[string]string{"HTTP": n.url, "NATS": n.nats}[protocol]
+			withoutToken := &testServer{t: t}
+			agent := withoutToken.startAgent(file, "--server", server, "--ca-file", n.ca.File, "--cert-file", certificate, "--key-file", key)
+			awaitLine(t, log, "lead")
+
+			next := testenv.NewAuthority(t)
+			overwrite(t, n.ca.File, n.ca.File, next.File)
+			newCertificate, newKey := next.Issue("a")
+			overwrite(t, certificate, newCertificate)
+			overwrite(t, key, newKey)
+			newCertificate, newKey = next.Issue("journald", testenv.ForLoopback)
+			overwrite(t, n.certificate, newCertificate)
+			overwrite(t, n.key, newKey)
+			overwrite(t, n.ca.File, next.File)
+			require.Eventually(t, func() bool { return strings.Contains(n.log.String(), "the certificate is no longer trusted") },
+				time.Minute, 10*time.Millisecond, n.log)
+
+			require.Contains(t, n.must("get", "leaders", "g/web"), "confirmed")
+			hooks, err := os.ReadFile(log)
+			require.NoError(t, err)
+			require.True(t, strings.HasSuffix(string(hooks), "lead\n"), "%s", hooks)
+
+			// Only an agent that has connected again can report this.
+			require.NoError(t, os.Remove(disk))
+			require.Eventually(t, func() bool { return strings.Contains(n.run("get", "candidates", "g", "-o", "json").out, disk) },
+				time.Minute, 10*time.Millisecond, n.log)
+			r := agent.end(errTerminated)
+			require.Zero(t, r.code, r.err)
+		})
+	}
+}
+
+func TestRemovedAuthorityEndsOpenConnections(t *testing.T) {
+	n := prepareNATSTest(t)
+	serverCA := n.write(t, "server-ca.crt", "")
+	overwrite(t, serverCA, n.ca.File)
+	n.start(t)
+	certificate, key := n.ca.Issue("a")
+	connect := func(overHTTP2 bool) *http.Client {
+		config, err := tlsfile.Files{CA: serverCA, Certificate: certificate, Key: key}.Load()
+		require.NoError(t, err)
+		transport := &http.Transport{TLSClientConfig: config, ForceAttemptHTTP2: overHTTP2}
+		t.Cleanup(transport.CloseIdleConnections)
+		return &http.Client{Transport: transport}
+	}
+	clients := []*http.Client{connect(false), connect(true)}
+	for _, client := range clients {
+		_, identity := fetch(t, client, http.MethodGet, n.url+"/v1/identity")
+		require.Contains(t, identity, "certificate:a")
+	}
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	defer cancel()
+	request, err := http.NewRequestWithContext(ctx, http.MethodGet, n.url+"/v1/watch?group=g&component=web", http.NoBody)
+	require.NoError(t, err)
+	stream, err := connect(true).Do(request)
+	require.NoError(t, err)
+	defer stream.Body.Close()
+	require.Equal(t, http.StatusOK, stream.StatusCode)
+
+	overwrite(t, n.ca.File, testenv.NewAuthority(t).File)
+	_, err = io.Copy(io.Discard, stream.Body)
+	require.NoError(t, err, "the server ends the stream")
+	for _, client := range clients {
+		status, problem := fetch(t, client, http.MethodPost, n.url+"/v1/events")
+		require.Equal(t, http.StatusRequestTimeout, status, "released clients give up at a 401")
+		require.Contains(t, problem, "stale-connection")
+		require.Eventually(t, func() bool { return readiness(t.Context(), client, n.url, time.Minute) == 0 },
+			time.Minute, 10*time.Millisecond, "it is closed, and a new one is refused")
+	}
+}
+
+func TestUnreadableCredentialsAreReported(t *testing.T) {
+	n := prepareNATSTest(t)
+	n.start(t)
+	asRoot := func(method, path string) (int, string) {
+		return fetch(t, anyServer, method, n.url+path, "Authorization", "Bearer "+n.tokens["root"])
+	}
+	requireFaults := func(keys ...string) {
+		t.Helper()
+		_, metrics := asRoot(http.MethodGet, "/metrics")
+		require.Len(t, regexp.MustCompile(`(?m)^journald_credentials_unreadable.* 1$`).FindAllString(metrics, -1), len(keys))
+		status, reloaded := asRoot(http.MethodPost, "/-/reload")
+		require.Equal(t, len(keys) == 0, status == http.StatusOK, reloaded)
+		check := n.run("check").out
+		require.Equal(t, len(keys) > 0, strings.Contains(check, "the files of "+strings.Join(keys, " and ")), check)
+		for _, key := range keys {
+			require.Contains(t, metrics, fmt.Sprintf("journald_credentials_unreadable{key=%q} 1", key))
+			require.Contains(t, reloaded, key+": read the")
+		}
+	}
+	requireFaults()
+
+	// One token is replaced by a note without #, and the role of another is taken.
+	tokens, err := os.ReadFile(filepath.Join(n.dir, "tokens"))
+	require.NoError(t, err)
+	n.replace(t, "tokens", regexp.MustCompile(`(?m)^team .*`).FindString(string(tokens)), "team has left")
+	n.replace(t, "journald.yaml", `"token:a", `, "")
+	requireFaults("auth.tokens")
+	require.Eventually(t, func() bool { return strings.Contains(n.as("team", "auth", "whoami").err, "was removed") },
+		time.Minute, 10*time.Millisecond)
+	require.Contains(t, n.as("a", "get", "leaders", "g/web").err, "lacks the right")
+	_, public := fetch(t, anyServer, http.MethodGet, n.url+"/readyz?verbose")
+	require.Contains(t, public, "ready, degraded")
+	require.NotContains(t, public, n.dir)
+
+	require.NoError(t, os.Rename(n.key, n.key+".away"))
+	requireFaults("auth.tokens", "tls")
+	require.NoError(t, os.Rename(n.key+".away", n.key))
+	n.replace(t, "tokens", "team has left", "")
+	requireFaults()
+}
+
+func TestCertificateWithoutName(t *testing.T) {
+	n := prepareNATSTest(t)
+	n.start(t)
+	certificate, key := n.ca.Issue("", func(c *x509.Certificate) { c.EmailAddresses = []string{"alice@example.org"} })
+	whoami := []string{"auth", "whoami", "--cert-file", certificate, "--key-file", key}
+	require.Equal(t, "token:root\n", n.must(whoami...), "a token still counts")
+	require.Contains(t, n.run(append(whoami, "--token-file=")...).err, "the certificate has no usable name")
+}
+
+func TestWelcomeOfASecuredServer(t *testing.T) {
+	n := prepareNATSTest(t)
+	n.start(t)
+	require.Eventually(t, func() bool { return strings.Contains(n.log.String(), "token create NAME") }, time.Minute, time.Millisecond)
+	words := strings.Fields(regexp.MustCompile(`--server .* get leaders`).FindString(n.log.String()))
+	require.Contains(t, words, "NAME.token")
+	for i := range words {
+		words[i] = strings.Replace(words[i], "NAME.token", filepath.Join(n.dir, "root"), 1)
+	}
+	r := call(t.Context(), "", nil, words...)
+	require.Zero(t, r.code, r.err)
+
+	named := &x509.Certificate{DNSNames: []string{"*.example.org", "journald.example.org"}}
+	require.Equal(t, "journald.example.org:8086", addressInCertificate("[::]:8086", named))
+}
+
+func TestAgentWithTheTokenOfAnother(t *testing.T) {
+	a := newAccessTest(t, `  rules: [{role: candidate, to: ["token:root"]}]
+groups: [{name: g, policy: {election: managed}}]`)
+	require.Contains(t, a.must("agent", "--example"), "must be the name of the token")
+	file, _ := agentFile(t, t.TempDir(), managedHooks)
+	require.Contains(t, a.as("root.token", "agent", "--config", file).err, "requires the identity's own name as the candidate")
+}
