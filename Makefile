@@ -49,7 +49,7 @@ $(NODE_PACKAGES): test/browser/package-lock.json
 	@touch $@
 
 .PHONY: testenv
-testenv: ## install ZooKeeper, HAProxy, Chromium, Java and promtool (as root), kube-apiserver and etcd, if missing
+testenv: ## install ZooKeeper, HAProxy, nginx, Chromium, Java and promtool (as root), kube-apiserver and etcd, if missing
 	@.ci/install
 	@$(MAKE) --no-print-directory $(NODE_PACKAGES)
 	CGO_ENABLED=0 go run ./internal/testenv/cmd/kubebuild
@@ -128,7 +128,7 @@ soak: testenv ## test CHECKS new cases of each property (default 5,000), SCHEDUL
 	JOURNALD_FAULTS='$(FAULTS)' go test -count 1 -timeout 2h -v -run '^TestKillsAndFreezes' $(TESTFLAGS) ./test/managed
 
 .PHONY: interop
-interop: testenv ## run every case with Curator, Flink, Druid and Patroni, in three hours; make test has a short one of each
+interop: testenv ## run every case with Curator, Flink, Druid, Patroni and Keycloak, in three hours; make test has a short one of each
 	JOURNALD_INTEROP=1 go test -count 1 -p 1 -timeout 3h -v $(TESTFLAGS) ./test/interop ./test/flinkha ./test/druidha ./test/observe
 
 .PHONY: clean

@@ -23,8 +23,12 @@ type OIDCAuth struct {
 	GroupsClaim string `json:"groupsClaim"` // claim for oidc-group:NAME
 	CA          string `json:"ca"`          // PEM file; empty: the CAs of the system
 
-	// Redirect is the URL of /auth/callback as browsers reach it. If it is
-	// empty, the page has no sign-in.
+	// Clients are other applications at the provider that may get tokens for
+	// journald. A name may end with `*`.
+	Clients []string `json:"clients"`
+
+	// Redirect is the URL of /auth/callback as browsers reach it, with the path
+	// of a proxy. If it is empty, the page has no sign-in.
 	Redirect string `json:"redirect"`
 	// ClientSecretFile is the path of the client's secret. A public client
 	// has none.
@@ -67,7 +71,7 @@ func (c *checker) limits() {
 func (c *checker) oidc() {
 	o := &c.e.Auth.OIDC
 	if o.Issuer == "" {
-		c.require("auth.oidc.issuer", cmp.Or(o.Audience, o.Redirect, o.ClientSecretFile, o.CA) == "",
+		c.require("auth.oidc.issuer", cmp.Or(o.Audience, o.Redirect, o.ClientSecretFile, o.CA) == "" && len(o.Clients) == 0,
 			"is missing; it is the URL of the provider")
 		return
 	}

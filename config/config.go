@@ -127,6 +127,9 @@ type KubernetesAuth struct {
 	Audience string `json:"audience"`
 	// Verify is VerifyByReview or VerifyByKeys.
 	Verify string `json:"verify"`
+	// Issuers are further values of the API server's --service-account-issuer,
+	// after the first and separated by commas. Only `verify: keys` needs them.
+	Issuers string `json:"issuers"`
 }
 
 // HasIdentities reports whether clients can, and therefore must, identify

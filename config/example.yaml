@@ -17,10 +17,11 @@
 # of their service account, which needs this audience. Then each request needs a rule that allows it. docs/security.md has the roles.
 # auth:
 #   tokens: ""                  # file with names and the hashes of their tokens
-#   kubernetes: {audience: "", verify: review}  # or keys: check the signature, without a call for each token
+#   kubernetes: {audience: "", verify: review, issuers: ""}  # or keys: check the signature, without a call for each token
 #   oidc:                       # people, by OpenID Connect
 #     issuer: ""
 #     audience: ""              # journald's client ID
+#     clients: []               # other applications that may get tokens for journald
 #     nameClaim: email
 #     groupsClaim: groups
 #     ca: ""

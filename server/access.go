@@ -168,7 +168,7 @@ func askForCredentials(
 		(r.TLS != nil && len(r.TLS.VerifiedChains) > 0)
 	signInHelps := !hasOtherCredentials && !isVerificationOutage(err)
 	if r.URL.Path == "/" && control.SignIn() != nil && signInHelps {
-		redirect(w, signInPath+"?next="+url.QueryEscape(r.URL.RequestURI()))
+		redirect(w, control.SignIn().BasePath()+signInPath+"?next="+url.QueryEscape(r.URL.RequestURI()))
 		return nil
 	}
 	return credentialsProblem(w, control, err)
@@ -217,6 +217,9 @@ func credentialsProblem(w http.ResponseWriter, control *access.Control, err erro
 func forbiddenProblem(id *access.Identity, verb access.Verb, resource string) *problemError {
 	p := newProblem(http.StatusForbidden, "forbidden", fmt.Sprintf("%s lacks the right %s for %s; "+
 		"a rule of auth.rules can give it", id.Name, verb, resource))
+	if id.Hint != "" {
+		p.Detail += "; " + id.Hint
+	}
 	return p
 }
 

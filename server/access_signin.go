@@ -38,7 +38,7 @@ func (s *Server) getIdentity(w http.ResponseWriter, r *http.Request) error {
 		answer.HasSessionCookie = id.Session
 	}
 	if control.SignIn() != nil {
-		answer.SignInPath = signInPath
+		answer.SignInPath = control.SignIn().BasePath() + signInPath
 	}
 	for _, verb := range access.Verbs() {
 		if control.Allows(id, verb, query.Get("group"), query.Get("component")) {
@@ -51,10 +51,9 @@ func (s *Server) getIdentity(w http.ResponseWriter, r *http.Request) error {
 }
 
 // withOIDCProvider turns a step of the sign-in into a handler. The handler
-// passes the configured provider to step, or responds with 404 if there is
-// none.
+// calls step only if a provider is configured, and otherwise responds with 404.
 func (s *Server) withOIDCProvider(
-	step func(*access.OIDC, http.ResponseWriter, *http.Request) error,
+	step func(*access.Control, http.ResponseWriter, *http.Request) error,
 ) handlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) error {
 		control := s.opts.Access()
@@ -62,7 +61,7 @@ func (s *Server) withOIDCProvider(
 			return newProblem(http.StatusNotFound, "no-route",
 				"the sign-in needs auth.oidc.redirect in the configuration")
 		}
-		if err := step(control.SignIn(), w, r); err != nil {
+		if err := step(control, w, r); err != nil {
 			return credentialsProblem(w, control, err)
 		}
 		return nil
@@ -70,8 +69,8 @@ func (s *Server) withOIDCProvider(
 }
 
 // beginSignIn serves GET /auth/login.
-func beginSignIn(provider *access.OIDC, w http.ResponseWriter, r *http.Request) error {
-	location, err := provider.BeginSignIn(w, r, r.URL.Query().Get("next"))
+func beginSignIn(control *access.Control, w http.ResponseWriter, r *http.Request) error {
+	location, err := control.SignIn().BeginSignIn(w, r, r.URL.Query().Get("next"))
 	if err == nil {
 		redirect(w, location)
 	}
@@ -79,8 +78,8 @@ func beginSignIn(provider *access.OIDC, w http.ResponseWriter, r *http.Request) 
 }
 
 // finishSignIn serves GET /auth/callback.
-func finishSignIn(provider *access.OIDC, w http.ResponseWriter, r *http.Request) error {
-	next, err := provider.FinishSignIn(w, r)
+func finishSignIn(control *access.Control, w http.ResponseWriter, r *http.Request) error {
+	next, err := control.SignIn().FinishSignIn(w, r, control)
 	if err == nil {
 		redirect(w, next)
 	}
@@ -88,8 +87,8 @@ func finishSignIn(provider *access.OIDC, w http.ResponseWriter, r *http.Request)
 }
 
 // signOut serves POST /auth/logout.
-func signOut(provider *access.OIDC, w http.ResponseWriter, _ *http.Request) error {
-	provider.SignOut(w)
+func signOut(control *access.Control, w http.ResponseWriter, _ *http.Request) error {
+	control.SignIn().SignOut(w)
 	w.WriteHeader(http.StatusNoContent)
 	return nil
 }

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -8,6 +9,7 @@ import (
 	"net"
 	"net/http"
 	"slices"
+	"strings"
 
 	"k8s.io/client-go/rest"
 
@@ -15,6 +17,8 @@ import (
 	"github.com/leadership-journal/journald/internal/access"
 	"github.com/leadership-journal/journald/internal/api"
 	"github.com/leadership-journal/journald/internal/keyfile"
+	"github.com/leadership-journal/journald/internal/reread"
+	"github.com/leadership-journal/journald/internal/sessionkey"
 	"github.com/leadership-journal/journald/internal/tlsfile"
 	"github.com/leadership-journal/journald/server"
 )
@@ -105,7 +109,7 @@ func (n *node) openAuthenticators() error {
 	// OIDC must precede Kubernetes. Otherwise the token of a person could be
 	// sent to the Kubernetes API server for review.
 	if c := &n.effective.Auth.OIDC; c.Issuer != "" {
-		provider, err := openOIDC(c, n.logger)
+		provider, err := n.openOIDC(c)
 		if err != nil {
 			return usageError(fmt.Errorf("auth.oidc: %w", err))
 		}
@@ -124,28 +128,38 @@ func (n *node) openAuthenticators() error {
 }
 
 // openOIDC returns the authenticator for tokens of an OpenID Connect provider.
-func openOIDC(c *config.OIDCAuth, logger *slog.Logger) (*access.OIDC, error) {
+func (n *node) openOIDC(c *config.OIDCAuth) (*access.OIDC, error) {
 	tlsConfig, err := tlsfile.Files{CA: c.CA}.Load()
 	if err != nil {
 		return nil, err
 	}
 
-	transport := http.DefaultTransport.(*http.Transport).Clone()
-	transport.TLSClientConfig = tlsConfig
+	transport := tlsfile.NewTransport(http.DefaultTransport.(*http.Transport), tlsConfig)
 	opts := access.OIDCOptions{
 		Issuer:      c.Issuer,
 		Audience:    c.Audience,
 		NameClaim:   c.NameClaim,
 		GroupsClaim: c.GroupsClaim,
+		Clients:     c.Clients,
 		Redirect:    c.Redirect,
 		Scopes:      c.Scopes,
 		Client:      &http.Client{Transport: transport},
-		Logger:      logger,
+		Logger:      n.logger,
 	}
-	if c.ClientSecretFile != "" {
-		if opts.ClientSecret, err = keyfile.ReadText(c.ClientSecretFile); err != nil {
+	if c.Redirect != "" {
+		n.sessionKey = sessionkey.New()
+		opts.SessionKey = n.sessionKey.Get
+	}
+	if path := c.ClientSecretFile; path != "" {
+		secret := reread.New(n.logger, func(previous string) (string, error) {
+			text, err := keyfile.ReadText(path)
+			return cmp.Or(text, previous), err
+		}, path)
+		if err := secret.Err(); err != nil {
 			return nil, fmt.Errorf("read the client's secret: %w", err)
 		}
+		opts.ClientSecret = secret.Get
+		n.credentials["auth.oidc.clientSecretFile"] = secret.Err
 	}
 	return access.NewOIDC(opts), nil
 }
@@ -169,7 +183,8 @@ func openServiceAccounts(c *config.Effective, logger *slog.Logger) (access.Authe
 		return nil, err
 	}
 	if c.Auth.Kubernetes.Verify == config.VerifyByKeys {
-		return access.NewClusterKeys(apiServer.String(), client, c.Auth.Kubernetes.Audience, logger), nil
+		issuers := strings.Fields(strings.ReplaceAll(c.Auth.Kubernetes.Issuers, ",", " "))
+		return access.NewClusterKeys(apiServer.String(), client, c.Auth.Kubernetes.Audience, issuers, logger), nil
 	}
 	return &access.ServiceAccounts{
 		Server:   apiServer.String(),

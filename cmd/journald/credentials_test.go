@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"net/http/cookiejar"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -14,8 +15,10 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+	"k8s.io/client-go/rest"
 
 	"github.com/leadership-journal/journald/internal/testenv"
+	"github.com/leadership-journal/journald/internal/testenv/idp"
 	"github.com/leadership-journal/journald/internal/tlsfile"
 )
 
@@ -198,4 +201,45 @@ groups: [{name: g, policy: {election: managed}}]`)
 	require.Contains(t, a.must("agent", "--example"), "must be the name of the token")
 	file, _ := agentFile(t, t.TempDir(), managedHooks)
 	require.Contains(t, a.as("root.token", "agent", "--config", file).err, "requires the identity's own name as the candidate")
+}
+
+func TestSecondIssuerOfServiceAccounts(t *testing.T) {
+	cluster := idp.Start(t)
+	a := newAccessTest(t, `  kubernetes: {audience: journald, verify: keys, issuers: "https://old.invalid, https://second.invalid"}
+  rules: [{role: observer, to: ["*"]}]`, "--kubeconfig", kubeconfig(t, &rest.Config{Host: cluster.URL}), "--context", "this")
+	whoami := func(issuer string) result {
+		a.write(t, "pod.token", cluster.Token(idp.Claims{"iss": issuer, "sub": "system:serviceaccount:shop:web"}))
+		return a.as("pod.token", "auth", "whoami")
+	}
+	require.Equal(t, "kubernetes:shop/web\n", whoami(cluster.URL).out)
+	require.Equal(t, "kubernetes:shop/web\n", whoami("https://second.invalid").out)
+	require.Contains(t, whoami("https://third.invalid").err, "auth.kubernetes.issuers")
+}
+
+// Browsers send a host's cookies to all of its ports.
+func TestSessionHoldsOnAllInstances(t *testing.T) {
+	provider, address, dir := idp.Start(t), testenv.FreeAddresses(t, 1)[0], t.TempDir()
+	_, natsURL := testenv.NATS(t)
+	files := &accessTest{dir: dir}
+	config := files.write(t, "journald.yaml", fmt.Sprintf(`
+nats: {url: %q, maxBytes: 64MiB}
+auth:
+  oidc: {issuer: %q, audience: journald, redirect: "http://%s/auth/callback", clientSecretFile: %q}
+  rules: [{role: observer, to: ["oidc-group:sre"]}]`, natsURL, provider.URL, address, files.write(t, "secret", "outdated")))
+	first := serve(t, "--config", config, "--instance", "first", "--listen", address)
+	jar, err := cookiejar.New(nil)
+	require.NoError(t, err)
+	browser := &http.Client{Jar: jar}
+	_, refusal := fetch(t, browser, http.MethodGet, first.url+"/")
+	require.Contains(t, refusal, "invalid_grant")
+
+	files.write(t, "secret", idp.ClientSecret)
+	first.await("/readyz") // looks at the files
+	status, page := fetch(t, browser, http.MethodGet, first.url+"/")
+	require.Equal(t, http.StatusOK, status, page)
+	require.Zero(t, first.end(errTerminated))
+
+	second := serve(t, "--config", config, "--instance", "second")
+	_, identity := fetch(t, browser, http.MethodGet, second.url+"/v1/identity")
+	require.Contains(t, identity, `"name":"oidc:alice@example.org"`)
 }

@@ -27,6 +27,7 @@ import (
 	"github.com/leadership-journal/journald/internal/natsserver"
 	"github.com/leadership-journal/journald/internal/observer"
 	"github.com/leadership-journal/journald/internal/records"
+	"github.com/leadership-journal/journald/internal/sessionkey"
 	"github.com/leadership-journal/journald/internal/status"
 	"github.com/leadership-journal/journald/internal/tlsfile"
 	"github.com/leadership-journal/journald/journal/natslog"
@@ -56,6 +57,7 @@ type node struct {
 
 	tls            *tlsfile.Server         // nil without tls.cert
 	credentials    map[string]func() error // by configuration key: why its files can't be read now
+	sessionKey     *sessionkey.Key         // nil without a sign-in
 	authenticators []access.Authenticator
 	access         atomic.Pointer[access.Control] // if nil, all requests are allowed
 
@@ -299,6 +301,13 @@ func (n *node) run(ctx context.Context) error {
 	})
 	serving.start("journald needs a restart", n.awaitCluster)
 	serving.start("limiting the heap failed", n.process.limitHeap)
+	if n.sessionKey != nil {
+		replicas := n.log.Replicas()
+		serving.start("sharing the key of the sessions failed", func(ctx context.Context) error {
+			n.sessionKey.Run(ctx, n.log.JetStream(), replicas, n.logger)
+			return nil
+		})
+	}
 	serving.start("reloading failed", n.reloadOnHangup)
 	serving.start("notifying systemd failed", n.notifySystemd)
 	serving.start("journald needs a restart", n.awaitDiskSpace)

@@ -18,8 +18,12 @@ type ClusterKeys struct {
 
 // NewClusterKeys returns the authenticator for the API server at a URL. The
 // client sends journald's own credentials.
+//
+// An API server may accept several issuers, but publishes only the first. The
+// others must be in issuers: clusters can share their keys, so the signature
+// alone does not tell that a token is from this one.
 func NewClusterKeys(
-	server string, client *http.Client, audience string, logger *slog.Logger,
+	server string, client *http.Client, audience string, issuers []string, logger *slog.Logger,
 ) *ClusterKeys {
 	fetch := func(ctx context.Context) (*issuerInfo, error) {
 		info, err := discover(ctx, client, server)
@@ -32,7 +36,10 @@ func NewClusterKeys(
 		// journald's credentials.
 		return info, info.readKeys(ctx, client, strings.TrimRight(server, "/")+"/openid/v1/jwks")
 	}
-	return &ClusterKeys{audience: audience, issuer: issuer{fetch: fetch, logger: logger}}
+	return &ClusterKeys{audience: audience, issuer: issuer{
+		fetch: fetch, logger: logger, otherNames: issuers,
+		advice: "; if the API server has several --service-account-issuer, list the others in auth.kubernetes.issuers",
+	}}
 }
 
 // Authenticate implements [Authenticator].

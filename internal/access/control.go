@@ -50,6 +50,11 @@ func (c *Control) Identify(r *http.Request) (*Identity, error) {
 	if bearerToken(r) != "" {
 		return nil, refused("the token is incomplete, or of a kind or an issuer that is not configured")
 	}
+	if o := c.SignIn(); o != nil {
+		if id, err := o.session(r, c); id != nil || err != nil {
+			return id, err
+		}
+	}
 	if hasCertificate(r) {
 		return nil, refused("the certificate has no usable name; it needs a URI, a host name or a common name")
 	}

@@ -31,6 +31,10 @@ type Identity struct {
 	// cookies automatically, so such a request needs protection against
 	// cross-site request forgery.
 	Session bool
+
+	// Hint tells why the identity may have fewer rights than its owner expects.
+	// It is empty if no reason is known.
+	Hint string
 }
 
 // Authenticator verifies one kind of credentials.

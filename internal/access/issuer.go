@@ -6,6 +6,7 @@ import (
 	"io"
 	"log/slog"
 	"net/http"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -55,6 +56,11 @@ type issuerInfo struct {
 type issuer struct {
 	fetch  func(context.Context) (*issuerInfo, error)
 	logger *slog.Logger
+
+	// otherNames are accepted in tokens beside the published name. The advice
+	// follows the refusal of any other.
+	otherNames []string
+	advice     string
 
 	mu        sync.Mutex    // protects the fields below
 	info      *issuerInfo   // result of the last successful fetch, or nil
@@ -152,10 +158,10 @@ func (s *issuer) verify(
 		if err != nil {
 			return nil, err
 		}
-		if claims.Issuer != info.IssuerURL {
-			return nil, refused("the token is not from the issuer %s", info.IssuerURL)
+		if claims.Issuer != info.IssuerURL && !slices.Contains(s.otherNames, claims.Issuer) {
+			return nil, refused("the token is not from the issuer %s%s", info.IssuerURL, s.advice)
 		}
-		verifier := oidc.NewVerifier(info.IssuerURL, &info.keys, config)
+		verifier := oidc.NewVerifier(claims.Issuer, &info.keys, config)
 		if verified, err := verifier.Verify(ctx, token); err == nil {
 			return verified, nil
 		}

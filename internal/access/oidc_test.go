@@ -1,6 +1,7 @@
 package access_test
 
 import (
+	"context"
 	"crypto/tls"
 	"crypto/x509"
 	"encoding/base64"
@@ -22,8 +23,8 @@ import (
 func newOIDC(p *idp.Provider) *access.OIDC {
 	return access.NewOIDC(access.OIDCOptions{
 		Issuer: p.URL, Audience: idp.ClientID, NameClaim: "email", GroupsClaim: "groups",
-		Redirect: "https://journald.invalid/auth/callback",
-		Client:   &http.Client{Transport: p}, Logger: slog.New(slog.DiscardHandler),
+		Redirect: "https://journald.invalid/auth/callback", Clients: []string{"cli-*"},
+		Client: &http.Client{Transport: p}, Logger: slog.New(slog.DiscardHandler),
 	})
 }
 
@@ -48,7 +49,8 @@ func TestIDTokens(t *testing.T) {
 		p := idp.New(t)
 		o := newOIDC(p)
 		for _, c := range []idp.Claims{
-			nil, {"groups": "sre"}, {"email_verified": nil}, {"aud": []string{"other", idp.ClientID}},
+			nil, {"groups": "sre"}, {"email_verified": nil},
+			{"aud": []string{"other", idp.ClientID}, "azp": idp.ClientID}, {"azp": "cli-1"}, {"aud": []string{"cli-2", idp.ClientID}},
 			{"iat": in(30 * time.Second)}, {"iat": in(-5 * time.Minute)},
 		} {
 			id, err := identify(o, p.Token(c))
@@ -67,6 +69,11 @@ func TestIDTokens(t *testing.T) {
 			"not yet":          {p.Token(idp.Claims{"nbf": in(5 * time.Minute)}), "valid from 2000-01-01T00:05:00Z"},
 			"for ever":         {p.Token(idp.Claims{"exp": nil}), "no expiry"},
 			"other audience":   {p.Token(idp.Claims{"aud": "other"}), "not for the audience journald"},
+			"other client":     {p.Token(idp.Claims{"aud": []string{idp.ClientID, "account"}, "azp": "wiki"}), `application "wiki"`},
+			"RFC 9068":         {p.Token(idp.Claims{"client_id": "wiki"}), "auth.oidc.clients"},
+			"Okta":             {p.Token(idp.Claims{"cid": "wiki"}), "auth.oidc.clients"},
+			"Entra ID":         {p.Token(idp.Claims{"appid": "wiki"}), "auth.oidc.clients"},
+			"either client":    {p.Token(idp.Claims{"aud": []string{"wiki", idp.ClientID}}), `application "wiki"`},
 			"other issuer":     {p.Token(idp.Claims{"iss": "https://other.invalid"}), "not configured"},
 			"no name":          {p.Token(idp.Claims{"email": nil}), "no name in the claim email"},
 			"unverified email": {p.Token(idp.Claims{"email_verified": "false"}), "has not verified"},
@@ -192,6 +199,7 @@ func TestCertificateExpiresOnOpenConnection(t *testing.T) {
 		advance(time.Hour)
 		_, err = certificates.Authenticate(r)
 		require.ErrorContains(t, err, "the certificate expired at")
+		require.ErrorIs(t, err, access.ErrStaleConnection)
 	})
 }
 
@@ -233,7 +241,40 @@ func TestOutageDuringSignInIsNotARefusal(t *testing.T) {
 
 	callback := httptest.NewRequest(http.MethodGet, location+"&code=1", http.NoBody) // has the state
 	callback.Header.Set("Cookie", w.Header().Get("Set-Cookie"))
-	_, err = o.FinishSignIn(w, callback)
+	_, err = o.FinishSignIn(w, callback, &access.Control{})
 	require.ErrorContains(t, err, "503")
 	require.NotErrorIs(t, err, access.ErrRefused)
+}
+
+func TestSessionEndsWithItsToken(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p := idp.New(t)
+		o := access.NewOIDC(access.OIDCOptions{
+			Issuer: p.URL, Audience: idp.ClientID, NameClaim: "email", GroupsClaim: "groups",
+			Redirect:     "https://journald.invalid/auth/callback",
+			ClientSecret: func() string { return idp.ClientSecret },
+			SessionKey:   func(context.Context) ([]byte, error) { return []byte("key"), nil },
+			Client:       &http.Client{Transport: p}, Logger: slog.New(slog.DiscardHandler),
+		})
+		control := &access.Control{Authenticators: []access.Authenticator{o}}
+		withCookie := func(target string, from *httptest.ResponseRecorder) *http.Request {
+			r := httptest.NewRequest(http.MethodGet, target, http.NoBody)
+			r.Header["Cookie"] = from.Header().Values("Set-Cookie")
+			return r
+		}
+		begun, authorized, finished := httptest.NewRecorder(), httptest.NewRecorder(), httptest.NewRecorder()
+		location, err := o.BeginSignIn(begun, &http.Request{}, "/")
+		require.NoError(t, err)
+		p.ServeHTTP(authorized, httptest.NewRequest(http.MethodGet, location, http.NoBody))
+		_, err = o.FinishSignIn(finished, withCookie(authorized.Header().Get("Location"), begun), control)
+		require.NoError(t, err)
+
+		advance(time.Hour - time.Second)
+		id, err := control.Identify(withCookie("/", finished))
+		require.NoError(t, err)
+		require.Equal(t, "oidc:"+idp.Email, id.Name)
+		advance(time.Second)
+		_, err = control.Identify(withCookie("/", finished))
+		require.ErrorContains(t, err, "the session expired")
+	})
 }

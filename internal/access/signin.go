@@ -9,7 +9,6 @@ import (
 	"net/http"
 	"net/url"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 	"unicode"
@@ -18,15 +17,7 @@ import (
 	"golang.org/x/oauth2"
 )
 
-// A browser's session is simply its ID token, stored in cookies. Every instance
-// of journald can therefore verify it without shared state, and it ends when
-// the token expires. A token may exceed the size of a cookie, so it is split
-// into parts.
 const (
-	sessionCookiePrefix = "journald-session-" // followed by the index of the part
-	maxParts            = 4
-	partSize            = 3800 // browsers keep 4,096 bytes of a cookie
-
 	// attemptCookie holds the secrets of a sign-in that is in progress.
 	attemptCookie   = "journald-sign-in"
 	attemptLifetime = 10 * time.Minute
@@ -34,8 +25,8 @@ const (
 )
 
 // BeginSignIn starts the authorization code flow with PKCE, and returns the URL
-// of the provider's sign-in page. The parameter next is the local path to show
-// once the user has signed in.
+// of the provider's sign-in page. The parameter next is the path to show
+// afterwards, as journald itself knows it: without [OIDC.BasePath].
 //
 // It leaves three random values in a cookie for [OIDC.FinishSignIn]. Each ties
 // one step of the flow to this browser: state the provider's callback, verifier
@@ -55,14 +46,18 @@ func (o *OIDC) BeginSignIn(w http.ResponseWriter, r *http.Request, next string) 
 		"verifier": {verifier},
 		"next":     {localPath(next)},
 	}
+	if len(url.QueryEscape(next)) > maxNextLength {
+		attempt.Del("next")
+	}
 	o.setCookie(w, attemptCookie, attempt.Encode(), attemptLifetime)
 	return config.AuthCodeURL(state, oidc.Nonce(nonce), oauth2.S256ChallengeOption(verifier)), nil
 }
 
 // FinishSignIn handles the provider's callback. It exchanges the authorization
-// code for an ID token, verifies the token, and stores it as the session. It
-// returns the path to redirect to. The errors are those of [Authenticator].
-func (o *OIDC) FinishSignIn(w http.ResponseWriter, r *http.Request) (next string, err error) {
+// code for an ID token, verifies the token, and begins a session for the rules
+// of control. It returns the path to redirect to. The errors are those of
+// [Authenticator].
+func (o *OIDC) FinishSignIn(w http.ResponseWriter, r *http.Request, control *Control) (next string, err error) {
 	// Accept only the callback of a sign-in that this browser began. Otherwise
 	// a link could sign the user in to somebody else's account.
 	query := r.URL.Query()
@@ -75,47 +70,67 @@ func (o *OIDC) FinishSignIn(w http.ResponseWriter, r *http.Request) (next string
 	}
 	o.setCookie(w, attemptCookie, "", 0) // an attempt is used only once
 	if query.Has("error") {
-		return "", refused("the provider answered %.64q", query.Get("error"))
+		return "", refused("the provider answered %.64q %.300q", query.Get("error"), query.Get("error_description"))
 	}
 
-	token, err := o.exchange(r.Context(), query.Get("code"), attempt.Get("verifier"))
+	id, err := o.redeem(r.Context(), query.Get("code"), attempt)
 	if err != nil {
 		return "", err
 	}
-	claims, err := unverifiedClaims(token)
+	key, err := o.sessionKey(r)
 	if err != nil {
 		return "", err
 	}
-	verified, err := o.issuer.verify(r.Context(), token, claims, o.opts.Audience)
+	session, err := key.encode(id, control.namedGroups())
 	if err != nil {
 		return "", err
 	}
-	if verified.Nonce != attempt.Get("nonce") {
-		return "", refused("the token belongs to another sign-in")
-	}
-
-	// Fail now if later requests could not use the token as a session.
-	if _, err := o.identity(verified); err != nil {
-		return "", err
-	}
-	if len(token) > maxParts*partSize {
-		return "", refused("the token has %d bytes, and a session holds %d; "+
-			"have the provider send fewer groups",
-			len(token), maxParts*partSize)
-	}
-
-	o.setSession(w, token, time.Until(verified.Expiry))
-	return localPath(attempt.Get("next")), nil
+	o.setCookie(w, sessionCookie, session, time.Until(id.Expires))
+	return o.BasePath() + localPath(attempt.Get("next")), nil
 }
 
 // SignOut removes the session from the browser.
-func (o *OIDC) SignOut(w http.ResponseWriter) { o.setSession(w, "", 0) }
+func (o *OIDC) SignOut(w http.ResponseWriter) { o.setCookie(w, sessionCookie, "", 0) }
 
-// exchange returns the ID token for an authorization code.
-func (o *OIDC) exchange(ctx context.Context, code, verifier string) (string, error) {
+// BasePath returns the path below which a proxy shows journald to browsers, such
+// as /journald. It is empty without one.
+func (o *OIDC) BasePath() string {
+	redirect, err := url.Parse(o.opts.Redirect)
+	if err != nil {
+		return ""
+	}
+	return strings.TrimSuffix(redirect.EscapedPath(), "/auth/callback")
+}
+
+// redeem returns the identity for the authorization code of an attempt.
+func (o *OIDC) redeem(ctx context.Context, code string, attempt url.Values) (*Identity, error) {
+	tokens, err := o.exchange(ctx, code, attempt.Get("verifier"))
+	if err != nil {
+		return nil, err
+	}
+	token, ok := tokens.Extra("id_token").(string)
+	if !ok {
+		return nil, refused("the provider has sent no ID token")
+	}
+	stated, err := unverifiedClaims(token)
+	if err != nil {
+		return nil, err
+	}
+	verified, err := o.issuer.verify(ctx, token, stated, o.opts.Audience)
+	if err != nil {
+		return nil, err
+	}
+	if verified.Nonce != attempt.Get("nonce") {
+		return nil, refused("the token belongs to another sign-in")
+	}
+	return o.identifyAtSignIn(ctx, verified, tokens)
+}
+
+// exchange returns the tokens for an authorization code.
+func (o *OIDC) exchange(ctx context.Context, code, verifier string) (*oauth2.Token, error) {
 	config, err := o.clientConfig(ctx)
 	if err != nil {
-		return "", err
+		return nil, err
 	}
 
 	ctx, cancel := context.WithTimeout(oidc.ClientContext(ctx, o.opts.Client), callTimeout)
@@ -127,19 +142,14 @@ func (o *OIDC) exchange(ctx context.Context, code, verifier string) (string, err
 		const message = "the provider answered the code with %d %.64q"
 		status := answer.Response.StatusCode
 		if status >= http.StatusInternalServerError || status == http.StatusTooManyRequests {
-			return "", fmt.Errorf(message, status, answer.ErrorCode)
+			return nil, fmt.Errorf(message, status, answer.ErrorCode)
 		}
-		return "", refused(message, status, answer.ErrorCode)
+		return nil, refused(message, status, answer.ErrorCode)
 	}
 	if err != nil {
-		return "", fmt.Errorf("redeem the code at the provider: %w", err)
+		return nil, fmt.Errorf("redeem the code at the provider: %w", err)
 	}
-
-	token, ok := tokens.Extra("id_token").(string)
-	if !ok {
-		return "", refused("the provider has sent no ID token")
-	}
-	return token, nil
+	return tokens, nil
 }
 
 // clientConfig returns the OAuth 2.0 configuration for the provider's current
@@ -151,16 +161,17 @@ func (o *OIDC) clientConfig(ctx context.Context) (*oauth2.Config, error) {
 	}
 
 	config := &oauth2.Config{
-		ClientID:     o.opts.Audience,
-		ClientSecret: o.opts.ClientSecret,
-		Endpoint:     oauth2.Endpoint{AuthURL: info.AuthURL, TokenURL: info.TokenURL},
-		RedirectURL:  o.opts.Redirect,
-		Scopes:       o.opts.Scopes,
+		ClientID:    o.opts.Audience,
+		Endpoint:    oauth2.Endpoint{AuthURL: info.AuthURL, TokenURL: info.TokenURL},
+		RedirectURL: o.opts.Redirect,
+		Scopes:      o.opts.Scopes,
 	}
 	if !slices.Contains(config.Scopes, oidc.ScopeOpenID) {
 		config.Scopes = append([]string{oidc.ScopeOpenID}, config.Scopes...)
 	}
-	if config.ClientSecret == "" {
+	if o.opts.ClientSecret != nil {
+		config.ClientSecret = o.opts.ClientSecret()
+	} else {
 		// A public client has no password for basic authentication.
 		config.Endpoint.AuthStyle = oauth2.AuthStyleInParams
 	}
@@ -174,29 +185,10 @@ func localPath(next string) string {
 	// Browsers read a backslash as a slash and skip tabs, so either could
 	// disguise a URL of the form //host.
 	mayHideHost := strings.Contains(next, `\`) || strings.ContainsFunc(next, unicode.IsControl)
-	if !isLocal || mayHideHost || len(next) > maxNextLength {
+	if !isLocal || mayHideHost {
 		return "/"
 	}
 	return next
-}
-
-// setSession splits a token across the session cookies. It removes the unused
-// ones, which may still hold the end of an earlier, longer token.
-func (o *OIDC) setSession(w http.ResponseWriter, token string, lifetime time.Duration) {
-	for i := range maxParts {
-		n := min(len(token), partSize)
-		o.setCookie(w, sessionCookiePrefix+strconv.Itoa(i), token[:n], lifetime)
-		token = token[n:]
-	}
-}
-
-// sessionToken reassembles the token from the session cookies. The first part
-// that is not exactly partSize long is the last.
-func (o *OIDC) sessionToken(r *http.Request) (token string) {
-	for i := 0; i < maxParts && len(token) == i*partSize; i++ {
-		token += o.cookie(r, sessionCookiePrefix+strconv.Itoa(i))
-	}
-	return token
 }
 
 // setCookie sets a cookie, or removes it if the value is empty.
@@ -225,8 +217,10 @@ func (o *OIDC) cookie(r *http.Request, name string) string {
 }
 
 // cookieName adds the prefix that keeps other hosts of the same domain from
-// setting the cookie.
+// setting the cookie. That prefix needs the path /, so the name tells several
+// journalds on one host apart.
 func (o *OIDC) cookieName(name string) string {
+	name += url.QueryEscape(o.BasePath())
 	if o.isHTTPS() {
 		return "__Host-" + name
 	}

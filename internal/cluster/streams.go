@@ -18,7 +18,7 @@ import (
 func Buckets() []string { return append(diskBuckets(), memoryBuckets()...) }
 
 func diskBuckets() []string {
-	return []string{"KV_seals", "OBJ_snapshots", "KV_leaders", "KV_observers"}
+	return []string{"KV_seals", "OBJ_snapshots", "KV_leaders", "KV_observers", "KV_journald-sessions"}
 }
 
 // memoryBuckets hold the leases. Their users create them again if they are lost.

@@ -1,6 +1,7 @@
 package testenv
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -22,7 +23,8 @@ type HTTPServer struct {
 	address string
 	program string
 	args    []string
-	health  string // path that returns 200 when the server is ready
+	health  string        // path that returns 200 when the server is ready
+	within  time.Duration // for the start; if 0, startTimeout
 }
 
 // Etcd starts an etcd server until the end of the test.
@@ -89,13 +91,14 @@ func (s *HTTPServer) Start() {
 		s.tb.Fatal(err)
 	}
 
-	deadline := time.Now().Add(startTimeout)
+	within := cmp.Or(s.within, startTimeout)
+	deadline := time.Now().Add(within)
 	for !s.ready() {
 		if err := s.failure(); err != nil {
 			s.tb.Fatal(err)
 		}
 		if time.Now().After(deadline) {
-			s.tb.Fatalf("%s is not ready after %s:\n%s", s.name, startTimeout, &s.output)
+			s.tb.Fatalf("%s is not ready after %s:\n%s", s.name, within, &s.output)
 		}
 		time.Sleep(10 * time.Millisecond)
 	}

@@ -5,7 +5,7 @@ import { setTimeout } from "node:timers/promises";
 import { browser, check, newPage, publish, server, step } from "./browser.mjs";
 
 const [admin, observer] = process.argv.slice(3).map((token) => ({ Authorization: "Bearer " + token }));
-const web = "/?group=shop&component=web";
+const web = server + "/?group=shop&component=web";
 const click = (page, name) => page.getByRole("button", { name, exact: true }).click();
 const has = (page, text) => page.getByText(text).first().waitFor();
 
@@ -14,7 +14,7 @@ while (!(await (await fetch(server + "/v1/groups/shop", { headers: admin })).jso
 
 const operator = await newPage();
 await step(operator, "an operator orders in its own group only", async () => {
-  await operator.goto("/?group=other&component=web");
+  await operator.goto(server + "/?group=other&component=web");
   await has(operator, "oidc:admins@example.org (verified)");
   assert.equal(await operator.locator("[data-order]").count(), 0);
   await operator.goto(web);
@@ -35,7 +35,7 @@ await step(other, "an observer only reads, and an admin approves", async () => {
   await has(other, "Waiting for approval");
   assert.equal(await other.locator("[data-order]").count(), 0);
   await other.setExtraHTTPHeaders(admin);
-  await other.goto("/");
+  await other.goto(server + "/");
   await has(other, "Pause: maintenance");
   await check(other, "approval");
   await click(other, /^Approve record/);
@@ -48,9 +48,13 @@ await step(operator, "the pause is in effect, and the operator signs out", async
   await has(operator, "Resume group");
   await click(operator, "Sign out");
   await has(operator, "You have signed out");
-  assert.equal(await operator.evaluate(async () => (await fetch("/v1/groups")).status), 401);
+  assert.equal(await operator.evaluate(async () => (await fetch("./v1/groups")).status), 401);
   await operator.getByRole("link", { name: "Sign in" }).click();
   await has(operator, "Resume group");
+  assert.equal(operator.url(), web);
+  await has(operator, "--server " + server);
+  await operator.getByRole("link", { name: "Overview" }).click();
+  await operator.waitForURL(server + "/");
 });
 
 await browser.close();

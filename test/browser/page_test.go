@@ -50,12 +50,15 @@ groups:
 }
 
 // TestPageWithIdentities runs identities.mjs: an operator signs in and asks for
-// a pause, an observer can give no orders, and an admin approves.
+// a pause, an observer can give no orders, and an admin approves. journald is
+// below a path of nginx, and the operator's 200 groups are in UserInfo only.
 func TestPageWithIdentities(t *testing.T) {
 	provider, address := idp.Start(t), testenv.FreeAddresses(t, 1)[0]
+	provider.SignInAs(idp.Claims{"email": nil, "groups": nil})
+	provider.SetUserInfo(idp.Claims{"email": idp.Email, "groups": append(idp.Groups(199), "sre")})
 	config := writeFile(t, `
 auth:
-  oidc: {issuer: %q, audience: %q, redirect: "http://%s/auth/callback", clientSecretFile: %q}
+  oidc: {issuer: %q, audience: %q, redirect: "http://%s/journald/auth/callback", clientSecretFile: %q}
   rules:
     - {role: observer, to: ["oidc-group:sre", "oidc-group:guests"]}
     - {role: operator, to: ["oidc-group:sre"], groups: [shop]}
@@ -63,11 +66,12 @@ auth:
 groups:
   - {name: shop, policy: {approvals: {orders: [pause], within: 1h}}}
 `, provider.URL, idp.ClientID, address, writeFile(t, "%s", idp.ClientSecret))
-	server := program.Start(t, "--data", t.TempDir(), "--config", config, "--listen", address)
+	server := program.Start(t, "--data", t.TempDir(), "--config", config)
+	proxy := testenv.Nginx(t, address, "/journald", server.URL())
 	token := func(group string) string {
 		return provider.Token(idp.Claims{"sub": group, "email": group + "@example.org", "groups": []string{group}})
 	}
-	runScript(t, "identities.mjs", server.URL(), token("admins"), token("guests"))
+	runScript(t, "identities.mjs", proxy.URL()+"/journald", token("admins"), token("guests"))
 }
 
 func writeFile(tb testing.TB, format string, args ...any) string {

@@ -22,6 +22,7 @@ import (
 	"github.com/go-jose/go-jose/v4"
 	"github.com/go-jose/go-jose/v4/jwt"
 	"github.com/go-json-experiment/json"
+	"github.com/google/uuid"
 	"github.com/stretchr/testify/require"
 	"golang.org/x/oauth2"
 )
@@ -30,6 +31,7 @@ import (
 const (
 	ClientID     = "journald"
 	ClientSecret = "secret-of-the-client"
+	AccessToken  = "access-token-of-alice"
 	Email        = "alice@example.org"
 )
 
@@ -46,6 +48,7 @@ type Provider struct {
 	tb     testing.TB
 	key    atomic.Pointer[ecdsa.PrivateKey]
 	person atomic.Pointer[Claims] // set by SignInAs
+	info   atomic.Pointer[Claims] // set by SetUserInfo
 	codes  sync.Map               // the queries of authorization requests, by code
 }
 
@@ -54,6 +57,7 @@ func New(tb testing.TB) *Provider {
 	p := &Provider{URL: "https://idp.invalid", tb: tb}
 	p.RotateKey()
 	p.SignInAs(nil)
+	p.SetUserInfo(Claims{})
 	return p
 }
 
@@ -76,6 +80,10 @@ func (p *Provider) RotateKey() {
 
 // SignInAs sets the claims of the next sign-ins.
 func (p *Provider) SignInAs(c Claims) { p.person.Store(&c) }
+
+// SetUserInfo sets the claims of the UserInfo endpoint, beside sub. With nil it
+// fails.
+func (p *Provider) SetUserInfo(c Claims) { p.info.Store(&c) }
 
 // Token returns a signed ID token that is valid for an hour. The changes
 // override its default claims.
@@ -122,8 +130,11 @@ func (p *Provider) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 			"jwks_uri":               p.URL + "/keys",
 			"authorization_endpoint": p.URL + "/authorize",
 			"token_endpoint":         p.URL + "/token",
+			"userinfo_endpoint":      p.URL + "/userinfo",
 		})
-	case "/keys":
+	case "/userinfo":
+		p.answerUserInfo(w, r)
+	case "/keys", "/openid/v1/jwks": // the second is the path in Kubernetes
 		p.KeyReads.Add(1)
 		reply(w, http.StatusOK, Claims{"keys": []any{
 			Claims{"kty": "unknown"}, // clients must skip keys that they don't support
@@ -165,10 +176,30 @@ func (p *Provider) redeem(w http.ResponseWriter, r *http.Request) {
 
 	token := p.Token(Claims{"nonce": query.Get("nonce")}, *p.person.Load())
 	reply(w, http.StatusOK, Claims{
-		"access_token": "unused",
+		"access_token": AccessToken,
 		"token_type":   "Bearer",
 		"id_token":     token,
 	})
+}
+
+func (p *Provider) answerUserInfo(w http.ResponseWriter, r *http.Request) {
+	sent, info := r.Header.Get("Authorization"), *p.info.Load()
+	if sent != "Bearer "+AccessToken || info == nil {
+		reply(w, http.StatusUnauthorized, Claims{"error_description": sent}) // echoes it, as redeem does
+		return
+	}
+	claims := Claims{"sub": "1"}
+	maps.Copy(claims, info)
+	reply(w, http.StatusOK, claims)
+}
+
+// Groups returns n names in the form of Entra ID's.
+func Groups(n int) []string {
+	groups := make([]string, n)
+	for i := range groups {
+		groups[i] = uuid.NewString()
+	}
+	return groups
 }
 
 func reply(w http.ResponseWriter, status int, body any) {
