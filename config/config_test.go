@@ -155,6 +155,15 @@ func TestProblems(t *testing.T) {
 			`journald.yaml:4: auth.rules[0]: role "root" is none of observer, candidate`, `journald.yaml:5: auth.rules[1]: to has "alice", which is not token:NAME`,
 			"tls.key: goes together with tls.cert",
 		}},
+		"rules that say less than they give": {`auth:
+  tokens: t
+  rules:
+  - {role: admin, to: ["token:a"], groups: []}
+  - role: admin
+    to: ["token:a"]
+    groups:
+  - {role: admin, to: ["token:a"], groups: ["*"], components: ~}
+`, []string{"auth.rules[0]: groups is empty", "auth.rules[1]: groups is empty", "auth.rules[2]: components is empty"}},
 		"nobody may do anything": {"auth: {tokens: t}\n", []string{"auth.rules: is empty, so nobody could do anything"}},
 		"ZooKeeper": {"zookeeper:\n  servers: [nowhere]\n  sessionTimeout: 1ms\n  acl: closed\n  credentials: f\n", []string{
 			"journald.yaml:2: zookeeper.servers: nowhere is no server", "journald.yaml:3: zookeeper.sessionTimeout: is not between",

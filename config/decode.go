@@ -62,7 +62,12 @@ func (d *decoder) value(n ast.Node, key string, v reflect.Value) {
 		return
 	}
 	if _, ok := n.(*ast.NullNode); ok {
-		return // a key without a value: keep the default
+		// A key without a value keeps the default. In a rule that would be all
+		// groups, so there it is a list whose entries were removed.
+		if v.Kind() == reflect.Slice && strings.HasPrefix(key, "auth.rules[") {
+			v.Set(reflect.MakeSlice(v.Type(), 0, 0))
+		}
+		return
 	}
 	d.recordOrigin(n, key)
 

@@ -27,7 +27,7 @@ func (l *Limit) Validate() error {
 	if min(l.Requests, l.Events, l.NewComponents, l.Watchers) < 0 {
 		return errors.New("has a negative number; 0 means no limit")
 	}
-	return cmp.Or(validateIdentities(l.To), validatePatterns(l.To))
+	return cmp.Or(validatePatterns(l.To), validateIdentities(l.To))
 }
 
 // Limits are the limits of all identities.

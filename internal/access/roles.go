@@ -4,8 +4,11 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/leadership-journal/journald/journal"
 )
 
 // Verb is a right: the permission to make one kind of request.
@@ -72,8 +75,8 @@ type Rule struct {
 	// with *.
 	To []string `json:"to"`
 
-	// Groups and Components limit the rule. A name may end with *. Empty:
-	// all.
+	// Groups and Components limit the rule. A name may end with *. Nil: all.
+	// An empty list is a fault.
 	Groups     []string `json:"groups"`
 	Components []string `json:"components"`
 }
@@ -83,8 +86,23 @@ func (r *Rule) Validate() error {
 	if !slices.Contains(Roles(), string(r.Role)) {
 		return fmt.Errorf("role %q is none of %s", r.Role, strings.Join(Roles(), ", "))
 	}
-	patterns := slices.Concat(r.To, r.Groups, r.Components)
-	return cmp.Or(validateIdentities(r.To), validatePatterns(patterns))
+	return cmp.Or(validatePatterns(slices.Concat(r.To, r.Groups, r.Components)), validateIdentities(r.To),
+		validateScope("groups", r.Groups, journal.CheckGroup), validateScope("components", r.Components, journal.CheckComponent))
+}
+
+// validateScope refuses a list that reads as "none", and a pattern that no name
+// can match.
+func validateScope(key string, patterns []string, checkName func(string) error) error {
+	if patterns != nil && len(patterns) == 0 {
+		return fmt.Errorf(`%s is empty; list some, write ["*"] for all, or remove the rule`, key)
+	}
+	for _, pattern := range patterns {
+		if fault, ok := errors.AsType[*journal.FieldError](checkName(strings.Replace(pattern, "*", "x", 1))); ok {
+			return fmt.Errorf("%s has %q, which can never match: %s; write one name in each entry, and a component under components",
+				key, pattern, fault.Problem)
+		}
+	}
+	return nil
 }
 
 func validateIdentities(names []string) error {
@@ -96,8 +114,30 @@ func validateIdentities(names []string) error {
 		if name != All && !IsName(name) {
 			return fmt.Errorf("to has %q, which is not %s", name, NameForms)
 		}
+		if form := requiredForm(name); form != "" {
+			return fmt.Errorf("to has %q, which can never match: %s", name, form)
+		}
 	}
 	return nil
+}
+
+// requiredForm describes the form that a pattern lacks to match any identity of
+// its kind, or returns "".
+func requiredForm(pattern string) string {
+	kind, name, _ := strings.Cut(pattern, ":")
+	account := regexp.MustCompile(`^([a-z0-9-]*\*|[a-z0-9-]+/([a-z0-9.-]*\*|[a-z0-9.-]+))$`)
+	second := regexp.MustCompile(`[,\s](token|certificate|kubernetes|oidc|oidc-group):`)
+	switch {
+	case second.MatchString(name):
+		return "write one identity in each entry"
+	case name != strings.TrimSpace(name):
+		return "a name neither begins nor ends with a blank"
+	case kind == "token" && strings.ContainsAny(name, " \t\r\n#:"):
+		return "the name of a token has no blank, # or :"
+	case kind == "kubernetes" && !account.MatchString(name):
+		return "a service account is kubernetes:NAMESPACE/ACCOUNT, in lower case"
+	}
+	return ""
 }
 
 // NameForms lists the forms of an identity's name, for messages.
