@@ -69,8 +69,9 @@ type Log interface {
 	// Append stores all events or none, and returns when they are on disk
 	// (fsync). The caller has validated them with [Event.Validate]. They
 	// get consecutive sequences in the given order. An event with the
-	// source and id of one from the last two minutes is not stored again;
-	// its Ack names the first one.
+	// [Event.ScopedID] of one from the last two minutes is not stored again.
+	// Its Ack names the first one, or the error wraps [ErrIDReused] if the
+	// two differ.
 	//
 	// An error that wraps [ErrInvalid] or [ErrFull] means that nothing was
 	// stored. After any other error the events may have been stored: append

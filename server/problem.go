@@ -117,6 +117,9 @@ func toProblem(ctx context.Context, logger *slog.Logger, err error) *problemErro
 	}
 
 	switch {
+	case errors.Is(err, journal.ErrIDReused):
+		_, cause, _ := strings.Cut(err.Error(), journal.ErrIDReused.Error())
+		return newProblem(http.StatusConflict, "id-reused", "nothing was stored"+cause)
 	case errors.Is(err, journal.ErrInvalid):
 		return invalidEvents(indexedError{noEventIndex, err})
 	case errors.Is(err, journal.ErrFull):

@@ -76,8 +76,8 @@ func find(ctx context.Context, log Log, e *journal.Event, readView func(*journal
 	}
 
 	records, err := log.Read(ctx, newest, 1)
-	if err != nil || len(records) == 0 || records[0].Event.MessageID() != e.MessageID() {
+	if err != nil || len(records) == 0 || records[0].Event.ScopedID() != e.ScopedID() {
 		return 0, err
 	}
-	return newest, nil
+	return newest, e.CheckRepeatOf(&records[0].Event)
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/nats-io/nats.go"
@@ -26,7 +27,8 @@ var errClosed = errors.New("the journal is closed")
 // idle log is sent at once.
 //
 // Events that are already stored are acknowledged as duplicates, and all or
-// none of the others are stored. A call is limited to 1000 events and 16 MiB;
+// none of the others are stored. If one differs from the stored event, none is,
+// and the error wraps [journal.ErrIDReused]. A call is limited to 1000 events and 16 MiB;
 // beyond that the error wraps [journal.ErrInvalid].
 //
 // If ctx ends, the events may still be stored later. The error names the cause
@@ -46,30 +48,47 @@ func (l *Log) Append(ctx context.Context, events ...journal.Event) ([]journal.Ac
 	return acks, err
 }
 
-// append queues the events for the next commit, and waits for the result.
+// append stores the events. It takes a further commit if another sender has
+// used one of their ids; see checkRepeats.
 func (l *Log) append(ctx context.Context, events []journal.Event) ([]journal.Ack, error) {
 	r, err := newAppendRequest(ctx, events)
-	if err == nil {
-		err = l.queue.add(r, l.commit)
-	}
 	if err != nil {
 		return nil, fmt.Errorf("append to the journal: %w", err)
+	}
+	for {
+		if err := l.awaitCommit(r); err != nil {
+			return nil, err
+		}
+		if err := l.checkRepeats(ctx, r); err != nil {
+			return nil, fmt.Errorf("append to the journal: %w", err)
+		}
+		if r.isDone() {
+			return r.acks(), nil
+		}
+		r.done = make(chan struct{})
+	}
+}
+
+// awaitCommit queues a request for the next commit, and waits for the result.
+func (l *Log) awaitCommit(r *appendRequest) error {
+	if err := l.queue.add(r, l.commit); err != nil {
+		return fmt.Errorf("append to the journal: %w", err)
 	}
 
 	select {
 	case <-r.done:
-	case <-ctx.Done():
+	case <-r.ctx.Done():
 		// A request can be withdrawn only until it becomes part of a commit.
-		if l.queue.remove(r) {
-			return nil, fmt.Errorf("append to the journal, nothing was sent: %w", context.Cause(ctx))
+		if l.queue.remove(r) && !r.outcomeUnknown {
+			return fmt.Errorf("append to the journal, nothing was sent: %w", context.Cause(r.ctx))
 		}
-		return nil, fmt.Errorf("append to the journal, outcome unknown: %w", context.Cause(ctx))
+		return fmt.Errorf("append to the journal, outcome unknown: %w", context.Cause(r.ctx))
 	}
 
 	if r.err != nil {
-		return nil, fmt.Errorf("append to the journal: %w", r.err)
+		return fmt.Errorf("append to the journal: %w", r.err)
 	}
-	return r.acks(), nil
+	return nil
 }
 
 // outgoingMessage is one message to store, and its acknowledgement.
@@ -77,6 +96,9 @@ type outgoingMessage struct {
 	id  string // the message id, by which JetStream detects duplicates
 	msg *nats.Msg
 	ack journal.Ack // its sequence is 0 until the event is stored
+
+	event     *journal.Event
+	isChecked bool // a record with its id is known to be the same event
 }
 
 // appendRequest is one call of Append on its way through the queue. From
@@ -128,6 +150,15 @@ func newAppendRequest(ctx context.Context, events []journal.Event) (*appendReque
 		}
 		r.isUrgent = r.isUrgent || isProjectorRecord(&events[i])
 		index, repeated := byID[it.id]
+		if repeated && r.messages[index].event.ScopedID() != it.event.ScopedID() {
+			it.useScopedID()
+			index, repeated = byID[it.id]
+		}
+		if repeated && !it.isChecked {
+			if err := it.event.CheckRepeatOf(r.messages[index].event); err != nil {
+				return nil, fmt.Errorf("event %d of %d: %w", i+1, len(events), err)
+			}
+		}
 		if !repeated {
 			index = len(r.messages)
 			byID[it.id] = index
@@ -168,7 +199,9 @@ func newOutgoingMessage(e *journal.Event) (*outgoingMessage, error) {
 		Data:    data,
 		Header:  nats.Header{jetstream.MsgIDHeader: {id}},
 	}
-	return &outgoingMessage{id: id, msg: msg}, nil
+	// No client can use the projector's source, and its ids stand for their content.
+	// The event is copied, because a commit may outlast the call.
+	return &outgoingMessage{id: id, msg: msg, event: new(*e), isChecked: strings.HasPrefix(e.Source, "projector/")}, nil
 }
 
 // escapeHeader percent-encodes spaces, control characters and %. A header would
@@ -224,5 +257,7 @@ func (r *appendRequest) pendingMessages() []*outgoingMessage {
 }
 
 // isDone reports whether the request has failed or all of its messages are
-// stored.
-func (r *appendRequest) isDone() bool { return r.err != nil || len(r.pendingMessages()) == 0 }
+// stored, or its caller has to check a repeat before the others are sent.
+func (r *appendRequest) isDone() bool {
+	return r.err != nil || len(r.pendingMessages()) == 0 || slices.ContainsFunc(r.messages, (*outgoingMessage).isUncheckedRepeat)
+}

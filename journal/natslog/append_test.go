@@ -70,13 +70,12 @@ func TestDuplicatesOfAnotherProcess(t *testing.T) {
 		require.NoError(t, err)
 		require.Equal(t, []journal.Ack{{Sequence: 6}, {Sequence: 2, Duplicate: true}, {Sequence: 7}, {Sequence: 5, Duplicate: true}}, acks)
 
-		// the same id under another component is the same event too
+		// the same id under another component is another event
 		moved := confirm("a-2")
 		moved.Component = "dispatcher"
-		acks, err = l.Append(ctx, moved, confirm("z"))
-		require.NoError(t, err)
-		require.Equal(t, []journal.Ack{{Sequence: 3, Duplicate: true}, {Sequence: 8}}, acks)
-		require.Len(t, readAll(t, l), 8)
+		_, err = l.Append(ctx, moved, confirm("z"))
+		require.ErrorIs(t, err, journal.ErrIDReused)
+		require.Len(t, readAll(t, l), 7)
 	})
 }
 

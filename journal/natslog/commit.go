@@ -1,6 +1,7 @@
 package natslog
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -323,8 +324,8 @@ func (l *Log) confirmAck(it *outgoingMessage) error {
 	}
 
 	// The server may report the event as a duplicate, but an earlier attempt of
-	// the same append has stored it.
-	it.ack = journal.Ack{Sequence: sequence}
+	// the same append has stored it, if the record has the same bytes.
+	it.ack = journal.Ack{Sequence: sequence, Duplicate: !bytes.Equal(m.Data, it.msg.Data)}
 	return nil
 }
 
@@ -371,7 +372,7 @@ func (l *Log) findOnSubject(subject string, after uint64, items map[string]*outg
 		after = m.Sequence
 		id := m.Header.Get(jetstream.MsgIDHeader)
 		if it := items[id]; it != nil {
-			it.ack.Sequence = m.Sequence
+			it.ack = journal.Ack{Sequence: m.Sequence, Duplicate: !bytes.Equal(m.Data, it.msg.Data)}
 			l.noteStoredSequence(m.Sequence)
 			delete(items, id)
 		}

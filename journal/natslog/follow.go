@@ -143,7 +143,7 @@ func (e *permanentError) Error() string { return e.err.Error() }
 // readFromConsumer reads records with one consumer, until an error. It uses
 // three goroutines: for the network, for the decoder and for fn.
 func (f *follower) readFromConsumer(ctx context.Context) error {
-	r := &reader{}
+	r := &reader{onRecentID: f.log.queue.noteStored, recentSince: time.Now().Add(-duplicateWindow)}
 	selection := consumerConfigFrom(f.nextSequence)
 	deliver := func(ctx context.Context, _ *jetstream.ConsumerInfo) error {
 		return f.deliver(ctx, r)

@@ -139,8 +139,8 @@ func (q *commitQueue) nextCommit() []*appendRequest {
 func (q *commitQueue) completeWithoutCommit(r *appendRequest) bool {
 	r.err = context.Cause(r.ctx)
 	if r.err == nil {
-		for _, it := range r.messages {
-			if sequence, ok := q.recentlyStored.find(it.id); ok {
+		for _, it := range r.pendingMessages() {
+			if sequence, ok := q.findStored(it); ok {
 				it.ack = journal.Ack{Sequence: sequence, Duplicate: true}
 			}
 		}

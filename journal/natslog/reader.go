@@ -52,6 +52,10 @@ type reader struct {
 	// the message id.
 	idsOnly bool
 
+	// onRecentID, if set, gets the message id of each record after recentSince.
+	onRecentID  func(id string, sequence uint64)
+	recentSince time.Time
+
 	// The fields below are used only on the goroutine of the subscription.
 	batch        []journal.Record
 	decoder      journal.Decoder
@@ -125,6 +129,9 @@ func (r *reader) addRecord(m *nats.Msg, waiting int) {
 	})
 
 	record := &r.batch[len(r.batch)-1]
+	if r.onRecentID != nil && record.Time.After(r.recentSince) {
+		r.onRecentID(m.Header.Get(jetstream.MsgIDHeader), sequence)
+	}
 	if r.idsOnly {
 		record.Raw = []byte(m.Header.Get(jetstream.MsgIDHeader))
 	} else {

@@ -20,6 +20,7 @@ type recentIDs struct {
 	sequences map[string]uint64 // by message id
 	order     []recentID        // oldest first
 	head      int               // number of dropped entries at the start of order
+	scoped    int               // number of scoped ids
 	now       func() time.Time
 }
 
@@ -43,6 +44,9 @@ func (r *recentIDs) add(id string, sequence uint64) {
 	if len(r.sequences) == maxRecentIDs {
 		r.dropOldest()
 	}
+	if isScoped(id) {
+		r.scoped++
+	}
 	r.sequences[id] = sequence
 	r.order = append(r.order, recentID{id: id, addedAt: r.now()})
 }
@@ -59,6 +63,9 @@ func (r *recentIDs) expire() {
 // dropOldest removes the oldest id. When half of the slice is unused, it moves
 // the remaining ids to the start.
 func (r *recentIDs) dropOldest() {
+	if isScoped(r.order[r.head].id) {
+		r.scoped--
+	}
 	delete(r.sequences, r.order[r.head].id)
 	r.order[r.head] = recentID{}
 	r.head++

@@ -3,6 +3,8 @@ package verify
 import (
 	"hash/maphash"
 	"time"
+
+	"github.com/leadership-journal/journald/journal"
 )
 
 // duplicateWindow is the time in which the log detects repeated ids (rule
@@ -43,17 +45,17 @@ func newRecentIDs() *recentIDs {
 	}
 }
 
-// add remembers an id of a source, and reports whether it occurred within the
+// add remembers the id of an event, and reports whether it occurred within the
 // window before. It may miss one that was followed by [idsPerGeneration]
 // others.
-func (s *recentIDs) add(source, id string, at time.Time) bool {
+func (s *recentIDs) add(e *journal.Event, at time.Time) bool {
 	if at.Sub(s.generationStartedAt) >= duplicateWindow || len(s.currentGeneration) == idsPerGeneration {
 		s.previousGeneration = s.currentGeneration
 		s.currentGeneration = make(map[idHash]int64, len(s.previousGeneration))
 		s.generationStartedAt = at
 	}
 
-	key := s.hash(source, id)
+	key := s.hash(e)
 	storedAt, ok := s.currentGeneration[key]
 	if !ok {
 		storedAt, ok = s.previousGeneration[key]
@@ -62,10 +64,11 @@ func (s *recentIDs) add(source, id string, at time.Time) bool {
 	return ok && at.UnixNano()-storedAt < int64(duplicateWindow)
 }
 
-func (s *recentIDs) hash(source, id string) idHash {
-	s.hashBuffer = append(s.hashBuffer[:0], source...)
-	s.hashBuffer = append(s.hashBuffer, '|')
-	s.hashBuffer = append(s.hashBuffer, id...)
+func (s *recentIDs) hash(e *journal.Event) idHash {
+	s.hashBuffer = s.hashBuffer[:0]
+	for _, part := range [...]string{e.Group, e.Principal(), e.Source, e.ID} {
+		s.hashBuffer = append(append(s.hashBuffer, part...), 0)
+	}
 	return idHash{maphash.Bytes(s.seeds[0], s.hashBuffer), maphash.Bytes(s.seeds[1], s.hashBuffer)}
 }
 

@@ -332,7 +332,7 @@ func (v *verifier) checkTime(r *journal.Record) {
 // id, and not among imported records. The ids of effective decisions are
 // verified by the decision checker.
 func (v *verifier) countRepeatedID(r *journal.Record) {
-	if v.recentIDs.add(r.Event.Source, r.Event.ID, r.Time) {
+	if v.recentIDs.add(&r.Event, r.Time) {
 		v.summary.Repeated++
 	}
 }
