@@ -25,6 +25,15 @@ func OrderOf(data Data) *Order {
 	return nil
 }
 
+// AsOrder is like [OrderOf], and also returns a copy of those members for an
+// operator's withdraw.
+func AsOrder(data Data) *Order {
+	if d, ok := data.(*Withdraw); ok && (d.Actor != "" || d.Session == "" || d.Approves != 0) {
+		return &Order{Actor: d.Actor, Reason: d.Reason, Approves: d.Approves}
+	}
+	return OrderOf(data)
+}
+
 // WithOrder returns a shallow copy of an order with its [Order] part replaced,
 // or nil if data is not of a kind that can be approved.
 //
@@ -45,6 +54,13 @@ func WithOrder(data Data, o Order) Data {
 		data = new(*d)
 	case *Policy:
 		data = new(*d)
+	case *Withdraw:
+		if AsOrder(d) == nil {
+			return nil
+		}
+		d = new(*d)
+		d.Actor, d.Reason, d.Approves = o.Actor, o.Reason, o.Approves
+		return d
 	default:
 		return nil
 	}

@@ -151,7 +151,7 @@ func (d *Release) validate(c *checker) {
 
 func (d *Withdraw) validate(c *checker) {
 	c.optionalName("session", d.Session)
-	c.singleLine("actor", d.Actor, 0, maxNameLength)
+	c.singleLine("actor", d.Actor, int(min(d.Approves, 1)), maxNameLength) // an approval needs one
 	c.reason(d.Reason, required)
 	d.Decision.validate(c)
 }

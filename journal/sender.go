@@ -14,6 +14,11 @@ import (
 // claims by its publisher, whereas the principal is set by journald alone.
 const PrincipalAttribute = "principal"
 
+// AliasesAttribute is the name of the extension in which journald adds the other
+// names of the certificate that has sent an order. They are percent-encoded, and
+// separated by blanks.
+const AliasesAttribute = "principalaliases"
+
 // Attribute returns the text of a CloudEvents extension. It is empty if the
 // event has no such extension, or one of another type.
 func (e *Event) Attribute(name string) string {
@@ -101,7 +106,7 @@ func (e *Event) SetActor(name string) {
 	var actor *string
 	if o := OrderOf(e.Data); o != nil {
 		actor = &o.Actor
-	} else if d, ok := e.Data.(*Withdraw); ok && d.Actor != "" {
+	} else if d, ok := e.Data.(*Withdraw); ok && (d.Actor != "" || d.Approves != 0) {
 		actor = &d.Actor
 	} else {
 		return

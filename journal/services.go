@@ -135,6 +135,8 @@ type Withdraw struct {
 	Reason  string `json:"reason"`
 	// Ends is set if the election is over, until its next grant or join.
 	Ends bool `json:"ends,omitzero"`
+	// Approves is the same as in an [Order].
+	Approves uint64 `json:"approves,omitzero"`
 	*Decision
 	unknownMembers
 }

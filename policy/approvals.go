@@ -42,7 +42,7 @@ func (a Approvals) validate() error {
 	var errs []error
 	for _, kind := range a.Orders {
 		errs = append(errs, validateValue("approvals.orders", kind,
-			"transfer", ForcedTransfer, "exclude", "include", "pause", "resume", "policy"))
+			"transfer", ForcedTransfer, "exclude", "include", "pause", "resume", "withdraw", "policy"))
 	}
 	if a.Within != 0 {
 		errs = append(errs, validatePositive("approvals.within", a.Within))

@@ -556,7 +556,7 @@ func (t *Timeline) reportDecision(r *journal.Record, state *componentState) {
 
 // reportOrder reports an order. The verdict is empty if it was applied.
 func (t *Timeline) reportOrder(data journal.Data, verdict view.Verdict) {
-	o := journal.OrderOf(data)
+	o := journal.AsOrder(data)
 	e := Entry{Name: data.Kind(), Reason: o.Reason, Answers: o.Approves, Verdict: verdict}
 	e.Candidate, _ = candidateAndSession(data)
 	switch d := data.(type) {

@@ -31,6 +31,13 @@ const (
 	// component, in their path or query.
 	namedGroup
 
+	// filteredList is the scope of lists, which have only the sender's
+	// readablePart. That must overlap the group and component in the query.
+	filteredList
+
+	// anyPart is like filteredList, whatever the query says.
+	anyPart
+
 	// ownCandidate is the scope of requests about the candidate in the path.
 	// That candidate may make them itself. Any other sender needs the right for
 	// the whole group.
@@ -72,13 +79,7 @@ func (s *Server) withAccessControl(rt route) func(http.ResponseWriter, *http.Req
 			return err
 		}
 
-		// Adding the identity to the context copies the request. A plain read
-		// can do without, since its response is the same for all senders.
-		isPlainRead := rt.method == http.MethodGet && rt.right.scope != eachEvent && !rt.isStream()
-		if isPlainRead {
-			return rt.handle(w, r)
-		}
-		ctx := access.WithIdentity(r.Context(), id)
+		ctx := context.WithValue(access.WithIdentity(r.Context(), id), readablePartKey{}, newReadablePart(control.Rules, id))
 		if !rt.isStream() {
 			return rt.handle(w, r.WithContext(ctx))
 		}
@@ -145,6 +146,11 @@ func (s *Server) scheduleAccessRecheck(
 		control := s.opts.Access()
 		id, err := control.Identify(r)
 		stillAllowed := id != nil && need.allows(control.Rules, id, r)
+		if stillAllowed && need.scope == filteredList {
+			// The stream filters by the rules with which it began.
+			before, now := partOf(streamCtx), newReadablePart(control.Rules, id)
+			stillAllowed = now.isSameAs(before) || (before.has(namedComponent(r)) && now.has(namedComponent(r)))
+		}
 		if stillAllowed || isVerificationOutage(err) {
 			s.scheduleAccessRecheck(streamCtx, need, r, endStream)
 			return
@@ -262,6 +268,10 @@ func (need requiredRight) allows(rules access.Rules, id *access.Identity, r *htt
 	switch need.scope {
 	case namedGroup:
 		return rules.Allow(id, need.verb, group, component) != nil
+	case filteredList:
+		return newReadablePart(rules, id).overlaps(group, component)
+	case anyPart:
+		return newReadablePart(rules, id).overlaps(allGroups, allComponents)
 	case ownCandidate:
 		isSelf := id.MayBe(r.PathValue("candidate")) &&
 			rules.AllowSome(id, access.Speak, group) != nil

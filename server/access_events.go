@@ -1,11 +1,14 @@
 package server
 
 import (
+	"cmp"
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
+	"unicode"
 
 	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
@@ -42,18 +45,8 @@ func (s *Server) authorizeAndStampEvents(ctx context.Context, events []journal.E
 // order, as its actor. It then verifies the author's signature, if there is
 // one. id is nil if authentication is disabled.
 func stampSender(e *journal.Event, id *access.Identity) error {
-	// Readers of the journal trust the principal, so a client must not set it.
-	if len(e.Extensions) > 0 {
-		var extensions map[string]jsontext.Value
-		if err := json.Unmarshal(e.Extensions, &extensions); err != nil {
-			return err
-		}
-		if _, claimed := extensions[journal.PrincipalAttribute]; claimed {
-			return &journal.FieldError{
-				Field:   journal.PrincipalAttribute,
-				Problem: "is set by journald only, after it has verified the sender",
-			}
-		}
+	if err := checkExtensions(e); err != nil {
+		return err
 	}
 
 	isSigned := seal.IsSigned(e)
@@ -69,7 +62,7 @@ func stampSender(e *journal.Event, id *access.Identity) error {
 	}
 	if id != nil && isOrder(e.Data) {
 		e.SetActor(id.Name)
-		if err := e.Validate(); err != nil { // the name may be too long
+		if err := cmp.Or(stampAliases(e, id), e.Validate()); err != nil { // the name may be too long
 			return err
 		}
 	}
@@ -85,6 +78,28 @@ func stampSender(e *journal.Event, id *access.Identity) error {
 		return &journal.FieldError{
 			Field:   seal.AuthorSignatureAttribute,
 			Problem: err.Error() + "; sign the event as journald stores it, with the key of your identity",
+		}
+	}
+	return nil
+}
+
+// checkExtensions refuses an extension that a reader could take for journald's
+// word. Many read JSON without regard to case, so upper case is refused, as by
+// CloudEvents 1.0 ("Naming Conventions").
+func checkExtensions(e *journal.Event) error {
+	if len(e.Extensions) == 0 {
+		return nil
+	}
+	var extensions map[string]jsontext.Value
+	if err := json.Unmarshal(e.Extensions, &extensions); err != nil {
+		return err
+	}
+	for _, name := range slices.Sorted(maps.Keys(extensions)) {
+		switch {
+		case name == journal.PrincipalAttribute || name == journal.AliasesAttribute:
+			return &journal.FieldError{Field: name, Problem: "is set by journald only, after it has verified the sender"}
+		case strings.ContainsFunc(name, func(r rune) bool { return r > unicode.MaxASCII || unicode.IsUpper(r) }):
+			return &journal.FieldError{Field: fmt.Sprintf("%.64s", name), Problem: "is not lower-case ASCII, as the name of an attribute must be"}
 		}
 	}
 	return nil
@@ -110,6 +125,9 @@ func (s *Server) authorizeEvents(
 		e := &events[i]
 		verb := rightForEvent(e.Data)
 		if rules.Allow(id, verb, e.Group, e.Component) != nil {
+			if err := s.authorizeOrder(ctx, rules, id, e); err != nil {
+				return err
+			}
 			continue
 		}
 
@@ -163,7 +181,7 @@ func rightForEvent(data journal.Data) access.Verb {
 			return journaldOnlyRight
 		}
 	case *journal.Withdraw:
-		if d.Actor != "" || d.Session == "" {
+		if journal.AsOrder(d) != nil {
 			return access.Order
 		}
 	case *journal.Confirm, *journal.Ready, *journal.Release, *journal.Retry,

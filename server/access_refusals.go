@@ -32,6 +32,11 @@ const (
 	// are no longer stored. A rate limit alone would let them fill it
 	// eventually.
 	maxPercentForRefusals = 50
+
+	accessSource = "journald/access"
+	// outsidersGroup is the subject of the refusals of senders that may not even
+	// read the group. They must not be able to put a text before its readers.
+	outsidersGroup = "_refusals"
 )
 
 // refusalLimiter rate-limits the log messages or the records about refusals,
@@ -143,11 +148,14 @@ func (s *Server) recordRefusal(ctx context.Context, id *access.Identity, p *prob
 
 	data := &journal.Refusal{Order: p.refusedOrder.kind, Actor: id.Name, Reason: p.Detail}
 	e := journal.Event{
-		Source:    "journald/access",
+		Source:    accessSource,
 		Group:     p.refusedOrder.group,
 		Component: p.refusedOrder.component,
 		Time:      s.now().UTC(),
 		Data:      data,
+	}
+	if !newReadablePart(s.opts.Access().Rules, id).overlaps(e.Group, e.Component) {
+		e.Group, e.Component = outsidersGroup, noComponent
 	}
 	err = errors.Join(
 		shortform.SetDefaults(&e),

@@ -288,7 +288,8 @@ func TestReadsStayInScope(t *testing.T) {
 	}
 	const scope = "?group=shop&component=web"
 	for _, path := range []string{"/v1/events", "/v1/groups", "/v1/diff", "/v1/timeline", "/v1/watch"} {
-		m.expect(403, "web", "GET "+path+"?group=shop", "")
+		m.expect(403, "web", "GET "+path+"?group=hidden", "")
+		m.expect(403, "web", "GET "+path+"?group=shop&component=web-hidden", "")
 		m.expect(400, "web", "GET "+path+scope+"&group=hidden", "")
 		if path != "/v1/watch" {
 			body := m.expect(200, "web", "GET "+path+scope, "")

@@ -53,8 +53,11 @@ func (s *Server) getApprovals(w http.ResponseWriter, r *http.Request) error {
 
 		p.Kind, p.Event = record.Event.Data.Kind(), record.Raw
 		isOwn := id != nil && id.Name == p.Actor
-		p.MayApprove = !isOwn &&
-			control.Allows(id, rightForEvent(record.Event.Data), p.Group, p.Component)
+		p.MayApprove = !isOwn && control.Allows(id, rightForEvent(record.Event.Data), p.Group, p.Component)
+		if p.MayApprove && id != nil {
+			approval := new(api.ApprovalRequest).Event(p.Sequence, &record.Event, true)
+			p.MayApprove = s.authorizeOrder(r.Context(), control.Rules, id, &approval) == nil
+		}
 		p.MayReject = control.Allows(id, access.Order, p.Group, p.Component)
 	}
 

@@ -35,6 +35,10 @@ func (s *Server) getComponent(w http.ResponseWriter, r *http.Request) error {
 		}
 		out := componentState(g, c, now, live)
 		out.Sequence, out.AsOf = v.Sequence(), reader.asOf
+		for i := range out.TargetSpecs {
+			spec := &out.TargetSpecs[i]
+			spec.Components = partOf(r.Context()).components(g.Name, spec.Components)
+		}
 		return out, nil
 	})
 }
@@ -204,19 +208,15 @@ func findComponent(v *view.View, r *http.Request) (*view.Group, *view.Component,
 	if err != nil {
 		return nil, nil, err
 	}
-	c := g.Components[r.PathValue("component")]
-	if c == nil {
-		return nil, nil, componentNotFound(g, r.PathValue("component")).withRequestedTime(r)
-	}
-	return g, c, nil
+	return g, g.Components[r.PathValue("component")], nil
 }
 
-func componentNotFound(g *view.Group, name string) *problemError {
-	similar := similarName(name, g.Components)
+func componentNotFound(group, name string, known []string) *problemError {
+	similar := similarName(name, known)
 	problem := newProblem(http.StatusNotFound, "no-component",
-		"the group has no component of this name; /v1/groups/"+g.Name+" lists those it has"+
+		"the group has no component of this name; /v1/groups/"+group+" lists those it has"+
 			nearest.Question(similar))
-	problem.UnknownName = &api.UnknownName{Group: g.Name, Component: name, Similar: similar}
+	problem.UnknownName = &api.UnknownName{Group: group, Component: name, Similar: similar}
 	return problem
 }
 
@@ -226,11 +226,11 @@ const maxNamesForSuggestion = 1000
 // similarName returns the known name that is closest to a mistyped one, or "".
 // A name that lacks only its beginning, such as leases/, is the closest. It
 // gives up if there are many names, because the caller holds the view's lock.
-func similarName[T any](name string, known map[string]T) string {
+func similarName(name string, known []string) string {
 	if len(known) > maxNamesForSuggestion {
 		return ""
 	}
-	names := slices.Sorted(maps.Keys(known))
+	names := slices.Sorted(slices.Values(known))
 	if longer := nearest.Endings(name, names); len(longer) > 0 {
 		return longer[0]
 	}

@@ -52,6 +52,7 @@ func (s *Server) getDiff(w http.ResponseWriter, r *http.Request) error {
 		return refusal
 	}
 
+	scope.part = partOf(ctx)
 	page, err := s.diff(ctx, scope)
 	if err != nil {
 		return err
@@ -62,6 +63,7 @@ func (s *Server) getDiff(w http.ResponseWriter, r *http.Request) error {
 
 // diffScope selects the targets to compare.
 type diffScope struct {
+	part             *readablePart
 	group, component string // if empty, all are selected
 	afterGroup       string // if no group is selected: the last group of the previous page
 	limit            int
@@ -132,11 +134,11 @@ func (s *Server) targetReads(scope diffScope, page *api.Diff) (reads []targetRea
 	s.opts.Projector.Read(func(v *view.View) {
 		names := []string{scope.group}
 		if scope.group == "" {
-			names, page.Next = groupsAfter(v, scope.afterGroup, scope.limit)
+			names, page.Next = groupsAfter(scope.part.groups(v), scope.afterGroup, scope.limit)
 		}
 		for _, name := range names {
 			var components []string
-			if components, err = componentsOf(v, name, scope.component); err != nil {
+			if components, err = scope.componentsOf(v, name); err != nil {
 				return
 			}
 			reads = append(reads, s.targetReadsOf(v.Group(name), components)...)
@@ -147,18 +149,15 @@ func (s *Server) targetReads(scope diffScope, page *api.Diff) (reads []targetRea
 
 // componentsOf returns the named component or, if the name is empty, all
 // components of the group. An unknown name is an error.
-func componentsOf(v *view.View, group, component string) ([]string, error) {
-	g := v.Group(group)
-	if g == nil {
-		return nil, groupNotFound(v, group)
+func (scope *diffScope) componentsOf(v *view.View, group string) ([]string, error) {
+	g, notFound := scope.part.find(v, group, scope.component)
+	switch {
+	case notFound != nil:
+		return nil, notFound
+	case scope.component != "":
+		return []string{scope.component}, nil
 	}
-	if component == "" {
-		return slices.Sorted(maps.Keys(g.Components)), nil
-	}
-	if g.Components[component] == nil {
-		return nil, componentNotFound(g, component)
-	}
-	return []string{component}, nil
+	return scope.part.components(group, slices.Sorted(maps.Keys(g.Components))), nil
 }
 
 func (s *Server) targetReadsOf(g *view.Group, components []string) []targetRead {

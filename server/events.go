@@ -93,6 +93,10 @@ func (f recordFilter) matches(r *journal.Record) bool {
 	return len(want) == len(got)
 }
 
+// maxSkippedRecords is the number of others' records after which a page ends, so
+// that it takes a bounded time.
+const maxSkippedRecords = 100_000
+
 // getEvents serves GET /v1/events. It returns a page of the journal's records,
 // the oldest first. Each comes with its verdict, which tells whether the event
 // took effect when it was applied to the view.
@@ -114,7 +118,9 @@ func (s *Server) getEvents(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	q.Subjects = filter.subjects()
+	if q.Subjects, err = s.subjectsToRead(r.Context(), filter); err != nil {
+		return err
+	}
 	q.Page = limit + 1 // the extra record becomes the cursor of the next page
 
 	release, err := acquireRequestSlot(r.Context(), s.recordPageSemaphore)
@@ -124,12 +130,15 @@ func (s *Server) getEvents(w http.ResponseWriter, r *http.Request) error {
 	defer release()
 
 	var found []journal.Record
-	next := ""
+	next, skipped, part := "", 0, partOf(r.Context())
 	err = s.opts.Reader.Each(r.Context(), q, func(record *journal.Record) bool {
 		switch {
 		case to.After(record.Sequence, record.Time):
 			return false
-		case len(found) == limit:
+		case part != nil && skipped < maxSkippedRecords && (!filter.matches(record) || !s.mayReadRecord(part, record)):
+			skipped++
+			return true
+		case len(found) == limit || skipped == maxSkippedRecords:
 			next = encodeCursor(strconv.FormatUint(record.Sequence, 10))
 			return false
 		}
@@ -172,7 +181,7 @@ func (s *Server) getEvent(w http.ResponseWriter, r *http.Request) error {
 	if _, err := parseQuery(r.URL.RawQuery); err != nil {
 		return err
 	}
-	found, err := s.readRecord(r)
+	found, err := s.readOwnRecord(r)
 	if err != nil {
 		return err
 	}
@@ -182,6 +191,15 @@ func (s *Server) getEvent(w http.ResponseWriter, r *http.Request) error {
 	}
 	writeJSON(w, http.StatusOK, &described[0])
 	return nil
+}
+
+// readOwnRecord is readRecord for a record in the sender's part.
+func (s *Server) readOwnRecord(r *http.Request) (*journal.Record, error) {
+	record, err := s.readRecord(r)
+	if err == nil && !s.mayReadRecord(partOf(r.Context()), record) {
+		return nil, newProblem(http.StatusNotFound, "no-record", fmt.Sprintf("record %d is not one that you may read", record.Sequence))
+	}
+	return record, err
 }
 
 // readRecord reads the record with the sequence in the request's path. It asks

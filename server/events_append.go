@@ -147,8 +147,13 @@ func (s *Server) appendEvents(ctx context.Context, batch *eventBatch) ([]api.Ack
 	if err := s.sizeSampler.admit(ctx, batch); err != nil {
 		return nil, err
 	}
-	if err := s.groupLimiter.admit(batch.events, s.now()); err != nil {
+	if err := s.groupLimiter.admit(senderName(ctx), batch.events, s.now()); err != nil {
 		return nil, err
+	}
+	for i := range batch.events {
+		if err := s.awaitApprovalSettings(ctx, &batch.events[i]); err != nil {
+			return nil, err
+		}
 	}
 
 	stored, err := s.storeEvents(ctx, batch.events)

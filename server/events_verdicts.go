@@ -129,7 +129,7 @@ func (s *Server) replayRange(
 		// Takeovers are stored under the group name "_". For that group the two
 		// filters would overlap, which NATS refuses.
 		if group != "_" {
-			subjects = append(subjects, journal.Subject("_", noComponent, "takeover"))
+			subjects = append(subjects, takeoverSubject())
 		}
 		return false, s.opts.Reader.Each(ctx, records.Query{
 			From:     first,

@@ -96,6 +96,7 @@ type recordStream struct {
 	server       *Server
 	out          *eventStream
 	filter       recordFilter
+	part         *readablePart
 	nextSequence uint64 // sequence of the next record
 	keepAlive    *time.Ticker
 }
@@ -116,6 +117,7 @@ func (s *Server) streamRecords(
 		server:       s,
 		out:          out,
 		filter:       filter,
+		part:         partOf(ctx),
 		nextSequence: from,
 		keepAlive:    time.NewTicker(recordKeepAliveInterval),
 	}
@@ -221,7 +223,7 @@ func (s *Server) withVerdicts(batch []journal.Record, replay *verdictReplay) []*
 func (r *recordStream) write(records []*feedRecord) (isWritten bool, err error) {
 	for _, entry := range records {
 		r.nextSequence = entry.record.Sequence + 1
-		if !r.filter.matches(&entry.record) {
+		if !r.filter.matches(&entry.record) || !r.server.mayReadRecord(r.part, &entry.record) {
 			continue
 		}
 		text, err := entry.serverSentEvent()

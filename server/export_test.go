@@ -30,3 +30,6 @@ func (s *Server) SetWarmUpDelay(d time.Duration) { s.warmUpDelay = d }
 
 // TimelineStart returns the sequence after which the timeline's index begins.
 func (s *Server) TimelineStart() uint64 { return s.timelines.live.Extent().Start }
+
+// SetHasApprovals replaces Options.HasApprovals.
+func (s *Server) SetHasApprovals(has func(string) bool) { s.opts.HasApprovals = has }

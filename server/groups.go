@@ -31,11 +31,12 @@ func (s *Server) getGroup(w http.ResponseWriter, r *http.Request) error {
 	})
 }
 
-// findGroup looks up the group in the request's path, or returns a 404.
+// findGroup looks up the group in the request's path. It returns a 404 if that is
+// unknown, or a component in the path is.
 func findGroup(v *view.View, r *http.Request) (*view.Group, error) {
-	g := v.Group(r.PathValue("group"))
-	if g == nil {
-		return nil, groupNotFound(v, r.PathValue("group")).withRequestedTime(r)
+	g, notFound := partOf(r.Context()).find(v, r.PathValue("group"), r.PathValue("component"))
+	if notFound != nil {
+		return nil, notFound.withRequestedTime(r)
 	}
 	return g, nil
 }
@@ -52,8 +53,8 @@ func (p *problemError) withRequestedTime(request *http.Request) *problemError {
 }
 
 // groupNotFound returns a 404 that suggests a similar name, if there is one.
-func groupNotFound(v *view.View, name string) *problemError {
-	similar := similarName(name, v.Groups())
+func groupNotFound(name string, known []string) *problemError {
+	similar := similarName(name, known)
 	problem := newProblem(http.StatusNotFound, "no-group",
 		"the journal has no record of a group of this name; /v1/groups lists all"+
 			nearest.Question(similar))

@@ -11,7 +11,7 @@ import (
 	"github.com/leadership-journal/journald/view"
 )
 
-// maxNewGroupsPerMinute is the maximum number of groups that clients can create
+// maxNewGroupsPerMinute is the maximum number of groups that a sender can create
 // in a minute. The view keeps each group forever.
 const maxNewGroupsPerMinute = 1000
 
@@ -19,8 +19,8 @@ const maxNewGroupsPerMinute = 1000
 // new group name creates one, so a faulty client that generates names could
 // otherwise quickly exhaust the memory.
 //
-// It counts in fixed windows of one minute, for all clients of this instance
-// together. Events for existing groups are never limited. It is safe for
+// It counts in fixed windows of one minute, for each identity on this instance.
+// Without identities all clients count as one. Events for existing groups are never limited. It is safe for
 // concurrent use.
 type groupLimiter struct {
 	projector *projector.Projector
@@ -28,18 +28,18 @@ type groupLimiter struct {
 	mu sync.Mutex
 	// knownGroups holds the groups that were found in the view, and those that
 	// were admitted and may not have reached it yet.
-	knownGroups       map[string]struct{}
-	remainingInWindow int // new groups still allowed in this window
-	windowStart       time.Time
+	knownGroups map[string]struct{}
+	created     map[string]int // new groups in this window, by sender
+	windowStart time.Time
 }
 
 func newGroupLimiter(p *projector.Projector) *groupLimiter {
-	return &groupLimiter{projector: p, knownGroups: map[string]struct{}{}, remainingInWindow: maxNewGroupsPerMinute}
+	return &groupLimiter{projector: p, knownGroups: map[string]struct{}{}}
 }
 
 // admit counts the new groups that the events name. If they do not all fit into
 // the current window, it counts none and returns a 429.
-func (l *groupLimiter) admit(events []journal.Event, now time.Time) error {
+func (l *groupLimiter) admit(sender string, events []journal.Event, now time.Time) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 
@@ -59,9 +59,9 @@ func (l *groupLimiter) admit(events []journal.Event, now time.Time) error {
 	}
 
 	if now.Sub(l.windowStart) >= time.Minute {
-		l.windowStart, l.remainingInWindow = now, maxNewGroupsPerMinute
+		l.windowStart, l.created = now, map[string]int{}
 	}
-	if len(newNames) > l.remainingInWindow {
+	if l.created[sender]+len(newNames) > maxNewGroupsPerMinute {
 		problem := newProblem(http.StatusTooManyRequests, "too-many-groups",
 			fmt.Sprintf("more than %d new groups "+
 				"would be created within a minute; nothing was stored; check the names of the groups, or wait",
@@ -70,7 +70,7 @@ func (l *groupLimiter) admit(events []journal.Event, now time.Time) error {
 		return problem
 	}
 
-	l.remainingInWindow -= len(newNames)
+	l.created[sender] += len(newNames)
 	for name := range newNames {
 		l.knownGroups[name] = struct{}{}
 	}

@@ -42,6 +42,7 @@ func (s *Server) getGroups(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
+	scope.part = partOf(r.Context())
 
 	reader, err := s.requestedView(r.Context(), query)
 	if err != nil {
@@ -57,6 +58,7 @@ func (s *Server) getGroups(w http.ResponseWriter, r *http.Request) error {
 
 // groupsScope selects the groups of a page.
 type groupsScope struct {
+	part             *readablePart
 	group, component string // if empty, all are selected
 	cursor           groupsPosition
 	limit            int  // number of groups
@@ -127,6 +129,7 @@ func (s *Server) listGroups(
 	reader.read(func(v *view.View, now time.Time, live view.Liveness) {
 		page.Sequence = v.Sequence()
 		l := &groupsPageBuilder{
+			part:           scope.part,
 			componentNames: s.componentNames,
 			now:            now,
 			liveness:       live,
@@ -134,15 +137,15 @@ func (s *Server) listGroups(
 			rowsLeft:       maxPageRows,
 			withEnded:      scope.withEnded,
 		}
-		switch g := v.Group(scope.group); {
-		case scope.group == "":
+		if scope.group == "" {
 			l.addAllGroups(v, scope)
-		case g == nil:
-			notFound = groupNotFound(v, scope.group)
+			return
+		}
+		var g *view.Group
+		switch g, notFound = scope.part.find(v, scope.group, scope.component); {
+		case notFound != nil:
 		case scope.component == "":
 			l.addGroup(g, scope.cursor)
-		case g.Components[scope.component] == nil:
-			notFound = componentNotFound(g, scope.component)
 		default:
 			row := groupRow(g)
 			row.Components = append(row.Components,
@@ -155,6 +158,7 @@ func (s *Server) listGroups(
 
 // groupsPageBuilder fills a page of groups.
 type groupsPageBuilder struct {
+	part           *readablePart
 	componentNames *componentNameCache
 	now            time.Time
 	liveness       view.Liveness
@@ -167,7 +171,7 @@ type groupsPageBuilder struct {
 // first group of a page is ever split; a later one that does not fit is left
 // for the next page.
 func (l *groupsPageBuilder) addAllGroups(v *view.View, scope groupsScope) {
-	names := slices.Sorted(maps.Keys(v.Groups()))
+	names := l.part.groups(v)
 	first, found := slices.BinarySearch(names, scope.cursor.group)
 	if found && !scope.cursor.groupHasMoreRows {
 		first++
@@ -228,6 +232,9 @@ func (l *groupsPageBuilder) addGroup(g *view.Group, after groupsPosition) {
 // them. It returns false if some did not fit.
 func (l *groupsPageBuilder) addCandidates(g *view.Group, row *api.GroupRow, end *groupsPosition) bool {
 	for _, name := range namesAfter(slices.Sorted(maps.Keys(g.Candidates)), end.candidate) {
+		if !l.part.hasCandidate(g, name) {
+			continue
+		}
 		if l.rowsLeft <= 0 {
 			return false
 		}
@@ -240,7 +247,7 @@ func (l *groupsPageBuilder) addCandidates(g *view.Group, row *api.GroupRow, end 
 
 // addComponents is like addCandidates for components.
 func (l *groupsPageBuilder) addComponents(g *view.Group, row *api.GroupRow, end *groupsPosition) bool {
-	for _, name := range namesAfter(l.componentNames.components(g), end.component) {
+	for _, name := range l.part.components(g.Name, namesAfter(l.componentNames.components(g), end.component)) {
 		if l.rowsLeft <= 0 {
 			return false
 		}
@@ -268,8 +275,8 @@ func groupRow(g *view.Group) api.GroupRow {
 
 // groupsAfter returns up to limit group names that sort after the given name,
 // and the cursor of the next page if there are more.
-func groupsAfter(v *view.View, after string, limit int) (names []string, next string) {
-	names = namesAfter(slices.Sorted(maps.Keys(v.Groups())), after)
+func groupsAfter(sorted []string, after string, limit int) (names []string, next string) {
+	names = namesAfter(sorted, after)
 	if len(names) > limit {
 		names = names[:limit]
 		next = encodeCursor(names[limit-1])

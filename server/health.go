@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
-	"slices"
 	"strings"
 	"time"
 
@@ -250,23 +249,19 @@ func (s *Server) reportViewHash() readinessCheck {
 // parked_records shows new ones.
 func (s *Server) checkRecords() readinessCheck {
 	var total uint64
-	var newest []view.Parked
+	var newest uint64
 	s.opts.Projector.Read(func(v *view.View) {
-		total, newest = v.Parked()
-		newest = slices.Clone(newest)
+		var parked []view.Parked
+		if total, parked = v.Parked(); total > 0 {
+			newest = parked[len(parked)-1].Sequence
+		}
 	})
 	if total == 0 {
 		return readinessCheck{name: "records", ok: true, detail: "all can be read"}
 	}
-
-	last := newest[len(newest)-1]
-	return readinessCheck{
-		name:       "records",
-		isOptional: true,
-		detail: fmt.Sprintf(
-			"%d can't be read and are parked, the newest is %d on %s: %s", total, last.Sequence,
-			last.Subject, last.Reason),
-	}
+	// The route is public, so it names neither the subject nor the reason.
+	detail := fmt.Sprintf("%d can't be read and are parked, the newest is %d; /v1/events/%[2]d has the reason", total, newest)
+	return readinessCheck{name: "records", isOptional: true, detail: detail}
 }
 
 // checkProjectorRole reports whether this instance is the active one or a

@@ -64,6 +64,12 @@ func (s *Server) putHeartbeat(w http.ResponseWriter, r *http.Request) error {
 		return err
 	}
 
+	if request.Revision == 0 { // no other revision creates a key
+		if err := s.admitHeartbeatKey(r.Context(), key); err != nil {
+			return err
+		}
+	}
+
 	beat := alive.Heartbeat{Incarnation: request.Incarnation, Lease: request.Lease, Run: request.Run}
 	revision, err := s.opts.Alive.Renew(r.Context(), key, beat, request.Revision)
 	if err != nil {

@@ -1,14 +1,11 @@
 package server
 
 import (
-	"bytes"
 	"context"
-	"fmt"
 	"net/http"
+	"slices"
 	"strconv"
 	"time"
-
-	"github.com/go-json-experiment/json"
 
 	"github.com/leadership-journal/journald/internal/api"
 	"github.com/leadership-journal/journald/journal"
@@ -84,24 +81,30 @@ func (s *Server) dryRun(ctx context.Context, e *journal.Event) (*api.DryRun, err
 		return nil, err
 	}
 
+	part := partOf(ctx)
 	var asOf uint64
 	var result *view.DryRun
 	var err error
 	s.opts.Projector.ReadLive(func(v *view.View, now time.Time, live view.Liveness) {
-		if err = checkGroupAndComponent(v, e); err == nil {
-			asOf = v.Sequence()
-			result, err = v.DryRun(e, now, live)
+		// An unknown name is most likely a typing error.
+		if _, notFound := part.find(v, e.Group, e.Component); notFound != nil {
+			err = notFound
+			return
 		}
+		asOf = v.Sequence()
+		result, err = v.DryRun(e, now, live)
 	})
 	if err != nil {
 		return nil, err
 	}
+	result.Decided = slices.DeleteFunc(result.Decided, func(p view.Proposal) bool { return !part.has(e.Group, p.Component) })
+	result.Prospects = slices.DeleteFunc(result.Prospects, func(o view.Outcome) bool { return !part.has(e.Group, o.Component) })
 
 	preview := &api.DryRun{
 		Kind:            e.Data.Kind(),
 		Group:           e.Group,
 		Component:       e.Component,
-		Actor:           journal.OrderOf(e.Data).Actor,
+		Actor:           journal.AsOrder(e.Data).Actor,
 		AsOf:            asOf,
 		Verdict:         result.Verdict,
 		Refusal:         api.Refusal{Reason: result.Reason},
@@ -131,19 +134,6 @@ func (s *Server) awaitJournalEnd(ctx context.Context) error {
 		"the journal can't be read to its end; nothing was stored; try again")
 	problem.cause, problem.retryAfter = err, time.Second
 	return problem
-}
-
-// checkGroupAndComponent returns an error if the group, or the component of a
-// transfer, is unknown. It is most likely a typing error.
-func checkGroupAndComponent(v *view.View, e *journal.Event) error {
-	g := v.Group(e.Group)
-	if g == nil {
-		return groupNotFound(v, e.Group)
-	}
-	if e.Component != "" && g.Components[e.Component] == nil {
-		return componentNotFound(g, e.Component)
-	}
-	return nil
 }
 
 // decisionsOf converts the records that the projector would write into their
@@ -192,7 +182,7 @@ func (s *Server) storeOrder(
 	ctx context.Context, batch *eventBatch, preview *api.DryRun, params orderParameters,
 ) (*api.Order, error) {
 	event := &batch.events[0]
-	if preview.Verdict == view.Invalid && journal.OrderOf(event.Data).Approves != 0 {
+	if preview.Verdict == view.Invalid && journal.AsOrder(event.Data).Approves != 0 {
 		// A failed approval is recorded for auditing; see auditRefusal.
 		refusal := orderRefused("not approved: ", preview)
 		refusal.refusedOrder = newRefusedOrder(event)
@@ -204,9 +194,6 @@ func (s *Server) storeOrder(
 
 	acks, err := s.appendEvents(ctx, batch)
 	if err != nil {
-		return nil, err
-	}
-	if err := s.checkDuplicate(ctx, event, &acks[0]); err != nil {
 		return nil, err
 	}
 
@@ -255,34 +242,4 @@ func orderRefused(outcome string, preview *api.DryRun) *problemError {
 	problem := newProblem(http.StatusConflict, "refused", detail)
 	problem.Refusal = &preview.Refusal
 	return problem
-}
-
-// checkDuplicate tells a retry from a reused id. The journal deduplicates
-// without comparing content, so it acknowledges a different order with a recent
-// id, but does not store it. That case is an error.
-func (s *Server) checkDuplicate(ctx context.Context, e *journal.Event, ack *api.Ack) error {
-	if !ack.Duplicate {
-		return nil
-	}
-	records, err := s.opts.Log.Read(ctx, ack.Sequence, 1)
-	if err != nil {
-		return err
-	}
-	if len(records) == 1 && sameEvent(&records[0].Event, e) {
-		return nil
-	}
-	return newProblem(http.StatusConflict, "id-reused",
-		fmt.Sprintf("nothing was stored: %s has used the id %q for record %d, which says "+
-			"something else; leave the id out, or take a new one", e.Source, e.ID, ack.Sequence))
-}
-
-// sameEvent reports whether two events have the same subject and data. It
-// ignores the time, which differs between retries.
-func sameEvent(a, b *journal.Event) bool {
-	if a.Data == nil || a.Group != b.Group || a.Component != b.Component || a.Data.Kind() != b.Data.Kind() {
-		return false
-	}
-	dataA, errA := json.Marshal(a.Data, json.Deterministic(true))
-	dataB, errB := json.Marshal(b.Data, json.Deterministic(true))
-	return errA == nil && errB == nil && bytes.Equal(dataA, dataB)
 }

@@ -74,6 +74,7 @@ func (s *Server) getWebPage(w http.ResponseWriter, r *http.Request) error {
 		query.Del("at")
 	}
 	scope := groupsScope{
+		part:      partOf(r.Context()),
 		group:     query.Get("group"),
 		component: query.Get("component"),
 		cursor:    after,

@@ -233,6 +233,7 @@ func (s *Server) fillTimelinePage(
 ) (err error) {
 	d.Title = "Timeline"
 	q := &timelineQuery{
+		part:           scope.part,
 		group:          scope.group,
 		afterGroup:     scope.cursor.group,
 		afterComponent: scope.cursor.component,
@@ -313,7 +314,7 @@ func (s *Server) indexedTerms(key componentKey, terms []view.Session) (out []api
 func (s *Server) fillRecordPage(r *http.Request, d *pageData) error {
 	d.Title = "Record " + d.Query.Get("record")
 	r.SetPathValue("sequence", d.Query.Get("record"))
-	found, err := s.readRecord(r)
+	found, err := s.readOwnRecord(r)
 	if err != nil {
 		return err
 	}

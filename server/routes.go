@@ -34,13 +34,13 @@ func (s *Server) routes() []route {
 	return []route{
 		// The journal's records, and proofs of their integrity.
 		{"POST", "/v1/events", s.postEvents, requiredRight{access.Publish, eachEvent}},
-		{"GET", "/v1/events", s.getEvents, requiredRight{access.Read, namedGroup}},
-		{"GET", "/v1/events/{sequence}", s.getEvent, requiredRight{access.Read, wholeJournal}},
+		{"GET", "/v1/events", s.getEvents, requiredRight{access.Read, filteredList}},
+		{"GET", "/v1/events/{sequence}", s.getEvent, requiredRight{access.Read, anyPart}},
 		{"GET", "/v1/events/{sequence}/proof", s.getProof, requiredRight{access.Audit, wholeJournal}},
 		{"GET", "/v1/checkpoint", s.getCheckpoint, requiredRight{access.Audit, wholeJournal}},
 
 		// Groups, their candidates and their components.
-		{"GET", "/v1/groups", s.getGroups, requiredRight{access.Read, namedGroup}},
+		{"GET", "/v1/groups", s.getGroups, requiredRight{access.Read, filteredList}},
 		{"GET", "/v1/groups/{group}", s.getGroup, requiredRight{access.Read, namedGroup}},
 		{"PUT", "/v1/groups/{group}/candidates/{candidate}/alive", s.putHeartbeat, requiredRight{access.Publish, ownCandidate}},
 		{"GET", "/v1/groups/{group}/candidates/{candidate}", s.getCandidate, requiredRight{access.Read, ownCandidate}},
@@ -71,13 +71,13 @@ func (s *Server) routes() []route {
 		// Investigation and audit.
 		{"GET", "/v1/snapshots", s.getSnapshots, requiredRight{access.Audit, wholeJournal}},
 		{"GET", "/v1/snapshots/{sequence}", s.getSnapshot, requiredRight{access.Audit, wholeJournal}},
-		{"GET", "/v1/diff", s.getDiff, requiredRight{access.Read, namedGroup}},
-		{"GET", "/v1/timeline", s.getTimeline, requiredRight{access.Read, namedGroup}},
-		{"GET", "/v1/watch", s.watchEvents, requiredRight{access.Read, namedGroup}},
+		{"GET", "/v1/diff", s.getDiff, requiredRight{access.Read, filteredList}},
+		{"GET", "/v1/timeline", s.getTimeline, requiredRight{access.Read, filteredList}},
+		{"GET", "/v1/watch", s.watchEvents, requiredRight{access.Read, filteredList}},
 		{"GET", "/v1/export", s.getExport, requiredRight{access.Audit, wholeJournal}},
 
 		// journald itself.
-		{"GET", "/v1/status", s.getStatus, requiredRight{access.Read, wholeJournal}},
+		{"GET", "/v1/status", s.getStatus, requiredRight{access.Read, anyPart}},
 		{"DELETE", "/v1/members/{name}", s.deleteMember, requiredRight{access.Admin, wholeJournal}},
 
 		// Operating this instance.
@@ -91,7 +91,7 @@ func (s *Server) routes() []route {
 
 		// The web page.
 		{"GET", "/assets/{name}", s.getAsset, requiredRight{}},
-		{"GET", "/{$}", s.getWebPage, requiredRight{access.Read, wholeJournal}},
+		{"GET", "/{$}", s.getWebPage, requiredRight{access.Read, anyPart}},
 	}
 }
 

@@ -310,7 +310,8 @@ func TestReadinessNamesParkedRecords(t *testing.T) {
 	h.awaitSample()
 	a := h.do("GET", "/readyz?verbose", "", "")
 	require.Equal(t, http.StatusOK, a.status)
-	require.Contains(t, a.body, fmt.Sprintf("[!] records: 1 can't be read and are parked, the newest is %d on leadership.g._.raw", ack.Sequence))
+	require.Contains(t, a.body, fmt.Sprintf("[!] records: 1 can't be read and are parked, the newest is %d;", ack.Sequence))
+	require.NotContains(t, a.body, "leadership.g", "the route is public")
 	require.Contains(t, a.body, "\nready\n", "a parked record doesn't degrade the instance")
 	require.Contains(t, h.do("GET", "/metrics", "", "").body, "journald_parked_records 1\n")
 }

@@ -86,6 +86,10 @@ type Options struct {
 	// each request. If it is nil or returns nil, everybody may do everything.
 	Access func() *access.Control
 
+	// HasApprovals reports whether the configuration requires approvals in a
+	// group, which may be new. Optional.
+	HasApprovals func(group string) bool
+
 	// Hosts are the names that requests on a loopback address may have,
 	// beside localhost and addresses.
 	Hosts []string
@@ -143,6 +147,7 @@ type Server struct {
 	targetTallies        *targetTallies
 	componentNames       *componentNameCache
 	limiter              access.Limiter
+	unjoined             unjoinedNames
 	refusalLogLimiter    refusalLimiter
 	refusalRecordLimiter refusalLimiter
 	appendOutage         atomic.Pointer[appendOutage] // see currentAppendOutage

@@ -29,14 +29,15 @@ func (s *Server) getStatus(w http.ResponseWriter, r *http.Request) error {
 	progress := s.opts.Projector.Status()
 	// Only the active instance records the state of observers and targets.
 	isKnown := report.Active == api.True && s.sizeSampler.isCurrent(progress)
+	part := partOf(r.Context())
 	answer := api.Status{
 		Instance:  progress.Instance,
 		Members:   report.Members,
 		Active:    report.Active,
 		Renewable: report.Renewable,
 		Streams:   report.Streams,
-		Observers: s.observerStates(report.Observers, isKnown),
-		Targets:   s.targetTallies.summaries(isKnown),
+		Observers: s.observerStates(part, report.Observers, isKnown),
+		Targets:   s.targetTallies.summaries(part, isKnown),
 	}
 	if size, err := s.sizeSampler.latest(); err == nil {
 		answer.Size = &api.Size{
@@ -44,7 +45,7 @@ func (s *Server) getStatus(w http.ResponseWriter, r *http.Request) error {
 		}
 	}
 	for _, c := range s.readinessChecks(&report) {
-		if severity := c.severity(); severity != "" {
+		if severity := c.severity(); severity != "" && (part == nil || c.name != "targets") { // it counts all groups
 			answer.Concerns = append(answer.Concerns,
 				api.Concern{Name: c.name, Severity: severity, Detail: c.detail})
 		}
@@ -63,13 +64,16 @@ func reportOf(sampler *status.Sampler) status.Report {
 
 // observerStates adds the open interruptions in the journal to the states of
 // the configured observers.
-func (s *Server) observerStates(configured []api.ObserverState, isKnown bool) []api.ObserverState {
+func (s *Server) observerStates(part *readablePart, configured []api.ObserverState, isKnown bool) []api.ObserverState {
 	byName := map[string]api.ObserverState{}
 	for _, o := range configured {
 		byName[o.Name] = o
 	}
 	s.opts.Projector.Read(func(v *view.View) {
 		for _, g := range v.Groups() {
+			if !part.overlaps(g.Name, allComponents) {
+				continue
+			}
 			for _, i := range g.Unobserved {
 				if since := byName[i.Observer].Since; since.IsZero() || i.Since.Before(since) {
 					byName[i.Observer] = api.ObserverState{Name: i.Observer, State: api.Interrupted, Since: i.Since, Fault: byName[i.Observer].Fault}
@@ -90,13 +94,16 @@ func (s *Server) observerStates(configured []api.ObserverState, isKnown bool) []
 }
 
 // summaries sums up the targets of all groups by their name and kind.
-func (t *targetTallies) summaries(isKnown bool) []api.TargetSummary {
+func (t *targetTallies) summaries(part *readablePart, isKnown bool) []api.TargetSummary {
 	type key struct{ name, kind string }
 	sums := map[key]api.TargetSummary{}
 	isWritten := map[key]bool{}
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	for _, targets := range t.groups {
+	for group, targets := range t.groups {
+		if !part.has(group, allComponents) {
+			continue
+		}
 		for name, tally := range targets {
 			k := key{name, tally.kind}
 			sum, ok := sums[k]

@@ -3,7 +3,6 @@ package server
 import (
 	"bufio"
 	"cmp"
-	"maps"
 	"net/http"
 	"net/url"
 	"slices"
@@ -38,6 +37,7 @@ func (s *Server) getTimeline(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
+	q.part = partOf(ctx)
 	if err := s.awaitCurrentView(ctx); err != nil {
 		return err
 	}
@@ -61,6 +61,13 @@ func (s *Server) getTimeline(w http.ResponseWriter, r *http.Request) error {
 	}
 
 	q.fillPage(page, index)
+	if q.part != nil {
+		s.opts.Projector.Read(func(v *view.View) {
+			page.Marks = slices.DeleteFunc(page.Marks, func(m api.TimelineMark) bool {
+				return m.Candidate != "" && !q.part.hasCandidate(v.Group(m.Group), m.Candidate)
+			})
+		})
+	}
 	streamJSON(w, page)
 	return nil
 }
@@ -79,6 +86,7 @@ func streamJSON(w http.ResponseWriter, body any) {
 // timelineQuery selects a part of the timeline.
 type timelineQuery struct {
 	timeline.Range
+	part                       *readablePart
 	group, component           string // if empty, all are selected
 	afterGroup, afterComponent string // the last component of the previous page
 	limit                      int    // number of components
@@ -132,22 +140,18 @@ func (q *timelineQuery) isReversed() bool {
 // it returns one lane beyond q.limit.
 func (s *Server) emptyTimelineRows(v *view.View, q *timelineQuery) (lanes []api.ComponentTimeline, err error) {
 	groups := []string{q.group}
-	switch g := v.Group(q.group); {
-	case q.group == "":
-		groups = slices.Sorted(maps.Keys(v.Groups()))
-	case g == nil:
-		return nil, groupNotFound(v, q.group)
-	case q.component == "": // the whole group
-	case g.Components[q.component] == nil:
-		return nil, componentNotFound(g, q.component)
-	default:
+	if q.group == "" {
+		groups = q.part.groups(v)
+	} else if g, notFound := q.part.find(v, q.group, q.component); notFound != nil {
+		return nil, notFound
+	} else if q.component != "" {
 		return []api.ComponentTimeline{emptyTimelineRow(g, q.component)}, nil
 	}
 
 	first, _ := slices.BinarySearch(groups, q.afterGroup)
 	for _, group := range groups[first:] {
 		g := v.Group(group)
-		names := s.componentNames.components(g)
+		names := q.part.components(group, s.componentNames.components(g))
 		if group == q.afterGroup {
 			names = namesAfter(names, q.afterComponent)
 		}

@@ -58,6 +58,7 @@ func (s *Server) explainLeader(
 	ctx context.Context, reader *viewReader, key componentKey, candidate string,
 ) (*why.Answer, error) {
 	inquiry := why.New(key.group, key.component)
+	inquiry.OwnCandidatesOnly = !partOf(ctx).has(key.group, allComponents)
 	tryExplain := func() (answer *why.Answer, err error) {
 		reader.read(func(v *view.View, now time.Time, live view.Liveness) {
 			inquiry.Liveness, inquiry.Now = live, now

@@ -163,7 +163,7 @@ func orderSender(e *journal.Event) (name string, verified bool) {
 	if name := e.Principal(); name != "" {
 		return name, true
 	}
-	return journal.OrderOf(e.Data).Actor, false
+	return journal.AsOrder(e.Data).Actor, false
 }
 
 // orderDigest hashes the parts of an order that its approval must repeat. The

@@ -114,3 +114,30 @@ func TestApprovalsProtectThemselves(t *testing.T) {
 	s.send("token:bob", &journal.Policy{Policy: policy.Default()}, n, "applied")
 	s.send("token:root", &journal.Pause{}, 0, "applied")
 }
+
+// Rule RepeatedEvent: the id of another principal is no repeat, from version 4 of
+// the rules on, and unless a released client may fold the group.
+func TestRepeatedEventOfAnotherPrincipal(t *testing.T) {
+	for _, c := range []struct {
+		rules   int
+		joinsAs string
+		want    view.Verdict
+	}{{4, "token:a", view.Applied}, {4, "", view.Duplicate}, {3, "token:a", view.Duplicate}} {
+		v := view.New()
+		apply := func(group, id, principal string, data journal.Data) view.Verdict {
+			e := journal.Event{ID: id, Source: "operator/x", Group: group, Data: data}
+			if principal != "" {
+				require.NoError(t, e.SetAttribute(journal.PrincipalAttribute, principal))
+			}
+			return v.Apply(&journal.Record{Sequence: v.Sequence() + 1, Time: epoch, Event: e}).Verdict
+		}
+		apply("g", "before the upgrade", "token:alice", &journal.Pause{})
+		apply("_", "t", "", &journal.Takeover{Instance: "j", Rules: c.rules})
+		apply("g", "j", c.joinsAs, &journal.Join{Candidate: "a", Incarnation: "1", Components: []string{"c"}})
+		require.Equal(t, view.Duplicate, apply("g", "before the upgrade", "token:alice", &journal.Pause{}))
+		require.Equal(t, view.Applied, apply("g", "1", "token:alice", &journal.Pause{}))
+		require.Equal(t, c.want, apply("g", "1", "token:bob", &journal.Pause{}), c)
+		require.Equal(t, view.Duplicate, apply("g", "1", "token:bob", &journal.Pause{}))
+		require.Equal(t, view.Duplicate, apply("g", "1", "token:alice", &journal.Pause{}))
+	}
+}

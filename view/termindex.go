@@ -165,6 +165,10 @@ func (g *Group) FormerlyLedBy(candidate string) []*Component {
 	return slices.Collect(maps.Keys(g.index.componentsByStoppingLeader[candidate]))
 }
 
+// ComponentsOf returns the components that a candidate leads or may lead, some of
+// them more than once. For one that has left it goes by its last join.
+func (g *Group) ComponentsOf(candidate string) []*Component { return g.componentsOf(candidate) }
+
 // componentsOf returns the components that a candidate leads or may lead.
 func (g *Group) componentsOf(candidate string) []*Component {
 	var components []*Component

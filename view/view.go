@@ -255,7 +255,9 @@ func (v *View) dispatch(f *recordApplier) Result {
 	case *journal.Revoke:
 		return f.applyRevoke(d)
 	case *journal.Withdraw:
-		return f.applyWithdraw(d)
+		if journal.AsOrder(d) == nil {
+			return f.applyWithdraw(d)
+		}
 	case *journal.Join:
 		return f.applyJoin(d)
 	case *journal.Leave:
@@ -267,7 +269,7 @@ func (v *View) dispatch(f *recordApplier) Result {
 	case *journal.Push:
 		return f.applyPush(d)
 	}
-	if o := journal.OrderOf(f.record.Event.Data); o != nil {
+	if o := journal.AsOrder(f.record.Event.Data); o != nil {
 		return f.applyOrder(o)
 	}
 	return f.dispatchOrder()
@@ -288,6 +290,8 @@ func (f *recordApplier) dispatchOrder() Result {
 		return f.applyResume(d)
 	case *journal.Policy:
 		return f.applyPolicy(d)
+	case *journal.Withdraw:
+		return f.applyWithdraw(d)
 	}
 	return f.dispatchDecision()
 }
@@ -430,11 +434,21 @@ func (v *View) isRepeatedEvent(f *recordApplier) bool {
 	if !f.isDeduplicatedByID() {
 		return false
 	}
-	id := f.record.Event.MessageID()
-	if slices.Contains(f.group.Recent, id) {
+	// From version 4 of the rules on an id is remembered with its principal. That of
+	// another principal is no repeat, unless a released client would take it for one.
+	g, e := f.group, &f.record.Event
+	id := e.MessageID()
+	remembered := id
+	if g.tracksChanges() && e.Principal() != "" {
+		remembered += "\n" + e.Principal()
+	}
+	if slices.ContainsFunc(g.Recent, func(recent string) bool {
+		principal, ok := strings.CutPrefix(recent, id)
+		return ok && (principal == "" || recent == remembered || (principal[0] == '\n' && g.mayHaveOldClient(v.time, Liveness{})))
+	}) {
 		return true
 	}
-	f.group.Recent = keepNewest(append(f.group.Recent, id), maxRecentEventIDs)
+	g.Recent = keepNewest(append(g.Recent, remembered), maxRecentEventIDs)
 	return false
 }
 

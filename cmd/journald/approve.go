@@ -83,7 +83,7 @@ func (o *operatorCommand) answerEvent(ctx context.Context, sequence uint64) (jou
 	}
 
 	order, err := journal.Decode(pending.Approvals[i].Event)
-	if err != nil || journal.OrderOf(order.Data) == nil {
+	if err != nil || journal.AsOrder(order.Data) == nil {
 		invalid := fmt.Errorf("record %d is not a valid order", sequence)
 		return order, unreachableError(errors.Join(invalid, err))
 	}

@@ -250,6 +250,7 @@ func (n *node) newServer(
 		AppendObstacle: n.log.Obstacle,
 		Logger:         n.logger,
 		Access:         n.access.Load,
+		HasApprovals:   n.hasApprovals,
 		Hosts:          n.effective.Hosts,
 	}
 	if member, ok := n.log.Server().(*cluster.Member); ok {
@@ -413,6 +414,17 @@ func (n *node) reload(ctx context.Context) error {
 	}
 	n.logger.InfoContext(ctx, "configuration reloaded", "groups", len(next.Groups))
 	return nil
+}
+
+// hasApprovals reports whether the configuration in force requires approvals in a group.
+func (n *node) hasApprovals(group string) bool {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	settings := n.effective.Settings()
+	if g, ok := settings.Groups[group]; ok {
+		return len(g.Policy.Approvals.Orders) > 0
+	}
+	return len(settings.Defaults.Approvals.Orders) > 0
 }
 
 // location describes where the journal is.

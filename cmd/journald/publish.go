@@ -217,7 +217,7 @@ func parseValue(key, text string, isJSON bool) (value any, err error) {
 		err = json.Unmarshal([]byte(text), &value)
 	case isNumeric(key):
 		value, err = strconv.ParseInt(text, 10, 64)
-	case key == "ready" || key == "force" || key == "gap" || key == "ends":
+	case key == "ready" || key == "force" || key == "gap" || key == "ends" || key == "renewed":
 		value, err = strconv.ParseBool(text)
 	case key == "components" || key == "participants":
 		value = strings.Split(text, ",")
@@ -239,7 +239,7 @@ func parseValue(key, text string, isJSON bool) (value any, err error) {
 
 func isNumeric(key string) bool {
 	switch key {
-	case "attempt", "run", "priority", "revision", "sequence", "lock.revision":
+	case "attempt", "run", "priority", "revision", "sequence", "approves", "lock.revision":
 		return true
 	}
 	return false

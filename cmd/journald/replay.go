@@ -257,7 +257,7 @@ func (p *replayCommand) isWholeRange() bool {
 func (p *replayCommand) readTimeline(
 	ctx context.Context, timeline *replay.Timeline, o replay.Options,
 ) (*replay.Summary, error) {
-	reader := p.reader()
+	reader := p.ownPart(p.group)
 	progress := p.newProgress("replay", reader.Last)
 	requestedAt := time.Now()
 	err := reader.EachFast(ctx, 0, func(records []journal.Record) error {

@@ -85,3 +85,10 @@ func (id *Identity) matches(pattern string) bool {
 func (id *Identity) MayBe(candidate string) bool {
 	return slices.Contains(id.Candidates, candidate)
 }
+
+// OwnAliases returns the aliases that name the sender itself, and not a group
+// to which it belongs.
+func (id *Identity) OwnAliases() []string {
+	kind, _, _ := strings.Cut(id.Name, ":")
+	return slices.DeleteFunc(slices.Clone(id.Aliases), func(alias string) bool { return !strings.HasPrefix(alias, kind+":") })
+}

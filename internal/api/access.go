@@ -68,7 +68,7 @@ func (a *ApprovalRequest) Event(sequence uint64, order *journal.Event, approves 
 	o := journal.Order{Actor: a.Actor, Reason: cmp.Or(a.Reason, "rejected")}
 	var data journal.Data = &journal.Reject{Sequence: sequence, Order: o}
 	if approves {
-		o.Reason = cmp.Or(a.Reason, journal.OrderOf(order.Data).Reason)
+		o.Reason = cmp.Or(a.Reason, journal.AsOrder(order.Data).Reason)
 		o.Approves = sequence
 		data = journal.WithOrder(order.Data, o)
 	}

@@ -101,6 +101,7 @@ func signedText(encoded []byte) ([]byte, error) {
 		return nil, fmt.Errorf("read the signed event: %w", err)
 	}
 	delete(members, journal.PrincipalAttribute)
+	delete(members, journal.AliasesAttribute)
 	delete(members, AuthorSignatureAttribute)
 
 	text, err := json.Marshal(members)

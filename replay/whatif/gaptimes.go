@@ -32,7 +32,9 @@ type gapTimes struct {
 // group.
 func (t *gapTimes) updateAfter(r *journal.Record, result view.Result, now time.Time) {
 	if result.Component != nil {
-		t.updateWithdrawn(r)
+		if result.Verdict != view.PendingApproval {
+			t.updateWithdrawn(r)
+		}
 		t.updateComponent(result.Group, result.Component, now)
 		t.addLateTime(r, result)
 		return

@@ -147,7 +147,7 @@ func (b *answerBuilder) addPoint(topic string, cited []citation, format string, 
 // linkApproved adds the order that a record approves to the chain, so that it
 // names both senders.
 func (b *answerBuilder) linkApproved(approval uint64) {
-	o := journal.OrderOf(b.inquiry.events[approval].event.Data)
+	o := journal.AsOrder(b.inquiry.events[approval].event.Data)
 	if o == nil {
 		return
 	}

@@ -30,8 +30,12 @@ func (q *Inquiry) ExplainNot(v *view.View, candidate string, now time.Time) (*An
 	}
 	cand := b.findCandidate(candidate)
 	if cand == nil {
-		return nil, fmt.Errorf("%w: group %s has no candidate %q%s", ErrUnknown, q.group, candidate,
-			nearest.Hint(candidate, slices.Sorted(maps.Keys(b.group.Candidates))))
+		owner := "group " + q.group
+		if q.OwnCandidatesOnly {
+			owner = q.group + "/" + q.component
+		}
+		names := slices.DeleteFunc(slices.Sorted(maps.Keys(b.group.Candidates)), b.isHidden)
+		return nil, fmt.Errorf("%w: %s has no candidate %q%s", ErrUnknown, owner, candidate, nearest.Hint(candidate, names))
 	}
 
 	b.Candidate = candidate
@@ -42,7 +46,7 @@ func (q *Inquiry) ExplainNot(v *view.View, candidate string, now time.Time) (*An
 	// Heartbeats are not in the journal. The zero Liveness assumes that all
 	// candidates are alive.
 	obstacles := b.group.Obstacles(b.component, cand, b.AsOf, view.Liveness{})
-	if b.group.Candidates[candidate] == nil {
+	if b.group.Candidates[candidate] != cand {
 		// The candidate leads or has never joined, so there is no more
 		// to explain.
 		obstacles = obstacles[:min(len(obstacles), 1)]
@@ -62,11 +66,15 @@ func (q *Inquiry) ExplainNot(v *view.View, candidate string, now time.Time) (*An
 	return b.finishAnswer(), nil
 }
 
+func (b *answerBuilder) isHidden(candidate string) bool {
+	return b.inquiry.OwnCandidatesOnly && !slices.Contains(b.group.ComponentsOf(candidate), b.component)
+}
+
 // findCandidate returns the candidate with this name, or nil. If another system
 // runs the election, a process may lead without ever having joined. The view
 // has no entry for it, so a placeholder is returned.
 func (b *answerBuilder) findCandidate(name string) *view.Candidate {
-	if cand := b.group.Candidates[name]; cand != nil {
+	if cand := b.group.Candidates[name]; cand != nil && !b.isHidden(name) {
 		return cand
 	}
 

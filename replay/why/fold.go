@@ -85,7 +85,7 @@ func (f *Fold) keepWithCauses(kept map[uint64]knownEvent, sequence uint64, depth
 	kept[sequence] = record
 
 	// An approval is always cited together with the order that it approves.
-	if o := journal.OrderOf(record.event.Data); o != nil && o.Approves < sequence {
+	if o := journal.AsOrder(record.event.Data); o != nil && o.Approves < sequence {
 		f.keepWithCauses(kept, o.Approves, 0)
 	}
 

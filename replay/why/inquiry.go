@@ -28,6 +28,8 @@ type Inquiry struct {
 	Liveness view.Liveness
 	// Now is the time of Liveness, by the journal's clock.
 	Now time.Time
+	// OwnCandidatesOnly treats the candidates of other components as unknown.
+	OwnCandidatesOnly bool
 
 	group, component string
 

@@ -16,7 +16,7 @@ import (
 //
 // It must be called before r is applied to t.view.
 func (t *translator) omitUnapproved(r *journal.Record) bool {
-	order := journal.OrderOf(r.Event.Data)
+	order := journal.AsOrder(r.Event.Data)
 	if order == nil {
 		return false
 	}

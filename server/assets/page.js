@@ -114,7 +114,6 @@ function viewKey() {
  */
 async function timeOf(at, signal) {
   if (!at) return 0;
-  if (/^seq:\d+$/.test(at)) return Date.parse((await get("/v1/events/" + at.slice(4), {}, signal)).time);
   return (/^\d{4}-/.test(at) && Date.parse(at)) || Date.parse((await get("/v1/groups", { at, limit: 1 }, signal)).asOf);
 }
 

@@ -1,10 +1,10 @@
 // Uses the page with identities. The arguments are the URL of a journald, and
-// the tokens of an admin and an observer. The operator of shop signs in.
+// the tokens of an admin, an observer and a reader of shop. The operator of shop signs in.
 import assert from "node:assert/strict";
 import { setTimeout } from "node:timers/promises";
 import { browser, check, newPage, publish, server, step } from "./browser.mjs";
 
-const [admin, observer] = process.argv.slice(3).map((token) => ({ Authorization: "Bearer " + token }));
+const [admin, observer, team] = process.argv.slice(3).map((token) => ({ Authorization: "Bearer " + token }));
 const web = server + "/?group=shop&component=web";
 const click = (page, name) => page.getByRole("button", { name, exact: true }).click();
 const has = (page, text) => page.getByText(text).first().waitFor();
@@ -42,6 +42,17 @@ await step(other, "an observer only reads, and an admin approves", async () => {
   await other.getByLabel("Reason").fill("agreed");
   await click(other, "Approve");
   await has(other, "Done");
+});
+
+await step(other, "a team sees its own group, live and in the past", async () => {
+  await other.setExtraHTTPHeaders(team);
+  for (const address of ["/?at=seq:4", "/?view=timeline", "/"]) {
+    await other.goto(address);
+    await other.locator("main:not([aria-busy])").getByText("shop").first().waitFor();
+    assert.doesNotMatch(await other.locator("main").innerText(), /\bother\b|can't be shown/);
+  }
+  await publish([{ kind: "grant", group: "shop", component: "cart", candidate: "cart-1", session: "1" }], admin);
+  await has(other, "cart-1");
 });
 
 await step(operator, "the pause is in effect, and the operator signs out", async () => {

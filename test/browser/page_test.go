@@ -50,7 +50,7 @@ groups:
 }
 
 // TestPageWithIdentities runs identities.mjs: an operator signs in and asks for
-// a pause, an observer can give no orders, and an admin approves. journald is
+// a pause, an observer can give no orders, an admin approves, and a team sees its group. journald is
 // below a path of nginx, and the operator's 200 groups are in UserInfo only.
 func TestPageWithIdentities(t *testing.T) {
 	provider, address := idp.Start(t), testenv.FreeAddresses(t, 1)[0]
@@ -63,6 +63,7 @@ auth:
     - {role: observer, to: ["oidc-group:sre", "oidc-group:guests"]}
     - {role: operator, to: ["oidc-group:sre"], groups: [shop]}
     - {role: admin, to: ["oidc-group:admins"]}
+    - {role: observer, to: ["oidc-group:team"], groups: [shop]}
 groups:
   - {name: shop, policy: {approvals: {orders: [pause], within: 1h}}}
 `, provider.URL, idp.ClientID, address, writeFile(t, "%s", idp.ClientSecret))
@@ -71,7 +72,7 @@ groups:
 	token := func(group string) string {
 		return provider.Token(idp.Claims{"sub": group, "email": group + "@example.org", "groups": []string{group}})
 	}
-	runScript(t, "identities.mjs", proxy.URL()+"/journald", token("admins"), token("guests"))
+	runScript(t, "identities.mjs", proxy.URL()+"/journald", token("admins"), token("guests"), token("team"))
 }
 
 func writeFile(tb testing.TB, format string, args ...any) string {

@@ -1,0 +1,134 @@
+package main
+
+import (
+	"bytes"
+	"context"
+	"crypto/x509"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/nats-io/nats.go"
+	"github.com/stretchr/testify/require"
+
+	"github.com/leadership-journal/journald/internal/testenv"
+	"github.com/leadership-journal/journald/journal"
+)
+
+func TestCommandsOfATeam(t *testing.T) {
+	n := prepareNATSTest(t)
+	n.replace(t, "journald.yaml", "groups:\n", "defaults: {policy: {approvals: {orders: [withdraw, policy]}}}\ngroups:\n")
+	n.replace(t, "journald.yaml", "  rules:\n", `  rules:
+    - {role: observer, to: ["token:roleless"], groups: [shop], components: [web]}
+`)
+	n.start(t)
+	require.Contains(t, n.run("publish", "policy", "new", "policy:={}", "reason=x").out, "pending", "the first event of a group")
+	for _, name := range []string{"shop/web", "shop/db", "shoq/web"} {
+		n.must("publish", "grant", name, "candidate=c", "session=S")
+		for range 2 { // the default attempt differs
+			n.must("publish", "confirm", name, "candidate=c", "session=S", "address=x", "--id", name)
+		}
+	}
+	require.Contains(t, n.run("publish", "confirm", "shop/db", "candidate=c", "session=S", "address=y", "--id", "shop/db").err, "something else")
+
+	pending := regexp.MustCompile(`(?m)^(\d+) +pending`).FindStringSubmatch(
+		n.as("operator", "publish", "withdraw", "shop/db", "actor=x", "reason=retired").out)
+	require.NotNil(t, pending)
+	require.Contains(t, n.must("publish", "withdraw", "shop/db", "actor=x", "reason=retired", "approves="+pending[1]), "applied")
+
+	policy := n.write(t, "policy.yaml", "confirmWithin: 1h\n")
+	for _, args := range [][]string{
+		{"get", "leaders"}, {"get", "groups"}, {"get", "events"}, {"check"}, {"status"}, {"diff"}, {"history", "shop/web"},
+		{"replay"}, {"replay", "--summary"}, {"replay", "--as-scenario", "shop"}, {"whatif", "--policy", policy},
+	} {
+		r := n.as("observer", args...)
+		require.Zero(t, r.code, "%v: %s%s", args, r.out, r.err)
+		require.NotRegexp(t, "shoq|bank", r.out+r.err, args)
+	}
+	own := []string{"replay", "shop", "--only", "term,confirmed,withdrawn,order", "-o", "jsonl"}
+	entries := func(out string) string { return out[:strings.LastIndex(strings.TrimSpace(out), "\n")] } // the totals end now
+	require.Contains(t, n.must(own...), "retired")
+	require.Equal(t, entries(n.must(own...)), entries(n.as("auditor", own...).out))
+	require.Contains(t, n.as("observer", "replay", "shop/web", "--gaps").out, "shop/web")
+
+	for _, args := range [][]string{
+		{"get", "leaders"}, {"get", "candidates", "shop"}, {"get", "terms", "shop"}, {"get", "events", "shop"}, {"check", "shop"},
+		{"diff", "shop"}, {"describe", "shop/web"}, {"why", "shop/web"}, {"history", "shop/web"},
+	} {
+		r := n.as("roleless", args...)
+		require.Zero(t, r.code, "%v: %s%s", args, r.out, r.err)
+		require.NotContains(t, r.out+r.err, "shop/db", args)
+	}
+	require.Contains(t, n.as("roleless", "replay", "shop/web").err, "the whole group shop")
+	require.Contains(t, n.as("roleless", "replay").err, "shop is left out")
+	ctx, cancel := context.WithCancel(t.Context())
+	var out testenv.LogBuffer
+	ended := make(chan int)
+	go func() {
+		p := &process{out: &out, err: &out, environ: n.environ}
+		ended <- p.execute(ctx, []string{"get", "leaders", "shop/web", "-w", "--token-file", filepath.Join(n.dir, "roleless")})
+	}()
+	defer func() { cancel(); <-ended }()
+	for _, address := range []string{"http://first", "http://second"} {
+		n.must("publish", "confirm", "shop/web", "candidate=c", "session=S", "address="+address)
+		require.Eventually(t, func() bool { return strings.Contains(out.String(), address) }, time.Minute, time.Millisecond)
+	}
+}
+
+func TestSignedOrderOfACertificateWithTwoNames(t *testing.T) {
+	n := prepareNATSTest(t)
+	n.replace(t, "journald.yaml", `["token:operator"], groups: [bank]`, `["certificate:carol"], groups: [bank]`)
+	n.start(t)
+	require.Eventually(t, func() bool { return n.run("get", "groups", "bank").code == 0 }, time.Minute, time.Millisecond)
+	as := func(certificate, key string, args ...string) result {
+		return n.run(append(args, "--cert-file", certificate, "--key-file", key)...)
+	}
+	key := filepath.Join(n.dir, "carol.key")
+	require.Zero(t, call(t.Context(), "", nil, "auth", "keygen", "certificate:laptop", "--file", key).code)
+	laptop, laptopKey := n.ca.Issue("carol", func(c *x509.Certificate) { c.DNSNames = []string{"laptop"} })
+	r := as(laptop, laptopKey, "pause", "bank", "--reason", "x", "--signing-key", key)
+	sequence := regexp.MustCompile(`journald approve (\d+)`).FindStringSubmatch(r.out + r.err)
+	require.NotNil(t, sequence, r.out+r.err)
+
+	plain, plainKey := n.ca.Issue("carol")
+	require.Contains(t, as(plain, plainKey, "approve", sequence[1]).err, "certificate:carol gave the order")
+	n.must("approve", sequence[1])
+	n.must("verify")
+}
+
+// Team A uses B's source and id first. B's event is stored, and stays one
+// event across a restart.
+func TestTeamsOverNATS(t *testing.T) {
+	n := prepareNATSTest(t)
+	data := t.TempDir()
+	start := func() {
+		n.start(t, "--nats-listen", "127.0.0.1:0", "--data", data)
+		n.nats = n.natsURL()
+	}
+	start()
+	ctx := natsContext(t)
+	ofB := natsGrant("shop/web", "node-1")
+	inGroup := func(group string) *nats.Msg {
+		m := nats.NewMsg(journal.Subject(group, "web", "grant"))
+		m.Data = bytes.Replace(ofB.Data, []byte("shop/"), []byte(group+"/"), 1)
+		return m
+	}
+	_, err := n.connect("team").PublishMsg(ctx, inGroup("shed"))
+	require.NoError(t, err)
+	first, err := n.connect("publisher").PublishMsg(ctx, ofB)
+	require.NoError(t, err)
+	require.False(t, first.Duplicate)
+
+	require.Zero(t, n.end(context.Canceled))
+	start()
+	b := n.connect("publisher")
+	again, err := b.PublishMsg(ctx, ofB)
+	require.NoError(t, err)
+	require.True(t, again.Duplicate)
+	require.Equal(t, first.Sequence, again.Sequence)
+	ofB.Data = bytes.Replace(ofB.Data, []byte(`"session":"`), []byte(`"session":"other`), 1)
+	_, err = b.PublishMsg(ctx, ofB)
+	require.ErrorContains(t, err, "something else")
+}
