@@ -210,6 +210,13 @@ func TestSecurity(t *testing.T) {
 	require.Contains(t, s.Run("cat accounts.conf"), "NATS_PASSWORD_TOKEN_ALICE")
 }
 
+func TestTwoTeams(t *testing.T) {
+	s := newShell(t)
+	s.Env = append(s.Env, s.Expand("JOURNALD_SERVER=http://127.0.0.1:8086"))
+	s.Follow(page(t, "security", "Two teams"))
+	require.NotContains(t, s.Run("journald get leaders --token-file bank.token"), "shop")
+}
+
 func TestConfiguration(t *testing.T) {
 	s := newShell(t)
 	s.Follow(page(t, "configuration"))

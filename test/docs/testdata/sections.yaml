@@ -86,6 +86,7 @@ security.md:
   Start: [test/docs.TestSecurity]
   An agent: [test/docs.TestSecurity]
   Roles: [test/docs.TestSecurity]
+  Two teams: [test/docs.TestTwoTeams]
   Verified senders: [test/docs.TestSecurity]
 service.md:
   Server: [test/docs.TestService]
