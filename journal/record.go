@@ -68,8 +68,8 @@ var (
 type Log interface {
 	// Append stores all events or none, and returns when they are on disk
 	// (fsync). The caller has validated them with [Event.Validate]. They
-	// get consecutive sequences in the given order. An event with the
-	// [Event.ScopedID] of one from the last two minutes is not stored again.
+	// get consecutive sequences in the given order. An event with the id
+	// of one from the last two minutes ([Event.HasIDOf]) is not stored again.
 	// Its Ack names the first one, or the error wraps [ErrIDReused] if the
 	// two differ.
 	//

@@ -12,9 +12,16 @@ import (
 // of the same group. It wraps [ErrInvalid].
 var ErrIDReused = fmt.Errorf("%w: its id was used before", ErrInvalid)
 
-// ScopedID is [Event.MessageID] within the event's group and principal. Only an
-// event with the same ScopedID can be a repeat. It begins with "|", which no
-// MessageID does.
+// HasIDOf reports whether e has the source and id of an earlier event of its group
+// and principal. An earlier event without a principal may be anybody's, since
+// identities may have been turned on in between.
+func (e *Event) HasIDOf(first *Event) bool {
+	principal := first.Principal()
+	return e.Group == first.Group && e.MessageID() == first.MessageID() && (principal == "" || principal == e.Principal())
+}
+
+// ScopedID is [Event.MessageID] with the event's group and principal. It begins
+// with "|", which no MessageID does.
 func (e *Event) ScopedID() string {
 	return "|" + e.Group + "|" + strconv.Quote(e.Principal()) + "|" + e.MessageID()
 }

@@ -78,7 +78,7 @@ func TestServeWithTokens(t *testing.T) {
 	a.write(t, "journald.yaml", strings.Replace(string(text), "rules: [", `rules: [{role: observer, to: ["token:bob"], groups: [shop]}, `, 1))
 	a.hangups <- os.Interrupt
 	require.Eventually(t, func() bool { return a.as("bob.token", "get", "leaders", "shop/web").code == 0 }, time.Minute, 10*time.Millisecond)
-	require.NotZero(t, a.as("bob.token", "get", "leaders").code)
+	require.Contains(t, a.as("bob.token", "get", "leaders", "bank").err, "token:bob lacks the right read")
 	can := func(args ...string) result {
 		return call(t.Context(), "", nil, append([]string{"auth", "can-i", "--config", a.config, "--as", "token:bob"}, args...)...)
 	}

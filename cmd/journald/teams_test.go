@@ -47,10 +47,9 @@ func TestCommandsOfATeam(t *testing.T) {
 		require.Zero(t, r.code, "%v: %s%s", args, r.out, r.err)
 		require.NotRegexp(t, "shoq|bank", r.out+r.err, args)
 	}
-	own := []string{"replay", "shop", "--only", "term,confirmed,withdrawn,order", "-o", "jsonl"}
-	entries := func(out string) string { return out[:strings.LastIndex(strings.TrimSpace(out), "\n")] } // the totals end now
+	own := []string{"replay", "shop", "--to", time.Now().Format(time.RFC3339Nano), "--only", "confirmed,withdrawn,order"}
 	require.Contains(t, n.must(own...), "retired")
-	require.Equal(t, entries(n.must(own...)), entries(n.as("auditor", own...).out))
+	require.Equal(t, n.must(own...), n.as("auditor", own...).out)
 	require.Contains(t, n.as("observer", "replay", "shop/web", "--gaps").out, "shop/web")
 
 	for _, args := range [][]string{

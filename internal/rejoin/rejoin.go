@@ -76,7 +76,7 @@ func find(ctx context.Context, log Log, e *journal.Event, readView func(*journal
 	}
 
 	records, err := log.Read(ctx, newest, 1)
-	if err != nil || len(records) == 0 || records[0].Event.ScopedID() != e.ScopedID() {
+	if err != nil || len(records) == 0 || !e.HasIDOf(&records[0].Event) {
 		return 0, err
 	}
 	return newest, e.CheckRepeatOf(&records[0].Event)

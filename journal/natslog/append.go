@@ -150,7 +150,7 @@ func newAppendRequest(ctx context.Context, events []journal.Event) (*appendReque
 		}
 		r.isUrgent = r.isUrgent || isProjectorRecord(&events[i])
 		index, repeated := byID[it.id]
-		if repeated && r.messages[index].event.ScopedID() != it.event.ScopedID() {
+		if repeated && !it.event.HasIDOf(r.messages[index].event) {
 			it.useScopedID()
 			index, repeated = byID[it.id]
 		}

@@ -36,7 +36,7 @@ func (l *Log) checkRepeats(ctx context.Context, r *appendRequest) error {
 
 		first, err := journal.Decode(m.Data)
 		switch {
-		case err == nil && first.ScopedID() == it.event.ScopedID():
+		case err == nil && it.event.HasIDOf(&first):
 			if err := it.event.CheckRepeatOf(&first); err != nil {
 				return fmt.Errorf("%w (record %d)", err, it.ack.Sequence)
 			}

@@ -62,6 +62,14 @@ func TestIDsAreScoped(t *testing.T) {
 	})
 }
 
+func TestNewIDTakesOneRequest(t *testing.T) {
+	l := open(t, embedded(t.TempDir()))
+	before := l.nc.Stats().OutMsgs
+	_, err := l.Append(bounded(t, time.Minute), sentConfirm(t, "1", "a", "token:a"))
+	require.NoError(t, err)
+	require.Equal(t, before+1, l.nc.Stats().OutMsgs)
+}
+
 // Another instance has stored an event under its scoped id, and the server has
 // forgotten the other event with the plain id since.
 func TestScopedIDOutlastsThePlainOne(t *testing.T) {

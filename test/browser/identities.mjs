@@ -46,7 +46,8 @@ await step(other, "an observer only reads, and an admin approves", async () => {
 
 await step(other, "a team sees its own group, live and in the past", async () => {
   await other.setExtraHTTPHeaders(team);
-  for (const address of ["/?at=seq:4", "/?view=timeline", "/"]) {
+  const { sequence } = await (await fetch(server + "/v1/groups", { headers: admin })).json();
+  for (const address of ["/?at=seq:" + sequence, "/?view=timeline", "/"]) {
     await other.goto(address);
     await other.locator("main:not([aria-busy])").getByText("shop").first().waitFor();
     assert.doesNotMatch(await other.locator("main").innerText(), /\bother\b|can't be shown/);
