@@ -1,6 +1,7 @@
 package consul_test
 
 import (
+	"fmt"
 	"net/http"
 	"net/http/httptest"
 	"testing"
@@ -34,6 +35,28 @@ func TestSessionReturns(t *testing.T) {
 	s.acquire("apps/leader", a, "a")
 	j.AwaitState("consul", "leader", "a leads")
 	require.Equal(t, []string{"grant a", "grant b", "grant c", "revoke a", "grant a"}, j.Terms())
+}
+
+// The server here answers as one that replays its log at a start.
+func TestStartingServerShowsNoPastHolder(t *testing.T) {
+	t.Parallel()
+	starting := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		w.Header().Set("X-Consul-Index", "7")
+		switch query := r.URL.Query(); {
+		case !query.Has("recurse"):
+			w.WriteHeader(http.StatusNotFound)
+		case query.Get("index") != "":
+			<-r.Context().Done()
+		case query.Has("consistent"):
+			fmt.Fprint(w, `[{"Key":"apps/leader","Value":"bm93","Session":"2","LockIndex":2}]`)
+		default:
+			fmt.Fprint(w, `[{"Key":"apps/leader","Value":"cGFzdA==","Session":"1","LockIndex":1}]`)
+		}
+	}))
+	t.Cleanup(starting.Close)
+	j := observertest.New(t)
+	defer j.Run(source(t, starting.Listener.Addr().String()))()
+	j.AwaitState("consul", "leader", "now leads")
 }
 
 func TestKindsOfLocks(t *testing.T) {

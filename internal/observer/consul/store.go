@@ -80,6 +80,8 @@ func (s *Store) Watch(ctx context.Context, since string, report func(*keys.Repor
 			"index":   {index},
 			"wait":    {keys.ReportInterval.String()},
 		}
+		// A server that has just started replays its log, and meanwhile answers other reads with past states.
+		query.Set("consistent", "")
 		var all []keyValue
 		next, err := s.get(ctx, "kv/"+s.prefix, query, &all)
 		if err != nil {
