@@ -177,6 +177,23 @@ func TestImpossibleTimeIsUnknown(t *testing.T) {
 	})
 }
 
+func TestRenewalStoredLateDuringARestart(t *testing.T) {
+	play(t, "it has waited for a frozen API server", func(s scene) {
+		stop := s.start()
+		spec := heldBy("a", time.Now(), time.Now())
+		s.write("lock", spec)
+		s.wait(6 * time.Second)
+		stop()
+		s.wait(30 * time.Second)
+		spec.RenewTime.Time = spec.RenewTime.Add(6 * time.Second)
+		s.write("lock", spec)
+		s.start()
+		s.wait(time.Minute)
+		s.requireState("leases/lock", "vacant: lapsed")
+		s.requireGapSince("leases/lock", spec.RenewTime.Time)
+	})
+}
+
 func TestWriteThatIsNoRenewal(t *testing.T) {
 	for name, change := range map[string]func(*coordinationv1.LeaseSpec){
 		"without acquireTime": func(l *coordinationv1.LeaseSpec) { l.AcquireTime = nil },

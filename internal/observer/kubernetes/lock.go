@@ -47,6 +47,7 @@ type lock struct {
 	createdAt    time.Time // when it was seen to be created with an old renewal, or zero
 
 	isStamped  bool // renewedAt agrees with the API server's clock
+	isSaved    bool // it is the version at the saved position, whose skew the last run has saved
 	isUndated  bool // a list has shown a renewal that is older than the one before it
 	isMutex    bool // its last holder stated no duration
 	unreadable bool // its newest version could not be parsed

@@ -173,7 +173,7 @@ func (l *lock) writtenAt(next *lockrecord.Record, d delivery) time.Time {
 // server. It shows only that the holder worked when it was made. A second one in a row
 // shows that the holder's clock has changed.
 func (l *lock) isStoredLate(stated, stamp time.Time) bool {
-	return l.isStamped && l.isHeld() && stated.After(l.renewedAt) && !l.hasExpired(stated) && stamp.Sub(stated) > writeLatency
+	return (l.isStamped || l.isSaved) && l.isHeld() && stated.After(l.renewedAt) && !l.hasExpired(stated) && stamp.Sub(stated) > writeLatency
 }
 
 // hasImpossibleTime reports whether a change that was neither seen live nor stamped
@@ -197,6 +197,7 @@ func (l *lock) storeRenewal(next *lockrecord.Record, written time.Time, d delive
 		l.interval = written.Sub(l.renewedAt)
 	}
 	l.isStamped = !d.stamp.IsZero() && d.stamp.Sub(written) <= writeLatency
+	l.isSaved = d.mode == savedRevisionList
 	l.isUndated = d.mode == currentList && !isSameHolder && !isNew && !written.After(l.renewedAt)
 	l.record, l.renewalArrivedAt, l.renewedAt = *next, d.arrived, written
 	l.learnSkew(isSameHolder, d)
