@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"slices"
 	"strings"
 	"time"
 
@@ -192,6 +193,7 @@ func (s *Server) storeEvents(ctx context.Context, events []journal.Event) ([]jou
 	ctx, cancel := context.WithTimeout(ctx, s.appendTimeout)
 	defer cancel()
 
+	s.awaitFirstTakeover(ctx, events)
 	stored, err := rejoin.Append(ctx, s.opts.Log, events, func(_ *journal.Event, read func(*view.View)) error {
 		return s.readRecentView(ctx, read)
 	})
@@ -203,6 +205,25 @@ func (s *Server) storeEvents(ctx context.Context, events []journal.Event) ([]jou
 		s.appendOutage.Store(&appendOutage{since: start, viewSequenceAtStart: s.opts.Projector.Status().Applied})
 	}
 	return stored, err
+}
+
+// firstTakeoverWait limits the wait in awaitFirstTakeover.
+const firstTakeoverWait = 2 * time.Second
+
+// awaitFirstTakeover holds a join back until a new journal states its rules. Before that the
+// candidate would count as one from before an upgrade, and keep its group from batches (rule Batches).
+func (s *Server) awaitFirstTakeover(ctx context.Context, events []journal.Event) {
+	isJoin := func(e journal.Event) bool { return e.Data.Kind() == "join" }
+	if !slices.ContainsFunc(events, isJoin) || s.opts.Projector.Status().Epoch != 0 {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, firstTakeoverWait)
+	defer cancel()
+	for status := s.opts.Projector.Status(); status.Epoch == 0; status = s.opts.Projector.Status() {
+		if s.opts.Projector.Wait(ctx, status.Applied+1) != nil {
+			return // no instance acts, and the join is stored all the same
+		}
+	}
 }
 
 // readRecentView calls read with a view that lacks at most the last seconds.

@@ -63,6 +63,9 @@ func refuseIfOnlyObserved(g *view.Group, e *journal.Event, preview *api.DryRun) 
 	if kind := e.Data.Kind(); (kind != "transfer" && kind != "pause") || len(g.Components) == 0 {
 		return false
 	}
+	if e.Component != "" && g.Components[e.Component] == nil {
+		return false
+	}
 	for name, c := range g.Components {
 		if (e.Component == "" || name == e.Component) && !takesNoOrders(g, c) {
 			return false
