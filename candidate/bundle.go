@@ -4,8 +4,10 @@ import (
 	"context"
 	"errors"
 	"sync"
+	"time"
 
 	"github.com/leadership-journal/journald/client"
+	"github.com/leadership-journal/journald/internal/sleep"
 	"github.com/leadership-journal/journald/journal"
 )
 
@@ -15,12 +17,18 @@ const (
 	maxSingleRequests = 4
 
 	maxBundleEvents = 500
+
+	// From gatherFrom components on, a candidate sends only bundles. Its terms begin and end together, so a bundle
+	// waits for gatherTime after each new event. The server stores a few events as slowly as hundreds.
+	gatherFrom = 32
+	gatherTime     = time.Millisecond
 )
 
 // bundler sends the confirmations and releases of many terms in few requests. A request
 // for each would cost the server more than the election does.
 type bundler struct {
-	client client.Client
+	client  client.Client
+	gathers bool // see gatherFrom
 
 	mu        sync.Mutex
 	single    int // requests that are under way alone
@@ -59,7 +67,7 @@ func (b *bundler) append(ctx, lifetime context.Context, event journal.Event) ([]
 func (b *bundler) wait(lifetime context.Context, e *bundled) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if !b.isSending && b.single < maxSingleRequests {
+	if !b.gathers && !b.isSending && b.single < maxSingleRequests {
 		b.single++
 		return false
 	}
@@ -79,7 +87,7 @@ func (b *bundler) endSingle() {
 
 // send sends bundles until no event waits.
 func (b *bundler) send(lifetime context.Context) {
-	for bundle := b.next(); bundle != nil; bundle = b.next() {
+	for bundle := b.next(lifetime); bundle != nil; bundle = b.next(lifetime) {
 		events := make([]journal.Event, len(bundle))
 		for i, e := range bundle {
 			events[i] = e.event
@@ -97,9 +105,15 @@ func (b *bundler) send(lifetime context.Context) {
 }
 
 // next returns the next bundle, without the events that nobody waits for any more.
-func (b *bundler) next() (bundle []*bundled) {
+func (b *bundler) next(lifetime context.Context) (bundle []*bundled) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
+	for seen := 0; b.gathers && seen < len(b.waiting) && len(b.waiting) < maxBundleEvents; {
+		seen = len(b.waiting)
+		b.mu.Unlock()
+		sleep.For(lifetime, gatherTime)
+		b.mu.Lock()
+	}
 	for len(b.waiting) > 0 && len(bundle) < maxBundleEvents {
 		if e := b.waiting[0]; e.ctx.Err() == nil {
 			bundle = append(bundle, e)

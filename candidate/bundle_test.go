@@ -36,8 +36,8 @@ func (c *slowClient) Append(ctx context.Context, events ...journal.Event) (acks 
 }
 
 // appendAll returns the reason in each event's acknowledgement, or its error.
-func appendAll(ctx context.Context, c *slowClient, components []string) []string {
-	b, results := &bundler{client: c}, make([]string, len(components))
+func appendAll(ctx context.Context, b *bundler, components []string) []string {
+	results := make([]string, len(components))
 	var callers sync.WaitGroup
 	for i, component := range components {
 		callers.Go(func() {
@@ -60,17 +60,25 @@ func manyComponents(n int) (names []string) {
 	return names
 }
 
+func TestLargeCandidateSendsOnlyBundles(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c, components := &slowClient{}, manyComponents(400)
+		require.Equal(t, components, appendAll(t.Context(), &bundler{client: c, gathers: true}, components))
+		require.EqualValues(t, 1, c.requests.Load())
+	})
+}
+
 func TestManyEventsShareRequests(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c, components := &slowClient{}, manyComponents(1000)
-		require.Equal(t, components, appendAll(t.Context(), c, components))
+		require.Equal(t, components, appendAll(t.Context(), &bundler{client: c}, components))
 		require.EqualValues(t, maxSingleRequests+3, c.requests.Load())
 	})
 }
 
 func TestRefusedEventFailsNoOtherOfItsBundle(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		results := appendAll(t.Context(), &slowClient{}, append(manyComponents(10), "bad"))
+		results := appendAll(t.Context(), &bundler{client: &slowClient{}}, append(manyComponents(10), "bad"))
 		require.Equal(t, append(manyComponents(10), journal.ErrInvalid.Error()), results)
 	})
 }

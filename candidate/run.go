@@ -96,7 +96,7 @@ func newCandidate(ctx context.Context, cfg Config, callbacks Callbacks) (c *cand
 		logger:        cfg.Logger.With("candidate", cfg.Name, "group", cfg.Client.Group()),
 		holdDown:      newHoldDown(cfg.clock),
 		mailbox:       make(chan func(*candidate), 16),
-		bundler:       &bundler{client: cfg.Client},
+		bundler:       &bundler{client: cfg.Client, gathers: len(cfg.Components) >= gatherFrom},
 		shuttingDown:  make(chan struct{}),
 		allWorkDone:   make(chan struct{}),
 		terms:         map[string]*termRun{},

@@ -3,6 +3,8 @@ package candidate
 import (
 	"errors"
 	"fmt"
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/leadership-journal/journald/client"
@@ -86,12 +88,10 @@ func (c *candidate) warnOnElectionMismatch(p *policy.Policy) {
 // reconcileTerms starts the terms that are new in the journal, and ends those
 // that the journal has closed.
 func (c *candidate) reconcileTerms(s *client.Standing) {
-	openSessions := map[string]bool{}
-	heldComponents := map[string]bool{}
+	openSessions := make(map[string]bool, len(s.Terms))
 	for i := range s.Terms {
 		t := &s.Terms[i]
 		openSessions[t.Session] = !t.Released
-		heldComponents[t.Component] = true
 		c.applyTerm(t, &s.Policy)
 	}
 
@@ -104,7 +104,10 @@ func (c *candidate) reconcileTerms(s *client.Standing) {
 		case c.cfg.Elector != nil:
 			// The journal can't end an external leadership. Have the term
 			// reported again, unless the journal still shows us as the holder.
-			if !heldComponents[t.term.Component] || t.predatesRestore {
+			_, isHeld := slices.BinarySearchFunc(s.Terms, t.term.Component, func(held client.Term, component string) int {
+				return strings.Compare(held.Component, component)
+			})
+			if !isHeld || t.predatesRestore {
 				t.notifyClosed()
 			}
 		case t.state == termEnded, c.cfg.OtherProcess:

@@ -10,6 +10,7 @@ import (
 	"github.com/go-json-experiment/json"
 
 	"github.com/leadership-journal/journald/internal/api"
+	"github.com/leadership-journal/journald/internal/sleep"
 	"github.com/leadership-journal/journald/view"
 	"github.com/leadership-journal/journald/view/standing"
 )
@@ -35,6 +36,9 @@ func (s *Server) watchCandidate(w http.ResponseWriter, r *http.Request) error {
 	return s.streamCandidate(ctx, w, r.PathValue("group"), r.PathValue("candidate"), r.Header.Get("Prefer") == api.Changes)
 }
 
+// A standing with manyTerms is looked at again only after pausePerTerm for each of them.
+const manyTerms, pausePerTerm = 100, 20 * time.Microsecond
+
 // streamCandidate sends the state until the client disconnects, the server
 // stops, or the journal is unreachable. In the last case the client should
 // connect to another instance.
@@ -57,11 +61,18 @@ func (s *Server) streamCandidate(
 		return nil // the client has disconnected
 	}
 
+	var comparedAt time.Time
 	keepAlive := time.NewTicker(keepAliveInterval)
 	defer keepAlive.Stop()
 	for {
 		select {
 		case <-subscriber.changed:
+			// Many terms take long to compare, on both sides, so let their changes gather.
+			if n := len(lastSent.Terms); n >= manyTerms {
+				sleep.For(ctx, time.Until(comparedAt.Add(time.Duration(n)*pausePerTerm)))
+			}
+			comparedAt = time.Now()
+
 			// A notification means only that the state may have changed.
 			current := s.currentCandidateState(group, candidate)
 			if standing.Same(current, lastSent) {

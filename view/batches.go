@@ -86,6 +86,9 @@ func (v *View) decideBatch(g *Group, now time.Time, live Liveness) (batch []Prop
 			}
 		}
 		batch, events = append(batch, *p), events+len(p.Data)
+		if _, isGrant := p.Data[len(p.Data)-1].(*journal.Grant); isGrant {
+			events -= len(p.Data) - 1 // a hand-over is stored as one record
+		}
 		if live.Singly || p.Component == "" || g.changesHolder(p, now) {
 			break // it concerns other components
 		}

@@ -114,13 +114,13 @@ func TestThousandLeadersMoveInFewBatches(t *testing.T) {
 		want  effort
 	}{
 		"the holder leaves": {
-			func(f *fleet) { f.publish("", &journal.Leave{Candidate: "a", Incarnation: "1"}) }, effort{batches: 3},
+			func(f *fleet) { f.publish("", &journal.Leave{Candidate: "a", Incarnation: "1"}) }, effort{batches: 2},
 		},
 		"its lease ends": {
 			func(f *fleet) {
 				f.live.Ended[view.Holder{Group: "g", Candidate: "a", Incarnation: "1"}] = view.Ending{Since: f.now, Sequence: f.sequence}
 				f.view.Requeue("g", "a")
-			}, effort{batches: 4},
+			}, effort{batches: 3},
 		},
 		"it fails": {func(f *fleet) { f.report("a", "fail") }, effort{batches: 12, yields: 1000}},
 	} {

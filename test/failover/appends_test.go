@@ -22,7 +22,7 @@ func BenchmarkAppendInACluster(b *testing.B) {
 	first := members[0]
 	lead(b, first, components)
 	js := connect(b, first.NATS())
-	_, err := js.CreateStream(b.Context(), jetstream.StreamConfig{Name: "RAW", Subjects: []string{"raw.>"}, Replicas: 3, MaxBytes: 64 << 20})
+	_, err := js.CreateStream(b.Context(), jetstream.StreamConfig{Name: "RAW", Subjects: []string{"raw.>"}, Replicas: 3, MaxBytes: 32 << 20})
 	require.NoError(b, err)
 	l, err := stream.Open(b.Context(), stream.Options{URL: first.NATS(), Existing: true, MaxBytes: 1 << 30})
 	require.NoError(b, err)

@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/nats-io/nats-server/v2/server"
 	"github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"
 	"github.com/stretchr/testify/require"
@@ -88,7 +89,7 @@ func awaitRest(b *testing.B, p *journald.Process) {
 // that was sent just then. The baseline has one component, and consists of the instance's lease.
 func BenchmarkTakeover(b *testing.B) {
 	takeOver := func(components int) (shown, backlog time.Duration) {
-		_, url := testenv.NATS(b)
+		_, url := testenv.NATS(b, func(o *server.Options) { o.JetStreamMaxStore = 16 << 30 })
 		run := func(name string) *journald.Process {
 			return bin.Start(b, append(serveArgs(b, "nats: {maxBytes: 4GiB}"), "--nats-url", url, "--instance", name)...)
 		}

@@ -23,10 +23,10 @@ import (
 )
 
 const (
-	lease    = 6 * time.Second
+	lease    = 10 * time.Second
 	patience = 5 * time.Minute // for any one step
 
-	managed = "election: managed, lease: {duration: 6s, renewEvery: 2s}, health: {failureThreshold: 1}"
+	managed = "election: managed, lease: {duration: 10s, renewEvery: 3s}, health: {failureThreshold: 1}"
 )
 
 var (

@@ -20,8 +20,6 @@ import (
 // faults are the ways in which the process that leads all components ends its work.
 var faults = []string{"stop", "kill", "health"}
 
-const massRounds = 3 // of each fault; the median counts
-
 // BenchmarkMass lets one process lead all components of a group beside three standbys, and measures
 // the time from a fault until the last component has a new leader that works. For a kill it begins with the
 // first new leader, which leaves out the lease. "gap" is the median time without a leader in a health yield.
@@ -75,7 +73,7 @@ func compareFleets(b *testing.B, ours, baseline *fleet) {
 	}
 	for _, fault := range faults {
 		var took, gaps [2][]time.Duration
-		for range massRounds {
+		for range max(3000/len(ours.leaders), 1) { // the median counts
 			for i, f := range fleets {
 				f.add()
 				all, gap := f.measure(fault)
