@@ -2,10 +2,11 @@
 // messages and the reasons of records pass through it.
 //
 // It matches patterns instead of parsing, because a malformed URL is especially
-// likely to be quoted in an error. [URLs] hides only credentials, and [Secrets]
-// anything that looks like a secret:
+// likely to be quoted in an error. [URLs] hides only credentials, [Tokens] only
+// secrets with an unmistakable form, and [Secrets] anything that looks like one:
 //
 //	URLs:    nats://bob:pw@host     ->  nats://***@host
+//	Tokens:  T=ljt_abc              ->  T=***
 //	Secrets: https://host/?sig=abc  ->  https://host/?sig=***
 //	Secrets: password=abc           ->  password=***
 package redact
@@ -22,21 +23,7 @@ import (
 // mask is the text that replaces a secret.
 const mask = "***"
 
-var (
-	urlPattern = regexp.MustCompile(`[A-Za-z][A-Za-z0-9+.-]*://[^\s"'<>\\` + "`" + `]+`)
-
-	// assignmentPattern matches texts such as password=x, "token": "x" and
-	// --api-key x. The submatch is the part before the secret.
-	assignmentPattern = regexp.MustCompile(
-		`(?i)((?:passw(?:or)?d|passphrase|pwd|secret|token|credentials?|(?:api|access|private|account)[_-]?key)[\w-]*\\?["']?\s*[:=]\s*` +
-			`|--?[\w-]*(?:password|secret|token|key)\s+)(?:\*\*\*|"[^"]*"|'[^']*'|[^\s,;&]+)`)
-
-	// headerPattern matches the credentials in an HTTP header.
-	headerPattern = regexp.MustCompile(`(?i)\b(bearer|basic)\s+[\w.~+/=-]{6,}`)
-
-	// userPattern matches user:password@ in a text without a scheme.
-	userPattern = regexp.MustCompile(`[^\s/:@"'=(]+:[^\s/@"']+@`)
-)
+var urlPattern = regexp.MustCompile(`[A-Za-z][A-Za-z0-9+.-]*://[^\s"'<>\\` + "`" + `]+`)
 
 // URLs hides the credentials in all URLs of a text.
 func URLs(text string) string { return hideURLs(text, false) }
@@ -167,16 +154,6 @@ func hideQuery(rest string) (string, bool) {
 	return path + "?" + strings.Join(parameters, "&"), true
 }
 
-// Secrets hides passwords and tokens in a text. Like [URLs] it hides the
-// credentials in URLs, and also the values in their queries, and everything
-// that looks like a password or a token. Use it for the output of other
-// programs, and for the texts of records.
-func Secrets(text string) string {
-	text = headerPattern.ReplaceAllString(hideURLs(text, true), "$1 "+mask)
-	text = assignmentPattern.ReplaceAllString(text, "${1}"+mask)
-	return userPattern.ReplaceAllString(text, mask+"@")
-}
-
 // Error returns an error in which [URLs] has hidden the credentials. It wraps
 // the original error.
 func Error(err error) error {
@@ -203,13 +180,13 @@ func (r *redacted) Error() string { return URLs(r.err.Error()) }
 // Unwrap returns the original error.
 func (r *redacted) Unwrap() error { return r.err }
 
-// Writer hides the credentials in URLs before it writes a text to W. Each URL
-// must be written with a single call.
+// Writer applies [URLs] and [Tokens] to a text before it writes it to W. Each
+// secret must be written with a single call.
 type Writer struct{ W io.Writer }
 
 // Write implements [io.Writer].
 func (w Writer) Write(text []byte) (int, error) {
-	if _, err := io.WriteString(w.W, URLs(string(text))); err != nil {
+	if _, err := io.WriteString(w.W, URLs(Tokens(string(text)))); err != nil {
 		return 0, err
 	}
 	return len(text), nil
