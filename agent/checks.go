@@ -46,7 +46,7 @@ func (l *loader) addCheck(i int) {
 		}
 	}
 
-	probe, err := c.newProbe(l.OmitOutput)
+	probe, err := c.newProbe()
 	if err != nil {
 		// The problems are reported below. Validate would report a missing
 		// probe as one more.
@@ -82,6 +82,7 @@ func (l *loader) setCheckDefaults(c *Check, key string) {
 
 	setDefault("period", func() { c.Period = defaultPeriod })
 	setDefault("deadline", func() { c.Deadline = min(defaultDeadline, c.Period) })
+	setDefault("omitOutput", func() { c.OmitOutput = l.OmitOutput })
 	if c.Kind == "disk" {
 		setDefault("settings.freePercent", func() { c.Settings.FreePercent = defaultFreePercent })
 		setDefault("settings.freeInodesPercent", func() { c.Settings.FreeInodesPercent = defaultFreeInodesPercent })
@@ -94,7 +95,7 @@ func (l *loader) setCheckDefaults(c *Check, key string) {
 
 // newProbe returns the probe for the settings of a check. The kind of the check
 // must be valid.
-func (c *Check) newProbe(omitOutput bool) (health.Probe, error) {
+func (c *Check) newProbe() (health.Probe, error) {
 	s := &c.Settings
 	switch c.Kind {
 	case "disk":
@@ -111,7 +112,7 @@ func (c *Check) newProbe(omitOutput bool) (health.Probe, error) {
 			Status:   s.Status,
 			Contains: s.Contains,
 			CA:       s.CA,
-			OmitBody: omitOutput,
+			OmitBody: c.OmitOutput,
 		}.Probe()
 	case "tcp":
 		return health.TCP{Address: s.Address}.Probe()
@@ -120,7 +121,7 @@ func (c *Check) newProbe(omitOutput bool) (health.Probe, error) {
 			Command:    s.Command,
 			Dir:        s.Dir,
 			Env:        environment(s.Env),
-			OmitOutput: omitOutput,
+			OmitOutput: c.OmitOutput,
 		}.Probe()
 	default:
 		return s.newProgressProbe()

@@ -61,6 +61,9 @@ type Check struct {
 	// Settings are the settings of the check. Only those for its Kind may
 	// be set.
 	Settings Settings `json:"settings"`
+	// OmitOutput keeps the output of this check out of the journal and the
+	// log. The default is [Config.OmitOutput].
+	OmitOutput bool `json:"omitOutput"`
 }
 
 // Settings are the settings of a health check. Each kind of check has its own

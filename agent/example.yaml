@@ -38,7 +38,7 @@ checks:
       # writeProbe: true        # write a file of 4 KiB to the device, read it back, delete it
   # - {name: api, kind: http, settings: {url: "http://127.0.0.1:8090/status/health", method: GET, status: 200, contains: "true", ca: ""}}
   # - {name: database, kind: tcp, settings: {address: "db:5432"}}
-  # - {name: script, kind: exec, settings: {command: [/usr/bin/check, --quick], dir: "", env: {}}}
+  # - {name: script, kind: exec, settings: {command: [/usr/bin/check, --quick], dir: "", env: {}}, omitOutput: false}
   # - {name: work, kind: progress, settings: {file: /var/druid/heartbeat, within: 3}}      # must be written within 3 periods
   # - {name: tasks, kind: progress, settings: {number: /run/druid/tasks, within: 3}}       # has a number that must change
 
@@ -61,8 +61,8 @@ hooks:
   # onRevoked: {command: [/usr/bin/druidctl, follow]}               # managed: stop leading; also called when the agent starts
 
 # The reason of a failed check is kept in the journal for good. It has the last 256 bytes that the
-# program printed, or the first line of the answer, without what looks like a password. true leaves
-# them out, also of the errors of hooks.
+# program printed, or the first line of the answer, without tokens, keys and the usual forms of
+# passwords. true leaves them out, also of the errors of hooks. A check can have its own omitOutput.
 # omitOutput: false
 
 # How long the agent may take to stop.

@@ -175,6 +175,18 @@ func TestServers(t *testing.T) {
 	require.NoError(t, err)
 }
 
+func TestOmitOutputOfOneCheck(t *testing.T) {
+	const check = "- {name: %s, kind: exec, settings: {command: [/bin/sh, -c, 'echo output; exit 1']}%s}\n"
+	for _, omit := range []bool{false, true} {
+		c, err := load(t, fmt.Sprintf("%s\nomitOutput: %v\nchecks:\n"+check+check, minimalConfig, omit,
+			"inherits", "", "differs", fmt.Sprint(", omitOutput: ", !omit)))
+		require.NoError(t, err)
+		checks := c.Options(nil, slog.New(slog.DiscardHandler)).Checks
+		require.Equal(t, !omit, strings.Contains(checks[0].Probe(t.Context()).Error(), "output"))
+		require.Equal(t, omit, strings.Contains(checks[1].Probe(t.Context()).Error(), "output"))
+	}
+}
+
 // What checks and hooks report has no secrets, and no output at all with
 // omitOutput.
 func TestReasonsHaveNoSecrets(t *testing.T) {
