@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/leadership-journal/journald/config"
+	"github.com/leadership-journal/journald/internal/utf8text"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/policy"
 )
@@ -357,16 +358,16 @@ func TestUnquotedStar(t *testing.T) {
 	}
 }
 
-// Files may begin with a byte order mark. The error for UTF-16 names the
-// encoding.
+// Files may begin with a byte order mark, and be in UTF-16.
 func TestFilesFromWindows(t *testing.T) {
 	e, err := load(t, "\ufeffgroups:\r\n- name: a\r\n")
 	require.NoError(t, err)
 	require.Equal(t, "a", e.Groups[0].Name)
-	for _, text := range []string{"\xff\xfeg\x00", "\xfe\xff\x00g", "g\x00r\x00"} {
-		_, err := load(t, text)
-		require.ErrorContains(t, err, "journald.yaml: is encoded as UTF-16; save it as UTF-8")
-	}
+	text, err := utf8text.EncodeLike([]byte("\xff\xfe"), "\ufeffgroups:\r\n- name: b\r\n")
+	require.NoError(t, err)
+	e, err = load(t, text)
+	require.NoError(t, err)
+	require.Equal(t, "b", e.Groups[0].Name)
 }
 
 // Without check functions any target and any server is valid.
@@ -438,8 +439,10 @@ func TestHomeDirectory(t *testing.T) {
 func TestDeepNestingIsRefused(t *testing.T) {
 	for _, prefix := range []string{"groups: ", "# don't\ngroups: ", "name: it's\ngroups: ", `a: "["` + "\ngroups: "} {
 		_, err := load(t, prefix+strings.Repeat("[", 97_000))
-		require.ErrorContains(t, err, "nests brackets 97000 levels deep, and 100 are allowed")
+		require.ErrorContains(t, err, "is nested more than 100 levels deep")
 	}
+	_, err := load(t, "groups:\n"+strings.Repeat("- ", 5000))
+	require.ErrorContains(t, err, "journald.yaml:2: is nested more than 100 levels deep")
 }
 
 // TestObservedSystems requires that a system with settings is observed, even if

@@ -29,7 +29,7 @@
 #     clientSecretFile: ""
 #     scopes: [email, profile]
 #   limits: []                  # for each identity; the first entry that names it counts
-#   # - {to: ["*"], requests: 200, events: 1000, newComponents: 20, watchers: 100}
+#   # - {to: ["*"], requests: 200, events: 1000, newComponents: 20, watchers: 100, bytes: 1MiB, readBytes: 4MiB}
 #   rules: []
 #   # - {role: admin, to: ["token:alice"]}
 #   # - {role: candidate, to: ["kubernetes:flink/*"], groups: [flink-prod], components: ["*"]}

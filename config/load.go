@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"os"
 	"reflect"
 	"regexp"
 	"strings"
@@ -16,6 +15,7 @@ import (
 	"github.com/goccy/go-yaml/parser"
 
 	"github.com/leadership-journal/journald/internal/utf8text"
+	"github.com/leadership-journal/journald/internal/yamltext"
 	"github.com/leadership-journal/journald/journal"
 )
 
@@ -101,7 +101,7 @@ func (d *decoder) parse(file string) (ast.Node, error) {
 		return nil, nil
 	}
 
-	text, err := os.ReadFile(file)
+	text, err := utf8text.ReadFile(file)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, Problems{{
 			From: file,
@@ -112,16 +112,9 @@ func (d *decoder) parse(file string) (ast.Node, error) {
 		return nil, fmt.Errorf("read the configuration: %w", err)
 	}
 
-	if text, err = utf8text.Clean(text); err != nil {
-		return nil, Problems{{From: d.file, Text: err.Error()}}
+	if fault := yamltext.Check(text); fault != nil {
+		return nil, Problems{{From: fmt.Sprintf("%s:%d", d.file, fault.Line), Text: fault.Text}}
 	}
-	if depth := bracketDepth(text); depth > maxDepth {
-		return nil, Problems{{
-			From: d.file,
-			Text: fmt.Sprintf("nests brackets %d levels deep, and %d are allowed", depth, maxDepth),
-		}}
-	}
-
 	tree, err := parser.ParseBytes(text, 0)
 	if err != nil {
 		return nil, Problems{d.syntaxProblem(text, err)}

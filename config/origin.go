@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"reflect"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -98,15 +99,19 @@ func (e *Effective) origin(key string) Origin {
 	return Origin{Kind: FromDefault}
 }
 
-// hidePasswords hides the passwords in the URLs of servers.
+// hidePasswords hides the passwords in the URLs of servers, and a secret that
+// stands in place of a path or a name.
 func hidePasswords(key, value string) string {
 	hasURLs := key == "nats.url" ||
 		strings.HasPrefix(key, "nats.cluster.routes") ||
 		(strings.HasPrefix(key, "observe.") && strings.Contains(key, ".servers"))
-	if !hasURLs {
-		return value
+	switch name := key[strings.LastIndexByte(key, '.')+1:]; {
+	case hasURLs:
+		return redact.Servers(value)
+	case slices.Contains([]string{"tokens", "credentials", "systemCredentials", "clientSecretFile", "key"}, name):
+		return redact.Path(value)
 	}
-	return redact.Servers(value)
+	return redact.Tokens(value)
 }
 
 // eachValue walks v depth first, and calls visit for each leaf with its full

@@ -3,6 +3,8 @@ package config
 import (
 	"fmt"
 	"strings"
+
+	"github.com/leadership-journal/journald/internal/redact"
 )
 
 // Problem is one error in a configuration.
@@ -14,7 +16,8 @@ type Problem struct {
 	Text string // description of the problem and its solution
 }
 
-// Error returns the position, the key and the description, in one line.
+// Error returns the position, the key and the description, in one line. It
+// hides a token that the description quotes.
 func (p *Problem) Error() string {
 	text := p.Text
 	if p.Key != "" {
@@ -23,7 +26,7 @@ func (p *Problem) Error() string {
 	if p.From != "" {
 		text = p.From + ": " + text
 	}
-	return text
+	return redact.Tokens(text)
 }
 
 // Problems are all errors in a configuration.

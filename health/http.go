@@ -10,11 +10,11 @@ import (
 	"net"
 	"net/http"
 	"net/url"
-	"os"
 	"strings"
 
 	"github.com/leadership-journal/journald/internal/errtext"
 	"github.com/leadership-journal/journald/internal/redact"
+	"github.com/leadership-journal/journald/internal/utf8text"
 )
 
 // HTTP checks the response of a web server. It opens a new connection for each
@@ -75,7 +75,7 @@ func (h HTTP) newTransport() (*http.Transport, error) {
 		return t, nil
 	}
 
-	text, err := os.ReadFile(h.CA)
+	text, err := utf8text.ReadFile(h.CA)
 	if err != nil {
 		return nil, fmt.Errorf("read the CA: %w", err)
 	}

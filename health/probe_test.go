@@ -191,7 +191,7 @@ func TestProgress(t *testing.T) {
 	write("1")
 	require.NoError(t, p(t.Context()), "a restarted worker counts from 0")
 	write("one")
-	require.ErrorContains(t, p(t.Context()), `has no whole number in it: "one"`)
+	require.Regexp(t, `has no whole number in it$`, p(t.Context()).Error(), "the content may be a secret")
 	write("1")
 	require.NoError(t, p(t.Context()))
 	require.ErrorContains(t, p(t.Context()), "no progress: it has been 1 for 2 runs")

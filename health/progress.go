@@ -8,6 +8,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/leadership-journal/journald/internal/utf8text"
 )
 
 // Progress returns a probe that checks whether work makes progress. It calls
@@ -52,13 +54,13 @@ func Progress[T comparable](read func(context.Context) (T, error), maxRuns int) 
 // number.
 func Number(path string) func(context.Context) (uint64, error) {
 	return func(context.Context) (uint64, error) {
-		text, err := os.ReadFile(path)
+		text, err := utf8text.ReadFile(path)
 		if err != nil {
 			return 0, err
 		}
 		n, err := strconv.ParseUint(strings.TrimSpace(string(text)), 10, 64)
 		if err != nil {
-			return 0, fmt.Errorf("%s has no whole number in it: %.40q", path, text)
+			return 0, fmt.Errorf("%s has no whole number in it", path)
 		}
 		return n, nil
 	}

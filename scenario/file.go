@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -18,6 +17,8 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/leadership-journal/journald/internal/nearest"
+	"github.com/leadership-journal/journald/internal/utf8text"
+	"github.com/leadership-journal/journald/internal/yamltext"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/policy"
 )
@@ -68,9 +69,12 @@ type step struct {
 // LoadFile reads a scenario from a file. The scenario must have the name of the
 // file.
 func LoadFile(path string) (*Scenario, error) {
-	text, err := os.ReadFile(path)
+	text, err := utf8text.ReadFile(path)
 	if err != nil {
 		return nil, fmt.Errorf("read a scenario: %w", err)
+	}
+	if fault := yamltext.Check(text); fault != nil {
+		return nil, fmt.Errorf("%s: %w", path, fault)
 	}
 	s, err := Parse(text)
 	if err != nil {

@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/leadership-journal/journald/internal/disk"
+	"github.com/leadership-journal/journald/internal/utf8text"
 	"github.com/leadership-journal/journald/replay/seal"
 )
 
@@ -60,7 +61,7 @@ func readKey(file string) (*seal.Key, error) {
 		return nil, errors.New("it is too large for a key; seal.key names another file")
 	}
 
-	text, err := os.ReadFile(file)
+	text, err := utf8text.ReadFile(file)
 	if err != nil {
 		return nil, withoutPath(err)
 	}

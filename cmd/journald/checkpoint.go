@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/leadership-journal/journald/internal/api"
+	"github.com/leadership-journal/journald/internal/utf8text"
 	"github.com/leadership-journal/journald/replay/seal"
 )
 
@@ -224,7 +225,7 @@ func (r *checkpointReader) verifyNote(note []byte, offeredKey string) (seal.Chec
 // or the output of -o json. The signed text does not contain the public key, so
 // without --key the key of the server is used.
 func (r *checkpointReader) readCheckpoint(ctx context.Context, file string) (*seal.Checkpoint, error) {
-	text, err := os.ReadFile(file) //nolint:gosec // the file that the command line names
+	text, err := utf8text.ReadFile(file)
 	if err != nil {
 		return nil, usageError(fmt.Errorf("read the checkpoint: %w", err))
 	}

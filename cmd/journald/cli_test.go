@@ -441,16 +441,14 @@ func (s *testServer) requireOneComponent(name string) {
 	require.Less(s.t, sizes[0], int64(1000))
 }
 
-// Files with a byte order mark are read. Files in UTF-16 are refused with a
-// reason.
+// Files with a byte order mark are read, and so are those in UTF-16.
 func TestEventsFromWindows(t *testing.T) {
 	s := serve(t, "--data", t.TempDir())
 	event := `{"kind":"grant","group":"demo","component":"web","candidate":"web-1","session":"S1"}` + "\r\n"
 	r := call(t.Context(), "\ufeff"+event, s.environ, "publish", "-f", "-", "--wait", "applied")
 	require.Zero(t, r.code, r.err)
-	r = call(t.Context(), "\xff\xfe{\x00", s.environ, "publish", "-f", "-")
-	require.Equal(t, exitUsage, r.code)
-	require.Contains(t, r.err, "is encoded as UTF-16")
+	r = call(t.Context(), fromPowerShell(t, strings.Replace(event, "S1", "S2", 1)), s.environ, "publish", "-f", "-")
+	require.Zero(t, r.code, r.err)
 	answer, err := http.Post(s.url+"/v1/events", "application/json", strings.NewReader("\ufeff"+event))
 	require.NoError(t, err)
 	require.NoError(t, answer.Body.Close())

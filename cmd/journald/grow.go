@@ -12,6 +12,7 @@ import (
 	"github.com/leadership-journal/journald/config"
 	"github.com/leadership-journal/journald/internal/natsserver"
 	"github.com/leadership-journal/journald/internal/sleep"
+	"github.com/leadership-journal/journald/internal/utf8text"
 )
 
 // errJoinsCluster makes serve start again, with the new configuration.
@@ -36,7 +37,7 @@ func (n *node) awaitCluster(ctx context.Context) error {
 	var parsed []byte
 	var next *config.Effective
 	for sleep.For(ctx, clusterPollInterval) {
-		if text, err := os.ReadFile(n.sources.File); err == nil && !bytes.Equal(text, parsed) {
+		if text, err := utf8text.ReadFile(n.sources.File); err == nil && !bytes.Equal(text, parsed) {
 			parsed = text
 			next, _ = config.Load(n.sources)
 		}

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"os"
 	"strings"
 
 	"github.com/leadership-journal/journald/adapters/zk"
@@ -15,6 +14,7 @@ import (
 	"github.com/leadership-journal/journald/internal/observer/keys"
 	"github.com/leadership-journal/journald/internal/observer/patroni"
 	"github.com/leadership-journal/journald/internal/observer/zookeeper"
+	"github.com/leadership-journal/journald/internal/utf8text"
 	"github.com/leadership-journal/journald/projector"
 )
 
@@ -190,7 +190,7 @@ func readCredentials(path string) (string, error) {
 	if path == "" {
 		return "", nil
 	}
-	text, err := os.ReadFile(path)
+	text, err := utf8text.ReadSecret(path)
 	if err != nil {
 		return "", fmt.Errorf("credentials: %w", err)
 	}

@@ -1,13 +1,10 @@
 package main
 
 import (
-	"bufio"
-	"bytes"
 	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"net/http"
 	"net/url"
 	"os"
@@ -20,7 +17,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/leadership-journal/journald/internal/api"
-	"github.com/leadership-journal/journald/internal/utf8text"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/view"
 )
@@ -58,7 +54,8 @@ func newPublish(r *remote) *cobra.Command {
 			"a number, true or false, a list (a,b,c) or text, as its type requires.\n" +
 			"key.sub=value sets a member of an object, and key:=JSON any value. " +
 			"With --file each line is an event: a\n" +
-			"CloudEvent, or the short form {\"kind\": ..., \"group\": ..., ...}.\n\n" +
+			"CloudEvent, or the short form {\"kind\": ..., \"group\": ..., ...}. " +
+			"The file may also be a JSON array.\n\n" +
 			"KIND is one of " + strings.Join(journal.PublicKinds(), ", ") +
 			". The error for an unknown member lists the\n" +
 			"members of the kind.\n" +
@@ -93,7 +90,7 @@ func newPublish(r *remote) *cobra.Command {
 	}
 
 	c.Flags().StringVarP(&p.file, "file", "f", "",
-		"`FILE` with one event a line; - for standard input")
+		"`FILE` with one event a line, or an array; - for standard input")
 	c.Flags().StringVar(&p.wait, "wait", "applied",
 		"applied: until the verdict is known; published: until all targets show it;\n"+
 			"stored: until it is on disk")
@@ -327,11 +324,8 @@ func verdictError(acks []api.Ack) error {
 	return nil
 }
 
-const (
-	maxWait        = 5 * time.Minute // longest wait that the server allows
-	maxBatchEvents = 500
-	maxBatchBytes  = 4 << 20
-)
+// maxWait is the longest wait that the server allows.
+const maxWait = 5 * time.Minute
 
 // publishFile sends the events of a file in batches. Each batch is stored as a
 // whole or not at all.
@@ -346,17 +340,16 @@ func (p *publishCommand) publishFile(ctx context.Context) (err error) {
 		in = f
 	}
 
-	text, err := utf8text.NewReader(in)
+	file, err := openEventFile(in)
 	if err != nil {
-		return usageError(fmt.Errorf("%s %w", p.file, err))
+		return usageError(fmt.Errorf("read %s: %w", p.file, err))
 	}
 
-	file := &eventFile{in: text}
 	var verdictErr error // first error; the rest of the file is sent anyway
 	for linesSent := 0; ; linesSent = file.line {
 		batch, lines, err := file.readBatch()
 		if err != nil {
-			return fmt.Errorf("read %s: %w", p.file, err)
+			return usageError(p.uploadError(fmt.Errorf("read %s: %w", p.file, err), file, linesSent, nil))
 		}
 		if len(lines) == 0 {
 			return verdictErr
@@ -364,7 +357,7 @@ func (p *publishCommand) publishFile(ctx context.Context) (err error) {
 
 		var acks []api.Ack
 		if err := p.post(ctx, "application/x-ndjson", batch, &acks); err != nil {
-			return p.uploadError(err, linesSent, lines)
+			return p.uploadError(err, file, linesSent, lines)
 		}
 		if err := p.report(acks); errors.Is(err, errReported) {
 			verdictErr = cmp.Or(verdictErr, err)
@@ -377,45 +370,19 @@ func (p *publishCommand) publishFile(ctx context.Context) (err error) {
 // uploadError extends the error of a failed batch with the command that resumes
 // the upload. lines holds the line numbers of the batch's events, and linesSent
 // counts the lines before the batch.
-func (p *publishCommand) uploadError(err error, linesSent int, lines []int) error {
+func (p *publishCommand) uploadError(err error, file *eventFile, linesSent int, lines []int) error {
 	if refusal, ok := errors.AsType[*problem](err); ok {
 		refusal.inputLines = lines
 	}
 	if linesSent == 0 {
 		return err
 	}
+	if file.array != nil {
+		return fmt.Errorf("%w\nthe first %d events of the array are stored", err, file.countBefore)
+	}
 	return fmt.Errorf("%w\nthe first %d lines are stored; continue with\n"+
 		"  tail -n +%d %s | journald publish -f -",
 		err, linesSent, linesSent+1, p.file)
-}
-
-// eventFile is a file with an event on each line. Empty lines are ignored.
-type eventFile struct {
-	in   *bufio.Reader
-	line int // number of the last line that was read
-}
-
-// readBatch reads the next batch, and returns the line numbers of its events.
-func (f *eventFile) readBatch() (batch []byte, lines []int, err error) {
-	for len(lines) < maxBatchEvents && len(batch) < maxBatchBytes {
-		line, err := f.in.ReadBytes('\n')
-		f.line++
-		if len(line) > journal.MaxSize+1 {
-			return nil, nil, fmt.Errorf("line %d has more than %d bytes", f.line, journal.MaxSize)
-		}
-		if line = bytes.TrimSpace(line); len(line) > 0 {
-			batch = append(batch, line...)
-			batch = append(batch, '\n')
-			lines = append(lines, f.line)
-		}
-		if errors.Is(err, io.EOF) {
-			return batch, lines, nil
-		}
-		if err != nil {
-			return nil, nil, err
-		}
-	}
-	return batch, lines, nil
 }
 
 // signEvents turns the event on each line into a signed CloudEvent. Without

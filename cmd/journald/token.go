@@ -1,6 +1,7 @@
 package main
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"io"
@@ -12,6 +13,7 @@ import (
 	"github.com/leadership-journal/journald/config"
 	"github.com/leadership-journal/journald/internal/access"
 	"github.com/leadership-journal/journald/internal/api"
+	"github.com/leadership-journal/journald/internal/utf8text"
 )
 
 func (p *process) newToken() *cobra.Command {
@@ -68,9 +70,10 @@ func addTokenLine(path, name, line string) (err error) {
 	}
 	defer func() { err = errors.Join(err, file.Close()) }()
 
-	text, err := io.ReadAll(file)
+	var stored bytes.Buffer
+	text, err := utf8text.ReadAll(io.TeeReader(file, &stored))
 	if err != nil {
-		return fmt.Errorf("read the file of tokens: %w", err)
+		return usageError(fmt.Errorf("read the file of tokens: %s: %w", path, err))
 	}
 
 	for existing := range strings.Lines(strings.ReplaceAll(string(text), "\r", "\n")) {
@@ -84,7 +87,10 @@ func addTokenLine(path, name, line string) (err error) {
 	if len(text) > 0 && text[len(text)-1] != '\n' {
 		line = "\n" + line
 	}
-	if _, err := file.WriteString(line); err != nil {
+	if line, err = utf8text.EncodeLike(stored.Bytes(), line); err == nil {
+		_, err = file.WriteString(line)
+	}
+	if err != nil {
 		return fmt.Errorf("write the file of tokens: %w", err)
 	}
 	return nil

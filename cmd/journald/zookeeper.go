@@ -4,12 +4,12 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"os"
 	"strings"
 	"time"
 
 	"github.com/leadership-journal/journald/adapters/zk"
 	"github.com/leadership-journal/journald/config"
+	"github.com/leadership-journal/journald/internal/utf8text"
 )
 
 // zookeeperOptions converts the configuration into options for a ZooKeeper
@@ -25,7 +25,7 @@ func zookeeperOptions(settings *config.ZooKeeper, logger *slog.Logger) (zk.Optio
 		return options, nil
 	}
 
-	text, err := os.ReadFile(settings.Credentials)
+	text, err := utf8text.ReadSecret(settings.Credentials)
 	if err != nil {
 		return options, fmt.Errorf("zookeeper.credentials: %w", err)
 	}

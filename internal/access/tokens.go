@@ -9,7 +9,6 @@ import (
 	"fmt"
 	"log/slog"
 	"net/http"
-	"os"
 	"strings"
 	"time"
 
@@ -98,7 +97,7 @@ func (t *Tokens) Authenticate(r *http.Request) (*Identity, error) {
 // holds up a removal: the other lines count, and a token from before stays valid
 // while its hash is on a malformed line.
 func readTokens(path string, previous tokenOwners) (tokenOwners, error) {
-	text, err := os.ReadFile(path)
+	text, err := utf8text.ReadRaw(path)
 	if err == nil {
 		text, err = utf8text.Clean(text)
 	}

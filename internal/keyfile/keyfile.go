@@ -3,7 +3,6 @@ package keyfile
 
 import (
 	"fmt"
-	"os"
 	"strings"
 
 	"github.com/leadership-journal/journald/internal/utf8text"
@@ -26,13 +25,13 @@ func ReadKey(path string) (*seal.Key, error) {
 // ReadPublicKeys reads a file with a public key on each line. It skips blank
 // lines and those that begin with #.
 func ReadPublicKeys(path string) ([]string, error) {
-	text, err := read(path)
+	text, err := utf8text.ReadSecret(path)
 	if err != nil {
 		return nil, err
 	}
 
 	var keys []string
-	for i, line := range strings.Split(text, "\n") {
+	for i, line := range strings.Split(string(text), "\n") {
 		line = strings.TrimSpace(line)
 		if line == "" || line[0] == '#' {
 			continue
@@ -54,25 +53,13 @@ func ReadPublicKeys(path string) ([]string, error) {
 
 // ReadText returns the secret in a file, without the white space around it.
 func ReadText(path string) (string, error) {
-	text, err := read(path)
+	text, err := utf8text.ReadSecret(path)
 	if err != nil {
 		return "", err
 	}
-	text = strings.TrimSpace(text)
-	if text == "" {
+	secret := strings.TrimSpace(string(text))
+	if secret == "" {
 		return "", fmt.Errorf("%s is empty", path)
 	}
-	return text, nil
-}
-
-// read returns the content of a UTF-8 file, without a byte order mark.
-func read(path string) (string, error) {
-	text, err := os.ReadFile(path)
-	if err != nil {
-		return "", err
-	}
-	if text, err = utf8text.Clean(text); err != nil {
-		return "", fmt.Errorf("%s %w", path, err)
-	}
-	return string(text), nil
+	return secret, nil
 }

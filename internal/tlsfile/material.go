@@ -8,7 +8,6 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"os"
 	"slices"
 	"time"
 
@@ -95,7 +94,7 @@ func (m *material) readAuthorities(path string) error {
 }
 
 func readPEM(path string) ([]byte, error) {
-	text, err := os.ReadFile(path)
+	text, err := utf8text.ReadRaw(path)
 	if err != nil {
 		return nil, err
 	}

@@ -18,8 +18,9 @@ func TestReadFilesFromWindows(t *testing.T) {
 	require.Equal(t, "ab", token)
 
 	require.NoError(t, os.WriteFile(path, []byte("\xff\xfea\x00b\x00"), 0o600))
-	_, err = tokenfile.File(path).Read()
-	require.ErrorContains(t, err, "UTF-16")
+	token, err = tokenfile.File(path).Read()
+	require.NoError(t, err)
+	require.Equal(t, "ab", token)
 }
 
 func TestReadHidesTokenGivenAsPath(t *testing.T) {

@@ -44,14 +44,11 @@ func (f File) AddTo(request *http.Request) error {
 
 // Read returns the token.
 func (f File) Read() (string, error) {
-	text, err := os.ReadFile(string(f))
+	text, err := utf8text.ReadSecret(string(f))
 	if err != nil && f.looksLikeToken() {
 		// The user passed the token in place of its path. err quotes
 		// the path, so wrapping it would leak the token.
 		return "", errors.New("read the token: the path is itself a token; save it in a file, and name that")
-	}
-	if err == nil {
-		text, err = utf8text.Clean(text)
 	}
 	if err != nil {
 		return "", fmt.Errorf("read the token: %w", err)

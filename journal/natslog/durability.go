@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"github.com/nats-io/nats.go"
+
+	"github.com/leadership-journal/journald/internal/natsconn"
 )
 
 // Durability tells whether an acknowledged event is known to be on disk.
@@ -39,7 +41,7 @@ func (l *Log) externalDurability(ctx context.Context) (Durability, error) {
 		}, nil
 	}
 
-	opts := []nats.Option{nats.UserCredentials(l.opts.SystemCredentials)}
+	opts := []nats.Option{natsconn.Credentials(l.opts.SystemCredentials)}
 	if l.opts.TLS != nil {
 		opts = append(opts, secure(l.opts.TLS))
 	}

@@ -15,6 +15,7 @@ import (
 	"github.com/nats-io/nats.go/jetstream"
 
 	"github.com/leadership-journal/journald/internal/natsapi"
+	"github.com/leadership-journal/journald/internal/natsconn"
 	"github.com/leadership-journal/journald/internal/redact"
 	"github.com/leadership-journal/journald/internal/storesize"
 	"github.com/leadership-journal/journald/internal/tokenfile"
@@ -280,7 +281,7 @@ func (l *Log) connectURL(ctx context.Context) error {
 		opts = append(opts, nats.SetCustomDialer(impatientDialer{}))
 	}
 	if l.opts.Credentials != "" {
-		opts = append(opts, nats.UserCredentials(l.opts.Credentials))
+		opts = append(opts, natsconn.Credentials(l.opts.Credentials))
 	}
 	if l.opts.TLS != nil {
 		opts = append(opts, secure(l.opts.TLS))

@@ -73,7 +73,7 @@ func (m Manifest) append(b []byte) []byte {
 
 // readManifest reads the first line.
 func (s *scanner) readManifest() (m Manifest) {
-	if clean, err := utf8text.Clean(s.text); err != nil || len(clean) < len(s.text) {
+	if !utf8text.IsPlain(s.text) {
 		s.fail("the file is UTF-16 or has a byte order mark, as PowerShell saves it: " +
 			"use `journald export -f FILE` instead of >")
 	}

@@ -2,6 +2,7 @@ package export
 
 import (
 	"bufio"
+	"bytes"
 	"compress/flate"
 	"compress/gzip"
 	"context"
@@ -13,6 +14,10 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"golang.org/x/text/runes"
+	"golang.org/x/text/transform"
+
+	"github.com/leadership-journal/journald/internal/utf8text"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/replay"
 )
@@ -165,16 +170,23 @@ func preferContextCause(ctx context.Context, err error) error {
 }
 
 // decompress returns the text of a file. Its first bytes show whether it is
-// compressed.
+// compressed, or has passed through PowerShell.
 func decompress(file io.Reader) (io.Reader, error) {
 	const gzipMagic = "\x1f\x8b"
 
 	in := bufio.NewReaderSize(file, bufferSize)
 	// If Peek fails, reading the first line runs into the same error.
-	if head, _ := in.Peek(len(gzipMagic)); string(head) != gzipMagic {
+	switch head, _ := in.Peek(3); {
+	case bytes.HasPrefix(head, []byte(gzipMagic)):
+		return gzip.NewReader(in)
+	case utf8text.IsPlain(head):
 		return in, nil
 	}
-	return gzip.NewReader(in)
+
+	// PowerShell has also ended each line with CRLF. A record has CR only in
+	// escaped form, and the hashes show any other change.
+	isCR := runes.Predicate(func(r rune) bool { return r == '\r' })
+	return transform.NewReader(utf8text.NewReader(in), runes.Remove(isCR)), nil
 }
 
 // readHeader reads the first line and returns a reader of the following blocks.

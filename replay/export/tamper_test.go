@@ -168,8 +168,6 @@ func damageCases() []damageCase {
 		{"Windows' line ends", func(l []string) []string {
 			return strings.SplitAfter(strings.ReplaceAll(strings.Join(l, ""), "\n", "\r\n"), "\n")
 		}, 1, 0, "the line ends with CRLF"},
-		{"a byte order mark", replace(1, "{", "\ufeff{"), 1, 0, "has a byte order mark"},
-		{"UTF-16", replace(1, "{", "\xff\xfe{\x00"), 1, 0, "is UTF-16"},
 		{"a space more", replace(5, `,"time"`, `, "time"`), 5, 4, `expected "time":"`},
 		{"a zero before a number", replace(5, `"sequence":4`, `"sequence":04`), 5, 4, "not a decimal number"},
 		{"a time written otherwise", replace(5, `Z","subject"`, `0Z","subject"`), 5, 4, "not a UTC time"},

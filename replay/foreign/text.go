@@ -8,9 +8,7 @@ import (
 	"fmt"
 	"io"
 
-	"golang.org/x/text/encoding"
-	"golang.org/x/text/encoding/unicode"
-	"golang.org/x/text/transform"
+	"github.com/leadership-journal/journald/internal/utf8text"
 )
 
 // openText returns the text of a file as UTF-8. It decompresses gzip, removes a
@@ -29,25 +27,7 @@ func openText(in io.Reader) (*bufio.Reader, error) {
 		}
 		text = bufio.NewReaderSize(unzipped, size)
 	}
-
-	// A log starts with an ASCII character. In UTF-16, exactly one of its
-	// two bytes is zero.
-	head, _ := text.Peek(2)
-	isBareUTF16 := len(head) == 2 && (head[0] == 0) != (head[1] == 0)
-	mayHaveBOM := len(head) > 0 && (head[0] == 0xef || head[0] == 0xff || head[0] == 0xfe)
-	if !isBareUTF16 && !mayHaveBOM {
-		return text, nil
-	}
-
-	fallback := encoding.Nop.NewDecoder()
-	if isBareUTF16 {
-		order := unicode.LittleEndian
-		if head[0] == 0 {
-			order = unicode.BigEndian
-		}
-		fallback = unicode.UTF16(order, unicode.IgnoreBOM).NewDecoder()
-	}
-	return bufio.NewReaderSize(transform.NewReader(text, unicode.BOMOverride(fallback)), size), nil
+	return utf8text.NewReader(text), nil
 }
 
 // maxEntrySize is the maximum size of a JSON object in a log, in bytes.

@@ -12,7 +12,6 @@ import java.net.ProtocolException;
 import java.net.SocketTimeoutException;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -228,7 +227,7 @@ final class HttpClient {
     if (options.tokenFile == null) {
       return options.token;
     }
-    String token = new String(Files.readAllBytes(options.tokenFile), StandardCharsets.UTF_8).trim();
+    String token = TextFile.read(options.tokenFile).trim();
     if (!Names.isPrintable(token)) { // HttpURLConnection would repeat it in its exception
       throw new IOException(
           "the token in " + options.tokenFile + " is not one line of printable ASCII");

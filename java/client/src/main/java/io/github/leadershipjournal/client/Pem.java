@@ -3,8 +3,6 @@ package io.github.leadershipjournal.client;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.KeyFactory;
@@ -69,7 +67,7 @@ final class Pem {
   }
 
   private static Matcher blocks(Path file) throws IOException {
-    return BLOCK.matcher(new String(Files.readAllBytes(file), StandardCharsets.US_ASCII));
+    return BLOCK.matcher(TextFile.read(file));
   }
 
   private static byte[] content(Path file, Matcher block) throws IOException {
