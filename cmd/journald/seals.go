@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/leadership-journal/journald/archive/ledger"
+	"github.com/leadership-journal/journald/journal/stream"
 	"github.com/leadership-journal/journald/replay/seal"
 )
 
@@ -32,7 +33,7 @@ func (n *node) openSeals(ctx context.Context, replicas int) (sealed uint64, err 
 	n.seals.store = ledger.New(n.log.JetStream(), replicas)
 	n.seals.checker, err = ledger.NewChecker(ledger.CheckerOptions{
 		Store:  n.seals.store,
-		Log:    n.log,
+		Log:    stream.SparingLog{Log: n.log},
 		Logger: n.logger,
 	})
 	if err != nil {

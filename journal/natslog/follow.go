@@ -42,11 +42,13 @@ const (
 // Otherwise, and after an outage, Follow resumes after the last record that it
 // has passed to fn.
 func (l *Log) Follow(ctx context.Context, from uint64, fn func([]journal.Record) error) error {
-	next, err := l.checkStartSequence(ctx, from)
-	if err != nil {
+	return l.follow(ctx, from, &follower{log: l, onRecords: fn})
+}
+
+func (l *Log) follow(ctx context.Context, from uint64, f *follower) (err error) {
+	if f.nextSequence, err = l.checkStartSequence(ctx, from); err != nil {
 		return contextError(ctx, err)
 	}
-	f := &follower{log: l, nextSequence: next, onRecords: fn}
 	return l.readWithRestarts(ctx, func() uint64 { return f.nextSequence }, f.readFromConsumer)
 }
 
@@ -68,6 +70,10 @@ func (l *Log) readWithRestarts(
 		}
 		if l.lifetime.Err() != nil {
 			return fmt.Errorf("follow the journal: %w", errClosed)
+		}
+		if errors.Is(err, errWindowUsed) {
+			attempt = -1
+			continue
 		}
 
 		if position() != start {
@@ -126,6 +132,7 @@ func streamGoneError(err error) error {
 type follower struct {
 	log              *Log
 	onRecords        func([]journal.Record) error
+	isSparing        bool   // see [SparingLog]
 	nextSequence     uint64 // sequence of the next record that fn expects
 	failedDeliveries int    // consumers in a row that have skipped this record
 
@@ -143,7 +150,7 @@ func (e *permanentError) Error() string { return e.err.Error() }
 // readFromConsumer reads records with one consumer, until an error. It uses
 // three goroutines: for the network, for the decoder and for fn.
 func (f *follower) readFromConsumer(ctx context.Context) error {
-	r := &reader{onRecentID: f.log.queue.noteStored, recentSince: time.Now().Add(-duplicateWindow)}
+	r := &reader{isSparing: f.isSparing, onRecentID: f.log.queue.noteStored, recentSince: time.Now().Add(-duplicateWindow)}
 	selection := consumerConfigFrom(f.nextSequence)
 	deliver := func(ctx context.Context, _ *jetstream.ConsumerInfo) error {
 		return f.deliver(ctx, r)
@@ -249,6 +256,9 @@ func (f *follower) deliver(ctx context.Context, r *reader) error {
 	for {
 		select {
 		case batch := <-r.batches:
+			if batch == nil {
+				return errWindowUsed
+			}
 			if err := f.passBatch(ctx, batch); err != nil {
 				return err
 			}

@@ -14,8 +14,11 @@ import (
 	"github.com/leadership-journal/journald/journal"
 )
 
-// maxReadBatch is the maximum number of records in a batch.
-const maxReadBatch = 512
+// A batch ends at one of these limits.
+const (
+	maxReadBatch      = 512 // records
+	maxReadBatchBytes = 512 << 10
+)
 
 // controlMessageStatus is the Status header of heartbeats and flow control
 // requests.
@@ -56,8 +59,13 @@ type reader struct {
 	onRecentID  func(id string, sequence uint64)
 	recentSince time.Time
 
+	// isSparing is set if the reader takes only one window; see [SparingLog].
+	isSparing bool
+
 	// The fields below are used only on the goroutine of the subscription.
 	batch        []journal.Record
+	batchBytes   int
+	isWindowUsed bool
 	decoder      journal.Decoder
 	messageCount uint64 // number of messages that the consumer has sent, if it filters
 }
@@ -92,15 +100,17 @@ func (r *reader) subscribe(conn *nats.Conn) (inbox string, stop func(), err erro
 func (r *reader) handle(m *nats.Msg) {
 	r.messagesReceived.Add(1)
 	waiting := r.waitingMessages()
+	defer r.endIfWindowUsed(waiting)
 
 	if len(m.Data) == 0 && m.Header.Get("Status") == controlMessageStatus {
 		r.answerFlowControl(m)
 		r.checkHeartbeat(m.Header.Get("Nats-Last-Consumer"))
 	} else {
 		r.addRecord(m, waiting)
+		r.batchBytes += len(m.Data)
 	}
 
-	canGrow := len(r.batch) < maxReadBatch && waiting > 0
+	canGrow := len(r.batch) < maxReadBatch && r.batchBytes < maxReadBatchBytes && waiting > 0
 	if len(r.batch) == 0 || canGrow {
 		return
 	}
@@ -108,7 +118,7 @@ func (r *reader) handle(m *nats.Msg) {
 	case r.batches <- r.batch:
 	case <-r.ctx.Done():
 	}
-	r.batch = nil
+	r.batch, r.batchBytes = nil, 0
 }
 
 // addRecord decodes a message into the current batch. waiting is the number of
@@ -183,6 +193,10 @@ func (r *reader) answerFlowControl(m *nats.Msg) {
 		reply = m.Header.Get("Nats-Consumer-Stalled")
 	}
 	if reply == "" {
+		return
+	}
+	if r.isSparing {
+		r.isWindowUsed = true
 		return
 	}
 	if err := r.conn.Publish(reply, nil); err != nil {

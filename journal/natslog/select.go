@@ -112,7 +112,7 @@ type selector struct {
 // readPage passes one page of records to fn, and sets s.done if it was the
 // last.
 func (s *selector) readPage(ctx context.Context, config jetstream.ConsumerConfig) error {
-	r := &reader{hasSubjectFilter: true, idsOnly: config.HeadersOnly}
+	r := &reader{hasSubjectFilter: true, idsOnly: config.HeadersOnly, isSparing: !config.HeadersOnly}
 	deliver := func(ctx context.Context, info *jetstream.ConsumerInfo) error {
 		// The consumer may have begun to send before it reported its state.
 		matching := info.Delivered.Consumer + info.NumPending
@@ -140,6 +140,9 @@ func (s *selector) deliver(ctx context.Context, r *reader, remaining uint64) err
 			if ctx.Err() != nil {
 				// A canceled reader drops batches, so this one may follow a gap.
 				return context.Cause(ctx)
+			}
+			if batch == nil {
+				return errWindowUsed
 			}
 			for i := 0; i < len(batch) && !s.done; i++ {
 				s.lastSequence = batch[i].Sequence

@@ -16,6 +16,9 @@ import (
 // Log is a journal in a JetStream stream. See [natslog.Log].
 type Log = natslog.Log
 
+// SparingLog is a [Log] that reads with less memory. See [natslog.SparingLog].
+type SparingLog = natslog.SparingLog
+
 // Info describes the size and the sequences of the journal's stream.
 type Info = natslog.Info
 
