@@ -50,6 +50,9 @@ func stampSender(e *journal.Event, id *access.Identity) error {
 	}
 
 	isSigned := seal.IsSigned(e)
+	if !isSigned {
+		hideSecrets(e.Data)
+	}
 	if id != nil {
 		if err := e.SetAttribute(journal.PrincipalAttribute, id.Name); err != nil {
 			return err

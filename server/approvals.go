@@ -96,7 +96,7 @@ func (s *Server) approvalHandler(verb string) handlerFunc {
 		if err != nil {
 			return err
 		}
-		body, err := readOrderBody(w, r)
+		body, err := readOrderBody(r)
 		if err != nil {
 			return err
 		}

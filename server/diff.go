@@ -42,15 +42,11 @@ func (s *Server) getDiff(w http.ResponseWriter, r *http.Request) error {
 	ctx, stop := mergeContexts(ctx, s.streamsCtx)
 	defer stop()
 
-	select {
-	case s.diffSemaphore <- struct{}{}:
-		defer func() { <-s.diffSemaphore }()
-	case <-ctx.Done():
-		refusal := newProblem(http.StatusServiceUnavailable, "busy",
-			"too many comparisons are in progress; try again")
-		refusal.retryAfter = time.Second
-		return refusal
+	release, err := s.diffs.awaitUntilDone(ctx)
+	if err != nil {
+		return err
 	}
+	defer release()
 
 	scope.part = partOf(ctx)
 	page, err := s.diff(ctx, scope)

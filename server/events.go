@@ -97,6 +97,9 @@ func (f recordFilter) matches(r *journal.Record) bool {
 // that it takes a bounded time.
 const maxSkippedRecords = 100_000
 
+// maxPageBytes is the size of the records at which a page ends before its limit.
+const maxPageBytes = 2 << 20
+
 // getEvents serves GET /v1/events. It returns a page of the journal's records,
 // the oldest first. Each comes with its verdict, which tells whether the event
 // took effect when it was applied to the view.
@@ -123,26 +126,27 @@ func (s *Server) getEvents(w http.ResponseWriter, r *http.Request) error {
 	}
 	q.Page = limit + 1 // the extra record becomes the cursor of the next page
 
-	release, err := acquireRequestSlot(r.Context(), s.recordPageSemaphore)
+	release, err := s.recordPages.await(r.Context())
 	if err != nil {
 		return err
 	}
 	defer release()
 
 	var found []journal.Record
-	next, skipped, part := "", 0, partOf(r.Context())
-	err = s.opts.Reader.Each(r.Context(), q, func(record *journal.Record) bool {
+	next, size, skipped, part := "", 0, 0, partOf(r.Context())
+	err = s.paced.Each(r.Context(), q, func(record *journal.Record) bool {
 		switch {
 		case to.After(record.Sequence, record.Time):
 			return false
 		case part != nil && skipped < maxSkippedRecords && (!filter.matches(record) || !s.mayReadRecord(part, record)):
 			skipped++
 			return true
-		case len(found) == limit || skipped == maxSkippedRecords:
+		case len(found) == limit || skipped == maxSkippedRecords || (len(found) > 0 && size+len(record.Raw) > maxPageBytes):
 			next = encodeCursor(strconv.FormatUint(record.Sequence, 10))
 			return false
 		}
 		found = append(found, *record)
+		size += len(record.Raw)
 		return true
 	})
 	if err != nil {
@@ -211,7 +215,12 @@ func (s *Server) readRecord(r *http.Request) (*journal.Record, error) {
 			"the sequence of a record is a number from 1")
 	}
 
-	found, err := s.opts.Log.Read(r.Context(), sequence, 1)
+	release, err := s.recordReads.await(r.Context())
+	if err != nil {
+		return nil, err
+	}
+	defer release()
+	found, err := s.paced.Read(r.Context(), sequence, 1)
 	if err != nil {
 		return nil, err
 	}
@@ -271,7 +280,7 @@ func apiRecord(r *journal.Record, verdict view.Verdict, reason string) api.Recor
 // it returns the sequence of the next record.
 func (s *Server) sequenceAt(ctx context.Context, at time.Time) (uint64, error) {
 	sequence := uint64(0)
-	err := s.opts.Reader.Each(ctx, records.Query{Since: at, Page: 1}, func(r *journal.Record) bool {
+	err := s.paced.Each(ctx, records.Query{Since: at, Page: 1}, func(r *journal.Record) bool {
 		sequence = r.Sequence
 		return false
 	})
@@ -302,7 +311,7 @@ func (s *Server) readRecordsBySequence(ctx context.Context, sequences []uint64) 
 		return nil, nil
 	}
 
-	release, err := acquireRequestSlot(ctx, s.recordReadSemaphore)
+	release, err := s.recordReads.await(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -315,7 +324,7 @@ func (s *Server) readRecordsBySequence(ctx context.Context, sequences []uint64) 
 	for worker := range maxParallelRecordReads {
 		wg.Go(func() {
 			for n := worker; n < len(wanted) && errs[worker] == nil; n += maxParallelRecordReads {
-				batches[n], errs[worker] = s.opts.Log.Read(ctx, wanted[n], 1)
+				batches[n], errs[worker] = s.paced.Read(ctx, wanted[n], 1)
 			}
 		})
 	}

@@ -44,7 +44,7 @@ func (s *Server) postEvents(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	batch, err := readEvents(w, r, s.now())
+	batch, err := readEvents(r, s.now())
 	if err != nil {
 		return err
 	}

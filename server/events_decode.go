@@ -2,9 +2,7 @@ package server
 
 import (
 	"bytes"
-	"errors"
 	"fmt"
-	"io"
 	"mime"
 	"net/http"
 	"strings"
@@ -17,10 +15,7 @@ import (
 	"github.com/leadership-journal/journald/journal"
 )
 
-const (
-	maxBodyBytes        = 16 << 20 // bytes
-	maxEventsPerRequest = 1000
-)
+const maxEventsPerRequest = 1000
 
 // eventBatch has the events of one request.
 type eventBatch struct {
@@ -56,12 +51,12 @@ func bodyFormats() map[string]int {
 // may be one JSON object, an array, or one object on each line, and each object
 // may be a full CloudEvent or journald's short form. The body is first split
 // into the texts of the events, which are then decoded one by one.
-func readEvents(w http.ResponseWriter, r *http.Request, now time.Time) (*eventBatch, error) {
+func readEvents(r *http.Request, now time.Time) (*eventBatch, error) {
 	format, err := bodyFormat(r.Header.Get("Content-Type"))
 	if err != nil {
 		return nil, err
 	}
-	body, err := readBody(w, r)
+	body, err := readBody(r)
 	if err != nil {
 		return nil, err
 	}
@@ -99,36 +94,6 @@ func bodyFormat(contentType string) (int, error) {
 				contentType))
 	}
 	return format, nil
-}
-
-// readBody reads a body of up to maxBodyBytes bytes. If the length is known, it
-// allocates the buffer only once.
-func readBody(w http.ResponseWriter, r *http.Request) ([]byte, error) {
-	limited := http.MaxBytesReader(w, r.Body, maxBodyBytes)
-	if n := r.ContentLength; n > 0 && n <= maxBodyBytes {
-		body := make([]byte, n)
-		if _, err := io.ReadFull(limited, body); err != nil {
-			return nil, incompleteBody(err)
-		}
-		return body, nil
-	}
-
-	body, err := io.ReadAll(limited)
-	if err != nil {
-		return nil, incompleteBody(err)
-	}
-	return body, nil
-}
-
-// incompleteBody converts a read error into a 400. The error for an oversized
-// body is passed on, and toProblem turns it into a 413.
-func incompleteBody(err error) error {
-	if _, ok := errors.AsType[*http.MaxBytesError](err); ok {
-		return err
-	}
-	problem := newProblem(http.StatusBadRequest, "unread", "the body ended early; nothing was stored")
-	problem.cause = err
-	return problem
 }
 
 // splitBody returns the JSON text of each event in a body. isList reports
@@ -184,7 +149,8 @@ func splitArray(body []byte) ([][]byte, error) {
 		if len(texts) == maxEventsPerRequest {
 			return nil, tooManyEvents()
 		}
-		texts = append(texts, bytes.Clone(value))
+		end := int(d.InputOffset())
+		texts = append(texts, body[end-len(value):end:end])
 	}
 
 	if _, err := d.ReadToken(); err != nil {

@@ -15,7 +15,7 @@ import (
 // reads the journal.
 const (
 	maxFeedRecords = 4096
-	maxFeedBytes   = 16 << 20
+	maxFeedBytes   = 4 << 20
 )
 
 // recordFeed is a ring buffer of the newest records, shared by all clients that
@@ -74,18 +74,24 @@ func (f *recordFeed) hasRoomFor(size int) bool {
 	return count == 0 || (count < maxFeedRecords && f.bytes+size <= maxFeedBytes)
 }
 
-// recordsFrom returns the records from sequence on, which are none if the
+// maxBytesInHand is the size of the records that a stream takes at once. It keeps
+// them in memory while its client is slow, even after the feed has dropped them.
+const maxBytesInHand = 256 << 10
+
+// recordsFrom returns the next records from sequence on, which are none if the
 // caller is up to date. ok is false if sequence is older than the feed.
-func (f *recordFeed) recordsFrom(sequence uint64) (records []*feedRecord, ok bool) {
+func (f *recordFeed) recordsFrom(sequence uint64) (records []*feedRecord, hasMore, ok bool) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if sequence < f.firstSequence {
-		return nil, false
+		return nil, false, false
 	}
-	for ; sequence < f.nextSequence; sequence++ {
-		records = append(records, f.records[sequence%maxFeedRecords])
+	for size := 0; sequence < f.nextSequence && size < maxBytesInHand; sequence++ {
+		next := f.records[sequence%maxFeedRecords]
+		records = append(records, next)
+		size += len(next.record.Raw)
 	}
-	return records, true
+	return records, sequence < f.nextSequence, true
 }
 
 // canResumeAt reports whether a stream can continue from the feed at sequence.

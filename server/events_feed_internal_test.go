@@ -25,13 +25,13 @@ func feedOf(tb testing.TB, records, size int) *recordFeed {
 // All streams share one encoding of a record.
 func TestFeedEncodesOnce(t *testing.T) {
 	f := feedOf(t, 3, 10)
-	records, ok := f.recordsFrom(2)
+	records, _, ok := f.recordsFrom(2)
 	require.True(t, ok)
 	require.Len(t, records, 2)
 	first, err := records[0].serverSentEvent()
 	require.NoError(t, err)
 	require.Regexp(t, `^id: 2\ndata: {.*"verdict":"applied".*}\n\n$`, string(first))
-	again, _ := f.recordsFrom(2)
+	again, _, _ := f.recordsFrom(2)
 	second, err := again[0].serverSentEvent()
 	require.NoError(t, err)
 	require.Same(t, &first[0], &second[0])
@@ -47,14 +47,20 @@ func TestFeedIsLimited(t *testing.T) {
 			f := feedOf(t, c.records, c.size)
 			oldest := uint64(c.records - c.kept + 1) //nolint:gosec // positive
 			require.False(t, f.canResumeAt(oldest-1))
-			_, ok := f.recordsFrom(oldest - 1)
+			_, _, ok := f.recordsFrom(oldest - 1)
 			require.False(t, ok)
 			require.True(t, f.canResumeAt(oldest))
-			records, ok := f.recordsFrom(oldest)
-			require.True(t, ok)
+			var records []*feedRecord
+			for hasMore := true; hasMore; {
+				var some []*feedRecord
+				some, hasMore, ok = f.recordsFrom(oldest + uint64(len(records)))
+				require.True(t, ok)
+				require.Less(t, (len(some)-1)*c.size, maxBytesInHand)
+				records = append(records, some...)
+			}
 			require.Len(t, records, c.kept)
 			require.Equal(t, oldest, records[0].record.Sequence)
-			records, ok = f.recordsFrom(uint64(c.records) + 1) //nolint:gosec // positive
+			records, _, ok = f.recordsFrom(uint64(c.records) + 1) //nolint:gosec // positive
 			require.True(t, ok, "the next one is awaited")
 			require.Empty(t, records)
 		})

@@ -131,7 +131,7 @@ func (s *Server) replayRange(
 		if group != "_" {
 			subjects = append(subjects, takeoverSubject())
 		}
-		return false, s.opts.Reader.Each(ctx, records.Query{
+		return false, s.paced.Each(ctx, records.Query{
 			From:     first,
 			Page:     maxPageSize,
 			Subjects: subjects,
@@ -140,7 +140,7 @@ func (s *Server) replayRange(
 
 	// The page is not limited to one group, so read every record from its first
 	// one on.
-	err = s.opts.Log.Follow(ctx, first, func(batch []journal.Record) error {
+	err = s.paced.Follow(ctx, first, func(batch []journal.Record) error {
 		for i := range batch {
 			if !yield(&batch[i]) {
 				return errStopReading

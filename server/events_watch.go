@@ -42,7 +42,7 @@ func (s *Server) watchEvents(w http.ResponseWriter, r *http.Request) error {
 		return err
 	}
 
-	release, err := acquireStreamSlot(s.recordStreams)
+	release, err := s.recordStreams.take(r.Context(), 1)
 	if err != nil {
 		return err
 	}
@@ -141,7 +141,7 @@ func (r *recordStream) sendFromFeed(ctx context.Context) error {
 	for {
 		// Get the channel before reading the feed, so that no record is missed.
 		changed := r.server.opts.Projector.Changed()
-		records, ok := r.server.recordFeed.recordsFrom(r.nextSequence)
+		records, hasMore, ok := r.server.recordFeed.recordsFrom(r.nextSequence)
 		if !ok {
 			return nil
 		}
@@ -149,8 +149,11 @@ func (r *recordStream) sendFromFeed(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
+		if hasMore {
+			continue
+		}
 
-		openStreams := len(r.server.recordStreams)
+		openStreams := r.server.recordStreams.used.Load()
 		if isWritten && !sleep.For(ctx, streamPause*time.Duration(openStreams)) {
 			return context.Cause(ctx)
 		}
@@ -169,6 +172,11 @@ func (r *recordStream) sendFromFeed(ctx context.Context) error {
 // sendFromJournal writes records from the journal until the feed has the next
 // one.
 func (r *recordStream) sendFromJournal(ctx context.Context) error {
+	release, err := r.server.catchUps.await(ctx)
+	if err != nil {
+		return err
+	}
+	defer release()
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 
@@ -256,7 +264,7 @@ func (r *recordStream) sendKeepAlive() error {
 // followView passes records to batches when the view has applied them, so that
 // their verdicts are known.
 func (s *Server) followView(ctx context.Context, from uint64, batches chan<- []journal.Record) error {
-	return s.opts.Log.Follow(ctx, from, func(batch []journal.Record) error {
+	return s.paced.Follow(ctx, from, func(batch []journal.Record) error {
 		if err := s.opts.Projector.Wait(ctx, batch[len(batch)-1].Sequence); err != nil {
 			return err
 		}

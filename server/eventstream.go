@@ -35,8 +35,8 @@ const (
 	catchUpWithJournal
 )
 
-// beginStream admits a request for server-sent events, and takes a slot for it
-// from the semaphore slots.
+// beginStream admits a request for server-sent events, and takes a place for it
+// in a quota.
 //
 // A client that reconnects may come from an instance that was further ahead
 // than this one, and must not see the state go back in time. So beginStream
@@ -45,7 +45,7 @@ const (
 // The returned context ends with the request, or when the server stops. Unless
 // there is an error, the caller must call end before the handler returns.
 func (s *Server) beginStream(
-	r *http.Request, slots chan struct{}, mode catchUpMode,
+	r *http.Request, streams *quota, mode catchUpMode,
 ) (ctx context.Context, end func(), err error) {
 	sequence, err := lastEventID(r)
 	if err != nil {
@@ -56,7 +56,7 @@ func (s *Server) beginStream(
 		return nil, nil, err
 	}
 
-	release, err := acquireStreamSlot(slots)
+	release, err := streams.take(r.Context(), 1)
 	if err != nil {
 		return nil, nil, err
 	}

@@ -33,7 +33,7 @@ func (s *Server) getExport(w http.ResponseWriter, r *http.Request) error {
 		return err
 	}
 
-	release, err := acquireStreamSlot(s.exportSemaphore)
+	release, err := s.exports.take(r.Context(), 1)
 	if err != nil {
 		return err
 	}
@@ -133,7 +133,7 @@ func (s *Server) export(ctx context.Context, out *export.Writer) error {
 		return out.Close()
 	}
 
-	err := s.opts.Log.Follow(ctx, 1, func(batch []journal.Record) error {
+	err := s.paced.Follow(ctx, 1, func(batch []journal.Record) error {
 		if err := out.Write(batch); err != nil {
 			return err
 		}

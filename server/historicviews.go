@@ -52,10 +52,10 @@ const (
 //
 // It is safe for concurrent use.
 type historicViews struct {
-	log             Log
-	archive         Archive // if nil, replays start at the first record
-	logger          *slog.Logger
-	replaySemaphore chan struct{} // limits the number of replays at the same time
+	log     Log
+	archive Archive // if nil, replays start at the first record
+	logger  *slog.Logger
+	replays *quota
 
 	mu            sync.Mutex
 	cached        []*historicView // for at, the least recently used first
@@ -64,10 +64,10 @@ type historicViews struct {
 
 func newHistoricViews(opts *Options) *historicViews {
 	return &historicViews{
-		log:             opts.Log,
-		archive:         opts.Archive,
-		logger:          opts.Logger,
-		replaySemaphore: make(chan struct{}, maxReplays),
+		log:     opts.Log,
+		archive: opts.Archive,
+		logger:  opts.Logger,
+		replays: newQuota("replays", maxReplays, maxReplays/2),
 	}
 }
 
@@ -122,7 +122,7 @@ func (h *historicViews) at(
 		return hv, nil
 	}
 
-	release, err := acquireRequestSlot(ctx, h.replaySemaphore)
+	release, err := h.replays.await(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -290,7 +290,7 @@ func (h *historicViews) borrow(ctx context.Context, sequence uint64) (*view.View
 	if sequence == 0 {
 		return view.New(), nil
 	}
-	release, err := acquireRequestSlot(ctx, h.replaySemaphore)
+	release, err := h.replays.await(ctx)
 	if err != nil {
 		return nil, err
 	}

@@ -5,6 +5,7 @@ import (
 	"context"
 	"maps"
 	"net/http"
+	"slices"
 	"strconv"
 	"time"
 
@@ -121,6 +122,20 @@ func (vr *viewReader) rememberedTerms(
 // describeTerms reads the records of the terms to find their times, addresses
 // and senders, and the reasons for which they ended.
 func (s *Server) describeTerms(ctx context.Context, terms []view.Session) ([]api.Term, error) {
+	// The records of a whole page could have a gigabyte.
+	const termsAtOnce = 8
+	described := make([]api.Term, 0, len(terms))
+	for some := range slices.Chunk(terms, termsAtOnce) {
+		more, err := s.describeSomeTerms(ctx, some)
+		if err != nil {
+			return nil, err
+		}
+		described = append(described, more...)
+	}
+	return described, nil
+}
+
+func (s *Server) describeSomeTerms(ctx context.Context, terms []view.Session) ([]api.Term, error) {
 	var wanted []uint64
 	for _, t := range terms {
 		wanted = append(wanted, t.Epoch, t.Confirmed, t.Intent, t.Ended)

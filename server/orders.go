@@ -34,7 +34,7 @@ func (s *Server) orderHandler(kind string) handlerFunc {
 		if err != nil {
 			return err
 		}
-		batch, err := readOrder(w, r, kind, s.now())
+		batch, err := readOrder(r, kind, s.now())
 		if err != nil {
 			return err
 		}

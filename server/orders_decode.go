@@ -15,6 +15,7 @@ import (
 	"github.com/leadership-journal/journald/internal/access"
 	"github.com/leadership-journal/journald/internal/api"
 	"github.com/leadership-journal/journald/internal/shortform"
+	"github.com/leadership-journal/journald/internal/utf8text"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/replay/seal"
 )
@@ -48,7 +49,7 @@ func parseOrderParameters(raw string) (params orderParameters, err error) {
 }
 
 // readOrderBody reads the JSON object of a request.
-func readOrderBody(w http.ResponseWriter, r *http.Request) ([]byte, error) {
+func readOrderBody(r *http.Request) ([]byte, error) {
 	format, err := bodyFormat(r.Header.Get("Content-Type"))
 	if err != nil {
 		return nil, err
@@ -58,11 +59,17 @@ func readOrderBody(w http.ResponseWriter, r *http.Request) ([]byte, error) {
 			"an order is one JSON object; send it as application/json")
 	}
 
-	body, err := readBody(w, r)
+	body, err := readBody(r)
+	if err != nil {
+		return nil, err
+	}
+	if body, err = utf8text.Clean(body); err != nil {
+		return nil, invalidBody(err.Error())
+	}
 	if len(bytes.TrimSpace(body)) == 0 {
 		body = []byte("{}") // validation then names the missing members
 	}
-	return body, err
+	return body, nil
 }
 
 // orderBody is the request body of an order.
@@ -74,8 +81,8 @@ type orderBody struct {
 
 // readOrder reads the body: the members of the event's data, and an optional
 // id and signature.
-func readOrder(w http.ResponseWriter, r *http.Request, kind string, now time.Time) (*eventBatch, error) {
-	body, err := readOrderBody(w, r)
+func readOrder(r *http.Request, kind string, now time.Time) (*eventBatch, error) {
+	body, err := readOrderBody(r)
 	if err != nil {
 		return nil, err
 	}

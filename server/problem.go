@@ -110,11 +110,6 @@ func toProblem(ctx context.Context, logger *slog.Logger, err error) *problemErro
 	if p, ok := errors.AsType[*problemError](err); ok {
 		return p
 	}
-	if _, ok := errors.AsType[*http.MaxBytesError](err); ok {
-		return newProblem(http.StatusRequestEntityTooLarge, "too-large",
-			"the body has more than "+strconv.Itoa(maxBodyBytes>>20)+
-				" MiB; nothing was stored; send it in parts")
-	}
 
 	switch {
 	case errors.Is(err, journal.ErrIDReused):

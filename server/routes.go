@@ -101,7 +101,7 @@ func (s *Server) mux() http.Handler {
 	mux := http.NewServeMux()
 	methods := map[string][]string{}
 	for _, r := range s.routes() {
-		mux.Handle(r.method+" "+r.path, s.toHTTPHandler(s.withAccessControl(r)))
+		mux.Handle(r.method+" "+r.path, s.toHTTPHandler(s.withAccessControl(s.withUploadLimits(r))))
 		methods[r.path] = append(methods[r.path], r.method)
 	}
 

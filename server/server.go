@@ -66,6 +66,10 @@ type Options struct {
 	Gatherer  prometheus.Gatherer // metrics for /metrics
 	Logger    *slog.Logger
 
+	// SparingLog is Log with a Follow that needs less memory and more time. It
+	// serves the senders whose reads are limited. Optional.
+	SparingLog Log
+
 	// Size returns the size of the journal. The server calls it every
 	// second.
 	Size func(context.Context) (JournalSize, error)
@@ -135,6 +139,7 @@ type Server struct {
 	startedAt time.Time
 	handler   http.Handler
 	webPage   *webPage
+	paced     *pacedJournal // for reads on behalf of a client
 
 	sizeSampler          *journalSizeSampler
 	viewAge              *viewAgeTracker
@@ -163,21 +168,29 @@ type Server struct {
 	streamsCtx context.Context // ends when the server stops
 	endStreams context.CancelFunc
 
-	// Each channel limits the number of concurrent requests of one kind.
-	recordStreams       chan struct{}
-	candidateStreams    chan struct{}
-	leaderStreams       chan struct{}
-	diffSemaphore       chan struct{}
-	exportSemaphore     chan struct{}
-	recordPageSemaphore chan struct{}
-	recordReadSemaphore chan struct{}
+	recordStreams    *quota
+	candidateStreams *quota
+	leaderStreams    *quota
+	catchUps         *quota // streams of records while they read the journal
+	diffs            *quota
+	exports          *quota
+	recordPages      *quota
+	recordReads      *quota
+	uploads          *quota
 }
 
-// Limits of concurrent streams.
+// Limits of concurrent streams. The pods of a service account are one identity,
+// so its share is the whole number.
 const (
 	maxRecordStreams    = 1000
 	maxCandidateStreams = 20000
 	maxLeaderStreams    = 20000
+)
+
+// Limits of concurrent requests that read the journal. Each holds some MiB.
+const (
+	maxReaders         = 16
+	readersPerIdentity = 2
 )
 
 // New returns a server. [Server.Serve] runs it.
@@ -201,7 +214,6 @@ func New(ctx context.Context, opts Options) (*Server, error) {
 		webPage:        page,
 		viewAge:        &viewAgeTracker{lastCaughtUpAt: time.Now()},
 		groupLimiter:   newGroupLimiter(opts.Projector),
-		historicViews:  newHistoricViews(&opts),
 		subscriptions:  newCandidateSubscriptions(),
 		leaderTopics:   newLeaderTopics(),
 		componentNames: &componentNameCache{groups: map[string][]string{}},
@@ -213,14 +225,19 @@ func New(ctx context.Context, opts Options) (*Server, error) {
 		accessRecheckInterval: accessRecheckInterval,
 		warmUpDelay:           warmUpDelay,
 
-		recordStreams:       make(chan struct{}, maxRecordStreams),
-		candidateStreams:    make(chan struct{}, maxCandidateStreams),
-		leaderStreams:       make(chan struct{}, maxLeaderStreams),
-		diffSemaphore:       make(chan struct{}, maxConcurrentDiffs),
-		exportSemaphore:     make(chan struct{}, maxConcurrentExports),
-		recordPageSemaphore: make(chan struct{}, maxPageRequests),
-		recordReadSemaphore: make(chan struct{}, maxReadManyRequests),
+		recordStreams:    newStreamQuota("streams", maxRecordStreams, maxRecordStreams),
+		candidateStreams: newStreamQuota("streams", maxCandidateStreams, maxCandidateStreams),
+		leaderStreams:    newStreamQuota("streams", maxLeaderStreams, maxLeaderStreams),
+		catchUps:         newQuota("streams of older records", maxReaders, readersPerIdentity),
+		diffs:            newQuota("comparisons", maxConcurrentDiffs, maxConcurrentDiffs/2),
+		exports:          newStreamQuota("exports", maxConcurrentExports, maxConcurrentExports/2),
+		recordPages:      newQuota("pages of records", maxReaders, readersPerIdentity),
+		recordReads:      newQuota("reads of single records", maxReaders, readersPerIdentity),
+		uploads:          newQuota("bytes of uploads", maxUploadBytes, maxBodyBytes),
 	}
+	s.paced = &pacedJournal{Log: opts.Log, reader: opts.Reader, server: s}
+	s.historicViews = newHistoricViews(&opts)
+	s.historicViews.log = s.paced
 	s.sizeSampler = newSizeSampler(opts.Size, s.viewAge)
 	s.streamsCtx, s.endStreams = context.WithCancel(ctx)
 	s.handler = s.withMiddleware(s.mux())

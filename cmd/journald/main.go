@@ -45,6 +45,7 @@ func run() int {
 		err:     os.Stderr,
 		environ: os.Environ(),
 		hangups: hangups,
+		isMain:  true,
 	}
 	return p.execute(ctx, os.Args[1:])
 }

@@ -236,6 +236,7 @@ func (n *node) newServer(
 ) (err error) {
 	options := server.Options{
 		Log:            n.log,
+		SparingLog:     stream.SparingLog{Log: n.log},
 		Reader:         records.New(n.log),
 		Projector:      n.projector,
 		Archive:        n.archive,
@@ -302,6 +303,7 @@ func (n *node) run(ctx context.Context) error {
 	})
 	serving.start("journald needs a restart", n.awaitCluster)
 	serving.start("limiting the heap failed", n.process.limitHeap)
+	serving.start("limiting the memory failed", n.process.limitMemory)
 	if n.sessionKey != nil {
 		replicas := n.log.Replicas()
 		serving.start("sharing the key of the sessions failed", func(ctx context.Context) error {

@@ -25,6 +25,7 @@ type process struct {
 	out, err io.Writer
 	environ  []string
 	hangups  chan os.Signal
+	isMain   bool // it has the Go runtime to itself, unlike a command in a test
 
 	// sealInterval is the longest time until a new record is covered by a
 	// signed checkpoint. If zero, it is one minute.

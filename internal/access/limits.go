@@ -8,6 +8,8 @@ import (
 	"strconv"
 	"sync"
 	"time"
+
+	"github.com/leadership-journal/journald/internal/size"
 )
 
 // Limit bounds the load of identities. Each identity has the whole amount for
@@ -20,6 +22,13 @@ type Limit struct {
 	Events        int `json:"events"`        // events a second
 	NewComponents int `json:"newComponents"` // new components a second
 	Watchers      int `json:"watchers"`      // streams at the same time
+
+	// Bytes is the size of the events and orders of a second. It also bounds
+	// one request, but not below 1 MiB.
+	Bytes size.Bytes `json:"bytes"`
+	// ReadBytes is the size of the stored records that are read in a second, for
+	// pages, exports and answers about the past. Further reads wait.
+	ReadBytes size.Bytes `json:"readBytes"`
 }
 
 // Validate returns an error that describes the first fault of the limit, or nil.
@@ -137,6 +146,21 @@ func (l *Limiter) Take(id *Identity, demands ...Demand) error {
 		}
 	}
 	return nil
+}
+
+// Borrow charges a demand in any case. It returns the time until the identity's
+// debt is paid, for which the caller should wait.
+func (l *Limiter) Borrow(id *Identity, d Demand) time.Duration {
+	if !d.isLimited() {
+		return 0
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	now := time.Now()
+	l.sweep(now)
+	refill := l.refillTime(id, d, now) + d.cost()
+	l.fullAt[d.key(id)] = now.Add(refill)
+	return max(refill-bucketCapacity, 0)
 }
 
 // refillTime returns the time until the bucket of a demand is full. The caller

@@ -223,6 +223,13 @@ func (rules Rules) AllowSome(id *Identity, v Verb, group string) *Rule {
 	return rules.find(func(r *Rule) bool { return r.allowsInGroup(id, v, group) })
 }
 
+// AllowAnywhere reports whether a rule gives id one of the rights, for any group.
+func (rules Rules) AllowAnywhere(id *Identity, verbs ...Verb) bool {
+	return rules.find(func(r *Rule) bool {
+		return slices.ContainsFunc(verbs, r.Role.Allows) && slices.ContainsFunc(r.To, id.matches)
+	}) != nil
+}
+
 func (r *Rule) allowsInGroup(id *Identity, v Verb, group string) bool {
 	return r.Role.Allows(v) &&
 		slices.ContainsFunc(r.To, id.matches) &&

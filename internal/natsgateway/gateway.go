@@ -84,14 +84,14 @@ type Gateway struct {
 // while there are any. Once its size reaches maxBacklog, further requests are
 // refused.
 type backlog struct {
-	size          int           // in bytes, including messageOverhead for each request
+	size          int           // in bytes, at least minRequestSize for each request
 	lastEventDone chan struct{} // closed when the newest event is answered
 }
 
 const (
-	maxBacklog      = 64 << 20 // bytes for each account
-	messageOverhead = 16 << 10 // bytes for the goroutine of a message
-	requestTimeout  = 10 * time.Second
+	maxBacklog     = 16 << 20 // bytes for each account
+	minRequestSize = 4 << 10  // bounds the number of goroutines
+	requestTimeout = 10 * time.Second
 )
 
 // request is a client's message, with the subject that the client has used.
@@ -200,7 +200,7 @@ func (g *Gateway) enqueue(ctx context.Context, accountKey string, r *request) *a
 		return newProblem(http.StatusTooManyRequests, "busy",
 			r.sender.Name+" has too many unanswered requests")
 	}
-	size := r.Size() + messageOverhead
+	size := max(r.Size(), minRequestSize)
 	b.size += size
 
 	// JetStream stores events in the order of their arrival, and the gateway

@@ -1,0 +1,88 @@
+package main
+
+import (
+	"context"
+	"math"
+	"runtime"
+	"runtime/debug"
+	"runtime/metrics"
+)
+
+const (
+	// leastMemoryLimit keeps a server with a small view below 300 MB, its program
+	// included.
+	leastMemoryLimit = 200 << 20
+
+	// largeHeap is the live heap from which the buffers of NATS matter little,
+	// and further collections cost much.
+	largeHeap = 300 << 20
+)
+
+// limitMemory sets the soft limit of the Go runtime after each collection until
+// ctx ends, unless GOMEMLIMIT or GOGC is set.
+//
+// NATS keeps blocks of the journal and the buffers of large messages until up to
+// three collections have passed without their use. They count as live, which
+// delays the next collection, and so more of them pile up.
+func (p *process) limitMemory(ctx context.Context) error {
+	if !p.isMain || p.env("GOMEMLIMIT") != "" || p.env("GOGC") != "" {
+		<-ctx.Done()
+		return nil
+	}
+	defer debug.SetMemoryLimit(math.MaxInt64)
+
+	var needed uint64 // the live heap when it was last rid of those buffers
+	for {
+		live, besideHeap := measureMemory()
+		switch {
+		case live > largeHeap:
+			needed = live
+		case memoryLimit(live, live, besideHeap) > leastMemoryLimit && live > needed+needed/4:
+			// Before a small server grows, find out whether it has to.
+			for range 3 {
+				runtime.GC()
+			}
+			live, besideHeap = measureMemory()
+			needed = live
+		}
+		needed = min(needed, live)
+		debug.SetMemoryLimit(memoryLimit(needed, live, besideHeap))
+
+		select {
+		case <-nextCollection():
+		case <-ctx.Done():
+			return nil
+		}
+	}
+}
+
+// memoryLimit leaves a third of the needed heap as room, and always some beyond
+// the live one, so that the collector never runs nonstop.
+func memoryLimit(needed, live, besideHeap uint64) int64 {
+	return int64(max(leastMemoryLimit, besideHeap+max(needed+needed/3, live+live/8))) //nolint:gosec // far below 2^63
+}
+
+// measureMemory returns the live heap, and the runtime's other memory.
+func measureMemory() (live, besideHeap uint64) {
+	samples := []metrics.Sample{
+		{Name: "/gc/heap/live:bytes"},
+		{Name: "/memory/classes/total:bytes"},
+		{Name: "/memory/classes/heap/objects:bytes"},
+		{Name: "/memory/classes/heap/free:bytes"},
+		{Name: "/memory/classes/heap/released:bytes"},
+	}
+	metrics.Read(samples)
+	live, besideHeap = samples[0].Value.Uint64(), samples[1].Value.Uint64()
+	for _, heap := range samples[2:] {
+		besideHeap -= heap.Value.Uint64()
+	}
+	return live, besideHeap
+}
+
+// nextCollection returns a channel that is closed after the next collection.
+func nextCollection() <-chan struct{} {
+	collected := make(chan struct{})
+	// With a pointer in it, the object shares no allocation with others.
+	runtime.AddCleanup(new(*byte), func(c chan struct{}) { close(c) }, collected)
+	return collected
+}
