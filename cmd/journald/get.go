@@ -174,13 +174,18 @@ func (g *getCommand) groups(ctx context.Context, name string) ([]api.GroupRow, e
 // split a large group across consecutive pages, and its parts are merged here.
 func (g *getCommand) readGroups(ctx context.Context, query url.Values) ([]api.GroupRow, error) {
 	var all []api.GroupRow
+	group, component := query.Get("group"), query.Get("component")
 	query.Set("limit", "500")
 	if g.ended && !query.Has("component") {
 		query.Set("ended", "true")
 	}
 	for {
 		var page api.Groups
-		if err := g.get(ctx, g.at.addTo("/v1/groups?"+query.Encode()), &page); err != nil {
+		err := g.get(ctx, g.at.addTo("/v1/groups?"+query.Encode()), &page)
+		if dropUnknownFilter(err, query) {
+			continue
+		}
+		if err != nil {
 			return nil, err
 		}
 
@@ -194,10 +199,14 @@ func (g *getCommand) readGroups(ctx context.Context, query url.Values) ([]api.Gr
 			all = append(all, group)
 		}
 
-		if page.Next == "" {
+		switch {
+		case page.Next != "":
+			query.Set("cursor", page.Next)
+		case group != query.Get("group") || component != query.Get("component"):
+			return filterGroups(all, group, component)
+		default:
 			return all, nil
 		}
-		query.Set("cursor", page.Next)
 	}
 }
 

@@ -50,7 +50,7 @@ func (r *remote) removeMember(ctx context.Context, name string) error {
 		return usageError(err)
 	}
 	if err != nil {
-		return r.explainOldServer(err)
+		return err
 	}
 
 	var removal api.Removal

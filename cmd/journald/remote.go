@@ -128,7 +128,7 @@ func (r *remote) do(
 	if response.StatusCode < 300 {
 		return response, nil
 	}
-	return nil, r.explainPath(responseError(response))
+	return nil, r.explainOldServer(r.explainPath(responseError(response)))
 }
 
 // explainPath improves the error for an unknown route if --server includes a

@@ -2,7 +2,6 @@ package main
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"maps"
@@ -14,7 +13,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/leadership-journal/journald/internal/api"
-	"github.com/leadership-journal/journald/internal/redact"
 )
 
 const notKnown = "not known"
@@ -49,17 +47,7 @@ func newStatus(r *remote) *cobra.Command {
 
 func (r *remote) status(ctx context.Context) (*api.Status, error) {
 	var status api.Status
-	return &status, r.explainOldServer(r.get(ctx, "/v1/status", &status))
-}
-
-// explainOldServer improves the error for a route that the server lacks.
-func (r *remote) explainOldServer(err error) error {
-	if p, ok := errors.AsType[*problem](err); ok && p.Type == api.ProblemPrefix+"no-route" {
-		return usageError(fmt.Errorf(
-			"journald at %s is too old for this command; upgrade it, or ask another instance with --server",
-			redact.Servers(r.server)))
-	}
-	return err
+	return &status, r.get(ctx, "/v1/status", &status)
 }
 
 func printStatus(p *printer, s *api.Status) error {
