@@ -38,6 +38,6 @@ test-cluster: build ## run the image and the manifests on a cluster of three nod
 		-timeout 30m -exec '$(abspath test/cluster/isolate)' $(TESTFLAGS) ./test/cluster
 
 .PHONY: generate
-generate: build ## write docs/reference from the code, and deploy/kubernetes from the chart
+generate: build ## write docs/reference from the code, the chart's files, and deploy/kubernetes from the chart
 	JOURNALD_PROGRAM='$(abspath bin/journald)' JOURNALD_GENERATE=1 CGO_ENABLED=0 \
 		go test -vet=off -count=1 -run '^TestGenerated' ./test/docs ./test/deploy

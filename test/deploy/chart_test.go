@@ -2,6 +2,9 @@ package deploy_test
 
 import (
 	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
@@ -9,12 +12,28 @@ import (
 	"github.com/stretchr/testify/require"
 	appsv1 "k8s.io/api/apps/v1"
 	rbacv1 "k8s.io/api/rbac/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/yaml"
 
 	"github.com/leadership-journal/journald/internal/testenv/docpage"
 )
 
 const template = "helm template leader-journald " + chart + " -n leader-journald --kube-version 1.25.0 "
+
+// Flux drops a link that leaves the chart, so the chart has copies. The
+// manifests are made from them, so this test comes first.
+func TestGeneratedFilesOfTheChart(t *testing.T) {
+	for name, source := range map[string]string{"alerts.yaml": "prometheus/alerts.yaml", "dashboard.json": "grafana/journald.json"} {
+		text, err := os.ReadFile(root + "deploy/" + source)
+		require.NoError(t, err)
+		docpage.CheckGeneratedFile(t, root+chart+"/files/"+name, string(text))
+	}
+	require.NoError(t, filepath.WalkDir(root+chart, func(path string, entry fs.DirEntry, err error) error {
+		require.NoError(t, err)
+		require.Zero(t, entry.Type()&fs.ModeSymlink, "%s is a link", path)
+		return nil
+	}))
+}
 
 func TestGeneratedManifests(t *testing.T) {
 	const header = "# Generated from " + chart + " by `make generate`. Do not edit.\n"
@@ -96,6 +115,55 @@ serviceAccount: {name: leaders, annotations: {role: reader}}`)
 	require.Equal(t, "HTTPS_PROXY", container.Env[1].Name)
 
 	require.NotContains(t, s.Run(template+"-f values.yaml --set serviceAccount.create=false"), "\nkind: ServiceAccount")
+}
+
+// Argo CD renders as helm template does, with the cluster's --api-versions.
+func TestOpenShiftAssignsTheUser(t *testing.T) {
+	s := newShell(t)
+	const openShift = template + "--api-versions security.openshift.io/v1 -s templates/statefulset.yaml "
+	require.Contains(t, s.Run(template), "runAsUser: 65532")
+	manifest := s.Run(openShift)
+	require.NotRegexp(t, `runAsUser|runAsGroup|fsGroup:`, manifest)
+	require.Contains(t, manifest, "runAsNonRoot: true")
+
+	s.Write("values.yaml", "podSecurityContext: {fsGroup: 1000680000}")
+	require.Contains(t, s.Run(openShift+"-f values.yaml"), "fsGroup: 1000680000\n")
+}
+
+func TestUsualValues(t *testing.T) {
+	s := newShell(t)
+	s.Write("values.yaml", `replicas: 3
+fullnameOverride: leaders
+commonLabels: {team: db, release: a, app.kubernetes.io/instance: other}
+podLabels: {team: pods}
+monitoring: {enabled: true, labels: {release: prometheus}}
+service: {type: LoadBalancer, annotations: {internal: "true"}}
+extraEnvFrom: [{secretRef: {name: proxy}}]
+extraVolumes: [{name: ca, configMap: {name: ca}}]
+extraVolumeMounts: [{name: ca, mountPath: /etc/ca}]
+topologySpreadConstraints: [{maxSkew: 1, topologyKey: zone, whenUnsatisfiable: DoNotSchedule}]`)
+	manifest := s.Run(template + "-f values.yaml")
+	require.Contains(t, manifest, "nats://leaders-0.leaders-peers:6222")
+	require.Contains(t, manifest, "    internal: \"true\"\nspec:\n  type: LoadBalancer\n")
+	for document := range strings.SplitSeq(strings.TrimPrefix(manifest, "---\n"), "---\n") {
+		var object metav1.PartialObjectMetadata
+		_, err := yaml.YAMLToJSONStrict([]byte(document))
+		require.NoError(t, err, "Flux refuses a repeated key")
+		require.NoError(t, yaml.Unmarshal([]byte(document), &object))
+		require.Contains(t, object.Name, "leaders")
+		require.Subset(t, object.Labels, map[string]string{"team": "db", "app.kubernetes.io/instance": "leader-journald"}, object.Kind)
+		require.Equal(t, strings.HasPrefix(object.APIVersion, "monitoring."), object.Labels["release"] == "prometheus", object.Kind)
+	}
+
+	var set appsv1.StatefulSet
+	require.NoError(t, yaml.UnmarshalStrict([]byte(s.Run(template+"-f values.yaml -s templates/statefulset.yaml")), &set))
+	require.Len(t, set.Spec.Selector.MatchLabels, 2, "a selector can't be changed later")
+	require.Equal(t, "pods", set.Spec.Template.Labels["team"])
+	pod := set.Spec.Template.Spec
+	require.Equal(t, "proxy", pod.Containers[0].EnvFrom[0].SecretRef.Name)
+	require.Equal(t, "/etc/ca", pod.Containers[0].VolumeMounts[3].MountPath)
+	require.Equal(t, "ca", pod.Volumes[2].Name)
+	require.Equal(t, "zone", pod.TopologySpreadConstraints[0].TopologyKey)
 }
 
 // rules returns the rules of all roles in a manifest.

@@ -2,6 +2,9 @@
 # raised later, and not lowered.
 replicas: 1
 
+fullnameOverride: "" # of all objects. Default: from the release's name. A new one starts an empty journal
+commonLabels: {} # of all objects and the pods
+
 image:
   repository: leader-journald # without a tag
   tag: "" # default: the chart's appVersion. To pin a digest: TAG@sha256:DIGEST
@@ -35,6 +38,10 @@ serviceAccount:
   name: "" # default: that of the StatefulSet
   annotations: {}
 
+service:
+  type: "" # default: ClusterIP
+  annotations: {}
+
 rbac:
   create: true
 
@@ -54,7 +61,7 @@ monitoring:
 resources:
   requests: {cpu: 100m, memory: 256Mi}
 
-# null removes a key. OpenShift needs that for runAsUser, runAsGroup and fsGroup.
+# null removes a key. On OpenShift the chart leaves out the ids that are 65532.
 podSecurityContext:
   runAsNonRoot: true
   runAsUser: 65532
@@ -68,9 +75,13 @@ securityContext: # of the container
   capabilities: {drop: [ALL]}
 
 extraEnv: [] # entries of the container's env
+extraEnvFrom: []
+extraVolumes: []
+extraVolumeMounts: []
 podLabels: {}
 podAnnotations: {}
 priorityClassName: ""
 nodeSelector: {}
 tolerations: []
 affinity: {} # default: each replica on a node of its own
+topologySpreadConstraints: []

@@ -230,7 +230,9 @@ spec:
         - {name: tmp, emptyDir: {}}
         - {name: config, configMap: {name: leader-journald}}
   volumeClaimTemplates:
-    - metadata: {name: data}
+    - apiVersion: v1
+      kind: PersistentVolumeClaim
+      metadata: {name: data}
       spec:
         accessModes: [ReadWriteOnce]
         resources:

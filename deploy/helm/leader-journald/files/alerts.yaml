@@ -1,1 +1,247 @@
-../../../prometheus/alerts.yaml
+# Alert rules for Prometheus. journald_alerts_active is 1 once a condition has lasted as long as the policy allows, so these
+# rules need no `for`. All instances export the same alerts. The labels namespace and job tell installations apart.
+groups:
+  - name: journald
+    rules:
+      - alert: NoLeader
+        expr: 'max by (namespace, job, group, component) (journald_alerts_active{name="NoLeader"}) > 0'
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.group }}/{{ $labels.component }} has no leader"
+          description: >-
+            A candidate has joined, or the targets show an address, but no candidate holds the term. `journald describe
+            {{ $labels.group }}/{{ $labels.component }}` lists the reason for each candidate.
+      - alert: LockAbandoned
+        expr: 'max by (namespace, job, group, component) (journald_alerts_active{name="LockAbandoned"}) > 0'
+        labels: {severity: warning}
+        annotations:
+          summary: "The lock of {{ $labels.group }}/{{ $labels.component }} lapsed long ago"
+          description: >-
+            It had lapsed long before journald's first look, and nobody has taken it since. Start its service again. If
+            the service is retired, end the election with `journald forget {{ $labels.group }}/{{ $labels.component }}`.
+      - alert: GrantedUnconfirmed
+        expr: 'max by (namespace, job, group, component) (journald_alerts_active{name="GrantedUnconfirmed"}) > 0'
+        labels: {severity: warning}
+        annotations:
+          summary: "The leader of {{ $labels.group }}/{{ $labels.component }} has not confirmed its address"
+          description: >-
+            It was granted the term, but the targets still show the previous leader. Check the holder's log. `journald
+            transfer {{ $labels.group }}/{{ $labels.component }} --reason ...` moves leadership to another candidate.
+      - alert: OverlappingTerms
+        expr: 'max by (namespace, job, group, component) (journald_alerts_active{name="OverlappingTerms"}) > 0'
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.group }}/{{ $labels.component }} may have two leaders"
+          description: >-
+            A grant superseded a term whose end was never reported. `journald history {{ $labels.group }}/{{
+            $labels.component }}` names both holders. Make sure that the older one has stopped.
+      - alert: LeaderFlapping
+        expr: 'max by (namespace, job, group, component) (journald_alerts_active{name="LeaderFlapping"}) > 0'
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.group }}/{{ $labels.component }} changes its leader too often"
+          description: >-
+            More terms than the policy allows began within its window. `journald history {{ $labels.group }}/{{
+            $labels.component }}` shows why each ended. `journald pause {{ $labels.group }} --reason ...` suspends
+            elections and yields by journald.
+      - alert: PublishedDrift
+        expr: 'max by (namespace, job, group, component) (journald_alerts_active{name="PublishedDrift"}) > 0'
+        labels: {severity: warning}
+        annotations:
+          summary: "A target does not show the leader of {{ $labels.group }}/{{ $labels.component }}"
+          description: >-
+            The target has been out of sync for a minute, or others keep changing it. `journald diff {{ $labels.group
+            }}` compares its content with the journal.
+      - alert: LeaderUnpublished
+        expr: 'max by (namespace, job, group, component) (journald_alerts_active{name="LeaderUnpublished"}) > 0'
+        labels: {severity: critical}
+        annotations:
+          summary: "Flink publishes no leader of {{ $labels.group }}/{{ $labels.component }}"
+          description: >-
+            A JobManager holds the lock and renews it, but has not confirmed this component (FLINK-40114). Clients find
+            no leader, and Flink erases entries written by others. Add the plug-in journald-flink to Flink's lib folder,
+            set onErase: reelect, or restart the JobManager. `journald describe {{ $labels.group }}/{{ $labels.component
+            }}` shows the holder of the lock, and since when there is no leader.
+      - alert: YieldIgnored
+        expr: 'max by (namespace, job, group, component) (journald_alerts_active{name="YieldIgnored"}) > 0'
+        labels: {severity: warning}
+        annotations:
+          summary: "The leader of {{ $labels.group }}/{{ $labels.component }} was ordered to yield and still leads"
+          description: >-
+            The agent's onYield hook fails or has no effect. The agent's log has the error. Restart the process, or
+            replace the order with `journald transfer {{ $labels.group }}/{{ $labels.component }} --reason ...`.
+      - alert: JournalHole
+        expr: (journald_applied_sequence offset 1m) > journald_log_last_sequence or resets(journald_log_last_sequence[15m]) > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "The journal has lost records"
+          description: >-
+            {{ $labels.instance }} has applied records that are no longer in the journal, or the journal's newest
+            sequence fell: the storage lost acknowledged writes, or was reset to an older state. Stop relying on the
+            elections of this journal, and restore it. If a record is missing in the middle, or differs from its seal,
+            the process ends, and its log names the sequence. `journald verify` lists all other faults.
+      - alert: SealingStalled
+        expr: delta(journald_checkpoint_sequence[15m]) == 0 and delta(journald_log_last_sequence[15m]) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The journal grows and is not sealed"
+          description: >-
+            The newest checkpoint that {{ $labels.instance }} has seen is older than 15 minutes. Normally one follows
+            within a minute of a new record. Until then a change of the new records would not be detected. The log of
+            the acting instance has the reason.
+      - alert: RecordParked
+        expr: 'max by (namespace, job, instance) (delta(journald_parked_records[1d])) > 0'
+        labels: {severity: warning}
+        annotations:
+          summary: "The journal contains a record that can't be read"
+          description: >-
+            The record is kept and has no effect, so the leaders shown may differ from its writer's intention.
+            /readyz?verbose on {{ $labels.instance }} names the newest such record. If a newer journald wrote it,
+            upgrade this one. Otherwise it was published directly on NATS; the API would have refused it.
+      - alert: ProjectorStale
+        expr: >-
+          max by (namespace, job) (journald_projector_lag_seconds) > 30
+          or (max by (namespace, job) (last_over_time(journald_projector_active[1d]))
+          unless max by (namespace, job) (journald_projector_active) == 1)
+          or absent_over_time(journald_projector_active[1d])
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "The targets fall behind the journal"
+          description: >-
+            An instance has applied no record for 30 s although there are new ones, or no instance acts.
+            `/readyz?verbose` of each instance has the reason. An installation that is no longer scraped raises this
+            alert for a day, and for good if it was the only one.
+      - alert: YieldBlocked
+        expr: 'max by (namespace, job, group, component) (journald_alerts_active{name="YieldBlocked"}) > 0'
+        labels: {severity: critical}
+        annotations:
+          summary: "The leader of {{ $labels.group }}/{{ $labels.component }} fails its checks and can't be replaced"
+          description: >-
+            No other candidate is fit, or the component has reached maxYields. `journald transfer {{ $labels.group }}/{{
+            $labels.component }} --dry-run --reason ...` lists the reason for each candidate.
+      - alert: ObserversSilent
+        expr: 'max by (namespace, job, group, component) (journald_alerts_active{name="ObserversSilent"}) > 0'
+        labels: {severity: critical}
+        annotations:
+          summary: "All agents of {{ $labels.group }} are silent"
+          description: >-
+            All stopped reporting within one staleAfter, which points to a common cause such as the network or the
+            connection to the journal. journald moves no leader for it.
+      - alert: LeaderSilent
+        expr: 'max by (namespace, job, group, component) (journald_alerts_active{name="LeaderSilent"}) > 0'
+        labels: {severity: warning}
+        annotations:
+          summary: "The agent of {{ $labels.group }}/{{ $labels.component }}'s leader is silent"
+          description: >-
+            The health of the leader is unknown. Check the process and its agent.
+      - alert: TargetFailing
+        expr: 'max by (namespace, job, group, component) (journald_alerts_active{name="TargetFailing"}) > 0'
+        labels: {severity: critical}
+        annotations:
+          summary: "A target refuses to show the leader of {{ $labels.group }}/{{ $labels.component }}"
+          description: >-
+            The error is permanent, such as a missing permission. `journald describe {{ $labels.group }}/{{
+            $labels.component }}` has its text.
+      - alert: SoleUnhealthy
+        expr: 'max by (namespace, job, group, component) (journald_alerts_active{name="SoleUnhealthy"}) > 0'
+        labels: {severity: critical}
+        annotations:
+          summary: "The leader of {{ $labels.group }}/{{ $labels.component }} fails its checks"
+          description: >-
+            It was elected because no healthy candidate was available. `journald get candidates {{ $labels.group }} -o
+            wide` lists the candidates.
+      - alert: JournalFilling
+        expr: max by (namespace, job) (journald_log_bytes) > 0.8 * max by (namespace, job) (journald_log_max_bytes > 0)
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The journal is 80 % full"
+          description: >-
+            From 95 % on the API accepts no health reports, from 99 % on no new leader can be elected. Raise nats.maxBytes,
+            and restart.
+      - alert: JournalFull
+        expr: max by (namespace, job) (journald_log_bytes) + 1024 >= 0.99 * max by (namespace, job) (journald_log_max_bytes > 0)
+        labels: {severity: critical}
+        annotations:
+          summary: "The journal is full and refuses changes of leadership"
+          description: >-
+            Leaders go on, but none can be replaced, and the alerts about components may be missing because they can't
+            be stored. Raise nats.maxBytes, and restart the instances one at a time.
+      - alert: MemberAway
+        expr: min by (namespace, job, member) (journald_member_reachable) == 0
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "The member {{ $labels.member }} is away"
+          description: >-
+            At least one instance does not hear it, so the next failure may cost the majority. Start it again, or repair
+            the network. If its machine is lost, take it out with `journald member remove {{ $labels.member }}` and
+            start a new one. `journald status` shows whom each instance hears.
+      - alert: CopiesMissing
+        expr: min by (namespace, job, stream) (journald_copies_reachable - journald_copies_wanted) < 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.stream }} has fewer copies than it should"
+          description: >-
+            A server with a copy is away, or the copy was never made. `journald status` lists the copies. Bring the
+            server back, and in a cluster of three set nats.replicas to 3.
+      - alert: CopyBehind
+        expr: max by (namespace, job, stream, server) (journald_copy_lag) > 100
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The copy of {{ $labels.stream }} on {{ $labels.server }} does not keep up"
+          description: >-
+            It has lacked more than 100 writes for five minutes. That is normal while a new member copies a large
+            journal. Otherwise check the disk and the network of this server, and restart no other one meanwhile.
+      - alert: StreamLeaderless
+        expr: max by (namespace, job, stream) (journald_stream_has_leader) == 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "No NATS server leads {{ $labels.stream }}"
+          description: >-
+            Nothing can be written to it until a majority of the servers with its copies run and reach each other.
+            `journald status` shows which members are away.
+      - alert: LeasesNotRenewable
+        expr: max by (namespace, job) (journald_leases_renewable) == 0
+        labels: {severity: critical}
+        annotations:
+          summary: "No lease can be renewed"
+          description: >-
+            No instance has been able to write a heartbeat for 20 s, which is longer than an election of NATS takes.
+            The leaders of managed elections stop. Bring back a majority of the NATS servers; `journald status` shows
+            which members are away.
+      - alert: NotObserved
+        expr: max by (namespace, job, observer) (journald_observer_blind) > 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "The observer {{ $labels.observer }} can't see its elections"
+          description: >-
+            Their leaders are not known, and NoLeader is not raised for them meanwhile. Check the observed system, and
+            journald's credentials and rights in it. The log of the active instance has the error.
+      - alert: CredentialsUnreadable
+        expr: max by (namespace, job, instance, key) (journald_credentials_unreadable) > 0
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} can't read the files of {{ $labels.key }}"
+          description: >-
+            A new certificate or token may not be in use, and a removed one may still be valid. The next start of this
+            instance will fail. Its log names the file and the fault.
+      - alert: StandbyUnhealthy
+        expr: >-
+          max by (namespace, job, group, candidate) (journald_candidate_health) == 0
+          unless max by (namespace, job, group, candidate) (journald_leader_info)
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The standby {{ $labels.candidate }} of {{ $labels.group }} fails its checks"
+          description: >-
+            It is not fit to take over, so the next failure of a leader may become an outage. `journald get candidates
+            {{ $labels.group }} -o wide` names the checks.

@@ -1,6 +1,7 @@
 {{/* A StatefulSet's name has at most 52 characters. */}}
 {{- define "journald.name" -}}
 {{- $name := ternary .Release.Name (printf "%s-journald" .Release.Name) (contains "journald" .Release.Name) -}}
+{{- $name = .Values.fullnameOverride | default $name -}}
 {{- if not (regexMatch "^[a-z][-a-z0-9]*$" $name) -}}
   {{- fail "the release's name becomes that of a Service: begin it with a letter, and use no dot" -}}
 {{- end -}}
@@ -16,11 +17,29 @@ app.kubernetes.io/name: {{ .Chart.Name }}
 app.kubernetes.io/instance: {{ .Release.Name | quote }}
 {{- end }}
 
+{{/* Takes the root and the labels of a value, which can't replace the selector's. */}}
+{{- define "journald.allLabels" -}}
+{{- include "journald.labels" .root }}
+{{- $more := merge (dict) (.labels | default dict) (.root.Values.commonLabels | default dict) }}
+{{- with omit $more "app.kubernetes.io/name" "app.kubernetes.io/instance" }}{{ toYaml . | nindent 0 }}{{ end }}
+{{- end }}
+
+{{/* OpenShift assigns the user and the group of a pod, and refuses the image's. */}}
+{{- define "journald.podSecurityContext" -}}
+{{- $context := dict -}}
+{{- $isOpenShift := .Capabilities.APIVersions.Has "security.openshift.io/v1" -}}
+{{- range $key, $value := .Values.podSecurityContext -}}
+  {{- $isAssigned := and $isOpenShift (has $key (list "runAsUser" "runAsGroup" "fsGroup")) (eq (int $value) 65532) -}}
+  {{- if not (or $isAssigned (kindIs "invalid" $value)) }}{{ $_ := set $context $key $value }}{{ end -}}
+{{- end -}}
+{{- with $context }}{{ toYaml . }}{{ end -}}
+{{- end }}
+
 {{/* Ends with the labels, so that a caller can add some. */}}
 {{- define "journald.scope" -}}
 namespace: {{ .Release.Namespace | quote }}
 labels:
-  {{- include "journald.labels" . | nindent 2 }}
+  {{- include "journald.allLabels" (dict "root" .) | nindent 2 }}
 {{- end }}
 
 {{- define "journald.scheme" -}}

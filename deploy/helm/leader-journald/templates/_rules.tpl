@@ -59,7 +59,7 @@ metadata:
   namespace: {{ quote . }}
   {{- end }}
   labels:
-    {{- include "journald.labels" $.root | nindent 4 }}
+    {{- include "journald.allLabels" (dict "root" $.root) | nindent 4 }}
 {{- if eq $kind $role }}
 rules:
   {{- $.rules | trim | nindent 2 }}

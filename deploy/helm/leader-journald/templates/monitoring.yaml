@@ -3,8 +3,9 @@ apiVersion: monitoring.coreos.com/v1
 kind: ServiceMonitor
 metadata:
   name: {{ include "journald.name" . }}
-  {{- include "journald.scope" . | nindent 2 }}
-    {{- with .Values.monitoring.labels }}{{ toYaml . | nindent 4 }}{{ end }}
+  namespace: {{ .Release.Namespace | quote }}
+  labels:
+    {{- include "journald.allLabels" (dict "root" . "labels" .Values.monitoring.labels) | nindent 4 }}
 spec:
   selector:
     matchLabels:
@@ -18,8 +19,9 @@ apiVersion: monitoring.coreos.com/v1
 kind: PrometheusRule
 metadata:
   name: {{ include "journald.name" . }}
-  {{- include "journald.scope" . | nindent 2 }}
-    {{- with .Values.monitoring.labels }}{{ toYaml . | nindent 4 }}{{ end }}
+  namespace: {{ .Release.Namespace | quote }}
+  labels:
+    {{- include "journald.allLabels" (dict "root" . "labels" .Values.monitoring.labels) | nindent 4 }}
 spec:
   {{- .Files.Get "files/alerts.yaml" | trim | nindent 2 }}
 ---

@@ -3,7 +3,14 @@ kind: Service
 metadata:
   name: {{ include "journald.name" . }}
   {{- include "journald.scope" . | nindent 2 }}
+  {{- with (.Values.service).annotations }}
+  annotations:
+    {{- toYaml . | nindent 4 }}
+  {{- end }}
 spec:
+  {{- with (.Values.service).type }}
+  type: {{ . }}
+  {{- end }}
   selector:
     {{- include "journald.labels" . | nindent 4 }}
   ports:

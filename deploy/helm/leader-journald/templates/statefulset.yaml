@@ -22,10 +22,7 @@ spec:
   template:
     metadata:
       labels:
-        {{- include "journald.labels" . | nindent 8 }}
-        {{- with omit (.Values.podLabels | default dict) "app.kubernetes.io/name" "app.kubernetes.io/instance" }}
-          {{- toYaml . | nindent 8 }}
-        {{- end }}
+        {{- include "journald.allLabels" (dict "root" . "labels" .Values.podLabels) | nindent 8 }}
       annotations:
         checksum/config: {{ include "journald.config" . | sha256sum }}
         {{- with .Values.podAnnotations }}{{ toYaml . | nindent 8 }}{{ end }}
@@ -34,11 +31,11 @@ spec:
       # The variables of a Service named journald would look like settings.
       enableServiceLinks: false
       terminationGracePeriodSeconds: 60
-      {{- with .Values.podSecurityContext }}
+      {{- with include "journald.podSecurityContext" . }}
       securityContext:
-        {{- toYaml . | nindent 8 }}
+        {{- . | nindent 8 }}
       {{- end }}
-      {{- range $key := list "imagePullSecrets" "priorityClassName" "nodeSelector" "tolerations" "affinity" }}
+      {{- range $key := list "imagePullSecrets" "priorityClassName" "nodeSelector" "tolerations" "affinity" "topologySpreadConstraints" }}
         {{- with get $.Values $key }}{{ dict $key . | toYaml | nindent 6 }}{{ end }}
       {{- end }}
       {{- if and (gt (int .Values.replicas) 1) (not .Values.affinity) }}
@@ -59,6 +56,10 @@ spec:
             - name: POD_NAME
               valueFrom: {fieldRef: {fieldPath: metadata.name}}
             {{- with .Values.extraEnv }}{{ toYaml . | nindent 12 }}{{ end }}
+          {{- with .Values.extraEnvFrom }}
+          envFrom:
+            {{- toYaml . | nindent 12 }}
+          {{- end }}
           ports:
             - {name: http, containerPort: 8086}
             - {name: cluster, containerPort: 6222}
@@ -86,6 +87,7 @@ spec:
             {{- range $i, $secret := .Values.secrets }}
             - {name: secret-{{ $i }}, mountPath: /etc/leader-journald/secrets/{{ $secret }}, readOnly: true}
             {{- end }}
+            {{- with .Values.extraVolumeMounts }}{{ toYaml . | nindent 12 }}{{ end }}
       volumes:
         - {name: tmp, emptyDir: {}}
         - {name: config, configMap: {name: {{ $name }}}}
@@ -95,8 +97,12 @@ spec:
         {{- range $i, $secret := .Values.secrets }}
         - {name: secret-{{ $i }}, secret: {secretName: {{ quote $secret }}}}
         {{- end }}
+        {{- with .Values.extraVolumes }}{{ toYaml . | nindent 8 }}{{ end }}
   volumeClaimTemplates:
-    - metadata: {name: data}
+    {{- /* The API server adds apiVersion and kind, which Argo CD would show as a difference. */}}
+    - apiVersion: v1
+      kind: PersistentVolumeClaim
+      metadata: {name: data}
       spec:
         accessModes: [ReadWriteOnce]
         {{- with .Values.storage.className }}
