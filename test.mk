@@ -17,6 +17,9 @@ PROCESSES := ./test/browser ./test/deploy ./test/flink ./test/docs ./test/audit 
 FAULT_PROCESSES := ./test/outage ./test/crash ./test/interop ./internal/testenv/...
 FAULT_CONCURRENT := ./test/managed
 
+# This floods a server, so it runs alone.
+FLOOD := ./test/limits
+
 # These run Flink, Druid and other Java programs with the jars of java/.
 PLUGINS := ./test/druidha ./test/flinkha ./test/javaclient
 
@@ -27,7 +30,8 @@ BACKENDS := ./cmd/journald/internal/k8sbackend ./cmd/journald/internal/zkbackend
 # Only the tests in CONCURRENT_TESTS start goroutines here.
 SEQUENTIAL := ./scenario ./scenario/incident ./view/... ./replay/... ./config ./journal ./policy \
 	./internal/arch ./internal/blockfile ./internal/errtext ./internal/generate ./internal/jsonscan \
-	./internal/lockrecord ./internal/nearest ./internal/records ./internal/sse ./internal/utc
+	./internal/lockrecord ./internal/nearest ./internal/records ./internal/sse ./internal/utc \
+	./internal/redact ./internal/utf8text ./internal/yamltext
 CONCURRENT_TESTS := '^Test(ConcurrentHash|ScenariosOfTheProject|EachFast|ReadEnds.*|SourceErrorAndPartialSummary)$$' \
 	./view ./scenario ./replay/export ./replay/verify
 
@@ -36,7 +40,7 @@ BENCHMARKS := ./test/handover ./test/heartbeats ./test/observe
 
 CONCURRENT = ./journal/natslog ./adapters/k8s ./cmd/journald ./server ./adapters/zk ./projector \
 	$$(go list ./... | grep -vxF "$$(go list $(PROCESSES) $(PLUGINS) $(BACKENDS) $(SEQUENTIAL) \
-		$(FAULT_PROCESSES) $(FAULT_CONCURRENT) $(BENCHMARKS))")
+		$(FAULT_PROCESSES) $(FAULT_CONCURRENT) $(FLOOD) $(BENCHMARKS))")
 
 # test/bulk.txt and test/faults.txt list single tests of these packages that run apart.
 packages_in = $(shell awk '/^\./ {print $$1}' $(1) | uniq)
@@ -97,6 +101,7 @@ test-sequential:
 test-faults: testenv build elector ## run the tests with long outages, kills and freezes
 	@failed=0; \
 	$(PLAINTEST) -p 2 $(FAULT_PROCESSES) || failed=1; \
+	$(PLAINTEST) $(FLOOD) || failed=1; \
 	$(GOTEST) $(RACE) $(FAULT_CONCURRENT) || failed=1; \
 	$(GOTEST) -p 1 $(RACE) $(call listed_in,test/faults.txt) || failed=1; \
 	exit $$failed

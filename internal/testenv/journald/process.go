@@ -252,6 +252,17 @@ func (p *Process) Terminate(within time.Duration) time.Duration {
 // other than Linux.
 func (p *Process) Resident() uint64 {
 	p.tb.Helper()
+	return p.memory("VmRSS:")
+}
+
+// PeakResident returns the largest value that Resident has had.
+func (p *Process) PeakResident() uint64 {
+	p.tb.Helper()
+	return p.memory("VmHWM:")
+}
+
+func (p *Process) memory(field string) uint64 {
+	p.tb.Helper()
 	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", p.cmd.Process.Pid))
 	if errors.Is(err, os.ErrNotExist) {
 		return 0
@@ -259,7 +270,7 @@ func (p *Process) Resident() uint64 {
 
 	var kib uint64
 	if err == nil {
-		_, rest, _ := strings.Cut(string(text), "VmRSS:")
+		_, rest, _ := strings.Cut(string(text), field)
 		_, err = fmt.Sscan(rest, &kib)
 	}
 	if err != nil {
