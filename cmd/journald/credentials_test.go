@@ -81,7 +81,7 @@ func TestRotationCostsNoLease(t *testing.T) {
 			require.True(t, strings.HasSuffix(string(hooks), "lead\n"), "%s", hooks)
 
 			// Only an agent that has connected again can report this.
-			require.NoError(t, os.Remove(disk))
+			require.NoError(t, os.Rename(disk, disk+".gone"))
 			require.Eventually(t, func() bool { return strings.Contains(n.run("get", "candidates", "g", "-o", "json").out, disk) },
 				time.Minute, 10*time.Millisecond, n.log)
 			r := agent.end(errTerminated)
