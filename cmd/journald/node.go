@@ -302,7 +302,6 @@ func (n *node) run(ctx context.Context) error {
 		return n.server.Serve(ctx, n.listener)
 	})
 	serving.start("journald needs a restart", n.awaitCluster)
-	serving.start("limiting the heap failed", n.process.limitHeap)
 	serving.start("limiting the memory failed", n.process.limitMemory)
 	if n.sessionKey != nil {
 		replicas := n.log.Replicas()

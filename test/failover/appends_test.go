@@ -18,7 +18,7 @@ import (
 // The baseline is the same text as a message of a stream with three replicas that journald does not read.
 func BenchmarkAppendInACluster(b *testing.B) {
 	const events, callers, components = 40_000, 256, 100
-	members := startCluster(b, "", "--nats-listen=127.0.0.1:0")
+	members := startCluster(b, "", "--nats-listen", "127.0.0.1:0")
 	first := members[0]
 	lead(b, first, components)
 	js := connect(b, first.NATS())

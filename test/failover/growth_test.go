@@ -146,7 +146,7 @@ func BenchmarkManyComponents(b *testing.B) {
 // from that server. Its baseline is a consumer that drops the messages.
 func BenchmarkManyRecords(b *testing.B) {
 	const records, components = 1_300_000, 100
-	args := append(serveArgs(b, largeStore), "--instance=a", "--nats-listen=127.0.0.1:0")
+	args := append(serveArgs(b, largeStore), "--instance=a", "--nats-listen", "127.0.0.1:0")
 	p := bin.Start(b, args...)
 	lead(b, p, components)
 	fill(b, p, records, func(i int) string { return confirmText(i%components, 2+i/components) })

@@ -139,7 +139,7 @@ func reportHealth(all *candidates, others, rate int) {
 // BenchmarkIdleCandidates measures the share of a core that the server needs for 500 candidates with the
 // default lease, each of which leads one component. The baseline is the server without them.
 func BenchmarkIdleCandidates(b *testing.B) {
-	const measured = 15 * time.Second
+	const measured = 10 * time.Second
 	p := bin.Start(b, serveArgs(b, "defaults: {policy: {election: managed}}")...)
 	share := func() float64 {
 		sleep.For(b.Context(), 5*time.Second)
