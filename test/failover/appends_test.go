@@ -24,7 +24,7 @@ func BenchmarkAppendInACluster(b *testing.B) {
 	js := connect(b, first.NATS())
 	_, err := js.CreateStream(b.Context(), jetstream.StreamConfig{Name: "RAW", Subjects: []string{"raw.>"}, Replicas: 3, MaxBytes: 32 << 20})
 	require.NoError(b, err)
-	l, err := stream.Open(b.Context(), stream.Options{URL: first.NATS(), Existing: true, MaxBytes: 1 << 30})
+	l, err := stream.Open(b.Context(), stream.Options{URL: first.NATS(), Existing: true})
 	require.NoError(b, err)
 	defer func() { require.NoError(b, l.Close(b.Context())) }()
 
