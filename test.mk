@@ -36,7 +36,7 @@ CONCURRENT_TESTS := '^Test(ConcurrentHash|ScenariosOfTheProject|EachFast|ReadEnd
 	./view ./scenario ./replay/export ./replay/verify
 
 # These have only benchmarks, or tests for make interop.
-BENCHMARKS := ./test/handover ./test/heartbeats ./test/observe
+BENCHMARKS := ./test/failover ./test/handover ./test/heartbeats ./test/observe
 
 CONCURRENT = ./journal/natslog ./adapters/k8s ./cmd/journald ./server ./adapters/zk ./projector \
 	$$(go list ./... | grep -vxF "$$(go list $(PROCESSES) $(PLUGINS) $(BACKENDS) $(SEQUENTIAL) \

@@ -131,3 +131,56 @@ func TestTeamsOverNATS(t *testing.T) {
 	_, err = b.PublishMsg(ctx, ofB)
 	require.ErrorContains(t, err, "something else")
 }
+
+// TestTeamsAreSeparateOnEverySubject has team A send a copy of each of B's events first, with the
+// same id, to every subject of the manual, for its own group and for B's. Each of B's events must
+// count, B's group must have no record of A, and A must get none of B's texts.
+func TestTeamsAreSeparateOnEverySubject(t *testing.T) {
+	n, ctx := prepareNATSTest(t), natsContext(t)
+	// With a pattern, the NATS server lets all subjects through, and the gateway must refuse them.
+	n.replace(t, "journald.yaml", `publisher, to: ["token:noisy", "token:nosy", "token:team"], groups: [sh*]`,
+		`admin, to: ["token:team"], groups: [she*]`)
+	n.start(t, "--nats-listen", "127.0.0.1:0")
+	n.nats = n.natsURL()
+	a, b := n.connect("team").Conn(), n.connect("publisher")
+	replies, err := a.SubscribeSync("_INBOX.a")
+	require.NoError(t, err)
+	rights := documentedSubjects(t)
+
+	kinds := []string{"join", "grant", "confirm", "ready", "health", "release", "revoke", "leave"}
+	for _, kind := range kinds {
+		subject := journal.Subject("shop", "web", kind)
+		if kind == "join" || kind == "health" || kind == "leave" {
+			subject = journal.Subject("shop", "", kind)
+		}
+		event := ownEvent(subject, "secret")
+		for _, group := range []string{"shed", "shop"} {
+			copied := strings.NewReplacer(`"shop`, `"`+group, `secret"`, `other"`).Replace(string(event.Data))
+			names := strings.NewReplacer("GROUP", group, "COMPONENT", "web", "IDENTITY", "token:publisher", "*", "x", ">", "shop.web")
+			for _, right := range rights {
+				require.NoError(t, a.PublishRequest(names.Replace(right.subject), replies.Subject, []byte(copied)))
+			}
+		}
+		own := nats.NewMsg(strings.Replace(subject, ".shop.", ".shed.", 1))
+		own.Data = []byte(strings.NewReplacer(`"shop`, `"shed`, `secret"`, `other"`).Replace(string(event.Data)))
+		_, err = a.RequestMsgWithContext(ctx, own)
+		require.NoError(t, err)
+
+		ack, err := b.PublishMsg(ctx, event)
+		require.NoError(t, err, kind)
+		require.False(t, ack.Duplicate, kind)
+	}
+
+	require.Contains(t, n.must("get", "events", "shed", "-o", "jsonl"), `"principal":"token:team"`)
+	ofB := n.must("get", "events", "shop", "-o", "jsonl")
+	require.NotContains(t, ofB, "token:team")
+	require.Equal(t, len(kinds), strings.Count(ofB, `"principal":"token:publisher"`))
+	count, _, err := replies.Pending()
+	require.NoError(t, err)
+	require.NotZero(t, count)
+	for range count {
+		reply, err := replies.NextMsgWithContext(ctx)
+		require.NoError(t, err)
+		require.NotContains(t, string(reply.Data), "secret")
+	}
+}
