@@ -132,7 +132,8 @@ func (d *decider) successorForBalance() (next *Candidate) {
 	}
 	for _, k := range c.candidates {
 		mayTakeOver := k != holder && k.Priority >= holder.Priority && d.isAlive(k) && g.isFitForTransfer(c, k, d.now)
-		if mayTakeOver && (next == nil || g.compareLoads(k, next) < 0) {
+		// One that yields is about to be held down, and a transfer may be meant to drain it.
+		if mayTakeOver && !g.IsYielding(k.Name) && (next == nil || g.compareLoads(k, next) < 0) {
 			next = k
 		}
 	}

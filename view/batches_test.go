@@ -240,6 +240,16 @@ func TestBalanceMovesOneComponentAtATime(t *testing.T) {
 	require.Empty(t, f.decide(), "until the holder has released")
 }
 
+func TestBalanceGivesNothingToOneThatYields(t *testing.T) {
+	f := newFleet(t, 10, policy.Even)
+	f.join("a", "b")
+	f.settle(nothing)
+	drained := f.view.Group("g").Components["c0000"].Term.Candidate
+	f.append("g", "c0000", "operator/alice", &journal.Transfer{Order: newOrder()})
+	require.Equal(t, 1, f.settle(nothing).yields)
+	require.Equal(t, 4, f.loads()[drained])
+}
+
 // TestBatchedDecisionIsStillDue checks rule CurrentDecision: whatever is stored before a
 // batch, the rules still make each of its decisions that counts.
 func TestBatchedDecisionIsStillDue(t *testing.T) {

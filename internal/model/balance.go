@@ -39,6 +39,15 @@ func (m *Model) moveDue(c *component) *candidate {
 	return next
 }
 
+func (m *Model) isYielding(k *candidate) bool {
+	for _, c := range m.components {
+		if t := c.term; t != nil && t.Candidate == k.name && t.yield != nil {
+			return true
+		}
+	}
+	return false
+}
+
 // lighterCandidate returns the candidate with the lowest load that could take a component, if
 // the leader's load exceeds its own by two.
 func (m *Model) lighterCandidate(c *component) *candidate {
@@ -48,7 +57,7 @@ func (m *Model) lighterCandidate(c *component) *candidate {
 	}
 	holder := m.candidate(t.Candidate)
 	others := slices.DeleteFunc(m.aliveCandidates(m.successors(c, &transfer{})), func(k *candidate) bool {
-		return k.priority < holder.priority || m.load(k)+2 > m.load(holder)
+		return k.priority < holder.priority || m.load(k)+2 > m.load(holder) || m.isYielding(k)
 	})
 	if len(others) == 0 || !m.isAlive(holder) || m.isFailing(holder) {
 		return nil
