@@ -150,6 +150,9 @@ func (w *writer) Before(other *writer) bool {
 func (c *Core) objectChanged(o Object) {
 	w := c.wakeWriter(o)
 	w.hasChange = true
+	if w.document == nil {
+		w.retryAt = time.Time{} // it has never written, so it only waits for a confirmation
+	}
 	if w.state == writerQueued {
 		c.writerQueues[o.Target].Update(w)
 	}

@@ -88,7 +88,7 @@ func TestShardsAreSpreadInBatches(t *testing.T) {
 	require.Contains(t, s.must("replay", "g/shard-0"), "yielded")
 	require.Contains(t, oneLine(s.must("why", "g/shard-0")), "(yielded), and granted leadership to b")
 	s.awaitText("/metrics", `component="shard-0",group="g",reason="yielded"} 1`)
-	s.must("verify")
+	require.Eventually(t, func() bool { return s.run("verify").code == 0 }, time.Minute, 100*time.Millisecond, "once the bucket has followed")
 
 	// A stream of standings leaves out the terms that stay as they are.
 	request, err := http.NewRequestWithContext(t.Context(), http.MethodGet, s.url+"/v1/groups/g/candidates/b/watch", nil)
