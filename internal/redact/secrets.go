@@ -53,7 +53,8 @@ const argument = `(?:"[^"]*"|'[^']*'|[^\s"'])+`
 //nolint:gochecknoglobals // never changed
 var passwordPatterns = []*regexp.Regexp{
 	// Authorization: Bearer x, and other credentials in HTTP headers.
-	regexp.MustCompile(`(?i)(\b(?:bearer|basic)\s+|\bauthorization: *(?:token|apikey|negotiate) +)[\w.~+/=-]{6,}`),
+	regexp.MustCompile(`(?i)(\bauthorization: *(?:bearer|basic|token|apikey|negotiate) +)[\w.~+/=-]+`),
+	regexp.MustCompile(`(?i)(\b(?:bearer|basic)\s+)[\w.~+/=-]{6,}`),
 	regexp.MustCompile(`(?i)(\bcookie: *)[\w.-]+=[^\r\n"']*`),
 
 	// password=x, "token": "x", DB_PASS=x and --api-key x.

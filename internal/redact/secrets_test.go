@@ -52,6 +52,7 @@ func TestPasswordsInOutput(t *testing.T) {
 		"ALTER USER a IDENTIFIED BY 'a secret';":  "ALTER USER a IDENTIFIED BY ***;",
 		"< Set-Cookie: id=secret; Path=/\nnext":   "< Set-Cookie: ***\nnext",
 		"Authorization: Token secret":             "Authorization: Token ***",
+		"Authorization: Basic YTpi":               "Authorization: Basic ***",
 	} {
 		require.Equal(t, want, redact.Secrets(text))
 		require.Equal(t, want, redact.Secrets(want), "a second call changes nothing")
