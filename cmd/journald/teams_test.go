@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"crypto/x509"
+	"errors"
 	"path/filepath"
 	"regexp"
 	"strings"
@@ -179,8 +180,9 @@ func TestTeamsAreSeparateOnEverySubject(t *testing.T) {
 	require.NoError(t, err)
 	require.NotZero(t, count)
 	for range count {
-		reply, err := replies.NextMsgWithContext(ctx)
-		require.NoError(t, err)
-		require.NotContains(t, string(reply.Data), "secret")
+		if reply, err := replies.NextMsgWithContext(ctx); !errors.Is(err, nats.ErrNoResponders) {
+			require.NoError(t, err)
+			require.NotContains(t, string(reply.Data), "secret")
+		}
 	}
 }

@@ -124,7 +124,7 @@ func newWhoami(r *remote) *cobra.Command {
 					"the server has no identities: everybody may do everything"))
 			case id.Name == "":
 				return negativeAnswer(errors.New(
-					"no credentials were sent; set --token-file or --cert-file"))
+					"no credentials were sent; set --token-file, or a --cert-file from an authority that the server trusts"))
 			}
 
 			for _, name := range append([]string{id.Name}, id.Aliases...) {

@@ -48,7 +48,7 @@ await step(other, "a team sees its own group, live and in the past", async () =>
   await other.setExtraHTTPHeaders(team);
   const { sequence } = await (await fetch(server + "/v1/groups", { headers: admin })).json();
   for (const address of ["/?at=seq:" + sequence, "/?view=timeline", "/"]) {
-    await other.goto(address);
+    await other.goto(server + address);
     await other.locator("main:not([aria-busy])").getByText("shop").first().waitFor();
     assert.doesNotMatch(await other.locator("main").innerText(), /\bother\b|can't be shown/);
   }
