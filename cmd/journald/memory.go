@@ -9,9 +9,10 @@ import (
 )
 
 const (
-	// leastMemoryLimit keeps a server with a small view below 300 MB, its program
-	// included.
-	leastMemoryLimit = 200 << 20
+	// tightMemoryLimit keeps a server with a small view below 300 MB, its program
+	// included. Near it, a replay takes half as much processor time again. So it is
+	// only for servers that limit their identities.
+	tightMemoryLimit, looseMemoryLimit = 200 << 20, 512 << 20
 
 	// largeHeap is the live heap from which the buffers of NATS matter little,
 	// and further collections cost much.
@@ -24,7 +25,7 @@ const (
 // NATS keeps blocks of the journal and the buffers of large messages until up to
 // three collections have passed without their use. They count as live, which
 // delays the next collection, and so more of them pile up.
-func (p *process) limitMemory(ctx context.Context) error {
+func (p *process) limitMemory(ctx context.Context, least uint64) error {
 	if !p.isMain || p.env("GOMEMLIMIT") != "" || p.env("GOGC") != "" {
 		<-ctx.Done()
 		return nil
@@ -37,7 +38,7 @@ func (p *process) limitMemory(ctx context.Context) error {
 		switch {
 		case live > largeHeap:
 			needed = live
-		case memoryLimit(live, live, besideHeap) > leastMemoryLimit && live > needed+needed/4:
+		case memoryLimit(live, live, besideHeap) > least && live > needed+needed/4:
 			// Before a small server grows, find out whether it has to.
 			for range 3 {
 				runtime.GC()
@@ -46,7 +47,7 @@ func (p *process) limitMemory(ctx context.Context) error {
 			needed = live
 		}
 		needed = min(needed, live)
-		debug.SetMemoryLimit(memoryLimit(needed, live, besideHeap))
+		debug.SetMemoryLimit(int64(max(least, memoryLimit(needed, live, besideHeap)))) //nolint:gosec // far below 2^63
 
 		select {
 		case <-nextCollection():
@@ -58,8 +59,8 @@ func (p *process) limitMemory(ctx context.Context) error {
 
 // memoryLimit leaves a third of the needed heap as room, and always some beyond
 // the live one, so that the collector never runs nonstop.
-func memoryLimit(needed, live, besideHeap uint64) int64 {
-	return int64(max(leastMemoryLimit, besideHeap+max(needed+needed/3, live+live/8))) //nolint:gosec // far below 2^63
+func memoryLimit(needed, live, besideHeap uint64) uint64 {
+	return besideHeap + max(needed+needed/3, live+live/8)
 }
 
 // measureMemory returns the live heap, and the runtime's other memory.

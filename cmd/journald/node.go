@@ -297,12 +297,17 @@ func (n *node) run(ctx context.Context) error {
 	archiving.start("storing snapshots and checkpoints failed", n.keeper.Run)
 	archiving.start("the journal can't be trusted", n.checkSeals)
 
+	leastMemory := uint64(looseMemoryLimit)
+	if len(n.effective.Auth.Limits) > 0 {
+		leastMemory = tightMemoryLimit
+	}
+
 	serving := newTaskGroup(ctx)
 	serving.start("the HTTP API failed", func(ctx context.Context) error {
 		return n.server.Serve(ctx, n.listener)
 	})
 	serving.start("journald needs a restart", n.awaitCluster)
-	serving.start("limiting the memory failed", n.process.limitMemory)
+	serving.start("limiting the memory failed", func(ctx context.Context) error { return n.process.limitMemory(ctx, leastMemory) })
 	if n.sessionKey != nil {
 		replicas := n.log.Replicas()
 		serving.start("sharing the key of the sessions failed", func(ctx context.Context) error {
