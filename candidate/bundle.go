@@ -21,7 +21,7 @@ const (
 	// From gatherFrom components on, a candidate sends only bundles. Its terms begin and end together, so a bundle
 	// waits for gatherTime after each new event. The server stores a few events as slowly as hundreds.
 	gatherFrom = 32
-	gatherTime     = time.Millisecond
+	gatherTime = time.Millisecond
 )
 
 // bundler sends the confirmations and releases of many terms in few requests. A request
