@@ -194,6 +194,19 @@ func TestRenewalStoredLateDuringARestart(t *testing.T) {
 	})
 }
 
+func TestSlowClockDatesNoTerm(t *testing.T) {
+	play(t, "that is found in a list", func(s scene) {
+		acquired, slow := time.Now(), time.Now().Add(-3*time.Minute)
+		s.write("lock", heldBy("b", slow, slow))
+		s.start()
+		s.write("lock", heldBy("b", slow, time.Now().Add(-3*time.Minute)))
+		s.requireState("leases/lock", "b leads")
+		s.j.Read(func(v *view.View) {
+			require.WithinDuration(s, acquired, v.Group("default").Components["leases/lock"].Term.Since, time.Second)
+		})
+	})
+}
+
 func TestWriteThatIsNoRenewal(t *testing.T) {
 	for name, change := range map[string]func(*coordinationv1.LeaseSpec){
 		"without acquireTime": func(l *coordinationv1.LeaseSpec) { l.AcquireTime = nil },

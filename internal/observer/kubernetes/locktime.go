@@ -234,8 +234,13 @@ func (l *lock) acquiredAt(next *lockrecord.Record, written time.Time, d delivery
 		return written
 	case sameTerm:
 		// The term began before the previous version of the lock, so the last
-		// renewal is not a lower bound for its start.
-		return parseAndClampTime(next.Acquired, time.Time{}, written)
+		// renewal is not a lower bound for its start. A write that another clock has
+		// dated shows how wrong the holder's is.
+		var skew time.Duration
+		if stated, ok := lockrecord.ParseTime(next.Renewed); ok && (d.mode == liveEvent || !d.stamp.IsZero()) {
+			skew = written.Sub(stated)
+		}
+		return parseAndClampTime(next.Acquired, time.Time{}, written.Add(-skew)).Add(skew)
 	}
 	return parseAndClampTime(next.Acquired, l.renewedAt, written)
 }
