@@ -136,6 +136,7 @@ func (m *Member) Start(ctx context.Context) (err error) {
 	m.every(lifetime, pingInterval, (&copyCheck{Member: m, joinedAt: m.peers.lastPing()}).step)
 	if !m.opts.Log.Importing {
 		m.every(lifetime, time.Second, (&replication{Member: m}).step)
+		m.every(lifetime, time.Second, (&placement{Member: m}).step)
 	}
 	return nil
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/nats-io/nats.go/jetstream"
 
+	"github.com/leadership-journal/journald/internal/natsconn"
 	"github.com/leadership-journal/journald/internal/natsserver"
 	"github.com/leadership-journal/journald/journal/natslog"
 )
@@ -81,4 +82,39 @@ func (r *replication) raise(ctx context.Context, name string, replicas int) (had
 		}
 	}
 	return had, err
+}
+
+// placementPatience is the time that NATS gets to assign a missing copy.
+const placementPatience = 10 * time.Second
+
+// placement makes NATS assign the copies that a removal has left without a
+// member. NATS does that only when a member joins for the first time, and when
+// the cluster gets a new leader. So a replacement that was down during the
+// removal would stay empty, unless the leader steps down.
+type placement struct {
+	*Member
+	lackingSince time.Time
+}
+
+func (p *placement) step(ctx context.Context) error {
+	meta := p.meta()
+	var group string
+	if meta.Leader == natsconn.PeerID(p.name) {
+		var err error
+		if group, err = p.GroupOf(natslog.Name); err != nil {
+			return err
+		}
+	}
+
+	copies := len(p.Groups(natsserver.JournalAccount)[group].Peers)
+	switch {
+	case copies == 0 || copies >= min(p.opts.Log.Replicas, p.peers.countHeard(meta.Peers)):
+		p.lackingSince = time.Time{}
+	case p.lackingSince.IsZero():
+		p.lackingSince = time.Now()
+	case time.Since(p.lackingSince) > placementPatience:
+		p.logger.InfoContext(ctx, "a member has no copy of the journal, so the cluster elects a leader that assigns one", "copies", copies)
+		p.StepDown(natsserver.MetaGroup)
+	}
+	return nil
 }

@@ -9,6 +9,7 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"slices"
 	"syscall"
 	"testing"
 	"time"
@@ -79,6 +80,32 @@ func TestReplacement(t *testing.T) {
 				j.startAndCrash(fresh)
 			})
 			j.survives(others[1])
+		})
+	})
+
+	t.Run("new-and-down", func(t *testing.T) {
+		withJournald(t, setup{size: 3, growsTo: 4}, func(j *journald) {
+			dead, fresh := j.pick(journal), j.hosts[3]
+			others := j.peers(dead)
+			j.change("the new member is down during the removal", func() {
+				j.stop(syscall.SIGKILL, dead)
+				j.members = []*host{others[0], others[1], fresh}
+				j.start(fresh)
+				isListed := func(asReachable bool) bool {
+					var status api.Status
+					_, body := j.get(others[0], "/v1/status")
+					return json.Unmarshal(body, &status) == nil && slices.ContainsFunc(status.Members, func(m api.Member) bool {
+						return m.Name == fresh.name && m.Reachable == asReachable && (m.Version != "" || !asReachable)
+					})
+				}
+				j.await("the new member has joined", func() bool { return isListed(true) })
+				j.stop(syscall.SIGKILL, fresh)
+				j.await("the new member is away", func() bool { return isListed(false) })
+				j.await("the dead member is removed", func() bool {
+					code, _ := j.ask(others[0], "admin", "member", "remove", dead.name)
+					return code == 0
+				})
+			})
 		})
 	})
 }
