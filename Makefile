@@ -91,7 +91,7 @@ types: $(NODE_PACKAGES) ## check the types of the web page's scripts
 .PHONY: lint
 lint: compat types ## check style, types, layers and formatting, and that go.mod is tidy
 	$(LINTER) run ./...
-	GOOS=windows "$$($(subst tool -,tool -n -,$(LINTER)))" run ./internal/disk ./internal/program
+	GOOS=windows "$$($(subst tool -,tool -n -,$(LINTER)))" run ./internal/lib/disk ./internal/lib/program
 	go mod tidy -diff
 	go -C tools/release mod tidy -diff
 	go -C test/chaos/cmd/locker mod tidy -diff

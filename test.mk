@@ -29,9 +29,9 @@ BACKENDS := ./cmd/journald/internal/k8sbackend ./cmd/journald/internal/zkbackend
 
 # Only the tests in CONCURRENT_TESTS start goroutines here.
 SEQUENTIAL := ./scenario ./scenario/incident ./view/... ./replay/... ./config ./journal ./policy \
-	./internal/arch ./internal/blockfile ./internal/errtext ./internal/generate ./internal/jsonscan \
-	./internal/lockrecord ./internal/nearest ./internal/records ./internal/sse ./internal/utc \
-	./internal/redact ./internal/utf8text ./internal/yamltext
+	./test/arch ./internal/nats/blockfile ./internal/lib/errtext ./internal/sim/generate ./internal/lib/jsonscan \
+	./internal/wire/lockrecord ./internal/lib/nearest ./internal/history/records ./internal/lib/sse ./internal/lib/utc \
+	./internal/lib/redact ./internal/lib/utf8text ./internal/lib/yamltext
 CONCURRENT_TESTS := '^Test(ConcurrentHash|ScenariosOfTheProject|EachFast|ReadEnds.*|SourceErrorAndPartialSummary)$$' \
 	./view ./scenario ./replay/export ./replay/verify
 

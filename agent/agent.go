@@ -11,8 +11,8 @@ import (
 
 	"github.com/leadership-journal/journald/candidate"
 	"github.com/leadership-journal/journald/client"
-	"github.com/leadership-journal/journald/internal/errtext"
-	"github.com/leadership-journal/journald/internal/retry"
+	"github.com/leadership-journal/journald/internal/lib/errtext"
+	"github.com/leadership-journal/journald/internal/lib/retry"
 )
 
 // Options configure an [Agent]: the options of its candidate, and the hooks

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/leadership-journal/journald/health"
-	"github.com/leadership-journal/journald/internal/errtext"
+	"github.com/leadership-journal/journald/internal/lib/errtext"
 )
 
 // settingsByKind returns the names of the settings that each kind of check has.

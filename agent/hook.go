@@ -15,8 +15,8 @@ import (
 
 	"github.com/go-json-experiment/json"
 
-	"github.com/leadership-journal/journald/internal/program"
-	"github.com/leadership-journal/journald/internal/redact"
+	"github.com/leadership-journal/journald/internal/lib/program"
+	"github.com/leadership-journal/journald/internal/lib/redact"
 )
 
 // Notice tells the process behind an agent about a change of its leadership. It

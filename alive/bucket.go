@@ -10,7 +10,7 @@ import (
 	"github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"
 
-	"github.com/leadership-journal/journald/internal/natsconn"
+	"github.com/leadership-journal/journald/internal/nats/natsconn"
 )
 
 const (

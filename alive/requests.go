@@ -9,7 +9,7 @@ import (
 
 	"github.com/nats-io/nats.go"
 
-	"github.com/leadership-journal/journald/internal/sleep"
+	"github.com/leadership-journal/journald/internal/lib/sleep"
 )
 
 // batchInterval is the minimum time between two batches.

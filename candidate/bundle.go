@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/leadership-journal/journald/client"
-	"github.com/leadership-journal/journald/internal/sleep"
+	"github.com/leadership-journal/journald/internal/lib/sleep"
 	"github.com/leadership-journal/journald/journal"
 )
 

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/leadership-journal/journald/client"
-	"github.com/leadership-journal/journald/internal/retry"
+	"github.com/leadership-journal/journald/internal/lib/retry"
 	"github.com/leadership-journal/journald/journal"
 )
 

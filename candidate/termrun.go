@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"github.com/leadership-journal/journald/client"
-	"github.com/leadership-journal/journald/internal/errtext"
-	"github.com/leadership-journal/journald/internal/sleep"
+	"github.com/leadership-journal/journald/internal/lib/errtext"
+	"github.com/leadership-journal/journald/internal/lib/sleep"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/view"
 )

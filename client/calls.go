@@ -9,7 +9,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/leadership-journal/journald/internal/sleep"
+	"github.com/leadership-journal/journald/internal/lib/sleep"
 )
 
 var errClosed = errors.New("the client is closed; open another one")

@@ -18,8 +18,8 @@ import (
 
 	"github.com/leadership-journal/journald/alive"
 	"github.com/leadership-journal/journald/internal/api"
-	"github.com/leadership-journal/journald/internal/tlsfile"
-	"github.com/leadership-journal/journald/internal/tokenfile"
+	"github.com/leadership-journal/journald/internal/lib/tlsfile"
+	"github.com/leadership-journal/journald/internal/lib/tokenfile"
 	"github.com/leadership-journal/journald/journal"
 )
 

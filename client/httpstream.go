@@ -13,8 +13,8 @@ import (
 	"github.com/go-json-experiment/json"
 
 	"github.com/leadership-journal/journald/internal/api"
-	"github.com/leadership-journal/journald/internal/redact"
-	"github.com/leadership-journal/journald/internal/sse"
+	"github.com/leadership-journal/journald/internal/lib/redact"
+	"github.com/leadership-journal/journald/internal/lib/sse"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/view/standing"
 )

@@ -17,8 +17,8 @@ import (
 	"github.com/nats-io/nats.go"
 
 	"github.com/leadership-journal/journald/alive"
-	"github.com/leadership-journal/journald/internal/rejoin"
-	"github.com/leadership-journal/journald/internal/tokenfile"
+	"github.com/leadership-journal/journald/internal/api/rejoin"
+	"github.com/leadership-journal/journald/internal/lib/tokenfile"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/journal/natslog"
 	"github.com/leadership-journal/journald/replay/seal"

@@ -7,7 +7,7 @@ import (
 	"net/url"
 
 	"github.com/leadership-journal/journald/alive"
-	"github.com/leadership-journal/journald/internal/natsapi"
+	"github.com/leadership-journal/journald/internal/nats/natsapi"
 	"github.com/leadership-journal/journald/journal/natslog"
 )
 

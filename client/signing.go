@@ -4,7 +4,7 @@ import (
 	"context"
 	"fmt"
 
-	"github.com/leadership-journal/journald/internal/keyfile"
+	"github.com/leadership-journal/journald/internal/access/keyfile"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/replay/seal"
 )

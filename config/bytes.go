@@ -1,6 +1,6 @@
 package config
 
-import "github.com/leadership-journal/journald/internal/size"
+import "github.com/leadership-journal/journald/internal/lib/size"
 
 // Bytes is a size in bytes. As text it may have a unit, such as 10GiB, 500MB or
 // 1048576.

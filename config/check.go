@@ -12,7 +12,7 @@ import (
 	"time"
 	"unicode"
 
-	"github.com/leadership-journal/journald/internal/errtext"
+	"github.com/leadership-journal/journald/internal/lib/errtext"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/policy"
 )

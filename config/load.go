@@ -14,8 +14,8 @@ import (
 	"github.com/goccy/go-yaml/ast"
 	"github.com/goccy/go-yaml/parser"
 
-	"github.com/leadership-journal/journald/internal/utf8text"
-	"github.com/leadership-journal/journald/internal/yamltext"
+	"github.com/leadership-journal/journald/internal/lib/utf8text"
+	"github.com/leadership-journal/journald/internal/lib/yamltext"
 	"github.com/leadership-journal/journald/journal"
 )
 

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/leadership-journal/journald/internal/redact"
+	"github.com/leadership-journal/journald/internal/lib/redact"
 )
 
 // Problem is one error in a configuration.

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/leadership-journal/journald/internal/errtext"
+	"github.com/leadership-journal/journald/internal/lib/errtext"
 )
 
 // Probe checks something once, and returns an error if that fails. It should

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"os"
 
-	"github.com/leadership-journal/journald/internal/disk"
+	"github.com/leadership-journal/journald/internal/lib/disk"
 )
 
 // Disk detects storage on which a process can no longer work, because it is

@@ -1,6 +1,6 @@
 package health
 
-import "github.com/leadership-journal/journald/internal/program"
+import "github.com/leadership-journal/journald/internal/lib/program"
 
 // Exec checks that a program exits with status 0. It runs the program without a
 // shell. At the deadline it kills the program and all processes that the

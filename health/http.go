@@ -12,9 +12,9 @@ import (
 	"net/url"
 	"strings"
 
-	"github.com/leadership-journal/journald/internal/errtext"
-	"github.com/leadership-journal/journald/internal/redact"
-	"github.com/leadership-journal/journald/internal/utf8text"
+	"github.com/leadership-journal/journald/internal/lib/errtext"
+	"github.com/leadership-journal/journald/internal/lib/redact"
+	"github.com/leadership-journal/journald/internal/lib/utf8text"
 )
 
 // HTTP checks the response of a web server. It opens a new connection for each

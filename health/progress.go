@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/leadership-journal/journald/internal/utf8text"
+	"github.com/leadership-journal/journald/internal/lib/utf8text"
 )
 
 // Progress returns a probe that checks whether work makes progress. It calls

@@ -5,7 +5,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/leadership-journal/journald/internal/errtext"
+	"github.com/leadership-journal/journald/internal/lib/errtext"
 )
 
 // Result is the result of one run of a check.

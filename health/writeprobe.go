@@ -12,7 +12,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"github.com/leadership-journal/journald/internal/disk"
+	"github.com/leadership-journal/journald/internal/lib/disk"
 )
 
 const (

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/leadership-journal/journald/internal/utc"
+	"github.com/leadership-journal/journald/internal/lib/utc"
 )
 
 // cache saves a [Decoder] most of its allocations. The records of a journal

@@ -6,7 +6,7 @@ import (
 
 	"github.com/go-json-experiment/json"
 
-	"github.com/leadership-journal/journald/internal/jsonscan"
+	"github.com/leadership-journal/journald/internal/lib/jsonscan"
 )
 
 // decodeCanonical is the fast path for decoding an event. Stored events are

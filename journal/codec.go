@@ -8,8 +8,8 @@ import (
 	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
 
-	"github.com/leadership-journal/journald/internal/jsonscan"
-	"github.com/leadership-journal/journald/internal/nearest"
+	"github.com/leadership-journal/journald/internal/lib/jsonscan"
+	"github.com/leadership-journal/journald/internal/lib/nearest"
 )
 
 // MaxSize is the maximum size of an encoded event, in bytes.

@@ -7,7 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/leadership-journal/journald/internal/generate"
+	"github.com/leadership-journal/journald/internal/sim/generate"
 	"github.com/leadership-journal/journald/journal"
 )
 

@@ -6,7 +6,7 @@ import (
 	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
 
-	"github.com/leadership-journal/journald/internal/jsonscan"
+	"github.com/leadership-journal/journald/internal/lib/jsonscan"
 )
 
 // PrincipalAttribute is the name of the CloudEvents extension that holds an

@@ -8,7 +8,7 @@ import (
 
 	"github.com/go-json-experiment/json/jsontext"
 
-	"github.com/leadership-journal/journald/internal/nearest"
+	"github.com/leadership-journal/journald/internal/lib/nearest"
 )
 
 // refuseUnknown returns an error for the first unknown JSON member in data,

@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"github.com/leadership-journal/journald/internal/retry"
+	"github.com/leadership-journal/journald/internal/lib/retry"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/view"
 )

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/leadership-journal/journald/internal/indexheap"
+	"github.com/leadership-journal/journald/internal/lib/indexheap"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/policy"
 	"github.com/leadership-journal/journald/view"

@@ -7,7 +7,7 @@ import (
 	"github.com/google/uuid"
 
 	"github.com/leadership-journal/journald/alive"
-	"github.com/leadership-journal/journald/internal/sleep"
+	"github.com/leadership-journal/journald/internal/lib/sleep"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/policy"
 	"github.com/leadership-journal/journald/view"

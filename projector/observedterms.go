@@ -9,8 +9,8 @@ import (
 	"sync"
 	"time"
 
+	"github.com/leadership-journal/journald/internal/lib/sleep"
 	"github.com/leadership-journal/journald/internal/observer"
-	"github.com/leadership-journal/journald/internal/sleep"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/view"
 )

@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"github.com/leadership-journal/journald/alive"
+	"github.com/leadership-journal/journald/internal/lib/sleep"
 	"github.com/leadership-journal/journald/internal/observer"
-	"github.com/leadership-journal/journald/internal/sleep"
 	"github.com/leadership-journal/journald/policy"
 	"github.com/leadership-journal/journald/view"
 )

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/leadership-journal/journald/internal/indexheap"
+	"github.com/leadership-journal/journald/internal/lib/indexheap"
 	"github.com/leadership-journal/journald/view"
 )
 

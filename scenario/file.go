@@ -16,9 +16,9 @@ import (
 	"github.com/goccy/go-yaml/ast"
 	"sigs.k8s.io/yaml"
 
-	"github.com/leadership-journal/journald/internal/nearest"
-	"github.com/leadership-journal/journald/internal/utf8text"
-	"github.com/leadership-journal/journald/internal/yamltext"
+	"github.com/leadership-journal/journald/internal/lib/nearest"
+	"github.com/leadership-journal/journald/internal/lib/utf8text"
+	"github.com/leadership-journal/journald/internal/lib/yamltext"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/policy"
 )

@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"github.com/leadership-journal/journald/internal/access"
-	"github.com/leadership-journal/journald/internal/shortform"
+	"github.com/leadership-journal/journald/internal/api/shortform"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/policy"
 	"github.com/leadership-journal/journald/view"

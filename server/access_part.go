@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"github.com/leadership-journal/journald/internal/access"
-	"github.com/leadership-journal/journald/internal/records"
+	"github.com/leadership-journal/journald/internal/history/records"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/view"
 )

@@ -11,7 +11,7 @@ import (
 	"golang.org/x/time/rate"
 
 	"github.com/leadership-journal/journald/internal/access"
-	"github.com/leadership-journal/journald/internal/shortform"
+	"github.com/leadership-journal/journald/internal/api/shortform"
 	"github.com/leadership-journal/journald/journal"
 )
 

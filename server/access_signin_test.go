@@ -15,6 +15,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/leadership-journal/journald/internal/access"
+	"github.com/leadership-journal/journald/internal/access/jwtauth"
 	"github.com/leadership-journal/journald/internal/testenv/idp"
 )
 
@@ -24,7 +25,7 @@ func oidcControl(p *idp.Provider) *access.Control { return oidcControlBelow(p, "
 func oidcControlBelow(p *idp.Provider, path, sessionKey string) *access.Control {
 	return &access.Control{
 		Rules: access.Rules{{Role: "admin", To: []string{"oidc-group:sre"}}},
-		Authenticators: []access.Authenticator{access.NewOIDC(access.OIDCOptions{
+		Authenticators: []access.Authenticator{jwtauth.NewOIDC(jwtauth.OIDCOptions{
 			Issuer: p.URL, Audience: idp.ClientID, NameClaim: "email", GroupsClaim: "groups",
 			Redirect:     "http://journald.invalid" + path + "/auth/callback",
 			ClientSecret: func() string { return idp.ClientSecret },

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/leadership-journal/journald/internal/api"
-	"github.com/leadership-journal/journald/internal/nearest"
+	"github.com/leadership-journal/journald/internal/lib/nearest"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/view"
 	"github.com/leadership-journal/journald/view/compare"

@@ -15,9 +15,9 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 
 	"github.com/leadership-journal/journald/internal/api"
-	"github.com/leadership-journal/journald/internal/jsonscan"
-	"github.com/leadership-journal/journald/internal/nearest"
-	"github.com/leadership-journal/journald/internal/records"
+	"github.com/leadership-journal/journald/internal/history/records"
+	"github.com/leadership-journal/journald/internal/lib/jsonscan"
+	"github.com/leadership-journal/journald/internal/lib/nearest"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/replay"
 	"github.com/leadership-journal/journald/view"

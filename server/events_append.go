@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/leadership-journal/journald/internal/api"
-	"github.com/leadership-journal/journald/internal/rejoin"
+	"github.com/leadership-journal/journald/internal/api/rejoin"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/view"
 )

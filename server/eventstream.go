@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/leadership-journal/journald/internal/sleep"
+	"github.com/leadership-journal/journald/internal/lib/sleep"
 )
 
 const (

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/leadership-journal/journald/internal/api"
-	"github.com/leadership-journal/journald/internal/status"
+	"github.com/leadership-journal/journald/internal/service/status"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/view"
 )

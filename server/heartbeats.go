@@ -15,8 +15,8 @@ import (
 
 	"github.com/leadership-journal/journald/alive"
 	"github.com/leadership-journal/journald/internal/api"
-	"github.com/leadership-journal/journald/internal/nearest"
-	"github.com/leadership-journal/journald/internal/shortform"
+	"github.com/leadership-journal/journald/internal/api/shortform"
+	"github.com/leadership-journal/journald/internal/lib/nearest"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/policy"
 )

@@ -21,7 +21,7 @@ import (
 
 	"github.com/leadership-journal/journald/alive"
 	"github.com/leadership-journal/journald/archive"
-	"github.com/leadership-journal/journald/internal/records"
+	"github.com/leadership-journal/journald/internal/history/records"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/journal/stream"
 	"github.com/leadership-journal/journald/projector"

@@ -5,8 +5,8 @@ import (
 	"context"
 
 	"github.com/leadership-journal/journald/internal/access"
-	"github.com/leadership-journal/journald/internal/records"
-	"github.com/leadership-journal/journald/internal/sleep"
+	"github.com/leadership-journal/journald/internal/history/records"
+	"github.com/leadership-journal/journald/internal/lib/sleep"
 	"github.com/leadership-journal/journald/journal"
 )
 

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/leadership-journal/journald/internal/api"
-	"github.com/leadership-journal/journald/internal/timeline"
+	"github.com/leadership-journal/journald/internal/history/timeline"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/replay/why"
 	"github.com/leadership-journal/journald/view"

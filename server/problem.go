@@ -13,7 +13,7 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 
 	"github.com/leadership-journal/journald/internal/api"
-	"github.com/leadership-journal/journald/internal/errtext"
+	"github.com/leadership-journal/journald/internal/lib/errtext"
 	"github.com/leadership-journal/journald/journal"
 )
 

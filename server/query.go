@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/leadership-journal/journald/internal/nearest"
+	"github.com/leadership-journal/journald/internal/lib/nearest"
 	"github.com/leadership-journal/journald/replay"
 )
 

@@ -1,8 +1,8 @@
 package server
 
 import (
-	"github.com/leadership-journal/journald/internal/errtext"
-	"github.com/leadership-journal/journald/internal/redact"
+	"github.com/leadership-journal/journald/internal/lib/errtext"
+	"github.com/leadership-journal/journald/internal/lib/redact"
 	"github.com/leadership-journal/journald/journal"
 )
 

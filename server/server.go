@@ -14,8 +14,8 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/leadership-journal/journald/internal/access"
-	"github.com/leadership-journal/journald/internal/records"
-	"github.com/leadership-journal/journald/internal/status"
+	"github.com/leadership-journal/journald/internal/history/records"
+	"github.com/leadership-journal/journald/internal/service/status"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/projector"
 	"github.com/leadership-journal/journald/replay/seal"

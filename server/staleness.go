@@ -8,7 +8,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/leadership-journal/journald/internal/sleep"
+	"github.com/leadership-journal/journald/internal/lib/sleep"
 	"github.com/leadership-journal/journald/projector"
 )
 

@@ -11,7 +11,7 @@ import (
 
 	"github.com/leadership-journal/journald/internal/access"
 	"github.com/leadership-journal/journald/internal/api"
-	"github.com/leadership-journal/journald/internal/status"
+	"github.com/leadership-journal/journald/internal/service/status"
 	"github.com/leadership-journal/journald/view"
 )
 

@@ -12,7 +12,7 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 
 	"github.com/leadership-journal/journald/internal/api"
-	"github.com/leadership-journal/journald/internal/timeline"
+	"github.com/leadership-journal/journald/internal/history/timeline"
 	"github.com/leadership-journal/journald/view"
 )
 

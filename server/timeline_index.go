@@ -5,8 +5,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/leadership-journal/journald/internal/sleep"
-	"github.com/leadership-journal/journald/internal/timeline"
+	"github.com/leadership-journal/journald/internal/history/timeline"
+	"github.com/leadership-journal/journald/internal/lib/sleep"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/projector"
 	"github.com/leadership-journal/journald/replay"

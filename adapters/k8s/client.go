@@ -11,9 +11,9 @@ import (
 	"k8s.io/client-go/rest"
 	"k8s.io/klog/v2"
 
-	"github.com/leadership-journal/journald/internal/gather"
-	"github.com/leadership-journal/journald/internal/kubeclient"
-	"github.com/leadership-journal/journald/internal/kubewire"
+	"github.com/leadership-journal/journald/internal/lib/gather"
+	"github.com/leadership-journal/journald/internal/wire/kubeclient"
+	"github.com/leadership-journal/journald/internal/wire/kubewire"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/projector"
 )

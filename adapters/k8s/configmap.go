@@ -11,9 +11,9 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/util/validation"
 
-	"github.com/leadership-journal/journald/internal/kubewire"
-	"github.com/leadership-journal/journald/internal/leaderjson"
-	"github.com/leadership-journal/journald/internal/lockrecord"
+	"github.com/leadership-journal/journald/internal/wire/kubewire"
+	"github.com/leadership-journal/journald/internal/wire/leaderjson"
+	"github.com/leadership-journal/journald/internal/wire/lockrecord"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/projector"
 )

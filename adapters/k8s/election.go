@@ -1,7 +1,7 @@
 package k8s
 
 import (
-	"github.com/leadership-journal/journald/internal/kubewire"
+	"github.com/leadership-journal/journald/internal/wire/kubewire"
 	"github.com/leadership-journal/journald/journal"
 )
 

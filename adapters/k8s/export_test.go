@@ -5,7 +5,7 @@ import (
 
 	"k8s.io/client-go/rest"
 
-	"github.com/leadership-journal/journald/internal/kubeclient"
+	"github.com/leadership-journal/journald/internal/wire/kubeclient"
 )
 
 // NewClientWithTimeout returns a client whose timeouts are all d.

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/leadership-journal/journald/internal/lockrecord"
-	"github.com/leadership-journal/journald/internal/sleep"
+	"github.com/leadership-journal/journald/internal/lib/sleep"
+	"github.com/leadership-journal/journald/internal/wire/lockrecord"
 )
 
 // lockState follows the lock of another system's election, such as Flink's. The

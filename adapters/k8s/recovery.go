@@ -7,7 +7,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/leadership-journal/journald/internal/sleep"
+	"github.com/leadership-journal/journald/internal/lib/sleep"
 )
 
 const (

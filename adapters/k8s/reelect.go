@@ -11,9 +11,9 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
-	"github.com/leadership-journal/journald/internal/lockrecord"
-	"github.com/leadership-journal/journald/internal/sleep"
-	"github.com/leadership-journal/journald/internal/validname"
+	"github.com/leadership-journal/journald/internal/lib/sleep"
+	"github.com/leadership-journal/journald/internal/lib/validname"
+	"github.com/leadership-journal/journald/internal/wire/lockrecord"
 	"github.com/leadership-journal/journald/projector"
 )
 

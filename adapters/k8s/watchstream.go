@@ -13,7 +13,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/watch"
 
-	"github.com/leadership-journal/journald/internal/kubewire"
+	"github.com/leadership-journal/journald/internal/wire/kubewire"
 )
 
 // watchStream reads the response of one watch request as a series of versions

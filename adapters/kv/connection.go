@@ -8,7 +8,7 @@ import (
 
 	"github.com/nats-io/nats.go"
 
-	"github.com/leadership-journal/journald/internal/natsconn"
+	"github.com/leadership-journal/journald/internal/nats/natsconn"
 )
 
 // requestTimeout is the timeout of a request to the server.

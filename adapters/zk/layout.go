@@ -9,7 +9,7 @@ import (
 
 	"github.com/google/uuid"
 
-	"github.com/leadership-journal/journald/internal/leaderjson"
+	"github.com/leadership-journal/journald/internal/wire/leaderjson"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/projector"
 )

@@ -10,7 +10,7 @@ import (
 
 	gozk "github.com/go-zookeeper/zk"
 
-	"github.com/leadership-journal/journald/internal/gather"
+	"github.com/leadership-journal/journald/internal/lib/gather"
 )
 
 // closeTimeout is the maximum time to wait for responses when a session is

@@ -10,7 +10,7 @@ import (
 
 	gozk "github.com/go-zookeeper/zk"
 
-	"github.com/leadership-journal/journald/internal/znode"
+	"github.com/leadership-journal/journald/internal/wire/znode"
 )
 
 // WatchTree reports all nodes below root, and then their changes. Changes of a

@@ -10,8 +10,8 @@ import (
 	"runtime"
 	"strings"
 
-	"github.com/leadership-journal/journald/internal/disk"
-	"github.com/leadership-journal/journald/internal/utf8text"
+	"github.com/leadership-journal/journald/internal/lib/disk"
+	"github.com/leadership-journal/journald/internal/lib/utf8text"
 	"github.com/leadership-journal/journald/replay/seal"
 )
 

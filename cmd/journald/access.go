@@ -15,11 +15,12 @@ import (
 
 	"github.com/leadership-journal/journald/config"
 	"github.com/leadership-journal/journald/internal/access"
+	"github.com/leadership-journal/journald/internal/access/jwtauth"
+	"github.com/leadership-journal/journald/internal/access/keyfile"
 	"github.com/leadership-journal/journald/internal/api"
-	"github.com/leadership-journal/journald/internal/keyfile"
-	"github.com/leadership-journal/journald/internal/reread"
-	"github.com/leadership-journal/journald/internal/sessionkey"
-	"github.com/leadership-journal/journald/internal/tlsfile"
+	"github.com/leadership-journal/journald/internal/lib/reread"
+	"github.com/leadership-journal/journald/internal/lib/tlsfile"
+	"github.com/leadership-journal/journald/internal/nats/sessionkey"
 	"github.com/leadership-journal/journald/server"
 )
 
@@ -128,14 +129,14 @@ func (n *node) openAuthenticators() error {
 }
 
 // openOIDC returns the authenticator for tokens of an OpenID Connect provider.
-func (n *node) openOIDC(c *config.OIDCAuth) (*access.OIDC, error) {
+func (n *node) openOIDC(c *config.OIDCAuth) (*jwtauth.OIDC, error) {
 	tlsConfig, err := tlsfile.Files{CA: c.CA}.Load()
 	if err != nil {
 		return nil, err
 	}
 
 	transport := tlsfile.NewTransport(http.DefaultTransport.(*http.Transport), tlsConfig)
-	opts := access.OIDCOptions{
+	opts := jwtauth.OIDCOptions{
 		Issuer:      c.Issuer,
 		Audience:    c.Audience,
 		NameClaim:   c.NameClaim,
@@ -161,7 +162,7 @@ func (n *node) openOIDC(c *config.OIDCAuth) (*access.OIDC, error) {
 		opts.ClientSecret = secret.Get
 		n.credentials["auth.oidc.clientSecretFile"] = secret.Err
 	}
-	return access.NewOIDC(opts), nil
+	return jwtauth.NewOIDC(opts), nil
 }
 
 // openServiceAccounts returns the authenticator for Kubernetes service account
@@ -184,9 +185,9 @@ func openServiceAccounts(c *config.Effective, logger *slog.Logger) (access.Authe
 	}
 	if c.Auth.Kubernetes.Verify == config.VerifyByKeys {
 		issuers := strings.Fields(strings.ReplaceAll(c.Auth.Kubernetes.Issuers, ",", " "))
-		return access.NewClusterKeys(apiServer.String(), client, c.Auth.Kubernetes.Audience, issuers, logger), nil
+		return jwtauth.NewClusterKeys(apiServer.String(), client, c.Auth.Kubernetes.Audience, issuers, logger), nil
 	}
-	return &access.ServiceAccounts{
+	return &jwtauth.ServiceAccounts{
 		Server:   apiServer.String(),
 		Client:   client,
 		Audience: c.Auth.Kubernetes.Audience,

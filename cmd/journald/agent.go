@@ -13,7 +13,7 @@ import (
 	"github.com/leadership-journal/journald/agent"
 	"github.com/leadership-journal/journald/candidate"
 	"github.com/leadership-journal/journald/client"
-	"github.com/leadership-journal/journald/internal/redact"
+	"github.com/leadership-journal/journald/internal/lib/redact"
 )
 
 // newAgent returns `journald agent`, a sidecar that takes part in elections on

@@ -20,8 +20,8 @@ import (
 
 	"github.com/leadership-journal/journald/candidate"
 	"github.com/leadership-journal/journald/client"
-	"github.com/leadership-journal/journald/internal/natsapi"
-	"github.com/leadership-journal/journald/internal/sse"
+	"github.com/leadership-journal/journald/internal/lib/sse"
+	"github.com/leadership-journal/journald/internal/nats/natsapi"
 	"github.com/leadership-journal/journald/journal/natslog"
 )
 

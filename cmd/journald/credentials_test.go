@@ -17,9 +17,9 @@ import (
 	"github.com/stretchr/testify/require"
 	"k8s.io/client-go/rest"
 
+	"github.com/leadership-journal/journald/internal/lib/tlsfile"
 	"github.com/leadership-journal/journald/internal/testenv"
 	"github.com/leadership-journal/journald/internal/testenv/idp"
-	"github.com/leadership-journal/journald/internal/tlsfile"
 )
 
 // overwrite gives a file the content of others.

@@ -8,7 +8,7 @@ import (
 	"io/fs"
 	"os"
 
-	"github.com/leadership-journal/journald/internal/journalfiles"
+	"github.com/leadership-journal/journald/internal/nats/journalfiles"
 	"github.com/leadership-journal/journald/replay/export"
 )
 

@@ -13,7 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/leadership-journal/journald/config"
-	"github.com/leadership-journal/journald/internal/utf8text"
+	"github.com/leadership-journal/journald/internal/lib/utf8text"
 )
 
 // fromPowerShell returns a text as the > of Windows PowerShell saves it.

@@ -10,9 +10,9 @@ import (
 	"time"
 
 	"github.com/leadership-journal/journald/config"
-	"github.com/leadership-journal/journald/internal/natsserver"
-	"github.com/leadership-journal/journald/internal/sleep"
-	"github.com/leadership-journal/journald/internal/utf8text"
+	"github.com/leadership-journal/journald/internal/lib/sleep"
+	"github.com/leadership-journal/journald/internal/lib/utf8text"
+	"github.com/leadership-journal/journald/internal/nats/natsserver"
 )
 
 // errJoinsCluster makes serve start again, with the new configuration.

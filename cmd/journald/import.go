@@ -11,7 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/leadership-journal/journald/config"
-	"github.com/leadership-journal/journald/internal/cluster"
+	"github.com/leadership-journal/journald/internal/nats/cluster"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/journal/stream"
 	"github.com/leadership-journal/journald/replay/export"

@@ -7,10 +7,10 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"github.com/leadership-journal/journald/internal/natsgateway"
-	"github.com/leadership-journal/journald/internal/natsserver"
-	"github.com/leadership-journal/journald/internal/redact"
-	"github.com/leadership-journal/journald/internal/tlsfile"
+	"github.com/leadership-journal/journald/internal/lib/redact"
+	"github.com/leadership-journal/journald/internal/lib/tlsfile"
+	"github.com/leadership-journal/journald/internal/nats/natsgateway"
+	"github.com/leadership-journal/journald/internal/nats/natsserver"
 	"github.com/leadership-journal/journald/journal/stream"
 )
 

@@ -21,9 +21,9 @@ import (
 	"github.com/nats-io/nats.go/jetstream"
 	"github.com/stretchr/testify/require"
 
-	"github.com/leadership-journal/journald/internal/natsapi"
+	"github.com/leadership-journal/journald/internal/lib/tlsfile"
+	"github.com/leadership-journal/journald/internal/nats/natsapi"
 	"github.com/leadership-journal/journald/internal/testenv"
-	"github.com/leadership-journal/journald/internal/tlsfile"
 )
 
 func TestNATSPayloadsAreChecked(t *testing.T) {

@@ -9,12 +9,12 @@ import (
 
 	"github.com/leadership-journal/journald/adapters/zk"
 	"github.com/leadership-journal/journald/config"
+	"github.com/leadership-journal/journald/internal/lib/utf8text"
 	"github.com/leadership-journal/journald/internal/observer/consul"
 	"github.com/leadership-journal/journald/internal/observer/etcd"
 	"github.com/leadership-journal/journald/internal/observer/keys"
 	"github.com/leadership-journal/journald/internal/observer/patroni"
 	"github.com/leadership-journal/journald/internal/observer/zookeeper"
-	"github.com/leadership-journal/journald/internal/utf8text"
 	"github.com/leadership-journal/journald/projector"
 )
 

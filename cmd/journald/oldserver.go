@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"github.com/leadership-journal/journald/internal/api"
-	"github.com/leadership-journal/journald/internal/redact"
+	"github.com/leadership-journal/journald/internal/lib/redact"
 )
 
 // oldServerError means that the server lacks a route or a query parameter that

@@ -18,9 +18,9 @@ import (
 	"github.com/google/uuid"
 	"github.com/spf13/cobra"
 
+	"github.com/leadership-journal/journald/cmd/journald/internal/when"
 	"github.com/leadership-journal/journald/internal/api"
-	"github.com/leadership-journal/journald/internal/shortform"
-	"github.com/leadership-journal/journald/internal/when"
+	"github.com/leadership-journal/journald/internal/api/shortform"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/view"
 )

@@ -13,8 +13,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/leadership-journal/journald/internal/nearest"
-	"github.com/leadership-journal/journald/internal/redact"
+	"github.com/leadership-journal/journald/internal/lib/nearest"
+	"github.com/leadership-journal/journald/internal/lib/redact"
 )
 
 // process holds the standard streams, environment variables and signals of the

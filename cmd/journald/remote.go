@@ -19,8 +19,8 @@ import (
 	"github.com/go-json-experiment/json"
 
 	"github.com/leadership-journal/journald/internal/api"
-	"github.com/leadership-journal/journald/internal/tlsfile"
-	"github.com/leadership-journal/journald/internal/tokenfile"
+	"github.com/leadership-journal/journald/internal/lib/tlsfile"
+	"github.com/leadership-journal/journald/internal/lib/tokenfile"
 )
 
 const (

@@ -20,7 +20,7 @@ import (
 
 	"github.com/leadership-journal/journald/adapters/zk"
 	"github.com/leadership-journal/journald/config"
-	"github.com/leadership-journal/journald/internal/redact"
+	"github.com/leadership-journal/journald/internal/lib/redact"
 	"github.com/leadership-journal/journald/server"
 )
 

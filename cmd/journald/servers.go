@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/leadership-journal/journald/internal/redact"
+	"github.com/leadership-journal/journald/internal/lib/redact"
 )
 
 // probeTimeout limits the wait for one server of a list.

@@ -9,9 +9,9 @@ import (
 	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
 
+	"github.com/leadership-journal/journald/internal/access/keyfile"
 	"github.com/leadership-journal/journald/internal/api"
-	"github.com/leadership-journal/journald/internal/keyfile"
-	"github.com/leadership-journal/journald/internal/shortform"
+	"github.com/leadership-journal/journald/internal/api/shortform"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/replay/seal"
 )

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/leadership-journal/journald/archive"
-	"github.com/leadership-journal/journald/internal/storesize"
+	"github.com/leadership-journal/journald/internal/nats/storesize"
 	"github.com/leadership-journal/journald/view"
 )
 

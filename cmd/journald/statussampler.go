@@ -1,7 +1,7 @@
 package main
 
 import (
-	"github.com/leadership-journal/journald/internal/status"
+	"github.com/leadership-journal/journald/internal/service/status"
 	"github.com/leadership-journal/journald/server"
 	"github.com/leadership-journal/journald/view"
 )

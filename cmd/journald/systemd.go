@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"github.com/leadership-journal/journald/internal/sdnotify"
+	"github.com/leadership-journal/journald/internal/node/sdnotify"
 )
 
 // notifySystemd tells systemd that the server is ready and, when ctx ends, that

@@ -18,7 +18,7 @@ import (
 	"github.com/leadership-journal/journald/adapters/k8s"
 	"github.com/leadership-journal/journald/adapters/zk"
 	"github.com/leadership-journal/journald/config"
-	"github.com/leadership-journal/journald/internal/nearest"
+	"github.com/leadership-journal/journald/internal/lib/nearest"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/projector"
 )

@@ -13,7 +13,7 @@ import (
 	"github.com/leadership-journal/journald/config"
 	"github.com/leadership-journal/journald/internal/access"
 	"github.com/leadership-journal/journald/internal/api"
-	"github.com/leadership-journal/journald/internal/utf8text"
+	"github.com/leadership-journal/journald/internal/lib/utf8text"
 )
 
 func (p *process) newToken() *cobra.Command {

@@ -17,7 +17,7 @@ import (
 	"github.com/go-json-experiment/json"
 	"github.com/stretchr/testify/require"
 
-	"github.com/leadership-journal/journald/internal/generate"
+	"github.com/leadership-journal/journald/internal/sim/generate"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/replay/export"
 	"github.com/leadership-journal/journald/replay/seal"

@@ -12,7 +12,7 @@ import (
 	"github.com/go-json-experiment/json"
 
 	"github.com/leadership-journal/journald/internal/api"
-	"github.com/leadership-journal/journald/internal/sse"
+	"github.com/leadership-journal/journald/internal/lib/sse"
 )
 
 // An empty filter matches everything.

@@ -11,7 +11,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"github.com/leadership-journal/journald/internal/when"
+	"github.com/leadership-journal/journald/cmd/journald/internal/when"
 )
 
 // whenForms lists the forms of a moment for the help of a flag.

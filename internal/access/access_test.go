@@ -122,29 +122,30 @@ func TestTokenFileChanges(t *testing.T) {
 		requireValid := func(why string, want ...string) {
 			t.Helper()
 			for name, token := range tokens {
-				require.Equal(t, slices.Contains(want, name), errorOf(file, token) == nil, "%s: %s", name, why)
+				id, _ := file.Authenticate(&http.Request{Header: http.Header{"Authorization": {"Bearer " + token}}})
+				require.Equal(t, slices.Contains(want, name), id != nil, "%s: %s", name, why)
 			}
 		}
 
-		advance(time.Minute)
+		<-time.After(time.Minute)
 		write("")
 		requireValid("the file is being written", "alice", "bob", "carol")
 		write("the " + lines["alice"] + "bob has left\n# " + lines["carol"] + lines["dave"])
 		require.Error(t, file.Err())
 		for range 3 {
-			advance(time.Second)
+			<-time.After(time.Second)
 			requireValid("a typo neither locks out nor holds up a change", "alice", "dave")
 		}
 		require.ErrorContains(t, file.Err(), "line 1 is not NAME HASH")
 		require.Equal(t, 1, strings.Count(log.String(), "credentials not read again"))
 
 		require.NoError(t, os.Remove(path))
-		advance(time.Minute)
+		<-time.After(time.Minute)
 		requireValid("the file is missing", "alice", "dave")
 		require.ErrorIs(t, file.Err(), os.ErrNotExist)
 
 		write("")
-		advance(time.Second)
+		<-time.After(time.Second)
 		requireValid("the file stays empty")
 		require.NoError(t, file.Err())
 	})

@@ -29,11 +29,11 @@ func (c Certificates) Authenticate(r *http.Request) (*Identity, error) {
 	}
 	leaf := r.TLS.VerifiedChains[0][0]
 
-	if err := checkExpiry("certificate", leaf.NotAfter); err != nil {
+	if err := CheckExpiry("certificate", leaf.NotAfter); err != nil {
 		return nil, fmt.Errorf("%w; %w", err, ErrStaleConnection)
 	}
 	if err := c.Verify(r.TLS); err != nil {
-		return nil, fmt.Errorf("%w; %w", refused("the certificate is no longer trusted: %v", err), ErrStaleConnection)
+		return nil, fmt.Errorf("%w; %w", Refusef("the certificate is no longer trusted: %v", err), ErrStaleConnection)
 	}
 
 	var names []string

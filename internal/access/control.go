@@ -14,15 +14,30 @@ type Control struct {
 	Limits         Limits
 }
 
+// Provider is an [Authenticator] with which browsers may sign in. The steps of
+// a sign-in return the address to which the browser goes next.
+type Provider interface {
+	OffersSignIn() bool
+	BeginSignIn(w http.ResponseWriter, r *http.Request, next string) (string, error)
+	FinishSignIn(w http.ResponseWriter, r *http.Request, control *Control) (string, error)
+	SignOut(w http.ResponseWriter)
+
+	// Session returns the identity in the cookie of a request, or nil without one.
+	Session(r *http.Request, control *Control) (*Identity, error)
+
+	// BasePath returns the path below which a proxy serves journald.
+	BasePath() string
+}
+
 // SignIn returns the provider with which browsers sign in, or nil. The receiver
 // may be nil.
-func (c *Control) SignIn() *OIDC {
+func (c *Control) SignIn() Provider {
 	if c == nil {
 		return nil
 	}
 
 	for _, a := range c.Authenticators {
-		if o, ok := a.(*OIDC); ok && o.opts.Redirect != "" {
+		if o, ok := a.(Provider); ok && o.OffersSignIn() {
 			return o
 		}
 	}
@@ -47,16 +62,16 @@ func (c *Control) Identify(r *http.Request) (*Identity, error) {
 
 	// No authenticator recognized the token. Tell the client so, instead of
 	// treating it as anonymous.
-	if bearerToken(r) != "" {
-		return nil, refused("the token is incomplete, or of a kind or an issuer that is not configured")
+	if BearerToken(r) != "" {
+		return nil, Refusef("the token is incomplete, or of a kind or an issuer that is not configured")
 	}
 	if o := c.SignIn(); o != nil {
-		if id, err := o.session(r, c); id != nil || err != nil {
+		if id, err := o.Session(r, c); id != nil || err != nil {
 			return id, err
 		}
 	}
 	if hasCertificate(r) {
-		return nil, refused("the certificate has no usable name; it needs a URI, a host name or a common name")
+		return nil, Refusef("the certificate has no usable name; it needs a URI, a host name or a common name")
 	}
 	return nil, nil
 }

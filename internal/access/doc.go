@@ -1,8 +1,8 @@
 // Package access authenticates, authorizes and rate-limits requests.
 //
 // An [Authenticator] verifies one kind of credentials: static bearer tokens,
-// client certificates, Kubernetes service account tokens, or OpenID Connect ID
-// tokens. The result is an [Identity] with a name such as token:alice.
+// client certificates or, in package jwtauth, signed tokens. The result is an
+// [Identity] with a name such as token:alice.
 //
 // A [Rule] gives a [Role] to identities, optionally for some groups and
 // components only. Rules only add rights: a request is refused unless one of

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"net/http"
 	"slices"
 	"strings"
@@ -50,9 +51,25 @@ type Authenticator interface {
 // [Authenticator] mean that they could not be verified now.
 var ErrRefused = errors.New("the credentials are invalid")
 
-// bearerToken returns the token of a request, or "". Browsers send it as the
+// Refusef returns an error that wraps [ErrRefused]. Its text goes to the client
+// and to the log, so it must not contain any part of a token.
+func Refusef(format string, args ...any) error {
+	return fmt.Errorf("%w: %s", ErrRefused, fmt.Sprintf(format, args...))
+}
+
+// CheckExpiry refuses an expired credential. The first parameter names its kind
+// for the error message, such as "token".
+func CheckExpiry(credential string, expiry time.Time) error {
+	if now := time.Now(); !now.Before(expiry) {
+		return Refusef("the %s expired at %s, and journald's clock shows %s",
+			credential, expiry.UTC().Format(time.RFC3339), now.UTC().Format(time.RFC3339))
+	}
+	return nil
+}
+
+// BearerToken returns the token of a request, or "". Browsers send it as the
 // password of HTTP's basic authentication, with any user name.
-func bearerToken(r *http.Request) string {
+func BearerToken(r *http.Request) string {
 	scheme, token, _ := strings.Cut(cmp.Or(r.Header["Authorization"]...), " ")
 	if strings.EqualFold(scheme, "Bearer") {
 		return strings.TrimSpace(token)
@@ -74,11 +91,11 @@ func FromContext(ctx context.Context) *Identity {
 	return id
 }
 
-// matches reports whether a pattern, such as token:web-*, matches the name of
+// Matches reports whether a pattern, such as token:web-*, matches the name of
 // the identity or one of its aliases.
-func (id *Identity) matches(pattern string) bool {
-	return match(pattern, id.Name) ||
-		slices.ContainsFunc(id.Aliases, func(alias string) bool { return match(pattern, alias) })
+func (id *Identity) Matches(pattern string) bool {
+	return Match(pattern, id.Name) ||
+		slices.ContainsFunc(id.Aliases, func(alias string) bool { return Match(pattern, alias) })
 }
 
 // MayBe reports whether the identity may act as the named candidate.

@@ -9,7 +9,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/leadership-journal/journald/internal/size"
+	"github.com/leadership-journal/journald/internal/lib/size"
 )
 
 // Limit bounds the load of identities. Each identity has the whole amount for
@@ -45,7 +45,7 @@ type Limits []Limit
 // For returns the first limit that names an identity, or the zero Limit.
 func (all Limits) For(id *Identity) Limit {
 	for _, l := range all {
-		if slices.ContainsFunc(l.To, id.matches) {
+		if slices.ContainsFunc(l.To, id.Matches) {
 			return l
 		}
 	}

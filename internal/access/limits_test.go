@@ -22,7 +22,7 @@ func TestLimiter(t *testing.T) {
 			l.Take(noisy, component, events(5)))
 		require.NoError(t, l.Take(noisy, component), "the refused request took nothing")
 		require.NoError(t, l.Take(quiet, events(10)))
-		advance(3 * time.Second)
+		<-time.After(3 * time.Second)
 		require.NoError(t, l.Take(noisy, events(5)))
 		require.Error(t, l.Take(noisy, events(1)))
 	})

@@ -179,11 +179,11 @@ const All = "*"
 // by *, and not by a narrower pattern such as flink-*.
 func covers(patterns []string, name string) bool {
 	return len(patterns) == 0 ||
-		slices.ContainsFunc(patterns, func(p string) bool { return match(p, name) })
+		slices.ContainsFunc(patterns, func(p string) bool { return Match(p, name) })
 }
 
-// match reports whether a pattern, which may end with *, matches a name.
-func match(pattern, name string) bool {
+// Match reports whether a pattern, which may end with *, matches a name.
+func Match(pattern, name string) bool {
 	if prefix, ok := strings.CutSuffix(pattern, "*"); ok {
 		return strings.HasPrefix(name, prefix)
 	}
@@ -226,13 +226,13 @@ func (rules Rules) AllowSome(id *Identity, v Verb, group string) *Rule {
 // AllowAnywhere reports whether a rule gives id one of the rights, for any group.
 func (rules Rules) AllowAnywhere(id *Identity, verbs ...Verb) bool {
 	return rules.find(func(r *Rule) bool {
-		return slices.ContainsFunc(verbs, r.Role.Allows) && slices.ContainsFunc(r.To, id.matches)
+		return slices.ContainsFunc(verbs, r.Role.Allows) && slices.ContainsFunc(r.To, id.Matches)
 	}) != nil
 }
 
 func (r *Rule) allowsInGroup(id *Identity, v Verb, group string) bool {
 	return r.Role.Allows(v) &&
-		slices.ContainsFunc(r.To, id.matches) &&
+		slices.ContainsFunc(r.To, id.Matches) &&
 		covers(r.Groups, cmp.Or(group, All))
 }
 
@@ -240,7 +240,7 @@ func (r *Rule) allowsInGroup(id *Identity, v Verb, group string) bool {
 func (rules Rules) Of(id *Identity) Rules {
 	var matching Rules
 	for i := range rules {
-		if slices.ContainsFunc(rules[i].To, id.matches) {
+		if slices.ContainsFunc(rules[i].To, id.Matches) {
 			matching = append(matching, rules[i])
 		}
 	}

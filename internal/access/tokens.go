@@ -12,8 +12,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/leadership-journal/journald/internal/reread"
-	"github.com/leadership-journal/journald/internal/utf8text"
+	"github.com/leadership-journal/journald/internal/lib/reread"
+	"github.com/leadership-journal/journald/internal/lib/utf8text"
 )
 
 // tokenPrefix is the beginning of all tokens, so that scanners for leaked
@@ -76,7 +76,7 @@ func hashToken(token string) string {
 
 // Authenticate implements [Authenticator].
 func (t *Tokens) Authenticate(r *http.Request) (*Identity, error) {
-	token := bearerToken(r)
+	token := BearerToken(r)
 	if !strings.HasPrefix(token, tokenPrefix) {
 		return nil, nil
 	}
@@ -88,7 +88,7 @@ func (t *Tokens) Authenticate(r *http.Request) (*Identity, error) {
 		owner = owners[hash]
 	}
 	if !owner.isValid() {
-		return nil, refused("the token is unknown, or was removed")
+		return nil, Refusef("the token is unknown, or was removed")
 	}
 	return owner.identity, nil
 }

@@ -11,8 +11,8 @@ import (
 	"github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"
 
-	"github.com/leadership-journal/journald/internal/natsconn"
-	"github.com/leadership-journal/journald/internal/retry"
+	"github.com/leadership-journal/journald/internal/lib/retry"
+	"github.com/leadership-journal/journald/internal/nats/natsconn"
 )
 
 // ErrUnconfirmable is the error of [Log.ConfirmedInfo] for a replicated journal

@@ -14,11 +14,11 @@ import (
 	"github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"
 
-	"github.com/leadership-journal/journald/internal/natsapi"
-	"github.com/leadership-journal/journald/internal/natsconn"
-	"github.com/leadership-journal/journald/internal/redact"
-	"github.com/leadership-journal/journald/internal/storesize"
-	"github.com/leadership-journal/journald/internal/tokenfile"
+	"github.com/leadership-journal/journald/internal/lib/redact"
+	"github.com/leadership-journal/journald/internal/lib/tokenfile"
+	"github.com/leadership-journal/journald/internal/nats/natsapi"
+	"github.com/leadership-journal/journald/internal/nats/natsconn"
+	"github.com/leadership-journal/journald/internal/nats/storesize"
 	"github.com/leadership-journal/journald/journal"
 )
 

@@ -6,7 +6,7 @@ import (
 
 	"github.com/nats-io/nats.go"
 
-	"github.com/leadership-journal/journald/internal/tlsfile"
+	"github.com/leadership-journal/journald/internal/lib/tlsfile"
 )
 
 // secure is [nats.Secure]. If config is from files, each reconnect trusts the

@@ -5,7 +5,7 @@ import (
 
 	"github.com/nats-io/nats.go"
 
-	"github.com/leadership-journal/journald/internal/datadir"
+	"github.com/leadership-journal/journald/internal/nats/datadir"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/journal/natslog"
 )

@@ -14,10 +14,10 @@ import (
 	"fmt"
 	"log/slog"
 
-	"github.com/leadership-journal/journald/internal/cluster"
-	"github.com/leadership-journal/journald/internal/datadir"
-	"github.com/leadership-journal/journald/internal/journalfiles"
-	"github.com/leadership-journal/journald/internal/natsserver"
+	"github.com/leadership-journal/journald/internal/nats/cluster"
+	"github.com/leadership-journal/journald/internal/nats/datadir"
+	"github.com/leadership-journal/journald/internal/nats/journalfiles"
+	"github.com/leadership-journal/journald/internal/nats/natsserver"
 	"github.com/leadership-journal/journald/journal/natslog"
 )
 

@@ -14,7 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"golang.org/x/sys/unix"
 
-	"github.com/leadership-journal/journald/internal/storesize"
+	"github.com/leadership-journal/journald/internal/nats/storesize"
 	"github.com/leadership-journal/journald/internal/testenv/loopdisk"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/journal/stream"

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/leadership-journal/journald/internal/jsonscan"
-	"github.com/leadership-journal/journald/internal/utc"
+	"github.com/leadership-journal/journald/internal/lib/jsonscan"
+	"github.com/leadership-journal/journald/internal/lib/utc"
 )
 
 // scanner parses one line of an exported file. It is stricter than a JSON

@@ -15,8 +15,8 @@ import (
 	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
 
-	"github.com/leadership-journal/journald/internal/kubewire"
-	"github.com/leadership-journal/journald/internal/lockrecord"
+	"github.com/leadership-journal/journald/internal/wire/kubewire"
+	"github.com/leadership-journal/journald/internal/wire/lockrecord"
 )
 
 // Audit is [AuditFiles] for one file.

@@ -7,8 +7,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/leadership-journal/journald/internal/lockrecord"
-	"github.com/leadership-journal/journald/internal/validname"
+	"github.com/leadership-journal/journald/internal/lib/validname"
+	"github.com/leadership-journal/journald/internal/wire/lockrecord"
 	"github.com/leadership-journal/journald/journal"
 )
 

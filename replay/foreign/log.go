@@ -10,7 +10,7 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/leadership-journal/journald/internal/validname"
+	"github.com/leadership-journal/journald/internal/lib/validname"
 	"github.com/leadership-journal/journald/journal"
 )
 

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/leadership-journal/journald/internal/lockrecord"
+	"github.com/leadership-journal/journald/internal/wire/lockrecord"
 )
 
 // observation is a run of writes that left a Kubernetes lock object in the same

@@ -8,7 +8,7 @@ import (
 	"fmt"
 	"io"
 
-	"github.com/leadership-journal/journald/internal/utf8text"
+	"github.com/leadership-journal/journald/internal/lib/utf8text"
 )
 
 // openText returns the text of a file as UTF-8. It decompresses gzip, removes a

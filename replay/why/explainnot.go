@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/leadership-journal/journald/internal/nearest"
+	"github.com/leadership-journal/journald/internal/lib/nearest"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/policy"
 	"github.com/leadership-journal/journald/view"

@@ -25,8 +25,8 @@ import (
 
 	"github.com/leadership-journal/journald/internal/access"
 	"github.com/leadership-journal/journald/internal/api"
+	"github.com/leadership-journal/journald/internal/lib/tlsfile"
 	"github.com/leadership-journal/journald/internal/testenv"
-	"github.com/leadership-journal/journald/internal/tlsfile"
 )
 
 // setup describes a cluster of journald at the beginning of a scenario.

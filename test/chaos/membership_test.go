@@ -10,6 +10,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"syscall"
 	"testing"
 	"time"
@@ -90,20 +91,20 @@ func TestReplacement(t *testing.T) {
 			j.change("the new member is down during the removal", func() {
 				j.stop(syscall.SIGKILL, dead)
 				j.members = []*host{others[0], others[1], fresh}
-				j.start(fresh)
-				isListed := func(asReachable bool) bool {
+				hasJoined := func() bool {
 					var status api.Status
 					_, body := j.get(others[0], "/v1/status")
 					return json.Unmarshal(body, &status) == nil && slices.ContainsFunc(status.Members, func(m api.Member) bool {
-						return m.Name == fresh.name && m.Reachable == asReachable && (m.Version != "" || !asReachable)
+						return m.Name == fresh.name && m.Reachable && m.Version != ""
 					})
 				}
-				j.await("the new member has joined", func() bool { return isListed(true) })
-				j.stop(syscall.SIGKILL, fresh)
-				j.await("the new member is away", func() bool { return isListed(false) })
+				// Two of four are no majority, so the removal succeeds only in the first seconds.
 				j.await("the dead member is removed", func() bool {
-					code, _ := j.ask(others[0], "admin", "member", "remove", dead.name)
-					return code == 0
+					j.start(fresh)
+					j.await("the new member has joined", hasJoined)
+					j.stop(syscall.SIGKILL, fresh)
+					code, output := j.ask(others[0], "admin", "member", "remove", dead.name)
+					return code == 0 || strings.Contains(output, api.ErrNoSuchMember.Error())
 				})
 			})
 		})

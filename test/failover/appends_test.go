@@ -10,7 +10,7 @@ import (
 	"github.com/nats-io/nats.go/jetstream"
 	"github.com/stretchr/testify/require"
 
-	"github.com/leadership-journal/journald/internal/shortform"
+	"github.com/leadership-journal/journald/internal/api/shortform"
 	"github.com/leadership-journal/journald/journal/stream"
 )
 

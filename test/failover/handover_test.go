@@ -15,8 +15,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/leadership-journal/journald/candidate"
-	"github.com/leadership-journal/journald/internal/sleep"
-	"github.com/leadership-journal/journald/internal/sse"
+	"github.com/leadership-journal/journald/internal/lib/sleep"
+	"github.com/leadership-journal/journald/internal/lib/sse"
 	"github.com/leadership-journal/journald/internal/testenv/journald"
 )
 

@@ -14,8 +14,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/leadership-journal/journald/internal/lib/tlsfile"
 	"github.com/leadership-journal/journald/internal/testenv"
-	"github.com/leadership-journal/journald/internal/tlsfile"
 )
 
 // The certificate is replaced before its key, and then the old authority goes.

@@ -14,8 +14,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/leadership-journal/journald/internal/redact"
-	"github.com/leadership-journal/journald/internal/tlsfile"
+	"github.com/leadership-journal/journald/internal/lib/redact"
+	"github.com/leadership-journal/journald/internal/lib/tlsfile"
 )
 
 // Timeout is the maximum time until a response.

@@ -10,10 +10,10 @@ import (
 	"sync"
 	"time"
 
+	"github.com/leadership-journal/journald/internal/lib/redact"
+	"github.com/leadership-journal/journald/internal/lib/retry"
+	"github.com/leadership-journal/journald/internal/lib/sleep"
 	"github.com/leadership-journal/journald/internal/observer"
-	"github.com/leadership-journal/journald/internal/redact"
-	"github.com/leadership-journal/journald/internal/retry"
-	"github.com/leadership-journal/journald/internal/sleep"
 )
 
 // Bounds of the backoff after a failure. It is short, since the elections are not known meanwhile.

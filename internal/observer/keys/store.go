@@ -6,8 +6,8 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/leadership-journal/journald/internal/lib/validname"
 	"github.com/leadership-journal/journald/internal/observer"
-	"github.com/leadership-journal/journald/internal/validname"
 	"github.com/leadership-journal/journald/journal"
 )
 

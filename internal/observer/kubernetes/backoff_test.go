@@ -14,9 +14,9 @@ import (
 	"github.com/stretchr/testify/require"
 	"k8s.io/client-go/rest"
 
+	"github.com/leadership-journal/journald/internal/lib/sleep"
 	"github.com/leadership-journal/journald/internal/observer/kubernetes"
 	"github.com/leadership-journal/journald/internal/observer/observertest"
-	"github.com/leadership-journal/journald/internal/sleep"
 )
 
 // failingWatches is an API server that ends each watch of Leases at once.

@@ -10,7 +10,7 @@ import (
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
-	"github.com/leadership-journal/journald/internal/kubeclient"
+	"github.com/leadership-journal/journald/internal/wire/kubeclient"
 )
 
 // minStableWatchAge is how long a new watch without events must stay open

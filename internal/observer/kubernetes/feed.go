@@ -14,8 +14,8 @@ import (
 	"k8s.io/client-go/rest"
 	"k8s.io/klog/v2"
 
-	"github.com/leadership-journal/journald/internal/kubewire"
-	"github.com/leadership-journal/journald/internal/retry"
+	"github.com/leadership-journal/journald/internal/lib/retry"
+	"github.com/leadership-journal/journald/internal/wire/kubewire"
 )
 
 const (

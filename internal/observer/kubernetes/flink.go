@@ -6,8 +6,8 @@ import (
 	"path"
 	"strings"
 
-	"github.com/leadership-journal/journald/internal/kubewire"
 	"github.com/leadership-journal/journald/internal/observer"
+	"github.com/leadership-journal/journald/internal/wire/kubewire"
 )
 
 // Labels and names of the ConfigMap with the leaders of a Flink cluster.

@@ -6,10 +6,10 @@ import (
 
 	"github.com/go-json-experiment/json"
 
-	"github.com/leadership-journal/journald/internal/kubewire"
-	"github.com/leadership-journal/journald/internal/lockrecord"
+	"github.com/leadership-journal/journald/internal/lib/validname"
 	"github.com/leadership-journal/journald/internal/observer"
-	"github.com/leadership-journal/journald/internal/validname"
+	"github.com/leadership-journal/journald/internal/wire/kubewire"
+	"github.com/leadership-journal/journald/internal/wire/lockrecord"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/policy"
 )

@@ -4,7 +4,7 @@ import (
 	"math"
 	"time"
 
-	"github.com/leadership-journal/journald/internal/lockrecord"
+	"github.com/leadership-journal/journald/internal/wire/lockrecord"
 )
 
 // This file decides when a change of a lock happened. There are three clocks, and

@@ -4,10 +4,10 @@ import (
 	"context"
 	"strings"
 
-	"github.com/leadership-journal/journald/internal/kubewire"
-	"github.com/leadership-journal/journald/internal/lockrecord"
 	"github.com/leadership-journal/journald/internal/observer"
 	"github.com/leadership-journal/journald/internal/observer/patroni"
+	"github.com/leadership-journal/journald/internal/wire/kubewire"
+	"github.com/leadership-journal/journald/internal/wire/lockrecord"
 )
 
 // patroniLock is the part of a lock that only Patroni's have. In a pause and in

@@ -7,8 +7,8 @@ import (
 	"sync"
 	"time"
 
+	"github.com/leadership-journal/journald/internal/lib/retry"
 	"github.com/leadership-journal/journald/internal/observer"
-	"github.com/leadership-journal/journald/internal/retry"
 	"github.com/leadership-journal/journald/journal"
 )
 

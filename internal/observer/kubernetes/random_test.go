@@ -17,9 +17,9 @@ import (
 	coordinationv1 "k8s.io/api/coordination/v1"
 	"k8s.io/client-go/rest"
 
+	"github.com/leadership-journal/journald/internal/lib/sleep"
 	"github.com/leadership-journal/journald/internal/observer/kubernetes"
 	"github.com/leadership-journal/journald/internal/observer/observertest"
-	"github.com/leadership-journal/journald/internal/sleep"
 )
 
 // observe runs a source until the returned function is called.

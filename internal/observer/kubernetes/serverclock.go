@@ -3,7 +3,7 @@ package kubernetes
 import (
 	"time"
 
-	"github.com/leadership-journal/journald/internal/kubewire"
+	"github.com/leadership-journal/journald/internal/wire/kubewire"
 	"github.com/leadership-journal/journald/policy"
 )
 

@@ -12,12 +12,12 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/client-go/rest"
 
-	"github.com/leadership-journal/journald/internal/gather"
-	"github.com/leadership-journal/journald/internal/kubeclient"
-	"github.com/leadership-journal/journald/internal/kubewire"
+	"github.com/leadership-journal/journald/internal/lib/gather"
+	"github.com/leadership-journal/journald/internal/lib/redact"
+	"github.com/leadership-journal/journald/internal/lib/sleep"
 	"github.com/leadership-journal/journald/internal/observer"
-	"github.com/leadership-journal/journald/internal/redact"
-	"github.com/leadership-journal/journald/internal/sleep"
+	"github.com/leadership-journal/journald/internal/wire/kubeclient"
+	"github.com/leadership-journal/journald/internal/wire/kubewire"
 )
 
 // Name is the name of the source.

@@ -10,9 +10,9 @@ import (
 	"sync"
 	"time"
 
-	"github.com/leadership-journal/journald/internal/kubewire"
-	"github.com/leadership-journal/journald/internal/lockrecord"
 	"github.com/leadership-journal/journald/internal/observer"
+	"github.com/leadership-journal/journald/internal/wire/kubewire"
+	"github.com/leadership-journal/journald/internal/wire/lockrecord"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/policy"
 )

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/leadership-journal/journald/internal/observer/keys"
-	"github.com/leadership-journal/journald/internal/znode"
+	"github.com/leadership-journal/journald/internal/wire/znode"
 )
 
 // Client is a connection to ZooKeeper, such as the client of package zk.

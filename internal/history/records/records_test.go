@@ -1,0 +1,79 @@
+package records_test
+
+import (
+	"context"
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/nats-io/nats.go"
+	"github.com/nats-io/nats.go/jetstream"
+	"github.com/stretchr/testify/require"
+
+	"github.com/leadership-journal/journald/internal/history/records"
+	"github.com/leadership-journal/journald/internal/testenv"
+	"github.com/leadership-journal/journald/journal"
+	"github.com/leadership-journal/journald/journal/stream"
+)
+
+func open(t *testing.T, url string) *stream.Log {
+	t.Helper()
+	log, err := stream.Open(t.Context(), stream.Options{URL: url, MaxBytes: 64 << 20})
+	require.NoError(t, err)
+	t.Cleanup(func() { require.NoError(t, log.Close(context.WithoutCancel(t.Context()))) })
+	return log
+}
+
+// journalWithGap returns a journal of ten records without the sixth. It creates
+// the stream with permission to delete, and then removes this permission.
+func journalWithGap(t *testing.T) *stream.Log {
+	t.Helper()
+	_, whole := testenv.NATS(t)
+	like, err := open(t, whole).JetStream().Stream(t.Context(), stream.Name)
+	require.NoError(t, err)
+	config := like.CachedInfo().Config
+	config.DenyDelete, config.DenyPurge = false, false
+	_, url := testenv.NATS(t)
+	conn, err := nats.Connect(url)
+	require.NoError(t, err)
+	t.Cleanup(conn.Close)
+	js, err := jetstream.New(conn)
+	require.NoError(t, err)
+	made, err := js.CreateStream(t.Context(), config)
+	require.NoError(t, err)
+	for i := range 10 {
+		e := journal.Event{
+			ID: fmt.Sprint(i), Source: "candidate/a", Group: "g", Component: "c", Time: time.Date(2026, 8, 1, 0, 0, 0, 0, time.UTC),
+			Data: &journal.Grant{Candidate: "a", Session: fmt.Sprint(i)},
+		}
+		text, err := e.Encode()
+		require.NoError(t, err)
+		_, err = js.Publish(t.Context(), e.Subject(), text)
+		require.NoError(t, err)
+	}
+	require.NoError(t, made.DeleteMsg(t.Context(), 6))
+	config.DenyDelete, config.DenyPurge = true, true
+	_, err = js.UpdateStream(t.Context(), config)
+	require.NoError(t, err)
+	return open(t, url)
+}
+
+func TestMissingRecordIsAnError(t *testing.T) {
+	reader := records.New(journalWithGap(t))
+	read := func(q records.Query) (all []uint64, err error) {
+		err = reader.Each(t.Context(), q, func(r *journal.Record) bool {
+			all = append(all, r.Sequence)
+			return true
+		})
+		return all, err
+	}
+	for from, want := range map[uint64][]uint64{0: {1, 2, 3, 4, 5}, 4: {4, 5}, 6: nil} {
+		all, err := read(records.Query{From: from})
+		require.ErrorIs(t, err, journal.ErrHole)
+		require.ErrorContains(t, err, "6 to 6 are missing")
+		require.Equal(t, want, all)
+	}
+	all, err := read(records.Query{From: 7})
+	require.NoError(t, err)
+	require.Equal(t, []uint64{7, 8, 9, 10}, all)
+}

@@ -1,0 +1,54 @@
+// Package errtext converts errors into texts for records and answers.
+package errtext
+
+import (
+	"strings"
+	"unicode/utf8"
+
+	"github.com/leadership-journal/journald/internal/lib/redact"
+)
+
+// maxReason is the maximum length in bytes of a text from [Reason]. An event
+// may have a longer reason, of 4,096 bytes.
+const maxReason = 1000
+
+// Reason returns the text of an error in a form that an event may contain: a
+// single line of valid UTF-8 without control characters and passwords. It has
+// at most 1,000 bytes.
+func Reason(err error) string {
+	text := redact.Secrets(strings.ToValidUTF8(err.Error(), "?"))
+	text = strings.ReplaceAll(strings.TrimSpace(text), "\n", "; ")
+	text = strings.Map(func(r rune) rune {
+		if r < ' ' || r == 0x7f {
+			return ' '
+		}
+		return r
+	}, text)
+
+	if text == "" {
+		return "failed, and did not say why"
+	}
+	return Shorten(text, maxReason)
+}
+
+// Shorten removes the middle of a text that is longer than maxBytes. The
+// beginning of an error names the operation, and the end has the cause. A
+// maxBytes below 16 counts as 16.
+func Shorten(text string, maxBytes int) string {
+	const ellipsis, minBytes = " … ", 16
+	maxBytes = max(maxBytes, minBytes)
+	if len(text) <= maxBytes {
+		return text
+	}
+
+	// Keep text[:head] and text[tail:], without splitting a character.
+	head := maxBytes / 2
+	tail := len(text) - (maxBytes - head - len(ellipsis))
+	for !utf8.RuneStart(text[head]) {
+		head--
+	}
+	for !utf8.RuneStart(text[tail]) {
+		tail++
+	}
+	return text[:head] + ellipsis + text[tail:]
+}

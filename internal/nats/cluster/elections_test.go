@@ -1,0 +1,66 @@
+package cluster
+
+import (
+	"encoding/json"
+	"testing"
+	"time"
+
+	"github.com/nats-io/nats.go"
+	"github.com/stretchr/testify/require"
+
+	"github.com/leadership-journal/journald/internal/nats/natsconn"
+	"github.com/leadership-journal/journald/internal/nats/natsserver"
+	"github.com/leadership-journal/journald/internal/testenv"
+)
+
+// pushesIn returns the seconds at which a group that stays without a leader is
+// pushed. state tells its term, and whether it is idle.
+func pushesIn(length time.Duration, state func(step, pushes int) (uint64, bool)) (seconds []float64) {
+	start := time.Unix(0, 0)
+	p := pendingElection{blindAt: start, retryAt: start}
+	for step := range int(length / pingInterval) {
+		elapsed := time.Duration(step) * pingInterval
+		if term, isIdle := state(step, len(seconds)); p.advance(start.Add(elapsed), term, isIdle) {
+			seconds = append(seconds, elapsed.Seconds())
+		}
+	}
+	return seconds
+}
+
+func TestPushesGoOnWhileAGroupIsAtRest(t *testing.T) {
+	ignored := func(int, int) (uint64, bool) { return 7, true }
+	require.Equal(t, []float64{0, 1, 2, 3, 4}, pushesIn(5*time.Second, ignored))
+	splitVotes := func(_, pushes int) (uint64, bool) { return uint64(pushes), true }
+	require.Equal(t, []float64{0, 1, 2, 3, 4}, pushesIn(5*time.Second, splitVotes))
+}
+
+func TestSlowVoteIsNotStartedOver(t *testing.T) {
+	for name, state := range map[string]func(step, pushes int) (uint64, bool){
+		"the members wait for their disks": func(int, int) (uint64, bool) { return 7, false },
+		"they answer between two syncs":    func(step, _ int) (uint64, bool) { return 7, step%2 == 0 },
+		"others campaign":                  func(step, _ int) (uint64, bool) { return uint64(step / 2), true },
+	} {
+		require.Equal(t, []float64{0, 2}, pushesIn(time.Minute, state), name)
+	}
+}
+
+func TestGroupIsIdleIfAllWhoAreHeardAnswer(t *testing.T) {
+	_, url := testenv.NATS(t)
+	conn, err := nats.Connect(url)
+	require.NoError(t, err)
+	defer conn.Close()
+	_, err = conn.Subscribe("$SYS.REQ.SERVER.PING.RAFTZ", func(m *nats.Msg) {
+		for _, name := range []string{"a", "b"} {
+			text, _ := json.Marshal(map[string]any{"server": map[string]string{"name": name}})
+			_ = m.Respond(text)
+		}
+	})
+	require.NoError(t, err)
+
+	a, b, c := natsconn.PeerID("a"), natsconn.PeerID("b"), natsconn.PeerID("c")
+	m := &Member{system: conn, peers: &peers{answers: map[string]answer{a: {}, b: {}}}}
+	isIdle := func() bool { return m.isIdle(t.Context(), "g", natsserver.Group{Peers: []string{a, b, c}}) }
+	require.Eventually(t, isIdle, time.Minute, time.Millisecond)
+	m.peers.answers[c] = answer{}
+	require.False(t, isIdle())
+}

@@ -1,0 +1,204 @@
+package cluster
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/nats-io/nats.go"
+
+	"github.com/leadership-journal/journald/internal/nats/natsconn"
+	"github.com/leadership-journal/journald/internal/nats/natsserver"
+)
+
+const (
+	pingInterval = 250 * time.Millisecond
+
+	// pingSubject is answered by every NATS server, so also by the members that
+	// run an earlier release.
+	pingSubject = "$SYS.REQ.SERVER.PING.IDZ"
+
+	// A member is suspected, and later away, after so many unanswered pings.
+	suspectedAfter = 4
+	awayAfter      = 8
+)
+
+// peers is the failure detector. It pings all members, which touches no disk: a
+// member with a slow disk is not taken for a dead one.
+//
+// Silence is counted in pings, not in time. A process that was frozen or starved
+// has sent none meanwhile, and so does not blame the others for its own pause.
+type peers struct {
+	conn  *nats.Conn
+	inbox string // followed by the number of a ping
+
+	mu       sync.Mutex
+	pings    int
+	answers  map[string]answer // the newest one of each peer id
+	names    map[string]string // by peer id
+	members  []string          // peer ids of the voting members
+	ownReply reply
+}
+
+// reply is the answer to a ping. NATS's own has only the name.
+type reply struct {
+	Name      string   `json:"name"`
+	Members   []string `json:"members,omitempty"`
+	Importing bool     `json:"importing,omitempty"`
+}
+
+// answer has the numbers of the newest pings that a member has answered.
+type answer struct{ ping, whileImporting int }
+
+func newPeers(system *nats.Conn, name string, members []string, importing bool) (*peers, error) {
+	p := &peers{
+		conn:     system,
+		inbox:    system.NewInbox() + ".",
+		answers:  map[string]answer{},
+		names:    map[string]string{},
+		ownReply: reply{Name: name, Importing: importing},
+	}
+	p.learn(append(slices.Clip(members), name))
+
+	// NATS's own answer shares a queue with requests that wait for the disk.
+	_, err := system.Subscribe(pingSubject, p.respond)
+	if err == nil {
+		_, err = system.Subscribe(p.inbox+"*", p.receive)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("listen to the other members: %w", err)
+	}
+	return p, nil
+}
+
+func (p *peers) ping(context.Context) error {
+	p.mu.Lock()
+	p.pings++
+	replyTo := p.inbox + strconv.Itoa(p.pings)
+	p.mu.Unlock()
+	return p.conn.PublishRequest(pingSubject, replyTo, nil)
+}
+
+// lastPing returns the number of the newest ping.
+func (p *peers) lastPing() int {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.pings
+}
+
+func (p *peers) respond(m *nats.Msg) {
+	p.mu.Lock()
+	text, err := json.Marshal(p.ownReply)
+	p.mu.Unlock()
+	if err == nil {
+		_ = m.Respond(text) // the other member counts a missing answer
+	}
+}
+
+func (p *peers) receive(m *nats.Msg) {
+	var r reply
+	number, err := strconv.Atoi(strings.TrimPrefix(m.Subject, p.inbox))
+	if err != nil || json.Unmarshal(m.Data, &r) != nil {
+		return // not a member's answer
+	}
+
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.learn(append(r.Members, r.Name))
+	id := natsconn.PeerID(r.Name)
+	a := p.answers[id]
+	a.ping = max(a.ping, number)
+	if r.Importing {
+		a.whileImporting = number
+	}
+	p.answers[id] = a
+}
+
+// learn notes names of members. The caller must hold p.mu.
+func (p *peers) learn(names []string) {
+	for _, name := range names {
+		p.names[natsconn.PeerID(name)] = name
+	}
+}
+
+// answered reports whether a member has answered one of the last pings.
+func (p *peers) answered(id string, last int) bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	a, ok := p.answers[id]
+	return ok && p.pings-a.ping <= last
+}
+
+func (p *peers) hears(id string) bool { return p.answered(id, awayAfter) }
+
+// countHeard returns how many of the members this one hears.
+func (p *peers) countHeard(ids []string) (n int) {
+	for _, id := range ids {
+		if p.hears(id) {
+			n++
+		}
+	}
+	return n
+}
+
+// name returns the name of a member, or its id if nobody remembers it.
+func (p *peers) name(id string) string {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if name, ok := p.names[id]; ok {
+		return name
+	}
+	return id
+}
+
+// setMembers sets the voting members, and returns the names that are known.
+func (p *peers) setMembers(ids []string) (names []string) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.members = ids
+	for _, id := range ids {
+		if name, ok := p.names[id]; ok {
+			names = append(names, name)
+		}
+	}
+	slices.Sort(names)
+	p.ownReply.Members = names
+	return names
+}
+
+func (p *peers) memberIDs() []string {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.members
+}
+
+// endImport tells the others that this member's import has ended, and reports
+// whether theirs have too.
+func (p *peers) endImport() bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.ownReply.Importing = false
+	return !slices.ContainsFunc(slices.Collect(maps.Values(p.answers)), func(a answer) bool {
+		return a.whileImporting > 0 && p.pings-a.whileImporting <= suspectedAfter
+	})
+}
+
+// Members returns each voting member by its name, and whether this one hears it.
+func (m *Member) Members() map[string]bool {
+	members := map[string]bool{}
+	for _, id := range m.peers.memberIDs() {
+		members[m.peers.name(id)] = m.peers.hears(id)
+	}
+	return members
+}
+
+// meta returns the Raft group of all voting members.
+func (m *Member) meta() natsserver.Group {
+	return m.Groups(natsserver.SystemAccount)[natsserver.MetaGroup]
+}

@@ -1,0 +1,244 @@
+package natsgateway
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"log/slog"
+	"net/http"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/nats-io/nats.go"
+
+	"github.com/leadership-journal/journald/internal/access"
+	"github.com/leadership-journal/journald/internal/api"
+	"github.com/leadership-journal/journald/internal/nats/natsapi"
+)
+
+// Senders maps the NATS accounts of clients to identities. The NATS server
+// prefixes the subject of each client message with a realm and the key of the
+// client's account; see [ServiceSubject].
+type Senders interface {
+	// Realm names the set of accounts. Gateways with the same realm share
+	// the requests.
+	Realm() string
+
+	// Identity returns the identity for the key of an account, or nil.
+	Identity(accountKey string) *access.Identity
+}
+
+// API is journald's HTTP API. It takes the sender from the context.
+type API interface {
+	Handler() http.Handler
+
+	// AdmitRequest charges one request to the sender's rate limit. It returns
+	// the refusal, or nil.
+	AdmitRequest(ctx context.Context) *api.Problem
+
+	// AdmitRead checks the right and the limits for a read. An empty group
+	// or component means all. It returns the refusal, or nil.
+	AdmitRead(ctx context.Context, group, component string) *api.Problem
+
+	// AdmitWatcher counts a stream against the sender's limit of watchers,
+	// until release is called.
+	AdmitWatcher(ctx context.Context) (release func(), refusal *api.Problem)
+}
+
+// Options configure a [Gateway]. Without Senders it serves only the API, to the anonymous
+// clients of the journal's own account. The others are required.
+type Options struct {
+	// Conn is a connection to the journal's account. The gateway opens
+	// another one like it, so that clients can't delay journald's messages.
+	Conn    *nats.Conn
+	Senders Senders
+	API     API
+	Access  func() *access.Control
+	Logger  *slog.Logger
+}
+
+// Gateway is a proxy between authenticated NATS clients and the journal, which
+// they can't reach directly. It serves three kinds of message: tunneled HTTP
+// requests, published events, and reads through JetStream's API.
+//
+// Each request runs in its own goroutine, so that a slow one does not hold up
+// other clients. The memory of the unanswered requests is bounded for each
+// account; see [backlog].
+type Gateway struct {
+	opts       Options
+	conn       *nats.Conn
+	bodyPrefix string // unique subject prefix for the parts of its responses
+	cancel     context.CancelFunc
+	tasks      sync.WaitGroup
+
+	mu        sync.Mutex // protects the fields below, and each backlog
+	closed    bool
+	backlogs  map[string]*backlog      // by the key of the account
+	responses map[string]*response     // by the subject for the next part
+	consumers map[string]*consumerSlot // by STREAM.NAME
+}
+
+// backlog accounts for the unanswered requests of one account. It exists only
+// while there are any. Once its size reaches maxBacklog, further requests are
+// refused.
+type backlog struct {
+	size          int           // in bytes, at least minRequestSize for each request
+	lastEventDone chan struct{} // closed when the newest event is answered
+}
+
+const (
+	maxBacklog     = 16 << 20 // bytes for each account
+	minRequestSize = 4 << 10  // bounds the number of goroutines
+	requestTimeout = 10 * time.Second
+)
+
+// request is a client's message, with the subject that the client has used.
+type request struct {
+	*nats.Msg
+	sender *access.Identity
+}
+
+// Start starts a gateway, which runs until Close.
+func Start(ctx context.Context, opts Options) (*Gateway, error) {
+	conn, err := opts.Conn.Opts.Connect()
+	if err != nil {
+		return nil, fmt.Errorf("connect the gateway for NATS clients: %w", err)
+	}
+
+	ctx, cancel := context.WithCancel(context.WithoutCancel(ctx))
+	g := &Gateway{
+		opts:       opts,
+		conn:       conn,
+		bodyPrefix: natsapi.BodyPrefix + rand.Text() + ".",
+		cancel:     cancel,
+		backlogs:   map[string]*backlog{},
+		responses:  map[string]*response{},
+		consumers:  map[string]*consumerSlot{},
+	}
+	if err := g.subscribe(ctx); err != nil {
+		g.Close()
+		return nil, fmt.Errorf("subscribe to the requests of NATS clients: %w", err)
+	}
+	return g, nil
+}
+
+// subscribe subscribes to the requests of all accounts in the realm. The queue
+// group makes NATS deliver each one to a single gateway.
+func (g *Gateway) subscribe(ctx context.Context) error {
+	dispatch := func(m *nats.Msg) { g.dispatch(ctx, m) }
+	subjects := []string{natsapi.Subject, g.bodyPrefix + "*"}
+	if g.opts.Senders != nil {
+		subjects = append(sharedServices(), g.bodyPrefix+"*")
+		for i := range subjects {
+			subjects[i] = ServiceSubject(g.opts.Senders.Realm(), "*", subjects[i])
+		}
+	}
+	for _, subject := range subjects {
+		if _, err := g.conn.QueueSubscribe(subject, "journald", dispatch); err != nil {
+			return err
+		}
+	}
+	return errors.Join(g.conn.Flush(), g.conn.LastError())
+}
+
+// Close cancels the running requests and waits for them.
+func (g *Gateway) Close() {
+	g.mu.Lock()
+	g.closed = true
+	g.mu.Unlock()
+
+	g.cancel()
+	g.tasks.Wait()
+	g.conn.Close()
+}
+
+// dispatch starts a goroutine for a message. It must not block, since all
+// clients share the subscriptions.
+func (g *Gateway) dispatch(ctx context.Context, m *nats.Msg) {
+	r := &request{Msg: m, sender: &access.Identity{Name: "anonymous"}}
+	var accountKey string
+	if g.opts.Senders != nil {
+		// The subject is journald.gateway.REALM.KEY.SUBJECT. Take the sender from
+		// the key, and restore the subject that the client used.
+		_, rest, _ := strings.Cut(strings.TrimPrefix(m.Subject, servicePrefix), ".")
+		accountKey, m.Subject, _ = strings.Cut(rest, ".")
+		r.sender = g.opts.Senders.Identity(accountKey)
+		ctx = access.WithIdentity(ctx, r.sender)
+	}
+
+	switch {
+	case r.sender == nil:
+		g.refuse(r, newProblem(http.StatusUnauthorized, "unauthorized",
+			"the NATS account has no identity"))
+	case strings.HasPrefix(m.Subject, natsapi.BodyPrefix):
+		g.continueResponse(r)
+	default:
+		if refusal := g.enqueue(ctx, accountKey, r); refusal != nil {
+			g.refuse(r, refusal)
+		}
+	}
+}
+
+// enqueue charges a request to the backlog of its account, and starts the
+// goroutine that serves it. It returns a refusal if the backlog is full or the
+// gateway is closed.
+func (g *Gateway) enqueue(ctx context.Context, accountKey string, r *request) *api.Problem {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	if g.closed {
+		return unavailable(errors.New("journald is stopping"))
+	}
+
+	b := g.backlogs[accountKey]
+	if b == nil {
+		b = &backlog{}
+		g.backlogs[accountKey] = b
+	}
+	if b.size >= maxBacklog {
+		return newProblem(http.StatusTooManyRequests, "busy",
+			r.sender.Name+" has too many unanswered requests")
+	}
+	size := max(r.Size(), minRequestSize)
+	b.size += size
+
+	// JetStream stores events in the order of their arrival, and the gateway
+	// must do the same. So the events of an account form a chain, in which each
+	// waits until the previous one is answered. Other requests do not wait.
+	var previousDone chan struct{}
+	done := make(chan struct{})
+	if strings.HasPrefix(r.Subject, eventPrefix) {
+		previousDone = b.lastEventDone
+		b.lastEventDone = done
+	}
+
+	g.tasks.Go(func() {
+		defer close(done)
+		if previousDone != nil {
+			<-previousDone
+		}
+		if refusal := g.serve(ctx, r); refusal != nil {
+			g.refuse(r, refusal)
+		}
+
+		g.mu.Lock()
+		defer g.mu.Unlock()
+		b.size -= size
+		if b.size == 0 {
+			delete(g.backlogs, accountKey)
+		}
+	})
+	return nil
+}
+
+// serve answers a request, or returns the refusal.
+func (g *Gateway) serve(ctx context.Context, r *request) *api.Problem {
+	switch {
+	case r.Subject == natsapi.Subject:
+		return g.serveAPI(ctx, r)
+	case strings.HasPrefix(r.Subject, eventPrefix):
+		return g.serveEvent(ctx, r)
+	}
+	return g.serveJetStream(ctx, r)
+}

@@ -1,0 +1,126 @@
+package natsgateway
+
+import (
+	"context"
+	"crypto/rand"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/nats-io/nats.go"
+	"github.com/nats-io/nats.go/jetstream"
+
+	"github.com/leadership-journal/journald/internal/api"
+	"github.com/leadership-journal/journald/internal/nats/natsapi"
+)
+
+// serveJetStream proxies the part of JetStream's API that a client needs to get
+// and watch leaders and records, and refuses the rest.
+//
+// The gateway's own connection has full rights, so a client's payload is never
+// passed on. Each request is built anew from the fields that were checked.
+func (g *Gateway) serveJetStream(ctx context.Context, r *request) *api.Problem {
+	if len(g.opts.Access().Rules.Of(r.sender)) == 0 {
+		return forbidden("no rule of auth.rules gives " + r.sender.Name + " a role")
+	}
+
+	if strings.HasPrefix(r.Subject, flowPrefix) {
+		return g.answerFlowControl(r)
+	}
+	if key, ok := strings.CutPrefix(r.Subject, directGetPrefix); ok {
+		group, component := scopeOf(leadersStream, key)
+		if refusal := g.opts.API.AdmitRead(ctx, group, component); refusal != nil {
+			return refusal
+		}
+		return g.forward(ctx, r, r.Subject)
+	}
+
+	// The remaining subjects consist of an operation, a stream and arguments,
+	// the first of which is the name of a consumer:
+	//
+	//	$JS.API.STREAM.INFO.<stream>
+	//	$JS.API.CONSUMER.CREATE.<stream>[.<consumer>[.<filter>]]
+	//	$JS.API.CONSUMER.{INFO,DELETE}.<stream>.<consumer>
+	const operationTokens = 4
+	tokens := strings.Split(r.Subject, ".")
+	if len(tokens) > operationTokens &&
+		slices.Contains(readableStreams(), tokens[operationTokens]) {
+		operation := strings.Join(tokens[:operationTokens], ".") + "."
+		stream, args := tokens[operationTokens], tokens[operationTokens+1:]
+		isInfoOrDelete := operation == consumerInfoPrefix || operation == deleteConsumerPrefix
+
+		switch {
+		case operation == streamInfoPrefix && len(args) == 0:
+			return g.streamInfo(ctx, r)
+		case operation == createConsumerPrefix && len(args) == 0:
+			return g.createConsumer(ctx, r, stream, consumerName(r.sender, rand.Text()))
+		case operation == createConsumerPrefix:
+			return g.createConsumer(ctx, r, stream, consumerName(r.sender, args[0]))
+		case isInfoOrDelete && len(args) == 1:
+			return g.manageConsumer(ctx, r, operation, stream+"."+consumerName(r.sender, args[0]))
+		}
+	}
+	return forbidden("only journald may use " + r.Subject)
+}
+
+// callJetStream sends a request to JetStream, and decodes the reply into result
+// unless that is nil. An API error inside the reply is not returned as an
+// error; the caller must look for it in result.
+func (g *Gateway) callJetStream(
+	ctx context.Context, subject string, body []byte, result any,
+) (*nats.Msg, error) {
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
+	defer cancel()
+
+	m, err := g.conn.RequestWithContext(ctx, subject, body)
+	if err == nil && result != nil {
+		err = json.Unmarshal(m.Data, result)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("ask JetStream: %w", err)
+	}
+	return m, nil
+}
+
+// forward answers a client with JetStream's reply to an empty request.
+func (g *Gateway) forward(ctx context.Context, r *request, subject string) *api.Problem {
+	m, err := g.callJetStream(ctx, subject, nil, nil)
+	if err != nil {
+		return unavailable(err)
+	}
+	g.reply(r, m.Header, m.Data)
+	return nil
+}
+
+// streamInfo replies with the configuration and size of a stream. It drops the
+// client's options, which could request the list of stored subjects and so
+// reveal the names of all groups.
+func (g *Gateway) streamInfo(ctx context.Context, r *request) *api.Problem {
+	if refusal := g.opts.API.AdmitRequest(ctx); refusal != nil {
+		return refusal
+	}
+
+	var info struct {
+		jetstream.StreamInfo
+		Type  string              `json:"type"`
+		Error *jetstream.APIError `json:"error,omitempty"`
+	}
+	if _, err := g.callJetStream(ctx, r.Subject, nil, &info); err != nil {
+		return unavailable(err)
+	}
+
+	// Mark the reply, so that journald's own clients can tell that they are
+	// behind the gateway.
+	if info.Config.Metadata == nil {
+		info.Config.Metadata = map[string]string{}
+	}
+	info.Config.Metadata[natsapi.GatewayMetadata] = "1"
+
+	data, err := json.Marshal(&info)
+	if err != nil {
+		return unavailable(err)
+	}
+	g.reply(r, nil, data)
+	return nil
+}

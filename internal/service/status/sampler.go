@@ -1,0 +1,276 @@
+// Package status finds out how journald itself is doing: which instances run,
+// which one is active, where the copies are, and whether leases can be renewed.
+//
+// These questions are asked most urgently when NATS gives no answers. So a
+// [Sampler] asks in the background, and a [Report] is made from memory. A fact
+// that the last round could not find out is reported as not known.
+package status
+
+import (
+	"context"
+	"errors"
+	"strconv"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/nats-io/nats.go"
+	"github.com/nats-io/nats.go/jetstream"
+
+	"github.com/leadership-journal/journald/alive"
+	"github.com/leadership-journal/journald/internal/lib/sleep"
+	"github.com/leadership-journal/journald/internal/observer"
+	"github.com/leadership-journal/journald/journal/natslog"
+)
+
+const (
+	sampleInterval = 2 * time.Second
+	requestTimeout = 2 * time.Second
+
+	// DefaultGrace outlasts an election of NATS, up to 9 s, and a failover of
+	// the active instance that follows it, up to 10 s.
+	DefaultGrace = 20 * time.Second
+
+	// deniedPause is the time for which a subject is left alone after NATS has
+	// denied it. Each denial is a line in the logs of both programs.
+	deniedPause = time.Hour
+
+	// probeSubject is a key of the heartbeats' bucket. The key of a candidate
+	// has two tokens, so every version of journald skips this one.
+	probeSubject = "$KV." + alive.Name + ".probe"
+
+	leaseKey = "projector"
+)
+
+// Options configure a [Sampler].
+type Options struct {
+	JetStream jetstream.JetStream
+	Instance  string
+	Version   string
+	Replicas  int      // nats.replicas
+	Observers []string // names of the configured observers
+
+	// Credentials tell why the files of a configuration key can't be read.
+	Credentials map[string]func() error
+
+	// Progress returns the state of this instance's projector.
+	Progress func() Progress
+
+	// Members returns the members of the embedded cluster, and whether each is
+	// heard. It is nil without such a cluster.
+	Members func() map[string]bool
+
+	// Grace is the time for which there may be no active instance, no renewal
+	// or no leader of a stream before that is a concern.
+	Grace time.Duration
+}
+
+// Progress is the state of an instance's projector.
+type Progress struct {
+	Active  bool   `json:"active"`
+	Applied uint64 `json:"applied"`
+	Epoch   uint64 `json:"epoch"` // sequence of the newest takeover in its view
+	Acting  string `json:"-"`     // instance of that takeover
+}
+
+// Sampler gathers the facts for a [Report]. It is safe for concurrent use.
+type Sampler struct {
+	opts      Options
+	positions *observer.Positions
+	lease     jetstream.KeyValue // nil until readHolder has opened it
+
+	mu        sync.Mutex
+	denied    map[string]time.Time // by subject
+	peers     map[string]peer      // the other instances that have announced themselves
+	streams   map[string]*streamSample
+	observers map[string]observerSample
+	renewal   outcome
+	activity  outcome // fails while no instance is known to be active
+	holder    string  // of the active instance's lease; empty if it is free
+	leaseRead bool    // holder is known
+}
+
+// outcome is the result of the last attempt of a repeated test. The zero value
+// means that there was none.
+type outcome struct {
+	ok           bool
+	failingSince time.Time
+}
+
+func (o *outcome) set(ok bool) {
+	switch o.ok = ok; {
+	case ok:
+		o.failingSince = time.Time{}
+	case o.failingSince.IsZero():
+		o.failingSince = time.Now()
+	}
+}
+
+func (o *outcome) hasFailedFor(d time.Duration) bool {
+	return !o.failingSince.IsZero() && time.Since(o.failingSince) >= d
+}
+
+// New returns a sampler. [Sampler.Run] starts it.
+func New(opts Options) *Sampler {
+	s := &Sampler{
+		opts:      opts,
+		positions: observer.NewPositions(opts.JetStream, opts.Replicas),
+		denied:    map[string]time.Time{},
+		peers:     map[string]peer{},
+		streams:   map[string]*streamSample{},
+		observers: map[string]observerSample{},
+	}
+	for _, name := range streamNames() {
+		s.streams[name] = &streamSample{}
+	}
+	return s
+}
+
+// Run samples until ctx ends. Each question has a goroutine of its own, so that
+// one without an answer delays no other.
+func (s *Sampler) Run(ctx context.Context) {
+	defer s.noteDenials()()
+	defer s.joinRollCall()()
+
+	var tasks sync.WaitGroup
+	defer tasks.Wait()
+	repeat := func(interval time.Duration, sample func(context.Context)) {
+		tasks.Go(func() {
+			for ok := true; ok; ok = sleep.For(ctx, interval) {
+				ctx, cancel := context.WithTimeout(ctx, requestTimeout)
+				sample(ctx)
+				cancel()
+			}
+		})
+	}
+
+	repeat(announceInterval, func(context.Context) { s.announce(false) })
+	repeat(sampleInterval, s.sampleRenewal)
+	repeat(announceInterval, s.sampleActivity)
+	for _, name := range streamNames() {
+		repeat(sampleInterval, func(ctx context.Context) { s.sampleStream(ctx, name) })
+	}
+	for _, name := range s.opts.Observers {
+		repeat(announceInterval/2, func(ctx context.Context) { s.sampleObserver(ctx, name) })
+	}
+}
+
+// noteDenials records the subjects that the NATS user may not use. NATS reports
+// them only to the connection's error handler, and the request times out.
+func (s *Sampler) noteDenials() (stop func()) {
+	conn := s.opts.JetStream.Conn()
+	next := conn.ErrorHandler()
+	conn.SetErrorHandler(func(c *nats.Conn, sub *nats.Subscription, err error) {
+		if errors.Is(err, nats.ErrPermissionViolation) {
+			s.noteDenial(err)
+		}
+		if next != nil {
+			next(c, sub, err)
+		}
+	})
+	return func() { conn.SetErrorHandler(next) }
+}
+
+func (s *Sampler) noteDenial(err error) {
+	subjects := []string{rollCallSubject, probeSubject}
+	for _, name := range streamNames() {
+		subjects = append(subjects, infoSubject(name))
+	}
+
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, subject := range subjects {
+		if strings.Contains(err.Error(), strconv.Quote(subject)) {
+			s.denied[subject] = time.Now()
+		}
+	}
+}
+
+func (s *Sampler) isDenied(subject string) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	at, ok := s.denied[subject]
+	return ok && time.Since(at) < deniedPause
+}
+
+// sampleRenewal writes to the bucket of the heartbeats as a renewal does. Asking
+// for the bucket's state would prove nothing: a leader that is cut off goes on
+// answering for 10 to 20 s.
+func (s *Sampler) sampleRenewal(ctx context.Context) {
+	var err error
+	if !s.isDenied(probeSubject) {
+		err = nats.ErrDisconnected
+		// Without a connection, probes would pile up in the client's buffer.
+		if s.opts.JetStream.Conn().IsConnected() {
+			_, err = s.opts.JetStream.Publish(ctx, probeSubject, []byte("{}"))
+		}
+	}
+	isDenied := s.isDenied(probeSubject)
+
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.renewal.set(err == nil)
+	if isDenied {
+		s.renewal = outcome{}
+	}
+}
+
+// sampleActivity notes whether an instance is active. It reads the lease only if
+// none says so of itself, as is the case with instances of earlier versions.
+func (s *Sampler) sampleActivity(ctx context.Context) {
+	var holder string
+	var leaseRead bool
+	if active := activeMember(s.members()); active == nil || active.Version == "" {
+		var err error
+		holder, err = s.readHolder(ctx)
+		leaseRead = err == nil
+	}
+
+	s.mu.Lock()
+	s.holder, s.leaseRead = holder, leaseRead
+	s.mu.Unlock()
+	isActive := activeMember(s.members()) != nil
+
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.activity.set(isActive)
+}
+
+func (s *Sampler) readHolder(ctx context.Context) (instance string, err error) {
+	if !s.opts.JetStream.Conn().IsConnected() {
+		return "", nats.ErrDisconnected
+	}
+	if s.lease == nil {
+		if s.lease, err = s.opts.JetStream.KeyValue(ctx, natslog.LeaseBucket); err != nil {
+			return "", err
+		}
+	}
+
+	entry, err := s.lease.Get(ctx, leaseKey)
+	if errors.Is(err, jetstream.ErrKeyNotFound) {
+		return "", nil
+	}
+	if err != nil {
+		s.lease = nil // the bucket may be made anew, with other settings
+		return "", err
+	}
+	instance, _, _ = strings.Cut(string(entry.Value()), " ")
+	return instance, nil
+}
+
+// observerSample is the last word of an observer, which runs on the active instance.
+type observerSample struct {
+	at       time.Time // of its position
+	takeover uint64    // likewise
+	fault    string
+}
+
+func (s *Sampler) sampleObserver(ctx context.Context, name string) {
+	position, err := s.positions.Load(ctx, name)
+	fault, faultErr := s.positions.LoadFault(ctx, name)
+	if err == nil && faultErr == nil {
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		s.observers[name] = observerSample{position.At, position.Takeover, fault}
+	}
+}
