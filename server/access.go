@@ -3,13 +3,15 @@ package server
 import (
 	"context"
 	"errors"
-	"fmt"
 	"net/http"
 	"net/url"
 	"path"
 	"time"
 
 	"github.com/leadership-journal/journald/internal/access"
+	"github.com/leadership-journal/journald/internal/api"
+	"github.com/leadership-journal/journald/internal/metrics"
+	"github.com/leadership-journal/journald/internal/service"
 )
 
 // requiredRight is the permission that a route requires: a verb, such as read,
@@ -32,7 +34,7 @@ const (
 	namedGroup
 
 	// filteredList is the scope of lists, which have only the sender's
-	// readablePart. That must overlap the group and component in the query.
+	// service.Part. That must overlap the group and component in the query.
 	filteredList
 
 	// anyPart is like filteredList, whatever the query says.
@@ -44,7 +46,7 @@ const (
 	ownCandidate
 
 	// eachEvent means that the handler checks the right for each event
-	// that it stores or returns; see authorizeAndStampEvents.
+	// that it stores or returns; see [service.Service.Submit].
 	eachEvent
 )
 
@@ -79,14 +81,14 @@ func (s *Server) withAccessControl(rt route) func(http.ResponseWriter, *http.Req
 			return err
 		}
 
-		ctx := context.WithValue(access.WithIdentity(r.Context(), id), readablePartKey{}, newReadablePart(control.Rules, id))
+		ctx := service.WithSender(r.Context(), control.Rules, id)
 		if !rt.isStream() {
 			return rt.handle(w, r.WithContext(ctx))
 		}
 
-		release, err := s.limiter.Watch(id, control.Limits.For(id).Watchers)
+		release, err := s.service.CountWatcher(id)
 		if err != nil {
-			return rateLimitProblem(err)
+			return err
 		}
 		defer release()
 		streamCtx, endStream := context.WithCancel(ctx)
@@ -104,7 +106,7 @@ func (s *Server) authorize(
 	if err := checkCSRFHeader(id, r); err != nil {
 		return err
 	}
-	if err := s.admitRequest(control, id, rt); err != nil {
+	if err := s.service.ChargeRequest(id, rt.isHeartbeat()); err != nil {
 		return err
 	}
 	if rt.right.allows(control.Rules, id, r) {
@@ -113,19 +115,15 @@ func (s *Server) authorize(
 
 	resource := "all groups"
 	if rt.right.scope != wholeJournal {
-		resource = requestScope(r)
+		resource = service.ScopeText(namedComponent(r))
 	}
-	p := forbiddenProblem(id, rt.right.verb, resource)
+	p := service.Forbidden(id, rt.right.verb, resource)
 	name := r.PathValue("candidate")
 	if name != "" && !id.MayBe(name) && control.Rules.AllowSome(id, access.Speak, r.PathValue("group")) != nil {
-		p.Detail += otherCandidateHint(name)
+		p.Detail += service.OtherCandidateHint(name)
 	}
 	if rt.right.verb == access.Order {
-		p.refusedOrder = &refusedOrder{
-			kind:      path.Base(rt.path),
-			group:     r.PathValue("group"),
-			component: r.PathValue("component"),
-		}
+		p.RefusedOrder = &api.RefusedOrder{Kind: path.Base(rt.path), Group: r.PathValue("group"), Component: r.PathValue("component")}
 	}
 	return p
 }
@@ -148,8 +146,8 @@ func (s *Server) scheduleAccessRecheck(
 		stillAllowed := id != nil && need.allows(control.Rules, id, r)
 		if stillAllowed && need.scope == filteredList {
 			// The stream filters by the rules with which it began.
-			before, now := partOf(streamCtx), newReadablePart(control.Rules, id)
-			stillAllowed = now.isSameAs(before) || (before.has(namedComponent(r)) && now.has(namedComponent(r)))
+			before, now := service.PartOf(streamCtx), service.NewPart(control.Rules, id)
+			stillAllowed = now.IsSameAs(before) || (before.Has(namedComponent(r)) && now.Has(namedComponent(r)))
 		}
 		if stillAllowed || isVerificationOutage(err) {
 			s.scheduleAccessRecheck(streamCtx, need, r, endStream)
@@ -182,15 +180,15 @@ func askForCredentials(
 
 // credentialsProblem returns the response for the error of an authenticator. A
 // nil error means that there are no credentials.
-func credentialsProblem(w http.ResponseWriter, control *access.Control, err error) *problemError {
+func credentialsProblem(w http.ResponseWriter, control *access.Control, err error) *api.Error {
 	if isVerificationOutage(err) {
 		// The cause names internal addresses, so it is only logged.
-		p := newProblem(http.StatusServiceUnavailable, "unavailable",
+		p := api.NewError(http.StatusServiceUnavailable, "unavailable",
 			"the credentials can't be verified now, since a call to their issuer has failed; "+
 				"nothing was stored; try again")
-		p.cause = err
-		p.retryAfter = time.Second
-		p.code = "unverified" // for the log and the metric
+		p.Cause = err
+		p.RetryAfter = time.Second
+		p.Code = "unverified" // for the log and the metric
 		return p
 	}
 
@@ -199,8 +197,8 @@ func credentialsProblem(w http.ResponseWriter, control *access.Control, err erro
 		// after a 408 (RFC 9110, section 15.5.9), and then show their new
 		// certificate. Under HTTP/2 the header becomes a GOAWAY.
 		w.Header().Set("Connection", "close")
-		p := newProblem(http.StatusRequestTimeout, "stale-connection", err.Error())
-		p.code = "unauthorized" // for the log and the metric
+		p := api.NewError(http.StatusRequestTimeout, "stale-connection", err.Error())
+		p.Code = "unauthorized" // for the log and the metric
 		return p
 	}
 
@@ -216,34 +214,7 @@ func credentialsProblem(w http.ResponseWriter, control *access.Control, err erro
 	if err != nil {
 		detail = err.Error()
 	}
-	return newProblem(http.StatusUnauthorized, "unauthorized", detail)
-}
-
-// forbiddenProblem returns the error for a sender that lacks a right.
-func forbiddenProblem(id *access.Identity, verb access.Verb, resource string) *problemError {
-	p := newProblem(http.StatusForbidden, "forbidden", fmt.Sprintf("%s lacks the right %s for %s; "+
-		"a rule of auth.rules can give it", id.Name, verb, resource))
-	if id.Hint != "" {
-		p.Detail += "; " + id.Hint
-	}
-	return p
-}
-
-// otherCandidateHint is for a sender with the role candidate, which may have the wrong token.
-func otherCandidateHint(candidate string) string {
-	return fmt.Sprintf("; the role candidate requires the identity's own name as the candidate, and this is %.130q", candidate)
-}
-
-// requestScope describes the part of the journal that a request concerns.
-func requestScope(r *http.Request) string {
-	group, component := namedComponent(r)
-	if group == "" {
-		return "all groups"
-	}
-	if component == "" {
-		return "the whole group " + group
-	}
-	return group + "/" + component
+	return api.NewError(http.StatusUnauthorized, "unauthorized", detail)
 }
 
 // namedComponent returns the group and the component that the path or the query
@@ -269,13 +240,29 @@ func (need requiredRight) allows(rules access.Rules, id *access.Identity, r *htt
 	case namedGroup:
 		return rules.Allow(id, need.verb, group, component) != nil
 	case filteredList:
-		return newReadablePart(rules, id).overlaps(group, component)
+		return service.NewPart(rules, id).Overlaps(group, component)
 	case anyPart:
-		return newReadablePart(rules, id).overlaps(allGroups, allComponents)
+		return service.NewPart(rules, id).Overlaps(allGroups, allComponents)
 	case ownCandidate:
 		isSelf := id.MayBe(r.PathValue("candidate")) &&
 			rules.AllowSome(id, access.Speak, group) != nil
 		return isSelf || rules.Allow(id, need.verb, group, allComponents) != nil
 	}
 	return false
+}
+
+// refuse answers a request that has not reached its route.
+func (s *Server) refuse(w http.ResponseWriter, r *http.Request, p *api.Error) {
+	s.auditRefusal(r, nil, p)
+	writeError(w, p)
+}
+
+// auditRefusal leaves the traces of err if it is a refusal. id is nil if the
+// sender is unknown.
+func (s *Server) auditRefusal(r *http.Request, id *access.Identity, err error) {
+	if err != nil {
+		isDryRun, _ := parseBool(r.URL.Query(), "dryRun") // false if invalid
+		// The route's pattern is logged, because the path and query may contain secrets.
+		s.service.Audit(r.Context(), service.Call{Sender: id, Route: metrics.RouteLabel(r.Pattern), From: r.RemoteAddr, IsDryRun: isDryRun}, err)
+	}
 }

@@ -15,7 +15,6 @@ import (
 
 	"github.com/leadership-journal/journald/internal/access"
 	"github.com/leadership-journal/journald/internal/testenv/idp"
-	"github.com/leadership-journal/journald/server"
 )
 
 // BenchmarkVerifiedRequest compares requests with and without identities, on one
@@ -27,7 +26,7 @@ func BenchmarkVerifiedRequest(b *testing.B) {
 	control.Authenticators = append(control.Authenticators, oidcControl(provider).Authenticators...)
 	control.Limits = access.Limits{{To: []string{"*"}, Requests: 1e6, Events: 1e6}}
 	var current atomic.Pointer[access.Control]
-	h := start(b, options{setUp: func(s *server.Server) { s.SetAccess(current.Load) }})
+	h := start(b, options{changingAccess: &current})
 	h.appendAll(grantS1, confirmS1)
 	secure := httptest.NewUnstartedServer(h.handler)
 	secure.EnableHTTP2 = true

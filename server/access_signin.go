@@ -58,7 +58,7 @@ func (s *Server) withOIDCProvider(
 	return func(w http.ResponseWriter, r *http.Request) error {
 		control := s.opts.Access()
 		if control.SignIn() == nil {
-			return newProblem(http.StatusNotFound, "no-route",
+			return api.NewError(http.StatusNotFound, "no-route",
 				"the sign-in needs auth.oidc.redirect in the configuration")
 		}
 		if err := step(control, w, r); err != nil {
@@ -111,6 +111,6 @@ func checkCSRFHeader(id *access.Identity, r *http.Request) error {
 	if !id.Session || isSafe || r.Header.Get("X-Requested-With") != "" {
 		return nil
 	}
-	return newProblem(http.StatusForbidden, "cross-origin",
+	return api.NewError(http.StatusForbidden, "cross-origin",
 		"a change with a session cookie needs the header X-Requested-With")
 }

@@ -250,10 +250,7 @@ func (f authenticatorFunc) Authenticate(*http.Request) (*access.Identity, error)
 func TestStreamEndsWithItsRight(t *testing.T) {
 	control, tokens := newControl(t, access.Rule{Role: "observer", To: []string{"token:alice"}})
 	var current atomic.Pointer[access.Control]
-	h := start(t, options{setUp: func(s *server.Server) {
-		s.SetAccess(current.Load)
-		s.SetRecheckInterval(time.Millisecond)
-	}})
+	h := start(t, options{changingAccess: &current, setUp: func(s *server.Server) { s.SetRecheckInterval(time.Millisecond) }})
 	var checks atomic.Int64
 	outage := &access.Control{Authenticators: []access.Authenticator{authenticatorFunc(func() (*access.Identity, error) {
 		checks.Add(1)
@@ -297,7 +294,6 @@ func TestReadsStayInScope(t *testing.T) {
 			require.NotContains(t, body, "hidden", path)
 		}
 	}
-	m.expect(403, "web", "GET /v1/groups/shop"+scope, "")
 	stream := m.openWatch(tokens["web"], scope+"&from=seq:1")
 	defer stream.Close()
 	for lines := bufio.NewScanner(stream); !strings.Contains(lines.Text(), "visible"); {

@@ -78,7 +78,7 @@ func (s *Server) getCandidate(w http.ResponseWriter, r *http.Request) error {
 		return err
 	}
 	var current standing.Candidate
-	reader.read(func(v *view.View, _ time.Time, _ view.Liveness) {
+	reader.Read(func(v *view.View, _ time.Time, _ view.Liveness) {
 		current = standing.StateOf(v, r.PathValue("group"), r.PathValue("candidate"))
 	})
 	writeJSON(w, http.StatusOK, &current)

@@ -63,7 +63,7 @@ func (s *Server) getCheckpoint(w http.ResponseWriter, r *http.Request) error {
 
 	if prefersText(r.Header) {
 		if from > 0 {
-			return badQuery("from",
+			return api.BadQuery("from",
 				"asks for a proof, which text/plain can't have; accept application/json")
 		}
 		w.Header().Set("Content-Type", "text/plain; charset=utf-8")
@@ -123,7 +123,7 @@ func (s *Server) getProof(w http.ResponseWriter, r *http.Request) error {
 	}
 	switch {
 	case size > 0 && record.Sequence > size:
-		return badQuery("size",
+		return api.BadQuery("size",
 			fmt.Sprintf("is that of a checkpoint older than record %d", record.Sequence))
 	case record.Sequence > newest.Size:
 		return notSealed(fmt.Sprintf("record %d is not sealed yet; the newest checkpoint has %d records",
@@ -160,10 +160,10 @@ func (s *Server) newestCheckpoint(ctx context.Context) (*ledger.Signed, error) {
 
 // notSealed returns a 404 that asks the client to retry after the next
 // checkpoint.
-func notSealed(detail string) *problemError {
-	problem := newProblem(http.StatusNotFound, "not-sealed",
+func notSealed(detail string) *api.Error {
+	problem := api.NewError(http.StatusNotFound, "not-sealed",
 		detail+"; the acting instance seals records within a minute")
-	problem.retryAfter = maxSealDelay
+	problem.RetryAfter = maxSealDelay
 	return problem
 }
 
@@ -174,7 +174,7 @@ func (s *Server) proofError(ctx context.Context, err error) error {
 		return err
 	}
 	s.log.ErrorContext(ctx, "the journal does not match its seals", "error", err)
-	return newProblem(http.StatusInternalServerError, "altered", err.Error())
+	return api.NewError(http.StatusInternalServerError, "altered", err.Error())
 }
 
 // parseTreeSize returns the number of records in a query parameter, or 0 if the
@@ -187,10 +187,10 @@ func parseTreeSize(query url.Values, name string, newest *ledger.Signed) (uint64
 
 	n, err := strconv.ParseUint(text, 10, 64)
 	if err != nil || n == 0 {
-		return 0, badQuery(name, "is the size of a checkpoint, a number of records from 1")
+		return 0, api.BadQuery(name, "is the size of a checkpoint, a number of records from 1")
 	}
 	if n > newest.Size {
-		return 0, badQuery(name,
+		return 0, api.BadQuery(name,
 			fmt.Sprintf("is more than the newest checkpoint has, which is %d records", newest.Size))
 	}
 	return n, nil

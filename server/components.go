@@ -2,16 +2,14 @@ package server
 
 import (
 	"cmp"
-	"maps"
 	"net/http"
 	"slices"
 	"time"
 
 	"github.com/leadership-journal/journald/internal/api"
-	"github.com/leadership-journal/journald/internal/lib/nearest"
+	"github.com/leadership-journal/journald/internal/service"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/view"
-	"github.com/leadership-journal/journald/view/compare"
 )
 
 // getComponent serves GET /v1/groups/{group}/components/{component}. A
@@ -28,16 +26,16 @@ func (s *Server) getComponent(w http.ResponseWriter, r *http.Request) error {
 		return err
 	}
 
-	return reader.writeJSON(w, func(v *view.View, now time.Time, live view.Liveness) (any, error) {
+	return writeFromView(w, reader, func(v *view.View, now time.Time, live view.Liveness) (any, error) {
 		g, c, err := findComponent(v, r)
 		if err != nil {
 			return nil, err
 		}
 		out := componentState(g, c, now, live)
-		out.Sequence, out.AsOf = v.Sequence(), reader.asOf
+		out.Sequence, out.AsOf = v.Sequence(), reader.AsOf
 		for i := range out.TargetSpecs {
 			spec := &out.TargetSpecs[i]
-			spec.Components = partOf(r.Context()).components(g.Name, spec.Components)
+			spec.Components = service.PartOf(r.Context()).Components(g.Name, spec.Components)
 		}
 		return out, nil
 	})
@@ -54,7 +52,7 @@ func componentState(g *view.Group, c *view.Component, now time.Time, live view.L
 		Group:       g.Name,
 		Phase:       c.Phase(),
 		State:       row.DisplayState(),
-		Ready:       readiness(c),
+		Ready:       service.Readiness(c),
 		Component:   *c,
 		Paused:      g.Paused,
 		PausedTill:  g.PausedTill,
@@ -91,7 +89,7 @@ func componentRow(g *view.Group, c *view.Component, now time.Time, live view.Liv
 		Group:     g.Name,
 		Component: c.Name,
 		Phase:     c.Phase(),
-		Leader:    intentInfo(c),
+		Leader:    service.IntentInfo(c),
 		Alerts:    slices.Clone(c.Alerts),
 	}
 	if t := c.Term; t != nil {
@@ -99,9 +97,9 @@ func componentRow(g *view.Group, c *view.Component, now time.Time, live view.Liv
 		row.Candidate = t.Candidate
 		row.Session = t.Session
 		row.Since = t.Since
-		row.Ready = readiness(c)
-		row.Released = holderHasStopped(g, t)
-		row.LeaseExpired = leaseExpired(g, c, live)
+		row.Ready = service.Readiness(c)
+		row.Released = service.HolderHasStopped(g, t)
+		row.LeaseExpired = service.LeaseExpired(g, c, live)
 		row.ForcedTransfer = t.Forced
 		row.Unhealthy = holderFault(g, c)
 		row.UnfitStandbys = t.UnfitStandbys()
@@ -125,8 +123,8 @@ func componentRow(g *view.Group, c *view.Component, now time.Time, live view.Liv
 	if last := c.LastEndedTerm(); last != nil && c.Term == nil {
 		row.LastHolder = last.Candidate
 	}
-	row.Ended, row.OnlyObserved = c.HasEnded(), takesNoOrders(g, c)
-	row.Targets = targetStatesOf(g, c)
+	row.Ended, row.OnlyObserved = c.HasEnded(), service.TakesNoOrders(g, c)
+	row.Targets = service.TargetStatesOf(g, c)
 	return row
 }
 
@@ -145,63 +143,6 @@ func holderFault(g *view.Group, c *view.Component) string {
 	return ""
 }
 
-// takesNoOrders reports whether journald only reads an election: no candidate
-// listens to it, and it may not take the lock.
-func takesNoOrders(g *view.Group, c *view.Component) bool {
-	holderListens := c.Term != nil && g.Candidates[c.Term.Candidate] != nil && g.Candidates[c.Term.Candidate].Joined != 0
-	return c.FromObserver() && g.IsOnlyObserved(c) && !g.YieldsByLockSeizure(c) && !c.HasCandidates() && !holderListens
-}
-
-// targetStatesOf returns the known states of a component in its targets.
-func targetStatesOf(g *view.Group, c *view.Component) (states []api.TargetState) {
-	for _, spec := range g.Targets {
-		if t := c.Targets[spec.Name]; t != nil && spec.Shows(c.Name) {
-			state := api.TargetState{Name: spec.Name, State: targetState(g, &spec, t), Error: t.Error}
-			if state.State == compare.Observed && t.Entry != nil {
-				leader := *t.Entry // a copy, because the next record may change the view
-				leader.Properties = maps.Clone(leader.Properties)
-				state.Leader = &leader
-			}
-			states = append(states, state)
-		}
-	}
-	return states
-}
-
-// targetState returns the state of a target for one component.
-func targetState(g *view.Group, spec *journal.Target, t *view.Target) string {
-	if !g.KeepsInSync(spec) {
-		return compare.Observed
-	}
-	return cmp.Or(t.State, view.Pending)
-}
-
-// intentInfo returns a copy of the leader info that the targets must show, or
-// nil if they must show no leader.
-func intentInfo(c *view.Component) *api.Intent {
-	if c.Leader() == nil {
-		return nil
-	}
-	l := c.Leader()
-	return &api.Intent{
-		Sequence:   c.Intent.Sequence,
-		Epoch:      c.Intent.Epoch,
-		Session:    l.Session,
-		Candidate:  l.Candidate,
-		Address:    l.Address,
-		Properties: maps.Clone(l.Properties),
-	}
-}
-
-// readiness returns whether the leader has reported that it is ready to serve:
-// "true", "false" or "unknown".
-func readiness(c *view.Component) string {
-	if c.Term == nil {
-		return "unknown"
-	}
-	return cmp.Or(c.Term.Ready, "unknown")
-}
-
 // findComponent looks up the component in the request's path, or returns a 404.
 func findComponent(v *view.View, r *http.Request) (*view.Group, *view.Component, error) {
 	g, err := findGroup(v, r)
@@ -209,32 +150,6 @@ func findComponent(v *view.View, r *http.Request) (*view.Group, *view.Component,
 		return nil, nil, err
 	}
 	return g, g.Components[r.PathValue("component")], nil
-}
-
-func componentNotFound(group, name string, known []string) *problemError {
-	similar := similarName(name, known)
-	problem := newProblem(http.StatusNotFound, "no-component",
-		"the group has no component of this name; /v1/groups/"+group+" lists those it has"+
-			nearest.Question(similar))
-	problem.UnknownName = &api.UnknownName{Group: group, Component: name, Similar: similar}
-	return problem
-}
-
-// maxNamesForSuggestion limits the names that an unknown one is compared with.
-const maxNamesForSuggestion = 1000
-
-// similarName returns the known name that is closest to a mistyped one, or "".
-// A name that lacks only its beginning, such as leases/, is the closest. It
-// gives up if there are many names, because the caller holds the view's lock.
-func similarName(name string, known []string) string {
-	if len(known) > maxNamesForSuggestion {
-		return ""
-	}
-	names := slices.Sorted(slices.Values(known))
-	if longer := nearest.Endings(name, names); len(longer) > 0 {
-		return longer[0]
-	}
-	return nearest.Word(name, names)
 }
 
 // componentKey names a component of a group.

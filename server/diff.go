@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/leadership-journal/journald/internal/api"
+	"github.com/leadership-journal/journald/internal/service"
 	"github.com/leadership-journal/journald/projector"
 	"github.com/leadership-journal/journald/view"
 	"github.com/leadership-journal/journald/view/compare"
@@ -39,16 +40,16 @@ func (s *Server) getDiff(w http.ResponseWriter, r *http.Request) error {
 	ctx, cancel := context.WithTimeoutCause(r.Context(), timeout,
 		fmt.Errorf("read timed out after %s", timeout))
 	defer cancel()
-	ctx, stop := mergeContexts(ctx, s.streamsCtx)
+	ctx, stop := s.service.UntilStopped(ctx)
 	defer stop()
 
-	release, err := s.diffs.awaitUntilDone(ctx)
+	release, err := s.diffs.AwaitUntilDone(ctx)
 	if err != nil {
 		return err
 	}
 	defer release()
 
-	scope.part = partOf(ctx)
+	scope.part = service.PartOf(ctx)
 	page, err := s.diff(ctx, scope)
 	if err != nil {
 		return err
@@ -59,7 +60,7 @@ func (s *Server) getDiff(w http.ResponseWriter, r *http.Request) error {
 
 // diffScope selects the targets to compare.
 type diffScope struct {
-	part             *readablePart
+	part             *service.Part
 	group, component string // if empty, all are selected
 	afterGroup       string // if no group is selected: the last group of the previous page
 	limit            int
@@ -73,7 +74,7 @@ func parseDiffScope(raw string) (scope diffScope, timeout time.Duration, err err
 
 	scope.group, scope.component = query.Get("group"), query.Get("component")
 	if scope.component != "" && scope.group == "" {
-		return scope, 0, badQuery("component", "requires group")
+		return scope, 0, api.BadQuery("component", "requires group")
 	}
 	if scope.limit, err = parseLimit(query); err != nil {
 		return scope, 0, err
@@ -91,7 +92,7 @@ func parseDiffScope(raw string) (scope diffScope, timeout time.Duration, err err
 // push) is in flight. To avoid such false alarms, diff waits briefly for the
 // pushes, and then reads the differing targets a second time.
 func (s *Server) diff(ctx context.Context, scope diffScope) (*api.Diff, error) {
-	if err := s.awaitCurrentView(ctx); err != nil {
+	if err := s.service.AwaitCurrentView(ctx); err != nil {
 		return nil, err
 	}
 	page := &api.Diff{}
@@ -130,7 +131,7 @@ func (s *Server) targetReads(scope diffScope, page *api.Diff) (reads []targetRea
 	s.opts.Projector.Read(func(v *view.View) {
 		names := []string{scope.group}
 		if scope.group == "" {
-			names, page.Next = groupsAfter(scope.part.groups(v), scope.afterGroup, scope.limit)
+			names, page.Next = groupsAfter(scope.part.Groups(v), scope.afterGroup, scope.limit)
 		}
 		for _, name := range names {
 			var components []string
@@ -146,14 +147,14 @@ func (s *Server) targetReads(scope diffScope, page *api.Diff) (reads []targetRea
 // componentsOf returns the named component or, if the name is empty, all
 // components of the group. An unknown name is an error.
 func (scope *diffScope) componentsOf(v *view.View, group string) ([]string, error) {
-	g, notFound := scope.part.find(v, group, scope.component)
+	g, notFound := scope.part.Find(v, group, scope.component)
 	switch {
 	case notFound != nil:
 		return nil, notFound
 	case scope.component != "":
 		return []string{scope.component}, nil
 	}
-	return scope.part.components(group, slices.Sorted(maps.Keys(g.Components))), nil
+	return scope.part.Components(group, slices.Sorted(maps.Keys(g.Components))), nil
 }
 
 func (s *Server) targetReadsOf(g *view.Group, components []string) []targetRead {

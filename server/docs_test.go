@@ -17,9 +17,13 @@ func TestReferenceIsComplete(t *testing.T) {
 	for _, route := range routesInSource(t) {
 		require.Contains(t, page, "`"+route+"`")
 	}
-	files, err := filepath.Glob("*.go")
-	require.NoError(t, err)
-	code := regexp.MustCompile(`newProblem\(http\.Status\w+, "([a-z-]+)"|\.code, .* = "([a-z-]+)"`)
+	var files []string
+	for _, dir := range []string{".", "../internal/api", "../internal/service", "../internal/access/quota"} {
+		found, err := filepath.Glob(dir + "/*.go")
+		require.NoError(t, err)
+		files = append(files, found...)
+	}
+	code := regexp.MustCompile(`NewError\(http\.Status\w+, "([a-z-]+)"|\.problem, .* = "([a-z-]+)"`)
 	found := 0
 	for _, file := range files {
 		source, err := os.ReadFile(file)

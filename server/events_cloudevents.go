@@ -9,6 +9,7 @@ import (
 	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
 
+	"github.com/leadership-journal/journald/internal/api"
 	"github.com/leadership-journal/journald/internal/lib/utf8text"
 	"github.com/leadership-journal/journald/journal"
 )
@@ -53,7 +54,7 @@ func binaryToStructuredEvent(h http.Header, data []byte) ([]byte, error) {
 }
 
 func invalidData(problem string) error {
-	return invalidEvents(indexedError{noEventIndex, &journal.FieldError{Field: "data", Problem: problem}})
+	return api.InvalidEvents(api.At(api.NoIndex, &journal.FieldError{Field: "data", Problem: problem}))
 }
 
 // decodeHeaderValue decodes the value of an attribute: it may be quoted, and is

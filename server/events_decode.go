@@ -10,8 +10,10 @@ import (
 
 	"github.com/go-json-experiment/json/jsontext"
 
+	"github.com/leadership-journal/journald/internal/api"
 	"github.com/leadership-journal/journald/internal/api/shortform"
 	"github.com/leadership-journal/journald/internal/lib/utf8text"
+	"github.com/leadership-journal/journald/internal/service"
 	"github.com/leadership-journal/journald/journal"
 )
 
@@ -19,9 +21,8 @@ const maxEventsPerRequest = 1000
 
 // eventBatch has the events of one request.
 type eventBatch struct {
-	events []journal.Event
+	service.Batch
 	isList bool // the answer is a list, even for one event
-	size   int  // size of the encoded events
 }
 
 // Formats of a request body.
@@ -87,7 +88,7 @@ func bodyFormat(contentType string) (int, error) {
 	charset := strings.ToLower(parameters["charset"])
 	isUTF8 := charset == "" || charset == "utf-8"
 	if err != nil || !known || !isUTF8 {
-		return 0, newProblem(http.StatusUnsupportedMediaType, "media-type",
+		return 0, api.NewError(http.StatusUnsupportedMediaType, "media-type",
 			fmt.Sprintf("the content type is %q; send "+
 				"application/json, application/cloudevents+json, "+
 				"application/cloudevents-batch+json or application/x-ndjson, in UTF-8",
@@ -106,7 +107,7 @@ func splitBody(body []byte, format int) (texts [][]byte, isList bool, err error)
 	body = bytes.TrimSpace(body)
 	switch {
 	case len(body) == 0:
-		return nil, false, newProblem(http.StatusBadRequest, "empty",
+		return nil, false, api.NewError(http.StatusBadRequest, "empty",
 			"the body is empty; send an event")
 	case format == formatArray, format == formatAuto && body[0] == '[':
 		texts, err = splitArray(body)
@@ -118,7 +119,7 @@ func splitBody(body []byte, format int) (texts [][]byte, isList bool, err error)
 
 	// Only a CloudEvents batch may be empty.
 	if err == nil && len(texts) == 0 && format != formatArray {
-		err = newProblem(http.StatusBadRequest, "empty", "there is no event in the body")
+		err = api.NewError(http.StatusBadRequest, "empty", "there is no event in the body")
 	}
 	return texts, true, err
 }
@@ -144,7 +145,7 @@ func splitArray(body []byte) ([][]byte, error) {
 		value, err := d.ReadValue()
 		if err != nil {
 			notJSON := &journal.FieldError{Field: "event", Problem: shortform.NotJSONText(err)}
-			return nil, invalidEvents(indexedError{len(texts), notJSON})
+			return nil, api.InvalidEvents(api.At(len(texts), notJSON))
 		}
 		if len(texts) == maxEventsPerRequest {
 			return nil, tooManyEvents()
@@ -176,12 +177,12 @@ func splitLines(body []byte) ([][]byte, error) {
 	return texts, nil
 }
 
-func invalidBody(problem string) *problemError {
-	return invalidEvents(indexedError{noEventIndex, &journal.FieldError{Field: "body", Problem: problem}})
+func invalidBody(problem string) *api.Error {
+	return api.InvalidEvents(api.At(api.NoIndex, &journal.FieldError{Field: "body", Problem: problem}))
 }
 
-func tooManyEvents() *problemError {
-	return newProblem(http.StatusRequestEntityTooLarge, "too-many",
+func tooManyEvents() *api.Error {
+	return api.NewError(http.StatusRequestEntityTooLarge, "too-many",
 		fmt.Sprintf("the batch has more than %d events; nothing was stored; send it in parts",
 			maxEventsPerRequest))
 }
@@ -190,11 +191,11 @@ func tooManyEvents() *problemError {
 // lists them together. An event that is reserved for journald ends the decoding
 // at once.
 func decodeEvents(texts [][]byte, isList bool, format int, now time.Time) (*eventBatch, error) {
-	batch := &eventBatch{isList: isList, events: make([]journal.Event, len(texts))}
-	var invalid []indexedError
+	batch := &eventBatch{isList: isList, Batch: service.Batch{Events: make([]journal.Event, len(texts))}}
+	var invalid []api.IndexedError
 	for i, text := range texts {
 		event, err := decodeEvent(text, format == formatCloudEvent, now)
-		if refusal := rejectReservedEvent(&event); refusal != nil {
+		if refusal := service.RefuseReserved(&event); refusal != nil {
 			if isList {
 				refusal.Detail = fmt.Sprintf("nothing was stored; event %d: %s", i, refusal.Detail)
 			}
@@ -203,16 +204,16 @@ func decodeEvents(texts [][]byte, isList bool, format int, now time.Time) (*even
 		if err != nil {
 			index := i
 			if !isList {
-				index = noEventIndex
+				index = api.NoIndex
 			}
-			invalid = append(invalid, indexedError{index, err})
+			invalid = append(invalid, api.At(index, err))
 		}
-		batch.events[i] = event
-		batch.size += len(text)
+		batch.Events[i] = event
+		batch.Size += len(text)
 	}
 
 	if len(invalid) > 0 {
-		return nil, invalidEvents(invalid...)
+		return nil, api.InvalidEvents(invalid...)
 	}
 	return batch, nil
 }
@@ -238,25 +239,4 @@ func decodeEvent(text []byte, mustBeCloudEvent bool, now time.Time) (journal.Eve
 		return shortform.Decode(text, now)
 	}
 	return event, err
-}
-
-// rejectReservedEvent returns an error if only the projector may report this
-// event.
-func rejectReservedEvent(e *journal.Event) *problemError {
-	switch d := e.Data.(type) {
-	case *journal.Takeover, *journal.Push, *journal.Yield, *journal.Hold,
-		*journal.Stale, *journal.Alert, *journal.Clear, *journal.Checkpoint:
-		return newProblem(http.StatusForbidden, "projector-only",
-			"a "+d.Kind()+" can only come from the projector, which derives it from other events")
-	case *journal.Refusal:
-		return newProblem(http.StatusForbidden, "projector-only",
-			"a refusal can only come from journald")
-	}
-
-	if strings.HasPrefix(e.Source, "projector/") {
-		return newProblem(http.StatusForbidden, "projector-only",
-			"the source "+e.Source+" is the projector's; "+
-				"name yourself, as in candidate/jm-1, observer/k8s or operator/alice")
-	}
-	return nil
 }

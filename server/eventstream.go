@@ -2,22 +2,17 @@ package server
 
 import (
 	"context"
-	"errors"
 	"fmt"
+	"io"
 	"net/http"
 	"strconv"
 	"time"
 
+	"github.com/leadership-journal/journald/internal/access/quota"
 	"github.com/leadership-journal/journald/internal/lib/sleep"
 )
 
 const (
-	// keepAliveInterval is the time between the comments that keep a stream
-	// open and let the client detect a dead connection.
-	keepAliveInterval = 5 * time.Second
-	// catchUpTimeout is the maximum time to wait until the view has the
-	// sequence that the client has already seen on another instance.
-	catchUpTimeout = 10 * time.Second
 	// unreachableDelay delays the end of a stream while the journal is
 	// unreachable. Otherwise thousands of clients would reconnect to this
 	// instance again and again.
@@ -30,8 +25,7 @@ type catchUpMode int
 const (
 	// catchUpWithClient waits for the last sequence that the client has seen.
 	catchUpWithClient catchUpMode = iota
-	// catchUpWithJournal also waits for the end of the journal; see
-	// lastStoredSequence.
+	// catchUpWithJournal also waits for the end of the journal.
 	catchUpWithJournal
 )
 
@@ -45,39 +39,53 @@ const (
 // The returned context ends with the request, or when the server stops. Unless
 // there is an error, the caller must call end before the handler returns.
 func (s *Server) beginStream(
-	r *http.Request, streams *quota, mode catchUpMode,
+	r *http.Request, streams *quota.Quota, mode catchUpMode,
 ) (ctx context.Context, end func(), err error) {
 	sequence, err := lastEventID(r)
 	if err != nil {
 		return nil, nil, err
 	}
-	if err := s.awaitCurrentView(r.Context()); err != nil {
+	if err := s.service.AwaitCurrentView(r.Context()); err != nil {
 		sleep.For(r.Context(), unreachableDelay)
 		return nil, nil, err
 	}
 
-	release, err := streams.take(r.Context(), 1)
+	release, err := streams.Take(r.Context(), 1)
 	if err != nil {
 		return nil, nil, err
 	}
-	ctx, stop := mergeContexts(r.Context(), s.streamsCtx)
+	ctx, stop := s.service.UntilStopped(r.Context())
 	end = func() { stop(); release() }
 
 	if mode == catchUpWithJournal {
 		var stored uint64
-		stored, err = s.lastStoredSequence(ctx)
+		stored, err = s.service.LastStoredSequence(ctx)
 		sequence = max(sequence, stored)
 	} else {
-		err = s.checkNotRestored(ctx, r, sequence)
+		err = s.checkLastEventTime(ctx, r, sequence)
 	}
 	if err == nil {
-		err = s.awaitSequence(ctx, sequence)
+		err = s.service.AwaitSequence(ctx, sequence)
 	}
 	if err != nil {
 		end()
 		return nil, nil, err
 	}
 	return ctx, end, nil
+}
+
+// checkLastEventTime refuses a client that has seen a record which this journal
+// lacks, by the time in the header Last-Event-Time.
+func (s *Server) checkLastEventTime(ctx context.Context, r *http.Request, sequence uint64) error {
+	header := r.Header.Get("Last-Event-Time")
+	if header == "" || sequence == 0 {
+		return nil
+	}
+	seenTime, err := time.Parse(time.RFC3339Nano, header)
+	if err != nil {
+		return badHeader("Last-Event-Time", "is not a time in the format of RFC 3339")
+	}
+	return s.service.CheckNotRestored(ctx, sequence, seenTime)
 }
 
 // maxSequence is the largest integer that every JSON parser represents exactly.
@@ -97,37 +105,7 @@ func lastEventID(r *http.Request) (uint64, error) {
 	return last, nil
 }
 
-// awaitSequence waits until the view has a sequence that the client has already
-// seen on another instance.
-func (s *Server) awaitSequence(ctx context.Context, sequence uint64) error {
-	ctx, cancel := context.WithTimeout(ctx, s.catchUpTimeout)
-	defer cancel()
-
-	err := s.opts.Projector.Wait(ctx, sequence)
-	if errors.Is(err, context.DeadlineExceeded) {
-		problem := newProblem(http.StatusServiceUnavailable, "behind",
-			fmt.Sprintf("this instance is at record %d, behind %d that you have seen; "+
-				"if it does not catch up, the journal was reset or restored: restart the client",
-				s.opts.Projector.Status().Applied, sequence))
-		problem.retryAfter, problem.cause = time.Second, err
-		return problem
-	}
-	return err
-}
-
-// lastStoredSequence returns the newest sequence in the journal. It may be a
-// second old.
-func (s *Server) lastStoredSequence(ctx context.Context) (uint64, error) {
-	if size, err := s.sizeSampler.latest(); err == nil {
-		return size.Last, nil
-	}
-	return s.opts.Log.Last(ctx)
-}
-
-// keepAliveComment is a comment line in an event stream, which clients ignore.
-const keepAliveComment = ": still here\n\n"
-
-// eventStream writes server-sent events.
+// eventStream writes server-sent events. It implements [service.Sink].
 type eventStream struct {
 	*deadlineWriter
 }
@@ -142,17 +120,25 @@ func (s *Server) newEventStream(w http.ResponseWriter) *eventStream {
 	return &eventStream{s.newDeadlineWriter(w)}
 }
 
-func (e *eventStream) write(text string) error {
-	_, err := e.Write([]byte(text))
+// Add writes an event.
+func (e *eventStream) Add(name string, sequence uint64, data []byte) error {
+	if name != "" {
+		name = "event: " + name + "\n"
+	}
+	_, err := fmt.Fprintf(e, "%sid: %d\ndata: %s\n\n", name, sequence, data)
 	return err
 }
 
+// Flush sends the events that were added.
+func (e *eventStream) Flush() error { return e.controller.Flush() }
+
+// KeepAlive sends a comment, which clients ignore.
+func (e *eventStream) KeepAlive() error { return e.send(": still here\n\n") }
+
 // send writes and flushes text.
 func (e *eventStream) send(text string) error {
-	if err := e.write(text); err != nil {
+	if _, err := io.WriteString(e, text); err != nil {
 		return err
 	}
-	return e.flush()
+	return e.Flush()
 }
-
-func (e *eventStream) flush() error { return e.controller.Flush() }

@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/leadership-journal/journald/internal/api"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/replay"
 	"github.com/leadership-journal/journald/replay/export"
@@ -33,12 +34,12 @@ func (s *Server) getExport(w http.ResponseWriter, r *http.Request) error {
 		return err
 	}
 
-	release, err := s.exports.take(r.Context(), 1)
+	release, err := s.exports.Take(r.Context(), 1)
 	if err != nil {
 		return err
 	}
 	defer release()
-	ctx, stop := mergeContexts(r.Context(), s.streamsCtx)
+	ctx, stop := s.service.UntilStopped(r.Context())
 	defer stop()
 	out := s.newDeadlineWriter(w)
 	defer out.release()
@@ -75,10 +76,10 @@ func (s *Server) parseExportOptions(
 	case "address":
 		opts.Redact = true
 	default:
-		return opts, badQuery("redact", strconv.Quote(field)+" can't be redacted; only address can")
+		return opts, api.BadQuery("redact", strconv.Quote(field)+" can't be redacted; only address can")
 	}
 
-	to, err := parsePosition("to", query.Get("to"), s.now())
+	to, err := parsePosition("to", query.Get("to"), time.Now())
 	if err != nil {
 		return opts, err
 	}
@@ -88,12 +89,12 @@ func (s *Server) parseExportOptions(
 
 	// The parameter from resumes an earlier export, so it must be an exact
 	// sequence.
-	from, err := parsePosition("from", query.Get("from"), s.now())
+	from, err := parsePosition("from", query.Get("from"), time.Now())
 	if err != nil {
 		return opts, err
 	}
 	if !from.Time.IsZero() || from.Sequence > opts.Last+1 {
-		return opts, badQuery("from",
+		return opts, api.BadQuery("from",
 			fmt.Sprintf("is the record that continues a copy: seq:1 to seq:%d", opts.Last+1))
 	}
 	opts.From = from.Sequence
@@ -108,17 +109,17 @@ func (s *Server) lastSequenceAt(ctx context.Context, to replay.Position) (uint64
 	case err != nil:
 		return 0, err
 	case to.Sequence > last:
-		return 0, badQuery("to", fmt.Sprintf("is record %d, and the newest is %d", to.Sequence, last))
+		return 0, api.BadQuery("to", fmt.Sprintf("is record %d, and the newest is %d", to.Sequence, last))
 	case to.Sequence > 0:
 		return to.Sequence, nil
 	case to.Time.IsZero():
 		return last, nil
-	case to.Time.After(s.now()):
-		return 0, badQuery("to", fmt.Sprintf("is in the future; the newest record is %d", last))
+	case to.Time.After(time.Now()):
+		return 0, api.BadQuery("to", fmt.Sprintf("is in the future; the newest record is %d", last))
 	}
 
 	// Find the first record after the time, and step back by one.
-	after, err := s.sequenceAt(ctx, to.Time.Add(time.Nanosecond))
+	after, err := s.service.SequenceAt(ctx, to.Time.Add(time.Nanosecond))
 	return min(after-1, last), err
 }
 
@@ -133,7 +134,7 @@ func (s *Server) export(ctx context.Context, out *export.Writer) error {
 		return out.Close()
 	}
 
-	err := s.paced.Follow(ctx, 1, func(batch []journal.Record) error {
+	err := s.service.Follow(ctx, 1, func(batch []journal.Record) error {
 		if err := out.Write(batch); err != nil {
 			return err
 		}

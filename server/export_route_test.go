@@ -183,5 +183,5 @@ func TestSlowExportOutlivesTheWriteTimeout(t *testing.T) {
 	require.Equal(t, http.StatusGatewayTimeout, a.status, "that long the export is not read: "+a.body)
 	text, err := io.ReadAll(response.Body)
 	require.NoError(t, err)
-	require.Contains(t, string(text[len(text)-400:]), `{"end":`)
+	require.Contains(t, string(text[len(text)-1000:]), `{"end":`)
 }

@@ -1,35 +1,16 @@
 package server
 
 import (
+	"cmp"
 	"time"
-
-	"github.com/leadership-journal/journald/internal/access"
 )
 
-// SetWriteTimeout shortens the time to write an answer.
-func (s *Server) SetWriteTimeout(d time.Duration) { s.writeTimeout = d }
-
-// SetStreamWriteTimeout shortens the time in which a client must accept a write.
-func (s *Server) SetStreamWriteTimeout(d time.Duration) { s.streamWriteTimeout = d }
-
-// SetAppendTimeout shortens the wait for an unreachable journal.
-func (s *Server) SetAppendTimeout(d time.Duration) { s.appendTimeout = d }
-
-// SetCatchUpTimeout shortens the wait for a sequence that the journal doesn't
-// have.
-func (s *Server) SetCatchUpTimeout(d time.Duration) { s.catchUpTimeout = d }
+// SetTimeouts shortens the times to write an answer and a part of a stream, and the
+// waits for an unreachable journal and for a sequence. 0 keeps one.
+func (s *Server) SetTimeouts(write, streamWrite, appending, catchUp time.Duration) {
+	s.writeTimeout, s.streamWriteTimeout = cmp.Or(write, s.writeTimeout), cmp.Or(streamWrite, s.streamWriteTimeout)
+	s.service.AppendTimeout, s.service.CatchUpTimeout = cmp.Or(appending, s.service.AppendTimeout), cmp.Or(catchUp, s.service.CatchUpTimeout)
+}
 
 // SetRecheckInterval shortens the time between two checks of a stream's sender.
 func (s *Server) SetRecheckInterval(d time.Duration) { s.accessRecheckInterval = d }
-
-// SetAccess replaces Options.Access.
-func (s *Server) SetAccess(control func() *access.Control) { s.opts.Access = control }
-
-// SetWarmUpDelay shortens the wait before older records are indexed.
-func (s *Server) SetWarmUpDelay(d time.Duration) { s.warmUpDelay = d }
-
-// TimelineStart returns the sequence after which the timeline's index begins.
-func (s *Server) TimelineStart() uint64 { return s.timelines.live.Extent().Start }
-
-// SetHasApprovals replaces Options.HasApprovals.
-func (s *Server) SetHasApprovals(has func(string) bool) { s.opts.HasApprovals = has }

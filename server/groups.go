@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/leadership-journal/journald/internal/api"
-	"github.com/leadership-journal/journald/internal/lib/nearest"
+	"github.com/leadership-journal/journald/internal/service"
 	"github.com/leadership-journal/journald/view"
 )
 
@@ -22,42 +22,32 @@ func (s *Server) getGroup(w http.ResponseWriter, r *http.Request) error {
 		return err
 	}
 
-	return reader.writeJSON(w, func(v *view.View, _ time.Time, _ view.Liveness) (any, error) {
+	return writeFromView(w, reader, func(v *view.View, _ time.Time, _ view.Liveness) (any, error) {
 		g, err := findGroup(v, r)
 		if err != nil {
 			return nil, err
 		}
-		return &api.Group{Sequence: v.Sequence(), AsOf: reader.asOf, Group: *g}, nil
+		return &api.Group{Sequence: v.Sequence(), AsOf: reader.AsOf, Group: service.PartOf(r.Context()).Of(g)}, nil
 	})
 }
 
 // findGroup looks up the group in the request's path. It returns a 404 if that is
 // unknown, or a component in the path is.
 func findGroup(v *view.View, r *http.Request) (*view.Group, error) {
-	g, notFound := partOf(r.Context()).find(v, r.PathValue("group"), r.PathValue("component"))
+	g, notFound := service.PartOf(r.Context()).Find(v, r.PathValue("group"), r.PathValue("component"))
 	if notFound != nil {
-		return nil, notFound.withRequestedTime(r)
+		return nil, withRequestedTime(notFound, r)
 	}
 	return g, nil
 }
 
 // withRequestedTime adds the request's ?at= to a not-found error, because a
 // name that was unknown then may well exist now. The error must come from
-// groupNotFound or componentNotFound.
-func (p *problemError) withRequestedTime(request *http.Request) *problemError {
+// [service.Part.Find].
+func withRequestedTime(p *api.Error, request *http.Request) *api.Error {
 	if at := request.URL.Query().Get("at"); at != "" {
 		p.Detail = "as of " + at + ": " + p.Detail
 		p.UnknownName.RequestedTime = at
 	}
 	return p
-}
-
-// groupNotFound returns a 404 that suggests a similar name, if there is one.
-func groupNotFound(name string, known []string) *problemError {
-	similar := similarName(name, known)
-	problem := newProblem(http.StatusNotFound, "no-group",
-		"the journal has no record of a group of this name; /v1/groups lists all"+
-			nearest.Question(similar))
-	problem.UnknownName = &api.UnknownName{Group: name, Similar: similar}
-	return problem
 }

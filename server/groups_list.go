@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"github.com/leadership-journal/journald/internal/api"
+	"github.com/leadership-journal/journald/internal/history"
+	"github.com/leadership-journal/journald/internal/service"
 	"github.com/leadership-journal/journald/view"
 )
 
@@ -42,7 +44,7 @@ func (s *Server) getGroups(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	scope.part = partOf(r.Context())
+	scope.part = service.PartOf(r.Context())
 
 	reader, err := s.requestedView(r.Context(), query)
 	if err != nil {
@@ -50,7 +52,7 @@ func (s *Server) getGroups(w http.ResponseWriter, r *http.Request) error {
 	}
 	page, notFound := s.listGroups(reader, scope)
 	if notFound != nil {
-		return notFound.withRequestedTime(r)
+		return withRequestedTime(notFound, r)
 	}
 	writeJSON(w, http.StatusOK, &page)
 	return nil
@@ -58,7 +60,7 @@ func (s *Server) getGroups(w http.ResponseWriter, r *http.Request) error {
 
 // groupsScope selects the groups of a page.
 type groupsScope struct {
-	part             *readablePart
+	part             *service.Part
 	group, component string // if empty, all are selected
 	cursor           groupsPosition
 	limit            int  // number of groups
@@ -68,7 +70,7 @@ type groupsScope struct {
 func parseGroupsScope(query url.Values) (scope groupsScope, err error) {
 	scope.group, scope.component = query.Get("group"), query.Get("component")
 	if scope.component != "" && scope.group == "" {
-		return scope, badQuery("component", "requires group")
+		return scope, api.BadQuery("component", "requires group")
 	}
 	if scope.withEnded, err = parseBool(query, "ended"); err != nil {
 		return scope, err
@@ -80,7 +82,7 @@ func parseGroupsScope(query url.Values) (scope groupsScope, err error) {
 		return scope, err
 	}
 	if scope.group != "" && scope.cursor.group != "" && scope.cursor.group != scope.group {
-		return scope, badQuery("cursor", "is from a list of another group")
+		return scope, api.BadQuery("cursor", "is from a list of another group")
 	}
 	return scope, nil
 }
@@ -123,10 +125,10 @@ func (p groupsPosition) cursor() string {
 
 // listGroups returns a page of groups, or the error for an unknown name.
 func (s *Server) listGroups(
-	reader *viewReader, scope groupsScope,
-) (page api.Groups, notFound *problemError) {
-	page = api.Groups{AsOf: reader.asOf, Groups: []api.GroupRow{}}
-	reader.read(func(v *view.View, now time.Time, live view.Liveness) {
+	reader *history.Moment, scope groupsScope,
+) (page api.Groups, notFound *api.Error) {
+	page = api.Groups{AsOf: reader.AsOf, Groups: []api.GroupRow{}}
+	reader.Read(func(v *view.View, now time.Time, live view.Liveness) {
 		page.Sequence = v.Sequence()
 		l := &groupsPageBuilder{
 			part:           scope.part,
@@ -142,7 +144,7 @@ func (s *Server) listGroups(
 			return
 		}
 		var g *view.Group
-		switch g, notFound = scope.part.find(v, scope.group, scope.component); {
+		switch g, notFound = scope.part.Find(v, scope.group, scope.component); {
 		case notFound != nil:
 		case scope.component == "":
 			l.addGroup(g, scope.cursor)
@@ -158,7 +160,7 @@ func (s *Server) listGroups(
 
 // groupsPageBuilder fills a page of groups.
 type groupsPageBuilder struct {
-	part           *readablePart
+	part           *service.Part
 	componentNames *componentNameCache
 	now            time.Time
 	liveness       view.Liveness
@@ -171,7 +173,7 @@ type groupsPageBuilder struct {
 // first group of a page is ever split; a later one that does not fit is left
 // for the next page.
 func (l *groupsPageBuilder) addAllGroups(v *view.View, scope groupsScope) {
-	names := l.part.groups(v)
+	names := l.part.Groups(v)
 	first, found := slices.BinarySearch(names, scope.cursor.group)
 	if found && !scope.cursor.groupHasMoreRows {
 		first++
@@ -232,7 +234,7 @@ func (l *groupsPageBuilder) addGroup(g *view.Group, after groupsPosition) {
 // them. It returns false if some did not fit.
 func (l *groupsPageBuilder) addCandidates(g *view.Group, row *api.GroupRow, end *groupsPosition) bool {
 	for _, name := range namesAfter(slices.Sorted(maps.Keys(g.Candidates)), end.candidate) {
-		if !l.part.hasCandidate(g, name) {
+		if !l.part.HasCandidate(g, name) {
 			continue
 		}
 		if l.rowsLeft <= 0 {
@@ -247,7 +249,7 @@ func (l *groupsPageBuilder) addCandidates(g *view.Group, row *api.GroupRow, end 
 
 // addComponents is like addCandidates for components.
 func (l *groupsPageBuilder) addComponents(g *view.Group, row *api.GroupRow, end *groupsPosition) bool {
-	for _, name := range l.part.components(g.Name, namesAfter(l.componentNames.components(g), end.component)) {
+	for _, name := range l.part.Components(g.Name, namesAfter(l.componentNames.components(g), end.component)) {
 		if l.rowsLeft <= 0 {
 			return false
 		}

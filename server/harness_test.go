@@ -1,10 +1,10 @@
 package server_test
 
 import (
+	"cmp"
 	"context"
 	"io"
 	"log/slog"
-	"net"
 	"net/http"
 	"strings"
 	"sync"
@@ -16,30 +16,27 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/stretchr/testify/require"
 
-	"github.com/leadership-journal/journald/adapters/kv"
-	"github.com/leadership-journal/journald/alive"
 	"github.com/leadership-journal/journald/archive"
 	"github.com/leadership-journal/journald/archive/ledger"
 	"github.com/leadership-journal/journald/internal/access"
 	"github.com/leadership-journal/journald/internal/api"
-	"github.com/leadership-journal/journald/internal/history/records"
+	"github.com/leadership-journal/journald/internal/node"
 	"github.com/leadership-journal/journald/internal/service/status"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/journal/stream"
-	"github.com/leadership-journal/journald/policy"
 	"github.com/leadership-journal/journald/projector"
 	"github.com/leadership-journal/journald/server"
 	"github.com/leadership-journal/journald/view"
 )
 
-// harness is a server with a real journal and a real projector.
+// harness is a node with parts that a test can disturb.
 type harness struct {
 	tb        testing.TB
 	url       string
 	handler   http.Handler
 	log       *stream.Log
 	projector *projector.Projector
-	registry  *prometheus.Registry
+	registry  prometheus.Gatherer
 	target    *memoryTarget
 	seals     *ledger.Store
 	archive   *archive.Store
@@ -54,12 +51,16 @@ type options struct {
 	initialView        func(*harness) *view.View // initial view of the projector; nil: empty
 	reload             func(context.Context) error
 	access             *access.Control
+	changingAccess     *atomic.Pointer[access.Control] // in place of access
+	hasApprovals       bool
+	dir                string // of a prepared journal
+	maxStore           int64
 	setUp              func(*server.Server) // called before it serves; may be nil
 	alive              server.HeartbeatStore
-	writeTimeout       time.Duration  // see SetWriteTimeout
-	streamWriteTimeout time.Duration  // see SetStreamWriteTimeout
-	appendTimeout      time.Duration  // see SetAppendTimeout
-	catchUpTimeout     time.Duration  // see SetCatchUpTimeout
+	writeTimeout       time.Duration
+	streamWriteTimeout time.Duration
+	appendTimeout      time.Duration
+	catchUpTimeout     time.Duration
 	lag                *sync.Mutex    // while it is locked the projector gets no records; may be nil
 	muted              *atomic.Bool   // while it is true the server's appends get no answer; may be nil
 	cluster            server.Cluster // if set, the server also has a sampler without grace
@@ -120,102 +121,62 @@ func (h closedBucket) Push(ctx context.Context, doc *projector.Document) (projec
 	}
 }
 
-func start(tb testing.TB, o options) *harness {
-	tb.Helper()
-	ctx, cancel := context.WithCancel(context.WithoutCancel(tb.Context()))
-	logger := slog.New(slog.NewTextHandler(tb.Output(), &slog.HandlerOptions{Level: slog.LevelWarn}))
-	h := &harness{tb: tb, registry: prometheus.NewRegistry(), target: newMemoryTarget()}
-	if o.settings.Groups == nil {
-		o.settings.Defaults = policy.Default()
-	}
+func (o *options) adjustProjector(h *harness, c *projector.Config) {
+	c.Log, c.Connect = &laggingLog{h.log, o.lag, o.full}, o.connect
 	if o.connect == nil {
-		o.connect = func(string, journal.Target) (projector.Target, error) { return h.target, nil }
+		c.Connect = func(string, journal.Target) (projector.Target, error) { return h.target, nil }
 	}
-	opening, opened := context.WithTimeout(ctx, time.Minute)
-	defer opened()
-	var err error
-	h.log, err = stream.Open(opening, stream.Options{
-		Embedded: &stream.Embedded{Dir: tb.TempDir(), MaxStore: 512 << 20}, Instance: "test", Logger: logger,
-	})
-	require.NoError(tb, err)
-	bucket, err := kv.Open(opening, h.log.JetStream(), kv.Options{Logger: logger})
-	require.NoError(tb, err)
-	leaders := bucket.Target
-	if o.bucket != nil {
-		leaders = func(group string) projector.Target { return closedBucket{bucket.Target(group), o.bucket} }
+	if o.settings.Groups != nil {
+		c.Settings = o.settings
 	}
-	keys, err := alive.Open(opening, h.log.JetStream(), alive.Options{Logger: logger})
-	require.NoError(tb, err)
-	if o.alive == nil {
-		o.alive = keys
+	if leaders := c.Leaders; o.bucket != nil {
+		c.Leaders = func(group string) projector.Target { return closedBucket{leaders(group), o.bucket} }
 	}
-	h.archive, err = archive.New(h.log.JetStream(), archive.Options{Records: h.log, MaxBytes: 32 << 20, Logger: logger})
-	require.NoError(tb, err)
-	var begin *view.View
 	if o.initialView != nil {
-		begin = o.initialView(h)
+		c.View = o.initialView(h)
 	}
-	metrics, err := server.NewMetrics(h.registry, server.MetricsOptions{MaxSeries: 100, Version: "test", Revision: "none"})
-	require.NoError(tb, err)
-	h.projector, err = projector.New(projector.Config{
-		Instance: "test", Log: &laggingLog{h.log, o.lag, o.full}, Lease: h.log.NewLease(2 * time.Second), Connect: o.connect, Leaders: leaders,
-		Alive: keys, Settings: o.settings, Meter: metrics, Logger: logger, View: begin,
-	})
-	require.NoError(tb, err)
-	if o.size == nil {
-		o.size = func(ctx context.Context) (server.JournalSize, error) {
-			info, err := h.log.Info(ctx)
-			return server.JournalSize{Last: info.Last, Bytes: info.Bytes, MaxBytes: info.MaxBytes}, err
-		}
+}
+
+func (o *options) adjustServer(h *harness, s *server.Options) {
+	h.registry = s.Gatherer
+	s.Log, s.Reload, s.Alive = &mutedLog{h.log, o.muted}, o.reload, cmp.Or(o.alive, s.Alive)
+	s.Access, s.HasApprovals = func() *access.Control { return o.access }, func(string) bool { return o.hasApprovals }
+	if o.changingAccess != nil {
+		s.Access = o.changingAccess.Load
 	}
-	h.seals = ledger.New(h.log.JetStream(), 1)
-	var sampler *status.Sampler
+	if o.size != nil {
+		s.Size = o.size
+	}
+	s.Cluster, s.Status = o.cluster, nil
 	if o.cluster != nil {
-		sampler = status.New(status.Options{
+		s.Status = status.New(status.Options{
 			JetStream: h.log.JetStream(), Instance: "test", Version: "v2", Members: o.cluster.Members,
-			Progress: func() status.Progress { return status.Progress{Active: h.projector.Status().Active} },
+			Progress: func() status.Progress { return status.Progress{Active: s.Projector.Status().Active} },
 		})
 	}
-	s, err := server.New(ctx, server.Options{
-		Cluster: o.cluster, Status: sampler,
-		Seals: ledger.NewProver(h.seals),
-		Log:   &mutedLog{h.log, o.muted}, Reader: records.New(h.log), Projector: h.projector, Alive: o.alive, Archive: h.archive, Metrics: metrics, Gatherer: h.registry,
-		Access: func() *access.Control { return o.access },
-		Size:   o.size, Reload: o.reload, Logger: logger, Durability: func() (bool, string) { return true, "test" },
+}
+
+func start(tb testing.TB, o options) *harness {
+	tb.Helper()
+	h := &harness{tb: tb, target: newMemoryTarget()}
+	settings := node.Local("test", cmp.Or(o.dir, tb.TempDir()), max(o.maxStore, 512<<20))
+	settings.Metrics.MaxSeries = 100
+	n, err := node.Open(context.WithoutCancel(tb.Context()), node.Config{
+		Settings: settings, Version: "test", Revision: "none", SealInterval: 24 * time.Hour,
+		Logger:          slog.New(slog.NewTextHandler(tb.Output(), &slog.HandlerOptions{Level: slog.LevelWarn})),
+		AdjustProjector: func(n *node.Node, c *projector.Config) { h.log, h.archive = n.Log, n.Archive; o.adjustProjector(h, c) },
+		AdjustServer:    func(_ *node.Node, s *server.Options) { o.adjustServer(h, s) },
+		Ready: func(n *node.Node) {
+			if o.setUp != nil {
+				o.setUp(n.Server)
+			}
+			n.Server.SetTimeouts(o.writeTimeout, o.streamWriteTimeout, o.appendTimeout, o.catchUpTimeout)
+		},
 	})
 	require.NoError(tb, err)
-	if o.setUp != nil {
-		o.setUp(s)
-	}
-	if o.writeTimeout > 0 {
-		s.SetWriteTimeout(o.writeTimeout)
-	}
-	if o.streamWriteTimeout > 0 {
-		s.SetStreamWriteTimeout(o.streamWriteTimeout)
-	}
-	if o.appendTimeout > 0 {
-		s.SetAppendTimeout(o.appendTimeout)
-	}
-	if o.catchUpTimeout > 0 {
-		s.SetCatchUpTimeout(o.catchUpTimeout)
-	}
-	listener, err := new(net.ListenConfig).Listen(ctx, "tcp", "127.0.0.1:0")
-	require.NoError(tb, err)
-	h.url, h.handler = "http://"+listener.Addr().String(), s.Handler()
-	serving, folding := make(chan error, 1), make(chan error, 1)
-	servingCtx, stopServing := context.WithCancel(ctx)
-	go func() { serving <- s.Serve(servingCtx, listener) }()
-	go func() { folding <- h.projector.Run(ctx) }()
-	tb.Cleanup(func() {
-		stopServing()
-		require.NoError(tb, <-serving)
-		cancel()
-		require.NoError(tb, <-folding)
-		ending, ended := context.WithTimeout(context.WithoutCancel(tb.Context()), 20*time.Second)
-		defer ended()
-		require.NoError(tb, bucket.Close(ending))
-		require.NoError(tb, h.log.Close(ending))
-	})
+	tb.Cleanup(func() { require.NoError(tb, n.Close()) })
+	h.url, h.handler, h.projector = "http://"+n.Address(), n.Server.Handler(), n.Projector
+	h.seals = ledger.New(h.log.JetStream(), 1)
 	h.until(func() bool { s := h.projector.Status(); return s.CaughtUp && (s.Active || s.TakeoverError != nil) })
 	for group := range o.settings.Groups {
 		h.awaitPolicy(group)

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/leadership-journal/journald/internal/api"
+	"github.com/leadership-journal/journald/internal/service"
 	"github.com/leadership-journal/journald/internal/service/status"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/view"
@@ -16,9 +17,6 @@ import (
 // projectorTimeout is the time after which the projector is considered to hang
 // if its loop makes no progress.
 const projectorTimeout = 15 * time.Second
-
-// usualEventBytes is the size of an ordinary record, rounded up.
-const usualEventBytes = 1 << 10
 
 // livez serves GET /livez, the liveness probe. It fails only if the projector,
 // the loop that applies the journal's records to the view, has stalled. It
@@ -64,7 +62,7 @@ func (s *Server) readyz(w http.ResponseWriter, r *http.Request) error {
 		return err
 	}
 
-	report := reportOf(s.opts.Status)
+	report := s.opts.Status.Report()
 	checks := s.readinessChecks(&report)
 	status, summary := http.StatusOK, "ready"
 	for _, c := range checks {
@@ -137,7 +135,7 @@ func (s *Server) checkLocalCopies() readinessCheck {
 // checkLog fails if the journal is unreachable. A journal that is nearly full
 // only degrades the instance.
 func (s *Server) checkLog() readinessCheck {
-	size, err := s.sizeSampler.latest()
+	size, err := s.service.Size()
 	if err != nil {
 		s.log.Debug("the log can't be reached", "error", err)
 		return readinessCheck{name: "log", detail: "can't be reached"}
@@ -151,14 +149,11 @@ func (s *Server) checkLog() readinessCheck {
 		ok:     true,
 		detail: fmt.Sprintf("newest record %d, %d of %d bytes", newest, size.Bytes, size.MaxBytes),
 	}
-	// Events are refused before they would pass the limit, so the size itself
-	// may never reach it.
-	withEvent := JournalSize{Bytes: size.Bytes + usualEventBytes, MaxBytes: size.MaxBytes}
-	switch {
-	case withEvent.isFull(maxPercentForEvents):
+	switch refusesChanges, refusesReports := size.Refuses(); {
+	case refusesChanges:
 		c.ok, c.isOptional, c.isCritical = false, true, true
 		c.detail += ": full, it refuses changes of leadership; raise nats.maxBytes"
-	case size.isFull(maxPercentForReports):
+	case refusesReports:
 		c.ok, c.isOptional = false, true
 		c.detail += ": nearly full, it refuses events; raise nats.maxBytes"
 	}
@@ -179,8 +174,8 @@ func (s *Server) checkAppends(report *status.Report) readinessCheck {
 		}
 	}
 
-	outage := s.currentAppendOutage()
-	if outage == nil {
+	since := s.service.AppendsFailSince()
+	if since.IsZero() {
 		return readinessCheck{name: "appends", ok: true, detail: "none has timed out"}
 	}
 	cause := "is a disk full, or has the cluster no majority? See journald's log. " +
@@ -191,7 +186,7 @@ func (s *Server) checkAppends(report *status.Report) readinessCheck {
 	return readinessCheck{
 		name:       "appends",
 		isOptional: true,
-		detail:     "nothing could be stored since " + outage.since.UTC().Format(time.RFC3339) + ": " + cause,
+		detail:     "nothing could be stored since " + since.UTC().Format(time.RFC3339) + ": " + cause,
 	}
 }
 
@@ -213,7 +208,7 @@ func fullDiskAdvice(err error) string {
 }
 
 // checkViewCaughtUp fails if the view has not caught up with the journal since
-// the start, or has been behind it for more than maxViewAge.
+// the start, or has been behind it for more than service.MaxViewAge.
 func (s *Server) checkViewCaughtUp() readinessCheck {
 	status := s.opts.Projector.Status()
 	if !status.CaughtUp {
@@ -222,7 +217,7 @@ func (s *Server) checkViewCaughtUp() readinessCheck {
 			detail: fmt.Sprintf("catching up, at record %d", status.Applied),
 		}
 	}
-	if age := s.viewAge.age(status.Applied); age > maxViewAge {
+	if age := s.service.ViewAge(); age > service.MaxViewAge {
 		detail := fmt.Sprintf("at record %d, without newer ones for %s", status.Applied,
 			age.Round(time.Second))
 		return readinessCheck{name: "fold", detail: detail}
@@ -300,15 +295,15 @@ func (s *Server) checkDurability() readinessCheck {
 // checkTargets reports problems with the targets in which leaders are
 // published.
 func (s *Server) checkTargets() readinessCheck {
-	n := s.targetTallies.outOfSync()
-	if n == (targetStateCounts{}) {
+	failing, drifted, unclear := s.targetTallies.OutOfSync()
+	if failing+drifted+unclear == 0 {
 		return readinessCheck{name: "targets", ok: true, isOptional: true, detail: "none fails"}
 	}
 	return readinessCheck{
 		name:       "targets",
 		isOptional: true,
 		detail: fmt.Sprintf("%d failing, %d drifted, %d unknown",
-			n.failing, n.drifted, n.unclear),
+			failing, drifted, unclear),
 	}
 }
 

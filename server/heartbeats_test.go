@@ -15,6 +15,7 @@ import (
 
 	"github.com/leadership-journal/journald/alive"
 	"github.com/leadership-journal/journald/internal/api"
+	"github.com/leadership-journal/journald/server"
 	"github.com/leadership-journal/journald/view/standing"
 )
 
@@ -146,12 +147,11 @@ func TestHeartbeatWithUnknownOutcome(t *testing.T) {
 // An instance that has just started has not read the journal yet, and knows no
 // standing.
 func TestHeartbeatWithoutView(t *testing.T) {
-	h := start(t, options{})
-	h.appendAll(`{"kind":"join","group":"flink","candidate":"jm-1","incarnation":"1","components":["rest"]}`)
-	const path = "/v1/groups/flink/candidates/jm-1/alive?standing=true"
 	answer := httptest.NewRecorder()
-	serverOf(t, h.log, h.archive).ServeHTTP(answer,
-		httptest.NewRequestWithContext(t.Context(), http.MethodPut, path, strings.NewReader(`{"incarnation":"1"}`)))
+	start(t, options{setUp: func(s *server.Server) { // before the projector runs
+		const path = "/v1/groups/flink/candidates/jm-1/alive?standing=true"
+		s.Handler().ServeHTTP(answer, httptest.NewRequestWithContext(t.Context(), http.MethodPut, path, strings.NewReader(`{"incarnation":"1"}`)))
+	}})
 	require.Equal(t, http.StatusOK, answer.Code)
 	require.NotContains(t, answer.Body.String(), "standing")
 }

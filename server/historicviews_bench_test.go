@@ -1,6 +1,7 @@
 package server_test
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -16,15 +17,11 @@ import (
 	"testing"
 	"time"
 
-	"github.com/prometheus/client_golang/prometheus"
 	"github.com/stretchr/testify/require"
 
-	"github.com/leadership-journal/journald/alive"
 	"github.com/leadership-journal/journald/archive"
-	"github.com/leadership-journal/journald/internal/history/records"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/journal/stream"
-	"github.com/leadership-journal/journald/projector"
 	"github.com/leadership-journal/journald/server"
 	"github.com/leadership-journal/journald/view"
 )
@@ -44,8 +41,9 @@ func BenchmarkAnyMoment(b *testing.B) {
 		size, err = strconv.ParseUint(text, 10, 64)
 		require.NoError(b, err)
 	}
-	l := longJournal(b, size)
-	handler, snapshots := withSnapshots(b, l, size)
+	h := prepare(b, os.Getenv("JOURNALD_DIR"), size, func(l *stream.Log) { appendServices(b, l, size) })
+	snapshots, err := h.archive.List(b.Context())
+	require.NoError(b, err)
 	random := rand.New(rand.NewPCG(1, size))
 	for _, ask := range []struct{ what, path string }{
 		{"groups", "/v1/groups"}, {"describe", "/v1/groups/group-3/components/job-30"},
@@ -57,11 +55,11 @@ func BenchmarkAnyMoment(b *testing.B) {
 				at := services + random.Uint64N(size-services) // all components exist there
 				before, began := processorTime(b), time.Now()
 				answer := httptest.NewRecorder()
-				handler.ServeHTTP(answer, httptest.NewRequestWithContext(b.Context(), http.MethodGet, fmt.Sprintf("%s?at=seq:%d", ask.path, at), nil))
+				h.handler.ServeHTTP(answer, httptest.NewRequestWithContext(b.Context(), http.MethodGet, fmt.Sprintf("%s?at=seq:%d", ask.path, at), nil))
 				took, spent = append(took, time.Since(began)), append(spent, processorTime(b)-before)
 				require.Equal(b, http.StatusOK, answer.Code, answer.Body.String())
 				b.StopTimer()
-				bare = append(bare, readOnly(b, l, snapshots, at))
+				bare = append(bare, readOnly(b, h.log, snapshots, at))
 				b.StartTimer()
 			}
 			report(b, took, spent, bare)
@@ -77,24 +75,29 @@ func processorTime(b *testing.B) time.Duration {
 	return time.Duration(usage.Utime.Nano() + usage.Stime.Nano())
 }
 
-func longJournal(b *testing.B, size uint64) *stream.Log {
+// prepare opens a journal in a directory, lets fill store size records in it, and
+// starts an instance from a snapshot. That can't append, so the journal stays the
+// same for the next run.
+func prepare(b *testing.B, dir string, size uint64, fill func(*stream.Log)) *harness {
 	b.Helper()
-	opening, opened := context.WithTimeout(b.Context(), time.Minute)
-	defer opened()
-	dir := os.Getenv("JOURNALD_DIR")
-	if dir == "" {
-		dir = b.TempDir()
-	}
-	l, err := stream.Open(opening, stream.Options{
-		Embedded: &stream.Embedded{Dir: dir, Listen: "127.0.0.1:0", MaxStore: max(int64(size)*1500, 1<<30)}, //nolint:gosec // some millions
-		Instance: "test", Logger: slog.New(slog.DiscardHandler),
+	o := options{dir: cmp.Or(dir, b.TempDir()), maxStore: max(int64(size)*2000, 1<<30), full: true} //nolint:gosec // some millions
+	l, err := stream.Open(b.Context(), stream.Options{
+		Embedded: &stream.Embedded{Dir: o.dir, MaxStore: o.maxStore}, Instance: "test", Importing: true, Logger: slog.New(slog.DiscardHandler),
 	})
 	require.NoError(b, err)
-	b.Cleanup(func() {
-		ending, ended := context.WithTimeout(context.WithoutCancel(b.Context()), time.Minute)
-		defer ended()
-		require.NoError(b, l.Close(ending))
-	})
+	have, err := l.Last(b.Context())
+	require.NoError(b, err)
+	if have < size {
+		fill(l)
+		takeSnapshots(b, l, size)
+	}
+	require.NoError(b, l.Close(b.Context()))
+	o.setUp = func(s *server.Server) { s.Service().WarmUpDelay = time.Hour }
+	return start(b, o)
+}
+
+func appendServices(b *testing.B, l *stream.Log, size uint64) {
+	b.Helper()
 	have, err := l.Last(b.Context())
 	require.NoError(b, err)
 	began := time.Now()
@@ -112,7 +115,6 @@ func longJournal(b *testing.B, size uint64) *stream.Log {
 	writers.Wait()
 	require.False(b, b.Failed())
 	b.Logf("%d records were stored in %s", size-have, time.Since(began).Round(time.Second))
-	return l
 }
 
 const (
@@ -149,9 +151,8 @@ func service(first, n uint64) []journal.Event {
 	return all
 }
 
-// withSnapshots lets a keeper create the snapshots, and returns a server for
-// the journal.
-func withSnapshots(b *testing.B, l *stream.Log, size uint64) (http.Handler, []archive.Snapshot) {
+// takeSnapshots lets a keeper create the snapshots.
+func takeSnapshots(b *testing.B, l *stream.Log, size uint64) {
 	b.Helper()
 	logger := slog.New(slog.DiscardHandler)
 	store, err := archive.New(l.JetStream(), archive.Options{Records: l, MaxBytes: 100 << 20, Logger: logger})
@@ -172,7 +173,6 @@ func withSnapshots(b *testing.B, l *stream.Log, size uint64) (http.Handler, []ar
 	require.NoError(b, err)
 	newest := snapshots[len(snapshots)-1]
 	b.Logf("%d snapshots were made in %s, the newest of %d bytes", len(snapshots), time.Since(began).Round(time.Second), newest.Bytes)
-	return serverOf(b, l, store), snapshots
 }
 
 // lastSeal reports when the keeper has reached the end of the journal.
@@ -192,29 +192,6 @@ func (e *lastSeal) Seal(_ context.Context, _ []journal.Record, v *view.View) err
 }
 
 func (e *lastSeal) End(context.Context, *view.View) error { return nil }
-
-// serverOf returns a server for a journal that its projector does not read.
-func serverOf(tb testing.TB, l *stream.Log, store *archive.Store) http.Handler {
-	tb.Helper()
-	logger := slog.New(slog.DiscardHandler)
-	registry := prometheus.NewRegistry()
-	metrics, err := server.NewMetrics(registry, server.MetricsOptions{MaxSeries: 100, Version: "test", Revision: "none"})
-	require.NoError(tb, err)
-	keys, err := alive.Open(tb.Context(), l.JetStream(), alive.Options{Logger: logger})
-	require.NoError(tb, err)
-	p, err := projector.New(projector.Config{
-		Instance: "test", Log: l, Lease: l.NewLease(2 * time.Second), Logger: logger,
-		Connect: func(string, journal.Target) (projector.Target, error) { return newMemoryTarget(), nil },
-	})
-	require.NoError(tb, err)
-	s, err := server.New(tb.Context(), server.Options{
-		Log: l, Reader: records.New(l), Projector: p, Alive: keys, Archive: store, Metrics: metrics, Gatherer: registry, Logger: logger,
-		Size:       func(context.Context) (server.JournalSize, error) { return server.JournalSize{}, nil },
-		Durability: func() (bool, string) { return true, "test" },
-	})
-	require.NoError(tb, err)
-	return s.Handler()
-}
 
 // longestAnswer is the limit for each answer.
 const longestAnswer = 2 * time.Second

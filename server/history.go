@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/leadership-journal/journald/internal/api"
+	"github.com/leadership-journal/journald/internal/history"
 	"github.com/leadership-journal/journald/internal/history/timeline"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/replay"
@@ -41,17 +42,17 @@ func (s *Server) getHistory(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	leader, err := reader.leader(r) // fails if the component doesn't exist
+	leader, err := requestedLeader(reader, r) // fails if the component doesn't exist
 	if err != nil {
 		return err
 	}
 	page := &api.History{
-		Sequence:  reader.newestRecord,
-		AsOf:      reader.asOf,
+		Sequence:  reader.NewestRecord,
+		AsOf:      reader.AsOf,
 		Group:     leader.Group,
 		Component: leader.Component,
 	}
-	reader.read(func(v *view.View, _ time.Time, _ view.Liveness) {
+	reader.Read(func(v *view.View, _ time.Time, _ view.Liveness) {
 		if g, c, err := findComponent(v, r); err == nil {
 			page.UnobservedPeriods = g.UnobservedPeriods(c)
 		}
@@ -79,20 +80,20 @@ func (s *Server) getHistory(w http.ResponseWriter, r *http.Request) error {
 // newest of all if before is 0. leader only identifies the component. hasOlder
 // reports whether there may be more.
 func (s *Server) termsBefore(
-	ctx context.Context, reader *viewReader, leader *api.Leader, before uint64,
+	ctx context.Context, reader *history.Moment, leader *api.Leader, before uint64,
 ) (terms []view.Session, hasOlder bool, err error) {
-	terms, hasOlder = reader.rememberedTerms(leader, before)
+	terms, hasOlder = rememberedTerms(reader, leader, before)
 	if len(terms) > 0 || !hasOlder || before <= 1 {
 		return terms, hasOlder, nil
 	}
 
 	// This view has forgotten the requested terms. Restore the one from just
 	// before the grant at the cursor, in which they are the newest.
-	older, err := s.historicViews.at(ctx, replay.Position{Sequence: before - 1}, s.now())
+	older, err := s.service.ViewAt(ctx, replay.Position{Sequence: before - 1})
 	if err != nil {
 		return nil, false, err
 	}
-	terms, hasOlder = older.reader(older.time).rememberedTerms(leader, before)
+	terms, hasOlder = rememberedTerms(older, leader, before)
 	if len(terms) > 0 && terms[0].Ended == 0 {
 		// The newest term of the older view was still open, so the grant at the
 		// cursor has ended it.
@@ -103,10 +104,10 @@ func (s *Server) termsBefore(
 
 // rememberedTerms is like termsBefore, but is limited to the terms that this
 // view remembers.
-func (vr *viewReader) rememberedTerms(
-	leader *api.Leader, before uint64,
+func rememberedTerms(
+	vr *history.Moment, leader *api.Leader, before uint64,
 ) (terms []view.Session, hasOlder bool) {
-	vr.read(func(v *view.View, _ time.Time, _ view.Liveness) {
+	vr.Read(func(v *view.View, _ time.Time, _ view.Liveness) {
 		g := v.Group(leader.Group)
 		if g == nil || g.Components[leader.Component] == nil {
 			return
@@ -140,7 +141,7 @@ func (s *Server) describeSomeTerms(ctx context.Context, terms []view.Session) ([
 	for _, t := range terms {
 		wanted = append(wanted, t.Epoch, t.Confirmed, t.Intent, t.Ended)
 	}
-	found, err := s.readRecordsBySequence(ctx, wanted)
+	found, err := s.service.ReadRecordsBySequence(ctx, wanted)
 	if err != nil {
 		return nil, err
 	}
@@ -199,7 +200,7 @@ func (s *Server) readCauses(
 			wanted = append(wanted, d.Cause...)
 		}
 	}
-	causes, err := s.readRecordsBySequence(ctx, wanted)
+	causes, err := s.service.ReadRecordsBySequence(ctx, wanted)
 	if err != nil {
 		return nil, err
 	}
@@ -209,7 +210,7 @@ func (s *Server) readCauses(
 			wanted = append(wanted, d.Cause...)
 		}
 	}
-	orders, err := s.readRecordsBySequence(ctx, wanted)
+	orders, err := s.service.ReadRecordsBySequence(ctx, wanted)
 	maps.Copy(causes, orders)
 	return causes, err
 }

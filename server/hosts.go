@@ -6,6 +6,8 @@ import (
 	"net/netip"
 	"slices"
 	"strings"
+
+	"github.com/leadership-journal/journald/internal/api"
 )
 
 // checkHost protects a server on loopback against DNS rebinding.
@@ -23,7 +25,7 @@ func (s *Server) checkHost(h http.Handler) http.Handler {
 		}
 
 		if isOnLoopback(r) && !isLocalName(host) && !slices.Contains(s.opts.Hosts, strings.ToLower(host)) {
-			s.refuse(w, r, newProblem(http.StatusMisdirectedRequest, "foreign-host",
+			s.refuse(w, r, api.NewError(http.StatusMisdirectedRequest, "foreign-host",
 				"this address is for requests to localhost; "+
 					"add the name that you use to the list hosts of the configuration"))
 			return

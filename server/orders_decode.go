@@ -16,15 +16,15 @@ import (
 	"github.com/leadership-journal/journald/internal/api"
 	"github.com/leadership-journal/journald/internal/api/shortform"
 	"github.com/leadership-journal/journald/internal/lib/utf8text"
+	"github.com/leadership-journal/journald/internal/service"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/replay/seal"
 )
 
 // orderParameters are the query parameters of an order.
 type orderParameters struct {
-	dryRun   bool
-	waitMode string
-	timeout  time.Duration
+	service.Wait
+	dryRun bool
 }
 
 func parseOrderParameters(raw string) (params orderParameters, err error) {
@@ -32,17 +32,17 @@ func parseOrderParameters(raw string) (params orderParameters, err error) {
 	if err != nil {
 		return params, err
 	}
-	if params.timeout, err = parseTimeout(query); err != nil {
+	if params.Timeout, err = parseTimeout(query); err != nil {
 		return params, err
 	}
 
-	params.waitMode = query.Get("wait")
-	switch params.waitMode {
-	case waitNone:
-		params.waitMode = waitApplied
-	case waitApplied, waitOrderDone:
+	params.Until = query.Get("wait")
+	switch params.Until {
+	case service.WaitNone:
+		params.Until = service.WaitApplied
+	case service.WaitApplied, service.WaitDone:
 	default:
-		return params, badQuery("wait", "is neither applied nor done")
+		return params, api.BadQuery("wait", "is neither applied nor done")
 	}
 	params.dryRun, err = parseBool(query, "dryRun")
 	return params, err
@@ -55,7 +55,7 @@ func readOrderBody(r *http.Request) ([]byte, error) {
 		return nil, err
 	}
 	if format != formatAuto {
-		return nil, newProblem(http.StatusUnsupportedMediaType, "media-type",
+		return nil, api.NewError(http.StatusUnsupportedMediaType, "media-type",
 			"an order is one JSON object; send it as application/json")
 	}
 
@@ -81,7 +81,7 @@ type orderBody struct {
 
 // readOrder reads the body: the members of the event's data, and an optional
 // id and signature.
-func readOrder(r *http.Request, kind string, now time.Time) (*eventBatch, error) {
+func readOrder(r *http.Request, kind string, now time.Time) (*service.Batch, error) {
 	body, err := readOrderBody(r)
 	if err != nil {
 		return nil, err
@@ -89,14 +89,14 @@ func readOrder(r *http.Request, kind string, now time.Time) (*eventBatch, error)
 
 	var order orderBody
 	if err := json.Unmarshal(body, &order); err != nil {
-		return nil, invalidEvents(indexedError{noEventIndex, shortform.MemberError(err)})
+		return nil, api.InvalidEvents(api.At(api.NoIndex, shortform.MemberError(err)))
 	}
 	if len(order.Data) == 0 {
 		order.Data = jsontext.Value("{}")
 	}
 	data, err := journal.DecodeData(kind, order.Data, json.RejectUnknownMembers(true))
 	if err != nil {
-		return nil, invalidEvents(indexedError{noEventIndex, shortform.RenameFields(err)})
+		return nil, api.InvalidEvents(api.At(api.NoIndex, shortform.RenameFields(err)))
 	}
 
 	event := journal.Event{
@@ -108,17 +108,17 @@ func readOrder(r *http.Request, kind string, now time.Time) (*eventBatch, error)
 	if err := fillOrderEnvelope(r.Context(), &event, order.Signature, now); err != nil {
 		return nil, err
 	}
-	return &eventBatch{events: []journal.Event{event}, size: len(body)}, nil
+	return &service.Batch{Events: []journal.Event{event}, Size: len(body)}, nil
 }
 
 // fillOrderEnvelope adds the sender and the envelope to an order, and validates
 // it.
 func fillOrderEnvelope(ctx context.Context, e *journal.Event, signed api.Signature, now time.Time) (err error) {
 	if until := orderExpiry(e.Data); !until.IsZero() && !until.After(now) {
-		return invalidEvents(indexedError{noEventIndex, &journal.FieldError{
+		return api.InvalidEvents(api.At(api.NoIndex, &journal.FieldError{
 			Field:   "until",
 			Problem: fmt.Sprintf("has passed already: it is %s", now.UTC().Format(time.RFC3339)),
-		}})
+		}))
 	}
 
 	if id := access.FromContext(ctx); id != nil {

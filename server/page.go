@@ -13,6 +13,9 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/leadership-journal/journald/internal/api"
+	"github.com/leadership-journal/journald/internal/service"
 )
 
 //go:embed assets
@@ -69,19 +72,19 @@ func (s *Server) getWebPage(w http.ResponseWriter, r *http.Request) error {
 	reader, err := s.requestedView(r.Context(), query)
 	if err != nil {
 		// Fall back to the latest state known here, with a warning.
-		data.StaleWarning = toProblem(r.Context(), s.log, err).Detail
-		reader = s.currentView()
+		data.StaleWarning = api.AsError(r.Context(), s.log, err).Detail
+		reader = s.service.CurrentView()
 		query.Del("at")
 	}
 	scope := groupsScope{
-		part:      partOf(r.Context()),
+		part:      service.PartOf(r.Context()),
 		group:     query.Get("group"),
 		component: query.Get("component"),
 		cursor:    after,
 		limit:     maxPageGroups,
 	}
 	if err := s.fillPageTables(r, reader, scope, &data); err != nil {
-		data.Problem = toProblem(r.Context(), s.log, err).Detail
+		data.Problem = api.AsError(r.Context(), s.log, err).Detail
 	}
 
 	// Render into a buffer, so that a failure can still set the status.
@@ -115,7 +118,7 @@ func (s *Server) getAsset(w http.ResponseWriter, r *http.Request) error {
 	contentType := types[path.Ext(name)]
 	text, err := assets.ReadFile("assets/" + name)
 	if err != nil || contentType == "" {
-		return newProblem(http.StatusNotFound, "no-route", "there is no such asset")
+		return api.NewError(http.StatusNotFound, "no-route", "there is no such asset")
 	}
 
 	setPageHeaders(w, contentType)

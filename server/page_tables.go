@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/leadership-journal/journald/internal/api"
+	"github.com/leadership-journal/journald/internal/history"
 	"github.com/leadership-journal/journald/internal/history/timeline"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/replay/why"
@@ -86,8 +87,8 @@ func (d *pageData) LinkWithParameter(name, value string) string {
 }
 
 // fillPageTables fills d for the screen that the query selects.
-func (s *Server) fillPageTables(r *http.Request, reader *viewReader, scope groupsScope, d *pageData) error {
-	reader.read(func(v *view.View, _ time.Time, _ view.Liveness) { d.Sequence = v.Sequence() })
+func (s *Server) fillPageTables(r *http.Request, reader *history.Moment, scope groupsScope, d *pageData) error {
+	reader.Read(func(v *view.View, _ time.Time, _ view.Liveness) { d.Sequence = v.Sequence() })
 	switch {
 	case d.Query.Has("record"):
 		return s.fillRecordPage(r, d)
@@ -102,7 +103,7 @@ func (s *Server) fillPageTables(r *http.Request, reader *viewReader, scope group
 // fillOverviewPage lists components and candidates, with the most urgent
 // components first. A search may match little on one page of groups, so it
 // continues through further pages.
-func (s *Server) fillOverviewPage(reader *viewReader, scope groupsScope, d *pageData) (err error) {
+func (s *Server) fillOverviewPage(reader *history.Moment, scope groupsScope, d *pageData) (err error) {
 	f := rowFilter{
 		words: strings.Fields(strings.ToLower(d.Query.Get("q"))),
 		state: d.Query.Get("state"),
@@ -206,7 +207,7 @@ func urgencyOf(row *api.ComponentRow) int {
 // its leader, and its recent terms. If the view is stale, the journal may be
 // unreachable, so it shows only the component's row.
 func (s *Server) fillComponentPage(
-	ctx context.Context, reader *viewReader, scope groupsScope, d *pageData,
+	ctx context.Context, reader *history.Moment, scope groupsScope, d *pageData,
 ) (err error) {
 	d.Title = scope.group + "/" + scope.component
 	if err := s.fillOverviewPage(reader, scope, d); err != nil {
@@ -216,7 +217,7 @@ func (s *Server) fillComponentPage(
 		return nil // the rest needs the journal, which may be unreachable
 	}
 
-	reader.read(func(v *view.View, now time.Time, live view.Liveness) {
+	reader.Read(func(v *view.View, now time.Time, live view.Liveness) {
 		g := v.Group(scope.group)
 		d.Candidates = componentState(g, g.Components[scope.component], now, live).Candidates
 	})
@@ -229,7 +230,7 @@ func (s *Server) fillComponentPage(
 
 // fillTimelinePage lists the recent terms of a page of components.
 func (s *Server) fillTimelinePage(
-	ctx context.Context, reader *viewReader, scope groupsScope, d *pageData,
+	ctx context.Context, reader *history.Moment, scope groupsScope, d *pageData,
 ) (err error) {
 	d.Title = "Timeline"
 	q := &timelineQuery{
@@ -240,7 +241,7 @@ func (s *Server) fillTimelinePage(
 		limit:          maxTableLanes,
 	}
 	var lanes []api.ComponentTimeline
-	reader.read(func(v *view.View, _ time.Time, _ view.Liveness) { lanes, err = s.emptyTimelineRows(v, q) })
+	reader.Read(func(v *view.View, _ time.Time, _ view.Liveness) { lanes, err = s.emptyTimelineRows(v, q) })
 	if err != nil {
 		return err
 	}
@@ -264,9 +265,9 @@ func (s *Server) fillTimelinePage(
 // addTermsTable adds a table with up to limit of a component's newest terms. It
 // reads the journal only if the timeline index lacks some of them.
 func (s *Server) addTermsTable(
-	ctx context.Context, reader *viewReader, key componentKey, limit int, d *pageData,
+	ctx context.Context, reader *history.Moment, key componentKey, limit int, d *pageData,
 ) (err error) {
-	all, hasOlder := reader.rememberedTerms(&api.Leader{Group: key.group, Component: key.component}, 0)
+	all, hasOlder := rememberedTerms(reader, &api.Leader{Group: key.group, Component: key.component}, 0)
 	table := termsTable{
 		Group:     key.group,
 		Component: key.component,
@@ -293,7 +294,7 @@ func (s *Server) indexedTerms(key componentKey, terms []view.Session) (out []api
 	r.From.Sequence = terms[len(terms)-1].Epoch // terms has the newest first
 	r.To.Sequence = terms[0].Epoch
 	lane := api.ComponentTimeline{Group: key.group, Component: key.component}
-	s.timelines.live.FillLane(&lane, r)
+	s.service.Timelines().Live().FillLane(&lane, r)
 	if len(lane.Terms) < len(terms) {
 		return nil
 	}
@@ -318,7 +319,7 @@ func (s *Server) fillRecordPage(r *http.Request, d *pageData) error {
 	if err != nil {
 		return err
 	}
-	described, err := s.recordsWithVerdicts(r.Context(), []journal.Record{*found})
+	described, err := s.service.Describe(r.Context(), []journal.Record{*found})
 	if err == nil {
 		d.Record = &described[0]
 	}

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/leadership-journal/journald/internal/api"
 	"github.com/leadership-journal/journald/internal/lib/nearest"
 	"github.com/leadership-journal/journald/replay"
 )
@@ -19,12 +20,12 @@ import (
 func checkParameter(name string, count int, known []string) error {
 	if !slices.Contains(known, name) {
 		if len(known) == 0 {
-			return badQuery(name, "is unknown; this route has no parameters")
+			return api.BadQuery(name, "is unknown; this route has no parameters")
 		}
-		return badQuery(name, "is unknown; known are "+joinWords(known)+nearest.Hint(name, known))
+		return api.BadQuery(name, "is unknown; known are "+joinWords(known)+nearest.Hint(name, known))
 	}
 	if count > 1 {
-		return badQuery(name, "is set more than once")
+		return api.BadQuery(name, "is set more than once")
 	}
 	return nil
 }
@@ -43,7 +44,7 @@ func parseLimit(query url.Values) (int, error) {
 	}
 	n, err := strconv.Atoi(text)
 	if err != nil || n < 1 || n > maxPageSize {
-		return 0, badQuery("limit", "is not a number from 1 to "+strconv.Itoa(maxPageSize))
+		return 0, api.BadQuery("limit", "is not a number from 1 to "+strconv.Itoa(maxPageSize))
 	}
 	return n, nil
 }
@@ -56,7 +57,7 @@ func parseTimeout(query url.Values) (time.Duration, error) {
 	}
 	timeout, err := time.ParseDuration(text)
 	if err != nil || timeout <= 0 || timeout > maxWaitTimeout {
-		return 0, badQuery("timeout",
+		return 0, api.BadQuery("timeout",
 			"is not a duration of at most "+maxWaitTimeout.String()+"; write it like 30s")
 	}
 	return timeout, nil
@@ -68,11 +69,11 @@ func parsePosition(name, text string, now time.Time) (replay.Position, error) {
 	position, err := replay.ParsePosition(text, now)
 	if err != nil && strings.Contains(text, " ") {
 		// Most likely the + of a time zone offset was decoded as a space.
-		return position, badQuery(name,
+		return position, api.BadQuery(name,
 			strconv.Quote(text)+" has a blank: a + in a query means one; write it as %2B")
 	}
 	if err != nil {
-		return position, badQuery(name, err.Error())
+		return position, api.BadQuery(name, err.Error())
 	}
 	return position, nil
 }
@@ -110,8 +111,8 @@ func sequenceCursor(query url.Values) (uint64, error) {
 	return n, nil
 }
 
-func badCursor() *problemError {
-	return badQuery("cursor", "is not a value of next from an earlier answer")
+func badCursor() *api.Error {
+	return api.BadQuery("cursor", "is not a value of next from an earlier answer")
 }
 
 // parseQuery parses a query string strictly: unknown and repeated parameters
@@ -120,7 +121,7 @@ func badCursor() *problemError {
 func parseQuery(raw string, known ...string) (url.Values, error) {
 	query, err := url.ParseQuery(raw)
 	if err != nil {
-		return nil, newProblem(http.StatusBadRequest, "bad-query",
+		return nil, api.NewError(http.StatusBadRequest, "bad-query",
 			"the query can't be read: it is not percent-encoded")
 	}
 	for name, values := range query {
@@ -138,7 +139,7 @@ func parseBool(query url.Values, name string) (value bool, err error) {
 		return false, nil
 	}
 	if value, err = strconv.ParseBool(query.Get(name)); err != nil {
-		return false, badQuery(name, "is neither true nor false")
+		return false, api.BadQuery(name, "is neither true nor false")
 	}
 	return value, nil
 }
@@ -147,7 +148,7 @@ func parseBool(query url.Values, name string) (value bool, err error) {
 // none.
 func invalidName(errs ...error) error {
 	if err := errors.Join(errs...); err != nil {
-		return invalidFields("invalid-name", indexedError{noEventIndex, err})
+		return api.InvalidFields("invalid-name", api.At(api.NoIndex, err))
 	}
 	return nil
 }

@@ -23,7 +23,9 @@ type route struct {
 	right        requiredRight
 }
 
-func (rt *route) isStream() bool { return strings.HasSuffix(rt.path, "/watch") }
+func (rt *route) isStream() bool {
+	return strings.HasSuffix(rt.path, "/watch") || rt.path == "/v1/replay"
+}
 
 func (rt *route) isHeartbeat() bool { return strings.HasSuffix(rt.path, "/alive") }
 
@@ -41,7 +43,7 @@ func (s *Server) routes() []route {
 
 		// Groups, their candidates and their components.
 		{"GET", "/v1/groups", s.getGroups, requiredRight{access.Read, filteredList}},
-		{"GET", "/v1/groups/{group}", s.getGroup, requiredRight{access.Read, namedGroup}},
+		{"GET", "/v1/groups/{group}", s.getGroup, requiredRight{access.Read, filteredList}},
 		{"PUT", "/v1/groups/{group}/candidates/{candidate}/alive", s.putHeartbeat, requiredRight{access.Publish, ownCandidate}},
 		{"GET", "/v1/groups/{group}/candidates/{candidate}", s.getCandidate, requiredRight{access.Read, ownCandidate}},
 		{"GET", "/v1/groups/{group}/candidates/{candidate}/watch", s.watchCandidate, requiredRight{access.Read, ownCandidate}},
@@ -73,6 +75,7 @@ func (s *Server) routes() []route {
 		{"GET", "/v1/snapshots/{sequence}", s.getSnapshot, requiredRight{access.Audit, wholeJournal}},
 		{"GET", "/v1/diff", s.getDiff, requiredRight{access.Read, filteredList}},
 		{"GET", "/v1/timeline", s.getTimeline, requiredRight{access.Read, filteredList}},
+		{"GET", "/v1/replay", s.getReplay, requiredRight{access.Read, filteredList}},
 		{"GET", "/v1/watch", s.watchEvents, requiredRight{access.Read, filteredList}},
 		{"GET", "/v1/export", s.getExport, requiredRight{access.Audit, wholeJournal}},
 
@@ -111,7 +114,7 @@ func (s *Server) mux() http.Handler {
 		mux.Handle(path, s.toHTTPHandler(methodNotAllowed(known)))
 	}
 	mux.Handle("/", s.toHTTPHandler(func(http.ResponseWriter, *http.Request) error {
-		return newProblem(http.StatusNotFound, "no-route", "there is no such route; see /openapi.json")
+		return api.NewError(http.StatusNotFound, "no-route", "there is no such route; see /openapi.json")
 	}))
 	return mux
 }
@@ -134,7 +137,7 @@ func methodNotAllowed(known []string) handlerFunc {
 	}
 	return func(w http.ResponseWriter, r *http.Request) error {
 		w.Header().Set("Allow", allow)
-		return newProblem(http.StatusMethodNotAllowed, "method",
+		return api.NewError(http.StatusMethodNotAllowed, "method",
 			r.Method+" is unknown; known are "+allow)
 	}
 }
@@ -144,7 +147,7 @@ func methodNotAllowed(known []string) handlerFunc {
 func (s *Server) toHTTPHandler(handle handlerFunc) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if err := handle(w, r); err != nil {
-			toProblem(r.Context(), s.log, err).write(w)
+			writeError(w, api.AsError(r.Context(), s.log, err))
 		}
 	})
 }
@@ -158,7 +161,7 @@ func (s *Server) metrics(w http.ResponseWriter, r *http.Request) error {
 // reload serves POST /-/reload. It reloads the configuration file.
 func (s *Server) reload(w http.ResponseWriter, r *http.Request) error {
 	if s.opts.Reload == nil {
-		return newProblem(http.StatusConflict, "no-file",
+		return api.NewError(http.StatusConflict, "no-file",
 			"this instance runs without a configuration file")
 	}
 	if err := s.opts.Reload(r.Context()); err != nil {
@@ -166,8 +169,8 @@ func (s *Server) reload(w http.ResponseWriter, r *http.Request) error {
 		if !errors.Is(err, api.ErrCredentialFiles) {
 			detail = "the configuration in force stays: " + detail
 		}
-		refusal := newProblem(http.StatusBadRequest, "bad-configuration", detail)
-		refusal.cause = err
+		refusal := api.NewError(http.StatusBadRequest, "bad-configuration", detail)
+		refusal.Cause = err
 		return refusal
 	}
 	writeJSON(w, http.StatusOK, map[string]bool{"reloaded": true})

@@ -8,34 +8,42 @@ import (
 	"net"
 	"net/http"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/leadership-journal/journald/internal/access"
-	"github.com/leadership-journal/journald/internal/history/records"
+	"github.com/leadership-journal/journald/internal/access/quota"
+	"github.com/leadership-journal/journald/internal/api"
+	"github.com/leadership-journal/journald/internal/history"
+	"github.com/leadership-journal/journald/internal/metrics"
+	"github.com/leadership-journal/journald/internal/service"
 	"github.com/leadership-journal/journald/internal/service/status"
-	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/projector"
 	"github.com/leadership-journal/journald/replay/seal"
-	"github.com/leadership-journal/journald/view"
 )
 
-// Log is the journal. It can also read single records.
-type Log interface {
-	journal.Log
+// The parts of [Options] that other packages define.
+type (
+	// Log is the journal. It can also read single records.
+	Log = history.Log
+	// Reader selects records by subject.
+	Reader = history.Reader
+	// Archive has the snapshots of the view; [archive.Store] implements it.
+	Archive = history.Archive
+	// HeartbeatStore stores the heartbeats of candidates; [alive.Bucket] implements it.
+	HeartbeatStore = service.HeartbeatStore
+	// JournalSize is the size of the journal, and its limit.
+	JournalSize = service.JournalSize
+	// Metrics exports journald's Prometheus metrics. It implements [projector.Meter].
+	Metrics = metrics.Metrics
+	// MetricsOptions configure [Metrics].
+	MetricsOptions = metrics.MetricsOptions
+)
 
-	// Read returns up to limit records from a sequence on, read from the
-	// leader of the stream.
-	Read(ctx context.Context, from uint64, limit int) ([]journal.Record, error)
-}
-
-// Reader selects records by subject.
-type Reader interface {
-	// Each passes the records that are stored now to yield, in order, until
-	// yield returns false.
-	Each(ctx context.Context, q records.Query, yield func(*journal.Record) bool) error
+// NewMetrics registers all metrics.
+func NewMetrics(registerer prometheus.Registerer, opts MetricsOptions) (*Metrics, error) {
+	return metrics.New(registerer, opts)
 }
 
 // Cluster is the embedded NATS cluster of which this instance is a member.
@@ -120,63 +128,34 @@ func (o *Options) validate() error {
 	return nil
 }
 
-// Server serves the HTTP API. Create it with [New].
-//
-// Writes and reads take different paths. A write appends events to the journal.
-// The projector follows the journal and applies each record to the view, the
-// state in memory from which most reads are answered:
-//
-//	POST --> journal --> projector --> view --> GET
-//	                         |
-//	                         +--> indexes and subscriptions --> streams
-//
-// The server never changes the current view itself. So any instance can accept
-// writes, and its reads may lag slightly behind them.
+// Server serves the HTTP API. Create it with [New]. It parses requests and
+// renders answers; rights, limits and the journal are with its service.
 type Server struct {
 	opts      Options
 	log       *slog.Logger
-	now       func() time.Time
-	startedAt time.Time
+	service   *service.Service
 	handler   http.Handler
 	webPage   *webPage
-	paced     *pacedJournal // for reads on behalf of a client
+	startedAt time.Time
 
-	sizeSampler          *journalSizeSampler
-	viewAge              *viewAgeTracker
-	groupLimiter         *groupLimiter
-	historicViews        *historicViews
-	timelines            *timelineIndexes
-	subscriptions        *candidateSubscriptions
-	leaderTopics         *leaderTopics
-	recordFeed           *recordFeed
-	targetTallies        *targetTallies
-	componentNames       *componentNameCache
-	limiter              access.Limiter
-	unjoined             unjoinedNames
-	refusalLogLimiter    refusalLimiter
-	refusalRecordLimiter refusalLimiter
-	appendOutage         atomic.Pointer[appendOutage] // see currentAppendOutage
+	targetTallies  *metrics.Tallies
+	componentNames *componentNameCache
 
 	// The timeouts and intervals are fields so that tests can shorten them.
 	writeTimeout          time.Duration
 	streamWriteTimeout    time.Duration
-	appendTimeout         time.Duration
-	catchUpTimeout        time.Duration
 	accessRecheckInterval time.Duration
-	warmUpDelay           time.Duration
 
 	streamsCtx context.Context // ends when the server stops
 	endStreams context.CancelFunc
 
-	recordStreams    *quota
-	candidateStreams *quota
-	leaderStreams    *quota
-	catchUps         *quota // streams of records while they read the journal
-	diffs            *quota
-	exports          *quota
-	recordPages      *quota
-	recordReads      *quota
-	uploads          *quota
+	recordStreams    *quota.Quota
+	candidateStreams *quota.Quota
+	leaderStreams    *quota.Quota
+	diffs            *quota.Quota
+	exports          *quota.Quota
+	replays          *quota.Quota
+	uploads          *quota.Quota
 }
 
 // Limits of concurrent streams. The pods of a service account are one identity,
@@ -185,12 +164,6 @@ const (
 	maxRecordStreams    = 1000
 	maxCandidateStreams = 20000
 	maxLeaderStreams    = 20000
-)
-
-// Limits of concurrent requests that read the journal. Each holds some MiB.
-const (
-	maxReaders         = 16
-	readersPerIdentity = 2
 )
 
 // New returns a server. [Server.Serve] runs it.
@@ -209,52 +182,35 @@ func New(ctx context.Context, opts Options) (*Server, error) {
 	s := &Server{
 		opts:           opts,
 		log:            opts.Logger,
-		now:            time.Now,
-		startedAt:      time.Now(),
 		webPage:        page,
-		viewAge:        &viewAgeTracker{lastCaughtUpAt: time.Now()},
-		groupLimiter:   newGroupLimiter(opts.Projector),
-		subscriptions:  newCandidateSubscriptions(),
-		leaderTopics:   newLeaderTopics(),
+		startedAt:      time.Now(),
 		componentNames: &componentNameCache{groups: map[string][]string{}},
 
 		writeTimeout:          writeTimeout,
 		streamWriteTimeout:    streamWriteTimeout,
-		appendTimeout:         appendTimeout,
-		catchUpTimeout:        catchUpTimeout,
 		accessRecheckInterval: accessRecheckInterval,
-		warmUpDelay:           warmUpDelay,
 
-		recordStreams:    newStreamQuota("streams", maxRecordStreams, maxRecordStreams),
-		candidateStreams: newStreamQuota("streams", maxCandidateStreams, maxCandidateStreams),
-		leaderStreams:    newStreamQuota("streams", maxLeaderStreams, maxLeaderStreams),
-		catchUps:         newQuota("streams of older records", maxReaders, readersPerIdentity),
-		diffs:            newQuota("comparisons", maxConcurrentDiffs, maxConcurrentDiffs/2),
-		exports:          newStreamQuota("exports", maxConcurrentExports, maxConcurrentExports/2),
-		recordPages:      newQuota("pages of records", maxReaders, readersPerIdentity),
-		recordReads:      newQuota("reads of single records", maxReaders, readersPerIdentity),
-		uploads:          newQuota("bytes of uploads", maxUploadBytes, maxBodyBytes),
+		recordStreams:    quota.ForStreams("streams", maxRecordStreams, maxRecordStreams),
+		candidateStreams: quota.ForStreams("streams", maxCandidateStreams, maxCandidateStreams),
+		leaderStreams:    quota.ForStreams("streams", maxLeaderStreams, maxLeaderStreams),
+		diffs:            quota.New("comparisons", maxConcurrentDiffs, maxConcurrentDiffs/2),
+		exports:          quota.ForStreams("exports", maxConcurrentExports, maxConcurrentExports/2),
+		replays:          quota.New("replays", maxConcurrentExports, maxConcurrentExports/2),
+		uploads:          quota.New("bytes of uploads", maxUploadBytes, maxBodyBytes),
 	}
-	s.paced = &pacedJournal{Log: opts.Log, reader: opts.Reader, server: s}
-	s.historicViews = newHistoricViews(&opts)
-	s.historicViews.log = s.paced
-	s.sizeSampler = newSizeSampler(opts.Size, s.viewAge)
 	s.streamsCtx, s.endStreams = context.WithCancel(ctx)
-	s.handler = s.withMiddleware(s.mux())
-
-	// Have the projector report each record that it applies.
-	opts.Projector.Tap(s.subscriptions.recordApplied)
-	opts.Projector.Tap(s.leaderTopics.recordApplied)
-	opts.Projector.Read(func(v *view.View) {
-		s.targetTallies = newTargetTallies(v)
-		s.recordFeed = newRecordFeed(v)
+	s.service = service.New(s.streamsCtx, service.Options{
+		Log: opts.Log, SparingLog: opts.SparingLog, Reader: opts.Reader, Projector: opts.Projector, Alive: opts.Alive, Archive: opts.Archive,
+		Meter: opts.Metrics, Logger: opts.Logger,
+		Size: opts.Size, ConfirmedEnd: opts.ConfirmedEnd, Access: opts.Access, HasApprovals: opts.HasApprovals,
 	})
-	opts.Projector.Tap(s.targetTallies.recordApplied)
-	opts.Projector.Tap(s.recordFeed.recordApplied)
-	s.timelines = newTimelineIndexes(opts.Projector, s.historicViews)
-	opts.Metrics.setStateSources(opts.Projector, s.sizeSampler, s.targetTallies, opts.Status)
+	s.targetTallies = opts.Metrics.Observe(s.service, opts.Status)
+	s.handler = s.withMiddleware(s.mux())
 	return s, nil
 }
+
+// Service returns the service behind the API, for the other protocols of this module.
+func (s *Server) Service() *service.Service { return s.service }
 
 // Handler returns the HTTP handler. Without [Server.Serve] the size of the
 // journal stays unknown.
@@ -293,8 +249,7 @@ func (s *Server) Serve(ctx context.Context, listener net.Listener) error {
 	defer background.Wait()
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	background.Go(func() { s.sizeSampler.run(ctx) })
-	background.Go(func() { s.timelines.warmUp(ctx, s.warmUpDelay) })
+	background.Go(func() { s.service.Run(ctx) })
 	if s.opts.Status != nil {
 		background.Go(func() { s.opts.Status.Run(ctx) })
 	}
@@ -321,10 +276,10 @@ func (s *Server) withMiddleware(h http.Handler) http.Handler {
 	origin := http.NewCrossOriginProtection()
 	origin.SetDenyHandler(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		s.refuse(w, r,
-			newProblem(http.StatusForbidden, "cross-origin",
+			api.NewError(http.StatusForbidden, "cross-origin",
 				"a browser sent this request for another site"))
 	}))
-	return s.opts.Metrics.requests.measure(s.recoverPanic(s.checkHost(origin.Handler(h))))
+	return s.opts.Metrics.Measure(s.recoverPanic(s.checkHost(origin.Handler(h))))
 }
 
 // recoverPanic answers 500 if a handler panics, and logs the panic.
@@ -340,16 +295,8 @@ func (s *Server) recoverPanic(h http.Handler) http.Handler {
 			}
 			s.log.ErrorContext(r.Context(), "handler panicked", "method", r.Method, "path",
 				r.URL.Path, "panic", recovered)
-			newProblem(http.StatusInternalServerError, "bug",
-				"this is a bug in journald; see its log").write(w)
+			writeError(w, api.NewError(http.StatusInternalServerError, "bug", "this is a bug in journald; see its log"))
 		}()
 		h.ServeHTTP(w, r)
 	})
-}
-
-// mergeContexts returns a copy of ctx that also ends when other does.
-func mergeContexts(ctx, other context.Context) (context.Context, context.CancelFunc) {
-	ctx, cancel := context.WithCancel(ctx)
-	stop := context.AfterFunc(other, cancel)
-	return ctx, func() { stop(); cancel() }
 }

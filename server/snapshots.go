@@ -70,7 +70,7 @@ func (s *Server) getSnapshot(w http.ResponseWriter, r *http.Request) error {
 		text, err := s.opts.Archive.Text(r.Context(), snapshot)
 		switch {
 		case errors.Is(err, archive.ErrDamaged):
-			return newProblem(http.StatusInternalServerError, "damaged-snapshot", err.Error())
+			return api.NewError(http.StatusInternalServerError, "damaged-snapshot", err.Error())
 		case errors.Is(err, archive.ErrGone):
 			continue // deleted since it was listed
 		case err != nil:
@@ -89,6 +89,6 @@ func (s *Server) getSnapshot(w http.ResponseWriter, r *http.Request) error {
 		}
 		return nil
 	}
-	return newProblem(http.StatusNotFound, "no-snapshot",
+	return api.NewError(http.StatusNotFound, "no-snapshot",
 		"there is no snapshot at this sequence; see /v1/snapshots")
 }

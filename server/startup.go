@@ -10,6 +10,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/leadership-journal/journald/internal/api"
 )
 
 // startupWait is the maximum time that a request waits until journald has
@@ -104,10 +106,10 @@ func (s *Startup) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		s.handler.ServeHTTP(w, r)
 	case <-r.Context().Done():
 	case <-timeout.C:
-		starting := newProblem(http.StatusServiceUnavailable, "starting",
+		starting := api.NewError(http.StatusServiceUnavailable, "starting",
 			"journald is starting; it is "+reason)
-		starting.retryAfter = time.Second
-		starting.write(w)
+		starting.RetryAfter = time.Second
+		writeError(w, starting)
 	}
 }
 

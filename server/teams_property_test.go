@@ -189,7 +189,9 @@ func (w *teamWorld) ask(name, request, body, until string) string {
 		return response.Status + string(text)
 	}
 
-	if !strings.HasPrefix(path, "/v1/watch") {
+	if strings.HasPrefix(path, "/v1/replay") {
+		until = "event: summary"
+	} else if !strings.HasPrefix(path, "/v1/watch") {
 		until = "data:"
 	}
 	var text strings.Builder

@@ -131,6 +131,7 @@ func TestReaderOfOneComponent(t *testing.T) {
 		"/v1/groups": "web-output", "/v1/groups?group=team-b": "web-address", "/v1/groups?at=seq:" + fmt.Sprint(last): "web-2",
 		"/v1/events": "web-exclusion", "/v1/events?group=team-b": "web-output", "/v1/events?kind=join": "web-2",
 		"/v1/timeline": "web-output", "/v1/timeline?group=team-b&component=web": "web-output", "/v1/diff": "web-address",
+		"/v1/replay": "web-exclusion", "/v1/replay?group=team-b": "web-address", "/v1/groups/team-b": "web-2",
 		web: `"cm"`, web + "/why?candidate=web-2": "web-exclusion", web + "/history": "web-1", "/v1/status": `"targets":[]`,
 		web + "/why?candidate=web-hiden-2": "has no candidate", "/?group=team-b-hiden": "no record of a group",
 		"/?group=team-b&component=web-hiden": "has no component",
@@ -161,10 +162,7 @@ func TestFilteredStreamEndsWithItsRules(t *testing.T) {
 	control, tokens := newControl(t, access.Rule{Role: "observer", To: []string{"token:alice"}, Groups: []string{"a", "b"}})
 	var current atomic.Pointer[access.Control]
 	current.Store(control)
-	h := start(t, options{setUp: func(s *server.Server) {
-		s.SetAccess(current.Load)
-		s.SetRecheckInterval(time.Millisecond)
-	}})
+	h := start(t, options{changingAccess: &current, setUp: func(s *server.Server) { s.SetRecheckInterval(time.Millisecond) }})
 	stream := h.openWatch(tokens["alice"], "")
 	defer time.AfterFunc(time.Minute, func() { stream.Close() }).Stop()
 	narrower := control.Rules[0]
@@ -188,8 +186,8 @@ func TestDefaultApprovalsHoldTheFirstOrder(t *testing.T) {
 	defaults := policy.Default()
 	defaults.Approvals.Orders = []string{"policy", "pause"}
 	m := startTeams(t, options{
-		settings: projector.Settings{Defaults: defaults, Groups: map[string]projector.Group{}},
-		setUp:    func(s *server.Server) { s.SetHasApprovals(func(string) bool { return true }) },
+		settings:     projector.Settings{Defaults: defaults, Groups: map[string]projector.Group{}},
+		hasApprovals: true,
 	})
 	approvalRoute(t, m.expect(201, "a", postApplied, `{"kind":"policy","group":"team-a","policy":{},"actor":"a","reason":"x"}`))
 	require.Contains(t, m.expect(201, "b", postApplied, grantWithID("team-b", "S1")+"\n"+

@@ -7,12 +7,14 @@ import (
 	"net/url"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
 
 	"github.com/leadership-journal/journald/internal/api"
 	"github.com/leadership-journal/journald/internal/history/timeline"
+	"github.com/leadership-journal/journald/internal/service"
 	"github.com/leadership-journal/journald/view"
 )
 
@@ -37,8 +39,8 @@ func (s *Server) getTimeline(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	q.part = partOf(ctx)
-	if err := s.awaitCurrentView(ctx); err != nil {
+	q.part = service.PartOf(ctx)
+	if err := s.service.AwaitCurrentView(ctx); err != nil {
 		return err
 	}
 
@@ -51,7 +53,7 @@ func (s *Server) getTimeline(w http.ResponseWriter, r *http.Request) error {
 		return err
 	}
 
-	index, err := s.timelines.forRange(ctx, q.Range, s.now())
+	index, err := s.service.Timelines().ForRange(ctx, q.Range, time.Now())
 	if err != nil {
 		return err
 	}
@@ -64,7 +66,7 @@ func (s *Server) getTimeline(w http.ResponseWriter, r *http.Request) error {
 	if q.part != nil {
 		s.opts.Projector.Read(func(v *view.View) {
 			page.Marks = slices.DeleteFunc(page.Marks, func(m api.TimelineMark) bool {
-				return m.Candidate != "" && !q.part.hasCandidate(v.Group(m.Group), m.Candidate)
+				return m.Candidate != "" && !q.part.HasCandidate(v.Group(m.Group), m.Candidate)
 			})
 		})
 	}
@@ -86,7 +88,7 @@ func streamJSON(w http.ResponseWriter, body any) {
 // timelineQuery selects a part of the timeline.
 type timelineQuery struct {
 	timeline.Range
-	part                       *readablePart
+	part                       *service.Part
 	group, component           string // if empty, all are selected
 	afterGroup, afterComponent string // the last component of the previous page
 	limit                      int    // number of components
@@ -95,7 +97,7 @@ type timelineQuery struct {
 func (s *Server) parseTimelineQuery(query url.Values) (q *timelineQuery, err error) {
 	q = &timelineQuery{group: query.Get("group"), component: query.Get("component")}
 	if q.component != "" && q.group == "" {
-		return nil, badQuery("component", "requires group")
+		return nil, api.BadQuery("component", "requires group")
 	}
 	if q.limit, err = parseLimit(query); err != nil {
 		return nil, err
@@ -111,17 +113,17 @@ func (s *Server) parseTimelineQuery(query url.Values) (q *timelineQuery, err err
 		return nil, badCursor()
 	}
 	if q.group != "" && hasCursor && q.afterGroup != q.group {
-		return nil, badQuery("cursor", "is from a list of another group")
+		return nil, api.BadQuery("cursor", "is from a list of another group")
 	}
 
-	if q.From, err = parsePosition("from", query.Get("from"), s.now()); err != nil {
+	if q.From, err = parsePosition("from", query.Get("from"), time.Now()); err != nil {
 		return nil, err
 	}
-	if q.To, err = parsePosition("to", query.Get("to"), s.now()); err != nil {
+	if q.To, err = parsePosition("to", query.Get("to"), time.Now()); err != nil {
 		return nil, err
 	}
 	if q.isReversed() {
-		return nil, badQuery("to", "is before from")
+		return nil, api.BadQuery("to", "is before from")
 	}
 	return q, nil
 }
@@ -141,8 +143,8 @@ func (q *timelineQuery) isReversed() bool {
 func (s *Server) emptyTimelineRows(v *view.View, q *timelineQuery) (lanes []api.ComponentTimeline, err error) {
 	groups := []string{q.group}
 	if q.group == "" {
-		groups = q.part.groups(v)
-	} else if g, notFound := q.part.find(v, q.group, q.component); notFound != nil {
+		groups = q.part.Groups(v)
+	} else if g, notFound := q.part.Find(v, q.group, q.component); notFound != nil {
 		return nil, notFound
 	} else if q.component != "" {
 		return []api.ComponentTimeline{emptyTimelineRow(g, q.component)}, nil
@@ -151,7 +153,7 @@ func (s *Server) emptyTimelineRows(v *view.View, q *timelineQuery) (lanes []api.
 	first, _ := slices.BinarySearch(groups, q.afterGroup)
 	for _, group := range groups[first:] {
 		g := v.Group(group)
-		names := q.part.components(group, s.componentNames.components(g))
+		names := q.part.Components(group, s.componentNames.components(g))
 		if group == q.afterGroup {
 			names = namesAfter(names, q.afterComponent)
 		}

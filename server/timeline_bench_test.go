@@ -3,10 +3,7 @@ package server_test
 import (
 	"bytes"
 	"cmp"
-	"context"
-	"log/slog"
 	"net/http"
-	"net/http/httptest"
 	"net/url"
 	"os"
 	"runtime"
@@ -16,19 +13,11 @@ import (
 	"time"
 
 	"github.com/go-json-experiment/json"
-	"github.com/prometheus/client_golang/prometheus"
 	"github.com/stretchr/testify/require"
 
-	"github.com/leadership-journal/journald/alive"
-	"github.com/leadership-journal/journald/archive"
 	"github.com/leadership-journal/journald/internal/api"
-	"github.com/leadership-journal/journald/internal/history/records"
 	"github.com/leadership-journal/journald/internal/sim/generate"
-	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/journal/stream"
-	"github.com/leadership-journal/journald/policy"
-	"github.com/leadership-journal/journald/projector"
-	"github.com/leadership-journal/journald/server"
 )
 
 // BenchmarkTimelineOfADay reads all pages of the last day of a long journal
@@ -40,10 +29,12 @@ import (
 func BenchmarkTimelineOfADay(b *testing.B) {
 	size, err := strconv.ParseUint(cmp.Or(os.Getenv("JOURNALD_RECORDS"), "5000000"), 10, 64)
 	require.NoError(b, err)
-	l := generatedJournal(b, size)
-	last, err := l.Read(b.Context(), size, 1)
+	h := prepare(b, os.Getenv("JOURNALD_TIMELINE_DIR"), size, func(l *stream.Log) {
+		require.NoError(b, l.Import(b.Context(), generate.Source{Seed: 1, Records: size}, size, func(bool, uint64) {}))
+	})
+	last, err := h.log.Read(b.Context(), size, 1)
 	require.NoError(b, err)
-	address := serveFromSnapshot(b, l) + "/v1/timeline?" + url.Values{
+	address := h.url + "/v1/timeline?" + url.Values{
 		"limit": {"1000"}, "from": {last[0].Time.Add(-24 * time.Hour).Format(time.RFC3339)},
 	}.Encode()
 
@@ -100,56 +91,4 @@ func readDay(b *testing.B, address string) (day dayRead) {
 			return day
 		}
 	}
-}
-
-func generatedJournal(b *testing.B, size uint64) *stream.Log {
-	l, err := stream.Open(b.Context(), stream.Options{
-		Embedded:  &stream.Embedded{Dir: cmp.Or(os.Getenv("JOURNALD_TIMELINE_DIR"), b.TempDir()), MaxStore: max(int64(size)*2000, 1<<30)},
-		Importing: true, Logger: slog.New(slog.DiscardHandler),
-	})
-	require.NoError(b, err)
-	b.Cleanup(func() { require.NoError(b, l.Close(context.WithoutCancel(b.Context()))) })
-	have, err := l.Last(b.Context())
-	require.NoError(b, err)
-	if have < size {
-		require.NoError(b, l.Import(b.Context(), generate.Source{Seed: 1, Records: size}, size, func(bool, uint64) {}))
-		withSnapshots(b, l, size)
-	}
-	return l
-}
-
-// serveFromSnapshot starts an instance from a recent snapshot, and returns
-// its URL. It can't append, so the journal stays the same for the next run.
-func serveFromSnapshot(b *testing.B, l *stream.Log) string {
-	ctx, logger, registry := b.Context(), slog.New(slog.DiscardHandler), prometheus.NewRegistry()
-	store, err := archive.New(l.JetStream(), archive.Options{Records: l, MaxBytes: 100 << 20, Logger: logger})
-	require.NoError(b, err)
-	newest, err := store.View(ctx, func(s archive.Snapshot) bool { return s.Sequence < l.Imported() })
-	require.NoError(b, err)
-	p, err := projector.New(projector.Config{
-		Instance: "test", Log: &laggingLog{Log: l, full: true}, Lease: l.NewLease(time.Minute), Logger: logger,
-		View: newest, Settings: projector.Settings{Defaults: policy.Default()},
-		Connect: func(string, journal.Target) (projector.Target, error) { return newMemoryTarget(), nil },
-	})
-	require.NoError(b, err)
-	opts := server.Options{
-		Log: l, Reader: records.New(l), Projector: p, Archive: store, Gatherer: registry, Logger: logger,
-		Size: func(context.Context) (server.JournalSize, error) {
-			return server.JournalSize{Last: p.Status().Applied}, nil
-		},
-		Durability: func() (bool, string) { return true, "test" },
-	}
-	opts.Metrics, err = server.NewMetrics(registry, server.MetricsOptions{MaxSeries: 100, Version: "test", Revision: "none"})
-	require.NoError(b, err)
-	opts.Alive, err = alive.Open(ctx, l.JetStream(), alive.Options{Logger: logger})
-	require.NoError(b, err)
-	s, err := server.New(ctx, opts)
-	require.NoError(b, err)
-	listener := httptest.NewUnstartedServer(nil).Listener
-	ended := make(chan error, 2)
-	go func() { ended <- p.Run(ctx) }()
-	go func() { ended <- s.Serve(ctx, listener) }()
-	b.Cleanup(func() { require.NoError(b, cmp.Or(<-ended, <-ended)) })
-	require.NoError(b, p.Wait(ctx, l.Imported()))
-	return "http://" + listener.Addr().String()
 }

@@ -129,10 +129,10 @@ func TestTimelineIsIndexedWithoutARequest(t *testing.T) {
 	h := start(t, options{
 		initialView: func(h *harness) *view.View { return h.journalOf(30, 10, 20) },
 		setUp: func(s *server.Server) {
-			require.GreaterOrEqual(t, s.TimelineStart(), uint64(20))
-			s.SetWarmUpDelay(time.Millisecond)
+			require.GreaterOrEqual(t, s.Service().Timelines().Live().Extent().Start, uint64(20))
+			s.Service().WarmUpDelay = time.Millisecond
 			started = s
 		},
 	})
-	h.until(func() bool { return started.TimelineStart() == 0 })
+	h.until(func() bool { return started.Service().Timelines().Live().Extent().Start == 0 })
 }

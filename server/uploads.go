@@ -7,6 +7,8 @@ import (
 	"net/http"
 
 	"github.com/leadership-journal/journald/internal/access"
+	"github.com/leadership-journal/journald/internal/api"
+	"github.com/leadership-journal/journald/internal/service"
 )
 
 // Limits of the bodies of events and orders, in bytes.
@@ -50,7 +52,7 @@ func (s *Server) withUploadLimits(rt route) route {
 			return err
 		}
 		defer release()
-		if err := u.charge(r.ContentLength); err != nil {
+		if err := s.service.ChargeBytes(u.sender, int(r.ContentLength)); err != nil {
 			return err
 		}
 		return handle(w, r)
@@ -63,10 +65,10 @@ func (s *Server) withUploadLimits(rt route) route {
 // read all the same, so that its order is recorded as refused.
 func checkMayUpload(rules access.Rules, id *access.Identity, r *http.Request) error {
 	isSmall := 0 <= r.ContentLength && r.ContentLength <= smallBodyBytes
-	if (isSmall && rules.AllowAnywhere(id, access.Read)) || rules.AllowAnywhere(id, access.Speak, access.Publish, access.Order) {
+	if isSmall && rules.AllowAnywhere(id, access.Read) {
 		return nil
 	}
-	return forbiddenProblem(id, access.Publish, "any group, and every other right to send events")
+	return service.CheckMaySend(rules, id)
 }
 
 // upload is the body of a request, with the limits of its sender.
@@ -88,12 +90,12 @@ func (u *upload) reserve(more, total int64) (release func(), err error) {
 	}
 	switch {
 	case total > limit:
-		return nil, newProblem(http.StatusRequestEntityTooLarge, "too-large", fmt.Sprintf(
+		return nil, api.NewError(http.StatusRequestEntityTooLarge, "too-large", fmt.Sprintf(
 			"the body has more than %s%s; nothing was stored; send it in parts", formatSize(limit), cause))
 	case total <= smallBodyBytes:
 		return func() {}, nil
 	}
-	return u.server.uploads.take(u.request.Context(), int(more))
+	return u.server.uploads.Take(u.request.Context(), int(more))
 }
 
 func formatSize(bytes int64) string {
@@ -101,12 +103,6 @@ func formatSize(bytes int64) string {
 		return fmt.Sprintf("%d MiB", bytes>>20)
 	}
 	return fmt.Sprintf("%d bytes", bytes)
-}
-
-// charge counts bytes against the sender's rate.
-func (u *upload) charge(bytes int64) error {
-	demand := access.Demand{Resource: "bytes", Amount: int(bytes), PerSecond: u.bytesPerSecond}
-	return rateLimitProblem(u.server.limiter.Take(u.sender, demand))
 }
 
 // chunkedBody is a body of unknown length. It is admitted while it is read.
@@ -128,7 +124,7 @@ func (b *chunkedBody) Read(p []byte) (int, error) {
 		b.reserved, b.releases = b.size, append(b.releases, release)
 	}
 	if errors.Is(err, io.EOF) {
-		if refusal := b.charge(b.size); refusal != nil {
+		if refusal := b.server.service.ChargeBytes(b.sender, int(b.size)); refusal != nil {
 			return 0, refusal
 		}
 	}
@@ -158,10 +154,10 @@ func readBody(r *http.Request) (body []byte, err error) {
 
 // incompleteBody converts a read error into a 400, unless it is a refusal.
 func incompleteBody(err error) error {
-	if _, ok := errors.AsType[*problemError](err); ok {
+	if _, ok := errors.AsType[*api.Error](err); ok {
 		return err
 	}
-	problem := newProblem(http.StatusBadRequest, "unread", "the body ended early; nothing was stored")
-	problem.cause = err
+	problem := api.NewError(http.StatusBadRequest, "unread", "the body ended early; nothing was stored")
+	problem.Cause = err
 	return problem
 }

@@ -7,6 +7,9 @@ import (
 	"net/http"
 	"time"
 
+	"github.com/leadership-journal/journald/internal/api"
+	"github.com/leadership-journal/journald/internal/history"
+	"github.com/leadership-journal/journald/internal/service"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/replay/why"
 	"github.com/leadership-journal/journald/view"
@@ -23,7 +26,7 @@ func (s *Server) getWhy(w http.ResponseWriter, r *http.Request) error {
 	}
 	candidate := query.Get("candidate")
 	if len(candidate) > maxNameLength {
-		return badQuery("candidate",
+		return api.BadQuery("candidate",
 			fmt.Sprintf("has more than %d characters, the limit for names", maxNameLength))
 	}
 
@@ -31,7 +34,7 @@ func (s *Server) getWhy(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	leader, err := reader.leader(r) // fails if the component doesn't exist
+	leader, err := requestedLeader(reader, r) // fails if the component doesn't exist
 	if err != nil {
 		return err
 	}
@@ -55,12 +58,12 @@ const noCandidate = ""
 // not be read while the view is locked. So the inquiry alternates: it tries to
 // explain from the view, reads the records that it missed, and tries again.
 func (s *Server) explainLeader(
-	ctx context.Context, reader *viewReader, key componentKey, candidate string,
+	ctx context.Context, reader *history.Moment, key componentKey, candidate string,
 ) (*why.Answer, error) {
 	inquiry := why.New(key.group, key.component)
-	inquiry.OwnCandidatesOnly = !partOf(ctx).has(key.group, allComponents)
+	inquiry.OwnCandidatesOnly = !service.PartOf(ctx).Has(key.group, allComponents)
 	tryExplain := func() (answer *why.Answer, err error) {
-		reader.read(func(v *view.View, now time.Time, live view.Liveness) {
+		reader.Read(func(v *view.View, now time.Time, live view.Liveness) {
 			inquiry.Liveness, inquiry.Now = live, now
 			if candidate == noCandidate {
 				answer, err = inquiry.Explain(v)
@@ -71,12 +74,12 @@ func (s *Server) explainLeader(
 		return answer, err
 	}
 	readRecords := func(sequences []uint64) (map[uint64]journal.Record, error) {
-		return s.readRecordsBySequence(ctx, sequences)
+		return s.service.ReadRecordsBySequence(ctx, sequences)
 	}
 
 	answer, err := inquiry.Ask(tryExplain, readRecords)
 	if errors.Is(err, why.ErrUnknown) {
-		return nil, newProblem(http.StatusNotFound, "unknown", err.Error())
+		return nil, api.NewError(http.StatusNotFound, "unknown", err.Error())
 	}
 	return answer, err
 }

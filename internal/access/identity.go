@@ -91,6 +91,14 @@ func FromContext(ctx context.Context) *Identity {
 	return id
 }
 
+// NameFromContext returns the name of the identity in a context, or "".
+func NameFromContext(ctx context.Context) string {
+	if id := FromContext(ctx); id != nil {
+		return id.Name
+	}
+	return ""
+}
+
 // Matches reports whether a pattern, such as token:web-*, matches the name of
 // the identity or one of its aliases.
 func (id *Identity) Matches(pattern string) bool {

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/leadership-journal/journald/journal"
-	"github.com/leadership-journal/journald/journal/stream"
+	"github.com/leadership-journal/journald/journal/natslog"
 )
 
 // Query selects records.
@@ -23,10 +23,10 @@ type Query struct {
 }
 
 // Reader reads records from the journal.
-type Reader struct{ log *stream.Log }
+type Reader struct{ log *natslog.Log }
 
 // New returns a reader of the journal.
-func New(log *stream.Log) *Reader { return &Reader{log: log} }
+func New(log *natslog.Log) *Reader { return &Reader{log: log} }
 
 // Subject returns the subject that selects records. An empty group, component
 // or kind selects all.
@@ -39,6 +39,9 @@ func Subject(group, component, kind string) string {
 	}
 	return strings.Join(tokens, ".")
 }
+
+// Takeovers returns the subject of the takeovers, which concern every group.
+func Takeovers() string { return journal.Subject("_", "", "takeover") }
 
 // Each passes the records that are stored now to yield, until yield returns
 // false. Without subjects a missing record is an error that wraps
@@ -61,7 +64,7 @@ func (r *Reader) Each(ctx context.Context, q Query, yield func(*journal.Record) 
 	wantConsecutive := len(q.Subjects) == 0
 	expected := q.From // 0 until the first record, if the query has no start
 	var holeErr error
-	selection := stream.Selection{From: q.From, Since: q.Since, Subjects: q.Subjects, Page: q.Page}
+	selection := natslog.Selection{From: q.From, Since: q.Since, Subjects: q.Subjects, Page: q.Page}
 	err = r.log.Select(ctx, selection, func(record *journal.Record) bool {
 		skipped := wantConsecutive && expected != 0 && record.Sequence != expected
 		if skipped {

@@ -73,7 +73,7 @@ func (g *Gateway) serveAPI(ctx context.Context, r *request) *api.Problem {
 		aborted := recover() != nil // the API panics only to abort a response
 		w.finish(aborted)
 	}()
-	g.opts.API.Handler().ServeHTTP(w, httpRequest)
+	g.opts.API.ServeHTTP(w, httpRequest)
 	return nil
 }
 
@@ -214,3 +214,16 @@ func (w *response) finish(aborted bool) {
 	default:
 	}
 }
+
+// recorder is an [http.ResponseWriter] that buffers the response.
+type recorder struct {
+	bytes.Buffer
+	header http.Header
+	status int
+}
+
+func newRecorder() *recorder { return &recorder{header: http.Header{}, status: http.StatusOK} }
+
+func (w *recorder) Header() http.Header { return w.header }
+
+func (w *recorder) WriteHeader(status int) { w.status = status }

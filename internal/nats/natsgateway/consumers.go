@@ -7,6 +7,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/http"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -16,6 +17,7 @@ import (
 	"github.com/leadership-journal/journald/internal/access"
 	"github.com/leadership-journal/journald/internal/api"
 	"github.com/leadership-journal/journald/internal/lib/sleep"
+	"github.com/leadership-journal/journald/journal"
 )
 
 const (
@@ -104,9 +106,12 @@ func (g *Gateway) createConsumer(
 	if refusal != nil {
 		return refusal
 	}
+	if stream == leadersStream && len(config.FilterSubjects) == 1 {
+		config.FilterSubjects = narrow(config.FilterSubjects[0], g.opts.Access().Rules.Of(r.sender))
+	}
 	for _, filter := range config.FilterSubjects {
 		group, component := scopeOf(stream, filter)
-		if refusal := g.opts.API.AdmitRead(ctx, group, component); refusal != nil {
+		if refusal := g.opts.Service.AdmitRead(ctx, group, component); refusal != nil {
 			return refusal
 		}
 	}
@@ -119,7 +124,7 @@ func (g *Gateway) createConsumer(
 	if err != nil {
 		return badRequest(err.Error())
 	}
-	release, refusal := g.opts.API.AdmitWatcher(ctx)
+	release, refusal := g.opts.Service.AdmitWatcher(ctx)
 	if refusal != nil {
 		return refusal
 	}
@@ -140,6 +145,34 @@ func (g *Gateway) createConsumer(
 	}
 	g.reply(r, nil, m.Data)
 	return nil
+}
+
+// narrow replaces a filter for all keys of the bucket of leaders by filters for
+// the keys that some rules name. It keeps the filter if a rule has a pattern,
+// since a watch that silently lacks keys would be worse than a refusal.
+func narrow(filter string, rules access.Rules) []string {
+	isPattern := func(name string) bool { return strings.HasSuffix(name, "*") }
+	var whole, single []string
+	for _, rule := range rules {
+		if rule.Groups == nil || slices.ContainsFunc(slices.Concat(rule.Groups, rule.Components), isPattern) {
+			return []string{filter}
+		}
+		for _, group := range rule.Groups {
+			if rule.Components == nil {
+				whole = append(whole, leadersPrefix+strings.TrimSuffix(journal.Key(group, ""), "_")+"*")
+			}
+			for _, component := range rule.Components {
+				single = append(single, leadersPrefix+journal.Key(group, component))
+			}
+		}
+	}
+	if isAll := slices.Contains([]string{">", leadersPrefix + ">", leadersPrefix + "*.*"}, filter); !isAll || len(rules) == 0 {
+		return []string{filter}
+	}
+
+	// NATS refuses filters that overlap.
+	single = slices.DeleteFunc(single, func(key string) bool { return slices.Contains(whole, key[:strings.LastIndexByte(key, '.')]+".*") })
+	return slices.Compact(slices.Sorted(slices.Values(append(whole, single...))))
 }
 
 // mayRead reports whether the current rules let id read everything that the
@@ -200,7 +233,7 @@ func (g *Gateway) supervise(
 func (g *Gateway) manageConsumer(
 	ctx context.Context, r *request, operation, consumerID string,
 ) *api.Problem {
-	if refusal := g.opts.API.AdmitRequest(ctx); refusal != nil {
+	if refusal := g.opts.Service.AdmitRequest(ctx); refusal != nil {
 		return refusal
 	}
 	g.mu.Lock()

@@ -12,7 +12,7 @@
 // The NATS server adds the prefix, so a client can't forge it. [Senders] maps
 // it back to an identity.
 //
-// The [Gateway] leaves the decision on each request to the HTTP API. Rights,
+// The [Gateway] leaves the decision on each request to the service. Rights,
 // limits and the sender recorded with an event are thus the same for both
 // protocols.
 package natsgateway

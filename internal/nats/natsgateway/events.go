@@ -1,14 +1,10 @@
 package natsgateway
 
 import (
-	"bytes"
 	"context"
-	"fmt"
-	"net/http"
 	"strings"
 	"time"
 
-	"github.com/go-json-experiment/json"
 	"github.com/nats-io/nats.go/jetstream"
 
 	"github.com/leadership-journal/journald/internal/api"
@@ -17,7 +13,7 @@ import (
 )
 
 // serveEvent handles an event that a client has published as if directly to the
-// journal's stream. It posts the event to the HTTP API, which checks the
+// journal's stream. It hands the event to the service, which checks the
 // sender's rights and stores it. The reply is a JetStream acknowledgement, so
 // that ordinary JetStream clients work unchanged.
 //
@@ -32,31 +28,15 @@ func (g *Gateway) serveEvent(ctx context.Context, r *request) *api.Problem {
 		}
 	}
 
-	// The HTTP API never sees the subject, so check here that subject and
+	// The service never sees the subject, so check here that subject and
 	// payload form a valid record. Its sequence and time do not matter.
 	if err := journal.NewRecord(0, time.Time{}, r.Subject, r.Data).Err; err != nil {
 		return badRequest(err.Error())
 	}
 
-	post, err := newHTTPRequest(ctx, "POST /v1/events", r.Data)
-	if err != nil {
-		return badRequest(err.Error())
-	}
-	post.Header.Set("Content-Type", "application/cloudevents+json")
-	w := newRecorder()
-	g.opts.API.Handler().ServeHTTP(w, post)
-
-	if w.status >= http.StatusBadRequest {
-		var refusal api.Problem
-		if err := json.Unmarshal(w.Bytes(), &refusal); err != nil {
-			return unavailable(fmt.Errorf("read the refusal: %w", err))
-		}
-		return &refusal
-	}
-
-	var ack api.Ack
-	if err := json.Unmarshal(w.Bytes(), &ack); err != nil {
-		return unavailable(fmt.Errorf("read the acknowledgement: %w", err))
+	ack, refusal := g.opts.Service.Publish(ctx, r.Data)
+	if refusal != nil {
+		return refusal
 	}
 	g.replyJSON(r, nil, jetstream.PubAck{
 		Stream:    journalStream,
@@ -65,16 +45,3 @@ func (g *Gateway) serveEvent(ctx context.Context, r *request) *api.Problem {
 	})
 	return nil
 }
-
-// recorder is an [http.ResponseWriter] that buffers the response.
-type recorder struct {
-	bytes.Buffer
-	header http.Header
-	status int
-}
-
-func newRecorder() *recorder { return &recorder{header: http.Header{}, status: http.StatusOK} }
-
-func (w *recorder) Header() http.Header { return w.header }
-
-func (w *recorder) WriteHeader(status int) { w.status = status }

@@ -30,9 +30,10 @@ type Senders interface {
 	Identity(accountKey string) *access.Identity
 }
 
-// API is journald's HTTP API. It takes the sender from the context.
-type API interface {
-	Handler() http.Handler
+// Service is the journal's service. It takes the sender from the context.
+type Service interface {
+	// Publish stores one CloudEvent, or returns the refusal.
+	Publish(ctx context.Context, event []byte) (api.Ack, *api.Problem)
 
 	// AdmitRequest charges one request to the sender's rate limit. It returns
 	// the refusal, or nil.
@@ -54,7 +55,8 @@ type Options struct {
 	// another one like it, so that clients can't delay journald's messages.
 	Conn    *nats.Conn
 	Senders Senders
-	API     API
+	Service Service
+	API     http.Handler // answers the tunneled HTTP requests
 	Access  func() *access.Control
 	Logger  *slog.Logger
 }
@@ -233,11 +235,17 @@ func (g *Gateway) enqueue(ctx context.Context, accountKey string, r *request) *a
 }
 
 // serve answers a request, or returns the refusal.
-func (g *Gateway) serve(ctx context.Context, r *request) *api.Problem {
-	switch {
-	case r.Subject == natsapi.Subject:
+func (g *Gateway) serve(ctx context.Context, r *request) (refusal *api.Problem) {
+	if r.Subject == natsapi.Subject {
 		return g.serveAPI(ctx, r)
-	case strings.HasPrefix(r.Subject, eventPrefix):
+	}
+	defer func() { // as the HTTP API does, so that one request can't end the process
+		if recovered := recover(); recovered != nil {
+			g.opts.Logger.ErrorContext(ctx, "handler panicked", "subject", r.Subject, "panic", recovered)
+			refusal = newProblem(http.StatusInternalServerError, "bug", "this is a bug in journald; see its log")
+		}
+	}()
+	if strings.HasPrefix(r.Subject, eventPrefix) {
 		return g.serveEvent(ctx, r)
 	}
 	return g.serveJetStream(ctx, r)

@@ -30,7 +30,7 @@ func (g *Gateway) serveJetStream(ctx context.Context, r *request) *api.Problem {
 	}
 	if key, ok := strings.CutPrefix(r.Subject, directGetPrefix); ok {
 		group, component := scopeOf(leadersStream, key)
-		if refusal := g.opts.API.AdmitRead(ctx, group, component); refusal != nil {
+		if refusal := g.opts.Service.AdmitRead(ctx, group, component); refusal != nil {
 			return refusal
 		}
 		return g.forward(ctx, r, r.Subject)
@@ -97,7 +97,7 @@ func (g *Gateway) forward(ctx context.Context, r *request, subject string) *api.
 // client's options, which could request the list of stored subjects and so
 // reveal the names of all groups.
 func (g *Gateway) streamInfo(ctx context.Context, r *request) *api.Problem {
-	if refusal := g.opts.API.AdmitRequest(ctx); refusal != nil {
+	if refusal := g.opts.Service.AdmitRequest(ctx); refusal != nil {
 		return refusal
 	}
 

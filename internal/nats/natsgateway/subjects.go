@@ -7,6 +7,7 @@ import (
 
 	"github.com/leadership-journal/journald/internal/access"
 	"github.com/leadership-journal/journald/internal/nats/natsapi"
+	"github.com/leadership-journal/journald/internal/nats/natsnames"
 	"github.com/leadership-journal/journald/journal"
 )
 
@@ -20,11 +21,11 @@ const (
 const (
 	servicePrefix = "journald.gateway."
 	inboxPrefix   = "journald.inbox."
-	eventPrefix   = "leadership."
-	flowPrefix    = "$JS.FC."    // flow control of push consumers
-	journalStream = "LEADERSHIP" // repeats natslog, to avoid an import cycle in its tests
-	leadersStream = "KV_leaders" // the stream behind the key-value bucket of leaders
-	leadersPrefix = "$KV.leaders."
+	eventPrefix   = natsnames.JournalToken + "."
+	flowPrefix    = "$JS.FC." // flow control of push consumers
+	journalStream = natsnames.Journal
+	leadersStream = natsnames.KV + natsnames.Leaders // the stream behind the key-value bucket of leaders
+	leadersPrefix = "$KV." + natsnames.Leaders + "."
 
 	streamInfoPrefix     = "$JS.API.STREAM.INFO."
 	directGetPrefix      = "$JS.API.DIRECT.GET." + leadersStream + "."

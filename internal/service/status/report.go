@@ -35,6 +35,9 @@ type Report struct {
 
 // Report returns the present state. It waits for no request.
 func (s *Sampler) Report() Report {
+	if s == nil {
+		return Report{Active: api.Unknown, Renewable: api.Unknown}
+	}
 	r := Report{Members: s.members(), Active: api.Unknown, Renewable: api.Unknown}
 	// Three members with one copy would lose the journal with one disk.
 	wanted, voters := max(s.opts.Replicas, 1), s.voters()

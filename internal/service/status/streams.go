@@ -8,17 +8,18 @@ import (
 
 	"github.com/nats-io/nats.go/jetstream"
 
-	"github.com/leadership-journal/journald/alive"
 	"github.com/leadership-journal/journald/internal/api"
 	"github.com/leadership-journal/journald/internal/nats/natsconn"
+	"github.com/leadership-journal/journald/internal/nats/natsnames"
 	"github.com/leadership-journal/journald/journal/natslog"
 )
 
 // streamNames returns the streams of journald, the journal first.
 func streamNames() []string {
+	const kv = natsnames.KV
 	return []string{
-		natslog.Name, "KV_" + alive.Name, "KV_" + natslog.LeaseBucket,
-		"KV_leaders", "KV_seals", "OBJ_snapshots", "KV_observers",
+		natsnames.Journal, kv + natsnames.Alive, kv + natsnames.Lease,
+		kv + natsnames.Leaders, kv + natsnames.Seals, natsnames.Objects + natsnames.Snapshots, kv + natsnames.Observers,
 	}
 }
 

@@ -46,4 +46,5 @@ GET /v1/snapshots/{sequence}:
   path: /v1/snapshots/$SEQUENCE
   query: "?viewHash=$HASH"
   options: -o snapshot
+GET /v1/replay: {query: "?group=demo"}
 GET /v1/watch: {options: -N, query: "?group=demo&from=seq:1"}

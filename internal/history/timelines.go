@@ -1,0 +1,164 @@
+package history
+
+import (
+	"context"
+	"sync/atomic"
+	"time"
+
+	"github.com/leadership-journal/journald/internal/history/timeline"
+	"github.com/leadership-journal/journald/internal/lib/sleep"
+	"github.com/leadership-journal/journald/journal"
+	"github.com/leadership-journal/journald/projector"
+	"github.com/leadership-journal/journald/replay"
+	"github.com/leadership-journal/journald/view"
+)
+
+const (
+	// maxIndexEntries limits an index. An entry has 32 to 64 bytes.
+	maxIndexEntries = 1_000_000
+
+	// The live index is extended in the background to cover warmUpRange. That
+	// begins after WarmUpDelay, when a takeover by this instance is likely to
+	// be over.
+	WarmUpDelay = 30 * time.Second
+	warmUpRange = 8 * 24 * time.Hour
+
+	// indexingTime is the time after which a request stops extending an
+	// index, and answers with a part of its range.
+	indexingTime = time.Second
+)
+
+// Timelines manages the in-memory indexes of leadership history from
+// which /v1/timeline is answered.
+//
+// The live index receives every new record. But an instance starts from a
+// snapshot, so at first that index lacks everything older. It is extended
+// backward, one snapshot at a time, in the background and on demand. A query
+// that ends before the live index gets a separate one, so that the records in
+// between need not be read:
+//
+//	journal  1 ------------------------------------------ now
+//	                <--[ past ]           <--[ live       ]-->
+//
+// Only the most recently created past index is kept.
+type Timelines struct {
+	views      *Views
+	live       *timeline.Index                // ends with the current view
+	past       atomic.Pointer[timeline.Index] // nil until a query needs it
+	extendLock chan struct{}                  // a channel, so that waiting can be canceled
+}
+
+// NewTimelines returns the indexes of a journal, which follow its projector.
+func NewTimelines(p *projector.Projector, views *Views) *Timelines {
+	t := &Timelines{views: views, extendLock: make(chan struct{}, 1)}
+	p.Read(func(v *view.View) { t.live = timeline.New(v, maxIndexEntries) })
+	p.Tap(t.live.Add)
+	return t
+}
+
+// Live returns the index that ends with the current view.
+func (t *Timelines) Live() *timeline.Index { return t.live }
+
+// WarmUp extends the live index, so that the first request need not. It waits
+// for delay before it begins, and after each failure.
+func (t *Timelines) WarmUp(ctx context.Context, delay time.Duration) {
+	from := replay.Position{Time: time.Now().Add(-warmUpRange)}
+	pause := delay
+	for needsOlderRecords(t.live.Extent(), from) && sleep.For(ctx, pause) {
+		began := time.Now()
+		err := t.extendBackward(ctx, t.live, from)
+
+		// Pause for as long as the indexing step took, to leave time for
+		// elections.
+		pause = time.Since(began)
+		if err != nil && ctx.Err() == nil {
+			t.views.logger.WarnContext(ctx, "can't index older records for the timeline, retrying", "error", err)
+			pause += delay
+		}
+	}
+}
+
+// needsOlderRecords reports whether an index starts too late for from, and
+// still has room to grow.
+func needsOlderRecords(e timeline.Extent, from replay.Position) bool {
+	return !e.IsFull && !e.StartsBefore(from)
+}
+
+// ForRange returns an index with the end of a range, and with as much of the
+// rest as can be read in indexingTime.
+func (t *Timelines) ForRange(
+	ctx context.Context, r timeline.Range, now time.Time,
+) (*timeline.Index, error) {
+	index, err := t.indexContaining(ctx, r.To, now)
+	began := time.Now()
+	for err == nil && needsOlderRecords(index.Extent(), r.From) && time.Since(began) < indexingTime {
+		err = t.extendBackward(ctx, index, r.From)
+	}
+	return index, err
+}
+
+// indexContaining returns an index that covers the position p, or a new past
+// index that ends there. The zero position means the present.
+func (t *Timelines) indexContaining(
+	ctx context.Context, p replay.Position, now time.Time,
+) (*timeline.Index, error) {
+	if p == (replay.Position{}) || t.live.Extent().StartsBefore(p) {
+		return t.live, nil
+	}
+
+	hv, err := t.views.at(ctx, p, now)
+	if err != nil {
+		return nil, err
+	}
+	index := t.past.Load()
+	if index != nil {
+		if e := index.Extent(); e.Start < hv.sequence && hv.sequence <= e.End {
+			return index, nil
+		}
+	}
+
+	hv.reader(hv.time).Read(func(v *view.View, _ time.Time, _ view.Liveness) {
+		index = timeline.New(v, maxIndexEntries)
+	})
+	t.past.Store(index)
+	return index, nil
+}
+
+// extendBackward grows an index backward by one step. It loads the last
+// snapshot before the start of the index, replays the records in between into a
+// new index, and prepends that.
+func (t *Timelines) extendBackward(ctx context.Context, index *timeline.Index, from replay.Position) error {
+	select {
+	case t.extendLock <- struct{}{}:
+		defer func() { <-t.extendLock }()
+	case <-ctx.Done():
+		return context.Cause(ctx)
+	}
+
+	// Another request may have extended the index while this one waited.
+	extent := index.Extent()
+	if !needsOlderRecords(extent, from) {
+		return nil
+	}
+
+	end := extent.Start
+	v, err := t.views.nearestSnapshot(ctx, replay.Position{Sequence: end}, end-1)
+	if err != nil {
+		return err
+	}
+
+	older := timeline.New(v, maxIndexEntries)
+	err = t.views.replay(ctx, v, end, func(batch []journal.Record) error {
+		for i := range batch {
+			older.Add(&batch[i], v.Apply(&batch[i]))
+			if batch[i].Sequence >= end {
+				return errStopReading
+			}
+		}
+		return nil
+	})
+	if err == nil {
+		index.Prepend(older)
+	}
+	return err
+}

@@ -1,0 +1,105 @@
+package history
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"strconv"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/leadership-journal/journald/archive"
+	"github.com/leadership-journal/journald/internal/api"
+	"github.com/leadership-journal/journald/internal/history/timeline"
+	"github.com/leadership-journal/journald/journal"
+	"github.com/leadership-journal/journald/replay"
+	"github.com/leadership-journal/journald/view"
+)
+
+// monthOfTerms is a journal with a term for each hour of the last 30 days, and
+// a snapshot for each day.
+type monthOfTerms struct {
+	Log
+	Archive
+	records  []journal.Record
+	replays  atomic.Int32
+	failures int32 // number of replays that fail
+}
+
+// Follow implements [Log].
+func (m *monthOfTerms) Follow(_ context.Context, from uint64, apply func([]journal.Record) error) error {
+	if m.replays.Add(1) <= m.failures {
+		return errors.New("no responders")
+	}
+	return apply(m.records[from-1:])
+}
+
+// View implements [Archive].
+func (m *monthOfTerms) View(_ context.Context, fits func(archive.Snapshot) bool) (*view.View, error) {
+	n := len(m.records)
+	for n > 0 && !fits(archive.Snapshot{Sequence: uint64(n), Time: m.records[n-1].Time}) {
+		n -= 24
+	}
+	v := view.New()
+	for i := range n {
+		v.Apply(&m.records[i])
+	}
+	return v, nil
+}
+
+// restart returns the indexes of an instance that starts from the last snapshot.
+func (m *monthOfTerms) restart(t *testing.T) *Timelines {
+	v := view.New()
+	for age := 30 * 24; age > 0; age-- {
+		id, at := strconv.Itoa(age), time.Now().Add(-time.Duration(age)*time.Hour)
+		e := journal.Event{
+			ID: id, Source: "candidate/a", Group: "shop", Component: "web", Time: at,
+			Data: &journal.Grant{Candidate: "a", Session: id},
+		}
+		raw, err := e.Encode()
+		require.NoError(t, err)
+		r := journal.NewRecord(v.Sequence()+1, at, journal.Subject("shop", "web", "grant"), raw)
+		require.Equal(t, view.Applied, v.Apply(&r).Verdict)
+		m.records = append(m.records, r)
+	}
+	return &Timelines{
+		views:      NewViews(m, m, slog.New(slog.DiscardHandler)),
+		live:       timeline.New(v, maxIndexEntries),
+		extendLock: make(chan struct{}, 1),
+	}
+}
+
+func TestWarmUpIndexesTheLastWeek(t *testing.T) {
+	for name, failures := range map[string]int32{"at once": 0, "after an outage": 3} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				month := &monthOfTerms{failures: failures}
+				indexes := month.restart(t)
+				indexes.WarmUp(t.Context(), WarmUpDelay)
+				require.Equal(t, failures+8, month.replays.Load(), "one replay for each day")
+
+				week := timeline.Range{From: replay.Position{Time: time.Now().AddDate(0, 0, -7)}}
+				index, err := indexes.ForRange(t.Context(), week, time.Now())
+				require.NoError(t, err)
+				lane := api.ComponentTimeline{Group: "shop", Component: "web"}
+				index.FillLane(&lane, week)
+				require.Len(t, lane.Terms, 7*24)
+				require.Equal(t, failures+8, month.replays.Load(), "the request reads no records")
+			})
+		})
+	}
+}
+
+func TestWarmUpWaitsForTheTakeover(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		ctx, cancel := context.WithTimeout(t.Context(), WarmUpDelay-time.Second)
+		defer cancel()
+		month := &monthOfTerms{}
+		month.restart(t).WarmUp(ctx, WarmUpDelay)
+		require.Zero(t, month.replays.Load())
+	})
+}

@@ -1,0 +1,82 @@
+package service
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/leadership-journal/journald/internal/access"
+	"github.com/leadership-journal/journald/internal/api"
+	"github.com/leadership-journal/journald/journal"
+	"github.com/leadership-journal/journald/view"
+)
+
+// Approvals returns the pending orders that the sender may read, of one group or
+// with "" of all.
+//
+// A group can require two people for an operator's order, such as a transfer of
+// leadership. The order is then stored, but stays pending until a second
+// identity approves it, it is rejected, or it expires. It is identified by its
+// sequence in the journal.
+func (s *Service) Approvals(ctx context.Context, group string) ([]api.PendingOrder, error) {
+	if err := s.AwaitJournalEnd(ctx); err != nil {
+		return nil, err
+	}
+
+	control, id := s.opts.Access(), access.FromContext(ctx)
+	pending := slices.DeleteFunc(s.pendingOrders(group), func(p api.PendingOrder) bool {
+		return !control.Allows(id, access.Read, p.Group, p.Component)
+	})
+
+	// The view has only a summary of each order. Its content is in the journal.
+	sequences := make([]uint64, len(pending))
+	for i := range pending {
+		sequences[i] = pending[i].Sequence
+	}
+	records, err := s.ReadRecordsBySequence(ctx, sequences)
+	if err != nil {
+		return nil, err
+	}
+	for i := range pending {
+		p := &pending[i]
+		record := records[p.Sequence]
+		if record.Event.Data == nil {
+			return nil, fmt.Errorf("%w: record %d can't be read", journal.ErrHole, p.Sequence)
+		}
+
+		p.Kind, p.Event = record.Event.Data.Kind(), record.Raw
+		isOwn := id != nil && id.Name == p.Actor
+		p.MayApprove = !isOwn && control.Allows(id, rightForEvent(record.Event.Data), p.Group, p.Component)
+		if p.MayApprove && id != nil {
+			approval := new(api.ApprovalRequest).Event(p.Sequence, &record.Event, true)
+			p.MayApprove = s.authorizeOrder(ctx, control.Rules, id, &approval) == nil
+		}
+		p.MayReject = control.Allows(id, access.Order, p.Group, p.Component)
+	}
+
+	return pending, nil
+}
+
+// pendingOrders returns the unexpired orders of a group, or of all groups.
+func (s *Service) pendingOrders(group string) (all []api.PendingOrder) {
+	now := time.Now()
+	s.opts.Projector.Read(func(v *view.View) {
+		for name, g := range v.Groups() {
+			for _, p := range g.Pending {
+				if (group == "" || group == name) && p.Until.After(now) {
+					all = append(all, api.PendingOrder{
+						Sequence:  p.Sequence,
+						Group:     name,
+						Component: p.Component,
+						Actor:     p.Actor,
+						ExpiresAt: p.Until,
+					})
+				}
+			}
+		}
+	})
+	slices.SortFunc(all, func(a, b api.PendingOrder) int { return cmp.Compare(a.Sequence, b.Sequence) })
+	return all
+}

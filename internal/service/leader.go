@@ -1,0 +1,134 @@
+package service
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+
+	"github.com/leadership-journal/journald/internal/api"
+	"github.com/leadership-journal/journald/journal"
+	"github.com/leadership-journal/journald/policy"
+	"github.com/leadership-journal/journald/view"
+	"github.com/leadership-journal/journald/view/compare"
+)
+
+// Key names a component of a group.
+type Key struct{ Group, Component string }
+
+// Values of [api.Leader.State], in addition to the phases of a component without
+// a confirmed term. Clients should use a leader only if it is confirmed.
+const (
+	LeaderConfirmed = "confirmed" // elected, and has announced its address
+	LeaderWithdrawn = "withdrawn" // its address has been withdrawn
+	LeaderLapsed    = "lapsed"    // its lease has expired
+	LeaderUnknown   = "unknown"   // the external election, or the renewals, cannot be observed
+)
+
+// CurrentLeader returns the leader of a component. Its state is lapsed if the
+// holder's lease has expired, and unknown if the election is not observed.
+func CurrentLeader(g *view.Group, c *view.Component, live view.Liveness) *api.Leader {
+	leader := leaderOf(g, c)
+	if leader.State == LeaderConfirmed && LeaseExpired(g, c, live) {
+		leader.State = LeaderLapsed
+	}
+	if c.FromObserver() && !g.UnobservedSince(c).IsZero() {
+		leader.State = LeaderUnknown
+	}
+	return leader
+}
+
+// LeaseExpired reports whether the holder of c's term, which must be open, has
+// lost its lease. Leases exist only in groups where journald runs the election.
+// The active instance finds the expiry in live; a standby learns of it from the
+// alert NoLeader.
+func LeaseExpired(g *view.Group, c *view.Component, live view.Liveness) bool {
+	if g.Policy.Election != policy.Managed {
+		return false
+	}
+
+	isOverdue := slices.ContainsFunc(c.Alerts, func(a view.Alert) bool { return a.Name == "NoLeader" })
+	return live.HasLapsed(g, c.Term) || isOverdue || (c.Term.Stopped != 0 && !HolderHasStopped(g, c.Term))
+}
+
+// HolderHasStopped reports whether the holder of an open term has released it,
+// or has left.
+func HolderHasStopped(g *view.Group, t *view.Term) bool { return t.Released || g.HolderLeft(t) != 0 }
+
+// leaderOf returns the leader as the journal records it. Unlike CurrentLeader,
+// it considers neither leases nor interrupted observation.
+func leaderOf(g *view.Group, c *view.Component) *api.Leader {
+	leader := &api.Leader{
+		Group:     g.Name,
+		Component: c.Name,
+		State:     c.Phase(),
+		Ready:     Readiness(c),
+		Leader:    IntentInfo(c),
+	}
+	if t := c.Term; t != nil {
+		leader.Epoch = t.Epoch
+		leader.Candidate = t.Candidate
+		leader.Session = t.Session
+		leader.Released = HolderHasStopped(g, t)
+	}
+	if leader.State == LeaderConfirmed && leader.Leader == nil {
+		leader.State = LeaderWithdrawn
+	}
+	return leader
+}
+
+// TakesNoOrders reports whether journald only reads an election: no candidate
+// listens to it, and it may not take the lock.
+func TakesNoOrders(g *view.Group, c *view.Component) bool {
+	holderListens := c.Term != nil && g.Candidates[c.Term.Candidate] != nil && g.Candidates[c.Term.Candidate].Joined != 0
+	return c.FromObserver() && g.IsOnlyObserved(c) && !g.YieldsByLockSeizure(c) && !c.HasCandidates() && !holderListens
+}
+
+// TargetStatesOf returns the known states of a component in its targets.
+func TargetStatesOf(g *view.Group, c *view.Component) (states []api.TargetState) {
+	for _, spec := range g.Targets {
+		if t := c.Targets[spec.Name]; t != nil && spec.Shows(c.Name) {
+			state := api.TargetState{Name: spec.Name, State: TargetState(g, &spec, t), Error: t.Error}
+			if state.State == compare.Observed && t.Entry != nil {
+				leader := *t.Entry // a copy, because the next record may change the view
+				leader.Properties = maps.Clone(leader.Properties)
+				state.Leader = &leader
+			}
+			states = append(states, state)
+		}
+	}
+	return states
+}
+
+// TargetState returns the state of a target for one component.
+func TargetState(g *view.Group, spec *journal.Target, t *view.Target) string {
+	if !g.KeepsInSync(spec) {
+		return compare.Observed
+	}
+	return cmp.Or(t.State, view.Pending)
+}
+
+// IntentInfo returns a copy of the leader info that the targets must show, or
+// nil if they must show no leader.
+func IntentInfo(c *view.Component) *api.Intent {
+	if c.Leader() == nil {
+		return nil
+	}
+	l := c.Leader()
+	return &api.Intent{
+		Sequence:   c.Intent.Sequence,
+		Epoch:      c.Intent.Epoch,
+		Session:    l.Session,
+		Candidate:  l.Candidate,
+		Address:    l.Address,
+		Properties: maps.Clone(l.Properties),
+	}
+}
+
+// Readiness returns whether the leader has reported that it is ready to serve:
+// "true", "false" or "unknown".
+func Readiness(c *view.Component) string {
+	if c.Term == nil {
+		return "unknown"
+	}
+	return cmp.Or(c.Term.Ready, "unknown")
+}

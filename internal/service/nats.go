@@ -1,0 +1,77 @@
+package service
+
+import (
+	"context"
+
+	"github.com/leadership-journal/journald/internal/access"
+	"github.com/leadership-journal/journald/internal/api"
+	"github.com/leadership-journal/journald/journal"
+)
+
+// Clients can also use the journal as a JetStream stream. The gateway calls the
+// methods in this file for them, with their identity in the context. Each
+// returns the refusal, or nil.
+
+// Publish stores one CloudEvent.
+func (s *Service) Publish(ctx context.Context, text []byte) (api.Ack, *api.Problem) {
+	acks, err := s.publish(ctx, text)
+	if err != nil {
+		return api.Ack{}, s.natsRefusal(ctx, "/v1/events", err)
+	}
+	return acks[0], nil
+}
+
+func (s *Service) publish(ctx context.Context, text []byte) ([]api.Ack, error) {
+	id, rules := access.FromContext(ctx), s.opts.Access().Rules
+	if err := s.ChargeRequest(id, false); err != nil {
+		return nil, err
+	}
+	if !rules.AllowAnywhere(id, access.Read) { // the order of a reader is recorded as refused
+		if err := CheckMaySend(rules, id); err != nil {
+			return nil, err
+		}
+	}
+	if err := s.ChargeBytes(id, len(text)); err != nil {
+		return nil, err
+	}
+
+	e, err := journal.Decode(text)
+	if refusal := RefuseReserved(&e); refusal != nil {
+		return nil, refusal
+	}
+	if err != nil {
+		return nil, api.InvalidEvents(api.At(api.NoIndex, err))
+	}
+	return s.Submit(ctx, &Batch{Events: []journal.Event{e}, Size: len(text)}, Wait{})
+}
+
+// AdmitRequest counts a request against the sender's limit.
+func (s *Service) AdmitRequest(ctx context.Context) *api.Problem {
+	return s.natsRefusal(ctx, "nats", s.ChargeRequest(access.FromContext(ctx), false))
+}
+
+// AdmitRead is like AdmitRequest, and also checks the right to read a component.
+// An empty group or component means all.
+func (s *Service) AdmitRead(ctx context.Context, group, component string) *api.Problem {
+	id := access.FromContext(ctx)
+	err := s.ChargeRequest(id, false)
+	if err == nil && !NewPart(s.opts.Access().Rules, id).Has(group, component) {
+		err = Forbidden(id, access.Read, ScopeText(group, component))
+	}
+	return s.natsRefusal(ctx, "nats", err)
+}
+
+// AdmitWatcher is [Service.CountWatcher] for the sender in the context.
+func (s *Service) AdmitWatcher(ctx context.Context) (release func(), refusal *api.Problem) {
+	release, err := s.CountWatcher(access.FromContext(ctx))
+	return release, s.natsRefusal(ctx, "nats", err)
+}
+
+// natsRefusal audits err, and returns the problem for the client.
+func (s *Service) natsRefusal(ctx context.Context, route string, err error) *api.Problem {
+	if err == nil {
+		return nil
+	}
+	s.Audit(ctx, Call{Sender: access.FromContext(ctx), Route: route, From: "nats"}, err)
+	return &api.AsError(ctx, s.log, err).Problem
+}

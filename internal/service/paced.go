@@ -1,0 +1,105 @@
+package service
+
+import (
+	"cmp"
+	"context"
+
+	"github.com/leadership-journal/journald/internal/access"
+	"github.com/leadership-journal/journald/internal/history"
+	"github.com/leadership-journal/journald/internal/history/records"
+	"github.com/leadership-journal/journald/internal/lib/sleep"
+	"github.com/leadership-journal/journald/journal"
+)
+
+// leastReadBytes is the charge for the start of a range. NATS sends about as much
+// ahead, however few records are wanted.
+const leastReadBytes = 1 << 20
+
+// pacedJournal reads the journal for the sender in the context, no faster than
+// its limit readBytes allows. A short request can cause a long read, so the
+// limit of requests bounds neither the processor's time nor NATS's cache.
+type pacedJournal struct {
+	history.Log
+	reader  history.Reader
+	service *Service
+}
+
+// Read implements [history.Log].
+func (p *pacedJournal) Read(ctx context.Context, from uint64, limit int) ([]journal.Record, error) {
+	found, err := p.Log.Read(ctx, from, limit)
+	if err != nil {
+		return found, err
+	}
+	return found, p.newPace(ctx).pay(ctx, sizeOf(found))
+}
+
+// Follow implements [history.Log].
+func (p *pacedJournal) Follow(ctx context.Context, from uint64, fn func([]journal.Record) error) error {
+	pace := p.newPace(ctx)
+	if pace.bytesPerSecond == 0 {
+		return p.Log.Follow(ctx, from, fn)
+	}
+	if err := pace.payInAdvance(ctx); err != nil {
+		return err
+	}
+	return cmp.Or(p.service.opts.SparingLog, p.Log).Follow(ctx, from, func(batch []journal.Record) error {
+		if err := pace.pay(ctx, sizeOf(batch)); err != nil {
+			return err
+		}
+		return fn(batch)
+	})
+}
+
+// Each implements [history.Reader].
+func (p *pacedJournal) Each(ctx context.Context, q records.Query, yield func(*journal.Record) bool) error {
+	pace := p.newPace(ctx)
+	waitErr := pace.payInAdvance(ctx)
+	if waitErr != nil {
+		return waitErr
+	}
+	err := p.reader.Each(ctx, q, func(r *journal.Record) bool {
+		waitErr = pace.pay(ctx, len(r.Raw))
+		return waitErr == nil && yield(r)
+	})
+	return cmp.Or(err, waitErr)
+}
+
+func sizeOf(batch []journal.Record) (size int) {
+	for i := range batch {
+		size += len(batch[i].Raw)
+	}
+	return size
+}
+
+// pace is the account of one read.
+type pace struct {
+	limiter        *access.Limiter
+	sender         *access.Identity
+	bytesPerSecond int // 0: no limit
+	credit         int // bytes that are paid and not read yet
+}
+
+func (p *pacedJournal) newPace(ctx context.Context) *pace {
+	account := &pace{limiter: &p.service.limiter, sender: access.FromContext(ctx)}
+	if control := p.service.opts.Access(); control != nil && account.sender != nil {
+		account.bytesPerSecond = int(control.Limits.For(account.sender).ReadBytes)
+	}
+	return account
+}
+
+func (p *pace) payInAdvance(ctx context.Context) error {
+	err := p.pay(ctx, leastReadBytes)
+	p.credit = leastReadBytes
+	return err
+}
+
+// pay charges bytes, and waits while the sender is in debt.
+func (p *pace) pay(ctx context.Context, bytes int) error {
+	paid := min(bytes, p.credit)
+	p.credit -= paid
+	wait := p.limiter.Borrow(p.sender, access.Demand{Resource: "read bytes", Amount: bytes - paid, PerSecond: p.bytesPerSecond})
+	if wait > 0 && !sleep.For(ctx, wait) {
+		return context.Cause(ctx)
+	}
+	return nil
+}

@@ -1,0 +1,45 @@
+package service
+
+import (
+	"context"
+	"time"
+
+	"github.com/leadership-journal/journald/internal/history"
+	"github.com/leadership-journal/journald/replay"
+	"github.com/leadership-journal/journald/view"
+)
+
+// CurrentView returns a reader of the current view.
+func (s *Service) CurrentView() *history.Moment {
+	return &history.Moment{Read: s.opts.Projector.ReadLive}
+}
+
+// ViewAt returns the view at a time or a sequence in the past.
+func (s *Service) ViewAt(ctx context.Context, position replay.Position) (*history.Moment, error) {
+	reader, err := s.historicViews.At(ctx, position, time.Now())
+	if err != nil || position.Time.IsZero() {
+		return reader, err
+	}
+	return s.withHindsight(reader), nil
+}
+
+// Timelines returns the indexes of the terms.
+func (s *Service) Timelines() *history.Timelines { return s.timelines }
+
+// withHindsight corrects a historic view with later knowledge. That a leader had
+// stopped, or that an election could not be observed, is recorded only afterwards. The correction
+// is undone after each read, because the view is shared.
+func (s *Service) withHindsight(reader *history.Moment) *history.Moment {
+	var hindsight *view.Hindsight
+	s.opts.Projector.Read(func(v *view.View) { hindsight = v.Hindsight(reader.NewestRecord, reader.AsOf) })
+
+	readRecorded := reader.Read
+	reader.Read = func(read func(*view.View, time.Time, view.Liveness)) {
+		readRecorded(func(v *view.View, now time.Time, live view.Liveness) {
+			undo := v.Correct(hindsight)
+			defer undo()
+			read(v, now, live)
+		})
+	}
+	return reader
+}

@@ -1,0 +1,46 @@
+package service
+
+import (
+	"github.com/leadership-journal/journald/internal/lib/errtext"
+	"github.com/leadership-journal/journald/internal/lib/redact"
+	"github.com/leadership-journal/journald/journal"
+)
+
+// hideSecrets removes secrets from the reason of an event, since the journal
+// can't forget them. The Go client does so itself, but older ones and other
+// clients send the output of their checks as it is.
+//
+// A person may well write "token: rotated", so most reasons lose only secrets
+// with an unmistakable form.
+func hideSecrets(data journal.Data) {
+	switch d := data.(type) {
+	case *journal.Health:
+		hideIn(&d.Reason, redact.Secrets)
+	case *journal.Ready:
+		hideIn(&d.Reason, redact.Secrets)
+	case *journal.Leave:
+		hideIn(&d.Reason, redact.Tokens)
+	case *journal.Revoke:
+		hideIn(&d.Reason, redact.Tokens)
+	case *journal.Release:
+		hideIn(&d.Reason, redact.Tokens)
+	case *journal.Withdraw:
+		hideIn(&d.Reason, redact.Tokens)
+	case *journal.Watch:
+		hideIn(&d.Reason, redact.Tokens)
+	default:
+		if order := journal.OrderOf(data); order != nil {
+			hideIn(&order.Reason, redact.Tokens)
+		}
+	}
+}
+
+// maxReasonBytes is the limit of package journal. A mask may be longer than the
+// secret, and must not make the event invalid.
+const maxReasonBytes = 4096
+
+func hideIn(reason *string, hide func(string) string) {
+	if *reason != "" {
+		*reason = errtext.Shorten(hide(*reason), maxReasonBytes)
+	}
+}

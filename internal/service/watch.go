@@ -1,0 +1,59 @@
+package service
+
+import (
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/go-json-experiment/json"
+	"github.com/go-json-experiment/json/jsontext"
+)
+
+// Sink receives the messages of a watch. After an error the watch ends.
+type Sink interface {
+	// Add adds a message in JSON, which reflects the journal up to a sequence.
+	// The name is empty for the usual kind of message.
+	Add(name string, sequence uint64, data []byte) error
+
+	// Flush sends the messages that were added.
+	Flush() error
+
+	// KeepAlive lets the receiver tell a quiet watch from a dead connection.
+	KeepAlive() error
+}
+
+// keepAliveInterval is the time between two calls of [Sink.KeepAlive].
+const keepAliveInterval = 5 * time.Second
+
+// ErrDisconnected means that the receiver has disconnected, or accepts nothing.
+var ErrDisconnected = errors.New("the client has disconnected")
+
+func send(out Sink, name string, sequence uint64, data []byte) error {
+	if out.Add(name, sequence, data) != nil || out.Flush() != nil {
+		return ErrDisconnected
+	}
+	return nil
+}
+
+// keepAlive ends a watch if this instance has lost the journal, so that the
+// receiver connects to another one.
+func (s *Service) keepAlive(out Sink) error {
+	if err := s.StaleViewError(); err != nil {
+		return err
+	}
+	if out.KeepAlive() != nil {
+		return ErrDisconnected
+	}
+	return nil
+}
+
+func addJSON(out Sink, name string, sequence uint64, message any) error {
+	text, err := json.Marshal(message, json.Deterministic(true), jsontext.AllowInvalidUTF8(true))
+	if err != nil {
+		return fmt.Errorf("encode a message: %w", err)
+	}
+	if out.Add(name, sequence, text) != nil {
+		return ErrDisconnected
+	}
+	return nil
+}

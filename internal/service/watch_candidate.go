@@ -1,0 +1,74 @@
+package service
+
+import (
+	"context"
+	"time"
+
+	"github.com/leadership-journal/journald/internal/api"
+	"github.com/leadership-journal/journald/internal/lib/sleep"
+	"github.com/leadership-journal/journald/view"
+	"github.com/leadership-journal/journald/view/standing"
+)
+
+// A standing with manyTerms is looked at again only after pausePerTerm for each of them.
+const manyTerms, pausePerTerm = 100, 20 * time.Microsecond
+
+// WatchCandidate sends the state of a candidate, and then each change, until ctx
+// ends, out fails, or the journal is unreachable. With wantsChanges, a state after
+// the first leaves out the terms that are as before.
+func (s *Service) WatchCandidate(ctx context.Context, out Sink, group, candidate string, wantsChanges bool) {
+	var subscriber *candidateSubscriber
+	var lastSent standing.Candidate
+	s.opts.Projector.Read(func(v *view.View) {
+		// Subscribe and read the state under one lock of the view, so that no
+		// change is missed.
+		subscriber = s.subscriptions.subscribe(v, group, candidate)
+		lastSent = standing.StateOf(v, group, candidate)
+	})
+	defer s.subscriptions.unsubscribe(subscriber)
+
+	if addJSON(out, "", lastSent.Sequence, &lastSent) != nil || out.Flush() != nil {
+		return
+	}
+
+	var comparedAt time.Time
+	keepAlive := time.NewTicker(keepAliveInterval)
+	defer keepAlive.Stop()
+	for {
+		select {
+		case <-subscriber.changed:
+			// Many terms take long to compare, on both sides, so let their changes gather.
+			if n := len(lastSent.Terms); n >= manyTerms {
+				sleep.For(ctx, time.Until(comparedAt.Add(time.Duration(n)*pausePerTerm)))
+			}
+			comparedAt = time.Now()
+
+			// A notification means only that the state may have changed.
+			current := s.currentCandidateState(group, candidate)
+			if standing.Same(current, lastSent) {
+				continue
+			}
+			name, state := "", any(&current)
+			if wantsChanges {
+				name, state = api.Changes, new(standing.Diff(lastSent, current))
+			}
+			if addJSON(out, name, current.Sequence, state) != nil || out.Flush() != nil {
+				return
+			}
+			lastSent = current
+		case <-keepAlive.C:
+			if s.keepAlive(out) != nil {
+				return
+			}
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+// currentCandidateState returns the current state of a candidate: whether it
+// has joined, and which terms it holds.
+func (s *Service) currentCandidateState(group, candidate string) (current standing.Candidate) {
+	s.opts.Projector.Read(func(v *view.View) { current = standing.StateOf(v, group, candidate) })
+	return current
+}

@@ -1,0 +1,67 @@
+package server
+
+import (
+	"net/http"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/leadership-journal/journald/internal/api"
+	"github.com/leadership-journal/journald/internal/service"
+	"github.com/leadership-journal/journald/replay"
+	"github.com/leadership-journal/journald/view"
+)
+
+// getReplay serves GET /v1/replay. It streams the entries of `journald replay`
+// for the sender's part, and then their summary, as server-sent events.
+func (s *Server) getReplay(w http.ResponseWriter, r *http.Request) error {
+	o, err := parseReplayOptions(r.URL.RawQuery)
+	if err != nil {
+		return err
+	}
+	if err := s.service.AwaitJournalEnd(r.Context()); err != nil {
+		return err
+	}
+	if o.Group != "" {
+		var notFound *api.Error
+		s.opts.Projector.Read(func(v *view.View) { _, notFound = service.PartOf(r.Context()).Find(v, o.Group, o.Component) })
+		if notFound != nil {
+			return notFound
+		}
+	}
+
+	release, err := s.replays.Await(r.Context())
+	if err != nil {
+		return err
+	}
+	defer release()
+	ctx, stop := s.service.UntilStopped(r.Context())
+	defer stop()
+	out := s.newEventStream(w)
+	defer out.release()
+	s.writeProblem(ctx, out, s.service.Replay(ctx, out, o))
+	return nil
+}
+
+func parseReplayOptions(raw string) (o replay.Options, err error) {
+	query, err := parseQuery(raw, "group", "component", "from", "to", "only", "longerThan")
+	if err != nil {
+		return o, err
+	}
+	o.Group, o.Component = query.Get("group"), query.Get("component")
+	if query.Has("only") {
+		o.Kinds = strings.Split(query.Get("only"), ",")
+	}
+	if slices.ContainsFunc(o.Kinds, func(kind string) bool { return !slices.Contains(replay.EntryKinds(), kind) }) {
+		return o, api.BadQuery("only", "has a word that is none of "+joinWords(replay.EntryKinds()))
+	}
+	if query.Has("longerThan") {
+		if o.LongerThan, err = time.ParseDuration(query.Get("longerThan")); err != nil {
+			return o, api.BadQuery("longerThan", "is not a duration, such as 1s")
+		}
+	}
+	if o.From, err = parsePosition("from", query.Get("from"), time.Now()); err == nil {
+		o.To, err = parsePosition("to", query.Get("to"), time.Now())
+	}
+	return o, err
+}
