@@ -19,11 +19,12 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/leadership-journal/journald/internal/nats/natsnames"
 	"github.com/leadership-journal/journald/policy"
 )
 
 // Name is the name of the key-value bucket.
-const Name = "alive"
+const Name = natsnames.Alive
 
 // Key names a candidate. Each candidate has one key in the bucket.
 type Key struct{ Group, Candidate string }

@@ -11,12 +11,13 @@ import (
 	"github.com/nats-io/nats.go/jetstream"
 
 	"github.com/leadership-journal/journald/internal/nats/natsconn"
+	"github.com/leadership-journal/journald/internal/nats/natsnames"
 )
 
 const (
 	// NATS implements a key-value bucket as a stream with one subject per key.
 	// A key's revision is the stream sequence of its last message.
-	streamName    = "KV_" + Name
+	streamName    = natsnames.KV + Name
 	subjectPrefix = "$KV." + Name + "."
 
 	maxKeyAge      = time.Hour // minimum time that the bucket keeps a key without renewals

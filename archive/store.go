@@ -15,13 +15,14 @@ import (
 	"github.com/nats-io/nats.go/jetstream"
 
 	"github.com/leadership-journal/journald/internal/nats/natsconn"
+	"github.com/leadership-journal/journald/internal/nats/natsnames"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/replay/seal"
 	"github.com/leadership-journal/journald/view"
 )
 
 // Bucket is the name of the object store in NATS.
-const Bucket = "snapshots"
+const Bucket = natsnames.Snapshots
 
 // Timeouts of the store's operations.
 const (

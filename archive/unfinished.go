@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/nats-io/nats.go/jetstream"
+
+	"github.com/leadership-journal/journald/internal/nats/natsnames"
 )
 
 // A NATS object store is a stream. A writer publishes an object's parts
@@ -15,7 +17,7 @@ import (
 // of NATS). If it is killed in between, the parts take up space but appear in
 // no listing, so they can be found only in the underlying stream.
 const (
-	streamName = "OBJ_" + Bucket
+	streamName = natsnames.Objects + Bucket
 	partPrefix = "$O." + Bucket + ".C."
 )
 

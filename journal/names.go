@@ -4,10 +4,12 @@ import (
 	"fmt"
 	"strings"
 	"unicode/utf8"
+
+	"github.com/leadership-journal/journald/internal/nats/natsnames"
 )
 
 const (
-	subjectPrefix = "leadership"
+	subjectPrefix = natsnames.JournalToken
 	noName        = "_" // stands for a missing group or component
 	maxNameLength = 128
 	hexDigits     = "0123456789ABCDEF"

@@ -91,7 +91,7 @@ func (e *Event) Sender() string {
 	if name := e.Principal(); name != "" {
 		return name + " (verified)"
 	}
-	if e.Data == nil || hasRole(e.Source, "projector/") {
+	if e.Data == nil || hasRole(e.Source, RoleProjector) {
 		return ""
 	}
 	if o := OrderOf(e.Data); o != nil {

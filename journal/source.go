@@ -1,5 +1,46 @@
 package journal
 
+import (
+	"strings"
+)
+
+// Role is the part that the sender of an event plays. A source begins with it,
+// as in candidate/web-1.
+type Role string
+
+// The roles that the rules tell apart. A source may also have another one.
+const (
+	RoleCandidate Role = "candidate"
+	RoleObserver  Role = "observer"
+	RoleOperator  Role = "operator"
+	RoleProjector Role = "projector"
+)
+
+// Source returns the source for a sender in this role. The name must be valid in
+// a URI reference.
+func (r Role) Source(name string) string { return string(r) + "/" + name }
+
+// SplitSource returns the role in a source, and the name after it. The role is
+// empty if the source has no slash.
+func SplitSource(source string) (role Role, name string) {
+	if first, name, ok := strings.Cut(source, "/"); ok {
+		return Role(first), name
+	}
+	return "", source
+}
+
+// Role returns the role of the event's sender.
+func (e *Event) Role() Role {
+	role, _ := SplitSource(e.Source)
+	return role
+}
+
+// hasRole reports whether a source consists of a role and a name.
+func hasRole(source string, want Role) bool {
+	role, name := SplitSource(source)
+	return role == want && name != ""
+}
+
 // embeddedOrder returns the fields that the events of operators have in common.
 // [OrderOf] uses it to find out whether an event is one of them.
 func (o *Order) embeddedOrder() *Order { return o }
@@ -9,33 +50,33 @@ func (o *Order) embeddedOrder() *Order { return o }
 // report. It returns "" if the data names neither.
 func SourceOf(data Data) string {
 	if o := OrderOf(data); o != nil {
-		return sourceOfRole("operator/", o.Actor)
+		return sourceOfRole(RoleOperator, o.Actor)
 	}
 
 	switch d := data.(type) {
 	case *Join:
-		return sourceOfRole("candidate/", d.Candidate)
+		return sourceOfRole(RoleCandidate, d.Candidate)
 	case *Leave:
-		return sourceOfRole("candidate/", d.Candidate)
+		return sourceOfRole(RoleCandidate, d.Candidate)
 	case *Grant:
-		return sourceOfRole("candidate/", d.Candidate)
+		return sourceOfRole(RoleCandidate, d.Candidate)
 	case *Revoke:
-		return sourceOfRole("candidate/", d.Candidate)
+		return sourceOfRole(RoleCandidate, d.Candidate)
 	case *Confirm:
-		return sourceOfRole("candidate/", d.Candidate)
+		return sourceOfRole(RoleCandidate, d.Candidate)
 	case *Health:
-		return sourceOfRole("candidate/", d.Candidate)
+		return sourceOfRole(RoleCandidate, d.Candidate)
 	case *Withdraw:
-		return sourceOfRole("operator/", d.Actor)
+		return sourceOfRole(RoleOperator, d.Actor)
 	}
 	return ""
 }
 
-// sourceOfRole appends a name to a role prefix. The name is escaped, because
+// sourceOfRole returns the source for a role and a name. The name is escaped, because
 // CloudEvents requires the source to be a URI reference.
-func sourceOfRole(role, name string) string {
+func sourceOfRole(role Role, name string) string {
 	if name == "" {
 		return ""
 	}
-	return role + escape(name, ".~@:")
+	return role.Source(escape(name, ".~@:"))
 }

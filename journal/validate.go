@@ -72,10 +72,10 @@ func (c *checker) source(s string) {
 // sourceMayPublish checks the kinds and members that are reserved for operators
 // or for the projector.
 func (c *checker) sourceMayPublish(e *Event) {
-	fromProjector := hasRole(e.Source, "projector/")
+	fromProjector := hasRole(e.Source, RoleProjector)
 	switch d := e.Data.(type) {
 	case *Withdraw:
-		if d.Session == "" && !hasRole(e.Source, "operator/") {
+		if d.Session == "" && !hasRole(e.Source, RoleOperator) {
 			c.fail("data.session", "is missing; only operators (operator/<name>) "+
 				"may leave it out, and this comes from "+quote(e.Source))
 		}
@@ -96,12 +96,6 @@ func (c *checker) sourceMayPublish(e *Event) {
 	if decides && decision == nil && fromProjector && !isOptional {
 		c.fail("data.basis", "is missing; a projector says what its "+e.Data.Kind()+" was decided on")
 	}
-}
-
-// hasRole reports whether source consists of a role prefix, such as
-// "operator/", and a name.
-func hasRole(source, role string) bool {
-	return len(source) > len(role) && strings.HasPrefix(source, role)
 }
 
 // subject checks that the event names the group and component that its kind

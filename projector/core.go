@@ -185,7 +185,7 @@ type pendingBatch struct {
 // NewCore returns a core that starts with the given view. Until Lead is called,
 // it only applies records.
 func NewCore(opts Options) *Core {
-	c := &Core{opts: opts, eventSource: "projector/" + opts.Instance, view: opts.View}
+	c := &Core{opts: opts, eventSource: journal.RoleProjector.Source(opts.Instance), view: opts.View}
 	if c.view == nil {
 		c.view = view.New()
 	}

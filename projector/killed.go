@@ -69,7 +69,7 @@ func (p *Projector) dateKill(ctx context.Context, t *supersededTerm) {
 	})
 	if gap != nil {
 		p.appendBatch(ctx, Batch{Events: []journal.Event{{
-			ID: uuid.NewString(), Source: "projector/" + p.cfg.Instance, Time: time.Now().UTC(),
+			ID: uuid.NewString(), Source: journal.RoleProjector.Source(p.cfg.Instance), Time: time.Now().UTC(),
 			Group: t.holder.Group, Component: t.component, Data: gap,
 		}}})
 	}

@@ -110,7 +110,7 @@ func (p *Projector) observedTargets() map[observedTarget]journal.Target {
 // ctx ends.
 func (p *Projector) observe(ctx context.Context, group string, spec journal.Target) {
 	backend, _, _ := strings.Cut(spec.Kind, "/")
-	source := "observer/" + p.cfg.Instance + "/" + backend
+	source := journal.RoleObserver.Source(p.cfg.Instance + "/" + backend)
 
 	// If another system runs the election, its leaders also become terms.
 	var terms *observedTerms

@@ -774,7 +774,7 @@ func (p *Projector) actUntilReplaced(ctx, held context.Context) (hasNewerRules b
 	rules := p.rules()
 	acks, err := p.cfg.Log.Append(ctx, journal.Event{
 		ID:     id.String(),
-		Source: "projector/" + p.cfg.Instance,
+		Source: journal.RoleProjector.Source(p.cfg.Instance),
 		Group:  "_",
 		Time:   time.Now().UTC(),
 		Data:   &journal.Takeover{Instance: p.cfg.Instance, Rules: rules},

@@ -89,3 +89,13 @@ func (c *monotoneClock) timeOf(r *journal.Record) time.Time {
 	}
 	return c.now
 }
+
+// EndOfLive returns the time for [Timeline.End] if the journal is still being
+// written, and was read from requestedAt on. hasEnded tells whether a record
+// after the range was read.
+func EndOfLive(to Position, hasEnded bool, requestedAt time.Time) time.Time {
+	if !hasEnded && to.Sequence == 0 && (to.Time.IsZero() || to.Time.After(requestedAt)) {
+		return requestedAt
+	}
+	return to.Time
+}

@@ -3,7 +3,6 @@ package replay
 import (
 	"cmp"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/leadership-journal/journald/journal"
@@ -339,7 +338,8 @@ func (t *Timeline) endGap(state *componentState, c *view.Component) {
 		return
 	}
 
-	isObserved := strings.HasPrefix(t.entryTemplate.Source, "observer/")
+	role, _ := journal.SplitSource(t.entryTemplate.Source)
+	isObserved := role == journal.RoleObserver
 	if t.hasReachedRange && state.gapBeganWithLeaderLoss &&
 		state.gapSince.Equal(t.entryTemplate.Time) && isObserved && state.gapVacancy.End != journal.EndUnmeasured {
 		// A history imported from another system may state only when the next

@@ -18,6 +18,10 @@ type Options struct {
 	Group     string
 	Component string
 
+	// Start is the view after a record, such as a snapshot. The replay begins with
+	// the next record, and changes the view. If nil, it begins with record 1.
+	Start *view.View
+
 	// From and To are the inclusive bounds of the range.
 	From, To Position
 
@@ -49,7 +53,7 @@ var ErrRangeEnded = errors.New("the range is over")
 // of its own, so the timeline applies each record to a view, the state derived
 // from the journal, and compares the state before and after.
 //
-// Pass every record to [Timeline.Add], starting with the first of the journal,
+// Pass every record to [Timeline.Add], from record 1 or from [Options.Start] on,
 // and then call [Timeline.End]. The treatment of a record depends on its place:
 //
 //	before From  updates the state
@@ -151,18 +155,47 @@ type targetBeforeRecord struct {
 	entryErasedAt  time.Time
 }
 
-// NewTimeline returns a timeline that starts before the first record of a
-// journal.
+// NewTimeline returns a timeline that is at its start.
 func NewTimeline(o Options) *Timeline {
 	if len(o.Kinds) == 0 {
 		o.Kinds = o.Only
 	}
-	return &Timeline{
+	t := &Timeline{
 		options:             o,
 		view:                view.New(),
 		components:          map[componentKey]*componentState{},
 		unobservedSince:     map[observerKey]time.Time{},
 		deferredGapsByGroup: map[string][]unreportedGap{},
+	}
+	if o.Start != nil {
+		t.resume(o.Start)
+	}
+	return t
+}
+
+// resume takes over the terms, gaps and interruptions that are open in a view.
+func (t *Timeline) resume(v *view.View) {
+	t.view, t.clock.now = v, v.Time()
+	t.entryTemplate = Entry{Sequence: v.Sequence(), Time: v.Time()}
+	for name, g := range v.Groups() {
+		if t.options.Group != "" && t.options.Group != name {
+			continue
+		}
+		t.group = g
+		for _, i := range g.Unobserved {
+			t.unobservedSince[observerKey{group: name, observer: i.Observer}] = i.Since
+			t.componentStateOf(name, "")
+		}
+		for _, c := range g.Components {
+			state := t.componentStateOf(name, c.Name)
+			t.updateGap(state, c)
+			state.gapCause = "nobody led when the replay began"
+			state.gapBeforeFirstLeader = !c.FromObserver() && c.Intent == nil && state.gapVacancy == (view.Vacancy{})
+			if c.Handover != nil {
+				state.termOverlaps = slices.Clone(c.Handover.Overlaps)
+			}
+			t.interruptionLookahead.journalHasObservedElections = t.interruptionLookahead.journalHasObservedElections || c.FromObserver()
+		}
 	}
 }
 

@@ -182,5 +182,5 @@ func (t *Timeline) lookPastRangeForInterruption(r *journal.Record, at time.Time)
 
 func isObservedGrant(r *journal.Record) bool {
 	_, ok := r.Event.Data.(*journal.Grant)
-	return ok && strings.HasPrefix(r.Event.Source, "observer/")
+	return ok && r.Event.Role() == journal.RoleObserver
 }

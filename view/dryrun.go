@@ -141,7 +141,7 @@ func (v *View) decideAll(now time.Time, live Liveness) []Proposal {
 
 		for _, p := range next { // the view is a copy with only one group
 			decided = append(decided, p)
-			for _, e := range p.Events("projector/"+v.actingInstance, v.projectorEpoch, now) {
+			for _, e := range p.Events(journal.RoleProjector.Source(v.actingInstance), v.projectorEpoch, now) {
 				result := v.Apply(&journal.Record{Sequence: v.sequence + 1, Time: now, Event: e})
 				if result.Verdict != Applied {
 					return decided

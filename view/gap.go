@@ -169,7 +169,7 @@ func (f *recordApplier) resumeTermsAfterLeave(k *Candidate) {
 // holder. One that can't work leaves a gap, although it keeps the lock.
 func (f *recordApplier) applyObservedState(d *journal.Ready) {
 	c := f.component
-	if !f.group.datesWork() || !isFromObserver(f.record.Event.Source) {
+	if !f.group.datesWork() || f.record.Event.Role() != journal.RoleObserver {
 		return
 	}
 	c.Term.mutableNotes().UnfitStandbys = d.UnfitStandbys

@@ -36,7 +36,7 @@ func (c *Component) observedLock() *ObservedLock {
 // election instead of a target.
 func (f *recordApplier) isLockObservation(d *journal.Watch) bool {
 	return !f.group.usesLegacyRules() && d.Revision == 0 && f.group.TargetSpec(d.Target) == nil &&
-		f.record.Event.Source == "observer/"+d.Target
+		f.record.Event.Source == journal.RoleObserver.Source(d.Target)
 }
 
 // observeLock stores the reported holder of the lock, if it has changed.

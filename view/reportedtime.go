@@ -1,7 +1,6 @@
 package view
 
 import (
-	"strings"
 	"time"
 
 	"github.com/leadership-journal/journald/journal"
@@ -91,10 +90,10 @@ func (f *recordApplier) dateRecord() (r reportedClock) {
 	switch {
 	case isWatch || f.group.usesLegacyRules():
 		return r
-	case isFromObserver(e.Source) || !f.group.datesWork():
+	case e.Role() == journal.RoleObserver || !f.group.datesWork():
 		f.occurredAt = minTime(OccurredAt(f.record), f.view.time)
 		return r
-	case isFromOperator(e) || strings.HasPrefix(e.Source, "projector/"):
+	case isFromOperator(e) || e.Role() == journal.RoleProjector:
 		return r
 	}
 
@@ -180,13 +179,11 @@ func (f *recordApplier) keepSenderClock(r reportedClock) {
 // OccurredAt returns the time of the change that a record reports. For an
 // observer's event that is the event's own time, if the record is later.
 func OccurredAt(r *journal.Record) time.Time {
-	if r.Err != nil || !isFromObserver(r.Event.Source) || r.Event.Time.After(r.Time) {
+	if r.Err != nil || r.Event.Role() != journal.RoleObserver || r.Event.Time.After(r.Time) {
 		return r.Time
 	}
 	return r.Event.Time.UTC()
 }
-
-func isFromObserver(source string) bool { return strings.HasPrefix(source, "observer/") }
 
 // FromObserver reports whether an observer records the component's terms.
 func (c *Component) FromObserver() bool { return c.Handover != nil && c.Handover.FromObserver }

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
-	"strings"
 	"time"
 
 	"github.com/leadership-journal/journald/journal"
@@ -44,7 +43,7 @@ func (f *recordApplier) applyGrant(d *journal.Grant) Result {
 
 	// The lock's revision is remembered even if the grant is rejected below.
 	older := c.recordLockRevision(d.Lock)
-	observed := !f.group.usesLegacyRules() && isFromObserver(f.record.Event.Source)
+	observed := !f.group.usesLegacyRules() && f.record.Event.Role() == journal.RoleObserver
 	switch {
 	case !observed && f.namesObservedHolder(d):
 	case c.Term != nil && c.Term.Session == d.Session:
@@ -452,7 +451,7 @@ func (f *recordApplier) applyRevoke(d *journal.Revoke) Result {
 		ended = minTime(cmp.Or(d.Lease.Proven, d.Lease.Renewed), f.view.time)
 	}
 	if f.group.datesWork() {
-		if isFromObserver(f.record.Event.Source) {
+		if f.record.Event.Role() == journal.RoleObserver {
 			c.forgetStopAfter(maxTime(ended, f.occurredAt), d.Lease != nil)
 		}
 		f.stopWork(c, ended)
@@ -566,7 +565,7 @@ func (f *recordApplier) applyWithdraw(d *journal.Withdraw) Result {
 	f.setIntent(nil)
 	// The projector withdraws leader info only when a guarded system has
 	// stopped (rule SystemStopped).
-	c.Intent.Ended = strings.HasPrefix(f.record.Event.Source, "projector/")
+	c.Intent.Ended = f.record.Event.Role() == journal.RoleProjector
 
 	isFinishedJob := c.Intent.Ended && policy.IsTemporary(c.Name)
 	if d.Ends || (c.Term == nil && (c.FromObserver() || isFinishedJob)) {

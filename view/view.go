@@ -170,7 +170,7 @@ func (v *View) Apply(r *journal.Record) Result {
 // noteProjectorRecord stores the sequence of a record if an acting instance has
 // written it.
 func (v *View) noteProjectorRecord(r *journal.Record) {
-	if v.rulesVersion > 1 && strings.HasPrefix(r.Event.Source, "projector/") {
+	if v.rulesVersion > 1 && r.Event.Role() == journal.RoleProjector {
 		v.lastProjectorRecord = r.Sequence
 	}
 }
@@ -464,8 +464,8 @@ func (f *recordApplier) isDeduplicatedByID() bool {
 }
 
 func isFromOperator(e *journal.Event) bool {
-	const operator = "operator/"
-	return len(e.Source) > len(operator) && e.Source[:len(operator)] == operator
+	role, name := journal.SplitSource(e.Source)
+	return role == journal.RoleOperator && name != ""
 }
 
 func newGroup(name string) *Group {

@@ -13,12 +13,13 @@ import (
 
 	"github.com/leadership-journal/journald/internal/lib/sleep"
 	"github.com/leadership-journal/journald/internal/nats/natsconn"
+	"github.com/leadership-journal/journald/internal/nats/natsnames"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/projector"
 )
 
 // Name is the name of the key-value bucket in NATS.
-const Name = "leaders"
+const Name = natsnames.Leaders
 
 const (
 	subjectPrefix = "$KV." + Name + "."

@@ -4,12 +4,12 @@ import (
 	"fmt"
 
 	"github.com/leadership-journal/journald/journal"
-	"github.com/leadership-journal/journald/journal/stream"
+	"github.com/leadership-journal/journald/journal/natslog"
 	"github.com/leadership-journal/journald/replay/seal"
 )
 
 // remedy is the advice at the end of all errors about a damaged journal.
-const remedy = stream.JournalRepairAdvice + ". If the seals are wrong and not the journal, " +
+const remedy = natslog.Remedy + ". If the seals are wrong and not the journal, " +
 	"as after restoring a backup of the journal alone, " +
 	"remove the stream " + streamName + " (with the embedded server, its directory in the data directory): " +
 	"journald then seals the journal again"

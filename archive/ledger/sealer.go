@@ -302,7 +302,7 @@ func (s *Sealer) appendCheckpoint(ctx context.Context, c seal.Checkpoint) error 
 
 	_, err = s.opts.Log.Append(ctx, journal.Event{
 		ID:     id.String(),
-		Source: "projector/" + s.opts.Instance,
+		Source: journal.RoleProjector.Source(s.opts.Instance),
 		Group:  "_", // concerns all groups
 		Time:   time.Now().UTC(),
 		Data:   c.Record(),

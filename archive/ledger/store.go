@@ -11,13 +11,14 @@ import (
 	"github.com/nats-io/nats.go/jetstream"
 
 	"github.com/leadership-journal/journald/internal/nats/natsconn"
+	"github.com/leadership-journal/journald/internal/nats/natsnames"
 )
 
 // Bucket is the name of the key-value bucket in NATS.
-const Bucket = "seals"
+const Bucket = natsnames.Seals
 
 const (
-	streamName     = "KV_" + Bucket
+	streamName     = natsnames.KV + Bucket
 	subjectPrefix  = "$KV." + Bucket + "."
 	requestTimeout = 10 * time.Second
 )

@@ -12,6 +12,7 @@ import (
 	"github.com/nats-io/nats.go/jetstream"
 
 	"github.com/leadership-journal/journald/internal/nats/natsconn"
+	"github.com/leadership-journal/journald/internal/nats/natsnames"
 	"github.com/leadership-journal/journald/view"
 )
 
@@ -48,7 +49,7 @@ type Positions struct {
 	bucket jetstream.KeyValue // nil until the first use
 }
 
-const bucketName = "observers"
+const bucketName = natsnames.Observers
 
 // NewPositions returns a store that opens its bucket on first use. A missing
 // bucket is created with the given number of replicas.

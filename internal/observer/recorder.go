@@ -456,14 +456,15 @@ func (r *Recorder) loadElectionState(ctx context.Context, key Key) (*electionSta
 		if err != nil {
 			return nil, err
 		}
-		name, isObserver := strings.CutPrefix(publisher, eventSourcePrefix)
-		isOurs := name == r.sourceName || slices.Contains(r.predecessorSources, name)
-		inView.hasOtherPublisher = !isObserver || !isOurs
+		role, name := journal.SplitSource(publisher)
+		isObserver := role == journal.RoleObserver
+		isOurs := isObserver && (name == r.sourceName || slices.Contains(r.predecessorSources, name))
+		inView.hasOtherPublisher = !isOurs
 		inView.fromImportedLog = inView.fromImportedLog && !inView.hasOtherPublisher
-		if name == r.sourceName {
+		if isOurs && name == r.sourceName {
 			inView.lockSession = trimSessionSuffix(inView.session)
 		}
-		inView.isService = !isObserver && !strings.HasPrefix(publisher, "projector/")
+		inView.isService = !isObserver && role != journal.RoleProjector
 		if isContinued {
 			inView.lockSession = last.lockSession
 		}
@@ -522,10 +523,6 @@ const (
 	reasonUnobserved = "not observed; another holder has acquired the lock since"
 )
 
-// eventSourcePrefix begins the CloudEvents source of every event from an
-// observer.
-const eventSourcePrefix = "observer/"
-
 const minRetryDelay, maxRetryDelay = 50 * time.Millisecond, 5 * time.Second
 
 // appendEvents stores events about an election. It tries again until they are
@@ -548,7 +545,7 @@ func (r *Recorder) appendDated(
 		}
 		events[i] = journal.Event{
 			ID:        id.String(),
-			Source:    eventSourcePrefix + r.sourceName,
+			Source:    journal.RoleObserver.Source(r.sourceName),
 			Group:     key.Group,
 			Component: key.Component,
 			Time:      times[i].UTC(),

@@ -201,7 +201,7 @@ func newOutgoingMessage(e *journal.Event) (*outgoingMessage, error) {
 	}
 	// No client can use the projector's source, and its ids stand for their content.
 	// The event is copied, because a commit may outlast the call.
-	return &outgoingMessage{id: id, msg: msg, event: new(*e), isChecked: strings.HasPrefix(e.Source, "projector/")}, nil
+	return &outgoingMessage{id: id, msg: msg, event: new(*e), isChecked: e.Role() == journal.RoleProjector}, nil
 }
 
 // escapeHeader percent-encodes spaces, control characters and %. A header would

@@ -11,12 +11,13 @@ import (
 	"github.com/nats-io/nats.go/jetstream"
 
 	"github.com/leadership-journal/journald/internal/lib/redact"
+	"github.com/leadership-journal/journald/internal/nats/natsnames"
 	"github.com/leadership-journal/journald/journal"
 )
 
 const (
 	// subjects matches the subject of every event.
-	subjects = "leadership.>"
+	subjects = natsnames.JournalToken + ".>"
 	// duplicateWindow is how long JetStream remembers a message id.
 	duplicateWindow = 2 * time.Minute
 	// maxMessageSize is the size of the largest event, plus room for headers.

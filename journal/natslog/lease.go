@@ -13,11 +13,12 @@ import (
 
 	"github.com/leadership-journal/journald/internal/lib/sleep"
 	"github.com/leadership-journal/journald/internal/nats/natsconn"
+	"github.com/leadership-journal/journald/internal/nats/natsnames"
 )
 
 // LeaseBucket is the key-value bucket of the lease. It is in memory, with as
 // many replicas as the journal. If all servers restart, the lease is free.
-const LeaseBucket = "journald-lease"
+const LeaseBucket = natsnames.Lease
 
 const (
 	leaseKey         = "projector"
@@ -175,7 +176,7 @@ func (l *Lease) tryAcquire(ctx context.Context, token string) (uint64, error) {
 // bucket keeps its replicas, since the cluster may have grown.
 func (l *Lease) openBucket(ctx context.Context) (bucket jetstream.KeyValue, err error) {
 	wanted, least := l.replicas, l.replicas/2+1
-	switch existing, err := l.js.Stream(ctx, "KV_"+LeaseBucket); {
+	switch existing, err := l.js.Stream(ctx, natsnames.KV+LeaseBucket); {
 	case errors.Is(err, jetstream.ErrStreamNotFound):
 	case err != nil:
 		return nil, err

@@ -18,12 +18,13 @@ import (
 	"github.com/leadership-journal/journald/internal/lib/tokenfile"
 	"github.com/leadership-journal/journald/internal/nats/natsapi"
 	"github.com/leadership-journal/journald/internal/nats/natsconn"
+	"github.com/leadership-journal/journald/internal/nats/natsnames"
 	"github.com/leadership-journal/journald/internal/nats/storesize"
 	"github.com/leadership-journal/journald/journal"
 )
 
 // Name is the stream that holds the journal.
-const Name = "LEADERSHIP"
+const Name = natsnames.Journal
 
 // closeTimeout bounds the cleanup after a failed Open.
 const closeTimeout = 10 * time.Second

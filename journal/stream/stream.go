@@ -17,6 +17,7 @@ import (
 	"github.com/leadership-journal/journald/internal/nats/cluster"
 	"github.com/leadership-journal/journald/internal/nats/datadir"
 	"github.com/leadership-journal/journald/internal/nats/journalfiles"
+	"github.com/leadership-journal/journald/internal/nats/natsnames"
 	"github.com/leadership-journal/journald/internal/nats/natsserver"
 	"github.com/leadership-journal/journald/journal/natslog"
 )
@@ -213,7 +214,7 @@ func deniedSubjects() []string {
 		denied = append(denied, "$JS.API.STREAM."+verb+"."+Name)
 	}
 
-	for _, bucket := range cluster.Buckets() {
+	for _, bucket := range natsnames.Buckets() {
 		denied = append(denied, "$JS.API.STREAM.DELETE."+bucket, "$JS.API.STREAM.PURGE."+bucket)
 	}
 	return denied

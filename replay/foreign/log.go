@@ -140,7 +140,7 @@ func (b *journalBuilder) build(notes []string) (*Log, error) {
 		sequence := uint64(i + 1) //nolint:gosec // a length
 		e := journal.Event{
 			ID:        b.source + "-" + strconv.FormatUint(sequence, 10),
-			Source:    "observer/" + b.source,
+			Source:    journal.RoleObserver.Source(b.source),
 			Group:     timed.group,
 			Component: timed.component,
 			Time:      timed.at,
@@ -148,7 +148,7 @@ func (b *journalBuilder) build(notes []string) (*Log, error) {
 		}
 
 		if _, ok := e.Data.(*journal.Takeover); ok {
-			e.Source, e.Group = "projector/"+b.source, "_"
+			e.Source, e.Group = journal.RoleProjector.Source(b.source), "_"
 		}
 
 		text, err := e.Encode()

@@ -172,3 +172,15 @@ func unknownKey(n *note.Note) error {
 	return fmt.Errorf("open a signed checkpoint: %w: it is signed by %s",
 		ErrUnknownKey, strings.Join(names, ", "))
 }
+
+// OriginOf shortens a key name of the form "journald/INSTANCE/RANDOM"
+// to "journald/INSTANCE", which all keys of an instance have in common. Other
+// names are returned unchanged.
+func OriginOf(name string) string {
+	const randomLength = 8
+	i := strings.LastIndexByte(name, '/')
+	if strings.Count(name, "/") > 1 && len(name[i+1:]) == randomLength {
+		return name[:i]
+	}
+	return name
+}

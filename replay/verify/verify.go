@@ -32,6 +32,7 @@ import (
 
 	"golang.org/x/mod/sumdb/tlog"
 
+	"github.com/leadership-journal/journald/internal/nats/natsnames"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/replay"
 	"github.com/leadership-journal/journald/view"
@@ -294,7 +295,7 @@ func (v *verifier) checkSequenceAndSubject(r *journal.Record) {
 	}
 
 	// For a valid event, the decoder has already checked the subject.
-	if r.Err != nil && !strings.HasPrefix(r.Subject, "leadership.") {
+	if r.Err != nil && !strings.HasPrefix(r.Subject, natsnames.JournalToken+".") {
 		v.reportf(SubjectAndTime, "its subject %q is not valid in a journal", r.Subject)
 	}
 
@@ -357,7 +358,7 @@ func (v *verifier) checkAuthor(r *journal.Record) {
 		}
 	}
 
-	if want := "projector/" + instance; r.Event.Source != want {
+	if want := journal.RoleProjector.Source(instance); r.Event.Source != want {
 		v.reportf(Author, "it is by %s, and %s is the projector%s",
 			r.Event.Source, want, describeTakeoverSequence(epoch))
 	}

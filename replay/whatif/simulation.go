@@ -506,7 +506,7 @@ func (s *simulation) carryOutOverdue() {
 // carryOut applies a decision at once, as if the log had stored it.
 func (s *simulation) carryOut(proposal *view.Proposal) {
 	epoch, instance := s.view.Projector()
-	for _, e := range proposal.Events("projector/"+instance, epoch, s.now) {
+	for _, e := range proposal.Events(journal.RoleProjector.Source(instance), epoch, s.now) {
 		if !s.applyRecord(&journal.Record{Sequence: s.view.Sequence(), Time: s.now, Event: e}, s.now) {
 			// Pause the group, so that decideAt can't loop on this proposal.
 			s.pausedUntil[proposal.Group] = s.now.Add(time.Second)

@@ -13,7 +13,7 @@ import (
 // It uses only the event itself. The event's effect on the answer is described
 // separately, in [Link.Matters].
 func describeEvent(e *journal.Event) string {
-	isObserved := strings.HasPrefix(e.Source, "observer/")
+	isObserved := e.Role() == journal.RoleObserver
 	switch d := e.Data.(type) {
 	case *journal.Join:
 		return fmt.Sprintf("%s joined for %s%s",
@@ -108,7 +108,7 @@ func describeWatch(d *journal.Watch) string {
 
 // sourceName returns the name of an event's source for use in a sentence.
 func sourceName(e *journal.Event) string {
-	if strings.HasPrefix(e.Source, "projector/") {
+	if e.Role() == journal.RoleProjector {
 		return "the projector"
 	}
 	return e.Source

@@ -8,6 +8,7 @@ import (
 	"github.com/nats-io/nats.go/jetstream"
 
 	"github.com/leadership-journal/journald/internal/lib/sleep"
+	"github.com/leadership-journal/journald/internal/nats/natsnames"
 )
 
 // unlimited turns off a limit of a stream.
@@ -19,7 +20,7 @@ const unlimited = -1
 // adjust settings that the key-value API does not expose.
 func BucketConfig(name, description string, replicas int) jetstream.StreamConfig {
 	return jetstream.StreamConfig{
-		Name:              "KV_" + name,
+		Name:              natsnames.KV + name,
 		Description:       description,
 		Subjects:          []string{"$KV." + name + ".>"},
 		Storage:           jetstream.FileStorage,

@@ -19,10 +19,11 @@ import (
 
 	"github.com/leadership-journal/journald/internal/lib/sleep"
 	"github.com/leadership-journal/journald/internal/nats/natsconn"
+	"github.com/leadership-journal/journald/internal/nats/natsnames"
 )
 
 const (
-	bucketName = "journald-sessions"
+	bucketName = natsnames.Sessions
 	keyName    = "key"
 
 	// lifetime limits the use of a key from a backup. The sessions end with their
