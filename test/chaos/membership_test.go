@@ -9,7 +9,6 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -84,28 +83,26 @@ func TestReplacement(t *testing.T) {
 		})
 	})
 
-	t.Run("new-and-down", func(t *testing.T) {
+	// NATS also passes over a member that is restarting, but only for some milliseconds.
+	t.Run("new-and-too-small", func(t *testing.T) {
 		withJournald(t, setup{size: 3, growsTo: 4}, func(j *journald) {
 			dead, fresh := j.pick(journal), j.hosts[3]
 			others := j.peers(dead)
-			j.change("the new member is down during the removal", func() {
+			j.change("the new member can take no copy during the removal", func() {
 				j.stop(syscall.SIGKILL, dead)
 				j.members = []*host{others[0], others[1], fresh}
-				hasJoined := func() bool {
-					var status api.Status
-					_, body := j.get(others[0], "/v1/status")
-					return json.Unmarshal(body, &status) == nil && slices.ContainsFunc(status.Members, func(m api.Member) bool {
-						return m.Name == fresh.name && m.Reachable && m.Version != ""
-					})
-				}
-				// Two of four are no majority, so the removal succeeds only in the first seconds.
-				j.await("the dead member is removed", func() bool {
-					j.start(fresh)
-					j.await("the new member has joined", hasJoined)
-					j.stop(syscall.SIGKILL, fresh)
-					code, output := j.ask(others[0], "admin", "member", "remove", dead.name)
-					return code == 0 || strings.Contains(output, api.ErrNoSuchMember.Error())
+				tooSmall := j.writeFile("slip.yaml", strings.Replace(j.config(fresh, j.members), "maxStore: 1GiB", "maxStore: 64MiB", 1))
+				fresh.process = j.spawn(fresh, fresh.name, true, j.program, "serve", "--config", tooSmall)
+				j.await("the new member has joined", func() bool {
+					_, status := j.get(others[0], "/v1/status")
+					return bytes.Contains(status, []byte(`"name":"`+fresh.name+`"`))
 				})
+				j.pause(2 * time.Second) // for its first report to NATS's leader
+				j.await("the dead member is removed", func() bool {
+					code, _ := j.ask(others[0], "admin", "member", "remove", dead.name)
+					return code == 0
+				})
+				j.stop(syscall.SIGKILL, fresh)
 			})
 		})
 	})

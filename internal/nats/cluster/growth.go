@@ -13,6 +13,7 @@ import (
 	"github.com/leadership-journal/journald/internal/nats/datadir"
 	"github.com/leadership-journal/journald/internal/nats/journalfiles"
 	"github.com/leadership-journal/journald/internal/nats/natsconn"
+	"github.com/leadership-journal/journald/internal/nats/natsnames"
 	"github.com/leadership-journal/journald/internal/nats/natsserver"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/journal/natslog"
@@ -95,7 +96,7 @@ func (m *Member) copyJournal(ctx context.Context, single, log *natslog.Log, last
 		if err := m.dir.BeginCopy(); err != nil {
 			return err
 		}
-		for _, bucket := range diskBuckets() {
+		for _, bucket := range natsnames.DiskBuckets() {
 			err := natsconn.Retry(ctx, func(ctx context.Context) error { return m.copyBucket(ctx, single.JetStream(), bucket) })
 			if err != nil {
 				return fmt.Errorf("copy %s into the cluster: %w", bucket, err)
@@ -114,7 +115,7 @@ func (m *Member) copyJournal(ctx context.Context, single, log *natslog.Log, last
 	if err := log.Compare(ctx, records, last); err != nil {
 		return err
 	}
-	return m.awaitCopies(ctx, append(diskBuckets(), natslog.Name)...)
+	return m.awaitCopies(ctx, append(natsnames.DiskBuckets(), natslog.Name)...)
 }
 
 // firstRecords are the records of a log up to a sequence. It implements

@@ -28,6 +28,7 @@ import (
 	"github.com/leadership-journal/journald/internal/lib/sleep"
 	"github.com/leadership-journal/journald/internal/nats/datadir"
 	"github.com/leadership-journal/journald/internal/nats/journalfiles"
+	"github.com/leadership-journal/journald/internal/nats/natsnames"
 	"github.com/leadership-journal/journald/internal/nats/natsserver"
 	"github.com/leadership-journal/journald/journal/natslog"
 )
@@ -204,15 +205,15 @@ func (c *copyCheck) step(context.Context) error {
 	return nil
 }
 
-// missingCopyError names a bucket that was replaced while this member was away,
-// until it has a copy again. The next member must not stop before that.
+// missingCopyError names the journal, or a bucket that was replaced while this member
+// was away, until it has a copy. The next member must not stop before that.
 func (c *copyCheck) missingCopyError() error {
 	if !c.isCopyDue(c.meta().Peers) {
 		return nil
 	}
-	for _, bucket := range memoryBuckets() {
-		if group, err := c.GroupOf(bucket); err != nil || group == "" {
-			return cmp.Or(err, fmt.Errorf("this member has no copy of %s yet", bucket))
+	for _, stream := range append(natsnames.MemoryBuckets(), natsnames.Journal) {
+		if group, err := c.GroupOf(stream); err != nil || group == "" {
+			return cmp.Or(err, fmt.Errorf("this member has no copy of %s yet", stream))
 		}
 	}
 	return nil

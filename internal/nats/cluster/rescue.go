@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/leadership-journal/journald/internal/nats/natsconn"
+	"github.com/leadership-journal/journald/internal/nats/natsnames"
 	"github.com/leadership-journal/journald/internal/nats/natsserver"
 )
 
@@ -90,7 +91,7 @@ func (r *rescue) step(ctx context.Context) error {
 		return nil
 	}
 
-	for _, bucket := range memoryBuckets() {
+	for _, bucket := range natsnames.MemoryBuckets() {
 		name, err := r.GroupOf(bucket)
 		if err != nil {
 			return err

@@ -11,19 +11,10 @@ import (
 	"github.com/nats-io/nats.go/jetstream"
 
 	"github.com/leadership-journal/journald/internal/nats/natsconn"
+	"github.com/leadership-journal/journald/internal/nats/natsnames"
 	"github.com/leadership-journal/journald/internal/nats/natsserver"
 	"github.com/leadership-journal/journald/journal/natslog"
 )
-
-// Buckets returns the streams that journald keeps beside the journal.
-func Buckets() []string { return append(diskBuckets(), memoryBuckets()...) }
-
-func diskBuckets() []string {
-	return []string{"KV_seals", "OBJ_snapshots", "KV_leaders", "KV_observers", "KV_journald-sessions"}
-}
-
-// memoryBuckets hold the leases. Their users create them again if they are lost.
-func memoryBuckets() []string { return []string{"KV_alive", "KV_" + natslog.LeaseBucket} }
 
 // replicationInterval is the time between two checks of the number of copies,
 // while the members and the streams stay the same.
@@ -49,7 +40,7 @@ func (r *replication) step(ctx context.Context) error {
 	}
 
 	want := r.opts.Log.Replicas
-	for _, name := range append([]string{natslog.Name}, Buckets()...) {
+	for _, name := range append([]string{natslog.Name}, natsnames.Buckets()...) {
 		if heard < want {
 			break
 		}
@@ -89,8 +80,8 @@ const placementPatience = 10 * time.Second
 
 // placement makes NATS assign the copies that a removal has left without a
 // member. NATS does that only when a member joins for the first time, and when
-// the cluster gets a new leader. So a replacement that was down during the
-// removal would stay empty, unless the leader steps down.
+// the cluster gets a new leader. So a replacement that was restarting during
+// the removal would stay empty, unless the leader steps down.
 type placement struct {
 	*Member
 	lackingSince time.Time
