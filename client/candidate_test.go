@@ -37,7 +37,7 @@ func TestCandidateLeadsThroughARestart(t *testing.T) {
 		srv.stop()
 		srv.start()
 		currentTerm := func() (term view.Term) {
-			srv.projector.Read(func(v *view.View) {
+			srv.Projector.Read(func(v *view.View) {
 				if open := v.Group(group).Components["rest"].Term; open != nil {
 					term = *open
 				}

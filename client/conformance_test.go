@@ -55,7 +55,7 @@ func TestLateRepetitionOfAJoin(t *testing.T) {
 		first.Time = time.Now().Add(-time.Hour)
 		text, err := first.Encode()
 		require.NoError(t, err)
-		stored, err := srv.log.JetStream().Publish(t.Context(), first.Subject(), text)
+		stored, err := srv.Log.JetStream().Publish(t.Context(), first.Subject(), text)
 		require.NoError(t, err)
 		var others []journal.Event
 		for i := range 100 {
@@ -148,7 +148,7 @@ func TestAppendAfterALostAcknowledgement(t *testing.T) {
 		require.NotErrorIs(t, err, journal.ErrInvalid)
 		require.False(t, client.IsPermanent(err))
 		srv.waitUntil(func() (led bool) {
-			srv.projector.Read(func(v *view.View) { led = v.Group(group).Components["rest"] != nil })
+			srv.Projector.Read(func(v *view.View) { led = v.Group(group).Components["rest"] != nil })
 			return led
 		})
 		stored := srv.last()

@@ -23,7 +23,7 @@ func TestWithSigningKey(t *testing.T) {
 		require.NoError(t, err)
 		acks, err := c.Append(t.Context(), grant("jm-1", "S1"))
 		require.NoError(t, err)
-		stored, err := srv.log.Read(t.Context(), acks[0].Sequence, 1)
+		stored, err := srv.Log.Read(t.Context(), acks[0].Sequence, 1)
 		require.NoError(t, err)
 		author, err := seal.VerifyEvent(&stored[0].Event, stored[0].Raw)
 		require.NoError(t, err)

@@ -3,28 +3,19 @@ package client_test
 import (
 	"context"
 	"log/slog"
-	"net"
 	"net/http"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/google/uuid"
-	"github.com/prometheus/client_golang/prometheus"
 	"github.com/stretchr/testify/require"
 
-	"github.com/leadership-journal/journald/alive"
 	"github.com/leadership-journal/journald/client"
 	"github.com/leadership-journal/journald/internal/access"
-	"github.com/leadership-journal/journald/internal/history/records"
-	"github.com/leadership-journal/journald/internal/nats/natsgateway"
-	"github.com/leadership-journal/journald/internal/nats/natsserver"
+	"github.com/leadership-journal/journald/internal/node"
 	"github.com/leadership-journal/journald/internal/testenv"
 	"github.com/leadership-journal/journald/journal"
-	"github.com/leadership-journal/journald/journal/stream"
-	"github.com/leadership-journal/journald/policy"
-	"github.com/leadership-journal/journald/projector"
-	"github.com/leadership-journal/journald/server"
 )
 
 const (
@@ -40,14 +31,7 @@ type testServer struct {
 	dir        string
 	http, nats string // addresses
 	identities bool   // NATS clients have identities
-	*running
-}
-
-// running is a testServer's current run.
-type running struct {
-	log       *stream.Log
-	projector *projector.Projector
-	stop      func()
+	*node.Node        // of the current run
 }
 
 func newTestServer(tb testing.TB) *testServer {
@@ -74,75 +58,19 @@ func logger(tb testing.TB) *slog.Logger {
 }
 
 func (srv *testServer) start() {
-	t := srv.t
-	t.Helper()
-	ctx, cancel := context.WithCancel(context.WithoutCancel(t.Context()))
-	r := &running{}
-	openCtx, cancelOpen := context.WithTimeout(ctx, time.Minute)
-	defer cancelOpen()
-	var control *access.Control
-	getControl := func() *access.Control { return control }
-	embedded := &stream.Embedded{Dir: srv.dir, MaxStore: 512 << 20, Listen: srv.nats}
+	srv.t.Helper()
+	c := node.Config{Settings: node.Local("journald-0", srv.dir, 512<<20), Logger: logger(srv.t), Authenticators: []access.Authenticator{everybody{}}}
+	c.Settings.Listen, c.Settings.NATS.Listen = srv.http, srv.nats
 	if srv.identities {
-		control = &access.Control{
-			Authenticators: []access.Authenticator{everybody{}},
-			Rules:          access.Rules{{Role: "admin", To: []string{"token:jm-1"}}},
-		}
-		embedded.Clients = natsserver.NewClientRegistry(getControl, logger(t))
+		c.Settings.Auth.Rules = access.Rules{{Role: "admin", To: []string{"token:jm-1"}}}
 	}
 	var err error
-	r.log, err = stream.Open(openCtx, stream.Options{
-		Embedded: embedded, Instance: "journald-0", Logger: logger(t),
-	})
-	require.NoError(t, err)
-	keys, err := alive.Open(openCtx, r.log.JetStream(), alive.Options{Logger: logger(t)})
-	require.NoError(t, err)
-	registry := prometheus.NewRegistry()
-	metrics, err := server.NewMetrics(registry, server.MetricsOptions{MaxSeries: 100, Version: "test", Revision: "none"})
-	require.NoError(t, err)
-	r.projector, err = projector.New(projector.Config{
-		Instance: "journald-0", Log: r.log, Lease: r.log.NewLease(2 * time.Second), Alive: keys, Meter: metrics, Logger: logger(t),
-		Connect:  func(string, journal.Target) (projector.Target, error) { panic("no group has a target") },
-		Settings: projector.Settings{Defaults: policy.Default()},
-	})
-	require.NoError(t, err)
-	api, err := server.New(ctx, server.Options{
-		Log: r.log, Reader: records.New(r.log), Projector: r.projector, Alive: keys, Metrics: metrics, Access: getControl,
-		Gatherer: registry, Logger: logger(t), Durability: func() (bool, string) { return true, "test" },
-		Size: func(ctx context.Context) (server.JournalSize, error) {
-			info, err := r.log.Info(ctx)
-			return server.JournalSize{Last: info.Last, Bytes: info.Bytes, MaxBytes: info.MaxBytes}, err
-		},
-	})
-	require.NoError(t, err)
-	stopGateway := func() {}
-	if srv.identities {
-		gateway, err := natsgateway.Start(ctx, natsgateway.Options{
-			Conn: r.log.JetStream().Conn(), Senders: embedded.Clients, API: api, Access: getControl, Logger: logger(t),
-		})
-		require.NoError(t, err)
-		stopGateway = gateway.Close
-	}
-	listener, err := new(net.ListenConfig).Listen(ctx, "tcp", srv.http)
-	require.NoError(t, err)
-	serverEnded, projectorEnded := make(chan error, 1), make(chan error, 1)
-	servingCtx, stopServing := context.WithCancel(ctx)
-	go func() { serverEnded <- api.Serve(servingCtx, listener) }()
-	go func() { projectorEnded <- r.projector.Run(ctx) }()
-	r.stop = func() {
-		stopServing()
-		require.NoError(t, <-serverEnded)
-		stopGateway()
-		cancel()
-		require.NoError(t, <-projectorEnded)
-		closeCtx, cancelClose := context.WithTimeout(context.WithoutCancel(ctx), testTimeout)
-		defer cancelClose()
-		require.NoError(t, r.log.Close(closeCtx))
-		r.stop = func() {}
-	}
-	srv.running = r
-	srv.waitUntil(func() bool { s := r.projector.Status(); return s.Active && s.CaughtUp })
+	srv.Node, err = node.Open(context.WithoutCancel(srv.t.Context()), c)
+	require.NoError(srv.t, err)
+	srv.waitUntil(func() bool { s := srv.Projector.Status(); return s.Active && s.CaughtUp })
 }
+
+func (srv *testServer) stop() { require.NoError(srv.t, srv.Close()) }
 
 // waitUntil waits for a condition that the projector's view or status
 // satisfies.
@@ -150,7 +78,7 @@ func (srv *testServer) waitUntil(condition func() bool) {
 	srv.t.Helper()
 	deadline := time.After(testTimeout)
 	for {
-		changed := srv.projector.Changed()
+		changed := srv.Projector.Changed()
 		if condition() {
 			return
 		}
@@ -170,16 +98,16 @@ func (srv *testServer) publish(events ...journal.Event) uint64 {
 	srv.t.Helper()
 	ctx, cancel := context.WithTimeout(srv.t.Context(), testTimeout)
 	defer cancel()
-	acks, err := srv.log.Append(ctx, events...)
+	acks, err := srv.Log.Append(ctx, events...)
 	require.NoError(srv.t, err)
 	last := acks[len(acks)-1].Sequence
-	require.NoError(srv.t, srv.projector.Wait(ctx, last))
+	require.NoError(srv.t, srv.Projector.Wait(ctx, last))
 	return last
 }
 
 func (srv *testServer) last() uint64 {
 	srv.t.Helper()
-	last, err := srv.log.Last(srv.t.Context())
+	last, err := srv.Log.Last(srv.t.Context())
 	require.NoError(srv.t, err)
 	return last
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/leadership-journal/journald/config"
 	"github.com/leadership-journal/journald/internal/api"
 	"github.com/leadership-journal/journald/internal/lib/nearest"
+	"github.com/leadership-journal/journald/internal/node"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/journal/stream"
 	"github.com/leadership-journal/journald/replay/export"
@@ -93,6 +94,11 @@ func exitCode(ctx context.Context, err error) int {
 		return exitOK
 	}
 
+	if e, ok := errors.AsType[*node.Error](err); ok && e.InConfiguration {
+		return exitUsage
+	} else if ok {
+		err = unreachableError(e.Err)
+	}
 	if e, ok := errors.AsType[*exitError](err); ok {
 		return e.code
 	}

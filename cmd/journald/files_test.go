@@ -12,7 +12,6 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/leadership-journal/journald/config"
 	"github.com/leadership-journal/journald/internal/lib/utf8text"
 )
 
@@ -115,6 +114,4 @@ func TestSecretInPlaceOfItsPath(t *testing.T) {
 		require.NotContains(t, r.out+r.err, "Secret1", c)
 	}
 
-	_, err := zookeeperOptions(&config.ZooKeeper{ACL: config.DigestACL, Credentials: "bob:Secret1"}, nil)
-	require.ErrorContains(t, err, "zookeeper.credentials: open ***:")
 }

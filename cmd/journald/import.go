@@ -12,6 +12,7 @@ import (
 
 	"github.com/leadership-journal/journald/config"
 	"github.com/leadership-journal/journald/internal/nats/cluster"
+	"github.com/leadership-journal/journald/internal/node"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/journal/stream"
 	"github.com/leadership-journal/journald/replay/export"
@@ -119,12 +120,12 @@ func (p *process) importFile(
 func (im *importRun) store(
 	ctx context.Context, effective *config.Effective, records stream.Records,
 ) (err error) {
-	log, err := im.openForImport(ctx, effective)
+	log, err := node.OpenForImport(ctx, effective, im.newLogger(effective.Log, new(slog.LevelVar)))
 	if err != nil {
 		return err
 	}
 	defer func() {
-		closeCtx, cancel := context.WithTimeout(context.WithoutCancel(ctx), stopTimeout)
+		closeCtx, cancel := context.WithTimeout(context.WithoutCancel(ctx), node.StopTimeout)
 		defer cancel()
 		err = errors.Join(err, log.Close(closeCtx))
 	}()
@@ -136,26 +137,6 @@ func (im *importRun) store(
 		return member.FinishImport(ctx)
 	}
 	return nil
-}
-
-// openForImport opens the journal that `journald serve` would use. Unlike the
-// server, it accepts a journal with an unfinished import.
-func (p *process) openForImport(
-	ctx context.Context, effective *config.Effective,
-) (*stream.Log, error) {
-	n := &node{
-		credentials: map[string]func() error{},
-		process:     p,
-		logger:      p.newLogger(effective.Log, new(slog.LevelVar)),
-		effective:   effective,
-	}
-	options, err := n.streamOptions()
-	if err != nil {
-		return nil, err
-	}
-
-	options.Importing = true
-	return openJournal(ctx, options)
 }
 
 // importError gives the error of an import the right exit code.

@@ -9,20 +9,12 @@ import (
 )
 
 func (p *process) newLogger(l config.Log, level *slog.LevelVar) *slog.Logger {
-	level.Set(parseLevel(l.Level))
+	_ = level.UnmarshalText([]byte(l.Level)) // the configuration was checked
 	opts := &slog.HandlerOptions{Level: level}
 	if l.Format == "json" {
 		return slog.New(slog.NewJSONHandler(p.err, opts))
 	}
 	return slog.New(slog.NewTextHandler(p.err, opts))
-}
-
-func parseLevel(name string) slog.Level {
-	var level slog.Level
-	if level.UnmarshalText([]byte(name)) != nil {
-		return slog.LevelInfo // no error is possible: the configuration was checked
-	}
-	return level
 }
 
 // logFailure writes the error that ended a daemon to a log in JSON, and marks

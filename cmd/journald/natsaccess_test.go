@@ -149,8 +149,15 @@ func TestNATSReadsLeaders(t *testing.T) {
 		}
 		_, err = n.leaders("a").Watch(ctx, "g.*")
 		require.ErrorContains(t, err, "token:a lacks the right read")
-		_, err = n.leaders("root").Keys(ctx)
+		n.must("publish", "grant", "bank/web", "candidate=x", "session=s")
+		watcher, err = n.leaders("operator").WatchAll(ctx) // its rule names the group bank
 		require.NoError(t, err)
+		awaitValue(t, watcher, "bank.web")
+		for name, want := range map[string][]string{"root": {"bank.web", "shop=2Eeu.web"}, "operator": {"bank.web"}} {
+			keys, err := n.leaders(name).Keys(ctx)
+			require.NoError(t, err)
+			require.ElementsMatch(t, want, keys, name)
+		}
 	})
 }
 

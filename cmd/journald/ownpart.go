@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -8,10 +9,15 @@ import (
 	"net/url"
 	"slices"
 	"strconv"
+	"strings"
+
+	"github.com/go-json-experiment/json"
 
 	"github.com/leadership-journal/journald/internal/access"
 	"github.com/leadership-journal/journald/internal/api"
+	"github.com/leadership-journal/journald/internal/lib/sse"
 	"github.com/leadership-journal/journald/journal"
+	"github.com/leadership-journal/journald/replay"
 	"github.com/leadership-journal/journald/replay/export"
 )
 
@@ -39,7 +45,7 @@ func (p *ownPart) EachFast(ctx context.Context, from uint64, fn func([]journal.R
 }
 
 func (p *ownPart) listIfRefused(ctx context.Context, exportErr error, from uint64, fn func([]journal.Record) error) error {
-	if refusal, ok := errors.AsType[*problem](exportErr); !ok || refusal.Status != http.StatusForbidden {
+	if !isForbidden(exportErr) {
 		return exportErr
 	}
 	// A decision counts only if the group has not changed since, so some
@@ -50,7 +56,7 @@ func (p *ownPart) listIfRefused(ctx context.Context, exportErr error, from uint6
 			return err
 		}
 		if !isWhole[p.group] {
-			return fmt.Errorf("a replay needs the right to read the whole group %s; `journald history` shows one component: %w",
+			return fmt.Errorf("a simulation needs the right to read the whole group %s; `journald replay` shows single components: %w",
 				p.group, exportErr)
 		}
 	}
@@ -106,4 +112,49 @@ func (p *ownPart) learnRight(ctx context.Context, group string, isWhole map[stri
 		fmt.Fprintf(p.source.err, "%s is left out, since you may read only some of its components.\n", group)
 	}
 	return nil
+}
+
+func isForbidden(err error) bool {
+	refusal, ok := errors.AsType[*problem](err)
+	return ok && refusal.Status == http.StatusForbidden
+}
+
+// askServer lets the server replay the user's part of the journal.
+func (p *replayCommand) askServer(ctx context.Context, o *replay.Options) (summary *replay.Summary, err error) {
+	query := url.Values{"longerThan": {o.LongerThan.String()}}
+	for name, value := range map[string]string{
+		"group": o.Group, "component": o.Component, "from": formatPosition(o.From), "to": formatPosition(o.To), "only": strings.Join(o.Kinds, ","),
+	} {
+		if value != "" {
+			query.Set(name, value)
+		}
+	}
+	response, err := p.getStream(ctx, "/v1/replay?"+query.Encode())
+	if err != nil {
+		return nil, err
+	}
+	defer response.Body.Close()
+
+	for events := sse.NewReader(response.Body, func() {}); ; {
+		event, err := events.Next()
+		var entry replay.Entry
+		switch {
+		case err != nil:
+			return nil, cmp.Or(context.Cause(ctx), unreachableError(fmt.Errorf("the replay broke off: %w", err)))
+		case event.Name == "problem":
+			failure := &problem{}
+			return nil, cmp.Or[error](json.Unmarshal([]byte(event.Data), &failure.Problem), failure)
+		case event.Name == "summary":
+			err = json.Unmarshal([]byte(event.Data), &summary)
+			p.hasRecords = summary != nil
+			return cmp.Or(summary, &replay.Summary{}), err
+		case o.Emit != nil:
+			if err = json.Unmarshal([]byte(event.Data), &entry); err == nil {
+				err = o.Emit(&entry)
+			}
+		}
+		if err != nil {
+			return nil, err
+		}
+	}
 }

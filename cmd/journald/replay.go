@@ -107,7 +107,10 @@ func (p *replayCommand) run(ctx context.Context, args []string) error {
 	o.Emit = out.printFunc()
 	timeline := replay.NewTimeline(o)
 	summary, err := p.readTimeline(ctx, timeline, o)
-	if ctx.Err() != nil && err != nil {
+	isFromServer := isForbidden(err)
+	if isFromServer {
+		summary, err = p.askServer(ctx, &o)
+	} else if ctx.Err() != nil && err != nil {
 		return errors.Join(err, out.printPartial(timeline))
 	}
 	if err != nil {
@@ -124,7 +127,7 @@ func (p *replayCommand) run(ctx context.Context, args []string) error {
 	// If no entry was about a group, a name may be misspelled. JSON output
 	// still gets its summary before the error, so that it is well-formed.
 	var nameErr error
-	if out.entries == out.withoutGroup {
+	if out.entries == out.withoutGroup && !isFromServer {
 		nameErr = p.unknownNameError(timeline.View())
 	}
 	if nameErr != nil && p.format == "table" {
@@ -257,7 +260,7 @@ func (p *replayCommand) isWholeRange() bool {
 func (p *replayCommand) readTimeline(
 	ctx context.Context, timeline *replay.Timeline, o replay.Options,
 ) (*replay.Summary, error) {
-	reader := p.ownPart(p.group)
+	reader := p.reader()
 	progress := p.newProgress("replay", reader.Last)
 	requestedAt := time.Now()
 	err := reader.EachFast(ctx, 0, func(records []journal.Record) error {
@@ -293,15 +296,8 @@ func (p *replayCommand) readTimeline(
 	// journal is known up to the time of the request. A file says nothing about
 	// the time after its last record, which a zero end stands for.
 	var end time.Time
-	fromServer := p.file == ""
-	reachesPresent := o.To.Sequence == 0 && (o.To.Time.IsZero() || o.To.Time.After(requestedAt))
-	switch {
-	case rangeEnded:
-		end = o.To.Time
-	case fromServer && reachesPresent:
-		end = requestedAt
-	case fromServer:
-		end = o.To.Time
+	if p.file == "" || rangeEnded {
+		end = replay.EndOfLive(o.To, rangeEnded, requestedAt)
 	}
 	return timeline.End(end)
 }

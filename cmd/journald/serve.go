@@ -11,17 +11,14 @@ import (
 	"os"
 	"slices"
 	"strings"
-	"sync"
-	"syscall"
-	"time"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"github.com/leadership-journal/journald/adapters/zk"
 	"github.com/leadership-journal/journald/config"
+	"github.com/leadership-journal/journald/internal/backends"
 	"github.com/leadership-journal/journald/internal/lib/redact"
-	"github.com/leadership-journal/journald/server"
+	"github.com/leadership-journal/journald/internal/node"
 )
 
 // configFlag is a command-line flag that overrides a key of the configuration.
@@ -64,15 +61,11 @@ func addConfigFlags(c *cobra.Command, file *string) {
 // configSources returns the file, variables and flags with the configuration of
 // a command.
 func (p *process) configSources(c *cobra.Command, file string) config.Sources {
-	s := config.Sources{
-		File:      firstNonEmpty(file, p.env("JOURNALD_CONFIG")),
-		Env:       p.environ,
-		Flags:     map[string]config.Flag{},
-		Target:    checkTarget,
-		Writes:    writtenObjects,
-		ZooKeeper: zk.ValidateServers,
-		Observe:   checkObserved,
-	}
+	s := backends.WithChecks(config.Sources{
+		File:  firstNonEmpty(file, p.env("JOURNALD_CONFIG")),
+		Env:   p.environ,
+		Flags: map[string]config.Flag{},
+	})
 
 	for _, f := range configFlags() {
 		c.Flags().Visit(func(flag *pflag.Flag) {
@@ -104,7 +97,7 @@ func (p *process) newServe() *cobra.Command {
 				if err != nil {
 					return fmt.Errorf("invalid configuration: %w", err)
 				}
-				if err = p.serve(c.Context(), sources, effective); !errors.Is(err, errJoinsCluster) {
+				if err = p.serve(c.Context(), sources, effective); !errors.Is(err, node.ErrJoinsCluster) {
 					return p.logFailure(c.Context(), effective.Log, err)
 				}
 			}
@@ -114,87 +107,49 @@ func (p *process) newServe() *cobra.Command {
 	return c
 }
 
-// stopTimeout is the maximum time for each step when the server stops.
-const stopTimeout = 15 * time.Second
-
-// serve runs a journald server until ctx ends or one of its parts fails.
-//
-// It listens before it opens the journal, which can take long while a NATS
-// cluster forms. In the meantime a startup handler answers health probes, so
-// that Kubernetes does not restart the process, and holds back other requests.
-func (p *process) serve(
-	ctx context.Context, sources config.Sources, effective *config.Effective,
-) (err error) {
-	level := new(slog.LevelVar)
-	logger := p.newLogger(effective.Log, level)
-	listener, err := new(net.ListenConfig).Listen(ctx, "tcp", effective.Listen)
+// serve runs a journald until ctx ends or one of its parts fails.
+func (p *process) serve(ctx context.Context, sources config.Sources, effective *config.Effective) error {
+	c := node.Config{Settings: effective, Sources: sources, Level: new(slog.LevelVar), Reloads: p.hangups, SealInterval: p.sealInterval}
+	c.Logger = p.newLogger(effective.Log, c.Level)
+	c.Version, c.Revision = versions()
+	c.Ready = func(n *node.Node) { p.printWelcome(ctx, n, effective, c.Logger) }
+	if p.isMain {
+		c.Environment = p.env
+	}
+	n, err := node.Open(ctx, c)
 	if err != nil {
-		return listenError(effective.Listen, err)
-	}
-
-	logWarnings(ctx, logger, effective)
-	n := &node{
-		process:   p,
-		logger:    logger,
-		level:     level,
-		sources:   sources,
-		effective: effective,
-		listener:  listener,
-
-		credentials: map[string]func() error{},
-	}
-	defer func() { err = errors.Join(err, n.close(ctx)) }()
-
-	if err := errors.Join(n.enableTLS(), n.openAuthenticators()); err != nil {
 		return err
 	}
-	n.watchClientTLS()
-	if n.startup, err = server.NewStartup(listener); err != nil {
-		return err
-	}
-	if err := n.open(ctx); err != nil {
-		return err
-	}
-
-	if err := n.startup.HandOver(n.server.Handler()); err != nil {
-		return err
-	}
-	p.printWelcome(ctx, n)
-	return n.run(ctx)
-}
-
-// logWarnings logs the settings that have no effect, or an unexpected one.
-func logWarnings(ctx context.Context, logger *slog.Logger, effective *config.Effective) {
-	for _, problem := range slices.Concat(effective.Refused(), effective.Warnings()) {
-		logger.WarnContext(ctx, "a setting has no effect, or another one than expected",
-			"from", problem.From, "key", problem.Key, "problem", problem.Text)
-	}
+	return n.Wait()
 }
 
 // printWelcome prints the address, and some commands to try. A log in JSON gets
 // only the addresses, as a record.
-func (p *process) printWelcome(ctx context.Context, n *node) {
-	url := "http://" + n.listener.Addr().String()
-	if n.effective.TLS.Cert != "" {
-		url = "https://" + n.listener.Addr().String()
+func (p *process) printWelcome(ctx context.Context, n *node.Node, c *config.Effective, logger *slog.Logger) {
+	url := "http://" + n.Address()
+	if c.TLS.Cert != "" {
+		url = "https://" + n.Address()
 	}
-	natsURL := redact.Servers(n.log.ClientURL())
-	if n.effective.Log.Format == "json" {
-		n.logger.InfoContext(ctx, "listening", "url", url, "nats", natsURL)
+	natsURL := redact.Servers(n.Log.ClientURL())
+	if c.Log.Format == "json" {
+		logger.InfoContext(ctx, "listening", "url", url, "nats", natsURL)
 		return
 	}
 
-	command := n.exampleCommand(url)
-	fmt.Fprintf(p.err, "journald listens on %s, with the journal %s.\n", url, n.location())
+	command, location := exampleCommand(n, c, url), "on other NATS servers"
+	if c.NATS.Embedded {
+		location = "in " + c.Data
+	}
+	fmt.Fprintf(p.err, "journald listens on %s, with the journal %s.\n", url, location)
 	fmt.Fprintln(p.err, "Try this in another terminal:")
 
 	// Records are never deleted, so a journal of real elections gets no examples.
-	if len(n.effective.Groups) == 0 && len(n.effective.Observe.Sources) == 0 {
+	if len(c.Groups) == 0 && len(c.Observe.Sources) == 0 {
 		fmt.Fprintf(p.err, "  %[1]s publish grant demo/web candidate=web-1 session=S1\n"+
 			"  %[1]s publish confirm demo/web candidate=web-1 session=S1 address=http://web-1:8080\n", command)
 	}
 	fmt.Fprintf(p.err, "  %s get leaders\n", command)
-	if tokens := n.effective.Auth.Tokens; tokens != "" {
+	if tokens := c.Auth.Tokens; tokens != "" {
 		fmt.Fprintf(p.err, "For a name in auth.rules, `%s token create NAME --file %s > NAME.token` makes the token.\n",
 			os.Args[0], shellWord(tokens))
 	}
@@ -205,15 +160,15 @@ func (p *process) printWelcome(ctx context.Context, n *node) {
 
 // exampleCommand returns the program with the flags that reach this server at url.
 // The server's own certificate serves as the CA.
-func (n *node) exampleCommand(url string) string {
-	c, command := n.effective, os.Args[0]
-	if n.tls != nil {
-		url = "https://" + addressInCertificate(n.listener.Addr().String(), n.tls.Certificate().Leaf)
+func exampleCommand(n *node.Node, c *config.Effective, url string) string {
+	command, certificate := os.Args[0], n.Certificate()
+	if certificate != nil {
+		url = "https://" + addressInCertificate(n.Address(), certificate.Leaf)
 	}
 	if url != "http://127.0.0.1:8086" {
 		command += " --server " + url
 	}
-	if n.tls != nil {
+	if certificate != nil {
 		command += " --ca-file " + shellWord(c.TLS.Cert)
 	}
 
@@ -246,61 +201,4 @@ func shellWord(path string) string {
 		return path
 	}
 	return "'" + strings.ReplaceAll(path, "'", `'\''`) + "'"
-}
-
-// taskGroup runs goroutines that share their fate. Unlike in an errgroup, the
-// context is canceled as soon as any task returns, even without an error, and
-// the errors of all tasks are reported.
-type taskGroup struct {
-	ctx    context.Context
-	cancel context.CancelCauseFunc
-	tasks  sync.WaitGroup
-	mu     sync.Mutex // guards errs while tasks are running
-	errs   []error
-}
-
-func newTaskGroup(ctx context.Context) *taskGroup {
-	g := &taskGroup{}
-	g.ctx, g.cancel = context.WithCancelCause(ctx)
-	return g
-}
-
-// start runs a task in a new goroutine. Its error is prefixed with failure.
-func (g *taskGroup) start(failure string, run func(context.Context) error) {
-	g.tasks.Go(func() {
-		err := run(g.ctx)
-		if err != nil {
-			g.mu.Lock()
-			g.errs = append(g.errs, fmt.Errorf("%s: %w", failure, err))
-			g.mu.Unlock()
-		}
-		g.cancel(err)
-	})
-}
-
-// stop stops all tasks and returns their errors.
-func (g *taskGroup) stop() error {
-	g.cancel(nil)
-	return g.wait()
-}
-
-// wait waits for all tasks and returns their errors.
-func (g *taskGroup) wait() error {
-	g.tasks.Wait()
-	g.cancel(nil)
-	return errors.Join(g.errs...)
-}
-
-// listenError adds advice to the error of listening on address.
-func listenError(address string, err error) error {
-	const inUseOnWindows = syscall.Errno(10048) // WSAEADDRINUSE
-
-	advice := "--listen sets another address"
-	if errors.Is(err, syscall.EADDRINUSE) || errors.Is(err, inUseOnWindows) {
-		advice = "is another journald running? " + advice
-	}
-	if op, ok := errors.AsType[*net.OpError](err); ok {
-		err = op.Err // without a second copy of the address
-	}
-	return usageError(fmt.Errorf("listen on %s: %w; %s", address, err, advice))
 }

@@ -55,14 +55,16 @@ func TestCommandsOfATeam(t *testing.T) {
 
 	for _, args := range [][]string{
 		{"get", "leaders"}, {"get", "candidates", "shop"}, {"get", "terms", "shop"}, {"get", "events", "shop"}, {"check", "shop"},
-		{"diff", "shop"}, {"describe", "shop/web"}, {"why", "shop/web"}, {"history", "shop/web"},
+		{"diff", "shop"}, {"describe", "shop/web"}, {"why", "shop/web"}, {"history", "shop/web"}, {"replay"}, {"replay", "shop", "-o", "json"},
 	} {
 		r := n.as("roleless", args...)
 		require.Zero(t, r.code, "%v: %s%s", args, r.out, r.err)
 		require.NotContains(t, r.out+r.err, "shop/db", args)
 	}
-	require.Contains(t, n.as("roleless", "replay", "shop/web").err, "the whole group shop")
-	require.Contains(t, n.as("roleless", "replay").err, "shop is left out")
+	own = []string{"replay", "shop/web", "--to", time.Now().Format(time.RFC3339Nano), "--only", "granted,confirmed,gap"}
+	require.Equal(t, n.must(own...), n.as("roleless", own...).out)
+	require.Contains(t, n.as("roleless", "replay").out, "shop/web")
+	require.Contains(t, n.as("roleless", "replay", "--as-scenario", "shop").err, "the whole group shop")
 	ctx, cancel := context.WithCancel(t.Context())
 	var out testenv.LogBuffer
 	ended := make(chan int)

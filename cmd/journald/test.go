@@ -16,6 +16,7 @@ import (
 	"github.com/leadership-journal/journald/cmd/journald/internal/k8sbackend"
 	"github.com/leadership-journal/journald/cmd/journald/internal/zkbackend"
 	"github.com/leadership-journal/journald/config"
+	"github.com/leadership-journal/journald/internal/backends"
 	"github.com/leadership-journal/journald/scenario"
 )
 
@@ -184,7 +185,7 @@ func (t *testCommand) openBackend(
 	case "":
 		return nil, noClose, nil
 	case "k8s":
-		cluster, err := kubernetesConfig(t.kubernetes)
+		cluster, err := backends.KubernetesConfig(t.kubernetes)
 		if err != nil {
 			return nil, nil, usageError(err)
 		}

@@ -132,7 +132,7 @@ func (v *verifyCommand) compareSigner(end *export.Trailer) {
 	// A public key has the form NAME+HASH+BASE64.
 	serverKeyName, _, _ := strings.Cut(end.Key, "+")
 	signerName, _, _ := strings.Cut(v.signer, "+")
-	sameInstance := withoutRandomPart(signerName) == withoutRandomPart(serverKeyName)
+	sameInstance := seal.OriginOf(signerName) == seal.OriginOf(serverKeyName)
 	if sameInstance && v.signer != end.Key {
 		v.violations.add(verify.Violation{
 			Sequence: end.Last,

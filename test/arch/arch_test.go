@@ -15,7 +15,8 @@ func rules() map[string]func(*module) []string {
 	return map[string]func(*module) []string{
 		"nothing is built of what is above it": upward,
 		"every package stands in a layer":      unplaced,
-		"only cmd wires":                       unwired,
+		"internal has an order":                tangled,
+		"few packages wire":                    unwired,
 		"journal, policy and view are pure":    impure,
 	}
 }
@@ -89,16 +90,20 @@ func TestRulesFindWhatBreaksThem(t *testing.T) {
 		},
 		{
 			"adapter to adapter", "adapters/k8s/x.go", `package k8s; import _ "example.org/j/adapters/kv"`, unwired,
-			"adapters/k8s imports adapters/kv: only cmd may import an adapter",
+			"adapters/k8s imports adapters/kv: only cmd, node and backends may import an adapter",
 		},
 		{
 			"a helper to an adapter", "internal/x/x.go", `package x; import _ "example.org/j/adapters/kv/inner"`, unwired,
-			"internal/x imports adapters/kv/inner: only cmd may import an adapter",
+			"internal/x imports adapters/kv/inner: only cmd, node and backends may import an adapter",
 		},
 		{"cmd", "server/x.go", `package server; import _ "example.org/j/cmd/d"`, unwired, "server imports cmd/d: nobody imports cmd"},
 		{
 			"testenv", "server/x.go", `package server; import _ "example.org/j/internal/testenv"`, unwired,
 			"server imports internal/testenv, which is for tests",
+		},
+		{
+			"up in internal", "internal/lib/x/x.go", `package x; import _ "example.org/j/internal/api"`, tangled,
+			"internal/lib/x imports internal/api, which is not below it in the folders of internal",
 		},
 		{"nowhere", "extra/x.go", `package extra`, unplaced, "extra stands in no layer: say in test/arch where it belongs"},
 		{"net", "view/x.go", `package view; import _ "net/http"`, impure, "view/x.go imports net/http, which is no part of a pure package"},

@@ -13,7 +13,7 @@ import (
 // heavy are modules that a service must not link because it uses the SDK. They
 // would add some 10 MB to its binary.
 func heavy() []string {
-	return []string{"github.com/nats-io/nats-server", "k8s.io/client-go", "sigs.k8s.io/controller-runtime"}
+	return []string{"github.com/nats-io/nats-server", "k8s.io/client-go", "sigs.k8s.io/controller-runtime", "github.com/coreos/go-oidc"}
 }
 
 // heavyDeps returns the packages of heavy modules that some packages link.
@@ -30,5 +30,5 @@ func heavyDeps(t *testing.T, packages ...string) []string {
 
 func TestSDKLinksNoServer(t *testing.T) {
 	require.NotEmpty(t, heavyDeps(t, "./journal/stream"), "the embedded server is found where it is")
-	require.Empty(t, heavyDeps(t, "./candidate", "./client", "./agent", "./health", "./journal/natslog"))
+	require.Empty(t, heavyDeps(t, "./candidate", "./client", "./agent", "./health", "./journal/natslog", "./server"))
 }

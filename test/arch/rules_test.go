@@ -25,7 +25,7 @@ func layers() [][]string {
 		{"replay"},
 		{"adapters/k8s", "adapters/kv", "adapters/zk", "client", "health", "scenario", "server", "config"},
 		{"candidate"},
-		{"agent"},
+		{"agent", "internal/node"},
 		{"cmd", "test/chaos/cmd"},
 	}
 }
@@ -76,17 +76,41 @@ func unplaced(m *module) (faults []string) {
 	return faults
 }
 
-// unwired are imports that only some may have: of adapters only cmd, of cmd nobody, of internal/testenv only tests.
+// unwired are imports that only some may have: of adapters only those that wire, of cmd nobody, of internal/testenv only tests.
 func unwired(m *module) (faults []string) {
 	for _, dir := range m.dirs() {
 		for _, to := range m.imports(dir) {
 			switch {
-			case under(to, "adapters") && !under(dir, "cmd") && !sameAdapter(dir, to):
-				faults = append(faults, fmt.Sprintf("%s imports %s: only cmd may import an adapter", dir, to))
+			case under(to, "adapters") && !wires(dir) && !sameAdapter(dir, to):
+				faults = append(faults, fmt.Sprintf("%s imports %s: only cmd, node and backends may import an adapter", dir, to))
 			case under(to, "cmd") && !under(dir, "cmd"):
 				faults = append(faults, fmt.Sprintf("%s imports %s: nobody imports cmd", dir, to))
 			case under(to, "internal/testenv") && !under(dir, "internal/testenv"):
 				faults = append(faults, fmt.Sprintf("%s imports %s, which is for tests", dir, to))
+			}
+		}
+	}
+	return faults
+}
+
+func wires(dir string) bool {
+	return under(dir, "cmd") || under(dir, "internal/node") || under(dir, "internal/backends")
+}
+
+// folders are the entries of internal from the bottom up. Each imports only those before it.
+func folders() []string {
+	return []string{"lib", "wire", "api", "access", "nats", "observer", "sim", "history", "service", "metrics", "backends", "node", "testenv"}
+}
+
+// tangled are the imports between the folders of internal that point up, and folders that are not on the map.
+func tangled(m *module) (faults []string) {
+	height := func(dir string) int {
+		return slices.IndexFunc(folders(), func(folder string) bool { return under(dir, "internal/"+folder) })
+	}
+	for _, dir := range m.dirs() {
+		for _, to := range m.imports(dir) {
+			if under(dir, "internal") && under(to, "internal") && (height(dir) < 0 || height(to) < 0 || height(to) > height(dir)) {
+				faults = append(faults, dir+" imports "+to+", which is not below it in the folders of internal")
 			}
 		}
 	}

@@ -22,6 +22,8 @@ import (
 	"k8s.io/client-go/rest"
 
 	"github.com/leadership-journal/journald/adapters/k8s"
+	"github.com/leadership-journal/journald/config"
+	"github.com/leadership-journal/journald/internal/node"
 	"github.com/leadership-journal/journald/internal/testenv"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/journal/stream"
@@ -177,22 +179,16 @@ var logger = slog.New(slog.DiscardHandler)
 
 func newJournaldPipeline(b *testing.B, connect projector.Connect, target journal.Target, await func(n int)) *journaldPipeline {
 	b.Helper()
-	x := &journaldPipeline{log: openLog(b), await: await}
-	run, err := projector.New(projector.Config{
-		Instance: "bench",
-		Log:      x.log,
-		Lease:    x.log.NewLease(2 * time.Second),
-		Connect:  connect,
-		Logger:   logger,
-		Settings: projector.Settings{Defaults: policy.Default(), Groups: map[string]projector.Group{
-			"g": {Policy: policy.Default(), Targets: []journal.Target{target}},
-		}},
+	settings := node.Local("bench", b.TempDir(), 256<<20)
+	settings.Groups = []config.Group{{Name: "g", Policy: policy.Default(), Targets: []journal.Target{target}}}
+	n, err := node.Open(b.Context(), node.Config{
+		Settings: settings, Logger: logger,
+		// The baseline writes no bucket of leaders either.
+		AdjustProjector: func(_ *node.Node, c *projector.Config) { c.Connect, c.Leaders, c.ScanLeaders = connect, nil, nil },
 	})
 	require.NoError(b, err)
-	ctx, cancel := context.WithCancel(b.Context())
-	done := make(chan error, 1)
-	go func() { done <- run.Run(ctx) }()
-	b.Cleanup(func() { cancel(); require.NoError(b, <-done) })
+	b.Cleanup(func() { require.NoError(b, n.Close()) })
+	x := &journaldPipeline{log: n.Log, await: await}
 	_, err = x.log.Append(b.Context(), event(&journal.Grant{Candidate: "jm-1", Session: session}))
 	require.NoError(b, err)
 	return x

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 )
 
 // PeerConfig returns a mutual TLS configuration for the connections between the
@@ -31,9 +32,35 @@ func (s *Server) PeerConfig(hosts []string) *tls.Config {
 		ClientAuth:         tls.RequireAnyClientCert,
 		InsecureSkipVerify: true,
 		VerifyConnection: func(state tls.ConnectionState) error {
-			return verifyPeer(state.PeerCertificates, s.file.Get().pool, hosts)
+			m := s.file.Get()
+			err := verifyPeer(state.PeerCertificates, m.pool, hosts)
+			if err == nil {
+				s.peers.Store(string(state.PeerCertificates[0].Raw), admission{state.PeerCertificates, time.Now()})
+			}
+			return err
 		},
 	}
+}
+
+// admission is the chain with which a peer has connected, and the time of that.
+type admission struct {
+	chain []*x509.Certificate
+	at    time.Time
+}
+
+// HasDroppedAPeer reports whether the authority of a peer has left ClientCA since
+// the last call. The peer may still be connected. A certificate that has merely
+// expired does not count, so that a missed renewal takes no cluster down.
+func (s *Server) HasDroppedAPeer() (has bool) {
+	roots := s.file.Get().pool
+	s.peers.Range(func(key, value any) bool {
+		if a, _ := value.(admission); verifyChainAt(a.chain, roots, x509.ExtKeyUsageServerAuth, a.at) != nil {
+			s.peers.Delete(key)
+			has = true
+		}
+		return true
+	})
+	return has
 }
 
 func verifyPeer(chain []*x509.Certificate, roots *x509.CertPool, hosts []string) error {
@@ -53,11 +80,16 @@ func verifyPeer(chain []*x509.Certificate, roots *x509.CertPool, hosts []string)
 // roots and permits usage. It does not check the host name. Nil roots are an
 // error; they do not stand for the system's CAs.
 func verifyChain(chain []*x509.Certificate, roots *x509.CertPool, usage x509.ExtKeyUsage) error {
+	return verifyChainAt(chain, roots, usage, time.Now())
+}
+
+func verifyChainAt(chain []*x509.Certificate, roots *x509.CertPool, usage x509.ExtKeyUsage, at time.Time) error {
 	if len(chain) == 0 || roots == nil {
 		return errors.New("the certificate or its CA is missing")
 	}
 
 	opts := x509.VerifyOptions{
+		CurrentTime:   at,
 		Roots:         roots,
 		Intermediates: x509.NewCertPool(),
 		KeyUsages:     []x509.ExtKeyUsage{usage},

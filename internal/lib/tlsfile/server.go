@@ -5,6 +5,7 @@ import (
 	"crypto/x509"
 	"log/slog"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/leadership-journal/journald/internal/lib/reread"
@@ -19,11 +20,14 @@ type ServerFiles struct {
 
 // Server has the present content of [ServerFiles]. If a file can't be read
 // again, its content from before stays in use.
-type Server struct{ file *reread.File[*material] }
+type Server struct {
+	file  *reread.File[*material]
+	peers sync.Map // of each admitted peer's certificate: an admission
+}
 
 // Open reads the files.
 func (f ServerFiles) Open(logger *slog.Logger) (*Server, error) {
-	s := &Server{Files{CA: f.ClientCA, Certificate: f.Certificate, Key: f.Key}.watch(logger)}
+	s := &Server{file: Files{CA: f.ClientCA, Certificate: f.Certificate, Key: f.Key}.watch(logger)}
 	return s, s.Err()
 }
 

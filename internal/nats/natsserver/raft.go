@@ -89,6 +89,15 @@ func (s *Server) StepDown(group string) {
 //go:linkname lookupRaftNode github.com/nats-io/nats-server/v2/server.(*Server).lookupRaftNode
 func lookupRaftNode(s *server.Server, group string) server.RaftNode
 
+// ReconnectRoutes closes the connections to the other servers of the cluster.
+// They are made again within two seconds, each with a new handshake.
+func (s *Server) ReconnectRoutes() { removeAllRoutesExcept(s.server, "") }
+
+// nats-server exports no way to close a route; see lookupRaftNode.
+//
+//go:linkname removeAllRoutesExcept github.com/nats-io/nats-server/v2/server.(*Server).removeAllRoutesExcept
+func removeAllRoutesExcept(s *server.Server, remoteID string)
+
 // CopiesError returns nil if this server has all that it was assigned: the list
 // of streams, and its replicas with a leader each.
 func (s *Server) CopiesError() error {

@@ -39,7 +39,7 @@ func requireNarrow(t *testing.T, text string) {
 func TestOutcomeIsChecked(t *testing.T) {
 	r, err := startJournal(t.Context(), policy.Default())
 	require.NoError(t, err)
-	defer func() { require.NoError(t, r.close(t.Context())) }()
+	defer func() { require.NoError(t, r.close()) }()
 	f := &flinkIncident{stepPrinter{out: t.Output()}, r, newFlinkDriver(false), newFlinkDriver(false)}
 	require.NoError(t, f.winLock(t.Context()))
 	require.ErrorIs(t, f.winLockAgain(t.Context()), ErrOutcome)
@@ -49,14 +49,14 @@ func TestOutcomeIsChecked(t *testing.T) {
 func TestWaitBesideAWriter(t *testing.T) {
 	r, err := startJournal(t.Context(), policy.Default())
 	require.NoError(t, err)
-	defer func() { require.NoError(t, r.close(t.Context())) }()
+	defer func() { require.NoError(t, r.close()) }()
 
 	const rounds = 100_000
 	var writer sync.WaitGroup
 	defer writer.Wait()
 	writer.Go(func() {
 		for range rounds {
-			r.projector.Tap(func(*journal.Record, view.Result) {})
+			r.Projector.Tap(func(*journal.Record, view.Result) {})
 		}
 	})
 	for range rounds {

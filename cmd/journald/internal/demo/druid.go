@@ -61,7 +61,7 @@ func Druid(ctx context.Context, out io.Writer) (err error) {
 	if err != nil {
 		return err
 	}
-	defer func() { err = errors.Join(err, r.close(ctx)) }()
+	defer func() { err = errors.Join(err, r.close()) }()
 
 	d := &druidIncident{
 		stepPrinter:      stepPrinter{out: out},

@@ -34,7 +34,7 @@ func Failover(ctx context.Context, out io.Writer, command []string) (err error) 
 	if err != nil {
 		return err
 	}
-	defer func() { err = errors.Join(err, r.close(ctx)) }()
+	defer func() { err = errors.Join(err, r.close()) }()
 
 	f := &failover{stepPrinter: stepPrinter{out: out}, journal: r, reports: make(chan report)}
 	// On return, cancel kills the workers, and then Wait reaps them.
@@ -107,7 +107,7 @@ func (f *failover) run(ctx context.Context, command []string) error {
 
 // start starts a worker, which is killed when ctx ends.
 func (f *failover) start(ctx context.Context, command []string, name string) error {
-	args := slices.Concat(command[1:], []string{f.journal.log.ClientURL(), name})
+	args := slices.Concat(command[1:], []string{f.journal.Log.ClientURL(), name})
 	w := &worker{name: name, cmd: exec.CommandContext(ctx, command[0], args...)}
 	var stderr strings.Builder
 	w.cmd.Stderr = &stderr

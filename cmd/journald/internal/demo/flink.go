@@ -77,7 +77,7 @@ func Flink(ctx context.Context, out io.Writer) (err error) {
 	if err != nil {
 		return err
 	}
-	defer func() { err = errors.Join(err, r.close(ctx)) }()
+	defer func() { err = errors.Join(err, r.close()) }()
 
 	f := &flinkIncident{
 		stepPrinter:   stepPrinter{out: out},

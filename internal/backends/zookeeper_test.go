@@ -1,4 +1,4 @@
-package main
+package backends
 
 import (
 	"log/slog"
@@ -30,23 +30,26 @@ func TestZooKeeperCredentials(t *testing.T) {
 	o, err := zookeeperOptions(z, slog.New(slog.DiscardHandler))
 	require.NoError(t, err)
 	require.Equal(t, "journald:hunter2", o.Digest)
+
+	_, err = zookeeperOptions(&config.ZooKeeper{ACL: config.DigestACL, Credentials: "bob:Secret1"}, nil)
+	require.ErrorContains(t, err, "zookeeper.credentials: open ***:", "the credentials stand in place of their file")
 }
 
 // Targets share one client. Invalid targets are refused with a reason.
 func TestTargetsShareClient(t *testing.T) {
-	c := &targetConnector{ctx: t.Context(), zookeeper: config.Default().ZooKeeper, logger: slog.New(slog.DiscardHandler)}
-	defer c.close()
+	c := NewTargets(t.Context(), new(config.Default()), slog.New(slog.DiscardHandler))
+	defer c.Close()
 	spec := journal.Target{Name: "zk", Kind: zk.Kind, Layout: zk.Latch, Path: "/leaders/{component}"}
-	_, err := c.connect("a", spec)
+	_, err := c.Connect("a", spec)
 	require.NoError(t, err)
-	first := c.zk
-	_, err = c.connect("b", spec)
+	first := c.clients["zookeeper"]
+	_, err = c.Connect("b", spec)
 	require.NoError(t, err)
-	require.Same(t, first, c.zk)
+	require.Same(t, first, c.clients["zookeeper"])
 	spec.Layout = "yaml"
-	_, err = c.connect("b", spec)
+	_, err = c.Connect("b", spec)
 	require.ErrorContains(t, err, `layout "yaml" is none of`)
 	spec.Kind = "zookeeper"
-	_, err = c.connect("b", spec)
+	_, err = c.Connect("b", spec)
 	require.ErrorContains(t, err, `unknown kind "zookeeper"; this version has k8s/configmap, k8s/lease, k8s/election, zk`)
 }

@@ -1,4 +1,4 @@
-package main
+package backends
 
 import (
 	"encoding/base64"
@@ -30,7 +30,7 @@ users: [{name: u, user: {auth-provider: {name: oidc, config: {client-id: c, idp-
 contexts: [{name: c, context: {cluster: c, user: u}}]
 current-context: c`, server.URL, token), 0o600))
 
-	cluster, err := kubernetesConfig(config.Kubernetes{Kubeconfig: file})
+	cluster, err := KubernetesConfig(config.Kubernetes{Kubeconfig: file})
 	require.NoError(t, err)
 	client, err := rest.HTTPClientFor(cluster)
 	require.NoError(t, err)

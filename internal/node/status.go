@@ -1,4 +1,4 @@
-package main
+package node
 
 import (
 	"github.com/leadership-journal/journald/internal/service/status"
@@ -7,12 +7,11 @@ import (
 )
 
 // newStatusSampler returns the source of `journald status`. cluster may be nil.
-func (n *node) newStatusSampler(cluster server.Cluster) *status.Sampler {
-	version, _ := versions()
+func (n *Node) newStatusSampler(cluster server.Cluster) *status.Sampler {
 	options := status.Options{
-		JetStream: n.log.JetStream(),
+		JetStream: n.Log.JetStream(),
 		Instance:  n.effective.Instance,
-		Version:   version,
+		Version:   n.config.Version,
 		Replicas:  n.effective.NATS.Replicas,
 		Progress:  n.progress,
 		Grace:     status.DefaultGrace,
@@ -28,9 +27,9 @@ func (n *node) newStatusSampler(cluster server.Cluster) *status.Sampler {
 	return status.New(options)
 }
 
-func (n *node) progress() status.Progress {
-	s := n.projector.Status()
+func (n *Node) progress() status.Progress {
+	s := n.Projector.Status()
 	p := status.Progress{Active: s.Active, Applied: s.Applied, Epoch: s.Epoch}
-	n.projector.Read(func(v *view.View) { _, p.Acting = v.Projector() })
+	n.Projector.Read(func(v *view.View) { _, p.Acting = v.Projector() })
 	return p
 }

@@ -1,4 +1,4 @@
-package main
+package node
 
 import (
 	"cmp"
@@ -18,6 +18,7 @@ import (
 	"github.com/leadership-journal/journald/internal/access/jwtauth"
 	"github.com/leadership-journal/journald/internal/access/keyfile"
 	"github.com/leadership-journal/journald/internal/api"
+	"github.com/leadership-journal/journald/internal/backends"
 	"github.com/leadership-journal/journald/internal/lib/reread"
 	"github.com/leadership-journal/journald/internal/lib/tlsfile"
 	"github.com/leadership-journal/journald/internal/nats/sessionkey"
@@ -26,7 +27,7 @@ import (
 
 // enableTLS wraps the listener of the HTTP API in TLS. It does nothing if no
 // certificate is configured.
-func (n *node) enableTLS() error {
+func (n *Node) enableTLS() error {
 	if err := n.openTLS(); err != nil || n.tls == nil {
 		return err
 	}
@@ -35,7 +36,7 @@ func (n *node) enableTLS() error {
 }
 
 // openTLS sets n.tls, if a certificate is configured and it is not set yet.
-func (n *node) openTLS() (err error) {
+func (n *Node) openTLS() (err error) {
 	settings := &n.effective.TLS
 	if settings.Cert == "" || n.tls != nil {
 		return nil
@@ -47,7 +48,7 @@ func (n *node) openTLS() (err error) {
 		ClientCA:    settings.ClientCA,
 	}
 	if n.tls, err = files.Open(n.logger); err != nil {
-		return usageError(fmt.Errorf("tls: %w", err))
+		return misconfigured(fmt.Errorf("tls: %w", err))
 	}
 	n.credentials["tls"] = n.tls.Err
 	return nil
@@ -55,7 +56,7 @@ func (n *node) openTLS() (err error) {
 
 // watchClientTLS adds the files with which journald connects to others to
 // n.credentials.
-func (n *node) watchClientTLS() {
+func (n *Node) watchClientTLS() {
 	c := n.effective
 	for key, t := range map[string]config.TLS{
 		"nats.tls":            c.NATS.TLS,
@@ -71,7 +72,7 @@ func (n *node) watchClientTLS() {
 }
 
 // checkCredentials returns an error if a file with credentials can't be read.
-func (n *node) checkCredentials() error {
+func (n *Node) checkCredentials() error {
 	var errs []error
 	for _, key := range slices.Sorted(maps.Keys(n.credentials)) {
 		if err := n.credentials[key](); err != nil {
@@ -91,17 +92,18 @@ func (n *node) checkCredentials() error {
 //
 // The order matters. A request is offered to the authenticators in turn, and
 // the first one that recognizes its credentials accepts or rejects it.
-func (n *node) openAuthenticators() error {
+func (n *Node) openAuthenticators() error {
 	if !n.effective.HasIdentities() {
 		return nil
 	}
+	n.authenticators = slices.Clone(n.config.Authenticators)
 	if n.effective.TLS.ClientCA != "" {
 		n.authenticators = append(n.authenticators, access.Certificates{Verify: n.tls.VerifyClient})
 	}
 	if path := n.effective.Auth.Tokens; path != "" {
 		tokens, err := access.OpenTokens(path, n.logger)
 		if err != nil {
-			return usageError(fmt.Errorf("auth.tokens: %w", err))
+			return misconfigured(fmt.Errorf("auth.tokens: %w", err))
 		}
 		n.authenticators = append(n.authenticators, tokens)
 		n.credentials["auth.tokens"] = tokens.Err
@@ -112,7 +114,7 @@ func (n *node) openAuthenticators() error {
 	if c := &n.effective.Auth.OIDC; c.Issuer != "" {
 		provider, err := n.openOIDC(c)
 		if err != nil {
-			return usageError(fmt.Errorf("auth.oidc: %w", err))
+			return misconfigured(fmt.Errorf("auth.oidc: %w", err))
 		}
 		n.authenticators = append(n.authenticators, provider)
 	}
@@ -120,7 +122,7 @@ func (n *node) openAuthenticators() error {
 	if n.effective.Auth.Kubernetes.Audience != "" {
 		accounts, err := openServiceAccounts(n.effective, n.logger)
 		if err != nil {
-			return usageError(fmt.Errorf("auth.kubernetes: %w", err))
+			return misconfigured(fmt.Errorf("auth.kubernetes: %w", err))
 		}
 		n.authenticators = append(n.authenticators, accounts)
 	}
@@ -129,7 +131,7 @@ func (n *node) openAuthenticators() error {
 }
 
 // openOIDC returns the authenticator for tokens of an OpenID Connect provider.
-func (n *node) openOIDC(c *config.OIDCAuth) (*jwtauth.OIDC, error) {
+func (n *Node) openOIDC(c *config.OIDCAuth) (*jwtauth.OIDC, error) {
 	tlsConfig, err := tlsfile.Files{CA: c.CA}.Load()
 	if err != nil {
 		return nil, err
@@ -169,7 +171,7 @@ func (n *node) openOIDC(c *config.OIDCAuth) (*jwtauth.OIDC, error) {
 // tokens. Depending on auth.kubernetes.verify, it checks their signatures
 // against the cluster's public keys, or asks the API server to review them.
 func openServiceAccounts(c *config.Effective, logger *slog.Logger) (access.Authenticator, error) {
-	cluster, err := kubernetesConfig(c.Kubernetes)
+	cluster, err := backends.KubernetesConfig(c.Kubernetes)
 	if err != nil {
 		return nil, err
 	}
@@ -197,7 +199,7 @@ func openServiceAccounts(c *config.Effective, logger *slog.Logger) (access.Authe
 // setRules atomically replaces the access rules and limits with those of c. It
 // is called at startup and on each reload. The authenticators are kept, so
 // enabling another kind of credentials requires a restart.
-func (n *node) setRules(c *config.Effective) {
+func (n *Node) setRules(c *config.Effective) {
 	if len(n.authenticators) > 0 {
 		n.access.Store(&access.Control{
 			Authenticators: n.authenticators,

@@ -1,14 +1,14 @@
-package main
+package backends
 
 import (
-	"context"
+	"crypto/tls"
 	"errors"
 	"fmt"
 	"log/slog"
 	"strings"
 
-	"github.com/leadership-journal/journald/adapters/zk"
 	"github.com/leadership-journal/journald/config"
+	"github.com/leadership-journal/journald/internal/lib/tlsfile"
 	"github.com/leadership-journal/journald/internal/lib/utf8text"
 	"github.com/leadership-journal/journald/internal/observer/consul"
 	"github.com/leadership-journal/journald/internal/observer/etcd"
@@ -17,21 +17,6 @@ import (
 	"github.com/leadership-journal/journald/internal/observer/zookeeper"
 	"github.com/leadership-journal/journald/projector"
 )
-
-// observedStores returns the systems that hold elections in a key-value store,
-// where journald can watch and record them.
-//
-// Each system has two functions. check validates the settings without reading
-// files or using the network, so that a configuration can be validated on any
-// machine. open also loads the credentials and certificates.
-func observedStores() []observedSystem {
-	return []observedSystem{
-		{name: "etcd", check: checkObservedEtcd, open: observeEtcd},
-		{name: "consul", check: checkObservedConsul, open: observeConsul},
-		{name: "zookeeper", check: checkObservedZooKeeper, open: observeZooKeeper},
-		{name: "patroni", check: checkObservedPatroni, open: observePatroni},
-	}
-}
 
 func checkObservedEtcd(o *config.Observe) error {
 	if o.Etcd.Prefix == "" {
@@ -62,32 +47,6 @@ func observeConsul(c *config.Config, logger *slog.Logger) (projector.Observer, e
 		return nil, err
 	}
 	return consul.NewSource(options, o.Prefix, o.Group, logger)
-}
-
-func checkObservedZooKeeper(o *config.Observe) error {
-	if !strings.HasPrefix(o.ZooKeeper.Path, "/") {
-		return fmt.Errorf("path %q does not begin with /: journald finds the elections below it",
-			o.ZooKeeper.Path)
-	}
-	return nil
-}
-
-func observeZooKeeper(c *config.Config, logger *slog.Logger) (projector.Observer, error) {
-	return zookeeper.NewSource(zookeeperConnector(c, logger), c.Observe.ZooKeeper.Path,
-		c.Observe.ZooKeeper.Group, logger), nil
-}
-
-// zookeeperConnector returns a function that connects to the configured servers.
-func zookeeperConnector(
-	c *config.Config, logger *slog.Logger,
-) func(context.Context) (zookeeper.Client, error) {
-	return func(ctx context.Context) (zookeeper.Client, error) {
-		options, err := zookeeperOptions(&c.ZooKeeper, logger)
-		if err != nil {
-			return nil, err
-		}
-		return zk.NewClient(ctx, options)
-	}
 }
 
 // patroniStoreSettings returns the connection settings of Patroni's store.
@@ -199,4 +158,14 @@ func readCredentials(path string) (string, error) {
 		return "", fmt.Errorf("credentials: %s must have one line", path)
 	}
 	return line, nil
+}
+
+// loadTLS loads the TLS configuration of a client from its files. Without files
+// it is nil.
+func loadTLS(c *config.TLS) (*tls.Config, error) {
+	out, err := tlsfile.Files{CA: c.CA, Certificate: c.Cert, Key: c.Key}.Load()
+	if err != nil {
+		return nil, fmt.Errorf("tls: %w", err)
+	}
+	return out, nil
 }

@@ -1,4 +1,4 @@
-package main
+package node
 
 import (
 	"bytes"
@@ -15,20 +15,20 @@ import (
 	"github.com/leadership-journal/journald/internal/nats/natsserver"
 )
 
-// errJoinsCluster makes serve start again, with the new configuration.
-var errJoinsCluster = errors.New("the configuration has a cluster now")
+// ErrJoinsCluster ends a node that has to be opened again, with the new configuration.
+var ErrJoinsCluster = errors.New("the configuration has a cluster now")
 
 // clusterPollInterval is how often a single instance looks for a cluster.
 const clusterPollInterval = 2 * time.Second
 
-// awaitCluster returns errJoinsCluster once the configuration file of a single
+// awaitCluster returns ErrJoinsCluster once the configuration file of a single
 // instance has a cluster, and the other members are running.
 //
 // A StatefulSet that grows from one pod to three replaces the first pod last,
 // when the new ones are ready. They in turn wait for its journal. So the first
 // one has to join by itself, from the ConfigMap that changes under it.
-func (n *node) awaitCluster(ctx context.Context) error {
-	if _, isSingle := n.log.Server().(*natsserver.Server); !isSingle || !isRegularFile(n.sources.File) {
+func (n *Node) awaitCluster(ctx context.Context) error {
+	if _, isSingle := n.Log.Server().(*natsserver.Server); !isSingle || !isRegularFile(n.config.Sources.File) {
 		<-ctx.Done()
 		return nil
 	}
@@ -37,13 +37,13 @@ func (n *node) awaitCluster(ctx context.Context) error {
 	var parsed []byte
 	var next *config.Effective
 	for sleep.For(ctx, clusterPollInterval) {
-		if text, err := utf8text.ReadFile(n.sources.File); err == nil && !bytes.Equal(text, parsed) {
+		if text, err := utf8text.ReadFile(n.config.Sources.File); err == nil && !bytes.Equal(text, parsed) {
 			parsed = text
-			next, _ = config.Load(n.sources)
+			next, _ = config.Load(n.config.Sources)
 		}
 		if next != nil && next.NATS.Cluster.Name != "" && countListening(ctx, next.NATS.Cluster.Routes) >= max(next.NATS.Replicas-1, 1) {
 			n.logger.InfoContext(ctx, "restarting as a member of the cluster in the configuration", "cluster", next.NATS.Cluster.Name)
-			return errJoinsCluster
+			return ErrJoinsCluster
 		}
 	}
 	return nil

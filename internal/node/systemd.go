@@ -1,4 +1,4 @@
-package main
+package node
 
 import (
 	"context"
@@ -15,8 +15,8 @@ import (
 // the watchdog expires and systemd restarts the server.
 //
 // The result is always nil: a failed notification is only logged.
-func (n *node) notifySystemd(ctx context.Context) error {
-	lastProgress := func() time.Time { return n.projector.Status().Ticked }
-	sdnotify.FromEnvironment(n.env, n.logger).Run(ctx, lastProgress)
+func (n *Node) notifySystemd(ctx context.Context) error {
+	lastProgress := func() time.Time { return n.Projector.Status().Ticked }
+	sdnotify.FromEnvironment(n.config.Environment, n.logger).Run(ctx, lastProgress)
 	return nil
 }

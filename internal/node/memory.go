@@ -1,4 +1,4 @@
-package main
+package node
 
 import (
 	"context"
@@ -25,13 +25,17 @@ const (
 // NATS keeps blocks of the journal and the buffers of large messages until up to
 // three collections have passed without their use. They count as live, which
 // delays the next collection, and so more of them pile up.
-func (p *process) limitMemory(ctx context.Context, least uint64) error {
-	if !p.isMain || p.env("GOMEMLIMIT") != "" || p.env("GOGC") != "" {
+func (n *Node) limitMemory(ctx context.Context) error {
+	if n.config.Environment("GOMEMLIMIT") != "" || n.config.Environment("GOGC") != "" {
 		<-ctx.Done()
 		return nil
 	}
 	defer debug.SetMemoryLimit(math.MaxInt64)
 
+	least := uint64(looseMemoryLimit)
+	if len(n.config.Settings.Auth.Limits) > 0 {
+		least = tightMemoryLimit
+	}
 	var needed uint64 // the live heap when it was last rid of those buffers
 	for {
 		live, besideHeap := measureMemory()

@@ -1,4 +1,4 @@
-package main
+package node
 
 import (
 	"context"
@@ -18,16 +18,16 @@ const snapshotTimeout = 30 * time.Second
 //
 // Snapshots merely speed up the start. If none can be read, openArchive returns
 // nil and no error, and the same state is rebuilt from the first record.
-func (n *node) openArchive(ctx context.Context, replicas int) (snapshot *view.View, err error) {
-	info, err := n.log.Info(ctx)
+func (n *Node) openArchive(ctx context.Context, replicas int) (snapshot *view.View, err error) {
+	info, err := n.Log.Info(ctx)
 	if err != nil {
-		return nil, unreachableError(fmt.Errorf("read the journal: %w", err))
+		return nil, unreachable(fmt.Errorf("read the journal: %w", err))
 	}
 
 	// Snapshots may use a fixed fraction of the journal's size limit.
 	maxBytes := max(int64(info.MaxBytes)/storesize.SnapshotShare, 1) //nolint:gosec // was an int64
-	n.archive, err = archive.New(n.log.JetStream(), archive.Options{
-		Records:  n.log,
+	n.Archive, err = archive.New(n.Log.JetStream(), archive.Options{
+		Records:  n.Log,
 		Replicas: replicas,
 		Logger:   n.logger,
 		MaxBytes: maxBytes,
@@ -40,7 +40,7 @@ func (n *node) openArchive(ctx context.Context, replicas int) (snapshot *view.Vi
 	defer cancel()
 
 	anySnapshot := func(archive.Snapshot) bool { return true }
-	snapshot, err = n.archive.View(ctx, anySnapshot)
+	snapshot, err = n.Archive.View(ctx, anySnapshot)
 	if err != nil {
 		n.logger.ErrorContext(ctx, "no snapshot is readable, reading the whole journal", "error", err)
 		return nil, nil
@@ -53,13 +53,13 @@ func (n *node) openArchive(ctx context.Context, replicas int) (snapshot *view.Vi
 
 // newKeeper returns the background task that stores snapshots and signed
 // checkpoints. Of the instances that share a journal, the active one does this.
-func (n *node) newKeeper() (*archive.Keeper, error) {
+func (n *Node) newKeeper() (*archive.Keeper, error) {
 	return archive.NewKeeper(archive.KeeperOptions{
-		Store:  n.archive,
-		Log:    n.log,
+		Store:  n.Archive,
+		Log:    n.Log,
 		Sealer: n.seals.sealer,
 		Logger: n.logger,
-		Active: func() bool { return n.projector.Status().Active },
-		Newest: func() bool { return n.projector.Status().Newest },
+		Active: func() bool { return n.Projector.Status().Active },
+		Newest: func() bool { return n.Projector.Status().Newest },
 	})
 }

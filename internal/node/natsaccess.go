@@ -1,14 +1,17 @@
-package main
+package node
 
 import (
 	"context"
 	"fmt"
 	"net/url"
+	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/leadership-journal/journald/internal/lib/redact"
+	"github.com/leadership-journal/journald/internal/lib/sleep"
 	"github.com/leadership-journal/journald/internal/lib/tlsfile"
+	"github.com/leadership-journal/journald/internal/nats/cluster"
 	"github.com/leadership-journal/journald/internal/nats/natsgateway"
 	"github.com/leadership-journal/journald/internal/nats/natsserver"
 	"github.com/leadership-journal/journald/journal/stream"
@@ -17,7 +20,7 @@ import (
 // secureEmbedded configures TLS and authentication for the embedded NATS
 // server. Its client port is a second way into the journal, so it gets the same
 // certificate and access rules as the HTTP API.
-func (n *node) secureEmbedded(e *stream.Embedded) error {
+func (n *Node) secureEmbedded(e *stream.Embedded) error {
 	c := n.effective
 	acceptsClients := e.Listen != ""
 	if acceptsClients && c.TLS.Cert != "" {
@@ -41,30 +44,43 @@ func (n *node) secureEmbedded(e *stream.Embedded) error {
 	for _, route := range e.Cluster.Routes {
 		u, err := url.Parse(route)
 		if err != nil {
-			return usageError(fmt.Errorf("nats.cluster.routes: %w", redact.Error(err)))
+			return misconfigured(fmt.Errorf("nats.cluster.routes: %w", redact.Error(err)))
 		}
 		peerHosts = append(peerHosts, u.Hostname())
 	}
 
 	files, err := tlsfile.ServerFiles{Certificate: c.TLS.Cert, Key: c.TLS.Key, ClientCA: c.NATS.Cluster.CA}.Open(n.logger)
 	if err != nil {
-		return usageError(fmt.Errorf("nats.cluster.ca: %w", err))
+		return misconfigured(fmt.Errorf("nats.cluster.ca: %w", err))
 	}
 	n.credentials["nats.cluster.ca"] = files.Err
-	e.Cluster.TLS = files.PeerConfig(peerHosts)
+	e.Cluster.TLS, n.peerTLS = files.PeerConfig(peerHosts), files
+	return nil
+}
+
+// expelPeers ends the access of a member when its authority is removed.
+func (n *Node) expelPeers(ctx context.Context) error {
+	member, _ := n.Log.Server().(*cluster.Member)
+	for sleep.For(ctx, time.Second) {
+		if n.peerTLS.HasDroppedAPeer() {
+			n.logger.InfoContext(ctx, "an authority has left nats.cluster.ca, so all members connect again")
+			member.ReconnectRoutes()
+		}
+	}
 	return nil
 }
 
 // startGateway starts the gateway that hands the requests of authenticated NATS
-// clients to the API server, so that the access rules apply to them. The
+// clients to the service, so that the access rules apply to them. The
 // clients are authenticated either by the embedded NATS server or by external
 // ones. Without authentication only released clients of the embedded server need it.
-func (n *node) startGateway(ctx context.Context, registry *prometheus.Registry) (err error) {
+func (n *Node) startGateway(ctx context.Context, registry *prometheus.Registry) (err error) {
 	options := natsgateway.Options{
-		Conn:   n.log.JetStream().Conn(),
-		API:    n.server,
-		Access: n.access.Load,
-		Logger: n.logger,
+		Conn:    n.Log.JetStream().Conn(),
+		Service: n.Server.Service(),
+		API:     n.Server.Handler(),
+		Access:  n.access.Load,
+		Logger:  n.logger,
 	}
 	switch {
 	case n.natsClients != nil:
@@ -77,17 +93,17 @@ func (n *node) startGateway(ctx context.Context, registry *prometheus.Registry) 
 	}
 
 	if n.gateway, err = natsgateway.Start(ctx, options); err != nil {
-		return unreachableError(err)
+		return unreachable(err)
 	}
 	return nil
 }
 
 // redirect returns the value for [projector.Config.Redirect]. With external servers journald can't
 // know that every client may reach it, and leaders there outlast all of its instances.
-func (n *node) redirect() func(context.Context) error {
+func (n *Node) redirect() func(context.Context) error {
 	switch {
 	case n.effective.NATS.Embedded:
-		return n.log.RedirectReleasedClients
+		return n.Log.RedirectReleasedClients
 	case n.effective.NATS.Identities:
 		return func(context.Context) error { return nil } // all clients are behind the gateway
 	}
@@ -95,7 +111,7 @@ func (n *node) redirect() func(context.Context) error {
 }
 
 // stopGateway stops the gateway, if there is one. It is idempotent.
-func (n *node) stopGateway() {
+func (n *Node) stopGateway() {
 	if n.gateway != nil {
 		n.gateway.Close()
 	}

@@ -1,10 +1,9 @@
-package main
+package node
 
 import (
 	"context"
 	"errors"
 	"fmt"
-	"strings"
 
 	"github.com/leadership-journal/journald/archive/ledger"
 	"github.com/leadership-journal/journald/journal/stream"
@@ -25,15 +24,15 @@ type seals struct {
 
 // openSeals initializes n.seals, and returns the number of records that the
 // newest checkpoint covers. That is 0 if there is no readable checkpoint.
-func (n *node) openSeals(ctx context.Context, replicas int) (sealed uint64, err error) {
+func (n *Node) openSeals(ctx context.Context, replicas int) (sealed uint64, err error) {
 	if n.seals.signingKey, err = ledger.LoadKey(n.effective.SealKey(), n.effective.Instance); err != nil {
-		return 0, usageError(err)
+		return 0, misconfigured(err)
 	}
 
-	n.seals.store = ledger.New(n.log.JetStream(), replicas)
+	n.seals.store = ledger.New(n.Log.JetStream(), replicas)
 	n.seals.checker, err = ledger.NewChecker(ledger.CheckerOptions{
 		Store:  n.seals.store,
-		Log:    stream.SparingLog{Log: n.log},
+		Log:    stream.SparingLog{Log: n.Log},
 		Logger: n.logger,
 	})
 	if err != nil {
@@ -42,10 +41,10 @@ func (n *node) openSeals(ctx context.Context, replicas int) (sealed uint64, err 
 
 	n.seals.sealer, err = ledger.NewSealer(ledger.SealerOptions{
 		Store:    n.seals.store,
-		Log:      n.log,
+		Log:      n.Log,
 		Key:      n.seals.signingKey,
 		Instance: n.effective.Instance,
-		Within:   n.sealInterval,
+		Within:   n.config.SealInterval,
 		OnDamage: n.seals.checker.ReportDamage,
 		Logger:   n.logger,
 	})
@@ -73,8 +72,8 @@ func (n *node) openSeals(ctx context.Context, replicas int) (sealed uint64, err 
 // The records are still checked, but people who have only the old public key
 // can't verify new checkpoints. For a checkpoint by another instance there is
 // no warning.
-func (n *node) warnOfOtherKey(ctx context.Context, newest *ledger.Signed) {
-	sameInstance := withoutRandomPart(newest.Origin) == seal.Origin(n.effective.Instance)
+func (n *Node) warnOfOtherKey(ctx context.Context, newest *ledger.Signed) {
+	sameInstance := seal.OriginOf(newest.Origin) == seal.Origin(n.effective.Instance)
 	if !sameInstance || newest.Key == n.seals.signingKey.Verifier() {
 		return
 	}
@@ -85,23 +84,11 @@ func (n *node) warnOfOtherKey(ctx context.Context, newest *ledger.Signed) {
 		"file", n.effective.SealKey(), "signedWith", newest.Key, "has", n.seals.signingKey.Verifier())
 }
 
-// withoutRandomPart shortens a key name of the form "journald/INSTANCE/RANDOM"
-// to "journald/INSTANCE", which all keys of an instance have in common. Other
-// names are returned unchanged.
-func withoutRandomPart(name string) string {
-	const randomLength = 8
-	i := strings.LastIndexByte(name, '/')
-	if strings.Count(name, "/") > 1 && len(name[i+1:]) == randomLength {
-		return name[:i]
-	}
-	return name
-}
-
 // checkSeals runs the checker until ctx ends. It returns an error if sealed
 // records have changed, which shuts the server down.
-func (n *node) checkSeals(ctx context.Context) error {
+func (n *Node) checkSeals(ctx context.Context) error {
 	if err := n.seals.checker.Run(ctx); err != nil {
-		return unreachableError(fmt.Errorf("compare the journal with its seals: %w", err))
+		return unreachable(fmt.Errorf("compare the journal with its seals: %w", err))
 	}
 	return nil
 }
