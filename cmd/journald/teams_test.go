@@ -61,7 +61,7 @@ func TestCommandsOfATeam(t *testing.T) {
 		require.Zero(t, r.code, "%v: %s%s", args, r.out, r.err)
 		require.NotContains(t, r.out+r.err, "shop/db", args)
 	}
-	own = []string{"replay", "shop/web", "--to", time.Now().Format(time.RFC3339Nano), "--only", "granted,confirmed,gap"}
+	own = []string{"replay", "shop/web", "--to", time.Now().Format(time.RFC3339Nano), "--only", "term,confirmed,gap"}
 	require.Equal(t, n.must(own...), n.as("roleless", own...).out)
 	require.Contains(t, n.as("roleless", "replay").out, "shop/web")
 	require.Contains(t, n.as("roleless", "replay", "--as-scenario", "shop").err, "the whole group shop")
