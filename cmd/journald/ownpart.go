@@ -123,7 +123,8 @@ func isForbidden(err error) bool {
 func (p *replayCommand) askServer(ctx context.Context, o *replay.Options) (summary *replay.Summary, err error) {
 	query := url.Values{"longerThan": {o.LongerThan.String()}}
 	for name, value := range map[string]string{
-		"group": o.Group, "component": o.Component, "from": formatPosition(o.From), "to": formatPosition(o.To), "only": strings.Join(o.Kinds, ","),
+		"group": o.Group, "component": o.Component, "only": strings.Join(o.Kinds, ","),
+		"from": formatPosition(o.From), "to": formatPosition(o.To),
 	} {
 		if value != "" {
 			query.Set(name, value)

@@ -17,9 +17,9 @@ const (
 	// maxIndexEntries limits an index. An entry has 32 to 64 bytes.
 	maxIndexEntries = 1_000_000
 
-	// The live index is extended in the background to cover warmUpRange. That
-	// begins after WarmUpDelay, when a takeover by this instance is likely to
-	// be over.
+	// WarmUpDelay is the time after which the live index is extended in the
+	// background to cover warmUpRange. A takeover by this instance is likely to
+	// be over by then.
 	WarmUpDelay = 30 * time.Second
 	warmUpRange = 8 * 24 * time.Hour
 

@@ -40,7 +40,8 @@ func (s *Service) ChargeBytes(id *access.Identity, bytes int) error {
 	if id == nil {
 		return nil
 	}
-	return rateLimitProblem(s.limiter.Take(id, access.Demand{Resource: "bytes", Amount: bytes, PerSecond: int(s.opts.Access().Limits.For(id).Bytes)}))
+	demand := access.Demand{Resource: "bytes", Amount: bytes, PerSecond: int(s.opts.Access().Limits.For(id).Bytes)}
+	return rateLimitProblem(s.limiter.Take(id, demand))
 }
 
 // CountWatcher counts a watch against its sender's limit, until release is called.
