@@ -21,6 +21,7 @@ import (
 	"github.com/leadership-journal/journald/client"
 	"github.com/leadership-journal/journald/health"
 	"github.com/leadership-journal/journald/internal/testenv"
+	"github.com/leadership-journal/journald/internal/testenv/wait"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/policy"
 	"github.com/leadership-journal/journald/view"
@@ -54,24 +55,14 @@ func (j *fakeJournal) change(f func()) {
 	j.changed = make(chan struct{})
 }
 
-// waitFor waits for a condition, and fails the test after a minute.
+// waitFor waits for a condition, which runs under the lock.
 func (j *fakeJournal) waitFor(t *testing.T, description string, condition func() bool) {
 	t.Helper()
-	deadline := time.NewTimer(time.Minute)
-	defer deadline.Stop()
-	for {
+	wait.For{Every: time.Millisecond}.Until(t, "there is "+description, func() bool {
 		j.mu.Lock()
-		satisfied, changed := condition(), j.changed
-		j.mu.Unlock()
-		if satisfied {
-			return
-		}
-		select {
-		case <-changed:
-		case <-deadline.C:
-			require.Fail(t, "there was never "+description, j.events)
-		}
-	}
+		defer j.mu.Unlock()
+		return condition()
+	})
 }
 
 // waitForEvent waits for the first event of a kind, and removes it from the

@@ -12,6 +12,7 @@ import (
 
 	"github.com/leadership-journal/journald/alive"
 	"github.com/leadership-journal/journald/internal/testenv"
+	"github.com/leadership-journal/journald/internal/testenv/wait"
 )
 
 // recorder is a listener that records its calls.
@@ -41,12 +42,7 @@ func startFollow(t *testing.T, b *alive.Bucket) *recorder {
 	go func() { done <- b.Follow(ctx, e) }()
 	t.Cleanup(func() {
 		cancel()
-		select {
-		case err := <-done:
-			require.ErrorIs(t, err, context.Canceled)
-		case <-time.After(testTimeout):
-			require.Fail(t, "Follow does not return")
-		}
+		require.ErrorIs(t, wait.Receive(t, "Follow returns", done), context.Canceled)
 	})
 	return e
 }

@@ -14,6 +14,7 @@ import (
 
 	"github.com/leadership-journal/journald/alive"
 	"github.com/leadership-journal/journald/internal/testenv"
+	"github.com/leadership-journal/journald/internal/testenv/wait"
 )
 
 // concurrency is the number of concurrent renewals, enough for several batches.
@@ -87,7 +88,7 @@ func renewUnanswered(t *testing.T, interrupt func(*nats.Conn, context.CancelFunc
 	var errs []error
 	var renewals sync.WaitGroup
 	renewals.Go(func() { _, errs = renewAll(ctx, b, noRevision) })
-	require.Eventually(t, func() bool { return js.Conn().Stats().OutMsgs >= sent+concurrency }, testTimeout, time.Millisecond)
+	wait.For{Every: time.Millisecond}.Until(t, "the requests are sent", func() bool { return js.Conn().Stats().OutMsgs >= sent+concurrency })
 	interrupt(js.Conn(), cancel)
 	renewals.Wait()
 	require.Zero(t, b.PendingRequests(), "requests without an answer are forgotten")

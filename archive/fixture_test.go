@@ -193,9 +193,3 @@ func (w *testArchive) startKeeper(o archive.KeeperOptions) *runningKeeper {
 	w.tb.Cleanup(k.stop)
 	return k
 }
-
-// waitUntil waits for a condition.
-func (w *testArchive) waitUntil(holds func() bool) {
-	w.tb.Helper()
-	require.Eventually(w.tb, holds, time.Minute, 10*time.Millisecond)
-}

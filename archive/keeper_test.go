@@ -3,6 +3,7 @@ package archive_test
 import (
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -12,6 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/leadership-journal/journald/archive"
+	"github.com/leadership-journal/journald/internal/testenv/wait"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/view"
 )
@@ -74,6 +76,12 @@ func (s *recordingSealer) nextSequence() uint64 {
 	return s.next
 }
 
+// await waits until the sealer expects this sequence next.
+func (s *recordingSealer) await(tb testing.TB, next uint64) {
+	tb.Helper()
+	wait.Until(tb, fmt.Sprint("the sealer is at ", next), func() bool { return s.nextSequence() == next })
+}
+
 // requireValidSnapshots compares the snapshots with the views of the journal.
 func (w *testArchive) requireValidSnapshots() {
 	w.tb.Helper()
@@ -104,10 +112,10 @@ func TestKeeperMakesSnapshotsWhileActive(t *testing.T) {
 	w.append(5000)
 	seal := &recordingSealer{}
 	k := w.startKeeper(archive.KeeperOptions{Every: 1000, Sealer: seal})
-	w.waitUntil(func() bool { return seal.nextSequence() == 5001 && len(w.list()) > 0 })
+	wait.Until(t, "there is a snapshot", func() bool { return seal.nextSequence() == 5001 && len(w.list()) > 0 })
 	w.append(3000)
-	w.waitUntil(func() bool { return seal.nextSequence() == 8001 && len(w.list()) > 1 })
-	w.waitUntil(func() bool { seal.mu.Lock(); defer seal.mu.Unlock(); return seal.idle > 0 })
+	wait.Until(t, "there is a second snapshot", func() bool { return seal.nextSequence() == 8001 && len(w.list()) > 1 })
+	wait.Until(t, "the sealer is idle", func() bool { seal.mu.Lock(); defer seal.mu.Unlock(); return seal.idle > 0 })
 	w.append(500)
 	k.stop()
 	require.Empty(t, seal.problem)
@@ -121,9 +129,9 @@ func TestKeeperMakesSnapshotsWhileActive(t *testing.T) {
 	follows := &countingLog{Log: w.log}
 	k = w.startKeeper(archive.KeeperOptions{Every: 1000, Sealer: secondSealer, Log: follows})
 	w.append(20)
-	w.waitUntil(func() bool { return secondSealer.nextSequence() == 8521 })
+	secondSealer.await(t, 8521)
 	k.active.Store(false)
-	w.waitUntil(func() bool { return follows.running.Load() == 0 })
+	wait.Until(t, "nobody follows the log", func() bool { return follows.running.Load() == 0 })
 	w.append(20)
 	k.stop()
 	require.EqualValues(t, 8521, secondSealer.nextSequence(), "it is no longer active")
@@ -145,7 +153,7 @@ func TestLastSnapshotHasATimeOfItsOwn(t *testing.T) {
 	w.append(500)
 	seal := slowSealer{&recordingSealer{}}
 	k := w.startKeeper(archive.KeeperOptions{Every: 1000, Sealer: seal})
-	w.waitUntil(func() bool { return seal.nextSequence() == 501 })
+	seal.await(t, 501)
 	k.stop()
 	require.EqualValues(t, 500, w.newestView().Sequence())
 }
@@ -167,7 +175,7 @@ func TestKeeperIsIdleWhileNotActive(t *testing.T) {
 	w.append(500)
 	seal := &recordingSealer{}
 	k := w.startKeeper(archive.KeeperOptions{Every: 100, Sealer: seal})
-	w.waitUntil(func() bool { return seal.nextSequence() == 501 })
+	seal.await(t, 501)
 	k.stop()
 	idle := &recordingSealer{}
 	k = w.startKeeper(archive.KeeperOptions{Every: 100, Sealer: idle})
@@ -185,7 +193,7 @@ func TestTwoActiveKeepers(t *testing.T) {
 	for range 10 {
 		w.append(700)
 	}
-	w.waitUntil(func() bool { return one.nextSequence() == 7001 && two.nextSequence() == 7001 })
+	wait.Until(t, "both have all records", func() bool { return one.nextSequence() == 7001 && two.nextSequence() == 7001 })
 	a.stop()
 	b.stop()
 	w.requireValidSnapshots()
@@ -201,11 +209,11 @@ func TestLostStoreIsCreatedAgain(t *testing.T) {
 	seal := &recordingSealer{}
 	w.startKeeper(archive.KeeperOptions{Every: 500, Sealer: seal})
 	w.append(100)
-	w.waitUntil(func() bool { return seal.nextSequence() == 1501 })
+	seal.await(t, 1501)
 	require.NoError(t, w.log.JetStream().DeleteObjectStore(t.Context(), archive.Bucket))
 	require.Empty(t, w.list())
 	w.append(500)
-	w.waitUntil(func() bool {
+	wait.Until(t, "the store has a snapshot again", func() bool {
 		all := w.list()
 		return len(all) > 0 && all[0].Sequence < 1400
 	})
@@ -249,9 +257,9 @@ func TestFailingStore(t *testing.T) {
 			seal := &recordingSealer{}
 			w.append(3000)
 			k := w.startKeeper(archive.KeeperOptions{Every: 500, Sealer: seal, Store: store(w)})
-			w.waitUntil(func() bool { return seal.nextSequence() == 3001 })
+			seal.await(t, 3001)
 			w.append(1000)
-			w.waitUntil(func() bool { return seal.nextSequence() == 4001 })
+			seal.await(t, 4001)
 			k.stop()
 			require.Empty(t, seal.problem)
 			require.Contains(t, w.logs.String(), "storing a snapshot failed")
@@ -269,9 +277,9 @@ func TestHangingStore(t *testing.T) {
 	seal := &recordingSealer{}
 	k := w.startKeeper(archive.KeeperOptions{Every: 500, Sealer: seal, Store: store})
 	w.append(1)
-	w.waitUntil(func() bool { return seal.nextSequence() == 2 })
+	seal.await(t, 2)
 	slow.hang.Store(true)
 	w.append(999)
-	w.waitUntil(func() bool { return seal.nextSequence() == 1001 })
+	seal.await(t, 1001)
 	k.stop()
 }

@@ -97,7 +97,7 @@ func (w *testArchive) fill(source generate.Source, want hashes) {
 	seal := &recordingSealer{}
 	k := w.startKeeper(archive.KeeperOptions{Every: 3000, Sealer: seal})
 	require.Equal(w.tb, want, w.hashesFrom(view.New(), source.Records), "as they are read")
-	w.waitUntil(func() bool { return seal.nextSequence() == source.Records+1 })
+	seal.await(w.tb, source.Records+1)
 	k.stop()
 	require.Empty(w.tb, seal.problem)
 }
@@ -119,7 +119,7 @@ func (w *testArchive) grow(last, n uint64) hashes {
 		})
 	}()
 	w.append(int(n)) //nolint:gosec // some thousand
-	w.waitUntil(func() bool { return seal.nextSequence() == last+n+1 })
+	seal.await(w.tb, last+n+1)
 	k.stop()
 	require.Empty(w.tb, seal.problem)
 	require.ErrorIs(w.tb, <-followed, context.Canceled)

@@ -11,6 +11,7 @@ import (
 
 	"github.com/leadership-journal/journald/health"
 	"github.com/leadership-journal/journald/internal/testenv/loopdisk"
+	"github.com/leadership-journal/journald/internal/testenv/wait"
 )
 
 func TestFullOrReadOnlyDisk(t *testing.T) {
@@ -93,5 +94,5 @@ func TestFrozenDisk(t *testing.T) {
 	<-ended
 	require.Less(t, time.Since(start), 15*time.Second, "Run does not wait for a probe that has timed out")
 	disk.Thaw()
-	require.Eventually(t, func() bool { return len(leftovers(t, dir)) == 0 }, 10*time.Second, time.Millisecond)
+	wait.Until(t, "no file is left", func() bool { return len(leftovers(t, dir)) == 0 })
 }

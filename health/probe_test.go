@@ -20,6 +20,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/leadership-journal/journald/health"
+	"github.com/leadership-journal/journald/internal/testenv/wait"
 )
 
 func TestHTTP(t *testing.T) {
@@ -152,13 +153,13 @@ func TestExecAtItsDeadline(t *testing.T) {
 	pid := filepath.Join(t.TempDir(), "pid")
 	ctx, cancel := context.WithCancelCause(t.Context())
 	go func() {
-		for !hasLine(pid) && t.Context().Err() == nil {
-			<-time.After(time.Millisecond)
+		if !(wait.For{Every: time.Millisecond}).Holds(func() bool { return hasLine(pid) }) {
+			t.Error("the child does not start")
 		}
 		cancel(errors.New("the deadline"))
 	}()
 	require.ErrorContains(t, newShellProbe(t, "sleep 1000 & echo $! > "+pid+"; wait")(ctx), "killed")
-	require.Eventually(t, func() bool { return !isRunning(t, pid) }, 10*time.Second, time.Millisecond)
+	wait.Until(t, "the child is killed", func() bool { return !isRunning(t, pid) })
 }
 
 // hasLine reports whether a file ends with a whole line.
@@ -173,7 +174,7 @@ func TestExecThatLeavesAProcessBehind(t *testing.T) {
 	for end, message := range map[string]string{"": "what it left behind holds its output", "; exit 1": "exit status 1"} {
 		pid := filepath.Join(t.TempDir(), "pid")
 		require.ErrorContains(t, newShellProbe(t, "sleep 1000 & echo $! > "+pid+end)(t.Context()), message)
-		require.Eventually(t, func() bool { return !isRunning(t, pid) }, 10*time.Second, time.Millisecond)
+		wait.Until(t, "the child is killed", func() bool { return !isRunning(t, pid) })
 	}
 }
 

@@ -20,6 +20,7 @@ import (
 
 	"github.com/leadership-journal/journald/adapters/k8s"
 	"github.com/leadership-journal/journald/internal/testenv"
+	"github.com/leadership-journal/journald/internal/testenv/wait"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/projector"
 )
@@ -101,7 +102,7 @@ func BenchmarkObserve(b *testing.B) {
 				})
 			})
 		}
-		require.Eventually(b, func() bool { return gaps.Load() == objectCount }, time.Minute, time.Millisecond)
+		wait.For{Every: time.Millisecond}.Until(b, "every watch has begun", func() bool { return gaps.Load() == objectCount })
 		b.Log("all are seen after", time.Since(began))
 		load.round()
 		before := reported.Load()

@@ -18,6 +18,7 @@ import (
 	"k8s.io/client-go/rest"
 
 	"github.com/leadership-journal/journald/internal/testenv"
+	"github.com/leadership-journal/journald/internal/testenv/wait"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/projector"
 )
@@ -108,10 +109,9 @@ func TestConnectionBreaksDuringWrite(t *testing.T) {
 		}()
 		<-written
 		if delay.down > 0 {
-			require.Eventually(t, func() bool {
+			wait.Until(t, "the write has landed", func() bool {
 				return w.configMap("leaders").Annotations["leadership-journal.io/sequence"] == fmt.Sprint(8+i)
-			},
-				30*time.Second, time.Millisecond)
+			})
 		}
 		proxy.Cut()
 		require.ErrorIs(t, <-result, projector.ErrUnknownOutcome)

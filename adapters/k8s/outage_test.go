@@ -27,6 +27,7 @@ import (
 
 	"github.com/leadership-journal/journald/adapters/k8s"
 	"github.com/leadership-journal/journald/internal/testenv"
+	"github.com/leadership-journal/journald/internal/testenv/wait"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/projector"
 )
@@ -53,7 +54,7 @@ func TestWatchSurvivesErrorResponses(t *testing.T) {
 			w.push(connect(t, w.config, w.flink()), oneLeader(7, 0))
 			faults.Set(fault)
 			obs := observe(t, connect(t, faults.Config(), w.flink()))
-			require.Eventually(t, func() bool { return faults.Count() >= 2 }, 30*time.Second, time.Millisecond)
+			wait.For{Every: time.Millisecond}.Until(t, "two requests have failed", func() bool { return faults.Count() >= 2 })
 			faults.Set()
 			w.writeForeignLeader()
 			require.True(t, obs.next().Gap)
@@ -328,7 +329,7 @@ func TestWatchWaitsForPermissions(t *testing.T) {
 
 	w.bindRole()
 	w.setVerbs("list")
-	require.Eventually(t, func() bool { return asked.Load() >= 2 }, 45*time.Second, time.Millisecond)
+	wait.For{Every: time.Millisecond}.Until(t, "the server was asked twice", func() bool { return asked.Load() >= 2 })
 	require.Empty(t, obs.received, "the gap is reported once")
 	w.setVerbs("list", "watch")
 	require.True(t, obs.next().Gap)
@@ -375,7 +376,7 @@ func (w *workspace) setVerbs(verbs ...string) {
 	_, err := w.rbac().Roles(w.namespace).Update(w.Context(), role, metav1.UpdateOptions{}) // it also creates
 	require.NoError(w, err)
 	for _, verb := range []string{"list", "watch"} {
-		require.Eventually(w, func() bool { return w.isAllowed(verb) == slices.Contains(verbs, verb) }, 30*time.Second, 10*time.Millisecond)
+		wait.Until(w, "the right to "+verb+" has changed", func() bool { return w.isAllowed(verb) == slices.Contains(verbs, verb) })
 	}
 }
 
@@ -478,13 +479,8 @@ func (h *logRecorder) connectWithShortTimeouts(t *testing.T, config *rest.Config
 func (h *logRecorder) next(t *testing.T, level slog.Level) string {
 	t.Helper()
 	for {
-		select {
-		case r := <-h.records:
-			if r.level == level {
-				return r.text
-			}
-		case <-time.After(45 * time.Second):
-			require.Fail(t, "nothing was logged")
+		if r := wait.Receive(t, "something is logged", h.records); r.level == level {
+			return r.text
 		}
 	}
 }

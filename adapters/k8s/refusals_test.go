@@ -6,7 +6,6 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"testing"
-	"time"
 
 	"github.com/stretchr/testify/require"
 	admissionv1 "k8s.io/api/admissionregistration/v1"
@@ -15,6 +14,7 @@ import (
 	admission "k8s.io/client-go/kubernetes/typed/admissionregistration/v1"
 
 	"github.com/leadership-journal/journald/adapters/k8s"
+	"github.com/leadership-journal/journald/internal/testenv/wait"
 	"github.com/leadership-journal/journald/projector"
 )
 
@@ -66,11 +66,11 @@ func TestFailingWebhook(t *testing.T) {
 	}, metav1.CreateOptions{})
 	require.NoError(t, err)
 	target, sequence := connect(t, w.config, w.flink()), uint64(0)
-	require.Eventually(t, func() bool { // the API server learns of it by a watch
+	wait.Until(t, "a push is refused", func() bool { // the API server learns of it by a watch
 		sequence++
 		_, err = target.Push(t.Context(), oneLeader(sequence, 1))
 		return err != nil
-	}, 45*time.Second, 10*time.Millisecond)
+	})
 	require.ErrorContains(t, err, "failed calling webhook")
 	for _, class := range []error{projector.ErrUnknownOutcome, projector.ErrPermanent, projector.ErrConflict} {
 		require.NotErrorIs(t, err, class)

@@ -6,12 +6,12 @@ import (
 	"strings"
 	"sync"
 	"testing"
-	"time"
 
 	"github.com/stretchr/testify/require"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/leadership-journal/journald/internal/testenv/wait"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/projector"
 )
@@ -38,13 +38,7 @@ func observe(t *testing.T, target projector.Target) *observations {
 
 func (obs *observations) next() projector.Observation {
 	obs.Helper()
-	select {
-	case o := <-obs.received:
-		return o
-	case <-time.After(45 * time.Second):
-		require.Fail(obs, "nothing was observed")
-		return projector.Observation{}
-	}
+	return wait.Receive(obs, "something is observed", obs.received)
 }
 
 // until skips observations that don't match.

@@ -14,6 +14,7 @@ import (
 
 	"github.com/leadership-journal/journald/adapters/kv"
 	"github.com/leadership-journal/journald/internal/testenv"
+	"github.com/leadership-journal/journald/internal/testenv/wait"
 	"github.com/leadership-journal/journald/projector"
 )
 
@@ -137,7 +138,7 @@ func TestNewestRetriesWithoutResponders(t *testing.T) {
 		_, err := bucket.Newest(t.Context())
 		result <- err
 	}()
-	require.Eventually(t, func() bool { return js.Conn().Stats().OutMsgs > before+1 }, 10*time.Second, time.Millisecond)
+	wait.For{Every: time.Millisecond}.Until(t, "the requests are sent", func() bool { return js.Conn().Stats().OutMsgs > before+1 })
 	open(t, connect(t, url))
 	require.NoError(t, <-result)
 

@@ -10,6 +10,7 @@ import (
 
 	"github.com/leadership-journal/journald/adapters/kv"
 	"github.com/leadership-journal/journald/internal/testenv"
+	"github.com/leadership-journal/journald/internal/testenv/wait"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/journal/stream"
 	"github.com/leadership-journal/journald/policy"
@@ -36,7 +37,7 @@ func TestTakeoverScansTheBucket(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
 		ended := make(chan error, 1)
 		go func() { ended <- p.Run(ctx) }()
-		require.Eventually(t, func() bool { return isShown(bucket) }, time.Minute, 50*time.Millisecond)
+		wait.For{Every: 50 * time.Millisecond}.Until(t, "the bucket shows the leaders", func() bool { return isShown(bucket) })
 		cancel()
 		require.NoError(t, <-ended)
 	}

@@ -14,6 +14,7 @@ import (
 
 	"github.com/leadership-journal/journald/adapters/zk"
 	"github.com/leadership-journal/journald/internal/testenv"
+	"github.com/leadership-journal/journald/internal/testenv/wait"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/projector"
 )
@@ -23,11 +24,7 @@ func requireEnds(t *testing.T, what string, do func()) {
 	t.Helper()
 	done := make(chan struct{})
 	go func() { do(); close(done) }()
-	select {
-	case <-done:
-	case <-time.After(waitTimeout):
-		require.Fail(t, what+" does not end")
-	}
+	wait.Receive(t, what+" ends", done)
 }
 
 // TestCloseEnds closes clients of unresponsive servers, with a push in
@@ -110,7 +107,7 @@ func TestCloseEndsDuringReads(t *testing.T) {
 				}
 			})
 		}
-		require.Eventually(t, func() bool { _, id := w.client.CurrentSession(); return id != 0 }, waitTimeout, pollInterval)
+		wait.Until(t, "the client has a session", func() bool { _, id := w.client.CurrentSession(); return id != 0 })
 		requireEnds(t, "Close", w.client.Close)
 		requireEnds(t, "a read", reads.Wait)
 	}

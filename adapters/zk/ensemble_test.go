@@ -18,6 +18,7 @@ import (
 
 	"github.com/leadership-journal/journald/adapters/zk"
 	"github.com/leadership-journal/journald/internal/testenv"
+	"github.com/leadership-journal/journald/internal/testenv/wait"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/projector"
 	"github.com/leadership-journal/journald/projector/conformance"
@@ -178,7 +179,7 @@ func (s *outageTest) restart(nodes ...int) {
 
 func (s *outageTest) leader() (node int) {
 	s.Helper()
-	require.Eventually(s, func() bool { node = s.ensemble.Leader(s.ctx); return node >= 0 }, waitTimeout, pollInterval)
+	wait.Until(s, "the ensemble has a leader", func() bool { node = s.ensemble.Leader(s.ctx); return node >= 0 })
 	return node
 }
 
@@ -189,11 +190,11 @@ func (s *outageTest) follower(stream *pushStream) (node int) {
 	leader := s.leader()
 	stream.object.proxies[leader].Cut()
 	defer stream.object.proxies[leader].Resume()
-	require.Eventually(s, func() bool {
+	wait.Until(s, "the client is connected to a follower", func() bool {
 		server, _ := stream.client.CurrentSession()
 		node = slices.Index(stream.object.servers, server)
 		return node >= 0 && node != leader
-	}, waitTimeout, pollInterval)
+	})
 	return node
 }
 
@@ -211,7 +212,7 @@ func (s *outageTest) duringPushes(streams []*pushStream, outage func()) {
 		h.Let()
 	}
 	for i, stream := range streams {
-		require.Eventually(s, func() bool { return stream.failed.Load() > failed[i] }, waitTimeout, pollInterval, "the push did not fail")
+		wait.Until(s, "the push fails", func() bool { return stream.failed.Load() > failed[i] })
 	}
 }
 
@@ -219,11 +220,7 @@ func (s *outageTest) duringPushes(streams []*pushStream, outage func()) {
 func (s *outageTest) hold(stream *pushStream) conformance.Held {
 	s.Helper()
 	h := stream.object.Hold(s)
-	select {
-	case <-h.Reached:
-	case <-time.After(waitTimeout):
-		require.Fail(s, "no push has started a write")
-	}
+	wait.Receive(s, "a push starts a write", h.Reached)
 	return h
 }
 
@@ -242,13 +239,13 @@ func (s *outageTest) beforeResponses(outage func()) {
 		}
 		writes.Go(h.Let)
 		next := stream.done.Load() + 1
-		require.Eventually(s, func() bool { return stream.shown.Load() == next }, waitTimeout, pollInterval, "the write is not shown")
+		wait.Until(s, "the write is shown", func() bool { return stream.shown.Load() == next })
 	}
 	outage()
 	s.eachProxy(func(p *testenv.TCPProxy) { p.Delay(0, 0) })
 	writes.Wait()
 	for i, stream := range s.streams {
-		require.Eventually(s, func() bool { return stream.unknown.Load() > unknown[i] }, waitTimeout, pollInterval, "the push did not return an unknown outcome")
+		wait.Until(s, "the push has an unknown outcome", func() bool { return stream.unknown.Load() > unknown[i] })
 	}
 }
 
@@ -268,7 +265,7 @@ func (s *outageTest) awaitPushes() {
 		until = append(until, stream.done.Load()+20)
 	}
 	for i, stream := range s.streams {
-		require.Eventually(s, func() bool { return stream.err.Load() != nil || stream.done.Load() >= until[i] }, 2*waitTimeout, pollInterval)
+		wait.Until(s, "the pushes go on", func() bool { return stream.err.Load() != nil || stream.done.Load() >= until[i] })
 		require.Nil(s, stream.err.Load())
 	}
 }

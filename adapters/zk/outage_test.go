@@ -11,6 +11,7 @@ import (
 
 	"github.com/leadership-journal/journald/adapters/zk"
 	"github.com/leadership-journal/journald/internal/testenv"
+	"github.com/leadership-journal/journald/internal/testenv/wait"
 	"github.com/leadership-journal/journald/projector/conformance"
 )
 
@@ -140,7 +141,7 @@ func (c *cluster) runWithoutServer(t *testing.T, s layoutCase, killed int) {
 }
 
 func (c *cluster) leader(t *testing.T) (node int) {
-	require.Eventually(t, func() bool { node = c.nodes.Leader(t.Context()); return node >= 0 }, waitTimeout, pollInterval)
+	wait.Until(t, "the ensemble has a leader", func() bool { node = c.nodes.Leader(t.Context()); return node >= 0 })
 	return node
 }
 
@@ -164,9 +165,9 @@ func awaitNewSessions(tb testing.TB, objects []conformance.Object, outage func()
 	outage()
 	for i, o := range objects {
 		for client, old := range before[i] {
-			require.Eventually(tb, func() bool { _, id := client.CurrentSession(); return id != 0 && id != old }, waitTimeout, pollInterval)
+			wait.Until(tb, "the client has a new session", func() bool { _, id := client.CurrentSession(); return id != 0 && id != old })
 		}
-		require.Eventually(tb, func() bool { return o.(*object).touch() == nil }, waitTimeout, pollInterval)
+		wait.Until(tb, "the test can write", func() bool { return o.(*object).touch() == nil })
 	}
 }
 
@@ -179,7 +180,7 @@ func (o *object) sessions(tb testing.TB) map[*zk.Client]int64 {
 	all := map[*zk.Client]int64{}
 	for _, c := range clients {
 		var id int64
-		require.Eventually(tb, func() bool { _, id = c.CurrentSession(); return id != 0 }, waitTimeout, pollInterval)
+		wait.Until(tb, "the client has a session", func() bool { _, id = c.CurrentSession(); return id != 0 })
 		all[c] = id
 	}
 	return all

@@ -14,6 +14,7 @@ import (
 
 	"github.com/leadership-journal/journald/adapters/zk"
 	"github.com/leadership-journal/journald/internal/testenv"
+	"github.com/leadership-journal/journald/internal/testenv/wait"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/projector"
 	"github.com/leadership-journal/journald/projector/conformance"
@@ -307,10 +308,10 @@ func TestDigestPermissions(t *testing.T) {
 	}
 	proxy.Cut()
 	proxy.Resume()
-	require.Eventually(t, func() bool {
+	wait.Until(t, "a push succeeds", func() bool {
 		_, err := target.Push(t.Context(), markFresh(document(8, "web", leader("http://web-2"))))
 		return err == nil
-	}, waitTimeout, pollInterval)
+	})
 
 	other := newWorkspace(t, func(o *zk.Options) { o.Digest = "somebody:else" })
 	other.base = w.base

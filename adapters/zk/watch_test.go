@@ -12,6 +12,7 @@ import (
 
 	"github.com/leadership-journal/journald/adapters/zk"
 	"github.com/leadership-journal/journald/internal/testenv"
+	"github.com/leadership-journal/journald/internal/testenv/wait"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/projector"
 )
@@ -45,13 +46,7 @@ func (w *workspace) watch(target projector.Target) *observations {
 
 func (obs *observations) next() projector.Observation {
 	obs.Helper()
-	select {
-	case o := <-obs.received:
-		return o
-	case <-time.After(waitTimeout):
-		require.Fail(obs, "nothing was observed")
-		return projector.Observation{}
-	}
+	return wait.Receive(obs, "something is observed", obs.received)
 }
 
 func observeOverlord(s *journal.Target) { s.Observe, s.Components = true, []string{"overlord"} }

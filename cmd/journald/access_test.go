@@ -8,7 +8,6 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/stretchr/testify/require"
 	authenticationv1 "k8s.io/api/authentication/v1"
@@ -18,6 +17,7 @@ import (
 	"k8s.io/client-go/util/cert"
 
 	"github.com/leadership-journal/journald/internal/testenv"
+	"github.com/leadership-journal/journald/internal/testenv/wait"
 )
 
 // accessTest is a journald with TLS and identities.
@@ -77,7 +77,7 @@ func TestServeWithTokens(t *testing.T) {
 	require.NoError(t, err)
 	a.write(t, "journald.yaml", strings.Replace(string(text), "rules: [", `rules: [{role: observer, to: ["token:bob"], groups: [shop]}, `, 1))
 	a.hangups <- os.Interrupt
-	require.Eventually(t, func() bool { return a.as("bob.token", "get", "leaders", "shop/web").code == 0 }, time.Minute, 10*time.Millisecond)
+	wait.Until(t, "bob may read", func() bool { return a.as("bob.token", "get", "leaders", "shop/web").code == 0 })
 	require.Contains(t, a.as("bob.token", "get", "leaders", "bank").err, "token:bob lacks the right read")
 	can := func(args ...string) result {
 		return call(t.Context(), "", nil, append([]string{"auth", "can-i", "--config", a.config, "--as", "token:bob"}, args...)...)

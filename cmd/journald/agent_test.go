@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/leadership-journal/journald/internal/testenv/wait"
 )
 
 // agentFile writes the configuration of an agent whose hooks append to a file
@@ -46,10 +48,10 @@ func (b *testAgent) end(why error) result {
 // awaitLine waits until a file has a line.
 func awaitLine(t *testing.T, file, line string) {
 	t.Helper()
-	require.Eventually(t, func() bool {
+	wait.Until(t, file+" has the line "+line, func() bool {
 		text, err := os.ReadFile(file)
 		return err == nil && strings.Contains("\n"+string(text), "\n"+line+"\n")
-	}, time.Minute, 50*time.Millisecond, line)
+	})
 }
 
 const managedHooks = `
@@ -112,9 +114,9 @@ func TestAgentAfterRecovery(t *testing.T) {
 	require.NoError(t, os.Rename(disk+".gone", disk))
 
 	// The order is refused until a is fit, and dropped if a check of a times out.
-	require.Eventually(t, func() bool {
+	wait.For{Every: 100 * time.Millisecond}.Until(t, "the transfer succeeds", func() bool {
 		return s.run("transfer", "g/web", "--to", "a", "--reason", "it is well again", "--wait", "--timeout", "10s").code == 0
-	}, time.Minute, 100*time.Millisecond)
+	})
 	awaitLine(t, log, "stop\nlead\nstop\nlead")
 	require.Zero(t, b.end(errTerminated).code)
 	require.Zero(t, a.end(errTerminated).code)
@@ -122,11 +124,11 @@ func TestAgentAfterRecovery(t *testing.T) {
 
 // natsURL returns the URL for NATS clients.
 func (s *testServer) natsURL() (server string) {
-	require.Eventually(s.t, func() bool {
+	wait.Until(s.t, "the log names the NATS server", func() bool {
 		_, rest, ok := strings.Cut(s.log.String(), "NATS clients: ")
 		server, _, _ = strings.Cut(rest, "\n")
 		return ok
-	}, time.Minute, 50*time.Millisecond)
+	})
 	return server
 }
 
@@ -181,12 +183,14 @@ hooks: {onYield: {command: [/bin/sh, -c, "echo yield $JOURNALD_SESSION to $JOURN
 	s.must("publish", "join", "g", "candidate=b", "incarnation=1", "components=web")
 	s.must("publish", "health", "g", "candidate=b", "incarnation=1", "check=c", "status=pass", "run=1", "--wait", "applied")
 	s.must("publish", "grant", "g/web", "candidate=a", "session=S1", "--wait", "applied")
-	require.Eventually(t, func() bool { return strings.Contains(s.must("get", "candidates", "g"), "a ") }, time.Minute, 50*time.Millisecond)
+	wait.For{Every: 50 * time.Millisecond}.Until(t, "a has joined", func() bool {
+		return strings.Contains(s.must("get", "candidates", "g"), "a ")
+	})
 	s.must("publish", "transfer", "g/web", "to=b", "reason=a drill", "actor=alice", "--wait", "applied")
 	awaitLine(t, log, "yield S1 to b")
-	require.Eventually(t, func() bool {
+	wait.For{Every: 50 * time.Millisecond}.Until(t, "a has yielded", func() bool {
 		return strings.Contains(s.must("get", "events", "g/web", "--kind", "revoke"), "reason=yielded")
-	}, time.Minute, 50*time.Millisecond)
+	})
 	require.Zero(t, a.end(errTerminated).code)
 }
 

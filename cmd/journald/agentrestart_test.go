@@ -8,7 +8,6 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/go-json-experiment/json"
 	"github.com/nats-io/nats.go"
@@ -17,6 +16,7 @@ import (
 
 	"github.com/leadership-journal/journald/alive"
 	"github.com/leadership-journal/journald/internal/testenv"
+	"github.com/leadership-journal/journald/internal/testenv/wait"
 )
 
 // restartable is a journald that can be restarted, or its NATS server, with the
@@ -128,9 +128,9 @@ func TestAgentAfterRestarts(t *testing.T) {
 				r.must("publish", "join", "g", "candidate=b", "incarnation=1", "components=web")
 				r.must("publish", "health", "g", "candidate=b", "incarnation=1", "check=c", "status=pass", "run=1", "--wait", "applied")
 				awaitLine(t, log, "yield to b")
-				require.Eventually(t, func() bool {
+				wait.Until(t, "the term is released", func() bool {
 					return strings.Contains(r.must("get", "events", "g/web", "--kind", "release"), "reason=yielded")
-				}, time.Minute, 10*time.Millisecond)
+				})
 				require.Zero(t, a.end(errTerminated).code)
 			})
 		}
@@ -140,20 +140,20 @@ func TestAgentAfterRestarts(t *testing.T) {
 // newest waits for a report of a run from this number on, with this status.
 func (r *restartable) newest(from uint64, status string) (run uint64) {
 	r.t.Helper()
-	require.Eventually(r.t, func() bool {
+	wait.Until(r.t, fmt.Sprintf("%s is reported from run %d on", status, from), func() bool {
 		n, s := r.reported()
 		run = n
 		return n >= from && s == status
-	}, time.Minute, 10*time.Millisecond, "%s from run %d on", status, from)
+	})
 	return run
 }
 
 // awaitKey waits for a renewed heartbeat that meets a condition.
 func (r *restartable) awaitKey(wanted func(*alive.Entry) bool) (found *alive.Entry) {
 	r.t.Helper()
-	require.Eventually(r.t, func() bool {
+	wait.Until(r.t, "the heartbeat is renewed", func() bool {
 		found = r.key()
 		return found != nil && found.Until == 0 && wanted(found)
-	}, time.Minute, 10*time.Millisecond)
+	})
 	return found
 }

@@ -9,11 +9,11 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/stretchr/testify/require"
 
 	"github.com/leadership-journal/journald/internal/testenv/idp"
+	"github.com/leadership-journal/journald/internal/testenv/wait"
 )
 
 // TestTwoPeople follows a signed order from a token's holder to its approval by
@@ -45,7 +45,7 @@ groups: [{name: shop, policy: {approvals: {orders: [pause], within: 1h}}}]`, pro
 	run(0, "root", "auth", "can-i", "order", "shop", "--config", a.config, "--as", "oidc:x", "--as-group", "sre")
 	run(0, "root", "auth", "can-i", "admin", "--config", a.config, "--as", "root")
 	require.Contains(t, run(exitUsage, "late", "get", "leaders"), "the token expired at")
-	require.Eventually(t, func() bool { return strings.Contains(a.as("root.token", "get", "groups").out, "shop") }, time.Minute, 10*time.Millisecond)
+	wait.Until(t, "the group exists", func() bool { return strings.Contains(a.as("root.token", "get", "groups").out, "shop") })
 	run(0, "root", "publish", "grant", "shop/web", "candidate=web-1", "session=S1", "--signing-key", rootKey)
 	run(0, "root", "publish", "--signing-key", rootKey, "-f", a.write(t, "events.jsonl",
 		`{"kind":"policy","group":"bank","policy":{},"actor":"somebody","reason":"x"}

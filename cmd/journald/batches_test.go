@@ -22,6 +22,7 @@ import (
 	"github.com/leadership-journal/journald/client"
 	"github.com/leadership-journal/journald/internal/lib/sse"
 	"github.com/leadership-journal/journald/internal/nats/natsapi"
+	"github.com/leadership-journal/journald/internal/testenv/wait"
 	"github.com/leadership-journal/journald/journal/natslog"
 )
 
@@ -60,7 +61,7 @@ func startShards(t *testing.T, server, name string) (*atomic.Int32, func()) {
 func awaitLoads(t *testing.T, want int32, loads ...*atomic.Int32) {
 	t.Helper()
 	for _, load := range loads {
-		require.Eventually(t, func() bool { return load.Load() == want }, time.Minute, 10*time.Millisecond)
+		wait.Until(t, fmt.Sprint("the load is ", want), func() bool { return load.Load() == want })
 	}
 }
 
@@ -88,7 +89,7 @@ func TestShardsAreSpreadInBatches(t *testing.T) {
 	require.Contains(t, s.must("replay", "g/shard-0"), "yielded")
 	require.Contains(t, oneLine(s.must("why", "g/shard-0")), "(yielded), and granted leadership to b")
 	s.awaitText("/metrics", `component="shard-0",group="g",reason="yielded"} 1`)
-	require.Eventually(t, func() bool { return s.run("verify").code == 0 }, time.Minute, 100*time.Millisecond, "once the bucket has followed")
+	wait.For{Every: 100 * time.Millisecond}.Until(t, "the bucket has followed", func() bool { return s.run("verify").code == 0 })
 
 	// A stream of standings leaves out the terms that stay as they are.
 	request, err := http.NewRequestWithContext(t.Context(), http.MethodGet, s.url+"/v1/groups/g/candidates/b/watch", nil)

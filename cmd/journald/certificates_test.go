@@ -13,6 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/leadership-journal/journald/internal/testenv"
+	"github.com/leadership-journal/journald/internal/testenv/wait"
 )
 
 func TestServeWithCertificates(t *testing.T) {
@@ -44,7 +45,9 @@ auth:
 	require.Contains(t, get(valid, key).err, "does not match")
 	require.Contains(t, get(ca.Issue("web")).err, "certificate:web lacks the right read")
 	require.Zero(t, get(valid, validKey).code)
-	require.Eventually(t, func() bool { return strings.Contains(get(valid, validKey).err, "has reached its limit") }, time.Minute, time.Millisecond)
+	wait.For{Every: time.Millisecond}.Until(t, "the limit is reached", func() bool {
+		return strings.Contains(get(valid, validKey).err, "has reached its limit")
+	})
 	require.NoError(t, os.Truncate(valid, 200))
 	require.Contains(t, get(valid, validKey).err, "read the certificate")
 

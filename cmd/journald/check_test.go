@@ -1,18 +1,19 @@
 package main
 
 import (
+	"fmt"
 	"net"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/go-json-experiment/json"
 	"github.com/goccy/go-yaml"
 	"github.com/stretchr/testify/require"
 
+	"github.com/leadership-journal/journald/internal/testenv/wait"
 	"github.com/leadership-journal/journald/server"
 )
 
@@ -28,7 +29,7 @@ func TestCheck(t *testing.T) {
 	s.must("publish", "confirm", "demo/web", "candidate=web-2", "session=S2", "address=http://web-2", "--wait", "published")
 	becomes := func(code int) {
 		t.Helper()
-		require.Eventually(t, func() bool { return s.run("check", "demo").code == code }, time.Minute, 10*time.Millisecond)
+		wait.Until(t, fmt.Sprint("check exits with ", code), func() bool { return s.run("check", "demo").code == code })
 	}
 	becomes(checkWarning)
 	r := s.run("check", "demo")
@@ -55,9 +56,9 @@ func TestCheckForcedTransfer(t *testing.T) {
 	}
 	s.must("publish", "grant", "demo/web", "candidate=web-1", "session=S1")
 	s.must("transfer", "demo/web", "--to", "web-2", "--force", "--reason", "web-1 is rebuilt")
-	require.Eventually(t, func() bool {
+	wait.Until(t, "a yield is recorded", func() bool {
 		return strings.Contains(s.must("get", "events", "-o", "jsonl"), `"kind":"yield"`)
-	}, time.Minute, 10*time.Millisecond)
+	})
 	s.must("publish", "revoke", "demo/web", "session=S1", "reason=yielded")
 	s.must("publish", "grant", "demo/web", "candidate=web-2", "session=S2")
 	s.must("publish", "confirm", "demo/web", "candidate=web-2", "session=S2", "address=http://web-2", "--wait", "published")

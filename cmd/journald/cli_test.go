@@ -24,6 +24,7 @@ import (
 
 	"github.com/leadership-journal/journald/internal/api"
 	"github.com/leadership-journal/journald/internal/testenv"
+	"github.com/leadership-journal/journald/internal/testenv/wait"
 )
 
 // result is the outcome of a command.
@@ -106,7 +107,7 @@ var anyServer = &http.Client{Transport: &http.Transport{TLSClientConfig: &tls.Co
 // awaitText waits until a path answers 200 with a text.
 func (s *testServer) awaitText(path, text string) {
 	s.t.Helper()
-	require.Eventually(s.t, func() bool {
+	wait.Until(s.t, path+" answers 200 with "+text, func() bool {
 		request, err := http.NewRequestWithContext(s.t.Context(), http.MethodGet, s.url+path, nil)
 		if err != nil {
 			return false
@@ -117,7 +118,7 @@ func (s *testServer) awaitText(path, text string) {
 		}
 		body, err := io.ReadAll(answer.Body)
 		return err == nil && answer.Body.Close() == nil && answer.StatusCode == http.StatusOK && bytes.Contains(body, []byte(text))
-	}, time.Minute, 5*time.Millisecond, "%s never answered 200 with %q: %v", path, text, s.log)
+	}, s.log)
 }
 
 // end stops the server like a signal, and returns its exit code.
@@ -642,12 +643,12 @@ func TestNATSClientsCannotDeleteStreams(t *testing.T) {
 	_, err = js.CreateObjectStore(t.Context(), jetstream.ObjectStoreConfig{Bucket: "snapshots"}) // journald creates it at its end
 	require.NoError(t, err)
 	names := map[string]bool{}
-	require.Eventually(t, func() bool {
+	wait.Until(t, "the streams exist", func() bool {
 		for name := range js.StreamNames(t.Context()).Name() {
 			names[name] = true
 		}
 		return names["KV_seals"] && names["LEADERSHIP"]
-	}, 30*time.Second, 10*time.Millisecond, "%v", names)
+	}, names)
 	for name := range names {
 		ctx, cancel := context.WithTimeout(t.Context(), 200*time.Millisecond)
 		require.Error(t, js.DeleteStream(ctx, name), name)

@@ -20,6 +20,7 @@ import (
 	"github.com/leadership-journal/journald/internal/lib/tlsfile"
 	"github.com/leadership-journal/journald/internal/testenv"
 	"github.com/leadership-journal/journald/internal/testenv/idp"
+	"github.com/leadership-journal/journald/internal/testenv/wait"
 )
 
 // overwrite gives a file the content of others.
@@ -72,8 +73,9 @@ func TestRotationCostsNoLease(t *testing.T) {
 			overwrite(t, n.certificate, newCertificate)
 			overwrite(t, n.key, newKey)
 			overwrite(t, n.ca.File, next.File)
-			require.Eventually(t, func() bool { return strings.Contains(n.log.String(), "the certificate is no longer trusted") },
-				time.Minute, 10*time.Millisecond, n.log)
+			wait.Until(t, "the certificate is distrusted", func() bool {
+				return strings.Contains(n.log.String(), "the certificate is no longer trusted")
+			}, n.log)
 
 			require.Contains(t, n.must("get", "leaders", "g/web"), "confirmed")
 			hooks, err := os.ReadFile(log)
@@ -82,8 +84,9 @@ func TestRotationCostsNoLease(t *testing.T) {
 
 			// Only an agent that has connected again can report this.
 			require.NoError(t, os.Rename(disk, disk+".gone"))
-			require.Eventually(t, func() bool { return strings.Contains(n.run("get", "candidates", "g", "-o", "json").out, disk) },
-				time.Minute, 10*time.Millisecond, n.log)
+			wait.Until(t, "the check is reported", func() bool {
+				return strings.Contains(n.run("get", "candidates", "g", "-o", "json").out, disk)
+			}, n.log)
 			r := agent.end(errTerminated)
 			require.Zero(t, r.code, r.err)
 		})
@@ -124,8 +127,9 @@ func TestRemovedAuthorityEndsOpenConnections(t *testing.T) {
 		status, problem := fetch(t, client, http.MethodPost, n.url+"/v1/events")
 		require.Equal(t, http.StatusRequestTimeout, status, "released clients give up at a 401")
 		require.Contains(t, problem, "stale-connection")
-		require.Eventually(t, func() bool { return readiness(t.Context(), client, n.url, time.Minute) == 0 },
-			time.Minute, 10*time.Millisecond, "it is closed, and a new one is refused")
+		wait.Until(t, "the connection is closed, and a new one is refused", func() bool {
+			return readiness(t.Context(), client, n.url, time.Minute) == 0
+		})
 	}
 }
 
@@ -156,8 +160,7 @@ func TestUnreadableCredentialsAreReported(t *testing.T) {
 	n.replace(t, "tokens", regexp.MustCompile(`(?m)^team .*`).FindString(string(tokens)), "team has left")
 	n.replace(t, "journald.yaml", `"token:a", `, "")
 	requireFaults("auth.tokens")
-	require.Eventually(t, func() bool { return strings.Contains(n.as("team", "auth", "whoami").err, "was removed") },
-		time.Minute, 10*time.Millisecond)
+	wait.Until(t, "the token is removed", func() bool { return strings.Contains(n.as("team", "auth", "whoami").err, "was removed") })
 	require.Contains(t, n.as("a", "get", "leaders", "g/web").err, "lacks the right")
 	_, public := fetch(t, anyServer, http.MethodGet, n.url+"/readyz?verbose")
 	require.Contains(t, public, "ready, degraded")
@@ -182,7 +185,7 @@ func TestCertificateWithoutName(t *testing.T) {
 func TestWelcomeOfASecuredServer(t *testing.T) {
 	n := prepareNATSTest(t)
 	n.start(t)
-	require.Eventually(t, func() bool { return strings.Contains(n.log.String(), "token create NAME") }, time.Minute, time.Millisecond)
+	wait.Until(t, "the log has the advice", func() bool { return strings.Contains(n.log.String(), "token create NAME") })
 	words := strings.Fields(regexp.MustCompile(`--server .* get leaders`).FindString(n.log.String()))
 	require.Contains(t, words, "NAME.token")
 	for i := range words {

@@ -13,6 +13,7 @@ import (
 
 	"github.com/leadership-journal/journald/internal/api"
 	"github.com/leadership-journal/journald/internal/testenv"
+	"github.com/leadership-journal/journald/internal/testenv/wait"
 	"github.com/leadership-journal/journald/policy"
 )
 
@@ -182,7 +183,7 @@ func TestEndsOfElections(t *testing.T) {
 			p.must("forget", "ns/lock")
 			require.NotContains(t, p.must("get", "leaders"), "ns/lock")
 			require.Regexp(t, `ns/lock +ended`, p.must("get", "leaders", "--ended"))
-			require.Eventually(t, func() bool { return p.run("check").code == 0 }, time.Minute, 10*time.Millisecond)
+			wait.Until(t, "check passes", func() bool { return p.run("check").code == 0 })
 			require.Contains(t, p.must("history", "ns/lock"), "expired")
 
 			p.lead(byObserver, 600, "b", "2")

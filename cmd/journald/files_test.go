@@ -13,6 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/leadership-journal/journald/internal/lib/utf8text"
+	"github.com/leadership-journal/journald/internal/testenv/wait"
 )
 
 // fromPowerShell returns a text as the > of Windows PowerShell saves it.
@@ -50,7 +51,7 @@ func TestFilesFromPowerShell(t *testing.T) {
 ]`))
 	require.Contains(t, s.must("get", "leaders"), "zürich")
 
-	require.Eventually(t, func() bool { return s.run("checkpoint").code == 0 }, time.Minute, 10*time.Millisecond)
+	wait.Until(t, "there is a checkpoint", func() bool { return s.run("checkpoint").code == 0 })
 	checkpoint := save("kept.note", s.must("checkpoint"))
 	s.must("verify", "--checkpoint", checkpoint)
 	s.must("verify", "--file", save("journal.jsonl", s.must("export")), "--authors", authors)

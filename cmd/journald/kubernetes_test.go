@@ -7,7 +7,6 @@ import (
 	"regexp"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/stretchr/testify/require"
 	coordinationv1 "k8s.io/api/coordination/v1"
@@ -20,6 +19,7 @@ import (
 	"k8s.io/client-go/tools/clientcmd/api"
 
 	"github.com/leadership-journal/journald/internal/testenv"
+	"github.com/leadership-journal/journald/internal/testenv/wait"
 )
 
 var kube testenv.SharedKubernetes
@@ -169,8 +169,9 @@ groups:
 	s := serve(t, "--data", t.TempDir(), "--config", name, "--kubeconfig", kubeconfig(t, cluster), "--context", "this")
 	s.await("/v1/groups/flink")
 	watched := regexp.MustCompile(`flink/restserver +observed +http://jm-9:\d+ `)
-	require.Eventually(t, func() bool { return watched.MatchString(s.must("get", "leaders")) }, time.Minute, 10*time.Millisecond,
-		"%s", s.must("get", "leaders", "-o", "wide"))
+	wait.Until(t, fmt.Sprint("the leaders match ", watched), func() bool {
+		return watched.MatchString(s.must("get", "leaders"))
+	}, s.must("get", "leaders", "-o", "wide"))
 	require.Regexp(t, `"phase": *"vacant"`, s.must("get", "leaders", "-o", "json"), "the journal itself has no leader")
 	require.Contains(t, s.must("why", "flink/restserver"), "only watched, shows http://jm-9:")
 	s.must("publish", "grant", "flink/restserver", "candidate=jm-1", "session=S1", "--wait", "applied")

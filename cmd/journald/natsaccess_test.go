@@ -24,6 +24,7 @@ import (
 	"github.com/leadership-journal/journald/internal/lib/tlsfile"
 	"github.com/leadership-journal/journald/internal/nats/natsapi"
 	"github.com/leadership-journal/journald/internal/testenv"
+	"github.com/leadership-journal/journald/internal/testenv/wait"
 )
 
 func TestNATSPayloadsAreChecked(t *testing.T) {
@@ -70,7 +71,7 @@ func TestNATSPayloadsAreChecked(t *testing.T) {
 
 func TestNATSOrdersNeedApproval(t *testing.T) {
 	n := newEmbeddedNATSTest(t)
-	require.Eventually(t, func() bool { return strings.Contains(n.run("get", "groups").out, "bank") }, time.Minute, 10*time.Millisecond)
+	wait.Until(t, "the group exists", func() bool { return strings.Contains(n.run("get", "groups").out, "bank") })
 	ack, err := n.connect("operator").PublishMsg(t.Context(), ownEvent("leadership.bank._.pause", "operator"))
 	require.NoError(t, err)
 	n.must("publish", "grant", "shop/web", "candidate=x", "session=s", "--wait", "applied")
@@ -112,7 +113,7 @@ func TestNATSLimits(t *testing.T) {
 		return true
 	}
 	for range 2 {
-		require.Eventually(t, watch, time.Minute, 10*time.Millisecond)
+		wait.Until(t, "the watch starts", watch)
 		require.False(t, watch())
 		require.NoError(t, open.Close())
 	}
@@ -202,10 +203,10 @@ func TestNATSReadsRecords(t *testing.T) {
 		// The client keeps its subjects and its connection.
 		n.replace(t, "journald.yaml", "sh*", "zoo*")
 		n.hangups <- os.Interrupt
-		require.Eventually(t, func() bool {
+		wait.For{Every: 50 * time.Millisecond}.Until(t, "the consumer is gone", func() bool {
 			_, err := js.PushConsumer(ctx, "LEADERSHIP", name)
 			return errors.Is(err, jetstream.ErrConsumerNotFound)
-		}, time.Minute, 50*time.Millisecond)
+		})
 	})
 }
 
@@ -273,7 +274,7 @@ func TestNATSRefusesCredentials(t *testing.T) {
 		n.awaitText("/metrics", "journald_nats_refusals_total{reason="+series)
 	}
 	require.Zero(t, n.end(errTerminated))
-	require.Eventually(t, func() bool { return strings.Contains(n.log.String(), "Publish Violation") }, time.Minute, time.Millisecond)
+	wait.Until(t, "the violation is logged", func() bool { return strings.Contains(n.log.String(), "Publish Violation") })
 	log := n.log.String()
 	require.Regexp(t, "token:observer.*Publish Violation", log)
 	require.Less(t, strings.Count(log, "Publish Violation"), 5)
@@ -295,13 +296,13 @@ func TestNATSFollowsItsFiles(t *testing.T) {
 	certificate, key := ca.Issue("journald", testenv.ForLoopback)
 	require.NoError(t, errors.Join(os.Rename(certificate, n.certificate), os.Rename(key, n.key), os.Rename(ca.File, n.ca.File)))
 	for _, conn := range []*nats.Conn{removed, demoted, certified} {
-		require.Eventually(t, conn.IsClosed, time.Minute, 10*time.Millisecond)
+		wait.Until(t, "the connection is closed", conn.IsClosed)
 	}
 	renewed := nats.ClientCert(ca.Issue("a"))
-	require.Eventually(t, func() bool {
+	wait.For{Every: 50 * time.Millisecond}.Until(t, "the renewed credentials are accepted", func() bool {
 		_, err := n.dial(renewed)
 		return err == nil
-	}, time.Minute, 50*time.Millisecond)
+	})
 	require.NoError(t, kept.FlushTimeout(time.Minute))
 	require.False(t, isPermitted(t, n.connect("publisher").Conn(), "publish", "leadership.shop.web.grant"))
 }
@@ -323,13 +324,15 @@ func TestNATSClusterWithTLS(t *testing.T) {
 		context.AfterFunc(t.Context(), func() { stop(errTerminated) })
 		t.Cleanup(func() { <-ended })
 	}
-	require.Eventually(t, func() bool { return strings.Count(n.log.String(), "NATS clients: ") == len(routes) },
-		3*time.Minute, 50*time.Millisecond, n.log)
+	wait.For{AtMost: 3 * time.Minute, Every: 50 * time.Millisecond}.Until(t, "all members listen", func() bool {
+		return strings.Count(n.log.String(), "NATS clients: ") == len(routes)
+	}, n.log)
 	for i, port := range ports {
 		n.nats = "tls://" + port
 		js, grant := n.connect("team"), natsGrant(fmt.Sprint("shop/web", i), "x")
 		var watcher jetstream.KeyWatcher
-		require.Eventually(t, func() bool { // the cluster may elect at any time
+		// The cluster may elect at any time.
+		wait.For{AtMost: 3 * time.Minute, Every: 50 * time.Millisecond}.Until(t, "the member serves", func() bool {
 			bucket, err := js.KeyValue(t.Context(), "leaders")
 			if err == nil {
 				_, err = js.PublishMsg(t.Context(), grant)
@@ -338,7 +341,7 @@ func TestNATSClusterWithTLS(t *testing.T) {
 				watcher, err = bucket.Watch(natsContext(t), "shop.*")
 			}
 			return err == nil
-		}, 3*time.Minute, 50*time.Millisecond, n.log)
+		}, n.log)
 		awaitValue(t, watcher, fmt.Sprint("shop.web", i))
 	}
 	require.NotRegexp(t, "Unknown account|DO NOT USE", n.log.String())

@@ -17,6 +17,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/leadership-journal/journald/internal/testenv"
+	"github.com/leadership-journal/journald/internal/testenv/wait"
 )
 
 // release is a released server, by the routes and parameters that it lacks.
@@ -59,9 +60,9 @@ func (r release) run(t *testing.T) string {
 	testenv.Leash(server)
 	require.NoError(t, server.Start())
 	t.Cleanup(func() { _ = server.Wait() }) // the context has killed it
-	require.Eventually(t, func() bool {
+	wait.For{Every: 50 * time.Millisecond}.Until(t, "the server answers", func() bool {
 		return call(t.Context(), "", nil, "--server", "http://"+address, "get", "groups").code == 0
-	}, time.Minute, 50*time.Millisecond)
+	})
 	return "http://" + address
 }
 

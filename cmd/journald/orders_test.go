@@ -14,6 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/leadership-journal/journald/internal/api"
+	"github.com/leadership-journal/journald/internal/testenv/wait"
 	"github.com/leadership-journal/journald/view"
 )
 
@@ -44,9 +45,7 @@ func (s *testServer) lead(name, session string) {
 // awaitYield waits until the holder was ordered to yield.
 func (s *testServer) awaitYield() {
 	s.t.Helper()
-	for !strings.Contains(s.must("describe", "demo/web"), " ago, to ") {
-		require.NoError(s.t, s.t.Context().Err())
-	}
+	wait.Until(s.t, "the holder is told to yield", func() bool { return strings.Contains(s.must("describe", "demo/web"), " ago, to ") })
 }
 
 func TestTransfer(t *testing.T) {

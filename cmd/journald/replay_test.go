@@ -15,6 +15,7 @@ import (
 	"github.com/go-json-experiment/json"
 	"github.com/stretchr/testify/require"
 
+	"github.com/leadership-journal/journald/internal/testenv/wait"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/policy"
 	"github.com/leadership-journal/journald/replay"
@@ -361,8 +362,7 @@ func TestReplayServerAsScenario(t *testing.T) {
 	for _, run := range []string{"run=1", "run=2", "run=3"} {
 		s.must("publish", "health", "demo", "candidate=web-1", "incarnation=1", "check=disk", "status=fail", "reason=full", run, "--wait", "applied")
 	}
-	require.Eventually(t, func() bool { return strings.Contains(s.must("get", "events", "demo", "--kind", "yield"), "yield") },
-		10*time.Second, 20*time.Millisecond)
+	wait.Until(t, "a yield is recorded", func() bool { return strings.Contains(s.must("get", "events", "demo", "--kind", "yield"), "yield") })
 	r := s.run("replay", "--as-scenario", "demo")
 	require.Equal(t, 0, r.code, r.err)
 	require.Contains(t, r.out, "decisions: [{yield: {session: S1, to: web-2}}]")

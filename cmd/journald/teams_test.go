@@ -15,6 +15,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/leadership-journal/journald/internal/testenv"
+	"github.com/leadership-journal/journald/internal/testenv/wait"
 	"github.com/leadership-journal/journald/journal"
 )
 
@@ -75,7 +76,7 @@ func TestCommandsOfATeam(t *testing.T) {
 	defer func() { cancel(); <-ended }()
 	for _, address := range []string{"http://first", "http://second"} {
 		n.must("publish", "confirm", "shop/web", "candidate=c", "session=S", "address="+address)
-		require.Eventually(t, func() bool { return strings.Contains(out.String(), address) }, time.Minute, time.Millisecond)
+		wait.Until(t, "the output has "+address, func() bool { return strings.Contains(out.String(), address) })
 	}
 }
 
@@ -83,7 +84,7 @@ func TestSignedOrderOfACertificateWithTwoNames(t *testing.T) {
 	n := prepareNATSTest(t)
 	n.replace(t, "journald.yaml", `["token:operator"], groups: [bank]`, `["certificate:carol"], groups: [bank]`)
 	n.start(t)
-	require.Eventually(t, func() bool { return n.run("get", "groups", "bank").code == 0 }, time.Minute, time.Millisecond)
+	wait.For{Every: time.Millisecond}.Until(t, "the group exists", func() bool { return n.run("get", "groups", "bank").code == 0 })
 	as := func(certificate, key string, args ...string) result {
 		return n.run(append(args, "--cert-file", certificate, "--key-file", key)...)
 	}

@@ -12,6 +12,7 @@ import (
 
 	"github.com/leadership-journal/journald/internal/api"
 	"github.com/leadership-journal/journald/internal/testenv/journald"
+	"github.com/leadership-journal/journald/internal/testenv/wait"
 )
 
 // TestUnobservedElection asks for a leader while nobody can observe it, and
@@ -112,13 +113,13 @@ func TestUnprovenLeader(t *testing.T) {
 	renew()
 	setLease(`"duration":"1s","renewEvery":"250ms"`)
 
-	require.Eventually(t, func() bool {
+	wait.For{Every: 50 * time.Millisecond}.Until(t, "the leader is unknown", func() bool {
 		isUnknown := strings.Contains(s.must("get", "leaders"), "unknown")
 		if !isUnknown && time.Since(renewed) > 2*time.Second {
 			renew() // only a second heartbeat proves that the first was not an old one
 		}
 		return isUnknown
-	}, time.Minute, 50*time.Millisecond)
+	})
 	require.Contains(t, s.must("why", "g/c"), "The leader is unknown: no renewal was seen")
 	require.Contains(t, s.must("history", "g/c"), "not known")
 	require.Equal(t, exitUnknown, s.run("replay", "--gaps").code)

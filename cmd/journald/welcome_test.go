@@ -5,11 +5,12 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
 	"github.com/stretchr/testify/require"
+
+	"github.com/leadership-journal/journald/internal/testenv/wait"
 )
 
 func TestLogInJSONHasNoOtherLines(t *testing.T) {
@@ -65,5 +66,5 @@ func TestStartWithoutTheConfigurationWarns(t *testing.T) {
 	require.NotContains(t, s.log.String(), warning)
 
 	s = serve(t, "--data", data)
-	require.Eventually(t, func() bool { return strings.Contains(s.log.String(), warning) }, time.Minute, 10*time.Millisecond)
+	wait.Until(t, "the warning is logged", func() bool { return strings.Contains(s.log.String(), warning) })
 }

@@ -12,6 +12,7 @@ import (
 	"k8s.io/client-go/rest"
 
 	"github.com/leadership-journal/journald/internal/testenv"
+	"github.com/leadership-journal/journald/internal/testenv/wait"
 )
 
 // patch sets k through the proxy, without client-go's own repetitions.
@@ -104,7 +105,7 @@ func TestHTTPFaultsHangUntilTheClientGivesUp(t *testing.T) {
 			result := make(chan error)
 			hanging := faults.Config()
 			go func() { result <- patch(ctx, t, hanging, namespace, "after") }() //nolint:testifylint // it only makes a client
-			await(t, func() bool { return faults.Count() == 1 })
+			wait.For{Every: time.Millisecond}.Until(t, "the request has arrived", func() bool { return faults.Count() == 1 })
 			require.Empty(t, result)
 			giveUp()
 			require.ErrorIs(t, <-result, context.Canceled)

@@ -10,6 +10,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/leadership-journal/journald/internal/testenv/wait"
 )
 
 // HTTPServer runs a server with an HTTP API, such as etcd or Consul, as a child
@@ -91,17 +93,12 @@ func (s *HTTPServer) Start() {
 		s.tb.Fatal(err)
 	}
 
-	within := cmp.Or(s.within, startTimeout)
-	deadline := time.Now().Add(within)
-	for !s.ready() {
+	wait.For{AtMost: cmp.Or(s.within, startTimeout)}.Until(s.tb, s.name+" is ready", func() bool {
 		if err := s.failure(); err != nil {
 			s.tb.Fatal(err)
 		}
-		if time.Now().After(deadline) {
-			s.tb.Fatalf("%s is not ready after %s:\n%s", s.name, within, &s.output)
-		}
-		time.Sleep(10 * time.Millisecond)
-	}
+		return s.ready()
+	}, &s.output)
 }
 
 func (s *HTTPServer) ready() bool {

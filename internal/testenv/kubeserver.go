@@ -1,6 +1,7 @@
 package testenv
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"net"
@@ -9,6 +10,8 @@ import (
 	"time"
 
 	"k8s.io/client-go/rest"
+
+	"github.com/leadership-journal/journald/internal/testenv/wait"
 )
 
 const (
@@ -124,22 +127,11 @@ func (s *kubeServer) start(r *reaper) (err error) {
 // await polls url until it responds with 200, or ctx ends. The error includes
 // the server's output.
 func (s *kubeServer) await(ctx context.Context, url string) error {
-	poll := time.NewTicker(kubePollInterval)
-	defer poll.Stop()
-	for {
-		err := s.get(ctx, url)
-		if err == nil {
-			return nil
-		}
-		select {
-		case <-poll.C:
-		case <-ctx.Done():
-			if exitErr := s.failure(); exitErr != nil {
-				return exitErr
-			}
-			return fmt.Errorf("waiting for %s: %w: %w\n%s", s.name, context.Cause(ctx), err, &s.output)
-		}
+	var err error
+	if (wait.For{Every: kubePollInterval}).HoldsDuring(ctx, func() bool { err = s.get(ctx, url); return err == nil }) {
+		return nil
 	}
+	return cmp.Or(s.failure(), fmt.Errorf("waiting for %s: %w: %w\n%s", s.name, context.Cause(ctx), err, &s.output))
 }
 
 func (s *kubeServer) get(ctx context.Context, url string) error {

@@ -7,7 +7,8 @@ import (
 	"errors"
 	"os"
 	"syscall"
-	"time"
+
+	"github.com/leadership-journal/journald/internal/testenv/wait"
 )
 
 // lockFile waits for the exclusive lock of a file, until ctx ends. The system
@@ -19,20 +20,15 @@ func lockFile(ctx context.Context, path string) (unlock func(), err error) {
 	}
 
 	// A blocking flock can't be canceled, so poll with a non-blocking one.
-	poll := time.NewTicker(lockPoll)
-	defer poll.Stop()
-	for {
-		err := syscall.Flock(int(file.Fd()), syscall.LOCK_EX|syscall.LOCK_NB)
-		if err == nil {
-			return func() { _ = file.Close() }, nil // releases the lock
-		}
-		if !errors.Is(err, syscall.EWOULDBLOCK) && !errors.Is(err, syscall.EINTR) {
-			return nil, errors.Join(err, file.Close())
-		}
-		select {
-		case <-ctx.Done():
-			return nil, errors.Join(context.Cause(ctx), file.Close())
-		case <-poll.C:
-		}
+	hasEnded := wait.For{Every: lockPoll}.HoldsDuring(ctx, func() bool {
+		err = syscall.Flock(int(file.Fd()), syscall.LOCK_EX|syscall.LOCK_NB)
+		return !errors.Is(err, syscall.EWOULDBLOCK) && !errors.Is(err, syscall.EINTR)
+	})
+	if !hasEnded {
+		err = context.Cause(ctx)
 	}
+	if err != nil {
+		return nil, errors.Join(err, file.Close())
+	}
+	return func() { _ = file.Close() }, nil // releases the lock
 }

@@ -13,12 +13,13 @@ import (
 	"time"
 
 	"github.com/nats-io/nats-server/v2/server"
+
+	"github.com/leadership-journal/journald/internal/testenv/wait"
 )
 
 const (
 	loopback         = "127.0.0.1"
 	natsReadyTimeout = 20 * time.Second
-	natsPollInterval = 10 * time.Millisecond
 	natsAttempts     = 5
 	natsMaxStore     = 1 << 30
 	natsMaxMemory    = 64 << 20
@@ -92,17 +93,8 @@ func (c *NATSNodes) start(dir string, configure []func(*server.Options)) error {
 // group, JetStream's meta group. All running nodes must follow that leader, and
 // it must know them all.
 func (c *NATSNodes) awaitMeta() error {
-	deadline := time.NewTimer(natsReadyTimeout)
-	defer deadline.Stop()
-	poll := time.NewTicker(natsPollInterval)
-	defer poll.Stop()
-
-	for !c.metaReady() {
-		select {
-		case <-poll.C:
-		case <-deadline.C:
-			return fmt.Errorf("no meta leader that all nodes follow within %s", natsReadyTimeout)
-		}
+	if !(wait.For{}).Holds(c.metaReady) {
+		return errors.New("no meta leader that all nodes follow within a minute")
 	}
 	return nil
 }

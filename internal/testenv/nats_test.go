@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/leadership-journal/journald/internal/testenv"
+	"github.com/leadership-journal/journald/internal/testenv/wait"
 )
 
 func connect(t *testing.T, url string) jetstream.JetStream {
@@ -80,7 +81,7 @@ func TestNATSClusterSurvivesTheLossOfANode(t *testing.T) {
 // nothing for a while. The id makes the repetitions one message.
 func publish(t *testing.T, js jetstream.JetStream, text string) {
 	t.Helper()
-	await(t, func() bool {
+	wait.Until(t, "the message is stored", func() bool {
 		_, err := js.Publish(t.Context(), "s.a", []byte(text), jetstream.WithMsgID(text))
 		return err == nil
 	})

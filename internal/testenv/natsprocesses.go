@@ -15,6 +15,8 @@ import (
 	"github.com/nats-io/nats-server/v2/server"
 	"github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"
+
+	"github.com/leadership-journal/journald/internal/testenv/wait"
 )
 
 const (
@@ -228,29 +230,21 @@ type permanentError struct{ error }
 // retryUntilTimeout calls try until it succeeds, for up to a minute. Each call
 // has a timeout of two seconds.
 func retryUntilTimeout(try func(context.Context) error) error {
-	ctx, cancel := context.WithTimeoutCause(context.Background(), natsTimeout,
-		fmt.Errorf("%s passed", natsTimeout))
-	defer cancel()
-	poll := time.NewTicker(natsPollInterval)
-	defer poll.Stop()
-
-	for {
-		attemptCtx, cancelAttempt := context.WithTimeout(ctx, natsRequestTimeout)
-		err := try(attemptCtx)
-		cancelAttempt()
+	var err error
+	hasEnded := wait.For{AtMost: natsTimeout}.Holds(func() bool {
+		ctx, cancel := context.WithTimeout(context.Background(), natsRequestTimeout)
+		defer cancel()
+		err = try(ctx)
 		if permanent, ok := errors.AsType[*permanentError](err); ok {
-			return permanent.error
+			err = permanent.error
+			return true
 		}
-		if err == nil {
-			return nil
-		}
-
-		select {
-		case <-poll.C:
-		case <-ctx.Done():
-			return fmt.Errorf("%w: %w", context.Cause(ctx), err)
-		}
+		return err == nil
+	})
+	if !hasEnded {
+		return fmt.Errorf("%s passed: %w", natsTimeout, err)
 	}
+	return err
 }
 
 func withJetStream(url string, do func(jetstream.JetStream) error) error {

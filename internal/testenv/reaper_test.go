@@ -10,9 +10,10 @@ import (
 	"strings"
 	"syscall"
 	"testing"
-	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/leadership-journal/journald/internal/testenv/wait"
 )
 
 // idle starts a program that runs until it is killed, and returns it when its
@@ -21,7 +22,7 @@ func idle(t *testing.T, r *reaper) *process {
 	t.Helper()
 	p, err := r.start("idle", t.Output(), "tail", "-f", os.DevNull)
 	require.NoError(t, err)
-	require.Eventually(t, func() bool { return slices.Equal([]int{p.cmd.Process.Pid}, pids(t, r.dir)) }, time.Minute, time.Millisecond)
+	wait.Until(t, "the process is listed", func() bool { return slices.Equal([]int{p.cmd.Process.Pid}, pids(t, r.dir)) })
 	return p
 }
 

@@ -5,10 +5,13 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
 	"time"
+
+	"github.com/leadership-journal/journald/internal/testenv/wait"
 )
 
 const (
@@ -173,22 +176,15 @@ func (z *ZooKeeperNodes) AwaitQuorum(ctx context.Context) error {
 	ctx, cancel := context.WithTimeoutCause(ctx, zooKeeperTimeout,
 		fmt.Errorf("%s passed", zooKeeperTimeout))
 	defer cancel()
-	poll := time.NewTicker(zooKeeperPollInterval)
-	defer poll.Stop()
 
-	for !z.quorum(ctx) {
-		for _, n := range z.nodes {
-			if err := n.failure(); err != nil {
-				return err
-			}
-		}
-		select {
-		case <-poll.C:
-		case <-ctx.Done():
-			return fmt.Errorf("waiting for a quorum of ZooKeeper: %w\n%s", context.Cause(ctx), z.output())
-		}
+	var err error
+	hasEnded := wait.For{Every: zooKeeperPollInterval}.HoldsDuring(ctx, func() bool {
+		return z.quorum(ctx) || slices.ContainsFunc(z.nodes, func(n *zooKeeperNode) bool { err = n.failure(); return err != nil })
+	})
+	if !hasEnded {
+		return fmt.Errorf("waiting for a quorum of ZooKeeper: %w\n%s", context.Cause(ctx), z.output())
 	}
-	return nil
+	return err
 }
 
 // quorum checks the condition of AwaitQuorum once.

@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/leadership-journal/journald/internal/testenv"
+	"github.com/leadership-journal/journald/internal/testenv/wait"
 )
 
 type silence struct{}
@@ -30,24 +31,14 @@ func zooKeeperClient(t *testing.T, servers ...string) (*zk.Conn, <-chan zk.Event
 
 func awaitSession(t *testing.T, events <-chan zk.Event, state zk.State) {
 	t.Helper()
-	deadline := time.NewTimer(time.Minute)
-	defer deadline.Stop()
-	for {
-		select {
-		case event := <-events:
-			if event.State == state {
-				return
-			}
-		case <-deadline.C:
-			t.Fatalf("the client did not come to %s within a minute", state)
-		}
+	for wait.Receive(t, "the client is in "+state.String(), events).State != state {
 	}
 }
 
 // write creates a node, again and again until the answer is that it is there.
 func write(t *testing.T, client *zk.Conn, path string) {
 	t.Helper()
-	await(t, func() bool {
+	wait.Until(t, "the node exists", func() bool {
 		_, err := client.Create(path, []byte(path), 0, zk.WorldACL(zk.PermAll))
 		return err == nil || errors.Is(err, zk.ErrNodeExists)
 	})
@@ -58,7 +49,7 @@ func write(t *testing.T, client *zk.Conn, path string) {
 func awaitLeader(t *testing.T, ensemble *testenv.ZooKeeperNodes) (leader int) {
 	t.Helper()
 	require.NoError(t, ensemble.AwaitQuorum(t.Context()))
-	await(t, func() bool {
+	wait.Until(t, "the ensemble has a leader", func() bool {
 		leader = ensemble.Leader(t.Context())
 		return leader >= 0
 	})
@@ -101,8 +92,8 @@ func TestZooKeeperEnsembleLivesWithAMajority(t *testing.T) {
 	write(t, client, "/two")
 
 	require.NoError(t, ensemble.Kill(second))
-	await(t, func() bool { return client.State() != zk.StateHasSession })
-	await(t, func() bool { return ensemble.Leader(t.Context()) == -1 })
+	wait.Until(t, "the client is disconnected", func() bool { return client.State() != zk.StateHasSession })
+	wait.Until(t, "the ensemble has no leader", func() bool { return ensemble.Leader(t.Context()) == -1 })
 	for len(events) > 0 {
 		<-events
 	}

@@ -9,6 +9,8 @@ import (
 	"io"
 	"net"
 	"time"
+
+	"github.com/leadership-journal/journald/internal/testenv/wait"
 )
 
 var errNoSession = errors.New("ZooKeeper does not know the session")
@@ -24,31 +26,24 @@ func (z *ZooKeeperNodes) ExpireSession(ctx context.Context, id int64) error {
 	ctx, cancel := context.WithTimeoutCause(ctx, zooKeeperTimeout,
 		fmt.Errorf("%s passed", zooKeeperTimeout))
 	defer cancel()
-	poll := time.NewTicker(zooKeeperPollInterval)
-	defer poll.Stop()
 
+	// There may be no leader yet, or the client may have reconnected and taken
+	// its session back. So other errors are worth another attempt.
+	var err error
 	existed := false // an earlier attempt has found the session
-	for {
-		known, err := z.closeSession(ctx, id)
-		switch {
-		case err == nil:
-			return nil
-		case errors.Is(err, errNoSession) && existed:
-			// That attempt closed it, but the response was lost.
-			return nil
-		case errors.Is(err, errNoSession):
-			return fmt.Errorf("expiring session %#x: %w", id, err)
+	wait.For{Every: zooKeeperPollInterval}.HoldsDuring(ctx, func() bool {
+		var known bool
+		known, err = z.closeSession(ctx, id)
+		if errors.Is(err, errNoSession) && existed {
+			err = nil // that attempt closed it, but the response was lost
 		}
 		existed = existed || known
-
-		// There may be no leader yet, or the client may have
-		// reconnected and taken its session back. Try again.
-		select {
-		case <-poll.C:
-		case <-ctx.Done():
-			return fmt.Errorf("expiring session %#x: %w", id, errors.Join(context.Cause(ctx), err))
-		}
+		return err == nil || errors.Is(err, errNoSession)
+	})
+	if err != nil {
+		return fmt.Errorf("expiring session %#x: %w", id, errors.Join(context.Cause(ctx), err))
 	}
+	return nil
 }
 
 // closeSession makes one attempt to take over a session and close it. known

@@ -11,6 +11,7 @@ import (
 
 	"github.com/leadership-journal/journald/internal/nats/natsserver"
 	"github.com/leadership-journal/journald/internal/testenv"
+	"github.com/leadership-journal/journald/internal/testenv/wait"
 )
 
 const testTTL = 2 * time.Second
@@ -110,15 +111,12 @@ func TestLeaseSurvivesLostAnswer(t *testing.T) {
 	other := open(t, Options{URL: url, MaxBytes: 64 << 20})
 	bucket, err := other.js.KeyValue(ctx, LeaseBucket)
 	require.NoError(t, err)
-	for {
+	wait.Until(t, "the lease is renewed", func() bool {
 		entry, err := bucket.Get(ctx, leaseKey)
 		require.NoError(t, err)
 		require.Contains(t, string(entry.Value()), "journald ")
-		if entry.Revision() >= 8 {
-			break
-		}
-		nextPoll(ctx, t)
-	}
+		return entry.Revision() >= 8
+	})
 	require.True(t, proxy.fired())
 	require.NoError(t, held.Err())
 	release(t, lease)

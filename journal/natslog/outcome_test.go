@@ -14,8 +14,8 @@ import (
 	"github.com/nats-io/nats.go/jetstream"
 	"github.com/stretchr/testify/require"
 
-	"github.com/leadership-journal/journald/internal/lib/sleep"
 	"github.com/leadership-journal/journald/internal/testenv"
+	"github.com/leadership-journal/journald/internal/testenv/wait"
 	"github.com/leadership-journal/journald/journal"
 )
 
@@ -298,20 +298,11 @@ func leaderOf(ctx context.Context, t *testing.T, l *Log) string {
 // awaitLast returns when the journal has grown to a sequence.
 func awaitLast(ctx context.Context, t *testing.T, l *Log, sequence uint64) {
 	t.Helper()
-	for {
+	wait.Until(t, "the journal has grown", func() bool {
 		last, err := l.Last(ctx)
 		require.NoError(t, err)
-		if last >= sequence {
-			return
-		}
-		nextPoll(ctx, t)
-	}
-}
-
-// nextPoll paces a loop that polls a server. It fails the test when ctx ends.
-func nextPoll(ctx context.Context, t *testing.T) {
-	t.Helper()
-	require.True(t, sleep.For(ctx, 50*time.Millisecond), "the condition never held")
+		return last >= sequence
+	})
 }
 
 func TestOutcomeOf(t *testing.T) {
@@ -379,12 +370,12 @@ func TestAnswerWithoutLeader(t *testing.T) {
 	nodes.StopNode("n2")
 	nodes.StopNode("n3")
 	ctx := bounded(t, time.Minute)
-	for answer := (*jetstream.StreamInfo)(nil); answer == nil || answer.Cluster.Leader != ""; { // it notices after ten seconds
-		nextPoll(ctx, t)
+	wait.For{Every: 50 * time.Millisecond}.Until(t, "the stream has no leader", func() bool { // it notices after ten seconds
 		attemptCtx, cancel := context.WithTimeout(ctx, attemptTimeout)
-		answer, _ = l.stream.Info(attemptCtx)
-		cancel()
-	}
+		defer cancel()
+		answer, err := l.stream.Info(attemptCtx)
+		return err == nil && answer.Cluster.Leader == ""
+	})
 	_, err = l.Info(bounded(t, time.Second))
 	require.ErrorIs(t, err, errLeaderless)
 	_, err = l.Last(bounded(t, time.Second))

@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/leadership-journal/journald/internal/testenv"
+	"github.com/leadership-journal/journald/internal/testenv/wait"
 	"github.com/leadership-journal/journald/journal"
 )
 
@@ -39,9 +40,12 @@ func flipBit(t *testing.T, replica, text string) {
 func moveLeader(ctx context.Context, t *testing.T, l *Log, nodes *testenv.NATSNodes, node string) {
 	t.Helper()
 	options := server.HealthzOptions{Account: "$G", Stream: Name}
-	for ; leaderOf(ctx, t, l) != node; nextPoll(ctx, t) {
+	wait.For{AtMost: 2 * time.Minute, Every: 50 * time.Millisecond}.Until(t, node+" leads", func() bool {
+		if leaderOf(ctx, t, l) == node {
+			return true
+		}
 		if nodes.Node(node).Healthz(&options).Error != "" {
-			continue
+			return false
 		}
 		attemptCtx, cancel := context.WithTimeout(ctx, attemptTimeout)
 		_, err := l.js.Conn().RequestWithContext(attemptCtx, "$JS.API.STREAM.LEADER.STEPDOWN."+Name, []byte(`{"placement":{"preferred":"`+node+`"}}`))
@@ -49,7 +53,8 @@ func moveLeader(ctx context.Context, t *testing.T, l *Log, nodes *testenv.NATSNo
 		if err != nil {
 			t.Logf("the leader did not step down: %v", err) // retry
 		}
-	}
+		return false
+	})
 }
 
 // TestRepairFromReplica follows the instructions in the error for a hole:

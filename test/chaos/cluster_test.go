@@ -12,6 +12,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/leadership-journal/journald/internal/testenv/wait"
 )
 
 // patience limits each wait that has no limit of its own to check.
@@ -150,11 +152,9 @@ func (c *cluster) awaitService(since time.Time) {
 
 // await ends the scenario if the condition does not come true.
 func (c *cluster) await(condition string, isTrue func() bool) {
-	for end := time.Now().Add(patience); !isTrue(); c.pause(50 * time.Millisecond) {
-		if time.Now().After(end) {
-			c.failf("waited %s in vain until %s", patience, condition)
-			c.t.FailNow()
-		}
+	if !(wait.For{AtMost: patience, Every: 50 * time.Millisecond}).Holds(isTrue) {
+		c.failf("waited %s in vain until %s", patience, condition)
+		c.t.FailNow()
 	}
 }
 

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/leadership-journal/journald/internal/testenv"
+	"github.com/leadership-journal/journald/internal/testenv/wait"
 )
 
 // Each scenario has a process of its own, and sets these first.
@@ -174,7 +175,5 @@ func (w *world) settle() {
 	w.await("each election has one steady leader", func() bool {
 		return !slices.ContainsFunc(w.elections, func(e *election) bool { return !e.isSteady() })
 	})
-	for end := time.Now().Add(findsWithin); time.Now().Before(end) && !w.knowsAll(); {
-		w.pause(200 * time.Millisecond)
-	}
+	wait.For{AtMost: findsWithin, Every: 200 * time.Millisecond}.Holds(w.knowsAll)
 }

@@ -35,7 +35,7 @@ const (
 func startActive(t *testing.T, data string) *journald.Process {
 	t.Helper()
 	p, c := bin.Start(t, "--data", data), newClient()
-	await(t, stepTimeout, "the instance is active", func() bool {
+	promptly.Until(t, "the instance is active", func() bool {
 		s, err := c.status(t.Context(), p)
 		return err == nil && s.active
 	})

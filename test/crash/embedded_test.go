@@ -12,6 +12,7 @@ import (
 
 	"github.com/leadership-journal/journald/internal/testenv"
 	"github.com/leadership-journal/journald/internal/testenv/journald"
+	"github.com/leadership-journal/journald/internal/testenv/wait"
 )
 
 // TestThreeStartTogether starts three journalds without a journal. Their
@@ -65,10 +66,10 @@ func TestSingleInstanceJoinsTheClusterInItsFile(t *testing.T) {
 	bin.Launch(t, configure(2, true)...)
 	second.AwaitListening()
 	leader := second.URL() + "/v1/groups/g/components/c/leader?consistency="
-	require.Eventually(t, func() bool {
+	wait.For{Every: 50 * time.Millisecond}.Until(t, "the leader is read", func() bool {
 		text, err := client.Do(t.Context(), "GET", leader+"strong", nil)
 		return err == nil && strings.Contains(string(text), `"address":"a:1"`)
-	}, time.Minute, 50*time.Millisecond)
+	})
 	require.False(t, first.HasEnded())
 
 	for query, problem := range map[string]string{"weak": "is not strong", "strong&at=seq:1": "is for the present leader"} {

@@ -72,7 +72,7 @@ func TestManyGroups(t *testing.T) {
 	t.Logf("%d groups in %s: %v; meanwhile a confirmation was shown in %s; memory %d MiB before, %d MiB after",
 		groups,
 		flooded.Round(time.Millisecond), answers, summary(took), before>>20, after>>20)
-	await(t, stepTimeout, "the projector is still active", func() bool {
+	promptly.Until(t, "the projector is still active", func() bool {
 		s, err := client.status(t.Context(), i)
 		return err == nil && s.ready && s.active
 	})

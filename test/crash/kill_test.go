@@ -87,12 +87,12 @@ func killOnce(t *testing.T, pool *instancePool, rng *rand.Rand, args []string) {
 func (l *load) awaitConvergence(c *cluster, nats string) {
 	l.t.Helper()
 	fence, wantLeaders := l.fence(shown), l.wantLeaders(shown)
-	await(l.t, stepTimeout, "the ConfigMap shows the newest leaders", func() bool {
+	promptly.Until(l.t, "the ConfigMap shows the newest leaders", func() bool {
 		at, entries := c.witness.state()
 		return at == fence && reflect.DeepEqual(entries, wantLeaders)
 	})
 	b := openBucket(l.t, nats)
-	await(l.t, stepTimeout, "the bucket shows the newest leaders", func() bool {
+	promptly.Until(l.t, "the bucket shows the newest leaders", func() bool {
 		return b.shows(l.t, l)
 	})
 }

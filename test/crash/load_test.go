@@ -130,7 +130,7 @@ func (l *load) total() int {
 func (l *load) awaitAcks(n int) {
 	l.t.Helper()
 	want := l.total() + n
-	await(l.t, stepTimeout, "events are acknowledged", func() bool { return l.total() >= want })
+	promptly.Until(l.t, "events are acknowledged", func() bool { return l.total() >= want })
 }
 
 func (l *load) run(ctx context.Context, p *publisher) error {

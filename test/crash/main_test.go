@@ -21,6 +21,7 @@ import (
 
 	"github.com/leadership-journal/journald/internal/testenv"
 	"github.com/leadership-journal/journald/internal/testenv/journald"
+	"github.com/leadership-journal/journald/internal/testenv/wait"
 )
 
 var (
@@ -60,23 +61,7 @@ func envSeed(t *testing.T) uint64 {
 	return seed
 }
 
-const (
-	poll        = 5 * time.Millisecond
-	stepTimeout = 30 * time.Second // an idle machine needs a second
-)
+const stepTimeout = 30 * time.Second // an idle machine needs a second
 
-// await returns when the condition holds, and fails the test after the timeout.
-func await(t *testing.T, within time.Duration, what string, holds func() bool) {
-	t.Helper()
-	deadline := time.NewTimer(within)
-	defer deadline.Stop()
-	ticker := time.NewTicker(poll)
-	defer ticker.Stop()
-	for !holds() {
-		select {
-		case <-ticker.C:
-		case <-deadline.C:
-			require.FailNow(t, what+": not within "+within.String())
-		}
-	}
-}
+// promptly lets a fault follow closely on the condition that it waits for.
+var promptly = wait.For{Every: 5 * time.Millisecond}

@@ -47,14 +47,14 @@ func TestNATSOutage(t *testing.T) {
 	require.Equal(t, http.StatusServiceUnavailable, refused.Status, refused.Text)
 	require.Contains(t, refused.Text, "with the same ids")
 	t.Logf("without NATS an event was refused after %s", time.Since(start).Round(time.Millisecond))
-	await(t, stepTimeout, "the instance is not ready", func() bool {
+	promptly.Until(t, "the instance is not ready", func() bool {
 		s, err := client.status(t.Context(), i)
 		return err == nil && !s.ready
 	})
 
 	nats.start()
 	load.awaitAcks(100)
-	await(t, stepTimeout, "the instance is ready", func() bool {
+	promptly.Until(t, "the instance is ready", func() bool {
 		s, err := client.status(t.Context(), i)
 		return err == nil && s.ready && s.active
 	})

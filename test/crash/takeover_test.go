@@ -90,7 +90,7 @@ func (p *pair) status(i *journald.Process) instanceStatus {
 
 func (p *pair) awaitActing(i *journald.Process) {
 	p.t.Helper()
-	await(p.t, stepTimeout, "the instance is active", func() bool {
+	promptly.Until(p.t, "the instance is active", func() bool {
 		s := p.status(i)
 		return s.ready && s.active
 	})
@@ -98,7 +98,7 @@ func (p *pair) awaitActing(i *journald.Process) {
 
 func (p *pair) awaitStandby(i *journald.Process) {
 	p.t.Helper()
-	await(p.t, stepTimeout, "the instance stands by", func() bool {
+	promptly.Until(p.t, "the instance stands by", func() bool {
 		s := p.status(i)
 		return s.ready && !s.active && s.epoch > 0
 	})
@@ -109,7 +109,7 @@ func (p *pair) awaitStandby(i *journald.Process) {
 func (p *pair) awaitSameView() {
 	p.t.Helper()
 	var a, b instanceStatus
-	await(p.t, stepTimeout, "both have the same view", func() bool {
+	promptly.Until(p.t, "both have the same view", func() bool {
 		a, b = p.status(p.active), p.status(p.other)
 		return a.ready && b.ready && a.sequence == b.sequence
 	})
@@ -191,7 +191,7 @@ func TestFrozen(t *testing.T) {
 		p.active.Freeze()
 		p.awaitActing(p.other)
 		epoch := p.status(p.other).epoch
-		await(t, stepTimeout, "the new instance publishes an event from after its takeover", func() bool {
+		promptly.Until(t, "the new instance publishes an event from after its takeover", func() bool {
 			fence, _ := p.cluster.witness.state()
 			return fence > epoch
 		})
@@ -238,7 +238,7 @@ func TestFrozenInAPush(t *testing.T) {
 		gate.close()
 		p.frozenInPush(func() bool { return gate.heldWrites() > 0 })
 		gate.open()
-		await(t, stepTimeout, "the API server answers the late write", func() bool {
+		promptly.Until(t, "the API server answers the late write", func() bool {
 			return len(gate.answers()) == gate.heldWrites()
 		})
 		for _, status := range gate.answers() {
@@ -254,7 +254,7 @@ func TestFrozenInAPush(t *testing.T) {
 func (p *pair) frozenInPush(hangs func() bool) {
 	p.t.Helper()
 	p.publish(p.active, 2, "")
-	await(p.t, stepTimeout, "the write is under way", hangs)
+	promptly.Until(p.t, "the write is under way", hangs)
 	p.active.Freeze()
 	p.awaitActing(p.other)
 	p.publish(p.other, 3, "?wait=published&timeout=20s")
@@ -320,7 +320,7 @@ func (p *pair) awaitAddress(number int) {
 			Address:   fmt.Sprintf("http://web-1:8080/%d", number),
 		},
 	}
-	await(p.t, stepTimeout, "the ConfigMap shows the address", func() bool {
+	promptly.Until(p.t, "the ConfigMap shows the address", func() bool {
 		_, entries := p.cluster.witness.state()
 		return reflect.DeepEqual(entries, wantLeaders)
 	})
@@ -347,7 +347,7 @@ func (p *pair) checkLateRecordIsVoid() {
 	require.NoError(p.t, err)
 	late := acks[0].Sequence
 	var record api.Record
-	await(p.t, stepTimeout, "the late record is folded", func() bool {
+	promptly.Until(p.t, "the late record is folded", func() bool {
 		text, err := p.client.Do(p.t.Context(), http.MethodGet,
 			fmt.Sprintf("%s/v1/events/%d", p.other.URL(), late), nil)
 		require.NoError(p.t, err)

@@ -24,6 +24,7 @@ import (
 
 	"github.com/leadership-journal/journald/internal/testenv"
 	"github.com/leadership-journal/journald/internal/testenv/clientset"
+	"github.com/leadership-journal/journald/internal/testenv/wait"
 )
 
 // task is the work for which the chart creates a role.
@@ -110,18 +111,8 @@ func singleRights(rules []rbacv1.PolicyRule) (rights []rbacv1.PolicyRule) {
 	return rights
 }
 
-// poll repeats a function until it returns true.
-func (c *cluster) poll(done func() bool) {
-	c.t.Helper()
-	deadline := time.After(5 * time.Minute)
-	for !done() {
-		select {
-		case <-time.After(300 * time.Millisecond):
-		case <-deadline:
-			c.t.Fatal("timed out")
-		}
-	}
-}
+// slowly leaves the processors to the API server and the pods.
+var slowly = wait.For{AtMost: 5 * time.Minute, Every: 300 * time.Millisecond}
 
 // awaitRight waits until the authorizer has seen a change of a role.
 func (c *cluster) awaitRight(namespace string, right rbacv1.PolicyRule, allowed bool) {
@@ -132,7 +123,7 @@ func (c *cluster) awaitRight(namespace string, right rbacv1.PolicyRule, allowed 
 			Verb: right.Verbs[0], Name: strings.Join(right.ResourceNames, ""),
 		},
 	}}
-	c.poll(func() bool {
+	slowly.Until(c.t, "the authorizer knows the role", func() bool {
 		var answer authorizationv1.SubjectAccessReview
 		c.request("POST", "/apis/authorization.k8s.io/v1/subjectaccessreviews", question, &answer)
 		return answer.Status.Allowed == allowed
@@ -148,7 +139,9 @@ func (c *cluster) firstRefusal(namespace string, task task, maySucceed bool) (re
 	proxy, refusals := c.recordRefusals()
 	stop := c.startPod(c.statefulSet(namespace, "journald"), 0, proxy)
 	defer stop()
-	c.poll(func() bool { return len(refusals) > 0 || task.attempt(c, namespace) && maySucceed })
+	slowly.Until(c.t, "a request is refused or the task is done", func() bool {
+		return len(refusals) > 0 || task.attempt(c, namespace) && maySucceed
+	})
 	if len(refusals) == 0 {
 		return ""
 	}

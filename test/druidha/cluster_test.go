@@ -15,6 +15,7 @@ import (
 
 	"github.com/leadership-journal/journald/internal/testenv"
 	"github.com/leadership-journal/journald/internal/testenv/javalog"
+	"github.com/leadership-journal/journald/internal/testenv/wait"
 )
 
 const pollInterval = 10 * time.Millisecond // between isLeader requests
@@ -84,7 +85,7 @@ func startDerby(t *testing.T) string {
 	derby := startJava(t, "Derby", dir, &javalog.Log{}, "-Xmx96m", "-cp", installed.druid,
 		"org.apache.derby.drda.NetworkServerControl", "start", "-h", host, "-p", port,
 		"-noSecurityManager")
-	awaitTrue(t, "Derby listens", func() bool {
+	patiently.Until(t, "Derby listens", func() bool {
 		derby.requireHealthy(t)
 		conn, err := net.Dial("tcp", address)
 		return err == nil && conn.Close() == nil
@@ -102,7 +103,7 @@ func freeAddress(t *testing.T) string {
 
 func (c *cluster) await(description string, condition func() bool) {
 	c.t.Helper()
-	awaitTrue(c.t, description, func() bool {
+	patiently.Until(c.t, description, func() bool {
 		for _, n := range c.nodes {
 			if n.process != nil {
 				n.process.requireHealthy(c.t)
@@ -112,20 +113,9 @@ func (c *cluster) await(description string, condition func() bool) {
 	})
 }
 
-// awaitTrue polls until the condition holds. Its timeout is generous, because
-// tests check their time limits separately.
-func awaitTrue(t *testing.T, description string, condition func() bool) {
-	t.Helper()
-	ticker := time.NewTicker(poll)
-	defer ticker.Stop()
-	for deadline := time.After(stepTimeout); !condition(); {
-		select {
-		case <-ticker.C:
-		case <-deadline:
-			require.FailNow(t, "timed out waiting for: "+description)
-		}
-	}
-}
+// patiently has a generous deadline, because tests check their time limits
+// separately.
+var patiently = wait.For{AtMost: stepTimeout}
 
 // awaitLeader waits until n reports that it leads, and returns its claim.
 func (c *cluster) awaitLeader(n *node) (found claim) {

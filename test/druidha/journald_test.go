@@ -71,7 +71,7 @@ func awaitTerm(t *testing.T, server *journald.Process, n *node) {
 	t.Helper()
 	client := journald.NewClient()
 	var group api.Group
-	awaitTrue(t, "the journal has "+n.name+" as the leader", func() bool {
+	patiently.Until(t, "the journal has "+n.name+" as the leader", func() bool {
 		group = api.Group{}
 		err := client.Get(t.Context(), server.URL()+"/v1/groups/druid", &group)
 		component := group.Components[overlord]

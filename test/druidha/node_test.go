@@ -26,7 +26,6 @@ const (
 
 	host        = "127.20.42.1"
 	stepTimeout = 5 * time.Minute // an idle machine needs seconds
-	poll        = 10 * time.Millisecond
 )
 
 // jvmModuleFlags opens the JDK internals that Druid needs.

@@ -96,7 +96,7 @@ func BenchmarkTakeover(b *testing.B) {
 		acting := run("a")
 		lead(b, acting, components)
 		standby := run("b")
-		await(b, "the standby is ready", func() bool { return answers(b.Context(), standby.URL()+"/readyz") })
+		patiently.Until(b, "the standby is ready", func() bool { return answers(b.Context(), standby.URL()+"/readyz") })
 		awaitRest(b, standby)
 
 		acting.Kill()
@@ -125,7 +125,7 @@ func restart(b *testing.B, p *journald.Process, args []string) *journald.Process
 
 	began = time.Now()
 	p = bin.Start(b, args...)
-	await(b, "it is ready", func() bool { return answers(b.Context(), p.URL()+"/readyz") })
+	patiently.Until(b, "it is ready", func() bool { return answers(b.Context(), p.URL()+"/readyz") })
 	compare(b, "start", time.Since(began), baseline)
 	return p
 }

@@ -20,6 +20,7 @@ import (
 
 	"github.com/leadership-journal/journald/internal/testenv"
 	"github.com/leadership-journal/journald/internal/testenv/journald"
+	"github.com/leadership-journal/journald/internal/testenv/wait"
 )
 
 const (
@@ -62,16 +63,13 @@ func startCluster(b *testing.B, configuration string, args ...string) (members [
 	for _, p := range members {
 		p.AwaitListening()
 	}
-	await(b, "the cluster is whole", func() bool {
+	patiently.Until(b, "the cluster is whole", func() bool {
 		return bin.Command(b.Context(), "status", "--server", members[0].URL()).Run() == nil
 	})
 	return members
 }
 
-func await(b *testing.B, what string, isTrue func() bool) {
-	b.Helper()
-	require.Eventually(b, isTrue, patience, 20*time.Millisecond, what)
-}
+var patiently = wait.For{AtMost: patience, Every: 20 * time.Millisecond}
 
 func answers(ctx context.Context, url string) bool {
 	_, err := web.Do(ctx, http.MethodGet, url, nil)
@@ -95,7 +93,7 @@ func startEtcd(b *testing.B) etcd {
 	start(b, exec.CommandContext(b.Context(), e.program, "serve", "--name=m", "--data-dir="+b.TempDir(), "--log-level=fatal",
 		"--listen-client-urls="+e.url, "--advertise-client-urls="+e.url,
 		"--listen-peer-urls="+peer, "--initial-advertise-peer-urls="+peer, "--initial-cluster=m="+peer))
-	await(b, "etcd answers", func() bool { return answers(b.Context(), e.url+"/health") })
+	patiently.Until(b, "etcd answers", func() bool { return answers(b.Context(), e.url+"/health") })
 	return e
 }
 

@@ -122,7 +122,7 @@ func newFleet(b *testing.B, components int, program, url string) *fleet {
 func newJournaldFleet(b *testing.B, components int, p *journald.Process) *fleet {
 	f := newFleet(b, components, os.Args[0], p.URL())
 	f.awaitJoin = func() {
-		await(b, "all have joined", func() bool {
+		patiently.Until(b, "all have joined", func() bool {
 			return int(verdicts(b, p, `kind="join"`)) >= len(f.processes)*components/perCandidate
 		})
 	}

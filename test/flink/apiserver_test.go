@@ -24,6 +24,7 @@ import (
 	v1 "k8s.io/client-go/kubernetes/typed/core/v1"
 
 	"github.com/leadership-journal/journald/internal/testenv"
+	"github.com/leadership-journal/journald/internal/testenv/wait"
 )
 
 const (
@@ -170,7 +171,7 @@ func (c *cluster) follow(component string) *history {
 		FieldSelector: fields.OneTermEqualSelector("metadata.name", "leaders").String(),
 	})
 	require.NoError(c.t, err)
-	h := &history{changed: make(chan struct{}, 1)}
+	h := &history{}
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
@@ -187,7 +188,6 @@ type history struct {
 	mu       sync.Mutex
 	values   []string
 	revision uint64
-	changed  chan struct{}
 }
 
 func (h *history) record(e watch.Event, component string) {
@@ -205,10 +205,6 @@ func (h *history) record(e watch.Event, component string) {
 	if len(h.values) > 0 && h.values[len(h.values)-1] != value ||
 		len(h.values) == 0 && value != "" {
 		h.values = append(h.values, value)
-	}
-	select {
-	case h.changed <- struct{}{}:
-	default:
 	}
 }
 
@@ -228,29 +224,19 @@ func revision(cm *corev1.ConfigMap) uint64 {
 
 // awaitRevision waits until everything up to a revision has been seen.
 func (h *history) awaitRevision(n uint64) bool {
-	return h.until(stepTimeout, func() bool { return h.revision >= n })
-}
-
-// await reports whether the key shows the session within the timeout.
-func (h *history) await(session string, timeout time.Duration) bool {
-	return h.until(timeout, func() bool {
-		return len(h.values) > 0 && strings.HasPrefix(h.values[len(h.values)-1], session+",")
+	return wait.For{Every: time.Millisecond}.Holds(func() bool {
+		h.mu.Lock()
+		defer h.mu.Unlock()
+		return h.revision >= n
 	})
 }
 
-func (h *history) until(timeout time.Duration, ok func() bool) bool {
-	deadline := time.After(timeout)
-	for {
-		h.mu.Lock()
-		done := ok()
-		h.mu.Unlock()
-		if done {
-			return true
-		}
-		select {
-		case <-h.changed:
-		case <-deadline:
-			return false
-		}
-	}
+// await reports whether the key comes to show the session.
+func (h *history) await(session string) bool {
+	return wait.For{Every: time.Millisecond}.Holds(func() bool { return h.shows(session) })
+}
+
+func (h *history) shows(session string) bool {
+	values := h.seen()
+	return len(values) > 0 && strings.HasPrefix(values[len(values)-1], session+",")
 }

@@ -16,6 +16,7 @@ import (
 
 	"github.com/leadership-journal/journald/internal/api"
 	"github.com/leadership-journal/journald/internal/testenv"
+	"github.com/leadership-journal/journald/internal/testenv/wait"
 )
 
 // session returns the n-th session ID. The IDs sort in order of n.
@@ -76,7 +77,7 @@ func (i *incident) renewLock() {
 func (i *incident) play() error {
 	i.grant(1)
 	i.confirm(1)
-	if !i.keys.await(session(1), stepTimeout) {
+	if !i.keys.await(session(1)) {
 		return errors.New("the first session is never shown")
 	}
 	steps := []func() error{i.confirmPending, i.grantPending, i.churn, i.failing, i.lateWrite}
@@ -157,7 +158,7 @@ func (i *incident) failing() error {
 			return err
 		}
 	}
-	if i.keys.await(session(6), 0) {
+	if i.keys.shows(session(6)) {
 		return errors.New("the new session is shown although every call failed")
 	}
 	i.faults.Set()
@@ -166,15 +167,8 @@ func (i *incident) failing() error {
 
 // awaitFailures waits until the API server has refused n requests.
 func (i *incident) awaitFailures(n int) error {
-	deadline := time.After(stepTimeout)
-	tick := time.NewTicker(10 * time.Millisecond)
-	defer tick.Stop()
-	for i.faults.Count() < n {
-		select {
-		case <-tick.C:
-		case <-deadline:
-			return errors.New("journald did not retry")
-		}
+	if !(wait.For{}).Holds(func() bool { return i.faults.Count() >= n }) {
+		return errors.New("journald did not retry")
 	}
 	return nil
 }
@@ -210,7 +204,7 @@ func (i *incident) lateWrite() error {
 }
 
 func (i *incident) awaitSession(n int) error {
-	if !i.keys.await(session(n), stepTimeout) {
+	if !i.keys.await(session(n)) {
 		return fmt.Errorf("session %d is never shown; seen: %q", n, i.keys.seen())
 	}
 	return nil

@@ -16,6 +16,7 @@ import (
 	"github.com/leadership-journal/journald/internal/api"
 	"github.com/leadership-journal/journald/internal/testenv"
 	"github.com/leadership-journal/journald/internal/testenv/secured"
+	"github.com/leadership-journal/journald/internal/testenv/wait"
 )
 
 // journal is a journald that a cluster reports to, with TLS. Each JobManager has
@@ -109,23 +110,25 @@ func (j *journal) view() (g api.Group, err error) {
 }
 
 // await waits until the group satisfies the condition, and returns it.
-func (j *journal) await(description string, condition func(api.Group) bool) api.Group {
+func (j *journal) await(description string, condition func(api.Group) bool) (g api.Group) {
 	j.t.Helper()
-	poll := time.NewTicker(50 * time.Millisecond)
-	defer poll.Stop()
-	for deadline := time.After(stepTimeout); ; {
-		g, err := j.view()
-		if err == nil && condition(g) {
-			return g
+	var err error
+	wait.For{AtMost: stepTimeout, Every: 50 * time.Millisecond}.Until(j.t, description, func() bool {
+		if g, err = j.view(); err == nil && condition(g) {
+			return true
 		}
-		select {
-		case <-poll.C:
-		case reason := <-j.failures:
-			require.FailNow(j.t, reason)
-		case <-deadline:
-			require.FailNow(j.t, "timed out waiting for: "+description,
-				"error: %v, seen last: %+v", err, g)
-		}
+		requireNoFailure(j.t, j.failures)
+		return false
+	}, wait.Last(&g), wait.Last(&err))
+	return g
+}
+
+// requireNoFailure fails the test if a process has failed.
+func requireNoFailure(t *testing.T, failures <-chan string) {
+	select {
+	case reason := <-failures:
+		require.FailNow(t, reason)
+	default:
 	}
 }
 

@@ -22,6 +22,7 @@ import (
 
 	"github.com/leadership-journal/journald/internal/testenv"
 	"github.com/leadership-journal/journald/internal/testenv/javabuild"
+	"github.com/leadership-journal/journald/internal/testenv/wait"
 )
 
 // operator makes Flink's Kubernetes operator deploy the example
@@ -126,10 +127,10 @@ func installCRDs(t *testing.T, resources dynamic.Interface, jars string) {
 		require.NoError(t, yaml.Unmarshal(text, &definition.Object))
 		_, err = definitions.Create(t.Context(), definition, metav1.CreateOptions{})
 		require.NoError(t, err)
-		require.Eventually(t, func() bool {
+		wait.For{AtMost: stepTimeout}.Until(t, name+" is served", func() bool {
 			_, err := resources.Resource(operatorResource(name)).List(t.Context(),
 				metav1.ListOptions{})
 			return err == nil
-		}, stepTimeout, 10*time.Millisecond)
+		})
 	}
 }

@@ -13,6 +13,7 @@ import (
 
 	"github.com/leadership-journal/journald/internal/testenv/docpage"
 	"github.com/leadership-journal/journald/internal/testenv/journald"
+	"github.com/leadership-journal/journald/internal/testenv/wait"
 )
 
 // rounds is the number of times that a row repeats its fault.
@@ -319,25 +320,19 @@ type job struct {
 }
 
 // awaitJob returns a job as soon as it runs.
-func (c *cluster) awaitJob(url string) job {
+func (c *cluster) awaitJob(url string) (found job) {
 	c.t.Helper()
 	client := journald.NewClient()
-	poll := time.NewTicker(200 * time.Millisecond)
-	defer poll.Stop()
-	for deadline := time.After(stepTimeout); ; {
-		found := job{url: url}
-		err := client.Get(c.t.Context(), url, &found)
-		if err == nil && found.State == "RUNNING" {
-			return found
+	var err error
+	wait.For{AtMost: stepTimeout, Every: 200 * time.Millisecond}.Until(c.t, "the job runs", func() bool {
+		found = job{url: url}
+		if err = client.Get(c.t.Context(), url, &found); err == nil && found.State == "RUNNING" {
+			return true
 		}
-		select {
-		case <-poll.C:
-		case reason := <-c.failures:
-			require.FailNow(c.t, reason)
-		case <-deadline:
-			require.FailNow(c.t, "the job does not run", "%+v, error: %v", found, err)
-		}
-	}
+		requireNoFailure(c.t, c.failures)
+		return false
+	}, wait.Last(&found), wait.Last(&err))
+	return found
 }
 
 // rollingRestart replaces the JobManagers one by one, first to install the

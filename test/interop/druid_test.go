@@ -19,6 +19,7 @@ import (
 	"github.com/leadership-journal/journald/internal/api"
 	"github.com/leadership-journal/journald/internal/testenv/journald"
 	"github.com/leadership-journal/journald/internal/testenv/loopdisk"
+	"github.com/leadership-journal/journald/internal/testenv/wait"
 )
 
 const (
@@ -230,22 +231,13 @@ func (s *servedGroup) awaitFit(names ...string) {
 // await polls the group until it satisfies the condition.
 func (s *servedGroup) await(description string, condition func(*api.Group) bool) {
 	s.t.Helper()
-	poll := time.NewTicker(10 * time.Millisecond)
-	defer poll.Stop()
-	for deadline := time.After(stepTimeout); ; {
-		var g api.Group
-		err := s.client.Get(s.t.Context(), s.server.URL()+"/v1/groups/"+s.name, &g)
-		if err == nil && condition(&g) {
-			return
-		}
-		select {
-		case <-poll.C:
-		case <-deadline:
-			seen, _ := json.Marshal(&g)
-			require.FailNow(s.t, "timed out waiting for: "+description,
-				"seen last: %s, error: %v", seen, err)
-		}
-	}
+	var g api.Group
+	var err error
+	wait.Until(s.t, description, func() bool {
+		g = api.Group{}
+		err = s.client.Get(s.t.Context(), s.server.URL()+"/v1/groups/"+s.name, &g)
+		return err == nil && condition(&g)
+	}, wait.Last(&g), wait.Last(&err))
 }
 
 func (c *cluster) hasAlert(g *api.Group, name string) bool {

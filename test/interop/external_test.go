@@ -19,6 +19,7 @@ import (
 	"github.com/leadership-journal/journald/internal/testenv"
 	"github.com/leadership-journal/journald/internal/testenv/journald"
 	"github.com/leadership-journal/journald/internal/testenv/loopdisk"
+	"github.com/leadership-journal/journald/internal/testenv/wait"
 	"github.com/leadership-journal/journald/journal"
 )
 
@@ -68,9 +69,9 @@ func TestDruidsOwnElection(t *testing.T) {
 
 			e.kill()
 			second.disk.Fill()
-			require.Eventually(t, func() bool {
+			wait.For{Every: time.Millisecond}.Until(t, "the check has failed", func() bool {
 				return strings.Contains(second.agent.Output(), "health check failed")
-			}, stepTimeout, time.Millisecond)
+			})
 			e.restart()
 			back := time.Now()
 			third := e.awaitLeader(second)

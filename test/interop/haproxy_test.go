@@ -19,6 +19,7 @@ import (
 
 	"github.com/leadership-journal/journald/internal/testenv"
 	"github.com/leadership-journal/journald/internal/testenv/journald"
+	"github.com/leadership-journal/journald/internal/testenv/wait"
 	"github.com/leadership-journal/journald/journal"
 )
 
@@ -111,10 +112,10 @@ backend api
 func (h *haproxy) await(want string) {
 	h.t.Helper()
 	got := ""
-	require.Eventually(h.t, func() bool {
+	wait.For{Every: 50 * time.Millisecond}.Until(h.t, "the states are "+want, func() bool {
 		got = h.states()
 		return got == want
-	}, 20*time.Second, 50*time.Millisecond, "want %s", want)
+	})
 	h.t.Log(got)
 }
 

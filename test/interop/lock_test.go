@@ -17,6 +17,7 @@ import (
 	"github.com/leadership-journal/journald/internal/api"
 	"github.com/leadership-journal/journald/internal/testenv"
 	"github.com/leadership-journal/journald/internal/testenv/journald"
+	"github.com/leadership-journal/journald/internal/testenv/wait"
 )
 
 // controllers are processes with client-go's elector, which know nothing of
@@ -122,9 +123,7 @@ groups:
 	text, err = transfer("--wait", "--timeout", stepTimeout.String())
 	require.NoError(t, err, text)
 	want := []string{"a leads", "a has stopped", "b leads"}
-	require.Eventually(t, func() bool {
-		return len(all.recorded()) >= len(want)
-	}, stepTimeout, 10*time.Millisecond)
+	wait.Until(t, "the lead has moved", func() bool { return len(all.recorded()) >= len(want) })
 	require.Equal(t, want, all.recorded())
 	s.await("b leads", func(g *api.Group) bool {
 		c := g.Components["scheduler"]

@@ -16,6 +16,7 @@ import (
 	"github.com/leadership-journal/journald/internal/api"
 	"github.com/leadership-journal/journald/internal/testenv"
 	"github.com/leadership-journal/journald/internal/testenv/journald"
+	"github.com/leadership-journal/journald/internal/testenv/wait"
 	"github.com/leadership-journal/journald/internal/wire/lockrecord"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/projector"
@@ -133,11 +134,11 @@ func (f *flinkCluster) awaitGroup(
 ) {
 	f.t.Helper()
 	client := journald.NewClient()
-	require.Eventually(f.t, func() bool {
+	wait.Until(f.t, description, func() bool {
 		var g api.Group
 		err := client.Get(f.t.Context(), server.URL()+"/v1/groups/prod", &g)
 		return err == nil && condition(g.Components)
-	}, stepTimeout, 10*time.Millisecond, description)
+	})
 }
 
 // takeLock ends the contender's term as journald does.
@@ -147,14 +148,14 @@ func (f *flinkCluster) takeLock() {
 	require.NoError(f.t, err)
 	record, err := lockrecord.Parse([]byte(cm.Annotations[lock]))
 	require.NoError(f.t, err)
-	require.Eventually(f.t, func() bool { // may conflict with a renewal
+	wait.For{Every: time.Millisecond}.Until(f.t, "the lock is taken", func() bool { // may conflict with a renewal
 		receipt, err := f.target.Push(f.t.Context(), &projector.Document{
 			Guarded: true,
 			Reelect: record.Holder,
 			Entries: map[string]projector.Entry{"nobody": {}},
 		})
 		return err == nil && receipt.Wrote
-	}, stepTimeout, time.Millisecond)
+	})
 }
 
 // awaitKeys waits until every component is shown with the session of its n-th
@@ -179,7 +180,7 @@ func (f *flinkCluster) awaitKeys(n int) {
 func (f *flinkCluster) await(description string, condition func(keys map[string]string) bool) {
 	f.t.Helper()
 	var keys map[string]string
-	require.Eventually(f.t, func() bool {
+	wait.Until(f.t, description, func() bool {
 		cm, err := f.maps.Get(f.t.Context(), f.spec().Object, metav1.GetOptions{})
 		if err != nil {
 			return false
@@ -191,5 +192,5 @@ func (f *flinkCluster) await(description string, condition func(keys map[string]
 			}
 		}
 		return condition(keys)
-	}, stepTimeout, 10*time.Millisecond, description)
+	})
 }

@@ -17,6 +17,7 @@ import (
 	"github.com/leadership-journal/journald/internal/api"
 	"github.com/leadership-journal/journald/internal/testenv"
 	"github.com/leadership-journal/journald/internal/testenv/journald"
+	"github.com/leadership-journal/journald/internal/testenv/wait"
 )
 
 // nonBlockingLimit bounds a call that must not wait for journald, with a margin
@@ -177,11 +178,7 @@ func TestAnOlderJournald(t *testing.T) {
 	}))
 	t.Cleanup(func() { older.CloseClientConnections(); older.Close() })
 	h := start(t, older.URL, "jm-1", "components=rest")
-	select {
-	case <-renewed:
-	case <-time.After(stepTimeout):
-		require.Fail(t, "no heartbeat was accepted")
-	}
+	wait.Receive(t, "a heartbeat is accepted", renewed)
 	h.requireNoLogs()
 }
 
@@ -308,16 +305,16 @@ func TestALeaderYieldsAJob(t *testing.T) {
 func orderTransfer(t *testing.T, url, component, to string) {
 	t.Helper()
 	client, body := journald.NewClient(), []byte(`{"to":"`+to+`","actor":"alice","reason":"maintenance"}`)
-	require.Eventually(t, func() bool {
+	wait.For{Every: 50 * time.Millisecond}.Until(t, to+" is fit", func() bool {
 		var g api.Group
 		err := client.Get(t.Context(), url+"/v1/groups/flink", &g)
 		return err == nil && g.Candidates[to] != nil && g.Candidates[to].Rank == "pass"
-	}, stepTimeout, 50*time.Millisecond, "%s never became fit", to)
-	require.Eventually(t, func() bool {
+	})
+	wait.For{Every: 50 * time.Millisecond}.Until(t, to+" is fit for "+component, func() bool {
 		_, err := client.Do(t.Context(), "POST",
 			url+"/v1/groups/flink/components/"+component+"/transfer", body)
 		return err == nil
-	}, stepTimeout, 50*time.Millisecond, "%s never became fit for %s", to, component)
+	})
 }
 
 // The lead changes twice while journald is away, and the first leader's reports

@@ -10,12 +10,12 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/stretchr/testify/require"
 
 	"github.com/leadership-journal/journald/internal/lib/tlsfile"
 	"github.com/leadership-journal/journald/internal/testenv"
+	"github.com/leadership-journal/journald/internal/testenv/wait"
 )
 
 // The certificate is replaced before its key, and then the old authority goes.
@@ -68,7 +68,7 @@ auth: {rules: [{role: candidate, to: ["certificate:*"], groups: [flink]}]}
 
 	put("key.pem", key)
 	put("clients.pem", next.File)
-	require.Eventually(t, func() bool { return strings.Contains(j.Output(), "credentials read again") }, stepTimeout, 10*time.Millisecond)
+	wait.Until(t, "the credentials are read again", func() bool { return strings.Contains(j.Output(), "credentials read again") })
 	confirm("http://after")
 	require.NotContains(t, strings.Join(events(t, reader.URL), "\n"), "revoke")
 }

@@ -17,6 +17,7 @@ import (
 
 	"github.com/leadership-journal/journald/internal/access"
 	"github.com/leadership-journal/journald/internal/testenv/journald"
+	"github.com/leadership-journal/journald/internal/testenv/wait"
 )
 
 const (
@@ -70,7 +71,7 @@ auth:
 	}
 	s.Terminate(time.Minute)
 	s.Process = program.Start(tb, args...)
-	require.Eventually(tb, func() bool { return strings.Contains(s.Output(), "checked the seals") }, time.Minute, 10*time.Millisecond)
+	wait.Until(tb, "the seals are checked", func() bool { return strings.Contains(s.Output(), "checked the seals") })
 
 	s.must("b", "POST /v1/events?wait=applied&timeout=1m", `{"kind":"grant","group":"b","component":"web","candidate":"b-1","session":"S1"}`)
 	stream, err := http.DefaultClient.Do(s.request("b", "GET /v1/groups/b/components/web/leader/watch", ""))

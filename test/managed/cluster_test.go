@@ -7,10 +7,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/stretchr/testify/require"
-
 	"github.com/leadership-journal/journald/internal/testenv"
 	"github.com/leadership-journal/journald/internal/testenv/journald"
+	"github.com/leadership-journal/journald/internal/testenv/wait"
 	"github.com/leadership-journal/journald/journal/stream"
 )
 
@@ -106,7 +105,7 @@ func (c *cluster) freezeJournald() string {
 // active returns the acting journald.
 func (c *cluster) active() (active *journald.Process) {
 	c.Helper()
-	require.Eventually(c, func() bool {
+	wait.For{AtMost: stepTimeout, Every: 100 * time.Millisecond}.Until(c, "an instance acts", func() bool {
 		for _, p := range c.instances {
 			text, err := c.client.Do(c.Context(), "GET", p.URL()+"/readyz?verbose", nil)
 			if err == nil && bytes.Contains(text, []byte("this instance acts")) {
@@ -114,7 +113,7 @@ func (c *cluster) active() (active *journald.Process) {
 			}
 		}
 		return active != nil
-	}, stepTimeout, 100*time.Millisecond)
+	})
 	return active
 }
 

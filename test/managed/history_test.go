@@ -2,28 +2,29 @@ package managed_test
 
 import (
 	"math/rand/v2"
+	"slices"
 	"sync"
 	"testing"
 	"time"
 
 	"github.com/anishathalye/porcupine"
 	"github.com/stretchr/testify/require"
+
+	"github.com/leadership-journal/journald/internal/testenv/wait"
 )
 
 // history stores every use of a component.
 type history struct {
-	mu      sync.Mutex
-	uses    []use
-	newest  map[string]*process // last user of each component
-	last    map[string]use
-	changed chan struct{}
+	mu     sync.Mutex
+	uses   []use
+	newest map[string]*process // last user of each component
+	last   map[string]use
 }
 
 func newHistory() *history {
 	return &history{
-		newest:  map[string]*process{},
-		last:    map[string]use{},
-		changed: make(chan struct{}),
+		newest: map[string]*process{},
+		last:   map[string]use{},
 	}
 }
 
@@ -34,8 +35,6 @@ func (h *history) add(p *process, u use) {
 	if u.Epoch >= h.last[u.Component].Epoch {
 		h.newest[u.Component], h.last[u.Component] = p, u
 	}
-	close(h.changed)
-	h.changed = make(chan struct{})
 }
 
 // leader returns the last user of a component.
@@ -74,23 +73,12 @@ func (h *history) injectFaults(t *testing.T, random *rand.Rand, faults []func() 
 // returns how long that took.
 func (h *history) await(t *testing.T, after int64, fault string) time.Duration {
 	t.Helper()
-	limit := time.After(stepTimeout)
-	for {
+	wait.For{AtMost: stepTimeout}.Until(t, "every component has a leader after "+fault, func() bool {
 		h.mu.Lock()
-		changed, all := h.changed, true
-		for _, c := range components {
-			all = all && h.last[c].Before > after
-		}
-		h.mu.Unlock()
-		if all {
-			return time.Duration(now() - after)
-		}
-		select {
-		case <-changed:
-		case <-limit:
-			require.FailNow(t, "a component has no leader", "after %s", fault)
-		}
-	}
+		defer h.mu.Unlock()
+		return !slices.ContainsFunc(components, func(c string) bool { return h.last[c].Before <= after })
+	})
+	return time.Duration(now() - after)
 }
 
 // check looks for a linearization: each use happens at some moment between its

@@ -51,7 +51,7 @@ groups:
 	}
 	awaitLeader := func() string {
 		leader := next("started")
-		require.Eventually(t, func() bool { return strings.Contains(run(t, server, "get", "leaders"), "confirmed  "+leader) }, timeout, pollInterval)
+		patiently.Until(t, leader+" leads", func() bool { return strings.Contains(run(t, server, "get", "leaders"), "confirmed  "+leader) })
 		return leader
 	}
 

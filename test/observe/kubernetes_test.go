@@ -124,7 +124,7 @@ func BenchmarkCluster(b *testing.B) {
 			electors.Go(func() { all.script(ctx, b, name, r) })
 		}
 	}
-	require.Eventually(b, func() bool { return all.created.Load() == leaseCount }, timeout, pollInterval)
+	patiently.Until(b, "all Leases exist", func() bool { return all.created.Load() == leaseCount })
 
 	network := testenv.NewTCPProxy(b, strings.TrimPrefix(config.Host, "https://"))
 	config.Host = "https://" + network.Addr()
@@ -132,7 +132,7 @@ func BenchmarkCluster(b *testing.B) {
 	started := time.Now()
 	server := program.Start(b, args...)
 	count := func(text string) int { return strings.Count(run(b, server, "get", "leaders"), text) }
-	require.Eventually(b, func() bool { return count("leases/lock-") == leaseCount }, timeout, pollInterval)
+	patiently.Until(b, "all Leases are found", func() bool { return count("leases/lock-") == leaseCount })
 	found := time.Now()
 
 	cpu, writes := server.CPU(), all.writes.Load()
@@ -165,7 +165,7 @@ func BenchmarkCluster(b *testing.B) {
 	}
 	stopElectors()
 	electors.Wait()
-	require.Eventually(b, func() bool { return count(" vacant ") == leaseCount }, timeout, pollInterval)
+	patiently.Until(b, "all Leases are vacant", func() bool { return count(" vacant ") == leaseCount })
 	b.ReportMetric(all.truth.Require(b, exportRecords(b, server), found).Seconds(), "s-unknown")
 }
 

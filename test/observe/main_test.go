@@ -11,9 +11,12 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/leadership-journal/journald/internal/testenv/journald"
+	"github.com/leadership-journal/journald/internal/testenv/wait"
 )
 
 const timeout, pollInterval = 5 * time.Minute, 200 * time.Millisecond
+
+var patiently = wait.For{AtMost: timeout, Every: pollInterval}
 
 var program journald.Program
 

@@ -84,27 +84,27 @@ func TestPatroni(t *testing.T) {
 			s, client := start(t), journald.NewClient()
 			server := program.Start(t, "--data", t.TempDir(), "--config", writeFile(t, t.TempDir(), "journald.yaml", s.journald))
 			await := func(url string) {
-				require.Eventually(t, func() bool {
+				patiently.Until(t, url+" answers", func() bool {
 					_, err := client.Do(t.Context(), http.MethodGet, url, nil)
 					return err == nil
-				}, timeout, pollInterval, url)
+				})
 			}
 			awaitLeader := func(m *member) {
 				await(m.url + "/primary")
-				require.Eventually(t, func() bool {
+				patiently.Until(t, m.name+" leads", func() bool {
 					var l api.Leader
 					err := client.Get(t.Context(), server.URL()+"/v1/groups/"+s.group+"/components/"+url.PathEscape(s.component)+"/leader", &l)
 					return err == nil && l.Candidate == m.name
-				}, timeout, pollInterval, "%s must lead", m.name)
+				})
 			}
 			first := startMember(t, "pg1", &s)
 			awaitLeader(first)
 			second := startMember(t, "pg2", &s)
 			await(second.url + "/replica")
-			require.Eventually(t, func() bool { // Patroni refuses it until the store has the replica
+			patiently.Until(t, "the switchover is accepted", func() bool { // Patroni refuses it until the store has the replica
 				_, err := client.Do(t.Context(), http.MethodPost, first.url+"/switchover", []byte(`{"leader":"pg1","candidate":"pg2"}`))
 				return err == nil || !strings.Contains(err.Error(), "HTTP 412")
-			}, timeout, pollInterval)
+			})
 			awaitLeader(second)
 			await(first.url + "/replica")
 			second.kill(t)
@@ -178,7 +178,9 @@ func startMember(t *testing.T, name string, s *store) *member {
 	require.NotEmpty(t, versions, installPatroni)
 	dir, err := os.MkdirTemp("", "patroni-") //nolint:usetesting // another user must reach it
 	require.NoError(t, err)
-	t.Cleanup(func() { require.Eventually(t, func() bool { return os.RemoveAll(dir) == nil }, timeout, pollInterval) })
+	t.Cleanup(func() {
+		patiently.Until(t, "the directory is removed", func() bool { return os.RemoveAll(dir) == nil })
+	})
 	addresses := testenv.FreeAddresses(t, 2)
 	config := fmt.Sprintf(memberConfig, name, addresses[0], addresses[1], dir, versions[0]) + s.patroni
 	command := exec.Command("patroni", writeFile(t, dir, "patroni.yaml", config))

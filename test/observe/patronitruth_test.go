@@ -183,18 +183,18 @@ func (c *patroniCluster) ask(t *testing.T, args ...string) string {
 func (c *patroniCluster) name() string { return c.group + "/" + c.component }
 
 func (c *patroniCluster) awaitOK(t *testing.T, url string) {
-	require.Eventually(t, func() bool {
+	patiently.Until(t, url+" answers", func() bool {
 		_, err := c.client.Do(t.Context(), http.MethodGet, url, nil)
 		return err == nil
-	}, timeout, pollInterval, url)
+	})
 }
 
 // configure changes the settings of the cluster, and waits until both members have had the time to read them.
 func (c *patroniCluster) configure(t *testing.T, settings string) {
-	require.Eventually(t, func() bool {
+	patiently.Until(t, "Patroni accepts "+settings, func() bool {
 		_, err := c.client.Do(t.Context(), http.MethodPatch, c.primary.url+"/config", []byte(settings))
 		return err == nil
-	}, timeout, pollInterval, settings)
+	})
 	sleep.For(t.Context(), 2*patroniTolerance)
 }
 
@@ -202,7 +202,7 @@ func (c *patroniCluster) configure(t *testing.T, settings string) {
 func (c *patroniCluster) settle(t *testing.T) {
 	c.awaitOK(t, c.primary.url+"/primary")
 	c.awaitOK(t, c.replica.url+"/replica")
-	require.Eventually(t, func() bool { return c.isWritable(c.primary) }, timeout, pollInterval)
+	patiently.Until(t, "the primary is writable", func() bool { return c.isWritable(c.primary) })
 	sleep.For(t.Context(), 2*patroniTolerance)
 }
 
@@ -245,12 +245,11 @@ func (c *patroniCluster) changeTTL(t *testing.T) (_, _ time.Time) {
 
 // requestSwitchover returns when Patroni has accepted it, and has finished or given up waiting.
 func (c *patroniCluster) requestSwitchover(ctx context.Context, from, to *member) {
-	for sleep.For(ctx, pollInterval) {
+	patiently.HoldsDuring(ctx, func() bool {
 		_, err := c.client.Do(ctx, http.MethodPost, from.url+"/switchover", fmt.Appendf(nil, `{"leader":%q,"candidate":%q}`, from.name, to.name))
-		if refusal, ok := errors.AsType[*journald.Refusal](err); !ok || refusal.Status != http.StatusPreconditionFailed {
-			return
-		}
-	}
+		refusal, ok := errors.AsType[*journald.Refusal](err)
+		return !ok || refusal.Status != http.StatusPreconditionFailed
+	})
 }
 
 func (c *patroniCluster) switchOver(t *testing.T) (_, _ time.Time) {
@@ -287,7 +286,7 @@ func (c *patroniCluster) crashPrimary(t *testing.T) (_, _ time.Time) {
 
 // expectUnready waits until the primary takes no writes, and then for a long time.
 func (c *patroniCluster) expectUnready(t *testing.T, states string) {
-	require.Eventually(t, func() bool { return !c.isWritable(c.primary) }, timeout, pollInterval)
+	patiently.Until(t, "the primary is read-only", func() bool { return !c.isWritable(c.primary) })
 	sleep.For(t.Context(), longState)
 	if l := c.leader(t.Context()); l.Candidate != c.primary.name || l.Ready != "false" {
 		t.Errorf("%s has the lock and takes no writes, and journald says %+v", c.primary.name, l)
@@ -345,7 +344,7 @@ func (c *patroniCluster) expectUnknown(t *testing.T, mode string) {
 func (c *patroniCluster) loseMachine(t *testing.T) (_, _ time.Time) {
 	c.configure(t, `{"postgresql": {"remove_data_directory_on_diverged_timelines": true}}`)
 	c.primary.kill(t)
-	require.Eventually(t, func() bool { return c.isWritable(c.replica) }, timeout, pollInterval)
+	patiently.Until(t, "the replica is writable", func() bool { return c.isWritable(c.replica) })
 	c.primary, c.replica = c.replica, c.primary
 	c.replica.start(t)
 	return

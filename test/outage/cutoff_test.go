@@ -15,6 +15,7 @@ import (
 
 	"github.com/leadership-journal/journald/internal/testenv"
 	"github.com/leadership-journal/journald/internal/testenv/journald"
+	"github.com/leadership-journal/journald/internal/testenv/wait"
 	"github.com/leadership-journal/journald/journal"
 )
 
@@ -70,7 +71,7 @@ func TestCutOffInstanceNamesNoLeader(t *testing.T) {
 		}
 	}
 	elect("old")
-	await(t, stepTimeout, "the instance reports the first leader", leads("old"))
+	slowly.Until(t, "the instance reports the first leader", leads("old"))
 	ended := make(chan string)
 	streams := []string{
 		component + "/leader/watch", "/v1/groups/g/candidates/old/watch", "/v1/watch",
@@ -89,7 +90,7 @@ func TestCutOffInstanceNamesNoLeader(t *testing.T) {
 	proxy.Freeze()
 	began := time.Now()
 	elect("new")
-	await(t, maxStaleness, "the instance reports no leader", func() bool { return !leads("old")() })
+	wait.For{AtMost: maxStaleness, Every: poll}.Until(t, "the instance reports no leader", func() bool { return !leads("old")() })
 	t.Logf("the last answer with the old leader came after %s", time.Since(began))
 	for _, path := range []string{
 		component + "/leader", component + "/leader?candidate=old", component,
@@ -114,6 +115,6 @@ func TestCutOffInstanceNamesNoLeader(t *testing.T) {
 	}
 
 	proxy.Thaw()
-	await(t, stepTimeout, "the instance reports the new leader", leads("new"))
+	slowly.Until(t, "the instance reports the new leader", leads("new"))
 	require.Contains(t, get(component+"/leader"), fmt.Sprintf("%q", "http://new"))
 }

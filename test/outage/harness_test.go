@@ -112,7 +112,7 @@ func (h *harness) electFirstLeaders() {
 		require.NoError(h.t, h.load.change(h.t.Context(), name))
 	}
 	for _, b := range h.backends {
-		await(h.t, stepTimeout, b.name+" shows the first leaders", func() bool {
+		slowly.Until(h.t, b.name+" shows the first leaders", func() bool {
 			return len(outdated(h.load.wantLeaders(), b.shown())) == 0
 		})
 	}
@@ -129,7 +129,7 @@ func (h *harness) readiness() string {
 
 func (h *harness) awaitReadiness(want string) {
 	h.t.Helper()
-	await(h.t, stepTimeout, "journald is "+want, func() bool { return h.readiness() == want })
+	slowly.Until(h.t, "journald is "+want, func() bool { return h.readiness() == want })
 }
 
 func (h *harness) get(path string) []byte {

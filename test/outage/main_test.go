@@ -18,6 +18,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/leadership-journal/journald/internal/testenv/journald"
+	"github.com/leadership-journal/journald/internal/testenv/wait"
 )
 
 var program journald.Program
@@ -37,23 +38,6 @@ func envDuration(t *testing.T, variable string, fallback time.Duration) time.Dur
 	return d
 }
 
-const (
-	poll        = 200 * time.Millisecond // long enough not to add load
-	stepTimeout = time.Minute            // an idle machine needs some seconds
-)
+const poll = 200 * time.Millisecond // long enough not to add load
 
-// await returns when the condition holds, and fails the test after the timeout.
-func await(t *testing.T, timeout time.Duration, description string, condition func() bool) {
-	t.Helper()
-	deadline := time.NewTimer(timeout)
-	defer deadline.Stop()
-	ticker := time.NewTicker(poll)
-	defer ticker.Stop()
-	for !condition() {
-		select {
-		case <-ticker.C:
-		case <-deadline.C:
-			require.FailNow(t, description+": not within "+timeout.String())
-		}
-	}
-}
+var slowly = wait.For{Every: poll}

@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/leadership-journal/journald/internal/testenv/wait"
 )
 
 // Limits of the live heap for each record. journald keeps the id for two
@@ -66,7 +68,7 @@ func (h *harness) checkMemory(t *testing.T) {
 	require.False(t, h.late.exceeds(h.before, outageBytesPerRecord))
 	var now sample
 	defer func() { t.Logf("in the end %s", now) }()
-	await(t, releaseTimeout, "the memory used during the outage is freed", func() bool {
+	wait.For{AtMost: releaseTimeout, Every: poll}.Until(t, "the memory used during the outage is freed", func() bool {
 		now = h.measure()
 		return !now.exceeds(h.before, retainedBytesPerRecord)
 	})

@@ -5,6 +5,8 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/leadership-journal/journald/internal/testenv/wait"
 )
 
 const (
@@ -69,7 +71,7 @@ func (h *harness) monitor(length time.Duration) {
 func (h *harness) awaitAlertsCleared() {
 	h.t.Helper()
 	h.awaitReadiness(ready)
-	await(h.t, driftAlertDelay+slack, "the alerts are cleared", func() bool {
+	wait.For{AtMost: driftAlertDelay + slack, Every: poll}.Until(h.t, "the alerts are cleared", func() bool {
 		return !h.hasAlert(publishedDrift)
 	})
 }
@@ -93,7 +95,7 @@ func (b *monitoredBackend) endOutage() {
 	h.t.Logf("%s was down for %s", b.name, b.recovered.Sub(b.lost).Round(time.Millisecond))
 	wantLeaders, changes := h.load.wantLeaders(), h.load.changes()
 	missed := len(outdated(wantLeaders, b.shownAtStop))
-	await(h.t, stepTimeout, b.name+" catches up", func() bool {
+	slowly.Until(h.t, b.name+" catches up", func() bool {
 		shown := b.shown()
 		b.converged = time.Since(b.recovered)
 		return len(outdated(wantLeaders, shown)) == 0
@@ -110,7 +112,7 @@ func (h *harness) awaitTargets() {
 			continue
 		}
 		wantLeaders, began := h.load.wantLeaders(), time.Now()
-		await(h.t, stepTimeout, b.name+" keeps up", func() bool {
+		slowly.Until(h.t, b.name+" keeps up", func() bool {
 			return len(outdated(wantLeaders, b.shown())) == 0
 		})
 		b.delays = append(b.delays, time.Since(began))

@@ -36,11 +36,11 @@ nats:
 		require.NoError(t, err)
 		return response.StatusCode, string(text)
 	}
-	await(t, stepTimeout, "livez succeeds", func() bool {
+	slowly.Until(t, "livez succeeds", func() bool {
 		status, _ := probe("/livez")
 		return status == http.StatusOK
 	})
-	await(t, stepTimeout, "readyz reports the missing majority", func() bool {
+	slowly.Until(t, "readyz reports the missing majority", func() bool {
 		status, text := probe("/readyz")
 		return status == http.StatusServiceUnavailable &&
 			text == "not ready: waiting for a majority of the servers of the NATS cluster demo, or for all of them if it is new\n"

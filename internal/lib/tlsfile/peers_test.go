@@ -14,6 +14,7 @@ import (
 
 	"github.com/leadership-journal/journald/internal/lib/tlsfile"
 	"github.com/leadership-journal/journald/internal/testenv"
+	"github.com/leadership-journal/journald/internal/testenv/wait"
 )
 
 // shakeHands returns the errors of both ends of a handshake.
@@ -57,9 +58,9 @@ func TestPeers(t *testing.T) {
 
 	newCertificate, newKey := other.Issue("a", testenv.ForLoopback)
 	require.NoError(t, errors.Join(os.Rename(other.File, ca.File), os.Rename(newCertificate, certificate), os.Rename(newKey, key)))
-	require.Eventually(t, func() bool {
+	wait.For{Every: 100 * time.Millisecond}.Until(t, "the files are read again", func() bool {
 		return shakeHands(t, member, stranger) == nil && shakeHands(t, stranger, member) == nil
-	}, time.Minute, 100*time.Millisecond, "the files are read again")
+	})
 }
 
 func TestClientReadsItsRenewedCertificate(t *testing.T) {

@@ -21,6 +21,7 @@ import (
 
 	"github.com/leadership-journal/journald/internal/access"
 	"github.com/leadership-journal/journald/internal/lib/tlsfile"
+	"github.com/leadership-journal/journald/internal/testenv/wait"
 )
 
 // newPair writes a self-signed certificate for this machine and for a client of
@@ -111,5 +112,5 @@ func TestCertificateIsReplaced(t *testing.T) {
 	require.NoError(t, err)
 
 	newPair(t, dir, "server")
-	require.Eventually(t, func() bool { _, err := s.ask(tlsfile.Files{CA: certificate}); return err == nil }, time.Minute, 20*time.Millisecond)
+	wait.Until(t, "the new certificate is served", func() bool { _, err := s.ask(tlsfile.Files{CA: certificate}); return err == nil })
 }

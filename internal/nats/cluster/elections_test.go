@@ -11,10 +11,11 @@ import (
 	"github.com/leadership-journal/journald/internal/nats/natsconn"
 	"github.com/leadership-journal/journald/internal/nats/natsserver"
 	"github.com/leadership-journal/journald/internal/testenv"
+	"github.com/leadership-journal/journald/internal/testenv/wait"
 )
 
 // pushesIn returns the seconds at which a group that stays without a leader is
-// pushed. state tells its term, and whether it is idle.
+// pushed. state tells its term, and whether the group is idle.
 func pushesIn(length time.Duration, state func(step, pushes int) (uint64, bool)) (seconds []float64) {
 	start := time.Unix(0, 0)
 	p := pendingElection{blindAt: start, retryAt: start}
@@ -60,7 +61,7 @@ func TestGroupIsIdleIfAllWhoAreHeardAnswer(t *testing.T) {
 	a, b, c := natsconn.PeerID("a"), natsconn.PeerID("b"), natsconn.PeerID("c")
 	m := &Member{system: conn, peers: &peers{answers: map[string]answer{a: {}, b: {}}}}
 	isIdle := func() bool { return m.isIdle(t.Context(), "g", natsserver.Group{Peers: []string{a, b, c}}) }
-	require.Eventually(t, isIdle, time.Minute, time.Millisecond)
+	wait.For{Every: time.Millisecond}.Until(t, "the group is idle", isIdle)
 	m.peers.answers[c] = answer{}
 	require.False(t, isIdle())
 }

@@ -10,7 +10,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"
@@ -18,6 +17,7 @@ import (
 
 	"github.com/leadership-journal/journald/internal/nats/journalfiles"
 	"github.com/leadership-journal/journald/internal/nats/natsserver"
+	"github.com/leadership-journal/journald/internal/testenv/wait"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/journal/stream"
 )
@@ -53,10 +53,10 @@ func writtenBlocks(t *testing.T, compression jetstream.StoreCompression, edit fu
 	}
 	if compression != jetstream.NoCompression {
 		first := blockPath(t, data, 1)
-		require.Eventually(t, func() bool {
+		wait.Until(t, "the block is compressed", func() bool {
 			text, err := os.ReadFile(first) //nolint:gosec // of the test's own directory
 			return err == nil && bytes.HasPrefix(text, []byte("cmp"))
-		}, 10*time.Second, 10*time.Millisecond)
+		})
 	}
 	if edit != nil {
 		edit(s)

@@ -3,16 +3,14 @@ package natsconn_test
 import (
 	"context"
 	"testing"
-	"time"
 
 	"github.com/nats-io/nats.go"
 	"github.com/stretchr/testify/require"
 
 	"github.com/leadership-journal/journald/internal/nats/natsconn"
 	"github.com/leadership-journal/journald/internal/testenv"
+	"github.com/leadership-journal/journald/internal/testenv/wait"
 )
-
-const testTimeout = 30 * time.Second
 
 // watched returns a context that ends when conn breaks. proxy can cut conn off.
 func watched(t *testing.T) (ctx context.Context, conn *nats.Conn, proxy *testenv.TCPProxy, stop func()) {
@@ -29,13 +27,8 @@ func watched(t *testing.T) (ctx context.Context, conn *nats.Conn, proxy *testenv
 // awaitEnd returns the cause with which a context ends.
 func awaitEnd(ctx context.Context, t *testing.T) error {
 	t.Helper()
-	select {
-	case <-ctx.Done():
-		return context.Cause(ctx)
-	case <-time.After(testTimeout):
-		require.Fail(t, "the context does not end")
-		return nil
-	}
+	wait.Receive(t, "the context ends", ctx.Done())
+	return context.Cause(ctx)
 }
 
 func TestCancelOnDisconnect(t *testing.T) {

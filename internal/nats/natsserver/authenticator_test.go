@@ -13,6 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/leadership-journal/journald/internal/access"
+	"github.com/leadership-journal/journald/internal/testenv/wait"
 )
 
 // reviewer accepts everybody, unless it is down.
@@ -46,7 +47,7 @@ func TestOutageOfTheAuthenticator(t *testing.T) {
 	require.NoError(t, err)
 	defer conn.Close()
 	r.isDown.Store(true)
-	require.Eventually(t, func() bool { return r.failures.Load() > 1 }, time.Minute, 10*time.Millisecond)
+	wait.Until(t, "it has failed twice", func() bool { return r.failures.Load() > 1 })
 	require.NoError(t, conn.FlushTimeout(time.Minute), "an open connection stays")
 	_, err = nats.Connect(s.ClientURL(), nats.Timeout(time.Minute))
 	require.Error(t, err)

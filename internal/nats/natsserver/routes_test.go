@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/leadership-journal/journald/internal/testenv"
+	"github.com/leadership-journal/journald/internal/testenv/wait"
 )
 
 func TestLostPeerDoesNotFloodTheLog(t *testing.T) {
@@ -28,13 +29,13 @@ func TestLostPeerDoesNotFloodTheLog(t *testing.T) {
 	}
 	b := start("b", addresses[1], addresses[0])
 	a := start("a", addresses[0], addresses[1]) // second, so that its own dial succeeds
-	require.Eventually(t, func() bool { return a.server.NumRemotes() == 1 }, time.Minute, 10*time.Millisecond)
+	wait.Until(t, "the servers are connected", func() bool { return a.server.NumRemotes() == 1 })
 
 	before := len(log.String())
 	logged := func(text string) func() bool {
 		return func() bool { return strings.Contains(log.String()[before:], text) }
 	}
 	require.NoError(t, b.Shutdown(t.Context()))
-	require.Eventually(t, logged("(attempt 1)"), time.Minute, 10*time.Millisecond)
+	wait.Until(t, "the first attempt is logged", logged("(attempt 1)"))
 	require.Never(t, logged("(attempt 2)"), 3*time.Second, 10*time.Millisecond)
 }

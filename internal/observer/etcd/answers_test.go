@@ -11,6 +11,7 @@ import (
 	"github.com/leadership-journal/journald/internal/observer/etcd"
 	"github.com/leadership-journal/journald/internal/observer/observertest"
 	"github.com/leadership-journal/journald/internal/testenv"
+	"github.com/leadership-journal/journald/internal/testenv/wait"
 	"github.com/leadership-journal/journald/view"
 )
 
@@ -115,10 +116,10 @@ func TestMistakesInTheConfigurationDeleteNothing(t *testing.T) {
 	s.join("scheduler", "1", "a")
 	stop := j.Run(source(t, s.Addr()))
 	j.AwaitState("etcd", "scheduler", "a leads")
-	require.Eventually(t, func() bool {
+	wait.Until(t, "a position is saved", func() bool {
 		saved, err := j.Recorder("etcd").Position(t.Context())
 		return err == nil && !saved.At.IsZero()
-	}, time.Minute, 10*time.Millisecond)
+	})
 	stop()
 
 	mistyped, err := etcd.NewSource(etcd.Options{Servers: []string{"http://" + s.Addr()}}, "/typo", "", slog.New(slog.DiscardHandler))

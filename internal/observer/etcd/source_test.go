@@ -15,6 +15,7 @@ import (
 	"github.com/leadership-journal/journald/internal/observer/keys"
 	"github.com/leadership-journal/journald/internal/observer/observertest"
 	"github.com/leadership-journal/journald/internal/testenv"
+	"github.com/leadership-journal/journald/internal/testenv/wait"
 )
 
 // server is an etcd server with the requests that candidates send.
@@ -162,11 +163,11 @@ func TestRestartAfterMinute(t *testing.T) {
 			s.campaign("/apps/scheduler", lease, "a")
 			r := j.Recorder("etcd")
 			savedAfter := func(at time.Time) (p observer.Position) {
-				require.Eventually(t, func() bool {
+				wait.Until(t, "a newer position is saved", func() bool {
 					var err error
 					p, err = r.Position(t.Context())
 					return err == nil && p.At.After(at)
-				}, time.Minute, 10*time.Millisecond)
+				})
 				return p
 			}
 			stop := j.Run(source(t, s.Addr()))
@@ -197,10 +198,10 @@ func TestOtherCluster(t *testing.T) {
 		s.put("/other", "", "0")
 		stop := j.Run(source(t, s.Addr()))
 		j.AwaitLeader("etcd", "cron", candidate)
-		require.Eventually(t, func() bool {
+		wait.Until(t, "a revision is saved", func() bool {
 			p, err := j.Recorder("etcd").Position(t.Context())
 			return err == nil && p.Revision != ""
-		}, time.Minute, 10*time.Millisecond)
+		})
 		stop()
 	}
 	require.Equal(t, []string{"grant a", "revoke a", "grant b"}, j.Terms())

@@ -29,6 +29,7 @@ import (
 	"github.com/leadership-journal/journald/internal/lib/sleep"
 	"github.com/leadership-journal/journald/internal/observer/kubernetes"
 	"github.com/leadership-journal/journald/internal/observer/observertest"
+	"github.com/leadership-journal/journald/internal/testenv/wait"
 )
 
 // renewalsVariable is an environment variable with a number of Leases. It makes
@@ -51,10 +52,11 @@ func BenchmarkObserve(b *testing.B) {
 			require.NoError(b, err)
 			began := time.Now()
 			j.Run(s)
-			require.Eventually(b, func() bool { // it saves its position when all terms are recorded
+			// It saves its position when all terms are recorded.
+			wait.For{AtMost: 10 * time.Minute, Every: 100 * time.Millisecond}.Until(b, "a position is saved", func() bool {
 				p, err := j.Recorder(kubernetes.Name).Position(b.Context())
 				return err == nil && !p.At.IsZero()
-			}, 10*time.Minute, 100*time.Millisecond)
+			})
 			found := time.Since(began)
 			require.Equal(b, "operator", j.Leader("default", fmt.Sprintf("leases/operator-%d", n-1)))
 			records := len(j.Records())

@@ -13,6 +13,7 @@ import (
 	"github.com/leadership-journal/journald/internal/observer/kubernetes"
 	"github.com/leadership-journal/journald/internal/observer/observertest"
 	"github.com/leadership-journal/journald/internal/testenv"
+	"github.com/leadership-journal/journald/internal/testenv/wait"
 	"github.com/leadership-journal/journald/internal/wire/lockrecord"
 )
 
@@ -48,6 +49,6 @@ func TestEachFlinkClusterIsAGroup(t *testing.T) {
 	}
 
 	other.flink("flink-7", "namesake", time.Now())
-	require.Eventually(t, func() bool { return log.Contains("another one has the same name", "flink-7") }, time.Minute, 10*time.Millisecond)
+	wait.Until(t, "the conflict is logged", func() bool { return log.Contains("another one has the same name", "flink-7") })
 	require.Len(t, j.Terms(), clusters)
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/leadership-journal/journald/internal/observer/observertest"
 	"github.com/leadership-journal/journald/internal/testenv"
+	"github.com/leadership-journal/journald/internal/testenv/wait"
 	"github.com/leadership-journal/journald/journal"
 )
 
@@ -34,7 +35,7 @@ func requireNothingMissed(t *testing.T, j *observertest.Journal, group string) {
 
 func awaitInterruptions(t *testing.T, j *observertest.Journal, group string, n int) []*journal.Watch {
 	t.Helper()
-	require.Eventually(t, func() bool { return len(interruptions(j, group)) >= n }, time.Minute, 10*time.Millisecond)
+	wait.Until(t, "the interruptions are recorded", func() bool { return len(interruptions(j, group)) >= n })
 	return interruptions(j, group)
 }
 

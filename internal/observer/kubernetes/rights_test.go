@@ -17,6 +17,7 @@ import (
 	"github.com/leadership-journal/journald/internal/observer/kubernetes"
 	"github.com/leadership-journal/journald/internal/observer/observertest"
 	"github.com/leadership-journal/journald/internal/testenv"
+	"github.com/leadership-journal/journald/internal/testenv/wait"
 )
 
 // TestRights observes with exactly the printed rights, and with one less.
@@ -59,9 +60,9 @@ func TestRights(t *testing.T) {
 	log := &testenv.LogBuffer{}
 	run(log)
 	// The API server may apply the change a moment later.
-	require.Eventually(t, func() bool {
+	wait.Until(t, "the missing right is logged", func() bool {
 		return log.Contains("a right is missing", `cannot list resource \"leases\"`)
-	}, time.Minute, 10*time.Millisecond)
+	})
 }
 
 func TestClusterRights(t *testing.T) {

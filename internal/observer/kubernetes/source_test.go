@@ -21,6 +21,7 @@ import (
 	"github.com/leadership-journal/journald/internal/observer/observertest"
 	"github.com/leadership-journal/journald/internal/testenv"
 	"github.com/leadership-journal/journald/internal/testenv/clientset"
+	"github.com/leadership-journal/journald/internal/testenv/wait"
 	"github.com/leadership-journal/journald/internal/wire/lockrecord"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/view"
@@ -200,10 +201,10 @@ func TestFindsElections(t *testing.T) {
 // awaitPosition waits until the source has saved a position after a time.
 func awaitPosition(t *testing.T, j *observertest.Journal, after time.Time) {
 	t.Helper()
-	require.Eventually(t, func() bool {
+	wait.Until(t, "a newer position is saved", func() bool {
 		p, err := j.Recorder(kubernetes.Name).Position(t.Context())
 		return err == nil && p.At.After(after)
-	}, time.Minute, 10*time.Millisecond)
+	})
 }
 
 // TestRestart changes locks while journald is away, and after the last saved
@@ -295,10 +296,10 @@ func TestClientGoElectors(t *testing.T) {
 	t.Parallel()
 	c, j := newCluster(t, kube.Config(t)), observertest.New(t)
 	stopFirst := testenv.StartElector(t, c.config, c.namespace, "operator", "first")
-	require.Eventually(t, func() bool {
+	wait.Until(t, "the Lease is renewed", func() bool {
 		l, err := c.clients.CoordinationV1().Leases(c.namespace).Get(t.Context(), "operator", metav1.GetOptions{})
 		return err == nil && l.Spec.RenewTime.After(l.Spec.AcquireTime.Time) // it knows that it leads
-	}, time.Minute, 10*time.Millisecond)
+	})
 	testenv.StartElector(t, c.config, c.namespace, "operator", "second")
 	j.Run(c.source())
 	j.AwaitLeader(c.namespace, "leases/operator", "first")

@@ -15,6 +15,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/leadership-journal/journald/internal/testenv"
+	"github.com/leadership-journal/journald/internal/testenv/wait"
 )
 
 const (
@@ -200,14 +201,10 @@ func (s *Shell) Run(command string) string {
 func (s *Shell) Await(command, want string) {
 	s.tb.Helper()
 	want = s.Expand(want)
-	for deadline := time.Now().Add(stepTimeout); ; time.Sleep(pollInterval) {
-		out, err := s.Try("exec 2>&1; " + command)
-		if err == nil && matches(want, out) {
-			return
-		}
-		if time.Now().After(deadline) {
-			require.NoError(s.tb, err)
-			s.tb.Fatalf("%s printed\n%s\nand not\n%s", command, out, want)
-		}
-	}
+	var out string
+	var err error
+	wait.For{AtMost: stepTimeout, Every: pollInterval}.Until(s.tb, command+" prints\n"+want, func() bool {
+		out, err = s.Try("exec 2>&1; " + command)
+		return err == nil && matches(want, out)
+	}, wait.Last(&out), wait.Last(&err))
 }

@@ -21,6 +21,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/leadership-journal/journald/internal/testenv/wait"
 )
 
 // keepScript mounts the image in the directory $1 and prints "done". When its
@@ -145,9 +147,8 @@ func (d *Disk) TakeInodes() {
 }
 
 const (
-	retryInterval  = 10 * time.Millisecond
-	maxFailures    = 10
-	remountTimeout = 20 * time.Second
+	retryInterval = 10 * time.Millisecond
+	maxFailures   = 10
 )
 
 // exhaust repeats take until it has failed for lack of space several times in a
@@ -183,17 +184,11 @@ func (d *Disk) Writable() { d.remount("rw") }
 
 func (d *Disk) remount(mode string) {
 	d.tb.Helper()
-	began := time.Now()
-	for {
-		err := run("mount", "-o", "remount,"+mode, d.Path())
-		if err == nil {
-			return
-		}
-		if time.Since(began) > remountTimeout {
-			d.tb.Fatalf("remounting a disk: %v", err)
-		}
-		<-time.After(retryInterval)
-	}
+	var err error
+	wait.For{Every: retryInterval}.Until(d.tb, "the disk is remounted", func() bool {
+		err = run("mount", "-o", "remount,"+mode, d.Path())
+		return err == nil
+	}, wait.Last(&err))
 }
 
 // Freeze makes every write to the disk hang until Thaw, or until the timeout,

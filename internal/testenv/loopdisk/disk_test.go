@@ -14,6 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/leadership-journal/journald/internal/testenv/loopdisk"
+	"github.com/leadership-journal/journald/internal/testenv/wait"
 )
 
 func write(dir string) error {
@@ -77,7 +78,7 @@ func TestVictim(t *testing.T) {
 	d := loopdisk.New(t, 4, 32)
 	d.Freeze(time.Second)
 	go func() { _ = write(d.Path()) }()
-	require.Eventually(t, hangs, 20*time.Second, time.Millisecond)
+	wait.For{Every: time.Millisecond}.Until(t, "a write hangs", hangs)
 	_, err := os.Stdout.WriteString(d.Path() + "\n")
 	require.NoError(t, err)
 	<-t.Context().Done()
@@ -112,7 +113,7 @@ func TestNothingIsLeft(t *testing.T) {
 		_, err := os.Stat(filepath.Dir(path))
 		return errors.Is(err, os.ErrNotExist)
 	}
-	require.Eventually(t, gone, 30*time.Second, 10*time.Millisecond)
+	wait.Until(t, "the disk is gone", gone)
 	mounts, err := os.ReadFile("/proc/mounts")
 	require.NoError(t, err)
 	require.NotContains(t, string(mounts), filepath.Dir(path))

@@ -18,6 +18,7 @@ import (
 	"github.com/leadership-journal/journald/internal/api"
 	"github.com/leadership-journal/journald/internal/testenv"
 	"github.com/leadership-journal/journald/internal/testenv/journald"
+	"github.com/leadership-journal/journald/internal/testenv/wait"
 )
 
 const (
@@ -171,24 +172,20 @@ func (j *Journal) WithoutEachMember(do func()) {
 
 // awaitActive returns the active member, as soon as the members that run have
 // found each other and caught up.
-func (j *Journal) awaitActive() int {
+func (j *Journal) awaitActive() (active int) {
 	j.tb.Helper()
-	ticker := time.NewTicker(poll)
-	defer ticker.Stop()
-	for deadline := time.After(stepTimeout); ; {
-		output, err := j.Try("status", "-o", "json")
+	var output string
+	var err error
+	wait.For{AtMost: stepTimeout, Every: poll}.Until(j.tb, "journald's members serve", func() bool {
+		output, err = j.Try("status", "-o", "json")
 		var status api.Status
-		if json.Unmarshal([]byte(output), &status) == nil {
-			if active := j.active(status); active >= 0 {
-				return active
-			}
+		if json.Unmarshal([]byte(output), &status) != nil {
+			return false
 		}
-		select {
-		case <-ticker.C:
-		case <-deadline:
-			require.FailNow(j.tb, "journald's members do not serve", "%s\nerror: %v", output, err)
-		}
-	}
+		active = j.active(status)
+		return active >= 0
+	}, wait.Last(&output), wait.Last(&err))
+	return active
 }
 
 // active returns -1 if the status is not that of the members that run.
