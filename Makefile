@@ -18,13 +18,6 @@ TESTFLAGS ?=
 # Version and revision are in the binary if there is a commit.
 STAMP := $(shell git rev-parse --verify --quiet HEAD >/dev/null 2>&1 && echo true || echo false)
 
-# Scenarios that must pass: the project's own, and those of these areas beside the
-# checkout.
-AREAS ?= confirm drift grant health journal managed ops projector publish yield
-OWN_SCENARIOS = $(wildcard scenarios/*.yaml)
-SHARED_SCENARIOS = $(foreach area,$(AREAS),$(wildcard ../shared/scenarios/$(area)-*.yaml))
-SCENARIO_FILES = $(OWN_SCENARIOS) $(SHARED_SCENARIOS)
-
 # Without cgo, so that all machines of one platform can share a build of the linter.
 LINTER := CGO_ENABLED=0 go tool -modfile=tools/go.mod golangci-lint
 
@@ -61,9 +54,8 @@ java: ## build, test and lint the client and the plug-ins in java/
 	cd java && MAVEN_OPTS='-XX:TieredStopAtLevel=1 -XX:+UseSerialGC' mvn -T 2 -B -ntp verify
 
 .PHONY: scenarios
-scenarios: build ## run the scenario files of the project, and those beside the checkout
-	@bin/journald test $(SCENARIO_FILES)
-	@echo '$(words $(OWN_SCENARIOS)) scenarios from scenarios/ and $(words $(SHARED_SCENARIOS)) from ../shared/scenarios/ have passed'
+scenarios: build ## run the scenario files
+	@bin/journald test scenarios/*
 
 # Since each of these commits, exported Go names are only added.
 API_BASE := d4b58ec bca89ea

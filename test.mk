@@ -32,7 +32,7 @@ SEQUENTIAL := ./scenario ./scenario/incident ./view/... ./replay/... ./config ./
 	./test/arch ./internal/nats/blockfile ./internal/lib/errtext ./internal/sim/generate ./internal/lib/jsonscan \
 	./internal/wire/lockrecord ./internal/lib/nearest ./internal/history/records ./internal/lib/sse ./internal/lib/utc \
 	./internal/lib/redact ./internal/lib/utf8text ./internal/lib/yamltext
-CONCURRENT_TESTS := '^Test(ConcurrentHash|ScenariosOfTheProject|EachFast|ReadEnds.*|SourceErrorAndPartialSummary)$$' \
+CONCURRENT_TESTS := '^Test(ConcurrentHash|RulesAndWrites|EachFast|ReadEnds.*|SourceErrorAndPartialSummary)$$' \
 	./view ./scenario ./replay/export ./replay/verify
 
 # These have only benchmarks, or tests for make interop.
@@ -54,7 +54,6 @@ FAST := ./server ./projector ./alive ./client ./candidate $(SEQUENTIAL)
 # and soak use new ones.
 check test-%: export RAPID_SEED = $(SEED)
 check test-%: export JOURNALD_SEED = $(SEED)
-check test-%: export JOURNALD_SCENARIOS = $(abspath $(SCENARIO_FILES))
 
 # vet is part of make lint and make check. With each test it would also analyze all
 # dependencies, once more for the race detector. Without the detector there is no cgo

@@ -1,8 +1,6 @@
 package replay
 
 import (
-	"path/filepath"
-	"strings"
 	"testing"
 	"time"
 
@@ -12,22 +10,6 @@ import (
 	"github.com/leadership-journal/journald/scenario"
 	"github.com/leadership-journal/journald/view"
 )
-
-// scenarioFiles returns the scenario files of the project and of the directory
-// beside it, by name.
-func scenarioFiles(t *testing.T) map[string]string {
-	t.Helper()
-	all := map[string]string{}
-	for _, dir := range []string{"../scenarios", "../../shared/scenarios"} {
-		found, err := filepath.Glob(filepath.Join(dir, "*.yaml"))
-		require.NoError(t, err)
-		for _, file := range found {
-			all[strings.TrimSuffix(filepath.Base(file), ".yaml")] = file
-		}
-	}
-	require.NotEmpty(t, all)
-	return all
-}
 
 // runScenario returns the journal that a scenario writes.
 func runScenario(t *testing.T, s *scenario.Scenario) []journal.Record {

@@ -10,6 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/leadership-journal/journald/internal/testenv/scenariofiles"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/policy"
 	"github.com/leadership-journal/journald/view"
@@ -267,7 +268,7 @@ steps:
 // In every scenario the entries agree with the view, and the totals with the
 // entries.
 func TestSummaryMatchesEntries(t *testing.T) {
-	for name, file := range scenarioFiles(t) {
+	for name, file := range scenariofiles.Find(t, scenariofiles.All) {
 		t.Run(name, func(t *testing.T) {
 			records := recordsOfFile(t, file)
 			emitted := map[string]*Totals{}

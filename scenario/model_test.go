@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
-	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -17,6 +16,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/leadership-journal/journald/internal/sim/model"
+	"github.com/leadership-journal/journald/internal/testenv/scenariofiles"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/view"
 )
@@ -50,19 +50,15 @@ func compareElections(t *rapid.T) {
 // TestScenariosFollowTheRules compares the scenario files with the model, but
 // for those about matters that it does not cover.
 func TestScenariosFollowTheRules(t *testing.T) {
-	files, err := filepath.Glob("../scenarios/*.yaml")
-	require.NoError(t, err)
-	more, err := filepath.Glob("../../shared/scenarios/*.yaml")
-	require.NoError(t, err)
 	compared := 0
-	for _, file := range slices.Concat(files, more) {
+	for name, file := range scenariofiles.Find(t, scenariofiles.All) {
 		s, err := LoadFile(file)
 		require.NoError(t, err)
 		if !isModeled(s) {
 			continue
 		}
 		compared++
-		t.Run(s.Name, func(t *testing.T) {
+		t.Run(name, func(t *testing.T) {
 			w, err := newWorld(t.Context(), s, Options{Backend: simulated{}, Quick: true})
 			require.NoError(t, err)
 			defer func() { require.NoError(t, w.close()) }()

@@ -3,7 +3,6 @@ package scenario
 import (
 	"context"
 	"errors"
-	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -11,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
 
+	"github.com/leadership-journal/journald/internal/testenv/scenariofiles"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/projector"
 )
@@ -62,16 +62,11 @@ func (t splitTarget) Push(ctx context.Context, doc *projector.Document) (project
 // TestScenariosOfTheProjectOnObjectsForEachComponent has the outcome be the
 // same where components share no object.
 func TestScenariosOfTheProjectOnObjectsForEachComponent(t *testing.T) {
-	files, err := filepath.Glob("../scenarios/*.yaml")
-	require.NoError(t, err)
-	require.NotEmpty(t, files)
-	for _, file := range files {
-		t.Run(strings.TrimSuffix(filepath.Base(file), ".yaml"), func(t *testing.T) {
-			s, err := LoadFile(file)
-			require.NoError(t, err)
-			require.NoError(t, Run(t.Context(), s, Options{Backend: split{}}))
-		})
-	}
+	scenariofiles.Run(t, scenariofiles.All, func(t *testing.T, file string) {
+		s, err := LoadFile(file)
+		require.NoError(t, err)
+		require.NoError(t, Run(t.Context(), s, Options{Backend: split{}}))
+	})
 }
 
 func TestRandomIncidentsOnObjectsForEachComponent(t *testing.T) {

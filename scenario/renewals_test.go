@@ -4,8 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"path/filepath"
-	"strings"
 	"testing"
 	"time"
 
@@ -13,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
 
+	"github.com/leadership-journal/journald/internal/testenv/scenariofiles"
 	"github.com/leadership-journal/journald/journal"
 )
 
@@ -52,16 +51,11 @@ func requireSameJournal(ctx context.Context, t require.TestingT, s *Scenario) {
 }
 
 func TestSkippedRenewalsChangeNothing(t *testing.T) {
-	files, err := filepath.Glob("../scenarios/*.yaml")
-	require.NoError(t, err)
-	require.NotEmpty(t, files)
-	for _, file := range files {
-		t.Run(strings.TrimSuffix(filepath.Base(file), ".yaml"), func(t *testing.T) {
-			s, err := LoadFile(file)
-			require.NoError(t, err)
-			requireSameJournal(t.Context(), t, s)
-		})
-	}
+	scenariofiles.Run(t, scenariofiles.All, func(t *testing.T, file string) {
+		s, err := LoadFile(file)
+		require.NoError(t, err)
+		requireSameJournal(t.Context(), t, s)
+	})
 }
 
 func TestSkippedRenewalsChangeNothingInRandomElections(t *testing.T) {

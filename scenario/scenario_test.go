@@ -10,30 +10,31 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/leadership-journal/journald/internal/testenv/scenariofiles"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/projector"
 )
 
-// TestScenariosOfTheProject runs the files that users find in the repository,
-// and those that hold a rule which was broken once.
-func TestScenariosOfTheProject(t *testing.T) {
-	files, err := filepath.Glob("../scenarios/*.yaml")
-	require.NoError(t, err)
+// TestRulesAndWrites runs the files that hold a rule which was broken once, and
+// the scenarios about writes, which hang on goroutines of their own.
+func TestRulesAndWrites(t *testing.T) {
+	passes := func(t *testing.T, file string) {
+		s, err := LoadFile(file)
+		require.NoError(t, err)
+		require.NoError(t, Run(t.Context(), s, Options{}))
+	}
 	rules, err := filepath.Glob("testdata/rules/*.yaml")
 	require.NoError(t, err)
 	require.NotEmpty(t, rules)
-	files = append(files, rules...)
-	for _, file := range files {
-		t.Run(strings.TrimSuffix(filepath.Base(file), ".yaml"), func(t *testing.T) {
-			s, err := LoadFile(file)
-			require.NoError(t, err)
-			require.NoError(t, Run(t.Context(), s, Options{}))
-		})
+	for _, file := range rules {
+		t.Run(filepath.Base(file), func(t *testing.T) { passes(t, file) })
 	}
+	scenariofiles.Run(t, "projector/*", passes)
+	scenariofiles.Run(t, "publish/*", passes)
 }
 
 func TestARunGivesTheSameJournalEveryTime(t *testing.T) {
-	s, err := LoadFile("../scenarios/a-confirmation-that-fails-is-tried-again.yaml")
+	s, err := LoadFile(scenariofiles.Path(t, "confirm/a-confirmation-that-fails-is-tried-again"))
 	require.NoError(t, err)
 	var first, second bytes.Buffer
 	require.NoError(t, Run(t.Context(), s, Options{Journal: &first}))
@@ -384,11 +385,11 @@ func TestLateWritesOfAReplacedInstanceAreReported(t *testing.T) {
 }
 
 func TestAnUnfencedWriterBreaksAnInvariant(t *testing.T) {
-	s, err := LoadFile("../scenarios/a-frozen-instance-changes-nothing.yaml")
+	s, err := LoadFile(scenariofiles.Path(t, "projector/a-frozen-instance-changes-nothing"))
 	require.NoError(t, err)
 	require.ErrorContains(t, Run(t.Context(), s, Options{Backend: unfenced{}}), "invariant FencedPush")
 
-	s, err = LoadFile("../scenarios/a-stale-event-erases-nothing.yaml")
+	s, err = LoadFile(scenariofiles.Path(t, "drift/a-stale-event-erases-nothing"))
 	require.NoError(t, err)
 	require.ErrorContains(t, Run(t.Context(), s, Options{Backend: unfenced{erase: true}}), "invariant NoErasure")
 }

@@ -2,14 +2,12 @@ package scenario
 
 import (
 	"context"
-	"path/filepath"
-	"slices"
-	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
 
+	"github.com/leadership-journal/journald/internal/testenv/scenariofiles"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/replay/verify"
 )
@@ -31,23 +29,14 @@ func requireVerified(ctx context.Context, t require.TestingT, records []journal.
 	require.Empty(t, found, text)
 }
 
-// TestWhatScenariosWriteIsVerified runs every scenario there is, the project's
-// and those beside it.
 func TestWhatScenariosWriteIsVerified(t *testing.T) {
-	files, err := filepath.Glob("../scenarios/*.yaml")
-	require.NoError(t, err)
-	more, err := filepath.Glob("../../shared/scenarios/*.yaml")
-	require.NoError(t, err)
-	require.NotEmpty(t, files)
-	for _, file := range slices.Concat(files, more) {
-		t.Run(strings.TrimSuffix(filepath.Base(file), ".yaml"), func(t *testing.T) {
-			s, err := LoadFile(file)
-			require.NoError(t, err)
-			var records []journal.Record
-			require.NoError(t, Run(t.Context(), s, Options{Record: func(r *journal.Record) { records = append(records, *r) }}))
-			requireVerified(t.Context(), t, records, "")
-		})
-	}
+	scenariofiles.Run(t, scenariofiles.All, func(t *testing.T, file string) {
+		s, err := LoadFile(file)
+		require.NoError(t, err)
+		var records []journal.Record
+		require.NoError(t, Run(t.Context(), s, Options{Record: func(r *journal.Record) { records = append(records, *r) }}))
+		requireVerified(t.Context(), t, records, "")
+	})
 }
 
 // TestWhatRandomIncidentsWriteIsVerified is the same for incidents that nobody

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"context"
 	"fmt"
-	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -13,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/leadership-journal/journald/internal/sim/generate"
+	"github.com/leadership-journal/journald/internal/testenv/scenariofiles"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/policy"
 	"github.com/leadership-journal/journald/replay"
@@ -385,21 +385,11 @@ steps:
 	require.Empty(t, simulate(t, records, func(*policy.Policy) {}).Unknown)
 }
 
-func scenarioFiles(t *testing.T) []string {
-	t.Helper()
-	own, err := filepath.Glob("../../scenarios/*.yaml")
-	require.NoError(t, err)
-	require.NotEmpty(t, own)
-	more, err := filepath.Glob("../../../shared/scenarios/*.yaml")
-	require.NoError(t, err)
-	return slices.Concat(own, more)
-}
-
 // The same policy causes no differences in all scenarios and in generated
 // journals.
 func TestSamePolicyHasNoDifferences(t *testing.T) {
 	same := func(*policy.Policy) {}
-	for _, file := range scenarioFiles(t) {
+	for _, file := range scenariofiles.Find(t, scenariofiles.All) {
 		s, err := scenario.LoadFile(file)
 		require.NoError(t, err)
 		r, err := whatif.Run(t.Context(), recordsOf(t, s), whatif.Options{Policy: func(p policy.Policy) (policy.Policy, error) { return p, nil }})

@@ -2,13 +2,13 @@ package why
 
 import (
 	"fmt"
-	"path/filepath"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/leadership-journal/journald/internal/testenv/scenariofiles"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/scenario"
 	"github.com/leadership-journal/journald/view"
@@ -22,23 +22,6 @@ func runScenario(t *testing.T, s *scenario.Scenario) []journal.Record {
 		Record: func(r *journal.Record) { records = append(records, *r) },
 	}))
 	return records
-}
-
-// runAllScenarios returns the journals of all scenarios, by name.
-func runAllScenarios(t *testing.T) map[string][]journal.Record {
-	t.Helper()
-	all := map[string][]journal.Record{}
-	for _, dir := range []string{"../../scenarios", "../../../shared/scenarios"} {
-		files, err := filepath.Glob(filepath.Join(dir, "*.yaml"))
-		require.NoError(t, err)
-		for _, file := range files {
-			s, err := scenario.LoadFile(file)
-			require.NoError(t, err)
-			all[s.Name] = runScenario(t, s)
-		}
-	}
-	require.NotEmpty(t, all)
-	return all
 }
 
 // explainFor explains a component, or why a candidate does not lead it. It
@@ -81,8 +64,11 @@ func explainFor(t *testing.T, records []journal.Record, component, candidate str
 // record in a point is in the chain, and the answer agrees with the view about
 // the leader.
 func TestChainsOfAllScenarios(t *testing.T) {
-	for name, records := range runAllScenarios(t) {
+	for name, file := range scenariofiles.Find(t, scenariofiles.All) {
 		t.Run(name, func(t *testing.T) {
+			s, err := scenario.LoadFile(file)
+			require.NoError(t, err)
+			records := runScenario(t, s)
 			v, applied := view.New(), map[uint64]bool{}
 			for i := range records {
 				applied[records[i].Sequence] = v.Apply(&records[i]).Verdict == view.Applied

@@ -8,7 +8,7 @@ import (
 	"maps"
 	"math/rand/v2"
 	"os"
-	"path/filepath"
+	"path"
 	"regexp"
 	"slices"
 	"strconv"
@@ -19,34 +19,17 @@ import (
 	"github.com/stretchr/testify/require"
 	"sigs.k8s.io/yaml"
 
+	"github.com/leadership-journal/journald/internal/testenv/scenariofiles"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/replay"
 	"github.com/leadership-journal/journald/scenario"
 	"github.com/leadership-journal/journald/view"
 )
 
-// scenarioFiles returns the scenario files of the project and of the directory
-// beside it, by name.
-func scenarioFiles(t *testing.T) map[string]string {
-	t.Helper()
-	all := map[string]string{}
-	for _, dir := range []string{"../../scenarios", "../../../shared/scenarios"} {
-		found, err := filepath.Glob(filepath.Join(dir, "*.yaml"))
-		require.NoError(t, err)
-		for _, file := range found {
-			all[strings.TrimSuffix(filepath.Base(file), ".yaml")] = file
-		}
-	}
-	require.NotEmpty(t, all)
-	return all
-}
-
-// selectFiles returns about a third of the files if there are many. The
-// selection of a file doesn't depend on the others.
-func selectFiles(all map[string]string) map[string]string {
-	if len(all) < 100 {
-		return all
-	}
+// selectFiles returns about a third of the files. The selection of a file
+// doesn't depend on the others.
+func selectFiles(t *testing.T) map[string]string {
+	all := scenariofiles.Find(t, scenariofiles.All)
 	maps.DeleteFunc(all, func(name, _ string) bool {
 		return crc32.ChecksumIEEE([]byte(name))%3 != 0
 	})
@@ -107,15 +90,15 @@ func TestScenarioRoundTrip(t *testing.T) {
 		"an-expired-order-delays-no-confirm-timeout",
 		"crashed-leader-is-restarted-at-once",
 	}
-	for name, file := range scenarioFiles(t) {
-		if slices.Contains(unrecorded, name) {
+	for name, file := range scenariofiles.Find(t, scenariofiles.All) {
+		if slices.Contains(unrecorded, path.Base(name)) {
 			continue
 		}
 		t.Run(name, func(t *testing.T) {
 			s, err := scenario.LoadFile(file)
 			require.NoError(t, err)
 			records := runScenario(t, s)
-			f, err := Write(t.Context(), records, Options{Group: "g", Name: name})
+			f, err := Write(t.Context(), records, Options{Group: "g", Name: s.Name})
 			require.NoError(t, err)
 			require.Zero(t, f.Weakened, "%s", f.Text)
 			require.Empty(t, f.Omitted, "%s", f.Text)
@@ -129,7 +112,7 @@ func TestScenarioRoundTrip(t *testing.T) {
 
 // In a real journal there is a little time between related records.
 func TestDelayedRecords(t *testing.T) {
-	weakened, all := []string{}, selectFiles(scenarioFiles(t))
+	weakened, all := []string{}, selectFiles(t)
 	for name, file := range all {
 		s, err := scenario.LoadFile(file)
 		require.NoError(t, err)
@@ -140,7 +123,7 @@ func TestDelayedRecords(t *testing.T) {
 			delay += time.Duration(random.IntN(int(9 * time.Millisecond)))
 			records[i].Time = records[i].Time.Add(delay)
 		}
-		f, err := Write(t.Context(), records, Options{Group: "g", Name: name})
+		f, err := Write(t.Context(), records, Options{Group: "g", Name: s.Name})
 		require.NoError(t, err, name)
 		if f.Weakened > 0 {
 			weakened = append(weakened, name)
@@ -152,14 +135,14 @@ func TestDelayedRecords(t *testing.T) {
 // The range starts in the middle of an incident. Most of it happens in the run
 // as well.
 func TestRangeOfJournal(t *testing.T) {
-	weakened, all := []string{}, selectFiles(scenarioFiles(t))
+	weakened, all := []string{}, selectFiles(t)
 	for name, file := range all {
 		s, err := scenario.LoadFile(file)
 		require.NoError(t, err)
 		records := runScenario(t, s)
 		half := Options{
 			Group: "g",
-			Name:  name,
+			Name:  s.Name,
 			From:  replay.Position{Sequence: records[len(records)/2].Sequence},
 		}
 		f, err := Write(t.Context(), records, half)

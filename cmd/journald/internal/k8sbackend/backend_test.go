@@ -3,7 +3,6 @@ package k8sbackend_test
 import (
 	"log/slog"
 	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 
@@ -11,6 +10,7 @@ import (
 
 	"github.com/leadership-journal/journald/cmd/journald/internal/k8sbackend"
 	"github.com/leadership-journal/journald/internal/testenv"
+	"github.com/leadership-journal/journald/internal/testenv/scenariofiles"
 	"github.com/leadership-journal/journald/scenario"
 )
 
@@ -18,33 +18,20 @@ var kube testenv.SharedKubernetes
 
 func TestMain(m *testing.M) { os.Exit(kube.Run(m)) }
 
-// TestScenariosOnConfigMaps runs the files in JOURNALD_SCENARIOS, or else the
-// project's scenarios, on ConfigMaps of a real API server. Those with a lock are
-// refused.
+// TestScenariosOnConfigMaps runs the scenarios on ConfigMaps of a real API
+// server. Those with a lock are refused.
 func TestScenariosOnConfigMaps(t *testing.T) {
 	config := kube.Config(t)
 	backend, err := k8sbackend.New(t.Context(), config, testenv.Namespace(t, config), slog.New(slog.DiscardHandler))
 	require.NoError(t, err)
-	pattern := "../../../../scenarios/*.yaml"
-	if p := os.Getenv("SCENARIOS"); p != "" {
-		pattern = p
-	}
-	files, err := filepath.Glob(pattern)
-	require.NoError(t, err)
-	require.NotEmpty(t, files)
-	if all := strings.Fields(os.Getenv("JOURNALD_SCENARIOS")); len(all) > 0 {
-		files = all
-	}
-	for _, file := range files {
-		t.Run(strings.TrimSuffix(filepath.Base(file), ".yaml"), func(t *testing.T) {
-			s, err := scenario.LoadFile(file)
-			require.NoError(t, err)
-			err = scenario.Run(t.Context(), s, scenario.Options{Backend: backend})
-			if strings.Contains(string(s.Policy), `"handover":"lock"`) {
-				require.ErrorIs(t, err, scenario.ErrInexpressible)
-				return
-			}
-			require.NoError(t, err)
-		})
-	}
+	scenariofiles.Run(t, scenariofiles.All, func(t *testing.T, file string) {
+		s, err := scenario.LoadFile(file)
+		require.NoError(t, err)
+		err = scenario.Run(t.Context(), s, scenario.Options{Backend: backend})
+		if strings.Contains(string(s.Policy), `"handover":"lock"`) {
+			require.ErrorIs(t, err, scenario.ErrInexpressible)
+			return
+		}
+		require.NoError(t, err)
+	})
 }

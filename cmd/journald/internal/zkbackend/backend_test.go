@@ -6,7 +6,6 @@ import (
 	"errors"
 	"log/slog"
 	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -14,6 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/leadership-journal/journald/internal/testenv"
+	"github.com/leadership-journal/journald/internal/testenv/scenariofiles"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/projector"
 	"github.com/leadership-journal/journald/scenario"
@@ -40,34 +40,27 @@ func load(t *testing.T, file string) *scenario.Scenario {
 	return s
 }
 
-// TestScenariosOnZnodes runs the files in JOURNALD_SCENARIOS, or else the
-// project's scenarios, on znodes of a real ZooKeeper. Only those with guarded
-// targets or with locks of Kubernetes are refused. No node is left afterwards.
+// TestScenariosOnZnodes runs the scenarios on znodes of a real ZooKeeper. Only
+// those with guarded targets or with locks of Kubernetes are refused. No node is
+// left afterwards.
 func TestScenariosOnZnodes(t *testing.T) {
 	b := newBackend(t)
-	files, err := filepath.Glob("../../../../scenarios/*.yaml")
-	require.NoError(t, err)
-	if all := strings.Fields(os.Getenv("JOURNALD_SCENARIOS")); len(all) > 0 {
-		files = all
-	}
-	ran, incident := 0, 0
-	for _, file := range files {
-		t.Run(strings.TrimSuffix(filepath.Base(file), ".yaml"), func(t *testing.T) {
-			s := load(t, file)
-			err := scenario.Run(t.Context(), s, scenario.Options{Backend: b})
-			guarded := strings.Contains(string(s.Policy), `"authority":"backend"`)
-			if hasLock := strings.Contains(string(s.Policy), `"handover":"lock"`); guarded || hasLock {
-				require.ErrorIs(t, err, scenario.ErrInexpressible)
-				return
-			}
-			require.NoError(t, err)
-			ran++
-			if slices.Contains(s.Source, "FLINK-40114") {
-				incident++
-			}
-		})
-	}
-	require.GreaterOrEqual(t, ran, max(7, len(files)/2))
+	all, ran, incident := len(scenariofiles.Find(t, scenariofiles.All)), 0, 0
+	scenariofiles.Run(t, scenariofiles.All, func(t *testing.T, file string) {
+		s := load(t, file)
+		err := scenario.Run(t.Context(), s, scenario.Options{Backend: b})
+		guarded := strings.Contains(string(s.Policy), `"authority":"backend"`)
+		if hasLock := strings.Contains(string(s.Policy), `"handover":"lock"`); guarded || hasLock {
+			require.ErrorIs(t, err, scenario.ErrInexpressible)
+			return
+		}
+		require.NoError(t, err)
+		ran++
+		if slices.Contains(s.Source, "FLINK-40114") {
+			incident++
+		}
+	})
+	require.GreaterOrEqual(t, ran, all/2)
 	require.NotZero(t, incident, "the incident that journald is made for")
 	left, _, err := b.directClient.conn.Children(chroot)
 	require.NoError(t, err)
@@ -121,9 +114,9 @@ func (t *carelessTarget) Push(ctx context.Context, doc *projector.Document) (pro
 
 func TestCarelessWriter(t *testing.T) {
 	b := newBackend(t)
-	s := load(t, "../../../../scenarios/a-frozen-instance-changes-nothing.yaml")
+	s := load(t, scenariofiles.Path(t, "projector/a-frozen-instance-changes-nothing"))
 	require.ErrorContains(t, scenario.Run(t.Context(), s, scenario.Options{Backend: careless{Backend: b}}), "invariant FencedPush")
-	s = load(t, "../../../../scenarios/a-stale-event-erases-nothing.yaml")
+	s = load(t, scenariofiles.Path(t, "drift/a-stale-event-erases-nothing"))
 	require.ErrorContains(t, scenario.Run(t.Context(), s, scenario.Options{Backend: careless{b, true}}), "invariant NoErasure")
 }
 
