@@ -105,8 +105,8 @@ func TestExtremePolicies(t *testing.T) {
 				advance(10 * time.Second)
 				require.True(t, a.isLeading())
 				sim.update(func() {
-					require.Less(t, sim.revision, uint64(300))
-					require.LessOrEqual(t, sim.heartbeats[keyOf("a")].Lease, policy.Duration(24*time.Hour))
+					require.Less(t, sim.heartbeats.Revision, uint64(300))
+					require.LessOrEqual(t, sim.heartbeats.Keys["a"].Lease, policy.Duration(24*time.Hour))
 				})
 				advance(time.Minute)
 				require.Len(t, a.terms, 1)
@@ -331,9 +331,9 @@ func TestHolderRenewsSoonerAtTheSameLoad(t *testing.T) {
 		advance(time.Second)
 
 		var before uint64
-		sim.update(func() { before = sim.revision })
+		sim.update(func() { before = sim.heartbeats.Revision })
 		advance(5 * time.Minute)
-		sim.update(func() { require.InDelta(t, 3*60, sim.revision-before, 2) })
+		sim.update(func() { require.InDelta(t, 3*60, sim.heartbeats.Revision-before, 2) })
 
 		for phase := time.Duration(0); phase < 5*time.Second; phase += 300 * time.Millisecond {
 			leader.client.disconnect()

@@ -177,7 +177,7 @@ func TestRepeatedPassingRunsAreNotReported(t *testing.T) {
 			require.Equal(t, "no space left on device", r.Event.Data.(*journal.Health).Reason)
 		}
 		require.Len(t, reports, 1+2+1)
-		sim.readGroup(func(g *view.Group) { require.NotZero(t, sim.heartbeats[keyOf("a")].Run) })
+		sim.readGroup(func(g *view.Group) { require.NotZero(t, sim.heartbeats.Keys["a"].Run) })
 	})
 }
 

@@ -7,8 +7,6 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
-
-	"github.com/leadership-journal/journald/alive"
 )
 
 func TestHeartbeatRunNeedsAllChecksToPass(t *testing.T) {
@@ -21,7 +19,7 @@ func TestHeartbeatRunNeedsAllChecksToPass(t *testing.T) {
 			c.Checks = append(c.Checks, passing)
 		})
 		lastRun := func() (run uint64) {
-			sim.update(func() { run = sim.heartbeats[alive.Key{Group: group, Candidate: "a"}].Run })
+			sim.update(func() { run = sim.heartbeats.Keys["a"].Run })
 			return run
 		}
 

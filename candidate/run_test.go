@@ -231,7 +231,7 @@ func TestLostBucketEndsNoTerm(t *testing.T) {
 		advance(time.Minute)
 		require.True(t, a.isLeading())
 		require.Len(t, a.terms, 1)
-		sim.update(func() { require.Len(t, sim.heartbeats, 1) })
+		sim.update(func() { require.Len(t, sim.heartbeats.Keys, 1) })
 	})
 }
 
@@ -263,7 +263,7 @@ func TestLostTombstone(t *testing.T) {
 		granted := sim.epochOf("web")
 		advance(time.Minute)
 		sim.update(func() {
-			require.NotZero(t, sim.heartbeats[keyOf("b")].Until, "b's lease has ended")
+			require.NotZero(t, sim.heartbeats.Keys["b"].Until, "b's lease has ended")
 			sim.loseBucket()
 		})
 		b.client.reconnect()
@@ -291,7 +291,7 @@ func TestGrantThatArrivesAfterTheLeaseHasEnded(t *testing.T) {
 		advance(time.Second)
 		a.client.disconnect()
 		advance(time.Minute)
-		sim.update(func() { require.NotZero(t, sim.heartbeats[keyOf("a")].Until, "a's lease has ended") })
+		sim.update(func() { require.NotZero(t, sim.heartbeats.Keys["a"].Until, "a's lease has ended") })
 		a.client.reconnect()
 		sim.waitFor(t, "a leads", isLedBy("a"))
 		advance(time.Minute)

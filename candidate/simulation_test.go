@@ -1,7 +1,6 @@
 package candidate
 
 import (
-	"context"
 	"fmt"
 	"log/slog"
 	"math/rand/v2"
@@ -12,7 +11,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/leadership-journal/journald/alive"
+	"github.com/leadership-journal/journald/internal/sim"
+	"github.com/leadership-journal/journald/internal/testenv/wait"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/policy"
 	"github.com/leadership-journal/journald/projector"
@@ -25,16 +25,15 @@ const group = "demo"
 // core that acts without delay. It runs in the virtual time of a synctest
 // bubble.
 type simulation struct {
+	t     *testing.T
 	start time.Time
 
 	mu         sync.Mutex
-	core       *projector.Core
+	core       *sim.Instance
 	policy     policy.Policy
-	records    []journal.Record
-	sequences  map[string]uint64 // by the source and id of an event
+	journal    sim.Log
 	verdicts   map[uint64]view.Result
-	heartbeats map[alive.Key]alive.Entry
-	revision   uint64
+	heartbeats *sim.Heartbeats
 	clockSkew  time.Duration // of the log
 	paused     bool          // the core is not polled
 	pollTimer  *time.Timer
@@ -44,146 +43,89 @@ type simulation struct {
 
 // newSimulation returns a simulation with one group.
 func newSimulation(t *testing.T, p policy.Policy) *simulation {
-	sim := &simulation{
+	s := &simulation{
+		t:          t,
 		start:      time.Now(),
-		core:       newCore(p),
 		policy:     p,
-		sequences:  map[string]uint64{},
 		verdicts:   map[uint64]view.Result{},
-		heartbeats: map[alive.Key]alive.Entry{},
+		heartbeats: sim.NewHeartbeats(group),
 		changed:    make(chan struct{}),
 	}
-	sim.pollTimer = time.AfterFunc(time.Hour, func() { sim.update(func() {}) })
-	t.Cleanup(func() { sim.pollTimer.Stop() })
-	sim.update(sim.startCore)
-	return sim
+	s.journal.Now, s.journal.Stored = func() time.Time { return time.Now().Add(s.clockSkew) }, s.apply
+	s.pollTimer = time.AfterFunc(time.Hour, func() { s.update(func() {}) })
+	t.Cleanup(func() { s.pollTimer.Stop() })
+	s.update(s.replaceCore)
+	return s
 }
 
-func newCore(p policy.Policy) *projector.Core {
-	return projector.NewCore(projector.Options{
-		Instance:     "journald-0",
-		Random:       rand.New(rand.NewPCG(1, 1)),
-		PerComponent: func(string, journal.Target) bool { return false },
-		Settings:     projector.Settings{Defaults: p, Groups: map[string]projector.Group{group: {Policy: p}}},
-	})
-}
-
-// startCore makes the core decide and act, as after a takeover.
-func (sim *simulation) startCore() {
-	epoch := sim.store(&journal.Event{
-		ID:     newID(),
-		Source: "projector/journald-0",
-		Group:  "_",
-		Time:   time.Now(),
-		Data:   &journal.Takeover{Instance: "journald-0", Rules: view.Rules},
-	})
-	sim.core.Lead(epoch)
-	sim.core.HeartbeatWatchStarted()
-	for key, entry := range sim.heartbeats {
-		sim.sendHeartbeat(key, entry)
-	}
-}
-
-// replaceCore starts a new core, which knows only the records and the
+// replaceCore lets a new core take over, which knows only the records and the
 // heartbeats.
-func (sim *simulation) replaceCore() {
-	sim.core = newCore(sim.policy)
-	for i := range sim.records {
-		sim.core.Apply(&sim.records[i])
+func (s *simulation) replaceCore() {
+	s.core = sim.NewInstance(&s.journal, projector.Options{
+		Instance: "journald-0",
+		Random:   rand.New(rand.NewPCG(1, 1)),
+		Settings: projector.Settings{Defaults: s.policy, Groups: map[string]projector.Group{group: {Policy: s.policy}}},
+	})
+	s.core.ApplyRecords()
+	s.check(s.core.TakeOver(newID(), time.Now()))
+	s.core.Watch(s.heartbeats)
+}
+
+// check lets the test fail on an error. Unlike require, it works on any goroutine.
+func (s *simulation) check(err error) {
+	if err != nil {
+		s.t.Error(err)
 	}
-	sim.startCore()
 }
 
 // loseBucket deletes all heartbeats, as the loss of the servers does.
-func (sim *simulation) loseBucket() {
-	clear(sim.heartbeats)
-	sim.revision = 0
-	sim.core.HeartbeatWatchStarted()
-}
-
-func (sim *simulation) sendHeartbeat(key alive.Key, entry alive.Entry) {
-	sim.core.HeartbeatReceived(projector.Heartbeat{
-		Group:       key.Group,
-		Candidate:   key.Candidate,
-		Incarnation: entry.Incarnation,
-		Revision:    entry.Revision,
-		Until:       entry.Until,
-		Lease:       time.Duration(entry.Lease),
-	}, time.Since(sim.start))
+func (s *simulation) loseBucket() {
+	s.heartbeats = sim.NewHeartbeats(group)
+	s.core.Watch(s.heartbeats)
 }
 
 // update changes the simulation, and lets the core react.
-func (sim *simulation) update(change func()) {
-	sim.mu.Lock()
-	defer sim.mu.Unlock()
+func (s *simulation) update(change func()) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
 	change()
-	for !sim.paused && sim.poll() {
+	for s.poll() {
 	}
-	close(sim.changed)
-	sim.changed = make(chan struct{})
+	close(s.changed)
+	s.changed = make(chan struct{})
 }
 
-// poll carries out the core's effects. It returns false if there were none.
-func (sim *simulation) poll() bool {
-	work := sim.core.Poll(time.Now(), time.Since(sim.start))
-	for _, batch := range work.Batches {
-		var last uint64
-		for i := range batch.Events {
-			last = sim.store(&batch.Events[i])
-		}
-		sim.core.Appended(batch.ID, last)
+// poll gives the core a turn. It returns false if there was no work.
+func (s *simulation) poll() bool {
+	s.core.ReceiveHeartbeats(time.Since(s.start))
+	if s.paused {
+		return false
 	}
-	for _, expiry := range work.Expiries {
-		key := alive.Key{Group: expiry.Holder.Group, Candidate: expiry.Holder.Candidate}
-		_, err := sim.writeHeartbeat(key, alive.Heartbeat{
-			Incarnation: expiry.Holder.Incarnation,
-			Until:       expiry.Until,
-			Lease:       policy.Duration(expiry.Lease),
-		}, expiry.Revision)
-		sim.core.Expired(expiry, err == nil)
+	worked, err := s.core.Work(time.Now(), time.Since(s.start), nil) // the group has no targets
+	s.check(err)
+	if !s.core.Wake.IsZero() {
+		s.pollTimer.Reset(max(time.Until(s.core.Wake), 0))
 	}
-	if !work.Wake.IsZero() {
-		sim.pollTimer.Reset(max(time.Until(work.Wake), 0))
-	}
-	return len(work.Batches)+len(work.Expiries) > 0
+	return worked
 }
 
-// store appends an event and applies it. It returns the event's sequence, which
-// a repeated event keeps.
-func (sim *simulation) store(e *journal.Event) uint64 {
-	id := e.Source + "|" + e.ID
-	if sequence, ok := sim.sequences[id]; ok {
-		return sequence
-	}
-	r := journal.Record{Sequence: uint64(len(sim.records) + 1), Time: time.Now().Add(sim.clockSkew), Event: *e}
-	sim.records = append(sim.records, r)
-	sim.sequences[id] = r.Sequence
-	result := sim.core.Apply(&r)
-	sim.verdicts[r.Sequence] = result
-	sim.logf("%d %s: %s %s %+v: %s %s", r.Sequence, e.Source, e.Data.Kind(), e.Component, e.Data, result.Verdict, result.Reason)
-	return r.Sequence
+func (s *simulation) apply(r *journal.Record) {
+	e, result := &r.Event, s.core.Apply(r)
+	s.verdicts[r.Sequence] = result
+	s.logf("%d %s: %s %s %+v: %s %s", r.Sequence, e.Source, e.Data.Kind(), e.Component, e.Data, result.Verdict, result.Reason)
 }
 
-func (sim *simulation) writeHeartbeat(key alive.Key, heartbeat alive.Heartbeat, revision uint64) (uint64, error) {
-	found, ok := sim.heartbeats[key]
-	if found.Revision != revision {
-		conflict := &alive.Conflict{Key: key}
-		if ok {
-			conflict.Found = &found
-		}
-		return 0, conflict
-	}
-	sim.revision++
-	sim.logf("heartbeat of %s: %+v, revision %d", key.Candidate, heartbeat, sim.revision)
-	sim.heartbeats[key] = alive.Entry{Heartbeat: heartbeat, Revision: sim.revision}
-	sim.sendHeartbeat(key, sim.heartbeats[key])
-	return sim.revision, nil
+// store appends an event, which the core applies at once.
+func (s *simulation) store(e journal.Event) journal.Ack {
+	ack, err := s.journal.Add(e)
+	s.check(err)
+	return ack
 }
 
 // publish stores an event that comes from neither a candidate nor the core.
-func (sim *simulation) publish(component string, data journal.Data) {
-	sim.update(func() {
-		sim.store(&journal.Event{
+func (s *simulation) publish(component string, data journal.Data) {
+	s.update(func() {
+		s.store(journal.Event{
 			ID:        newID(),
 			Source:    journal.SourceOf(data),
 			Group:     group,
@@ -195,32 +137,32 @@ func (sim *simulation) publish(component string, data journal.Data) {
 }
 
 // transfer publishes an operator's order to move component web to a candidate.
-func (sim *simulation) transfer(to string) {
-	sim.publish("web", &journal.Transfer{To: to, Order: journal.Order{Actor: "alice", Reason: "maintenance"}})
+func (s *simulation) transfer(to string) {
+	s.publish("web", &journal.Transfer{To: to, Order: journal.Order{Actor: "alice", Reason: "maintenance"}})
 }
 
-func (sim *simulation) readGroup(read func(g *view.Group)) {
-	sim.mu.Lock()
-	defer sim.mu.Unlock()
-	read(sim.core.View().Group(group))
+func (s *simulation) readGroup(read func(g *view.Group)) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	read(s.core.View().Group(group))
 }
 
-func (sim *simulation) epochOf(component string) (epoch uint64) {
-	sim.readGroup(func(g *view.Group) { epoch = g.Components[component].Epoch })
+func (s *simulation) epochOf(component string) (epoch uint64) {
+	s.readGroup(func(g *view.Group) { epoch = g.Components[component].Epoch })
 	return epoch
 }
 
-func (sim *simulation) incarnationOf(candidate string) (incarnation string) {
-	sim.readGroup(func(g *view.Group) { incarnation = g.Candidates[candidate].Incarnation })
+func (s *simulation) incarnationOf(candidate string) (incarnation string) {
+	s.readGroup(func(g *view.Group) { incarnation = g.Candidates[candidate].Incarnation })
 	return incarnation
 }
 
 // recordsOf returns the records of one kind, of which there must be some.
-func (sim *simulation) recordsOf(t *testing.T, kind string) (records []journal.Record) {
+func (s *simulation) recordsOf(t *testing.T, kind string) (records []journal.Record) {
 	t.Helper()
-	sim.mu.Lock()
-	defer sim.mu.Unlock()
-	for _, r := range sim.records {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, r := range s.journal.Records {
 		if r.Event.Data.Kind() == kind {
 			records = append(records, r)
 		}
@@ -230,10 +172,10 @@ func (sim *simulation) recordsOf(t *testing.T, kind string) (records []journal.R
 }
 
 // countRecords returns the number of records of one kind.
-func (sim *simulation) countRecords(kind string) (n int) {
-	sim.mu.Lock()
-	defer sim.mu.Unlock()
-	for _, r := range sim.records {
+func (s *simulation) countRecords(kind string) (n int) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, r := range s.journal.Records {
 		if r.Event.Data.Kind() == kind {
 			n++
 		}
@@ -243,37 +185,35 @@ func (sim *simulation) countRecords(kind string) (n int) {
 
 // waitFor waits until the group satisfies a condition and all goroutines are
 // idle.
-func (sim *simulation) waitFor(t *testing.T, description string, condition func(g *view.Group) bool) {
+func (s *simulation) waitFor(t *testing.T, description string, condition func(g *view.Group) bool) {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), 10*time.Minute)
-	defer cancel()
-	for {
-		sim.mu.Lock()
-		changed, satisfied := sim.changed, condition(sim.core.View().Group(group))
-		sim.mu.Unlock()
-		if satisfied {
-			synctest.Wait()
-			return
-		}
-		select {
-		case <-changed:
-		case <-ctx.Done():
-			sim.printLog(t)
-			require.Fail(t, "the condition was never satisfied", description)
-		}
+	satisfied := wait.For{AtMost: 10 * time.Minute, Every: time.Hour, Changed: s.nextChange}.Holds(func() (holds bool) {
+		s.readGroup(func(g *view.Group) { holds = condition(g) })
+		return holds
+	})
+	if !satisfied {
+		s.printLog(t)
+		require.Fail(t, "the condition was never satisfied", description)
 	}
+	synctest.Wait()
+}
+
+func (s *simulation) nextChange() <-chan struct{} {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.changed
 }
 
 // logf adds a line to the log that printLog prints when a test fails.
-func (sim *simulation) logf(format string, args ...any) {
-	seconds := time.Since(sim.start).Seconds()
-	sim.log = append(sim.log, fmt.Sprintf("%9.3f "+format, append([]any{seconds}, args...)...))
+func (s *simulation) logf(format string, args ...any) {
+	seconds := time.Since(s.start).Seconds()
+	s.log = append(s.log, fmt.Sprintf("%9.3f "+format, append([]any{seconds}, args...)...))
 }
 
-func (sim *simulation) printLog(t *testing.T) {
-	sim.mu.Lock()
-	defer sim.mu.Unlock()
-	for _, line := range sim.log {
+func (s *simulation) printLog(t *testing.T) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, line := range s.log {
 		t.Log(line)
 	}
 }
@@ -285,8 +225,6 @@ func managedPolicy() policy.Policy {
 }
 
 func discardLogger() *slog.Logger { return slog.New(slog.DiscardHandler) }
-
-func keyOf(candidate string) alive.Key { return alive.Key{Group: group, Candidate: candidate} }
 
 // advance lets virtual time pass.
 func advance(d time.Duration) {

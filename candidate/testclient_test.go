@@ -156,17 +156,19 @@ func (c *testClient) Append(ctx context.Context, events ...journal.Event) ([]cli
 	var acks []client.Ack
 	err := c.call(ctx, func() {
 		for i := range events {
-			_, duplicate := c.sequences[events[i].Source+"|"+events[i].ID]
-			sequence := c.store(&events[i])
-			result := c.verdicts[sequence]
-			acks = append(acks, client.Ack{Sequence: sequence, Duplicate: duplicate, Verdict: result.Verdict, Reason: result.Reason})
+			ack := c.store(events[i])
+			result := c.verdicts[ack.Sequence]
+			acks = append(acks, client.Ack{Sequence: ack.Sequence, Duplicate: ack.Duplicate, Verdict: result.Verdict, Reason: result.Reason})
 		}
 	})
 	return acks, err
 }
 
 func (c *testClient) Renew(ctx context.Context, key alive.Key, heartbeat alive.Heartbeat, revision uint64) (newRevision uint64, err error) {
-	callErr := c.call(ctx, func() { newRevision, err = c.writeHeartbeat(key, heartbeat, revision) })
+	callErr := c.call(ctx, func() {
+		newRevision, err = c.heartbeats.Renew(key, heartbeat, revision)
+		c.logf("heartbeat of %s: %+v, revision %d, error %v", key.Candidate, heartbeat, newRevision, err)
+	})
 	return newRevision, errors.Join(callErr, err)
 }
 

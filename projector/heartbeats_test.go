@@ -13,6 +13,7 @@ import (
 
 	"github.com/leadership-journal/journald/alive"
 	"github.com/leadership-journal/journald/internal/observer"
+	"github.com/leadership-journal/journald/internal/testenv/wait"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/journal/stream"
 	"github.com/leadership-journal/journald/policy"
@@ -67,11 +68,7 @@ func (w *cluster) start(name string, bucket projector.Heartbeats) *running {
 		Connect: func(string, journal.Target) (projector.Target, error) { return nil, errors.New("no targets") },
 	})
 	require.NoError(w.t, err)
-	ctx, cancel := context.WithCancel(w.t.Context())
-	r := &running{Projector: p, stop: cancel, done: make(chan error, 1)}
-	go func() { r.done <- p.Run(ctx) }()
-	w.t.Cleanup(func() { r.end(w.t) })
-	return r
+	return run(w.t, p)
 }
 
 func (w *cluster) append(component string, data journal.Data) uint64 {
@@ -177,10 +174,10 @@ func (r *running) waitLeader(t *testing.T, name string) {
 func (k *candidate) waitRenewals(t *testing.T, more int) {
 	t.Helper()
 	_, before := k.lastRenewal()
-	require.Eventually(t, func() bool {
+	wait.Until(t, "the heartbeat is renewed", func() bool {
 		_, now := k.lastRenewal()
 		return now >= before+more
-	}, testTimeout, 5*time.Millisecond)
+	})
 }
 
 func TestDeadLeaderIsReplaced(t *testing.T) {
@@ -252,11 +249,7 @@ func TestRenewalBeforeTombstone(t *testing.T) {
 	b.renew()
 	w.startCandidate("k2")
 	r.waitLeader(t, "k1")
-	select {
-	case <-b.refused:
-	case <-time.After(testTimeout):
-		require.Fail(t, "no tombstone was written")
-	}
+	wait.Receive(t, "a tombstone is refused", b.refused)
 	r.waitLeader(t, "k1")
 	r.waitLeader(t, "k2")
 	require.GreaterOrEqual(t, time.Since(sent), leaseDuration, "the renewal begins a full lease")
@@ -288,10 +281,10 @@ func TestCrashWhileNoInstanceRuns(t *testing.T) {
 	w.append("rest", &journal.Confirm{Candidate: "k1", Session: session, Address: "k1", Attempt: 1})
 	w.startCandidate("k2")
 	var saved observer.Position
-	require.Eventually(t, func() bool {
+	wait.For{Every: 50 * time.Millisecond}.Until(t, "a position is saved", func() bool {
 		saved, _ = observer.NewPositions(w.log.JetStream(), 1).Load(t.Context(), "heartbeats")
 		return !saved.At.IsZero()
-	}, time.Minute, 50*time.Millisecond)
+	})
 	first.end(t)
 	k1.waitRenewals(t, 4)
 	k1.stopRenewing()
@@ -302,14 +295,14 @@ func TestCrashWhileNoInstanceRuns(t *testing.T) {
 	_, err := other.Acquire(t.Context())
 	require.NoError(t, err)
 	second := w.start("p2", w.bucket)
-	require.Eventually(t, func() (isUnknown bool) {
+	wait.Until(t, "the standby does not know the leader", func() (isUnknown bool) {
 		second.ReadLive(func(v *view.View, _ time.Time, live view.Liveness) {
 			if g := v.Group("g"); g != nil && g.Components["rest"] != nil && g.Components["rest"].Term != nil {
 				isUnknown = !live.UnprovenSince(g, g.Components["rest"].Term, time.Now()).IsZero()
 			}
 		})
 		return isUnknown
-	}, testTimeout, 20*time.Millisecond, "a standby does not know the leader")
+	})
 	require.Positive(t, second.LeaseUsed("g", "rest"))
 	w.append("", &journal.Join{Candidate: "k3", Incarnation: "1", Components: []string{"other"}}) // sets its clock
 	second.waitUntil(t, "k3 has joined", func(v *view.View) bool { return v.Group("g").Candidates["k3"] != nil })
@@ -407,16 +400,6 @@ func (b *manualBucket) Expire(ctx context.Context, _ alive.Key, _ alive.Heartbea
 	return false, errors.New("test")
 }
 
-// waitExpiry waits for an attempt to write a tombstone.
-func (b *manualBucket) waitExpiry(t *testing.T) {
-	t.Helper()
-	select {
-	case <-b.expiries:
-	case <-time.After(testTimeout):
-		require.Fail(t, "no tombstone was written")
-	}
-}
-
 // countExpiries counts the attempts to write a tombstone during this time.
 func (b *manualBucket) countExpiries(during time.Duration) (n int) {
 	timer := time.NewTimer(during)
@@ -446,9 +429,9 @@ func TestNoTombstoneWhileWatchIsLost(t *testing.T) {
 
 	began := time.Now()
 	to.Began()
-	b.waitExpiry(t)
+	wait.Receive(t, "a tombstone is attempted", b.expiries)
 	require.GreaterOrEqual(t, time.Since(began), leaseDuration)
-	b.waitExpiry(t)
+	wait.Receive(t, "a tombstone is attempted", b.expiries)
 	to.Lost()
 	require.LessOrEqual(t, b.countExpiries(leaseDuration*3/4), 1, "one attempt may have been under way")
 }
@@ -461,19 +444,15 @@ func TestKilledReporterEndsAtItsLastHeartbeat(t *testing.T) {
 	w.append("rest", &journal.Grant{Candidate: "a", Session: "1"})
 	w.append("rest", &journal.Grant{Candidate: "b", Session: "2", Follows: "1"})
 	w.append("observed", &journal.Grant{Candidate: "b", Session: "2"})
-	awaitRenewals := func(k *candidate, n int) {
-		_, before := k.lastRenewal()
-		require.Eventually(t, func() bool { _, now := k.lastRenewal(); return now >= before+n }, time.Minute, 10*time.Millisecond)
-	}
-	awaitRenewals(killed, 5)
+	killed.waitRenewals(t, 5)
 	killed.stopRenewing()
-	awaitRenewals(running, 3)
+	running.waitRenewals(t, 3)
 	w.append("observed", &journal.Grant{Candidate: "a", Session: "3", Follows: "2"})
 	lock := event("lock", "observed", &journal.Watch{Target: "kubernetes"})
 	lock.Source = "observer/kubernetes"
 	_, err := w.log.Append(t.Context(), lock)
 	require.NoError(t, err)
-	awaitRenewals(running, 2)
+	running.waitRenewals(t, 2)
 	w.append("rest", &journal.Grant{Candidate: "a", Session: "3", Follows: "2"})
 
 	var terms []view.Session

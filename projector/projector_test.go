@@ -14,7 +14,9 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/leadership-journal/journald/internal/sim"
 	"github.com/leadership-journal/journald/internal/testenv"
+	"github.com/leadership-journal/journald/internal/testenv/wait"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/journal/stream"
 	"github.com/leadership-journal/journald/policy"
@@ -22,100 +24,38 @@ import (
 	"github.com/leadership-journal/journald/view"
 )
 
-// testTimeout bounds every wait in these tests.
-const testTimeout = 20 * time.Second
-
-// memoryTarget is a target with one object in memory.
-type memoryTarget struct {
-	mu       sync.Mutex
-	sequence uint64
-	revision uint64
-	entries  map[string]projector.Entry
-	changed  chan struct{}
-	report   func(projector.Observation) error
-	refusal  error
+// watchedTarget is a target of which a test can report changes.
+type watchedTarget struct {
+	sim.Target
+	watch atomic.Pointer[func(projector.Observation) error]
 }
 
-func newMemoryTarget() *memoryTarget {
-	return &memoryTarget{entries: map[string]projector.Entry{}, changed: make(chan struct{}, 1)}
+func newTarget() *watchedTarget {
+	m := &watchedTarget{}
+	m.Watched = func(report func(projector.Observation) error) { m.watch.Store(&report) }
+	return m
 }
 
-func (m *memoryTarget) PerComponent() bool { return false }
-
-func (m *memoryTarget) Push(_ context.Context, doc *projector.Document) (projector.Receipt, error) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	if m.refusal != nil {
-		return projector.Receipt{}, m.refusal
-	}
-	if m.sequence > doc.Sequence {
-		return projector.Receipt{}, projector.ErrSuperseded
-	}
-	m.sequence = doc.Sequence
-	m.revision++
-	for name, e := range doc.Entries {
-		m.entries[name] = e
-	}
-	select {
-	case m.changed <- struct{}{}:
-	default:
-	}
-	return projector.Receipt{Revision: m.revision, Wrote: true}, nil
+func (m *watchedTarget) report(t *testing.T, o projector.Observation) {
+	t.Helper()
+	require.NoError(t, (*m.watch.Load())(o))
 }
 
-func (m *memoryTarget) Read(_ context.Context, components []string) ([]projector.Observation, error) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	shown := make([]projector.Observation, len(components))
-	for i, name := range components {
-		shown[i] = projector.Observation{Component: name, Revision: m.revision, Sequence: m.sequence, Entry: m.entries[name].Leader}
-	}
-	return shown, nil
-}
-
-func (m *memoryTarget) Watch(ctx context.Context, report func(projector.Observation) error) error {
-	m.mu.Lock()
-	m.report = report
-	m.mu.Unlock()
-	if err := report(projector.Observation{Gap: true}); err != nil {
-		return err
-	}
-	for _, o := range m.shown() {
-		if err := report(o); err != nil {
-			return err
-		}
-	}
-	<-ctx.Done()
-	return context.Cause(ctx)
-}
-
-// shown returns the observations that follow a gap.
-func (m *memoryTarget) shown() (all []projector.Observation) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	for name, e := range m.entries {
-		all = append(all, projector.Observation{Component: name, Revision: m.revision, Sequence: m.sequence, Entry: e.Leader})
-	}
-	return all
+// tamper changes the entry of component rest, and reports it.
+func (m *watchedTarget) tamper(t *testing.T, entry *journal.LeaderInfo) {
+	t.Helper()
+	var seen projector.Observation
+	m.Change(func(s *sim.State) { s.Set("rest", entry); seen = s.Observation("rest") })
+	m.report(t, seen)
 }
 
 // await waits until the object shows this address for a component.
-func (m *memoryTarget) await(t *testing.T, component, address string) {
+func (m *watchedTarget) await(t *testing.T, component, address string) {
 	t.Helper()
-	deadline := time.After(testTimeout)
-	for {
-		m.mu.Lock()
-		e := m.entries[component]
-		m.mu.Unlock()
-		if e.Leader != nil && e.Leader.Address == address {
-			return
-		}
-		select {
-		case <-m.changed:
-		case <-deadline:
-			require.Failf(t, "not shown in time", "%s at %s; it shows %+v", component, address, e.Leader)
-		}
-	}
+	wait.Until(t, component+" is shown at "+address, func() bool {
+		shown := m.Show().Entries[component]
+		return shown != nil && shown.Address == address
+	})
 }
 
 func openLog(t *testing.T) *stream.Log {
@@ -125,7 +65,7 @@ func openLog(t *testing.T) *stream.Log {
 	})
 	require.NoError(t, err)
 	t.Cleanup(func() {
-		ctx, cancel := context.WithTimeout(context.WithoutCancel(t.Context()), testTimeout)
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(t.Context()), 20*time.Second)
 		defer cancel()
 		require.NoError(t, l.Close(ctx))
 	})
@@ -164,6 +104,11 @@ func startLogging(t *testing.T, l *stream.Log, name string, targets map[string]p
 		},
 	})
 	require.NoError(t, err)
+	return run(t, p)
+}
+
+// run runs a projector until the end of the test.
+func run(t *testing.T, p *projector.Projector) *running {
 	ctx, cancel := context.WithCancel(t.Context())
 	r := &running{Projector: p, stop: cancel, done: make(chan error, 1)}
 	go func() { r.done <- p.Run(ctx) }()
@@ -174,45 +119,22 @@ func startLogging(t *testing.T, l *stream.Log, name string, targets map[string]p
 func (r *running) end(t *testing.T) {
 	r.once.Do(func() {
 		r.stop()
-		select {
-		case err := <-r.done:
-			require.NoError(t, err)
-		case <-time.After(testTimeout):
-			require.Fail(t, "Run does not return")
-		}
+		require.NoError(t, wait.Receive(t, "Run returns", r.done))
 	})
 }
 
 // waitUntil waits until the view satisfies a condition.
 func (r *running) waitUntil(t *testing.T, what string, ok func(*view.View) bool) {
 	t.Helper()
-	deadline := time.After(testTimeout)
-	for {
-		changed, is := r.Changed(), false
-		r.Read(func(v *view.View) { is = ok(v) })
-		if is {
-			return
-		}
-		select {
-		case <-changed:
-		case <-deadline:
-			require.Fail(t, "not in time: "+what)
-		}
-	}
+	wait.For{Changed: r.Changed}.Until(t, what, func() (holds bool) {
+		r.Read(func(v *view.View) { holds = ok(v) })
+		return holds
+	})
 }
 
 func (r *running) waitActive(t *testing.T) {
 	t.Helper()
-	deadline := time.After(testTimeout)
-	for !r.Status().Active {
-		select {
-		case <-r.Changed():
-		case <-time.After(10 * time.Millisecond):
-			// It can become active without a record.
-		case <-deadline:
-			require.Fail(t, "not active in time")
-		}
-	}
+	wait.For{Changed: r.Changed}.Until(t, "the instance acts", func() bool { return r.Status().Active })
 }
 
 func event(id, component string, data journal.Data) journal.Event {
@@ -229,7 +151,7 @@ func lead(t *testing.T, l journal.Log, component, session, address string) uint6
 }
 
 func TestConfirmIsPushed(t *testing.T) {
-	l, m := openLog(t), newMemoryTarget()
+	l, m := openLog(t), newTarget()
 	p := start(t, l, "journald-0", map[string]projector.Target{"cm": m})
 	sequence := lead(t, l, "rest", "S1", "http://a")
 	m.await(t, "rest", "http://a")
@@ -266,14 +188,14 @@ func TestTapRunsBeforeReaders(t *testing.T) {
 }
 
 func TestConfirmBeforeStartIsPushed(t *testing.T) {
-	l, m := openLog(t), newMemoryTarget()
+	l, m := openLog(t), newTarget()
 	lead(t, l, "rest", "S1", "http://a")
 	start(t, l, "journald-0", map[string]projector.Target{"cm": m})
 	m.await(t, "rest", "http://a")
 }
 
 func TestDriftIsRecordedAndRepaired(t *testing.T) {
-	l, m := openLog(t), newMemoryTarget()
+	l, m := openLog(t), newTarget()
 	p := start(t, l, "journald-0", map[string]projector.Target{"cm": m})
 	lead(t, l, "rest", "S1", "http://a")
 	m.await(t, "rest", "http://a")
@@ -281,13 +203,7 @@ func TestDriftIsRecordedAndRepaired(t *testing.T) {
 		c := v.Group("g").Components["rest"]
 		return c.Targets["cm"] != nil && c.Targets["cm"].State == view.InSync
 	})
-	m.mu.Lock()
-	m.entries["rest"] = projector.Entry{}
-	m.revision++
-	seen := projector.Observation{Component: "rest", Revision: m.revision, Sequence: m.sequence}
-	report := m.report
-	m.mu.Unlock()
-	require.NoError(t, report(seen))
+	m.tamper(t, nil)
 	m.await(t, "rest", "http://a")
 	p.waitUntil(t, "drift noted", func(v *view.View) bool {
 		a := v.Group("g").Components["rest"].Anomalies
@@ -299,7 +215,7 @@ func TestDriftIsRecordedAndRepaired(t *testing.T) {
 // for an event, and has an observation of a component with an invalid name.
 // Neither ends the watch.
 func TestInvalidDriftIsRepaired(t *testing.T) {
-	l, m := openLog(t), newMemoryTarget()
+	l, m := openLog(t), newTarget()
 	p := start(t, l, "journald-0", map[string]projector.Target{"cm": m})
 	lead(t, l, "rest", "S1", "http://a")
 	for i, foreign := range []journal.LeaderInfo{
@@ -313,14 +229,8 @@ func TestInvalidDriftIsRepaired(t *testing.T) {
 			target := v.Group("g").Components["rest"].Targets["cm"]
 			return target != nil && target.State == view.InSync && target.DriftTotal == i
 		})
-		m.mu.Lock()
-		m.entries["rest"] = projector.Entry{Leader: &foreign}
-		m.revision++
-		seen := projector.Observation{Component: "rest", Revision: m.revision, Sequence: m.sequence, Entry: &foreign}
-		report := m.report
-		m.mu.Unlock()
-		require.NoError(t, report(projector.Observation{Component: "_", Revision: seen.Revision}))
-		require.NoError(t, report(seen))
+		m.report(t, projector.Observation{Component: "_", Revision: m.Show().Revision + 1})
+		m.tamper(t, &foreign)
 		m.await(t, "rest", "http://a")
 	}
 }
@@ -328,8 +238,8 @@ func TestInvalidDriftIsRepaired(t *testing.T) {
 // TestFaultsAreLogged has a target refuse a push, accept it, drift, and start a
 // new watch.
 func TestFaultsAreLogged(t *testing.T) {
-	l, m := openLog(t), newMemoryTarget()
-	m.refusal = errors.New("refused")
+	l, m := openLog(t), newTarget()
+	m.Refuse(errors.New("refused"))
 	var out testenv.LogBuffer
 	p := startLogging(t, l, "journald-0", map[string]projector.Target{"cm": m}, slog.New(slog.NewTextHandler(&out, nil)))
 	sequence := lead(t, l, "rest", "S1", "http://a")
@@ -344,18 +254,11 @@ func TestFaultsAreLogged(t *testing.T) {
 		})
 	}
 	state(view.Failing)
-	m.mu.Lock()
-	m.refusal = nil
-	m.mu.Unlock()
+	m.Refuse(nil)
 	state(view.InSync)
-	m.mu.Lock()
-	seen := projector.Observation{Component: "rest", Revision: m.revision + 1, Sequence: m.sequence}
-	m.revision++
-	report := m.report
-	m.mu.Unlock()
-	require.NoError(t, report(seen))
+	m.tamper(t, nil)
 	p.waitUntil(t, "drift noted", func(v *view.View) bool { return v.Group("g").Components["rest"].Targets["cm"].DriftTotal == 1 })
-	require.NoError(t, report(projector.Observation{Gap: true}))
+	m.report(t, projector.Observation{Gap: true})
 	p.end(t)
 	for _, want := range []string{
 		fmt.Sprintf(`level=WARN msg="push failed" group=g target=cm sequence=%d failures=1 error=refused`, sequence),
@@ -368,7 +271,7 @@ func TestFaultsAreLogged(t *testing.T) {
 }
 
 func TestReadTargetUsesNewestPolicy(t *testing.T) {
-	l, m := openLog(t), newMemoryTarget()
+	l, m := openLog(t), newTarget()
 	p := start(t, l, "journald-0", map[string]projector.Target{"cm": m, "gone": nil})
 	sequence := lead(t, l, "rest", "S1", "http://a")
 	m.await(t, "rest", "http://a")
@@ -386,7 +289,7 @@ func TestReadTargetUsesNewestPolicy(t *testing.T) {
 }
 
 func TestUnconnectableTargetFailsPermanently(t *testing.T) {
-	l, m := openLog(t), newMemoryTarget()
+	l, m := openLog(t), newTarget()
 	p := start(t, l, "journald-0", map[string]projector.Target{"cm": m, "gone": nil})
 	lead(t, l, "rest", "S1", "http://a")
 	m.await(t, "rest", "http://a")
@@ -397,7 +300,7 @@ func TestUnconnectableTargetFailsPermanently(t *testing.T) {
 }
 
 func TestStandbyTakesOverAfterShutdown(t *testing.T) {
-	l, m := openLog(t), newMemoryTarget()
+	l, m := openLog(t), newTarget()
 	first := start(t, l, "journald-0", map[string]projector.Target{"cm": m})
 	first.waitActive(t)
 	second := start(t, l, "journald-1", map[string]projector.Target{"cm": m})
@@ -411,13 +314,11 @@ func TestStandbyTakesOverAfterShutdown(t *testing.T) {
 }
 
 func TestNewerTakeoverStopsInstance(t *testing.T) {
-	l, m := openLog(t), newMemoryTarget()
+	l, m := openLog(t), newTarget()
 	p := start(t, l, "journald-0", map[string]projector.Target{"cm": m})
 	p.waitActive(t)
 	old := p.Status().Epoch
-	_, err := l.Append(t.Context(), journal.Event{
-		ID: "other", Source: "projector/other", Group: "_", Time: time.Now().UTC(), Data: &journal.Takeover{Instance: "other", Rules: view.Rules},
-	})
+	_, err := l.Append(t.Context(), sim.Takeover("other", "other", time.Now().UTC()))
 	require.NoError(t, err)
 	// The other instance does not exist. This one releases the lease,
 	// acquires it again, and takes over.
@@ -429,7 +330,7 @@ func TestNewerTakeoverStopsInstance(t *testing.T) {
 }
 
 func TestConfigureWhileRunning(t *testing.T) {
-	l, m := openLog(t), newMemoryTarget()
+	l, m := openLog(t), newTarget()
 	p := start(t, l, "journald-0", map[string]projector.Target{"cm": m})
 	lead(t, l, "rest", "S1", "http://a")
 	m.await(t, "rest", "http://a")
@@ -476,7 +377,7 @@ func TestJournalLostItsEnd(t *testing.T) {
 	}
 	for what, c := range map[string]projector.Config{"a snapshot": {View: v}, "a target": {Known: 3}} {
 		c.Instance, c.Log, c.Lease, c.Logger = "p1", l, l.NewLease(time.Second), slog.New(slog.DiscardHandler)
-		c.Connect = func(string, journal.Target) (projector.Target, error) { return newMemoryTarget(), nil }
+		c.Connect = func(string, journal.Target) (projector.Target, error) { return newTarget(), nil }
 		p, err := projector.New(c)
 		require.NoError(t, err)
 		stopped, stop := context.WithCancel(t.Context())
@@ -492,7 +393,7 @@ func TestJournalLostItsEnd(t *testing.T) {
 // as one from the beginning.
 func TestFoldFromSnapshot(t *testing.T) {
 	l := openLog(t)
-	target := newMemoryTarget()
+	target := newTarget()
 	first := start(t, l, "p1", map[string]projector.Target{"m": target})
 	lead(t, l, "c", "s1", "http://a")
 	target.await(t, "c", "http://a")
@@ -556,14 +457,11 @@ func TestStatusReportsFailedTakeover(t *testing.T) {
 	f := &fullLog{Log: l}
 	p, err := projector.New(projector.Config{
 		Instance: "journald-0", Log: f, Lease: l.NewLease(500 * time.Millisecond), Logger: slog.New(slog.DiscardHandler),
-		Connect: func(string, journal.Target) (projector.Target, error) { return newMemoryTarget(), nil },
+		Connect: func(string, journal.Target) (projector.Target, error) { return newTarget(), nil },
 	})
 	require.NoError(t, err)
-	ctx, cancel := context.WithCancel(t.Context())
-	r := &running{Projector: p, stop: cancel, done: make(chan error, 1)}
-	go func() { r.done <- p.Run(ctx) }()
-	defer r.end(t)
-	require.Eventually(t, func() bool { return errors.Is(p.Status().TakeoverError, journal.ErrFull) }, testTimeout, time.Millisecond)
+	r := run(t, p)
+	wait.Until(t, "the takeover has failed", func() bool { return errors.Is(p.Status().TakeoverError, journal.ErrFull) })
 	f.hasRoom.Store(true)
 	r.waitActive(t)
 	require.NoError(t, p.Status().TakeoverError)
@@ -577,14 +475,11 @@ func TestIdleStandbyCatchesUp(t *testing.T) {
 		Log:      l,
 		Lease:    takenLease{},
 		Logger:   slog.New(slog.DiscardHandler),
-		Connect:  func(string, journal.Target) (projector.Target, error) { return newMemoryTarget(), nil },
+		Connect:  func(string, journal.Target) (projector.Target, error) { return newTarget(), nil },
 	})
 	require.NoError(t, err)
-	ended := make(chan error)
-	go func() { ended <- p.Run(t.Context()) }()
-	t.Cleanup(func() { require.NoError(t, <-ended) })
-
-	require.Eventually(t, func() bool { return p.Status().CaughtUp }, 20*time.Second, 10*time.Millisecond)
+	run(t, p)
+	wait.Until(t, "the standby has caught up", func() bool { return p.Status().CaughtUp })
 }
 
 // takenLease is a lease that another instance never releases.

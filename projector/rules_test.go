@@ -1,7 +1,6 @@
 package projector_test
 
 import (
-	"context"
 	"errors"
 	"log/slog"
 	"sync/atomic"
@@ -28,10 +27,7 @@ func TestNewRulesWaitForAllInstances(t *testing.T) {
 		CommonRules: func() int { return int(common.Load()) },
 	})
 	require.NoError(t, err)
-	ctx, cancel := context.WithCancel(t.Context())
-	r := &running{Projector: p, stop: cancel, done: make(chan error, 1)}
-	go func() { r.done <- p.Run(ctx) }()
-	t.Cleanup(func() { r.end(t) })
+	r := run(t, p)
 
 	r.waitActive(t)
 	r.Read(func(v *view.View) { require.Equal(t, 2, v.Rules()) })

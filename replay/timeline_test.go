@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/leadership-journal/journald/internal/testenv/scenariofiles"
+	"github.com/leadership-journal/journald/internal/testenv/scenariotest"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/policy"
 	"github.com/leadership-journal/journald/view"
@@ -270,7 +271,7 @@ steps:
 func TestSummaryMatchesEntries(t *testing.T) {
 	for name, file := range scenariofiles.Find(t, scenariofiles.All) {
 		t.Run(name, func(t *testing.T) {
-			records := recordsOfFile(t, file)
+			records := scenariotest.File(t, file)
 			emitted := map[string]*Totals{}
 			totalsOf := func(e *Entry) *Totals {
 				if emitted[e.Component] == nil {
@@ -428,4 +429,32 @@ func spread(records []journal.Record) []journal.Record {
 		records[i].Time = records[i].Time.Add(time.Duration(i) * time.Millisecond)
 	}
 	return records
+}
+
+func recordsOf(t *testing.T, text string) []journal.Record {
+	t.Helper()
+	return scenariotest.Text(t, "name: test\n"+text)
+}
+
+// A replay from a view has the totals of one that has read all records before.
+func TestReplayFromAView(t *testing.T) {
+	for name, file := range scenariofiles.Find(t, scenariofiles.All) {
+		records := scenariotest.File(t, file)
+		for _, split := range []int{len(records) / 3, len(records) * 2 / 3} {
+			totals := func(start *view.View, records []journal.Record) []Totals {
+				timeline := NewTimeline(Options{Start: start, From: Position{Sequence: uint64(split) + 1}}) //nolint:gosec // small
+				for i := range records {
+					require.NoError(t, timeline.Add(&records[i]))
+				}
+				summary, err := timeline.End(time.Time{})
+				require.NoError(t, err)
+				return summary.Components
+			}
+			start := view.New()
+			for i := range records[:split] {
+				start.Apply(&records[i])
+			}
+			require.Equal(t, totals(nil, records), totals(start, records[split:]), "%s after record %d", name, split)
+		}
+	}
 }

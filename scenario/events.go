@@ -56,7 +56,7 @@ func (w *world) appendStep(s step) error {
 	}
 
 	w.noteFileEvent()
-	if _, err := w.appendEvent(event); err != nil {
+	if err := w.appendEvent(event); err != nil {
 		return err
 	}
 	w.startAgentOnJoin(data, w.verdicts[w.lastFileEvent].Verdict)
@@ -211,9 +211,9 @@ func (w *world) holderOf(component, session string) string {
 // nextAttempt returns the attempt number for the next confirm of a session.
 func (w *world) nextAttempt(component, session string) uint64 {
 	var highest uint64
-	for i := range w.log {
-		d, ok := w.log[i].Event.Data.(*journal.Confirm)
-		if ok && w.log[i].Event.Component == component && d.Session == session {
+	for i := range w.log.Records {
+		d, ok := w.log.Records[i].Event.Data.(*journal.Confirm)
+		if ok && w.log.Records[i].Event.Component == component && d.Session == session {
 			highest = max(highest, d.Attempt)
 		}
 	}
@@ -223,8 +223,8 @@ func (w *world) nextAttempt(component, session string) uint64 {
 // nextRun returns the number of the next run of a process's health check.
 func (w *world) nextRun(candidate, incarnation, check string) uint64 {
 	var highest uint64
-	for i := range w.log {
-		d, ok := w.log[i].Event.Data.(*journal.Health)
+	for i := range w.log.Records {
+		d, ok := w.log.Records[i].Event.Data.(*journal.Health)
 		if ok && d.Candidate == candidate && d.Incarnation == incarnation && d.Check == check {
 			highest = max(highest, d.Run)
 		}

@@ -111,7 +111,7 @@ func (w *world) expect(value jsontext.Value) error {
 	}
 
 	// The next expect step sees only the decisions and writes after this one.
-	w.lastExpect = len(w.log)
+	w.lastExpect = len(w.log.Records)
 	w.writeAttempts = 0
 	return mismatch(d.lines)
 }
@@ -360,8 +360,8 @@ func (w *world) expectDecisions(d *diff, e *expectation) error {
 // notation of the file. It skips void ones, which were outdated when they
 // reached the journal.
 func (w *world) decisionsSinceExpect() (made []decision, kinds []string) {
-	for i := w.lastExpect; i < len(w.log); i++ {
-		r := &w.log[i]
+	for i := w.lastExpect; i < len(w.log.Records); i++ {
+		r := &w.log.Records[i]
 		if r.Err != nil || !strings.HasPrefix(r.Event.Source, "projector/") ||
 			w.verdicts[i].Verdict == view.Void {
 			continue

@@ -6,10 +6,11 @@ import (
 	"slices"
 	"time"
 
+	"github.com/leadership-journal/journald/alive"
 	"github.com/leadership-journal/journald/internal/lib/nearest"
+	"github.com/leadership-journal/journald/internal/sim"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/policy"
-	"github.com/leadership-journal/journald/projector"
 	"github.com/leadership-journal/journald/view"
 )
 
@@ -23,9 +24,8 @@ import (
 // lease and its terms. That belief can lag behind the journal, and checkLeases
 // uses it to verify that two processes never act as leader at once.
 type heartbeatBucket struct {
-	revision uint64                         // revision of the last write to any key
-	keys     map[string]projector.Heartbeat // by candidate
-	agents   map[string]*agent              // newest process of each candidate
+	*sim.Heartbeats
+	agents map[string]*agent // newest process of each candidate
 
 	// leases holds the end of each lease, as its process calculates it.
 	leases map[process]time.Time
@@ -37,10 +37,6 @@ type heartbeatBucket struct {
 	// endedEpochs holds the epoch up to which each process knows that its terms
 	// have ended.
 	endedEpochs map[process]uint64
-
-	// hiddenCandidate, if set, names a candidate that renews its lease without
-	// journald seeing the heartbeats.
-	hiddenCandidate string
 }
 
 // process is one incarnation of a candidate.
@@ -60,7 +56,7 @@ type agent struct {
 
 func newHeartbeatBucket() *heartbeatBucket {
 	return &heartbeatBucket{
-		keys:             map[string]projector.Heartbeat{},
+		Heartbeats:       sim.NewHeartbeats(group),
 		agents:           map[string]*agent{},
 		leases:           map[process]time.Time{},
 		confirmedHolders: map[sessionKey]process{},
@@ -110,10 +106,10 @@ func (w *world) startAgent(a *agent) {
 }
 
 // setAgentAlive stops the agent of a candidate, or starts it again.
-func (w *world) setAgentAlive(name string, alive bool) error {
+func (w *world) setAgentAlive(name string, isAlive bool) error {
 	a := w.heartbeats.agents[name]
 	if w.scenario.policy.Authority == policy.Backend {
-		w.silentHolders[name] = !alive // the candidate may hold the lock of a guarded object
+		w.silentHolders[name] = !isAlive // the candidate may hold the lock of a guarded object
 	}
 	if a == nil && w.scenario.policy.Authority == policy.Backend {
 		return nil
@@ -124,8 +120,8 @@ func (w *world) setAgentAlive(name string, alive bool) error {
 	}
 
 	wasSilent := a.silent
-	a.silent = !alive
-	if wasSilent && alive {
+	a.silent = !isAlive
+	if wasSilent && isAlive {
 		w.startAgent(a)
 	}
 	return nil
@@ -141,7 +137,7 @@ func (w *world) renewHeartbeat(a *agent) {
 		return
 	}
 
-	key := w.heartbeats.keys[a.candidate]
+	key := w.heartbeats.Keys[a.candidate]
 	taken := key.Revision != 0 && key.Incarnation != a.incarnation
 	isTombstone := key.Until != 0
 	expired := !w.leaseValid(a.process)
@@ -161,22 +157,9 @@ func (w *world) renewHeartbeat(a *agent) {
 
 	a.ownsKey = true
 	lease := w.lease()
-	w.heartbeats.put(projector.Heartbeat{
-		Group:       group,
-		Candidate:   a.candidate,
-		Incarnation: a.incarnation,
-		Lease:       time.Duration(lease.Duration),
-		Replaces:    key.Revision,
-	})
+	w.heartbeats.Put(a.candidate, alive.Heartbeat{Incarnation: a.incarnation, Lease: lease.Duration, Replaces: key.Revision})
 	w.heartbeats.leases[a.process] = w.now.Add(time.Duration(lease.Duration))
 	a.nextRenewal = w.now.Add(time.Duration(lease.RenewEvery))
-}
-
-// put stores a heartbeat under the next revision.
-func (b *heartbeatBucket) put(h projector.Heartbeat) {
-	b.revision++
-	h.Revision = b.revision
-	b.keys[h.Candidate] = h
 }
 
 // dropHolder removes all sessions of a process that has lost its terms.
@@ -216,52 +199,11 @@ func (w *world) nextHeartbeat() (at time.Time) {
 	return at
 }
 
-// deliverHeartbeats passes new heartbeats to an instance of journald. It
-// reports whether there were any.
-func (w *world) deliverHeartbeats(i *instance) (delivered bool) {
-	var unseen []string
-	for name, h := range w.heartbeats.keys {
-		if h.Revision > i.seenHeartbeats[name] && name != w.heartbeats.hiddenCandidate {
-			unseen = append(unseen, name)
-		}
-	}
-
-	slices.Sort(unseen)
-	for _, name := range unseen {
-		w.deliverHeartbeat(i, name)
-	}
-	return len(unseen) > 0
-}
-
-// deliverHeartbeat passes the newest heartbeat of a candidate to an instance.
-func (w *world) deliverHeartbeat(i *instance, candidate string) {
-	h := w.heartbeats.keys[candidate]
-	i.seenHeartbeats[candidate] = h.Revision
-	i.core.HeartbeatReceived(h, w.monotonic())
-}
-
-// expireLease writes a tombstone to a key, unless the key has changed.
-func (w *world) expireLease(i *instance, e projector.Expiry) {
-	name := e.Holder.Candidate
-	written := w.heartbeats.keys[name].Revision == e.Revision
-	if written {
-		w.heartbeats.put(projector.Heartbeat{
-			Group:       group,
-			Candidate:   name,
-			Incarnation: e.Holder.Incarnation,
-			Until:       e.Until,
-			Lease:       e.Lease,
-		})
-	}
-	i.core.Expired(e, written)
-}
-
 // loseBucket simulates the loss of the bucket. All instances watch the new
 // bucket, and all agents write their keys again.
 func (w *world) loseBucket() {
-	clear(w.heartbeats.keys)
+	clear(w.heartbeats.Keys)
 	for _, i := range w.instances {
-		clear(i.seenHeartbeats)
-		i.core.HeartbeatWatchStarted()
+		i.Watch(w.heartbeats.Heartbeats)
 	}
 }

@@ -65,8 +65,8 @@ func TestElectionsThatBreakAnInvariant(t *testing.T) {
 			session := w.component("rest").Term.Session
 			d := journal.Decision{Projector: 1, Basis: w.view.Group(group).Version}
 			e := w.event("projector/other", "rest", &journal.Revoke{Session: session, Reason: "expired", Decision: &d})
-			_, err := w.appendEvent(e)
-			w.appendRaw("leadership.g._.raw", []byte("something else"))
+			err := w.appendEvent(e)
+			w.log.Store("leadership.g._.raw", []byte("something else"))
 			return err
 		},
 		"invariant ExclusiveLease": func(w *world) error {

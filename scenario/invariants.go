@@ -124,12 +124,12 @@ func (w *world) checkSnapshots() {
 		return
 	}
 
-	for i := int(next.Sequence()); i < len(w.log); i++ {
-		next.Apply(&w.log[i])
+	for i := int(next.Sequence()); i < len(w.log.Records); i++ {
+		next.Apply(&w.log.Records[i])
 	}
 	if next.Hash() != w.view.Hash() {
 		w.violated("DeterministicView: at record %d the view by way of a snapshot differs from the one folded at once",
-			len(w.log))
+			len(w.log.Records))
 	}
 	w.restored = next
 }

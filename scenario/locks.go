@@ -121,7 +121,7 @@ func (w *world) reportRenewal(o *object) error {
 			Holder:   state.Holder,
 			Renewed:  true,
 		})
-		if _, err := w.appendEvent(event); err != nil {
+		if err := w.appendEvent(event); err != nil {
 			return err
 		}
 	}

@@ -100,13 +100,13 @@ func compareWithModel(w *world) *comparison {
 		return end.Add(-time.Duration(w.lease().Duration))
 	}
 	c.model.Revision = func(p model.Process) uint64 {
-		if key := w.heartbeats.keys[p.Candidate]; key.Incarnation == p.Incarnation && key.Until == 0 {
+		if key := w.heartbeats.Keys[p.Candidate]; key.Incarnation == p.Incarnation && key.Until == 0 {
 			return key.Revision
 		}
 		return 0
 	}
-	for i := range w.log {
-		c.model.Apply(&w.log[i])
+	for i := range w.log.Records {
+		c.model.Apply(&w.log.Records[i])
 	}
 	w.onRecord = c.record
 	return c

@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
 
+	"github.com/leadership-journal/journald/internal/sim"
 	"github.com/leadership-journal/journald/internal/testenv/scenariofiles"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/projector"
@@ -20,11 +21,11 @@ type split struct{ simulated }
 
 func (split) Open(context.Context, string, journal.Target) (Object, error) { return parts{}, nil }
 
-type parts map[string]*memoryObject
+type parts map[string]memoryObject
 
-func (p parts) of(component string) *memoryObject {
-	if p[component] == nil {
-		p[component] = &memoryObject{lastRevision: 10}
+func (p parts) of(component string) memoryObject {
+	if p[component].target == nil {
+		p[component] = newMemoryObject()
 	}
 	return p[component]
 }
@@ -49,14 +50,14 @@ func (p parts) Drop(ctx context.Context) error {
 func (p parts) Close(context.Context) error { return nil }
 
 type splitTarget struct {
-	*memoryTarget // of what no scenario uses
-	parts         parts
+	*sim.Target // of what no scenario uses
+	parts       parts
 }
 
 func (splitTarget) PerComponent() bool { return true }
 
 func (t splitTarget) Push(ctx context.Context, doc *projector.Document) (projector.Receipt, error) {
-	return (&memoryTarget{t.parts.of(doc.Component)}).Push(ctx, doc)
+	return t.parts.of(doc.Component).target.Push(ctx, doc)
 }
 
 // TestScenariosOfTheProjectOnObjectsForEachComponent has the outcome be the

@@ -23,9 +23,9 @@ func TestRandomElections(t *testing.T) {
 		for range rapid.IntRange(1, 50).Draw(t, "steps") {
 			g.step()
 		}
-		g.w.heartbeats.hiddenCandidate = ""
+		g.w.heartbeats.Hidden = ""
 		require.NoError(t, g.w.healAndConverge(), g.out.String())
-		requireVerified(t.Context(), t, g.w.log, g.out.String())
+		requireVerified(t.Context(), t, g.w.log.Records, g.out.String())
 	})
 }
 
@@ -96,7 +96,7 @@ func (g *electorate) wire() {
 		name, _ = g.candidate()
 	}
 	fmt.Fprintf(&g.out, "  # the instances' watch of the heartbeat keys: %s %s\n", word, name)
-	g.w.heartbeats.hiddenCandidate = name
+	g.w.heartbeats.Hidden = name
 	if word == "lost" {
 		g.w.loseBucket()
 	}

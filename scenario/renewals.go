@@ -71,7 +71,7 @@ func (w *world) nextDeadline(end time.Time) time.Time {
 		if i.dead || i.frozen {
 			continue
 		}
-		consider(i.timeout)
+		consider(i.Timeout)
 		for _, p := range i.pushes {
 			consider(p.timeout)
 		}
@@ -102,8 +102,8 @@ func (w *world) skipHeartbeats(a *agent, until time.Time) {
 	w.renewHeartbeat(a)
 
 	for _, i := range w.instances {
-		if !i.dead && !i.frozen && a.candidate != w.heartbeats.hiddenCandidate {
-			w.deliverHeartbeat(i, a.candidate)
+		if !i.dead && !i.frozen && a.candidate != w.heartbeats.Hidden {
+			i.ReceiveHeartbeat(a.candidate, w.monotonic())
 		}
 	}
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/leadership-journal/journald/internal/sim"
 	"github.com/leadership-journal/journald/internal/testenv/scenariofiles"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/projector"
@@ -330,37 +331,37 @@ type unfenced struct {
 }
 
 func (u unfenced) Open(context.Context, string, journal.Target) (Object, error) {
-	return &careless{memoryObject: &memoryObject{lastRevision: 10}, erase: u.erase}, nil
+	return &careless{memoryObject: newMemoryObject(), erase: u.erase}, nil
 }
 
 type careless struct {
-	*memoryObject
+	memoryObject
 	erase bool
 }
 
 func (c *careless) Target() (projector.Target, error) {
-	return &carelessTarget{memoryTarget{c.memoryObject}, c.erase}, nil
+	return &carelessTarget{c.target, c.erase}, nil
 }
 
 type carelessTarget struct {
-	memoryTarget
+	*sim.Target
 	erase bool
 }
 
 func (t *carelessTarget) Push(ctx context.Context, doc *projector.Document) (projector.Receipt, error) {
 	err := Gate(ctx, func(context.Context) error {
-		t.store.raiseRevision()
-		for name, e := range doc.Entries {
-			if is := t.store.state.Entries[name]; t.erase && is != nil && e.Leader != nil && is.Session != e.Leader.Session {
-				t.store.set(name, nil)
-				continue
+		t.Change(func(s *sim.State) {
+			for name, e := range doc.Entries {
+				if is := s.Entries[name]; t.erase && is != nil && e.Leader != nil && is.Session != e.Leader.Session {
+					e.Leader = nil
+				}
+				s.Set(name, e.Leader)
 			}
-			t.store.set(name, e.Leader)
-		}
-		t.store.state.Sequence = doc.Sequence
+			s.Sequence = doc.Sequence
+		})
 		return nil
 	})
-	return projector.Receipt{Revision: t.store.state.Revision, Wrote: true}, err
+	return projector.Receipt{Revision: t.Show().Revision, Wrote: true}, err
 }
 
 // An instance that was replaced does not record its writes. The observer sees
@@ -398,16 +399,16 @@ func TestAnUnfencedWriterBreaksAnInvariant(t *testing.T) {
 type idle struct{ simulated }
 
 func (idle) Open(context.Context, string, journal.Target) (Object, error) {
-	return &lazy{&memoryObject{lastRevision: 10}}, nil
+	return &lazy{newMemoryObject()}, nil
 }
 
-type lazy struct{ *memoryObject }
+type lazy struct{ memoryObject }
 
 func (l *lazy) Target() (projector.Target, error) {
-	return &lazyTarget{memoryTarget{l.memoryObject}}, nil
+	return &lazyTarget{l.target}, nil
 }
 
-type lazyTarget struct{ memoryTarget }
+type lazyTarget struct{ *sim.Target }
 
 func (t *lazyTarget) Push(context.Context, *projector.Document) (projector.Receipt, error) {
 	return projector.Receipt{Revision: 1, Wrote: true}, nil

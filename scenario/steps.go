@@ -52,7 +52,7 @@ func (w *world) applyToWorld(s step) error {
 		return w.foreignWrite(s.value)
 	case "append":
 		w.noteFileEvent()
-		w.appendRaw("leadership."+group+"._.raw", []byte(scalar(s.value)))
+		w.log.Store("leadership."+group+"._.raw", []byte(scalar(s.value)))
 		return nil
 	case "redeliver":
 		return w.redeliver(s.value)
@@ -168,7 +168,7 @@ func (w *world) releaseWrites(o *object) error {
 // writes of i are no longer recorded.
 func (w *world) isReplaced(i *instance) bool {
 	_, acting := w.view.Projector()
-	return acting != i.name
+	return acting != i.Name
 }
 
 // reportChanges reports the entries that have changed, as an observer would. If
@@ -363,7 +363,7 @@ func (w *world) objectComponents(o *object) []string {
 func (w *world) resumeWatch(o *object) error {
 	o.watchStopped = false
 	gap := w.event("observer/"+o.name, "", &journal.Watch{Target: o.name, Gap: true})
-	if _, err := w.appendEvent(gap); err != nil {
+	if err := w.appendEvent(gap); err != nil {
 		return err
 	}
 	for _, name := range w.scenario.names {
@@ -389,7 +389,7 @@ func (w *world) report(o *object, component string) error {
 		state.Holder = ""
 	}
 
-	_, err = w.appendEvent(w.event("observer/"+o.name, component, &journal.Watch{
+	err = w.appendEvent(w.event("observer/"+o.name, component, &journal.Watch{
 		Target:   o.name,
 		Revision: state.Revision,
 		Sequence: state.Sequence,
@@ -402,7 +402,7 @@ func (w *world) report(o *object, component string) error {
 // event returns an event with the current time and an ID for the next record.
 func (w *world) event(source, component string, data journal.Data) journal.Event {
 	return journal.Event{
-		ID:        "event-" + strconv.Itoa(len(w.log)+1),
+		ID:        "event-" + strconv.Itoa(len(w.log.Records)+1),
 		Source:    source,
 		Group:     group,
 		Component: component,
@@ -413,8 +413,8 @@ func (w *world) event(source, component string, data journal.Data) journal.Event
 
 // noteFileEvent remembers that the next record comes from an event in the file.
 func (w *world) noteFileEvent() {
-	w.fileEvents = append(w.fileEvents, len(w.log))
-	w.lastFileEvent = len(w.log)
+	w.fileEvents = append(w.fileEvents, len(w.log.Records))
+	w.lastFileEvent = len(w.log.Records)
 }
 
 // redeliver appends the n-th last event of the file again, with the same id.
@@ -424,9 +424,9 @@ func (w *world) redeliver(value jsontext.Value) error {
 		return fmt.Errorf("%s is not a number from 1 to %d, the events so far",
 			value, len(w.fileEvents))
 	}
-	r := w.log[w.fileEvents[len(w.fileEvents)-n]]
-	w.lastFileEvent = len(w.log)
-	w.appendRaw(r.Subject, r.Raw)
+	r := w.log.Records[w.fileEvents[len(w.fileEvents)-n]]
+	w.lastFileEvent = len(w.log.Records)
+	w.log.Store(r.Subject, r.Raw)
 	return nil
 }
 

@@ -1,15 +1,14 @@
 package scenario
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"maps"
-	"slices"
 
+	"github.com/leadership-journal/journald/internal/sim"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/projector"
-	"github.com/leadership-journal/journald/view"
 )
 
 // Backend provides the objects, such as ConfigMaps or znodes, in which a
@@ -76,9 +75,7 @@ type Change struct {
 	Sequence  uint64              // new fence, or 0 to keep the current one
 }
 
-// simulated is a backend in memory. As in a real backend, each object has a
-// version, and a write succeeds only if the version has not changed since the
-// read.
+// simulated is a backend in memory.
 type simulated struct{}
 
 // Check accepts every target.
@@ -86,200 +83,43 @@ func (simulated) Check(journal.Target, []string) error { return nil }
 
 // Open returns an object that does not exist yet.
 func (simulated) Open(context.Context, string, journal.Target) (Object, error) {
-	return &memoryObject{lastRevision: 10}, nil
+	return newMemoryObject(), nil
 }
 
-// memoryObject is an object in the simulated backend.
-type memoryObject struct {
-	// lastRevision is the source of revisions. It survives a deletion, so a
-	// recreated object never repeats a revision.
-	lastRevision uint64
+// memoryObject is an object in the simulated backend. Its watch is silent,
+// because the scenario simulates the observer itself.
+type memoryObject struct{ target *sim.Target }
 
-	exists bool
-	state  State
-	holder string
+func newMemoryObject() memoryObject {
+	return memoryObject{&sim.Target{Base: 10, Gate: func(ctx context.Context, write func(context.Context) error) error {
+		err := Gate(ctx, write)
+		if fault, ok := errors.AsType[*InjectedError](err); ok {
+			return fault.adapterError()
+		}
+		return err
+	}}}
 }
 
-// Target returns a writer for the object.
-func (s *memoryObject) Target() (projector.Target, error) { return &memoryTarget{s}, nil }
-
-// Show returns the object's content.
-func (s *memoryObject) Show(context.Context, string) (State, error) {
-	state := State{
-		Revision: s.lastRevision,
-		Sequence: s.state.Sequence,
-		Entries:  maps.Clone(s.state.Entries),
-		Holder:   s.holder,
-	}
-	if s.exists {
-		state.Revision = s.state.Revision
-	}
-	return state, nil
+func (o memoryObject) Target() (projector.Target, error) { return o.target, nil }
+func (o memoryObject) Show(context.Context, string) (State, error) {
+	return State(o.target.Show()), nil
 }
+func (o memoryObject) Close(context.Context) error { return nil }
 
-// Write changes the object as another system would.
-func (s *memoryObject) Write(_ context.Context, c Change) error {
-	s.raiseRevision()
-	if !c.Touch {
-		s.set(c.Component, c.Entry)
-		s.holder = c.Holder
-	}
-	if c.Sequence != 0 {
-		s.state.Sequence = c.Sequence
-	}
+func (o memoryObject) Write(_ context.Context, c Change) error {
+	o.target.Change(func(s *sim.State) {
+		if !c.Touch {
+			s.Set(c.Component, c.Entry)
+			s.Holder = c.Holder
+		}
+		s.Sequence = cmp.Or(c.Sequence, s.Sequence)
+	})
 	return nil
 }
 
-// Drop deletes the object, including its sequence.
-func (s *memoryObject) Drop(context.Context) error {
-	s.lastRevision++
-	s.exists = false
-	s.state = State{}
-	s.holder = ""
+func (o memoryObject) Drop(context.Context) error {
+	o.target.Drop()
 	return nil
-}
-
-// Close does nothing.
-func (s *memoryObject) Close(context.Context) error { return nil }
-
-// raiseRevision starts a write: it creates the object if needed, and gives it a
-// new revision.
-func (s *memoryObject) raiseRevision() {
-	s.lastRevision++
-	s.exists = true
-	s.state.Revision = s.lastRevision
-	if s.state.Entries == nil {
-		s.state.Entries = map[string]*journal.LeaderInfo{}
-	}
-}
-
-func (s *memoryObject) set(component string, entry *journal.LeaderInfo) {
-	if entry == nil {
-		delete(s.state.Entries, component)
-	} else {
-		s.state.Entries[component] = entry
-	}
-}
-
-// memoryTarget writes a memoryObject in the same way as an adapter writes to
-// its backend.
-type memoryTarget struct{ store *memoryObject }
-
-// PerComponent returns false, because a single object shows all components.
-func (t *memoryTarget) PerComponent() bool { return false }
-
-// Push writes a document, if the object differs from it.
-func (t *memoryTarget) Push(ctx context.Context, doc *projector.Document) (projector.Receipt, error) {
-	s := t.store
-	if doc.Guarded {
-		return t.reelect(ctx, doc)
-	}
-	if s.state.Sequence > doc.Sequence {
-		err := fmt.Errorf("%w: %d", projector.ErrSuperseded, s.state.Sequence)
-		return projector.Receipt{Revision: s.version()}, err
-	}
-
-	if s.exists {
-		doc = doc.WithoutSettled(s.state.Sequence)
-	}
-	changed, differs := t.compare(doc)
-	readVersion := s.version()
-	receipt := projector.Receipt{Revision: readVersion, Changed: changed}
-	if !differs {
-		return receipt, nil
-	}
-
-	// The gate may delay the write, so the object can change before it runs.
-	err := Gate(ctx, func(context.Context) error {
-		if s.version() != readVersion {
-			return projector.ErrConflict
-		}
-		s.raiseRevision()
-		for _, name := range changed {
-			s.set(name, doc.Entries[name].Leader)
-		}
-		s.state.Sequence = doc.Sequence
-		receipt.Revision = s.state.Revision
-		receipt.Wrote = true
-		return nil
-	})
-	return receiptOf(receipt, err)
-}
-
-// receiptOf returns the result of a write as an adapter would return it.
-func receiptOf(receipt projector.Receipt, err error) (projector.Receipt, error) {
-	var fault *InjectedError
-	switch {
-	case errors.As(err, &fault):
-		return projector.Receipt{}, fault.adapterError()
-	case err != nil:
-		return projector.Receipt{}, err
-	}
-	return receipt, nil
-}
-
-// reelect takes the lock of another system's election away from its holder.
-func (t *memoryTarget) reelect(
-	ctx context.Context, doc *projector.Document,
-) (projector.Receipt, error) {
-	s := t.store
-	receipt := projector.Receipt{Revision: s.version()}
-	if doc.Reelect == "" || s.holder != doc.Reelect {
-		return receipt, nil
-	}
-
-	err := Gate(ctx, func(context.Context) error {
-		s.raiseRevision()
-		for name := range doc.Entries { // a guarded object lacks these entries
-			delete(s.state.Entries, name)
-		}
-		s.holder = view.Reelection
-		receipt.Revision = s.state.Revision
-		receipt.Wrote = true
-		return nil
-	})
-	return receiptOf(receipt, err)
-}
-
-// compare returns the components with entries that differ, and reports whether
-// a write is needed.
-func (t *memoryTarget) compare(doc *projector.Document) (changed []string, differs bool) {
-	for name, e := range doc.Entries {
-		if !t.store.state.Entries[name].Equal(e.Leader) {
-			changed = append(changed, name)
-		}
-	}
-	slices.Sort(changed)
-	return changed, len(changed) > 0 || t.store.state.Sequence != doc.Sequence
-}
-
-// version returns the revision of the object, or 0 if it does not exist.
-func (s *memoryObject) version() uint64 {
-	if !s.exists {
-		return 0
-	}
-	return s.state.Revision
-}
-
-// Read returns the current state of the given components.
-func (t *memoryTarget) Read(_ context.Context, components []string) ([]projector.Observation, error) {
-	observations := make([]projector.Observation, len(components))
-	for i, name := range components {
-		observations[i] = projector.Observation{
-			Component: name,
-			Revision:  t.store.version(),
-			Sequence:  t.store.state.Sequence,
-			Entry:     t.store.state.Entries[name],
-			Holder:    t.store.holder,
-		}
-	}
-	return observations, nil
-}
-
-// Watch reports nothing, because the scenario simulates the observer itself.
-func (t *memoryTarget) Watch(ctx context.Context, _ func(projector.Observation) error) error {
-	<-ctx.Done()
-	return context.Cause(ctx)
 }
 
 // gateKey is the key under which a context has its gate.

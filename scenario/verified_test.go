@@ -7,24 +7,17 @@ import (
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
 
+	"github.com/leadership-journal/journald/internal/sim"
 	"github.com/leadership-journal/journald/internal/testenv/scenariofiles"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/replay/verify"
 )
 
-// written is a journal in memory.
-type written []journal.Record
-
-// Each hands over all of it at once.
-func (w written) Each(_ context.Context, from uint64, fn func([]journal.Record) error) error {
-	return fn(w[max(from, 1)-1:])
-}
-
 // requireVerified holds that there is nothing to object to in what an incident
 // wrote.
 func requireVerified(ctx context.Context, t require.TestingT, records []journal.Record, text string) {
 	var found []verify.Violation
-	_, err := verify.Run(ctx, written(records), verify.Options{Report: func(v verify.Violation) { found = append(found, v) }})
+	_, err := verify.Run(ctx, sim.Records(records), verify.Options{Report: func(v verify.Violation) { found = append(found, v) }})
 	require.NoError(t, err)
 	require.Empty(t, found, text)
 }

@@ -10,9 +10,9 @@ import (
 	"math/rand/v2"
 	"slices"
 	"strconv"
-	"strings"
 	"time"
 
+	"github.com/leadership-journal/journald/internal/sim"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/projector"
 	"github.com/leadership-journal/journald/view"
@@ -43,9 +43,8 @@ type world struct {
 	scenario           *Scenario
 	now                time.Time
 	changedAt          time.Time // time of the last change other than a renewal
-	log                []journal.Record
-	ids                map[string]uint64 // sequence of each projector event, by id
-	journalOutput      io.Writer         // receives the journal as text; may be nil
+	log                sim.Log
+	journalOutput      io.Writer // receives the journal as text; may be nil
 	onRecord           func(*journal.Record)
 	skipSlowInvariants bool
 
@@ -108,17 +107,12 @@ type heldWrite struct {
 
 // instance is one running journald.
 type instance struct {
-	name           string
-	core           *projector.Core
-	applied        int // number of records that it has applied
-	dead           bool
-	freezesNext    bool // it freezes at its next write, or when a write is refused
-	frozen         bool
-	pushes         map[projector.Object]*runningPush
-	wake           time.Time // Work.Wake of the last poll
-	timeout        time.Time // Work.Timeout of the last poll
-	targets        map[string]projector.Target
-	seenHeartbeats map[string]uint64 // last delivered revision, by candidate
+	*sim.Instance
+	dead        bool
+	freezesNext bool // it freezes at its next write, or when a write is refused
+	frozen      bool
+	pushes      map[projector.Object]*runningPush
+	targets     map[string]projector.Target
 }
 
 // runningPush is a push that has not ended.
@@ -146,7 +140,6 @@ func newWorld(ctx context.Context, s *Scenario, o Options) (*world, error) {
 		ctx:                ctx,
 		scenario:           s,
 		now:                time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC),
-		ids:                map[string]uint64{},
 		journalOutput:      o.Journal,
 		onRecord:           o.Record,
 		skipSlowInvariants: o.Quick,
@@ -162,6 +155,7 @@ func newWorld(ctx context.Context, s *Scenario, o Options) (*world, error) {
 		sessions:           newSessions(),
 		silentHolders:      map[string]bool{},
 	}
+	w.log.Now, w.log.Stored = func() time.Time { return w.now }, w.recordStored
 
 	for _, spec := range s.targets() {
 		opened, err := o.Backend.Open(ctx, group, spec)
@@ -181,11 +175,10 @@ func newWorld(ctx context.Context, s *Scenario, o Options) (*world, error) {
 // startInstance starts another instance of journald, which takes over.
 func (w *world) startInstance() error {
 	i := &instance{
-		name:           fmt.Sprintf("journald-%d", w.started),
-		pushes:         map[projector.Object]*runningPush{},
-		targets:        map[string]projector.Target{},
-		seenHeartbeats: map[string]uint64{},
+		pushes:  map[projector.Object]*runningPush{},
+		targets: map[string]projector.Target{},
 	}
+	instanceName := fmt.Sprintf("journald-%d", w.started)
 	w.started++
 
 	for name, o := range w.objects {
@@ -197,8 +190,8 @@ func (w *world) startInstance() error {
 		o.perComponent = target.PerComponent()
 	}
 
-	i.core = projector.NewCore(projector.Options{
-		Instance: i.name,
+	i.Instance = sim.NewInstance(&w.log, projector.Options{
+		Instance: instanceName,
 		Random:   rand.New(rand.NewPCG(1, uint64(w.started))),
 		Settings: projector.Settings{
 			Defaults: w.scenario.policy,
@@ -211,7 +204,7 @@ func (w *world) startInstance() error {
 			return o != nil && o.perComponent
 		},
 	})
-	i.core.HeartbeatWatchStarted()
+	i.Watch(w.heartbeats.Heartbeats)
 
 	w.instances = append(w.instances, i)
 	return w.takeOver(i)
@@ -220,17 +213,9 @@ func (w *world) startInstance() error {
 // takeOver lets an instance take over.
 func (w *world) takeOver(i *instance) error {
 	w.takeovers++
-	sequence, err := w.appendEvent(journal.Event{
-		ID:     fmt.Sprintf("takeover-%d", w.takeovers),
-		Source: "projector/" + i.name,
-		Group:  "_",
-		Time:   w.now,
-		Data:   &journal.Takeover{Instance: i.name, Rules: view.Rules},
-	})
-	if err != nil {
+	if err := i.TakeOver(fmt.Sprintf("takeover-%d", w.takeovers), w.now); err != nil {
 		return err
 	}
-	i.core.Lead(sequence)
 	return w.runUntilIdle()
 }
 
@@ -238,44 +223,30 @@ func (w *world) takeOver(i *instance) error {
 // frozen.
 func (w *world) activeInstance() *instance {
 	for _, i := range slices.Backward(w.instances) {
-		if !i.dead && i.core.Active() {
+		if !i.dead && i.Active() {
 			return i
 		}
 	}
 	return nil
 }
 
-// appendEvent appends an event and returns its sequence. A projector's events
-// are deduplicated by ID: a repeated one returns the sequence of the first.
-func (w *world) appendEvent(e journal.Event) (uint64, error) {
+// appendEvent appends an event that is not a projector's.
+func (w *world) appendEvent(e journal.Event) error {
 	if err := e.Validate(); err != nil {
-		return 0, fmt.Errorf("the %s is not a valid event: %w", e.Data.Kind(), err)
+		return fmt.Errorf("the %s is not a valid event: %w", e.Data.Kind(), err)
 	}
 	if _, isJoin := e.Data.(*journal.Join); isJoin { // as journald's API does
 		if err := e.SetAttribute(journal.RulesAttribute, strconv.Itoa(view.Rules)); err != nil {
-			return 0, err
+			return err
 		}
 	}
-	raw, err := e.Encode()
-	if err != nil {
-		return 0, err
-	}
-
-	if first, ok := w.ids[e.MessageID()]; ok {
-		return first, nil
-	}
-	sequence := w.appendRaw(e.Subject(), raw)
-	if strings.HasPrefix(e.Source, "projector/") {
-		w.ids[e.MessageID()] = sequence
-	}
-	return sequence, nil
+	_, err := w.log.Add(e)
+	return err
 }
 
-// appendRaw stores a message in the journal, applies it, and checks the
-// invariants for records.
-func (w *world) appendRaw(subject string, raw []byte) uint64 {
-	r := journal.NewRecord(uint64(len(w.log))+1, w.now, subject, raw)
-	w.log = append(w.log, r)
+// recordStored applies a new record, and checks the invariants for records.
+func (w *world) recordStored(stored *journal.Record) {
+	r := *stored // a copy, since Options.Record may change it
 	w.changedAt = w.now
 
 	result := w.view.Apply(&r)
@@ -289,7 +260,6 @@ func (w *world) appendRaw(subject string, raw []byte) uint64 {
 	if w.journalOutput != nil {
 		fmt.Fprintf(w.journalOutput, "%s\n", formatRecord(&r, result))
 	}
-	return r.Sequence
 }
 
 // runUntilIdle runs all instances until none has any work left at this time.
@@ -339,43 +309,13 @@ func (w *world) runOnce() (bool, error) {
 // runInstance passes new records and heartbeats to an instance, and does the
 // work that it asks for.
 func (w *world) runInstance(i *instance) (bool, error) {
-	busy := w.deliverHeartbeats(i) || i.applied < len(w.log)
-	for ; i.applied < len(w.log); i.applied++ {
-		i.core.Apply(&w.log[i.applied])
-	}
-
-	work := i.core.Poll(w.now, w.monotonic())
-	i.wake = work.Wake
-	i.timeout = work.Timeout
-
-	for _, b := range work.Batches {
-		var last uint64
-		for _, e := range b.Events {
-			sequence, err := w.appendEvent(e)
-			if err != nil {
-				return false, err
-			}
-			last = max(last, sequence)
-		}
-		i.core.Appended(b.ID, last)
-	}
-	for _, e := range work.Expiries {
-		w.expireLease(i, e)
-	}
-	if work.Barrier {
-		i.core.Last(uint64(len(w.log)))
-	}
-	for _, p := range work.Pushes {
-		if err := w.startPush(i, p); err != nil {
-			return false, err
-		}
-	}
-
-	if len(work.Batches) > 0 || len(work.Pushes) > 0 || len(work.Expiries) > 0 || work.Barrier {
-		busy = true
+	hadHeartbeats := i.ReceiveHeartbeats(w.monotonic())
+	hadRecords := i.ApplyRecords()
+	worked, err := i.Work(w.now, w.monotonic(), func(p projector.Push) error { return w.startPush(i, p) })
+	if worked {
 		w.changedAt = w.now
 	}
-	return busy, nil
+	return hadHeartbeats || hadRecords || worked, err
 }
 
 // startPush starts a push. It returns when the push has ended, or waits at its
@@ -441,7 +381,7 @@ func (w *world) finishPush(result pushResult) {
 	}
 	run.cancel(nil)
 	if !i.dead {
-		i.core.Pushed(run.push, result.receipt, result.err, w.now)
+		i.Pushed(run.push, result.receipt, result.err, w.now)
 	}
 }
 
@@ -584,9 +524,9 @@ func (w *world) nextEvent() (at time.Time, run *runningPush) {
 		if i.dead || i.frozen {
 			continue
 		}
-		if isSooner(i.wake, at) {
+		if isSooner(i.Wake, at) {
 			// The clock must move even if the instance asks for a past time.
-			at, run = maxTime(i.wake, w.now.Add(time.Nanosecond)), nil
+			at, run = maxTime(i.Wake, w.now.Add(time.Nanosecond)), nil
 		}
 		for _, key := range slices.SortedFunc(maps.Keys(i.pushes), compareObjects) {
 			if p := i.pushes[key]; isSooner(p.timeout, at) {

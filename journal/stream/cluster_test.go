@@ -16,11 +16,11 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/leadership-journal/journald/internal/api"
-	"github.com/leadership-journal/journald/internal/lib/sleep"
 	"github.com/leadership-journal/journald/internal/nats/cluster"
 	"github.com/leadership-journal/journald/internal/nats/natsconn"
+	"github.com/leadership-journal/journald/internal/sim"
 	"github.com/leadership-journal/journald/internal/testenv"
-	"github.com/leadership-journal/journald/journal"
+	"github.com/leadership-journal/journald/internal/testenv/wait"
 	"github.com/leadership-journal/journald/journal/natslog"
 	"github.com/leadership-journal/journald/journal/stream"
 )
@@ -60,11 +60,6 @@ func openAll(t *testing.T, members ...stream.Options) []*stream.Log {
 }
 
 func memberOf(l *stream.Log) *cluster.Member { return l.Server().(*cluster.Member) }
-
-func eventually(t *testing.T, holds func() bool) {
-	t.Helper()
-	require.Eventually(t, holds, time.Minute, 20*time.Millisecond)
-}
 
 func TestSingleServerGrowsIntoACluster(t *testing.T) {
 	t.Parallel()
@@ -152,7 +147,7 @@ func TestCopyOutlivesAnotherCluster(t *testing.T) {
 		_, err := logs[2].Append(bounded(t, time.Minute), confirms(prefix, 5)...)
 		require.NoError(t, err)
 		dirs = append(dirs, members[2].Embedded.Dir)
-		eventually(t, func() bool {
+		wait.Until(t, "the member has a copy", func() bool {
 			block, _ := os.ReadFile(dirs[len(dirs)-1] + firstBlock)
 			return len(block) > 0
 		})
@@ -171,18 +166,18 @@ func TestLossOfMembers(t *testing.T) {
 	ctx := bounded(t, 3*time.Minute)
 	logs := openAll(t, three(t)...)
 	a := memberOf(logs[0])
-	eventually(t, func() bool { return a.Members()["b"] && a.Members()["c"] })
+	wait.Until(t, "a knows the others", func() bool { return a.Members()["b"] && a.Members()["c"] })
 
 	// The port that NATS needs for its routes is not open to clients.
 	conn := logs[0].JetStream().Conn()
-	eventually(t, func() bool { return len(conn.DiscoveredServers()) > 0 })
+	wait.Until(t, "the client knows other servers", func() bool { return len(conn.DiscoveredServers()) > 0 })
 	_, err := nats.Connect(conn.DiscoveredServers()[0], nats.Timeout(time.Minute))
 	require.ErrorIs(t, err, nats.ErrAuthorization)
 
 	require.ErrorIs(t, a.RemoveMember(ctx, "x"), api.ErrNoSuchMember)
 	require.ErrorContains(t, a.RemoveMember(ctx, "c"), "stop it first")
 	closeLog(t, logs[2])
-	eventually(t, func() bool { return !a.Members()["c"] })
+	wait.Until(t, "a misses c", func() bool { return !a.Members()["c"] })
 	require.ErrorContains(t, a.RemoveMember(ctx, "b"), "no majority")
 
 	acks, err := logs[1].Append(ctx, confirm("a"))
@@ -202,7 +197,7 @@ func TestReplacedBucketGetsAllCopies(t *testing.T) {
 	ctx := bounded(t, 3*time.Minute)
 	logs := openAll(t, three(t)...)
 	js := logs[0].JetStream()
-	eventually(t, func() bool { return len(memberOf(logs[0]).Members()) == 3 })
+	wait.Until(t, "all members are known", func() bool { return len(memberOf(logs[0]).Members()) == 3 })
 	require.Error(t, memberOf(logs[0]).CopiesError())
 
 	// The second one comes after all checks of the start, and long before the periodic one.
@@ -221,29 +216,20 @@ func TestReplacedBucketGetsAllCopies(t *testing.T) {
 			return n
 		}
 		copies()
-		for deadline := bounded(t, 25*time.Second); copies() != 3; {
-			require.True(t, sleep.For(deadline, 20*time.Millisecond), bucket)
-		}
+		wait.For{AtMost: 25 * time.Second, Every: 20 * time.Millisecond}.Until(t, bucket+" has three copies", func() bool {
+			return copies() == 3
+		})
 	}
 	for _, l := range logs {
-		eventually(t, func() bool { return memberOf(l).CopiesError() == nil })
+		wait.Until(t, "all copies exist", func() bool { return memberOf(l).CopiesError() == nil })
 	}
-}
-
-type records []journal.Record
-
-func (r records) Each(_ context.Context, from uint64, fn func([]journal.Record) error) error {
-	if from > uint64(len(r)) {
-		return nil
-	}
-	return fn(r[from-1:])
 }
 
 // Those that are done first must not take the majority from the last one.
 func TestImportOnAllMembers(t *testing.T) {
 	t.Parallel()
 	ctx := bounded(t, 3*time.Minute)
-	source := records(all(t, open(t, embedded(filled(t, "a", 50)))))
+	source := sim.Records(all(t, open(t, embedded(filled(t, "a", 50)))))
 	members := three(t)
 	for i := range members {
 		members[i].Importing = true

@@ -12,10 +12,10 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/leadership-journal/journald/internal/testenv/scenariotest"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/replay/seal"
 	"github.com/leadership-journal/journald/replay/verify"
-	"github.com/leadership-journal/journald/scenario"
 	"github.com/leadership-journal/journald/view"
 )
 
@@ -34,11 +34,7 @@ func (w testJournal) Each(_ context.Context, _ uint64, fn func([]journal.Record)
 // runScenario returns the journal that a scenario writes.
 func runScenario(t *testing.T, text string) testJournal {
 	t.Helper()
-	s, err := scenario.Parse([]byte("name: test\n" + text))
-	require.NoError(t, err)
-	var records testJournal
-	require.NoError(t, scenario.Run(t.Context(), s, scenario.Options{Record: func(r *journal.Record) { records = append(records, *r) }}))
-	return records
+	return scenariotest.Text(t, "name: test\n"+text)
 }
 
 // externalElection has a healthy leader and two more candidates.

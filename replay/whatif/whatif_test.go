@@ -2,7 +2,6 @@ package whatif_test
 
 import (
 	"bytes"
-	"context"
 	"fmt"
 	"slices"
 	"strings"
@@ -11,34 +10,19 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/leadership-journal/journald/internal/sim"
 	"github.com/leadership-journal/journald/internal/sim/generate"
 	"github.com/leadership-journal/journald/internal/testenv/scenariofiles"
+	"github.com/leadership-journal/journald/internal/testenv/scenariotest"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/policy"
 	"github.com/leadership-journal/journald/replay"
 	"github.com/leadership-journal/journald/replay/whatif"
-	"github.com/leadership-journal/journald/scenario"
 )
 
-// testJournal is a journal in memory.
-type testJournal []journal.Record
-
-func (w testJournal) Each(_ context.Context, _ uint64, fn func([]journal.Record) error) error {
-	return fn(w)
-}
-
-func recordsOf(t *testing.T, s *scenario.Scenario) testJournal {
+func runScenario(t *testing.T, text string) sim.Records {
 	t.Helper()
-	var records testJournal
-	require.NoError(t, scenario.Run(t.Context(), s, scenario.Options{Record: func(r *journal.Record) { records = append(records, *r) }}))
-	return records
-}
-
-func runScenario(t *testing.T, text string) testJournal {
-	t.Helper()
-	s, err := scenario.Parse([]byte("name: test\n" + text))
-	require.NoError(t, err)
-	return recordsOf(t, s)
+	return scenariotest.Text(t, "name: test\n"+text)
 }
 
 func simulate(t *testing.T, source replay.Source, edit func(*policy.Policy)) whatif.Report {
@@ -390,11 +374,7 @@ steps:
 func TestSamePolicyHasNoDifferences(t *testing.T) {
 	same := func(*policy.Policy) {}
 	for _, file := range scenariofiles.Find(t, scenariofiles.All) {
-		s, err := scenario.LoadFile(file)
-		require.NoError(t, err)
-		r, err := whatif.Run(t.Context(), recordsOf(t, s), whatif.Options{Policy: func(p policy.Policy) (policy.Policy, error) { return p, nil }})
-		require.NoError(t, err)
-		require.Empty(t, r.Components, file)
+		require.Empty(t, simulate(t, sim.Records(scenariotest.File(t, file)), same).Components, file)
 	}
 	for seed := range uint64(3) {
 		r := simulate(t, generate.Source{Seed: seed, Records: 5000}, same)

@@ -8,8 +8,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/leadership-journal/journald/internal/testenv/scenariotest"
 	"github.com/leadership-journal/journald/journal"
-	"github.com/leadership-journal/journald/scenario"
 )
 
 const (
@@ -230,9 +230,7 @@ type explainCase struct {
 
 func (s *explainCase) records(t *testing.T) []journal.Record {
 	t.Helper()
-	file, err := scenario.Parse([]byte("name: test\n" + s.steps))
-	require.NoError(t, err)
-	return runScenario(t, file)
+	return scenariotest.Text(t, "name: test\n"+s.steps)
 }
 
 func TestExplain(t *testing.T) {

@@ -9,20 +9,10 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/leadership-journal/journald/internal/testenv/scenariofiles"
+	"github.com/leadership-journal/journald/internal/testenv/scenariotest"
 	"github.com/leadership-journal/journald/journal"
-	"github.com/leadership-journal/journald/scenario"
 	"github.com/leadership-journal/journald/view"
 )
-
-// runScenario returns the journal that a scenario writes.
-func runScenario(t *testing.T, s *scenario.Scenario) []journal.Record {
-	t.Helper()
-	var records []journal.Record
-	require.NoError(t, scenario.Run(t.Context(), s, scenario.Options{
-		Record: func(r *journal.Record) { records = append(records, *r) },
-	}))
-	return records
-}
 
 // explainFor explains a component, or why a candidate does not lead it. It
 // checks that a Fold that prunes after each record, and an Inquiry that looks
@@ -66,9 +56,7 @@ func explainFor(t *testing.T, records []journal.Record, component, candidate str
 func TestChainsOfAllScenarios(t *testing.T) {
 	for name, file := range scenariofiles.Find(t, scenariofiles.All) {
 		t.Run(name, func(t *testing.T) {
-			s, err := scenario.LoadFile(file)
-			require.NoError(t, err)
-			records := runScenario(t, s)
+			records := scenariotest.File(t, file)
 			v, applied := view.New(), map[uint64]bool{}
 			for i := range records {
 				applied[records[i].Sequence] = v.Apply(&records[i]).Verdict == view.Applied

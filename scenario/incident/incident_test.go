@@ -20,6 +20,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/leadership-journal/journald/internal/testenv/scenariofiles"
+	"github.com/leadership-journal/journald/internal/testenv/scenariotest"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/replay"
 	"github.com/leadership-journal/journald/scenario"
@@ -34,16 +35,6 @@ func selectFiles(t *testing.T) map[string]string {
 		return crc32.ChecksumIEEE([]byte(name))%3 != 0
 	})
 	return all
-}
-
-// runScenario returns the journal that a scenario writes.
-func runScenario(t *testing.T, s *scenario.Scenario) []journal.Record {
-	t.Helper()
-	var records []journal.Record
-	require.NoError(t, scenario.Run(t.Context(), s, scenario.Options{
-		Record: func(r *journal.Record) { records = append(records, *r) },
-	}))
-	return records
 }
 
 // describeDecisions returns the effective decisions in a journal with their
@@ -95,17 +86,12 @@ func TestScenarioRoundTrip(t *testing.T) {
 			continue
 		}
 		t.Run(name, func(t *testing.T) {
-			s, err := scenario.LoadFile(file)
-			require.NoError(t, err)
-			records := runScenario(t, s)
-			f, err := Write(t.Context(), records, Options{Group: "g", Name: s.Name})
+			records := scenariotest.File(t, file)
+			f, err := Write(t.Context(), records, Options{Group: "g", Name: path.Base(name)})
 			require.NoError(t, err)
 			require.Zero(t, f.Weakened, "%s", f.Text)
 			require.Empty(t, f.Omitted, "%s", f.Text)
-			written, err := scenario.Parse(f.Text)
-			require.NoError(t, err)
-			require.Equal(t, describeDecisions(records),
-				describeDecisions(runScenario(t, written)), "%s", f.Text)
+			require.Equal(t, describeDecisions(records), describeDecisions(scenariotest.Text(t, string(f.Text))), "%s", f.Text)
 		})
 	}
 }
@@ -114,16 +100,14 @@ func TestScenarioRoundTrip(t *testing.T) {
 func TestDelayedRecords(t *testing.T) {
 	weakened, all := []string{}, selectFiles(t)
 	for name, file := range all {
-		s, err := scenario.LoadFile(file)
-		require.NoError(t, err)
-		records := runScenario(t, s)
+		records := scenariotest.File(t, file)
 		random := rand.New(rand.NewPCG(7, uint64(len(records))))
 		delay := time.Duration(0)
 		for i := range records {
 			delay += time.Duration(random.IntN(int(9 * time.Millisecond)))
 			records[i].Time = records[i].Time.Add(delay)
 		}
-		f, err := Write(t.Context(), records, Options{Group: "g", Name: s.Name})
+		f, err := Write(t.Context(), records, Options{Group: "g", Name: path.Base(name)})
 		require.NoError(t, err, name)
 		if f.Weakened > 0 {
 			weakened = append(weakened, name)
@@ -137,12 +121,10 @@ func TestDelayedRecords(t *testing.T) {
 func TestRangeOfJournal(t *testing.T) {
 	weakened, all := []string{}, selectFiles(t)
 	for name, file := range all {
-		s, err := scenario.LoadFile(file)
-		require.NoError(t, err)
-		records := runScenario(t, s)
+		records := scenariotest.File(t, file)
 		half := Options{
 			Group: "g",
-			Name:  s.Name,
+			Name:  path.Base(name),
 			From:  replay.Position{Sequence: records[len(records)/2].Sequence},
 		}
 		f, err := Write(t.Context(), records, half)
@@ -156,9 +138,7 @@ func TestRangeOfJournal(t *testing.T) {
 }
 
 func TestWriteErrors(t *testing.T) {
-	s, err := scenario.Parse([]byte("name: a\nsteps:\n  - join: {candidate: k, components: [c]}\n"))
-	require.NoError(t, err)
-	records := runScenario(t, s)
+	records := scenariotest.Text(t, "name: a\nsteps:\n  - join: {candidate: k, components: [c]}\n")
 	for want, o := range map[string]Options{
 		`no record of group "other"`: {Group: "other", Name: "a"},
 		"the range has no record":    {Group: "g", Name: "a", From: replay.Position{Sequence: 99}},
@@ -171,21 +151,19 @@ func TestWriteErrors(t *testing.T) {
 	for i := range many {
 		many[i].Sequence = uint64(i) + 1
 	}
-	_, err = Write(t.Context(), many, Options{Group: "g", Name: "a"})
+	_, err := Write(t.Context(), many, Options{Group: "g", Name: "a"})
 	require.ErrorContains(t, err, "a scenario takes 2000; select a shorter range")
 }
 
 // Expectations that this version does not meet are removed and listed in the
 // file.
 func TestFailedExpectationsAreListed(t *testing.T) {
-	s, err := scenario.Parse([]byte(`
+	records := scenariotest.Text(t, `
 name: a
 steps:
   - grant: {component: c, candidate: k, session: S1}
   - advance: 2m
-`))
-	require.NoError(t, err)
-	records := runScenario(t, s)
+`)
 	i := slices.IndexFunc(records, func(r journal.Record) bool {
 		return r.Event.Data.Kind() == "alert"
 	})
@@ -205,7 +183,7 @@ steps:
 // The last heartbeat of an agent has its own time, which differs from the
 // heartbeats in a run.
 func TestSilenceStart(t *testing.T) {
-	s, err := scenario.Parse([]byte(`
+	records := scenariotest.Text(t, `
 name: a
 steps:
   - join:   {candidate: k, components: [c]}
@@ -215,9 +193,7 @@ steps:
   - advance: 10s
   - silent: k
   - advance: 2m
-`))
-	require.NoError(t, err)
-	records := runScenario(t, s)
+`)
 	i := slices.IndexFunc(records, func(r journal.Record) bool {
 		return r.Event.Data.Kind() == "stale"
 	})
@@ -237,10 +213,7 @@ func checkComplete(t *testing.T, records []journal.Record) {
 	f, err := Write(t.Context(), records, Options{Group: "g", Name: "a"})
 	require.NoError(t, err)
 	require.Zero(t, f.Weakened, "%s", f.Text)
-	written, err := scenario.Parse(f.Text)
-	require.NoError(t, err)
-	require.Equal(t, describeDecisions(records), describeDecisions(runScenario(t, written)),
-		"%s", f.Text)
+	require.Equal(t, describeDecisions(records), describeDecisions(scenariotest.Text(t, string(f.Text))), "%s", f.Text)
 }
 
 func TestQuotingInYAML(t *testing.T) {
@@ -260,12 +233,11 @@ func TestQuotingInYAML(t *testing.T) {
 // Addresses and properties may have control characters and direction marks.
 func TestControlCharacters(t *testing.T) {
 	const marks = "\x1b[31m\u009b\u202e\x7f\U000e0001\n\u2028"
-	s, err := scenario.Parse(fmt.Appendf(nil,
+	text := fmt.Sprintf(
 		"name: marks\nsteps:\n  - grant: {component: c, candidate: k, session: S1}\n"+
 			"  - confirm: {component: c, session: S1, address: %q, properties: {%[1]q: %[1]q}}\n",
-		marks))
-	require.NoError(t, err)
-	f, err := Write(t.Context(), runScenario(t, s),
+		marks)
+	f, err := Write(t.Context(), scenariotest.Text(t, text),
 		Options{Group: "g", Name: "marks", About: marks})
 	require.NoError(t, err)
 	require.Zero(t, f.Weakened, "%s", f.Text)
@@ -275,7 +247,7 @@ func TestControlCharacters(t *testing.T) {
 	written, err := scenario.Parse(f.Text)
 	require.NoError(t, err)
 	require.Equal(t, marks, written.About)
-	records := runScenario(t, written)
+	records := scenariotest.Text(t, string(f.Text))
 	i := slices.IndexFunc(records, func(r journal.Record) bool {
 		return r.Event.Data.Kind() == "confirm"
 	})
@@ -366,12 +338,10 @@ func TestDecisionsOfRunOnlyAreIsolated(t *testing.T) {
 // A scenario of a group's first records fails under another policy, as one of a
 // later range does.
 func TestOtherPolicyFails(t *testing.T) {
-	s, err := scenario.Parse([]byte("name: new\npolicy: {election: managed, health: {failureThreshold: 2}}\nsteps:\n" +
-		"  - join: {candidate: a, components: [c]}\n  - confirm: {component: c, session: S1, address: a}\n" +
-		"  - join: {candidate: b, components: [c]}\n  - health: {candidate: b, status: pass}\n" +
-		"  - advance: 30s\n  - health: {candidate: a, status: fail}\n  - advance: 100ms\n  - health: {candidate: a, status: fail}\n"))
-	require.NoError(t, err)
-	records := runScenario(t, s)
+	records := scenariotest.Text(t, "name: new\npolicy: {election: managed, health: {failureThreshold: 2}}\nsteps:\n"+
+		"  - join: {candidate: a, components: [c]}\n  - confirm: {component: c, session: S1, address: a}\n"+
+		"  - join: {candidate: b, components: [c]}\n  - health: {candidate: b, status: pass}\n"+
+		"  - advance: 30s\n  - health: {candidate: a, status: fail}\n  - advance: 100ms\n  - health: {candidate: a, status: fail}\n")
 	for _, from := range []uint64{0, 6} {
 		f, err := Write(t.Context(), records, Options{
 			Group: "g",
@@ -417,7 +387,7 @@ func TestNumberOfRunsIsSmall(t *testing.T) {
 
 // A health report renews no lease. The holder's agent was silent before.
 func TestLeaseExpiresDespiteReports(t *testing.T) {
-	s, err := scenario.Parse([]byte(`
+	records := scenariotest.Text(t, `
 name: a
 policy: {election: managed}
 steps:
@@ -429,9 +399,7 @@ steps:
   - advance: 5s
   - health:  {candidate: k, status: pass}
   - advance: 1m
-`))
-	require.NoError(t, err)
-	records := runScenario(t, s)
+`)
 	require.Contains(t, strings.Join(describeDecisions(records), "\n"), "revoke c")
 	checkComplete(t, records)
 }

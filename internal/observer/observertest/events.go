@@ -4,8 +4,7 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/stretchr/testify/require"
-
+	"github.com/leadership-journal/journald/internal/testenv/wait"
 	"github.com/leadership-journal/journald/journal"
 )
 
@@ -68,5 +67,5 @@ func (j *Journal) Terms() []string {
 func (j *Journal) AwaitEvent(text string) {
 	j.tb.Helper()
 	isRecorded := func() bool { return strings.Contains(strings.Join(j.Events(), "\n"), text) }
-	require.Eventually(j.tb, isRecorded, awaitTimeout, pollInterval, "%s must be recorded", text)
+	wait.Until(j.tb, text+" is recorded", isRecorded)
 }

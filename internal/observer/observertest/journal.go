@@ -3,6 +3,7 @@ package observertest
 
 import (
 	"context"
+	"fmt"
 	"log/slog"
 	"sync"
 	"testing"
@@ -11,14 +12,11 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/leadership-journal/journald/internal/observer"
+	"github.com/leadership-journal/journald/internal/sim"
+	"github.com/leadership-journal/journald/internal/testenv/wait"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/journal/stream"
 	"github.com/leadership-journal/journald/view"
-)
-
-const (
-	awaitTimeout = time.Minute
-	pollInterval = 10 * time.Millisecond
 )
 
 // Journal lets a test run an observer without the rest of journald, and inspect
@@ -61,12 +59,7 @@ func New(tb testing.TB) *Journal {
 func newJournal(tb testing.TB, log readableLog, positions *observer.Positions) *Journal {
 	tb.Helper()
 	j := &Journal{tb: tb, log: log, positions: positions, view: view.New()}
-	j.Append(journal.Event{
-		ID:     "takeover",
-		Source: "projector/test",
-		Group:  "_",
-		Data:   &journal.Takeover{Instance: "test", Rules: view.Rules},
-	})
+	j.Append(sim.Takeover("test", "takeover", time.Now().UTC()))
 	return j
 }
 
@@ -154,6 +147,5 @@ func (j *Journal) Leader(group, component string) (candidate string) {
 func (j *Journal) AwaitLeader(group, component, candidate string) {
 	j.tb.Helper()
 	leads := func() bool { return j.Leader(group, component) == candidate }
-	require.Eventually(j.tb, leads, awaitTimeout, pollInterval,
-		"%s/%s must be led by %q", group, component, candidate)
+	wait.Until(j.tb, fmt.Sprintf("%s/%s is led by %q", group, component, candidate), leads)
 }

@@ -8,7 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/leadership-journal/journald/internal/lib/sleep"
+	"github.com/leadership-journal/journald/internal/testenv/wait"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/view"
 )
@@ -70,11 +70,6 @@ func (j *Journal) AwaitFault(source, want string) {
 
 func (j *Journal) awaitText(want string, get func() string) {
 	j.tb.Helper()
-	ctx, cancel := context.WithTimeout(j.tb.Context(), awaitTimeout)
-	defer cancel()
-	got := get()
-	for got != want && sleep.For(ctx, pollInterval) {
-		got = get()
-	}
-	require.Equal(j.tb, want, got)
+	var got string
+	wait.Until(j.tb, "the state is\n"+want, func() bool { got = get(); return got == want }, "it is\n", wait.Last(&got))
 }

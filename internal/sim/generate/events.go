@@ -8,7 +8,6 @@ import (
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/policy"
 	"github.com/leadership-journal/journald/projector"
-	"github.com/leadership-journal/journald/view"
 )
 
 // nextEvent advances the simulation by one step: it picks a random component,
@@ -20,13 +19,11 @@ import (
 // changes the journal that a seed produces.
 func (w *world) nextEvent() error {
 	// The projector acts only after its takeover record.
-	if w.sequence == 0 {
-		err := w.append(w.event("projector/"+instance, "_", "", &journal.Takeover{Instance: instance, Rules: view.Rules}))
-		w.core.Lead(w.sequence)
-		return err
+	if w.log.Sequence() == 0 {
+		return w.core.TakeOver(w.newID(), w.now)
 	}
 	if w.invalidEvery > 0 && w.random.IntN(w.invalidEvery) == 0 {
-		w.store(w.invalidRecord())
+		w.log.Store(w.invalidRecord())
 		return nil
 	}
 
@@ -56,25 +53,23 @@ func (w *world) nextEvent() error {
 	})
 }
 
-// event wraps data in an event. Its ID is shaped like a UUID, but is drawn from
-// w.random so that it is reproducible.
-func (w *world) event(source, group, component string, data journal.Data) *journal.Event {
-	id := fmt.Sprintf("%08x-%04x-7%03x-%04x-%012x",
+// newID returns an ID that is shaped like a UUID, but is drawn from w.random so
+// that it is reproducible.
+func (w *world) newID() string {
+	return fmt.Sprintf("%08x-%04x-7%03x-%04x-%012x",
 		w.random.Uint32(), w.random.Uint32()&0xffff, w.random.Uint32()&0xfff,
 		w.random.Uint32()&0xffff, w.random.Uint64()&0xffffffffffff)
-	return &journal.Event{
-		ID:        id,
-		Source:    source,
-		Group:     group,
-		Component: component,
-		Time:      w.now,
-		Data:      data,
-	}
+}
+
+// append wraps data in an event, and appends it.
+func (w *world) append(source, group, component string, data journal.Data) error {
+	_, err := w.log.Add(journal.Event{ID: w.newID(), Source: source, Group: group, Component: component, Time: w.now, Data: data})
+	return err
 }
 
 // appendAs appends an event with a candidate as its source.
 func (w *world) appendAs(g *group, component, candidate string, data journal.Data) error {
-	return w.append(w.event("candidate/"+candidate, g.name, component, data))
+	return w.append("candidate/"+candidate, g.name, component, data)
 }
 
 func candidateName(g *group, i int) string { return g.name + "-jobmanager-" + strconv.Itoa(i) }
@@ -112,7 +107,7 @@ func (w *world) grant(g *group, c *component) error {
 	err := w.appendAs(g, c.name, c.holder, &journal.Grant{
 		Candidate: c.holder,
 		Session:   c.session,
-		Lock:      &journal.Lock{Kind: "k8s/configmap", Revision: w.sequence * 10},
+		Lock:      &journal.Lock{Kind: "k8s/configmap", Revision: w.log.Sequence() * 10},
 	})
 	if err != nil {
 		return err
@@ -188,7 +183,7 @@ func (w *world) observe(g *group, c *component) error {
 		observed = &journal.Watch{Target: "zk"} // as if somebody had erased the entry
 	}
 	observed.Revision = w.revisions[znode]
-	return w.append(w.event("observer/zk", g.name, c.name, observed))
+	return w.append("observer/zk", g.name, c.name, observed)
 }
 
 // invalidRecord returns a record that is not a valid event.
@@ -199,7 +194,7 @@ func (w *world) invalidRecord() (subject string, raw []byte) {
 		"no JSON",
 		"{\"specversion\":\n\"1.0\"}",
 		"\x00\xff\xfe",
-		`{"specversion":"1.0","id":"` + strconv.FormatUint(w.sequence, 10) + `"}`,
+		`{"specversion":"1.0","id":"` + strconv.FormatUint(w.log.Sequence(), 10) + `"}`,
 		`{"specversion":"1.0","id":"a","source":"s","type":"leadership.conquer.v1","subject":"g/c","data":{"address":"10.0.0.1:80"}}`,
 		`{"a":1,"a":2}`,
 		`"\ud800"`,

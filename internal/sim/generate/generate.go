@@ -25,7 +25,7 @@ type Source struct {
 // call runs the simulation from the beginning, and yields the same records.
 func (s Source) Each(ctx context.Context, from uint64, fn func([]journal.Record) error) error {
 	w := newWorld(s)
-	for w.sequence < s.Records {
+	for w.log.Sequence() < s.Records {
 		if err := ctx.Err(); err != nil {
 			return err
 		}

@@ -3,13 +3,13 @@ package generate
 import (
 	"cmp"
 	"errors"
-	"fmt"
 	"maps"
 	"math/rand/v2"
 	"slices"
 	"strconv"
 	"time"
 
+	"github.com/leadership-journal/journald/internal/sim"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/policy"
 	"github.com/leadership-journal/journald/projector"
@@ -32,9 +32,8 @@ type world struct {
 	random       *rand.Rand
 	invalidEvery int
 	now          time.Time
-	sequence     uint64           // sequence of the newest record
-	records      []journal.Record // the batch that nextRecords is building
-	core         *projector.Core
+	log          sim.Log
+	core         *sim.Instance
 	groups       []*group
 	revisions    map[projector.Object]uint64 // revisions of the objects in the backends
 }
@@ -74,13 +73,21 @@ func newWorld(s Source) *world {
 		settings.Groups[g.name] = projector.Group{Policy: policy.Default(), Targets: targets()}
 	}
 
-	w.core = projector.NewCore(projector.Options{
+	w.core = sim.NewInstance(&w.log, projector.Options{
 		Instance:     instance,
 		Settings:     settings,
 		Random:       rand.New(rand.NewPCG(s.Seed, 2)), //nolint:gosec // made up, not secret
 		PerComponent: func(_ string, spec journal.Target) bool { return spec.Kind == "zk" },
 	})
+	w.log.Now, w.log.Stored = w.tick, func(r *journal.Record) { w.core.Apply(r) }
 	return w
+}
+
+// tick lets a little time pass for each record.
+func (w *world) tick() time.Time {
+	w.now = w.now.Add(time.Duration(w.random.IntN(1000)) * time.Microsecond)
+	w.now = w.now.Add(time.Duration(w.random.IntN(1000)) * time.Nanosecond)
+	return w.now
 }
 
 func targets() []journal.Target {
@@ -92,8 +99,7 @@ func targets() []journal.Target {
 
 // nextRecords returns the next records of the journal, at least batchSize.
 func (w *world) nextRecords() ([]journal.Record, error) {
-	w.records = nil
-	for len(w.records) < batchSize {
+	for len(w.log.Records) < batchSize {
 		w.now = w.now.Add(time.Duration(1+w.random.IntN(400)) * time.Millisecond)
 		if err := w.nextEvent(); err != nil {
 			return nil, err
@@ -102,7 +108,7 @@ func (w *world) nextRecords() ([]journal.Record, error) {
 			return nil, err
 		}
 	}
-	return w.records, nil
+	return w.log.Take(), nil
 }
 
 // runProjector carries out the projector's work until there is none.
@@ -110,35 +116,16 @@ func (w *world) runProjector() error {
 	const maxRounds = 1000 // guards against an endless loop
 	for range maxRounds {
 		monotonic := w.now.Sub(time.Unix(0, 0)) // the virtual clock is never reset
-		work := w.core.Poll(w.now, monotonic)
-		if len(work.Batches)+len(work.Pushes) == 0 && !work.Barrier {
-			return nil
-		}
-
-		for _, b := range work.Batches {
-			if err := w.appendBatch(b); err != nil {
-				return err
-			}
-		}
-		if work.Barrier { // the projector asks for the journal's last sequence
-			w.core.Last(w.sequence)
-		}
-		for _, p := range work.Pushes {
+		worked, err := w.core.Work(w.now, monotonic, func(p projector.Push) error {
 			receipt, err := w.push(p)
 			w.core.Pushed(p, receipt, err, w.now)
-		}
-	}
-	return errors.New("the projector does not come to rest")
-}
-
-func (w *world) appendBatch(b projector.Batch) error {
-	for i := range b.Events {
-		if err := w.append(&b.Events[i]); err != nil {
+			return nil
+		})
+		if !worked {
 			return err
 		}
 	}
-	w.core.Appended(b.ID, w.sequence)
-	return nil
+	return errors.New("the projector does not come to rest")
 }
 
 var errRefused = errors.New("connection refused")
@@ -159,23 +146,4 @@ func (w *world) push(p projector.Push) (projector.Receipt, error) {
 		Wrote:    true,
 		Changed:  slices.Sorted(maps.Keys(p.Document.Entries)),
 	}, nil
-}
-
-// append stores an event and passes it to the projector.
-func (w *world) append(e *journal.Event) error {
-	raw, err := e.Encode()
-	if err != nil {
-		return fmt.Errorf("make up a %s: %w", e.Data.Kind(), err)
-	}
-	w.store(e.Subject(), raw)
-	return nil
-}
-
-// store stores a message, which may be invalid, and passes it to the projector.
-func (w *world) store(subject string, raw []byte) {
-	w.sequence++
-	w.now = w.now.Add(time.Duration(w.random.IntN(1000)) * time.Microsecond)
-	w.now = w.now.Add(time.Duration(w.random.IntN(1000)) * time.Nanosecond)
-	w.records = append(w.records, journal.NewRecord(w.sequence, w.now, subject, raw))
-	w.core.Apply(&w.records[len(w.records)-1])
 }

@@ -1,0 +1,33 @@
+// Package scenariotest gives tests the journals that scenarios write.
+package scenariotest
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/leadership-journal/journald/journal"
+	"github.com/leadership-journal/journald/scenario"
+)
+
+// File returns the journal of a scenario file, which must pass.
+func File(tb testing.TB, file string) []journal.Record {
+	tb.Helper()
+	s, err := scenario.LoadFile(file)
+	require.NoError(tb, err)
+	return run(tb, s)
+}
+
+// Text is [File] for the text of a scenario.
+func Text(tb testing.TB, text string) []journal.Record {
+	tb.Helper()
+	s, err := scenario.Parse([]byte(text))
+	require.NoError(tb, err)
+	return run(tb, s)
+}
+
+func run(tb testing.TB, s *scenario.Scenario) (records []journal.Record) {
+	tb.Helper()
+	require.NoError(tb, scenario.Run(tb.Context(), s, scenario.Options{Record: func(r *journal.Record) { records = append(records, *r) }}))
+	return records
+}
