@@ -50,6 +50,6 @@ func TestCandidateLeadsThroughARestart(t *testing.T) {
 		require.False(t, led.Released)
 		cancel()
 		require.NoError(t, <-ended)
-		srv.waitUntil(func() bool { t := currentTerm(); return t.Released || t.Epoch == 0 })
+		srv.waitUntil("the term has ended", func() bool { t := currentTerm(); return t.Released || t.Epoch == 0 })
 	})
 }

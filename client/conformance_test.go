@@ -147,7 +147,7 @@ func TestAppendAfterALostAcknowledgement(t *testing.T) {
 		require.ErrorIs(t, err, context.DeadlineExceeded)
 		require.NotErrorIs(t, err, journal.ErrInvalid)
 		require.False(t, client.IsPermanent(err))
-		srv.waitUntil(func() (led bool) {
+		srv.waitUntil("the component is known", func() (led bool) {
 			srv.Projector.Read(func(v *view.View) { led = v.Group(group).Components["rest"] != nil })
 			return led
 		})
@@ -300,7 +300,7 @@ func TestReconnectsAreCounted(t *testing.T) {
 		for n := range uint64(2) {
 			proxy.Cut()
 			proxy.Resume()
-			srv.waitUntil(func() bool { return c.Reconnects() > n })
+			srv.waitUntil("the client has reconnected", func() bool { return c.Reconnects() > n })
 		}
 	})
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/leadership-journal/journald/internal/access"
 	"github.com/leadership-journal/journald/internal/node"
 	"github.com/leadership-journal/journald/internal/testenv"
+	"github.com/leadership-journal/journald/internal/testenv/wait"
 	"github.com/leadership-journal/journald/journal"
 )
 
@@ -67,29 +68,16 @@ func (srv *testServer) start() {
 	var err error
 	srv.Node, err = node.Open(context.WithoutCancel(srv.t.Context()), c)
 	require.NoError(srv.t, err)
-	srv.waitUntil(func() bool { s := srv.Projector.Status(); return s.Active && s.CaughtUp })
+	srv.waitUntil("the projector acts", func() bool { s := srv.Projector.Status(); return s.Active && s.CaughtUp })
 }
 
 func (srv *testServer) stop() { require.NoError(srv.t, srv.Close()) }
 
 // waitUntil waits for a condition that the projector's view or status
 // satisfies.
-func (srv *testServer) waitUntil(condition func() bool) {
+func (srv *testServer) waitUntil(name string, holds func() bool) {
 	srv.t.Helper()
-	deadline := time.After(testTimeout)
-	for {
-		changed := srv.Projector.Changed()
-		if condition() {
-			return
-		}
-		select {
-		case <-changed:
-		case <-time.After(50 * time.Millisecond):
-			// the status can change without a record
-		case <-deadline:
-			require.FailNow(srv.t, "the condition was never satisfied")
-		}
-	}
+	wait.For{Every: 50 * time.Millisecond, Changed: srv.Projector.Changed}.Until(srv.t, name, holds)
 }
 
 // publish appends events to the log and waits until journald has applied them.

@@ -57,12 +57,12 @@ func TestLimitsByIdentity(t *testing.T) {
 	require.Equal(t, http.StatusTooManyRequests, m.status("GET", "/v1/watch", m.tokens["alice"]))
 	require.Equal(t, http.StatusOK, m.status("GET", "/v1/watch", m.tokens["viewer"]))
 	require.NoError(t, stream.Close())
-	m.until(func() bool { return m.status("GET", "/v1/watch", m.tokens["alice"]) == http.StatusOK })
+	m.until("a stream is admitted", func() bool { return m.status("GET", "/v1/watch", m.tokens["alice"]) == http.StatusOK })
 }
 
 func TestLimitOfRequests(t *testing.T) {
 	m := startTeam(t, options{}, access.Limit{To: []string{"*"}, Requests: 1})
-	m.until(func() bool { return m.as("web-1", "GET /v1/groups", "").status == http.StatusTooManyRequests })
+	m.until("the rate limit is reached", func() bool { return m.as("web-1", "GET /v1/groups", "").status == http.StatusTooManyRequests })
 	m.expect(200, "web-1", "PUT /v1/groups/shop/candidates/web-1/alive", heartbeat("1", 0))
 	m.expect(200, "web-2", "GET /v1/groups", "")
 }

@@ -262,7 +262,7 @@ func TestStreamEndsWithItsRight(t *testing.T) {
 		checks.Store(0)
 		current.Store(outage)
 		require.Equal(t, http.StatusServiceUnavailable, h.status("GET", "/v1/groups", tokens["alice"]))
-		h.until(func() bool { return checks.Load() > 3 }) // an outage ends no stream
+		h.until("the identity is checked again", func() bool { return checks.Load() > 3 }) // an outage ends no stream
 		current.Store(next)
 		giveUp := time.AfterFunc(time.Minute, func() { stream.Close() })
 		_, err := io.Copy(io.Discard, stream)

@@ -94,7 +94,7 @@ func TestApprovalRoutes(t *testing.T) {
 	m.expect(400, "bob", route+"approve", `{"to":"web-3"}`)
 	require.NotContains(t, m.expect(200, "bob", "GET /v1/groups/shop", ""), `"yield":`)
 	m.expect(201, "bob", route+"approve", `{"id":"1"}`)
-	m.until(func() bool { return strings.Contains(m.expect(200, "bob", "GET /v1/groups/shop", ""), `"yield":`) })
+	m.until("the yield is decided", func() bool { return strings.Contains(m.expect(200, "bob", "GET /v1/groups/shop", ""), `"yield":`) })
 	m.expect(201, "bob", route+"approve", `{"id":"1"}`)
 	m.expect(409, "root", route+"approve", "")
 

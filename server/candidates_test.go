@@ -37,7 +37,7 @@ func TestCandidateRemarks(t *testing.T) {
 	require.Equal(t, []string{"excluded until 2100-01-01T00:00:00Z"}, k.Remarks())
 
 	h.appendAll(`{"kind":"transfer","group":"flink","component":"rest",` + byAlice + `}`)
-	h.until(func() bool { return h.component().Term.Yield != nil })
+	h.until("the yield is decided", func() bool { return h.component().Term.Yield != nil })
 	k = h.candidates()["jm-1"]
 	require.Equal(t, []string{"ordered to yield rest"}, k.Remarks())
 	var page api.Groups

@@ -108,7 +108,7 @@ func TestNoStandingWithoutTheJournal(t *testing.T) {
 	h := start(t, options{size: func(context.Context) (server.JournalSize, error) {
 		return server.JournalSize{}, errors.New("no servers")
 	}})
-	h.until(func() bool { return h.do("GET", "/readyz", "", "").status == http.StatusServiceUnavailable })
+	h.until("the server is not ready", func() bool { return h.do("GET", "/readyz", "", "").status == http.StatusServiceUnavailable })
 	require.Equal(t, http.StatusServiceUnavailable, h.do("GET", jm1+"/watch", "", "").status)
 }
 
@@ -154,7 +154,7 @@ func TestExpiredLeaseIsNoLeader(t *testing.T) {
 	h := start(t, options{settings: projector.Settings{Defaults: rules, Groups: map[string]projector.Group{}}})
 	h.appendAll(`{"kind":"join","group":"g","candidate":"a","incarnation":"1","components":["web"]}`)
 	session := ""
-	h.until(func() bool {
+	h.until("a term has begun", func() bool {
 		h.projector.Read(func(v *view.View) {
 			if c := v.Group("g").Components["web"]; c != nil && c.Term != nil {
 				session = c.Term.Session
@@ -163,7 +163,7 @@ func TestExpiredLeaseIsNoLeader(t *testing.T) {
 		return session != ""
 	})
 	h.appendAll(`{"kind":"confirm","group":"g","component":"web","candidate":"a","session":"` + session + `","address":"http://a","attempt":1}`)
-	h.until(func() bool {
+	h.until("the term has lapsed", func() bool {
 		answer := h.do("GET", "/v1/groups/g/components/web/leader", "", "")
 		return answer.status == 503 && strings.Contains(answer.body, `"state":"lapsed"`)
 	})

@@ -80,7 +80,7 @@ func TestCheckpointAndProofs(t *testing.T) {
 		require.NoError(t, checkpoint.Includes(sequence, leaf, p.Hashes))
 		require.Equal(t, checkpoint.Size == newer.Size, p.SignedCheckpoint == second.SignedNote)
 	}
-	h.until(func() bool { return h.projector.Status().Applied > newer.Size })
+	h.until("the checkpoint is applied", func() bool { return h.projector.Status().Applied > newer.Size })
 	h.awaitSample()
 	require.Contains(t, h.do("GET", "/metrics", "", "").body, "journald_checkpoint_sequence "+strconv.FormatUint(newer.Size, 10)+"\n")
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/leadership-journal/journald/internal/api"
+	"github.com/leadership-journal/journald/internal/sim"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/policy"
 	"github.com/leadership-journal/journald/projector"
@@ -39,7 +40,7 @@ func startWithLeader(t *testing.T, o options) (*harness, uint64) {
 		o.settings = settingsWith(cm())
 	}
 	h := start(t, o)
-	close(h.target.open)
+	h.release()
 	acks := h.appendAll(grantS1, confirmS1)
 	a := h.do("POST", "/v1/events?wait=published", "application/json", confirmS1)
 	require.Equal(t, http.StatusCreated, a.status, a.body)
@@ -59,6 +60,11 @@ func (h *harness) diff(query string) []api.DiffRow {
 	return page.Rows
 }
 
+// overwrite changes the target's entry of component rest, as another process would.
+func (h *harness) overwrite(sequence uint64, leader *journal.LeaderInfo) {
+	h.target.Change(func(s *sim.State) { s.Sequence = sequence; s.Set("rest", leader) })
+}
+
 // row returns the row of a target.
 func row(t *testing.T, rows []api.DiffRow, target string) api.DiffRow {
 	t.Helper()
@@ -73,6 +79,7 @@ func row(t *testing.T, rows []api.DiffRow, target string) api.DiffRow {
 
 func TestDiff(t *testing.T) {
 	h, sequence := startWithLeader(t, options{})
+	h.target.Change(func(s *sim.State) { s.Holder = "h" })
 	rows := h.diff("")
 	require.Len(t, rows, 2)
 	one := &journal.LeaderInfo{Session: "S1", Candidate: "jm-1", Address: "http://jm-1:8081"}
@@ -98,7 +105,7 @@ func TestDiff(t *testing.T) {
 		{sequence - 1, one, compare.LowerSequence},
 		{1 << 40, one, compare.Ahead},
 	} {
-		h.target.write(c.sequence, "rest", c.leader)
+		h.overwrite(c.sequence, c.leader)
 		got := row(t, h.diff(""), "cm")
 		require.Equal(t, compare.Differs, got.State)
 		require.Equal(t, c.reason, got.Reason)
@@ -153,8 +160,9 @@ func TestDiffScope(t *testing.T) {
 // push does the server read it again.
 func TestPendingPushIsNoDifference(t *testing.T) {
 	reads := make(chan struct{}, 8)
-	target := newMemoryTarget()
-	target.reading = func(context.Context) error {
+	target := &sim.Target{}
+	release := target.Hold()
+	target.BeforeRead = func(context.Context) error {
 		reads <- struct{}{}
 		return nil
 	}
@@ -171,7 +179,7 @@ func TestPendingPushIsNoDifference(t *testing.T) {
 		case <-time.After(100 * time.Millisecond):
 			early <- false
 		}
-		close(target.open)
+		release()
 	}()
 	require.Equal(t, compare.Same, row(t, h.diff("?group=flink"), "cm").State)
 	require.False(t, <-early, "the second read came before the push")
@@ -182,13 +190,13 @@ func TestPendingPushIsNoDifference(t *testing.T) {
 func TestDifferenceStaysIfSecondReadFails(t *testing.T) {
 	h, sequence := startWithLeader(t, options{})
 	var reads atomic.Int64
-	h.target.reading = func(context.Context) error {
+	h.target.BeforeRead = func(context.Context) error {
 		if reads.Add(1) > 1 {
 			return errors.New("gone")
 		}
 		return nil
 	}
-	h.target.write(sequence, "rest", nil)
+	h.overwrite(sequence, nil)
 	got := row(t, h.diff(""), "cm")
 	require.Equal(t, compare.Missing, got.Reason, got)
 	require.Equal(t, int64(2), reads.Load())
@@ -196,14 +204,13 @@ func TestDifferenceStaysIfSecondReadFails(t *testing.T) {
 
 // The row has the time of the failure and of the next attempt.
 func TestFailedPushIsADifference(t *testing.T) {
-	target := newMemoryTarget()
-	target.refuse = errors.New("the object is locked")
-	close(target.open)
+	target := &sim.Target{}
+	target.Refuse(errors.New("the object is locked"))
 	h := start(t, options{
 		settings: settingsWith(cm()), connect: func(string, journal.Target) (projector.Target, error) { return target, nil },
 	})
 	h.appendAll(grantS1, confirmS1)
-	h.until(func() bool {
+	h.until("the push has failed", func() bool {
 		failed := false
 		h.projector.Read(func(v *view.View) {
 			known := v.Group("flink").Components["rest"].Targets["cm"]
@@ -226,13 +233,12 @@ func TestUnreachableTargets(t *testing.T) {
 		settings: settingsWith(cm(), journal.Target{Name: "hangs", Kind: "test", Observe: true},
 			journal.Target{Name: "refuses", Kind: "test", Observe: true}, journal.Target{Name: "stranger", Kind: "test", Observe: true}),
 		connect: func(_ string, spec journal.Target) (projector.Target, error) {
-			target := newMemoryTarget()
-			close(target.open)
+			target := &sim.Target{}
 			switch spec.Name {
 			case "hangs":
-				target.reading = func(ctx context.Context) error { <-ctx.Done(); return ctx.Err() }
+				target.BeforeRead = func(ctx context.Context) error { <-ctx.Done(); return ctx.Err() }
 			case "refuses":
-				target.reading = func(context.Context) error { return errors.New("403\x1b[31m forbidden") }
+				target.BeforeRead = func(context.Context) error { return errors.New("403\x1b[31m forbidden") }
 			case "stranger":
 				return nil, errors.New("no cluster is known")
 			}
@@ -258,7 +264,7 @@ func TestObservedTargetIsNoDifference(t *testing.T) {
 		journal.Target{Name: "druid", Kind: "test", Observe: true}, journal.Target{Name: "own", Kind: "test", Guarded: true},
 	)})
 	theirs := &journal.LeaderInfo{Session: "S9", Address: "http://jm-9:8081"}
-	h.target.write(0, "rest", theirs)
+	h.overwrite(0, theirs)
 	for _, target := range []string{"druid", "own"} {
 		got := row(t, h.diff(""), target)
 		require.Equal(t, compare.Observed, got.State)
@@ -282,7 +288,7 @@ func TestTargetReadsAreLimited(t *testing.T) {
 	h, _ := startWithLeader(t, options{settings: settingsWith(targets...)})
 	var now, most atomic.Int64
 	full, once := make(chan struct{}), sync.Once{}
-	h.target.reading = func(ctx context.Context) error {
+	h.target.BeforeRead = func(ctx context.Context) error {
 		n := now.Add(1)
 		defer now.Add(-1)
 		for m := most.Load(); n > m && !most.CompareAndSwap(m, n); m = most.Load() {
@@ -304,7 +310,7 @@ func TestTargetReadsAreLimited(t *testing.T) {
 // The target has an entry that isn't UTF-8.
 func TestDiffOfInvalidUTF8(t *testing.T) {
 	h, sequence := startWithLeader(t, options{})
-	h.target.write(sequence, "rest", &journal.LeaderInfo{Session: "S\xff", Address: strings.Repeat("a", 1<<20)})
+	h.overwrite(sequence, &journal.LeaderInfo{Session: "S\xff", Address: strings.Repeat("a", 1<<20)})
 	got := row(t, h.diff(""), "cm")
 	require.Equal(t, compare.OtherLeader, got.Reason)
 	require.Equal(t, "S�", got.Actual.Leader.Session)

@@ -223,7 +223,7 @@ func TestWaitPublished(t *testing.T) {
 	p := problemOf(t, a)
 	require.Len(t, p.Events, 1, "the problem lists the stored events")
 	require.Equal(t, view.Applied, p.Events[0].Verdict)
-	close(h.target.open)
+	h.release()
 	a = h.do("POST", "/v1/events?wait=published&timeout=20s", "", strings.Replace(confirmS1, `"attempt":1`, `"attempt":2`, 1))
 	require.Equal(t, http.StatusCreated, a.status, a.body)
 	var ack api.Ack
@@ -235,9 +235,7 @@ func TestWaitPublished(t *testing.T) {
 	require.NoError(t, json.Unmarshal([]byte(a.body), &ack))
 	require.Equal(t, view.UnknownSession, ack.Verdict)
 	require.False(t, ack.Published, "an event without effect isn't published")
-	h.target.mu.Lock()
-	defer h.target.mu.Unlock()
-	require.Equal(t, "http://jm-1:8081", h.target.entries["rest"].Leader.Address)
+	require.Equal(t, "http://jm-1:8081", h.target.Show().Entries["rest"].Address)
 }
 
 // The built-in bucket counts as a target, although no record follows its
@@ -308,7 +306,7 @@ func TestEstimatedSizeRefusesNothing(t *testing.T) {
 // awaitSample waits until the server knows the size of the journal.
 func (h *harness) awaitSample() {
 	h.tb.Helper()
-	h.until(func() bool {
+	h.until("the log is sampled", func() bool {
 		return strings.Contains(h.do("GET", "/readyz?verbose", "", "").body, "log: newest record")
 	})
 }
@@ -382,13 +380,13 @@ func TestJoinWaitsForAStaleView(t *testing.T) {
 	h := start(t, options{lag: lag, appendTimeout: time.Second, size: func(context.Context) (server.JournalSize, error) {
 		return server.JournalSize{}, errors.New("no servers")
 	}})
-	h.until(func() bool { return strings.Contains(h.do("GET", restLeader, "", "").body, "problem:stale") })
+	h.until("the view is stale", func() bool { return strings.Contains(h.do("GET", restLeader, "", "").body, "problem:stale") })
 	const join = `{"kind":"join","group":"flink","candidate":"jm-1","incarnation":"1","components":["rest"]}`
 
 	lag.Lock()
-	h.until(func() bool { return h.post(grantS1).status == http.StatusCreated })
+	h.until("the grant is stored", func() bool { return h.post(grantS1).status == http.StatusCreated })
 	status := h.post(join).status
 	lag.Unlock()
 	require.Equal(t, http.StatusServiceUnavailable, status)
-	h.until(func() bool { return h.post(join).status == http.StatusCreated })
+	h.until("the join is stored", func() bool { return h.post(join).status == http.StatusCreated })
 }

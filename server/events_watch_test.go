@@ -15,6 +15,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/leadership-journal/journald/internal/api"
+	"github.com/leadership-journal/journald/internal/testenv/wait"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/policy"
 	"github.com/leadership-journal/journald/projector"
@@ -160,12 +161,7 @@ func TestShutdownEndsStreams(t *testing.T) {
 			}
 		}()
 	})
-	select {
-	case err := <-ended:
-		require.Error(t, err)
-	case <-time.After(20 * time.Second):
-		require.FailNow(t, "the stream outlived its server")
-	}
+	require.Error(t, wait.Receive(t, "the stream ends with its server", ended))
 }
 
 // A stream and a waiting request may take longer than the write timeout.

@@ -10,6 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/leadership-journal/journald/internal/testenv/wait"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/policy"
 	"github.com/leadership-journal/journald/projector"
@@ -124,19 +125,11 @@ func TestExportEndsWithItsClient(t *testing.T) {
 		h.startExport(ctx) //nolint:bodyclose // closed at the end of the test
 		cancel()
 	}
-	deadline := time.After(20 * time.Second)
-	for {
+	wait.Until(t, "the exports have ended", func() bool {
 		status := h.do("HEAD", "/v1/export", "", "").status
-		if status == http.StatusOK {
-			break
-		}
-		require.Equal(t, http.StatusServiceUnavailable, status)
-		select {
-		case <-deadline:
-			require.FailNow(t, "exports continue without a client")
-		default:
-		}
-	}
+		require.Contains(t, []int{http.StatusOK, http.StatusServiceUnavailable}, status)
+		return status == http.StatusOK
+	})
 }
 
 // startExport requests an export, and reads the first byte if it gets one.

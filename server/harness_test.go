@@ -22,6 +22,8 @@ import (
 	"github.com/leadership-journal/journald/internal/api"
 	"github.com/leadership-journal/journald/internal/node"
 	"github.com/leadership-journal/journald/internal/service/status"
+	"github.com/leadership-journal/journald/internal/sim"
+	"github.com/leadership-journal/journald/internal/testenv/wait"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/journal/stream"
 	"github.com/leadership-journal/journald/projector"
@@ -37,7 +39,8 @@ type harness struct {
 	log       *stream.Log
 	projector *projector.Projector
 	registry  prometheus.Gatherer
-	target    *memoryTarget
+	target    *sim.Target
+	release   func() // lets the target accept pushes, which hang at first
 	seals     *ledger.Store
 	archive   *archive.Store
 	generated int // number of generated events
@@ -158,7 +161,8 @@ func (o *options) adjustServer(h *harness, s *server.Options) {
 
 func start(tb testing.TB, o options) *harness {
 	tb.Helper()
-	h := &harness{tb: tb, target: newMemoryTarget()}
+	h := &harness{tb: tb, target: &sim.Target{}}
+	h.release = h.target.Hold()
 	settings := node.Local("test", cmp.Or(o.dir, tb.TempDir()), max(o.maxStore, 512<<20))
 	settings.Metrics.MaxSeries = 100
 	n, err := node.Open(context.WithoutCancel(tb.Context()), node.Config{
@@ -177,7 +181,7 @@ func start(tb testing.TB, o options) *harness {
 	tb.Cleanup(func() { require.NoError(tb, n.Close()) })
 	h.url, h.handler, h.projector = "http://"+n.Address(), n.Server.Handler(), n.Projector
 	h.seals = ledger.New(h.log.JetStream(), 1)
-	h.until(func() bool { s := h.projector.Status(); return s.CaughtUp && (s.Active || s.TakeoverError != nil) })
+	h.until("the projector has started", func() bool { s := h.projector.Status(); return s.CaughtUp && (s.Active || s.TakeoverError != nil) })
 	for group := range o.settings.Groups {
 		h.awaitPolicy(group)
 	}
@@ -187,28 +191,16 @@ func start(tb testing.TB, o options) *harness {
 // awaitPolicy waits until the projector has stored the settings of a group.
 func (h *harness) awaitPolicy(group string) {
 	h.tb.Helper()
-	h.until(func() (stored bool) {
+	h.until("the policy is stored", func() (stored bool) {
 		h.projector.Read(func(v *view.View) { stored = v.Group(group) != nil && v.Group(group).Configured > 0 })
 		return stored
 	})
 }
 
 // until waits for a condition. It checks it after each record.
-func (h *harness) until(holds func() bool) {
+func (h *harness) until(name string, holds func() bool) {
 	h.tb.Helper()
-	deadline := time.After(20 * time.Second)
-	for {
-		changed := h.projector.Changed()
-		if holds() {
-			return
-		}
-		select {
-		case <-changed:
-		case <-time.After(50 * time.Millisecond): // the status also changes without a record
-		case <-deadline:
-			require.FailNow(h.tb, "the condition never held")
-		}
-	}
+	wait.For{Every: 50 * time.Millisecond, Changed: h.projector.Changed}.Until(h.tb, name, holds)
 }
 
 // answer is the answer to a request.

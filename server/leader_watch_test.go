@@ -83,7 +83,7 @@ func TestWatchLeaderWithoutTheJournal(t *testing.T) {
 	h := start(t, options{size: func(context.Context) (server.JournalSize, error) {
 		return server.JournalSize{}, errors.New("no servers")
 	}})
-	h.until(func() bool { return h.do("GET", "/readyz", "", "").status == http.StatusServiceUnavailable })
+	h.until("the server is not ready", func() bool { return h.do("GET", "/readyz", "", "").status == http.StatusServiceUnavailable })
 	require.Equal(t, http.StatusServiceUnavailable, h.do("GET", restLeader+"/watch", "", "").status)
 
 	a := h.do("PUT", "/v1/groups/flink/candidates/jm-1/alive?standing=true", "", `{"incarnation":"1"}`)

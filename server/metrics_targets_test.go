@@ -11,6 +11,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus/testutil/promlint"
 	"github.com/stretchr/testify/require"
 
+	"github.com/leadership-journal/journald/internal/sim"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/policy"
 	"github.com/leadership-journal/journald/projector"
@@ -50,10 +51,8 @@ func (h *harness) targetState(target string) (states map[string]float64) {
 // TestTargetMetrics has one target that works, one that fails, one that has
 // drifted, and two that are only observed.
 func TestTargetMetrics(t *testing.T) {
-	works, fails := newMemoryTarget(), newMemoryTarget()
-	close(works.open)
-	close(fails.open)
-	fails.refuse = errors.New("refused")
+	works, fails := &sim.Target{}, &sim.Target{}
+	fails.Refuse(errors.New("refused"))
 	h := start(t, options{
 		settings: settingsWith(cm(), journal.Target{Name: "bad", Kind: "test"}, journal.Target{Name: "druid", Kind: "test", Observe: true},
 			journal.Target{Name: "own", Kind: "test", Guarded: true}),
@@ -74,7 +73,7 @@ func TestTargetMetrics(t *testing.T) {
 		})
 		return t
 	}
-	h.until(func() bool { return state("cm").State == view.InSync && state("bad").Attempts > 0 })
+	h.until("both targets were written", func() bool { return state("cm").State == view.InSync && state("bad").Attempts > 0 })
 	require.Equal(t, map[string]float64{view.InSync: 1}, h.targetState("cm"), "a component without intent has no state")
 	require.Equal(t, map[string]float64{view.Failing: 1}, h.targetState("bad"))
 	all := h.scrape()
@@ -97,12 +96,13 @@ func TestTargetMetrics(t *testing.T) {
 	acks := h.appendAll(`{"kind":"watch","group":"flink","target":"cm","revision":0,"entry":null,"gap":true}`)
 	require.Equal(t, view.Applied, acks[0].Verdict, acks[0].Reason)
 	require.Equal(t, map[string]float64{view.Unclear: 1}, h.targetState("cm"))
+	works.Change(func(s *sim.State) { s.Sequence = 1; s.Set("rest", nil) })
 	h.appendAll(`{"kind":"watch","group":"flink","component":"rest","target":"cm","revision":2,"sequence":1,"entry":null}`,
 		`{"kind":"watch","group":"flink","component":"idle","target":"cm","revision":2,"entry":null}`,
 		`{"kind":"watch","group":"flink","target":"druid","revision":0,"entry":null,"gap":true}`,
 		`{"kind":"watch","group":"flink","component":"rest","target":"druid","revision":1,"entry":null}`)
 	require.InDelta(t, 1, h.scrape()[`journald_target_drift_total{group="flink",target="cm"}`], 0)
-	h.until(func() bool { return state("cm").State == view.InSync })
+	h.until("the target is in sync", func() bool { return state("cm").State == view.InSync })
 
 	watched := map[string]float64{}
 	for series, value := range h.scrape() {
@@ -133,7 +133,7 @@ func TestTargetSeriesAreLimited(t *testing.T) {
 		settings.Groups[fmt.Sprintf("g%d", i)] = projector.Group{Policy: policy.Default(), Targets: targets}
 	}
 	h := start(t, options{settings: settings})
-	h.until(func() bool {
+	h.until("the groups are configured", func() bool {
 		configured := 0
 		h.projector.Read(func(v *view.View) {
 			for _, g := range v.Groups() {

@@ -79,7 +79,7 @@ func TestTransferSteps(t *testing.T) {
 	require.Equal(t, view.Applied, o.Verdict)
 	require.Equal(t, "alice", o.Actor)
 	require.Equal(t, "jm-1", o.Leader.Candidate, "the answer doesn't wait for the yield")
-	h.until(func() bool { return h.component().Term.Yield != nil })
+	h.until("the yield is decided", func() bool { return h.component().Term.Yield != nil })
 	late("jm-1 was ordered by record")
 	late("to yield to jm-2, and has not released yet")
 	h.appendAll(`{"kind":"release","group":"flink","component":"rest","session":"S1","reason":"yielded"}`)
@@ -88,9 +88,7 @@ func TestTransferSteps(t *testing.T) {
 	late("the component has no holder yet")
 	h.appendAll(`{"kind":"grant","group":"flink","component":"rest","candidate":"jm-2","session":"S2"}`)
 	late("jm-2 holds the term and has not confirmed")
-	h.target.mu.Lock() // blocks its writes
-	writable := sync.OnceFunc(h.target.mu.Unlock)
-	t.Cleanup(writable)
+	writable := h.target.Hold()
 	h.appendAll(strings.NewReplacer("jm-1", "jm-2", "S1", "S2").Replace(confirmS1))
 	late("not all targets show it: cm pending")
 	writable()
@@ -115,7 +113,7 @@ func TestTransferWaitsInOneRequest(t *testing.T) {
 	h := startWithCandidates(t)
 	answered := make(chan answer, 1)
 	go func() { answered <- h.order(transferPath+"?wait=done&timeout=20s", "{"+byAlice+"}") }()
-	h.until(func() bool { return h.component().Term.Yield != nil })
+	h.until("the yield is decided", func() bool { return h.component().Term.Yield != nil })
 	h.appendAll(revokeS1, `{"kind":"grant","group":"flink","component":"rest","candidate":"jm-2","session":"S2"}`)
 	select {
 	case a := <-answered:
@@ -136,7 +134,7 @@ func TestTransferOvertaken(t *testing.T) {
 			h := startWithCandidates(t)
 			answered := make(chan answer, 1)
 			go func() { answered <- h.order(transferPath+"?wait=done&timeout=20s", c.order) }()
-			h.until(func() bool { return h.component().Term.Yield != nil })
+			h.until("the yield is decided", func() bool { return h.component().Term.Yield != nil })
 			h.appendAll(revokeS1, fmt.Sprintf(`{"kind":"grant","group":"flink","component":"rest","candidate":%q,"session":"S2"}`, c.winner))
 			a := <-answered
 			require.Equal(t, http.StatusConflict, a.status, a.body)
@@ -184,7 +182,7 @@ func TestRefusedOrders(t *testing.T) {
 	require.Equal(t, before, h.stored("transfer"))
 
 	require.Equal(t, http.StatusCreated, h.order(transferPath, `{"to":"jm-4","force":true,`+byAlice+`}`).status)
-	h.until(func() bool { return h.component().Term.Yield != nil })
+	h.until("the yield is decided", func() bool { return h.component().Term.Yield != nil })
 	refused(transferPath, `{`+byAlice+`}`, "told to yield already", "ordered jm-1 to yield to jm-4")
 	h.appendAll(revokeS1)
 	refused(transferPath, `{`+byAlice+`}`, "nobody leads")

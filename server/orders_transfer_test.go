@@ -61,7 +61,7 @@ func TestTransferInNearlyFullJournal(t *testing.T) {
 	for _, name := range []string{"a", "b", "a"} {
 		stop := h.lead(name)
 		before()
-		h.until(func() bool {
+		h.until("the candidate leads", func() bool {
 			return h.do("GET", "/v1/groups/g/components/web/leader?candidate="+name, "", "").status == 200
 		})
 		before = stop
@@ -78,11 +78,11 @@ func TestTransferToCandidateWithoutHeartbeat(t *testing.T) {
 	h := start(t, options{settings: projector.Settings{Defaults: rules, Groups: map[string]projector.Group{}}})
 	stop := h.lead("a")
 	defer stop()
-	h.until(func() bool { return h.do("GET", "/v1/groups/g/components/web/leader", "", "").status == 200 })
+	h.until("there is a leader", func() bool { return h.do("GET", "/v1/groups/g/components/web/leader", "", "").status == 200 })
 	h.appendAll(`{"kind":"join","group":"g","candidate":"b","incarnation":"1","components":["web"]}`,
 		`{"kind":"health","group":"g","candidate":"b","incarnation":"1","check":"up","status":"pass","run":1}`)
 	path := "/v1/groups/g/components/web/transfer"
-	h.until(func() bool {
+	h.until("the refusal names the heartbeats", func() bool {
 		return strings.Contains(h.order(path+"?dryRun=true", `{"to":"b",`+byAlice+`}`).body, "sends heartbeats")
 	})
 	for _, force := range []string{"", `"force":true,`} {

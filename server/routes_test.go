@@ -131,7 +131,7 @@ func TestEventsArePaged(t *testing.T) {
 	acks := h.appendAll(grantS1, confirmS1, revokeS1, `{"kind":"leave","group":"flink","candidate":"x","incarnation":"1"}`)
 	raw, err := h.log.JetStream().PublishMsg(t.Context(), &nats.Msg{Subject: "leadership.flink.rest.raw", Data: []byte("no event")})
 	require.NoError(t, err)
-	h.until(func() bool { return h.projector.Status().Applied >= raw.Sequence })
+	h.until("the record is applied", func() bool { return h.projector.Status().Applied >= raw.Sequence })
 
 	var page api.Records
 	h.get("/v1/events?group=flink&component=rest&limit=3", &page)
@@ -306,7 +306,7 @@ func TestReadinessNamesParkedRecords(t *testing.T) {
 	require.Contains(t, h.do("GET", "/readyz?verbose", "", "").body, "[+] records: all can be read")
 	ack, err := h.log.JetStream().Publish(t.Context(), "leadership.g._.raw", []byte("no JSON"))
 	require.NoError(t, err)
-	h.until(func() bool { return h.projector.Status().Applied >= ack.Sequence })
+	h.until("the record is applied", func() bool { return h.projector.Status().Applied >= ack.Sequence })
 	h.awaitSample()
 	a := h.do("GET", "/readyz?verbose", "", "")
 	require.Equal(t, http.StatusOK, a.status)
@@ -322,7 +322,7 @@ func TestReadinessAfterAppendOutage(t *testing.T) {
 	mute := &atomic.Bool{}
 	h := start(t, options{appendTimeout: 50 * time.Millisecond, muted: mute})
 	h.appendAll(grantS1)
-	h.until(func() (configured bool) {
+	h.until("the group is configured", func() (configured bool) {
 		h.projector.Read(func(v *view.View) { configured = v.Group("flink").Configured != 0 })
 		return configured
 	})
@@ -337,7 +337,7 @@ func TestReadinessAfterAppendOutage(t *testing.T) {
 		ID: "1", Source: "candidate/jm-1", Group: "flink", Component: "rest", Data: &journal.Grant{Candidate: "jm-1", Session: "S1"},
 	})
 	require.NoError(t, err)
-	h.until(func() bool {
+	h.until("appends work", func() bool {
 		return strings.Contains(h.do("GET", "/readyz?verbose", "", "").body, "[+] appends")
 	})
 	vain()
@@ -468,7 +468,7 @@ func TestAlertsOfComponentsWithoutSeries(t *testing.T) {
 		events = append(events, fmt.Sprintf(`{"kind":"grant","group":"g","component":"c%d","candidate":"x","session":"S"}`, i))
 	}
 	h.appendAll(events...)
-	h.until(func() bool {
+	h.until("the alerts are raised", func() bool {
 		raised := 0
 		h.projector.Read(func(v *view.View) {
 			for _, c := range v.Group("g").Components {

@@ -44,7 +44,7 @@ func (*fakeCluster) RemoveMember(_ context.Context, name string) error {
 // awaitStatus returns the first status for which a condition holds.
 func (h *harness) awaitStatus(holds func(*api.Status) bool) (status api.Status) {
 	h.tb.Helper()
-	h.until(func() bool {
+	h.until("the status is as expected", func() bool {
 		status = api.Status{}
 		h.get("/v1/status", &status)
 		return holds(&status)
@@ -54,7 +54,7 @@ func (h *harness) awaitStatus(holds func(*api.Status) bool) (status api.Status) 
 
 func TestStatus(t *testing.T) {
 	h := start(t, options{cluster: &fakeCluster{}, settings: settingsWith(cm())})
-	close(h.target.open)
+	h.release()
 	h.appendAll(grantS1, confirmS1,
 		`{"kind":"watch","group":"locks","target":"etcd","revision":0,"entry":null,"gap":true,"since":"2026-01-02T03:04:05Z"}`)
 	status := h.awaitStatus(func(s *api.Status) bool {

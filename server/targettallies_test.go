@@ -13,7 +13,7 @@ import (
 func TestReadinessReadsNoComponents(t *testing.T) {
 	h := start(t, options{settings: settingsWith(journal.Target{Name: "t", Kind: "test", Observe: true})})
 	h.appendAll(grantS1)
-	h.until(func() (configured bool) {
+	h.until("the group is configured", func() (configured bool) {
 		h.projector.Read(func(v *view.View) { configured = v.Group("flink").Configured != 0 })
 		return configured
 	})

@@ -67,7 +67,7 @@ func TestTimelineMarks(t *testing.T) {
 		`{"kind":"grant","group":"g","component":"a","candidate":"y","session":"2"}`,
 		`{"kind":"grant","group":"g","component":"b","candidate":"x","session":"3"}`)
 	var page api.Timeline
-	h.until(func() bool {
+	h.until("the timeline has a mark", func() bool {
 		h.get("/v1/timeline?group=g&component=a", &page)
 		return len(page.Marks) > 0
 	})
@@ -134,5 +134,5 @@ func TestTimelineIsIndexedWithoutARequest(t *testing.T) {
 			started = s
 		},
 	})
-	h.until(func() bool { return started.Service().Timelines().Live().Extent().Start == 0 })
+	h.until("the index covers the whole journal", func() bool { return started.Service().Timelines().Live().Extent().Start == 0 })
 }

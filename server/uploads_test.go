@@ -77,7 +77,7 @@ func TestUploadsInProgress(t *testing.T) {
 	m.expect(201, "web-1", "POST /v1/events", joinFor("web-1", "web"))
 
 	require.NoError(t, first.Close())
-	m.until(func() bool { return m.postChunked("web-1", padded) == 201 })
+	m.until("the upload is accepted", func() bool { return m.postChunked("web-1", padded) == 201 })
 	m.expectAnnounced(100, "web-1", 16<<20)
 }
 

@@ -17,6 +17,7 @@ import (
 	"github.com/leadership-journal/journald/internal/nats/cluster"
 	"github.com/leadership-journal/journald/internal/node"
 	"github.com/leadership-journal/journald/internal/testenv"
+	"github.com/leadership-journal/journald/internal/testenv/wait"
 	"github.com/leadership-journal/journald/journal"
 )
 
@@ -61,11 +62,11 @@ func TestRemovedAuthorityExpelsItsMember(t *testing.T) {
 			})
 		}
 	}
-	require.Eventually(t, hear(map[string]bool{"a": true, "b": true, "c": true}), time.Minute, 50*time.Millisecond)
+	wait.Until(t, "all members are heard", hear(map[string]bool{"a": true, "b": true, "c": true}))
 
 	trust(files[0], kept)
 	trust(files[1], kept)
-	require.Eventually(t, hear(map[string]bool{"a": true, "b": true, "c": false}), time.Minute, 50*time.Millisecond)
+	wait.Until(t, "c is no longer heard", hear(map[string]bool{"a": true, "b": true, "c": false}))
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
 	_, err := nodes[0].Log.Append(ctx, journal.Event{

@@ -108,7 +108,7 @@ func (t *Target) Hold() (release func()) {
 	defer t.mu.Unlock()
 	held := make(chan struct{})
 	t.held = held
-	return sync.OnceFunc(func() { close(held) })
+	return func() { close(held) }
 }
 
 // read returns the object and the injected faults. A missing object has revision 0.

@@ -25,6 +25,7 @@ import (
 	"github.com/leadership-journal/journald/config"
 	"github.com/leadership-journal/journald/internal/node"
 	"github.com/leadership-journal/journald/internal/testenv"
+	"github.com/leadership-journal/journald/internal/testenv/wait"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/journal/stream"
 	"github.com/leadership-journal/journald/policy"
@@ -76,17 +77,7 @@ func newWatchedMap(b *testing.B, config *rest.Config, namespace, name string) *w
 
 // await waits until the watcher sees a value.
 func (p *watchedMap) await(b *testing.B, value string) {
-	timer := time.NewTimer(stepTimeout)
-	defer timer.Stop()
-	for {
-		select {
-		case v := <-p.seen:
-			if v == value {
-				return
-			}
-		case <-timer.C:
-			require.Fail(b, "timed out waiting for the value", value)
-		}
+	for wait.Receive(b, "the watcher sees "+value, p.seen) != value {
 	}
 }
 

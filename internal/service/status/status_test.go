@@ -18,6 +18,7 @@ import (
 	"github.com/leadership-journal/journald/internal/observer"
 	"github.com/leadership-journal/journald/internal/service/status"
 	"github.com/leadership-journal/journald/internal/testenv"
+	"github.com/leadership-journal/journald/internal/testenv/wait"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/journal/natslog"
 )
@@ -72,18 +73,15 @@ func (attempt) FailNow()              { runtime.Goexit() }
 // await repeats assertions until they hold, and after a minute fails with them.
 func await(t *testing.T, s *status.Sampler, holds func(require.TestingT, status.Report)) {
 	t.Helper()
-	ticker := time.NewTicker(20 * time.Millisecond)
-	defer ticker.Stop()
-	for start := time.Now(); time.Since(start) < time.Minute; <-ticker.C {
-		var passed bool
+	passes := func() (passed bool) {
 		var running sync.WaitGroup
 		running.Go(func() { holds(attempt{}, s.Report()); passed = true })
 		running.Wait()
-		if passed {
-			return
-		}
+		return passed
 	}
-	holds(t, s.Report())
+	if !(wait.For{}).Holds(passes) {
+		holds(t, s.Report())
+	}
 }
 
 // concerns returns the severity and detail of each failed check.
