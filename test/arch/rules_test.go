@@ -86,7 +86,7 @@ func unwired(m *module) (faults []string) {
 				faults = append(faults, fmt.Sprintf("%s imports %s: only cmd, node and backends may import an adapter", dir, to))
 			case under(to, "cmd") && !under(dir, "cmd"):
 				faults = append(faults, fmt.Sprintf("%s imports %s: nobody imports cmd", dir, to))
-			case under(to, "internal/testenv") && !under(dir, "internal/testenv") && dir != "internal/observer/observertest":
+			case under(to, "internal/testenv") && !under(dir, "internal/testenv"):
 				faults = append(faults, fmt.Sprintf("%s imports %s, which is for tests", dir, to))
 			}
 		}

@@ -11,8 +11,8 @@ import (
 
 	"github.com/leadership-journal/journald/internal/observer/consul"
 	"github.com/leadership-journal/journald/internal/observer/keys"
-	"github.com/leadership-journal/journald/internal/observer/observertest"
 	"github.com/leadership-journal/journald/internal/testenv"
+	"github.com/leadership-journal/journald/internal/testenv/observertest"
 )
 
 // server is a Consul server with the requests that candidates send.

@@ -13,8 +13,8 @@ import (
 	"github.com/leadership-journal/journald/internal/observer"
 	"github.com/leadership-journal/journald/internal/observer/etcd"
 	"github.com/leadership-journal/journald/internal/observer/keys"
-	"github.com/leadership-journal/journald/internal/observer/observertest"
 	"github.com/leadership-journal/journald/internal/testenv"
+	"github.com/leadership-journal/journald/internal/testenv/observertest"
 	"github.com/leadership-journal/journald/internal/testenv/wait"
 )
 

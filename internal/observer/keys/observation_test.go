@@ -12,7 +12,7 @@ import (
 	"github.com/leadership-journal/journald/internal/lib/sleep"
 	"github.com/leadership-journal/journald/internal/observer"
 	"github.com/leadership-journal/journald/internal/observer/keys"
-	"github.com/leadership-journal/journald/internal/observer/observertest"
+	"github.com/leadership-journal/journald/internal/testenv/observertest"
 	"github.com/leadership-journal/journald/view"
 )
 

@@ -28,7 +28,7 @@ import (
 
 	"github.com/leadership-journal/journald/internal/lib/sleep"
 	"github.com/leadership-journal/journald/internal/observer/kubernetes"
-	"github.com/leadership-journal/journald/internal/observer/observertest"
+	"github.com/leadership-journal/journald/internal/testenv/observertest"
 	"github.com/leadership-journal/journald/internal/testenv/wait"
 )
 

@@ -12,7 +12,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/leadership-journal/journald/internal/lib/sleep"
-	"github.com/leadership-journal/journald/internal/observer/observertest"
+	"github.com/leadership-journal/journald/internal/testenv/observertest"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/replay"
 	"github.com/leadership-journal/journald/replay/foreign"

@@ -10,8 +10,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/leadership-journal/journald/adapters/zk"
-	"github.com/leadership-journal/journald/internal/observer/observertest"
 	"github.com/leadership-journal/journald/internal/observer/zookeeper"
+	"github.com/leadership-journal/journald/internal/testenv/observertest"
 )
 
 // ZooKeeper looks for empty containers only once a minute, so the test deletes
