@@ -236,7 +236,7 @@ func (w *world) nextRun(candidate, incarnation, check string) uint64 {
 func sourceOf(data journal.Data) string {
 	switch d := data.(type) {
 	case *journal.Watch:
-		return "observer/" + d.Target
+		return journal.RoleObserver.Source(d.Target)
 	case *journal.Withdraw:
 		if d.Session == "" {
 			return cmp.Or(journal.SourceOf(d), "operator/test")

@@ -362,7 +362,7 @@ func (w *world) expectDecisions(d *diff, e *expectation) error {
 func (w *world) decisionsSinceExpect() (made []decision, kinds []string) {
 	for i := w.lastExpect; i < len(w.log.Records); i++ {
 		r := &w.log.Records[i]
-		if r.Err != nil || !strings.HasPrefix(r.Event.Source, "projector/") ||
+		if r.Err != nil || r.Event.Role() != journal.RoleProjector ||
 			w.verdicts[i].Verdict == view.Void {
 			continue
 		}

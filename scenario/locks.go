@@ -114,7 +114,7 @@ func (w *world) reportRenewal(o *object) error {
 			return err
 		}
 
-		event := w.event("observer/"+o.name, component, &journal.Watch{
+		event := w.event(journal.RoleObserver.Source(o.name), component, &journal.Watch{
 			Target:   o.name,
 			Revision: state.Revision,
 			Sequence: state.Sequence,

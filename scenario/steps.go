@@ -362,7 +362,7 @@ func (w *world) objectComponents(o *object) []string {
 // entries.
 func (w *world) resumeWatch(o *object) error {
 	o.watchStopped = false
-	gap := w.event("observer/"+o.name, "", &journal.Watch{Target: o.name, Gap: true})
+	gap := w.event(journal.RoleObserver.Source(o.name), "", &journal.Watch{Target: o.name, Gap: true})
 	if err := w.appendEvent(gap); err != nil {
 		return err
 	}
@@ -389,7 +389,7 @@ func (w *world) report(o *object, component string) error {
 		state.Holder = ""
 	}
 
-	err = w.appendEvent(w.event("observer/"+o.name, component, &journal.Watch{
+	err = w.appendEvent(w.event(journal.RoleObserver.Source(o.name), component, &journal.Watch{
 		Target:   o.name,
 		Revision: state.Revision,
 		Sequence: state.Sequence,

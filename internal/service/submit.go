@@ -207,7 +207,7 @@ func RefuseReserved(e *journal.Event) *api.Error {
 		return api.NewError(http.StatusForbidden, "projector-only",
 			"a "+e.Data.Kind()+" can only come from the projector, which derives it from other events")
 	}
-	if strings.HasPrefix(e.Source, "projector/") {
+	if e.Role() == journal.RoleProjector {
 		return api.NewError(http.StatusForbidden, "projector-only",
 			"the source "+e.Source+" is the projector's; "+
 				"name yourself, as in candidate/jm-1, observer/k8s or operator/alice")

@@ -15,7 +15,7 @@ import (
 // of this version.
 func Takeover(instance, id string, at time.Time) journal.Event {
 	data := &journal.Takeover{Instance: instance, Rules: view.Rules}
-	return journal.Event{ID: id, Source: "projector/" + instance, Group: "_", Time: at, Data: data}
+	return journal.Event{ID: id, Source: journal.RoleProjector.Source(instance), Group: "_", Time: at, Data: data}
 }
 
 // Instance drives a core, as [projector.Projector] does in a server. It moves

@@ -24,7 +24,7 @@ func (t *translator) translateObservation(i int, d *journal.Watch) (consumed int
 	r := &t.records[i]
 	state := t.targetStates[d.Target]
 	isInterruption := !d.Since.IsZero()
-	isObservedLock := state == nil && r.Event.Source == "observer/"+d.Target
+	isObservedLock := state == nil && r.Event.Source == journal.RoleObserver.Source(d.Target)
 	if isInterruption || isObservedLock {
 		t.addObserverEvent(r, d)
 		return 0

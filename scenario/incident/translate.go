@@ -292,7 +292,7 @@ func isFromProjector(r *journal.Record) bool {
 	case *journal.Takeover, *journal.Checkpoint:
 		return true
 	case *journal.Withdraw:
-		return strings.HasPrefix(r.Event.Source, "projector/")
+		return r.Event.Role() == journal.RoleProjector
 	}
 	d, _ := journal.DecisionOf(r.Event.Data)
 	return d != nil
@@ -363,7 +363,7 @@ func (t *translator) addEvent(r *journal.Record) {
 		return
 	}
 	kind := r.Event.Data.Kind()
-	if (kind == "grant" || kind == "revoke") && strings.HasPrefix(r.Event.Source, "observer/") {
+	if (kind == "grant" || kind == "revoke") && r.Event.Role() == journal.RoleObserver {
 		value = value.append("observed", ageText(r, r.Event.Time))
 	}
 	t.addEventStep(kind, value, r)

@@ -69,7 +69,7 @@ func (w *world) append(source, group, component string, data journal.Data) error
 
 // appendAs appends an event with a candidate as its source.
 func (w *world) appendAs(g *group, component, candidate string, data journal.Data) error {
-	return w.append("candidate/"+candidate, g.name, component, data)
+	return w.append(journal.RoleCandidate.Source(candidate), g.name, component, data)
 }
 
 func candidateName(g *group, i int) string { return g.name + "-jobmanager-" + strconv.Itoa(i) }
