@@ -8,12 +8,12 @@ import (
 	"net/http"
 	"runtime"
 	"sync"
-	"syscall"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/leadership-journal/journald/internal/testenv"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/view"
 	"github.com/leadership-journal/journald/view/standing"
@@ -38,20 +38,20 @@ func BenchmarkFollow(b *testing.B) {
 	before := memoryInUse()
 	watchers := h.watchAll(b, func(i int) string { return "/v1/groups/flink/candidates/" + benchCandidate(i) })
 	perWatcher := float64(memoryInUse()-before) / benchWatchers
-	began := processTime()
+	began := testenv.ProcessorTime(b)
 	b.ResetTimer()
 	for n := range b.N {
 		h.changeStandings(b, watchers, n)
 	}
 	b.StopTimer()
-	hub := (processTime() - began) / time.Duration(b.N)
+	hub := (testenv.ProcessorTime(b) - began) / time.Duration(b.N)
 
 	stop := broadcast(h)
-	began = processTime()
+	began = testenv.ProcessorTime(b)
 	for n := range benchRecords {
 		h.changeStandings(b, watchers, n+b.N)
 	}
-	each := (processTime() - began) / benchRecords
+	each := (testenv.ProcessorTime(b) - began) / benchRecords
 	stop()
 	b.ReportMetric(perWatcher, "B/watcher")
 	b.ReportMetric(float64(hub.Microseconds()), "cpu-µs/record")
@@ -187,11 +187,4 @@ func memoryInUse() uint64 {
 	var m runtime.MemStats
 	runtime.ReadMemStats(&m)
 	return m.HeapInuse + m.StackInuse
-}
-
-// processTime returns the processor time that the process has used.
-func processTime() time.Duration {
-	var used syscall.Rusage
-	_ = syscall.Getrusage(syscall.RUSAGE_SELF, &used) // can't fail for the own process
-	return time.Duration(used.Utime.Nano() + used.Stime.Nano())
 }

@@ -11,15 +11,14 @@ import (
 	"net/http/httptest"
 	"os"
 	"slices"
-	"strconv"
 	"sync"
-	"syscall"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
 
 	"github.com/leadership-journal/journald/archive"
+	"github.com/leadership-journal/journald/internal/testenv"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/journal/stream"
 	"github.com/leadership-journal/journald/server"
@@ -35,12 +34,7 @@ import (
 // JOURNALD_RECORDS sets the number of records, by default a million.
 // JOURNALD_DIR names a directory for the journal, which the next run continues.
 func BenchmarkAnyMoment(b *testing.B) {
-	size := uint64(1_000_000)
-	if text := os.Getenv("JOURNALD_RECORDS"); text != "" {
-		var err error
-		size, err = strconv.ParseUint(text, 10, 64)
-		require.NoError(b, err)
-	}
+	size := testenv.Number(b, "JOURNALD_RECORDS", 1_000_000)
 	h := prepare(b, os.Getenv("JOURNALD_DIR"), size, func(l *stream.Log) { appendServices(b, l, size) })
 	snapshots, err := h.archive.List(b.Context())
 	require.NoError(b, err)
@@ -53,10 +47,10 @@ func BenchmarkAnyMoment(b *testing.B) {
 			var took, spent, bare []time.Duration
 			for b.Loop() {
 				at := services + random.Uint64N(size-services) // all components exist there
-				before, began := processorTime(b), time.Now()
+				before, began := testenv.ProcessorTime(b), time.Now()
 				answer := httptest.NewRecorder()
 				h.handler.ServeHTTP(answer, httptest.NewRequestWithContext(b.Context(), http.MethodGet, fmt.Sprintf("%s?at=seq:%d", ask.path, at), nil))
-				took, spent = append(took, time.Since(began)), append(spent, processorTime(b)-before)
+				took, spent = append(took, time.Since(began)), append(spent, testenv.ProcessorTime(b)-before)
 				require.Equal(b, http.StatusOK, answer.Code, answer.Body.String())
 				b.StopTimer()
 				bare = append(bare, readOnly(b, h.log, snapshots, at))
@@ -65,14 +59,6 @@ func BenchmarkAnyMoment(b *testing.B) {
 			report(b, took, spent, bare)
 		})
 	}
-}
-
-// processorTime returns the processor time that this process has used.
-func processorTime(b *testing.B) time.Duration {
-	b.Helper()
-	var usage syscall.Rusage
-	require.NoError(b, syscall.Getrusage(syscall.RUSAGE_SELF, &usage))
-	return time.Duration(usage.Utime.Nano() + usage.Stime.Nano())
 }
 
 // prepare opens a journal in a directory, lets fill store size records in it, and

@@ -7,6 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/leadership-journal/journald/internal/testenv"
 	"github.com/leadership-journal/journald/journal"
 )
 
@@ -17,7 +18,7 @@ func BenchmarkWatchLeader(b *testing.B) {
 	h := start(b, options{})
 	h.appendAll(grantS1)
 	clients := h.watchAll(b, func(int) string { return restLeader })
-	began := processTime()
+	began := testenv.ProcessorTime(b)
 	b.ResetTimer()
 	for n := range b.N {
 		_, err := h.log.Append(b.Context(), journal.Event{
@@ -30,6 +31,6 @@ func BenchmarkWatchLeader(b *testing.B) {
 		}
 	}
 	b.StopTimer()
-	used := processTime() - began
+	used := testenv.ProcessorTime(b) - began
 	b.ReportMetric(float64(used.Microseconds())/float64(b.N)/benchWatchers, "cpu-µs/client")
 }

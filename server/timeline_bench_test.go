@@ -2,13 +2,11 @@ package server_test
 
 import (
 	"bytes"
-	"cmp"
 	"net/http"
 	"net/url"
 	"os"
 	"runtime"
 	"slices"
-	"strconv"
 	"testing"
 	"time"
 
@@ -17,6 +15,7 @@ import (
 
 	"github.com/leadership-journal/journald/internal/api"
 	"github.com/leadership-journal/journald/internal/sim/generate"
+	"github.com/leadership-journal/journald/internal/testenv"
 	"github.com/leadership-journal/journald/journal/stream"
 )
 
@@ -27,8 +26,7 @@ import (
 // JOURNALD_RECORDS sets the number of records, by default five million.
 // JOURNALD_TIMELINE_DIR names a directory that keeps them for the next run.
 func BenchmarkTimelineOfADay(b *testing.B) {
-	size, err := strconv.ParseUint(cmp.Or(os.Getenv("JOURNALD_RECORDS"), "5000000"), 10, 64)
-	require.NoError(b, err)
+	size := testenv.Number(b, "JOURNALD_RECORDS", 5_000_000)
 	h := prepare(b, os.Getenv("JOURNALD_TIMELINE_DIR"), size, func(l *stream.Log) {
 		require.NoError(b, l.Import(b.Context(), generate.Source{Seed: 1, Records: size}, size, func(bool, uint64) {}))
 	})

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"sync"
 	"sync/atomic"
-	"syscall"
 	"testing"
 	"time"
 
@@ -148,22 +147,15 @@ func (r *renewals) measure(b *testing.B) float64 {
 	most := 0.0
 	b.ResetTimer()
 	for b.Loop() {
-		began, before := time.Now(), processorTime(b)
+		began, before := time.Now(), testenv.ProcessorTime(b)
 		for range measuredRounds {
 			r.round()
 		}
-		used, took := processorTime(b)-before, time.Since(began)
+		used, took := testenv.ProcessorTime(b)-before, time.Since(began)
 		b.ReportMetric(100*used.Seconds()/took.Seconds(), "%core")
 		b.ReportMetric(float64(measuredRounds*objectCount)/took.Seconds(), "renewals/s")
 		b.ReportMetric(float64(used.Microseconds())/(measuredRounds*objectCount), "µs/renewal")
 		most = max(most, 100*used.Seconds()/(measuredRounds*renewInterval).Seconds())
 	}
 	return most
-}
-
-// processorTime returns the user and system time of this process.
-func processorTime(tb testing.TB) time.Duration {
-	usage := &syscall.Rusage{}
-	require.NoError(tb, syscall.Getrusage(syscall.RUSAGE_SELF, usage))
-	return time.Duration(usage.Utime.Nano() + usage.Stime.Nano())
 }

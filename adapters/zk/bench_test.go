@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"sync/atomic"
-	"syscall"
 	"testing"
 	"time"
 
@@ -12,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/leadership-journal/journald/adapters/zk"
+	"github.com/leadership-journal/journald/internal/testenv"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/projector"
 )
@@ -91,7 +91,7 @@ func BenchmarkObserve(b *testing.B) {
 // meanwhile.
 func (w *workspace) rewrite(b *testing.B, data []byte) time.Duration {
 	b.Helper()
-	began, used := time.Now(), processorTime(b)
+	began, used := time.Now(), testenv.ProcessorTime(b)
 	due := time.NewTimer(0)
 	defer due.Stop()
 	for n := range rewrites {
@@ -100,12 +100,5 @@ func (w *workspace) rewrite(b *testing.B, data []byte) time.Duration {
 		require.NoError(b, err)
 		due.Reset(time.Until(began.Add(time.Duration(n+1) * rewriteInterval / observedNodes)))
 	}
-	return processorTime(b) - used
-}
-
-func processorTime(b *testing.B) time.Duration {
-	b.Helper()
-	var usage syscall.Rusage
-	require.NoError(b, syscall.Getrusage(syscall.RUSAGE_SELF, &usage))
-	return time.Duration(usage.Utime.Nano() + usage.Stime.Nano())
+	return testenv.ProcessorTime(b) - used
 }

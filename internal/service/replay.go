@@ -1,6 +1,7 @@
 package service
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -67,5 +68,5 @@ func (s *Service) Replay(ctx context.Context, out Sink, o replay.Options) error 
 	if !hasRecords {
 		summary = nil
 	}
-	return errors.Join(addJSON(out, "summary", timeline.View().Sequence(), summary), out.Flush())
+	return cmp.Or(addJSON(out, "summary", timeline.View().Sequence(), summary), out.Flush())
 }

@@ -28,13 +28,6 @@ const keepAliveInterval = 5 * time.Second
 // ErrDisconnected means that the receiver has disconnected, or accepts nothing.
 var ErrDisconnected = errors.New("the client has disconnected")
 
-func send(out Sink, name string, sequence uint64, data []byte) error {
-	if out.Add(name, sequence, data) != nil || out.Flush() != nil {
-		return ErrDisconnected
-	}
-	return nil
-}
-
 // keepAlive ends a watch if this instance has lost the journal, so that the
 // receiver connects to another one.
 func (s *Service) keepAlive(out Sink) error {

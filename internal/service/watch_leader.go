@@ -1,6 +1,7 @@
 package service
 
 import (
+	"cmp"
 	"context"
 	"reflect"
 	"sync"
@@ -113,10 +114,10 @@ func (l *leaderTopics) send(t *leaderTopic, out Sink) (changed <-chan struct{}, 
 	l.mu.Lock()
 	current := *t
 	l.mu.Unlock()
-	if current.err != nil {
-		return nil, current.err
+	if err = current.err; err == nil {
+		err = cmp.Or(out.Add("", current.leader.Sequence, current.encoded), out.Flush())
 	}
-	return current.changed, send(out, "", current.leader.Sequence, current.encoded)
+	return current.changed, err
 }
 
 // recordApplied updates the leaders that a record may have changed. The

@@ -8,6 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/leadership-journal/journald/internal/testenv"
 	"github.com/leadership-journal/journald/journal/stream"
 )
 
@@ -16,7 +17,7 @@ import (
 // equal that of a replay, and the targets must show the newest leaders in the
 // end.
 func TestKill(t *testing.T) {
-	kills, seed := envNumber(t, "JOURNALD_KILLS", 40), envSeed(t)
+	kills, seed := testenv.Number(t, "JOURNALD_KILLS", 40), envSeed(t)
 	cluster, pool := newCluster(t), newInstancePool()
 	load := newLoad(t, pool, seed, 10, shown, plain)
 	cluster.witness.expect(load)

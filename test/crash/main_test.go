@@ -13,11 +13,8 @@ package crash_test
 import (
 	"math/rand/v2"
 	"os"
-	"strconv"
 	"testing"
 	"time"
-
-	"github.com/stretchr/testify/require"
 
 	"github.com/leadership-journal/journald/internal/testenv"
 	"github.com/leadership-journal/journald/internal/testenv/journald"
@@ -35,28 +32,16 @@ type withKubernetes struct{ *testing.M }
 
 func (w withKubernetes) Run() int { return kube.Run(w.M) }
 
-// envNumber returns the value of an environment variable, or the default.
-func envNumber(t *testing.T, variable string, fallback uint64) uint64 {
-	t.Helper()
-	text := os.Getenv(variable)
-	if text == "" {
-		return fallback
-	}
-	n, err := strconv.ParseUint(text, 10, 64)
-	require.NoError(t, err, variable)
-	return n
-}
-
 // envRounds returns the number of times that a test replaces journald.
 func envRounds(t *testing.T) uint64 {
 	t.Helper()
-	return envNumber(t, "JOURNALD_ROUNDS", 3)
+	return testenv.Number(t, "JOURNALD_ROUNDS", 3)
 }
 
 // envSeed returns the seed of a test's random choices.
 func envSeed(t *testing.T) uint64 {
 	t.Helper()
-	seed := envNumber(t, "JOURNALD_SEED", rand.Uint64())
+	seed := testenv.Number(t, "JOURNALD_SEED", rand.Uint64())
 	t.Logf("JOURNALD_SEED=%d repeats this run's choices", seed)
 	return seed
 }

@@ -2,12 +2,9 @@ package failover_test
 
 import (
 	"bytes"
-	"cmp"
 	"context"
 	"fmt"
 	"net/http"
-	"os"
-	"strconv"
 	"strings"
 	"sync"
 	"testing"
@@ -26,14 +23,6 @@ import (
 )
 
 const largeStore = "nats: {maxStore: 8GiB}\n"
-
-// componentCount is 100,000, unless JOURNALD_COMPONENTS has another number.
-func componentCount(b *testing.B) int {
-	b.Helper()
-	n, err := strconv.Atoi(cmp.Or(os.Getenv("JOURNALD_COMPONENTS"), "100000"))
-	require.NoError(b, err)
-	return n
-}
 
 func grantText(component int) string {
 	return fmt.Sprintf(`{"kind":"grant","group":"g","component":"c%07d","candidate":"node-1","session":"session-%[1]d"}`, component)
@@ -192,3 +181,5 @@ func consume(b *testing.B, url string, records int) time.Duration {
 	all.Wait()
 	return time.Since(began)
 }
+
+func componentCount(b *testing.B) int { return int(testenv.Number(b, "JOURNALD_COMPONENTS", 100_000)) }

@@ -10,6 +10,7 @@ import (
 	"github.com/anishathalye/porcupine"
 	"github.com/stretchr/testify/require"
 
+	"github.com/leadership-journal/journald/internal/testenv"
 	"github.com/leadership-journal/journald/internal/testenv/wait"
 )
 
@@ -54,7 +55,7 @@ func (h *history) anyLeader(random *rand.Rand) *process {
 // waits until every component has a leader. At the end it checks the history.
 func (h *history) injectFaults(t *testing.T, random *rand.Rand, faults []func() string, fallback uint64) {
 	t.Helper()
-	for i := range int(envNumber(t, faultsVariable, fallback)) {
+	for i := range int(testenv.Number(t, faultsVariable, fallback)) {
 		if i %= len(faults); i == 0 {
 			random.Shuffle(len(faults), func(i, j int) {
 				faults[i], faults[j] = faults[j], faults[i]

@@ -6,11 +6,8 @@ package managed_test
 import (
 	"math/rand/v2"
 	"os"
-	"strconv"
 	"testing"
 	"time"
-
-	"github.com/stretchr/testify/require"
 
 	"github.com/leadership-journal/journald/internal/testenv"
 	"github.com/leadership-journal/journald/internal/testenv/journald"
@@ -36,20 +33,9 @@ const (
 	stepTimeout    = 90 * time.Second  // an idle machine needs seconds
 )
 
-func envNumber(t *testing.T, variable string, fallback uint64) uint64 {
-	t.Helper()
-	text := os.Getenv(variable)
-	if text == "" {
-		return fallback
-	}
-	n, err := strconv.ParseUint(text, 10, 64)
-	require.NoError(t, err, variable)
-	return n
-}
-
 func random(t *testing.T) *rand.Rand {
 	t.Helper()
-	seed := envNumber(t, seedVariable, rand.Uint64())
+	seed := testenv.Number(t, seedVariable, rand.Uint64())
 	t.Logf("%s=%d repeats the choice of faults", seedVariable, seed)
 	return rand.New(rand.NewPCG(seed, 0))
 }

@@ -17,12 +17,7 @@ import (
 // newProblem returns an error in the format of the HTTP API. The gateway uses
 // this format throughout, and [Gateway.refuse] translates it for the client.
 func newProblem(status int, code, detail string) *api.Problem {
-	return &api.Problem{
-		Type:   api.ProblemPrefix + code,
-		Title:  http.StatusText(status),
-		Status: status,
-		Detail: detail,
-	}
+	return &api.NewError(status, code, detail).Problem
 }
 
 func badRequest(detail string) *api.Problem {

@@ -15,7 +15,6 @@ import (
 	"runtime"
 	"strconv"
 	"strings"
-	"syscall"
 	"testing"
 	"time"
 
@@ -28,6 +27,7 @@ import (
 
 	"github.com/leadership-journal/journald/internal/lib/sleep"
 	"github.com/leadership-journal/journald/internal/observer/kubernetes"
+	"github.com/leadership-journal/journald/internal/testenv"
 	"github.com/leadership-journal/journald/internal/testenv/observertest"
 	"github.com/leadership-journal/journald/internal/testenv/wait"
 )
@@ -60,11 +60,11 @@ func BenchmarkObserve(b *testing.B) {
 			found := time.Since(began)
 			require.Equal(b, "operator", j.Leader("default", fmt.Sprintf("leases/operator-%d", n-1)))
 			records := len(j.Records())
-			used, since := processorTime(b), time.Now()
+			used, since := testenv.ProcessorTime(b), time.Now()
 			for b.Loop() {
 				sleep.For(b.Context(), 5*benchRenewal)
 			}
-			b.ReportMetric(100*float64(processorTime(b)-used)/float64(time.Since(since)), "%core")
+			b.ReportMetric(100*float64(testenv.ProcessorTime(b)-used)/float64(time.Since(since)), "%core")
 			b.ReportMetric(float64(heap()-before)/(1<<20), "MB")
 			b.ReportMetric(found.Seconds(), "s-to-find")
 			require.Len(b, j.Records(), records, "renewals add no record")
@@ -77,13 +77,6 @@ func heap() uint64 {
 	var m runtime.MemStats
 	runtime.ReadMemStats(&m)
 	return m.HeapAlloc
-}
-
-func processorTime(tb testing.TB) time.Duration {
-	tb.Helper()
-	usage := &syscall.Rusage{}
-	require.NoError(tb, syscall.Getrusage(syscall.RUSAGE_SELF, usage))
-	return time.Duration(usage.Utime.Nano() + usage.Stime.Nano())
 }
 
 // startLeases starts the process with the Leases. It ends with the benchmark.
