@@ -63,8 +63,11 @@ func (r *Recorder) endUnknown(ctx context.Context, key Key, until time.Time) err
 // recordUnknownPeriod records a past time in which the leader is not known. It is what has
 // come of a lock that was overdue, if one was.
 func (r *Recorder) recordUnknownPeriod(ctx context.Context, key Key, p view.Period, reason string) error {
-	if err := r.Known(ctx, key, true); err != nil {
-		return err
+	// To settle the same time first would tell a replay that its gaps are final.
+	if !r.unknown(key).since.Equal(p.Since) {
+		if err := r.Known(ctx, key, true); err != nil {
+			return err
+		}
 	}
 	if err := r.Unknown(ctx, key, p.Since, reason); err != nil {
 		return err

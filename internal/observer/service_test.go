@@ -13,6 +13,7 @@ import (
 	"github.com/leadership-journal/journald/internal/observer"
 	"github.com/leadership-journal/journald/internal/testenv/observertest"
 	"github.com/leadership-journal/journald/journal"
+	"github.com/leadership-journal/journald/replay"
 	"github.com/leadership-journal/journald/view"
 )
 
@@ -148,6 +149,41 @@ func TestStopAfterTheLapseIsUnknown(t *testing.T) {
 			require.WithinDuration(t, renewed, unknown[0].Since, 0)
 			require.WithinDuration(t, time.Now(), unknown[0].Until, 0)
 		})
+	})
+}
+
+// The service restarts while the API server is frozen, so its gap lies in a time that is not known.
+func TestUnknownTimeHasNoGap(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		j := observertest.InMemory(t)
+		r, renewed := j.Recorder("kubernetes"), time.Now()
+		join := func(incarnation string) {
+			j.Append(journal.Event{
+				ID: incarnation, Source: "candidate/a", Group: lock.Group, Time: time.Now().UTC(),
+				Data: &journal.Join{Candidate: "a", Incarnation: incarnation, Components: []string{lock.Component}},
+			})
+		}
+		join("1")
+		record(t, r, heldBy("a", "1", renewed))
+		sleep.For(t.Context(), time.Second)
+		j.Append(journal.Event{
+			ID: "leave", Source: "candidate/a", Group: lock.Group, Time: time.Now().UTC(),
+			Data: &journal.Leave{Candidate: "a", Incarnation: "1", Reason: "shutdown"},
+		})
+		require.NoError(t, r.Unknown(t.Context(), lock, renewed, "its lock is overdue"))
+		sleep.For(t.Context(), time.Minute)
+		join("2")
+		record(t, r, expired(renewed))
+		require.NoError(t, r.Known(t.Context(), lock, true))
+
+		timeline := replay.NewTimeline(replay.Options{Component: lock.Component})
+		for _, record := range j.Records() {
+			require.NoError(t, timeline.Add(&record))
+		}
+		summary, err := timeline.End(time.Time{})
+		require.NoError(t, err)
+		require.GreaterOrEqual(t, time.Duration(summary.Components[0].Unobserved), time.Minute)
+		require.Zero(t, summary.Components[0].Leaderless)
 	})
 }
 
