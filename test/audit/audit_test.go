@@ -122,7 +122,7 @@ func BenchmarkCommands(b *testing.B) {
 			b.ReportMetric(rate/baseline, "ratio")
 			b.ReportMetric(cores, "cores")
 			b.ReportMetric(float64(peakMemory>>20), "MiB")
-			require.GreaterOrEqual(b, rate, minRate[name])
+			require.GreaterOrEqual(b, rate, minRate[name], "%.1f times the baseline, with %.2f cores", rate/baseline, cores)
 			require.Less(b, peakMemory, int64(maxMemory))
 		})
 	}

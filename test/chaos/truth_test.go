@@ -60,8 +60,8 @@ func compareWithTruth(t *testing.T, size int, life time.Duration) {
 	})
 }
 
-// act is a fault of the workers of one election. A frozen worker stays so until
-// it has lost its lock, since no lock shows a shorter freeze.
+// act is a fault of the workers of one election. A frozen or killed worker stays
+// so until it has lost its lock, since no lock shows a shorter absence.
 type act string
 
 const (

@@ -235,6 +235,7 @@ type contender struct {
 	name, kind string
 	process    *process
 	frozenAt   time.Time // zero unless it is frozen
+	killedAt   time.Time
 }
 
 // holding is a time in which one worker worked.
@@ -276,6 +277,8 @@ func (e *election) hit(c *contender, a act) {
 	}
 	if a.signal() == syscall.SIGSTOP {
 		c.frozenAt = time.Now()
+	} else if a.signal() == syscall.SIGKILL {
+		c.killedAt = time.Now()
 	}
 	signalTo(c.process, a.signal())
 	if a.signal() != syscall.SIGTERM {
@@ -299,6 +302,9 @@ func (e *election) revive() {
 			require.NoError(e.w.t, syscall.Kill(-c.process.cmd.Process.Pid, syscall.SIGCONT))
 		case c.process == nil || c.process.mayExit.Load():
 			e.w.await(c.name+" has ended", func() bool { return !c.process.runs() })
+			if e.working() == nil { // or the kill
+				e.w.pause(time.Until(c.killedAt.Add(lockLife + 2*tolerance)))
+			}
 			var skew time.Duration
 			if strings.HasSuffix(e.name, "-skewed") {
 				skews := []time.Duration{-time.Hour, -3 * time.Minute, -3 * time.Second, 0, 3 * time.Second, 5 * time.Minute}
