@@ -35,6 +35,7 @@ func (e *Effective) check(s Sources) Problems {
 	c.nats()
 	c.zookeeper()
 	c.observe()
+	c.notifications()
 	c.policy("defaults.policy", &e.Defaults.Policy)
 	c.groups()
 	return c.problems

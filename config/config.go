@@ -40,6 +40,8 @@ type Config struct {
 	Metrics    Metrics    `json:"metrics"`
 	Defaults   Defaults   `json:"defaults"`
 	Groups     []Group    `json:"groups"`
+
+	Notifications Notifications `json:"notifications"`
 }
 
 // Log configures the log, which goes to standard error.
@@ -218,6 +220,8 @@ func Default() Config {
 		Observe:  Observe{Patroni: ObservePatroni{Store: "etcd", Namespace: "/service"}},
 		Metrics:  Metrics{MaxSeries: 1000},
 		Defaults: Defaults{Policy: policy.Default()},
+
+		Notifications: defaultNotifications(),
 	}
 }
 

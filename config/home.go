@@ -21,6 +21,10 @@ func (c *Config) expandHome() error {
 	for _, t := range []*TLS{&c.NATS.TLS, &c.Observe.Etcd.TLS, &c.Observe.Consul.TLS, &c.Observe.Patroni.TLS} {
 		paths = append(paths, &t.CA, &t.Cert, &t.Key)
 	}
+	for i := range c.Notifications.Receivers {
+		r := &c.Notifications.Receivers[i]
+		paths = append(paths, &r.URLFile, &r.SecretFile, &r.TokenFile, &r.TLS.CA, &r.TLS.Cert, &r.TLS.Key)
+	}
 
 	for _, path := range paths {
 		if *path != "~" && !strings.HasPrefix(*path, "~/") {

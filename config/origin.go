@@ -70,6 +70,9 @@ func (e *Effective) RestartKeys(inForce *Effective) []string {
 			keys = append(keys, key)
 		}
 	})
+	if len(e.Notifications.Receivers) < len(inForce.Notifications.Receivers) { // a removed one has no keys
+		keys = append(keys, "notifications.receivers")
+	}
 	return keys
 }
 
@@ -108,7 +111,9 @@ func hidePasswords(key, value string) string {
 	switch name := key[strings.LastIndexByte(key, '.')+1:]; {
 	case hasURLs:
 		return redact.Servers(value)
-	case slices.Contains([]string{"tokens", "credentials", "systemCredentials", "clientSecretFile", "key"}, name):
+	case name == "url" && value != "": // of a receiver: any part of it may be a secret
+		return "***"
+	case slices.Contains([]string{"tokens", "credentials", "systemCredentials", "clientSecretFile", "key", "secretFile", "tokenFile"}, name):
 		return redact.Path(value)
 	}
 	return redact.Tokens(value)

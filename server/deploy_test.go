@@ -122,7 +122,7 @@ func TestAlertRules(t *testing.T) {
 	}
 	require.ElementsMatch(t, append(own, "JournalHole", "SealingStalled", "ProjectorStale", "JournalFilling", "RecordParked",
 		"JournalFull", "MemberAway", "CopiesMissing", "CopyBehind", "StreamLeaderless", "LeasesNotRenewable",
-		"NotObserved", "CredentialsUnreadable", "StandbyUnhealthy"), rules)
+		"NotObserved", "CredentialsUnreadable", "ReceiverFailing", "StandbyUnhealthy"), rules)
 }
 
 func TestDashboard(t *testing.T) {

@@ -38,6 +38,9 @@ func (s *Server) getStatus(w http.ResponseWriter, r *http.Request) error {
 		Observers: s.observerStates(part, report.Observers, isKnown),
 		Targets:   s.targetTallies.Summaries(part, isKnown),
 	}
+	if part == nil {
+		answer.Receivers = report.Receivers
+	}
 	if size, err := s.service.Size(); err == nil {
 		answer.Size = &api.Size{
 			Sequence: max(size.Last, progress.Applied), Bytes: size.Bytes, MaxBytes: size.MaxBytes,

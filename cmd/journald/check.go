@@ -340,13 +340,9 @@ func (r *checkReport) addStandbys(g *api.GroupRow) {
 	}
 }
 
-// alertSeverity returns the exit code for an alert. It is critical if a
-// component has no leader, if clients can't find it, or if an unhealthy leader
-// can't be replaced.
+// alertSeverity returns the exit code for an alert.
 func alertSeverity(alert string) int {
-	switch alert {
-	case "NoLeader", "LeaderUnpublished", "YieldBlocked",
-		"ObserversSilent", "TargetFailing", "SoleUnhealthy":
+	if api.AlertSeverity(alert) == api.Critical {
 		return checkCritical
 	}
 	return checkWarning

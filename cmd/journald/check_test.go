@@ -99,7 +99,7 @@ func TestAlertSeverity(t *testing.T) {
 	own := []string{ // alerts of metrics only
 		"JournalHole", "SealingStalled", "ProjectorStale", "JournalFilling", "RecordParked",
 		"JournalFull", "MemberAway", "CopiesMissing", "CopyBehind", "StreamLeaderless", "LeasesNotRenewable",
-		"NotObserved", "CredentialsUnreadable", "StandbyUnhealthy",
+		"NotObserved", "CredentialsUnreadable", "ReceiverFailing", "StandbyUnhealthy",
 	}
 	compared := 0
 	for _, r := range file.Groups[0].Rules {

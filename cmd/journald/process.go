@@ -178,7 +178,7 @@ func (p *process) addSubcommands(root *cobra.Command, remote *remote) {
 	addCommands("operate", newTransfer(remote), newExclude(remote), newInclude(remote),
 		newPause(remote), newResume(remote), newForget(remote), newApprove(remote), newReject(remote), newMember(remote))
 	addCommands("other", p.newConfig(), p.newObserve(), p.newToken(), newAuth(remote), p.newNATS(),
-		newMan(), p.newVersion())
+		p.newNotify(), newMan(), p.newVersion())
 
 	root.SetHelpCommandGroupID("other")
 	root.SetCompletionCommandGroupID("other")

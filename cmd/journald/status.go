@@ -24,8 +24,8 @@ func newStatus(r *remote) *cobra.Command {
 		Short: "Show journald itself: members, copies, size and targets",
 		Long: "Show journald itself, as the instance of --server sees it: the members and the active\n" +
 			"one, the copies of the journal, its size, whether leases can be renewed, and the\n" +
-			"observers and targets. A bucket is listed if its copies differ from the journal's.\n" +
-			"-o wide lists all.\n\n" +
+			"observers, targets and receivers of notifications. A bucket is listed if its copies\n" +
+			"differ from the journal's. -o wide lists all.\n\n" +
 			"The exit code is 0 whenever the instance answers. For monitoring, use `journald check`.",
 		Example: "  journald status\n  journald status -o json",
 		Args:    cobra.NoArgs,
@@ -65,7 +65,7 @@ func printStatus(p *printer, s *api.Status) error {
 	var text strings.Builder
 	for _, l := range []*listing{
 		memberListing(s), streamListing(s.Streams, p.format == "wide"),
-		observerListing(s.Observers), targetListing(s.Targets),
+		observerListing(s.Observers), targetListing(s.Targets), receiverListing(s.Receivers),
 	} {
 		if len(l.rows) > 0 {
 			_ = (&printer{out: &text}).table(l) // a Builder does not fail

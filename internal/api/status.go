@@ -30,6 +30,9 @@ type Status struct {
 	Observers []ObserverState `json:"observers"`
 	Targets   []TargetSummary `json:"targets"`
 	Concerns  []Concern       `json:"concerns"`
+
+	// Receivers are those of notifications. Only a reader of all groups sees them.
+	Receivers []Receiver `json:"receivers,omitempty"`
 }
 
 // The answers to a question that may have no known answer.

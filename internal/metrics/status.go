@@ -39,6 +39,14 @@ func statusMetrics() []stateMetric {
 					send(boolToFloat(isUnreadable), key)
 				}
 			}, "key"),
+		stateGauge("receiver_failing", "1 if a receiver of notifications has not accepted the last one, else 0.",
+			func(s *scrape, send sendSampleFunc) {
+				for _, r := range s.report.Receivers {
+					if r.State != api.Unknown {
+						send(boolToFloat(r.State == api.Failing), r.Name)
+					}
+				}
+			}, "receiver"),
 		stateGauge("leader_unknown", "1 for each component with a leader that is not known.",
 			collectUnknownLeaders, "group", "component"),
 		stateGauge("stream_has_leader",

@@ -4,6 +4,7 @@
 //	HTTP API ---+--> service --> journal (NATS) --> projector --> targets
 //	gateway  ---+                   |
 //	                                +--> keeper --> snapshots, signed checkpoints
+//	                                +--> notifier --> webhooks, Slack, Alertmanager
 //
 // The projector applies the journal's records to its in-memory state, decides
 // on leaders, and publishes them to the targets, such as ConfigMaps and znodes.
@@ -38,6 +39,7 @@ import (
 	"github.com/leadership-journal/journald/internal/nats/natsgateway"
 	"github.com/leadership-journal/journald/internal/nats/natsserver"
 	"github.com/leadership-journal/journald/internal/nats/sessionkey"
+	"github.com/leadership-journal/journald/internal/notify"
 	"github.com/leadership-journal/journald/internal/observer"
 	"github.com/leadership-journal/journald/internal/service/status"
 	"github.com/leadership-journal/journald/journal/stream"
@@ -111,6 +113,7 @@ type Node struct {
 	seals      seals
 	observers  []projector.Observer
 	keeper     *archive.Keeper
+	notifier   *notify.Notifier // nil without receivers
 	status     *status.Sampler
 
 	natsClients *natsserver.ClientRegistry // nil unless the embedded server asks for identities
@@ -266,6 +269,7 @@ func (n *Node) open(ctx context.Context) error {
 		return unreachable(err)
 	}
 
+	n.notifier = n.newNotifier(lastSequence)
 	if err := n.newServer(ctx, registry, metrics); err != nil {
 		return err
 	}
@@ -387,6 +391,9 @@ func (n *Node) run(ctx context.Context) error {
 			n.sessionKey.Run(ctx, n.Log.JetStream(), replicas, n.logger)
 			return nil
 		})
+	}
+	if n.notifier != nil {
+		serving.start("sending notifications failed", n.notifier.Run)
 	}
 	serving.start("reloading failed", n.reloadOnHangup)
 	serving.start("journald needs a restart", n.awaitDiskSpace)

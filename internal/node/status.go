@@ -21,6 +21,9 @@ func (n *Node) newStatusSampler(cluster server.Cluster) *status.Sampler {
 	if cluster != nil {
 		options.Members = cluster.Members
 	}
+	if n.notifier != nil {
+		options.Receivers = n.notifier.Receivers
+	}
 	for _, o := range n.observers {
 		options.Observers = append(options.Observers, o.Name())
 	}

@@ -100,7 +100,9 @@ func wires(dir string) bool {
 
 // folders are the entries of internal from the bottom up. Each imports only those before it.
 func folders() []string {
-	return []string{"lib", "wire", "api", "access", "nats", "observer", "sim", "history", "service", "metrics", "backends", "node", "testenv"}
+	return []string{
+		"lib", "wire", "api", "access", "nats", "observer", "sim", "history", "service", "metrics", "notify", "backends", "node", "testenv",
+	}
 }
 
 // tangled are the imports between the folders of internal that point up, and folders that are not on the map.

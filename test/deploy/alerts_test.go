@@ -82,6 +82,8 @@ func faults() []fault {
 		{onBoth(`observer_blind observer="etcd"`, "_x30 1"), ""},
 		{series{`credentials_unreadable instance="1",key="tls"`: "1x30"}, "CredentialsUnreadable"},
 		{series{`credentials_unreadable instance="1",key="tls"`: "0x29 1"}, ""},
+		{onBoth(`receiver_failing receiver="ops"`, "1x30"), "ReceiverFailing"},
+		{onBoth(`receiver_failing receiver="ops"`, "0x29 1"), ""},
 		{onBoth(`candidate_health group="g",candidate="standby"`, "0x30"), "StandbyUnhealthy"},
 		{onBoth(`candidate_health group="g",candidate="standby"`, "-1x30"), ""},
 		{onBoth(`candidate_health group="g",candidate="leader"`, "0x30"), ""},

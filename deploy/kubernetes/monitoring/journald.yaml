@@ -258,6 +258,15 @@ spec:
             description: >-
               A new certificate or token may not be in use, and a removed one may still be valid. The next start of this
               instance will fail. Its log names the file and the fault.
+        - alert: ReceiverFailing
+          expr: max by (namespace, job, receiver) (journald_receiver_failing) > 0
+          for: 5m
+          labels: {severity: warning}
+          annotations:
+            summary: "The receiver {{ $labels.receiver }} does not accept notifications"
+            description: >-
+              Its notifications wait in the journal, and are sent when it works again. `journald status` has the cause,
+              and `journald notify test` tries it.
         - alert: StandbyUnhealthy
           expr: >-
             max by (namespace, job, group, candidate) (journald_candidate_health) == 0

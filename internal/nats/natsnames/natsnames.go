@@ -17,6 +17,8 @@ const (
 	Snapshots = "snapshots"
 	Observers = "observers"
 	Sessions  = "journald-sessions"
+
+	Notifications = "journald-notifications"
 )
 
 // NATS names the stream of a bucket with one of these prefixes.
@@ -27,7 +29,7 @@ const (
 
 // DiskBuckets returns the streams of the buckets that are stored on disk.
 func DiskBuckets() []string {
-	return []string{KV + Seals, Objects + Snapshots, KV + Leaders, KV + Observers, KV + Sessions}
+	return []string{KV + Seals, Objects + Snapshots, KV + Leaders, KV + Observers, KV + Sessions, KV + Notifications}
 }
 
 // MemoryBuckets returns the streams that hold the leases. Their users create

@@ -23,13 +23,14 @@ type Report struct {
 	Renewable string
 	Streams   []api.Stream
 	Observers []api.ObserverState // observing, blind or unknown; the journal has the interruptions
+	Receivers []api.Receiver
 
 	// Unreadable has each configuration key with files of credentials. It is
 	// true if this instance can't read them in full.
 	Unreadable map[string]bool
 
 	// Checks judge the members, the copies, the active instance, the leases, the
-	// observers and the credentials. One that passes has no severity.
+	// observers, the credentials and the receivers. One that passes has no severity.
 	Checks []api.Concern
 }
 
@@ -93,6 +94,7 @@ func (s *Sampler) Report() Report {
 	if len(r.Unreadable) > 0 {
 		r.Checks = append(r.Checks, checkCredentials(r.Unreadable))
 	}
+	s.reportReceivers(&r)
 	return r
 }
 

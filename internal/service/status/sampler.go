@@ -18,6 +18,7 @@ import (
 	"github.com/nats-io/nats.go/jetstream"
 
 	"github.com/leadership-journal/journald/alive"
+	"github.com/leadership-journal/journald/internal/api"
 	"github.com/leadership-journal/journald/internal/lib/sleep"
 	"github.com/leadership-journal/journald/internal/observer"
 	"github.com/leadership-journal/journald/journal/natslog"
@@ -53,6 +54,9 @@ type Options struct {
 	// Credentials tell why the files of a configuration key can't be read.
 	Credentials map[string]func() error
 
+	// Receivers returns the state of the receivers of notifications. It may be nil.
+	Receivers func(context.Context) []api.Receiver
+
 	// Progress returns the state of this instance's projector.
 	Progress func() Progress
 
@@ -84,6 +88,8 @@ type Sampler struct {
 	peers     map[string]peer      // the other instances that have announced themselves
 	streams   map[string]*streamSample
 	observers map[string]observerSample
+	receivers []api.Receiver
+	notifying outcome // fails while the state of a receiver is not known
 	renewal   outcome
 	activity  outcome // fails while no instance is known to be active
 	holder    string  // of the active instance's lease; empty if it is free
@@ -149,6 +155,9 @@ func (s *Sampler) Run(ctx context.Context) {
 	repeat(announceInterval, s.sampleActivity)
 	for _, name := range streamNames() {
 		repeat(sampleInterval, func(ctx context.Context) { s.sampleStream(ctx, name) })
+	}
+	if s.opts.Receivers != nil {
+		repeat(announceInterval, s.sampleReceivers)
 	}
 	for _, name := range s.opts.Observers {
 		repeat(announceInterval/2, func(ctx context.Context) { s.sampleObserver(ctx, name) })

@@ -66,6 +66,8 @@ kubernetes.md:
   A port-forward with TLS: [test/deploy.TestHelmWithIdentities, test/cluster.TestCluster]
 nats.md:
   Servers of your own: [test/docs.TestSecurity]
+notifications.md:
+  Notifications: [test/docs.TestNotifications]
 observe.md:
   Observed elections: [test/deploy.TestObserveGuide]
   Kubernetes: [test/deploy.TestObserveGuide]

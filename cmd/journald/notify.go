@@ -1,0 +1,81 @@
+package main
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/leadership-journal/journald/config"
+	"github.com/leadership-journal/journald/internal/api"
+	"github.com/leadership-journal/journald/internal/notify"
+)
+
+func (p *process) newNotify() *cobra.Command {
+	c := &cobra.Command{
+		Use:   "notify",
+		Short: "Try a receiver of notifications",
+		Args:  rejectUnknownCommand,
+		RunE: func(*cobra.Command, []string) error {
+			return usageError(errors.New("a subcommand is missing: test"))
+		},
+	}
+	c.AddCommand(p.newNotifyTest())
+	return c
+}
+
+func (p *process) newNotifyTest() *cobra.Command {
+	var file string
+	c := &cobra.Command{
+		Use:   "test RECEIVER",
+		Short: "Send a test message to a receiver in the configuration",
+		Long: "Send a test message to a receiver in the configuration. It is sent from this machine, with\n" +
+			"the receiver's files here, and needs no running server. The exit code is 3 if the\n" +
+			"receiver does not accept it.",
+		Example: "  journald notify test ops --config journald.yaml",
+		Args:    cobra.ExactArgs(1),
+		RunE: func(c *cobra.Command, args []string) error {
+			effective, err := config.Load(p.configSources(c, file))
+			if err != nil {
+				return err
+			}
+			settings := &effective.Notifications
+			settings.Link = cmp.Or(settings.Link, notify.DefaultLink(&effective.Config, effective.Listen))
+
+			var names []string
+			for i := range settings.Receivers {
+				names = append(names, settings.Receivers[i].Name)
+			}
+			i := slices.Index(names, args[0])
+			if i < 0 { // the argument is not repeated, since it may be a secret URL
+				return usageError(fmt.Errorf("there is no receiver of this name; notifications.receivers in the file of --config has %s",
+					cmp.Or(strings.Join(names, ", "), "none")))
+			}
+			if err := notify.Test(c.Context(), settings, &settings.Receivers[i]); err != nil {
+				return unreachableError(errors.Join(fmt.Errorf("notify %s: %w", names[i], err), c.Context().Err()))
+			}
+			_, err = fmt.Fprintf(p.out, "%s has accepted a test message.\n", names[i])
+			return err
+		},
+	}
+	addConfigFlags(c, &file)
+	return c
+}
+
+func receiverListing(receivers []api.Receiver) *listing {
+	name := func(r *api.Receiver) string { return r.Name }
+	return newListing(receivers, []column[api.Receiver]{
+		{header: "RECEIVER", cell: name},
+		{header: "KIND", cell: func(r *api.Receiver) string { return r.Kind }},
+		{header: "STATE", cell: func(r *api.Receiver) string {
+			if r.State != api.Failing {
+				return r.State
+			}
+			return "failing since " + r.Since.UTC().Format(time.RFC3339) + ": " + r.Fault
+		}},
+	}, name)
+}

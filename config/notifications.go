@@ -1,0 +1,110 @@
+package config
+
+import (
+	"fmt"
+	"net/url"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/leadership-journal/journald/policy"
+)
+
+// Kinds of receivers.
+const (
+	Webhook      = "webhook"
+	Slack        = "slack"
+	Alertmanager = "alertmanager"
+)
+
+// Events of which a receiver can be told.
+const (
+	LeaderEvents = "leader" // a new leader has confirmed its term
+	AlertEvents  = "alert"  // an alert was raised, or has ended
+)
+
+// Notifications tell other systems of changes of leader and of alerts.
+type Notifications struct {
+	// Link is the URL of the web page as readers reach it. The default is made
+	// from the address on which journald listens.
+	Link string `json:"link"`
+	// GroupWait is the time without further news after which a message is sent.
+	// No news waits for more than ten times as long.
+	GroupWait policy.Duration `json:"groupWait"`
+	// Timeout is the time in which a receiver must answer.
+	Timeout   policy.Duration `json:"timeout"`
+	Receivers []Receiver      `json:"receivers"`
+}
+
+// Receiver is a system that gets notifications.
+type Receiver struct {
+	// Name identifies the receiver and its stored position.
+	Name string `json:"name"`
+	// Kind is one of `webhook`, `slack` and `alertmanager`.
+	Kind string `json:"kind"`
+	// URL is the address to which messages are posted.
+	URL string `json:"url"`
+	// URLFile is the path of a file with the URL, if that is a secret.
+	URLFile string `json:"urlFile"`
+	// SecretFile is the path of a file with the key that signs a webhook's
+	// messages, in base64.
+	SecretFile string `json:"secretFile"`
+	// TokenFile is the path of a file with a bearer token for the receiver.
+	TokenFile string `json:"tokenFile"`
+	TLS       TLS    `json:"tls"`
+	// Groups are the groups of which it is told. A name may end with `*`.
+	// Default: all.
+	Groups []string `json:"groups"`
+	// Events are any of `leader` and `alert`. Default: both, but only `alert` for
+	// an Alertmanager.
+	Events []string `json:"events"`
+}
+
+func defaultNotifications() Notifications {
+	return Notifications{GroupWait: policy.Duration(2 * time.Second), Timeout: policy.Duration(15 * time.Second)}
+}
+
+// Wants reports whether the receiver is told of LeaderEvents or AlertEvents.
+func (r *Receiver) Wants(events string) bool {
+	if len(r.Events) == 0 {
+		return events == AlertEvents || r.Kind != Alertmanager
+	}
+	return slices.Contains(r.Events, events)
+}
+
+var receiverName = regexp.MustCompile(`^[A-Za-z0-9_-]{1,63}$`)
+
+// notifications checks the receivers. No problem quotes a URL, which may be a secret.
+func (c *checker) notifications() {
+	n := &c.e.Notifications
+	c.require("notifications.link", n.Link == "" || (isHTTPURL(n.Link) && !strings.ContainsAny(n.Link, "?#@<>| ")),
+		"is not a URL such as https://journald.example.com, without a query or a password")
+	c.require("notifications.groupWait", 0 < n.GroupWait && n.GroupWait <= policy.Duration(time.Minute), "is not above 0 and at most 1m")
+	c.require("notifications.timeout", 0 < n.Timeout && n.Timeout <= policy.Duration(time.Minute), "is not above 0 and at most 1m")
+
+	for i := range n.Receivers {
+		r, key := &n.Receivers[i], fmt.Sprintf("notifications.receivers[%d].", i)
+		c.require(key+"name", receiverName.MatchString(r.Name), "is not 1 to 63 letters, digits, - and _")
+		c.require(key+"name", !slices.ContainsFunc(n.Receivers[:i], func(other Receiver) bool { return other.Name == r.Name }),
+			"is the name of another receiver too")
+		c.oneOf(key+"kind", r.Kind, Webhook, Slack, Alertmanager)
+		c.require(key+"url", (r.URL == "") != (r.URLFile == ""), "or urlFile is needed, but not both")
+		c.require(key+"url", r.URL == "" || isHTTPURL(r.URL), "is not a URL that begins with https:// or http://")
+		c.require(key+"urlFile", !strings.Contains(r.URLFile, "://"), "is a URL; save it in a file and name that, or use the key url")
+		c.require(key+"secretFile", r.SecretFile == "" || r.Kind == Webhook, "is for the kind webhook only")
+		c.require(key+"tls.key", (r.TLS.Key == "") == (r.TLS.Cert == ""), "goes together with tls.cert")
+		for _, events := range r.Events {
+			c.oneOf(key+"events", events, LeaderEvents, AlertEvents)
+		}
+		for _, pattern := range r.Groups {
+			c.require(key+"groups", pattern != "" && !strings.Contains(strings.TrimSuffix(pattern, "*"), "*"),
+				fmt.Sprintf("%q matches no group; a name may have a * at its end only", pattern))
+		}
+	}
+}
+
+func isHTTPURL(text string) bool {
+	u, err := url.Parse(text)
+	return err == nil && (u.Scheme == "https" || u.Scheme == "http") && u.Hostname() != ""
+}

@@ -1,0 +1,30 @@
+package api
+
+import "time"
+
+// Receiver tells whether a receiver gets its notifications.
+type Receiver struct {
+	Name  string `json:"name"`
+	Kind  string `json:"kind"`
+	State string `json:"state"`
+	// Since is the time of the first attempt that has failed, and Fault the
+	// failure of the last one.
+	Since time.Time `json:"since,omitzero"`
+	Fault string    `json:"fault,omitzero"`
+}
+
+// States of a receiver, beside Unknown.
+const (
+	Delivering = "ok"
+	Failing    = "failing"
+)
+
+// AlertSeverity returns Critical if a component has no leader, if clients can't
+// find it, or if an unhealthy leader can't be replaced. Other alerts are a Warning.
+func AlertSeverity(alert string) string {
+	switch alert {
+	case "NoLeader", "LeaderUnpublished", "YieldBlocked", "ObserversSilent", "TargetFailing", "SoleUnhealthy":
+		return Critical
+	}
+	return Warning
+}

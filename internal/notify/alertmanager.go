@@ -1,0 +1,60 @@
+package notify
+
+import (
+	"maps"
+	"strconv"
+	"time"
+)
+
+const (
+	alertsPath = "/api/v2/alerts"
+
+	// alertLifetime is the time after which an Alertmanager resolves an alert that
+	// is not repeated. It is long, so that journald's own downtime does not pass
+	// for the end of an outage.
+	alertLifetime = time.Hour
+	// newsLifetime is that of a change of leader, which nothing resolves.
+	newsLifetime = 5 * time.Minute
+)
+
+// postableAlert is an alert in version 2 of Alertmanager's API. Its labels identify it.
+type postableAlert struct {
+	Labels       map[string]string `json:"labels"`
+	Annotations  map[string]string `json:"annotations"`
+	StartsAt     time.Time         `json:"startsAt"`
+	EndsAt       time.Time         `json:"endsAt"`
+	GeneratorURL string            `json:"generatorURL"`
+}
+
+func alertmanagerAlerts(message []notification, now time.Time) []postableAlert {
+	alerts := make([]postableAlert, len(message))
+	for i := range message {
+		n, a := &message[i], &alerts[i]
+		*a = postableAlert{
+			Labels:       map[string]string{"alertname": n.Alert, "severity": n.Severity, "group": n.Group, "component": n.Component},
+			Annotations:  map[string]string{"summary": n.Reason, "description": n.why},
+			StartsAt:     n.Time,
+			GeneratorURL: n.Link,
+		}
+		// An end before the start is refused, and the journal's clock may be ahead.
+		from := n.Time.Add(max(now.Sub(n.Time), 0))
+		switch n.Kind {
+		case kindAlert:
+			a.EndsAt = from.Add(alertLifetime)
+		case kindResolved:
+			a.EndsAt = n.Time // Alertmanager keeps the earlier start that it has
+		case kindLeader:
+			a.Labels["leader"], a.Labels["epoch"] = n.Leader, strconv.FormatUint(n.Epoch, 10)
+			a.Labels["alertname"], a.Labels["severity"] = "LeaderChanged", "info"
+			a.Annotations, a.EndsAt = map[string]string{"summary": n.Text}, from.Add(newsLifetime)
+		case kindTest:
+			a.Labels["alertname"], a.Labels["severity"] = "NotificationTest", "info"
+			a.Annotations, a.EndsAt = map[string]string{"summary": n.Text}, from.Add(newsLifetime)
+		}
+		maps.DeleteFunc(a.Labels, isEmpty)
+		maps.DeleteFunc(a.Annotations, isEmpty)
+	}
+	return alerts
+}
+
+func isEmpty(_, value string) bool { return value == "" }

@@ -1,0 +1,181 @@
+package notify
+
+import (
+	"bytes"
+	"context"
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"net"
+	"net/http"
+	"net/url"
+	"os"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/go-json-experiment/json"
+	"github.com/go-json-experiment/json/jsontext"
+
+	"github.com/leadership-journal/journald/config"
+	"github.com/leadership-journal/journald/internal/lib/tlsfile"
+	"github.com/leadership-journal/journald/internal/lib/tokenfile"
+	"github.com/leadership-journal/journald/internal/lib/utf8text"
+)
+
+// endpoint posts messages to a receiver. It reads the receiver's files for each
+// attempt, so a replaced secret needs no restart.
+//
+// Any part of a URL may be a secret, and an answer may repeat it. So no error
+// has an address, or a text that the receiver has sent.
+type endpoint struct {
+	*config.Receiver
+	settings *config.Notifications
+}
+
+// Test posts one message that is marked as a test. settings must have a link.
+func Test(ctx context.Context, settings *config.Notifications, receiver *config.Receiver) error {
+	e := endpoint{receiver, settings}
+	text := "This is a test of the receiver " + receiver.Name + ", sent by journald notify test."
+	return e.post(ctx, []notification{{Kind: kindTest, Time: time.Now().UTC(), Text: text, Link: e.page()}})
+}
+
+// DefaultLink returns the URL of the page of a journald that listens on address.
+func DefaultLink(c *config.Config, address string) string {
+	host, port, _ := net.SplitHostPort(address) // the configuration was checked
+	if name, err := os.Hostname(); err == nil && (host == "" || net.ParseIP(host).IsUnspecified()) {
+		host = name
+	}
+	if c.TLS.Cert != "" {
+		return "https://" + net.JoinHostPort(host, port)
+	}
+	return "http://" + net.JoinHostPort(host, port)
+}
+
+func (e endpoint) page() string { return strings.TrimSuffix(e.settings.Link, "/") + "/" }
+
+// post makes one attempt to deliver a message.
+func (e endpoint) post(ctx context.Context, message []notification) error {
+	ctx, cancel := context.WithTimeout(ctx, time.Duration(e.settings.Timeout))
+	defer cancel()
+	request, err := e.newRequest(ctx, message)
+	if err != nil {
+		return err
+	}
+	tlsConfig, err := tlsfile.Files{CA: e.TLS.CA, Certificate: e.TLS.Cert, Key: e.TLS.Key}.Load()
+	if err != nil {
+		return fmt.Errorf("tls: %w", err)
+	}
+
+	// Unlike a client, a transport follows no redirect, which could turn the POST
+	// into a GET that succeeds without the message.
+	transport := &http.Transport{Proxy: http.ProxyFromEnvironment, TLSClientConfig: tlsConfig, DisableKeepAlives: true}
+	defer transport.CloseIdleConnections() // it also ends a dial that hangs
+	response, err := transport.RoundTrip(request)
+	if err != nil {
+		return e.withoutAddress(err)
+	}
+	_ = response.Body.Close() // nothing was read
+	if response.StatusCode/100 != 2 {
+		return &refusal{status: response.StatusCode, retryAfter: retryAfter(response.Header.Get("Retry-After"))}
+	}
+	return nil
+}
+
+func (e endpoint) newRequest(ctx context.Context, message []notification) (*http.Request, error) {
+	address, err := e.address()
+	if err != nil {
+		return nil, err
+	}
+
+	var body []byte
+	header := http.Header{"Content-Type": {"application/json"}, "User-Agent": {"journald"}}
+	switch e.Kind {
+	case config.Slack:
+		body, err = encode(slackMessage(message, e.page()))
+	case config.Alertmanager:
+		address.Path = strings.TrimSuffix(strings.TrimSuffix(address.Path, "/"), alertsPath) + alertsPath
+		body, err = encode(alertmanagerAlerts(message, time.Now()))
+	default:
+		body, err = e.webhookMessage(message, header)
+	}
+	if err != nil {
+		return nil, err
+	}
+
+	request, err := http.NewRequestWithContext(ctx, http.MethodPost, address.String(), bytes.NewReader(body))
+	if err != nil {
+		return nil, errNoURL
+	}
+	request.Header = header
+	if user := address.User; user != nil {
+		password, _ := user.Password()
+		request.SetBasicAuth(user.Username(), password)
+	}
+	return request, tokenfile.File(e.TokenFile).AddTo(request)
+}
+
+var errNoURL = errors.New("urlFile has no URL that begins with https:// or http://")
+
+func (e endpoint) address() (*url.URL, error) {
+	text := e.URL
+	if e.URLFile != "" {
+		content, err := utf8text.ReadSecret(e.URLFile)
+		if err != nil {
+			return nil, fmt.Errorf("read urlFile: %w", err)
+		}
+		text = strings.TrimSpace(string(content))
+	}
+	address, err := url.Parse(text)
+	if err != nil || (address.Scheme != "https" && address.Scheme != "http") {
+		return nil, errNoURL
+	}
+	return address, nil
+}
+
+// encode replaces invalid UTF-8, since a message that can't be encoded would
+// hold up all later ones.
+func encode(body any) ([]byte, error) {
+	return json.Marshal(body, jsontext.AllowInvalidUTF8(true), json.Deterministic(true))
+}
+
+// withoutAddress describes the failure of a request.
+func (e endpoint) withoutAddress(err error) error {
+	if errors.Is(err, context.DeadlineExceeded) {
+		return fmt.Errorf("no answer within %s", time.Duration(e.settings.Timeout))
+	}
+	if _, ok := errors.AsType[*net.DNSError](err); ok {
+		return errors.New("the host name of its URL was not found")
+	}
+	if _, ok := errors.AsType[*tls.CertificateVerificationError](err); ok {
+		return errors.New("its certificate has expired, is for another host, or is from an authority that tls.ca lacks")
+	}
+	if failed, ok := errors.AsType[*os.SyscallError](err); ok {
+		return failed // such as "connect: connection refused"
+	}
+	return errors.New("the connection ended without an answer in HTTP; check the URL's scheme and port, and tls")
+}
+
+// refusal is an answer with a status other than 2xx.
+type refusal struct {
+	status     int
+	retryAfter time.Duration
+}
+
+func (r *refusal) Error() string {
+	return strings.TrimSpace(fmt.Sprintf("it answered %d %s", r.status, http.StatusText(r.status)))
+}
+
+// maxRetryAfter limits the pause that a receiver can ask for.
+const maxRetryAfter = 10 * time.Minute
+
+// retryAfter parses the header Retry-After: seconds or a date (RFC 9110, 10.2.3).
+func retryAfter(header string) time.Duration {
+	if seconds, err := strconv.ParseUint(header, 10, 32); err == nil {
+		return min(time.Duration(seconds)*time.Second, maxRetryAfter)
+	}
+	if at, err := http.ParseTime(header); err == nil {
+		return min(max(time.Until(at), 0), maxRetryAfter)
+	}
+	return 0
+}

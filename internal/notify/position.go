@@ -1,0 +1,106 @@
+package notify
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"sync/atomic"
+	"time"
+
+	"github.com/go-json-experiment/json"
+	"github.com/nats-io/nats.go/jetstream"
+
+	"github.com/leadership-journal/journald/internal/nats/natsconn"
+	"github.com/leadership-journal/journald/internal/nats/natsnames"
+)
+
+// position tells how far a receiver has been notified.
+type position struct {
+	// Delivered is a record up to which the receiver has accepted everything.
+	Delivered uint64 `json:"delivered"`
+
+	// Sending is the last record of the message under way, if it is above Delivered.
+	// After a restart the same message is made again, so that a receiver can
+	// recognize it by its id.
+	Sending uint64 `json:"sending,omitzero"`
+
+	Fault        string    `json:"fault,omitzero"` // of the last attempt
+	FailingSince time.Time `json:"failingSince,omitzero"`
+	SavedAt      time.Time `json:"savedAt,omitzero"`
+}
+
+// positions stores a position for each receiver, in a bucket that is created on
+// first use. Writes need no fence: a deposed instance can only store an older
+// position, which repeats notifications and loses none.
+type positions struct {
+	js       jetstream.JetStream
+	replicas int
+	bucket   atomic.Pointer[jetstream.KeyValue]
+}
+
+const storeTimeout = 10 * time.Second
+
+func (p *positions) use(ctx context.Context, action string, do func(context.Context, jetstream.KeyValue) error) error {
+	ctx, cancel := context.WithTimeout(ctx, storeTimeout)
+	defer cancel()
+	bucket, err := p.open(ctx)
+	if err == nil {
+		err = do(ctx, bucket)
+	}
+	if err != nil {
+		p.bucket.Store(nil) // it may have been deleted
+		return fmt.Errorf("%s the position in the bucket %s: %w", action, natsnames.Notifications, err)
+	}
+	return nil
+}
+
+func (p *positions) open(ctx context.Context) (jetstream.KeyValue, error) {
+	if bucket := p.bucket.Load(); bucket != nil {
+		return *bucket, nil
+	}
+	config := natsconn.BucketConfig(natsnames.Notifications, "positions of the receivers of notifications", p.replicas)
+	if _, _, err := natsconn.OpenStream(ctx, p.js, config); err != nil {
+		return nil, err
+	}
+	bucket, err := p.js.KeyValue(ctx, natsnames.Notifications)
+	if err == nil {
+		p.bucket.Store(&bucket)
+	}
+	return bucket, err
+}
+
+// create stores a position unless the receiver has one.
+func (p *positions) create(ctx context.Context, receiver string, first position) error {
+	return p.use(ctx, "create", func(ctx context.Context, bucket jetstream.KeyValue) error {
+		text, err := json.Marshal(first)
+		if err != nil {
+			return err
+		}
+		if _, err := bucket.Create(ctx, receiver, text); !errors.Is(err, jetstream.ErrKeyExists) {
+			return err
+		}
+		return nil
+	})
+}
+
+func (p *positions) load(ctx context.Context, receiver string) (stored position, err error) {
+	err = p.use(ctx, "read", func(ctx context.Context, bucket jetstream.KeyValue) error {
+		entry, err := bucket.Get(ctx, receiver)
+		if err != nil {
+			return err
+		}
+		return json.Unmarshal(entry.Value(), &stored)
+	})
+	return stored, err
+}
+
+func (p *positions) save(ctx context.Context, receiver string, current position) error {
+	current.SavedAt = time.Now().UTC()
+	return p.use(ctx, "save", func(ctx context.Context, bucket jetstream.KeyValue) error {
+		text, err := json.Marshal(current)
+		if err == nil {
+			_, err = bucket.Put(ctx, receiver, text)
+		}
+		return err
+	})
+}

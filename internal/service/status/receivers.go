@@ -1,0 +1,45 @@
+package status
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/leadership-journal/journald/internal/api"
+)
+
+func (s *Sampler) sampleReceivers(ctx context.Context) {
+	receivers := s.opts.Receivers(ctx)
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.receivers = receivers
+	s.notifying.set(!slices.ContainsFunc(receivers, func(r api.Receiver) bool { return r.State == api.Unknown }))
+}
+
+// reportReceivers adds the receivers of notifications, and a check that only counts
+// them. Anybody may read a check, and a receiver's name may be that of a team.
+func (s *Sampler) reportReceivers(r *Report) {
+	if len(s.receivers) == 0 {
+		return
+	}
+	counts := map[string]int{}
+	for _, receiver := range s.receivers {
+		if r.Active != api.True { // only an active instance tries them
+			receiver = api.Receiver{Name: receiver.Name, Kind: receiver.Kind, State: api.Unknown}
+		}
+		counts[receiver.State]++
+		r.Receivers = append(r.Receivers, receiver)
+	}
+
+	c := api.Concern{Name: "notifications", Detail: fmt.Sprintf("%d of %d receivers known to work", counts[api.Delivering], len(r.Receivers))}
+	switch {
+	case counts[api.Failing] > 0:
+		c.Severity = api.Warning
+		c.Detail = fmt.Sprintf("%d of %d receivers failing; their notifications wait, and `journald status` has the cause",
+			counts[api.Failing], len(r.Receivers))
+	case s.notifying.hasFailedFor(s.opts.Grace):
+		c.Severity = api.Warning
+		c.Detail += "; see the log of the active instance, and whether its configuration has them all"
+	}
+	r.Checks = append(r.Checks, c)
+}

@@ -1,0 +1,78 @@
+package interop_test
+
+import (
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/go-json-experiment/json"
+	"github.com/stretchr/testify/require"
+
+	"github.com/leadership-journal/journald/internal/testenv"
+	"github.com/leadership-journal/journald/internal/testenv/wait"
+)
+
+func TestAlertmanager(t *testing.T) {
+	if os.Getenv("JOURNALD_INTEROP") == "" {
+		return // the tests of internal/notify check the same requests without it
+	}
+	var pages testenv.LogBuffer
+	pager := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+		var page struct {
+			Status string            `json:"status"`
+			Labels map[string]string `json:"commonLabels"`
+		}
+		err := json.UnmarshalRead(r.Body, &page)
+		fmt.Fprintln(&pages, page.Status, page.Labels, err)
+	}))
+	t.Cleanup(pager.Close)
+	awaitPage := func(text string) {
+		t.Helper()
+		wait.Until(t, "the pager has "+text, func() bool { return pages.Contains(text) }, &pages)
+	}
+	alertmanager := testenv.Alertmanager(t, fmt.Sprintf(`
+route: {receiver: pager, group_by: ["..."], group_wait: 1s, group_interval: 1s}
+receivers: [{name: pager, webhook_configs: [{url: %q}]}]`, pager.URL))
+
+	file := filepath.Join(t.TempDir(), "journald.yaml")
+	require.NoError(t, os.WriteFile(file, fmt.Appendf(nil, `
+defaults: {policy: {leaderlessAfter: 1s}}
+notifications: {receivers: [{name: pager, kind: alertmanager, url: %q, events: [leader, alert]}]}`, alertmanager.URL()), 0o600))
+	server := bin.Start(t, "--data", t.TempDir(), "--config", file)
+	run := func(args ...string) {
+		t.Helper()
+		out, err := bin.Command(t.Context(), args...).CombinedOutput()
+		require.NoError(t, err, string(out))
+	}
+	publish := func(line string) {
+		t.Helper()
+		run(append([]string{"publish", "--server", server.URL()}, strings.Fields(line)...)...)
+	}
+
+	run("notify", "test", "pager", "--config", file)
+	awaitPage("firing map[alertname:NotificationTest severity:info]")
+
+	const noLeader = "map[alertname:NoLeader component:web group:demo severity:critical]"
+	publish("grant demo/web candidate=web-1 session=S1")
+	publish("confirm demo/web candidate=web-1 session=S1 address=http://web-1")
+	publish("revoke demo/web candidate=web-1 session=S1 reason=lost")
+	awaitPage("firing " + noLeader)
+
+	// A restart makes it forget the alert, until journald repeats it.
+	alertmanager.Kill()
+	alertmanager.Start()
+	wait.For{AtMost: 3 * time.Minute, Every: time.Second}.Until(t, "the pager has the alert again", func() bool {
+		return strings.Count(pages.String(), "firing "+noLeader) > 1
+	}, &pages)
+
+	publish("grant demo/web candidate=web-2 session=S2")
+	publish("confirm demo/web candidate=web-2 session=S2 address=http://web-2")
+	awaitPage("resolved " + noLeader)
+	awaitPage("group:demo leader:web-2 severity:info]")
+	require.NotContains(t, string(alertmanager.Send(http.MethodGet, "/api/v2/alerts", "")), "NoLeader")
+}
