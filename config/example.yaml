@@ -123,12 +123,13 @@ nats:
 # Messages about each change of leader and each alert. `journald notify test NAME` tries a receiver.
 # notifications:
 #   link: ""                    # the web page as readers reach it, such as https://journald.example.com
-#   groupWait: 2s               # news that follow each other within this time make one message
+#   groupWait: 2s               # notifications that follow each other within this time make one message
 #   timeout: 15s                # for a receiver's answer
 #   receivers: []
 #   # - {name: ops, kind: slack, urlFile: /etc/leader-journald/slack.url, groups: ["flink-*"], events: [leader, alert]}
 #   # - {name: hook, kind: webhook, url: "https://example.com/hook", secretFile: /etc/leader-journald/hook.key}
 #   # - {name: pager, kind: alertmanager, url: "http://alertmanager:9093", tokenFile: "", tls: {ca: "", cert: "", key: ""}}
+#   # - {name: events, kind: kubernetes, namespace: kube-system, groups: [kube-system]}
 
 # Policy of groups that exist only in events, and defaults for the groups below.
 # defaults:

@@ -13,9 +13,10 @@ import (
 
 // Kinds of receivers.
 const (
-	Webhook      = "webhook"
-	Slack        = "slack"
-	Alertmanager = "alertmanager"
+	Webhook          = "webhook"
+	Slack            = "slack"
+	Alertmanager     = "alertmanager"
+	KubernetesEvents = "kubernetes"
 )
 
 // Events of which a receiver can be told.
@@ -41,7 +42,7 @@ type Notifications struct {
 type Receiver struct {
 	// Name identifies the receiver and its stored position.
 	Name string `json:"name"`
-	// Kind is one of `webhook`, `slack` and `alertmanager`.
+	// Kind is one of `webhook`, `slack`, `alertmanager` and `kubernetes`.
 	Kind string `json:"kind"`
 	// URL is the address to which messages are posted.
 	URL string `json:"url"`
@@ -53,6 +54,8 @@ type Receiver struct {
 	// TokenFile is the path of a file with a bearer token for the receiver.
 	TokenFile string `json:"tokenFile"`
 	TLS       TLS    `json:"tls"`
+	// Namespace is the one in which the kind `kubernetes` creates its Events.
+	Namespace string `json:"namespace"`
 	// Groups are the groups of which it is told. A name may end with `*`.
 	// Default: all.
 	Groups []string `json:"groups"`
@@ -73,7 +76,10 @@ func (r *Receiver) Wants(events string) bool {
 	return slices.Contains(r.Events, events)
 }
 
-var receiverName = regexp.MustCompile(`^[A-Za-z0-9_-]{1,63}$`)
+var (
+	receiverName  = regexp.MustCompile(`^[A-Za-z0-9_-]{1,63}$`)
+	namespaceName = regexp.MustCompile(`^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$`)
+)
 
 // notifications checks the receivers. No problem quotes a URL, which may be a secret.
 func (c *checker) notifications() {
@@ -88,8 +94,15 @@ func (c *checker) notifications() {
 		c.require(key+"name", receiverName.MatchString(r.Name), "is not 1 to 63 letters, digits, - and _")
 		c.require(key+"name", !slices.ContainsFunc(n.Receivers[:i], func(other Receiver) bool { return other.Name == r.Name }),
 			"is the name of another receiver too")
-		c.oneOf(key+"kind", r.Kind, Webhook, Slack, Alertmanager)
-		c.require(key+"url", (r.URL == "") != (r.URLFile == ""), "or urlFile is needed, but not both")
+		c.oneOf(key+"kind", r.Kind, Webhook, Slack, Alertmanager, KubernetesEvents)
+		if r.Kind == KubernetesEvents {
+			c.require(key+"namespace", namespaceName.MatchString(r.Namespace), "is not the name of a namespace")
+			c.require(key+"kind", r.URL+r.URLFile+r.TokenFile == "" && r.TLS == TLS{},
+				"takes its server and its credentials from the key kubernetes, and not from url, urlFile, tokenFile or tls")
+		} else {
+			c.require(key+"namespace", r.Namespace == "", "is for the kind kubernetes only")
+			c.require(key+"url", (r.URL == "") != (r.URLFile == ""), "or urlFile is needed, but not both")
+		}
 		c.require(key+"url", r.URL == "" || isHTTPURL(r.URL), "is not a URL that begins with https:// or http://")
 		c.require(key+"urlFile", !strings.Contains(r.URLFile, "://"), "is a URL; save it in a file and name that, or use the key url")
 		c.require(key+"secretFile", r.SecretFile == "" || r.Kind == Webhook, "is for the kind webhook only")

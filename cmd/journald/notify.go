@@ -43,8 +43,7 @@ func (p *process) newNotifyTest() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			settings := &effective.Notifications
-			settings.Link = cmp.Or(settings.Link, notify.DefaultLink(&effective.Config, effective.Listen))
+			settings := notify.NewSettings(&effective.Config, effective.Listen)
 
 			var names []string
 			for i := range settings.Receivers {

@@ -4,7 +4,7 @@
 //	HTTP API ---+--> service --> journal (NATS) --> projector --> targets
 //	gateway  ---+                   |
 //	                                +--> keeper --> snapshots, signed checkpoints
-//	                                +--> notifier --> webhooks, Slack, Alertmanager
+//	                                +--> notifier --> receivers of notifications
 //
 // The projector applies the journal's records to its in-memory state, decides
 // on leaders, and publishes them to the targets, such as ConfigMaps and znodes.

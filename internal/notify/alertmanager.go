@@ -45,10 +45,10 @@ func alertmanagerAlerts(message []notification, now time.Time) []postableAlert {
 			a.EndsAt = n.Time // Alertmanager keeps the earlier start that it has
 		case kindLeader:
 			a.Labels["leader"], a.Labels["epoch"] = n.Leader, strconv.FormatUint(n.Epoch, 10)
-			a.Labels["alertname"], a.Labels["severity"] = "LeaderChanged", "info"
+			a.Labels["alertname"], a.Labels["severity"] = leaderChanged, "info"
 			a.Annotations, a.EndsAt = map[string]string{"summary": n.Text}, from.Add(newsLifetime)
 		case kindTest:
-			a.Labels["alertname"], a.Labels["severity"] = "NotificationTest", "info"
+			a.Labels["alertname"], a.Labels["severity"] = testName, "info"
 			a.Annotations, a.EndsAt = map[string]string{"summary": n.Text}, from.Add(newsLifetime)
 		}
 		maps.DeleteFunc(a.Labels, isEmpty)

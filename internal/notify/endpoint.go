@@ -30,26 +30,14 @@ import (
 // has an address, or a text that the receiver has sent.
 type endpoint struct {
 	*config.Receiver
-	settings *config.Notifications
+	settings *Settings
 }
 
-// Test posts one message that is marked as a test. settings must have a link.
-func Test(ctx context.Context, settings *config.Notifications, receiver *config.Receiver) error {
+// Test posts one message that is marked as a test.
+func Test(ctx context.Context, settings *Settings, receiver *config.Receiver) error {
 	e := endpoint{receiver, settings}
 	text := "This is a test of the receiver " + receiver.Name + ", sent by journald notify test."
 	return e.post(ctx, []notification{{Kind: kindTest, Time: time.Now().UTC(), Text: text, Link: e.page()}})
-}
-
-// DefaultLink returns the URL of the page of a journald that listens on address.
-func DefaultLink(c *config.Config, address string) string {
-	host, port, _ := net.SplitHostPort(address) // the configuration was checked
-	if name, err := os.Hostname(); err == nil && (host == "" || net.ParseIP(host).IsUnspecified()) {
-		host = name
-	}
-	if c.TLS.Cert != "" {
-		return "https://" + net.JoinHostPort(host, port)
-	}
-	return "http://" + net.JoinHostPort(host, port)
 }
 
 func (e endpoint) page() string { return strings.TrimSuffix(e.settings.Link, "/") + "/" }
@@ -58,6 +46,10 @@ func (e endpoint) page() string { return strings.TrimSuffix(e.settings.Link, "/"
 func (e endpoint) post(ctx context.Context, message []notification) error {
 	ctx, cancel := context.WithTimeout(ctx, time.Duration(e.settings.Timeout))
 	defer cancel()
+	if e.Kind == config.KubernetesEvents {
+		return e.createEvents(ctx, message)
+	}
+
 	request, err := e.newRequest(ctx, message)
 	if err != nil {
 		return err
@@ -66,11 +58,14 @@ func (e endpoint) post(ctx context.Context, message []notification) error {
 	if err != nil {
 		return fmt.Errorf("tls: %w", err)
 	}
-
-	// Unlike a client, a transport follows no redirect, which could turn the POST
-	// into a GET that succeeds without the message.
 	transport := &http.Transport{Proxy: http.ProxyFromEnvironment, TLSClientConfig: tlsConfig, DisableKeepAlives: true}
 	defer transport.CloseIdleConnections() // it also ends a dial that hangs
+	return e.send(transport, request)
+}
+
+// send takes a transport, since a client follows redirects. That could turn the
+// POST into a GET that succeeds without the message.
+func (e endpoint) send(transport http.RoundTripper, request *http.Request) error {
 	response, err := transport.RoundTrip(request)
 	if err != nil {
 		return e.withoutAddress(err)
@@ -82,6 +77,10 @@ func (e endpoint) post(ctx context.Context, message []notification) error {
 	return nil
 }
 
+func newHeader() http.Header {
+	return http.Header{"Content-Type": {"application/json"}, "User-Agent": {"journald"}}
+}
+
 func (e endpoint) newRequest(ctx context.Context, message []notification) (*http.Request, error) {
 	address, err := e.address()
 	if err != nil {
@@ -89,7 +88,7 @@ func (e endpoint) newRequest(ctx context.Context, message []notification) (*http
 	}
 
 	var body []byte
-	header := http.Header{"Content-Type": {"application/json"}, "User-Agent": {"journald"}}
+	header := newHeader()
 	switch e.Kind {
 	case config.Slack:
 		body, err = encode(slackMessage(message, e.page()))
@@ -148,7 +147,7 @@ func (e endpoint) withoutAddress(err error) error {
 		return errors.New("the host name of its URL was not found")
 	}
 	if _, ok := errors.AsType[*tls.CertificateVerificationError](err); ok {
-		return errors.New("its certificate has expired, is for another host, or is from an authority that tls.ca lacks")
+		return errors.New("its certificate has expired, is for another host, or is from an authority that is not trusted")
 	}
 	if failed, ok := errors.AsType[*os.SyscallError](err); ok {
 		return failed // such as "connect: connection refused"

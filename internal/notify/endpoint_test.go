@@ -19,8 +19,7 @@ import (
 
 func TestFaultsHaveACauseAndNoSecret(t *testing.T) {
 	t.Parallel()
-	settings := config.Default().Notifications
-	settings.Link = "https://journald.invalid"
+	settings := notify.NewSettings(new(config.Default()), "127.0.0.1:0")
 	hook := newReceiver(t, "hook", config.Webhook)
 	secured := httptest.NewUnstartedServer(hook)
 	secured.Config.ErrorLog = slog.NewLogLogger(slog.DiscardHandler, slog.LevelError)
@@ -28,7 +27,7 @@ func TestFaultsHaveACauseAndNoSecret(t *testing.T) {
 	t.Cleanup(secured.Close)
 	fails := func(want string, r config.Receiver) {
 		t.Helper()
-		err := notify.Test(t.Context(), &settings, &r)
+		err := notify.Test(t.Context(), settings, &r)
 		require.ErrorContains(t, err, want)
 		require.NotRegexp(t, `SECRET|127\.0`, err.Error())
 	}
@@ -42,7 +41,7 @@ func TestFaultsHaveACauseAndNoSecret(t *testing.T) {
 
 	authority := writeFile(t, string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: secured.Certificate().Raw})))
 	withUser := strings.Replace(secured.URL, "//", "//a:b@", 1)
-	require.NoError(t, notify.Test(t.Context(), &settings, &config.Receiver{URL: withUser, TLS: config.TLS{CA: authority}}))
+	require.NoError(t, notify.Test(t.Context(), settings, &config.Receiver{URL: withUser, TLS: config.TLS{CA: authority}}))
 	require.Equal(t, "Basic YTpi", hook.await(1, http.StatusOK)[0].header.Get("Authorization"))
 
 	hook.answerWith(http.StatusFound)

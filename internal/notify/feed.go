@@ -29,6 +29,12 @@ const (
 	kindTest     = "test"
 )
 
+// Names of the notifications that are no alerts, for receivers that need a name.
+const (
+	leaderChanged = "LeaderChanged"
+	testName      = "NotificationTest"
+)
+
 // notification is one piece of news. Its JSON is part of a webhook's message.
 type notification struct {
 	Kind      string    `json:"kind"`
@@ -53,6 +59,12 @@ type notification struct {
 }
 
 func (n *notification) subject() string { return strings.Trim(n.Group+"/"+n.Component, "/") }
+
+// messageID identifies a message. The time tells those of different journals apart.
+func messageID(message []notification) string {
+	first, last := &message[0], &message[len(message)-1]
+	return fmt.Sprintf("%d-%d-%d", first.Sequence, last.Sequence, last.Time.UnixNano())
+}
 
 // The kinds of a timeline's entries from which notifications are made.
 const (

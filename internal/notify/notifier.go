@@ -14,8 +14,11 @@
 package notify
 
 import (
+	"cmp"
 	"context"
 	"log/slog"
+	"net"
+	"os"
 	"sync"
 	"time"
 
@@ -27,9 +30,31 @@ import (
 	"github.com/leadership-journal/journald/internal/lib/sleep"
 )
 
+// Settings are the parts of the configuration that concern notifications.
+type Settings struct {
+	config.Notifications
+	Kubernetes config.Kubernetes
+}
+
+// NewSettings returns the settings of a journald that listens on address, from
+// which the default link is made.
+func NewSettings(c *config.Config, address string) *Settings {
+	host, port, _ := net.SplitHostPort(address) // the configuration was checked
+	if name, err := os.Hostname(); err == nil && (host == "" || net.ParseIP(host).IsUnspecified()) {
+		host = name
+	}
+	scheme := "http://"
+	if c.TLS.Cert != "" {
+		scheme = "https://"
+	}
+	s := &Settings{c.Notifications, c.Kubernetes}
+	s.Link = cmp.Or(s.Link, scheme+net.JoinHostPort(host, port))
+	return s
+}
+
 // Options configure a [Notifier].
 type Options struct {
-	Settings config.Notifications // with a link
+	Settings *Settings
 	Log      history.Log
 	Archive  history.Archive
 	Active   func() bool // reports whether this instance is the active one
@@ -107,7 +132,7 @@ func (n *Notifier) sendWhileActive(ctx context.Context, receiver *config.Receive
 		}
 	})
 
-	s := &sender{Notifier: n, endpoint: endpoint{receiver, &n.opts.Settings}}
+	s := &sender{Notifier: n, endpoint: endpoint{receiver, n.opts.Settings}}
 	if err := s.run(ctx); ctx.Err() == nil {
 		return err
 	}

@@ -68,11 +68,15 @@ func countByKind(notifications []notification) string {
 // slackText makes a text one line that can't end a block of code, mention
 // anybody, or hide a link.
 func slackText(text string) string {
-	text = strings.Map(func(r rune) rune {
+	return strings.NewReplacer("&", "&amp;", "<", "&lt;", ">", "&gt;", "`", "'").Replace(oneLine(text))
+}
+
+// oneLine replaces line breaks and invisible characters.
+func oneLine(text string) string {
+	return strings.Map(func(r rune) rune {
 		if !unicode.IsGraphic(r) {
 			return ' '
 		}
 		return r
 	}, text)
-	return strings.NewReplacer("&", "&amp;", "<", "&lt;", ">", "&gt;", "`", "'").Replace(text)
 }

@@ -28,14 +28,12 @@ type cloudEvent struct {
 // webhookMessage returns the body of a message, and adds the headers of
 // Standard Webhooks. None of them has a user's text.
 func (e endpoint) webhookMessage(message []notification, header http.Header) ([]byte, error) {
-	first, last := &message[0], &message[len(message)-1]
 	event := cloudEvent{
 		SpecVersion: "1.0",
-		// The time tells the messages of different journals apart.
-		ID:     fmt.Sprintf("%d-%d-%d", first.Sequence, last.Sequence, last.Time.UnixNano()),
-		Source: "journald/" + e.Name,
-		Type:   "leadership.notifications.v1",
-		Time:   last.Time,
+		ID:          messageID(message),
+		Source:      "journald/" + e.Name,
+		Type:        "leadership.notifications.v1",
+		Time:        message[len(message)-1].Time,
 	}
 	event.Data.Notifications = message
 	body, err := encode(&event)

@@ -24,6 +24,7 @@ func Kubeconfig(tb testing.TB, config *rest.Config) string {
 		ClientCertificateData: config.CertData,
 		ClientKeyData:         config.KeyData,
 		Token:                 config.BearerToken,
+		Impersonate:           config.Impersonate.UserName,
 	}
 	out.Contexts[name] = &clientcmdapi.Context{Cluster: name, AuthInfo: name}
 	out.CurrentContext = name

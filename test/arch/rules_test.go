@@ -101,7 +101,7 @@ func wires(dir string) bool {
 // folders are the entries of internal from the bottom up. Each imports only those before it.
 func folders() []string {
 	return []string{
-		"lib", "wire", "api", "access", "nats", "observer", "sim", "history", "service", "metrics", "notify", "backends", "node", "testenv",
+		"lib", "wire", "api", "access", "nats", "observer", "sim", "history", "service", "metrics", "backends", "notify", "node", "testenv",
 	}
 }
 

@@ -185,6 +185,11 @@ func TestRulesFollowTheConfiguration(t *testing.T) {
 	s.Write("values.yaml", `config:
   observe: {sources: []}
   auth: {kubernetes: {audience: journald, verify: keys}}
+  notifications:
+    receivers:
+      - {name: chat, kind: slack, urlFile: url}
+      - {name: one, kind: kubernetes, namespace: e}
+      - {name: two, kind: kubernetes, namespace: e}
   defaults: {policy: {handover: lock}}
   groups:
     - name: My_Shop
@@ -201,6 +206,7 @@ func TestRulesFollowTheConfiguration(t *testing.T) {
         - {name: reelected, kind: k8s/configmap, namespace: d, object: flink, guarded: true}
 `)
 	require.Equal(t, []string{
+		"e[events] [] [create]",
 		"a[leases] [my-shop-job-1] [get list watch update]",
 		"a[leases] [] [create]",
 		"b[configmaps] [] [get list watch update]",

@@ -15,6 +15,17 @@
   {{- include "journald.role" (dict "root" $ "purpose" "tokens" "rules" $rules) }}
 {{- end }}
 
+{{- $eventNamespaces := list }}
+{{- range ($config.notifications).receivers }}
+  {{- if eq (toString .kind) "kubernetes" }}
+    {{- $eventNamespaces = append $eventNamespaces (required (printf "receiver %s needs a namespace" .name) .namespace) }}
+  {{- end }}
+{{- end }}
+{{- range uniq $eventNamespaces }}
+  {{- $rules := "- {apiGroups: [\"\"], resources: [events], verbs: [create]}" }}
+  {{- include "journald.role" (dict "root" $ "purpose" "events" "namespace" . "rules" $rules) }}
+{{- end }}
+
 {{- $byNamespace := dict }}
 {{- range $group := $config.groups }}
   {{- $policy := mergeOverwrite (($config.defaults).policy | default dict | deepCopy) (.policy | default dict) }}
