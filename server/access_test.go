@@ -284,13 +284,17 @@ func TestReadsStayInScope(t *testing.T) {
 		m.expect(201, "root", "POST /v1/events?wait=published&timeout=5m", fmt.Sprintf(term, names...))
 	}
 	const scope = "?group=shop&component=web"
-	for _, path := range []string{"/v1/events", "/v1/groups", "/v1/diff", "/v1/timeline", "/v1/watch"} {
+	for _, path := range []string{"/v1/events", "/v1/groups", "/v1/diff", "/v1/timeline", "/v1/report", "/v1/watch"} {
 		m.expect(403, "web", "GET "+path+"?group=hidden", "")
 		m.expect(403, "web", "GET "+path+"?group=shop&component=web-hidden", "")
 		m.expect(400, "web", "GET "+path+scope+"&group=hidden", "")
 		if path != "/v1/watch" {
 			body := m.expect(200, "web", "GET "+path+scope, "")
-			require.Contains(t, body, "visible", path)
+			want := "visible"
+			if path == "/v1/report" { // it names no candidates
+				want = `"component":"web"`
+			}
+			require.Contains(t, body, want, path)
 			require.NotContains(t, body, "hidden", path)
 		}
 	}

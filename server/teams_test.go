@@ -131,6 +131,7 @@ func TestReaderOfOneComponent(t *testing.T) {
 		"/v1/groups": "web-output", "/v1/groups?group=team-b": "web-address", "/v1/groups?at=seq:" + fmt.Sprint(last): "web-2",
 		"/v1/events": "web-exclusion", "/v1/events?group=team-b": "web-output", "/v1/events?kind=join": "web-2",
 		"/v1/timeline": "web-output", "/v1/timeline?group=team-b&component=web": "web-output", "/v1/diff": "web-address",
+		"/v1/report": `"component":"web"`, "/v1/report?format=csv": "team-b,web,", "/v1/report?group=team-b": `"component":"web"`,
 		"/v1/replay": "web-exclusion", "/v1/replay?group=team-b": "web-address", "/v1/groups/team-b": "web-2",
 		web: `"cm"`, web + "/why?candidate=web-2": "web-exclusion", web + "/history": "web-1", "/v1/status": `"targets":[]`,
 		web + "/why?candidate=web-hiden-2": "has no candidate", "/?group=team-b-hiden": "no record of a group",

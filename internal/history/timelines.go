@@ -29,7 +29,7 @@ const (
 )
 
 // Timelines manages the in-memory indexes of leadership history from
-// which /v1/timeline is answered.
+// which /v1/timeline and /v1/report are answered.
 //
 // The live index receives every new record. But an instance starts from a
 // snapshot, so at first that index lacks everything older. It is extended
@@ -90,11 +90,53 @@ func (t *Timelines) ForRange(
 	ctx context.Context, r timeline.Range, now time.Time,
 ) (*timeline.Index, error) {
 	index, err := t.indexContaining(ctx, r.To, now)
-	began := time.Now()
-	for err == nil && needsOlderRecords(index.Extent(), r.From) && time.Since(began) < indexingTime {
-		err = t.extendBackward(ctx, index, r.From)
+	if err != nil {
+		return nil, err
 	}
-	return index, err
+	return index, t.extendForAWhile(ctx, index, r.From)
+}
+
+func (t *Timelines) extendForAWhile(ctx context.Context, index *timeline.Index, from replay.Position) (err error) {
+	for began := time.Now(); err == nil && needsOlderRecords(index.Extent(), from) && time.Since(began) < indexingTime; {
+		err = t.extendBackward(ctx, index, from)
+	}
+	return err
+}
+
+// lateRecords is how long after the next record the journal may still tell of a
+// moment, such as that a leader had crashed or that journald was away.
+const lateRecords = time.Minute
+
+// ForReport is like [Timelines.ForRange], but the index also has the records
+// that follow a range in the past, since these may change its figures.
+func (t *Timelines) ForReport(ctx context.Context, from, to, now time.Time) (*timeline.Index, error) {
+	index, err := t.indexBeyond(ctx, replay.Position{Time: to}, now)
+	if err != nil {
+		return nil, err
+	}
+	return index, t.extendForAWhile(ctx, index, replay.Position{Time: from})
+}
+
+// indexBeyond returns an index that has the records shortly after a position, and
+// that covers the position or can grow to cover it.
+func (t *Timelines) indexBeyond(ctx context.Context, p replay.Position, now time.Time) (*timeline.Index, error) {
+	live := t.live.Extent()
+	if live.StartsBefore(p) || !p.Time.Before(now) {
+		return t.live, nil
+	}
+	hv, err := t.views.at(ctx, p, now)
+	if err != nil {
+		return nil, err
+	}
+
+	later := replay.Position{Time: hv.nextRecordTime.Add(lateRecords)}
+	if hv.nextRecordTime.IsZero() || later.Time.After(now) {
+		later.Time = now
+	}
+	if live.StartsBefore(later) && !live.IsFull {
+		return t.live, nil
+	}
+	return t.pastIndexAt(ctx, later, now)
 }
 
 // indexContaining returns an index that covers the position p, or a new past
@@ -105,7 +147,11 @@ func (t *Timelines) indexContaining(
 	if p == (replay.Position{}) || t.live.Extent().StartsBefore(p) {
 		return t.live, nil
 	}
+	return t.pastIndexAt(ctx, p, now)
+}
 
+// pastIndexAt returns the past index if it covers a position, or else a new one.
+func (t *Timelines) pastIndexAt(ctx context.Context, p replay.Position, now time.Time) (*timeline.Index, error) {
 	hv, err := t.views.at(ctx, p, now)
 	if err != nil {
 		return nil, err

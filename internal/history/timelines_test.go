@@ -103,3 +103,37 @@ func TestWarmUpWaitsForTheTakeover(t *testing.T) {
 		require.Zero(t, month.replays.Load())
 	})
 }
+
+// Last implements [Log].
+func (m *monthOfTerms) Last(context.Context) (uint64, error) { return uint64(len(m.records)), nil }
+
+// The record after a range may tell of it, as that of journald's own downtime does.
+func TestIndexForAReportGoesBeyondItsRange(t *testing.T) {
+	month := &monthOfTerms{}
+	indexes := month.restart(t)
+	last := month.records[300]
+	index, err := indexes.ForReport(t.Context(), month.records[290].Time, last.Time.Add(time.Second), time.Now())
+	require.NoError(t, err)
+	require.Equal(t, last.Sequence+1, index.Extent().End)
+}
+
+// A report that lacks its beginning advises to ask for the time before it.
+func TestReportUpToTheStartOfAFullIndex(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		month := &monthOfTerms{}
+		indexes, v := month.restart(t), view.New()
+		indexes.live = timeline.New(v, 100)
+		for i := range month.records {
+			indexes.live.Add(&month.records[i], v.Apply(&month.records[i]))
+		}
+		require.True(t, indexes.live.Extent().IsFull)
+
+		to := indexes.live.Extent().StartTime
+		from := to.AddDate(0, 0, -2)
+		index, err := indexes.ForReport(t.Context(), from, to, time.Now())
+		require.NoError(t, err)
+		report := index.Report([]api.ComponentReport{{Group: "shop", Component: "web"}}, from, to)
+		require.Zero(t, report.RequestedFrom)
+		require.Equal(t, 48, report.Components[0].Unclear)
+	})
+}

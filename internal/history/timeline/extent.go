@@ -1,8 +1,10 @@
 package timeline
 
 import (
+	"cmp"
 	"slices"
 	"time"
+	"unique"
 
 	"github.com/leadership-journal/journald/replay"
 )
@@ -19,6 +21,8 @@ type Extent struct {
 	StartTime time.Time
 	End       uint64
 	IsFull    bool // the index can't grow backward
+
+	JournalBegan time.Time // time of record 1, if the index has reached it
 }
 
 // Extent returns the part of the journal that the index covers now.
@@ -30,6 +34,8 @@ func (x *Index) Extent() Extent {
 		StartTime: x.start.time(),
 		End:       x.end.sequence,
 		IsFull:    x.isFull,
+
+		JournalBegan: x.journalBegan,
 	}
 }
 
@@ -52,7 +58,7 @@ func (x *Index) Prepend(older *Index) {
 	for k, l := range older.lanes {
 		x.lane(k.group, k.component).prepend(l, x.start.sequence)
 	}
-	x.start, x.isFull = older.start, older.isFull
+	x.start, x.isFull, x.journalBegan = older.start, older.isFull, older.journalBegan
 	x.entryCount += older.entryCount
 	x.trim()
 }
@@ -71,17 +77,30 @@ func (l *lane) prepend(older *lane, boundary uint64) {
 
 	// A term that was open where the two histories meet is in both. Keep the
 	// newer copy, which has the term's end. If the leader had already confirmed
-	// its address, only the older copy has the time of that.
+	// its address, only the older copy has the time of that. The same goes for
+	// the reason of a release.
 	if open := older.openTerm(); open != nil && len(l.terms) > 0 {
 		if open.confirmed.isSet() {
 			l.terms[0].confirmed = open.confirmed
 		}
+		e := l.terms[0].ending.Value()
+		e.release = cmp.Or(e.release, open.ending.Value().release)
+		l.terms[0].ending = unique.Make(e)
 		older.terms = older.terms[:len(older.terms)-1]
 	}
 	l.terms = concat(older.terms, l.terms)
 	l.marks = concat(older.marks, l.marks)
 	l.gaps = concat(older.gaps, l.gaps)
 	l.vacancies = concat(older.vacancies, l.vacancies)
+	l.earlierGaps = concat(older.earlierGaps, slices.DeleteFunc(l.earlierGaps, l.shortenTerm))
+
+	// Work that went on at the boundary may have begun with an earlier term.
+	if older.ledSince.isSet() && len(l.work) > 0 {
+		l.work[0].since = older.ledSince
+	} else if older.ledSince.isSet() && l.ledSince.isSet() {
+		l.ledSince = older.ledSince
+	}
+	l.work = concat(older.work, l.work)
 
 	// The state of a target where the two histories meet is in both. Keep the
 	// older copy, which has the time at which that state began.
@@ -127,6 +146,7 @@ func (x *Index) trimLane(l *lane) {
 	l.marks = dropEndedEntries(x, l.marks, func(i int) journalPoint { return l.marks[i].at })
 	l.gaps = dropEndedEntries(x, l.gaps, func(i int) journalPoint { return l.gaps[i].until })
 	l.vacancies = dropEndedEntries(x, l.vacancies, func(i int) journalPoint { return l.vacancies[i].until })
+	l.work = dropEndedEntries(x, l.work, func(i int) journalPoint { return l.work[i].until })
 	for _, t := range l.targets {
 		t.spans = dropEndedEntries(x, t.spans, t.spanEnd)
 	}

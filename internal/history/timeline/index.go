@@ -7,7 +7,6 @@
 package timeline
 
 import (
-	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -44,6 +43,9 @@ type Index struct {
 	entryCount int
 	maxEntries int
 	isFull     bool // old entries were dropped, so Prepend has no effect
+
+	journalBegan time.Time // time of record 1, if the index has had it
+	rules        int       // version of the rules at end
 }
 
 // componentKey names a component, or a group if component is empty.
@@ -59,8 +61,12 @@ type lane struct {
 	marks      []eventMark
 	gaps       []observationGap
 
-	vacancies       []observationGap // times without a leader that have ended
-	leaderlessSince time.Time
+	// The times with and without a leader that have ended.
+	work, vacancies []period
+	present
+
+	// earlierGaps were found late, and shorten terms from before the index.
+	earlierGaps []*view.LateGap
 }
 
 // journalPoint is the sequence and the time of a record. The time is kept as
@@ -94,18 +100,19 @@ type internedString = unique.Handle[string]
 // event. The journal has the full text.
 const maxReasonBytes = 256
 
-func internReason(s string) internedString {
+func shortReason(s string) string {
 	if len(s) > maxReasonBytes {
-		s = strings.ToValidUTF8(s[:maxReasonBytes], "") + "…"
+		return strings.ToValidUTF8(s[:maxReasonBytes], "") + "…"
 	}
-	return unique.Make(s)
+	return s
 }
 
 // term is one period of leadership. The sequence of granted is its epoch. While
-// the term is open, ended and reason are unset.
+// the term is open, ended is unset.
 type term struct {
 	granted, confirmed, ended journalPoint
-	candidate, reason         internedString
+	candidate                 internedString
+	ending                    unique.Handle[ending]
 }
 
 // targetHistory is the history of one component's entry in one target.
@@ -141,11 +148,12 @@ const stateRemoved = "removed"
 // limit entries it drops the oldest ones.
 func New(v *view.View, limit int) *Index {
 	at := pointAt(v.Sequence(), v.Time())
-	x := &Index{start: at, end: at, lanes: map[componentKey]*lane{}, maxEntries: limit}
+	x := &Index{start: at, end: at, lanes: map[componentKey]*lane{}, maxEntries: limit, rules: v.Rules()}
 	for _, g := range v.Groups() {
+		x.updateObservers(g)
 		for _, c := range g.Components {
 			l := x.lane(g.Name, c.Name)
-			l.leaderlessSince = c.LeaderlessSince
+			x.beginPeriods(l, g, c)
 			if c.Epoch != 0 {
 				l.firstGrant = at
 			}
@@ -160,7 +168,7 @@ func New(v *view.View, limit int) *Index {
 }
 
 func newTerm(t *view.Term) term {
-	return term{granted: pointAt(t.Epoch, t.Since), candidate: unique.Make(t.Candidate)}
+	return term{granted: pointAt(t.Epoch, t.Since), candidate: unique.Make(t.Candidate), ending: unique.Make(ending{}.whileOpen(t, nil))}
 }
 
 // lane returns the indexed history of a component, creating it if necessary.
@@ -180,6 +188,12 @@ func (x *Index) Add(r *journal.Record, result view.Result) {
 	defer x.mu.Unlock()
 
 	x.end = journalPoint{sequence: r.Sequence, unixNanos: max(x.end.unixNanos, r.Time.UnixNano())}
+	if r.Sequence == 1 {
+		x.journalBegan = x.end.time()
+	}
+	if d, ok := r.Event.Data.(*journal.Takeover); ok && result.Verdict == view.Applied {
+		x.rules = d.Rules
+	}
 	g := result.Group
 	if g == nil {
 		return
@@ -188,7 +202,7 @@ func (x *Index) Add(r *journal.Record, result view.Result) {
 	for _, c := range result.Concerned {
 		l := x.lane(g.Name, c.Name)
 		x.updateTerms(l, c, r)
-		x.updateVacancies(l, c)
+		x.updatePeriods(l, g, c, r.Event.Data, x.occurredAt(r, result, c))
 		x.updateTargets(l, g, c)
 	}
 	if result.LateGap != nil {
@@ -225,7 +239,7 @@ func (x *Index) updateTerms(l *lane, c *view.Component, r *journal.Record) {
 		if n := len(c.Sessions); n > 0 && c.Sessions[n-1].Until != 0 {
 			t.ended = pointAt(r.Sequence, c.Sessions[n-1].Period().Until)
 		}
-		t.reason = internReason(EndReason(r.Event.Data))
+		t.ending = unique.Make(t.ending.Value().atEnd(t.candidate.Value(), c, r.Event.Data))
 		x.entryCount++
 	}
 	if c.Term == nil {
@@ -236,6 +250,9 @@ func (x *Index) updateTerms(l *lane, c *view.Component, r *journal.Record) {
 		l.terms = append(l.terms, newTerm(c.Term))
 	}
 	t := l.openTerm()
+	if e := t.ending.Value().whileOpen(c.Term, r.Event.Data); e != t.ending.Value() {
+		t.ending = unique.Make(e)
+	}
 	if !l.firstGrant.isSet() {
 		l.firstGrant = t.granted
 	}
@@ -247,41 +264,12 @@ func (x *Index) updateTerms(l *lane, c *view.Component, r *journal.Record) {
 	}
 }
 
-// updateVacancies adds a time without a leader that has just ended.
-func (x *Index) updateVacancies(l *lane, c *view.Component) {
-	if since := l.leaderlessSince; !since.IsZero() && c.LeaderlessSince.IsZero() {
-		until := c.LeaderlessUntil(x.end.time())
-		if isFirstLeader := len(l.terms) == 1 && l.firstGrant == l.terms[0].granted && since.Before(l.firstGrant.time()); until.After(since) &&
-			(c.FromObserver() || (l.firstGrant.isSet() && !isFirstLeader)) {
-			l.vacancies = append(l.vacancies, observationGap{pointAt(x.end.sequence, since), pointAt(x.end.sequence, until)})
-			x.entryCount++
-		}
-	}
-	l.leaderlessSince = c.LeaderlessSince
-}
-
-// insertVacancy adds a time without a leader that was found late.
-func (x *Index) insertVacancy(l *lane, gap *view.LateGap) {
-	i := slices.IndexFunc(l.terms, func(t term) bool { return t.granted.sequence == gap.Epoch })
-	if i < 0 {
-		return
-	}
-	t := &l.terms[i]
-	t.ended = pointAt(t.ended.sequence, gap.Since)
-	at := len(l.vacancies)
-	for at > 0 && l.vacancies[at-1].since.unixNanos > t.ended.unixNanos {
-		at--
-	}
-	l.vacancies = slices.Insert(l.vacancies, at, observationGap{t.ended, pointAt(t.ended.sequence, gap.Until)})
-	x.entryCount++
-}
-
 // EndReason returns the reason for which an event has ended a term.
 func EndReason(data journal.Data) string {
 	if d := journal.RevokeOf(data); d != nil {
 		return d.Reason
 	}
-	return "superseded"
+	return reasonSuperseded
 }
 
 // updateTargets starts a new span for each target of c that has changed, and
@@ -372,20 +360,17 @@ func (x *Index) addEvent(g *view.Group, e *journal.Event) {
 			}, d.Reason)
 		}
 	case *journal.Watch:
-		if !d.Until.IsZero() && d.Vacant == "" {
-			l := x.lane(g.Name, "")
-			if d.Reason != "" {
-				l = x.lane(g.Name, e.Component)
+		if !d.Since.IsZero() && d.Vacant == "" && d.Reason == "" {
+			x.updateObservers(g)
+			if !d.Until.IsZero() {
+				x.addUnobserved(x.lane(g.Name, ""), d.Since, d.Until)
 			}
-			l.gaps = append(l.gaps, observationGap{
-				since: pointAt(x.end.sequence, d.Since),
-				until: pointAt(x.end.sequence, d.Until),
-			})
-			x.entryCount++
 		}
 	case *journal.Policy: // may change the targets of all components
 		for _, c := range g.Components {
-			x.updateTargets(x.lane(g.Name, c.Name), g, c)
+			l := x.lane(g.Name, c.Name)
+			l.isOnlyObserved = g.IsOnlyObserved(c)
+			x.updateTargets(l, g, c)
 		}
 	}
 }
@@ -394,7 +379,7 @@ func (x *Index) addMark(l *lane, markLabel markIdentity, reason string) {
 	l.marks = append(l.marks, eventMark{
 		at:       x.end,
 		identity: unique.Make(markLabel),
-		reason:   internReason(reason),
+		reason:   unique.Make(shortReason(reason)),
 	})
 	x.entryCount++
 }

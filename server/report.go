@@ -1,0 +1,123 @@
+package server
+
+import (
+	"cmp"
+	"context"
+	"math"
+	"net/http"
+	"net/url"
+	"time"
+
+	"github.com/leadership-journal/journald/internal/api"
+	"github.com/leadership-journal/journald/internal/service"
+	"github.com/leadership-journal/journald/replay"
+	"github.com/leadership-journal/journald/view"
+)
+
+// defaultReportRange is the length of a report without from.
+const defaultReportRange = 7 * 24 * time.Hour
+
+// getReport serves GET /v1/report: the availability of the sender's components
+// in a range of time. The figures come from the index of the timeline.
+func (s *Server) getReport(w http.ResponseWriter, r *http.Request) error {
+	query, err := parseQuery(r.URL.RawQuery, "group", "component", "from", "to", "format")
+	if err != nil {
+		return err
+	}
+	format := cmp.Or(query.Get("format"), "json")
+	if format != "json" && format != "csv" {
+		return api.BadQuery("format", "is neither json nor csv")
+	}
+	report, err := s.report(r.Context(), query)
+	if err != nil {
+		return err
+	}
+
+	if format == "json" {
+		streamJSON(w, report)
+		return nil
+	}
+	// CSV has no place for the remark that a part is missing.
+	if !report.RequestedFrom.IsZero() {
+		return incompleteReportError(report)
+	}
+	w.Header().Set("Content-Type", "text/csv; charset=utf-8")
+	w.Header().Set("Content-Disposition", `attachment; filename="journald-report.csv"`)
+	w.Header().Set("Cache-Control", "no-store")
+	if report.WriteCSV(w, true) != nil {
+		panic(http.ErrAbortHandler) // the status is sent, so close the connection
+	}
+	return nil
+}
+
+func incompleteReportError(r *api.Report) error {
+	if !r.IsStillIndexing {
+		return api.BadQuery("from", "is too early for one report; the index has room for the time since "+r.From.Format(time.RFC3339Nano))
+	}
+	problem := api.NewError(http.StatusServiceUnavailable, "unavailable", "the beginning of the range is still being read; try again")
+	problem.RetryAfter = time.Second
+	return problem
+}
+
+func (s *Server) report(ctx context.Context, query url.Values) (*api.Report, error) {
+	q, err := s.parseTimelineQuery(query)
+	if err != nil {
+		return nil, err
+	}
+	q.part, q.limit = service.PartOf(ctx), math.MaxInt
+
+	// What is open counts up to now, so the view must have all records up to now.
+	now := time.Now().UTC()
+	if err := s.service.AwaitJournalEnd(ctx); err != nil {
+		return nil, err
+	}
+	var lanes []api.ComponentTimeline
+	s.opts.Projector.Read(func(v *view.View) {
+		if lanes, err = s.emptyTimelineRows(v, q); v.Time().After(now) {
+			now = v.Time()
+		}
+	})
+	if err != nil {
+		return nil, err
+	}
+	from, to, err := s.reportRange(ctx, q, now)
+	if err != nil {
+		return nil, err
+	}
+
+	index, err := s.service.Timelines().ForReport(ctx, from, to, now)
+	if err != nil {
+		return nil, err
+	}
+	components := make([]api.ComponentReport, len(lanes))
+	for i := range lanes {
+		components[i].Group, components[i].Component = lanes[i].Group, lanes[i].Component
+	}
+	return index.Report(components, from, to), nil
+}
+
+// reportRange returns the times of a query. The range ends now at the latest.
+func (s *Server) reportRange(ctx context.Context, q *timelineQuery, now time.Time) (from, to time.Time, err error) {
+	if to, err = s.timeOf(ctx, "to", q.To); to.IsZero() || to.After(now) {
+		to = now
+	}
+	if err == nil {
+		from, err = s.timeOf(ctx, "from", q.From)
+	}
+	if from = cmp.Or(from, to.Add(-defaultReportRange)); err == nil && from.After(to) {
+		err = api.BadQuery("from", "is after the end of the range, "+to.Format(time.RFC3339))
+	}
+	return from, to, err
+}
+
+// timeOf returns the time of the position in a parameter, or zero without one.
+func (s *Server) timeOf(ctx context.Context, parameter string, p replay.Position) (time.Time, error) {
+	if p.Sequence == 0 {
+		return p.Time, nil
+	}
+	if p.Sequence > s.opts.Projector.Status().Applied {
+		return time.Time{}, api.BadQuery(parameter, "is after the newest record")
+	}
+	found, err := s.service.ReadRecordsBySequence(ctx, []uint64{p.Sequence})
+	return found[p.Sequence].Time.UTC(), err
+}
