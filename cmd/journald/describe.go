@@ -28,23 +28,25 @@ func newDescribe(r *remote) *cobra.Command {
 		Args:              cobra.ExactArgs(1),
 		ValidArgsFunction: completeComponent(r),
 		RunE: func(c *cobra.Command, args []string) error {
-			group, component, err := parseComponent(args[0])
-			if err != nil {
-				return err
-			}
-
 			out, err := newPrinter(r.out, format)
 			if err != nil {
 				return err
 			}
 
 			var state api.Component
-			if err := r.get(c.Context(), at.addTo(componentPath(group, component)), &state); err != nil {
+			err = r.withShortName(c.Context(), args[0], func(name string) error {
+				group, component, err := parseComponent(name)
+				if err != nil {
+					return err
+				}
+				return r.get(c.Context(), at.addTo(componentPath(group, component)), &state)
+			})
+			if err != nil {
 				return err
 			}
 
 			at.pinTime(state.AsOf)
-			switch format {
+			switch out.format {
 			case "jsonl":
 				return writeJSON(r.out, newComponentDetails(&state), "\n")
 			case "json":
@@ -52,7 +54,7 @@ func newDescribe(r *remote) *cobra.Command {
 			case "yaml":
 				return out.yaml(newComponentDetails(&state))
 			case "name":
-				_, err := fmt.Fprintln(r.out, args[0])
+				_, err := fmt.Fprintln(r.out, newComponentDetails(&state).About)
 				return err
 			}
 			return describe(r.out, &state, at.now())

@@ -20,8 +20,9 @@ import (
 // journal. This command prints the results and turns them into an exit code.
 type diffCommand struct {
 	*remote
-	format string
-	all    bool // also list the targets that match
+	noHeaders bool
+	format    string
+	all       bool // also list the targets that match
 }
 
 func newDiff(r *remote) *cobra.Command {
@@ -36,11 +37,12 @@ func newDiff(r *remote) *cobra.Command {
 		Args:              cobra.MaximumNArgs(1),
 		ValidArgsFunction: completeGroupOrComponent(r),
 		RunE: func(c *cobra.Command, args []string) error {
-			return d.run(c.Context(), strings.Join(args, ""))
+			return r.withShortName(c.Context(), strings.Join(args, ""), func(name string) error { return d.run(c.Context(), name) })
 		},
 	}
 
 	addOutputFlag(c, &d.format)
+	addNoHeadersFlag(c, &d.noHeaders)
 	c.Flags().BoolVarP(&d.all, "all", "a", false, "also list targets without a difference")
 	return c
 }
@@ -50,6 +52,7 @@ func (d *diffCommand) run(ctx context.Context, name string) error {
 	if err != nil {
 		return err
 	}
+	out.noHeaders = d.noHeaders
 
 	rows, err := d.rows(ctx, name)
 	if err != nil {

@@ -21,14 +21,16 @@ func newForget(r *remote) *cobra.Command {
 		Args:              cobra.ExactArgs(1),
 		ValidArgsFunction: completeComponent(r),
 		RunE: func(c *cobra.Command, args []string) error {
-			if err := checkFormat(p.format, formats()...); err != nil {
+			if _, err := newPrinter(p.out, p.format); err != nil {
 				return err
 			}
-			if err := p.checkForgettable(c.Context(), args[0]); err != nil {
-				return err
-			}
-			return p.publishOne(c.Context(), []string{
-				"withdraw", args[0], "ends=true", "actor=" + cmp.Or(actor, r.currentUser()), "reason=" + reason,
+			return r.orderWithShortName(c.Context(), args[0], func(name string) error {
+				if err := p.checkForgettable(c.Context(), name); err != nil {
+					return err
+				}
+				return p.publishOne(c.Context(), []string{
+					"withdraw", name, "ends=true", "actor=" + cmp.Or(actor, r.currentUser()), "reason=" + reason,
+				})
 			})
 		},
 	}

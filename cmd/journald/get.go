@@ -24,14 +24,15 @@ import (
 // streamed instead; see [getCommand.printEvents].
 type getCommand struct {
 	*remote
-	format string
-	follow bool // --watch
-	ended  bool // also list the elections that have ended
-	at     asOfFlag
-	from   whenFlag // events only
-	to     whenFlag // events only
-	kind   string   // events only
-	limit  int      // maximum number of events or terms; 0 means no limit
+	format    string
+	noHeaders bool
+	follow    bool // --watch
+	ended     bool // also list the elections that have ended
+	at        asOfFlag
+	from      whenFlag // events only
+	to        whenFlag // events only
+	kind      string   // events only
+	limit     int      // maximum number of events or terms; 0 means no limit
 }
 
 func resourceNames() []string { return []string{"leaders", "groups", "candidates", "terms", "events"} }
@@ -53,11 +54,16 @@ func newGet(r *remote) *cobra.Command {
 			if len(args) == 2 {
 				name = args[1]
 			}
-			return g.run(c.Context(), args[0], name)
+			run := func(name string) error { return g.run(c.Context(), args[0], name) }
+			if args[0] == "groups" || args[0] == "events" {
+				return run(name)
+			}
+			return r.withShortName(c.Context(), name, run)
 		},
 	}
 
 	addOutputFlag(c, &g.format)
+	addNoHeadersFlag(c, &g.noHeaders)
 	c.Flags().BoolVarP(&g.follow, "watch", "w", false,
 		"continue with changes until interrupted; events end at --to or --limit")
 	addAtFlag(c, &g.at)
@@ -75,6 +81,7 @@ func (g *getCommand) run(ctx context.Context, resource, name string) error {
 	if err != nil {
 		return err
 	}
+	out.noHeaders, g.mayChangeServer = g.noHeaders, g.follow
 
 	group, component, _ := strings.Cut(name, "/")
 	if err := g.checkFlags(resource, group, component); err != nil {
@@ -85,6 +92,10 @@ func (g *getCommand) run(ctx context.Context, resource, name string) error {
 			// For events, --at is another way to write --to.
 			g.to = g.at.whenFlag
 		}
+		if name, err = g.resolveName(ctx, name); err != nil {
+			return err
+		}
+		group, component, _ = strings.Cut(name, "/")
 		return g.printEvents(ctx, out, group, component)
 	}
 
@@ -234,6 +245,10 @@ func (g *getCommand) listLeaders(ctx context.Context, group, component string) (
 		leaders[i] = leaderRow{About: r.Group + "/" + r.Component, State: r.DisplayState(), ComponentRow: r}
 	}
 	l := newListing(leaders, g.leaderColumns(g.at.now()), func(r *leaderRow) string { return r.About })
+	// Scripts and watches need columns that don't depend on the rows.
+	if g.format == "table" && !g.noHeaders && !g.follow && slices.ContainsFunc(leaders, isLock) {
+		narrowLeaders(l)
+	}
 	l.emptyText = "There is no component yet. " +
 		"`journald publish grant GROUP/COMPONENT candidate=... session=...` creates one."
 	return l, nil

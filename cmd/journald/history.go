@@ -28,14 +28,17 @@ func newHistory(r *remote) *cobra.Command {
 		Args:              cobra.ExactArgs(1),
 		ValidArgsFunction: completeComponent(r),
 		RunE: func(c *cobra.Command, args []string) error {
-			if _, _, err := parseComponent(args[0]); err != nil {
-				return err
-			}
-			return g.run(c.Context(), "terms", args[0])
+			return r.withShortName(c.Context(), args[0], func(name string) error {
+				if _, _, err := parseComponent(name); err != nil {
+					return err
+				}
+				return g.run(c.Context(), "terms", name)
+			})
 		},
 	}
 
 	addOutputFlag(c, &g.format)
+	addNoHeadersFlag(c, &g.noHeaders)
 	addAtFlag(c, &g.at)
 	c.Flags().IntVar(&g.limit, "limit", 0, "maximum number of terms (default all)")
 	return c

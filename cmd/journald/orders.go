@@ -124,7 +124,10 @@ func (o *operatorCommand) newCommand(n int, use, short, long, example string) *c
 		ValidArgsFunction: completeOrder(o.remote, o.kind),
 		Args:              cobra.ExactArgs(n),
 		RunE: func(c *cobra.Command, args []string) error {
-			return o.run(c.Context(), args)
+			if o.kind != "transfer" {
+				return o.run(c.Context(), args)
+			}
+			return o.orderWithShortName(c.Context(), args[0], func(name string) error { return o.run(c.Context(), []string{name}) })
 		},
 	}
 

@@ -90,9 +90,11 @@ func (l *listing) addTime(at time.Time) {
 type printer struct {
 	out        io.Writer
 	format     string
-	omitHeader bool  // no column headers, because they were printed before
-	streaming  bool  // more listings will follow
-	widths     []int // column widths so far; they only grow
+	template   string // for the format json: print only what this JSONPath selects
+	noHeaders  bool   // no column headers at all
+	omitHeader bool   // no column headers, because they were printed before
+	streaming  bool   // more listings will follow
+	widths     []int  // column widths so far; they only grow
 }
 
 func formats() []string { return []string{"table", "wide", "json", "jsonl", "yaml", "name"} }
@@ -101,10 +103,15 @@ func formats() []string { return []string{"table", "wide", "json", "jsonl", "yam
 // are still reading the journal.
 func streamFormats() []string { return []string{"table", "json", "jsonl"} }
 
-// addOutputFlag adds the flag -o.
-func addOutputFlag(c *cobra.Command, format *string) {
-	c.Flags().StringVarP(format, "output", "o", "table", strings.Join(formats(), ", "))
-	completeFlag(c, "output", cobra.FixedCompletions(formats(), noFileCompletion))
+// addOutputFlag adds the flag -o. own has formats that the command prints itself.
+func addOutputFlag(c *cobra.Command, format *string, own ...string) {
+	known := append(formats(), own...)
+	c.Flags().StringVarP(format, "output", "o", "table", strings.Join(known, ", ")+", "+jsonPathFormat)
+	completeFlag(c, "output", cobra.FixedCompletions(known, noFileCompletion))
+}
+
+func addNoHeadersFlag(c *cobra.Command, noHeaders *bool) {
+	c.Flags().BoolVar(noHeaders, "no-headers", false, "leave out the headers of the table")
 }
 
 // checkFormat returns an error if a command does not support a value of -o.
@@ -115,8 +122,17 @@ func checkFormat(format string, known ...string) error {
 	return nil
 }
 
-func newPrinter(out io.Writer, format string) (*printer, error) {
-	if err := checkFormat(format, formats()...); err != nil {
+func newPrinter(out io.Writer, format string, own ...string) (*printer, error) {
+	return newPrinterOf(out, format, append(formats(), own...))
+}
+
+// newPrinterOf returns a printer for one of the known formats, or for a JSONPath.
+func newPrinterOf(out io.Writer, format string, known []string) (*printer, error) {
+	if template, ok := strings.CutPrefix(format, "jsonpath="); ok {
+		_, err := parseJSONPath(template)
+		return &printer{out: out, format: "json", template: template}, err
+	}
+	if err := checkFormat(format, append(known, jsonPathFormat)...); err != nil {
 		return nil, err
 	}
 	return &printer{out: out, format: format}, nil
@@ -169,6 +185,9 @@ func (p *printer) json(value any) error {
 	if err != nil {
 		return fmt.Errorf("write JSON: %w", err)
 	}
+	if p.template != "" {
+		return writeJSONPath(p.out, p.template, text)
+	}
 	_, err = fmt.Fprintf(p.out, "%s\n", escapeJSON(text))
 	return err
 }
@@ -209,6 +228,9 @@ func (p *printer) yaml(value any) error {
 	return err
 }
 
+// columnGap is the number of spaces between two columns.
+const columnGap = 2
+
 // table prints the columns of the format. They are at least as wide as in the
 // earlier listings of the printer, so that rows that follow stay below their
 // headers.
@@ -218,7 +240,7 @@ func (p *printer) table(l *listing) error {
 	}
 
 	var lines [][]string
-	if !p.omitHeader {
+	if !p.omitHeader && !p.noHeaders {
 		var headers []string
 		for _, c := range l.columns {
 			headers = append(headers, c.header)
@@ -241,7 +263,7 @@ func (p *printer) table(l *listing) error {
 			text.WriteString(padding)
 			cell = printable(cell)
 			text.WriteString(cell)
-			padding = strings.Repeat(" ", p.widths[i]-utf8.RuneCountInString(cell)+2)
+			padding = strings.Repeat(" ", p.widths[i]-utf8.RuneCountInString(cell)+columnGap)
 		}
 		text.WriteByte('\n')
 	}

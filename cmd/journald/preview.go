@@ -43,7 +43,7 @@ func (o *operatorCommand) printPreview(r *api.DryRun) error {
 		return err
 	}
 
-	switch o.format {
+	switch out.format {
 	case "json", "jsonl", "yaml", "name":
 		return out.print(&listing{rows: []row{{name: scope, value: r}}})
 	}

@@ -172,8 +172,8 @@ func (p *process) addSubcommands(root *cobra.Command, remote *remote) {
 
 	addCommands("run", p.newServe(), newAgent(remote), p.newDemo(), p.newTest())
 	addCommands("query", newPublish(remote), newGet(remote), newDescribe(remote),
-		newHistory(remote), newWhy(remote), newDiff(remote), newCheck(remote), newStatus(remote))
-	addCommands("audit", newReplay(remote), newVerify(remote), newWhatif(remote),
+		newHistory(remote), newWhy(remote), newDiff(remote), newCheck(remote), newStatus(remote), newWait(remote))
+	addCommands("audit", newReport(remote), newReplay(remote), newVerify(remote), newWhatif(remote),
 		newCheckpoint(remote), newProof(remote), newExport(remote), p.newImport())
 	addCommands("operate", newTransfer(remote), newExclude(remote), newInclude(remote),
 		newPause(remote), newResume(remote), newForget(remote), newApprove(remote), newReject(remote), newMember(remote))

@@ -79,7 +79,7 @@ func newPublish(r *remote) *cobra.Command {
 		ValidArgsFunction: completePublish(r),
 		RunE: func(c *cobra.Command, args []string) error {
 			// Reject an invalid -o before anything is stored.
-			if err := checkFormat(p.format, formats()...); err != nil {
+			if _, err := newPrinter(p.out, p.format); err != nil {
 				return err
 			}
 			if p.file != "" {

@@ -55,6 +55,11 @@ type remote struct {
 	// These are set by the first request, which reduces server to one URL.
 	serverOnce sync.Once
 	serverErr  error
+	servers    string // server as it was before
+
+	// mayChangeServer lets a watch go on with another server of the list. It is
+	// for commands that only read, on one goroutine.
+	mayChangeServer bool
 }
 
 // httpClient returns the client for all requests.
@@ -241,8 +246,7 @@ func (r *remote) decode(response *http.Response, into any) error {
 func parseComponent(name string) (group, component string, err error) {
 	group, component, ok := strings.Cut(name, "/")
 	if !ok || group == "" || component == "" {
-		return "", "", usageError(fmt.Errorf(
-			"%q is not GROUP/COMPONENT, such as flink-prod/restserver", name))
+		return "", "", usageError(fmt.Errorf("%q %w, such as flink-prod/restserver", name, errNotAComponent))
 	}
 	return group, component, nil
 }

@@ -99,6 +99,9 @@ func (p *replayCommand) run(ctx context.Context, args []string) error {
 	}
 
 	o, err := p.options(args)
+	if err == nil && len(args) == 1 && p.file == "" {
+		err = p.resolveScope(ctx, &o)
+	}
 	if err != nil {
 		return err
 	}
@@ -144,6 +147,14 @@ func (p *replayCommand) run(ctx context.Context, args []string) error {
 		return err
 	}
 	return p.checkPresent(ctx)
+}
+
+// resolveScope replaces a short name by that of its component.
+func (p *replayCommand) resolveScope(ctx context.Context, o *replay.Options) error {
+	name, err := p.resolveName(ctx, strings.TrimSuffix(p.group+"/"+p.component, "/"))
+	p.group, p.component, _ = strings.Cut(name, "/")
+	o.Group, o.Component = p.group, p.component
+	return err
 }
 
 // checkPresent fails if the server knows of a problem that the journal can't show yet:

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/go-json-experiment/json"
+	"github.com/go-json-experiment/json/jsontext"
 	"github.com/stretchr/testify/require"
 
 	"github.com/leadership-journal/journald/internal/testenv/wait"
@@ -166,7 +167,32 @@ func TestShortNames(t *testing.T) {
 	}
 	require.Contains(t, s.run("why", "op").err, `fits 2 components, such as "a/leases/op" and "b/leases/op"`)
 	require.Equal(t, exitUsage, s.run("why", "scheduler").code)
-	require.Contains(t, s.run("history", "kube-system/kube-scheduler").err, `did you mean "leases/kube-scheduler"?`)
+
+	for _, args := range [][]string{
+		{"get", "leaders"}, {"get", "terms"}, {"get", "events"}, {"history"}, {"describe"}, {"replay"}, {"report"}, {"diff", "--all"},
+	} {
+		for _, name := range []string{"kube-scheduler", "kube-system/kube-scheduler"} {
+			r := s.run(append(args, name, "-o", "json")...)
+			require.Zero(t, r.code, "%s %s: %s", args, name, r.err)
+			require.True(t, jsontext.Value(r.out).IsValid(), "%s %s: %s", args, name, r.out)
+			require.Contains(t, r.err, name+" is kube-system/leases/kube-scheduler.", args)
+			require.NotContains(t, r.out, "leases/op", args)
+		}
+		r := s.run(append(args, "op")...)
+		require.Equal(t, result{exitUsage, "", r.err}, r, args)
+		require.Contains(t, r.err, "fits 2 components", args)
+	}
+
+	s.must("publish", "grant", "c/a", "candidate=vm-1", "session=S1")
+	require.Equal(t, "a/leases/op\n", s.must("get", "leaders", "a", "-o", "name"), "a group comes first")
+	require.Equal(t, "c/a\n", s.must("describe", "a", "-o", "name"))
+
+	s.must("publish", "join", "c", "candidate=vm-2", "incarnation=1", "components=a")
+	require.Contains(t, s.must("transfer", "a", "--reason", "x"), "applied")
+	s.must("publish", "revoke", "a/leases/op", "session=S1", "reason=lost")
+	s.must("forget", "a/op")
+	require.Equal(t, "b/leases/op\n", s.must("describe", "op", "-o", "name"), "the other election has ended")
+	require.Contains(t, s.must("history", "a/op"), "lost")
 }
 
 func TestReplayFormats(t *testing.T) {

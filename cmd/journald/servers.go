@@ -1,11 +1,13 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"net/http"
 	"net/url"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/leadership-journal/journald/internal/lib/redact"
@@ -18,7 +20,8 @@ const probeTimeout = 2 * time.Second
 // ready, or else the first that answers. All requests of a command go to that
 // one, so its answers fit together, and no order is sent twice.
 func (r *remote) chooseServer(ctx context.Context) error {
-	servers := strings.Split(r.server, ",")
+	r.servers = cmp.Or(r.servers, r.server)
+	servers := strings.Split(r.servers, ",")
 	for i := range servers {
 		servers[i] = strings.TrimSpace(servers[i])
 		if err := checkServer(servers[i]); err != nil {
@@ -47,6 +50,10 @@ func (r *remote) chooseServer(ctx context.Context) error {
 	}
 	return nil
 }
+
+// chooseServerAgain makes the next request choose from the list again. No request
+// may be under way.
+func (r *remote) chooseServerAgain() { r.serverOnce = sync.Once{} }
 
 // readiness returns the status code of a server's /readyz, or 0 without an
 // answer.

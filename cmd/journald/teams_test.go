@@ -43,7 +43,7 @@ func TestCommandsOfATeam(t *testing.T) {
 	policy := n.write(t, "policy.yaml", "confirmWithin: 1h\n")
 	for _, args := range [][]string{
 		{"get", "leaders"}, {"get", "groups"}, {"get", "events"}, {"check"}, {"status"}, {"diff"}, {"history", "shop/web"},
-		{"replay"}, {"replay", "--summary"}, {"replay", "--as-scenario", "shop"}, {"whatif", "--policy", policy},
+		{"report"}, {"replay"}, {"replay", "--summary"}, {"replay", "--as-scenario", "shop"}, {"whatif", "--policy", policy},
 	} {
 		r := n.as("observer", args...)
 		require.Zero(t, r.code, "%v: %s%s", args, r.out, r.err)
@@ -57,6 +57,7 @@ func TestCommandsOfATeam(t *testing.T) {
 	for _, args := range [][]string{
 		{"get", "leaders"}, {"get", "candidates", "shop"}, {"get", "terms", "shop"}, {"get", "events", "shop"}, {"check", "shop"},
 		{"diff", "shop"}, {"describe", "shop/web"}, {"why", "shop/web"}, {"history", "shop/web"}, {"replay"}, {"replay", "shop", "-o", "json"},
+		{"report"}, {"report", "shop", "-o", "csv"}, {"report", "web"}, {"history", "web"}, {"replay", "web"}, {"wait", "web"},
 	} {
 		r := n.as("roleless", args...)
 		require.Zero(t, r.code, "%v: %s%s", args, r.out, r.err)

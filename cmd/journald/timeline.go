@@ -3,7 +3,6 @@ package main
 import (
 	"fmt"
 	"io"
-	"math"
 	"slices"
 	"strconv"
 	"strings"
@@ -13,6 +12,7 @@ import (
 	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
 
+	"github.com/leadership-journal/journald/internal/api"
 	"github.com/leadership-journal/journald/policy"
 	"github.com/leadership-journal/journald/replay"
 )
@@ -228,12 +228,7 @@ func (t *timelinePrinter) printTotals(s *replay.Summary) error {
 
 // availability returns the share of the known time in which somebody led.
 func availability(c *replay.Totals) string {
-	if c.Led+c.Leaderless == 0 {
-		return "-"
-	}
-	const thousandthsOfPercent = 100_000
-	share := math.Floor(thousandthsOfPercent * float64(c.Led) / float64(c.Led+c.Leaderless))
-	return fmt.Sprintf("%.3f%%", share/1000)
+	return formatPercent(api.Availability(time.Duration(c.Led), time.Duration(c.Leaderless)))
 }
 
 func totalsName(c *replay.Totals) string { return strings.Trim(c.Group+"/"+c.Component, "/") }

@@ -51,7 +51,7 @@ func (p *process) newVersion() *cobra.Command {
 
 			version, revision := versions()
 			value := map[string]string{"version": version, "revision": revision}
-			switch format {
+			switch out.format {
 			case "jsonl":
 				return writeJSON(p.out, value, "\n")
 			case "json":

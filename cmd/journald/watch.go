@@ -47,12 +47,18 @@ func (r *remote) watchRecords(
 	onRecord func(*api.Record) error,
 ) error {
 	everConnected := false
+	connected := func() error {
+		everConnected = true
+		if onConnect == nil {
+			return nil
+		}
+		return onConnect()
+	}
 	for {
-		err := r.watchOnce(ctx, query, &last, onConnect, onRecord)
+		err := r.watchOnce(ctx, query, &last, connected, onRecord)
 		// A server that is unreachable from the start is an error. One that
 		// goes away later may just be restarting, so keep trying.
-		everConnected = everConnected || errors.Is(err, errStreamBroken)
-		if everConnected && (isUnreachable(err) || isUnavailable(err)) {
+		if everConnected && exitCode(ctx, err) == exitUnreachable && !errors.Is(err, errStreamEnded) {
 			err = errStreamBroken
 		}
 		if ctx.Err() != nil {
@@ -63,6 +69,9 @@ func (r *remote) watchRecords(
 		}
 
 		fmt.Fprintln(r.err, "Connection lost, reconnecting.")
+		if r.mayChangeServer {
+			r.chooseServerAgain()
+		}
 		select {
 		case <-time.After(reconnectDelay):
 		case <-ctx.Done():
@@ -75,6 +84,9 @@ const reconnectDelay = time.Second
 
 // errStreamBroken means that an open stream has ended and should be reopened.
 var errStreamBroken = errors.New("the stream was interrupted")
+
+// errStreamEnded means that the server has given a reason not to reopen a stream.
+var errStreamEnded = errors.New("the server ended the stream")
 
 // watchOnce reads server-sent events from one connection, and advances *last
 // with each record. It always returns an error.
@@ -95,10 +107,8 @@ func (r *remote) watchOnce(
 	}
 	defer response.Body.Close()
 
-	if onConnect != nil {
-		if err := onConnect(); err != nil {
-			return err
-		}
+	if err := onConnect(); err != nil {
+		return err
 	}
 
 	events := sse.NewReader(response.Body, func() {})
@@ -116,7 +126,7 @@ func (r *remote) watchOnce(
 
 		var record api.Record
 		if err := json.Unmarshal([]byte(event.Data), &record); err != nil || record.Sequence == 0 {
-			return unreachableError(fmt.Errorf("the server ended the stream: %s", event.Data))
+			return unreachableError(fmt.Errorf("%w: %s", errStreamEnded, event.Data))
 		}
 
 		*last = record.Sequence

@@ -48,27 +48,31 @@ func newWhy(r *remote) *cobra.Command {
 	w.source = addSource(c, r)
 	c.Flags().StringVar(&w.candidate, "candidate", "", "explain why this candidate does not lead")
 	c.Flags().Var(&w.at, "at", "state at `WHEN`: "+whenForms+" (default now)")
-	c.Flags().StringVarP(&w.format, "output", "o", "table", "table, json, yaml")
+	c.Flags().StringVarP(&w.format, "output", "o", "table", "table, json, yaml, "+jsonPathFormat)
 	return c
 }
 
 func (w *whyCommand) run(ctx context.Context, name string) error {
-	if err := checkFormat(w.format, "table", "json", "yaml"); err != nil {
+	out, err := newPrinterOf(w.out, w.format, []string{"table", "json", "yaml"})
+	if err != nil {
 		return err
 	}
 
-	answer, err := w.explain(ctx, name)
-	if err != nil && w.file == "" {
-		if name, err = w.fullName(ctx, name, err); err == nil {
-			answer, err = w.explain(ctx, name)
-		}
+	var answer *why.Answer
+	explain := func(name string) (err error) {
+		answer, err = w.explain(ctx, name)
+		return err
+	}
+	if w.file != "" {
+		err = explain(name)
+	} else {
+		err = w.withShortName(ctx, name, explain)
 	}
 	if err != nil {
 		return err
 	}
 
-	out := &printer{out: w.out, format: w.format}
-	switch w.format {
+	switch out.format {
 	case "json":
 		return out.json(answer)
 	case "yaml":
@@ -86,35 +90,6 @@ func (w *whyCommand) explain(ctx context.Context, name string) (*why.Answer, err
 		return w.fromFile(ctx, group, component)
 	}
 	return w.fromServer(ctx, group, component)
-}
-
-// fullName returns the only component that a short name can stand for: the end
-// of its name, with or without the group. Without any, it returns the error that
-// the short name has caused.
-func (w *whyCommand) fullName(ctx context.Context, short string, cause error) (string, error) {
-	group, end, hasGroup := strings.Cut(short, "/")
-	if p, ok := errors.AsType[*problem](cause); hasGroup && (!ok || p.UnknownName == nil) {
-		return "", cause
-	}
-
-	groups, _ := (&getCommand{remote: w.remote}).groups(ctx, "") // the cause is the better error
-	var names []string
-	for _, g := range groups {
-		for _, c := range g.Components {
-			name := g.Name + "/" + c.Component
-			if strings.HasSuffix(name, "/"+short) || g.Name == group && strings.HasSuffix(c.Component, "/"+end) {
-				names = append(names, name)
-			}
-		}
-	}
-	switch len(names) {
-	case 0:
-		return "", cause
-	case 1:
-		fmt.Fprintf(w.err, "%s is %s.\n", short, printable(names[0]))
-		return names[0], nil
-	}
-	return "", fmt.Errorf("%q fits %d components, such as %q and %q: %w", short, len(names), names[0], names[1], cause)
 }
 
 // fromServer gets the answer from the server.

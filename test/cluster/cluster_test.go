@@ -77,7 +77,7 @@ func testReadme(t *testing.T) {
 	first := holder(s)
 	s.Run("kill -KILL $(cat /run/cluster/scheduler.pid)")
 	s.Await("journald history "+scheduler, "… "+first+" … expired…")
-	s.Await("journald get leaders | grep -v "+first, scheduler+" confirmed …")
+	s.Await("journald get leaders -o wide | grep -v "+first, scheduler+" confirmed …")
 	s.Await("journald why "+scheduler, holder(s)+" leads …")
 	s.Await("journald replay --gaps || test $? = 1", scheduler+": no leader for … in 1 gap.")
 }

@@ -48,6 +48,7 @@ getting-started.md:
 history.md:
   History: [test/docs.TestHistory]
   What happened: [test/docs.TestHistory]
+  Availability: [test/docs.TestHistory]
   Records: [test/docs.TestHistory]
   Why: [test/docs.TestHistory]
   Another policy: [test/docs.TestHistory]
@@ -73,6 +74,7 @@ observe.md:
   Kubernetes: [test/deploy.TestObserveGuide]
 operations.md:
   Move leadership: [test/docs.TestOperations]
+  Scripts: [test/docs.TestOperations]
   Monitoring: [test/docs.TestOperations]
 page.md:
   Figures: [test/browser.BenchmarkPage, server.BenchmarkTimelineOfADay]

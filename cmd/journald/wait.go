@@ -1,0 +1,125 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/leadership-journal/journald/internal/api"
+	"github.com/leadership-journal/journald/internal/lib/sleep"
+)
+
+// `journald wait` asks again and again. A watch of the journal would not do,
+// because a leader becomes known without a record when it renews its lease.
+const (
+	waitPause      = 200 * time.Millisecond
+	waitErrorPause = time.Second      // a short name that is unknown costs a list of all components
+	waitAttempt    = 10 * time.Second // then another server of the list gets its turn
+)
+
+// waitCommand implements `journald wait`.
+type waitCommand struct {
+	*remote
+	name      string // as typed, and in full once the component is found
+	candidate string // if empty, any leader will do
+}
+
+func newWait(r *remote) *cobra.Command {
+	w := &waitCommand{remote: r}
+	var condition string
+	c := &cobra.Command{
+		Use:   "wait GROUP/COMPONENT",
+		Short: "Wait until a component has a leader, and print its name",
+		Long: "Wait until a component has a confirmed leader, and print its name. The command also waits\n" +
+			"for a component that does not exist yet, and for a server that is away.\n\n" +
+			"After --timeout the exit code is 4, and the message says what was missing.",
+		Example: "  journald wait demo/web --for leader\n" +
+			"  journald wait demo/web --for leader=web-2 --timeout 5m",
+		Args:              cobra.ExactArgs(1),
+		ValidArgsFunction: completeComponent(r),
+		RunE: func(c *cobra.Command, args []string) error {
+			kind, candidate, hasCandidate := strings.Cut(condition, "=")
+			if kind != "leader" || hasCandidate && candidate == "" {
+				return usageError(fmt.Errorf("--for %s is neither leader nor leader=CANDIDATE", condition))
+			}
+			if args[0] == "" {
+				return usageError(errors.New("the name of the component is empty"))
+			}
+			w.name, w.candidate = args[0], candidate
+			return w.run(c.Context())
+		},
+	}
+	c.Flags().StringVar(&condition, "for", "leader", "`CONDITION`: leader, or leader=CANDIDATE")
+	completeFlag(c, "for", cobra.FixedCompletions([]string{"leader"}, noFileCompletion))
+	return c
+}
+
+func (w *waitCommand) run(ctx context.Context) error {
+	limited, cancel := context.WithTimeout(ctx, w.timeout)
+	defer cancel()
+	missing := "the server has not answered"
+	for {
+		row, err := w.read(limited)
+		pause := waitErrorPause
+		switch code := exitCode(ctx, err); {
+		case err == nil && w.isLed(row):
+			_, err := fmt.Fprintln(w.out, printable(holderText(row)))
+			return err
+		case err == nil:
+			missing, pause = fmt.Sprintf("its state is %s, and its holder %s", row.DisplayState(), orNone(holderText(row))), waitPause
+		case limited.Err() != nil:
+		case errors.Is(err, errNotAComponent):
+			missing = "no component has this name"
+		case isUnknownName(err):
+			missing = err.Error()
+		case code == exitUnreachable, code == exitTimeout:
+			missing = err.Error()
+			w.chooseServerAgain()
+		default:
+			return err
+		}
+
+		if sleep.For(limited, pause) {
+			continue
+		}
+		if ctx.Err() != nil {
+			return context.Cause(ctx)
+		}
+		return &exitError{code: exitTimeout, err: fmt.Errorf("waited %s in vain for %s to lead %s: %s",
+			w.timeout, firstNonEmpty(w.candidate, "somebody"), w.name, missing)}
+	}
+}
+
+func orNone(name string) string { return firstNonEmpty(name, "none") }
+
+func (w *waitCommand) read(ctx context.Context) (row *api.ComponentRow, err error) {
+	ctx, cancel := context.WithTimeout(ctx, waitAttempt)
+	defer cancel()
+	err = w.withShortName(ctx, w.name, func(name string) error {
+		group, component, err := parseComponent(name)
+		if err != nil {
+			return err
+		}
+		rows, err := (&getCommand{remote: w.remote}).componentRows(ctx, group, component)
+		if err != nil {
+			return err
+		}
+		if len(rows) == 0 {
+			return unknownName("no-component", &api.UnknownName{Group: group, Component: component})
+		}
+		w.name, row = name, &rows[0]
+		return nil
+	})
+	return row, err
+}
+
+// isLed reports whether the wanted leader is known to work.
+func (w *waitCommand) isLed(r *api.ComponentRow) bool {
+	works := r.State() == "confirmed" && r.LeaderlessSince.IsZero() || r.ObservedTarget() != nil && r.UnobservedSince.IsZero()
+	holder := holderText(r)
+	return works && (w.candidate == "" || w.candidate == holder || w.candidate == shortHolder(holder))
+}
