@@ -11,6 +11,7 @@ import { follow, outageOf, probe, sleep } from "./live.js";
 import { openOrder } from "./order-dialog.js";
 import { Overview } from "./overview.js";
 import { RecordView } from "./record.js";
+import { ReportView } from "./report.js";
 import { StatusView } from "./status.js";
 import { formatTime, parseMoment, parseTime, renewAges } from "./time.js";
 import { TimelineView } from "./timeline.js";
@@ -58,7 +59,8 @@ class Visit {
     this.view = record ? new RecordView(host, record)
       : group && component ? new ComponentView(host, group, component)
         : view === "timeline" ? new TimelineView(host)
-          : view === "status" ? new StatusView(host) : new Overview(host);
+          : view === "report" ? new ReportView(host)
+            : view === "status" ? new StatusView(host) : new Overview(host);
     document.title = this.view.title + " · journald";
   }
 
@@ -161,9 +163,9 @@ function show() {
 function showControls() {
   const here = place();
   const isList = Boolean(visit.view.filter);
-  filter.hidden = !isList || here.view === "timeline";
+  filter.hidden = !isList || here.view === "timeline" || here.view === "report";
   filter.value = here.state ?? "";
-  for (const [id, view] of /** @type {const} */ ([["overview-link", undefined], ["timeline-link", "timeline"]])) {
+  for (const [id, view] of /** @type {const} */ ([["overview-link", undefined], ["timeline-link", "timeline"], ["report-link", "report"]])) {
     byId(id).setAttribute("href", link({ view, at: here.at, q: here.q, group: isList ? here.group : undefined, from: here.from, to: here.to }));
     byId(id).ariaCurrent = isList && here.view === view ? "page" : null;
   }

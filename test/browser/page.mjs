@@ -307,6 +307,31 @@ await step(page, "the status shows journald itself", async () => {
   await has("1 of 2 reachable", region("Needs a look"));
 });
 
+await step(page, "the report has the worst first, and leads to the outage", async () => {
+  await link("Report").click();
+  await has("The journal begins at");
+  await open("/?view=report&to=" + hour(20));
+  await has("--to " + hour(20).replace(".000", ""));
+  const [worst] = (await read("/v1/report?to=" + hour(20))).components;
+  const first = region("Components").locator("tbody tr").first();
+  await has(`${worst.group}/${worst.component}`, first);
+  await check(page, "report");
+  assert.match(await runCommands(), new RegExp(`CAUSES\\n${worst.group}/${worst.component} `));
+  assert.match(await (await fetch(server + (await link("Download as CSV").getAttribute("href")).slice(1))).text(), /^group,component,/);
+
+  await button("Last 30 days").click();
+  await page.getByRole("button", { name: "Last 30 days", pressed: true }).waitFor();
+  await page.route("**/v1/report?*", async (route) => route.fulfill({ json: { ...await read("/v1/report"), requestedFrom: hour(-99) } }));
+  await button("Last day").click();
+  await has("The figures lack the time before");
+  assert.equal(await link("Download as CSV").count(), 0);
+
+  await page.fill("#q", "unhealthy sched");
+  await has("scheduler", first);
+  await first.locator('[data-label="Longest outage"] a').click();
+  await has("This is the past");
+});
+
 const plain = await newPage({ javaScriptEnabled: false });
 await step(plain, "tables without JavaScript", async () => {
   const shows = async (text) => assert.ok((await plain.locator("main").innerText()).includes(text), text);

@@ -1,0 +1,121 @@
+// @ts-check
+// The report: availability, failovers and their causes, the worst first.
+import { go, link, place } from "./address.js";
+import { get } from "./api.js";
+import { command } from "./command.js";
+import { card, h, name, plural, table, update } from "./dom.js";
+import { matcher } from "./search.js";
+import { duration, exact, formatTime, parseTime } from "./time.js";
+
+/**
+ * @typedef {object} Figures
+ * @property {string} group
+ * @property {string} component
+ * @property {number} [availability]
+ * @property {number} downtimeSeconds
+ * @property {number} longestOutageSeconds
+ * @property {string} [longestOutageSince]
+ * @property {number} unobservedSeconds
+ * @property {number} unmeasured
+ * @property {number} failovers
+ * @property {number} handovers
+ * @property {number} unclear
+ * @property {{cause: string, count: number}[]} causes
+ */
+/** @typedef {{from: string, to: string, requestedFrom?: string, indexing?: boolean, journalBegan?: string, components: Figures[]}} Report */
+
+const presets = [["-1d", "Last day"], ["-1w", "Last week"], ["-30d", "Last 30 days"]];
+const columns = ["Component", "Availability", "Downtime", "Longest outage", "Unobserved", "Failovers", "Handovers", "Unclear", "Causes"];
+const shownRows = 200;
+
+export class ReportView {
+  title = "Report";
+  /** @type {Report | undefined} */
+  report;
+  /** @type {Record<string, string | undefined>} the query of the report */
+  query = {};
+
+  /** @param {import("./page.js").Host} host */
+  constructor(host) {
+    this.host = host;
+    host.root.addEventListener("click", ({ target }) => {
+      const from = target instanceof HTMLElement && target.dataset.from;
+      if (from) go(link({ ...place(), from, to: undefined, at: undefined }));
+    }, { signal: host.signal });
+  }
+
+  note() {
+    return false; // the page reads all again twice a minute, which is enough for totals
+  }
+
+  async read() {
+    const { group, from, to, at } = place();
+    const query = { group, from: position(from), to: position(to ?? at) };
+    /** @type {Report} */
+    const report = await get("/v1/report", query, this.host.signal);
+    Object.assign(this, { report, query });
+    this.filter();
+    if (report.indexing) this.host.refresh();
+    return undefined;
+  }
+
+  filter() {
+    const { report, query } = this;
+    if (!report) return;
+    const { group, q, from, to, at } = place();
+    const matches = matcher(q ?? "");
+    const rows = report.components.filter((c) => matches(`${c.group}/${c.component}`, causesText(c)));
+    const csv = new URLSearchParams({ format: "csv", from: report.from, to: report.to, ...(group && { group }) });
+    update(this.host.root,
+      group && h("p", { class: "crumbs" }, h("a", { href: link({ ...place(), group: undefined }) }, "All groups"), " › ", name(group)),
+      h("div", { class: "title" }, h("h1", {}, "Report"),
+        !report.requestedFrom && h("a", { href: "./v1/report?" + csv, download: true }, "Download as CSV")),
+      card("Components",
+        h("div", { class: "tools" },
+          h("div", { role: "group", "aria-label": "Range" }, presets.map(([value, text]) =>
+            h("button", { type: "button", "data-from": value, "aria-pressed": String(!to && !at && value === (from ?? "-1w")) }, text))),
+          h("p", { class: "range" }, `${timeText(report.from)} to ${timeText(report.to)}`)),
+        h("p", { class: "note" }, remark(report)),
+        rows.length ? table(columns, rows.slice(0, shownRows).map((c) => row(c, report))) : h("p", {}, "No election fits this time and search."),
+        rows.length > shownRows && h("p", {}, `These are the worst ${shownRows} of ${plural(rows.length, "component")}. The search finds the others.`)),
+      command(["report", ...(group ? [group] : [])], { from: query.from, to: query.to }));
+  }
+}
+
+/**
+ * Converts a time in the address for the API, which knows neither days nor weeks.
+ * @param {string | undefined} text
+ */
+const position = (text) => (text && parseTime(text) ? formatTime(parseTime(text)) : text);
+
+/** @param {string} time */
+const timeText = (time) => exact(Date.parse(time));
+
+/** @param {Report} report */
+function remark({ requestedFrom, indexing, from, journalBegan }) {
+  if (indexing) return `Older records are being read. So far the figures lack the time before ${timeText(from)}.`;
+  if (requestedFrom) return `The figures lack the time before ${timeText(from)}, which the server's index does not hold.`;
+  return journalBegan && `The journal begins at ${timeText(journalBegan)}.`;
+}
+
+/** @param {Figures} c */
+const causesText = (c) => c.causes.map(({ cause, count }) => `${cause} (${count})`).join(", ");
+
+/** @param {number} seconds */
+const lengthText = (seconds) => (seconds ? duration(Math.max(seconds * 1000, 1)) : "none");
+
+/**
+ * @param {Figures} c
+ * @param {Report} report
+ * @returns {[string, ...import("./dom.js").Child[]]}
+ */
+function row(c, { from, to }) {
+  const { group, component, longestOutageSince: since } = c;
+  const middle = since && formatTime(Date.parse(since) + c.longestOutageSeconds * 500);
+  return [`${group}/${component}`,
+    h("a", { href: link({ group, component, from, to }) }, name(`${group}/${component}`)),
+    c.availability === undefined ? "not known" : c.availability.toFixed(3) + " %",
+    c.unmeasured ? (c.downtimeSeconds ? lengthText(c.downtimeSeconds) + " or more" : "not known") : lengthText(c.downtimeSeconds),
+    since ? h("a", { href: link({ group, component, at: middle }), title: "since " + timeText(since) }, lengthText(c.longestOutageSeconds)) : "none",
+    lengthText(c.unobservedSeconds), c.failovers, c.handovers, c.unclear, name(causesText(c) || "–")];
+}
