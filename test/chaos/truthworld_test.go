@@ -302,7 +302,7 @@ func (e *election) revive() {
 			require.NoError(e.w.t, syscall.Kill(-c.process.cmd.Process.Pid, syscall.SIGCONT))
 		case c.process == nil || c.process.mayExit.Load():
 			e.w.await(c.name+" has ended", func() bool { return !c.process.runs() })
-			if e.working() == nil { // or the kill
+			if !c.killedAt.IsZero() && e.working() == nil { // or the kill
 				e.w.pause(time.Until(c.killedAt.Add(lockLife + 2*tolerance)))
 			}
 			var skew time.Duration
