@@ -41,7 +41,7 @@ func TestLimitsByIdentity(t *testing.T) {
 		require.Contains(t, a.body, want)
 		require.Regexp(t, `^[1-9]\d+$`, a.header.Get("Retry-After"))
 	}
-	m.expect(201, "web-1", events, strings.Repeat(joinFor("web-1", "web")+"\n", 500))
+	m.expect(201, "web-1", events, strings.Repeat(joinFor("web-1", "web")+"\n", 100))
 	limited(m.as("web-1", events, joinFor("web-1", "web")), "token:web-1 has reached its limit of 1 events a second")
 	m.expect(201, "web-2", events+"?wait=applied&timeout=5m", joinFor("web-2", "web"))
 

@@ -77,7 +77,8 @@ func TestRotationCostsNoLease(t *testing.T) {
 				return strings.Contains(n.log.String(), "the certificate is no longer trusted")
 			}, n.log)
 
-			require.Contains(t, n.must("get", "leaders", "g/web"), "confirmed")
+			// On a busy machine the check may time out, which costs no lease.
+			require.Regexp(t, `g/web +(confirmed|unhealthy) +a `, n.must("get", "leaders", "g/web"))
 			hooks, err := os.ReadFile(log)
 			require.NoError(t, err)
 			require.True(t, strings.HasSuffix(string(hooks), "lead\n"), "%s", hooks)

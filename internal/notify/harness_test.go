@@ -25,6 +25,7 @@ import (
 	"github.com/leadership-journal/journald/internal/testenv/wait"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/policy"
+	"github.com/leadership-journal/journald/view"
 )
 
 // notification has the fields that docs/notifications.md promises.
@@ -235,10 +236,21 @@ func revoke(candidate, reason string) *journal.Revoke {
 	return &journal.Revoke{Candidate: candidate, Session: "of-" + candidate, Reason: reason}
 }
 
-// elect makes a candidate the leader of the component web.
+// elect makes a candidate the leader of the component web. It ends the open term
+// first, since an overlap would raise an alert after a while.
 func (i *instance) elect(group, candidate string) {
 	i.t.Helper()
-	i.publish(event(group, "web", grant(candidate)), event(group, "web", confirm(candidate)))
+	last, err := i.Log.Last(i.t.Context())
+	require.NoError(i.t, err)
+	require.NoError(i.t, i.Projector.Wait(i.t.Context(), last))
+	var events []journal.Event
+	i.Projector.Read(func(v *view.View) {
+		if g := v.Group(group); g != nil && g.Components["web"] != nil && g.Components["web"].Term != nil {
+			term := g.Components["web"].Term
+			events = append(events, event(group, "web", &journal.Revoke{Candidate: term.Candidate, Session: term.Session, Reason: "lost"}))
+		}
+	})
+	i.publish(append(events, event(group, "web", grant(candidate)), event(group, "web", confirm(candidate)))...)
 }
 
 func writeFile(t *testing.T, text string) string {
