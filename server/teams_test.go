@@ -151,6 +151,11 @@ func TestReaderOfOneComponent(t *testing.T) {
 	}
 	require.Contains(t, m.expect(200, "web", fmt.Sprintf("GET /v1/events/%d", last), ""), "web-exclusion")
 
+	// An observer's outage concerns every component of its group.
+	m.expect(201, "root", postApplied, fmt.Sprintf(`{"kind":"watch","group":"team-b","target":"kubernetes","gap":true,"since":%q,"until":%q}`,
+		time.Now().Add(-time.Second).Format(time.RFC3339Nano), time.Now().Format(time.RFC3339Nano)))
+	require.Contains(t, m.expect(200, "web", "GET /v1/replay", ""), `"what":"unobserved"`)
+
 	stream := m.openWatch(m.tokens["web"], "?from=seq:1")
 	defer stream.Close()
 	for lines := bufio.NewScanner(stream); !strings.Contains(lines.Text(), "web-exclusion"); {

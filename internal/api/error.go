@@ -23,8 +23,10 @@ type Error struct {
 	RefusedOrder *RefusedOrder // if set, the refusal is recorded in the journal
 }
 
+// Error returns the code and the detail.
 func (p *Error) Error() string { return p.Code + ": " + p.Detail }
 
+// Unwrap returns the cause, if there is one.
 func (p *Error) Unwrap() error { return p.Cause }
 
 // NewError returns an error with an HTTP status and a short name.

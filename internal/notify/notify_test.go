@@ -141,7 +141,7 @@ func TestReceiverThatIsDownDelaysNoOther(t *testing.T) {
 	c.Auth.Tokens = writeFile(t, adminLine+"\n"+teamLine+"\n")
 	c.Auth.Rules = []access.Rule{
 		{Role: "admin", To: []string{"token:admin"}},
-		{Role: "reader", To: []string{"token:team"}, Groups: []string{"demo"}},
+		{Role: "observer", To: []string{"token:team"}, Groups: []string{"demo"}},
 	}
 	i := start(t, c)
 	i.token = admin

@@ -32,7 +32,7 @@ func (s *Service) Replay(ctx context.Context, out Sink, o replay.Options) error 
 	o.Emit = func(e *replay.Entry) error {
 		isReadable := part.Has(e.Group, e.Component)
 		if !isReadable && e.Component == "" {
-			isReadable = current == nil || s.MayReadRecord(part, current)
+			isReadable = current == nil || e.What == replay.Unobserved || s.MayReadRecord(part, current)
 		}
 		if !isReadable {
 			return nil
