@@ -2,12 +2,17 @@ package consul_test
 
 import (
 	"fmt"
+	"io"
 	"net/http"
 	"net/http/httptest"
+	"sync/atomic"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/leadership-journal/journald/internal/observer/consul"
+	"github.com/leadership-journal/journald/internal/observer/keys"
 	"github.com/leadership-journal/journald/internal/testenv"
 	"github.com/leadership-journal/journald/internal/testenv/observertest"
 )
@@ -109,4 +114,43 @@ func TestLockThatWasLostUnseenIsNoOrderlyEnd(t *testing.T) {
 	s.put("session/destroy/"+a, "")
 	j.Run(source(t, s.Addr()))
 	j.AwaitState("consul", "leader", "vacant: unmeasured")
+}
+
+// A server that starts holds a request until it has a leader, and only then gives each
+// session a new lifetime. This one ends the holder's session together with another.
+func TestLapseAfterASlowStartIsNoRelease(t *testing.T) {
+	t.Parallel()
+	const lock = `[{"Key":"apps/leader","Value":"YQ==","Session":%q,"LockIndex":1,"ModifyIndex":%d}]`
+	var hasLapsed atomic.Bool
+	starting := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		answer := func(index, body string) {
+			w.Header().Set("X-Consul-Index", index)
+			fmt.Fprint(w, body)
+		}
+		switch query := r.URL.Query(); {
+		case !query.Has("recurse") && hasLapsed.Load():
+			answer("9", "[]")
+		case !query.Has("recurse"):
+			answer("7", `[{"Node":"n","Behavior":"release","TTL":"1s"}]`)
+		case query.Get("index") == "":
+			<-time.After(3*time.Second + 100*time.Millisecond)
+			answer("7", fmt.Sprintf(lock, "s", 7))
+		default:
+			hasLapsed.Store(true)
+			answer("8", fmt.Sprintf(lock, "", 8))
+		}
+	}))
+	t.Cleanup(starting.Close)
+	store, err := consul.NewStore(consul.Options{Servers: []string{starting.URL}}, "apps")
+	require.NoError(t, err)
+
+	var loss keys.Loss
+	require.ErrorIs(t, store.Watch(t.Context(), "6", func(r *keys.Report) error {
+		if loss = r.Losses["s"]; r.Revision == "8" {
+			return io.EOF
+		}
+		return nil
+	}), io.EOF)
+	require.False(t, loss.IsOrderly)
+	require.NotZero(t, loss.Renewed)
 }

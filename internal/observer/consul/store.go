@@ -34,7 +34,7 @@ type Store struct {
 	locks    map[string]*keys.Key // by Consul's name of the key
 	sessions map[string]session   // of the held ones
 
-	resumedAt time.Time // when the watch began, unless it is the very first
+	resumedAt time.Time // of the watch's first answer, unless it is the very first watch
 }
 
 // NewStore returns the store of the keys below a prefix. If the prefix is
@@ -70,9 +70,6 @@ type keyValue struct {
 // It then returns all keys. Consul keeps no history, so a watch can't resume at
 // an earlier revision.
 func (s *Store) Watch(ctx context.Context, since string, report func(*keys.Report) error) error {
-	if since != "" {
-		s.resumedAt = time.Now()
-	}
 	index := ""
 	for {
 		query := url.Values{
@@ -86,6 +83,9 @@ func (s *Store) Watch(ctx context.Context, since string, report func(*keys.Repor
 		next, err := s.get(ctx, "kv/"+s.prefix, query, &all)
 		if err != nil {
 			return fmt.Errorf("list the keys: %w", err)
+		}
+		if since != "" && index == "" {
+			s.resumedAt = time.Now()
 		}
 
 		// If the index is unchanged, the empty report serves as a heartbeat.
