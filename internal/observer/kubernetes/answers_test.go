@@ -447,7 +447,24 @@ func TestLateEventAfterARestartIsNoOffset(t *testing.T) {
 	})
 }
 
-// The list has no stamp, and the lock states a time before its predecessor's last renewal.
+// The lock states a renewal that is yet to come, and only its stamp shows that it has lapsed.
+func TestLockOfAFastClockInAListEndsItsTerm(t *testing.T) {
+	play(t, "the holder has come and gone during the interruption", func(s scene) {
+		s.start()
+		s.hold(s.T, "a", 0)
+		s.setNetwork(cut)
+		s.wait(20 * time.Second)
+		s.write("lock", heldBy("b", time.Now().Add(time.Hour), time.Now().Add(time.Hour)))
+		s.wait(time.Minute)
+		s.write("other", heldBy("", time.Now(), time.Now()))
+		s.dropWatchCache()
+		s.setNetwork(connected)
+		s.wait(8 * time.Second)
+		s.requireState("leases/lock", "vacant: lapsed")
+	})
+}
+
+// A list's stamp is only a bound, and the lock states a time before its predecessor's last renewal.
 func TestLockOfASlowClockInAListEndsItsTerm(t *testing.T) {
 	play(t, "the holder has reported its grant", func(s scene) {
 		s.start()

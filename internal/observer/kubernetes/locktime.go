@@ -134,6 +134,9 @@ type delivery struct {
 	mode    deliveryMode
 	arrived time.Time
 	stamp   time.Time // see serverClock.local; zero in a list, which may show any later write
+
+	// listedBy is the latest time at which a version in a list was written, if that is known.
+	listedBy time.Time
 }
 
 // writtenAt estimates when the next version of a lock was written, between the
@@ -148,6 +151,9 @@ func (l *lock) writtenAt(next *lockrecord.Record, d delivery) time.Time {
 	latest := d.arrived
 	if savedAt, _ := l.feed.watchHealth.interruption(); d.mode == savedRevisionList && !savedAt.IsZero() {
 		latest = savedAt
+	}
+	if !d.listedBy.IsZero() {
+		latest = clampTime(d.listedBy, l.renewedAt, latest)
 	}
 	stated := parseAndClampTime(next.Renewed, l.renewedAt.Add(-skew), latest.Add(-skew)).Add(skew)
 	lag := d.arrived.Sub(stated)

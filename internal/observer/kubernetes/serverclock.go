@@ -74,8 +74,11 @@ func (t *lockTracker) deliveryOf(o *kubewire.Object, how deliveryMode) delivery 
 	if how == liveEvent {
 		t.clock.noteLive(o.Metadata.WrittenAt())
 	}
-	if how != currentList && how != savedRevisionList {
-		d.stamp = t.clock.local(o.Metadata.WrittenAt())
+	switch stamp := t.clock.local(o.Metadata.WrittenAt()); {
+	case how != currentList && how != savedRevisionList:
+		d.stamp = stamp
+	case !stamp.IsZero() && !t.clock.periodStart.IsZero(): // else the server's clock may be slow
+		d.listedBy = stamp.Add(stampPrecision)
 	}
 	return d
 }
