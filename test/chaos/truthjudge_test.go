@@ -184,6 +184,14 @@ func (e *election) isProlonged(t time.Time) bool {
 		slices.ContainsFunc(e.store.away, func(a absence) bool { return span{a.recalled, a.to.Add(lockLife + tolerance)}.has(t) })
 }
 
+// isLostWithStore reports whether the store went away before the lock of a holder that had
+// stopped could expire, and is still answering at t. Its return will prolong that lock.
+func (e *election) isLostWithStore(stopped, t time.Time) bool {
+	return slices.ContainsFunc(e.store.away, func(a absence) bool {
+		return e.isProlonged(a.recalled) && moment(stopped).widened(0, lockLife).has(a.from) && !t.After(a.from.Add(tolerance))
+	})
+}
+
 // outages returns the times in which nobody worked.
 func (e *election) outages() (outages []span) {
 	for i := 1; i < len(e.holdings); i++ {
@@ -281,7 +289,7 @@ func (t *trial) compareAt(at time.Time, outages []span) string {
 	case t.followsThaw(moment(t.terms[i].Since)) && moment(t.terms[i].Since).widened(0, tolerance).has(t.terms[i].Ended):
 	case outage >= 0 && slices.ContainsFunc(t.gaps, func(n entry) bool { return n.AtLeast && near.widened(0, lockLife).has(n.Since) }):
 		t.total.bounded += compareEvery
-	case outage >= 0 && t.isProlonged(at):
+	case outage >= 0 && (t.isProlonged(at) || t.isLostWithStore(outages[outage].from, at)):
 		t.total.prolonged += compareEvery
 	default:
 		return fmt.Sprintf("journald says that %s leads, and %s", t.terms[i].Candidate, truth)
