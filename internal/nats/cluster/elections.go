@@ -14,9 +14,14 @@ const (
 	// A group is pushed into an election if its leader has been suspected for
 	// suspectedDelay, or if it has had none for leaderlessDelay. The second is
 	// longer than the interval of Raft's heartbeats, so that a member that has
-	// just come back hears of a healthy leader before it would depose it.
+	// just come back hears of a healthy leader before it would depose it. A new
+	// group has none to depose, and NATS may have left its election to an absent server.
 	suspectedDelay  = 2 * pingInterval
 	leaderlessDelay = 2 * time.Second
+
+	// Members that campaign within the time of one sync split the vote. So the one
+	// with the longest log goes first, and the others give it headStart.
+	headStart = 3 * time.Second
 
 	// A push comes to nothing if the vote is split, or the server is still
 	// catching up. But on a slow disk a vote takes seconds, and pushes would start
@@ -50,6 +55,7 @@ type elections struct {
 type pendingElection struct {
 	pushes  int
 	term    uint64
+	firstAt time.Time // of the first push by any member
 	blindAt time.Time // of the next push by the clock
 	retryAt time.Time // of the next push, if the group stays at rest
 }
@@ -74,14 +80,15 @@ func (e *elections) step(ctx context.Context) error {
 	groups := map[string]natsserver.Group{natsserver.MetaGroup: meta}
 	maps.Copy(groups, e.Groups(natsserver.JournalAccount))
 
-	pending := map[string]pendingElection{}
+	pending, logs := map[string]pendingElection{}, map[string]natsserver.LogEnd{}
 	for name, g := range groups {
 		hasLeader := g.Leader != "" && e.peers.answered(g.Leader, suspectedAfter)
 		if !hasLeader && e.peers.countHeard(g.Peers) >= g.Majority {
-			pending[name] = e.push(ctx, name, g)
+			pending[name], logs[name] = e.push(ctx, name, g), g.LogEnd
 		}
 	}
 	e.pending = pending
+	e.peers.setLeaderless(logs)
 
 	if err := e.withdrawWithoutMajority(ctx, groups); err != nil {
 		return err
@@ -97,10 +104,13 @@ func (e *elections) push(ctx context.Context, name string, g natsserver.Group) p
 	p, known := e.pending[name]
 	if !known {
 		first := time.Now().Add(leaderlessDelay)
-		if g.Leader != "" {
+		if g.Leader != "" || g.Term == 0 {
 			first = time.Now().Add(suspectedDelay)
 		}
-		return pendingElection{blindAt: first, retryAt: first}
+		return pendingElection{firstAt: first, blindAt: first, retryAt: first}
+	}
+	if p.pushes == 0 && time.Since(p.firstAt) < headStart && !e.peers.goesFirst(name, g.LogEnd) {
+		return p
 	}
 
 	isIdle := p.pushes > 0 && e.isIdle(ctx, name, g)

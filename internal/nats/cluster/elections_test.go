@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"encoding/json"
+	"slices"
 	"testing"
 	"time"
 
@@ -42,6 +43,41 @@ func TestSlowVoteIsNotStartedOver(t *testing.T) {
 		"others campaign":                  func(step, _ int) (uint64, bool) { return uint64(step / 2), true },
 	} {
 		require.Equal(t, []float64{0, 2}, pushesIn(time.Minute, state), name)
+	}
+}
+
+func TestLongestLogGoesFirst(t *testing.T) {
+	_, url := testenv.NATS(t)
+	members := map[string]*peers{}
+	for _, name := range []string{"a", "b", "c"} {
+		conn, err := nats.Connect(url)
+		require.NoError(t, err)
+		t.Cleanup(conn.Close)
+		members[name], err = newPeers(conn, name, nil, false)
+		require.NoError(t, err)
+	}
+
+	for want, logs := range map[string]map[string]natsserver.LogEnd{
+		"a": {"a": {2, 1}, "b": {1, 9}, "c": {1, 9}},
+		"b": {"a": {1, 9}, "b": {1, 9}, "c": {1, 9}}, // its id is the lowest
+		"c": {"a": {1, 8}, "c": {1, 9}},              // b still hears the leader
+	} {
+		for name, p := range members {
+			p.setLeaderless(nil)
+			if end, ok := logs[name]; ok {
+				p.setLeaderless(map[string]natsserver.LogEnd{"g": end})
+			}
+		}
+		wait.Until(t, want+" alone goes first", func() bool {
+			var first []string
+			for name, end := range logs {
+				require.NoError(t, members[name].ping(t.Context()))
+				if members[name].goesFirst("g", end) {
+					first = append(first, name)
+				}
+			}
+			return slices.Equal(first, []string{want})
+		})
 	}
 }
 

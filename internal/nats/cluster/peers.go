@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -51,10 +52,16 @@ type reply struct {
 	Name      string   `json:"name"`
 	Members   []string `json:"members,omitempty"`
 	Importing bool     `json:"importing,omitempty"`
+
+	// Leaderless has the Raft groups in which the member would start an election.
+	Leaderless map[string]natsserver.LogEnd `json:"leaderless,omitempty"`
 }
 
 // answer has the numbers of the newest pings that a member has answered.
-type answer struct{ ping, whileImporting int }
+type answer struct {
+	ping, whileImporting, whileLeaderless int
+	leaderless                            map[string]natsserver.LogEnd
+}
 
 func newPeers(system *nats.Conn, name string, members []string, importing bool) (*peers, error) {
 	p := &peers{
@@ -114,6 +121,9 @@ func (p *peers) receive(m *nats.Msg) {
 	id := natsconn.PeerID(r.Name)
 	a := p.answers[id]
 	a.ping = max(a.ping, number)
+	if len(r.Leaderless) > 0 {
+		a.whileLeaderless, a.leaderless = number, r.Leaderless
+	}
 	if r.Importing {
 		a.whileImporting = number
 	}
@@ -145,6 +155,29 @@ func (p *peers) countHeard(ids []string) (n int) {
 		}
 	}
 	return n
+}
+
+// setLeaderless tells the others in which groups this member would start an election.
+func (p *peers) setLeaderless(groups map[string]natsserver.LogEnd) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.ownReply.Leaderless = groups
+}
+
+// goesFirst reports whether this member has the longest log of those that would start
+// the election of a group, and among equals the lowest id.
+func (p *peers) goesFirst(group string, own natsserver.LogEnd) bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	self := natsconn.PeerID(p.ownReply.Name)
+	for id, a := range p.answers {
+		other, ok := a.leaderless[group]
+		if ok && id != self && p.pings-a.whileLeaderless <= suspectedAfter &&
+			cmp.Or(slices.Compare(other[:], own[:]), cmp.Compare(self, id)) > 0 {
+			return false
+		}
+	}
+	return true
 }
 
 // name returns the name of a member, or its id if nobody remembers it.

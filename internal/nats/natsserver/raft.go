@@ -25,6 +25,7 @@ type Group struct {
 	Leader   string   // empty if this server knows of none
 	Term     uint64
 	Majority int
+	LogEnd   LogEnd
 	IsCopied bool // this server has a log, and fetches no older entries
 
 	// Committed is the newest entry that this server knows to be committed, and
@@ -32,6 +33,10 @@ type Group struct {
 	Committed uint64
 	IsBehind  bool
 }
+
+// LogEnd is the term and the index of a Raft log's last entry. A server votes for
+// none whose log ends before its own.
+type LogEnd [2]uint64
 
 // Groups returns the Raft groups of an account in which this server takes part.
 // It waits while one of them writes to the disk.
@@ -44,6 +49,7 @@ func (s *Server) Groups(account string) map[string]Group {
 			Leader:    g.Leader,
 			Term:      g.Term,
 			Majority:  g.QuorumNeeded,
+			LogEnd:    LogEnd{g.PTerm, g.PIndex},
 			IsCopied:  g.PIndex > 0 && !g.CatchingUp,
 			Committed: g.Committed,
 			IsBehind:  g.PIndex > g.Committed || g.CatchingUp,
