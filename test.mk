@@ -132,6 +132,9 @@ CHAOS_TRUTH ?= 3600
 CHAOS_PARALLEL ?= 5
 CHAOS_PROGRAM ?= bin/journald
 
+# Five clusters would share one disk, and each would wait for the syncs of the others.
+CHAOS_DIR ?= $(shell df -Pk /dev/shm 2>/dev/null | awk 'NR == 2 && $$4 > 2000000 { print "/dev/shm" }')
+
 # The release from which an upgrade must end no term.
 CHAOS_BASE := bca89ea
 CHAOS_RELEASE ?= bin/journald-$(CHAOS_BASE)
@@ -140,7 +143,7 @@ CHAOS_RELEASE ?= bin/journald-$(CHAOS_BASE)
 chaos: testenv chaos-workers $(if $(filter bin/journald,$(CHAOS_PROGRAM)),build) $(CHAOS_RELEASE) ## inject faults into clusters in network namespaces, for five minutes (as root)
 	@CHAOS_PROGRAM='$(abspath $(CHAOS_PROGRAM))' CHAOS_RELEASE='$(abspath $(CHAOS_RELEASE))' CHAOS_SEED='$(SEED)' \
 		CHAOS_LOSSES='$(CHAOS_LOSSES)' CHAOS_RESTARTS='$(CHAOS_RESTARTS)' CHAOS_ROUNDS='$(CHAOS_ROUNDS)' CHAOS_MIX='$(CHAOS_MIX)' \
-		CHAOS_TRUTH='$(CHAOS_TRUTH)' CHAOS_WORKER='$(abspath bin/worker)' CHAOS_LOCKER='$(abspath bin/locker)' \
+		CHAOS_TRUTH='$(CHAOS_TRUTH)' CHAOS_DIR='$(CHAOS_DIR)' CHAOS_WORKER='$(abspath bin/worker)' CHAOS_LOCKER='$(abspath bin/locker)' \
 		CGO_ENABLED=0 go test -tags chaos -vet=off -count=1 -timeout 12h -v -parallel '$(CHAOS_PARALLEL)' \
 		-run '$(CHAOS_RUN)' $(TESTFLAGS) ./test/chaos
 
