@@ -2,6 +2,7 @@ package view
 
 import (
 	"cmp"
+	"container/heap"
 	"crypto/sha256"
 	"encoding/hex"
 	"fmt"
@@ -53,6 +54,7 @@ func (v *View) Decide(now time.Time, live Liveness, busy func(group string) bool
 	v.queue.addExpiredTimers(now)
 	var proposals []Proposal
 	for _, g := range v.queue.groupsReadyForDecision(busy) {
+		v.sift(g, now, live)
 		first, isBatch := len(proposals), v.decidesInBatches(g, now, live)
 		if alerts := v.decideAlerts(g, now, live, isBatch && !live.Singly); alerts != nil {
 			proposals = append(proposals, alerts...)
@@ -88,6 +90,25 @@ func (v *View) RequeueGroup(group string) {
 	for _, c := range g.Components {
 		v.queue.add(g, c)
 	}
+	g.queue.isUnsifted = true
+}
+
+// sift takes the components without a decision out of a queue that has all of them. Only
+// decisions need an order, and putting a component in order costs three times its rules.
+func (v *View) sift(g *Group, now time.Time, live Liveness) {
+	q := &g.queue
+	if !q.isUnsifted {
+		return
+	}
+	q.isUnsifted = false
+	q.components = slices.DeleteFunc(q.components, func(c queued) bool {
+		d := decider{group: g, component: c.Component, now: now, liveness: live}
+		if d.applyRules(componentRules(g.rulesVersion)); d.decidedEvents == nil {
+			v.queue.rest(g, c.Component, d.nextEvaluation)
+		}
+		return d.decidedEvents == nil
+	})
+	heap.Init(&q.components)
 }
 
 // decideGroup returns the first decision about a group or one of its

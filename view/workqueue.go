@@ -33,6 +33,7 @@ type workQueue struct {
 type groupQueue struct {
 	isGroupQueued bool // the group itself is in the queue
 	components    componentHeap
+	isUnsifted    bool   // see [View.sift]
 	timer         *timer // timer of the group itself
 	groupQueuedAt time.Time
 
@@ -91,20 +92,24 @@ func (q *groupQueue) next() (c *Component, ok bool) {
 // the rules found nothing to decide for it. If wake is not zero, the element is
 // queued again at that time.
 func (q *workQueue) finishEvaluation(g *Group, c *Component, wake time.Time) {
-	slot := &g.queue.timer
 	if c == nil {
 		g.queue.isGroupQueued = false
+		q.setTimer(&g.queue.timer, timer{at: wake, group: g})
 	} else {
 		heap.Pop(&g.queue.components)
-		c.inWorkQueue = false
-		slot = &c.decisionTimer
+		q.rest(g, c, wake)
 	}
 
 	if !g.queue.isGroupQueued && len(g.queue.components) == 0 {
 		delete(q.groups, g)
 		g.queue.alertsAt = time.Time{}
 	}
-	q.setTimer(slot, timer{at: wake, group: g, component: c})
+}
+
+// rest notes that a component has left its group's queue, until wake if that is not zero.
+func (q *workQueue) rest(g *Group, c *Component, wake time.Time) {
+	c.inWorkQueue = false
+	q.setTimer(&c.decisionTimer, timer{at: wake, group: g, component: c})
 }
 
 // wakeGroup has a group looked at again by a time.
