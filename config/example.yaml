@@ -52,11 +52,10 @@ nats:
   # listen: 127.0.0.1:4222      # for network clients, with tls and auth as for HTTP; by default only this process can connect
   # maxStore: 0                 # limit for all streams, e.g. 20GiB; 0: half of the free disk space at the first start, at most 64GiB. It can only be raised
   # maxBytes: 0                 # limit for the journal; 0: 70 % of maxStore. A full journal accepts no events until you raise it
-  # replicas: 1                 # copies of the journal. On a cluster use 3 from the first start, or only one server has the journal
+  # replicas: 1                 # copies of the journal. On a cluster use 3, or only one server has the journal
   #
-  # Connect the embedded servers of three new instances to a cluster. An existing journal can be moved there by export and
-  # import. Addresses beyond loopback need ca, or insecure: true. Start them together:
-  # each waits a minute for the others.
+  # Connect the embedded servers of three instances to a cluster, which forms when all of them run. A single instance can grow
+  # into one: see docs/cluster.md. Addresses beyond loopback need ca, or insecure: true.
   # cluster:
   #   name: journal
   #   listen: 10.0.0.1:6222
@@ -67,7 +66,7 @@ nats:
   # default then.
   # url: "nats://a:4222,nats://b:4222"
   # credentials: /etc/leader-journald/journald.creds
-  # systemCredentials: ""       # needed only to verify that the servers sync each write to disk
+  # systemCredentials: ""       # to verify that the servers sync each write to disk, and for strong reads
   # tls: {ca: "", cert: "", key: ""}
   # identities: false           # serve the clients in the accounts of `journald nats permissions`
 
@@ -148,6 +147,7 @@ groups:
       #                         # moment, so that the system elects a new leader; its jobs restart. Or a map: {"*": alert, "rest*": reelect}
       # graceAfterErase: 5s     # no leader in the target for longer: alert LeaderUnpublished. reelect follows after confirmWithin, if that is longer
       # health: {period: 30s, failureThreshold: 3, successThreshold: 1, staleAfter: 90s, holdDown: 60s, maxYields: 3, window: 10m, silentLeader: hold}
+      #                         # period has no effect: each check has its own, in the agent's file or in the candidate's code
       # lease: {duration: 15s, renewEvery: 5s, releaseWithin: 15s}   # only with election: managed
       # balance: none           # or even, with election: managed: the candidates lead equally many components
       # approvals: {orders: [], within: 0s}  # orders that wait for a second identity, such as forced-transfer, policy, pause; 0s: for 15m
