@@ -9,13 +9,16 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// docs/api.md has every route and every problem code in the source.
+// docs/reference/http.md has every route in the source, and docs/api.md every
+// problem code.
 func TestReferenceIsComplete(t *testing.T) {
 	text, err := os.ReadFile("../docs/api.md")
 	require.NoError(t, err)
 	page := string(text)
+	operations, err := os.ReadFile("../docs/reference/http.md")
+	require.NoError(t, err)
 	for _, route := range routesInSource(t) {
-		require.Contains(t, page, "`"+route+"`")
+		require.Contains(t, string(operations), "\n## "+route+"\n")
 	}
 	var files []string
 	for _, dir := range []string{".", "../internal/api", "../internal/service", "../internal/access/quota"} {

@@ -63,8 +63,12 @@ type shownTerm struct {
 
 // counts tell how much a run has compared.
 type counts struct {
-	compared, leaderless, bounded, unknown, prolonged, wrong time.Duration
-	holdings, gaps, outages, alerts, checks                  int
+	compared, unknown    time.Duration // time that journald claims to know, and the rest
+	leaderless           time.Duration // compared time in which nobody worked
+	bounded, prolonged   time.Duration // within the bounds of a gap; with a prolonged lock
+	wrong                time.Duration // journald disagrees with the log
+	holdings, outages    int           // times with a worker; without one, that check had to name
+	gaps, alerts, checks int           // journald's gaps, NoLeader alerts, and runs of check
 }
 
 func (c counts) String() string {

@@ -19,7 +19,7 @@ import (
 // rounds is the number of times that a row repeats its fault.
 const rounds = 20
 
-// TestTable reproduces the tables in docs/flink.md and logs its figures. It
+// TestTable reproduces the tables in docs/benchmarks.md and logs its figures. It
 // needs JOURNALD_INTEROP=1.
 func TestTable(t *testing.T) {
 	for _, row := range table() {
@@ -260,7 +260,7 @@ func transfer(t *testing.T) {
 	shell := docpage.NewShell(t, bin.Command(t.Context()).Path)
 	shell.Env = append(shell.Env, j.Environment()...)
 	shell.Replace = []string{"my-flink", p.id, "jobmanager-2", p.standby.name}
-	shell.Follow(docpage.Read(t, "../../docs/flink.md", "Reports to journald"))
+	shell.Follow(docpage.Read(t, "../../docs/benchmarks.md", "Reports to journald"))
 	took := p.awaitFailover(requested)
 	t.Logf("FIGURE %s: the standby was shown after %s; absences: %v",
 		t.Name(), took, p.absences(requested, time.Now()))

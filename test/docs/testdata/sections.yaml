@@ -30,16 +30,17 @@ druid.md:
   Install: [test/release.testJars, test/deploy.TestPluginGuides]
   See that it is active: [test/druidha.testGuide]
   With journald: [test/docs.TestDruid]
-  Figures: [test/druidha.TestDruid]
 elections.md:
   An agent beside a process: [test/docs.TestElections]
 export.md:
   Export and import: [test/docs.TestExport]
   Logs of other systems: [test/docs.TestExport]
+fencing.md:
+  Fence each transaction: [test/docs.TestFencing]
+  After a restore: [test/docs.TestFencing]
 flink.md:
   Install: [test/release.testJars, test/deploy.TestPluginGuides]
   Reports to journald: [test/docs.TestFlink, test/flinkha.TestTable]
-  Measured: [test/flinkha.TestTable]
 getting-started.md:
   Start the server: [test/docs.TestGettingStarted]
   Start two candidates: [test/docs.TestGettingStarted]
@@ -74,10 +75,9 @@ observe.md:
   Kubernetes: [test/deploy.TestObserveGuide]
 operations.md:
   Move leadership: [test/docs.TestOperations]
+  Retire a candidate or a component: [test/docs.TestOperations]
   Scripts: [test/docs.TestOperations]
   Monitoring: [test/docs.TestOperations]
-page.md:
-  Figures: [test/browser.BenchmarkPage, server.BenchmarkTimelineOfADay]
 patroni.md:
   Observe the clusters: [test/docs.TestPatroni, test/observe.TestPatroniGuide]
   After a failover: [test/docs.TestPatroni, test/observe.TestPatroniGuide]
@@ -97,5 +97,11 @@ service.md:
   Go: [test/release.testGitURL]
   HTTP: [test/docs.TestService]
   Agent: [test/docs.TestService]
+targets.md:
+  Publish a leader: [test/deploy.TestTargetGuide]
+  Change it: [test/deploy.TestTargetGuide]
+  Remove it: [test/deploy.TestTargetGuide]
 testing.md:
   Faults in a cluster: [test/chaos.TestLoss, test/chaos.TestEtcd]
+troubleshooting.md:
+  Troubleshooting: [test/docs.TestTroubleshooting]
