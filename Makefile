@@ -121,7 +121,7 @@ soak: testenv ## test CHECKS new cases of each property (default 5,000), SCHEDUL
 
 .PHONY: interop
 interop: testenv ## run every case with Curator, Flink, Druid, Patroni and Keycloak, in three hours; make test has a short one of each
-	JOURNALD_INTEROP=1 go test -count 1 -p 1 -timeout 3h -v $(TESTFLAGS) ./test/interop ./test/flinkha ./test/druidha ./test/observe
+	JOURNALD_INTEROP=1 go test -count 1 -p 1 -timeout 3h -v $(TESTFLAGS) ./test/interop ./test/flinkha ./test/druidha ./test/observe ./test/run
 	JOURNALD_INTEROP=1 CGO_ENABLED=0 go test -count 1 -timeout 1h -v -run ReleasedServers ./cmd/journald
 
 .PHONY: clean

@@ -14,7 +14,7 @@ PROCESSES := ./test/browser ./test/deploy ./test/flink ./test/docs ./test/audit 
 
 # These kill and freeze servers, and wait in real time for leases, sessions and alerts.
 # They need idle processors, so make test-faults runs them apart from the others.
-FAULT_PROCESSES := ./test/outage ./test/crash ./test/interop ./internal/testenv/...
+FAULT_PROCESSES := ./test/outage ./test/crash ./test/run ./test/interop ./internal/testenv/...
 FAULT_CONCURRENT := ./test/managed
 
 # This floods a server, so it runs alone.

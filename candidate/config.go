@@ -38,6 +38,11 @@ type Config struct {
 	// nil in a managed group, where journald elects.
 	Elector Elector
 
+	// AskManaged asks journald to elect in the group, if the group is new and
+	// its configuration does not name it. The policy in [client.Standing] shows
+	// the outcome; the candidate itself does not warn of another election.
+	AskManaged bool
+
 	// OtherProcess is set if another process takes part in the election,
 	// and reports its terms to the journal itself. The candidate then only
 	// reports health, and tells the process to yield through
@@ -198,6 +203,7 @@ func (c *Config) joinData() *journal.Join {
 		Address:     c.Address,
 		Priority:    c.Priority,
 		Labels:      c.Labels,
+		Managed:     c.AskManaged,
 	}
 }
 

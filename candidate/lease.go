@@ -299,13 +299,17 @@ func (l *lease) removeTerm(t *Term) (lost bool) {
 
 // isHeld reports whether a term holds the lease at this moment.
 func (l *lease) isHeld(t *Term) bool {
+	left, _ := l.remaining(t)
+	return left > 0
+}
+
+func (l *lease) remaining(t *Term) (left, whole time.Duration) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	entry := l.terms[t]
-	if entry == nil || entry.state != leaseHeld {
-		return false
+	if entry := l.terms[t]; entry != nil && entry.state == leaseHeld && t.epoch.get() > l.endedUpToEpoch {
+		left = max(l.expiry-l.clock(), 0)
 	}
-	return t.epoch.get() > l.endedUpToEpoch && l.clock() < l.expiry
+	return left, time.Duration(l.heartbeat.Lease)
 }
 
 // isTermWaiting reports whether a term still waits for the lease, so that its

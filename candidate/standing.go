@@ -74,7 +74,7 @@ func (c *candidate) applyJournalState(s client.Standing) {
 func (c *candidate) warnOnElectionMismatch(p *policy.Policy) {
 	managed := c.cfg.Elector == nil && !c.cfg.OtherProcess
 	mismatch := managed != (p.Election == policy.Managed)
-	if mismatch && !c.electionMismatch {
+	if mismatch && !c.electionMismatch && !c.cfg.AskManaged { // the policy follows its join
 		advice := "for a managed group set no Elector, or in an agent's file election: managed"
 		if managed {
 			advice = "set election: managed in the group's policy, in the configuration of journald"

@@ -2,9 +2,11 @@ package candidate
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"github.com/leadership-journal/journald/client"
 	"github.com/leadership-journal/journald/journal"
@@ -110,6 +112,17 @@ func (t *Term) waitForGrant(ctx context.Context) error {
 // context of the work may end up to a second later in that case.
 func (t *Term) Held() bool {
 	return t.ctx.Err() == nil && (!t.managed || t.candidate.lease.isHeld(t))
+}
+
+// Lease returns the time by which the work must have stopped unless the lease is
+// renewed, and the duration of a whole lease. It still counts after the work's context
+// has ended. In an external election no time is left, since journald gives no lease.
+func (t *Term) Lease() (left, whole time.Duration) {
+	left, whole = t.candidate.lease.remaining(t)
+	if errors.Is(context.Cause(t.ctx), ErrTermOver) {
+		left = 0 // the next leader does not wait for the lease
+	}
+	return left, whole
 }
 
 // Ready tells the journal whether the leader can serve requests. Load balancers

@@ -1,10 +1,11 @@
 package journal
 
-// Reject declines an operator's order that is waiting for approval, so that it
+// Reject declines an operator's order that is waiting for approval or for its time, so that it
 // never takes effect. It must name the same group and component as the order.
 type Reject struct {
 	Sequence uint64 `json:"sequence"` // the record that contains the order
 	Order
+	*Decision // set if the projector gives up a [Schedule]
 	unknownMembers
 }
 
@@ -43,6 +44,8 @@ func AsOrder(data Data) *Order {
 func WithOrder(data Data, o Order) Data {
 	switch d := data.(type) {
 	case *Transfer:
+		data = new(*d)
+	case *Schedule:
 		data = new(*d)
 	case *Exclude:
 		data = new(*d)

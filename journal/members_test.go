@@ -39,6 +39,7 @@ func kindMembers() map[string]members {
 		"resume":     {"actor reason projector", "basis cause"},
 		"policy":     {"policy actor reason projector", "targets basis cause"},
 		"reject":     {"sequence actor reason", ""},
+		"schedule":   {"at actor reason", "to force"},
 		"refusal":    {"order actor reason", ""},
 		"takeover":   {"instance", "rules"},
 		"push":       {"target intent attempt outcome projector", "revision error permanent retryAfter basis cause"},

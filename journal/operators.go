@@ -15,6 +15,16 @@ type Transfer struct {
 	To    string `json:"to,omitzero"`    // if empty, the best candidate is chosen
 	Force bool   `json:"force,omitzero"` // elect the candidate even if it is not fit
 	Order
+	*Decision // set if the projector carries out a [Schedule]
+	unknownMembers
+}
+
+// Schedule orders a [Transfer] for a later time. A [Reject] cancels it.
+type Schedule struct {
+	At    time.Time `json:"at"`
+	To    string    `json:"to,omitzero"`
+	Force bool      `json:"force,omitzero"`
+	Order
 	unknownMembers
 }
 

@@ -24,6 +24,7 @@ func (*Retry) Kind() string      { return "retry" }
 func (*Health) Kind() string     { return "health" }
 func (*Watch) Kind() string      { return "watch" }
 func (*Transfer) Kind() string   { return "transfer" }
+func (*Schedule) Kind() string   { return "schedule" }
 func (*Exclude) Kind() string    { return "exclude" }
 func (*Include) Kind() string    { return "include" }
 func (*Pause) Kind() string      { return "pause" }
@@ -51,6 +52,7 @@ func (*Withdraw) subjectScope() subjectScope   { return componentScope }
 func (*Retry) subjectScope() subjectScope      { return componentScope }
 func (*Health) subjectScope() subjectScope     { return groupScope }
 func (*Transfer) subjectScope() subjectScope   { return componentScope }
+func (*Schedule) subjectScope() subjectScope   { return componentScope }
 func (*Exclude) subjectScope() subjectScope    { return groupScope }
 func (*Include) subjectScope() subjectScope    { return groupScope }
 func (*Pause) subjectScope() subjectScope      { return groupScope }
@@ -198,6 +200,16 @@ func (d *Watch) validate(c *checker) {
 func (d *Transfer) validate(c *checker) {
 	c.optionalName("to", d.To)
 	c.operatorOrder(d.Order)
+	d.Decision.validate(c)
+}
+
+func (d *Schedule) validate(c *checker) {
+	if d.At.IsZero() {
+		c.fail("at", "is missing")
+	}
+	c.time("at", d.At)
+	c.optionalName("to", d.To)
+	c.operatorOrder(d.Order)
 }
 
 func (d *Exclude) validate(c *checker) {
@@ -237,6 +249,7 @@ func (d *Policy) validate(c *checker) {
 func (d *Reject) validate(c *checker) {
 	c.positive("sequence", d.Sequence)
 	c.operatorOrder(d.Order)
+	d.Decision.validate(c)
 	if d.Approves != 0 {
 		c.fail("approves", "is not a member of a reject")
 	}
@@ -392,6 +405,10 @@ func DecisionOf(d Data) (decision *Decision, decides bool) {
 	case *Revoke:
 		return d.Decision, true
 	case *Withdraw:
+		return d.Decision, true
+	case *Transfer:
+		return d.Decision, true
+	case *Reject:
 		return d.Decision, true
 	case *Include:
 		return d.Decision, true

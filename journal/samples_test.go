@@ -95,6 +95,7 @@ func orders() []journal.Data {
 		&journal.Resume{Order: order(), Decision: decided()},
 		&journal.Policy{Policy: full(), Targets: targets(), Order: order(), Decision: decided()},
 		&journal.Reject{Sequence: 41, Order: order()},
+		&journal.Schedule{At: at(30), To: "jm-2", Force: true, Order: order()},
 	}
 }
 
@@ -132,7 +133,7 @@ func sampleOf(d journal.Data) journal.Event {
 		e.Source = "candidate/jm-1"
 	case *journal.Watch:
 		e.Source = "observer/k8s"
-	case *journal.Transfer, *journal.Exclude, *journal.Pause, *journal.Reject:
+	case *journal.Transfer, *journal.Schedule, *journal.Exclude, *journal.Pause, *journal.Reject:
 		e.Source = "operator/alice"
 	case *journal.Refusal:
 		e.Source = "journald/access"
@@ -167,6 +168,9 @@ func TestMembersSinceRules3(t *testing.T) {
 	for kind, members := range map[string]string{
 		"grant":    `{"candidate":"a","session":"s","continues":"r","follows":"*","revokes":{"session":"r","reason":"x"},"projector":7,"basis":0,"seen":90}`,
 		"revoke":   `{"session":"s","reason":"x","end":"released","lease":{"renewed":"2026-08-01T10:00:00Z","proven":"2026-08-01T09:00:00Z","sequence":1}}`,
+		"join":     `{"candidate":"a","incarnation":"1","components":["web"],"managed":true}`,
+		"transfer": `{"actor":"a","reason":"x","projector":7,"basis":40,"cause":[9]}`,
+		"reject":   `{"sequence":9,"actor":"a","reason":"x","projector":7,"basis":40}`,
 		"yield":    `{"session":"s","reason":"x","balances":true,"projector":7,"basis":0,"seen":90}`,
 		"ready":    `{"session":"s","ready":true,"unfitStandbys":"b is stopped"}`,
 		"withdraw": `{"session":"s","reason":"x","ends":true}`,
@@ -191,7 +195,7 @@ func requireFull(t *testing.T, at string, v reflect.Value) {
 			continue
 		}
 		if slices.Contains([]string{"Balance", "Balances", "Continues", "End", "Ends", "Follows", "Proven", "Seen", "UnfitStandbys", "Vacant"}, f.Name) ||
-			f.Name == "Revokes" || at+f.Name == "watchReason" || at+f.Name == "alertRenewed" {
+			f.Name == "Revokes" || slices.Contains([]string{"watchReason", "alertRenewed", "joinManaged", "transferDecision", "rejectDecision"}, at+f.Name) {
 			continue // see TestMembersSinceRules3
 		}
 		if at == "withdraw" && f.Name == "Decision" {

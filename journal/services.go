@@ -22,6 +22,7 @@ type Join struct {
 	Address     string            `json:"address,omitzero"`
 	Priority    int               `json:"priority,omitzero"` // higher first
 	Labels      map[string]string `json:"labels,omitempty"`
+	Managed     bool              `json:"managed,omitzero"` // asks for a managed election in a new group
 	unknownMembers
 }
 

@@ -358,8 +358,8 @@ func (c *Core) targetObjectFor(g *view.Group, spec *journal.Target, component st
 // reactToRecord lets the writers and the leases react to a record.
 func (c *Core) reactToRecord(r *journal.Record, result view.Result) {
 	g := result.Group
-	if g.Configured == 0 {
-		// The group has no policy record yet.
+	if join, ok := r.Event.Data.(*journal.Join); g.Configured == 0 || (ok && join.Managed) {
+		// The group has no policy record yet, or may need another.
 		c.needsPolicyCheck[g.Name] = true
 	}
 
@@ -539,6 +539,9 @@ func (c *Core) appendPolicies(now time.Time) {
 		want, configured := c.opts.Settings.Groups[name]
 		if !configured {
 			want.Policy = c.opts.Settings.Defaults
+			if g := c.view.Group(name); g != nil && g.AsksManaged {
+				want.Policy.Election = policy.Managed
+			}
 		}
 		targets := append([]journal.Target{}, want.Targets...)
 		data := &journal.Policy{

@@ -549,7 +549,7 @@ func (t *Timeline) reportDecision(r *journal.Record, state *componentState) {
 			Causes: t.stateBefore.decisionCauses,
 		})
 	case *journal.Transfer, *journal.Exclude, *journal.Include, *journal.Pause,
-		*journal.Resume, *journal.Policy, *journal.Reject:
+		*journal.Resume, *journal.Policy, *journal.Reject, *journal.Schedule:
 		t.reportOrder(d, "")
 	}
 }
@@ -561,6 +561,8 @@ func (t *Timeline) reportOrder(data journal.Data, verdict view.Verdict) {
 	e.Candidate, _ = candidateAndSession(data)
 	switch d := data.(type) {
 	case *journal.Transfer:
+		e.To = d.To
+	case *journal.Schedule:
 		e.To = d.To
 	case *journal.Reject:
 		e.Answers = d.Sequence

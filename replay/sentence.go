@@ -203,6 +203,8 @@ func (e *Entry) orderText() string {
 	case "transfer":
 		return fmt.Sprintf("%s ordered the lead to be handed to %s",
 			e.Source, cmp.Or(e.To, "the best one")) + reasonSuffix(e.Reason)
+	case "schedule":
+		return fmt.Sprintf("%s scheduled a transfer to %s", e.Source, cmp.Or(e.To, "the best one")) + reasonSuffix(e.Reason)
 	case "exclude", "include":
 		return fmt.Sprintf("%s ordered %s to be %sd",
 			e.Source, e.Candidate, e.Name) + reasonSuffix(e.Reason)

@@ -108,15 +108,17 @@ func (w *world) fillDefaults(verb, component string, args map[string]jsontext.Va
 			return nil // a gap has no entry
 		}
 		return w.fillWatch(component, args)
-	case "transfer", "exclude", "include", "pause", "resume", "policy":
+	case "transfer", "schedule", "exclude", "include", "pause", "resume", "policy":
 		setDefault(args, "actor", quote("test"))
 		setDefault(args, "reason", quote("test"))
-		if v, ok := args["until"]; ok {
-			at, err := w.deadline(v)
-			if err != nil {
-				return err
+		for _, member := range []string{"until", "at"} {
+			if v, ok := args[member]; ok {
+				at, err := w.deadline(v)
+				if err != nil {
+					return err
+				}
+				args[member] = mustJSON(at)
 			}
-			args["until"] = mustJSON(at)
 		}
 	}
 	return nil

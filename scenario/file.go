@@ -223,7 +223,7 @@ const LockKind = "k8s/election"
 func eventVerbs() []string {
 	return []string{
 		"join", "leave", "grant", "revoke", "confirm", "ready", "release", "withdraw", "health",
-		"watch", "transfer", "exclude", "include", "pause", "resume", "policy", "retry",
+		"watch", "transfer", "schedule", "exclude", "include", "pause", "resume", "policy", "retry",
 	}
 }
 

@@ -226,8 +226,8 @@ func decisionOf(r *journal.Record) string {
 		what = "stale " + d.Candidate
 	case *journal.Include:
 		what = "include " + d.Candidate
-	case *journal.Resume:
-		what = "resume"
+	case *journal.Resume, *journal.Transfer, *journal.Reject:
+		what = d.Kind()
 	}
 	if what == "" || strings.HasSuffix(what, "PublishedDrift") || strings.HasSuffix(what, "TargetFailing") {
 		return ""

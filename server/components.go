@@ -91,6 +91,7 @@ func componentRow(g *view.Group, c *view.Component, now time.Time, live view.Liv
 		Phase:     c.Phase(),
 		Leader:    service.IntentInfo(c),
 		Alerts:    slices.Clone(c.Alerts),
+		Schedule:  c.Schedule(),
 	}
 	if t := c.Term; t != nil {
 		row.Epoch = t.Epoch

@@ -192,16 +192,16 @@ func TestRefusedOrders(t *testing.T) {
 func TestInvalidOrders(t *testing.T) {
 	h := startWithCandidates(t)
 	for body, field := range map[string]string{
-		``:                                   "actor",
-		`{"reason":"x"}`:                     "actor",
-		`{"actor":"alice"}`:                  "reason",
-		`{"too":"x",` + byAlice:              "too",
-		`{"to":7,` + byAlice:                 "to",
-		`{"force":"y",` + byAlice:            "force",
-		`{"id":7,` + byAlice:                 "id",
-		`{"source":"candidate/x",` + byAlice: "source",
-		`{"basis":1,"projector":1,"candidate":"x",` + byAlice: "basis",
-		`[`: "event",
+		``:                                    "actor",
+		`{"reason":"x"}`:                      "actor",
+		`{"actor":"alice"}`:                   "reason",
+		`{"too":"x",` + byAlice:               "too",
+		`{"to":7,` + byAlice:                  "to",
+		`{"force":"y",` + byAlice:             "force",
+		`{"id":7,` + byAlice:                  "id",
+		`{"source":"candidate/x",` + byAlice:  "source",
+		`{"basis":1,"projector":1,` + byAlice: "source",
+		`[`:                                   "event",
 	} {
 		if strings.HasSuffix(body, byAlice) {
 			body += "}"

@@ -56,6 +56,7 @@ func (s *Server) routes() []route {
 
 		// Orders of operators.
 		{"POST", component + "/transfer", s.orderHandler("transfer"), requiredRight{access.Order, namedGroup}},
+		{"POST", component + "/schedule", s.orderHandler("schedule"), requiredRight{access.Order, namedGroup}},
 		{"POST", "/v1/groups/{group}/exclude", s.orderHandler("exclude"), requiredRight{access.Order, namedGroup}},
 		{"POST", "/v1/groups/{group}/include", s.orderHandler("include"), requiredRight{access.Order, namedGroup}},
 		{"POST", "/v1/groups/{group}/pause", s.orderHandler("pause"), requiredRight{access.Order, namedGroup}},

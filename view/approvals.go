@@ -64,6 +64,8 @@ func (g *Group) needsApproval(data journal.Data) bool {
 	switch d := data.(type) {
 	case *journal.Transfer:
 		return d.Force && slices.Contains(approvals.Orders, policy.ForcedTransfer)
+	case *journal.Schedule:
+		return g.needsApproval(&journal.Transfer{Force: d.Force})
 	case *journal.Policy:
 		// A policy that changes the approval settings needs approval too.
 		// Otherwise one person could switch the approvals off.
@@ -76,10 +78,15 @@ func (g *Group) needsApproval(data journal.Data) bool {
 // transfer that is already impossible is rejected right away instead.
 func (f *recordApplier) addPendingOrder() Result {
 	g, e := f.group, &f.record.Event
-	if d, ok := e.Data.(*journal.Transfer); ok {
-		if why := g.transferRejection(f.component, d.To, d.Force, f.view.time); why != "" {
-			return f.result(Invalid, why)
-		}
+	why := ""
+	switch d := e.Data.(type) {
+	case *journal.Transfer:
+		why = g.transferRejection(f.component, d.To, d.Force, f.view.time)
+	case *journal.Schedule:
+		why = f.scheduleRejection(d)
+	}
+	if why != "" {
+		return f.result(Invalid, why)
 	}
 
 	// Expired orders are removed lazily, when the next one is added.
@@ -130,8 +137,18 @@ func (f *recordApplier) approveOrder(sequence uint64) Result {
 	return result
 }
 
-// rejectOrder discards a pending order without applying it.
+// rejectOrder discards a pending or scheduled order without applying it.
 func (f *recordApplier) rejectOrder(d *journal.Reject) Result {
+	if why := f.voidReasonIfDecision(d.Decision); why != "" {
+		return f.result(Void, why)
+	}
+	if s := f.component.Schedule(); s != nil && s.Sequence == d.Sequence {
+		f.component.Handover.Schedule = nil
+		return f.appliedWithoutVersionBump()
+	}
+	if d.Decision != nil {
+		return f.result(Void, "its schedule was canceled")
+	}
 	i, why := f.findPendingOrder(d.Sequence)
 	if why != "" {
 		return f.result(Invalid, why)

@@ -236,6 +236,9 @@ func componentRules(version int) []func(*decider) {
 	if version > 2 {
 		rules = append(rules, (*decider).endFinishedElection, (*decider).updateLockAbandonedAlert)
 	}
+	if version > 4 {
+		rules = append(rules, (*decider).decideSchedule)
+	}
 	return rules
 }
 
@@ -658,6 +661,12 @@ func attachDecisionToEvent(data journal.Data, d journal.Decision) (discriminator
 	case *journal.Include:
 		e.Decision = &d
 		return e.Candidate
+	case *journal.Transfer:
+		e.Decision = &d
+		return fmt.Sprint(d.Cause)
+	case *journal.Reject:
+		e.Decision = &d
+		return fmt.Sprint(d.Cause)
 	case *journal.Resume:
 		e.Decision = &d
 	case *journal.Policy:

@@ -183,6 +183,10 @@ func (f *recordApplier) applyJoin(d *journal.Join) Result {
 		return f.result(Stale, "the incarnation was replaced by a newer one")
 	}
 
+	if d.Managed && f.group.plansAhead() && f.group.isUnusedButFor(k) {
+		f.group.AsksManaged = true
+	}
+
 	// The join may change the candidate's components. The decision rules must
 	// run again for both sets, so queue the old ones here, and the new ones at
 	// the end.
@@ -224,6 +228,16 @@ func (f *recordApplier) applyJoin(d *journal.Join) Result {
 	}
 	f.queueComponentsOfCandidate(k)
 	return f.appliedResult()
+}
+
+// isUnusedButFor reports whether no other candidate has joined, and no election is known.
+func (g *Group) isUnusedButFor(k *Candidate) bool {
+	for _, c := range g.Components {
+		if c.Epoch != 0 || c.Handover != nil || slices.ContainsFunc(c.candidates, func(other *Candidate) bool { return other != k }) {
+			return false
+		}
+	}
+	return true
 }
 
 // endOverlappingTermsOf records that the superseded terms of a candidate have

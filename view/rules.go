@@ -26,15 +26,20 @@ import (
 //
 // Version 4 decides in batches (batches.go), and can spread leadership (balance.go).
 //
+// Version 5 schedules transfers (schedule.go), and elects where a first candidate asks for it.
+//
 // Released clients over NATS fold their group themselves, by version 2. So a
 // later version may decide differently and keep more facts. But until a group's
 // first batch it must give each record the same effect on the group's version and
 // on the standing of the candidates, which TestReleasedClientsAgree checks.
-const Rules = 4
+const Rules = 5
 
 // datesWork reports whether the current part of the journal was written under
 // version 3 of the [Rules], or a later one.
 func (g *Group) datesWork() bool { return g.rulesVersion >= 3 }
+
+// plansAhead is like datesWork, for version 5.
+func (g *Group) plansAhead() bool { return g.rulesVersion >= 5 }
 
 // Rules returns the version of the rules that the newest takeover states.
 func (v *View) Rules() int { return v.rulesVersion }

@@ -28,10 +28,10 @@ type snapshot struct {
 // can't read the state. Snapshots and hashes of another version can't be used.
 //
 // A view has the version that belongs to the newest [Rules] in its journal. So
-// a journal from before version 9 still has version 6, 7 or 8, with the same state
+// a journal from before version 10 still has one from 6 to 9, with the same state
 // and hash.
 const (
-	Version               = 9
+	Version               = 10
 	oldestSnapshotVersion = 6 // the oldest version that this program can read
 )
 

@@ -32,6 +32,9 @@ type Group struct {
 	// Configured is the sequence of the newest policy record.
 	Configured uint64 `json:"configured,omitzero"`
 
+	// AsksManaged is set if the first candidate has asked journald to elect (rule ManagedOnRequest).
+	AsksManaged bool `json:"asksManaged,omitzero"`
+
 	// Batched is set from the group's first batch of decisions on (rule Batches).
 	Batched bool `json:"batched,omitzero"`
 	// Changed is like that of a [Component], for the decisions about the group itself.
@@ -148,6 +151,8 @@ type Handover struct {
 	Overlaps []Overlap  `json:"overlaps,omitempty"`
 	// Transfer is an operator's order that has not been carried out yet.
 	Transfer *Transfer `json:"transfer,omitzero"`
+	// Schedule is a transfer that waits for its time.
+	Schedule *Schedule `json:"schedule,omitzero"`
 	// ForcedTo is the candidate that must lead next after a forced
 	// transfer.
 	ForcedTo string `json:"forcedTo,omitzero"`

@@ -279,7 +279,14 @@ func (v *View) dispatch(f *recordApplier) Result {
 func (f *recordApplier) dispatchOrder() Result {
 	switch d := f.record.Event.Data.(type) {
 	case *journal.Transfer:
+		if d.Decision != nil {
+			return f.applyScheduledTransfer(d)
+		}
 		return f.applyTransfer(d)
+	case *journal.Schedule:
+		return f.applySchedule(d)
+	case *journal.Reject:
+		return f.rejectOrder(d)
 	case *journal.Exclude:
 		return f.applyExclude(d)
 	case *journal.Include:

@@ -130,7 +130,11 @@ func (r *remote) runAgent(ctx context.Context, settings *agent.LoadedConfig) (er
 		return err
 	}
 
-	err = a.Run(ctx)
+	return candidateExit(ctx, a.Run(ctx))
+}
+
+// candidateExit gives the error with which a candidate has ended its exit code.
+func candidateExit(ctx context.Context, err error) error {
 	switch {
 	case errors.Is(err, candidate.ErrReplaced):
 		return &exitError{code: exitConflict, err: err}

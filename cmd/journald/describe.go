@@ -108,6 +108,9 @@ func describe(out io.Writer, c *api.Component, now time.Time) error {
 	}
 
 	describeTerm(line, c, now)
+	if s := c.Schedule(); s != nil {
+		line("Scheduled", "a transfer to %s at %s, by %s: %s", firstNonEmpty(s.To, "the best one"), s.At.Format(time.RFC3339), s.Actor, s.Reason)
+	}
 	switch {
 	case c.Intent == nil:
 		line("Shown", "nothing: no leader has confirmed yet")

@@ -83,6 +83,9 @@ func unreachableError(err error) error {
 // precedence, then an explicit [exitError]. Otherwise the code is inferred from
 // the error's type, and an unrecognized error counts as a bug.
 func exitCode(ctx context.Context, err error) int {
+	if code, ok := errors.AsType[commandExit](err); ok {
+		return int(code)
+	}
 	cause := context.Cause(ctx)
 	canceled := errors.Is(err, context.Canceled) || errors.Is(err, errTerminated)
 	switch {

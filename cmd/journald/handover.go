@@ -23,15 +23,15 @@ import (
 // result. Meanwhile a watch of the journal prints the steps as they happen. The
 // response can overtake the watch, so the remaining steps are fetched at the
 // end.
-func (o *operatorCommand) transferAndWait(ctx context.Context, name, path string, body []byte) error {
+func (o *operatorCommand) transferAndWait(ctx context.Context, name, path string, body []byte) (*api.Order, error) {
 	group, component, err := parseComponent(name)
 	if err != nil {
-		return err
+		return nil, err
 	}
 
 	var before api.Component
 	if err := o.get(ctx, componentPath(group, component), &before); err != nil {
-		return err
+		return nil, err
 	}
 
 	fmt.Fprintf(o.err, "%s transfers %s from %s to %s: %s\n",
@@ -60,14 +60,11 @@ func (o *operatorCommand) transferAndWait(ctx context.Context, name, path string
 	stopWatch()
 	watcher.Wait()
 	if err != nil && ctx.Err() != nil {
-		return p.interruptedError(ctx, err)
+		return nil, p.interruptedError(ctx, err)
 	}
 
 	p.printMissed(ctx)
-	if err != nil {
-		return err
-	}
-	return o.report(result)
+	return result, err
 }
 
 func holderOf(c *api.Component) string {

@@ -5,12 +5,22 @@ package main
 import (
 	"context"
 	"errors"
+	"fmt"
 	"os"
 	"os/signal"
 	"syscall"
+
+	"github.com/leadership-journal/journald/cmd/journald/internal/job"
 )
 
 func main() {
+	if len(os.Args) > 1 && os.Args[1] == job.GuardCommand {
+		if err := job.Guard(os.Args[2:]); err != nil {
+			fmt.Fprintln(os.Stderr, "journald:", err)
+			os.Exit(exitUsage)
+		}
+		return
+	}
 	os.Exit(run())
 }
 

@@ -86,6 +86,7 @@ func ownEvent(subject, role string) *nats.Msg {
 		"health":   `"candidate":"ROLE","incarnation":"1","check":"disk","status":"fail","reason":"full","run":1`,
 		"watch":    `"target":"t","revision":1,"entry":null`,
 		"transfer": order,
+		"schedule": `"at":"2100-01-01T00:00:00Z",` + order,
 		"reject":   `"sequence":1,` + order,
 		"exclude":  `"candidate":"x",` + order,
 		"include":  `"candidate":"x",` + order,

@@ -50,6 +50,7 @@ type operatorCommand struct {
 	to    string
 	force bool
 	wait  bool
+	at    whenFlag // makes it a schedule
 }
 
 func newExclude(r *remote) *cobra.Command {
@@ -105,12 +106,16 @@ func newTransfer(r *remote) *cobra.Command {
 			"  journald transfer flink-prod/restserver --reason \"drain node 7\" \\\n"+
 			"      --wait --timeout 2m\n"+
 			"  journald transfer flink-prod/restserver --to jm-2 --force \\\n"+
-			"      --reason \"jm-1 is wrong\"")
+			"      --reason \"jm-1 is wrong\"\n"+
+			"  journald transfer flink-prod/restserver --at 02:00 --reason \"new disk\"\n"+
+			"  journald transfer --list\n"+
+			"  journald transfer flink-prod/restserver --cancel")
 	c.Flags().StringVar(&o.to, "to", "", "the next leader (default the best candidate)")
 	c.Flags().BoolVar(&o.force, "force", false, "also to a candidate that is not fit to take over")
 	c.Flags().BoolVar(&o.wait, "wait", false,
 		"wait until the new leader has confirmed and all targets show it")
 	completeFlag(c, "to", completeTo(r))
+	o.addScheduleFlags(c)
 	return c
 }
 
@@ -124,7 +129,7 @@ func (o *operatorCommand) newCommand(n int, use, short, long, example string) *c
 		ValidArgsFunction: completeOrder(o.remote, o.kind),
 		Args:              cobra.ExactArgs(n),
 		RunE: func(c *cobra.Command, args []string) error {
-			if o.kind != "transfer" {
+			if !o.isAboutComponent() {
 				return o.run(c.Context(), args)
 			}
 			return o.orderWithShortName(c.Context(), args[0], func(name string) error { return o.run(c.Context(), []string{name}) })
@@ -161,9 +166,15 @@ func (o *operatorCommand) run(ctx context.Context, args []string) error {
 	if err != nil {
 		return err
 	}
-	return o.submit(ctx, path, args[0], func(body []byte) (journal.Event, error) {
-		return orderEvent(o.kind, args[0], body)
-	})
+	return o.submit(ctx, path, args[0], o.eventAbout(args[0]))
+}
+
+func (o *operatorCommand) isAboutComponent() bool {
+	return o.kind == "transfer" || o.kind == "schedule"
+}
+
+func (o *operatorCommand) eventAbout(scope string) eventFunc {
+	return func(body []byte) (journal.Event, error) { return orderEvent(o.kind, scope, body) }
 }
 
 // orderEvent builds the event that the server will store for an order, so that
@@ -197,51 +208,64 @@ func (o *operatorCommand) submit(ctx context.Context, path, scope string, eventO
 		return err
 	}
 
-	author, err := loadAuthor(ctx, o.remote)
+	body, err := o.signedBody(ctx, eventOf)
 	if err != nil {
 		return err
 	}
-	if author != nil {
-		// The server stores the authenticated identity as the actor, so that is
-		// the name to sign.
-		o.actor = cmp.Or(author.identity, o.actor)
-	}
-
-	body, err := o.prepareBody()
-	if err != nil {
-		return err
-	}
-	if author != nil {
-		body, err = author.signOrder(body, eventOf)
-		if err != nil {
-			return err
-		}
-	}
-
-	switch {
-	case o.dryRun:
+	if o.dryRun {
 		return o.preview(ctx, path, body)
-	case o.wait:
-		return o.transferAndWait(ctx, scope, path, body)
 	}
-
-	result, err := o.send(ctx, path, body, "applied")
+	result, err := o.store(ctx, scope, path, body)
 	if err != nil {
 		return err
 	}
 	return o.report(result)
 }
 
+// signedBody returns the request body, with a signature if there is a key.
+func (o *operatorCommand) signedBody(ctx context.Context, eventOf eventFunc) ([]byte, error) {
+	author, err := loadAuthor(ctx, o.remote)
+	if err != nil {
+		return nil, err
+	}
+	if author == nil {
+		return o.prepareBody()
+	}
+
+	// The server stores the authenticated identity as the actor, so that is
+	// the name to sign.
+	o.actor = cmp.Or(author.identity, o.actor)
+	body, err := o.prepareBody()
+	if err != nil {
+		return nil, err
+	}
+	return author.signOrder(body, eventOf)
+}
+
+// store gives the order, and waits as far as the flags say.
+func (o *operatorCommand) store(ctx context.Context, scope, path string, body []byte) (*api.Order, error) {
+	if o.wait {
+		return o.transferAndWait(ctx, scope, path, body)
+	}
+	return o.send(ctx, path, body, "applied")
+}
+
+func (o *operatorCommand) checkReason() error {
+	if strings.TrimSpace(o.reason) == "" {
+		return usageError(errors.New("--reason is missing; the journal keeps the reason of each order"))
+	}
+	return nil
+}
+
 // parseArgs validates the arguments, stores the group and candidate in o, and
 // returns the URL path for the order.
 func (o *operatorCommand) parseArgs(args []string) (string, error) {
-	if strings.TrimSpace(o.reason) == "" {
-		return "", usageError(errors.New(
-			"--reason is missing; the journal keeps the reason of each order"))
+	if err := o.checkReason(); err != nil {
+		return "", err
 	}
-	if o.kind == "transfer" {
+	if o.isAboutComponent() {
 		group, component, err := parseComponent(args[0])
-		return componentPath(group, component) + "/transfer", err
+		return componentPath(group, component) + "/" + o.kind, err
 	}
 
 	if strings.Contains(args[0], "/") {
@@ -280,7 +304,7 @@ func (o *operatorCommand) prepareBody() ([]byte, error) {
 	}
 
 	members := map[string]any{"actor": o.actor, "reason": o.reason, "id": o.id}
-	optional := map[string]string{"candidate": o.candidate, "until": o.until.position, "to": o.to}
+	optional := map[string]string{"candidate": o.candidate, "until": o.until.position, "to": o.to, "at": o.at.position}
 	for name, text := range optional {
 		if text != "" {
 			members[name] = text
@@ -407,6 +431,8 @@ func (o *operatorCommand) untilHint() string {
 	switch {
 	case o.duration != 0:
 		return " --until " + o.until.position + " instead of --for"
+	case o.at.relative:
+		return " --at " + o.at.position + " instead of " + o.at.text
 	case o.until.relative:
 		return " --until " + o.until.position + " instead of " + o.until.text
 	}

@@ -47,7 +47,7 @@ func (p *process) execute(ctx context.Context, args []string) int {
 	code := exitCode(ctx, err)
 	// SIGTERM is the normal way to stop a daemon. Any other command that it
 	// ends has not finished its work, and must not report success.
-	if isDaemon(called) && code == exitTerminated {
+	if _, isPassedOn := errors.AsType[commandExit](err); isDaemon(called) && code == exitTerminated && !isPassedOn {
 		code = exitOK
 	}
 	if err != nil && code != exitOK && !errors.Is(err, errReported) && !isInterruption(ctx, err) {
@@ -56,7 +56,9 @@ func (p *process) execute(ctx context.Context, args []string) int {
 	return code
 }
 
-func isDaemon(c *cobra.Command) bool { return c.Name() == "serve" || c.Name() == "agent" }
+func isDaemon(c *cobra.Command) bool {
+	return c.Name() == "serve" || c.Name() == "agent" || c.Name() == "run"
+}
 
 // hideControl replaces a character that could start an escape sequence. Errors
 // quote text from servers and files, and may span several lines.
@@ -170,12 +172,12 @@ func (p *process) addSubcommands(root *cobra.Command, remote *remote) {
 		}
 	}
 
-	addCommands("run", p.newServe(), newAgent(remote), p.newDemo(), p.newTest())
+	addCommands("run", p.newServe(), newRun(remote), newAgent(remote), p.newDemo(), p.newTest())
 	addCommands("query", newPublish(remote), newGet(remote), newDescribe(remote),
 		newHistory(remote), newWhy(remote), newDiff(remote), newCheck(remote), newStatus(remote), newWait(remote))
 	addCommands("audit", newReport(remote), newReplay(remote), newVerify(remote), newWhatif(remote),
 		newCheckpoint(remote), newProof(remote), newExport(remote), p.newImport())
-	addCommands("operate", newTransfer(remote), newExclude(remote), newInclude(remote),
+	addCommands("operate", newTransfer(remote), newDrain(remote), newExclude(remote), newInclude(remote),
 		newPause(remote), newResume(remote), newForget(remote), newApprove(remote), newReject(remote), newMember(remote))
 	addCommands("other", p.newConfig(), p.newObserve(), p.newToken(), newAuth(remote), p.newNATS(),
 		p.newNotify(), newMan(), p.newVersion())
@@ -219,12 +221,10 @@ func commandFor(word string) string {
 		"log":        "get events",
 		"explain":    "why",
 		"start":      "serve",
-		"run":        "serve",
 		"server":     "serve",
 		"failover":   "transfer",
 		"switchover": "transfer",
 		"move":       "transfer",
-		"drain":      "exclude",
 		"backup":     "export",
 		"restore":    "import",
 	}[word]

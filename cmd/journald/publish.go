@@ -168,7 +168,7 @@ func (p *publishCommand) addDefaults(kind string, event map[string]any) {
 		event[name] = time.Now().UnixMilli()
 	}
 	switch kind {
-	case "transfer", "exclude", "include", "pause", "resume", "policy", "reject":
+	case "transfer", "schedule", "exclude", "include", "pause", "resume", "policy", "reject":
 		if event["actor"] == nil {
 			event["actor"] = p.currentUser()
 		}

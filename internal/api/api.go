@@ -152,6 +152,8 @@ type ComponentRow struct {
 	// OnlyObserved is set if journald only reads the election, and takes no orders.
 	OnlyObserved bool `json:"onlyObserved,omitzero"`
 
+	Schedule *view.Schedule `json:"schedule,omitzero"` // a transfer that waits for its time
+
 	Yield *view.Yield `json:"yield,omitzero"` // the holder was told to yield
 	// ForcedTransfer is set if the holder got the term by a forced transfer,
 	// and has not passed its health checks since.

@@ -60,7 +60,7 @@ func (s *Service) refuseMistakesAndAdvise(e *journal.Event, preview *api.DryRun)
 
 // refuseIfOnlyObserved refuses a transfer or a pause that nobody would carry out.
 func refuseIfOnlyObserved(g *view.Group, e *journal.Event, preview *api.DryRun) bool {
-	if kind := e.Data.Kind(); (kind != "transfer" && kind != "pause") || len(g.Components) == 0 {
+	if kind := e.Data.Kind(); (kind != "transfer" && kind != "schedule" && kind != "pause") || len(g.Components) == 0 {
 		return false
 	}
 	if e.Component != "" && g.Components[e.Component] == nil {

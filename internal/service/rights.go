@@ -192,15 +192,8 @@ func rightForEvent(data journal.Data) access.Verb {
 	case *journal.Confirm, *journal.Ready, *journal.Release, *journal.Retry,
 		*journal.Join, *journal.Leave, *journal.Health, *journal.Watch:
 		return access.Publish
-	case *journal.Transfer, *journal.Exclude, *journal.Pause, *journal.Reject:
-		return access.Order
-	case *journal.Include:
-		if d.Decision == nil {
-			return access.Order
-		}
-		return journaldOnlyRight
-	case *journal.Resume:
-		if d.Decision == nil {
+	case *journal.Transfer, *journal.Schedule, *journal.Exclude, *journal.Include, *journal.Pause, *journal.Resume, *journal.Reject:
+		if decision, _ := journal.DecisionOf(d); decision == nil {
 			return access.Order
 		}
 		return journaldOnlyRight

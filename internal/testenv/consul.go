@@ -17,7 +17,7 @@ const consulVersion = "1.7.3" // conda-forge's newest
 // from conda-forge.
 func Consul(tb testing.TB) *HTTPServer {
 	tb.Helper()
-	program, err := consulProgram(tb.Context())
+	program, err := condaProgram(tb.Context(), "consul", "consul", consulVersion)
 	if err != nil {
 		tb.Fatalf("installing Consul (or install it yourself): %v", err)
 	}
@@ -43,9 +43,9 @@ func Consul(tb testing.TB) *HTTPServer {
 	})
 }
 
-// consulProgram returns the path of consul, and installs it if necessary.
-func consulProgram(ctx context.Context) (string, error) {
-	if program, err := exec.LookPath("consul"); err == nil {
+// condaProgram returns the path of a program, and installs its package if necessary.
+func condaProgram(ctx context.Context, name, pkg, version string) (string, error) {
+	if program, err := exec.LookPath(name); err == nil {
 		return program, nil
 	}
 
@@ -55,14 +55,14 @@ func consulProgram(ctx context.Context) (string, error) {
 	}
 	source := toolSource{
 		name: "installing from conda-forge",
-		key:  "consul-" + consulVersion,
+		key:  name + "-" + version,
 		install: func(ctx context.Context, temp, out string, _ io.Writer) error {
-			return condaInstall(ctx, temp, out, []string{"consul=" + consulVersion}, "consul")
+			return condaInstall(ctx, temp, out, []string{pkg + "=" + version}, name)
 		},
 	}
 	cache := toolCache{root: root, progress: io.Discard}
 	if _, err := cache.get(ctx, source); err != nil {
-		return "", fmt.Errorf("consul %s: %w", consulVersion, err)
+		return "", fmt.Errorf("%s %s: %w", name, version, err)
 	}
-	return filepath.Join(root, source.key, "consul"), nil
+	return filepath.Join(root, source.key, name), nil
 }

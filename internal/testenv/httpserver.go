@@ -78,6 +78,19 @@ func startHTTPServer(tb testing.TB, s *HTTPServer) *HTTPServer {
 	return s
 }
 
+// Etcdctl returns the path of etcdctl, which is installed like Consul.
+func Etcdctl(tb testing.TB) string {
+	tb.Helper()
+	program, err := condaProgram(tb.Context(), "etcdctl", "etcd", PrebuiltEtcdVersion[1:])
+	if err != nil {
+		tb.Fatalf("installing etcdctl (or install it yourself): %v", err)
+	}
+	return program
+}
+
+// Program returns the path of the server's program.
+func (s *HTTPServer) Program() string { return s.program }
+
 // Addr returns the host:port of the server.
 func (s *HTTPServer) Addr() string { return s.address }
 

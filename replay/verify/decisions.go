@@ -108,6 +108,12 @@ func (dc *decisionChecker) isOutdatedDecision(g *view.Group, r *journal.Record, 
 	if g == nil {
 		return d.Projector != dc.projectorEpoch() || d.Basis != 0
 	}
+	switch r.Event.Data.(type) {
+	case *journal.Transfer, *journal.Reject: // canceling a schedule leaves the group's version alone
+		if !g.Components[r.Event.Component].Schedule().IsCauseOf(d) {
+			return true
+		}
+	}
 	if stale, ok := r.Event.Data.(*journal.Stale); ok && d.Seen != 0 {
 		if k := g.Candidates[stale.Candidate]; k != nil && k.Spoke > d.Seen {
 			return true
@@ -232,6 +238,11 @@ func isSameDecision(want, got *journal.Event) bool {
 		return isSameRevoke(w, got.Data.(*journal.Revoke))
 	case *journal.Withdraw:
 		return got.Data.(*journal.Withdraw).Session == w.Session
+	case *journal.Transfer:
+		d := got.Data.(*journal.Transfer)
+		return d.To == w.To && d.Force == w.Force && d.Actor == w.Actor
+	case *journal.Reject:
+		return got.Data.(*journal.Reject).Sequence == w.Sequence
 	case *journal.Include:
 		return got.Data.(*journal.Include).Candidate == w.Candidate
 	}

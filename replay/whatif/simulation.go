@@ -201,10 +201,9 @@ func (s *simulation) adaptRecord(r *journal.Record, applied bool) (*journal.Reco
 		if s.isFromOmittedYield(r, d.Session) {
 			return nil, nil
 		}
-	case *journal.Include:
-		return dropIfDecided(d.Decision, r), nil
-	case *journal.Resume:
-		return dropIfDecided(d.Decision, r), nil
+	case *journal.Include, *journal.Resume, *journal.Transfer, *journal.Reject:
+		decision, _ := journal.DecisionOf(d)
+		return dropIfDecided(decision, r), nil
 	case *journal.Withdraw:
 		if d.Decision != nil && !applied {
 			return nil, nil

@@ -68,6 +68,8 @@ func describeDecision(e *journal.Event) string {
 	case *journal.Transfer:
 		return fmt.Sprintf("%s ordered the lead to be handed to %s: %s",
 			d.Actor, cmp.Or(d.To, "the best one"), d.Reason)
+	case *journal.Schedule:
+		return fmt.Sprintf("%s scheduled a transfer for %s: %s", d.Actor, formatTime(d.At), d.Reason)
 	case *journal.Exclude:
 		return fmt.Sprintf("%s excluded %s: %s", d.Actor, d.Candidate, d.Reason)
 	case *journal.Include:

@@ -80,6 +80,9 @@ func (t *translator) termOrOrderArguments(r *journal.Record, o yamlMap, session 
 			o = append(o, yamlField{"force", true})
 		}
 		return withActorAndReason(o, d.Order), true
+	case *journal.Schedule:
+		o = o.append("at", durationText(d.At.Sub(r.Time).Round(time.Millisecond))).addIfSet("to", d.To).append("force", d.Force)
+		return withActorAndReason(o, d.Order), true
 	case *journal.Exclude:
 		return withActorAndReason(withOrderExpiry(yamlMap{{"candidate", d.Candidate}}, d.Until, r), d.Order), true
 	case *journal.Include:

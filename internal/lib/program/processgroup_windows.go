@@ -15,18 +15,27 @@ import (
 // startGroup starts the program in a new job object, and makes Cancel kill the
 // whole job. Until release is called, the job also dies with this process.
 func startGroup(cmd *exec.Cmd) (release func() error, err error) {
+	job, err := StartJob(cmd)
+	if err != nil {
+		return nil, err
+	}
+	return func() error { return errors.Join(setLimits(job, 0), windows.CloseHandle(job)) }, nil
+}
+
+// StartJob starts the program in a new job object, which dies when its handle is closed.
+func StartJob(cmd *exec.Cmd) (windows.Handle, error) {
 	job, err := windows.CreateJobObject(nil, nil)
 	if err != nil {
-		return nil, fmt.Errorf("create a job object: %w", err)
+		return 0, fmt.Errorf("create a job object: %w", err)
 	}
 	err = setLimits(job, windows.JOB_OBJECT_LIMIT_KILL_ON_JOB_CLOSE)
 	if err == nil {
 		err = startInJob(cmd, job)
 	}
 	if err != nil {
-		return nil, errors.Join(err, windows.CloseHandle(job))
+		return 0, errors.Join(err, windows.CloseHandle(job))
 	}
-	return func() error { return errors.Join(setLimits(job, 0), windows.CloseHandle(job)) }, nil
+	return job, nil
 }
 
 // startInJob starts the program suspended, so that it has no children outside

@@ -18,7 +18,7 @@ func (m *Model) Due() (all []string) {
 			continue // a placeholder for events about the whole group
 		}
 		c := m.components[name]
-		due := append(m.termDecisions(c), m.alertDecisions(c)...)
+		due := slices.Concat(m.termDecisions(c), m.alertDecisions(c), m.scheduleDecisions(c))
 		for _, d := range due {
 			all = append(all, name+": "+d)
 		}

@@ -67,10 +67,11 @@ type component struct {
 	lockRevisions    map[string]uint64   // highest revision of each kind of lock
 	intent           *journal.LeaderInfo // the leader that clients should see
 	termStarts       []time.Time
-	yieldTimes       []time.Time      // times of the yields that count for maxYields
-	unreleasedTerms  []*term          // superseded terms without a release
-	overlappingTerms []*term          // superseded terms of rule OverlappingTerms
-	transfer         *transfer        // an order that has not been carried out yet
+	yieldTimes       []time.Time // times of the yields that count for maxYields
+	unreleasedTerms  []*term     // superseded terms without a release
+	overlappingTerms []*term     // superseded terms of rule OverlappingTerms
+	transfer         *transfer   // an order that has not been carried out yet
+	schedule         *schedule
 	failedToConfirm  map[Process]bool // processes that were elected and never confirmed
 	leaderlessSince  time.Time
 	alerts           map[string]uint64
@@ -210,7 +211,14 @@ func (m *Model) applyEvent(e *journal.Event, c *component) string {
 	case *journal.Hold:
 		c.term.yieldBlocked = true
 	case *journal.Transfer:
+		if d.Decision != nil {
+			c.schedule = nil
+		}
 		return m.applyTransfer(c, d)
+	case *journal.Schedule:
+		return m.applySchedule(c, d)
+	case *journal.Reject:
+		c.schedule = nil
 	case *journal.Exclude:
 		k := m.candidate(d.Candidate)
 		k.excluded = true

@@ -75,7 +75,7 @@ auth:
 `, size, routes[i], j.CA, strings.Join(routes, `", "nats://`))
 		}
 		require.NoError(tb, os.WriteFile(j.path(name(i)+".yaml"), []byte(text), 0o600))
-		j.launch(i)
+		j.Launch(i)
 	}
 	for _, m := range j.members {
 		m.AwaitListening()
@@ -87,7 +87,8 @@ func name(member int) string { return "journald-" + strconv.Itoa(member) }
 
 func (j *Journal) path(file string) string { return filepath.Join(j.dir, file) }
 
-func (j *Journal) launch(i int) {
+// Launch starts a member, and does not wait for it.
+func (j *Journal) Launch(i int) {
 	j.tb.Helper()
 	j.members[i] = j.program.Launch(j.tb,
 		"--instance", name(i), "--listen", j.addresses[i], "--data", j.path(name(i)), "--config", j.path(name(i)+".yaml"))
@@ -99,7 +100,7 @@ func (j *Journal) Kill(member int) { j.members[member].Kill() }
 // Restart starts a killed member, with the same address and data.
 func (j *Journal) Restart(member int) {
 	j.tb.Helper()
-	j.launch(member)
+	j.Launch(member)
 	j.members[member].AwaitListening()
 }
 

@@ -26,6 +26,8 @@ PUT /v1/groups/{group}/candidates/{candidate}/alive:
   body: '{"incarnation": "1", "revision": 0}'
 GET /v1/groups/{group}/candidates/{candidate}/watch: {options: -N}
 GET /v1/groups/{group}/components/{component}/leader/watch: {options: -N}
+POST /v1/groups/{group}/components/{component}/schedule:
+  body: '{"at": "2100-01-01T02:00:00Z", "actor": "alice", "reason": "new disk"}'
 POST /v1/groups/{group}/components/{component}/transfer:
   before: journald publish health demo candidate=web-2 incarnation=1 check=disk run=1 status=pass >&2
   body: '{"to": "web-2", "actor": "operator", "reason": "node drain"}'

@@ -84,6 +84,14 @@ patroni.md:
   Earlier failovers: [test/docs.TestPatroni, test/observe.TestPatroniGuide]
 releasing.md:
   Build: [test/release.TestRelease]
+run.md:
+  Start: [test/run.TestGuide]
+  Health checks: [test/run.TestGuide]
+  A sidecar: [test/run.TestGuide]
+  In a pod: [test/run.TestGuide]
+maintenance.md:
+  Drain: [test/run.TestGuide]
+  Schedule a transfer: [test/run.TestGuide]
 scenarios.md:
   Scenarios: [test/docs.TestScenarios]
 security.md:

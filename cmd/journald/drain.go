@@ -1,0 +1,218 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/go-json-experiment/json"
+	"github.com/spf13/cobra"
+
+	"github.com/leadership-journal/journald/internal/api"
+	"github.com/leadership-journal/journald/internal/lib/nearest"
+	"github.com/leadership-journal/journald/view"
+)
+
+// drainCommand gives the orders of a drain: in each group an exclusion, and then a transfer of
+// each component that the candidate leads. It keeps no state, so it can simply be repeated.
+type drainCommand struct {
+	operatorCommand // has the flags that all steps share
+	pending         []api.PendingOrder
+	steps           []drainStep
+	failure         error // that of the first step which is not done
+}
+
+// drainStep is one order of a drain, with its outcome.
+type drainStep struct {
+	Kind     string       `json:"kind"`
+	About    string       `json:"about"`
+	Verdict  view.Verdict `json:"verdict,omitzero"` // missing after an error
+	Next     string       `json:"next,omitzero"`    // the new leader
+	Sequence uint64       `json:"sequence,omitzero"`
+	Reason   string       `json:"reason,omitzero"`
+}
+
+func newDrain(r *remote) *cobra.Command {
+	d := &drainCommand{operatorCommand: operatorCommand{remote: r, kind: "drain"}}
+	c := d.newCommand(1, "drain CANDIDATE --reason TEXT", "Exclude a candidate, and move all that it leads",
+		"Exclude a candidate in each group that has it, and transfer each component that it leads. The steps go to standard "+
+			"error, and --timeout limits each. The exit code is 0 only if it leads nothing in the end. After an approval or "+
+			"a failure, repeat the command. `journald include` undoes the exclusion.",
+		"  journald drain jm-2 --reason \"kernel update\" --dry-run\n"+
+			"  journald drain jm-2 --reason \"kernel update\" --group flink-prod --for 2h")
+	c.Flags().StringVar(&d.group, "group", "", "only in this group")
+	c.Flags().Lookup("id").Hidden = true
+	d.addUntilFlags(c)
+	c.ValidArgsFunction = cobra.NoFileCompletions
+	c.RunE = func(c *cobra.Command, args []string) error { return d.drain(c.Context(), args[0]) }
+	return c
+}
+
+func (d *drainCommand) drain(ctx context.Context, candidate string) error {
+	out, err := newPrinter(d.out, d.format)
+	if err := cmp.Or(err, d.checkReason()); err != nil {
+		return err
+	}
+	if d.id != "" {
+		return usageError(errors.New("a drain can be repeated without --id"))
+	}
+	groups, err := d.groupsOf(ctx, candidate)
+	if err != nil {
+		return err
+	}
+	var approvals api.Approvals
+	if err := d.get(ctx, "/v1/approvals", &approvals); err != nil {
+		return err
+	}
+	d.pending = approvals.Approvals
+
+	for i := 0; i < len(groups) && err == nil; i++ {
+		err = d.drainGroup(ctx, &groups[i], candidate)
+	}
+	about := func(s *drainStep) string { return s.About }
+	printErr := out.print(newListing(d.steps, []column[drainStep]{
+		{header: "ORDER", cell: func(s *drainStep) string { return s.Kind }},
+		{header: "ABOUT", cell: about},
+		{header: "VERDICT", cell: func(s *drainStep) string { return cmp.Or(string(s.Verdict), "failed") }},
+		{header: "NEXT", cell: func(s *drainStep) string { return orDash(s.Next) }},
+		{header: "SEQUENCE", cell: func(s *drainStep) string { return epochText(s.Sequence) }},
+		{header: "REASON", cell: func(s *drainStep) string { return orDash(s.Reason) }},
+	}, about))
+	if d.dryRun {
+		fmt.Fprintln(d.err, "Nothing was stored.")
+	}
+	if err = cmp.Or(err, d.failure, printErr); err != nil || d.dryRun {
+		return err
+	}
+	return d.confirmDrained(ctx, candidate)
+}
+
+// groupsOf returns the groups that have a candidate, with only that one and the components that it leads.
+func (d *drainCommand) groupsOf(ctx context.Context, candidate string) (found []api.GroupRow, err error) {
+	groups, err := (&getCommand{remote: d.remote}).groups(ctx, d.group)
+	var others []string
+	for _, g := range groups {
+		g.Candidates = slices.DeleteFunc(g.Candidates, func(k api.CandidateRow) bool {
+			others = append(others, k.Name)
+			return k.Name != candidate
+		})
+		g.Components = slices.DeleteFunc(g.Components, func(c api.ComponentRow) bool { return c.Candidate != candidate || c.Epoch == 0 })
+		if len(g.Candidates)+len(g.Components) > 0 {
+			found = append(found, g)
+		}
+	}
+	if err == nil && found == nil {
+		err = negativeAnswer(fmt.Errorf("there is no candidate %q; `journald get candidates` lists all%s",
+			candidate, nearest.Question(nearest.Typo(candidate, others))))
+	}
+	return found, err
+}
+
+// drainGroup goes on after a transfer that fails. It returns only errors that end the drain.
+func (d *drainCommand) drainGroup(ctx context.Context, g *api.GroupRow, candidate string) error {
+	if isExcluded := len(g.Candidates) > 0 && g.Candidates[0].Excluded; isExcluded {
+		d.steps = append(d.steps, drainStep{Kind: "exclude", About: g.Name, Verdict: view.Duplicate, Reason: "its exclusion stays as it is"})
+	} else if !d.order(ctx, "exclude", g.Name, candidate) && !d.dryRun {
+		return context.Cause(ctx) // it could be elected again at once
+	}
+	if !d.dryRun {
+		fmt.Fprintf(d.err, "%s is excluded in %s\n", printable(candidate), g.Name)
+	}
+	for i := range g.Components {
+		var now api.Component // it may have moved along with another one
+		if err := d.get(ctx, componentPath(g.Name, g.Components[i].Component), &now); err != nil {
+			return err
+		}
+		if now.Term != nil && now.Term.Candidate == candidate {
+			d.order(ctx, "transfer", g.Name+"/"+now.Name)
+		}
+	}
+	return nil
+}
+
+// order gives one order, with the arguments of its own command, and reports whether it is done.
+func (d *drainCommand) order(ctx context.Context, kind string, args ...string) bool {
+	step := drainStep{Kind: kind, About: args[0]}
+	err := d.send(ctx, &step, args)
+	switch {
+	case err != nil:
+		step.Reason, _, _ = strings.Cut(err.Error(), "\n") // the rest is about --id
+		err = &exitError{code: exitCode(ctx, err), err: fmt.Errorf("%s %s: %s", kind, step.About, step.Reason)}
+	case step.Verdict == view.Invalid:
+		err = negativeAnswer(fmt.Errorf("the %s of %s would be refused", kind, step.About))
+	case step.Verdict == view.PendingApproval && !d.dryRun:
+		fmt.Fprintf(d.err, "to approve the %s of %s: journald approve %d\n", kind, step.About, step.Sequence)
+		err = &exitError{code: exitConflict, err: errors.New("drain again after the approval")}
+	}
+	d.steps, d.failure = append(d.steps, step), cmp.Or(d.failure, err)
+	return err == nil
+}
+
+// send fills in the outcome of a step. An order that waits for its approval is not given again.
+func (d *drainCommand) send(ctx context.Context, step *drainStep, args []string) error {
+	if step.Sequence = d.findPending(step.Kind, args); step.Sequence != 0 {
+		step.Verdict = view.PendingApproval
+		return nil
+	}
+	o := d.operatorCommand
+	if o.kind = step.Kind; o.kind == "transfer" {
+		o.wait, o.duration, o.until = true, 0, whenFlag{}
+	}
+	path, err := o.parseArgs(args)
+	if err != nil {
+		return err
+	}
+	body, err := o.signedBody(ctx, o.eventAbout(step.About))
+	if err != nil {
+		return err
+	}
+
+	if o.dryRun {
+		var r api.DryRun
+		err := o.post(ctx, path+"?dryRun=true", body, &r)
+		step.Verdict, step.Reason = r.Verdict, strings.TrimSuffix(r.Reason+"; "+r.Advice, "; ")
+		for _, outcome := range r.PossibleLeaders {
+			if outcome.Component == r.Component && r.Verdict != view.Invalid {
+				step.Next = outcome.Next
+			}
+		}
+		return err
+	}
+	r, err := o.store(ctx, step.About, path, body)
+	if err != nil {
+		return err
+	}
+	if step.Verdict, step.Sequence, step.Reason = r.Verdict, r.Sequence, r.Reason; r.Leader != nil {
+		step.Next = r.Leader.Candidate
+	}
+	return nil
+}
+
+func (d *drainCommand) findPending(kind string, args []string) (sequence uint64) {
+	for _, p := range d.pending {
+		var fields recordFields
+		isSame := p.Kind == kind && strings.TrimSuffix(p.Group+"/"+p.Component, "/") == args[0]
+		if isSame && json.Unmarshal(p.Event, &fields) == nil && fields.Data.Candidate == strings.Join(args[1:], "") {
+			return p.Sequence
+		}
+	}
+	return 0
+}
+
+// confirmDrained looks again, since the candidate may have been elected before its exclusion.
+func (d *drainCommand) confirmDrained(ctx context.Context, candidate string) error {
+	groups, err := d.groupsOf(ctx, candidate)
+	if err != nil {
+		return err
+	}
+	for _, g := range groups {
+		if len(g.Components) > 0 {
+			return negativeAnswer(fmt.Errorf("%s still leads %s/%s; drain it again", candidate, g.Name, g.Components[0].Component))
+		}
+	}
+	fmt.Fprintln(d.err, printable(candidate)+" is excluded and leads nothing.")
+	return nil
+}

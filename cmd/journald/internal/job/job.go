@@ -1,0 +1,92 @@
+// Package job runs a command for as long as a lease holds, and makes sure that it
+// has ended, with its children, before the lease does.
+//
+// The process that renews the lease may be killed or frozen. So on Unix a second
+// one, the guard, is the command's parent:
+//
+//	journald run --deadlines--> guard --signals--> command, and its children
+//
+// Deadlines are readings of a clock that both share, so a message that was held up
+// can't prolong anything. On Linux the kernel in turn guards the guard.
+package job
+
+import (
+	"context"
+	"errors"
+	"os"
+	"syscall"
+	"time"
+
+	"github.com/leadership-journal/journald/internal/lib/bootclock"
+)
+
+// GuardCommand is the first argument with which the program must call [Guard].
+const GuardCommand = "run-guard"
+
+// ErrStopped means that the command was stopped because its lease ran low.
+var ErrStopped = errors.New("the command was stopped before its lease could end")
+
+// Lease returns the time until another holder may start, and the duration of a whole lease.
+type Lease func() (left, whole time.Duration)
+
+// Job is a command, which gets the standard streams of this process.
+type Job struct {
+	Command []string
+	Env     []string
+	Lease   Lease
+	Grace   time.Duration // from the request to stop until the kill, if the lease lasts that long
+
+	StopSignal func() syscall.Signal // asked when the context has ended
+	Signals    <-chan os.Signal      // passed on to the command
+}
+
+// order is a message to the supervisor. Each has all deadlines.
+type order struct {
+	StopAt, KillAt time.Duration // by the boot clock
+	Grace          time.Duration
+	Signal         int32 // to pass on, or 0
+	Stops          bool  // Signal goes to all processes, and begins the grace
+}
+
+// outcome is the supervisor's last word.
+type outcome struct {
+	Code    int32 // as a shell reports it
+	Stopped bool  // by a deadline
+}
+
+func (o outcome) result() (int, error) {
+	if o.Stopped {
+		return int(o.Code), ErrStopped
+	}
+	return int(o.Code), nil
+}
+
+// order leaves the command the last third of its lease to stop, less a margin for the kill.
+func (j *Job) order() order {
+	now := bootclock.Now() // first, so that a freeze between the two readings shortens the lease
+	left, whole := j.Lease()
+	return order{StopAt: now + left - whole/3, KillAt: now + left - whole/10, Grace: j.Grace}
+}
+
+// feed sends orders until done is closed.
+func (j *Job) feed(ctx context.Context, done <-chan struct{}, send func(order)) {
+	_, whole := j.Lease()
+	ticker := time.NewTicker(min(max(whole/60, time.Millisecond), time.Second))
+	defer ticker.Stop()
+	for stop := ctx.Done(); ; {
+		var signal syscall.Signal
+		stops := false
+		select {
+		case <-done:
+			return
+		case <-ticker.C:
+		case s := <-j.Signals:
+			signal, _ = s.(syscall.Signal)
+		case <-stop:
+			stop, stops, signal = nil, true, j.StopSignal()
+		}
+		o := j.order()
+		o.Signal, o.Stops = int32(signal), stops
+		send(o)
+	}
+}

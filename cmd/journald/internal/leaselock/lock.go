@@ -1,0 +1,264 @@
+// Package leaselock holds a Kubernetes Lease as a lock. Unlike the elector of
+// client-go it tells how much of the lease is left, renews it until the work has
+// stopped, and links no clientset.
+//
+// A contender takes the Lease by a conditional write, if its holder has released it, or
+// if the contender has seen it unchanged for its duration. A missing Lease is not free,
+// since it may have been deleted under a holder. It is created blank and waited out,
+// and in that time only such a holder may take it.
+package leaselock
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"log/slog"
+	"strconv"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	coordination "k8s.io/api/coordination/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	meta "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/client-go/rest"
+
+	"github.com/leadership-journal/journald/internal/lib/bootclock"
+	"github.com/leadership-journal/journald/internal/lib/sleep"
+	"github.com/leadership-journal/journald/internal/wire/kubeclient"
+)
+
+var errTaken = errors.New("the Lease was taken from this holder")
+
+// Options describe a lock. All are required.
+type Options struct {
+	Namespace, Name string
+	Identity        string        // of this process alone
+	Duration        time.Duration // whole seconds, and the same for all contenders
+	Logger          *slog.Logger
+}
+
+// Lock is one contender for a Lease.
+type Lock struct {
+	Options
+	api    *rest.RESTClient
+	expiry atomic.Int64 // by the boot clock
+	token  atomic.Uint64
+}
+
+// New returns a lock. It does not connect yet.
+func New(config *rest.Config, opts Options) (*Lock, error) {
+	timeouts := kubeclient.Timeouts{PingAfter: opts.Duration / 5, PingTimeout: opts.Duration / 5}
+	clients, err := kubeclient.New(timeouts.Configure(config), coordination.SchemeGroupVersion)
+	if err != nil {
+		return nil, err
+	}
+	return &Lock{Options: opts, api: clients[0]}, nil
+}
+
+// Remaining returns the time until another may take the Lease, and its whole duration.
+func (l *Lock) Remaining() (left, whole time.Duration) {
+	return max(time.Duration(l.expiry.Load())-bootclock.Now(), 0), l.Duration
+}
+
+// Token returns the resource version of the write that took the Lease, a fencing token.
+func (l *Lock) Token() uint64 { return l.token.Load() }
+
+// Holder returns the identity in the Lease, which may have expired.
+func (l *Lock) Holder(ctx context.Context) (string, error) {
+	var lease coordination.Lease
+	err := l.do(ctx, l.request("GET").Name(l.Name), &lease)
+	return valueOf(lease.Spec.HolderIdentity), err
+}
+
+// Hold waits for the Lease, calls work, and releases the Lease when that has returned.
+// The context of the work ends with ctx, or when only a third of the lease is left.
+func (l *Lock) Hold(ctx context.Context, work func(context.Context) error) error {
+	lease, err := l.acquire(ctx)
+	if err != nil {
+		return fmt.Errorf("take the Lease %s/%s: %w", l.Namespace, l.Name, err)
+	}
+	working, stopWork := context.WithCancelCause(ctx)
+	defer stopWork(nil)
+	renewing, stopRenewing := context.WithCancel(context.WithoutCancel(ctx))
+	var renewer sync.WaitGroup
+	renewer.Go(func() { stopWork(l.keep(renewing, lease)) })
+
+	err = work(working)
+	stopRenewing()
+	renewer.Wait()
+	l.expiry.Store(0)
+	if err := l.release(context.WithoutCancel(ctx)); err != nil {
+		l.Logger.Warn("the Lease can't be released, so the next holder waits until it expires", "error", err)
+	}
+	return err
+}
+
+func (l *Lock) acquire(ctx context.Context) (*coordination.Lease, error) {
+	var version string
+	var since time.Duration
+	for ctx.Err() == nil {
+		lease, err := l.read(ctx)
+		if err != nil {
+			return nil, err
+		}
+		if lease.ResourceVersion != version {
+			version, since = lease.ResourceVersion, bootclock.Now()
+		}
+		if wait := since + l.validity(lease) - bootclock.Now(); wait > 0 {
+			l.awaitChange(ctx, version, wait)
+			continue
+		}
+
+		lease.Spec.AcquireTime, lease.Spec.LeaseTransitions = new(meta.NowMicro()), new(valueOf(lease.Spec.LeaseTransitions)+1)
+		if err := l.renew(context.WithoutCancel(ctx), lease); apierrors.IsConflict(err) {
+			continue
+		} else if err != nil {
+			return nil, err
+		}
+		token, err := strconv.ParseUint(lease.ResourceVersion, 10, 64)
+		l.token.Store(token)
+		return lease, err
+	}
+	return nil, context.Cause(ctx)
+}
+
+// validity returns how long a Lease must stay as it is before it may be taken.
+func (l *Lock) validity(lease *coordination.Lease) time.Duration {
+	holder := valueOf(lease.Spec.HolderIdentity)
+	if isReleased := holder == "" && !isBlank(lease) && lease.Spec.AcquireTime == nil; isReleased || holder == l.Identity {
+		return 0
+	}
+	return max(l.Duration, time.Duration(valueOf(lease.Spec.LeaseDurationSeconds))*time.Second)
+}
+
+func isBlank(lease *coordination.Lease) bool {
+	return valueOf(lease.Spec.HolderIdentity) == "" && lease.Spec.RenewTime == nil
+}
+
+// awaitChange returns when the Lease may have changed. If it can't watch, it polls.
+func (l *Lock) awaitChange(ctx context.Context, version string, atMost time.Duration) {
+	ctx, cancel := context.WithTimeout(ctx, atMost)
+	defer cancel()
+	events, err := l.request("GET").Param("watch", "true").Param("resourceVersion", version).
+		Param("fieldSelector", "metadata.name="+l.Name).Stream(ctx)
+	if err == nil {
+		defer events.Close()
+		var event meta.WatchEvent
+		if json.NewDecoder(events).Decode(&event) == nil && event.Type != "ERROR" {
+			return
+		}
+	}
+	sleep.For(ctx, l.Duration/10)
+}
+
+// keep renews the Lease until ctx ends, or returns why the work must stop.
+func (l *Lock) keep(ctx context.Context, lease *coordination.Lease) (err error) {
+	for wait := l.Duration / 5; sleep.For(ctx, wait); {
+		left, _ := l.Remaining()
+		if left <= l.Duration/3 {
+			return errors.Join(errors.New("the Lease was not renewed in time"), err)
+		}
+		inTime, cancel := context.WithTimeout(ctx, left-l.Duration/3)
+		if err != nil {
+			err = l.reread(inTime, lease)
+		}
+		if err == nil {
+			err = l.renew(inTime, lease)
+		}
+		cancel()
+		if errors.Is(err, errTaken) {
+			l.expiry.Store(0)
+			return err
+		}
+		if wait = l.Duration / 5; err != nil {
+			wait = l.Duration / 60
+		}
+	}
+	return nil
+}
+
+// reread updates the holder's copy of the Lease after a failed write.
+func (l *Lock) reread(ctx context.Context, lease *coordination.Lease) error {
+	found, err := l.read(ctx)
+	if err != nil {
+		return err
+	}
+	if valueOf(found.Spec.HolderIdentity) != l.Identity && !isBlank(found) {
+		return errTaken
+	}
+	lease.ObjectMeta = found.ObjectMeta
+	return nil
+}
+
+// renew writes the Lease as its holder. The lease counts from before the request.
+func (l *Lock) renew(ctx context.Context, lease *coordination.Lease) error {
+	sent := bootclock.Now()
+	lease.Spec.HolderIdentity, lease.Spec.RenewTime = new(l.Identity), new(meta.NowMicro())
+	lease.Spec.LeaseDurationSeconds = new(int32(l.Duration / time.Second))
+	err := l.write(ctx, l.request("PUT").Name(l.Name), lease)
+	if err == nil {
+		l.expiry.Store(int64(sent + l.Duration))
+	}
+	return err
+}
+
+// release also removes the time of the acquisition. That tells it from the edit of
+// somebody who empties the holder to force a failover, while the work still runs.
+func (l *Lock) release(ctx context.Context) error {
+	for {
+		lease, err := l.read(ctx)
+		if err != nil || valueOf(lease.Spec.HolderIdentity) != l.Identity {
+			return err
+		}
+		lease.Spec.HolderIdentity, lease.Spec.AcquireTime, lease.Spec.RenewTime = new(""), nil, new(meta.NowMicro())
+		if err := l.write(ctx, l.request("PUT").Name(l.Name), lease); !apierrors.IsConflict(err) {
+			return err
+		}
+	}
+}
+
+// read returns the Lease, and creates a blank one if there is none.
+func (l *Lock) read(ctx context.Context) (*coordination.Lease, error) {
+	for {
+		lease := &coordination.Lease{ObjectMeta: meta.ObjectMeta{Name: l.Name}}
+		err := l.do(ctx, l.request("GET").Name(l.Name), lease)
+		if apierrors.IsNotFound(err) {
+			err = l.write(ctx, l.request("POST"), lease)
+		}
+		if !apierrors.IsAlreadyExists(err) {
+			return lease, err
+		}
+	}
+}
+
+func (l *Lock) request(verb string) *rest.Request {
+	return l.api.Verb(verb).Namespace(l.Namespace).Resource("leases")
+}
+
+func (l *Lock) write(ctx context.Context, request *rest.Request, lease *coordination.Lease) error {
+	body, err := json.Marshal(lease)
+	if err != nil {
+		return err
+	}
+	return l.do(ctx, request.SetHeader("Content-Type", "application/json").Body(body), lease)
+}
+
+func (l *Lock) do(ctx context.Context, request *rest.Request, answer *coordination.Lease) error {
+	ctx, cancel := context.WithTimeout(ctx, l.Duration/3)
+	defer cancel()
+	result := request.Do(ctx)
+	body, err := result.Raw()
+	if err != nil {
+		return result.Error() // it has the server's own words
+	}
+	return json.Unmarshal(body, answer)
+}
+
+func valueOf[T any](p *T) (value T) {
+	if p != nil {
+		return *p
+	}
+	return value
+}

@@ -1,0 +1,227 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"log/slog"
+	"os"
+	"os/exec"
+	"runtime"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"syscall"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/leadership-journal/journald/candidate"
+	"github.com/leadership-journal/journald/cmd/journald/internal/job"
+	"github.com/leadership-journal/journald/config"
+	"github.com/leadership-journal/journald/health"
+)
+
+// runCommand is `journald run`. This file has what it does while it leads, and
+// runelection.go how it comes to lead.
+type runCommand struct {
+	*remote
+	group, component string
+	command          []string
+
+	name, address, listen string
+	priority              int
+	checks                []string
+	checkEvery, grace     time.Duration
+	lease, kubeconfig     string
+	leaseDuration         time.Duration
+
+	logger  *slog.Logger
+	end     context.CancelCauseFunc
+	holding atomic.Pointer[holding]
+	exit    atomic.Pointer[commandExit] // of the command with which the run ends
+}
+
+// holding is a period in which this process leads.
+type holding struct {
+	epoch uint64
+	lease job.Lease
+}
+
+// commandExit is the exit code of the user's command, which is passed on as it is.
+type commandExit int
+
+// Error implements error.
+func (c commandExit) Error() string { return "the command has ended with " + strconv.Itoa(int(c)) }
+
+// The codes of a shell for a command that can't be started.
+const (
+	exitCannotRun = 126
+	exitNotFound  = 127
+)
+
+func newRun(r *remote) *cobra.Command {
+	o := &runCommand{remote: r}
+	c := &cobra.Command{
+		Use:   "run GROUP/COMPONENT [-- COMMAND...]",
+		Short: "Run a command on one host at a time",
+		Long: "Run a command while this host leads a component, and stand by while another does. The command has ended, " +
+			"with its children, before the next one starts. It gets the terminal, signals, and a fencing token in JOURNALD_EPOCH. " +
+			"When it ends by itself, run exits with its code.",
+		Example: "  journald run shop/beat -- celery -A shop beat\n" +
+			"  journald run shop/cron --listen 127.0.0.1:4040\n" +
+			"  journald run shop/leases/beat --lease beat -- celery -A shop beat",
+		Args:              cobra.MinimumNArgs(1),
+		ValidArgsFunction: completeComponent(r),
+		RunE: func(c *cobra.Command, args []string) error {
+			if err := o.parse(args, c.ArgsLenAtDash()); err != nil {
+				return usageError(err)
+			}
+			if o.lease != "" {
+				o.server = r.serverOverride(c) // journald is optional
+			}
+			return o.run(c.Context())
+		},
+	}
+	flags := c.Flags()
+	flags.StringVar(&o.name, "name", "", "name of the candidate (default COMPONENT@HOST; in a pod its name)")
+	flags.StringVar(&o.address, "address", "", "address that clients are shown (default the host's name)")
+	flags.IntVar(&o.priority, "priority", 0, "the highest is elected first")
+	flags.StringArrayVar(&o.checks, "check", nil, "health check of this host: a `URL` or a shell command; can be repeated")
+	addDurationFlag(flags, &o.checkEvery, "check-every", 10*time.Second, "period and time limit of the checks")
+	addDurationFlag(flags, &o.grace, "grace", 10*time.Second, "time from SIGTERM to SIGKILL, as far as the lease allows")
+	flags.StringVar(&o.listen, "listen", "", "answer GET /leader and GET / on `ADDRESS`")
+	flags.StringVar(&o.lease, "lease", "", "use the Kubernetes Lease `NAME` as the lock, in place of journald")
+	addDurationFlag(flags, &o.leaseDuration, "lease-duration", 15*time.Second, "duration of that Lease")
+	flags.StringVar(&o.kubeconfig, "kubeconfig", "", "`FILE` with the cluster and namespace of --lease (default the pod's)")
+	return c
+}
+
+// parse checks the command line, and fills in the defaults. dash is the number of arguments before --.
+func (o *runCommand) parse(args []string, dash int) (err error) {
+	o.command = args[1:]
+	switch {
+	case dash != 1 && (dash >= 0 || len(args) > 1):
+		return errors.New("the command follows the component and two dashes: journald run shop/beat -- celery beat")
+	case len(o.command) == 0 && o.listen == "":
+		return errors.New("there is nothing to do: name a command after --, or set --listen")
+	case o.grace < 0 || o.grace > 24*time.Hour:
+		return fmt.Errorf("--grace %s is not between 0 and 24h", o.grace)
+	}
+	if o.group, o.component, err = parseComponent(args[0]); err != nil {
+		return err
+	}
+	if len(o.command) > 0 { // a standby must not find this out when it is needed
+		if _, err := exec.LookPath(o.command[0]); errors.Is(err, fs.ErrPermission) {
+			return &exitError{code: exitCannotRun, err: err}
+		} else if err != nil {
+			return &exitError{code: exitNotFound, err: err}
+		}
+	}
+
+	host, err := os.Hostname()
+	if o.lease != "" || o.env("KUBERNETES_SERVICE_HOST") != "" {
+		o.name = cmp.Or(o.name, host) // its token and its Service know a pod by this name
+	}
+	o.name, o.address = cmp.Or(o.name, o.component+"@"+host), cmp.Or(o.address, host)
+	return err
+}
+
+func (o *runCommand) run(ctx context.Context) error {
+	o.logger = o.newLogger(config.Log{Level: "info"}, new(slog.LevelVar))
+	var tasks sync.WaitGroup
+	defer tasks.Wait()
+	ctx, o.end = context.WithCancelCause(ctx)
+	defer o.end(nil)
+
+	e, err := o.newElection()
+	if err != nil {
+		return usageError(err)
+	}
+	if o.listen != "" {
+		stop, err := o.startSidecar(ctx, e.leader)
+		if err != nil {
+			return usageError(err)
+		}
+		defer stop()
+	}
+	signals := make(chan os.Signal, 8)
+	if o.isMain {
+		job.Notify(signals)
+		tasks.Go(func() { job.ReapOrphans(ctx) })
+	}
+
+	o.logger.Info("standing by", "group", o.group, "component", o.component, "candidate", o.name)
+	err = e.contend(ctx, func(term context.Context, h *holding) error { return o.lead(ctx, term, h, signals) })
+	if exit := o.exit.Load(); err == nil && exit != nil {
+		return errors.Join(*exit, errReported)
+	}
+	return cmp.Or(err, context.Cause(ctx))
+}
+
+// lead does the work of one term, and returns when all of it has stopped.
+func (o *runCommand) lead(ctx, term context.Context, h *holding, signals chan os.Signal) error {
+	if err := cmp.Or(context.Cause(ctx), context.Cause(term)); err != nil {
+		return err
+	}
+	o.holding.Store(h)
+	defer o.holding.Store(nil)
+	if len(o.command) == 0 {
+		<-term.Done()
+		return nil
+	}
+	for len(signals) > 0 {
+		<-signals // they came while there was no command
+	}
+
+	j := job.Job{
+		Command: o.command, Lease: h.lease, Grace: o.grace, Signals: signals,
+		Env: append(slices.Clone(o.environ), "JOURNALD_EPOCH="+strconv.FormatUint(h.epoch, 10),
+			"JOURNALD_GROUP="+o.group, "JOURNALD_COMPONENT="+o.component, "JOURNALD_CANDIDATE="+o.name),
+		StopSignal: func() syscall.Signal {
+			if errors.Is(context.Cause(ctx), errInterrupted) {
+				return syscall.SIGINT
+			}
+			return syscall.SIGTERM
+		},
+	}
+	code, err := j.Run(term)
+	switch {
+	case errors.Is(err, job.ErrStopped):
+		return fmt.Errorf("%w: %w", err, candidate.ErrLeaseLost)
+	case err != nil:
+		o.end(&exitError{code: exitCannotRun, err: err})
+	case term.Err() == nil || ctx.Err() != nil:
+		o.exit.Store(new(commandExit(code)))
+		o.end(commandExit(code))
+	default:
+		return nil // it has yielded, and stands by
+	}
+	<-term.Done() // a term that ended before the shutdown could be granted to this process again
+	return err
+}
+
+func (o *runCommand) healthChecks() (checks []health.Check, err error) {
+	for i, text := range o.checks {
+		c := health.Check{Name: "check-" + strconv.Itoa(i+1), Period: o.checkEvery, Deadline: o.checkEvery}
+		switch {
+		case strings.TrimSpace(text) == "":
+			err = errors.New("it is empty")
+		case strings.HasPrefix(text, "http://"), strings.HasPrefix(text, "https://"):
+			c.Probe, err = health.HTTP{URL: text}.Probe()
+		case runtime.GOOS == "windows":
+			c.Probe, err = health.Exec{Command: []string{"cmd", "/c", text}}.Probe()
+		default:
+			c.Probe, err = health.Exec{Command: []string{"/bin/sh", "-c", text}}.Probe()
+		}
+		if err = cmp.Or(err, c.Validate()); err != nil {
+			return nil, fmt.Errorf("--check %q: %w", text, err)
+		}
+		checks = append(checks, c)
+	}
+	return checks, nil
+}

@@ -1,0 +1,219 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/google/uuid"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/util/validation"
+	"k8s.io/client-go/tools/clientcmd"
+
+	"github.com/leadership-journal/journald/candidate"
+	"github.com/leadership-journal/journald/client"
+	"github.com/leadership-journal/journald/cmd/journald/internal/leaselock"
+	"github.com/leadership-journal/journald/internal/api"
+	"github.com/leadership-journal/journald/internal/lib/sleep"
+	"github.com/leadership-journal/journald/journal"
+	"github.com/leadership-journal/journald/policy"
+)
+
+// leadFunc does the work of a term until its context ends.
+type leadFunc func(context.Context, *holding) error
+
+// election is the way in which `journald run` comes to lead.
+type election interface {
+	// contend calls lead for each term, until ctx ends.
+	contend(ctx context.Context, lead leadFunc) error
+	// leader returns the candidate that leads, or "".
+	leader(ctx context.Context) (string, error)
+}
+
+func (o *runCommand) newElection() (election, error) {
+	if o.server != "" && !strings.HasPrefix(o.server, "http") {
+		return nil, fmt.Errorf("--server %s is not an HTTP URL, such as http://127.0.0.1:8086", o.server)
+	}
+	if o.lease != "" {
+		return o.newLeaseElection()
+	}
+	e := &managedElection{runCommand: o}
+	for server := range strings.SplitSeq(o.server, ",") {
+		e.instances = append(e.instances, &remote{
+			process: o.process, server: strings.TrimSpace(server), timeout: time.Second,
+			tokenFile: o.tokenFile, caFile: o.caFile, certFile: o.certFile, keyFile: o.keyFile,
+		})
+	}
+	return e, nil
+}
+
+// runCandidate takes part in the journal. elector is nil if journald elects.
+func (o *runCommand) runCandidate(
+	ctx context.Context, elector candidate.Elector, lead leadFunc, holdingOf func(context.Context, *candidate.Term) (*holding, error),
+) (err error) {
+	options := client.Options{Server: o.server, Group: o.group, TokenFile: o.tokenFile, Instance: o.name, Logger: o.logger}
+	if !strings.HasPrefix(o.server, "http://") {
+		options.CA, options.Certificate, options.Key = o.caFile, o.certFile, o.keyFile
+	}
+	connection, err := client.Open(ctx, options)
+	if err != nil {
+		return usageError(err)
+	}
+	defer func() { err = errors.Join(err, connection.Close()) }()
+
+	cfg := candidate.Config{
+		Client: connection, Name: o.name, Components: []string{o.component}, Address: o.address, Priority: o.priority,
+		Elector: elector, AskManaged: elector == nil, StopWithin: o.grace + 5*time.Second, Logger: o.logger,
+	}
+	if elector == nil {
+		cfg.Client = &managedOnly{Client: connection, run: o}
+	}
+	callbacks := candidate.Callbacks{OnGranted: func(ctx context.Context, t *candidate.Term) error {
+		h, err := holdingOf(ctx, t)
+		if err != nil {
+			return err
+		}
+		return o.whileReady(ctx, t, func() error { return lead(ctx, h) })
+	}}
+	cfg.Checks, err = o.healthChecks()
+	if err = cmp.Or(err, cfg.Validate(callbacks)); err != nil {
+		return usageError(err)
+	}
+	return candidateExit(ctx, candidate.Run(ctx, cfg, callbacks))
+}
+
+// whileReady reports the term as ready for load balancers, without holding up the work.
+func (o *runCommand) whileReady(ctx context.Context, t *candidate.Term, work func() error) error {
+	var report sync.WaitGroup
+	defer report.Wait()
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	report.Go(func() {
+		if err := t.Ready(ctx, true, ""); err != nil && ctx.Err() == nil {
+			o.logger.Warn("the leader can't be reported as ready", "error", err)
+		}
+	})
+	return work()
+}
+
+// managedElection lets journald elect.
+type managedElection struct {
+	*runCommand
+	instances []*remote
+}
+
+func (e *managedElection) contend(ctx context.Context, lead leadFunc) error {
+	return e.runCandidate(ctx, nil, lead, func(ctx context.Context, t *candidate.Term) (*holding, error) {
+		epoch, err := t.Epoch(ctx)
+		return &holding{epoch: epoch, lease: t.Lease}, err
+	})
+}
+
+func (e *managedElection) leader(ctx context.Context) (name string, err error) {
+	for _, instance := range e.instances {
+		var c api.Component
+		if err = instance.get(ctx, componentPath(e.group, e.component), &c); err == nil {
+			if c.State == "confirmed" && c.Term != nil {
+				name = c.Term.Candidate
+			}
+			break
+		}
+	}
+	return name, err
+}
+
+// managedOnly is a client that ends a run which would wait for ever, because
+// journald does not elect in its group.
+type managedOnly struct {
+	client.Client
+	run *runCommand
+}
+
+// Follow implements [client.Client]. A new group gets its policy just after the join.
+func (c *managedOnly) Follow(ctx context.Context, name string, notify func(client.Standing) error) error {
+	refusal := time.AfterFunc(time.Hour, func() {
+		c.run.end(usageError(fmt.Errorf("journald does not elect in the group %s: choose a new group, or set election: managed "+
+			"in its policy, which an older journald always needs", c.Group())))
+	})
+	refusal.Stop()
+	defer refusal.Stop()
+	return c.Client.Follow(ctx, name, func(s client.Standing) error {
+		if refusal.Stop(); s.Joined && s.Policy.Election != policy.Managed {
+			refusal.Reset(c.run.timeout)
+		}
+		return notify(s)
+	})
+}
+
+// leaseElection lets a Kubernetes Lease decide, and reports to journald if there is one.
+type leaseElection struct {
+	*runCommand
+	lock *leaselock.Lock
+}
+
+func (o *runCommand) newLeaseElection() (election, error) {
+	switch problems := validation.IsDNS1123Subdomain(o.lease); {
+	case len(problems) > 0:
+		return nil, fmt.Errorf("--lease %q: %s", o.lease, problems[0])
+	case o.leaseDuration < time.Second || o.leaseDuration > 24*time.Hour || o.leaseDuration%time.Second != 0:
+		return nil, fmt.Errorf("--lease-duration %s is not whole seconds from 1s to 24h", o.leaseDuration)
+	case o.server == "" && len(o.checks) > 0:
+		return nil, errors.New("--check needs a journald, which compares the candidates: set --server")
+	}
+	rules := clientcmd.NewDefaultClientConfigLoadingRules()
+	rules.ExplicitPath = o.kubeconfig
+	loader := clientcmd.NewNonInteractiveDeferredLoadingClientConfig(rules, &clientcmd.ConfigOverrides{})
+	cluster, err := loader.ClientConfig()
+	namespace, _, namespaceErr := loader.Namespace()
+	if err = cmp.Or(err, namespaceErr); err != nil {
+		return nil, fmt.Errorf("--lease needs a pod or --kubeconfig: %w", err)
+	}
+	lock, err := leaselock.New(cluster, leaselock.Options{
+		Namespace: namespace, Name: o.lease, Identity: o.name + "_" + uuid.NewString(), Duration: o.leaseDuration, Logger: o.logger,
+	})
+	return &leaseElection{runCommand: o, lock: lock}, err
+}
+
+func (e *leaseElection) contend(ctx context.Context, lead leadFunc) error {
+	current := func() *holding { return &holding{epoch: e.lock.Token(), lease: e.lock.Remaining} }
+	if e.server != "" {
+		return e.runCandidate(ctx, e.elect, lead, func(context.Context, *candidate.Term) (*holding, error) { return current(), nil })
+	}
+	for ok := true; ok; ok = sleep.For(ctx, time.Second) {
+		err := e.hold(ctx, func(ctx context.Context) error {
+			e.logger.Info("started leading", "epoch", e.lock.Token())
+			return cmp.Or(lead(ctx, current()), context.Cause(ctx))
+		})
+		if ctx.Err() == nil {
+			e.logger.Warn("standing by", "error", err)
+		}
+	}
+	return nil
+}
+
+// elect is a [candidate.Elector].
+func (e *leaseElection) elect(ctx context.Context, _ string, lead func(context.Context, candidate.Leadership) error) error {
+	return e.hold(ctx, func(ctx context.Context) error {
+		return lead(ctx, candidate.Leadership{Lock: &journal.Lock{Kind: "lease", Revision: e.lock.Token()}, Follows: journal.AnySession})
+	})
+}
+
+func (e *leaseElection) hold(ctx context.Context, work func(context.Context) error) error {
+	err := e.lock.Hold(ctx, work)
+	if apierrors.IsForbidden(err) { // not final, since an API server that starts says so too
+		return fmt.Errorf("%w; it needs the rights get, create, update and watch", err)
+	}
+	return err
+}
+
+func (e *leaseElection) leader(ctx context.Context) (string, error) {
+	holder, err := e.lock.Holder(ctx)
+	if i := strings.LastIndexByte(holder, '_'); i >= 0 {
+		holder = holder[:i]
+	}
+	return holder, err
+}
