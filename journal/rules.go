@@ -181,6 +181,12 @@ func (d *Watch) validate(c *checker) {
 	c.time("until", d.Until)
 	c.reason(d.Reason, optional)
 	c.end("vacant", d.Vacant)
+	if cause := d.Cause; cause != nil {
+		c.positive("cause.epoch", cause.Epoch)
+		c.optionalName("cause.name", cause.Name)
+		c.text("cause.reason", cause.Reason, 0)
+		c.text("cause.incident", cause.Incident, 0)
+	}
 
 	// Other systems write to targets too, so only the length of their text
 	// is checked.

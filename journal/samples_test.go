@@ -174,7 +174,7 @@ func TestMembersSinceRules3(t *testing.T) {
 		"yield":    `{"session":"s","reason":"x","balances":true,"projector":7,"basis":0,"seen":90}`,
 		"ready":    `{"session":"s","ready":true,"unfitStandbys":"b is stopped"}`,
 		"withdraw": `{"session":"s","reason":"x","ends":true}`,
-		"watch":    `{"target":"t","revision":0,"entry":null,"gap":true,"reason":"x","vacant":"lapsed"}`,
+		"watch":    `{"target":"t","revision":0,"entry":null,"gap":true,"reason":"x","vacant":"lapsed","cause":{"epoch":4,"name":"n","reason":"r","incident":"i"}}`,
 		"alert":    `{"name":"NoLeader","reason":"x","renewed":"2026-08-01T10:00:00Z","proven":"2026-08-01T09:00:00Z","projector":7,"basis":40}`,
 	} {
 		data, err := journal.DecodeData(kind, []byte(members), json.RejectUnknownMembers(true))
@@ -195,7 +195,7 @@ func requireFull(t *testing.T, at string, v reflect.Value) {
 			continue
 		}
 		if slices.Contains([]string{"Balance", "Balances", "Continues", "End", "Ends", "Follows", "Proven", "Seen", "UnfitStandbys", "Vacant"}, f.Name) ||
-			f.Name == "Revokes" || slices.Contains([]string{"watchReason", "alertRenewed", "joinManaged", "transferDecision", "rejectDecision"}, at+f.Name) {
+			f.Name == "Revokes" || slices.Contains([]string{"watchReason", "watchCause", "alertRenewed", "joinManaged", "transferDecision", "rejectDecision"}, at+f.Name) {
 			continue // see TestMembersSinceRules3
 		}
 		if at == "withdraw" && f.Name == "Decision" {

@@ -200,6 +200,19 @@ type Watch struct {
 	// removed. A process that shuts down removes its entry and stops
 	// renewing, so a renewal shows that it is still running.
 	Renewed bool `json:"renewed,omitzero"`
+
+	// Cause makes the record a note on a term, in place of an observation of a target.
+	Cause *TermCause `json:"cause,omitzero"`
 	unknownMembers
 	entryUnknown unknownMembers // unknown members inside Entry
+}
+
+// TermCause is what an observer has found out about the end of a term.
+type TermCause struct {
+	Epoch  uint64 `json:"epoch"`
+	Name   string `json:"name,omitzero"`   // such as oom-kill; empty if only the incident is known
+	Reason string `json:"reason,omitzero"` // such as "its container was OOMKilled"
+	// Incident is the same text for all terms that have ended together.
+	Incident string `json:"incident,omitzero"`
+	unknownMembers
 }

@@ -23,6 +23,9 @@ import (
 // Observations and the results of journald's own writes can reach the journal
 // in either order. The backend's revision tells which of them is newer.
 func (f *recordApplier) applyObservation(d *journal.Watch) Result {
+	if f.component != nil && f.group.keepsCauses() && d.Cause != nil && f.record.Event.Role() == journal.RoleObserver {
+		f.applyCause(d.Cause)
+	}
 	if f.component != nil && f.group.datesWork() && !d.Since.IsZero() && (d.Reason != "" || d.Vacant != "") {
 		gap := f.applyObserverNote(d)
 		result := f.appliedWithoutVersionBump()

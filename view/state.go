@@ -185,6 +185,8 @@ type Handover struct {
 	// Interruptions has the latest periods in which the leader of this
 	// component alone was not known. The last one may be ongoing.
 	Interruptions []Interruption `json:"interruptions,omitempty"`
+	// Causes has the latest records that tell why a term has ended.
+	Causes []CauseNote `json:"causes,omitempty"`
 }
 
 // Term is the open term of a component: the time since a grant, without a

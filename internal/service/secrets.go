@@ -28,6 +28,9 @@ func hideSecrets(data journal.Data) {
 		hideIn(&d.Reason, redact.Tokens)
 	case *journal.Watch:
 		hideIn(&d.Reason, redact.Tokens)
+		if d.Cause != nil {
+			hideIn(&d.Cause.Reason, redact.Tokens)
+		}
 	default:
 		if order := journal.OrderOf(data); order != nil {
 			hideIn(&order.Reason, redact.Tokens)

@@ -1,0 +1,37 @@
+package view
+
+import (
+	"slices"
+
+	"github.com/leadership-journal/journald/journal"
+)
+
+// CauseNote names the record that tells why a term has ended.
+type CauseNote struct {
+	Epoch    uint64 `json:"epoch"`
+	Sequence uint64 `json:"sequence"`
+}
+
+// keepsCauses is like datesWork, for version 5.
+func (g *Group) keepsCauses() bool { return g.rulesVersion >= 5 }
+
+// applyCause notes the first cause that is recorded for a term (rule Cause). Nothing
+// is decided by it, and older rules read the record as one of an unknown target.
+func (f *recordApplier) applyCause(d *journal.TermCause) {
+	c := f.component
+	isTerm := d.Epoch == c.Epoch || slices.ContainsFunc(c.Sessions, func(s Session) bool { return s.Epoch == d.Epoch })
+	if isTerm && c.CauseRecord(d.Epoch) == 0 {
+		h := c.mutableHandover()
+		h.Causes = keepNewest(append(h.Causes, CauseNote{Epoch: d.Epoch, Sequence: f.record.Sequence}), maxSessions)
+	}
+}
+
+// CauseRecord returns the sequence of the record with the [journal.TermCause] of a term, or 0.
+func (c *Component) CauseRecord(epoch uint64) uint64 {
+	for _, r := range c.handoverState().Causes {
+		if r.Epoch == epoch {
+			return r.Sequence
+		}
+	}
+	return 0
+}
