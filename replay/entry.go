@@ -3,6 +3,7 @@ package replay
 import (
 	"time"
 
+	"github.com/leadership-journal/journald/journal/words"
 	"github.com/leadership-journal/journald/policy"
 	"github.com/leadership-journal/journald/view"
 )
@@ -42,7 +43,7 @@ type Entry struct {
 	// Entries of health runs reuse the field for the result, "pass" or "fail".
 	To string `json:"to,omitzero"`
 
-	// Name is the name of an alert, an anomaly or a check. For an order and
+	// Name is the name of an alert, an anomaly, a cause or a check. For an order and
 	// an ignored record it is the event's kind.
 	Name string `json:"name,omitzero"`
 
@@ -71,6 +72,7 @@ type Entry struct {
 	Verdict view.Verdict `json:"verdict,omitzero"` // verdict of an ignored record or a pending order
 	Reason  string       `json:"reason,omitzero"`
 	Causes  []Cause      `json:"causes,omitempty"` // records that led to a decision
+	Cause   *words.Cause `json:"cause,omitzero"`   // why a term has ended, by its own records
 	Says    string       `json:"says"`             // the whole entry as an English sentence
 }
 
@@ -110,6 +112,7 @@ const (
 
 	kindTermBegan    = "term"          // a candidate was granted leadership
 	kindTermEnded    = "ended"         // a term was revoked or superseded
+	kindCause        = "cause"         // an observer has found why a term ended
 	kindOverlap      = "overlap"       // a term began before the last one ended
 	kindOverlapEnded = "overlap-ended" // the older term was revoked
 	kindConfirmed    = "confirmed"     // the leader announced its address
@@ -135,7 +138,7 @@ const (
 // EntryKinds returns all kinds that an entry may have.
 func EntryKinds() []string {
 	return []string{
-		kindTermBegan, kindConfirmed, kindTermEnded,
+		kindTermBegan, kindConfirmed, kindTermEnded, kindCause,
 		Gap, Unconfirmed, Unobserved, kindOverlap, kindOverlapEnded,
 		kindRetry, kindReady, kindReleased, kindWithdrawn,
 		kindPublished, kindPushFailed, kindRepaired, kindDrift,

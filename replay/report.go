@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/leadership-journal/journald/journal"
+	"github.com/leadership-journal/journald/journal/words"
 	"github.com/leadership-journal/journald/policy"
 	"github.com/leadership-journal/journald/view"
 )
@@ -75,7 +76,7 @@ func (t *Timeline) reportIgnoredRecord(r *journal.Record, state *componentState,
 	ignored := Entry{Verdict: result.Verdict, Reason: result.Reason}
 	if r.Event.Data != nil {
 		ignored.Name = r.Event.Data.Kind()
-		ignored.Candidate, ignored.Session = candidateAndSession(r.Event.Data)
+		ignored.Candidate, ignored.Session = journal.CandidateOf(r.Event.Data), journal.SessionOf(r.Event.Data)
 	}
 	t.emitEntry(kindIgnored, ignored)
 }
@@ -146,7 +147,15 @@ func (t *Timeline) reportTermEnded(r *journal.Record, state *componentState) {
 		ended = stopped
 		t.countUnmeasured(r, state, term)
 	}
+	if !t.shouldEmitEntries() || !t.isKindSelected(kindTermEnded) {
+		return
+	}
+	ending := words.Ending{Yield: YieldCause(term), IsReleased: term.Released, Release: state.releaseReason}
+	if ending.Add(r.Event.Data); term.Yield != nil {
+		ending.YieldReason = term.Yield.Reason
+	}
 	t.emitEntry(kindTermEnded, Entry{
+		Cause:     new(ending.Cause()),
 		Candidate: term.Candidate,
 		Session:   term.Session,
 		Epoch:     term.Epoch,
@@ -155,6 +164,29 @@ func (t *Timeline) reportTermEnded(r *journal.Record, state *componentState) {
 		Since:     term.Since,
 		Lasted:    policy.Duration(max(ended.Sub(term.Since), 0)),
 	})
+}
+
+// YieldCause returns why the holder of a term was told to step down, see [words.Ending].
+func YieldCause(t *view.Term) string {
+	switch y := t.Yield; {
+	case y == nil:
+		return ""
+	case y.Balances:
+		return words.Balance
+	case y.Ordered:
+		return words.Transfer
+	case t.Notes != nil && t.Notes.Exclusion != 0:
+		return words.Excluded
+	}
+	return words.Unhealthy
+}
+
+// reportCause reports what an observer has found out about the end of a term.
+func (t *Timeline) reportCause(c *view.Component, d *journal.TermCause) {
+	terms, _ := c.TermHistory()
+	if i := slices.IndexFunc(terms, func(s view.Session) bool { return s.Epoch == d.Epoch }); i >= 0 {
+		t.emitEntry(kindCause, Entry{Candidate: terms[i].Candidate, Epoch: d.Epoch, Name: d.Name, Reason: d.Reason})
+	}
 }
 
 // countUnmeasured counts a term if its holder has stopped at an unknown time: the
@@ -174,7 +206,7 @@ func (t *Timeline) countUnmeasured(r *journal.Record, state *componentState, ter
 }
 
 func (t *Timeline) reportTermBegan(state *componentState, term *view.Term) {
-	state.confirmAttempts = 0
+	state.confirmAttempts, state.releaseReason = 0, ""
 	t.incrementIfInRange(&state.Terms)
 	t.emitEntry(kindTermBegan, Entry{
 		Candidate: term.Candidate,
@@ -282,7 +314,7 @@ func (t *Timeline) reportLateGap(state *componentState, gap *view.LateGap) {
 		}
 		state.ledSince = gap.Until
 	}
-	cause := gap.Candidate + " released it"
+	cause := gap.Candidate + " stepped down"
 	if !gap.StoppedBy.IsZero() {
 		cause = gap.Candidate + " stopped renewing"
 	}
@@ -348,7 +380,7 @@ func (t *Timeline) endGap(state *componentState, c *view.Component) {
 		state.Unmeasured++
 	}
 
-	endText := "nobody is there to lead any more"
+	endText := "no candidate is left"
 	endTime := t.entryTemplate.Time
 	if c.Term != nil && !c.HasEnded() {
 		endText = c.Term.Candidate + " leads"
@@ -403,14 +435,12 @@ func (t *Timeline) leaderlessSince(state *componentState, c *view.Component) tim
 // gapCause describes why a gap began.
 func (t *Timeline) gapCause(state *componentState, c *view.Component) string {
 	switch {
-	case !state.leaseExpiredSince.IsZero():
-		return "the lease of " + c.Term.Candidate + " had run out"
-	case c.Term != nil && c.Term.HasLapsed():
-		return "the lease of " + c.Term.Candidate + " had run out"
+	case !state.leaseExpiredSince.IsZero(), c.Term != nil && c.Term.HasLapsed():
+		return c.Term.Candidate + " stopped renewing"
 	case c.Term != nil && c.Term.Released && t.stateBefore.releasesLostLease:
-		return c.Term.Candidate + " could not renew its lease"
+		return c.Term.Candidate + " lost its lease"
 	case c.Term != nil && c.Term.Released:
-		return c.Term.Candidate + " released it"
+		return c.Term.Candidate + " stepped down"
 	case c.Term != nil && c.Term.Ready == "false" && c.FromObserver():
 		return c.Term.Candidate + " held the lock, but " + c.Term.ReadyReason
 	case c.Term != nil && t.group.HolderLeft(c.Term) == 0:
@@ -424,7 +454,7 @@ func (t *Timeline) gapCause(state *componentState, c *view.Component) string {
 	case c.FromObserver():
 		return "the lock was free at the first look"
 	case c.Epoch > 0:
-		return "nobody was there to lead before"
+		return "there had been no candidate"
 	}
 	return "nobody led before"
 }
@@ -485,6 +515,7 @@ func (t *Timeline) reportAppliedRecord(r *journal.Record, state *componentState,
 			Name:      readinessText(d.Ready),
 		})
 	case *journal.Release:
+		state.releaseReason = d.Reason
 		t.emitEntry(kindReleased, Entry{
 			Candidate: result.Component.Term.Candidate,
 			Session:   d.Session,
@@ -558,7 +589,7 @@ func (t *Timeline) reportDecision(r *journal.Record, state *componentState) {
 func (t *Timeline) reportOrder(data journal.Data, verdict view.Verdict) {
 	o := journal.AsOrder(data)
 	e := Entry{Name: data.Kind(), Reason: o.Reason, Answers: o.Approves, Verdict: verdict}
-	e.Candidate, _ = candidateAndSession(data)
+	e.Candidate = journal.CandidateOf(data)
 	switch d := data.(type) {
 	case *journal.Transfer:
 		e.To = d.To
@@ -605,6 +636,9 @@ func (t *Timeline) reportHealth(d *journal.Health, g *view.Group) {
 // its leader, or is correct again.
 func (t *Timeline) reportObservation(state *componentState, d *journal.Watch, result view.Result) {
 	switch {
+	case d.Cause != nil && result.Component != nil && result.Component.CauseRecord(d.Cause.Epoch) == t.entryTemplate.Sequence:
+		t.reportCause(result.Component, d.Cause)
+		return
 	case !d.Since.IsZero():
 		t.reportObserverInterruption(state, d)
 		return

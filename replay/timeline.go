@@ -85,6 +85,7 @@ type Timeline struct {
 
 	// The fields below describe the record that Add is processing.
 
+	event               *journal.Event
 	timeCorrectedRecord journal.Record // copy of it, if its time needed correcting
 	group               *view.Group    // its group, or nil if the view has none
 	entryTemplate       Entry          // fields common to all its entries
@@ -119,7 +120,8 @@ type componentState struct {
 	// lost its lease, if no other candidate has taken over since.
 	leaseExpiredSince time.Time
 
-	confirmAttempts int // number of confirms and retries in the open term
+	releaseReason   string // with which the open term was released
+	confirmAttempts int    // number of confirms and retries in the open term
 	termOverlaps    []view.Overlap
 }
 
@@ -240,6 +242,7 @@ func (t *Timeline) Add(r *journal.Record) error {
 }
 
 func (t *Timeline) applyAndReport(r *journal.Record, at time.Time) {
+	t.event = &r.Event
 	t.captureStateBefore(r)
 	result := t.view.Apply(r)
 	t.group = result.Group
@@ -409,7 +412,7 @@ func (t *Timeline) emitEntry(kind string, details Entry) {
 	e.Group = t.entryTemplate.Group
 	e.Component = t.entryTemplate.Component
 	e.Open = t.entryTemplate.Open
-	e.Says = e.sentence()
+	e.Says = e.sentence(t.event)
 	t.emitErr = t.options.Emit(&e)
 }
 

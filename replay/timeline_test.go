@@ -13,6 +13,7 @@ import (
 	"github.com/leadership-journal/journald/internal/testenv/scenariofiles"
 	"github.com/leadership-journal/journald/internal/testenv/scenariotest"
 	"github.com/leadership-journal/journald/journal"
+	"github.com/leadership-journal/journald/journal/words"
 	"github.com/leadership-journal/journald/policy"
 	"github.com/leadership-journal/journald/view"
 )
@@ -82,26 +83,26 @@ steps:
   - advance: 1m
 `), Options{Component: "primary", Kinds: []string{Gap}})
 	require.Len(t, lines, 1)
-	require.Contains(t, lines[0], "the lease of db-1 had run out")
+	require.Contains(t, lines[0], "db-1 stopped renewing")
 	require.Contains(t, lines[0], "db-2 leads")
 }
 
 func TestHandoverSentences(t *testing.T) {
 	lines, summary := runTimeline(t, recordsOf(t, handoverScenario), Options{Component: "primary"})
 	require.Equal(t, []string{
-		"4 term db-1 was granted leadership <3 db-1 joined>",
-		"8 unconfirmed db-1 had the lead for 5s without having confirmed",
-		"8 confirmed db-1 confirmed after 5s: db-1:5432",
+		"4 term db-1 was elected <3 db-1 joined>",
+		"8 unconfirmed db-1 had no confirmed address for 5s",
+		"8 confirmed db-1 confirmed its address db-1:5432 after 5s",
 		"9 published cm shows db-1:5432 after 0s",
-		"10 order operator/alice ordered the lead to be handed to db-2: node drain",
-		"11 yield db-1 was told to give the lead to db-2: node drain <10 the lead was ordered to be handed over: node drain>",
-		"12 released db-1 has stopped its leader work: yielded",
-		"13 ended the term of db-1 ended after 1m7s: yielded <11 db-1 was told to yield: node drain> <12 db-1 released it>",
-		"14 term db-2 was granted leadership <11 db-1 was told to yield: node drain> <12 db-1 released it>",
-		"15 retry db-2 could not confirm, and tries again in 1s: 503",
-		"16 unconfirmed db-2 had the lead for 4s without having confirmed",
-		"16 confirmed db-2 confirmed after 4s: db-2:5432, at attempt 2",
-		"16 gap nobody led for 4s, since 2026-01-01T00:01:07Z: db-1 released it; db-2 leads",
+		"10 order alice ordered a transfer to db-2: node drain",
+		"11 yield db-1 was told to step down for db-2: node drain <10 a transfer was ordered: node drain>",
+		"12 released db-1 stepped down",
+		"13 ended after a term of 1m7s, db-1 stepped down: node drain <11 db-1 was told to step down for db-2: node drain> <12 db-1 stepped down>",
+		"14 term db-2 was elected <11 db-1 was told to step down for db-2: node drain> <12 db-1 stepped down>",
+		"15 retry db-2 could not confirm its address, and tries again in 1 s: 503",
+		"16 unconfirmed db-2 had no confirmed address for 4s",
+		"16 confirmed db-2 confirmed its address db-2:5432 after 4s, at attempt 2",
+		"16 gap nobody led for 4s, since 2026-01-01T00:01:07Z: db-1 stepped down; db-2 leads",
 		"17 published cm shows db-2:5432 after 0s",
 		"18 ignored ignored as stale: confirm of db-1: the session has ended",
 		"18 term db-2 leads at the end of the range, for 4s",
@@ -136,11 +137,11 @@ func TestGapDurations(t *testing.T) {
 	lines, summary := runTimeline(t, records, gaps)
 	require.Equal(t, []string{
 		"9 gap nobody led for 40s, since 2026-01-01T00:10:02Z: the term of jm-1 ended; jm-1 leads",
-		"13 gap nobody leads since 2026-01-01T00:20:42Z, for 0s by then: the term of jm-1 ended",
+		"13 gap nobody has led since 2026-01-01T00:20:42Z, for 0s by then: the term of jm-1 ended",
 	}, lines)
 	require.Equal(t, policy.Duration(40*time.Second), summary.Components[0].Leaderless)
 	require.Equal(t, policy.Duration(40*time.Second), summary.Components[0].LongestGap)
-	require.Equal(t, "2026-01-01T00:10:02Z", formatTime(summary.Components[0].LongestFrom))
+	require.Equal(t, "2026-01-01T00:10:02Z", words.Time(summary.Components[0].LongestFrom))
 }
 
 // A candidate led before, but none did when the gap began.
@@ -160,13 +161,13 @@ steps:
   - grant:    {component: rest, candidate: jm-1, session: S2}
 `), Options{Kinds: []string{Gap}})
 	require.Len(t, lines, 1)
-	require.Contains(t, lines[0], "nobody led for 1m0s, since 2026-01-01T00:02:00Z: nobody was there to lead before; jm-1 leads")
+	require.Contains(t, lines[0], "nobody led for 1m0s, since 2026-01-01T00:02:00Z: there had been no candidate; jm-1 leads")
 }
 
 // The range of a replay doesn't shorten the duration of a term.
 func TestTermDurationIgnoresRange(t *testing.T) {
 	lines, _ := runTimeline(t, recordsOf(t, gapScenario), Options{From: Position{Time: time.Date(2026, 1, 1, 0, 9, 0, 0, time.UTC)}, Kinds: []string{kindTermEnded}})
-	require.Contains(t, strings.Join(lines, "\n"), "the term of jm-1 ended after 10m")
+	require.Contains(t, strings.Join(lines, "\n"), "after a term of 10m")
 }
 
 // A gap that crosses an end of the range counts only with its part in the
@@ -235,7 +236,7 @@ steps:
 	text := strings.Join(lines, "\n")
 	require.Contains(t, text, "unpublished cm shows no leader, and jm-1 holds its lock")
 	require.Contains(t, text, "alert alert LeaderUnpublished: cm has shown no leader of rest since 2026-01-01T00:00:00Z")
-	require.Contains(t, text, "repaired cm is right again after 10s")
+	require.Contains(t, text, "repaired cm is in sync again after 10s")
 	require.Zero(t, summary.Components[0].Drifts, "nobody else has written there")
 }
 
@@ -253,10 +254,10 @@ steps:
 `), Options{Component: "rest"})
 	text := strings.Join(lines, "\n")
 	require.Contains(t, text, "push-failed attempt 1 to write cm failed: injected: unavailable; the next one in ")
-	require.Contains(t, text, "repaired cm is right again after ")
-	require.Contains(t, text, "drift cm was seen to show http://jm-0 of session S0, by somebody else's doing: it names jm-0")
-	require.Contains(t, text, "overlap jm-2 was granted leadership while jm-1 had not let go")
-	require.Contains(t, text, "overlap-ended the session that overlapped was revoked after 0s: lost")
+	require.Contains(t, text, "repaired cm is in sync again after ")
+	require.Contains(t, text, "drift another writer changed cm to show http://jm-0: it names jm-0")
+	require.Contains(t, text, "overlap jm-2 was elected before jm-1 had stepped down")
+	require.Contains(t, text, "overlap-ended the overlapping term ended after 0s: lost")
 	require.Contains(t, text, "alert alert OverlappingTerms")
 	require.Equal(t, 1, summary.Components[0].Drifts)
 	require.Equal(t, 1, summary.Components[0].PushFailures)
@@ -410,7 +411,7 @@ steps:
   - release:  {component: primary, session: first}
 `)), Options{Component: "primary"})
 	text := strings.Join(lines, "\n")
-	require.Contains(t, text, "db-2 was granted leadership")
+	require.Contains(t, text, "db-2 was elected")
 	require.Equal(t, 1, summary.Components[0].Gaps, "after the release: %s", text)
 	require.Less(t, time.Duration(summary.Components[0].Leaderless), 10*time.Millisecond)
 }

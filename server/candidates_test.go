@@ -39,11 +39,11 @@ func TestCandidateRemarks(t *testing.T) {
 	h.appendAll(`{"kind":"transfer","group":"flink","component":"rest",` + byAlice + `}`)
 	h.until("the yield is decided", func() bool { return h.component().Term.Yield != nil })
 	k = h.candidates()["jm-1"]
-	require.Equal(t, []string{"ordered to yield rest"}, k.Remarks())
+	require.Equal(t, []string{"told to step down in rest"}, k.Remarks())
 	var page api.Groups
 	h.get("/v1/groups", &page)
 	require.Equal(t, "jm-3", page.Groups[0].Components[0].Yield.To)
-	require.Contains(t, page.Groups[0].Components[0].Remarks(), "ordered to yield to jm-3: upgrade")
+	require.Contains(t, page.Groups[0].Components[0].Remarks(), "told to step down for jm-3: upgrade")
 
 	h.appendAll(`{"kind":"grant","group":"flink","component":"rest","candidate":"jm-3","session":"S3"}`)
 	k = h.candidates()["jm-1"]

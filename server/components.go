@@ -103,6 +103,9 @@ func componentRow(g *view.Group, c *view.Component, now time.Time, live view.Liv
 		row.LeaseExpired = service.LeaseExpired(g, c, live)
 		row.ForcedTransfer = t.Forced
 		row.Unhealthy = holderFault(g, c)
+		if k := g.Candidates[t.Candidate]; k != nil {
+			row.Healthy = k.Rank == "pass" && row.Unhealthy == "" && !row.Released && !row.LeaseExpired
+		}
 		row.UnfitStandbys = t.UnfitStandbys()
 		if t.Yield != nil {
 			yield := *t.Yield

@@ -234,6 +234,10 @@ func TestHistoryPages(t *testing.T) {
 				break
 			}
 		}
+		for i := range got {
+			require.Equal(t, got[i].EndSequence != 0, got[i].Cause != nil)
+			got[i].Cause = nil
+		}
 		require.Equal(t, termsOf(records[:c.end]), got, "up to %d", c.end)
 	}
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/leadership-journal/journald/internal/history"
 	"github.com/leadership-journal/journald/internal/history/timeline"
 	"github.com/leadership-journal/journald/journal"
+	"github.com/leadership-journal/journald/journal/words"
 	"github.com/leadership-journal/journald/replay"
 	"github.com/leadership-journal/journald/view"
 )
@@ -58,7 +59,8 @@ func (s *Server) getHistory(w http.ResponseWriter, r *http.Request) error {
 		}
 	})
 
-	terms, hasMore, err := s.termsBefore(r.Context(), reader, leader, before)
+	notes := causeRecords{}
+	terms, hasMore, err := s.termsBefore(r.Context(), reader, leader, before, notes)
 	if err != nil {
 		return err
 	}
@@ -69,20 +71,23 @@ func (s *Server) getHistory(w http.ResponseWriter, r *http.Request) error {
 		page.Next = encodeCursor(strconv.FormatUint(terms[len(terms)-1].Epoch, 10))
 	}
 
-	if page.Terms, err = s.describeTerms(r.Context(), terms); err != nil {
+	if page.Terms, err = s.describeTerms(r.Context(), terms, notes); err != nil {
 		return err
 	}
 	writeJSON(w, http.StatusOK, page)
 	return nil
 }
 
+// causeRecords has the records with the causes of terms, by epoch.
+type causeRecords map[uint64]uint64
+
 // termsBefore returns the newest terms with an epoch below before, or the
 // newest of all if before is 0. leader only identifies the component. hasOlder
-// reports whether there may be more.
+// reports whether there may be more. It adds their causes to notes.
 func (s *Server) termsBefore(
-	ctx context.Context, reader *history.Moment, leader *api.Leader, before uint64,
+	ctx context.Context, reader *history.Moment, leader *api.Leader, before uint64, notes causeRecords,
 ) (terms []view.Session, hasOlder bool, err error) {
-	terms, hasOlder = rememberedTerms(reader, leader, before)
+	terms, hasOlder = rememberedTerms(reader, leader, before, notes)
 	if len(terms) > 0 || !hasOlder || before <= 1 {
 		return terms, hasOlder, nil
 	}
@@ -93,7 +98,7 @@ func (s *Server) termsBefore(
 	if err != nil {
 		return nil, false, err
 	}
-	terms, hasOlder = rememberedTerms(older, leader, before)
+	terms, hasOlder = rememberedTerms(older, leader, before, notes)
 	if len(terms) > 0 && terms[0].Ended == 0 {
 		// The newest term of the older view was still open, so the grant at the
 		// cursor has ended it.
@@ -105,7 +110,7 @@ func (s *Server) termsBefore(
 // rememberedTerms is like termsBefore, but is limited to the terms that this
 // view remembers.
 func rememberedTerms(
-	vr *history.Moment, leader *api.Leader, before uint64,
+	vr *history.Moment, leader *api.Leader, before uint64, notes causeRecords,
 ) (terms []view.Session, hasOlder bool) {
 	vr.Read(func(v *view.View, _ time.Time, _ view.Liveness) {
 		g := v.Group(leader.Group)
@@ -113,6 +118,11 @@ func rememberedTerms(
 			return
 		}
 		terms, hasOlder = g.Components[leader.Component].TermHistory()
+		if h := g.Components[leader.Component].Handover; h != nil {
+			for _, cause := range h.Causes {
+				notes[cause.Epoch] = cause.Sequence
+			}
+		}
 	})
 	for before > 0 && len(terms) > 0 && terms[0].Epoch >= before {
 		terms = terms[1:]
@@ -122,12 +132,12 @@ func rememberedTerms(
 
 // describeTerms reads the records of the terms to find their times, addresses
 // and senders, and the reasons for which they ended.
-func (s *Server) describeTerms(ctx context.Context, terms []view.Session) ([]api.Term, error) {
+func (s *Server) describeTerms(ctx context.Context, terms []view.Session, notes causeRecords) ([]api.Term, error) {
 	// The records of a whole page could have a gigabyte.
 	const termsAtOnce = 8
 	described := make([]api.Term, 0, len(terms))
 	for some := range slices.Chunk(terms, termsAtOnce) {
-		more, err := s.describeSomeTerms(ctx, some)
+		more, err := s.describeSomeTerms(ctx, some, notes)
 		if err != nil {
 			return nil, err
 		}
@@ -136,10 +146,10 @@ func (s *Server) describeTerms(ctx context.Context, terms []view.Session) ([]api
 	return described, nil
 }
 
-func (s *Server) describeSomeTerms(ctx context.Context, terms []view.Session) ([]api.Term, error) {
+func (s *Server) describeSomeTerms(ctx context.Context, terms []view.Session, notes causeRecords) ([]api.Term, error) {
 	var wanted []uint64
 	for _, t := range terms {
-		wanted = append(wanted, t.Epoch, t.Confirmed, t.Intent, t.Ended)
+		wanted = append(wanted, t.Epoch, t.Confirmed, t.Intent, t.Ended, notes[t.Epoch])
 	}
 	found, err := s.service.ReadRecordsBySequence(ctx, wanted)
 	if err != nil {
@@ -183,7 +193,7 @@ func (s *Server) describeSomeTerms(ctx context.Context, terms []view.Session) ([
 		described[i].Sender = cmp.Or(grant.Sender(), confirm.Sender())
 		if t.Ended != 0 {
 			described[i].Reason = timeline.EndReason(found[t.Ended].Event.Data)
-			described[i].Cause = endCause(found[t.Ended].Event.Data, causes)
+			described[i].Cause = endCause(found[t.Ended].Event.Data, found[notes[t.Epoch]].Event.Data, causes)
 		}
 	}
 	return described, nil
@@ -206,7 +216,7 @@ func (s *Server) readCauses(
 	}
 	wanted = nil
 	for _, r := range causes {
-		if d, ok := r.Event.Data.(*journal.Yield); ok && len(d.Cause) == 1 {
+		if d, ok := r.Event.Data.(*journal.Yield); ok {
 			wanted = append(wanted, d.Cause...)
 		}
 	}
@@ -215,28 +225,24 @@ func (s *Server) readCauses(
 	return causes, err
 }
 
-// endCause tells why journald has ended a term, if the reason alone does not.
-func endCause(end journal.Data, causes map[uint64]journal.Record) string {
-	revoke := journal.RevokeOf(end)
-	if revoke == nil || revoke.Decision == nil {
-		return ""
-	}
-	for _, sequence := range revoke.Cause {
-		switch d := causes[sequence].Event.Data.(type) {
-		case *journal.Yield:
-			for _, cause := range d.Cause {
-				if order, ok := causes[cause].Event.Data.(*journal.Transfer); ok {
-					return "transfer by " + order.Actor
-				}
-			}
-			return d.Reason
-		case *journal.Release:
-			if d.Reason == "lost" {
-				return "it could not renew its lease"
+// endCause tells why a term has ended, from the record of its end, an observer's
+// note, and the records that led to the end.
+func endCause(end, note journal.Data, causes map[uint64]journal.Record) *words.Cause {
+	var ending words.Ending
+	find := func(sequence uint64) journal.Data { return causes[sequence].Event.Data }
+	if revoke := journal.RevokeOf(end); revoke != nil && revoke.Decision != nil {
+		for _, sequence := range revoke.Cause {
+			switch d := find(sequence).(type) {
+			case *journal.Yield:
+				ending.AddYield(d, find)
+			case *journal.Release, *journal.Leave:
+				ending.Add(d)
 			}
 		}
 	}
-	return ""
+	ending.Add(end)
+	ending.Add(note)
+	return new(ending.Cause())
 }
 
 // publishedAddress returns the leader's address: from its confirm, or from an

@@ -80,8 +80,8 @@ func TestTransferSteps(t *testing.T) {
 	require.Equal(t, "alice", o.Actor)
 	require.Equal(t, "jm-1", o.Leader.Candidate, "the answer doesn't wait for the yield")
 	h.until("the yield is decided", func() bool { return h.component().Term.Yield != nil })
-	late("jm-1 was ordered by record")
-	late("to yield to jm-2, and has not released yet")
+	late("jm-1 was told by record")
+	late("to step down for jm-2, and has not released yet")
 	h.appendAll(`{"kind":"release","group":"flink","component":"rest","session":"S1","reason":"yielded"}`)
 	late("has released; its term is still open")
 	h.appendAll(revokeS1)
@@ -183,7 +183,7 @@ func TestRefusedOrders(t *testing.T) {
 
 	require.Equal(t, http.StatusCreated, h.order(transferPath, `{"to":"jm-4","force":true,`+byAlice+`}`).status)
 	h.until("the yield is decided", func() bool { return h.component().Term.Yield != nil })
-	refused(transferPath, `{`+byAlice+`}`, "told to yield already", "ordered jm-1 to yield to jm-4")
+	refused(transferPath, `{`+byAlice+`}`, "told to yield already", "told jm-1 to step down for jm-4")
 	h.appendAll(revokeS1)
 	refused(transferPath, `{`+byAlice+`}`, "nobody leads")
 }

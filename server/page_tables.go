@@ -14,6 +14,7 @@ import (
 	"github.com/leadership-journal/journald/internal/history"
 	"github.com/leadership-journal/journald/internal/history/timeline"
 	"github.com/leadership-journal/journald/journal"
+	"github.com/leadership-journal/journald/journal/words"
 	"github.com/leadership-journal/journald/replay/why"
 	"github.com/leadership-journal/journald/view"
 )
@@ -267,7 +268,8 @@ func (s *Server) fillTimelinePage(
 func (s *Server) addTermsTable(
 	ctx context.Context, reader *history.Moment, key componentKey, limit int, d *pageData,
 ) (err error) {
-	all, hasOlder := rememberedTerms(reader, &api.Leader{Group: key.group, Component: key.component}, 0)
+	notes := causeRecords{}
+	all, hasOlder := rememberedTerms(reader, &api.Leader{Group: key.group, Component: key.component}, 0, notes)
 	table := termsTable{
 		Group:     key.group,
 		Component: key.component,
@@ -277,7 +279,7 @@ func (s *Server) addTermsTable(
 	newest := all[:min(len(all), limit)]
 	table.Terms = s.indexedTerms(key, newest)
 	if table.Terms == nil {
-		table.Terms, err = s.describeTerms(ctx, newest)
+		table.Terms, err = s.describeTerms(ctx, newest, notes)
 	}
 	d.TermTables = append(d.TermTables, table)
 	return err
@@ -306,7 +308,7 @@ func (s *Server) indexedTerms(key componentKey, terms []view.Session) (out []api
 		if terms[i].Ended != 0 {
 			out[i].Ended = t.Ended
 			out[i].EndSequence = t.EndSequence
-			out[i].Reason = t.Reason
+			out[i].Cause = &words.Cause{Says: t.Ending}
 		}
 	}
 	return out

@@ -522,13 +522,14 @@ func TestWhy(t *testing.T) {
 	const path = "/v1/groups/flink/components/rest/why"
 	var now, then, not why.Answer
 	h.get(path, &now)
-	require.Contains(t, now.Points[0].Says, "jm-2 was granted leadership by record ")
-	require.Contains(t, now.Points[0].Says, "the session of jm-1 ended (")
-	require.Contains(t, now.Points[1].Says, "Clients are shown http://jm-1:8081 since record ")
+	require.Contains(t, now.Points[0].Says, "jm-2 was elected at ")
+	require.Contains(t, now.Points[1].Says, "jm-1 lost its lease at ")
+	require.Equal(t, "failover", now.Cause.Kind)
+	require.Contains(t, now.Points[len(now.Points)-1].Says, "Clients still get the address of jm-1, http://jm-1:8081")
 	require.Len(t, now.Chain, 3)
 	before := strconv.FormatUint(now.Chain[1].Sequence-1, 10)
 	h.get(path+"?at=seq:"+before, &then)
-	require.Contains(t, then.Points[0].Says, "jm-1 leads since record ")
+	require.Contains(t, then.Points[0].Says, "jm-1 has led since ")
 	h.get(path+"?candidate=jm-1", &not)
 	require.Equal(t, "led", not.Points[0].About)
 	require.Equal(t, "not-joined", not.Points[1].About)

@@ -295,7 +295,7 @@ const (
 	alertLockAbandoned      = "LockAbandoned"
 )
 
-const somebodyLeads = "somebody leads, or nobody is there to"
+const somebodyLeads = "there is a leader, or none is needed"
 
 // updateNoLeaderAlert raises the alert NoLeader once a component has been
 // without a leader for longer than the policy allows, and clears it afterwards.
@@ -400,7 +400,7 @@ func (d *decider) updateUnconfirmedGrantAlert() {
 		d.clearAlert(alertGrantedUnconfirmed, "the term is confirmed, or over", 0)
 	} else if d.deadlinePassed(maxTime(t.Since, t.notes().RecordedAt).Add(time.Duration(d.group.Policy.ConfirmWithin))) {
 		d.raiseAlert(alertGrantedUnconfirmed, t.Epoch, func() string {
-			return t.Candidate + " was granted leadership and has not confirmed since " +
+			return t.Candidate + " was elected, and has not confirmed its address since " +
 				formatTime(t.Since)
 		})
 	} else {
@@ -422,7 +422,7 @@ func (d *decider) updateFlappingAlert() {
 		})
 		return
 	}
-	d.clearAlert(alertLeaderFlapping, "no more terms than are tolerated", d.component.Epoch)
+	d.clearAlert(alertLeaderFlapping, "the leader changes rarely enough again", d.component.Epoch)
 }
 
 // updateOverlappingTermsAlert keeps the alert OverlappingTerms active while a
@@ -435,7 +435,7 @@ func (d *decider) updateOverlappingTermsAlert() {
 				return
 			}
 			d.raiseAlert(alertOverlappingTerms, d.component.Epoch, func() string {
-				return "session " + o.Session + " was superseded by another holder's and never revoked"
+				return "a leader was replaced without having stepped down, so two may be working (session " + o.Session + ")"
 			})
 			return
 		}

@@ -313,9 +313,9 @@ func sessionID(seed []byte) string {
 func (d *decider) updateUnhealthyLeaderAlert() {
 	if t := d.component.Term; t != nil && t.Sole {
 		d.raiseAlert(alertSoleUnhealthy, t.Epoch, func() string {
-			return t.Candidate + " fails, and was elected since nobody better was there"
+			return t.Candidate + " is unhealthy, and was elected because no standby was healthy"
 		})
 		return
 	}
-	d.clearAlert(alertSoleUnhealthy, "the leader passes, or leads no more", 0)
+	d.clearAlert(alertSoleUnhealthy, "the leader is healthy again, or has been replaced", 0)
 }

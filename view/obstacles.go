@@ -11,7 +11,7 @@ import (
 // Obstacle is a reason why a candidate can't take over a component. Obstacles
 // explain the election rules to operators, as in:
 //
-//	held down until 2026-08-01T10:01:00Z (it has yielded)
+//	held down until 2026-08-01T10:01:00Z (it has stepped down)
 type Obstacle struct {
 	Name string `json:"name"` // one of the names of obstacles below
 	// Detail explains the obstacle, if the name is not enough.
@@ -94,7 +94,7 @@ func (g *Group) Obstacles(c *Component, k *Candidate, now time.Time, live Livene
 		add(Obstacle{Name: obstacleStopping, Detail: detail, Until: until})
 	}
 	if until, held := g.HeldDownAt(k, now); held && !g.isHoldDownWaived(c, k) {
-		add(Obstacle{Name: obstacleHeldDown, Detail: "it has yielded", Until: until})
+		add(Obstacle{Name: obstacleHeldDown, Detail: "it has stepped down", Until: until})
 	}
 	return obstacles
 }

@@ -106,6 +106,6 @@ func (d *decider) yieldIfExcluded() {
 		successor = d.group.bestSuccessorIf(d.component, d.now, func(k *Candidate) bool { return k.JoinedAnew > t.Epoch })
 	}
 	if successor != "" && d.isYieldAllowed() && !d.group.YieldsByLockSeizure(d.component) {
-		d.orderYield(successor, t.Candidate+" was excluded when it was granted leadership", t.notes().Exclusion, t.Epoch)
+		d.orderYield(successor, t.Candidate+" was excluded when it was elected", t.notes().Exclusion, t.Epoch)
 	}
 }

@@ -80,13 +80,13 @@ func (d *decider) yieldIfUnhealthy() {
 	successor := d.bestSuccessor()
 	switch {
 	case t.Unfit && successor != "" && d.mayReplaceLeaderElectedUnfit():
-		reason := t.Candidate + "'s last health check had failed when it was granted leadership"
+		reason := t.Candidate + "'s last health check had failed when it was elected"
 		d.orderYield(successor, reason, d.healthFailureSequences(failuresSinceLastPass)...)
 	case !d.isHolderFailing():
 	// The leader has failed a health run, but not enough in a row to count as
 	// unhealthy.
 	case successor != "" && d.isYieldAllowed():
-		reason := t.Candidate + " fails its health checks: " + d.healthFailureReason()
+		reason := t.Candidate + " is unhealthy: " + d.healthFailureReason()
 		d.orderYield(successor, reason, d.healthFailureSequences(failuresThatMadeUnhealthy)...)
 	case t.Held == 0: // the hold has not been recorded yet
 		d.decideToKeepUnhealthyLeader(d.yieldBlockedReason(successor))
@@ -186,7 +186,7 @@ func (d *decider) healthFailureReason() string {
 			return fmt.Sprintf("%s failed %d times in a row: %s",
 				name, check.Fails, truncate(check.Reason))
 		default: // the check has passed since, or the view doesn't have the failed runs any more
-			return fmt.Sprintf("%s failed %d times in a row, and %s has not counted as passing since",
+			return fmt.Sprintf("%s failed %d times in a row, and %s has not been healthy since",
 				name, times, k.Name)
 		}
 	}
@@ -216,9 +216,9 @@ func (d *decider) isYieldAllowed() bool {
 
 func (d *decider) yieldBlockedReason(successor string) string {
 	if successor == "" {
-		return "nobody fit is there to take over"
+		return "no healthy standby can take over"
 	}
-	return fmt.Sprintf("rate: %d yields within %s",
+	return fmt.Sprintf("the limit of %d failovers within %s is reached",
 		d.group.Policy.Health.MaxYields, d.group.Policy.Health.Window)
 }
 
@@ -228,7 +228,7 @@ func (d *decider) clearYieldBlockedAlert() {
 	t := d.component.Term
 	if t == nil || t.Yield != nil || t.Forced || !d.isHolderFailing() || d.isYieldPreventedByPause() {
 		d.clearAlert(alertYieldBlocked,
-			"the leader does not fail any more, was told to yield, or leads no more", 0)
+			"the leader is healthy again, or is being replaced", 0)
 	}
 }
 
@@ -275,7 +275,7 @@ func (c *Component) exemptIgnoredYieldFromRateLimit() {
 func (d *decider) updateYieldIgnoredAlert() {
 	t := d.component.Term
 	if t == nil || t.Yield == nil || t.Released || d.isLeaseEnded() {
-		d.clearAlert(alertYieldIgnored, "the holder has given leadership up", 0)
+		d.clearAlert(alertYieldIgnored, "the leader has stepped down", 0)
 		return
 	}
 
@@ -285,7 +285,7 @@ func (d *decider) updateYieldIgnoredAlert() {
 		within = p.Lease.ReleaseWithin + max(p.Lease.Duration, d.group.LongestLease)
 	}
 	if !d.deadlinePassed(t.Yield.Since.Add(time.Duration(within))) {
-		d.clearAlert(alertYieldIgnored, "the holder was told anew", t.Yield.Sequence)
+		d.clearAlert(alertYieldIgnored, "the leader has got a new order", t.Yield.Sequence)
 		return
 	}
 
@@ -295,7 +295,7 @@ func (d *decider) updateYieldIgnoredAlert() {
 			remedy = "Look at journald's log: it needs the right to update the lock"
 		}
 		return fmt.Sprintf(
-			"%s was told to yield at %s and still leads. %s. A new transfer replaces the order",
+			"%s was told to step down at %s and still leads. %s. A new transfer replaces the order",
 			t.Candidate, formatTime(t.Yield.Since), remedy)
 	})
 }

@@ -69,7 +69,7 @@ groups: [{name: shop, policy: {approvals: {orders: [pause], within: 1h}}}]`, pro
 	file := a.write(t, "journal.jsonl", exported)
 	require.Contains(t, run(0, "alice", "history", "shop/web"), "token:root (verified)")
 	for _, source := range [][]string{nil, {"--file", file}} {
-		require.Regexp(t, `approved it .*token:root \(verified\).*oidc:alice@example.org \(verified\)`,
+		require.Regexp(t, `token:root \(verified\).*approved the pause .*oidc:alice@example.org \(verified\)`,
 			run(0, "root", append([]string{"why", "shop/web"}, source...)...))
 		require.Regexp(t, `was refused.*guest@example.org \(verified\).*pending until.*token:root \(verified\).*rejected the order`+
 			`.*approved the pause of record `+order+`: cables \(oidc:alice@example.org \(verified\)\)`,

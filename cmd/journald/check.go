@@ -315,7 +315,7 @@ func (r *checkReport) addUnalerted(c *api.ComponentRow) {
 // that is dead may have been replaced, so it counts only if no other is left.
 func (r *checkReport) addStandbys(g *api.GroupRow) {
 	if g.Paused {
-		r.warn("Paused", g.Name, "nobody is elected or told to yield until it is resumed")
+		r.warn("Paused", g.Name, "there is no failover until it is resumed")
 	}
 	hasStandby, dead := map[string]bool{}, map[string]string{}
 	for _, k := range g.Candidates {

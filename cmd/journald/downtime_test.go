@@ -137,7 +137,8 @@ func TestOutputsAgreeOnDowntime(t *testing.T) {
 			require.EqualValues(t, 18*time.Second, replayed.Entries[0].Lasted)
 
 			require.Contains(t, oneLine(p.run("replay", "--gaps").out), "ns/lock: no leader for 18s in total, in 1 gap.")
-			require.Contains(t, oneLine(p.must("why", "ns/lock")), "nobody is known to have led for 18s")
+			require.Contains(t, oneLine(p.must("why", "ns/lock")), "Nobody led for 18 s")
+			require.Equal(t, "18", oneLine(p.must("why", "ns/lock", "-o", "jsonpath={.downtimeSeconds}")))
 			p.awaitText("/metrics", `journald_leaderless_seconds_total{component="lock",group="ns"} 18`+"\n")
 			p.awaitText("/v1/timeline?from="+p.at(0), fmt.Sprintf(`"gaps":[{"since":%q,"until":%q}]`, p.at(10), p.at(28)))
 		})
@@ -184,7 +185,7 @@ func TestEndsOfElections(t *testing.T) {
 			require.NotContains(t, p.must("get", "leaders"), "ns/lock")
 			require.Regexp(t, `ns/lock +ended`, p.must("get", "leaders", "--ended"))
 			wait.Until(t, "check passes", func() bool { return p.run("check").code == 0 })
-			require.Contains(t, p.must("history", "ns/lock"), "expired")
+			require.Contains(t, p.must("history", "ns/lock"), "stopped renewing")
 
 			p.lead(byObserver, 600, "b", "2")
 			require.Regexp(t, `ns/lock +confirmed +b `, p.must("get", "leaders"))

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/leadership-journal/journald/journal/words"
 	"github.com/leadership-journal/journald/policy"
 	"github.com/leadership-journal/journald/replay"
 )
@@ -47,7 +48,7 @@ func (t *timelinePrinter) printGap(e *replay.Entry) error {
 		cause += "; the gap may have begun earlier"
 	}
 
-	if _, err := fmt.Fprintln(t.command.out, "  "+printable(cause)); err != nil {
+	if _, err := fmt.Fprintln(t.command.out, "  "+printable(words.ShortID(cause))); err != nil {
 		return fmt.Errorf("write a gap: %w", err)
 	}
 	return nil

@@ -158,7 +158,7 @@ func (p *handoverProgress) describeRecord(r *api.Record) string {
 			p.orderSequence = r.Sequence
 		}
 	case "yield":
-		return fmt.Sprintf("%s was ordered to yield to %s",
+		return fmt.Sprintf("%s was told to step down for %s",
 			p.holder, firstNonEmpty(d.To, "the next elected candidate"))
 	case "release":
 		return p.holder + " has stopped: " + d.Reason

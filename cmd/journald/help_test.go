@@ -68,7 +68,7 @@ func TestExamplesInHelp(t *testing.T) {
 	}{
 		"who leads?":                   {exitOK, `demo/web granted web-2`},
 		"who led then?":                {exitOK, `demo/web confirmed web-1`},
-		"why?":                         {exitOK, `^web-2 was granted leadership .*the session of web-1 ended \(\d+\): lost`},
+		"why?":                         {exitOK, `^web-2 was elected at .* web-1 lost its lease at `},
 		"was there always a leader?":   {exitOK, `demo/web: no leader for \S+ in total, in 1 gap`},
 		"is this record unchanged?":    {exitOK, `^Record 3 is unchanged`},
 		"is the journal unchanged?":    {exitOK, ``},

@@ -87,6 +87,9 @@ func (g *getCommand) listTerms(ctx context.Context, group, component string) (*l
 	l := newListing(all, columns, func(t *componentTerm) string {
 		return t.About + "@" + epochText(t.Epoch)
 	})
+	if g.format != "wide" {
+		l.shortenHolders(l.column("HOLDER"))
+	}
 	l.emptyText = "The journal has no terms. " +
 		"`journald get events --kind watch` lists the leaders that targets showed."
 	return l, nil
@@ -114,7 +117,7 @@ func termColumns(now time.Time) []column[componentTerm] {
 			return t.length(now)
 		}},
 		{header: "CONFIRMED", cell: (*componentTerm).confirmationDelay},
-		{header: "ENDED BY", cell: (*componentTerm).endReason},
+		{header: "END", cell: (*componentTerm).endReason},
 		{header: "ADDRESS", wide: true, cell: func(t *componentTerm) string {
 			return orDash(t.Address)
 		}},
@@ -143,8 +146,8 @@ func (t *componentTerm) endReason() string {
 	if t.Ended.IsZero() {
 		return "open"
 	}
-	if t.Cause != "" {
-		return t.Reason + ": " + t.Cause
+	if t.Cause != nil { // an older server has none
+		return t.Cause.Says
 	}
 	return t.Reason
 }

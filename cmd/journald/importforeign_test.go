@@ -58,7 +58,7 @@ func TestImportAuditLog(t *testing.T) {
 	require.Zero(t, stored.code, stored.err)
 	s := serve(t, "--data", data)
 	require.Contains(t, s.must("get", "leaders", "--at", "2026-08-01T03:05:00Z"), "a")
-	require.Contains(t, s.must("history", "kube-system/leases/sched"), "released")
+	require.Contains(t, s.must("history", "kube-system/leases/sched"), "stepped down")
 }
 
 func TestImportPatroniHistory(t *testing.T) {
@@ -95,9 +95,9 @@ func TestImportPatroniHistoryWithoutALeader(t *testing.T) {
 		}
 
 		during := ask("why", "pg/leader", "--at", "2026-03-05T00:00:00Z")
-		require.Contains(t, during, "has not been observed since "+since)
-		require.NotContains(t, during, "pg-a leads")
-		require.Regexp(t, "^pg-a leads", ask("why", "pg/leader"))
+		require.Contains(t, during, "has not been observed since "+strings.NewReplacer("T", " ", "Z", " UTC").Replace(since))
+		require.NotContains(t, during, "pg-a has led")
+		require.Regexp(t, "^pg-a has led", ask("why", "pg/leader"))
 		require.NotContains(t, ask("replay", "--gaps", "-o", "jsonl"), `"kind":"gap"`)
 		verified := call(t.Context(), "", nil, "verify", "--file", out)
 		require.Zero(t, verified.code, verified.out)

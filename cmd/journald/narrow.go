@@ -1,23 +1,27 @@
 package main
 
 import (
-	"regexp"
 	"slices"
 	"strings"
 	"unicode/utf8"
+
+	"github.com/leadership-journal/journald/journal/words"
 )
 
 // leadersWidth is the number of columns into which `get leaders` fits the elections
 // of a Kubernetes cluster.
 const leadersWidth = 100
 
-// holderID matches the end of the id that client-go's electors use: the name of
-// the pod or host, and a UUID.
-var holderID = regexp.MustCompile(`(_[0-9a-f]{4})[0-9a-f]{4}(-[0-9a-f]{4}){3}-[0-9a-f]{12}\b`)
-
-// shortHolder leaves four digits of the UUID in a holder's id, which tell a
-// restarted process from the one before.
-func shortHolder(name string) string { return holderID.ReplaceAllString(name, "$1") }
+// shortenHolders names the holders in a column by their pod or host.
+func (l *listing) shortenHolders(column int) {
+	var names []string
+	for _, r := range l.rows {
+		names = append(names, r.cells[column])
+	}
+	for i, name := range words.ShortenIDs(names) {
+		l.rows[i].cells[column] = name
+	}
+}
 
 // isLock reports whether a component is an observed lock, whose holder has an id
 // in place of an address.
@@ -33,7 +37,7 @@ func narrowLeaders(l *listing) {
 	room := func(column int) int { return leadersWidth - l.width() + l.columnWidth(column) }
 	for _, shorten := range []func(){
 		func() { l.columns[l.column("ADDRESS")].wide = true },
-		func() { l.shortenCells(holder, 0, shortHolder) },
+		func() { l.shortenCells(holder, 0, words.ShortID) },
 		func() { l.columns[l.column("EPOCH")].wide = true },
 		func() { l.elideCells(holder, max(room(holder), readableHolder)) },
 		func() { l.shortenNames(component, room(component), groupAndLastPart) },

@@ -57,7 +57,7 @@ func TestTransfer(t *testing.T) {
 	dry := s.run("transfer", "demo/web", "--reason", "drain", "--dry-run")
 	require.Zero(t, dry.code, dry.err)
 	for _, words := range []string{
-		"transfer demo/web, by alice@" + host, "it would be applied", "web-1 is ordered to yield web to web-2: drain",
+		"transfer demo/web, by alice@" + host, "it would be applied", "web-1 is told to step down in web for web-2: drain",
 		"web-1 leads, web-2 would follow", "fail (disk failed 3 times in a row: full)",
 	} {
 		require.Contains(t, dry.out, words)
@@ -90,7 +90,7 @@ func TestTransfer(t *testing.T) {
 	require.Regexp(t, `transfer +demo/web +applied +\d+ +bob +web-2 +\d+ +yes\n`, r.out)
 	story := r.err
 	for _, words := range []string{
-		"bob transfers demo/web from web-1 to the best candidate: drain\n", "web-1 was ordered to yield to web-2\n",
+		"bob transfers demo/web from web-1 to the best candidate: drain\n", "web-1 was told to step down for web-2\n",
 		"web-1 has stopped: yielded\n", "web-1's term ended: yielded\n", "granted to web-2 as epoch ", "web-2 confirmed http://web-2\n",
 	} {
 		_, rest, found := strings.Cut(story, words)
@@ -138,7 +138,7 @@ func TestTransferTimeout(t *testing.T) {
 	r := s.run(args...)
 	require.Equal(t, exitTimeout, r.code, r.err)
 	require.Empty(t, r.out)
-	require.Contains(t, r.err, "web-1 was ordered by record")
+	require.Contains(t, r.err, "web-1 was told by record")
 	require.Contains(t, r.err, "repeat the command with --id 7")
 	s.must("publish", "revoke", "demo/web", "session=S1", "reason=yielded")
 	s.lead("web-2", "S2")

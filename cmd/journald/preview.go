@@ -98,7 +98,7 @@ func verdictText(r *api.DryRun) string {
 func decisionText(d *api.Decision) string {
 	switch d.Kind {
 	case "yield":
-		return fmt.Sprintf("%s is ordered to yield %s to %s: %s",
+		return fmt.Sprintf("%s is told to step down in %s for %s: %s",
 			d.Candidate, d.Component, orDash(d.Successor), d.Reason)
 	case "grant":
 		return fmt.Sprintf("%s is granted %s", d.Candidate, d.Component)

@@ -115,7 +115,7 @@ func TestReleasedLeader(t *testing.T) {
   - health: {candidate: jm-1, status: pass}
 `
 	r := runOnScenario(t, released, "replay", "g/rest", "--only", "gap,term")
-	require.Contains(t, r.out, "nobody leads since")
+	require.Contains(t, r.out, "nobody has led since")
 	require.NotContains(t, r.out, "leads at the end")
 
 	s := serve(t, "--data", t.TempDir())
@@ -198,15 +198,15 @@ func TestShortNames(t *testing.T) {
 func TestReplayFormats(t *testing.T) {
 	table := runOnScenario(t, lostOnce, "replay", "g", "--from", "seq:6")
 	require.Equal(t, 0, table.code, table.err)
-	require.Contains(t, table.out, "the term of jm-1 ended after 10m0s: lost")
+	require.Contains(t, oneLine(table.out), "after a term of 10m0s, jm-1 lost its lease")
 	require.Contains(t, table.out, "LEADERLESS")
-	require.Contains(t, oneLine(table.out), "(because of 7: the term of jm-1 ended)", "NoLeader followed from it")
+	require.Contains(t, oneLine(table.out), "(see 7)", "NoLeader followed from it")
 	require.NotContains(t, table.out, "jm-1 joined")
-	require.Contains(t, table.out, "T00:10:00Z  g/rest: the term of jm-1 ended")
+	require.Contains(t, table.out, "T00:10:00Z  g/rest: after a term of")
 	for line := range strings.Lines(table.out + runOnScenario(t, lostOnce, "replay", "--gaps").out) {
 		require.LessOrEqual(t, len(line), helpWidth+1)
 	}
-	require.Contains(t, runOnScenario(t, lostOnce, "replay", "g/rest", "--from", "seq:6").out, "T00:10:00Z  the term of jm-1 ended")
+	require.Contains(t, runOnScenario(t, lostOnce, "replay", "g/rest", "--from", "seq:6").out, "T00:10:00Z  after a term of")
 	two := lostOnce + "  - grant:   {component: history, candidate: jm-1, session: S3}\n"
 	one := runOnScenario(t, two, "replay", "--component", "history", "--only", "term")
 	require.Equal(t, 0, one.code, one.err)
@@ -249,14 +249,15 @@ func TestReplayInvalidFlags(t *testing.T) {
 func TestWhyWithFile(t *testing.T) {
 	now := runOnScenario(t, lostOnce, "why", "g/rest")
 	require.Equal(t, 0, now.code, now.err)
-	require.True(t, strings.HasPrefix(now.out, "jm-1 leads since record 9: the session of jm-1 ended (7): lost.\n"), now.out)
-	require.Contains(t, now.out, "EFFECT\n")
-	require.Regexp(t, `(?m)^9         2026-01-01T00:10:40Z  it opened the term\n {10}candidate/jm-1 granted leadership to jm-1, session S2 \(claimed by\s+candidate/jm-1\)$`, now.out)
+	require.True(t, strings.HasPrefix(now.out, "jm-1 has led since 2026-01-01 00:10:40 UTC.\n"+
+		"jm-1 lost its lease at 2026-01-01 00:10:00 UTC. The cause is not known.\nNobody led for 40 s.\n"), now.out)
+	require.Contains(t, now.out, "\n9         2026-01-01T00:10:40Z  jm-1 was elected\n")
+	require.Contains(t, runOnScenario(t, lostOnce, "why", "g/rest", "-o", "wide").out, "jm-1 was elected (claimed by candidate/jm-1)")
 	for line := range strings.Lines(now.out) {
 		require.LessOrEqual(t, len(line), helpWidth+1)
 	}
 	then := runOnScenario(t, lostOnce, "why", "g/rest", "--at", "seq:5")
-	require.True(t, strings.HasPrefix(then.out, "jm-1 leads since record 4: nobody had led before.\n"), then.out)
+	require.True(t, strings.HasPrefix(then.out, "jm-1 has led since 2026-01-01 00:00:00 UTC.\n"), then.out)
 	not := runOnScenario(t, lostOnce, "why", "g/rest", "--candidate", "jm-1", "-o", "json")
 	require.Contains(t, not.out, `"about": "leads"`)
 	unknown := runOnScenario(t, lostOnce, "why", "g/rest", "--candidate", "jm-7")
@@ -274,8 +275,8 @@ func TestReplayServer(t *testing.T) {
 	gaps := s.run("replay", "--gaps", "--from", "-24h", "--longer-than", "1us")
 	require.Equal(t, 1, gaps.code, gaps.err)
 	require.Contains(t, gaps.out, "open")
-	require.Contains(t, s.must("why", "demo/web"), "Nobody leads since record ")
-	require.Contains(t, s.must("why", "demo/web", "--candidate", "web-1"), "web-1 never joined")
+	require.Contains(t, s.must("why", "demo/web"), "Nobody has led since ")
+	require.Contains(t, s.must("why", "demo/web", "--candidate", "web-1"), "web-1 has not joined")
 }
 
 // After an interruption at any record the partial output is correct, and the

@@ -3,7 +3,9 @@ package main
 import (
 	"context"
 	"fmt"
+	"maps"
 	"net/url"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -68,6 +70,7 @@ func (p *reportCommand) run(ctx context.Context, name string) error {
 		err = out.yaml(report)
 	default:
 		err = out.print(newListing(report.Components, reportColumns(), reportedName))
+		p.printIncidents(report)
 		p.printRange(report)
 	}
 	if err != nil {
@@ -115,6 +118,18 @@ func (p *reportCommand) read(ctx context.Context, name string) (*api.Report, err
 func setIfNotEmpty(query url.Values, name, value string) {
 	if value != "" {
 		query.Set(name, value)
+	}
+}
+
+func (p *reportCommand) printIncidents(r *api.Report) {
+	affected := map[string]int{}
+	for i := range r.Components {
+		for _, incident := range r.Components[i].Incidents {
+			affected[incident]++
+		}
+	}
+	for _, incident := range slices.Sorted(maps.Keys(affected)) {
+		fmt.Fprintf(p.err, "One incident affected %s: %s.\n", plural(affected[incident], "election"), printable(incident))
 	}
 }
 

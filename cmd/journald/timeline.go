@@ -13,6 +13,7 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 
 	"github.com/leadership-journal/journald/internal/api"
+	"github.com/leadership-journal/journald/journal/words"
 	"github.com/leadership-journal/journald/policy"
 	"github.com/leadership-journal/journald/replay"
 )
@@ -95,7 +96,7 @@ func (t *timelinePrinter) printRow(e *replay.Entry) error {
 		fmt.Fprintf(t.command.out, entryFormat, "SEQUENCE", "TIME", "WHAT HAPPENED")
 	}
 
-	text := e.Says + causeText(e.Causes)
+	text := words.ShortID(e.Says) + evidenceText(e.Causes)
 	if e.Sender != "" {
 		text += " (" + e.Sender + ")"
 	}
@@ -112,24 +113,16 @@ func (t *timelinePrinter) printRow(e *replay.Entry) error {
 	return nil
 }
 
-// causeText describes the records that caused an entry. Consecutive causes with
-// the same text are merged: " (because of 4, 5: TEXT; 9: OTHER TEXT)".
-func causeText(causes []replay.Cause) string {
-	var parts []string
-	for rest := causes; len(rest) > 0; {
-		says := rest[0].Says
-		var sequences []string
-		for len(rest) > 0 && rest[0].Says == says {
-			sequences = append(sequences, strconv.FormatUint(rest[0].Sequence, 10))
-			rest = rest[1:]
-		}
-		parts = append(parts, strings.Join(sequences, ", ")+": "+says)
+// evidenceText names the records that caused an entry.
+func evidenceText(causes []replay.Cause) string {
+	var sequences []string
+	for _, c := range causes {
+		sequences = append(sequences, strconv.FormatUint(c.Sequence, 10))
 	}
-
-	if len(parts) == 0 {
+	if len(sequences) == 0 {
 		return ""
 	}
-	return " (because of " + strings.Join(parts, "; ") + ")"
+	return " (see " + strings.Join(sequences, ", ") + ")"
 }
 
 // printPartial prints the result up to an interruption, and says that it is

@@ -11,6 +11,7 @@ import (
 
 	"github.com/leadership-journal/journald/internal/api"
 	"github.com/leadership-journal/journald/internal/lib/sleep"
+	"github.com/leadership-journal/journald/journal/words"
 )
 
 // `journald wait` asks again and again. A watch of the journal would not do,
@@ -121,5 +122,5 @@ func (w *waitCommand) read(ctx context.Context) (row *api.ComponentRow, err erro
 func (w *waitCommand) isLed(r *api.ComponentRow) bool {
 	works := r.State() == "confirmed" && r.LeaderlessSince.IsZero() || r.ObservedTarget() != nil && r.UnobservedSince.IsZero()
 	holder := holderText(r)
-	return works && (w.candidate == "" || w.candidate == holder || w.candidate == shortHolder(holder))
+	return works && (w.candidate == "" || w.candidate == holder || w.candidate == words.ShortID(holder))
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/leadership-journal/journald/journal"
+	"github.com/leadership-journal/journald/journal/words"
 	"github.com/leadership-journal/journald/replay/why"
 )
 
@@ -28,9 +29,9 @@ func newWhy(r *remote) *cobra.Command {
 	w := &whyCommand{}
 	c := &cobra.Command{
 		Use:   "why GROUP/COMPONENT",
-		Short: "Explain who leads a component, and which records led to it",
-		Long: "Explain who leads a component, and why targets show this leader. The answer is the\n" +
-			"shortest chain of records that led to this state, with the effect of each record. With\n" +
+		Short: "Explain who leads a component, since when and why",
+		Long: "Explain who leads a component, what became of the leader before, and how long nobody led.\n" +
+			"The records below are the evidence, and -o wide adds their whole ids and senders. With\n" +
 			"--candidate, explain what keeps that candidate from leading.\n\n" +
 			"With a server, the end of the name is enough if only one component has it.",
 		Example: "  journald why flink-prod/restserver\n" +
@@ -48,12 +49,12 @@ func newWhy(r *remote) *cobra.Command {
 	w.source = addSource(c, r)
 	c.Flags().StringVar(&w.candidate, "candidate", "", "explain why this candidate does not lead")
 	c.Flags().Var(&w.at, "at", "state at `WHEN`: "+whenForms+" (default now)")
-	c.Flags().StringVarP(&w.format, "output", "o", "table", "table, json, yaml, "+jsonPathFormat)
+	c.Flags().StringVarP(&w.format, "output", "o", "table", "table, wide, json, yaml, "+jsonPathFormat)
 	return c
 }
 
 func (w *whyCommand) run(ctx context.Context, name string) error {
-	out, err := newPrinterOf(w.out, w.format, []string{"table", "json", "yaml"})
+	out, err := newPrinterOf(w.out, w.format, []string{"table", "wide", "json", "yaml"})
 	if err != nil {
 		return err
 	}
@@ -163,8 +164,9 @@ func (w *whyCommand) fromFile(ctx context.Context, group, component string) (*wh
 
 // print prints the conclusions, and then the chain of records behind them.
 func (w *whyCommand) print(answer *why.Answer) error {
-	for _, point := range answer.Points {
-		fmt.Fprintln(w.out, wrapText(printable(oneLine(point.Says)), helpWidth))
+	isPresent := w.file == "" && w.at.position == ""
+	for _, line := range answer.Lines(time.Now(), isPresent) {
+		fmt.Fprintln(w.out, wrapText(printable(oneLine(line)), helpWidth))
 	}
 
 	if len(answer.Chain) == 0 {
@@ -172,17 +174,18 @@ func (w *whyCommand) print(answer *why.Answer) error {
 	}
 
 	fmt.Fprintln(w.out)
-	fmt.Fprintf(w.out, entryFormat, "RECORD", "TIME", "EFFECT")
+	fmt.Fprintf(w.out, entryFormat, "RECORD", "TIME", "EVIDENCE")
 	for _, link := range answer.Chain {
-		fmt.Fprint(w.out, formatEntry(link.Sequence, link.Time, link.Matters))
-		detail := printable(oneLine(link.Says) + " (" + cmp.Or(link.Sender, link.Source) + ")")
-		fmt.Fprintln(w.out, chainIndent+wrapIndented(len(chainIndent), detail))
+		text := words.ShortID(link.Says)
+		if w.format == "wide" {
+			text = link.Says + " (" + cmp.Or(link.Sender, link.Source) + "); " + link.Matters
+		} else if role, _ := journal.SplitSource(link.Source); role == journal.RoleOperator || strings.HasSuffix(link.Sender, " (verified)") {
+			text += " (" + link.Sender + ")"
+		}
+		fmt.Fprint(w.out, formatEntry(link.Sequence, link.Time, text))
 	}
 	return nil
 }
-
-// chainIndent is the indentation for the second line about a record.
-const chainIndent = "          "
 
 // oneLine joins the lines of a text.
 func oneLine(s string) string { return strings.Join(strings.Fields(s), " ") }

@@ -19,6 +19,7 @@ import (
 
 	"github.com/leadership-journal/journald/alive"
 	"github.com/leadership-journal/journald/journal"
+	"github.com/leadership-journal/journald/journal/words"
 	"github.com/leadership-journal/journald/policy"
 	"github.com/leadership-journal/journald/view"
 	"github.com/leadership-journal/journald/view/standing"
@@ -102,6 +103,7 @@ type Record struct {
 	Kind     string         `json:"kind,omitzero"`
 	Verdict  view.Verdict   `json:"verdict,omitzero"` // missing if the view doesn't have the record yet
 	Reason   string         `json:"reason,omitzero"`
+	Says     string         `json:"says,omitzero"`  // the event as a sentence
 	Event    jsontext.Value `json:"event,omitzero"` // the stored event
 	RawText  string         `json:"text,omitzero"`  // the stored text, if it is not JSON
 }
@@ -147,7 +149,9 @@ type ComponentRow struct {
 
 	// Unhealthy tells why the holder can't do its work, and UnfitStandbys why
 	// the standbys of an observed system can't take over.
-	Unhealthy     string `json:"unhealthy,omitzero"`
+	Unhealthy string `json:"unhealthy,omitzero"`
+	// Healthy is set if the holder works, has health checks, and passes them.
+	Healthy       bool   `json:"healthy,omitzero"`
 	UnfitStandbys string `json:"unfitStandbys,omitzero"`
 	// OnlyObserved is set if journald only reads the election, and takes no orders.
 	OnlyObserved bool `json:"onlyObserved,omitzero"`
@@ -337,8 +341,8 @@ type Term struct {
 	EndSequence uint64    `json:"endedBy,omitzero"` // sequence of the record that ended it
 	Reason      string    `json:"reason,omitzero"`  // reason in the revoke, or "superseded"
 
-	// Cause tells why journald has ended the term, such as "transfer by ana".
-	Cause string `json:"cause,omitzero"`
+	// Cause tells why the term has ended.
+	Cause *words.Cause `json:"cause,omitzero"`
 
 	// Stopped is set if the term is open, although its holder works no more. Like
 	// Ended, it is the time at which the holder is last known to have worked.

@@ -16,7 +16,7 @@ func (r *ComponentRow) Remarks() []string {
 		remarks = append(remarks, a.Name+": "+a.Reason)
 	}
 	if y := r.Yield; y != nil {
-		remarks = append(remarks, "ordered to yield"+withPrefix(" to ", y.To)+": "+y.Reason)
+		remarks = append(remarks, "told to step down"+withPrefix(" for ", y.To)+": "+y.Reason)
 	}
 	if r.Released {
 		remarks = append(remarks, "released: the holder has stopped")
@@ -68,7 +68,7 @@ func (c *CandidateRow) Remarks() []string {
 	addIf(c.Excluded, "excluded%s", formatUntil(c.ExcludedUntil, "it is included"))
 	addIf(c.HeldDown, "held down%s", formatUntil(c.HeldDownUntil, "it passes"))
 	addIf(!c.SilentSince.IsZero(), "silent since %s", formatTime(c.SilentSince))
-	addIf(len(c.YieldingComponents) > 0, "ordered to yield %s", strings.Join(c.YieldingComponents, ","))
+	addIf(len(c.YieldingComponents) > 0, "told to step down in %s", strings.Join(c.YieldingComponents, ","))
 	addIf(len(c.StoppingComponents) > 0, "has not reported that it stopped %s", strings.Join(c.StoppingComponents, ","))
 	addIf(c.CheckFailures > 0, "%s: %s", c.FailingCheck, c.FailureReason)
 	return remarks

@@ -57,21 +57,17 @@ type ComponentReport struct {
 	Unclear   int `json:"unclear"`
 
 	Causes []CauseCount `json:"causes"` // the most frequent first
+
+	// Incidents names what has cost this component and others their leaders, the oldest first.
+	Incidents []string `json:"incidents,omitempty"`
 }
 
 // CauseCount is the number of terms that have ended for one cause.
 type CauseCount struct {
 	Cause string `json:"cause"`
-	Kind  string `json:"kind"` // see [Failover]
+	Kind  string `json:"kind"` // failover, handover or unclear
 	Count int    `json:"count"`
 }
-
-// The kinds of causes.
-const (
-	Failover = "failover" // the leader has failed
-	Handover = "handover" // it has stepped down in order
-	Unclear  = "unclear"  // the journal does not tell which
-)
 
 // Availability returns the percentage of the known time in which somebody led,
 // or nil without such a time. It is rounded down to three decimals, so that 100

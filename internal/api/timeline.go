@@ -64,6 +64,7 @@ type TimelineTerm struct {
 	Ended       time.Time `json:"ended,omitzero"`       // missing if the term has not ended
 	EndSequence uint64    `json:"endedBy,omitzero"`     // sequence of the record that ended it
 	Reason      string    `json:"reason,omitzero"`      // reason in the revoke, or "superseded"
+	Ending      string    `json:"ending,omitzero"`      // the same in words, with its cause
 }
 
 // TimelineMark is a notable event: an order to yield, an alert, a failed health

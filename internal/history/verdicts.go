@@ -12,6 +12,7 @@ import (
 	"github.com/leadership-journal/journald/internal/history/records"
 	"github.com/leadership-journal/journald/internal/lib/jsonscan"
 	"github.com/leadership-journal/journald/journal"
+	"github.com/leadership-journal/journald/journal/words"
 	"github.com/leadership-journal/journald/projector"
 	"github.com/leadership-journal/journald/view"
 )
@@ -205,6 +206,9 @@ func APIRecord(r *journal.Record, verdict view.Verdict, reason string) api.Recor
 	}
 	if r.Event.Data != nil {
 		out.Kind = r.Event.Data.Kind()
+	}
+	if r.Err == nil && r.Event.Data != nil {
+		out.Says = words.Event(&r.Event, "")
 	}
 	if r.Err != nil && out.Reason == "" {
 		out.Reason = strings.ToValidUTF8(r.Err.Error(), "\uFFFD")

@@ -16,6 +16,7 @@ import (
 	"github.com/leadership-journal/journald/internal/api"
 	"github.com/leadership-journal/journald/internal/history"
 	"github.com/leadership-journal/journald/journal"
+	"github.com/leadership-journal/journald/journal/words"
 	"github.com/leadership-journal/journald/replay"
 	"github.com/leadership-journal/journald/replay/why"
 	"github.com/leadership-journal/journald/view"
@@ -47,6 +48,8 @@ type notification struct {
 	Previous string `json:"previous,omitzero"`
 	Epoch    uint64 `json:"epoch,omitzero"`
 	Address  string `json:"address,omitzero"`
+
+	Cause *words.Cause `json:"cause,omitzero"` // why the previous leader has stopped
 
 	Alert    string `json:"alert,omitzero"`
 	Severity string `json:"severity,omitzero"`
@@ -130,6 +133,7 @@ func (f *feed) add(ctx context.Context, r *journal.Record) (found []notification
 		switch {
 		case e.What != entryConfirmed && f.wants(config.AlertEvents, e.Group):
 			n.Kind, n.Alert, n.Reason, n.Text = kindAlert, e.Name, e.Reason, strings.TrimSuffix(e.Says, ".")+"."
+			n.Text = words.ShortenTimes(words.ShortID(n.Text), e.Time)
 			if e.What == entryClear {
 				n.Kind = kindResolved
 			}
@@ -206,6 +210,9 @@ func (f *feed) complete(ctx context.Context, n *notification) error {
 			return fmt.Errorf("explain record %d: %w", n.Sequence, err)
 		}
 		n.why = answer.Summary()
+		if n.Kind == kindLeader {
+			n.Cause = answer.Cause
+		}
 	}
 	n.Text, n.Link = strings.TrimSpace(n.Text+" "+n.why), f.endpoint.page()+"?"+place.Encode()
 	return nil

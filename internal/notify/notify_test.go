@@ -191,7 +191,7 @@ func TestTooLargeMessageIsSplit(t *testing.T) {
 	require.NoError(t, i.Close())
 
 	hook.answerBy(func(body []byte) int {
-		if bytes.Count(body, []byte(`"kind"`)) > 1 {
+		if bytes.Count(body, []byte(`"sequence"`)) > 1 {
 			return http.StatusRequestEntityTooLarge
 		}
 		return http.StatusOK

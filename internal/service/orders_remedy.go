@@ -127,7 +127,7 @@ func transferAdvice(
 	case term == nil:
 		return "", "wait until the component has a holder"
 	case term.Yield != nil:
-		return "", fmt.Sprintf("record %d ordered %s to yield to %s; wait until it has released",
+		return "", fmt.Sprintf("record %d told %s to step down for %s; wait until it has",
 			term.Yield.Sequence, term.Candidate, term.Yield.To)
 	case to == term.Candidate:
 		return "", "name another candidate, or none for the best one"

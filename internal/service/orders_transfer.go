@@ -135,10 +135,10 @@ func (tp *transferProgress) isExpectedLeader(candidate string) bool {
 }
 
 func yieldProgress(term *view.Term) string {
-	text := term.Candidate + " was ordered by record " +
-		strconv.FormatUint(term.Yield.Sequence, 10) + " to yield"
+	text := term.Candidate + " was told by record " +
+		strconv.FormatUint(term.Yield.Sequence, 10) + " to step down"
 	if term.Yield.To != "" {
-		text += " to " + term.Yield.To
+		text += " for " + term.Yield.To
 	}
 	if term.Released {
 		return text + ", and has released; its term is still open"

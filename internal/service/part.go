@@ -160,16 +160,8 @@ func (s *Service) concernsComponents(p *Part, e *journal.Event) (concerns bool) 
 		return true
 	case *journal.Join:
 		return len(p.Components(e.Group, d.Components)) > 0
-	case *journal.Leave:
-		candidate = d.Candidate
-	case *journal.Health:
-		candidate = d.Candidate
-	case *journal.Stale:
-		candidate = d.Candidate
-	case *journal.Exclude:
-		candidate = d.Candidate
-	case *journal.Include:
-		candidate = d.Candidate
+	case *journal.Leave, *journal.Health, *journal.Stale, *journal.Exclude, *journal.Include:
+		candidate = journal.CandidateOf(d)
 	default:
 		return false
 	}

@@ -251,29 +251,11 @@ func (h *sessionHolders) ownership(ctx context.Context, id *access.Identity, eve
 func (h *sessionHolders) candidateOfEvent(
 	ctx context.Context, e *journal.Event, earlier []journal.Event,
 ) (string, error) {
-	var session string
-	switch d := e.Data.(type) {
-	case *journal.Join:
-		return d.Candidate, nil
-	case *journal.Leave:
-		return d.Candidate, nil
-	case *journal.Health:
-		return d.Candidate, nil
-	case *journal.Grant:
-		return d.Candidate, nil
-	case *journal.Confirm:
-		return d.Candidate, nil
-	case *journal.Revoke:
-		session = d.Session
-	case *journal.Ready:
-		session = d.Session
-	case *journal.Release:
-		session = d.Session
-	case *journal.Retry:
-		session = d.Session
-	case *journal.Withdraw:
-		session = d.Session
+	switch e.Data.(type) {
+	case *journal.Join, *journal.Leave, *journal.Health, *journal.Grant, *journal.Confirm:
+		return journal.CandidateOf(e.Data), nil
 	}
+	session := journal.SessionOf(e.Data)
 	if session == "" {
 		return "", nil
 	}

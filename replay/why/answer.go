@@ -2,13 +2,15 @@ package why
 
 import (
 	"time"
+
+	"github.com/leadership-journal/journald/journal/words"
 )
 
 // Answer explains the state of a component, or why a candidate does not lead
 // it. It consists of statements (Points) and their evidence (Chain). A point
 // such as
 //
-//	jm-2 leads since record 12: the lease of jm-1 had lapsed (9).
+//	jm-1 stopped renewing at 2026-08-01T03:12:07Z: its container was OOMKilled.
 //
 // cites journal records by sequence, and the chain has a [Link] for each.
 type Answer struct {
@@ -23,19 +25,27 @@ type Answer struct {
 	Sequence uint64    `json:"sequence"`
 	AsOf     time.Time `json:"asOf"`
 
+	// Cause tells why the last leader has stopped, and Downtime for how many
+	// seconds nobody led before the present one, if that is known.
+	Cause    *words.Cause `json:"cause,omitzero"`
+	Downtime float64      `json:"downtimeSeconds,omitzero"`
+
 	Points []Point `json:"points"` // facts, the most important one first
 	Chain  []Link  `json:"chain"`  // records that caused the facts, by sequence
 }
 
 // Point is one fact in the answer.
 type Point struct {
-	// About is the topic of the fact: leader, downtime, shown, yield, hold, alert,
+	// About is the topic of the fact: leader, previous, downtime, shown, yield, hold, alert,
 	// target, paused, led, fit, or the name of a reason against the
 	// candidate.
 	About string `json:"about"`
 
-	Says    string   `json:"says"`              // a sentence that cites records
-	Records []uint64 `json:"records,omitempty"` // sequences of those records
+	Says    string   `json:"says"`
+	Records []uint64 `json:"records,omitempty"` // sequences of the records that show it
+
+	// Since is set if the sentence ends with the beginning of a state that lasts.
+	Since time.Time `json:"since,omitzero"`
 }
 
 // Link is a record that caused a fact.

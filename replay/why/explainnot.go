@@ -10,6 +10,7 @@ import (
 
 	"github.com/leadership-journal/journald/internal/lib/nearest"
 	"github.com/leadership-journal/journald/journal"
+	"github.com/leadership-journal/journald/journal/words"
 	"github.com/leadership-journal/journald/policy"
 	"github.com/leadership-journal/journald/view"
 )
@@ -79,7 +80,7 @@ func (b *answerBuilder) findCandidate(name string) *view.Candidate {
 	}
 
 	leads := b.component.Term != nil && b.component.Term.Candidate == name
-	ledBefore := b.lastTerm != nil && b.lastTerm.candidate == name
+	ledBefore := b.lastTerm != nil && b.lastTerm.Candidate == name
 	isPublished := b.component.Leader() != nil && b.component.Leader().Candidate == name
 	if leads || ledBefore || isPublished {
 		return &view.Candidate{Name: name}
@@ -93,36 +94,28 @@ func (b *answerBuilder) addFormerLeader(cand *view.Candidate, obstacles []view.O
 	isExplained := slices.ContainsFunc(obstacles, func(obstacle view.Obstacle) bool {
 		return slices.Contains([]string{"leads", "held-down", "stopping"}, obstacle.Name)
 	})
-	if b.lastTerm != nil && b.lastTerm.candidate == cand.Name && !isExplained {
-		b.addPoint("led", b.endCitations(), "%s led before: %s.", cand.Name, b.endText())
+	if b.lastTerm != nil && b.lastTerm.Candidate == cand.Name && !isExplained {
+		b.addPredecessor("led")
 	}
 }
 
 // addObstacle adds a reason against the candidate, with its records.
 func (b *answerBuilder) addObstacle(cand *view.Candidate, obstacle view.Obstacle) {
-	until := ""
-	if !obstacle.Until.IsZero() {
-		until = ", until " + formatTime(obstacle.Until)
-	}
-
+	until := words.Until(obstacle.Until)
 	switch obstacle.Name {
 	case "leads":
-		cited := append(b.grantCitations(b.component.Term), b.endCitations()...)
-		b.addPoint(obstacle.Name, cited, "%s does lead, since record %s%s.",
-			cand.Name, b.recordName(b.component.Term.Epoch), b.previousTermText())
+		b.addLeading(obstacle.Name, b.component.Term)
 	case "not-joined":
 		b.addNotJoined(cand)
 	case "excluded":
-		record, _ := b.inquiry.getOrRequest(cand.ExcludedBy)
-		if d, ok := record.event.Data.(*journal.Exclude); ok {
-			cited := []citation{{cand.ExcludedBy, "it may not be chosen"}}
-			b.addPoint(obstacle.Name, cited, "%s excluded %s (%s)%s: %s.",
-				d.Actor, cand.Name, b.recordName(cand.ExcludedBy), until, d.Reason)
+		if d, ok := b.data(cand.ExcludedBy).(*journal.Exclude); ok {
+			b.addPoint(obstacle.Name, []citation{{cand.ExcludedBy, "it may not be elected"}},
+				"%s excluded %s at %s%s: %s.", d.Actor, cand.Name, b.timeOf(cand.ExcludedBy), until, d.Reason)
 		}
 	case "stopping":
 		b.addStopping(cand, until)
 	case "held-down":
-		b.addHeldDown(cand, obstacle, until)
+		b.addHeldDown(cand, cmp.Or(until, " until it passes its checks again"))
 	default:
 		b.addHealth(cand, obstacle)
 	}
@@ -131,23 +124,15 @@ func (b *answerBuilder) addObstacle(cand *view.Candidate, obstacle view.Obstacle
 // addNotJoined explains that the candidate joined only for other components,
 // has left, or never joined.
 func (b *answerBuilder) addNotJoined(cand *view.Candidate) {
-	switch {
+	switch d, hasLeft := b.data(cand.Left).(*journal.Leave); {
 	case cand.Joined != 0:
-		cited := []citation{{cand.JoinedAnew, "what it may lead"}}
-		b.addPoint("not-joined", cited, "%s joined (%s) for %s only.",
-			cand.Name, b.recordName(cand.JoinedAnew), strings.Join(cand.Components, ", "))
-	case cand.Left != 0:
-		reason := ""
-		record, _ := b.inquiry.getOrRequest(cand.Left)
-		if d, ok := record.event.Data.(*journal.Leave); ok {
-			reason = reasonSuffix(d.Reason)
-		}
-		cited := []citation{{cand.Left, "it may lead nothing any more"}}
-		b.addPoint("not-joined", cited, "%s left (%s)%s.", cand.Name, b.recordName(cand.Left), reason)
+		b.addPoint("not-joined", []citation{{cand.JoinedAnew, "it names what it may lead"}},
+			"%s is a candidate for %s only.", cand.Name, strings.Join(cand.Components, ", "))
+	case hasLeft:
+		b.addPoint("not-joined", []citation{{cand.Left, "it is no candidate any more"}},
+			"%s left at %s%s.", cand.Name, b.timeOf(cand.Left), words.Because(d.Reason))
 	default:
-		b.addPoint("not-joined", nil,
-			"%s never joined, so that journald has nobody hand the lead to it.",
-			cand.Name)
+		b.addPoint("not-joined", nil, "%s has not joined, so journald does not count it as a standby.", cand.Name)
 	}
 }
 
@@ -156,42 +141,23 @@ func (b *answerBuilder) addNotJoined(cand *view.Candidate) {
 func (b *answerBuilder) addStopping(cand *view.Candidate, until string) {
 	for _, s := range b.component.Handover.Stopping {
 		if s.Candidate == cand.Name {
-			cited := []citation{{s.Sequence, "its term was closed before it had stopped"}}
-			b.addPoint("stopping", cited,
-				"%s led before, its term was closed (%s), and it has not said that it stopped%s.",
-				cand.Name, b.recordName(s.Sequence), until)
+			b.addPoint("stopping", []citation{{s.Sequence, "it ended the term before the work"}},
+				"%s lost leadership at %s and has not reported that it stopped, so it is not elected%s.", cand.Name, words.Time(s.Closed), until)
 			return
 		}
 	}
 }
 
 // addHeldDown explains a hold-down, the period after losing the lead in which a
-// candidate is not elected again.
-func (b *answerBuilder) addHeldDown(cand *view.Candidate, obstacle view.Obstacle, until string) {
-	cited := []citation{{cand.HeldDown.By, "since then it is held down"}}
-	endedBy := b.recordName(cand.HeldDown.By)
-	if _, ok := b.inquiry.getOrRequest(cand.HeldDown.Yield); !ok {
-		b.addPoint(obstacle.Name, cited, "%s is held down since its term was ended (%s)%s.",
-			cand.Name, endedBy, until)
-		return
+// candidate is not elected again. It may stem from another component of the group.
+func (b *answerBuilder) addHeldDown(cand *view.Candidate, until string) {
+	ending, cited := b.yieldOf(cand.HeldDown.Yield, cand.Name, []citation{{cand.HeldDown.By, "it began the hold-down"}})
+	term := "its term"
+	if record, ok := b.inquiry.getOrRequest(cand.HeldDown.By); ok && cmp.Or(record.event.Component, b.Component) != b.Component {
+		term += " in " + record.event.Component
 	}
-
-	// The hold-down may stem from another component of the group.
-	lead := "the lead"
-	record, ok := b.inquiry.getOrRequest(cand.HeldDown.By)
-	if ok && record.event.Component != b.component.Name {
-		lead += " of " + record.event.Component
-	}
-	if until == "" {
-		until = ", until it passes its checks again"
-	}
-
-	cause := b.yieldCause(cand.HeldDown.Yield)
-	cited = append(cited, cause.citations(cand.Name)...)
-	cited = append(cited, citation{cand.HeldDown.Yield, "it had " + cand.Name + " give the lead up"})
-	b.addPoint(obstacle.Name, cited,
-		"%s is held down since it gave %s up (%s), which it was told to (%s) %s%s.",
-		cand.Name, lead, endedBy, b.recordName(cand.HeldDown.Yield), b.causeText(cause), until)
+	b.addPoint("held-down", cited, "%s is held down%s, since %s ended at %s%s.",
+		cand.Name, until, term, b.timeOf(cand.HeldDown.By), words.Because(ending.YieldReason))
 }
 
 // addHealth adds the reason why the candidate is not healthy: a silent agent, an
@@ -199,15 +165,12 @@ func (b *answerBuilder) addHeldDown(cand *view.Candidate, obstacle view.Obstacle
 func (b *answerBuilder) addHealth(cand *view.Candidate, obstacle view.Obstacle) {
 	switch obstacle.Name {
 	case "silent":
-		cited := []citation{{cand.Silent.Sequence, "its agent is silent"}}
-		b.addPoint(obstacle.Name, cited, "The agent of %s is silent (%s): %s.",
-			cand.Name, b.recordName(cand.Silent.Sequence), obstacle.Detail)
+		b.addPoint(obstacle.Name, []citation{{cand.Silent.Sequence, "its agent is silent"}},
+			"The agent of %s has been silent since %s.", cand.Name, words.Time(cand.Silent.Since))
 		return
 	case "lapsed":
-		cited := []citation{{cand.Expired, "its lease had lapsed"}}
-		b.addPoint(obstacle.Name, cited,
-			"The lease of %s had lapsed (%s), and it has not spoken since.",
-			cand.Name, b.recordName(cand.Expired))
+		b.addPoint(obstacle.Name, []citation{{cand.Expired, "its lease had expired"}},
+			"The lease of %s had expired by %s, and it has not reported since.", cand.Name, b.timeOf(cand.Expired))
 		return
 	}
 
@@ -216,12 +179,10 @@ func (b *answerBuilder) addHealth(cand *view.Candidate, obstacle view.Obstacle) 
 		check := cand.Checks[name]
 		switch {
 		case len(check.Failed) > 0:
-			b.addPoint(obstacle.Name, cite(check.Failed, "a failing run"), "%s of %s fails (%s)%s.",
-				name, cand.Name, b.recordNames(check.Failed), reasonSuffix(check.Reason))
+			b.addPoint(obstacle.Name, cite(check.Failed, "a failed check"), "%s fails the check %s%s.", cand.Name, name, words.Because(check.Reason))
 		case len(check.Cause) > 0:
-			b.addPoint(obstacle.Name, cite(check.Cause, "a failing run"),
-				"%s of %s failed (%s), and %s has not counted as passing since.",
-				name, cand.Name, b.recordNames(check.Cause), cand.Name)
+			b.addPoint(obstacle.Name, cite(check.Cause, "a failed check"),
+				"%s failed the check %s at %s, and has not been healthy since.", cand.Name, name, b.timeOf(slices.Max(check.Cause)))
 		}
 	}
 	if len(b.Points) > pointsBefore {
@@ -230,40 +191,28 @@ func (b *answerBuilder) addHealth(cand *view.Candidate, obstacle view.Obstacle) 
 
 	// No check has failed, so the health is merely unknown.
 	if cand.Silent != nil {
-		cited := []citation{{cand.Silent.Sequence, "its agent went silent"}}
-		b.addPoint(obstacle.Name, cited,
-			"Nothing is known of the health of %s since its agent went silent (%s).",
-			cand.Name, b.recordName(cand.Silent.Sequence))
+		b.addPoint(obstacle.Name, []citation{{cand.Silent.Sequence, "its agent went silent"}},
+			"The health of %s is not known, since its agent went silent.", cand.Name)
 		return
 	}
-	cited := []citation{{cand.JoinedAnew, "its health counts from here on"}}
-	b.addPoint(obstacle.Name, cited, "Nothing is known of the health of %s since it joined (%s): %s.",
-		cand.Name, b.recordName(cand.JoinedAnew), cmp.Or(obstacle.Detail, "no check has passed"))
+	b.addPoint(obstacle.Name, []citation{{cand.JoinedAnew, "its health counts from here on"}},
+		"The health of %s is not known: %s.", cand.Name, cmp.Or(obstacle.Detail, "no check has passed"))
 }
 
 // addFit adds the reason why a candidate does not lead although it is fit, such
 // as its priority.
 func (b *answerBuilder) addFit(cand *view.Candidate) {
-	joined := b.recordName(cand.JoinedAnew)
 	cited := []citation{{cand.JoinedAnew, "it may lead"}}
 	switch term := b.component.Term; {
 	case b.group.Paused && b.group.Policy.Election == policy.Managed && (term == nil || term.Released):
-		b.addPoint("fit", cited, "Only the pause keeps %s (joined by %s) from being elected.", cand.Name, joined)
+		b.addPoint("fit", cited, "Only the pause keeps %s from being elected.", cand.Name)
 	case term != nil && !term.Released:
-		cited = append(cited, citation{term.Epoch, "it opened the term"})
-		b.addPoint("fit", cited,
-			"Nothing keeps %s (joined by %s) from taking over, but %s leads since record %d: "+
-				"that ends with a yield, a transfer or its term.",
-			cand.Name, joined, term.Candidate, term.Epoch)
+		b.addPoint("fit", append(cited, citation{term.Epoch, "it opened the term"}),
+			"%s is a standby that can take over, but %s has been the leader since %s.", cand.Name, term.Candidate, words.Time(term.Since))
 	case b.group.Policy.Election == policy.Managed:
-		b.addPoint("fit", cited,
-			"Nothing keeps %s (joined by %s) from leading; the projector has not elected anybody yet.",
-			cand.Name, joined)
+		b.addPoint("fit", cited, "%s can take over, and journald has not elected anybody yet.", cand.Name)
 	default:
-		b.addPoint("fit", cited,
-			"Nothing keeps %s (joined by %s) from leading; "+
-				"the elector, which is not this journal's, has not granted it.",
-			cand.Name, joined)
+		b.addPoint("fit", cited, "%s can take over, but has not won the system's own election.", cand.Name)
 	}
 
 	// The ranking starts with the eligible candidates, best first. Name
@@ -280,7 +229,6 @@ func (b *answerBuilder) addFit(cand *view.Candidate) {
 			advantage = fmt.Sprintf("leads %d components against %d", b.group.Load(other), b.group.Load(cand))
 		}
 		cited := []citation{{other.JoinedAnew, "it comes first"}}
-		b.addPoint("fit", cited, "%s would be chosen before %s: it %s (%s).",
-			other.Name, cand.Name, advantage, b.recordName(other.JoinedAnew))
+		b.addPoint("fit", cited, "%s would be chosen before %s: it %s.", other.Name, cand.Name, advantage)
 	}
 }

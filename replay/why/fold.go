@@ -92,8 +92,11 @@ func (f *Fold) keepWithCauses(kept map[uint64]knownEvent, sequence uint64, depth
 	if depth == 0 {
 		return
 	}
-	for _, cause := range causesOf(record.event.Data) {
-		f.keepWithCauses(kept, cause, depth-1)
+	if d, _ := journal.DecisionOf(record.event.Data); d != nil {
+		f.keepWithCauses(kept, d.Projector, 0)
+		for _, cause := range d.Cause {
+			f.keepWithCauses(kept, cause, depth-1)
+		}
 	}
 }
 
@@ -101,11 +104,12 @@ func (f *Fold) keepWithCauses(kept map[uint64]knownEvent, sequence uint64, depth
 // that an answer can take from the view. Zeros and duplicates are harmless.
 func (f *Fold) referencedRecords() []uint64 {
 	g := f.view.Group(f.inquiry.group)
+	takeover, _ := f.view.Projector()
 	if g == nil {
-		return nil
+		return []uint64{takeover}
 	}
 
-	roots := append(alertRecords(g.Alerts), g.Configured, g.PausedBy)
+	roots := append(alertRecords(g.Alerts), g.Configured, g.PausedBy, takeover)
 	for _, p := range g.Pending {
 		roots = append(roots, p.Sequence)
 	}
@@ -132,7 +136,7 @@ func (f *Fold) referencedRecords() []uint64 {
 
 // componentRecords returns the sequences to which a component's state refers.
 func componentRecords(c *view.Component) []uint64 {
-	roots := append(alertRecords(c.Alerts), c.Epoch)
+	roots := append(alertRecords(c.Alerts), c.Epoch, c.CauseRecord(c.Epoch))
 	if c.Intent != nil {
 		roots = append(roots, c.Intent.Sequence)
 	}
@@ -143,7 +147,7 @@ func componentRecords(c *view.Component) []uint64 {
 		}
 	}
 	if last := c.LastEndedTerm(); last != nil {
-		roots = append(roots, last.Ended)
+		roots = append(roots, last.Ended, c.CauseRecord(last.Epoch))
 	}
 	if h := c.Handover; h != nil {
 		roots = append(roots, h.Told, h.Released)

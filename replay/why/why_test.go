@@ -1,7 +1,7 @@
 package why
 
 import (
-	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -11,6 +11,7 @@ import (
 	"github.com/leadership-journal/journald/internal/testenv/scenariofiles"
 	"github.com/leadership-journal/journald/internal/testenv/scenariotest"
 	"github.com/leadership-journal/journald/journal"
+	"github.com/leadership-journal/journald/journal/words"
 	"github.com/leadership-journal/journald/view"
 )
 
@@ -87,7 +88,7 @@ func checkChain(t *testing.T, a *Answer, applied map[uint64]bool) {
 		chain[l.Sequence] = true
 	}
 	for _, p := range a.Points {
-		require.NotContains(t, p.Says, "in no record")
+		require.NotRegexp(t, `an unknown time|record \d`, p.Says)
 		require.NotContains(t, p.Says, "%!")
 		for _, sequence := range p.Records {
 			require.True(t, chain[sequence], "%s names record %d", p.Says, sequence)
@@ -99,19 +100,18 @@ func checkLeader(t *testing.T, a *Answer, g *view.Group, c *view.Component) {
 	t.Helper()
 	says := a.Points[0].Says
 	switch {
-	case c.Term == nil:
-		require.True(t, strings.HasPrefix(says, "Nobody leads"), says)
-	case c.Term.Released, g.HolderLeft(c.Term) != 0:
-		require.True(t, strings.HasPrefix(says, c.Term.Candidate+" holds the term of record"), says)
+	case c.Term == nil, c.Term.Released, g.HolderLeft(c.Term) != 0:
+		require.True(t, strings.HasPrefix(says, "Nobody "), says)
 	case c.Term.Confirmed:
-		require.True(t, strings.HasPrefix(says, fmt.Sprintf("%s leads since record %d", c.Term.Candidate, c.Term.Epoch)), says)
+		require.Equal(t, c.Term.Candidate+" has led since "+words.Time(c.Term.Since)+".", says)
 	default:
-		require.True(t, strings.HasPrefix(says, fmt.Sprintf("%s was granted leadership by record %d", c.Term.Candidate, c.Term.Epoch)), says)
+		require.True(t, strings.HasPrefix(says, c.Term.Candidate+" was elected at "), says)
 	}
+	shown := a.Points[slices.IndexFunc(a.Points, func(p Point) bool { return p.About == "shown" })].Says
 	if l := c.Leader(); l != nil {
-		require.Contains(t, a.Points[1].Says, l.Address)
+		require.Contains(t, shown, l.Address)
 	} else {
-		require.Contains(t, a.Points[1].Says, "Clients are shown nobody")
+		require.Contains(t, shown, "Clients get no address")
 	}
 }
 

@@ -22,8 +22,8 @@ func (t *translator) eventArguments(r *journal.Record) (value yamlMap, ok bool) 
 	component := r.Event.Component
 	o := yamlMap{}.addIfSet("component", component)
 
-	id, hasSession := sessionOf(r.Event.Data)
-	session := id
+	id := journal.SessionOf(r.Event.Data)
+	session, hasSession := id, id != ""
 	if hasSession {
 		session, ok = t.sessionName(component, id)
 		if !ok {
@@ -179,31 +179,6 @@ func (t *translator) healthArguments(d *journal.Health) yamlMap {
 	}
 	t.healthRuns[key] = max(t.healthRuns[key], d.Run)
 	return o
-}
-
-// sessionOf returns the session in an event.
-func sessionOf(data journal.Data) (id string, ok bool) {
-	switch d := data.(type) {
-	case *journal.Grant:
-		return d.Session, true
-	case *journal.Confirm:
-		return d.Session, true
-	case *journal.Revoke:
-		return d.Session, true
-	case *journal.Ready:
-		return d.Session, true
-	case *journal.Release:
-		return d.Session, true
-	case *journal.Retry:
-		return d.Session, true
-	case *journal.Yield:
-		return d.Session, true
-	case *journal.Hold:
-		return d.Session, true
-	case *journal.Withdraw:
-		return d.Session, d.Session != ""
-	}
-	return "", false
 }
 
 // sessionName returns the name under which the file refers to a session, and

@@ -233,7 +233,7 @@ func (t *translator) isKnownInSync(target, component string) bool {
 // expectedDecisionFields returns the expected values of a decision. They
 // include the component if it is not clear from the session.
 func (t *translator) expectedDecisionFields(r *journal.Record) yamlMap {
-	session, _ := sessionOf(r.Event.Data)
+	session := journal.SessionOf(r.Event.Data)
 	if t.view.Group(t.group).Policy.Election == policy.Managed {
 		session = t.sessionNames[sessionKey{r.Event.Component, session}]
 	}

@@ -22,6 +22,7 @@
  * @property {string} [lastHolder]
  * @property {boolean} [ended]
  * @property {string} [unhealthy]
+ * @property {boolean} [healthy]
  * @property {string} [unfitStandbys]
  * @property {boolean} [onlyObserved]
  * @property {{reason: string, to?: string, since: string}} [yield]
@@ -61,7 +62,7 @@
  * @property {string} [confirmedAt]
  * @property {string} [ended]
  * @property {number} [endedBy]
- * @property {string} [reason]
+ * @property {{says: string}} [cause]
  */
 /** @typedef {{terms: Term[], next?: string}} History */
 /** @typedef {{name: string, detail?: string, until?: string}} Obstacle */
@@ -97,6 +98,7 @@
  * @property {string} [reason]
  * @property {CloudEvent} [event]
  * @property {string} [text]
+ * @property {string} [says]
  */
 /**
  * @typedef {object} LaneTerm
@@ -107,7 +109,7 @@
  * @property {string} [confirmedAt] may be missing if it was before the range
  * @property {number} [endedBy]
  * @property {string} [ended]
- * @property {string} [reason]
+ * @property {string} [ending]
  */
 /**
  * @typedef {object} Lane

@@ -3,9 +3,9 @@
 import { place, recordLink } from "./address.js";
 import { get } from "./api.js";
 import { card, h, name, table } from "./dom.js";
-import { describe } from "./events.js";
+import { describePlan } from "./events.js";
 import { orderButton } from "./order-dialog.js";
-import { short } from "./time.js";
+import { exact } from "./time.js";
 
 /**
  * @typedef {object} Approval
@@ -31,8 +31,8 @@ export const readApprovals = async (group, signal) => (place().at ? [] : (await 
 export const approvalsCard = (all) => all.length > 0 && card("Waiting for approval",
   table(["Record", "About", "Order", "From", "Expires", "Orders"], all.map((one) => {
     const { sequence, group, component } = one;
-    const subject = { group, component, sequence, summary: describe(one) };
+    const subject = { group, component, sequence, summary: describePlan(one) };
     return [sequence, h("a", { href: recordLink(sequence) }, sequence), component ? `${group}/${component}` : group,
-      name(subject.summary), name(one.actor), short(Date.parse(one.until)),
+      name(subject.summary), name(one.actor), exact(Date.parse(one.until)),
       [one.mayApprove && orderButton({ kind: "approve", ...subject }), one.mayReject && orderButton({ kind: "reject", ...subject })]];
   })));

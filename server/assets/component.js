@@ -6,12 +6,13 @@ import { approvalsCard, readApprovals } from "./approvals.js";
 import { command } from "./command.js";
 import { card, fact, h, name, table, update } from "./dom.js";
 import { eventsTable, timeLink } from "./events.js";
-import { badge, findingItem, findingsOf, groupFindings, observedTarget, obstacleText, stateOf } from "./findings.js";
+import { badge, findingItem, findingsOf, groupFindings, healthBadge, observedMark, observedTarget, obstacleText, stateOf } from "./findings.js";
 import { mayOrder } from "./identity.js";
 import { isPassedRun, isRoutineRun, subjectOf } from "./live.js";
 import { candidateOrders, orderButton, pauseButton } from "./order-dialog.js";
 import { age, duration, exact } from "./time.js";
 import { Timeline, timelineSlot } from "./timeline.js";
+import { holder, sentence } from "./words.js";
 
 /** @typedef {import("./api.js").Component} Component */
 /** @typedef {import("./api.js").Row} Row */
@@ -119,7 +120,7 @@ export class ComponentView {
     update(this.host.root,
       h("p", { class: "crumbs" }, h("a", { href: link({ at }) }, "All groups"), " › ", h("a", { href: link({ group: row.group, at }) }, row.group)),
       h("div", { class: "title" }, h("h1", {}, row.component),
-        row.onlyObserved && h("small", {}, "observed only"),
+        row.onlyObserved && observedMark(),
         this.mayTransfer && !row.onlyObserved && orderButton({ kind: "transfer", ...this.scope, chances: details.chances?.filter((c) => c.candidate !== row.candidate) }),
         this.mayOrderGroup && (group.paused || !row.onlyObserved) && pauseButton(row.group, group.paused)),
       facts(row, history),
@@ -142,8 +143,8 @@ export class ComponentView {
     if (!chances?.length) return h("p", { class: "faint" }, "No candidate has joined.");
     return table(["Candidate", "Obstacles", ...(this.mayOrderGroup ? ["Orders"] : [])], chances.map(({ candidate, obstacles }) => {
       const known = candidates?.find((k) => k.name === candidate);
-      return [candidate, name(candidate),
-        obstacles?.length ? obstacles.map((o) => h("div", {}, name(obstacleText(o)))) : h("span", { class: "good" }, "✓ none: it can take over"),
+      return [candidate, holder(candidate),
+        obstacles?.length ? obstacles.map((o) => h("div", {}, sentence(obstacleText(o)))) : h("span", { class: "good" }, "✓ none: it can take over"),
         known && candidateOrders(known)];
     }));
   }
@@ -158,19 +159,20 @@ function facts(row, { terms }) {
   const previous = terms.find((term) => term.ended);
   const since = row.since ?? previous?.ended;
   return h("dl", { class: "facts card" },
-    fact("Leader", h("b", {}, name(row.candidate || observed?.candidate || observed?.address || "none")), " ", badge(stateOf(row)),
+    fact("Leader", h("b", {}, holder(row.candidate || observed?.candidate || observed?.address || "none")), " ", badge(stateOf(row)),
       row.epoch && h("small", {}, "epoch ", h("a", { href: recordLink(row.epoch) }, row.epoch))),
+    row.candidate && fact("Health", healthBadge(row)),
     since && fact("For", age(since), h("small", {}, "since ", exact(Date.parse(since)))),
-    previous && fact("Before", name(previous.candidate), h("small", { class: "clipped" }, "ended: ", name(previous.reason ?? ""))),
-    fact("Clients are shown", name(row.leader?.address ?? observed?.address ?? "nothing")));
+    previous && fact("Before", holder(previous.candidate), h("small", { class: "clipped" }, sentence(previous.cause?.says ?? ""))),
+    fact("Address", holder(row.leader?.address ?? observed?.address ?? "none")));
 }
 
 /** @param {Why} why */
 const explanation = ({ points, chain }) => [
-  ...points.map((point) => h("p", {}, name(point.says))),
+  ...points.map((point) => h("p", {}, sentence(point.says))),
   h("ol", { class: "chain" }, chain.map((one) => h("li", { "data-key": one.sequence },
-    h("small", {}, timeLink(one.time, one.sequence), " · ", h("a", { href: recordLink(one.sequence) }, "record ", one.sequence), " · ", name(one.matters)),
-    h("div", {}, name(one.says))))),
+    h("small", {}, timeLink(one.time, one.sequence), " · ", h("a", { href: recordLink(one.sequence) }, "record ", one.sequence), " · ", sentence(one.matters)),
+    h("div", {}, sentence(one.says))))),
 ];
 
 /**
@@ -182,8 +184,8 @@ function nextChange(terms, sequence) {
   const current = terms.find((t) => t.epoch <= sequence && (t.endedBy ?? 0) > sequence);
   const next = terms.find((t) => t.epoch > sequence && (current || t !== terms[0]));
   return (current || next) && h("p", { class: "later" }, h("b", {}, "Later: "),
-    current?.ended && [`this term ended on ${exact(Date.parse(current.ended))} (`, name(current.reason ?? ""), "). "],
-    next && [name(next.candidate), " took over. "],
+    current?.ended && sentence(`on ${exact(Date.parse(current.ended))}, ${current.candidate} ${current.ending}. `),
+    next && [holder(next.candidate), " took over. "],
     h("a", { href: momentLink("seq:" + (next?.epoch ?? current?.endedBy)) }, "Show why"));
 }
 
@@ -206,10 +208,10 @@ function historyTable({ terms, next }) {
   if (!terms.length) return h("p", { class: "faint" }, "There was no leader yet.");
   return [
     table(["Leader", "From", "For", "End"], terms.map((term) => [
-      term.epoch, [name(term.candidate), h("small", { class: "line" }, name(term.address ?? "not confirmed"))],
+      term.epoch, [holder(term.candidate), h("small", { class: "line" }, term.address !== term.candidate && name(term.address ?? "not confirmed"))],
       [timeLink(term.since, term.epoch), term.sender && h("small", { class: "line" }, name(term.sender))],
       term.ended ? duration(Date.parse(term.ended) - Date.parse(term.since)) : age(term.since),
-      term.endedBy ? h("a", { href: recordLink(term.endedBy) }, name(term.reason || "ended")) : "still leads",
+      term.endedBy ? h("a", { href: recordLink(term.endedBy) }, sentence(term.cause?.says ?? "ended")) : "still leads",
     ])),
     next && h("p", {}, h("a", { href: momentLink("seq:" + (terms[terms.length - 1].epoch - 1)) }, "Go back to older terms")),
   ];

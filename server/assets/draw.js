@@ -1,6 +1,7 @@
 // @ts-check
 // Draws the lanes of the timeline.
 import { printable } from "./dom.js";
+import { shortID } from "./words.js";
 
 /** @typedef {import("./lanes.js").Lane} Lane */
 /** @typedef {CanvasRenderingContext2D} Context */
@@ -171,7 +172,7 @@ function drawBar(ctx, frame, left, width, bar) {
   }
   if (width < 16) return;
   ctx.fillStyle = inkOnColor;
-  write(ctx, bar.candidate, left + 6, barTop + barHeight / 2 + 1, width - 9);
+  write(ctx, shortID(bar.candidate), left + 6, barTop + barHeight / 2 + 1, width - 9);
   if (width > 24 && confirmation >= 0 && confirmation <= frame.width) stamp(ctx, frame.theme, "confirm", confirmation, barTop + barHeight);
 }
 

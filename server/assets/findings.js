@@ -1,7 +1,8 @@
 // @ts-check
 // States, and the facts that need a look.
-import { h, name } from "./dom.js";
+import { h } from "./dom.js";
 import { age, exact } from "./time.js";
+import { sentence } from "./words.js";
 
 /** @typedef {import("./api.js").Row} Row */
 /** @typedef {import("./api.js").Group} Group */
@@ -15,7 +16,7 @@ import { age, exact } from "./time.js";
 export const observedTarget = (row) => (row.epoch ? undefined : row.targets?.find((t) => t.leader));
 
 /**
- * Returns the state as the command line shows it.
+ * Returns the state of the election, whatever the health of its leader.
  * @param {Row} row
  */
 export function stateOf(row) {
@@ -24,7 +25,7 @@ export function stateOf(row) {
   if (row.unobservedSince) return "unknown";
   if (row.released) return "released";
   if (row.lapsed) return "lapsed";
-  return row.unhealthy && row.phase === "confirmed" ? "unhealthy" : row.phase;
+  return row.phase;
 }
 
 /** @type {Record<string, {sign: string, tone: string}>} */
@@ -32,6 +33,7 @@ export const states = {
   confirmed: { sign: "●", tone: "good" },
   observed: { sign: "●", tone: "good" },
   "in-sync": { sign: "✓", tone: "good" },
+  healthy: { sign: "✓", tone: "good" },
   pass: { sign: "✓", tone: "good" },
   applied: { sign: "✓", tone: "good" },
   reachable: { sign: "●", tone: "good" },
@@ -53,7 +55,8 @@ export const states = {
 };
 
 /** @param {Row} row */
-export const isLeaderless = (row) => states[stateOf(row)]?.tone === "bad" && (stateOf(row) !== "unhealthy" || Boolean(row.leaderlessSince));
+export const isLeaderless = (row) =>
+  states[stateOf(row)]?.tone === "bad" || (stateOf(row) === "confirmed" && Boolean(row.unhealthy && row.leaderlessSince));
 
 /**
  * Returns the facts about a component that need a look, the worst first.
@@ -73,7 +76,7 @@ export function findingsOf(row) {
     all.push({ bad, what: "No leader", detail: alert?.reason ?? details[state] ?? "", since: row.leaderlessSince ?? alert?.since });
   }
   if (row.unhealthy) all.push({ bad: true, what: "Unhealthy leader", detail: `${row.candidate} is unhealthy: ${row.unhealthy}` });
-  if (row.unfitStandbys) all.push({ bad: false, what: "Unfit standby", detail: row.unfitStandbys });
+  if (row.unfitStandbys) all.push({ bad: false, what: "Unhealthy standby", detail: row.unfitStandbys });
   if (row.unobservedSince) {
     const cause = row.unobservedReason ?? "the election can't be observed";
     all.push({ bad: false, what: "Not observed", detail: `${cause}, so the leader is unknown`, since: row.unobservedSince });
@@ -83,8 +86,8 @@ export function findingsOf(row) {
     all.push({ bad: true, what: alert.name, detail: alert.reason, since: alert.since });
   }
   if (row.yield && !row.alerts?.some((a) => a.name === "YieldIgnored")) {
-    const to = row.yield.to ? ` to ${row.yield.to}` : "";
-    all.push({ bad: false, what: "Told to yield", detail: `${row.candidate} still leads, and was told to yield${to}: ${row.yield.reason}`, since: row.yield.since });
+    const to = row.yield.to ? ` for ${row.yield.to}` : "";
+    all.push({ bad: false, what: "Told to step down", detail: `${row.candidate} still leads, and was told to step down${to}: ${row.yield.reason}`, since: row.yield.since });
   }
   for (const target of row.targets ?? []) {
     if (target.state === "in-sync" || target.state === "observed") continue;
@@ -111,7 +114,7 @@ export function groupFindings(group) {
   const all = (group.alerts ?? []).map((a) => ({ bad: true, what: a.name, detail: a.reason, since: a.since }));
   if (group.paused) {
     const until = group.pausedTill ? "until " + exact(Date.parse(group.pausedTill)) : "until somebody resumes it";
-    all.push({ bad: false, what: "Paused", detail: `no elections and yields ${until}` });
+    all.push({ bad: false, what: "Paused", detail: `no failover ${until}` });
   }
   return all;
 }
@@ -128,7 +131,7 @@ export function candidateRemarks(k) {
     k.excluded && "excluded" + until(k.excludedUntil),
     k.heldDown && "held down" + until(k.heldDownUntil),
     k.silentSince && "silent since " + exact(Date.parse(k.silentSince)),
-    k.yields?.length && "told to yield " + k.yields.join(", "),
+    k.yields?.length && "told to step down in " + k.yields.join(", "),
     k.stopping?.length && "has not reported that it stopped " + k.stopping.join(", "),
     k.failures && `${k.check} failed ${k.failures}×: ${k.reason}`,
   ].filter((text) => typeof text === "string");
@@ -140,6 +143,14 @@ export function badge(state) {
   return h("span", { class: "badge " + tone }, h("span", { "aria-hidden": true }, sign + " "), state);
 }
 
+/** @param {Row} row */
+export function healthBadge(row) {
+  if (row.unhealthy) return badge("unhealthy");
+  return row.healthy && !row.unobservedSince ? badge("healthy") : h("span", { class: "faint" }, row.candidate ? "not known" : "–");
+}
+
+export const observedMark = () => h("small", { class: "observed", title: "journald only reads this election" }, "observed only");
+
 /**
  * @param {Finding} finding
  * @param {HTMLElement} [subject] a link to its component or group
@@ -148,7 +159,7 @@ export const findingItem = (finding, subject) =>
   h("li", { "data-key": `${subject?.textContent} ${finding.what}`, class: finding.bad ? "bad" : "wait" },
     h("span", { class: "sign", "aria-hidden": true }, finding.bad ? "✕" : "!"),
     h("div", {}, h("b", {}, finding.what), " ", subject, finding.since && h("small", {}, " for ", age(finding.since)),
-      finding.detail && h("p", {}, name(finding.detail))));
+      finding.detail && h("p", {}, sentence(finding.detail))));
 
 /** @param {import("./api.js").Obstacle} o */
 export function obstacleText(o) {

@@ -2,11 +2,12 @@
 // Explains the timeline: its legend, and the moment under the pointer.
 import { h, name } from "./dom.js";
 import { itemAt, leaderAt } from "./lanes.js";
-import { duration, exact, short } from "./time.js";
+import { duration, exact } from "./time.js";
+import { holder, sentence } from "./words.js";
 
 /** @type {Record<string, [sign: string, text: string]>} */
 const marks = {
-  confirm: ["●", "confirmed"], health: ["✕", "failed health run"], yield: ["▼", "told to yield"], drift: ["■", "drift"], alert: ["◆", "alert"],
+  confirm: ["●", "confirmed"], health: ["✕", "failed check"], yield: ["▼", "told to step down"], drift: ["■", "drift"], alert: ["◆", "alert"],
 };
 const areas = { bar: "leader", half: "not confirmed", leaderless: "no leader", unobserved: "not observed", differs: "target out of sync" };
 const maxMarks = 6;
@@ -31,9 +32,9 @@ export function describeMoment(lane, at, reach) {
   const bar = itemAt(lane.bars, at);
   const near = lane.marks.filter((m) => Math.abs(m.at - at) <= reach);
   return [
-    h("p", {}, h("b", {}, name(leaderAt(lane, at) || "no leader is known")), h("small", {}, " at ", exact(at))),
-    bar && h("p", {}, `Term of ${duration(Math.min(bar.end, Date.now()) - bar.start)} from ${short(bar.start)}`,
-      bar.reason && [", ended: ", name(bar.reason)]),
+    h("p", {}, h("b", {}, holder(leaderAt(lane, at) || "no leader is known")), h("small", {}, " at ", exact(at))),
+    bar && h("p", {}, `Term of ${duration(Math.min(bar.end, Date.now()) - bar.start)} from ${exact(bar.start)}`,
+      bar.ending && [", then it ", sentence(bar.ending)]),
     bar?.confirmedAt && h("p", {}, `● confirmed after ${duration(bar.confirmation - bar.start)}`),
     ...lane.targets.map((target) => {
       const span = itemAt(target.spans, at);
@@ -42,6 +43,6 @@ export function describeMoment(lane, at, reach) {
     near.length > maxMarks && h("p", {}, `${near.length - maxMarks} more marks: zoom in`),
     ...near.sort((a, b) => a.at - b.at).slice(-maxMarks).map((m) => h("p", {},
       [...marks[m.kind], m.name, m.candidate && "of " + m.candidate, m.repeats && `(${m.repeats + 1}×)`].filter(Boolean).join(" "),
-      m.reason && [": ", name(m.reason)])),
+      m.reason && [": ", sentence(m.reason)])),
   ];
 }

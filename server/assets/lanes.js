@@ -20,19 +20,12 @@ import { formatTime } from "./time.js";
  * @property {boolean} hasOlder
  */
 
-/** @type {Map<string, Map<string, number>>} colors by group and holder */
-const colors = new Map();
-
 /**
- * Returns the color of a holder. It stays while the page is open.
- * @param {string} group
+ * Returns the color of a holder. It follows from the name, so that it is the same in
+ * every view and for everybody. Names that are numbered in a row get different ones.
  * @param {string} holder
  */
-function colorOf(group, holder) {
-  const known = colors.get(group) ?? new Map();
-  if (!known.has(holder)) colors.set(group, known.set(holder, known.size));
-  return known.get(holder);
-}
+const colorOf = (holder) => [...holder].reduce((sum, c) => sum + c.charCodeAt(0), 0);
 
 /**
  * @param {string} since
@@ -82,14 +75,14 @@ function toLane(data, gaps) {
   const { group, component } = data;
   const bars = data.terms.toReversed().map((term) => Object.assign(term, interval(term.since, term.ended), {
     confirmation: term.confirmedAt ? Date.parse(term.confirmedAt) : term.confirmed ? -Infinity : Infinity,
-    color: colorOf(group, term.candidate),
+    color: colorOf(term.candidate),
   }));
   const targets = (data.targets ?? []).map(({ name, spans }) => ({
     name,
     spans: spans.toReversed().map((span) => {
       const time = interval(span.since, span.ended);
       const holder = span.candidate ?? (span.state === "in-sync" ? bars.findLast((b) => b.confirmation <= time.start)?.candidate : undefined);
-      return Object.assign(span, time, { color: holder ? colorOf(group, holder) : -1 });
+      return Object.assign(span, time, { color: holder ? colorOf(holder) : -1 });
     }),
   }));
   const vacancies = (data.gaps ?? []).toReversed().map((gap) => interval(gap.since, gap.until));

@@ -4,12 +4,12 @@ import { recordLink } from "./address.js";
 import { reasonOf, Refusal } from "./api.js";
 import { command } from "./command.js";
 import { h, name, printable, update } from "./dom.js";
-import { describe } from "./events.js";
+import { describe, describePlan } from "./events.js";
 import { obstacleText } from "./findings.js";
 import { userName } from "./identity.js";
 import { follow, subjectOf } from "./live.js";
 import { carryOut, newStep, plan } from "./orders.js";
-import { formatTime, short } from "./time.js";
+import { exact, formatTime } from "./time.js";
 
 /** @typedef {import("./orders.js").Subject} Subject */
 /** @typedef {import("./orders.js").Step} Step */
@@ -189,9 +189,9 @@ class OrderDialog {
       if (record.verdict === "void" || sequence <= this.shownRecord) return;
       this.shownRecord = sequence;
       this.progress.append(h("li", {},
-        h("small", {}, short(Date.parse(time)), " · ", h("a", { href: recordLink(sequence), target: "_blank" }, "record ", sequence),
+        h("small", {}, exact(Date.parse(time)), " · ", h("a", { href: recordLink(sequence), target: "_blank" }, "record ", sequence),
           component && ` · ${component}`, record.verdict !== "applied" && ` · ${record.verdict}`),
-        h("div", {}, name(describe(record)))));
+        h("div", {}, describe(record))));
     });
   }
 }
@@ -219,7 +219,7 @@ function previewOf(step) {
   const moves = isRefused ? [] : prospects.filter((p) => p.holder !== p.next);
   const lines = [
     reason, advice, remedy === "force" && "A transfer with Force and a named next leader overrides this.",
-    ...decided.map((data) => describe({ kind: data.kind, event: { data } })),
+    ...decided.map((data) => describePlan({ kind: data.kind, event: { data } })),
     ...moves.map((p) => `${p.component}: ${p.holder ?? "no leader"} → ${p.next ?? "no leader"}`),
     !isRefused && !moves.length && "No leader changes.",
   ];

@@ -6,13 +6,14 @@ import { approvalsCard, readApprovals } from "./approvals.js";
 import { Blocks } from "./blocks.js";
 import { command } from "./command.js";
 import { h, name, plural, table, tableHead, tableRow, update } from "./dom.js";
-import { badge, candidateRemarks, findingItem, findingsOf, groupFindings, isLeaderless, observedTarget, stateOf } from "./findings.js";
+import { badge, candidateRemarks, findingItem, findingsOf, groupFindings, healthBadge, isLeaderless, observedMark, observedTarget, stateOf } from "./findings.js";
 import { mayOrder } from "./identity.js";
 import { Changes, isRoutineRun, subjectOf } from "./live.js";
 import { candidateOrders, pauseButton } from "./order-dialog.js";
 import { matcher } from "./search.js";
 import { concernFindings, readStatus } from "./status.js";
 import { age } from "./time.js";
+import { holder } from "./words.js";
 
 /** @typedef {import("./api.js").Group} Group */
 /** @typedef {import("./api.js").Row} Row */
@@ -20,7 +21,7 @@ import { age } from "./time.js";
 
 const manyRows = 10_000; // a page with more begins with closed groups
 const largeGroup = 200; // its changed components are read one by one
-const columns = ["Component", "State", "Leader", "For", "Clients are shown"];
+const columns = ["Component", "State", "Leader", "Health", "For", "Address"];
 
 /** @type {Record<string, (row: Row) => boolean>} */
 const filters = {
@@ -196,7 +197,7 @@ export class Overview {
       h("summary", { "data-section": group.name },
         h("h3", {}, name(group.name)),
         h("span", { class: "counts" },
-          h("span", {}, `${rows.length - leaderless - unknown} led`),
+          h("span", {}, `${rows.length - leaderless - unknown} with a leader`),
           leaderless > 0 && h("span", { class: "bad" }, `✕ ${leaderless} without leader`),
           unknown > 0 && h("span", { class: "wait" }, `? ${unknown} unknown`),
           group.paused && h("span", { class: "wait" }, "paused"))),
@@ -221,7 +222,7 @@ export class Overview {
       h("summary", { "data-section": key }, plural(all.length, "candidate"),
         troubled > 0 && h("span", { class: "counts wait" }, `${troubled} with remarks`)),
       open && [table(["Candidate", "Health", "Leads", "Remarks", ...(this.mayOrder ? ["Orders"] : [])], first.map((k) => [
-        k.name, name(k.name), badge(k.health),
+        k.name, holder(k.name), badge(k.health),
         !k.leads?.length ? "nothing" : k.leads.length > 5 ? plural(k.leads.length, "component") : name(k.leads.join(", ")),
         name(candidateRemarks(k).join(" · ") || "none"), candidateOrders(k),
       ])), more]);
@@ -285,12 +286,13 @@ function componentRow(row, at) {
   const observed = observedTarget(row);
   const findings = findingsOf(row).filter((f) => f.what !== "No leader" && f.what !== "Not observed");
   return tableRow(columns, component, [
-    [h("a", { href: link({ group, component, at }) }, component),
+    [h("a", { href: link({ group, component, at }) }, component), row.onlyObserved && observedMark(),
       findings.length > 0 && h("small", { class: "remark" }, findings.map((f) => f.what).join(" · "))],
     badge(stateOf(row)),
-    [name(leaderOf(row) ?? "none"), observed && h("small", {}, " according to ", name(observed.name))],
+    [holder(leaderOf(row) ?? "none"), observed && h("small", {}, " according to ", name(observed.name))],
+    healthBadge(row),
     age(row.since) ?? "–",
-    name(addressOf(row) ?? "nothing"),
+    holder(addressOf(row) ?? "none"),
   ]);
 }
 

@@ -6,6 +6,7 @@ import { announce, showOutage, showPast } from "./banners.js";
 import { copy } from "./command.js";
 import { ComponentView } from "./component.js";
 import { byId, h, name, update } from "./dom.js";
+import { HelpView } from "./help.js";
 import { readIdentity, showSignIn, signOut } from "./identity.js";
 import { follow, outageOf, probe, sleep } from "./live.js";
 import { openOrder } from "./order-dialog.js";
@@ -60,7 +61,8 @@ class Visit {
       : group && component ? new ComponentView(host, group, component)
         : view === "timeline" ? new TimelineView(host)
           : view === "report" ? new ReportView(host)
-            : view === "status" ? new StatusView(host) : new Overview(host);
+            : view === "status" ? new StatusView(host)
+              : view === "help" ? new HelpView(host) : new Overview(host);
     document.title = this.view.title + " · journald";
   }
 
@@ -169,8 +171,10 @@ function showControls() {
     byId(id).setAttribute("href", link({ view, at: here.at, q: here.q, group: isList ? here.group : undefined, from: here.from, to: here.to }));
     byId(id).ariaCurrent = isList && here.view === view ? "page" : null;
   }
-  byId("status-link").setAttribute("href", link({ view: "status" }));
-  byId("status-link").ariaCurrent = visit.view instanceof StatusView ? "page" : null;
+  for (const view of ["status", "help"]) {
+    byId(view + "-link").setAttribute("href", link({ view }));
+    byId(view + "-link").ariaCurrent = here.view === view ? "page" : null;
+  }
 }
 
 function changeFilter() {

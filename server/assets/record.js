@@ -76,7 +76,7 @@ function render(record, proof) {
       sequence > 1 && h("a", { class: "button", href: recordLink(sequence - 1) }, "‹ Previous"),
       h("a", { class: "button", href: recordLink(sequence + 1) }, "Next ›"),
       h("a", { class: "button", href: link({ at: "seq:" + sequence }) }, "Show everything at this record")),
-    h("p", {}, name(describe(record))),
+    h("p", {}, describe(record)),
     h("dl", { class: "facts card" },
       fact("Stored", exact(Date.parse(record.time))),
       fact("Verdict", verdictOf(record)),

@@ -6,6 +6,7 @@ import { command } from "./command.js";
 import { card, h, name, plural, table, update } from "./dom.js";
 import { matcher } from "./search.js";
 import { duration, exact, formatTime, parseTime } from "./time.js";
+import { sentence } from "./words.js";
 
 /**
  * @typedef {object} Figures
@@ -21,6 +22,7 @@ import { duration, exact, formatTime, parseTime } from "./time.js";
  * @property {number} handovers
  * @property {number} unclear
  * @property {{cause: string, count: number}[]} causes
+ * @property {string[]} [incidents]
  */
 /** @typedef {{from: string, to: string, requestedFrom?: string, indexing?: boolean, journalBegan?: string, components: Figures[]}} Report */
 
@@ -78,6 +80,7 @@ export class ReportView {
         h("p", { class: "note" }, remark(report)),
         rows.length ? table(columns, rows.slice(0, shownRows).map((c) => row(c, report))) : h("p", {}, "No election fits this time and search."),
         rows.length > shownRows && h("p", {}, `These are the worst ${shownRows} of ${plural(rows.length, "component")}. The search finds the others.`)),
+      incidentsCard(rows),
       command(["report", ...(group ? [group] : [])], { from: query.from, to: query.to }));
   }
 }
@@ -87,6 +90,13 @@ export class ReportView {
  * @param {string | undefined} text
  */
 const position = (text) => (text && parseTime(text) ? formatTime(parseTime(text)) : text);
+
+/** @param {Figures[]} rows */
+function incidentsCard(rows) {
+  const affected = Map.groupBy(rows.flatMap((c) => c.incidents ?? []), (incident) => incident);
+  return affected.size > 0 &&
+    card("Incidents", table(["Incident", "Elections"], [...affected].map(([incident, all]) => [incident, sentence(incident), all.length])));
+}
 
 /** @param {string} time */
 const timeText = (time) => exact(Date.parse(time));

@@ -43,16 +43,15 @@ function parts(length, large, largeName, small, smallName) {
   return Math.floor(length / large) + " " + largeName + (rest ? ` ${rest} ${smallName}` : "");
 }
 
-const exactFormat = new Intl.DateTimeFormat("en-GB", {
-  weekday: "short", day: "numeric", month: "short", year: "numeric",
-  hour: "2-digit", minute: "2-digit", second: "2-digit", timeZoneName: "short",
-});
+const fields = /** @type {const} */ ({ day: "numeric", month: "short", hour: "2-digit", minute: "2-digit", second: "2-digit", timeZoneName: "short" });
+const thisYear = new Intl.DateTimeFormat("en-GB", fields);
+const otherYear = new Intl.DateTimeFormat("en-GB", { ...fields, year: "numeric" });
 
 /**
- * Returns a time in the zone of the browser, to the second.
+ * Returns a time in the one form of the page: in the zone of the browser, to the second.
  * @param {number} at
  */
-export const exact = (at) => exactFormat.format(at);
+export const exact = (at) => (new Date(at).getFullYear() === new Date().getFullYear() ? thisYear : otherYear).format(at);
 
 /**
  * Returns an element with the age of a time. The exact time is its title.
@@ -92,14 +91,6 @@ export function parseTime(text) {
  * @param {number} at
  */
 export const formatTime = (at) => new Date(at).toISOString().replace(".000Z", "Z");
-
-const shortFormat = new Intl.DateTimeFormat("en-GB", { day: "numeric", month: "short", hour: "2-digit", minute: "2-digit", second: "2-digit" });
-
-/**
- * Returns a time without weekday, year and zone, for tables.
- * @param {number} at
- */
-export const short = (at) => shortFormat.format(at);
 
 /**
  * Converts a typed moment to a position of the API, or returns undefined. A

@@ -11,7 +11,8 @@ import { describeMoment, help, legend } from "./hint.js";
 import { leaderAt, readLanes } from "./lanes.js";
 import { Changes, isPassedRun, subjectOf } from "./live.js";
 import { matcher } from "./search.js";
-import { exact, formatTime, moment, parseTime, short } from "./time.js";
+import { exact, formatTime, moment, parseTime } from "./time.js";
+import { shortID } from "./words.js";
 
 /** @typedef {import("./lanes.js").Lane} Lane */
 /** @typedef {import("./page.js").Host} Host */
@@ -372,7 +373,7 @@ export class Timeline {
     const at = place().at ? moment() : Number.MAX_VALUE; // the server's clock may be ahead
     const isLoaded = this.loaded.from <= at && at <= this.loaded.to;
     this.heading.textContent = !isLoaded ? "" : place().at ? "Leader then" : "Leader now";
-    update(this.list, ...[...lanes.values()].map((lane) => laneItem(lane, isLoaded ? leaderAt(lane, at) : "")));
+    update(this.list, ...[...lanes.values()].map((lane) => laneItem(lane, isLoaded ? shortID(leaderAt(lane, at)) : "")));
     for (const item of /** @type {HTMLCollectionOf<HTMLElement>} */ (this.list.children)) {
       item.style.setProperty("--height", heightOf(/** @type {Lane} */ (lanes.get(item.dataset.key ?? ""))) + "px");
       this.visibility.observe(item);
@@ -396,7 +397,7 @@ export class Timeline {
       const lane = item.isConnected && this.lanes.get(item.dataset.key ?? "");
       return lane ? [{ lane, top: item.offsetTop + item.clientHeight - heightOf(lane) }] : [];
     });
-    update(this.text, `${short(range.from)} to ${exact(Math.min(range.to, Date.now()))}`);
+    update(this.text, `${exact(range.from)} to ${exact(Math.min(range.to, Date.now()))}`);
     this.presets.forEach((b, i) => { b.ariaPressed = String(range.isLive && presets[i][0] === from && this.length > hour); });
     const frame = { range, width, theme, now: knownUntil(), moment: at ? moment() : 0 };
     drawAxis(this.axis, frame);
@@ -422,7 +423,7 @@ export class Timeline {
 function laneItem(lane, leader) {
   const last = lane.bars.at(-1);
   const summary = !last ? "no term in this range"
-    : `${last.candidate} ${last.ended ? "led until " + short(last.end) : "leads since " + short(last.start)}; ${plural(lane.bars.length, "term")}`;
+    : `${shortID(last.candidate)} ${last.ended ? "led until " + exact(last.end) : "has led since " + exact(last.start)}; ${plural(lane.bars.length, "term")}`;
   return h("li", { class: "lane", "data-key": lane.key },
     h("div", { class: "label" },
       h("a", { href: componentLink(lane.group, lane.component), title: lane.key }, h("span", {}, lane.group), h("b", {}, "/", lane.component)),

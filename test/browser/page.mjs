@@ -59,7 +59,11 @@ await step(page, "problems come first", async () => {
   await has(/No leader payments\/ledger for [12] h/, region("Needs a look").getByRole("listitem").first());
   await has("druid/overlord", region("Needs a look"));
   assert.match(await page.locator("time").first().getAttribute("title"), /\d\d:\d\d:\d\d UTC/);
-  await has("2 led", page.locator('.group[data-key="shop"]'));
+  await has("2 with a leader", page.locator('.group[data-key="shop"]'));
+  const sick = page.getByRole("row", { name: /^overlord/ });
+  await has("confirmed", sick.locator('[data-label="State"]'));
+  await has("unhealthy", sick.locator('[data-label="Health"]'));
+  assert.doesNotMatch(await page.locator("main").innerText(), /\dT\d\d:/, "alerts have the page's form of time");
   await check(page, "overview");
   await link("1 without leader").click();
   await link("shard-1").waitFor({ state: "detached" });
@@ -81,7 +85,7 @@ await step(page, "who led the scheduler then, and why did it change: keyboard on
   await has("This is the past");
   await has("node-1", page.getByRole("row", { name: "scheduler" }));
   await link("scheduler").press("Enter");
-  await has(/this term ended on .*yielded.* node-2 took over/);
+  await has(/node-1 stepped down: .*unhealthy.* node-2 took over/);
   await link("Show why").press("Enter");
   await has("no space left on device", region("Why"));
   assert.equal(await page.locator("[data-order]").count(), 0, "the past takes no orders");
@@ -118,8 +122,8 @@ await step(page, "the timeline has targets and marks", async () => {
     ["flink-prod/restserver", 7.73, "confirmed after", 27, ink],
     ["flink-prod/restserver", 14, "drift zookeeper", 38, amber],
     ["flink-prod/restserver", 15, "zookeeper shows nothing (drifted)", 32, red],
-    ["batch/scheduler", 10.05, "failed health run disk of node-1: no space", 3, red],
-    ["batch/scheduler", 10.15, "told to yield", 3, ink],
+    ["batch/scheduler", 10.05, "failed check disk of node-1: no space", 3, red],
+    ["batch/scheduler", 10.15, "told to step down", 3, ink],
   ]) {
     await hasColor(key, await pointAt(key, hour(at)), y, color);
     await has(text, hint);
@@ -151,7 +155,7 @@ await step(page, "zoom, drag and time travel are in the address", async () => {
   await has("node-1", lane("batch/scheduler"));
   assert.ok(Math.abs(Date.parse(parameter("at")) - Date.parse(hour(9.5))) < 60_000);
   await lane("batch/scheduler").getByRole("link").press(".");
-  await has("failed health run", page.locator("#news"));
+  await has("failed check", page.locator("#news"));
   assert.match(await runCommands(), /node-1/);
   await link("Back to now").click();
   await page.getByRole("button", { name: "Last hour", pressed: true }).waitFor();
@@ -190,7 +194,7 @@ await step(page, "a transfer: reason, dry run, steps", async () => {
   await carryOut("Transfer", "The order may be stored");
   await button("Try again").click();
   await has(`Done: ${next} leads`, dialog);
-  for (const text of ["kernel update", "told to yield", "has stopped its work", `${next} is granted`, `${next} confirms`]) {
+  for (const text of ["kernel update", "told to step down", "stepped down", `${next} was elected`, `${next} confirmed`]) {
     await has(text, dialog.getByRole("list", { name: "Steps" }));
   }
   await check(page, "steps");
@@ -343,7 +347,7 @@ await step(plain, "tables without JavaScript", async () => {
     await follow(plain.press(field, "Enter"));
   }
   await follow(plain.locator("tbody a").click());
-  for (const text of ["This is the past", "no space left on device", "yielded"]) await shows(text);
+  for (const text of ["This is the past", "no space left on device", "stepped down"]) await shows(text);
   await follow(plain.locator('a[href^="./?record="]').first().click());
   await shows("applied");
   await plain.goto("/?view=timeline");
@@ -367,6 +371,40 @@ await step(page, "a component has the failed runs of its own candidates only", a
   await fail(2);
   await has("disk-mine", region("Events"));
   assert.doesNotMatch(await region("Events").textContent(), /disk-other/);
+});
+
+await step(page, "an observed failover has short names, its cause, and lasting colors", async () => {
+  const [first, next] = ["cp-1", "cp-2"].map((host) => host + "_60b484e8-d2fd-4925-afc7-fd3f5f4cc10c");
+  const seen = (...events) => publish(events.map((e) => ({ source: "observer/kubernetes", group: "seen", component: "lock", ...e })));
+  const epoch = await seen({ kind: "grant", candidate: first, session: "1" });
+  const cause = { epoch, name: "node-not-ready", reason: "its node cp-1 was not ready", incident: "the failure of cp-1" };
+  await seen({ kind: "revoke", session: "1", reason: "expired" }, { kind: "watch", target: "kubernetes (cause)", entry: null, cause });
+  const from = new Date().toISOString();
+  await seen({ kind: "grant", candidate: next, session: "2" });
+
+  await open("/?group=seen");
+  await has("observed only", page.getByRole("row", { name: /^lock/ }));
+  await link("lock").click();
+  await has(/cp-1_60b4 stopped renewing at .* UTC: its node cp-1 was not ready/, region("Why"));
+  await has("its node cp-1 was not ready", region("History"));
+  assert.doesNotMatch(await page.locator("main").innerText(), /d2fd|\dT\d\d:/);
+  await check(page, "observed");
+
+  const lastColor = async (since) => {
+    await page.goto("/?view=help");
+    return page.evaluate(async (from) => {
+      const pages = (await import("/assets/lanes.js")).readLanes({ group: "seen" }, { from, to: Infinity }, new Set(), new AbortController().signal);
+      return (await pages.next()).value.lanes[0].bars.at(-1).color;
+    }, since);
+  };
+  assert.equal(await lastColor(0), await lastColor(Date.parse(from)));
+
+  await page.unrouteAll();
+  await link("Report").click();
+  await has("the failure of cp-1", region("Incidents"));
+  await link("Help").click();
+  await has("stopped renewing its lease", region("States"));
+  await check(page, "help");
 });
 
 await browser.close();

@@ -39,7 +39,7 @@ for (const name of [...process.argv[3], "Enter"]) {
 await pause(moveHand);
 await read(page.getByRole("row", { name: "scheduler" }).getByText("node-1").first());
 await choose(page.getByRole("link", { name: "scheduler", exact: true }));
-await read(page.getByText(/this term ended on .*yielded.* node-2 took over/));
+await read(page.getByText(/node-1 stepped down: .*unhealthy.* node-2 took over/));
 await choose(page.getByRole("link", { name: "Show why" }));
 await read(page.getByRole("region", { name: "Why" }).getByText("no space left on device").first());
 

@@ -66,8 +66,8 @@ func fill(s *docpage.Shell, thousands int) {
 func TestReadme(t *testing.T) {
 	s := newShell(t)
 	s.Follow(docpage.Read(t, root+"README.md", "See a failover"))
-	require.Contains(t, s.Run("journald demo flink"), "jm-1 leads since record")
-	require.Contains(t, s.Run("journald demo druid"), "overlord-1 leads since record")
+	require.Contains(t, s.Run("journald demo flink"), "jm-1 has led since")
+	require.Contains(t, s.Run("journald demo druid"), "overlord-1 has led since")
 }
 
 func TestGettingStarted(t *testing.T) { newShell(t).Follow(page(t, "getting-started")) }

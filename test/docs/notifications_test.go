@@ -30,7 +30,7 @@ func TestNotifications(t *testing.T) {
 	s.Await("journald status", "ops slack ok")
 	s.Run("journald publish grant demo/web candidate=web-1 session=S1")
 	s.Run("journald publish confirm demo/web candidate=web-1 session=S1 address=http://web-1:8080")
-	wait.Until(t, "the chat has the leader", func() bool { return chat.Contains("demo/web: web-1 leads") }, &chat)
+	wait.Until(t, "the chat has the leader", func() bool { return chat.Contains("demo/web: web-1 has led") }, &chat)
 
 	s.Write("slack.url", slack.URL+"/OTHER")
 	s.Run("journald publish grant demo/web candidate=web-2 session=S2")

@@ -105,7 +105,7 @@ func testReadme(t *testing.T, s *docpage.Shell) {
 			kill -INT -$!; wait`)
 	}
 	s.Follow(docpage.Read(t, root+"README.md", "Install"))
-	s.Await(`"$GOBIN/journald" demo failover`, "web-… leads since record …")
+	s.Await(`"$GOBIN/journald" demo failover`, "web-… has led since …")
 }
 
 func testGitURL(t *testing.T, checkout string) {

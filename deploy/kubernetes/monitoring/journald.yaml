@@ -90,7 +90,7 @@ spec:
           expr: 'max by (namespace, job, group, component) (journald_alerts_active{name="YieldIgnored"}) > 0'
           labels: {severity: warning}
           annotations:
-            summary: "The leader of {{ $labels.group }}/{{ $labels.component }} was ordered to yield and still leads"
+            summary: "The leader of {{ $labels.group }}/{{ $labels.component }} was told to step down and still leads"
             description: >-
               The agent's onYield hook fails or has no effect. The agent's log has the error. Restart the process, or
               replace the order with `journald transfer {{ $labels.group }}/{{ $labels.component }} --reason ...`.

@@ -78,13 +78,14 @@ func (l *lane) prepend(older *lane, boundary uint64) {
 	// A term that was open where the two histories meet is in both. Keep the
 	// newer copy, which has the term's end. If the leader had already confirmed
 	// its address, only the older copy has the time of that. The same goes for
-	// the reason of a release.
+	// the reason of a release, and for a cause.
 	if open := older.openTerm(); open != nil && len(l.terms) > 0 {
 		if open.confirmed.isSet() {
 			l.terms[0].confirmed = open.confirmed
 		}
-		e := l.terms[0].ending.Value()
-		e.release = cmp.Or(e.release, open.ending.Value().release)
+		e, old := l.terms[0].ending.Value(), open.ending.Value()
+		e.Release, e.Incident = cmp.Or(e.Release, old.Release), cmp.Or(e.Incident, old.Incident)
+		e.Found, e.FoundReason = cmp.Or(e.Found, old.Found), cmp.Or(e.FoundReason, old.FoundReason)
 		l.terms[0].ending = unique.Make(e)
 		older.terms = older.terms[:len(older.terms)-1]
 	}
@@ -93,6 +94,7 @@ func (l *lane) prepend(older *lane, boundary uint64) {
 	l.gaps = concat(older.gaps, l.gaps)
 	l.vacancies = concat(older.vacancies, l.vacancies)
 	l.earlierGaps = concat(older.earlierGaps, slices.DeleteFunc(l.earlierGaps, l.shortenTerm))
+	l.earlierCauses = concat(older.earlierCauses, slices.DeleteFunc(l.earlierCauses, l.explainTerm))
 
 	// Work that went on at the boundary may have begun with an earlier term.
 	if older.ledSince.isSet() && len(l.work) > 0 {

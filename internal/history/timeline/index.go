@@ -13,6 +13,7 @@ import (
 	"unique"
 
 	"github.com/leadership-journal/journald/journal"
+	"github.com/leadership-journal/journald/journal/words"
 	"github.com/leadership-journal/journald/view"
 	"github.com/leadership-journal/journald/view/compare"
 )
@@ -66,7 +67,8 @@ type lane struct {
 	present
 
 	// earlierGaps were found late, and shorten terms from before the index.
-	earlierGaps []*view.LateGap
+	earlierGaps   []*view.LateGap
+	earlierCauses []*journal.TermCause // the same for causes
 }
 
 // journalPoint is the sequence and the time of a record. The time is kept as
@@ -269,7 +271,7 @@ func EndReason(data journal.Data) string {
 	if d := journal.RevokeOf(data); d != nil {
 		return d.Reason
 	}
-	return reasonSuperseded
+	return words.Superseded
 }
 
 // updateTargets starts a new span for each target of c that has changed, and
@@ -360,6 +362,11 @@ func (x *Index) addEvent(g *view.Group, e *journal.Event) {
 			}, d.Reason)
 		}
 	case *journal.Watch:
+		if c := g.Components[e.Component]; d.Cause != nil && c != nil && c.CauseRecord(d.Cause.Epoch) == x.end.sequence {
+			if l := x.lane(g.Name, c.Name); !l.explainTerm(d.Cause) && !x.isFull {
+				l.earlierCauses = append(l.earlierCauses, d.Cause)
+			}
+		}
 		if !d.Since.IsZero() && d.Vacant == "" && d.Reason == "" {
 			x.updateObservers(g)
 			if !d.Until.IsZero() {

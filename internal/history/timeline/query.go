@@ -99,7 +99,7 @@ func (t *term) toAPI() api.TimelineTerm {
 	if t.ended.isSet() {
 		out.Ended = t.ended.time()
 		out.EndSequence = t.ended.sequence
-		out.Reason = t.ending.Value().reason
+		out.Reason, out.Ending = t.ending.Value().Reason, t.ending.Value().Cause().Says
 	}
 	return out
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/leadership-journal/journald/internal/api"
 	"github.com/leadership-journal/journald/journal"
+	"github.com/leadership-journal/journald/journal/words"
 	"github.com/leadership-journal/journald/replay"
 )
 
@@ -146,6 +147,9 @@ func (l *lane) unobservedIn(r interval) (hidden []interval) {
 	return union(hidden)
 }
 
+// maxIncidents is the number of incidents that a report names for a component.
+const maxIncidents = 100
+
 // countCauses counts the terms that ended in a range. The end of a whole
 // election is no change of its leader.
 func (l *lane) countCauses(out *api.ComponentReport, r interval) {
@@ -159,13 +163,16 @@ func (l *lane) countCauses(out *api.ComponentReport, r interval) {
 		if e.isUnmeasured {
 			out.Unmeasured++
 		}
-		if e.end != journal.EndDeleted {
-			name, kind := e.cause()
-			counts[api.CauseCount{Cause: name, Kind: kind}]++
+		if e.End != journal.EndDeleted {
+			cause := e.Cause()
+			counts[api.CauseCount{Cause: cause.Name, Kind: cause.Kind}]++
+		}
+		if e.Incident != "" && !slices.Contains(out.Incidents, e.Incident) && len(out.Incidents) < maxIncidents {
+			out.Incidents = append(out.Incidents, e.Incident)
 		}
 	}
 
-	totals := map[string]*int{api.Failover: &out.Failovers, api.Handover: &out.Handovers, api.Unclear: &out.Unclear}
+	totals := map[string]*int{words.Failover: &out.Failovers, words.Handover: &out.Handovers, words.Unclear: &out.Unclear}
 	out.Causes = make([]api.CauseCount, 0, len(counts))
 	for cause, n := range counts {
 		cause.Count = n
@@ -181,9 +188,9 @@ func (l *lane) countCauses(out *api.ComponentReport, r interval) {
 // withoutRareReasons merges the unclear causes after the first maxCauses. The
 // other kinds have few names.
 func withoutRareReasons(causes []api.CauseCount) []api.CauseCount {
-	kept, other := causes[:0], api.CauseCount{Cause: "other", Kind: api.Unclear}
+	kept, other := causes[:0], api.CauseCount{Cause: "other", Kind: words.Unclear}
 	for i, cause := range causes {
-		if i < maxCauses || cause.Kind != api.Unclear {
+		if i < maxCauses || cause.Kind != words.Unclear {
 			kept = append(kept, cause)
 		} else {
 			other.Count += cause.Count

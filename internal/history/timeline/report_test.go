@@ -15,6 +15,7 @@ import (
 
 	"github.com/leadership-journal/journald/internal/api"
 	"github.com/leadership-journal/journald/journal"
+	"github.com/leadership-journal/journald/journal/words"
 	"github.com/leadership-journal/journald/policy"
 	"github.com/leadership-journal/journald/replay"
 	"github.com/leadership-journal/journald/scenario"
@@ -137,8 +138,8 @@ func TestReportAgreesWithReplayOnScenarios(t *testing.T) {
 	}
 	t.Log(causes)
 	require.Subset(t, causes, map[string]string{
-		"expired": api.Failover, "lost": api.Failover, "unhealthy": api.Failover, "confirm-timeout": api.Failover,
-		"transfer": api.Handover, "released": api.Handover, "superseded": api.Unclear,
+		"expired": words.Failover, "lost": words.Failover, "unhealthy": words.Failover, "confirm-timeout": words.Failover,
+		"transfer": words.Handover, "released": words.Handover, "superseded": words.Unclear,
 	})
 }
 
@@ -227,9 +228,9 @@ func TestReportOfAnObservedElection(t *testing.T) {
 		Group: "g", Component: "c", Availability: new(93.811), Led: 379, Downtime: 25, Unobserved: 96,
 		Outages: 4, LongestOutage: 18, LongestOutageSince: second(100), Unmeasured: 1, Failovers: 1, Handovers: 1, Unclear: 1,
 		Causes: []api.CauseCount{
-			{Cause: "expired", Kind: api.Failover, Count: 1},
-			{Cause: "its key was deleted", Kind: api.Unclear, Count: 1},
-			{Cause: "released", Kind: api.Handover, Count: 1},
+			{Cause: "expired", Kind: words.Failover, Count: 1},
+			{Cause: "its key was deleted", Kind: words.Unclear, Count: 1},
+			{Cause: "released", Kind: words.Handover, Count: 1},
 		},
 	}}, requireAgreement(t, s.records, 1, 2, 3).Components)
 
@@ -273,5 +274,19 @@ func TestRareReasonsAreAddedUp(t *testing.T) {
 	}
 	c := requireAgreement(t, s.records).Components[0]
 	require.Equal(t, maxCauses+5, c.Unclear)
-	require.Equal(t, []api.CauseCount{{Cause: "other", Kind: api.Unclear, Count: 5}}, c.Causes[maxCauses:])
+	require.Equal(t, []api.CauseCount{{Cause: "other", Kind: words.Unclear, Count: 5}}, c.Causes[maxCauses:])
+}
+
+// A node's failure is found after the next term has begun, and maybe after a snapshot.
+func TestReportHasACauseThatWasFoundLate(t *testing.T) {
+	s := newStory(view.Rules)
+	s.lead(1, observer, "a")
+	s.add(10, observer, "c", &journal.Revoke{Session: "a", Reason: "expired"})
+	s.lead(20, observer, "b")
+	for _, name := range []string{words.NodeNotReady, "a second one"} {
+		s.add(60, observer, "c", &journal.Watch{Target: "kubernetes (cause)", Cause: &journal.TermCause{Epoch: 2, Name: name, Incident: name}})
+	}
+	got := requireAgreement(t, s.records, 1, 3, 100).Components[0]
+	require.Equal(t, []api.CauseCount{{Cause: words.NodeNotReady, Kind: words.Failover, Count: 1}}, got.Causes)
+	require.Equal(t, []string{words.NodeNotReady}, got.Incidents)
 }

@@ -50,14 +50,13 @@ func (s *stepPrinter) printStep(format string, args ...any) {
 func (s *stepPrinter) printExplanation(
 	ctx context.Context, journal *localJournal, component string,
 ) error {
-	points, err := journal.why(ctx, component)
+	answer, err := journal.why(ctx, component)
 	if err != nil {
 		return err
 	}
-	fmt.Fprint(s.out, "\nThe journal of this demo explains the leader, as `journald why` does.\n"+
-		"Numbers in parentheses are its records.\n\n")
-	for _, p := range points {
-		s.printText("%s", p.Says)
+	fmt.Fprint(s.out, "\nThe journal of this demo explains the leader, as `journald why` does.\n\n")
+	for _, line := range answer.Lines(answer.AsOf, false) {
+		s.printText("%s", line)
 	}
 	return nil
 }

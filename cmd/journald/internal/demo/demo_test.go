@@ -15,14 +15,14 @@ import (
 func TestFlink(t *testing.T) {
 	var out strings.Builder
 	require.NoError(t, Flink(t.Context(), &out))
-	require.Contains(t, out.String(), "jm-1 leads since record")
+	require.Contains(t, out.String(), "jm-1 has led since")
 	requireNarrow(t, out.String())
 }
 
 func TestDruid(t *testing.T) {
 	var out strings.Builder
 	require.NoError(t, Druid(t.Context(), &out))
-	require.Contains(t, out.String(), "overlord-1 leads since record")
+	require.Contains(t, out.String(), "overlord-1 has led since")
 	require.Contains(t, out.String(), diskFull)
 	require.NotContains(t, out.String(), "YieldBlocked is raised")
 	requireNarrow(t, out.String())

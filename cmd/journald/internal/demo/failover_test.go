@@ -34,7 +34,7 @@ func TestFailover(t *testing.T) {
 	require.Len(t, leaders, 2)
 	require.NotEqual(t, leaders[0][1], leaders[1][1])
 	require.Contains(t, out.String(), leaders[0][1]+" is killed")
-	require.Contains(t, out.String(), "leads since record")
+	require.Contains(t, out.String(), "has led since")
 
 	for _, match := range regexp.MustCompile(`process (\d+)`).FindAllStringSubmatch(out.String(), -1) {
 		pid, err := strconv.Atoi(match[1])

@@ -117,7 +117,7 @@ func (j *localJournal) append(ctx context.Context, drafts ...eventDraft) error {
 }
 
 // why explains the leader of a component as `journald why` does.
-func (j *localJournal) why(ctx context.Context, component string) ([]why.Point, error) {
+func (j *localJournal) why(ctx context.Context, component string) (*why.Answer, error) {
 	last, err := j.Log.Last(ctx)
 	if err != nil {
 		return nil, fmt.Errorf("read the demo's journal: %w", err)
@@ -135,11 +135,7 @@ func (j *localJournal) why(ctx context.Context, component string) ([]why.Point, 
 		next += uint64(len(records))
 	}
 
-	answer, err := fold.Explain()
-	if err != nil {
-		return nil, err
-	}
-	return answer.Points, nil
+	return fold.Explain()
 }
 
 // close stops the journald, and removes its directory.

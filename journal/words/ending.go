@@ -1,0 +1,175 @@
+package words
+
+import (
+	"cmp"
+	"strings"
+
+	"github.com/leadership-journal/journald/journal"
+)
+
+// The kinds of a change of leader.
+const (
+	Failover = "failover" // the leader has failed
+	Handover = "handover" // it has stepped down in order
+	Unclear  = "unclear"  // the journal does not tell which
+)
+
+// Causes that follow from the records of a term.
+const (
+	Expired    = "expired"
+	Released   = "released"
+	Superseded = "superseded"
+	Unhealthy  = "unhealthy"
+	Transfer   = "transfer"
+	Balance    = "balance"
+	Excluded   = "excluded"
+)
+
+// Causes that an observer finds in Kubernetes, see [journal.TermCause].
+const (
+	Rollout      = "rollout"
+	Eviction     = "eviction"
+	Deletion     = "deletion"
+	Crash        = "crash"
+	Exit         = "exit"
+	OOMKill      = "oom-kill"
+	NodeNotReady = "node-not-ready"
+	APIOutage    = "api-outage"
+)
+
+// Ending has the facts about the end of a term. Any of them may be missing.
+type Ending struct {
+	Yield       string // why the leader was told to step down: Unhealthy, Transfer, Balance or Excluded
+	YieldReason string // the same in words
+
+	IsReleased bool   // the leader has reported its stop
+	Release    string // its own reason for that
+
+	Reason string // that of the revoke, or Superseded
+	End    string // see [journal.EndLapsed]
+
+	// What an observer has found, see [journal.TermCause].
+	Found, FoundReason, Incident string
+}
+
+// Cause is the reason for the end of a term, for programs and for people.
+type Cause struct {
+	Name     string `json:"name"` // such as expired, transfer or oom-kill
+	Kind     string `json:"kind"` // see [Failover]
+	Says     string `json:"says"` // what the leader did and why, such as "stopped renewing: its pod was evicted"
+	Incident string `json:"incident,omitzero"`
+}
+
+// Add takes the facts of a record about the term: its release, its end or its cause.
+// Other records, and nil, add nothing.
+func (e *Ending) Add(data journal.Data) {
+	if d := journal.RevokeOf(data); d != nil {
+		e.Reason, e.End = d.Reason, d.End
+		return
+	}
+	switch d := data.(type) {
+	case *journal.Release:
+		e.IsReleased, e.Release = true, d.Reason
+	case *journal.Leave:
+		e.IsReleased = true
+	case *journal.Watch:
+		if d.Cause != nil {
+			e.Found, e.FoundReason, e.Incident = d.Cause.Name, d.Cause.Reason, d.Cause.Incident
+		}
+	}
+}
+
+// AddYield takes the facts of an order to step down. find returns the records that led to it.
+func (e *Ending) AddYield(d *journal.Yield, find func(sequence uint64) journal.Data) {
+	e.Yield, e.YieldReason = Unhealthy, d.Reason
+	if d.Balances {
+		e.Yield, e.YieldReason = Balance, "the load was uneven ("+d.Reason+")"
+	}
+	for _, sequence := range d.Cause {
+		switch cause := find(sequence).(type) {
+		case *journal.Transfer:
+			e.Yield, e.YieldReason = Transfer, order(cause.Actor, cause)+" ("+cause.Reason+")"
+			return
+		case *journal.Exclude:
+			e.Yield, e.YieldReason = Excluded, cause.Actor+" had excluded it ("+cause.Reason+")"
+			return
+		case *journal.Stale:
+			e.YieldReason = "its agent had gone silent"
+			return
+		case *journal.Health:
+			e.YieldReason = "it was unhealthy (the check " + cause.Check + " failed" + Because(cause.Reason) + ")"
+		}
+	}
+}
+
+// Cause names the ending.
+func (e Ending) Cause() Cause {
+	name, kind := e.classify()
+	did, why := e.Phrases()
+	return Cause{Name: cmp.Or(e.Found, name), Kind: kind, Says: did + Because(why), Incident: e.Incident}
+}
+
+// classify goes by the records of the term. The leader's own failure counts before an
+// order to step down, which it may never have followed. Of a reason that journald does
+// not know, the kind is not guessed.
+func (e Ending) classify() (name, kind string) {
+	for _, reason := range []string{e.Reason, e.Release} {
+		switch word, _, _ := strings.Cut(reason, ":"); word {
+		case Expired, "lost", "failed", "confirm-timeout":
+			return word, Failover
+		}
+	}
+	switch {
+	case e.Found == Crash, e.Found == OOMKill, e.Found == NodeNotReady, e.Found == APIOutage:
+		return Expired, Failover
+	case e.Yield == Unhealthy:
+		return e.Yield, Failover
+	case e.Yield != "":
+		return e.Yield, Handover
+	case strings.HasPrefix(e.Reason, "switchover"): // of Patroni
+		return "switchover", Handover
+	case e.End == journal.EndUnmeasured:
+		return e.Reason, Unclear
+	case e.IsReleased, e.End == journal.EndReleased, e.End == journal.EndFinished, isOrderly(e.Reason):
+		return Released, Handover
+	}
+	return cmp.Or(e.Reason, Superseded), Unclear
+}
+
+// isOrderly reports whether a reason says no more than that the leader has stepped down.
+func isOrderly(reason string) bool {
+	return reason == Released || reason == "resigned" || reason == "shutdown" || reason == "finished" || reason == "yielded"
+}
+
+// Phrases returns what the leader did, such as "stopped renewing", and why, if that is known.
+func (e Ending) Phrases() (did, why string) {
+	name, kind := e.classify()
+	own := cmp.Or(e.Release, e.Reason)
+	switch {
+	case name == Expired:
+		did = "stopped renewing"
+	case name == "lost":
+		did = "lost its lease"
+	case name == "failed":
+		did = "failed"
+	case name == "confirm-timeout":
+		did, why = "was replaced", "it had not confirmed its address in time"
+	case !e.IsReleased && cmp.Or(e.Reason, Superseded) == Superseded:
+		did, why = "was replaced", "it had not reported that it stopped"
+	case kind == Unclear:
+		did, why = "lost leadership", e.Reason
+	case own == "shutdown":
+		did = "shut down"
+	case isOrderly(own) || own == Superseded:
+		did = "stepped down"
+	default:
+		did, why = "stepped down", own
+	}
+	if detail, ok := strings.CutPrefix(own, name+": "); ok && why == "" {
+		why = detail
+	}
+	if e.YieldReason != "" && did != "stepped down" {
+		return did, cmp.Or(e.FoundReason, "it had been told to step down because "+e.YieldReason)
+	}
+	return did, cmp.Or(e.FoundReason, e.YieldReason, why)
+}

@@ -1,0 +1,172 @@
+package words
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/leadership-journal/journald/journal"
+)
+
+// Event describes an event by itself, as in "jm-1 left: shutdown". Some kinds name only
+// a session, and holder is the name for it, if the caller knows one.
+func Event(e *journal.Event, holder string) string {
+	holder = cmp.Or(holder, "the leader")
+	isObserved := e.Role() == journal.RoleObserver
+	if o := journal.AsOrder(e.Data); o != nil && o.Approves != 0 {
+		return fmt.Sprintf("%s approved the %s of record %d: %s", o.Actor, e.Data.Kind(), o.Approves, o.Reason)
+	}
+	switch d := e.Data.(type) {
+	case *journal.Join:
+		return d.Candidate + " joined as a candidate for " + list(d.Components)
+	case *journal.Leave:
+		return d.Candidate + " left" + Because(d.Reason)
+	case *journal.Grant:
+		return Elected(d.Candidate, isObserved)
+	case *journal.Revoke:
+		return cmp.Or(d.Candidate, holder) + " " + Ending{Reason: d.Reason, End: d.End}.Cause().Says
+	case *journal.Confirm:
+		return Confirmed(d.Candidate, d.Address, isObserved)
+	case *journal.Ready:
+		if d.Ready {
+			return holder + " is ready" + Because(d.Reason)
+		}
+		return holder + " is not ready" + Because(d.Reason)
+	case *journal.Release:
+		return holder + " " + Ending{IsReleased: true, Release: d.Reason}.Cause().Says
+	case *journal.Withdraw:
+		return "the leader's address was withdrawn" + Because(d.Reason)
+	case *journal.Retry:
+		return fmt.Sprintf("%s could not confirm its address, and tries again in %s: %s", holder, Duration(time.Duration(d.After)), d.Error)
+	case *journal.Health:
+		if d.Status == "pass" {
+			return d.Candidate + " passed the check " + d.Check
+		}
+		return d.Candidate + " failed the check " + d.Check + Because(d.Reason)
+	case *journal.Watch:
+		return observation(d, holder)
+	case *journal.Push:
+		return fmt.Sprintf("attempt %d to write %s %s", d.Attempt, d.Target, Outcome(d.Outcome)) + Because(d.Error)
+	case *journal.Yield:
+		return ToldToStepDown(holder, d.To) + Because(d.Reason)
+	case *journal.Hold:
+		return holder + " is unhealthy, but keeps leading" + Because(d.Reason)
+	case *journal.Stale:
+		return "the agent of " + d.Candidate + " has been silent since " + Time(d.Since)
+	case *journal.Alert:
+		return "alert " + d.Name + Because(d.Reason)
+	case *journal.Clear:
+		return "alert " + d.Name + " is resolved" + Because(d.Reason)
+	case *journal.Takeover:
+		return d.Instance + " became the active instance of journald"
+	case *journal.Checkpoint:
+		return fmt.Sprintf("the first %d records were sealed", d.TreeSize)
+	case *journal.Refusal:
+		return "an order to " + d.Order + " was refused" + Because(d.Reason)
+	}
+	if o := journal.OrderOf(e.Data); o != nil {
+		return order(o.Actor, e.Data) + Because(o.Reason)
+	}
+	return e.Data.Kind()
+}
+
+// Elected describes the beginning of a term.
+func Elected(candidate string, isObserved bool) string {
+	if isObserved {
+		return candidate + " acquired the lock"
+	}
+	return candidate + " was elected"
+}
+
+// Confirmed describes how the address of a leader became known.
+func Confirmed(candidate, address string, isObserved bool) string {
+	switch {
+	case isObserved && address == candidate:
+		return "no address is known for " + candidate
+	case isObserved:
+		return candidate + " has the address " + address
+	}
+	return candidate + " confirmed its address " + address
+}
+
+// ToldToStepDown describes a yield. The successor is empty if journald can't choose it.
+func ToldToStepDown(holder, successor string) string {
+	if successor == "" {
+		return holder + " was told to step down"
+	}
+	return holder + " was told to step down for " + successor
+}
+
+// Outcome completes the phrase "attempt 2 to write TARGET".
+func Outcome(outcome string) string {
+	switch outcome {
+	case journal.OK:
+		return "succeeded"
+	case journal.Unknown:
+		return "got no answer, and may have succeeded"
+	case journal.Superseded:
+		return "found a newer entry, and left it"
+	}
+	return "failed"
+}
+
+func observation(d *journal.Watch, holder string) string {
+	switch {
+	case d.Cause != nil && d.Cause.Reason == "":
+		return holder + " was affected by " + d.Cause.Incident
+	case d.Cause != nil:
+		return holder + " had stopped because " + d.Cause.Reason
+	case d.Vacant != "" && !d.Since.IsZero():
+		return "nobody led from " + Time(d.Since)
+	case !d.Until.IsZero():
+		return d.Target + " is observed again"
+	case d.Gap:
+		return "changes in " + d.Target + " may have been missed" + Because(d.Reason)
+	case d.Entry == nil:
+		return d.Target + " shows no leader"
+	}
+	return d.Target + " shows " + cmp.Or(d.Entry.Address, d.Entry.Candidate)
+}
+
+func order(actor string, data journal.Data) string {
+	switch d := data.(type) {
+	case *journal.Transfer:
+		verb := " ordered"
+		if d.Force {
+			verb = " forced"
+		}
+		return actor + verb + " a transfer to " + cmp.Or(d.To, "the best standby")
+	case *journal.Schedule:
+		return actor + " scheduled a transfer to " + cmp.Or(d.To, "the best standby") + " for " + Time(d.At)
+	case *journal.Exclude:
+		return actor + " excluded " + d.Candidate + Until(d.Until)
+	case *journal.Include:
+		return actor + " included " + d.Candidate + " again"
+	case *journal.Pause:
+		return actor + " paused the group" + Until(d.Until)
+	case *journal.Resume:
+		return actor + " resumed the group"
+	case *journal.Policy:
+		return actor + " set the policy"
+	case *journal.Reject:
+		return fmt.Sprintf("%s rejected the order of record %d", actor, d.Sequence)
+	}
+	return actor + " ordered a " + data.Kind()
+}
+
+// Until returns " until" and a time, or nothing for the zero time.
+func Until(t time.Time) string {
+	if t.IsZero() {
+		return ""
+	}
+	return " until " + Time(t)
+}
+
+func list(names []string) string {
+	const shown = 3
+	if len(names) > shown+1 {
+		return fmt.Sprintf("%s and %d more", strings.Join(names[:shown], ", "), len(names)-shown)
+	}
+	return strings.Join(names, ", ")
+}
