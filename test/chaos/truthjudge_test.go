@@ -4,12 +4,14 @@ package chaos_test
 
 import (
 	"fmt"
+	"math"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/leadership-journal/journald/internal/api"
 	"github.com/leadership-journal/journald/policy"
 )
 
@@ -101,6 +103,8 @@ func (w *world) judge() {
 	w.writeFile("checks.log", checks.String())
 	var replay struct{ Entries []entry }
 	w.fetch("gaps.json", &replay, "replay", "--gaps")
+	var report api.Report
+	w.fetch("report.json", &report, "report", "--from", whole.from.Format(time.RFC3339Nano), "--to", whole.to.Format(time.RFC3339Nano))
 
 	var total counts
 	for _, e := range w.elections {
@@ -119,7 +123,9 @@ func (w *world) judge() {
 				t.unobserved = append(t.unobserved, n)
 			}
 		}
+		before := total
 		t.compareTimes()
+		t.compareReport(&report, before)
 		t.compareGaps()
 		t.compareTerms()
 		t.compareChecks()
@@ -337,6 +343,32 @@ func (t *trial) compareGaps() {
 			!slices.ContainsFunc(t.unobserved, func(n entry) bool { return isSince(n.span().to) }) {
 			t.w.failf("%s: no term of the history ends with the beginning of the gap %s", t.election, gap.span())
 		}
+	}
+}
+
+// compareReport checks that `report` has the gaps that compareTimes has held against the
+// log, and the log's downtime within their bounds. before are the counts of other elections.
+func (t *trial) compareReport(report *api.Report, before counts) {
+	i := slices.IndexFunc(report.Components, func(c api.ComponentReport) bool { return c.Group+"/"+c.Component == t.String() })
+	require.GreaterOrEqual(t.w.t, i, 0, "the report lacks %s", t.election)
+	got := report.Components[i]
+
+	var downtime, longest time.Duration
+	for _, gap := range t.gaps {
+		s := gap.span()
+		length := max(min(s.length(), s.to.Sub(t.whole.from), t.whole.to.Sub(s.from), t.whole.length()), 0)
+		downtime, longest = downtime+length, max(longest, length)
+	}
+	if math.Abs(got.Downtime-downtime.Seconds()) > 0.001 || math.Abs(got.LongestOutage-longest.Seconds()) > 0.001 {
+		t.w.failf("%s: the report has a downtime of %.3fs, at most %.3fs, and the gaps %s and %s", t.election, got.Downtime, got.LongestOutage, downtime, longest)
+	}
+
+	logged := t.total.leaderless - before.leaderless
+	allowed := t.total.bounded - before.bounded + t.total.prolonged - before.prolonged + time.Duration(len(t.outages()))*tolerance
+	mayEnd := t.kinds[0] == "mutex" || t.kinds[0] == "election" // the time after an end is no downtime
+	t.w.log.Printf("REPORT %s: downtime=%.1fs logged=%.1fs", t.election, got.Downtime, logged.Seconds())
+	if got.Downtime > (logged+allowed).Seconds() || (!mayEnd && got.Downtime < (logged-allowed).Seconds()) {
+		t.w.failf("%s: the report has a downtime of %.1fs, and the log one of %s", t.election, got.Downtime, logged)
 	}
 }
 
