@@ -66,6 +66,7 @@ func TestCluster(t *testing.T) {
 	t.Run("helm", testHelm)
 	t.Run("growth", testGrowth)
 	t.Run("identities", testIdentities)
+	t.Run("causes", testCauses)
 }
 
 func testReadme(t *testing.T) {
@@ -76,9 +77,9 @@ func testReadme(t *testing.T) {
 
 	first := holder(s)
 	s.Run("kill -KILL $(cat /run/cluster/scheduler.pid)")
-	s.Await("journald history "+scheduler, "… "+first+" … expired…")
+	s.Await("journald history -o wide "+scheduler, "… "+first+" … stopped renewing…")
 	s.Await("journald get leaders -o wide | grep -v "+first, scheduler+" confirmed …")
-	s.Await("journald why "+scheduler, holder(s)+" leads …")
+	s.Await("journald why "+scheduler, "… has led since …")
 	s.Await("journald replay --gaps || test $? = 1", scheduler+": no leader for … in 1 gap.")
 }
 

@@ -44,6 +44,7 @@ service:
 
 rbac:
   create: true
+  causes: true # lets the observer read what has happened to the pod, the workload and the node of a leader
 
 networkPolicy:
   enabled: true

@@ -18,6 +18,7 @@ import (
 func (t *lockTracker) reportExpired(ctx context.Context) {
 	for l, revision := range t.overdueLocks() {
 		o, err := t.source.readLockObject(ctx, l)
+		t.incidents.noteAnswer(err)
 		if err != nil {
 			if !apierrors.IsNotFound(err) { // the watch will report the deletion
 				t.source.logger.DebugContext(ctx, "reading a lock failed",
@@ -107,6 +108,10 @@ func (t *lockTracker) expireBy(l *lock, latest time.Time, how deliveryMode) {
 	if t.holdBack(l, c) {
 		return
 	}
+	if c.end == journal.EndLapsed {
+		t.incidents.noteLapse(l.renewedAt)
+	}
+	defer t.seekCause(l.newLoss(time.Time{}))()
 	t.reportLeaderChanges(l, c)
 	if l.isUnknown {
 		t.markKnown(l, !l.isUndated)

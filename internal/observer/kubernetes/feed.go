@@ -84,6 +84,7 @@ func (f *watchFeed) run(ctx context.Context) {
 				return
 			}
 			f.logFailure(ctx, err, wait)
+			f.lockTracker.incidents.noteAnswer(err)
 			wasStable := f.watchHealth.watchFailed(err, f.source.timeouts)
 			if wasStable {
 				break // reset the backoff
@@ -339,6 +340,7 @@ func (f *watchFeed) watch(ctx context.Context) error {
 	f.listedSinceLastWatch = false
 	openedAt := time.Now()
 	f.watchHealth.watchOpened(openedAt)
+	f.lockTracker.incidents.noteAnswer(nil)
 
 	decoder := kubewire.NewDecoder(f.query.responseKind, body, &f.source.decodeBuffers)
 	for {

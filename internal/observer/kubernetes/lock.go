@@ -34,6 +34,7 @@ type lock struct {
 	revision uint64
 	record   lockrecord.Record // holder, duration and times, as the elector wrote them
 
+	renewedRevision  uint64        // revision of the last renewal
 	renewalArrivedAt time.Time     // when the last renewal arrived, by the local clock
 	renewedAt        time.Time     // best estimate of when it was written, see writtenAt
 	skew             time.Duration // renewedAt minus the time that the holder has stated

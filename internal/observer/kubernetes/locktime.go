@@ -206,6 +206,7 @@ func (l *lock) storeRenewal(next *lockrecord.Record, written time.Time, d delive
 	l.isSaved = d.mode == savedRevisionList
 	l.isUndated = d.mode == currentList && !isSameHolder && !isNew && !written.After(l.renewedAt)
 	l.record, l.renewalArrivedAt, l.renewedAt = *next, d.arrived, written
+	l.renewedRevision = l.revision
 	l.learnSkew(isSameHolder, d)
 	l.lapsed, l.maybeExpired, l.createdAt = false, false, time.Time{}
 

@@ -17,7 +17,7 @@ import (
 // interruptions returns the recorded interruptions of a group.
 func interruptions(j *observertest.Journal, group string) (all []*journal.Watch) {
 	for _, r := range j.Records() {
-		if d, ok := r.Event.Data.(*journal.Watch); ok && r.Event.Group == group {
+		if d, ok := r.Event.Data.(*journal.Watch); ok && d.Cause == nil && r.Event.Group == group {
 			all = append(all, d)
 		}
 	}

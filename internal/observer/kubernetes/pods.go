@@ -7,19 +7,21 @@ import (
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/util/validation"
+	"k8s.io/client-go/rest"
 
 	"github.com/leadership-journal/journald/journal"
 )
 
-// podProperty is the property of a leader with the name of its pod.
-const podProperty = "pod"
+// The properties of a leader with the names of its pod and its node.
+const podProperty, nodeProperty = "pod", "node"
 
 // podFinder looks up the pod behind a lock's holder, because the lock itself
 // usually has no address. This is best effort: the right to get pods is
 // optional, and after any failure the leader is recorded without a pod. It is
 // safe for concurrent use.
 type podFinder struct {
-	source *Source
+	source             *Source
+	missingRightLogged sync.Once
 
 	mu                  sync.Mutex
 	forbiddenNamespaces map[string]bool // namespaces in which a lookup was denied
@@ -34,17 +36,16 @@ type podFinder struct {
 func (p *podFinder) addPodToLeader(
 	ctx context.Context, namespace, lock, holder string, leader *journal.LeaderInfo,
 ) {
-	host := holder
-	if i := strings.LastIndexByte(holder, '_'); i > 0 {
-		host = holder[:i]
-	}
-
+	host := hostOf(holder)
 	for _, name := range []string{host, lock + "-" + host} {
 		pod, found := p.findPod(ctx, namespace, name)
 		if !found {
 			continue
 		}
 		leader.Properties = map[string]string{podProperty: name}
+		if pod.Spec.Node != "" {
+			leader.Properties[nodeProperty] = pod.Spec.Node
+		}
 		if leader.Address == "" {
 			leader.Address = pod.Status.PodIP
 		}
@@ -52,27 +53,24 @@ func (p *podFinder) addPodToLeader(
 	}
 }
 
-// podState has the parts of a pod that are read.
-type podState struct {
-	Metadata struct {
-		Annotations map[string]string `json:"annotations"`
-	} `json:"metadata"`
-	Status struct {
-		PodIP string `json:"podIP"`
-	} `json:"status"`
+func hostOf(holder string) string {
+	if i := strings.LastIndexByte(holder, '_'); i > 0 {
+		return holder[:i]
+	}
+	return holder
 }
+
+func isPodName(name string) bool { return len(validation.IsDNS1123Subdomain(name)) == 0 }
 
 func (p *podFinder) findPod(ctx context.Context, namespace, name string) (pod podState, found bool) {
 	p.mu.Lock()
 	forbidden := p.forbiddenNamespaces[namespace]
 	p.mu.Unlock()
-	if forbidden || len(validation.IsDNS1123Subdomain(name)) > 0 {
+	if forbidden || !isPodName(name) {
 		return pod, false
 	}
 
-	request := p.source.clients[coreAPIGroup()].Get().
-		Namespace(namespace).Resource("pods").Name(name).MaxRetries(0)
-	err := p.source.getJSON(ctx, request, &pod)
+	err := p.source.getJSON(ctx, p.request("/api/v1", namespace, "pods").Name(name), &pod)
 	if apierrors.IsForbidden(err) {
 		p.markNamespaceForbidden(ctx, namespace, err)
 	} else if err != nil && !apierrors.IsNotFound(err) {
@@ -96,4 +94,26 @@ func (p *podFinder) markNamespaceForbidden(ctx context.Context, namespace string
 	p.forbiddenNamespaces[namespace] = true
 	p.source.logger.InfoContext(ctx, "the pods of leaders are not shown, without the right to get pods",
 		"namespace", namespace, "error", err)
+}
+
+func (p *podFinder) request(api, namespace, resource string) *rest.Request {
+	return p.source.clients[coreAPIGroup()].Get().AbsPath(api).
+		NamespaceIfScoped(namespace, namespace != "").Resource(resource).MaxRetries(0)
+}
+
+// get reads an object that may show a cause.
+func (p *podFinder) get(ctx context.Context, request *rest.Request, into any) error {
+	err := p.source.getJSON(ctx, request, into)
+	p.logFailure(ctx, err)
+	return err
+}
+
+func (p *podFinder) logFailure(ctx context.Context, err error) {
+	if apierrors.IsForbidden(err) {
+		p.missingRightLogged.Do(func() {
+			p.source.logger.InfoContext(ctx, "some causes of failovers are not known, without an optional right", "error", err)
+		})
+	} else if err != nil && !apierrors.IsNotFound(err) && ctx.Err() == nil {
+		p.source.logger.DebugContext(ctx, "looking for the cause of a failover failed", "error", err)
+	}
 }

@@ -51,15 +51,20 @@ func parseServiceAccount(text string) (*rbacv1.Subject, error) {
 	return &rbacv1.Subject{Kind: rbacv1.ServiceAccountKind, Namespace: namespace, Name: name}, nil
 }
 
-// rbacRules grants read access to the kinds of objects that can hold a lock,
-// and to pods, which supply the addresses of leaders.
-func rbacRules() []rbacv1.PolicyRule {
-	read := []string{"get", "list", "watch"}
-	return []rbacv1.PolicyRule{
+// rbacRules grants read access to the kinds of objects that can hold a lock. The other
+// rules are optional: they supply the addresses of leaders and the causes of failovers.
+func rbacRules(isClusterWide bool) []rbacv1.PolicyRule {
+	read, core := []string{"get", "list", "watch"}, []string{coreAPIGroup().Group}
+	rules := []rbacv1.PolicyRule{
 		{APIGroups: []string{coordinationAPIGroup().Group}, Resources: []string{"leases"}, Verbs: read},
-		{APIGroups: []string{coreAPIGroup().Group}, Resources: []string{"configmaps", "endpoints"}, Verbs: read},
-		{APIGroups: []string{coreAPIGroup().Group}, Resources: []string{"pods"}, Verbs: []string{"get"}},
+		{APIGroups: core, Resources: []string{"configmaps", "endpoints"}, Verbs: read},
+		{APIGroups: core, Resources: []string{"pods"}, Verbs: []string{"get", "watch"}},
+		{APIGroups: []string{"apps"}, Resources: []string{"replicasets", "deployments", "statefulsets", "daemonsets"}, Verbs: []string{"get"}},
 	}
+	if isClusterWide {
+		rules = append(rules, rbacv1.PolicyRule{APIGroups: core, Resources: []string{"nodes"}, Verbs: []string{"get"}})
+	}
+	return rules
 }
 
 // manifest holds the printed fields of a role or a role binding.
@@ -87,7 +92,7 @@ func roleManifests(namespace string, account *rbacv1.Subject) []manifest {
 	version := rbacv1.SchemeGroupVersion.String()
 	meta := manifestMeta{Name: roleName, Namespace: namespace}
 
-	all := []manifest{{APIVersion: version, Kind: kind, Metadata: meta, Rules: rbacRules()}}
+	all := []manifest{{APIVersion: version, Kind: kind, Metadata: meta, Rules: rbacRules(namespace == "")}}
 	if account != nil {
 		all = append(all, manifest{
 			APIVersion: version,

@@ -42,6 +42,9 @@ type lockTracker struct {
 	source            *Source
 	queue             *queue
 	podFinder         *podFinder
+	incidents         incidents
+	began             time.Time
+	searches          chan struct{}              // semaphore of size maxConcurrentSearches
 	locksFromAuditLog map[observer.Key]bool      // see flinkLocksFromAuditLog
 	savedSkews        map[string]policy.Duration // see resumePosition
 
@@ -59,6 +62,8 @@ func newTracker(s *Source, q *queue, saved *resumePosition) *lockTracker {
 		source:                 s,
 		queue:                  q,
 		podFinder:              &podFinder{source: s},
+		began:                  time.Now(),
+		searches:               make(chan struct{}, maxConcurrentSearches),
 		locks:                  map[objectID]*lock{},
 		flinkNamespaces:        map[string]string{},
 		duplicateFlinkClusters: map[objectID]bool{},
@@ -254,6 +259,7 @@ func (t *lockTracker) applyVersion(
 		l.isMutex = cmp.Or(l.record.Duration, next.Duration) == 0 || (!isNew && l.record.Duration == 0)
 	}
 	c.end, c.renewed = l.orderlyEnd(next.Holder != ""), l.renewalBeforeLateRelease(next, written)
+	defer t.noteVersion(l, next, written, c.at)()
 	l.storeRenewal(next, written, d)
 	if l.flinkCluster != "" {
 		l.updateFlinkEntries(o)

@@ -30,6 +30,9 @@ func describeEvent(e *journal.Event) string {
 	case *journal.Revoke:
 		return text + " " + d.Candidate + ": " + d.Reason
 	case *journal.Watch:
+		if d.Cause != nil {
+			return "cause " + d.Cause.Name
+		}
 		if d.Entry != nil {
 			return "lock held by " + d.Entry.Candidate
 		}

@@ -2,7 +2,13 @@
 {{- define "journald.observerRules" -}}
 - {apiGroups: [coordination.k8s.io], resources: [leases], verbs: [get, list, watch]}
 - {apiGroups: [""], resources: [configmaps, endpoints], verbs: [get, list, watch]}
-- {apiGroups: [""], resources: [pods], verbs: [get]}
+- {apiGroups: [""], resources: [pods], verbs: [get{{ if .causes }}, watch{{ end }}]}
+{{- if .causes }}
+- {apiGroups: [apps], resources: [replicasets, deployments, statefulsets, daemonsets], verbs: [get]}
+{{- if not .namespace }}
+- {apiGroups: [""], resources: [nodes], verbs: [get]}
+{{- end }}
+{{- end }}
 {{- end }}
 
 {{/* A name as journald puts it into that of an object. */}}

@@ -3,8 +3,8 @@
 
 {{- $observe := $config.observe | default dict }}
 {{- if or (has "kubernetes" ($observe.sources | default list)) (hasKey $observe "kubernetes") }}
-  {{- $rules := include "journald.observerRules" . }}
   {{- range ($observe.kubernetes).namespaces | default (list "") | uniq }}
+    {{- $rules := include "journald.observerRules" (dict "namespace" . "causes" (ne (toString $.Values.rbac.causes) "false")) }}
     {{- include "journald.role" (dict "root" $ "purpose" "observer" "namespace" . "rules" $rules) }}
   {{- end }}
 {{- end }}

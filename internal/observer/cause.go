@@ -1,0 +1,73 @@
+package observer
+
+import (
+	"context"
+	"time"
+
+	"github.com/leadership-journal/journald/journal"
+	"github.com/leadership-journal/journald/view"
+)
+
+// Properties returns those that the journal has for a lock's present or last holder.
+func (r *Recorder) Properties(key Key, holder *journal.LeaderInfo) (properties map[string]string) {
+	r.readComponent(key, func(c *view.Component) {
+		known := []*journal.LeaderInfo{c.Leader()}
+		if c.Handover != nil && c.Handover.ObservedLock != nil {
+			known = append(known, c.Handover.ObservedLock.Holder)
+		}
+		for _, leader := range known {
+			if leader != nil && len(leader.Properties) > 0 && view.HoldsLock(leader.Candidate, holder) {
+				properties = leader.Properties
+			}
+		}
+	})
+	return properties
+}
+
+// RecordCause records why a holder has stopped at about a time. It appends nothing
+// if the journal has no such term, or has its cause.
+func (r *Recorder) RecordCause(ctx context.Context, key Key, holder *journal.LeaderInfo, at time.Time, cause journal.TermCause) error {
+	last, err := r.loadElectionState(ctx, key)
+	if err != nil {
+		return err
+	}
+	if err := r.journal.await(ctx, last.epoch); err != nil {
+		return err
+	}
+	r.readComponent(key, func(c *view.Component) {
+		if epoch := epochOf(c, holder, at); c.CauseRecord(epoch) == 0 {
+			cause.Epoch = epoch
+		}
+	})
+	if cause.Epoch == 0 {
+		return nil
+	}
+	// Older rules must take the target neither for a lock nor for one of the group.
+	_, err = r.appendEvents(ctx, key, time.Now(), &journal.Watch{Target: r.sourceName + " (cause)", Cause: &cause})
+	return err
+}
+
+// epochOf returns the term that a holder had until about a time, or 0. A service may have
+// reported it under another name, so a term that has had the lock for a while counts too.
+func epochOf(c *view.Component, holder *journal.LeaderInfo, at time.Time) uint64 {
+	terms, _ := c.TermHistory()
+	for _, s := range terms {
+		p, latestStart := s.Period(), at.Add(-maxClockSkew)
+		if trimSessionSuffix(s.ID) == holder.Session || view.HoldsLock(s.Candidate, holder) {
+			latestStart = at.Add(serviceHeadStart)
+		}
+		if !p.Since.After(latestStart) && (p.Until.IsZero() || at.Sub(p.Until) < maxClockSkew) {
+			return s.Epoch
+		}
+	}
+	return 0
+}
+
+// readComponent calls read if the view has the component.
+func (r *Recorder) readComponent(key Key, read func(*view.Component)) {
+	r.journal.Read(func(v *view.View) {
+		if g := v.Group(key.Group); g != nil && g.Components[key.Component] != nil {
+			read(g.Components[key.Component])
+		}
+	})
+}

@@ -1,0 +1,173 @@
+package kubernetes_test
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+	corev1 "k8s.io/api/core/v1"
+	policyv1 "k8s.io/api/policy/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+
+	"github.com/leadership-journal/journald/internal/testenv"
+	"github.com/leadership-journal/journald/internal/testenv/observertest"
+	"github.com/leadership-journal/journald/internal/testenv/wait"
+	"github.com/leadership-journal/journald/journal"
+	"github.com/leadership-journal/journald/journal/words"
+	"github.com/leadership-journal/journald/replay/why"
+	"github.com/leadership-journal/journald/view"
+)
+
+// These tests play the kubelet and the controllers on a real API server.
+// `make test-cluster` has the real ones.
+
+const holderSuffix = "_60b484e8-d2fd-4925-afc7-fd3f5f4cc10c"
+
+// create creates an object from YAML.
+func (c *cluster) create(path, object string, args ...any) {
+	c.Helper()
+	require.NoError(c, c.clients.CoreV1().RESTClient().Post().AbsPath(path).SetHeader("Content-Type", "application/yaml").
+		Body(fmt.Appendf(nil, object, args...)).Do(c.Context()).Error())
+}
+
+// createPod creates the pod web-1 of a Deployment that has this revision. The pod has revision 1.
+func (c *cluster) createPod(revision int) {
+	const spec = `spec: {selector: {matchLabels: {a: b}}, template: {metadata: {labels: {a: b}}, spec: {containers: [{name: web, image: web}]}}}`
+	const workload = "metadata: {name: web, annotations: {deployment.kubernetes.io/revision: '%d'}, %s}\n" + spec
+	const owner = "ownerReferences: [{apiVersion: apps/v1, kind: %s, name: web, uid: u}]"
+	c.create("/apis/apps/v1/namespaces/"+c.namespace+"/deployments", workload, revision, "")
+	c.create("/apis/apps/v1/namespaces/"+c.namespace+"/replicasets", workload, 1, fmt.Sprintf(owner, "Deployment"))
+	c.create("/api/v1/namespaces/"+c.namespace+"/pods", "metadata: {name: web-1, "+owner+"}\n"+
+		"spec: {nodeName: %s, containers: [{name: web, image: web}]}", "ReplicaSet", c.namespace)
+}
+
+func (c *cluster) deletePod() {
+	require.NoError(c, c.clients.CoreV1().Pods(c.namespace).Delete(c.Context(), "web-1", *metav1.NewDeleteOptions(0)))
+}
+
+func (c *cluster) endContainer(reason string, code int, at time.Time) {
+	status := fmt.Appendf(nil, `{"status":{"containerStatuses":[{"name":"web","lastState":{"terminated":{"reason":%q,"exitCode":%d,"finishedAt":%q}}}]}}`,
+		reason, code, words.Time(at))
+	_, err := c.clients.CoreV1().Pods(c.namespace).Patch(c.Context(), "web-1", types.MergePatchType, status, metav1.PatchOptions{}, "status")
+	require.NoError(c, err)
+}
+
+func (c *cluster) failNode() {
+	_, err := c.clients.CoreV1().Nodes().Create(c.Context(), &corev1.Node{
+		ObjectMeta: metav1.ObjectMeta{Name: c.namespace},
+		Status:     corev1.NodeStatus{Conditions: []corev1.NodeCondition{{Type: corev1.NodeReady, Status: corev1.ConditionUnknown, LastTransitionTime: metav1.Now()}}},
+	}, metav1.CreateOptions{})
+	require.NoError(c, err)
+}
+
+// stopRenewing renews the Lease web for a last time.
+func (c *cluster) stopRenewing() {
+	patch := fmt.Appendf(nil, `{"spec":{"leaseDurationSeconds":4,"renewTime":%q}}`, time.Now().UTC().Format(metav1.RFC3339Micro))
+	_, err := c.clients.CoordinationV1().Leases(c.namespace).Patch(c.Context(), "web", types.MergePatchType, patch, metav1.PatchOptions{})
+	require.NoError(c, err)
+}
+
+// awaitCause returns the answer of `why`, once a cause is recorded.
+func (c *cluster) awaitCause(j *observertest.Journal, lease string) *why.Answer {
+	c.Helper()
+	var fold *why.Fold
+	wait.Until(c, "a cause is recorded", func() (found bool) {
+		fold = why.NewFold(c.namespace, "leases/"+lease)
+		for _, r := range j.Records() {
+			fold.Add(&r)
+			d, ok := r.Event.Data.(*journal.Watch)
+			found = found || (ok && d.Cause != nil && r.Event.Component == "leases/"+lease)
+		}
+		return found
+	})
+	answer, err := fold.Explain()
+	require.NoError(c, err)
+	return answer
+}
+
+func TestCauses(t *testing.T) {
+	t.Parallel()
+	cases := []struct {
+		name, says string
+		revision   int
+		fault      func(*cluster)
+	}{
+		{"rollout", "its pod was replaced in a rollout of Deployment web", 2, (*cluster).deletePod},
+		{"deletion", "its pod was deleted", 1, (*cluster).deletePod},
+		{"eviction", "its pod was evicted", 2, func(c *cluster) {
+			eviction := &policyv1.Eviction{ObjectMeta: metav1.ObjectMeta{Name: "web-1"}}
+			require.NoError(c, c.clients.CoreV1().Pods(c.namespace).EvictV1(c.Context(), eviction))
+			c.deletePod()
+		}},
+		{"oom-kill", "its container was OOMKilled", 1, func(c *cluster) { c.endContainer("OOMKilled", 137, time.Now()) }},
+		{"crash", "its container crashed with exit code 2", 1, func(c *cluster) {
+			c.endContainer("Error", 2, time.Now())
+			c.endContainer("Error", 3, time.Now().Add(time.Hour)) // the next run has replaced it in the status
+		}},
+		{"node-not-ready", "its node .* was not ready. This was part of the failure of node .*", 1, func(c *cluster) {
+			c.endContainer("OOMKilled", 137, time.Now().Add(-time.Minute)) // an earlier one is no cause
+			c.failNode()
+		}},
+	}
+	var checks []func() // the leases lapse together
+	for _, one := range cases {
+		c, j := newCluster(t, kube.Config(t)), observertest.InMemory(t)
+		c.createPod(one.revision)
+		c.lease("web", "web-1"+holderSuffix, time.Hour)
+		j.Run(c.source())
+		j.AwaitEvent("confirm")
+		c.stopRenewing()
+		one.fault(c)
+		checks = append(checks, func() {
+			answer := c.awaitCause(j, "web")
+			require.Equal(t, one.name, answer.Cause.Name)
+			require.Regexp(t, `Nobody leads\. web-1 stopped renewing at .* UTC: `+one.says+`\.`, answer.Summary())
+		})
+	}
+	for _, check := range checks {
+		check()
+	}
+}
+
+// The service ends its term itself, under its own name, while journald is away.
+func TestCauseOfAReportedTermAfterARestart(t *testing.T) {
+	t.Parallel()
+	c, j := newCluster(t, kube.Config(t)), observertest.New(t)
+	report := func(data journal.Data) {
+		j.Append(journal.Event{ID: data.Kind(), Source: "candidate/web-1", Group: c.namespace, Component: "leases/web", Time: time.Now(), Data: data})
+	}
+	c.createPod(2)
+	c.lease("web", "web-1"+holderSuffix, time.Hour)
+	report(&journal.Grant{Candidate: "web-1", Session: "s"})
+	stop := j.Run(c.source())
+	j.AwaitEvent("lock held by")
+	awaitPosition(t, j, time.Now())
+	stop()
+
+	c.deletePod()
+	c.lease("web", "", time.Second)
+	report(&journal.Revoke{Session: "s", Reason: "shutdown"})
+	j.Append(journal.Event{ID: "next", Source: "projector/next", Group: "_", Data: &journal.Takeover{Instance: "next", Rules: view.Rules}})
+	j.Run(c.source())
+	require.Equal(t, &words.Cause{Name: "rollout", Kind: "handover", Says: "shut down: its pod was replaced in a rollout of Deployment web"},
+		c.awaitCause(j, "web").Cause)
+}
+
+func TestRestartOfTheAPIServerIsTheCause(t *testing.T) {
+	t.Parallel()
+	server := testenv.NewKubernetes(t)
+	c, j := newCluster(t, server.Config), observertest.New(t)
+	c.lease("web", "a", time.Hour)
+	j.Run(c.source())
+	awaitPosition(t, j, time.Time{})
+	c.stopRenewing()
+	renewed := time.Now()
+	require.NoError(t, server.StopAPIServer())
+	wait.Until(t, "the lease has run out", func() bool { return time.Since(renewed) > 4*time.Second })
+	require.NoError(t, server.StartAPIServer())
+	cause := c.awaitCause(j, "web").Cause
+	require.Equal(t, "api-outage", cause.Name)
+	require.Contains(t, cause.Incident, "the outage of the API server at ")
+}

@@ -1,0 +1,62 @@
+package kubernetes
+
+import (
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+)
+
+// These types have the parts of pods and their workloads that are read.
+
+type objectMeta struct {
+	Labels       map[string]string       `json:"labels"`
+	Annotations  map[string]string       `json:"annotations"`
+	Owners       []metav1.OwnerReference `json:"ownerReferences"`
+	DeletedBy    time.Time               `json:"deletionTimestamp"` // the end of the grace period
+	GraceSeconds int64                   `json:"deletionGracePeriodSeconds"`
+}
+
+type podState struct {
+	Metadata objectMeta `json:"metadata"`
+	Spec     struct {
+		Node         string `json:"nodeName"`
+		GraceSeconds int64  `json:"terminationGracePeriodSeconds"`
+	} `json:"spec"`
+	Status struct {
+		PodIP      string            `json:"podIP"`
+		Conditions []condition       `json:"conditions"`
+		Containers []containerStatus `json:"containerStatuses"`
+	} `json:"status"`
+}
+
+type condition struct {
+	Type   string                 `json:"type"`
+	Status corev1.ConditionStatus `json:"status"`
+	Reason string                 `json:"reason"`
+	Since  time.Time              `json:"lastTransitionTime"`
+}
+
+type containerStatus struct {
+	Name      string         `json:"name"`
+	State     containerState `json:"state"`
+	LastState containerState `json:"lastState"`
+}
+
+type containerState struct {
+	Terminated termination `json:"terminated"`
+}
+
+type termination struct {
+	ExitCode   int       `json:"exitCode"`
+	Reason     string    `json:"reason"`
+	StartedAt  time.Time `json:"startedAt"`
+	FinishedAt time.Time `json:"finishedAt"`
+}
+
+type workloadState struct {
+	Metadata objectMeta `json:"metadata"`
+	Status   struct {
+		UpdateRevision string `json:"updateRevision"`
+	} `json:"status"`
+}
