@@ -15,7 +15,7 @@ func TestReadme(t *testing.T) {
 	c := newCluster(t)
 	c.apply("kube-system", "scheduler.yaml")
 	c.Follow(docpage.Read(t, root+"README.md", "See every election of a Kubernetes cluster"))
-	c.Await("journald why kube-system/leases/kube-scheduler", "node-1 leads …")
+	c.Await("journald why kube-system/leases/kube-scheduler", "node-1 has led since …")
 }
 
 func (c *cluster) defineMonitoring() {
