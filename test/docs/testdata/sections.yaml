@@ -1,6 +1,7 @@
 # The tests that run the commands of each section. A section with figures has the
 # command that runs its test.
 README.md:
+  "journald: a leadership journal": [test/docs.TestReadmeIncident]
   Install: [test/release.testReadme]
   See a failover: [test/docs.TestReadme]
   See every election of a Kubernetes cluster: [test/deploy.TestReadme, test/cluster.TestCluster]

@@ -1,0 +1,31 @@
+package docs_test
+
+import (
+	"regexp"
+	"testing"
+
+	"github.com/leadership-journal/journald/internal/testenv/docpage"
+)
+
+// The incident at the top of the README gives the same words, apart from its
+// times and the line breaks that depend on them.
+func TestReadmeIncident(t *testing.T) {
+	s := newShell(t)
+	serve(s)
+	s.Run(`for name in web-1 web-2; do
+		journald publish join demo candidate=$name incarnation=1 components=web
+	done
+	journald publish health demo candidate=web-2 incarnation=1 check=db run=1 status=pass
+	for run in 1 2 3; do
+		journald publish health demo candidate=web-1 incarnation=1 check=db run=$run status=fail \
+			reason="sh: exit status 1: database is read-only"
+	done`)
+	s.Await("journald get events --kind yield", "… yield applied …")
+	s.Run(`journald publish revoke demo/web session=S1 reason=yielded
+	journald publish grant demo/web candidate=web-2 session=S2
+	journald publish confirm demo/web candidate=web-2 session=S2 address=http://web-2:8080`)
+
+	why := docpage.Read(t, root+"README.md")[0]
+	varying := regexp.MustCompile(`\d\d:\d\d:\d\d UTC(, .* ago)?|\d+ ms|\n`)
+	s.Await(why.Command+` | tr '\n' ' '`, varying.ReplaceAllString(why.Text, "…"))
+}
