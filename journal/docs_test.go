@@ -59,7 +59,7 @@ func requireDocumented(t *testing.T, kind, section string) {
 	if decision, _ := journal.DecisionOf(data); decision == nil {
 		e.Source = strings.Replace(e.Source, "projector/journald-0", "candidate/jm-1", 1)
 	}
-	if kind == "takeover" || kind == "checkpoint" {
+	if kind == "takeover" || kind == "checkpoint" || kind == "cut" || kind == "restore" {
 		e.Source = "projector/journald-0"
 	}
 	require.NoError(t, e.Validate())

@@ -41,6 +41,8 @@ func kindMembers() map[string]members {
 		"reject":     {"sequence actor reason", ""},
 		"schedule":   {"at actor reason", "to force"},
 		"refusal":    {"order actor reason", ""},
+		"cut":        {"instance", ""},
+		"restore":    {"after rootHash", ""},
 		"takeover":   {"instance", "rules"},
 		"push":       {"target intent attempt outcome projector", "revision error permanent retryAfter basis cause"},
 		"yield":      {"session reason projector", "to basis cause"},

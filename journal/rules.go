@@ -40,6 +40,8 @@ func (*Stale) Kind() string      { return "stale" }
 func (*Alert) Kind() string      { return "alert" }
 func (*Clear) Kind() string      { return "clear" }
 func (*Checkpoint) Kind() string { return "checkpoint" }
+func (*Cut) Kind() string        { return "cut" }
+func (*Restore) Kind() string    { return "restore" }
 
 func (*Join) subjectScope() subjectScope       { return groupScope }
 func (*Leave) subjectScope() subjectScope      { return groupScope }
@@ -68,6 +70,8 @@ func (*Stale) subjectScope() subjectScope      { return groupScope }
 func (*Alert) subjectScope() subjectScope      { return eitherScope }
 func (*Clear) subjectScope() subjectScope      { return eitherScope }
 func (*Checkpoint) subjectScope() subjectScope { return allScope }
+func (*Cut) subjectScope() subjectScope        { return allScope }
+func (*Restore) subjectScope() subjectScope    { return allScope }
 
 // subjectScope requires a component, unless the event only reports a gap in the
 // observations, which can concern the whole group.

@@ -113,6 +113,8 @@ func decisions() []journal.Data {
 		&journal.Clear{Name: "NoLeader", Reason: "jm-2 leads", Decision: *decided()},
 		&journal.Checkpoint{Sequence: 1000, ViewHash: "5feceb66ffc86f38", TreeSize: 1000, RootHash: "6b86b273ff34fce1"},
 		&journal.Refusal{Order: "transfer", Actor: "token:bob", Reason: "token:bob lacks the right order"},
+		&journal.Cut{Instance: "a"},
+		&journal.Restore{After: 1000, RootHash: "6b86b273ff34fce1"},
 	}
 }
 
@@ -139,7 +141,7 @@ func sampleOf(d journal.Data) journal.Event {
 		e.Source = "journald/access"
 	}
 	switch d.(type) {
-	case *journal.Takeover, *journal.Checkpoint:
+	case *journal.Takeover, *journal.Checkpoint, *journal.Cut, *journal.Restore:
 		e.Group = "_"
 	case *journal.Join, *journal.Leave, *journal.Health, *journal.Exclude, *journal.Include, *journal.Pause, *journal.Resume,
 		*journal.Policy, *journal.Stale:

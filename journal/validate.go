@@ -79,7 +79,7 @@ func (c *checker) sourceMayPublish(e *Event) {
 			c.fail("data.session", "is missing; only operators (operator/<name>) "+
 				"may leave it out, and this comes from "+quote(e.Source))
 		}
-	case *Takeover, *Checkpoint:
+	case *Takeover, *Checkpoint, *Cut, *Restore:
 		if !fromProjector {
 			c.fail("source", "of a "+e.Data.Kind()+" is projector/<instance>, not "+quote(e.Source))
 		}

@@ -133,7 +133,7 @@ func TestValidateNames(t *testing.T) {
 func TestValidateScope(t *testing.T) {
 	forEachKind(t, func(t *testing.T, e journal.Event) {
 		switch kind := e.Data.Kind(); kind {
-		case "takeover", "checkpoint":
+		case "takeover", "checkpoint", "cut", "restore":
 			e.Group = "g"
 			requireFieldError(t, e.Validate(), "subject", `is "_" for a `+kind)
 			e.Group, e.Component = "_", "c"

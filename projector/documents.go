@@ -33,7 +33,7 @@ func (c *Core) buildDocument(w *writer, now time.Time) (doc *Document, due []str
 		Entries:   map[string]Entry{},
 	}
 	for name, component := range componentsOf(g, w.object) {
-		if component.Intent == nil || !spec.Shows(name) {
+		if component.Intent == nil || !spec.Shows(name) || component.IsFromBackup() {
 			continue
 		}
 		t := component.Targets[spec.Name]
@@ -121,7 +121,7 @@ func componentsOf(g *view.Group, o Object) map[string]*view.Component {
 func (c *Core) buildBucketDocument(g *view.Group, w *writer) (doc *Document, due []string) {
 	component := g.Components[w.object.Component]
 	isDue := w.needsAnotherWrite || w.failures > 0
-	if component == nil || component.Shown == 0 || !isDue {
+	if component == nil || component.Shown == 0 || !isDue || component.IsFromBackup() {
 		return nil, nil
 	}
 

@@ -14,6 +14,9 @@ type verdictLog struct {
 	firstSequence uint64 // sequence of codes[0]
 	codes         []byte // indexes into allVerdicts, one for each record
 
+	// beforeGap has the records before the sequences that a restore has skipped.
+	beforeGap *verdictLog
+
 	// reasons is a ring buffer, indexed by sequence modulo its length. Each
 	// slot names its record, since a later record may have overwritten it.
 	reasons [4096]struct {
@@ -22,8 +25,11 @@ type verdictLog struct {
 	}
 }
 
-// add appends the verdict on a record. Sequences must be consecutive.
+// add appends the verdict on a record. Sequences must rise.
 func (l *verdictLog) add(sequence uint64, r view.Result) {
+	if len(l.codes) > 0 && sequence != l.firstSequence+uint64(len(l.codes)) {
+		*l = verdictLog{beforeGap: new(*l)}
+	}
 	if len(l.codes) == 0 {
 		l.firstSequence = sequence
 	}
@@ -38,6 +44,9 @@ func (l *verdictLog) add(sequence uint64, r view.Result) {
 // get returns the verdict on a record, with its reason if that is still stored.
 // If the log doesn't have the record, ok is false.
 func (l *verdictLog) get(sequence uint64) (verdict view.Verdict, reason string, ok bool) {
+	if sequence < l.firstSequence && l.beforeGap != nil {
+		return l.beforeGap.get(sequence)
+	}
 	if sequence < l.firstSequence || sequence-l.firstSequence >= uint64(len(l.codes)) {
 		return "", "", false
 	}

@@ -255,6 +255,7 @@ func (t *Timeline) applyAndReport(r *journal.Record, at time.Time) {
 	t.interruptionLookahead.journalHasObservedElections =
 		t.interruptionLookahead.journalHasObservedElections || isObservedGrant(r)
 
+	t.reportLostTime(result)
 	t.reportRecord(r, result)
 }
 

@@ -60,6 +60,17 @@ func (t *Timeline) reportUnknownLeader(state *componentState, d *journal.Watch) 
 	}
 }
 
+// reportLostTime reports the time from the end of a backup to the first news of an election.
+func (t *Timeline) reportLostTime(result view.Result) {
+	own := t.entryTemplate.Component
+	for _, c := range result.KnownAgain {
+		t.entryTemplate.Component = c.Name
+		lost := &c.Handover.Interruptions[len(c.Handover.Interruptions)-1]
+		t.addUnobservedPeriod(t.componentStateOf(result.Group.Name, c.Name), lost, lost.Until)
+	}
+	t.entryTemplate.Component = own
+}
+
 // reportOngoingObserverInterruptions reports a group's interruptions that have
 // not ended at the end of the range.
 func (t *Timeline) reportOngoingObserverInterruptions(

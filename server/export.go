@@ -111,7 +111,7 @@ func (s *Server) lastSequenceAt(ctx context.Context, to replay.Position) (uint64
 	case to.Sequence > last:
 		return 0, api.BadQuery("to", fmt.Sprintf("is record %d, and the newest is %d", to.Sequence, last))
 	case to.Sequence > 0:
-		return to.Sequence, nil
+		return s.lastSequenceBefore(ctx, to.Sequence+1, last)
 	case to.Time.IsZero():
 		return last, nil
 	case to.Time.After(time.Now()):
@@ -120,7 +120,23 @@ func (s *Server) lastSequenceAt(ctx context.Context, to replay.Position) (uint64
 
 	// Find the first record after the time, and step back by one.
 	after, err := s.service.SequenceAt(ctx, to.Time.Add(time.Nanosecond))
-	return min(after-1, last), err
+	if err != nil {
+		return 0, err
+	}
+	return s.lastSequenceBefore(ctx, after, last)
+}
+
+// lastSequenceBefore returns the sequence of the record before another sequence,
+// which a restore may have skipped.
+func (s *Server) lastSequenceBefore(ctx context.Context, sequence, last uint64) (uint64, error) {
+	if sequence > last || last < journal.MinRestored {
+		return min(sequence-1, last), nil
+	}
+	next, err := s.opts.Log.Read(ctx, sequence, 1)
+	if err != nil || len(next) == 0 {
+		return last, err
+	}
+	return next[0].Previous(), nil
 }
 
 // errExportComplete stops Log.Follow, which would otherwise wait for new

@@ -64,6 +64,9 @@ type Result struct {
 	// Concerned has the components that the record may have changed. The
 	// next Apply uses the same slice again.
 	Concerned []*Component
+
+	// KnownAgain has those that were [Component.IsFromBackup] before the record.
+	KnownAgain []*Component `json:"-"`
 }
 
 // View is the state after all records up to a sequence.
@@ -142,7 +145,7 @@ func (v *View) Apply(r *journal.Record) Result {
 	case *journal.Checkpoint:
 		v.noteProjectorRecord(r)
 		return Result{Verdict: Applied}
-	case *journal.Refusal: // it must not create the group that it names
+	case *journal.Refusal, *journal.Cut, *journal.Restore: // they must not create the group that they name
 		return Result{Verdict: Applied}
 	}
 
@@ -160,6 +163,7 @@ func (v *View) Apply(r *journal.Record) Result {
 	}
 	f.group.queue.countVoid(r, result.Verdict)
 
+	result.KnownAgain = f.endLostTime(result.Verdict)
 	f.finishRecord()
 	result.Concerned = f.affectedComponents
 	result.Anomaly = f.hasAnomaly

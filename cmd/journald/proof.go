@@ -255,7 +255,7 @@ func (p *proofCommand) readRecord(
 			if records[i].Sequence == sequence {
 				result.redacted = records[i].Redacted != nil
 			}
-			tree.Append(seal.Leaf(&records[i]))
+			tree.AppendRecord(&records[i])
 			if c != nil && c.Size == tree.Size() {
 				result.root = tree.Root()
 			}

@@ -31,7 +31,7 @@ func CurrentLeader(g *view.Group, c *view.Component, live view.Liveness) *api.Le
 	if leader.State == LeaderConfirmed && LeaseExpired(g, c, live) {
 		leader.State = LeaderLapsed
 	}
-	if c.FromObserver() && !g.UnobservedSince(c).IsZero() {
+	if (c.FromObserver() || c.IsFromBackup()) && !g.UnobservedSince(c).IsZero() {
 		leader.State = LeaderUnknown
 	}
 	return leader

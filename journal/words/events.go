@@ -62,6 +62,10 @@ func Event(e *journal.Event, holder string) string {
 		return d.Instance + " became the active instance of journald"
 	case *journal.Checkpoint:
 		return fmt.Sprintf("the first %d records were sealed", d.TreeSize)
+	case *journal.Cut:
+		return d.Instance + " closed the stream to begin retention"
+	case *journal.Restore:
+		return fmt.Sprintf("the journal was restored from a backup that ends with record %d", d.After)
 	case *journal.Refusal:
 		return "an order to " + d.Order + " was refused" + Because(d.Reason)
 	}

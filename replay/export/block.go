@@ -233,6 +233,10 @@ func (b *block) parse(decoder *journal.Decoder, m Manifest, checksumsOnly bool) 
 
 // parseRecords parses the records of a block up to the first invalid one.
 func (b *block) parseRecords(decoder *journal.Decoder, m Manifest) {
+	if first := (&scanner{text: b.text}); m.Version >= restoredVersion && first.accept(recordPrefix) {
+		b.firstSequence = first.readNumber() // checkBlock compares it with the previous block
+	}
+
 	// Reserve the full capacity now: records will point into leafHashes.
 	b.records = slices.Grow(b.records, len(b.lineEnds))
 	b.leafHashes = slices.Grow(b.leafHashes, len(b.lineEnds))

@@ -40,20 +40,29 @@ func newChecker(m Manifest, checksumsOnly bool) *integrityChecker {
 // addLeafHashes adds the next records, given by their leaf hashes, and returns
 // the lines that must follow them. These are valid until the next call. sum is
 // the checksum of all records' lines since the last checksum line.
-func (c *integrityChecker) addLeafHashes(sum uint32, leaves ...tlog.Hash) []byte {
+func (c *integrityChecker) addLeafHashes(sum uint32, isBeforeGap bool, leaves ...tlog.Hash) []byte {
 	c.hashLineBuffer = c.hashLineBuffer[:0]
 	for _, leaf := range leaves {
 		c.merkleTree.Append(leaf) // appends the lines of complete tiles
 	}
 	c.lastSequence += uint64(len(leaves))
 
-	if c.hasAllRecords() && c.lastSequence%seal.TileWidth > 0 {
+	if (isBeforeGap || c.hasAllRecords()) && c.lastSequence%seal.TileWidth > 0 {
 		c.hashLineBuffer = appendTrailingHashes(c.hashLineBuffer, c.lastSequence, c.merkleTree.Tail())
 	}
 	if len(c.hashLineBuffer) > 0 && c.manifest.hasChecksums() {
 		c.hashLineBuffer = appendChecksum(c.hashLineBuffer, checksum(sum, c.hashLineBuffer))
 	}
 	return c.hashLineBuffer
+}
+
+func (c *integrityChecker) mayHaveGaps() bool { return c.manifest.Version >= restoredVersion }
+
+// skipTo passes over the sequences that a restore has skipped.
+func (c *integrityChecker) skipTo(sequence uint64) {
+	if c.lastSequence = sequence; !c.checksumsOnly {
+		c.merkleTree.SkipTo(sequence)
+	}
 }
 
 func (c *integrityChecker) hasAllRecords() bool { return c.lastSequence == c.manifest.Last }
@@ -72,6 +81,14 @@ func (c *integrityChecker) encodeLastLine(e *Trailer) []byte {
 func (c *integrityChecker) checkBlock(b *block) (*Trailer, *Fault) {
 	if b.fault != nil {
 		return nil, b.fault
+	}
+	if c.mayHaveGaps() && len(b.records) > 0 {
+		// A block begins a tile, so only a gap may follow one that has ended early.
+		first := &b.records[0]
+		if !first.Follows(c.lastSequence) || first.Sequence%seal.TileWidth != 1 {
+			return nil, b.faultAt(0, fmt.Sprintf("record %d can't follow the hashes after record %d", first.Sequence, c.lastSequence))
+		}
+		c.skipTo(first.Sequence - 1)
 	}
 	for _, line := range b.redactedLines {
 		c.digest.Write(line)
@@ -98,7 +115,7 @@ func (c *integrityChecker) checkBlock(b *block) (*Trailer, *Fault) {
 // lines after them. It returns the end of these lines.
 func (c *integrityChecker) checkHashes(b *block) (end int, fault *Fault) {
 	end = b.endOfRecords()
-	for line := range bytes.Lines(c.addLeafHashes(b.checksum, b.leafHashes...)) {
+	for line := range bytes.Lines(c.addLeafHashes(b.checksum, c.mayHaveGaps(), b.leafHashes...)) {
 		if fault := b.compareLine(end, line); fault != nil {
 			return 0, fault
 		}
@@ -114,7 +131,7 @@ func (c *integrityChecker) checkChecksum(b *block) (end int, fault *Fault) {
 	recordsEnd := b.endOfRecords()
 	c.lastSequence += uint64(len(b.records))
 	endsTile := c.lastSequence%seal.TileWidth == 0
-	hasChecksum := len(b.records) > 0 && (endsTile || c.hasAllRecords())
+	hasChecksum := len(b.records) > 0 && (endsTile || c.hasAllRecords() || c.mayHaveGaps())
 	if !hasChecksum {
 		return recordsEnd, nil
 	}

@@ -51,6 +51,19 @@ const (
 // had no checksums.
 const formatVersion = 2
 
+// restoredVersion is the version for a journal that skips sequences at a
+// [journal.Restore]. The records before a gap end as those of a file do, with a
+// tail and a checksum.
+const restoredVersion = 3
+
+// versionFor returns the oldest version that can hold a journal.
+func versionFor(last uint64) uint64 {
+	if last > journal.MinRestored {
+		return restoredVersion
+	}
+	return formatVersion
+}
+
 // Manifest is the first line of a file.
 type Manifest struct {
 	Version  uint64 // version of the format, from 1
@@ -83,11 +96,11 @@ func (s *scanner) readManifest() (m Manifest) {
 
 	start := s.pos
 	m.Version = s.readNumber()
-	if s.problem == "" && (m.Version < 1 || m.Version > formatVersion) {
+	if s.problem == "" && (m.Version < 1 || m.Version > restoredVersion) {
 		s.pos = start
 		s.fail(fmt.Sprintf("the file is of version %d of the format, "+
 			"and this journald reads versions 1 to %d: "+
-			"read it with the journald that wrote it, or a later one", m.Version, formatVersion))
+			"read it with the journald that wrote it, or a later one", m.Version, restoredVersion))
 	}
 
 	s.expect(firstField)

@@ -63,7 +63,7 @@ func ReadPartial(name string, in io.Reader) (PartialFile, error) {
 			Problem: line.problem,
 		}
 	}
-	if m.Version != formatVersion {
+	if m.Version != versionFor(m.Last) {
 		return PartialFile{}, ErrNotResumable
 	}
 

@@ -18,6 +18,10 @@ type Options struct {
 	Redact bool      // replace addresses
 	Key    *seal.Key // if not nil, the file ends with a signed checkpoint
 
+	// Checkpoint is a signed note of exactly these records, for a writer without
+	// a Key. CheckpointKey is the public key of its signer.
+	Checkpoint, CheckpointKey string
+
 	// From resumes an interrupted export: the output starts right after the
 	// line of record From-1. The writer still needs all earlier records,
 	// for their hashes. Both 0 and 1 write the whole file.
@@ -52,7 +56,7 @@ type Writer struct {
 
 // NewWriter returns a Writer for out. It does not write anything yet.
 func NewWriter(out io.Writer, o Options) *Writer {
-	manifest := Manifest{Version: formatVersion, Last: o.Last, Redacted: o.Redact}
+	manifest := Manifest{Version: versionFor(o.Last), Last: o.Last, Redacted: o.Redact}
 	w := &Writer{
 		output:              out,
 		options:             o,
@@ -83,7 +87,7 @@ func (w *Writer) Write(records []journal.Record) error {
 		if w.Done() {
 			break
 		}
-		if want := w.checker.lastSequence + 1; records[i].Sequence != want {
+		if want := w.checker.lastSequence + 1; !records[i].Follows(want-1) || records[i].Sequence > w.options.Last {
 			return fmt.Errorf("export record %d: %w: record %d came in its place",
 				want, journal.ErrHole, records[i].Sequence)
 		}
@@ -94,6 +98,12 @@ func (w *Writer) Write(records []journal.Record) error {
 
 // addRecord appends the line of a record and the lines that must follow it.
 func (w *Writer) addRecord(r *journal.Record) {
+	if r.Sequence != w.checker.lastSequence+1 {
+		w.unflushedLines = append(w.unflushedLines, w.checker.addLeafHashes(w.lineChecksum, true)...)
+		w.lineChecksum = 0
+		w.checker.skipTo(r.Sequence - 1)
+	}
+
 	leaf := seal.Leaf(r)
 	start := len(w.unflushedLines)
 	if w.redactor == nil {
@@ -104,7 +114,7 @@ func (w *Writer) addRecord(r *journal.Record) {
 	}
 
 	w.lineChecksum = checksum(w.lineChecksum, w.unflushedLines[start:])
-	hashLines := w.checker.addLeafHashes(w.lineChecksum, leaf)
+	hashLines := w.checker.addLeafHashes(w.lineChecksum, false, leaf)
 	if len(hashLines) > 0 {
 		w.lineChecksum = 0
 	}
@@ -158,6 +168,7 @@ func (w *Writer) Close() error {
 	}
 
 	end := Trailer{Last: last, Root: w.checker.merkleTree.Root(), ViewHash: w.view.Hash()}
+	end.Checkpoint, end.Key = w.options.Checkpoint, w.options.CheckpointKey
 	if w.options.Key != nil && last > 0 {
 		checkpoint := seal.Checkpoint{Size: last, Root: end.Root, View: end.ViewHash}
 		if w.unredactedView != w.view {

@@ -93,13 +93,17 @@ func (t *Tree) restoreFrontier() {
 }
 
 // Append adds the hash of the next record.
-func (t *Tree) Append(leaf tlog.Hash) {
-	t.addNode(0, leaf)
+func (t *Tree) Append(leaf tlog.Hash) { t.appendSubtree(0, leaf) }
+
+// appendSubtree adds 256^level leaves by their root. The tree's size must be a
+// multiple of that.
+func (t *Tree) appendSubtree(level int, node tlog.Hash) {
+	t.addNode(level, node)
 
 	// Merge subtrees of equal size, like the carry when adding 1 to a
 	// binary number. Nodes at every eighth height also go into a tile.
-	node, height := leaf, 0
-	for n := t.size; n&1 == 1; n >>= 1 {
+	height := level * TileHeight
+	for n := t.size >> height; n&1 == 1; n >>= 1 {
 		node = tlog.NodeHash(t.frontier[len(t.frontier)-1], node)
 		t.frontier = t.frontier[:len(t.frontier)-1]
 		height++
@@ -109,13 +113,13 @@ func (t *Tree) Append(leaf tlog.Hash) {
 	}
 
 	t.frontier = append(t.frontier, node)
-	t.size++
+	t.size += 1 << (level * TileHeight)
 }
 
 // addNode adds a hash to the partial tile of a level, and passes the tile on
 // once it is complete.
 func (t *Tree) addNode(level int, h tlog.Hash) {
-	if level == len(t.partialTiles) {
+	for level >= len(t.partialTiles) {
 		t.partialTiles = append(t.partialTiles, nil)
 	}
 	if t.partialTiles[level] == nil {

@@ -83,6 +83,9 @@ func (c *claimChecker) addBatch(batch []journal.Record) error {
 		if ok && r.Err == nil && !c.ignoreCheckpointRecords {
 			c.addCheckpoint(r, checkpoint)
 		}
+		if d, ok := r.Event.Data.(*journal.Restore); ok && r.Err == nil && !c.ignoreCheckpointRecords {
+			c.addCheckpoint(r, &journal.Checkpoint{Sequence: d.After, TreeSize: d.After, RootHash: d.RootHash})
+		}
 	}
 
 	c.queuedBatches = append(c.queuedBatches, batch)
@@ -106,7 +109,7 @@ func (c *claimChecker) addCheckpoint(r *journal.Record, checkpoint *journal.Chec
 		c.reporter.report(newViolation(r, Root, detail))
 	default:
 		c.addClaim(Claim{
-			By:       fmt.Sprintf("checkpoint record %d", r.Sequence),
+			By:       fmt.Sprintf("%s record %d", r.Event.Data.Kind(), r.Sequence),
 			Sequence: checkpoint.Sequence,
 			Root:     root,
 			View:     checkpoint.ViewHash,
@@ -144,6 +147,9 @@ func (c *claimChecker) applyQueuedBatches(minQueued int) {
 
 		for i := range batch {
 			r := &batch[i]
+			if r.Follows(c.appliedSequence) && c.tree.Size() == c.appliedSequence {
+				c.tree.SkipTo(r.Sequence - 1)
+			}
 			c.tree.Append(leafHash(r))
 			c.applyToView(r)
 			c.appliedSequence = r.Sequence

@@ -289,7 +289,7 @@ func isFromProjector(r *journal.Record) bool {
 		return false
 	}
 	switch r.Event.Data.(type) {
-	case *journal.Takeover, *journal.Checkpoint:
+	case *journal.Takeover, *journal.Checkpoint, *journal.Cut, *journal.Restore:
 		return true
 	case *journal.Withdraw:
 		return r.Event.Role() == journal.RoleProjector
