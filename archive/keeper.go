@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"slices"
 	"time"
 
 	"github.com/leadership-journal/journald/journal"
@@ -173,7 +174,7 @@ func (k *Keeper) newRun(ctx context.Context) (*activeRun, error) {
 	if err != nil {
 		return nil, err
 	}
-	r.hasSnapshot = len(snapshots) > 0
+	r.hasSnapshot = slices.ContainsFunc(snapshots, func(s Snapshot) bool { return !s.isOlder })
 	for _, snapshot := range usableSnapshots(snapshots) {
 		r.newestSnapshot = snapshot.Sequence
 		r.lastSnapshotSize = snapshot.Bytes

@@ -37,19 +37,21 @@ type Snapshot struct {
 	// leafHash is the hash of the record at Sequence, in hexadecimal. It
 	// ties the snapshot to the journal from which it was taken.
 	leafHash string
+
+	isOlder bool // it is in [Options.Older]
 }
 
 // hashLength is the length of a SHA-256 hash in hexadecimal digits.
 const hashLength = 64
 
-// name returns the snapshot's name in the store.
-func (s *Snapshot) name() string {
+// Name returns the snapshot's name in the store.
+func (s *Snapshot) Name() string {
 	return fmt.Sprintf("%d.%d.%s.%s", s.Sequence, s.Time.UnixNano(), s.ViewHash, s.leafHash)
 }
 
-// parseName parses a snapshot's name. It returns false for the names of other
+// ParseName parses a snapshot's name. It returns false for the names of other
 // objects.
-func parseName(name string) (s Snapshot, ok bool) {
+func ParseName(name string) (s Snapshot, ok bool) {
 	parts := strings.Split(name, ".")
 	if len(parts) != 4 || view.HashVersion(parts[2]) == 0 || !isHash(parts[3]) {
 		return s, false
@@ -66,7 +68,7 @@ func parseName(name string) (s Snapshot, ok bool) {
 
 	// The round trip rejects other spellings, such as leading zeros, under
 	// which the object could not be found again.
-	return s, sequenceErr == nil && timeErr == nil && sequence > 0 && s.name() == name
+	return s, sequenceErr == nil && timeErr == nil && sequence > 0 && s.Name() == name
 }
 
 func isHash(text string) bool {

@@ -37,9 +37,10 @@ type Records interface {
 	Read(ctx context.Context, from uint64, limit int) ([]journal.Record, error)
 }
 
-// Options configure a [Store]. All fields except Replicas are required.
+// Options configure a [Store]. All fields except Replicas and Older are required.
 type Options struct {
 	Records  Records
+	Older    Older
 	Replicas int // should match the journal's replicas; defaults to 1
 
 	// MaxBytes limits the total size of the snapshots. To stay below it,
@@ -72,9 +73,8 @@ func New(js jetstream.JetStream, opts Options) (*Store, error) {
 	return &Store{js: js, opts: opts, abandonedAfter: abandonedAfter}, nil
 }
 
-// List returns all snapshots, ordered by sequence. It does not check their
-// content. It logs objects that are not snapshots, and leaves them out.
-func (s *Store) List(ctx context.Context) ([]Snapshot, error) {
+// ListOwn is [Store.List] without the snapshots in [Options.Older].
+func (s *Store) ListOwn(ctx context.Context) ([]Snapshot, error) {
 	ctx, cancel := context.WithTimeout(ctx, listTimeout)
 	defer cancel()
 
@@ -100,7 +100,7 @@ func (s *Store) list(ctx context.Context, objects jetstream.ObjectStore) ([]Snap
 
 	snapshots := make([]Snapshot, 0, len(infos))
 	for _, info := range infos {
-		snapshot, ok := parseName(info.Name)
+		snapshot, ok := ParseName(info.Name)
 		if !ok {
 			s.opts.Logger.ErrorContext(ctx, "unknown object in the snapshot store", "object", info.Name)
 			continue
@@ -110,7 +110,7 @@ func (s *Store) list(ctx context.Context, objects jetstream.ObjectStore) ([]Snap
 	}
 
 	slices.SortFunc(snapshots, func(a, b Snapshot) int {
-		return cmp.Or(cmp.Compare(a.Sequence, b.Sequence), cmp.Compare(a.name(), b.name()))
+		return cmp.Or(cmp.Compare(a.Sequence, b.Sequence), cmp.Compare(a.Name(), b.Name()))
 	})
 	return snapshots, nil
 }
@@ -181,7 +181,7 @@ func (s *Store) loadNewest(
 		if err == nil {
 			return v, nil
 		}
-		if ctx.Err() != nil {
+		if ctx.Err() != nil || errors.Is(err, journal.ErrArchive) {
 			return nil, err
 		}
 		if errors.Is(err, context.DeadlineExceeded) {
@@ -207,6 +207,9 @@ var errOtherJournal = errors.New("the journal has another record at its sequence
 // checkJournal returns an error if a snapshot does not belong to this journal,
 // or if the journal was restored from a backup that is older than the snapshot.
 func (s *Store) checkJournal(ctx context.Context, snapshot Snapshot) error {
+	if !snapshot.isOlder && s.isCut(snapshot.Sequence) {
+		return nil // a start must not need the archive
+	}
 	leaf, err := s.leafOf(ctx, snapshot.Sequence)
 	if err != nil {
 		return err
@@ -252,9 +255,17 @@ func (s *Store) readObject(ctx context.Context, snapshot Snapshot, read func(io.
 	ctx, cancel := context.WithTimeout(ctx, loadTimeout)
 	defer cancel()
 
+	if snapshot.isOlder {
+		compressed, err := s.opts.Older.GetSnapshot(ctx, snapshot)
+		if err != nil {
+			return fmt.Errorf("read the snapshot at %d: %w: %w", snapshot.Sequence, journal.ErrArchive, err)
+		}
+		return read(bytes.NewReader(compressed))
+	}
+
 	var stored bytes.Buffer
 	err := natsconn.Retry(ctx, func(ctx context.Context) error {
-		object, err := s.openObject(ctx, snapshot.name())
+		object, err := s.openObject(ctx, snapshot.Name())
 		if err != nil {
 			return err
 		}
@@ -352,7 +363,7 @@ func (s *Store) put(ctx context.Context, p *packedSnapshot, bucket bucketState) 
 	if err := s.makeRoom(ctx, objects, p.Snapshot); err != nil {
 		return err
 	}
-	_, err = objects.Put(ctx, jetstream.ObjectMeta{Name: p.name()}, bytes.NewReader(p.data))
+	_, err = objects.Put(ctx, jetstream.ObjectMeta{Name: p.Name()}, bytes.NewReader(p.data))
 	return err
 }
 
@@ -395,7 +406,7 @@ func (s *Store) makeRoom(ctx context.Context, objects jetstream.ObjectStore, nex
 	// Leave a tenth of the space for the object store's own data.
 	room := uint64(s.opts.MaxBytes) / 10 * 9 //nolint:gosec // New has checked that it is positive
 	for _, old := range snapshotsToRemove(snapshots, next, room) {
-		if err := objects.Delete(ctx, old.name()); err != nil {
+		if err := objects.Delete(ctx, old.Name()); err != nil {
 			return fmt.Errorf("remove the snapshot at %d: %w", old.Sequence, err)
 		}
 		s.opts.Logger.InfoContext(ctx, "removed an old snapshot",

@@ -24,7 +24,7 @@ const minKept = 2
 func snapshotsToRemove(stored []Snapshot, next Snapshot, room uint64) (removed []Snapshot) {
 	// Saving the same snapshot again replaces it, so count it only once.
 	stored = slices.DeleteFunc(slices.Clone(stored), func(s Snapshot) bool {
-		return s.name() == next.name()
+		return s.Name() == next.Name()
 	})
 	size := next.Bytes
 	for _, s := range stored {

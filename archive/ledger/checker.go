@@ -130,12 +130,12 @@ func (c *Checker) check(ctx context.Context) error {
 	if err := c.prepare(ctx); err != nil {
 		return err
 	}
-	if c.sealedSize == 0 {
+	if c.sealedSize <= c.tree.Size() {
 		return nil // nothing has been sealed yet
 	}
 
 	start := time.Now()
-	err := c.opts.Log.Follow(ctx, 1, func(records []journal.Record) error {
+	err := c.opts.Log.Follow(ctx, c.tree.Size()+1, func(records []journal.Record) error {
 		for i := range records {
 			if err := c.checkRecord(ctx, &records[i]); err != nil {
 				return err
@@ -159,12 +159,16 @@ func (c *Checker) check(ctx context.Context) error {
 // store.
 func (c *Checker) prepare(ctx context.Context) (err error) {
 	c.lastTile = nil
-	c.tree = seal.NewTree(func(t seal.Tile) {
+	// The archive has checks of its own, so this one begins at the cut.
+	c.tree, err = seal.Restore(c.opts.Store.archivedTiles(0)*seal.TileWidth, c.opts.Store.Tiles(ctx), func(t seal.Tile) {
 		if t.Level == 0 {
 			c.lastTile = &t
 		}
 	})
 
+	if err != nil {
+		return err
+	}
 	c.checkpoint, err = c.opts.Store.Newest(ctx)
 	if err != nil && !errors.Is(err, ErrNone) {
 		return err

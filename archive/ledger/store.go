@@ -37,6 +37,7 @@ var ErrNone = errors.New("nothing is sealed there")
 type Store struct {
 	js       jetstream.JetStream
 	replicas int
+	archived Archived // may be nil
 
 	mu     sync.Mutex // guards stream
 	stream jetstream.Stream

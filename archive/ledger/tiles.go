@@ -9,6 +9,7 @@ import (
 
 	"golang.org/x/mod/sumdb/tlog"
 
+	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/replay/seal"
 )
 
@@ -23,6 +24,12 @@ func tileKey(level int, index uint64) string { return fmt.Sprintf("tile.%d.%d", 
 func (s *Store) Tiles(ctx context.Context) seal.Tiles {
 	return func(level int, index uint64) ([]byte, error) {
 		hashes, _, err := s.get(ctx, tileKey(level, index))
+		isTrimmed := s.archived != nil && err == nil && len(hashes) == 0
+		if isTrimmed || (errors.Is(err, ErrNone) && index < s.archivedTiles(level)) {
+			if hashes, err = s.archived.Tile(ctx, level, index); err != nil {
+				err = fmt.Errorf("%w: %w", journal.ErrArchive, err)
+			}
+		}
 		return hashes, err
 	}
 }
@@ -37,7 +44,7 @@ func (s *Store) storeTile(ctx context.Context, t seal.Tile) error {
 
 	// The tile was stored before a restart, or by another instance. Tiles
 	// depend only on the records, so both versions must be equal.
-	stored, _, err := s.get(ctx, tileKey(t.Level, t.Index))
+	stored, err := s.Tiles(ctx)(t.Level, t.Index)
 	if err != nil {
 		return err
 	}
@@ -77,13 +84,15 @@ func firstDifference(a, b []byte) uint64 {
 // Tiles are written in order, so an exponential search finds their end in O(log
 // n) requests.
 func (s *Store) completeLeaves(ctx context.Context) (leaves uint64, err error) {
+	archived := s.archivedTiles(0)
+
 	// After a failed request, hasTile sets err and reports every tile as
 	// missing, which ends the search.
 	hasTile := func(index int) bool {
 		if err != nil {
 			return false
 		}
-		_, _, getErr := s.get(ctx, tileKey(0, uint64(index))) //nolint:gosec // from 0 on
+		_, _, getErr := s.get(ctx, tileKey(0, archived+uint64(index))) //nolint:gosec // from 0 on
 		if getErr != nil && !errors.Is(getErr, ErrNone) {
 			err = getErr
 		}
@@ -100,5 +109,5 @@ func (s *Store) completeLeaves(ctx context.Context) (leaves uint64, err error) {
 	if err != nil {
 		return 0, fmt.Errorf("look for the newest tile: %w", err)
 	}
-	return uint64(firstMissing) * seal.TileWidth, nil //nolint:gosec // from 0 on
+	return (archived + uint64(firstMissing)) * seal.TileWidth, nil //nolint:gosec // from 0 on
 }

@@ -101,7 +101,8 @@ func wires(dir string) bool {
 // folders are the entries of internal from the bottom up. Each imports only those before it.
 func folders() []string {
 	return []string{
-		"lib", "wire", "api", "access", "nats", "observer", "sim", "history", "service", "metrics", "backends", "notify", "node", "testenv",
+		"lib", "wire", "api", "access", "nats", "observer", "sim", "history", "backup",
+		"service", "metrics", "backends", "notify", "node", "testenv",
 	}
 }
 

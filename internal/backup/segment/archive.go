@@ -1,0 +1,150 @@
+package segment
+
+import (
+	"context"
+	"errors"
+	"io/fs"
+	"sync/atomic"
+	"time"
+
+	lru "github.com/hashicorp/golang-lru/v2"
+
+	"github.com/leadership-journal/journald/archive"
+	"github.com/leadership-journal/journald/internal/lib/blob"
+	"github.com/leadership-journal/journald/replay/export"
+)
+
+const (
+	// requestTimeout limits a request to the store, plus the time for its bytes at minRate.
+	requestTimeout = 20 * time.Second
+	minRate        = 64 << 10 // bytes a second
+
+	usualHeaderSize = 64 << 10
+	cachedHeaders   = 256
+	cachedTiles     = 512
+)
+
+// Archive reads the objects in a store. It is safe for concurrent use.
+type Archive struct {
+	store   blob.Store
+	codec   codec
+	headers *lru.Cache[object, *header]
+	tiles   *lru.Cache[[2]uint64, []byte] // by level and index
+
+	listed atomic.Pointer[catalog]
+	views  atomic.Pointer[[]archive.Snapshot]
+}
+
+// New returns the archive in a store. It seems empty until [Archive.Refresh].
+func New(store blob.Store) (*Archive, error) {
+	a := &Archive{store: store}
+	a.listed.Store(&catalog{})
+	a.views.Store(&[]archive.Snapshot{})
+	var errs [3]error
+	a.codec, errs[0] = newCodec()
+	a.headers, errs[1] = lru.New[object, *header](cachedHeaders)
+	a.tiles, errs[2] = lru.New[[2]uint64, []byte](cachedTiles)
+	return a, errors.Join(errs[:]...)
+}
+
+func withTimeFor(ctx context.Context, size int64) (context.Context, context.CancelFunc) {
+	return context.WithTimeout(ctx, requestTimeout+time.Duration(size/minRate)*time.Second)
+}
+
+func (a *Archive) get(ctx context.Context, name string, offset, length int64) ([]byte, error) {
+	ctx, cancel := withTimeFor(ctx, length)
+	defer cancel()
+	return a.store.Get(ctx, name, offset, length)
+}
+
+func (a *Archive) put(ctx context.Context, name string, content []byte) error {
+	ctx, cancel := withTimeFor(ctx, int64(len(content)))
+	defer cancel()
+	return a.store.Put(ctx, name, content)
+}
+
+func (a *Archive) list(ctx context.Context, folder string) ([]blob.Object, error) {
+	ctx, cancel := withTimeFor(ctx, 0)
+	defer cancel()
+	return a.store.List(ctx, folder)
+}
+
+func (a *Archive) remove(ctx context.Context, o object) error {
+	ctx, cancel := withTimeFor(ctx, 0)
+	defer cancel()
+	return a.store.Delete(ctx, o.name())
+}
+
+// Refresh lists the segments and tails. It ignores other files.
+func (a *Archive) Refresh(ctx context.Context) error {
+	var objects []object
+	// In this order, because a tail is removed after its segment is stored.
+	for _, folder := range []string{tailsFolder, segmentsFolder} {
+		entries, err := a.list(ctx, folder)
+		if err != nil {
+			return err
+		}
+		for _, entry := range entries {
+			if o, ok := parseName(entry.Name); ok {
+				objects = append(objects, o)
+			}
+		}
+	}
+	a.listed.Store(new(newCatalog(objects)))
+	return nil
+}
+
+func (a *Archive) catalog() catalog { return *a.listed.Load() }
+
+// Last returns the newest sequence in the last listing.
+func (a *Archive) Last() uint64 { return a.catalog().last() }
+
+// Missing returns a [Damage] if the last listing lacks a record up to a sequence.
+func (a *Archive) Missing(last uint64) error {
+	_, err := a.catalog().cover(0, last)
+	return err
+}
+
+// with calls read with the object that covers a sequence. A writer may have
+// replaced that object since the listing, so a failure counts only after a new one.
+func (a *Archive) with(ctx context.Context, sequence uint64, read func(object, *header) error) error {
+	const attempts = 3
+	for attempt := 1; ; attempt++ {
+		var h *header
+		o, err := a.catalog().find(sequence)
+		if err == nil {
+			h, err = a.header(ctx, o)
+		}
+		if err == nil {
+			err = read(o, h)
+		}
+		if attempt == attempts || !(errors.Is(err, export.ErrDamaged) || errors.Is(err, fs.ErrNotExist)) {
+			return err
+		}
+		a.headers.Remove(o)
+		if err := a.Refresh(ctx); err != nil {
+			return err
+		}
+	}
+}
+
+func (a *Archive) header(ctx context.Context, o object) (h *header, err error) {
+	if h, ok := a.headers.Get(o); ok {
+		return h, nil
+	}
+	if h, err = a.readHeader(ctx, o); err == nil {
+		a.headers.Add(o, h)
+	}
+	return h, err
+}
+
+func (a *Archive) readHeader(ctx context.Context, o object) (*header, error) {
+	text, err := a.get(ctx, o.name(), 0, usualHeaderSize)
+	if size := headerSize(text); err == nil && size > usualHeaderSize {
+		text, err = a.get(ctx, o.name(), 0, size)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return a.codec.decodeHeader(o, text)
+}

@@ -1,0 +1,221 @@
+package segment
+
+import (
+	"bytes"
+	"context"
+	"crypto/sha256"
+	"fmt"
+	"slices"
+	"strings"
+
+	"golang.org/x/mod/sumdb/tlog"
+
+	"github.com/leadership-journal/journald/journal"
+	"github.com/leadership-journal/journald/replay/export"
+	"github.com/leadership-journal/journald/replay/seal"
+)
+
+// Writer adds records to an archive. It reads each object back, and only then
+// removes the tails that the object contains. So a crash at any point loses
+// nothing, and neither does a second writer of the same journal.
+//
+// A Writer is not safe for concurrent use. After an error, make a new one.
+type Writer struct {
+	archive *Archive
+	key     *seal.Key
+	known   catalog // the listing at the start, with this writer's changes
+	tree    *tree
+
+	// previous is the leaf of the last record before the open segment, until Add
+	// has compared it.
+	previous *tlog.Hash
+
+	frames   []*openFrame // of the open segment
+	textSize int          // of these frames
+}
+
+// openFrame is a frame of the segment that is being filled.
+type openFrame struct {
+	frame
+	after  uint64
+	edge   []byte // of the tree before it
+	tiles  []seal.Tile
+	text   []byte // nil once the frame is complete
+	packed []byte
+}
+
+// NewWriter returns a writer that continues the segments of the last listing. If
+// one is missing after the sequence cut, it begins there, and writes it again.
+func (a *Archive) NewWriter(ctx context.Context, key *seal.Key, cut uint64) (w *Writer, err error) {
+	w = &Writer{archive: a, key: key, known: a.catalog()}
+	var newest object
+	for _, o := range w.known {
+		if o.folder == segmentsFolder && (o.after == newest.last || newest.last < cut) {
+			newest = o
+		}
+	}
+
+	end := seal.NewTree(nil)
+	if newest.last > 0 {
+		d, err := a.download(ctx, newest)
+		if err != nil {
+			return nil, err
+		}
+		end, err = a.check(d, func(batch []journal.Record) error {
+			w.previous = new(seal.Leaf(&batch[len(batch)-1]))
+			return nil
+		})
+		if err == nil {
+			err = w.removeTailsIn(ctx, newest)
+		}
+		if err != nil {
+			return nil, err
+		}
+	}
+	w.tree, err = resumeTree(end.Size(), end.Edge())
+	return w, err
+}
+
+// IsCurrent reports whether the last listing shows no changes by others.
+func (w *Writer) IsCurrent() bool { return slices.Equal(w.known, w.archive.catalog()) }
+
+// Next returns the sequence from which Add needs the records. At first that
+// includes archived ones, which show whether the archive is of the same journal.
+func (w *Writer) Next() uint64 {
+	if w.previous != nil {
+		return w.tree.Size()
+	}
+	return w.tree.Size() + 1
+}
+
+// Root returns the Merkle root of the journal up to the last added record.
+func (w *Writer) Root() tlog.Hash { return w.tree.Root() }
+
+// Add takes the next records, and stores each segment that they complete.
+func (w *Writer) Add(ctx context.Context, records []journal.Record) error {
+	for i := range records {
+		if err := w.add(ctx, &records[i]); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (w *Writer) add(ctx context.Context, r *journal.Record) error {
+	switch size := w.tree.Size(); {
+	case w.previous != nil && *w.previous != seal.Leaf(r):
+		return w.known.from(size)[0].damaged("it is of another journal")
+	case w.previous != nil:
+		w.previous = nil
+		return nil
+	case !r.Follows(size):
+		return fmt.Errorf("record %d came after record %d", r.Sequence, size)
+	case r.Sequence != size+1:
+		if err := w.endSegment(ctx); err != nil {
+			return err
+		}
+	}
+
+	if len(w.frames) == 0 || w.frames[len(w.frames)-1].text == nil {
+		w.frames = append(w.frames, &openFrame{after: w.tree.Size(), edge: w.tree.Edge()})
+	}
+	f := w.frames[len(w.frames)-1]
+	w.tree.add(r)
+	f.index(r)
+	f.text, f.tiles, w.tree.tiles = export.AppendRecord(f.text, r), append(f.tiles, w.tree.tiles...), nil
+	if err := w.known.compare(w.tree.Tree); err != nil {
+		return err
+	}
+
+	if r.Sequence%frameLength == 0 || len(f.text) >= frameText {
+		w.pack(f)
+		w.textSize, f.text = w.textSize+len(f.text), nil
+	}
+	if r.Sequence%segmentLength == 0 || w.textSize >= segmentText {
+		return w.endSegment(ctx)
+	}
+	return nil
+}
+
+func (w *Writer) pack(f *openFrame) {
+	if f.text != nil {
+		f.sortTokens()
+		f.packed = bytes.Clone(w.archive.codec.encoder.EncodeAll(f.text, nil)) // without the spare capacity
+		f.Size, f.SHA256 = int64(len(f.packed)), sha256.Sum256(f.packed)
+	}
+}
+
+func (w *Writer) endSegment(ctx context.Context) error {
+	frames := w.frames
+	if w.frames, w.textSize = nil, 0; len(frames) == 0 {
+		return nil
+	}
+	return w.store(ctx, segmentsFolder, frames)
+}
+
+// Flush stores the added records that the archive lacks, as a tail. That begins
+// with a frame, so it replaces the tail before it until the frame is full.
+func (w *Writer) Flush(ctx context.Context) error {
+	for i, f := range w.frames {
+		if _, missing := w.known.cover(f.after, f.Last); missing != nil {
+			return w.store(ctx, tailsFolder, w.frames[i:])
+		}
+	}
+	return nil
+}
+
+func (w *Writer) store(ctx context.Context, folder string, frames []*openFrame) error {
+	o := object{folder: folder, after: frames[0].after, last: w.tree.Size(), root: w.tree.Root()}
+	if slices.Contains(w.known, o) {
+		return nil
+	}
+	content, err := w.encode(o, frames)
+	if err == nil {
+		err = w.archive.put(ctx, o.name(), content)
+	}
+	if err != nil {
+		return err
+	}
+
+	d, err := w.archive.download(ctx, o)
+	if err == nil {
+		_, err = w.archive.check(d, discard)
+	}
+	if err != nil {
+		return fmt.Errorf("read back: %w", err)
+	}
+	w.known = newCatalog(append(slices.Clone(w.known), o))
+	return w.removeTailsIn(ctx, o)
+}
+
+func (w *Writer) encode(o object, frames []*openFrame) ([]byte, error) {
+	note, err := w.key.Sign(seal.Checkpoint{Size: o.last, Root: o.root})
+	if err != nil {
+		return nil, err
+	}
+	h := &header{Version: formatVersion, Edge: frames[0].edge, Checkpoint: string(note), Key: strings.TrimSpace(w.key.Verifier())}
+	parts := [][]byte{nil}
+	for _, f := range frames {
+		w.pack(f)
+		h.Frames, h.Tiles, parts = append(h.Frames, f.frame), append(h.Tiles, f.tiles...), append(parts, f.packed)
+	}
+	parts[0], err = w.archive.codec.encodeHeader(h)
+	return slices.Concat(parts...), err
+}
+
+// removeTailsIn removes the tails that an object contains. The caller has checked
+// that object, and so has compared their roots.
+func (w *Writer) removeTailsIn(ctx context.Context, o object) error {
+	var kept catalog
+	for _, other := range w.known {
+		isSkipped := other.last < o.last && o.last-other.last > segmentLength // a late tail of a journal that was restored since
+		if other == o || other.folder != tailsFolder || other.after < o.after || other.last > o.last || isSkipped {
+			kept = append(kept, other)
+		} else if err := w.archive.remove(ctx, other); err != nil {
+			return err
+		}
+	}
+	w.known = kept
+	w.archive.listed.Store(&kept)
+	return nil
+}
