@@ -110,6 +110,7 @@ bench: testenv ## run the benchmarks; each prints its ratio to a baseline of the
 crash: testenv ## kill journald under load KILLS times (default 200) and replace it ROUNDS times (20); JOURNALD_SEED repeats a run
 	JOURNALD_KILLS='$(KILLS)' JOURNALD_ROUNDS='$(ROUNDS)' go test -count 1 -timeout 60m -v \
 		-run '^Test(Kill|Takeover|Frozen|Termination)$$' $(TESTFLAGS) ./test/crash
+	JOURNALD_KILLS='$(KILLS)' JOURNALD_ALL_STEPS=1 go test -count 1 -timeout 60m $(TESTFLAGS) ./test/backup
 
 .PHONY: soak
 soak: testenv ## test CHECKS new cases of each property (default 5,000), SCHEDULES fault schedules (20,000) and FAULTS real faults (200)
@@ -120,9 +121,10 @@ soak: testenv ## test CHECKS new cases of each property (default 5,000), SCHEDUL
 	JOURNALD_FAULTS='$(FAULTS)' go test -count 1 -timeout 2h -v -run '^TestKillsAndFreezes' $(TESTFLAGS) ./test/managed
 
 .PHONY: interop
-interop: testenv ## run every case with Curator, Flink, Druid, Patroni and Keycloak, in three hours; make test has a short one of each
+interop: testenv bin/journald-d4b58ec bin/journald-bca89ea ## run every case with Curator, Flink, Druid, Patroni and Keycloak, in three hours; make test has a short one of each
 	JOURNALD_INTEROP=1 go test -count 1 -p 1 -timeout 3h -v $(TESTFLAGS) ./test/interop ./test/flinkha ./test/druidha ./test/observe ./test/run
 	JOURNALD_INTEROP=1 CGO_ENABLED=0 go test -count 1 -timeout 1h -v -run ReleasedServers ./cmd/journald
+	JOURNALD_RELEASES='$(abspath bin/journald-d4b58ec):$(abspath bin/journald-bca89ea)' go test -count 1 -v -run Clients ./test/backup
 
 .PHONY: clean
 clean: ## remove bin; the journal in DATA stays

@@ -14,7 +14,7 @@ PROCESSES := ./test/browser ./test/deploy ./test/flink ./test/docs ./test/audit 
 
 # These kill and freeze servers, and wait in real time for leases, sessions and alerts.
 # They need idle processors, so make test-faults runs them apart from the others.
-FAULT_PROCESSES := ./test/outage ./test/crash ./test/run ./test/interop ./internal/testenv/...
+FAULT_PROCESSES := ./test/outage ./test/crash ./test/backup ./test/run ./test/interop ./internal/testenv/...
 FAULT_CONCURRENT := ./test/managed
 
 # This floods a server, so it runs alone.
@@ -31,7 +31,7 @@ BACKENDS := ./cmd/journald/internal/k8sbackend ./cmd/journald/internal/zkbackend
 SEQUENTIAL := ./scenario ./scenario/incident ./view/... ./replay/... ./config ./journal ./policy \
 	./test/arch ./internal/nats/blockfile ./internal/lib/errtext ./internal/sim/generate ./internal/lib/jsonscan \
 	./internal/wire/lockrecord ./internal/lib/nearest ./internal/history/records ./internal/lib/sse ./internal/lib/utc \
-	./internal/lib/redact ./internal/lib/utf8text ./internal/lib/yamltext
+	./internal/backup/segment ./internal/lib/redact ./internal/lib/utf8text ./internal/lib/yamltext
 CONCURRENT_TESTS := '^Test(ConcurrentHash|RulesAndWrites|EachFast|ReadEnds.*|SourceErrorAndPartialSummary)$$' \
 	./view ./scenario ./replay/export ./replay/verify
 
@@ -112,7 +112,7 @@ elector:
 # make chaos runs the most telling scenarios of test/chaos. CHAOS=full runs all of them with
 # the full counts, and CHAOS=etcd those for etcd. docs/testing.md explains the variables.
 ifeq ($(CHAOS),)
-CHAOS_RUN ?= Loss|Mix|Growth|Fault/isolate-journal|Replacement/new|Majority|RollingRestart/identities|Upgrade|Import|Slip|SingleRestart/open|Truth/(install|single)
+CHAOS_RUN ?= Loss|Mix|Growth|Fault/isolate-journal|Replacement/new|Majority|RollingRestart/identities|Upgrade|Import|Restore/identities|Slip|SingleRestart/open|Truth/(install|single)
 CHAOS_LOSSES ?= 6
 CHAOS_RESTARTS ?= 3
 CHAOS_ROUNDS ?= 1
@@ -123,7 +123,7 @@ CHAOS_RUN ?= Etcd
 else ifneq ($(CHAOS),full)
 $(error CHAOS is full, etcd or empty)
 endif
-CHAOS_RUN ?= Loss|Mix|Growth|Fault|Replacement|Majority|Restart|Upgrade|Import|Slip|Slowness|Truth|Fleet
+CHAOS_RUN ?= Loss|Mix|Growth|Fault|Replacement|Majority|Restart|Upgrade|Import|Restore|Slip|Slowness|Truth|Fleet
 CHAOS_LOSSES ?= 50
 CHAOS_RESTARTS ?= 20
 CHAOS_ROUNDS ?= 6
@@ -153,9 +153,9 @@ chaos-workers:
 	@CGO_ENABLED=0 go build -buildvcs=false -ldflags=-s -o bin/worker ./test/chaos/cmd/worker
 	@CGO_ENABLED=0 go -C test/chaos/cmd/locker build -buildvcs=false -ldflags=-s -o '$(abspath bin/locker)' .
 
-bin/journald-$(CHAOS_BASE):
-	@git cat-file -e '$(CHAOS_BASE)^{commit}' || { echo 'This clone lacks $(CHAOS_BASE): run git fetch --unshallow.' >&2; exit 1; }
+bin/journald-$(CHAOS_BASE) bin/journald-d4b58ec: bin/journald-%:
+	@git cat-file -e '$*^{commit}' || { echo 'This clone lacks $*: run git fetch --unshallow.' >&2; exit 1; }
 	@rm -rf $@.source && mkdir -p $@.source
-	@git archive $(CHAOS_BASE) | tar -x -C $@.source
+	@git archive $* | tar -x -C $@.source
 	CGO_ENABLED=0 go -C $@.source build -buildvcs=false -ldflags '-s -w' -o '$(abspath $@)' ./cmd/journald
 	@rm -rf $@.source

@@ -36,6 +36,7 @@ func (e *Effective) check(s Sources) Problems {
 	c.zookeeper()
 	c.observe()
 	c.notifications()
+	c.archive()
 	c.policy("defaults.policy", &e.Defaults.Policy)
 	c.groups()
 	return c.problems

@@ -37,6 +37,8 @@ type Config struct {
 	ZooKeeper  ZooKeeper  `json:"zookeeper"`
 	Observe    Observe    `json:"observe"`
 	Seal       Seal       `json:"seal"`
+	Archive    Archive    `json:"archive"`
+	Retention  Retention  `json:"retention"`
 	Metrics    Metrics    `json:"metrics"`
 	Defaults   Defaults   `json:"defaults"`
 	Groups     []Group    `json:"groups"`
@@ -218,6 +220,7 @@ func Default() Config {
 			ACL:            OpenACL,
 		},
 		Observe:  Observe{Patroni: ObservePatroni{Store: "etcd", Namespace: "/service"}},
+		Archive:  Archive{Interval: policy.Duration(10 * time.Second)},
 		Metrics:  Metrics{MaxSeries: 1000},
 		Defaults: Defaults{Policy: policy.Default()},
 

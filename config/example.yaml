@@ -116,6 +116,20 @@ nats:
 # seal:
 #   key: ""
 
+# A continuous backup, from which `journald restore` continues a lost journal. All instances need the same location.
+# archive:
+#   location: ""                # a directory, or s3://BUCKET/PREFIX
+#   interval: 10s               # between two uploads; 100ms to 30s
+#   endpoint: ""                # URL of an S3-compatible store; default: AWS_ENDPOINT_URL, or Amazon S3
+#   region: ""                  # default: AWS_REGION, or the store is asked
+#   ca: ""                      # PEM file that verifies the store
+#   credentials: ""             # a file like ~/.aws/credentials; default: AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY
+#   cloudIdentity: false        # ask the cloud's metadata or token service for credentials
+
+# Keeps older records only in the archive. It can't be switched off again, so read docs/backup.md first.
+# retention:
+#   keep: 0s                    # age up to which records stay in the live journal, such as 720h; 0s keeps all
+
 # metrics:
 #   maxSeries: 1000             # limit for components, and for targets, with series of their own; the others only count in totals
 

@@ -11,6 +11,7 @@ import (
 func (c *Config) expandHome() error {
 	paths := []*string{
 		&c.Data, &c.Seal.Key,
+		&c.Archive.Location, &c.Archive.CA, &c.Archive.Credentials,
 		&c.NATS.Credentials, &c.NATS.SystemCredentials, &c.NATS.Cluster.CA,
 		&c.Kubernetes.Kubeconfig,
 		&c.ZooKeeper.Credentials,

@@ -122,7 +122,7 @@ func TestAlertRules(t *testing.T) {
 	}
 	require.ElementsMatch(t, append(own, "JournalHole", "SealingStalled", "ProjectorStale", "JournalFilling", "RecordParked",
 		"JournalFull", "MemberAway", "CopiesMissing", "CopyBehind", "StreamLeaderless", "LeasesNotRenewable",
-		"NotObserved", "CredentialsUnreadable", "ReceiverFailing", "StandbyUnhealthy"), rules)
+		"NotObserved", "CredentialsUnreadable", "ReceiverFailing", "ArchiveBehind", "ArchiveFailing", "StandbyUnhealthy"), rules)
 }
 
 func TestDashboard(t *testing.T) {

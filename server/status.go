@@ -39,7 +39,7 @@ func (s *Server) getStatus(w http.ResponseWriter, r *http.Request) error {
 		Targets:   s.targetTallies.Summaries(part, isKnown),
 	}
 	if part == nil {
-		answer.Receivers = report.Receivers
+		answer.Receivers, answer.Archive = report.Receivers, report.Archive
 	}
 	if size, err := s.service.Size(); err == nil {
 		answer.Size = &api.Size{

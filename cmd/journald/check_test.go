@@ -99,7 +99,7 @@ func TestAlertSeverity(t *testing.T) {
 	own := []string{ // alerts of metrics only
 		"JournalHole", "SealingStalled", "ProjectorStale", "JournalFilling", "RecordParked",
 		"JournalFull", "MemberAway", "CopiesMissing", "CopyBehind", "StreamLeaderless", "LeasesNotRenewable",
-		"NotObserved", "CredentialsUnreadable", "ReceiverFailing", "StandbyUnhealthy",
+		"NotObserved", "CredentialsUnreadable", "ReceiverFailing", "ArchiveBehind", "ArchiveFailing", "StandbyUnhealthy",
 	}
 	compared := 0
 	for _, r := range file.Groups[0].Rules {

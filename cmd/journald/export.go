@@ -88,7 +88,7 @@ func (e *exportCommand) query() url.Values {
 func (e *exportCommand) runToOutput(ctx context.Context) error {
 	last, err := e.download(ctx, e.query(), nil, e.out, notResumable)
 	if err == nil {
-		fmt.Fprintf(e.err, "Exported: %s.\n", plural(last, "record"))
+		fmt.Fprintf(e.err, "Exported: %s.\n", recordsUpTo(last))
 	}
 	return err
 }
@@ -151,7 +151,7 @@ func (e *exportCommand) runToFile(ctx context.Context) (err error) {
 	if err := os.Rename(partial, e.file); err != nil {
 		return fmt.Errorf("rename the exported file: %w", err)
 	}
-	fmt.Fprintf(e.err, "Exported: %s to %s.\n", plural(last, "record"), e.file)
+	fmt.Fprintf(e.err, "Exported: %s to %s.\n", recordsUpTo(last), e.file)
 	return nil
 }
 

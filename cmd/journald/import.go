@@ -98,6 +98,8 @@ func (p *process) importFile(
 	case manifest.Redacted:
 		return negativeAnswer(fmt.Errorf("%s was exported with --redact and can't be imported; "+
 			"export it without", file))
+	case manifest.Last > journal.MinRestored:
+		return negativeAnswer(fmt.Errorf("%s is of a restored journal, which skips sequences; use `journald restore`", file))
 	case manifest.Last == 0:
 		return negativeAnswer(fmt.Errorf("%s has no records", file))
 	}

@@ -38,7 +38,7 @@ var gcBallast = sync.OnceValue(func() []byte { return make([]byte, 64<<20) })
 func addSource(c *cobra.Command, r *remote) *source {
 	s := &source{remote: r}
 	c.Flags().StringVarP(&s.file, "file", "f", "",
-		"read an exported `FILE` instead of a server (also .gz; - for standard input)")
+		"read an exported `FILE` (also .gz; - for standard input) or an archive")
 	return s
 }
 
@@ -58,7 +58,10 @@ func (s *source) reader() *export.Reader {
 // once.
 func (p *process) readerOf(file string) *export.Reader {
 	stdinConsumed := false
-	return export.NewReader(file, func(context.Context) (io.ReadCloser, error) {
+	return export.NewReader(file, func(ctx context.Context) (io.ReadCloser, error) {
+		if isArchive(file) {
+			return p.openArchive(ctx, file)
+		}
 		if file != "-" {
 			f, err := os.Open(file) //nolint:gosec // the file that the command line names
 			if err != nil {

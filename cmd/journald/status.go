@@ -74,8 +74,8 @@ func printStatus(p *printer, s *api.Status) error {
 	}
 
 	renewable := map[string]string{api.True: "can be renewed", api.False: "can't be renewed"}
-	fmt.Fprintf(&text, "Journal:  %s\nLeases:   %s\nSeen by:  %s\n",
-		sizeText(s.Size), firstNonEmpty(renewable[s.Renewable], notKnown), printable(s.Instance))
+	fmt.Fprintf(&text, "Journal:  %s\n%sLeases:   %s\nSeen by:  %s\n",
+		sizeText(s.Size), archiveText(s.Archive), firstNonEmpty(renewable[s.Renewable], notKnown), printable(s.Instance))
 	if len(s.Concerns) > 0 {
 		text.WriteByte('\n')
 	}
@@ -188,7 +188,7 @@ func sizeText(s *api.Size) string {
 	if s == nil {
 		return notKnown
 	}
-	text := plural(s.Sequence, "record") + ", " + formatBytes(s.Bytes)
+	text := recordsUpTo(s.Sequence) + ", " + formatBytes(s.Bytes)
 	if s.MaxBytes > 0 {
 		text += fmt.Sprintf(" of %s (%d %%), %s free", formatBytes(s.MaxBytes),
 			s.Bytes*100/s.MaxBytes, formatBytes(s.MaxBytes-min(s.Bytes, s.MaxBytes)))

@@ -10,6 +10,7 @@ import (
 
 	"github.com/leadership-journal/journald/internal/access/keyfile"
 	"github.com/leadership-journal/journald/internal/api"
+	"github.com/leadership-journal/journald/internal/backup/segment"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/replay"
 	"github.com/leadership-journal/journald/replay/export"
@@ -187,6 +188,9 @@ func (v *verifyCommand) explainInterruption(ctx context.Context, exportErr error
 // damageViolation returns the violation for a damaged file.
 func damageViolation(err error, last uint64) verify.Violation {
 	violation := verify.Violation{Sequence: last, Rule: ruleFile, Detail: err.Error()}
+	if damage, ok := errors.AsType[*segment.Damage](err); ok {
+		violation.Sequence, violation.Detail = damage.Sequence, damage.Problem
+	}
 	if fault, ok := errors.AsType[*export.Fault](err); ok {
 		violation.Detail = fault.Error()
 		if fault.Record > 0 {

@@ -117,6 +117,10 @@ func AsError(ctx context.Context, logger *slog.Logger, err error) *Error {
 	case errors.Is(err, journal.ErrHole):
 		logger.ErrorContext(ctx, "the journal has a hole", "error", err)
 		return NewError(http.StatusInternalServerError, "journal-hole", err.Error())
+	case errors.Is(err, journal.ErrArchive) && ctx.Err() == nil:
+		logger.ErrorContext(ctx, "request failed", "error", err)
+		return NewError(http.StatusServiceUnavailable, "unavailable",
+			"the answer needs old records, and the archive can't be read; `journald status` and the server's log have the cause")
 	case errors.Is(err, journal.ErrNoSpace):
 		return Unavailable("the journal's disk is full: make room; journald then exits and has to be restarted")
 	case ctx.Err() != nil:

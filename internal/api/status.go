@@ -33,6 +33,9 @@ type Status struct {
 
 	// Receivers are those of notifications. Only a reader of all groups sees them.
 	Receivers []Receiver `json:"receivers,omitempty"`
+
+	// Archive is missing without one. Only a reader of all groups sees it.
+	Archive *Archive `json:"archive,omitzero"`
 }
 
 // The answers to a question that may have no known answer.

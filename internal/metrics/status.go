@@ -1,6 +1,8 @@
 package metrics
 
 import (
+	"time"
+
 	"github.com/leadership-journal/journald/internal/api"
 )
 
@@ -47,6 +49,18 @@ func statusMetrics() []stateMetric {
 					}
 				}
 			}, "receiver"),
+		stateGauge("archive_lag_seconds", "Age of the oldest record that the archive lacks, or 0.",
+			func(s *scrape, send sendSampleFunc) {
+				if a := s.report.Archive; a != nil && a.Lag != nil {
+					send(time.Duration(*a.Lag).Seconds())
+				}
+			}),
+		stateGauge("archive_failing", "1 if the archive is away or damaged, or retention can't cut, else 0.",
+			func(s *scrape, send sendSampleFunc) {
+				if a := s.report.Archive; a != nil {
+					send(boolToFloat(a.Fault != ""))
+				}
+			}),
 		stateGauge("leader_unknown", "1 for each component with a leader that is not known.",
 			collectUnknownLeaders, "group", "component"),
 		stateGauge("stream_has_leader",

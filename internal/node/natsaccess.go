@@ -8,6 +8,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/leadership-journal/journald/internal/access"
 	"github.com/leadership-journal/journald/internal/lib/redact"
 	"github.com/leadership-journal/journald/internal/lib/sleep"
 	"github.com/leadership-journal/journald/internal/lib/tlsfile"
@@ -31,8 +32,10 @@ func (n *Node) secureEmbedded(e *stream.Embedded) error {
 	}
 	if acceptsClients && c.HasIdentities() {
 		n.natsClients = natsserver.NewClientRegistry(n.access.Load, n.logger)
-		e.Clients = n.natsClients
+	} else if acceptsClients && c.Retention.IsOn() {
+		n.natsClients = n.anonymousClients()
 	}
+	e.Clients = n.natsClients
 
 	// With a cluster CA, the servers of the cluster authenticate each other by
 	// mutual TLS.
@@ -56,6 +59,21 @@ func (n *Node) secureEmbedded(e *stream.Embedded) error {
 	n.credentials["nats.cluster.ca"] = files.Err
 	e.Cluster.TLS, n.peerTLS = files.PeerConfig(peerHosts), files
 	return nil
+}
+
+// anonymousClients puts new clients behind the gateway once the stream may be cut,
+// since released ones would refuse it. Until then those that fold their group go on,
+// and retention waits for them. Nobody connects before the journal is open.
+func (n *Node) anonymousClients() *natsserver.ClientRegistry {
+	everybody := natsgateway.ForEverybody()
+	clients := natsserver.NewClientRegistry(func() *access.Control {
+		if n.isOpen.Load() && n.Log.HasRetention() {
+			return everybody
+		}
+		return nil
+	}, n.logger)
+	clients.AdmitsDirectly = func() bool { return n.isOpen.Load() && !n.Log.HasRetention() }
+	return clients
 }
 
 // expelPeers ends the access of a member when its authority is removed.
@@ -88,7 +106,7 @@ func (n *Node) startGateway(ctx context.Context, registry *prometheus.Registry) 
 		registry.MustRegister(n.natsClients.Metrics())
 	case n.effective.NATS.Identities && !n.effective.NATS.Embedded:
 		options.Senders = natsgateway.External{}
-	case !n.effective.NATS.Embedded || n.effective.HasIdentities():
+	case (!n.effective.NATS.Embedded && !n.effective.Retention.IsOn()) || n.effective.HasIdentities():
 		return nil
 	}
 

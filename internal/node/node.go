@@ -33,6 +33,8 @@ import (
 	"github.com/leadership-journal/journald/config"
 	"github.com/leadership-journal/journald/internal/access"
 	"github.com/leadership-journal/journald/internal/backends"
+	"github.com/leadership-journal/journald/internal/backup"
+	"github.com/leadership-journal/journald/internal/backup/segment"
 	"github.com/leadership-journal/journald/internal/history/records"
 	"github.com/leadership-journal/journald/internal/lib/tlsfile"
 	"github.com/leadership-journal/journald/internal/nats/cluster"
@@ -73,6 +75,7 @@ type Config struct {
 	Authenticators  []access.Authenticator
 	AdjustProjector func(*Node, *projector.Config)
 	AdjustServer    func(*Node, *server.Options)
+	AdjustBackup    func(*backup.Options)
 }
 
 // Local returns the settings of a single instance on a free loopback port, for
@@ -114,10 +117,13 @@ type Node struct {
 	observers  []projector.Observer
 	keeper     *archive.Keeper
 	notifier   *notify.Notifier // nil without receivers
+	segments   *segment.Archive // nil without archive.location
+	backup     *backup.Backup   // likewise
 	status     *status.Sampler
 
-	natsClients *natsserver.ClientRegistry // nil unless the embedded server asks for identities
+	natsClients *natsserver.ClientRegistry // nil unless the embedded server has identities or retention
 	gateway     *natsgateway.Gateway       // nil if no NATS client needs it
+	isOpen      atomic.Bool                // the journal and the gateway are
 }
 
 const (
@@ -197,6 +203,7 @@ func (n *Node) prepare(ctx context.Context) (err error) {
 	if err := n.open(ctx); err != nil {
 		return err
 	}
+	n.isOpen.Store(true)
 	return n.startup.HandOver(n.Server.Handler())
 }
 
@@ -204,6 +211,9 @@ func (n *Node) prepare(ctx context.Context) (err error) {
 // Meanwhile n.startup tells readiness probes which step is in progress.
 func (n *Node) open(ctx context.Context) error {
 	options, err := n.streamOptions()
+	if err == nil {
+		err = n.useArchive(&options)
+	}
 	if err != nil {
 		return err
 	}
@@ -218,6 +228,9 @@ func (n *Node) open(ctx context.Context) error {
 	openCtx, cancel := context.WithTimeout(ctx, openTimeout)
 	defer cancel()
 
+	if err := n.checkArchive(openCtx); err != nil {
+		return err
+	}
 	n.startup.WaitFor("the key-value buckets")
 	if err := n.openBuckets(openCtx, n.Log.Replicas()); err != nil {
 		return err
@@ -270,6 +283,7 @@ func (n *Node) open(ctx context.Context) error {
 	}
 
 	n.notifier = n.newNotifier(lastSequence)
+	n.backup = n.newBackup()
 	if err := n.newServer(ctx, registry, metrics); err != nil {
 		return err
 	}
@@ -372,6 +386,9 @@ func (n *Node) run(ctx context.Context) error {
 	archiving := newTaskGroup(context.WithoutCancel(ctx))
 	archiving.start("storing snapshots and checkpoints failed", n.keeper.Run)
 	archiving.start("the journal can't be trusted", n.checkSeals)
+	if n.backup != nil {
+		archiving.start("the backup failed", n.backup.Run)
+	}
 
 	serving := newTaskGroup(ctx)
 	serving.start("the HTTP API failed", func(ctx context.Context) error {
@@ -411,6 +428,9 @@ func (n *Node) run(ctx context.Context) error {
 	n.stopGateway()
 	if failed := errors.Join(projecting.stop(), archiving.stop()); failed != nil {
 		return unreachable(failed)
+	}
+	if n.backup != nil && n.Projector.Status().Newest {
+		n.backup.Finish(ctx)
 	}
 	return err
 }

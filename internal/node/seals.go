@@ -30,6 +30,9 @@ func (n *Node) openSeals(ctx context.Context, replicas int) (sealed uint64, err 
 	}
 
 	n.seals.store = ledger.New(n.Log.JetStream(), replicas)
+	if n.segments != nil {
+		n.seals.store.UseArchive(archived{n.segments, n.Log})
+	}
 	n.seals.checker, err = ledger.NewChecker(ledger.CheckerOptions{
 		Store:  n.seals.store,
 		Log:    stream.SparingLog{Log: n.Log},

@@ -26,7 +26,12 @@ func (n *Node) openArchive(ctx context.Context, replicas int) (snapshot *view.Vi
 
 	// Snapshots may use a fixed fraction of the journal's size limit.
 	maxBytes := max(int64(info.MaxBytes)/storesize.SnapshotShare, 1) //nolint:gosec // was an int64
+	var older archive.Older
+	if n.segments != nil {
+		older = archived{n.segments, n.Log}
+	}
 	n.Archive, err = archive.New(n.Log.JetStream(), archive.Options{
+		Older:    older,
 		Records:  n.Log,
 		Replicas: replicas,
 		Logger:   n.logger,

@@ -21,6 +21,9 @@ func (n *Node) newStatusSampler(cluster server.Cluster) *status.Sampler {
 	if cluster != nil {
 		options.Members = cluster.Members
 	}
+	if n.backup != nil {
+		options.Archive = n.backup.State
+	}
 	if n.notifier != nil {
 		options.Receivers = n.notifier.Receivers
 	}
@@ -32,7 +35,7 @@ func (n *Node) newStatusSampler(cluster server.Cluster) *status.Sampler {
 
 func (n *Node) progress() status.Progress {
 	s := n.Projector.Status()
-	p := status.Progress{Active: s.Active, Applied: s.Applied, Epoch: s.Epoch}
+	p := status.Progress{Active: s.Active, Applied: s.Applied, Epoch: s.Epoch, Retention: n.backup != nil && n.backup.IsPrepared()}
 	n.Projector.Read(func(v *view.View) { _, p.Acting = v.Projector() })
 	return p
 }

@@ -9,8 +9,8 @@ import (
 )
 
 // Clients can also use the journal as a JetStream stream. The gateway calls the
-// methods in this file for them, with their identity in the context. Each
-// returns the refusal, or nil.
+// methods in this file for them, with their identity in the context, if there are
+// identities. Each returns the refusal, or nil.
 
 // Publish stores one CloudEvent.
 func (s *Service) Publish(ctx context.Context, text []byte) (api.Ack, *api.Problem) {
@@ -21,18 +21,24 @@ func (s *Service) Publish(ctx context.Context, text []byte) (api.Ack, *api.Probl
 	return acks[0], nil
 }
 
-func (s *Service) publish(ctx context.Context, text []byte) ([]api.Ack, error) {
-	id, rules := access.FromContext(ctx), s.opts.Access().Rules
+// admitEvent checks the sender's rights and limits for an event of a size.
+func (s *Service) admitEvent(id *access.Identity, size int) error {
 	if err := s.ChargeRequest(id, false); err != nil {
-		return nil, err
+		return err
 	}
-	if !rules.AllowAnywhere(id, access.Read) { // the order of a reader is recorded as refused
+	if rules := s.opts.Access().Rules; !rules.AllowAnywhere(id, access.Read) { // the order of a reader is recorded as refused
 		if err := CheckMaySend(rules, id); err != nil {
-			return nil, err
+			return err
 		}
 	}
-	if err := s.ChargeBytes(id, len(text)); err != nil {
-		return nil, err
+	return s.ChargeBytes(id, size)
+}
+
+func (s *Service) publish(ctx context.Context, text []byte) ([]api.Ack, error) {
+	if s.opts.Access() != nil {
+		if err := s.admitEvent(access.FromContext(ctx), len(text)); err != nil {
+			return nil, err
+		}
 	}
 
 	e, err := journal.Decode(text)
@@ -47,12 +53,18 @@ func (s *Service) publish(ctx context.Context, text []byte) ([]api.Ack, error) {
 
 // AdmitRequest counts a request against the sender's limit.
 func (s *Service) AdmitRequest(ctx context.Context) *api.Problem {
+	if s.opts.Access() == nil {
+		return nil
+	}
 	return s.natsRefusal(ctx, "nats", s.ChargeRequest(access.FromContext(ctx), false))
 }
 
 // AdmitRead is like AdmitRequest, and also checks the right to read a component.
 // An empty group or component means all.
 func (s *Service) AdmitRead(ctx context.Context, group, component string) *api.Problem {
+	if s.opts.Access() == nil {
+		return nil
+	}
 	id := access.FromContext(ctx)
 	err := s.ChargeRequest(id, false)
 	if err == nil && !NewPart(s.opts.Access().Rules, id).Has(group, component) {
@@ -63,6 +75,9 @@ func (s *Service) AdmitRead(ctx context.Context, group, component string) *api.P
 
 // AdmitWatcher is [Service.CountWatcher] for the sender in the context.
 func (s *Service) AdmitWatcher(ctx context.Context) (release func(), refusal *api.Problem) {
+	if s.opts.Access() == nil {
+		return func() {}, nil
+	}
 	release, err := s.CountWatcher(access.FromContext(ctx))
 	return release, s.natsRefusal(ctx, "nats", err)
 }

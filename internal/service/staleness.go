@@ -10,6 +10,7 @@ import (
 
 	"github.com/leadership-journal/journald/internal/api"
 	"github.com/leadership-journal/journald/internal/lib/sleep"
+	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/view"
 )
 
@@ -216,6 +217,9 @@ func (s *Service) CheckNotRestored(ctx context.Context, sequence uint64, seenTim
 		s.opts.Projector.Read(func(v *view.View) { applied, newest = v.Sequence(), v.Time() })
 		if applied > sequence && newest.After(seenTime) {
 			records, err := s.opts.Log.Read(ctx, sequence, 1)
+			if errors.Is(err, journal.ErrArchive) {
+				return nil // a journal with retention uses no sequence twice, and candidates must not wait for its archive
+			}
 			if err != nil || len(records) == 0 {
 				return api.Unavailable("the journal can't be reached")
 			}

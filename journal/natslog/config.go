@@ -11,6 +11,7 @@ import (
 	"github.com/nats-io/nats.go/jetstream"
 
 	"github.com/leadership-journal/journald/internal/lib/redact"
+	"github.com/leadership-journal/journald/internal/nats/natsapi"
 	"github.com/leadership-journal/journald/internal/nats/natsnames"
 	"github.com/leadership-journal/journald/journal"
 )
@@ -66,22 +67,21 @@ func (l *Log) openStream(ctx context.Context) error {
 		return l.findStream(ctx)
 	}
 
-	mayCreate := !l.opts.Known || l.opts.Importing
-	if l.opts.Known {
-		want.Metadata = map[string]string{ImportedMetadata: "1"} // at least
-	}
-
-	return l.retry(ctx, "open the stream", func(ctx context.Context) error {
-		var err error
+	return l.retry(ctx, "open the stream", func(ctx context.Context) (err error) {
+		if l.opts.Retention {
+			if err := SettleRebuild(ctx, l.js, l.opts.Instance, l.logger); err != nil {
+				return err
+			}
+		}
 		l.stream, err = l.js.Stream(ctx, Name)
 		if errors.Is(err, jetstream.ErrStreamNotFound) {
-			if !mayCreate {
-				return fmt.Errorf("%w: %w", ErrMissing, err)
-			}
-			l.stream, err = l.js.CreateStream(ctx, want)
+			l.stream, err = l.createStream(ctx, want)
 		}
 		if err != nil {
 			return err
+		}
+		if HasRetention(l.stream.CachedInfo()) && !l.opts.Retention {
+			return errors.New("the journal has retention, which can't be switched off: set archive.location and retention.keep again")
 		}
 
 		have, want := l.stream.CachedInfo().Config, want
@@ -106,6 +106,23 @@ func (l *Log) openStream(ctx context.Context) error {
 	})
 }
 
+// createStream creates the stream, unless it would take the place of a lost journal.
+func (l *Log) createStream(ctx context.Context, config jetstream.StreamConfig) (jetstream.Stream, error) {
+	switch o := &l.opts; {
+	case o.Restoring:
+		config = restoringConfig(config)
+	case o.Known && o.Importing:
+		config.Metadata = map[string]string{ImportedMetadata: "1"} // at least
+	case o.Known:
+		return nil, fmt.Errorf("%w: %w", ErrMissing, jetstream.ErrStreamNotFound)
+	case o.MayCreate != nil && !o.Importing:
+		if err := o.MayCreate(ctx); err != nil {
+			return nil, fmt.Errorf("%w: %w", ErrMissing, err)
+		}
+	}
+	return l.js.CreateStream(ctx, config)
+}
+
 // findStream checks the existing stream. It does not create one.
 func (l *Log) findStream(ctx context.Context) error {
 	err := l.retry(ctx, "open the stream", func(ctx context.Context) (err error) {
@@ -122,6 +139,9 @@ func (l *Log) findStream(ctx context.Context) error {
 
 	have := l.stream.CachedInfo().Config
 	want := l.opts.streamConfig()
+	if have.Metadata[natsapi.GatewayMetadata] == natsapi.ForAllClients {
+		have.Subjects = want.Subjects // they differ during a rebuild
+	}
 	if unmet := unmetRequirements(&have, &want); len(unmet) > 0 {
 		return &unmetRequirementsError{unmet: unmet}
 	}
@@ -155,6 +175,12 @@ func (e *unmetRequirementsError) Error() string {
 
 // unmetRequirements returns the requirements that a stream does not meet.
 func unmetRequirements(have, want *jetstream.StreamConfig) []streamRequirement {
+	if have.Metadata[RetentionMetadata] != "" {
+		have = new(*have)
+		if have.DenyPurge = true; slices.Contains(have.Subjects, closedSubject) { // journald itself purges and opens it
+			have.Subjects = want.Subjects
+		}
+	}
 	return slices.DeleteFunc(streamRequirements(have, want), func(r streamRequirement) bool { return r.isMet })
 }
 

@@ -45,8 +45,8 @@ func (l *Log) Follow(ctx context.Context, from uint64, fn func([]journal.Record)
 	return l.follow(ctx, from, &follower{log: l, onRecords: fn})
 }
 
-func (l *Log) follow(ctx context.Context, from uint64, f *follower) (err error) {
-	if f.nextSequence, err = l.checkStartSequence(ctx, from); err != nil {
+func (l *Log) followStream(ctx context.Context, f *follower) error {
+	if err := l.checkStartSequence(ctx, f.nextSequence); err != nil {
 		return contextError(ctx, err)
 	}
 	return l.readWithRestarts(ctx, func() uint64 { return f.nextSequence }, f.readFromConsumer)
@@ -95,12 +95,10 @@ func contextError(ctx context.Context, err error) error {
 	return err
 }
 
-// checkStartSequence returns the first sequence to read. It returns an error if
+// checkStartSequence returns an error if
 // the journal has lost records at its beginning, or records at its end that the
 // caller has already seen.
-func (l *Log) checkStartSequence(ctx context.Context, from uint64) (uint64, error) {
-	from = max(from, 1)
-
+func (l *Log) checkStartSequence(ctx context.Context, from uint64) error {
 	// A newly elected leader may briefly lack the newest records, so a journal
 	// that seems too short gets some time to catch up.
 	deadline := time.Now().Add(catchUpTimeout)
@@ -108,18 +106,18 @@ func (l *Log) checkStartSequence(ctx context.Context, from uint64) (uint64, erro
 		info, err := l.BestInfo(ctx)
 		switch {
 		case errors.Is(err, jetstream.ErrStreamNotFound):
-			return 0, streamGoneError(err)
+			return streamGoneError(err)
 		case err != nil:
-			return 0, err
+			return err
 		case from < info.First:
-			return 0, holeError(from, info.First-1, info.Last)
+			return holeError(from, info.First-1, info.Last)
 		case from <= info.Last+1:
-			return from, nil
+			return nil
 		case time.Now().After(deadline):
-			return 0, holeError(info.Last+1, from-1, info.Last)
+			return holeError(info.Last+1, from-1, info.Last)
 		}
 	}
-	return 0, context.Cause(ctx)
+	return context.Cause(ctx)
 }
 
 func streamGoneError(err error) error {

@@ -78,6 +78,9 @@ func (f *groupFollower) readFromConsumer(ctx context.Context) error {
 	}
 	defer natsconn.CancelOnDisconnect(f.log.consumerJS.Conn(), cancel)()
 
+	if err := f.checkBeginning(ctx); err != nil {
+		return err
+	}
 	newest, err := f.checkNewestSequence(ctx)
 	if err != nil {
 		return err
@@ -86,9 +89,30 @@ func (f *groupFollower) readFromConsumer(ctx context.Context) error {
 	r := &reader{hasSubjectFilter: true}
 	selection := consumerConfigFrom(f.lastSequence+1, f.subjects...)
 	deliver := func(ctx context.Context, _ *jetstream.ConsumerInfo) error {
+		// A cut may have come before the consumer.
+		if err := f.checkBeginning(ctx); err != nil {
+			return err
+		}
 		return f.deliver(ctx, r, newest)
 	}
 	return f.log.runConsumer(ctx, r, groupHeartbeatInterval, selection, deliver)
+}
+
+// checkBeginning returns a permanent error if the stream no longer has the next
+// record. A consumer would go on after it, and fn would derive wrong leaders.
+func (f *groupFollower) checkBeginning(ctx context.Context) error {
+	info, err := f.log.Info(ctx)
+	switch {
+	case errors.Is(err, jetstream.ErrStreamNotFound):
+		return &permanentError{streamGoneError(err)}
+	case err != nil:
+		return err
+	case f.log.HasRetention() || info.isFromGateway:
+		return &permanentError{fmt.Errorf("%w for a client that reads the stream itself: restart it, so that it asks journald", journal.ErrHole)}
+	case info.First > f.lastSequence+1:
+		return &permanentError{holeError(f.lastSequence+1, info.First-1, info.Last)}
+	}
+	return nil
 }
 
 // checkNewestSequence returns the sequence of the newest record. It returns a

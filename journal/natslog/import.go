@@ -152,7 +152,7 @@ func (l *Log) checkRecords(
 	nextStored, stop := iter.Pull2(l.storedRecords(ctx, lastStored))
 	defer stop()
 
-	err = records.Each(ctx, 1, func(batch []journal.Record) error {
+	err = records.Each(ctx, l.LastCut()+1, func(batch []journal.Record) error {
 		for i := range batch {
 			r := &batch[i]
 			if r.Sequence > lastStored {
@@ -188,7 +188,7 @@ func (l *Log) storedRecords(ctx context.Context, last uint64) iter.Seq2[*journal
 		if last == 0 {
 			return
 		}
-		err := l.Follow(ctx, 1, func(batch []journal.Record) error {
+		err := l.Follow(ctx, l.LastCut()+1, func(batch []journal.Record) error {
 			for i := range batch {
 				if !yield(&batch[i], nil) || batch[i].Sequence == last {
 					return errStopReading

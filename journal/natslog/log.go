@@ -59,6 +59,21 @@ type Options struct {
 	// Importing the stream is created, and counts as an unfinished import.
 	Known bool
 
+	// MayCreate is asked before an empty journal is created, unless Importing is
+	// set. Its error is wrapped with [ErrMissing]. It is optional.
+	MayCreate func(context.Context) error
+
+	// Archive has the records that were cut. It is optional.
+	Archive Archive
+
+	// Retention accepts a stream that may be cut, and settles an interrupted
+	// [Log.Rebuild].
+	Retention bool
+
+	// Restoring creates a missing stream for [Log.BeginAfter]. It needs Importing
+	// and Retention.
+	Restoring bool
+
 	// MaxBytes is the size of the journal. It can only be raised. It is
 	// required with URL; the default for Server is 70 % of its store.
 	MaxBytes int64
@@ -128,6 +143,8 @@ type Log struct {
 	queue                commitQueue     // appends that wait for the next commit
 	newestStored         atomic.Uint64   // highest sequence that is known to be stored
 	lastImportedSequence atomic.Uint64   // sequence of the last imported record, or 0
+	lastCut              atomic.Uint64
+	hasRetention         atomic.Bool
 	lastPermissionDenial atomic.Pointer[permissionDenial]
 
 	cleanup   []func(context.Context) error // functions that Close calls, the last one first
@@ -201,7 +218,7 @@ func (l *Log) start(ctx context.Context) error {
 		return err
 	}
 	gateway := l.stream.CachedInfo().Config.Metadata[natsapi.GatewayMetadata]
-	l.hasGateway = gateway != "" && gateway != natsapi.ForReleasedClients
+	l.hasGateway = gateway != "" && gateway != natsapi.ForReleasedClients && (gateway != natsapi.ForAllClients || l.opts.Existing)
 	if l.hasGateway && !l.opts.Existing {
 		return errors.New("the NATS user is a client of another journald; it must be in the journal's own account")
 	}
@@ -215,6 +232,7 @@ func (l *Log) start(ctx context.Context) error {
 
 	l.noteStoredSequence(l.stream.CachedInfo().State.LastSeq)
 	l.noteRaftGroup(l.stream.CachedInfo())
+	l.noteCut(l.stream.CachedInfo())
 	l.replicas = min(l.opts.Replicas, l.stream.CachedInfo().Config.Replicas)
 	if c := l.stream.CachedInfo().Cluster; c != nil && len(c.Replicas) > 0 {
 		l.replicas = min(l.replicas, len(c.Replicas)+1) // a member may have been removed
@@ -426,18 +444,27 @@ func (l *Log) HasGateway() bool { return l.hasGateway }
 func (l *Log) RedirectReleasedClients(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, attemptTimeout)
 	defer cancel()
+	return l.redirect(ctx, natsapi.ForReleasedClients)
+}
+
+// RedirectAllClients is [Log.RedirectReleasedClients] for every version of package client.
+func (l *Log) RedirectAllClients(ctx context.Context) error {
+	return l.retry(ctx, "redirect the NATS clients", func(ctx context.Context) error { return l.redirect(ctx, natsapi.ForAllClients) })
+}
+
+func (l *Log) redirect(ctx context.Context, clients string) error {
 	stream, err := l.js.Stream(ctx, Name)
 	if err != nil {
 		return fmt.Errorf("read the settings of the stream: %w", err)
 	}
 	config := stream.CachedInfo().Config
-	if config.Metadata[natsapi.GatewayMetadata] != "" {
+	if have := config.Metadata[natsapi.GatewayMetadata]; have == clients || have == natsapi.ForAllClients {
 		return nil
 	}
 	if config.Metadata == nil {
 		config.Metadata = map[string]string{}
 	}
-	config.Metadata[natsapi.GatewayMetadata] = natsapi.ForReleasedClients
+	config.Metadata[natsapi.GatewayMetadata] = clients
 	if _, err := l.js.UpdateStream(ctx, config); err != nil {
 		return fmt.Errorf("change the metadata of the stream: %w", err)
 	}
@@ -450,10 +477,12 @@ func (l *Log) ClientURL() string { return l.url }
 
 // noteStoredSequence raises newestStored to sequence, unless it is already
 // higher.
-func (l *Log) noteStoredSequence(sequence uint64) {
+func (l *Log) noteStoredSequence(sequence uint64) { raise(&l.newestStored, sequence) }
+
+func raise(highest *atomic.Uint64, sequence uint64) {
 	for {
-		old := l.newestStored.Load()
-		if sequence <= old || l.newestStored.CompareAndSwap(old, sequence) {
+		old := highest.Load()
+		if sequence <= old || highest.CompareAndSwap(old, sequence) {
 			return
 		}
 	}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/leadership-journal/journald/internal/lib/retry"
 	"github.com/leadership-journal/journald/internal/lib/sleep"
+	"github.com/leadership-journal/journald/internal/nats/natsapi"
 	"github.com/leadership-journal/journald/internal/nats/natsconn"
 	"github.com/leadership-journal/journald/journal"
 )
@@ -29,6 +30,9 @@ type Info struct {
 	// MajorityAge is the time since that leader last heard a majority of the
 	// replicas. Another leader may have stored records since.
 	MajorityAge time.Duration
+
+	firstTime     time.Time // at which the oldest record was stored
+	isFromGateway bool
 }
 
 // errLeaderless reports an answer that does not come from the stream's leader.
@@ -49,6 +53,10 @@ func (l *Log) Info(ctx context.Context) (Info, error) {
 			return errLeaderless
 		}
 
+		if isClosed(s) {
+			return ErrRebuilding
+		}
+		l.noteCut(s)
 		info = Info{
 			First:    s.State.FirstSeq,
 			Last:     s.State.LastSeq,
@@ -56,6 +64,9 @@ func (l *Log) Info(ctx context.Context) (Info, error) {
 			Bytes:    s.State.Bytes,
 			MaxBytes: uint64(max(s.Config.MaxBytes, 0)),
 			LastTime: s.State.LastTime,
+
+			firstTime:     s.State.FirstTime,
+			isFromGateway: s.Config.Metadata[natsapi.GatewayMetadata] == natsapi.FromGateway,
 		}
 		if s.Cluster != nil {
 			info.Leader = s.Cluster.Leader
@@ -110,9 +121,18 @@ func (l *Log) Read(ctx context.Context, from uint64, limit int) ([]journal.Recor
 	}
 
 	records := make([]journal.Record, 0, min(uint64(limit), info.Last-from+1))
-	for sequence := from; sequence <= info.Last && len(records) < limit; sequence++ {
+	for sequence := from; sequence <= info.Last && len(records) < limit; {
+		if l.isCut(sequence) {
+			if sequence, err = l.appendArchived(ctx, &records, sequence, limit); err != nil {
+				return records, err
+			}
+			continue
+		}
 		m, err := l.getMessage(ctx, sequence)
 		if errors.Is(err, jetstream.ErrMsgNotFound) {
+			if l.isCut(sequence) {
+				continue
+			}
 			return records, holeError(sequence, sequence, info.Last)
 		}
 		if err != nil {
@@ -120,6 +140,7 @@ func (l *Log) Read(ctx context.Context, from uint64, limit int) ([]journal.Recor
 		}
 		msg := &nats.Msg{Subject: m.Subject, Header: m.Header, Data: m.Data}
 		records = append(records, Record(l.Imported(), m.Sequence, m.Time, msg))
+		sequence++
 	}
 	return records, nil
 }
@@ -187,7 +208,7 @@ func (l *Log) retry(ctx context.Context, action string, request func(context.Con
 
 		// A server that is catching up may not know the stream yet, so "not
 		// found" is only believed after catchUpTimeout.
-		mayAppear := errors.Is(err, jetstream.ErrStreamNotFound) && time.Since(start) < catchUpTimeout
+		mayAppear := errors.Is(err, jetstream.ErrStreamNotFound) && (time.Since(start) < catchUpTimeout || l.mayBeRebuilding(ctx))
 		retryable := isTemporary(err) || mayAppear
 		if !retryable || ctx.Err() != nil {
 			return fmt.Errorf("%s: %w", action, err)
@@ -198,7 +219,9 @@ func (l *Log) retry(ctx context.Context, action string, request func(context.Con
 
 // isTemporary reports whether an error is expected to pass: the server or
 // cluster starts, elects a leader, or can't be reached.
-func isTemporary(err error) bool { return natsconn.IsTemporary(err) || errors.Is(err, errLeaderless) }
+func isTemporary(err error) bool {
+	return natsconn.IsTemporary(err) || errors.Is(err, errLeaderless) || errors.Is(err, ErrRebuilding)
+}
 
 // waitToRetry waits before the next attempt. It is for loops that start
 // counting attempts again after a success; others use package retry.

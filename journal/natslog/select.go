@@ -39,6 +39,13 @@ const maxPageSize = 1000
 // records that are lost between the server and here, but none that the server
 // has lost.
 func (l *Log) Select(ctx context.Context, selection Selection, fn func(*journal.Record) bool) error {
+	if l.opts.Retention && l.opts.Archive != nil {
+		return l.selectWithArchive(ctx, selection, fn)
+	}
+	return l.selectInStream(ctx, selection, fn)
+}
+
+func (l *Log) selectInStream(ctx context.Context, selection Selection, fn func(*journal.Record) bool) error {
 	config := consumerConfigFrom(max(selection.From, 1), selection.Subjects...)
 	if !selection.Since.IsZero() {
 		config.DeliverPolicy = jetstream.DeliverByStartTimePolicy

@@ -1,6 +1,7 @@
 package natslog
 
 import (
+	"errors"
 	"fmt"
 	"strconv"
 	"time"
@@ -77,6 +78,9 @@ func (l *Log) loadLastImportedSequence() error {
 
 	if !IsBeingImported(info) || l.opts.Importing {
 		return nil
+	}
+	if l.IsRestoring() {
+		return errors.New("a restore has not ended; run `journald restore` again")
 	}
 	stored := fmt.Sprintf("%d of %d records", info.State.LastSeq, imported)
 	if info.State.LastSeq == 0 && imported == 1 {

@@ -42,6 +42,11 @@ type Options struct {
 	Replicas  int   // replicas of the stream; 0 means 1
 	MaxBytes  int64 // size of the journal; default: 70 % of MaxStore
 
+	MayCreate func(context.Context) error
+	Archive   natslog.Archive
+	Retention bool
+	Restoring bool
+
 	Instance string // name of this process; default: journald
 	Logger   *slog.Logger
 }
@@ -101,6 +106,10 @@ func Open(ctx context.Context, opts Options) (*Log, error) {
 		TLS:               opts.TLS,
 		Existing:          opts.Existing,
 		Importing:         opts.Importing,
+		MayCreate:         opts.MayCreate,
+		Archive:           opts.Archive,
+		Retention:         opts.Retention,
+		Restoring:         opts.Restoring,
 		Replicas:          opts.Replicas,
 		MaxBytes:          opts.MaxBytes,
 		Instance:          opts.Instance,
@@ -137,10 +146,12 @@ func openSingle(ctx context.Context, opts natslog.Options, server natsserver.Opt
 	if err != nil {
 		return nil, fmt.Errorf("open the journal: %w", err)
 	}
-	opts.Known = opts.Importing && dir.HasJournal()
+	// Neither must a rebuild, during which there is no stream for a moment.
+	bringsJournal := opts.Importing || (opts.Retention && journalfiles.IsBeingRebuilt(server.Dir))
+	opts.Known = bringsJournal && dir.HasJournal()
 
 	server.PrepareDataDir = func(ctx context.Context) (_ []string, err error) {
-		if dir, err = datadir.Claim(server.Dir, datadir.Role{Mode: datadir.Single}, opts.Importing); err != nil {
+		if dir, err = datadir.Claim(server.Dir, datadir.Role{Mode: datadir.Single}, bringsJournal); err != nil {
 			return nil, err
 		}
 		return nil, journalfiles.Check(ctx, server.Dir, server.Logger)
@@ -176,7 +187,7 @@ func openExternal(ctx context.Context, opts natslog.Options, dataDir string) (*L
 
 	opts.Known = dir.HasJournal()
 	log, err := natslog.Open(ctx, opts)
-	if errors.Is(err, natslog.ErrMissing) {
+	if errors.Is(err, natslog.ErrMissing) && opts.Known {
 		return nil, fmt.Errorf("open the journal: %w: %s has had a journal, and the servers of nats.url have none. "+
 			"A new one would assign all epochs again. Check nats.url and its account, "+
 			"bring the journal there with `journald import`, or take another directory for a new journal", ErrWrongDataDir, dataDir)

@@ -71,6 +71,10 @@ func (j *journald) audit() {
 	}
 
 	j.stop(syscall.SIGTERM, j.members...)
+	if j.retention { // no member has all records
+		j.succeeds(j.execute("verify", "--file", j.path("archive")))
+		return
+	}
 	for _, h := range j.members {
 		file := h.name + ".jsonl"
 		j.succeeds(j.execute("export", "--data", j.data(h), "-f", j.path(file)))

@@ -36,6 +36,8 @@ type setup struct {
 	identities bool // tokens, TLS, and mutual TLS on the routes; NATS clients then use the gateway
 	targets    bool // in Kubernetes and ZooKeeper
 	released   bool // the members run the last release, and so do some agents
+	archive    bool
+	retention  bool // for the next start of a member
 }
 
 // journald is the system under test.
@@ -154,6 +156,12 @@ func (j *journald) config(h *host, members []*host) string {
 		text += "insecure: true\n"
 	}
 
+	if j.archive {
+		text += fmt.Sprintf("archive: {location: %s}\n", j.path("archive"))
+	}
+	if j.retention {
+		text += "retention: {keep: 10m}\n"
+	}
 	text += fmt.Sprintf("nats:\n  listen: %s:4222\n  maxStore: 1GiB\n", h.ip)
 	if len(members) > 1 {
 		text += fmt.Sprintf("  replicas: %d\n  cluster: {name: journal, listen: \"%s:6222\", ca: %q, routes: [%s]}\n",

@@ -89,14 +89,15 @@ func (r *Reader) Each(ctx context.Context, q Query, yield func(*journal.Record) 
 // written.
 func (r *Reader) resolveTime(ctx context.Context, q Query) (Query, error) {
 	lastImported := r.log.Imported()
-	if q.Since.IsZero() || lastImported == 0 {
+	if q.Since.IsZero() || lastImported <= r.log.LastCut() {
 		return q, nil
 	}
 
 	// Binary search for the first imported record at or after q.Since. This
 	// assumes rising times, so the result may be off near a point at which
 	// the original server's clock was changed.
-	low, high := uint64(1), lastImported+1
+	cut := r.log.LastCut()
+	low, high := cut+1, lastImported+1
 	for low < high {
 		middle := low + (high-low)/2
 		found, err := r.log.Read(ctx, middle, 1)
@@ -110,7 +111,7 @@ func (r *Reader) resolveTime(ctx context.Context, q Query) (Query, error) {
 		}
 	}
 
-	if low <= lastImported {
+	if mayBeArchived := cut > 0 && low == cut+1; low <= lastImported && !mayBeArchived {
 		q.From, q.Since = low, time.Time{}
 	}
 	return q, nil

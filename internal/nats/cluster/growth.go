@@ -41,6 +41,7 @@ func (m *Member) grow(ctx context.Context) (err error) {
 
 	opts := m.opts.Log
 	opts.Server, opts.Importing, opts.Known = running{m.Server}, true, last > 0
+	opts.Restoring = single.HasRetention()
 	log, err := natslog.Open(ctx, opts)
 	if err != nil {
 		return err
@@ -74,7 +75,7 @@ func (m *Member) openSingle(ctx context.Context) (*natslog.Log, error) {
 		return nil, err
 	}
 	return natslog.Open(ctx, natslog.Options{
-		Server: srv, Known: true, MaxBytes: m.opts.Log.MaxBytes, Instance: m.name, Logger: m.logger,
+		Server: srv, Known: true, Retention: m.opts.Log.Retention, MaxBytes: m.opts.Log.MaxBytes, Instance: m.name, Logger: m.logger,
 	})
 }
 
@@ -87,9 +88,12 @@ func (running) Shutdown(context.Context) error { return nil }
 // copyJournal copies the part that the cluster lacks, and verifies the result.
 func (m *Member) copyJournal(ctx context.Context, single, log *natslog.Log, last uint64) error {
 	records := firstRecords{single, last}
-	stored, err := log.Last(ctx)
-	if err != nil {
-		return err
+	var stored uint64
+	if !log.IsRestoring() {
+		var err error
+		if stored, err = log.Last(ctx); err != nil {
+			return err
+		}
 	}
 
 	if stored == 0 {
@@ -101,6 +105,12 @@ func (m *Member) copyJournal(ctx context.Context, single, log *natslog.Log, last
 			if err != nil {
 				return fmt.Errorf("copy %s into the cluster: %w", bucket, err)
 			}
+		}
+	}
+	if log.IsRestoring() {
+		stored = single.LastCut()
+		if err := log.BeginAfter(ctx, stored, last); err != nil {
+			return err
 		}
 	}
 	if stored < last {

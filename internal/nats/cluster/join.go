@@ -13,6 +13,7 @@ import (
 	"github.com/leadership-journal/journald/internal/lib/sleep"
 	"github.com/leadership-journal/journald/internal/nats/natsconn"
 	"github.com/leadership-journal/journald/internal/nats/natsserver"
+	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/journal/natslog"
 )
 
@@ -32,6 +33,9 @@ const (
 func (m *Member) join(ctx context.Context) error {
 	if m.dir.IsGrowing() {
 		return m.grow(ctx)
+	}
+	if err := m.await(ctx, m.awaitedRebuild); err != nil {
+		return err
 	}
 	if err := m.verifyKeptCopy(ctx); err != nil {
 		return err
@@ -108,6 +112,33 @@ func (m *Member) journal(ctx context.Context) (awaited string, s jetstream.Strea
 	return "", s, nil
 }
 
+// awaitedRebuild settles this member's own rebuild of the stream, or waits for that of another.
+func (m *Member) awaitedRebuild(ctx context.Context) (string, error) {
+	if !m.opts.Log.Retention {
+		return "", nil
+	}
+	if awaited, _ := m.awaitedMajority(ctx); awaited != "" {
+		return awaited, nil
+	}
+	err := natslog.SettleRebuild(ctx, m.js, m.opts.Log.Instance, m.logger)
+	if errors.Is(err, natslog.ErrRebuilding) {
+		return "the journal: " + err.Error(), nil
+	}
+	return "", err
+}
+
+// archiveHas reports whether the archive has this very record.
+func (m *Member) archiveHas(ctx context.Context, r *journal.Record) (has bool, err error) {
+	if m.opts.Log.Archive == nil {
+		return false, errors.New("archive.location is not set")
+	}
+	err = m.opts.Log.Archive.Each(ctx, r.Sequence, r.Sequence, nil, func(found []journal.Record) error {
+		has = bytes.Equal(found[0].Raw, r.Raw)
+		return nil
+	})
+	return has, err
+}
+
 func (m *Member) awaitedJournal(ctx context.Context) (string, error) {
 	awaited, s, err := m.journal(ctx)
 	switch {
@@ -116,7 +147,7 @@ func (m *Member) awaitedJournal(ctx context.Context) (string, error) {
 	case s == nil:
 		return m.awaitedConsent(ctx)
 	case natslog.IsBeingImported(s.CachedInfo()):
-		return "the end of the journal's import; if that was interrupted, start the same command or instance again", nil
+		return "the end of the journal's import or restore; if that was interrupted, start the same command or instance again", nil
 	}
 	return "", nil
 }
@@ -124,6 +155,9 @@ func (m *Member) awaitedJournal(ctx context.Context) (string, error) {
 // awaitedConsent returns "" if every member has said that it knows of no
 // journal. Only then may an empty one be created.
 func (m *Member) awaitedConsent(ctx context.Context) (string, error) {
+	if mayCreate := m.opts.Log.MayCreate; mayCreate != nil && mayCreate(ctx) != nil {
+		return "`journald restore` on one member, since the archive has a journal or can't be read", nil //nolint:nilerr // a reason to wait
+	}
 	silent := m.meta().Peers
 	var knowing string
 	err := natsconn.AskRaft(ctx, m.system, natsserver.SystemAccount, natsserver.MetaGroup, func(s natsconn.RaftState) bool {
@@ -159,7 +193,13 @@ func (m *Member) verifyKeptCopy(ctx context.Context) error {
 			return "", nil
 		}
 		awaited, s, err := m.journal(ctx)
-		if err == nil && s != nil {
+		if err == nil && s != nil && natslog.HasRetention(s.CachedInfo()) && newest.Sequence < s.CachedInfo().State.FirstSeq {
+			if has, err := m.archiveHas(ctx, newest); err != nil {
+				return "the archive of archive.location, which should have this member's newest record", nil //nolint:nilerr // a reason to wait
+			} else if has {
+				return "", nil
+			}
+		} else if err == nil && s != nil {
 			var stored *jetstream.RawStreamMsg
 			if stored, err = s.GetMsg(ctx, newest.Sequence); err == nil && bytes.Equal(stored.Data, newest.Raw) {
 				return "", nil

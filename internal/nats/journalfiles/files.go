@@ -44,6 +44,7 @@ type Files struct {
 
 	// The remaining fields are set by scan.
 	last    uint64
+	cut     uint64 // newest sequence that retention has removed
 	gaps    []Gap
 	deleted map[uint64]bool // sequences of deleted records that are still in a block
 

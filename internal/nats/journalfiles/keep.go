@@ -11,6 +11,7 @@ import (
 
 	"github.com/leadership-journal/journald/internal/lib/disk"
 	"github.com/leadership-journal/journald/internal/nats/blockfile"
+	"github.com/leadership-journal/journald/internal/nats/natsnames"
 	"github.com/leadership-journal/journald/journal"
 )
 
@@ -19,6 +20,13 @@ import (
 func Exists(dataDir string) bool {
 	_, err := findStream(dataDir)
 	return !errors.Is(err, fs.ErrNotExist)
+}
+
+// IsBeingRebuilt reports whether the embedded server was stopped during a
+// [natslog.Log.Rebuild].
+func IsBeingRebuilt(dataDir string) bool {
+	_, err := os.Stat(filepath.Join(dataDir, "jetstream", "$G", "streams", natsnames.Rebuild))
+	return err == nil
 }
 
 // Keep makes the journal of one data directory appear in a new one, where it

@@ -20,6 +20,7 @@ import (
 // journal, which the remaining records can't.
 type streamInfo struct {
 	replicated bool
+	mayBeCut   bool   // see [natslog.HasRetention]
 	imported   uint64 // see [natslog.Log.Imported]
 	last       uint64 // newest sequence according to the index, or 0 if unknown
 	lastSum    []byte // checksum of that record, or nil if unknown
@@ -38,6 +39,7 @@ func readStreamInfo(dir string) (info streamInfo) {
 		return info
 	}
 	info.replicated = config.Replicas > 1
+	info.mayBeCut = config.Metadata[natslog.RetentionMetadata] != ""
 	info.imported, _ = strconv.ParseUint(config.Metadata[natslog.ImportedMetadata], 10, 64)
 
 	if state, err := os.ReadFile(filepath.Join(dir, "msgs", "index.db")); err == nil {

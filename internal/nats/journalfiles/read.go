@@ -26,6 +26,9 @@ const damagedKind = "damaged"
 // services use those sequences as fencing tokens. A placeholder is not a valid
 // event, so it has no effect on the view.
 func (f *Files) Each(ctx context.Context, from uint64, fn func([]journal.Record) error) error {
+	if f.cut > 0 {
+		return fmt.Errorf("the records up to %d are only in the archive: `journald restore` continues from there", f.cut)
+	}
 	r := &reader{files: f, nextSequence: 1, gaps: f.gaps}
 	for _, b := range f.blocks {
 		err := b.read(ctx, r.add, func(fault blockfile.Fault) {

@@ -50,6 +50,12 @@ func (f *Files) scan(ctx context.Context) error {
 	}
 	f.closeGap(&s, f.last+1)
 	f.addDeleted(s.deleted)
+
+	// Which records were cut is only known once the server runs. A reader then looks
+	// for all before the stream's first one in the archive.
+	for f.streamInfo.mayBeCut && len(f.gaps) > 0 && f.gaps[0].First == f.cut+1 {
+		f.cut, f.gaps = f.gaps[0].Last, f.gaps[1:]
+	}
 	return nil
 }
 

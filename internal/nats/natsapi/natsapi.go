@@ -26,9 +26,15 @@ const (
 	// protocol instead of accessing the stream directly.
 	GatewayMetadata = "journald-gateway"
 
+	// FromGateway is the value that the gateway gives that key.
+	FromGateway = "1"
+
 	// ForReleasedClients is the value of that key if only clients that fold by older rules
 	// must use this protocol. It is in the stream's own metadata.
 	ForReleasedClients = "for-released-clients"
+
+	// ForAllClients is its value there if the journal may be cut or restored.
+	ForAllClients = "for-all-clients"
 )
 
 // Headers of the protocol. All others are those of HTTP.

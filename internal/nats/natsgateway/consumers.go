@@ -107,7 +107,7 @@ func (g *Gateway) createConsumer(
 		return refusal
 	}
 	if stream == leadersStream && len(config.FilterSubjects) == 1 {
-		config.FilterSubjects = narrow(config.FilterSubjects[0], g.opts.Access().Rules.Of(r.sender))
+		config.FilterSubjects = narrow(config.FilterSubjects[0], g.rules().Of(r.sender))
 	}
 	for _, filter := range config.FilterSubjects {
 		group, component := scopeOf(stream, filter)
@@ -180,7 +180,7 @@ func narrow(filter string, rules access.Rules) []string {
 func (g *Gateway) mayRead(id *access.Identity, stream string, filters []string) bool {
 	for _, filter := range filters {
 		group, component := scopeOf(stream, filter)
-		if g.opts.Access().Rules.Allow(id, access.Read, group, component) == nil {
+		if g.rules().Allow(id, access.Read, group, component) == nil {
 			return false
 		}
 	}

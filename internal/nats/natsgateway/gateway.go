@@ -130,11 +130,13 @@ func Start(ctx context.Context, opts Options) (*Gateway, error) {
 // group makes NATS deliver each one to a single gateway.
 func (g *Gateway) subscribe(ctx context.Context) error {
 	dispatch := func(m *nats.Msg) { g.dispatch(ctx, m) }
-	subjects := []string{natsapi.Subject, g.bodyPrefix + "*"}
+	var subjects []string
+	if g.opts.Senders == nil || g.opts.Access() == nil {
+		subjects = []string{natsapi.Subject, g.bodyPrefix + "*"}
+	}
 	if g.opts.Senders != nil {
-		subjects = append(sharedServices(), g.bodyPrefix+"*")
-		for i := range subjects {
-			subjects[i] = ServiceSubject(g.opts.Senders.Realm(), "*", subjects[i])
+		for _, service := range append(sharedServices(), g.bodyPrefix+"*") {
+			subjects = append(subjects, ServiceSubject(g.opts.Senders.Realm(), "*", service))
 		}
 	}
 	for _, subject := range subjects {
@@ -159,15 +161,17 @@ func (g *Gateway) Close() {
 // dispatch starts a goroutine for a message. It must not block, since all
 // clients share the subscriptions.
 func (g *Gateway) dispatch(ctx context.Context, m *nats.Msg) {
-	r := &request{Msg: m, sender: &access.Identity{Name: "anonymous"}}
+	r := &request{Msg: m, sender: &access.Identity{Name: anonymous}}
 	var accountKey string
-	if g.opts.Senders != nil {
+	if strings.HasPrefix(m.Subject, servicePrefix) {
 		// The subject is journald.gateway.REALM.KEY.SUBJECT. Take the sender from
 		// the key, and restore the subject that the client used.
 		_, rest, _ := strings.Cut(strings.TrimPrefix(m.Subject, servicePrefix), ".")
 		accountKey, m.Subject, _ = strings.Cut(rest, ".")
 		r.sender = g.opts.Senders.Identity(accountKey)
-		ctx = access.WithIdentity(ctx, r.sender)
+		if g.opts.Access() != nil { // see ForEverybody
+			ctx = access.WithIdentity(ctx, r.sender)
+		}
 	}
 
 	switch {

@@ -13,6 +13,7 @@ import (
 
 	"github.com/leadership-journal/journald/internal/api"
 	"github.com/leadership-journal/journald/internal/nats/natsapi"
+	"github.com/leadership-journal/journald/internal/nats/natsnames"
 )
 
 // serveJetStream proxies the part of JetStream's API that a client needs to get
@@ -21,7 +22,7 @@ import (
 // The gateway's own connection has full rights, so a client's payload is never
 // passed on. Each request is built anew from the fields that were checked.
 func (g *Gateway) serveJetStream(ctx context.Context, r *request) *api.Problem {
-	if len(g.opts.Access().Rules.Of(r.sender)) == 0 {
+	if len(g.rules().Of(r.sender)) == 0 {
 		return forbidden("no rule of auth.rules gives " + r.sender.Name + " a role")
 	}
 
@@ -115,7 +116,11 @@ func (g *Gateway) streamInfo(ctx context.Context, r *request) *api.Problem {
 	if info.Config.Metadata == nil {
 		info.Config.Metadata = map[string]string{}
 	}
-	info.Config.Metadata[natsapi.GatewayMetadata] = "1"
+	info.Config.Metadata[natsapi.GatewayMetadata] = natsapi.FromGateway
+	if info.Config.Name == natsnames.Journal {
+		// These hold for every client of the gateway, and released ones insist on them.
+		info.Config.DenyPurge, info.Config.Subjects = true, []string{eventPrefix + ">"}
+	}
 
 	data, err := json.Marshal(&info)
 	if err != nil {

@@ -7,6 +7,9 @@ const (
 	JournalToken = "leadership"
 )
 
+// Rebuild is the stream that exists while that of the journal is replaced.
+const Rebuild = Journal + "_REBUILD"
+
 // The buckets beside the journal. Snapshots is an object store, the others are
 // key-value buckets.
 const (

@@ -24,6 +24,7 @@ type Report struct {
 	Streams   []api.Stream
 	Observers []api.ObserverState // observing, blind or unknown; the journal has the interruptions
 	Receivers []api.Receiver
+	Archive   *api.Archive // nil without one
 
 	// Unreadable has each configuration key with files of credentials. It is
 	// true if this instance can't read them in full.
@@ -95,6 +96,7 @@ func (s *Sampler) Report() Report {
 		r.Checks = append(r.Checks, checkCredentials(r.Unreadable))
 	}
 	s.reportReceivers(&r)
+	s.reportArchive(&r)
 	return r
 }
 

@@ -57,6 +57,9 @@ type Options struct {
 	// Receivers returns the state of the receivers of notifications. It may be nil.
 	Receivers func(context.Context) []api.Receiver
 
+	// Archive returns the state of the archive. It may be nil.
+	Archive func(context.Context) *api.Archive
+
 	// Progress returns the state of this instance's projector.
 	Progress func() Progress
 
@@ -75,6 +78,9 @@ type Progress struct {
 	Applied uint64 `json:"applied"`
 	Epoch   uint64 `json:"epoch"` // sequence of the newest takeover in its view
 	Acting  string `json:"-"`     // instance of that takeover
+
+	// Retention is set if the instance can read a journal that is cut.
+	Retention bool `json:"retention,omitzero"`
 }
 
 // Sampler gathers the facts for a [Report]. It is safe for concurrent use.
@@ -89,6 +95,7 @@ type Sampler struct {
 	streams   map[string]*streamSample
 	observers map[string]observerSample
 	receivers []api.Receiver
+	archive   *api.Archive
 	notifying outcome // fails while the state of a receiver is not known
 	renewal   outcome
 	activity  outcome // fails while no instance is known to be active
@@ -155,6 +162,9 @@ func (s *Sampler) Run(ctx context.Context) {
 	repeat(announceInterval, s.sampleActivity)
 	for _, name := range streamNames() {
 		repeat(sampleInterval, func(ctx context.Context) { s.sampleStream(ctx, name) })
+	}
+	if s.opts.Archive != nil {
+		repeat(announceInterval, s.sampleArchive)
 	}
 	if s.opts.Receivers != nil {
 		repeat(announceInterval, s.sampleReceivers)

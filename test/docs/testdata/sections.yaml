@@ -14,6 +14,7 @@ backends.md:
   NATS key-value bucket: [test/observe.TestNATSCommand]
 backup.md:
   Back up: [test/docs.TestBackup]
+  Check the archive: [test/docs.TestBackup]
   Restore a backup: [test/docs.TestBackup]
   Damaged files: [test/docs.TestBackup]
 clients.md:

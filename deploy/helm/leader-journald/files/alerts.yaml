@@ -243,6 +243,22 @@ groups:
           description: >-
             Its notifications wait in the journal, and are sent when it works again. `journald status` has the cause,
             and `journald notify test` tries it.
+      - alert: ArchiveBehind
+        expr: min by (namespace, job) (journald_archive_lag_seconds) > 60
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "The archive lacks records that are older than a minute"
+          description: >-
+            A restore would lose them. The store is away, full or slow: `journald status` has the cause.
+      - alert: ArchiveFailing
+        expr: max by (namespace, job) (journald_archive_failing) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The archive is away or damaged, or retention can't begin"
+          description: >-
+            Nothing is cut meanwhile, so the live journal grows. `journald status` on the active instance has the cause.
       - alert: StandbyUnhealthy
         expr: >-
           max by (namespace, job, group, candidate) (journald_candidate_health) == 0

@@ -1,0 +1,17 @@
+package api
+
+import (
+	"github.com/leadership-journal/journald/policy"
+)
+
+// Archive is the state of the continuous backup.
+type Archive struct {
+	// Sequence is its newest record. It is missing until the archive was listed.
+	Sequence *uint64 `json:"sequence,omitzero"`
+
+	// Lag is the age of the oldest record that it lacks. It is missing if it is not known.
+	Lag *policy.Duration `json:"lag,omitzero"`
+
+	Cut   uint64 `json:"cut,omitzero"` // newest record that is only in the archive
+	Fault string `json:"fault,omitzero"`
+}

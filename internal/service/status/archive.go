@@ -1,0 +1,51 @@
+package status
+
+import (
+	"context"
+	"time"
+
+	"github.com/leadership-journal/journald/internal/api"
+)
+
+// maxArchiveLag is the age up to which a record may be missing in the archive.
+const maxArchiveLag = time.Minute
+
+func (s *Sampler) sampleArchive(ctx context.Context) {
+	state := s.opts.Archive(ctx)
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.archive = state
+}
+
+// reportArchive adds the archive, and a check without the fault's text. Anybody may
+// read a check, and the text has paths and addresses.
+func (s *Sampler) reportArchive(r *Report) {
+	if r.Archive = s.archive; r.Archive == nil {
+		return
+	}
+	c := api.Concern{Name: "archive", Detail: "its lag is not known"}
+	if lag := r.Archive.Lag; lag != nil {
+		if c.Detail = lag.String() + " behind"; time.Duration(*lag) > maxArchiveLag {
+			c.Severity = api.Warning
+		}
+	}
+	if r.Archive.Fault != "" {
+		c.Severity = api.Warning
+		c.Detail += "; nothing is cut until a fault is repaired, which `journald status` names"
+	}
+	r.Checks = append(r.Checks, c)
+}
+
+// UnpreparedForRetention returns the other instances that are away, or do not say
+// that they can read a journal that is cut.
+func (s *Sampler) UnpreparedForRetention() (names []string) {
+	members := s.members()
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, m := range members {
+		if m.Name != s.opts.Instance && (!m.Reachable || !s.peers[m.Name].Retention) {
+			names = append(names, m.Name)
+		}
+	}
+	return names
+}

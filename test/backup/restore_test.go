@@ -1,0 +1,217 @@
+package backup_test
+
+import (
+	"cmp"
+	"fmt"
+	"os"
+	"path/filepath"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/nats-io/nats.go"
+	"github.com/nats-io/nats.go/jetstream"
+	"github.com/stretchr/testify/require"
+
+	"github.com/leadership-journal/journald/internal/api"
+	"github.com/leadership-journal/journald/internal/testenv"
+	"github.com/leadership-journal/journald/internal/testenv/wait"
+	"github.com/leadership-journal/journald/journal"
+	"github.com/leadership-journal/journald/view/standing"
+)
+
+const managed = "groups: [{name: shop, policy: {election: managed, lease: {duration: 10s}}}]\n"
+
+// agent starts a candidate for shop/web over NATS.
+func (s *site) agent(program, name string) *member {
+	m := &member{name: name}
+	file := s.write(name+".yaml", fmt.Sprintf(
+		"server: %q\ngroup: shop\ncandidate: %s\ncomponents: [web]\naddress: \"%[2]s:1\"\nelection: managed\nprobe: {off: true}\n"+
+			"hooks: {onGranted: {command: [/bin/true]}, onRevoked: {command: [/bin/true]}}\n",
+		cmp.Or(s.external, "nats://"+s.members[0].nats), name))
+	s.spawn(m, []string{}, program, "agent", "--config", file)
+	s.t.Cleanup(func() {
+		if s.stop(syscall.SIGKILL, m); s.t.Failed() {
+			s.t.Log(s.log(m))
+		}
+	})
+	return m
+}
+
+// awaitLeader returns the epoch of an agent's confirmed term, once it is above another.
+func (s *site) awaitLeader(agent *member, above uint64) uint64 {
+	s.t.Helper()
+	var state struct {
+		Terms []standing.Term `json:"terms"`
+	}
+	s.until(agent.name+" leads", func() bool {
+		require.False(s.t, agent.hasEnded())
+		state.Terms = nil
+		err := s.client.Get(s.t.Context(), s.url()+"/v1/groups/shop/candidates/"+agent.name, &state)
+		return err == nil && len(state.Terms) > 0 && state.Terms[0].Confirmed && state.Terms[0].Epoch > above
+	})
+	return state.Terms[0].Epoch
+}
+
+func TestRestoreTheSameBackupTwice(t *testing.T) {
+	s := newSite(t, 1)
+	s.more = managed
+	s.start()
+	agent := s.agent(bin.Command(t.Context()).Path, "web-1")
+	epoch := s.awaitLeader(agent, 0)
+	note, key := s.saveCheckpoint(s.publish(150))
+	s.run("export", "-f", s.path("backup.jsonl"))
+	s.fails("retention.keep", "restore", "--config", s.config(s.members[0]))
+
+	s.more += withRetention
+	for _, archive := range []string{"second", "third"} {
+		s.lose()
+		s.useDirectory(archive)
+		s.run("restore", s.path("backup.jsonl"), "--config", s.config(s.members[0]))
+		s.start()
+		epoch = s.awaitLeader(agent, max(epoch, journal.MinRestored))
+	}
+
+	_, newKey := s.saveCheckpoint(epoch)
+	s.run("checkpoint", "--extends", note, "--key", key, "--key", newKey)
+	s.run("proof", "5")
+	s.run("proof", fmt.Sprint(epoch))
+	s.fails("no record", "proof", "100000")
+	s.run("export", "--to", "seq:100000")
+	s.run("verify", "--file", s.path("third"))
+	s.run("why", "shop/web")
+	s.run("report")
+	s.run("whatif", "--policy", s.write("policy.yaml", "flapping: 9\n"), "shop")
+	s.run("export", "-f", s.path("restored.jsonl"))
+	s.fails("use `journald restore`", "import", s.path("restored.jsonl"), "--data", s.path("imported"))
+	require.Contains(t, s.run("replay", "shop/web"), "not known")
+	s.cut()
+	s.audit()
+}
+
+func TestAReportedLeaderIsNotKnownAfterARestore(t *testing.T) {
+	s := newSite(t, 1)
+	s.start()
+	s.awaitArchived(s.publish(1))
+	s.lose()
+	s.more = withRetention
+	s.run("restore", "--config", s.config(s.members[0]))
+	s.start()
+	require.Contains(t, s.run("get", "leaders"), "unknown")
+
+	s.run("publish", "join", "g", "candidate=a", "incarnation=1", "components=c")
+	var leader api.Leader
+	require.NoError(t, s.client.Get(t.Context(), s.url()+"/v1/groups/g/components/c/leader?consistency=strong", &leader))
+	require.Equal(t, "confirmed", leader.State)
+	require.Greater(t, leader.Leader.Sequence, uint64(journal.MinRestored), "its fence is above those of the lost time")
+	require.Contains(t, s.run("replay", "g/c"), "the leader was not known")
+	s.audit()
+}
+
+func TestNoJournalBeginsBehindItsArchive(t *testing.T) {
+	s := newSite(t, 1)
+	s.start()
+	s.stop(syscall.SIGTERM, s.members...)
+	require.NoError(t, os.CopyFS(s.path("copy"), os.DirFS(s.path("m0"))))
+	require.NoError(t, os.Remove(s.path("copy/seal.key"))) // it has lost its mode
+	s.start()
+	s.awaitArchived(s.publish(1))
+
+	s.lose()
+	s.fails("run `journald restore`", "serve", "--config", s.config(s.members[0]))
+	s.lose()
+	require.NoError(t, os.Rename(s.path("copy"), s.path("m0")))
+	s.fails("would assign epochs again", "serve", "--config", s.config(s.members[0]))
+	s.more = withRetention
+	s.fails("needs empty data directories", "restore", "--config", s.config(s.members[0]))
+}
+
+// JOURNALD_RELEASES lists released programs, the newest last. Without it the present
+// program stands in.
+func releases(t *testing.T) []string {
+	return filepath.SplitList(cmp.Or(os.Getenv("JOURNALD_RELEASES"), bin.Command(t.Context()).Path))
+}
+
+func TestDataAndClientsOfReleases(t *testing.T) {
+	t.Parallel()
+	all := releases(t)
+	for _, release := range all {
+		t.Run(filepath.Base(release), func(t *testing.T) {
+			s := newSite(t, 1)
+			s.program, s.archive, s.more = release, "", managed
+			s.start()
+			s.publish(150)
+			s.stop(syscall.SIGTERM, s.members...)
+
+			s.program, s.more = os.Args[0], managed+withRetention
+			s.useDirectory("archive")
+			s.start()
+			s.cut()
+			agent := s.agent(all[len(all)-1], "web-1")
+			s.awaitLeader(agent, 0)
+			s.awaitArchived(s.publish(1))
+
+			s.lose()
+			s.run("restore", "--config", s.config(s.members[0]))
+			s.start()
+			s.awaitLeader(agent, journal.MinRestored)
+			s.audit()
+		})
+	}
+}
+
+func TestClientsOfExternalServers(t *testing.T) {
+	s := newSite(t, 1)
+	_, s.external = testenv.NATS(t)
+	s.more = managed + withRetention
+	s.start()
+	s.cut()
+	s.awaitLeader(s.agent(bin.Command(t.Context()).Path, "web-1"), 0)
+	for _, release := range filepath.SplitList(os.Getenv("JOURNALD_RELEASES")) {
+		agent := s.agent(release, filepath.Base(release))
+		require.Positive(t, s.exitCode(agent))
+		require.Contains(t, s.log(agent), "deny_purge")
+	}
+}
+
+func TestClientsThatFoldDelayRetention(t *testing.T) {
+	s := newSite(t, 1)
+	s.archive, s.more = "", managed
+	s.start()
+	all := releases(t)
+	folding := s.agent(all[len(all)-1], "web-1")
+	epoch := s.awaitLeader(folding, 0)
+
+	// With the default interval the agent is back before the first attempt.
+	s.archive, s.more = fmt.Sprintf("archive: {location: %q}\n", s.path("archive")), managed+withRetention
+	s.restart()
+	s.awaitFault("restart of the NATS clients")
+	asking := s.agent(all[len(all)-1], "web-2")
+	s.stop(syscall.SIGTERM, folding)
+	s.awaitLeader(asking, epoch)
+	s.awaitCut(epoch)
+}
+
+func TestRawClientsWithoutIdentities(t *testing.T) {
+	s := newSite(t, 1)
+	s.more = withRetention
+	s.start()
+	s.cut()
+	conn, err := nats.Connect(s.members[0].nats, nats.CustomInboxPrefix("journald.inbox.anonymous"))
+	require.NoError(t, err)
+	defer conn.Close()
+	js, err := jetstream.New(conn)
+	require.NoError(t, err)
+
+	e := journal.Event{ID: "1", Source: "candidate/a", Group: "raw", Component: "c", Time: time.Now(), Data: &journal.Grant{Candidate: "a", Session: "raw"}}
+	text, err := e.Encode()
+	require.NoError(t, err)
+	_, err = js.Publish(t.Context(), e.Subject(), text)
+	require.NoError(t, err)
+	leaders, err := js.KeyValue(t.Context(), "leaders")
+	require.NoError(t, err)
+	s.until("the bucket has the term", func() bool { _, err := leaders.Get(t.Context(), "raw.c"); return err == nil })
+	watch, err := leaders.Watch(t.Context(), "raw.c")
+	require.NoError(t, err)
+	require.NotNil(t, wait.Receive(t, "the watch has the term", watch.Updates()))
+}

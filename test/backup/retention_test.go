@@ -1,0 +1,179 @@
+package backup_test
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync/atomic"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/leadership-journal/journald/internal/testenv"
+	"github.com/leadership-journal/journald/journal"
+	"github.com/leadership-journal/journald/journal/natslog"
+)
+
+func TestAnswersAcrossTheCut(t *testing.T) {
+	s := newSite(t, 1)
+	s.start()
+	s.publish(150)
+	from := time.Now().UTC().Format(time.RFC3339Nano)
+	last := s.publish(2)
+	note, key := s.saveCheckpoint(last)
+	at, to := fmt.Sprint("seq:", last), time.Now().UTC().Format(time.RFC3339Nano)
+	ask := func() (answers []string) {
+		for _, question := range [][]string{
+			{"history", "g/c", "--at", at, "-o", "json"},
+			{"get", "leaders", "--at", at, "-o", "json"},
+			{"get", "events", "--from", from, "--to", to, "--kind", "grant", "-o", "json"},
+			{"why", "g/c", "--at", at},
+			{"report", "--from", from, "--to", to, "-o", "json"},
+			{"export", "--to", at},
+		} {
+			answers = append(answers, s.run(question...))
+		}
+		return answers
+	}
+	before := ask()
+
+	s.more = withRetention
+	s.restart()
+	s.cut()
+	s.restart()
+	require.Equal(t, before, ask())
+	s.saveCheckpoint(s.publish(1))
+	s.run("proof", "5")
+	s.run("checkpoint", "--extends", note)
+	s.run("verify", "--checkpoint", note)
+
+	s.stop(syscall.SIGTERM, s.members...)
+	s.run("verify", "--file", s.path("archive"), "--checkpoint", note, "--key", key)
+	require.Contains(t, s.run("replay", "--file", s.path("archive")), "g/c")
+	s.fails("only in the archive", "export", "--data", s.path("m0"))
+	s.more = ""
+	s.fails("can't be switched off", "serve", "--config", s.config(s.members[0]))
+}
+
+func TestNothingIsCutWithoutTheArchive(t *testing.T) {
+	s := newSite(t, 1)
+	s.more = withRetention
+	s.start()
+	s.cut()
+	s.stop(syscall.SIGKILL, s.members...)
+	require.NoError(t, os.Rename(s.path("archive"), s.path("unmounted")))
+	s.write("later", "")
+
+	s.start()
+	last := s.publish(1)
+	require.Less(t, s.awaitFault("missing").Cut, last-1)
+	require.Contains(t, s.run("get", "leaders"), "g/c")
+	s.fails("the archive can't be read", "get", "leaders", "--at", "seq:5")
+	metrics, err := s.client.Do(t.Context(), http.MethodGet, s.url()+"/metrics", nil)
+	require.NoError(t, err)
+	require.Contains(t, string(metrics), "journald_archive_failing 1")
+
+	require.NoError(t, os.Rename(s.path("unmounted"), s.path("archive")))
+	s.cut()
+	s.audit()
+}
+
+func TestNothingIsCutThatIsDamagedInTheArchive(t *testing.T) {
+	s := newSite(t, 1)
+	s.start()
+	for range 6 { // into the second frame, so that the first tail stays
+		s.publish(100)
+	}
+	s.awaitArchived(1100)
+	s.stop(syscall.SIGTERM, s.members...)
+	tails, err := filepath.Glob(s.path("archive/tails/*"))
+	require.NoError(t, err)
+	content, err := os.ReadFile(tails[0])
+	require.NoError(t, err)
+	content[len(content)/2]++
+	require.NoError(t, os.WriteFile(tails[0], content, 0o600))
+	s.fails(filepath.Base(tails[0]), "verify", "--file", s.path("archive"))
+
+	s.more = withRetention
+	s.start()
+	require.Zero(t, s.awaitFault(filepath.Base(tails[0])).Cut)
+	require.NoError(t, os.Remove(tails[0])) // the remedy of the guide
+	s.awaitCut(1)
+	s.audit()
+}
+
+func TestGrowthOfACutJournal(t *testing.T) {
+	s := newSite(t, 1)
+	s.more = withRetention
+	s.start()
+	s.cut()
+	s.publish(3)
+	s.grow(3)
+	s.restart()
+	s.cut()
+	s.audit()
+}
+
+func TestRetentionWaitsForAllReaders(t *testing.T) {
+	s := newSite(t, 2)
+	_, s.external = testenv.NATS(t)
+	s.start()
+	s.publish(1)
+	folding, err := natslog.Open(t.Context(), natslog.Options{URL: s.external, Existing: true})
+	require.NoError(t, err)
+	defer func() { require.NoError(t, folding.Close(t.Context())) }()
+	ctx, disconnect := context.WithCancel(t.Context())
+	defer disconnect()
+	follow := func(ctx context.Context) error {
+		return folding.FollowGroup(ctx, "g", func([]journal.Record, bool) error { return nil })
+	}
+	go func() { _ = follow(ctx) }()
+	s.until("the client reads", func() bool { n, _ := folding.FoldingClients(ctx); return n > 0 })
+
+	s.stop(syscall.SIGTERM, s.members...)
+	s.more = withRetention
+	s.launch("serve", s.members[0])
+	s.until("the client is noticed", func() bool { return strings.Contains(s.log(s.members[0]), "restart of the NATS clients") })
+	s.more = ""
+	s.start()
+	s.awaitFault("waits for m1")
+
+	s.more = withRetention
+	s.stop(syscall.SIGTERM, s.members[1])
+	s.start()
+	disconnect()
+	s.cut()
+	require.ErrorIs(t, follow(t.Context()), journal.ErrHole)
+	s.audit()
+}
+
+func TestNotificationsWaitAcrossTheCut(t *testing.T) {
+	s := newSite(t, 1)
+	var works atomic.Bool
+	var received testenv.LogBuffer
+	receiver := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if !works.Load() {
+			w.WriteHeader(http.StatusServiceUnavailable)
+			return
+		}
+		_, _ = io.Copy(&received, r.Body)
+	}))
+	defer receiver.Close()
+	s.more = withRetention + fmt.Sprintf("notifications: {groupWait: 5ms, receivers: [{name: a, kind: webhook, url: %q, events: [leader]}]}\n", receiver.URL)
+	s.start()
+	s.run("publish", "grant", "early/c", "candidate=first-leader", "session=1")
+	s.run("publish", "confirm", "early/c", "candidate=first-leader", "session=1", "address=a:1")
+	s.until("the receiver has failed", func() bool { return strings.Contains(s.run("status"), "failing") })
+	s.cut()
+	s.stop(syscall.SIGKILL, s.members...)
+	works.Store(true)
+	s.start()
+	s.until("the first term is announced", func() bool { return strings.Contains(received.String(), "first-leader") })
+}

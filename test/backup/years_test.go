@@ -1,0 +1,112 @@
+package backup_test
+
+import (
+	"fmt"
+	"io/fs"
+	"log/slog"
+	"net/http"
+	"os"
+	"path/filepath"
+	"runtime"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/google/uuid"
+	"github.com/stretchr/testify/require"
+
+	"github.com/leadership-journal/journald/config"
+	"github.com/leadership-journal/journald/internal/backup"
+	"github.com/leadership-journal/journald/internal/node"
+	"github.com/leadership-journal/journald/internal/testenv"
+	"github.com/leadership-journal/journald/internal/testenv/journald"
+	"github.com/leadership-journal/journald/internal/testenv/wait"
+	"github.com/leadership-journal/journald/journal"
+	"github.com/leadership-journal/journald/policy"
+)
+
+// BenchmarkYears runs a journal for JOURNALD_YEARS years (10) on a fast clock: a month
+// is over after 84,000 records of 8,400 jobs. It prints the costs after each year.
+func BenchmarkYears(b *testing.B) {
+	const jobsPerMonth, jobsPerBatch = 8400, 100
+	dir := b.TempDir()
+	settings := node.Local("a", filepath.Join(dir, "data"), 2<<30)
+	settings.Archive = config.Archive{Location: filepath.Join(dir, "archive"), Interval: policy.Duration(time.Second)}
+	settings.Retention.Keep = policy.Duration(time.Nanosecond)
+	var monthAgo atomic.Int64
+	start := func() (*node.Node, time.Duration) {
+		began := time.Now()
+		n, err := node.Open(b.Context(), node.Config{
+			Settings: settings, Logger: slog.New(slog.NewTextHandler(os.Stderr, &slog.HandlerOptions{Level: slog.LevelError})),
+			AdjustBackup: func(o *backup.Options) { o.Now = func() time.Time { return time.Unix(0, monthAgo.Load()) } },
+		})
+		require.NoError(b, err)
+		wait.Until(b, "it acts", func() bool { return n.Projector.Status().Active })
+		return n, time.Since(began)
+	}
+
+	n, _ := start()
+	defer func() { require.NoError(b, n.Close()) }()
+	wait.Until(b, "retention has begun", n.Log.HasRetention)
+	var last uint64
+	for month := range 12 * int(testenv.Number(b, "JOURNALD_YEARS", 10)) {
+		before := last
+		monthAgo.Store(time.Now().UnixNano())
+		for first := 0; first < jobsPerMonth; first += jobsPerBatch {
+			var events []journal.Event
+			for job := range jobsPerBatch {
+				events = append(events, lifeOf(month*jobsPerMonth+first+job)...)
+			}
+			acks, err := n.Log.Append(b.Context(), events...)
+			require.NoError(b, err)
+			last = acks[len(acks)-1].Sequence
+			require.NoError(b, n.Projector.Wait(b.Context(), last))
+		}
+		wait.For{AtMost: 10 * time.Minute}.Until(b, "the month before is cut", func() bool { return n.Log.LastCut() >= before })
+		if month != 1 && month%12 != 11 {
+			continue
+		}
+
+		var memory runtime.MemStats
+		runtime.GC()
+		runtime.ReadMemStats(&memory)
+		require.NoError(b, n.Close())
+		live, archived := sizeOf(b, settings.Data), sizeOf(b, settings.Archive.Location)
+		var started time.Duration
+		n, started = start()
+		began := time.Now()
+		_, err := journald.NewClient().Do(b.Context(), http.MethodGet, "http://"+n.Address()+"/v1/groups?at=seq:80000", nil)
+		require.NoError(b, err)
+		b.Logf("month %d: %d records, live %d MiB, heap %d MiB, start %s, archive %d B/record, question %s", month+1, last, live>>20,
+			memory.HeapAlloc>>20, started.Round(time.Millisecond), archived/int64(last), time.Since(began).Round(time.Millisecond))
+	}
+}
+
+// lifeOf returns the ten events of a job with three terms.
+func lifeOf(job int) (events []journal.Event) {
+	add := func(data journal.Data) {
+		events = append(events, journal.Event{
+			ID: uuid.NewString(), Source: "candidate/jm-1", Group: fmt.Sprint("flink-", job%10), Component: fmt.Sprint("job-", job%2000),
+			Time: time.Now().UTC(), Data: data,
+		})
+	}
+	var session string
+	for range 3 {
+		session = uuid.NewString()
+		add(&journal.Grant{Candidate: "jm-1", Session: session})
+		add(&journal.Confirm{Candidate: "jm-1", Session: session, Address: fmt.Sprint("pekko.tcp://flink@10.0.0.5:6123/user/rpc/jobmanager_", job), Attempt: 1})
+		add(&journal.Revoke{Session: session, Reason: "finished"})
+	}
+	add(&journal.Withdraw{Session: session, Reason: "finished", Ends: true})
+	return events
+}
+
+func sizeOf(b *testing.B, dir string) (size int64) {
+	require.NoError(b, filepath.Walk(dir, func(_ string, info fs.FileInfo, err error) error {
+		if err == nil {
+			size += info.Size()
+		}
+		return err
+	}))
+	return size
+}
