@@ -1,0 +1,124 @@
+package report
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"net/http"
+	"time"
+
+	"k8s.io/apimachinery/pkg/util/uuid"
+)
+
+type object = map[string]any
+
+type ack struct {
+	Sequence uint64 `json:"sequence"`
+	Verdict  string `json:"verdict"`
+	Reason   string `json:"reason"`
+}
+
+func newID() string { return string(uuid.NewUUID()) }
+
+// event returns a CloudEvent: about the component if it has a session, and
+// otherwise about this process.
+func (r *Reporter) event(kind string, at time.Time, data object) object {
+	subject := r.config.Group
+	if data["session"] != nil {
+		subject += "/" + r.config.Component
+	} else {
+		data["incarnation"] = r.known.incarnation
+	}
+	data["candidate"] = r.config.Candidate
+	return object{
+		"specversion": "1.0", "id": newID(), "source": "candidate/" + r.config.Candidate,
+		"type": "leadership." + kind + ".v1", "subject": subject, "time": at.UTC(), "data": data,
+	}
+}
+
+// send stores all events or none, and returns the answer to the first.
+func (r *Reporter) send(ctx context.Context, events ...object) (ack, error) {
+	var acks []ack
+	if err := r.client.call(ctx, http.MethodPost, "/v1/events?wait=applied", events, &acks); err != nil {
+		return ack{}, err
+	}
+	if len(acks) != len(events) {
+		return ack{}, fmt.Errorf("%d answers to %d events", len(acks), len(events))
+	}
+	r.known.sequence = max(r.known.sequence, acks[len(acks)-1].Sequence)
+	return acks[0], nil
+}
+
+func (r *Reporter) join(ctx context.Context) error {
+	var s standing
+	if err := r.client.call(ctx, http.MethodGet, r.path, nil, &s); err != nil {
+		return err
+	}
+	if r.setPolicy(s.Policy); s.Policy.Election != external { // journald would name a leader that does not lead
+		return fmt.Errorf("the group %s has election: %s, and a Lease needs %s", r.config.Group, s.Policy.Election, external)
+	}
+	answer, err := r.send(ctx, r.event("join", time.Now(), object{"components": []string{r.config.Component}}))
+	r.known.joined = answer.Sequence
+	return err
+}
+
+func (r *Reporter) grant(ctx context.Context) error {
+	answer, err := r.send(ctx, r.termEvents()...)
+	if err == nil && answer.Verdict != "applied" && answer.Verdict != "duplicate" {
+		r.config.Logger.Error(nil, "journald does not accept the term", "verdict", answer.Verdict, "reason", answer.Reason)
+	}
+	r.known.granted = answer.Sequence
+	return err
+}
+
+// termEvents follow any session, because the Lease guarantees its end. The token
+// keeps a late report from displacing a successor.
+func (r *Reporter) termEvents() []object {
+	t := r.term.Load()
+	grant := object{"session": r.known.session, "follows": "*"}
+	if t.token != 0 {
+		grant["lock"] = object{"kind": "k8s/lease", "revision": t.token}
+	}
+	return []object{
+		r.event("grant", t.since, grant),
+		r.event("confirm", t.since, object{
+			"session": r.known.session, "attempt": 1,
+			"address":    cmp.Or(r.config.Getenv("POD_IP"), r.config.Candidate),
+			"properties": object{"pod": r.config.Candidate},
+		}),
+	}
+}
+
+func (r *Reporter) reportHealth(ctx context.Context) error {
+	runs := r.health.unreported()
+	if len(runs) == 0 {
+		return nil
+	}
+	var events []object
+	for _, run := range runs {
+		data := object{"check": run.check, "run": run.number, "status": "pass"}
+		if run.err != nil {
+			data["status"], data["reason"] = "fail", reasonOf(run.err)
+		}
+		events = append(events, r.event("health", run.at, data))
+	}
+	if _, err := r.send(ctx, events...); err != nil {
+		return err
+	}
+	r.health.markReported(runs)
+	return nil
+}
+
+func (r *Reporter) farewell(hasStopped bool) (events []object) {
+	reason := "shutdown"
+	if r.order.Load() != nil {
+		reason = "yielded"
+	}
+	if hasStopped {
+		if r.known.granted == 0 {
+			events = r.termEvents()
+		}
+		events = append(events, r.event("revoke", time.Now(), object{"session": r.known.session, "reason": reason}))
+	}
+	return append(events, r.event("leave", time.Now(), object{"reason": reason}))
+}

@@ -1,0 +1,114 @@
+// Package leaselock improves the leader election of client-go:
+//
+//	config.ReleaseOnCancel = true
+//	leaselock.RunOrDie(ctx, config) // was leaderelection.RunOrDie
+//
+// The Lease stays the lock, so replicas with and without this package exclude each
+// other. A standby takes a released Lease at once, so OnStartedLeading must return
+// only when the work has stopped. With JOURNALD_SERVER in the environment, the terms
+// and checks are reported, and the leader yields on journald's order. No election
+// waits for journald.
+//
+// No lease can stop a request that is already on its way: for that, the receiver
+// has to compare the [Token].
+package leaselock
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"k8s.io/client-go/tools/leaderelection"
+	"k8s.io/klog/v2"
+
+	"github.com/leadership-journal/journald/kube/internal/election"
+	"github.com/leadership-journal/journald/kube/internal/report"
+)
+
+// Option adds to what is reported.
+type Option func(checks map[string]report.Check)
+
+// WithCheck adds a health check. journald moves the leadership away from a process
+// in which it keeps failing, if a standby passes.
+func WithCheck(name string, check func(context.Context) error) Option {
+	return func(checks map[string]report.Check) { checks[name] = check }
+}
+
+type tokenKey struct{}
+
+// Token returns the fencing token in the context of OnStartedLeading, and else 0.
+// It is higher than those of all earlier terms of the Lease, and unrelated to
+// journald's epochs.
+func Token(ctx context.Context) uint64 {
+	token, _ := ctx.Value(tokenKey{}).(uint64)
+	return token
+}
+
+// RunOrDie is [Run], and panics if the configuration is invalid.
+func RunOrDie(ctx context.Context, config leaderelection.LeaderElectionConfig, options ...Option) {
+	if err := Run(ctx, config, options...); err != nil {
+		panic(err)
+	}
+}
+
+// Run contends and leads until ctx ends, the Lease is lost or journald orders a
+// yield. It then calls OnStoppedLeading. An error is about the configuration.
+//
+// With ReleaseOnCancel it first waits up to RenewDeadline for OnStartedLeading to
+// return, and only then releases the Lease. After a loss it does neither.
+func Run(ctx context.Context, config leaderelection.LeaderElectionConfig, options ...Option) error {
+	lock, err := election.LeaseLock(config.Lock)
+	callbacks, releases := config.Callbacks, config.ReleaseOnCancel
+	switch {
+	case err != nil:
+		return err
+	case config.Coordinated:
+		return errors.New("a coordinated election is decided by the API server; use package leaderelection")
+	case callbacks.OnStartedLeading == nil || callbacks.OnStoppedLeading == nil:
+		return errors.New("both OnStartedLeading and OnStoppedLeading are needed")
+	}
+	logger := klog.FromContext(ctx)
+	e := election.New(election.Config{
+		Lock: lock, Labels: election.Labels(lock, "Labels"), OnNewLeader: callbacks.OnNewLeader, Logger: logger,
+		LeaseDuration: config.LeaseDuration, RenewDeadline: config.RenewDeadline, RetryPeriod: config.RetryPeriod,
+	})
+
+	returned := make(chan bool, 1) // whether it has lasted as long as the term
+	config.Lock, config.ReleaseOnCancel = e.Lock(), false
+	config.Callbacks.OnStoppedLeading = func() {} // the user's often exits, so it comes last
+	config.Callbacks.OnStartedLeading = func(ctx context.Context) {
+		callbacks.OnStartedLeading(context.WithValue(ctx, tokenKey{}, e.Token()))
+		returned <- ctx.Err() != nil
+	}
+	stock, err := leaderelection.NewLeaderElector(config)
+	if err != nil {
+		return err
+	}
+	if config.WatchDog != nil {
+		config.WatchDog.SetLeaderElection(stock)
+	}
+	checks := map[string]report.Check{}
+	for _, option := range options {
+		option(checks)
+	}
+
+	stock.Run(e.Open(ctx, checks))
+	hasStopped := false
+	if releases && stock.IsLeader() {
+		select {
+		case hasLasted := <-returned:
+			// An early return leaves the work to other goroutines. client-go asks its
+			// callers to stop those before they cancel, but a yield takes them unawares.
+			hasStopped = hasLasted || ctx.Err() != nil
+		case <-e.Lost():
+		case <-time.After(config.RenewDeadline):
+			logger.Info("The Lease is not released, since OnStartedLeading has not returned", "lease", lock.Describe())
+		}
+	}
+	if err := e.Err(); err != nil {
+		logger.Error(err, "Stopped leading", "lease", lock.Describe())
+	}
+	e.Close(hasStopped)
+	callbacks.OnStoppedLeading()
+	return nil
+}
