@@ -35,6 +35,7 @@ func (e *Effective) check(s Sources) Problems {
 	c.nats()
 	c.zookeeper()
 	c.observe()
+	c.services()
 	c.notifications()
 	c.archive()
 	c.policy("defaults.policy", &e.Defaults.Policy)

@@ -36,6 +36,7 @@ type Config struct {
 	Kubernetes Kubernetes `json:"kubernetes"`
 	ZooKeeper  ZooKeeper  `json:"zookeeper"`
 	Observe    Observe    `json:"observe"`
+	Services   Services   `json:"services"`
 	Seal       Seal       `json:"seal"`
 	Archive    Archive    `json:"archive"`
 	Retention  Retention  `json:"retention"`

@@ -108,6 +108,13 @@ nats:
 #     namespace: /service       # as in Patroni's configuration
 #     group: ""                 # default: a group for each cluster
 
+# Kubernetes Services with the annotation leadership-journal.io/leader, which then send their traffic to that leader's pod.
+# services:
+#   enabled: false
+#   namespaces: []              # default: all
+#   allow: []                   # further groups for a namespace, beside the one with its name
+#   # - {namespace: streams, groups: ["flink-*"]}
+
 # File with the key that seals the journal every minute, so that a change of any record can be detected: see
 # `journald checkpoint` and `journald proof`. Default: seal.key in data, also with nats.url, so data must be on a persistent disk.
 # journald creates the key at the first start, readable only by its owner. With the key somebody could sign a forged history. If it

@@ -64,6 +64,11 @@ type Resume struct {
 type Policy struct {
 	Policy  policy.Policy `json:"policy"`
 	Targets *[]Target     `json:"targets,omitzero"` // if nil, the targets stay the same
+
+	// Overrides is set if the projector repeats an operator's policy with other
+	// Services. It is a digest of the configuration that stays without effect.
+	Overrides string `json:"overrides,omitzero"`
+
 	Order
 	*Decision // set if the policy comes from the projector's configuration
 	unknownMembers

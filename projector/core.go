@@ -131,6 +131,10 @@ type Core struct {
 	resumedAt  time.Time
 	redirected bool
 
+	// The targets that a Projector discovers, by group.
+	discovers, knowsServices bool
+	services                 map[string][]journal.Target
+
 	scansBucket bool // a Projector does, after each takeover
 	isNewsFirst bool // the next Poll only starts writes, since deciding on all components takes long
 
@@ -205,6 +209,7 @@ func (c *Core) reset() {
 		leases:              c.leases,
 		proven:              c.proven,
 		redirected:          c.redirected,
+		discovers:           c.discovers,
 		scansBucket:         c.scansBucket,
 		nextID:              c.nextID,
 		pendingBatches:      map[uint64]pendingBatch{},
@@ -364,6 +369,9 @@ func (c *Core) reactToRecord(r *journal.Record, result view.Result) {
 	}
 
 	if _, ok := r.Event.Data.(*journal.Policy); ok && result.Verdict == view.Applied {
+		if len(c.services[g.Name]) > 0 {
+			c.needsPolicyCheck[g.Name] = true // an operator may have left them out
+		}
 		c.verifyGroup(g, func(*view.Component) bool { return true })
 		c.leases.recordApplied(r, result)
 		return
@@ -411,6 +419,10 @@ func (c *Core) wakeWriters(g *view.Group, component *view.Component, r *journal.
 		spec := &g.Targets[i]
 		state := component.Targets[spec.Name]
 		needsPush := state != nil && state.Due && !spec.Guarded
+		if state != nil && isService(*spec) && endsTraffic(component, r) {
+			c.verifyObject(c.targetObjectFor(g, spec, component.Name), component)
+			needsPush = true
+		}
 		if g.ForcedElection(component, spec) != nil || needsPush {
 			c.objectChanged(c.targetObjectFor(g, spec, component.Name))
 		}
@@ -554,14 +566,11 @@ func (c *Core) appendPolicies(now time.Time) {
 			},
 		}
 
+		if data = c.nextPolicy(name, data, configured); data == nil {
+			continue
+		}
 		var basis uint64
 		if g := c.view.Group(name); g != nil {
-			if !configured && g.Configured != 0 && g.FromFile == nil {
-				continue // only an operator has set this policy
-			}
-			if g.FromFile.Matches(data) {
-				continue
-			}
 			basis = g.Version
 		}
 

@@ -45,6 +45,9 @@ func (c *Core) buildDocument(w *writer, now time.Time) (doc *Document, due []str
 			doc.Fresh = doc.Fresh || t.IsOverwritten()
 		}
 		doc.addEntry(component, t)
+		if isService(*spec) {
+			doc.Sequence = max(doc.Sequence, component.Shown) // the end of a term is fenced too
+		}
 	}
 
 	if len(doc.Entries) == 0 {

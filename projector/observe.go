@@ -123,6 +123,10 @@ func (p *Projector) observe(ctx context.Context, group string, spec journal.Targ
 	// component only marks the start of the watch.
 	var started sync.Map
 	report := func(o Observation) error {
+		if o.Outdated {
+			p.postToLoop(ctx, func() { p.core.refresh(group, spec.Name, o.Component) })
+			return nil
+		}
 		if o.Gap {
 			_, restarted := started.LoadOrStore(o.Component, true)
 			p.anomalies.logGap(group, spec.Name, o, !restarted, time.Now())

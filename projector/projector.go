@@ -49,6 +49,9 @@ type Config struct {
 	// Connect returns the targets that the policies describe.
 	Connect Connect
 
+	// Discover finds further targets while this instance acts. It may be nil.
+	Discover Discover
+
 	// Leaders is the built-in key-value bucket that shows all leaders. If nil,
 	// no bucket is written.
 	Leaders Leaders
@@ -204,6 +207,7 @@ func New(cfg Config) (*Projector, error) {
 		loopCallbacks: make(chan func(), 256),
 		heartbeats:    make(chan heartbeatUpdate),
 	}
+	core.discovers = cfg.Discover != nil
 	core.proven, core.scansBucket = p.provenUntil, cfg.ScanLeaders != nil
 	return p, nil
 }
@@ -574,6 +578,9 @@ func (p *Projector) poll(scope *activeScope, timer *time.Timer) {
 	if tookOver {
 		p.pushFailures.reset()
 		p.runObservers(ctx)
+		if p.cfg.Discover != nil {
+			p.spawn(func() { p.discover(ctx) })
+		}
 		if p.cfg.ScanLeaders != nil {
 			p.spawn(func() { p.scanBucket(ctx) })
 		}

@@ -141,6 +141,10 @@ type Observation struct {
 	// Renewed is set if the holder has renewed the lock after the entry was
 	// removed.
 	Renewed bool
+
+	// Outdated asks for another push, because the object also depends on something
+	// that the journal does not know. Only Component counts, and nothing is recorded.
+	Outdated bool
 }
 
 // toEventData returns the observation as the data of an event. It shortens

@@ -229,9 +229,10 @@ func (f *recordApplier) applyPolicy(d *journal.Policy) Result {
 	f.group.Configured = f.record.Sequence
 	if isFromFile {
 		f.group.FromFile = &FromFile{
-			Policy:  f.group.Policy,
-			Targets: f.group.Targets,
-			Basis:   d.Decision.Basis,
+			Policy:    f.group.Policy,
+			Targets:   f.group.Targets,
+			Basis:     d.Decision.Basis,
+			Overrides: d.Overrides,
 		}
 	}
 

@@ -91,6 +91,8 @@ type FromFile struct {
 	// Basis is the group's version when the configuration file was read. A
 	// policy record from an earlier reading of the file has no effect.
 	Basis uint64 `json:"basis"`
+	// Overrides is that of the record, see [journal.Policy].
+	Overrides string `json:"overrides,omitzero"`
 }
 
 // Component is the state of a role that has one leader at a time. Being elected

@@ -54,6 +54,10 @@ func table() []backend {
 // backendOf returns the backend of a target. It goes by the part of the kind
 // before a slash, so that the adapter explains a mistake in the rest.
 func backendOf(spec journal.Target) (backend, error) {
+	if spec.Kind == projector.ServiceKind {
+		return backend{}, fmt.Errorf("target %s: a Service is not listed; it needs services.enabled and the annotation %s",
+			spec.Name, k8s.LeaderAnnotation)
+	}
 	var known []string
 	for _, b := range table() {
 		for _, kind := range b.kinds {
@@ -121,6 +125,8 @@ type Targets struct {
 	config *config.Config
 	logger *slog.Logger
 
+	services *k8s.Services // nil unless they are enabled
+
 	mu      sync.Mutex
 	clients map[string]*client // by the name of the backend
 }
@@ -132,6 +138,9 @@ func NewTargets(ctx context.Context, c *config.Config, logger *slog.Logger) *Tar
 
 // Connect is a [projector.Connect].
 func (t *Targets) Connect(group string, spec journal.Target) (projector.Target, error) {
+	if spec.Kind == projector.ServiceKind && t.services != nil {
+		return t.services.Connect(group, spec)
+	}
 	b, err := backendOf(spec)
 	if err == nil {
 		err = b.checkTarget(group, spec)

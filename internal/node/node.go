@@ -47,6 +47,7 @@ import (
 	"github.com/leadership-journal/journald/journal/stream"
 	"github.com/leadership-journal/journald/projector"
 	"github.com/leadership-journal/journald/server"
+	"github.com/leadership-journal/journald/view"
 )
 
 // Config configures a node. Settings and Logger are required.
@@ -309,6 +310,9 @@ func (n *Node) openBuckets(ctx context.Context, replicas int) (err error) {
 func (n *Node) newProjector(ctx context.Context, c projector.Config) (err error) {
 	n.targets = backends.NewTargets(context.WithoutCancel(ctx), &n.effective.Config, n.logger)
 	if c.Observers, err = backends.Observers(&n.effective.Config, n.logger); err != nil {
+		return misconfigured(err)
+	}
+	if c.Discover, err = n.targets.FollowServices(func(read func(*view.View)) { n.Projector.Read(read) }); err != nil {
 		return misconfigured(err)
 	}
 

@@ -19,6 +19,8 @@ config:
   log: {format: json}
   observe:
     sources: [kubernetes]
+  # Lets a Service follow a leader, with the right to write EndpointSlices.
+  # services: {enabled: true}
 
 tls:
   # A Secret with tls.crt and tls.key. Three replicas also need ca.crt, and a

@@ -26,6 +26,10 @@ ObservePatroni.Store: "`etcd`, `consul` or `zookeeper`."
 ObservePatroni.Servers: URLs of etcd or Consul.
 ObservePatroni.Credentials: File with user:password for etcd, or with the token for Consul.
 ObservePatroni.Group: "One group for all clusters. Default: a group for each."
+Services.Enabled: Let [Services follow a leader](../leader-service.md).
+Services.Namespaces: "Namespaces of these Services. Default: all."
+ServicesRule.Namespace: A namespace whose Services may follow further groups.
+ServicesRule.Groups: These groups. A name may end with `*`.
 Policy.Election: Another system elects (`external`), or journald does (`managed`).
 Policy.Authority: Targets follow the `journal`, or the journal follows the `backend`.
 Policy.OnRevoke: "`retain` or `clear` the address at a revoke."

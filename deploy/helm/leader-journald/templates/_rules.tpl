@@ -16,6 +16,13 @@
 {{- regexReplaceAll "[^A-Za-z0-9.-]" (toString .) "-" | lower -}}
 {{- end }}
 
+{{/* For Services that follow a leader. */}}
+{{- define "journald.serviceRules" -}}
+- {apiGroups: [""], resources: [services, pods], verbs: [get, list, watch]}
+- {apiGroups: [discovery.k8s.io], resources: [endpointslices], verbs: [list, watch, create, update, delete]}
+- {apiGroups: [""], resources: [events], verbs: [create]}
+{{- end }}
+
 {{/* The rules for .target in the .group with .policy. */}}
 {{- define "journald.targetRules" -}}
 {{- $t := .target -}}

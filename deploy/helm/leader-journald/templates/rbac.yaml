@@ -9,6 +9,13 @@
   {{- end }}
 {{- end }}
 
+{{- if ($config.services).enabled }}
+  {{- $rules := include "journald.serviceRules" . }}
+  {{- range $config.services.namespaces | default (list "") | uniq }}
+    {{- include "journald.role" (dict "root" $ "purpose" "services" "namespace" . "rules" $rules) }}
+  {{- end }}
+{{- end }}
+
 {{- $accounts := ($config.auth).kubernetes | default dict }}
 {{- if and $accounts.audience (ne (toString $accounts.verify) "keys") }}
   {{- $rules := "- {apiGroups: [authentication.k8s.io], resources: [tokenreviews], verbs: [create]}" }}
