@@ -217,6 +217,8 @@ linters:
       - {linters: [forbidigo], text: "take the context from the caller", path: '(^|/)cmd/|^internal/testenv/|_test\.go$'}
       - {linters: [forbidigo], text: "does not write to standard output", path: '(^|/)cmd/'}
       - {linters: [forbidigo], text: "only main may exit", path: '(^|/)cmd/|_test\.go$'}
+      # The module kube builds with Go 1.22.
+      - {linters: [usetesting], path: ^kube/}
       # Commands have no public API.
       - {linters: [revive], text: "^exported:", path: '(^|/)cmd/'}
       # Kind is documented once, on the interface.

@@ -84,7 +84,10 @@ types: $(NODE_PACKAGES) ## check the types of the web page's scripts
 lint: compat types ## check style, types, layers and formatting, and that go.mod is tidy
 	$(LINTER) run ./...
 	GOOS=windows "$$($(subst tool -,tool -n -,$(LINTER)))" run ./internal/lib/disk ./internal/lib/program
+	linter="$$($(subst tool -,tool -n -,$(LINTER)))"; cd kube && CGO_ENABLED=0 GOFLAGS=-modfile=newest.mod "$$linter" run ./...
 	go mod tidy -diff
+	go -C kube mod tidy -diff
+	go -C kube mod tidy -diff -modfile=newest.mod
 	go -C tools/release mod tidy -diff
 	go -C test/chaos/cmd/locker mod tidy -diff
 	go -C test/failover/cmd/etcd mod tidy -diff
@@ -123,6 +126,8 @@ soak: testenv ## test CHECKS new cases of each property (default 5,000), SCHEDUL
 .PHONY: interop
 interop: testenv bin/journald-d4b58ec bin/journald-bca89ea ## run every case with Curator, Flink, Druid, Patroni and Keycloak, in three hours; make test has a short one of each
 	JOURNALD_INTEROP=1 go test -count 1 -p 1 -timeout 3h -v $(TESTFLAGS) ./test/interop ./test/flinkha ./test/druidha ./test/observe ./test/run
+	JOURNALD_INTEROP=1 CGO_ENABLED=0 go test -count 1 -timeout 1h -v $(TESTFLAGS) ./test/operator
+	JOURNALD_MODFILE=go.mod CGO_ENABLED=0 go test -count 1 -v $(TESTFLAGS) ./test/operator # the oldest controller-runtime
 	JOURNALD_INTEROP=1 CGO_ENABLED=0 go test -count 1 -timeout 1h -v -run ReleasedServers ./cmd/journald
 	JOURNALD_RELEASES='$(abspath bin/journald-d4b58ec):$(abspath bin/journald-bca89ea)' go test -count 1 -v -run Clients ./test/backup
 

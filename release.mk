@@ -34,6 +34,7 @@ test-cluster: export IMAGE = 10.200.0.254:5000/journald
 test-cluster: build ## run the image and the manifests on a cluster of three nodes (Debian, as root, with micromamba)
 	@test/cluster/install-tools '$(abspath bin/cluster/tools)'
 	@$(MAKE) --no-print-directory image VERSION=0.1.0 DIST=bin/cluster/dist PLATFORMS=linux/$$(go env GOARCH)
+	CGO_ENABLED=0 go -C kube build -modfile=newest.mod -ldflags=-s -o '$(abspath bin/cluster/operator)' ./internal/cmd/operator
 	PATH="$(abspath bin/cluster/tools/bin):$$PATH" CGO_ENABLED=0 go test -tags release -vet=off -count=1 \
 		-timeout 30m -exec '$(abspath test/cluster/isolate)' $(TESTFLAGS) ./test/cluster
 

@@ -17,8 +17,8 @@ PROCESSES := ./test/browser ./test/deploy ./test/flink ./test/docs ./test/audit 
 FAULT_PROCESSES := ./test/outage ./test/crash ./test/backup ./test/run ./test/interop ./internal/testenv/...
 FAULT_CONCURRENT := ./test/managed
 
-# This floods a server, so it runs alone.
-FLOOD := ./test/limits
+# These flood a server or start dozens of programs at once, so each runs alone.
+FLOOD := ./test/limits ./test/operator
 
 # These run Flink, Druid and other Java programs with the jars of java/.
 PLUGINS := ./test/druidha ./test/flinkha ./test/javaclient
@@ -93,6 +93,7 @@ test-concurrent: build elector
 test-sequential:
 	@failed=0; \
 	nice -n 5 $(PLAINTEST) -p 1 $(SEQUENTIAL) || failed=1; \
+	(cd kube && nice -n 5 $(PLAINTEST) -p 1 -modfile=newest.mod ./...) || failed=1; \
 	nice -n 5 $(GOTEST) -p 1 $(RACE) -run $(CONCURRENT_TESTS) || failed=1; \
 	exit $$failed
 
@@ -100,7 +101,7 @@ test-sequential:
 test-faults: testenv build elector ## run the tests with long outages, kills and freezes
 	@failed=0; \
 	$(PLAINTEST) -p 2 $(FAULT_PROCESSES) || failed=1; \
-	$(PLAINTEST) $(FLOOD) || failed=1; \
+	$(PLAINTEST) -p 1 $(FLOOD) || failed=1; \
 	$(GOTEST) $(RACE) $(FAULT_CONCURRENT) || failed=1; \
 	$(GOTEST) -p 1 $(RACE) $(call listed_in,test/faults.txt) || failed=1; \
 	exit $$failed

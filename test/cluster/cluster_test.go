@@ -63,6 +63,7 @@ func TestCluster(t *testing.T) {
 	t.Run("readme", testReadme)
 	t.Run("one replica", testOneReplica)
 	t.Run("three replicas", testThreeReplicas)
+	t.Run("service", testService)
 	t.Run("helm", testHelm)
 	t.Run("growth", testGrowth)
 	t.Run("identities", testIdentities)

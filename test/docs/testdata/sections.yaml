@@ -75,6 +75,12 @@ notifications.md:
 observe.md:
   Observed elections: [test/deploy.TestObserveGuide]
   Kubernetes: [test/deploy.TestObserveGuide]
+leader-service.md:
+  Turn it on: [test/cluster.TestCluster]
+  Annotate a Service: [test/operator.TestServiceFollowsObservedAndManagedLeaders, test/cluster.TestCluster]
+operator.md:
+  controller-runtime: [test/operator.TestModuleRaisesNoVersion]
+  With journald: [test/operator.TestOrdersAndChecks]
 operations.md:
   Move leadership: [test/docs.TestOperations]
   Retire a candidate or a component: [test/docs.TestOperations]
