@@ -218,7 +218,7 @@ linters:
       - {linters: [forbidigo], text: "does not write to standard output", path: '(^|/)cmd/'}
       - {linters: [forbidigo], text: "only main may exit", path: '(^|/)cmd/|_test\.go$'}
       # The module kube builds with Go 1.22.
-      - {linters: [usetesting], path: ^kube/}
+      - {linters: [usetesting], path: '^(bin/)?kube/'}
       # Commands have no public API.
       - {linters: [revive], text: "^exported:", path: '(^|/)cmd/'}
       # Kind is documented once, on the interface.

@@ -84,7 +84,9 @@ types: $(NODE_PACKAGES) ## check the types of the web page's scripts
 lint: compat types ## check style, types, layers and formatting, and that go.mod is tidy
 	$(LINTER) run ./...
 	GOOS=windows "$$($(subst tool -,tool -n -,$(LINTER)))" run ./internal/lib/disk ./internal/lib/program
-	linter="$$($(subst tool -,tool -n -,$(LINTER)))"; cd kube && CGO_ENABLED=0 GOFLAGS=-modfile=newest.mod "$$linter" run ./...
+	@# The linter takes no -modfile, and the oldest client-go would take minutes to compile.
+	rm -rf bin/kube && mkdir -p bin && cp -r kube bin && cp kube/newest.mod bin/kube/go.mod && cp kube/newest.sum bin/kube/go.sum
+	linter="$$($(subst tool -,tool -n -,$(LINTER)))" && (cd bin/kube && CGO_ENABLED=0 "$$linter" run ./...) && rm -r bin/kube
 	go mod tidy -diff
 	go -C kube mod tidy -diff
 	go -C kube mod tidy -diff -modfile=newest.mod

@@ -137,7 +137,7 @@ func TestOrdersAndChecks(t *testing.T) {
 	r.awaitRenewal()
 	r.awaitLeader(fit)
 	r.Run("transfer", r.subject, "--to", second.name, "--force", "--reason", "test")
-	r.awaitLeader(second)
+	r.await("get leaders "+r.namespace, "unhealthy", second.name)
 }
 
 func TestKilledLeaderWithoutObserver(t *testing.T) {
