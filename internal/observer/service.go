@@ -42,6 +42,9 @@ func (r *Recorder) yieldToOthers(ctx context.Context, e *Election) (last *electi
 	if err == nil && mayReplace {
 		err = errors.Join(r.recordLateStop(ctx, e), r.recordOvertakenHolding(ctx, e))
 	}
+	if err == nil { // the search for the holder's pod may have taken seconds
+		last, err = r.loadElectionState(ctx, e.Key)
+	}
 	// A holder that has not reported its grant won't report its end. If that waited,
 	// the successor's grant could be taken for the same holding.
 	mayBeReported := e.Leader != nil || last.hasOtherPublisher

@@ -361,3 +361,22 @@ func TestStopThatOvertakesTheLapseIsUnknown(t *testing.T) {
 		})
 	})
 }
+
+func TestTermThatIsReportedDuringASlowLookup(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		j := observertest.InMemory(t)
+		r := j.Recorder("kubernetes")
+		reportTerm(j, "a")
+		record(t, r, heldBy("a", "1", time.Now()))
+		sleep.For(t.Context(), time.Minute)
+
+		held := heldBy("b", "2", time.Now())
+		held.FillLeaderInfo = func(ctx context.Context, _ *journal.LeaderInfo) {
+			reportTerm(j, "b")
+			sleep.For(ctx, 4*time.Second)
+			report(j, "b", &journal.Revoke{Session: "own-b", Reason: "shutdown"})
+		}
+		record(t, r, held)
+		require.Equal(t, []string{"b", "a"}, holders(j))
+	})
+}
