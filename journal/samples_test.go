@@ -200,6 +200,9 @@ func requireFull(t *testing.T, at string, v reflect.Value) {
 			f.Name == "Revokes" || slices.Contains([]string{"watchReason", "watchCause", "alertRenewed", "joinManaged", "transferDecision", "rejectDecision"}, at+f.Name) {
 			continue // see TestMembersSinceRules3
 		}
+		if f.Name == "Overrides" {
+			continue // the golden file is older: see the projector's TestServicesKeepAnOperatorsPolicy
+		}
 		if at == "withdraw" && f.Name == "Decision" {
 			continue // the golden file is from a candidate
 		}
