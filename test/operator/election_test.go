@@ -34,12 +34,15 @@ func forEach(t *testing.T, runs int, programs []string, run func(t *testing.T, d
 		var mu sync.Mutex
 		var overlaps int
 		var longest time.Duration
-		t.Cleanup(func() { t.Logf("%s: two leaders in %d of %d, for up to %s", flags, overlaps, runs, longest) })
+		isStock := strings.Contains(flags, "-stock")
+		if isStock {
+			t.Cleanup(func() { t.Logf("%s: two leaders in %d of %d, for up to %s", flags, overlaps, runs, longest) })
+		}
 		for i := range runs {
 			t.Run(flags+"/"+strconv.Itoa(i), func(t *testing.T) {
 				t.Parallel()
 				d := newDeployment(t)
-				d.mayOverlap = strings.Contains(flags, "-stock")
+				d.mayOverlap = isStock
 				run(t, d, flags)
 				mu.Lock()
 				defer mu.Unlock()

@@ -287,11 +287,11 @@ func TestServiceSurvivesFailedWrites(t *testing.T) {
 	s.addService("billing", "", "web", "")
 	for _, isApplied := range []bool{false, true} {
 		failOnce := func(change func()) {
-			before := proxy.Count()
-			proxy.Set(testenv.Fault{Match: isSliceWrite, Applied: isApplied, Status: http.StatusInternalServerError})
+			var writes atomic.Int64
+			isFirst := func(r *http.Request) bool { return isSliceWrite(r) && writes.Add(1) == 1 }
+			proxy.Set(testenv.Fault{Match: isFirst, Applied: isApplied, Status: http.StatusInternalServerError})
 			change()
-			patiently.Until(t, "a write fails", func() bool { return proxy.Count() > before })
-			proxy.Set()
+			patiently.Until(t, "a write fails", func() bool { return writes.Load() > 0 })
 		}
 		failOnce(func() { s.elect("billing-1") })
 		s.awaitBackends("billing", "10.1.0.1:8080")
