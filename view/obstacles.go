@@ -1,6 +1,7 @@
 package view
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -106,7 +107,7 @@ func (k *Candidate) failedCheckText() string {
 	if worst == nil {
 		return ""
 	}
-	return fmt.Sprintf("%s failed %d times in a row: %s", name, worst.Fails, worst.Reason)
+	return fmt.Sprintf("%s failed %d times in a row: %s", name, worst.Fails, cmp.Or(worst.Reason, "no reason was given"))
 }
 
 // WorstCheck returns the health check with the most failures in a row, or nil

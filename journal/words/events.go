@@ -25,6 +25,9 @@ func Event(e *journal.Event, holder string) string {
 	case *journal.Grant:
 		return Elected(d.Candidate, isObserved)
 	case *journal.Revoke:
+		if d.Decision != nil && isOrderly(d.Reason) { // the holder's own record has told that
+			return "journald closed the term of " + cmp.Or(d.Candidate, holder)
+		}
 		return cmp.Or(d.Candidate, holder) + " " + Ending{Reason: d.Reason, End: d.End}.Cause().Says
 	case *journal.Confirm:
 		return Confirmed(d.Candidate, d.Address, isObserved)
