@@ -138,11 +138,14 @@ func (b *answerBuilder) timeOf(sequence uint64) string {
 	return "an unknown time"
 }
 
-// holderOf returns the candidate of the session that a record names, or "".
+// holderOf returns the candidate of the term that a record is about, or "".
 func (b *answerBuilder) holderOf(data journal.Data) string {
 	terms, _ := b.component.TermHistory()
-	if i := slices.IndexFunc(terms, func(s view.Session) bool { return s.ID == journal.SessionOf(data) }); i >= 0 {
-		return terms[i].Candidate
+	note, _ := data.(*journal.Watch)
+	for _, s := range terms {
+		if s.ID == journal.SessionOf(data) || (note != nil && note.Cause != nil && note.Cause.Epoch == s.Epoch) {
+			return s.Candidate
+		}
 	}
 	return ""
 }
