@@ -193,7 +193,10 @@ func (s *Server) describeSomeTerms(ctx context.Context, terms []view.Session, no
 		described[i].Sender = cmp.Or(grant.Sender(), confirm.Sender())
 		if t.Ended != 0 {
 			described[i].Reason = timeline.EndReason(found[t.Ended].Event.Data)
-			described[i].Cause = endCause(found[t.Ended].Event.Data, found[notes[t.Epoch]].Event.Data, causes)
+			var ending words.Ending
+			ending.AddEnd(found[t.Ended].Event.Data, func(sequence uint64) journal.Data { return causes[sequence].Event.Data })
+			ending.Add(found[notes[t.Epoch]].Event.Data)
+			described[i].Cause = new(ending.Cause())
 		}
 	}
 	return described, nil
@@ -223,26 +226,6 @@ func (s *Server) readCauses(
 	orders, err := s.service.ReadRecordsBySequence(ctx, wanted)
 	maps.Copy(causes, orders)
 	return causes, err
-}
-
-// endCause tells why a term has ended, from the record of its end, an observer's
-// note, and the records that led to the end.
-func endCause(end, note journal.Data, causes map[uint64]journal.Record) *words.Cause {
-	var ending words.Ending
-	find := func(sequence uint64) journal.Data { return causes[sequence].Event.Data }
-	if revoke := journal.RevokeOf(end); revoke != nil && revoke.Decision != nil {
-		for _, sequence := range revoke.Cause {
-			switch d := find(sequence).(type) {
-			case *journal.Yield:
-				ending.AddYield(d, find)
-			case *journal.Release, *journal.Leave:
-				ending.Add(d)
-			}
-		}
-	}
-	ending.Add(end)
-	ending.Add(note)
-	return new(ending.Cause())
 }
 
 // publishedAddress returns the leader's address: from its confirm, or from an

@@ -143,6 +143,9 @@ func (t *componentTerm) endReason() string {
 	if t.Ended.IsZero() && t.State == "unknown" {
 		return "not known"
 	}
+	if t.Ended.IsZero() && (t.State == "lapsed" || t.State == "released") {
+		return "open, but " + t.State
+	}
 	if t.Ended.IsZero() {
 		return "open"
 	}

@@ -95,7 +95,7 @@ func (b *answerBuilder) addFormerLeader(cand *view.Candidate, obstacles []view.O
 		return slices.Contains([]string{"leads", "held-down", "stopping"}, obstacle.Name)
 	})
 	if b.lastTerm != nil && b.lastTerm.Candidate == cand.Name && !isExplained {
-		b.addPredecessor("led")
+		b.addEndedTerm("led", b.lastTerm)
 	}
 }
 

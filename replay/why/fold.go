@@ -130,6 +130,9 @@ func (f *Fold) referencedRecords() []uint64 {
 	// The hold-down of a candidate may come from another component.
 	for _, c := range g.Components {
 		roots = append(roots, componentRecords(c)...)
+		if last := lastLeader(g, c); last != nil {
+			roots = append(roots, last.Ended)
+		}
 	}
 	return roots
 }

@@ -3,10 +3,12 @@ package why
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/journal/words"
+	"github.com/leadership-journal/journald/policy"
 	"github.com/leadership-journal/journald/view"
 )
 
@@ -38,15 +40,15 @@ func (b *answerBuilder) addLeader() {
 		b.addPoint("leader", nil, "Nobody has led yet%s.", b.observedLeaders())
 	case term == nil:
 		b.addPoint("leader", nil, "Nobody leads.")
-		b.addPredecessor("previous")
+		b.addPredecessor()
 	case b.addStoppedHolder(term):
 	case !term.Confirmed:
 		b.addPoint("leader", b.grantCitations(term), "%s was elected at %s, and has not confirmed its address yet.",
 			term.Candidate, words.Time(term.Since))
-		b.addPredecessor("previous")
+		b.addPredecessor()
 	default:
 		b.addLeading("leader", term)
-		b.addPredecessor("previous")
+		b.addPredecessor()
 	}
 }
 
@@ -63,48 +65,66 @@ func (b *answerBuilder) addLeading(topic string, term *view.Term) {
 // It reports whether that is the case.
 func (b *answerBuilder) addStoppedHolder(term *view.Term) bool {
 	cited, stop := b.grantCitations(term), cmp.Or(term.ReleasedBy, b.group.HolderLeft(term))
-	var ending words.Ending
+	ending, stopped := words.Ending{}, term.StoppedAt()
 	switch {
 	case term.Released || stop != 0:
 		cited = append(cited, citation{stop, term.Candidate + " has stopped"})
 		ending.IsReleased, ending.Reason = true, words.Released
 		ending.Add(b.data(stop))
 	case term.HasLapsed() || b.inquiry.Liveness.HasLapsed(b.group, term):
-		ending.Reason = words.Expired
+		ending.Reason, stopped = words.Expired, cmp.Or(stopped, b.inquiry.Liveness.ProvenUntil(b.group, term))
 	case term.Stopped == 0:
 		return false
 	case term.Ready == "false":
 		b.addPoint("leader", cited, "%s holds the lock, but %s.", term.Candidate, term.ReadyReason)
 		return true
 	default:
-		b.addPoint("leader", cited, "Nobody leads: %s stopped working at %s.", term.Candidate, words.Time(term.StoppedAt()))
+		b.addPoint("leader", cited, "Nobody leads: %s stopped working at %s.", term.Candidate, words.Time(stopped))
 		return true
 	}
 	b.addPoint("leader", nil, "Nobody leads.")
-	b.addEnding("previous", cited, &view.Session{Candidate: term.Candidate, Epoch: term.Epoch}, ending, term.StoppedAt())
+	b.addEnding("previous", cited, &view.Session{Candidate: term.Candidate, Epoch: term.Epoch}, ending, stopped)
 	return true
 }
 
-// addPredecessor adds how and why the newest ended term has ended.
-func (b *answerBuilder) addPredecessor(topic string) {
-	last := b.lastTerm
-	switch {
-	case last == nil && b.component.FromObserver():
-		b.addPoint(topic, nil, "journald did not see the earlier terms.")
-		return
-	case last == nil:
-		b.addPoint(topic, nil, "It is the first leader in the journal.")
-		return
+// lastLeader returns the newest ended term in which somebody has worked, or else the
+// newest. In a managed group work begins with the confirmation, so the terms without one
+// are part of the downtime.
+func lastLeader(g *view.Group, c *view.Component) *view.Session {
+	for _, s := range slices.Backward(c.Sessions) {
+		if s.Confirmed != 0 && g.Policy.Election == policy.Managed {
+			return &s
+		}
 	}
+	return c.LastEndedTerm()
+}
 
+// addPredecessor adds what became of the last leader.
+func (b *answerBuilder) addPredecessor() {
+	switch last := lastLeader(b.group, b.component); {
+	case last == nil && b.component.FromObserver():
+		b.addPoint("previous", nil, "journald did not see the earlier terms.")
+	case last == nil:
+		b.addPoint("previous", nil, "It is the first leader in the journal.")
+	default:
+		b.addEndedTerm("previous", last)
+		if idle := b.lastTerm; idle.Epoch != last.Epoch {
+			b.addPoint("previous", []citation{{idle.Ended, "it ended a term without work"}},
+				"A term of %s followed, which ended before its work began.", idle.Candidate)
+		}
+	}
+}
+
+// addEndedTerm adds how and why a term has ended.
+func (b *answerBuilder) addEndedTerm(topic string, last *view.Session) {
 	var ending words.Ending
 	cited := []citation{{last.Ended, "it ended the term of " + last.Candidate}}
-	if h := b.component.Handover; h != nil {
+	if h := b.component.Handover; h != nil && last.Epoch == b.lastTerm.Epoch {
 		ending, cited = b.yieldOf(h.Told, last.Candidate, cited)
 		ending.Add(b.data(h.Released))
 		cited = append(cited, citation{h.Released, last.Candidate + " had stopped"})
 	}
-	ending.Add(b.data(last.Ended))
+	ending.AddEnd(b.data(last.Ended), b.data)
 	record, _ := b.inquiry.getOrRequest(last.Ended)
 	stopped := cmp.Or(last.Period().Until, record.time)
 	if d, _ := journal.DecisionOf(record.event.Data); d != nil && ending.Release == "lost" {
@@ -152,7 +172,7 @@ func (b *answerBuilder) wasObservedAt(at time.Time) bool {
 // addDowntime adds the present time without a leader, or the one before the
 // present term.
 func (b *answerBuilder) addDowntime() {
-	c, last := b.component, b.lastTerm
+	c, last := b.component, lastLeader(b.group, b.component)
 	switch {
 	case c.HasEnded():
 		b.addPoint("downtime", nil, "The election ended at %s, and needs no leader.", words.Time(c.Handover.EndedAt))
@@ -160,13 +180,15 @@ func (b *answerBuilder) addDowntime() {
 	case !c.LeaderlessSince.IsZero():
 		b.addPoint("downtime", nil, "Nobody has led since %s.", words.Time(c.LeaderlessSince))
 		b.Points[len(b.Points)-1].Since = c.LeaderlessSince
-	case c.Term != nil && last != nil && last.Until != 0 && c.Term.Began != 0:
-		b.addPastDowntime(view.Period{Since: last.Period().Until, Until: c.LeaderlessUntil(b.AsOf)})
+	case c.Term == nil || b.inquiry.Liveness.HasLapsed(b.group, c.Term): // the journal does not have this gap yet
+	case last != nil && last.Until != 0 && c.Term.Began != 0:
+		b.addPastDowntime(last)
 	}
 }
 
-func (b *answerBuilder) addPastDowntime(gap view.Period) {
-	length, revoke := gap.Until.Sub(gap.Since), journal.RevokeOf(b.data(b.lastTerm.Ended))
+func (b *answerBuilder) addPastDowntime(last *view.Session) {
+	gap := view.Period{Since: last.Period().Until, Until: b.component.LeaderlessUntil(b.AsOf)}
+	length, revoke := gap.Until.Sub(gap.Since), journal.RevokeOf(b.data(last.Ended))
 	switch {
 	case b.group.ObservedDuration(b.component, gap) < length-time.Millisecond || !b.wasObservedAt(gap.Since):
 		b.addPoint("downtime", nil, "The downtime is not known, since the election was not observed.")
