@@ -84,7 +84,9 @@ types: $(NODE_PACKAGES) ## check the types of the web page's scripts
 lint: compat types ## check style, types, layers and formatting, and that go.mod is tidy
 	$(LINTER) run ./...
 	GOOS=windows "$$($(subst tool -,tool -n -,$(LINTER)))" run ./internal/lib/disk ./internal/lib/program
-	@$(MAKE) --no-print-directory lint-kube KUBE_LINTERS='-D $(DEEP_LINTERS)'
+	@# The linter takes no -modfile, and the oldest client-go would take minutes to compile.
+	rm -rf bin/kube && mkdir -p bin && cp -r kube bin && cp kube/newest.mod bin/kube/go.mod && cp kube/newest.sum bin/kube/go.sum
+	linter="$$($(subst tool -,tool -n -,$(LINTER)))" && (cd bin/kube && CGO_ENABLED=0 "$$linter" run ./...) && rm -r bin/kube
 	go mod tidy -diff
 	go -C kube mod tidy -diff
 	go -C kube mod tidy -diff -modfile=newest.mod
@@ -93,16 +95,6 @@ lint: compat types ## check style, types, layers and formatting, and that go.mod
 	go -C test/failover/cmd/etcd mod tidy -diff
 	bash -n .ci/run
 	bash -n .ci/install
-
-# These analyze all dependencies, which takes another minute for the module kube.
-DEEP_LINTERS := staticcheck,govet,unused,unparam,nilerr,wastedassign,bodyclose,noctx
-
-# It lints a copy, since the linter takes no -modfile.
-.PHONY: lint-kube
-lint-kube: ## run all linters on the module kube; make lint runs the fast ones
-	@rm -rf bin/kube && mkdir -p bin && cp -r kube bin && cp kube/newest.mod bin/kube/go.mod && cp kube/newest.sum bin/kube/go.sum
-	linter="$$($(subst tool -,tool -n -,$(LINTER)))" && cd bin/kube && CGO_ENABLED=0 "$$linter" run $(KUBE_LINTERS) ./...
-	@rm -r bin/kube
 
 .PHONY: fmt
 fmt: ## format the code
@@ -134,7 +126,7 @@ soak: testenv ## test CHECKS new cases of each property (default 5,000), SCHEDUL
 	JOURNALD_FAULTS='$(FAULTS)' go test -count 1 -timeout 2h -v -run '^TestKillsAndFreezes' $(TESTFLAGS) ./test/managed
 
 .PHONY: interop
-interop: testenv lint-kube bin/journald-d4b58ec bin/journald-bca89ea ## run every case with Curator, Flink, Druid, Patroni and Keycloak, in three hours; make test has a short one of each
+interop: testenv bin/journald-d4b58ec bin/journald-bca89ea ## run every case with Curator, Flink, Druid, Patroni and Keycloak, in three hours; make test has a short one of each
 	JOURNALD_INTEROP=1 go test -count 1 -p 1 -timeout 3h -v $(TESTFLAGS) ./test/interop ./test/flinkha ./test/druidha ./test/observe ./test/run
 	JOURNALD_INTEROP=1 CGO_ENABLED=0 go test -count 1 -timeout 1h -v $(TESTFLAGS) ./test/operator
 	JOURNALD_MODFILE=go.mod CGO_ENABLED=0 go test -count 1 -v $(TESTFLAGS) ./test/operator # the oldest controller-runtime
