@@ -226,7 +226,6 @@ func commandFor(word string) string {
 		"switchover": "transfer",
 		"move":       "transfer",
 		"backup":     "export",
-		"restore":    "import",
 	}[word]
 }
 

@@ -3,6 +3,7 @@ package notify
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"net/url"
 	"slices"
@@ -206,12 +207,15 @@ func (f *feed) complete(ctx context.Context, n *notification) error {
 		answer, err := inquiry.Ask(
 			func() (*why.Answer, error) { return inquiry.Explain(f.timeline.View()) },
 			func(sequences []uint64) (map[uint64]journal.Record, error) { return f.find(ctx, sequences) })
-		if err != nil {
+		switch {
+		case errors.Is(err, journal.ErrArchive) && ctx.Err() == nil:
+			n.why = "The cause is not known, because the archive can't be read."
+		case err != nil:
 			return fmt.Errorf("explain record %d: %w", n.Sequence, err)
-		}
-		n.why = answer.Summary()
-		if n.Kind == kindLeader {
-			n.Cause = answer.Cause
+		case n.Kind == kindLeader:
+			n.why, n.Cause = answer.Summary(), answer.Cause
+		default:
+			n.why = answer.Summary()
 		}
 	}
 	n.Text, n.Link = strings.TrimSpace(n.Text+" "+n.why), f.endpoint.page()+"?"+place.Encode()

@@ -101,6 +101,21 @@ func (l *Log) appendArchived(ctx context.Context, records *[]journal.Record, fro
 	return cut + 1, err
 }
 
+// readRaw returns the bytes of a record, wherever it is.
+func (l *Log) readRaw(ctx context.Context, sequence uint64) (raw []byte, _ error) {
+	m, err := l.getMessage(ctx, sequence)
+	if err == nil {
+		return m.Data, nil
+	}
+	if l.isCut(sequence) {
+		err = l.readArchive(ctx, sequence, sequence, nil, func(batch []journal.Record) error {
+			raw = batch[0].Raw
+			return nil
+		})
+	}
+	return raw, err
+}
+
 // selectWithArchive is [Log.Select] for a stream that may be cut.
 func (l *Log) selectWithArchive(ctx context.Context, s Selection, fn func(*journal.Record) bool) error {
 	info, err := l.Info(ctx)

@@ -29,12 +29,12 @@ func (l *Log) checkRepeats(ctx context.Context, r *appendRequest) error {
 		if !it.isUncheckedRepeat() {
 			continue
 		}
-		m, err := l.getMessage(ctx, it.ack.Sequence)
+		raw, err := l.readRaw(ctx, it.ack.Sequence)
 		if err != nil {
 			return fmt.Errorf("read record %d, which has the id of an event: %w", it.ack.Sequence, err)
 		}
 
-		first, err := journal.Decode(m.Data)
+		first, err := journal.Decode(raw)
 		switch {
 		case err == nil && it.event.HasIDOf(&first):
 			if err := it.event.CheckRepeatOf(&first); err != nil {

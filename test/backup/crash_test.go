@@ -19,7 +19,7 @@ func atEachStep(t *testing.T, steps []string, test func(s *site, awaitKill func(
 	t.Parallel()
 	for i, step := range steps {
 		for _, victims := range []string{"single", "one-of-three", "all-three"} {
-			if os.Getenv("JOURNALD_ALL_STEPS") == "" && victims != "single" && (i > 0 || victims == "all-three") {
+			if os.Getenv("JOURNALD_ALL_STEPS") == "" && (i > 0 || victims != "single") {
 				continue
 			}
 			t.Run(victims+"/"+step, func(t *testing.T) {

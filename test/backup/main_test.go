@@ -1,12 +1,13 @@
 // Package backup_test checks the archive, retention and restores with processes that
 // are killed at each step.
 //
-// Without JOURNALD_ALL_STEPS=1, which make crash sets, a cluster is killed at one
+// Without JOURNALD_ALL_STEPS=1, which make crash sets, one instance is killed at one
 // step of each procedure. make interop adds the tests with released programs.
 package backup_test
 
 import (
 	"context"
+	"flag"
 	"fmt"
 	"log/slog"
 	"os"
@@ -34,6 +35,7 @@ func TestMain(m *testing.M) {
 		}
 		return
 	}
+	_ = flag.Set("test.parallel", "4") // the tests mostly wait; the command line overrides it
 	os.Exit(bin.Run(m))
 }
 

@@ -66,6 +66,8 @@ func TestNothingIsCutWithoutTheArchive(t *testing.T) {
 	s := newSite(t, 1)
 	s.more = withRetention
 	s.start()
+	join := []string{"publish", "join", "g", "candidate=a", "incarnation=1", "components=c"}
+	s.run(join...)
 	s.cut()
 	s.stop(syscall.SIGKILL, s.members...)
 	require.NoError(t, os.Rename(s.path("archive"), s.path("unmounted")))
@@ -75,7 +77,8 @@ func TestNothingIsCutWithoutTheArchive(t *testing.T) {
 	last := s.publish(1)
 	require.Less(t, s.awaitFault("missing").Cut, last-1)
 	require.Contains(t, s.run("get", "leaders"), "g/c")
-	s.fails("the archive can't be read", "get", "leaders", "--at", "seq:5")
+	s.run(join...)
+	s.fails("the archive can't be read", "get", "events", "--from", "seq:1")
 	metrics, err := s.client.Do(t.Context(), http.MethodGet, s.url()+"/metrics", nil)
 	require.NoError(t, err)
 	require.Contains(t, string(metrics), "journald_archive_failing 1")
@@ -176,4 +179,18 @@ func TestNotificationsWaitAcrossTheCut(t *testing.T) {
 	works.Store(true)
 	s.start()
 	s.until("the first term is announced", func() bool { return strings.Contains(received.String(), "first-leader") })
+}
+
+func TestRepeatOfACutEvent(t *testing.T) {
+	s := newSite(t, 1)
+	s.more = withRetention
+	s.start()
+	e := journal.Event{ID: "1", Source: "candidate/a", Group: "h", Component: "c", Time: time.Now(), Data: &journal.Grant{Candidate: "a", Session: "1"}}
+	s.awaitCut(1)
+	first, err := s.client.Publish(t.Context(), s.url(), "", e)
+	require.NoError(t, err)
+	s.cut()
+	again, err := s.client.Publish(t.Context(), s.url(), "", e)
+	require.NoError(t, err)
+	require.Equal(t, first[0].Sequence, again[0].Sequence)
 }

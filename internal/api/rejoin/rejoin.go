@@ -75,6 +75,9 @@ func find(ctx context.Context, log Log, e *journal.Event, readView func(*journal
 		return 0, err
 	}
 
+	if cut, ok := log.(interface{ LastCut() uint64 }); ok && newest <= cut.LastCut() {
+		return 0, nil // a candidate must not wait for the archive
+	}
 	records, err := log.Read(ctx, newest, 1)
 	if err != nil || len(records) == 0 || !e.HasIDOf(&records[0].Event) {
 		return 0, err
