@@ -317,8 +317,9 @@ func (r *checkReport) addStandbys(g *api.GroupRow) {
 	if g.Paused {
 		r.warn("Paused", g.Name, "there is no failover until it is resumed")
 	}
-	hasStandby, dead := map[string]bool{}, map[string]string{}
+	hasStandby, isExcluded, dead := map[string]bool{}, map[string]bool{}, map[string]string{}
 	for _, k := range g.Candidates {
+		isExcluded[k.Name] = k.Excluded
 		standsBy := slices.DeleteFunc(slices.Clone(k.Components), func(c string) bool { return slices.Contains(k.LedComponents, c) })
 		if !k.Joined || k.Excluded || len(standsBy) == 0 {
 			continue
@@ -336,6 +337,8 @@ func (r *checkReport) addStandbys(g *api.GroupRow) {
 	for _, c := range g.Components {
 		if name := dead[c.Component]; name != "" && !hasStandby[c.Component] && c.State() == "confirmed" {
 			r.warn("StandbyUnfit", g.Name+"/"+c.Component, "no standby is left, since "+name+" has stopped reporting")
+		} else if isExcluded[c.Candidate] && !hasStandby[c.Component] {
+			r.warn("StandbyUnfit", g.Name+"/"+c.Component, c.Candidate+" leads although it is excluded, and no standby could follow it")
 		}
 	}
 }

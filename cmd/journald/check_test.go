@@ -123,3 +123,11 @@ func TestCheckOfAStartingServer(t *testing.T) {
 	r := call(t.Context(), "", nil, "check", "--server", "http://"+listener.Addr().String())
 	require.Equal(t, result{checkCritical, "CRITICAL - journald: starting, and waiting for a majority\n", ""}, r)
 }
+
+func TestCheckWhenNobodyCouldBeElected(t *testing.T) {
+	s := serve(t)
+	s.must("publish", "join", "demo", "candidate=web-1", "incarnation=1", "components=web")
+	s.must("publish", "grant", "demo/web", "candidate=web-1", "session=S1")
+	s.must("exclude", "demo", "web-1", "--reason", "kernel")
+	require.Contains(t, s.run("check").out, "web-1 leads although it is excluded, and no standby could follow it")
+}

@@ -1,6 +1,8 @@
 package node
 
 import (
+	"path/filepath"
+
 	"github.com/leadership-journal/journald/internal/service/status"
 	"github.com/leadership-journal/journald/server"
 	"github.com/leadership-journal/journald/view"
@@ -17,6 +19,9 @@ func (n *Node) newStatusSampler(cluster server.Cluster) *status.Sampler {
 		Grace:     status.DefaultGrace,
 
 		Credentials: n.credentials,
+	}
+	if n.effective.NATS.URL == "" {
+		options.DataDir = filepath.Join(n.effective.Data, "jetstream")
 	}
 	if cluster != nil {
 		options.Members = cluster.Members

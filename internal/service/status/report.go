@@ -47,7 +47,7 @@ func (s *Sampler) Report() Report {
 		wanted = max(wanted, 3)
 	}
 
-	takeover := s.opts.Progress().Epoch
+	takeover, isDataGone := s.opts.Progress().Epoch, s.isDataGone.Load()
 	r.Unreadable = map[string]bool{}
 	for key, fault := range s.opts.Credentials {
 		r.Unreadable[key] = fault() != nil
@@ -94,6 +94,10 @@ func (s *Sampler) Report() Report {
 	}
 	if len(r.Unreadable) > 0 {
 		r.Checks = append(r.Checks, checkCredentials(r.Unreadable))
+	}
+	if isDataGone {
+		r.Checks = append(r.Checks, api.Concern{Name: "data", Severity: api.Critical, Detail: "the data directory of this instance " +
+			"was deleted, so what it has stored is lost when it stops; try `journald export` before that"})
 	}
 	s.reportReceivers(&r)
 	s.reportArchive(&r)

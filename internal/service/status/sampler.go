@@ -9,9 +9,12 @@ package status
 import (
 	"context"
 	"errors"
+	"io/fs"
+	"os"
 	"strconv"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/nats-io/nats.go"
@@ -51,6 +54,9 @@ type Options struct {
 	Replicas  int      // nats.replicas
 	Observers []string // names of the configured observers
 
+	// DataDir is the directory of the embedded server, or empty.
+	DataDir string
+
 	// Credentials tell why the files of a configuration key can't be read.
 	Credentials map[string]func() error
 
@@ -88,6 +94,8 @@ type Sampler struct {
 	opts      Options
 	positions *observer.Positions
 	lease     jetstream.KeyValue // nil until readHolder has opened it
+
+	isDataGone atomic.Bool
 
 	mu        sync.Mutex
 	denied    map[string]time.Time // by subject
@@ -162,6 +170,9 @@ func (s *Sampler) Run(ctx context.Context) {
 	repeat(announceInterval, s.sampleActivity)
 	for _, name := range streamNames() {
 		repeat(sampleInterval, func(ctx context.Context) { s.sampleStream(ctx, name) })
+	}
+	if s.opts.DataDir != "" {
+		repeat(sampleInterval, s.sampleData)
 	}
 	if s.opts.Archive != nil {
 		repeat(announceInterval, s.sampleArchive)
@@ -291,5 +302,13 @@ func (s *Sampler) sampleObserver(ctx context.Context, name string) {
 		s.mu.Lock()
 		defer s.mu.Unlock()
 		s.observers[name] = observerSample{position.At, position.Takeover, fault}
+	}
+}
+
+// sampleData notices a deleted data directory, to whose open files NATS goes on writing.
+// NATS may create the directory again, which brings nothing back.
+func (s *Sampler) sampleData(context.Context) {
+	if _, err := os.Stat(s.opts.DataDir); errors.Is(err, fs.ErrNotExist) {
+		s.isDataGone.Store(true)
 	}
 }
