@@ -126,7 +126,7 @@ func (c *Component) OpenInterruption() *Interruption {
 // known, because its election can't be observed. Otherwise it returns the zero
 // time.
 func (g *Group) UnobservedSince(c *Component) (since time.Time) {
-	if i := c.OpenInterruption(); i != nil && g.Policy.Election != policy.Managed {
+	if i := c.OpenInterruption(); i != nil && (g.Policy.Election != policy.Managed || c.IsFromBackup()) {
 		since = i.Since
 	}
 	if !g.IsOnlyObserved(c) {

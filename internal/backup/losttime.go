@@ -63,7 +63,9 @@ func lostTimeOf(g *view.Group, c *view.Component, lost view.Period) (events []jo
 		return events
 	}
 	if t := c.Term; t != nil {
-		events = append(events, &journal.Revoke{Session: t.Session, Candidate: t.Candidate, Reason: view.RestoreReason})
+		events = append(events, &journal.Revoke{
+			Session: t.Session, Candidate: t.Candidate, Reason: view.RestoreReason, End: journal.EndUnmeasured,
+		})
 	}
 	if leader := c.Leader(); leader != nil {
 		events = append(events, &journal.Withdraw{Session: leader.Session, Reason: view.RestoreReason})

@@ -1,6 +1,7 @@
 package backup_test
 
 import (
+	"bytes"
 	"cmp"
 	"fmt"
 	"os"
@@ -66,10 +67,14 @@ func TestRestoreTheSameBackupTwice(t *testing.T) {
 	s.more += withRetention
 	for _, archive := range []string{"second", "third"} {
 		s.lose()
+		lost := time.Now().Format(time.RFC3339Nano)
 		s.useDirectory(archive)
 		s.run("restore", s.path("backup.jsonl"), "--config", s.config(s.members[0]))
 		s.start()
 		epoch = s.awaitLeader(agent, max(epoch, journal.MinRestored))
+		require.Contains(t, s.run("get", "leaders", "shop", "--at", lost), "unknown")
+		require.Regexp(t, `(?s)at or before .*restored from a backup.*Nobody led for at least`, s.run("why", "shop/web", "-o", "json"))
+		require.NotContains(t, s.run("report", "shop"), "lost (")
 	}
 
 	_, newKey := s.saveCheckpoint(epoch)
@@ -214,4 +219,15 @@ func TestRawClientsWithoutIdentities(t *testing.T) {
 	watch, err := leaders.Watch(t.Context(), "raw.c")
 	require.NoError(t, err)
 	require.NotNil(t, wait.Receive(t, "the watch has the term", watch.Updates()))
+}
+
+func TestDeletedDataDirectoryIsCritical(t *testing.T) {
+	s := newSite(t, 1)
+	s.start()
+	s.awaitArchived(s.publish(1))
+	require.NoError(t, os.Rename(s.path("m0"), s.path("gone")))
+	s.until("check is critical", func() bool {
+		out, _ := bin.Command(t.Context(), "check", "--server", s.url()).Output()
+		return bytes.HasPrefix(out, []byte("CRITICAL")) && bytes.Contains(out, []byte("data directory"))
+	})
 }

@@ -15,6 +15,7 @@ import (
 type ending struct {
 	words.Ending
 	isUnmeasured bool // the leader stopped at an unknown time
+	hasNotWorked bool // journald has ended it before its confirmation
 }
 
 // whileOpen adds the facts of an open term, and of the event that has just
@@ -36,6 +37,7 @@ func (e ending) atEnd(holder string, c *view.Component, data journal.Data) endin
 	e.Reason = shortReason(EndReason(data))
 	if d := journal.RevokeOf(data); d != nil {
 		e.End = d.End
+		e.hasNotWorked = d.Decision != nil && c.LastEndedTerm().Confirmed == 0
 		e.isUnmeasured = d.End == journal.EndUnmeasured || c.Vacancy().End == journal.EndUnmeasured ||
 			(d.Reason == words.Expired && d.Decision != nil && d.Lease == nil)
 	} else {

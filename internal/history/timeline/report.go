@@ -151,7 +151,7 @@ func (l *lane) unobservedIn(r interval) (hidden []interval) {
 const maxIncidents = 100
 
 // countCauses counts the terms that ended in a range. The end of a whole
-// election is no change of its leader.
+// election is no change of its leader, nor is a grant to a candidate that had no lease.
 func (l *lane) countCauses(out *api.ComponentReport, r interval) {
 	counts := map[api.CauseCount]int{}
 	for i := range l.terms {
@@ -163,7 +163,7 @@ func (l *lane) countCauses(out *api.ComponentReport, r interval) {
 		if e.isUnmeasured {
 			out.Unmeasured++
 		}
-		if e.End != journal.EndDeleted {
+		if e.End != journal.EndDeleted && (!e.hasNotWorked || e.Release != "lost") {
 			cause := e.Cause()
 			counts[api.CauseCount{Cause: cause.Name, Kind: cause.Kind}]++
 		}
