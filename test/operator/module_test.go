@@ -23,8 +23,8 @@ func TestModuleRaisesNoVersion(t *testing.T) {
 		s.Write("go.mod", "module example.org/operator\ngo 1.22.0\nreplace "+module+" => "+source)
 		s.Write("main.go", `package main; import _ "sigs.k8s.io/controller-runtime"`)
 		s.Run("go get sigs.k8s.io/controller-runtime@" + version + " && go mod tidy")
-		// Kubernetes 1.33 has gone back to an older go-spew than that of 1.31.
-		const versions = "grep -Eo '(^go|[^[:space:]]+) v?[0-9]+[.][^ ]+' go.mod | grep -v /go-spew"
+		// Later versions of Kubernetes have gone back to an older go-spew and go-difflib than 1.31.
+		const versions = "grep -Eo '(^go|[^[:space:]]+) v?[0-9]+[.][^ ]+' go.mod | grep -Ev '/go-(spew|difflib)'"
 		before := strings.Split(s.Run(versions), "\n")
 		require.Contains(t, before, "sigs.k8s.io/controller-runtime "+version)
 
