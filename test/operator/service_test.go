@@ -237,7 +237,7 @@ func TestServiceFollowsItsPodAndIsRepaired(t *testing.T) {
 
 	s.send("PATCH", "services/billing", `{"metadata": {"annotations": null}}`)
 	s.awaitBackends("billing", noSlice)
-	s.Await("! journald diff shop --all | grep service.", "")
+	s.Await(`rows=$(journald diff shop --all) && [[ $rows != *service.* ]]`, "")
 	s.Run("journald verify")
 }
 
