@@ -136,8 +136,9 @@ func (t *lockTracker) awaitCause(ctx context.Context, s *loss) {
 
 // findCause returns the cause that Kubernetes shows by now, or nil.
 func (t *lockTracker) findCause(ctx context.Context, s *loss) *journal.TermCause {
-	if cause := t.incidents.outageCause(s); cause != nil || !isPodName(s.pod) || !t.incidents.isSettled() {
-		return cause
+	outage := t.incidents.outageCause(s)
+	if !isPodName(s.pod) || !t.incidents.isSettled() {
+		return outage
 	}
 	select {
 	case t.searches <- struct{}{}:
@@ -145,7 +146,9 @@ func (t *lockTracker) findCause(ctx context.Context, s *loss) *journal.TermCause
 	case <-ctx.Done():
 		return nil
 	}
-	cause := t.podFinder.podCause(ctx, s)
+	// With few locks, the silence after a crash can look like the beginning of an outage.
+	// And after an outage, a node may be late with its heartbeat.
+	cause := cmp.Or(t.podFinder.podCause(ctx, s), outage)
 	if cause == nil {
 		cause = t.podFinder.nodeCause(ctx, s)
 	}

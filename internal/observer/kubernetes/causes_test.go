@@ -2,6 +2,8 @@ package kubernetes_test
 
 import (
 	"fmt"
+	"net/http"
+	"strings"
 	"testing"
 	"time"
 
@@ -10,7 +12,9 @@ import (
 	policyv1 "k8s.io/api/policy/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/client-go/rest"
 
+	"github.com/leadership-journal/journald/internal/lib/sleep"
 	"github.com/leadership-journal/journald/internal/testenv"
 	"github.com/leadership-journal/journald/internal/testenv/observertest"
 	"github.com/leadership-journal/journald/internal/testenv/wait"
@@ -153,6 +157,27 @@ func TestCauseOfAReportedTermAfterARestart(t *testing.T) {
 	j.Run(c.source())
 	require.Equal(t, &words.Cause{Name: "rollout", Kind: "handover", Says: "shut down: its pod was replaced in a rollout of Deployment web"},
 		c.awaitCause(j, "web").Cause)
+}
+
+// stalledReads answers a read of the Lease web only after 6 s, as with a frozen etcd.
+type stalledReads struct{ next http.RoundTripper }
+
+func (s stalledReads) RoundTrip(r *http.Request) (*http.Response, error) {
+	if strings.HasSuffix(r.URL.Path, "/leases/web") {
+		sleep.For(r.Context(), 6*time.Second)
+	}
+	return s.next.RoundTrip(r)
+}
+
+func TestStallOfTheAPIServerIsTheCause(t *testing.T) {
+	t.Parallel()
+	c, j := newCluster(t, rest.CopyConfig(kube.Config(t))), observertest.New(t)
+	c.lease("web", "a", time.Hour)
+	c.config.Wrap(func(next http.RoundTripper) http.RoundTripper { return stalledReads{next} })
+	j.Run(c.source())
+	awaitPosition(t, j, time.Time{})
+	c.stopRenewing()
+	require.Equal(t, "api-outage", c.awaitCause(j, "web").Cause.Name)
 }
 
 func TestRestartOfTheAPIServerIsTheCause(t *testing.T) {

@@ -17,7 +17,9 @@ import (
 // so each overdue lock is read from the API server before it is reported.
 func (t *lockTracker) reportExpired(ctx context.Context) {
 	for l, revision := range t.overdueLocks() {
+		hung := time.AfterFunc(hungAfter, func() { t.incidents.noteAnswer(context.DeadlineExceeded) })
 		o, err := t.source.readLockObject(ctx, l)
+		hung.Stop()
 		t.incidents.noteAnswer(err)
 		if err != nil {
 			if !apierrors.IsNotFound(err) { // the watch will report the deletion

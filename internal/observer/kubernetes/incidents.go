@@ -18,6 +18,10 @@ const (
 	minMassFailover = 3
 	lapsesTogether  = 5 * time.Second
 
+	// hungAfter is the time after which a read counts as failed, although it may yet be answered.
+	// If etcd stalls, the watches stay open, and there is no other sign.
+	hungAfter = 5 * time.Second
+
 	// outageSettles is the time after the API server's return in which the delayed
 	// changes of a watch arrive.
 	outageSettles = 2 * time.Second
