@@ -17,9 +17,9 @@ import (
 func TestOutageOfJournald(t *testing.T) {
 	v, began := view.New(), time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
 	var records []journal.Record
-	add := func(sent, stored time.Duration, source, group, component string, data journal.Data) {
-		records = append(records, journal.Record{Sequence: v.Sequence() + 1, Time: began.Add(stored * time.Second), Event: journal.Event{
-			ID: fmt.Sprint(v.Sequence()), Source: source, Group: group, Component: component, Time: began.Add(sent * time.Second), Data: data,
+	add := func(sent, stored int, source, group, component string, data journal.Data) {
+		records = append(records, journal.Record{Sequence: v.Sequence() + 1, Time: began.Add(time.Duration(stored) * time.Second), Event: journal.Event{
+			ID: fmt.Sprint(v.Sequence()), Source: source, Group: group, Component: component, Time: began.Add(time.Duration(sent) * time.Second), Data: data,
 		}})
 		require.Equal(t, view.Applied, v.Apply(&records[len(records)-1]).Verdict)
 	}
@@ -36,7 +36,7 @@ func TestOutageOfJournald(t *testing.T) {
 	add(0, 0, p, "g", "c", &journal.Grant{Candidate: "a", Session: "0", Decision: decision()})
 	add(0, 0, a, "g", "c", &journal.Confirm{Candidate: "a", Session: "0", Address: "a", Attempt: 1})
 	add(30, 30, p, "_", "", &journal.Takeover{Instance: "p", Rules: view.Rules})
-	for i, stopped := range []time.Duration{13, 30} {
+	for i, stopped := range []int{13, 30} {
 		add(stopped, 30, a, "g", "c", &journal.Release{Session: fmt.Sprint(i), Reason: "lost"})
 		add(30, 30, p, "g", "c", &journal.Revoke{Session: fmt.Sprint(i), Reason: "released", Decision: decision()})
 		add(30, 30, p, "g", "c", &journal.Grant{Candidate: "a", Session: fmt.Sprint(i + 1), Decision: decision()})

@@ -4,7 +4,6 @@ package chaos_test
 
 import (
 	"fmt"
-	"math"
 	"slices"
 	"strings"
 	"time"
@@ -35,6 +34,10 @@ type span struct{ from, to time.Time }
 func (s span) length() time.Duration { return s.to.Sub(s.from) }
 func (s span) has(t time.Time) bool  { return !t.Before(s.from) && !t.After(s.to) }
 func (s span) meets(o span) bool     { return !s.from.After(o.to) && !o.from.After(s.to) }
+
+func (s span) overlap(o span) time.Duration {
+	return max(min(s.length(), o.length(), s.to.Sub(o.from), o.to.Sub(s.from)), 0)
+}
 
 func (s span) widened(before, after time.Duration) span {
 	return span{s.from.Add(-before), s.to.Add(after)}
@@ -353,18 +356,27 @@ func (t *trial) compareReport(report *api.Report, before counts) {
 	require.GreaterOrEqual(t.w.t, i, 0, "the report lacks %s", t.election)
 	got := report.Components[i]
 
-	var downtime, longest time.Duration
+	// A journald that was killed doubts its last seconds afterwards. A replay has listed their gaps by then.
+	var downtime, longest, doubted, hidden time.Duration
 	for _, gap := range t.gaps {
-		s := gap.span()
-		length := max(min(s.length(), s.to.Sub(t.whole.from), t.whole.to.Sub(s.from), t.whole.length()), 0)
+		length := gap.span().overlap(t.whole)
 		downtime, longest = downtime+length, max(longest, length)
+		for _, n := range t.unobserved {
+			hidden += gap.span().overlap(n.span()) // a service reports gaps while its observer is away
+			if n.Time.After(gap.Time) {
+				doubted += gap.span().overlap(n.span())
+			}
+		}
 	}
-	if math.Abs(got.Downtime-downtime.Seconds()) > 0.001 || math.Abs(got.LongestOutage-longest.Seconds()) > 0.001 {
+	differs := func(seconds float64, want time.Duration) bool {
+		return seconds > want.Seconds()+0.001 || seconds < (want-doubted).Seconds()-0.001
+	}
+	if differs(got.Downtime, downtime) || differs(got.LongestOutage, longest) {
 		t.w.failf("%s: the report has a downtime of %.3fs, at most %.3fs, and the gaps %s and %s", t.election, got.Downtime, got.LongestOutage, downtime, longest)
 	}
 
 	logged := t.total.leaderless - before.leaderless
-	allowed := t.total.bounded - before.bounded + t.total.prolonged - before.prolonged + time.Duration(len(t.outages()))*tolerance
+	allowed := hidden + t.total.bounded - before.bounded + t.total.prolonged - before.prolonged + time.Duration(len(t.outages()))*tolerance
 	mayEnd := t.kinds[0] == "mutex" || t.kinds[0] == "election" // the time after an end is no downtime
 	t.w.log.Printf("REPORT %s: downtime=%.1fs logged=%.1fs", t.election, got.Downtime, logged.Seconds())
 	if got.Downtime > (logged+allowed).Seconds() || (!mayEnd && got.Downtime < (logged-allowed).Seconds()) {
