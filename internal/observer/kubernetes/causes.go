@@ -68,14 +68,16 @@ func (s *loss) includes(at time.Time, before, after time.Duration) bool {
 
 // noteVersion is like seekCause, for the next version of a lock, which may end a holding.
 func (t *lockTracker) noteVersion(l *lock, next *lockrecord.Record, written, acquired time.Time) (begin func()) {
-	t.incidents.noteWrite(written)
+	t.incidents.noteWrite(l.renewedAt, written)
+	if next.Holder != "" && next.Holder != l.record.Holder { // it has read the lock just before
+		t.incidents.noteWrite(acquired, acquired)
+	}
 	if !l.isHeld() || next.Holder == l.record.Holder {
 		return func() {}
 	}
 	if next.Holder == "" {
 		return t.seekCause(l.newLoss(written))
 	}
-	t.incidents.noteWrite(acquired)
 	return t.seekCause(l.newLoss(time.Time{}))
 }
 

@@ -63,9 +63,10 @@ func (i *incidents) noteAnswer(err error) {
 	}
 }
 
-// noteWrite notes that a lock was written at a time, which may lie in the past. If
-// that is within the outage, the outage had not begun yet.
-func (i *incidents) noteWrite(at time.Time) {
+// noteWrite notes that a lock was written at a time, which may lie in the past. Its writer
+// had an answer after the time answered. Both within the outage show that there was none.
+// The write alone does not, since it may have waited in a stalled store.
+func (i *incidents) noteWrite(answered, at time.Time) {
 	i.mu.Lock()
 	defer i.mu.Unlock()
 	if at.After(i.lastWrite) {
@@ -74,8 +75,8 @@ func (i *incidents) noteWrite(at time.Time) {
 	if at.After(i.outageUntil) && i.answeredAt.IsZero() {
 		i.answeredAt = time.Now()
 	}
-	if at.After(i.outageSince) && at.Before(i.outageUntil.Add(-stampTolerance)) {
-		i.outageSince = at
+	if answered.Sub(i.outageSince) > stampTolerance && i.outageUntil.Sub(at) > stampTolerance {
+		i.outageSince = i.outageUntil
 	}
 }
 
@@ -86,14 +87,15 @@ func (i *incidents) isSettled() bool {
 	return i.outageUntil.IsZero() || (!i.answeredAt.IsZero() && time.Since(i.answeredAt) > outageSettles)
 }
 
-// outageCause returns the outage, if it began with the holder's stop and was too long for its lease.
+// outageCause returns the outage, if it had begun when the holder stopped,
+// and was too long for its lease.
 func (i *incidents) outageCause(s *loss) *journal.TermCause {
 	if !i.isSettled() {
 		return nil
 	}
 	i.mu.Lock()
 	defer i.mu.Unlock()
-	if s.isReleased || !s.includes(i.outageSince, 0, 0) || i.outageUntil.Sub(s.earliest) < s.duration/2 {
+	if s.isReleased || i.outageSince.Sub(s.latest) > stampTolerance || i.outageUntil.Sub(s.earliest) < s.duration/2 {
 		return nil
 	}
 	return &journal.TermCause{

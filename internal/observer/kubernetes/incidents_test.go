@@ -31,13 +31,14 @@ func TestWhenAnOutageIsTheCause(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			var i incidents
 			began := time.Now()
-			i.noteWrite(began)
+			i.noteWrite(began, began)
 			for time.Since(began) < c.length && sleep.For(t.Context(), time.Second) {
 				i.noteAnswer(c.failure)
 			}
 			i.noteAnswer(nil)
 			require.Nil(t, i.outageCause(lapseAt(began.Add(c.renewed))), "delayed writes may still arrive")
-			i.noteWrite(began.Add(c.writtenAt))
+			i.noteWrite(began, began.Add(6*time.Second)) // it has waited in the store
+			i.noteWrite(began.Add(c.writtenAt), began.Add(c.writtenAt))
 			sleep.For(t.Context(), 2*outageSettles)
 			require.Equal(t, c.want, i.outageCause(lapseAt(began.Add(c.renewed))) != nil, name)
 		})
