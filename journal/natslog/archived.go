@@ -86,7 +86,7 @@ func (l *Log) follow(ctx context.Context, from uint64, f *follower) error {
 // stream has the next one. It returns the sequence at which the stream begins.
 func (l *Log) appendArchived(ctx context.Context, records *[]journal.Record, from uint64, limit int) (next uint64, err error) {
 	cut := l.LastCut()
-	err = l.readArchive(ctx, from, cut, nil, func(batch []journal.Record) error {
+	add := func(batch []journal.Record) error {
 		for _, r := range batch {
 			r.Raw = bytes.Clone(r.Raw) // it would keep its whole batch in memory
 			if *records = append(*records, r); len(*records) == limit {
@@ -94,7 +94,12 @@ func (l *Log) appendArchived(ctx context.Context, records *[]journal.Record, fro
 			}
 		}
 		return nil
-	})
+	}
+	// The short range is enough, unless a restore has skipped sequences in it.
+	short := min(cut, from+uint64(limit-len(*records))-1)
+	if err = l.readArchive(ctx, from, short, nil, add); err == nil {
+		err = l.readArchive(ctx, short+1, cut, nil, add)
+	}
 	if errors.Is(err, errStopReading) {
 		err = nil
 	}

@@ -22,6 +22,7 @@ const (
 	usualHeaderSize = 64 << 10
 	cachedHeaders   = 256
 	cachedTiles     = 512
+	cachedFrames    = 8
 )
 
 // Archive reads the objects in a store. It is safe for concurrent use.
@@ -30,6 +31,7 @@ type Archive struct {
 	codec   codec
 	headers *lru.Cache[object, *header]
 	tiles   *lru.Cache[[2]uint64, []byte] // by level and index
+	frames  *lru.Cache[[32]byte, []byte]  // by checksum
 
 	listed atomic.Pointer[catalog]
 	views  atomic.Pointer[[]archive.Snapshot]
@@ -40,10 +42,11 @@ func New(store blob.Store) (*Archive, error) {
 	a := &Archive{store: store}
 	a.listed.Store(&catalog{})
 	a.views.Store(&[]archive.Snapshot{})
-	var errs [3]error
+	var errs [4]error
 	a.codec, errs[0] = newCodec()
 	a.headers, errs[1] = lru.New[object, *header](cachedHeaders)
 	a.tiles, errs[2] = lru.New[[2]uint64, []byte](cachedTiles)
+	a.frames, errs[3] = lru.New[[32]byte, []byte](cachedFrames)
 	return a, errors.Join(errs[:]...)
 }
 

@@ -103,7 +103,11 @@ func (a *Archive) check(d *download, fn func([]journal.Record) error) (*seal.Tre
 
 	for i := range d.Frames {
 		f, computed := &d.Frames[i], frame{}
-		batch, err := a.codec.decodeFrame(d.object, f, d.content[f.offset:][:f.Size])
+		text, err := a.codec.unpack(d.object, f, d.content[f.offset:][:f.Size])
+		if err != nil {
+			return nil, err
+		}
+		batch, err := f.parse(d.object, text, f.First, f.Last)
 		if err != nil {
 			return nil, err
 		}

@@ -1,6 +1,7 @@
 package segment
 
 import (
+	"bytes"
 	"cmp"
 	"crypto/sha256"
 	"encoding/binary"
@@ -179,7 +180,8 @@ func (c codec) decodeHeader(o object, text []byte) (*header, error) {
 	return &h, nil
 }
 
-func (c codec) decodeFrame(o object, f *frame, packed []byte) ([]journal.Record, error) {
+// unpack returns the lines of a frame.
+func (c codec) unpack(o object, f *frame, packed []byte) ([]byte, error) {
 	if sha256.Sum256(packed) != f.SHA256 {
 		return nil, o.damaged(fmt.Sprintf("the records %d to %d were changed or cut off", f.First, f.Last))
 	}
@@ -187,12 +189,28 @@ func (c codec) decodeFrame(o object, f *frame, packed []byte) ([]journal.Record,
 	if err != nil {
 		return nil, o.damaged(err)
 	}
-	records, err := export.ParseRecords(text, f.First)
+	return text, nil
+}
+
+// parse returns the records of a frame's lines in a range, which must overlap the frame.
+func (f *frame) parse(o object, text []byte, from, to uint64) ([]journal.Record, error) {
+	from, to = max(from, f.First), min(to, f.Last)
+	start, end, sequence := 0, 0, f.First
+	for line := range bytes.Lines(text) {
+		if sequence < from {
+			start += len(line)
+		}
+		if sequence <= to {
+			end += len(line)
+		}
+		sequence++
+	}
+	if sequence != f.Last+1 {
+		return nil, o.damaged(fmt.Sprintf("the frame of the records %d to %d has %d", f.First, f.Last, sequence-f.First))
+	}
+	records, err := export.ParseRecords(text[start:end], from)
 	if err != nil {
 		return nil, o.damaged(err)
-	}
-	if uint64(len(records)) != f.Last-f.First+1 {
-		return nil, o.damaged(fmt.Sprintf("the frame of the records %d to %d has %d", f.First, f.Last, len(records)))
 	}
 	return records, nil
 }

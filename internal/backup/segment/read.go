@@ -21,7 +21,7 @@ func (a *Archive) Each(ctx context.Context, from, to uint64, subjects []string, 
 		}
 		batch = slices.DeleteFunc(batch, func(r journal.Record) bool {
 			isSelected := len(subjects) == 0 || slices.ContainsFunc(subjects, func(s string) bool { return matches(r.Subject, s) })
-			return r.Sequence < from || r.Sequence > to || !isSelected
+			return !isSelected
 		})
 		if len(subjects) > 0 {
 			for i := range batch {
@@ -50,17 +50,32 @@ func (a *Archive) nextFrame(ctx context.Context, from, to uint64, subjects []str
 			return nil
 		}
 		f := &h.Frames[i]
-		packed, err := a.get(ctx, o.name(), f.offset, f.Size)
+		text, err := a.lines(ctx, o, f)
 		if err != nil {
 			return err
 		}
-		if batch, err = a.codec.decodeFrame(o, f, packed); err == nil && i == 0 && !batch[0].Follows(o.after) {
+		if batch, err = f.parse(o, text, from, to); err == nil && i == 0 && from <= f.First && !batch[0].Follows(o.after) {
 			return o.damaged("its first records are missing")
 		}
 		last = f.Last
 		return err
 	})
 	return batch, last, err
+}
+
+// lines returns the text of a frame. An answer often needs many single records of the same one.
+func (a *Archive) lines(ctx context.Context, o object, f *frame) ([]byte, error) {
+	if text, ok := a.frames.Get(f.SHA256); ok {
+		return text, nil
+	}
+	text, err := a.get(ctx, o.name(), f.offset, f.Size)
+	if err == nil {
+		text, err = a.codec.unpack(o, f, text)
+	}
+	if err == nil {
+		a.frames.Add(f.SHA256, text)
+	}
+	return text, err
 }
 
 // SequenceAt returns the first sequence at or after a time, or to+1 if there is
