@@ -58,9 +58,9 @@ const (
 // has passed it.
 func jumpAt(now time.Time) (sequence uint64, at time.Time) {
 	origin := time.Unix(ticksSince, 0)
-	ticks := max(now.Sub(origin), 0) / tick
+	ticks := uint64(max(now.Sub(origin), 0) / tick)
 	ticks += journal.RestoreAlignment - ticks%journal.RestoreAlignment
-	return uint64(ticks) + 1, origin.Add(ticks * tick)
+	return ticks + 1, origin.Add(time.Duration(ticks) * tick)
 }
 
 // maxSequence is the limit up to which the journal's files are checked, in the year 2115.
