@@ -123,6 +123,7 @@ soak: testenv ## test CHECKS new cases of each property (default 5,000), SCHEDUL
 	JOURNALD_SCHEDULES='$(SCHEDULES)' go test -count 1 -timeout 5h -run '^TestRandomFaults$$' $(TESTFLAGS) ./candidate
 	JOURNALD_ALL_LAYOUTS=1 go test -count 1 -timeout 1h $(RACE) $(TESTFLAGS) ./adapters/zk
 	JOURNALD_LOCKS=500 go test -count 1 -timeout 1h -v -run '^TestRandomHour$$' $(TESTFLAGS) ./internal/observer/kubernetes
+	JOURNALD_DAYS=3650 JOURNALD_JOBS=280 go test -count 1 -timeout 2h -v -run '^TestYears$$' $(TESTFLAGS) ./test/forget
 	JOURNALD_FAULTS='$(FAULTS)' go test -count 1 -timeout 2h -v -run '^TestKillsAndFreezes' $(TESTFLAGS) ./test/managed
 
 .PHONY: interop

@@ -10,7 +10,7 @@
 # A package that no list names runs under the race detector. Each list begins with its
 # longest packages.
 
-PROCESSES := ./test/browser ./test/deploy ./test/flink ./test/docs ./test/audit ./test/latency
+PROCESSES := ./test/browser ./test/deploy ./test/flink ./test/docs ./test/audit ./test/latency ./test/forget
 
 # These kill and freeze servers, and wait in real time for leases, sessions and alerts.
 # They need idle processors, so make test-faults runs them apart from the others.

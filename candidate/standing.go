@@ -51,7 +51,8 @@ func (c *candidate) applyJournalState(s client.Standing) {
 	// with the same name. Only a later one shows whether we were replaced.
 	includesOurJoin := c.joinSequence != 0 && !c.joinInProgress && s.Sequence >= c.joinSequence
 	c.health.setJournalState(&s, includesOurJoin)
-	if includesOurJoin && s.Incarnation != c.cfg.Incarnation {
+	isForgotten := s.Incarnation == "" // after a long silence; it joins again below
+	if includesOurJoin && s.Incarnation != c.cfg.Incarnation && !isForgotten {
 		c.cancel(fmt.Errorf("incarnation %s has joined since: %w", s.Incarnation, ErrReplaced))
 		return
 	}

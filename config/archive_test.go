@@ -12,6 +12,7 @@ import (
 
 func TestArchiveProblems(t *testing.T) {
 	for text, want := range map[string]string{
+		"retention: {forgetAfter: 1m}":                                       "shorter than 1h",
 		"retention: {keep: 720h}":                                            "needs archive.location",
 		"{archive: {location: a}, retention: {keep: 1m}}":                    "shorter than 10m",
 		"archive: {location: a, interval: 2m}":                               "between 100ms and 30s",

@@ -220,10 +220,11 @@ func Default() Config {
 			SessionTimeout: policy.Duration(10 * time.Second),
 			ACL:            OpenACL,
 		},
-		Observe:  Observe{Patroni: ObservePatroni{Store: "etcd", Namespace: "/service"}},
-		Archive:  Archive{Interval: policy.Duration(10 * time.Second)},
-		Metrics:  Metrics{MaxSeries: 1000},
-		Defaults: Defaults{Policy: policy.Default()},
+		Observe:   Observe{Patroni: ObservePatroni{Store: "etcd", Namespace: "/service"}},
+		Archive:   Archive{Interval: policy.Duration(10 * time.Second)},
+		Retention: Retention{ForgetAfter: policy.Duration(7 * 24 * time.Hour)},
+		Metrics:   Metrics{MaxSeries: 1000},
+		Defaults:  Defaults{Policy: policy.Default()},
 
 		Notifications: defaultNotifications(),
 	}

@@ -136,6 +136,7 @@ nats:
 # Keeps older records only in the archive. It can't be switched off again, so read docs/backup.md first.
 # retention:
 #   keep: 0s                    # age up to which records stay in the live journal, such as 720h, at least 10m; 0s keeps all
+#   forgetAfter: 168h           # with keep: time after which what has ended leaves the view; 0s means never
 
 # metrics:
 #   maxSeries: 1000             # limit for components, and for targets, with series of their own; the others only count in totals

@@ -50,6 +50,7 @@ func kindMembers() map[string]members {
 		"stale":      {"candidate incarnation since projector", "basis cause"},
 		"alert":      {"name reason projector", "basis cause"},
 		"clear":      {"name reason projector", "basis cause"},
+		"forget":     {"projector", "candidates basis cause"},
 		"checkpoint": {"sequence viewHash treeSize rootHash", ""},
 	}
 }

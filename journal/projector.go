@@ -20,6 +20,17 @@ type Takeover struct {
 	// The records after it are folded and verified by the same version. 0
 	// means the first version, which had no such member.
 	Rules int `json:"rules,omitzero"`
+
+	// ForgetAfter switches on [Forget], up to the next takeover.
+	ForgetAfter policy.Duration `json:"forgetAfter,omitzero"`
+	unknownMembers
+}
+
+// Forget removes something that ended long ago from the view: the component of its
+// subject, else the named candidates, else the group.
+type Forget struct {
+	Candidates []string `json:"candidates,omitempty"`
+	Decision
 	unknownMembers
 }
 

@@ -111,6 +111,7 @@ func decisions() []journal.Data {
 		&journal.Stale{Candidate: "jm-1", Incarnation: incarnation, Since: at(1), Decision: *decided()},
 		&journal.Alert{Name: "NoLeader", Reason: "for 30s", Decision: *decided()},
 		&journal.Clear{Name: "NoLeader", Reason: "jm-2 leads", Decision: *decided()},
+		&journal.Forget{Candidates: []string{"jm-1"}, Decision: *decided()},
 		&journal.Checkpoint{Sequence: 1000, ViewHash: "5feceb66ffc86f38", TreeSize: 1000, RootHash: "6b86b273ff34fce1"},
 		&journal.Refusal{Order: "transfer", Actor: "token:bob", Reason: "token:bob lacks the right order"},
 		&journal.Cut{Instance: "a"},
@@ -173,6 +174,7 @@ func TestMembersSinceRules3(t *testing.T) {
 		"join":     `{"candidate":"a","incarnation":"1","components":["web"],"managed":true}`,
 		"transfer": `{"actor":"a","reason":"x","projector":7,"basis":40,"cause":[9]}`,
 		"reject":   `{"sequence":9,"actor":"a","reason":"x","projector":7,"basis":40}`,
+		"takeover": `{"instance":"a","rules":5,"forgetAfter":"1h"}`,
 		"yield":    `{"session":"s","reason":"x","balances":true,"projector":7,"basis":0,"seen":90}`,
 		"ready":    `{"session":"s","ready":true,"unfitStandbys":"b is stopped"}`,
 		"withdraw": `{"session":"s","reason":"x","ends":true}`,
@@ -197,7 +199,7 @@ func requireFull(t *testing.T, at string, v reflect.Value) {
 			continue
 		}
 		if slices.Contains([]string{"Balance", "Balances", "Continues", "End", "Ends", "Follows", "Proven", "Seen", "UnfitStandbys", "Vacant"}, f.Name) ||
-			f.Name == "Revokes" || slices.Contains([]string{"watchReason", "watchCause", "alertRenewed", "joinManaged", "transferDecision", "rejectDecision"}, at+f.Name) {
+			f.Name == "Revokes" || slices.Contains([]string{"watchReason", "watchCause", "alertRenewed", "joinManaged", "takeoverForgetAfter", "transferDecision", "rejectDecision"}, at+f.Name) {
 			continue // see TestMembersSinceRules3
 		}
 		if f.Name == "Overrides" {

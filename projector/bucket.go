@@ -69,6 +69,8 @@ func (p *Projector) scanBucket(ctx context.Context) {
 				if g := v.Group(e.Group); g != nil && g.Components[e.Component] != nil {
 					c := g.Components[e.Component]
 					isShown[c] = e.Sequence == c.Shown && e.Epoch == c.Epoch && e.Phase == c.Phase() && e.Leader.Equal(c.Leader())
+				} else if v.ForgetAfter() != 0 {
+					p.queueDrop(e.Group, e.Component, v.Sequence())
 				}
 			}
 		})

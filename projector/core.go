@@ -268,7 +268,9 @@ func (c *Core) Apply(r *journal.Record) view.Result {
 		c.batchApplied(id, r.Sequence)
 	}
 
-	if c.active && result.Group != nil {
+	if d, ok := r.Event.Data.(*journal.Forget); ok && result.Verdict == view.Applied {
+		c.forget(d, result)
+	} else if c.active && result.Group != nil {
 		c.reactToRecord(r, result)
 	}
 	return result
@@ -549,6 +551,9 @@ func (c *Core) appendPolicies(now time.Time) {
 		delete(c.needsPolicyCheck, name)
 
 		want, configured := c.opts.Settings.Groups[name]
+		if !configured && c.view.Group(name) == nil {
+			continue // it is forgotten
+		}
 		if !configured {
 			want.Policy = c.opts.Settings.Defaults
 			if g := c.view.Group(name); g != nil && g.AsksManaged {

@@ -32,6 +32,9 @@ func (c *Core) buildDocument(w *writer, now time.Time) (doc *Document, due []str
 		Projector: c.takeoverSequence,
 		Entries:   map[string]Entry{},
 	}
+	if w.object.Component == "" {
+		doc.Sequence = g.Fences[spec.Name]
+	}
 	for name, component := range componentsOf(g, w.object) {
 		if component.Intent == nil || !spec.Shows(name) || component.IsFromBackup() {
 			continue

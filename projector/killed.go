@@ -58,8 +58,8 @@ func (p *Projector) dateKill(ctx context.Context, t *supersededTerm) {
 		if proof.until.IsZero() || !p.byLogClock(proof.heardAt).Before(t.until) {
 			return
 		}
-		c, since := v.Group(t.holder.Group).Components[t.component], p.byLogClock(proof.until).UTC()
-		if c.Handover != nil && c.Handover.ObservedLock != nil {
+		c, since := v.Component(t.holder.Group, t.component), p.byLogClock(proof.until).UTC()
+		if c == nil || (c.Handover != nil && c.Handover.ObservedLock != nil) {
 			return // an observer knows the end better
 		}
 		if s := c.SupersededAfter(since); s != nil && s.Epoch == t.epoch {

@@ -302,7 +302,7 @@ func hasJoined(g *view.Group, name, incarnation string) bool {
 // holds and has not released. It returns 0 if there is none.
 func (l *leaseTracker) newestEpoch(lease *candidateLease) (epoch uint64) {
 	g := l.view.Group(lease.holder.Group)
-	if g.Policy.Election != policy.Managed {
+	if g == nil || g.Policy.Election != policy.Managed {
 		return 0
 	}
 	for _, c := range g.LedBy(lease.holder.Candidate) {
@@ -507,7 +507,7 @@ func (l *leaseTracker) update(now time.Time, at time.Duration) time.Duration {
 // check. Incarnations that have left are checked too, so that they are removed.
 func (l *leaseTracker) check(lease *candidateLease, now time.Time, at time.Duration) {
 	lease.nextCheckAt = noDeadline
-	if g := l.view.Group(lease.holder.Group); l.mustTrack(g, lease) {
+	if g := l.view.Group(lease.holder.Group); g != nil && l.mustTrack(g, lease) {
 		l.checkExpiry(g, lease, now, at)
 		l.endUnrenewableTerms(g, lease, now, at)
 		l.checkSilence(g, lease, now, at)

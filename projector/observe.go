@@ -184,6 +184,9 @@ func (p *Projector) expectedComponents(group string, spec journal.Target) []stri
 func (p *Projector) reportObservation(
 	ctx context.Context, source, group, target string, o Observation,
 ) error {
+	if p.isLeftover(group, &o) {
+		return nil
+	}
 	id, err := uuid.NewV7()
 	if err != nil {
 		return fmt.Errorf("no id for an observation: %w", err)

@@ -59,6 +59,13 @@ type Config struct {
 	// ScanLeaders reads that bucket after a takeover. If it is nil, each key is read by itself.
 	ScanLeaders ScanLeaders
 
+	// ForgetAfter returns the time of rule Forget. It must be nil or return 0 while a client
+	// may fold its group by older rules. A change brings another takeover.
+	ForgetAfter func() time.Duration
+
+	// DropLeader removes forgotten components from the built-in bucket. It may be nil.
+	DropLeader DropLeader
+
 	// Alive gives access to the candidates' heartbeats. If it is nil, no
 	// candidate becomes silent and no lease expires.
 	Alive Heartbeats
@@ -149,6 +156,7 @@ type Projector struct {
 	targets      *targetCache
 	pushFailures *pushFailureLog
 	anomalies    *anomalyLog
+	drops        keyDrops
 
 	// mu protects the fields up to logEndAtStart. Only the loop changes the
 	// core.
@@ -197,6 +205,7 @@ func New(cfg Config) (*Projector, error) {
 		targets:       targets,
 		pushFailures:  newPushFailureLog(cfg.Logger),
 		anomalies:     newAnomalyLog(cfg.Logger),
+		drops:         keyDrops{added: make(chan struct{}, 1)},
 		core:          core,
 		status:        Status{Instance: cfg.Instance},
 		renewals:      renewalLog{},
@@ -323,6 +332,7 @@ func (p *Projector) Run(ctx context.Context) error {
 	records := make(chan []journal.Record)
 	p.spawn(func() { cancel(p.followLog(ctx, records)) })
 	p.spawn(func() { p.contendForLease(ctx, logEnd) })
+	p.spawn(func() { p.dropKeys(ctx) })
 	if p.cfg.Alive != nil {
 		p.spawn(func() { p.followHeartbeats(ctx) })
 	}
@@ -490,6 +500,9 @@ func (p *Projector) applyAndNotify(acting context.Context, batch []journal.Recor
 		}
 		p.verdicts.add(r.Sequence, result)
 		p.renewals.recordApplied(r, result, p.lastRecordReceivedAt)
+		if d, ok := r.Event.Data.(*journal.Forget); ok && result.Verdict == view.Applied {
+			p.forget(r, d)
+		}
 		if isPolicy {
 			p.targetsChanged = true
 		}
@@ -779,12 +792,13 @@ func (p *Projector) actUntilReplaced(ctx, held context.Context) (hasNewerRules b
 	}
 
 	rules := p.rules()
+	takeover := &journal.Takeover{Instance: p.cfg.Instance, Rules: rules, ForgetAfter: policy.Duration(p.forgetAfter(rules))}
 	acks, err := p.cfg.Log.Append(ctx, journal.Event{
 		ID:     id.String(),
 		Source: journal.RoleProjector.Source(p.cfg.Instance),
 		Group:  "_",
 		Time:   time.Now().UTC(),
-		Data:   &journal.Takeover{Instance: p.cfg.Instance, Rules: rules},
+		Data:   takeover,
 	})
 	p.setTakeoverError(err)
 	if err != nil {
@@ -797,7 +811,7 @@ func (p *Projector) actUntilReplaced(ctx, held context.Context) (hasNewerRules b
 	p.cfg.Logger.Info("took over", "instance", p.cfg.Instance, "epoch", epoch)
 	p.postToLoop(ctx, func() { p.core.Lead(epoch) })
 
-	hasNewerRules = p.waitUntilReplaced(held, epoch, rules)
+	hasNewerRules = p.waitUntilReplaced(held, epoch, takeover)
 	p.postToLoop(ctx, func() { p.core.Resign() })
 	p.cfg.Logger.Info("stepped down", "instance", p.cfg.Instance, "epoch", epoch)
 	return hasNewerRules
@@ -830,7 +844,7 @@ func (p *Projector) setTakeoverError(err error) {
 
 // waitUntilReplaced waits until a takeover with a higher epoch is applied, or
 // the context held ends. It returns true once newer rules can begin.
-func (p *Projector) waitUntilReplaced(held context.Context, epoch uint64, rules int) (hasNewerRules bool) {
+func (p *Projector) waitUntilReplaced(held context.Context, epoch uint64, own *journal.Takeover) (hasNewerRules bool) {
 	ticker := time.NewTicker(time.Second)
 	defer ticker.Stop()
 	for {
@@ -841,7 +855,7 @@ func (p *Projector) waitUntilReplaced(held context.Context, epoch uint64, rules 
 		select {
 		case <-changed:
 		case <-ticker.C:
-			if rules < view.Rules && p.rules() > rules {
+			if (own.Rules < view.Rules && p.rules() > own.Rules) || p.forgetAfter(own.Rules) != time.Duration(own.ForgetAfter) {
 				return true
 			}
 		case <-held.Done():

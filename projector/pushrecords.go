@@ -90,8 +90,8 @@ func (c *Core) componentsNeedingPushRecord(w *writer, receipt Receipt, err error
 	// A successful write sets all entries of the object, so it also repairs
 	// those that journald had given up on. The view needs a record to see that.
 	for name := range w.document.Entries {
-		t := c.view.Group(w.object.Group).Components[name].Targets[w.object.Target]
-		if err == nil && isLeftOutOfSync(t) {
+		component := c.view.Component(w.object.Group, name)
+		if err == nil && component != nil && isLeftOutOfSync(component.Targets[w.object.Target]) {
 			names = append(names, name)
 		}
 	}

@@ -27,5 +27,8 @@ func (p *Projector) ReadLive(read func(v *view.View, now time.Time, live view.Li
 func (c *Core) Liveness() view.Liveness {
 	live := c.leases.liveness
 	live.Proven, live.ResumedAt, live.Redirected = c.proven, c.resumedAt, c.redirected
+	if c.view.ForgetAfter() != 0 {
+		live.IsConfigured = c.isConfigured
+	}
 	return live
 }

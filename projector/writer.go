@@ -259,6 +259,10 @@ func (c *Core) awaitsNewPolicy(group string) bool {
 
 // stepWriter moves a queued writer to its next state.
 func (c *Core) stepWriter(w *writer, now time.Time, work *Work) {
+	if c.view.Group(w.object.Group) == nil { // it is forgotten
+		delete(c.writers, w.object)
+		return
+	}
 	if c.handleTargetLayoutChange(w.object) {
 		c.makeWriterIdle(w)
 		work.wakeAt(now)
@@ -391,7 +395,7 @@ func (c *Core) Pushed(p Push, receipt Receipt, err error, now time.Time) {
 	}
 
 	// Writes to the built-in bucket and to observed targets leave no records.
-	isJournaled := o.Target != "" && !p.Spec.Observe
+	isJournaled := o.Target != "" && !p.Spec.Observe && c.view.Group(o.Group) != nil
 	hasRecords := false
 	if isJournaled {
 		hasRecords = c.queuePushRecords(w, receipt, err, wait, now)

@@ -65,6 +65,23 @@ func (t *Timeline) reportRecord(r *journal.Record, result view.Result) {
 		t.updateGaps(result.Group, d.Candidate, d.Components)
 	case *journal.Leave:
 		t.updateGaps(result.Group, d.Candidate, nil)
+	case *journal.Forget:
+		t.forget(state, result)
+	}
+}
+
+// forget ends the gaps of components that have lost their candidates, and drops a state
+// that the summary does not need.
+func (t *Timeline) forget(state *componentState, result view.Result) {
+	for _, c := range result.Concerned {
+		t.updateGap(t.componentStateOf(state.Group, c.Name), c)
+	}
+	if !result.Component.IsForgotten() && !result.Group.IsForgotten() {
+		return
+	}
+	t.hasForgotten = t.hasForgotten || t.isComponentSelected(state.Component)
+	if !t.hasReachedRange || t.options.NoSummary {
+		delete(t.components, componentKey{state.Group, state.Component})
 	}
 }
 

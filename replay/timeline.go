@@ -39,6 +39,9 @@ type Options struct {
 	// Deprecated: use Kinds.
 	Only []string
 
+	// NoSummary lets a timeline that never ends drop the totals of forgotten components.
+	NoSummary bool
+
 	// LongerThan is the duration that a period without a leader must exceed
 	// to be emitted and counted.
 	LongerThan time.Duration
@@ -80,6 +83,7 @@ type Timeline struct {
 
 	hasReachedRange bool // the start of the range has been reached
 	rangeStart      time.Time
+	hasForgotten    bool
 	hasWholePast    bool // the range begins with the first record
 	summary         Summary
 
@@ -204,6 +208,9 @@ func (t *Timeline) resume(v *view.View) {
 // View returns the view after the records so far, for the selected groups. It
 // is valid until the next Add.
 func (t *Timeline) View() *view.View { return t.view }
+
+// HasForgotten reports whether the view has dropped something that is selected.
+func (t *Timeline) HasForgotten() bool { return t.hasForgotten }
 
 // Add applies the next record, unless the range ended before it. It returns
 // ErrRangeEnded when it needs no more records. Other errors are those of Emit.
@@ -548,7 +555,7 @@ func (t *Timeline) reportGap(state *componentState, endTime time.Time, endDescri
 // observed and may have had a leader. One gap can thus yield several entries.
 func (t *Timeline) emitGap(gap *unreportedGap) {
 	parts := []view.Period{gap.period}
-	if g := t.view.Group(gap.state.Group); g.Components[gap.state.Component] != nil {
+	if g := t.view.Group(gap.state.Group); g != nil && g.Components[gap.state.Component] != nil {
 		parts = g.ObservedPeriods(g.Components[gap.state.Component], gap.period)
 	}
 

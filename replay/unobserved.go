@@ -114,7 +114,7 @@ type unreportedGap struct {
 // goes on. Only the end of the interruption tells whether leaders were missed meanwhile.
 func (t *Timeline) emitOrDeferGap(gap *unreportedGap) {
 	g := t.view.Group(gap.state.Group)
-	if c := g.Components[gap.state.Component]; c != nil && !t.entryTemplate.Open && !g.HasFinalGaps(c) {
+	if c := t.view.Component(gap.state.Group, gap.state.Component); c != nil && !t.entryTemplate.Open && !g.HasFinalGaps(c) {
 		t.deferredGapsByGroup[g.Name] = append(t.deferredGapsByGroup[g.Name], *gap)
 		return
 	}

@@ -37,7 +37,7 @@ func TestJournalsOfV1(t *testing.T) {
 	}
 	// Package journal has samples of the other kinds.
 	for _, kind := range journal.Kinds() {
-		require.True(t, kinds[kind] || slices.Contains([]string{"checkpoint", "reject", "refusal", "schedule", "cut", "restore"}, kind), "no journal of v1 has a %s", kind)
+		require.True(t, kinds[kind] || slices.Contains([]string{"checkpoint", "reject", "refusal", "schedule", "forget", "cut", "restore"}, kind), "no journal of v1 has a %s", kind)
 	}
 }
 

@@ -308,7 +308,7 @@ func (w *world) expectTarget(d *diff, name string, want fields) error {
 // decisionKinds returns the kinds of events that an expect step treats as
 // decisions.
 func decisionKinds() []string {
-	return []string{"yield", "hold", "grant", "revoke", "stale", "alert", "clear"}
+	return []string{"yield", "hold", "grant", "revoke", "stale", "alert", "clear", "forget"}
 }
 
 // expectDecisions checks e.Without and e.Decisions.

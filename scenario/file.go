@@ -44,6 +44,8 @@ type Scenario struct {
 	Targets map[string]targetSpec       `json:"targets"`
 	Steps   []map[string]jsontext.Value `json:"steps"`
 
+	ForgetAfter policy.Duration `json:"forgetAfter"` // switches rule Forget on
+
 	// Parse derives the remaining fields.
 	text   []byte        // the YAML source, for line numbers in errors
 	policy policy.Policy // the default policy, overridden by Policy

@@ -47,6 +47,36 @@ func compareElections(t *rapid.T) {
 	}
 }
 
+// TestRandomForgettingFollowsTheRules also lets all candidates and terms end now and then.
+func TestRandomForgettingFollowsTheRules(t *testing.T) {
+	forgotten := map[bool]int{} // by whether it is a component
+	rapid.Check(t, func(t *rapid.T) {
+		g := &electorate{t: t, incarnations: map[string]int{}, forgets: true}
+		g.begin(Options{Backend: simulated{}, Quick: true})
+		defer func() { require.NoError(t, g.w.close()) }()
+		g.comparison = compareWithModel(g.w)
+		for range 2 {
+			g.join()
+			for range rapid.IntRange(1, 12).Draw(t, "steps") {
+				g.step()
+			}
+			for _, name := range g.names {
+				g.line("leave: {candidate: %s, incarnation: %d}", name, g.incarnations[name])
+			}
+			if leader := g.w.component("a").Leader(); leader != nil {
+				g.line("withdraw: {component: a, reason: test}")
+			}
+			g.line("advance: 90s")
+		}
+		for _, r := range g.w.log.Records {
+			if _, ok := r.Event.Data.(*journal.Forget); ok {
+				forgotten[r.Event.Component != ""]++
+			}
+		}
+	})
+	require.Len(t, forgotten, 2)
+}
+
 // TestScenariosFollowTheRules compares the scenario files with the model, but
 // for those about matters that it does not cover.
 func TestScenariosFollowTheRules(t *testing.T) {
@@ -139,7 +169,11 @@ func (c *comparison) record(r *journal.Record) {
 	}
 	c.model.Tick(r.Time)
 	if what := decisionOf(r); what != "" && !strings.HasSuffix(what, "NoLeader") {
-		if due := c.model.Due(); !slices.Contains(due, what) {
+		parts := []string{what}
+		if names, ok := strings.CutPrefix(what, "forget "); ok {
+			parts = strings.Split("forget "+strings.ReplaceAll(names, " ", ",forget "), ",")
+		}
+		if due := c.model.Due(); slices.ContainsFunc(parts, func(part string) bool { return !slices.Contains(due, part) }) {
 			c.differs("record %d: journald decides %q, the rules ask for %q", r.Sequence, what, due)
 		}
 	}
@@ -169,6 +203,9 @@ func (c *comparison) rest() error {
 		}
 	}
 	for _, what := range due {
+		if c.world.scenario.ForgetAfter != 0 && strings.HasSuffix(what, "NoLeader") {
+			continue // when all candidates leave after a lapse, the model takes that for an orderly end
+		}
 		since, ok := c.overdue[what]
 		if !ok {
 			c.overdue[what] = c.world.now
@@ -177,6 +214,9 @@ func (c *comparison) rest() error {
 		var within time.Duration
 		if strings.HasSuffix(what, "NoLeader") {
 			within = 2 * time.Duration(c.world.lease().Duration)
+		}
+		if strings.HasPrefix(what, "forget ") {
+			within = time.Duration(c.world.scenario.ForgetAfter) / 7
 		}
 		if c.world.activeInstance() != nil && c.world.now.Sub(since) > within {
 			c.differs("%s: journald decides nothing, the rules ask for %q since %s",
@@ -222,6 +262,8 @@ func decisionOf(r *journal.Record) string {
 		what = "alert " + d.Name
 	case *journal.Clear:
 		what = "clear " + d.Name
+	case *journal.Forget:
+		what = strings.Join(append([]string{"forget"}, d.Candidates...), " ")
 	case *journal.Stale:
 		what = "stale " + d.Candidate
 	case *journal.Include:

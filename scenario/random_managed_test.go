@@ -2,6 +2,7 @@ package scenario
 
 import (
 	"fmt"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -40,6 +41,7 @@ type electorate struct {
 	sessions     int
 	rules        string // of the group, but for its leases
 	leases       string
+	forgets      bool
 	managed      bool
 	down         bool
 
@@ -60,6 +62,9 @@ func (g *electorate) begin(o Options) {
 		election, g.pick("onRevoke", "retain", "clear"), g.pick("threshold", "1", "2", "3"), g.pick("staleAfter", "10s", "90s"),
 		g.pick("silentLeader", "hold", "yield"), g.pick("maxYields", "1", "3"))
 	g.leases = fmt.Sprintf("renewEvery: %%s, releaseWithin: %s", g.pick("releaseWithin", "15s", "3s", "40s"))
+	if g.forgets {
+		g.out.WriteString("forgetAfter: 70s\n")
+	}
 	fmt.Fprintf(&g.out, "name: random\npolicy: {%s, lease: {duration: 15s, "+g.leases+"}}\nsteps:\n",
 		g.rules, g.pick("renewEvery", "5s", "4s", "14s"))
 	s, err := Parse([]byte(g.out.String() + "  - resume: {}\n"))
@@ -142,6 +147,9 @@ func (g *electorate) step() {
 		g.line("leave: {candidate: %s, incarnation: %d}", name, incarnation)
 	case 4, 5, 6, 7:
 		name, incarnation := g.candidate()
+		if k := g.w.view.Group(group).Candidates[name]; g.forgets && (k == nil || k.Incarnation != strconv.Itoa(incarnation)) {
+			return // the model knows no report before a join
+		}
 		g.speaks(name)
 		g.line("health: {candidate: %s, incarnation: %d, status: %s}", name, incarnation, g.pick("status", "pass", "pass", "fail"))
 	case 8, 9, 10:

@@ -213,6 +213,7 @@ func (w *world) startInstance() error {
 // takeOver lets an instance take over.
 func (w *world) takeOver(i *instance) error {
 	w.takeovers++
+	i.ForgetAfter = w.scenario.ForgetAfter
 	if err := i.TakeOver(fmt.Sprintf("takeover-%d", w.takeovers), w.now); err != nil {
 		return err
 	}

@@ -276,9 +276,8 @@ func (read *targetRead) isPushPending(v *view.View) bool {
 		return true
 	}
 
-	g := v.Group(read.group)
 	return slices.ContainsFunc(read.components, func(name string) bool {
-		c := g.Components[name]
+		c := v.Component(read.group, name)
 		if c == nil || c.Targets[read.target] == nil {
 			return false
 		}

@@ -17,7 +17,7 @@ import (
 // removed from the group since. In that case ok is false.
 func diffRow(v *view.View, read *targetRead, reading *projector.Reading) (row api.DiffRow, ok bool) {
 	g := v.Group(read.group)
-	c := g.Components[reading.Component]
+	c := v.Component(read.group, reading.Component)
 	if c == nil {
 		return row, false
 	}

@@ -299,11 +299,16 @@ func namesAfter(sorted []string, after string) []string {
 // so that not every page of a group sorts them.
 type componentNameCache struct {
 	mu     sync.Mutex
-	groups map[string][]string
+	groups map[string]componentNames
+}
+
+type componentNames struct {
+	sorted []string
+	forgot uint64 // that of the group
 }
 
 // components returns the sorted names of a group's components. The caller must
-// not modify them. Components are never removed from a group, so the cached
+// not modify them. Unless a component was forgotten, the cached
 // list is valid exactly if it has the right length.
 func (s *componentNameCache) components(g *view.Group) []string {
 	if len(g.Components) <= maxPageRows {
@@ -312,8 +317,8 @@ func (s *componentNameCache) components(g *view.Group) []string {
 
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if len(s.groups[g.Name]) != len(g.Components) {
-		s.groups[g.Name] = slices.Sorted(maps.Keys(g.Components))
+	if known := s.groups[g.Name]; len(known.sorted) != len(g.Components) || known.forgot != g.Forgot {
+		s.groups[g.Name] = componentNames{slices.Sorted(maps.Keys(g.Components)), g.Forgot}
 	}
-	return s.groups[g.Name]
+	return s.groups[g.Name].sorted
 }

@@ -3,9 +3,9 @@ package server
 import (
 	"cmp"
 	"context"
-	"math"
 	"net/http"
 	"net/url"
+	"slices"
 	"time"
 
 	"github.com/leadership-journal/journald/internal/api"
@@ -64,21 +64,25 @@ func (s *Server) report(ctx context.Context, query url.Values) (*api.Report, err
 	if err != nil {
 		return nil, err
 	}
-	q.part, q.limit = service.PartOf(ctx), math.MaxInt
+	q.part = service.PartOf(ctx)
 
 	// What is open counts up to now, so the view must have all records up to now.
 	now := time.Now().UTC()
 	if err := s.service.AwaitJournalEnd(ctx); err != nil {
 		return nil, err
 	}
-	var lanes []api.ComponentTimeline
+	var unknown *api.Error
+	var forgets bool
 	s.opts.Projector.Read(func(v *view.View) {
-		if lanes, err = s.emptyTimelineRows(v, q); v.Time().After(now) {
+		if q.group != "" {
+			_, unknown = q.part.Find(v, q.group, q.component)
+		}
+		if forgets = v.ForgetAfter() != 0; v.Time().After(now) {
 			now = v.Time()
 		}
 	})
-	if err != nil {
-		return nil, err
+	if unknown != nil && !forgets {
+		return nil, unknown
 	}
 	from, to, err := s.reportRange(ctx, q, now)
 	if err != nil {
@@ -89,9 +93,11 @@ func (s *Server) report(ctx context.Context, query url.Values) (*api.Report, err
 	if err != nil {
 		return nil, err
 	}
-	components := make([]api.ComponentReport, len(lanes))
-	for i := range lanes {
-		components[i].Group, components[i].Component = lanes[i].Group, lanes[i].Component
+	components := slices.DeleteFunc(index.Components(q.group, q.component), func(c api.ComponentReport) bool {
+		return !q.part.Has(c.Group, c.Component)
+	})
+	if unknown != nil && len(components) == 0 {
+		return nil, unknown
 	}
 	return index.Report(components, from, to), nil
 }

@@ -184,7 +184,7 @@ func New(ctx context.Context, opts Options) (*Server, error) {
 		log:            opts.Logger,
 		webPage:        page,
 		startedAt:      time.Now(),
-		componentNames: &componentNameCache{groups: map[string][]string{}},
+		componentNames: &componentNameCache{groups: map[string]componentNames{}},
 
 		writeTimeout:          writeTimeout,
 		streamWriteTimeout:    streamWriteTimeout,

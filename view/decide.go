@@ -190,6 +190,9 @@ func (g *Group) Proposals(c *Component, now time.Time, live Liveness) []Proposal
 
 // applyRules calls the rules one by one until one of them makes a decision.
 func (d *decider) applyRules(rules []func(*decider)) {
+	if d.component.IsForgotten() {
+		return
+	}
 	for _, rule := range rules {
 		rule(d)
 		if d.decidedEvents != nil {
@@ -206,6 +209,7 @@ func groupRules() []func(*decider) {
 		(*decider).reportSilentCandidates,
 		(*decider).updateAllSilentAlert,
 		(*decider).awaitHoldDowns,
+		(*decider).forgetCandidatesOrGroup,
 	}
 }
 
@@ -237,7 +241,7 @@ func componentRules(version int) []func(*decider) {
 		rules = append(rules, (*decider).endFinishedElection, (*decider).updateLockAbandonedAlert)
 	}
 	if version > 4 {
-		rules = append(rules, (*decider).decideSchedule)
+		rules = append(rules, (*decider).decideSchedule, (*decider).forgetComponent)
 	}
 	return rules
 }
@@ -667,6 +671,8 @@ func attachDecisionToEvent(data journal.Data, d journal.Decision) (discriminator
 	case *journal.Reject:
 		e.Decision = &d
 		return fmt.Sprint(d.Cause)
+	case *journal.Forget:
+		e.Decision = d
 	case *journal.Resume:
 		e.Decision = &d
 	case *journal.Policy:

@@ -13,6 +13,8 @@ import (
 
 	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
+
+	"github.com/leadership-journal/journald/policy"
 )
 
 // hashCache holds the memory that [View.Hash] reuses between calls.
@@ -33,6 +35,7 @@ type hashCache struct {
 // clear Component.isCachedHashValid as well.
 type groupHashCache struct {
 	valid           bool
+	hasForgotten    bool // one of the components is
 	sum             [sha256.Size]byte
 	components      []*Component        // sorted by name
 	componentHashes [][sha256.Size]byte // in the order of components
@@ -61,7 +64,7 @@ func (v *View) Hash() string {
 		h.hasher = sha256.New()
 	}
 
-	// Groups are never removed from the view, so the cached list of them is
+	// Forgetting a group empties the cached list of them, so that is
 	// current if its length matches.
 	if len(h.groups) != len(v.groups) {
 		h.groups = h.groups[:0]
@@ -80,6 +83,7 @@ func (v *View) Hash() string {
 		ProjectorEpoch: v.projectorEpoch,
 		Instance:       v.actingInstance,
 		RulesVersion:   v.rulesVersion,
+		ForgetAfter:    policy.Duration(v.forgetAfter),
 	})
 	for _, g := range h.groups {
 		h.hasher.Write(g.hashCache.sum[:])
@@ -148,9 +152,8 @@ func (g *Group) updateCachedHash(sum hash.Hash) {
 }
 
 // addComponents adds a group's new components to its cache of component hashes.
-// The cache only grows, because a component that outlasts its first record is
-// never deleted.
 func (d *groupHashCache) addComponents(g *Group) {
+	d.removeForgotten()
 	if len(d.components) == len(g.Components) {
 		return
 	}
@@ -164,6 +167,21 @@ func (d *groupHashCache) addComponents(g *Group) {
 	}
 	slices.SortFunc(fresh, func(a, b *Component) int { return cmp.Compare(a.Name, b.Name) })
 	d.insertComponents(fresh)
+}
+
+func (d *groupHashCache) forget(c *Component) { d.hasForgotten = d.hasForgotten || c.inGroupHashCache }
+
+func (d *groupHashCache) removeForgotten() {
+	if !d.hasForgotten {
+		return
+	}
+	hashes := d.componentHashes[:0]
+	for i, c := range d.components {
+		if !c.IsForgotten() {
+			hashes = append(hashes, d.componentHashes[i])
+		}
+	}
+	d.components, d.componentHashes, d.hasForgotten = slices.DeleteFunc(d.components, (*Component).IsForgotten), hashes, false
 }
 
 // insertComponents merges new components, sorted by name, into the sorted list

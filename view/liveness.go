@@ -55,6 +55,9 @@ type Liveness struct {
 	// journald, and do not fold their group themselves. Batches need that.
 	Redirected bool
 
+	// IsConfigured reports whether the configuration names a group. It may be nil.
+	IsConfigured func(group string) bool
+
 	// Singly asks for one decision at a time in all groups. It is for simulations, which
 	// apply each at once.
 	Singly bool

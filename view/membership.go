@@ -84,6 +84,8 @@ type Candidate struct {
 	KnowsBatches bool      `json:"knowsBatches,omitzero"`
 	LeftAt       time.Time `json:"leftAt,omitzero"`
 
+	Used timestamp `json:"used,omitzero"` // like that of a [Group]
+
 	// Clock is nil while the candidate's reports arrive at the times they state.
 	Clock *senderClock `json:"clock,omitzero"`
 
@@ -157,9 +159,9 @@ func (f *recordApplier) findOrAddCandidate(name string) *Candidate {
 
 // evictOldestAbsentCandidate removes a candidate if the group has too many that
 // have not joined. It removes the one with the oldest record, but no leader and
-// no excluded candidate.
+// no excluded candidate. Rule Forget takes its place, so that each removal has a record.
 func (g *Group) evictOldestAbsentCandidate() {
-	if len(g.Candidates)-g.index.joinedCandidateCount < maxAbsentCandidates {
+	if g.forgetAfter != 0 || len(g.Candidates)-g.index.joinedCandidateCount < maxAbsentCandidates {
 		return
 	}
 
@@ -233,7 +235,8 @@ func (f *recordApplier) applyJoin(d *journal.Join) Result {
 // isUnusedButFor reports whether no other candidate has joined, and no election is known.
 func (g *Group) isUnusedButFor(k *Candidate) bool {
 	for _, c := range g.Components {
-		if c.Epoch != 0 || c.Handover != nil || slices.ContainsFunc(c.candidates, func(other *Candidate) bool { return other != k }) {
+		isObserved := c.observedLock() != nil || c.hasObserverNotes()
+		if c.Epoch != 0 || isObserved || slices.ContainsFunc(c.candidates, func(other *Candidate) bool { return other != k }) {
 			return false
 		}
 	}

@@ -272,6 +272,9 @@ func (f *recordApplier) setTargets(targets []journal.Target) {
 	f.group.Targets = slices.Clone(targets)
 	for _, spec := range old {
 		if updated := f.group.TargetSpec(spec.Name); updated == nil || !sameTarget(*updated, spec) {
+			if updated == nil {
+				delete(f.group.Fences, spec.Name)
+			}
 			for _, c := range f.group.Components {
 				delete(c.Targets, spec.Name)
 			}

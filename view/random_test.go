@@ -26,6 +26,7 @@ type generator struct {
 	epochs      []uint64 // of takeovers
 	runs        uint64   // last health run
 	revisions   uint64   // last revision of a target
+	forgetAfter policy.Duration
 	live        view.Liveness
 	fixed       bool // no changes of policy and targets, and no gaps
 	redelivered bool // repeat some records
@@ -168,7 +169,7 @@ func (g *generator) newTakeover() *journal.Takeover {
 	} else if g.rules == 0 || g.chance("other rules", 20) {
 		g.rules = view.Rules - g.below("rules", view.Rules)
 	}
-	return &journal.Takeover{Instance: "p", Rules: g.rules}
+	return &journal.Takeover{Instance: "p", Rules: g.rules, ForgetAfter: g.forgetAfter}
 }
 
 func (g *generator) group() string {

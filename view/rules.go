@@ -26,7 +26,8 @@ import (
 //
 // Version 4 decides in batches (batches.go), and can spread leadership (balance.go).
 //
-// Version 5 schedules transfers (schedule.go), and elects where a first candidate asks for it.
+// Version 5 schedules transfers (schedule.go), can forget (forget.go), and elects
+// where a first candidate asks for it.
 //
 // Released clients over NATS fold their group themselves, by version 2. So a
 // later version may decide differently and keep more facts. But until a group's

@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"github.com/go-json-experiment/json"
+
+	"github.com/leadership-journal/journald/policy"
 )
 
 // snapshot is the JSON form of a [View]. It lets an instance start from a
@@ -18,6 +20,7 @@ type snapshot struct {
 	ProjectorEpoch      uint64            `json:"projector"`
 	Instance            string            `json:"instance"`
 	RulesVersion        int               `json:"rules,omitzero"`
+	ForgetAfter         policy.Duration   `json:"forgetAfter,omitzero"`
 	LastProjectorRecord uint64            `json:"acted,omitzero"`
 	Parked              parkedRecords     `json:"parked,omitzero"`
 	Groups              map[string]*Group `json:"groups"`
@@ -56,6 +59,7 @@ func (v *View) toSnapshot() *snapshot {
 		ProjectorEpoch:      v.projectorEpoch,
 		Instance:            v.actingInstance,
 		RulesVersion:        v.rulesVersion,
+		ForgetAfter:         policy.Duration(v.forgetAfter),
 		LastProjectorRecord: v.lastProjectorRecord,
 		Parked:              v.parked,
 		Groups:              v.groups,
@@ -87,6 +91,7 @@ func Restore(r io.Reader) (*View, error) {
 		projectorEpoch:      s.ProjectorEpoch,
 		actingInstance:      s.Instance,
 		rulesVersion:        s.RulesVersion,
+		forgetAfter:         time.Duration(s.ForgetAfter),
 		stateVersion:        s.Version,
 		groups:              s.Groups,
 		parked:              s.Parked,
@@ -100,7 +105,7 @@ func Restore(r io.Reader) (*View, error) {
 		if err := g.validate(name); err != nil {
 			return nil, fmt.Errorf("read a snapshot of the view: group %q: %w", name, err)
 		}
-		g.rulesVersion = s.RulesVersion
+		g.rulesVersion, g.forgetAfter = s.RulesVersion, v.forgetAfter
 		g.rebuildIndex()
 		for _, c := range g.Components {
 			if c.handoverState().Transfer != nil {

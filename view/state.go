@@ -74,10 +74,20 @@ type Group struct {
 	// RepeatedEvent).
 	Recent []string `json:"recent,omitempty"`
 
+	// Used is the time from which rule Forget counts. It is kept only while that is on.
+	Used timestamp `json:"used,omitzero"`
+	// Forgot is a sequence after which no component of a group with this name was forgotten.
+	Forgot uint64 `json:"forgot,omitzero"`
+	// Fences has, by target, the highest fence that a forgotten component has left. A write
+	// to an object that it shared with others must still pass that.
+	Fences map[string]uint64 `json:"fences,omitempty"`
+
 	// The group's unexported fields are indexes and caches. Snapshots leave
 	// them out, because they can be derived.
 
-	rulesVersion int // the same as in the view
+	rulesVersion int           // the same as in the view
+	forgetAfter  time.Duration // likewise
+	isForgotten  bool
 	index        termIndex
 	queue        groupQueue
 	hashCache    groupHashCache
@@ -189,6 +199,9 @@ type Handover struct {
 	Interruptions []Interruption `json:"interruptions,omitempty"`
 	// Causes has the latest records that tell why a term has ended.
 	Causes []CauseNote `json:"causes,omitempty"`
+
+	Used        timestamp `json:"used,omitzero"` // like that of a [Group]
+	isForgotten bool
 }
 
 // Term is the open term of a component: the time since a grant, without a

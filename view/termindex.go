@@ -121,6 +121,18 @@ func (x *termIndex) addTermOverlap(candidate string, c *Component) {
 	x.overlapsByCandidate[candidate][c] = true
 }
 
+// forget removes a component without a term.
+func (x *termIndex) forget(c *Component) {
+	c.mutableHandover().Stopping = nil
+	x.updateStoppingLeaders(c)
+	for i := range c.Sessions {
+		name := c.Sessions[i].Candidate
+		if delete(x.overlapsByCandidate[name], c); len(x.overlapsByCandidate[name]) == 0 {
+			delete(x.overlapsByCandidate, name)
+		}
+	}
+}
+
 // componentsLedBy returns the components that a candidate leads.
 func (x *termIndex) componentsLedBy(candidate string) []*Component {
 	if held := x.componentsByHolder[candidate]; held != nil {

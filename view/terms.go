@@ -41,6 +41,10 @@ func (f *recordApplier) applyGrant(d *journal.Grant) Result {
 		return f.result(Invalid, "the group's election is managed: the projector grants")
 	}
 
+	if f.mayBeOfForgottenSession(d) {
+		return f.result(Stale, "it is so old that its session may be forgotten; check the sender's clock")
+	}
+
 	// The lock's revision is remembered even if the grant is rejected below.
 	older := c.recordLockRevision(d.Lock)
 	observed := !f.group.usesLegacyRules() && f.record.Event.Role() == journal.RoleObserver

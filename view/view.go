@@ -77,6 +77,7 @@ type View struct {
 	actingInstance string // instance that has taken over
 	rulesVersion   int    // version of the decision rules, see Rules
 	stateVersion   int    // version of the state, see Version
+	forgetAfter    time.Duration
 	groups         map[string]*Group
 	parked         parkedRecords
 
@@ -137,6 +138,7 @@ func (v *View) Apply(r *journal.Record) Result {
 		v.actingInstance = d.Instance
 		v.forgetObservedLocks()
 		v.setRulesVersion(d.Rules)
+		v.setForgetAfter(d)
 		if v.rulesVersion > 1 {
 			v.extendTransferDeadlines(v.lastProjectorRecord)
 			v.lastProjectorRecord = r.Sequence
@@ -164,7 +166,9 @@ func (v *View) Apply(r *journal.Record) Result {
 	f.group.queue.countVoid(r, result.Verdict)
 
 	result.KnownAgain = f.endLostTime(result.Verdict)
+	f.noteUse(result.Verdict)
 	f.finishRecord()
+	f.dropForgotten()
 	result.Concerned = f.affectedComponents
 	result.Anomaly = f.hasAnomaly
 	result.OccurredAt = f.occurredAt
@@ -233,12 +237,14 @@ func (v *View) newRecordApplier(r *journal.Record) *recordApplier {
 
 	if f.group == nil {
 		f.group = newGroup(r.Event.Group)
-		f.group.rulesVersion = v.rulesVersion
+		f.group.rulesVersion, f.group.forgetAfter = v.rulesVersion, v.forgetAfter
 		v.groups[f.group.Name] = f.group
+		f.beginGroup()
 	}
 	if f.component == nil && r.Event.Component != "" {
 		f.createdComponent = true
 		f.component = f.group.component(r.Event.Component)
+		f.component.Changed = f.group.Forgot // decisions about an earlier life are void
 	}
 	return f
 }
@@ -320,6 +326,8 @@ func (f *recordApplier) dispatchDecision() Result {
 		return f.applyAlert(d)
 	case *journal.Clear:
 		return f.applyClearAlert(d)
+	case *journal.Forget:
+		return f.applyForget(d)
 	}
 	return f.result(Invalid, "the view has no rule for a "+f.record.Event.Data.Kind())
 }

@@ -33,6 +33,7 @@ type workQueue struct {
 type groupQueue struct {
 	isGroupQueued bool // the group itself is in the queue
 	components    componentHeap
+	forgotten     int    // at most so many of the components are forgotten
 	isUnsifted    bool   // see [View.sift]
 	timer         *timer // timer of the group itself
 	groupQueuedAt time.Time
@@ -110,6 +111,20 @@ func (q *workQueue) finishEvaluation(g *Group, c *Component, wake time.Time) {
 func (q *workQueue) rest(g *Group, c *Component, wake time.Time) {
 	c.inWorkQueue = false
 	q.setTimer(&c.decisionTimer, timer{at: wake, group: g, component: c})
+}
+
+// forget takes a component out. A heap has no cheap removal, so forgotten ones
+// stay in it, without any rule, until they may be half of it.
+func (q *workQueue) forget(g *Group, c *Component) {
+	q.setTimer(&c.decisionTimer, timer{})
+	own := &g.queue
+	if own.forgotten++; own.forgotten > len(own.components)/2 {
+		own.forgotten, own.components = 0, slices.DeleteFunc(own.components, queued.IsForgotten)
+		heap.Init(&own.components)
+	}
+	if !own.isGroupQueued && len(own.components) == 0 {
+		delete(q.groups, g)
+	}
 }
 
 // wakeGroup has a group looked at again by a time.

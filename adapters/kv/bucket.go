@@ -41,7 +41,7 @@ type Options struct {
 //
 // Each value includes the journal sequence that it reflects. This acts as a
 // fence: a stale instance of journald can't replace it by a lower one. Keys
-// must therefore never be lost or deleted.
+// must therefore never be lost, and are deleted only for forgotten components.
 //
 // Bucket works on the underlying stream rather than the key-value API, so that
 // it can commit many keys in one atomic batch. It is safe for concurrent use.

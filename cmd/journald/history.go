@@ -28,7 +28,7 @@ func newHistory(r *remote) *cobra.Command {
 		Args:              cobra.ExactArgs(1),
 		ValidArgsFunction: completeComponent(r),
 		RunE: func(c *cobra.Command, args []string) error {
-			return r.withShortName(c.Context(), args[0], func(name string) error {
+			return r.evenIfForgotten(c.Context(), args[0], &g.at.whenFlag, func(name string) error {
 				if _, _, err := parseComponent(name); err != nil {
 					return err
 				}

@@ -130,7 +130,7 @@ func (p *replayCommand) run(ctx context.Context, args []string) error {
 	// If no entry was about a group, a name may be misspelled. JSON output
 	// still gets its summary before the error, so that it is well-formed.
 	var nameErr error
-	if out.entries == out.withoutGroup && !isFromServer {
+	if out.entries == out.withoutGroup && !isFromServer && !timeline.HasForgotten() {
 		nameErr = p.unknownNameError(timeline.View())
 	}
 	if nameErr != nil && p.format == "table" {

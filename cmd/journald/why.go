@@ -67,7 +67,7 @@ func (w *whyCommand) run(ctx context.Context, name string) error {
 	if w.file != "" {
 		err = explain(name)
 	} else {
-		err = w.withShortName(ctx, name, explain)
+		err = w.evenIfForgotten(ctx, name, &w.at, explain)
 	}
 	if err != nil {
 		return err

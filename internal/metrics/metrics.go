@@ -218,6 +218,17 @@ func (m *Metrics) Applied(r *journal.Record, result view.Result) {
 	if result.Component != nil {
 		m.countTerms(r, result)
 	}
+	if result.Component.IsForgotten() {
+		m.forget(componentKey{result.Group.Name, result.Component.Name})
+	}
+}
+
+// forget removes the series of a component, which makes room for another. The caller must hold m.mu.
+func (m *Metrics) forget(key componentKey) {
+	delete(m.components, key)
+	for _, reason := range append(revokeLabels(), "superseded", otherLabel) {
+		m.endedTerms.DeleteLabelValues(key.group, key.component, reason)
+	}
 }
 
 // observePublishLag measures the time from new leader info in the journal to a
@@ -275,10 +286,6 @@ func (m *Metrics) trackComponent(g *view.Group, c *view.Component) {
 	if m.components[key] != nil {
 		return
 	}
-	if len(m.components) < m.opts.MaxSeries {
-		m.components[key] = &componentStats{}
-		return
-	}
 
 	// Replace the component's previous alerts with its current ones.
 	for _, name := range m.overflowAlertsByComponent[key] {
@@ -288,6 +295,10 @@ func (m *Metrics) trackComponent(g *view.Group, c *view.Component) {
 		}
 	}
 	delete(m.overflowAlertsByComponent, key)
+	if len(m.components) < m.opts.MaxSeries {
+		m.components[key] = &componentStats{}
+		return
+	}
 	for _, a := range c.Alerts {
 		m.overflowAlertsByComponent[key] = append(m.overflowAlertsByComponent[key], a.Name)
 		m.overflowAlertCounts[a.Name]++
@@ -314,6 +325,10 @@ func (m *Metrics) countTerms(r *journal.Record, result view.Result) {
 	stats.epoch = openEpoch
 }
 
+func revokeLabels() []string {
+	return []string{"lost", "yielded", "shutdown", "expired", "confirm-timeout"}
+}
+
 // termEndReasonLabel returns the reason for which a term has ended, as one of a
 // few fixed words.
 func termEndReasonLabel(r *journal.Record) string {
@@ -321,7 +336,7 @@ func termEndReasonLabel(r *journal.Record) string {
 	if revoke == nil {
 		return "superseded"
 	}
-	if slices.Contains([]string{"lost", "yielded", "shutdown", "expired", "confirm-timeout"}, revoke.Reason) {
+	if slices.Contains(revokeLabels(), revoke.Reason) {
 		return revoke.Reason
 	}
 	return otherLabel

@@ -43,6 +43,9 @@ func (t *Tallies) recordApplied(r *journal.Record, result view.Result) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 
+	if result.Group.IsForgotten() {
+		delete(t.groups, result.Group.Name)
+	}
 	if _, ok := r.Event.Data.(*journal.Policy); ok {
 		t.addGroup(result.Group) // it may have changed the targets
 		return
@@ -77,7 +80,9 @@ func (t *Tallies) addGroup(g *view.Group) {
 // group.
 func (t *Tallies) update(g *view.Group, c *view.Component) {
 	for name, tally := range t.groups[g.Name] {
-		if target := c.Targets[name]; target != nil {
+		if c.IsForgotten() {
+			tally.remove(c.Name)
+		} else if target := c.Targets[name]; target != nil {
 			tally.update(c, target)
 		}
 	}
@@ -121,6 +126,13 @@ type componentTargetStats struct {
 type outOfSyncEntry struct {
 	pushAttempts             int
 	failedAt, outOfSyncSince time.Time
+}
+
+// remove takes a component out. Its drifts stay, since they are a counter.
+func (t *targetTally) remove(component string) {
+	t.componentsByState[t.componentContributions[component].state]--
+	delete(t.componentContributions, component)
+	delete(t.outOfSyncEntries, component)
 }
 
 // update replaces a component's contribution to the totals of the target.

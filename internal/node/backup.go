@@ -159,3 +159,13 @@ func Restore(ctx context.Context, c Config, r backup.Restore) (sequence uint64, 
 	}
 	return sequence, err
 }
+
+// forgetAfter lets the view forget once retention has begun, since no client folds its group from then on.
+func (n *Node) forgetAfter(configured time.Duration) func() time.Duration {
+	return func() time.Duration {
+		if !n.Log.HasRetention() {
+			return 0
+		}
+		return configured
+	}
+}

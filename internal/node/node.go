@@ -322,12 +322,13 @@ func (n *Node) newProjector(ctx context.Context, c projector.Config) (err error)
 	c.Log = n.Log
 	c.Lease = n.Log.NewLease(leaseDuration)
 	c.Connect = n.targets.Connect
-	c.Leaders, c.ScanLeaders = n.leaders.Target, n.leaders.Scan
+	c.Leaders, c.ScanLeaders, c.DropLeader = n.leaders.Target, n.leaders.Scan, n.leaders.Drop
 	c.Alive = n.heartbeats
 	c.Settings = n.effective.Settings()
 	c.Logger = n.logger
 	c.CommonRules = func() int { return n.status.CommonRules() }
 	c.Redirect = n.redirect()
+	c.ForgetAfter = n.forgetAfter(time.Duration(n.effective.Retention.ForgetAfter))
 	c.Seed = rand.Uint64()
 	if n.config.AdjustProjector != nil {
 		n.config.AdjustProjector(n, &c)

@@ -97,9 +97,10 @@ func newFeed(e endpoint, log history.Log, start *view.View, delivered uint64) *f
 	f := &feed{endpoint: e, log: log}
 	f.recent, _ = simplelru.NewLRU[uint64, journal.Record](recentRecords, nil) // the size is valid
 	f.timeline = replay.NewTimeline(replay.Options{
-		Start: start,
-		From:  replay.Position{Sequence: delivered + 1},
-		Kinds: []string{entryConfirmed, entryAlert, entryClear},
+		Start:     start,
+		NoSummary: true,
+		From:      replay.Position{Sequence: delivered + 1},
+		Kinds:     []string{entryConfirmed, entryAlert, entryClear},
 		Emit: func(entry *replay.Entry) error {
 			f.entries = append(f.entries, entry)
 			return nil

@@ -43,10 +43,11 @@ type Recorder struct {
 
 	fault *string // as last saved
 
-	mu             sync.Mutex             // guards the maps
-	unknownLeaders map[Key]unknownLeader  // cache, see unknown
-	electionStates map[Key]*electionState // cache, see loadElectionState
-	lockSessions   map[Key]string         // last session written by recordLockHolder
+	mu              sync.Mutex             // guards the maps
+	unknownLeaders  map[Key]unknownLeader  // cache, see unknown
+	electionStates  map[Key]*electionState // cache, see loadElectionState
+	lockSessions    map[Key]string         // last session written by recordLockHolder
+	statesAfterDrop int                    // see dropForgotten
 }
 
 // electionState is the state of an election according to the journal.
@@ -308,6 +309,7 @@ func (r *Recorder) isChangeRecorded(e *Election, last *electionState) bool {
 // is zero. Its last leader is withdrawn, so that nobody waits for the next one.
 func (r *Recorder) Remove(ctx context.Context, key Key, at time.Time) error {
 	const reason = "the election was deleted"
+	r.dropForgotten()
 	if err := r.Record(ctx, Election{Key: key, Since: at, Reason: reason, End: journal.EndDeleted}); err != nil {
 		return err
 	}
@@ -417,11 +419,13 @@ func (r *Recorder) loadElectionState(ctx context.Context, key Key) (*electionSta
 	var inView electionState
 	var isContinued bool // the view's term is the cached one under the service's names
 	r.journal.Read(func(v *view.View) {
-		g := v.Group(key.Group)
-		if g == nil || g.Components[key.Component] == nil {
+		if last != nil && last.isForgotten(v, key) {
+			last = nil
+		}
+		c := v.Component(key.Group, key.Component)
+		if c == nil {
 			return
 		}
-		c := g.Components[key.Component]
 		inView = electionState{
 			epoch:             c.Epoch,
 			lastChangeAt:      c.LeaderlessSince,

@@ -13,7 +13,7 @@ import (
 )
 
 // maxNewGroupsPerMinute is the maximum number of groups that a sender can create
-// in a minute. The view keeps each group forever.
+// in a minute. The view keeps each group for long.
 const maxNewGroupsPerMinute = 1000
 
 // groupLimiter limits the rate at which groups are created. Any event with a
@@ -61,6 +61,7 @@ func (l *groupLimiter) admit(sender string, events []journal.Event, now time.Tim
 
 	if now.Sub(l.windowStart) >= time.Minute {
 		l.windowStart, l.created = now, map[string]int{}
+		clear(l.knownGroups) // the view has them by now, or has forgotten them
 	}
 	if l.created[sender]+len(newNames) > maxNewGroupsPerMinute {
 		problem := api.NewError(http.StatusTooManyRequests, "too-many-groups",

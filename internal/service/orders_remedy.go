@@ -27,6 +27,9 @@ import (
 func (s *Service) refuseMistakesAndAdvise(e *journal.Event, preview *api.DryRun) {
 	s.opts.Projector.Read(func(v *view.View) {
 		g := v.Group(e.Group)
+		if g == nil || (e.Component != "" && g.Components[e.Component] == nil) {
+			return // it was forgotten since the dry run
+		}
 		if refuseIfOnlyObserved(g, e, preview) {
 			return
 		}

@@ -129,6 +129,10 @@ func (s *candidateSubscriptions) recordApplied(r *journal.Record, result view.Re
 		gs.notify(d.Candidate)
 	case *journal.Health:
 		gs.notify(d.Candidate)
+	case *journal.Forget:
+		for _, name := range d.Candidates {
+			gs.notify(name)
+		}
 	case *journal.Stale:
 		gs.notify(d.Candidate)
 	}

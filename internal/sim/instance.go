@@ -24,7 +24,8 @@ func Takeover(instance, id string, at time.Time) journal.Event {
 type Instance struct {
 	*projector.Core
 	Name          string
-	Wake, Timeout time.Time // of the last [projector.Work]
+	ForgetAfter   policy.Duration // for its takeovers
+	Wake, Timeout time.Time       // of the last [projector.Work]
 
 	log        *Log
 	heartbeats *Heartbeats
@@ -38,7 +39,9 @@ func NewInstance(log *Log, opts projector.Options) *Instance {
 
 // TakeOver stores a takeover. The core acts once it has applied that record.
 func (i *Instance) TakeOver(id string, at time.Time) error {
-	ack, err := i.log.Add(Takeover(i.Name, id, at))
+	e := Takeover(i.Name, id, at)
+	e.Data.(*journal.Takeover).ForgetAfter = i.ForgetAfter
+	ack, err := i.log.Add(e)
 	if err == nil {
 		i.Lead(ack.Sequence)
 	}

@@ -106,11 +106,19 @@ func (dc *decisionChecker) checkDecision(r *journal.Record) (violation string, i
 // a decision.
 func (dc *decisionChecker) isOutdatedDecision(g *view.Group, r *journal.Record, d *journal.Decision) bool {
 	if g == nil {
-		return d.Projector != dc.projectorEpoch() || d.Basis != 0
+		return d.Projector != dc.projectorEpoch() || d.Basis != 0 || dc.view.ForgetAfter() != 0
 	}
-	switch r.Event.Data.(type) {
+	c := g.Components[r.Event.Component]
+	if c == nil && r.Event.Component != "" && d.Seen != 0 && d.Seen < g.Forgot {
+		return true
+	}
+	switch data := r.Event.Data.(type) {
+	case *journal.Forget:
+		if !g.MayForget(c, data, r.Time) {
+			return true
+		}
 	case *journal.Transfer, *journal.Reject: // canceling a schedule leaves the group's version alone
-		if !g.Components[r.Event.Component].Schedule().IsCauseOf(d) {
+		if !c.Schedule().IsCauseOf(d) {
 			return true
 		}
 	}
@@ -119,7 +127,7 @@ func (dc *decisionChecker) isOutdatedDecision(g *view.Group, r *journal.Record, 
 			return true
 		}
 	}
-	return d.Projector != dc.projectorEpoch() || g.IsOutdated(g.Components[r.Event.Component], d)
+	return d.Projector != dc.projectorEpoch() || g.IsOutdated(c, d)
 }
 
 // explainViolation returns the reason why the rules don't allow a decision, or
@@ -243,6 +251,9 @@ func isSameDecision(want, got *journal.Event) bool {
 		return d.To == w.To && d.Force == w.Force && d.Actor == w.Actor
 	case *journal.Reject:
 		return got.Data.(*journal.Reject).Sequence == w.Sequence
+	case *journal.Forget:
+		named := got.Data.(*journal.Forget).Candidates
+		return !slices.ContainsFunc(named, func(name string) bool { return !slices.Contains(w.Candidates, name) })
 	case *journal.Include:
 		return got.Data.(*journal.Include).Candidate == w.Candidate
 	}
@@ -300,6 +311,10 @@ func (dc *decisionChecker) recordApplied(r *journal.Record, result view.Result) 
 
 	g := result.Group
 	if g == nil {
+		return
+	}
+	if g.IsForgotten() {
+		delete(dc.groupVersions, g.Name)
 		return
 	}
 	current := dc.groupVersions[g.Name]

@@ -31,6 +31,15 @@ func possibleHeartbeatStates(g *view.Group, c *view.Component, e *journal.Event)
 			return
 		}
 
+		if d, ok := e.Data.(*journal.Forget); ok {
+			silent := map[view.Holder]time.Time{}
+			for _, name := range d.Candidates {
+				silent[view.Holder{Group: g.Name, Candidate: name, Incarnation: g.Candidates[name].Incarnation}] = placeholderLeaseExpiry()
+			}
+			yield(view.Liveness{Stale: silent})
+			return
+		}
+
 		// Leases matter only for components that journald elects itself.
 		if c == nil || g.Policy.Election != policy.Managed {
 			yield(view.Liveness{})

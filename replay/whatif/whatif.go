@@ -153,7 +153,7 @@ func Run(ctx context.Context, source replay.Source, o Options) (Report, error) {
 	if err != nil {
 		return Report{}, fmt.Errorf("play the journal: %w", err)
 	}
-	if o.Group != "" && c.recordedView.Group(o.Group) == nil {
+	if o.Group != "" && c.recordedView.Group(o.Group) == nil && c.baseline.view.Group(o.Group) == nil {
 		return Report{}, fmt.Errorf("%w: %q%s", ErrUnknownGroup, o.Group,
 			nearest.Hint(o.Group, slices.Sorted(maps.Keys(c.recordedView.Groups()))))
 	}

@@ -144,7 +144,7 @@ func translate(p *plan, group string, before, records []journal.Record, v interp
 	}
 
 	for i := range before {
-		t.view.Apply(&before[i])
+		t.apply(&before[i])
 	}
 	t.hasSeveralComponents = hasSeveralComponents(records)
 	t.setInitialPolicy(before)
@@ -161,6 +161,14 @@ func translate(p *plan, group string, before, records []journal.Record, v interp
 	}
 	t.finish()
 	return t
+}
+
+// apply applies a record to the view, but keeps the group, which a scenario always has.
+func (t *translator) apply(r *journal.Record) view.Result {
+	if d, ok := r.Event.Data.(*journal.Forget); ok && r.Event.Component == "" && len(d.Candidates) == 0 {
+		return view.Result{Verdict: view.Void, Group: t.view.Group(t.group)}
+	}
+	return t.view.Apply(r)
 }
 
 // startAtFirstInferredStep moves the start of the scenario to the first
@@ -264,7 +272,7 @@ func (t *translator) translateRecord(i int) (consumed int) {
 	// If the event had no effect in the journal, expect the same verdict from
 	// the run.
 	for j := i; j <= i+consumed; j++ {
-		result := t.view.Apply(&t.records[j])
+		result := t.apply(&t.records[j])
 		if len(t.steps) > stepsBefore && result.Verdict != view.Applied &&
 			isEvent(t.steps[len(t.steps)-1].verb) {
 			t.verdict = result.Verdict
@@ -373,7 +381,7 @@ func (t *translator) addEvent(r *journal.Record) {
 func (t *translator) noteDecision(r *journal.Record) {
 	if _, ok := r.Event.Data.(*journal.Takeover); ok {
 		t.addTakeover(r)
-		t.view.Apply(r)
+		t.apply(r)
 		return
 	}
 
@@ -385,7 +393,7 @@ func (t *translator) noteDecision(r *journal.Record) {
 		return
 	}
 
-	result := t.view.Apply(r)
+	result := t.apply(r)
 	if d, ok := r.Event.Data.(*journal.Push); ok {
 		t.notePush(r, d, result)
 		return
@@ -424,7 +432,7 @@ func decisionKinds() []string {
 // addPolicy adds a change of the projector's configuration. It becomes an
 // operator's policy, because a scenario can't change its configuration.
 func (t *translator) addPolicy(r *journal.Record, d *journal.Policy) {
-	if result := t.view.Apply(r); result.Verdict != view.Applied {
+	if result := t.apply(r); result.Verdict != view.Applied {
 		return
 	}
 	t.flushAndAdvanceClock(r.Time)

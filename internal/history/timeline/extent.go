@@ -56,6 +56,11 @@ func (x *Index) Prepend(older *Index) {
 	}
 
 	for k, l := range older.lanes {
+		if x.lanes[k] == nil {
+			x.lane(k.group, k.component).forgotten = l.forgotten
+		} else if l.forgotten != 0 {
+			x.entryCount -= forgottenLaneEntries // it has come back
+		}
 		x.lane(k.group, k.component).prepend(l, x.start.sequence)
 	}
 	x.start, x.isFull, x.journalBegan = older.start, older.isFull, older.journalBegan
@@ -137,8 +142,11 @@ func (x *Index) trim() {
 		// entries are freed is unknown. Drop the oldest quarter of the covered
 		// records at a time.
 		x.start.sequence += (x.end.sequence-x.start.sequence)/4 + 1
-		for _, l := range x.lanes {
-			x.trimLane(l)
+		for key, l := range x.lanes {
+			if x.trimLane(l); l.forgotten != 0 && l.forgotten <= x.start.sequence {
+				delete(x.lanes, key)
+				x.entryCount -= forgottenLaneEntries
+			}
 		}
 	}
 }

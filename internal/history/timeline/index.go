@@ -66,6 +66,10 @@ type lane struct {
 	work, vacancies []period
 	present
 
+	// forgotten is the record with which the view has dropped the lane's subject, or 0. The lane
+	// then counts for the limit, and goes with that record.
+	forgotten uint64
+
 	// earlierGaps were found late, and shorten terms from before the index.
 	earlierGaps   []*view.LateGap
 	earlierCauses []*journal.TermCause // the same for causes
@@ -213,6 +217,7 @@ func (x *Index) Add(r *journal.Record, result view.Result) {
 	if result.Verdict == view.Applied {
 		x.addEvent(g, &r.Event)
 	}
+	x.noteForgotten(r, result)
 	x.trim()
 }
 

@@ -3,7 +3,6 @@ package timeline
 import (
 	"cmp"
 	"fmt"
-	"maps"
 	"math"
 	"path/filepath"
 	"slices"
@@ -36,13 +35,7 @@ func indexOf(records []journal.Record, partSize, limit int) (*Index, []api.Compo
 	for _, older := range parts[1:] {
 		parts[0].Prepend(older)
 	}
-	var names []api.ComponentReport
-	for _, g := range v.Groups() {
-		for name := range maps.Keys(g.Components) {
-			names = append(names, api.ComponentReport{Group: g.Name, Component: name})
-		}
-	}
-	return parts[0], names
+	return parts[0], parts[0].Components("", "")
 }
 
 // figures are those that a report and a replay both have, in microseconds.

@@ -29,6 +29,7 @@ type candidate struct {
 	lastReportAt         time.Time // time of that record
 	leaseExpirySequence  uint64    // the journal's last sequence when its lease expired
 	silentSince          time.Time // zero unless it has stopped reporting
+	usedAt               time.Time
 	heldDown             *holdDown
 	replacedIncarnations map[string]bool // older incarnations
 }

@@ -23,7 +23,7 @@ func (m *Model) Due() (all []string) {
 			all = append(all, name+": "+d)
 		}
 	}
-	return append(all, m.groupDecisions()...)
+	return slices.Concat(all, m.groupDecisions(), m.forgetDecisions())
 }
 
 // groupDecisions returns the decisions about expired orders and silent

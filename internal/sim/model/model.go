@@ -36,6 +36,7 @@ type Model struct {
 	Revision func(Process) uint64
 
 	policy              policy.Policy
+	forgetAfter         policy.Duration
 	now                 time.Time
 	sequence            uint64
 	takeoverAt          time.Time // when the acting instance began to watch heartbeats
@@ -73,6 +74,7 @@ type component struct {
 	transfer         *transfer   // an order that has not been carried out yet
 	schedule         *schedule
 	failedToConfirm  map[Process]bool // processes that were elected and never confirmed
+	usedAt           time.Time
 	leaderlessSince  time.Time
 	alerts           map[string]uint64
 }
@@ -167,6 +169,9 @@ func (m *Model) Apply(r *journal.Record) string {
 	}
 
 	verdict := m.applyEvent(&r.Event, m.component(r.Event.Component))
+	if c := m.component(r.Event.Component); verdict == "applied" || (c.usedAt.IsZero() && len(c.refusedSessions) > 0) {
+		m.noteUse(&r.Event)
+	}
 	if strings.HasPrefix(r.Event.Source, "projector/") {
 		m.lastProjectorRecord = r.Sequence
 	}
@@ -186,6 +191,9 @@ func (m *Model) applyEvent(e *journal.Event, c *component) string {
 	switch d := e.Data.(type) {
 	case *journal.Takeover:
 		m.takeOver()
+		m.forgetAfter = d.ForgetAfter
+	case *journal.Forget:
+		m.forget(c, d)
 	case *journal.Policy:
 		m.policy = d.Policy
 	case *journal.Grant:

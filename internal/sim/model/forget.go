@@ -1,0 +1,65 @@
+package model
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/leadership-journal/journald/journal"
+)
+
+// noteUse starts the times of rule Forget after an applied event.
+func (m *Model) noteUse(e *journal.Event) {
+	var k *candidate
+	components := []string{e.Component}
+	switch d := e.Data.(type) {
+	case *journal.Alert, *journal.Clear, *journal.Push, *journal.Watch, *journal.Yield, *journal.Hold, *journal.Forget:
+		return
+	case *journal.Join:
+		k, components = m.candidate(d.Candidate), d.Components
+	case *journal.Leave:
+		k = m.candidate(d.Candidate)
+		components = k.components
+	case *journal.Health:
+		k = m.candidate(d.Candidate)
+	case *journal.Exclude:
+		k = m.candidate(d.Candidate)
+	case *journal.Include:
+		k = m.candidate(d.Candidate)
+	}
+	if k != nil && e.Role() != journal.RoleProjector {
+		k.usedAt = m.now
+	}
+	for _, name := range components {
+		m.component(name).usedAt = m.now
+	}
+}
+
+func (m *Model) forget(c *component, d *journal.Forget) {
+	delete(m.components, c.name)
+	for _, name := range d.Candidates {
+		delete(m.candidates, name)
+	}
+}
+
+// forgetDecisions assumes that a target shows each intent.
+func (m *Model) forgetDecisions() (due []string) {
+	if m.forgetAfter == 0 {
+		return nil
+	}
+	for _, name := range slices.Sorted(maps.Keys(m.candidates)) {
+		k := m.candidates[name]
+		heard := latestTime(m.lastHeartbeatAt(k.process()), k.lastReportAt)
+		isGone := k.joinSequence == 0 || m.hasElapsed(heard, max(m.forgetAfter/7, m.policy.Health.StaleAfter))
+		if isGone && !k.excluded && !m.anyOpenTerm(k.isHolderOf) && m.hasTimedOut(k.usedAt, m.forgetAfter) {
+			due = append(due, "forget "+name)
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(m.components)) {
+		c := m.components[name]
+		isOver := c.term == nil && c.intent == nil && c.schedule == nil && len(c.alerts) == 0 && !m.hasCandidate(c)
+		if name != "" && isOver && m.hasTimedOut(c.usedAt, m.forgetAfter) {
+			due = append(due, name+": forget")
+		}
+	}
+	return due
+}

@@ -1,0 +1,36 @@
+package backup_test
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
+
+func TestForgettingBeginsWithRetention(t *testing.T) {
+	s := newSite(t, 3)
+	s.more = managed + "retention: {forgetAfter: 1h}\n"
+	s.start()
+	says := func(text string, args ...string) {
+		t.Helper()
+		s.until(strings.Join(args, " ")+" says "+text, func() bool {
+			output, _ := s.try(args...)
+			return strings.Contains(output, text)
+		})
+	}
+	s.run("publish", "grant", "done/job", "candidate=jm-7", "session=S1")
+	s.run("publish", "revoke", "done/job", "session=S1", "reason=shutdown")
+	says("instance", "get", "events", "--kind", "takeover", "-o", "json")
+	require.NotContains(t, s.run("get", "events", "-o", "json"), "forget")
+
+	s.more = managed + "retention: {forgetAfter: 1h, keep: 1h}\n"
+	s.restart()
+	for _, m := range s.members {
+		says("no record of a group", "describe", "done/job", "--server", "http://"+m.http)
+	}
+	s.cut()
+	all := releases(t)
+	s.awaitLeader(s.agent(all[len(all)-1], "web-1"), 0)
+	says("jm-7", "history", "done/job")
+	s.audit()
+}

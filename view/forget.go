@@ -1,0 +1,273 @@
+package view
+
+import (
+	"slices"
+	"time"
+
+	"github.com/leadership-journal/journald/journal"
+)
+
+// Candidates, components and groups that ended long ago leave the view (rule Forget). A
+// takeover switches that on, and each removal is a decision with a record, so all instances
+// and every replay agree. Epochs are sequences, so a name that returns needs no tombstone.
+
+const maxForgottenAtOnce = 100 // candidates
+
+// ForgetAfter returns the time after which the view forgets, or 0 if it doesn't.
+func (v *View) ForgetAfter() time.Duration { return v.forgetAfter }
+
+// Component returns the state of a component, or nil.
+func (v *View) Component(group, name string) *Component {
+	if g := v.groups[group]; g != nil {
+		return g.Components[name]
+	}
+	return nil
+}
+
+// IsForgotten reports whether the group has left the view. It may be nil.
+func (g *Group) IsForgotten() bool { return g != nil && g.isForgotten }
+
+// IsForgotten reports whether the component has left the view. It may be nil.
+func (c *Component) IsForgotten() bool {
+	return c != nil && c.Handover != nil && c.Handover.isForgotten
+}
+
+// setForgetAfter starts all times when forgetting begins, since none were kept before.
+func (v *View) setForgetAfter(d *journal.Takeover) {
+	after, begins := time.Duration(d.ForgetAfter), v.forgetAfter == 0
+	if d.Rules < 5 {
+		after = 0
+	}
+	if after == v.forgetAfter {
+		return
+	}
+	v.forgetAfter = after
+	for _, g := range v.groups {
+		g.forgetAfter = after
+		if v.RequeueGroup(g.Name); !begins {
+			continue
+		}
+		g.Used, g.hashCache.valid = timestampOf(v.time), false
+		for _, k := range g.Candidates {
+			k.Used = g.Used
+		}
+		for _, c := range g.Components {
+			c.mutableHandover().Used, c.isCachedHashValid = g.Used, false
+		}
+	}
+}
+
+// beginGroup makes all decisions about an earlier life of a new group void.
+func (f *recordApplier) beginGroup() {
+	if g, first := f.group, f.record.Sequence; g.forgetAfter != 0 {
+		g.Used, g.Version, g.Changed, g.Forgot = timestampOf(f.view.time), first, first, first
+		f.view.queue.add(g, nil)
+	}
+}
+
+// noteUse starts the times of what a record is about. Alerts, writes and observations
+// don't count, since each restart of journald may bring some.
+func (f *recordApplier) noteUse(verdict Verdict) {
+	g, now := f.group, timestampOf(f.view.time)
+	if g.forgetAfter == 0 {
+		return
+	}
+	_, isWatch := f.record.Event.Data.(*journal.Watch)
+	counts := verdict == Applied && !isWatch && f.record.Event.Role() != journal.RoleProjector
+	if counts {
+		g.Used = now
+	}
+	if c := f.component; c != nil && (counts || c.handoverState().Used == 0 || c.Shown == f.record.Sequence) {
+		c.mutableHandover().Used = now
+	}
+
+	name := candidateNamedInOrder(f.record.Event.Data)
+	changesMembers := false
+	switch d := f.record.Event.Data.(type) {
+	case *journal.Health:
+		name = d.Candidate
+	case *journal.Join:
+		name, changesMembers = d.Candidate, counts
+	case *journal.Leave:
+		name, changesMembers = d.Candidate, counts
+	}
+	k := g.Candidates[name]
+	if k != nil && (counts || k.Used == 0) {
+		k.Used = now
+	}
+	if changesMembers {
+		for _, component := range k.Components {
+			g.Components[component].mutableHandover().Used = now
+		}
+	}
+}
+
+// mayBeOfForgottenSession reports whether a service's grant is so late that the end of its session may be forgotten.
+func (f *recordApplier) mayBeOfForgottenSession(d *journal.Grant) bool {
+	e := &f.record.Event
+	return f.group.forgetAfter != 0 && f.component.Epoch == 0 && d.Decision == nil && e.Role() != journal.RoleObserver &&
+		!e.Time.IsZero() && f.view.time.Sub(e.Time) > f.group.forgetAfter
+}
+
+// isOver reports whether nothing keeps a candidate but its times.
+func (k *Candidate) isOver(g *Group) bool {
+	return !k.Excluded && !slices.ContainsFunc(g.LedBy(k.Name), func(c *Component) bool { return !c.HasEnded() })
+}
+
+// isOver reports whether nothing keeps a component but its time. An alert does, so a lost
+// leader stays in sight until somebody ends its election.
+func (c *Component) isOver(g *Group, now time.Time) bool {
+	if (c.Term != nil && !c.HasEnded()) || len(c.candidates)+len(c.Alerts) > 0 {
+		return false
+	}
+	h := c.handoverState()
+	hasLock := (h.FromObserver && !c.HasEnded()) || (h.ObservedLock != nil && h.ObservedLock.Holder != nil) || c.OpenInterruption() != nil
+	for _, t := range c.Targets {
+		if t.Due || t.Entry != nil || c.Leader() != nil {
+			return false
+		}
+	}
+	return !hasLock && h.Schedule == nil && !g.hasPendingOrder(c.Name, now)
+}
+
+// isOver reports whether a group has nothing that it would not get again with its next record.
+func (g *Group) isOver(now time.Time) bool {
+	hasOwnPolicy := g.Configured != 0 && (g.FromFile == nil || g.FromFile.Overrides != "" || !samePolicy(g.Policy, g.FromFile.Policy))
+	isEmpty := len(g.Candidates)+len(g.Components)+len(g.Alerts)+len(g.Targets)+len(g.Unobserved) == 0
+	return isEmpty && !g.Paused && !hasOwnPolicy && !g.hasPendingOrder("", now)
+}
+
+func (g *Group) hasPendingOrder(component string, now time.Time) bool {
+	return slices.ContainsFunc(g.Pending, func(p PendingOrder) bool { return p.Component == component && p.Until.After(now) })
+}
+
+// forgetPace is a day for a week. A candidate that has not left must have been silent for
+// that long: only the acting instance knows, and it may never act for the whole time.
+func (g *Group) forgetPace() time.Duration { return g.forgetAfter / 7 }
+
+func (d *decider) isUnused(since timestamp) bool {
+	return d.deadlinePassed(since.time().Add(d.group.forgetAfter))
+}
+
+func (d *decider) forgetComponent() {
+	g, c := d.group, d.component
+	if g.forgetAfter == 0 {
+		return
+	}
+	for _, p := range g.Pending {
+		d.reevaluateAt(p.Until)
+	}
+	if c.isOver(g, d.now) && d.isUnused(c.handoverState().Used) {
+		d.decidedEvents = []journal.Data{&journal.Forget{}}
+	}
+}
+
+func (d *decider) forgetCandidatesOrGroup() {
+	g := d.group
+	if g.forgetAfter == 0 {
+		return
+	}
+	d.reevaluateAt(d.now.Add(g.forgetPace())) // not every record that ends something queues the group
+	var names []string
+	for _, k := range g.Candidates {
+		if !d.isUnused(k.Used) || !k.isOver(g) {
+			continue
+		}
+		if heard, isSilent := d.liveness.Stale[k.holderKey(g)]; k.Joined == 0 || (isSilent && d.deadlinePassed(heard.Add(g.forgetPace()))) {
+			names = append(names, k.Name)
+		}
+	}
+	slices.Sort(names)
+	isConfigured := d.liveness.IsConfigured != nil && d.liveness.IsConfigured(g.Name)
+	if names != nil || (!isConfigured && g.isOver(d.now) && d.isUnused(g.Used)) {
+		d.decidedEvents = []journal.Data{&journal.Forget{Candidates: names[:min(len(names), maxForgottenAtOnce)]}}
+	}
+}
+
+// MayForget checks the conditions of a decision again, at the time of its record. c is nil
+// unless it is about a component. Half the time is enough to show that no record has come
+// in between, and leaves room for the clocks.
+func (g *Group) MayForget(c *Component, d *journal.Forget, now time.Time) bool {
+	isUnused := func(since timestamp) bool {
+		return g.forgetAfter != 0 && since != 0 && now.Sub(since.time()) >= g.forgetAfter/2
+	}
+	switch {
+	case c != nil:
+		return len(d.Candidates) == 0 && c.isOver(g, now) && isUnused(c.handoverState().Used)
+	case len(d.Candidates) == 0:
+		return g.isOver(now) && isUnused(g.Used)
+	}
+	return !slices.ContainsFunc(d.Candidates, func(name string) bool {
+		k := g.Candidates[name]
+		return k == nil || !k.isOver(g) || !isUnused(k.Used)
+	})
+}
+
+// applyForget marks a component or the group. It is removed after the rest of the record's
+// work, and the result still has it, for those who keep state of their own about it.
+func (f *recordApplier) applyForget(d *journal.Forget) Result {
+	g, c := f.group, f.component
+	if why := f.voidReason(&d.Decision); why != "" {
+		return f.result(Void, why)
+	}
+	if !g.MayForget(c, d, f.view.time) {
+		return f.result(Void, "it is in use again")
+	}
+	for _, name := range d.Candidates {
+		f.dropCandidate(g.Candidates[name])
+	}
+	if c != nil {
+		f.endElection()
+		g.setTerm(c, nil)
+		c.mutableHandover().isForgotten = true
+	}
+	g.isForgotten = c == nil && len(d.Candidates) == 0
+	if c == nil || len(g.Components) == 1 {
+		f.view.queue.add(g, nil)
+	}
+	return f.appliedResult()
+}
+
+func (f *recordApplier) dropCandidate(k *Candidate) {
+	if k == nil {
+		return // it was named twice
+	}
+	f.queueComponentsOfCandidate(k)
+	if k.Joined != 0 {
+		f.group.removeCandidate(k)
+	}
+	delete(f.group.Candidates, k.Name)
+}
+
+// dropForgotten removes what the record has marked, also from all indexes.
+func (f *recordApplier) dropForgotten() {
+	v, g, c := f.view, f.group, f.component
+	if c.IsForgotten() {
+		for name, t := range c.Targets {
+			g.keepFence(name, max(t.Pushed, t.Ordered))
+		}
+		g.Forgot = f.record.Sequence
+		delete(g.Components, c.Name)
+		delete(v.transfers, c)
+		g.index.forget(c)
+		g.hashCache.forget(c)
+		v.queue.forget(g, c)
+		f.component = nil
+	}
+	if g.isForgotten {
+		delete(v.groups, g.Name)
+		delete(v.queue.groups, g)
+		v.queue.setTimer(&g.queue.timer, timer{})
+		v.hashes.groups, f.group = nil, nil
+	}
+}
+
+func (g *Group) keepFence(target string, fence uint64) {
+	if fence <= g.Fences[target] {
+		return
+	}
+	if g.Fences == nil {
+		g.Fences = map[string]uint64{}
+	}
+	g.Fences[target] = fence
+}
