@@ -31,8 +31,8 @@ func BenchmarkYears(b *testing.B) {
 	const jobsPerMonth, jobsPerBatch = 8400, 100
 	dir := b.TempDir()
 	settings := node.Local("a", filepath.Join(dir, "data"), 2<<30)
-	settings.Archive = config.Archive{Location: filepath.Join(dir, "archive"), Interval: policy.Duration(time.Second)}
-	settings.Retention.Keep = policy.Duration(time.Nanosecond)
+	settings.Archive = config.Archive{Location: filepath.Join(dir, "archive"), Interval: policy.Duration(500 * time.Millisecond)}
+	settings.Retention = config.Retention{Keep: policy.Duration(time.Nanosecond), ForgetAfter: policy.Duration(time.Second)}
 	var monthAgo atomic.Int64
 	start := func() (*node.Node, time.Duration) {
 		began := time.Now()
@@ -86,7 +86,7 @@ func BenchmarkYears(b *testing.B) {
 func lifeOf(job int) (events []journal.Event) {
 	add := func(data journal.Data) {
 		events = append(events, journal.Event{
-			ID: uuid.NewString(), Source: "candidate/jm-1", Group: fmt.Sprint("flink-", job%10), Component: fmt.Sprint("job-", job%2000),
+			ID: uuid.NewString(), Source: "candidate/jm-1", Group: fmt.Sprint("flink-", job%10), Component: fmt.Sprint("job-", job),
 			Time: time.Now().UTC(), Data: data,
 		})
 	}
