@@ -14,6 +14,7 @@ import (
 
 	"github.com/nats-io/nats.go/jetstream"
 
+	"github.com/leadership-journal/journald/internal/lib/sleep"
 	"github.com/leadership-journal/journald/internal/nats/natsconn"
 	"github.com/leadership-journal/journald/internal/nats/natsnames"
 	"github.com/leadership-journal/journald/journal"
@@ -249,6 +250,9 @@ func (s *Store) Text(ctx context.Context, snapshot Snapshot) ([]byte, error) {
 	return text.Bytes(), err
 }
 
+// secondLookAfter gives a replica the time to learn that an object has changed.
+const secondLookAfter = 500 * time.Millisecond
+
 // readObject downloads a snapshot completely and only then calls read, so an
 // error from read means damaged content rather than a network failure.
 func (s *Store) readObject(ctx context.Context, snapshot Snapshot, read func(io.Reader) error) error {
@@ -266,6 +270,10 @@ func (s *Store) readObject(ctx context.Context, snapshot Snapshot, read func(io.
 	var stored bytes.Buffer
 	err := natsconn.Retry(ctx, func(ctx context.Context) error {
 		object, err := s.openObject(ctx, snapshot.Name())
+		// Parts are also missing if the object has just been deleted or stored again.
+		if errors.Is(err, ErrDamaged) && sleep.For(ctx, secondLookAfter) {
+			object, err = s.openObject(ctx, snapshot.Name())
+		}
 		if err != nil {
 			return err
 		}
