@@ -48,12 +48,12 @@ func (n *Node) useArchive(o *stream.Options) (err error) {
 		return nil
 	}
 	n.segments, err = OpenSegments(&n.effective.Archive, n.config.Environment)
-	o.Archive, o.Retention, o.MayCreate = n.segments, n.effective.Retention.IsOn(), n.mayCreateJournal
+	o.Archive, o.Retention, o.Guard = n.segments, n.effective.Retention.IsOn(), n
 	return err
 }
 
-// mayCreateJournal returns an error unless the archive is known to be empty.
-func (n *Node) mayCreateJournal(ctx context.Context) error {
+// MayCreateJournal returns an error unless the archive is known to be empty.
+func (n *Node) MayCreateJournal(ctx context.Context) error {
 	if err := n.segments.Refresh(ctx); err != nil {
 		return fmt.Errorf("the archive may have it, and can't be read: %w", err)
 	}

@@ -115,8 +115,8 @@ func (l *Log) createStream(ctx context.Context, config jetstream.StreamConfig) (
 		config.Metadata = map[string]string{ImportedMetadata: "1"} // at least
 	case o.Known:
 		return nil, fmt.Errorf("%w: %w", ErrMissing, jetstream.ErrStreamNotFound)
-	case o.MayCreate != nil && !o.Importing:
-		if err := o.MayCreate(ctx); err != nil {
+	case o.Guard != nil && !o.Importing:
+		if err := o.Guard.MayCreateJournal(ctx); err != nil {
 			return nil, fmt.Errorf("%w: %w", ErrMissing, err)
 		}
 	}
@@ -433,4 +433,10 @@ func contentRequirements(have *jetstream.StreamConfig) []streamRequirement {
 			consequence: "replay after a crash ignores it",
 		},
 	}
+}
+
+// CreationGuard knows whether a journal exists elsewhere. It is no function, so that
+// [Options] stay comparable.
+type CreationGuard interface {
+	MayCreateJournal(context.Context) error
 }

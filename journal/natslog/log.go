@@ -59,9 +59,9 @@ type Options struct {
 	// Importing the stream is created, and counts as an unfinished import.
 	Known bool
 
-	// MayCreate is asked before an empty journal is created, unless Importing is
+	// Guard is asked before an empty journal is created, unless Importing is
 	// set. Its error is wrapped with [ErrMissing]. It is optional.
-	MayCreate func(context.Context) error
+	Guard CreationGuard
 
 	// Archive has the records that were cut. It is optional.
 	Archive Archive

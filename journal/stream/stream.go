@@ -42,7 +42,7 @@ type Options struct {
 	Replicas  int   // replicas of the stream; 0 means 1
 	MaxBytes  int64 // size of the journal; default: 70 % of MaxStore
 
-	MayCreate func(context.Context) error
+	Guard     natslog.CreationGuard
 	Archive   natslog.Archive
 	Retention bool
 	Restoring bool
@@ -106,7 +106,7 @@ func Open(ctx context.Context, opts Options) (*Log, error) {
 		TLS:               opts.TLS,
 		Existing:          opts.Existing,
 		Importing:         opts.Importing,
-		MayCreate:         opts.MayCreate,
+		Guard:             opts.Guard,
 		Archive:           opts.Archive,
 		Retention:         opts.Retention,
 		Restoring:         opts.Restoring,

@@ -155,7 +155,7 @@ func (m *Member) awaitedJournal(ctx context.Context) (string, error) {
 // awaitedConsent returns "" if every member has said that it knows of no
 // journal. Only then may an empty one be created.
 func (m *Member) awaitedConsent(ctx context.Context) (string, error) {
-	if mayCreate := m.opts.Log.MayCreate; mayCreate != nil && mayCreate(ctx) != nil {
+	if guard := m.opts.Log.Guard; guard != nil && guard.MayCreateJournal(ctx) != nil {
 		return "`journald restore` on one member, since the archive has a journal or can't be read", nil //nolint:nilerr // a reason to wait
 	}
 	silent := m.meta().Peers
