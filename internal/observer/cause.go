@@ -24,6 +24,12 @@ func (r *Recorder) Properties(key Key, holder *journal.LeaderInfo) (properties m
 	return properties
 }
 
+// HasTargets reports whether a target shows the leader of an election.
+func (r *Recorder) HasTargets(key Key) (has bool) {
+	r.readComponent(key, func(c *view.Component) { has = len(c.Targets) > 0 })
+	return has
+}
+
 // RecordCause records why a holder has stopped at about a time. It appends nothing
 // if the journal has no such term, or has its cause.
 func (r *Recorder) RecordCause(ctx context.Context, key Key, holder *journal.LeaderInfo, at time.Time, cause journal.TermCause) error {

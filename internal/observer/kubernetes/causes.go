@@ -40,7 +40,7 @@ const (
 	podStatusDelay, nodeStatusDelay = 15 * time.Second, 65 * time.Second
 
 	// causeHeadStart is how long the next term waits for the cause, so that the
-	// notification of a failover has it.
+	// notification of a failover has it. It does not wait if a target, and so traffic, follows it.
 	causeHeadStart = 200 * time.Millisecond
 
 	maxConcurrentSearches = 8
@@ -96,7 +96,7 @@ func (t *lockTracker) seekCause(s *loss) (begin func()) {
 	})
 	return func() {
 		t.queue.add(key, func(ctx context.Context, r *observer.Recorder) error {
-			if s.pod != "" {
+			if s.pod != "" && !r.HasTargets(key) {
 				soon, cancel := context.WithTimeout(ctx, causeHeadStart)
 				defer cancel()
 				if cause := t.findCause(soon, s); cause != nil && len(s.elections) == 1 {
