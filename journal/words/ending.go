@@ -23,6 +23,7 @@ const (
 	Transfer   = "transfer"
 	Balance    = "balance"
 	Excluded   = "excluded"
+	yielded    = "yielded"
 )
 
 // Causes that an observer finds in Kubernetes, see [journal.TermCause].
@@ -144,6 +145,8 @@ func (e Ending) classify() (name, kind string) {
 		return e.Yield, Handover
 	case strings.HasPrefix(e.Reason, "switchover"): // of Patroni
 		return "switchover", Handover
+	case strings.HasPrefix(e.Reason, yielded): // for an order or for its health
+		return yielded, Unclear
 	case e.End == journal.EndUnmeasured:
 		return e.Reason, Unclear
 	case e.IsReleased, e.End == journal.EndReleased, e.End == journal.EndFinished, isOrderly(e.Reason):
@@ -154,7 +157,7 @@ func (e Ending) classify() (name, kind string) {
 
 // isOrderly reports whether a reason says no more than that the leader has stepped down.
 func isOrderly(reason string) bool {
-	return reason == Released || reason == "resigned" || reason == "shutdown" || reason == "finished" || reason == "yielded"
+	return reason == Released || reason == "resigned" || reason == "shutdown" || reason == "finished" || reason == yielded
 }
 
 // Phrases returns what the leader did, such as "stopped renewing", and why, if that is known.
@@ -172,6 +175,8 @@ func (e Ending) Phrases() (did, why string) {
 		did, why = "was replaced", "it had not confirmed its address in time"
 	case !e.IsReleased && cmp.Or(e.Reason, Superseded) == Superseded:
 		did, why = "was replaced", "it had not reported that it stopped"
+	case name == yielded:
+		did = "stepped down"
 	case kind == Unclear:
 		did, why = "lost leadership", e.Reason
 	case own == "shutdown":

@@ -26,10 +26,11 @@ func TestTimes(t *testing.T) {
 
 func TestEndings(t *testing.T) {
 	for ending, want := range map[Ending]Cause{
-		{}:                            {"superseded", Unclear, "was replaced: it had not reported that it stopped", ""},
-		{Reason: "expired"}:           {"expired", Failover, "stopped renewing", ""},
-		{Reason: "shutdown"}:          {"released", Handover, "shut down", ""},
-		{Reason: "a word of its own"}: {"a word of its own", Unclear, "lost leadership: a word of its own", ""},
+		{}:                             {"superseded", Unclear, "was replaced: it had not reported that it stopped", ""},
+		{Reason: "expired"}:            {"expired", Failover, "stopped renewing", ""},
+		{Reason: "yielded: disk full"}: {"yielded", Unclear, "stepped down: disk full", ""},
+		{Reason: "shutdown"}:           {"released", Handover, "shut down", ""},
+		{Reason: "a word of its own"}:  {"a word of its own", Unclear, "lost leadership: a word of its own", ""},
 		{IsReleased: true, Release: "failed: disk full"}:        {"failed", Failover, "failed: disk full", ""},
 		{Reason: "expired", Found: Rollout, FoundReason: "R"}:   {"rollout", Failover, "stopped renewing: R", ""},
 		{Reason: "released", Found: Rollout, FoundReason: "R"}:  {"rollout", Handover, "stepped down: R", ""},

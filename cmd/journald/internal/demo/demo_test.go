@@ -23,8 +23,8 @@ func TestDruid(t *testing.T) {
 	var out strings.Builder
 	require.NoError(t, Druid(t.Context(), &out))
 	require.Contains(t, out.String(), "overlord-1 has led since")
-	require.Contains(t, out.String(), diskFull)
-	require.NotContains(t, out.String(), "YieldBlocked is raised")
+	require.Contains(t, strings.Join(strings.Fields(out.String()), " "), diskFull)
+	require.NotContains(t, out.String(), "YieldBlocked has been firing")
 	requireNarrow(t, out.String())
 }
 
