@@ -61,6 +61,9 @@ func TestRights(t *testing.T) {
 			c.awaitRight(namespace, rights[0], true)
 			require.Empty(t, c.firstRefusal(namespace, task, true))
 			for i, right := range rights {
+				if right.APIGroups[0] == "apps" {
+					continue // only a rollout needs these, see TestCauses of the observer
+				}
 				role.Rules = slices.Delete(slices.Clone(rights), i, i+1)
 				c.request("PUT", path, role, nil)
 				c.awaitRight(namespace, right, false)

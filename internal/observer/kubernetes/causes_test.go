@@ -29,6 +29,8 @@ import (
 
 const holderSuffix = "_60b484e8-d2fd-4925-afc7-fd3f5f4cc10c"
 
+const workloadSpec = `spec: {selector: {matchLabels: {a: b}}, template: {metadata: {labels: {a: b}}, spec: {containers: [{name: web, image: web}]}}}`
+
 // create creates an object from YAML.
 func (c *cluster) create(path, object string, args ...any) {
 	c.Helper()
@@ -38,8 +40,7 @@ func (c *cluster) create(path, object string, args ...any) {
 
 // createPod creates the pod web-1 of a Deployment that has this revision. The pod has revision 1.
 func (c *cluster) createPod(revision int) {
-	const spec = `spec: {selector: {matchLabels: {a: b}}, template: {metadata: {labels: {a: b}}, spec: {containers: [{name: web, image: web}]}}}`
-	const workload = "metadata: {name: web, annotations: {deployment.kubernetes.io/revision: '%d'}, %s}\n" + spec
+	const workload = "metadata: {name: web, annotations: {deployment.kubernetes.io/revision: '%d'}, %s}\n" + workloadSpec
 	const owner = "ownerReferences: [{apiVersion: apps/v1, kind: %s, name: web, uid: u}]"
 	c.create("/apis/apps/v1/namespaces/"+c.namespace+"/deployments", workload, revision, "")
 	c.create("/apis/apps/v1/namespaces/"+c.namespace+"/replicasets", workload, 1, fmt.Sprintf(owner, "Deployment"))
@@ -49,6 +50,20 @@ func (c *cluster) createPod(revision int) {
 
 func (c *cluster) deletePod() {
 	require.NoError(c, c.clients.CoreV1().Pods(c.namespace).Delete(c.Context(), "web-1", *metav1.NewDeleteOptions(0)))
+}
+
+// replacePod deletes the pod as one of a workload whose template has changed.
+func (c *cluster) replacePod(kind, label, status string) {
+	path := "/apis/apps/v1/namespaces/" + c.namespace + "/" + strings.ToLower(kind) + "s"
+	c.create(path, "metadata: {name: db}\n"+workloadSpec)
+	for object, patch := range map[string]string{
+		path + "/db/status": status,
+		"/api/v1/namespaces/" + c.namespace + "/pods/web-1": fmt.Sprintf(
+			`{"metadata":{"labels":{%q:"0"},"ownerReferences":[{"apiVersion":"apps/v1","kind":%q,"name":"db","uid":"u"}]}}`, label, kind),
+	} {
+		require.NoError(c, c.clients.CoreV1().RESTClient().Patch(types.MergePatchType).AbsPath(object).Body([]byte(patch)).Do(c.Context()).Error())
+	}
+	c.deletePod()
 }
 
 func (c *cluster) endContainer(reason string, code int, at time.Time) {
@@ -99,6 +114,10 @@ func TestCauses(t *testing.T) {
 		fault      func(*cluster)
 	}{
 		{"rollout", "its pod was replaced in a rollout of Deployment web", 2, (*cluster).deletePod},
+		{"rollout", "its pod was replaced in a rollout of StatefulSet db", 1, func(c *cluster) {
+			c.replacePod("StatefulSet", "controller-revision-hash", `{"status":{"updateRevision":"1"}}`)
+		}},
+		{"rollout", "its pod was replaced in a rollout of DaemonSet db", 1, func(c *cluster) { c.replacePod("DaemonSet", "pod-template-generation", "{}") }},
 		{"deletion", "its pod was deleted", 1, (*cluster).deletePod},
 		{"eviction", "its pod was evicted", 2, func(c *cluster) {
 			eviction := &policyv1.Eviction{ObjectMeta: metav1.ObjectMeta{Name: "web-1"}}
