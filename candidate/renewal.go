@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/leadership-journal/journald/alive"
+	"github.com/leadership-journal/journald/internal/lib/sleep"
 	"github.com/leadership-journal/journald/policy"
 )
 
@@ -153,6 +154,10 @@ func (l *lease) nextRenewal() renewal {
 	}
 }
 
+// renewalSteps is the number of moments in an interval at which candidates renew, by default
+// one in 100 ms. journald needs far less processor time for renewals that arrive together.
+const renewalSteps = 50
+
 // minRenewTimeout is the minimum timeout of a renewal.
 const minRenewTimeout = 500 * time.Millisecond
 
@@ -193,7 +198,7 @@ func (l *lease) handleResult(result renewalResult) (time.Duration, error) {
 		l.endTermsOnKeyLoss(result)
 		l.extend(result)
 		l.logRecovery()
-		return l.timeToNextRenewal(), nil
+		return sleep.Aligned(l.timeToNextRenewal(), l.renewInterval/renewalSteps), nil
 	case isConflict:
 		return l.resolveConflict(conflict.Found, result)
 	}

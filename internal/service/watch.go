@@ -7,6 +7,8 @@ import (
 
 	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
+
+	"github.com/leadership-journal/journald/internal/lib/sleep"
 )
 
 // Sink receives the messages of a watch. After an error the watch ends.
@@ -24,6 +26,9 @@ type Sink interface {
 
 // keepAliveInterval is the time between two calls of [Sink.KeepAlive].
 const keepAliveInterval = 5 * time.Second
+
+// nextKeepAlive returns the wait for the next one, which many watches share.
+func nextKeepAlive() time.Duration { return sleep.Aligned(keepAliveInterval, time.Second/4) }
 
 // ErrDisconnected means that the receiver has disconnected, or accepts nothing.
 var ErrDisconnected = errors.New("the client has disconnected")

@@ -32,7 +32,7 @@ func (s *Service) WatchCandidate(ctx context.Context, out Sink, group, candidate
 	}
 
 	var comparedAt time.Time
-	keepAlive := time.NewTicker(keepAliveInterval)
+	keepAlive := time.NewTimer(nextKeepAlive())
 	defer keepAlive.Stop()
 	for {
 		select {
@@ -57,6 +57,7 @@ func (s *Service) WatchCandidate(ctx context.Context, out Sink, group, candidate
 			}
 			lastSent = current
 		case <-keepAlive.C:
+			keepAlive.Reset(nextKeepAlive())
 			if s.keepAlive(out) != nil {
 				return
 			}

@@ -17,3 +17,10 @@ func For(ctx context.Context, d time.Duration) bool {
 		return false
 	}
 }
+
+// Aligned shortens a wait, so that it ends when the clock shows a multiple of step. Waits
+// that would end within one step then share a wake-up, which often costs more than their work.
+func Aligned(d, step time.Duration) time.Duration {
+	end := time.Now().Add(d)
+	return d - end.Sub(end.Truncate(step))
+}

@@ -24,3 +24,14 @@ func TestForEndsWithItsContext(t *testing.T) {
 		require.Equal(t, time.Second, time.Since(start))
 	})
 }
+
+func TestAlignedWaitsEndTogetherAndNeverLater(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		end := time.Now().Add(3 * time.Second)
+		for range 10 {
+			require.Equal(t, time.Until(end), sleep.Aligned(3*time.Second, time.Second))
+			time.Sleep(100 * time.Millisecond)
+		}
+		require.Equal(t, 3*time.Second, sleep.Aligned(3*time.Second, time.Second))
+	})
+}
