@@ -6,10 +6,12 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"
 
+	"github.com/leadership-journal/journald/internal/lib/sleep"
 	"github.com/leadership-journal/journald/journal"
 )
 
@@ -55,6 +57,9 @@ func (l *Log) append(ctx context.Context, events []journal.Event) ([]journal.Ack
 	if err != nil {
 		return nil, fmt.Errorf("append to the journal: %w", err)
 	}
+	if isRoutine(events) && l.queue.hasBacklog() {
+		sleep.For(ctx, sleep.Aligned(routineEvery, routineEvery))
+	}
 	for {
 		if err := l.awaitCommit(r); err != nil {
 			return nil, err
@@ -67,6 +72,16 @@ func (l *Log) append(ctx context.Context, events []journal.Event) ([]journal.Ack
 		}
 		r.done = make(chan struct{})
 	}
+}
+
+// routineEvery is how often a busy log stores routine events. Gathered in few commits,
+// they leave the disk free for the steps of a hand-over.
+const routineEvery = 40 * time.Millisecond
+
+// isRoutine reports whether a request is a single passing health report.
+func isRoutine(events []journal.Event) bool {
+	d, isHealth := events[0].Data.(*journal.Health)
+	return len(events) == 1 && isHealth && d.Status == "pass"
 }
 
 // awaitCommit queues a request for the next commit, and waits for the result.

@@ -70,6 +70,13 @@ func (q *commitQueue) add(r *appendRequest, commit func([]*appendRequest)) error
 	return nil
 }
 
+// hasBacklog reports whether requests wait for a commit.
+func (q *commitQueue) hasBacklog() bool {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	return len(q.waiting) > 0
+}
+
 // remove takes a request out of the queue. It returns false if the request is
 // already in a commit.
 func (q *commitQueue) remove(r *appendRequest) bool {

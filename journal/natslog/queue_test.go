@@ -1,8 +1,11 @@
 package natslog
 
 import (
+	"errors"
 	"fmt"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -64,4 +67,40 @@ func TestProjectorPassesTheQueue(t *testing.T) {
 	next := q.nextCommit()
 	require.Same(t, takeovers[0], next[0])
 	require.Same(t, takeovers[1], next[1])
+}
+
+func TestPassingHealthReportsGatherBehindABacklog(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l := &Log{queue: newCommitQueue()}
+		l.queue.isSending = true
+		for i, status := range []string{"pass", "pass", "fail", "pass"} {
+			e := journal.Event{ID: fmt.Sprint(i), Source: "candidate/a", Group: "g", Data: &journal.Health{
+				Candidate: "a", Incarnation: "1", Check: fmt.Sprint("disk", i), Status: status, Run: 1,
+			}}
+			go func() { _, _ = l.append(t.Context(), []journal.Event{e}) }() // nothing is committed
+			time.Sleep(time.Millisecond)
+		}
+		require.Len(t, l.queue.nextCommit(), 2, "the first report, and the failure")
+		time.Sleep(routineEvery)
+		require.Len(t, l.queue.nextCommit(), 2)
+	})
+}
+
+func TestAFollowerGetsACommitInOnePiece(t *testing.T) {
+	testOneAndThreeNodes(t, func(t *testing.T, l *Log) {
+		const commits, size = 20, 100
+		_, err := l.Append(t.Context(), confirms("0-", size)...)
+		require.NoError(t, err)
+		pieces, errDone := 0, errors.New("done")
+		require.ErrorIs(t, l.Follow(t.Context(), 1, func(batch []journal.Record) (err error) {
+			pieces++
+			if last := batch[len(batch)-1].Sequence; last == commits*size {
+				return errDone
+			} else if last%size == 0 {
+				_, err = l.Append(t.Context(), confirms(fmt.Sprint(last, "-"), size)...)
+			}
+			return err
+		}), errDone)
+		require.LessOrEqual(t, pieces, commits+commits/4, "only the server's flow control and heartbeats split one")
+	})
 }

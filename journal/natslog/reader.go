@@ -10,6 +10,7 @@ import (
 
 	"github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"
+	"github.com/synadia-io/orbit.go/jetstreamext"
 
 	"github.com/leadership-journal/journald/journal"
 )
@@ -30,7 +31,7 @@ const controlMessageStatus = "100"
 //
 //	NATS connection -> reader.handle -> batches -> caller
 //
-// A batch is passed on when it is full or no further message is waiting.
+// A batch is passed on when it is full or no further message is expected.
 // Batches are thus large while catching up, and a single new record is not
 // delayed.
 //
@@ -110,7 +111,7 @@ func (r *reader) handle(m *nats.Msg) {
 		r.batchBytes += len(m.Data)
 	}
 
-	canGrow := len(r.batch) < maxReadBatch && r.batchBytes < maxReadBatchBytes && waiting > 0
+	canGrow := len(r.batch) < maxReadBatch && r.batchBytes < maxReadBatchBytes && (waiting > 0 || r.expectsRestOfCommit(m))
 	if len(r.batch) == 0 || canGrow {
 		return
 	}
@@ -119,6 +120,13 @@ func (r *reader) handle(m *nats.Msg) {
 	case <-r.ctx.Done():
 	}
 	r.batch, r.batchBytes = nil, 0
+}
+
+// expectsRestOfCommit reports whether further messages of the same atomic batch are on
+// their way. Whoever reacted to its first records would need another commit for the others.
+func (r *reader) expectsRestOfCommit(m *nats.Msg) bool {
+	return !r.hasSubjectFilter && !r.isSparing &&
+		m.Header.Get(jetstreamext.BatchIDHeader) != "" && m.Header.Get(jetstreamext.BatchCommitHeader) == ""
 }
 
 // addRecord decodes a message into the current batch. waiting is the number of
