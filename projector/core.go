@@ -136,7 +136,7 @@ type Core struct {
 	services                 map[string][]journal.Target
 
 	scansBucket bool // a Projector does, after each takeover
-	isNewsFirst bool // the next Poll only starts writes, since deciding on all components takes long
+	isNewsFirst bool // Poll decides nothing yet, and examines the components in portions between its writes
 
 	// Batches of events that are not in the journal yet, or not applied.
 	nextID         uint64                  // last ID given to a batch or push
@@ -466,6 +466,9 @@ func (c *Core) HeartbeatReceived(h Heartbeat, at time.Duration) { c.leases.heart
 // tombstone again: a key that already has it counts as written.
 func (c *Core) Expired(e Expiry, written bool) { c.leases.handleTombstoneResult(e, written) }
 
+// siftPortion is the number of components whose rules take about 10 ms.
+const siftPortion = 10_000
+
 // Poll returns the work that is due.
 //
 // The parameter now is the time by the log's clock. That clock may jump when
@@ -483,7 +486,7 @@ func (c *Core) Poll(now time.Time, at time.Duration) Work {
 	// Decisions depend on the leases, so update those first.
 	nextLease := c.leases.update(now, at)
 	if c.isNewsFirst {
-		c.isNewsFirst = false
+		c.isNewsFirst = !c.view.Sift(now, c.Liveness(), siftPortion)
 		work.wakeAt(now)
 	} else {
 		c.decide(now)

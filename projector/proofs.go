@@ -74,8 +74,11 @@ func (p *Projector) shareProofs(ctx context.Context, logEnd uint64) {
 func (p *Projector) oldestProof() (oldest time.Time, hasHolders bool) {
 	p.ReadLive(func(v *view.View, _ time.Time, live view.Liveness) {
 		for _, g := range v.Groups() {
+			if g.Policy.Election != policy.Managed {
+				continue
+			}
 			for _, c := range g.Components {
-				if t := c.Term; t != nil && g.Policy.Election == policy.Managed && t.StoppedAt().IsZero() {
+				if t := c.Term; t != nil && t.StoppedAt().IsZero() {
 					if proven := live.ProvenUntil(g, t); !hasHolders || proven.Before(oldest) {
 						oldest, hasHolders = proven, true
 					}

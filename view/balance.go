@@ -10,6 +10,9 @@ import (
 	"github.com/leadership-journal/journald/policy"
 )
 
+// maxMoves limits the components that are moved for balance at once.
+const maxMoves = 100
+
 // With the policy `balance: even`, journald spreads the components of a managed group over
 // its candidates (rule Balance). Elections prefer the candidate with the lowest load, and
 // yields correct what is left, as when a candidate joins.
@@ -76,7 +79,7 @@ func (g *Group) planLoad(p *Proposal) {
 func (v *View) decideMoves(g *Group, now time.Time, live Liveness) (moves []Proposal) {
 	defer func() { g.index.plannedLoad = nil }()
 	moved := map[*Component]bool{}
-	for len(moves) < maxBatchYields && (moves == nil || !live.Singly) {
+	for len(moves) < maxMoves && (moves == nil || !live.Singly) {
 		p := g.nextMove(now, live, moved)
 		if p == nil {
 			break

@@ -22,11 +22,11 @@ const (
 	// maxBatchEvents keeps a batch below JetStream's limit of 1,000.
 	maxBatchEvents = 960
 
-	// A component has no leader from its release on, so more yields at once would only make each
-	// of them wait longer for the next one. A yield is under way until that has confirmed, but no longer
-	// than yieldPace, so that slow leaders don't hold up the others.
-	maxBatchYields, maxYieldsUnderWay = 100, 200
-	yieldPace                         = 250 * time.Millisecond
+	// Yields go in waves, each of which takes four commits. A component has no leader from its release on, so a
+	// larger wave would make each of them wait longer. A yield is under way until the next leader has confirmed,
+	// but no longer than yieldPace, so that slow leaders don't hold up the others.
+	maxYieldsUnderWay = 250
+	yieldPace         = 250 * time.Millisecond
 
 	// mayReturnWithin is how long a client that folds the old rules is waited for, when
 	// it has left or fallen silent.
@@ -123,7 +123,10 @@ func (q *groupQueue) yieldsAllowed(now time.Time) int {
 		t := y.component.Term
 		return !y.until.After(now) || (t != nil && t.Epoch != y.epoch && t.Confirmed)
 	})
-	return min(maxBatchYields, maxYieldsUnderWay-len(q.yields))
+	if len(q.yields) > maxYieldsUnderWay/2 {
+		return 0 // a few yields cost as many commits as a whole wave
+	}
+	return maxYieldsUnderWay - len(q.yields)
 }
 
 // noteYieldUnderWay follows a yield that has counted.
@@ -263,6 +266,9 @@ func (v *View) OldestDue() (since time.Time) {
 			note(g.queue.groupQueuedAt)
 		}
 		for _, entry := range g.queue.components {
+			note(entry.since.time())
+		}
+		for _, entry := range g.queue.unsifted {
 			note(entry.since.time())
 		}
 	}

@@ -122,7 +122,7 @@ func TestThousandLeadersMoveInFewBatches(t *testing.T) {
 				f.view.Requeue("g", "a")
 			}, effort{batches: 3},
 		},
-		"it fails": {func(f *fleet) { f.report("a", "fail") }, effort{batches: 12, yields: 1000}},
+		"it fails": {func(f *fleet) { f.report("a", "fail") }, effort{batches: 9, yields: 1000}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			f := newFleet(t, 1000, "")
@@ -327,11 +327,11 @@ func TestYieldsWaitForTheNextLeaders(t *testing.T) {
 		}
 		return n
 	}
-	require.Equal(t, 200, storeAll())
+	require.Equal(t, 250, storeAll())
 	wake, _ := f.view.Wake()
 	require.WithinDuration(t, f.now, wake, 250*time.Millisecond)
 	f.now = f.now.Add(250 * time.Millisecond)
-	require.Equal(t, 200, storeAll(), "although the holder has released none")
+	require.Equal(t, 250, storeAll(), "although the holder has released none")
 }
 
 // addChanges appends events of services and operators. It reports whether each has raised its

@@ -54,7 +54,7 @@ func (v *View) Decide(now time.Time, live Liveness, busy func(group string) bool
 	v.queue.addExpiredTimers(now)
 	var proposals []Proposal
 	for _, g := range v.queue.groupsReadyForDecision(busy) {
-		v.sift(g, now, live)
+		v.sift(g, now, live, len(g.queue.unsifted))
 		first, isBatch := len(proposals), v.decidesInBatches(g, now, live)
 		if alerts := v.decideAlerts(g, now, live, isBatch && !live.Singly); alerts != nil {
 			proposals = append(proposals, alerts...)
@@ -87,28 +87,47 @@ func (v *View) RequeueGroup(group string) {
 		return
 	}
 	v.queue.add(g, nil)
+	q := &g.queue
+	q.unsifted, q.components = append(q.unsifted, q.components...), nil
 	for _, c := range g.Components {
-		v.queue.add(g, c)
+		if !c.inWorkQueue {
+			c.inWorkQueue, q.unsifted = true, append(q.unsifted, queued{c, timestampOf(v.queue.now)})
+		}
 	}
-	g.queue.isUnsifted = true
 }
 
-// sift takes the components without a decision out of a queue that has all of them. Only
-// decisions need an order, and putting a component in order costs three times its rules.
-func (v *View) sift(g *Group, now time.Time, live Liveness) {
-	q := &g.queue
-	if !q.isUnsifted {
-		return
-	}
-	q.isUnsifted = false
-	q.components = slices.DeleteFunc(q.components, func(c queued) bool {
-		d := decider{group: g, component: c.Component, now: now, liveness: live}
-		if d.applyRules(componentRules(g.rulesVersion)); d.decidedEvents == nil {
-			v.queue.rest(g, c.Component, d.nextEvaluation)
+// Sift does a part of the work of the next Decide after [View.RequeueGroup], for at most
+// limit components, and reports whether that was all. So others can use the view in between.
+func (v *View) Sift(now time.Time, live Liveness, limit int) (isDone bool) {
+	for g := range v.queue.groups {
+		if limit -= v.sift(g, now, live, limit); limit == 0 {
+			return false
 		}
-		return d.decidedEvents == nil
-	})
-	heap.Init(&q.components)
+	}
+	return true
+}
+
+// sift puts those of the unsifted components in order that have a decision, and returns how many
+// it has examined. Putting a component in order costs three times its rules.
+func (v *View) sift(g *Group, now time.Time, live Liveness, limit int) (examined int) {
+	q := &g.queue
+	if len(q.unsifted) == 0 {
+		return 0
+	}
+	examined = min(limit, len(q.unsifted))
+	rules, d := componentRules(g.rulesVersion), new(decider)
+	for _, c := range q.unsifted[:examined] {
+		*d = decider{group: g, component: c.Component, now: now, liveness: live}
+		if d.applyRules(rules); d.decidedEvents == nil {
+			v.queue.rest(g, c.Component, d.nextEvaluation)
+		} else {
+			heap.Push(&q.components, c)
+		}
+	}
+	if q.unsifted = q.unsifted[examined:]; len(q.unsifted) == 0 {
+		q.unsifted = nil
+	}
+	return examined
 }
 
 // decideGroup returns the first decision about a group or one of its

@@ -191,6 +191,23 @@ func TestRequeueGroup(t *testing.T) {
 	require.Equal(t, f.now.Add(time.Minute), at)
 }
 
+func TestSiftingInPortionsLosesNoDecision(t *testing.T) {
+	f := newTestJournal(t)
+	for _, name := range []string{"a", "b", "c", "d", "e"} {
+		f.publish(name, &journal.Grant{Candidate: "k", Session: name})
+		if name != "c" {
+			f.publish(name, &journal.Confirm{Candidate: "k", Session: name, Address: "k:1", Attempt: 1})
+		}
+	}
+	f.view.RequeueGroup("g")
+	later := f.now.Add(time.Hour)
+	require.False(t, f.view.Sift(later, view.Liveness{}, 2))
+	require.False(t, f.view.Sift(later, view.Liveness{}, 2))
+	require.True(t, f.view.Sift(later, view.Liveness{}, 2))
+	require.Equal(t, []string{"g", "g/c"}, f.view.Queued())
+	require.Equal(t, "c", f.view.Decide(later, view.Liveness{}, neverBusy)[0].Component)
+}
+
 // The view's time never goes back, even if a new leader of the stream has a
 // slow clock.
 func TestApplyAdvancesTime(t *testing.T) {

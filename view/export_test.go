@@ -115,7 +115,7 @@ func (v *View) Queued() []string {
 		if g.queue.isGroupQueued {
 			all = append(all, g.Name)
 		}
-		for _, c := range g.queue.components {
+		for _, c := range slices.Concat(g.queue.unsifted, []queued(g.queue.components)) {
 			all = append(all, g.Name+"/"+c.Name)
 		}
 	}

@@ -33,9 +33,9 @@ type workQueue struct {
 type groupQueue struct {
 	isGroupQueued bool // the group itself is in the queue
 	components    componentHeap
-	forgotten     int    // at most so many of the components are forgotten
-	isUnsifted    bool   // see [View.sift]
-	timer         *timer // timer of the group itself
+	forgotten     int      // at most so many of the components are forgotten
+	unsifted      []queued // further components, in no order; see [View.sift]
+	timer         *timer   // timer of the group itself
 	groupQueuedAt time.Time
 
 	voidInARow int       // records of decisions that were void
@@ -118,7 +118,8 @@ func (q *workQueue) rest(g *Group, c *Component, wake time.Time) {
 func (q *workQueue) forget(g *Group, c *Component) {
 	q.setTimer(&c.decisionTimer, timer{})
 	own := &g.queue
-	if own.forgotten++; own.forgotten > len(own.components)/2 {
+	if own.forgotten++; own.forgotten > (len(own.components)+len(own.unsifted))/2 {
+		own.unsifted = slices.DeleteFunc(own.unsifted, queued.IsForgotten)
 		own.forgotten, own.components = 0, slices.DeleteFunc(own.components, queued.IsForgotten)
 		heap.Init(&own.components)
 	}
