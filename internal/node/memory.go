@@ -6,6 +6,7 @@ import (
 	"runtime"
 	"runtime/debug"
 	"runtime/metrics"
+	"time"
 )
 
 const (
@@ -17,6 +18,11 @@ const (
 	// largeHeap is the live heap from which the buffers of NATS matter little,
 	// and further collections cost much.
 	largeHeap = 300 << 20
+
+	// After a burst the runtime would keep its memory for minutes. So a heap that has grown
+	// beyond smallHeap gives it back, once there was no collection for quietAfter.
+	smallHeap  = 64 << 20
+	quietAfter = 15 * time.Second
 )
 
 // limitMemory sets the soft limit of the Go runtime after each collection until
@@ -36,7 +42,8 @@ func (n *Node) limitMemory(ctx context.Context) error {
 	if len(n.config.Settings.Auth.Limits) > 0 {
 		least = tightMemoryLimit
 	}
-	var needed uint64 // the live heap when it was last rid of those buffers
+	var needed uint64   // the live heap when it was last rid of those buffers
+	var released uint64 // and when memory was last given back
 	for {
 		live, besideHeap := measureMemory()
 		switch {
@@ -44,20 +51,32 @@ func (n *Node) limitMemory(ctx context.Context) error {
 			needed = live
 		case memoryLimit(live, live, besideHeap) > least && live > needed+needed/4:
 			// Before a small server grows, find out whether it has to.
-			for range 3 {
-				runtime.GC()
-			}
+			dropBuffers()
 			live, besideHeap = measureMemory()
 			needed = live
 		}
 		needed = min(needed, live)
 		debug.SetMemoryLimit(int64(max(least, memoryLimit(needed, live, besideHeap)))) //nolint:gosec // far below 2^63
 
+		var quiet <-chan time.Time
+		if released = min(released, live); live > max(released+released/4, smallHeap) {
+			quiet = time.After(quietAfter)
+		}
 		select {
 		case <-nextCollection():
+		case <-quiet:
+			dropBuffers()
+			debug.FreeOSMemory()
+			released, _ = measureMemory()
 		case <-ctx.Done():
 			return nil
 		}
+	}
+}
+
+func dropBuffers() {
+	for range 3 {
+		runtime.GC()
 	}
 }
 
