@@ -17,6 +17,9 @@ const (
 	// maxIndexEntries limits an index. An entry has 32 to 64 bytes.
 	maxIndexEntries = 1_000_000
 
+	// An index of up to smallIndex entries may keep records that retention has cut.
+	smallIndex = maxIndexEntries / 10
+
 	// WarmUpDelay is the time after which the live index is extended in the
 	// background to cover warmUpRange. A takeover by this instance is likely to
 	// be over by then.
@@ -43,30 +46,57 @@ const (
 // Only the most recently created past index is kept.
 type Timelines struct {
 	views      *Views
-	live       *timeline.Index                // ends with the current view
+	readView   func(func(*view.View))         // no record is applied meanwhile
+	lastCut    func() uint64                  // the newest record that is only in the archive
+	live       atomic.Pointer[timeline.Index] // ends with the current view
 	past       atomic.Pointer[timeline.Index] // nil until a query needs it
 	extendLock chan struct{}                  // a channel, so that waiting can be canceled
 }
 
 // NewTimelines returns the indexes of a journal, which follow its projector.
-func NewTimelines(p *projector.Projector, views *Views) *Timelines {
-	t := &Timelines{views: views, extendLock: make(chan struct{}, 1)}
-	p.Read(func(v *view.View) { t.live = timeline.New(v, maxIndexEntries) })
-	p.Tap(t.live.Add)
+func NewTimelines(p *projector.Projector, views *Views, log Log) *Timelines {
+	t := &Timelines{views: views, readView: p.Read, lastCut: func() uint64 { return 0 }, extendLock: make(chan struct{}, 1)}
+	if l, ok := log.(interface{ LastCut() uint64 }); ok {
+		t.lastCut = l.LastCut
+	}
+	t.beginLive()
+	p.Tap(func(r *journal.Record, result view.Result) { t.Live().Add(r, result) })
 	return t
 }
 
-// Live returns the index that ends with the current view.
-func (t *Timelines) Live() *timeline.Index { return t.live }
+func (t *Timelines) beginLive() {
+	t.readView(func(v *view.View) { t.live.Store(timeline.New(v, maxIndexEntries)) })
+}
 
-// WarmUp extends the live index, so that the first request need not. It waits
+// Live returns the index that ends with the current view.
+func (t *Timelines) Live() *timeline.Index { return t.live.Load() }
+
+// Run looks after the live index until ctx ends. Once retention has cut the records with
+// which a large index began, it begins again as after a start, so that its memory
+// follows the live journal. Dropping its oldest entries would keep it from growing backward.
+func (t *Timelines) Run(ctx context.Context, delay time.Duration) {
+	for {
+		began := t.Live().Extent().End
+		t.warmUp(ctx, delay)
+		for t.lastCut() <= began || t.Live().Extent().Entries <= smallIndex {
+			if !sleep.For(ctx, delay) {
+				return
+			}
+		}
+		t.beginLive()
+	}
+}
+
+// warmUp extends the live index, so that the first request need not. It waits
 // for delay before it begins, and after each failure.
-func (t *Timelines) WarmUp(ctx context.Context, delay time.Duration) {
+func (t *Timelines) warmUp(ctx context.Context, delay time.Duration) {
 	from := replay.Position{Time: time.Now().Add(-warmUpRange)}
-	pause := delay
-	for needsOlderRecords(t.live.Extent(), from) && sleep.For(ctx, pause) {
+	for pause := delay; sleep.For(ctx, pause); {
+		if e := t.Live().Extent(); !needsOlderRecords(e, from) || (e.Start <= t.lastCut() && e.Entries > smallIndex/2) {
+			return
+		}
 		began := time.Now()
-		err := t.extendBackward(ctx, t.live, from)
+		err := t.extendBackward(ctx, t.Live(), from)
 
 		// Pause for as long as the indexing step took, to leave time for
 		// elections.
@@ -120,9 +150,10 @@ func (t *Timelines) ForReport(ctx context.Context, from, to, now time.Time) (*ti
 // indexBeyond returns an index that has the records shortly after a position, and
 // that covers the position or can grow to cover it.
 func (t *Timelines) indexBeyond(ctx context.Context, p replay.Position, now time.Time) (*timeline.Index, error) {
-	live := t.live.Extent()
+	index := t.Live()
+	live := index.Extent()
 	if live.StartsBefore(p) || !p.Time.Before(now) {
-		return t.live, nil
+		return index, nil
 	}
 	hv, err := t.views.at(ctx, p, now)
 	if err != nil {
@@ -134,7 +165,7 @@ func (t *Timelines) indexBeyond(ctx context.Context, p replay.Position, now time
 		later.Time = now
 	}
 	if live.StartsBefore(later) && !live.IsFull {
-		return t.live, nil
+		return index, nil
 	}
 	return t.pastIndexAt(ctx, later, now)
 }
@@ -144,8 +175,8 @@ func (t *Timelines) indexBeyond(ctx context.Context, p replay.Position, now time
 func (t *Timelines) indexContaining(
 	ctx context.Context, p replay.Position, now time.Time,
 ) (*timeline.Index, error) {
-	if p == (replay.Position{}) || t.live.Extent().StartsBefore(p) {
-		return t.live, nil
+	if live := t.Live(); p == (replay.Position{}) || live.Extent().StartsBefore(p) {
+		return live, nil
 	}
 	return t.pastIndexAt(ctx, p, now)
 }

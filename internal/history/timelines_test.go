@@ -27,6 +27,7 @@ type monthOfTerms struct {
 	Archive
 	records  []journal.Record
 	replays  atomic.Int32
+	cut      atomic.Uint64
 	failures int32 // number of replays that fail
 }
 
@@ -66,11 +67,14 @@ func (m *monthOfTerms) restart(t *testing.T) *Timelines {
 		require.Equal(t, view.Applied, v.Apply(&r).Verdict)
 		m.records = append(m.records, r)
 	}
-	return &Timelines{
+	indexes := &Timelines{
 		views:      NewViews(m, m, slog.New(slog.DiscardHandler)),
-		live:       timeline.New(v, maxIndexEntries),
+		readView:   func(read func(*view.View)) { read(v) },
+		lastCut:    m.cut.Load,
 		extendLock: make(chan struct{}, 1),
 	}
+	indexes.beginLive()
+	return indexes
 }
 
 func TestWarmUpIndexesTheLastWeek(t *testing.T) {
@@ -79,7 +83,7 @@ func TestWarmUpIndexesTheLastWeek(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				month := &monthOfTerms{failures: failures}
 				indexes := month.restart(t)
-				indexes.WarmUp(t.Context(), WarmUpDelay)
+				indexes.warmUp(t.Context(), WarmUpDelay)
 				require.Equal(t, failures+8, month.replays.Load(), "one replay for each day")
 
 				week := timeline.Range{From: replay.Position{Time: time.Now().AddDate(0, 0, -7)}}
@@ -99,7 +103,7 @@ func TestWarmUpWaitsForTheTakeover(t *testing.T) {
 		ctx, cancel := context.WithTimeout(t.Context(), WarmUpDelay-time.Second)
 		defer cancel()
 		month := &monthOfTerms{}
-		month.restart(t).WarmUp(ctx, WarmUpDelay)
+		month.restart(t).warmUp(ctx, WarmUpDelay)
 		require.Zero(t, month.replays.Load())
 	})
 }
@@ -122,18 +126,56 @@ func TestReportUpToTheStartOfAFullIndex(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		month := &monthOfTerms{}
 		indexes, v := month.restart(t), view.New()
-		indexes.live = timeline.New(v, 100)
+		indexes.live.Store(timeline.New(v, 100))
 		for i := range month.records {
-			indexes.live.Add(&month.records[i], v.Apply(&month.records[i]))
+			indexes.Live().Add(&month.records[i], v.Apply(&month.records[i]))
 		}
-		require.True(t, indexes.live.Extent().IsFull)
+		require.True(t, indexes.Live().Extent().IsFull)
 
-		to := indexes.live.Extent().StartTime
+		to := indexes.Live().Extent().StartTime
 		from := to.AddDate(0, 0, -2)
 		index, err := indexes.ForReport(t.Context(), from, to, time.Now())
 		require.NoError(t, err)
 		report := index.Report([]api.ComponentReport{{Group: "shop", Component: "web"}}, from, to)
 		require.Zero(t, report.RequestedFrom)
 		require.Equal(t, 48, report.Components[0].Unclear)
+	})
+}
+
+func TestALargeIndexBeginsAgainAfterACut(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		month := &monthOfTerms{}
+		indexes := month.restart(t)
+		go indexes.Run(t.Context(), WarmUpDelay)
+		time.Sleep(time.Hour + time.Second)
+		first := indexes.Live()
+		addTerms := func(n int) {
+			indexes.readView(func(v *view.View) {
+				for range n {
+					r := month.records[0]
+					r.Sequence, r.Time, r.Event.Time = v.Sequence()+1, time.Now(), time.Now()
+					r.Event.ID = strconv.FormatUint(r.Sequence, 10)
+					r.Event.Data = &journal.Grant{Candidate: "a", Session: r.Event.ID}
+					first.Add(&r, v.Apply(&r))
+				}
+			})
+		}
+
+		addTerms(10)
+		month.cut.Store(first.Extent().End)
+		time.Sleep(WarmUpDelay)
+		require.Same(t, first, indexes.Live(), "it is small")
+
+		cut := month.cut.Swap(0)
+		addTerms(smallIndex)
+		time.Sleep(WarmUpDelay)
+		require.Same(t, first, indexes.Live(), "nothing is cut")
+
+		month.cut.Store(cut)
+		time.Sleep(WarmUpDelay)
+		next := indexes.Live().Extent()
+		require.Zero(t, next.Entries)
+		require.Equal(t, first.Extent().End, next.End)
+		require.False(t, next.IsFull, "it can grow backward")
 	})
 }

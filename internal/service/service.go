@@ -126,7 +126,7 @@ func New(ctx context.Context, opts Options) *Service {
 	s.paced = &pacedJournal{Log: opts.Log, reader: opts.Reader, service: s}
 	s.historicViews = history.NewViews(s.paced, opts.Archive, opts.Logger)
 	s.verdicts = &history.Verdicts{Views: s.historicViews, Reader: s.paced, Projector: opts.Projector}
-	s.timelines = history.NewTimelines(opts.Projector, s.historicViews)
+	s.timelines = history.NewTimelines(opts.Projector, s.historicViews, opts.Log)
 	s.sizeSampler = newSizeSampler(opts.Size, s.viewAge)
 
 	// Have the projector report each record that it applies.
@@ -141,7 +141,7 @@ func New(ctx context.Context, opts Options) *Service {
 func (s *Service) Run(ctx context.Context) {
 	var indexing sync.WaitGroup
 	defer indexing.Wait()
-	indexing.Go(func() { s.timelines.WarmUp(ctx, s.WarmUpDelay) })
+	indexing.Go(func() { s.timelines.Run(ctx, s.WarmUpDelay) })
 	s.sizeSampler.run(ctx)
 }
 

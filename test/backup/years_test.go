@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"runtime"
+	"slices"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -17,6 +18,7 @@ import (
 
 	"github.com/leadership-journal/journald/config"
 	"github.com/leadership-journal/journald/internal/backup"
+	"github.com/leadership-journal/journald/internal/lib/sleep"
 	"github.com/leadership-journal/journald/internal/node"
 	"github.com/leadership-journal/journald/internal/testenv"
 	"github.com/leadership-journal/journald/internal/testenv/journald"
@@ -26,7 +28,8 @@ import (
 )
 
 // BenchmarkYears runs a journal for JOURNALD_YEARS years (10) on a fast clock: a month
-// is over after 84,000 records of 8,400 jobs. It prints the costs after each year.
+// is over after 84,000 records of 8,400 jobs. It prints the costs, and restarts, after two months,
+// a year, half of the time and all of it.
 func BenchmarkYears(b *testing.B) {
 	const jobsPerMonth, jobsPerBatch = 8400, 100
 	dir := b.TempDir()
@@ -49,7 +52,8 @@ func BenchmarkYears(b *testing.B) {
 	defer func() { require.NoError(b, n.Close()) }()
 	wait.Until(b, "retention has begun", n.Log.HasRetention)
 	var last uint64
-	for month := range 12 * int(testenv.Number(b, "JOURNALD_YEARS", 10)) {
+	months := 12 * int(testenv.Number(b, "JOURNALD_YEARS", 10))
+	for month := range months {
 		before := last
 		monthAgo.Store(time.Now().UnixNano())
 		for first := 0; first < jobsPerMonth; first += jobsPerBatch {
@@ -63,12 +67,16 @@ func BenchmarkYears(b *testing.B) {
 			require.NoError(b, n.Projector.Wait(b.Context(), last))
 		}
 		wait.For{AtMost: 10 * time.Minute}.Until(b, "the month before is cut", func() bool { return n.Log.LastCut() >= before })
-		if month != 1 && month%12 != 11 {
+		if !slices.Contains([]int{2, 12, max(months/2, 12), months}, month+1) {
 			continue
 		}
 
+		// NATS keeps the ids of two real minutes, which are a year here, and its buffers for three collections.
+		sleep.For(b.Context(), 130*time.Second)
+		for range 3 {
+			runtime.GC()
+		}
 		var memory runtime.MemStats
-		runtime.GC()
 		runtime.ReadMemStats(&memory)
 		require.NoError(b, n.Close())
 		live, archived := sizeOf(b, settings.Data), sizeOf(b, settings.Archive.Location)

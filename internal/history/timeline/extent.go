@@ -20,6 +20,7 @@ type Extent struct {
 	Start     uint64 // the index covers the records after this one
 	StartTime time.Time
 	End       uint64
+	Entries   int
 	IsFull    bool // the index can't grow backward
 
 	JournalBegan time.Time // time of record 1, if the index has reached it
@@ -33,6 +34,7 @@ func (x *Index) Extent() Extent {
 		Start:     x.start.sequence,
 		StartTime: x.start.time(),
 		End:       x.end.sequence,
+		Entries:   x.entryCount,
 		IsFull:    x.isFull,
 
 		JournalBegan: x.journalBegan,
