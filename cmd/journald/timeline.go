@@ -28,9 +28,10 @@ import (
 type timelinePrinter struct {
 	command       *replayCommand
 	options       replay.Options
-	entries       int  // entries so far, including those skipped by --after
-	withoutGroup  int  // number of entries that have no group
-	headerPrinted bool // the header of the table was printed
+	entries       int        // entries so far, including those skipped by --after
+	withoutGroup  int        // number of entries that have no group
+	headerPrinted bool       // the header of the table of gaps was printed
+	table         entryTable // of the last header for records
 }
 
 // printFunc returns the function that prints an entry, or nil if only the
@@ -76,24 +77,31 @@ func (t *timelinePrinter) printElement(e *replay.Entry) error {
 	return writeJSON(t.command.out, e, "")
 }
 
-// entryFormat is the format of a row in the table: the sequence, the time and
-// the description.
-const entryFormat = "%-8s  %-20s  %s\n"
+// entryTable formats rows with the sequence, the time and the description of a record. Its
+// value is the width of the first column.
+type entryTable int
 
-// formatEntry returns the row of a record. The description is wrapped in its
-// column.
-func formatEntry(sequence uint64, at time.Time, text string) string {
-	const columns = len("SEQUENCE  2006-01-02T15:04:05Z  ")
-	return fmt.Sprintf(entryFormat, strconv.FormatUint(sequence, 10), at.UTC().Format(time.RFC3339),
-		wrapIndented(columns, printable(oneLine(text))))
+// entryTableFor returns a table with room for a sequence. They are long after a restore.
+func entryTableFor(sequence uint64) entryTable {
+	return entryTable(max(len("SEQUENCE"), len(strconv.FormatUint(sequence, 10))))
 }
 
-// printRow prints a row of the table. The columns have fixed widths, because
-// the later rows are not known yet.
+func (width entryTable) line(sequence, at, text string) string {
+	return fmt.Sprintf("%-*s  %-20s  %s\n", int(width), sequence, at, text)
+}
+
+// row returns the row of a record. The description is wrapped in its column.
+func (width entryTable) row(sequence uint64, at time.Time, text string) string {
+	indent := int(width) + len("  2006-01-02T15:04:05Z  ")
+	return width.line(strconv.FormatUint(sequence, 10), at.UTC().Format(time.RFC3339), wrapIndented(indent, printable(oneLine(text))))
+}
+
+// printRow prints a row of the table. The later rows are not known yet, so
+// one that needs more room begins with another header.
 func (t *timelinePrinter) printRow(e *replay.Entry) error {
-	if !t.headerPrinted {
-		t.headerPrinted = true
-		fmt.Fprintf(t.command.out, entryFormat, "SEQUENCE", "TIME", "WHAT HAPPENED")
+	if table := entryTableFor(e.Sequence); table > t.table {
+		t.table = table
+		fmt.Fprint(t.command.out, table.line("SEQUENCE", "TIME", "WHAT HAPPENED"))
 	}
 
 	text := words.ShortID(e.Says) + evidenceText(e.Causes)
@@ -107,7 +115,7 @@ func (t *timelinePrinter) printRow(e *replay.Entry) error {
 			text = about + ": " + text
 		}
 	}
-	if _, err := io.WriteString(t.command.out, formatEntry(e.Sequence, e.Time, text)); err != nil {
+	if _, err := io.WriteString(t.command.out, t.table.row(e.Sequence, e.Time, text)); err != nil {
 		return fmt.Errorf("write an entry: %w", err)
 	}
 	return nil

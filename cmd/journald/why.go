@@ -174,7 +174,11 @@ func (w *whyCommand) print(answer *why.Answer) error {
 	}
 
 	fmt.Fprintln(w.out)
-	fmt.Fprintf(w.out, entryFormat, "RECORD", "TIME", "EVIDENCE")
+	var table entryTable
+	for _, link := range answer.Chain {
+		table = max(table, entryTableFor(link.Sequence))
+	}
+	fmt.Fprint(w.out, table.line("RECORD", "TIME", "EVIDENCE"))
 	for _, link := range answer.Chain {
 		text := words.ShortID(link.Says)
 		if w.format == "wide" {
@@ -182,7 +186,7 @@ func (w *whyCommand) print(answer *why.Answer) error {
 		} else if role, _ := journal.SplitSource(link.Source); role == journal.RoleOperator || strings.HasSuffix(link.Sender, " (verified)") {
 			text += " (" + link.Sender + ")"
 		}
-		fmt.Fprint(w.out, formatEntry(link.Sequence, link.Time, text))
+		fmt.Fprint(w.out, table.row(link.Sequence, link.Time, text))
 	}
 	return nil
 }
