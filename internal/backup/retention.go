@@ -62,7 +62,18 @@ func (b *Backup) retain(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("cut the journal: %w", err)
 	}
-	return b.trim(ctx)
+	return cmp.Or(b.trim(ctx), b.checkLateReaders(ctx))
+}
+
+// checkLateReaders reports the clients of earlier releases that were cut off while the stream was
+// replaced. They read on after the cut, which only the gateway could refuse.
+func (b *Backup) checkLateReaders(ctx context.Context) error {
+	groups, err := b.opts.Log.FoldedGroups(ctx)
+	if err == nil && len(groups) > 0 {
+		err = fmt.Errorf("NATS clients of an earlier release read %s, and may name wrong leaders because they have missed the cut: "+
+			"upgrade them, or give them an HTTP URL", strings.Join(groups, " and "))
+	}
+	return err
 }
 
 // nextCut returns the newest record to remove, or 0. The stream keeps the records of
@@ -146,9 +157,9 @@ func (b *Backup) checkReaders(ctx context.Context) error {
 	if names := b.opts.Unprepared(); len(names) > 0 {
 		return fmt.Errorf("it waits for %s to run with retention.keep, and to read the same archive", strings.Join(names, " and "))
 	}
-	n, err := b.opts.Log.FoldingClients(ctx)
-	if err == nil && n > 0 {
-		err = fmt.Errorf("it waits for a restart of the NATS clients that read the stream themselves, of which there are %d", n)
+	groups, err := b.opts.Log.FoldedGroups(ctx)
+	if err == nil && len(groups) > 0 {
+		err = fmt.Errorf("it waits for a restart of the NATS clients that read %s themselves", strings.Join(groups, " and "))
 	}
 	return err
 }

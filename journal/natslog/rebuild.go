@@ -276,14 +276,16 @@ func (l *Log) mayBeRebuilding(ctx context.Context) bool {
 	})
 }
 
-// FoldingClients returns the number of NATS clients that read a group's records
+// FoldedGroups returns the subjects of the groups whose records NATS clients read
 // for themselves now. A cut would mislead those of earlier releases.
-func (l *Log) FoldingClients(ctx context.Context) (n int, _ error) {
+func (l *Log) FoldedGroups(ctx context.Context) (groups []string, _ error) {
 	consumers := l.stream.ListConsumers(ctx)
 	for c := range consumers.Info() {
-		if c.Config.AckPolicy == jetstream.AckNonePolicy && slices.Contains(c.Config.FilterSubjects, journal.Subject("_", "", "takeover")) {
-			n++
+		filters := c.Config.FilterSubjects
+		if c.Config.AckPolicy == jetstream.AckNonePolicy && len(filters) == 2 && filters[1] == journal.Subject("_", "", "takeover") {
+			groups = append(groups, filters[0])
 		}
 	}
-	return n, consumers.Err()
+	slices.Sort(groups)
+	return slices.Compact(groups), consumers.Err()
 }

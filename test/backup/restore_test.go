@@ -4,12 +4,14 @@ import (
 	"bytes"
 	"cmp"
 	"fmt"
+	"net"
 	"os"
 	"path/filepath"
 	"syscall"
 	"testing"
 	"time"
 
+	"github.com/nats-io/nats-server/v2/server"
 	"github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"
 	"github.com/stretchr/testify/require"
@@ -84,7 +86,7 @@ func TestRestoreTheSameBackupTwice(t *testing.T) {
 	s.fails("no record", "proof", "100000")
 	s.run("export", "--to", "seq:100000")
 	s.run("verify", "--file", s.path("third"))
-	s.run("why", "shop/web")
+	require.Regexp(t, `RECORD {9,}TIME`, s.run("why", "shop/web"), "the column has room for the new sequences")
 	s.run("report")
 	s.run("whatif", "--policy", s.write("policy.yaml", "flapping: 9\n"), "shop")
 	s.run("export", "-f", s.path("restored.jsonl"))
@@ -177,6 +179,52 @@ func TestClientsOfExternalServers(t *testing.T) {
 		require.Positive(t, s.exitCode(agent))
 		require.Contains(t, s.log(agent), "deny_purge")
 	}
+}
+
+// The network hides an agent while retention begins. A present one then ends, and
+// journald reports a released one, which can't notice the cut.
+func TestClientsThatMissTheSwitch(t *testing.T) {
+	s := newSite(t, 1)
+	own, direct := testenv.NATS(t)
+	s.external, s.more = direct, managed
+	s.start()
+	proxy, all := testenv.NewTCPProxy(t, own.Addr().String()), releases(t)
+	s.external = "nats://" + proxy.Addr()
+	agent := s.agent(all[len(all)-1], "web-1")
+	s.awaitLeader(agent, 0)
+
+	proxy.Cut()
+	s.external, s.more = direct, managed+withRetention
+	s.restart()
+	s.awaitCut(1)
+	s.restart() // for a takeover, which the agent reads
+	proxy.Resume()
+	if os.Getenv("JOURNALD_RELEASES") != "" {
+		s.awaitFault("an earlier release read " + journal.Subjects("shop"))
+		return
+	}
+	require.Positive(t, s.exitCode(agent))
+	require.Contains(t, s.log(agent), "restart it")
+}
+
+// New servers take the place of the lost ones, and the agent finds them.
+func TestClientsThatFoldEndAtARestore(t *testing.T) {
+	s := newSite(t, 1)
+	lost, url := testenv.NATS(t)
+	s.external, s.more = url, managed
+	s.start()
+	all := releases(t)
+	agent := s.agent(all[len(all)-1], "web-1")
+	s.awaitArchived(s.awaitLeader(agent, 0))
+
+	port := lost.Addr().(*net.TCPAddr).Port
+	s.lose()
+	lost.Shutdown()
+	testenv.NATS(t, func(o *server.Options) { o.Port = port })
+	s.more += withRetention
+	s.run("restore", "--config", s.config(s.members[0]))
+	s.start()
+	require.Positive(t, s.exitCode(agent))
 }
 
 func TestClientsThatFoldDelayRetention(t *testing.T) {

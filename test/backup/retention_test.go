@@ -138,7 +138,7 @@ func TestRetentionWaitsForAllReaders(t *testing.T) {
 		return folding.FollowGroup(ctx, "g", func([]journal.Record, bool) error { return nil })
 	}
 	go func() { _ = follow(ctx) }()
-	s.until("the client reads", func() bool { n, _ := folding.FoldingClients(ctx); return n > 0 })
+	s.until("the client reads", func() bool { groups, _ := folding.FoldedGroups(ctx); return len(groups) > 0 })
 
 	s.stop(syscall.SIGTERM, s.members...)
 	s.more = withRetention
