@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"net"
 	"net/http"
 	"os"
@@ -70,6 +71,7 @@ func NewStartup(listener net.Listener) (*Startup, error) {
 	s := &Startup{listener: tcp, started: make(chan struct{})}
 	s.WaitFor("its configuration")
 	s.http = &http.Server{Handler: s, ReadHeaderTimeout: headerTimeout, MaxHeaderBytes: maxHeaderBytes}
+	s.http.ErrorLog = slog.NewLogLogger(slog.DiscardHandler, slog.LevelDebug) // each TCP probe is a failed TLS handshake
 	// Close each connection after one request, so that no client stays attached
 	// to the temporary server.
 	s.http.SetKeepAlivesEnabled(false)

@@ -193,12 +193,11 @@ func (n *Node) Certificate() *tls.Certificate {
 
 // prepare does all that comes before run.
 func (n *Node) prepare(ctx context.Context) (err error) {
-	plain := n.listener
 	if err := errors.Join(n.enableTLS(), n.openAuthenticators()); err != nil {
 		return err
 	}
 	n.watchClientTLS()
-	if n.startup, err = server.NewStartup(plain); err != nil {
+	if n.startup, err = server.NewStartup(n.listener); err != nil {
 		return err
 	}
 	if err := n.open(ctx); err != nil {
