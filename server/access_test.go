@@ -218,6 +218,9 @@ func TestCandidateSpeaksForItsSessions(t *testing.T) {
 	m.expect(201, "web-1", events, fmt.Sprintf(release, "S1"))
 	m.expect(403, "web-2", events, fmt.Sprintf(release, "S1"))
 	m.expect(403, "web-1", events, fmt.Sprintf(release, "S2"))
+	// A restore has lost the grant. The record could not end another candidate's term of that name.
+	require.Contains(t, m.expect(201, "web-1", events+"?wait=applied", fmt.Sprintf(release, "S3")), `"unknown-session"`)
+	require.Contains(t, m.expect(200, "viewer", "GET /v1/events?group=shop", ""), `"session":"unknown:S3"`)
 	require.Contains(t, m.expect(403, "web-1", "PUT /v1/groups/shop/candidates/web-2/alive", `{"incarnation":"1"}`), "identity's own name")
 }
 

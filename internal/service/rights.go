@@ -143,7 +143,7 @@ func (s *Service) authorizeEvents(
 			if err != nil {
 				return err
 			}
-			if isOwn && maySpeakForComponents(rules, id, e) {
+			if maySpeakForComponents(rules, id, e) && (isOwn || (candidate == "" && disarm(e.Data))) {
 				continue
 			}
 			if candidate != "" && !isOwn {
@@ -159,6 +159,24 @@ func (s *Service) authorizeEvents(
 		return p
 	}
 	return nil
+}
+
+// disarm marks the session in a holder's report on a term that the journal does not know, as after a
+// restore. A refusal would stop the candidate. But nothing shows that the term is its own, so the
+// record must not count for one that is granted meanwhile. It returns false for other kinds.
+func disarm(data journal.Data) bool {
+	const mark = "unknown:"
+	switch d := data.(type) {
+	case *journal.Release:
+		d.Session = mark + d.Session
+	case *journal.Ready:
+		d.Session = mark + d.Session
+	case *journal.Retry:
+		d.Session = mark + d.Session
+	default:
+		return false
+	}
+	return true
 }
 
 // eventScope names the group or component of an event for an error message.
