@@ -62,7 +62,7 @@ func (d *decider) hasTransfer() bool {
 
 // electLeader elects a leader if the component has none (rule Election).
 func (d *decider) electLeader() {
-	next := d.bestCandidate(d.isEligible)
+	next := d.bestCandidate(func(k *Candidate) bool { return d.isEligible(k) && !d.isOnlyInBackup(k) })
 
 	// The holder may have ended its term with a revoke in place of a release.
 	if y := d.component.handoverState().Successor; y != nil && d.group.datesWork() {

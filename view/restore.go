@@ -1,6 +1,8 @@
 package view
 
 import (
+	"time"
+
 	"github.com/leadership-journal/journald/journal"
 )
 
@@ -59,4 +61,18 @@ func (f *recordApplier) componentsHeardOf() []*Component {
 		return f.group.LedBy(d.Candidate)
 	}
 	return nil
+}
+
+// isOnlyInBackup reports whether the first election after a restore still waits for a candidate
+// to join again (rule Eligibility). It may have died in the lost time. If not, it has lost
+// its lease, and would give back a term from before its next join.
+func (d *decider) isOnlyInBackup(k *Candidate) bool {
+	c := d.component
+	lost := c.handoverState().Interruptions
+	if len(lost) == 0 || len(c.Sessions) == 0 || d.liveness.Since.IsZero() {
+		return false
+	}
+	last, term := &lost[len(lost)-1], &c.Sessions[len(c.Sessions)-1]
+	return last.Observer == RestoreObserver && term.Period().Since.Before(last.Until) && k.JoinedAnew < term.Ended &&
+		!d.deadlinePassed(d.liveness.Since.Add(time.Duration(d.group.Policy.Lease.Duration)))
 }

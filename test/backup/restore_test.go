@@ -5,8 +5,10 @@ import (
 	"cmp"
 	"fmt"
 	"net"
+	"net/http"
 	"os"
 	"path/filepath"
+	"strings"
 	"syscall"
 	"testing"
 	"time"
@@ -94,6 +96,42 @@ func TestRestoreTheSameBackupTwice(t *testing.T) {
 	require.Contains(t, s.run("replay", "shop/web"), "not known")
 	s.cut()
 	s.audit()
+}
+
+func TestARestoreElectsNobodyWhoDiedInTheLostTime(t *testing.T) {
+	s := newSite(t, 1)
+	s.more = managed + withRetention
+	s.start()
+	s.awaitCut(1)
+	first := s.agent(bin.Command(t.Context()).Path, "web-1")
+	s.awaitLeader(first, 0)
+	standby := s.agent(bin.Command(t.Context()).Path, "web-2")
+	s.until("the standby has joined", func() bool { return strings.Contains(s.run("get", "candidates", "shop"), "web-2") })
+	s.awaitArchived(s.publish(1))
+
+	s.lose()
+	s.stop(syscall.SIGKILL, first)
+	s.run("restore", "--config", s.config(s.members[0]))
+	s.start()
+	s.awaitLeader(standby, journal.MinRestored)
+	require.Equal(t, 1, strings.Count(s.run("replay", "shop/web"), "web-1 was elected"))
+	s.audit()
+}
+
+// As during a restore on another member, it waits for its cluster.
+func TestAWaitingMemberAnswersWithTLS(t *testing.T) {
+	s := newSite(t, 3)
+	authority := testenv.NewAuthority(t)
+	certificate, key := authority.Issue("server", testenv.ForLoopback)
+	s.more = fmt.Sprintf("tls: {cert: %q, key: %q}\n", certificate, key)
+	s.launch("serve", s.members[0])
+	s.until("check names the reason", func() bool {
+		output, _ := s.try("check", "--server", "https://"+s.members[0].http, "--ca-file", authority.File)
+		require.NotContains(t, output, "HTTP response")
+		return strings.Contains(output, "waiting for")
+	})
+	_, err := s.client.Do(t.Context(), http.MethodGet, s.url()+"/livez", nil)
+	require.Error(t, err)
 }
 
 func TestAReportedLeaderIsNotKnownAfterARestore(t *testing.T) {
