@@ -31,10 +31,11 @@ func (a *Archive) IsOn() bool { return a.Location != "" }
 
 // Retention moves old records out of the live journal. It can't be switched off again.
 type Retention struct {
-	// Keep is the age up to which records stay in the live journal, or 0 for no retention.
+	// Keep is the age up to which records stay in the live journal, at least 10m, or 0 for no retention.
 	Keep policy.Duration `json:"keep"`
 
-	// ForgetAfter is the time after which retention drops ended candidates, components and groups from the view, or 0 for never.
+	// ForgetAfter is the time after which retention drops ended candidates, components and groups from the view,
+	// at least 1h, or 0 for never.
 	ForgetAfter policy.Duration `json:"forgetAfter"`
 }
 

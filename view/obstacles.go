@@ -127,7 +127,7 @@ func (k *Candidate) unknownHealthText() string {
 		return text
 	}
 	if len(k.Checks) == 0 {
-		return "it has reported no health check, and takes over from a leader by an operator's order only"
+		return "it has reported no health check, so only an operator's order lets it replace a leader that still runs"
 	}
 	return "not every check has passed since it joined or was silent"
 }

@@ -120,8 +120,8 @@ func (p *proofCommand) run(ctx context.Context, sequence uint64) error {
 // printProven prints that the record is unchanged.
 func (p *proofCommand) printProven(sequence uint64, c *seal.Checkpoint) {
 	fmt.Fprintf(p.out,
-		"Record %d is unchanged: it is record %d of the %d records that %s signed, to the byte.\n",
-		sequence, sequence, c.Size, printable(c.Origin))
+		"Record %d is unchanged: it is among the records up to %d that %s signed, to the byte.\n",
+		sequence, c.Size, printable(c.Origin))
 }
 
 // checkCovered returns an error if a checkpoint does not cover a record,
