@@ -26,7 +26,11 @@ func (e *Entry) sentence(event *journal.Event) string {
 	case kindWithdrawn:
 		return words.Event(&journal.Event{Data: &journal.Withdraw{Reason: e.Reason}}, "")
 	case kindTermEnded:
-		return fmt.Sprintf("after a term of %s, %s %s", e.durationText(), e.Candidate, e.Cause.Says)
+		length := e.durationText()
+		if e.Reason == view.RestoreReason { // it has ended in the lost time
+			length = "at most " + length
+		}
+		return fmt.Sprintf("after a term of %s, %s %s", length, e.Candidate, e.Cause.Says)
 	case Gap, Unconfirmed, Unobserved:
 		return e.periodSentence()
 	case kindOverlap:

@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/leadership-journal/journald/internal/api"
+	"github.com/leadership-journal/journald/view"
 )
 
 // newHistory returns `journald history`, a shorthand for `journald get terms`
@@ -127,7 +128,11 @@ func termColumns(now time.Time) []column[componentTerm] {
 
 // length returns the duration of the term. An open term is measured up to now.
 func (t *componentTerm) length(now time.Time) string {
-	return formatDuration(cmp.Or(t.Ended, t.Stopped, now).Sub(t.Since))
+	length := formatDuration(cmp.Or(t.Ended, t.Stopped, now).Sub(t.Since))
+	if t.Reason == view.RestoreReason { // it has ended in the lost time
+		return "<" + length
+	}
+	return length
 }
 
 // confirmationDelay returns how long the leader took, after its election, to

@@ -93,7 +93,8 @@ func TestRestoreTheSameBackupTwice(t *testing.T) {
 	s.run("whatif", "--policy", s.write("policy.yaml", "flapping: 9\n"), "shop")
 	s.run("export", "-f", s.path("restored.jsonl"))
 	s.fails("use `journald restore`", "import", s.path("restored.jsonl"), "--data", s.path("imported"))
-	require.Contains(t, s.run("replay", "shop/web"), "not known")
+	require.Regexp(t, `(?s)not known.*a term of at most`, s.run("replay", "shop/web"))
+	require.Regexp(t, ` <\d.*restored`, s.run("history", "shop/web"))
 	s.cut()
 	s.audit()
 }
