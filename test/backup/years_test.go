@@ -16,14 +16,17 @@ import (
 	"github.com/google/uuid"
 	"github.com/stretchr/testify/require"
 
+	"github.com/leadership-journal/journald/adapters/kv"
 	"github.com/leadership-journal/journald/config"
 	"github.com/leadership-journal/journald/internal/backup"
+	"github.com/leadership-journal/journald/internal/history"
 	"github.com/leadership-journal/journald/internal/lib/sleep"
 	"github.com/leadership-journal/journald/internal/node"
 	"github.com/leadership-journal/journald/internal/testenv"
 	"github.com/leadership-journal/journald/internal/testenv/journald"
 	"github.com/leadership-journal/journald/internal/testenv/wait"
 	"github.com/leadership-journal/journald/journal"
+	"github.com/leadership-journal/journald/journal/natslog"
 	"github.com/leadership-journal/journald/policy"
 )
 
@@ -54,6 +57,7 @@ func BenchmarkYears(b *testing.B) {
 	var last uint64
 	months := 12 * int(testenv.Number(b, "JOURNALD_YEARS", 10))
 	for month := range months {
+		rememberIDsFor(b, n, time.Second) // two minutes would be a year
 		before := last
 		monthAgo.Store(time.Now().UnixNano())
 		for first := 0; first < jobsPerMonth; first += jobsPerBatch {
@@ -67,17 +71,22 @@ func BenchmarkYears(b *testing.B) {
 			require.NoError(b, n.Projector.Wait(b.Context(), last))
 		}
 		wait.For{AtMost: 10 * time.Minute}.Until(b, "the month before is cut", func() bool { return n.Log.LastCut() >= before })
+		wait.For{AtMost: 10 * time.Minute}.Until(b, "its jobs have left the bucket", func() bool {
+			bucket, err := n.Log.JetStream().Stream(b.Context(), "KV_"+kv.Name)
+			return err == nil && bucket.CachedInfo().State.Msgs <= jobsPerMonth
+		})
 		if !slices.Contains([]int{2, 12, max(months/2, 12), months}, month+1) {
 			continue
 		}
 
-		// NATS keeps the ids of two real minutes, which are a year here, and its buffers for three collections.
-		sleep.For(b.Context(), 130*time.Second)
+		// The timeline's index follows a cut in real time, and NATS keeps its buffers for three collections.
+		sleep.For(b.Context(), 2*history.WarmUpDelay+5*time.Second)
 		for range 3 {
 			runtime.GC()
 		}
 		var memory runtime.MemStats
 		runtime.ReadMemStats(&memory)
+		rememberIDsFor(b, n, 2*time.Minute)
 		require.NoError(b, n.Close())
 		live, archived := sizeOf(b, settings.Data), sizeOf(b, settings.Archive.Location)
 		var started time.Duration
@@ -88,6 +97,15 @@ func BenchmarkYears(b *testing.B) {
 		b.Logf("month %d: %d records, live %d MiB, heap %d MiB, start %s, archive %d B/record, question %s", month+1, last, live>>20,
 			memory.HeapAlloc>>20, started.Round(time.Millisecond), archived/int64(last), time.Since(began).Round(time.Millisecond))
 	}
+}
+
+func rememberIDsFor(b *testing.B, n *node.Node, window time.Duration) {
+	stream, err := n.Log.JetStream().Stream(b.Context(), natslog.Name)
+	require.NoError(b, err)
+	settings := stream.CachedInfo().Config
+	settings.Duplicates = window
+	_, err = n.Log.JetStream().UpdateStream(b.Context(), settings)
+	require.NoError(b, err)
 }
 
 // lifeOf returns the ten events of a job with three terms.
