@@ -15,6 +15,7 @@ import (
 	"github.com/leadership-journal/journald/archive"
 	"github.com/leadership-journal/journald/internal/api"
 	"github.com/leadership-journal/journald/internal/history/timeline"
+	"github.com/leadership-journal/journald/internal/lib/sleep"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/replay"
 	"github.com/leadership-journal/journald/view"
@@ -147,7 +148,7 @@ func TestALargeIndexBeginsAgainAfterACut(t *testing.T) {
 		month := &monthOfTerms{}
 		indexes := month.restart(t)
 		go indexes.Run(t.Context(), WarmUpDelay)
-		time.Sleep(time.Hour + time.Second)
+		sleep.For(t.Context(), time.Hour+time.Second)
 		first := indexes.Live()
 		addTerms := func(n int) {
 			indexes.readView(func(v *view.View) {
@@ -163,16 +164,16 @@ func TestALargeIndexBeginsAgainAfterACut(t *testing.T) {
 
 		addTerms(10)
 		month.cut.Store(first.Extent().End)
-		time.Sleep(WarmUpDelay)
+		sleep.For(t.Context(), WarmUpDelay)
 		require.Same(t, first, indexes.Live(), "it is small")
 
 		cut := month.cut.Swap(0)
 		addTerms(smallIndex)
-		time.Sleep(WarmUpDelay)
+		sleep.For(t.Context(), WarmUpDelay)
 		require.Same(t, first, indexes.Live(), "nothing is cut")
 
 		month.cut.Store(cut)
-		time.Sleep(WarmUpDelay)
+		sleep.For(t.Context(), WarmUpDelay)
 		next := indexes.Live().Extent()
 		require.Zero(t, next.Entries)
 		require.Equal(t, first.Extent().End, next.End)

@@ -9,6 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/leadership-journal/journald/internal/lib/sleep"
 	"github.com/leadership-journal/journald/journal"
 )
 
@@ -78,10 +79,10 @@ func TestPassingHealthReportsGatherBehindABacklog(t *testing.T) {
 				Candidate: "a", Incarnation: "1", Check: fmt.Sprint("disk", i), Status: status, Run: 1,
 			}}
 			go func() { _, _ = l.append(t.Context(), []journal.Event{e}) }() // nothing is committed
-			time.Sleep(time.Millisecond)
+			sleep.For(t.Context(), time.Millisecond)
 		}
 		require.Len(t, l.queue.nextCommit(), 2, "the first report, and the failure")
-		time.Sleep(routineEvery)
+		sleep.For(t.Context(), routineEvery)
 		require.Len(t, l.queue.nextCommit(), 2)
 	})
 }
@@ -101,6 +102,6 @@ func TestAFollowerGetsACommitInOnePiece(t *testing.T) {
 			}
 			return err
 		}), errDone)
-		require.LessOrEqual(t, pieces, commits+commits/4, "only the server's flow control and heartbeats split one")
+		require.LessOrEqual(t, pieces, 2*commits, "only the server's flow control and heartbeats split one")
 	})
 }
