@@ -30,7 +30,7 @@ func TestAlignedWaitsEndTogetherAndNeverLater(t *testing.T) {
 		end := time.Now().Add(3 * time.Second)
 		for range 10 {
 			require.Equal(t, time.Until(end), sleep.Aligned(3*time.Second, time.Second))
-			sleep.For(t.Context(), 100 * time.Millisecond)
+			sleep.For(t.Context(), 100*time.Millisecond)
 		}
 		require.Equal(t, 3*time.Second, sleep.Aligned(3*time.Second, time.Second))
 	})
