@@ -19,8 +19,10 @@ import (
 )
 
 // Lease decides which instance may try to take over. Without it, two instances
-// could take over from each other again and again. Neither decisions nor
-// targets depend on it.
+// could take over from each other again and again. Decisions don't depend on it.
+//
+// If it also has a method IsCertain() bool, writes to targets wait while that
+// is false.
 type Lease interface {
 	// Acquire waits until this instance holds the lease. The returned
 	// context ends when the lease is lost.
@@ -291,7 +293,8 @@ func (p *Projector) Wait(ctx context.Context, sequence uint64) error {
 func (p *Projector) InitialSequence() uint64 { return p.firstSequence - 1 }
 
 // Verdict returns the verdict on a record, with its reason if that is still
-// known. If this instance has not applied the record, ok is false.
+// known. If the record is not among the last million that this instance has
+// applied, ok is false.
 func (p *Projector) Verdict(sequence uint64) (v view.Verdict, reason string, ok bool) {
 	p.mu.RLock()
 	defer p.mu.RUnlock()
@@ -709,6 +712,9 @@ const writeTimeout = 10 * time.Second
 
 // push writes a document to a target, and passes the result to the core.
 func (p *Projector) push(ctx context.Context, push Push) {
+	if push.Object.Target != "" && !p.awaitCertainLease(ctx) {
+		return
+	}
 	start := time.Now()
 	receipt, err := p.write(ctx, push)
 	if ctx.Err() != nil {
@@ -723,6 +729,19 @@ func (p *Projector) push(ctx context.Context, push Push) {
 		}
 		p.core.Pushed(push, receipt, err, p.now())
 	})
+}
+
+// awaitCertainLease holds up an instance that may have a successor, and reports false
+// if ctx ends first. A deleted object has no fence to stop its write. Nor does the end
+// of the log tell it, since its own NATS server may have been frozen with it.
+func (p *Projector) awaitCertainLease(ctx context.Context) bool {
+	lease, ok := p.cfg.Lease.(interface{ IsCertain() bool })
+	for ok && !lease.IsCertain() {
+		if !sleep.For(ctx, minLogRetry) {
+			return false
+		}
+	}
+	return true
 }
 
 // write carries out a push within writeTimeout. An empty target name selects

@@ -489,3 +489,31 @@ func (takenLease) Acquire(ctx context.Context) (context.Context, error) {
 	<-ctx.Done()
 	return nil, ctx.Err()
 }
+
+type doubtfulLease struct {
+	projector.Lease
+	asked     atomic.Int64
+	isCertain atomic.Bool
+}
+
+func (l *doubtfulLease) IsCertain() bool { l.asked.Add(1); return l.isCertain.Load() }
+
+func TestNoWriteWhileTheLeaseIsInDoubt(t *testing.T) {
+	l, m := openLog(t), newTarget()
+	lease := &doubtfulLease{Lease: l.NewLease(time.Minute)}
+	p, err := projector.New(projector.Config{
+		Instance: "journald-0", Log: l, Lease: lease, Logger: slog.New(slog.DiscardHandler),
+		Settings: projector.Settings{Defaults: policy.Default(), Groups: map[string]projector.Group{
+			"g": {Policy: policy.Default(), Targets: []journal.Target{{Name: "cm", Kind: "memory"}}},
+		}},
+		Connect: func(string, journal.Target) (projector.Target, error) { return m, nil },
+	})
+	require.NoError(t, err)
+	lead(t, l, "rest", "S1", "http://a")
+	run(t, p)
+
+	wait.Until(t, "the write waits", func() bool { return lease.asked.Load() > 2 })
+	require.Empty(t, m.Show().Entries)
+	lease.isCertain.Store(true)
+	m.await(t, "rest", "http://a")
+}

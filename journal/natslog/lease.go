@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/nats-io/nats.go"
@@ -54,7 +55,7 @@ var ErrLeaseLost = errors.New("lease lost")
 // suspended or cut off may believe for a moment that it still holds the lease.
 // Everything that must not happen twice is protected by fencing tokens.
 //
-// A Lease is not safe for concurrent use.
+// Only IsCertain is safe for concurrent use.
 type Lease struct {
 	js       jetstream.JetStream
 	holder   string
@@ -63,6 +64,8 @@ type Lease struct {
 
 	bucket  jetstream.KeyValue // nil until tryAcquire has opened it
 	current *heldLease         // nil unless the lease is acquired
+
+	renewedAt atomic.Pointer[time.Time] // when the last successful write was sent; nil without the lease
 
 	// The revision of another instance's key, and when it was first seen.
 	seenRevision uint64
@@ -126,6 +129,7 @@ func (l *Lease) acquire(ctx context.Context, presence *nats.Subscription) (conte
 		sentAt := time.Now()
 		revision, err := l.tryAcquire(ctx, token)
 		if err == nil {
+			l.renewedAt.Store(&sentAt)
 			held := &heldLease{token: token, presence: presence, revision: revision}
 			return l.startRenewing(ctx, held, sentAt.Add(l.ttl)), nil
 		}
@@ -141,6 +145,13 @@ func (l *Lease) acquire(ctx context.Context, presence *nats.Subscription) (conte
 			return nil, fmt.Errorf("acquire the lease: %w", context.Cause(ctx))
 		}
 	}
+}
+
+// IsCertain reports whether the lease was renewed so recently that no standby can
+// have taken it. The context of Acquire may outlast that by most of the TTL.
+func (l *Lease) IsCertain() bool {
+	at := l.renewedAt.Load()
+	return at != nil && time.Since(*at) < min(l.ttl, abandonedAfter)
 }
 
 // tryAcquire creates the key, if there is none or its holder is gone. If the key
@@ -232,6 +243,7 @@ func (l *Lease) startRenewing(ctx context.Context, h *heldLease, expires time.Ti
 
 // renew renews the lease until it is lost or released, and returns the reason.
 func (l *Lease) renew(ctx context.Context, h *heldLease, expires time.Time) error {
+	defer l.renewedAt.Store(nil)
 	wait := l.renewInterval()
 	for {
 		if !sleep.For(ctx, wait) {
@@ -244,6 +256,7 @@ func (l *Lease) renew(ctx context.Context, h *heldLease, expires time.Time) erro
 		case ctx.Err() != nil:
 			return context.Cause(ctx)
 		case err == nil:
+			l.renewedAt.Store(&sentAt)
 			expires = sentAt.Add(l.ttl)
 			wait = l.renewInterval()
 		case errors.Is(err, errLeaseTaken) || !time.Now().Before(expires):

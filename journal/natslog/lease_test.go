@@ -182,3 +182,23 @@ func TestLeaseOfSlowAndOfDeadHolder(t *testing.T) {
 	require.NoError(t, err)
 	release(t, lease)
 }
+
+func TestLeaseIsInDoubtLongBeforeItEnds(t *testing.T) {
+	server, _ := testenv.NATS(t)
+	proxy := testenv.NewTCPProxy(t, server.Addr().String())
+	l, err := Open(t.Context(), Options{URL: "nats://" + proxy.Addr(), MaxBytes: 16 << 20})
+	require.NoError(t, err)
+	defer func() { require.NoError(t, l.Close(t.Context())) }()
+	lease := l.NewLease(time.Hour)
+	held, err := lease.Acquire(t.Context())
+	require.NoError(t, err)
+	wait.Until(t, "it is certain", lease.IsCertain)
+
+	proxy.Cut()
+	wait.Until(t, "it is in doubt", func() bool { return !lease.IsCertain() })
+	require.NoError(t, held.Err())
+	proxy.Resume()
+	wait.Until(t, "it is certain again", lease.IsCertain)
+	release(t, lease)
+	require.False(t, lease.IsCertain())
+}
