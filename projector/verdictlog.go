@@ -6,16 +6,13 @@ import "github.com/leadership-journal/journald/view"
 // ask later whether its event had an effect. The journal does not store
 // verdicts, and computing one again would take a replay.
 //
-// The log grows with every record, so it stores a verdict in a single byte. The
-// reasons are strings, and only recent ones are kept.
+// It has the last keptVerdicts, in one byte each. The reasons are strings, and
+// fewer of them are kept.
 //
 // The zero value is an empty log. It is not safe for concurrent use.
 type verdictLog struct {
-	firstSequence uint64 // sequence of codes[0]
-	codes         []byte // indexes into allVerdicts, one for each record
-
-	// beforeGap has the records before the sequences that a restore has skipped.
-	beforeGap *verdictLog
+	first, next uint64 // the range of sequences that were added without a gap
+	codes       []byte // a ring buffer of indexes into allVerdicts, which began at first
 
 	// reasons is a ring buffer, indexed by sequence modulo its length. Each
 	// slot names its record, since a later record may have overwritten it.
@@ -25,15 +22,17 @@ type verdictLog struct {
 	}
 }
 
+const keptVerdicts = 1 << 20
+
 // add appends the verdict on a record. Sequences must rise.
 func (l *verdictLog) add(sequence uint64, r view.Result) {
-	if len(l.codes) > 0 && sequence != l.firstSequence+uint64(len(l.codes)) {
-		*l = verdictLog{beforeGap: new(*l)}
+	if sequence != l.next { // the first record, or the first one after a restore
+		l.first, l.codes = sequence, l.codes[:0]
 	}
-	if len(l.codes) == 0 {
-		l.firstSequence = sequence
+	if len(l.codes) < keptVerdicts {
+		l.codes = append(l.codes, 0)
 	}
-	l.codes = append(l.codes, verdictCode(r.Verdict))
+	l.next, l.codes[(sequence-l.first)%keptVerdicts] = sequence+1, verdictCode(r.Verdict)
 
 	if r.Reason != "" {
 		slot := &l.reasons[sequence%uint64(len(l.reasons))]
@@ -44,17 +43,14 @@ func (l *verdictLog) add(sequence uint64, r view.Result) {
 // get returns the verdict on a record, with its reason if that is still stored.
 // If the log doesn't have the record, ok is false.
 func (l *verdictLog) get(sequence uint64) (verdict view.Verdict, reason string, ok bool) {
-	if sequence < l.firstSequence && l.beforeGap != nil {
-		return l.beforeGap.get(sequence)
-	}
-	if sequence < l.firstSequence || sequence-l.firstSequence >= uint64(len(l.codes)) {
+	if sequence >= l.next || l.next-sequence > uint64(len(l.codes)) {
 		return "", "", false
 	}
 
 	if slot := &l.reasons[sequence%uint64(len(l.reasons))]; slot.sequence == sequence {
 		reason = slot.reason
 	}
-	code := l.codes[sequence-l.firstSequence]
+	code := l.codes[(sequence-l.first)%keptVerdicts]
 	return allVerdicts()[code], reason, true
 }
 

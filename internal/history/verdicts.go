@@ -34,7 +34,7 @@ type replayedVerdict struct {
 //
 // A verdict, such as applied or stale, is the result of applying a record to
 // the view. It is not stored in the journal, and the projector knows it only
-// for the records that it has applied itself, not for those in the snapshot
+// for the newest records that it has applied itself, not for those in the snapshot
 // from which it started. Applying is deterministic, so the missing verdicts can
 // be found by restoring an earlier view and applying the records again.
 type Verdicts struct {
@@ -45,60 +45,60 @@ type Verdicts struct {
 
 // Replay has the verdicts on consecutive records.
 type Replay struct {
-	projector *projector.Projector
-	view      *view.View // nil if the projector knows all verdicts
+	verdicts *Verdicts
+	view     *view.View // nil while the projector knows the verdicts
 }
+
+// Replay returns a replay that can begin at any record.
+func (s *Verdicts) Replay() *Replay { return &Replay{verdicts: s} }
 
 // Next returns the verdict on the next record, which the projector has applied.
-func (r *Replay) Next(record *journal.Record) (verdict view.Verdict, reason string) {
-	if record.Sequence > r.projector.InitialSequence() {
-		verdict, reason, _ = r.projector.Verdict(record.Sequence)
-		return verdict, reason
+func (r *Replay) Next(ctx context.Context, record *journal.Record) (_ view.Verdict, reason string, err error) {
+	if verdict, reason, ok := r.verdicts.Projector.Verdict(record.Sequence); ok {
+		r.view = nil
+		return verdict, reason, nil
+	}
+	if r.view == nil {
+		if r.view, err = r.verdicts.Views.borrow(ctx, record.Sequence-1); err != nil {
+			return "", "", err
+		}
 	}
 	result := r.view.Apply(record)
-	return result.Verdict, result.Reason
+	return result.Verdict, result.Reason, nil
 }
 
-// ReplayFrom returns a replay that begins at a sequence.
-func (s *Verdicts) ReplayFrom(ctx context.Context, from uint64) (r *Replay, err error) {
-	r = &Replay{projector: s.Projector}
-	if from <= s.Projector.InitialSequence() {
-		r.view, err = s.Views.borrow(ctx, max(from, 1)-1)
-	}
-	return r, err
-}
-
-// replayVerdicts returns the verdicts on those records of a page that the
-// projector doesn't know.
-func (s *Verdicts) replayVerdicts(
-	ctx context.Context, page []journal.Record,
-) (map[uint64]replayedVerdict, error) {
-	lastUnknown := s.Projector.InitialSequence()
-	for len(page) > 0 && page[len(page)-1].Sequence > lastUnknown {
-		page = page[:len(page)-1]
+// verdictsOn returns the verdicts on the records of a page.
+func (s *Verdicts) verdictsOn(ctx context.Context, page []journal.Record) (map[uint64]replayedVerdict, error) {
+	verdicts, applied := make(map[uint64]replayedVerdict, len(page)), s.Projector.Status().Applied
+	for ; len(page) > 0; page = page[:len(page)-1] {
+		sequence := page[len(page)-1].Sequence
+		verdict, reason, ok := s.Projector.Verdict(sequence)
+		if !ok && sequence <= applied {
+			break
+		}
+		verdicts[sequence] = replayedVerdict{verdict, reason}
 	}
 	if len(page) == 0 {
-		return nil, nil
+		return verdicts, nil
 	}
 
 	// Start with "unknown" for each verdict. It remains for the records that
 	// the replay does not reach within its limit.
-	verdicts := make(map[uint64]replayedVerdict, len(page))
 	for i := range page {
 		verdicts[page[i].Sequence] = replayedVerdict{
 			Reason: "the verdict is unknown: too many records are before it; request fewer",
 		}
 	}
 
-	replay, err := s.ReplayFrom(ctx, page[0].Sequence)
+	v, err := s.Views.borrow(ctx, page[0].Sequence-1)
 	if err != nil {
 		return nil, err
 	}
 	last, remaining := page[len(page)-1].Sequence, maxReplayedRecords
 	isComplete, err := s.replayRange(ctx, page, func(r *journal.Record) bool {
-		verdict, reason := replay.Next(r)
+		result := v.Apply(r)
 		if _, isOnPage := verdicts[r.Sequence]; isOnPage {
-			verdicts[r.Sequence] = replayedVerdict{verdict, reason}
+			verdicts[r.Sequence] = replayedVerdict{result.Verdict, result.Reason}
 		}
 		remaining--
 		return r.Sequence < last && remaining > 0
@@ -106,7 +106,7 @@ func (s *Verdicts) replayVerdicts(
 
 	// Keep the view for the next page, unless it has skipped records.
 	if isComplete && err == nil {
-		s.Views.giveBack(replay.view)
+		s.Views.giveBack(v)
 	}
 	return verdicts, err
 }
@@ -174,21 +174,16 @@ func commonGroup(page []journal.Record) string {
 	return group
 }
 
-// Describe returns records with their verdicts. For records from
-// before the start of this instance, it applies the records again to find the
-// verdicts.
+// Describe returns records with their verdicts.
 func (s *Verdicts) Describe(ctx context.Context, found []journal.Record) ([]api.Record, error) {
-	verdicts, err := s.replayVerdicts(ctx, found)
+	verdicts, err := s.verdictsOn(ctx, found)
 	if err != nil {
 		return nil, err
 	}
 
 	described := make([]api.Record, len(found))
 	for i := range found {
-		verdict, ok := verdicts[found[i].Sequence]
-		if !ok {
-			verdict.Verdict, verdict.Reason, _ = s.Projector.Verdict(found[i].Sequence)
-		}
+		verdict := verdicts[found[i].Sequence]
 		described[i] = APIRecord(&found[i], verdict.Verdict, verdict.Reason)
 	}
 	return described, nil

@@ -115,17 +115,17 @@ func (r *recordStream) sendFromJournal(ctx context.Context) error {
 	}()
 	defer func() { cancel(); <-done }()
 
-	replay, err := r.service.verdicts.ReplayFrom(ctx, r.nextSequence)
-	if err != nil {
-		return err
-	}
+	replay := r.service.verdicts.Replay()
 	for {
 		select {
 		case batch := <-batches:
 			records := make([]*feedRecord, len(batch))
 			for i := range batch {
-				records[i] = &feedRecord{record: batch[i]}
-				records[i].verdict, records[i].reason = replay.Next(&batch[i])
+				verdict, reason, err := replay.Next(ctx, &batch[i])
+				if err != nil {
+					return err
+				}
+				records[i] = &feedRecord{record: batch[i], verdict: verdict, reason: reason}
 			}
 			if _, err := r.write(records); err != nil {
 				return err
