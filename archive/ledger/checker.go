@@ -160,7 +160,7 @@ func (c *Checker) check(ctx context.Context) error {
 func (c *Checker) prepare(ctx context.Context) (err error) {
 	c.lastTile = nil
 	// The archive has checks of its own, so this one begins at the cut.
-	c.tree, err = seal.Restore(c.opts.Store.archivedTiles(0)*seal.TileWidth, c.opts.Store.Tiles(ctx), func(t seal.Tile) {
+	c.tree, err = c.opts.Store.treeAtCut(ctx, func(t seal.Tile) {
 		if t.Level == 0 {
 			c.lastTile = &t
 		}

@@ -143,7 +143,7 @@ func (s *Sealer) restore(ctx context.Context) error {
 	if errors.Is(err, ErrNone) {
 		s.opts.Logger.WarnContext(ctx, "a tile is missing, sealing the journal from its beginning",
 			"error", err)
-		s.tree, err = seal.Restore(s.opts.Store.archivedTiles(0)*seal.TileWidth, s.opts.Store.Tiles(ctx), s.addPendingTile)
+		s.tree, err = s.opts.Store.treeAtCut(ctx, s.addPendingTile)
 	}
 
 	switch {

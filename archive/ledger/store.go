@@ -136,12 +136,12 @@ const mustNotExist = 0
 
 // put writes a key if its revision is the given one, and otherwise returns
 // errWrongRevision. When put succeeds, the value is on disk.
-func (s *Store) put(ctx context.Context, key string, value []byte, revision uint64) error {
+func (s *Store) put(ctx context.Context, key string, value []byte, revision uint64, opts ...jetstream.PublishOpt) error {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 
 	m := &nats.Msg{Subject: subjectPrefix + key, Data: value}
-	_, err := s.js.PublishMsg(ctx, m, jetstream.WithExpectLastSequencePerSubject(revision))
+	_, err := s.js.PublishMsg(ctx, m, append(opts, jetstream.WithExpectLastSequencePerSubject(revision))...)
 	if e, ok := errors.AsType[*jetstream.APIError](err); ok {
 		switch e.ErrorCode {
 		case jetstream.JSErrCodeStreamWrongLastSequence, jetstream.JSErrCodeStreamWrongLastSequenceConstant:

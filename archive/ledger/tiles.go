@@ -25,7 +25,14 @@ func (s *Store) Tiles(ctx context.Context) seal.Tiles {
 	return func(level int, index uint64) ([]byte, error) {
 		hashes, _, err := s.get(ctx, tileKey(level, index))
 		isTrimmed := s.archived != nil && err == nil && len(hashes) == 0
-		if isTrimmed || (errors.Is(err, ErrNone) && index < s.archivedTiles(level)) {
+		if errors.Is(err, ErrNone) {
+			archived, err := s.archivedTiles(ctx, level)
+			if err != nil {
+				return nil, err
+			}
+			isTrimmed = index < archived
+		}
+		if isTrimmed {
 			if hashes, err = s.archived.Tile(ctx, level, index); err != nil {
 				err = fmt.Errorf("%w: %w", journal.ErrArchive, err)
 			}
@@ -84,7 +91,7 @@ func firstDifference(a, b []byte) uint64 {
 // Tiles are written in order, so an exponential search finds their end in O(log
 // n) requests.
 func (s *Store) completeLeaves(ctx context.Context) (leaves uint64, err error) {
-	archived := s.archivedTiles(0)
+	archived, err := s.archivedTiles(ctx, 0)
 
 	// After a failed request, hasTile sets err and reports every tile as
 	// missing, which ends the search.

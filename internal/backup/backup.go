@@ -46,6 +46,9 @@ type Options struct {
 	// Unprepared returns the instances that are not known to be ready for a cut.
 	Unprepared func() []string
 
+	// Absent returns the candidates that are away, and would not notice a cut when they return.
+	Absent func() []string
+
 	Logger *slog.Logger
 }
 

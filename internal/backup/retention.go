@@ -157,6 +157,9 @@ func (b *Backup) checkReaders(ctx context.Context) error {
 	if names := b.opts.Unprepared(); len(names) > 0 {
 		return fmt.Errorf("it waits for %s to run with retention.keep, and to read the same archive", strings.Join(names, " and "))
 	}
+	if names := b.opts.Absent(); len(names) > 0 {
+		return fmt.Errorf("it waits up to an hour for the candidate %s, which is away and may be a NATS client of an earlier release", names[0])
+	}
 	groups, err := b.opts.Log.FoldedGroups(ctx)
 	if err == nil && len(groups) > 0 {
 		err = fmt.Errorf("it waits for a restart of the NATS clients that read %s themselves", strings.Join(groups, " and "))

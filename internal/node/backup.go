@@ -30,6 +30,11 @@ type archived struct {
 
 func (a archived) LastCut() uint64 { return a.log.LastCut() }
 
+func (a archived) AskLastCut(ctx context.Context) (uint64, error) {
+	_, err := a.log.Info(ctx)
+	return a.log.LastCut(), err
+}
+
 // OpenSegments returns the archive at a location. It sends no request.
 func OpenSegments(c *config.Archive, environment func(string) string) (*segment.Archive, error) {
 	store, err := blob.Open(c.Location, blob.S3Options{
@@ -112,7 +117,13 @@ func (n *Node) newBackup() *backup.Backup {
 		Now:        time.Now,
 		Active:     func() bool { return n.Projector.Status().Active },
 		Unprepared: func() []string { return n.status.UnpreparedForRetention() },
-		Logger:     n.logger,
+		Absent: func() []string {
+			if n.effective.NATS.Embedded {
+				return nil // the gateway refuses them
+			}
+			return n.Projector.AbsentOldClients(time.Hour)
+		},
+		Logger: n.logger,
 	}
 	if n.config.AdjustBackup != nil {
 		n.config.AdjustBackup(&options)

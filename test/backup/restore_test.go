@@ -22,6 +22,7 @@ import (
 	"github.com/leadership-journal/journald/internal/testenv"
 	"github.com/leadership-journal/journald/internal/testenv/wait"
 	"github.com/leadership-journal/journald/journal"
+	"github.com/leadership-journal/journald/journal/natslog"
 	"github.com/leadership-journal/journald/view/standing"
 )
 
@@ -221,7 +222,7 @@ func TestClientsOfExternalServers(t *testing.T) {
 }
 
 // The network hides an agent while retention begins. A present one then ends, and
-// journald reports a released one, which can't notice the cut.
+// journald waits for a released one, which could not notice the cut.
 func TestClientsThatMissTheSwitch(t *testing.T) {
 	s := newSite(t, 1)
 	own, direct := testenv.NATS(t)
@@ -235,15 +236,52 @@ func TestClientsThatMissTheSwitch(t *testing.T) {
 	proxy.Cut()
 	s.external, s.more = direct, managed+withRetention
 	s.restart()
+	if os.Getenv("JOURNALD_RELEASES") != "" {
+		s.awaitFault("for the candidate shop/web-1")
+		proxy.Resume()
+		require.Zero(t, s.awaitFault("restart of the NATS clients").Cut)
+		s.stop(syscall.SIGTERM, agent)
+		s.awaitCut(1)
+		return
+	}
 	s.awaitCut(1)
 	s.restart() // for a takeover, which the agent reads
 	proxy.Resume()
-	if os.Getenv("JOURNALD_RELEASES") != "" {
-		s.awaitFault("an earlier release read " + journal.Subjects("shop"))
-		return
-	}
 	require.Positive(t, s.exitCode(agent))
 	require.Contains(t, s.log(agent), "restart it")
+}
+
+// The test joins and reads as released clients do.
+func TestAbsentCandidateDelaysRetention(t *testing.T) {
+	s := newSite(t, 1)
+	_, s.external = testenv.NATS(t)
+	s.more = managed
+	s.start()
+	conn, err := nats.Connect(s.external)
+	require.NoError(t, err)
+	defer conn.Close()
+	js, err := jetstream.New(conn)
+	require.NoError(t, err)
+	send := func(data journal.Data) {
+		e := journal.Event{ID: data.Kind(), Source: "candidate/old", Group: "shop", Time: time.Now(), Data: data}
+		text, err := e.Encode()
+		require.NoError(t, err)
+		_, err = js.Publish(t.Context(), e.Subject(), text)
+		require.NoError(t, err)
+	}
+
+	send(&journal.Join{Candidate: "old", Incarnation: "1", Components: []string{"web"}})
+	s.more += withRetention
+	s.restart()
+	require.Zero(t, s.awaitFault("for the candidate shop/old").Cut)
+	send(&journal.Leave{Candidate: "old", Incarnation: "1"})
+	s.awaitCut(1)
+
+	_, err = js.CreateConsumer(t.Context(), natslog.Name, jetstream.ConsumerConfig{
+		Durable: "late", AckPolicy: jetstream.AckNonePolicy, FilterSubjects: []string{journal.Subjects("shop"), journal.Subject("_", "", "takeover")},
+	})
+	require.NoError(t, err)
+	s.awaitFault("an earlier release read " + journal.Subjects("shop"))
 }
 
 // New servers take the place of the lost ones, and the agent finds them.
