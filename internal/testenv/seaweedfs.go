@@ -17,8 +17,8 @@ const (
 )
 
 // SeaweedFS starts an S3-compatible server without buckets, until the end of the test.
-// It is full after a few MiB. The program is installed as that of [Consul] is.
-func SeaweedFS(tb testing.TB) *HTTPServer {
+// It is full after eight volumes. The program is installed as that of [Consul] is.
+func SeaweedFS(tb testing.TB, volumeMB int) *HTTPServer {
 	tb.Helper()
 	program, err := condaProgram(tb.Context(), "weed", "seaweedfs", seaweedVersion)
 	if err != nil {
@@ -33,7 +33,7 @@ func SeaweedFS(tb testing.TB) *HTTPServer {
 
 	args := []string{
 		"-logtostderr", "server", "-dir=.", "-ip=" + loopback, "-ip.bind=" + loopback, "-master.peers=none", "-master.telemetry=false",
-		"-master.volumeSizeLimitMB=1", "-volume.max=8", "-volume.minFreeSpace=0", "-filer.localSocket=filer.sock",
+		fmt.Sprint("-master.volumeSizeLimitMB=", volumeMB), "-volume.max=8", "-volume.minFreeSpace=0", "-filer.localSocket=filer.sock",
 		"-s3", "-s3.config=" + identities, "-s3.port.iceberg=0", "-s3.localSocket=s3.sock",
 	}
 	addresses := FreeAddresses(tb, 8)

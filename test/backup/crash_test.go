@@ -14,16 +14,25 @@ import (
 )
 
 // atEachStep runs a test for one instance and for three, with a kill at a step. The
-// first step is the most delicate one.
+// first step is the most delicate one. A run of all steps has its archive on SeaweedFS.
 func atEachStep(t *testing.T, steps []string, test func(s *site, awaitKill func())) {
 	t.Parallel()
+	var store *testenv.HTTPServer
+	isFull := os.Getenv("JOURNALD_ALL_STEPS") != ""
+	if isFull {
+		store = testenv.SeaweedFS(t, 100)
+		newBucket(t, store)
+	}
 	for i, step := range steps {
 		for _, victims := range []string{"single", "one-of-three", "all-three"} {
-			if os.Getenv("JOURNALD_ALL_STEPS") == "" && (i > 0 || victims != "single") {
+			if !isFull && (i > 0 || victims != "single") {
 				continue
 			}
 			t.Run(victims+"/"+step, func(t *testing.T) {
 				s := newSite(t, map[bool]int{true: 1, false: 3}[victims == "single"])
+				if isFull {
+					s.useBucket(store.Addr(), t.Name())
+				}
 				file := s.write("kill-"+step, "")
 				test(s, func() {
 					s.until("a member is killed", func() bool { return slices.ContainsFunc(s.members, (*member).hasEnded) })

@@ -14,6 +14,7 @@ import (
 
 	"github.com/leadership-journal/journald/internal/api"
 	"github.com/leadership-journal/journald/internal/testenv"
+	"github.com/leadership-journal/journald/internal/testenv/wait"
 )
 
 func TestS3(t *testing.T) {
@@ -27,17 +28,29 @@ func TestS3(t *testing.T) {
 	}
 }
 
-func testS3(s *site) {
-	t, server := s.t, testenv.SeaweedFS(s.t)
-	proxy := testenv.NewTCPProxy(t, server.Addr())
+// newBucket returns a client of a server that has the bucket backups.
+func newBucket(t *testing.T, server *testenv.HTTPServer) *minio.Client {
 	admin, err := minio.New(server.Addr(), &minio.Options{Creds: credentials.NewStaticV4(testenv.S3AccessKey, testenv.S3SecretKey, ""), MaxRetries: 1})
 	require.NoError(t, err)
-	s.until("there is a bucket", func() bool { return admin.MakeBucket(t.Context(), "backups", minio.MakeBucketOptions{}) == nil })
-	setSecret := func(secret string) string {
-		return s.write("credentials", "[default]\naws_access_key_id = "+testenv.S3AccessKey+"\naws_secret_access_key = "+secret+"\n")
-	}
-	s.archive = fmt.Sprintf("archive: {location: \"s3://backups/a/b\", endpoint: \"http://%s\", credentials: %q, interval: 200ms}\n",
-		proxy.Addr(), setSecret(testenv.S3SecretKey))
+	wait.For{AtMost: 3 * time.Minute}.Until(t, "there is a bucket", func() bool {
+		return admin.MakeBucket(t.Context(), "backups", minio.MakeBucketOptions{}) == nil
+	})
+	return admin
+}
+
+func (s *site) setSecret(secret string) string {
+	return s.write("credentials", "[default]\naws_access_key_id = "+testenv.S3AccessKey+"\naws_secret_access_key = "+secret+"\n")
+}
+
+func (s *site) useBucket(address, prefix string) {
+	s.archive = fmt.Sprintf("archive: {location: \"s3://backups/%s\", endpoint: \"http://%s\", credentials: %q, interval: 200ms}\n",
+		prefix, address, s.setSecret(testenv.S3SecretKey))
+}
+
+func testS3(s *site) {
+	t, server := s.t, testenv.SeaweedFS(s.t, 1)
+	proxy, admin := testenv.NewTCPProxy(t, server.Addr()), newBucket(t, server)
+	s.useBucket(proxy.Addr(), "a/b")
 	s.more = withRetention
 
 	proxy.Delay(50*time.Millisecond, 50*time.Millisecond)
@@ -49,10 +62,10 @@ func testS3(s *site) {
 	s.restart()
 	last := s.publish(1)
 	require.Less(t, s.awaitFault("").Cut, last-1)
-	setSecret("outdated")
+	s.setSecret("outdated")
 	proxy.Resume()
 	s.awaitFault("signature")
-	setSecret(testenv.S3SecretKey)
+	s.setSecret(testenv.S3SecretKey)
 	s.awaitArchived(last)
 
 	verify := bin.Command(t.Context(), "verify", "--file", "s3://backups/a/b")
