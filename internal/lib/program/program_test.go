@@ -46,6 +46,10 @@ func runHelper(ctx context.Context, role, address string) error {
 		return exec.CommandContext(ctx, echo[0], echo[1:]...).Run()
 	case "detach":
 		return exec.CommandContext(ctx, echo[0], echo[1:]...).Start()
+	case "late": // its child closes the output only when the test hangs up
+		child := exec.CommandContext(ctx, echo[0], echo[1:]...)
+		child.Stdout = os.Stdout
+		return child.Start()
 	case "agent":
 		return program.Program{Command: echo}.Run(ctx)
 	}
@@ -99,6 +103,21 @@ func TestSuccessKeepsChildren(t *testing.T) {
 	require.NoError(t, err)
 	_, err = echo.Read(make([]byte, 1))
 	require.NoError(t, err)
+}
+
+// On a busy machine, the child of `service >log &` redirects its output long after the shell has ended.
+func TestSuccessWaitsForASlowChild(t *testing.T) {
+	address, accept := listen(t)
+	result := make(chan error, 1)
+	go func() {
+		result <- program.Program{Command: helper("late", address), Env: []string{"GORACE=atexit_sleep_ms=0"}}.Run(t.Context())
+	}()
+	echo := accept()
+	require.NoError(t, echo.SetReadDeadline(time.Now().Add(400*time.Millisecond)))
+	_, err := echo.Read(make([]byte, 1))
+	require.ErrorIs(t, err, os.ErrDeadlineExceeded, "the child was killed")
+	require.NoError(t, echo.(*net.TCPConn).CloseWrite())
+	require.NoError(t, <-result)
 }
 
 func TestProgramDiesWithItsParent(t *testing.T) {
