@@ -35,8 +35,8 @@ func (c *Core) buildDocument(w *writer, now time.Time) (doc *Document, due []str
 	if w.object.Component == "" {
 		doc.Sequence = g.Fences[spec.Name]
 	}
-	for name, component := range componentsOf(g, w.object) {
-		if component.Intent == nil || !spec.Shows(name) || component.IsFromBackup() {
+	for name, component := range componentsOf(g, spec, w.object) {
+		if component.Intent == nil || component.IsFromBackup() {
 			continue
 		}
 		t := component.Targets[spec.Name]
@@ -75,7 +75,7 @@ func (c *Core) buildReelectionDocument(
 		Entries:   map[string]Entry{},
 	}
 
-	for name, component := range componentsOf(g, w.object) {
+	for name, component := range componentsOf(g, spec, w.object) {
 		election := g.ForcedElection(component, spec)
 		if election == nil || !election.Cause.After(w.lastReelectionCause) {
 			continue // not needed, or already forced for this cause
@@ -111,14 +111,23 @@ func laterTime(a, b time.Time) time.Time {
 }
 
 // componentsOf returns the components that an object shows.
-func componentsOf(g *view.Group, o Object) map[string]*view.Component {
-	if o.Component == "" {
+func componentsOf(g *view.Group, spec *journal.Target, o Object) map[string]*view.Component {
+	names := spec.Components
+	switch {
+	case o.Component != "" && !spec.Shows(o.Component):
+		return nil
+	case o.Component != "":
+		names = []string{o.Component}
+	case len(names) == 0:
 		return g.Components
 	}
-	if component := g.Components[o.Component]; component != nil {
-		return map[string]*view.Component{o.Component: component}
+	shown := make(map[string]*view.Component, len(names))
+	for _, name := range names {
+		if component := g.Components[name]; component != nil {
+			shown[name] = component
+		}
 	}
-	return nil
+	return shown
 }
 
 // buildBucketDocument returns the document for a component in the built-in
