@@ -282,7 +282,7 @@ spec:
           annotations:
             summary: "The archive is away or damaged, or retention can't begin"
             description: >-
-              Nothing is cut meanwhile, so the live journal grows. `journald status` on the active instance has the cause.
+              Nothing is cut meanwhile, so the live journal grows. `journald status` has the cause.
         - alert: StandbyUnhealthy
           expr: >-
             max by (namespace, job, group, candidate) (journald_candidate_health) == 0

@@ -17,11 +17,24 @@ func (s *Sampler) sampleArchive(ctx context.Context) {
 	s.archive = state
 }
 
+func (s *Sampler) archiveFault() string {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.archive == nil {
+		return ""
+	}
+	return s.archive.Fault
+}
+
 // reportArchive adds the archive, and a check without the fault's text. Anybody may
 // read a check, and the text has paths and addresses.
 func (s *Sampler) reportArchive(r *Report) {
-	if r.Archive = s.archive; r.Archive == nil {
+	if s.archive == nil {
 		return
+	}
+	r.Archive = new(*s.archive)
+	if active := activeMember(r.Members); active != nil && r.Archive.Fault == "" {
+		r.Archive.Fault = s.peers[active.Name].ArchiveFault
 	}
 	c := api.Concern{Name: "archive", Detail: "its lag is not known"}
 	if lag := r.Archive.Lag; lag != nil {

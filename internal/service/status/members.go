@@ -35,6 +35,9 @@ type announcement struct {
 	Rules    int    `json:"rules"`            // the newest version of the rules that it knows
 	Leaving  bool   `json:"leaving,omitzero"` // it shuts down
 	Progress
+
+	// ArchiveFault is passed on because only the active instance writes, checks and cuts.
+	ArchiveFault string `json:"archiveFault,omitzero"`
 }
 
 // peer is the last announcement of another instance.
@@ -63,7 +66,7 @@ func (s *Sampler) announce(leaving bool) {
 		return
 	}
 	own := s.ownAnnouncement()
-	own.Leaving = leaving
+	own.Leaving, own.ArchiveFault = leaving, s.archiveFault()
 	if text, err := json.Marshal(own); err == nil {
 		_ = conn.Publish(rollCallSubject, text)
 	}
