@@ -113,7 +113,7 @@ elector:
 # make chaos runs the most telling scenarios of test/chaos. CHAOS=full runs all of them with
 # the full counts, and CHAOS=etcd those for etcd. docs/testing.md explains the variables.
 ifeq ($(CHAOS),)
-CHAOS_RUN ?= Loss|Mix|Growth|Fault/isolate-journal|Replacement/new|Majority|RollingRestart/identities|Upgrade|Import|Restore/identities|Slip|SingleRestart/open|Truth/(install|single)
+CHAOS_RUN ?= Loss|Mix|Growth|Fault/isolate-journal|Replacement/new|Majority|RollingRestart/identities|Upgrade|Import|Restore/identities|Slip|SingleRestart/open|Truth/(install|single)|Fleet/identities
 CHAOS_LOSSES ?= 6
 CHAOS_RESTARTS ?= 3
 CHAOS_ROUNDS ?= 1
