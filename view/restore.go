@@ -56,11 +56,31 @@ func (f *recordApplier) componentsHeardOf() []*Component {
 		return []*Component{c}
 	case *journal.Join:
 		// A running candidate follows its standing, and gives up a term that it does not hold.
-		return f.group.LedBy(d.Candidate)
+		return f.group.mayStillLead(d.Candidate)
 	case *journal.Health:
-		return f.group.LedBy(d.Candidate)
+		return f.group.mayStillLead(d.Candidate)
 	}
 	return nil
+}
+
+// mayStillLead returns the components that a candidate leads in the backup, unless a target shows a successor from the lost time.
+func (g *Group) mayStillLead(candidate string) (led []*Component) {
+	for _, c := range g.LedBy(candidate) {
+		if c.IsFromBackup() && !c.showsLostTerm() {
+			led = append(led, c)
+		}
+	}
+	return led
+}
+
+// showsLostTerm reports whether journald has written a later term than the open one to a target.
+func (c *Component) showsLostTerm() bool {
+	for _, t := range c.Targets {
+		if e := t.Entry; e != nil && t.Fence > c.Term.Epoch && e.Session != c.Term.Session && c.endedSession(e.Session) == nil {
+			return true
+		}
+	}
+	return false
 }
 
 // isOnlyInBackup reports whether the first election after a restore still waits for a candidate

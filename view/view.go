@@ -166,6 +166,9 @@ func (v *View) Apply(r *journal.Record) Result {
 	f.group.queue.countVoid(r, result.Verdict)
 
 	result.KnownAgain = f.endLostTime(result.Verdict)
+	if result.Verdict == Duplicate && len(result.KnownAgain) > 0 {
+		result.Reason = "the backup has this already, and now it is known to hold after the restore"
+	}
 	f.noteUse(result.Verdict)
 	f.finishRecord()
 	f.dropForgotten()

@@ -13,6 +13,7 @@ import (
 
 	"github.com/leadership-journal/journald/internal/api"
 	"github.com/leadership-journal/journald/internal/lib/utf8text"
+	"github.com/leadership-journal/journald/journal/words"
 	"github.com/leadership-journal/journald/replay/seal"
 )
 
@@ -111,7 +112,7 @@ func sealedText(n uint64) string {
 	if n == 1 {
 		return "The first record is"
 	}
-	return "The first " + strconv.FormatUint(n, 10) + " records are"
+	return "The " + words.FirstRecords(n) + " are"
 }
 
 // writeCheckpoint prints c or, if path is set, writes it to a new file. It

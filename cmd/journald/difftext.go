@@ -2,6 +2,7 @@ package main
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/leadership-journal/journald/internal/api"
@@ -20,6 +21,10 @@ const maxExplained = 20
 // show. For a mismatch, the operator learns both leaders, the age of the
 // mismatch, and whether journald will repair it.
 func (d *diffCommand) explainRows(rows []api.DiffRow, now time.Time) {
+	if slices.ContainsFunc(rows, func(r api.DiffRow) bool { return r.Reason == compare.NotKnown }) {
+		fmt.Fprintln(d.err, "After a restore, a reported leader is not known until there is news of it. "+
+			"Its targets are neither written nor compared meanwhile.")
+	}
 	explained := 0
 	for i := range rows {
 		r := &rows[i]

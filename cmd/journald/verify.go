@@ -216,7 +216,10 @@ func (v *verifyCommand) compareTargets(ctx context.Context) (compared, unread in
 
 	for i := range rows {
 		switch r := &rows[i]; r.State {
+		case compare.Same:
+			compared++
 		case compare.Differs:
+			compared++
 			v.violations.add(verify.Violation{
 				Sequence: intentSequence(r),
 				Rule:     ruleTarget,
@@ -230,7 +233,7 @@ func (v *verifyCommand) compareTargets(ctx context.Context) (compared, unread in
 				r.Group, r.Component, printable(r.Target), printable(r.Error))
 		}
 	}
-	return len(rows) - unread, unread, nil
+	return compared, unread, nil
 }
 
 // intentSequence returns the sequence of the record that the target should

@@ -289,7 +289,9 @@ func (hv *historicView) apply(batch []journal.Record, position replay.Position, 
 			hv.nextRecordTime = batch[i].Time
 			return errStopReading
 		}
-		hv.view.Apply(&batch[i])
+		if batch[i].Sequence <= end { // a restore may have skipped end
+			hv.view.Apply(&batch[i])
+		}
 		if batch[i].Sequence >= end {
 			return errStopReading
 		}

@@ -64,7 +64,7 @@ func Event(e *journal.Event, holder string) string {
 	case *journal.Takeover:
 		return d.Instance + " became the active instance of journald"
 	case *journal.Checkpoint:
-		return fmt.Sprintf("the first %d records were sealed", d.TreeSize)
+		return "the " + FirstRecords(d.TreeSize) + " were sealed"
 	case *journal.Cut:
 		return d.Instance + " closed the stream to begin retention"
 	case *journal.Restore:
@@ -176,4 +176,12 @@ func list(names []string) string {
 		return fmt.Sprintf("%s and %d more", strings.Join(names[:shown], ", "), len(names)-shown)
 	}
 	return strings.Join(names, ", ")
+}
+
+// FirstRecords names the records up to a sequence. It counts them unless a restore has skipped sequences.
+func FirstRecords(last uint64) string {
+	if last > journal.MinRestored {
+		return fmt.Sprintf("records up to %d", last)
+	}
+	return fmt.Sprintf("first %d records", last)
 }

@@ -83,7 +83,12 @@ func TestRestoreTheSameBackupTwice(t *testing.T) {
 	}
 
 	_, newKey := s.saveCheckpoint(epoch)
-	s.run("checkpoint", "--extends", note, "--key", key, "--key", newKey)
+	require.Contains(t, s.run("checkpoint", "--extends", note, "--key", key, "--key", newKey), "The records up to")
+	var skipped struct {
+		Sequence uint64 `json:"sequence"`
+	}
+	require.NoError(t, s.client.Get(t.Context(), s.url()+"/v1/groups?at=seq:100000", &skipped))
+	require.InDelta(t, 400, skipped.Sequence, 100, "a skipped sequence has the state of the backup")
 	s.run("proof", "5")
 	s.run("proof", fmt.Sprint(epoch))
 	s.fails("no record", "proof", "100000")
@@ -138,20 +143,47 @@ func TestAWaitingMemberAnswersWithTLS(t *testing.T) {
 
 func TestAReportedLeaderIsNotKnownAfterARestore(t *testing.T) {
 	s := newSite(t, 1)
+	s.more = fmt.Sprintf("zookeeper: {servers: [%q]}\n", testenv.ZooKeeper(t).Addr(0)) +
+		"groups: [{name: g, targets: [{name: zk, kind: zk, layout: json, path: '/restored/{component}'}]}]\n"
 	s.start()
-	s.awaitArchived(s.publish(1))
-	s.lose()
-	s.more = withRetention
-	s.run("restore", "--config", s.config(s.members[0]))
-	s.start()
-	require.Contains(t, s.run("get", "leaders"), "unknown")
+	confirm := func(component, session string) string {
+		return s.run("publish", "confirm", component, "candidate="+session[:1], "session="+session, "address="+session+":1", "-o", "json")
+	}
+	lead := func(component, session string) {
+		s.run("publish", "grant", component, "candidate="+session[:1], "session="+session)
+		confirm(component, session)
+	}
+	lead("g/moved", "a1")
+	lead("g/stayed", "a2")
+	lead("h/joins", "a3")
+	lead("h/confirms", "b1")
+	s.run("export", "-f", s.path("backup.jsonl"))
+	lead("g/moved", "b2")
+	s.awaitOutput("6 compared, no difference", "diff")
 
-	s.run("publish", "join", "g", "candidate=a", "incarnation=1", "components=c")
+	s.lose()
+	s.more += withRetention
+	s.useDirectory("second")
+	s.run("restore", s.path("backup.jsonl"), "--config", s.config(s.members[0]))
+	s.start()
+	s.awaitOutput("2 compared, no difference; 4 more are observed only", "diff") // ZooKeeper vouches for g/stayed
+	s.awaitOutput("b2:1", "get", "events", "--kind", "watch", "-o", "json")
+	s.run("verify")
+
+	require.Contains(t, confirm("h/confirms", "b1"), "known to hold after the restore")
+	s.run("publish", "join", "g", "candidate=a", "incarnation=1", "components=moved")
+	s.run("publish", "join", "h", "candidate=a", "incarnation=1", "components=joins")
+	s.awaitOutput("4 compared, no difference", "diff")
+	require.Regexp(t, "g/moved +unknown", s.run("get", "leaders"))
+	require.Regexp(t, "zk +observed +leader-not-known +b2:1", s.run("diff"), "the successor of the lost time stays")
+	lead("g/moved", "b2")
+	s.awaitOutput("6 compared, no difference", "diff")
+
 	var leader api.Leader
-	require.NoError(t, s.client.Get(t.Context(), s.url()+"/v1/groups/g/components/c/leader?consistency=strong", &leader))
+	require.NoError(t, s.client.Get(t.Context(), s.url()+"/v1/groups/h/components/joins/leader?consistency=strong", &leader))
 	require.Equal(t, "confirmed", leader.State)
 	require.Greater(t, leader.Leader.Sequence, uint64(journal.MinRestored), "its fence is above those of the lost time")
-	require.Contains(t, s.run("replay", "g/c"), "the leader was not known")
+	require.Contains(t, s.run("replay", "h/joins"), "the leader was not known")
 	s.audit()
 }
 
@@ -253,7 +285,7 @@ func TestClientsThatMissTheSwitch(t *testing.T) {
 
 // The test joins and reads as released clients do.
 func TestAbsentCandidateDelaysRetention(t *testing.T) {
-	s := newSite(t, 1)
+	s := newSite(t, 3)
 	_, s.external = testenv.NATS(t)
 	s.more = managed
 	s.start()
@@ -274,6 +306,10 @@ func TestAbsentCandidateDelaysRetention(t *testing.T) {
 	s.more += withRetention
 	s.restart()
 	require.Zero(t, s.awaitFault("for the candidate shop/old").Cut)
+	for _, m := range s.members {
+		s.awaitOutput("shop/old", "status", "--server", "http://"+m.http)
+		s.awaitOutput("nothing is cut", "check", "--server", "http://"+m.http)
+	}
 	send(&journal.Leave{Candidate: "old", Incarnation: "1"})
 	s.awaitCut(1)
 

@@ -200,6 +200,12 @@ func (s *site) fails(want string, args ...string) {
 	require.Contains(s.t, output, want)
 }
 
+// awaitOutput repeats a command until it prints want.
+func (s *site) awaitOutput(want string, args ...string) {
+	s.t.Helper()
+	s.until(args[0]+" prints "+want, func() bool { output, _ := s.try(args...); return strings.Contains(output, want) })
+}
+
 // tryTerms publishes whole terms of g/c in one batch, and returns the last sequence, or 0.
 func (s *site) tryTerms(ctx context.Context, url string, terms int) (last uint64) {
 	var events []journal.Event

@@ -33,10 +33,14 @@ const (
 	Ahead         = "ahead"          // the target's sequence is beyond the end of the journal
 )
 
+// NotKnown is the reason for which the targets of a component are only observed after a
+// restore: the leader may have changed in the lost time, so there is none that they must show.
+const NotKnown = "leader-not-known"
+
 // Finding is the result of a comparison.
 type Finding struct {
 	State    string              // result: Same, Differs or Observed
-	Reason   string              // reason for the difference, or empty
+	Reason   string              // reason for the difference, NotKnown, or empty
 	Leader   *journal.LeaderInfo // the expected leader, or nil if none is expected
 	Sequence uint64              // the lowest acceptable sequence
 }
@@ -52,6 +56,9 @@ type Shown struct {
 func Target(newest uint64, g *view.Group, c *view.Component, spec *journal.Target, shown Shown) Finding {
 	if !g.KeepsInSync(spec) {
 		return Finding{State: Observed}
+	}
+	if c.IsFromBackup() {
+		return Finding{State: Observed, Reason: NotKnown}
 	}
 
 	var f Finding
@@ -72,6 +79,9 @@ func Target(newest uint64, g *view.Group, c *view.Component, spec *journal.Targe
 // BuiltIn compares the key of a component in the built-in key-value bucket. The
 // key has a sequence even if there is no leader.
 func BuiltIn(newest uint64, c *view.Component, shown Shown) Finding {
+	if c.IsFromBackup() {
+		return Finding{State: Observed, Reason: NotKnown}
+	}
 	f := Finding{Leader: c.Leader(), Sequence: c.Shown, Reason: entryReason(c.Intent, nil, shown)}
 	f.checkSequence(newest, shown.Sequence)
 	return f.withState()

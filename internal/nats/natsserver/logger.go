@@ -31,6 +31,9 @@ const (
 	// peers, but tls.Config.VerifyConnection does that instead.
 	unverifiedRoutesWarning = "solicited routes will not be verified"
 
+	// After a crash, nats-server reads a bucket to find the values that expire. Nothing is lost.
+	expiryScanWarning = "TTL state is outdated"
+
 	// Cluster peers log a client's account as unknown. That is harmless,
 	// because only the server that the client is connected to needs it.
 	unknownAccountLogText = `Unknown account "` + accountPrefix
@@ -42,7 +45,7 @@ func (l *serverLogger) Noticef(format string, v ...any) {
 
 func (l *serverLogger) Warnf(format string, v ...any) {
 	text := fmt.Sprintf(format, v...)
-	if strings.Contains(text, unverifiedRoutesWarning) {
+	if strings.Contains(text, unverifiedRoutesWarning) || strings.Contains(text, expiryScanWarning) {
 		return
 	}
 	l.onWarningOrError(text)
