@@ -217,7 +217,7 @@ func (f *recordApplier) noteVacancy(d *journal.Revoke) {
 	}
 	isLate := d.Decision == nil && c.Term.StoppedAt().Before(f.view.time)
 	if v.End != "" || !v.StoppedBy.IsZero() || isLate || c.FromObserver() {
-		c.mutableHandover().Vacancy = &v
+		c.mutableHandover().Vacancy = new(v)
 	}
 	if v.End == journal.EndDeleted {
 		f.endElection()

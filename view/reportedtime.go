@@ -39,8 +39,9 @@ type senderClock struct {
 	IsJoin  bool            `json:"join,omitzero"`   // the last report was the first of its process
 }
 
-// after returns the state after a report that can't be from before earliest.
-func (c *senderClock) after(stated, now, earliest time.Time) *senderClock {
+// after returns the state after a report that can't be from before earliest. A prompt report, as
+// nearly all are, does not need that time.
+func (c *senderClock) after(stated, now time.Time, earliest func(*senderClock) time.Time) *senderClock {
 	lag := now.Sub(stated)
 	// A clock that is slightly fast can hide a delay. One that was far off has been set.
 	mayHideDelay := c != nil && time.Duration(c.Lag) < -clockTolerance && time.Duration(c.Lag) > -maxHiddenDelay
@@ -58,7 +59,7 @@ func (c *senderClock) after(stated, now, earliest time.Time) *senderClock {
 			next.Behind = least
 		}
 	}
-	if earliest.Sub(now.Add(-next.delay())) > clockTolerance {
+	if earliest(c).Sub(now.Add(-next.delay())) > clockTolerance {
 		next.Behind = next.Lag
 	}
 	return next
@@ -87,13 +88,13 @@ type reportedClock struct {
 func (f *recordApplier) dateRecord() (r reportedClock) {
 	e := &f.record.Event
 	_, isWatch := e.Data.(*journal.Watch) // a term that is adopted from a target is never backdated
-	switch {
+	switch role := e.Role(); {
 	case isWatch || f.group.usesLegacyRules():
 		return r
-	case e.Role() == journal.RoleObserver || !f.group.datesWork():
+	case role == journal.RoleObserver || !f.group.datesWork():
 		f.occurredAt = minTime(OccurredAt(f.record), f.view.time)
 		return r
-	case isFromOperator(e) || e.Role() == journal.RoleProjector:
+	case role == journal.RoleProjector, role == journal.RoleOperator && isFromOperator(e):
 		return r
 	}
 
@@ -101,7 +102,7 @@ func (f *recordApplier) dateRecord() (r reportedClock) {
 	if r.candidate, previous = f.reportingCandidate(); r.candidate == "" {
 		return r
 	}
-	r.clock = previous.after(e.Time, f.view.time, f.earliestReport(previous))
+	r.clock = previous.after(e.Time, f.view.time, f.earliestReport)
 	if d, ok := e.Data.(*journal.Join); ok && r.clock != nil {
 		r.clock.IsJoin = !f.group.hasJoined(d)
 	}

@@ -3,7 +3,6 @@ package view
 import (
 	"slices"
 
-	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/policy"
 )
 
@@ -102,8 +101,10 @@ func (t *Target) listsParticipant(k *Candidate) bool {
 // hasObservedLeader reports whether a target shows the leader of an observed
 // election.
 func (g *Group) hasObservedLeader(c *Component) bool {
-	return !g.usesLegacyRules() && slices.ContainsFunc(g.Targets, func(spec journal.Target) bool {
-		t := c.Targets[spec.Name]
-		return spec.Observe && t != nil && t.Entry != nil
-	})
+	for i := range g.Targets {
+		if spec := &g.Targets[i]; spec.Observe && c.Targets[spec.Name] != nil && c.Targets[spec.Name].Entry != nil {
+			return !g.usesLegacyRules()
+		}
+	}
+	return false
 }
