@@ -34,12 +34,14 @@ func collectOutput() (o *outputPipe, sink *os.File, err error) {
 	if o.source, sink, err = os.Pipe(); err != nil {
 		return nil, nil, err
 	}
-	go func() {
-		defer close(o.ended)
-		_, _ = io.Copy(&o.tail, o.source) // it fails only if finish interrupts it
-		_ = o.source.Close()
-	}()
+	go o.read()
 	return o, sink, nil
+}
+
+func (o *outputPipe) read() {
+	defer close(o.ended)
+	_, _ = io.Copy(&o.tail, o.source) // it fails only if finish interrupts it
+	_ = o.source.Close()
 }
 
 // awaitEnd returns an error if the output stays open after the program has succeeded.
