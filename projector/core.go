@@ -386,9 +386,6 @@ func (c *Core) reactToRecord(r *journal.Record, result view.Result) {
 	if result.Component != nil {
 		c.wakeWriters(g, result.Component, r)
 	}
-	for _, component := range result.KnownAgain {
-		c.wakeWriters(g, component, r)
-	}
 }
 
 // retryAfterReconnect is called when a watch of a target has started again,

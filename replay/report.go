@@ -146,6 +146,8 @@ func (t *Timeline) reportTermEnded(r *journal.Record, state *componentState) {
 	term, reason := t.stateBefore.term, "superseded"
 	if d, ok := r.Event.Data.(*journal.Revoke); ok {
 		reason = d.Reason
+	} else if t.stateBefore.isFromBackup {
+		reason = view.RestoreReason
 	}
 	if !t.stateBefore.termConfirmed {
 		t.reportUnconfirmedPeriod(state, term, t.reportTime())

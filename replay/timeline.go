@@ -132,6 +132,8 @@ type componentState struct {
 // stateBeforeRecord is the state that the current record may change. It is read
 // before the view applies the record.
 type stateBeforeRecord struct {
+	isFromBackup bool // see [view.Component.IsFromBackup]
+
 	// term is the open term. The view may change it in place, but never its
 	// candidate, session, epoch or start.
 	term          *view.Term
@@ -323,6 +325,7 @@ func (t *Timeline) captureStateBefore(r *journal.Record) {
 	if c != nil {
 		t.stateBefore.term = c.Term
 		t.stateBefore.intent = c.Intent
+		t.stateBefore.isFromBackup = c.IsFromBackup()
 		t.stateBefore.termConfirmed = c.Term != nil && c.Term.Confirmed
 	}
 	switch d := r.Event.Data.(type) {

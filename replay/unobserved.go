@@ -62,13 +62,10 @@ func (t *Timeline) reportUnknownLeader(state *componentState, d *journal.Watch) 
 
 // reportLostTime reports the time from the end of a backup to the first news of an election.
 func (t *Timeline) reportLostTime(result view.Result) {
-	own := t.entryTemplate.Component
-	for _, c := range result.KnownAgain {
-		t.entryTemplate.Component = c.Name
+	if c := result.Component; result.KnownAgain {
 		lost := &c.Handover.Interruptions[len(c.Handover.Interruptions)-1]
 		t.addUnobservedPeriod(t.componentStateOf(result.Group.Name, c.Name), lost, lost.Until)
 	}
-	t.entryTemplate.Component = own
 }
 
 // reportOngoingObserverInterruptions reports a group's interruptions that have

@@ -2,6 +2,7 @@ package server
 
 import (
 	"context"
+	"fmt"
 	"net/http"
 	"net/url"
 	"time"
@@ -33,7 +34,11 @@ func (s *Server) requestedView(ctx context.Context, query url.Values) (*history.
 		return nil, api.BadQuery("at", "is empty; write RFC 3339 (2026-08-01T10:00:00Z), -15m, or seq:N")
 	}
 
-	return s.service.ViewAt(ctx, position)
+	moment, err := s.service.ViewAt(ctx, position)
+	if err == nil && moment.NewestRecord < position.Sequence {
+		return nil, api.BadQuery("at", fmt.Sprintf("is not known: a restore has skipped the sequences after seq:%d", moment.NewestRecord))
+	}
+	return moment, err
 }
 
 // writeFromView responds with the value that the function find returns. It encodes

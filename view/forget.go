@@ -121,7 +121,8 @@ func (c *Component) isOver(g *Group, now time.Time) bool {
 		return false
 	}
 	h := c.handoverState()
-	hasLock := (h.FromObserver && !c.HasEnded()) || (h.ObservedLock != nil && h.ObservedLock.Holder != nil) || c.OpenInterruption() != nil
+	hasLock := (h.FromObserver && !c.HasEnded()) || (h.ObservedLock != nil && h.ObservedLock.Holder != nil) ||
+		(c.OpenInterruption() != nil && !c.IsFromBackup())
 	for _, t := range c.Targets {
 		if t.Due || t.Entry != nil || c.Leader() != nil {
 			return false

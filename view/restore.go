@@ -20,65 +20,32 @@ func (c *Component) IsFromBackup() bool {
 // RestoreReason is the reason in the records of a restore.
 const RestoreReason = "the journal was restored from a backup"
 
-// endLostTime ends that state for the components of which the current record gives
-// news, and returns them.
-func (f *recordApplier) endLostTime(verdict Verdict) (known []*Component) {
-	if f.record.Sequence < journal.MinRestored || (verdict != Applied && verdict != Duplicate) {
-		return nil
-	}
-	own := f.component
-	for _, c := range f.componentsHeardOf() {
-		if !c.IsFromBackup() {
-			continue
-		}
-		c.OpenInterruption().Until, c.Shown = f.view.time, f.record.Sequence
-		if leader := c.Leader(); leader != nil && c.Term != nil && c.Term.Session == leader.Session && c.Intent.Sequence != f.record.Sequence {
-			f.component = c
-			f.setIntent(leader) // with a fence above those of the lost time
-		}
-		known = append(known, c)
-	}
-	f.component, f.affectedComponents = own, append(f.affectedComponents, known...)
-	return known
-}
-
-func (f *recordApplier) componentsHeardOf() []*Component {
+// endLostTime ends that state if the current record gives news of its component, and reports whether it has.
+func (f *recordApplier) endLostTime(verdict Verdict) bool {
 	c := f.component
-	switch d := f.record.Event.Data.(type) {
+	if f.record.Sequence < journal.MinRestored || c == nil || !c.IsFromBackup() {
+		return false
+	}
+	if (verdict != Applied && verdict != Duplicate) || !c.isNews(f.record.Event.Data) {
+		return false
+	}
+	c.OpenInterruption().Until, c.Shown = f.view.time, f.record.Sequence
+	if leader := c.Leader(); leader != nil && c.Term != nil && c.Term.Session == leader.Session && c.Intent.Sequence != f.record.Sequence {
+		f.setIntent(leader) // with a fence above those of the lost time
+	}
+	f.affectedComponents = append(f.affectedComponents, c)
+	return true
+}
+
+// isNews reports whether an event tells who leads. A join or a health result doesn't, since standbys send them too.
+func (c *Component) isNews(data journal.Data) bool {
+	switch d := data.(type) {
 	case *journal.Grant, *journal.Confirm, *journal.Ready:
-		return []*Component{c}
+		return true
 	case *journal.Watch:
-		if c != nil && c.Term != nil && d.Entry != nil && d.Entry.Session == c.Term.Session {
-			return []*Component{c}
-		}
+		return c.Term != nil && d.Entry != nil && d.Entry.Session == c.Term.Session
 	case *journal.Release, *journal.Revoke, *journal.Withdraw:
-		// Alerts must not stay silent if the last leader stops.
-		return []*Component{c}
-	case *journal.Join:
-		// A running candidate follows its standing, and gives up a term that it does not hold.
-		return f.group.mayStillLead(d.Candidate)
-	case *journal.Health:
-		return f.group.mayStillLead(d.Candidate)
-	}
-	return nil
-}
-
-// mayStillLead returns the components that a candidate leads in the backup, unless a target shows a successor from the lost time.
-func (g *Group) mayStillLead(candidate string) (led []*Component) {
-	for _, c := range g.LedBy(candidate) {
-		if c.IsFromBackup() && !c.showsLostTerm() {
-			led = append(led, c)
-		}
-	}
-	return led
-}
-
-// showsLostTerm reports whether journald has written a later term than the open one to a target.
-func (c *Component) showsLostTerm() bool {
-	for _, t := range c.Targets {
-		if e := t.Entry; e != nil && t.Fence > c.Term.Epoch && e.Session != c.Term.Session && c.endedSession(e.Session) == nil {
-			return true
-		}
+		return true // alerts must not stay silent if the last leader stops
 	}
 	return false
 }

@@ -7,6 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/leadership-journal/journald/journal"
+	"github.com/leadership-journal/journald/policy"
 	"github.com/leadership-journal/journald/view"
 )
 
@@ -35,4 +36,20 @@ func TestTheFirstElectionAfterARestoreWaitsForAJoin(t *testing.T) {
 		f.settle(nothing)
 		require.Equal(t, map[string]int{want: 1}, f.loads())
 	}
+}
+
+func TestAVacancyFromABackupIsForgotten(t *testing.T) {
+	v := view.New()
+	for _, data := range []journal.Data{
+		&journal.Takeover{Rules: view.Rules, ForgetAfter: policy.Duration(time.Hour)},
+		&journal.Grant{Candidate: "a", Session: "S"},
+		&journal.Revoke{Session: "S", Reason: "shutdown"},
+		&journal.Watch{Target: view.RestoreObserver, Gap: true, Since: epoch, Reason: view.RestoreReason},
+	} {
+		v.Apply(&journal.Record{Sequence: v.Sequence() + 1, Time: epoch, Event: journal.Event{Group: "g", Component: "c", Time: epoch, Data: data}})
+	}
+	require.True(t, v.Component("g", "c").IsFromBackup())
+	decided := v.Decide(epoch.Add(time.Hour), view.Liveness{}, neverBusy)
+	require.Len(t, decided, 1)
+	require.IsType(t, &journal.Forget{}, decided[0].Events("projector/p", 1, epoch)[0].Data)
 }

@@ -180,6 +180,9 @@ func (f *recordApplier) supersedeTerm(successor string, origin termOrigin) {
 		return
 	}
 	f.closeTerm()
+	if c.IsFromBackup() {
+		return // the report of its end may be among the lost records
+	}
 
 	// Without a release, the old leader may still be working.
 	if !old.Released && (old.Candidate != successor || old.Yield != nil) {

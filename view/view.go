@@ -65,8 +65,8 @@ type Result struct {
 	// next Apply uses the same slice again.
 	Concerned []*Component
 
-	// KnownAgain has those that were [Component.IsFromBackup] before the record.
-	KnownAgain []*Component `json:"-"`
+	// KnownAgain is set if the record has ended [Component.IsFromBackup].
+	KnownAgain bool `json:"-"`
 }
 
 // View is the state after all records up to a sequence.
@@ -166,7 +166,7 @@ func (v *View) Apply(r *journal.Record) Result {
 	f.group.queue.countVoid(r, result.Verdict)
 
 	result.KnownAgain = f.endLostTime(result.Verdict)
-	if result.Verdict == Duplicate && len(result.KnownAgain) > 0 {
+	if result.Verdict == Duplicate && result.KnownAgain {
 		result.Reason = "the backup has this already, and now it is known to hold after the restore"
 	}
 	f.noteUse(result.Verdict)

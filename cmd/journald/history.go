@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/leadership-journal/journald/internal/api"
+	"github.com/leadership-journal/journald/journal/words"
 	"github.com/leadership-journal/journald/view"
 )
 
@@ -53,7 +54,7 @@ func (g *getCommand) listTerms(ctx context.Context, group, component string) (*l
 
 	var all []componentTerm
 	for _, r := range rows {
-		terms, err := g.readTerms(ctx, r.Group, r.Component)
+		terms, unknown, err := g.readTerms(ctx, r.Group, r.Component)
 		if err != nil {
 			return nil, err
 		}
@@ -70,6 +71,8 @@ func (g *getCommand) listTerms(ctx context.Context, group, component string) (*l
 				Component: name,
 				State:     state,
 				Term:      t,
+				endedUnseen: t.Reason == view.RestoreReason || t.Reason == words.Superseded && slices.ContainsFunc(unknown,
+					func(p view.Interruption) bool { return t.Ended.After(p.Since) && !t.Ended.After(p.Until) }),
 			})
 		}
 	}
@@ -104,6 +107,8 @@ type componentTerm struct {
 	Component string `json:"component"` // the same as About, for older scripts
 	State     string `json:"state"`     // of the component while the term is open, then ended
 	api.Term
+
+	endedUnseen bool // it has ended at some time while its leader was not known
 }
 
 func termColumns(now time.Time) []column[componentTerm] {
@@ -129,7 +134,7 @@ func termColumns(now time.Time) []column[componentTerm] {
 // length returns the duration of the term. An open term is measured up to now.
 func (t *componentTerm) length(now time.Time) string {
 	length := formatDuration(cmp.Or(t.Ended, t.Stopped, now).Sub(t.Since))
-	if t.Reason == view.RestoreReason { // it has ended in the lost time
+	if t.endedUnseen {
 		return "<" + length
 	}
 	return length
@@ -160,9 +165,8 @@ func (t *componentTerm) endReason() string {
 	return t.Reason
 }
 
-// readTerms returns the terms of a component, up to the limit.
-func (g *getCommand) readTerms(ctx context.Context, group, component string) ([]api.Term, error) {
-	var all []api.Term
+// readTerms returns the terms of a component, up to the limit, and the periods for which they are unknown.
+func (g *getCommand) readTerms(ctx context.Context, group, component string) (all []api.Term, unknown []view.Interruption, _ error) {
 	const pageSize = 1000
 	cursor := ""
 	for {
@@ -175,10 +179,11 @@ func (g *getCommand) readTerms(ctx context.Context, group, component string) ([]
 		path := componentPath(group, component) + "/history?limit=" + strconv.Itoa(size) +
 			"&cursor=" + url.QueryEscape(cursor)
 		if err := g.get(ctx, g.at.addTo(path), &page); err != nil {
-			return nil, err
+			return nil, nil, err
 		}
 		if cursor == "" {
 			g.warnIfIncomplete(&page)
+			unknown = page.UnobservedPeriods
 		}
 
 		all = append(all, page.Terms...)
@@ -186,7 +191,7 @@ func (g *getCommand) readTerms(ctx context.Context, group, component string) ([]
 		cursor = page.Next
 		limitReached := g.limit > 0 && len(all) >= g.limit
 		if cursor == "" || limitReached {
-			return all, nil
+			return all, unknown, nil
 		}
 	}
 }

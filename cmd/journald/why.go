@@ -118,6 +118,7 @@ func (w *whyCommand) fromFile(ctx context.Context, group, component string) (*wh
 	progress := w.newProgress("why", reader.Last)
 	var newestTime time.Time
 	var lastSequence uint64
+	var isSkipped bool
 	err = reader.EachFast(ctx, 0, func(records []journal.Record) error {
 		for i := range records {
 			if ctx.Err() != nil {
@@ -126,6 +127,7 @@ func (w *whyCommand) fromFile(ctx context.Context, group, component string) (*wh
 
 			r := &records[i]
 			lastSequence = r.Sequence
+			isSkipped = isSkipped || (r.Previous() < at.Sequence && at.Sequence < r.Sequence)
 
 			// Timestamps can go backward. Comparing --at with their running
 			// maximum ensures that a prefix of the journal is selected.
@@ -144,6 +146,9 @@ func (w *whyCommand) fromFile(ctx context.Context, group, component string) (*wh
 		return nil, err
 	}
 	progress.clear()
+	if isSkipped {
+		return nil, usageError(fmt.Errorf("--at %s is not known: a restore has skipped this sequence", w.at.text))
+	}
 	if at.Sequence > lastSequence || at.Time.After(newestTime) {
 		return nil, usageError(fmt.Errorf("--at %s is after the newest record of %s: seq:%d, of %s",
 			w.at.text, w.file, lastSequence,

@@ -53,8 +53,8 @@ func lostTimeOf(g *view.Group, c *view.Component, lost view.Period) (events []jo
 	if c.Epoch != 0 && !c.HasEnded() && c.OpenInterruption() == nil {
 		note := journal.Watch{Target: view.RestoreObserver, Gap: true, Since: lost.Since, Reason: view.RestoreReason}
 		events = append(events, new(note))
-		// A reported term stays unknown until there is news of it. An observer looks for itself.
-		if g.Policy.Election == policy.Managed || c.FromObserver() || c.Term == nil {
+		// A reported election stays unknown until there is news of it. An observer looks for itself.
+		if g.Policy.Election == policy.Managed || c.FromObserver() || c.Vacancy().End == journal.EndFinished {
 			note.Until = lost.Until
 			events = append(events, &note)
 		}

@@ -242,6 +242,8 @@ func (b *answerBuilder) addPublishedLeader() {
 	intent := b.component.Intent
 	switch {
 	case b.component.FromObserver() && len(b.group.Targets) == 0: // its clients don't ask journald
+	case b.component.IsFromBackup():
+		b.addPoint("shown", nil, "journald publishes no address until there is news of this election.")
 	case intent == nil:
 		b.addPoint("shown", nil, "Clients get no address, since no leader has confirmed one.")
 	case intent.Leader == nil:

@@ -3,11 +3,15 @@ package backup_test
 import (
 	"bytes"
 	"cmp"
+	"context"
+	"errors"
 	"fmt"
+	"log/slog"
 	"net"
 	"net/http"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"syscall"
 	"testing"
@@ -18,6 +22,8 @@ import (
 	"github.com/nats-io/nats.go/jetstream"
 	"github.com/stretchr/testify/require"
 
+	"github.com/leadership-journal/journald/candidate"
+	"github.com/leadership-journal/journald/client"
 	"github.com/leadership-journal/journald/internal/api"
 	"github.com/leadership-journal/journald/internal/testenv"
 	"github.com/leadership-journal/journald/internal/testenv/wait"
@@ -84,11 +90,8 @@ func TestRestoreTheSameBackupTwice(t *testing.T) {
 
 	_, newKey := s.saveCheckpoint(epoch)
 	require.Contains(t, s.run("checkpoint", "--extends", note, "--key", key, "--key", newKey), "The records up to")
-	var skipped struct {
-		Sequence uint64 `json:"sequence"`
-	}
-	require.NoError(t, s.client.Get(t.Context(), s.url()+"/v1/groups?at=seq:100000", &skipped))
-	require.InDelta(t, 400, skipped.Sequence, 100, "a skipped sequence has the state of the backup")
+	s.fails("a restore has skipped", "get", "leaders", "--at", "seq:100000")
+	s.fails("a restore has skipped", "why", "shop/web", "--file", s.path("third"), "--at", "seq:100000")
 	s.run("proof", "5")
 	s.run("proof", fmt.Sprint(epoch))
 	s.fails("no record", "proof", "100000")
@@ -153,9 +156,12 @@ func TestAReportedLeaderIsNotKnownAfterARestore(t *testing.T) {
 		s.run("publish", "grant", component, "candidate="+session[:1], "session="+session)
 		confirm(component, session)
 	}
+	join := []string{"publish", "join", "g", "candidate=a", "incarnation=1", "components=moved"}
+	s.run(join...)
+	lead("h/vacant", "d1")
+	s.run("publish", "revoke", "h/vacant", "candidate=d", "session=d1", "reason=released")
 	lead("g/moved", "a1")
 	lead("g/stayed", "a2")
-	lead("h/joins", "a3")
 	lead("h/confirms", "b1")
 	s.run("export", "-f", s.path("backup.jsonl"))
 	lead("g/moved", "b2")
@@ -171,19 +177,65 @@ func TestAReportedLeaderIsNotKnownAfterARestore(t *testing.T) {
 	s.run("verify")
 
 	require.Contains(t, confirm("h/confirms", "b1"), "known to hold after the restore")
-	s.run("publish", "join", "g", "candidate=a", "incarnation=1", "components=moved")
-	s.run("publish", "join", "h", "candidate=a", "incarnation=1", "components=joins")
-	s.awaitOutput("4 compared, no difference", "diff")
-	require.Regexp(t, "g/moved +unknown", s.run("get", "leaders"))
+	s.run(join...)
+	s.awaitOutput("3 compared, no difference", "diff")
+	require.Regexp(t, "(?s)g/moved +unknown.*h/vacant +unknown", s.run("get", "leaders"))
+	require.Regexp(t, "(?s)The leader is unknown.*publishes no address", s.run("why", "h/vacant", "-o", "json"))
 	require.Regexp(t, "zk +observed +leader-not-known +b2:1", s.run("diff"), "the successor of the lost time stays")
 	lead("g/moved", "b2")
-	s.awaitOutput("6 compared, no difference", "diff")
+	s.awaitOutput("5 compared, no difference", "diff")
+	require.Regexp(t, ` <\d.*was replaced`, s.run("history", "g/moved"))
+	require.Contains(t, s.run("replay", "g/moved"), "a term of at most")
+	require.NotContains(t, s.run("describe", "g/moved", "-o", "json"), "overlap")
+	s.run("forget", "h/vacant")
+	require.NotRegexp(t, "h/vacant +unknown", s.run("get", "leaders"))
 
 	var leader api.Leader
-	require.NoError(t, s.client.Get(t.Context(), s.url()+"/v1/groups/h/components/joins/leader?consistency=strong", &leader))
+	require.NoError(t, s.client.Get(t.Context(), s.url()+"/v1/groups/h/components/confirms/leader?consistency=strong", &leader))
 	require.Equal(t, "confirmed", leader.State)
 	require.Greater(t, leader.Leader.Sequence, uint64(journal.MinRestored), "its fence is above those of the lost time")
-	require.Contains(t, s.run("replay", "h/joins"), "the leader was not known")
+	require.Contains(t, s.run("replay", "h/confirms"), "the leader was not known")
+	s.audit()
+}
+
+// The library runs through a restore, and has lost one of its two elections in the lost time.
+func TestAnElectorReportsAgainAfterARestore(t *testing.T) {
+	s := newSite(t, 1)
+	s.start()
+	c, err := client.Open(t.Context(), client.Options{Server: s.url(), Group: "e", Logger: slog.New(slog.DiscardHandler)})
+	require.NoError(t, err)
+	held, lose := context.WithCancel(t.Context())
+	defer lose()
+	elector := func(ctx context.Context, component string, lead func(context.Context, candidate.Leadership) error) error {
+		defer func() { <-ctx.Done() }()
+		if component == "lost" {
+			return lead(held, candidate.Leadership{})
+		}
+		return lead(ctx, candidate.Leadership{})
+	}
+	work := func(ctx context.Context, term *candidate.Term) error {
+		defer func() { <-ctx.Done() }()
+		return term.Confirm(ctx, "a:1", nil)
+	}
+	config := candidate.Config{Client: c, Name: "a", Address: "a:1", Components: []string{"kept", "lost"}, Elector: elector, Logger: slog.New(slog.DiscardHandler)}
+	ended := make(chan error, 1)
+	go func() { ended <- candidate.Run(t.Context(), config, candidate.Callbacks{OnGranted: work}) }()
+	t.Cleanup(func() { require.NoError(t, errors.Join(<-ended, c.Close())) })
+	await := func(pattern string) {
+		s.until(pattern, func() bool { return regexp.MustCompile(pattern).MatchString(s.run("get", "leaders")) })
+	}
+	await(`(?s)kept +confirmed.*lost +confirmed`)
+	s.run("export", "-f", s.path("backup.jsonl"))
+	lose()
+	await(`lost +vacant`)
+
+	s.lose()
+	s.more = withRetention
+	s.useDirectory("second")
+	s.run("restore", s.path("backup.jsonl"), "--config", s.config(s.members[0]))
+	s.start()
+	await(`kept +confirmed`)
+	require.Regexp(t, `lost +unknown`, s.run("get", "leaders"))
 	s.audit()
 }
 

@@ -100,7 +100,10 @@ func StateOf(v *view.View, group, candidate string) Candidate {
 	slices.SortFunc(led, func(a, b *view.Component) int { return strings.Compare(a.Name, b.Name) })
 	s.Terms = slices.Grow(s.Terms, len(led))
 	for _, c := range led {
-		s.Terms = append(s.Terms, newTerm(g, c))
+		// A client reports a term again that its standing lacks. So after a restore, only one that still leads gives news.
+		if !c.IsFromBackup() || c.Term.Yield != nil {
+			s.Terms = append(s.Terms, newTerm(g, c))
+		}
 	}
 	return s
 }
