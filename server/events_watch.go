@@ -72,7 +72,8 @@ func (s *Server) firstSequence(r *http.Request, from string) (uint64, error) {
 	if position.Sequence > 0 {
 		return min(position.Sequence, newest+1), nil
 	}
-	return newest + 1, nil
+	// A client lists once the stream is open. A record that is stored but not yet applied would be in neither.
+	return newest + 1, s.service.AwaitJournalEnd(r.Context())
 }
 
 // writeProblem ends a stream with an event that has the error. A client that

@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"strconv"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -181,4 +182,15 @@ func TestLongAnswersOutliveTheWriteTimeout(t *testing.T) {
 	h.appendAll(strings.Replace(confirmS1, `"attempt":1`, `"attempt":2`, 1))
 	_, record = r.next()
 	require.Equal(t, view.Duplicate, record.Verdict)
+}
+
+func TestAListAfterTheStartOfAWatchMissesNothing(t *testing.T) {
+	lag := &sync.Mutex{}
+	h, _ := startWithLeader(t, options{lag: lag})
+	lag.Lock()
+	stored := h.post(`{"kind":"join","group":"flink","candidate":"new","incarnation":"1","components":["rest"]}`)
+	require.Equal(t, http.StatusCreated, stored.status)
+	time.AfterFunc(100*time.Millisecond, lag.Unlock)
+	h.watch("/v1/watch", "")
+	require.Contains(t, h.candidates(), "new")
 }
