@@ -31,9 +31,9 @@ func TestCutOffInstanceNamesNoLeader(t *testing.T) {
 	proxy := testenv.NewTCPProxy(t, strings.TrimPrefix(nats, "nats://"))
 	config := filepath.Join(t.TempDir(), "journald.yaml")
 	require.NoError(t, os.WriteFile(config, []byte("nats: {maxBytes: 64MiB}\n"), 0o600))
-	connected := program.Start(t, "--config", config, "--nats-url", nats, "--instance", "connected")
+	connected := program.Start(t, "--config", config, "--nats-url", nats, "--instance", "connected", "--data", t.TempDir())
 	cutOff := program.Start(t, "--config", config, "--nats-url", "nats://"+proxy.Addr(),
-		"--instance", "cut-off")
+		"--instance", "cut-off", "--data", t.TempDir())
 	client := journald.NewClient()
 	elect := func(candidate string) {
 		session := uuid.NewString()
