@@ -25,6 +25,7 @@ func faultf(reason, format string, args ...any) *fault {
 	return &fault{reason, errtext.Shorten(fmt.Sprintf(format, args...), maxEventText)}
 }
 
+// Error implements error.
 func (f *fault) Error() string { return f.message }
 
 // warn creates an Event for a Service, unless it has a recent one with this text.

@@ -101,6 +101,7 @@ func (s *Services) Connect(group string, spec journal.Target) (projector.Target,
 // subject is the election that a Service follows.
 type subject struct{ group, component string }
 
+// String returns GROUP/COMPONENT.
 func (s subject) String() string { return s.group + "/" + s.component }
 
 func isAnnotated(service *corev1.Service) bool {

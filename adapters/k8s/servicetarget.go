@@ -48,6 +48,7 @@ type serviceState struct {
 	revision uint64
 }
 
+// PerComponent reports true, since a Service follows one component.
 func (t *serviceTarget) PerComponent() bool { return true }
 
 func (t *serviceTarget) load(ctx context.Context) (_ *serviceState, err error) {
@@ -99,6 +100,7 @@ func (s *serviceState) isAheadOf(doc *projector.Document) bool {
 	})
 }
 
+// Read returns the leader to which the Service routes.
 func (t *serviceTarget) Read(ctx context.Context, components []string) (all []projector.Observation, _ error) {
 	s, err := t.load(ctx)
 	if err != nil {
@@ -148,6 +150,7 @@ func (t *serviceTarget) plan(ctx context.Context, s *serviceState, doc *projecto
 	return p, nil
 }
 
+// Push makes the EndpointSlices of the Service show the leader of doc.
 func (t *serviceTarget) Push(ctx context.Context, doc *projector.Document) (receipt projector.Receipt, err error) {
 	t.mu.Lock()
 	t.last.steps++
