@@ -133,6 +133,8 @@ func (s *s3) describe(action, name string, err error) error {
 	}
 	if minio.ToErrorResponse(err).Code == minio.NoSuchKey {
 		err = fs.ErrNotExist
+	} else if errors.Is(err, fs.ErrNotExist) {
+		err = errors.New(err.Error()) // a local file is missing, such as that of the credentials, and not the object
 	}
 	return fmt.Errorf("%s s3://%s/%s: %w", action, s.bucket, s.key(name), err)
 }
