@@ -35,10 +35,10 @@ build: ## build bin/journald
 	CGO_ENABLED=0 go build -buildvcs=$(STAMP) -ldflags '-s -w' -o bin/journald ./cmd/journald
 
 # Packages that test and check the web page. journald needs none of them.
-NODE_PACKAGES := test/browser/node_modules/.package-lock.json
+NODE_PACKAGES := test/integrations/browser/node_modules/.package-lock.json
 
-$(NODE_PACKAGES): test/browser/package-lock.json
-	@cd test/browser && npm ci --no-audit --no-fund --loglevel=error
+$(NODE_PACKAGES): test/integrations/browser/package-lock.json
+	@cd test/integrations/browser && npm ci --no-audit --no-fund --loglevel=error
 	@touch $@
 
 .PHONY: testenv
@@ -78,7 +78,7 @@ bin/.api-%:
 
 .PHONY: types
 types: $(NODE_PACKAGES) ## check the types of the web page's scripts
-	test/browser/node_modules/.bin/tsc -p test/browser
+	test/integrations/browser/node_modules/.bin/tsc -p test/integrations/browser
 
 .PHONY: lint
 lint: compat types ## check style, types, layers and formatting, and that go.mod is tidy
@@ -92,7 +92,7 @@ lint: compat types ## check style, types, layers and formatting, and that go.mod
 	go -C kube mod tidy -diff -modfile=newest.mod
 	go -C tools/release mod tidy -diff
 	go -C test/chaos/cmd/locker mod tidy -diff
-	go -C test/failover/cmd/etcd mod tidy -diff
+	go -C test/bench/failover/cmd/etcd mod tidy -diff
 	bash -n .ci/run
 	bash -n .ci/install
 
@@ -114,8 +114,8 @@ bench: testenv ## run the benchmarks; each prints its ratio to a baseline of the
 .PHONY: crash
 crash: testenv ## kill journald under load KILLS times (default 200) and replace it ROUNDS times (20); JOURNALD_SEED repeats a run
 	JOURNALD_KILLS='$(KILLS)' JOURNALD_ROUNDS='$(ROUNDS)' go test -count 1 -timeout 60m -v \
-		-run '^Test(Kill|Takeover|Frozen|Termination)$$' $(TESTFLAGS) ./test/crash
-	JOURNALD_KILLS='$(KILLS)' JOURNALD_ALL_STEPS=1 go test -count 1 -timeout 60m $(TESTFLAGS) ./test/backup
+		-run '^Test(Kill|Takeover|Frozen|Termination)$$' $(TESTFLAGS) ./test/faults/crash
+	JOURNALD_KILLS='$(KILLS)' JOURNALD_ALL_STEPS=1 go test -count 1 -timeout 60m $(TESTFLAGS) ./test/faults/backup
 
 .PHONY: soak
 soak: testenv ## test CHECKS new cases of each property (default 5,000), SCHEDULES fault schedules (20,000) and FAULTS real faults (200)
@@ -123,16 +123,16 @@ soak: testenv ## test CHECKS new cases of each property (default 5,000), SCHEDUL
 	JOURNALD_SCHEDULES='$(SCHEDULES)' go test -count 1 -timeout 5h -run '^TestRandomFaults$$' $(TESTFLAGS) ./candidate
 	JOURNALD_ALL_LAYOUTS=1 go test -count 1 -timeout 1h $(RACE) $(TESTFLAGS) ./adapters/zk
 	JOURNALD_LOCKS=500 go test -count 1 -timeout 1h -v -run '^TestRandomHour$$' $(TESTFLAGS) ./internal/observer/kubernetes
-	JOURNALD_DAYS=3650 JOURNALD_JOBS=280 go test -count 1 -timeout 2h -v -run '^TestYears$$' $(TESTFLAGS) ./test/forget
-	JOURNALD_FAULTS='$(FAULTS)' go test -count 1 -timeout 2h -v -run '^TestKillsAndFreezes' $(TESTFLAGS) ./test/managed
+	JOURNALD_DAYS=3650 JOURNALD_JOBS=280 go test -count 1 -timeout 2h -v -run '^TestYears$$' $(TESTFLAGS) ./test/load/forget
+	JOURNALD_FAULTS='$(FAULTS)' go test -count 1 -timeout 2h -v -run '^TestKillsAndFreezes' $(TESTFLAGS) ./candidate/internal/exclusion
 
 .PHONY: interop
 interop: testenv bin/journald-d4b58ec bin/journald-bca89ea ## run every case with Curator, Flink, Druid, Patroni and Keycloak, in three hours; make test has a short one of each
-	JOURNALD_INTEROP=1 go test -count 1 -p 1 -timeout 3h -v $(TESTFLAGS) ./test/interop ./test/flinkha ./test/druidha ./test/observe ./test/run
-	JOURNALD_INTEROP=1 CGO_ENABLED=0 go test -count 1 -timeout 1h -v $(TESTFLAGS) ./test/operator
-	JOURNALD_MODFILE=go.mod CGO_ENABLED=0 go test -count 1 -v $(TESTFLAGS) ./test/operator # the oldest controller-runtime
+	JOURNALD_INTEROP=1 go test -count 1 -p 1 -timeout 3h -v $(TESTFLAGS) ./test/integrations/interop ./test/integrations/flinkha ./test/integrations/druidha ./test/integrations/observe ./test/faults/run
+	JOURNALD_INTEROP=1 CGO_ENABLED=0 go test -count 1 -timeout 1h -v $(TESTFLAGS) ./test/load/operator
+	JOURNALD_MODFILE=go.mod CGO_ENABLED=0 go test -count 1 -v $(TESTFLAGS) ./test/load/operator # the oldest controller-runtime
 	JOURNALD_INTEROP=1 CGO_ENABLED=0 go test -count 1 -timeout 1h -v -run ReleasedServers ./cmd/journald
-	JOURNALD_RELEASES='$(abspath bin/journald-d4b58ec):$(abspath bin/journald-bca89ea)' go test -count 1 -v -run Clients ./test/backup
+	JOURNALD_RELEASES='$(abspath bin/journald-d4b58ec):$(abspath bin/journald-bca89ea)' go test -count 1 -v -run Clients ./test/faults/backup
 
 .PHONY: clean
 clean: ## remove bin; the journal in DATA stays

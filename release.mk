@@ -26,19 +26,19 @@ test-emulated: testenv ## run the Windows program under Wine, and the arm64 one 
 	@test/release/install-tools qemu-user
 	@$(MAKE) --no-print-directory release VERSION=0.1.0 DIST=bin/emulated ARTIFACTS=archives \
 		PLATFORMS='linux/arm64 windows/amd64'
-	CGO_ENABLED=0 unshare --mount test/emulated/windows $(EMULATED)
-	CGO_ENABLED=0 test/emulated/arm64 $(EMULATED)
+	CGO_ENABLED=0 unshare --mount test/release/emulated/windows $(EMULATED)
+	CGO_ENABLED=0 test/release/emulated/arm64 $(EMULATED)
 
 .PHONY: test-cluster
 test-cluster: export IMAGE = 10.200.0.254:5000/journald
 test-cluster: build ## run the image and the manifests on a cluster of three nodes (Debian, as root, with micromamba)
-	@test/cluster/install-tools '$(abspath bin/cluster/tools)'
+	@test/release/cluster/install-tools '$(abspath bin/cluster/tools)'
 	@$(MAKE) --no-print-directory image VERSION=0.1.0 DIST=bin/cluster/dist PLATFORMS=linux/$$(go env GOARCH)
 	CGO_ENABLED=0 go -C kube build -modfile=newest.mod -ldflags=-s -o '$(abspath bin/cluster/operator)' ./internal/cmd/operator
 	PATH="$(abspath bin/cluster/tools/bin):$$PATH" CGO_ENABLED=0 go test -tags release -vet=off -count=1 \
-		-timeout 30m -exec '$(abspath test/cluster/isolate)' $(TESTFLAGS) ./test/cluster
+		-timeout 30m -exec '$(abspath test/release/cluster/isolate)' $(TESTFLAGS) ./test/release/cluster
 
 .PHONY: generate
 generate: build ## write docs/reference from the code, the chart's files, and deploy/kubernetes from the chart
 	JOURNALD_PROGRAM='$(abspath bin/journald)' JOURNALD_GENERATE=1 CGO_ENABLED=0 \
-		go test -vet=off -count=1 -run '^TestGenerated' ./test/docs ./test/deploy
+		go test -vet=off -count=1 -run '^TestGenerated' ./test/docs ./test/integrations/deploy

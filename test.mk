@@ -10,18 +10,18 @@
 # A package that no list names runs under the race detector. Each list begins with its
 # longest packages.
 
-PROCESSES := ./test/browser ./test/deploy ./test/flink ./test/docs ./test/audit ./test/latency ./test/forget
+PROCESSES := ./test/integrations/browser ./test/integrations/deploy ./test/integrations/flink ./test/docs ./test/load/audit ./test/bench/latency ./test/load/forget
 
 # These kill and freeze servers, and wait in real time for leases, sessions and alerts.
 # They need idle processors, so make test-faults runs them apart from the others.
-FAULT_PROCESSES := ./test/outage ./test/crash ./test/backup ./test/run ./test/interop ./internal/testenv/...
-FAULT_CONCURRENT := ./test/managed
+FAULT_PROCESSES := ./test/faults/outage ./test/faults/crash ./test/faults/backup ./test/faults/run ./test/integrations/interop ./internal/testenv/...
+FAULT_CONCURRENT := ./candidate/internal/exclusion
 
 # These flood a server or start dozens of programs at once, so each runs alone.
-FLOOD := ./test/limits ./test/operator
+FLOOD := ./test/load/limits ./test/load/operator
 
 # These run Flink, Druid and other Java programs with the jars of java/.
-PLUGINS := ./test/druidha ./test/flinkha ./test/javaclient
+PLUGINS := ./test/integrations/druidha ./test/integrations/flinkha ./test/integrations/javaclient
 
 # These run all scenarios, step by step, on real servers. Their adapters run under the
 # race detector in their own packages.
@@ -36,7 +36,7 @@ CONCURRENT_TESTS := '^Test(ConcurrentHash|RulesAndWrites|EachFast|ReadEnds.*|Sou
 	./view ./scenario ./replay/export ./replay/verify
 
 # These have only benchmarks, or tests for make interop.
-BENCHMARKS := ./test/failover ./test/handover ./test/heartbeats ./test/observe
+BENCHMARKS := ./test/bench/failover ./test/bench/handover ./test/bench/heartbeats ./test/integrations/observe
 
 CONCURRENT = ./journal/natslog ./adapters/k8s ./cmd/journald ./server ./adapters/zk ./projector \
 	$$(go list ./... | grep -vxF "$$(go list $(PROCESSES) $(PLUGINS) $(BACKENDS) $(SEQUENTIAL) \

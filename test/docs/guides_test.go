@@ -1,5 +1,5 @@
 // Package docs_test follows the guides, and generates docs/reference. Commands
-// that need Kubernetes run in test/deploy, and builds in test/release.
+// that need Kubernetes run in test/integrations/deploy, and builds in test/release.
 package docs_test
 
 import (
@@ -150,7 +150,7 @@ func TestHistory(t *testing.T) {
 	s.Follow(steps)
 }
 
-// The test writes Patroni's keys. With make interop, test/observe runs the same
+// The test writes Patroni's keys. With make interop, test/integrations/observe runs the same
 // commands beside Patroni itself.
 func TestPatroni(t *testing.T) {
 	s, etcd := newShell(t), testenv.Etcd(t)
@@ -174,7 +174,7 @@ func TestPatroni(t *testing.T) {
 	s.Follow(page(t, "patroni", "After a failover", "Earlier failovers"))
 }
 
-// Agents stand in for the JobManagers. With make interop, test/flinkha runs the
+// Agents stand in for the JobManagers. With make interop, test/integrations/flinkha runs the
 // same commands beside Flink itself.
 func TestFlink(t *testing.T) {
 	s := newShell(t)

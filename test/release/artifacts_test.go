@@ -24,7 +24,7 @@ func testArchive(t *testing.T, s *docpage.Shell) {
 func testJars(t *testing.T, s *docpage.Shell) {
 	s.Run("mkdir -p opt/flink/lib")
 	s.Replace = append(s.Replace, " /opt/", " opt/")
-	s.StandIns["kubectl"] = func(string) {} // test/deploy runs it
+	s.StandIns["kubectl"] = func(string) {} // test/integrations/deploy runs it
 	for _, system := range []string{"flink", "druid"} {
 		s.Follow(docpage.Read(t, root+"docs/"+system+".md", "Install"))
 		installed := s.Run("jar tf $(find opt/" + system + " -name '*.jar') | grep class$ | sort")

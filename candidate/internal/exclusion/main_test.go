@@ -1,7 +1,7 @@
-// Package managed_test checks that no two candidates of a managed group ever
+// Package exclusion_test checks that no two candidates of a managed group ever
 // lead at once. The candidates are real processes that use package candidate.
 // The tests kill and freeze them, journald and the NATS servers.
-package managed_test
+package exclusion_test
 
 import (
 	"math/rand/v2"

@@ -1,4 +1,4 @@
-package managed_test
+package exclusion_test
 
 import (
 	"context"

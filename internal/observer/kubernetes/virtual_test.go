@@ -19,7 +19,7 @@ import (
 )
 
 // virtualServer is an API server with Leases, Endpoints and pods for a virtual
-// clock. It is the transport of its clients. test/observe runs the same elections
+// clock. It is the transport of its clients. test/integrations/observe runs the same elections
 // on a real one.
 type virtualServer struct {
 	mu       sync.Mutex

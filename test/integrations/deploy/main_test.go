@@ -20,7 +20,7 @@ import (
 )
 
 const (
-	root  = "../../"
+	root  = "../../../"
 	chart = "deploy/helm/leader-journald"
 )
 

@@ -23,7 +23,7 @@ func findJars(ctx context.Context) (j jars, err error) {
 	if j.druid, err = javabuild.Classpath(ctx, "pom.xml", ""); err != nil {
 		return j, err
 	}
-	j.extension, err = javabuild.Plugin(ctx, "../../java", "druid")
+	j.extension, err = javabuild.Plugin(ctx, "../../../java", "druid")
 	return j, err
 }
 

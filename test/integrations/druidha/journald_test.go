@@ -15,7 +15,7 @@ import (
 )
 
 const (
-	configuration    = "../../deploy/druid/journald.yaml"
+	configuration    = "../../../deploy/druid/journald.yaml"
 	transferLimit    = 6 * time.Second
 	journaldDowntime = 30 * time.Second
 )

@@ -36,7 +36,7 @@ func flink(t *testing.T, version string) distribution {
 // first in the class path.
 func (d distribution) withPlugin(t *testing.T) distribution {
 	t.Helper()
-	jar, err := javabuild.Plugin(t.Context(), "../../java", "flink")
+	jar, err := javabuild.Plugin(t.Context(), "../../../java", "flink")
 	require.NoError(t, err)
 	d.plugin = jar
 	return d

@@ -10,7 +10,7 @@ import (
 	"sigs.k8s.io/yaml"
 )
 
-const deploy = "../../deploy/flink/"
+const deploy = "../../../deploy/flink/"
 
 // TestDeploymentFiles parses each file as its consumer would. Pod templates
 // must have no unknown fields.

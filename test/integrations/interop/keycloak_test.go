@@ -44,7 +44,7 @@ const keycloakRealm = `{
 // A person in 200 groups signs in at Keycloak. journald is below a path of nginx.
 func TestKeycloakBehindNginx(t *testing.T) {
 	if os.Getenv("JOURNALD_INTEROP") == "" {
-		return // test/browser has these cases with a provider of our own
+		return // test/integrations/browser has these cases with a provider of our own
 	}
 	var groups, memberships []string
 	var last string

@@ -24,7 +24,7 @@ import (
 
 const (
 	install     = "apt-get install -y --no-install-recommends default-jdk-headless"
-	sources     = "../../java/client/src/main/java"
+	sources     = "../../../java/client/src/main/java"
 	stepTimeout = 60 * time.Second // an idle machine needs a second
 )
 

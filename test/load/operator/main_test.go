@@ -18,7 +18,7 @@ import (
 	"github.com/leadership-journal/journald/internal/testenv/journald"
 )
 
-const root = "../../"
+const root = "../../../"
 
 var (
 	program  journald.Program

@@ -17,7 +17,7 @@ func testCauses(t *testing.T) {
 	s.Run(`kubectl create namespace causes && kubectl -n causes create serviceaccount journald
 		journald observe rights --service-account causes/journald | kubectl apply -f -
 		sed "s|^users:.*|users: [{name: test, user: {token: $(kubectl -n causes create token journald)}}]|" $KUBECONFIG >observer
-		sed "s,PROGRAM,$(command -v kube-scheduler)," test/cluster/testdata/scheduler.yaml | kubectl -n causes apply -f -`)
+		sed "s,PROGRAM,$(command -v kube-scheduler)," test/release/cluster/testdata/scheduler.yaml | kubectl -n causes apply -f -`)
 	s.Start("journald serve --observe kubernetes --kubeconfig observer")
 
 	const frozen = "$(pidof kube-apiserver)"

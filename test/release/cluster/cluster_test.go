@@ -18,7 +18,7 @@ import (
 )
 
 const (
-	root      = "../../"
+	root      = "../../../"
 	guide     = root + "docs/kubernetes.md"
 	scheduler = "kube-system/leases/kube-scheduler"
 )
@@ -54,10 +54,10 @@ func logState(t *testing.T) {
 
 func TestCluster(t *testing.T) {
 	s := newShell(t)
-	s.Run("bash test/cluster/testdata/cluster.sh")
+	s.Run("bash test/release/cluster/testdata/cluster.sh")
 	s.StandIns["make image"] = func(string) {} // make has run it, with a network
 	s.Follow(docpage.Read(t, root+"docs/install.md", "Image"))
-	s.Run("kubectl apply -f test/deploy/testdata/monitoring.yaml")
+	s.Run("kubectl apply -f test/integrations/deploy/testdata/monitoring.yaml")
 	s.Await("kubectl run client --image $IMAGE:0.1.0", "")
 
 	t.Run("readme", testReadme)
@@ -169,7 +169,7 @@ func testHelm(t *testing.T) {
 	i.Follow(steps)
 	i.awaitRollout()
 
-	i.Run("kubectl apply -f <(sed s,IMAGE,$IMAGE, test/cluster/testdata/agent.yaml)")
+	i.Run("kubectl apply -f <(sed s,IMAGE,$IMAGE, test/release/cluster/testdata/agent.yaml)")
 	i.Await("kubectl get lease shop-billing", "shop-billing host-1 …")
 	const term = "kubectl get lease shop-billing -o 'jsonpath={.spec.holderIdentity} {.spec.acquireTime}'"
 	before := i.Run(term)
@@ -225,7 +225,7 @@ func testIdentities(t *testing.T) {
 	s.Run("kubectl -n leaders rollout status --timeout 5m statefulset/journald")
 
 	s.Run("kubectl create configmap authority --from-file ca.crt")
-	s.Run("kubectl apply -f <(sed s,IMAGE,$IMAGE, test/cluster/testdata/join.yaml)")
+	s.Run("kubectl apply -f <(sed s,IMAGE,$IMAGE, test/release/cluster/testdata/join.yaml)")
 	s.Run("kubectl wait --timeout 3m --for jsonpath={.status.phase}=Succeeded pod/join")
 
 	s.Follow(docpage.Read(t, guide, "A port-forward with TLS"))

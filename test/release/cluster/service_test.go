@@ -19,7 +19,7 @@ func testService(t *testing.T) {
 	stop := i.Start("kubectl -n journald port-forward service/journald 8086")
 
 	i.Link(root + "bin/cluster/operator")
-	i.Run(`sed "s,REGISTRY,${IMAGE%/*},; s,PROGRAM,$(realpath operator)," test/cluster/testdata/operator.yaml | kubectl apply -f -`)
+	i.Run(`sed "s,REGISTRY,${IMAGE%/*},; s,PROGRAM,$(realpath operator)," test/release/cluster/testdata/operator.yaml | kubectl apply -f -`)
 	const rollout = "kubectl -n shop rollout status --timeout 5m deployment/billing"
 	i.Run(rollout)
 	i.Run("kubectl -n shop run client --image ${IMAGE%/*}/busybox:1")

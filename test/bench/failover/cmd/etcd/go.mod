@@ -1,4 +1,4 @@
-module github.com/leadership-journal/journald/test/failover/etcd
+module github.com/leadership-journal/journald/test/bench/failover/etcd
 
 go 1.26.8
 
