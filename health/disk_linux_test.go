@@ -1,3 +1,5 @@
+//go:build servers
+
 package health_test
 
 import (

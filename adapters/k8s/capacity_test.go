@@ -1,3 +1,5 @@
+//go:build servers && !race
+
 package k8s_test
 
 import (

@@ -1,3 +1,5 @@
+//go:build servers
+
 package k8s_test
 
 import (

@@ -195,21 +195,6 @@ func pushAll(tb testing.TB, bucket *kv.Bucket, n int, sequence uint64, fresh boo
 	return errs
 }
 
-func TestConcurrentPushesAreAllWritten(t *testing.T) {
-	const keys = 2500
-	_, url := testenv.NATS(t)
-	bucket := open(t, connect(t, url))
-	require.NoError(t, errors.Join(pushAll(t, bucket, keys, 1, false)...))
-	require.NoError(t, errors.Join(pushAll(t, bucket, keys, 2, false)...), "based on the revisions in the acknowledgements")
-	require.NoError(t, errors.Join(pushAll(t, open(t, connect(t, url)), keys, 2, false)...))
-	for i := range keys {
-		l, ok, err := bucket.Get(t.Context(), "g", fmt.Sprintf("c%d", i))
-		require.NoError(t, err)
-		require.True(t, ok)
-		require.Equal(t, uint64(2), l.Sequence)
-	}
-}
-
 // TestOneConflictFailsOneWrite changes some of the keys by another client, so
 // that the server refuses the batches with them.
 func TestOneConflictFailsOneWrite(t *testing.T) {

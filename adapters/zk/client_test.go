@@ -1,3 +1,5 @@
+//go:build servers
+
 package zk_test
 
 import (

@@ -1,3 +1,5 @@
+//go:build servers && faults
+
 package zk_test
 
 import (
@@ -267,12 +269,6 @@ func (s *outageTest) awaitPushes() {
 	for i, stream := range s.streams {
 		wait.Until(s, "the pushes go on", func() bool { return stream.err.Load() != nil || stream.done.Load() >= until[i] })
 		require.Nil(s, stream.err.Load())
-	}
-}
-
-func newLeader(n int64) *journal.LeaderInfo {
-	return &journal.LeaderInfo{
-		Session: fmt.Sprintf("01234567-89ab-4def-8edc-%012d", n), Candidate: "jm-1", Address: fmt.Sprintf("http://jm-1:%d", n),
 	}
 }
 

@@ -1,8 +1,11 @@
+//go:build servers
+
 package zk_test
 
 import (
 	"context"
 	"encoding/json"
+	"fmt"
 	"log/slog"
 	"strings"
 	"testing"
@@ -486,4 +489,10 @@ func TestPathShowsOneComponent(t *testing.T) {
 	require.Contains(t, w.data(w.base+"/leaders/web"), "http://web-1")
 	w.push(other, document(8, "api", leader("http://api-1")))
 	w.push(connect(w.base[1:], "renamed"), document(9, "web", leader("http://web-3")))
+}
+
+func newLeader(n int64) *journal.LeaderInfo {
+	return &journal.LeaderInfo{
+		Session: fmt.Sprintf("01234567-89ab-4def-8edc-%012d", n), Candidate: "jm-1", Address: fmt.Sprintf("http://jm-1:%d", n),
+	}
 }

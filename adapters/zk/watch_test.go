@@ -1,3 +1,5 @@
+//go:build servers
+
 package zk_test
 
 import (
@@ -147,44 +149,6 @@ func TestUnchangedLeaderIsNotReported(t *testing.T) {
 	w.create(w.base+"/druid/_COORDINATOR", "", gozk.FlagPersistent)
 	require.NoError(t, w.direct.Delete(a, -1))
 	require.Nil(t, obs.next().Entry)
-	require.Empty(t, obs.received)
-}
-
-// TestRenewalsAreNotReported writes a thousand nodes in each round. All but one
-// keep their data, and only that one may be reported.
-func TestRenewalsAreNotReported(t *testing.T) {
-	const nodes, rounds = 1000, 20
-	w := newWorkspace(t)
-	w.create(w.base+"/leaders", "", gozk.FlagPersistent)
-	all := func(s *journal.Target) {
-		for n := range nodes {
-			s.Components = append(s.Components, fmt.Sprint("web-", n))
-		}
-		s.Observe = true
-	}
-	addresses := make([]string, nodes)
-	write := func(op func(path string, data []byte) any) {
-		t.Helper()
-		ops := make([]any, nodes)
-		for n, address := range addresses {
-			ops[n] = op(fmt.Sprint(w.base, "/leaders/web-", n), encodeJSON(t, *leader(address)))
-		}
-		_, err := w.direct.Multi(ops...)
-		require.NoError(t, err)
-	}
-	write(func(path string, data []byte) any {
-		return &gozk.CreateRequest{Path: path, Data: data, Acl: gozk.WorldACL(gozk.PermAll)}
-	})
-	obs := w.watch(w.target(zk.JSON, "/leaders/{component}", all))
-	for range nodes {
-		obs.next()
-	}
-	for n := range rounds {
-		addresses[n] = "http://next"
-		write(func(path string, data []byte) any { return &gozk.SetDataRequest{Path: path, Data: data, Version: -1} })
-		o := obs.next()
-		require.Equal(t, projector.Observation{Component: fmt.Sprint("web-", n), Revision: o.Revision, Entry: leader("http://next")}, o)
-	}
 	require.Empty(t, obs.received)
 }
 

@@ -9,8 +9,6 @@ import (
 	"io"
 	"net/http"
 	"net/http/httptest"
-	"net/http/httputil"
-	"net/url"
 	"os"
 	"path/filepath"
 	"strings"
@@ -397,49 +395,6 @@ func TestTermination(t *testing.T) {
 	again := serve(t, "--data", dir)
 	require.Contains(t, again.must("get", "leaders"), "web-1", "what was acknowledged is there")
 	require.Equal(t, exitInterrupted, again.end(errInterrupted))
-}
-
-func TestPublishFile(t *testing.T) {
-	s := serve(t, "--data", t.TempDir())
-	var events strings.Builder
-	for i := range 1200 {
-		fmt.Fprintf(&events, `{"kind":"grant","group":"g","component":"c%d","candidate":"x","session":"S"}`+"\n", i)
-	}
-	name := filepath.Join(t.TempDir(), "events.jsonl")
-	require.NoError(t, os.WriteFile(name, []byte(events.String()), 0o600))
-	require.Equal(t, 1200, strings.Count(s.must("publish", "-f", name, "-o", "jsonl"), "\n"))
-	r := call(t.Context(), "\n"+events.String()+"{}\n", s.environ, "publish", "-f", "-", "-o", "name")
-	require.Equal(t, exitUsage, r.code)
-	require.Equal(t, 1000, strings.Count(r.out, "\n"))
-	require.Contains(t, r.err, "tail -n +1002", "an empty line counts")
-	require.Contains(t, r.err, "line 1202: kind")
-
-	unknown := `{"kind":"ready","group":"g","component":"c0","session":"nobody's","ready":true}` + "\n"
-	r = call(t.Context(), unknown+events.String(), s.environ, "publish", "-f", "-", "-o", "name", "--wait", "applied")
-	require.Equal(t, exitConflict, r.code, "not all had force")
-	require.Equal(t, 1201, strings.Count(r.out, "\n"), "and all were sent")
-
-	require.Equal(t, 1200, strings.Count(s.must("get", "leaders", "g", "-o", "name"), "\n"), "several pages have the group")
-	require.Regexp(t, `g +1200 +0 `, s.must("get", "groups"))
-	s.requireOneComponent("g/c7")
-}
-
-// requireOneComponent checks that only the named component is requested.
-func (s *testServer) requireOneComponent(name string) {
-	s.t.Helper()
-	target, err := url.Parse(s.url)
-	require.NoError(s.t, err)
-	var sizes []int64
-	proxy := httputil.NewSingleHostReverseProxy(target)
-	proxy.ModifyResponse = func(r *http.Response) error {
-		sizes = append(sizes, r.ContentLength)
-		return nil
-	}
-	recorder := httptest.NewServer(proxy)
-	defer recorder.Close()
-	require.Equal(s.t, name+"\n", s.must("get", "leaders", name, "-o", "name", "--server", recorder.URL))
-	require.Len(s.t, sizes, 1)
-	require.Less(s.t, sizes[0], int64(1000))
 }
 
 // Files with a byte order mark are read, and so are those in UTF-16.

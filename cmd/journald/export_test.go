@@ -21,7 +21,6 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/leadership-journal/journald/internal/sim/generate"
-	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/replay/export"
 )
 
@@ -94,24 +93,6 @@ func TestExportSurvivesImport(t *testing.T) {
 	r = call(t.Context(), "", nil, "import", first, "--data", data)
 	require.Equal(t, exitConflict, r.code, r.err)
 	require.Contains(t, r.err, "more than the")
-}
-
-// Imported records are unchanged, and queries find them by their original
-// times.
-func TestImportedTimes(t *testing.T) {
-	name, text := exportedFile(t, generate.Source{Seed: 2, Records: 1200, InvalidEvery: 9, Groups: 2}, export.Options{})
-	data := t.TempDir()
-	require.Zero(t, call(t.Context(), "", nil, "import", name, "--data", data).code)
-	s := serve(t, "--data", data)
-	require.Equal(t, withoutSignature(t, text), withoutSignature(t, []byte(s.must("export", "--to", "seq:1200"))))
-	var records []journal.Record
-	require.NoError(t, (&process{}).readerOf(name).Each(t.Context(), 1, func(batch []journal.Record) error {
-		records = append(records, batch...)
-		return nil
-	}))
-	at := func(r journal.Record) string { return r.Time.Format("2006-01-02T15:04:05.999999999Z") }
-	out := s.must("get", "events", "--from", at(records[700]), "--to", at(records[701]), "-o", "name")
-	require.Equal(t, "701\n702\n", out)
 }
 
 func TestImportRefusals(t *testing.T) {

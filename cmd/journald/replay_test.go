@@ -79,18 +79,6 @@ func TestReplayGaps(t *testing.T) {
 	require.Equal(t, "g/rest: no time without a leader from 2026-01-01T00:00:00Z to\n2026-01-01T00:09:00Z.\n", r.out)
 }
 
-// A replay reads no further than its range.
-func TestReplayStopsAtTheEndOfItsRange(t *testing.T) {
-	l := newTestJournal(t)
-	text, err := os.ReadFile(l.file(l.records, l.key))
-	require.NoError(t, err)
-	lines := bytes.SplitAfter(text, []byte("\n"))
-	file := filepath.Join(t.TempDir(), "incomplete.jsonl")
-	require.NoError(t, os.WriteFile(file, bytes.Join(lines[:1200], nil), 0o600))
-	require.Zero(t, call(t.Context(), "", nil, "replay", "--summary", "--file", file, "--to", "seq:100").code)
-	require.Equal(t, exitNegative, call(t.Context(), "", nil, "replay", "--summary", "--file", file).code)
-}
-
 // For a time outside of the journal the answer is an error.
 func TestGapsOutsideJournal(t *testing.T) {
 	for _, span := range [][]string{

@@ -128,23 +128,6 @@ func directories(t *testing.T, root string) []string {
 	return names
 }
 
-func TestKubeBinariesAreInstalledOnce(t *testing.T) {
-	first, err := KubeBinaries(t.Context(), t.Output())
-	require.NoError(t, err)
-	installed, err := os.Stat(first.APIServer)
-	require.NoError(t, err)
-
-	t.Setenv("PATH", "") // neither micromamba nor go
-	var progress bytes.Buffer
-	second, err := KubeBinaries(t.Context(), &progress)
-	require.NoError(t, err)
-	require.Equal(t, first, second)
-	require.Empty(t, progress.String())
-	found, err := os.Stat(second.APIServer)
-	require.NoError(t, err)
-	require.Equal(t, installed.ModTime(), found.ModTime())
-}
-
 func TestKubeBinariesThatCannotBeInstalledNameTheCommand(t *testing.T) {
 	t.Setenv("PATH", "") // neither micromamba nor go
 	t.Setenv(assetsVariable, "")

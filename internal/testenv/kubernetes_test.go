@@ -1,3 +1,5 @@
+//go:build servers
+
 package testenv_test
 
 import (

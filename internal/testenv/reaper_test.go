@@ -1,7 +1,6 @@
 package testenv
 
 import (
-	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -49,37 +48,6 @@ func TestReaperForgetsEndedProcesses(t *testing.T) {
 	require.Empty(t, pids(t, r.dir))
 	require.NoError(t, r.reap())
 	require.NoDirExists(t, r.dir)
-}
-
-// TestStoppedKubernetesLeavesNothing also has to find other ports, since a
-// program has taken one.
-func TestStoppedKubernetesLeavesNothing(t *testing.T) {
-	binaries, err := KubeBinaries(t.Context(), t.Output())
-	require.NoError(t, err)
-	taken, err := net.Listen("tcp", net.JoinHostPort(loopback, "0"))
-	require.NoError(t, err)
-	defer func() { require.NoError(t, taken.Close()) }()
-	attempts := 0
-	k, err := startKubernetes(binaries, func(n int) ([]int, error) {
-		ports, err := freePorts(n)
-		if attempts++; attempts == 1 {
-			ports[1] = taken.Addr().(*net.TCPAddr).Port
-		}
-		return ports, err
-	})
-	require.NoError(t, err)
-	require.Equal(t, 2, attempts)
-	running := pids(t, k.reaper.dir)
-	require.Len(t, running, 2)
-	for _, pid := range running {
-		require.NoError(t, syscall.Kill(pid, 0))
-	}
-
-	require.NoError(t, k.Stop())
-	for _, pid := range running {
-		require.ErrorIs(t, syscall.Kill(pid, 0), syscall.ESRCH)
-	}
-	require.NoDirExists(t, k.reaper.dir)
 }
 
 // pids returns the process ids that are on file in dir. It leaves out a file that

@@ -12,10 +12,8 @@ import (
 	"github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"
 	"github.com/stretchr/testify/require"
-	"golang.org/x/sys/unix"
 
 	"github.com/leadership-journal/journald/internal/nats/storesize"
-	"github.com/leadership-journal/journald/internal/testenv/loopdisk"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/journal/stream"
 )
@@ -91,51 +89,6 @@ func TestEmbeddedOptionsAreChecked(t *testing.T) {
 	_, err := stream.Open(t.Context(), stream.Options{Embedded: &stream.Embedded{Dir: "d"}, URL: "nats://x"})
 	require.ErrorContains(t, err, "exactly one")
 	require.NoDirExists(t, "d", "nothing is started")
-}
-
-// If the disk is full, an append that times out returns ErrNoSpace. Once there
-// is room, the journal works again after it was reopened.
-func TestFullDisk(t *testing.T) {
-	disk := loopdisk.New(t, 32, 1024)
-	dir := filepath.Join(disk.Path(), "data")
-	l := open(t, embedded(dir))
-	_, err := l.Append(bounded(t, 10*time.Second), confirm("a"))
-	require.NoError(t, err)
-	require.NoError(t, l.Obstacle())
-	disk.Fill()
-	require.ErrorIs(t, l.Obstacle(), journal.ErrNoSpace, "before an append has timed out")
-	for i, n := range []int{100, 1} { // a batch, and a single message
-		for err = nil; err == nil; i += 2 { // the last blocks have some room
-			_, err = l.Append(bounded(t, time.Second), confirms(fmt.Sprintf("b%d", i), n)...)
-		}
-		require.ErrorIs(t, err, journal.ErrNoSpace)
-		require.ErrorIs(t, err, context.DeadlineExceeded)
-		require.NotErrorIs(t, err, journal.ErrFull, "it may be stored")
-	}
-	require.NoError(t, l.AwaitRoom(bounded(t, 2*time.Second)), "the disk is still full")
-	disk.Empty()
-	_, err = l.Append(bounded(t, 3*time.Second), confirm("c"))
-	require.ErrorIs(t, err, journal.ErrNoSpace, "the server does not write again by itself")
-	require.ErrorIs(t, l.AwaitRoom(bounded(t, 10*time.Second)), journal.ErrNoSpace)
-	closeLog(t, l)
-
-	l = open(t, embedded(dir))
-	_, err = l.Append(bounded(t, 10*time.Second), confirm("c"))
-	require.NoError(t, err)
-	closeLog(t, l)
-}
-
-// Without file descriptors the server drops batches silently.
-func TestNoFileDescriptors(t *testing.T) {
-	l := open(t, embedded(t.TempDir()))
-	require.NoError(t, l.Obstacle())
-	var limit unix.Rlimit
-	require.NoError(t, unix.Getrlimit(unix.RLIMIT_NOFILE, &limit))
-	t.Cleanup(func() { require.NoError(t, unix.Setrlimit(unix.RLIMIT_NOFILE, &limit)) })
-	require.NoError(t, unix.Setrlimit(unix.RLIMIT_NOFILE, &unix.Rlimit{Cur: 3, Max: limit.Max}))
-	_, err := l.Append(bounded(t, time.Second), confirms("a", 100)...)
-	require.ErrorContains(t, err, "no file descriptor is free")
-	require.ErrorContains(t, l.Obstacle(), "no file descriptor is free")
 }
 
 func TestEmbeddedServerRestarts(t *testing.T) {

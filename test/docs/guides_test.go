@@ -3,9 +3,6 @@
 package docs_test
 
 import (
-	"encoding/json"
-	"fmt"
-	"net/http"
 	"os"
 	"strings"
 	"testing"
@@ -13,7 +10,6 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/leadership-journal/journald/internal/testenv"
 	"github.com/leadership-journal/journald/internal/testenv/docpage"
 	"github.com/leadership-journal/journald/internal/testenv/journald"
 )
@@ -55,14 +51,6 @@ func serve(s *docpage.Shell) {
 		"journald publish confirm demo/web candidate=web-1 session=S1 address=http://web-1:8080")
 }
 
-// fill appends thousands of records.
-func fill(s *docpage.Shell, thousands int) {
-	s.Write("events", strings.Repeat(`{"kind":"join","group":"other","candidate":"a","incarnation":"1","components":["a"]}`+"\n", 1000))
-	for range thousands {
-		s.Run(`curl -fsS --data-binary @events "$JOURNALD_SERVER/v1/events?wait=applied&timeout=3m"`)
-	}
-}
-
 func TestReadme(t *testing.T) {
 	s := newShell(t)
 	s.Follow(docpage.Read(t, root+"README.md", "See a failover"))
@@ -88,8 +76,6 @@ func TestSecondServer(t *testing.T) {
 
 func TestCluster(t *testing.T) { newShell(t).Follow(page(t, "cluster")) }
 
-func TestService(t *testing.T) { newShell(t).Follow(page(t, "service", "Server", "HTTP", "Agent")) }
-
 func TestOperations(t *testing.T) {
 	s := newShell(t)
 	s.Replace = longLease
@@ -112,14 +98,6 @@ func TestBackup(t *testing.T) {
 	s.Write("journald.yaml", "groups: [{name: shop, policy: {election: managed}}]")
 	s.Follow(page(t, "backup", "Damaged files"))
 	s.Await(`curl -fsS "$JOURNALD_SERVER/v1/groups/shop"`, `…"election":"managed"…`)
-}
-
-func TestAudit(t *testing.T) {
-	s := newShell(t)
-	serve(s)
-	fill(s, 2)
-	follow(s, "kill %1", "journald serve &") // a stop makes a checkpoint
-	s.Follow(page(t, "audit"))
 }
 
 func TestHistory(t *testing.T) {
@@ -150,30 +128,6 @@ func TestHistory(t *testing.T) {
 	s.Follow(steps)
 }
 
-// The test writes Patroni's keys. With make interop, test/integrations/observe runs the same
-// commands beside Patroni itself.
-func TestPatroni(t *testing.T) {
-	s, etcd := newShell(t), testenv.Etcd(t)
-	put := func(key, value string, lease int) {
-		body, err := json.Marshal(map[string]any{"key": []byte("/service/pg-main/" + key), "value": []byte(value), "lease": lease})
-		require.NoError(t, err)
-		etcd.Send(http.MethodPost, "/v3/kv/put", string(body))
-	}
-	promote := func(member string) {
-		etcd.Send(http.MethodPost, "/v3/lease/grant", `{"ID": 1, "TTL": 3600}`)
-		put("members/"+member, fmt.Sprintf(`{"conn_url":"postgres://%s:5432/postgres","state":"running","role":"primary"}`, member), 1)
-		put("leader", member, 1)
-	}
-	s.Link(root + "replay/foreign/testdata/patroni-history.json")
-	s.Replace = []string{"http://etcd-1:2379", etcd.URL(), "history.json", "patroni-history.json"}
-	put("initialize", "1", 0)
-	promote("pg-1")
-	s.Follow(page(t, "patroni", "Observe the clusters"))
-	etcd.Send(http.MethodPost, "/v3/lease/revoke", `{"ID": 1}`)
-	promote("pg-2")
-	s.Follow(page(t, "patroni", "After a failover", "Earlier failovers"))
-}
-
 // Agents stand in for the JobManagers. With make interop, test/integrations/flinkha runs the
 // same commands beside Flink itself.
 func TestFlink(t *testing.T) {
@@ -195,29 +149,6 @@ func TestDruid(t *testing.T) {
 	s.StandIns["journald serve"] = func(command string) { s.Start(command) }
 	s.Follow(page(t, "druid", "With journald"))
 	s.Await("journald get groups", "druid …")
-}
-
-func TestSecurity(t *testing.T) {
-	s := newShell(t)
-	s.Follow(page(t, "security", "Start", "Roles"))
-	_, err := s.Try("journald get leaders --server https://127.0.0.1:8086")
-	require.ErrorContains(t, err, "set its CA with --ca-file")
-
-	s.Env = append(s.Env, s.Expand("JOURNALD_SERVER=https://127.0.0.1:8086"),
-		"JOURNALD_CA_FILE=tls.crt", "JOURNALD_TOKEN_FILE=alice.token")
-	s.Follow(page(t, "security", "An agent", "Verified senders"))
-	require.Contains(t, s.Run("cat journal.jsonl"), `"principal":"token:web-1"`)
-	require.Contains(t, s.Run("cat journal.jsonl"), `"authorkey":"token:alice+`)
-
-	s.Follow(page(t, "nats", "Servers of your own"))
-	require.Contains(t, s.Run("cat accounts.conf"), "NATS_PASSWORD_TOKEN_ALICE")
-}
-
-func TestTwoTeams(t *testing.T) {
-	s := newShell(t)
-	s.Env = append(s.Env, s.Expand("JOURNALD_SERVER=http://127.0.0.1:8086"))
-	s.Follow(page(t, "security", "Two teams"))
-	require.NotContains(t, s.Run("journald get leaders --token-file bank.token"), "shop")
 }
 
 func TestConfiguration(t *testing.T) {

@@ -1,3 +1,5 @@
+//go:build faults
+
 // Package exclusion_test checks that no two candidates of a managed group ever
 // lead at once. The candidates are real processes that use package candidate.
 // The tests kill and freeze them, journald and the NATS servers.

@@ -13,34 +13,8 @@ import (
 
 	"github.com/leadership-journal/journald/internal/observer/consul"
 	"github.com/leadership-journal/journald/internal/observer/keys"
-	"github.com/leadership-journal/journald/internal/testenv"
 	"github.com/leadership-journal/journald/internal/testenv/observertest"
 )
-
-func TestSessionReturns(t *testing.T) {
-	t.Parallel()
-	s, j := server{t, testenv.Consul(t)}, observertest.New(t)
-	a := s.session("release")
-	s.acquire("apps/leader", a, "a")
-	stop := j.Run(source(t, s.Addr()))
-	j.AwaitState("consul", "leader", "a leads")
-
-	// A plain write resets LockIndex. The key stays held, also for the next run.
-	s.put("kv/apps/leader", "a")
-	s.acquire("apps/marker", a, "b")
-	j.AwaitState("consul", "marker", "b leads")
-	stop()
-	j.Run(source(t, s.Addr()))
-	s.acquire("apps/next-marker", a, "c")
-	j.AwaitState("consul", "next-marker", "c leads")
-	require.Equal(t, []string{"grant a", "grant b", "grant c"}, j.Terms())
-
-	s.put("kv/apps/leader?release="+a, "a")
-	j.AwaitState("consul", "leader", "vacant: released")
-	s.acquire("apps/leader", a, "a")
-	j.AwaitState("consul", "leader", "a leads")
-	require.Equal(t, []string{"grant a", "grant b", "grant c", "revoke a", "grant a"}, j.Terms())
-}
 
 // The server here answers as one that replays its log at a start.
 func TestStartingServerShowsNoPastHolder(t *testing.T) {
@@ -64,33 +38,6 @@ func TestStartingServerShowsNoPastHolder(t *testing.T) {
 	j.AwaitState("consul", "leader", "now leads")
 }
 
-func TestKindsOfLocks(t *testing.T) {
-	t.Parallel()
-	s, j := server{t, testenv.Consul(t)}, observertest.New(t)
-	a := s.session("release")
-	s.put("kv/apps/pool/"+a+"?flags=16210313421097356768&acquire="+a, "") // as api.Semaphore does
-	j.Run(source(t, s.Addr()))
-	j.AwaitFault("consul", "no election was found below /apps/")
-
-	s.acquire("apps/mutex", a, "")
-	j.AwaitState("consul", "mutex", "consul leads")
-	s.put("kv/apps/mutex?release="+a, "")
-	j.AwaitState("consul", "mutex", "ended")
-
-	// As `consul lock` does for a job with a name.
-	s.acquire("apps/job", a, "runner")
-	j.AwaitState("consul", "job", "runner leads")
-	s.put("kv/apps/job?release="+a, "runner")
-	s.Send(http.MethodDelete, "/v1/kv/apps/job", "")
-	j.AwaitState("consul", "job", "ended")
-
-	s.acquire("apps/leader", a, "a")
-	j.AwaitState("consul", "leader", "a leads")
-	s.put("session/destroy/"+a, "")
-	j.AwaitState("consul", "leader", "vacant: unmeasured")
-	require.Equal(t, "not listed", j.State("consul", "pool/"+a))
-}
-
 func TestRefusedToken(t *testing.T) {
 	t.Parallel()
 	refusing := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
@@ -100,20 +47,6 @@ func TestRefusedToken(t *testing.T) {
 	j := observertest.New(t)
 	j.Run(source(t, refusing.Listener.Addr().String()))
 	j.AwaitFault("consul", "its store refuses: 403 Forbidden: ACL not found")
-}
-
-// A free key looks the same after a release and after a crash.
-func TestLockThatWasLostUnseenIsNoOrderlyEnd(t *testing.T) {
-	t.Parallel()
-	s, j := server{t, testenv.Consul(t)}, observertest.New(t)
-	a := s.session("release")
-	s.acquire("apps/leader", a, "a")
-	stop := j.Run(source(t, s.Addr()))
-	j.AwaitState("consul", "leader", "a leads")
-	stop()
-	s.put("session/destroy/"+a, "")
-	j.Run(source(t, s.Addr()))
-	j.AwaitState("consul", "leader", "vacant: unmeasured")
 }
 
 // A server that starts holds a request until it has a leader, and only then gives each

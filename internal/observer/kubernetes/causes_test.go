@@ -1,3 +1,5 @@
+//go:build servers
+
 package kubernetes_test
 
 import (

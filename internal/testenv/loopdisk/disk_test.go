@@ -1,3 +1,5 @@
+//go:build servers
+
 package loopdisk_test
 
 import (

@@ -1,3 +1,5 @@
+//go:build servers
+
 package failover_test
 
 import (

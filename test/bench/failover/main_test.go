@@ -1,3 +1,5 @@
+//go:build servers
+
 // Package failover_test measures the program journald with many components: failovers beside
 // etcd's concurrency.Election, takeovers, starts, and their cost. docs/benchmarks.md has the results.
 package failover_test

@@ -1,3 +1,5 @@
+//go:build servers
+
 package handover_test
 
 import (

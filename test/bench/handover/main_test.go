@@ -1,3 +1,5 @@
+//go:build servers
+
 // Package handover_test compares the handover latency of journald's managed
 // election with that of client-go's leader election, in the same run and with
 // equal lease settings.

@@ -1,3 +1,5 @@
+//go:build servers
+
 // Package heartbeats_test measures the cost of heartbeats for a journald
 // process.
 package heartbeats_test

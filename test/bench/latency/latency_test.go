@@ -1,3 +1,5 @@
+//go:build servers
+
 // Package latency measures the time from sending a confirmation until a watcher
 // sees it in a ConfigMap or a znode. The baseline is the unavoidable minimum: append,
 // deliver, update.

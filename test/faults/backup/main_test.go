@@ -1,3 +1,5 @@
+//go:build faults
+
 // Package backup_test checks the archive, retention and restores with processes that
 // are killed at each step.
 //

@@ -1,3 +1,5 @@
+//go:build faults
+
 // Package crash_test checks the guarantees of the journal with a real journald
 // process: acknowledged events are never lost, the view equals that of a
 // replay, and no target returns to an older state. The process is killed,

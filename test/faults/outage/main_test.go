@@ -1,3 +1,5 @@
+//go:build faults
+
 // Package outage_test checks a real journald process during outages of its
 // backends: the API server, a ZooKeeper ensemble without a quorum, and both at
 // once for two minutes, under a load of a hundred events per second. No event

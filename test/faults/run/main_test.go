@@ -1,4 +1,4 @@
-//go:build linux
+//go:build faults && linux
 
 // Package run_test starts `journald run` as a user does, on several "hosts" that are
 // processes of this machine. JOURNALD_INTEROP=1 repeats each fault ten times with the

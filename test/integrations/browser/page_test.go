@@ -1,3 +1,5 @@
+//go:build servers
+
 // Package browser_test uses the web page in Chromium.
 package browser_test
 

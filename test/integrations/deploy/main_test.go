@@ -1,3 +1,5 @@
+//go:build servers
+
 // Package deploy_test applies deploy/ and the guides to a real API server.
 package deploy_test
 

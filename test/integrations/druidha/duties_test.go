@@ -1,3 +1,5 @@
+//go:build servers
+
 package druidha_test
 
 import (

@@ -1,3 +1,5 @@
+//go:build servers
+
 // Package flink replays FLINK-40114 against the journald binary and a real API
 // server. It also shows that both safeguards, the retained intent and the
 // fence, are needed to protect clients.

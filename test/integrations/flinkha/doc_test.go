@@ -1,3 +1,5 @@
+//go:build servers
+
 // Package flinkha_test runs Flink's own programs, unmodified, with and without
 // the plug-in of java/flink: JobManagers and TaskManagers, with Kubernetes HA on
 // a real API server that fails on request, and with ZooKeeper HA.

@@ -1,3 +1,5 @@
+//go:build servers
+
 package flinkha_test
 
 import (

@@ -1,3 +1,5 @@
+//go:build faults
+
 // Package interop_test checks that real clients of other systems can read
 // journald's targets: Curator's LeaderLatch as Druid uses it, and Flink's
 // high-availability services. The clients are small programs in java/ that

@@ -1,3 +1,5 @@
+//go:build servers
+
 // Package javaclient_test tests the client in java/client against a real
 // journald, under server and network faults.
 package javaclient_test

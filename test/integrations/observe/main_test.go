@@ -1,3 +1,5 @@
+//go:build interop
+
 // Package observe_test runs the journald program beside real elections. `make
 // interop` runs its tests, and `make bench` its benchmark.
 package observe_test

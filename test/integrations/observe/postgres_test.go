@@ -1,4 +1,4 @@
-//go:build unix
+//go:build interop && unix
 
 package observe_test
 

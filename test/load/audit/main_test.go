@@ -1,3 +1,5 @@
+//go:build unix
+
 // Package audit_test measures the speed and memory use of the journald binary
 // when it reads long exported journals.
 package audit_test

@@ -1,3 +1,5 @@
+//go:build faults
+
 // Package limits_test lets one identity exceed all limits of the real program at
 // once, while another one confirms its leader.
 package limits_test

@@ -1,3 +1,5 @@
+//go:build faults
+
 // Package operator_test runs operators with the module kube, and Services that
 // follow a leader, on a real API server. With JOURNALD_INTEROP it has the full
 // counts, and logs the figures of the stock programs beside them.

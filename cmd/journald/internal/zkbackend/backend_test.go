@@ -1,3 +1,5 @@
+//go:build servers && !race
+
 package zkbackend
 
 import (
@@ -154,12 +156,4 @@ func TestUnsupportedTargets(t *testing.T) {
 	require.NoError(t, b.Check(journal.Target{Name: "cm"}, []string{"rest", "job:1%"}))
 	require.ErrorContains(t, b.Check(journal.Target{Name: "cm", Guarded: true}, nil), "target cm: guarded")
 	require.ErrorContains(t, b.Check(journal.Target{Name: "cm"}, []string{"jobs/1"}), "can't have a /")
-}
-
-func TestUnreachableServers(t *testing.T) {
-	_, err := New([]string{"127.0.0.1:1"}, slog.New(slog.DiscardHandler))
-	require.ErrorIs(t, err, ErrUnreachable)
-	_, err = New([]string{"nowhere:none"}, slog.New(slog.DiscardHandler))
-	require.ErrorContains(t, err, "port")
-	require.NotErrorIs(t, err, ErrUnreachable)
 }

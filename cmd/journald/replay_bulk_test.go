@@ -1,0 +1,24 @@
+//go:build !race
+
+package main
+
+import (
+	"bytes"
+	"os"
+	"path/filepath"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
+
+// A replay reads no further than its range.
+func TestReplayStopsAtTheEndOfItsRange(t *testing.T) {
+	l := newTestJournal(t)
+	text, err := os.ReadFile(l.file(l.records, l.key))
+	require.NoError(t, err)
+	lines := bytes.SplitAfter(text, []byte("\n"))
+	file := filepath.Join(t.TempDir(), "incomplete.jsonl")
+	require.NoError(t, os.WriteFile(file, bytes.Join(lines[:1200], nil), 0o600))
+	require.Zero(t, call(t.Context(), "", nil, "replay", "--summary", "--file", file, "--to", "seq:100").code)
+	require.Equal(t, exitNegative, call(t.Context(), "", nil, "replay", "--summary", "--file", file).code)
+}

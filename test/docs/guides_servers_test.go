@@ -1,0 +1,81 @@
+//go:build servers
+
+package docs_test
+
+import (
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/leadership-journal/journald/internal/testenv"
+	"github.com/leadership-journal/journald/internal/testenv/docpage"
+)
+
+// fill appends thousands of records.
+func fill(s *docpage.Shell, thousands int) {
+	s.Write("events", strings.Repeat(`{"kind":"join","group":"other","candidate":"a","incarnation":"1","components":["a"]}`+"\n", 1000))
+	for range thousands {
+		s.Run(`curl -fsS --data-binary @events "$JOURNALD_SERVER/v1/events?wait=applied&timeout=3m"`)
+	}
+}
+
+func TestService(t *testing.T) { newShell(t).Follow(page(t, "service", "Server", "HTTP", "Agent")) }
+
+func TestAudit(t *testing.T) {
+	s := newShell(t)
+	serve(s)
+	fill(s, 2)
+	follow(s, "kill %1", "journald serve &") // a stop makes a checkpoint
+	s.Follow(page(t, "audit"))
+}
+
+// The test writes Patroni's keys. With make interop, test/integrations/observe runs the same
+// commands beside Patroni itself.
+func TestPatroni(t *testing.T) {
+	s, etcd := newShell(t), testenv.Etcd(t)
+	put := func(key, value string, lease int) {
+		body, err := json.Marshal(map[string]any{"key": []byte("/service/pg-main/" + key), "value": []byte(value), "lease": lease})
+		require.NoError(t, err)
+		etcd.Send(http.MethodPost, "/v3/kv/put", string(body))
+	}
+	promote := func(member string) {
+		etcd.Send(http.MethodPost, "/v3/lease/grant", `{"ID": 1, "TTL": 3600}`)
+		put("members/"+member, fmt.Sprintf(`{"conn_url":"postgres://%s:5432/postgres","state":"running","role":"primary"}`, member), 1)
+		put("leader", member, 1)
+	}
+	s.Link(root + "replay/foreign/testdata/patroni-history.json")
+	s.Replace = []string{"http://etcd-1:2379", etcd.URL(), "history.json", "patroni-history.json"}
+	put("initialize", "1", 0)
+	promote("pg-1")
+	s.Follow(page(t, "patroni", "Observe the clusters"))
+	etcd.Send(http.MethodPost, "/v3/lease/revoke", `{"ID": 1}`)
+	promote("pg-2")
+	s.Follow(page(t, "patroni", "After a failover", "Earlier failovers"))
+}
+
+func TestSecurity(t *testing.T) {
+	s := newShell(t)
+	s.Follow(page(t, "security", "Start", "Roles"))
+	_, err := s.Try("journald get leaders --server https://127.0.0.1:8086")
+	require.ErrorContains(t, err, "set its CA with --ca-file")
+
+	s.Env = append(s.Env, s.Expand("JOURNALD_SERVER=https://127.0.0.1:8086"),
+		"JOURNALD_CA_FILE=tls.crt", "JOURNALD_TOKEN_FILE=alice.token")
+	s.Follow(page(t, "security", "An agent", "Verified senders"))
+	require.Contains(t, s.Run("cat journal.jsonl"), `"principal":"token:web-1"`)
+	require.Contains(t, s.Run("cat journal.jsonl"), `"authorkey":"token:alice+`)
+
+	s.Follow(page(t, "nats", "Servers of your own"))
+	require.Contains(t, s.Run("cat accounts.conf"), "NATS_PASSWORD_TOKEN_ALICE")
+}
+
+func TestTwoTeams(t *testing.T) {
+	s := newShell(t)
+	s.Env = append(s.Env, s.Expand("JOURNALD_SERVER=http://127.0.0.1:8086"))
+	s.Follow(page(t, "security", "Two teams"))
+	require.NotContains(t, s.Run("journald get leaders --token-file bank.token"), "shop")
+}
