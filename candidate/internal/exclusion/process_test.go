@@ -23,6 +23,7 @@ import (
 
 	"github.com/leadership-journal/journald/candidate"
 	"github.com/leadership-journal/journald/client"
+	"github.com/leadership-journal/journald/internal/testenv"
 	"github.com/leadership-journal/journald/internal/testenv/suspend"
 )
 
@@ -131,7 +132,7 @@ func launch(t *testing.T, h *history, server, name string) *process {
 	p.cmd = exec.CommandContext(context.WithoutCancel(t.Context()), os.Args[0])
 	p.cmd.Env = append(os.Environ(), candidateVariable+"="+string(text))
 	p.cmd.Stderr = p.output
-	p.cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
+	testenv.Leash(p.cmd)
 	out, err := p.cmd.StdoutPipe()
 	require.NoError(t, err)
 	require.NoError(t, p.cmd.Start())

@@ -1,3 +1,5 @@
+//go:build unix
+
 // Package loopdisk makes small ext4 file systems on loop devices, for tests of
 // disk faults: no space, no inodes, a read-only disk, or a frozen one on which
 // every write hangs in the kernel.

@@ -1,4 +1,4 @@
-//go:build servers
+//go:build servers && unix
 
 package loopdisk_test
 

@@ -1,3 +1,5 @@
+//go:build unix
+
 // Package suspend stops and continues child processes, for tests of a process
 // that is frozen or killed in the middle of its work.
 package suspend
