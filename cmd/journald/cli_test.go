@@ -79,6 +79,9 @@ func serveSealing(t *testing.T, within time.Duration, args ...string) *testServe
 				listens <- rest[:strings.IndexByte(rest, '"')]
 			}
 		}
+		if err := lines.Err(); err != nil {
+			t.Errorf("read the log of the server: %v", err)
+		}
 		close(listens)
 	}()
 	select {

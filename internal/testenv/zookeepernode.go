@@ -145,5 +145,6 @@ func readMode(answer io.Reader) string {
 			return ""
 		}
 	}
+	_ = lines.Err() // a broken answer names no mode either, and the caller asks again
 	return ""
 }

@@ -146,6 +146,9 @@ func launch(t *testing.T, h *history, server, name string) *process {
 				h.add(p, u)
 			}
 		}
+		if err := lines.Err(); err != nil {
+			t.Errorf("read the output of %s: %v", name, err)
+		}
 		_ = p.cmd.Wait() // it was killed
 	}()
 	t.Cleanup(func() {

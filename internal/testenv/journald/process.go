@@ -113,6 +113,9 @@ func (p *Process) readOutput(stderr io.Reader) {
 	for lines.Scan() {
 		p.addLine(lines.Text())
 	}
+	if err := lines.Err(); err != nil {
+		p.addLine("read the log: " + err.Error())
+	}
 	_, _ = io.Copy(io.Discard, stderr) // an overlong line must not block the process
 
 	err := p.cmd.Wait()
