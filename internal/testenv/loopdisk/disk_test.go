@@ -71,12 +71,8 @@ func TestFreezeEndsByItself(t *testing.T) {
 
 const victim = "JOURNALD_LOOPDISK_VICTIM" // set in a test process that is there to be killed
 
-// TestVictim has a disk hang a write of its own process, and waits to be
-// killed.
-func TestVictim(t *testing.T) {
-	if os.Getenv(victim) == "" {
-		return // there is nothing to do but for TestNothingIsLeft
-	}
+// hangUntilKilled has a disk hang a write of its own process.
+func hangUntilKilled(t *testing.T) {
 	d := loopdisk.New(t, 4, 32)
 	d.Freeze(time.Second)
 	go func() { _ = write(d.Path()) }()
@@ -102,7 +98,11 @@ func hangs() bool {
 // Tests that are killed while they hang in a frozen disk leave no mount and no
 // file.
 func TestNothingIsLeft(t *testing.T) {
-	cmd := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^TestVictim$")
+	if os.Getenv(victim) != "" {
+		hangUntilKilled(t)
+		return
+	}
+	cmd := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^TestNothingIsLeft$")
 	cmd.Env = append(os.Environ(), victim+"=1")
 	output, err := cmd.StdoutPipe()
 	require.NoError(t, err)

@@ -4,7 +4,7 @@
 // the plug-in of java/flink: JobManagers and TaskManagers, with Kubernetes HA on
 // a real API server that fails on request, and with ZooKeeper HA.
 //
-// Without further settings two short cases run. JOURNALD_INTEROP=1 runs the
+// Without further settings two short cases run. The tag interop runs the
 // tables of docs/benchmarks.md, which takes about an hour.
 //
 // Cases with an application start a release from PyPI by its own scripts. The

@@ -5,7 +5,6 @@ package flinkha_test
 import (
 	"fmt"
 	"net"
-	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -21,23 +20,12 @@ import (
 // rounds is the number of times that a row repeats its fault.
 const rounds = 20
 
-// TestTable reproduces the tables in docs/benchmarks.md and logs its figures. It
-// needs JOURNALD_INTEROP=1.
-func TestTable(t *testing.T) {
-	for _, row := range table() {
-		t.Run(row.name, row.run)
-	}
-}
-
 type row struct {
 	name string
 	run  func(t *testing.T)
 }
 
 func table() []row {
-	if os.Getenv("JOURNALD_INTEROP") == "" {
-		return nil
-	}
 	rows := []row{
 		{"recovery", func(t *testing.T) { recovery(t, newest, rounds, rounds) }},
 		{"orders on Kubernetes", ordersOnKubernetes},

@@ -1,4 +1,4 @@
-//go:build faults
+//go:build faults && interop
 
 package interop_test
 
@@ -20,9 +20,6 @@ import (
 )
 
 func TestAlertmanager(t *testing.T) {
-	if os.Getenv("JOURNALD_INTEROP") == "" {
-		return // the tests of internal/notify check the same requests without it
-	}
 	var pages testenv.LogBuffer
 	pager := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
 		var page struct {

@@ -8,8 +8,8 @@
 // reproduced with the journald binary, its agents, real disks and a ZooKeeper
 // latch.
 //
-// JOURNALD_INTEROP=1 tests all disk faults instead of two, and the sign-in at
-// Keycloak.
+// JOURNALD_INTEROP=1 tests all disk faults instead of two. The tag interop adds
+// Alertmanager, and the sign-in at Keycloak.
 //
 // Curator comes from Debian, and Flink from Maven Central through pom.xml.
 // Build results are kept in the user's cache directory, keyed by content, so

@@ -1,4 +1,4 @@
-//go:build faults
+//go:build faults && interop
 
 package interop_test
 
@@ -45,9 +45,6 @@ const keycloakRealm = `{
 
 // A person in 200 groups signs in at Keycloak. journald is below a path of nginx.
 func TestKeycloakBehindNginx(t *testing.T) {
-	if os.Getenv("JOURNALD_INTEROP") == "" {
-		return // test/integrations/browser has these cases with a provider of our own
-	}
 	var groups, memberships []string
 	var last string
 	for range 200 {

@@ -1,0 +1,14 @@
+//go:build servers && interop
+
+package flinkha_test
+
+import (
+	"testing"
+)
+
+// TestTable reproduces the tables in docs/benchmarks.md and logs its figures.
+func TestTable(t *testing.T) {
+	for _, row := range table() {
+		t.Run(row.name, row.run)
+	}
+}
