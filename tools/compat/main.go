@@ -1,7 +1,7 @@
 // Command compat compares the exported Go API of two versions of a module, and
 // fails on incompatible changes. Internal packages and programs have no API.
 //
-//	compat OLD NEW ACCEPTED
+//	compat OLD NEW ACCEPTED [BUILD FLAG...]
 //
 // OLD and NEW are directories. ACCEPTED is a file with accepted changes, one a
 // line, as compat prints them.
@@ -21,28 +21,28 @@ import (
 )
 
 func main() {
-	if len(os.Args) != 4 {
-		fmt.Fprintln(os.Stderr, "usage: compat OLD NEW ACCEPTED")
+	if len(os.Args) < 4 {
+		fmt.Fprintln(os.Stderr, "usage: compat OLD NEW ACCEPTED [BUILD FLAG...]")
 		os.Exit(2)
 	}
-	if err := run(os.Args[1], os.Args[2], os.Args[3]); err != nil {
+	if err := run(os.Args[1], os.Args[2], os.Args[3], os.Args[4:]); err != nil {
 		fmt.Fprintln(os.Stderr, "compat:", err)
 		os.Exit(1)
 	}
 }
 
-func run(oldDir, newDir, acceptedFile string) error {
+func run(oldDir, newDir, acceptedFile string, flags []string) error {
 	text, err := os.ReadFile(acceptedFile)
 	if err != nil {
 		return err
 	}
 	accepted := strings.Split(string(text), "\n")
 
-	before, err := load(oldDir)
+	before, err := load(oldDir, flags)
 	if err != nil {
 		return err
 	}
-	after, err := load(newDir)
+	after, err := load(newDir, flags)
 	if err != nil {
 		return err
 	}
@@ -130,10 +130,11 @@ func changesOfMovedTypes(before, after *apidiff.Module) (messages []string) {
 }
 
 // load returns the packages of the module in a directory that others can import.
-func load(dir string) (*apidiff.Module, error) {
+func load(dir string, flags []string) (*apidiff.Module, error) {
 	config := &packages.Config{
-		Dir:  dir,
-		Mode: packages.NeedName | packages.NeedFiles | packages.NeedTypes | packages.NeedModule,
+		Dir:        dir,
+		BuildFlags: flags,
+		Mode:       packages.NeedName | packages.NeedFiles | packages.NeedTypes | packages.NeedModule,
 	}
 	loaded, err := packages.Load(config, "./...")
 	if err != nil {
